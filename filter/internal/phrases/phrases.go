@@ -76,26 +76,41 @@ func (r *Reader) Write(b []byte) {
 		if !r.run.add(c) && r.run.length > 0 {
 			r.endRun()
 		}
-		if r.class == letter && r.run.length > 0 {
-			b = b[r.addSmallLetters(b[:min(len(b), max(0, mostOctets-r.octets))]):]
+		if r.words < mostWords {
+			n = r.addAlike(b[:min(len(b), max(0, mostOctets-r.octets))])
+			b, r.octets = b[n:], r.octets+n
 		}
 	}
 }
 
-// addSmallLetters adds the small ASCII letters that b begins with to the current word, and returns
-// their number. It is the fast way for most of a text.
-func (r *Reader) addSmallLetters(b []byte) (n int) {
-	if r.run.length < len(r.run.head) && r.run.head[0] == 'b' || r.words >= mostWords {
-		return 0 // it may be the beginning of a wallet's address
+// addAlike adds the ASCII characters that b begins with, as long as they continue the current word or
+// the gap after it, and returns their number. It is the fast way for most of a text.
+func (r *Reader) addAlike(b []byte) (n int) {
+	switch {
+	case r.class == between:
+		for n < len(b) && separators[b[n]] {
+			n++
+		}
+		r.word.gap += n
+	case r.class == letter && r.run.length > 0:
+		h := r.word.hash
+		for ; n < len(b) && b[n]|0x20-'a' < 26; n++ {
+			h = h.with(rune(b[n] | 0x20))
+		}
+		r.word.hash = h
+		r.run.addAll(b[:n])
 	}
-	h, foreign := r.word.hash, false
-	for ; n < len(b) && b[n]-'a' < 26; n++ {
-		h, foreign = h.with(rune(b[n])), foreign || b[n] == 'l'
-	}
-	r.word.hash, r.octets = h, r.octets+n
-	r.run.length, r.run.lower, r.run.foreign = r.run.length+n, r.run.lower+n, r.run.foreign || foreign
 	return n
 }
+
+// separators is true for the ASCII characters that stand between words.
+var separators = func() (is [256]bool) {
+	for c := range rune(utf8.RuneSelf) {
+		_, k := classify(c)
+		is[c] = k == between
+	}
+	return is
+}()
 
 func (r *Reader) addWord(w word) {
 	r.words++
@@ -171,6 +186,18 @@ func (u *run) add(c rune) bool {
 	u.length++
 	u.foreign = u.foreign || c == '0' || c == 'O' || c == 'I' || c == 'l'
 	return true
+}
+
+// addAll adds letters to a run that has begun. They are only counted unless it begins like a
+// wallet's address.
+func (u *run) addAll(letters []byte) {
+	if first := u.head[0]; first != '1' && first != '3' && first != 'b' {
+		u.length += len(letters)
+		return
+	}
+	for _, c := range letters {
+		u.add(rune(c))
+	}
 }
 
 // endRun notes whether the run has the form of an address in base58 or bech32 (BIP 173).
