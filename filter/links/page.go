@@ -370,28 +370,41 @@ func (p *page) strictly(b []byte) {
 	p.words.strict = strict
 }
 
-// styleAddress matches url(…) and @import "…".
-var styleAddress = regexp.MustCompile(`(?i)url\([^)]*|@import[ \t\r\n\f]*(?:"[^"]*"|'[^']*')`)
-
-// css looks for addresses in a style sheet: those with a scheme, and those that styleAddress
-// matches.
+// css looks for addresses in a style sheet: those with a scheme, and those that findStyleAddress
+// finds.
 func (p *page) css(v []byte) {
 	if bytes.IndexByte(v, '\\') >= 0 {
 		v = unescapeCSS(v)
 	}
 	p.strictly(v)
-	for bytes.ContainsAny(v, "(@") {
-		at := styleAddress.FindIndex(v)
-		if at == nil {
+	for {
+		url, rest, found := findStyleAddress(v)
+		if !found {
 			return
 		}
-		url := v[at[0]+len("url(") : at[1]]
-		if v[at[0]] == '@' {
-			url = v[at[0]+len("@import") : at[1]]
-		}
 		p.load(bytes.Trim(url, " \t\r\n\f\"'"))
-		v = v[at[1]:]
+		v = rest
 	}
+}
+
+// findStyleAddress returns the argument of the first url(…) or @import "…", and what follows it.
+func findStyleAddress(v []byte) (url, rest []byte, found bool) {
+	for i, c := range v {
+		switch {
+		case c == '(' && i >= len("url") && hasPrefixFold(v[i-len("url"):], "url"):
+			url, _, _ = bytes.Cut(v[i+1:], []byte(")"))
+			return url, v[i+1+len(url):], true
+		case c == '@' && hasPrefixFold(v[i:], "@import"):
+			quoted := bytes.TrimLeft(v[i+len("@import"):], " \t\r\n\f")
+			if len(quoted) == 0 || quoted[0] != '"' && quoted[0] != '\'' {
+				continue
+			}
+			if url, rest, found = bytes.Cut(quoted[1:], quoted[:1]); found {
+				return url, rest, true
+			}
+		}
+	}
+	return nil, nil, false
 }
 
 // styleEscape matches an escape of CSS (CSS Syntax section 4.3.7), with the blank after a number.
