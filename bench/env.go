@@ -116,8 +116,9 @@ func (e *env) sluice(ctx context.Context) (string, error) {
 	}
 	e.say("building Sluice from %s", root)
 	path := filepath.Join(e.scratch, "sluice.bin")
-	build := exec.CommandContext(ctx, "go", "build", "-o", path, "./cmd/proxy")
+	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-o", path, "./cmd/proxy")
 	build.Dir = root
+	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as it is released
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build ./cmd/proxy: %w\n%s", err, out)
 	}
