@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"sluice/quarantine"
+	"sluice/settings"
 )
 
 // A link in a digest works without a sign-in, because whoever has it can read the mailbox anyway.
@@ -17,6 +18,8 @@ type releasePage struct {
 	// that has released a message for this mailbox before.
 	Press  bool
 	Undone bool // the sender of Held was removed from the mailbox's lists again
+	// HeldAgain means that Held is no longer deleted either.
+	HeldAgain bool
 }
 
 // askRelease shows a held message and a button. It changes nothing, as programs that scan mail
@@ -67,7 +70,9 @@ func (c *Console) doRelease(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.rememberDevice(q.w, q.Request, link.Mailbox)
+	if !o.Block { // or a look at the link after Undo would release the message
+		c.rememberDevice(q.w, q.Request, link.Mailbox)
+	}
 	// Again, as other messages may have been released since. The decision is saved even if this fails.
 	if again, err := c.openLink(q); err == nil {
 		link = again
@@ -78,16 +83,25 @@ func (c *Console) doRelease(q *call) (any, error) {
 	return &releasePage{Link: link, decided: decided{&answer, act}}, nil
 }
 
-// unlist removes a message's sender from the mailbox's lists.
+// unlist removes a message's sender from the mailbox's lists. A message that was deleted by blocking
+// its sender is held again.
 func (c *Console) unlist(q *call, link quarantine.Link, id string) (any, error) {
-	held, err := c.heldFor(q.who).get(q.Context(), link.Mailbox, id)
-	if err != nil {
-		return nil, c.notSaved(err)
+	held, ok := link.FindDecided(id)
+	if !ok && link.Unknown {
+		return nil, c.notSaved(errMaybeHeld)
+	}
+	if !ok {
+		return nil, errNotHeld
 	}
 	allow, block := c.heldFor(q.who).entries(held)
-	if err := c.save(q, listChanges(link.Mailbox, listing{}, listing{linesOf(allow), linesOf(block)})); err != nil {
+	changes := listChanges(link.Mailbox, listing{}, listing{linesOf(allow), linesOf(block)})
+	blocked := slices.ContainsFunc(c.Book.Of(link.Mailbox, settings.Block), func(r settings.Record) bool { return r.Name == block })
+	if blocked {
+		changes = append(changes, settings.Change{Owner: link.Mailbox, Kind: settings.Delete, Name: held.ID})
+	}
+	if err := c.save(q, changes); err != nil {
 		return nil, err
 	}
 	link.Held = held
-	return &releasePage{Link: link, Undone: true}, nil
+	return &releasePage{Link: link, Undone: true, HeldAgain: blocked}, nil
 }

@@ -128,3 +128,24 @@ func TestForgedCutAndOldLinksLookTheSame(t *testing.T) {
 		t.Errorf("an old link releases: %d", r.Code)
 	}
 }
+
+// Blocking hides the message, and Undo has to find it even so.
+func TestUndoAfterBlock(t *testing.T) {
+	w := newWorld(t)
+	w.fill()
+	phone, link, id := w.stranger(), w.link("LAST CHANCE"), w.heldID("chance", ann)
+	if page := text(phone.press(link, "block", "yes")); !strings.Contains(page, `name="undo" value="`+id+`"`) {
+		t.Fatalf("no Undo:\n%s", page)
+	}
+	if r := phone.press(link, "undo", id); r.Code != http.StatusOK || !strings.Contains(text(r), "held again") || len(w.book.Of(ann, settings.Block)) > 0 {
+		t.Fatalf("Undo: %d, and blocked are %v", r.Code, w.book.Of(ann, settings.Block))
+	}
+	if page := text(phone.get(link)); !strings.Contains(page, "Deliver to my inbox") || strings.Contains(page, "data-press") {
+		t.Errorf("the message cannot be had again, or is released without a question:\n%s", page)
+	}
+	w.pass(time.Hour)
+	w.ring.Add(hold(outcome(-time.Hour, "4F4HGT0NQ0Y9A.1", "held", "late@partner.test", ann), "Late", "After the digest", "learned.score", 12))
+	if r := phone.press(link, "undo", w.heldID("digest", ann)); r.Code != http.StatusNotFound {
+		t.Errorf("Undo for a message of no digest: %d", r.Code)
+	}
+}

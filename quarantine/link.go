@@ -3,6 +3,7 @@ package quarantine
 import (
 	"context"
 	"encoding/binary"
+	"slices"
 	"time"
 )
 
@@ -59,6 +60,8 @@ type Link struct {
 	Unknown bool
 	// Others are messages of the same digest that are still held and not released.
 	Others []Held
+
+	decided []Held // messages of the same digest that are released or no longer listed
 }
 
 // Find returns the message with an id, if the link shows it.
@@ -69,6 +72,19 @@ func (l *Link) Find(id string) (h Held, ok bool) {
 		}
 	}
 	return Held{}, false
+}
+
+// FindDecided is Find, but also returns a message that is released or deleted, or whose sender is blocked.
+func (l *Link) FindDecided(id string) (h Held, ok bool) {
+	if i := slices.IndexFunc(l.decided, func(h Held) bool { return h.ID == id }); i >= 0 {
+		return l.decided[i], true
+	}
+	return l.Find(id)
+}
+
+// lists reports whether the token's digest may have listed a message.
+func (t *token) lists(h *Held) bool {
+	return h.key() == t.key || !h.Time.After(t.due) && !h.Time.Before(t.due.Add(-t.reach))
 }
 
 // Open returns the messages for the link /q/TOKEN. ok is false if TOKEN is invalid or too old.
@@ -87,10 +103,14 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 		switch {
 		case h.key() == t.key:
 			l.Held = h
-		case h.State != Released && !h.Time.After(t.due) && !h.Time.Before(t.due.Add(-t.reach)):
+		case !t.lists(&h):
+		case h.State == Released:
+			l.decided = append(l.decided, h)
+		default:
 			l.Others = append(l.Others, h)
 		}
 	}
+	l.decided = append(l.decided, slices.DeleteFunc(found.hidden, func(h Held) bool { return !t.lists(&h) })...)
 	forgotten := found.since.After(t.due.Add(-t.reach)) && d.Now().Before(t.due.Add(senderKeeps))
 	l.Unknown = l.Held.ID == "" && (!found.whole() || forgotten)
 	return l, true, err

@@ -173,6 +173,7 @@ func (d *Desk) of(mailbox string) search {
 // A look is the result of a search.
 type look struct {
 	held   []Held    // the newest first, with one Held for all attempts of a message
+	hidden []Held    // deleted, expired, or from blocked senders
 	silent []string  // pods and stores that did not answer
 	short  bool      // there was too much to read
 	since  time.Time // earlier attempts are not remembered, or were not asked for
@@ -219,6 +220,8 @@ func (d *Desk) look(ctx context.Context, s search) (l look, err error) {
 				h.Delivered = rows.delivered[h.key()]
 			}
 			l.held = append(l.held, h)
+		} else {
+			l.hidden = append(l.hidden, h)
 		}
 	}
 	slices.SortFunc(l.held, func(a, b Held) int { return a.position().compare(b.position()) })
