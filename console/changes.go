@@ -47,7 +47,7 @@ func (c *Console) changesBefore(p *person, before time.Time) *changePage {
 	page := &changePage{Changes: []change{}}
 	for _, r := range c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit}) {
 		page.Next = r.Time.Format(time.RFC3339Nano)
-		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, r.Name, r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands})
+		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, r.Name, r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands && !guards[r.Kind].access})
 	}
 	if len(page.Changes) < changeLimit {
 		page.Next = ""

@@ -10,6 +10,7 @@
 // methods that templates call, and words.go the longer texts.
 //
 // Each change passes one gate, save in rights.go, and held mail is read only through heldmail.go.
+// access.go records who has been at another's mail, or has made a sign-in link for him.
 // missing.go keeps pages from showing nothing where something could not be found out.
 //
 // There are no accounts: whoever gets the mail of a mailbox is its user, and the configuration

@@ -41,7 +41,13 @@ type guard struct {
 	check func(*Console, *attempt) error
 	// final is true if Undo does not apply: the change decides about a message.
 	final bool
+	// access is true for a record that somebody has been at a mailbox's mail. No request can name such
+	// a kind: handlers save it for what they have allowed.
+	access bool
 }
+
+// accessGuard is the guard of all records of access.
+var accessGuard = guard{mailbox: everybodysRight, tenant: everybodysRight, final: true, access: true}
 
 // guards has a row for each kind of change. Other kinds are refused, even to operators.
 var guards = map[string]guard{
@@ -58,6 +64,12 @@ var guards = map[string]guard{
 	settings.Ask:         {mailbox: everybodysRight, final: true},
 	settings.Release:     {mailbox: everybodysRight, final: true, check: (*Console).checkRelease},
 	settings.Delete:      {mailbox: everybodysRight, final: true, check: (*Console).checkDelete},
+	settings.Read:        accessGuard,
+	settings.Search:      accessGuard,
+	settings.Download:    accessGuard,
+	settings.Restore:     accessGuard,
+	settings.Erase:       accessGuard,
+	settings.SignIn:      accessGuard,
 }
 
 // An attempt is one change that somebody wants to save.

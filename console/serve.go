@@ -64,6 +64,7 @@ var endpoints = []endpoint{
 	{"POST", reportsPath, (*Console).takeReport, user, "report", true},
 	{"GET", "/changes", (*Console).listChanges, user, "changes", true},
 	{"POST", "/changes", (*Console).undo, user, "changes", false},
+	{"POST", "/sign-in-links", (*Console).makeSignInLink, operator, "", true},
 	{"GET", "/status", (*Console).status, operator, "status", true},
 	{"GET", "/openapi.json", (*Console).openAPI, nobody, "", true},
 }

@@ -260,7 +260,13 @@ var kindWords = map[string]struct {
 	settings.Helpdesk:    {"%s belongs to the helpdesk", "%s no longer belongs to the helpdesk", false},
 	settings.Release:     {"A held message released", "", false},
 	settings.Ask:         {"A held message asked for", "", false},
-	settings.Delete:      {"A held message deleted", "", false},
+	settings.Delete:      {"A held message deleted", "A held message no longer deleted", false},
+	settings.Read:        {"A message read (%s)", "", false},
+	settings.Search:      {"Mail searched for “%s”", "", false},
+	settings.Download:    {"A message downloaded (%s)", "", false},
+	settings.Restore:     {"Copies restored (%s)", "", false},
+	settings.Erase:       {"All stored mail of %s erased", "", false},
+	settings.SignIn:      {"A sign-in link made for %s", "", false},
 }
 
 // thresholdWords say what each threshold is for.
@@ -272,6 +278,11 @@ func (c change) Word() string {
 	words := k.set
 	if c.After == "" {
 		words = cmp.Or(k.removed, k.set)
+	}
+	if guards[c.Kind].access && c.After != "yes" { // the mailbox has too many for names of their own
+		return strings.ReplaceAll(words, "%s", plain(c.After))
+	} else if guards[c.Kind].access {
+		return strings.ReplaceAll(words, "%s", plain(c.Name))
 	}
 	return strings.ReplaceAll(words, "%s", cmp.Or(thresholdWords[c.Name], plain(c.Name)))
 }

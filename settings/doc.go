@@ -2,6 +2,7 @@
 // decisions about held mail. All pods have the changes in memory, and stores keep them.
 //
 //	record.go    one change, and the kinds of things that can be changed, one row each
+//	access.go    records that change nothing, but say who has been at a mailbox's mail
 //	book.go      a Book has all changes; Open, Run, Get, Of and Changes are for callers
 //
 // How a change is made:

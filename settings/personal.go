@@ -67,7 +67,7 @@ func digestIn(r record) *policy.Digest {
 // beginning of the message's key.
 func (p people) Released(to policy.Mailbox, hold string) bool {
 	now := p.now().UnixMicro()
-	for r, rest := p.recordsOf(to).next(); r.raw != nil && hold != ""; r, rest = rest.next() {
+	for r, rest := p.recordsOf(to).next(); r.raw != nil && r.kind <= releaseNumber && hold != ""; r, rest = rest.next() {
 		if r.kind == releaseNumber && bytes.HasPrefix(r.name, []byte(hold)) && r.holds(now) {
 			return true
 		}

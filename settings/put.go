@@ -26,7 +26,7 @@ func (e *Invalid) Error() string { return e.Field + ": " + e.Reason }
 // change.
 func (b *Book) Put(ctx context.Context, who string, changes ...Change) error {
 	ctx = context.WithoutCancel(ctx)
-	wanted, err := b.wanted(changes)
+	wanted, err := b.wanted(b.boundAccesses(changes, who))
 	if err != nil || len(wanted) == 0 {
 		return err
 	}
@@ -137,11 +137,12 @@ func at(i int, err error) error {
 func (b *Book) haveRoom(changes []checked) error {
 	more := map[string]int{}
 	for _, c := range changes {
-		if _, whose, _ := normalOwner(c.Owner); whose != mailboxes {
+		if _, whose, _ := normalOwner(c.Owner); whose != mailboxes || isAccess(c.kind.number) {
 			continue
 		}
 		if more[c.Owner] == 0 {
-			more[c.Owner] = recordsOf(&b.memory, c.Owner).count()
+			all := recordsOf(&b.memory, c.Owner)
+			more[c.Owner] = all.count() - all.accesses()
 		}
 		if more[c.Owner]++; more[c.Owner] > maxRecords {
 			return at(c.index, invalid("owner", fmt.Sprintf("a mailbox can have %d changes in 90 days; list domains instead of addresses", maxRecords)))

@@ -96,6 +96,12 @@ var kinds = []kind{
 	{11, Helpdesk, tenants, checkPerson, 0, true},
 	{12, Ask, mailboxes, checkHold, 15 * day, false},
 	{13, Delete, mailboxes, checkHold, 15 * day, false},
+	{14, Read, mailboxes, checkAccess, day, false},
+	{15, Search, mailboxes, checkAccess, day, false},
+	{16, Download, mailboxes, checkAccess, day, false},
+	{17, Restore, mailboxes, checkAccess, day, false},
+	{18, Erase, mailboxes, checkAccess, day, false},
+	{19, SignIn, mailboxes | tenants, checkAccess, day, false},
 }
 
 // Numbers that code refers to.
@@ -106,6 +112,8 @@ const (
 	releaseNumber     = 4
 	digestNumber      = 7
 	aliasNumber       = 8
+	readNumber        = 14
+	signInNumber      = 19
 )
 
 // Kinds returns the names of all kinds of changes.

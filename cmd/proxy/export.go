@@ -65,6 +65,7 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Alias: (*exporter).addAliases, settings.Servers: (*exporter).addServers,
 	settings.Admin: (*exporter).addPeople, settings.Helpdesk: (*exporter).addPeople,
 	settings.Release: nil, settings.Ask: nil, settings.Delete: nil,
+	settings.Read: nil, settings.Search: nil, settings.Download: nil, settings.Restore: nil, settings.Erase: nil, settings.SignIn: nil,
 }
 
 // An exportedLevel is the settings of one owner.

@@ -1,0 +1,67 @@
+package settings
+
+import (
+	"slices"
+	"strings"
+)
+
+// Records of access change no setting. They tell a mailbox's user who has been at his mail. Each
+// stands for a day, and is then in the list of changes for 90 days. Earlier versions keep them and pass
+// them on, but do not show them.
+
+// Kinds of access. The owner is a mailbox, and Value is "yes".
+const (
+	Read     = "read"     // Name: the id of a message in the vault
+	Search   = "search"   // Name: the words
+	Download = "download" // Name: the id of a message in the vault
+	Restore  = "restore"  // Name: the id of a copy, or which copies
+	Erase    = "erase"    // Name: the mailbox
+	SignIn   = "sign_in"  // Name: for whom a link was made; for an address elsewhere, the owner is policy.Everybody
+)
+
+const (
+	// maxAccesses is how many records of access a mailbox can have under names of their own: 1,000. They
+	// do not count towards maxRecords, so that no reader can keep its user from changing his lists, nor
+	// the user a reader from reading.
+	maxAccesses = 1000
+	// moreBy begins the name of further records. The author follows, and the value is what the name would
+	// have been. So the last maxVersions of each author stay, and nobody can crowd out those of another.
+	moreBy = "more by "
+	// maxAccessName is the longest name of a record of access, in bytes: 500.
+	maxAccessName = 500
+)
+
+func checkAccess(_, name, value string) (string, string, error) {
+	if name == "" || len(name) > maxAccessName {
+		return "", "", invalid("name", "must have between 1 and 500 octets")
+	}
+	return name, value, nil
+}
+
+// isAccess reports whether records of a kind are records of access.
+func isAccess(number byte) bool { return number >= readNumber && number <= signInNumber }
+
+// boundAccesses renames the records of access for which their owner has no more room.
+func (b *Book) boundAccesses(changes []Change, who string) []Change {
+	changes = slices.Clone(changes)
+	for i := range changes {
+		c := &changes[i]
+		if k := kindOf(c.Kind); k == nil || !isAccess(k.number) {
+			continue
+		}
+		if owner, _, err := normalOwner(c.Owner); err == nil && recordsOf(&b.memory, b.person(owner)).accesses() >= maxAccesses {
+			c.Name, c.Value = moreBy+strings.ToValidUTF8(cut(who), ""), c.Name
+		}
+	}
+	return changes
+}
+
+// accesses returns the number of records of access.
+func (p packed) accesses() (n int) {
+	for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
+		if isAccess(r.kind) {
+			n++
+		}
+	}
+	return n
+}
