@@ -18,6 +18,8 @@ type Session struct {
 	TLS  string // version and cipher, or empty
 	// Hidden reports that Peer is a balancer that hides the sender's address. See Address.
 	Hidden bool
+	// Provenance says whether the mail is incoming or outgoing, and which relay client sends it.
+	Provenance policy.Provenance
 }
 
 // Address returns the sender's IP address. It is invalid if nobody knows it: the message comes from

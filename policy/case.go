@@ -11,6 +11,8 @@ type Case struct {
 	// Domain is the domain of these recipients. It is only needed if a finding has a
 	// Domain.
 	Domain string
+	// Provenance is that of the session.
+	Provenance Provenance
 	// Sender is the reverse-path.
 	Sender Mailbox
 	Peer   netip.Addr

@@ -23,6 +23,8 @@
 // (postmaster.go). Everything that differs between actions is in action.go. Another filter's score
 // is not added to that of our content rules (overlap.go).
 //
+// A Provenance says whether mail is incoming, outgoing or our own (provenance.go).
+//
 // A Scope also has the names and domains that others must not imitate (protected.go).
 //
 // A server that an admin chose must be at a public address (route.go, public.go).

@@ -115,7 +115,7 @@ func (tx *transaction) findAuthor(stage policy.Stage) {
 		a.presumed = false
 		a.learn(s, header)
 	}
-	if tx.session.listen.own {
+	if !tx.session.isIncoming() {
 		return
 	}
 	c := tx.caseFor(stage, nil)
@@ -141,7 +141,7 @@ func (a *authorship) fill(c *policy.Case) {
 // putOff returns what policy decides about a recipient whom it has rejected in the Case c, if the
 // author is awaited. ok is false if the rejection stands.
 func (tx *transaction) putOff(a *ask, c policy.Case) (d policy.Disposition, ok bool) {
-	if tx.session.listen.own || !AwaitsAuthor(tx.run) {
+	if !tx.session.isIncoming() || !AwaitsAuthor(tx.run) {
 		return d, false
 	}
 	c.Author.Proof = policy.Awaited

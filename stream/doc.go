@@ -8,7 +8,8 @@
 //	connect      server.go accepts the connection, counter.go counts it
 //	commands     session.go has the loop, command.go all verbs but these:
 //	MAIL         transaction.go, which also has the end of a transaction
-//	RCPT         recipient.go: policy decides, then the recipient's server replies
+//	RCPT         recipient.go: policy decides, then the recipient's server replies;
+//	             provenance.go finds settings and route by who the client is
 //	DATA         pump.go reads octets into a message.go, holds them in its window.go and
 //	             passes them to the modules of package filter; header.go reads the header
 //	end of data  deliver.go: judge.go asks policy for each recipient, the destinations get

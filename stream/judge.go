@@ -132,7 +132,7 @@ func sameCase(a, b *recipient, perDomain bool) bool {
 func (tx *transaction) caseFor(stage policy.Stage, scope *policy.Scope) policy.Case {
 	s := tx.session
 	c := policy.Case{
-		Stage: stage, Scope: scope,
+		Stage: stage, Scope: scope, Provenance: s.info.Provenance,
 		Sender: mailbox(tx.mail.From), Peer: s.info.Peer.Addr(), PTR: s.info.PTR, Helo: s.helo,
 	}
 	tx.message.authorship.fill(&c)

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"sluice/filter"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -45,7 +44,7 @@ func (s *Server) Deliver(ctx context.Context, from, to policy.Mailbox, message [
 		return wire.ReplyShutdown.With(hostname)
 	}
 	near, far := net.Pipe()
-	s.start(&Listener{own: true}, ownSide{far})
+	s.start(&Listener{provenance: policy.Provenance{Direction: policy.OwnMail}}, ownSide{far})
 	s.serving.Done()
 	c := &ownConn{Conn: near}
 	defer c.writing.Wait()
@@ -123,11 +122,3 @@ type ownSide struct{ net.Conn }
 
 func (ownSide) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
 func (ownSide) LocalAddr() net.Addr  { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
-
-// chain returns the modules that inspect the session's mail: none for our own.
-func (s *session) chain(setup *Setup) *filter.Chain {
-	if s.listen.own {
-		return nil
-	}
-	return setup.Chain
-}

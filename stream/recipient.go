@@ -1,7 +1,6 @@
 package stream
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -155,19 +154,8 @@ func (tx *transaction) ask(asks []ask, arg []byte) ask {
 		a.reply = wire.ReplyForParse(err)
 		return a
 	}
-	a.scope = tx.setup.Policy.Scope(mailbox(a.given))
-	a.tenant = a.scope.Tenant
-	if tx.session.listen.own {
-		a.scope = a.scope.Unfiltered()
-	} else {
-		a.personal = tx.setup.Policy.Personal(mailbox(a.given), mailbox(tx.mail.From), tx.session.info.Peer.Addr())
-	}
-	if to, is := tx.setup.Policy.Alias(mailbox(a.given)); is {
-		a.To = wire.PathOf(to.Local, to.Domain)
-		if !tx.mail.SMTPUTF8 && a.To.NeedsUTF8() {
-			a.reply = wire.ReplyNeedsUTF8 // RFC 6531 section 3.4: it must not be sent to a server
-			return a
-		}
+	if tx.place(&a); a.reply.Code != 0 {
+		return a
 	}
 	if a.scope.Postmaster() {
 		tx.adoptScope(asks, &a)
@@ -184,17 +172,12 @@ func (tx *transaction) ask(asks []ask, arg []byte) ask {
 			return a
 		}
 	}
-	a.route = tx.routeFor(a.To)
 	switch {
-	case a.route == nil:
-		a.reply = wire.ReplyRelayDenied
-		return a
 	case len(tx.to)+len(asks) >= tx.setup.Limits.Recipients, tx.session.unknown >= tx.setup.Limits.Unknown:
 		a.reply = wire.ReplySeparately
 	case a.route.MaxMessage > 0 && tx.mail.Size > a.route.MaxMessage:
 		a.reply = wire.ReplyTooBig(a.route.MaxMessage)
 	}
-	a.tenant = cmp.Or(a.scope.Tenant, a.route.Tenant)
 	return a
 }
 

@@ -20,6 +20,7 @@ import (
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/internal/hostaddr"
+	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/upstream"
 	"sluice/stream/wire"
@@ -87,7 +88,7 @@ type Listener struct {
 	// Proxy lists the peers that may connect, with a PROXY header; empty: all may, without one.
 	Proxy []netip.Prefix
 
-	own bool // its sessions are our own, see Server.Deliver
+	provenance policy.Provenance // with which its sessions begin
 }
 
 // init prepares, at its first call, everything that sessions share.
@@ -196,7 +197,7 @@ func (s *Server) start(l *Listener, c net.Conn) {
 	s.budget.limit.Store(setup.Limits.Memory)
 	ss := &session{
 		server: s, listen: l, conn: conn.New(c), setup: setup, began: time.Now(),
-		info:  filter.Session{ID: newID(), Peer: addrPort(c.RemoteAddr())},
+		info:  filter.Session{ID: newID(), Peer: addrPort(c.RemoteAddr()), Provenance: l.provenance},
 		local: addrPort(c.LocalAddr()),
 	}
 	s.mu.Lock()
@@ -226,7 +227,7 @@ func (s *session) admit() bool {
 	peer := s.info.Peer.Addr()
 	s.net = filter.CustomerNet(peer).String()
 	s.info.Hidden = s.server.balancers.hide(peer)
-	s.exempt = s.info.Hidden || s.listen.own || filter.Within(s.setup.Limits.Exempt, peer)
+	s.exempt = s.info.Hidden || s.direction() == policy.OwnMail || filter.Within(s.setup.Limits.Exempt, peer)
 	if refusal := s.server.count.enter(&s.setup.Limits, countedAs(peer), s.exempt); refusal.Code != 0 {
 		s.turnAway(refusal)
 		return false

@@ -93,7 +93,7 @@ func (s *session) greet() bool {
 	s.visit.Connect(s.server.ctx, s.info) // look-ups begin; RCPT waits for them
 	// There is no delay in shadow mode. As the recipients are not known yet, only the shadow mode
 	// of the whole installation counts here.
-	if d := s.setup.BannerDelay; d > 0 && !s.listen.own && !s.setup.Policy.Shadow(nil, nil) {
+	if d := s.setup.BannerDelay; d > 0 && s.listen.provenance == (policy.Provenance{}) && !s.setup.Policy.Shadow(nil, nil) {
 		s.conn.SetReadDeadline(time.Now().Add(d))
 		_ = s.conn.Fill(&s.in)
 	}

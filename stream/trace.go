@@ -45,7 +45,7 @@ func appendField(b []byte, name, sep string, words ...string) []byte {
 // Received has no "for" unless the operator wants it, as it may reveal one recipient to another.
 func (tx *transaction) appendTrace(b []byte, g *group, judged bool) []byte {
 	s := tx.session
-	if s.listen.own { // our own message has all fields that it needs
+	if s.direction() == policy.OwnMail { // our own message has all fields that it needs
 		return b
 	}
 	words := append(make([]string, 0, 8),

@@ -1,0 +1,51 @@
+package stream
+
+import (
+	"cmp"
+
+	"sluice/filter"
+	"sluice/policy"
+	"sluice/stream/wire"
+)
+
+// A session's policy.Provenance is in its filter.Session. It chooses the chain of modules, and the
+// settings and the route of each recipient.
+
+// direction returns which way the session's mail goes.
+func (s *session) direction() policy.Direction { return s.info.Provenance.Direction }
+
+// isIncoming reports whether the session's mail is judged by its recipients' settings and lists.
+func (s *session) isIncoming() bool { return s.direction() == policy.Incoming }
+
+// chain returns the modules that inspect the session's mail: none for our own.
+func (s *session) chain(setup *Setup) *filter.Chain {
+	if s.isIncoming() {
+		return setup.Chain
+	}
+	return nil
+}
+
+// place finds the scope, tenant and route of a recipient, and where its alias leads. It sets the
+// reply if the recipient cannot get the message.
+func (tx *transaction) place(a *ask) {
+	s, p := tx.session, tx.setup.Policy
+	a.scope = p.Scope(mailbox(a.given))
+	a.tenant = a.scope.Tenant
+	if s.isIncoming() {
+		a.personal = p.Personal(mailbox(a.given), mailbox(tx.mail.From), s.info.Peer.Addr())
+	} else {
+		a.scope = a.scope.Unfiltered()
+	}
+	if to, is := p.Alias(mailbox(a.given)); is {
+		a.To = wire.PathOf(to.Local, to.Domain)
+		if !tx.mail.SMTPUTF8 && a.To.NeedsUTF8() {
+			a.reply = wire.ReplyNeedsUTF8 // RFC 6531 section 3.4: it must not be sent to a server
+			return
+		}
+	}
+	if a.route = tx.routeFor(a.To); a.route == nil {
+		a.reply = wire.ReplyRelayDenied
+		return
+	}
+	a.tenant = cmp.Or(a.tenant, a.route.Tenant)
+}
