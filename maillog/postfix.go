@@ -126,8 +126,8 @@ func endFor(rec *stream.Record, to *stream.RecordRecipient) postfixEnd {
 	return e
 }
 
-// hasIt are the verdicts after which a server has the message.
-var hasIt = []stream.Verdict{stream.Delivered, stream.Diverted, stream.Quarantined, stream.Taken}
+// hasIt are the verdicts after which a server, or the vault, has the message.
+var hasIt = []stream.Verdict{stream.Delivered, stream.Diverted, stream.Quarantined, stream.Taken, stream.Spooled}
 
 // appendPostfixStatus writes relay= delay= delays=a/b/c/d dsn= status=. The four delays are for reading
 // the message, scanning, connecting, and sending it up to the reply.

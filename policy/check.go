@@ -40,6 +40,8 @@ func (b *builder) addRoute(path string, rt Route) {
 	switch {
 	case rt.Name == "":
 		b.fail(path, "needs domains, or a name by which rules send mail to it")
+	case b.byName[rt.Name].IsVault():
+		b.fail(path+".name", `with a vault, "vault" means the vault: give this route another name`)
 	case b.byName[rt.Name] != nil:
 		b.fail(path+".name", "another route has this name")
 	default:

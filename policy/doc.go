@@ -27,6 +27,8 @@
 //
 // A Scope also has the names and domains that others must not imitate (protected.go).
 //
+// Mail can be held and copied in the vault, which is a route without servers (vault.go).
+//
 // A server that an admin chose must be at a public address (route.go, public.go).
 //
 // The package does not deal with connections, messages or protocols. Its callers make replies from

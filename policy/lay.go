@@ -16,6 +16,7 @@ import (
 type rules struct {
 	byName map[string]rule
 	digest string
+	vault  bool // one of them names the vault as its route
 }
 
 func (r *rules) of(name string) rule {
@@ -45,6 +46,9 @@ func (b *builder) lay(before *Scope, tenant string, level *Level, path string) *
 	b.addContact(path+"contact", level.Contact)
 	sc.shadow = sc.shadow || level.Shadow
 	sc.soft = sc.soft || level.Soft
+	if level.Copies != nil {
+		sc.copies = *level.Copies
+	}
 	if level.SubjectMark != nil {
 		if sc.mark = *level.SubjectMark; strings.ContainsFunc(sc.mark, unicode.IsControl) {
 			b.fail(path+"subject_mark", "must be one line without control characters")
@@ -65,7 +69,7 @@ func (b *builder) lay(before *Scope, tenant string, level *Level, path string) *
 		sc.quarantine = atSender
 	default:
 		if sc.quarantine = b.byName[level.Quarantine]; sc.quarantine == nil {
-			b.fail(path+"quarantine", "no route has this name")
+			b.fail(path+"quarantine", errNoRoute(level.Quarantine))
 		}
 	}
 	layWord(b, &sc.ambiguity, level.Ambiguity, ambiguities, path+"ambiguity", errAmbiguity)
@@ -160,7 +164,7 @@ func (b *builder) layRule(r *rule, set RuleSetting, quarantine *Route, path stri
 	}
 	if set.Route != "" {
 		if r.route = b.byName[set.Route]; r.route == nil {
-			b.fail(path+".route", "no route has this name")
+			b.fail(path+".route", errNoRoute(set.Route))
 		}
 	}
 	if set.Off != nil {
@@ -179,6 +183,8 @@ func (b *builder) layRule(r *rule, set RuleSetting, quarantine *Route, path stri
 			b.fail(path+".action", ErrAction.Error())
 		case r.action == Divert && set.Route == "":
 			b.fail(path+".route", "divert needs the name of a route")
+		case r.action == Divert && r.route.IsVault():
+			b.fail(path+".route", "the vault takes only quarantined mail: use action: quarantine")
 		case r.action == Quarantine && set.Route == "" && quarantine == nil:
 			b.fail(path+".action", errNowhere)
 		}
@@ -196,6 +202,7 @@ func (r *rules) sum() {
 	h := sha256.New()
 	for _, name := range slices.Sorted(maps.Keys(r.byName)) {
 		one := r.byName[name]
+		r.vault = r.vault || one.route.IsVault()
 		switch {
 		case one == rule{}:
 		case one.off && strings.HasPrefix(name, userPrefix) && name != RuleUserFailed: // as if it were not there
@@ -274,6 +281,9 @@ func (b *builder) intern(sc *Scope) *Scope {
 	}
 	if d := sc.values.Digest; d.At != nil || d.Zone != "" || d.To != "" {
 		fmt.Fprintf(h, " digest %t %q %q %q", d.At == nil, d.At, d.Zone, d.To)
+	}
+	if sc.copies {
+		fmt.Fprint(h, " copies")
 	}
 	if sc.postmaster {
 		fmt.Fprint(h, " postmaster")

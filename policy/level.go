@@ -31,9 +31,11 @@ type Level struct {
 	// Contact is for senders of refused mail: an address of the operator's, or a page. Below
 	// the global level it has precedence over Route.Contact.
 	Contact string
-	// Quarantine names the route for quarantined mail, or is AtSender. If it is empty at all
-	// levels, such mail is deferred.
+	// Quarantine names the route for quarantined mail, or is AtSender or InVault. If it is empty at
+	// all levels, such mail is deferred.
 	Quarantine string
+	// Copies has the vault keep a copy of delivered mail. Nil: as the level before, or none.
+	Copies *bool
 	// Rules changes what individual rules do, by rule name ("literal.gtube"). Other rules do what
 	// their modules say.
 	Rules map[string]RuleSetting

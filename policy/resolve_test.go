@@ -26,6 +26,7 @@ func TestEachSettingChangesTheID(t *testing.T) {
 		"SubjectMark":           {SubjectMark: new("[x]")},
 		"Contact":               {Contact: "https://y.test/help"},
 		"Quarantine":            {Quarantine: "q"},
+		"Copies":                {Copies: new(true)},
 		"Rules":                 {Rules: map[string]RuleSetting{"a.b": {Score: points(1)}}},
 		"UserRules":             {UserRules: []UserRule{{Name: "a", When: "size > 1", Action: &reject}}},
 		"Allow":                 {Allow: list},

@@ -32,6 +32,7 @@ type Scope struct {
 	domains     *[]string // of the tenant; filled after the tenants are laid
 	shadow      bool
 	soft        bool
+	copies      bool
 
 	postmaster    bool   // see Snapshot.Scope
 	forPostmaster *Scope // for a domain: the Scope of its postmaster
@@ -60,7 +61,7 @@ func (sc *Scope) ID() string { return sc.id }
 func (sc *Scope) Postmaster() bool { return sc != nil && sc.postmaster }
 
 // Unfiltered returns a Scope of the same tenant that filters nothing, for our own mail.
-func (sc *Scope) Unfiltered() *Scope { return &Scope{Tenant: sc.Tenant} }
+func (sc *Scope) Unfiltered() *Scope { return &Scope{Tenant: sc.Tenant, copies: sc.copies} }
 
 // Attachments returns the setting for the module that judges attachments. If there is none, it
 // returns struct{}{} instead of nil, so that Finding.Only can name the recipients without a

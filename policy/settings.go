@@ -33,6 +33,8 @@ type Settings struct {
 	// of a tenant ("": of no tenant). It must be impossible to guess. Nil, or an empty word:
 	// such mail is not marked.
 	ReleaseWord func(tenant string) string
+	// Vault is set if there is a vault, which Level.Quarantine and rules can then name (InVault).
+	Vault bool
 	// Incomplete is set while people's changes may be missing from these settings.
 	Incomplete bool
 }

@@ -34,7 +34,7 @@ func (s *Snapshot) Route(domain string) *Route { return s.domains.find(domain) }
 // changed.
 func (s *Snapshot) Routes() []*Route { return s.routes }
 
-// RouteNamed returns the route of that name, or nil.
+// RouteNamed returns the route of that name, or nil. That of the vault is not among Routes.
 func (s *Snapshot) RouteNamed(name string) *Route { return s.byName[name] }
 
 // Shadow reports whether mail for recipients of sc on rt (nil: not known yet) is in shadow
@@ -92,6 +92,7 @@ func New(settings Settings) (*Snapshot, error) {
 		opaques:  make(map[string]*Opaque),
 		programs: make(map[string]compiled),
 	}
+	b.addVault(&settings)
 	for i := range settings.Routes {
 		b.addRoute(index("routes", i), settings.Routes[i])
 	}

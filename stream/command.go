@@ -84,6 +84,9 @@ func (s *session) capabilities() wire.Reply {
 		ext |= offer.Ext & wire.RequireTLS
 	}
 	s.offered = ext
+	if s.listen.sending != nil {
+		s.offered |= ownExtensions
+	}
 	lines := []byte(s.setup.Hostname + "\nPIPELINING\nSIZE ")
 	lines = strconv.AppendInt(lines, offer.Size, 10)
 	lines = append(lines, "\n8BITMIME\nENHANCEDSTATUSCODES"...)

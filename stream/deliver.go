@@ -46,6 +46,7 @@ func (tx *transaction) end() {
 	if tx.noted {
 		tx.settleNotes(r.Class())
 	}
+	s.listen.sending.report(tx.message.outcomes)
 	if r.Code == 0 {
 		s.closing = true
 		tx.close()
@@ -308,6 +309,9 @@ func (tx *transaction) outcomeOf(g *group, r wire.Reply) outcome {
 	if verdict == Delivered && tx.setup.Local.has(g.route) {
 		verdict = Taken
 	}
+	if verdict == Delivered && r == wire.ReplySpooled {
+		verdict = Spooled
+	}
 	return outcome{reply: r, verdict: verdict, action: g.d.Action}
 }
 
@@ -389,7 +393,8 @@ func (tx *transaction) combineReplies() {
 
 // confirm is the only function that replies to a message with a 2xx (I1). Each recipient must have
 // a 2xx from a destination, at this attempt or an earlier one, or policy must have said explicitly
-// that the message is discarded.
+// that the message is discarded. A destination is a server or, where the operator has chosen that,
+// the vault, whose 2xx means that most stores have the sealed message.
 func (tx *transaction) confirm() {
 	r, verdict := wire.ReplyAccepted, Discarded
 	for _, o := range tx.message.outcomes {
@@ -397,8 +402,8 @@ func (tx *transaction) confirm() {
 			panic("confirmation without a 2xx")
 		}
 		switch {
-		case verdict == Delivered, verdict == Taken:
-		case o.verdict == Delivered, o.verdict == Taken:
+		case verdict == Delivered, verdict == Taken, verdict == Spooled:
+		case o.verdict == Delivered, o.verdict == Taken, o.verdict == Spooled:
 			// Take the reply of the recipients' own server, not that of a quarantine.
 			r, verdict = o.reply, o.verdict
 		case verdict == Discarded:

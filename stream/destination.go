@@ -67,14 +67,21 @@ func (tx *transaction) destination(rt *policy.Route) Destination {
 	return tx.serverOf(rt, tx.mail)
 }
 
-// serverOf returns the route's servers, or this process (Local), as the Destination for a
-// message with mail's reverse-path and parameters.
+// serverOf returns the route's servers, or what the Setup has in their place, as the Destination
+// for a message with mail's reverse-path and parameters.
 func (tx *transaction) serverOf(rt *policy.Route, mail wire.Mail) Destination {
 	s := tx.session
 	if l := tx.setup.Local; l.has(rt) {
 		return l.Open(&s.info, mail.From, tx.run)
 	}
-	return s.server.servers.Deliver(&tx.setup.Servers, rt, mail, tx.client)
+	if open := tx.setup.Destinations[rt.Name]; open != nil {
+		return open(tx.parcel(rt))
+	}
+	server := s.server.servers.Deliver(&tx.setup.Servers, rt, mail, tx.client)
+	if tx.setup.Wrap != nil && rt == tx.route {
+		return tx.setup.Wrap(tx.parcel(rt), server)
+	}
+	return server
 }
 
 // offerTo offers the message to dest for these recipients, and returns a reply to each. If
@@ -93,6 +100,11 @@ func (tx *transaction) offerTo(ctx context.Context, dest Destination, rcpts []wi
 
 // client describes the client for servers that want to know it (XCLIENT, PROXY).
 func (s *session) client() *upstream.Client {
+	if m := s.listen.sending; m != nil && m.Client != nil {
+		first := *m.Client
+		first.Net, first.Exempt = s.net, s.exempt
+		return &first
+	}
 	proto := "SMTP"
 	if s.esmtp {
 		proto = "ESMTP"

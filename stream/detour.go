@@ -73,7 +73,7 @@ func (tx *transaction) detourSubject(belongs func(d policy.Disposition) bool) Su
 // that named another server.
 func (tx *transaction) detoured(d policy.Disposition) policy.Disposition {
 	for i := range tx.to {
-		if tx.inShadow(tx.to[i].scope) {
+		if tx.inShadow(tx.to[i].scope) || tx.session.listen.sending != nil {
 			return d
 		}
 	}

@@ -39,6 +39,9 @@ func (tx *transaction) judgeHeader() bool {
 	m.headerRead = true
 	block := m.headerBlock()
 	m.facts = readHeader(block, tx.setup.Hostname)
+	if tx.session.listen.sending != nil { // fields in our name are ours
+		m.facts.forgedAuthres = nil
+	}
 	if slices.ContainsFunc(m.checked, func(r filter.Recipient) bool { return r.Scope.UserRules() }) {
 		m.block = bytes.Clone(block) // user rules may need it after it has been sent
 	}

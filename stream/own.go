@@ -39,44 +39,26 @@ func (s *Server) Deliver(ctx context.Context, from, to policy.Mailbox, message [
 	if err != nil || rcptErr != nil || to.IsNull() {
 		return wire.ReplyArgument
 	}
-	hostname := s.Setup().Hostname
-	if !s.mayServe(nil) {
-		return wire.ReplyShutdown.With(hostname)
+	m := Sending{
+		Mail: wire.Mail{From: mail, Size: -1, SMTPUTF8: mail.NeedsUTF8() || rcpt.NeedsUTF8()},
+		To:   []wire.Rcpt{{To: rcpt}}, Content: bytes.NewReader(message),
 	}
-	near, far := net.Pipe()
-	s.start(&Listener{provenance: policy.Provenance{Direction: policy.OwnMail}}, ownSide{far})
-	s.serving.Done()
-	c := &ownConn{Conn: near}
-	defer c.writing.Wait()
-	defer c.Close()
-	defer context.AfterFunc(ctx, func() { c.Close() })()
-
-	begin := append([]byte("MAIL FROM:"), mail.AppendTo(nil)...)
 	if bytes.ContainsFunc(message, func(r rune) bool { return r >= utf8.RuneSelf }) {
-		begin = append(begin, " BODY=8BITMIME"...)
+		m.Mail.Body = wire.Body8BitMIME
 	}
-	if mail.NeedsUTF8() || rcpt.NeedsUTF8() {
-		begin = append(begin, " SMTPUTF8"...)
+	replies, _ := s.Send(ctx, m) // a bytes.Reader does not fail
+	return replies[0]
+}
+
+// connectOwn begins a session with ourselves for m. It returns nil if the server has stopped.
+func (s *Server) connectOwn(m *Sending) *ownConn {
+	if !s.mayServe(nil) {
+		return nil
 	}
-	var stuffer wire.Stuffer
-	content := stuffer.Append(nil, message)
-	if !bytes.HasSuffix(content, []byte("\r\n")) {
-		content = append(content, "\r\n"...)
-	}
-	var r wire.Reply
-	for _, line := range [][]byte{
-		nil, // the greeting comes first
-		[]byte("EHLO " + hostname),
-		begin,
-		append([]byte("RCPT TO:"), rcpt.AppendTo(nil)...),
-		[]byte("DATA"),
-		append(content, '.'),
-	} {
-		if r = c.ask(line); r.Class() >= 4 {
-			break
-		}
-	}
-	return r
+	defer s.serving.Done()
+	near, far := net.Pipe()
+	s.start(&Listener{provenance: policy.Provenance{Direction: policy.OwnMail}, sending: m}, ownSide{far})
+	return &ownConn{Conn: near}
 }
 
 // ownPath converts a mailbox to a path. It returns an error if the path would not be valid.
@@ -94,11 +76,11 @@ type ownConn struct {
 	in      []byte
 }
 
-// ask sends a line, if it is not nil, and returns the reply, or ReplyLocal if none comes. It
+// ask sends a command, if it is not nil, and returns the reply, or ReplyLocal if none comes. It
 // reads while it writes, as a session that fails may reply before it has read everything.
-func (c *ownConn) ask(line []byte) wire.Reply {
-	if line != nil {
-		c.writing.Go(func() { _, _ = c.Write(append(line, "\r\n"...)) }) // after an error no reply comes
+func (c *ownConn) ask(command []byte) wire.Reply {
+	if command != nil {
+		c.writing.Go(func() { _, _ = c.Write(command) }) // after an error no reply comes
 	}
 	for {
 		r, n, err := wire.ParseReply(c.in)

@@ -17,8 +17,11 @@ func (s *session) direction() policy.Direction { return s.info.Provenance.Direct
 // isIncoming reports whether the session's mail is judged by its recipients' settings and lists.
 func (s *session) isIncoming() bool { return s.direction() == policy.Incoming }
 
-// chain returns the modules that inspect the session's mail: none for our own.
+// chain returns the modules that inspect the session's mail. Our own has those of its Sending.
 func (s *session) chain(setup *Setup) *filter.Chain {
+	if m := s.listen.sending; m != nil {
+		return m.Chain
+	}
 	if s.isIncoming() {
 		return setup.Chain
 	}
@@ -34,7 +37,7 @@ func (tx *transaction) place(a *ask) {
 	if s.isIncoming() {
 		a.personal = p.Personal(mailbox(a.given), mailbox(tx.mail.From), s.info.Peer.Addr())
 	} else {
-		a.scope = a.scope.Unfiltered()
+		a.scope = s.listen.sending.scope(a.scope)
 	}
 	if to, is := p.Alias(mailbox(a.given)); is {
 		a.To = wire.PathOf(to.Local, to.Domain)

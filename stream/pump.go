@@ -183,7 +183,11 @@ func (tx *transaction) scan(pieces [][]byte) {
 // checkSize refuses a message that has become too large.
 func (tx *transaction) checkSize() {
 	m := tx.message
-	if limit := tx.route.Largest(tx.setup.Limits.MaxMessage); m.size > limit && (m.state != draining || m.discard) {
+	size := m.size
+	if tx.session.listen.sending != nil { // it may have our header fields already
+		size -= wire.MaxTrace
+	}
+	if limit := tx.route.Largest(tx.setup.Limits.MaxMessage); size > limit && (m.state != draining || m.discard) {
 		m.discard = false // a message that is too large gets no 250
 		tx.refuse(wire.ReplyTooBig(limit), Rejected, "data", "smtp.size")
 	}

@@ -92,6 +92,7 @@ const (
 	Held             Verdict = "held" // the sender keeps it until a person releases it
 	Discarded        Verdict = "discarded"
 	Taken            Verdict = "taken"     // by this process itself (Local)
+	Spooled          Verdict = "spooled"   // it waits in the vault for its server (Setup.Wrap)
 	Aborted          Verdict = "aborted"   // the sender left, or sent RSET, before the end of data
 	NoMessage        Verdict = "nomessage" // the session ended before MAIL
 )
@@ -195,7 +196,10 @@ func (tx *transaction) recordJudgement(r *Record) {
 		default:
 			one.Verdict, one.Rule = r.Verdict, cmp.Or(tx.ended.rule, j.d.Rule)
 		}
-		if one.Verdict == Held || one.Verdict == Quarantined || one.Released && one.Verdict == Delivered {
+		if j.d.Route.IsVault() || tx.session.listen.sending != nil { // the vault lists it, and can erase it
+			continue
+		}
+		if one.Verdict == Held || one.Verdict == Quarantined || one.Released && (one.Verdict == Delivered || one.Verdict == Spooled) {
 			r.Hold, r.HeaderFrom, r.Subject = m.holdKey(), m.label.from, m.label.subject
 		}
 	}

@@ -34,7 +34,8 @@ type origin struct {
 func (tx *transaction) identify() {
 	m := tx.message
 	header := same.Sum(m.head)
-	if m.facts.identity.HasID && m.headerWasRead() {
+	// A message that we deliver later differs from the attempt that brought it only in our fields.
+	if m.facts.identity.HasID && m.headerWasRead() && tx.session.listen.sending == nil {
 		header = m.facts.identity.Sum
 	}
 	tx.claim.identity = identity{tx.tenant, same.Identify(tx.mail.From, header, m.bodySum()), tx.findOrigin()}

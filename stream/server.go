@@ -89,6 +89,7 @@ type Listener struct {
 	Proxy []netip.Prefix
 
 	provenance policy.Provenance // with which its sessions begin
+	sending    *Sending          // the message of a session with ourselves; else nil
 }
 
 // init prepares, at its first call, everything that sessions share.

@@ -20,6 +20,13 @@ type Setup struct {
 	Chain  *filter.Chain    // nil: no modules
 	Local  *Local           // takes the mail of some recipients in this process; nil: of none
 
+	// Destinations has, by the name of a route, what takes that route's mail in place of servers.
+	Destinations map[string]func(*Parcel) Destination
+	// Wrap returns what stands in for the recipients' own server: server itself, or a Destination
+	// that uses it. One that confirms a message which the server does not have yet replies with
+	// wire.ReplySpooled. Nil: nothing does.
+	Wrap func(p *Parcel, server Destination) Destination
+
 	// Lookahead is the number of octets of a message that are held back, so that it can be judged
 	// before the server gets any of it. Negative: only the header.
 	Lookahead     int64

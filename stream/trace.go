@@ -91,9 +91,9 @@ func (tx *transaction) appendTrace(b []byte, g *group, judged bool) []byte {
 
 // tellsEnvelope reports whether the message gets header fields with its envelope. That is only for
 // a quarantine, and for a mailbox that gets it in place of the recipients: anywhere else the fields
-// would reveal recipients to each other.
+// would reveal recipients to each other. That includes the vault, which releases the message as it is.
 func tellsEnvelope(d policy.Disposition) bool {
-	return d.Action == policy.Quarantine || d.Action == policy.Divert && !d.Route.Recipient.IsNull()
+	return d.Action == policy.Quarantine && !d.Route.IsVault() || d.Action == policy.Divert && !d.Route.Recipient.IsNull()
 }
 
 // shared returns the part of the decision and of the findings that holds for all recipients

@@ -142,15 +142,24 @@ func (tx *transaction) closeDestination() {
 // outcomeForModules returns the part of a record that modules may get.
 func outcomeForModules(r *Record) filter.Outcome {
 	o := filter.Outcome{
-		Verdict: string(r.Verdict), Rule: r.Rule, Score: r.Score, Threshold: r.Threshold, Tagged: r.Tagged, Shadow: r.Shadow,
+		Verdict: r.Verdict.forModules(), Rule: r.Rule, Score: r.Score, Threshold: r.Threshold, Tagged: r.Tagged, Shadow: r.Shadow,
 		Findings: r.Findings,
 	}
 	for _, to := range r.Recipients {
-		one := filter.RecipientOutcome{To: to.To, Verdict: string(to.Verdict), Unknown: to.Unknown, Released: to.Released}
+		one := filter.RecipientOutcome{To: to.To, Verdict: to.Verdict.forModules(), Unknown: to.Unknown, Released: to.Released}
 		one.Verdict = cmp.Or(one.Verdict, o.Verdict)
 		o.Recipients = append(o.Recipients, one)
 	}
 	return o
+}
+
+// forModules returns the verdict as modules get it. They judge senders, and mail that waits for its
+// server says the same about its sender as delivered mail.
+func (v Verdict) forModules() string {
+	if v == Spooled {
+		v = Delivered
+	}
+	return string(v)
 }
 
 // The largest capacity with which a slice is kept for the next use. Most messages need less. Each

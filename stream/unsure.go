@@ -43,7 +43,12 @@ func (tx *transaction) deferDoubtfulOutcomes() {
 // decideCase returns what policy decides, but defers instead of a final decision that may be due to
 // something we could not find out: people's changes, or the client's host name.
 func (tx *transaction) decideCase(c *policy.Case) policy.Disposition {
+	own := tx.session.listen.sending
+	c.Findings = own.heeded(c.Findings)
 	d := tx.setup.Policy.Decide(c)
+	if own != nil {
+		d = own.deliverOrRefuse(d)
+	}
 	if d.Action != policy.Reject && d.Action != policy.Discard {
 		return d
 	}

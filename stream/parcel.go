@@ -1,0 +1,76 @@
+package stream
+
+import (
+	"slices"
+	"time"
+
+	"sluice/filter"
+	"sluice/policy"
+	"sluice/stream/upstream"
+	"sluice/stream/wire"
+)
+
+// A Parcel describes one message to a Destination that needs more than its octets: one of
+// Setup.Destinations, or what Setup.Wrap returns. The fields do not change. Run and the methods may
+// be used only during the Destination's methods, and not in Late: the transaction has ended by then.
+type Parcel struct {
+	ID     string    // of the message, as in the log
+	Began  time.Time // at MAIL
+	Policy *policy.Snapshot
+	Route  *policy.Route // that the Destination serves
+	Tenant string        // of all recipients
+	Mail   wire.Mail
+	// Session and Client describe who sends the message: as modules see it, and as servers are told.
+	Session *filter.Session
+	Client  *upstream.Client
+	// Run has what modules have published, such as who is proved to have sent the message. It is
+	// complete from Commit on.
+	Run *filter.Run
+	// Sending is the argument of Server.Send if the message is our own, and else nil.
+	Sending *Sending
+
+	tx *transaction
+}
+
+// An Addressee is one recipient of a Parcel, with what policy has decided for it.
+type Addressee struct {
+	Given       wire.Path // as the sender named it: perhaps an alias
+	Scope       *policy.Scope
+	Disposition policy.Disposition
+	Findings    []policy.Finding
+}
+
+// parcel describes the message to the Destination of a route.
+func (tx *transaction) parcel(rt *policy.Route) *Parcel {
+	return &Parcel{
+		ID: tx.id, Began: tx.began, Policy: tx.setup.Policy, Route: rt, Tenant: tx.tenant, Mail: tx.mail,
+		Session: &tx.session.info, Client: tx.client, Run: tx.run, Sending: tx.session.listen.sending, tx: tx,
+	}
+}
+
+// Addressee returns what is known about a recipient whom the Destination has accepted. Disposition
+// and Findings are provisional in Write, final in Commit, and may be zero before. The Addressee is
+// zero until the sender has been told that the recipient is accepted.
+func (p *Parcel) Addressee(to wire.Path) Addressee {
+	tx, m := p.tx, p.tx.message
+	i := slices.IndexFunc(tx.to, func(r recipient) bool { return r.To.Same(to) })
+	if i < 0 {
+		return Addressee{}
+	}
+	r := &tx.to[i]
+	a := Addressee{Given: tx.asked[r.asked].To, Scope: r.scope}
+	if m.decided {
+		a.Disposition = m.judgements[i].d
+		a.Findings = slices.DeleteFunc(slices.Concat(m.findings, r.found, m.judgements[i].added),
+			func(f policy.Finding) bool { return !tx.concerns(f, i) })
+	}
+	return a
+}
+
+// Label returns what lists show of the message: From and Subject as a mail program shows them, with
+// at most 200 characters each, and the author that policy has judged. Call it in Commit.
+func (p *Parcel) Label() (from, subject string, author policy.Author) {
+	p.tx.readLabel()
+	m := p.tx.message
+	return m.label.from, m.label.subject, m.authorship.author
+}

@@ -1,0 +1,200 @@
+package stream
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"slices"
+	"strconv"
+
+	"sluice/filter"
+	"sluice/policy"
+	"sluice/stream/upstream"
+	"sluice/stream/wire"
+)
+
+// A Sending is a message that this installation delivers itself, with its envelope.
+type Sending struct {
+	// Mail is passed on to the server. Its Size is -1 if that is not known.
+	Mail wire.Mail
+	To   []wire.Rcpt
+	// Client is who once sent the message to us, for servers that want to know it. Nil: we did.
+	Client *upstream.Client
+	// Content has the header and the body, without stuffed dots.
+	Content io.Reader
+	// Counted sends it like a message that came by BDAT: a server that supports BDAT gets bare CR
+	// and LF unchanged, and no line end is added.
+	Counted bool
+
+	// Chain has the modules that inspect the message; nil: none. Their findings are judged by the
+	// recipients' settings of rules, without scores, lists and user rules. The message then goes to
+	// the recipients' own server unchanged, or is refused: a rule that would send it elsewhere or
+	// discard it rejects it.
+	Chain *filter.Chain
+	// Heeds reports whether a finding counts. Nil: all do.
+	Heeds func(policy.Finding) bool
+	// Released tells the log that a person has released the message.
+	Released bool
+	// Note is for Destinations, which get it in their Parcel.
+	Note any
+
+	ended chan []outcome // gets the recipients' outcomes before the reply to the end of data is sent
+}
+
+// sendSize is how much content is read and sent at a time: 64 KiB. With maxChunks that is enough
+// for more than 1 GiB.
+const sendSize = 64 << 10
+
+// Send delivers a message as Deliver does, but reads it as it goes, and returns a reply for each
+// recipient. Recipients who cannot share a transaction with the first get 452 4.5.3. An error is
+// that of m.Content: then no server has got the end of data (I2), and the replies are 4xx.
+//
+// Send does not return while it reads m.Content, so a Read that waits must end with ctx.
+func (s *Server) Send(ctx context.Context, m Sending) ([]wire.Reply, error) {
+	all := func(r wire.Reply) []wire.Reply { return slices.Repeat([]wire.Reply{r}, len(m.To)) }
+	hostname := s.Setup().Hostname
+	m.ended = make(chan []outcome, 1)
+	c := s.connectOwn(&m)
+	if c == nil {
+		return all(wire.ReplyShutdown.With(hostname)), nil
+	}
+	defer c.writing.Wait()
+	defer c.Close()
+	defer context.AfterFunc(ctx, func() { c.Close() })()
+
+	for _, line := range [][]byte{nil /* the greeting comes first */, []byte("EHLO " + hostname + "\r\n"), m.Mail.AppendTo(nil, ownExtensions)} {
+		if r := c.ask(line); r.Class() >= 4 {
+			return all(r), nil
+		}
+	}
+	replies := make([]wire.Reply, len(m.To))
+	var accepted []wire.Path // as in transaction.to, unless two are aliases of one mailbox
+	for i, to := range m.To {
+		if replies[i] = c.ask(to.AppendTo(nil, ownExtensions)); replies[i].Class() == 2 {
+			accepted = append(accepted, to.To)
+		}
+	}
+	if len(accepted) == 0 {
+		return replies, nil
+	}
+	last, err := c.sendContent(m.Content, m.Counted)
+	var each []outcome
+	select {
+	case each = <-m.ended:
+	default:
+	}
+	n := 0
+	for i := range replies {
+		if replies[i].Class() != 2 {
+			continue
+		}
+		// One reply cannot say that only some have the message, or that only some are refused.
+		if replies[i] = last; last.Class() == 4 && len(each) == len(accepted) && len(each) > 1 && each[n].reply.Code != 0 {
+			replies[i] = each[n].reply
+		}
+		n++
+	}
+	return replies, err
+}
+
+// ownExtensions are offered to our own sessions, whatever all servers together support: what the
+// recipient's server lacks shows when it is asked.
+const ownExtensions = wire.Size | wire.EightBitMIME | wire.SMTPUTF8 | wire.DSN | wire.RequireTLS | wire.Chunking
+
+// sendContent sends a message, and returns the reply to its end. After an error of content it sends
+// no end of data.
+func (c *ownConn) sendContent(content io.Reader, counted bool) (wire.Reply, error) {
+	if !counted {
+		if r := c.ask([]byte("DATA\r\n")); r.Class() != 3 {
+			return r, nil
+		}
+	}
+	var piece bytes.Buffer
+	if counted {
+		for {
+			piece.Reset()
+			n, err := piece.ReadFrom(io.LimitReader(content, sendSize))
+			if err != nil {
+				return wire.ReplyLocal, err
+			}
+			command := strconv.AppendInt([]byte("BDAT "), n, 10)
+			if n < sendSize {
+				command = append(command, " LAST"...)
+			}
+			if r := c.ask(slices.Concat(command, []byte("\r\n"), piece.Bytes())); n < sendSize || r.Class() != 2 {
+				return r, nil
+			}
+		}
+	}
+	var failed error
+	c.writing.Go(func() {
+		if failed = c.writeData(content); failed != nil {
+			c.Close()
+		}
+	})
+	r := c.ask(nil)
+	if r.Class() != 2 {
+		c.Close() // the session may have stopped reading
+	}
+	c.writing.Wait()
+	return r, failed
+}
+
+// writeData writes content with stuffed dots, and the end of data. It returns only errors of
+// content: after one of the connection, no reply comes.
+func (c *ownConn) writeData(content io.Reader) error {
+	var stuffer wire.Stuffer
+	var stuffed []byte
+	piece := make([]byte, sendSize)
+	for {
+		n, err := content.Read(piece)
+		stuffed = stuffer.Append(stuffed[:0], piece[:n])
+		switch {
+		case err == io.EOF:
+			if !stuffer.AtLineStart() {
+				stuffed = append(stuffed, "\r\n"...)
+			}
+			stuffed = append(stuffed, terminator...)
+		case err != nil:
+			return err
+		}
+		if _, broken := c.Write(stuffed); broken != nil || err != nil {
+			return nil
+		}
+	}
+}
+
+// scope returns the policy by which m is judged for recipients with the policy sc.
+func (m *Sending) scope(sc *policy.Scope) *policy.Scope {
+	if m == nil || m.Chain == nil {
+		return sc.Unfiltered()
+	}
+	return sc.OnlyRules()
+}
+
+// heeded returns the findings that count. m is nil for mail that is not our own.
+func (m *Sending) heeded(findings []policy.Finding) []policy.Finding {
+	if m == nil || m.Heeds == nil {
+		return findings
+	}
+	return slices.DeleteFunc(slices.Clone(findings), func(f policy.Finding) bool { return !m.Heeds(f) })
+}
+
+// deliverOrRefuse returns d with an action that leaves m as it is, or refuses it.
+func (m *Sending) deliverOrRefuse(d policy.Disposition) policy.Disposition {
+	switch {
+	case d.Held, d.Action.Reroutes(), d.Action == policy.Discard:
+		d.Action, d.Route, d.Held = policy.Reject, nil, false
+	case d.Action == policy.Tag:
+		d.Action, d.Mark = policy.Deliver, ""
+	}
+	d.Released = m.Released && !d.Refuses()
+	return d
+}
+
+// report passes the recipients' outcomes to Send. m is nil for mail that is not our own.
+func (m *Sending) report(outcomes []outcome) {
+	if m != nil {
+		m.ended <- slices.Clone(outcomes) // a Sending has one transaction
+	}
+}
