@@ -208,12 +208,7 @@ func (r *Resolver) LookupTLSA(ctx context.Context, host string, port uint16) (re
 	if a.failed() {
 		return nil, false, a.err
 	}
-	for _, rr := range a.records {
-		if t, is := rr.(*dns.TLSA); is {
-			records = append(records, TLSA{t.Usage, t.Selector, t.MatchingType, strings.ToLower(t.Certificate)})
-		}
-	}
-	return records, a.authentic, nil
+	return a.tlsa(), a.authentic, nil
 }
 
 // IsNotFound reports whether err means that there is no such name or no such record.

@@ -1,7 +1,8 @@
 // Package dns is the program's only resolver, with its only cache: for the servers of routes,
 // the host names of clients, and all modules.
 //
-// lookup.go has the look-ups. All go through Resolver.lookup (resolver.go), which answers from
+// lookup.go has the look-ups, and delivery.go those for outgoing mail.
+// All go through Resolver.lookup (resolver.go), which answers from
 // the cache (cache.go) if it can. Otherwise it asks one server, and after a pause the next one
 // as well (exchange.go). Look-ups of the same name share one question (flight.go). answer.go
 // reads the answers. system.go reads /etc/resolv.conf and /etc/hosts. health.go knows which
