@@ -99,6 +99,7 @@ const (
 	TLSMay                   // STARTTLS if it works, else clear text
 	TLSPin                   // STARTTLS with a certificate whose key is in Pins
 	TLSDANE                  // STARTTLS as the domain's TLSA records say
+	TLSAuto                  // for outgoing mail: DANE if the host has it, else MTA-STS, else TLSMay
 )
 
 // Identity is the way in which a server learns the client's address.

@@ -17,6 +17,8 @@ const (
 	VoteRegister = 17 // reports: a vote on a campaign
 	KeptRegister = 18 // internal/kept: the latest stamp, and marks that show whether Redis was emptied
 
+	PolicyRegister = 40 // internal/mtasts: a domain's MTA-STS policy
+
 	ToldRegister = 48 // quarantine: what earlier digests have listed
 )
 

@@ -13,10 +13,11 @@ import (
 // A request says for whom a session is needed, and how long to wait for it.
 type request struct {
 	settings *Settings
-	client   *Client   // nil: ourselves
-	probe    bool      // there is no mail; it does not wait for a slot
-	deadline time.Time // for all of it
-	dialling time.Time // when the connection attempts must be over; zero: there was none yet
+	client   *Client     // nil: ourselves
+	far      *farRequest // nil: incoming mail
+	probe    bool        // there is no mail; it does not wait for a slot
+	deadline time.Time   // for all of it
+	dialling time.Time   // when the connection attempts must be over; zero: there was none yet
 }
 
 // Reasons why a host gave no connection.
@@ -33,6 +34,9 @@ var (
 // chosen from. domain is the recipient's, for routes by MX. Any error is a *wire.ReplyError. The
 // end of ctx ends the session. The caller must call release or abort after use.
 func (p *Servers) acquire(ctx context.Context, rt *policy.Route, domain string, r request) (*session, *targetSet, error) {
+	if r.far != nil {
+		return p.relay.acquire(ctx, rt, r)
+	}
 	for {
 		set, err := p.targets(ctx, r.settings, rt, domain)
 		if err != nil {
@@ -72,6 +76,12 @@ func (p *Servers) tryGroup(ctx context.Context, pools []*pool, r *request) (u *s
 	var why *wire.ReplyError
 	var busy *pool
 	for _, pl := range pools {
+		if r.far != nil {
+			if pl, err = p.relay.demanded(ctx, pl, r); err != nil {
+				why = worse(why, err)
+				continue
+			}
+		}
 		switch u, err = p.try(ctx, pl, r); {
 		case err == nil, err == errRetired:
 			return u, true, err
@@ -85,7 +95,7 @@ func (p *Servers) tryGroup(ctx context.Context, pools []*pool, r *request) (u *s
 		}
 	}
 	switch {
-	case busy != nil && !r.probe && !r.client.mustNotWait(0):
+	case busy != nil && !r.probe && !r.client.mustNotWait(0) && !r.far.mustNotWait():
 		u, err = p.await(ctx, busy, r)
 		return u, true, err
 	case busy != nil:
@@ -158,13 +168,16 @@ func (p *Servers) connect(ctx context.Context, pl *pool, r *request) (*session, 
 		return u, nil
 	case kept != nil, ctx.Err() != nil:
 		fault.blame = blameNobody
-	case fault.result == dialTimeout && pl.health.heard.Load() > began.UnixNano():
+	case fault.result == dialTimeout && pl.voice().heard.Load() > began.UnixNano():
 		fault.blame = blameBusy // it served others meanwhile
 	}
 	switch {
 	case kept != nil:
 		return kept, nil
 	case fault.blame == blameBusy && pl.host.isFull():
+		if r.far != nil && isQuote(fault.Reply) {
+			r.far.refusal = &fault.ReplyError
+		}
 		return nil, errAllBusy
 	}
 	return nil, &fault.ReplyError
@@ -210,7 +223,7 @@ func (p *Servers) await(ctx context.Context, pl *pool, r *request) (*session, er
 // may follow, else closes it.
 func (p *Servers) release(u *session) {
 	now := p.now()
-	reusable := u.unbind() && u.reusable(now)
+	reusable := u.unbind() && u.reusable(now) && (u.open == nil || u.open.Load() <= relayKept)
 	u.on(released)
 	switch {
 	case u.pool.host.release(u, reusable, now):

@@ -35,11 +35,14 @@ func (p *Servers) dane(ctx context.Context, pl *pool) (*daneRecords, *dialError)
 	if pl.route.MX && !pl.secure {
 		return nil, insecure(errNoTLSA) // anybody could have named this host
 	}
-	records, secure, err := p.resolver.LookupTLSA(ctx, pl.name, pl.port)
+	records, secure, base, err := p.lookUpTLSA(ctx, pl)
 	if err != nil {
 		return nil, insecure(&lookupError{"TLSA", err})
 	}
 	d := &daneRecords{names: []string{pl.tls.ServerName}}
+	if base != pl.name {
+		d.names = []string{base, pl.tls.ServerName}
+	}
 	for _, r := range records {
 		if usable(r) {
 			d.usable = append(d.usable, r)
@@ -49,6 +52,16 @@ func (p *Servers) dane(ctx context.Context, pl *pool) (*daneRecords, *dialError)
 		return nil, insecure(errNoTLSA)
 	}
 	return d, nil
+}
+
+// lookUpTLSA returns the TLSA records of pl's host, whether they are authentic, and the name that has them.
+func (p *Servers) lookUpTLSA(ctx context.Context, pl *pool) (records []dns.TLSA, authentic bool, base string, err error) {
+	if p.relay != nil {
+		records, base, err = p.relay.resolver.LookupDANE(ctx, pl.name, pl.port)
+		return records, true, base, err
+	}
+	records, authentic, err = p.resolver.LookupTLSA(ctx, pl.name, pl.port)
+	return records, authentic, pl.name, err
 }
 
 // Certificate usages, selectors and matching types that SMTP knows (RFC 7672
@@ -88,6 +101,7 @@ func matches(r dns.TLSA, cert *x509.Certificate) bool {
 // config returns a copy of base with which TLS verifies the server by the records in d.
 func (d *daneRecords) config(base *tls.Config) *tls.Config {
 	cfg := base.Clone()
+	cfg.ServerName = d.names[0] // RFC 7672 section 8.1
 	cfg.InsecureSkipVerify = true
 	cfg.VerifyConnection = d.verify
 	return cfg

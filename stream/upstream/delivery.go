@@ -19,6 +19,7 @@ type Delivery struct {
 	route    *policy.Route
 	mail     wire.Mail
 	client   *Client
+	far      *farRequest // nil: incoming mail
 
 	session  *session    // nil: none at the moment
 	targets  *targetSet  // from which it was chosen
@@ -165,7 +166,7 @@ func (d *Delivery) connect(ctx context.Context, domain string, deadline time.Tim
 		return nil
 	}
 	u, set, err := d.servers.acquire(ctx, d.route, domain, request{
-		settings: d.settings, client: d.client, deadline: deadline,
+		settings: d.settings, client: d.client, far: d.far, deadline: deadline,
 	})
 	if err != nil {
 		d.replayed = true

@@ -23,30 +23,30 @@ const distrustSpan = 10 * time.Minute
 // dial opens a session to one of the addresses of the pool's host, before limited ends.
 // The end of ctx closes the session.
 func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*session, *dialError) {
-	addrs, err := p.addresses(limited, pl)
-	if err != nil {
-		dialled(pl.route.Name, dialDNS)
-		return nil, elsewhere(dialFault(dialDNS, wire.ReplyUnreachable, err))
+	addrs, fault := p.reachable(limited, pl, r)
+	if fault != nil {
+		p.dialled(pl.route.Name, fault.result)
+		return nil, elsewhere(fault)
 	}
 	dane, fault := p.dane(limited, pl)
 	if fault != nil {
-		dialled(pl.route.Name, fault.result)
+		p.dialled(pl.route.Name, fault.result)
 		return nil, elsewhere(fault)
 	}
 	var why *dialError
 	for _, addr := range addrs {
 		u, fault := p.dialOne(limited, pl, r, addr, dane, false)
 		if fault != nil && fault.result == dialTLS && pl.mayGoPlain() && !errors.Is(fault, errInjected) && limited.Err() == nil {
-			dialled(pl.route.Name, fault.result)
+			p.dialled(pl.route.Name, fault.result)
 			u, fault = p.dialOne(limited, pl, r, addr, dane, true)
 		}
 		if fault == nil {
-			dialled(pl.route.Name, dialOK)
+			p.dialled(pl.route.Name, dialOK)
 			pl.good.Store(&addr)
 			u.bind(ctx)
 			return u, nil
 		}
-		dialled(pl.route.Name, fault.result)
+		p.dialled(pl.route.Name, fault.result)
 		if why == nil || moreTelling(&fault.ReplyError, &why.ReplyError) {
 			why = fault
 		}
@@ -55,6 +55,18 @@ func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*ses
 		}
 	}
 	return nil, why
+}
+
+// reachable returns the addresses at which the pool's host is tried, in order.
+func (p *Servers) reachable(ctx context.Context, pl *pool, r *request) ([]netip.Addr, *dialError) {
+	if p.relay != nil && pl.route.MX {
+		return p.relay.addresses(ctx, pl, r.settings)
+	}
+	addrs, err := p.addresses(ctx, pl)
+	if err != nil {
+		return nil, dialFault(dialDNS, wire.ReplyUnreachable, err)
+	}
+	return addrs, nil
 }
 
 // addresses returns the addresses of the pool's host, IPv6 and IPv4 in turn. The address that
@@ -116,6 +128,9 @@ func (p *Servers) dialOne(ctx context.Context, pl *pool, r *request, addr netip.
 	if pl.terms.Value().publicOnly && !policy.IsPublic(addr) {
 		return nil, elsewhere(dialFault(dialPrivate, wire.ReplyUnreachable, errPrivate))
 	}
+	if p.relay != nil && pl.route.MX && !r.settings.Relay.allows(addr) {
+		return nil, elsewhere(dialFault(dialPrivate, replyPrivate, errNotPublic))
+	}
 	if p.own(remote) {
 		return nil, dialFault(dialBanner, wire.ReplyRoutingLoop, errLoop.Err)
 	}
@@ -123,7 +138,7 @@ func (p *Servers) dialOne(ctx context.Context, pl *pool, r *request, addr netip.
 	if source := pl.route.SourceAddress; source.IsValid() {
 		dialer.LocalAddr = &net.TCPAddr{IP: source.AsSlice()}
 	}
-	raw, err := dialer.DialContext(ctx, "tcp", remote.String())
+	raw, err := p.dialer(&dialer, ctx, "tcp", remote.String())
 	if err != nil {
 		result := dialRefused
 		if conn.IsTimeout(err) {
@@ -139,6 +154,10 @@ func (p *Servers) dialOne(ctx context.Context, pl *pool, r *request, addr netip.
 		c: conn.New(raw), pool: pl, state: fresh, addr: remote.String(),
 		times: &r.settings.Timeouts, holder: r.client, born: p.now(),
 	}
+	if p.relay != nil {
+		u.open = &p.relay.open
+		u.open.Add(1)
+	}
 	u.callOff = func() { _ = u.c.Close() }
 	u.bind(ctx)
 	if fault := u.greet(ctx, r.settings, dane, plain); fault != nil {
@@ -146,6 +165,8 @@ func (p *Servers) dialOne(ctx context.Context, pl *pool, r *request, addr netip.
 		case refused && u.introduced != nil:
 			fault.blame = blameNobody // it was about the client
 			e.tellClient(fault, u.addr)
+		case refused && p.relay != nil:
+			e.quote(fault, u.addr)
 		case ctx.Err() != nil:
 			fault.blame = blameNobody // it did not get its full time
 		case u.introduced != nil:
@@ -250,11 +271,14 @@ func worse(a *wire.ReplyError, err error) *wire.ReplyError {
 }
 
 func moreTelling(a, b *wire.ReplyError) bool {
+	if a.Reply.Enhanced == b.Reply.Enhanced {
+		return isQuote(a.Reply) && !isQuote(b.Reply)
+	}
 	return slices.Index(reasons, a.Reply.Enhanced) > slices.Index(reasons, b.Reply.Enhanced)
 }
 
 // reasons are the enhanced codes of failed attempts, the most informative last.
 var reasons = []string{
-	wire.ReplyUnreachable.Enhanced, wire.ReplyUnconfirmed.Enhanced, wire.ReplyBusy.Enhanced,
+	replyNoLookup.Enhanced, wire.ReplyUnreachable.Enhanced, wire.ReplyUnconfirmed.Enhanced, wire.ReplyBusy.Enhanced,
 	wire.ReplyLocal.Enhanced, wire.ReplyInsecure.Enhanced, wire.ReplyRoutingLoop.Enhanced,
 }

@@ -16,4 +16,8 @@
 // offer.go knows which extensions servers offer, and offers them to clients. fit.go
 // finds what a server cannot take, and check.go asks servers before there is mail.
 // servers.go holds everything together, and settings.go is what a reload replaces.
+//
+// Outgoing mail has Servers of its own, in a Relay (relay.go). A Fanout (fanout.go) has a
+// branch (branch.go) with a Delivery for each domain. remote.go finds a stranger's servers,
+// demand.go the TLS that is due to each, and patience.go says how long to wait for them.
 package upstream

@@ -21,9 +21,10 @@ func (p *Servers) lacks(set *targetSet, ext wire.Extensions) bool {
 }
 
 // unfit returns reply if all the recipient's servers lack ext. Otherwise our offer to the client
-// was out of date, and unfit returns a reply that asks the client to try again.
+// was out of date, and unfit returns a reply that asks the client to try again. The offer for
+// outgoing mail is fixed, so another attempt would change nothing.
 func (d *Delivery) unfit(ext wire.Extensions, reply wire.Reply) wire.Reply {
-	if d.servers.lacks(d.targets, ext) {
+	if d.far != nil || d.servers.lacks(d.targets, ext) {
 		return reply
 	}
 	return wire.ReplyShrunkOffer

@@ -77,8 +77,9 @@ func (p *Servers) opened(pl *pool, r *request, fault *dialError) {
 // It is still used, though: some servers delay their replies to bad recipients, so any
 // client could cause this.
 func (p *Servers) answered(u *session, began time.Time, err error) {
-	s := u.pool.health
+	s := u.pool.voice()
 	switch {
+	case p.relay != nil && errors.Is(err, errCalledOff): // patience ran out, which shows nothing yet
 	case !errors.Is(err, errLate):
 		s.heard.Store(p.now().UnixNano())
 		if s.silent.Load() != 0 && s.silent.Swap(0) != 0 && p.mayLog(u.pool.route) {
@@ -89,6 +90,15 @@ func (p *Servers) answered(u *session, began time.Time, err error) {
 			p.logOf(u.pool).Warn("server answers neither MAIL nor RCPT", "address", u.addr)
 		}
 	}
+}
+
+// voice returns the health that knows whether the pool's host replies. For outgoing mail all terms
+// share one, as the order of hosts is chosen before the terms are known.
+func (pl *pool) voice() *health {
+	if pl.host.voice != nil {
+		return pl.host.voice
+	}
+	return pl.health
 }
 
 // isSilent reports whether the host has not replied to anybody lately. Once in every
@@ -102,7 +112,7 @@ func (s *health) isSilent(now time.Time) bool {
 func splitSilent(pools, silent []*pool, now time.Time) (_, _ []*pool) {
 	all := len(silent)
 	for _, pl := range pools {
-		if pl.health.isSilent(now) {
+		if pl.voice().isSilent(now) {
 			silent = append(silent, pl)
 		}
 	}

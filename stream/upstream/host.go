@@ -25,7 +25,8 @@ const (
 // idle. All pools for this address share one host, even pools of different tenants, because the
 // server counts connections, not tenants.
 type host struct {
-	address string // host:port
+	address string  // host:port
+	voice   *health // see pool.voice
 
 	// Guarded by Servers.mu.
 	configured bool // a route names it; else only an MX answer does

@@ -35,10 +35,30 @@ const (
 	dialPrivate dialResult = "private" // not tried: see policy.Route.PublicOnly
 )
 
+// Metrics of outgoing mail. No label depends on a recipient.
+var (
+	lateRecipients = metrics.NewCounter("sluice_relay_late_recipients_total")
+	relayedByTLS   = counters("sluice_relay_deliveries_total", "tls", levelDANE, levelSTS, levelVerified, levelEncrypted, levelNone)
+	relayDials     = counters("sluice_relay_dial_total", "result", dialOK, dialDNS, dialRefused, dialTimeout, dialTLS, dialBanner, dialPrivate)
+)
+
+// counters makes a counter for each value of a label.
+func counters[V ~string](name, label string, values ...V) map[V]*metrics.Counter {
+	all := make(map[V]*metrics.Counter)
+	for _, v := range values {
+		all[v] = metrics.NewCounter(name + "{" + label + `="` + string(v) + `"}`)
+	}
+	return all
+}
+
 // labelEscape escapes a route's name for the value of a label.
 var labelEscape = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
 // dialled counts an attempt to open a session.
-func dialled(route string, result dialResult) {
+func (p *Servers) dialled(route string, result dialResult) {
+	if p.relay != nil { // strangers' servers fail all the time, which must raise no alert
+		relayDials[result].Inc()
+		return
+	}
 	metrics.GetOrCreateCounter(`sluice_upstream_dial_total{route="` + labelEscape.Replace(route) + `",result="` + string(result) + `"}`).Inc()
 }

@@ -111,6 +111,9 @@ func (p *Servers) pool(rt *policy.Route, server policy.Server, secure bool) (*po
 			terms: termsKey, secure: secure, route: rt, host: h, health: h.health[termsKey],
 			name: name, port: uint16(port), tls: clientTLS(rt, name),
 		}
+		if p.relay != nil && (rt.TLS == policy.TLSMay || rt.TLS == tlsEncrypt) {
+			offerOldTLS(pl.tls)
+		}
 		pl.ip, _ = netip.ParseAddr(name)
 		if pl.health == nil {
 			pl.health = new(health)
@@ -144,6 +147,9 @@ func (p *Servers) host(rt *policy.Route, server policy.Server) *host {
 			p.makeRoom()
 		}
 		h = newHost(server.Address, p.now())
+		if p.relay != nil {
+			h.voice = new(health)
+		}
 		h.closed = p.ctx.Err() != nil
 		p.hosts[server.Address] = h
 		p.met++

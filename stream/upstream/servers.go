@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"net"
 	"net/netip"
 	"slices"
 	"sync"
@@ -27,6 +28,8 @@ type Servers struct {
 	resolver Resolver
 	own      func(netip.AddrPort) bool // reports whether we listen there
 	mxPort   uint16                    // where MX hosts listen
+	relay    *Relay                    // whose servers these are; nil: they are for incoming mail
+	dialer   func(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error)
 
 	sets sync.Map // *policy.Route -> *targetSet, for routes with fixed servers
 
@@ -56,7 +59,7 @@ func New(now func() time.Time, resolver Resolver, own func(netip.AddrPort) bool)
 		own = func(netip.AddrPort) bool { return false }
 	}
 	p := &Servers{
-		now: now, resolver: resolver, own: own, mxPort: smtpPort,
+		now: now, resolver: resolver, own: own, mxPort: smtpPort, dialer: (*net.Dialer).DialContext,
 		hosts: make(map[string]*host), lookups: make(map[lessonKey]*health),
 	}
 	p.lessons.routes = make(map[lessonKey]map[string]lesson)

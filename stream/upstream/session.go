@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"sluice/stream/conn"
@@ -37,6 +38,7 @@ type session struct {
 	c     *conn.Conn
 	pool  *pool
 	state state
+	open  *atomic.Int32 // counts the session until it is closed; nil: nothing does
 
 	ehlo       wire.EHLO
 	addr       string  // IP address and port
@@ -108,7 +110,7 @@ func (u *session) close() {
 	if _, err := u.c.Write(quitLine); err == nil {
 		_ = u.c.CloseNotify()
 	}
-	_ = u.c.Close()
+	u.abort()
 }
 
 // abort closes the connection at once: no QUIT, and no end of data.
@@ -116,6 +118,10 @@ func (u *session) abort() {
 	u.unbind()
 	_ = u.c.Close()
 	u.in.Drop()
+	if u.open != nil {
+		u.open.Add(-1)
+		u.open = nil
+	}
 }
 
 // fault notes that the session failed, and returns err as a *wire.ReplyError that wraps

@@ -21,6 +21,7 @@ type Settings struct {
 	// DATA; else it is normalised (RFC 5321 section 2.3.8).
 	RejectBareNewline bool
 	Timeouts          Timeouts
+	Relay             RelaySettings // only a Relay reads these
 }
 
 // Timeouts bound every wait for a server. Each comment ends with the default.

@@ -1,0 +1,204 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"time"
+	"unicode/utf8"
+
+	"sluice/policy"
+	"sluice/stream/wire"
+)
+
+// convertPiece is how much content is converted for DATA at a time: 64 KiB. Converted whole, a
+// message would be in memory once more for each domain.
+const convertPiece = 64 << 10
+
+// A branch is the transaction of a Fanout for one domain.
+type branch struct {
+	domain, group string
+	route         *policy.Route
+	leg           Leg
+	remote        *Delivery // the same as leg; nil for Way.Own
+
+	asks    []int // the recipients that are being offered, as indices for Add
+	places  []int // the accepted ones, as indices into Fanout.results
+	missing []int // those of places whose outcome is uncertain
+	begun   bool
+	closed  bool
+	err     error                // why it gets no more octets
+	cancels []context.CancelFunc // of the offers; each would close the connection
+}
+
+// branchFor returns the branch of a recipient, and makes it if there is none. If it returns nil, the
+// reply says why.
+func (f *Fanout) branchFor(to wire.Path) (*branch, wire.Reply) {
+	way, domain := f.way(to), to.Domain()
+	for _, b := range f.branches {
+		if b.domain == domain && b.route == way.Route && b.group == way.Group && (b.remote == nil) == (way.Own != nil) {
+			return b, wire.Reply{}
+		}
+	}
+	if way.Route == nil && way.Own == nil {
+		return nil, wire.ReplyRelayDenied
+	}
+	b := &branch{domain: domain, group: way.Group, route: way.Route}
+	if way.Own != nil {
+		b.leg = way.Own()
+	} else if f.relay.legs.Add(1) > relayLegs {
+		f.relay.legs.Add(-1)
+		return nil, wire.ReplyBusy
+	} else {
+		b.remote = f.relay.servers.Deliver(f.settings, way.Route, f.mail, f.client)
+		b.remote.far, b.leg = &farRequest{domain: aLabels(domain)}, b.remote
+	}
+	f.branches = append(f.branches, b)
+	return b, wire.Reply{}
+}
+
+func (f *Fanout) closeBranch(b *branch) {
+	if b.closed {
+		return
+	}
+	b.closed = true
+	b.leg.Close()
+	for _, cancel := range b.cancels {
+		cancel()
+	}
+	if b.remote != nil {
+		f.relay.legs.Add(-1)
+	}
+}
+
+// offer offers the recipients in b.asks and sets their replies.
+func (f *Fanout) offer(ctx context.Context, b *branch, to []wire.Rcpt, replies []wire.Reply) {
+	rcpts := make([]wire.Rcpt, len(b.asks))
+	for k, i := range b.asks {
+		rcpts[k] = to[i]
+	}
+	var got []wire.Reply
+	if b.remote != nil {
+		got = f.askPatiently(ctx, b, rcpts)
+	} else {
+		got, _ = b.ask(ctx, rcpts)
+	}
+	for k, i := range b.asks {
+		replies[i] = relayed(got[k])
+	}
+	if slices.ContainsFunc(got, func(r wire.Reply) bool { return r.Class() == 2 }) {
+		f.relay.waits.accept(&f.waiter)
+	}
+}
+
+// ask returns a reply to each recipient, and whether the destination has answered at all.
+func (b *branch) ask(ctx context.Context, to []wire.Rcpt) (replies []wire.Reply, answered bool) {
+	call := b.leg.Add
+	if len(b.places) == 0 {
+		call = b.leg.Open
+	}
+	replies, err := call(ctx, to)
+	if err == nil {
+		return replies, true
+	}
+	_, refused := errors.AsType[*refusal](err)
+	e, _ := errors.AsType[*wire.ReplyError](err)
+	return slices.Repeat([]wire.Reply{wire.ReplyFor(err)}, len(to)), refused || e != nil && e.Spoken
+}
+
+// askPatiently is ask for a remote server. It gives up when the domain is late (patience.go).
+func (f *Fanout) askPatiently(ctx context.Context, b *branch, to []wire.Rcpt) []wire.Reply {
+	ctx, cancel := context.WithCancel(ctx)
+	b.cancels = append(b.cancels, cancel)
+	waits, far := &f.relay.waits, b.remote.far
+	key := waitKey{tenant: b.route.Tenant, route: b.route.Name, name: far.domain}
+	t := waits.begin(&f.waiter, key, f.settings.Relay.patience(), cancel)
+	defer waits.end(t, false) // after a panic
+	replies, answered := make([]wire.Reply, len(to)), false
+	if ctx.Err() == nil {
+		far.noWait, far.found = len(f.branches) > 1, func(set *targetSet) { waits.meet(t, set.first()) }
+		replies, answered = b.ask(ctx, to)
+		far.found = nil
+	}
+	late := waits.end(t, answered)
+	for i, r := range replies {
+		switch {
+		case late && (!answered || r == wire.ReplyUnconfirmed):
+			replies[i] = replyLate
+			lateRecipients.Inc()
+		case r.Code == 0:
+			replies[i] = wire.ReplyLocal // ctx had ended
+		case r.Code == 530 && far.fellBack: // "issue STARTTLS first", which has failed
+			replies[i] = wire.ReplyInsecure
+		}
+	}
+	return replies
+}
+
+// level returns the level of TLS of the branch's last session.
+func (b *branch) level() string {
+	if b.remote == nil {
+		return ""
+	}
+	return b.remote.far.level
+}
+
+// prepare begins the message if that was not done yet, and returns what is left to send of octets,
+// in a slice of the branch's own. It sets b.err if the branch cannot take them.
+func (f *Fanout) prepare(ctx context.Context, b *branch, octets net.Buffers) net.Buffers {
+	if b.remote != nil {
+		b.remote.far.noWait = len(f.branches) > 1
+	}
+	if b.err == nil && f.mail.Body == wire.Body8BitMIME && b.remote != nil && !b.remote.far.eightBit && hasEightBit(octets) {
+		b.err = &wire.ReplyError{Reply: replyNoEightBit}
+	}
+	if b.err == nil && !b.begun {
+		b.begun, b.err = true, b.leg.Begin(ctx, f.counted)
+	}
+	if !f.counted || b.leg.Chunks() || total(octets) <= convertPiece {
+		return slices.Clone(octets) // a write uses its slice up
+	}
+	for _, p := range octets {
+		for piece := range slices.Chunk(p, convertPiece) {
+			if b.err == nil {
+				b.err = b.leg.Write(ctx, net.Buffers{piece})
+			}
+		}
+	}
+	return nil
+}
+
+func hasEightBit(octets net.Buffers) bool {
+	return slices.ContainsFunc(octets, func(p []byte) bool {
+		return slices.ContainsFunc(p, func(c byte) bool { return c >= utf8.RuneSelf })
+	})
+}
+
+// commit ends the message for a branch, and sets the replies and results of its recipients.
+func (f *Fanout) commit(ctx context.Context, b *branch, octets net.Buffers, deadline time.Time, replies []wire.Reply) {
+	var got []wire.Reply
+	limited, cancel := context.WithDeadline(ctx, deadline)
+	b.cancels = append(b.cancels, cancel)
+	if rest := f.prepare(limited, b, octets); b.err == nil {
+		got, b.err = b.leg.Commit(ctx, rest, deadline)
+	}
+	if e, is := errors.AsType[*wire.ReplyError](b.err); is && e.Uncertain {
+		b.missing = b.places[len(got):]
+	}
+	for k, place := range b.places {
+		result := Result{Address: b.leg.Address(), TLS: b.level()} // the session may have been replaced
+		if k < len(got) {
+			replies[place] = relayed(got[k])
+		} else {
+			replies[place], result.Err = relayed(wire.ReplyFor(b.err)), b.err
+		}
+		f.results[place] = result
+	}
+	if b.remote != nil && b.err == nil && got[0].Class() == 2 {
+		relayedByTLS[b.level()].Inc()
+	}
+	if len(b.missing) == 0 {
+		f.closeBranch(b) // a slow domain must not keep the connections of the others
+	}
+}

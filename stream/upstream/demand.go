@@ -1,0 +1,117 @@
+package upstream
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"slices"
+
+	"sluice/internal/mtasts"
+	"sluice/policy"
+	"sluice/stream/wire"
+)
+
+// tlsEncrypt demands STARTTLS with any certificate. That is due to a host whose TLSA records are all
+// unusable (RFC 7672 section 2.2). No route has this mode.
+const tlsEncrypt policy.TLSMode = 255
+
+const httpsPort = 443
+
+var errNotNamed = errors.New("MTA-STS policy does not name the host")
+
+// demanded returns the pool for pl's host with the TLS that this request demands of it. That is pl,
+// unless its mode is auto. So the demand is part of the terms, and domains that share a host but not
+// a policy share neither sessions nor a breaker.
+func (r *Relay) demanded(ctx context.Context, pl *pool, req *request) (*pool, error) {
+	if pl.route.TLS != policy.TLSAuto {
+		return pl, nil
+	}
+	mode, err := r.demand(ctx, pl, req)
+	if err != nil {
+		if ctx.Err() == nil {
+			relayDials[dialTLS].Inc()
+		}
+		return nil, err
+	}
+	rt := *pl.route
+	rt.TLS, rt.TLSName = mode, ""
+	server, _ := rt.Named(pl.host.address)
+	server.Address = pl.host.address
+	return r.servers.pool(&rt, server, mode == policy.TLSDANE)
+}
+
+// demand returns DANE if the host has TLSA records, else what the domain's MTA-STS policy says, else may.
+func (r *Relay) demand(ctx context.Context, pl *pool, req *request) (policy.TLSMode, error) {
+	mode := policy.TLSMay
+	if !pl.ip.IsValid() {
+		records, _, err := r.resolver.LookupDANE(ctx, pl.name, pl.port)
+		switch {
+		case err != nil:
+			return 0, unmet("TLSA records cannot be looked up", &lookupError{"TLSA", err})
+		case slices.ContainsFunc(records, usable):
+			mode = policy.TLSDANE
+		case len(records) > 0:
+			mode = tlsEncrypt
+		}
+	}
+	// A forged MX record could name the forger's own host, with TLSA records. So DANE replaces the
+	// policy only if the MX records are authentic.
+	if !pl.route.MX || mode == policy.TLSDANE && req.far.authentic {
+		return mode, nil
+	}
+	s := &req.settings.Relay
+	sts, err := r.policies.Lookup(ctx, req.far.domain, mtasts.Reach{Port: cmp.Or(s.HTTPSPort, httpsPort), Allows: s.allows})
+	switch {
+	case err != nil:
+		return 0, unmet("MTA-STS policy cannot be fetched", err)
+	case sts == nil || sts.Mode != mtasts.Enforce:
+		return mode, nil
+	case !sts.Names(pl.name):
+		return 0, unmet(errNotNamed.Error(), errNotNamed)
+	case mode == policy.TLSDANE:
+		return mode, nil
+	}
+	return policy.TLSVerify, nil
+}
+
+// unmet returns the error for a demand that cannot be met, with the reason for the client's log.
+func unmet(why string, err error) error {
+	r := wire.ReplyInsecure
+	r.Text += ": " + why
+	return &wire.ReplyError{Reply: r, Err: err}
+}
+
+// offerOldTLS adds TLS 1.0, 1.1 and RSA key exchange to cfg, for a pool whose alternative is clear text.
+func offerOldTLS(cfg *tls.Config) {
+	cfg.MinVersion = tls.VersionTLS10
+	for _, s := range tls.CipherSuites() {
+		cfg.CipherSuites = append(cfg.CipherSuites, s.ID)
+	}
+	cfg.CipherSuites = append(cfg.CipherSuites, tls.TLS_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_RSA_WITH_AES_256_GCM_SHA384,
+		tls.TLS_RSA_WITH_AES_128_CBC_SHA, tls.TLS_RSA_WITH_AES_256_CBC_SHA)
+}
+
+// The values of Result.TLS.
+const (
+	levelDANE      = "dane"
+	levelSTS       = "mta-sts"
+	levelVerified  = "verified"
+	levelEncrypted = "encrypted"
+	levelNone      = "none"
+)
+
+// level returns the level of TLS that a session of rt has reached.
+func (u *session) level(rt *policy.Route) string {
+	switch {
+	case u.tls == "":
+		return levelNone
+	case !u.verified:
+		return levelEncrypted
+	case u.pool.route.TLS == policy.TLSDANE:
+		return levelDANE
+	case rt.TLS == policy.TLSAuto:
+		return levelSTS
+	}
+	return levelVerified
+}

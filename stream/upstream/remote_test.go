@@ -1,0 +1,150 @@
+package upstream
+
+import (
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"sluice/internal/smtptest"
+	"sluice/policy"
+)
+
+func TestRemoteServers(t *testing.T) {
+	o := newOutside(t)
+	o.domain("good.test", &smtptest.Server{})
+	o.publish("plain.test. 60 IN A 127.0.1.1", "xn--bcher-kva.test. 60 IN A 127.0.1.1",
+		"second.test. 60 IN MX 10 dead.second.test.", "dead.second.test. 60 IN A 127.0.1.200", "second.test. 60 IN MX 20 mx.good.test.",
+		"null.test. 60 IN MX 0 .", "null.test. 60 IN A 127.0.1.1", `empty.test. 60 IN TXT "x"`, "broken.test. SERVFAIL",
+		"lame.test. 60 IN MX 10 gone.test.", "in.test. 60 IN A 127.0.0.2", "mapped.test. 60 IN AAAA ::ffff:127.0.0.2",
+		"number.test. 60 IN MX 10 127.0.0.2.", "half.test. 60 IN MX 10 in.test.", "half.test. 60 IN MX 20 gone.test.",
+		"mixed.test. 60 IN A 127.0.0.2", "mixed.test. 60 IN A 127.0.1.1", "loop.test. 60 IN MX 10 mx.test.",
+		"web.test. 60 IN A 127.0.1.1", `_mta-sts.web.test. 60 IN TXT "v=STSv1; id=1"`, "mta-sts.web.test. 60 IN A 127.0.0.2")
+	for domain, want := range map[string]string{
+		"plain.test": "none", "second.test": "none", "mixed.test": "none", "web.test": "none",
+		"bücher.test": "550 5.6.7", // found, but without SMTPUTF8
+		"null.test":   "556 5.1.10", "typo.test": "550 5.1.2", "empty.test": "550 5.1.2", "[127.0.1.1]": "550 5.1.2",
+		"broken.test": "451 4.4.3", "lame.test": "451 4.4.3", "half.test": "451 4.4.3", "loop.test": "451 4.4.6",
+		"in.test": "550 5.4.4", "mapped.test": "550 5.4.4", "number.test": "550 5.4.4",
+	} {
+		if got := o.level(domain); got != want {
+			t.Errorf("%s: %s, want %s", domain, got, want)
+		}
+	}
+	if slices.Contains(o.dialled, "127.0.0.2") {
+		t.Errorf("dialled %q", o.dialled)
+	}
+}
+
+func TestRemoteIPv4First(t *testing.T) {
+	o := newOutside(t)
+	o.listens["::1"] = answeringAt(o, "six.test")
+	o.publish("both.test. 60 IN AAAA ::1", "both.test. 60 IN A 127.0.1.200")
+	o.settings.Timeouts.PoolAge = 1
+	for range 2 { // also after IPv6 has worked
+		wantReplies(t, o.send("pat@both.test"), "250")
+	}
+	if got := strings.Join(o.dialled, " "); got != "127.0.1.200 ::1 127.0.1.200 ::1" {
+		t.Errorf("dialled %s", got)
+	}
+}
+
+func answeringAt(o *outside, domain string) string {
+	return o.domain(domain, &smtptest.Server{}).Addr()
+}
+
+func tlsaLine(host string, usage int, cert tls.Certificate) string {
+	return fmt.Sprintf("_25._tcp.%s. 60 IN TLSA %d 1 1 %x", host, usage, smtptest.Pin(cert))
+}
+
+func serving(cert tls.Certificate) *smtptest.Server {
+	return &smtptest.Server{TLS: &tls.Config{Certificates: []tls.Certificate{cert}}}
+}
+
+func TestAutoTLS(t *testing.T) {
+	o, own := newOutside(t), smtptest.NewCA().Certificate("any.test")
+	valid := func(name string) tls.Certificate { return smtptest.TheCA().Certificate("mx." + name) }
+	servers := map[string]*smtptest.Server{
+		"may.test": serving(own), "dane.test": serving(own), "wrong.test": serving(own), "clear.test": {}, "failing.test": serving(own),
+		"unsigned.test": serving(own), "both.test": serving(valid("both.test")), "over.test": serving(own), "unusable.test": serving(own), "bare.test": {},
+		"sts.test": serving(valid("sts.test")), "other.test": serving(valid("other.test")), "invalid.test": serving(own), "stripped.test": {},
+		"testing.test": {}, "withdrawn.test": {},
+	}
+	for name, s := range servers {
+		o.domain(name, s)
+	}
+	o.publish(tlsaLine("mx.dane.test", 3, own), tlsaLine("mx.wrong.test", 3, valid("x")), tlsaLine("mx.clear.test", 3, own),
+		"_tcp.mx.failing.test. SERVFAIL", "unsigned.test. doubtful", "_tcp.mx.unsigned.test. SERVFAIL",
+		tlsaLine("mx.both.test", 3, own), tlsaLine("mx.over.test", 3, own), tlsaLine("mx.unusable.test", 1, own), tlsaLine("mx.bare.test", 1, own),
+		"alias.test. 60 IN MX 10 mx.alias.test.", "mx.alias.test. 60 IN CNAME mx.wrong.test.",
+		"forged.test. doubtful", "forged.test. 60 IN MX 10 mx.dane.test.", "hosted.test. doubtful", "hosted.test. 60 IN MX 10 mx.dane.test.",
+		"neighbour.test. 60 IN MX 10 mx.invalid.test.", "deep.test. 60 IN MX 10 mx.sts.test.")
+	for name, mx := range map[string]string{
+		"both.test": "mx.both.test", "over.test": "elsewhere.test", "sts.test": "*.sts.test", "other.test": "mail.other.test",
+		"invalid.test": "mx.invalid.test", "stripped.test": "mx.stripped.test", "forged.test": "mx.forged.test", "deep.test": "*.test",
+	} {
+		o.sts(name, "enforce", mx)
+	}
+	o.sts("testing.test", "testing", "elsewhere.test")
+	o.sts("withdrawn.test", "none", "elsewhere.test")
+	const unmet = "451 4.7.5"
+	for _, c := range [][2]string{
+		{"may.test", "encrypted"}, {"dane.test", "dane"}, {"wrong.test", unmet}, {"clear.test", unmet}, {"failing.test", unmet},
+		{"unsigned.test", "encrypted"},              // foxcpp/maddy#287
+		{"both.test", unmet}, {"over.test", "dane"}, // Snawoot/postfix-mta-sts-resolver#67
+		{"unusable.test", "encrypted"}, {"bare.test", unmet}, {"alias.test", unmet}, {"forged.test", unmet}, {"hosted.test", "dane"},
+		{"sts.test", "mta-sts"}, {"other.test", unmet}, {"stripped.test", unmet}, {"deep.test", unmet}, {"testing.test", "none"}, {"withdrawn.test", "none"},
+		// KumoCorp/kumomta#484: neither the neighbour's session nor the breaker is shared.
+		{"neighbour.test", "encrypted"}, {"invalid.test", unmet}, {"invalid.test", unmet}, {"invalid.test", unmet},
+		{"invalid.test", unmet}, {"invalid.test", unmet}, {"invalid.test", unmet},
+	} {
+		if got := o.level(c[0]); got != c[1] {
+			t.Errorf("%s: %s, want %s", c[0], got, c[1])
+		}
+	}
+	for _, h := range o.relay.servers.allHosts() {
+		o.relay.servers.expire(h, true)
+	}
+	if got := o.level("neighbour.test"); got != "encrypted" {
+		t.Errorf("the neighbour, on a new connection: %s", got)
+	}
+	for _, name := range []string{"wrong", "clear", "failing", "both", "bare", "other", "stripped"} {
+		if told(servers[name+".test"], "MAIL") > 0 {
+			t.Errorf("%s.test got MAIL", name)
+		}
+	}
+}
+
+// foxcpp/maddy#789: a server with only RSA key exchange gets TLS where the alternative is clear text.
+func TestMayOffersRSAKeyExchange(t *testing.T) {
+	key, err := rsa.GenerateKey(rand.Reader, 1024)
+	if err != nil {
+		t.Fatal(err)
+	}
+	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, &key.PublicKey, key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o, cert := newOutside(t), tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
+	old := serving(cert)
+	old.TLS.MaxVersion, old.TLS.CipherSuites = tls.VersionTLS12, []uint16{tls.TLS_RSA_WITH_AES_128_GCM_SHA256}
+	o.domain("old.test", old)
+	if got := o.level("old.test"); got != "encrypted" {
+		t.Errorf("level %s", got)
+	}
+	if cfg := clientTLS(&policy.Route{TLS: policy.TLSMay}, "y.test"); cfg.CipherSuites != nil {
+		t.Error("incoming mail offers it, too")
+	}
+}
+
+// The server's demand for STARTTLS must not bounce mail after a handshake that failed.
+func TestFallingBackBouncesNothing(t *testing.T) {
+	o, s := newOutside(t), answering("MAIL", smtptest.Answer{Reply: "530 5.7.0 STARTTLS first"})
+	s.TLS = &tls.Config{} // without a certificate
+	o.domain("y.test", s)
+	wantReplies(t, o.send("pat@y.test"), "451 4.7.5")
+}
