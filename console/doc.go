@@ -5,7 +5,7 @@
 //	        -> its result, as a page (pages/) or as JSON below /api/v1 (serve.go)
 //
 // Most pages have a file of their own for their handler: mail.go with remedy.go, held.go, release.go
-// for links in digests, lists.go, settings.go with fill.go and whatif.go, changes.go, report.go, and sender.go
+// for links in digests, lists.go, settings.go with fill.go and whatif.go, changes.go, report.go with reportstory.go, and sender.go
 // for refused senders. owners.go finds the owner that a request is about. view.go and viewsettings.go have the
 // methods that templates call, and words.go the longer texts.
 //

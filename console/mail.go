@@ -194,6 +194,7 @@ type story struct {
 
 	Outcome *tracking.Outcome `json:"-"`
 	Saved   *note             `json:"-"`
+	Report  *storyReport      `json:"-"` // nil: the visitor cannot report it
 }
 
 // A finding is one fact about a message that gave it points or decided its outcome.
@@ -230,6 +231,7 @@ func (c *Console) story(q *call) (any, error) {
 	}
 	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
 	s.Answer = c.answerFor(o, len(s.Remedies) > 0)
+	s.Report = c.offerReport(q.who, s)
 	return s, nil
 }
 

@@ -11,6 +11,7 @@ import (
 
 // A Report says that a message is spam, or that it is not.
 type Report struct {
+	ID      string // of a message that the reporter may see; "": Message has it
 	Message []byte
 	Ham     bool   // not spam
 	Undo    bool   // it withdraws an earlier report
@@ -24,11 +25,15 @@ type Reported struct {
 	Result   string `json:"result"`   // counted, repeated, unknown, empty or unheard
 }
 
-// A Reporter takes reports. Its error is ErrUnreadable, or means that the report is not saved.
+// A Reporter takes reports. Its error is one of those below, or means that the report is not saved.
 type Reporter func(ctx context.Context, r Report) (Reported, error)
 
-// ErrUnreadable is the error of a Reporter for a file that is not one message.
-var ErrUnreadable = errors.New("the message cannot be read")
+// Errors of a Reporter.
+var (
+	ErrUnreadable = errors.New("the message cannot be read")        // the file is not one message
+	ErrTooOld     = errors.New("the message is forgotten")          // no pod has what a report of this ID needs
+	ErrPodSilent  = errors.New("the message's pod does not answer") // it may have that
+)
 
 const (
 	reportsPath = "/reports"
@@ -44,6 +49,9 @@ var (
 	errNoReports  = &failure{Status: http.StatusNotFound, Text: "Reports are turned off here."}
 	errOwnReports = &failure{Status: http.StatusForbidden, Text: "You can report messages only in your own name."}
 	errManyAtOnce = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as too many reports are being read. Try again in a minute."}
+	errNoOpinion  = badInput("as", "This must be spam or ham.")
+	errTooOld     = &failure{Status: http.StatusGone, Text: "This message is too old to be reported from here, or Sluice has restarted since. Report it as a file."}
+	errPodSilent  = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as the pod that saw this message may be one that does not answer. Try again in a minute, or report it as a file."}
 	errLargeFile  = badInput("message", fmt.Sprintf("This file is too large. The limit is %d MiB.", maxReported>>20))
 	errNoMessage  = badInput("message", "This is not one message. Save it from your mail program as an .eml file.")
 )
@@ -111,22 +119,34 @@ func (c *Console) fillReport(q *call, page *reportPage) error {
 	case err != nil:
 		return err
 	case in.As != "spam" && in.As != "ham":
-		return badInput("as", "This must be spam or ham.")
+		return errNoOpinion
 	case len(in.Message) > maxReported:
 		return errLargeFile
 	case !beginsWithField(in.Message):
 		return errNoMessage
 	}
-	page.Reported, err = c.Report(q.Context(), Report{Message: in.Message, Ham: in.As == "ham", Undo: in.Undo, By: by})
-	switch {
-	case errors.Is(err, ErrUnreadable):
-		return errNoMessage
-	case err != nil:
-		c.Log.Error("console request failed", "class", classOf(err))
-		return errOursNotSaved
+	if page.Reported, err = c.submitReport(q, Report{Message: in.Message, Ham: in.As == "ham", Undo: in.Undo, By: by}); err != nil {
+		return err
 	}
-	page.Saved = page.describe()
+	page.Saved = page.describe(in.Undo)
 	return nil
+}
+
+// submitReport makes a report that permitReport has allowed. Its error is a *failure.
+func (c *Console) submitReport(q *call, r Report) (Reported, error) {
+	done, err := c.Report(q.Context(), r)
+	switch {
+	case err == nil:
+		return done, nil
+	case errors.Is(err, ErrUnreadable):
+		return done, errNoMessage
+	case errors.Is(err, ErrTooOld):
+		return done, errTooOld
+	case errors.Is(err, ErrPodSilent):
+		return done, errPodSilent
+	}
+	c.Log.Error("console request failed", "class", classOf(err))
+	return done, errOursNotSaved
 }
 
 // beginsWithField reports whether a file begins like a message or an mbox, unlike a picture of
@@ -176,7 +196,7 @@ func (in *reportInput) read(q *call) error {
 }
 
 // describe tells a person what his report has done.
-func (r *Reported) describe() *note {
+func (r *Reported) describe(undone bool) *note {
 	switch r.Result {
 	case "empty":
 		return &note{Class: "soon", Head: "Not counted", Text: "This message has too little in it to be recognised again. You can block its sender."}
@@ -187,7 +207,11 @@ func (r *Reported) describe() *note {
 	case "repeated":
 		return &note{Head: "Already counted", Text: "This mailbox has reported such mail before."}
 	}
-	return &note{Head: "Reported", Text: map[string]string{
+	head := "Reported"
+	if undone {
+		head = "Undone"
+	}
+	return &note{Head: head, Text: map[string]string{
 		"refuse":   "Such mail is refused from now on.",
 		"score":    "Such mail now counts as more doubtful. It is marked or refused once three people here have reported it.",
 		"disputed": "Somebody wants such mail, so reports do not get it refused.",

@@ -46,7 +46,7 @@ func TestReportFile(t *testing.T) {
 		want    *Report
 	}{
 		{"a user", ann, large, []string{"as", "spam"}, nil, 200, "more doubtful", &Report{By: "ann@school.test"}},
-		{"a user's undo", ann, small, []string{"undo", "true"}, nil, 200, "Reported", &Report{By: "ann@school.test", Undo: true}},
+		{"a user's undo", ann, small, []string{"undo", "true"}, nil, 200, "Undone", &Report{By: "ann@school.test", Undo: true}},
 		{"an operator", ops, small, []string{"as", "ham"}, nil, 200, "Reported", &Report{Ham: true}},
 		{"an operator for a user", ops, small, []string{"as", "spam", "mailbox", " Ann@school.test"}, nil, 200, "Reported", &Report{By: "ann@school.test"}},
 		{"an operator for a domain", ops, small, []string{"as", "spam", "mailbox", "school.test"}, nil, 400, "address of a mailbox", nil},
@@ -75,5 +75,52 @@ func TestReportFile(t *testing.T) {
 	w.Report = nil
 	if r := ann.get("/reports"); r.Code != http.StatusNotFound || strings.Contains(text(ann.get("/mail")), `href="/reports"`) {
 		t.Errorf("without reports: %d", r.Code)
+	}
+}
+
+func TestReportFromStory(t *testing.T) {
+	w := newWorld(t)
+	w.fill()
+	w.reset()
+	var got *Report
+	var fault error
+	w.Report = func(_ context.Context, r Report) (Reported, error) {
+		got = &r
+		return Reported{"20fd69a0d7a4b311", "score", "counted"}, fault
+	}
+	const by, path = "ann@school.test", "/mail/" + annsMail
+	ann, ops := w.as("user", by), w.as("operator", "")
+	if page := text(ann.get(path)); !strings.Contains(page, `action="`+path+`/report"`) || strings.Contains(page, "for everybody:") {
+		t.Errorf("a user's story:\n%s", page)
+	}
+	for _, c := range []struct {
+		name   string
+		who    *visitor
+		id     string
+		fields []string
+		fault  error
+		code   int
+		says   string
+		want   *Report
+	}{
+		{"a user", ann, annsMail, []string{"as", "ham"}, nil, 200, `value="true">Undo`, &Report{ID: annsMail, Ham: true, By: by}},
+		{"her undo", ann, annsMail, []string{"as", "ham", "undo", "true"}, nil, 200, "Undone", &Report{ID: annsMail, Ham: true, Undo: true, By: by}},
+		{"an operator", ops, annsMail, []string{"as", "spam"}, nil, 200, "Reported", &Report{ID: annsMail}},
+		{"mail of others", ann, clinicsID, []string{"as", "spam"}, nil, 404, "nothing here", nil},
+		{"no opinion", ann, annsMail, []string{"as", "eggs"}, nil, 400, "spam or ham", nil},
+		{"too old", ann, annsMail, []string{"as", "spam"}, ErrTooOld, 410, "Report a file", &Report{ID: annsMail, By: by}},
+		{"a silent pod", ann, annsMail, []string{"as", "spam"}, ErrPodSilent, 503, "does not answer", &Report{ID: annsMail, By: by}},
+	} {
+		got, fault = nil, c.fault
+		if r := c.who.press("/mail/"+c.id+"/report", c.fields...); r.Code != c.code || !strings.Contains(text(r), c.says) || !reflect.DeepEqual(got, c.want) {
+			t.Errorf("%s: %d, %+v\n%s", c.name, r.Code, got, text(r))
+		}
+	}
+	if r := ann.send("POST", path+"/report", `{"as": "spam"}`); r.Code != http.StatusServiceUnavailable {
+		t.Errorf("a silent pod, for a program: %d", r.Code)
+	}
+	w.Report = nil
+	if page := text(ann.get(path)); strings.Contains(page, "/report") {
+		t.Errorf("without reports:\n%s", page)
 	}
 }

@@ -26,6 +26,7 @@ func questions(w *world) []question {
 	return []question{
 		{"GET", "/mail", "?rcpt=ann@school.test", "", all},
 		{"GET", "/mail/{id}", annsMail, clinicsID, all},
+		{"POST", "/mail/{id}/report", annsMail + `/report {"as":"ham","mailbox":"ann@school.test"}`, clinicsID + `/report {"as":"ham"}`, [4]int{200, 403, 403, 200}},
 		{"GET", "/quarantine", "?rcpt=ann@school.test", "", all},
 		{"GET", "/quarantine/{id}", anns + "?rcpt=ann@school.test", theirs + "?rcpt=dr@clinic.test", all},
 		{"POST", "/quarantine/{id}/{act}", anns + `/release {"rcpt":"ann@school.test"}`, theirs + `/release {"rcpt":"dr@clinic.test"}`, all},

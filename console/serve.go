@@ -48,6 +48,7 @@ var endpoints = []endpoint{
 	{"POST", "/mail", (*Console).findPasted, user, "mail", false},
 	{"GET", "/mail/{id}", (*Console).story, user, "story", true},
 	{"POST", "/mail/{id}", (*Console).letThrough, user, "story", false},
+	{"POST", "/mail/{id}/report", (*Console).reportStory, user, "story", true},
 	{"GET", "/quarantine", (*Console).listHeld, user, "quarantine", true},
 	{"POST", "/quarantine", (*Console).treatChosen, user, "quarantine", false},
 	{"GET", "/quarantine/{id}", (*Console).showHeld, user, "held", true},

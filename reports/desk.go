@@ -109,6 +109,8 @@ type Report struct {
 	User, Tenant string
 	// Domain is the domain that authenticated the message. Empty: none, or it is not known.
 	Domain string
+	// ID is the message's id, if a receipt or the pod that judged it confirms that. Otherwise it is empty.
+	ID string
 
 	traced  bool   // Domain is certain, even if it is empty
 	relayed bool   // Domain is not that of From, but of a list or a service

@@ -3,6 +3,7 @@
 //
 //	an operator      proxy report, POST /-/reports      Desk.Submit
 //	a user           the same, in his name              Desk.Submit
+//	either, by id    the story of a message             Desk.Recall, Desk.Submit
 //	a user by mail   Mailbox, if the message has a      Desk.Submit
 //	                 receipt that names him
 //	a release        Module, when it is delivered       Desk.Take
@@ -22,6 +23,6 @@
 //	archive.go    keeps votes when all pods stop; keys.go: and when the secret changes
 //	receipt.go    a header field by which recipients prove that they got a message
 //	forwarded.go  finds receipts in a report; mailbox.go: receives reports by mail
-//	origin.go     who sent a reported message that has no receipt
+//	origin.go     what pods remember of their last messages, for reports without a receipt or a file
 //	module.go     the module of the chain; evidence.go: which messages are evidence
 package reports

@@ -123,6 +123,10 @@ func (s *scanner) Close()                        { s.module.open.Delete(s.envelo
 // addressOf returns a path as an address in lower case.
 func addressOf(p wire.Path) string { return strings.ToLower(p.Local() + "@" + p.Domain()) }
 
+// reportable are the verdicts of messages that are remembered for a report. After the others the
+// message comes again, or was never for anybody here.
+var reportable = []string{"delivered", "diverted", "quarantined", "held", "rejected", "discarded"}
+
 // ObserveOutcome learns from messages to traps, from messages refused on strong evidence, and from
 // messages that people released.
 func (m *Module) ObserveOutcome(session *filter.Session, e *filter.Envelope, o filter.Outcome) {
@@ -131,12 +135,15 @@ func (m *Module) ObserveOutcome(session *filter.Session, e *filter.Envelope, o f
 		return
 	}
 	s := open.(*scanner)
-	if s.sketch == nil || s.sketch.ID() == 0 {
+	if s.sketch == nil {
 		return
 	}
 	from := s.identify(o.Identities)
-	if o.Verdict == "delivered" || o.Verdict == "quarantined" {
-		m.Desk.origins.add(keyOfOrigin(e.ID, s.sketch), origin{Name: from.Name, Other: from.Other})
+	if slices.Contains(reportable, o.Verdict) {
+		m.Desk.origins.add(e.ID, from, m.Desk.catalogue.Reported(s.sketch))
+	}
+	if s.sketch.ID() == 0 {
+		return
 	}
 	m.released(s, &o, from)
 	found := &evidence{source: byTrap, network: filter.CustomerNet(session.Address()).String(), domain: from.Proven(), sketch: s.sketch}
@@ -162,7 +169,7 @@ func (m *Module) released(s *scanner, o *filter.Outcome, from sender.Sender) {
 		if !r.Released || r.Verdict != "delivered" {
 			continue
 		}
-		report := Report{Ham: true, Sketch: s.sketch, User: addressOf(r.To), Domain: from.Proven(), relayed: from.Name == ""}
+		report := Report{ID: s.envelope.ID, Ham: true, Sketch: s.sketch, User: addressOf(r.To), Domain: from.Proven(), relayed: from.Name == ""}
 		for i := range s.envelope.Recipients { // all have one tenant
 			report.Tenant = s.envelope.Recipients[i].Tenant()
 		}

@@ -1,11 +1,11 @@
 package reports
 
 import (
+	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"iter"
 	"sync"
 	"time"
@@ -21,31 +21,32 @@ import (
 )
 
 const (
-	// originCall asks a pod who sent a message that it has delivered.
+	// originCall asks a pod about a message that it has judged.
 	originCall = numbering.OriginCall
-	// originFormat is the first octet of the call and of its answer. The call goes on with an
-	// originKey, and the answer with an origin as JSON, or with nothing if the pod has none.
+	// originFormat is the first octet of the call and of its answer. The call goes on with the
+	// message's id, and the answer with an origin as JSON, or with nothing if the pod has none.
 	originFormat = 1
-	// mostOrigins is the number of delivered messages whose sender a pod remembers: 50,000, in some
-	// 10 MiB. Older ones need a receipt.
+	// mostOrigins is the number of messages whose sender a pod remembers: 50,000, in some 10 MiB. Older
+	// ones need a receipt.
 	mostOrigins = 50_000
+	// mostSketches is the number of those whose sketch it keeps as well: 20,000, in 7 MiB at most. Older
+	// ones can be reported only as files.
+	mostSketches = 20_000
 	// originWait is how long a report waits for other pods: 1 s. Older versions never answer.
 	originWait = time.Second
 )
 
-// An origin is who sent a message, as in sender.Sender.
+// An origin is what a report needs to know of a message.
 type origin struct {
-	Name  string `json:"name,omitempty"`
-	Other string `json:"other,omitempty"`
+	Name   string         `json:"name,omitempty"` // as in sender.Sender
+	Other  string         `json:"other,omitempty"`
+	Text   fingerprint.ID `json:"text"`             // of its sketch
+	Sketch []byte         `json:"sketch,omitempty"` // in binary form; nil: no longer kept
 }
 
-// An originKey is a hash of a message's id and its text. So an id that is copied into another text
-// does not put the blame on the sender of the first.
-type originKey [16]byte
-
-func keyOfOrigin(id string, s *fingerprint.Sketch) originKey {
-	sum := sha256.Sum256(binary.BigEndian.AppendUint64([]byte(id), uint64(s.ID())))
-	return originKey(sum[:])
+// fill makes r a report on the message with this id and origin.
+func (o *origin) fill(r *Report, id string) {
+	r.ID, r.Domain, r.relayed, r.traced = id, cmp.Or(o.Name, o.Other), o.Name == "", true
 }
 
 // A caller is a Memory that can ask other pods, as *cluster.Peer does.
@@ -54,57 +55,105 @@ type caller interface {
 	Call(ctx context.Context, kind byte, body []byte, to ...string) iter.Seq2[cluster.Member, []byte]
 }
 
-// origins are the senders of the messages that this pod delivered last.
+// origins are those of the messages that this pod judged last.
 type origins struct {
-	mu    sync.Mutex
-	known *simplelru.LRU[originKey, origin]
+	mu       sync.Mutex
+	known    *simplelru.LRU[string, keptOrigin] // by the message's id
+	sketches [][]byte                           // a ring, which grows to mostSketches
+	added    uint64
 }
 
-func (o *origins) add(key originKey, from origin) {
+// A keptOrigin is an origin whose sketch is in the ring, until that has turned once.
+type keptOrigin struct {
+	name, other string
+	text        fingerprint.ID
+	serial      uint64
+}
+
+func (o *origins) add(id string, from sender.Sender, s *fingerprint.Sketch) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.known == nil {
-		o.known, _ = simplelru.NewLRU[originKey, origin](mostOrigins, nil) // the size is positive
+		o.known, _ = simplelru.NewLRU[string, keptOrigin](mostOrigins, nil) // the size is positive
 	}
-	o.known.Add(key, from)
+	if len(o.sketches) < mostSketches {
+		o.sketches = append(o.sketches, make([]byte, 0, fingerprint.MostSketch))
+	}
+	place := &o.sketches[o.added%mostSketches]
+	*place, _ = s.AppendBinary((*place)[:0]) // never fails
+	o.known.Add(id, keptOrigin{from.Name, from.Other, s.ID(), o.added})
+	o.added++
 }
 
-func (o *origins) get(key originKey) (from origin, ok bool) {
+func (o *origins) get(id string) (from origin, ok bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.known == nil {
 		return from, false
 	}
-	return o.known.Get(key)
+	kept, ok := o.known.Get(id)
+	from = origin{Name: kept.name, Other: kept.other, Text: kept.text}
+	if ok && o.added-kept.serial <= mostSketches {
+		from.Sketch = bytes.Clone(o.sketches[kept.serial%mostSketches])
+	}
+	return from, ok
 }
 
 // answer answers an originCall.
 func (o *origins) answer(_ context.Context, body []byte) []byte {
 	answer := []byte{originFormat}
-	if len(body) != 1+len(originKey{}) || body[0] != originFormat {
+	if len(body) == 0 || body[0] != originFormat {
 		return answer
 	}
-	if from, ok := o.get(originKey(body[1:])); ok {
-		text, _ := json.Marshal(from) // two strings
+	if from, ok := o.get(string(body[1:])); ok {
+		text, _ := json.Marshal(from) // plain values
 		answer = append(answer, text...)
 	}
 	return answer
 }
 
-// findOrigin returns the sender of a message that this pod or another has delivered.
-func (d *Desk) findOrigin(ctx context.Context, key originKey) (from origin, ok bool) {
+// Errors of Recall.
+var (
+	ErrForgotten = errors.New("no pod remembers the message")
+	ErrSilent    = errors.New("a pod that may remember the message does not answer")
+)
+
+// findOrigin returns the origin of a message that this pod or another has judged. The error is
+// ErrForgotten or ErrSilent.
+func (d *Desk) findOrigin(ctx context.Context, id string) (origin, error) {
+	if from, ok := d.origins.get(id); ok {
+		return from, nil
+	}
 	pods, has := d.config.Memory.(caller)
-	if from, ok = d.origins.get(key); ok || !has {
-		return from, ok
+	if !has {
+		return origin{}, ErrForgotten
 	}
 	ctx, cancel := context.WithTimeout(ctx, originWait)
 	defer cancel()
-	for _, answer := range pods.Call(ctx, originCall, append([]byte{originFormat}, key[:]...)) {
-		if len(answer) > 1 && answer[0] == originFormat && json.Unmarshal(answer[1:], &from) == nil {
-			return from, true
+	err := ErrForgotten
+	for _, answer := range pods.Call(ctx, originCall, append([]byte{originFormat}, id...)) {
+		var from origin
+		if len(answer) == 0 {
+			err = ErrSilent
+		} else if answer[0] == originFormat && json.Unmarshal(answer[1:], &from) == nil {
+			return from, nil
 		}
 	}
-	return origin{}, false
+	return origin{}, err
+}
+
+// Recall adds to a report the sketch and the sender of the message with an id, from the pod that judged
+// it. The error is ErrForgotten or ErrSilent. The caller must know that the reporter may see the message.
+func (d *Desk) Recall(ctx context.Context, r *Report, id string) error {
+	o, err := d.findOrigin(ctx, id)
+	if err != nil {
+		return err
+	}
+	if r.Sketch, err = fingerprint.ParseSketch(o.Sketch); err != nil {
+		return ErrForgotten // or made by another version
+	}
+	o.fill(r, id)
+	return nil
 }
 
 // Trace adds to a report who sent its message, and reports whether that is known. r.Sketch must be
@@ -124,9 +173,9 @@ func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sit
 		return false
 	}
 	if receipt, err := d.receipts.open(f.id, f.receipt); err == nil {
-		r.Domain, r.relayed, r.traced = receipt.Domain, receipt.Domain != r.author, true
-	} else if o, ok := d.findOrigin(ctx, keyOfOrigin(f.id, r.Sketch)); ok {
-		r.Domain, r.relayed, r.traced = cmp.Or(o.Name, o.Other), o.Name == "", true
+		r.ID, r.Domain, r.relayed, r.traced = f.id, receipt.Domain, receipt.Domain != r.author, true
+	} else if o, err := d.findOrigin(ctx, f.id); err == nil && o.Text == r.Sketch.ID() { // an id can be copied into another text
+		o.fill(r, f.id)
 	}
 	return r.traced
 }

@@ -117,11 +117,28 @@ func (p *program) consoleReporter() console.Reporter {
 		if err := p.setReporter(&report, r.By); err != nil {
 			return console.Reported{}, err
 		}
-		if _, err := p.readReport(ctx, &report, bytes.NewReader(r.Message)); err != nil {
-			return console.Reported{}, console.ErrUnreadable
+		if err := p.findReported(ctx, &report, r); err != nil {
+			return console.Reported{}, err
 		}
 		return p.submitReport(ctx, report)
 	}
+}
+
+// findReported adds to a report the message that the console names by its id, or has as a file.
+func (p *program) findReported(ctx context.Context, report *reports.Report, r console.Report) error {
+	if r.ID == "" {
+		if _, err := p.readReport(ctx, report, bytes.NewReader(r.Message)); err != nil {
+			return console.ErrUnreadable
+		}
+		return nil
+	}
+	switch err := p.desk.Recall(ctx, report, r.ID); {
+	case errors.Is(err, reports.ErrSilent):
+		return console.ErrPodSilent
+	case err != nil:
+		return console.ErrTooOld
+	}
+	return nil
 }
 
 // setReporter makes a report that of a user. If by is empty, it stays an operator's.

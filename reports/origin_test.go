@@ -1,0 +1,88 @@
+package reports
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"strings"
+	"testing"
+
+	"sluice/cluster"
+	"sluice/filter"
+	"sluice/fingerprint"
+	"sluice/internal/sender"
+)
+
+// A neighbour is a memory with one other pod, which is silent if it is nil.
+type neighbour struct {
+	*cluster.Peer
+	other *Desk
+}
+
+func (n neighbour) Call(ctx context.Context, _ byte, body []byte, _ ...string) iter.Seq2[cluster.Member, []byte] {
+	return func(yield func(cluster.Member, []byte) bool) {
+		var answer []byte
+		if n.other != nil {
+			answer = n.other.origins.answer(ctx, body)
+		}
+		yield(cluster.Member{}, answer)
+	}
+}
+
+// TestRecall: a message is reported by its id at another pod than the one that saw it, and that is undone.
+func TestRecall(t *testing.T) {
+	memory := cluster.New(cluster.Config{})
+	saw, asks := site{newDesk(t, memory, noon()), t}, site{newDesk(t, memory, noon()), t}
+	asks.config.Memory = neighbour{memory, saw.Desk}
+	saw.send("shop.test", textOf(1))
+	var r Report
+	if err := asks.Recall(t.Context(), &r, "abc.1"); err != nil || r.Domain != "shop.test" || r.ID != "abc.1" {
+		t.Fatalf("%+v, %v", r, err)
+	}
+	changed := strings.Replace(textOf(1), "word", "another word", 3)
+	for _, want := range []string{"campaign", ""} {
+		asks.Take(r)
+		if got, _ := asks.send("other.test", changed); got != want {
+			t.Errorf("undo %t: a copy gets %q, want %q", r.Undo, got, want)
+		}
+		r.Undo = true
+	}
+	if err := asks.Recall(t.Context(), &r, "abc.2"); !errors.Is(err, ErrForgotten) {
+		t.Errorf("an unknown id: %v", err)
+	}
+	asks.config.Memory = neighbour{memory, nil}
+	if err := asks.Recall(t.Context(), &r, "abc.2"); !errors.Is(err, ErrSilent) {
+		t.Errorf("a silent pod: %v", err)
+	}
+}
+
+// A refused message has no file that could be reported, and an empty one is not "too old".
+func TestRecallRefusedAndEmpty(t *testing.T) {
+	for text, want := range map[string]Result{textOf(1): Counted, "": Empty} {
+		d := newDesk(t, cluster.New(cluster.Config{}), noon())
+		pass(t, d, nil, passage{client: "192.0.2.1", text: text, outcome: filter.Outcome{Verdict: "rejected"}})
+		var r Report
+		if err := d.Recall(t.Context(), &r, "abc.1"); err != nil {
+			t.Fatal(err)
+		}
+		if _, _, result := d.Take(r); result != want {
+			t.Errorf("%.10q: %s, want %s", text, result, want)
+		}
+	}
+}
+
+// The place of an old sketch has another message's, which must not be reported in its stead.
+func TestSketchesAreBounded(t *testing.T) {
+	var o origins
+	for i := range mostSketches + 1 {
+		o.add(fmt.Sprint(i), sender.Sender{Name: "shop.test"}, &fingerprint.Sketch{Marks: fingerprint.Marks{Links: []uint64{uint64(i)}}})
+	}
+	if first, ok := o.get("0"); !ok || first.Name != "shop.test" || first.Sketch != nil || len(o.sketches) != mostSketches {
+		t.Errorf("the oldest: %+v, %t", first, ok)
+	}
+	second, _ := o.get("1")
+	if s, err := fingerprint.ParseSketch(second.Sketch); err != nil || s.ID() != 1 {
+		t.Errorf("the next: %+v, %v", s, err)
+	}
+}
