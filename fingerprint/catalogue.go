@@ -139,7 +139,7 @@ func (c *Catalogue) Set(id ID, s *Sketch, state State, f Facts) {
 	f.First, f.Last = cmp.Or(f.First, now), cmp.Or(f.Last, now)
 	c.writing.Lock()
 	defer c.writing.Unlock()
-	if at, known := c.find(id); known && state == None && (c.hidden[id] || life(c.row(at).load(rowLife)).feed() != 0) {
+	if at, is := c.findInFeed(id); is && state == None {
 		c.dropOwn(at)
 		return
 	}
@@ -147,6 +147,20 @@ func (c *Catalogue) Set(id ID, s *Sketch, state State, f Facts) {
 	if c.publisher != nil {
 		c.publisher.set(Row{ID: id, Sketch: c.Distinct(s), State: state, Facts: f})
 	}
+}
+
+// InFeed reports whether a campaign came from a feed, even if Set has overridden it since.
+func (c *Catalogue) InFeed(id ID) bool {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	_, is := c.findInFeed(id)
+	return is
+}
+
+// findInFeed is find for campaigns that came from a feed. Call it with writing held.
+func (c *Catalogue) findInFeed(id ID) (at uint32, is bool) {
+	at, known := c.find(id)
+	return at, known && (c.hidden[id] || life(c.row(at).load(rowLife)).feed() != 0)
 }
 
 // An origin is the source of a campaign: a feed and the reading that had it, or zero for this

@@ -45,7 +45,7 @@ type book struct {
 	catalogue *fingerprint.Catalogue
 	archive   Archive
 	keys      atomic.Pointer[[]Keys] // its own, then those of Accept
-	tenants   sync.Map               // fingerprint.ID -> standing, if a tenant refuses it for its own users
+	tenants   sync.Map               // fingerprint.ID -> standing, if it differs between tenants
 
 	mu        sync.Mutex // guards the rest
 	all       map[voteKey]*entry
@@ -200,14 +200,17 @@ func (b *book) settle(id fingerprint.ID) {
 	if len(votes) == 0 {
 		if known {
 			delete(b.standings, id)
-			b.tenants.Delete(id)
 			b.catalogue.Drop(id)
+			b.tenants.Delete(id)
 		}
 		return
 	}
 	now := judge(votes)
+	if now.audience != nil && b.catalogue.InFeed(id) {
+		now.audience = nil // or a user's report would end the feed's effect on others
+	}
 	b.standings[id] = now
-	if len(now.tenants) > 0 {
+	if len(now.tenants) > 0 || now.audience != nil {
 		b.tenants.Store(id, now)
 	} else {
 		b.tenants.Delete(id)
@@ -227,6 +230,23 @@ func (b *book) Refuses(id fingerprint.ID, tenant string) bool {
 	return ok && slices.ContainsFunc(*b.keys.Load(), func(k Keys) bool {
 		return slices.Contains(s.tenants, k.subjectOf(ofTenant, tenant))
 	})
+}
+
+// Spares reports whether a campaign has no effect on a tenant's mail, as only users of one or two
+// other tenants have reported it. It does not block.
+func (b *book) Spares(id fingerprint.ID, tenant string) bool {
+	against, _ := b.tenants.Load(id)
+	s, _ := against.(standing)
+	return s.audience != nil && !slices.ContainsFunc(*b.keys.Load(), func(k Keys) bool {
+		return slices.Contains(s.audience, k.subjectOf(ofTenant, tenant))
+	})
+}
+
+// IsLocal reports whether a campaign rests on the reports of one or two tenants' users. It does not block.
+func (b *book) IsLocal(id fingerprint.ID) bool {
+	against, _ := b.tenants.Load(id)
+	s, _ := against.(standing)
+	return s.audience != nil
 }
 
 // Objects reports whether enough users of a tenant have reported a campaign's mail from this very

@@ -148,11 +148,15 @@ func (r *Report) ballot() ballot {
 	return v
 }
 
-// noteResult counts a report in the metrics, and spam against its sender.
+// noteResult counts a report in the metrics, and spam against its sender: a user's for his tenant only.
 func (d *Desk) noteResult(r Report, result Result) {
 	count(r.Ham, result)
-	if result == Counted && !r.Ham && !r.Undo {
+	switch {
+	case result != Counted || r.Ham || r.Undo || r.Domain == "":
+	case r.User == "":
 		d.blame(r.Domain)
+	default:
+		d.config.Memory.Count(sender.ReportsOf(r.Tenant, r.Domain), 0, 1, 0)
 	}
 	d.noteOpinion(r, result)
 }
@@ -166,6 +170,8 @@ func (d *Desk) noteOpinion(r Report, result Result) {
 	}
 	switch {
 	case r.relayed, r.User != "" && tenant == "":
+	case r.User == "" && r.Undo && !r.Ham && (result == Counted || result == Unknown):
+		d.senders.Pardon(cmp.Or(r.Domain, r.author)) // the pod that knew the sender may be gone
 	case result != Counted && (result != Unknown || !r.Ham):
 	case r.Undo:
 		d.senders.Withdraw(tenant, r.Domain)

@@ -1,12 +1,18 @@
 package reports
 
-import "sluice/fingerprint"
+import (
+	"cmp"
+	"slices"
+
+	"sluice/fingerprint"
+)
 
 const (
 	// enoughUsers is the number of a tenant's users who must report a campaign before that tenant
 	// refuses it: 3. A single user is sometimes wrong, mostly about newsletters.
 	enoughUsers = 3
-	// enoughTenants is the number of tenants whose refusals together are evidence for others: 3.
+	// enoughTenants is the number of tenants whose reports together give points to the mail of others,
+	// and whose refusals are evidence for them: 3.
 	enoughTenants = 3
 
 	// Evidence makes all tenants refuse a campaign if it adds up to enoughEvidence: mail to traps
@@ -27,8 +33,10 @@ type standing struct {
 	tenants []subject
 	// objections tag it even if it comes from the owner of its text.
 	objections []objection
-	facts      fingerprint.Facts
-	sketch     *fingerprint.Sketch
+	// audience are the only tenants whose mail the campaign affects. Nil: it affects all.
+	audience []subject
+	facts    fingerprint.Facts
+	sketch   *fingerprint.Sketch
 }
 
 // An objection says that enough users of a tenant have reported mail from one sender.
@@ -44,13 +52,14 @@ type objection struct {
 //	an operator says spam   refuse
 //	a user says ham         disputed
 //	evidence                score; refuse from enoughEvidence on
-//	users                   score; refuse for a tenant from enoughUsers on
+//	users                   score for their tenants; refuse for a tenant from enoughUsers on
 func judge(votes []vote) (s standing) {
 	var spam []vote
+	var model *vote
 	operatorHam, userHam := false, false
 	for _, v := range votes {
-		if s.sketch == nil || v.precedes(s.sketch) {
-			s.sketch = v.Sketch
+		if model == nil || v.precedes(model) {
+			model, s.sketch = &v, v.Sketch
 		}
 		switch {
 		case v.Wrong:
@@ -63,6 +72,7 @@ func judge(votes []vote) (s standing) {
 			s.facts.Operator = s.facts.Operator || v.Source == byOperator
 		}
 	}
+	s.audience = audienceOf(votes)
 	switch {
 	case operatorHam:
 		s.state, s.facts.Operator = fingerprint.Disputed, true
@@ -76,15 +86,58 @@ func judge(votes []vote) (s standing) {
 	return s
 }
 
-// precedes reports whether the campaign uses the sketch of this vote rather than another one. A
+// precedes reports whether the campaign uses the sketch of this vote rather than another's. A user's
+// comes last: he could have mixed good mail into the spam that an operator reports later. Then a
 // campaign prefers the sketch from which its ID was computed.
-func (v *vote) precedes(other *fingerprint.Sketch) bool {
-	return other.ID() != v.Campaign && (v.Sketch.ID() == v.Campaign || v.Sketch.ID() < other.ID())
+func (v *vote) precedes(other *vote) bool {
+	if v.isFirm() != other.isFirm() {
+		return v.isFirm()
+	}
+	return other.Sketch.ID() != v.Campaign && (v.Sketch.ID() == v.Campaign || v.Sketch.ID() < other.Sketch.ID())
+}
+
+// isFirm reports whether a vote says spam, and is not a user's.
+func (v *vote) isFirm() bool { return v.Source != byUser && !v.Ham }
+
+// audienceOf returns the tenants that a campaign is confined to, or nil. It is confined while only
+// users of a few tenants have spoken against it: they may be wrong, or mean harm.
+func audienceOf(votes []vote) []subject {
+	byUsers, _ := splitVotes(votes)
+	against := slices.DeleteFunc(slices.Clone(byUsers), func(v vote) bool { return v.Ham || v.Wrong })
+	if len(tenantsOf(against)) >= enoughTenants || slices.ContainsFunc(votes, func(v vote) bool { return v.isFirm() }) {
+		return nil
+	}
+	return tenantsOf(byUsers)
+}
+
+// splitVotes returns the votes of users, and the rest.
+func splitVotes(votes []vote) (byUsers, rest []vote) {
+	for _, v := range votes {
+		if v.Source == byUser {
+			byUsers = append(byUsers, v)
+		} else {
+			rest = append(rest, v)
+		}
+	}
+	return byUsers, rest
+}
+
+// tenantsOf returns the tenants of users' votes, each once.
+func tenantsOf(votes []vote) (all []subject) {
+	for _, v := range votes {
+		if !slices.Contains(all, v.Tenant) {
+			all = append(all, v.Tenant)
+		}
+	}
+	return all
 }
 
 // weigh judges a campaign that has only votes against it, and none by an operator.
 func (s *standing) weigh(spam []vote) {
 	s.state, s.facts.Owner, s.tenants = fingerprint.Score, ownerOf(spam), tenantsAgainst(spam)
+	if byUsers, evidence := splitVotes(spam); len(tenantsOf(byUsers)) < enoughTenants {
+		s.facts.Owner = cmp.Or(ownerOf(evidence), s.facts.Owner) // one tenant cannot take a text from a bank whose mail is forged
+	}
 	s.objections = objectionsIn(spam)
 	sum := evidenceIn(spam)
 	if s.facts.Owner == 0 && len(s.tenants) >= enoughTenants {

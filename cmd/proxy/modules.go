@@ -123,6 +123,7 @@ func (l *loaded) fuzzyEntries() []filter.Entry {
 		Desk: l.desk, Receipts: at.Spam+at.Ham != "", Authenticates: authenticates, Traps: at.Traps, Sites: l.known,
 	}
 	m.Sketched, m.Refuses, m.Objects = learning.Sketched, l.desk.Refuses, l.desk.Objects
+	m.IsLocal, m.Spares = l.desk.IsLocal, l.desk.Spares
 	return []filter.Entry{m.Entry(), learning.Entry()}
 }
 

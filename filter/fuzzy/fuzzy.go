@@ -58,6 +58,10 @@ type Module struct {
 	// Objects reports whether enough users of a tenant have reported a campaign's mail from this very
 	// sender. Nil: none have.
 	Objects func(id fingerprint.ID, tenant, sender string) bool
+	// IsLocal reports whether a campaign rests only on the reports of a few tenants' users, and Spares
+	// whether it therefore has no effect on a tenant. Nil: all campaigns count for everybody.
+	IsLocal func(id fingerprint.ID) bool
+	Spares  func(id fingerprint.ID, tenant string) bool
 
 	// sketches has the scanners of sketched messages without an outcome yet, by *filter.Envelope.
 	sketches sync.Map
@@ -105,7 +109,7 @@ func (m *Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.
 	if from.Proven() == "" || o.Tagged || o.Shadow != policy.Deliver || s.isCopy(from.Proven()) {
 		return
 	}
-	if !isNew {
+	if !isNew || s.local {
 		// Its text may be common, but the campaign's links must not count as good.
 		sketch = sketch.WithoutLinks()
 	}

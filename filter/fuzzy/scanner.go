@@ -10,6 +10,7 @@ import (
 	"sluice/filter/sites"
 	"sluice/fingerprint"
 	"sluice/internal/sender"
+	"sluice/policy"
 	"sluice/stream/mime"
 	"sluice/stream/unpack"
 )
@@ -27,6 +28,7 @@ type scanner struct {
 	reading  int          // of that part; others are ignored
 	sketch   *fingerprint.Sketch
 	matches  []fingerprint.Match
+	local    bool // one of them counts for some tenants only
 
 	mu         sync.Mutex        // guards identities: auth may still publish some while Finish runs
 	identities []filter.Identity // of the sender
@@ -147,13 +149,41 @@ func (s *scanner) IsReady() bool {
 // needsSender reports whether a finding depends on who sent the message.
 func (s *scanner) needsSender() bool { return slices.ContainsFunc(s.matches, fingerprint.Match.Owned) }
 
-// Finish publishes the strongest match for each rule, but nothing more after ruleCampaign, and no
-// passage besides a similar text.
+// Finish publishes the findings of the matches: about the message, or if they differ between its
+// recipients' tenants, about each recipient.
 func (s *scanner) Finish(ctx context.Context) error {
-	from := ""
-	if len(s.matches) > 0 && s.module.Authenticates {
+	if len(s.matches) == 0 {
+		return nil
+	}
+	from, to := "", s.envelope.Recipients
+	if s.module.Authenticates {
 		from = s.awaitSender(ctx)
 	}
+	s.local = slices.ContainsFunc(s.matches, func(m fingerprint.Match) bool { return s.isLocal(m.ID) && ruleFor(&m, from) != "" })
+	differ := s.local && slices.ContainsFunc(to, func(r filter.Recipient) bool { return r.Tenant() != to[0].Tenant() })
+	refused := false
+	if !differ {
+		tenant := ""
+		if len(to) > 0 {
+			tenant = to[0].Tenant()
+		}
+		refused = s.publishMatches(tenant, from, s.channel.Publish)
+	}
+	for i := range to {
+		if differ {
+			refused = s.publishMatches(to[i].Tenant(), from, func(f policy.Finding) { s.channel.PublishAbout(i, f) })
+		}
+		if rule, id := s.ruleForTenant(to[i].Tenant(), from); rule != "" && !refused {
+			s.channel.PublishAbout(i, Rules.Finding(rule, id.String()))
+			sender.Disliked.Publish(s.channel, struct{}{})
+		}
+	}
+	return nil
+}
+
+// publishMatches publishes the strongest match for each rule that counts for a tenant, but nothing more
+// after ruleCampaign, and no passage besides a similar text. It reports whether there was a ruleCampaign.
+func (s *scanner) publishMatches(tenant, from string, publish func(policy.Finding)) (refused bool) {
 	told := map[string]bool{}
 	for i := range s.matches {
 		m := &s.matches[i]
@@ -161,15 +191,20 @@ func (s *scanner) Finish(ctx context.Context) error {
 		if rule == "" || told[rule] || told[ruleCampaign] || rule == rulePassage && told[ruleSimilar] {
 			continue
 		}
-		told[rule] = true
-		s.channel.Publish(Rules.Finding(rule, m.ID.String()))
-	}
-	for i := 0; i < len(s.envelope.Recipients) && len(s.matches) > 0 && !told[ruleCampaign]; i++ {
-		if rule, id := s.ruleForTenant(s.envelope.Recipients[i].Tenant(), from); rule != "" {
-			s.channel.PublishAbout(i, Rules.Finding(rule, id.String()))
+		if s.isLocal(m.ID) {
+			if tenant != "" && s.module.Spares(m.ID, tenant) {
+				continue
+			}
+			sender.Disliked.Publish(s.channel, struct{}{})
 		}
+		told[rule] = true
+		publish(Rules.Finding(rule, m.ID.String()))
 	}
-	return nil
+	return told[ruleCampaign]
+}
+
+func (s *scanner) isLocal(id fingerprint.ID) bool {
+	return s.module.IsLocal != nil && s.module.Spares != nil && s.module.IsLocal(id)
 }
 
 // ruleForTenant returns the rule that follows from the reports of a tenant's own users, or "".

@@ -152,7 +152,7 @@ func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 			ofClient = m.pastOf(m.clientSubjects(from.Client)).Score
 			m.publish(ch, m.early(ofClient), "address")
 		}
-		m.publishRest(ch, from, ofClient, identities)
+		m.publishRest(ch, e, from, ofClient, identities)
 	}
 	if m.OnlyKnown {
 		sender.Placed.Subscribe(ch, judge)
@@ -164,12 +164,15 @@ func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 
 // publishRest publishes the scores of the sender and the client, less the early part. Both have
 // counted the same messages. So if they agree, only the stronger one has an effect.
-func (m Module) publishRest(ch *filter.Channel, from sender.Placing, ofClient float64, identities []filter.Identity) {
+func (m Module) publishRest(ch *filter.Channel, e *filter.Envelope, from sender.Placing, ofClient float64, identities []filter.Identity) {
 	var ofSender float64
 	if from.Standing == sender.Reported {
-		ofSender = m.scoreOfReported(from.Name)
+		ofSender = m.scoreOfReported(from.Name, m.countReports(e, from.Name))
 	} else {
 		ofSender = m.scoreOfSender(m.senderSubjects(from.Sender, identities))
+		if from.Name == "" || !m.OnlyKnown { // no standing says whether he was reported
+			ofSender = m.addReports(ofSender, from.Proven(), m.countReports(e, from.Proven()))
+		}
 	}
 	if m.OnlyKnown && from.Standing != sender.Familiar {
 		ofClient, ofSender = max(ofClient, 0), max(ofSender, 0)

@@ -75,10 +75,36 @@ func (m Module) scoreOfSender(subjects []string) float64 {
 
 // scoreOfReported returns the score of a sender whose mail was reported. His good mail no longer
 // counts for him: it may have been spam that nobody has reported.
-func (m Module) scoreOfReported(name string) float64 {
+func (m Module) scoreOfReported(name string, reports float32) float64 {
 	good, bad, _ := m.Memory.Reputation([]byte(name))
 	neutral, _, _ := m.Memory.Reputation(restOf(name))
+	bad += reports
 	return rounded(score(0, bad, min(good+neutral, mostExcuses*bad), 0))
+}
+
+// countReports returns how often users of the recipients' tenant have reported a sender. Of several
+// tenants the most lenient counts.
+func (m Module) countReports(e *filter.Envelope, name string) (least float32) {
+	for i := range e.Recipients {
+		tenant := e.Recipients[i].Tenant()
+		if name == "" || i > 0 && tenant == e.Recipients[i-1].Tenant() {
+			continue
+		}
+		if _, n, _ := m.Memory.Reputation(sender.ReportsOf(tenant, name)); i == 0 || n < least {
+			least = n
+		}
+	}
+	return least
+}
+
+// addReports returns the worse of a score and that of a sender whose reports count as bad messages.
+func (m Module) addReports(before float64, name string, reports float32) float64 {
+	if reports == 0 {
+		return before
+	}
+	good, bad, _ := m.Memory.Reputation([]byte(name))
+	neutral, _, _ := m.Memory.Reputation(restOf(name))
+	return max(before, rounded(score(good, bad+reports, neutral, 0)))
 }
 
 const (

@@ -54,8 +54,11 @@ func (k *Known) Standing(tenant, name string) Standing {
 	if k == nil || name == "" {
 		return Stranger
 	}
-	const ofTenant, ofOperator, first, stop = 0, 1, 2, 3
-	values, ages := k.Memory.Labels(opinionOf(tenant, name), opinionOf("", name), subjectOf("seen", name), subjectOf("stopped", name))
+	const ofTenant, ofOperator, first, stop, pardon = 0, 1, 2, 3, 4
+	values, ages := k.Memory.Labels(opinionOf(tenant, name), opinionOf("", name), subjectOf("seen", name), subjectOf("stopped", name), subjectOf("pardoned", name))
+	if values[ofTenant] == doubted && values[pardon] != withdrawn && ages[pardon] <= ages[ofTenant] {
+		values[ofTenant] = withdrawn
+	}
 	opinion := values[ofTenant]
 	switch {
 	case opinion == withdrawn || values[ofOperator] == withdrawn || ages[ofOperator] == ages[ofTenant]:
@@ -87,6 +90,20 @@ func (k *Known) Doubt(tenant, name string) { k.set(tenant, name, doubted) }
 
 // Withdraw takes back a tenant's last Vouch or Doubt, when a report is undone.
 func (k *Known) Withdraw(tenant, name string) { k.set(tenant, name, withdrawn) }
+
+// Pardon takes back every Doubt so far, of all tenants, when an operator undoes reports of spam.
+func (k *Known) Pardon(name string) {
+	if k != nil && name != "" {
+		k.Withdraw("", name)
+		k.Memory.SetLabel(subjectOf("pardoned", name), doubted) // it must not be evicted before what it cancels
+	}
+}
+
+// ReportsOf returns the subject under which reputation counts the reports of a tenant's users about a
+// sender. They are kept from the sender's own counts, which all tenants see.
+func ReportsOf(tenant, name string) []byte {
+	return []byte("reported " + strings.ToLower(tenant) + "\x00" + name)
+}
 
 func (k *Known) keep(name, fact string, value byte) {
 	if k != nil && name != "" {

@@ -18,6 +18,10 @@ type Placing struct {
 // all modules have the same answer, and none is swayed by the message's own outcome.
 var Placed = filter.NewKeptTopic[Placing]()
 
+// Disliked has an event if a message has findings that follow only from the reports of its own
+// recipients' tenant.
+var Disliked = filter.NewKeptTopic[struct{}]()
+
 // IsKnown reports whether the sender of a message that has ended was known when it arrived.
 func IsKnown(o filter.Outcome) bool {
 	p, _ := Placed.LastOfOutcome(o)
@@ -82,15 +86,22 @@ func Judge(o *filter.Outcome) (clean, bad bool) {
 }
 
 // bySettings reports whether an outcome says nothing about the message: a list, an operator's rule,
-// a rule of SMTP or the sender's reputation has decided.
+// a rule of SMTP, the sender's reputation, or a tenant's own reports or low threshold have decided. What
+// follows from an outcome counts in all tenants.
 func bySettings(o *filter.Outcome) bool {
 	for _, other := range []string{"reputation.", "list.", "user.", "smtp."} {
 		if strings.HasPrefix(o.Rule, other) {
 			return true
 		}
 	}
-	return o.Threshold > 0 && ownScore(o) < o.Threshold
+	if _, is := Disliked.LastOfOutcome(*o); is && (o.Threshold > 0 || strings.HasPrefix(o.Rule, "fuzzy.")) {
+		return true
+	}
+	return o.Threshold > 0 && ownScore(o) < max(o.Threshold, leastBad)
 }
+
+// leastBad is the least score of a bad message, whatever the thresholds: 6, at which mail is tagged by default.
+const leastBad = 6
 
 // ownScore returns the score of a message without the points for its sender's reputation.
 func ownScore(o *filter.Outcome) float64 {
