@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/net/publicsuffix"
+	"sluice/internal/registered"
 )
 
 // An origin is where a stored message came from, and what authenticated it.
@@ -71,11 +71,7 @@ func domainOf(address string) string {
 
 // registeredDomain returns the domain under which name is registered, or else name.
 func registeredDomain(name string) string {
-	name = strings.ToLower(strings.TrimSuffix(name, "."))
-	if domain, err := publicsuffix.EffectiveTLDPlusOne(name); err == nil {
-		return domain
-	}
-	return name
+	return registered.Domain(strings.ToLower(strings.TrimSuffix(name, ".")))
 }
 
 // publicAddress returns the zero address unless text is an address of the Internet.

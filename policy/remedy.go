@@ -3,7 +3,7 @@ package policy
 import (
 	"strings"
 
-	"golang.org/x/net/publicsuffix"
+	"sluice/internal/registered"
 )
 
 // AllowEntry returns the entry that allows the next message of o's sender, and nobody else's, or ""
@@ -46,7 +46,7 @@ func entryOfPath(path, author Mailbox, shared func(domain string) bool) string {
 	switch {
 	case own && isLasting(author, shared):
 		return string(address)
-	case !author.IsNull() && (shared(domain) || shared(registered(domain))):
+	case !author.IsNull() && (shared(domain) || shared(registered.Domain(domain))):
 		return ""
 	case !isToken(path.Local):
 		return string(address)
@@ -66,16 +66,9 @@ func isLasting(author Mailbox, shared func(domain string) bool) bool {
 func sameOwner(a, b Mailbox) bool {
 	ofKey := func(m Mailbox) string {
 		key, at := m.appendKey(nil)
-		return registered(string(key[at:]))
+		return registered.Domain(string(key[at:]))
 	}
 	return ofKey(a) == ofKey(b)
-}
-
-func registered(domain string) string {
-	if name, err := publicsuffix.EffectiveTLDPlusOne(domain); err == nil {
-		return name
-	}
-	return domain
 }
 
 // isToken reports whether the local part of a reverse-path was probably made for one message: it

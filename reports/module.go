@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"bytes"
 	"context"
 	"slices"
 	"strings"
@@ -51,6 +50,7 @@ func (m *Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure
 func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	s := &scanner{module: m, envelope: e, channel: ch, identified: !m.Authenticates}
 	m.open.Store(e, s)
+	s.from.Follow(ch)
 	filter.Identities.Subscribe(ch, func(i filter.Identity) { s.identities = append(s.identities, i) })
 	filter.SignaturesVerified.Subscribe(ch, func(struct{}) { s.identified = true; s.seal() })
 	return s
@@ -71,8 +71,8 @@ type scanner struct {
 	envelope   *filter.Envelope
 	channel    *filter.Channel
 	identities []filter.Identity
-	identified bool     // identities is complete
-	from       [][]byte // the values of From
+	identified bool // identities is complete
+	from       sender.Reader
 	sketch     *fingerprint.Sketch
 }
 
@@ -96,15 +96,10 @@ var (
 	_ filter.Ready        = (*scanner)(nil)
 )
 
-// Field stores the author. A second From is enough to show that there is not exactly one.
-func (s *scanner) Field(p *filter.Part, f mime.Field) {
-	if p.Parent == nil && len(s.from) < 2 && bytes.EqualFold(f.Name, []byte("From")) {
-		s.from = append(s.from, bytes.Clone(f.Value))
-	}
-}
+func (s *scanner) Field(p *filter.Part, f mime.Field) { s.from.Take(p, f) }
 
 func (s *scanner) identify(identities []filter.Identity) sender.Sender {
-	from := sender.Identify(sender.Facts{From: s.from, Envelope: s.envelope, Identities: identities, Sites: s.module.Sites})
+	from := sender.Identify(sender.Facts{Read: &s.from.From, Envelope: s.envelope, Identities: identities, Sites: s.module.Sites})
 	if name := from.Proven(); s.module.Shared != nil && name != "" && !strings.Contains(name, "@") && s.module.Shared(name) {
 		from.Name, from.Other = "", strings.ToLower(s.envelope.From.Local())+"@"+name
 	}

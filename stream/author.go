@@ -8,7 +8,6 @@ import (
 	"sluice/filter"
 	"sluice/internal/sender"
 	"sluice/policy"
-	"sluice/stream/mime"
 )
 
 // Lists are compared with From as well, and an allow entry counts only if From is proven. The proof
@@ -30,15 +29,11 @@ type authorship struct {
 	favoured  bool // an allow entry matched at the window
 }
 
-// mostAuthors is the largest number of elements in From fields that are compared with lists: 100.
-// Mail programs show only the first few.
-const mostAuthors = 100
-
 // AuthorOf returns the author of a message after Run.Finish, for a policy.Case. content has to
 // contain the header.
 func AuthorOf(run *filter.Run, content []byte) (author policy.Author, coauthors []policy.Mailbox) {
 	var a authorship
-	a.learn(sender.OfRun(run), content)
+	a.learn(sender.OfRun(run), readFrom(content))
 	return a.author, a.coauthors
 }
 
@@ -48,13 +43,13 @@ func AwaitsAuthor(run *filter.Run) bool {
 	return slices.ContainsFunc(run.Identities(), func(i filter.Identity) bool { return i.Method == "spf" && i.Authenticates })
 }
 
-// learn takes the author from s. If that has none, the addresses are those in the header, or if
+// learn takes the author from s. If that has none, the addresses are those in from, or if
 // that is nil, those that a has already.
-func (a *authorship) learn(s sender.Sender, header []byte) {
+func (a *authorship) learn(s sender.Sender, from *sender.From) {
 	if at := strings.LastIndexByte(s.Author, '@'); at > 0 {
 		a.author.Address, a.coauthors = policy.Mailbox{Local: s.Author[:at], Domain: s.Author[at+1:]}, nil
-	} else if header != nil {
-		a.author.Address, a.coauthors = policy.Mailbox{}, readAuthors(fromFields(header))
+	} else if from != nil {
+		a.author.Address, a.coauthors = policy.Mailbox{}, mailboxesIn(from)
 		if len(a.coauthors) == 1 {
 			a.author.Address, a.coauthors = a.coauthors[0], nil
 		}
@@ -69,8 +64,9 @@ func (a *authorship) learn(s sender.Sender, header []byte) {
 	}
 }
 
-// fromFields returns the values of a header's From fields, as they are written.
-func fromFields(header []byte) (values [][]byte) {
+// readFrom reads the From fields of a header.
+func readFrom(header []byte) *sender.From {
+	var values [][]byte
 	for _, field := range fields(header) {
 		if isEmptyLine(field) {
 			break
@@ -79,16 +75,14 @@ func fromFields(header []byte) (values [][]byte) {
 			values = append(values, value)
 		}
 	}
-	return values
+	return sender.ReadFrom(values)
 }
 
-// readAuthors returns the addresses in From fields.
-func readAuthors(values [][]byte) (all []policy.Mailbox) {
-	n := 0
-	for _, value := range values {
-		for list := bytes.ReplaceAll(value, []byte("\r\n"), nil); len(list) > 0 && n < mostAuthors; n++ {
-			var m mime.Mailbox
-			if m, list = mime.NextMailbox(list); len(m.Local) > 0 && len(m.Domain) > 0 {
+// mailboxesIn returns the whole addresses in From.
+func mailboxesIn(from *sender.From) (all []policy.Mailbox) {
+	for _, field := range from.Fields {
+		for _, m := range field.Boxes {
+			if len(m.Local) > 0 && len(m.Domain) > 0 {
 				all = append(all, policy.Mailbox{Local: string(m.Local), Domain: string(m.Domain)})
 			}
 		}
@@ -101,19 +95,19 @@ func (tx *transaction) findAuthor(stage policy.Stage) {
 	m := tx.message
 	a := &m.authorship
 	if stage == policy.AtWindow {
-		header := m.headerBlock()
-		a.learn(sender.Identify(sender.Facts{From: fromFields(header), Identities: tx.run.Identities()}), header)
+		from := readFrom(m.headerBlock())
+		a.learn(sender.Identify(sender.Facts{Read: from, Identities: tx.run.Identities()}), from)
 		a.presumed = a.author.Proof == policy.Unproven && m.facts.signed && !a.author.Address.IsNull()
 		tx.addMissedTag()
 	} else {
 		s := sender.OfRun(tx.run)
-		var header []byte
+		var from *sender.From
 		if s.Author == "" && m.state == holding {
-			header = m.headerBlock()
+			from = readFrom(m.headerBlock())
 		}
 		a.favoured = m.detour.large && slices.ContainsFunc(m.judgements, isFavoured)
 		a.presumed = false
-		a.learn(s, header)
+		a.learn(s, from)
 	}
 	if !tx.session.isIncoming() {
 		return

@@ -5,17 +5,12 @@ import (
 	"slices"
 
 	"sluice/filter/auth/dkim"
-	"sluice/stream/mime"
+	"sluice/internal/sender"
 )
 
-const (
-	// mostAuthors is the largest number of list elements that are read in From: 20. A field with
-	// more may take long to read, and does not name an author.
-	mostAuthors = 20
-	// mostDomains is the largest number of domains in From whose policy is looked up: 4. Honest mail
-	// has one, and each costs several queries.
-	mostDomains = 4
-)
+// mostDomains is the largest number of domains in From whose policy is looked up: 4. Honest mail has
+// one, and each costs several queries.
+const mostDomains = 4
 
 // authors are the domains that readers may see in From.
 type authors struct {
@@ -34,40 +29,17 @@ func (a *authors) only() string {
 	return a.domains[0]
 }
 
-// readAuthors reads the values of all From fields. Package stream/mime reports several authors.
-func readAuthors(from [][]byte) authors {
-	a := authors{unclear: len(from) > 1}
-	left := mostAuthors
-	for _, value := range from {
-		list := bytes.ReplaceAll(value, []byte("\r\n"), nil)
-		if !bytes.Contains(list, []byte("@")) { // QUIRK: scripts encode the address with the name
-			list, a.unclear = mime.AppendWords(nil, list), true
-		}
-		for len(list) > 0 {
-			if left--; left < 0 {
-				a.unclear, a.tooMany = true, true
-				return a
-			}
-			m, rest := mime.NextMailbox(list)
-			a.add(m.Domain)
-			a.add(firstAngled(list[:len(list)-len(rest)], m.Name))
-			list = rest
+// findAuthors returns the domains in From. Package stream/mime reports several authors.
+func findAuthors(from *sender.From) authors {
+	a := authors{unclear: len(from.Fields) > 1 || from.IsLong(), tooMany: from.IsLong()}
+	for _, field := range from.Fields {
+		a.unclear = a.unclear || field.Encoded
+		for _, box := range field.Boxes {
+			a.add(box.Domain)
+			a.add(box.First)
 		}
 	}
 	return a
-}
-
-// firstAngled returns the domain in the first <> after an element's name. Of several NextMailbox
-// returns the last, but some mail programs show the first.
-func firstAngled(element, name []byte) []byte {
-	_, after, _ := bytes.Cut(element, name)
-	after = bytes.TrimSpace(after)
-	if !bytes.HasPrefix(after, []byte("<")) {
-		return nil
-	}
-	first, _, _ := bytes.Cut(after, []byte(">"))
-	m, _ := mime.NextMailbox(first)
-	return m.Domain
 }
 
 // add adds what stands after an at sign. Elements without one, as in `Doe, Jo <jo@x.test>`, are no

@@ -19,6 +19,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
 	"sluice/filter/filtertest"
+	"sluice/internal/sender"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -204,26 +205,26 @@ func TestOwnDomain(t *testing.T) {
 // A message without exactly one author cannot pass DMARC. It gets a finding all the same.
 func TestAuthor(t *testing.T) {
 	for fields, want := range map[string]string{
-		"From: Ann <ann@x.test>":                                         "x.test",
-		"from : (work)\r\n\tann@X.test":                                  "x.test",
-		"From: ann@x.test, \"bob@y.test\" <bob@x.test>":                  "x.test",
-		"From: friends: ann@x.test;":                                     "x.test",
-		"From: ann@bücher.test":                                          "xn--bcher-kva.test",
-		"From: ann@x.test, bob@y.test":                                   "",
-		"From: ann@x.test" + strings.Repeat(", ann@x.test", mostAuthors): "",
-		"From: ann@x.test\r\nFrom: ann@x.test":                           "",
-		"From: Ann":                                                      "", "From:": "", "Subject: x": "", "From: ann@[192.0.2.1]": "", "From: ann@x.test <bob@y.te st>": "",
+		"From: Ann <ann@x.test>":                                              "x.test",
+		"from : (work)\r\n\tann@X.test":                                       "x.test",
+		"From: ann@x.test, \"bob@y.test\" <bob@x.test>":                       "x.test",
+		"From: friends: ann@x.test;":                                          "x.test",
+		"From: ann@bücher.test":                                               "xn--bcher-kva.test",
+		"From: ann@x.test, bob@y.test":                                        "",
+		"From: ann@x.test" + strings.Repeat(", ann@x.test", sender.MostPlain): "",
+		"From: ann@x.test\r\nFrom: ann@x.test":                                "",
+		"From: Ann":                                                           "", "From:": "", "Subject: x": "", "From: ann@[192.0.2.1]": "", "From: ann@x.test <bob@y.te st>": "",
 	} {
 		m := new(dkim.Message)
 		m.Write([]byte(fields + "\r\n\r\n"))
-		if got := readAuthors(m.Values("from")); got.only() != want {
+		if got := findAuthors(sender.ReadFrom(m.Values("from"))); got.only() != want {
 			t.Errorf("%q: %+v, want %q", fields, got, want)
 		}
 		if want != "" {
 			continue
 		}
 		expected := []string{ruleNobody}
-		if strings.Count(fields, "@") > mostAuthors {
+		if strings.Count(fields, "@") > sender.MostPlain {
 			expected = []string{ruleUnproven, ruleNobody}
 		}
 		got := filtertest.Run(t, Module{Resolver: world()}, message(fields+"\r\n\r\nHello\r\n"))

@@ -6,6 +6,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
+	"sluice/internal/sender"
 	"sluice/stream/mime"
 	"sluice/stream/wire"
 )
@@ -34,7 +35,7 @@ func readSigns(m *dkim.Message, from wire.Path) signs {
 			continue
 		}
 		list := values[0]
-		for n := 0; n < mostAuthors && len(list) > 0; n++ {
+		for n := 0; n < sender.MostPlain && len(list) > 0; n++ {
 			var box mime.Mailbox
 			if box, list = mime.NextMailbox(list); len(box.Domain) > 0 {
 				s.carriers = append(s.carriers, dkim.Domain(string(box.Domain)))

@@ -43,7 +43,7 @@ type scanner struct {
 	identities []filter.Identity // all so far
 
 	// Known when the header has ended.
-	from    [][]byte // the values of From
+	from    *sender.From
 	authors authors
 	signs   signs
 	client  netip.Addr // whom SPF is about: peer, or the first hop behind it
@@ -69,7 +69,7 @@ func (s *scanner) Write(p []byte) {
 
 // begin reads the header, which is not kept, and starts the look-ups.
 func (s *scanner) begin() {
-	s.from = s.message.Values("from")
+	s.from = sender.ReadFrom(s.message.Values("from"))
 	var names []string
 	for _, signature := range s.message.Signatures() {
 		names = append(names, signature.KeyName())
@@ -83,7 +83,7 @@ func (s *scanner) begin() {
 		}
 	}
 	if s.unsigned = s.exempt && !some(names); !s.unsigned { // else it can neither pass nor fail
-		s.authors, s.signs = readAuthors(s.from), readSigns(s.message, s.envelope.From)
+		s.authors, s.signs = findAuthors(s.from), readSigns(s.message, s.envelope.From)
 	}
 	s.lookups = s.module.lookUp(names, s.authors.domains, checkHop)
 }
@@ -147,7 +147,7 @@ func (s *scanner) Finish(ctx context.Context) error {
 		filter.SignaturesVerified.Publish(s.channel, struct{}{})
 	}
 	who := sender.Identify(sender.Facts{
-		From: s.from, Envelope: s.envelope, Identities: s.identities, Sites: s.module.Sites, Client: s.client,
+		Read: s.from, Envelope: s.envelope, Identities: s.identities, Sites: s.module.Sites, Client: s.client,
 	})
 	who.Forged = who.Forged && !s.vouched || s.unproven
 	sender.Found.Publish(s.channel, who)

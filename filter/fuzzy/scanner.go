@@ -1,7 +1,6 @@
 package fuzzy
 
 import (
-	"bytes"
 	"context"
 	"slices"
 	"sync"
@@ -22,7 +21,7 @@ type scanner struct {
 	envelope *filter.Envelope
 	channel  *filter.Channel
 	builder  *fingerprint.Builder
-	from     [][]byte     // the values of From
+	from     sender.Reader
 	part     *filter.Part // of the last text
 	shown    bool         // most programs show that part
 	reading  int          // of that part; others are ignored
@@ -43,6 +42,7 @@ var (
 
 func (m *Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	sc := &scanner{module: m, session: s, envelope: e, channel: ch, builder: m.Catalogue.Builder(), known: make(chan struct{})}
+	sc.from.Follow(ch)
 	filter.Shown.Subscribe(ch, sc.text)
 	filter.Links.Subscribe(ch, sc.link)
 	if m.Authenticates {
@@ -55,12 +55,7 @@ func (m *Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel)
 func (s *scanner) Write([]byte)                  {}
 func (s *scanner) PartData(*filter.Part, []byte) {}
 
-// Field stores the author. A second From is enough to show that there is not exactly one.
-func (s *scanner) Field(p *filter.Part, f mime.Field) {
-	if p.Parent == nil && len(s.from) < 2 && bytes.EqualFold(f.Name, []byte("From")) {
-		s.from = append(s.from, bytes.Clone(f.Value))
-	}
-}
+func (s *scanner) Field(p *filter.Part, f mime.Field) { s.from.Take(p, f) }
 
 // OpenPart requests the hashes of files.
 func (s *scanner) OpenPart(p *filter.Part) {
@@ -270,7 +265,7 @@ func (s *scanner) awaitSender(ctx context.Context) string {
 }
 
 func (s *scanner) identify(identities []filter.Identity) sender.Sender {
-	return sender.Identify(sender.Facts{From: s.from, Envelope: s.envelope, Identities: identities, Sites: s.module.Sites})
+	return sender.Identify(sender.Facts{Read: &s.from.From, Envelope: s.envelope, Identities: identities, Sites: s.module.Sites})
 }
 
 // Close releases the builder. ObserveOutcome has been called by now.

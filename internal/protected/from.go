@@ -7,18 +7,14 @@ import (
 
 	"sluice/filter/auth/dkim"
 	"sluice/internal/lookalike"
+	"sluice/internal/sender"
 	"sluice/policy"
 	"sluice/stream/mime"
 )
 
-const (
-	// mostElements is the largest number of list elements that are read in From: 20. What follows
-	// counts as an address of nobody's.
-	mostElements = 20
-	// mostWords is the largest number of words that are compared with names: 200, more than mail
-	// programs show.
-	mostWords = 200
-)
+// mostWords is the largest number of words that are compared with names: 200, more than mail programs
+// show.
+const mostWords = 200
 
 // from is what a From field shows.
 type from struct {
@@ -28,15 +24,15 @@ type from struct {
 	domains   []string       // of boxes, those that are valid
 }
 
-func readFrom(value []byte) from {
-	f := from{value: bytes.ReplaceAll(value, []byte("\r\n"), nil)}
-	for list, n := f.value, 0; len(list) > 0; n++ {
-		if n == mostElements {
-			f.addresses = append(f.addresses, "")
-			break
-		}
-		var m mime.Mailbox
-		if m, list = mime.NextMailbox(list); len(m.Domain) == 0 {
+// newFrom returns what a field shows. In a long From, what was not read counts as an address of nobody's.
+func newFrom(field *sender.Field, long bool) from {
+	f := from{value: field.Value}
+	if long {
+		f.addresses = append(f.addresses, "")
+	}
+	for _, b := range field.Boxes[:min(len(field.Boxes), sender.MostPlain)] {
+		m := b.Mailbox
+		if len(m.Domain) == 0 || field.Encoded {
 			continue
 		}
 		box := policy.Mailbox{Local: strings.Trim(string(m.Local), `"`), Domain: string(m.Domain)}

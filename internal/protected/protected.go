@@ -8,7 +8,6 @@
 package protected
 
 import (
-	"bytes"
 	"context"
 	"slices"
 	"strings"
@@ -62,6 +61,7 @@ func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel)
 		return nil
 	}
 	s := &scanner{module: m, channel: ch, to: e.Recipients, found: make([]found, len(e.Recipients))}
+	s.from.Follow(ch)
 	if slices.ContainsFunc(s.to, func(r filter.Recipient) bool { return len(r.Scope.ProtectedNames()) > 0 }) {
 		s.hasNames = true
 		filter.Identities.Subscribe(ch, s.noteIdentity)
@@ -70,9 +70,6 @@ func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel)
 	return s
 }
 
-// mostFields is the largest number of From fields that are read: 4. Honest mail has one.
-const mostFields = 4
-
 // A scanner reads the From fields of one message.
 type scanner struct {
 	module   *Module
@@ -80,7 +77,7 @@ type scanner struct {
 	to       []filter.Recipient
 	found    []found // for each of to
 	hasNames bool
-	fields   int
+	from     sender.Reader
 	denying  string // the domain whose SPF record denies the client
 }
 
@@ -92,11 +89,11 @@ type found struct {
 
 // Field publishes findings at once, so that a message larger than its window can still be tagged.
 func (s *scanner) Field(p *filter.Part, f mime.Field) {
-	if p.Parent != nil || s.fields == mostFields || !bytes.EqualFold(f.Name, []byte("From")) {
+	field := s.from.Take(p, f)
+	if field == nil {
 		return
 	}
-	s.fields++
-	from := readFrom(f.Value)
+	from := newFrom(field, s.from.IsLong())
 	if s.hasNames {
 		s.judgeNames(&from)
 	}

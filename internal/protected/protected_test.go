@@ -143,7 +143,8 @@ func TestForgedOwner(t *testing.T) {
 func FuzzFrom(f *testing.F) {
 	f.Add("Lee, \"A\\nn\" (x) <a@b.test>, g: \u202ec@d;")
 	f.Fuzz(func(t *testing.T, value string) {
-		if from := readFrom([]byte(value)); len(from.readWords()) > mostWords || len(from.addresses) > mostElements+1 {
+		read := sender.ReadFrom([][]byte{[]byte(value)})
+		if from := newFrom(&read.Fields[0], read.IsLong()); len(from.readWords()) > mostWords || len(from.addresses) > sender.MostPlain+1 {
 			t.Errorf("%q is not bounded", value)
 		}
 	})

@@ -1,6 +1,7 @@
 // Package sender answers the question "who sent this message?" for all who ask it: lists,
 // reputation, greylisting, fingerprints, reports and the learned score.
 //
+//	from.go      reads From, for all who need its addresses and names
 //	sender.go    Identify: the address that readers see, and whether it is proven
 //	found.go     how the answer reaches modules, observers and package stream
 //	hop.go       the client behind relays that are trusted

@@ -80,18 +80,19 @@ func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 
 // A scanner collects the fields of one message that say who sent it.
 type scanner struct {
-	module         Module
-	channel        *filter.Channel
-	peer           netip.Addr
-	relayed        bool
-	from, received [][]byte
+	module   Module
+	channel  *filter.Channel
+	peer     netip.Addr
+	relayed  bool
+	from     Reader
+	received [][]byte
 }
 
 func (s *scanner) Field(p *filter.Part, f mime.Field) {
 	switch {
 	case p.Parent != nil:
-	case len(s.from) < 2 && bytes.EqualFold(f.Name, []byte("From")):
-		s.from = append(s.from, bytes.Clone(f.Value))
+	case s.from.Take(p, f) != nil:
+		read.Publish(s.channel, s.from.From)
 	case s.relayed && len(s.received) < mostHops && bytes.EqualFold(f.Name, []byte("Received")):
 		s.received = append(s.received, bytes.Clone(f.Value))
 	}
@@ -102,7 +103,7 @@ func (s *scanner) Finish(context.Context) error {
 	if s.module.Alone {
 		topic = Found
 	}
-	topic.Publish(s.channel, Identify(Facts{From: s.from, Client: Client(s.peer, s.module.Exempt, s.received)}))
+	topic.Publish(s.channel, Identify(Facts{Read: &s.from.From, Client: Client(s.peer, s.module.Exempt, s.received)}))
 	return nil
 }
 

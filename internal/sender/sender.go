@@ -1,7 +1,6 @@
 package sender
 
 import (
-	"bytes"
 	"cmp"
 	"net/netip"
 	"slices"
@@ -10,7 +9,6 @@ import (
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
 	"sluice/filter/sites"
-	"sluice/stream/mime"
 	"sluice/stream/wire"
 )
 
@@ -40,6 +38,7 @@ func (s Sender) Proven() string { return cmp.Or(s.Name, s.Other) }
 // Facts are what is known about a message. Any of them may be missing.
 type Facts struct {
 	From       [][]byte // the value of each From field
+	Read       *From    // in place of From, if that has been read already
 	Envelope   *filter.Envelope
 	Identities []filter.Identity
 	Client     netip.Addr
@@ -48,7 +47,10 @@ type Facts struct {
 
 // Identify returns the sender of a message.
 func Identify(f Facts) Sender {
-	local, domain := parseAuthor(f.From)
+	if f.Read == nil {
+		f.Read = ReadFrom(f.From)
+	}
+	local, domain := f.Read.author()
 	return f.identify(local, domain)
 }
 
@@ -176,37 +178,4 @@ func (f *Facts) fails(domain string) (checked bool) {
 		checked = checked || i.Method == "spf"
 	}
 	return checked
-}
-
-const (
-	// mostElements is the largest number of list elements that are read in a From field: 20. A group
-	// with one address has three.
-	mostElements = 20
-	// longestLocal is the longest local part of an author, in octets: 256, as a whole path (RFC 5321
-	// section 4.5.3.1.3).
-	longestLocal = 256
-)
-
-// parseAuthor returns the address in From in lower case, or "" twice if there is not exactly one.
-// Elements without a domain are skipped, as in `Doe, Jo <jo@x.test>`: readers see one address.
-func parseAuthor(from [][]byte) (local, domain string) {
-	if len(from) != 1 {
-		return "", ""
-	}
-	list := bytes.ReplaceAll(from[0], []byte("\r\n"), nil)
-	for n := 0; len(list) > 0; n++ {
-		if n == mostElements {
-			return "", ""
-		}
-		var m mime.Mailbox
-		if m, list = mime.NextMailbox(list); len(m.Domain) == 0 {
-			continue
-		}
-		l, d := strings.ToLower(string(m.Local)), dkim.Domain(string(m.Domain))
-		if l == "" || len(l) > longestLocal || d == "" || domain != "" && (l != local || d != domain) {
-			return "", ""
-		}
-		local, domain = l, d
-	}
-	return local, domain
 }
