@@ -28,8 +28,10 @@ var togetherRows = []struct {
 	{"release", (*together).releaseMail},
 	{"report", (*together).reportSpam},
 	{"sender of a report", (*together).traceReport},
+	{"report from a story", (*together).reportStory},
 	{"greylisting", (*together).greylistSender},
 	{"known sender", (*together).knowSender},
+	{"forgery and allow by From", (*together).stopForgery},
 	{"lost 250", (*together).retryAfterLostReply},
 	{"one digest", (*together).sendOneDigest},
 	{"pod that stops", (*together).replacePod},
@@ -237,11 +239,13 @@ func TestPodsWhileRedisFails(t *testing.T) {
 	g.redis.Do("CONFIG SET maxmemory 0")
 
 	reportBy(t, g.members[0].admin, spam, "--as", "spam")
+	checkKnown := g.knowWhileRedisFails()
 	g.mustCommand(0, "list", "add", "block", "long.test")
 	g.mustCommand(0, "list", "add", "block", "brief.test", "--for", "3s")
 	others := []string{g.name(1), g.name(2)}
 	g.redis.Signal(syscall.SIGKILL)
 	g.awaitProblem(0, "Redis does not answer")
+	checkKnown()
 	g.awaitReply("250 ", 0, "a@brief.test", "b@y.test", "its entry has ended")
 	g.wantReply("5", 0, "a@long.test", "b@y.test", "its entry has not")
 	fails("Redis does not work", "list", "add", "block", "down.test")
