@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"math"
 	"net/url"
 	"path/filepath"
 	"strings"
@@ -55,8 +56,16 @@ func (d *disk) Get(ctx context.Context, name string) ([]byte, error) {
 	return askDisk(ctx, d, func() ([]byte, error) { return d.folder.Get(d.prefix + name) })
 }
 
+func (d *disk) GetFirst(ctx context.Context, name string, n int) ([]byte, error) {
+	return askDisk(ctx, d, func() ([]byte, error) { return d.folder.GetFirst(d.prefix+name, int64(n)) })
+}
+
 func (d *disk) List(ctx context.Context, prefix, after string) ([]string, error) {
-	names, err := askDisk(ctx, d, func() ([]string, error) { return d.folder.List(d.prefix+prefix, d.prefix+after) })
+	return d.ListPage(ctx, prefix, after, math.MaxInt)
+}
+
+func (d *disk) ListPage(ctx context.Context, prefix, after string, limit int) ([]string, error) {
+	names, err := askDisk(ctx, d, func() ([]string, error) { return d.folder.ListPage(d.prefix+prefix, d.prefix+after, limit) })
 	for i := range names {
 		names[i] = names[i][len(d.prefix):]
 	}

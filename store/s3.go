@@ -38,6 +38,8 @@ const (
 	// maxNames is the largest number of names that List accepts: 1,000,000, from a thousand requests.
 	// This stops a server that repeats its list for ever.
 	maxNames = 1_000_000
+	// maxKeys is the most names that S3 returns for one request: 1,000.
+	maxKeys = 1000
 )
 
 // A bucket is a Store on an S3 server.
@@ -57,7 +59,7 @@ func openS3(c Config, u *url.URL) (*bucket, error) {
 		TLSHandshakeTimeout:   dialTime,
 		ResponseHeaderTimeout: answerTime,
 		IdleConnTimeout:       time.Minute,
-		MaxIdleConnsPerHost:   16, // for parallel reads at the start
+		MaxIdleConnsPerHost:   64, // as many as a search of the vault uses at once
 		DisableCompression:    true,
 	}
 	keys := credentials.NewStaticV4(c.AccessKey, c.SecretKey, "")
@@ -126,10 +128,33 @@ func (b *bucket) Get(ctx context.Context, name string) ([]byte, error) {
 	return data, explain(err)
 }
 
+func (b *bucket) GetFirst(ctx context.Context, name string, n int) ([]byte, error) {
+	var options minio.GetObjectOptions
+	options.Set("Range", fmt.Sprintf("bytes=0-%d", n-1))
+	body, _, _, err := b.client.GetObject(ctx, b.bucket, b.prefix+name, options)
+	if said, ok := errors.AsType[minio.ErrorResponse](err); ok && said.StatusCode == http.StatusRequestedRangeNotSatisfiable {
+		return nil, nil // the object is empty
+	}
+	if err != nil {
+		return nil, explain(err)
+	}
+	defer body.Close()
+	// The octet more reaches the end of the response, without which its connection is not used again. A server
+	// that ignores the range sends it.
+	data := bytes.NewBuffer(make([]byte, 0, min(n, maxObject)+bytes.MinRead))
+	_, err = data.ReadFrom(io.LimitReader(body, int64(n)+1))
+	return data.Bytes()[:min(data.Len(), n)], explain(err)
+}
+
 func (b *bucket) List(ctx context.Context, prefix, after string) ([]string, error) {
+	return b.ListPage(ctx, prefix, after, 0)
+}
+
+// ListPage returns all names if limit is 0.
+func (b *bucket) ListPage(ctx context.Context, prefix, after string, limit int) ([]string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	options := minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true, FetchOwner: new(bool)}
+	options := minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true, FetchOwner: new(bool), MaxKeys: min(limit, maxKeys)}
 	if after != "" {
 		options.StartAfter = b.prefix + after
 	}
@@ -145,6 +170,14 @@ func (b *bucket) List(ctx context.Context, prefix, after string) ([]string, erro
 		}
 		if len(names) > maxNames {
 			return nil, errNoS3
+		}
+		if limit > 0 && len(names) >= limit {
+			// A short page means the end, so names that a server repeats must not count.
+			slices.Sort(names)
+			if names = slices.Compact(names); len(names) < limit {
+				return nil, errNoS3
+			}
+			break
 		}
 	}
 	if err := ctx.Err(); err != nil {

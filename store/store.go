@@ -3,6 +3,7 @@
 //	store.go   the interface Store, its configuration and its errors
 //	s3.go      buckets on S3 servers
 //	folder.go  a folder of this host; only internal/folder writes files
+//	part.go    the beginning of an object, and a page of a list
 //	set.go     several stores as one
 //
 // It only uses PUT, GET, LIST and DELETE, which work alike on all S3 servers. Conditional writes are

@@ -1,4 +1,7 @@
-// Package storetest has a store for tests.
+// Package storetest has stores for tests.
+//
+//	memory.go  the five methods of a store and no more, so that a test can embed it and replace any of them
+//	faulty.go  a store with all optional methods that fails, hangs and is slow on request
 package storetest
 
 import (

@@ -88,6 +88,18 @@ func (s *Store) Delete(ctx context.Context, name string) (err error) {
 	return s.inner.Delete(ctx, name)
 }
 
+// GetFirst implements store.FirstGetter.
+func (s *Store) GetFirst(ctx context.Context, name string, n int) (data []byte, err error) {
+	defer s.note(ctx, get, time.Now(), &err)
+	return store.GetFirst(ctx, s.inner, name, n)
+}
+
+// ListPage implements store.PageLister.
+func (s *Store) ListPage(ctx context.Context, prefix, after string, limit int) (names []string, err error) {
+	defer s.note(ctx, list, time.Now(), &err)
+	return store.ListPage(ctx, s.inner, prefix, after, limit)
+}
+
 // note counts a request that has ended, and logs what has changed.
 func (s *Store) note(ctx context.Context, op operation, began time.Time, result *error) {
 	err, now := *result, time.Now()

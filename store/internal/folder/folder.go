@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"path/filepath"
@@ -185,7 +186,10 @@ func (f *Folder) sweep() {
 }
 
 // Get returns an object, or ErrNone.
-func (f *Folder) Get(name string) ([]byte, error) {
+func (f *Folder) Get(name string) ([]byte, error) { return f.GetFirst(name, math.MaxInt64) }
+
+// GetFirst is Get for the first n octets.
+func (f *Folder) GetFirst(name string, n int64) ([]byte, error) {
 	if !ValidName(name) {
 		return nil, ErrName
 	}
@@ -209,35 +213,28 @@ func (f *Folder) Get(name string) ([]byte, error) {
 	case info.Size() > maxObject:
 		return nil, fmt.Errorf("%s: %w", file.Name(), ErrTooLarge)
 	}
-	data := make([]byte, info.Size())
+	data := make([]byte, min(info.Size(), n))
 	if _, err := io.ReadFull(file, data); err != nil {
 		return nil, err
 	}
 	return data, nil
 }
 
-// List returns the names that begin with prefix and sort after after, in byte order. It leaves out what
-// cannot be an object, such as lost+found.
-func (f *Folder) List(prefix, after string) ([]string, error) {
+// ListPage returns the first limit names that begin with prefix and sort after after, in byte order. It leaves
+// out what cannot be an object, such as lost+found.
+func (f *Folder) ListPage(prefix, after string, limit int) ([]string, error) {
 	var names []string
 	var walk func(folder string) error
 	walk = func(folder string) error {
-		entries, err := os.ReadDir(f.locate(folder))
-		if isMissing(err) {
-			return f.checkRoot()
-		}
-		for _, entry := range entries {
-			name := folder + entry.Name()
+		found, err := f.readNames(folder, prefix, after)
+		for _, name := range found {
 			switch {
-			case err != nil:
+			case err != nil || len(names) >= limit:
 				return err
-			case !ValidName(entry.Name()) || !strings.HasPrefix(name, prefix):
-			case !entry.IsDir() && !f.linksToFolder(name, entry):
-				if name > after {
-					names = append(names, name)
-				}
-			case name+"/" > after || strings.HasPrefix(after, name+"/"):
-				err = walk(name + "/")
+			case strings.HasSuffix(name, "/"):
+				err = walk(name)
+			default:
+				names = append(names, name)
 			}
 		}
 		return err
@@ -249,8 +246,31 @@ func (f *Folder) List(prefix, after string) ([]string, error) {
 	if err := walk(start); err != nil {
 		return nil, err
 	}
-	slices.Sort(names)
 	return names, nil
+}
+
+// readNames returns those objects and folders in one folder that matter to a list. Folders end with a slash, so
+// that they sort where their objects do.
+func (f *Folder) readNames(folder, prefix, after string) ([]string, error) {
+	entries, err := os.ReadDir(f.locate(folder))
+	if isMissing(err) {
+		return nil, f.checkRoot()
+	}
+	var names []string
+	for _, entry := range entries {
+		name := folder + entry.Name()
+		switch {
+		case !strings.HasPrefix(name, prefix) || !ValidName(entry.Name()):
+		case !entry.IsDir() && !f.linksToFolder(name, entry):
+			if name > after {
+				names = append(names, name)
+			}
+		case name+"/" > after || strings.HasPrefix(after, name+"/"):
+			names = append(names, name+"/")
+		}
+	}
+	slices.Sort(names)
+	return names, err
 }
 
 // linksToFolder reports whether an entry is a symbolic link to a folder, as after an operator has moved the
