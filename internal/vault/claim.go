@@ -1,0 +1,259 @@
+package vault
+
+import (
+	"context"
+	cryptorand "crypto/rand"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	// claimTime is how long a claim holds: 15 minutes. deliveryTime is how long its owner may work: 12 minutes.
+	// The difference is for the mark "sent", and for clocks that differ.
+	claimTime, deliveryTime = 15 * time.Minute, 12 * time.Minute
+	// firstPause and lastPause bound the pauses after a collision, which double: 20 ms and 1.3 s.
+	firstPause, lastPause = 20 * time.Millisecond, 1300 * time.Millisecond
+	// settledClaim is the age at which another's claim is no collision, and not worth waiting for: 10 s.
+	settledClaim = 10 * time.Second
+	// retrySent is the pause between attempts to write the mark "sent": 5 s.
+	retrySent = 5 * time.Second
+)
+
+// claims knows which claims this process has made, so that it is not kept waiting by one that it has withdrawn
+// and a store still shows.
+type claims struct {
+	mu   sync.Mutex // guards all
+	tag  string     // random; in the names of all its claims
+	made int
+	open map[string]bool
+}
+
+func (c *claims) add(n name, now time.Time) (path string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.open == nil {
+		c.tag, c.open = cryptorand.Text()[:16], map[string]bool{}
+	}
+	c.made++
+	path = n.nameMark(markClaim, now) + "-" + c.tag + strconv.Itoa(c.made)
+	c.open[path] = true
+	return path
+}
+
+func (c *claims) remove(path string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.open, path)
+}
+
+func (c *claims) isWithdrawn(path string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.open != nil && strings.Contains(path, c.tag) && !c.open[path]
+}
+
+// A claim is the right to deliver or move an entry.
+type claim struct {
+	vault *Vault
+	path  string // of its mark
+	put   *change
+	made  time.Time // by the machine's clock, for deadlines
+	group group     // as it was listed when the claim was won
+}
+
+// claimKey is the key of the claim in the context of a delivery.
+type claimKey struct{}
+
+// acquire claims an entry. It writes a mark and then lists the entry. Both involve most stores, so of two who do
+// that, at least one sees the other. The one whose mark sorts first leaves it there and looks again.
+func (v *Vault) acquire(ctx context.Context, e Entry) (won *claim, err error) {
+	n, err := v.ring.Load().parseOpenable(e.ID)
+	if err != nil {
+		return nil, err
+	}
+	if !e.Sent.IsZero() {
+		return nil, ErrSent
+	}
+	var mine *claim
+	defer func() {
+		if won == nil && mine != nil {
+			mine.withdraw(ctx)
+		}
+	}()
+	for pause, isFree := firstPause, true; ; {
+		if mine == nil && isFree {
+			mine = &claim{vault: v, path: v.claims.add(n, v.now()), made: time.Now()}
+			mine.put = v.startPut(mine.path, nil)
+			if err := mine.put.wait(ctx); err != nil {
+				return nil, err
+			}
+		}
+		g, rival, err := v.findRival(ctx, n, mine)
+		if err != nil {
+			return nil, err
+		}
+		if isFree = rival == nil; isFree {
+			if mine == nil {
+				continue
+			}
+			mine.group = g
+			return mine, nil
+		}
+		if pause > lastPause || v.now().Sub(rival.time) > settledClaim {
+			return nil, ErrClaimed
+		}
+		if mine != nil && rival.path < mine.path {
+			mine.withdraw(ctx)
+			mine = nil
+		}
+		if err := sleep(ctx, pause/2+rand.N(pause)); err != nil {
+			return nil, err
+		}
+		pause *= 2
+	}
+}
+
+// findRival lists an entry, and returns the first claim that holds besides mine. Both may be nil.
+func (v *Vault) findRival(ctx context.Context, n name, mine *claim) (group, *mark, error) {
+	g, err := v.lookUp(ctx, n)
+	now := v.now()
+	switch {
+	case err != nil:
+		return g, nil, err
+	case g.hasMark(markSent) && (g.shelf == Waiting || !g.hasMark(markGone)):
+		return g, nil, ErrSent
+	case !g.isLive(v.ring.Load(), now):
+		return g, nil, ErrNone
+	}
+	for _, m := range g.marks {
+		if m.isLiveClaim(now) && (mine == nil || m.path != mine.path) && !v.claims.isWithdrawn(m.path) {
+			return g, &m, nil
+		}
+	}
+	return g, nil, nil
+}
+
+// withdraw deletes the claim. In a store that misses that, it ends by itself.
+func (c *claim) withdraw(ctx context.Context) {
+	c.vault.claims.remove(c.path)
+	_ = c.vault.startDelete(c.path, c.put).wait(ctx)
+}
+
+// bound returns the context for work under the claim.
+func (c *claim) bound(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithDeadline(context.WithValue(ctx, claimKey{}, c), c.made.Add(deliveryTime))
+}
+
+// DeliverOnce claims an entry, which needs no card, and calls deliver for 12 minutes at most. If that returns nil,
+// the entry is marked as sent. It can still be opened, until care removes it from Waiting or it expires. Otherwise
+// the claim is withdrawn, and deliver's error is returned.
+//
+// Without a call of deliver, the error is ErrSent, ErrClaimed, or one of Get and Open.
+func (v *Vault) DeliverOnce(ctx context.Context, e Entry, deliver func(ctx context.Context, message io.Reader) error) error {
+	c, err := v.acquire(ctx, e)
+	if err != nil {
+		return err
+	}
+	e.has = c.group.has
+	if err := c.deliver(ctx, e, deliver); err != nil {
+		c.withdraw(ctx)
+		return err
+	}
+	c.recordSent()
+	return nil
+}
+
+func (c *claim) deliver(ctx context.Context, e Entry, deliver func(context.Context, io.Reader) error) error {
+	ctx, cancel := c.bound(ctx)
+	defer cancel()
+	m, err := c.vault.openMessage(ctx, e)
+	if err != nil {
+		return err
+	}
+	if err := deliver(ctx, m); err != nil {
+		return err
+	}
+	return m.err // an entry that was not read whole is never sent
+}
+
+// recordSent writes the mark "sent", whether the caller still waits or not. If the stores fail, it goes on trying
+// in the background while the claim keeps others away. The claim stays, as a list that has just passed the place
+// of the new mark would show neither.
+func (c *claim) recordSent() {
+	v, g := c.vault, &c.group
+	v.count.delivered[g.shelf].Inc()
+	v.noteEnd(g)
+	path := g.nameMark(markSent, v.now())
+	if v.startPut(path, nil).wait(v.life) == nil {
+		v.claims.remove(c.path)
+		return
+	}
+	v.spawn(func() {
+		defer v.claims.remove(c.path)
+		for time.Since(c.made) < claimTime && sleep(v.life, retrySent) == nil {
+			if v.startPut(path, nil).wait(v.life) == nil {
+				return
+			}
+		}
+		v.log.Warn("a delivery could not be recorded in the vault, and may be repeated", "entry", g.id())
+	})
+}
+
+// Move moves an entry from Waiting to Held, and returns the new one. change edits its card. The new entry counts
+// before the old one is removed.
+//
+// It claims the entry, so only one caller succeeds: the others get ErrNone, ErrClaimed or ErrSent. It may also be
+// called within DeliverOnce, with deliver's context. deliver must then return an error.
+func (v *Vault) Move(ctx context.Context, e Entry, change func(*Card)) (Entry, error) {
+	if n, err := parseID(e.ID); err == nil && n.shelf != Waiting {
+		return Entry{}, errors.New("only waiting mail can be moved")
+	}
+	c, _ := ctx.Value(claimKey{}).(*claim)
+	if c == nil || c.group.id() != e.ID {
+		var err error
+		if c, err = v.acquire(ctx, e); err != nil {
+			return Entry{}, err
+		}
+		defer c.withdraw(ctx)
+	}
+	ctx, cancel := c.bound(ctx)
+	defer cancel()
+	e.has = c.group.has
+	held, err := v.holdAgain(ctx, e, change)
+	if err != nil {
+		return Entry{}, err
+	}
+	// From here the caller's leaving would only cause a duplicate. If the mark fails, the held entry stays all
+	// the same: a store may have the mark, and then that is the only one left.
+	if err := v.removeGroup(v.life, &c.group); err != nil {
+		return Entry{}, err
+	}
+	return held, nil
+}
+
+// holdAgain writes the message of an entry to Held, under a new key.
+func (v *Vault) holdAgain(ctx context.Context, e Entry, change func(*Card)) (Entry, error) {
+	m, err := v.openMessage(ctx, e)
+	if err != nil {
+		return Entry{}, err
+	}
+	card := m.sealed.record.Card
+	if change != nil {
+		change(&card)
+	}
+	w := v.Begin(Held)
+	defer w.Abort()
+	if _, err := io.Copy(w, m); err != nil {
+		return Entry{}, err
+	}
+	entries, err := w.Commit(ctx, card)
+	if err != nil {
+		return Entry{}, err
+	}
+	return entries[0], nil
+}

@@ -1,0 +1,23 @@
+// Package vault keeps sealed messages in several stores, without a leader and without an index.
+//
+//	vault.go     shelves, entries, errors and options
+//	card.go      what is known about a message, as it is stored
+//	keys.go      the keys, and the hashes that stand for tenants and addresses
+//	name.go      names of entries, pieces and marks; ids
+//	scope.go     whose entries a caller means
+//	majority.go  writes that count when most stores have them
+//	fetch.go     reads from the first store that has a sound copy
+//	scan.go      lists of most stores as one, and what marks say about an entry
+//	write.go     sealing a message while it arrives
+//	read.go      opening cards and messages
+//	walk.go      all names of a shelf, oldest first
+//	list.go      pages and searches, newest first
+//	claim.go     delivering or moving an entry once
+//	remove.go    deleting an entry, erasing a person
+//	care.go      upkeep: repairing stores and removing what has expired
+//	schedule.go  when care runs, and on which pod
+//	status.go    what operators see
+//	export.go    entries as an mbox
+//
+// It knows nothing of SMTP sessions, policy or rights. docs/explain/vault.md describes the format.
+package vault

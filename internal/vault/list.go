@@ -1,0 +1,250 @@
+package vault
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode/utf8"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/text/cases"
+	"golang.org/x/text/unicode/norm"
+)
+
+const (
+	// searchTime is when List stops, if it has got any further by then: 5 s.
+	searchTime = 5 * time.Second
+	// cardsAtOnce is how many cards are read at a time: 64. listsAtOnce is the same for lists: 16.
+	cardsAtOnce, listsAtOnce = 64, 16
+	// maxCandidates is how many of the newest names List keeps: 10,000, about 8 MB. If it gets through them all,
+	// it lists again.
+	maxCandidates = 10_000
+
+	defaultLimit, maxLimit = 100, 1000
+)
+
+// A Query selects entries of one shelf. Removed and expired entries are never selected, nor sent ones on Waiting.
+type Query struct {
+	Shelf Shelf
+	Scope Scope
+	// Since and Until limit Entry.Time: Since counts, Until does not. Zero: no limit.
+	Since, Until time.Time
+	// Skip leaves out entries before their cards are read. Nil: none.
+	Skip func(Entry) bool
+	// Next continues after an earlier answer: Page.Next for List, the last Entry.ID for Walk.
+	Next string
+
+	// The other fields are for List alone.
+
+	// Words must all occur, in any case, in the sender, the author or the subject. With InText they may also be
+	// in the text and the names of attachments.
+	Words  string
+	InText bool
+	// Match leaves out entries for which it returns false. Nil: none. Calls come one after the other.
+	Match func(Entry) bool
+	// Limit is the size of a full page. Zero means 100; the most is 1,000.
+	Limit int
+}
+
+// A Page is an answer of List.
+type Page struct {
+	Entries []Entry // the newest first
+	// Next is empty on the last page. A page may be short or empty and still have one, as List stops after 5 s.
+	Next string
+	// These count the entries that were passed over because their cards do not open.
+	OtherKey, KeyMissing, Damaged int
+}
+
+// validNext matches a day, and name.rank.
+var validNext = regexp.MustCompile(`^[0-9]{8}(_[0-9]{6}-[0-9a-f]{24}-[0-9]{1,7}_[0-9a-f]{32})?$`)
+
+// List returns a page of entries with their cards, the newest first.
+func (v *Vault) List(ctx context.Context, q Query) (Page, error) {
+	if q.Next != "" && !validNext.MatchString(q.Next) {
+		return Page{}, ErrNext
+	}
+	s := &search{
+		vault: v, filter: v.newFilter(q), words: strings.Fields(fold(q.Words)),
+		limit: min(cmp.Or(max(q.Limit, 0), defaultLimit), maxLimit), before: cmp.Or(q.Next, beyond),
+		deadline: time.Now().Add(searchTime),
+	}
+	if err := s.fillPage(ctx); err != nil {
+		return Page{}, err
+	}
+	return s.page, nil
+}
+
+// A search is one call of List.
+type search struct {
+	vault *Vault
+	*filter
+	words    []string
+	limit    int
+	deadline time.Time
+
+	before string // all entries from this rank on are dealt with
+	page   Page
+}
+
+// A candidate is an entry whose card has not been read.
+type candidate struct {
+	rank  string
+	entry Entry
+}
+
+func (s *search) fillPage(ctx context.Context) error {
+	days, err := s.findDays(ctx, s.vault.newLister())
+	if err != nil {
+		return err
+	}
+	// One day may fill the page, so few are listed at first.
+	batch := 1
+	if s.boxes != nil && !s.isWide() {
+		batch = 4
+	}
+	for ; ; batch = min(3*batch, listsAtOnce) {
+		if days = slices.DeleteFunc(days, func(day string) bool { return day >= s.before }); len(days) == 0 {
+			return nil
+		}
+		if s.isLate() {
+			s.page.Next = s.before
+			return nil
+		}
+		some := days[max(len(days)-batch, 0):]
+		candidates, err := s.gather(ctx, some)
+		if err == nil {
+			err = s.examine(ctx, candidates)
+		}
+		if err != nil || s.page.Next != "" {
+			return err
+		}
+		if len(candidates) < maxCandidates {
+			s.before = some[0]
+		}
+	}
+}
+
+// isLate reports whether the time is up. It is not before the first step, or the next call would get no further.
+func (s *search) isLate() bool {
+	return s.before != cmp.Or(s.Next, beyond) && !time.Now().Before(s.deadline)
+}
+
+// gather returns the newest candidates of some days, the newest first.
+func (s *search) gather(ctx context.Context, days []string) ([]candidate, error) {
+	var mu sync.Mutex // guards found, and the calls of Skip
+	var found []candidate
+	keepNewest := func() {
+		slices.SortFunc(found, func(a, b candidate) int { return strings.Compare(b.rank, a.rank) })
+		found = found[:min(len(found), maxCandidates)]
+	}
+	consider := func(g *group) {
+		mu.Lock()
+		defer mu.Unlock()
+		if rank := g.rank(); rank < s.before {
+			if e, ok := s.admit(g); ok {
+				found = append(found, candidate{rank, e})
+			}
+		}
+		if len(found) >= maxCandidates*3/2 {
+			keepNewest()
+		}
+	}
+	lists, ctx := errgroup.WithContext(ctx)
+	lists.SetLimit(listsAtOnce)
+	for _, day := range days {
+		for _, prefix := range s.prefixes {
+			lists.Go(func() error {
+				for g, err := range s.vault.newLister().scanGroups(ctx, s.Shelf.dayPrefix(day)+prefix, "", nil) {
+					if err != nil {
+						return err
+					}
+					consider(&g)
+				}
+				return nil
+			})
+		}
+	}
+	err := lists.Wait()
+	keepNewest()
+	return found, err
+}
+
+// An examined is a candidate whose card has been read.
+type examined struct {
+	entry    Entry
+	hasWords bool
+	err      error
+}
+
+// examine adds candidates to the page, in order. It sets Next if it stops before the last.
+func (s *search) examine(ctx context.Context, candidates []candidate) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var reading []chan examined // of the candidates from i on
+	for i, c := range candidates {
+		if len(s.page.Entries) == s.limit || s.isLate() {
+			s.page.Next = s.before
+			return nil
+		}
+		ahead := min(cardsAtOnce, len(candidates)-i)
+		if len(s.words) == 0 && s.Match == nil {
+			ahead = min(ahead, s.limit-len(s.page.Entries))
+		}
+		for len(reading) < ahead {
+			next, result := candidates[i+len(reading)].entry, make(chan examined, 1) // so that a late one can still exit
+			reading = append(reading, result)
+			s.vault.spawn(func() {
+				e, err := s.vault.Load(ctx, next)
+				result <- examined{e, err == nil && s.hasWords(&e.Card), err}
+			})
+		}
+		if err := s.add(<-reading[0]); err != nil {
+			return err
+		}
+		reading, s.before = reading[1:], c.rank
+	}
+	return nil
+}
+
+func (s *search) add(x examined) error {
+	switch {
+	case x.err == nil:
+		if x.hasWords && (s.Match == nil || s.Match(x.entry)) {
+			s.page.Entries = append(s.page.Entries, x.entry)
+		}
+	case errors.Is(x.err, ErrOtherKey):
+		s.page.OtherKey++
+	case errors.Is(x.err, ErrKeyMissing):
+		s.page.KeyMissing++
+	case errors.Is(x.err, ErrDamaged):
+		s.page.Damaged++
+	case !errors.Is(x.err, ErrNone): // else it was removed since the list
+		return x.err
+	}
+	return nil
+}
+
+func (s *search) hasWords(c *Card) bool {
+	if len(s.words) == 0 {
+		return true
+	}
+	fields := []string{c.Envelope.From, c.From, c.Name, c.Subject}
+	if s.InText {
+		fields = append(append(fields, c.Attachments...), c.Text)
+	}
+	text := fold(strings.Join(fields, "\n"))
+	return !slices.ContainsFunc(s.words, func(word string) bool { return !strings.Contains(text, word) })
+}
+
+// fold returns text in a form in which neither case nor the way to write an accent matters.
+func fold(text string) string {
+	if !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf }) {
+		return strings.ToLower(text)
+	}
+	return norm.NFC.String(cases.Fold().String(text))
+}
