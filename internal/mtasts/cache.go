@@ -109,6 +109,9 @@ func (c *Cache) Lookup(ctx context.Context, domain string, reach Reach) (*Policy
 		}
 		return nil, nil
 	case id == "":
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.troubles.Remove(domain)
 		return nil, nil
 	case known != nil && known.id == id && !known.partial:
 		if time.Since(known.fetched) >= min(refreshAge, known.maxAge/2) {
@@ -124,7 +127,7 @@ func (c *Cache) await(ctx context.Context, domain, id string, reach Reach, known
 	began := time.Now().Truncate(time.Millisecond)
 	done, before := c.start(domain, id, reach)
 	// Nobody waits again for a host that stalls, unless the mail would be deferred otherwise.
-	if done != nil && (!before.passing || known == nil && before.defers()) {
+	if done != nil && (!before.passing || before.id == "" || known == nil && before.defers()) {
 		select {
 		case <-done:
 		case <-ctx.Done():
@@ -152,7 +155,8 @@ func (c *Cache) known(domain string) *Policy {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p, _ := c.policies.Get(domain)
-	if theirs != nil && (p == nil || theirs.fetched.After(p.fetched)) {
+	// A newer part of the same policy does not replace the whole.
+	if theirs != nil && (p == nil || theirs.fetched.After(p.fetched) && !(theirs.partial && theirs.id == p.id && time.Now().Before(p.expires()))) {
 		p = theirs
 		c.policies.Add(domain, p) // it outlasts a failure of Redis
 	}
