@@ -52,7 +52,7 @@ func (f *Fanout) branchFor(to wire.Path) (*branch, wire.Reply) {
 		return nil, wire.ReplyBusy
 	} else {
 		b.remote = f.relay.servers.Deliver(f.settings, way.Route, f.mail, f.client)
-		b.remote.far, b.leg = &farRequest{domain: aLabels(domain)}, b.remote
+		b.remote.far, b.leg = &farRequest{domain: aLabels(domain), route: way.Route}, b.remote
 	}
 	f.branches = append(f.branches, b)
 	return b, wire.Reply{}

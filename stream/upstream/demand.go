@@ -34,7 +34,7 @@ func (r *Relay) demanded(ctx context.Context, pl *pool, req *request) (*pool, er
 		}
 		return nil, err
 	}
-	rt := *pl.route
+	rt := *req.far.route // pl.route may be that of earlier settings
 	rt.TLS, rt.TLSName = mode, ""
 	server, _ := rt.Named(pl.host.address)
 	server.Address = pl.host.address

@@ -39,7 +39,8 @@ var (
 
 // A farRequest is what a Delivery of outgoing mail has besides. It is nil for incoming mail.
 type farRequest struct {
-	domain string           // in A-labels
+	domain string // in A-labels
+	route  *policy.Route
 	noWait bool             // the transaction has other connections, so it must not wait for a slot
 	found  func(*targetSet) // is told the domain's servers; may be nil
 

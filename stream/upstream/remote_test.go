@@ -148,3 +148,18 @@ func TestFallingBackBouncesNothing(t *testing.T) {
 	o.domain("y.test", s)
 	wantReplies(t, o.send("pat@y.test"), "451 4.7.5")
 }
+
+// A smart host has no domain's policy, and the operator's own address may be a private one.
+func TestAutoTLSToASmartHost(t *testing.T) {
+	o, cert := newOutside(t), smtptest.NewCA().Certificate("any.test")
+	o.domain("smart.test", serving(cert))
+	o.sts("y.test", "enforce", "mx.y.test")
+	o.publish(tlsaLine("mx.smart.test", 3, cert))
+	o.settings.Relay.PrivateNetworks = nil
+	for address, want := range map[string]string{"mx.smart.test.:25": "dane", "127.0.1.1:25": "encrypted"} {
+		o.route = &policy.Route{Name: "smart", TLS: policy.TLSAuto, Servers: []policy.Server{{Address: address}}}
+		if got := o.level("y.test"); got != want {
+			t.Errorf("%s: %s, want %s", address, got, want)
+		}
+	}
+}
