@@ -175,7 +175,9 @@ func (p *Servers) dialOne(ctx context.Context, pl *pool, r *request, addr netip.
 		u.abort()
 		return nil, fault
 	}
-	p.lessons.learn(pl, u, p.now())
+	if p.relay == nil { // the offer for outgoing mail is fixed
+		p.lessons.learn(pl, u, p.now())
+	}
 	return u, nil
 }
 
