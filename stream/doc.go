@@ -1,7 +1,7 @@
 // Package stream serves the clients that send mail. Each message is judged in memory and
 // delivered to a Destination while its sender waits. Nothing is queued, and no file is
 // written: until a destination has replied 250, the sender is responsible for the message
-// (RFC 5321 section 6.1).
+// (RFC 5321 section 6.1). Where the operator has chosen so, a destination is the vault.
 //
 // # How a message passes through
 //

@@ -37,6 +37,7 @@ type Addressee struct {
 	Given       wire.Path // as the sender named it: perhaps an alias
 	Scope       *policy.Scope
 	Disposition policy.Disposition
+	Weight      policy.Weight
 	Findings    []policy.Finding
 }
 
@@ -48,8 +49,8 @@ func (tx *transaction) parcel(rt *policy.Route) *Parcel {
 	}
 }
 
-// Addressee returns what is known about a recipient whom the Destination has accepted. Disposition
-// and Findings are provisional in Write, final in Commit, and may be zero before. The Addressee is
+// Addressee returns what is known about a recipient whom the Destination has accepted. What policy
+// has decided is provisional in Write, final in Commit, and may be zero before. The Addressee is
 // zero until the sender has been told that the recipient is accepted.
 func (p *Parcel) Addressee(to wire.Path) Addressee {
 	tx, m := p.tx, p.tx.message
@@ -60,7 +61,7 @@ func (p *Parcel) Addressee(to wire.Path) Addressee {
 	r := &tx.to[i]
 	a := Addressee{Given: tx.asked[r.asked].To, Scope: r.scope}
 	if m.decided {
-		a.Disposition = m.judgements[i].d
+		a.Disposition, a.Weight = m.judgements[i].d, m.judgements[i].weight
 		a.Findings = slices.DeleteFunc(slices.Concat(m.findings, r.found, m.judgements[i].added),
 			func(f policy.Finding) bool { return !tx.concerns(f, i) })
 	}

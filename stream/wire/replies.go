@@ -112,6 +112,8 @@ var parseReplies = []struct {
 var (
 	ReplyLocal = own(451, "4.3.0", "Local problem, try again later",
 		"something failed in Sluice; the log says what", "if it keeps happening, report it")
+	ReplyNotStored = own(451, "4.3.0", "Could not be stored, try again later",
+		"the message is to be held in the vault, or to wait there for its server, but too few stores have taken it", "the status page says what is wrong with the stores")
 	ReplyShrunkOffer = own(451, "4.3.5", "Recipient's server has lost an extension, try again",
 		"the sender used an extension that Sluice had offered, but this server does not support it. Sluice has already corrected its offer", "none")
 	ReplyIncomplete = own(451, "4.3.5", "Settings are not complete yet, try again later",
