@@ -4,5 +4,6 @@
 // cmd/proxy's listeners, is read by a session of stream, is looked at by the
 // modules of filter, is judged by policy, and leaves through the session that
 // stream holds with the recipient's own server. The sender gets a 250 only
-// after that server said 250.
+// after that server said 250 or, where the operator has chosen the vault for
+// held or waiting mail, when most stores have the sealed message.
 package sluice

@@ -27,6 +27,7 @@ func (l *File) check() {
 	l.checkReports()
 	l.checkConsole()
 	l.checkStores()
+	l.checkVault()
 	l.checkRest()
 	l.inheritMay()
 	l.buildPolicy()

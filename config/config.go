@@ -55,6 +55,7 @@ type Config struct {
 	Console  Console  `key:"console" doc:"Web pages for users, helpdesk and operators: where a message is, why it was refused, which mail is held. See operate/console.md."`
 	Tracking Tracking `key:"tracking" restart:"yes" doc:"What happened to each message, kept in memory for the console: see explain/privacy.md."`
 	Stores   []Store  `key:"stores" restart:"yes" doc:"S3 buckets or folders that keep, encrypted, what people changed and reported, what happened to messages and what is known of senders. All have the same content. Unset: no file is written, and all this is lost when all pods have stopped. See operate/stores.md."`
+	Vault    Vault    `key:"vault" doc:"Sealed mail in the stores: held mail, copies, and mail that waits for its server. Each is off until quarantine, copies or spool asks for it."`
 
 	Connection Connection `key:"connection" doc:"How often senders may connect, and how long they wait for a refusal: see docs/operate/connections.md."`
 	Reputation Reputation `key:"reputation" doc:"Earlier mail of a sender counts for or against it."`
@@ -77,7 +78,8 @@ type Level struct {
 	Greylist    Greylist               `key:"greylist" doc:"Defers mail of new senders until they try again. See operate/greylisting.md."`
 	SubjectMark *string                `key:"subject_mark" doc:"Text put before the subject of tagged mail. This changes the message. Empty: no mark."`
 	Contact     string                 `key:"contact" doc:"Shown to senders of refused mail: your email address or a web page, in ASCII. Everybody can write to this address, as to postmaster."`
-	Quarantine  string                 `key:"quarantine" doc:"Name of the route for quarantined mail. Or sender: the mail stays with its sender, who tries again until a person releases it. Unset: such mail is deferred."`
+	Quarantine  string                 `key:"quarantine" doc:"Name of the route for quarantined mail. Or sender: the mail stays with its sender, who tries again until a person releases it. Or vault: it is held in the vault, and a release delivers it at once. Unset: such mail is deferred."`
+	Copies      *bool                  `key:"copies" doc:"Keep a sealed copy of delivered mail in the vault, to search and restore. Unset at all levels: false."`
 	Ambiguity   policy.AmbiguityPolicy `key:"ambiguity" oneof:"scan|reject" doc:"Content that mail programs read in different ways: scan every reading, or refuse it. Unset at all levels: scan."`
 	OverLimit   policy.OverLimitPolicy `key:"over_limit" oneof:"reject|tag|accept" doc:"Content larger than the limits for unpacking. Unset at all levels: reject."`
 	Unscannable policy.FailurePolicy   `key:"unscannable" oneof:"closed|tag|open" doc:"Content that not enough antivirus engines could scan: defer it, tag it, or let the score decide. Unset at all levels: closed."`
@@ -181,6 +183,7 @@ type Greylist struct {
 type Tenant struct {
 	Name    string   `key:"name" needs:"yes" doc:"Name in logs and metrics; routes refer to it as tenant."`
 	Domains []string `key:"domains" doc:"Recipient domains, written as in routes. Domains of routes with this tenant belong to it as well."`
+	SealTo  []string `key:"seal_to" single:"yes" doc:"Public age keys (age1…) that alone open the tenant's copies. The console then cannot search or restore them; their owner exports them. Unset: vault.key opens them."`
 	Level
 	People
 	DomainSettings map[string]Level  `key:"domain_settings" doc:"Settings of the tenant's domains. Only the most specific entry counts."`

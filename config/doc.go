@@ -17,6 +17,7 @@
 //	policy.go       the policy that the settings make; lists.go: lists of senders
 //	presets.go      well-known DNS lists
 //	reach.go        settings that apply to no recipient
+//	vault.go        the keys of the vault, and the settings that need one
 //	staff.go        who may do what in the console
 //	certificate.go  TLS certificates, and whether their files have changed
 //	problem.go      errors and warnings; meant.go: what was probably meant

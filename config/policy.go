@@ -20,6 +20,7 @@ func (l *File) buildPolicy() {
 		DomainLevels: l.levels(l.DomainSettings, "domain_settings", lists),
 		Mailboxes:    l.levels(l.Mailboxes, "mailboxes", lists),
 		Aliases:      l.Aliases,
+		Vault:        l.HasVault(),
 	}
 	for i := range l.Routes {
 		path := fmt.Sprintf("routes[%d]", i)
@@ -139,7 +140,7 @@ func (l *File) level(c *Level, path string, lists *listReader) policy.Level {
 		Contact: c.Contact, Quarantine: c.Quarantine, Soft: c.Soft, Shadow: c.Shadow, SubjectMark: c.SubjectMark,
 		Ambiguity: c.Ambiguity, OverLimit: c.OverLimit, Unscannable: c.Unscannable,
 		Block: lists.list("block", itemsOf(c.Block, join(path, "block"))),
-		Rules: map[string]policy.RuleSetting{}, Sensitivity: c.Sensitivity,
+		Rules: map[string]policy.RuleSetting{}, Sensitivity: c.Sensitivity, Copies: l.copies(c, path),
 	}
 	if d := c.Digest; d.At != nil || d.Zone != "" || d.To != "" {
 		out.Digest = (*policy.Digest)(&d)
@@ -182,7 +183,13 @@ func (l *File) checkRouteName(name, path string) {
 	for _, r := range l.Routes {
 		known = append(known, cmp.Or(r.Name, strings.Join(r.Domains[:min(1, len(r.Domains))], "")))
 	}
-	if name != "" && !slices.Contains(known, name) && !l.faulty[path] {
+	switch {
+	case name == "" || slices.Contains(known, name) || l.faulty[path]:
+	case name == policy.InVault && lastKey(path) != "bounce":
+		if !l.HasVault() {
+			l.Errorf(path, "%q: vault %s", lastKey(path), needsVault)
+		}
+	default:
 		l.Errorf(path, "%q: no route has this name%s", lastKey(path), nearest(name, known))
 	}
 }

@@ -134,6 +134,7 @@ func (p *program) writeGauges(w io.Writer) {
 	p.pod.writeGauges(w)
 	p.campaigns.writeGauges(w)
 	p.writeStoreGauges(w)
+	p.shelving.writeGauges(w)
 	expiry := func(name string, c *x509.Certificate) {
 		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_tls_cert_expiry_timestamp_seconds{name=%q}", name), float64(c.NotAfter.Unix()))
 	}

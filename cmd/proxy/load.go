@@ -69,6 +69,7 @@ func (l *loaded) check() {
 	l.checkReputation()
 	l.checkFingerprint()
 	l.checkStores()
+	l.checkVault()
 	l.checkLearned()
 	if len(l.Sites) > 0 {
 		b := sites.NewBuilder()

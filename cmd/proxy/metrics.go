@@ -186,6 +186,18 @@ var metricDocs = []metricDoc{
 	{"sluice_upstream_reused_sessions_total", "counter", "", "Transactions on a kept server session."},
 	{"sluice_upstream_stale_sessions_total", "counter", "", "Kept server sessions that had ended before they were used again."},
 	{"sluice_upstream_starttls_injection_total", "counter", "", "Servers that sent octets after their reply to STARTTLS."},
+	{"sluice_vault_care_objects_total", "counter", "action", "Objects that this pod's care has copied to a store, or removed from one."},
+	{"sluice_vault_care_timestamp_seconds", "gauge", "", "When the last complete care of the vault began, on any pod. There is no value until one is known."},
+	{"sluice_vault_care_total", "counter", "result", "Runs of care on this pod: complete, incomplete."},
+	{"sluice_vault_damaged", "gauge", "", "Objects of the vault that this pod has found changed in a store, and that care has not repaired."},
+	{"sluice_vault_delivered_total", "counter", "shelf", "Messages that were released (held) or drained (waiting)."},
+	{"sluice_vault_failures_total", "counter", "shelf", "Messages that too few stores took: deferred (held, waiting), or delivered without a copy (copy)."},
+	{"sluice_vault_key_missing", "gauge", "", "Messages in the vault whose key is not in vault.key."},
+	{"sluice_vault_late_bytes", "gauge", "", "Memory of writes that go on for slow stores, at most 64 MiB."},
+	{"sluice_vault_missed_writes_total", "counter", "", "Writes to the vault that some store has missed. Care makes up for them."},
+	{"sluice_vault_never_expiring", "gauge", "", "Messages that had a 250, failed after waiting for their server, and are held because no sender was told."},
+	{"sluice_vault_stored_total", "counter", "shelf", "Messages that most stores have taken, one for each recipient: held, copy, waiting."},
+	{"sluice_vault_undelivered_total", "counter", "shelf, result", "Attempts to release (held), drain (waiting) or restore (copy) a message that did not work: deferred, refused, failed (it could not be read, or its recipient has moved)."},
 }
 
 // otherMetrics describes the library's own metrics by the beginning of their names.

@@ -40,6 +40,9 @@ func (p *program) openPeople(conf *loaded) error {
 	if err := p.openStores(conf); err != nil {
 		return err
 	}
+	if err := p.openVault(conf); err != nil {
+		return err
+	}
 	stores := p.stores.Stores()
 	var archive *tracking.Archive // nil without stores
 	if len(stores) > 0 {
@@ -140,6 +143,7 @@ func (p *program) runPeople(ctx context.Context) {
 	running.Go(func() { p.book.Run(ctx) })
 	running.Go(func() { p.mail.Run(ctx) })
 	running.Go(func() { p.held.Run(ctx) })
+	running.Go(func() { p.shelving.run(ctx) })
 	running.Wait()
 	p.console.Close()
 }

@@ -70,7 +70,7 @@ func TestMetricDocs(t *testing.T) {
 		"sluice_feed_age_seconds", "sluice_fingerprint_reports_total", "sluice_store_failing", "sluice_store_requests_total",
 	}
 	for _, name := range slices.Sorted(maps.Keys(described)) {
-		if !found[name] && !slices.Contains(later, name) {
+		if !found[name] && !slices.Contains(later, name) && !strings.HasPrefix(name, "sluice_vault_") { // see TestVaultFollowsReloads
 			t.Errorf("%s is described but not there", name)
 		}
 	}

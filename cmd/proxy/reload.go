@@ -118,7 +118,7 @@ func (p *program) refreshCertificates() {
 	}
 	p.serveCertificates(&conf)
 	next := *old
-	next.conf, next.setup = &conf, setup(&conf, snapshot, old.setup.Chain)
+	next.conf, next.setup = &conf, p.shelving.join(setup(&conf, snapshot, old.setup.Chain))
 	p.state.Store(&next)
 	p.server.Reloaded()
 	p.log.Info("certificates replaced")

@@ -22,6 +22,7 @@ import (
 	"sluice/filter/reputation"
 	"sluice/internal/protected"
 	"sluice/internal/sender"
+	"sluice/internal/shelves"
 	"sluice/policy"
 	"sluice/reports"
 	"sluice/stream"
@@ -69,6 +70,7 @@ var ruleGroups = []ruleGroup{
 	{"rspamd", false, "Engines of type `rspamd`.", antivirus.RspamdRules},
 	{"spamd", false, "Engines of type `spamd`.", antivirus.SpamdRules},
 	{"milter", false, "Engines of type `milter`.", antivirus.MilterRules},
+	{"vault", true, "What the vault keeps of a message for lists and searches (`vault`).", shelves.Rules},
 }
 
 // formRules are reasons in the log that cannot be set under "rules".

@@ -111,6 +111,7 @@ type program struct {
 	index       siteIndex           // of the console's tenants
 	stores      store.Set           // has none unless the operator names some
 	watched     []*storewatch.Store // the same stores
+	shelving    *shelving           // nil: there is no vault
 	keys        seal.Keys           // of links and stores
 	command     console.Token       // of commands on this host
 	inbox       http.HandlerFunc    // of the demo; else nil
@@ -134,6 +135,8 @@ type state struct {
 	conf    *loaded
 	setup   *stream.Setup
 	engines *antivirus.Module // nil: none
+
+	secondScan *filter.Chain // of mail that leaves the vault; nil: none
 }
 
 // newProgram makes a program that can serve. The log comes first, as other parts need it.
@@ -197,7 +200,7 @@ func (p *program) build(conf *loaded) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	modules, err := chain(conf, engines)
+	modules, err := chain(conf, engines, p.shelving.entries()...)
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +208,8 @@ func (p *program) build(conf *loaded) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &state{conf: conf, setup: setup(conf, snapshot, modules), engines: engines}, nil
+	second, err := p.shelving.secondScan(conf, engines)
+	return &state{conf: conf, setup: p.shelving.join(setup(conf, snapshot, modules)), engines: engines, secondScan: second}, err
 }
 
 // serveCertificates replaces the certificates of all listeners.
@@ -228,6 +232,7 @@ func (p *program) use(next *state) {
 	p.unpacking.SetLimit(next.conf.unpackMemory())
 	p.dns.Set(next.conf.dnsSettings())
 	_ = p.campaigns.follow(context.Background(), next.conf) // the log has the error
+	p.shelving.follow(next.conf)
 	limitMemory(next.conf)
 	p.warnDescriptors(next.conf.Limits.Sessions)
 	var before *filter.Chain

@@ -73,6 +73,7 @@ func (p *program) serve(ctx context.Context) error {
 	closeSockets(p.sockets)
 	stopBackground()
 	running.Wait()
+	p.shelving.close()
 	p.leaveOutcomes()
 	p.pod.part()
 	p.pod.Flush() // to the new process after a hand-over
@@ -94,7 +95,7 @@ func (p *program) announce() {
 		p.log.Info("listening", "name", s.Name, "address", s.Addr().String(), "certificates", p.tls[s.Name].count())
 		names = append(names, s.Addr().String())
 	}
-	p.log.Info("ready; stores nothing: messages pass in memory only, and a 250 comes after the server's own",
+	p.log.Info("ready; "+p.shelving.promise(),
 		"version", build().Version, "config", p.state.Load().conf.Hash)
 	p.announceConsole()
 	p.unready.Store(nil)

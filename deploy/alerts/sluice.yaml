@@ -56,6 +56,30 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Store {{ $labels.store }} fails for {{ $labels.instance }}"}
+      - alert: SluiceVaultRefuses
+        expr: sum by (instance) (increase(sluice_vault_failures_total{shelf!="copy"}[10m])) > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} defers mail because too few stores take it"}
+      - alert: SluiceMailWithoutCopy
+        expr: increase(sluice_vault_failures_total{shelf="copy"}[10m]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} delivers mail without a copy"}
+      - alert: SluiceVaultKeyMissing
+        expr: max(sluice_vault_key_missing) > 0
+        labels: {severity: critical}
+        annotations: {summary: "The key of {{ $value }} messages in the vault is missing"}
+      - alert: SluiceVaultDamaged
+        expr: sluice_vault_damaged > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has found {{ $value }} damaged objects in the vault"}
+      - alert: SluiceMailUndelivered
+        expr: max(sluice_vault_never_expiring) > 0
+        labels: {severity: critical}
+        annotations: {summary: "{{ $value }} messages that had a 250 could not be delivered, and no sender was told"}
+      - alert: SluiceVaultCareOverdue
+        expr: time() - max(sluice_vault_care_timestamp_seconds) > 48 * 3600
+        labels: {severity: warning}
+        annotations: {summary: "The vault has had no complete care for {{ $value | humanizeDuration }}"}
       - alert: SluiceDNSListOff
         expr: max by (list) (sluice_dnsbl_off) == 1
         for: 15m

@@ -1,0 +1,159 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"sluice/filter"
+	"sluice/filter/antivirus"
+	"sluice/internal/shelves"
+	"sluice/internal/vault"
+	"sluice/policy"
+	"sluice/stream"
+	"sluice/stream/wire"
+)
+
+// A shelving is the vault on the path of mail. A program without a vault has none, and methods accept nil.
+type shelving struct {
+	vault   *vault.Vault
+	courier *shelves.Courier
+}
+
+// vaultSettings returns what a reload may change in the vault.
+func (l *loaded) vaultSettings() vault.Settings {
+	s := vault.Settings{Held: l.Vault.Held, Copies: l.Vault.Copies, SealTo: map[string][]string{}}
+	for _, key := range l.Vault.Key {
+		s.Keys = append(s.Keys, string(key))
+	}
+	for _, t := range l.Tenants {
+		if len(t.SealTo) > 0 {
+			s.SealTo[t.Name] = t.SealTo
+		}
+	}
+	return s
+}
+
+// checkVault checks the keys of the vault, and whether the stores can bear it.
+func (l *loaded) checkVault() {
+	if !l.HasVault() {
+		return
+	}
+	for i, key := range l.Vault.Key {
+		if path := fmt.Sprintf("vault.key[%d]", i); !l.Faulty(path) && !l.Faulty("vault.key") {
+			if err := vault.CheckKey(string(key)); err != nil {
+				l.Errorf(path, `%v; "sluice vault key" writes a new one`, err)
+			}
+		}
+	}
+	for i, t := range l.Tenants {
+		if len(t.SealTo) == 0 {
+			continue
+		}
+		if err := vault.CheckSealTo(t.SealTo); err != nil {
+			l.Errorf(fmt.Sprintf("tenants[%d].seal_to", i), "%v", err)
+		}
+	}
+	switch folder := slices.IndexFunc(l.Stores, isFolder); {
+	case len(l.Stores) == 0 && !l.Faulty("stores"):
+		l.Errorf("vault", "the vault needs stores: name a folder or buckets there, see docs/operate/stores.md")
+	case folder >= 0 && (len(l.Cluster.Peers) > 0 || l.Cluster.Redis != ""):
+		l.Errorf(fmt.Sprintf("stores[%d].url", folder), "pods do not share a folder, so each would have a vault of its own; give several pods buckets")
+	case len(l.Stores) == 2:
+		l.Warnf("stores", "with two stores the vault needs both, so it fails if either does; use one or three")
+	}
+}
+
+// openVault sets p.shelving if there is a vault. p.stores must be open.
+func (p *program) openVault(conf *loaded) error {
+	if !conf.HasVault() {
+		return nil
+	}
+	v, err := vault.New(vault.Options{Stores: p.stores, Settings: conf.vaultSettings(), Log: p.log})
+	if err != nil {
+		return fmt.Errorf("vault: %w", err)
+	}
+	p.shelving = &shelving{vault: v, courier: &shelves.Courier{
+		Vault: v,
+		Send: func(ctx context.Context, m stream.Sending) ([]wire.Reply, error) {
+			return p.server.(*stream.Server).Send(ctx, m) // tests that replace the server have no vault
+		},
+		Policy:  func() *policy.Snapshot { return p.state.Load().setup.Policy },
+		Engines: func() *filter.Chain { return p.state.Load().secondScan },
+		Sender:  conf.consoleSender,
+	}}
+	return nil
+}
+
+// entries returns the modules that the vault needs in the chain.
+func (s *shelving) entries() []filter.Entry {
+	if s == nil {
+		return nil
+	}
+	return []filter.Entry{shelves.Module{}.Entry()}
+}
+
+// secondScan returns the chain that inspects mail when it leaves the vault, or nil. It shares the engines with the
+// chain of other mail, which starts and retires them.
+func (s *shelving) secondScan(conf *loaded, engines *antivirus.Module) (*filter.Chain, error) {
+	if s == nil || engines == nil {
+		return nil, nil
+	}
+	return filter.New(
+		filter.Entry{Module: conf.contentModule()},
+		filter.Entry{Module: engines, Deadline: engines.Deadline(), OnFailure: engines.OnFailure()},
+	)
+}
+
+// join puts the vault into a Setup that is not in use yet, and returns that.
+func (s *shelving) join(setup *stream.Setup) *stream.Setup {
+	if s == nil {
+		return setup
+	}
+	setup.Destinations = map[string]func(*stream.Parcel) stream.Destination{
+		policy.InVault: func(p *stream.Parcel) stream.Destination { return shelves.Hold(s.vault, p) },
+	}
+	setup.Wrap = func(p *stream.Parcel, server stream.Destination) stream.Destination {
+		return shelves.Copy(s.vault, p, server)
+	}
+	return setup
+}
+
+// follow gives the vault the settings of a configuration.
+func (s *shelving) follow(conf *loaded) {
+	if s == nil {
+		return
+	}
+	if err := s.vault.Reload(conf.vaultSettings()); err != nil { // not reached: checkVault has seen them
+		conf.log.Error("the vault keeps its old settings", "error", err)
+	}
+}
+
+// lateWritesWait is how long a stop waits for the vault's writes to slow stores: 5 s. Care makes up for the rest.
+const lateWritesWait = 5 * time.Second
+
+// run does the vault's care until ctx ends.
+func (s *shelving) run(ctx context.Context) {
+	if s != nil {
+		s.vault.Run(ctx)
+	}
+}
+
+// close lets the vault finish its writes. Call it when no message is under way any more.
+func (s *shelving) close() {
+	if s == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), lateWritesWait)
+	defer cancel()
+	s.vault.Close(ctx)
+}
+
+// promise returns what a 250 means, for the log.
+func (s *shelving) promise() string {
+	if s == nil {
+		return "stores nothing: messages pass in memory only, and a 250 comes after the server's own"
+	}
+	return "has a vault: a 250 comes after the server's own, or when most stores have the sealed message"
+}
