@@ -24,6 +24,8 @@ type Config struct {
 	Pods    Pods
 	// Stores keep what digests have listed. The zero value: only the pods do.
 	Stores store.Set
+	// Vault is nil if no message is stored.
+	Vault *Vault
 	// Registers is the number of mailboxes up to which digests are also recorded in a register each,
 	// where pods of older versions look for them. Zero means 4,096.
 	Registers int

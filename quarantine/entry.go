@@ -51,7 +51,7 @@ func (d *Desk) listed(h *Held) policy.Listing {
 // AllowEntry returns the list entry with which the sender's next message is not held, or "" if there
 // is none. An allow list has no effect on what a rule holds.
 func (d *Desk) AllowEntry(h Held) string {
-	if h.ByRule {
+	if h.ByRule || h.IsUndelivered() || h.stray {
 		return ""
 	}
 	return validEntry(h.Rcpt, settings.Allow, h.origin().AllowEntry(SharedBy(d.Site)))
@@ -60,6 +60,9 @@ func (d *Desk) AllowEntry(h Held) string {
 // BlockEntry returns the list entry that refuses the sender's next message and nobody else's, or ""
 // if there is none.
 func (d *Desk) BlockEntry(h Held) string {
+	if h.IsUndelivered() || h.stray {
+		return ""
+	}
 	return validEntry(h.Rcpt, settings.Block, h.origin().BlockEntry(SharedBy(d.Site)))
 }
 
@@ -74,6 +77,8 @@ func validEntry(mailbox, kind, entry string) string {
 // whyUnlisted says why there is no entry for a message's sender.
 func whyUnlisted(h *Held, o Options) string {
 	switch {
+	case h.IsUndelivered():
+		return sayNoSpam
 	case h.author.Proof == policy.Forged:
 		return sayForged
 	case h.ByRule && !o.Block:

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -15,7 +16,8 @@ import (
 // A Held is one message that is held for one mailbox, however often its sender has tried. All
 // texts are safe to show in a line, but are not escaped for HTML.
 type Held struct {
-	// ID is the same at each attempt and for all recipients (policy.HoldKey).
+	// ID is the same at each attempt and for all recipients (policy.HoldKey). In the vault, each
+	// recipient has another.
 	ID   string    `json:"id"`
 	Time time.Time `json:"time"` // of the first attempt
 	Rcpt string    `json:"rcpt"` // the mailbox
@@ -28,12 +30,14 @@ type Held struct {
 	Reason  string  `json:"reason"` // why it is held, in a sentence
 	Score   float64 `json:"score"`
 	Size    int64   `json:"size"`
-	// Where is AtSender, or the mailbox to which a route sent the message.
+	// Where is AtSender, InVault, or the mailbox to which a route sent the message.
 	Where   string    `json:"where"`
 	State   State     `json:"state"`
-	Expires time.Time `json:"expires"` // when it is no longer held
+	Expires time.Time `json:"expires,omitzero"` // when it is no longer held; zero: never
 	// Delivered is when a message that a person has released was delivered; zero: not yet.
 	Delivered time.Time `json:"delivered,omitzero"`
+	// To is the recipient of a message that the mailbox has sent.
+	To string `json:"to,omitempty"`
 
 	// Sender is the reverse-path; "" is the null sender.
 	Sender string `json:"-"`
@@ -43,6 +47,8 @@ type Held struct {
 
 	peer   netip.Addr
 	author policy.Author
+	entry  *vault.Entry // nil: it is not in the vault
+	stray  bool
 }
 
 // AtSender is Held.Where for a message that waits with its sender.
@@ -54,7 +60,7 @@ type State string
 const (
 	Waiting  State = "held"     // nobody has decided
 	Asked    State = "asked"    // its recipient wants it, but may not release it
-	Released State = "released" // it passes at the next attempt
+	Released State = "released" // it passes at the next attempt; from the vault, it was delivered
 	Deleted  State = "deleted"  // it is no longer listed
 )
 
@@ -65,6 +71,8 @@ const (
 	// listed is how long a message in a quarantine mailbox is listed: 15 days.
 	listed = 15 * 24 * time.Hour
 )
+
+const sayLooksLikeSpam = "It looks like spam."
 
 // heldFor returns the held message for one recipient of an outcome. ok is false if none is held.
 // The caller has to replace Rcpt, the address that the sender used, by its mailbox, and to set
@@ -80,7 +88,7 @@ func heldFor(o *tracking.Outcome, to *tracking.Recipient) (h Held, ok bool) {
 		h.From = shown(tracking.QuoteAddress(o.Author), addressSize)
 	}
 	h.From = cmp.Or(h.From, shown(o.From, addressSize))
-	h.Reason = cmp.Or(tracking.Sentence(tracking.Explain(h.Rule).Why), "It looks like spam.")
+	h.Reason = cmp.Or(tracking.Sentence(tracking.Explain(h.Rule).Why), sayLooksLikeSpam)
 	keeps := senderKeeps
 	switch cmp.Or(to.Verdict, o.Verdict) {
 	case "held":
@@ -95,6 +103,16 @@ func heldFor(o *tracking.Outcome, to *tracking.Recipient) (h Held, ok bool) {
 
 // key returns a short hash that identifies the message and its mailbox.
 func (h *Held) key() uint64 {
-	sum := sha256.Sum256([]byte(h.Rcpt + "\x00" + h.ID))
+	if h.entry != nil {
+		return keyOfEntry(h.ID)
+	}
+	return keyOf(h.Rcpt, h.ID)
+}
+
+// keyOfEntry is Held.key for an entry of the vault, whose card need not be read for it.
+func keyOfEntry(id string) uint64 { return keyOf("", id) }
+
+func keyOf(mailbox, id string) uint64 {
+	sum := sha256.Sum256([]byte(mailbox + "\x00" + id))
 	return binary.BigEndian.Uint64(sum[:])
 }

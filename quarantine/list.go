@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -25,6 +26,15 @@ type Query struct {
 	Asked  bool   // only messages that somebody asks for
 	Limit  int    // 0: 50
 	After  string // where the previous page ended; "": begin with the newest
+
+	// The other fields are for the vault.
+
+	Shelf vault.Shelf // "": held mail
+	// InText lets the words of Text be in a message's text, if the query is about one mailbox.
+	InText       bool
+	Mail         string    // the id of the transaction that brought the message
+	Since, Until time.Time // Since counts, Until does not. Zero: no limit
+	Strays       bool      // adds strays (Held.IsStray) to a list of everybody's mail
 }
 
 const (
@@ -56,10 +66,22 @@ type Page struct {
 	// there are none, too much is held to read it all. Then a query for one mailbox finds more.
 	Incomplete bool
 	Silent     []string
+	// These count entries of the vault that were passed over: copies that only their owner's key opens, and
+	// entries that are damaged or whose key is missing. The latter also make a page incomplete.
+	Sealed, Unreadable int
 }
 
-// ListPage returns held mail.
+// ListPage returns held mail. If too few stores of the vault answer, that is an error. With a vault, a
+// page may be short or empty without being the last.
 func (d *Desk) ListPage(ctx context.Context, q Query) (Page, error) {
+	if d.Vault != nil {
+		return d.listWithVault(ctx, q)
+	}
+	return d.listTracked(ctx, q)
+}
+
+// listTracked returns held mail that is not in the vault.
+func (d *Desk) listTracked(ctx context.Context, q Query) (Page, error) {
 	s := search{since: d.Now().Add(-listed), most: maxAttempts}
 	for _, owner := range q.Owners {
 		if strings.Contains(owner, "@") {
@@ -95,8 +117,7 @@ func (d *Desk) ListPage(ctx context.Context, q Query) (Page, error) {
 	}
 	p := Page{Held: all, Incomplete: !l.whole(), Silent: l.silent}
 	if size := cmp.Or(max(q.Limit, 0), pageSize); len(all) > size {
-		last := all[size-1].position()
-		p.Held, p.Next = all[:size], fmt.Sprintf("%d-%x", last.time, last.key)
+		p.Held, p.Next = all[:size], all[size-1].position().String()
 	}
 	return p, nil
 }
@@ -109,12 +130,17 @@ type position struct {
 
 func (h *Held) position() position { return position{h.Time.UnixNano(), h.key()} }
 
+func (p position) String() string { return fmt.Sprintf("%d-%x", p.time, p.key) }
+
 func (p position) compare(q position) int {
 	return cmp.Or(cmp.Compare(q.time, p.time), cmp.Compare(p.key, q.key))
 }
 
 func (q *Query) wants(h *Held) bool {
 	if q.Asked && h.State != Asked {
+		return false
+	}
+	if h.Time.Before(q.Since) || !q.Until.IsZero() && !h.Time.Before(q.Until) {
 		return false
 	}
 	if q.From != "" && !isFrom(h.From, q.From) && !isFrom(h.Sender, q.From) {
@@ -136,8 +162,11 @@ func isFrom(address, given string) bool {
 }
 
 // Get returns the message with this id that is held for a mailbox. The error may be ErrGone or
-// ErrUnknown.
+// ErrUnknown, or one of the vault.
 func (d *Desk) Get(ctx context.Context, mailbox, id string) (Held, error) {
+	if d.isStoredFor(d.Site.Mailbox(mailbox), id) {
+		return d.GetStored(ctx, vault.Held, mailbox, id)
+	}
 	all, whole, err := d.find(ctx, d.of(d.Site.Mailbox(mailbox)))
 	if err != nil {
 		return Held{}, err
@@ -160,6 +189,9 @@ type search struct {
 	wants  func(mailbox string) bool // nil: all
 	since  time.Time
 	most   int // largest number of attempts to read, the newest first; 0: all, however long it takes
+
+	stored  *vault.Query // the entries of the vault that are added; nil: none
+	onlyNew bool         // of these, only those that are not delivered, and that no digest has listed
 }
 
 // of returns the search for everything that is held for one mailbox.
@@ -168,6 +200,15 @@ func (d *Desk) of(mailbox string) search {
 		owners: d.Site.Addresses(mailbox), wants: func(m string) bool { return m == mailbox },
 		since: d.Now().Add(-listed), most: maxAttempts,
 	}
+}
+
+// withVault returns the search for one mailbox, extended to its entries of a period.
+func (d *Desk) withVault(mailbox string, since, until time.Time) search {
+	s := d.of(mailbox)
+	if d.Vault != nil {
+		s.stored = &vault.Query{Scope: d.scopeOf(mailbox), Since: since, Until: until}
+	}
+	return s
 }
 
 // A look is the result of a search.
@@ -224,6 +265,9 @@ func (d *Desk) look(ctx context.Context, s search) (l look, err error) {
 			l.hidden = append(l.hidden, h)
 		}
 	}
+	if s.stored != nil {
+		d.lookInVault(ctx, &s, &l)
+	}
 	slices.SortFunc(l.held, func(a, b Held) int { return a.position().compare(b.position()) })
 	return l, nil
 }
@@ -267,7 +311,7 @@ func (r *rows) add(o *tracking.Outcome, to *tracking.Recipient) {
 // mailboxOf returns where a route now sends a mailbox's quarantined mail. Earlier mail may be
 // elsewhere.
 func (d *Desk) mailboxOf(mailbox string) string {
-	if where := d.Site.Quarantine(mailbox); where != "" && where != AtSender {
+	if where := d.Site.Quarantine(mailbox); where != "" && where != AtSender && (where != InVault || d.Vault == nil) {
 		return where
 	}
 	return "quarantine"
@@ -280,9 +324,11 @@ func (d *Desk) isHeld(h *Held) bool {
 	_, asked := d.Records.Get(h.Rcpt, settings.Ask, h.ID)
 	listing := d.listed(h)
 	switch {
-	case deleted, listing == policy.Blocked, !d.Now().Before(h.Expires):
+	case deleted, listing == policy.Blocked && !h.IsUndelivered(), !h.Expires.IsZero() && !d.Now().Before(h.Expires):
 		return false
-	case released, listing == policy.Allowed && !h.ByRule && h.Where == AtSender:
+	case h.entry != nil && !h.entry.Sent.IsZero():
+		h.State, h.Delivered = Released, h.entry.Sent
+	case released && h.entry == nil, listing == policy.Allowed && !h.ByRule && h.Where == AtSender:
 		h.State = Released
 	case asked:
 		h.State = Asked

@@ -23,8 +23,10 @@ const (
 	sayElsewhere = "It is in the mailbox for held mail. Whoever reads that mailbox can forward it."
 	sayDeleted   = "Its sender will be told in some days that it did not arrive."
 	sayGone      = "It will not be delivered."
+	sayRemoved   = "It had been delivered, and is no longer kept here."
 	sayUnlisted  = " Its sender has no address that is his alone and stays the same, so it cannot be put on a list."
 	sayForged    = " Somebody else may have sent it under this name, so its sender cannot be put on a list."
+	sayNoSpam    = " It was not held as spam, so its sender was not put on a list."
 	sayByRule    = " It is held for what it contains, whoever sends it, so its sender was not put on a list."
 )
 
@@ -34,36 +36,41 @@ type Answer struct {
 	Reply string `json:"reply"` // for the person
 	// Entry is the address or domain that was added to the mailbox's lists, if any.
 	Entry string `json:"entry,omitempty"`
+	// Failed is true if a message from the vault was to be delivered, and is still held.
+	Failed bool `json:"failed,omitempty"`
 }
 
 // Decide releases a message, asks staff to release it, or deletes it. what is settings.Release, Ask
 // or Delete. A released message passes at its next attempt. If only staff may release it, others
-// ask for it instead. The sender of a deleted message keeps trying until he gives up.
+// ask for it instead. The sender of a deleted message keeps trying until he gives up. For a
+// message in the vault, see CarryOut.
 //
-// The error may be ErrGone or that of Records.Put: then nothing has changed.
+// The error may be ErrGone, or that of Records.Put or of the vault: then nothing has changed.
 func (d *Desk) Decide(ctx context.Context, who Person, mailbox, id, what string, o Options) (a Answer, err error) {
 	h, err := d.Get(ctx, mailbox, id)
 	if err != nil {
 		return Answer{}, err
 	}
 	a, changes := d.Propose(who, h, what, o)
-	if len(changes) > 0 {
-		if err := d.Records.Put(ctx, who.Name, changes...); err != nil {
-			return Answer{}, err
-		}
-	}
-	return a, nil
+	return d.CarryOut(ctx, h, a, changes, func(all []settings.Change) error { return d.Records.Put(ctx, who.Name, all...) })
 }
 
-// Propose is Decide for a caller who saves the changes himself. The Answer is true once he has.
+// Propose is Decide for a caller who saves the changes himself. The Answer is true once he has, except for
+// a message in the vault: that needs CarryOut.
 func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, changes []settings.Change) {
-	if what == settings.Release && (h.Where != AtSender || h.ByRule && !who.Staff) {
+	if what == settings.Release && (h.Where != AtSender && h.entry == nil || h.ByRule && !who.Staff) {
 		if who.Staff {
 			return Answer{State: h.State, Reply: sayElsewhere}, nil
 		}
 		what = settings.Ask
 	}
 	switch {
+	case what == settings.Release && h.entry != nil:
+		a = Answer{State: Released} // its server has the words
+	case what == settings.Delete && h.entry != nil && h.State == Released:
+		a = Answer{State: Deleted, Reply: sayRemoved}
+	case h.entry != nil && h.State == Released:
+		a = Answer{State: Released, Reply: sayBefore}
 	case what == settings.Release:
 		a = Answer{State: Released, Reply: sayReleased}
 	case what == settings.Delete && h.Where == AtSender && h.State != Released:
@@ -76,7 +83,7 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 		a = Answer{State: Asked, Reply: sayAsked}
 	}
 	changes = []settings.Change{{Owner: h.Rcpt, Kind: what, Name: h.ID, Value: "yes"}}
-	if what == settings.Delete && h.State == Released { // it may not have passed yet
+	if what == settings.Delete && h.State == Released && h.entry == nil { // it may not have passed yet
 		changes = append(changes, settings.Change{Owner: h.Rcpt, Kind: settings.Release, Name: h.ID})
 	}
 	if o.Allow || o.Block {
@@ -88,7 +95,7 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 			a.Reply += whyUnlisted(&h, o)
 		} else {
 			a.Entry = list.Name
-			if o.Block {
+			if o.Block && h.entry == nil {
 				a.Reply = sayGone // the next attempt is refused, so the sender need not wait for days
 			}
 			changes = append(changes, list)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/vault"
 	"sluice/policy"
 )
 
@@ -236,7 +237,7 @@ func (r *round) run(ctx context.Context) error {
 		return err
 	}
 	var digests []*digest
-	if slices.ContainsFunc(r.Site.Plans(), func(p Plan) bool { return r.isOpen(p.last(r.now)) }) {
+	if slices.ContainsFunc(r.Site.Plans(), func(p Plan) bool { return r.isOpen(p.last(r.now)) || r.isOpenForVault(p.last(r.now)) }) {
 		if digests, err = r.collect(ctx); err != nil {
 			return err
 		}
@@ -260,11 +261,14 @@ func (r *round) collect(ctx context.Context) (all []*digest, err error) {
 	if r.now.Before(r.lateUntil) {
 		s.since = r.now.Add(-lateReach)
 	}
+	if r.Vault != nil {
+		s.stored, s.onlyNew = &vault.Query{Scope: vault.OfAll(), Since: r.now.Add(-storedReach)}, true
+	}
 	s.wants = func(mailbox string) bool {
 		g, known := digests[mailbox]
 		if !known {
 			plan := r.Site.Plan(mailbox)
-			if due := plan.last(r.now); r.isOpen(due) && r.crew.assigns(mailbox, r.pod) {
+			if due := plan.last(r.now); (r.isOpen(due) || r.isOpenForVault(due)) && r.crew.assigns(mailbox, r.pod) {
 				g = &digest{mailbox: mailbox, plan: plan, due: due}
 				all = append(all, g)
 			}
@@ -278,7 +282,7 @@ func (r *round) collect(ctx context.Context) (all []*digest, err error) {
 	}
 	r.whole, r.registers = r.whole && whole, r.hasRegistersFor(len(digests))
 	for _, h := range held {
-		if g := digests[h.Rcpt]; h.State == Waiting && !h.Time.After(g.due) {
+		if g := digests[h.Rcpt]; h.State == Waiting && !h.Time.After(g.due) && (h.entry != nil || r.isOpen(g.due)) {
 			g.held = append(g.held, h)
 		}
 	}
@@ -315,7 +319,7 @@ func (r *round) mustWait(g *digest) bool {
 
 // SendNow sends a digest of the messages that no earlier digest has listed for this mailbox.
 func (d *Desk) SendNow(ctx context.Context, mailbox string) error {
-	held, _, err := d.find(ctx, d.of(mailbox))
+	held, _, err := d.find(ctx, d.withVault(mailbox, d.Now().Add(-storedReach), time.Time{}))
 	if err != nil {
 		return err
 	}

@@ -69,9 +69,10 @@ func (d *Desk) lookUpTold(ctx context.Context, key [16]byte) (value []byte, ok b
 	return value, ok, nil
 }
 
-// has reports whether an earlier digest has listed a message.
+// has reports whether an earlier digest has listed a message. For one in the vault only the logbook counts,
+// as until may be a guess.
 func (t *told) has(h *Held) bool {
-	return !h.Time.After(t.until) || slices.Contains(t.keys, uint32(h.key()>>32))
+	return h.entry == nil && (!h.Time.After(t.until) || slices.Contains(t.keys, uint32(h.key()>>32)))
 }
 
 // tell records that a digest has listed its messages. before is the result of told. The time

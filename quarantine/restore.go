@@ -1,0 +1,174 @@
+package quarantine
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	"sluice/internal/vault"
+	"sluice/stream/wire"
+)
+
+const (
+	// MaxRestore is the largest number of copies that one call of Restore sends: 100.
+	MaxRestore = 100
+	// restoreTime is the time after which a call begins no further delivery: 20 s, less than proxies wait.
+	restoreTime = 20 * time.Second
+)
+
+// A Restoration says which copies of a mailbox are sent to it again: those in IDs, or else those of a
+// period, the oldest first.
+type Restoration struct {
+	Mailbox      string
+	IDs          []string  // MaxRestore at most
+	Since, Until time.Time // Since counts, Until does not. Zero: no limit
+	Attached     bool      // each goes as the attachment of a new message
+	Next         string    // Restored.Next of the call before, with the same other fields
+}
+
+// Restored is what one call of Restore has done.
+type Restored struct {
+	Restored int       `json:"restored"`
+	Failed   int       `json:"failed"`
+	Failures []Failure `json:"failures"` // one for each that has failed
+	Left     int       `json:"left"`     // copies that have not been tried yet
+	Next     string    `json:"next"`     // "": none is left
+}
+
+// A Failure says why one copy was not restored.
+type Failure struct {
+	ID    string `json:"id"`
+	Reply string `json:"reply"`
+}
+
+// A DeferredError means that the mailbox's server takes no copy at present.
+type DeferredError struct{ Reply string }
+
+func (e *DeferredError) Error() string { return "the mail server has deferred a copy" }
+
+// Restore sends copies to their mailbox. A copy that the server refuses, or that does not open, counts as
+// failed. If the server defers one of a period, or stores fail, the call ends there and Next begins with that
+// copy. If it was the first, the error is a *DeferredError or one of the vault. Other errors are ErrAfter, and
+// ErrGone for an id that is not one of the mailbox's. After an error nothing was sent.
+func (d *Desk) Restore(ctx context.Context, r Restoration) (Restored, error) {
+	r.Mailbox = d.Site.Mailbox(r.Mailbox)
+	find := d.findPeriod
+	if len(r.IDs) > 0 {
+		find = d.findChosen
+	}
+	todo, err := find(ctx, &r)
+	if err != nil {
+		return Restored{}, err
+	}
+	done, began := Restored{Failures: []Failure{}, Left: todo.count}, d.Now()
+	for i, id := range todo.ids {
+		if i > 0 && (ctx.Err() != nil || d.Now().Sub(began) >= restoreTime) {
+			break
+		}
+		why, err := d.restoreOne(context.WithoutCancel(ctx), &r, id)
+		if deferred, is := errors.AsType[*DeferredError](err); is && len(r.IDs) > 0 {
+			why, err = deferred.Reply, nil
+		}
+		if err != nil && i == 0 {
+			return Restored{}, err
+		}
+		if err != nil {
+			break
+		}
+		if done.Left, done.Next = done.Left-1, todo.prefix+id; why == "" {
+			done.Restored++
+		} else {
+			done.Failed, done.Failures = done.Failed+1, append(done.Failures, Failure{id, why})
+		}
+	}
+	if done.Left == 0 {
+		done.Next = ""
+	}
+	return done, nil
+}
+
+// A workload has the copies that a restoration has left.
+type workload struct {
+	ids    []string // the next MaxRestore
+	count  int      // of all
+	prefix string   // with the id of the last one that is done, it makes Restored.Next
+}
+
+func (d *Desk) findChosen(_ context.Context, r *Restoration) (w workload, err error) {
+	seen, reached := map[string]bool{}, r.Next == ""
+	for _, id := range r.IDs {
+		if !d.isStoredFor(r.Mailbox, id) {
+			return w, ErrGone
+		}
+		if reached && !seen[id] {
+			w.count++
+			w.ids = append(w.ids, id)
+		}
+		seen[id], reached = true, reached || id == r.Next
+	}
+	if w.ids = w.ids[:min(w.count, MaxRestore)]; !reached {
+		return w, ErrAfter
+	}
+	return w, nil
+}
+
+// findPeriod ends the period at the first call, or mail that arrives meanwhile would come twice. Next keeps
+// that time.
+func (d *Desk) findPeriod(ctx context.Context, r *Restoration) (w workload, err error) {
+	q := vault.Query{Shelf: vault.Copy, Scope: d.scopeOf(r.Mailbox), Since: r.Since, Until: r.Until}
+	end := d.Now().Unix() + 1
+	if r.Next != "" {
+		text, last, _ := strings.Cut(r.Next, betweenPlaces)
+		if end, err = strconv.ParseInt(text, 10, 64); err != nil || !d.isStoredFor(r.Mailbox, last) {
+			return w, ErrAfter
+		}
+		q.Next = last
+	}
+	if q.Until.IsZero() || q.Until.Unix() >= end {
+		q.Until = time.Unix(end, 0)
+	}
+	w.prefix = strconv.FormatInt(end, 10) + betweenPlaces
+	for e, err := range d.Vault.Shelves.Walk(ctx, q) {
+		if errors.Is(err, vault.ErrNext) {
+			return w, ErrAfter
+		}
+		if err != nil {
+			return w, err
+		}
+		if w.count++; len(w.ids) < MaxRestore {
+			w.ids = append(w.ids, e.ID)
+		}
+	}
+	return w, nil
+}
+
+// unrestorable says why a copy cannot be restored, however often it is tried.
+var unrestorable = map[error]string{
+	ErrGone:             "There is no such copy any more.",
+	vault.ErrOtherKey:   "Only the key of its owner opens it.",
+	vault.ErrKeyMissing: "Its key is missing from the configuration.",
+	vault.ErrDamaged:    "It is damaged in all stores.",
+}
+
+// restoreOne sends one copy. why is "" if its server has taken it. An error means that it may work later.
+func (d *Desk) restoreOne(ctx context.Context, r *Restoration, id string) (why string, err error) {
+	var reply wire.Reply
+	h, err := d.GetStored(ctx, vault.Copy, r.Mailbox, id)
+	if err == nil {
+		reply, err = d.Vault.Restore(ctx, *h.entry, r.Attached)
+	}
+	for known, why := range unrestorable {
+		if errors.Is(goneOr(err), known) {
+			return why, nil
+		}
+	}
+	switch why = "The reply was: " + wordsOf(reply); {
+	case err != nil || reply.Class() == 2:
+		return "", err
+	case reply.Class() == 5:
+		return why, nil
+	}
+	return "", &DeferredError{why}
+}

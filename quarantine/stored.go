@@ -1,0 +1,166 @@
+package quarantine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"strings"
+
+	"sluice/internal/vault"
+	"sluice/policy"
+	"sluice/stream/wire"
+	"sluice/tracking"
+)
+
+// A Vault has messages themselves: held mail, copies of delivered mail, and mail that waits for its server.
+// All fields are required, except those that say what nil means.
+type Vault struct {
+	Shelves *vault.Vault
+	// TenantOf returns the tenant of a domain. ok is false if no route takes its mail.
+	TenantOf func(domain string) (tenant string, ok bool)
+	// Release delivers a held entry once, and Restore a copy, as it is or attached to a new message. The
+	// reply is that of the recipient's server, or our own refusal. Errors are those of the vault.
+	Release func(ctx context.Context, e vault.Entry) (wire.Reply, error)
+	Restore func(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error)
+	// Learn is told of each message that was held as spam and has been released. Nil: nobody is.
+	Learn func(ctx context.Context, e vault.Entry)
+}
+
+// InVault is Held.Where for a message in the vault.
+const InVault = "vault"
+
+// States of mail in the vault that is not held. Nobody decides about it.
+const (
+	Copied  State = "delivered" // a copy of mail that the mailbox has got
+	Sent    State = "sent"      // a copy of mail that it has sent
+	Spooled State = "waiting"   // it waits for the mailbox's server
+)
+
+// reasonSize is the length to which reasons are cut, which may quote a server: 300 characters.
+const reasonSize = 300
+
+// proofs are the values of vault.Card.Proof.
+var proofs = map[string]policy.Proof{"proven": policy.Proven, "forged": policy.Forged}
+
+// stored returns the row of an entry. ok is false if it is a stray.
+func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
+	c := &e.Card
+	h = Held{
+		ID: e.ID, Time: e.Time, Rcpt: d.Site.Mailbox(c.Mailbox), From: shown(cmp.Or(c.Author, c.From, c.Envelope.From), addressSize),
+		Name: shown(c.Name, nameSize), Subject: shown(c.Subject, subjectSize), Rule: c.Rule, Score: c.Score, Size: c.Size,
+		Where: InVault, State: Waiting, Expires: e.Expires, Sender: c.Envelope.From, ByRule: c.ByRule, peer: c.Client.Addr.Addr(), entry: &e,
+	}
+	h.author.Address, _ = policy.ParseMailbox(cmp.Or(c.Author, c.From)) // an error means that there is none
+	h.author.Proof = proofs[c.Proof]
+	switch {
+	case e.Shelf == vault.Held:
+		h.Reason = cmp.Or(shown(c.Reason, reasonSize), tracking.Sentence(tracking.Explain(c.Rule).Why), sayLooksLikeSpam)
+	case e.Shelf == vault.Waiting:
+		h.State = Spooled
+	case c.Outgoing:
+		h.State, h.To = Sent, shown(c.Envelope.To, addressSize)
+	default:
+		h.State = Copied
+	}
+	tenant, ours := d.Vault.TenantOf(policy.DomainOf(h.Rcpt))
+	if h.stray = !ours || tenant != c.Tenant; h.stray {
+		h.Rcpt = c.Mailbox
+	}
+	return h, !h.stray
+}
+
+// IsStray reports whether the message's mailbox has left the tenant for which it was stored: its domain has moved or
+// has no route. Nothing that people have decided for the mailbox since applies to it, and it cannot be delivered.
+func (h Held) IsStray() bool { return h.stray }
+
+// GetStray is GetStored for a stray.
+func (d *Desk) GetStray(ctx context.Context, shelf vault.Shelf, address, id string) (Held, error) {
+	if d.Vault == nil || !d.Vault.Shelves.Covers(vault.OfAddresses(address), id) {
+		return Held{}, ErrGone
+	}
+	e, err := d.Vault.Shelves.Get(ctx, id)
+	if err != nil {
+		return Held{}, goneOr(err)
+	}
+	if h, _ := d.stored(e); h.stray && e.Shelf == shelf && d.isListed(&h) {
+		return h, nil
+	}
+	return Held{}, ErrGone
+}
+
+// IsStored reports whether the message is in the vault, so that it can be read.
+func (h Held) IsStored() bool { return h.entry != nil }
+
+// IsUndelivered reports whether the message is held because the spool could not deliver it. It is no spam,
+// and its sender has had a 250.
+func (h Held) IsUndelivered() bool { return h.IsStored() && strings.HasPrefix(h.Rule, "spool.") }
+
+// Text returns the first 16 KiB of what a reader sees of a stored message, and the names of its attachments.
+// Both are as their author wrote them.
+func (h Held) Text() (text string, attachments []string) {
+	if h.entry == nil {
+		return "", nil
+	}
+	return h.entry.Card.Text, h.entry.Card.Attachments
+}
+
+// scopeOf returns the entries of one mailbox.
+func (d *Desk) scopeOf(mailbox string) vault.Scope {
+	tenant, ours := d.Vault.TenantOf(policy.DomainOf(mailbox))
+	if !ours {
+		return vault.Scope{}
+	}
+	return vault.OfMailbox(tenant, d.Site.Addresses(mailbox)...)
+}
+
+// isStoredFor reports whether an id has the form of one of a mailbox's entries. It asks no store.
+func (d *Desk) isStoredFor(mailbox, id string) bool {
+	return d.Vault != nil && d.Vault.Shelves.Covers(d.scopeOf(mailbox), id)
+}
+
+// GetStored returns a mailbox's message on a shelf of the vault. The error may be ErrGone or one of the vault.
+func (d *Desk) GetStored(ctx context.Context, shelf vault.Shelf, mailbox, id string) (Held, error) {
+	if mailbox = d.Site.Mailbox(mailbox); !d.isStoredFor(mailbox, id) {
+		return Held{}, ErrGone
+	}
+	e, err := d.Vault.Shelves.Get(ctx, id)
+	if err != nil {
+		return Held{}, goneOr(err)
+	}
+	h, ok := d.stored(e)
+	if !ok || e.Shelf != shelf || h.Rcpt != mailbox || !d.isListed(&h) {
+		return Held{}, ErrGone
+	}
+	return h, nil
+}
+
+// isListed is isHeld for a message on any shelf.
+func (d *Desk) isListed(h *Held) bool {
+	if h.entry.Shelf == vault.Held && !h.stray {
+		return d.isHeld(h)
+	}
+	return h.entry.Shelf == vault.Copy || h.entry.Sent.IsZero()
+}
+
+// goneOr returns ErrGone if an error of the vault means that, and otherwise the error.
+func goneOr(err error) error {
+	if errors.Is(err, vault.ErrNone) {
+		return ErrGone
+	}
+	return err
+}
+
+// Message returns a stored message. The reader returns io.EOF only if all of it was unchanged.
+func (d *Desk) Message(ctx context.Context, h Held) (io.Reader, error) {
+	if h.entry == nil {
+		return nil, ErrGone
+	}
+	message, err := d.Vault.Shelves.Open(ctx, *h.entry)
+	return message, goneOr(err)
+}
+
+// Erase removes all held mail and all copies of a mailbox from the vault. The error may be vault.ErrMailWaits.
+func (d *Desk) Erase(ctx context.Context, mailbox string) (vault.Erased, error) {
+	return d.Vault.Shelves.Erase(ctx, d.scopeOf(d.Site.Mailbox(mailbox)))
+}

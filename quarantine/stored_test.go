@@ -1,0 +1,134 @@
+package quarantine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"sluice/internal/storetest"
+	"sluice/internal/vault"
+	"sluice/policy"
+	"sluice/store"
+)
+
+// A vaulted world also has a vault, and a clock that tests set.
+type vaulted struct {
+	*world
+	clock time.Time
+	store *storetest.Faulty
+	vault *vault.Vault
+}
+
+func newVaulted(t *testing.T) *vaulted {
+	w := &vaulted{clock: at("15 07:00"), store: storetest.NewFaulty("eu")}
+	w.world = newWorld(t, func() time.Time { return w.clock })
+	key, err := vault.NewKey()
+	if err == nil {
+		w.vault, err = vault.New(vault.Options{Stores: store.NewSet(w.store), Settings: vault.Settings{Keys: []string{key}}, Now: w.now})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { w.vault.Close(context.Background()) })
+	return w
+}
+
+// start returns the Desk of a pod that starts now.
+func (w *vaulted) start() *Desk {
+	d := w.desk("pod-1")
+	d.Vault = &Vault{Shelves: w.vault, TenantOf: func(string) (string, bool) { return "school", true }}
+	d.started, d.lateUntil = w.clock, w.clock.Add(patience)
+	return d
+}
+
+func (w *vaulted) keep(rcpt, subject string) {
+	w.t.Helper()
+	card := vault.Card{Tenant: "school", Mailbox: rcpt, Subject: subject, Envelope: vault.Envelope{From: "info@partner.test", To: rcpt}}
+	if _, err := w.vault.Begin(vault.Held).Commit(context.Background(), card); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func TestPagesOfBothSources(t *testing.T) {
+	w := newVaulted(t)
+	var want []string
+	for i, source := range "ttvvvtvtttvvvvvvtv" {
+		w.clock = w.clock.Add(time.Minute)
+		if want = append(want, fmt.Sprint("m", i)); source == 't' {
+			w.hold(w.clock, ann, want[i])
+		} else {
+			w.keep([]string{ann, "office@school.test"}[i%2], want[i])
+			w.keep(tom, "Tom's")
+		}
+	}
+	slices.Reverse(want)
+	d := w.start()
+	for _, q := range []Query{{Owners: []string{ann}}, {Owners: []string{policy.Everybody}, Rcpt: ann}, {Owners: []string{"school.test"}, Text: "ann@"}} {
+		for _, q.Limit = range []int{1, 2, 3, 5, 100} {
+			var got []Held
+			for q.After = ""; ; {
+				p, err := d.ListPage(t.Context(), q)
+				if err != nil || len(p.Held) > q.Limit {
+					t.Fatalf("%+v: %d rows, %v", q, len(p.Held), err)
+				}
+				if got, q.After = append(got, p.Held...), p.Next; p.Next == "" {
+					break
+				}
+			}
+			if subjects(got) != strings.Join(want, " ") {
+				t.Errorf("%+v: %s", q, subjects(got))
+			}
+		}
+	}
+	for _, after := range []string{"x", "x~", "~x"} {
+		if _, err := d.ListPage(t.Context(), Query{Owners: []string{ann}, After: after}); !errors.Is(err, ErrAfter) {
+			t.Errorf("after %q: %v", after, err)
+		}
+	}
+}
+
+// A pod that knows of no digest takes the last one as sent for mail at its sender, who tries again, but
+// not for mail in the vault.
+func TestFirstRoundListsTheVault(t *testing.T) {
+	for _, start := range []string{"23 08:01", "23 15:00"} {
+		w := newVaulted(t)
+		w.keep(ann, "eight days old")
+		w.clock = at("23 07:00")
+		w.keep(ann, "of this morning")
+		w.hold(w.clock, ann, "at its sender")
+		w.clock = at(start)
+		w.began = w.clock
+		w.keep(ann, "after the digest's time")
+		d := w.start()
+		listed := func(round string) (all []string) {
+			w.sent, w.clock = nil, at(round)
+			d.round(t.Context(), w.clock)
+			for _, subject := range []string{"eight days old", "of this morning", "at its sender", "after the digest's time"} {
+				for _, m := range w.sent {
+					if strings.Contains(m.text, subject) {
+						all = append(all, subject)
+					}
+				}
+			}
+			return all
+		}
+		w.store.Set(storetest.Down)
+		if got := listed(start); got != nil {
+			t.Errorf("%s, while the store fails: %q", start, got)
+		}
+		w.store.Set(nil)
+		if got := listed(start); !slices.Equal(got, []string{"eight days old", "of this morning"}) {
+			t.Errorf("%s: %q", start, got)
+		}
+		if got := listed(start); got != nil {
+			t.Errorf("%s, again: %q", start, got)
+		}
+		if got := listed("24 08:00"); !slices.Equal(got, []string{"after the digest's time"}) {
+			t.Errorf("%s, the next day: %q", start, got)
+		}
+	}
+}

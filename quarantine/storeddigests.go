@@ -1,0 +1,116 @@
+package quarantine
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"sluice/internal/vault"
+)
+
+const (
+	// storedReach is how far back digests look in the vault: as far as the logbook knows what they have listed.
+	storedReach = listed - pageOpen
+	// batchSize is how many entries a round compares with the logbook at a time: 16,384, some 10 MB.
+	batchSize = 16 << 10
+	// readersAtOnce is the number of mailboxes whose cards a round reads at the same time: 32.
+	readersAtOnce = 32
+)
+
+// lookInVault adds the held entries that a search asks for to a look. If stores fail, the look is not whole.
+func (d *Desk) lookInVault(ctx context.Context, s *search, l *look) {
+	q := *s.stored
+	q.Shelf = vault.Held
+	r := &cardReader{Desk: d, search: s, look: l, unwanted: map[string]bool{}}
+	var batch []vault.Entry
+	for e, err := range d.Vault.Shelves.Walk(ctx, q) {
+		if err != nil {
+			r.failed = true
+			break
+		}
+		if batch = append(batch, e); len(batch) == batchSize {
+			r.read(ctx, batch)
+			batch = batch[:0]
+		}
+	}
+	if r.read(ctx, batch); r.failed {
+		l.silent = append(l.silent, "the vault")
+	}
+}
+
+// A cardReader turns entries into rows, and reads as few cards as it can.
+type cardReader struct {
+	*Desk
+	search *search
+
+	mu       sync.Mutex // guards the rest, and calls of search.wants
+	look     *look
+	unwanted map[string]bool // by Entry.Box
+	failed   bool
+}
+
+// read adds the rows of a batch of entries.
+func (r *cardReader) read(ctx context.Context, batch []vault.Entry) {
+	if r.search.onlyNew {
+		known := make(map[uint64]bool, len(batch))
+		for i := range batch {
+			known[keyOfEntry(batch[i].ID)] = false
+		}
+		r.logbook.mark(known)
+		batch = slices.DeleteFunc(batch, func(e vault.Entry) bool { return known[keyOfEntry(e.ID)] || !e.Sent.IsZero() })
+	}
+	var running sync.WaitGroup
+	places := make(chan struct{}, readersAtOnce)
+	boxes := map[string]chan struct{}{} // closed when the box's first card has told whose it is
+	for i := range batch {
+		told, follows := boxes[batch[i].Box]
+		if !follows {
+			told = make(chan struct{})
+			boxes[batch[i].Box] = told
+		}
+		places <- struct{}{}
+		running.Go(func() {
+			defer func() { <-places }()
+			if follows {
+				<-told
+			} else {
+				defer close(told)
+			}
+			r.readOne(ctx, batch[i])
+		})
+	}
+	running.Wait()
+}
+
+func (r *cardReader) readOne(ctx context.Context, e vault.Entry) {
+	r.mu.Lock()
+	skip := r.unwanted[e.Box] || r.failed
+	r.mu.Unlock()
+	if skip {
+		return
+	}
+	e, err := r.Vault.Shelves.Load(ctx, e)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err != nil { // /status reports entries that do not open; they must not delay all digests
+		r.failed = r.failed || !errors.Is(err, vault.ErrNone) && !errors.Is(err, vault.ErrDamaged) && !errors.Is(err, vault.ErrKeyMissing)
+		return
+	}
+	e.Card.Text, e.Card.Findings, e.Card.Attachments = "", nil, nil // a round may have many rows
+	switch h, ok := r.stored(e); {
+	case !ok || r.search.wants != nil && !r.search.wants(h.Rcpt):
+		r.unwanted[e.Box] = true
+	case r.isHeld(&h):
+		r.look.held = append(r.look.held, h)
+	default:
+		r.look.hidden = append(r.look.hidden, h)
+	}
+}
+
+// isOpenForVault reports whether a digest that is no longer open is sent even so, with mail in the vault alone.
+// Its sender does not try again, so a digest that may not have been sent must not count as sent.
+func (r *round) isOpenForVault(due time.Time) bool {
+	return r.Vault != nil && !due.IsZero() && r.now.Before(r.lateUntil)
+}
