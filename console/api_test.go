@@ -14,12 +14,8 @@ import (
 	"sluice/settings"
 )
 
-// TestAnswersAreAsDescribed checks each answer against openapi.json, and that all
-// endpoints are in openapi.json and in the documentation.
-func TestAnswersAreAsDescribed(t *testing.T) {
-	w := newWorld(t)
-	w.fill()
-	w.reset()
+// describedBy returns a function that checks an answer against openapi.json.
+func describedBy(t *testing.T) func(q question, status, answer string) {
 	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(description))
 	if err != nil {
 		t.Fatal(err)
@@ -29,7 +25,7 @@ func TestAnswersAreAsDescribed(t *testing.T) {
 	if err := compiler.AddResource("openapi.json", document); err != nil {
 		t.Fatal(err)
 	}
-	check := func(q question, status, answer string) {
+	return func(q question, status, answer string) {
 		t.Helper()
 		path := strings.NewReplacer("~", "~0", "/", "~1", "{", "%7B", "}", "%7D").Replace(q.path)
 		schema, err := compiler.Compile(fmt.Sprintf("openapi.json#/paths/%s/%s/responses/%s/content/application~1json/schema", path, strings.ToLower(q.method), status))
@@ -45,6 +41,15 @@ func TestAnswersAreAsDescribed(t *testing.T) {
 			t.Errorf("%s %s: %v\n%s", q.method, q.path, err, answer)
 		}
 	}
+}
+
+// TestAnswersAreAsDescribed checks each answer against openapi.json, and that all
+// endpoints are in openapi.json and in the documentation.
+func TestAnswersAreAsDescribed(t *testing.T) {
+	w := newWorld(t)
+	w.fill()
+	w.reset()
+	check := describedBy(t)
 	ops, nobody := w.as("operator", ""), w.stranger()
 	for _, q := range questions(w) {
 		if q.path == "/openapi.json" {

@@ -114,10 +114,15 @@ const fields = `
 // TestPagesInChromium looks at every page in a real browser: light and dark, on a phone and on a
 // desk. With SLUICE_SHOTS it leaves pictures in that folder.
 func TestPagesInChromium(t *testing.T) {
-	smtptest.Unraced(t, "TestEveryRoleAndRoute asks for the same pages")
-	axe := smtptest.NeedPeerFile(t, "/opt/axe-core/axe.min.js")
 	w := newWorld(t)
 	w.fill()
+	w.lookAt(t, screens, func(string, int64) bool { return true })
+}
+
+// lookAt looks at screens in those schemes and widths that it wants.
+func (w *world) lookAt(t *testing.T, screens []screen, wants func(scheme string, width int64) bool) {
+	smtptest.Unraced(t, "TestEveryRoleAndRoute asks for the same pages")
+	axe := smtptest.NeedPeerFile(t, "/opt/axe-core/axe.min.js")
 	url := w.serve()
 	ctx := browse(t)
 	run := func(steps ...chromedp.Action[chromedp.Void]) {
@@ -142,6 +147,9 @@ func TestPagesInChromium(t *testing.T) {
 		}
 		for _, scheme := range []string{"light", "dark"} {
 			for _, width := range []int64{320, 1280} {
+				if !wants(scheme, width) {
+					continue
+				}
 				name := fmt.Sprintf("%s-%s-%d", s.name, scheme, width)
 				w.reset()
 				if s.role == "" { // or a device that is known already presses the button itself

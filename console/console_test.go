@@ -13,7 +13,7 @@ func TestPagesAnswer(t *testing.T) {
 	w.fill()
 	w.reset()
 	people := []*visitor{w.stranger(), w.as("user", "ann@school.test"), w.as("user", "it@school.test"), w.as("operator", "")}
-	shown := map[string]bool{}
+	shown := map[string]bool{"restore": true, "erase": true} // these need a vault: TestRestoreInSteps, TestErase
 	for _, c := range []struct {
 		page, path, text string
 		status           [4]int // for a stranger, a user, an admin and an operator

@@ -9,6 +9,9 @@
 // for refused senders. owners.go finds the owner that a request is about. view.go and viewsettings.go have the
 // methods that templates call, and words.go the longer texts.
 //
+// held.go also serves the vault's copies and waiting mail (shelves.go, viewshelves.go). download.go,
+// restore.go and erase.go have the vault's other pages.
+//
 // Each change passes one gate, save in rights.go, and held mail is read only through heldmail.go.
 // access.go records who has been at another's mail, or has made a sign-in link for him.
 // missing.go keeps pages from showing nothing where something could not be found out.

@@ -9,33 +9,74 @@ import (
 
 	"sluice/quarantine"
 	"sluice/settings"
+	"sluice/tracking"
 )
 
-// A heldPage is a list of held mail, the newest first.
+// A heldPage is a list of held mail, copies or waiting mail, the newest first.
 type heldPage struct {
-	Held []quarantine.Held `json:"held"`
-	Next string            `json:"next"`
+	// JSON has the rows in one of these three. For the template they are always in Held.
+	Held    []quarantine.Held `json:"held,omitzero"`
+	Copies  []quarantine.Held `json:"copies,omitzero"`
+	Waiting []quarantine.Held `json:"waiting,omitzero"`
+	Next    string            `json:"next"`
 	// Incomplete means that messages may be missing. Silent has the pods and stores that did not answer.
 	Incomplete bool     `json:"incomplete"`
 	Silent     []string `json:"silent,omitempty"`
+	Sealed     int      `json:"sealed,omitempty"`     // copies that only their owner's key opens
+	Unreadable int      `json:"unreadable,omitempty"` // entries that are damaged, or whose key is missing
 
-	Asked []quarantine.Held `json:"-"` // messages that somebody asks for, shown at the top
-	Saved *note             `json:"-"`
+	Shelf   *shelf            `json:"-"`
+	Mailbox string            `json:"-"` // the only one that the list is about; "": there may be several
+	Asked   []quarantine.Held `json:"-"` // messages that somebody asks for, shown at the top
+	Saved   *note             `json:"-"`
 }
 
-// listHeld lists held mail. For staff, messages that somebody asks for are at the top.
-func (c *Console) listHeld(q *call) (any, error) {
+// queryOf returns the query of a request for a list, and the only mailbox that it is about, if any.
+func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox string, err error) {
 	fields := q.URL.Query()
-	limit, err := limitOf(fields)
+	query = quarantine.Query{
+		Text: strings.TrimSpace(fields.Get("q")), Rcpt: strings.TrimSpace(fields.Get("rcpt")), From: fields.Get("from"),
+		Asked: fields.Get("asked") != "", After: fields.Get("next"), Shelf: s.kind, Mail: fields.Get("mail"),
+	}
+	if query.Limit, err = limitOf(fields); err != nil {
+		return query, "", err
+	}
+	if query.Since, query.Until, err = c.periodOf(q.who, fields.Get("since"), fields.Get("until")); err != nil {
+		return query, "", err
+	}
+	switch owner, unseen := c.owner(q.who, query.Rcpt); {
+	case query.Rcpt == "" && (s == copyShelf || q.who.highest() == user):
+		mailbox = q.who.mailbox
+	case query.Rcpt == "":
+	case unseen == nil && isMailbox(owner):
+		mailbox = owner
+	case unseen != nil && s != heldShelf:
+		return query, "", unseen
+	}
+	if s == copyShelf && mailbox == "" && (q.json || query.Rcpt != "") {
+		return query, "", badInput("rcpt", "Name one mailbox.")
+	}
+	if mailbox != "" && (s == copyShelf || query.Rcpt != "") {
+		query.Rcpt = mailbox
+	}
+	return query, mailbox, nil
+}
+
+// listHeld lists held mail, copies or waiting mail. For staff, messages that somebody asks for are at the top.
+func (c *Console) listHeld(q *call) (any, error) {
+	s, err := c.shelfOf(q)
 	if err != nil {
 		return nil, err
 	}
-	query := quarantine.Query{
-		Text: fields.Get("q"), Rcpt: fields.Get("rcpt"), From: fields.Get("from"), Asked: fields.Get("asked") != "",
-		Limit: limit, After: fields.Get("next"),
+	query, mailbox, err := c.queryOf(q, s)
+	if err != nil {
+		return nil, err
 	}
-	page := &heldPage{Held: []quarantine.Held{}}
-	found, err := c.heldFor(q.who).list(q.Context(), query)
+	page := &heldPage{Held: []quarantine.Held{}, Shelf: s, Mailbox: mailbox}
+	if s == copyShelf && mailbox == "" {
+		return page, nil // it asks for one
+	}
+	found, err := c.heldFor(q.who).search(q, mailbox, query)
 	if errors.Is(err, quarantine.ErrAfter) {
 		return nil, errNext
 	}
@@ -44,8 +85,18 @@ func (c *Console) listHeld(q *call) (any, error) {
 	}
 	held := found.Held
 	page.Next, page.Incomplete, page.Silent = found.Next, found.Incomplete, found.Silent
-	if q.json || q.who.highest() < helpdesk || query.Asked {
-		page.Held = append(page.Held, held...)
+	page.Sealed, page.Unreadable = found.Sealed, found.Unreadable
+	switch all := append(page.Held, held...); {
+	case q.json && s == copyShelf:
+		page.Held, page.Copies = nil, all
+		return page, nil
+	case q.json && s == waitingShelf:
+		page.Held, page.Waiting = nil, all
+		return page, nil
+	case !q.json && q.Method == http.MethodGet && query.Mail != "" && len(held) == 1 && page.Next == "":
+		return redirect(s.Link(held[0])), nil
+	case q.json || q.who.highest() < helpdesk || query.Asked || s != heldShelf:
+		page.Held = all
 		return page, nil
 	}
 	for _, h := range held {
@@ -55,10 +106,12 @@ func (c *Console) listHeld(q *call) (any, error) {
 	}
 	if query.After == "" {
 		query.Asked = true
-		found, err = c.heldFor(q.who).list(q.Context(), query)
+		if found, err = c.heldFor(q.who).search(q, mailbox, query); err != nil {
+			return nil, err
+		}
 		page.Asked = found.Held
 	}
-	return page, err
+	return page, nil
 }
 
 // limitOf returns the value of the field "limit", at most maxRows, or 0 for the default.
@@ -77,22 +130,52 @@ func limitOf(fields url.Values) (int, error) {
 // maxRows is the largest number of rows that a request can get with the field "limit": 1,000.
 const maxRows = 1000
 
-// A heldMessage is one held message.
+// A heldMessage is one held message, copy or waiting message.
 type heldMessage struct {
 	quarantine.Held
+	// Text and Attachments are there for those who may read a stored message.
+	Text        string   `json:"text,omitempty"`
+	Attachments []string `json:"attachments,omitempty"`
+	Shelf       *shelf   `json:"-"`
 	decided
 }
 
 func (c *Console) showHeld(q *call) (any, error) {
+	s, held, err := c.namedMessage(q)
+	if err != nil {
+		return nil, err
+	}
+	m := &heldMessage{Held: held, Shelf: s}
+	if m.Text, m.Attachments, err = c.heldFor(q.who).read(q, held); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// namedMessage returns the message that a request's path and its parameter rcpt name.
+func (c *Console) namedMessage(q *call) (s *shelf, held quarantine.Held, err error) {
+	if s, err = c.shelfOf(q); err != nil {
+		return nil, held, err
+	}
 	rcpt, err := c.forWhom(q, q.URL.Query().Get("rcpt"))
-	if err != nil {
-		return nil, err
+	if err == nil {
+		held, err = c.heldFor(q.who).getFrom(q.Context(), s, rcpt, q.PathValue("id"))
 	}
-	held, err := c.heldFor(q.who).get(q.Context(), rcpt, q.PathValue("id"))
-	if err != nil {
-		return nil, err
+	return s, held, err
+}
+
+// IsDelivered reports whether the message has been delivered from the vault's held mail.
+func (m *heldMessage) IsDelivered() bool { return m.IsStored() && m.State == quarantine.Released }
+
+// Flow returns the ending that the picture on the page shows for the message.
+func (m *heldMessage) Flow() tracking.Ending {
+	switch {
+	case m.Shelf == waitingShelf:
+		return tracking.Waiting
+	case m.Shelf == copyShelf, m.Answer == nil && m.IsDelivered():
+		return tracking.Delivered
 	}
-	return &heldMessage{Held: held}, nil
+	return m.decided.Flow()
 }
 
 // forWhom returns the mailbox that a request about held mail names, or the visitor's own if it
@@ -103,7 +186,7 @@ func (c *Console) forWhom(q *call, rcpt string) (string, error) {
 	}
 	mailbox, err := c.mailbox(rcpt)
 	if err != nil {
-		return "", badInput("rcpt", "Name the mailbox that the message is held for.")
+		return "", badInput("rcpt", "Name the mailbox that the message is for.")
 	}
 	return mailbox, nil
 }
@@ -115,7 +198,7 @@ func heldError(err error) error {
 	case errors.Is(err, quarantine.ErrUnknown):
 		return errMaybeHeld
 	}
-	return err
+	return vaultError(err)
 }
 
 // A treatment is a decision about a held message.
@@ -143,7 +226,7 @@ func (c *Console) treatHeld(q *call) (any, error) {
 	if q.json {
 		return answer, nil
 	}
-	return &heldMessage{held, decided{&answer, act}}, nil
+	return &heldMessage{Held: held, Shelf: heldShelf, decided: decided{&answer, act, held.IsStored()}}, nil
 }
 
 // treat carries out the visitor's decision about a held message, which it returns. A person who may
@@ -157,7 +240,7 @@ func (c *Console) treat(q *call, rcpt, id, act string, o quarantine.Options) (qu
 	if err != nil {
 		return held, quarantine.Answer{}, c.notSaved(err)
 	}
-	if act == settings.Release && !c.may(q.who, held.Rcpt, releaseRight) {
+	if act == settings.Release && !held.IsStray() && !c.may(q.who, held.Rcpt, releaseRight) {
 		act = settings.Ask
 	}
 	answer, err := mail.decide(q, held, act, o)
@@ -176,7 +259,7 @@ func (c *Console) notSaved(err error) error {
 
 // asks reports whether p can only ask for a held message, not release it.
 func (c *Console) asks(p *person, h quarantine.Held) bool {
-	return c.over(p, h.Rcpt) < helpdesk && (h.ByRule || h.Where != quarantine.AtSender || !c.may(p, h.Rcpt, releaseRight))
+	return !p.all && c.over(p, h.Rcpt) < helpdesk && (h.ByRule || h.Where != quarantine.AtSender && !h.IsStored() || !c.may(p, h.Rcpt, releaseRight))
 }
 
 // treatChosen carries out the decision of a button for all messages selected on the page.
@@ -191,23 +274,30 @@ func (c *Console) treatChosen(q *call) (any, error) {
 	if one := q.form("delete"); one != "" {
 		act, q.PostForm["id"] = "delete", []string{one}
 	}
-	done := 0
+	done, delivered := 0, 0
 	var failed *failure
 	for _, chosen := range q.PostForm["id"] {
 		id, rcpt, _ := strings.Cut(chosen, " ")
 		mailbox, err := c.forWhom(q, rcpt)
+		var held quarantine.Held
+		var answer quarantine.Answer
 		if err == nil {
-			_, _, err = c.treat(q, mailbox, id, act, o)
+			held, answer, err = c.treat(q, mailbox, id, act, o)
+		}
+		if err == nil && held.IsStored() && act == settings.Release && answer.State != quarantine.Released {
+			err = &failure{Status: http.StatusConflict, Text: answer.Reply}
 		}
 		if err == nil {
-			done++
+			if done++; held.IsStored() && act == settings.Release {
+				delivered++
+			}
 			continue
 		}
 		if failed = c.failureOf(err); failed.Status == http.StatusServiceUnavailable {
 			break // each of the others would wait as long, for the same answer
 		}
 	}
-	told := noteOfChosen(act, o.Block, done, failed)
+	told := noteOfChosen(act, o.Block, done, delivered, failed)
 	page, err := c.listHeld(q)
 	if err != nil { // what was saved, and what not, is told even so
 		return nil, &failure{Status: c.failureOf(err).Status, Text: told.Head + ". " + strings.TrimSpace(told.Text+" The list cannot be shown now.")}
@@ -217,9 +307,4 @@ func (c *Console) treatChosen(q *call) (any, error) {
 		return page, failed
 	}
 	return page, nil
-}
-
-// heldPath returns the path of a held message's page.
-func heldPath(h quarantine.Held) string {
-	return "/quarantine/" + url.PathEscape(h.ID) + "?rcpt=" + url.QueryEscape(h.Rcpt)
 }

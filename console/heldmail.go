@@ -2,12 +2,20 @@ package console
 
 import (
 	"context"
+	"errors"
+	"io"
+	"net/http"
 	"slices"
+	"time"
 
+	"sluice/internal/vault"
+	"sluice/policy"
 	"sluice/quarantine"
+	"sluice/settings"
 )
 
-// A heldMail is the held mail that one person may see. No other file uses Console.Desk.
+// A heldMail is the held mail that one person may see, with the vault's copies and waiting mail.
+// No other file uses Console.Desk.
 type heldMail struct {
 	c   *Console
 	who *person // nil: he can only open a link
@@ -24,20 +32,15 @@ func (m heldMail) sees(mailbox string) bool {
 // list returns what a query finds. Mail to an address that has since become an alias is held for
 // the alias's mailbox, which may be in another tenant; so a page can be short without being the last.
 func (m heldMail) list(ctx context.Context, q quarantine.Query) (quarantine.Page, error) {
-	q.Owners = m.c.ownersOf(m.who)
+	q.Owners, q.Strays = m.c.ownersOf(m.who), m.who.all
 	page, err := m.c.Desk.ListPage(ctx, q)
 	page.Held = slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return !m.sees(h.Rcpt) })
-	return page, err
+	return page, vaultError(err)
 }
 
 // get returns one message that is held for an address.
 func (m heldMail) get(ctx context.Context, address, id string) (quarantine.Held, error) {
-	mailbox := m.c.recordOwner(address)
-	if m.c.over(m.who, mailbox) == nobody {
-		return quarantine.Held{}, errNotFound
-	}
-	held, err := m.c.Desk.Get(ctx, mailbox, id)
-	return held, heldError(err)
+	return m.getFrom(ctx, heldShelf, address, id)
 }
 
 // open returns the messages of a digest. Its link is sealed, and so is all the right that it takes.
@@ -54,12 +57,158 @@ func (m heldMail) entries(h quarantine.Held) (allow, block string) {
 	return m.c.Desk.AllowEntry(h), m.c.Desk.BlockEntry(h)
 }
 
-// decide saves a decision about a message that get or open has returned.
+// decide carries out a decision about a message that get or open has returned.
 func (m heldMail) decide(q *call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
-	who := quarantine.Person{Name: m.who.name, Staff: m.c.over(m.who, h.Rcpt) >= helpdesk}
+	who := quarantine.Person{Name: m.who.name, Staff: m.who.all || m.c.over(m.who, h.Rcpt) >= helpdesk}
 	answer, changes := m.c.Desk.Propose(who, h, act, o)
-	if err := m.c.save(q, changes); err != nil {
+	save := func(changes []settings.Change) error { return m.c.save(q, changes) }
+	if !h.IsStored() || m.who.byLink && o.Block && answer.Entry != "" { // the entry stays until it expires, for Undo
+		return answer, save(changes)
+	}
+	if h.IsStray() { // an operator has it, and no mailbox has its records
+		save = func([]settings.Change) error { return nil }
+	} else if _, err := m.c.permitAll(q, changes); err != nil {
 		return quarantine.Answer{}, err
 	}
-	return answer, nil
+	q.allowTime(deliveryTime)
+	answer, err := m.c.Desk.CarryOut(q.Context(), h, answer, changes, save)
+	return answer, heldError(err)
+}
+
+// hasVault reports whether messages are stored.
+func (m heldMail) hasVault() bool { return m.c.Desk != nil && m.c.Desk.Vault != nil }
+
+// reads reports whether the person may get and search the text of a mailbox's messages. The helpdesk may not.
+func (m heldMail) reads(mailbox string) bool {
+	return m.who.all || m.c.owns(m.who, mailbox) || m.c.over(m.who, mailbox) >= admin
+}
+
+// getFrom is get for any shelf. Operators alone also get strays, for which no tenant answers any more.
+func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (held quarantine.Held, err error) {
+	switch mailbox := m.c.recordOwner(address); {
+	case m.c.over(m.who, mailbox) == nobody:
+		err = errNotFound
+	case s == heldShelf:
+		held, err = m.c.Desk.Get(ctx, mailbox, id)
+	default:
+		held, err = m.c.Desk.GetStored(ctx, s.kind, mailbox, id)
+	}
+	if err != nil && m.who.all {
+		if stray, failed := m.c.Desk.GetStray(ctx, s.kind, address, id); !errors.Is(failed, quarantine.ErrGone) {
+			held, err = stray, failed
+		}
+	}
+	if s != heldShelf && errors.Is(err, quarantine.ErrGone) {
+		err = errNotStored
+	}
+	return held, heldError(err)
+}
+
+// search is list for a query that may have words. Those are looked for in the text only if the query is about
+// one mailbox, whose user then learns of it. Subjects of held mail are no secret from staff.
+func (m heldMail) search(q *call, mailbox string, query quarantine.Query) (quarantine.Page, error) {
+	if m.hasVault() && mailbox != "" && query.Text != "" && m.c.over(m.who, mailbox) != nobody {
+		if query.InText = m.reads(mailbox); query.InText || query.Shelf != vault.Held {
+			if err := m.c.recordAccess(q, mailbox, settings.Search, query.Text); err != nil {
+				return quarantine.Page{}, err
+			}
+		}
+	}
+	return m.list(q.Context(), query)
+}
+
+// read returns the text of a message that getFrom has returned, and the names of its attachments. It returns
+// nothing to those who may not read it.
+func (m heldMail) read(q *call, h quarantine.Held) (text string, attachments []string, err error) {
+	if !h.IsStored() || !m.reads(h.Rcpt) {
+		return "", nil, nil
+	}
+	if err := m.c.recordAccess(q, recordedWith(h), settings.Read, h.ID); err != nil {
+		return "", nil, err
+	}
+	text, names := h.Text()
+	for _, name := range names {
+		attachments = append(attachments, plain(name))
+	}
+	return text, attachments, nil
+}
+
+// recordedWith returns the owner who is told of access to a message.
+func recordedWith(h quarantine.Held) string {
+	if h.IsStray() {
+		return policy.Everybody
+	}
+	return h.Rcpt
+}
+
+// mayDownload reports whether the person may have a message as a file, which is as good as its release.
+func (m heldMail) mayDownload(h quarantine.Held) bool {
+	return h.IsStored() && m.reads(h.Rcpt) && !m.c.asks(m.who, h)
+}
+
+// download returns a message that getFrom has returned.
+func (m heldMail) download(q *call, h quarantine.Held) (io.Reader, error) {
+	switch {
+	case !h.IsStored():
+		return nil, errNotFound
+	case !m.mayDownload(h):
+		return nil, errNoReading
+	}
+	if err := m.c.recordAccess(q, recordedWith(h), settings.Download, h.ID); err != nil {
+		return nil, err
+	}
+	message, err := m.c.Desk.Message(q.Context(), h)
+	return message, heldError(err)
+}
+
+// restore sends copies to their mailbox. The helpdesk may restore chosen messages, but no period.
+func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restored, error) {
+	what := countMessages(len(r.IDs))
+	switch {
+	case m.c.over(m.who, r.Mailbox) == nobody:
+		return quarantine.Restored{}, errNotFound
+	case len(r.IDs) == 0 && !m.reads(r.Mailbox):
+		return quarantine.Restored{}, errForbidden
+	case len(r.IDs) == 0 && r.Since.IsZero():
+		what = "all until " + r.Until.UTC().Format(time.RFC3339)
+	case len(r.IDs) == 0:
+		what = "from " + r.Since.UTC().Format(time.RFC3339)
+	case len(r.IDs) == 1:
+		what = r.IDs[0]
+	}
+	done, err := m.c.Desk.Restore(q.Context(), r)
+	if deferred, is := errors.AsType[*quarantine.DeferredError](err); is {
+		return done, &failure{Status: http.StatusServiceUnavailable, Text: "The mail server does not take the next copy at present. " + deferred.Reply}
+	}
+	switch {
+	case errors.Is(err, quarantine.ErrAfter):
+		return done, errNext
+	case errors.Is(err, quarantine.ErrGone):
+		return done, errNotStored
+	case done.Restored > 0 && r.Next == "":
+		m.recordDeed(q, r.Mailbox, settings.Restore, what)
+	}
+	return done, vaultError(err)
+}
+
+// erase removes a mailbox's held mail and copies. The caller has checked that the person is its admin.
+func (m heldMail) erase(q *call, mailbox string) (vault.Erased, error) {
+	erased, err := m.c.Desk.Erase(context.WithoutCancel(q.Context()), mailbox)
+	if err == nil {
+		m.recordDeed(q, mailbox, settings.Erase, mailbox)
+	}
+	return erased, vaultError(err)
+}
+
+// recordDeed records what has been done and cannot be taken back. So a failure is only logged.
+func (m heldMail) recordDeed(q *call, mailbox, kind, name string) {
+	if m.c.recordAccess(q, mailbox, kind, name) != nil {
+		m.c.Log.Warn("done, but missing from the list of changes", "kind", kind)
+	}
+}
+
+// care runs the vault's upkeep.
+func (m heldMail) care(ctx context.Context) (vault.CareReport, error) {
+	report, err := m.c.Desk.Vault.Shelves.Care(ctx)
+	return report, vaultError(err)
 }

@@ -43,6 +43,7 @@ type person struct {
 	// one, at its top level. Whoever is appointed there in the console has the tenant "".
 	everywhere role
 	all        bool // an operator
+	byLink     bool // he has only the link of a digest
 }
 
 // in returns the role of p in a tenant, without regard to his own mailbox.

@@ -37,7 +37,9 @@ func (c *Console) askRelease(q *call) (any, error) {
 
 // holderOf returns the person for whom a link was made: the mailbox's user. He has no other rights
 // here, because a link can be passed on.
-func holderOf(l quarantine.Link) *person { return &person{name: l.Mailbox, mailbox: l.Mailbox} }
+func holderOf(l quarantine.Link) *person {
+	return &person{name: l.Mailbox, mailbox: l.Mailbox, byLink: true}
+}
 
 func (c *Console) openLink(q *call) (quarantine.Link, error) {
 	return c.heldFor(nil).open(q.Context(), q.PathValue("link"))
@@ -79,8 +81,8 @@ func (c *Console) doRelease(q *call) (any, error) {
 	} else {
 		link.Others = nil
 	}
-	link.Held = held
-	return &releasePage{Link: link, decided: decided{&answer, act}}, nil
+	link.Held, link.Others = held, slices.DeleteFunc(link.Others, func(h quarantine.Held) bool { return h.ID == held.ID })
+	return &releasePage{Link: link, decided: decided{&answer, act, held.IsStored()}}, nil
 }
 
 // unlist removes a message's sender from the mailbox's lists. A message that was deleted by blocking

@@ -85,16 +85,11 @@ func (c *Console) save(q *call, changes []settings.Change) error {
 	if len(changes) == 0 {
 		return nil
 	}
-	changes = slices.Clone(changes)
-	for i := range changes {
-		changes[i].Owner = c.recordOwner(changes[i].Owner)
+	changes, err := c.permitAll(q, changes)
+	if err != nil {
+		return err
 	}
-	for _, change := range changes {
-		if err := c.permit(&attempt{change, q.Context(), q.who, changes}); err != nil {
-			return err
-		}
-	}
-	err := c.Book.Put(settings.WithOperator(q.Context(), q.who.all), q.who.name, changes...)
+	err = c.Book.Put(settings.WithOperator(q.Context(), q.who.all), q.who.name, changes...)
 	if wrong, ok := errors.AsType[*settings.Invalid](err); ok {
 		return badInput(fieldOf(changes[wrong.Change]), tracking.Sentence(wrong.Reason))
 	}
@@ -107,6 +102,20 @@ func (c *Console) save(q *call, changes []settings.Change) error {
 	}
 	c.resolver.Refresh()
 	return nil
+}
+
+// permitAll returns changes as they are saved, if the visitor may make all of them.
+func (c *Console) permitAll(q *call, changes []settings.Change) ([]settings.Change, error) {
+	changes = slices.Clone(changes)
+	for i := range changes {
+		changes[i].Owner = c.recordOwner(changes[i].Owner)
+	}
+	for _, change := range changes {
+		if err := c.permit(&attempt{change, q.Context(), q.who, changes}); err != nil {
+			return nil, err
+		}
+	}
+	return changes, nil
 }
 
 // maxDetours is how often an alias may lead to another by an address with a "+": 8. Such ways can

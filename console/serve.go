@@ -53,6 +53,18 @@ var endpoints = []endpoint{
 	{"POST", "/quarantine", (*Console).treatChosen, user, "quarantine", false},
 	{"GET", "/quarantine/{id}", (*Console).showHeld, user, "held", true},
 	{"POST", "/quarantine/{id}/{act}", (*Console).treatHeld, user, "held", true},
+	{"GET", "/quarantine/{id}/message", (*Console).downloadMessage, user, "none", true},
+	{"GET", "/copies", (*Console).listHeld, user, "quarantine", true},
+	{"GET", "/copies/{id}", (*Console).showHeld, user, "held", true},
+	{"GET", "/copies/{id}/message", (*Console).downloadMessage, user, "none", true},
+	{"POST", "/copies/restore", (*Console).restoreCopies, user, "restore", true},
+	{"GET", "/waiting", (*Console).listHeld, user, "quarantine", true},
+	{"GET", "/waiting/{id}", (*Console).showHeld, user, "held", true},
+	{"GET", "/waiting/{id}/message", (*Console).downloadMessage, user, "none", true},
+	{"GET", "/vault/{mailbox}", (*Console).askErasure, admin, "erase", false},
+	{"POST", "/vault/{mailbox}", (*Console).erase, admin, "erase", false},
+	{"DELETE", "/vault/{mailbox}", (*Console).erase, admin, "", true},
+	{"POST", "/vault/care", (*Console).careForVault, operator, "", true},
 	{"GET", "/lists", (*Console).ownLists, user, "none", false},
 	{"GET", "/lists/{owner}", (*Console).showLists, user, "lists", true},
 	{"POST", "/lists/{owner}", (*Console).changeLists, user, "lists", true},
@@ -196,6 +208,7 @@ func (c *Console) answer(e *endpoint, w http.ResponseWriter, r *http.Request, as
 	q := &call{Request: r, w: w, who: c.whoAsks(r), json: asJSON}
 	result, err := c.result(e, q)
 	to, redirects := result.(redirect)
+	file, downloads := result.(download)
 	switch {
 	case err != nil && result != nil && !redirects && !asJSON: // the page shows what was typed, to correct it
 		c.writePage(q, e.page, c.failureOf(err).Status, result)
@@ -203,6 +216,8 @@ func (c *Console) answer(e *endpoint, w http.ResponseWriter, r *http.Request, as
 		c.fail(w, q, c.failureOf(err))
 	case redirects:
 		to.write(w, r)
+	case downloads:
+		file.write(c, q)
 	case asJSON:
 		writeJSON(w, http.StatusOK, result)
 	default:

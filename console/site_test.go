@@ -25,6 +25,7 @@ type fakeSite struct {
 	status  Status
 	durable bool
 	tested  []string
+	stores  bool // the school has copies and a spool
 	changed func(owner string) Values
 }
 

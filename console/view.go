@@ -73,11 +73,15 @@ func (v *view) Places() (all []navItem) {
 	for _, p := range []struct {
 		path, name string
 		least      role
+		on         bool
 	}{
-		{"/mail", "Mail", user}, {"/quarantine", "Held", user}, {"/lists", "Lists", user}, {reportsPath, "Report", user},
-		{"/settings", "Settings", user}, {"/changes", "Changes", helpdesk}, {"/status", "Status", operator},
+		{"/mail", "Mail", user, true}, {heldShelf.Path, heldShelf.Name, user, true},
+		{waitingShelf.Path, waitingShelf.Name, user, v.uses(waitingShelf)}, {copyShelf.Path, copyShelf.Name, user, v.uses(copyShelf)},
+		{"/lists", "Lists", user, true}, {reportsPath, "Report", user, v.console.Report != nil}, {"/settings", "Settings", user, true},
+		{"/changes", "Changes", user, v.Staff() || v.HasVault()}, // users see there who has read their mail
+		{"/status", "Status", operator, true},
 	} {
-		if v.call.who.highest() >= p.least && (p.path != reportsPath || v.console.Report != nil) {
+		if v.call.who.highest() >= p.least && p.on {
 			all = append(all, navItem{p.path, p.name, v.call.URL.Path == p.path || strings.HasPrefix(v.call.URL.Path, p.path+"/")})
 		}
 	}
@@ -246,21 +250,23 @@ func (v *view) CanBlock(h quarantine.Held) bool {
 }
 
 // MayDelete reports whether the reader may delete a mailbox's held mail.
-func (v *view) MayDelete(rcpt string) bool { return v.console.mayDelete(v.call.who, rcpt) }
+func (v *view) MayDelete(rcpt string) bool {
+	return v.call.who.all || v.console.mayDelete(v.call.who, rcpt)
+}
 
 // MayDeleteAny reports whether the reader may delete at least one message of a list.
 func (v *view) MayDeleteAny(held []quarantine.Held) bool {
 	return slices.ContainsFunc(held, func(h quarantine.Held) bool { return v.MayDelete(h.Rcpt) })
 }
 
-// HeldPath returns the path of a held message's page.
-func (v *view) HeldPath(h quarantine.Held) string { return heldPath(h) }
-
 // HeldOf returns the path of the held message that a story is about. If it is held for several
 // people, the path is that of a list.
 func (v *view) HeldOf(s *story) string {
-	if s.Verdict == "held" && len(s.To) == 1 {
-		return heldPath(quarantine.Held{ID: s.Outcome.Hold, Rcpt: s.To[0].Address})
+	if s.Verdict == "held" && s.Outcome.Hold != "" && len(s.To) == 1 {
+		return heldShelf.Link(quarantine.Held{ID: s.Outcome.Hold, Rcpt: s.To[0].Address})
+	}
+	if v.HasVault() && s.Outcome.Hold == "" {
+		return storedPath(heldShelf, s, "")
 	}
 	return "/quarantine?from=" + url.QueryEscape(s.Sender())
 }

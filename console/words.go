@@ -32,6 +32,8 @@ func because(o *tracking.Outcome) string {
 		return "the mail server did not accept it"
 	case "deferred_by_server":
 		return "the mail server could not accept it just then"
+	case spooled:
+		return "the mail server was down"
 	case "aborted":
 		return "its sender’s server stopped halfway"
 	case "taken", "diverted":
@@ -54,6 +56,8 @@ func (s *story) Headline() string {
 	switch why := because(o); {
 	case o.Verdict == "diverted":
 		return "Delivered to another server"
+	case o.Verdict == spooled:
+		return "Kept for later: " + why
 	case o.Verdict == "discarded":
 		return "Deleted: " + why
 	case o.Threshold > 0 && s.Ending == tracking.Refused:
@@ -66,6 +70,9 @@ func (s *story) Headline() string {
 
 // Then says what the outcome means for the recipients.
 func (s *story) Then() string {
+	if s.Verdict == spooled {
+		return "It was stored here, to be delivered as soon as the mail server takes it."
+	}
 	switch s.Ending {
 	case tracking.Delivered, tracking.Marked:
 		return "The mail server has confirmed it. If it is not in the inbox, look in the spam folder."
@@ -88,6 +95,8 @@ func (c *Console) answerFor(o *tracking.Outcome, remedied bool) string {
 	switch end := o.Ending(); {
 	case end == tracking.Delivered || end == tracking.Marked:
 		text = of + ", has arrived at our mail server."
+	case o.Verdict == spooled:
+		text = of + ", has arrived here while our mail server was down, and is delivered when that is back. You need not do anything."
 	case end == tracking.Held:
 		text = of + ", is held by our mail filter until its recipient has looked at it. You need not do anything."
 	case end == tracking.Waiting:
@@ -180,12 +189,9 @@ func noteOfLists(owner string, add, remove listing) note {
 }
 
 // noteOfChosen describes what happened to held messages that somebody has selected.
-func noteOfChosen(act string, block bool, done int, failed *failure) *note {
-	n := &note{}
-	messages := strconv.Itoa(done) + " messages"
-	if done == 1 {
-		messages = "1 message"
-	}
+// Of those that are done, delivered came from the vault.
+func noteOfChosen(act string, block bool, done, delivered int, failed *failure) *note {
+	n, messages := &note{}, countMessages(done)
 	switch {
 	case done == 0 && failed == nil:
 		n.Head, n.Text = "Nothing is selected", "Tick the messages first."
@@ -195,6 +201,10 @@ func noteOfChosen(act string, block bool, done int, failed *failure) *note {
 		n.Head = messages + " deleted, and the senders blocked"
 	case act == "delete":
 		n.Head = messages + " deleted"
+	case delivered == done:
+		n.Head = messages + " delivered"
+	case delivered > 0:
+		n.Head, n.Text = messages+" released", "Some are delivered. The others will arrive when their senders’ servers try again, mostly within half an hour."
 	default:
 		n.Head, n.Text = messages+" released", "They will arrive when their senders’ servers try again, mostly within half an hour."
 	}
@@ -212,6 +222,12 @@ func noteOfChosen(act string, block bool, done int, failed *failure) *note {
 type decided struct {
 	Answer *quarantine.Answer `json:"-"` // nil: nothing yet
 	Act    string             `json:"-"`
+	stored bool               // the message is in the vault
+}
+
+// IsRefused reports whether a message from the vault was to be delivered, and is still held.
+func (d decided) IsRefused() bool {
+	return d.Answer != nil && d.Answer.Failed
 }
 
 // Done returns the decision as a headline.
@@ -221,8 +237,12 @@ func (d decided) Done() string {
 		return "Its sender is blocked"
 	case d.Act == "delete":
 		return "The message is deleted"
+	case a.Failed:
+		return "The message was not delivered"
 	case a.State == quarantine.Asked:
 		return "You have asked for this message"
+	case a.State == quarantine.Released && d.stored:
+		return "The message is delivered"
 	case a.State == quarantine.Released:
 		return "The message is on its way"
 	}
@@ -232,7 +252,7 @@ func (d decided) Done() string {
 // Flow returns the ending that the picture on the page shows for the message.
 func (d decided) Flow() tracking.Ending {
 	switch a := d.Answer; {
-	case a == nil || a.State == quarantine.Asked:
+	case a == nil || a.Failed || a.State == quarantine.Asked:
 		return tracking.Held
 	case d.Act == "delete":
 		return tracking.Refused

@@ -9,14 +9,15 @@ import (
 // stands for a day, and is then in the list of changes for 90 days. Earlier versions keep them and pass
 // them on, but do not show them.
 
-// Kinds of access. The owner is a mailbox, and Value is "yes".
+// Kinds of access. The owner is a mailbox, or policy.Everybody if that is not, or no longer, one of a tenant's.
+// Value is "yes".
 const (
 	Read     = "read"     // Name: the id of a message in the vault
 	Search   = "search"   // Name: the words
 	Download = "download" // Name: the id of a message in the vault
 	Restore  = "restore"  // Name: the id of a copy, or which copies
 	Erase    = "erase"    // Name: the mailbox
-	SignIn   = "sign_in"  // Name: for whom a link was made; for an address elsewhere, the owner is policy.Everybody
+	SignIn   = "sign_in"  // Name: for whom a link was made
 )
 
 const (

@@ -35,10 +35,14 @@ type heldList struct {
 	Held       []quarantine.Held
 	Incomplete bool
 	Silent     []string
+	Unreadable int
 }
 
 // gap says why messages may be missing from an incomplete list.
 func (l *heldList) gap() string {
+	if len(l.Silent) == 0 && l.Unreadable > 0 {
+		return `some in the vault are damaged, or their key is missing; see "proxy status"`
+	}
 	if len(l.Silent) == 0 {
 		return "too much is held to list it all; name the mailbox with --rcpt"
 	}
@@ -94,8 +98,12 @@ func (c *heldShowCommand) Run(a *app) error {
 	}
 	out := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
 	for _, h := range all {
+		until := "somebody decides"
+		if !h.Expires.IsZero() {
+			until = h.Expires.Local().Format(time.DateTime)
+		}
 		fmt.Fprintf(out, "%s\t%s\nfor\t%s\nfrom\t%s\nsubject\t%s\nsince\t%s\nwhere\t%s, until %s\nwhy\t%s\n", h.ID, h.State, h.Rcpt,
-			cmp.Or(h.From, "<>"), h.Subject, h.Time.Local().Format(time.DateTime), h.Where, h.Expires.Local().Format(time.DateTime), h.Reason)
+			cmp.Or(h.From, "<>"), h.Subject, h.Time.Local().Format(time.DateTime), h.Where, until, h.Reason)
 	}
 	return out.Flush()
 }
@@ -128,7 +136,7 @@ func (f *heldFlags) decide(a *app, id, act string, allow, block bool) error {
 			Allow bool   `json:"allow"`
 			Block bool   `json:"block"`
 		}{h.Rcpt, allow, block}
-		var said struct{ State, Reply string }
+		var said quarantine.Answer
 		body, err := f.api(a, http.MethodPost, "/quarantine/"+url.PathEscape(id)+"/"+act, nil, in, &said)
 		if err != nil {
 			return fmt.Errorf("%s: %w", h.Rcpt, err)
@@ -137,6 +145,9 @@ func (f *heldFlags) decide(a *app, id, act string, allow, block bool) error {
 			fmt.Fprintln(a.stdout, body)
 		} else {
 			fmt.Fprintf(a.stdout, "%s: %s\n", h.Rcpt, said.Reply)
+		}
+		if said.Failed {
+			return fmt.Errorf("%s: the message was not delivered", h.Rcpt)
 		}
 	}
 	return nil

@@ -48,3 +48,10 @@ if (live) {
     live.replaceChildren(...next.childNodes);
   }, 10_000);
 }
+
+// A restoration goes on by itself, step by step (see restore.html). Coming back to a step must not repeat it.
+const step = document.querySelector("form[data-continue]");
+if (step && performance.getEntriesByType("navigation")[0]?.type === "navigate") {
+  step.querySelector("button").disabled = true;
+  step.submit();
+}

@@ -1,0 +1,137 @@
+package console
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"sluice/internal/vault"
+	"sluice/quarantine"
+	"sluice/tracking"
+)
+
+// A shelf is one of the three lists of messages. They share their handlers and templates.
+type shelf struct {
+	Path string
+	Name string // in the navigation
+	All  string // the link from a message back to the list
+	kind vault.Shelf
+}
+
+var (
+	heldShelf    = &shelf{"/quarantine", "Held", "All held mail", vault.Held}
+	copyShelf    = &shelf{"/copies", "Copies", "All copies", vault.Copy}
+	waitingShelf = &shelf{"/waiting", "Waiting", "All waiting mail", vault.Waiting}
+)
+
+func (s *shelf) IsHeld() bool   { return s == heldShelf }
+func (s *shelf) IsCopies() bool { return s == copyShelf }
+
+// shelfOf returns the shelf that a request's path names.
+func (c *Console) shelfOf(q *call) (*shelf, error) {
+	first, _, _ := strings.Cut(strings.TrimPrefix(q.URL.Path, apiPath)[1:], "/")
+	for _, s := range []*shelf{copyShelf, waitingShelf} {
+		if s.Path == "/"+first {
+			return s, c.needVault()
+		}
+	}
+	return heldShelf, nil
+}
+
+// needVault returns an error if there is no vault.
+func (c *Console) needVault() error {
+	if !c.heldFor(nil).hasVault() {
+		return errNoVault
+	}
+	return nil
+}
+
+// messagePath returns the path of a message's page, or of something below it.
+func (s *shelf) messagePath(h quarantine.Held, below string) string {
+	return s.Path + "/" + url.PathEscape(h.ID) + below + "?rcpt=" + url.QueryEscape(h.Rcpt)
+}
+
+// A vaultSite is a Site that says for whom the vault is used. An owner is a mailbox, or a tenant, which
+// stands for any of its mailboxes, or policy.Everybody for any at all.
+type vaultSite interface {
+	// KeepsCopies reports whether delivered mail gets a copy.
+	KeepsCopies(owner string) bool
+	// Spools reports whether mail is taken while its server is down.
+	Spools(owner string) bool
+}
+
+// isOn reports whether mail comes onto a shelf for an owner.
+func (c *Console) isOn(s *shelf, owner string) bool {
+	site, is := c.Site.(vaultSite)
+	return is && c.needVault() == nil && (s == copyShelf && site.KeepsCopies(owner) || s == waitingShelf && site.Spools(owner))
+}
+
+// isOnFor reports whether mail that p may see comes onto a shelf.
+func (c *Console) isOnFor(s *shelf, p *person) bool {
+	for _, owner := range c.ownersOf(p) {
+		if c.isOn(s, owner) {
+			return true
+		}
+	}
+	return false
+}
+
+// wallClock is how a browser sends a time that somebody has chosen.
+const wallClock = "2006-01-02T15:04"
+
+// periodOf parses since and until, either of which may be empty. Times without a zone are the visitor's.
+func (c *Console) periodOf(p *person, since, until string) (from, to time.Time, err error) {
+	now, fields := c.nowFor(p), url.Values{}
+	for name, text := range map[string]string{"since": since, "until": until} {
+		if t, err := time.ParseInLocation(wallClock, text, now.Location()); err == nil {
+			text = t.Format(time.RFC3339)
+		}
+		fields.Set(name, text)
+	}
+	read, err := tracking.ReadQuery(fields, now)
+	if wrong, ok := errors.AsType[*tracking.FieldError](err); ok {
+		return from, to, badInput(wrong.Field, tracking.Sentence(wrong.Problem))
+	}
+	if !read.Until.IsZero() && !read.Until.After(read.Since) {
+		return from, to, badInput("until", "The end must be later than the beginning.")
+	}
+	return read.Since, read.Until, err
+}
+
+// allowTime lets an answer take longer than the server's limit for all answers.
+func (q *call) allowTime(d time.Duration) {
+	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(d)) // fails if there is no limit
+}
+
+// deliveryTime is how long a request that delivers mail may take: 15 minutes, as long as the vault's claims.
+const deliveryTime = 15 * time.Minute
+
+var (
+	errNoVault   = &failure{Status: http.StatusNotFound, Text: "No mail is stored here, as there is no vault."}
+	errNotStored = &failure{Status: http.StatusNotFound, Text: "This message is not here any more."}
+	errNoReading = &failure{Status: http.StatusForbidden, Text: "To download a message, you must be allowed both to read it and to release it."}
+)
+
+// vaultFailures say what the vault's errors mean for people.
+var vaultFailures = []struct {
+	err error
+	*failure
+}{
+	{vault.ErrTooFew, &failure{Status: http.StatusServiceUnavailable, Text: "Stored mail cannot be reached at present, as too few stores answer. Try again in a minute."}},
+	{vault.ErrKeyMissing, &failure{Status: http.StatusServiceUnavailable, Text: "This message cannot be opened until the operator adds its key to vault.key again."}},
+	{vault.ErrDamaged, &failure{Status: http.StatusServiceUnavailable, Text: "This message is damaged in all stores that answer. Tell the operator."}},
+	{vault.ErrOtherKey, &failure{Status: http.StatusConflict, Text: "Only your organisation’s own key opens this copy. Whoever has it can export the copy with “sluice vault export”."}},
+	{vault.ErrMailWaits, &failure{Status: http.StatusConflict, Text: "Nothing was erased, as mail is waiting for this mailbox. Try again when it has been delivered."}},
+}
+
+// vaultError returns what to tell people about an error of the vault. Other errors stay as they are.
+func vaultError(err error) error {
+	for _, f := range vaultFailures {
+		if errors.Is(err, f.err) {
+			return f.failure
+		}
+	}
+	return err
+}
