@@ -103,10 +103,14 @@ func (s *search) locate(one *copied, o *overlap) {
 
 // textBefore returns the length of the other text before a hit. Between earlier hits it counts only
 // the longest series of misses, as those may be single words that were changed.
-func (o *overlap) textBefore(h hit) int {
-	longest := o.hits[0].at
-	for i := 1; i < o.n && o.hits[i].at <= h.at; i++ {
-		longest = max(longest, o.hits[i].misses-o.hits[i-1].misses)
+func (o *overlap) textBefore(h hit) int { return max(o.hits[0].at, o.longestMiss(o.hits[0], h)) }
+
+// longestMiss returns the longest series of misses between two hits.
+func (o *overlap) longestMiss(from, to hit) (longest int) {
+	for i := 1; i < o.n && o.hits[i].at <= to.at; i++ {
+		if o.hits[i].at > from.at {
+			longest = max(longest, o.hits[i].misses-o.hits[i-1].misses)
+		}
 	}
 	return longest
 }
@@ -128,7 +132,7 @@ func (s *search) sharesPassage(one *copied) bool {
 	if second != nil {
 		later = second[0].misses - first[len(first)-1].misses
 		length, changed = length+second.length(), changed+second.misses()
-		if first[0].at > 1 || later < leastSentence { // not the two ends of a frame, but one text with a change
+		if first[0].at > 1 || o.longestMiss(first[len(first)-1], second[0]) < leastSentence { // no frame, but one text with changes
 			changed, later = changed+later, 0
 		}
 	}

@@ -121,6 +121,35 @@ func TestCopiesAreNoPassages(t *testing.T) {
 	}
 }
 
+// Several changes close to each other are not the different middle of a frame.
+func TestRecallOfChangedCopies(t *testing.T) {
+	const trials, mostMissed = 3000, 15 // 99.5 % are found
+	random, missed := rand.New(rand.NewPCG(1, 2)), 0
+	var c *Catalogue
+	for n := range uint64(trials) {
+		if n%200 == 0 {
+			c = newCatalogue(t)
+		}
+		words := textOf(n, 40+random.IntN(240))
+		report(t, c, strings.Join(words, " "), "a")
+		var copied []string
+		for _, word := range words {
+			if random.Float64() >= 0.1 {
+				copied = append(copied, word)
+				continue
+			}
+			other := text(9000+random.Uint64N(1e6), 1)
+			copied = append(copied, [][]string{{other}, nil, {other, word}}[random.IntN(3)]...)
+		}
+		if kind, _ := kindOf(t, c, strings.Join(copied, " ")); kind != Campaign {
+			missed++
+		}
+	}
+	if t.Logf("%d of %d are missed", missed, trials); missed > mostMissed {
+		t.Fail()
+	}
+}
+
 // A report takes back what copies have taught, but leaves a text to who had it first.
 func TestTakeBack(t *testing.T) {
 	letter := text(1, 80)
