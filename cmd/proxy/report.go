@@ -206,6 +206,9 @@ func (p *program) readReport(ctx context.Context, r *reports.Report, from io.Rea
 	if n > 1 {
 		return false, errors.New("more than one message; send each on its own")
 	}
+	if !bytes.Contains(content, []byte("\n")) { // QUIRK: old Mac programs end lines with CR alone; all would be one field
+		content = bytes.ReplaceAll(content, []byte("\r"), []byte("\r\n"))
+	}
 	if r.Sketch, err = p.sketch(ctx, content); err != nil {
 		return false, err
 	}

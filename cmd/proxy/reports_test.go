@@ -278,3 +278,15 @@ func (g *together) traceReport() {
 		return done.State == "disputed"
 	})
 }
+
+// A saved file is the same message, whatever ends its lines.
+func TestReportWithOtherLineEnds(t *testing.T) {
+	report := newTestProgram(t, goodConfig(t, "")).consoleReporter()
+	campaigns := map[string]bool{}
+	for _, end := range []string{"\r\n", "\n", "\r"} {
+		done, err := report(t.Context(), console.Report{Message: []byte(strings.ReplaceAll(mailOf("a@x.test", "1", lure), "\r\n", end))})
+		if campaigns[done.Campaign] = true; err != nil || done.Campaign == "" || len(campaigns) > 1 {
+			t.Errorf("%q: %+v, %v", end, done, err)
+		}
+	}
+}
