@@ -59,7 +59,7 @@ func (p *program) openPeople(conf *loaded) error {
 	p.consoleURL, p.command = conf.consoleURL(), newCommandToken()
 	site := site{p}
 	p.held = quarantine.New(quarantine.Config{
-		Site: site, Mail: p.mail, Records: p.book, Pods: p.pod, Stores: p.stores, Registers: conf.digestRegisters(), Keys: keys, Log: p.log,
+		Site: site, Mail: p.mail, Records: p.book, Pods: p.pod, Stores: p.stores, Vault: p.deskVault(), Registers: conf.digestRegisters(), Keys: keys, Log: p.log,
 		Deliver: func(ctx context.Context, from, to policy.Mailbox, message []byte) wire.Reply {
 			return p.server.Deliver(ctx, from, to, message)
 		},
