@@ -81,6 +81,10 @@ func TestFolderListsInByteOrder(t *testing.T) {
 		if got, err := s.List(context.Background(), prefix, after); err != nil || !slices.Equal(got, want) {
 			t.Errorf("got %v, %v; want %v", got, err, want)
 		}
+		limit := rapid.IntRange(1, len(all)).Draw(t, "limit")
+		if got, err := ListPage(context.Background(), s, prefix, after, limit); err != nil || !slices.Equal(got, want[:min(len(want), limit)]) {
+			t.Errorf("a page is %v, %v; want the first of %v", got, err, want)
+		}
 	})
 }
 

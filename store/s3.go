@@ -171,10 +171,12 @@ func (b *bucket) ListPage(ctx context.Context, prefix, after string, limit int) 
 		if len(names) > maxNames {
 			return nil, errNoS3
 		}
+		// The next page begins after this one's last name, so any other order would hide objects.
+		if n := len(names); limit > 0 && n > 1 && names[n-2] > names[n-1] {
+			return nil, errUnordered
+		}
 		if limit > 0 && len(names) >= limit {
-			// A short page means the end, so names that a server repeats must not count.
-			slices.Sort(names)
-			if names = slices.Compact(names); len(names) < limit {
+			if len(slices.Compact(names)) < limit { // a short page would mean the end
 				return nil, errNoS3
 			}
 			break
@@ -197,6 +199,9 @@ func (b *bucket) Delete(ctx context.Context, name string) error {
 
 // errNoS3 is for responses that no S3 server sends.
 var errNoS3 = &Error{Problem: "its answers are not those of an S3 server", Remedy: "Check the address of the store. A sign-in page or another service may stand there."}
+
+// errUnordered is for a list by pages that is not sorted.
+var errUnordered = &Error{Problem: "the store does not list names in order", Remedy: "Use an ordinary bucket. The directory buckets of S3 Express do not sort their lists."}
 
 // explanations explain S3's error codes to operators.
 var explanations = map[string]Error{

@@ -42,6 +42,19 @@ func exercise(t *testing.T, s Store) {
 	if names, err := s.List(ctx, "state/", "state/a"); fmt.Sprint(names, err) != "[state/b state/c/0000-end] <nil>" {
 		t.Errorf("the list after the first is %v, %v", names, err)
 	}
+	for name, want := range map[string]string{"state/a": "fir", "state/b": "", "other/x": "x", "state/c/0000-end": string(large[:3])} {
+		if got, err := s.(FirstGetter).GetFirst(ctx, name, 3); err != nil || string(got) != want {
+			t.Errorf("%s begins with %q, %v", name, got, err)
+		}
+	}
+	if _, err := GetFirst(ctx, s, "state/none", 3); err != ErrNone {
+		t.Errorf("the beginning of an object that does not exist: %v", err)
+	}
+	for after, want := range map[string]string{"": "[state/a state/b]", "state/a": "[state/b state/c/0000-end]", "state/c": "[state/c/0000-end]", "state/c/~": "[]"} {
+		if names, err := s.(PageLister).ListPage(ctx, "state/", after, 2); err != nil || fmt.Sprint(names) != want {
+			t.Errorf("the page after %q is %v, %v", after, names, err)
+		}
+	}
 	for range 2 {
 		if err := s.Delete(ctx, "state/a"); err != nil {
 			t.Errorf("delete: %v", err)
