@@ -62,7 +62,7 @@ func CheckSealTo(publicKeys []string) error {
 func parseIdentities(text string) ([]age.Identity, error) {
 	identities, err := age.ParseIdentities(strings.NewReader(strings.TrimSpace(text)))
 	if err != nil { // it may quote a part of the key
-		return nil, errors.New(`this is not a secret key of age ("AGE-SECRET-KEY-1…"); "sluice vault key" makes one`)
+		return nil, errors.New(`this is not a secret key of age ("AGE-SECRET-KEY-1…")`)
 	}
 	return identities, nil
 }

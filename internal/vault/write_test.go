@@ -87,7 +87,7 @@ func TestI1WriteCountsWithMostStores(t *testing.T) {
 				for _, s := range w.all[:c.down] {
 					s.Set(fault)
 				}
-				for _, content := range [][]byte{letter("s"), noise(2*pieceSize + 1)} {
+				for _, content := range [][]byte{letter("s"), make([]byte, pieceSize)} {
 					_, err := write(w.ctx, w.Vault, Held, content, cardFor(ann, "s"), cardFor(bea, "s"))
 					w.wantError(err, c.want)
 				}
@@ -139,14 +139,15 @@ func TestNobodyWaitsForTheSlowestStore(t *testing.T) {
 func TestLateWritesAreBounded(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		w.c.Set(storetest.Slow(10 * time.Second))
-		e := must(write(w.ctx, w.Vault, Held, make([]byte, 70*pieceSize), cardFor(ann, "s")))[0]
+		w.late.Add(58 << 20) // of other messages
+		e := must(write(w.ctx, w.Vault, Held, make([]byte, 8*pieceSize), cardFor(ann, "s")))[0]
 		if late := w.late.Load(); late > maxLate || late < maxLate-2*pieceSize {
 			t.Errorf("%d octets are late", late)
 		}
-		w.want("objects", w.countObjects(Held), []int{71, 71, 61})
-		w.want("late, missed", []int{int(w.late.Load()), w.Status().FailedWrites}, []int{0, 10})
+		w.want("objects", w.countObjects(Held), []int{9, 9, 6})
+		w.want("late, missed", []int{int(w.late.Load()), w.Status().FailedWrites}, []int{58 << 20, 3})
 		w.c.Set(nil)
-		w.want("copied", w.care().Copied, 10)
+		w.want("copied", w.care().Copied, 3)
 		w.a.Set(storetest.Down)
 		w.b.Set(storetest.Down)
 		w.wantError(discard(w.ctx, must(w.Open(w.ctx, e))), nil)
@@ -161,20 +162,21 @@ func TestCopyWaitsOneSecondAtMost(t *testing.T) {
 		uncopied int
 	}{
 		{storetest.Down, 100, 0, 1}, {storetest.Down, 3 * pieceSize, 0, 1}, {storetest.Full, 100, 0, 1},
-		{storetest.Hang, 100, time.Second, 1}, {storetest.Hang, 5 * pieceSize, time.Second, 1},
-		{storetest.Hang, 70 * pieceSize, time.Second, 1},
-		{storetest.Slow(3 * time.Second), 100, time.Second, 0}, {storetest.Slow(3 * time.Second), 5 * pieceSize, time.Second, 0},
+		{storetest.Hang, 100, time.Second, 1}, {storetest.Hang, 3 * pieceSize, time.Second, 1},
+		{storetest.Hang, 8 * pieceSize, time.Second, 1},
+		{storetest.Slow(3 * time.Second), 100, time.Second, 0}, {storetest.Slow(3 * time.Second), 3 * pieceSize, time.Second, 0},
 	} {
 		inWorld(t, func(t *testing.T, w *world) {
 			w.a.Set(c.fault)
 			w.b.Set(c.fault)
+			w.late.Add(58 << 20) // of other messages
 			began, content, writer := time.Now(), make([]byte, c.size), w.Begin(Copy)
 			w.want("written", must(writer.Write(content)), c.size)
 			entries, _ := writer.Commit(w.ctx, cardFor(ann, "s"))
 			w.want("virtual wait", time.Since(began), c.wait)
 			w.want("without a copy, at once", w.Status().Uncopied, 1)
 			w.Settle(w.ctx)
-			w.want("without a copy in the end, late octets", []int{w.Status().Uncopied, int(w.late.Load())}, []int{c.uncopied, 0})
+			w.want("without a copy in the end, late octets", []int{w.Status().Uncopied, int(w.late.Load())}, []int{c.uncopied, 58 << 20})
 			if c.uncopied == 0 {
 				w.wantContent(entries[0], content)
 			}

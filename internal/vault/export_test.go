@@ -1,0 +1,42 @@
+package vault
+
+import (
+	"strings"
+	"testing"
+
+	"sluice/internal/storetest"
+)
+
+func TestExport(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		const separator = "From info@partner.test Sat Jan  1 00:00:00 2000\n"
+		long, want := strings.Repeat("x", 64<<10-1), ""
+		for _, c := range [][2]string{
+			{"From: a\r\n\r\nFrom here\r\n>>From there\r\n From\r\n", "From: a\n\n>From here\n>>>From there\n From\n"},
+			{"bare\nFrom x\rFrom y\r\nno end", "bare\n>From x\rFrom y\nno end\n"},
+			{long + "\r\nFrom a\r\n" + long + "xFrom b\r\n", long + "\n>From a\n" + long + "xFrom b\n"},
+			{"", ""},
+		} {
+			w.putContent(Copy, []byte(c[0]), cardFor(ann, "s"), cardFor(bea, "s"))
+			want += separator + c[1] + "\n"
+		}
+		broken := w.putContent(Copy, noise(2*pieceSize+5), cardFor(ann, "s"))[0]
+		w.edit(pieceOf(broken, 1), flip(5), w.all...)
+		for from, shown := range map[string]string{"": "MAILER-DAEMON", `"a b"@x.test`: `"a_b"@x.test`} {
+			card := cardFor(ann, "s")
+			card.Envelope.From = from
+			w.putContent(Copy, []byte("x\r\n"), card)
+			want += strings.Replace(separator, "info@partner.test", shown, 1) + "x\n\n"
+		}
+		var mbox strings.Builder
+		n, err := w.Export(w.ctx, &mbox, Query{Shelf: Copy, Scope: anns})
+		w.wantError(err, ErrDamaged)
+		w.want("messages", n, 6)
+		w.want("mbox", strings.ReplaceAll(mbox.String(), long, "…"), strings.ReplaceAll(want, long, "…"))
+
+		w.a.Set(storetest.Down)
+		w.b.Set(storetest.Down)
+		_, err = w.Export(w.ctx, &mbox, Query{Shelf: Copy, Scope: anns})
+		w.wantError(err, ErrTooFew)
+	})
+}
