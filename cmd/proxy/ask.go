@@ -22,6 +22,8 @@ import (
 type adminFlags struct {
 	Admin  string `help:"Admin address of the running process. Without it: what the file says, else the environment, else 127.0.0.1:8025." placeholder:"HOST:PORT"`
 	Config string `help:"Configuration file that names the admin address." placeholder:"FILE"`
+
+	wait time.Duration // for an answer; zero: adminWait
 }
 
 // adminWait is how long a request may take: 15 s, enough for a reload on a busy disk.
@@ -74,7 +76,7 @@ func (f adminFlags) ask(a *app, method, path string, values url.Values, content 
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(a.ctx, adminWait)
+	ctx, cancel := context.WithTimeout(a.ctx, cmp.Or(f.wait, adminWait))
 	defer cancel()
 	if len(values) > 0 {
 		path += "?" + values.Encode()

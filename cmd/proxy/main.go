@@ -72,6 +72,7 @@ type commands struct {
 		Release heldReleaseCommand `cmd:"" help:"Have a message delivered when its sender tries again."`
 		Delete  heldDeleteCommand  `cmd:"" help:"Have a message refused for good."`
 	} `cmd:"" help:"Decide about held mail."`
+	Vault    vaultCommands `cmd:"" help:"Look after the sealed mail in the stores."`
 	Settings struct {
 		Export exportCommand `cmd:"" help:"Print what people changed in the console as YAML for the configuration file."`
 	} `cmd:"" help:"Look at what people changed in the console."`

@@ -1,0 +1,184 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"sluice/internal/vault"
+	"sluice/policy"
+	"sluice/store"
+)
+
+// vaultCommands are the commands below "proxy vault".
+type vaultCommands struct {
+	Key    vaultKeyCommand    `cmd:"" help:"Print a new secret key for vault.key."`
+	Care   vaultCareCommand   `cmd:"" help:"Bring the stores up to date with each other, and remove what has expired."`
+	Erase  vaultEraseCommand  `cmd:"" help:"Delete all held mail and all copies of a mailbox, for good."`
+	Export vaultExportCommand `cmd:"" help:"Print a mailbox's copies as an mbox. This needs no running process."`
+}
+
+// upkeepWait is how long care and erasing may take: 6 hours, as long as the console allows them.
+const upkeepWait = 6 * time.Hour
+
+type vaultKeyCommand struct{}
+
+func (vaultKeyCommand) Run(a *app) error {
+	key, err := vault.NewKey()
+	if err != nil {
+		return err
+	}
+	return a.print(key)
+}
+
+type vaultCareCommand struct {
+	JSON bool `help:"Print JSON."`
+	adminFlags
+}
+
+func (c *vaultCareCommand) Run(a *app) error {
+	c.wait = upkeepWait
+	var r vault.CareReport
+	text, err := c.api(a, http.MethodPost, "/vault/care", nil, nil, &r)
+	if err != nil {
+		return err
+	}
+	if !c.JSON {
+		text = fmt.Sprintf("entries  %d\ncopied   %d\nremoved  %d\ndamaged  %d", r.Entries, r.Copied, r.Removed, r.Damaged)
+	}
+	switch err := a.print(text + "\n"); {
+	case len(r.Failed) > 0:
+		return fmt.Errorf("not brought up to date: %s; the status page says why", strings.Join(r.Failed, ", "))
+	case r.Damaged > 0:
+		return errors.New("some objects are damaged in all stores that have them; the log names one each minute")
+	default:
+		return err
+	}
+}
+
+type vaultEraseCommand struct {
+	Address string `arg:"" help:"The mailbox."`
+	JSON    bool   `help:"Print JSON."`
+	adminFlags
+}
+
+func (c *vaultEraseCommand) Run(a *app) error {
+	if _, err := parseVaultAddress(c.Address); err != nil {
+		return err
+	}
+	c.wait = upkeepWait
+	var r struct {
+		vault.Erased
+		Remains string
+	}
+	text, err := c.api(a, http.MethodDelete, "/vault/"+url.PathEscape(c.Address), nil, nil, &r)
+	if err != nil {
+		return err
+	}
+	if !c.JSON {
+		text = fmt.Sprintf("Erased. Held messages: %d. Copies: %d.\n%s", r.Held, r.Copies, r.Remains)
+	}
+	return a.print(text + "\n")
+}
+
+func parseVaultAddress(address string) (policy.Mailbox, error) {
+	m, err := policy.ParseMailbox(strings.ToLower(address))
+	if err != nil || m.Local == "" || m.Domain == "" {
+		return m, fmt.Errorf("%q is not the address of a mailbox", address)
+	}
+	return m, nil
+}
+
+type vaultExportCommand struct {
+	Config string   `required:"" help:"Configuration file with the stores and vault.key; - is standard input." placeholder:"FILE"`
+	Rcpt   []string `required:"" help:"The mailbox. Repeat it for addresses that the file does not have as its aliases." placeholder:"ADDRESS" sep:"none"`
+	Key    string   `help:"File with the secret key for copies under seal_to." placeholder:"FILE"`
+	Shelf  string   `help:"What to export: copy, held or waiting." enum:"copy,held,waiting" default:"copy"`
+	Tenant *string  `help:"The tenant that had the mailbox. Without it: the one that has its domain in the file." placeholder:"NAME"`
+	configFlags
+}
+
+func (c *vaultExportCommand) Run(a *app) error {
+	conf, found := load(c.source(a, c.Config))
+	if errs, _ := found.Split(); len(errs) > 0 {
+		return errs
+	}
+	tenant, addresses, err := c.findMailbox(conf.Policy)
+	if err != nil {
+		return err
+	}
+	v, err := c.openVault(conf)
+	if err != nil {
+		return err
+	}
+	done, cancel := context.WithCancel(a.ctx)
+	cancel() // an export writes nothing that is worth waiting for
+	defer v.Close(done)
+
+	n, err := v.Export(a.ctx, a.stdout, vault.Query{Shelf: vault.Shelf(c.Shelf), Scope: vault.OfMailbox(tenant, addresses...)})
+	fmt.Fprintln(a.stderr, "Messages exported:", n)
+	switch {
+	case errors.Is(err, vault.ErrOtherKey):
+		return fmt.Errorf("%w\nname the file with the secret key for seal_to with --key", err)
+	case err == nil && n == 0:
+		fmt.Fprintf(a.stderr, "The tenant was %q. Mail is only found under the tenant that had it (--tenant), and with the key in vault.key that sealed it.\n", tenant)
+	}
+	return err
+}
+
+// findMailbox returns where the mail of the recipients may be filed. An address may have been a mailbox of its own
+// before it became an alias.
+func (c *vaultExportCommand) findMailbox(p *policy.Snapshot) (tenant string, addresses []string, err error) {
+	for i, address := range c.Rcpt {
+		m, err := parseVaultAddress(address)
+		if err != nil {
+			return "", nil, fmt.Errorf("--rcpt: %w", err)
+		}
+		person := p.Person(m)
+		if i == 0 {
+			tenant = p.TenantOf(person.Domain)
+		}
+		mailbox := string(person.AppendAddress(nil))
+		addresses = append(addresses, mailbox, string(m.AppendAddress(nil)))
+		for _, alias := range p.AliasesThrough(person) {
+			if string(p.Person(alias).AppendAddress(nil)) == mailbox {
+				addresses = append(addresses, string(alias.AppendAddress(nil)))
+			}
+		}
+	}
+	if c.Tenant != nil {
+		tenant = *c.Tenant
+	}
+	return tenant, addresses, nil
+}
+
+func (c *vaultExportCommand) openVault(conf *loaded) (*vault.Vault, error) {
+	if !conf.HasVault() {
+		return nil, errors.New("this configuration has no vault.key")
+	}
+	settings := conf.vaultSettings()
+	if c.Key != "" {
+		text, err := os.ReadFile(c.Key)
+		if err == nil {
+			err = vault.CheckKey(string(text))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("--key: %w", err)
+		}
+		settings.OwnerKeys = []string{string(text)}
+	}
+	var stores []store.Store
+	for i := range conf.Stores {
+		s, err := openStore(&conf.Stores[i])
+		if err != nil {
+			return nil, fmt.Errorf("store %s: %w", conf.Stores[i].Name, err)
+		}
+		stores = append(stores, s)
+	}
+	return vault.New(vault.Options{Stores: store.NewSet(stores...), Settings: settings})
+}

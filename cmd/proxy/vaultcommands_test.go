@@ -1,0 +1,95 @@
+package main
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"filippo.io/age"
+
+	"sluice/internal/vault"
+)
+
+// wantCommand runs a command, and checks its exit code and a part of each output.
+func wantCommand(t *testing.T, line string, code int, stdout, stderr string) {
+	t.Helper()
+	got, out, errs := command(t, "", strings.Fields(line)...)
+	if got != code || !strings.Contains(out, stdout) || stdout == "" && out != "" || !strings.Contains(errs, stderr) {
+		t.Errorf("%s exits with %d, and prints %q and %q", line, got, out, errs)
+	}
+}
+
+func TestVaultExportCommand(t *testing.T) {
+	owner, err := age.GenerateX25519Identity()
+	if err != nil {
+		t.Fatal(err)
+	}
+	folder, keyFile, ownerFile := t.TempDir(), filepath.Join(t.TempDir(), "key"), filepath.Join(t.TempDir(), "owner")
+	_, key, _ := command(t, "", "vault", "key")
+	writeFile(t, keyFile, key)
+	writeFile(t, ownerFile, owner.String())
+	source := goodConfig(t, storeSecret+`stores: [{name: disk, url: "file://`+folder+`"}]
+vault: {key: "${file:`+keyFile+`}"}
+tenants: [{name: clinic, domains: [y.test], seal_to: [`+owner.Recipient().String()+`]}]
+`)
+	v, err := new(vaultExportCommand).openVault(mustLoad(t, source))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer v.Close(t.Context())
+	for _, c := range []struct {
+		shelf  vault.Shelf
+		tenant string
+	}{{vault.Copy, "clinic"}, {vault.Copy, "former"}, {vault.Held, "clinic"}} {
+		w := v.Begin(c.shelf)
+		io.WriteString(w, "Subject: "+string(c.shelf)+" of "+c.tenant+"\r\n\r\n")
+		if _, err := w.Commit(t.Context(), vault.Card{Tenant: c.tenant, Mailbox: "ann@y.test"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	v.Settle(t.Context())
+
+	export := "vault export --config " + source.File + " --rcpt "
+	wantCommand(t, export+"Ann+shop@y.test --key "+ownerFile, exitDone, "\nSubject: copy of clinic\n\n\n", "exported: 1")
+	wantCommand(t, export+"ann@y.test", exitFailed, "", "with --key")
+	wantCommand(t, export+"ann@y.test --tenant former", exitDone, "copy of former", "exported: 1")
+	wantCommand(t, export+"bea@y.test --rcpt ann@y.test --shelf held", exitDone, "held of clinic", "exported: 1")
+	wantCommand(t, export+"bea@y.test", exitDone, "", `The tenant was "clinic"`)
+	wantCommand(t, export+"y.test", exitFailed, "", "not the address of a mailbox")
+	wantCommand(t, export+"ann@y.test --key "+source.File, exitFailed, "", "--key: this is not a secret key")
+	wantCommand(t, "vault export --rcpt ann@y.test --config "+goodConfig(t, "").File, exitFailed, "", "no vault.key")
+	if err := os.RemoveAll(folder); err != nil {
+		t.Fatal(err)
+	}
+	wantCommand(t, export+"ann@y.test", exitFailed, "", "store disk: the folder does not exist")
+}
+
+func TestVaultCareAndEraseCommands(t *testing.T) {
+	cares := make(chan string, 1)
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST "+consoleAPI+"/vault/care", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, <-cares) })
+	mux.HandleFunc("DELETE "+consoleAPI+"/vault/{mailbox}", func(w http.ResponseWriter, r *http.Request) {
+		if r.PathValue("mailbox") != "a/b@y.test" {
+			http.Error(w, `{"error": "Mail is waiting."}`, http.StatusConflict)
+			return
+		}
+		io.WriteString(w, `{"held": 1, "copies": 2, "remains": "The history stays."}`)
+	})
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	admin := " --admin " + server.Listener.Addr().String()
+
+	cares <- `{"entries": 7, "copied": 2, "failed": []}`
+	wantCommand(t, "vault care"+admin, exitDone, "entries  7\ncopied   2\n", "")
+	cares <- `{"entries": 7, "failed": ["eu"]}`
+	wantCommand(t, "vault care --json"+admin, exitFailed, `"entries": 7`, "not brought up to date: eu")
+	cares <- `{"damaged": 1}`
+	wantCommand(t, "vault care"+admin, exitFailed, "damaged  1", "damaged in all stores")
+	wantCommand(t, "vault erase a/b@y.test"+admin, exitDone, "Held messages: 1. Copies: 2.\nThe history stays.", "")
+	wantCommand(t, "vault erase ann@y.test"+admin, exitFailed, "", "Mail is waiting.")
+	wantCommand(t, "vault erase care"+admin, exitFailed, "", "not the address of a mailbox")
+}
