@@ -82,6 +82,9 @@ func (l *File) CertificateMarks() map[string]FileMark {
 	for i := range l.Routes {
 		all = append(all, l.Routes[i].ClientCert)
 	}
+	for i := range l.Relay.Routes {
+		all = append(all, l.Relay.Routes[i].ClientCert)
+	}
 	marks := map[string]FileMark{}
 	for _, c := range all {
 		for _, name := range []string{c.Cert, c.Key} {
@@ -108,6 +111,10 @@ func (l *File) Renewed() (*File, Problems) {
 	next.Settings.Routes = slices.Clone(l.Settings.Routes)
 	for i := range l.Routes {
 		next.Settings.Routes[i].ClientCert = fresh.clientCertificate(&l.Routes[i], "")
+	}
+	next.Settings.Relay.Routes = slices.Clone(l.Settings.Relay.Routes)
+	for i := range l.Relay.Routes {
+		next.Settings.Relay.Routes[i].ClientCert = fresh.clientCertificate(&l.Relay.Routes[i], "")
 	}
 	var err error
 	if next.Policy, err = policy.New(next.Settings); err != nil {

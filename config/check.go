@@ -23,6 +23,7 @@ func (l *File) check() {
 	l.checkListeners()
 	l.checkSockets()
 	l.checkRoutes()
+	l.checkRelay()
 	l.checkGreylist()
 	l.checkReports()
 	l.checkConsole()
@@ -117,34 +118,42 @@ func defaultListenerName(c *Listener, i int, taken map[string]bool) string {
 func (l *File) checkRoutes() {
 	for i := range l.Routes {
 		r, path := &l.Routes[i], fmt.Sprintf("routes[%d]", i)
-		proven := r.TLS == "verify" || r.TLS == "pin" || r.TLS == "dane"
-		if (r.Auth.Username == "") != (r.Auth.Password == "") && !l.faulty[path+".auth"] {
-			l.Errorf(path+".auth", "username and password belong together")
-		}
-		if r.Auth.Username != "" && !proven {
-			l.Errorf(path+".auth", "auth needs tls: verify, pin or dane; %q does not prove who gets the password", r.TLS)
-		}
-		if r.Name == policy.AtSender {
-			l.Warnf(path+".name", "quarantine: sender has mail stay with its sender, it does not go to this route; use another name")
-		}
-		if r.Implicit && r.TLS == "none" {
-			l.Errorf(path+".implicit_tls", "implicit_tls and tls: none contradict each other")
-		}
-		if (r.TLSName != "" || r.CA != "") && !proven {
-			l.Warnf(path+".tls", "tls_name and ca have no effect with tls: %s", r.TLS)
-		}
-		if r.MX && r.Identity != "none" {
-			l.Warnf(path+".identity", "servers found by MX hardly take identity: %s", r.Identity)
-		}
-		if r.MaxMessage > l.Limits.MaxMessage {
-			l.Errorf(path+".max_message", "%s is more than limits.max_message, %s", r.MaxMessage, l.Limits.MaxMessage)
+		l.checkRoute(r, path)
+		if r.TLS == "auto" {
+			l.Errorf(path+".tls", "tls: auto is only for relay.routes")
 		}
 		if j := slices.Index(r.Domains, "*"); j >= 0 && !r.MX {
 			l.Warnf(fmt.Sprintf("%s.domains[%d]", path, j), "mail for every domain goes to these servers; they must refuse what is not theirs")
 		}
-		for j, s := range r.Servers {
-			l.checkServer(r, s, fmt.Sprintf("%s.servers[%d].address", path, j))
-		}
+	}
+}
+
+// checkRoute checks a route of incoming or outgoing mail.
+func (l *File) checkRoute(r *Route, path string) {
+	proven := r.TLS == "verify" || r.TLS == "pin" || r.TLS == "dane"
+	if (r.Auth.Username == "") != (r.Auth.Password == "") && !l.faulty[path+".auth"] {
+		l.Errorf(path+".auth", "username and password belong together")
+	}
+	if r.Auth.Username != "" && !proven {
+		l.Errorf(path+".auth", "auth needs tls: verify, pin or dane; %q does not prove who gets the password", r.TLS)
+	}
+	if r.Name == policy.AtSender {
+		l.Warnf(path+".name", "quarantine: sender has mail stay with its sender, it does not go to this route; use another name")
+	}
+	if r.Implicit && r.TLS == "none" {
+		l.Errorf(path+".implicit_tls", "implicit_tls and tls: none contradict each other")
+	}
+	if (r.TLSName != "" || r.CA != "") && !proven && r.TLS != "auto" {
+		l.Warnf(path+".tls", "tls_name and ca have no effect with tls: %s", r.TLS)
+	}
+	if r.MX && r.Identity != "none" {
+		l.Warnf(path+".identity", "servers found by MX hardly take identity: %s", r.Identity)
+	}
+	if r.MaxMessage > l.Limits.MaxMessage {
+		l.Errorf(path+".max_message", "%s is more than limits.max_message, %s", r.MaxMessage, l.Limits.MaxMessage)
+	}
+	for j, s := range r.Servers {
+		l.checkServer(r, s, fmt.Sprintf("%s.servers[%d].address", path, j))
 	}
 }
 

@@ -29,6 +29,7 @@ type Config struct {
 	Listeners []Listener `key:"listeners" needs:"yes" doc:"Addresses that senders connect to."`
 	Admin     Admin      `key:"admin" doc:"HTTP for probes, metrics and commands."`
 	Routes    []Route    `key:"routes" needs:"yes" doc:"Which servers take the mail of which recipient domains."`
+	Relay     Relay      `key:"relay" doc:"Outgoing mail: who may send it, and which way it takes. See howto/outgoing.md."`
 
 	Lookahead   Size          `key:"lookahead" default:"256KiB" doc:"How much of a message is held back. A message up to this size reaches its server only after the verdict. 0: only the header is held back."`
 	BareNewline string        `key:"bare_newline" default:"normalise" oneof:"reject|normalise" doc:"A message with a CR or LF outside CRLF: refuse it with 550 5.5.2, or rewrite it as Postfix does (LF to CRLF, CR to a space)."`
@@ -93,6 +94,7 @@ type Level struct {
 	Soft        bool                   `key:"soft" default:"false" doc:"Answer 4xx where policy would refuse with 5xx. Replies of the servers do not change. It is on if one level turns it on."`
 
 	ProtectedNames []ProtectedName `key:"protected_names" doc:"Names that only their owners may show in From. Mail of anybody else with such a name is tagged. Those of all levels apply."`
+	Outgoing       Outgoing        `key:"outgoing" doc:"Settings for outgoing mail. Its sender chooses tenant, domain and mailbox. No setting for incoming mail applies to it."`
 }
 
 // People are those who may see and change things in the console, for the installation or a tenant.
@@ -210,6 +212,7 @@ type UserRule struct {
 type Listener struct {
 	Address       ListenAddress `key:"address" needs:"yes" restart:"yes" doc:"Where to listen, host:port. Without a host: at every address."`
 	Name          string        `key:"name" restart:"yes" doc:"Name in logs, and of the socket that systemd passes (FileDescriptorName). Unset: smtp, or smtps with implicit TLS."`
+	Relay         bool          `key:"relay" default:"false" restart:"yes" doc:"Take outgoing mail from relay.clients, and no other mail."`
 	ProxyProtocol struct {
 		Trusted []netip.Prefix `key:"trusted" restart:"yes" doc:"Networks whose connections begin with a PROXY header, version 1 or 2. Empty: none."`
 	} `key:"proxy_protocol" doc:"The PROXY header of a load balancer."`
@@ -240,7 +243,7 @@ type Route struct {
 	Servers    []Server    `key:"servers" doc:"The servers, tried by priority, then by weight."`
 	MX         bool        `key:"mx" default:"false" doc:"Find the servers by the MX records of the recipient's domain instead."`
 	Protocol   string      `key:"protocol" default:"smtp" oneof:"smtp|lmtp" doc:"Protocol of the servers."`
-	TLS        string      `key:"tls" default:"verify" oneof:"none|may|verify|pin|dane" doc:"TLS to the servers. none: never; may: if it works; verify: with a valid certificate; pin: with a key in pins; dane: as TLSA records say."`
+	TLS        string      `key:"tls" default:"verify" oneof:"none|may|verify|pin|dane|auto" doc:"TLS to the servers. none: never; may: if it works; verify: with a valid certificate; pin: with a key in pins; dane: as TLSA records say; auto, only in relay.routes: DANE, else MTA-STS, else may."`
 	Implicit   bool        `key:"implicit_tls" default:"false" doc:"Start TLS before the greeting, as on port 465, instead of by STARTTLS."`
 	TLSName    string      `key:"tls_name" doc:"Name that the certificate must have. Unset: the server's host name."`
 	CA         string      `key:"ca" doc:"PEM file with the certificate authorities to trust. Unset: the system's."`

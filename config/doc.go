@@ -16,6 +16,7 @@
 //	check.go        settings that contradict each other; sockets.go: addresses used twice
 //	policy.go       the policy that the settings make; lists.go: lists of senders
 //	presets.go      well-known DNS lists
+//	relay.go        outgoing mail: its keys and their checks
 //	reach.go        settings that apply to no recipient
 //	vault.go        the keys of the vault, and the settings that need one
 //	staff.go        who may do what in the console

@@ -19,7 +19,7 @@ import (
 
 // hostSettings matches the paths of the settings that are a host's own.
 var hostSettings = regexp.MustCompile(`^(hostname|(admin|console|cluster|listeners\[\d+\])\.address|cluster\.(advertise|peers)|` +
-	`console\.tls|listeners\[\d+\]\.tls\.(cert|key|certs)|routes\[\d+\]\.(source_address|ehlo_name|client_cert))$`)
+	`console\.tls|listeners\[\d+\]\.tls\.(cert|key|certs)|(relay\.)?routes\[\d+\]\.(source_address|ehlo_name|client_cert))$`)
 
 // setHashes computes Hash and SharedHash.
 func (l *File) setHashes() {

@@ -21,6 +21,7 @@ func (l *File) buildPolicy() {
 		Mailboxes:    l.levels(l.Mailboxes, "mailboxes", lists),
 		Aliases:      l.Aliases,
 		Vault:        l.HasVault(),
+		Relay:        l.relaySettings(),
 	}
 	for i := range l.Routes {
 		path := fmt.Sprintf("routes[%d]", i)
@@ -43,6 +44,7 @@ func (l *File) buildPolicy() {
 		return
 	}
 	l.checkReach()
+	l.checkRelayReach()
 	l.checkStaff()
 }
 
@@ -62,6 +64,7 @@ var (
 	protocols = map[string]policy.Protocol{"smtp": policy.SMTP, "lmtp": policy.LMTP}
 	tlsModes  = map[string]policy.TLSMode{
 		"verify": policy.TLSVerify, "none": policy.TLSNone, "may": policy.TLSMay, "pin": policy.TLSPin, "dane": policy.TLSDANE,
+		"auto": policy.TLSAuto,
 	}
 	identities = map[string]policy.Identity{
 		"none": policy.IdentityNone, "xclient": policy.IdentityXCLIENT, "xforward": policy.IdentityXFORWARD,
@@ -171,6 +174,7 @@ func (l *File) level(c *Level, path string, lists *listReader) policy.Level {
 		l.checkUserRule(&rule, fmt.Sprintf("%s[%d]", join(path, "user_rules"), i))
 		out.UserRules = append(out.UserRules, rule)
 	}
+	out.Outgoing = l.outgoing(&c.Outgoing, join(path, "outgoing"), lists)
 	for _, p := range c.ProtectedNames {
 		out.ProtectedNames = append(out.ProtectedNames, policy.ProtectedName(p))
 	}
@@ -235,7 +239,7 @@ func (l *File) unknownRule(name string) string {
 	if l.rules == nil {
 		l.rules = slices.Clone(l.modules.Rules)
 		l.eachLevel(func(_ string, c *Level, _ []string) {
-			for _, u := range c.UserRules {
+			for _, u := range slices.Concat(c.UserRules, c.Outgoing.UserRules) {
 				l.rules = append(l.rules, "user."+u.Name)
 			}
 		})

@@ -316,7 +316,7 @@ func (j judge) weigh(v *verdict, f *Finding, r *rule) {
 	case int(a) >= Actions: // a module's mistake is ours, so 4xx (I4)
 		a = Defer
 	}
-	if j.released && !a.Over(Quarantine) {
+	if j.released && !a.Over(Quarantine) || a == Tag && j.scope.limits != nil { // no verdict of ours goes to strangers
 		a = Deliver
 	}
 	if a == Quarantine && target == nil {

@@ -23,7 +23,8 @@
 // (postmaster.go). Everything that differs between actions is in action.go. Another filter's score
 // is not added to that of our content rules (overlap.go).
 //
-// A Provenance says whether mail is incoming, outgoing or our own (provenance.go).
+// A Provenance says whether mail is incoming, outgoing or our own (provenance.go). relay.go has the
+// clients and routes of outgoing mail, outgoing.go the settings that its sender chooses.
 //
 // A Scope also has the names and domains that others must not imitate (protected.go).
 //

@@ -93,6 +93,7 @@ func (b *builder) lay(before *Scope, tenant string, level *Level, path string) *
 		sc.lists = append([]lists{{live: b.live}}, sc.lists...)
 	}
 	sc.layForgiveness(level.Forgive, where)
+	b.layOutgoing(&sc, level.Outgoing, where, path)
 	return &sc
 }
 
@@ -290,6 +291,7 @@ func (b *builder) intern(sc *Scope) *Scope {
 	}
 	sc.digestForgiveness(h)
 	sc.digestProtected(h)
+	sc.digestOutgoing(h)
 	sc.id = digestHex(h)
 	if same := b.interned[sc.id]; same != nil {
 		return same

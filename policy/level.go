@@ -60,6 +60,8 @@ type Level struct {
 	Unscannable FailurePolicy
 	// Attachments is for the module that judges attachments.
 	Attachments *Opaque
+	// Outgoing is for the mail that these people send. No other field applies to that.
+	Outgoing *OutgoingLevel
 	// Soft turns our 5xx replies into 4xx. Routes and rules can set it as well.
 	Soft bool
 	// Shadow keeps findings from changing anything. Routes and rules can set it as well.

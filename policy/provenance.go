@@ -25,8 +25,34 @@ type Provenance struct {
 	Unproven bool
 	Client   string // name of the relay client
 	Tenant   string // of that client
+
+	policy *Snapshot // that has the client
 }
 
 // IsHandedOver reports whether this is incoming mail that a relay client has sent. Its address and
 // its HELO name prove nothing then, and it is never exempt: only Tenant's domains are authenticated.
 func (p Provenance) IsHandedOver() bool { return p.Direction == Incoming && p.Client != "" }
+
+// ProvenanceOf returns the Provenance of the outgoing mail of a client that has given all proofs.
+func (s *Snapshot) ProvenanceOf(c *RelayClient) Provenance {
+	return Provenance{Direction: Outgoing, Client: c.Name, Tenant: c.Tenant, policy: s}
+}
+
+// Holds reports whether a domain is one of the relay client's tenant. It is false without a client,
+// and while that is Unproven.
+func (p Provenance) Holds(domain string) bool {
+	if p.policy == nil || p.Unproven {
+		return false
+	}
+	tenant, ours := p.policy.HolderOf(domain)
+	return ours && tenant == p.Tenant
+}
+
+// SenderScope returns the effective policy of the relay client's mail from a reverse-path, or nil
+// without a client.
+func (p Provenance) SenderScope(from Mailbox) *Scope {
+	if p.policy == nil {
+		return nil
+	}
+	return p.policy.SenderScope(p.Tenant, from)
+}

@@ -39,6 +39,7 @@ func TestEachSettingChangesTheID(t *testing.T) {
 		"OverLimit":             {OverLimit: TagOver},
 		"Unscannable":           {Unscannable: Open},
 		"Attachments":           {Attachments: &Opaque{Name: "other"}},
+		"Outgoing":              {Outgoing: &OutgoingLevel{LeakCards: new(1)}},
 		"Soft":                  {Soft: true},
 		"Shadow":                {Shadow: true},
 	}

@@ -34,6 +34,9 @@ type Scope struct {
 	soft        bool
 	copies      bool
 
+	sending *sending        // for the mail that these recipients send
+	limits  *OutgoingLimits // set instead if this is a Scope of senders
+
 	postmaster    bool   // see Snapshot.Scope
 	forPostmaster *Scope // for a domain: the Scope of its postmaster
 }

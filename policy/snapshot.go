@@ -9,6 +9,7 @@ type Snapshot struct {
 	contact string
 
 	incomplete bool
+	relay      relaying
 
 	global    *Scope // nil in the zero Snapshot
 	scopes    table[Scope]
@@ -40,12 +41,18 @@ func (s *Snapshot) RouteNamed(name string) *Route { return s.byName[name] }
 // Shadow reports whether mail for recipients of sc on rt (nil: not known yet) is in shadow
 // mode. Then modules cannot refuse it at CONNECT, HELO, MAIL or RCPT either.
 func (s *Snapshot) Shadow(rt *Route, sc *Scope) bool {
+	if sc.Outgoing() != nil { // it inherits nothing from the settings for incoming mail
+		return sc.shadow
+	}
 	return s.global != nil && s.global.shadow || rt != nil && rt.Shadow || sc != nil && sc.shadow
 }
 
 // Soft reports whether our 5xx becomes a 4xx in mail for recipients of sc on rt (nil: not known
 // yet).
 func (s *Snapshot) Soft(rt *Route, sc *Scope) bool {
+	if sc.Outgoing() != nil {
+		return sc.soft
+	}
 	return s.global != nil && s.global.soft || rt != nil && rt.Soft || sc != nil && sc.soft
 }
 
@@ -97,6 +104,7 @@ func New(settings Settings) (*Snapshot, error) {
 		b.addRoute(index("routes", i), settings.Routes[i])
 	}
 	b.addScopes(&settings)
+	b.addRelay(&settings.Relay)
 	b.incomplete = settings.Incomplete
 	if len(b.errors) > 0 {
 		return nil, b.errors

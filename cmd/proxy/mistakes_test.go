@@ -187,9 +187,9 @@ func TestMistakes(t *testing.T) {
 		{"", "reports: {spam: spam@report.school.test, ham: ham@report.school.test, traps: [old@school.test]}", ""},
 
 		// Words of other programs, and of YAML's older version.
-		{"    tls: none\n", "    tls: yes\n", `9:10: "tls": want none, may, verify, pin, dane, got "yes"; nearest "verify"`},
-		{"    tls: none\n", "    tls: false\n", `9:10: "tls": want none, may, verify, pin, dane, got "false"; nearest "none"`},
-		{"    tls: none\n", "    tls: opportunistic\n", `9:10: "tls": want none, may, verify, pin, dane, got "opportunistic"; nearest "may"`},
+		{"    tls: none\n", "    tls: yes\n", `9:10: "tls": want none, may, verify, pin, dane, auto, got "yes"; nearest "verify"`},
+		{"    tls: none\n", "    tls: false\n", `9:10: "tls": want none, may, verify, pin, dane, auto, got "false"; nearest "none"`},
+		{"    tls: none\n", "    tls: opportunistic\n", `9:10: "tls": want none, may, verify, pin, dane, auto, got "opportunistic"; nearest "may"`},
 		{"", "rules: {office.macro: {action: bounce}}", `12:32: "action": want reject, defer, tag, divert, quarantine, deliver, discard, got "bounce"; nearest "reject"`},
 		{"", "shadow: yes", `12:9: "shadow": want true or false, got "yes"; nearest "true"`},
 		{"", "shadow: True", ""},
