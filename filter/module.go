@@ -23,10 +23,11 @@ type Session struct {
 }
 
 // Address returns the sender's IP address. It is invalid if nobody knows it: the message comes from
-// a file, or a balancer hides the sender. Use it, not Peer, for look-ups, for counting and for
-// whatever is remembered about a sender.
+// a file, or a balancer hides the sender. It is invalid for a relay client too, which is not judged
+// by its address. Use it, not Peer, for look-ups, for counting and for whatever is remembered about a
+// sender.
 func (s *Session) Address() netip.Addr {
-	if s.Hidden {
+	if s.Hidden || s.Provenance.Client != "" {
 		return netip.Addr{}
 	}
 	return s.Peer.Addr().Unmap().WithZone("")
@@ -152,6 +153,7 @@ type RecipientOutcome struct {
 	Verdict  string // as in Outcome
 	Unknown  bool   // the server has no such mailbox
 	Released bool   // the message was held, and a person released it to this recipient
+	Earlier  bool   // an earlier attempt has delivered it, and had this recipient in its Outcome too
 }
 
 // A Successor is a module with state that outlives a reload of the configuration: what it has

@@ -43,6 +43,14 @@ func (v *Visit) Helo(ctx context.Context, s Session) {
 	}
 }
 
+// SetProvenance changes the Provenance that the modules see in later Runs. At a relay listener it is
+// known only at MAIL.
+func (v *Visit) SetProvenance(p policy.Provenance) {
+	if v.chain != nil {
+		v.session.Provenance = p
+	}
+}
+
 // check cancels the checks of before and starts new ones. It returns their board, or nil if empty.
 func (v *Visit) check(ctx context.Context, before *board) *board {
 	before.cancelChecks()

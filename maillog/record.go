@@ -82,6 +82,7 @@ func (r *Recorder) fields(w *fieldWriter, rec *stream.Record, p *Privacy) {
 	text(w, "pod", r.pod)
 	text(w, "config", rec.Config)
 	text(w, "tenant", rec.Tenant)
+	text(w, "relay", rec.Relay)
 	senderFields(w, rec, p)
 	verdictFields(w, rec, p)
 	serverFields(w, rec, p)

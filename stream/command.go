@@ -25,6 +25,8 @@ func (s *session) command(line []byte) {
 		s.reset(verb, arg)
 	case wire.VerbSTARTTLS:
 		s.starttls(arg)
+	case wire.VerbAUTH:
+		s.auth(arg)
 	case wire.VerbNOOP:
 		s.replyIdle(wire.ReplyOK)
 	case wire.VerbVRFY:
@@ -77,6 +79,9 @@ func (s *session) hello(verb wire.Verb, arg []byte) {
 // capabilities returns the EHLO reply, and notes in s.offered which extensions it offers
 // (docs/reference/protocol.md#capabilities).
 func (s *session) capabilities() wire.Reply {
+	if s.relay != nil {
+		return s.relayCapabilities()
+	}
 	offer := s.server.servers.Offer(&s.setup.Servers)
 	ext := wire.Pipelining | wire.EnhancedStatusCodes | wire.EightBitMIME | wire.Size | wire.Limits
 	ext |= offer.Ext & (wire.SMTPUTF8 | wire.Chunking | wire.DSN)
@@ -84,7 +89,7 @@ func (s *session) capabilities() wire.Reply {
 		ext |= offer.Ext & wire.RequireTLS
 	}
 	s.offered = ext
-	if s.listen.sending != nil {
+	if !s.isPublic() {
 		s.offered |= ownExtensions
 	}
 	lines := []byte(s.setup.Hostname + "\nPIPELINING\nSIZE ")

@@ -73,6 +73,9 @@ func (tx *transaction) end() {
 func (tx *transaction) conclude(arrived time.Time) {
 	m := tx.message
 	m.complete = true
+	if m.whole {
+		tx.endWhole()
+	}
 	if m.discard { // decided when it outgrew its window
 		tx.makeGroups()
 		tx.confirm()
@@ -96,6 +99,9 @@ func (tx *transaction) conclude(arrived time.Time) {
 		tx.keepHeld(m.withheld, "end")
 		return
 	case holding:
+		if m.whole && !tx.prepareCopies() {
+			return
+		}
 		tx.makeGroups()
 		if !tx.openGroups("end") {
 			return
@@ -253,6 +259,10 @@ func (tx *transaction) commitAll(deadline time.Time) bool {
 			}
 			defer tx.doubtMeanwhile()()
 		}
+		if m.whole {
+			tx.commitOutward(g, deadline)
+			continue
+		}
 		replies, err := g.dest.Commit(s.server.commits, tx.octets(g, true), deadline)
 		for k, r := range replies {
 			m.outcomes[g.to[k]] = tx.outcomeOf(g, r)
@@ -322,7 +332,7 @@ func (tx *transaction) failed(g *group, n int, err error) {
 	if e, ok := errors.AsType[*wire.ReplyError](err); ok && e.Uncertain {
 		uncertain.Inc()
 		tx.ended.uncertain = true
-		late = tx.readOn(g, n, err)
+		late = tx.readOn(g, g.to[n:], err)
 	}
 	o := tx.outcomeOfError(g, err)
 	o.late = late

@@ -39,6 +39,9 @@
 //	next attempt retry.go knows which recipients have the message already. memory.go shares
 //	             such notes with all pods, notes.go defines their text, and exact.go has those
 //	             that older pods read
+//	outgoing     relay.go finds out who a relay client is, login.go has its AUTH. whole.go holds its
+//	             message, departure.go lets others sign or encrypt it, and outgoing.go delivers it
+//	             to all domains; handover.go to our own, in a session with ourselves
 //	balancers    balancer.go finds those that hide the clients' addresses
 //
 // # Other packages and files

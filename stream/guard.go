@@ -250,12 +250,12 @@ func (s *session) settle(atEnd bool) {
 // rememberClaim remembers a 250 that the sender has not got, for each recipient: the sender may try
 // again for one at a time.
 func (s *session) rememberClaim(c *claim) {
-	note := copied{Attempt: s.server.describe(c.identity, s.net), exact: c.subject, reply: cutText(c.reply)}
+	note := copied{Attempt: s.server.describe(c.identity, c.identity.net), exact: c.subject, reply: cutText(c.reply)}
 	for _, one := range c.got {
 		note.Action = nameOfMark(one.action)
-		s.server.copies.rememberFor(s.server.subjectFor(c.identity.tenant, c.identity.sum, one.to), s.net, note, note.life())
+		s.server.copies.rememberFor(s.server.subjectFor(c.identity.tenant, c.identity.sum, one.to), c.identity.net, note, note.life())
 	}
-	s.server.replies.remember(c.subject, s.net, note.reply)
+	s.server.replies.remember(c.subject, c.identity.net, note.reply)
 	remembered.Inc()
 }
 

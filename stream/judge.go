@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/same"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -26,7 +27,9 @@ func (tx *transaction) openModules() {
 		m.checked = append(m.checked, filter.Recipient{To: tx.to[i].To, Scope: tx.to[i].scope})
 	}
 	m.judgements, m.outcomes = slices.Grow(m.judgements, n)[:n], slices.Grow(m.outcomes, n)[:n]
-	tx.run.Open(m.checked)
+	if !tx.awaitsField() {
+		tx.run.Open(m.checked)
+	}
 }
 
 // judgeHeader reads the header block once, before any of it is sent. It returns false if it has
@@ -39,8 +42,14 @@ func (tx *transaction) judgeHeader() bool {
 	m.headerRead = true
 	block := m.headerBlock()
 	m.facts = readHeader(block, tx.setup.Hostname)
-	if tx.session.listen.sending != nil { // fields in our name are ours
+	if !tx.session.isIncoming() { // fields in our name are ours, or none of our business
 		m.facts.forgedAuthres = nil
+	}
+	if tx.session.isClient() {
+		m.facts.identity = same.ReadRelayedHeader(block)
+	}
+	if m.whole {
+		tx.judgeAuthor(block)
 	}
 	if slices.ContainsFunc(m.checked, func(r filter.Recipient) bool { return r.Scope.UserRules() }) {
 		m.block = bytes.Clone(block) // user rules may need it after it has been sent
@@ -87,7 +96,7 @@ func (tx *transaction) decide(stage policy.Stage, findings []policy.Finding) {
 	tx.findAuthor(stage)
 	tx.decideEach(stage)
 	// Both look up something only if the decisions so far depend on it.
-	if tx.findReleased(stage) {
+	if !m.whole && tx.findReleased(stage) {
 		tx.decideEach(stage)
 	}
 	if tx.greylist() {

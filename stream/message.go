@@ -38,6 +38,7 @@ type message struct {
 	// rewriting is set from the first bare CR or LF on, under NormaliseBareNewline: content is
 	// then normalised instead of held as it came.
 	rewriting bool
+	whole     bool // it is outgoing: rewritten from the start, and never flows (whole.go)
 	stuffer   wire.Stuffer
 	scratch   []byte // normalised content
 	stuffed   []byte // the same with dots stuffed
@@ -93,6 +94,9 @@ func (tx *transaction) startMessage() *message {
 	m := messages.Get().(*message)
 	tx.message = m
 	m.window.budget = &s.server.budget
+	if m.whole = tx.isOutward(); m.whole {
+		m.window.budget, m.rewriting = &tx.out.room, true
+	}
 	m.pace = pace{session: s, began: time.Now()}
 	m.hash = hashers.Get().(*blake3.Hasher)
 	m.hash.Reset()

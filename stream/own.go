@@ -26,8 +26,8 @@ func (s *Server) Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox) w
 }
 
 // Deliver delivers a message that this installation has written. Like other mail, it goes
-// by the recipient's route and has a line in the log. But no module or list judges it,
-// and no field is added. The message must have a header and CRLF line ends.
+// by the recipient's route, or else by a relay route, and has a line in the log. But no module or
+// list judges it, and only Relay.Prepare adds fields. The message must have a header and CRLF line ends.
 //
 // from may be the null sender. The reply is that of the recipient's server, or says why there is
 // none. Nothing is queued: after a 4xx the caller has to try again. If ctx ends first, the
@@ -41,7 +41,7 @@ func (s *Server) Deliver(ctx context.Context, from, to policy.Mailbox, message [
 	}
 	m := Sending{
 		Mail: wire.Mail{From: mail, Size: -1, SMTPUTF8: mail.NeedsUTF8() || rcpt.NeedsUTF8()},
-		To:   []wire.Rcpt{{To: rcpt}}, Content: bytes.NewReader(message),
+		To:   []wire.Rcpt{{To: rcpt}}, Content: bytes.NewReader(message), Anywhere: true,
 	}
 	if bytes.ContainsFunc(message, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		m.Mail.Body = wire.Body8BitMIME

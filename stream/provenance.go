@@ -25,13 +25,30 @@ func (s *session) chain(setup *Setup) *filter.Chain {
 	if s.isIncoming() {
 		return setup.Chain
 	}
-	return nil
+	return setup.Relay.Chain
+}
+
+// isPublic reports whether the session is at a listener for incoming mail.
+func (s *session) isPublic() bool { return s.info.Provenance == policy.Provenance{} }
+
+// beginRun starts the modules on the transaction. They see nothing of strangers at a relay listener.
+func (tx *transaction) beginRun() {
+	s := tx.session
+	visit := s.visit
+	if s.relay != nil && s.info.Provenance.Client == "" {
+		visit = (*filter.Chain)(nil).Visit()
+	}
+	tx.run = visit.Begin(s.server.ctx, filter.Envelope{ID: tx.id, From: tx.mail.From, Size: tx.mail.Size})
 }
 
 // place finds the scope, tenant and route of a recipient, and where its alias leads. It sets the
 // reply if the recipient cannot get the message.
 func (tx *transaction) place(a *ask) {
 	s, p := tx.session, tx.setup.Policy
+	if s.direction() == policy.Outgoing {
+		tx.placeOutward(a)
+		return
+	}
 	a.scope = p.Scope(mailbox(a.given))
 	a.tenant = a.scope.Tenant
 	if s.isIncoming() {
@@ -46,9 +63,16 @@ func (tx *transaction) place(a *ask) {
 			return
 		}
 	}
-	if a.route = tx.routeFor(a.To); a.route == nil {
+	switch a.route = tx.routeFor(a.To); {
+	case a.route != nil:
+		a.tenant = cmp.Or(a.tenant, a.route.Tenant)
+	case s.listen.sending != nil && s.listen.sending.Anywhere:
+		if tx.out == nil {
+			tenant, _ := p.HolderOf(tx.mail.From.Domain())
+			tx.out = &outgoing{tenant: tenant, scope: &policy.Scope{Tenant: tenant}}
+		}
+		tx.placeOutward(a)
+	default:
 		a.reply = wire.ReplyRelayDenied
-		return
 	}
-	a.tenant = cmp.Or(a.tenant, a.route.Tenant)
 }

@@ -184,7 +184,7 @@ func (tx *transaction) scan(pieces [][]byte) {
 func (tx *transaction) checkSize() {
 	m := tx.message
 	size := m.size
-	if tx.session.listen.sending != nil { // it may have our header fields already
+	if s := tx.session; s.listen.sending != nil || s.info.Provenance.IsHandedOver() { // it may have our header fields already
 		size -= wire.MaxTrace
 	}
 	if limit := tx.route.Largest(tx.setup.Limits.MaxMessage); size > limit && (m.state != draining || m.discard) {
@@ -198,6 +198,10 @@ func (tx *transaction) checkSize() {
 // first, as the pieces may lie in the chunk that is written to next.
 func (tx *transaction) rewrite(pieces [][]byte) {
 	m := tx.message
+	if m.whole {
+		tx.takeWhole(pieces)
+		return
+	}
 	m.scratch = m.scratch[:0]
 	for _, p := range pieces {
 		m.scratch = wire.Normalise(m.scratch, p)
@@ -234,6 +238,7 @@ func (tx *transaction) move() {
 	m := tx.message
 	w := &m.window
 	switch {
+	case m.whole:
 	case m.state == holding && w.size <= tx.windowSize():
 		if len(w.space()) == 0 && !w.grow() {
 			tx.makeRoom()

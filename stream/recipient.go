@@ -95,8 +95,11 @@ func (s *session) recipients(arg []byte) {
 		return
 	}
 	unknown := s.setup.Limits.Unknown - s.unknown // how many more there may be (delay.go)
+	if s.isClient() {
+		unknown = math.MaxInt
+	}
 	switch full := len(s.tx.asked) >= s.setup.Limits.maxAsked(); {
-	case len(s.tx.to) == 0 && (full || unknown <= 0):
+	case len(s.tx.to) == 0 && (full || unknown <= 0) && !s.isClient():
 		s.hangUp(wire.ReplyTooMuch.With(s.net))
 		return
 	case full:
@@ -129,7 +132,7 @@ func (s *session) recipients(arg []byte) {
 	for i := 0; i < len(asks) && !s.closing; i++ {
 		s.tx.answer(asks, i)
 	}
-	refused := s.setup.Tarpit > 0 && len(s.tx.to) == 0 &&
+	refused := s.setup.Tarpit > 0 && s.isPublic() && len(s.tx.to) == 0 &&
 		slices.ContainsFunc(asks, func(a ask) bool { return !a.byServer && a.d.Action == policy.Reject })
 	g.asks, g.checked = reusable(asks, keptByMessage), reusable(g.checked, keptByMessage)
 	rcptGroups.Put(g)
@@ -333,7 +336,17 @@ func (tx *transaction) offerWith(first *ask, asks []ask) bool {
 	if alone {
 		tx.closeDestination()
 		tx.route, tx.tenant, tx.turn = first.route, first.tenant, first.wait.turn
-		tx.dest = tx.destination(tx.route)
+		if tx.isOutward() {
+			tx.dest = tx.fanOut()
+		} else {
+			tx.dest = tx.destination(tx.route)
+		}
+	}
+	if alone && tx.isOutward() && !tx.reserveDeclared() {
+		for _, a := range together {
+			a.reply = wire.ReplyMemory
+		}
+		return false
 	}
 	replies, err := tx.offerTo(tx.session.server.ctx, tx.dest, rcpts, alone)
 	if err != nil {
@@ -344,6 +357,9 @@ func (tx *transaction) offerWith(first *ask, asks []ask) bool {
 		a.reply, a.byServer = replies[i], true
 		accepted = accepted || a.reply.Class() == 2
 		tx.answered = append(tx.answered, answered{a.To, a.reply})
+	}
+	if !accepted && tx.isOutward() {
+		tx.freeRoom()
 	}
 	return accepted
 }
@@ -380,10 +396,13 @@ func (tx *transaction) answer(asks []ask, i int) {
 	tx.refused = refusal{a.reply, a.byServer, a.d, a.scope}
 	one := &tx.asked[len(tx.asked)-1]
 	one.Verdict, one.Rule = tx.refused.verdict(), a.d.Rule
-	if one.Unknown = a.byServer && isUnknown(a.reply); one.Unknown {
+	if one.Unknown = a.byServer && isUnknown(a.reply); one.Unknown && !s.isClient() {
 		s.unknown++
 	}
-	if !a.byServer && slices.Contains(senderMistakes, a.reply.Code) {
+	if tx.isOutward() {
+		one.Unknown = a.byServer && isUnknownAbroad(a.reply)
+	}
+	if !a.byServer && slices.Contains(senderMistakes, a.reply.Code) && !s.isClient() {
 		s.refuse(a.reply) // also counts the mistake
 		return
 	}

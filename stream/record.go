@@ -41,7 +41,8 @@ type Record struct {
 	Code      int                 // of our last reply
 	Enhanced  string
 
-	Tenant    string
+	Relay     string // name of the relay client, if it has given all proofs
+	Tenant    string // of the recipients; for outgoing mail, of the sender
 	Route     string
 	Upstream  string // address of the server's session
 	Reply     string // the server's reply to the end of data, code included; foreign text
@@ -75,6 +76,7 @@ type RecordRecipient struct {
 	Weight   policy.Weight
 	Unknown  bool // the server's reply means that there is no such mailbox
 	Released bool // a person has released the message to this recipient
+	Earlier  bool // the recipient got the message at an earlier attempt, and not again
 }
 
 // A Verdict is the outcome of a transaction, one word for the log.
@@ -128,6 +130,9 @@ func (tx *transaction) makeRecord() *Record {
 		Duplicate: e.duplicate, Uncertain: e.uncertain,
 		Connect: tx.connect, Scan: e.scan, Server: tx.server, Total: now.Sub(tx.began),
 		Engines: tx.run.Votes(),
+	}
+	if s.isClient() {
+		r.Relay, r.Tenant = s.info.Provenance.Client, s.info.Provenance.Tenant
 	}
 	if tx.route != nil {
 		r.Tenant, r.Route = tx.tenant, tx.route.Name
@@ -186,7 +191,7 @@ func (tx *transaction) recordJudgement(r *Record) {
 		if j.first == i {
 			r.Findings = appendNew(r.Findings, tx.to[i].found, j.added)
 		}
-		one.Released, one.Score, one.Weight = j.d.Released, j.d.Score, j.weight
+		one.Released, one.Score, one.Weight, one.Earlier = j.d.Released, j.d.Score, j.weight, o.earlier
 		switch {
 		case o.verdict != "":
 			one.Verdict, one.Rule = o.verdict, cmp.Or(o.rule, j.d.Rule)
@@ -211,6 +216,10 @@ func reasonOf(r wire.Reply) string {
 	switch {
 	case r == wire.ReplyRelayDenied:
 		return "smtp.relay"
+	case r == wire.ReplyNoClient:
+		return ruleNoClient
+	case r == wire.ReplyOtherTenant:
+		return ruleOtherTenant
 	case r == wire.ReplySeparately:
 		return "smtp.separate"
 	case r == wire.ReplyIncomplete:
@@ -265,10 +274,13 @@ func (tx *transaction) recordRefusal(r *Record) {
 
 // sessionRecord returns the record of a session that ends before MAIL.
 func (s *session) sessionRecord() *Record {
-	now := time.Now()
+	now, rule := time.Now(), ""
+	if s.relay != nil && s.relay.wrongPassword {
+		rule = rulePassword
+	}
 	return &Record{
 		Session: s.info.ID, Config: s.setup.ID, Time: now,
-		Peer: s.info.Peer, Helo: s.helo, TLS: s.info.TLS,
+		Peer: s.info.Peer, Helo: s.helo, TLS: s.info.TLS, Rule: rule,
 		Verdict: NoMessage, Stage: "connect", Total: now.Sub(s.began),
 		Findings: s.findings(s.visit.Findings()),
 	}

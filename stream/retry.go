@@ -20,9 +20,13 @@ import (
 // An identity is what the notes about a message's copies are made of.
 type identity struct {
 	tenant string
+	net    string // for which the notes count
 	sum    same.Sum
 	origin origin
 }
+
+// outgoingNotes keeps the notes about outgoing mail apart from those about incoming mail.
+const outgoingNotes = "\x00outgoing "
 
 // An origin is the best proof that the client sends for a domain.
 type origin struct {
@@ -38,7 +42,11 @@ func (tx *transaction) identify() {
 	if m.facts.identity.HasID && m.headerWasRead() && tx.session.listen.sending == nil {
 		header = m.facts.identity.Sum
 	}
-	tx.claim.identity = identity{tx.tenant, same.Identify(tx.mail.From, header, m.bodySum()), tx.findOrigin()}
+	tenant := tx.tenant
+	if m.whole { // a session that it is handed over to has notes of its own
+		tenant = outgoingNotes + tenant
+	}
+	tx.claim.identity = identity{tenant, tx.session.net, same.Identify(tx.mail.From, header, m.bodySum()), tx.findOrigin()}
 	if tx.claim.known = m.facts.hasMessageID; tx.claim.known {
 		tx.claim.subject = tx.exactTransaction()
 	}
@@ -92,7 +100,7 @@ func nameOfMark(a policy.Action) string {
 
 // copySubject returns the Subject of the i-th recipient's copy. The message must be identified.
 func (tx *transaction) copySubject(i int) Subject {
-	return tx.session.server.subjectFor(tx.tenant, tx.claim.identity.sum, tx.to[i].To)
+	return tx.session.server.subjectFor(tx.claim.identity.tenant, tx.claim.identity.sum, tx.to[i].To)
 }
 
 // hasCopy notes that the i-th recipient got the message in an earlier attempt, with the reply r.
@@ -196,9 +204,9 @@ func (tx *transaction) attemptFor(i int) same.Attempt {
 }
 
 // readOn waits in the background for the late replies of g's destination: those for the
-// recipients after the first n. Recipients who have the message must not get it again.
+// recipients at these places in tx.to. Recipients who have the message must not get it again.
 // Meanwhile a repetition is told 451. readOn reports whether replies may still come.
-func (tx *transaction) readOn(g *group, n int, err error) bool {
+func (tx *transaction) readOn(g *group, places []int, err error) bool {
 	if !conn.IsTimeout(err) {
 		return false // the connection is lost
 	}
@@ -214,7 +222,7 @@ func (tx *transaction) readOn(g *group, n int, err error) bool {
 	}
 	var each, exact []Subject // the message to each recipient whose reply is late
 	if tx.message.facts.isDated() {
-		for _, place := range g.to[n:] {
+		for _, place := range places {
 			each, exact = append(each, tx.copySubject(place)), append(exact, tx.exactCopy(place))
 		}
 	}
@@ -222,7 +230,7 @@ func (tx *transaction) readOn(g *group, n int, err error) bool {
 		server.copies.rememberFor(each[i], from, copied{reply: inDoubt}, doubtLife)
 		server.exact.rememberFor(exact[i], from, inDoubt, doubtLife)
 	}
-	missing, attempt := len(g.to)-n, server.describe(c.identity, from)
+	missing, attempt := len(places), server.describe(c.identity, from)
 	attempt.Action = nameOfMark(g.d.Action)
 	server.late.Go(func() {
 		defer contain()

@@ -33,6 +33,8 @@ type Sending struct {
 	Chain *filter.Chain
 	// Heeds reports whether a finding counts. Nil: all do.
 	Heeds func(policy.Finding) bool
+	// Anywhere lets recipients whose domain has no route get the message by the relay routes.
+	Anywhere bool
 	// Released tells the log that a person has released the message.
 	Released bool
 	// Note is for Destinations, which get it in their Parcel.

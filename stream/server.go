@@ -45,6 +45,7 @@ type Server struct {
 
 	once      sync.Once // for init
 	servers   *upstream.Servers
+	remote    *upstream.Relay    // the servers of outgoing mail
 	macs      sync.Pool          // of hash.Hash: HMAC-SHA256 with the key of Notes
 	replies   memory[wire.Reply] // that senders may not have got (guard.go)
 	detours   memory[detour]     // servers that final decisions named (detour.go)
@@ -56,6 +57,7 @@ type Server struct {
 	turned    recentClients
 	tarpitted atomic.Int32 // sessions that wait in the tarpit
 	balancers balancers
+	guesses   guesses
 
 	ctx        context.Context // ends when the grace period of a shutdown is over
 	cancel     context.CancelFunc
@@ -87,6 +89,8 @@ type Listener struct {
 	Implicit bool
 	// Proxy lists the peers that may connect, with a PROXY header; empty: all may, without one.
 	Proxy []netip.Prefix
+	// Relay makes it take outgoing mail from the relay clients of the policy, and no other mail.
+	Relay bool
 
 	provenance policy.Provenance // with which its sessions begin
 	sending    *Sending          // the message of a session with ourselves; else nil
@@ -113,6 +117,7 @@ func (s *Server) init() {
 		s.sessions, s.listeners = map[*session]struct{}{}, map[*Listener]struct{}{}
 		s.servers = upstream.New(nil, s.DNS, s.isOurs)
 		s.servers.Log = s.Log
+		s.remote = upstream.NewRelay(s.DNS, s.isOurs, s.Notes, s.Log)
 		s.count.perAddress = map[netip.Addr]int{}
 		s.probe()
 	})
@@ -201,6 +206,9 @@ func (s *Server) start(l *Listener, c net.Conn) {
 		info:  filter.Session{ID: newID(), Peer: addrPort(c.RemoteAddr()), Provenance: l.provenance},
 		local: addrPort(c.LocalAddr()),
 	}
+	if l.Relay {
+		ss.relay, ss.info.Provenance.Direction = new(relaySession), policy.Outgoing
+	}
 	s.mu.Lock()
 	s.sessions[ss] = struct{}{}
 	s.mu.Unlock()
@@ -228,7 +236,7 @@ func (s *session) admit() bool {
 	peer := s.info.Peer.Addr()
 	s.net = filter.CustomerNet(peer).String()
 	s.info.Hidden = s.server.balancers.hide(peer)
-	s.exempt = s.info.Hidden || s.direction() == policy.OwnMail || filter.Within(s.setup.Limits.Exempt, peer)
+	s.exempt = s.info.Hidden || s.listen.provenance != (policy.Provenance{}) || filter.Within(s.setup.Limits.Exempt, peer) || s.isClientByAddress()
 	if refusal := s.server.count.enter(&s.setup.Limits, countedAs(peer), s.exempt); refusal.Code != 0 {
 		s.turnAway(refusal)
 		return false
@@ -292,6 +300,9 @@ func (s *session) proxyHeader() bool {
 		s.conn.Unread(rest)
 	}
 	if h.Command.IsLocal() {
+		if s.relay != nil {
+			s.relay.nameless = true
+		}
 		return true // the proxy's own health check
 	}
 	if local := addrPort(h.DestinationAddr); local.IsValid() {

@@ -38,6 +38,8 @@ type session struct {
 	// nameFailed is set if the DNS did not say whether the client has a host name.
 	nameFailed bool
 
+	relay *relaySession // nil: not at a relay listener
+
 	helo    string
 	esmtp   bool
 	offered wire.Extensions // in the last EHLO
@@ -93,12 +95,12 @@ func (s *session) greet() bool {
 	s.visit.Connect(s.server.ctx, s.info) // look-ups begin; RCPT waits for them
 	// There is no delay in shadow mode. As the recipients are not known yet, only the shadow mode
 	// of the whole installation counts here.
-	if d := s.setup.BannerDelay; d > 0 && s.listen.provenance == (policy.Provenance{}) && !s.setup.Policy.Shadow(nil, nil) {
+	if d := s.setup.BannerDelay; d > 0 && s.isPublic() && !s.setup.Policy.Shadow(nil, nil) {
 		s.conn.SetReadDeadline(time.Now().Add(d))
 		_ = s.conn.Fill(&s.in)
 	}
 	// A client must wait for the greeting (RFC 5321 section 4.3.1). To check this costs no time.
-	s.early = s.in.Len() > 0 || s.conn.Heard(&s.in)
+	s.early = s.relay == nil && (s.in.Len() > 0 || s.conn.Heard(&s.in))
 	if s.server.stopping.Load() {
 		s.reply(wire.ReplyShutdown.With(s.setup.Hostname))
 		s.closing = true
@@ -148,6 +150,9 @@ func (s *session) setLineDeadline() {
 	wait := s.setup.Timeouts.SenderCommand
 	if s.server.strained() {
 		wait = min(wait, strainedCommand)
+	}
+	if s.info.Provenance.IsHandedOver() { // the other session may still be reading the message
+		wait = s.setup.Timeouts.SenderMessage
 	}
 	now := time.Now()
 	if s.tx.open { // it may hold a server's session, so it must end some time
@@ -350,10 +355,13 @@ func contain() {
 	}
 }
 
-// findings returns found, the modules' findings, with that of the session itself, if any.
+// findings returns found, the modules' findings, with those of the session itself, if any.
 func (s *session) findings(found []policy.Finding) []policy.Finding {
 	if s.early {
 		found = append(found, policy.Finding{Module: "smtp", Rule: "smtp.early_talker", Score: EarlyTalkerScore})
+	}
+	if o := s.tx.out; o != nil {
+		found = append(found, o.findings...)
 	}
 	return found
 }

@@ -20,6 +20,8 @@ type Setup struct {
 	Chain  *filter.Chain    // nil: no modules
 	Local  *Local           // takes the mail of some recipients in this process; nil: of none
 
+	Relay Relay // for outgoing mail
+
 	// Destinations has, by the name of a route, what takes that route's mail in place of servers.
 	Destinations map[string]func(*Parcel) Destination
 	// Wrap returns what stands in for the recipients' own server: server itself, or a Destination
@@ -43,6 +45,8 @@ type Setup struct {
 	// them the settings above that they need.
 	Servers  upstream.Settings
 	Shutdown Shutdown
+
+	outward *policy.Route // of all recipients of outgoing mail (outgoing.go); set by WithDefaults
 }
 
 // BareNewline says what happens to a message with a CR or LF that is not part of a CRLF
@@ -124,6 +128,7 @@ func (s Setup) WithDefaults() *Setup {
 	upstream.FillZero(&s.Limits, d.Limits)
 	upstream.FillZero(&s.Timeouts, d.Timeouts)
 	upstream.FillZero(&s.Shutdown, d.Shutdown)
+	s.outward = &policy.Route{Name: OutgoingRoute, MaxMessage: s.Limits.largestOutgoing()}
 	s.Servers = s.Servers.WithDefaults()
 	s.Servers.Hostname, s.Servers.MaxMessage = s.Hostname, s.Limits.MaxMessage
 	s.Servers.RejectBareNewline = s.BareNewline == RejectBareNewline

@@ -60,6 +60,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.servers.Close()
 	s.endLate() // senders whose reply is late have been told to try again
 	s.late.Wait()
+	s.remote.Close()
 	s.naming.Wait()
 	s.DNS.Close()
 	return err

@@ -190,5 +190,8 @@ const anySize = -1
 // turnSubject returns the Subject under which the turn of a recipient is remembered, for this
 // sender and a size. The size in it is negative, so that it cannot equal the Subject of a message.
 func (tx *transaction) turnSubject(tenant string, to wire.Path, size int64) Subject {
+	if tx.session.relay != nil { // at RCPT the tenant may not be known yet
+		tenant = outgoingNotes
+	}
 	return tx.session.server.subject(tenant, "", same.Sender(tx.mail.From), []wire.Path{to}, anySize-1-size, contentHash{})
 }

@@ -59,6 +59,9 @@ func (tx *transaction) appendTrace(b []byte, g *group, judged bool) []byte {
 	}
 	words[len(words)-1] += ";"
 	b = appendField(b, "Received:", "", append(words, tx.began.Format(time.RFC1123Z))...)
+	if tx.message.whole { // no verdict of ours goes to strangers
+		return appendField(b, "X-Sluice-Id:", "", tx.id)
+	}
 	if g.shadow {
 		return b
 	}
@@ -182,6 +185,9 @@ func (tx *transaction) protocol() string {
 	}
 	if tx.session.info.TLS != "" {
 		name += "S"
+	}
+	if r := tx.session.relay; r != nil && r.user != "" {
+		name += "A"
 	}
 	return name
 }

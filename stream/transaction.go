@@ -38,6 +38,8 @@ type transaction struct {
 	dest   Destination // of route; nil: no server has been asked
 	turn   turn
 
+	out *outgoing // nil: the mail cannot leave by the relay routes
+
 	message *message // its data; noMessage until that begins
 	claim   claim    // its 250, once there is one
 	ended   ending
@@ -84,7 +86,7 @@ func (s *session) mailFrom(arg []byte) {
 
 // begin opens the transaction. The modules begin to look up the reverse-path.
 func (tx *transaction) begin(s *session, m wire.Mail) {
-	if s.serial++; s.serial == 1 && s.listen.provenance == (policy.Provenance{}) {
+	if s.serial++; s.serial == 1 && s.isPublic() {
 		s.server.balancers.count(s.info.Peer.Addr(), s.server.Log)
 	}
 	tx.session, tx.open, tx.setup = s, true, s.setup
@@ -93,7 +95,10 @@ func (tx *transaction) begin(s *session, m wire.Mail) {
 	tx.mail, tx.client = m, s.client()
 	tx.message = noMessage
 	s.phase.Store(phaseOpen)
-	tx.run = s.visit.Begin(s.server.ctx, filter.Envelope{ID: tx.id, From: m.From, Size: m.Size})
+	if s.relay != nil {
+		tx.findClient()
+	}
+	tx.beginRun()
 }
 
 // close ends the transaction in any state: nothing that was not confirmed is committed (I2).
@@ -107,6 +112,9 @@ func (tx *transaction) close() {
 		s.server.replies.forget(tx.claim.subject)
 	}
 	tx.message.window.release()
+	if tx.out != nil {
+		tx.freeRoom()
+	}
 	tx.closeOthers()
 	tx.closeDestination()
 	s.phase.Store(phaseIdle)
@@ -146,7 +154,7 @@ func outcomeForModules(r *Record) filter.Outcome {
 		Findings: r.Findings,
 	}
 	for _, to := range r.Recipients {
-		one := filter.RecipientOutcome{To: to.To, Verdict: to.Verdict.forModules(), Unknown: to.Unknown, Released: to.Released}
+		one := filter.RecipientOutcome{To: to.To, Verdict: to.Verdict.forModules(), Unknown: to.Unknown, Released: to.Released, Earlier: to.Earlier}
 		one.Verdict = cmp.Or(one.Verdict, o.Verdict)
 		o.Recipients = append(o.Recipients, one)
 	}

@@ -62,5 +62,5 @@ func (tx *transaction) decideCase(c *policy.Case) policy.Disposition {
 // teaches reports whether modules may learn from a transaction. Without people's changes they learn
 // only from mail that was delivered as it is: the sender of other mail may be on an allow list.
 func (tx *transaction) teaches(r *Record) bool {
-	return !tx.setup.Policy.Incomplete() || r.Verdict == Delivered && !r.Tagged && r.Shadow == policy.Deliver
+	return !tx.setup.Policy.Incomplete() || tx.session.relay != nil || r.Verdict == Delivered && !r.Tagged && r.Shadow == policy.Deliver
 }

@@ -161,6 +161,8 @@ func (w *window) release() {
 type budget struct {
 	limit atomic.Int64 // octets; follows Limits.Memory at a reload
 	used  atomic.Int64 // octets reserved
+
+	outgoing atomic.Int64 // the part of used that is for outgoing mail (whole.go)
 }
 
 // reserve reserves a chunk, or reports false if there is no room for one.

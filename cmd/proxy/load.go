@@ -16,6 +16,7 @@ import (
 	"sluice/fingerprint"
 	"sluice/policy"
 	"sluice/reports"
+	"sluice/stream"
 	"sluice/stream/unpack"
 )
 
@@ -35,7 +36,8 @@ type loaded struct {
 	memory    memory        // what is known of senders
 	campaigns *campaigns
 	desk      *reports.Desk
-	delivered bool // messages were delivered before, and may have our own Received field
+	relay     stream.Relay // set by buildRelay
+	delivered bool         // messages were delivered before, and may have our own Received field
 }
 
 // load reads a configuration, which must not be used if there is an error among the problems.

@@ -173,6 +173,7 @@ var metricDocs = []metricDoc{
 	{"sluice_store_failing", "gauge", "store", "1 while a store fails at one kind of request, or has changes that cannot be opened; else 0."},
 	{"sluice_store_requests_total", "counter", "store, operation, result", "Requests to stores: put, get, list or delete; ok or failed."},
 	{"sluice_tagged_total", "counter", "rule", "Messages delivered with the marks of tagged mail, by the rule that decided."},
+	{"sluice_relay_login_failures_total", "counter", "", "AUTH commands of relay clients with a wrong name, password or address."},
 	{"sluice_tarpitted_total", "counter", "", "Refusals that senders had to wait for (connection.tarpit)."},
 	{"sluice_tenant_messages_total", "counter", "tenant, verdict", "Transactions for tenants' recipients, by outcome."},
 	{"sluice_tls_cert_expiry_timestamp_seconds", "gauge", "name", "When a certificate expires, in Unix seconds: a listener's, or as route/NAME the client_cert of a route."},

@@ -51,6 +51,7 @@ var ruleGroups = []ruleGroup{
 	{"user", false, "Rules under `user_rules`: `user.` and the name.", []filter.Rule{
 		{Name: policy.RuleUserFailed, Force: policy.Defer, Text: "A user rule could not be evaluated."},
 	}},
+	{"outgoing", false, "Who sends outgoing mail. Set these rules under `outgoing.rules`.", outgoingRules},
 	{"content", true, "The message taken apart: MIME, archives, documents.", filter.ContentRules},
 	{"literal", true, "Strings made for tests.", literal.Rules},
 	{"attachment", true, "Files that nobody should get by mail.", attachment.Rules},
@@ -81,6 +82,10 @@ var formRules = map[string]string{
 	"smtp.memory":               "Memory is short (`limits.memory`).",
 	"smtp.nul_dot":              "A line has only a dot and NUL octets. Servers that drop the NULs would see the end of the message there.",
 	"smtp.relay":                "No route takes mail for the recipient's domain.",
+	"smtp.relay_client":         "The sender at a relay listener has not given every proof of any entry of `relay.clients`.",
+	"smtp.relay_field":          "The message does not have the `field` of its relay client exactly once.",
+	"smtp.relay_password":       "`AUTH` with a wrong name or password, or from outside the client's `networks`.",
+	"smtp.relay_tenant":         "A relay client gave a reverse-path in a domain of another tenant.",
 	"smtp.separate":             "The recipient cannot share a transaction with the others, because he has another route, tenant or turn, or there are too many. The sender is told to send him the message separately.",
 	"smtp.sessions":             "The connection was refused, as there are as many sessions as `limits.sessions` allows.",
 	"smtp.sessions_per_address": "The connection was refused, as its address has as many sessions as `limits.sessions_per_address` allows.",

@@ -200,8 +200,12 @@ func (p *program) build(conf *loaded) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	modules, err := chain(conf, engines, p.shelving.entries()...)
+	incoming := modules(conf, engines, p.shelving.entries()...)
+	modules, err := filter.New(incoming...)
 	if err != nil {
+		return nil, err
+	}
+	if err := p.buildRelay(conf, incoming); err != nil {
 		return nil, err
 	}
 	snapshot, err := p.policy(conf)
@@ -235,11 +239,12 @@ func (p *program) use(next *state) {
 	p.shelving.follow(next.conf)
 	limitMemory(next.conf)
 	p.warnDescriptors(next.conf.Limits.Sessions)
-	var before *filter.Chain
+	var before, outgoing *filter.Chain
 	if old := p.state.Load(); old != nil {
-		before = old.setup.Chain
+		before, outgoing = old.setup.Chain, old.setup.Relay.Chain
 	}
 	next.setup.Chain.Succeed(before)
+	next.setup.Relay.Chain.Succeed(outgoing)
 	p.state.Store(next)
 }
 
@@ -259,7 +264,7 @@ func setup(c *loaded, snapshot *policy.Snapshot, modules *filter.Chain) *stream.
 	t := c.Timeouts
 	return stream.Setup{
 		Hostname: string(c.Hostname), ID: c.Hash,
-		Policy: snapshot, Chain: modules, Local: c.reportMailbox(),
+		Policy: snapshot, Chain: modules, Local: c.reportMailbox(), Relay: c.relay,
 		Lookahead:     unlessZero(int64(c.Lookahead), -1),
 		BareNewline:   map[string]stream.BareNewline{"normalise": stream.NormaliseBareNewline}[c.BareNewline],
 		ReceivedFor:   c.ReceivedFor,
@@ -294,6 +299,7 @@ func serverSettings(c *loaded) upstream.Settings {
 	return upstream.Settings{
 		Hostname: string(c.Hostname), Routes: c.Policy.Routes(), MaxMessage: int64(c.Limits.MaxMessage),
 		AddFinalCRLF: c.FinalCRLF == "add", RejectBareNewline: c.BareNewline != "normalise",
+		Relay: c.remoteSettings(),
 		Timeouts: upstream.Timeouts{
 			Connect: t.Connect, ConnectAll: t.ConnectAll,
 			Greeting: t.ServerGreeting, Recipient: t.ServerRecipient,
@@ -331,6 +337,7 @@ func (p *program) mailListeners() []*stream.Listener {
 			l := &stream.Listener{
 				Listener: s.watchedListener,
 				Implicit: c.TLS.Implicit,
+				Relay:    c.Relay,
 				Proxy:    c.ProxyProtocol.Trusted,
 			}
 			if c.TLS.Offered() {

@@ -78,6 +78,7 @@ func (p *program) serve(ctx context.Context) error {
 	p.pod.part()
 	p.pod.Flush() // to the new process after a hand-over
 	p.state.Load().setup.Chain.Retire()
+	p.state.Load().setup.Relay.Chain.Retire()
 	return err
 }
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	protocol "github.com/d--j/go-milter"
+
+	"sluice/policy"
 )
 
 // A milter is an adviser that speaks Sendmail's milter protocol, as Postfix does with its milters.
@@ -48,7 +50,7 @@ var milterMacros = map[protocol.MacroStage][]protocol.MacroName{
 		protocol.MacroClientAddr, protocol.MacroClientName, protocol.MacroClientPort, protocol.MacroClientPTR,
 	},
 	protocol.StageHelo: {protocol.MacroTlsVersion, protocol.MacroCipher, protocol.MacroCipherBits},
-	protocol.StageMail: {protocol.MacroQueueId, protocol.MacroMailAddr, protocol.MacroMailHost, protocol.MacroMailMailer},
+	protocol.StageMail: {protocol.MacroQueueId, protocol.MacroMailAddr, protocol.MacroMailHost, protocol.MacroMailMailer, protocol.MacroAuthAuthen},
 	protocol.StageRcpt: {protocol.MacroQueueId, protocol.MacroRcptAddr, protocol.MacroRcptHost, protocol.MacroRcptMailer},
 	protocol.StageData: {protocol.MacroQueueId},
 	protocol.StageEOH:  {protocol.MacroQueueId},
@@ -141,6 +143,9 @@ func (m *milter) macros(mail Mail) milterMacroValues {
 			all[protocol.MacroClientAddr] = address
 			all[protocol.MacroClientPort] = strconv.Itoa(int(s.Peer.Port()))
 			all[protocol.MacroRFC1413AuthInfo] = name + " [" + address + "]"
+		}
+		if s.Provenance.Direction == policy.Outgoing {
+			all[protocol.MacroAuthAuthen] = s.Provenance.Client
 		}
 		if s.TLS != "" {
 			version, cipher := tlsFacts(s.TLS)

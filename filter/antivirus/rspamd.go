@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"sluice/policy"
 )
 
 // An rspamd is an adviser that speaks rspamd's protocol, which is HTTP, to one server or several
@@ -149,6 +151,9 @@ func (m *Mail) describe(h http.Header) {
 	if s := m.Session; s != nil {
 		if s.Peer.IsValid() {
 			set("IP", s.Peer.Addr().Unmap().WithZone("").String())
+		}
+		if s.Provenance.Direction == policy.Outgoing { // rspamd does not judge the host of a user
+			set("User", s.Provenance.Client)
 		}
 		set("Hostname", s.PTR)
 		set("Helo", s.Helo)

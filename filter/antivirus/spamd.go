@@ -7,6 +7,8 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"sluice/policy"
 )
 
 // A spamd is an adviser that speaks the protocol of SpamAssassin's daemon, to one server or several
@@ -90,6 +92,9 @@ func (m *Mail) formatTrace(hostname string, now time.Time) string {
 	s, protocol := m.Session, "ESMTP"
 	if s.TLS != "" {
 		protocol = "ESMTPS"
+	}
+	if s.Provenance.Direction == policy.Outgoing { // SpamAssassin does not judge a host that has logged in
+		protocol += "A"
 	}
 	fmt.Fprintf(&out, "Received: from %s (%s [%s])\r\n\tby %s (Sluice) with %s;\r\n\t%s\r\n",
 		traceName(s.Helo), traceName(s.PTR), s.Peer.Addr().Unmap().WithZone(""), hostname, protocol, now.Format(time.RFC1123Z))

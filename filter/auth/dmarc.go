@@ -73,7 +73,7 @@ func (s *scanner) assess(ctx context.Context, t *tree, e *evidence) verdict {
 		v.Result = fail
 	}
 	ofAuthor := spf.None
-	if !aligned && !s.exempt && (s.envelope.From.Domain() == "" || s.rewritten) {
+	if !aligned && !s.exempt && s.client.IsValid() && (s.envelope.From.Domain() == "" || s.rewritten) {
 		ofAuthor = s.askAuthorSPF(ctx, t)
 	}
 	if ofAuthor == spf.Pass {

@@ -31,6 +31,10 @@ const pass, fail, temperror, permerror = "pass", "fail", "temperror", "permerror
 
 // addSPF adds the result of SPF to e.
 func (s *scanner) addSPF(e *evidence) {
+	if s.provenance.IsHandedOver() {
+		s.addTenant(e)
+		return
+	}
 	switch s.spf.Result {
 	case pass:
 		e.proofs = append(e.proofs, proof{domain: s.spf.Domain, worth: s.spf.Authenticates})
@@ -52,7 +56,7 @@ func (s *scanner) judge(ctx context.Context, e evidence) {
 		return
 	}
 	s.judgeOwnDomain()
-	if !s.relayed {
+	if !s.relayed && s.peer.IsValid() {
 		s.judgeOrigin(ctx)
 	}
 }

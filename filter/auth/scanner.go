@@ -10,6 +10,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
 	"sluice/internal/sender"
+	"sluice/policy"
 )
 
 func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
@@ -18,7 +19,8 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 		s.message.Now = m.Now()
 	}
 	s.peer, s.client, s.helo = session.Address(), session.Address(), session.Helo
-	s.exempt = m.exempts(session.Address())
+	s.provenance = session.Provenance
+	s.exempt = m.exempts(session.Address()) && !s.provenance.IsHandedOver()
 	filter.Identities.Subscribe(ch, func(i filter.Identity) {
 		s.identities = append(s.identities, i)
 		if i.Method == methodSPF {
@@ -39,6 +41,7 @@ type scanner struct {
 	spf      filter.Identity // no Method: SPF was not checked
 	message  *dkim.Message
 
+	provenance policy.Provenance
 	peer       netip.Addr
 	identities []filter.Identity // all so far
 

@@ -21,6 +21,10 @@ const methodSPF = "spf"
 // CheckSender checks whether the client may send for the domain of the reverse-path, or that of
 // HELO for the null path (RFC 7208 section 2.4). It publishes the result on ch.
 func (m Module) CheckSender(ctx context.Context, s *filter.Session, e *filter.Envelope, ch *filter.Channel) {
+	if s.Provenance.IsHandedOver() {
+		publishSPF(ch, e, vouch(s, e))
+		return
+	}
 	client := s.Address()
 	if m.exempts(client) {
 		return

@@ -39,10 +39,13 @@ type Module struct {
 
 func (Module) Name() string { return "headers" }
 
-func (m Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
+func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	s := scanners.Get().(*scanner)
 	s.envelope, s.traits = e, traits.Of(ch, m.Authenticates)
 	s.channel, s.hostname, s.now, s.message.sites = ch, m.Hostname, m.Now, m.Sites
+	if session.Provenance.IsHandedOver() { // the Received field on top is really ours
+		s.hostname = ""
+	}
 	if m.Sites == nil {
 		s.message.sites = sites.Default()
 	}

@@ -21,6 +21,18 @@ type Header struct {
 // differ only in trace fields and signatures. It does not allocate.
 func ReadHeader(message []byte) Header { return readHeader(message, isTrace) }
 
+// ReadRelayedHeader is ReadHeader for the mail of a relay client, whose Sum covers only the fields that
+// say what the message is. Such a server may stamp each attempt with any field, and it is no stranger
+// who could pass another message off as a retry.
+func ReadRelayedHeader(message []byte) Header {
+	return readHeader(message, func(name []byte) bool {
+		const content = "Content-"
+		return !isAmong(name, relayedFields) && !bytes.EqualFold(name[:min(len(name), len(content))], []byte(content))
+	})
+}
+
+var relayedFields = []string{"Message-ID", "Date", "From", "Reply-To", "To", "Cc", "Subject"}
+
 // SumShown is like the Sum of ReadHeader, but also leaves out the private fields ("X-") that mail
 // programs do not show. It is for releases, where a miss is the greater harm: if a sender stamps
 // each attempt with a field of its own, no release would ever let its mail through.

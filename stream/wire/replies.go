@@ -34,16 +34,17 @@ func (r Reply) With(value string) Reply {
 
 // Success.
 var (
-	ReplyGreeting = own(220, "", "<host> ESMTP Sluice id=<session>", "greeting", "")
-	ReplyStartTLS = own(220, "2.0.0", "Go ahead", "`STARTTLS`", "")
-	ReplyHelp     = own(214, "2.0.0", "RFC 5321", "`HELP`", "")
-	ReplyBye      = own(221, "2.0.0", "Bye", "`QUIT`", "")
-	ReplySender   = own(250, "2.1.0", "OK", "`MAIL`. No server has been asked yet", "")
-	ReplyOK       = own(250, "2.0.0", "OK", "`RSET`, `NOOP`, or `BDAT` with a part of a message", "")
-	ReplyAccepted = own(250, "2.0.0", "Accepted", "a quarantine, or another server that the policy chose, has confirmed the message; or the policy's action is `discard`", "")
-	ReplySpooled  = own(250, "2.0.0", "Spooled: the recipient's server is down, and gets it when it is back", "the route has a `spool`, and none of its servers can be reached. Most stores have the sealed message", "")
-	ReplyVRFY     = own(252, "2.0.0", "Send it and see", "`VRFY`: only the recipient's server knows the mailboxes", "") // RFC 5321 section 3.5.3
-	ReplyData     = own(354, "", "Go on", "`DATA`", "")
+	ReplyGreeting      = own(220, "", "<host> ESMTP Sluice id=<session>", "greeting", "")
+	ReplyStartTLS      = own(220, "2.0.0", "Go ahead", "`STARTTLS`", "")
+	ReplyHelp          = own(214, "2.0.0", "RFC 5321", "`HELP`", "")
+	ReplyBye           = own(221, "2.0.0", "Bye", "`QUIT`", "")
+	ReplySender        = own(250, "2.1.0", "OK", "`MAIL`. No server has been asked yet", "")
+	ReplyOK            = own(250, "2.0.0", "OK", "`RSET`, `NOOP`, or `BDAT` with a part of a message", "")
+	ReplyAccepted      = own(250, "2.0.0", "Accepted", "a quarantine, or another server that the policy chose, has confirmed the message; or the policy's action is `discard`", "")
+	ReplySpooled       = own(250, "2.0.0", "Spooled: the recipient's server is down, and gets it when it is back", "the route has a `spool`, and none of its servers can be reached. Most stores have the sealed message", "")
+	ReplyVRFY          = own(252, "2.0.0", "Send it and see", "`VRFY`: only the recipient's server knows the mailboxes", "") // RFC 5321 section 3.5.3
+	ReplyAuthenticated = own(235, "2.7.0", "Logged in", "`AUTH` at a relay listener", "")
+	ReplyData          = own(354, "", "Go on", "`DATA`", "")
 )
 
 // Refusals: the sender gets the message back.
@@ -54,6 +55,8 @@ var (
 	ReplyRelayDenied = own(550, "5.7.1", "Relay denied",
 		"no route is for the recipient's domain, or the part before the last `@` names another host (`ann%other.test@y.test`), to which your server might relay it",
 		"add a route, if the domain is yours")
+	ReplyOtherTenant = own(550, "5.7.1", "The sender's domain belongs to another tenant",
+		"a [relay client](../howto/outgoing.md) gave a reverse-path in one of your domains that is not its tenant's", "correct the client's `tenant`, or give that tenant a client with the same proofs")
 	ReplyBareNewline = own(550, "5.5.2", "Bare CR or LF: lines must end in CRLF",
 		"with `bare_newline: reject`: the message has a CR or LF that is not part of a CRLF, which could hide a second message in it",
 		"fix the sending program, or set `bare_newline` to its default")
@@ -82,11 +85,15 @@ var (
 var (
 	ReplyNeedsUTF8 = own(550, "5.6.7", "Address needs SMTPUTF8",
 		"an alias leads to a UTF-8 address, and the sender has not given the `SMTPUTF8` parameter", "")
-	ReplySyntax    = own(500, "5.5.2", "Syntax error", "a command line that is too long, or has a CR in the middle", "fix the sending program")
-	ReplyArgument  = own(501, "5.5.4", "Bad argument", "a command with a malformed argument, or with one that it must not have", "fix the sending program")
-	ReplyVerb      = own(502, "5.5.1", "Command not implemented", "a command that Sluice does not support", "fix the sending program")
-	ReplySequence  = own(503, "5.5.1", "Bad sequence of commands", "a command at the wrong time, such as `RCPT` before `MAIL`", "fix the sending program")
-	ReplyPipelined = own(503, "5.5.0", "Improper pipelining",
+	ReplySyntax        = own(500, "5.5.2", "Syntax error", "a command line that is too long, or has a CR in the middle", "fix the sending program")
+	ReplyArgument      = own(501, "5.5.4", "Bad argument", "a command with a malformed argument, or with one that it must not have", "fix the sending program")
+	ReplyVerb          = own(502, "5.5.1", "Command not implemented", "a command that Sluice does not support", "fix the sending program")
+	ReplySequence      = own(503, "5.5.1", "Bad sequence of commands", "a command at the wrong time, such as `RCPT` before `MAIL`", "fix the sending program")
+	ReplyAuthMechanism = own(504, "5.5.4", "Use AUTH PLAIN or LOGIN", "`AUTH` with another mechanism", "fix the sending program")
+	ReplyAuthFailed    = own(535, "5.7.8", "Wrong name or password",
+		"`AUTH` with a name and password that no entry of `relay.clients` has, or from outside that entry's `networks`. The reply is delayed by 1 to 8 s", "compare the client's settings with its entry")
+	ReplyAuthNeedsTLS = own(538, "5.7.11", "AUTH needs TLS", "`AUTH` before `STARTTLS`", "make the client use TLS")
+	ReplyPipelined    = own(503, "5.5.0", "Improper pipelining",
 		"the sender did not wait for the reply to `DATA`, `EHLO` or `STARTTLS`. The connection is closed, so that no part of a message runs as commands", "fix the sending program")
 )
 
@@ -142,8 +149,14 @@ var (
 		"check the engine. For time and memory, none: the next attempt may succeed")
 	ReplyNobodyYet = own(451, "4.5.1", "No recipient accepted yet, try again later",
 		"`DATA` without an accepted recipient, after some were deferred", "none")
+	ReplyNoClient = own(454, "4.7.1", "Relay access denied: not a known client",
+		"to `RCPT` at a relay listener: the sender has not given every proof of any entry of `relay.clients`. It keeps its mail", "if it is your server, correct its entry: [who may send](../howto/outgoing.md#who-may-send)")
+	ReplyNoField = own(454, "4.7.1", "Relay access denied: the client's header field is missing or wrong",
+		"the message does not have the `field` of its relay client exactly once", "correct the rule at the provider that adds the field")
+	ReplyAuthLater = own(454, "4.7.0", "Too many wrong passwords, try again later",
+		"`AUTH` from an address whose wrong passwords are still waiting for their replies", "find out who guesses")
 	ReplyMemory = own(452, "4.3.1", "Short of memory, try again later",
-		"all messages together need more than `limits.memory`", "raise `limits.memory`, or lower `lookahead`")
+		"all messages together need more than `limits.memory`, or outgoing ones more than half of it", "raise `limits.memory`, or lower `lookahead`")
 	ReplySeparately = own(452, "4.5.3", "Too many recipients for one transaction, send the others separately",
 		"to `RCPT`: this recipient has another route or tenant than those before; the transaction has too many recipients, or too many unknown ones; or this recipient has to wait for others (next row)",
 		"none: senders do that on their own")

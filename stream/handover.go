@@ -1,0 +1,142 @@
+package stream
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"time"
+
+	"sluice/policy"
+	"sluice/stream/wire"
+)
+
+// A handOver is the upstream.Leg for outgoing mail to one of our own domains. It is a session with
+// ourselves, in which the message is incoming mail like any other, so that the recipients' settings
+// hold. That session has the client's address, not ours: no list and no server may take it for this host.
+type handOver struct {
+	server     *Server
+	provenance policy.Provenance
+	peer       netip.AddrPort
+	local      netip.AddrPort
+	helo       string
+	mail       wire.Mail
+
+	conn     *ownConn // nil: there is no session
+	accepted int
+}
+
+func (tx *transaction) newHandOver() *handOver {
+	s := tx.session
+	p := s.info.Provenance
+	if tx.awaitsField() {
+		p = tx.setup.Policy.ProvenanceOf(tx.out.awaited[0])
+		p.Unproven = true
+	}
+	p.Direction = policy.Incoming
+	return &handOver{
+		server: s.server, provenance: p, peer: s.info.Peer, local: s.local, helo: cmp.Or(s.helo, tx.setup.Hostname), mail: tx.mail,
+	}
+}
+
+// Open implements upstream.Leg.
+func (h *handOver) Open(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, error) {
+	h.Close()
+	if !h.server.mayServe(nil) {
+		return nil, errHandOver
+	}
+	near, far := net.Pipe()
+	h.server.start(&Listener{provenance: h.provenance}, clientSide{far, h.peer, h.local})
+	h.server.serving.Done()
+	h.conn = &ownConn{Conn: near}
+	defer h.closeWith(ctx)()
+	for _, line := range [][]byte{nil /* the greeting comes first */, []byte("EHLO " + h.helo + "\r\n"), h.mail.AppendTo(nil, ownExtensions)} {
+		if r := h.conn.ask(line); r.Class() >= 4 {
+			return nil, &wire.ReplyError{Reply: r}
+		}
+	}
+	return h.Add(ctx, to)
+}
+
+// errHandOver means that there is no session with ourselves, as the server is stopping.
+var errHandOver = &wire.ReplyError{Reply: wire.ReplyLocal, Err: errors.New("no session for our own domains")}
+
+// closeWith closes the session when ctx ends, until stop is called.
+func (h *handOver) closeWith(ctx context.Context) (stop func() bool) {
+	c := h.conn
+	return context.AfterFunc(ctx, func() { c.Close() })
+}
+
+// Add implements upstream.Leg.
+func (h *handOver) Add(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, error) {
+	if h.conn == nil {
+		return nil, errHandOver
+	}
+	defer h.closeWith(ctx)()
+	var commands []byte
+	for _, one := range to {
+		commands = one.AppendTo(commands, ownExtensions)
+	}
+	replies := make([]wire.Reply, len(to))
+	for i := range replies {
+		if replies[i], commands = h.conn.ask(commands), nil; replies[i].Class() == 2 {
+			h.accepted++
+		}
+	}
+	return replies, nil
+}
+
+// Chunks implements upstream.Leg. The message goes in one chunk.
+func (h *handOver) Chunks() bool { return true }
+
+// Begin implements upstream.Leg. Outgoing mail never has stuffed dots.
+func (h *handOver) Begin(context.Context, bool) error { return nil }
+
+// Write implements upstream.Leg. It fails, as outgoing mail is held whole.
+func (h *handOver) Write(context.Context, net.Buffers) error { return errHandOver }
+
+// Commit implements upstream.Leg. If the reply does not come in time, the other session remembers
+// what has become of the message, as it does for any client that has gone.
+func (h *handOver) Commit(ctx context.Context, octets net.Buffers, deadline time.Time) ([]wire.Reply, error) {
+	if h.conn == nil {
+		return nil, errHandOver
+	}
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	defer h.closeWith(ctx)()
+	defer h.Close() // which waits until nothing reads octets any more
+	size := 0
+	for _, p := range octets {
+		size += len(p)
+	}
+	c, all := h.conn, append(net.Buffers{[]byte("BDAT " + strconv.Itoa(size) + " LAST\r\n")}, octets...)
+	c.writing.Go(func() { _, _ = all.WriteTo(c) }) // after an error no reply comes
+	return slices.Repeat([]wire.Reply{c.ask(nil)}, h.accepted), nil
+}
+
+// Late implements upstream.Leg. Commit leaves no reply open.
+func (h *handOver) Late(context.Context, int) ([]wire.Reply, error) { return nil, errHandOver }
+
+// Close implements upstream.Leg.
+func (h *handOver) Close() {
+	if h.conn != nil {
+		h.conn.Close()
+		h.conn.writing.Wait()
+	}
+	h.conn, h.accepted = nil, 0
+}
+
+// Address implements upstream.Leg. The other session's line in the log names the server.
+func (h *handOver) Address() string { return "" }
+
+// clientSide is the server's side of a session with ourselves that has a client's addresses.
+type clientSide struct {
+	net.Conn
+	peer, local netip.AddrPort
+}
+
+func (c clientSide) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.peer) }
+func (c clientSide) LocalAddr() net.Addr  { return net.TCPAddrFromAddrPort(c.local) }

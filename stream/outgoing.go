@@ -1,0 +1,155 @@
+package stream
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/internal/sender"
+	"sluice/policy"
+	"sluice/stream/conn"
+	"sluice/stream/upstream"
+	"sluice/stream/wire"
+)
+
+// Outgoing mail has one route for all recipients, Setup.outward, so that they share a transaction.
+// Its Destination is an upstream.Fanout, which finds the real route of each domain and delivers to all
+// side by side. Mixed replies then take the same path as those of an LMTP server.
+
+// OutgoingRoute is the Route in the Record of mail that leaves by the relay routes.
+const OutgoingRoute = "relay"
+
+// An outgoing is what a transaction has if its mail may go to any domain.
+type outgoing struct {
+	refusal  wire.Reply // for every recipient; Code 0: none
+	tenant   string     // that chooses routes and keys
+	scope    *policy.Scope
+	findings []policy.Finding // about the sender and the author
+	author   policy.Mailbox   // see Departure.Author
+
+	awaited []*policy.RelayClient // of whom one has yet to show its field (relay.go)
+	early   []byte                // the content so far
+	header  headerEnd             // in early
+
+	room       budget // of its window: what is reserved for it (whole.go)
+	overflowed bool   // the modules know that it is large
+
+	fanout    *upstream.Fanout
+	handsOver bool // a recipient is in one of our domains
+	copies    []*Copy
+}
+
+// isOutward reports whether the transaction's recipients get the message by the relay routes.
+func (tx *transaction) isOutward() bool { return tx.route != nil && tx.route == tx.setup.outward }
+
+// placeOutward is place for a recipient who gets the message by the relay routes.
+func (tx *transaction) placeOutward(a *ask) {
+	o := tx.out
+	if o.refusal.Code != 0 {
+		a.reply = o.refusal
+		return
+	}
+	a.scope, a.tenant = o.scope, o.tenant
+	if tx.awaitsField() {
+		a.tenant = tx.session.info.Provenance.Tenant // none, if it could be one of several
+	}
+	switch way := tx.findWay(a.To); {
+	case way.Own == nil && way.Route == nil:
+		a.reply = wire.ReplyRelayDenied
+	case way.Route != nil && way.Route.MaxMessage > 0 && tx.mail.Size > way.Route.MaxMessage:
+		a.reply = wire.ReplyTooBig(way.Route.MaxMessage)
+	default:
+		a.route = tx.setup.outward
+	}
+}
+
+// findWay returns how the message gets to a recipient.
+func (tx *transaction) findWay(to wire.Path) (way upstream.Way) {
+	o, setup := tx.out, tx.setup
+	if setup.Relay.CopyFor != nil {
+		way.Group = setup.Relay.CopyFor(o.tenant, mailbox(to))
+	}
+	if to.IsPostmaster() || setup.Policy.Receives(mailbox(to)) || setup.Local.takes(to) {
+		o.handsOver = true
+		h := tx.newHandOver()
+		way.Own = func() upstream.Leg { return h }
+	} else {
+		way.Route = setup.Policy.RelayRoute(o.tenant, to.Domain())
+	}
+	return way
+}
+
+// fanOut returns the Destination of Setup.outward.
+func (tx *transaction) fanOut() Destination {
+	tx.out.fanout = tx.session.server.remote.Deliver(&tx.setup.Servers, tx.mail, tx.client, tx.findWay)
+	return tx.out.fanout
+}
+
+// isUnknownAbroad is isUnknown for outgoing mail, where it counts against the sender: the reply must
+// be about the recipient's address, not the sender's (RFC 3463 section 3.2).
+func isUnknownAbroad(r wire.Reply) bool {
+	return r.Class() == 5 && strings.HasPrefix(r.Enhanced, "5.1.") && r.Enhanced != "5.1.7" && r.Enhanced != "5.1.8"
+}
+
+// judgeAuthor finds out whether From is exactly one address that may be signed for.
+func (tx *transaction) judgeAuthor(block []byte) {
+	o, p := tx.out, tx.session.info.Provenance
+	from := readFrom(block)
+	address := sender.Identify(sender.Facts{Read: from}).Author
+	at := strings.LastIndexByte(address, '@')
+	whole := tx.message.header.found || tx.message.window.size <= maxHeader // else another From may follow
+	switch {
+	case at > 0 && whole && !slices.ContainsFunc(from.Fields[0].Boxes, showsOther) && (p.Direction == policy.OwnMail || p.Holds(address[at+1:])):
+		o.author = policy.Mailbox{Local: address[:at], Domain: address[at+1:]}
+	case p.Direction == policy.Outgoing:
+		o.findings = append(o.findings, foreignAuthor)
+	}
+}
+
+// showsOther reports whether some mail programs show another domain for b, as in "<a@x.test> <a@y.test>".
+func showsOther(b sender.Box) bool { return len(b.First) > 0 && !bytes.EqualFold(b.First, b.Domain) }
+
+// commitOutward delivers each copy to its recipients in g, all at once, and notes the outcomes.
+func (tx *transaction) commitOutward(g *group, deadline time.Time) {
+	s, m, f := tx.session, tx.message, tx.out.fanout
+	_ = f.Begin(s.server.commits, true) // it only notes that no dots are stuffed
+	m.trace = tx.appendTrace(m.trace[:0], g, true)
+	replies := f.CommitGroups(s.server.commits, tx.octetsOfCopy, deadline)
+	var unsure []int
+	var late error
+	for k, result := range f.Results() {
+		place := g.to[k]
+		if result.Err == nil {
+			m.outcomes[place] = tx.outcomeOf(g, replies[k])
+			if e := &tx.ended; e.server == replies[k] {
+				e.upstream = result.Address
+			}
+			continue
+		}
+		m.outcomes[place] = tx.outcomeOfError(g, &wire.ReplyError{Reply: replies[k], Spoken: isSpoken(result.Err)})
+		if e, ok := errors.AsType[*wire.ReplyError](result.Err); ok && e.Uncertain {
+			unsure = append(unsure, place)
+			if conn.IsTimeout(e) {
+				late = e
+			}
+		}
+	}
+	if len(unsure) == 0 {
+		return
+	}
+	uncertain.Inc()
+	tx.ended.uncertain = true
+	if tx.readOn(g, unsure, late) {
+		for _, place := range unsure {
+			m.outcomes[place].late = true
+		}
+	}
+}
+
+// isSpoken reports whether err has a server's own reply.
+func isSpoken(err error) bool {
+	e, ok := errors.AsType[*wire.ReplyError](err)
+	return ok && e.Spoken
+}
