@@ -124,7 +124,7 @@ func (s *session) recipients(arg []byte) {
 	}
 	s.in.Release() // look-ups and servers may take long
 	g.checked = s.tx.judgeRecipients(asks, g.checked)
-	if s.server.turns.isUsed() {
+	if s.server.turns.isUsed() && s.listen.sending == nil { // turns are for a sender's next attempts
 		s.tx.takeTurns(asks)
 	}
 	s.tx.offer(asks)

@@ -59,7 +59,7 @@ func startRig(t *testing.T, o options) *rig {
 	t.Helper()
 	r := &rig{t: t, records: make(chan *stream.Record, 100)}
 	if o.server == "" {
-		r.up = &smtptest.Server{Extensions: []string{"PIPELINING", "8BITMIME", "SMTPUTF8", "DSN", "CHUNKING"}, Hook: o.hook, LMTP: o.lmtp}
+		r.up = &smtptest.Server{Extensions: []string{"PIPELINING", "8BITMIME", "SMTPUTF8", "DSN", "CHUNKING", "XFORWARD NAME ADDR PORT PROTO HELO SOURCE"}, Hook: o.hook, LMTP: o.lmtp}
 		must(t, r.up.Start())
 		t.Cleanup(r.up.Close)
 		o.server = r.up.Addr()

@@ -271,3 +271,28 @@ func TestI2DamagedObjects(t *testing.T) {
 		fieldsAbove(t, r.arrived(1)[0].Content, letter("offer", size))
 	}
 }
+
+// A recipient who has to wait for others in a sender's next attempts does not wait for a release from that sender.
+func TestReleaseTakesNoTurn(t *testing.T) {
+	t.Parallel()
+	r := startRig(t, options{})
+	r.send("250 ", letter("offer", 0), "ann@y.test")
+	r.send("451 4.5.3", letter("large offer", 600_000), "open@y.test", "ann@y.test")
+	r.release(250, r.await(vault.Held, "ann@y.test")[0])
+}
+
+// A server that wants to know the client learns who sent the message first.
+func TestReleaseNamesTheFirstClient(t *testing.T) {
+	t.Parallel()
+	r := startRig(t, options{})
+	r.changePolicy(func(s *policy.Settings) { s.Routes[0].Identity = policy.IdentityXFORWARD })
+	c := smtptest.Dial(t, r.addr, "127.0.0.7")
+	c.Hello()
+	c.Envelope("a@x.test", "ann@y.test")
+	c.Data(letter("offer", 0))
+	c.Quit()
+	r.release(250, r.await(vault.Held, "ann@y.test")[0])
+	if told := r.arrived(1)[0].Client; !strings.Contains(told[len(told)-1], "ADDR=127.0.0.7") || !strings.Contains(told[len(told)-1], "HELO=client.test") {
+		t.Errorf("the server was told %q", told)
+	}
+}
