@@ -40,8 +40,12 @@ user_rules:
 
 // startTogether starts the pods. If redis is not nil, they know nothing else of each other.
 func startTogether(t *testing.T, redis *smtptest.Redis) *together {
+	return startTogetherWith(t, redis, togetherSettings)
+}
+
+func startTogetherWith(t *testing.T, redis *smtptest.Redis, settings string) *together {
 	g := &together{t: t, whole: t, server: startHeld(t), redis: redis}
-	g.members, g.files = clusterConfigs(t, 3, g.server.Addr(), togetherSettings)
+	g.members, g.files = clusterConfigs(t, 3, g.server.Addr(), settings)
 	for _, file := range g.files {
 		b, err := os.ReadFile(file)
 		if err != nil {

@@ -26,6 +26,7 @@ var togetherRows = []struct {
 	{"list by command", (*together).blockByCommand},
 	{"list and search by From", (*together).blockAuthor},
 	{"release", (*together).releaseMail},
+	{"release from the vault", (*together).releaseFromVault},
 	{"report", (*together).reportSpam},
 	{"sender of a report", (*together).traceReport},
 	{"report from a story", (*together).reportStory},

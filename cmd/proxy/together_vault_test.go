@@ -1,0 +1,60 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"syscall"
+
+	"sluice/internal/smtptest"
+)
+
+// withVault starts further pods, which work together in the same way as g's and have a vault in one real S3 server.
+// The pods of g have no stores, so that other rows show what pods share without any.
+func (g *together) withVault(settings string) *together {
+	var redis *smtptest.Redis
+	if g.redis != nil {
+		redis = smtptest.StartRedis(g.t)
+	}
+	s3 := smtptest.StartS3(g.t, "access", "secret-of-the-test", "mail")
+	return startTogetherWith(g.t, redis, settings+storeSecret+"vault: {key: "+vaultKeyFile(g.t)+"}\n"+fmt.Sprintf(
+		"stores: [{name: s3, url: %q, bucket: mail, region: us-east-1, access_key: access, secret_key: secret-of-the-test}]\n", s3.URL))
+}
+
+// releaseFromVault has a pod hold a message and die. The others release it at once, and deliver it once.
+func (g *together) releaseFromVault() {
+	g = g.withVault("copies: true\n" + strings.Replace(togetherSettings, "quarantine: sender", "quarantine: vault", 1))
+	g.wantReply("250 ", 0, "a@vault.test", "vault@y.test", "our offer")
+	g.stop(0, syscall.SIGKILL)
+	id := g.awaitHeld(1, "vault@y.test", 1)[0]
+	var taps sync.WaitGroup
+	for _, pod := range []int{1, 2, 1, 2} {
+		taps.Go(func() {
+			url := "http://" + g.members[pod].admin + "/-/api/v1/quarantine/" + id + "/release"
+			r, _ := http.NewRequest(http.MethodPost, url, strings.NewReader(`{"rcpt": "vault@y.test"}`))
+			r.Close = true
+			r.Header.Set("Content-Type", "application/json")
+			answer, err := http.DefaultClient.Do(r)
+			if err != nil {
+				g.t.Error(err)
+				return
+			}
+			answer.Body.Close()
+		})
+	}
+	taps.Wait()
+	if got := g.delivered("vault@y.test"); len(got) != 1 || got[0].From != "a@vault.test" || !bytes.HasPrefix(got[0].Content, []byte("X-Sluice-Released: ")) {
+		g.t.Fatalf("the server has %+v", got)
+	}
+	var list struct{ Copies []struct{ ID string } }
+	g.await("its copy", func() bool {
+		g.api(2, "GET /copies?rcpt=vault@y.test&q=morning", "", &list)
+		return len(list.Copies) == 1
+	})
+	g.api(1, "POST /copies/restore", `{"rcpt": "vault@y.test", "ids": ["`+list.Copies[0].ID+`"]}`, nil)
+	if got := g.delivered("vault@y.test"); len(got) != 2 || got[1].From != "" || !bytes.Equal(got[1].Content, got[0].Content) {
+		g.t.Errorf("after the restore the server has %+v", got)
+	}
+}
