@@ -35,6 +35,7 @@ var togetherRows = []struct {
 	{"forgery and allow by From", (*together).stopForgery},
 	{"lost 250", (*together).retryAfterLostReply},
 	{"one digest", (*together).sendOneDigest},
+	{"MTA-STS policy", (*together).shareMTASTS},
 	{"pod that stops", (*together).replacePod},
 	{"pod that is killed", (*together).killPod},
 	{"hand-over", (*together).upgradePod}, // the last: its pod is no child of the test any more
