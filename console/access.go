@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"time"
@@ -16,7 +17,7 @@ const maxAccessed = 100
 // recordAccess tells a mailbox's user that the visitor has been at his mail. The caller goes on only
 // if that is saved. The same visitor at the same thing leaves one record a day.
 func (c *Console) recordAccess(q *call, mailbox, kind, name string) error {
-	name = wire.OneLine(name, maxAccessed)
+	name = cmp.Or(wire.OneLine(name, maxAccessed), "?") // the words may all be invisible
 	recorded := func(r settings.Record) bool { return r.Who == q.who.name && (r.Name == name || r.Value == name) }
 	if c.owns(q.who, mailbox) || slices.ContainsFunc(c.Book.Of(mailbox, kind), recorded) {
 		return nil

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"sluice/internal/vault"
@@ -107,9 +108,10 @@ func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (he
 // search is list for a query that may have words. Those are looked for in the text only if the query is about
 // one mailbox, whose user then learns of it. Subjects of held mail are no secret from staff.
 func (m heldMail) search(q *call, mailbox string, query quarantine.Query) (quarantine.Page, error) {
-	if m.hasVault() && mailbox != "" && query.Text != "" && m.c.over(m.who, mailbox) != nobody {
-		if query.InText = m.reads(mailbox); query.InText || query.Shelf != vault.Held {
-			if err := m.c.recordAccess(q, mailbox, settings.Search, query.Text); err != nil {
+	words := strings.TrimSpace(query.Text + " " + query.From)
+	if m.hasVault() && mailbox != "" && words != "" && m.c.over(m.who, mailbox) != nobody {
+		if query.InText = query.Text != "" && m.reads(mailbox); query.InText || query.Shelf != vault.Held {
+			if err := m.c.recordAccess(q, mailbox, settings.Search, words); err != nil {
 				return quarantine.Page{}, err
 			}
 		}

@@ -15,7 +15,9 @@ import (
 	"time"
 
 	"filippo.io/age"
+	"github.com/chromedp/chromedp"
 
+	"sluice/internal/smtptest"
 	"sluice/internal/storetest"
 	"sluice/internal/vault"
 	"sluice/quarantine"
@@ -249,6 +251,7 @@ func TestAccessIsRecorded(t *testing.T) {
 	}{
 		{ann, "/copies?q=Lighthouse+trip", 1}, {ann, "/quarantine?q=lighthouse", 1}, {ann, "/copies?q=map.pdf", 1}, {ann, "/copies?q=harbour", 0},
 		{visitors['h'], "/copies?rcpt=" + ann + "&q=lighthouse", 0}, {visitors['h'], "/copies?rcpt=" + ann + "&q=trip", 1},
+		{visitors['h'], "/copies?rcpt=" + ann + "&from=partner.test", 1}, {visitors['h'], "/copies?rcpt=" + ann + "&q=%00", 0},
 		{visitors['h'], "/quarantine?rcpt=" + ann + "&q=lighthouse", 0},
 		{visitors['a'], "/quarantine?q=lighthouse", 0}, // no mailbox would learn of it
 		{visitors['a'], "/quarantine?rcpt=info@school.test&q=meet", 1},
@@ -266,7 +269,7 @@ func TestAccessIsRecorded(t *testing.T) {
 			v.send("GET", "/copies/"+id+"/message?rcpt="+ann, "")
 		}
 	}
-	want := []string{"help@school.test search lighthouse", "help@school.test search trip", "it@school.test download " + id, "it@school.test read " + id, "it@school.test search meet"}
+	want := []string{"help@school.test search ?", "help@school.test search lighthouse", "help@school.test search partner.test", "help@school.test search trip", "it@school.test download " + id, "it@school.test read " + id, "it@school.test search meet"}
 	if got := w.accesses(); !slices.Equal(got, want) {
 		t.Errorf("recorded: %q", got)
 	}
@@ -571,4 +574,30 @@ func TestVaultInChromium(t *testing.T) {
 		{"vault-copies", "user", admin, "/copies?rcpt=" + ann, ""},
 		{"vault-erase", "user", admin, "/vault/" + ann, ""},
 	}, func(scheme string, width int64) bool { return (scheme == "light") == (width == 320) })
+}
+
+// With JavaScript, a restoration goes through all its steps by itself.
+func TestRestoreGoesOnInChromium(t *testing.T) {
+	ctx, w := browse(t), newStocked(t)
+	for range quarantine.MaxRestore + 1 {
+		w.put(vault.Copy, ann, "Minutes")
+	}
+	url := w.serve()
+	link, err := w.SignInLink("user", ann)
+	if err == nil {
+		err = chromedp.Do(ctx, chromedp.Navigate(link), chromedp.Navigate(url+"/copies"))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	see[int](t, ctx, `since.value = "2026-12-01T00:00"; since.form.requestSubmit(); 0`)
+	smtptest.Await(t, time.Minute, "the last page", func() bool {
+		title, _ := chromedp.Run(ctx, chromedp.Evaluate[string]("document.title")) // fails between pages
+		return title == "101 messages restored"
+	})
+	w.serving.Lock()
+	defer w.serving.Unlock()
+	if len(w.got) != 101 {
+		t.Errorf("%d were delivered", len(w.got))
+	}
 }
