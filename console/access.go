@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"sluice/policy"
+	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/stream/wire"
 )
@@ -66,4 +68,25 @@ func (c *Console) makeSignInLink(q *call) (any, error) {
 	}
 	link := c.URL + "/login/" + c.seal(signInPurpose, pass{Mailbox: address}, signInLife)
 	return signInLink{link, c.Now().Add(signInLife).Truncate(time.Second)}, nil
+}
+
+// accessed returns what a record of access is about. If the mailbox has too many, that is not its name.
+func (c change) accessed() string {
+	if c.After != "yes" {
+		return c.After
+	}
+	return c.Name
+}
+
+// MessagePath returns the path of the stored message that a record of access is about, or "".
+func (c change) MessagePath() string {
+	if c.Kind != settings.Read && c.Kind != settings.Download && c.Kind != settings.Restore || !isMailbox(c.Owner) {
+		return ""
+	}
+	for _, s := range []*shelf{heldShelf, copyShelf, waitingShelf} {
+		if strings.HasPrefix(c.accessed(), string(s.kind)+"_") { // as the vault's ids begin
+			return s.Link(quarantine.Held{ID: c.accessed(), Rcpt: c.Owner})
+		}
+	}
+	return ""
 }

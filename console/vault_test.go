@@ -273,7 +273,8 @@ func TestAccessIsRecorded(t *testing.T) {
 	if got := w.accesses(); !slices.Equal(got, want) {
 		t.Errorf("recorded: %q", got)
 	}
-	if page := text(w.as("user", ann).get("/changes")); !strings.Contains(page, "Mail searched for “meet”") || !strings.Contains(page, `href="/changes"`) {
+	if page := text(w.as("user", ann).get("/changes")); !strings.Contains(page, "Mail searched for “meet”") || !strings.Contains(page, `href="/changes"`) ||
+		!strings.Contains(page, `href="/copies/`+id+"?") {
 		t.Errorf("Ann's changes:\n%s", page)
 	}
 	w.book.fails = settings.ErrNotSaved

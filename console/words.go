@@ -281,10 +281,10 @@ var kindWords = map[string]struct {
 	settings.Release:     {"A held message released", "", false},
 	settings.Ask:         {"A held message asked for", "", false},
 	settings.Delete:      {"A held message deleted", "A held message no longer deleted", false},
-	settings.Read:        {"A message read (%s)", "", false},
+	settings.Read:        {"A message read", "", false},
 	settings.Search:      {"Mail searched for “%s”", "", false},
-	settings.Download:    {"A message downloaded (%s)", "", false},
-	settings.Restore:     {"Copies restored (%s)", "", false},
+	settings.Download:    {"A message downloaded", "", false},
+	settings.Restore:     {"Restored: %s", "", false},
 	settings.Erase:       {"All stored mail of %s erased", "", false},
 	settings.SignIn:      {"A sign-in link made for %s", "", false},
 }
@@ -299,10 +299,11 @@ func (c change) Word() string {
 	if c.After == "" {
 		words = cmp.Or(k.removed, k.set)
 	}
-	if guards[c.Kind].access && c.After != "yes" { // the mailbox has too many for names of their own
-		return strings.ReplaceAll(words, "%s", plain(c.After))
-	} else if guards[c.Kind].access {
-		return strings.ReplaceAll(words, "%s", plain(c.Name))
+	if c.Kind == settings.Restore && c.MessagePath() != "" {
+		return "A message restored"
+	}
+	if guards[c.Kind].access {
+		return strings.ReplaceAll(words, "%s", plain(c.accessed()))
 	}
 	return strings.ReplaceAll(words, "%s", cmp.Or(thresholdWords[c.Name], plain(c.Name)))
 }
