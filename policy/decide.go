@@ -34,6 +34,9 @@ type Finding struct {
 	// Overlaps: Score is that of another filter, which counts the same facts as our content rules.
 	// The greater of the two counts, not their sum.
 	Overlaps bool
+	// Mild: Score is a guess. It never lifts the score to the threshold for rejection, nor alone to any
+	// other. A message has at most one such finding.
+	Mild bool
 }
 
 // A Class names the setting that decides about a finding if the operator has set no action for its
@@ -141,6 +144,7 @@ type verdict struct {
 	topped *Finding
 
 	overlap overlap
+	mild    *Finding // its points are not in score until addMild
 }
 
 // A judge decides one Case.
@@ -233,6 +237,8 @@ func (s *Snapshot) decide(c *Case) Disposition {
 			j.weigh(&real, f, &r)
 		}
 	}
+	j.addMild(&would)
+	j.addMild(&real)
 	d := j.settle(&would, isNew, c)
 	c.Weight = j.weight(&would, c.Personal.Sensitivity)
 	if s.Shadow(j.route, j.scope) {
@@ -303,6 +309,9 @@ func (d Disposition) lowered(to Disposition) Disposition {
 // weigh adds one finding to v. r has the operator's settings for its rule.
 func (j judge) weigh(v *verdict, f *Finding, r *rule) {
 	n := f.grains(r)
+	if f.Mild {
+		v.mild, n = f, 0
+	}
 	v.score += v.overlap.add(f, n)
 	if n > v.top {
 		v.top, v.topped = n, f

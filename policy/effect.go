@@ -26,6 +26,9 @@ func (s *Snapshot) Effect(c *Case, f *Finding) Effect {
 	if f.Overlaps {
 		v.score = j.surplusOf(f, c.Findings)
 	}
+	if f.Mild {
+		v.score = j.countMild(f, c.Findings, c.Added)
+	}
 	return Effect{Shadow: r.shadow, Score: float64(v.score) / grainsPerPoint, Action: v.action}
 }
 
@@ -33,10 +36,18 @@ func (s *Snapshot) Effect(c *Case, f *Finding) Effect {
 // does not count. It ignores Finding.Domain.
 func (s *Snapshot) CountFor(c *Case, findings []Finding) {
 	j := s.judge(c)
+	for i := range findings { // first, as it depends on the scores that the others had
+		if f := &findings[i]; f.Mild && j.count(f) != 0 {
+			f.Score = float64(j.countMild(f, findings)) / grainsPerPoint
+		}
+	}
 	o := j.overlapOf(findings)
 	for i := range findings {
 		f := &findings[i]
 		n := j.count(f)
+		if f.Mild && n != 0 {
+			continue
+		}
 		if f.Overlaps {
 			n, f.Overlaps = o.add(f, n), false // what is left is an ordinary score
 		}

@@ -1,0 +1,48 @@
+package policy
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestMildFinding(t *testing.T) {
+	usual := Thresholds{Tag: new(6.0), Reject: new(15.0)}
+	for name, c := range map[string]struct {
+		level        Level
+		others, mild float64
+		action       Action
+		score        float64
+		rule         string
+	}{
+		"it helps to tag":       {Level{Thresholds: usual}, 1, 5, Tag, 6, "learned.score"},
+		"never to reject":       {Level{Thresholds: usual}, 12, 5, Tag, 14.9, "links.a"},
+		"others reject":         {Level{Thresholds: usual}, 15, 5, Reject, 15, "links.a"},
+		"below 0 it counts":     {Level{Thresholds: usual}, 16, -2, Tag, 14, "links.a"},
+		"it does not tag alone": {Level{Thresholds: Thresholds{Tag: new(4.0)}}, 0, 5, Deliver, 3.9, ""},
+		"unless the operator gives it more": {
+			Level{Thresholds: usual, Rules: map[string]RuleSetting{"learned.score": {Score: new(20.0)}}}, 0, 5, Tag, 14.9, "learned.score"},
+	} {
+		s, err := New(Settings{Level: c.level})
+		if err != nil {
+			t.Fatal(err)
+		}
+		findings := []Finding{{Module: "learned", Rule: "learned.score", Score: c.mild, Mild: true}, {Module: "links", Rule: "links.a", Score: c.others}}
+		for range 2 {
+			slices.Reverse(findings)
+			one := Case{Findings: findings}
+			if d := s.Decide(&one); d.Action != c.action || d.Score != c.score || d.Rule != c.rule || one.Weight.Action != c.action {
+				t.Errorf("%s: %+v", name, d)
+			}
+			counted := slices.Clone(findings)
+			s.CountFor(&one, counted)
+			for i, f := range counted {
+				if e := s.Effect(&one, &findings[i]); e.Score != f.Score {
+					t.Errorf("%s: %s has the effect %v, but counts %v", name, f.Rule, e.Score, f.Score)
+				}
+			}
+			if sum := counted[0].Score + counted[1].Score; grains(sum) != grains(c.score) {
+				t.Errorf("%s: the explanation adds up to %v", name, sum)
+			}
+		}
+	}
+}
