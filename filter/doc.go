@@ -104,6 +104,7 @@
 //	chain.go        the chain; visit.go, run.go and preview.go run it
 //	check.go        runs what may wait; failure.go: what counts as a failure
 //	channel.go      what modules publish; board.go stores it; topic.go has events
+//	others.go       what a module can read of the findings of others
 //	header.go       the form of header fields that modules add
 //	rules.go        rules, and those of Content
 //	sender.go       who sent a message, and by what senders are counted

@@ -223,6 +223,13 @@ func (z *tokenizer) name(b []byte) int {
 	if n == len(b) {
 		return n
 	}
+	if m := z.page.markup; m != nil && z.depth == 0 && !z.end {
+		if into == &z.tag {
+			m.AddTag(into.get())
+		} else {
+			m.AddAttribute(into.get())
+		}
+	}
 	if into == &z.tag {
 		z.kind = tagKind(into.get())
 		z.state = inTag

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/filter"
+	vocabulary "sluice/internal/markup"
 )
 
 // anchorText is the longest anchor text that is examined: 512 octets. Longer text is no address.
@@ -38,7 +39,8 @@ type page struct {
 	letters int    // octets of visible text that are not blank, up to muchText
 	picture bool   // there is one inside an anchor
 	hidden  hidden
-	seen    shown // the visible text, for other modules
+	seen    shown             // the visible text, for other modules
+	markup  *vocabulary.Pages // collects its names for another module; nil: none does
 	shown   struct {
 		on  bool   // the finder reads an anchor's text
 		url []byte // the first address in it
@@ -61,7 +63,7 @@ func (p *page) free() {
 	p.base, p.href = p.base[:0], p.href[:0]
 	p.anchor.open, p.anchor.text, p.anchor.long = false, p.anchor.text[:0], false
 	p.shown.on, p.letters, p.picture = false, 0, false
-	p.hidden = hidden{}
+	p.hidden, p.markup = hidden{}, nil
 	pages.Put(p)
 }
 
@@ -262,6 +264,9 @@ func (p *page) attribute(z *tokenizer, v []byte) {
 	case urlSet:
 		p.set(v)
 	case styles:
+		if z.depth == 0 && p.markup != nil {
+			p.markup.AddStyle(v)
+		}
 		if z.depth == 0 && p.s.traits.anchors <= fewLinks { // with more, hidden text does not count
 			p.hidden.next = hidingOf(v)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"sluice/filter"
+	vocabulary "sluice/internal/markup"
 	"sluice/stream/mime"
 )
 
@@ -71,6 +72,9 @@ func (s *scanner) OpenPart(p *filter.Part) {
 	s.pages = append(s.pages, pg)
 	if pg.isMail() {
 		s.traits.wording.Begin()
+		if p.HTML {
+			vocabulary.Find(s.ch, &pg.markup)
+		}
 	}
 }
 

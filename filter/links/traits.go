@@ -156,6 +156,9 @@ func (t *traits) calls(text string) {
 func (p *page) end() {
 	t := &p.s.traits
 	t.letters = max(t.letters, p.letters)
+	if m := p.markup; m != nil {
+		m.Shown, m.Hidden = min(t.letters, muchText), max(m.Hidden, p.hidden.letters)
+	}
 	if p.hidden.letters >= muchHidden {
 		p.s.note(hiddenText, p.place(nil), "")
 	}
