@@ -43,6 +43,8 @@ type Desk struct {
 	queue    chan *evidence
 	origins  origins
 	senders  *sender.Known // nil: the Memory has no labels
+
+	teach func(context.Context, Lesson) // nil: nobody else learns
 }
 
 // mostQueued is the largest number of messages that wait for learn: 1,000. The rest is dropped.
@@ -115,6 +117,8 @@ type Report struct {
 	traced  bool   // Domain is certain, even if it is empty
 	relayed bool   // Domain is not that of From, but of a list or a service
 	author  string // the name in From, which nothing proves
+
+	message *[]byte // that Trace was given; a pointer keeps a Report comparable
 }
 
 // Take enters a report. It returns the message's campaign, that campaign's new state, and a Result.
@@ -130,6 +134,7 @@ func (d *Desk) Take(r Report) (id fingerprint.ID, state fingerprint.State, resul
 func (d *Desk) Submit(ctx context.Context, r Report) (id fingerprint.ID, state fingerprint.State, result Result, err error) {
 	id, state, result, err = d.castSaved(ctx, r.ballot(), r.Undo)
 	d.noteResult(r, result)
+	d.teachReport(ctx, r, result)
 	return id, state, result, err
 }
 

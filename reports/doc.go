@@ -24,5 +24,6 @@
 //	receipt.go    a header field by which recipients prove that they got a message
 //	forwarded.go  finds receipts in a report; mailbox.go: receives reports by mail
 //	origin.go     what pods remember of their last messages, for reports without a receipt or a file
+//	lesson.go     passes reports and evidence on, for the learned score
 //	module.go     the module of the chain; evidence.go: which messages are evidence
 package reports

@@ -152,6 +152,7 @@ func (m *Module) ObserveOutcome(session *filter.Session, e *filter.Envelope, o f
 	default:
 		return
 	}
+	m.Desk.teachEvidence(e.ID)
 	select {
 	case m.Desk.queue <- found:
 	default: // a flood: the rest is dropped

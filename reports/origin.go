@@ -160,6 +160,7 @@ func (d *Desk) Recall(ctx context.Context, r *Report, id string) error {
 // the message's. It trusts only the pod that delivered the message, or a receipt: whoever reports can
 // write any other field. shared has the domains that many people share, and may be nil.
 func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sites.List) (traced bool) {
+	r.message = &message
 	header := message[:min(len(message), mostHeader)]
 	var from [][]byte
 	for _, value := range stream.HeaderValues(header, "From") {

@@ -74,7 +74,7 @@ func (Module) Name() string { return "sender" }
 func (m Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure: policy.Open} }
 
 func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
-	Found.Subscribe(ch, func(found Sender) { Placed.Publish(ch, m.place(found, e)) })
+	Found.Subscribe(ch, func(found Sender) { Placed.Publish(ch, m.vet(m.place(found, e), e, ch)) })
 	return &scanner{module: m, channel: ch, peer: s.Address(), relayed: filter.Within(m.Exempt, s.Address())}
 }
 

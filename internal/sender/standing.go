@@ -103,11 +103,12 @@ func bySettings(o *filter.Outcome) bool {
 // leastBad is the least score of a bad message, whatever the thresholds: 6, at which mail is tagged by default.
 const leastBad = 6
 
-// ownScore returns the score of a message without the points for its sender's reputation.
+// ownScore returns the score of a message without the points for its sender's reputation, and those
+// that were learned while running: either would confirm itself.
 func ownScore(o *filter.Outcome) float64 {
 	score := o.Score
 	for _, f := range o.Findings {
-		if f.Module == "reputation" {
+		if f.Module == "reputation" || f.Mild {
 			score -= f.Score
 		}
 	}

@@ -1,0 +1,30 @@
+package sender
+
+import "sluice/filter"
+
+// A Vet asks whether a message looks like spam, before it makes its sender known.
+type Vet struct {
+	Sender
+	Doubted bool // set by who thinks so
+}
+
+// Vetting has an event before that of Placed, if the sender would be known. Time alone makes no sender
+// known whose every message is doubted: spam is often sent again, and seldom reported.
+var Vetting = filter.NewTopic[*Vet]()
+
+// vet returns a placing after Vetting has had its say. One message that passes is enough for 36 days.
+func (m Module) vet(p Placing, e *filter.Envelope, ch *filter.Channel) Placing {
+	if p.Standing != Familiar || !Vetting.Wanted(ch) {
+		return p
+	}
+	v := &Vet{Sender: p.Sender}
+	if Vetting.Publish(ch, v); !v.Doubted {
+		m.Known.keep(p.Name, "passed", seen)
+		return p
+	}
+	subjects := [][]byte{subjectOf("passed", p.Name), opinionOf("", p.Name), opinionOf(e.Recipients[0].Tenant(), p.Name)}
+	if values, _ := m.Known.Memory.Labels(subjects...); values[0] != seen && values[1] != vouched && values[2] != vouched {
+		p.Standing = Stranger
+	}
+	return p
+}
