@@ -3,6 +3,7 @@ package learned
 import (
 	"bytes"
 	"regexp"
+	"slices"
 	"strings"
 
 	"sluice/filter"
@@ -52,7 +53,9 @@ func (x *excerpt) addField(f mime.Field) {
 		value := bytes.TrimSpace(x.buf)
 		switch i {
 		case subject:
-			value = value[len(marks.Find(value)):]
+			if mayHaveMark(value) {
+				value = value[len(marks.Find(value)):]
+			}
 		case messageID:
 			value = shapeOf(value)
 		}
@@ -64,6 +67,11 @@ func (x *excerpt) addField(f mime.Field) {
 
 // marks matches what filters and lists put before a subject: "[spam]", "{Spam?}", "***SPAM***".
 var marks = regexp.MustCompile(`^(?i:\s*(?:\[[^\]]*\]|\{[^}]*\}|\*+[^*]+\*+|[^\pL\pN]*spam(?:[^\pL\pN]+|$))\s*)*`)
+
+// mayHaveMark spares most subjects the regular expression: those that begin with a letter other than S.
+func mayHaveMark(subject []byte) bool {
+	return len(subject) > 0 && (subject[0]|0x20 < 'a' || subject[0]|0x20 > 'z' || subject[0]|0x20 == 's')
+}
 
 // shapeOf replaces each letter of a message id by "a" and each digit by "0", in place, and returns
 // the id. The result is typical of the program that made the id.
@@ -117,23 +125,36 @@ func (x *excerpt) reset() {
 	x.page, x.plain = x.page[:0], x.plain[:0]
 }
 
-// fold appends at most limit octets of text to dst, in lower case and with single blanks.
+// folded has each octet in lower case, and a blank for control characters.
+var folded = func() (table [256]byte) {
+	for c := range table {
+		if table[c] = byte(max(c, ' ')); 'A' <= c && c <= 'Z' {
+			table[c] |= 0x20
+		}
+	}
+	return table
+}()
+
+// fold appends at most limit octets of text to dst, in lower case and with single blanks. Its loop has
+// no branch on the text, as the processor would guess wrong at each word.
 func fold(dst, text []byte, limit int) []byte {
-	limit += len(dst)
+	if limit = min(limit, len(text)); limit <= 0 {
+		return dst
+	}
+	afterBlank := 0
+	if len(dst) > 0 && dst[len(dst)-1] <= ' ' {
+		afterBlank = 1
+	}
+	dst = slices.Grow(dst, limit)
+	room, n := dst[len(dst):len(dst)+limit], 0
 	for _, c := range text {
-		if len(dst) >= limit {
+		if uint(n) >= uint(len(room)) {
 			break
 		}
-		switch {
-		case c <= ' ':
-			if n := len(dst); n > 0 && dst[n-1] <= ' ' {
-				continue
-			}
-			c = ' '
-		case 'A' <= c && c <= 'Z':
-			c |= 0x20
-		}
-		dst = append(dst, c)
+		blank := (int(c) - ' ' - 1) >> 8 & 1
+		room[n] = folded[c]
+		n += 1 - blank&afterBlank
+		afterBlank = blank
 	}
-	return dst
+	return dst[:len(dst)+n]
 }

@@ -37,5 +37,7 @@ const (
 
 	OriginCall = 52 // reports: who sent a delivered message
 
+	LearnCall = 54 // internal/learning: examples
+
 	StatusCall = 56 // cmd/proxy: a pod's part of the status page
 )

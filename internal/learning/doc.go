@@ -1,0 +1,22 @@
+// Package learning learns from mail while it passes, and scores further mail by what it has learned.
+//
+//	message --> features --> example --> waits for a label      on this pod only
+//	                            |        a report, a known sender, a verdict of other modules
+//	                            v
+//	other pods, stores <--> labelled set --> lessons --> fit --> model --> finding
+//
+// Pods share examples, not weights: the model is a function of the set. It tests itself on senders
+// that it has not seen, and gives no points unless it passes. So wrong labels turn it off, rather
+// than against good mail. No text is kept, and mail never waits for another pod or for a fit.
+//
+//	features.go  the three groups of features; scanner.go reads them from a message
+//	module.go    the module of the chain: findings, and labels that follow from an outcome
+//	example.go   an example, and its binary form
+//	waiting.go   the latest messages of this pod
+//	label.go     reports, traps and refusals
+//	set.go       the labelled examples, and how many are kept
+//	lessons.go   which of them teach what
+//	fit.go       the model, and whether it counts
+//	learner.go   the rounds in the background
+//	share.go     calls between pods; keep.go: copies in stores
+package learning

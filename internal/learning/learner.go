@@ -1,0 +1,245 @@
+package learning
+
+import (
+	"context"
+	"log/slog"
+	"math"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"sluice/store"
+	"sluice/store/seal"
+)
+
+// A Config is what a Learner needs for all its life. Key and Log are required.
+type Config struct {
+	Key  [32]byte // the same for all pods; examples that were made with another are ignored
+	Log  *slog.Logger
+	Pods Pods // nil: there are no others
+	// Stores keep the labelled examples, sealed with Seal. Without any, they last while some pod runs.
+	Stores store.Set
+	Seal   seal.Keys
+}
+
+// Settings are what may change while a Learner runs.
+type Settings struct {
+	On     bool          // false: all examples are dropped
+	Every  time.Duration // between two rounds; above 0
+	Memory int64         // octets for examples and weights; at least LeastMemory
+}
+
+// LeastMemory is the least Settings.Memory: 4 MiB, for some 150 examples of each label.
+const LeastMemory = 4 << 20
+
+// workMemory is the part of Settings.Memory for the model, the next one and a fold, 512 KiB each, and for
+// lists during a round: 2 MiB.
+const workMemory = 2 << 20
+
+// A Learner has the examples and the model of one pod. It survives a reload of the configuration.
+type Learner struct {
+	config   Config
+	key      *key
+	settings atomic.Pointer[Settings]
+	model    atomic.Pointer[model] // never nil
+	waiting  waiting
+	opinions chan Opinion
+	reset    chan struct{} // the settings have changed
+	keeper   keeper
+
+	fetching sync.Mutex        // held while another pod is asked; guards cursors
+	cursors  map[string]uint64 // by pod: its last change that is merged here
+
+	fitting sync.Mutex // held during a fit; guards fitted
+	fitted  uint64     // set.changes of the model
+
+	mu  sync.Mutex // guards set, and harmless of all waiters; mail never takes it
+	set set
+}
+
+// New returns a Learner without examples. It answers other pods at once.
+func New(c Config, s Settings) *Learner {
+	l := &Learner{
+		config: c, key: newKey(c.Key), opinions: make(chan Opinion, mostOpinions), reset: make(chan struct{}, 1),
+		cursors: map[string]uint64{}, set: set{entries: map[uint64]entry{}},
+	}
+	l.model.Store(new(model))
+	l.Set(s)
+	if c.Pods != nil {
+		c.Pods.Handle(learnCall, l.answer)
+	}
+	return l
+}
+
+// Set replaces the settings.
+func (l *Learner) Set(s Settings) {
+	if old := l.settings.Swap(&s); old != nil && *old == s {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.set.room = l.countRoom() * 5 / 16 // twice, and an eighth of it for opinions: 0.66 of all
+	l.set.trim()
+	l.set.changes++
+	l.mergeLocked(nil)
+	select {
+	case l.reset <- struct{}{}:
+	default:
+	}
+}
+
+// countRoom returns the memory for examples.
+func (l *Learner) countRoom() int64 {
+	if s := l.settings.Load(); s.On {
+		return min(s.Memory, math.MaxInt64/8) - workMemory
+	}
+	return 0
+}
+
+// mergeLocked enters examples, and leaves the rest of the memory to those that wait. The caller must hold mu.
+func (l *Learner) mergeLocked(all []*example) {
+	l.set.merge(all)
+	room := l.countRoom()
+	l.waiting.setRoom(room-room/8-l.set.octets, room/8)
+}
+
+func (l *Learner) merge(all []*example) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.mergeLocked(all)
+}
+
+// listExamples returns the labelled examples, in any order.
+func (l *Learner) listExamples() []*example {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.set.list()
+}
+
+// Start gets the examples of the other pods, of the process that this one replaces, and of the stores,
+// and fits the model. What is missing when ctx ends comes with the next round.
+func (l *Learner) Start(ctx context.Context) {
+	if !l.settings.Load().On {
+		return
+	}
+	l.fetchFromAll(ctx)
+	l.inheritWaiting(ctx)
+	l.restore(ctx)
+	l.refit(ctx)
+}
+
+// Run enters opinions and does the rounds, until ctx ends. Call Stop afterwards.
+func (l *Learner) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { l.followOpinions(ctx) })
+	running.Go(func() { l.keepExamples(ctx) })
+	for {
+		select {
+		case <-time.After(l.settings.Load().Every):
+		case <-l.reset:
+			l.fetching.Lock()
+			clear(l.cursors) // there may be room for more
+			l.fetching.Unlock()
+		case <-ctx.Done():
+			return
+		}
+		l.doRound(ctx)
+	}
+}
+
+func (l *Learner) followOpinions(ctx context.Context) {
+	for {
+		select {
+		case o := <-l.opinions:
+			l.enterOpinion(ctx, o)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// doRound brings the set and the model up to date.
+func (l *Learner) doRound(ctx context.Context) {
+	l.merge(l.waiting.takeFresh())
+	if l.settings.Load().On {
+		l.fetchFromAll(ctx)
+		l.promote()
+	}
+	l.refit(ctx)
+}
+
+// promote labels what senders had sent before they were known.
+func (l *Learner) promote() {
+	latest, _ := l.waiting.listLatest(math.MaxInt)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	s := findStandings(l.set.list())
+	var good []*example
+	for _, w := range latest {
+		if w.harmless && s.isTrusted(&w.example) {
+			x := w.example
+			x.Source, w.harmless = byStanding, false
+			good = append(good, &x)
+		}
+	}
+	l.mergeLocked(good)
+}
+
+// refit replaces the model if the set has changed.
+func (l *Learner) refit(ctx context.Context) {
+	l.fitting.Lock()
+	defer l.fitting.Unlock()
+	l.mu.Lock()
+	changes := l.set.changes
+	l.mu.Unlock()
+	if changes == l.fitted {
+		return
+	}
+	good, spam := chooseLessons(l.listExamples())
+	next := fit(ctx, good, spam)
+	if next == nil {
+		return
+	}
+	l.fitted = changes
+	if before := l.model.Swap(next); next.counts() && !before.counts() {
+		l.config.Log.Info("the learned score counts", "good", next.good, "spam", next.spam)
+	} else if before.counts() && !next.counts() {
+		l.config.Log.Info("the learned score no longer counts", "reason", next.describeLack())
+	}
+}
+
+// Stop passes the latest labels to the other pods and the stores. An error is that of the stores.
+func (l *Learner) Stop(ctx context.Context) error {
+	for len(l.opinions) > 0 && ctx.Err() == nil {
+		l.enterOpinion(ctx, <-l.opinions)
+	}
+	l.merge(l.waiting.takeFresh())
+	if !l.settings.Load().On {
+		return nil
+	}
+	l.offerToAll(ctx)
+	return l.save(ctx, true)
+}
+
+// A Status describes the model in force.
+type Status struct {
+	Good, Spam int    // examples that it was fitted to
+	Waiting    int    // messages of this pod that a report can still label
+	Counts     bool   // it gives points
+	Lack       string // why not, for people
+	Unkept     error  // why the stores lack examples, or this pod those of the stores
+}
+
+// Status returns the present state. It does not wait.
+func (l *Learner) Status() Status {
+	m := l.model.Load()
+	s := Status{Good: m.good, Spam: m.spam, Counts: m.counts(), Lack: m.describeLack()}
+	if err := l.keeper.failure.Load(); err != nil {
+		s.Unkept = *err
+	}
+	l.waiting.mu.Lock()
+	defer l.waiting.mu.Unlock()
+	s.Waiting = len(l.waiting.recent.list)
+	return s
+}

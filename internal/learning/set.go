@@ -1,0 +1,178 @@
+package learning
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+const (
+	// mostOfLabel is the number of examples that are kept of each label: the newest 4,096. As many
+	// again may teach nothing, but say what somebody thinks of a sender.
+	mostOfLabel = 4096
+	// mostOfSender is the number of a sender's examples that are kept of each label: the newest 8.
+	mostOfSender = 8
+	// oneShare divides the examples of a label: one user, or one of several tenants, supplies a tenth.
+	oneShare = 10
+)
+
+// An entry is a labelled example, with the number of the change that brought it.
+type entry struct {
+	*example
+	change uint64
+}
+
+// A set has the labelled examples of all pods. Merging is a union, after which the oldest go. Examples
+// in it never change: a new label comes with a new example.
+type set struct {
+	entries map[uint64]entry // by ID
+	changes uint64           // counts the examples that were entered
+	room    int64            // octets for each label
+	octets  int64
+}
+
+// wants reports whether merge would enter x.
+func (s *set) wants(x *example) bool {
+	old, ok := s.entries[x.ID]
+	return x.Source != unlabelled && (!ok || x.replaces(&old.head))
+}
+
+// merge enters examples, and applies the limits.
+func (s *set) merge(all []*example) {
+	before := s.changes
+	for _, x := range all {
+		if s.wants(x) {
+			s.changes++
+			s.entries[x.ID] = entry{x, s.changes}
+		}
+	}
+	if s.changes != before {
+		s.trim()
+	}
+}
+
+// trim applies the limits.
+func (s *set) trim() {
+	s.octets = 0
+	kept, surplus := splitSurplus(s.list(), s.room)
+	for _, x := range surplus {
+		delete(s.entries, x.ID)
+	}
+	for _, x := range kept {
+		s.octets += x.countOctets()
+	}
+}
+
+// list returns all examples, in any order.
+func (s *set) list() []*example {
+	all := make([]*example, 0, len(s.entries))
+	for _, e := range s.entries {
+		all = append(all, e.example)
+	}
+	return all
+}
+
+// listSince returns the examples that were entered after a change.
+func (s *set) listSince(change uint64) (all []*example) {
+	for _, e := range s.entries {
+		if e.change > change {
+			all = append(all, e.example)
+		}
+	}
+	return all
+}
+
+// listLacking returns those of another pod's heads that merge would enter and keep.
+func (s *set) listLacking(heads []*example) []*example {
+	heads = slices.DeleteFunc(heads, func(x *example) bool { return !s.wants(x) })
+	if len(heads) == 0 {
+		return nil
+	}
+	trial := set{entries: maps.Clone(s.entries), room: s.room}
+	trial.merge(heads)
+	return slices.DeleteFunc(heads, func(x *example) bool { return trial.entries[x.ID].example != x })
+}
+
+// Shelves, for the limits.
+const (
+	goodShelf = iota
+	spamShelf
+	opinionShelf // examples that have no features
+	shelves
+)
+
+func (x *example) chooseShelf() int {
+	switch {
+	case x.sizes == [groups]uint16{}:
+		return opinionShelf
+	case x.Spam:
+		return spamShelf
+	}
+	return goodShelf
+}
+
+// sortNewestFirst sorts examples by the time of their label.
+func sortNewestFirst(all []*example) {
+	slices.SortFunc(all, func(a, b *example) int { return cmp.Or(cmp.Compare(b.Labelled, a.Labelled), cmp.Compare(a.ID, b.ID)) })
+}
+
+// A quota counts the examples of senders, users or tenants.
+type quota map[quotaKey]int
+
+type quotaKey struct {
+	shelf int
+	name  uint64
+}
+
+// splitSurplus returns the examples that are within the limits, and the others. room is the memory
+// for each label. No user or tenant can push out what others have reported.
+func splitSurplus(all []*example, room int64) (kept, surplus []*example) {
+	sortNewestFirst(all)
+	// What people said of a sender outlasts his further mail.
+	slices.SortStableFunc(all, func(a, b *example) int { return cmp.Compare(btoi(b.isPersonal()), btoi(a.isPersonal())) })
+	senders := quota{}
+	all = slices.DeleteFunc(all, func(x *example) bool {
+		key := quotaKey{x.chooseShelf(), x.Sender}
+		if senders[key]++; senders[key] > mostOfSender {
+			surplus = append(surplus, x)
+		}
+		return senders[key] > mostOfSender
+	})
+	sortNewestFirst(all)
+	several := hasSeveralTenants(all)
+	users, tenants := quota{}, quota{}
+	var count [shelves]int
+	left := [shelves]int64{room, room, room / 8}
+	for _, x := range all {
+		shelf := x.chooseShelf()
+		user, tenant := quotaKey{shelf, x.Reporter}, quotaKey{shelf, x.Tenant}
+		if count[shelf] == mostOfLabel || left[shelf] < x.countOctets() ||
+			x.Source == byUser && (users[user] == mostOfLabel/oneShare || several && tenants[tenant] == mostOfLabel/oneShare) {
+			surplus = append(surplus, x)
+			continue
+		}
+		if x.Source == byUser {
+			users[user]++
+			tenants[tenant]++
+		}
+		count[shelf]++
+		left[shelf] -= x.countOctets()
+		kept = append(kept, x)
+	}
+	return kept, surplus
+}
+
+func hasSeveralTenants(all []*example) bool {
+	first := uint64(0)
+	return slices.ContainsFunc(all, func(x *example) bool {
+		first = cmp.Or(first, x.Tenant)
+		return x.Tenant != 0 && x.Tenant != first
+	})
+}
+
+func btoi(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
