@@ -18,17 +18,22 @@ type detectRun struct {
 	folder, settings string
 	pods, nth, rules int
 	share            float64 // of missed spam that is reported
+	wrong            float64 // share of all mail that is reported as what it is not
+	tenant           string  // what a second tenant does
 	operator, assume bool
+	sly              bool // spammers send harmless mail first
 	pause            time.Duration
 	seed             uint64
 	rivals           []string
 
+	failed   []error        // of rivals
 	declined map[string]int // reports that Sluice did not take, by HTTP status
 }
 
 // detectFigures is what the command "detect" writes as JSON.
 type detectFigures struct {
 	Collections []*detectRow `json:"collections"`
+	Parts       []*detectRow `json:"parts"` // some of the messages of all collections
 	Messages    []*trial     `json:"messages"`
 }
 
@@ -50,7 +55,11 @@ func detectCommand(ctx context.Context, args []string) error {
 	fs.IntVar(&d.pods, "pods", 1, "instances of Sluice, which get the messages in turn")
 	fs.Float64Var(&d.share, "report", 0, "share of the missed spam that its recipients report, from 0 to 1")
 	fs.BoolVar(&d.operator, "operator", false, "the operator reports, instead of the recipients")
-	fs.DurationVar(&d.pause, "pause", 50*time.Millisecond, "time for the pods to share a report, before the next message")
+	fs.Float64Var(&d.wrong, "wrong", 0, "share of the delivered mail that its recipients report as what it is not, from 0 to 1")
+	fs.StringVar(&d.tenant, "tenant", tenantNone, "a second tenant gets copies of the good mail: none, silent, or hostile, which reports all mail as what it is not")
+	fs.BoolVar(&d.sly, "harmless-first", false, "each spammer first sends two harmless letters")
+	only := fs.String("only", "", "take only the collections with these names, separated by commas")
+	fs.DurationVar(&d.pause, "pause", 250*time.Millisecond, "time for the pods to share a report and learn from it, before the next message")
 	fs.Uint64Var(&d.seed, "seed", 1, "chooses the recipients, and what they report")
 	fs.BoolVar(&d.assume, "assume", true, "SPF and a message's signatures pass if the receiver noted no result for them")
 	fs.IntVar(&d.nth, "every", 1, "take only every nth message of a collection")
@@ -65,18 +74,21 @@ func detectCommand(ctx context.Context, args []string) error {
 	if err := d.checkFlags(*others, *settings); err != nil {
 		return err
 	}
-	stored, err := readCollections(d.folder, d.nth, d.assume)
-	if err != nil {
-		return err
-	}
-	trials, err := dealTrials(stored, d.seed, d.share, time.Now())
-	if err != nil {
-		return err
-	}
 	if d.env, err = newRun(); err != nil {
 		return err
 	}
 	defer d.close()
+	d.say("reading %s", d.folder)
+	stored, err := readCollections(d.folder, d.nth, d.assume, strings.FieldsFunc(*only, func(c rune) bool { return c == ',' })...)
+	if err != nil {
+		return err
+	}
+	d.say("signing %d messages", len(stored))
+	trials, err := dealTrials(stored, d.seed, d.share, time.Now())
+	if err != nil {
+		return err
+	}
+	dealMistakes(trials, d.seed, d.wrong)
 	r := newResult(fmt.Sprintf("Detection: %d stored messages", len(trials)), "detect", args)
 	filters, err := d.measure(ctx, r, trials)
 	if err != nil {
@@ -84,13 +96,16 @@ func detectCommand(ctx context.Context, args []string) error {
 	}
 	d.report(r, trials, filters)
 	r.print(os.Stdout)
-	return r.save(d.out, "detect", nil)
+	return errors.Join(append(d.failed, r.save(d.out, "detect", nil))...)
 }
 
 // checkFlags checks the numbers, and reads the values of --peers and --settings.
 func (d *detectRun) checkFlags(others, settings string) error {
 	if d.pods < 1 || d.nth < 1 || d.rules < 0 || !(d.share >= 0 && d.share <= 1) {
 		return errors.New("--pods and --every must be at least 1, --rules at least 0, and --report from 0 to 1")
+	}
+	if !(d.wrong >= 0 && d.wrong <= 1) || !slices.Contains([]string{tenantNone, tenantSilent, tenantHostile}, d.tenant) {
+		return errors.New("--wrong must be from 0 to 1, and --tenant none, silent or hostile")
 	}
 	for name := range strings.SplitSeq(others, ",") {
 		if _, known := rivals[name]; known {
@@ -122,8 +137,14 @@ func (d *detectRun) measure(ctx context.Context, r *result, trials []*trial) ([]
 			continue
 		}
 		cpu, err := d.compare(ctx, name, trials)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", other.label, err)
+		if err != nil { // the other results are still printed and saved
+			d.failed = append(d.failed, fmt.Errorf("%s: %w", other.label, err))
+			r.note("left out: %s has failed", other.label)
+			for _, t := range trials {
+				delete(t.Verdicts, name)
+				delete(t.Rules, name)
+			}
+			continue
 		}
 		r.Versions[other.label] = other.version()
 		r.note("%s was untrained and had no DNS; it took %.0f ms of CPU time a message", other.label, ms(cpu))
@@ -159,6 +180,34 @@ func countVerdicts(trials []*trial, label string) (rows []*detectRow) {
 	return append(rows, all)
 }
 
+// countParts returns a row for a label's mail in the later half of each collection, when something may
+// have been learned. For good mail there is another, for senders who had reached the inbox before with
+// an authenticated From.
+func countParts(trials []*trial, label string) (rows []*detectRow) {
+	later, again := &detectRow{Label: label, Collection: "later halves"}, &detectRow{Label: label, Collection: "senders who wrote before"}
+	size, seen, authors := map[string]int{}, map[string]int{}, map[string]bool{}
+	for _, t := range trials {
+		size[t.collection] += btoi(t.label == label)
+	}
+	for _, t := range trials {
+		if t.label != label {
+			continue
+		}
+		if seen[t.collection]++; 2*seen[t.collection] > size[t.collection] {
+			later.add(t)
+		}
+		if label != labelGood || !slices.Contains(t.Rules[peerSluice], "auth.author") {
+			continue
+		}
+		author := strings.ToLower(lastAddress(t.header.first("from")))
+		if authors[author] {
+			again.add(t)
+		}
+		authors[author] = authors[author] || t.Verdicts[peerSluice] == verdictInbox
+	}
+	return slices.DeleteFunc([]*detectRow{later, again}, func(row *detectRow) bool { return row.Messages == 0 })
+}
+
 func (row *detectRow) add(t *trial) {
 	if row.Messages++; row.Verdicts == nil {
 		row.Verdicts = map[string]map[verdict]int{}
@@ -183,7 +232,8 @@ func (d *detectRun) report(r *result, trials []*trial, filters []string) {
 		}
 		figures.Collections = append(figures.Collections, rows...)
 		caption := map[string]string{labelSpam: "Spam stopped", labelGood: "Good mail touched"}[label]
-		r.table(caption+": share (tagged + refused)", verdictTable(rows, filters))
+		r.table(caption+": share (tagged + refused)", verdictTable(rows, countParts(trials, label), filters))
+		figures.Parts = append(figures.Parts, countParts(trials, label)...)
 		if d.rules > 0 {
 			r.table("The most frequent rules in "+label+" mail", ruleTable(trials, label, d.rules))
 		}
@@ -196,12 +246,12 @@ func (d *detectRun) report(r *result, trials []*trial, filters []string) {
 	}
 }
 
-func verdictTable(rows []*detectRow, filters []string) *table {
+func verdictTable(rows, parts []*detectRow, filters []string) *table {
 	t := &table{head: []string{"collection", "messages", "noted", "reported", "deferred"}}
 	for _, name := range filters {
 		t.head = append(t.head, cmp.Or(rivals[name].label, "Sluice"))
 	}
-	for i, row := range rows {
+	for i, row := range slices.Concat(rows, parts) {
 		if i == len(rows)-1 {
 			t.rule()
 		}

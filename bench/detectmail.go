@@ -103,8 +103,9 @@ func splitMessage(content []byte) (h header, body []byte) {
 }
 
 // readCollections reads every nth message of the folders good/NAME and spam/NAME, and returns
-// them in the order of their arrival. Messages without a date come first.
-func readCollections(folder string, nth int, assume bool) ([]*storedMail, error) {
+// them in the order of their arrival. Messages without a date come first. If only has names, other
+// folders are left out.
+func readCollections(folder string, nth int, assume bool, only ...string) ([]*storedMail, error) {
 	var all []*storedMail
 	for _, label := range []string{labelGood, labelSpam} {
 		entries, err := os.ReadDir(filepath.Join(folder, label))
@@ -112,7 +113,7 @@ func readCollections(folder string, nth int, assume bool) ([]*storedMail, error)
 			return nil, err
 		}
 		for _, entry := range entries {
-			if strings.HasPrefix(entry.Name(), ".") {
+			if strings.HasPrefix(entry.Name(), ".") || len(only) > 0 && !slices.Contains(only, entry.Name()) {
 				continue
 			}
 			path := filepath.Join(folder, label, entry.Name())

@@ -35,7 +35,7 @@ var (
 
 	hopParts    = regexp.MustCompile(`(?i)^from (\S+)(.*?) by ([^\s;]+)`)
 	hopHost     = regexp.MustCompile(`\((?:\S+@)?([\w.-]*) ?\[`)
-	hopHelo     = regexp.MustCompile(`(?i)\b(?:helo|ehlo)[= ]([^\s)]+)`)
+	hopHelo     = regexp.MustCompile(`(?i)\b(?:helo|ehlo)[= ]"?([^\s)"]+)`)
 	notedClient = regexp.MustCompile(`(?:client-ip=|sender IP is |designates |smtp\.remote-ip=)"?([0-9A-Fa-f:.]{7,})`)
 
 	notedSPF    = regexp.MustCompile(`(?i)(?:^|[\s;])spf=(\w+)`)

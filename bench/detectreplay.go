@@ -37,10 +37,11 @@ type trial struct {
 	Reported bool                `json:"reported,omitempty"`
 
 	*storedMail
-	to      string
-	content []byte // as sent
-	id      string // Sluice's
-	annoys  bool   // whether its recipient reports it, if it is spam and reaches the inbox
+	to       string
+	content  []byte // as sent
+	id       string // Sluice's
+	annoys   bool   // whether its recipient reports it, if it is spam and reaches the inbox
+	misleads bool   // whether he reports it as what it is not, if it is delivered
 }
 
 // replayUsers is how many mailboxes the messages are dealt to: 20, so that reports of one campaign
@@ -107,23 +108,32 @@ func (d *detectRun) replay(ctx context.Context, trials []*trial) error {
 	if err != nil {
 		return err
 	}
-	pods, err := (&podRun{env: d.env}).startPods(ctx, "detect", d.pods,
-		podConfig{Server: server, DNS: names.address, Proxied: true, Defaults: true, Extra: d.settings})
+	c := podConfig{Server: server, DNS: names.address, Proxied: true, Defaults: true, Extra: d.settings}
+	if d.tenant != tenantNone {
+		c.Tenant = otherTenant
+	}
+	if !setsLearned.MatchString(d.settings) {
+		c.Extra += "\n" + replayLearning
+	}
+	if _, err := d.sluice(ctx); err != nil {
+		return err
+	}
+	d.say("starting %d pods", d.pods)
+	pods, err := (&podRun{env: d.env}).startPods(ctx, "detect", d.pods, c)
 	if err != nil {
 		return err
 	}
+	s := &stage{pods: pods, box: &box, turn: -1, written: map[string]bool{}}
+	said := time.Time{}
 	for i, t := range trials {
+		if time.Since(said) > 10*time.Second {
+			d.say("Sluice: %d of %d messages", i, len(trials))
+			said = time.Now()
+		}
 		z := t.origin.zone()
 		names.zone.Store(&z)
-		delivered, err := t.send(ctx, pods[i%len(pods)].address, &box)
-		if err == nil && t.label == labelSpam && t.annoys && t.Verdicts[peerSluice] == verdictInbox {
-			err = d.reportSpam(ctx, pods[(i+1)%len(pods)].admin, t, delivered)
-		}
-		if err != nil {
+		if err := d.play(ctx, s, t); err != nil {
 			return fmt.Errorf("%s: %w", t.File, errors.Join(err, ctx.Err()))
-		}
-		if (i+1)%500 == 0 {
-			d.say("Sluice: %d of %d messages", i+1, len(trials))
 		}
 	}
 	for _, p := range pods {
@@ -133,6 +143,39 @@ func (d *detectRun) replay(ctx context.Context, trials []*trial) error {
 		}
 	}
 	return nil
+}
+
+// replayLearning shortens the times of learning, as years pass in minutes.
+const replayLearning = "learned: {known_after: 0s, every: 100ms}"
+
+var setsLearned = regexp.MustCompile(`(?m)^learned:`)
+
+// play sends one message, and does what its recipient, its sender and the second tenant do about it.
+func (d *detectRun) play(ctx context.Context, s *stage, t *trial) error {
+	if d.sly {
+		if err := s.sendHarmless(ctx, t); err != nil {
+			return err
+		}
+	}
+	delivered, err := t.send(ctx, s.nextPod().address, s.box)
+	if err != nil {
+		return err
+	}
+	if as := t.chooseReport(); as != "" && delivered != nil {
+		by := t.to
+		if d.operator {
+			by = ""
+		}
+		if t.Reported, err = d.sendReport(ctx, s.pods[(s.turn+1)%len(s.pods)].admin, as, by, delivered); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(d.pause):
+		}
+	}
+	return d.actAsTenant(ctx, s, t)
 }
 
 var repliedID = regexp.MustCompile(`\(id=([\w.]+)\)`)
@@ -175,38 +218,33 @@ func (t *trial) send(ctx context.Context, address string, box *inbox) ([]byte, e
 	return nil, nil
 }
 
-// reportSpam reports a delivered message, as a mail store does when it is moved to Junk.
-func (d *detectRun) reportSpam(ctx context.Context, admin string, t *trial, delivered []byte) error {
-	query := url.Values{"as": {"spam"}}
-	if !d.operator {
-		query.Set("by", t.to)
+// sendReport reports a message as "spam" or "ham", as a mail store does when it is moved. by is the user,
+// or "" for the operator. taken reports whether Sluice has accepted the report.
+func (d *detectRun) sendReport(ctx context.Context, admin, as, by string, message []byte) (taken bool, err error) {
+	query := url.Values{"as": {as}}
+	if by != "" {
+		query.Set("by", by)
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+admin+"/-/reports?"+query.Encode(), bytes.NewReader(delivered))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+admin+"/-/reports?"+query.Encode(), bytes.NewReader(message))
 	if err != nil {
-		return err
+		return false, err
 	}
 	response, err := (&http.Client{Timeout: replyWait}).Do(request)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
 	switch {
 	case err != nil:
-		return err
+		return false, err
 	case response.StatusCode == http.StatusOK:
-		t.Reported = true
+		return true, nil
 	case response.StatusCode/100 == 4: // such as a message with too little text
 		d.declined[response.Status]++
-	default:
-		return fmt.Errorf("report: %s: %s", response.Status, answer)
+		return false, nil
 	}
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d.pause):
-		return nil
-	}
+	return false, fmt.Errorf("report: %s: %s", response.Status, answer)
 }
 
 // readFindings copies the rules from a pod's log to the trials. Only the log has those of mail that

@@ -15,7 +15,8 @@
 // corpus.go, learned.go, fingerprint.go and weights.go need neither sink nor generator: they
 // run proxy on folders of mail. detect.go replays such folders through pods (detectreplay.go) and
 // other filters (detectpeers.go): it takes a stored message apart (detectmail.go), reads where it
-// came from (detectorigin.go), and makes that true again in DNS (detectzone.go).
+// came from (detectorigin.go), and makes that true again in DNS (detectzone.go). detectusers.go has
+// those who report wrongly, and spammers who first send harmless mail.
 //
 // Everything stays on 127.0.0.1, except for network namespaces in podnet.go. Files go to the
 // folder given by --out and to one temporary folder; clamd's go to one in memory.

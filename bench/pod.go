@@ -38,6 +38,7 @@ type podConfig struct {
 	Proxied              bool   // clients send a PROXY header
 	Auth                 bool   // SPF, DKIM and DMARC
 	Defaults             bool   // filter as by default, whatever Auth and Rules say
+	Tenant               string // a second domain
 	Rules                string // further user_rules, each after a comma
 	Extra                string // further settings
 }
@@ -57,7 +58,7 @@ listeners:
 {{- end}}
 admin: {address: "{{.Admin}}"}
 routes:
-  - domains: ["y.test"]
+  - domains: ["y.test"{{if .Tenant}}, "{{.Tenant}}"{{end}}]
     servers: [{address: "{{.Server}}", max_connections: 200}]
     tls: none
 dns: {servers: ["{{.DNS}}"], timeout: {{if .Defaults}}5s{{else}}1s{{end}}}
@@ -240,12 +241,26 @@ func eventually(ctx context.Context, what string, done func() bool) error {
 // system assigns (net.ipv4.ip_local_port_range), so that a port stays free while a pod restarts.
 var nextPort = 12_000 + os.Getpid()%10_000
 
+// claims are held until the program ends.
+var claims []net.Listener
+
+// claimPort listens on a loopback port, unless another run has claimed it. A pod does not hold its ports
+// before it starts, so runs claim them by sockets with abstract names, which end with their process.
+func claimPort(port int) (net.Listener, error) {
+	claim, err := net.Listen("unix", fmt.Sprintf("@sluice-bench-port-%d", port))
+	if err != nil {
+		return nil, err
+	}
+	claims = append(claims, claim)
+	return net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
+}
+
 // lastingPorts returns n loopback addresses with consecutive free ports.
 func lastingPorts(n int) ([]string, error) {
 	for range 1000 {
 		var free []string
 		for range n {
-			l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", nextPort))
+			l, err := claimPort(nextPort)
 			nextPort++
 			if err != nil {
 				break
