@@ -60,7 +60,7 @@ type Config struct {
 
 	Connection Connection `key:"connection" doc:"How often senders may connect, and how long they wait for a refusal: see docs/operate/connections.md."`
 	Reputation Reputation `key:"reputation" doc:"Earlier mail of a sender counts for or against it."`
-	Learned    Learned    `key:"learned" doc:"A score that is learned from your own good mail and spam. See howto/train.md."`
+	Learned    Learned    `key:"learned" doc:"A score that is learned from your own good mail and spam. See howto/learning.md and howto/train.md."`
 	Cluster    Cluster    `key:"cluster" restart:"yes" doc:"What several instances of Sluice (pods) share: greylisted and known senders, reputation, replies that got lost. A single instance needs no setting here. See operate/cluster.md."`
 	DNS        DNS        `key:"dns" doc:"Name servers for routes, senders' names and all modules."`
 	DNSLists   []DNSList  `key:"dns_lists" doc:"DNS lists that are asked about senders and about links in messages. Unset: none."`
@@ -360,6 +360,10 @@ type Reputation struct {
 type Learned struct {
 	Model      string        `key:"model" doc:"File that \"proxy train\" has printed. Read again at a reload. If the file is damaged or missing, Sluice reports that and continues with the previous model."`
 	KnownAfter time.Duration `key:"known_after" default:"3d" doc:"How long after his first clean message an authenticated sender is known. Only mail of known senders counts as good mail, for the model and for reputation.good, so this also applies without a model. 0s: from the second message."`
+	Online     bool          `key:"online" default:"true" doc:"Learn while running, from known senders, reports, releases, traps and stopped mail: see howto/learning.md. It is off where model is set."`
+	Every      time.Duration `key:"every" default:"1m" min:"100ms" doc:"How often a pod fetches the examples of the others and, if they have changed, fits its model."`
+	Keep       bool          `key:"keep" default:"false" restart:"yes" doc:"Also keep labelled examples in stores, encrypted, so that they outlast a restart of all pods. An example has no text, but whoever has the secrets can test which words a message had."`
+	Memory     Size          `key:"memory" default:"64MiB" doc:"Memory limit for examples, about 4 KiB each, and the model; at least 4MiB. Examples without a label go first. This memory is not part of limits.memory."`
 }
 
 type Engine struct {

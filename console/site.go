@@ -109,6 +109,8 @@ type Layer struct {
 	How     string `json:"how"`     // what is missing while it is off, and what to do
 	Setting string `json:"setting"` // a line of the configuration that turns it on
 	Page    string `json:"page"`    // of the documentation: "docs/operate/greylisting.md"
+	// State says how far a layer that is on has come, if it needs time: whether it counts, and what is missing.
+	State string `json:"state,omitempty"`
 }
 
 // LayersOff returns the layers that are off.

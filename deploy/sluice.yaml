@@ -111,7 +111,7 @@ connection:                          # docs/operate/connections.md
   # per_net: {messages: 2000/1m}
   tarpit: 10s                        # how long a refused sender waits for the reply
 
-# A score that is learned from your own good mail and spam. "proxy train" makes the file: docs/howto/train.md.
+# Sluice learns from passing mail and from reports: docs/howto/learning.md. A model from "proxy train" replaces that.
 # learned: {model: /etc/sluice/learned.model}
 
 # reputation: {asn: /usr/share/GeoIP/GeoLite2-ASN.mmdb}   # with this file, earlier mail of a provider's other customers counts too

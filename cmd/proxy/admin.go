@@ -133,6 +133,7 @@ func (p *program) writeGauges(w io.Writer) {
 	p.writeNameServers(w)
 	p.pod.writeGauges(w)
 	p.campaigns.writeGauges(w)
+	p.writeLearnedGauges(w)
 	p.writeStoreGauges(w)
 	p.shelving.writeGauges(w)
 	expiry := func(name string, c *x509.Certificate) {

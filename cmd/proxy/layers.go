@@ -41,11 +41,7 @@ func (l *loaded) describeLayers() []console.Layer {
 			Setting: "greylist: doubt", Page: "docs/operate/greylisting.md",
 		},
 		reports,
-		{
-			Name: "learning", Title: "Learning", On: l.Learned.Model != "",
-			How:     `Nothing is learned from your own good mail and spam. Make a model with "proxy train", and name its file.`,
-			Setting: "learned: {model: /etc/sluice/model}", Page: "docs/howto/train.md",
-		},
+		l.describeLearning(),
 	}
 }
 

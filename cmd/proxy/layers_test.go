@@ -13,6 +13,9 @@ import (
 // listLayersOn returns the names of the layers that are on with these settings.
 func listLayersOn(t *testing.T, settings string) (names []string) {
 	t.Helper()
+	if !strings.HasPrefix(settings, "learned:") {
+		settings += "\nlearned: {online: false}" // the only one that is on by default
+	}
 	conf, found := load(goodConfig(t, settings+"\n"))
 	for _, p := range found {
 		if !p.Warning && !strings.Contains(settings, "model:") { // the model's file is not there
@@ -40,6 +43,8 @@ func TestEachLayerSaysHowToTurnItOn(t *testing.T) {
 		}
 	}
 	for settings, want := range map[string]string{
+		"learned: {}": "learning",
+		"learned: {online: false, model: /etc/sluice/model}": "learning",
 		"greylist: off":                                                           "",
 		"mailboxes: {a@y.test: {greylist: all}}":                                  "greylisting",
 		"tenants: [{name: t, domains: [y.test], greylist: doubt}]":                "greylisting",

@@ -14,6 +14,7 @@ import (
 	"sluice/filter/reputation"
 	"sluice/filter/sites"
 	"sluice/fingerprint"
+	"sluice/internal/learning"
 	"sluice/policy"
 	"sluice/reports"
 	"sluice/stream"
@@ -37,7 +38,8 @@ type loaded struct {
 	campaigns *campaigns
 	desk      *reports.Desk
 	relay     stream.Relay // set by buildRelay
-	delivered bool         // messages were delivered before, and may have our own Received field
+	learner   *learning.Learner
+	delivered bool // messages were delivered before, and may have our own Received field
 }
 
 // load reads a configuration, which must not be used if there is an error among the problems.
@@ -73,6 +75,7 @@ func (l *loaded) check() {
 	l.checkStores()
 	l.checkVault()
 	l.checkLearned()
+	l.checkLearning()
 	if len(l.Sites) > 0 {
 		b := sites.NewBuilder()
 		l.ReadEntries(b.Add, l.Sites, "sites")

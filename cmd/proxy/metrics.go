@@ -151,6 +151,8 @@ var metricDocs = []metricDoc{
 	{"sluice_gossip_members_expected", "gauge", "", "Pods that should exist: the addresses of the names in cluster.peers."},
 	{"sluice_guard_refused_total", "counter", "", "The earlier name of sluice_notes_total for kind reply and result refused."},
 	{"sluice_guard_remembered_total", "counter", "", "Replies remembered because their sender may not have got them."},
+	{"sluice_learned_active", "gauge", "", "1 while the score that is learned while running counts. The status page says what is missing if it does not."},
+	{"sluice_learned_examples", "gauge", "label", "Examples that the model was fitted to (good, spam), and recent messages of this pod that a report can still label (none)."},
 	{"sluice_log_dropped_total", "counter", "", "Log lines lost because the log's reader was too slow."},
 	{"sluice_messages_total", "counter", "verdict, stage", "Transactions by outcome and stage."},
 	{"sluice_messages_unscanned_total", "counter", "engine, policy", "Messages that a module, an antivirus engine or a user rule (user) could not check completely."},

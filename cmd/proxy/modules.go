@@ -49,6 +49,9 @@ func modules(l *loaded, engines *antivirus.Module, extra ...filter.Entry) []filt
 		protected.New().Entry(),
 	}
 	// These read the text that links has found.
+	if l.learner != nil && l.learnsOnline() {
+		all = append(all, l.learningEntry()) // it has a message's example before reports labels it
+	}
 	if l.campaigns != nil {
 		all = append(all, l.fuzzyEntries()...)
 	}

@@ -74,6 +74,9 @@ func limitMemory(c *loaded) {
 	if len(c.Antivirus.Engines) > 0 {
 		limit += int64(c.Limits.Memory) / scanShare
 	}
+	if limit >= 0 {
+		limit += c.countLearningMemory()
+	}
 	if limit < 0 {
 		limit = math.MaxInt64
 	}

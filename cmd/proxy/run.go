@@ -17,6 +17,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/antivirus"
 	"sluice/fingerprint"
+	"sluice/internal/learning"
 	"sluice/internal/storewatch"
 	"sluice/maillog"
 	"sluice/policy"
@@ -101,6 +102,7 @@ type program struct {
 	listed      atomic.Pointer[[]listEntry] // the last reading of the entries that has worked
 	campaigns   *campaigns                  // nil: fingerprint.memory is 0
 	desk        *reports.Desk               // takes reports; nil if campaigns is
+	learner     *learning.Learner           // of the learned score
 	keeper      *keeper                     // of reports, lists and tables
 	dns         *dns.Resolver               // for everything
 	outcomes    *maillog.Tracker            // records this pod's transactions
@@ -182,6 +184,7 @@ func newProgram(a *app, src config.Source, conf *loaded) (*program, error) {
 		return nil, err
 	}
 	p.openReports(conf)
+	p.openLearner(conf)
 	next, err := p.build(conf)
 	if err != nil {
 		return nil, err
@@ -195,7 +198,7 @@ func newProgram(a *app, src config.Source, conf *loaded) (*program, error) {
 // build creates a state from a valid configuration. Call use to put it in force.
 func (p *program) build(conf *loaded) (*state, error) {
 	conf.unpacking, conf.resolver, conf.log, conf.memory = p.unpacking, p.dns, p.log, p.pod
-	conf.campaigns, conf.desk = p.campaigns, p.desk
+	conf.campaigns, conf.desk, conf.learner = p.campaigns, p.desk, p.learner
 	engines, err := conf.engines()
 	if err != nil {
 		return nil, err
@@ -237,6 +240,7 @@ func (p *program) use(next *state) {
 	p.dns.Set(next.conf.dnsSettings())
 	_ = p.campaigns.follow(context.Background(), next.conf) // the log has the error
 	p.shelving.follow(next.conf)
+	p.learner.Set(next.conf.learningSettings())
 	limitMemory(next.conf)
 	p.warnDescriptors(next.conf.Limits.Sessions)
 	var before, outgoing *filter.Chain

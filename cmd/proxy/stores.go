@@ -69,6 +69,7 @@ func (p *program) reportStores(conf *loaded, r *report) {
 		r.Problems = append(r.Problems, console.Problem{What: one.What, Remedy: one.Remedy})
 	}
 	r.Problems = append(r.Problems, p.keeper.problems()...)
+	r.Problems = append(r.Problems, p.listLearningProblems()...)
 	works := p.book.Works()
 	for i, c := range conf.Stores {
 		since, err := p.watched[i].Failure()

@@ -33,6 +33,7 @@ var togetherRows = []struct {
 	{"greylisting", (*together).greylistSender},
 	{"known sender", (*together).knowSender},
 	{"forgery and allow by From", (*together).stopForgery},
+	{"learning", (*together).learnFromReports},
 	{"lost 250", (*together).retryAfterLostReply},
 	{"one digest", (*together).sendOneDigest},
 	{"MTA-STS policy", (*together).shareMTASTS},

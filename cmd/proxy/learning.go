@@ -1,0 +1,190 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/cluster"
+	"sluice/config"
+	"sluice/console"
+	"sluice/filter"
+	"sluice/filter/attachment"
+	"sluice/filter/headers"
+	"sluice/filter/links"
+	"sluice/internal/learning"
+	"sluice/internal/sender"
+	"sluice/policy"
+	"sluice/reports"
+)
+
+const (
+	// featuresPurpose is the purpose of the key for features.
+	featuresPurpose = "learned features"
+	// examplesWait is how long a start waits for the examples of other pods and of the stores: 5 s.
+	// The rest arrives while the pod serves.
+	examplesWait = 5 * time.Second
+)
+
+// learnsOnline reports whether the pods learn while they run.
+func (l *loaded) learnsOnline() bool { return l.Learned.Online && l.Learned.Model == "" }
+
+func (l *loaded) learningSettings() learning.Settings {
+	return learning.Settings{On: l.learnsOnline(), Every: l.Learned.Every, Memory: int64(l.Learned.Memory)}
+}
+
+// countLearningMemory returns the memory that examples may take.
+func (l *loaded) countLearningMemory() int64 {
+	if !l.learnsOnline() {
+		return 0
+	}
+	return int64(l.Learned.Memory)
+}
+
+func (l *loaded) checkLearning() {
+	if l.Learned.Memory < learning.LeastMemory {
+		l.Errorf("learned.memory", "less than %s; learned.online: false turns learning off", config.Size(learning.LeastMemory))
+	}
+	switch {
+	case !l.Learned.Keep:
+	case len(l.Stores) == 0:
+		l.Errorf("learned.keep", "there are no stores to keep examples in; name one under stores")
+	case !l.learnsOnline():
+		l.Warnf("learned.keep", "nothing is kept, as learned.model or learned.online turns learning off")
+	}
+}
+
+// openLearner sets p.learner. It needs the pod, the stores and the desk for reports.
+func (p *program) openLearner(conf *loaded) {
+	c := learning.Config{Key: p.pod.Key(featuresPurpose), Log: p.log, Pods: p.pod}
+	if secrets := conf.tableSecrets(); len(secrets) > 0 { // not an inherited one, which ends with a restart
+		c.Key = cluster.New(cluster.Config{Secrets: secrets}).Key(featuresPurpose)
+	}
+	if conf.Learned.Keep {
+		c.Stores, c.Seal = p.stores, p.keys
+	}
+	p.learner = learning.New(c, conf.learningSettings())
+	if p.desk != nil {
+		p.desk.Teach(p.teachLearner)
+	}
+}
+
+// startLearner gets the examples, so that the first message meets the model of the other pods.
+func (p *program) startLearner(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, examplesWait)
+	defer cancel()
+	p.learner.Start(ctx)
+}
+
+// runLearner learns until ctx ends, and then passes on what only this pod has.
+func (p *program) runLearner(ctx context.Context) {
+	p.learner.Run(ctx)
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), keepWait)
+	defer cancel()
+	if err := p.learner.Stop(last); err != nil {
+		p.log.Warn("not saved at the stop", "what", "the latest examples for learning", "reason", err.Error())
+	}
+}
+
+// learningEntry returns the module that learns while running.
+func (l *loaded) learningEntry() filter.Entry {
+	at := l.reportAddresses()
+	skips := func(s *filter.Session, e *filter.Envelope) bool {
+		if s.Provenance.Direction != policy.Incoming || s.Provenance.IsHandedOver() {
+			return true
+		}
+		if at.Spam == "" && at.Ham == "" {
+			return false
+		}
+		for _, r := range e.Recipients { // a report has spam in it, and comes from a known sender
+			if to := (reports.Addresses{Spam: at.Spam, Ham: at.Ham}); to.Takes(r.To.Local() + "@" + r.To.Domain()) {
+				return true
+			}
+		}
+		return false
+	}
+	return learning.Module{Learner: l.learner, Sites: l.known, Skips: skips}.Entry()
+}
+
+// teachLearner passes a report, or evidence, to the learner.
+func (p *program) teachLearner(ctx context.Context, l reports.Lesson) {
+	conf := p.state.Load().conf
+	switch {
+	case !conf.learnsOnline():
+	case l.Evidence:
+		p.learner.Convict(l.ID)
+	default:
+		p.learner.Label(ctx, learning.Opinion{
+			ID: l.ID, Ham: l.Ham, Undo: l.Undo, User: l.User, Tenant: l.Tenant, Sender: l.Name, Sample: p.readSample(ctx, conf, l),
+		})
+	}
+}
+
+// readSample returns the features of a reported message, or nil if there is none.
+func (p *program) readSample(ctx context.Context, conf *loaded, l reports.Lesson) *learning.Sample {
+	if l.Message == nil {
+		return nil
+	}
+	s := &learning.Sampler{Learner: p.learner, Sites: conf.known, Traced: l.Traced, Proven: l.Name, Other: l.Other}
+	modules, err := filter.New(
+		filter.Entry{Module: conf.contentModule()}, filter.Entry{Module: attachment.Module{}},
+		filter.Entry{Module: headers.Module{Sites: conf.known}}, filter.Entry{Module: links.Module{Sites: conf.known}},
+		sender.Module{Alone: true}.Entry(), filter.Entry{Module: s},
+	)
+	if err != nil {
+		p.log.Error("a report is not learned from", "error", err)
+		return nil
+	}
+	send(ctx, modules, l.Message)
+	return s.Sample
+}
+
+func (p *program) writeLearnedGauges(w io.Writer) {
+	s, active := p.learner.Status(), uint64(0)
+	if s.Counts {
+		active = 1
+	}
+	metrics.WriteGaugeUint64(w, "sluice_learned_active", active)
+	metrics.WriteGaugeUint64(w, `sluice_learned_examples{label="good"}`, uint64(s.Good))
+	metrics.WriteGaugeUint64(w, `sluice_learned_examples{label="none"}`, uint64(s.Waiting))
+	metrics.WriteGaugeUint64(w, `sluice_learned_examples{label="spam"}`, uint64(s.Spam))
+}
+
+// listLearningProblems returns what keeps examples from the stores.
+func (p *program) listLearningProblems() []console.Problem {
+	err := p.learner.Status().Unkept
+	if err == nil {
+		return nil
+	}
+	return []console.Problem{{
+		What:   fmt.Sprintf("What was learned may not outlast a restart of all pods: %s.", err),
+		Remedy: "Learning goes on in memory, and catches up when the store works again.",
+	}}
+}
+
+// describeLearning returns whether anything is learned, and whether it counts yet.
+func (l *loaded) describeLearning() console.Layer {
+	layer := console.Layer{
+		Name: "learning", Title: "Learning", On: l.Learned.Model != "" || l.Learned.Online,
+		How:     "Nothing is learned from your own good mail and spam.",
+		Setting: "learned: {online: true}", Page: "docs/howto/learning.md",
+	}
+	if !l.learnsOnline() || l.learner == nil {
+		return layer
+	}
+	s := l.learner.Status()
+	layer.State = fmt.Sprintf("The learned score counts. It rests on %d examples of good mail and %d of spam.", s.Good, s.Spam)
+	if s.Counts {
+		return layer
+	}
+	layer.State = "The learned score does not count yet. " + s.Lack
+	if l.Auth.Enabled {
+		layer.State += " Good examples come from known senders and releases, spam from reports and traps."
+	} else {
+		layer.State += " Without auth.enabled no sender is known, so good examples come only from releases and reports of ham."
+	}
+	return layer
+}

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"sluice/console"
+	"sluice/filter"
+	"sluice/internal/learning"
+	"sluice/policy"
+	"sluice/stream/wire"
+)
+
+// writeLesson returns a message whose words are typical of its kind, in an order of its own.
+func writeLesson(from string, spam bool, n int) string {
+	words := strings.Fields("agenda minutes budget review meeting room thanks draft schedule colleague figures quarter")
+	if spam {
+		words = strings.Fields("bargain miracle slimming exclusive jackpot voucher hurry unlock secret gadget discount claim")
+	}
+	random, text := rand.New(rand.NewPCG(uint64(n), 0)), ""
+	for range 30 {
+		text += words[random.IntN(len(words))] + " "
+	}
+	return mailOf(from, fmt.Sprint(n), text+"\r\n")
+}
+
+// learnFromReports: reports at two pods make a model for the third, and for the pod that replaces it.
+func (g *together) learnFromReports() {
+	const to = "learn@y.test"
+	before := make([][]byte, len(g.files))
+	reloadAll := func(settings string) {
+		for pod, file := range g.files {
+			if before[pod] == nil {
+				before[pod], _ = os.ReadFile(file) // an empty configuration fails the reload
+			}
+			writeFile(g.t, file, string(before[pod])+settings)
+			g.pods[pod].signal(syscall.SIGHUP)
+			g.pods[pod].await("reloaded")
+		}
+	}
+	reloadAll("learned: {online: false}\n") // drops the examples of other rows
+	reloadAll("learned: {every: 100ms}\n")
+	defer reloadAll("")
+	defer reloadAll("learned: {online: false}\n")
+	describe := func(pod int) (l console.Layer) {
+		for _, l = range g.status(pod).Layers {
+			if l.Name == "learning" {
+				break
+			}
+		}
+		return l
+	}
+	if l := describe(0); !l.On || !strings.Contains(l.State, "It needs 30 examples") {
+		g.t.Errorf("%+v", l)
+	}
+	n := 0
+	send := func(pod int, spam bool) string {
+		n++
+		from := fmt.Sprintf("a@learn%d.test", n)
+		if reply := sendBy(g.t, g.members[pod].smtp, from, to, writeLesson(from, spam, n)); reply[0] != '2' {
+			g.t.Fatal(reply)
+		}
+		all := g.delivered(to)
+		return string(all[len(all)-1].Content)
+	}
+	for i := range 80 {
+		as := []string{"spam", "ham"}[i%2]
+		url := fmt.Sprintf("http://%s/-/reports?as=%s&by=%s", g.members[1].admin, as, to)
+		answer, err := http.Post(url, "message/rfc822", strings.NewReader(send(0, as == "spam")))
+		if err != nil {
+			g.t.Fatal(err)
+		}
+		text, _ := io.ReadAll(answer.Body)
+		if answer.Body.Close(); answer.StatusCode != http.StatusOK {
+			g.t.Fatalf("%s: %s", answer.Status, text)
+		}
+	}
+	g.await("a model of all reports", func() bool { return strings.Contains(describe(2).State, "counts. It rests on 40 examples") })
+	g.stop(2, syscall.SIGTERM)
+	g.start(2)
+	if spam, good := send(2, true), send(2, false); !strings.Contains(spam, "learned.score") || strings.Contains(good, "learned.score") {
+		g.t.Errorf("the new pod's first messages:\n%s\n%s", spam, good)
+	}
+	g.awaitAll()
+}
+
+func TestMistakesInLearning(t *testing.T) {
+	for settings, want := range map[string]string{
+		"learned: {memory: 1MiB}": "less than 4MiB", "learned: {every: 10ms}": "100ms", "learned: {keep: true}": "there are no stores",
+	} {
+		if _, found := load(goodConfig(t, settings+"\n")); len(found) != 1 || !strings.Contains(fmt.Sprint(found), want) {
+			t.Errorf("%s: %v, want %s", settings, found, want)
+		}
+	}
+}
+
+func TestOnlyIncomingMailIsLearnedFrom(t *testing.T) {
+	conf, _ := load(goodConfig(t, "reports: {spam: spam@reports.test, traps: [trap@y.test]}\n"))
+	skips := conf.learningEntry().Module.(learning.Module).Skips
+	for _, c := range []struct {
+		from policy.Provenance
+		to   string
+		want bool
+	}{
+		{policy.Provenance{}, "b@y.test", false},
+		{policy.Provenance{}, "trap@y.test", false},
+		{policy.Provenance{}, "Spam@reports.test", true},
+		{policy.Provenance{Direction: policy.Outgoing, Client: "office"}, "b@x.test", true},
+		{policy.Provenance{Client: "office"}, "b@y.test", true},
+		{policy.Provenance{Direction: policy.OwnMail}, "b@y.test", true},
+	} {
+		to, err := wire.ParsePath(c.to)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := skips(&filter.Session{Provenance: c.from}, &filter.Envelope{Recipients: []filter.Recipient{{To: to}}}); got != c.want {
+			t.Errorf("%+v to %s is skipped: %t", c.from, c.to, got)
+		}
+	}
+}
