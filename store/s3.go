@@ -3,8 +3,6 @@ package store
 import (
 	"bytes"
 	"context"
-	"crypto/md5"
-	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
@@ -22,6 +20,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"sluice/internal/checksum"
 )
 
 const (
@@ -105,9 +105,9 @@ func (r roleKeys) RetrieveWithCredContext(cc *credentials.CredContext) (credenti
 func (b *bucket) Name() string { return b.name }
 
 func (b *bucket) Put(ctx context.Context, name string, data []byte) error {
-	check, sum := md5.Sum(data), sha256.Sum256(data) // the server refuses damaged data
+	sums := checksum.Of(ctx, data) // the server refuses damaged data
 	done, err := b.client.PutObject(ctx, b.bucket, b.prefix+name, bytes.NewReader(data), int64(len(data)),
-		base64.StdEncoding.EncodeToString(check[:]), hex.EncodeToString(sum[:]),
+		base64.StdEncoding.EncodeToString(sums.MD5[:]), hex.EncodeToString(sums.SHA256[:]),
 		minio.PutObjectOptions{ContentType: "application/octet-stream", DisableContentSha256: true})
 	if err == nil && done.ETag == "" {
 		return errNoS3

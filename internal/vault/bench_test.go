@@ -37,6 +37,7 @@ func usualCard() Card {
 
 func newRealWorld(b *testing.B, wrap func(int, store.Store) store.Store) *world {
 	w := newWorld(b)
+	b.Setenv("VGW_KEEP_ALIVE", "true") // as providers do; by default versitygw closes each connection
 	_, stores := startServers(b)
 	for i, s := range stores {
 		if wrap != nil {

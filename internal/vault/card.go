@@ -198,19 +198,20 @@ func (r *keyring) openRecord(n name, data []byte) (*record, error) {
 	if len(identities) == 0 {
 		return nil, ErrKeyMissing
 	}
-	opened, err := age.Decrypt(bytes.NewReader(data[:n.cardSize]), identities...)
+	// It allocates half as much as Decrypt, which a search does thousands of times.
+	opened, size, err := age.DecryptReaderAt(bytes.NewReader(data), int64(n.cardSize), identities...)
 	if _, locked := errors.AsType[*age.NoIdentityMatchError](err); locked && n.shelf == Copy {
 		if k == nil {
 			return nil, ErrKeyMissing
 		}
 		return nil, ErrOtherKey
 	}
-	plain := bytes.NewBuffer(make([]byte, 0, n.cardSize+bytes.MinRead))
+	plain := make([]byte, size)
 	if err == nil {
-		_, err = io.Copy(plain, opened)
+		_, err = io.ReadFull(io.NewSectionReader(opened, 0, size), plain)
 	}
 	rec := new(record)
-	if err != nil || json.Unmarshal(plain.Bytes(), rec) != nil {
+	if err != nil || json.Unmarshal(plain, rec) != nil {
 		return nil, fmt.Errorf("%w: its card does not open", ErrDamaged)
 	}
 	if rec.Entry != n.stem() {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sluice/internal/checksum"
 	"sluice/store"
 )
 
@@ -66,17 +67,17 @@ type change struct {
 
 // startPut begins to write an object. data must never change afterwards.
 func (v *Vault) startPut(path string, data []byte) *change {
-	return v.startChange(cap(data), nil, func(ctx context.Context, s store.Store) error { return s.Put(ctx, path, data) })
+	return v.startChange(checksum.Share(v.life, data), cap(data), nil, func(ctx context.Context, s store.Store) error { return s.Put(ctx, path, data) })
 }
 
 // startDelete begins to delete an object. If put is not nil, each store is asked only after it has answered that
 // write, which could otherwise bring the object back.
 func (v *Vault) startDelete(path string, put *change) *change {
-	return v.startChange(0, put, func(ctx context.Context, s store.Store) error { return s.Delete(ctx, path) })
+	return v.startChange(v.life, 0, put, func(ctx context.Context, s store.Store) error { return s.Delete(ctx, path) })
 }
 
-func (v *Vault) startChange(size int, after *change, request func(context.Context, store.Store) error) *change {
-	ctx, cancel := context.WithCancel(v.life)
+func (v *Vault) startChange(ctx context.Context, size int, after *change, request func(context.Context, store.Store) error) *change {
+	ctx, cancel := context.WithCancel(ctx)
 	c := &change{
 		vault: v, cost: int64(size) + requestCost, cancel: cancel, decided: make(chan struct{}),
 		answered: make([]chan struct{}, len(v.stores)), errs: make([]error, len(v.stores)),
@@ -116,6 +117,7 @@ func (c *change) noteAnswer(i int, err error) {
 	}
 	if c.ok+c.failed == len(v.stores) {
 		c.cancel()
+		c.cancel = nil // its context holds the data, and a Writer keeps the changes of all pieces
 		if c.isLate {
 			v.late.Add(-c.cost)
 		}
