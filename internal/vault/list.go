@@ -9,10 +9,10 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/sync/errgroup"
-	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
 )
 
@@ -54,7 +54,8 @@ type Query struct {
 // A Page is an answer of List.
 type Page struct {
 	Entries []Entry // the newest first
-	// Next is empty on the last page. A page may be short or empty and still have one, as List stops after 5 s.
+	// Next is empty on the last page. A page may be short or empty and still have one, as List stops after 5 s,
+	// or after twice the time for listing names if that is more.
 	Next string
 	// These count the entries that were passed over because their cards do not open.
 	OtherKey, KeyMissing, Damaged int
@@ -115,8 +116,13 @@ func (s *search) fillPage(ctx context.Context) error {
 			s.page.Next = s.before
 			return nil
 		}
-		some := days[max(len(days)-batch, 0):]
+		some, began := days[max(len(days)-batch, 0):], time.Now()
 		candidates, err := s.gather(ctx, some)
+		// The next call has to list these days again. So cards get at least as much time as their names took, or a
+		// slow store would be listed once for each card.
+		if fair := time.Now().Add(time.Since(began)); len(candidates) > 0 && fair.After(s.deadline) {
+			s.deadline = fair
+		}
 		if err == nil {
 			err = s.examine(ctx, candidates)
 		}
@@ -246,5 +252,7 @@ func fold(text string) string {
 	if !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		return strings.ToLower(text)
 	}
-	return norm.NFC.String(cases.Fold().String(text))
+	// Package cases would take longer than the JSON of the card. The way through the capital letter joins the two forms of sigma.
+	text = strings.Map(func(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }, norm.NFC.String(text))
+	return strings.ReplaceAll(text, "ß", "ss")
 }

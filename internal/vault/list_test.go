@@ -87,10 +87,10 @@ func TestPagesAreNewestFirst(t *testing.T) {
 func TestSearchMatchesAllWords(t *testing.T) {
 	w := newWorld(t)
 	card := cardFor(ann, "Trip")
-	card.Name, card.Text, card.Attachments = "Jörg", "The LIGHTHOUSE in Zu\u0308rich, Seestraße.", []string{"map.pdf"}
+	card.Name, card.Text, card.Attachments = "Jörg", "The LIGHTHOUSE in Zu\u0308rich, Seestraße, οδός.", []string{"map.pdf"}
 	w.putContent(Copy, letter("s"), card)
 	for words, want := range map[string][2]int{ // without the text, and with it
-		" ": {1, 1}, "trip JÖRG partner.test": {1, 1}, "lighthouse zürich": {0, 1}, "SEESTRASSE map.pdf trip": {0, 1}, "lighthouse bern": {0, 0},
+		" ": {1, 1}, "trip JÖRG partner.test": {1, 1}, "lighthouse zürich": {0, 1}, "SEESTRASSE map.pdf ΟΔΌΣ": {0, 1}, "lighthouse bern": {0, 0},
 	} {
 		for i, inText := range []bool{false, true} {
 			w.want(words, len(w.subjects(w.Vault, Query{Shelf: Copy, Scope: anns, Words: words, InText: inText})), want[i])
@@ -118,6 +118,24 @@ func TestSearchStopsAfterFiveSeconds(t *testing.T) {
 		q.Next = page.Next
 		w.want("the rest", w.subjects(w.Vault, q), []string{"needle"})
 		w.want("virtual time for 401 cards, 64 at once", time.Since(began), 8*time.Second)
+	})
+}
+
+func TestSlowListsAreNotRepeatedForEachCard(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		for range 10 {
+			w.put(Copy, ann, "s")
+		}
+		for _, s := range w.all {
+			s.Set(func(ctx context.Context, op, name string) error {
+				if op == "list" {
+					return storetest.Slow(3*time.Second)(ctx, op, name)
+				}
+				return nil
+			})
+		}
+		page := must(w.List(w.ctx, Query{Shelf: Copy, Scope: anns}))
+		w.want("entries", len(page.Entries), 10)
 	})
 }
 
