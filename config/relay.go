@@ -135,11 +135,13 @@ func (l *File) checkRelayClient(c *RelayClient, path string) {
 			l.Errorf(path+at, "%q needs TLS, but no listener with relay: true has a certificate", lastKey(path+at))
 		}
 	}
-	if l.isSet(path+".networks") && len(c.Networks) == 0 && !l.faulty[path+".networks"] {
-		l.Errorf(path+".networks", `"networks" is empty; leave it out for a client that may connect from anywhere`)
-	}
 	if c.Password != "" || len(c.Networks) == 0 {
 		return
+	}
+	for i, p := range c.Networks {
+		if c.Field.Name == "" && p.IsValid() && !policy.IsWide(p) && p.Addr().Is4() && p.Bits() < 24 {
+			l.Warnf(fmt.Sprintf("%s.networks[%d]", path, i), "behind NAT, Docker or a balancer, strangers come from such a network too; name the servers, or add a password")
+		}
 	}
 	for i, listener := range l.Listeners {
 		for j, p := range listener.ProxyProtocol.Trusted {
@@ -160,9 +162,11 @@ func (l *File) checkRelayRoute(r *Route, path string) {
 	if r.MX && r.Auth.Username != "" {
 		l.Errorf(path+".auth", "with mx: true the servers of other people would get the password")
 	}
-	for _, key := range []string{"recipient", "contact", "shadow", "soft", "spool"} {
-		if at := path + "." + key; l.isSet(at) {
-			l.Errorf(at, "%q is only for the routes of incoming mail", key)
+	for key, set := range map[string]bool{
+		"recipient": r.Recipient != "", "contact": r.Contact != "", "shadow": r.Shadow, "soft": r.Soft, "spool": l.isSet(path + ".spool"),
+	} {
+		if set {
+			l.Errorf(path+"."+key, "%q is only for the routes of incoming mail", key)
 		}
 	}
 	l.checkRoute(r, path)
@@ -250,17 +254,22 @@ func (l *File) checkRelayReach() {
 
 // outgoing returns a level's settings for outgoing mail, or nil if it has none.
 func (l *File) outgoing(c *Outgoing, path string, lists *listReader) *policy.OutgoingLevel {
-	if !slices.ContainsFunc(keysOf(outgoingType), func(key string) bool { return l.isSet(join(path, key)) }) {
+	if !l.isSet(path) {
 		return nil
 	}
 	level := l.level(&Level{Rules: c.Rules, UserRules: c.UserRules, Attachments: c.Attachments}, path, lists)
-	return &policy.OutgoingLevel{
+	if len(level.Rules) == 0 {
+		level.Rules = nil
+	}
+	out := policy.OutgoingLevel{
 		PerSender: (*policy.Rate)(c.PerSender), PerTenant: (*policy.Rate)(c.PerTenant),
 		SuspendUnknown: c.Suspend.Unknown, SuspendRefused: c.Suspend.Refused,
-		LeakCards: c.Leak.Cards, LeakIBANs: c.Leak.IBANs, LeakWords: c.Leak.Words,
+		LeakCards: c.Leak.Cards, LeakIBANs: c.Leak.IBANs, LeakWords: append([]string(nil), c.Leak.Words...),
 		Reject: c.Thresholds.Reject, Rules: level.Rules, UserRules: level.UserRules, Attachments: level.Attachments,
 		Shadow: c.Shadow, Soft: c.Soft,
 	}
+	if reflect.ValueOf(out).IsZero() { // only defaults were written, as in a dump
+		return nil
+	}
+	return &out
 }
-
-var outgoingType = reflect.TypeFor[Outgoing]()

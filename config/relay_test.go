@@ -29,7 +29,7 @@ func TestRelayMistakes(t *testing.T) {
 	for text, want := range map[string]string{ // "": no error
 		client(", networks: [203.0.113.0/24, 10.0.0.0/8, \"2001:db8::/48\", \"fd00::/8\"]"): "",
 		client(""):                                                       "without a proof",
-		client(", networks: []"):                                         `"networks" is empty`,
+		client(", networks: []"):                                         "without a proof",
 		client(", networks: [0.0.0.0/0]"):                                "wider than /24",
 		client(", networks: [203.0.112.0/23]"):                           "wider than /24",
 		client(", networks: [10.0.0.0/7]"):                               "wider than /24",
@@ -70,6 +70,13 @@ func TestRelayMistakes(t *testing.T) {
 	}
 }
 
+func TestLargePrivateNetworkIsWarnedOf(t *testing.T) {
+	_, found := Load(relayConfig(t, "relay: {clients: [{name: a, tenant: school, networks: [172.16.0.0/12]}]}\n"), noModules)
+	if errs, warnings := found.Split(); len(errs) > 0 || !strings.Contains(warnings.Error(), "Docker") {
+		t.Error(found)
+	}
+}
+
 // Whoever may send a PROXY header can claim any client's address.
 func TestRelayTrustsFewBalancers(t *testing.T) {
 	s := relayConfig(t, "relay: {clients: [{name: a, tenant: school, networks: [10.0.0.1]}]}\n")
@@ -103,6 +110,20 @@ func TestRelayRoutes(t *testing.T) {
 		if rt := p.RelayRoute(c[0], c[1]); rt.Name != c[2] || (rt.TLS == policy.TLSAuto) == (c[2] == "relay:.bank.test") {
 			t.Errorf("%q: %s with TLS %d", c, rt.Name, rt.TLS)
 		}
+	}
+}
+
+func TestRelayDumpLoadsAgain(t *testing.T) {
+	s := relayConfig(t, `relay:
+  clients: [{name: a, tenant: firm, networks: [10.0.0.1]}]
+  routes: [{domains: ["*"], mx: true}]
+outgoing: {per_sender: "0", suspend: {unknown: 0}, attachments: {default: false}}
+`)
+	before := mustLoad(t, s)
+	writeFile(t, s.File, before.Dump(true))
+	after := mustLoad(t, s).Policy
+	if after.SenderScope("firm", policy.Mailbox{}).ID() != before.Policy.SenderScope("firm", policy.Mailbox{}).ID() || after.RelayRoutes()[0].TLS != policy.TLSAuto {
+		t.Errorf("another policy after\n%s", before.Dump(true))
 	}
 }
 

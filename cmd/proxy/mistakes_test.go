@@ -174,7 +174,7 @@ func TestMistakes(t *testing.T) {
 		{"", "aliases: {info@school.test: [a@school.test, b@school.test]}", `12:29: "aliases": want one address; for several let your server have a list`},
 
 		// A key in the wrong place.
-		{"", "max_message: 30MB", `12:1: unknown key "max_message"; it belongs under "routes" or "limits"`},
+		{"", "max_message: 30MB", `12:1: unknown key "max_message"; it belongs under "routes" or "relay.routes" or "limits"`},
 		{"    tls: none\n", "    tls: none\n    lookahead: 1MB\n", `10:5: unknown key "lookahead"; it belongs to the top level`},
 		{"", "thresholds: {junk: 5}", `12:14: unknown key "junk"; its keys are tag, quarantine, reject, greylist`},
 
