@@ -10,6 +10,10 @@ import (
 	"strings"
 )
 
+// OutgoingRoute stands for the route in the log and in the console if mail is outgoing, as each of its
+// domains may have another.
+const OutgoingRoute = "(outgoing)"
+
 // RelaySettings say who may send outgoing mail, and which way it takes.
 type RelaySettings struct {
 	Clients []RelayClient

@@ -18,9 +18,6 @@ import (
 // Its Destination is an upstream.Fanout, which finds the real route of each domain and delivers to all
 // side by side. Mixed replies then take the same path as those of an LMTP server.
 
-// OutgoingRoute is the Route in the Record of mail that leaves by the relay routes.
-const OutgoingRoute = "relay"
-
 // An outgoing is what a transaction has if its mail may go to any domain.
 type outgoing struct {
 	refusal  wire.Reply // for every recipient; Code 0: none

@@ -134,6 +134,9 @@ func (tx *transaction) makeRecord() *Record {
 	if s.isClient() {
 		r.Relay, r.Tenant = s.info.Provenance.Client, s.info.Provenance.Tenant
 	}
+	if s.relay != nil { // also if no recipient has got as far as a route
+		r.Route = policy.OutgoingRoute
+	}
 	if tx.route != nil {
 		r.Tenant, r.Route = tx.tenant, tx.route.Name
 	}

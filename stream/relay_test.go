@@ -302,7 +302,7 @@ func TestRelayJudgesBySender(t *testing.T) {
 	wantReplies(t, "a mailbox in shadow", attemptBy(c, "Tester+x@x.test", spam, "p@far.test"), "250")
 	wantReplies(t, "a foreign sender", attemptBy(c, "z@z.test", agenda, "p@far.test"), "550 5.7.1 [outgoing.sender]")
 	wantReplies(t, "a module defers", attemptBy(c, "a@x.test", agenda, "later@far.test", "p@far.test"), "451 4.7.1 [witness.later]", "250")
-	if r := h.records(4)[3]; r.Relay != "school-mail" || r.Tenant != "school" || r.Route != stream.OutgoingRoute || r.Recipients[1].Tenant != "school" {
+	if r := h.records(4)[3]; r.Relay != "school-mail" || r.Tenant != "school" || r.Route != policy.OutgoingRoute || r.Recipients[1].Tenant != "school" {
 		t.Errorf("record: %+v", r)
 	}
 	for _, m := range h.far.Messages() {

@@ -128,7 +128,7 @@ func (s Setup) WithDefaults() *Setup {
 	upstream.FillZero(&s.Limits, d.Limits)
 	upstream.FillZero(&s.Timeouts, d.Timeouts)
 	upstream.FillZero(&s.Shutdown, d.Shutdown)
-	s.outward = &policy.Route{Name: OutgoingRoute, MaxMessage: s.Limits.largestOutgoing()}
+	s.outward = &policy.Route{Name: policy.OutgoingRoute, MaxMessage: s.Limits.largestOutgoing()}
 	s.Servers = s.Servers.WithDefaults()
 	s.Servers.Hostname, s.Servers.MaxMessage = s.Hostname, s.Limits.MaxMessage
 	s.Servers.RejectBareNewline = s.BareNewline == RejectBareNewline

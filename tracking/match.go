@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"sluice/policy"
 )
 
 // A matcher is a Query prepared for matching.
@@ -134,6 +136,9 @@ func (m *matcher) addNeedles(ids []id, parties []addressFilter) {
 func (m *matcher) admit(o *Outcome) bool {
 	if m.all {
 		return true
+	}
+	if o.Route == policy.OutgoingRoute { // what a tenant has tried to send is not its recipients' to see
+		return slices.Contains(m.tenants, o.Tenant)
 	}
 	all := len(o.To)
 	o.To = slices.DeleteFunc(o.To, func(r Recipient) bool {

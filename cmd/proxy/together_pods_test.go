@@ -23,6 +23,7 @@ type together struct {
 	server  *held
 	redis   *smtptest.Redis // nil: the pods are a mesh
 	members []member
+	relays  []string // each pod's relay listener, if the settings begin with "relay:"
 	files   []string
 	pods    []*process
 }
@@ -52,6 +53,10 @@ func startTogetherWith(t *testing.T, redis *smtptest.Redis, settings string) *to
 			t.Fatal(err)
 		}
 		text := strings.Replace(string(b), "auth: {enabled: false}", "auth: {enabled: false, exempt: [10.0.0.0/8]}", 1)
+		if strings.HasPrefix(settings, "relay:") {
+			g.relays = append(g.relays, smtptest.FreeAddr(t))
+			text = strings.Replace(text, "}]", fmt.Sprintf("}, {address: %q, relay: true}]", g.relays[len(g.relays)-1]), 1)
+		}
 		if redis != nil { // the wait is for a busy machine
 			before, rest, _ := strings.Cut(text, " peers: [")
 			_, after, _ := strings.Cut(rest, "]")

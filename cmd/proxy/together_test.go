@@ -35,6 +35,7 @@ var togetherRows = []struct {
 	{"forgery and allow by From", (*together).stopForgery},
 	{"learning", (*together).learnFromReports},
 	{"lost 250", (*together).retryAfterLostReply},
+	{"outgoing mail again", (*together).retryOutgoing},
 	{"one digest", (*together).sendOneDigest},
 	{"MTA-STS policy", (*together).shareMTASTS},
 	{"pod that stops", (*together).replacePod},
