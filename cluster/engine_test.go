@@ -118,6 +118,12 @@ func suite(t *testing.T, a, b *Peer) {
 	await("label that is kept, and one that is replaced", labelled(a, 1, 3))
 	a.SetLabel([]byte("set"), 0)
 	await("label that is removed", labelled(b, 1, 0))
+	a.RenewLabel([]byte("set"), 2)
+	a.RemoveLabel([]byte("kept"))
+	await("label that is back, and another that is removed", labelled(b, 0, 2))
+	b.RenewLabel([]byte("set"), 3)
+	b.RenewLabel([]byte("kept"), 1)
+	await("labels that are renewed", labelled(a, 1, 3))
 
 	a.Count([]byte("x"), 3, 0, 0)
 	b.Count([]byte("x"), 1, 2, 0.5)

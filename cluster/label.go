@@ -51,6 +51,27 @@ func (p *Peer) KeepLabel(subject []byte, value byte) {
 	p.changeLabel(now, subject, kept.merge)
 }
 
+// RenewLabel is KeepLabel, unless the subject's label has another value or was removed: then it is SetLabel.
+func (p *Peer) RenewLabel(subject []byte, value byte) {
+	if p.engine != nil {
+		p.engine.writeLabel(p.secrets.redisKeys(labelKind, subject), value, "renew")
+	} else if l, ok := p.findLabel(p.clock.moment(), subject); ok && l.value != value {
+		p.SetLabel(subject, value)
+	} else {
+		p.KeepLabel(subject, value)
+	}
+}
+
+// RemoveLabel removes a subject's label. If there is none, it leaves no trace, so a flood of subjects takes no room.
+func (p *Peer) RemoveLabel(subject []byte) {
+	if p.engine != nil {
+		keys := p.secrets.redisKeys(labelKind, subject)
+		p.engine.write(func(pipe redis.Pipeliner) { pipe.Del(context.Background(), keys...) })
+	} else if l, _ := p.findLabel(p.clock.moment(), subject); l.value != 0 {
+		p.SetLabel(subject, 0)
+	}
+}
+
 // Labels returns the value of each subject's label, or 0, and for how long it has had this value. It
 // finds none if Redis fails or is slow.
 func (p *Peer) Labels(subjects ...[]byte) (values []byte, ages []time.Duration) {
@@ -188,15 +209,15 @@ func (t labels) dump(b []byte, shard int, now moment) []byte {
 	return b
 }
 
-// labelScript writes a label under the first key. To keep one, it takes the first that there is.
+// labelScript writes a label under the first key. To keep or renew one, it takes the first that there is.
 // In Redis a label is labelFormat, its value as an octet, and when it got this value: by the clock of
 // Redis, in decimal milliseconds since 1970.
 const labelScript = `
 local label
-if ARGV[3] == 'keep' then
+if ARGV[3] ~= 'set' then
   for _, key in ipairs(KEYS) do label = label or redis.call('GET', key) end
 end
-if not label then
+if not label or ARGV[3] == 'renew' and string.sub(label, 1, 2) ~= ARGV[1] then
   local time = redis.call('TIME')
   label = ARGV[1] .. time[1] .. string.format('%03d', math.floor(time[2] / 1000))
 end

@@ -72,3 +72,26 @@ func TestLabels(t *testing.T) {
 	want(p, "changed", 3, day)
 	want(p, "changed later", 3, 0)
 }
+
+func TestRenewAndRemoveLabel(t *testing.T) {
+	const day = 24 * time.Hour
+	at, subject := time.Now(), []byte("s")
+	p := New(Config{Now: func() time.Time { return at }})
+	if p.RemoveLabel(subject); p.Changes() != 0 {
+		t.Error("other pods are told of the removal of no label")
+	}
+	for i, step := range []struct {
+		after      time.Duration
+		renew, has byte // renew 0: remove
+		age        time.Duration
+	}{{0, 2, 2, 0}, {30 * day, 2, 2, 30 * day}, {30 * day, 2, 2, 60 * day}, {day, 0, 0, 0}, {day, 2, 2, 0}, {37 * day, 2, 2, 0}} {
+		if at = at.Add(step.after); step.renew == 0 {
+			p.RemoveLabel(subject)
+		} else {
+			p.RenewLabel(subject, step.renew)
+		}
+		if values, ages := p.Labels(subject); values[0] != step.has || ages[0].Round(time.Minute) != step.age {
+			t.Errorf("step %d: %d for %v", i, values[0], ages[0])
+		}
+	}
+}
