@@ -33,7 +33,7 @@
 //	for us       destination.go: this process takes the message itself (Local)
 //	the vault    parcel.go describes a message to what stands in for a server, or wraps it
 //	our own      own.go delivers messages that Sluice has written, in a session with itself;
-//	             sending.go does so from a reader, with any envelope
+//	             sending.go does so from a reader, with any envelope; spool.go has what waiting mail needs
 //	quarantined  onemailbox.go: one mailbox gets the message instead of the recipients
 //	recipients   split.go: no single reply is true for all of them
 //	next attempt retry.go knows which recipients have the message already. memory.go shares

@@ -56,6 +56,10 @@ func (tx *transaction) place(a *ask) {
 	} else {
 		a.scope = s.listen.sending.scope(a.scope)
 	}
+	if m := s.listen.sending; m != nil && m.Route != "" {
+		a.route, a.tenant, a.reply = namedRoute(p, m.Route)
+		return
+	}
 	if to, is := p.Alias(mailbox(a.given)); is {
 		a.To = wire.PathOf(to.Local, to.Domain)
 		if !tx.mail.SMTPUTF8 && a.To.NeedsUTF8() {

@@ -151,6 +151,7 @@ func (tx *transaction) makeRecord() *Record {
 	if r.Rule == "" && (r.Verdict == Rejected || r.Verdict == Deferred) {
 		r.Rule = reasonOf(e.reply)
 	}
+	r.Findings = s.listen.sending.appendWaited(r.Findings)
 	r.Recipients = slices.Clone(tx.asked)
 	for i := range r.Recipients {
 		if one := &r.Recipients[i]; one.Verdict == r.Verdict && one.Rule == r.Rule {

@@ -18,6 +18,8 @@ type Sending struct {
 	// Mail is passed on to the server. Its Size is -1 if that is not known.
 	Mail wire.Mail
 	To   []wire.Rcpt
+	// Route names the route for all recipients, whatever their domains and aliases. Empty: each has its own.
+	Route string
 	// Client is who once sent the message to us, for servers that want to know it. Nil: we did.
 	Client *upstream.Client
 	// Content has the header and the body, without stuffed dots.
@@ -37,6 +39,8 @@ type Sending struct {
 	Anywhere bool
 	// Released tells the log that a person has released the message.
 	Released bool
+	// Waited tells the log the id under which the message was spooled. Empty: it was not.
+	Waited string
 	// Note is for Destinations, which get it in their Parcel.
 	Note any
 

@@ -41,6 +41,7 @@ var (
 	ReplySender        = own(250, "2.1.0", "OK", "`MAIL`. No server has been asked yet", "")
 	ReplyOK            = own(250, "2.0.0", "OK", "`RSET`, `NOOP`, or `BDAT` with a part of a message", "")
 	ReplyAccepted      = own(250, "2.0.0", "Accepted", "a quarantine, or another server that the policy chose, has confirmed the message; or the policy's action is `discard`", "")
+	ReplyMayWait       = own(250, "2.1.5", "OK", "`RCPT` for a known recipient whose server is down, on a route with a `spool`", "")
 	ReplySpooled       = own(250, "2.0.0", "Spooled: the recipient's server is down, and gets it when it is back", "the route has a `spool`, and none of its servers can be reached. Most stores have the sealed message", "")
 	ReplyVRFY          = own(252, "2.0.0", "Send it and see", "`VRFY`: only the recipient's server knows the mailboxes", "") // RFC 5321 section 3.5.3
 	ReplyAuthenticated = own(235, "2.7.0", "Logged in", "`AUTH` at a relay listener", "")
