@@ -257,6 +257,7 @@ type Route struct {
 	Shadow     bool        `key:"shadow" default:"false" doc:"Shadow mode for this route."`
 	Soft       bool        `key:"soft" default:"false" doc:"Soft mode for this route."`
 	ClientCert Certificate `key:"client_cert" doc:"Our certificate, for servers that ask for one. It is read again when its files change."`
+	Spool      Spool       `key:"spool" doc:"Take mail for known recipients while all servers are down, and deliver it when one is back: see howto/spool.md. {} is enough. It needs the vault."`
 }
 
 type Server struct {

@@ -15,6 +15,7 @@
 //	scalar.go       notations: sizes, durations, addresses, keys
 //	check.go        settings that contradict each other; sockets.go: addresses used twice
 //	policy.go       the policy that the settings make; lists.go: lists of senders
+//	spool.go        a route's waiting mail
 //	presets.go      well-known DNS lists
 //	relay.go        outgoing mail: its keys and their checks
 //	reach.go        settings that apply to no recipient

@@ -47,6 +47,7 @@ func (p printer) key(out *strings.Builder, key string, v reflect.Value, path str
 // for a setting that can be left out.
 func (p printer) value(v reflect.Value, path string) string {
 	set, whole := p.isSet(path), v.Type() == reflect.TypeFor[Attachments]() // replaces those of other levels
+	whole = whole || v.Type() == reflect.TypeFor[Spool]()                   // is on even if it is empty
 	switch {
 	case !set && (!p.all || whole), v.Kind() == reflect.Pointer && v.IsNil():
 		return ""

@@ -59,6 +59,9 @@ func (l *File) hashWithout(leftOut func(path string) bool) string {
 
 // hasDefault reports whether a field of a section has the value that it would have if it were not set.
 func hasDefault(section reflect.Value, f field) bool {
+	if f.Type == reflect.TypeFor[Spool]() {
+		return false // an empty one differs from none
+	}
 	fresh := reflect.New(section.Type()).Elem()
 	setDefaults(fresh)
 	value, unset := section.FieldByIndex(f.Index), fresh.FieldByIndex(f.Index)

@@ -79,7 +79,7 @@ func (l *File) route(r *Route, path string) policy.Route {
 		ClientCert: l.clientCertificate(r, path+".client_cert"), Identity: identities[r.Identity],
 		Username: r.Auth.Username, Password: string(r.Auth.Password),
 		SourceAddress: r.Source, EHLOName: string(r.EHLOName), MaxMessage: int64(r.MaxMessage),
-		Shadow: r.Shadow, Soft: r.Soft, Contact: r.Contact,
+		Shadow: r.Shadow, Soft: r.Soft, Contact: r.Contact, Spool: l.spool(r, path),
 	}
 	for _, s := range r.Servers {
 		out.Servers = append(out.Servers, policy.Server{

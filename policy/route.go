@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"net/netip"
 	"strings"
+	"time"
 )
 
 // A Route says which servers take the mail of some recipient domains, and how to reach them.
@@ -47,6 +48,15 @@ type Route struct {
 	Soft    bool   // our 5xx is a 4xx for this mail
 	Shadow  bool   // no finding changes anything for this mail
 	Contact string // instead of Settings.Contact
+
+	Spool *Spool // nil: while the servers are down, mail stays with its senders
+}
+
+// A Spool says when mail is taken although the servers of its route are down, and what happens if it fails later.
+type Spool struct {
+	After  time.Duration // for which all servers must have been unreachable
+	Keep   time.Duration // for which a message waits
+	Bounce string        // the route for notices to senders; empty: none
 }
 
 // Largest returns the size limit for messages on the route, in octets: the smaller of the
