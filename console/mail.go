@@ -195,6 +195,8 @@ type story struct {
 	Outcome *tracking.Outcome `json:"-"`
 	Saved   *note             `json:"-"`
 	Report  *storyReport      `json:"-"` // nil: the visitor cannot report it
+
+	attempts []tracking.Outcome // to deliver it, if it was spooled
 }
 
 // A finding is one fact about a message that gave it points or decided its outcome.
@@ -232,7 +234,9 @@ func (c *Console) story(q *call) (any, error) {
 	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
 	s.Answer = c.answerFor(o, len(s.Remedies) > 0)
 	s.Report = c.offerReport(q.who, s)
-	return s, nil
+	var err error
+	s.attempts, err = c.findAttempts(q, o)
+	return s, err
 }
 
 // letThrough adds one of the remedies, and shows the story again.

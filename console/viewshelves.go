@@ -96,8 +96,10 @@ func storedPath(on *shelf, s *story, rcpt string) string {
 
 // StoredOf returns the links to a story's waiting message, or to its copies.
 func (v *view) StoredOf(s *story) (links []storedLink) {
-	if s.Verdict == spooled && v.HasVault() {
-		return []storedLink{{storedPath(waitingShelf, s, ""), "Show the waiting message"}}
+	if links = s.linkAttempts(); s.Verdict == spooled && v.HasVault() && !s.isDrained() {
+		return append(links, storedLink{storedPath(waitingShelf, s, ""), "Show the waiting message"})
+	} else if links != nil {
+		return links
 	}
 	for _, to := range s.To {
 		delivered := s.Ending == tracking.Delivered || s.Ending == tracking.Marked

@@ -56,6 +56,8 @@ func (s *story) Headline() string {
 	switch why := because(o); {
 	case o.Verdict == "diverted":
 		return "Delivered to another server"
+	case s.isDrained():
+		return "Delivered later: " + why
 	case o.Verdict == spooled:
 		return "Kept for later: " + why
 	case o.Verdict == "discarded":
@@ -70,6 +72,9 @@ func (s *story) Headline() string {
 
 // Then says what the outcome means for the recipients.
 func (s *story) Then() string {
+	if then := s.thenAfterWaiting(); then != "" {
+		return then
+	}
 	if s.Verdict == spooled {
 		return "It was stored here, to be delivered as soon as the mail server takes it."
 	}
