@@ -72,11 +72,11 @@ func TestReasonsAreRules(t *testing.T) {
 		t.Fatal(files, err)
 	}
 	found := 0
-	for _, file := range files {
+	for _, file := range append(files, "../../internal/spool/failure.go") {
 		if strings.HasSuffix(file, "_test.go") {
 			continue
 		}
-		for _, m := range regexp.MustCompile(`"(smtp\.[a-z_]+)"`).FindAllStringSubmatch(page(t, file), -1) {
+		for _, m := range regexp.MustCompile(`"((?:smtp|spool)\.[a-z_]+)"`).FindAllStringSubmatch(page(t, file), -1) {
 			if found++; formRules[m[1]] == "" && ruleTexts()[m[1]] == "" {
 				t.Errorf("%s of %s is not described", m[1], file)
 			}

@@ -144,6 +144,7 @@ func (p *program) runPeople(ctx context.Context) {
 	running.Go(func() { p.mail.Run(ctx) })
 	running.Go(func() { p.held.Run(ctx) })
 	running.Go(func() { p.shelving.run(ctx) })
+	running.Go(func() { p.shelving.runSpool(ctx) })
 	running.Wait()
 	p.console.Close()
 }

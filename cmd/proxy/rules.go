@@ -95,6 +95,9 @@ var formRules = map[string]string{
 	"smtp.split":                "The recipients need different replies, but there can be only one. The sender is told to try again, and then each group of recipients is handled separately.",
 	"smtp.syntax":               "An address or a parameter is malformed or not supported.",
 	"smtp.timeout":              "The sender stopped sending in the middle of the message (`timeouts.sender_data`).",
+	"spool.expired":             "The message has waited for its server for longer than `spool.keep`, and is held.",
+	"spool.refused":             "The message has waited for its server, was then refused, and is held.",
+	"spool.waited":              "The message has waited for its server. The detail is the id under which it came.",
 }
 
 // knownRules returns the rules of all groups.

@@ -34,6 +34,7 @@ var togetherRows = []struct {
 	{"known sender", (*together).knowSender},
 	{"forgery and allow by From", (*together).stopForgery},
 	{"learning", (*together).learnFromReports},
+	{"waiting mail", (*together).spoolMail},
 	{"lost 250", (*together).retryAfterLostReply},
 	{"outgoing mail again", (*together).retryOutgoing},
 	{"one digest", (*together).sendOneDigest},

@@ -9,6 +9,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/antivirus"
 	"sluice/internal/shelves"
+	"sluice/internal/spool"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/stream"
@@ -19,6 +20,7 @@ import (
 type shelving struct {
 	vault   *vault.Vault
 	courier *shelves.Courier
+	spool   *spool.Spool
 }
 
 // vaultSettings returns what a reload may change in the vault.
@@ -83,6 +85,7 @@ func (p *program) openVault(conf *loaded) error {
 		Engines: func() *filter.Chain { return p.state.Load().secondScan },
 		Sender:  conf.consoleSender,
 	}}
+	p.openSpool()
 	return nil
 }
 
@@ -91,7 +94,7 @@ func (s *shelving) entries() []filter.Entry {
 	if s == nil {
 		return nil
 	}
-	return []filter.Entry{shelves.Module{}.Entry()}
+	return []filter.Entry{shelves.Module{Also: s.maySpool}.Entry()}
 }
 
 // secondScan returns the chain that inspects mail when it leaves the vault, or nil. It shares the engines with the
@@ -115,7 +118,7 @@ func (s *shelving) join(setup *stream.Setup) *stream.Setup {
 		policy.InVault: func(p *stream.Parcel) stream.Destination { return shelves.Hold(s.vault, p) },
 	}
 	setup.Wrap = func(p *stream.Parcel, server stream.Destination) stream.Destination {
-		return shelves.Copy(s.vault, p, server)
+		return s.spool.Wrap(p, shelves.Copy(s.vault, p, server)) // spooled mail gets its copy when it is delivered
 	}
 	return setup
 }

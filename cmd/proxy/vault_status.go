@@ -17,7 +17,7 @@ func (s *shelving) problems(now time.Time) []console.Problem {
 	if s == nil {
 		return nil
 	}
-	return vaultProblems(s.vault.Status(), now)
+	return append(vaultProblems(s.vault.Status(), now), spoolProblems(s.spool.Status())...)
 }
 
 func vaultProblems(s vault.Status, now time.Time) (all []console.Problem) {
@@ -70,5 +70,6 @@ func vaultProblems(s vault.Status, now time.Time) (all []console.Problem) {
 func (s *shelving) writeGauges(w io.Writer) {
 	if s != nil {
 		s.vault.WriteGauges(w)
+		writeSpoolGauges(w, s.spool.Status())
 	}
 }

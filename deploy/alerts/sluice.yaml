@@ -76,6 +76,18 @@ groups:
         expr: max(sluice_vault_never_expiring) > 0
         labels: {severity: critical}
         annotations: {summary: "{{ $value }} messages that had a 250 could not be delivered, and no sender was told"}
+      - alert: SluiceSpooling
+        expr: max by (route) (sluice_spool_route_down) == 1
+        labels: {severity: warning}
+        annotations: {summary: "No server of the route {{ $labels.route }} answers, so its mail is spooled"}
+      - alert: SluiceMailWaitsLong
+        expr: max(sluice_spool_oldest_seconds) > 24 * 3600
+        labels: {severity: critical}
+        annotations: {summary: "Mail has been waiting for its server for {{ $value | humanizeDuration }}"}
+      - alert: SluiceMailStranded
+        expr: max(sluice_spool_stranded) > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $value }} messages wait for a domain that has no route, or has another tenant"}
       - alert: SluiceVaultCareOverdue
         expr: time() - max(sluice_vault_care_timestamp_seconds) > 48 * 3600
         labels: {severity: warning}

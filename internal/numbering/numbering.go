@@ -20,6 +20,8 @@ const (
 	PolicyRegister = 40 // internal/mtasts: a domain's MTA-STS policy
 
 	ToldRegister = 48 // quarantine: what earlier digests have listed
+
+	SpoolRegister = 64 // internal/spool: that mail waits, and since when a route is down
 )
 
 // Kinds of calls, for Call and Handle.

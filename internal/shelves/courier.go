@@ -102,6 +102,9 @@ var errNotDelivered = errors.New("not delivered")
 // sendOnce sends an entry under a claim. It gets a copy, like any delivered mail.
 func (c *Courier) sendOnce(ctx context.Context, e vault.Entry, m stream.Sending) (r wire.Reply, err error) {
 	m.Released, m.Note = e.Shelf == vault.Held, &e.Card
+	if e.Shelf == vault.Waiting {
+		m.Waited = e.Card.Tracking
+	}
 	ours := ""
 	if word := c.Policy().ReleaseWord(e.Card.Tenant); m.Released && word != "" {
 		ours = "X-Sluice-Released: " + word + "\r\n"
