@@ -3,11 +3,14 @@ package main
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"time"
 
 	"sluice/internal/sender"
 	"sluice/internal/shelves"
 	"sluice/internal/vault"
+	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/reports"
 	"sluice/stream/wire"
@@ -82,4 +85,51 @@ func (p *program) readStored(ctx context.Context, report *reports.Report, e vaul
 		report.ID, report.Domain = e.Card.Tracking, name
 	}
 	return err
+}
+
+// KeepsCopies reports whether a mailbox's mail gets copies, or that of any mailbox of another owner.
+func (s site) KeepsCopies(owner string) bool {
+	in := s.inForce()
+	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
+	if !isTenant {
+		return in.Scope(someMailboxOf(owner)).Copies()
+	}
+	setting := func(owner string) *bool {
+		if level, _ := in.Own(owner); level != nil {
+			return level.Copies
+		}
+		return nil
+	}
+	if top := setting(policy.Everybody); top != nil && *top && (name == "" || setting(owner) == nil) {
+		return true
+	}
+	for other := range in.Owners() {
+		if on := setting(other); on != nil && *on {
+			if name == "" || other == owner || !strings.HasPrefix(other, policy.TenantOwner) && in.TenantOf(policy.DomainOf(other)) == name {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Spools reports whether mail for any mailbox of an owner is taken while its server is down.
+func (s site) Spools(owner string) bool {
+	in := s.inForce()
+	spools := func(rt *policy.Route) bool { return rt != nil && rt.Spool != nil }
+	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
+	if !isTenant {
+		return spools(in.Route(policy.DomainOf(owner)))
+	}
+	tenant, _ := s.Tenant(name)
+	return slices.ContainsFunc(tenant.Domains, func(domain string) bool { return spools(in.Route(domain)) }) ||
+		slices.ContainsFunc(in.Routes(), func(rt *policy.Route) bool { return spools(rt) && (name == "" || rt.Tenant == name) })
+}
+
+// someMailboxOf returns the mailbox that an owner is, or one of a domain that has no settings of its own.
+func someMailboxOf(owner string) policy.Mailbox {
+	if m, err := policy.ParseMailbox(owner); err == nil {
+		return m
+	}
+	return policy.Mailbox{Domain: owner}
 }
