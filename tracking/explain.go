@@ -133,6 +133,8 @@ var explanations = []Explanation{
 	{rule: "connection.message_rate", Why: "its sender’s server sent too much at once", Told: "Your mail server sent too much at once.", Helps: []Help{wait}},
 	{rule: "connection.recipient_rate", Why: "its sender’s server sent too much at once", Told: "Your mail server sent too much at once.", Helps: []Help{wait}},
 	{rule: "connection.", Why: "it comes from a computer that is not a usual mail server", Told: "The server that sent it does not identify itself as mail servers do.", Helps: []Help{ownServer}},
+	{rule: "replies.backscatter", Why: "it returns a message that its recipient never sent", Told: "It returns a message that the recipient has not sent. Somebody else has used the address."},
+	{rule: "replies.", Why: "its recipient has written to its sender", Told: "The recipient has written to you before."},
 	{rule: "greylist.", Why: "its sender is new here, and has to send it once more",
 		Told: "It is the first message from your address. Mail from new senders is accepted when it comes a second time.", Helps: []Help{wait}, AboutSender: true},
 

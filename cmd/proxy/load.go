@@ -15,6 +15,7 @@ import (
 	"sluice/filter/sites"
 	"sluice/fingerprint"
 	"sluice/internal/learning"
+	"sluice/internal/replies"
 	"sluice/policy"
 	"sluice/reports"
 	"sluice/stream"
@@ -39,6 +40,7 @@ type loaded struct {
 	desk      *reports.Desk
 	relay     stream.Relay // set by buildRelay
 	learner   *learning.Learner
+	written   *replies.Book
 	delivered bool // messages were delivered before, and may have our own Received field
 }
 

@@ -77,7 +77,7 @@ func modules(l *loaded, engines *antivirus.Module, extra ...filter.Entry) []filt
 		if l.Reputation.Enabled {
 			all = append(all, l.reputation().Entry())
 		}
-		all = append(all, greylist.Module{Memory: l.memory, Exempt: l.Auth.Exempt}.Entry())
+		all = append(all, l.greylistEntries()...)
 	}
 	if engines != nil {
 		all = append(all, filter.Entry{Module: engines, Deadline: engines.Deadline(), OnFailure: engines.OnFailure()})

@@ -34,8 +34,8 @@ func (p *program) buildRelay(c *loaded, incoming []filter.Entry) (err error) {
 }
 
 // outgoingModules returns the modules for outgoing mail, in the order in which a message passes them.
-// None judges the connecting host, and none learns: what our own people send says nothing about the
-// senders of incoming mail.
+// None judges the connecting host, and only one learns, whom they write to: what our own people send says
+// nothing else about the senders of incoming mail.
 func (p *program) outgoingModules(c *loaded, incoming []filter.Entry) []filter.Entry {
 	all := []filter.Entry{
 		{Module: c.contentModule()},
@@ -44,6 +44,7 @@ func (p *program) outgoingModules(c *loaded, incoming []filter.Entry) []filter.E
 		{Module: headers.Module{Sites: c.known}}, // without our name, which forwarded mail has by right
 		{Module: links.Module{Sites: c.known}},
 		sender.Module{Alone: true}.Entry(),
+		c.written.Outgoing(),
 	}
 	if c.campaigns != nil {
 		all = append(all, onlyContent((&fuzzy.Module{Catalogue: c.campaigns.Catalogue, Sites: c.known}).Entry()))
@@ -82,6 +83,7 @@ type departureStep func(context.Context, *stream.Departure) error
 // departureSteps returns the steps in their order. One that replaces content must come before one that
 // signs it.
 func (p *program) departureSteps(c *loaded) (steps []departureStep) {
+	steps = c.stampSteps()
 	return steps
 }
 

@@ -21,6 +21,7 @@ import (
 	"sluice/filter/literal"
 	"sluice/filter/reputation"
 	"sluice/internal/protected"
+	"sluice/internal/replies"
 	"sluice/internal/sender"
 	"sluice/internal/shelves"
 	"sluice/policy"
@@ -66,6 +67,7 @@ var ruleGroups = []ruleGroup{
 	{"auth", true, "Which domains authenticate a message: SPF, DKIM, DMARC.", auth.Rules},
 	{"dnsbl", true, "DNS lists under `dns_lists`: `dnsbl.` and the name.", dnsbl.Rules},
 	{"reputation", true, "What senders did before (`reputation`).", reputation.Rules},
+	{"replies", true, "Answers to outgoing mail, and its bounces (`relay`).", replies.Rules},
 	{"greylist", true, "Mail of new senders, which is deferred until it comes again (`greylist`).", greylist.Rules},
 	{"antivirus", true, "The antivirus engines.", antivirus.Rules},
 	{"rspamd", false, "Engines of type `rspamd`.", antivirus.RspamdRules},

@@ -199,6 +199,7 @@ func newProgram(a *app, src config.Source, conf *loaded) (*program, error) {
 func (p *program) build(conf *loaded) (*state, error) {
 	conf.unpacking, conf.resolver, conf.log, conf.memory = p.unpacking, p.dns, p.log, p.pod
 	conf.campaigns, conf.desk, conf.learner = p.campaigns, p.desk, p.learner
+	conf.written = p.newBook(conf)
 	engines, err := conf.engines()
 	if err != nil {
 		return nil, err

@@ -15,10 +15,14 @@ const derivedMark = "derived from console.secret "
 // tableSecrets returns the secrets of what a pod remembers: cluster.secret, or else one for each
 // console.secret. It returns none if both are unset.
 func (c *loaded) tableSecrets() [][]byte {
-	secrets := c.clusterSettings().Secrets
-	if len(secrets) > 0 {
+	if secrets := c.clusterSettings().Secrets; len(secrets) > 0 {
 		return secrets
 	}
+	return c.derivedSecrets()
+}
+
+// derivedSecrets returns a secret for each console.secret.
+func (c *loaded) derivedSecrets() (secrets [][]byte) {
 	for _, one := range c.Console.Secret {
 		key := seal.New([]byte(one)).Hash("tables")
 		secrets = append(secrets, append([]byte(derivedMark), key[:]...))

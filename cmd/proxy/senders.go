@@ -11,7 +11,7 @@ func (l *loaded) knownSenders() *sender.Known {
 	if l.memory == nil {
 		return nil
 	}
-	return &sender.Known{Memory: l.memory, After: l.Learned.KnownAfter}
+	return &sender.Known{Memory: l.memory, After: l.Learned.KnownAfter, Relays: l.sendsMail()}
 }
 
 // isKnown reports whether a domain or an address is that of a known sender, whatever the tenant.

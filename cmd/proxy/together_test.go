@@ -37,6 +37,7 @@ var togetherRows = []struct {
 	{"waiting mail", (*together).spoolMail},
 	{"lost 250", (*together).retryAfterLostReply},
 	{"outgoing mail again", (*together).retryOutgoing},
+	{"answer and bounce", (*together).expectAnswer},
 	{"one digest", (*together).sendOneDigest},
 	{"MTA-STS policy", (*together).shareMTASTS},
 	{"pod that stops", (*together).replacePod},

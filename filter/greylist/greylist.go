@@ -54,6 +54,14 @@ type Module struct {
 	// Exempt are networks whose mail never waits: one's own, and servers that forward mail, as
 	// these always try again.
 	Exempt []netip.Prefix
+	// Recipients may expect a message, which then does not wait. Nil: nobody does.
+	Recipients Recipients
+}
+
+// Recipients knows whom recipients have written to.
+type Recipients interface {
+	// Expects reports for each of to whether the message is from a correspondent. It gets the arguments of Greylist.
+	Expects(e *filter.Envelope, to []filter.Waiting, ch *filter.Channel) []bool
 }
 
 var (
@@ -88,11 +96,15 @@ func (m Module) Greylist(ctx context.Context, s *filter.Session, e *filter.Envel
 	waits := make([]time.Duration, len(to)) // time until the mail is accepted
 	again := make([]bool, len(to))          // it was greylisted and came again
 	enough := time.Duration(-1)             // the longest delay of recipients whose mail need not wait
+	var expected []bool
+	if m.Recipients != nil {
+		expected = m.Recipients.Expects(e, to, ch)
+	}
 	for i, one := range to {
 		delay := one.Scope.GreylistDelay()
 		triplets := from.triplets(one.To)
 		early := one.Why == policy.GreylistAll && m.Memory.Remembers() < young
-		if !early && !slices.ContainsFunc(triplets, m.Memory.Known) {
+		if !early && (expected == nil || !expected[i]) && !slices.ContainsFunc(triplets, m.Memory.Known) {
 			age := m.firstSeen(ctx, triplets)
 			waits[i], again[i] = max(0, delay-age), age >= delay
 		}

@@ -16,14 +16,16 @@ type Memory interface {
 // spam is authenticated too, and some is delivered.
 //
 // People decide first: the latest release or report of the tenant, or of an operator. Without one,
-// a sender is known After his first clean message, unless mail of his was stopped. Each of these
-// facts is forgotten 36 days after it last happened.
+// a sender is known After his first clean message, or once the tenant has written to him, unless mail
+// of his was stopped. Each of these facts is forgotten 36 days after it last happened.
 //
 // It has no state of its own, and its methods hardly wait. They ignore an empty name. The nil Known
 // knows nobody.
 type Known struct {
 	Memory Memory // required
 	After  time.Duration
+	// Relays is set if tenants send mail through this installation. Otherwise WrittenTo is not looked up.
+	Relays bool
 }
 
 // Values of labels. If memory is short, the lower ones are evicted first. Of two that are set at
@@ -54,8 +56,13 @@ func (k *Known) Standing(tenant, name string) Standing {
 	if k == nil || name == "" {
 		return Stranger
 	}
-	const ofTenant, ofOperator, first, stop, pardon = 0, 1, 2, 3, 4
-	values, ages := k.Memory.Labels(opinionOf(tenant, name), opinionOf("", name), subjectOf("seen", name), subjectOf("stopped", name), subjectOf("pardoned", name))
+	const ofTenant, ofOperator, first, stop, pardon, written = 0, 1, 2, 3, 4, 5
+	subjects := [...][]byte{opinionOf(tenant, name), opinionOf("", name), subjectOf("seen", name), subjectOf("stopped", name), subjectOf("pardoned", name), nil}
+	asked := subjects[:written]
+	if k.Relays {
+		asked = append(asked, subjectOf(writtenBy(tenant), name))
+	}
+	values, ages := k.Memory.Labels(asked...)
 	if values[ofTenant] == doubted && values[pardon] != withdrawn && ages[pardon] <= ages[ofTenant] {
 		values[ofTenant] = withdrawn
 	}
@@ -69,7 +76,10 @@ func (k *Known) Standing(tenant, name string) Standing {
 	switch {
 	case opinion == doubted:
 		return Reported
-	case opinion == vouched, values[first] == seen && ages[first] >= k.After && values[stop] != stopped:
+	case opinion == vouched:
+		return Familiar
+	case values[stop] == stopped:
+	case values[first] == seen && ages[first] >= k.After, k.Relays && values[written] == seen:
 		return Familiar
 	}
 	return Stranger
@@ -80,6 +90,12 @@ func (k *Known) Seen(name string) { k.keep(name, "seen", seen) }
 
 // Stopped records that mail of a sender was tagged, held or refused.
 func (k *Known) Stopped(name string) { k.keep(name, "stopped", stopped) }
+
+// WrittenTo records that a person of a tenant has written to a sender. Unlike Vouch it outweighs neither a report
+// nor stopped mail: people answer spam too, and the accounts of partners get stolen.
+func (k *Known) WrittenTo(tenant, name string) { k.keep(name, writtenBy(tenant), seen) }
+
+func writtenBy(tenant string) string { return "written\x00" + strings.ToLower(tenant) }
 
 // Vouch records a release or a report of ham. The tenant "" is an operator, who speaks for all.
 func (k *Known) Vouch(tenant, name string) { k.set(tenant, name, vouched) }

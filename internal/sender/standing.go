@@ -104,11 +104,11 @@ func bySettings(o *filter.Outcome) bool {
 const leastBad = 6
 
 // ownScore returns the score of a message without the points for its sender's reputation, and those
-// that were learned while running: either would confirm itself.
+// that were learned while running: either would confirm itself. Points for a correspondent are for one mailbox only.
 func ownScore(o *filter.Outcome) float64 {
 	score := o.Score
 	for _, f := range o.Findings {
-		if f.Module == "reputation" || f.Mild {
+		if f.Module == "reputation" || f.Module == "replies" || f.Mild {
 			score -= f.Score
 		}
 	}
