@@ -6,7 +6,9 @@
 //	the caller looks up Signature.KeyName while the body arrives
 //	Close --> the body's hashes are known --> Signature.Verify (key.go, result.go)
 //
-// It does not access the network and starts no goroutines.
+// Sign (sign.go) makes signatures with the same canonical forms, for a message that is held whole.
+//
+// The package does not access the network and starts no goroutines.
 package dkim
 
 import (
