@@ -24,7 +24,7 @@ type checkConfigCommand struct {
 	File    string `arg:"" help:"Configuration file; - is standard input."`
 	Strict  bool   `help:"Exit with 2 if there are warnings."`
 	JSON    bool   `help:"Print a JSON object a problem."`
-	Connect bool   `help:"If it is good, try every server of every route, every engine, every DNS list, every store and Redis, and print what was found, a line each."`
+	Connect bool   `help:"If it is good, try every server of every route, every engine, every DNS list, every store, Redis and the DNS records of outgoing mail, and print what was found, a line each."`
 	configFlags
 }
 
@@ -99,6 +99,9 @@ func (c *checkConfigCommand) connect(a *app, l *loaded) error {
 	}
 	for _, w := range l.checkExchangers(a.ctx, resolver) {
 		show(w, w.Works)
+	}
+	for _, r := range l.checkSenderRecords(a.ctx, resolver) {
+		show(r, r.Works)
 	}
 	for i := range l.Stores {
 		s, err := openStore(&l.Stores[i])

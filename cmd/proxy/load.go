@@ -16,6 +16,7 @@ import (
 	"sluice/fingerprint"
 	"sluice/internal/learning"
 	"sluice/internal/replies"
+	"sluice/internal/signing"
 	"sluice/policy"
 	"sluice/reports"
 	"sluice/stream"
@@ -29,6 +30,7 @@ type loaded struct {
 	providers *reputation.Providers // of IP addresses; nil: not known
 	model     *learned.Model        // nil: there is none
 	known     *sites.List           // brands and hosting services; nil: only the built-in ones
+	keyring   *signing.Keyring      // of relay.dkim
 
 	// What the program adds for the modules. Each can be nil.
 	unpacking *unpack.Memory // shared by all messages
@@ -76,6 +78,7 @@ func (l *loaded) check() {
 	l.checkFingerprint()
 	l.checkStores()
 	l.checkVault()
+	l.checkSigning()
 	l.checkLearned()
 	l.checkLearning()
 	if len(l.Sites) > 0 {

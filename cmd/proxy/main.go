@@ -13,6 +13,7 @@
 //	learning.go     connects what learns while running
 //	layers.go       which defences are off, for the status page
 //	history.go      the keys with which the history of messages hashes addresses
+//	signing.go      the keys that sign outgoing mail; dkim.go: their commands, and the check of DNS records
 //	scan.go         "proxy scan"; demo.go: "proxy demo"
 package main
 
@@ -59,6 +60,7 @@ type commands struct {
 		Key   feedKeyCommand   `cmd:"" help:"Make a key pair for a feed."`
 		Build feedBuildCommand `cmd:"" help:"Make a feed of messages in files."`
 	} `cmd:"" help:"Tell others which spam there is, by fingerprints."`
+	DKIM   dkimCommands  `cmd:"" name:"dkim" help:"Make keys that sign outgoing mail, and their DNS records."`
 	Reload reloadCommand `cmd:"" help:"Make the running process read its configuration again."`
 	List   struct {
 		Add    listAddCommand    `cmd:"" help:"Block or allow a sender for a while, on all pods."`

@@ -135,6 +135,8 @@ var metricDocs = []metricDoc{
 	{"sluice_detours_remembered_total", "counter", "", "The earlier name of sluice_notes_total for kind detour and result stored."},
 	{"sluice_detours_taken_total", "counter", "", "Messages sent to the server that an earlier attempt chose."},
 	{"sluice_discarded_total", "counter", "", "Messages answered with 250 and not delivered, as a rule's discard demands."},
+	{"sluice_dkim_keys_unconfirmed", "gauge", "", "DKIM keys that sign although the DNS does not confirm them. Their signatures probably fail."},
+	{"sluice_dkim_messages_total", "counter", "result", "Attempts to send an outgoing message, if relay.dkim has keys: signed, no_key (none is for From's domain), author (From is not the tenant's)."},
 	{"sluice_dns_questions_total", "counter", "result", "Questions to name servers: answered, refused (SERVFAIL and the like), timeout."},
 	{"sluice_dns_server_failures_total", "counter", "server", "Questions that a name server did not answer, or answered with an error. Broken zones of senders cause some."},
 	{"sluice_dns_server_up", "gauge", "server", "0 while a name server is down: it fails for the root zone too, or has failed 20 times in a row."},

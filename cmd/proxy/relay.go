@@ -84,6 +84,9 @@ type departureStep func(context.Context, *stream.Departure) error
 // signs it.
 func (p *program) departureSteps(c *loaded) (steps []departureStep) {
 	steps = c.stampSteps()
+	if len(c.Relay.DKIM) > 0 {
+		steps = append(steps, c.signCopies)
+	}
 	return steps
 }
 

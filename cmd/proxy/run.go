@@ -242,6 +242,7 @@ func (p *program) use(next *state) {
 	_ = p.campaigns.follow(context.Background(), next.conf) // the log has the error
 	p.shelving.follow(next.conf)
 	p.learner.Set(next.conf.learningSettings())
+	p.followKeys(next.conf)
 	limitMemory(next.conf)
 	p.warnDescriptors(next.conf.Limits.Sessions)
 	var before, outgoing *filter.Chain

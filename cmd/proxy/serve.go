@@ -51,6 +51,8 @@ func (p *program) serve(ctx context.Context) error {
 	})
 	running.Go(func() { every(background, certificateInterval, p.refreshCertificates) })
 	running.Go(func() { p.dns.Watch(background, p.log) })
+	keyring := p.state.Load().conf.keyring // the first one, which leads to all others
+	running.Go(func() { keyring.Watch(background, p.log) })
 	running.Go(func() { collectIdle(background) })
 	running.Go(func() { p.campaigns.run(background, p.log) })
 	go watchdog(background, p.alive)

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"sluice/internal/signing"
+	"sluice/policy"
+)
+
+// dkimCommands are the commands below "proxy dkim".
+type dkimCommands struct {
+	Key     dkimKeyCommand     `cmd:"" help:"Print a new private key for relay.dkim."`
+	Records dkimRecordsCommand `cmd:"" help:"Print the DNS record of each key in relay.dkim, as lines of a zone file."`
+}
+
+type dkimKeyCommand struct {
+	Ed25519 bool `name:"ed25519" help:"Make an Ed25519 key instead of RSA with 2048 bits."`
+}
+
+func (c *dkimKeyCommand) Run(a *app) error {
+	algorithm := signing.RSA
+	if c.Ed25519 {
+		algorithm = signing.Ed25519
+	}
+	key, err := signing.MakeKey(algorithm)
+	if err != nil {
+		return err
+	}
+	return a.print(string(key))
+}
+
+type dkimRecordsCommand struct {
+	Config string `required:"" help:"Configuration file." placeholder:"FILE"`
+	configFlags
+}
+
+func (c *dkimRecordsCommand) Run(a *app) error {
+	l, found := load(c.source(a, c.Config))
+	if errs, _ := found.Split(); len(errs) > 0 {
+		return errs
+	}
+	if len(l.keyring.Keys()) == 0 {
+		return errors.New("relay.dkim has no keys")
+	}
+	var zone strings.Builder
+	for _, k := range l.keyring.Keys() {
+		zone.WriteString(k.ZoneLine() + "\n")
+	}
+	return a.print(zone.String())
+}
+
+// checkSenderRecords says whether the DNS has what receivers expect of outgoing mail.
+func (l *loaded) checkSenderRecords(ctx context.Context, resolver signing.Resolver) []signing.Report {
+	var domains []string
+	for _, r := range l.Routes {
+		domains = append(domains, r.Domains...)
+	}
+	for _, t := range l.Tenants {
+		domains = append(domains, t.Domains...)
+	}
+	for _, k := range l.keyring.Keys() {
+		domains = append(domains, k.Domain)
+	}
+	var senders []signing.Sender
+	seen := map[string]bool{}
+	for _, text := range domains {
+		domain, err := policy.NormalDomain(text)
+		if err != nil || seen[domain] || domain[0] == '[' { // a pattern has no records
+			continue
+		}
+		seen[domain] = true
+		tenant, ours := l.Policy.HolderOf(domain)
+		if ours && slices.ContainsFunc(l.Policy.RelayClients(), func(c *policy.RelayClient) bool { return c.Tenant == tenant }) {
+			senders = append(senders, signing.Sender{Domain: domain, Sources: l.findSources(tenant)})
+		}
+	}
+	return l.keyring.CheckRecords(ctx, resolver, senders)
+}
+
+// findSources returns how the MX hosts of others see a tenant's mail arrive.
+func (l *loaded) findSources(tenant string) (all []signing.Source) {
+	routes := l.Policy.RelayRoutes()
+	for _, r := range routes {
+		replaced := func(pattern string) bool {
+			return r.Tenant != tenant && slices.ContainsFunc(routes, func(own *policy.Route) bool {
+				return own.Tenant == tenant && slices.Contains(own.Domains, pattern)
+			})
+		}
+		used := slices.ContainsFunc(r.Domains, func(pattern string) bool { return !replaced(pattern) })
+		source := signing.Source{Name: cmp.Or(r.EHLOName, string(l.Hostname)), Address: r.SourceAddress}
+		if r.MX && used && (r.Tenant == tenant || r.Tenant == "") && !slices.Contains(all, source) {
+			all = append(all, source)
+		}
+	}
+	return all
+}
