@@ -45,7 +45,7 @@ func (s *scanner) Field(p *filter.Part, f mime.Field) {
 
 func (x *excerpt) addField(f mime.Field) {
 	for i, name := range fields {
-		if len(f.Name) < len(name) || !bytes.EqualFold(f.Name[:len(name)], []byte(name)) ||
+		if len(f.Name) < len(name) || f.Name[0]|0x20 != name[0] || !bytes.EqualFold(f.Name[:len(name)], []byte(name)) ||
 			i != list && (len(f.Name) > len(name) || len(x.fields[i]) > 0) || len(x.fields[i]) > 3*fieldSize {
 			continue
 		}

@@ -22,9 +22,12 @@ const (
 	// mostEmphasis limits how much more an example of the rarer label moves the weights: 4 times.
 	// Beyond it the other label's examples move them less, as larger steps overshoot.
 	mostEmphasis = 4
+	// leastSteps is about the least number of steps at each rate: 300. Few examples are repeated, or no
+	// sum would get as far as leastEdge.
+	leastSteps = 300
 )
 
-// rates has the learning rate of each pass.
+// rates has the learning rate of each pass over the examples.
 var rates = [...]float64{2, 1, 0.5}
 
 // A model is the result of a fit. It never changes.
@@ -104,8 +107,10 @@ func (w *weights) train(ctx context.Context, all []*example) {
 		count[btoi(x.Spam)]++
 	}
 	each := min(float64(len(all))/2, mostEmphasis*min(count[0], count[1])) // weight of each label
+	steps := len(all) * max(1, leastSteps/max(len(all), leastExamples))
 	for _, rate := range rates {
-		for i, x := range all {
+		for i := range steps {
+			x := all[i%len(all)]
 			if yieldNowAndThen(i); ctx.Err() != nil {
 				return
 			}

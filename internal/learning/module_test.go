@@ -40,7 +40,7 @@ func TestFindings(t *testing.T) {
 	}
 	count := map[float64]int{}
 	for i := range 20 {
-		count[p.send(mail{domain: fmt.Sprintf("other%d.test", i), text: goodText(100 + i)})]++
+		count[p.send(mail{domain: fmt.Sprintf("firm%d.test", 20+i), text: goodText(100 + i)})]++
 	}
 	if count[-2] == 0 || count[-2]+count[0] != 20 {
 		t.Errorf("points of good mail: %v", count)

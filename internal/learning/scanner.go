@@ -78,10 +78,18 @@ func (s *scanner) takeExcerpt(text []byte) {
 
 // addedOnTheWay has the beginnings of the names of fields that servers, filters and mail programs
 // add. A reported message has them, and would differ by them from mail that arrives.
-var addedOnTheWay = strings.Fields(`received return-path delivered-to delivery-date envelope-to authentication-results arc- dkim-
+var addedOnTheWay = groupByThird(`received return-path delivered-to delivery-date envelope-to authentication-results arc- dkim-
 	status content-length lines x-original-to x-envelope- x-delivered x-received x-sluice x-spam x-rspam x-virus x-amavis x-scanned
 	x-sieve x-uid x-imap x-status x-keywords x-mozilla x-account-key x-evolution x-gmail x-gm- x-google x-ms-exchange x-ms-office365
 	x-microsoft x-forefront x-eop x-pm- x-sid- x-sender-ip x-barracuda x-proofpoint x-mimecast x-ironport x-sophos x-bogosity x-dspam`)
+
+// groupByThird returns words by their third octet, as many begin with "x-".
+func groupByThird(words string) (table [128][]string) {
+	for word := range strings.FieldsSeq(words) {
+		table[word[2]] = append(table[word[2]], word)
+	}
+	return table
+}
 
 func isAddedOnTheWay(name []byte) bool {
 	var space [24]byte
@@ -89,8 +97,8 @@ func isAddedOnTheWay(name []byte) bool {
 	for i := range lower {
 		lower[i] |= 0x20 // "-" and digits have that bit
 	}
-	for _, prefix := range addedOnTheWay {
-		if len(lower) >= len(prefix) && lower[2] == prefix[2] && string(lower[:len(prefix)]) == prefix {
+	for _, prefix := range addedOnTheWay[space[2]%128] {
+		if len(lower) >= len(prefix) && string(lower[:len(prefix)]) == prefix {
 			return true
 		}
 	}
