@@ -132,6 +132,7 @@ func (p *program) writeGauges(w io.Writer) {
 	metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_build_info{version=%q}", build().Version), 1)
 	p.writeNameServers(w)
 	s.conf.writeSigningGauges(w)
+	s.conf.ciphers.writeGauges(w)
 	p.pod.writeGauges(w)
 	p.campaigns.writeGauges(w)
 	p.writeLearnedGauges(w)

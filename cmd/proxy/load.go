@@ -31,6 +31,7 @@ type loaded struct {
 	model     *learned.Model        // nil: there is none
 	known     *sites.List           // brands and hosting services; nil: only the built-in ones
 	keyring   *signing.Keyring      // of relay.dkim
+	ciphers   *ciphers
 
 	// What the program adds for the modules. Each can be nil.
 	unpacking *unpack.Memory // shared by all messages
@@ -79,6 +80,7 @@ func (l *loaded) check() {
 	l.checkStores()
 	l.checkVault()
 	l.checkSigning()
+	l.checkEncryption()
 	l.checkLearned()
 	l.checkLearning()
 	if len(l.Sites) > 0 {

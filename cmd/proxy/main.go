@@ -14,6 +14,7 @@
 //	layers.go       which defences are off, for the status page
 //	history.go      the keys with which the history of messages hashes addresses
 //	signing.go      the keys that sign outgoing mail; dkim.go: their commands, and the check of DNS records
+//	encryption.go   the keys that encrypt outgoing mail and open incoming mail
 //	scan.go         "proxy scan"; demo.go: "proxy demo"
 package main
 

@@ -144,6 +144,8 @@ var metricDocs = []metricDoc{
 	{"sluice_dnsbl_off", "gauge", "list", "1 while a DNS list does not work and is not asked."},
 	{"sluice_dnsbl_queries_total", "counter", "list, result", "What DNS lists said of senders and messages: listed, clean, error, timeout, blocked (it refuses our questions)."},
 	{"sluice_duplicate_suppressed_total", "counter", "", "Repeated messages answered with the reply of their first delivery (RFC 1047)."},
+	{"sluice_encryption_copies_total", "counter", "result", "Copies of outgoing mail for recipients with a key: openpgp, smime, already (it came encrypted), deferred (the key cannot be used, or memory is short)."},
+	{"sluice_encryption_keys", "gauge", "state", "Keys of relay.encrypt that end within 30 days (expiring), or whose mail is deferred now (unusable)."},
 	{"sluice_engine_errors_total", "counter", "engine, kind", "Modules, antivirus engines and user rules (user) that could not do their work on a message."},
 	{"sluice_feed_age_seconds", "gauge", "feed", "Age of a feed's edition in force; +Inf if there is none. A feed that others keep up to date is seldom older than 5 s: above 120, look for its problem in the log."},
 	{"sluice_fingerprint_campaigns", "gauge", "state", "Campaigns that are known, by what follows for their mail: none, score, disputed (score only, as somebody wants it), refuse."},

@@ -48,6 +48,7 @@ func modules(l *loaded, engines *antivirus.Module, extra ...filter.Entry) []filt
 		l.senderEntry(),
 		protected.New().Entry(),
 	}
+	all = append(all, l.decryptEntries()...)
 	// These read the text that links has found.
 	if l.learner != nil && l.learnsOnline() {
 		all = append(all, l.learningEntry()) // it has a message's example before reports labels it

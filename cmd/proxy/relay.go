@@ -12,6 +12,7 @@ import (
 	"sluice/filter/learned"
 	"sluice/filter/links"
 	"sluice/filter/literal"
+	"sluice/internal/encryption"
 	"sluice/internal/sender"
 	"sluice/policy"
 	"sluice/stream"
@@ -22,11 +23,15 @@ import (
 var outgoingRules = []filter.Rule{
 	{Name: policy.RuleOutgoingSender, Force: policy.Reject, Text: "The reverse-path is neither null nor in a domain of the client's tenant. Tenants that forward mail turn this rule off. Another tenant's domain is refused in any case."},
 	{Name: policy.RuleOutgoingAuthor, Text: "From is not exactly one address of the client's tenant, so the message is not signed."},
+	{Name: encryption.RuleKey, Force: policy.Defer, Text: "The recipient's key in `relay.encrypt` has expired or is revoked. No setting of this rule lets the mail leave in clear."},
 }
 
 // buildRelay sets c.relay, which setup passes to package stream. incoming are the modules of incoming mail.
 func (p *program) buildRelay(c *loaded, incoming []filter.Entry) (err error) {
 	c.relay = stream.Relay{Prepare: inTurn(p.departureSteps(c))}
+	if len(c.Relay.Encrypt) > 0 {
+		c.relay.CopyFor = c.ciphers.directory.FindName
+	}
 	if c.Relays() {
 		c.relay.Chain, err = filter.New(p.outgoingModules(c, incoming)...)
 	}
@@ -83,7 +88,10 @@ type departureStep func(context.Context, *stream.Departure) error
 // departureSteps returns the steps in their order. One that replaces content must come before one that
 // signs it.
 func (p *program) departureSteps(c *loaded) (steps []departureStep) {
-	steps = c.stampSteps()
+	if len(c.Relay.Encrypt) > 0 {
+		steps = append(steps, c.ciphers.directory.EncryptCopies)
+	}
+	steps = append(steps, c.stampSteps()...)
 	if len(c.Relay.DKIM) > 0 {
 		steps = append(steps, c.signCopies)
 	}

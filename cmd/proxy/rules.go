@@ -20,6 +20,7 @@ import (
 	"sluice/filter/links"
 	"sluice/filter/literal"
 	"sluice/filter/reputation"
+	"sluice/internal/encryption"
 	"sluice/internal/protected"
 	"sluice/internal/replies"
 	"sluice/internal/sender"
@@ -60,6 +61,7 @@ var ruleGroups = []ruleGroup{
 	{"links", true, "Links in the message.", links.Rules},
 	{"protected", true, "Mail that poses as the recipient's own people (`protected_names`).", protected.Rules},
 	{"sender", true, "Who sent a message, as its header shows.", sender.Rules},
+	{"decrypt", true, "Incoming PGP/MIME mail, opened for scanning (`relay.decrypt`).", encryption.Rules},
 	{"learned", true, "Points learned from your own good mail and spam (`learned`).", learned.Rules},
 	{"fuzzy", true, "Mail of known campaigns, changed or not (`fingerprint`).", fuzzy.Rules},
 	{"reports", true, "What is learned from reports, traps and refusals (`reports`).", reports.Rules},

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
@@ -23,11 +22,8 @@ func (l *loaded) checkSigning() {
 	paths := map[*signing.Key]string{}
 	for i, c := range l.Relay.DKIM {
 		path := fmt.Sprintf("relay.dkim[%d]", i)
-		file, err := os.ReadFile(c.Key)
-		if err != nil {
-			if !l.Faulty(path + ".key") {
-				l.Errorf(path+".key", "%v", err)
-			}
+		file, ok := l.readKeyFile(path+".key", c.Key)
+		if !ok {
 			continue
 		}
 		k, err := signing.ParseKey(c.Domain, c.Selector, file)
