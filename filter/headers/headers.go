@@ -43,7 +43,7 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 	s := scanners.Get().(*scanner)
 	s.envelope, s.traits = e, traits.Of(ch, m.Authenticates)
 	s.channel, s.hostname, s.now, s.message.sites = ch, m.Hostname, m.Now, m.Sites
-	if session.Provenance.IsHandedOver() { // the Received field on top is really ours
+	if session != nil && session.Provenance.IsHandedOver() { // the Received field on top is really ours
 		s.hostname = ""
 	}
 	if m.Sites == nil {
