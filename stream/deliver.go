@@ -384,6 +384,9 @@ func (tx *transaction) combineReplies() {
 	first := outcomes[0]
 	tx.ended.stage = "end"
 	if !slices.ContainsFunc(outcomes, func(o outcome) bool { return o.reply.Class() != first.reply.Class() }) {
+		if tx.message.whole && first.reply.Class() == 5 {
+			first.reply = tx.joinRefusals()
+		}
 		switch {
 		case first.reply.Class() == 2:
 			tx.confirm()

@@ -39,7 +39,8 @@
 //	next attempt retry.go knows which recipients have the message already. memory.go shares
 //	             such notes with all pods, notes.go defines their text, and exact.go has those
 //	             that older pods read
-//	outgoing     relay.go finds out who a relay client is, login.go has its AUTH. whole.go holds its
+//	outgoing     relay.go finds out who a relay client is, login.go has its AUTH, relayfield.go removes its
+//	             secret field, relayrefusals.go quotes several servers in one reply. whole.go holds its
 //	             message, departure.go lets others sign or encrypt it, and outgoing.go delivers it
 //	             to all domains; handover.go to our own, in a session with ourselves
 //	balancers    balancer.go finds those that hide the clients' addresses

@@ -29,6 +29,7 @@ type outgoing struct {
 	awaited []*policy.RelayClient // of whom one has yet to show its field (relay.go)
 	early   []byte                // the content so far
 	header  headerEnd             // in early
+	secrets secretFilter
 
 	room       budget // of its window: what is reserved for it (whole.go)
 	overflowed bool   // the modules know that it is large

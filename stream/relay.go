@@ -87,7 +87,7 @@ func (s *session) findCandidates() (found []*policy.RelayClient) {
 // findClient decides at MAIL whose message this is. The reverse-path chooses among the candidates.
 func (tx *transaction) findClient() {
 	s, o := tx.session, new(outgoing)
-	tx.out = o
+	tx.out, o.secrets = o, newSecretFilter(tx.setup.Policy.RelayClients())
 	s.become(policy.Provenance{Direction: policy.Outgoing})
 	found := s.findCandidates()
 	if len(found) == 0 {
@@ -151,7 +151,7 @@ func (s *session) become(p policy.Provenance) {
 func (tx *transaction) awaitsField() bool { return tx.out != nil && tx.out.awaited != nil }
 
 // takeUnproven collects content until the header is complete, or until the message ends (final). Then
-// it checks the field, and returns all content without it. Otherwise it returns nothing.
+// it checks the field, and returns all content. Otherwise it returns nothing.
 func (tx *transaction) takeUnproven(p []byte, final bool) []byte {
 	o := tx.out
 	o.header.scan(p)
@@ -163,9 +163,9 @@ func (tx *transaction) takeUnproven(p []byte, final bool) []byte {
 	o.early = nil
 	if size := o.header.size; size <= maxHeader {
 		for _, c := range o.awaited {
-			if from, to, ok := findField(content[:size], c); ok {
+			if hasField(content[:size], c) {
 				tx.prove(c)
-				return slices.Delete(content, from, to)
+				return content
 			}
 		}
 	}
@@ -173,20 +173,15 @@ func (tx *transaction) takeUnproven(p []byte, final bool) []byte {
 	return nil
 }
 
-// findField returns the place of c's field in a header block. ok is false unless there is exactly
-// one of its name, with its value.
-func findField(block []byte, c *policy.RelayClient) (from, to int, ok bool) {
-	for at, field := range fields(block) {
-		name, value := splitField(field)
-		if !bytes.EqualFold(name, []byte(c.FieldName)) {
-			continue
+// hasField reports whether a header block has exactly one field with the name of c's, and that with its value.
+func hasField(block []byte, c *policy.RelayClient) bool {
+	n, right := 0, false
+	for _, field := range fields(block) {
+		if name, value := splitField(field); bytes.EqualFold(name, []byte(c.FieldName)) {
+			n, right = n+1, policy.SameSecret(string(bytes.TrimSpace(value)), c.FieldValue)
 		}
-		if to > 0 {
-			return 0, 0, false
-		}
-		from, to, ok = at, at+len(field), policy.SameSecret(string(bytes.TrimSpace(value)), c.FieldValue)
 	}
-	return from, to, ok
+	return n == 1 && right
 }
 
 // prove goes on as a transaction of c, whose field has come. Modules check the recipients again, and
@@ -209,15 +204,27 @@ func (tx *transaction) prove(c *policy.RelayClient) {
 		tx.to[i].found = found
 	}
 	tx.run.Open(m.checked)
-	if !stale {
+	if stale {
+		tx.askAgain()
+	}
+}
+
+// askAgain asks the servers about all recipients in the client's true name. The client was told that they
+// are accepted, so a refusal now becomes that recipient's outcome, like a reply to the end of data.
+func (tx *transaction) askAgain() {
+	rcpts := make([]wire.Rcpt, len(tx.to))
+	for i := range tx.to {
+		rcpts[i] = tx.to[i].Rcpt
+	}
+	replies, err := tx.offerTo(tx.session.server.ctx, tx.dest, rcpts, true)
+	if err != nil {
+		tx.refuse(wire.ReplyUnconfirmed, DeferredByServer, "data", "")
 		return
 	}
-	all := group{dest: tx.dest}
-	for i := range tx.to {
-		all.to = append(all.to, i)
-	}
-	if err := tx.openFor(s.server.ctx, &all); err != nil {
-		tx.refuse(wire.ReplyFor(err), DeferredByServer, "data", "")
+	for i, r := range replies {
+		if r.Class() != 2 {
+			tx.message.outcomes[i] = tx.outcomeOf(&group{route: tx.route, dest: tx.dest}, r)
+		}
 	}
 }
 

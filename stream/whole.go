@@ -81,7 +81,7 @@ func (tx *transaction) takeWhole(pieces [][]byte) {
 		if tx.awaitsField() && m.state == holding {
 			p = tx.takeUnproven(p, false)
 		}
-		tx.holdWhole(p)
+		tx.holdWhole(tx.out.secrets.pass(p))
 	}
 }
 
@@ -113,7 +113,10 @@ func (tx *transaction) holdWhole(p []byte) {
 func (tx *transaction) endWhole() {
 	m := tx.message
 	if tx.awaitsField() && m.state == holding {
-		tx.holdWhole(tx.takeUnproven(nil, true))
+		tx.holdWhole(tx.out.secrets.pass(tx.takeUnproven(nil, true)))
+	}
+	if rest := tx.out.secrets.flush(); len(rest) > 0 {
+		tx.holdWhole(rest)
 	}
 	if n := len(m.window.held); n > 0 && m.state == holding {
 		if last := m.window.held[n-1]; last[len(last)-1] != '\n' {
