@@ -18,6 +18,9 @@ type EximOptions struct {
 	// Relay makes it a client with a queue: all mail goes to this host:port, except
 	// that for x.test, which is stored. It retries deferred mail after two seconds.
 	Relay string
+	// Routers, Transports and Authenticators begin these sections of its configuration.
+	// They may use the list local_domains, which has x.test.
+	Routers, Transports, Authenticators string
 }
 
 // An Exim is a real Exim that belongs to one test: configuration, queue and mailbox
@@ -47,6 +50,7 @@ rfc1413_query_timeout = 0s
 tls_advertise_hosts =
 keep_environment =
 deliver_drop_privilege = true
+domainlist local_domains = x.test
 acl_smtp_mail = mail
 acl_smtp_rcpt = recipient
 
@@ -63,6 +67,7 @@ kept:
   transport = mailbox
 
 begin transports
+%[8]s
 relay:
   driver = smtp
   port = %[6]s
@@ -74,6 +79,9 @@ mailbox:
 
 begin retry
 * * F,1h,2s
+
+begin authenticators
+%[9]s
 `
 
 // relayRouter sends all mail except that for x.test to a host.
@@ -109,7 +117,7 @@ func StartExim(t testing.TB, o EximOptions) *Exim {
 	}
 	config := filepath.Join(dir, "config")
 	text := fmt.Sprintf(eximConfig, port(e.Addr), dir,
-		cmp.Or(o.Mail, "accept"), cmp.Or(o.Recipient, "accept"), router, relayPort, program)
+		cmp.Or(o.Mail, "accept"), cmp.Or(o.Recipient, "accept"), o.Routers+router, relayPort, program, o.Transports, o.Authenticators)
 	if err := os.WriteFile(config, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -31,6 +31,8 @@ type PostfixOptions struct {
 	ForbidBareNewline bool
 	// Settings are further settings of main.cf, which override ours.
 	Settings map[string]string
+	// Prepare, if set, may change the folder of its configuration before it starts.
+	Prepare func(folder string)
 }
 
 // A Postfix is a real Postfix that belongs to one test: configuration, queue and
@@ -61,6 +63,14 @@ func StartPostfix(t testing.TB, o PostfixOptions) *Postfix {
 	p.settings = settings(dir, o)
 	p.write("main.cf", mainCF(p.settings))
 	p.write("master.cf", "127.0.0.1:"+port(p.Addr)+masterCF)
+	if o.Prepare != nil {
+		o.Prepare(p.config)
+		changed, err := os.ReadFile(filepath.Join(p.config, "main.cf"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.write("main.cf", string(changed)) // for its time
+	}
 
 	master := exec.Command(filepath.Join(daemonFolder(t), "master"), "-c", p.config, "-d")
 	run(t, p.Addr, master)
