@@ -137,6 +137,9 @@ func (b *builder) checkClient(path string, c *RelayClient) {
 	if c.FieldName != "" && strings.ContainsFunc(c.FieldName, func(r rune) bool { return r <= ' ' || r > '~' || r == ':' }) {
 		b.fail(path+".field.name", "not the name of a header field")
 	}
+	if name := strings.ToLower(c.FieldName); slices.Contains(ordinaryFields, name) || strings.HasPrefix(name, "content-") {
+		b.fail(path+".field.name", "this field would be removed from all outgoing mail; take a name of its own, such as X-Relay-Key")
+	}
 	if (c.FieldName == "") != (c.FieldValue == "") {
 		b.fail(path+".field", "name and value belong together")
 	}
@@ -210,3 +213,6 @@ func (b *builder) addRelayRoute(path string, rt *Route) {
 	b.checkSession(path, rt)
 	r.routes = append(r.routes, rt)
 }
+
+// ordinaryFields are header fields that mail needs, so none of them can be a client's proof.
+var ordinaryFields = strings.Fields("from sender reply-to to cc subject date message-id in-reply-to references received mime-version dkim-signature")
