@@ -52,7 +52,7 @@ type Resolver interface {
 type Cache struct {
 	// Roots verify policy hosts. Nil: the system's. Set the fields before the first Lookup.
 	Roots *x509.CertPool
-	// Dial opens a connection to an IP address and port.
+	// Dial, if set, opens the connections to an IP address and port, in place of the system.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	resolver Resolver
@@ -78,7 +78,7 @@ func (t trouble) defers() bool { return t.passing && time.Since(t.since) < doubt
 
 // NewCache returns a Cache, which the caller must close. shared may be nil.
 func NewCache(resolver Resolver, shared Registers) *Cache {
-	c := &Cache{Dial: new(net.Dialer).DialContext, resolver: resolver, shared: shared, fetches: map[string]chan struct{}{}}
+	c := &Cache{resolver: resolver, shared: shared, fetches: map[string]chan struct{}{}}
 	c.policies, _ = simplelru.NewLRU[string, *Policy](domainsKept, nil)
 	c.troubles, _ = simplelru.NewLRU[string, trouble](domainsKept, nil)
 	c.ctx, c.cancel = context.WithCancel(context.Background())

@@ -11,7 +11,9 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"os"
 	"slices"
+	"syscall"
 	"time"
 
 	"sluice/dns"
@@ -28,6 +30,9 @@ const (
 type Reach struct {
 	Port   uint16
 	Allows func(netip.Addr) bool // gets unmapped addresses
+	// Source, if valid, is our address towards hosts of its family. Others are still asked, as mail would
+	// otherwise leave without their policy.
+	Source netip.Addr
 }
 
 // ErrUnknown means that a domain may have a policy, which cannot be had at present.
@@ -90,16 +95,34 @@ func (c *Cache) connect(ctx context.Context, host string, reach Reach) (net.Conn
 	for i, a := range addrs {
 		deadline, _ := ctx.Deadline()
 		share, cancel := context.WithTimeout(ctx, time.Until(deadline)/time.Duration(min(len(addrs)-i, 3)))
-		raw, err := c.Dial(share, "tcp", netip.AddrPortFrom(a.Unmap(), reach.Port).String())
+		raw, err := c.dial(share, netip.AddrPortFrom(a.Unmap(), reach.Port), reach.Source.Unmap())
 		cancel()
 		if err == nil {
 			return raw, nil
 		}
-		if e, is := errors.AsType[net.Error](err); is && e.Timeout() {
+		if e, is := errors.AsType[net.Error](err); is && e.Timeout() || isOurFault(err) {
 			why = ErrUnknown
 		} else if why != ErrUnknown {
 			why = err
 		}
 	}
 	return nil, why
+}
+
+func (c *Cache) dial(ctx context.Context, to netip.AddrPort, source netip.Addr) (net.Conn, error) {
+	if c.Dial != nil {
+		return c.Dial(ctx, "tcp", to.String())
+	}
+	var dialer net.Dialer
+	if source.IsValid() && source.Is4() == to.Addr().Is4() {
+		dialer.LocalAddr = &net.TCPAddr{IP: source.AsSlice()}
+	}
+	return dialer.DialContext(ctx, "tcp", to.String())
+}
+
+// isOurFault reports whether a dial failed for lack of file descriptors or of the source address. That
+// says nothing about the policy.
+func isOurFault(err error) bool {
+	e, is := errors.AsType[*os.SyscallError](err)
+	return is && (e.Syscall == "bind" || errors.Is(e, syscall.EMFILE) || errors.Is(e, syscall.ENFILE))
 }
