@@ -114,6 +114,9 @@ func (tx *transaction) commitOutward(g *group, deadline time.Time) {
 	s, m, f := tx.session, tx.message, tx.out.fanout
 	_ = f.Begin(s.server.commits, true) // it only notes that no dots are stuffed
 	m.trace = tx.appendTrace(m.trace[:0], g, true)
+	if s.relay != nil && m.facts.isDated() { // its retry will be recognised
+		f.AllowLate()
+	}
 	replies := f.CommitGroups(s.server.commits, tx.octetsOfCopy, deadline)
 	var unsure []int
 	var late error

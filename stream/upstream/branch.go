@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 	"time"
-	"unicode/utf8"
 
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -15,6 +14,10 @@ import (
 // convertPiece is how much content is converted for DATA at a time: 64 KiB. Converted whole, a
 // message would be in memory once more for each domain.
 const convertPiece = 64 << 10
+
+// chunkPiece is how much content goes into one BDAT: 1 MiB. Each costs a round trip, and shows that the
+// server has not stalled.
+const chunkPiece = 1 << 20
 
 // A branch is the transaction of a Fanout for one domain.
 type branch struct {
@@ -112,8 +115,11 @@ func (f *Fanout) askPatiently(ctx context.Context, b *branch, to []wire.Rcpt) []
 	ctx, cancel := context.WithCancel(ctx)
 	b.cancels = append(b.cancels, cancel)
 	waits, far := &f.relay.waits, b.remote.far
-	key := waitKey{tenant: b.route.Tenant, route: b.route.Name, name: far.domain}
-	t := waits.begin(&f.waiter, key, f.settings.Relay.patience(), cancel)
+	if waits.isStalled(b.waitKey(true)) {
+		lateRecipients.Add(len(to))
+		return slices.Repeat([]wire.Reply{replyLate}, len(to))
+	}
+	t := waits.begin(&f.waiter, b.waitKey(false), f.settings.Relay.patience(), cancel)
 	defer waits.end(t, false) // after a panic
 	replies, answered := make([]wire.Reply, len(to)), false
 	if ctx.Err() == nil {
@@ -136,6 +142,11 @@ func (f *Fanout) askPatiently(ctx context.Context, b *branch, to []wire.Rcpt) []
 	return replies
 }
 
+// waitKey returns the key of the branch's domain. The branch must be remote.
+func (b *branch) waitKey(content bool) waitKey {
+	return waitKey{tenant: b.route.Tenant, route: b.route.Name, name: b.remote.far.domain, content: content}
+}
+
 // level returns the level of TLS of the branch's last session.
 func (b *branch) level() string {
 	if b.remote == nil {
@@ -150,38 +161,51 @@ func (f *Fanout) prepare(ctx context.Context, b *branch, octets net.Buffers) net
 	if b.remote != nil {
 		b.remote.far.noWait = len(f.branches) > 1
 	}
-	if b.err == nil && f.mail.Body == wire.Body8BitMIME && b.remote != nil && !b.remote.far.eightBit && hasEightBit(octets) {
-		b.err = &wire.ReplyError{Reply: replyNoEightBit}
-	}
 	if b.err == nil && !b.begun {
 		b.begun, b.err = true, b.leg.Begin(ctx, f.counted)
 	}
-	if !f.counted || b.leg.Chunks() || total(octets) <= convertPiece {
+	if !f.counted || b.remote == nil && b.leg.Chunks() || total(octets) <= convertPiece {
 		return slices.Clone(octets) // a write uses its slice up
 	}
-	for _, p := range octets {
-		for piece := range slices.Chunk(p, convertPiece) {
-			if b.err == nil {
-				b.err = b.leg.Write(ctx, net.Buffers{piece})
-			}
+	size := convertPiece
+	if b.leg.Chunks() {
+		size = chunkPiece
+	}
+	for rest := slices.Clone(octets); len(rest) > 0 && b.err == nil; {
+		var piece net.Buffers
+		piece, rest = cutBuffers(rest, size)
+		if b.err = b.leg.Write(ctx, piece); b.err == nil && b.remote != nil {
+			b.remote.far.stall.noteProgress()
 		}
 	}
 	return nil
 }
 
-func hasEightBit(octets net.Buffers) bool {
-	return slices.ContainsFunc(octets, func(p []byte) bool {
-		return slices.ContainsFunc(p, func(c byte) bool { return c >= utf8.RuneSelf })
-	})
+// cutBuffers returns the first n octets, or all if there are fewer, and the rest. It uses octets up.
+func cutBuffers(octets net.Buffers, n int) (first, rest net.Buffers) {
+	for len(octets) > 0 && len(octets[0]) <= n {
+		first, n, octets = append(first, octets[0]), n-len(octets[0]), octets[1:]
+	}
+	if len(octets) > 0 && n > 0 {
+		first, octets[0] = append(first, octets[0][:n]), octets[0][n:]
+	}
+	return first, octets
 }
 
 // commit ends the message for a branch, and sets the replies and results of its recipients.
 func (f *Fanout) commit(ctx context.Context, b *branch, octets net.Buffers, deadline time.Time, replies []wire.Reply) {
 	var got []wire.Reply
+	ctx, callOff := context.WithCancel(ctx)
 	limited, cancel := context.WithDeadline(ctx, deadline)
-	b.cancels = append(b.cancels, cancel)
+	b.cancels = append(b.cancels, callOff, cancel)
+	watch := f.watchStall(b)
+	defer watch.end(false) // after a panic
 	if rest := f.prepare(limited, b, octets); b.err == nil {
 		got, b.err = b.leg.Commit(ctx, rest, deadline)
+	}
+	if e, _ := errors.AsType[*wire.ReplyError](b.err); watch.end(b.err == nil || e != nil && e.Spoken) {
+		lateRecipients.Add(len(b.places))
+		b.err = &wire.ReplyError{Reply: replyLate, Err: b.err}
 	}
 	if e, is := errors.AsType[*wire.ReplyError](b.err); is && e.Uncertain {
 		b.missing = b.places[len(got):]

@@ -43,6 +43,9 @@ func (p *Servers) dane(ctx context.Context, pl *pool) (*daneRecords, *dialError)
 	if base != pl.name {
 		d.names = []string{base, pl.tls.ServerName}
 	}
+	if p.relay != nil && pl.route.MX { // the last may be the recipient's domain: see hasAnchor
+		d.names = []string{base, pl.name, pl.tls.ServerName}
+	}
 	for _, r := range records {
 		if usable(r) {
 			d.usable = append(d.usable, r)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 
+	"sluice/dns"
 	"sluice/internal/mtasts"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -24,6 +25,9 @@ var errNotNamed = errors.New("MTA-STS policy does not name the host")
 // unless its mode is auto. So the demand is part of the terms, and domains that share a host but not
 // a policy share neither sessions nor a breaker.
 func (r *Relay) demanded(ctx context.Context, pl *pool, req *request) (*pool, error) {
+	if pl.route.TLS == policy.TLSDANE && pl.secure && pl.route.TLSName == "" && r.hasAnchor(ctx, pl) {
+		return r.poolFor(pl, req, policy.TLSDANE, req.far.domain)
+	}
 	if pl.route.TLS != policy.TLSAuto {
 		return pl, nil
 	}
@@ -34,8 +38,27 @@ func (r *Relay) demanded(ctx context.Context, pl *pool, req *request) (*pool, er
 		}
 		return nil, err
 	}
+	if mode == policy.TLSDANE && r.hasAnchor(ctx, pl) {
+		return r.poolFor(pl, req, mode, req.far.domain)
+	}
+	return r.poolFor(pl, req, mode, "")
+}
+
+// hasAnchor reports whether pl is an MX host with a DANE-TA record. Its certificate may then name the
+// recipient's domain instead (RFC 7672 section 3.2.2), which proves nothing for other domains: so the
+// domain becomes part of the terms.
+func (r *Relay) hasAnchor(ctx context.Context, pl *pool) bool {
+	if !pl.route.MX {
+		return false
+	}
+	records, _, _ := r.resolver.LookupDANE(ctx, pl.name, pl.port) // the dial reports a failure
+	return slices.ContainsFunc(records, func(r dns.TLSA) bool { return usable(r) && r.Usage == daneTA })
+}
+
+// poolFor returns the pool for pl's host with this mode and name for TLS.
+func (r *Relay) poolFor(pl *pool, req *request, mode policy.TLSMode, name string) (*pool, error) {
 	rt := *req.far.route // pl.route may be that of earlier settings
-	rt.TLS, rt.TLSName = mode, ""
+	rt.TLS, rt.TLSName = mode, name
 	server, _ := rt.Named(pl.host.address)
 	server.Address = pl.host.address
 	return r.servers.pool(&rt, server, mode == policy.TLSDANE)
@@ -61,7 +84,7 @@ func (r *Relay) demand(ctx context.Context, pl *pool, req *request) (policy.TLSM
 		return mode, nil
 	}
 	s := &req.settings.Relay
-	sts, err := r.policies.Lookup(ctx, req.far.domain, mtasts.Reach{Port: cmp.Or(s.HTTPSPort, httpsPort), Allows: s.allows})
+	sts, err := r.policies.Lookup(ctx, req.far.domain, mtasts.Reach{Port: cmp.Or(s.HTTPSPort, httpsPort), Allows: s.allows, Source: req.far.route.SourceAddress})
 	switch {
 	case err != nil:
 		return 0, unmet("MTA-STS policy cannot be fetched", err)

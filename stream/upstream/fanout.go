@@ -63,7 +63,9 @@ type Fanout struct {
 	results  []Result  // of the accepted recipients, in order
 	address  string    // of the first server that has answered
 	counted  bool
-	waiter   party
+	waiter   party // for replies to RCPT
+	sender   party // for replies to the content; it may always be a scout
+	mayLeave bool  // see AllowLate
 }
 
 // Deliver prepares the delivery of an outgoing message. No server is contacted before Open. way is
@@ -152,6 +154,10 @@ func (f *Fanout) CommitGroups(ctx context.Context, content func(group string) ne
 	sideBySide(f.branches, func(b *branch) { f.commit(ctx, b, octets[b.group], deadline, replies) })
 	return replies
 }
+
+// AllowLate lets Commit stop waiting for the reply to the end of data before its deadline, if the domain
+// is late. The caller must then call Late, and keep a retry from becoming a second copy.
+func (f *Fanout) AllowLate() { f.mayLeave = true }
 
 // Results returns a Result for each accepted recipient, in order. It is still valid after Close.
 func (f *Fanout) Results() []Result { return f.results }

@@ -155,7 +155,7 @@ func TestFanoutMissingExtensions(t *testing.T) {
 		{wire.Mail{From: from, SMTPUTF8: true}, "jörg", letter, "550 5.6.7"},
 		{wire.Mail{From: path(t, "jörg@x.test"), SMTPUTF8: true}, "pat", letter, "550 5.6.7"},
 		{wire.Mail{From: from, SMTPUTF8: true}, "pat", letter, "250"},
-		{wire.Mail{From: from, Body: wire.Body8BitMIME}, "pat", letter + "ö\r\n", "554 5.6.3"},
+		{wire.Mail{From: from, Body: wire.Body8BitMIME}, "pat", letter + "ö\r\n", "250"},
 		{wire.Mail{From: from, Body: wire.Body8BitMIME}, "pat", letter, "250"},
 		{wire.Mail{From: from, Size: 200000}, "pat", letter, "552 5.3.4"},
 	} {

@@ -185,6 +185,10 @@ func (d *Delivery) commit(ctx context.Context, octets net.Buffers, deadline time
 	if err := d.dataIfNeeded(ctx); err != nil {
 		return nil, err
 	}
+	if d.far != nil && !d.far.stall.seal(u) {
+		d.abort()
+		return nil, errStalled
+	}
 	defer context.AfterFunc(ctx, u.callOff)()
 	replies, err := u.commit(final, len(d.to), deadline)
 	switch {

@@ -31,6 +31,7 @@ const (
 type waitKey struct {
 	tenant, route, name string
 	host                bool
+	content             bool // the wait is for the server to take a message (stall.go)
 }
 
 // A wait is the state of a domain or host.
@@ -50,7 +51,7 @@ type party struct {
 	tickets  []*ticket
 }
 
-// A ticket stands for a party that waits for one domain's replies to RCPT.
+// A ticket stands for a party that waits for one domain's replies to RCPT, or to the content.
 type ticket struct {
 	party    *party
 	keys     []waitKey // the domain, and its host once that is known

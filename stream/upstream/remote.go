@@ -28,13 +28,12 @@ type relayResolver interface {
 
 // Replies that only outgoing mail gets.
 var (
-	replyNullMX     = wire.Reply{Code: 556, Enhanced: "5.1.10", Text: "Recipient's domain says that it takes no mail"} // RFC 7505 section 4.1
-	replyNoDomain   = wire.Reply{Code: 550, Enhanced: "5.1.2", Text: "Recipient's domain does not exist or has no mail server"}
-	replyLiteral    = wire.Reply{Code: 550, Enhanced: "5.1.2", Text: "Recipient needs a domain, not an IP address"}
-	replyPrivate    = wire.Reply{Code: 550, Enhanced: "5.4.4", Text: "Recipient's server has no public address"}
-	replyNoEightBit = wire.Reply{Code: 554, Enhanced: "5.6.3", Text: "Recipient's server cannot take 8-bit content"} // RFC 6152 section 3
-	replyNoLookup   = wire.Reply{Code: 451, Enhanced: "4.4.3", Text: "Recipient's server not found in the DNS at present"}
-	replyLate       = wire.Reply{Code: 451, Enhanced: "4.4.1", Text: "Recipient's server is slow to answer, try again later"}
+	replyNullMX   = wire.Reply{Code: 556, Enhanced: "5.1.10", Text: "Recipient's domain says that it takes no mail"} // RFC 7505 section 4.1
+	replyNoDomain = wire.Reply{Code: 550, Enhanced: "5.1.2", Text: "Recipient's domain does not exist or has no mail server"}
+	replyLiteral  = wire.Reply{Code: 550, Enhanced: "5.1.2", Text: "Recipient needs a domain, not an IP address"}
+	replyPrivate  = wire.Reply{Code: 550, Enhanced: "5.4.4", Text: "Recipient's server has no public address"}
+	replyNoLookup = wire.Reply{Code: 451, Enhanced: "4.4.3", Text: "Recipient's server not found in the DNS at present"}
+	replyLate     = wire.Reply{Code: 451, Enhanced: "4.4.1", Text: "Recipient's server is slow to answer, try again later"}
 )
 
 // A farRequest is what a Delivery of outgoing mail has besides. It is nil for incoming mail.
@@ -43,14 +42,15 @@ type farRequest struct {
 	route  *policy.Route
 	noWait bool             // the transaction has other connections, so it must not wait for a slot
 	found  func(*targetSet) // is told the domain's servers; may be nil
+	stall  *stall           // watches the commit; nil before that
 
 	// Of the last search for a session.
-	authentic bool  // the servers' names come from the configuration or from authentic DNS
-	refusal   error // a greeting that refused us
+	host      string // the preferred server
+	authentic bool   // the servers' names come from the configuration or from authentic DNS
+	refusal   error  // a greeting that refused us
 
 	// Of the last session.
 	level    string // see Result.TLS
-	eightBit bool   // the server offers 8BITMIME
 	fellBack bool   // it is in clear text although the server offers STARTTLS
 }
 
@@ -58,7 +58,7 @@ func (far *farRequest) mustNotWait() bool { return far != nil && far.noWait }
 
 // note records what is needed of a session after it has ended.
 func (far *farRequest) note(u *session, rt *policy.Route) {
-	far.level, far.eightBit = u.level(rt), u.ehlo.Ext.Has(wire.EightBitMIME)
+	far.level = u.level(rt)
 	far.fellBack = u.tls == "" && u.ehlo.Ext.Has(wire.StartTLS) && rt.TLS != policy.TLSNone
 }
 
@@ -80,7 +80,7 @@ func (r *Relay) acquire(ctx context.Context, rt *policy.Route, req request) (*se
 		if err != nil {
 			return nil, nil, err
 		}
-		if far.refusal = nil; far.found != nil {
+		if far.host, far.refusal = set.first(), nil; far.found != nil {
 			far.found(set)
 		}
 		u, err := p.acquireFrom(ctx, set, &req)

@@ -5,6 +5,7 @@ import (
 	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"fmt"
 	"slices"
 	"strings"
@@ -160,6 +161,34 @@ func TestAutoTLSToASmartHost(t *testing.T) {
 		o.route = &policy.Route{Name: "smart", TLS: policy.TLSAuto, Servers: []policy.Server{{Address: address}}}
 		if got := o.level("y.test"); got != want {
 			t.Errorf("%s: %s, want %s", address, got, want)
+		}
+	}
+}
+
+func TestAnchorAcceptsTheRecipientsDomain(t *testing.T) {
+	o, ca := newOutside(t), smtptest.NewCA()
+	block, _ := pem.Decode(ca.PEM())
+	root, err := x509.ParseCertificate(block.Bytes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	anchor := tls.Certificate{Leaf: root}
+	chain := func(name string) tls.Certificate {
+		c := ca.Certificate(name)
+		c.Certificate = append(c.Certificate[:1:1], anchor.Leaf.Raw)
+		return c
+	}
+	o.domain("named.test", serving(chain("named.test")))
+	o.domain("host.test", serving(chain("mx.host.test")))
+	o.publish(tlsaLine("mx.named.test", daneTA, anchor), tlsaLine("mx.host.test", daneTA, anchor), "neighbour.test. 60 IN MX 10 mx.named.test.")
+	forced := *o.route
+	forced.TLS = policy.TLSDANE
+	for _, o.route = range []*policy.Route{o.route, &forced} {
+		// The neighbour gets neither the kept session, nor does its failure count for the other domain.
+		for _, c := range [][2]string{{"named.test", "dane"}, {"neighbour.test", "451 4.7.5"}, {"named.test", "dane"}, {"host.test", "dane"}} {
+			if got := o.level(c[0]); got != c[1] {
+				t.Errorf("%v, %s: %s, want %s", o.route.TLS, c[0], got, c[1])
+			}
 		}
 	}
 }

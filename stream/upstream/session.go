@@ -35,6 +35,8 @@ var (
 // A session is one connection to a server, driven by the goroutine that
 // acquired it. While it waits it holds no buffer.
 type session struct {
+	hurry context.Context // if set, its end times out the next wait for the reply to the end of data
+
 	c     *conn.Conn
 	pool  *pool
 	state state

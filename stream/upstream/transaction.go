@@ -255,6 +255,9 @@ func (u *session) outcome(recipients int, deadline time.Time) ([]wire.Reply, err
 	if err := u.c.SetDeadline(deadline); err != nil {
 		return nil, u.fault(err)
 	}
+	if u.hurry != nil {
+		defer u.heedHurry()()
+	}
 	replies := make([]wire.Reply, 0, recipients)
 	for len(replies) < recipients {
 		r, err := u.read(0)
