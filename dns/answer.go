@@ -56,8 +56,11 @@ func newQuestion(name string, kind uint16) (question, bool) {
 		}
 	}
 	name = strings.ToLower(name) + "."
-	return question{name, kind}, isName(name)
+	return question{escapes.Replace(name), kind}, isName(name)
 }
+
+// escapes spells a name as package dns spells it in answers, which would otherwise never match their question.
+var escapes = strings.NewReplacer(`"`, `\"`, `'`, `\'`, `(`, `\(`, `)`, `\)`, `;`, `\;`, `@`, `\@`)
 
 // isName reports whether a name can be looked up. Backslashes are refused, as they begin escapes.
 func isName(name string) bool {

@@ -51,7 +51,7 @@ func FuzzAnswer(f *testing.F) {
 
 // Every accepted name can be queried, and all spellings of a name give the same question.
 func FuzzName(f *testing.F) {
-	for _, name := range []string{"x.test", "X.Test.", "bücher.test", `a\.b.test`, "a..b", ".", "..", "0..", "_25._tcp.x.test", "*.x.test"} {
+	for _, name := range []string{"x.test", "X.Test.", "bücher.test", `a\.b.test`, "a..b", ".", "..", "0..", "_25._tcp.x.test", "*.x.test", `a"'(;)@.test`} {
 		f.Add(name)
 	}
 	f.Fuzz(func(t *testing.T, name string) {
@@ -66,6 +66,9 @@ func FuzzName(f *testing.F) {
 		m := new(dns.Msg)
 		if err := m.Unpack(octets); err != nil {
 			t.Fatal(err)
+		}
+		if m.Question[0].Name != q.name {
+			t.Errorf("%q is asked as %q, but answered as %q", name, q.name, m.Question[0].Name)
 		}
 		if again, ok := newQuestion(m.Question[0].Name, dns.TypeA); isName(m.Question[0].Name) && (!ok || again != q) {
 			t.Errorf("%q became %q, and that %q", name, q.name, again.name)

@@ -164,6 +164,16 @@ func TestOneFamily(t *testing.T) {
 	}
 }
 
+// A macro of SPF puts a whole address into a name, and clients write anything after HELO.
+func TestNameWithSigns(t *testing.T) {
+	r, _ := resolverFor(t, `ann\@x.test.spf.test. 60 IN TXT "listed"`)
+	for name, want := range map[string]string{"ann@x.test.spf.test": "listed", `mx.test"`: "!none"} {
+		if got := shown(r.LookupTXT(t.Context(), name)); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
+
 func TestLookupServer(t *testing.T) {
 	r, server := resolverFor(t, "mail.corp.test. 60 IN A 192.0.2.1", "y.test. 60 IN A 192.0.2.2", "bad. SERVFAIL")
 	dir := t.TempDir()
