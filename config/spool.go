@@ -11,7 +11,7 @@ import (
 type Spool struct {
 	After  time.Duration `key:"after" default:"5m" doc:"How long all servers of the route must have been unreachable before mail is taken. Until then it stays with its senders."`
 	Keep   time.Duration `key:"keep" default:"14d" min:"1s" doc:"How long a message waits for the server. Then it is held, and its sender is told."`
-	Bounce string        `key:"bounce" doc:"Name of the route by which senders are told of mail that could not be delivered. Unset: nobody is told, and such mail is held until somebody decides."`
+	Bounce string        `key:"bounce" doc:"Name of the route by which senders are told of mail that could not be delivered. Unset: by the relay routes. Without those nobody is told, and such mail is held until somebody decides."`
 }
 
 // hasSpool reports whether any source has set the spool at path, or one of its keys.
@@ -36,6 +36,7 @@ func (l *File) spool(r *Route, route string) *policy.Spool {
 	i := slices.IndexFunc(l.Routes, func(other Route) bool { return other.Name == r.Spool.Bounce })
 	switch {
 	case l.faulty[path]:
+	case r.Spool.Bounce == "" && (l.Relays() || len(l.Relay.Routes) > 0):
 	case r.Spool.Bounce == "":
 		l.Warnf(path, "without bounce no sender is told of waiting mail that fails; it is held until somebody decides")
 	case i >= 0 && l.Routes[i].Recipient != "":

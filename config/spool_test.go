@@ -43,6 +43,7 @@ func TestSpoolProblems(t *testing.T) {
 	}{
 		{good, "", false},
 		{spoolFile(", spool: {}"), "no sender is told", true},
+		{spoolFile(", spool: {}") + `relay: {routes: [{domains: ["*"], mx: true}]}`, "", false},
 		{spoolFile(", spool: {bounce: y.test}"), "the route itself", true},
 		{spoolFile(", spool: {bounce: ou}"), "no route has this name", false},
 		{spoolFile(", spool: {bounce: vault}"), "no route has this name", false},

@@ -28,7 +28,13 @@ func (l *File) checkStaff() {
 			if err != nil {
 				continue // reported already
 			}
-			if to, _ := l.Policy.Alias(m); l.Policy.Route(to.Domain) == nil {
+			switch to, _ := l.Policy.Alias(m); {
+			case l.Policy.Route(to.Domain) != nil:
+			case l.Policy.RelayRoute("", to.Domain) != nil:
+				if near := l.misspelt(to.Domain); near != "" {
+					l.Warnf(fmt.Sprintf("%s[%d]", path, i), "sign-in links leave by the relay for %s%s, so whoever has this domain can sign in", to.Domain, near)
+				}
+			default:
 				l.Warnf(fmt.Sprintf("%s[%d]", path, i), `no route takes mail for %s%s, so this address gets no sign-in link; name a mailbox here, or use "proxy console"`,
 					to.Domain, l.misspelt(to.Domain))
 			}

@@ -100,14 +100,24 @@ func (c *Console) sendLink(q *call) (any, error) {
 	return loginPage{Address: plain(typed), Asked: true}, nil
 }
 
+// A relayer is a Site whose Deliver may reach foreign domains.
+type relayer interface {
+	RelaysTo(domain string) bool
+}
+
 func (c *Console) mailLink(address string) {
 	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
 	_, ours := c.tenantOf(address)
-	if !ours && c.personAt(address).highest() > user && c.links.may(c.Keys.Hash(signInPurpose, address), c.Now()) {
-		c.Log.Warn(`no sign-in link for an operator, admin or helpdesk, as no route takes his mail; "proxy console" prints one`, "domain", policy.DomainOf(address))
+	// At a foreign domain only staff get a link, or anybody could make us write to anybody.
+	if !ours && c.personAt(address).highest() <= user || !c.links.may(c.Keys.Hash(signInPurpose, address), c.Now()) {
+		return
 	}
-	if !ours || !c.links.may(c.Keys.Hash(signInPurpose, address), c.Now()) || !c.Site.Takes(ctx, address) {
+	if relay, is := c.Site.(relayer); !ours && (!is || !relay.RelaysTo(policy.DomainOf(address))) {
+		c.Log.Warn(`no sign-in link for an operator, admin or helpdesk, as no route takes his mail; "proxy console" prints one`, "domain", policy.DomainOf(address))
+		return
+	}
+	if ours && !c.Site.Takes(ctx, address) {
 		return
 	}
 	if message, err := c.linkMail(address); err != nil || !c.Deliver(ctx, address, message) {

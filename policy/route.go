@@ -56,7 +56,7 @@ type Route struct {
 type Spool struct {
 	After  time.Duration // for which all servers must have been unreachable
 	Keep   time.Duration // for which a message waits
-	Bounce string        // the route for notices to senders; empty: none
+	Bounce string        // the route for notices to senders; empty: the relay routes, if any
 }
 
 // Largest returns the size limit for messages on the route, in octets: the smaller of the

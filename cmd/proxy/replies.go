@@ -60,3 +60,8 @@ func (l *loaded) stampSteps() []departureStep {
 		return nil
 	}}
 }
+
+// RelaysTo reports whether our own mail can leave for a foreign domain. The console asks before it sends a sign-in link.
+func (s site) RelaysTo(domain string) bool {
+	return s.state.Load().setup.Policy.RelayRoute("", domain) != nil
+}

@@ -68,7 +68,8 @@ func (b *boxes) forget() {
 type plan struct {
 	route   *policy.Route // nil: its recipient has none, or belongs to another tenant by now
 	target  target
-	bounce  string
+	bounce  string // the route for notices; empty: the relay routes
+	tells   bool   // there is a way for notices
 	expires time.Time
 	up      time.Time // since when a server answers; zero: none does
 	untried bool      // its servers have yet to be tried
@@ -83,6 +84,7 @@ func (s *Spool) planFor(e *vault.Entry, a addressee) plan {
 	if spool := p.route.Spool; spool != nil {
 		// Time is cut to seconds, and no message shall wait for less than Keep.
 		p.bounce, p.expires, began = spool.Bounce, e.Time.Add(spool.Keep+time.Second), e.Time.Add(-spool.After)
+		p.tells = p.bounce != "" || s.Setup().Policy.RelayRoute("", policy.DomainOf(e.Card.Envelope.From)) != nil
 	}
 	p.target = targetOf(p.route, a.to)
 	p.up, p.untried = s.outages.upSince(p.target, began)

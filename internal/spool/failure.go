@@ -30,7 +30,7 @@ func (s *Spool) fail(ctx context.Context, e vault.Entry, p *plan, f failure) err
 	}
 	failed[f.rule].Inc()
 	s.Log.Warn("waiting mail has failed, and is held", "id", e.Card.Tracking, "tenant", e.Card.Tenant, "rule", f.rule, "code", f.reply.Code)
-	if p.bounce == "" || !mayNotify(&e.Card) {
+	if !p.tells || !mayNotify(&e.Card) {
 		notices["withheld"].Inc()
 	} else if n := (notice{id: held.ID, route: p.bounce, failure: f, first: time.Now()}); !s.notify(ctx, &n) {
 		select {
@@ -116,7 +116,7 @@ func (s *Spool) sendNotice(ctx context.Context, e *vault.Entry, n *notice) (wire
 	if mail.SMTPUTF8 {
 		mail.Body = wire.Body8BitMIME
 	}
-	replies, err := s.Send(ctx, stream.Sending{Mail: mail, To: []wire.Rcpt{to}, Route: n.route, Content: bytes.NewReader(text)})
+	replies, err := s.Send(ctx, stream.Sending{Mail: mail, To: []wire.Rcpt{to}, Route: n.route, Anywhere: n.route == "", Content: bytes.NewReader(text)})
 	if err != nil {
 		return wire.Reply{}, err
 	}

@@ -185,6 +185,9 @@ func decodeXtext(text string) string {
 // ourField matches fields that say how a message was judged. X-Sluice-Released even has a secret.
 var ourField = regexp.MustCompile(`(?i)^X-(Sluice-|Spam)`)
 
+// stampField matches the one that must go back: if the sender uses Sluice too, it shows that the notice is no backscatter.
+var stampField = regexp.MustCompile(`(?i)^X-Sluice-Sent:`)
+
 // readHeader returns a message's header with CRLF line ends, without the fields that are for its recipient.
 func readHeader(content io.Reader) (string, error) {
 	var out strings.Builder
@@ -201,7 +204,7 @@ func readHeader(content io.Reader) (string, error) {
 			if name, _, ok := strings.Cut(line, ":"); !ok || strings.Contains(strings.TrimSpace(name), " ") {
 				return out.String(), nil // a body without an empty line before it
 			}
-			skip = ourField.MatchString(line)
+			skip = ourField.MatchString(line) && !stampField.MatchString(line)
 		}
 		if !skip {
 			out.WriteString(line + "\r\n")

@@ -48,12 +48,12 @@ func TestNotice(t *testing.T) {
 		Received: time.Date(2026, 12, 1, 8, 30, 0, 0, time.UTC),
 		Envelope: vault.Envelope{From: "a@x.test", To: "ann@y.test", Ret: "FULL", EnvID: "id+2B1", ORcpt: "rfc822;info+2Bshop@y.test"},
 	}
-	content := "X-Sluice-Released: secret\r\nX-Sluice-Findings: a,\r\n b\r\nx-spam: Yes\r\nSubject: Grüße\r\n folded\r\n\r\nTo: the body\r\n"
+	content := "X-Sluice-Released: secret\r\nX-Sluice-Findings: a,\r\n b\r\nx-spam: Yes\r\nX-Sluice-Sent: 1 2 3\r\nSubject: Grüße\r\n folded\r\n\r\nTo: the body\r\n"
 	parts := partsOf(t, c, failure{RuleRefused, wire.Reply{Code: 550, Enhanced: "5.1.1", Text: "has\nleft"}}, content)
 	status := "Original-Envelope-Id: id+1\r\nReporting-Mta: dns; mx.test\r\nArrival-Date: Tue, 01 Dec 2026 08:30:00 +0000\r\n\r\n" +
 		"Original-Recipient: rfc822;info+shop@y.test\r\nFinal-Recipient: rfc822; ann@y.test\r\nAction: failed\r\nStatus: 5.1.1\r\n" +
 		"Diagnostic-Code: smtp; 550 5.1.1 has left\r\n"
-	if !strings.Contains(parts[0], "ann@y.test") || !strings.Contains(parts[0], "has left") || parts[1] != status || parts[2] != "Subject: Grüße\r\n folded\r\n" {
+	if !strings.Contains(parts[0], "ann@y.test") || !strings.Contains(parts[0], "has left") || parts[1] != status || parts[2] != "X-Sluice-Sent: 1 2 3\r\nSubject: Grüße\r\n folded\r\n" {
 		t.Errorf("%q", parts)
 	}
 

@@ -177,7 +177,7 @@ func (p *pod) send(_ context.Context, m stream.Sending) ([]wire.Reply, error) {
 		r = wire.ReplyLocal
 	case r.Class() != 2:
 		w.tries = append(w.tries, time.Now())
-	case m.Route != "":
+	case m.Route != "" || m.Anywhere:
 		m.Content = strings.NewReader(string(content))
 		w.notices = append(w.notices, m)
 	default:
