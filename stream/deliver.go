@@ -36,6 +36,9 @@ type outcome struct {
 func (tx *transaction) finish() {
 	tx.session.in.Release() // modules and servers may take long
 	tx.conclude(time.Now())
+	if tx.out != nil {
+		tx.reportSent()
+	}
 	tx.end()
 }
 

@@ -26,6 +26,9 @@ type Relay struct {
 	// It is called for our own mail to foreign domains too. After an error nobody gets the message, and
 	// the client gets wire.ReplyFor(err). Nil: mail leaves as it came.
 	Prepare func(ctx context.Context, d *Departure) error
+	// Sent is called before the reply to a client's message that at least one recipient has, also if the client has to
+	// try again for others. The client waits for it. Nil: nobody is told.
+	Sent func(ctx context.Context, s *Sent)
 }
 
 // A Departure is a message that is about to leave. It is valid only until Prepare returns.

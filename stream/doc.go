@@ -42,7 +42,8 @@
 //	outgoing     relay.go finds out who a relay client is, login.go has its AUTH, relayfield.go removes its
 //	             secret field, relayrefusals.go quotes several servers in one reply. whole.go holds its
 //	             message, departure.go lets others sign or encrypt it, and outgoing.go delivers it
-//	             to all domains; handover.go to our own, in a session with ourselves
+//	             to all domains; handover.go to our own, in a session with ourselves;
+//	             sent.go: what is kept and recorded of mail that has left
 //	balancers    balancer.go finds those that hide the clients' addresses
 //
 // # Other packages and files

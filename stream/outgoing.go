@@ -122,6 +122,7 @@ func (tx *transaction) commitOutward(g *group, deadline time.Time) {
 	var late error
 	for k, result := range f.Results() {
 		place := g.to[k]
+		tx.asked[tx.to[place].asked].TLS = result.TLS
 		if result.Err == nil {
 			m.outcomes[place] = tx.outcomeOf(g, replies[k])
 			if e := &tx.ended; e.server == replies[k] {

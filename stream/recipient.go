@@ -396,6 +396,9 @@ func (tx *transaction) answer(asks []ask, i int) {
 	tx.refused = refusal{a.reply, a.byServer, a.d, a.scope}
 	one := &tx.asked[len(tx.asked)-1]
 	one.Verdict, one.Rule = tx.refused.verdict(), a.d.Rule
+	if tx.out != nil {
+		one.Reply = spoken(a.reply)
+	}
 	if one.Unknown = a.byServer && isUnknown(a.reply); one.Unknown && !s.isClient() {
 		s.unknown++
 	}

@@ -49,6 +49,8 @@ type Record struct {
 	Detour    Detour // empty: none
 	Duplicate bool   // it had been delivered before (guard.go)
 	Uncertain bool   // the server got the end of data and did not reply
+	Signed    bool   // outgoing mail got a DKIM signature
+	OwnSender bool   // From of outgoing mail is in a domain of the client's tenant
 
 	// Hold, HeaderFrom and Subject are set if the message is held or quarantined for a recipient,
 	// or was delivered because a person had released it.
@@ -77,6 +79,10 @@ type RecordRecipient struct {
 	Unknown  bool // the server's reply means that there is no such mailbox
 	Released bool // a person has released the message to this recipient
 	Earlier  bool // the recipient got the message at an earlier attempt, and not again
+
+	// These are only set for outgoing mail.
+	Reply string // to RCPT if that was refused, and else to the data, code included; foreign text
+	TLS   string // how the message went to the server: see upstream.Result
 }
 
 // A Verdict is the outcome of a transaction, one word for the log.
@@ -152,6 +158,9 @@ func (tx *transaction) makeRecord() *Record {
 		r.Rule = reasonOf(e.reply)
 	}
 	r.Findings = s.listen.sending.appendWaited(r.Findings)
+	if tx.out != nil {
+		tx.recordOutward(r)
+	}
 	r.Recipients = slices.Clone(tx.asked)
 	for i := range r.Recipients {
 		if one := &r.Recipients[i]; one.Verdict == r.Verdict && one.Rule == r.Rule {

@@ -33,7 +33,7 @@ func (p *program) buildRelay(c *loaded, incoming []filter.Entry) (err error) {
 		c.relay.CopyFor = c.ciphers.directory.FindName
 	}
 	if c.Relays() {
-		c.relay.Chain, err = filter.New(p.outgoingModules(c, incoming)...)
+		c.relay.Chain, err = filter.New(append(p.outgoingModules(c, incoming), p.shelving.keepSent(c)...)...)
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/greylist"
 	"sluice/internal/replies"
+	"sluice/internal/shelves"
 	"sluice/policy"
 	"sluice/stream"
 )
@@ -64,4 +65,14 @@ func (l *loaded) stampSteps() []departureStep {
 // RelaysTo reports whether our own mail can leave for a foreign domain. The console asks before it sends a sign-in link.
 func (s site) RelaysTo(domain string) bool {
 	return s.state.Load().setup.Policy.RelayRoute("", domain) != nil
+}
+
+// keepSent lets the vault keep copies of outgoing mail, and returns the modules that this needs.
+func (s *shelving) keepSent(c *loaded) []filter.Entry {
+	if s == nil {
+		return nil
+	}
+	outbox := &shelves.Outbox{Vault: s.vault, Memory: c.memory, Policy: s.courier.Policy}
+	c.relay.Sent = outbox.Keep
+	return []filter.Entry{outbox.Entry()}
 }

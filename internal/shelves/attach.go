@@ -21,9 +21,13 @@ func attach(message io.Reader, card *vault.Card, sender string) io.Reader {
 	if card.Envelope.SMTPUTF8 { // its header may be in UTF-8 (RFC 6532 section 3.7)
 		kind = "message/global"
 	}
+	first := "It first arrived on "
+	if card.Outgoing {
+		first = "It was sent on "
+	}
 	head := strings.Join([]string{
 		"From: <" + sender + ">",
-		"To: <" + card.Envelope.To + ">",
+		"To: <" + recipientOf(card) + ">",
 		"Subject: " + strings.ReplaceAll(subject, "?= =?", "?=\r\n =?"),
 		"Date: " + time.Now().Format(time.RFC1123Z),
 		"Message-ID: <" + rand.Text() + "@" + policy.DomainOf(sender) + ">",
@@ -35,7 +39,7 @@ func attach(message io.Reader, card *vault.Card, sender string) io.Reader {
 		"--" + boundary,
 		"Content-Type: text/plain; charset=us-ascii",
 		"",
-		"The attached message was restored from its copy. It first arrived on " + card.Received.UTC().Format("2 January 2006 at 15:04 UTC") + ".",
+		"The attached message was restored from its copy. " + first + card.Received.UTC().Format("2 January 2006 at 15:04 UTC") + ".",
 		"",
 		"--" + boundary,
 		"Content-Type: " + kind,

@@ -123,7 +123,7 @@ func isProved(from wire.Path, identities []filter.Identity) bool {
 func sendingOf(c *vault.Card) (stream.Sending, error) {
 	e := &c.Envelope
 	mail, mailErr := wire.ParseMail([]byte("FROM:<"+e.From+"> SMTPUTF8"), wire.SMTPUTF8)
-	rcpt, rcptErr := wire.ParseRcpt([]byte("TO:<"+e.To+">"), wire.SMTPUTF8)
+	rcpt, rcptErr := wire.ParseRcpt([]byte("TO:<"+recipientOf(c)+">"), wire.SMTPUTF8)
 	if err := cmp.Or(mailErr, rcptErr); err != nil {
 		return stream.Sending{}, fmt.Errorf("%w: its envelope: %w", vault.ErrDamaged, err)
 	}

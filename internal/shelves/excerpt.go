@@ -36,6 +36,10 @@ func (m Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 	if !slices.ContainsFunc(e.Recipients, func(r filter.Recipient) bool { return r.Scope.MayUseVault() || m.Also != nil && m.Also(r.To) }) {
 		return nil
 	}
+	return newExcerpt(ch)
+}
+
+func newExcerpt(ch *filter.Channel) *excerpt {
 	x := &excerpt{channel: ch}
 	filter.Shown.Subscribe(ch, x.addText)
 	return x

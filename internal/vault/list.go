@@ -240,6 +240,9 @@ func (s *search) hasWords(c *Card) bool {
 		return true
 	}
 	fields := []string{c.Envelope.From, c.From, c.Name, c.Subject}
+	if c.Outgoing {
+		fields = append(fields, c.Envelope.To)
+	}
 	if s.InText {
 		fields = append(append(fields, c.Attachments...), c.Text)
 	}

@@ -1,0 +1,61 @@
+package stream
+
+import (
+	"bytes"
+	"net"
+	"slices"
+
+	"sluice/stream/wire"
+)
+
+// A Sent is a relay client's message that a recipient's server has confirmed. It is valid only until Relay.Sent returns.
+type Sent struct {
+	*Parcel
+	// To are the recipients who have the message: from this attempt, or from an earlier one that the client repeats.
+	To []wire.Path
+	// Content is the client's message before Relay.Prepare, without its secret field. It must not be changed.
+	Content net.Buffers
+	// Subject is the same at each attempt, whatever its recipients. It is zero if the message has neither a Message-ID
+	// nor a Date, so that it cannot be told from another with the same text.
+	Subject Subject
+}
+
+// reportSent calls Relay.Sent if a recipient has the message.
+func (tx *transaction) reportSent() {
+	m := tx.message
+	if tx.setup.Relay.Sent == nil || !tx.session.isClient() || !m.whole {
+		return
+	}
+	sent := Sent{Parcel: tx.parcel(tx.route), Content: m.window.held}
+	for i, o := range m.outcomes {
+		if o.verdict == Delivered {
+			sent.To = append(sent.To, tx.to[i].To)
+		}
+	}
+	if len(sent.To) == 0 {
+		return
+	}
+	if id := tx.claim.identity; m.facts.isDated() {
+		sent.Subject = tx.session.server.subjectFor(id.tenant, id.sum, wire.Path{})
+	}
+	tx.setup.Relay.Sent(tx.session.server.commits, &sent)
+}
+
+// recordOutward adds to the record of outgoing mail what each recipient's own delivery had.
+func (tx *transaction) recordOutward(r *Record) {
+	r.OwnSender = tx.session.isClient() && tx.session.info.Provenance.Holds(tx.mail.From.Domain())
+	r.Signed = slices.ContainsFunc(tx.out.copies, func(c *Copy) bool { return c.Refusal.Class() < 4 && hasSignature(c.Fields) })
+	for i, o := range tx.message.outcomes {
+		tx.asked[tx.to[i].asked].Reply = spoken(o.reply)
+	}
+}
+
+// hasSignature reports whether header fields include a DKIM-Signature.
+func hasSignature(block []byte) bool {
+	for _, field := range fields(block) {
+		if name, _ := splitField(field); bytes.EqualFold(name, []byte("DKIM-Signature")) {
+			return true
+		}
+	}
+	return false
+}
