@@ -13,6 +13,7 @@
 // restore.go and erase.go have the vault's other pages.
 //
 // Each change passes one gate, save in rights.go, and held mail is read only through heldmail.go.
+// outgoing.go tells the story of outgoing mail.
 // waited.go joins the story of spooled mail with those of its later attempts.
 // access.go records who has been at another's mail, or has made a sign-in link for him.
 // missing.go keeps pages from showing nothing where something could not be found out.

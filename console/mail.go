@@ -29,6 +29,8 @@ type message struct {
 	Peer    netip.Addr  `json:"peer"`
 	Held    bool        `json:"held"` // a person can release it
 
+	Outgoing *departure `json:"outgoing,omitempty"` // nil: incoming mail
+
 	Ending tracking.Ending `json:"-"`
 }
 
@@ -39,6 +41,8 @@ type recipient struct {
 	Code    int    `json:"code"`
 	Verdict string `json:"verdict,omitempty"`
 	Rule    string `json:"rule,omitempty"`
+	Reply   string `json:"reply,omitempty"` // only of outgoing mail, as is TLS
+	TLS     string `json:"tls,omitempty"`
 }
 
 func (c *Console) messageOf(o *tracking.Outcome) message {
@@ -49,8 +53,9 @@ func (c *Console) messageOf(o *tracking.Outcome) message {
 		To: make([]recipient, len(o.To)),
 	}
 	for i, to := range o.To {
-		m.To[i] = recipient{plain(tracking.QuoteAddress(to.Address)), to.Code, to.Verdict, to.Rule}
+		m.To[i] = recipient{Address: plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule}
 	}
+	m.addDeparture(o)
 	return m
 }
 
@@ -232,7 +237,9 @@ func (c *Console) story(q *call) (any, error) {
 		s.Findings[i] = finding{f.Module, f.Rule, f.Score, plain(f.Detail), c.meaning(f.Rule)}
 	}
 	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
-	s.Answer = c.answerFor(o, len(s.Remedies) > 0)
+	if !o.IsOutgoing() {
+		s.Answer = c.answerFor(o, len(s.Remedies) > 0)
+	}
 	s.Report = c.offerReport(q.who, s)
 	var err error
 	s.attempts, err = c.findAttempts(q, o)

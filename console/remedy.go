@@ -14,7 +14,7 @@ import (
 // first those for its recipients, then those for their domains.
 func (c *Console) remedies(p *person, o *tracking.Outcome) []remedy {
 	all := []remedy{}
-	if !helpsToAllow(o) {
+	if o.IsOutgoing() || !helpsToAllow(o) { // no list applies to outgoing mail
 		return all
 	}
 	entry := c.entryFor(o)

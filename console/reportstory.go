@@ -27,12 +27,12 @@ func (c *Console) offerReport(p *person, s *story) *storyReport {
 	return &storyReport{Operator: p.all}
 }
 
-// hasContent reports whether a story is that of a whole message which will not come again by itself.
+// hasContent reports whether a story is that of a whole incoming message which will not come again by itself.
 func hasContent(s *story) bool {
-	return s.Size > 0 && s.Ending != tracking.Waiting && s.Verdict != "refused_by_server" && s.Verdict != "taken"
+	return s.Outgoing == nil && s.Size > 0 && s.Ending != tracking.Waiting && s.Verdict != "refused_by_server" && s.Verdict != "taken"
 }
 
-var errNoContent = &failure{Status: http.StatusConflict, Text: "This attempt cannot be reported, as no message was judged for good."}
+var errNoContent = &failure{Status: http.StatusConflict, Text: "This attempt cannot be reported, as no incoming message was judged for good."}
 
 // reportStory reports a message that the visitor may see, and shows its story again.
 func (c *Console) reportStory(q *call) (any, error) {

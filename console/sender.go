@@ -16,7 +16,9 @@ type senderPage struct {
 	Contact string // an address or page for questions; "": none
 	Waiting bool   // his server will try again
 	Why     string
-	Helps   []tracking.Help
+	// Some recipients of outgoing mail may have it, and its sender is one of the tenant's own people.
+	Outgoing bool
+	Helps    []tracking.Help
 }
 
 // maxSenderPages is the largest number of these pages that are made at once; further requests wait.
@@ -41,6 +43,7 @@ func (c *Console) explainRefusal(q *call) (any, error) {
 	}
 	t := c.tenant(o.Tenant)
 	page := &senderPage{ID: o.ID, Time: o.Time, Title: titleOf(t), Contact: t.Contact, Waiting: end != tracking.Refused}
+	page.Outgoing = o.IsOutgoing()
 	page.Why, page.Helps = tellSender(o)
 	return page, nil
 }

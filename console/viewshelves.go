@@ -96,6 +96,9 @@ func storedPath(on *shelf, s *story, rcpt string) string {
 
 // StoredOf returns the links to a story's waiting message, or to its copies.
 func (v *view) StoredOf(s *story) (links []storedLink) {
+	if s.Outgoing != nil {
+		return v.sentCopyOf(s)
+	}
 	if links = s.linkAttempts(); s.Verdict == spooled && v.HasVault() && !s.isDrained() {
 		return append(links, storedLink{storedPath(waitingShelf, s, ""), "Show the waiting message"})
 	} else if links != nil {

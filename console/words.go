@@ -139,6 +139,9 @@ func tellSender(o *tracking.Outcome) (why string, helps []tracking.Help) {
 		}
 		return "The recipient’s mail server did not accept it. The error message that you got contains its reason.", nil
 	}
+	if o.IsOutgoing() {
+		return tellOwnSender(o)
+	}
 	e := tracking.Explain(o.Rule)
 	if o.Threshold > 0 {
 		return strings.TrimSpace("It looked too much like spam. " + e.Told), e.Helps

@@ -223,6 +223,7 @@ func (w *fieldWriter) recipient(to []byte, r *stream.RecordRecipient) {
 	w.numberPart("code", int64(r.Code))
 	part(w, "verdict", ":", string(r.Verdict))
 	part(w, "rule", ":", r.Rule)
+	part(w, "tls", "/", r.TLS)
 	w.closeItem()
 }
 

@@ -68,6 +68,14 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 		Code: rec.Code, Enhanced: rec.Enhanced, Server: rec.Upstream, Reply: rec.Reply,
 		Hold: rec.Hold, HeaderFrom: rec.HeaderFrom, Subject: rec.Subject,
 	}
+	if rec.Route == policy.OutgoingRoute { // a recipient's tenant does not learn the name of another's client
+		s.outcome.Relay = tracking.Relay{Client: rec.Relay, OwnSender: rec.OwnSender, Signed: rec.Signed}
+		for i := range to {
+			// Without addresses: an earlier version shows all replies to each recipient.
+			r := &rec.Recipients[i]
+			to[i].Reply, to[i].TLS = s.keep(appendForeign(s.text, r.Reply, &stream.Record{From: rec.From, Recipients: rec.Recipients[i : i+1]})), r.TLS
+		}
+	}
 	if hashed {
 		s.outcome.Helo = s.keep(appendForeign(s.text, rec.Helo, rec))
 		s.outcome.Reply = s.keep(appendForeign(s.text, rec.Reply, rec))

@@ -46,6 +46,14 @@ func TestTrackedOutcome(t *testing.T) {
 	if s.fill(rec, false); !reflect.DeepEqual(s.outcome, want) {
 		t.Errorf("without a route:\n got %+v\nwant %+v", s.outcome, want)
 	}
+	// Outgoing mail has more, and its replies lose their addresses.
+	rec.Route, rec.Relay, rec.Signed = policy.OutgoingRoute, "office", true
+	rec.Recipients[0].Reply, rec.Recipients[0].TLS = "250 2.1.5 <canary.to@y.test> ok", "dane"
+	s.fill(rec, false)
+	if to := s.outcome.To[0]; s.outcome.Relay != (tracking.Relay{Client: "office", Signed: true}) || to.TLS != "dane" ||
+		!strings.HasPrefix(to.Reply, "250 2.1.5 ") || strings.Contains(to.Reply, "canary") {
+		t.Errorf("outgoing: %+v", s.outcome)
+	}
 	// Every field of the outcome is filled in, except the one that the ring sets.
 	for i, v := 0, reflect.ValueOf(s.outcome); i < v.NumField(); i++ {
 		if name := v.Type().Field(i).Name; v.Field(i).IsZero() != (name == "Pod") {

@@ -24,5 +24,5 @@
 //
 // segment.go packs outcomes into segments of 1 MiB without pointers. Pods exchange segments, and
 // stores keep them. entry.go has the format of one outcome, address.go and id.go those of
-// addresses and ids, which most searches are for, and author.go that of From.
+// addresses and ids, which most searches are for, author.go that of From, and outgoing.go what only outgoing mail has.
 package tracking

@@ -20,7 +20,7 @@ import (
 //	peer (length, bytes), HELO, reverse-path, size, score, threshold, code
 //	number of recipients; of each: address, tenant, code, verdict, rule, score, weight
 //	reply
-//	number of findings; of each: module, rule, score, detail, file; the last may be the author (author.go)
+//	number of findings; of each: module, rule, score, detail, file; the last may stand for more (outgoing.go, author.go)
 //	with entryHeld: hold, author, subject
 const (
 	entryNamed = 1 << iota // the id does not have our format
@@ -103,7 +103,7 @@ func (p *encoder) write(o *Outcome) {
 	}
 	p.text(o.Reply)
 	findings := o.Findings[:min(len(o.Findings), maxFindings)]
-	n := len(findings)
+	n := len(findings) + relayFindings(o, to)
 	if hasAuthor(o) {
 		n++
 	}
@@ -116,6 +116,7 @@ func (p *encoder) write(o *Outcome) {
 		p.text(f.Detail)
 		p.text(f.File)
 	}
+	p.relay(o, to)
 	if hasAuthor(o) {
 		p.author(o, held)
 	}
@@ -230,6 +231,7 @@ func (r *decoder) body() bool {
 		o.Findings = append(o.Findings, Finding{Module: r.word(), Rule: r.word(), Score: r.score(), Detail: r.text(), File: r.text()})
 	}
 	o.takeAuthor()
+	o.takeRelay()
 	o.Hold, o.HeaderFrom, o.Subject = "", "", ""
 	if r.flags&entryHeld != 0 {
 		o.Hold, o.HeaderFrom, o.Subject = r.text(), r.text(), r.text()

@@ -160,9 +160,11 @@ func Explain(rule string) Explanation {
 	if strings.HasSuffix(rule, ".failed") {
 		return unchecked
 	}
-	for _, e := range explanations {
-		if e.rule == rule || strings.HasPrefix(rule, e.rule) && strings.ContainsAny(e.rule[len(e.rule)-1:], "._") {
-			return e
+	for _, all := range [...][]Explanation{outgoingExplanations, explanations} {
+		for _, e := range all {
+			if e.rule == rule || strings.HasPrefix(rule, e.rule) && strings.ContainsAny(e.rule[len(e.rule)-1:], "._") {
+				return e
+			}
 		}
 	}
 	return Explanation{}

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"sluice/policy"
 )
 
 // A matcher is a Query prepared for matching.
@@ -137,8 +135,8 @@ func (m *matcher) admit(o *Outcome) bool {
 	if m.all {
 		return true
 	}
-	if o.Route == policy.OutgoingRoute { // what a tenant has tried to send is not its recipients' to see
-		return slices.Contains(m.tenants, o.Tenant)
+	if o.IsOutgoing() {
+		return m.admitOutgoing(o)
 	}
 	all := len(o.To)
 	o.To = slices.DeleteFunc(o.To, func(r Recipient) bool {
@@ -212,7 +210,7 @@ func (m *matcher) wanted(o *Outcome) bool {
 
 // mentions reports whether an outcome contains a word, which must be in lower case.
 func mentions(o *Outcome, word string) bool {
-	for _, text := range [...]string{o.Subject, o.HeaderFrom, o.From, o.Author, o.Rule, o.Verdict, o.Reply, o.Helo, o.Tenant, o.Route, o.Server} {
+	for _, text := range [...]string{o.Subject, o.HeaderFrom, o.From, o.Author, o.Rule, o.Verdict, o.Reply, o.Helo, o.Tenant, o.Route, o.Server, o.Relay.Client} {
 		if containsFold(text, word) {
 			return true
 		}

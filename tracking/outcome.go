@@ -39,6 +39,8 @@ type Outcome struct {
 	Server   string // address of the recipient's server
 	Reply    string // the server's reply to the end of data, code included
 
+	Relay Relay // zero unless IsOutgoing
+
 	// Hold identifies a message that a person can release. It is the same at each attempt
 	// (policy.HoldKey). Only held mail has these three fields, also when it is delivered after its
 	// release. Its addresses are always kept in clear.
@@ -58,6 +60,9 @@ type Recipient struct {
 	Verdict, Rule string
 	Score         float64 // of the message for this recipient; 0 if it was not judged
 	Weight        policy.Weight
+	// Only outgoing mail has the reply for each recipient, with its code and without addresses, and how safely the
+	// message went to his server: dane, mta-sts, verified, encrypted, none, or "" if it did not.
+	Reply, TLS string
 }
 
 // A Finding is one fact that a module has reported.

@@ -63,7 +63,7 @@ const heldOctets = 8
 
 // WhatIf applies thresholds to an owner's mail of the last 7 days (see Query.Owners). t needs all
 // thresholds that would be in force; nil means never. Thresholds of single mailboxes below the
-// owner are ignored, and so are greylisted attempts. The attempts of a held message count once.
+// owner are ignored, and so are greylisted attempts and outgoing mail. The attempts of a held message count once.
 func (l *Log) WhatIf(ctx context.Context, owner string, t policy.Thresholds) WhatIf {
 	since := l.ring.config.Now().Add(-whatIfTime)
 	w := WhatIf{Since: since, Before: map[policy.Action]int{}, After: map[policy.Action]int{}}
@@ -143,7 +143,7 @@ func (l *Log) answerWhatIf(ctx context.Context, body []byte) []byte {
 func (a *tally) count(s *segment, m *matcher, q *whatIfQuestion, held map[string]bool) {
 	r := newDecoder(s)
 	for e := range s.entries() {
-		if !r.time(e) || r.at < q.Since || !r.head() || !r.body() || !m.admit(&r.Outcome) {
+		if !r.time(e) || r.at < q.Since || !r.head() || r.IsOutgoing() || !r.body() || !m.admit(&r.Outcome) {
 			continue
 		}
 		before, after, judged := r.rejudge(q.Thresholds)

@@ -32,8 +32,12 @@ type tracedMail struct {
 	Score float64
 	Code  int
 	To    []struct {
-		Address, Verdict, Rule string
-		Code                   int
+		Address, Verdict, Rule, Reply, TLS string
+		Code                               int
+	}
+	Outgoing *struct {
+		Client string
+		Signed bool
 	}
 	Findings []struct {
 		Rule, Detail string
@@ -136,8 +140,17 @@ func (m *tracedMail) print(w io.Writer) error {
 	if m.Author != "" && m.Author != m.From {
 		fmt.Fprintf(out, "author\t%s\n", m.Author)
 	}
+	if o := m.Outgoing; o != nil {
+		fmt.Fprintf(out, "outgoing\tclient %s, %s\n", cmp.Or(o.Client, "-"), map[bool]string{true: "signed", false: "not signed"}[o.Signed])
+	}
 	for _, t := range m.To {
 		fmt.Fprintf(out, "to\t%s  %d %s\n", t.Address, t.Code, strings.TrimSpace(t.Verdict+" "+t.Rule))
+		if t.Reply != "" {
+			fmt.Fprintf(out, "  reply\t%s\n", t.Reply)
+		}
+		if t.TLS != "" {
+			fmt.Fprintf(out, "  tls\t%s\n", t.TLS)
+		}
 	}
 	fmt.Fprintf(out, "outcome\t%s, score %s\n", strings.TrimSpace(fmt.Sprint(m.Verdict, " ", m.Code, " ", m.Rule)), decimal(m.Score))
 	if m.Reply != "" {

@@ -1,0 +1,111 @@
+package tracking
+
+import (
+	"slices"
+	"strings"
+
+	"sluice/policy"
+)
+
+// A Relay has what only outgoing mail has.
+type Relay struct {
+	Client    string // name of the relay client; "": our own mail, or that of a stranger at a relay listener
+	OwnSender bool   // the reverse-path is in a domain of the client's tenant
+	Signed    bool   // with DKIM
+}
+
+// IsOutgoing reports whether the message came to a relay listener, or is our own and left by the relay routes. Tenant is
+// the sender's then.
+func (o *Outcome) IsOutgoing() bool { return o.Route == policy.OutgoingRoute }
+
+// admitOutgoing is admit for outgoing mail. What a tenant has tried to send is not its recipients' to see. Nor is it for
+// the owner of a reverse-path that a stranger, or another tenant's client, has only claimed.
+func (m *matcher) admitOutgoing(o *Outcome) bool {
+	return slices.Contains(m.tenants, o.Tenant) ||
+		o.Relay.OwnSender && slices.ContainsFunc(m.owners, func(p addressFilter) bool { return p.matches(o.From) })
+}
+
+// Like the author (author.go), the facts of outgoing mail are stored as findings without a score. They follow the real
+// ones, and their module is relayModule, which has the version:
+//
+//	rule             detail             file
+//	relay.client     Relay.Client       the words own and signed, as they apply
+//	relay.recipient  Recipient.Reply    Recipient.TLS; one for each recipient, in order
+const (
+	relayModule   = "relay.1"
+	clientRule    = "relay.client"
+	recipientRule = "relay.recipient"
+	// maxReply is the length to which a recipient's reply is cut: 200 bytes, so that 1,000 fit into a segment.
+	maxReply = 200
+)
+
+// relayFindings returns how many findings relay writes.
+func relayFindings(o *Outcome, to []Recipient) int {
+	if !o.IsOutgoing() {
+		return 0
+	}
+	return 1 + len(to)
+}
+
+func (p *encoder) relay(o *Outcome, to []Recipient) {
+	if !o.IsOutgoing() {
+		return
+	}
+	write := func(rule, detail, file string) {
+		p.number(p.word(relayModule))
+		p.number(p.word(rule))
+		p.score(0)
+		p.text(detail)
+		p.text(file)
+	}
+	var words []string
+	if o.Relay.OwnSender {
+		words = append(words, "own")
+	}
+	if o.Relay.Signed {
+		words = append(words, "signed")
+	}
+	write(clientRule, o.Relay.Client, strings.Join(words, " "))
+	for i := range to {
+		write(recipientRule, to[i].Reply[:min(len(to[i].Reply), maxReply)], to[i].TLS)
+	}
+}
+
+// takeRelay moves the facts of outgoing mail from the findings of a decoded entry to their fields. An earlier version that
+// rewrites the entry may drop the last ones.
+func (o *Outcome) takeRelay() {
+	if o.Relay = (Relay{}); !o.IsOutgoing() {
+		return
+	}
+	first := slices.IndexFunc(o.Findings, func(f Finding) bool { return f.Module == relayModule })
+	if first < 0 {
+		return
+	}
+	client, replies := o.Findings[first], o.Findings[first+1:]
+	words := strings.Fields(client.File)
+	o.Relay = Relay{Client: client.Detail, OwnSender: slices.Contains(words, "own"), Signed: slices.Contains(words, "signed")}
+	// An earlier version also removes recipients whom its visitor may not see, so that the order would mislead.
+	for i := 0; len(replies) == len(o.To) && i < len(replies); i++ {
+		o.To[i].Reply, o.To[i].TLS = replies[i].Detail, replies[i].File
+	}
+	o.Findings = o.Findings[:first]
+}
+
+var askAdmin = Help{"Ask the people who run your mail server", "With the number of this message they can see what has to change."}
+
+// outgoingExplanations are those of rules that only outgoing mail has. They are tried first.
+var outgoingExplanations = []Explanation{
+	{rule: "smtp.relay_client", Why: "the server that sent it is not allowed to send mail through here", Told: "Your mail server is not allowed to send mail through here.", Helps: []Help{askAdmin}},
+	{rule: "smtp.relay_field", Why: "it lacks the secret header field of its sender’s mail service", Told: "Your mail service has not marked it as your organisation’s.", Helps: []Help{askAdmin}},
+	{rule: "smtp.relay_password", Why: "the server that sent it gave a wrong password", Told: "Your mail server gave a wrong password.", Helps: []Help{askAdmin}},
+	{rule: "smtp.relay_tenant", Why: "its sender’s address belongs to another organisation", Told: "The address that it comes from belongs to another organisation.", Helps: []Help{askAdmin}},
+	{rule: "outgoing.sender", Why: "its sender’s address is not one of this organisation", Told: "The address that it comes from is not one of your organisation.",
+		Helps: []Help{{"Write from your own address", "If the message was forwarded by a rule, tell the people who run your mail server."}}},
+	{rule: "outgoing.author", Why: "it does not name exactly one author of this organisation", Told: "It does not name exactly one author of your organisation.", Helps: []Help{askAdmin}},
+	{rule: "outgoing.rate", Why: "its sender has written to too many people in a short time", Told: "You or your organisation have written to too many people in a short time.", Helps: []Help{wait}},
+	{rule: "outgoing.suspended", Why: "its sender’s account may be stolen, and is suspended", Told: "Your account has sent mail as stolen accounts do, so it is suspended.", Helps: []Help{askAdmin}},
+	{rule: "outgoing.key", Why: "it has to be encrypted, and the recipient’s key cannot be used", Told: "It has to be encrypted, and the recipient’s key cannot be used.", Helps: []Help{askAdmin}},
+	{rule: "leak.", Why: "it contains data that must not leave by mail", Told: "It contains data that must not leave your organisation by mail, such as numbers of cards or accounts.",
+		Helps: []Help{{"Leave out the data", "Look in the attachments too. If it has to be sent, ask your organisation for a safe way."}}},
+	{rule: "smtp.memory", Why: "there was no memory left for it", Told: "There was no room for it just then.", Helps: []Help{wait}},
+}
