@@ -12,6 +12,7 @@ import (
 type advice struct {
 	word     string // for the log: "reject", "no action"
 	detail   string // for the log; may be empty
+	virus    bool   // the adviser has clearly named one
 	findings []policy.Finding
 	about    map[int]policy.Finding // about one recipient each, by the recipient's index in the envelope
 	fields   []headerField          // to be added to the message
@@ -41,6 +42,7 @@ func (s *scanner) publishAdvice(b *ballot) {
 		return
 	}
 	for _, f := range v.advice.findings {
+		v.advice.markVirus(&f)
 		f.Detail = strings.TrimSpace(f.Detail + name)
 		f.Overlaps = f.Rule == string(kind)+".score" && !b.engine.addScore
 		s.channel.Publish(f)

@@ -26,6 +26,7 @@ func (t *milterTalk) judged(a *protocol.Action, when string) {
 	}
 	t.advice.word, t.advice.detail = word, "at "+when
 	f.Detail = t.advice.detail
+	t.advice.noteWords(f.Text)
 	t.advice.findings = append(t.advice.findings, f)
 }
 
@@ -111,6 +112,9 @@ func (t *milterTalk) change(c *protocol.ModifyAction) {
 	o := t.advice
 	switch c.Type {
 	case protocol.ActionAddHeader, protocol.ActionInsertHeader, protocol.ActionChangeHeader:
+		if strings.EqualFold(c.HeaderName, "X-Virus-Status") {
+			o.noteWords(c.HeaderValue)
+		}
 		marks := slices.Contains(markFields, strings.ToLower(c.HeaderName))
 		switch {
 		case c.HeaderValue == "": // to delete the field, but fields of the sender stay
@@ -123,6 +127,7 @@ func (t *milterTalk) change(c *protocol.ModifyAction) {
 		}
 	case protocol.ActionQuarantine:
 		o.word = "quarantine"
+		o.noteWords(c.Reason)
 		o.findings = append(o.findings, MilterRules.Finding(ruleMilterQuarantine, ""))
 	case protocol.ActionChangeFrom:
 		o.changes = append(o.changes, changeSender)

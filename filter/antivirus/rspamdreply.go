@@ -94,6 +94,8 @@ func (a *rspamdAnswer) advice(factor float64) *advice {
 		action = a.Milter.Reject
 	}
 	o := &advice{word: sanitise([]byte(strings.ReplaceAll(action, " ", "-")))}
+	o.virus = slices.ContainsFunc(slices.Collect(maps.Keys(a.Symbols)), virusSymbol.MatchString)
+	o.noteWords(strings.Join(a.Messages.SMTP, " "))
 	scoring, rest := a.named()
 	o.detail = listed(append([]string{points(a.Score)}, scoring...))
 	found := RspamdRules.Finding(ruleRspamdScore, listed(append(scoring, rest...)))

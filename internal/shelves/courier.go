@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -128,8 +129,13 @@ func (c *Courier) send(ctx context.Context, m stream.Sending) (wire.Reply, error
 	if err != nil {
 		return wire.Reply{}, err
 	}
-	return replies[0], nil
+	r := replies[0]
+	r.Text = ourID.ReplaceAllString(r.Text, "")
+	return r, nil
 }
+
+// ourID matches what our own session appends to a reply. People would take it for the server's words.
+var ourID = regexp.MustCompile(` ?\(id=[\w.]+\)$`)
 
 // belongs reports whether mail for a recipient still goes to the tenant of a card.
 func belongs(p *policy.Snapshot, to wire.Path, card *vault.Card) bool {
@@ -148,11 +154,20 @@ func belongs(p *policy.Snapshot, to wire.Path, card *vault.Card) bool {
 // seen everything. A finding that the card has was weighed when the message came, and may be why it was held.
 func isNews(f policy.Finding, card *vault.Card) bool {
 	switch {
+	case namesVirus(f.Rule, f.Detail): // the same rule may have held it as spam
+		return !slices.ContainsFunc(card.Findings, func(old vault.Finding) bool { return namesVirus(old.Rule, old.Detail) })
 	case f.Rule == "content.failed", f.Rule == unpack.RuleTime, f.Rule == unpack.RuleMemory:
 	case !strings.HasPrefix(f.Rule, "antivirus."):
 		return false
 	}
 	return !slices.ContainsFunc(card.Findings, func(old vault.Finding) bool { return old.Rule == f.Rule })
+}
+
+// namesVirus reports whether rspamd or a milter stops a message for a virus. Package antivirus says so in the detail.
+func namesVirus(rule, detail string) bool {
+	engine, action, _ := strings.Cut(rule, ".")
+	return (engine == "rspamd" || engine == "milter") && slices.Contains([]string{"reject", "discard", "quarantine"}, action) &&
+		strings.HasPrefix(detail, "virus ")
 }
 
 // countFailure counts an attempt to deliver an entry, unless it has worked or somebody else was faster.

@@ -206,7 +206,7 @@ func TestReleaseThatFails(t *testing.T) {
 	}})
 	r.send("250 ", letter("offer", 0), "ann@y.test")
 	held := r.await(vault.Held, "ann@y.test")[0]
-	if reply := r.release(452, held); !strings.Contains(reply.Text, "brimful") {
+	if reply := r.release(452, held); reply.Text != "brimful" {
 		t.Errorf("got %+v", reply)
 	}
 	says.Store(new(""))

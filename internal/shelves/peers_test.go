@@ -92,4 +92,10 @@ func TestWhatTheSecondScanHeeds(t *testing.T) {
 			t.Errorf("%s: want %t", rule, want)
 		}
 	}
+	virus := policy.Finding{Rule: "milter.quarantine", Detail: "virus (clamav)"}
+	for before, want := range map[string]bool{"(clamav)": true, virus.Detail: false} {
+		if isNews(virus, &vault.Card{Findings: []vault.Finding{{Rule: virus.Rule, Detail: before}}}) != want {
+			t.Errorf("a milter's virus after %q: want %t", before, want)
+		}
+	}
 }
