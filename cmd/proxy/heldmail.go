@@ -33,6 +33,7 @@ func (f *heldFlags) values() url.Values {
 // A heldList is held mail as the console's API returns it.
 type heldList struct {
 	Held       []quarantine.Held
+	Next       string
 	Incomplete bool
 	Silent     []string
 	Unreadable int
@@ -51,9 +52,8 @@ func (l *heldList) gap() string {
 
 // held returns the message with this id, once for each mailbox that it is held for.
 func (f *heldFlags) held(a *app, id string) ([]quarantine.Held, error) {
-	var found heldList
-	_, err := f.api(a, http.MethodGet, "/quarantine", f.values(), nil, &found)
-	all := slices.DeleteFunc(found.Held, func(h quarantine.Held) bool { return h.ID != id })
+	found, err := f.find(a, id)
+	all := found.Held
 	switch {
 	case err != nil:
 	case len(all) == 0 && found.Incomplete:
@@ -66,6 +66,27 @@ func (f *heldFlags) held(a *app, id string) ([]quarantine.Held, error) {
 	return all, err
 }
 
+// find goes through the pages of held mail. It returns the rows with this id, and why some may be missing.
+func (f *heldFlags) find(a *app, id string) (found heldList, err error) {
+	for query := f.values(); ; {
+		var page heldList
+		if _, err := f.api(a, http.MethodGet, "/quarantine", query, nil, &page); err != nil {
+			return heldList{}, err
+		}
+		rows := slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return h.ID != id })
+		if len(rows) > 0 && rows[0].Where == quarantine.InVault { // there each mailbox has another id
+			return heldList{Held: rows}, nil
+		}
+		if found.Held = append(found.Held, rows...); page.Incomplete {
+			found.Incomplete, found.Silent, found.Unreadable = true, page.Silent, page.Unreadable
+		}
+		if page.Next == "" {
+			return found, nil
+		}
+		query.Set("next", page.Next)
+	}
+}
+
 type heldListCommand struct{ heldFlags }
 
 func (c *heldListCommand) Run(a *app) error {
@@ -73,6 +94,8 @@ func (c *heldListCommand) Run(a *app) error {
 	return c.query(a, consoleAPI+"/quarantine", c.values(), c.JSON, &found, func(out *tabwriter.Writer) {
 		if found.Incomplete {
 			fmt.Fprintln(a.stderr, "Messages may be missing:", found.gap())
+		} else if found.Next != "" {
+			fmt.Fprintln(a.stderr, "Only the newest are listed; name the mailbox with --rcpt to see older ones.")
 		} else if len(found.Held) == 0 {
 			fmt.Fprintln(out, "Nothing is held.")
 		}

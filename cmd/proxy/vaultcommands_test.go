@@ -93,3 +93,22 @@ func TestVaultCareAndEraseCommands(t *testing.T) {
 	wantCommand(t, "vault erase ann@y.test"+admin, exitFailed, "", "Mail is waiting.")
 	wantCommand(t, "vault erase care"+admin, exitFailed, "", "not the address of a mailbox")
 }
+
+func TestHeldCommandsReadAllPages(t *testing.T) {
+	pages := map[string]string{
+		"":  `{"held": [{"id": "both", "rcpt": "ann@y.test"}], "next": "2"}`,
+		"2": `{"held": [], "next": "3"}`,
+		"3": `{"held": [{"id": "both", "rcpt": "tom@y.test"}, {"id": "old", "rcpt": "bea@y.test", "where": "vault"}]}`,
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+consoleAPI+"/quarantine", func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, pages[r.FormValue("next")]) })
+	mux.HandleFunc("POST "+consoleAPI+"/quarantine/{id}/release", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{"reply": "Done."}`) })
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	admin := " --admin " + server.Listener.Addr().String()
+
+	wantCommand(t, "quarantine release old"+admin, exitDone, "bea@y.test: Done.", "")
+	wantCommand(t, "quarantine release both"+admin, exitDone, "ann@y.test: Done.\ntom@y.test: Done.", "")
+	wantCommand(t, "quarantine release none"+admin, exitFailed, "", "no such message")
+	wantCommand(t, "quarantine list"+admin, exitDone, "both", "Only the newest")
+}
