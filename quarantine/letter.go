@@ -22,6 +22,9 @@ import (
 type letter struct {
 	Heading, Title, Mailbox, Times, URL string
 
+	// Undelivered counts the rows of mail that the spool could not deliver. It is no spam, and may never expire.
+	Undelivered int
+
 	Rows []row
 	More string // about messages without a row; "": all have one
 }
@@ -86,6 +89,9 @@ func (d *Desk) letter(g *digest) *letter {
 			When: h.Time.In(cmp.Or(g.plan.Zone, time.UTC)).Format("Monday, 15:04"),
 			Link: l.URL + "/q/" + d.Keys.SealText(linkPurpose, sealed.append(nil)),
 		})
+		if h.IsUndelivered() {
+			l.Undelivered++
+		}
 		if h.Subject == "" {
 			l.Rows[i].Subject = "(no subject)"
 		}
