@@ -18,7 +18,11 @@ type erasure struct {
 }
 
 const sayRemains = "The record of each message, with its sender and recipients, stays for as long as tracking.keep says. " +
-	"A bucket with versioning keeps old objects until its own rules remove them."
+	"A bucket with versioning keeps old objects until its own rules remove them. " +
+	"Mail that was stored while the domain belonged to another tenant stays with that tenant."
+
+// Entries are filed under hashes of their key, so without it nobody can tell whose they are.
+const sayKeyMissing = "A key is missing from vault.key, and mail that it has sealed is not erased. If the operator adds it again, erase once more. "
 
 // askErasure shows what erasing does. Only admins and operators may erase.
 func (c *Console) askErasure(q *call) (any, error) {
@@ -32,7 +36,11 @@ func (c *Console) askErasure(q *call) (any, error) {
 	case c.over(q.who, mailbox) < admin:
 		return nil, errForbidden
 	}
-	return &erasure{Mailbox: mailbox, Remains: sayRemains}, nil
+	page := &erasure{Mailbox: mailbox, Remains: sayRemains}
+	if c.heldFor(q.who).lacksKey() {
+		page.Remains = sayKeyMissing + page.Remains
+	}
+	return page, nil
 }
 
 // erase removes all held mail and all copies of a mailbox. On the page its address has to be typed again.
@@ -66,4 +74,13 @@ func (c *Console) careForVault(q *call) (any, error) {
 	report, err := c.heldFor(q.who).care(q.Context())
 	report.Failed = append([]string{}, report.Failed...)
 	return report, err
+}
+
+// dropEntry removes an entry that is damaged in all stores, or whose key is lost.
+func (c *Console) dropEntry(q *call) (any, error) {
+	if err := c.needVault(); err != nil {
+		return nil, err
+	}
+	q.allowTime(deliveryTime)
+	return struct{}{}, c.heldFor(q.who).drop(q.Context(), q.PathValue("id"))
 }

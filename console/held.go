@@ -36,7 +36,7 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 	fields := q.URL.Query()
 	query = quarantine.Query{
 		Text: strings.TrimSpace(fields.Get("q")), Rcpt: strings.TrimSpace(fields.Get("rcpt")), From: fields.Get("from"),
-		Asked: fields.Get("asked") != "", After: fields.Get("next"), Shelf: s.kind, Mail: fields.Get("mail"),
+		Asked: fields.Get("asked") != "", After: fields.Get("next"), Shelf: string(s.kind), Mail: fields.Get("mail"),
 	}
 	if query.Limit, err = limitOf(fields); err != nil {
 		return query, "", err

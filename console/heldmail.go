@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/internal/vault"
+	"sluice/internal/vaultaccess"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -92,10 +93,10 @@ func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (he
 	case s == heldShelf:
 		held, err = m.c.Desk.Get(ctx, mailbox, id)
 	default:
-		held, err = m.c.Desk.GetStored(ctx, s.kind, mailbox, id)
+		held, err = m.c.Desk.GetStored(ctx, string(s.kind), mailbox, id)
 	}
 	if err != nil && m.who.all {
-		if stray, failed := m.c.Desk.GetStray(ctx, s.kind, address, id); !errors.Is(failed, quarantine.ErrGone) {
+		if stray, failed := m.c.Desk.GetStray(ctx, string(s.kind), address, id); !errors.Is(failed, quarantine.ErrGone) {
 			held, err = stray, failed
 		}
 	}
@@ -110,7 +111,7 @@ func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (he
 func (m heldMail) search(q *call, mailbox string, query quarantine.Query) (quarantine.Page, error) {
 	words := strings.TrimSpace(query.Text + " " + query.From)
 	if m.hasVault() && mailbox != "" && words != "" && m.c.over(m.who, mailbox) != nobody {
-		if query.InText = query.Text != "" && m.reads(mailbox); query.InText || query.Shelf != vault.Held {
+		if query.InText = query.Text != "" && m.reads(mailbox); query.InText || query.Shelf != string(vault.Held) {
 			if err := m.c.recordAccess(q, mailbox, settings.Search, words); err != nil {
 				return quarantine.Page{}, err
 			}
@@ -195,11 +196,16 @@ func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restore
 
 // erase removes a mailbox's held mail and copies. The caller has checked that the person is its admin.
 func (m heldMail) erase(q *call, mailbox string) (vault.Erased, error) {
-	erased, err := m.c.Desk.Erase(context.WithoutCancel(q.Context()), mailbox)
+	held, copies, err := m.c.Desk.Erase(context.WithoutCancel(q.Context()), mailbox)
 	if err == nil {
 		m.recordDeed(q, mailbox, settings.Erase, mailbox)
 	}
-	return erased, vaultError(err)
+	return vault.Erased{Held: held, Copies: copies}, vaultError(err)
+}
+
+// lacksKey reports whether the vault has entries whose key is missing.
+func (m heldMail) lacksKey() bool {
+	return vaultaccess.Unwrap(m.c.Desk.Vault).Shelves.Status().KeyMissing > 0
 }
 
 // recordDeed records what has been done and cannot be taken back. So a failure is only logged.
@@ -209,8 +215,37 @@ func (m heldMail) recordDeed(q *call, mailbox, kind, name string) {
 	}
 }
 
+// drop removes an entry that no store has in a form that opens. Nothing else reaches it: it has no row.
+func (m heldMail) drop(ctx context.Context, id string) error {
+	shelves := vaultaccess.Unwrap(m.c.Desk.Vault).Shelves
+	e, err := shelves.Get(ctx, id)
+	if err == nil {
+		var message io.Reader
+		if message, err = shelves.Open(ctx, e); err == nil {
+			_, err = io.Copy(io.Discard, message)
+		}
+	}
+	switch {
+	case err == nil:
+		return errSound
+	case errors.Is(err, vault.ErrNone):
+		return errNotStored
+	case !errors.Is(err, vault.ErrDamaged) && !errors.Is(err, vault.ErrKeyMissing):
+		return vaultError(err)
+	}
+	if _, err := m.c.Desk.Stores.List(ctx, "vault/none/", ""); err != nil { // only to see that all answer
+		return errMaybeSound
+	}
+	e.ID = id
+	if err := shelves.Remove(ctx, e); err != nil {
+		return vaultError(err)
+	}
+	m.c.Log.Warn("an entry of the vault that cannot be opened was dropped", "entry", id)
+	return nil
+}
+
 // care runs the vault's upkeep.
 func (m heldMail) care(ctx context.Context) (vault.CareReport, error) {
-	report, err := m.c.Desk.Vault.Shelves.Care(ctx)
+	report, err := vaultaccess.Unwrap(m.c.Desk.Vault).Shelves.Care(ctx)
 	return report, vaultError(err)
 }

@@ -64,6 +64,7 @@ var endpoints = []endpoint{
 	{"GET", "/vault/{mailbox}", (*Console).askErasure, admin, "erase", false},
 	{"POST", "/vault/{mailbox}", (*Console).erase, admin, "erase", false},
 	{"DELETE", "/vault/{mailbox}", (*Console).erase, admin, "", true},
+	{"DELETE", "/vault/entries/{id}", (*Console).dropEntry, operator, "", true},
 	{"POST", "/vault/care", (*Console).careForVault, operator, "", true},
 	{"GET", "/lists", (*Console).ownLists, user, "none", false},
 	{"GET", "/lists/{owner}", (*Console).showLists, user, "lists", true},

@@ -119,9 +119,11 @@ func (q *call) allowTime(d time.Duration) {
 const deliveryTime = 15 * time.Minute
 
 var (
-	errNoVault   = &failure{Status: http.StatusNotFound, Text: "No mail is stored here, as there is no vault."}
-	errNotStored = &failure{Status: http.StatusNotFound, Text: "This message is not here any more."}
-	errNoReading = &failure{Status: http.StatusForbidden, Text: "To download a message, you must be allowed both to read it and to release it."}
+	errNoVault    = &failure{Status: http.StatusNotFound, Text: "No mail is stored here, as there is no vault."}
+	errNotStored  = &failure{Status: http.StatusNotFound, Text: "This message is not here any more."}
+	errSound      = &failure{Status: http.StatusConflict, Text: "Nothing was dropped, as this message can be opened."}
+	errMaybeSound = &failure{Status: http.StatusServiceUnavailable, Text: "Nothing was dropped, as a store does not answer. It may have the message undamaged."}
+	errNoReading  = &failure{Status: http.StatusForbidden, Text: "To download a message, you must be allowed both to read it and to release it."}
 )
 
 // vaultFailures say what the vault's errors mean for people.
@@ -133,7 +135,7 @@ var vaultFailures = []struct {
 	{vault.ErrKeyMissing, &failure{Status: http.StatusServiceUnavailable, Text: "This message cannot be opened until the operator adds its key to vault.key again."}},
 	{vault.ErrDamaged, &failure{Status: http.StatusServiceUnavailable, Text: "This message is damaged in all stores that answer. Tell the operator."}},
 	{vault.ErrOtherKey, &failure{Status: http.StatusConflict, Text: "Only your organisation’s own key opens this copy. Whoever has it can export the copy with “sluice vault export”."}},
-	{vault.ErrMailWaits, &failure{Status: http.StatusConflict, Text: "Nothing was erased, as mail is waiting for this mailbox. Try again when it has been delivered."}},
+	{vault.ErrMailWaits, &failure{Status: http.StatusConflict, Text: "Nothing was erased, as mail is waiting for this mailbox. Try again when it has been delivered. If it is damaged, an operator has to drop it first."}},
 }
 
 // vaultError returns what to tell people about an error of the vault. Other errors stay as they are.

@@ -20,6 +20,7 @@ import (
 	"sluice/internal/smtptest"
 	"sluice/internal/storetest"
 	"sluice/internal/vault"
+	"sluice/internal/vaultaccess"
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/store"
@@ -55,7 +56,7 @@ func newStocked(t *testing.T) *stocked {
 	}
 	t.Cleanup(func() { w.vault.Close(context.Background()) })
 	w.key, w.site.stores = key, true
-	w.desk.Vault = &quarantine.Vault{
+	w.desk.Vault = vaultaccess.Wrap(&vaultaccess.Access{
 		Shelves: w.vault, TenantOf: w.site.TenantOf,
 		Release: func(ctx context.Context, e vault.Entry) (r wire.Reply, err error) {
 			err = w.vault.DeliverOnce(ctx, e, func(context.Context, io.Reader) error {
@@ -73,7 +74,7 @@ func newStocked(t *testing.T) *stocked {
 			return w.take(e.Card.Subject + map[bool]string{true: ", attached"}[attached]), nil
 		},
 		Learn: func(context.Context, vault.Entry) { w.learned++ },
-	}
+	})
 	return w
 }
 
@@ -150,6 +151,7 @@ var vaultQuestions = []question{
 	{"GET", "/waiting", "/waiting?rcpt=BOX", "", [4]int{200, 200, 200, 200}},
 	{"GET", "/waiting/{id}", "/waiting/ID?rcpt=BOX", "", [4]int{200, 200, 200, 200}},
 	{"GET", "/waiting/{id}/message", "/waiting/ID/message?rcpt=BOX", "", [4]int{200, 403, 200, 200}},
+	{"DELETE", "/vault/entries/{id}", "/vault/entries/none", "", [4]int{404, 404, 404, 404}},
 	{"POST", "/vault/care", "/vault/care", "", [4]int{404, 404, 404, 200}},
 }
 
@@ -189,7 +191,7 @@ func TestVaultByEveryRoleAndRoute(t *testing.T) {
 				ask(who, ann, theirs, 404)
 				ask(who, ann, "none", 404)
 			}
-			if strings.Contains(q.path, "{id}") {
+			if strings.Contains(q.path, "{id}") && q.method != "DELETE" {
 				ask(who, ann, elsewhere, 404)
 			}
 			if letter != 'o' {
@@ -600,5 +602,53 @@ func TestRestoreGoesOnInChromium(t *testing.T) {
 	defer w.serving.Unlock()
 	if len(w.got) != 101 {
 		t.Errorf("%d were delivered", len(w.got))
+	}
+}
+
+func TestDropOfADamagedEntry(t *testing.T) {
+	w, other := newStocked(t), storetest.NewFaulty("us")
+	w.desk.Stores = store.NewSet(w.store, other)
+	id := w.put(vault.Waiting, ann, "waits")
+	ask := func(letter rune, path string, want int) {
+		t.Helper()
+		if r := w.as("user", visitors[letter]).send("DELETE", path, ""); r.Code != want {
+			t.Errorf("%c at %s: %d, want %d: %s", letter, path, r.Code, want, r.Body)
+		}
+	}
+	ask('o', "/vault/entries/"+id, 409)
+	names, err := w.store.List(t.Context(), "vault/1/waiting/", "")
+	if err != nil || len(names) != 1 || w.store.Put(t.Context(), names[0], []byte("cut")) != nil {
+		t.Fatal(names, err)
+	}
+	ask('o', "/vault/"+ann, 409)
+	ask('a', "/vault/entries/"+id, 404)
+	other.Set(storetest.Down)
+	ask('o', "/vault/entries/"+id, 503)
+	other.Set(nil)
+	ask('o', "/vault/entries/"+id, 200)
+	ask('o', "/vault/"+ann, 200)
+}
+
+func TestErasureSaysThatAKeyIsMissing(t *testing.T) {
+	w := newStocked(t)
+	w.put(vault.Copy, ann, "under the old key")
+	key, err := vault.NewKey()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var running sync.WaitGroup
+	running.Go(func() { w.vault.Run(t.Context()) }) // it counts entries without a key
+	t.Cleanup(running.Wait)
+	for _, keys := range [][]string{{key}, {key, w.key}} {
+		if err := w.vault.Reload(vault.Settings{Keys: keys}); err != nil {
+			t.Fatal(err)
+		}
+		for end := time.Now().Add(time.Minute); w.vault.Status().KeyMissing != 2-len(keys) && time.Now().Before(end); {
+			time.Sleep(5 * time.Millisecond)
+		}
+		got := decode[erasure](t, w.as("user", visitors['a']).send("DELETE", "/vault/"+ann, ""))
+		if got.Copies != len(keys)-1 || strings.Contains(got.Remains, "key is missing") != (len(keys) == 1) {
+			t.Errorf("with %d keys: %+v", len(keys), got)
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/vaultaccess"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/store"
@@ -24,8 +25,8 @@ type Config struct {
 	Pods    Pods
 	// Stores keep what digests have listed. The zero value: only the pods do.
 	Stores store.Set
-	// Vault is nil if no message is stored.
-	Vault *Vault
+	// Vault is nil if no message is stored. Only this module can make one.
+	Vault *vaultaccess.Handle
 	// Registers is the number of mailboxes up to which digests are also recorded in a register each,
 	// where pods of older versions look for them. Zero means 4,096.
 	Registers int

@@ -3,6 +3,7 @@ package quarantine
 import (
 	"context"
 	"encoding/binary"
+	"math"
 	"slices"
 	"time"
 )
@@ -10,13 +11,13 @@ import (
 // linkPurpose is the purpose for sealing links (package seal).
 const linkPurpose = "held mail"
 
-// linkLife is how long a digest's links work: 15 days, as long as anything is held.
-const linkLife = listed
+// anyReach is the reach of a token whose field is full: 100 years.
+const anyReach = 100 * 365 * 24 * time.Hour
 
 // A token is the sealed content of a link /q/TOKEN:
 //
 //	4 bytes    when the digest was due, in minutes since 1970
-//	2 bytes    how many minutes earlier its oldest message arrived
+//	2 bytes    how many minutes earlier its oldest message arrived; 65,535 (45 days): that or more
 //	8 bytes    Held.key of the message
 //	           the mailbox
 //
@@ -32,7 +33,7 @@ const tokenHead = 4 + 2 + 8
 
 func (t *token) append(b []byte) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(t.due.Unix()/60))
-	b = binary.BigEndian.AppendUint16(b, uint16(t.reach/time.Minute))
+	b = binary.BigEndian.AppendUint16(b, uint16(min(t.reach/time.Minute, math.MaxUint16)))
 	b = binary.BigEndian.AppendUint64(b, t.key)
 	return append(b, t.mailbox...)
 }
@@ -41,12 +42,16 @@ func readToken(b []byte) (t token, ok bool) {
 	if len(b) < tokenHead {
 		return t, false
 	}
-	return token{
+	t = token{
 		due:     time.Unix(int64(binary.BigEndian.Uint32(b))*60, 0),
 		reach:   time.Duration(binary.BigEndian.Uint16(b[4:])) * time.Minute,
 		key:     binary.BigEndian.Uint64(b[6:]),
 		mailbox: string(b[tokenHead:]),
-	}, true
+	}
+	if t.reach == math.MaxUint16*time.Minute {
+		t.reach = anyReach
+	}
+	return t, true
 }
 
 // A Link has the messages that a link in a digest shows. Whoever has the link may release these
@@ -94,7 +99,7 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 		return l, false, nil
 	}
 	t, ok := readToken(plain)
-	if !ok || d.Now().After(t.due.Add(linkLife)) {
+	if !ok || d.Now().After(t.due.Add(d.longestHold())) {
 		return l, false, nil
 	}
 	l.Mailbox = t.mailbox

@@ -29,7 +29,7 @@ type Query struct {
 
 	// The other fields are for the vault.
 
-	Shelf vault.Shelf // "": held mail
+	Shelf string // "held", "copy" or "waiting"; "": held
 	// InText lets the words of Text be in a message's text, if the query is about one mailbox.
 	InText       bool
 	Mail         string    // the id of the transaction that brought the message
@@ -165,7 +165,7 @@ func isFrom(address, given string) bool {
 // ErrUnknown, or one of the vault.
 func (d *Desk) Get(ctx context.Context, mailbox, id string) (Held, error) {
 	if d.isStoredFor(d.Site.Mailbox(mailbox), id) {
-		return d.GetStored(ctx, vault.Held, mailbox, id)
+		return d.GetStored(ctx, string(vault.Held), mailbox, id)
 	}
 	all, whole, err := d.find(ctx, d.of(d.Site.Mailbox(mailbox)))
 	if err != nil {

@@ -188,14 +188,14 @@ func (l *logbook) mark(asked map[uint64]bool) {
 	}
 }
 
-// expire drops old pages, and reports whether there is room for more keys. The newest page stays,
+// expire drops pages older than keep, and reports whether there is room for more keys. The newest page stays,
 // however old it is: it says since when digests are recorded.
-func (l *logbook) expire(now time.Time) (room bool) {
+func (l *logbook) expire(now time.Time, keep time.Duration) (room bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	pages := slices.SortedFunc(maps.Values(l.pages), comparePages)
 	for _, p := range pages[:max(len(pages)-1, 0)] {
-		if age := now.Sub(p.begun); age > listed || age > keptAtLeast && l.size >= maxKeys*3/4 {
+		if age := now.Sub(p.begun); age > keep || age > keptAtLeast && l.size >= maxKeys*3/4 {
 			delete(l.pages, p.id)
 			l.size -= len(p.keys)
 		}

@@ -589,10 +589,10 @@ func TestOldPagesAreDeleted(t *testing.T) {
 func TestFullLogbook(t *testing.T) {
 	var l logbook
 	l.add(at("10 08:00"), make([]uint64, maxKeys))
-	if l.expire(at("15 08:00")) {
+	if l.expire(at("15 08:00"), listed) {
 		t.Error("pages were dropped that a round may need")
 	}
-	if !l.expire(at("17 08:00")) || l.size < maxKeys/2 {
+	if !l.expire(at("17 08:00"), listed) || l.size < maxKeys/2 {
 		t.Errorf("%d keys are left", l.size)
 	}
 }

@@ -47,7 +47,7 @@ func (d *Desk) listPages(ctx context.Context, now time.Time) (needed []object, s
 		if _, err := fmt.Sscanf(name, pageName, &o.begun, &o.id, &o.length); err != nil {
 			continue // not ours
 		}
-		if len(needed) > 0 && (needed[len(needed)-1].id == o.id || now.Sub(time.Unix(o.begun, 0)) > listed) {
+		if len(needed) > 0 && (needed[len(needed)-1].id == o.id || now.Sub(time.Unix(o.begun, 0)) > d.longestHold()) {
 			stale = append(stale, name)
 		} else {
 			needed = append(needed, o)

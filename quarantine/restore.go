@@ -130,7 +130,7 @@ func (d *Desk) findPeriod(ctx context.Context, r *Restoration) (w workload, err 
 		q.Until = time.Unix(end, 0)
 	}
 	w.prefix = strconv.FormatInt(end, 10) + betweenPlaces
-	for e, err := range d.Vault.Shelves.Walk(ctx, q) {
+	for e, err := range d.access().Shelves.Walk(ctx, q) {
 		if errors.Is(err, vault.ErrNext) {
 			return w, ErrAfter
 		}
@@ -155,9 +155,9 @@ var unrestorable = map[error]string{
 // restoreOne sends one copy. why is "" if its server has taken it. An error means that it may work later.
 func (d *Desk) restoreOne(ctx context.Context, r *Restoration, id string) (why string, err error) {
 	var reply wire.Reply
-	h, err := d.GetStored(ctx, vault.Copy, r.Mailbox, id)
+	h, err := d.GetStored(ctx, string(vault.Copy), r.Mailbox, id)
 	if err == nil {
-		reply, err = d.Vault.Restore(ctx, *h.entry, r.Attached)
+		reply, err = d.access().Restore(ctx, *h.entry, r.Attached)
 	}
 	for known, why := range unrestorable {
 		if errors.Is(goneOr(err), known) {

@@ -226,7 +226,7 @@ func (r *round) run(ctx context.Context) error {
 		}
 		return errNoRecords
 	}
-	if !r.logbook.expire(r.now) {
+	if !r.logbook.expire(r.now, r.longestHold()) {
 		return errFull
 	}
 	// The first page tells later processes since when digests are recorded.
@@ -262,7 +262,7 @@ func (r *round) collect(ctx context.Context) (all []*digest, err error) {
 		s.since = r.now.Add(-lateReach)
 	}
 	if r.Vault != nil {
-		s.stored, s.onlyNew = &vault.Query{Scope: vault.OfAll(), Since: r.now.Add(-storedReach)}, true
+		s.stored, s.onlyNew = &vault.Query{Scope: vault.OfAll(), Since: r.now.Add(-r.storedReach())}, true
 	}
 	s.wants = func(mailbox string) bool {
 		g, known := digests[mailbox]
@@ -319,7 +319,7 @@ func (r *round) mustWait(g *digest) bool {
 
 // SendNow sends a digest of the messages that no earlier digest has listed for this mailbox.
 func (d *Desk) SendNow(ctx context.Context, mailbox string) error {
-	held, _, err := d.find(ctx, d.withVault(mailbox, d.Now().Add(-storedReach), time.Time{}))
+	held, _, err := d.find(ctx, d.withVault(mailbox, d.Now().Add(-d.storedReach()), time.Time{}))
 	if err != nil {
 		return err
 	}

@@ -8,24 +8,13 @@ import (
 	"strings"
 
 	"sluice/internal/vault"
+	"sluice/internal/vaultaccess"
 	"sluice/policy"
-	"sluice/stream/wire"
 	"sluice/tracking"
 )
 
-// A Vault has messages themselves: held mail, copies of delivered mail, and mail that waits for its server.
-// All fields are required, except those that say what nil means.
-type Vault struct {
-	Shelves *vault.Vault
-	// TenantOf returns the tenant of a domain. ok is false if no route takes its mail.
-	TenantOf func(domain string) (tenant string, ok bool)
-	// Release delivers a held entry once, and Restore a copy, as it is or attached to a new message. The
-	// reply is that of the recipient's server, or our own refusal. Errors are those of the vault.
-	Release func(ctx context.Context, e vault.Entry) (wire.Reply, error)
-	Restore func(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error)
-	// Learn is told of each message that was held as spam and has been released. Nil: nobody is.
-	Learn func(ctx context.Context, e vault.Entry)
-}
+// access returns the vault. There must be one.
+func (d *Desk) access() *vaultaccess.Access { return vaultaccess.Unwrap(d.Vault) }
 
 // InVault is Held.Where for a message in the vault.
 const InVault = "vault"
@@ -63,7 +52,7 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 	default:
 		h.State = Copied
 	}
-	tenant, ours := d.Vault.TenantOf(policy.DomainOf(h.Rcpt))
+	tenant, ours := d.access().TenantOf(policy.DomainOf(h.Rcpt))
 	if h.stray = !ours || tenant != c.Tenant; h.stray {
 		h.Rcpt = c.Mailbox
 	}
@@ -75,15 +64,15 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 func (h Held) IsStray() bool { return h.stray }
 
 // GetStray is GetStored for a stray.
-func (d *Desk) GetStray(ctx context.Context, shelf vault.Shelf, address, id string) (Held, error) {
-	if d.Vault == nil || !d.Vault.Shelves.Covers(vault.OfAddresses(address), id) {
+func (d *Desk) GetStray(ctx context.Context, shelf, address, id string) (Held, error) {
+	if d.Vault == nil || !d.access().Shelves.Covers(vault.OfAddresses(address), id) {
 		return Held{}, ErrGone
 	}
-	e, err := d.Vault.Shelves.Get(ctx, id)
+	e, err := d.access().Shelves.Get(ctx, id)
 	if err != nil {
 		return Held{}, goneOr(err)
 	}
-	if h, _ := d.stored(e); h.stray && e.Shelf == shelf && d.isListed(&h) {
+	if h, _ := d.stored(e); h.stray && string(e.Shelf) == shelf && d.isListed(&h) {
 		return h, nil
 	}
 	return Held{}, ErrGone
@@ -107,7 +96,7 @@ func (h Held) Text() (text string, attachments []string) {
 
 // scopeOf returns the entries of one mailbox.
 func (d *Desk) scopeOf(mailbox string) vault.Scope {
-	tenant, ours := d.Vault.TenantOf(policy.DomainOf(mailbox))
+	tenant, ours := d.access().TenantOf(policy.DomainOf(mailbox))
 	if !ours {
 		return vault.Scope{}
 	}
@@ -116,20 +105,21 @@ func (d *Desk) scopeOf(mailbox string) vault.Scope {
 
 // isStoredFor reports whether an id has the form of one of a mailbox's entries. It asks no store.
 func (d *Desk) isStoredFor(mailbox, id string) bool {
-	return d.Vault != nil && d.Vault.Shelves.Covers(d.scopeOf(mailbox), id)
+	return d.Vault != nil && d.access().Shelves.Covers(d.scopeOf(mailbox), id)
 }
 
-// GetStored returns a mailbox's message on a shelf of the vault. The error may be ErrGone or one of the vault.
-func (d *Desk) GetStored(ctx context.Context, shelf vault.Shelf, mailbox, id string) (Held, error) {
+// GetStored returns a mailbox's message on a shelf of the vault: "held", "copy" or "waiting". The error may be ErrGone
+// or one of the vault.
+func (d *Desk) GetStored(ctx context.Context, shelf, mailbox, id string) (Held, error) {
 	if mailbox = d.Site.Mailbox(mailbox); !d.isStoredFor(mailbox, id) {
 		return Held{}, ErrGone
 	}
-	e, err := d.Vault.Shelves.Get(ctx, id)
+	e, err := d.access().Shelves.Get(ctx, id)
 	if err != nil {
 		return Held{}, goneOr(err)
 	}
 	h, ok := d.stored(e)
-	if !ok || e.Shelf != shelf || h.Rcpt != mailbox || !d.isListed(&h) {
+	if !ok || string(e.Shelf) != shelf || h.Rcpt != mailbox || !d.isListed(&h) {
 		return Held{}, ErrGone
 	}
 	return h, nil
@@ -156,11 +146,12 @@ func (d *Desk) Message(ctx context.Context, h Held) (io.Reader, error) {
 	if h.entry == nil {
 		return nil, ErrGone
 	}
-	message, err := d.Vault.Shelves.Open(ctx, *h.entry)
+	message, err := d.access().Shelves.Open(ctx, *h.entry)
 	return message, goneOr(err)
 }
 
-// Erase removes all held mail and all copies of a mailbox from the vault. The error may be vault.ErrMailWaits.
-func (d *Desk) Erase(ctx context.Context, mailbox string) (vault.Erased, error) {
-	return d.Vault.Shelves.Erase(ctx, d.scopeOf(d.Site.Mailbox(mailbox)))
+// Erase removes all held mail and all copies of a mailbox from the vault, and counts them. It fails while mail waits.
+func (d *Desk) Erase(ctx context.Context, mailbox string) (held, copies int, err error) {
+	erased, err := d.access().Shelves.Erase(ctx, d.scopeOf(d.Site.Mailbox(mailbox)))
+	return erased.Held, erased.Copies, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"sluice/internal/storetest"
 	"sluice/internal/vault"
+	"sluice/internal/vaultaccess"
 	"sluice/policy"
 	"sluice/store"
 )
@@ -21,13 +22,14 @@ type vaulted struct {
 	clock time.Time
 	store *storetest.Faulty
 	vault *vault.Vault
+	key   string
 }
 
 func newVaulted(t *testing.T) *vaulted {
 	w := &vaulted{clock: at("15 07:00"), store: storetest.NewFaulty("eu")}
 	w.world = newWorld(t, func() time.Time { return w.clock })
 	key, err := vault.NewKey()
-	if err == nil {
+	if w.key = key; err == nil {
 		w.vault, err = vault.New(vault.Options{Stores: store.NewSet(w.store), Settings: vault.Settings{Keys: []string{key}}, Now: w.now})
 	}
 	if err != nil {
@@ -40,7 +42,7 @@ func newVaulted(t *testing.T) *vaulted {
 // start returns the Desk of a pod that starts now.
 func (w *vaulted) start() *Desk {
 	d := w.desk("pod-1")
-	d.Vault = &Vault{Shelves: w.vault, TenantOf: func(string) (string, bool) { return "school", true }}
+	d.Vault = vaultaccess.Wrap(&vaultaccess.Access{Shelves: w.vault, TenantOf: func(string) (string, bool) { return "school", true }})
 	d.started, d.lateUntil = w.clock, w.clock.Add(patience)
 	return d
 }
@@ -129,6 +131,50 @@ func TestFirstRoundListsTheVault(t *testing.T) {
 		}
 		if got := listed("24 08:00"); !slices.Equal(got, []string{"after the digest's time"}) {
 			t.Errorf("%s, the next day: %q", start, got)
+		}
+	}
+}
+
+func TestDigestsLastAsLongAsTheVaultHolds(t *testing.T) {
+	const day = 24 * time.Hour
+	w := newVaulted(t)
+	if err := w.vault.Reload(vault.Settings{Keys: []string{w.key}, Held: 90 * day}); err != nil {
+		t.Fatal(err)
+	}
+	w.keep(ann, "old")
+	w.clock = at("15 08:00").Add(50 * day)
+	d := w.start()
+	if d.round(t.Context(), w.clock); len(w.sent) != 1 {
+		t.Fatalf("%d digests after 50 days", len(w.sent))
+	}
+	_, link, _ := strings.Cut(strings.ReplaceAll(w.sent[0].text, "=\r\n", ""), "/q/")
+	w.clock = w.clock.Add(20 * day)
+	w.keep(tom, "a newer page in the logbook")
+	for range 2 {
+		d.round(t.Context(), w.clock)
+		w.clock = w.clock.Add(day)
+	}
+	if len(w.sent) != 2 {
+		t.Errorf("%d digests, want one for Ann and one for Tom", len(w.sent))
+	}
+	if l, ok, err := d.Open(t.Context(), strings.Fields(link)[0]); !ok || err != nil || l.Held.Subject != "old" {
+		t.Errorf("the link after 22 days: %+v, %t, %v", l.Held, ok, err)
+	}
+}
+
+func TestDigestDoesNotCallUndeliveredMailSpam(t *testing.T) {
+	d := newVaulted(t).start()
+	spam, failed := Held{Rule: "learned.score"}, Held{Rule: "spool.expired", entry: new(vault.Entry)}
+	for _, held := range [][]Held{{spam}, {failed}, {spam, failed}} {
+		var text, html strings.Builder
+		l := d.letter(&digest{mailbox: ann, plan: d.Site.Plan(ann), held: held})
+		if err := errors.Join(asText.Execute(&text, l), asHTML.Execute(&html, l)); err != nil {
+			t.Fatal(err)
+		}
+		for _, form := range []string{text.String(), html.String()} {
+			if strings.Contains(form, "like spam") != slices.Contains(held, spam) || strings.Contains(form, "was down") != slices.Contains(held, failed) {
+				t.Errorf("%+v: %s", held, form)
+			}
 		}
 	}
 }

@@ -11,13 +11,22 @@ import (
 )
 
 const (
-	// storedReach is how far back digests look in the vault: as far as the logbook knows what they have listed.
-	storedReach = listed - pageOpen
 	// batchSize is how many entries a round compares with the logbook at a time: 16,384, some 10 MB.
 	batchSize = 16 << 10
 	// readersAtOnce is the number of mailboxes whose cards a round reads at the same time: 32.
 	readersAtOnce = 32
 )
+
+// longestHold returns how long mail can be held. The logbook and the links of digests last as long.
+func (d *Desk) longestHold() time.Duration {
+	if d.Vault == nil {
+		return listed
+	}
+	return max(listed, d.access().Shelves.Keep(vault.Held))
+}
+
+// storedReach returns how far back digests look in the vault: as far as the logbook knows what they have listed.
+func (d *Desk) storedReach() time.Duration { return d.longestHold() - pageOpen }
 
 // lookInVault adds the held entries that a search asks for to a look. If stores fail, the look is not whole.
 func (d *Desk) lookInVault(ctx context.Context, s *search, l *look) {
@@ -25,7 +34,7 @@ func (d *Desk) lookInVault(ctx context.Context, s *search, l *look) {
 	q.Shelf = vault.Held
 	r := &cardReader{Desk: d, search: s, look: l, unwanted: map[string]bool{}}
 	var batch []vault.Entry
-	for e, err := range d.Vault.Shelves.Walk(ctx, q) {
+	for e, err := range d.access().Shelves.Walk(ctx, q) {
 		if err != nil {
 			r.failed = true
 			break
@@ -91,7 +100,7 @@ func (r *cardReader) readOne(ctx context.Context, e vault.Entry) {
 	if skip {
 		return
 	}
-	e, err := r.Vault.Shelves.Load(ctx, e)
+	e, err := r.access().Shelves.Load(ctx, e)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err != nil { // /status reports entries that do not open; they must not delay all digests

@@ -26,7 +26,7 @@ func (d *Desk) listWithVault(ctx context.Context, q Query) (p Page, err error) {
 		return Page{}, ErrAfter
 	}
 	var tracked Page
-	if q.Shelf, q.After = cmp.Or(q.Shelf, vault.Held), inTracking; q.Shelf == vault.Held && q.Mail == "" {
+	if q.Shelf, q.After = cmp.Or(q.Shelf, string(vault.Held)), inTracking; q.Shelf == string(vault.Held) && q.Mail == "" {
 		if tracked, err = d.listTracked(ctx, q); err != nil {
 			return Page{}, err
 		}
@@ -80,7 +80,7 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 	if next == vaultDone {
 		return Page{}, nil
 	}
-	ask := vault.Query{Shelf: q.Shelf, Since: q.Since, Until: q.Until, Next: next, Limit: size}
+	ask := vault.Query{Shelf: vault.Shelf(q.Shelf), Since: q.Since, Until: q.Until, Next: next, Limit: size}
 	mailbox := d.onlyMailbox(&q)
 	if ask.Scope = d.scopeOfOwners(q.Owners); mailbox != "" {
 		if ask.Scope = d.scopeOf(mailbox); !d.isOwned(mailbox, q.Owners) {
@@ -99,7 +99,7 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 		return (ok || q.Strays) && (q.Mail == "" || q.Mail == e.Card.Tracking) && (mailbox != "" || q.Rcpt == "" || isFrom(h.Rcpt, q.Rcpt)) &&
 			d.isOwned(h.Rcpt, q.Owners) && d.isListed(&h) && q.wants(&h)
 	}
-	found, err := d.Vault.Shelves.List(ctx, ask)
+	found, err := d.access().Shelves.List(ctx, ask)
 	if errors.Is(err, vault.ErrNext) {
 		return Page{}, ErrAfter
 	}
@@ -143,7 +143,7 @@ func (d *Desk) scopeOfOwners(owners []string) vault.Scope {
 		}
 		tenant, ok := strings.CutPrefix(owner, policy.TenantOwner)
 		if !ok {
-			tenant, ok = d.Vault.TenantOf(policy.DomainOf(owner))
+			tenant, ok = d.access().TenantOf(policy.DomainOf(owner))
 		}
 		if ok && !slices.Contains(tenants, tenant) {
 			tenants = append(tenants, tenant)
@@ -155,7 +155,7 @@ func (d *Desk) scopeOfOwners(owners []string) vault.Scope {
 // isOwned reports whether a mailbox belongs to one of the owners.
 func (d *Desk) isOwned(mailbox string, owners []string) bool {
 	domain := policy.DomainOf(mailbox)
-	tenant, _ := d.Vault.TenantOf(domain)
+	tenant, _ := d.access().TenantOf(domain)
 	return slices.ContainsFunc(owners, func(owner string) bool {
 		return owner == policy.Everybody || owner == policy.TenantOwner+tenant || owner == domain || isAddress(owner) && d.Site.Mailbox(owner) == mailbox
 	})

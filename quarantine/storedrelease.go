@@ -44,7 +44,7 @@ func (d *Desk) CarryOut(ctx context.Context, h Held, a Answer, changes []setting
 	}
 	ctx = context.WithoutCancel(ctx)
 	if a.State == Deleted {
-		if err := d.Vault.Shelves.Remove(ctx, *h.entry); err != nil {
+		if err := d.access().Shelves.Remove(ctx, *h.entry); err != nil {
 			return Answer{}, goneOr(err)
 		}
 	} else {
@@ -68,10 +68,10 @@ func (d *Desk) releaseStored(ctx context.Context, h Held) (Answer, error) {
 	if h.State == Released {
 		return Answer{State: Released, Reply: sayBefore}, nil
 	}
-	reply, err := d.Vault.Release(ctx, *h.entry)
+	reply, err := d.access().Release(ctx, *h.entry)
 	for began := time.Now(); errors.Is(err, vault.ErrClaimed) && time.Since(began) < claimWait; { // a second tap
 		time.Sleep(claimPause)
-		reply, err = d.Vault.Release(ctx, *h.entry)
+		reply, err = d.access().Release(ctx, *h.entry)
 	}
 	switch {
 	case errors.Is(err, vault.ErrSent):
@@ -83,8 +83,8 @@ func (d *Desk) releaseStored(ctx context.Context, h Held) (Answer, error) {
 	case reply.Class() != 2:
 		return Answer{State: h.State, Reply: sayRefused + wordsOf(reply), Failed: true}, nil
 	}
-	if d.Vault.Learn != nil && !h.IsUndelivered() {
-		d.Vault.Learn(ctx, *h.entry)
+	if d.access().Learn != nil && !h.IsUndelivered() {
+		d.access().Learn(ctx, *h.entry)
 	}
 	return Answer{State: Released, Reply: sayDelivered + wordsOf(reply)}, nil
 }

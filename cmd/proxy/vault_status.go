@@ -49,7 +49,7 @@ func vaultProblems(s vault.Status, now time.Time) (all []console.Problem) {
 			"%s not be delivered after waiting for a server", count(s.NeverExpire, "message could", "messages could"))
 	}
 	if s.Damaged > 0 {
-		say(false, "Find out which store changes objects, and "+care+". A damaged message is never delivered.",
+		say(false, "Find out which store changes objects, and "+care+". A damaged message is never delivered; the log says how to drop one that waits.",
 			"%s damaged in a store", count(s.Damaged, "object of the vault is", "objects of the vault are"))
 	}
 	if s.FailedWrites > 0 {

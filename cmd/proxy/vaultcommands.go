@@ -19,6 +19,7 @@ import (
 type vaultCommands struct {
 	Key    vaultKeyCommand    `cmd:"" help:"Print a new secret key for vault.key."`
 	Care   vaultCareCommand   `cmd:"" help:"Bring the stores up to date with each other, and remove what has expired."`
+	Drop   vaultDropCommand   `cmd:"" help:"Delete a message that is damaged in all stores, or whose key is lost."`
 	Erase  vaultEraseCommand  `cmd:"" help:"Delete all held mail and all copies of a mailbox, for good."`
 	Export vaultExportCommand `cmd:"" help:"Print a mailbox's copies as an mbox. This needs no running process."`
 }
@@ -59,6 +60,19 @@ func (c *vaultCareCommand) Run(a *app) error {
 	default:
 		return err
 	}
+}
+
+type vaultDropCommand struct {
+	Entry string `arg:"" help:"As the log names it."`
+	adminFlags
+}
+
+func (c *vaultDropCommand) Run(a *app) error {
+	c.wait = upkeepWait
+	if _, err := c.api(a, http.MethodDelete, "/vault/entries/"+url.PathEscape(c.Entry), nil, nil, new(struct{})); err != nil {
+		return err
+	}
+	return a.print("Dropped. Neither its sender nor its recipient is told.\n")
 }
 
 type vaultEraseCommand struct {

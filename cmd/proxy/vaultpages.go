@@ -10,19 +10,19 @@ import (
 	"sluice/internal/sender"
 	"sluice/internal/shelves"
 	"sluice/internal/vault"
+	"sluice/internal/vaultaccess"
 	"sluice/policy"
-	"sluice/quarantine"
 	"sluice/reports"
 	"sluice/stream/wire"
 )
 
 // deskVault returns the vault as the quarantine and the console need it, or nil if there is none.
-func (p *program) deskVault() *quarantine.Vault {
+func (p *program) deskVault() *vaultaccess.Handle {
 	if p.shelving == nil {
 		return nil
 	}
 	courier := p.shelving.courier
-	return &quarantine.Vault{
+	return vaultaccess.Wrap(&vaultaccess.Access{
 		Shelves: p.shelving.vault, TenantOf: site{p}.TenantOf, Learn: p.learnFromRelease,
 		Release: func(ctx context.Context, e vault.Entry) (wire.Reply, error) {
 			return replyToPerson(courier.Release(ctx, e))
@@ -30,7 +30,7 @@ func (p *program) deskVault() *quarantine.Vault {
 		Restore: func(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error) {
 			return replyToPerson(courier.Restore(ctx, e, attached))
 		},
-	}
+	})
 }
 
 // replyToPerson turns the courier's own error into a refusal, as the quarantine knows only those of the vault.

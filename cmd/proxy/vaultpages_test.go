@@ -9,6 +9,7 @@ import (
 
 	"sluice/internal/sender"
 	"sluice/internal/vault"
+	"sluice/internal/vaultaccess"
 )
 
 // newVaultProgram returns a program with a vault in a folder. extra may begin with further routes.
@@ -55,7 +56,7 @@ func TestReleaseFromVaultVouchesAndReports(t *testing.T) {
 		}
 		reported := metrics.GetOrCreateCounter(`sluice_fingerprint_reports_total{as="ham",result="unknown"}`)
 		before := reported.Get()
-		p.held.Vault.Learn(t.Context(), entries[0])
+		vaultaccess.Unwrap(p.held.Vault).Learn(t.Context(), entries[0])
 		known := p.state.Load().conf.knownSenders()
 		if here, elsewhere := known.Standing("y", domain), known.Standing("other", domain); (here == sender.Familiar) != (proof != "") || elsewhere == sender.Familiar {
 			t.Errorf("%s stands at %v in its recipient's tenant, and at %v in another", domain, here, elsewhere)

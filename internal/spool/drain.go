@@ -253,7 +253,10 @@ func (p *pass) settle(e *vault.Entry, expires time.Time, err error) bool {
 		return !p.pauses.noteClaim(e, now)
 	case errors.Is(err, vault.ErrTooFew), errors.Is(err, shelves.ErrOtherTenant), errors.Is(err, context.Canceled):
 		return false
-	default: // the vault's Status counts damaged entries and missing keys
+	case errors.Is(err, vault.ErrDamaged), errors.Is(err, vault.ErrKeyMissing): // the vault's Status counts them
+		p.Log.Error(`waiting mail cannot be opened; if no backup helps, "sluice vault drop" removes it`, "entry", e.ID, "id", e.Card.Tracking, "error", err)
+		fallthrough
+	default:
 		p.pauses.extend(e, now, expires)
 	}
 	return true

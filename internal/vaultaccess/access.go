@@ -1,0 +1,31 @@
+package vaultaccess
+
+import (
+	"context"
+
+	"sluice/internal/vault"
+	"sluice/stream/wire"
+)
+
+// An Access has messages themselves: held mail, copies of delivered mail, and mail that waits for its server.
+// All fields are required, except those that say what nil means.
+type Access struct {
+	Shelves *vault.Vault
+	// TenantOf returns the tenant of a domain. ok is false if no route takes its mail.
+	TenantOf func(domain string) (tenant string, ok bool)
+	// Release delivers a held entry once, and Restore a copy, as it is or attached to a new message. The
+	// reply is that of the recipient's server, or our own refusal. Errors are those of the vault.
+	Release func(ctx context.Context, e vault.Entry) (wire.Reply, error)
+	Restore func(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error)
+	// Learn is told of each message that was held as spam and has been released. Nil: nobody is.
+	Learn func(ctx context.Context, e vault.Entry)
+}
+
+// A Handle stands for an Access.
+type Handle struct{ access *Access }
+
+// Wrap returns the Handle for a.
+func Wrap(a *Access) *Handle { return &Handle{a} }
+
+// Unwrap returns what Wrap was given.
+func Unwrap(h *Handle) *Access { return h.access }
