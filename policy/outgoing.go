@@ -15,6 +15,7 @@ import (
 const (
 	RuleOutgoingSender = "outgoing.sender" // the reverse-path is neither null nor the tenant's
 	RuleOutgoingAuthor = "outgoing.author" // From is not exactly one address of the tenant
+	RuleOutgoingRate   = "outgoing.rate"   // the sender or the tenant has written to too many
 )
 
 // An OutgoingLevel has the settings of one level for the mail that its people send. The levels are those of

@@ -239,6 +239,9 @@ func (r *Registers) current(now time.Time) map[id]*entry {
 	return maps.Clone(r.entries)
 }
 
+// Flush saves now what SaveLater has queued. What no store takes stays queued.
+func (r *Registers) Flush(ctx context.Context) error { return r.flush(ctx) }
+
 // flush writes what SaveLater has queued. What no store takes stays queued.
 func (r *Registers) flush(ctx context.Context) error {
 	var records []record

@@ -22,6 +22,9 @@ const (
 	ToldRegister = 48 // quarantine: what earlier digests have listed
 
 	SpoolRegister = 64 // internal/spool: that mail waits, and since when a route is down
+
+	SuspensionRegister = 72 // internal/abuse: a sender's suspension, or its end
+	NoticeRegister     = 73 // internal/abuse: which pod tells the admins, or that one has
 )
 
 // Kinds of calls, for Call and Handle.
@@ -42,4 +45,6 @@ const (
 	LearnCall = 54 // internal/learning: examples
 
 	StatusCall = 56 // cmd/proxy: a pod's part of the status page
+
+	CountsCall = 72 // internal/abuse: counts of outgoing mail
 )
