@@ -19,6 +19,9 @@ type Relay struct {
 	// A Run whose Provenance is Unproven must count nothing. If the proof comes, that Run is dropped
 	// without an Outcome, and a new one checks the accepted recipients again and gets the message.
 	Chain *filter.Chain
+	// Release is told of recipients whom Chain has checked, but the transaction with this id has not
+	// accepted, perhaps more than once. It reports whether that has made room under a rate. It may be nil.
+	Release func(id string, to wire.Path) bool
 	// CopyFor returns the Name of the Copy that a recipient of a tenant's mail gets. It is asked at RCPT,
 	// as each Copy needs transactions of its own, and again later. It must not wait. Nil: all get "".
 	CopyFor func(tenant string, to policy.Mailbox) string

@@ -44,6 +44,10 @@
 //	             message, departure.go lets others sign or encrypt it, and outgoing.go delivers it
 //	             to all domains; handover.go to our own, in a session with ourselves;
 //	             sent.go: what is kept and recorded of mail that has left
+//	outgoing     relay.go finds out who a relay client is, login.go has its AUTH. whole.go holds its
+//	             message, departure.go lets others sign or encrypt it, and outgoing.go delivers it. refill.go
+//	             gives the room under a rate that refused recipients had to those who wait
+//	             to all domains; handover.go to our own, in a session with ourselves
 //	balancers    balancer.go finds those that hide the clients' addresses
 //
 // # Other packages and files

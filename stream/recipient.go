@@ -128,6 +128,9 @@ func (s *session) recipients(arg []byte) {
 		s.tx.takeTurns(asks)
 	}
 	s.tx.offer(asks)
+	if s.relay != nil {
+		s.tx.refill(asks, g)
+	}
 	s.tx.deferDoubtfulAsks(asks)
 	for i := 0; i < len(asks) && !s.closing; i++ {
 		s.tx.answer(asks, i)
