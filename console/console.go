@@ -35,6 +35,8 @@ type Config struct {
 	Tokens func() []Token
 	// Report takes reports of messages. Nil means that there is no page for them.
 	Report Reporter
+	// Suspensions has the senders whose outgoing mail is stopped. Nil means that there are none.
+	Suspensions Suspensions
 	// Now is the clock. Nil means time.Now.
 	Now func() time.Time
 	// Log gets no addresses and no subjects. Nil means slog.Default.

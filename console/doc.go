@@ -10,7 +10,7 @@
 // methods that templates call, and words.go the longer texts.
 //
 // held.go also serves the vault's copies and waiting mail (shelves.go, viewshelves.go). download.go,
-// restore.go and erase.go have the vault's other pages.
+// restore.go and erase.go have the vault's other pages. suspensions.go has the senders whose outgoing mail is stopped.
 //
 // Each change passes one gate, save in rights.go, and held mail is read only through heldmail.go.
 // outgoing.go tells the story of outgoing mail.

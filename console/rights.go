@@ -70,6 +70,7 @@ var guards = map[string]guard{
 	settings.Restore:     accessGuard,
 	settings.Erase:       accessGuard,
 	settings.SignIn:      accessGuard,
+	settings.Resume:      {tenant: everybodysRight, check: (*Console).checkResume, final: true, access: true},
 }
 
 // An attempt is one change that somebody wants to save.
@@ -316,3 +317,14 @@ func (c *Console) checkDelete(a *attempt) error {
 func (c *Console) mayDelete(p *person, rcpt string) bool {
 	return c.owns(p, rcpt) || c.over(p, rcpt) > helpdesk
 }
+
+// checkResume lets only admins end a suspension: the suspended user may be the thief.
+func (c *Console) checkResume(a *attempt) error {
+	if !c.mayResume(a.who, a.Owner) {
+		return errNotFound
+	}
+	return nil
+}
+
+// mayResume reports whether p may see and end the suspensions of a tenant, given as an owner.
+func (c *Console) mayResume(p *person, tenant string) bool { return c.over(p, tenant) >= admin }

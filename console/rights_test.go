@@ -47,6 +47,8 @@ func questions(w *world) []question {
 		{"POST", "/what-if", ` {"owner":"tenant:school","thresholds":{"quarantine":8}}`, ` {"owner":"tenant:clinic","thresholds":{"quarantine":8}}`, [4]int{404, 403, 200, 200}},
 		{"POST", "/reports", ` {"as":"spam","message":"VG86IHgKCng=","mailbox":"ann@school.test"}`, ` {"as":"spam","message":"VG86IHgKCng=","mailbox":"dr@clinic.test"}`, [4]int{200, 403, 403, 200}},
 		{"GET", "/changes", "", "", all},
+		{"GET", "/suspensions", "", "", [4]int{404, 404, 200, 200}},
+		{"DELETE", "/suspensions/{address}", "ann@school.test", "dr@clinic.test", [4]int{404, 404, 200, 200}},
 		{"POST", "/sign-in-links", ` {"for":"ann@school.test"}`, ` {"for":"dr@clinic.test"}`, [4]int{404, 404, 404, 200}},
 		{"GET", "/status", "", "", [4]int{404, 404, 404, 200}},
 		{"GET", "/openapi.json", "", "", all},

@@ -295,6 +295,7 @@ var kindWords = map[string]struct {
 	settings.Restore:     {"Restored: %s", "", false},
 	settings.Erase:       {"All stored mail of %s erased", "", false},
 	settings.SignIn:      {"A sign-in link made for %s", "", false},
+	settings.Resume:      {"The suspension of %s ended", "", false},
 }
 
 // thresholdWords say what each threshold is for.

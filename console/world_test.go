@@ -78,7 +78,7 @@ func newWorld(t testing.TB) *world {
 		Report: func(context.Context, Report) (Reported, error) {
 			return Reported{"20fd69a0d7a4b311", "score", "counted"}, nil
 		},
-		Now: w.now, Log: log,
+		Suspensions: &fakeSuspensions{}, Now: w.now, Log: log,
 	})
 	w.site.changed = w.Changed
 	t.Cleanup(w.Close)

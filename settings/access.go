@@ -18,6 +18,7 @@ const (
 	Restore  = "restore"  // Name: the id of a copy, or which copies
 	Erase    = "erase"    // Name: the mailbox
 	SignIn   = "sign_in"  // Name: for whom a link was made
+	Resume   = "resume"   // Name: a sender whose suspension was ended. The owner is his tenant
 )
 
 const (
@@ -40,7 +41,7 @@ func checkAccess(_, name, value string) (string, string, error) {
 }
 
 // isAccess reports whether records of a kind are records of access.
-func isAccess(number byte) bool { return number >= readNumber && number <= signInNumber }
+func isAccess(number byte) bool { return number >= readNumber && number <= resumeNumber }
 
 // boundAccesses renames the records of access for which their owner has no more room.
 func (b *Book) boundAccesses(changes []Change, who string) []Change {

@@ -102,6 +102,7 @@ var kinds = []kind{
 	{17, Restore, mailboxes, checkAccess, day, false},
 	{18, Erase, mailboxes, checkAccess, day, false},
 	{19, SignIn, mailboxes | tenants, checkAccess, day, false},
+	{20, Resume, tenants, checkAccess, day, false},
 }
 
 // Numbers that code refers to.
@@ -113,7 +114,7 @@ const (
 	digestNumber      = 7
 	aliasNumber       = 8
 	readNumber        = 14
-	signInNumber      = 19
+	resumeNumber      = 20
 )
 
 // Kinds returns the names of all kinds of changes.

@@ -1,0 +1,143 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// Suspensions are the senders whose outgoing mail is deferred, as their accounts may be stolen.
+type Suspensions interface {
+	// List returns them as this pod knows them, the latest first. It does not wait.
+	List() []Suspension
+	// Renew returns nil once List has those of all pods.
+	Renew(ctx context.Context) error
+	// SenderOf returns the Address under which the mail of a mailbox is suspended.
+	SenderOf(m policy.Mailbox) string
+	// Resume ends a suspension on all pods.
+	Resume(ctx context.Context, s Suspension) error
+}
+
+// A Suspension defers all outgoing mail of a sender.
+type Suspension struct {
+	Address string    `json:"address"`
+	Tenant  string    `json:"tenant"`
+	Since   time.Time `json:"since"`
+	Until   time.Time `json:"until"`   // if nobody ends it
+	Reason  string    `json:"reason"`  // "unknown" recipients, or "refused" messages
+	Count   int       `json:"count"`   // of those, in the hour before Since
+	Of      int       `json:"of"`      // all recipients in that hour; 0 for "refused"
+	Watched bool      `json:"watched"` // when it began, its rule stopped no mail
+}
+
+// Why returns the reason in words.
+func (s Suspension) Why() string {
+	why := fmt.Sprintf("%d of %d recipients did not exist", s.Count, s.Of)
+	switch {
+	case s.Reason != "refused":
+	case s.Count == 1:
+		why = "1 message was spam or malware"
+	default:
+		why = fmt.Sprintf("%d messages were spam or malware", s.Count)
+	}
+	if s.Watched {
+		why += " (shadow mode)"
+	}
+	return why
+}
+
+// A suspensionPage has the suspensions that a visitor may end.
+type suspensionPage struct {
+	Suspensions []Suspension `json:"suspensions"`
+
+	Saved   *note `json:"-"`
+	Tenants bool  `json:"-"` // the visitor has several
+}
+
+const suspensionsPath = "/suspensions"
+
+var (
+	errNotSuspended      = &failure{Status: http.StatusNotFound, Text: "This sender is not suspended."}
+	errSuspensionsUnread = &failure{
+		Status: http.StatusServiceUnavailable,
+		Text:   "Suspensions cannot be read right now, as Redis or the stores do not answer. Those that are known stay in force. Try again in a minute.",
+	}
+	errNotResumed = &failure{
+		Status: http.StatusServiceUnavailable,
+		Text:   "The suspension may still hold, as Redis or the stores do not answer. Try again in a minute.",
+	}
+)
+
+// suspensionsOf returns the suspensions of the tenants whose admin p is.
+func (c *Console) suspensionsOf(p *person) []Suspension {
+	all := []Suspension{}
+	if c.Suspensions != nil && p.highest() >= admin {
+		all = append(all, c.Suspensions.List()...)
+	}
+	return slices.DeleteFunc(all, func(s Suspension) bool { return !c.mayResume(p, c.ownerOfSuspension(s)) })
+}
+
+// ownerOfSuspension returns the tenant as an owner. That of a tenant who is gone is for operators.
+func (c *Console) ownerOfSuspension(s Suspension) string {
+	if _, known := c.resolver.Tenant(s.Tenant); !known {
+		return policy.Everybody
+	}
+	return policy.TenantOwner + s.Tenant
+}
+
+// showsSuspensions reports whether the navigation has their page.
+func (v *view) showsSuspensions() bool {
+	return v.call.URL.Path == suspensionsPath || len(v.console.suspensionsOf(v.call.who)) > 0
+}
+
+func (c *Console) listSuspensions(q *call) (any, error) {
+	if c.Suspensions != nil && c.Suspensions.Renew(q.Context()) != nil {
+		return nil, errSuspensionsUnread
+	}
+	return c.newSuspensionPage(q.who), nil
+}
+
+func (c *Console) newSuspensionPage(p *person) *suspensionPage {
+	return &suspensionPage{Suspensions: c.suspensionsOf(p), Tenants: p.seesAll() || len(p.tenants) > 1}
+}
+
+// resumeSender ends a suspension, once that is recorded. Another tenant's is answered like none.
+func (c *Console) resumeSender(q *call) (any, error) {
+	address := q.PathValue("address")
+	if !q.json {
+		address = q.form("address")
+	}
+	m, err := policy.ParseMailbox(address)
+	switch {
+	case err != nil:
+		return nil, badInput("address", "This is not a mail address.")
+	case c.Suspensions == nil:
+		return nil, errNotSuspended
+	case c.Suspensions.Renew(q.Context()) != nil:
+		return nil, errSuspensionsUnread
+	}
+	sender, all := c.Suspensions.SenderOf(m), c.suspensionsOf(q.who)
+	i := slices.IndexFunc(all, func(s Suspension) bool { return s.Address == sender })
+	if i < 0 {
+		return nil, errNotSuspended
+	}
+	s := all[i]
+	record := settings.Change{Owner: c.ownerOfSuspension(s), Kind: settings.Resume, Name: s.Address, Value: "yes"}
+	if err := c.save(q, []settings.Change{record}); err != nil {
+		return nil, err
+	}
+	if c.Suspensions.Resume(q.Context(), s) != nil {
+		return nil, errNotResumed
+	}
+	if q.json {
+		return s, nil
+	}
+	page := c.newSuspensionPage(q.who)
+	page.Saved = &note{Head: s.Address + " may send again", Text: "Mail that waits in your mail server’s queue leaves at its next attempt."}
+	return page, nil
+}
