@@ -87,6 +87,7 @@ var screens = []screen{
 	{"settings-try", "user", "it@school.test", "/settings/tenant:school", "[value=try]"},
 	{"report", "operator", "", "/reports", ""},
 	{"changes", "user", "it@school.test", "/changes", ""},
+	{"suspensions", "user", "it@school.test", "/suspensions", ""},
 	{"status", "operator", "", "/status", ""},
 }
 

@@ -96,6 +96,7 @@ func (p *program) enter(ctx context.Context, running *sync.WaitGroup, failed fun
 		if err == nil {
 			p.renewPolicy()
 			p.renewLists()
+			_ = p.guard.Renew(ctx) // it is tried again
 			p.startLearner(ctx)
 			if p.desk != nil {
 				p.desk.Renew()

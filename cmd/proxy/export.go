@@ -66,6 +66,7 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Admin: (*exporter).addPeople, settings.Helpdesk: (*exporter).addPeople,
 	settings.Release: nil, settings.Ask: nil, settings.Delete: nil,
 	settings.Read: nil, settings.Search: nil, settings.Download: nil, settings.Restore: nil, settings.Erase: nil, settings.SignIn: nil,
+	settings.Resume: nil,
 }
 
 // An exportedLevel is the settings of one owner.

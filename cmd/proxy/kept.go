@@ -31,7 +31,7 @@ const (
 
 // A keeper keeps what pods share in the stores. A nil *keeper keeps nothing, as there are no stores.
 type keeper struct {
-	registers *kept.Registers // reports, and lists made by command
+	registers *kept.Registers // reports, lists made by command, and suspensions
 	tables    *kept.Tables    // all else; nil: Redis has it
 	deadline  atomic.Pointer[time.Time]
 }
@@ -57,14 +57,15 @@ func (p *program) openReports(conf *loaded) {
 
 func (p *program) newKeeper(conf *loaded, own []reports.Keys) *keeper {
 	seed, _ := binary.Append(nil, binary.BigEndian, own[0]) // the size is fixed
+	kinds := []byte{numbering.ListRegister, numbering.VoteRegister, numbering.SuspensionRegister, numbering.NoticeRegister}
 	k := &keeper{registers: kept.NewRegisters(kept.Config{
-		Stores: p.stores, Keys: p.keys, Memory: p.pod, Log: p.log, Kinds: []byte{numbering.ListRegister, numbering.VoteRegister},
+		Stores: p.stores, Keys: p.keys, Memory: p.pod, Log: p.log, Kinds: kinds,
 		Seed: seed, Seeds: func(stored [][]byte) { p.acceptSeeds(stored, own) },
 	})}
 	if conf.Cluster.Redis == "" {
 		k.tables = &kept.Tables{
 			Stores: p.stores, Keys: p.keys, Pod: p.pod, Log: p.log,
-			Except: []byte{numbering.ListRegister, numbering.VoteRegister, numbering.KeptRegister},
+			Except: append([]byte{numbering.KeptRegister}, kinds...),
 		}
 	}
 	return k

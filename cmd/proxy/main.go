@@ -12,6 +12,7 @@
 //	site_tenants.go finds tenants and their staff; site_rights.go names those with rights in all
 //	learning.go     connects what learns while running
 //	layers.go       which defences are off, for the status page
+//	abuse.go        rates and suspensions of outgoing mail, and "proxy outgoing"
 //	history.go      the keys with which the history of messages hashes addresses
 //	signing.go      the keys that sign outgoing mail; dkim.go: their commands, and the check of DNS records
 //	encryption.go   the keys that encrypt outgoing mail and open incoming mail
@@ -76,7 +77,8 @@ type commands struct {
 		Release heldReleaseCommand `cmd:"" help:"Have a message delivered when its sender tries again."`
 		Delete  heldDeleteCommand  `cmd:"" help:"Have a message refused for good."`
 	} `cmd:"" help:"Decide about held mail."`
-	Vault    vaultCommands `cmd:"" help:"Look after the sealed mail in the stores."`
+	Vault    vaultCommands    `cmd:"" help:"Look after the sealed mail in the stores."`
+	Outgoing outgoingCommands `cmd:"" help:"Look after senders whose accounts may be stolen."`
 	Settings struct {
 		Export exportCommand `cmd:"" help:"Print what people changed in the console as YAML for the configuration file."`
 	} `cmd:"" help:"Look at what people changed in the console."`

@@ -70,9 +70,10 @@ func (p *program) openPeople(conf *loaded) error {
 			m, err := policy.ParseMailbox(to)
 			return err == nil && p.server.Deliver(ctx, policy.Mailbox{}, m, message).Class() == 2
 		},
-		Operators: func() []string { return folded(p.state.Load().conf.Console.Operators) },
-		Tokens:    p.consoleTokens,
-		Report:    p.consoleReporter(),
+		Operators:   func() []string { return folded(p.state.Load().conf.Console.Operators) },
+		Tokens:      p.consoleTokens,
+		Report:      p.consoleReporter(),
+		Suspensions: guardSite{site},
 	})
 	p.pod.Handle(statusCall, p.answerStatus)
 	return nil

@@ -33,6 +33,7 @@ func (p *program) buildRelay(c *loaded, incoming []filter.Entry) (err error) {
 		c.relay.CopyFor = c.ciphers.directory.FindName
 	}
 	if c.Relays() {
+		c.relay.Release = p.guard.Release
 		c.relay.Chain, err = filter.New(append(p.outgoingModules(c, incoming), p.shelving.keepSent(c)...)...)
 	}
 	return err
@@ -43,6 +44,7 @@ func (p *program) buildRelay(c *loaded, incoming []filter.Entry) (err error) {
 // nothing else about the senders of incoming mail.
 func (p *program) outgoingModules(c *loaded, incoming []filter.Entry) []filter.Entry {
 	all := []filter.Entry{
+		{Module: p.guard},
 		{Module: c.contentModule()},
 		{Module: literal.Module{}},
 		{Module: attachment.Module{}},

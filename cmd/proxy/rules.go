@@ -20,6 +20,7 @@ import (
 	"sluice/filter/links"
 	"sluice/filter/literal"
 	"sluice/filter/reputation"
+	"sluice/internal/abuse"
 	"sluice/internal/encryption"
 	"sluice/internal/protected"
 	"sluice/internal/replies"
@@ -53,7 +54,7 @@ var ruleGroups = []ruleGroup{
 	{"user", false, "Rules under `user_rules`: `user.` and the name.", []filter.Rule{
 		{Name: policy.RuleUserFailed, Force: policy.Defer, Text: "A user rule could not be evaluated."},
 	}},
-	{"outgoing", false, "Who sends outgoing mail. Set these rules under `outgoing.rules`.", outgoingRules},
+	{"outgoing", true, "Who sends outgoing mail, and how much. Set these rules under `outgoing.rules`.", slices.Concat(outgoingRules, abuse.Rules)},
 	{"content", true, "The message taken apart: MIME, archives, documents.", filter.ContentRules},
 	{"literal", true, "Strings made for tests.", literal.Rules},
 	{"attachment", true, "Files that nobody should get by mail.", attachment.Rules},

@@ -17,6 +17,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/antivirus"
 	"sluice/fingerprint"
+	"sluice/internal/abuse"
 	"sluice/internal/learning"
 	"sluice/internal/storewatch"
 	"sluice/maillog"
@@ -104,6 +105,7 @@ type program struct {
 	desk        *reports.Desk               // takes reports; nil if campaigns is
 	learner     *learning.Learner           // of the learned score
 	keeper      *keeper                     // of reports, lists and tables
+	guard       *abuse.Guard                // counts outgoing mail
 	dns         *dns.Resolver               // for everything
 	outcomes    *maillog.Tracker            // records this pod's transactions
 	mail        *tracking.Log               // finds those of all pods
@@ -184,6 +186,7 @@ func newProgram(a *app, src config.Source, conf *loaded) (*program, error) {
 		return nil, err
 	}
 	p.openReports(conf)
+	p.openGuard(conf)
 	p.openLearner(conf)
 	next, err := p.build(conf)
 	if err != nil {

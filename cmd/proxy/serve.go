@@ -62,6 +62,7 @@ func (p *program) serve(ctx context.Context) error {
 			running.Go(func() { failed <- p.server.Serve(l) })
 		}
 		running.Go(func() { p.watchLists(background) })
+		running.Go(func() { p.guard.Run(background) })
 		running.Go(func() { p.runLearner(background) })
 		if p.desk != nil {
 			running.Go(func() { p.desk.Run(background) })

@@ -100,6 +100,7 @@ func (p *program) report(ctx context.Context) report {
 	r.Problems = append(r.Problems, serversNotInFile(state)...)
 	r.Problems = append(r.Problems, p.pod.redisProblems()...)
 	r.Problems = slices.Concat(r.Problems, conf.signingProblems(), conf.ciphers.problems(now))
+	r.Problems = append(r.Problems, p.guardProblems()...)
 	p.reportStores(conf, &r)
 	r.Problems = append(r.Problems, p.shelving.problems(now)...)
 	return r

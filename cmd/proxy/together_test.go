@@ -37,6 +37,7 @@ var togetherRows = []struct {
 	{"waiting mail", (*together).spoolMail},
 	{"lost 250", (*together).retryAfterLostReply},
 	{"outgoing mail again", (*together).retryOutgoing},
+	{"stolen account", (*together).stopStolenAccount},
 	{"answer and bounce", (*together).expectAnswer},
 	{"one digest", (*together).sendOneDigest},
 	{"MTA-STS policy", (*together).shareMTASTS},

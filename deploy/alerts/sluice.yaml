@@ -147,3 +147,7 @@ groups:
         expr: increase(sluice_panics_total[10m]) > 0
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} caught a fault of its own"}
+      - alert: SluiceSenderSuspended
+        expr: max(sluice_outgoing_suspended) > 0
+        labels: {severity: warning}
+        annotations: {summary: "Senders whose outgoing mail is suspended, as their accounts may be stolen: {{ $value }}"}
