@@ -13,6 +13,7 @@ import (
 	"sluice/filter/links"
 	"sluice/filter/literal"
 	"sluice/internal/encryption"
+	"sluice/internal/leak"
 	"sluice/internal/sender"
 	"sluice/policy"
 	"sluice/stream"
@@ -48,6 +49,7 @@ func (p *program) outgoingModules(c *loaded, incoming []filter.Entry) []filter.E
 		{Module: c.contentModule()},
 		{Module: literal.Module{}},
 		{Module: attachment.Module{}},
+		{Module: leak.New()},
 		{Module: headers.Module{Sites: c.known}}, // without our name, which forwarded mail has by right
 		{Module: links.Module{Sites: c.known}},
 		sender.Module{Alone: true}.Entry(),

@@ -35,7 +35,7 @@ relay: {clients: [{name: office, networks: [10.0.0.1]}]}
 		}
 	}
 	for name, want := range map[string]bool{
-		"content": true, "literal": true, "attachment": true, "headers": true, "links": true, "fuzzy": true, "learned": true, "dnsbl": true, "antivirus": true,
+		"outgoing": true, "leak": true, "content": true, "literal": true, "attachment": true, "headers": true, "links": true, "fuzzy": true, "learned": true, "dnsbl": true, "antivirus": true,
 		"connection": false, "auth": false, "reputation": false, "greylist": false, "reports": false, "protected": false,
 	} {
 		if slices.Contains(names, name) != want {

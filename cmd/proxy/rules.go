@@ -22,6 +22,7 @@ import (
 	"sluice/filter/reputation"
 	"sluice/internal/abuse"
 	"sluice/internal/encryption"
+	"sluice/internal/leak"
 	"sluice/internal/protected"
 	"sluice/internal/replies"
 	"sluice/internal/sender"
@@ -56,6 +57,7 @@ var ruleGroups = []ruleGroup{
 	}},
 	{"outgoing", true, "Who sends outgoing mail, and how much. Set these rules under `outgoing.rules`.", slices.Concat(outgoingRules, abuse.Rules)},
 	{"content", true, "The message taken apart: MIME, archives, documents.", filter.ContentRules},
+	{"leak", true, "Data that must not leave in outgoing mail (`outgoing.leak`). Set these rules under `outgoing.rules`.", leak.Rules},
 	{"literal", true, "Strings made for tests.", literal.Rules},
 	{"attachment", true, "Files that nobody should get by mail.", attachment.Rules},
 	{"headers", true, "What a header says about who made it.", headers.Rules},

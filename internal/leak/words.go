@@ -1,0 +1,89 @@
+package leak
+
+import "unicode/utf8"
+
+// A phrase is a row of tokens. A token is a whole word, or one character that is no part of words.
+// White space only separates them, so a phrase is found even if a line ends in it.
+
+// phrases is a tree of tokens.
+type phrases struct {
+	next map[string]*phrases
+	ends bool // a phrase ends here
+}
+
+// newPhrases returns the tree of the operator's words. They pass the same steps as the text.
+func newPhrases(list []string) *phrases {
+	root := new(phrases)
+	for _, phrase := range list {
+		t := text{search: &search{missing: [kinds]int{word: 1}}, words: words{growing: root}}
+		t.write([]byte(phrase))
+		t.end()
+		t.words.growing.ends = true
+	}
+	return root
+}
+
+// maxToken is how much of a word is kept: 2 KiB, more than the longest entry can become.
+const maxToken = 2 << 10
+
+// words finds phrases in text that comes character by character.
+type words struct {
+	token   []byte
+	begun   []*phrases // where the phrases stand that match up to here
+	newLine bool       // it has had only white space and quote marks
+	growing *phrases   // not nil: the text is a phrase, and this is where it has got to
+}
+
+// extend adds a character to the word.
+func (w *words) extend(r rune) {
+	if len(w.token) < maxToken {
+		w.token = utf8.AppendRune(w.token, r)
+	}
+}
+
+// separate takes a character that ends a word.
+func (w *words) separate(s *search, r rune) {
+	w.endToken(s)
+	switch {
+	case r == cut:
+		w.begun = w.begun[:0]
+	case r == '\n':
+		w.newLine = true
+	case r > ' ' && (r != '>' || !w.newLine):
+		w.extend(r)
+		w.endToken(s)
+	}
+}
+
+func (w *words) endToken(s *search) {
+	token := w.token
+	if len(token) == 0 {
+		return
+	}
+	w.token, w.newLine = token[:0], false
+	if w.growing != nil {
+		w.growing = w.growing.grow(string(token))
+		return
+	}
+	all := append(w.begun, s.phrases)
+	w.begun = all[:0]
+	for _, p := range all {
+		if p = p.next[string(token)]; p == nil {
+			continue
+		}
+		if w.begun = append(w.begun, p); p.ends {
+			s.add(word, nil)
+		}
+	}
+}
+
+// grow returns the branch for a token, and makes it if need be.
+func (p *phrases) grow(token string) *phrases {
+	if p.next == nil {
+		p.next = map[string]*phrases{}
+	}
+	if p.next[token] == nil {
+		p.next[token] = new(phrases)
+	}
+	return p.next[token]
+}
