@@ -83,7 +83,7 @@ func (f *Fanout) offer(ctx context.Context, b *branch, to []wire.Rcpt, replies [
 	}
 	var got []wire.Reply
 	if b.remote != nil {
-		got = f.askPatiently(ctx, b, rcpts)
+		got = f.askTwoHosts(ctx, b, rcpts)
 	} else {
 		got, _ = b.ask(ctx, rcpts)
 	}
@@ -110,6 +110,26 @@ func (b *branch) ask(ctx context.Context, to []wire.Rcpt) (replies []wire.Reply,
 	return slices.Repeat([]wire.Reply{wire.ReplyFor(err)}, len(to)), refused || e != nil && e.Spoken
 }
 
+// askTwoHosts is askPatiently, and asks one more MX host if the first defers everybody: a host that greets
+// but takes no mail would otherwise get every attempt. The second counts only if it accepts somebody, as a
+// neglected backup must not bounce what the first would take later.
+func (f *Fanout) askTwoHosts(ctx context.Context, b *branch, to []wire.Rcpt) []wire.Reply {
+	far := b.remote.far
+	first := f.askPatiently(ctx, b, to)
+	isOther := func(r wire.Reply) bool { return r.Class() != 4 || r == replyLate }
+	if len(b.places) > 0 || !b.route.MX || far.hosts < 2 || far.used == "" || slices.ContainsFunc(first, isOther) {
+		return first
+	}
+	far.avoided = far.used
+	second := f.askPatiently(ctx, b, to)
+	for i, r := range second {
+		if r.Class() == 2 {
+			first[i] = r
+		}
+	}
+	return first
+}
+
 // askPatiently is ask for a remote server. It gives up when the domain is late (patience.go).
 func (f *Fanout) askPatiently(ctx context.Context, b *branch, to []wire.Rcpt) []wire.Reply {
 	ctx, cancel := context.WithCancel(ctx)
@@ -119,7 +139,9 @@ func (f *Fanout) askPatiently(ctx context.Context, b *branch, to []wire.Rcpt) []
 		lateRecipients.Add(len(to))
 		return slices.Repeat([]wire.Reply{replyLate}, len(to))
 	}
-	t := waits.begin(&f.waiter, b.waitKey(false), f.settings.Relay.patience(), cancel)
+	key := b.waitKey(false)
+	key.second = far.avoided != ""
+	t := waits.begin(&f.waiter, key, f.settings.Relay.patience(), cancel)
 	defer waits.end(t, false) // after a panic
 	replies, answered := make([]wire.Reply, len(to)), false
 	if ctx.Err() == nil {
@@ -137,6 +159,8 @@ func (f *Fanout) askPatiently(ctx context.Context, b *branch, to []wire.Rcpt) []
 			replies[i] = wire.ReplyLocal // ctx had ended
 		case r.Code == 530 && far.fellBack: // "issue STARTTLS first", which has failed
 			replies[i] = wire.ReplyInsecure
+		case r.Code == 530 && !b.route.MX: // a smart host wants a login or TLS that our route lacks
+			replies[i] = wire.Reply{Code: 451, Enhanced: "4.7.0", Text: r.Text}
 		}
 	}
 	return replies

@@ -31,6 +31,7 @@ const (
 type waitKey struct {
 	tenant, route, name string
 	host                bool
+	second              bool // the wait is for another host, after one has deferred
 	content             bool // the wait is for the server to take a message (stall.go)
 }
 

@@ -43,13 +43,17 @@ type farRequest struct {
 	noWait bool             // the transaction has other connections, so it must not wait for a slot
 	found  func(*targetSet) // is told the domain's servers; may be nil
 	stall  *stall           // watches the commit; nil before that
+	// avoided is a server that has deferred the recipients, and is not asked again.
+	avoided string
 
 	// Of the last search for a session.
 	host      string // the preferred server
+	hosts     int    // how many servers there are
 	authentic bool   // the servers' names come from the configuration or from authentic DNS
 	refusal   error  // a greeting that refused us
 
 	// Of the last session.
+	used     string // its server
 	level    string // see Result.TLS
 	fellBack bool   // it is in clear text although the server offers STARTTLS
 }
@@ -58,7 +62,7 @@ func (far *farRequest) mustNotWait() bool { return far != nil && far.noWait }
 
 // note records what is needed of a session after it has ended.
 func (far *farRequest) note(u *session, rt *policy.Route) {
-	far.level = u.level(rt)
+	far.used, far.level = u.pool.host.address, u.level(rt)
 	far.fellBack = u.tls == "" && u.ehlo.Ext.Has(wire.StartTLS) && rt.TLS != policy.TLSNone
 }
 
@@ -133,6 +137,10 @@ func (r *Relay) targets(ctx context.Context, settings *Settings, rt *policy.Rout
 		host, _, _ := net.SplitHostPort(list[i].Address)
 		list[i].Address = net.JoinHostPort(strings.ToLower(host), port)
 	}
+	if rest := slices.DeleteFunc(slices.Clone(list), func(s policy.Server) bool { return s.Address == far.avoided }); len(rest) > 0 {
+		list = rest
+	}
+	far.hosts = len(list)
 	return r.servers.targetSet(rt, list, far.authentic && rt.TLS == policy.TLSDANE)
 }
 

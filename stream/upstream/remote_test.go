@@ -192,3 +192,31 @@ func TestAnchorAcceptsTheRecipientsDomain(t *testing.T) {
 		}
 	}
 }
+
+func TestSecondHostAfterADeferral(t *testing.T) {
+	o := newOutside(t)
+	backup := o.domain("backup.test", &smtptest.Server{})
+	o.domain("neglected.test", answering("RCPT", smtptest.Answer{Reply: "554 5.7.1 relay denied"}))
+	for _, c := range []struct{ name, verb, reply, second, want string }{
+		{"full.test", "MAIL", "452 4.3.1 disk full", "backup", "250"},
+		{"closing.test", "MAIL", "421 4.3.2 bye", "backup", "250"},
+		{"broken.test", "RCPT", "451 4.3.0 no database", "backup", "250"},
+		{"grey.test", "RCPT", "450 4.7.1 later", "neglected", "450 4.7.1 later"},
+		{"gone.test", "RCPT", "550 5.1.1 has left", "backup", "550 5.1.1"},
+	} {
+		o.domain(c.name, answering(c.verb, smtptest.Answer{Reply: c.reply}))
+		o.publish(c.name + ". 60 IN MX 20 mx." + c.second + ".test.")
+		wantReplies(t, o.send("pat@"+c.name), c.want)
+	}
+	if n := len(backup.Messages()); n != 3 {
+		t.Errorf("the backup has %d messages", n)
+	}
+}
+
+func TestSmartHostWantsALogin(t *testing.T) {
+	o := newOutside(t)
+	s := o.domain("host.test", answering("MAIL", smtptest.Answer{Reply: "530 5.7.0 log in first"}))
+	wantReplies(t, o.send("pat@host.test"), "530")
+	o.route = &policy.Route{Name: "smart", TLS: policy.TLSNone, Servers: []policy.Server{{Address: o.place(s.Addr()) + ":25"}}}
+	wantReplies(t, o.send("pat@a.test"), "451 4.7.0 log in first")
+}
