@@ -99,15 +99,48 @@ func (tx *transaction) judgeAuthor(block []byte) {
 	at := strings.LastIndexByte(address, '@')
 	whole := tx.message.header.found || tx.message.window.size <= maxHeader // else another From may follow
 	switch {
-	case at > 0 && whole && !slices.ContainsFunc(from.Fields[0].Boxes, showsOther) && (p.Direction == policy.OwnMail || p.Holds(address[at+1:])):
+	case at > 0 && whole && !showsOther(from.Fields[0]) && (p.Direction == policy.OwnMail || p.Holds(address[at+1:])):
 		o.author = policy.Mailbox{Local: address[:at], Domain: address[at+1:]}
 	case p.Direction == policy.Outgoing:
 		o.findings = append(o.findings, foreignAuthor)
 	}
 }
 
-// showsOther reports whether some mail programs show another domain for b, as in "<a@x.test> <a@y.test>".
-func showsOther(b sender.Box) bool { return len(b.First) > 0 && !bytes.EqualFold(b.First, b.Domain) }
+// showsOther reports whether some mail programs show another domain for a From with one address, as for
+// "<a@x.test> <a@y.test>", "a@x.test a@y.test" or "<a@x.test@y.test>". Quoted names and comments do not count.
+func showsOther(from sender.Field) bool {
+	if slices.ContainsFunc(from.Boxes, func(b sender.Box) bool { return len(b.First) > 0 && !bytes.EqualFold(b.First, b.Domain) }) {
+		return true
+	}
+	var first []byte
+	quoted, comments := false, 0
+	for i := 0; i < len(from.Value); i++ {
+		switch c := from.Value[i]; {
+		case c == '\\' && (quoted || comments > 0):
+			i++
+		case c == '"' && comments == 0:
+			quoted = !quoted
+		case quoted:
+		case c == '(':
+			comments++
+		case c == ')' && comments > 0:
+			comments--
+		case c == '@' && comments == 0:
+			domain := from.Value[i+1:]
+			if end := bytes.IndexAny(domain, " \t<>(),;@\""); end >= 0 {
+				domain = domain[:end]
+			}
+			switch {
+			case len(domain) == 0: // "Ann @ home"
+			case first == nil:
+				first = domain
+			case !bytes.EqualFold(first, domain):
+				return true
+			}
+		}
+	}
+	return false
+}
 
 // commitOutward delivers each copy to its recipients in g, all at once, and notes the outcomes.
 func (tx *transaction) commitOutward(g *group, deadline time.Time) {

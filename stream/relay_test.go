@@ -370,7 +370,8 @@ func TestDeparture(t *testing.T) {
 
 	for header, want := range map[string]string{
 		"From: Ann <Ann@X.test>": "ann@x.test", "From: f@y.test": "<>", "From: a@x.test, z@z.test": "<>", "From: a@x.test\r\nFrom: z@z.test": "<>",
-		"From: <z@z.test> <a@x.test>": "<>", "Subject: none": "<>",
+		"From: <z@z.test> <a@x.test>": "<>", "Subject: none": "<>", "From: z@z.test a@x.test": "<>", "From: <z@z.test@x.test>": "<>",
+		"From: z@z.test <a@x.test>": "<>", `From: "z@z.test" (\) y@y.test) <a@x.test>`: "a@x.test", "From: a@x.test @ home <a@x.test>": "a@x.test",
 	} {
 		n := len(h.far.Messages())
 		wantReplies(t, header, attemptBy(c, "a@x.test", header+"\r\n\r\n", "p@d.test"), "250")
