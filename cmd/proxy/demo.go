@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -13,15 +14,18 @@ import (
 	"time"
 
 	"sluice/config"
+	"sluice/dns"
+	"sluice/internal/signing"
+	"sluice/internal/vault"
 )
 
 type demoCommand struct {
-	Once   bool   `help:"Exit after the table; 1 if anything was not as it should be."`
+	Once   bool   `help:"Exit after the tables; 1 if anything was not as it should be."`
 	Listen string `help:"Where Sluice listens; another port is taken if this one is in use." default:"127.0.0.1:2525"`
 }
 
 // demoConfig is the demo's configuration. Its servers are in this process (demo_server.go). At the
-// second listener a PROXY header gives the sender's address.
+// second listener a PROXY header gives the sender's address. startDemoProxy adds what would need files.
 const demoConfig = `
 hostname: sluice.test
 listeners:
@@ -29,13 +33,14 @@ listeners:
   - address: "%s"
     name: far
     proxy_protocol: {trusted: ["127.0.0.1"]}
+  - {address: "%s", name: out, relay: true}
 admin: {address: "%s"}
 dns: {servers: ["%s"]}
 dns_lists:
   - {name: demo, zone: listed.test, ask: [ip], codes: {"127.0.0.2": 15, "127.0.0.10": 4}}
 greylist: {mode: doubt, delay: 1s}
 mailboxes:
-  ann@example.test: {quarantine: sender, thresholds: {tag: 3, quarantine: 4}, greylist: off}
+  ann@example.test: {quarantine: vault, copies: true, thresholds: {tag: 3, quarantine: 4}, greylist: off}
 routes:
   - domains: ["example.test"]
     servers: [{address: "%s"}]
@@ -43,7 +48,24 @@ routes:
   - domains: ["dies.test"]
     servers: [{address: "%s"}]
     tls: none
+  - domains: ["rests.test"]
+    servers: [{address: "%s"}]
+    tls: none
+    spool: {after: 0s, bounce: example.test}
+relay:
+  clients: [{name: mail-server, networks: ["127.0.0.1"]}]
+  routes: [{domains: ["*"], servers: [{address: "%s"}], tls: none}]
+console: {secret: "%s"}
+vault: {key: %q}
+stores: [{name: memory, url: "file:///nowhere"}]
 `
+
+// demoStoreURL stands for a store in memory, with room for demoRoom octets. check-config refuses it, so only
+// the demo can have one.
+const (
+	demoStoreURL = "in this process"
+	demoRoom     = 256 << 20
+)
 
 // demoReady limits how long the proxy may take to start: 10 s. An idle machine needs milliseconds.
 const demoReady = 10 * time.Second
@@ -66,7 +88,16 @@ func (c *demoCommand) Run(a *app) error {
 		return err
 	}
 	defer dying.close()
-	names, err := startDemoDNS()
+	resting, err := startDemoServer(false)
+	if err != nil {
+		return err
+	}
+	defer resting.close()
+	signingKey, vaultKey, err := makeDemoKeys()
+	if err != nil {
+		return err
+	}
+	names, err := startDemoDNS(signingKey.ZoneLine())
 	if err != nil {
 		return err
 	}
@@ -77,9 +108,11 @@ func (c *demoCommand) Run(a *app) error {
 		console = "127.0.0.1:0" // nobody will open it, and several demos may run
 	}
 	listen, far, admin := demoAddress(c.Listen), demoAddress("127.0.0.1:0"), demoAddress(console)
-	conf := fmt.Sprintf(demoConfig, listen, far, admin, names.addr, good.addr, dying.addr)
+	relay := demoAddress("127.0.0.1:0")
+	conf := fmt.Sprintf(demoConfig, listen, far, relay, admin, names.addr, good.addr, dying.addr, resting.addr, good.addr,
+		rand.Text()+rand.Text(), vaultKey)
 	log := &lateLog{out: a.stdout}
-	p, ended, err := startDemoProxy(ctx, a, conf, log, good)
+	p, ended, err := startDemoProxy(ctx, a, conf, signingKey, log, good)
 	if err != nil {
 		return err
 	}
@@ -93,7 +126,9 @@ func (c *demoCommand) Run(a *app) error {
 		return err
 	}
 	surprises := playDemo(a.stdout, listen, far, admin, good, dying)
-	fmt.Fprint(a.stdout, "\n", latency, "\n")
+	fmt.Fprint(a.stdout, "\n", latency, "\n\n")
+	stage := demoStage{ctx: ctx, near: listen, far: far, relay: relay, admin: admin, good: good, resting: resting, key: signingKey}
+	surprises += stage.play(a.stdout)
 	if c.Once {
 		stop()
 		<-ended
@@ -110,11 +145,6 @@ func (c *demoCommand) Run(a *app) error {
 	if err := p.held.SendNow(ctx, demoAnn); err != nil {
 		return err
 	}
-	for _, m := range demoMails() {
-		if m.held {
-			go m.tryAgain(ctx, p.held, listen, far)
-		}
-	}
 	fmt.Fprintf(a.stdout, demoMore, admin, link, listen, listen, admin)
 	log.open.Store(true)
 	return <-ended
@@ -126,7 +156,7 @@ Open these in a browser:
   http://%s/demo/inbox
     what the mail server has for Ann: a digest lists the message that is held for her, and she has it delivered
   %s
-    the console: what became of each message, and why; it signs you in as the operator
+    the console: what became of each message, and why; Ann's copies; Bob's suspension. You are the operator
 
 Send more, and watch its log line here:
 
@@ -138,13 +168,30 @@ Ctrl-C ends the demo.
 
 `
 
+// makeDemoKeys returns new keys for DKIM and for the vault.
+func makeDemoKeys() (*signing.Key, string, error) {
+	file, err := signing.MakeKey(signing.RSA)
+	if err != nil {
+		return nil, "", err
+	}
+	signingKey, err := signing.ParseKey("example.test", "demo", file)
+	if err != nil {
+		return nil, "", err
+	}
+	vaultKey, err := vault.NewKey()
+	return signingKey, strings.TrimSpace(vaultKey), err
+}
+
 // startDemoProxy starts the proxy like "proxy run". The channel gets the error that ends the proxy.
-func startDemoProxy(ctx context.Context, a *app, conf string, log io.Writer, server *demoServer) (*program, <-chan error, error) {
+func startDemoProxy(ctx context.Context, a *app, conf string, key *signing.Key, log io.Writer, server *demoServer) (*program, <-chan error, error) {
 	src := config.Source{File: "-", Stdin: strings.NewReader(conf)}
 	loaded, found := load(src)
 	if errs, _ := found.Split(); len(errs) > 0 {
 		return nil, nil, errs
 	}
+	loaded.Stores[0].URL = demoStoreURL
+	loaded.Relay.DKIM = []config.SigningKey{{}}
+	loaded.keyring = signing.NewKeyring([]*signing.Key{key}, loaded.Policy.HolderOf, func() signing.Resolver { return dns.New(loaded.dnsSettings()) })
 	p, err := newProgram(&app{ctx: ctx, stdout: log, stderr: a.stderr}, src, loaded)
 	if err != nil {
 		return nil, nil, err

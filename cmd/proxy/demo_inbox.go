@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"html/template"
 	"io"
 	"net/http"
@@ -14,7 +13,6 @@ import (
 	"github.com/emersion/go-message/mail"
 
 	"sluice/console"
-	"sluice/quarantine"
 )
 
 // Suspicious mail for Ann is held. /demo/inbox shows her mail, with a digest from which she can have a
@@ -24,9 +22,6 @@ const (
 	demoAnn  = "ann@example.test"
 	demoBait = "\r\nWe were not able to verify your account. Confirm it at http://203.0.113.5/signin before tonight,\r\n" +
 		"or it will be closed. http://bit.ly/3xyzabc\r\n"
-	// demoRetry is how often the sender of held mail checks whether Ann has released it: every
-	// second. A real sender tries again after some minutes.
-	demoRetry = time.Second
 	// mostDemoText is the largest part of a message that the inbox shows: 16 KiB.
 	mostDemoText = 16 << 10
 )
@@ -103,20 +98,4 @@ func (s *demoServer) serveInbox(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src 'self'; frame-ancestors 'none'")
 	_ = demoInboxPage.Execute(w, map[string]any{"Style": console.Static("sluice.css"), "Mark": console.Static("mark.svg"), "Letters": letters})
-}
-
-// tryAgain sends held mail again when Ann has released it.
-func (m *demoMail) tryAgain(ctx context.Context, desk *quarantine.Desk, near, far string) {
-	for {
-		select {
-		case <-time.After(demoRetry):
-		case <-ctx.Done():
-			return
-		}
-		held, _, _ := desk.List(ctx, quarantine.Query{Owners: []string{demoAnn}})
-		if slices.ContainsFunc(held, func(h quarantine.Held) bool { return h.State == quarantine.Released }) {
-			m.send(near, far)
-			return
-		}
-	}
 }

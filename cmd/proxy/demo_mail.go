@@ -21,12 +21,12 @@ import (
 type demoMail struct {
 	name    string
 	from    string // in the header; empty: demoFrom
+	path    string // the reverse-path; empty: demoFrom
 	by      string // the sender's IP address; empty: this machine's
 	to      string
 	body    string
 	cut     bool          // the sender hangs up in the middle
 	report  bool          // it is reported as spam afterwards
-	held    bool          // it is held for its recipient, and the sender tries again
 	after   time.Duration // pause before it
 	sender  string        // beginning of the reply to the sender
 	commits int           // how many servers accept it
@@ -69,7 +69,7 @@ func demoMails() []demoMail {
 			note: "mail servers come back"},
 		{name: "forged sender", from: "boss@bank.test", by: demoSender, to: "demo@example.test", body: "\r\nHello.\r\n", sender: "550 5.7.26 [auth.forged]",
 			note: "as bank.test asks to (DMARC)"},
-		{name: "Your account", from: "service@paypal-desk.test", by: demoDoubt, to: demoAnn, body: demoBait, held: true, sender: "451 4.7.1",
+		{name: "Your account", from: "service@paypal-desk.test", by: demoDoubt, to: demoAnn, body: demoBait, sender: "250",
 			note: "held for Ann, who may want it"},
 		{name: "unknown user", to: "nobody@example.test", body: "\r\nHello.\r\n", sender: "550",
 			note: "the server's own answer, at RCPT"},
@@ -176,7 +176,7 @@ func (m *demoMail) send(near, far string) string {
 
 // begin sends the envelope and DATA. The caller writes the message to the result.
 func (m *demoMail) begin(c *smtp.Client) (*smtp.DataCommand, error) {
-	if err := c.Mail(demoFrom, nil); err != nil {
+	if err := c.Mail(cmp.Or(m.path, demoFrom), nil); err != nil {
 		return nil, err
 	}
 	if err := c.Rcpt(m.to, nil); err != nil {

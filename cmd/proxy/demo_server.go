@@ -15,8 +15,8 @@ import (
 // maxDemoMessage is the largest message for the demo's servers: 64 MiB, more than Sluice's limit.
 const maxDemoMessage = 64 << 20
 
-// A demoServer is a mail server in memory. It counts messages and keeps those for Ann. Every mailbox but
-// nobody@ exists.
+// A demoServer is a mail server in memory. It counts messages and keeps those for Ann. Every mailbox
+// exists, unless its name begins with nobody.
 type demoServer struct {
 	addr string
 	dies bool // closes the connection instead of answering the end of data
@@ -25,10 +25,13 @@ type demoServer struct {
 	mu       sync.Mutex // guards the rest
 	messages int
 	forAnn   []demoLetter // the last messages for her
+	last     string       // the beginning of the last message
+	stopped  bool         // it hangs up on everybody, but keeps its port
+	sessions map[*smtp.Conn]bool
 }
 
 func startDemoServer(dies bool) (*demoServer, error) {
-	s := &demoServer{dies: dies}
+	s := &demoServer{dies: dies, sessions: map[*smtp.Conn]bool{}}
 	s.smtp = smtp.NewServer(s)
 	s.smtp.Domain = "mail.example.test"
 	s.smtp.MaxMessageBytes = maxDemoMessage
@@ -39,7 +42,7 @@ func startDemoServer(dies bool) (*demoServer, error) {
 		return nil, err
 	}
 	s.addr = l.Addr().String()
-	go func() { _ = s.smtp.Serve(l) }()
+	go func() { _ = s.smtp.Serve(demoListener{l, s}) }()
 	return s, nil
 }
 
@@ -52,8 +55,43 @@ func (s *demoServer) accepted() int {
 	return s.messages
 }
 
+func (s *demoServer) lastMessage() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.last
+}
+
+// setStopped begins or ends an outage. Either closes all sessions.
+func (s *demoServer) setStopped(stopped bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stopped = stopped
+	for c := range s.sessions {
+		c.Conn().Close()
+	}
+}
+
+// A demoListener hangs up on clients while its server is stopped.
+type demoListener struct {
+	net.Listener
+	server *demoServer
+}
+
+func (l demoListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	l.server.mu.Lock()
+	defer l.server.mu.Unlock()
+	if err == nil && l.server.stopped {
+		c.Close()
+	}
+	return c, err
+}
+
 // NewSession implements smtp.Backend.
 func (s *demoServer) NewSession(c *smtp.Conn) (smtp.Session, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sessions[c] = true
 	return &demoSession{server: s, conn: c}, nil
 }
 
@@ -71,7 +109,7 @@ func (*demoSession) Mail(string, *smtp.MailOptions) error { return nil }
 
 func (d *demoSession) Rcpt(to string, _ *smtp.RcptOptions) error {
 	d.toAnn = d.toAnn || to == demoAnn
-	if strings.HasPrefix(to, "nobody@") {
+	if strings.HasPrefix(to, "nobody") {
 		return &smtp.SMTPError{Code: 550, EnhancedCode: smtp.EnhancedCode{5, 1, 1}, Message: "No such user here"}
 	}
 	return nil
@@ -91,15 +129,24 @@ func (d *demoSession) Data(r io.Reader) error {
 	}
 	d.server.mu.Lock()
 	defer d.server.mu.Unlock()
-	d.server.messages++
+	if !strings.Contains(begin.String(), "<filter@sluice.test>") { // a digest's time may come in the middle of a table
+		d.server.messages++
+		d.server.last = begin.String()
+	}
 	if d.toAnn {
 		d.server.forAnn = append(d.server.forAnn[max(0, len(d.server.forAnn)-mostForAnn+1):], readDemoLetter(begin.String()))
 	}
 	return nil
 }
 
-func (d *demoSession) Reset()      { d.toAnn = false }
-func (*demoSession) Logout() error { return nil }
+func (d *demoSession) Reset() { d.toAnn = false }
+
+func (d *demoSession) Logout() error {
+	d.server.mu.Lock()
+	defer d.server.mu.Unlock()
+	delete(d.server.sessions, d.conn)
+	return nil
+}
 
 // demoZone has all records of the demo's name server, the only one that the demo asks.
 const demoZone = `
@@ -127,9 +174,10 @@ type demoDNS struct {
 	records []dns.RR
 }
 
-func startDemoDNS() (*demoDNS, error) {
+// startDemoDNS starts one that also has a further record.
+func startDemoDNS(record string) (*demoDNS, error) {
 	d := new(demoDNS)
-	zone := dns.NewZoneParser(strings.NewReader(demoZone), "", "")
+	zone := dns.NewZoneParser(strings.NewReader(demoZone+record+"\n"), "", "")
 	for rr, ok := zone.Next(); ok; rr, ok = zone.Next() {
 		d.records = append(d.records, rr)
 	}
@@ -156,5 +204,6 @@ func (d *demoDNS) ServeDNS(w dns.ResponseWriter, query *dns.Msg) {
 			}
 		}
 	}
+	m.Compress = true
 	_ = w.WriteMsg(m) // fails if the client has gone
 }

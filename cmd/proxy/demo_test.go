@@ -16,7 +16,7 @@ import (
 )
 
 // The demo is the first that anybody sees: every outcome is as its table says,
-// and the table fits a screen.
+// and each table fits a screen.
 func TestDemo(t *testing.T) {
 	smtptest.Unraced(t, "TestDemoInbox runs the same")
 	smtptest.Long(t)
@@ -31,8 +31,14 @@ func TestDemo(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if lines := strings.Count(string(out), "\n"); lines > 24 {
-		t.Errorf("%d lines", lines)
+	first, second, _ := strings.Cut(string(out), "\nVAULT")
+	if a, b := strings.Count(first, "\n"), strings.Count(second, "\n"); a > 24 || b > 10 {
+		t.Errorf("%d and %d lines", a, b)
+	}
+	for _, want := range []string{"released", "1 restored", "Spooled", "dkim=pass", "[outgoing.suspended]"} {
+		if !strings.Contains(second, want) {
+			t.Errorf("no %q in\n%s", want, second)
+		}
 	}
 	for line := range strings.Lines(string(out)) {
 		if len(strings.TrimSpace(line)) > 120 {
@@ -102,5 +108,15 @@ func TestDemoInbox(t *testing.T) {
 		t.Fatal(err)
 	}
 	answer.Body.Close()
-	smtptest.Await(t, patience, "the released message", func() bool { return strings.Contains(read(inbox), arrived) })
+	if !strings.Contains(read(inbox), arrived) {
+		t.Error("the message has not arrived at once")
+	}
+}
+
+// A store that loses everything at a stop must not stand behind a real 250.
+func TestOnlyTheDemoHasAStoreInMemory(t *testing.T) {
+	_, found := load(goodConfig(t, storeSecret+`stores: [{name: memory, url: "`+demoStoreURL+`"}]`))
+	if errs, _ := found.Split(); len(errs) == 0 || !strings.Contains(errs.Error(), demoStoreURL) {
+		t.Errorf("errors: %v", errs)
+	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"sluice/config"
 	"sluice/console"
+	"sluice/internal/memstore"
 	"sluice/internal/storewatch"
 	"sluice/store"
 )
@@ -53,6 +54,9 @@ func (p *program) openStores(conf *loaded) error {
 	var all []store.Store
 	for i, c := range conf.Stores {
 		s, err := openStore(&conf.Stores[i])
+		if c.URL == demoStoreURL {
+			s, err = memstore.New(c.Name, demoRoom), nil
+		}
 		if err != nil {
 			return fmt.Errorf("store %s: %w", c.Name, err) // its ca has changed since the configuration was checked
 		}
