@@ -101,9 +101,11 @@ func (tx *transaction) offerTo(ctx context.Context, dest Destination, rcpts []wi
 // client describes the client for servers that want to know it (XCLIENT, PROXY).
 func (s *session) client() *upstream.Client {
 	if m := s.listen.sending; m != nil && m.Client != nil {
-		first := *m.Client
-		first.Net, first.Exempt = s.net, s.exempt
-		return &first
+		c := m.Client
+		return &upstream.Client{
+			Addr: c.Addr, Local: c.Local, PTR: c.PTR, Helo: c.Helo,
+			Proto: c.Proto, Net: s.net, Exempt: s.exempt, PTRUnknown: c.PTRUnknown,
+		}
 	}
 	proto := "SMTP"
 	if s.esmtp {
