@@ -3,6 +3,7 @@ package hostile
 import (
 	"encoding/binary"
 	"encoding/hex"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -349,4 +350,13 @@ func officeCases() []Case {
 		)), found()},
 		{26, "stream of a compound file", file("a.dat", compoundOf(compoundFile{"CONTENTS", e})), found()},
 	}
+}
+
+// Compound returns a compound file with streams by their paths, for tests that need Outlook's .msg.
+func Compound(streams map[string]string) []byte {
+	var files []compoundFile
+	for _, path := range slices.Sorted(maps.Keys(streams)) {
+		files = append(files, compoundFile{path, []byte(streams[path])})
+	}
+	return compoundOf(files...)
 }
