@@ -1,12 +1,15 @@
 package console
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"strings"
+
+	"sluice/internal/mailfile"
 )
 
 // A Report says that a message is spam, or that it is not.
@@ -53,7 +56,7 @@ var (
 	errTooOld     = &failure{Status: http.StatusGone, Text: "This message is too old to be reported from here, or Sluice has restarted since. Report it as a file."}
 	errPodSilent  = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as the pod that saw this message may be one that does not answer. Try again in a minute, or report it as a file."}
 	errLargeFile  = badInput("message", fmt.Sprintf("This file is too large. The limit is %d MiB.", maxReported>>20))
-	errNoMessage  = badInput("message", "This is not one message. Save it from your mail program as an .eml file.")
+	errNoMessage  = badInput("message", "This is not one message. Save it from your mail program as an .eml or .msg file.")
 )
 
 // bodyLimit returns the size of the largest request to a path.
@@ -122,8 +125,9 @@ func (c *Console) fillReport(q *call, page *reportPage) error {
 		return errNoOpinion
 	case len(in.Message) > maxReported:
 		return errLargeFile
-	case !beginsWithField(in.Message):
-		return errNoMessage
+	}
+	if in.Message, err = mailfile.ReadOne(bytes.NewReader(in.Message), maxReported); err != nil {
+		return explainUpload(err)
 	}
 	if page.Reported, err = c.submitReport(q, Report{Message: in.Message, Ham: in.As == "ham", Undo: in.Undo, By: by}); err != nil {
 		return err
@@ -149,12 +153,19 @@ func (c *Console) submitReport(q *call, r Report) (Reported, error) {
 	return done, errOursNotSaved
 }
 
-// beginsWithField reports whether a file begins like a message or an mbox, unlike a picture of
-// one, a PDF or Outlook's .msg.
-func beginsWithField(file []byte) bool {
-	line, _, _ := strings.Cut(string(file[:min(len(file), 200)]), "\n")
-	name, _, isField := strings.Cut(line, ":")
-	return strings.HasPrefix(line, "From ") || isField && name != "" && !strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' })
+// explainUpload tells a person why his file cannot be reported.
+func explainUpload(err error) error {
+	why := err.Error()
+	if what, is := errors.AsType[mailfile.NotMessage](err); is {
+		why = "it is " + string(what)
+	}
+	switch {
+	case errors.Is(err, mailfile.ErrTooLarge):
+		return errLargeFile
+	case errors.Is(err, mailfile.ErrSeveral):
+		why = "it has several"
+	}
+	return badInput("message", "This is not one message: "+why+". Save it from your mail program as an .eml or .msg file.")
 }
 
 // read reads the request part by part, as ParseMultipartForm would write a large file to disk.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
@@ -16,6 +17,7 @@ import (
 	"sluice/config"
 	"sluice/filter"
 	"sluice/filter/filtertest"
+	"sluice/internal/mailfile"
 	"sluice/internal/smtptest"
 	"sluice/policy"
 )
@@ -62,13 +64,24 @@ func corpora(t *testing.T, f func(m corpusMessage)) {
 			t.Fatal(err)
 		}
 	}
-	r := mailReader{limit: 100 << 20}
+	r := mailfile.Reader{Limit: 100 << 20}
 	messages := func(path string) {
 		name := strings.TrimPrefix(strings.TrimPrefix(path, root), spam)
-		if err := r.read([]string{path}, func(_ string, content []byte) {
+		take := func(_ string, content []byte) {
 			n++
 			give(corpusMessage{fmt.Sprintf("%s#%d", name, n), content})
-		}); err != nil {
+		}
+		err := r.Read([]string{path}, take)
+		if errors.As(err, new(mailfile.NotMessage)) { // a sender can send it all the same
+			var file []byte
+			file, err = os.ReadFile(path)
+			text := string(file)
+			if first, _, _ := strings.Cut(text, "\n"); !strings.HasSuffix(first, "\r") {
+				text = strings.ReplaceAll(lf(text), "\n", "\r\n")
+			}
+			take(path, []byte(text))
+		}
+		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -84,13 +84,15 @@ func (c *feedBuildCommand) Run(a *app) error {
 	copy(b.edition.Seed[:], secret[:])
 	b.edition.Number = uint64(b.edition.Made.UnixMilli())
 	rand.Read(b.edition.State[:]) // never fails (crypto/rand)
-	spam, err := b.sketches(a, c.Spam)
+	spam, err := b.sketches(a, a.newMailReader("--spam", maxFeedMail), c.Spam)
 	if err != nil {
 		return err
 	}
 	var ham []sketched
 	if len(c.Ham) > 0 {
-		if ham, err = b.sketches(a, c.Ham); err != nil {
+		r := a.newMailReader("--ham", maxFeedMail)
+		r.Good = true
+		if ham, err = b.sketches(a, r, c.Ham); err != nil {
 			return err
 		}
 	}
@@ -127,7 +129,7 @@ func (b *feedBuilder) catalogue(campaigns int) (*fingerprint.Catalogue, error) {
 }
 
 // sketches reads messages like the running proxy, and returns their sketches.
-func (b *feedBuilder) sketches(a *app, paths []string) (all []sketched, err error) {
+func (b *feedBuilder) sketches(a *app, r *mailReader, paths []string) (all []sketched, err error) {
 	c, err := b.catalogue(0)
 	if err != nil {
 		return nil, err
@@ -137,7 +139,6 @@ func (b *feedBuilder) sketches(a *app, paths []string) (all []sketched, err erro
 	if err != nil {
 		return nil, err
 	}
-	r := mailReader{limit: maxFeedMail, stdin: a.stdin}
 	err = r.read(paths, func(_ string, content []byte) {
 		if s := reader.sketch(a.ctx, content); s != nil {
 			all = append(all, sketched{s, authorDomain(content)})

@@ -16,6 +16,7 @@ import (
 
 	"sluice/console"
 	"sluice/fingerprint"
+	"sluice/internal/mailfile"
 	"sluice/policy"
 	"sluice/reports"
 )
@@ -197,17 +198,9 @@ func (p *program) sketch(ctx context.Context, message []byte) (*fingerprint.Sket
 // there are several messages. traced reports whether the sender is known.
 func (p *program) readReport(ctx context.Context, r *reports.Report, from io.Reader) (traced bool, err error) {
 	conf := p.state.Load().conf
-	in := mailReader{limit: int(conf.Limits.MaxMessage), stdin: from}
-	var content []byte
-	n := 0
-	if err := in.read([]string{"-"}, func(_ string, one []byte) { content, n = one, n+1 }); err != nil {
-		return false, err
-	}
-	if n > 1 {
-		return false, errors.New("more than one message; send each on its own")
-	}
-	if !bytes.Contains(content, []byte("\n")) { // QUIRK: old Mac programs end lines with CR alone; all would be one field
-		content = bytes.ReplaceAll(content, []byte("\r"), []byte("\r\n"))
+	content, err := mailfile.ReadOne(from, int(conf.Limits.MaxMessage))
+	if err != nil {
+		return false, explainLimit(err)
 	}
 	if r.Sketch, err = p.sketch(ctx, content); err != nil {
 		return false, err
@@ -216,7 +209,7 @@ func (p *program) readReport(ctx context.Context, r *reports.Report, from io.Rea
 }
 
 type reportCommand struct {
-	Files []string `arg:"" name:"file" help:"Messages, mbox files or folders of them; - is standard input."`
+	Files []string `arg:"" name:"file" help:"Messages (.eml, .msg, .emlx), mbox files, or folders and archives of them; - is standard input."`
 	As    string   `required:"" enum:"spam,ham" help:"spam or ham."`
 	Undo  bool     `help:"Take back what was reported, whoever has reported it."`
 	By    string   `help:"User who says so: for what people move to their Junk folder. Without it an operator does, and that decides for everybody." placeholder:"ADDRESS"`
@@ -231,7 +224,8 @@ func (*reportCommand) Help() string {
 
 func (c *reportCommand) Run(a *app) error {
 	var failed []error
-	r := mailReader{limit: maxReport, stdin: a.stdin}
+	r := a.newMailReader("", maxReport)
+	r.Good = c.As == "ham"
 	err := r.read(c.Files, func(name string, content []byte) {
 		if err := c.report(a, name, content); err != nil {
 			failed = append(failed, fmt.Errorf("%s: %w", name, err))

@@ -28,7 +28,7 @@ const (
 )
 
 type scanCommand struct {
-	Files   []string `arg:"" name:"file" help:"Messages, mbox files or folders of them; - is standard input."`
+	Files   []string `arg:"" name:"file" help:"Messages (.eml, .msg, .emlx), mbox files, or folders and archives of them; - is standard input."`
 	JSON    bool     `help:"Print a JSON object for each message."`
 	Explain bool     `help:"Explain each rule, and print the thresholds."`
 	Quiet   bool     `help:"Print only the disposition of each message."`
@@ -93,15 +93,16 @@ func (c *scanCommand) Run(a *app) error {
 	if err := s.build(conf); err != nil {
 		return err
 	}
-	out := bufio.NewWriter(a.stdout)
+	r := a.newMailReader("scan", int(conf.Limits.MaxMessage))
+	out := bufio.NewWriter(erasingWriter{&r.progress, a.stdout})
+	r.flush = out.Flush
 	worst := exitDone
-	r := mailReader{limit: int(conf.Limits.MaxMessage), stdin: a.stdin}
 	err := r.read(c.Files, func(name string, content []byte) {
 		result := s.scan(name, content)
 		worst = max(worst, result.exitCode())
 		result.print(out, c)
 	})
-	if err := errors.Join(err, out.Flush(), s.close()); err != nil {
+	if err := errors.Join(explainLimit(err), out.Flush(), s.close()); err != nil {
 		return err
 	}
 	if worst != exitDone {

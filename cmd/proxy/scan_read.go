@@ -1,215 +1,108 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
-	"path/filepath"
-	"regexp"
-	"strings"
+	"time"
+
+	"sluice/internal/mailfile"
 )
 
-// A mailReader reads messages from files, mbox files (RFC 4155) and folders.
+// A mailReader reads the messages that a command names, and tells on standard error what it leaves out.
 type mailReader struct {
-	limit int // largest message
-	stdin io.Reader
-
-	f       func(name string, content []byte)
-	errs    []error
-	seen    bool // there was a message
-	in      *bufio.Reader
-	content []byte // of the current message
+	mailfile.Reader
+	progress
 }
 
-// errNoMessage makes an empty folder an error, so that scripts do not take it for clean mail.
-var errNoMessage = errors.New("no message there")
+// newMailReader returns a reader of messages up to limit. On a terminal it shows how far it is, after the label.
+func (a *app) newMailReader(label string, limit int) *mailReader {
+	r := &mailReader{Reader: mailfile.Reader{Limit: limit, Stdin: a.stdin}}
+	if label != "" && isTerminal(a.stderr) {
+		r.progress = progress{terminal: a.stderr, label: label}
+	}
+	r.Note = func(line string) {
+		r.erase()
+		fmt.Fprintf(a.stderr, "proxy: %s\n", line)
+	}
+	return r
+}
 
-// read calls f with each message, whose lines end in CRLF. Content is valid during the call. If a file
-// cannot be read, the others still are; all errors are returned together.
+// read calls f with each message, like mailfile.Reader.Read.
 func (r *mailReader) read(files []string, f func(name string, content []byte)) error {
-	r.f = f
-	for _, name := range files {
-		if name == "-" {
-			r.messages("-", r.stdin)
-			continue
-		}
-		info, err := os.Stat(name)
-		switch {
-		case err != nil:
-			r.fail(err)
-		case info.IsDir():
-			r.folder(name)
-		default:
-			r.file(name)
-		}
-	}
-	if !r.seen && len(r.errs) == 0 {
-		return errNoMessage
-	}
-	return errors.Join(r.errs...)
+	defer r.erase()
+	return r.Read(files, func(name string, content []byte) {
+		f(name, content)
+		r.count(len(content))
+	})
 }
 
-func (r *mailReader) fail(err error) {
-	if err != nil {
-		r.errs = append(r.errs, err)
+// explainLimit adds to an error of reading what the limit means if it is limits.max_message.
+func explainLimit(err error) error {
+	if errors.Is(err, mailfile.ErrTooLarge) {
+		return fmt.Errorf("%w\nwhat is larger than limits.max_message would be refused: 552 5.3.4", err)
 	}
+	return err
 }
 
-// folder reads the files below a folder, in the order of their names. It skips hidden files,
-// anything but regular files, and everything in a Maildir except messages.
-func (r *mailReader) folder(name string) {
-	folder, maildir := "", false // of the file before
-	// The dot makes WalkDir follow a link to a folder.
-	r.fail(filepath.WalkDir(name+string(filepath.Separator)+".", func(path string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			r.fail(err)
-			if d != nil && d.IsDir() {
-				return fs.SkipDir
-			}
-		case strings.HasPrefix(d.Name(), ".") && d.Name() != ".", d.Name() == "tmp" && isMaildir(filepath.Dir(path)):
-			if d.IsDir() {
-				return fs.SkipDir
-			}
-		case !d.IsDir():
-			if in := filepath.Dir(path); in != folder {
-				folder, maildir = in, isMaildir(in)
-			}
-			if maildir {
-				break
-			}
-			if info, err := os.Stat(path); err != nil {
-				r.fail(err)
-			} else if info.Mode().IsRegular() {
-				r.file(path)
-			}
-		}
-		return nil
-	}))
-}
-
-// isMaildir reports whether a folder has the folders cur and new, which hold its messages.
-func isMaildir(path string) bool {
-	for _, name := range [...]string{"cur", "new"} {
-		if info, err := os.Stat(filepath.Join(path, name)); err != nil || !info.IsDir() {
-			return false
-		}
+func isTerminal(w io.Writer) bool {
+	f, is := w.(*os.File)
+	if !is {
+		return false
 	}
-	return true
+	info, err := f.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
-func (r *mailReader) file(path string) {
-	in, err := os.Open(path)
-	if err != nil {
-		r.fail(err)
+// progressEvery is the time between two states of the line, and before the first: quick commands show none.
+const progressEvery = 250 * time.Millisecond
+
+// A progress is a line on a terminal that counts messages. The zero value shows nothing.
+type progress struct {
+	terminal io.Writer
+	label    string
+	flush    func() error // ends the line that results have begun on the same terminal; may be nil
+
+	messages int
+	size     int64
+	next     time.Time
+	shown    bool
+}
+
+func (p *progress) count(size int) {
+	if p.terminal == nil {
 		return
 	}
-	defer in.Close()
-	r.messages(path, in)
-}
-
-// readBuffer is the size of the buffer for reading files: 64 KiB, more than most messages.
-const readBuffer = 64 << 10
-
-// messages reads one file. If it has several messages, they are numbered.
-func (r *mailReader) messages(name string, in io.Reader) {
-	if r.in == nil {
-		r.in = bufio.NewReaderSize(in, readBuffer)
-	}
-	r.in.Reset(in)
-	first, err := r.in.Peek(len(mboxMark))
-	if err != nil && err != io.EOF {
-		r.fail(named(name, err))
+	p.messages, p.size = p.messages+1, p.size+int64(size)
+	now := time.Now()
+	if now.Before(p.next) {
 		return
 	}
-	mbox := bytes.Equal(first, mboxMark)
-	if mbox {
-		_, _ = r.in.ReadSlice('\n') // the next read reports an error
+	if p.next = now.Add(progressEvery); p.messages == 1 {
+		return
 	}
-	for n, more := 1, true; more; n++ {
-		more, err = r.message(mbox)
-		as := name
-		if more || n > 1 {
-			as = fmt.Sprintf("%s#%d", name, n)
-		}
-		if err != nil {
-			r.fail(named(as, err))
-			continue
-		}
-		r.seen = true
-		r.f(as, r.content)
+	if p.flush != nil {
+		_ = p.flush() // the last one returns the error again
+	}
+	fmt.Fprintf(p.terminal, "\r\x1b[K%s: %d messages, %d MiB", p.label, p.messages, p.size>>20)
+	p.shown = true
+}
+
+func (p *progress) erase() {
+	if p.shown {
+		fmt.Fprint(p.terminal, "\r\x1b[K")
+		p.shown = false
 	}
 }
 
-// named adds the name of the file to an error that lacks it.
-func named(name string, err error) error {
-	if _, is := errors.AsType[*fs.PathError](err); is {
-		return err
-	}
-	return fmt.Errorf("%s: %w", name, err)
+// An erasingWriter takes the line of progress away before it writes.
+type erasingWriter struct {
+	progress *progress
+	out      io.Writer
 }
 
-var errTooLarge = errors.New("larger than limits.max_message, it would be refused: 552 5.3.4")
-
-// message reads the next message into r.content and reports whether another follows. If the first line
-// ends in LF alone, as in files, each line gets its CR. Otherwise the message is not changed.
-func (r *mailReader) message(mbox bool) (more bool, err error) {
-	r.content = r.content[:0]
-	blank, start, large := false, true, false // the last line was empty; a line begins; the message is too large
-	first, bare := true, false                // no line has ended yet; the first one ended in LF alone
-	for !more && err != io.EOF {
-		var line []byte
-		if line, err = r.in.ReadSlice('\n'); err != nil && err != io.EOF && err != bufio.ErrBufferFull {
-			return false, err
-		}
-		if mbox && start {
-			if more = isBareMark(line) || blank && mboxLine.Match(line); more {
-				break
-			}
-			line = unquoted(line)
-		}
-		if start {
-			blank = len(line) == 0 || line[0] == '\r' || line[0] == '\n'
-		}
-		start = err == nil
-		if large = large || len(r.content)+len(line) > r.limit; large {
-			continue
-		}
-		r.content = append(r.content, line...)
-		if start && !bytes.HasSuffix(r.content, []byte("\r\n")) && (first || bare) {
-			r.content, bare = append(r.content[:len(r.content)-1], "\r\n"...), true
-		}
-		first = first && !start
-	}
-	if before, is := bytes.CutSuffix(r.content, []byte("\r\n\r\n")); is && mbox && (more || blank) {
-		r.content = r.content[:len(before)+len("\r\n")] // the empty line belongs to the mbox
-	}
-	if large || len(r.content) > r.limit {
-		return more, errTooLarge
-	}
-	return more, nil
+func (w erasingWriter) Write(b []byte) (int, error) {
+	w.progress.erase()
+	return w.out.Write(b)
 }
-
-// unquoted removes the ">" before a line that would otherwise look like a separator (mboxrd).
-func unquoted(line []byte) []byte {
-	if rest := bytes.TrimLeft(line, ">"); len(rest) < len(line) && bytes.HasPrefix(rest, mboxMark) {
-		return line[1:]
-	}
-	return line
-}
-
-// mboxMark begins the separator before each message of an mbox.
-var mboxMark = []byte("From ")
-
-// mboxLine matches a separator. Unlike other lines that begin with "From ", it has a date in the form of
-// asctime (RFC 4155).
-var mboxLine = regexp.MustCompile(`^From .*\s(Mon|Tue|Wed|Thu|Fri|Sat|Sun)\s+(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\s`)
-
-// isBareMark reports whether a line is a separator without a date.
-//
-// QUIRK: Thunderbird writes some of these, also without an empty line before them.
-func isBareMark(line []byte) bool { return bytes.Equal(bytes.TrimRight(line, "\r\n"), mboxMark) }

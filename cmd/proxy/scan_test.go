@@ -131,7 +131,7 @@ func TestScanInputs(t *testing.T) {
 		{"stdin", gtube, []string{"-"}, exitRefused, []string{"- reject literal.gtube"}, ""},
 		{"mbox", "", []string{at("box")}, exitRefused, []string{"box#1 deliver", "box#2 reject literal.gtube", "box#3 deliver"}, ""},
 		{"mbox on stdin", mbox, []string{"-"}, exitRefused, []string{"-#1 deliver", "-#2 reject literal.gtube", "-#3 deliver"}, ""},
-		{"folder", "", []string{at("tree")}, exitRefused, []string{"tmp deliver", "2 reject literal.gtube", "1 deliver"}, ""},
+		{"folder", "", []string{at("tree")}, exitRefused, []string{"tmp deliver", "2 reject literal.gtube", "1 deliver"}, "not a message: 1 × text"},
 		{"two", "", []string{at("b.eml"), at("a.eml")}, exitRefused, []string{"b.eml reject literal.gtube", "a.eml deliver"}, ""},
 		{"no message", "", []string{at("empty")}, exitFailed, nil, "no message there"},
 		{"no such file", "", []string{at("none"), at("a.eml")}, exitFailed, []string{"a.eml deliver"}, "none: no such file"},

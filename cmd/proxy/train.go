@@ -12,6 +12,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/learned"
 	"sluice/filter/links"
+	"sluice/internal/mailfile"
 )
 
 type trainCommand struct {
@@ -75,10 +76,11 @@ func (c *exampleFlags) read(a *app, f func(text []byte, spam bool)) error {
 		spam  bool
 	}{{"--ham", c.Ham, false}, {"--spam", c.Spam, true}} {
 		spam, seen = kind.spam, 0
-		r := mailReader{limit: int(conf.Limits.MaxMessage), stdin: a.stdin}
+		r := a.newMailReader(kind.name, int(conf.Limits.MaxMessage))
+		r.Good = !kind.spam
 		err := r.read(kind.files, func(_ string, content []byte) { send(a.ctx, chain, form.AsDelivered(unwrapped(content))) })
 		if seen == 0 {
-			return fmt.Errorf("%s: %w", kind.name, cmp.Or(err, errNoMessage))
+			return fmt.Errorf("%s: %w", kind.name, cmp.Or(err, mailfile.ErrNoMessage))
 		}
 		if err != nil {
 			fmt.Fprintf(a.stderr, "proxy: left out: %v\n", err)

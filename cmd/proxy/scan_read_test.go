@@ -1,0 +1,133 @@
+package main
+
+import (
+	"bufio"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"golang.org/x/text/encoding/unicode"
+
+	"sluice/internal/hostile"
+)
+
+func inUTF16(s string, mark unicode.BOMPolicy) string {
+	wide, _ := unicode.UTF16(unicode.LittleEndian, mark).NewEncoder().String(s)
+	return wide
+}
+
+func inGzip(s string) string {
+	var b strings.Builder
+	w := gzip.NewWriter(&b)
+	_, _ = io.WriteString(w, s)
+	_ = w.Close()
+	return b.String()
+}
+
+// inOutlook returns a .msg with the header and the text of a message, and with a script if that has a name.
+func inOutlook(message, script string) string {
+	const s, file = "__substg1.0_", "__attach_version1.0_#00000000/__substg1.0_"
+	header, text, _ := strings.Cut(message, "\r\n\r\n")
+	streams := map[string]string{s + "001A001E": "IPM.Note", s + "007D001E": header, s + "1000001F": inUTF16(text, unicode.IgnoreBOM)}
+	if script != "" {
+		streams[file+"3707001E"], streams[file+"37010102"] = script, "var price = 12;\n"
+	}
+	return string(hostile.Compound(streams))
+}
+
+// A message has the same findings however it was saved.
+func TestScanSavedForms(t *testing.T) {
+	const from = "From ann@sender.test Mon Dec 21 10:00:00 2026\n"
+	m := lf(attached("offer.js", "application/octet-stream", []byte("var price = 12;\n")))
+	dir := files(t, map[string]string{
+		"plain.eml": m, "bom.eml": "\ufeff" + m, "utf16.eml": inUTF16(m, unicode.UseBOM), "empty-line.eml": "\n" + m,
+		"outlook.msg": inOutlook(scanned(plain), "offer.js"), "apple.emlx": fmt.Sprintf("%d  \n%s<?xml?>\n<plist></plist>\n", len(m), m),
+		"amavis.gz": inGzip(m), "export.zip": string(zipped(t, "1.eml", []byte(m))),
+		"tight.mbox": strings.Repeat(from+m, 3), "date.mbox": strings.Repeat("From - Mon, 21 Dec 2026 10:00:00 GMT\n"+m+"\n", 3),
+		"maildir/cur/1": m, "maildir/new/2": m, "maildir/.Archive/cur/3": m, "maildir/.Archive/new/4": m,
+		"thunderbird/Junk": strings.Repeat(from+m+"\n", 3), "thunderbird/Junk.msf": "// <!-- <mdb:mork:z v=\"1.4\"/> -->\n", "empty.eml": "",
+	})
+	code, got, errs := results(t, "", dir)
+	if code != exitRefused || len(got) != 8+3+3+4+3 || !strings.Contains(errs, "1 × an index of Thunderbird (.msf), 1 × empty") {
+		t.Errorf("exit %d, %q, %s", code, brief(got), errs)
+	}
+	for _, r := range got {
+		if len(r.Findings) != 1 || r.Findings[0].Rule != "attachment.banned" {
+			t.Errorf("%s: %+v", r.File, r.Findings)
+		}
+	}
+	if code, got, errs := results(t, "", filepath.Join(dir, "empty.eml")); code != exitFailed || len(got) > 0 || !strings.Contains(errs, "empty.eml: empty, not a message") {
+		t.Errorf("an empty file: exit %d, %q, %s", code, brief(got), errs)
+	}
+}
+
+// A report of a saved message is about the same campaign as one of the message itself.
+func TestReportSavedForms(t *testing.T) {
+	p := newTestProgram(t, goodConfig(t, ""))
+	admin := httptest.NewServer(p.adminHandler())
+	defer admin.Close()
+	report := func(file string) (int, string, string) {
+		return command(t, file, "report", "--admin", admin.Listener.Addr().String(), "--as", "spam", "-")
+	}
+	m := mailOf("a@x.test", "1", lure)
+	_, want, _ := report(m)
+	want, _, _ = strings.Cut(want, `"result"`)
+	for _, file := range []string{inOutlook(m, ""), inGzip(m), inUTF16(m, unicode.UseBOM)} {
+		if code, out, errs := report(file); code != exitDone || !strings.Contains(want, `"refuse"`) || !strings.HasPrefix(out, want) {
+			t.Errorf("%.8q: exit %d, %s%s, want %s", file, code, out, errs, want)
+		}
+	}
+	if code, out, errs := report(aPDF); code != exitFailed || out != "" || !strings.Contains(errs, "a PDF, not a message") {
+		t.Errorf("a PDF: exit %d, %s%s", code, out, errs)
+	}
+	w := httptest.NewRecorder()
+	r := httptest.NewRequest(http.MethodPost, admin.URL+"/-/reports?as=spam", strings.NewReader(aPDF))
+	r.RemoteAddr = "127.0.0.1:9"
+	if p.adminHandler().ServeHTTP(w, r); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "a PDF") {
+		t.Errorf("a PDF by HTTP: %d %s", w.Code, w.Body)
+	}
+}
+
+func TestTrainSavedForms(t *testing.T) {
+	mail := map[string]string{"ham/.Junk/cur/1": example(99, true), "ham/a.pdf": aPDF}
+	for i := range 10 {
+		mail[fmt.Sprintf("ham/%d.msg", i)] = inOutlook(example(i, false), "")
+		mail[fmt.Sprintf("spam/%d.msg", i)] = inOutlook(example(i, true), "")
+	}
+	dir := files(t, mail)
+	code, _, errs := command(t, "", "train", "--ham", filepath.Join(dir, "ham"), "--spam", filepath.Join(dir, "spam"))
+	for _, want := range []string{" 10 different good messages and 10 of spam", ".Junk: left out", "1 × a PDF"} {
+		if code != exitDone || !strings.Contains(errs, want) {
+			t.Errorf("exit %d, %q; want %q", code, errs, want)
+		}
+	}
+}
+
+// Results and the line of progress share a terminal, and neither damages the other.
+func TestProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var screen strings.Builder
+		if r := (&app{stderr: &screen}).newMailReader("scan", 1); r.terminal != nil {
+			t.Error("progress without a terminal")
+		}
+		p := &progress{terminal: &screen, label: "scan"}
+		out := bufio.NewWriter(erasingWriter{p, &screen})
+		p.flush = out.Flush
+		for i := range 5 {
+			fmt.Fprintln(out, i)
+			p.count(1 << 20)
+			time.Sleep(progressEvery / 2)
+		}
+		p.erase()
+		if want := "0\n1\n2\n\r\x1b[Kscan: 3 messages, 3 MiB\r\x1b[K3\n4\n\r\x1b[Kscan: 5 messages, 5 MiB\r\x1b[K"; screen.String() != want {
+			t.Errorf("%q\nwant %q", screen.String(), want)
+		}
+	})
+}
