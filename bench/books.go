@@ -32,6 +32,7 @@ type attempt struct {
 	Text     string         `json:"text,omitempty"`     // of the last reply
 	Start    time.Time      `json:"start"`
 	End      time.Time      `json:"end"`
+	Pod      string         `json:"pod,omitempty"` // its address, if the client knows it
 }
 
 // accepted reports whether the reply to the end of data was a 2xx.
@@ -58,8 +59,23 @@ type refusal struct {
 
 // A kill is the time at which the harness killed the proxy.
 type kill struct {
-	At    time.Time `json:"at"`    // just before the signal
-	Until time.Time `json:"until"` // when the process had ended
+	At    time.Time `json:"at"`            // just before the signal
+	Until time.Time `json:"until"`         // when the process had ended
+	Pod   string    `json:"pod,omitempty"` // its address, if there are several
+}
+
+// hits reports whether the kill ended the pod of an attempt, between the attempt's start and until.
+func (k kill) hits(a attempt, until time.Time, slack time.Duration) bool {
+	return (k.Pod == "" || k.Pod == a.Pod) && !k.Until.Before(a.Start.Add(-slack)) && !k.At.After(until.Add(slack))
+}
+
+// A cut is a delivery from the vault that a kill interrupted: most stores had the dead pod's claim,
+// and not the mark "sent".
+type cut struct {
+	ID        string `json:"id"`
+	Recipient string `json:"recipient"`
+	Shelf     string `json:"shelf"`
+	Process   string `json:"process"` // the tag in all claims of that process
 }
 
 // books are the records of one run. They are all that the checker needs.
@@ -69,6 +85,7 @@ type books struct {
 	Commits  []commit   `json:"commits"`
 	Refusals []refusal  `json:"refusals"`
 	Kills    []kill     `json:"kills"`
+	Cuts     []cut      `json:"cuts,omitempty"`
 	// Slack is how far the clocks of the books may differ: a log may have whole seconds
 	// only.
 	Slack time.Duration `json:"slack"`
@@ -119,6 +136,12 @@ func (l *ledgerBook) kill(k kill) {
 	l.books.Kills = append(l.books.Kills, k)
 }
 
+func (l *ledgerBook) cut(c cut) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.books.Cuts = append(l.books.Cuts, c)
+}
+
 // close returns the books. Do not record anything afterwards.
 func (l *ledgerBook) close() books {
 	l.mu.Lock()
@@ -133,6 +156,7 @@ func (b *books) merge(other books) {
 	b.Commits = append(b.Commits, other.Commits...)
 	b.Refusals = append(b.Refusals, other.Refusals...)
 	b.Kills = append(b.Kills, other.Kills...)
+	b.Cuts = append(b.Cuts, other.Cuts...)
 	b.Slack = max(b.Slack, other.Slack)
 }
 

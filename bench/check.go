@@ -184,7 +184,7 @@ func (c *checker) recipient(m sentMail, to string) {
 	case len(confirmed) > 0 && len(commits) == 0:
 		c.fault(lost, m.ID, to, "%d at %s, and no commit", confirmed[0].Code, confirmed[0].End.Format(time.TimeOnly))
 		return
-	case len(confirmed) > 0 && commits[0].At.After(confirmed[0].End.Add(c.books.Slack)):
+	case len(confirmed) > 0 && !m.Kind.isStored() && commits[0].At.After(confirmed[0].End.Add(c.books.Slack)):
 		c.fault(lost, m.ID, to, "%d came before any commit", confirmed[0].Code)
 		return
 	case len(confirmed) == 0 && len(commits) == 0:
@@ -193,7 +193,34 @@ func (c *checker) recipient(m sentMail, to string) {
 		}
 		return
 	}
+	if m.Kind.isStored() {
+		c.surplusOfStored(m, to, commits, len(confirmed), unconfirmed)
+		return
+	}
 	c.surplus(m, to, commits, confirmed, unconfirmed)
+}
+
+// surplusOfStored counts how many commits a message may have whose commits come at any time after
+// its attempts. Each attempt that got a 2xx, or was killed after its end of data, may have stored
+// it once. It is delivered again only after a cut, or if the server has not replied.
+func (c *checker) surplusOfStored(m sentMail, to string, commits []commit, confirmed int, unconfirmed []attempt) {
+	allowed := confirmed
+	for _, a := range unconfirmed {
+		if a.Stage == stageEnd && a.Code == 0 && slices.Contains(a.Accepted, to) && c.wasKilled(a, a.End) {
+			allowed++
+		}
+	}
+	for _, x := range c.books.Cuts {
+		if x.ID == m.ID && x.Recipient == to {
+			allowed++
+		}
+	}
+	for _, k := range commits {
+		if !k.Replied {
+			allowed++
+		}
+	}
+	c.settleSurplus(m, to, len(commits), confirmed, min(allowed, len(commits)))
 }
 
 // surplus looks for an explanation for each commit beyond those that a 2xx confirmed: an
@@ -215,14 +242,18 @@ func (c *checker) surplus(m sentMail, to string, commits []commit, confirmed, un
 			}
 		}
 	}
-	matched := match(explains, len(unconfirmed)+len(confirmed))
-	c.audit.Explained += max(0, matched-len(confirmed))
-	if unmatched := len(commits) - matched; unmatched > 0 {
+	c.settleSurplus(m, to, len(commits), len(confirmed), match(explains, len(unconfirmed)+len(confirmed)))
+}
+
+// settleSurplus records the result for a recipient: so many of its commits are confirmed or explained.
+func (c *checker) settleSurplus(m sentMail, to string, commits, confirmed, matched int) {
+	c.audit.Explained += max(0, matched-confirmed)
+	if unmatched := commits - matched; unmatched > 0 {
 		k := duplicated
-		if len(confirmed) == 0 {
+		if confirmed == 0 {
 			k = stray
 		}
-		c.fault(k, m.ID, to, "%d commits, %d attempts with 2xx; %d commits unexplained", len(commits), len(confirmed), unmatched)
+		c.fault(k, m.ID, to, "%d commits, %d attempts with 2xx; %d commits unexplained", commits, confirmed, unmatched)
 	}
 }
 
@@ -241,9 +272,26 @@ func (c *checker) explains(a attempt, to string, k commit) bool {
 	if !k.Replied {
 		return true
 	}
-	return a.Code == 0 && slices.ContainsFunc(c.books.Kills, func(x kill) bool {
-		return !x.Until.Before(a.Start.Add(-slack)) && !x.At.After(a.End.Add(slack))
+	if a.Code/100 == 4 && c.sent[a.ID].Kind == kindOutgoing {
+		return c.wasForgotten(a, to, k)
+	}
+	return a.Code == 0 && c.wasKilled(a, a.End)
+}
+
+// wasKilled reports whether the pod of an attempt was killed between the attempt's start and until.
+func (c *checker) wasKilled(a attempt, until time.Time) bool {
+	return slices.ContainsFunc(c.books.Kills, func(x kill) bool { return x.hits(a, until, c.books.Slack) })
+}
+
+// wasForgotten reports whether one server committed k while another deferred the same attempt, and
+// the pod that knew this was killed before the recipient's next commit.
+func (c *checker) wasForgotten(a attempt, to string, k commit) bool {
+	mixed := slices.ContainsFunc(c.books.Refusals, func(r refusal) bool {
+		return r.ID == a.ID && !r.At.Before(a.Start) && !r.At.After(a.End)
 	})
+	commits := commitsFor(c.commits[a.ID], to)
+	next := slices.IndexFunc(commits, func(later commit) bool { return later.At.After(k.At) })
+	return mixed && next >= 0 && c.wasKilled(a, commits[next].At)
 }
 
 // commitLag is how long after the client lost its connection a sink may still read an end

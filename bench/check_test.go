@@ -48,7 +48,7 @@ func (f *forger) change(edit func(*commit)) *forger {
 }
 
 func (f *forger) kill(when int) *forger {
-	f.b.Kills = append(f.b.Kills, kill{at(when), at(when + 1)})
+	f.b.Kills = append(f.b.Kills, kill{At: at(when), Until: at(when + 1)})
 	return f
 }
 

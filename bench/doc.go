@@ -10,7 +10,9 @@
 //
 // Each round runs every peer once, in rotating order, and comparisons are made within a
 // round, so that a disturbance of the machine affects all peers alike. The ledger's audit is a
-// pure function (check.go) of the records (books.go) of the generator and the sinks.
+// pure function (check.go) of the records (books.go) of the generator and the sinks. Its scenarios
+// are in scenarios.go and queue.go, and those with several pods (ledgerpods.go) in ledgeroutgoing.go and
+// ledgervault.go, whose stores are in ledgerstores.go. sideoutgoing.go is sidebyside for outgoing mail.
 //
 // corpus.go, learned.go, fingerprint.go and weights.go need neither sink nor generator: they
 // run proxy on folders of mail. detect.go replays such folders through pods (detectreplay.go) and
@@ -18,6 +20,6 @@
 // came from (detectorigin.go), and makes that true again in DNS (detectzone.go). detectusers.go has
 // those who report wrongly, and spammers who first send harmless mail.
 //
-// Everything stays on 127.0.0.1, except for network namespaces in podnet.go. Files go to the
+// Everything stays on loopback, except for network namespaces in podnet.go. Files go to the
 // folder given by --out and to one temporary folder; clamd's go to one in memory.
 package main

@@ -73,8 +73,9 @@ type worker struct {
 	*generator
 	random *rand.Rand
 	client *client
-	used   int // messages on this connection
-	turn   int // connections so far, for the choice of an address
+	used   int    // messages on this connection
+	pod    string // its address
+	turn   int    // connections so far, for the choice of an address
 }
 
 // deliver delivers a message. With retry, it goes on until each recipient has a final reply.
@@ -142,7 +143,7 @@ func (w *worker) attempt(ctx context.Context, m posted, to []string) (attempt, o
 	}
 	o := w.client.send(envelope{m.from, to}, m.content, m.data, w.how(m.mail))
 	a.Stage, a.Code, a.Text, a.Start, a.End = o.stage, o.code, o.text, o.start, o.end
-	a.Accepted, a.Refused = o.accepted(to), o.refused(to)
+	a.Accepted, a.Refused, a.Pod = o.accepted(to), o.refused(to), w.pod
 	w.used++
 	switch {
 	case o.err != nil || o.code == 421:
@@ -165,7 +166,7 @@ func (w *worker) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w.client, w.used = c, 0
+	w.client, w.used, w.pod = c, 0, d.address
 	w.tally.mu.Lock()
 	defer w.tally.mu.Unlock()
 	w.tally.Connections++

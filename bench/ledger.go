@@ -29,12 +29,15 @@ func scenarios() []scenario {
 		{"queue", "kill -9 and a failing server, a Postfix queue as sender", missingPostfix, queueScenario},
 		{"term", "SIGTERM, three instances in turn", nothing, termScenario},
 		{"handover", "SIGUSR2: listeners go to a new process", nothing, handoverScenario},
+		{"vault", "kill -9 while mail is held, released and drained, and a store fails", missingVersitygw, vaultScenario},
+		{"outgoing", "kill -9 while mail for several domains is relayed", nothing, outgoingScenario},
 	}
 }
 
 // ledgerFlags are the flags of the command "ledger".
 type ledgerFlags struct {
 	kills, messages, rolls int
+	vaultKills             int
 	seed                   uint64
 	seeds                  int
 	sizes                  mix
@@ -68,6 +71,7 @@ func ledger(ctx context.Context, args []string) error {
 	fs := newFlags("ledger", "Loads Sluice, disturbs it, and compares the books of client and server.")
 	names := fs.String("scenarios", "all", "scenarios to run: all, or some of "+scenarioNames())
 	fs.IntVar(&f.kills, "kills", 20, "number of kills; the project's promise is for 1000")
+	fs.IntVar(&f.vaultKills, "vault-kills", 0, "number of kills in the scenario vault; 0: --kills, but at most 200")
 	fs.IntVar(&f.messages, "messages", 2000, "messages in the scenario fail")
 	fs.IntVar(&f.rolls, "rolls", 6, "number of restarts in the scenario term, and of hand-overs in handover")
 	fs.Uint64Var(&f.seed, "seed", 1, "first seed")
@@ -283,11 +287,16 @@ func (l *ledgerRun) generator(address string) *generator {
 
 // load runs g in the background. The channel closes when all messages have a final reply.
 func (l *ledgerRun) load(ctx context.Context, g *generator, stop *atomic.Bool, most int, kinds []mailKind) <-chan struct{} {
+	return l.loadFrom(ctx, g, l.next(stop, most, kinds))
+}
+
+// loadFrom is load with the messages of next.
+func (l *ledgerRun) loadFrom(ctx context.Context, g *generator, next func(int) (mail, bool)) <-chan struct{} {
 	done := make(chan struct{})
 	l.tally = &g.tally
 	go func() {
 		defer close(done)
-		g.drive(ctx, arrival{}, l.next(stop, most, kinds))
+		g.drive(ctx, arrival{}, next)
 	}()
 	return done
 }

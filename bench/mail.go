@@ -6,11 +6,12 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 )
 
-// A mailKind says whether a message must be refused, and why.
+// A mailKind says which way a message takes, or why it must be refused.
 type mailKind string
 
 const (
@@ -18,10 +19,16 @@ const (
 	kindGTUBE    mailKind = "gtube"        // contains the test text that every spam filter refuses
 	kindBareLF   mailKind = "bare newline" // as in SMTP smuggling: the ledger runs Sluice with bare_newline: reject
 	kindStranger mailKind = "stranger"     // to a domain without a route
+	kindHeld     mailKind = "held"         // to mailboxes whose mail is held in the vault
+	kindWaiting  mailKind = "waiting"      // to mailboxes whose mail waits while their server is down
+	kindOutgoing mailKind = "outgoing"     // each recipient in another foreign domain
 )
 
 // mustFail reports whether the message must be refused with 5xx.
-func (k mailKind) mustFail() bool { return k != kindOrdinary && k != "" }
+func (k mailKind) mustFail() bool { return slices.Contains(allKinds, k) }
+
+// isStored reports whether a 2xx may mean that the vault has the message.
+func (k mailKind) isStored() bool { return k == kindHeld || k == kindWaiting }
 
 // gtube is the test text of spam filters. It is divided so that no filter finds it in this
 // source file.
@@ -36,18 +43,14 @@ type mail struct {
 }
 
 // makeMail returns message number of a run. The same arguments give the same message. size is
-// roughly the length of its content, which has at least a header. All addresses contain the
-// message's id, so that a sink knows it from MAIL and RCPT on.
+// roughly the length of its content, which has at least a header. The reverse-path contains the
+// message's id, so that a sink knows it from MAIL on.
 func makeMail(seed uint64, number, size int, kind mailKind, recipients int) mail {
 	id := fmt.Sprintf("%d-%d", seed, number)
 	m := mail{from: "s." + id + "@x.test"}
 	m.sentMail = sentMail{ID: id, Seed: seed, Number: number, Size: size, Kind: kind}
-	domain := "y.test"
-	if kind == kindStranger {
-		domain = "stranger.test"
-	}
 	for i := range recipients {
-		m.Recipients = append(m.Recipients, fmt.Sprintf("r%d.%s@%s", i, id, domain))
+		m.Recipients = append(m.Recipients, nameRecipient(kind, id, number, i))
 	}
 	m.content = makeContent(id, m.from, m.Recipients[0], seed, number, size, kind)
 	m.Length = int64(len(m.content))
@@ -55,6 +58,23 @@ func makeMail(seed uint64, number, size int, kind mailKind, recipients int) mail
 	m.Sum = hex.EncodeToString(sum[:])
 	m.data = stuff(m.content)
 	return m
+}
+
+// nameRecipient returns a recipient of a message. It contains the id too, unless the vault needs
+// mailboxes that it has seen before.
+func nameRecipient(kind mailKind, id string, number, i int) string {
+	domain := "y.test"
+	switch kind {
+	case kindHeld:
+		return nameMailbox(number/2+i, heldDomain)
+	case kindWaiting:
+		return nameMailbox(number/2+i, domain)
+	case kindStranger:
+		domain = "stranger.test"
+	case kindOutgoing:
+		domain = nameForeignDomain(number + i)
+	}
+	return fmt.Sprintf("r%d.%s@%s", i, id, domain)
 }
 
 // prefixOf returns the SHA-256 of the first n octets of a message, which it makes again.
@@ -87,6 +107,8 @@ func makeContent(id, from, to string, seed uint64, number, size int, kind mailKi
 		b.WriteString(gtube + "\r\n")
 	case kindBareLF:
 		b.WriteString("one line\nstill the same line\r\n")
+	case kindHeld, kindWaiting:
+		b.WriteString("We meet at the " + bodyWord + ".\r\n")
 	}
 	random := rand.New(rand.NewPCG(seed, uint64(number)))
 	for b.Len() < size {

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -29,7 +30,12 @@ var rspamdNetwork = []string{
 // startRspamd starts rspamd as a milter of a Postfix, which queues each message before it sends
 // it to the sink.
 func startRspamd(ctx context.Context, e *env, to string) (*running, error) {
-	scanner, milter, _, err := e.startRspamdAlone(ctx)
+	return e.startRspamdBehindPostfix(ctx, to, nil)
+}
+
+// startRspamdBehindPostfix is startRspamd with further files for rspamd's local.d.
+func (e *env) startRspamdBehindPostfix(ctx context.Context, to string, more map[string]string) (*running, error) {
+	scanner, milter, _, err := e.startRspamdWith(ctx, "127.0.0.1:1", more)
 	if err != nil {
 		return nil, err
 	}
@@ -49,6 +55,11 @@ func (e *env) startRspamdAlone(ctx context.Context) (p *process, milter, http st
 
 // startRspamdAsking is startRspamdAlone with the address of a name server.
 func (e *env) startRspamdAsking(ctx context.Context, nameServer string) (p *process, milter, http string, err error) {
+	return e.startRspamdWith(ctx, nameServer, nil)
+}
+
+// startRspamdWith is startRspamdAsking with further files for local.d, which replace ours.
+func (e *env) startRspamdWith(ctx context.Context, nameServer string, more map[string]string) (p *process, milter, http string, err error) {
 	dir, err := e.folder("rspamd")
 	if err != nil {
 		return nil, "", "", err
@@ -81,6 +92,7 @@ func (e *env) startRspamdAsking(ctx context.Context, nameServer string) (p *proc
 	for _, module := range rspamdNetwork {
 		files[module+".conf"] = "enabled = false;\n"
 	}
+	maps.Copy(files, more)
 	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(local, name), []byte(text), 0o644); err != nil {
 			return nil, "", "", err

@@ -40,6 +40,8 @@ type podConfig struct {
 	Defaults             bool   // filter as by default, whatever Auth and Rules say
 	Tenant               string // a second domain
 	Rules                string // further user_rules, each after a comma
+	Routes               string // lines after the first route
+	Relay                string // address of a listener for outgoing mail
 	Extra                string // further settings
 }
 
@@ -56,11 +58,17 @@ listeners:
 {{- if .Proxied}}
     proxy_protocol: {trusted: [127.0.0.0/8, 10.0.0.0/8]}
 {{- end}}
+{{- if .Relay}}
+  - {name: relay, address: "{{.Relay}}", relay: true}
+{{- end}}
 admin: {address: "{{.Admin}}"}
 routes:
   - domains: ["y.test"{{if .Tenant}}, "{{.Tenant}}"{{end}}]
     servers: [{address: "{{.Server}}", max_connections: 200}]
     tls: none
+{{- if .Routes}}
+{{.Routes}}
+{{- end}}
 dns: {servers: ["{{.DNS}}"], timeout: {{if .Defaults}}5s{{else}}1s{{end}}}
 {{- if not .Defaults}}
 auth: {enabled: {{.Auth}}, exempt: [127.0.0.0/8]}
@@ -174,6 +182,15 @@ func (s *podStatus) ready() (n int) {
 // startPods starts count pods with configuration c and addresses of their own, and waits until all
 // are connected. Their names begin with name.
 func (p *podRun) startPods(ctx context.Context, name string, count int, c podConfig) ([]*pod, error) {
+	pods, err := makePods(name, count, c)
+	if err != nil {
+		return nil, err
+	}
+	return pods, p.startAll(ctx, pods)
+}
+
+// makePods is startPods without the start.
+func makePods(name string, count int, c podConfig) ([]*pod, error) {
 	var pods []*pod
 	var peers []string
 	for i := range count {
@@ -190,13 +207,13 @@ func (p *podRun) startPods(ctx context.Context, name string, count int, c podCon
 			d.config.Peers = peers
 		}
 	}
-	return pods, p.startAll(ctx, pods)
+	return pods, nil
 }
 
 // startAll starts pods and waits until all are connected.
-func (p *podRun) startAll(ctx context.Context, pods []*pod) error {
+func (e *env) startAll(ctx context.Context, pods []*pod) error {
 	for _, d := range pods {
-		if err := d.launch(ctx, p.env); err != nil {
+		if err := d.launch(ctx, e); err != nil {
 			return err
 		}
 	}
@@ -205,11 +222,11 @@ func (p *podRun) startAll(ctx context.Context, pods []*pod) error {
 			return err
 		}
 	}
-	return p.awaitAll(ctx, pods)
+	return e.awaitAll(ctx, pods)
 }
 
 // awaitAll waits until each pod is connected to all others.
-func (p *podRun) awaitAll(ctx context.Context, pods []*pod) error {
+func (e *env) awaitAll(ctx context.Context, pods []*pod) error {
 	if len(pods[0].config.Peers) == 0 {
 		return nil
 	}

@@ -53,26 +53,11 @@ func missingVersitygw() string { return missingProgram(cmp.Or(versitygw(), "vers
 
 // killWithBucket kills one pod that keeps everything in a bucket of a real S3 server.
 func killWithBucket(ctx context.Context, p *podRun) error {
-	const key, secret = "bench", "the secret of a bucket that lives for minutes"
-	dir, err := p.folder("versitygw")
-	if err == nil {
-		_, err = p.folder("versitygw/buckets/mail")
-	}
+	server, err := p.startS3Server(ctx, "s3")
 	if err != nil {
 		return err
 	}
-	free, err := lastingPorts(1)
-	if err != nil {
-		return err
-	}
-	server, err := p.start(dir, "versitygw", versitygw(), "--access", key, "--secret", secret, "--port", free[0], "--quiet", "posix", filepath.Join(dir, "buckets"))
-	if err == nil {
-		err = server.waitAccepting(ctx, free[0])
-	}
-	if err != nil {
-		return err
-	}
-	return p.killWithStore(ctx, fmt.Sprintf(`{name: s3, url: "http://%s", bucket: mail, region: us-east-1, access_key: %s, secret_key: "%s"}`, free[0], key, secret))
+	return p.killWithStore(ctx, server.yaml())
 }
 
 // killWithStore kills the only pod while people work with it. In the end, all that was confirmed to

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -29,6 +31,7 @@ type sideRun struct {
 	kept             bool
 	files            map[int][]string // messages to send, by size; nil: smtp-source makes them
 	sink             string
+	outgoing         *outgoingRun // nil without --outgoing
 	peers            []*peer
 	running          map[string]*running
 }
@@ -47,10 +50,17 @@ func sideBySide(ctx context.Context, args []string) error {
 	messages := fs.Int("messages", 0, "messages in a run; 0: 4000 of 2k, 2500 of 50k, 250 of 1m")
 	fs.BoolVar(&s.kept, "kept", false, "send many messages over each connection (smtp-source -d) instead of one")
 	mixed := fs.Bool("mixed", false, "send text, HTML and attachments instead of smtp-source's filler; by default through peers that scan")
+	outgoing := fs.Bool("outgoing", false, "sign and relay text, HTML and attachments, beside Postfix with rspamd; by default 600 each of 2k and 50k")
 	list := fs.String("peers", "", "peers to run (default "+forwarders+"; with --mixed "+scanners+")")
 	newRun := runFlags(fs)
 	if err := parse(fs, args); err != nil {
 		return err
+	}
+	if *outgoing {
+		*mixed, *messages, *list = true, cmp.Or(*messages, outgoingMessages), cmp.Or(*list, peerSluice+","+peerRspamd)
+		if *sizes == fs.Lookup("sizes").DefValue {
+			*sizes = "2k,50k"
+		}
 	}
 	var err error
 	if s.sizes, err = parseSizes(*sizes); err != nil {
@@ -85,8 +95,20 @@ func sideBySide(ctx context.Context, args []string) error {
 		title += "; text, HTML and attachment in turn"
 		name += "-mixed"
 	}
+	if *outgoing {
+		title = fmt.Sprintf("Outgoing mail: smtp-source -> peer, which scans and signs -> sink, %d sessions, %d rounds", s.sessions, s.rounds)
+		name = strings.Replace(name, "-mixed", "-outgoing", 1)
+	}
 	r := newResult(title, "sidebyside", args)
 	if s.peers, err = choosePeers(*list, r, s.env); err != nil {
+		return err
+	}
+	if *outgoing {
+		err = s.prepareOutgoing(ctx)
+	} else {
+		s.sink, err = s.startSMTPSink(ctx)
+	}
+	if err != nil {
 		return err
 	}
 	samples, err := s.measure(ctx, r)
@@ -117,9 +139,6 @@ func messageCounts(sizes []int, fixed int) map[int]int {
 // measure starts all peers, warms them up, and runs the rounds.
 func (s *sideRun) measure(ctx context.Context, r *result) ([]sample, error) {
 	var err error
-	if s.sink, err = s.startSMTPSink(ctx); err != nil {
-		return nil, err
-	}
 	for _, p := range s.peers {
 		if s.running[p.name], err = s.launch(ctx, r, p, s.sink); err != nil {
 			return nil, err
@@ -159,6 +178,11 @@ func (s *sideRun) sample(ctx context.Context, p *peer, size, count int) (sample,
 		}
 	}
 	took, count, err := s.send(ctx, run.address, count, size)
+	if err == nil && s.outgoing != nil {
+		var rest time.Duration
+		rest, err = s.outgoing.awaitMore(ctx, count)
+		took += rest
+	}
 	if err != nil {
 		return sample{}, fmt.Errorf("%s, %s: %w", p.label, formatSize(size), err)
 	}

@@ -113,7 +113,8 @@ var (
 		{peerHAProxy, 2e3, 1}, {peerHAProxy, 50e3, 1}, {peerHAProxy, 1e6, 0.95},
 		{peerPostfix, 50e3, 1.8}, {peerHaraka, 50e3, 7},
 	}
-	mixedTargets = []ratioTarget{{peerHAProxy, 2e3, 1}, {peerHAProxy, 50e3, 0.9}, {peerHAProxy, 1e6, 0.7}}
+	mixedTargets    = []ratioTarget{{peerHAProxy, 2e3, 1}, {peerHAProxy, 50e3, 0.9}, {peerHAProxy, 1e6, 0.7}}
+	outgoingTargets = []ratioTarget{{peerRspamd, 50e3, 3}}
 )
 
 // targets returns the targets for all peers and sizes that were measured.
@@ -121,6 +122,9 @@ func (s *sideRun) targets(all []sideSummary) []target {
 	wanted := forwarderTargets
 	if s.files != nil {
 		wanted = mixedTargets
+	}
+	if s.outgoing != nil {
+		wanted = outgoingTargets
 	}
 	find := func(name string, size int) (sideSummary, bool) {
 		i := slices.IndexFunc(all, func(m sideSummary) bool { return m.Peer == name && m.Size == size })
@@ -135,6 +139,9 @@ func (s *sideRun) targets(all []sideSummary) []target {
 			what := fmt.Sprintf("Sluice to %s at %s", peerNamed(w.peer).label, formatSize(w.size))
 			targets = append(targets, atLeast(what, "%.2f", w.ratio, m.SluiceToThis.Median))
 		}
+	}
+	if m, ok := find(peerSluice, 2e3); ok && s.outgoing != nil {
+		targets = append(targets, atMost("Sluice's CPU for a signed message of 2 kB, ms", "%.2f", 3, m.CPU.Median))
 	}
 	if s.files != nil {
 		return targets

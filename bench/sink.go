@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"context"
 	"crypto/tls"
 	"errors"
 	"net"
@@ -18,6 +20,8 @@ type sink struct {
 	book     *ledgerBook // nil: nothing is recorded or hashed
 
 	messages, resumed, handshakes atomic.Int64
+	// tap gets the content of messages while it is set. Only one may be under way then.
+	tap atomic.Pointer[bytes.Buffer]
 
 	mu      sync.Mutex     // guards the rest
 	tries   map[string]int // transactions by message
@@ -41,6 +45,21 @@ func (s *sink) serve(l net.Listener) error {
 			s.running.Go(func() { s.session(conn) })
 		}
 	}
+}
+
+// serveSink runs s at an address until stop is called or ctx ends.
+func serveSink(ctx context.Context, s *sink, address string) (stop func(), err error) {
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	go s.serve(listener) //nolint:errcheck // ends with stop
+	stop = func() {
+		listener.Close()
+		s.close()
+	}
+	context.AfterFunc(ctx, stop)
+	return stop, nil
 }
 
 // close closes all sessions and waits for them. It does not close the listener.

@@ -287,9 +287,7 @@ func (c *sinkSession) body(d *digest) error {
 			}
 			line = line[1:]
 		}
-		if c.book != nil {
-			d.write(line)
-		}
+		c.take(d, line)
 		start = bytes.HasSuffix(line, []byte("\r\n"))
 		if budget -= len(line); budget < 0 {
 			if err := c.failInBody(); err != nil {
@@ -297,6 +295,16 @@ func (c *sinkSession) body(d *digest) error {
 			}
 			budget = int(^uint(0) >> 1)
 		}
+	}
+}
+
+// take hands octets of a message to those who want them.
+func (c *sinkSession) take(d *digest, p []byte) {
+	if c.book != nil {
+		d.write(p)
+	}
+	if tap := c.tap.Load(); tap != nil {
+		tap.Write(p)
 	}
 }
 
@@ -363,9 +371,7 @@ func (c *sinkSession) copyChunk(n int64) error {
 		if err != nil {
 			return err
 		}
-		if c.book != nil {
-			c.chunk.write(p)
-		}
+		c.take(c.chunk, p)
 		n -= int64(len(p))
 		c.r.Discard(len(p)) //nolint:errcheck // cannot fail after Peek
 	}
