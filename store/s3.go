@@ -79,7 +79,7 @@ func openS3(c Config, u *url.URL) (*bucket, error) {
 		BucketLookup: lookup[c.Addressing],
 		Secure:       u.Scheme == "https",
 		Region:       c.Region,
-		Transport:    transport,
+		Transport:    listTrimmer{transport},
 		MaxRetries:   tries,
 	})
 	if err != nil {

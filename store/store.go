@@ -2,6 +2,7 @@
 //
 //	store.go   the interface Store, its configuration and its errors
 //	s3.go      buckets on S3 servers
+//	listing.go lists of S3, reduced to their names before they are decoded
 //	folder.go  a folder of this host; only internal/folder writes files
 //	part.go    the beginning of an object, and a page of a list
 //	set.go     several stores as one
