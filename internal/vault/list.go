@@ -169,6 +169,9 @@ func (s *search) gather(ctx context.Context, days []string) ([]candidate, error)
 					if err != nil {
 						return err
 					}
+					if g.rank() >= s.before && strings.HasSuffix(prefix, g.box+"/") {
+						break // one box is listed by time, so earlier calls have had the rest
+					}
 					consider(&g)
 				}
 				return nil
