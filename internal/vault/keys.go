@@ -139,11 +139,7 @@ func newKey(identity age.Identity) (*key, error) {
 	var secret string
 	switch identity := identity.(type) {
 	case *age.X25519Identity:
-		fast, err := newX25519Key(identity)
-		if err != nil {
-			return nil, err
-		}
-		secret, k.identity, k.recipient = identity.String(), fast, x25519Public{fast.secret.PublicKey()}
+		secret, k.recipient = identity.String(), identity.Recipient()
 	case *age.HybridIdentity:
 		secret, k.recipient = identity.String(), identity.Recipient()
 	default:

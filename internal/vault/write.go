@@ -83,12 +83,8 @@ func (w *Writer) startSealing() {
 	if w.sealer != nil || w.err != nil {
 		return
 	}
-	if w.key, w.err = age.GenerateX25519Identity(); w.err != nil {
-		return
-	}
-	var public x25519Public
-	if public, w.err = newX25519Public(w.key.Recipient()); w.err == nil {
-		w.sealer, w.err = age.Encrypt((*cutter)(w), public)
+	if w.key, w.err = age.GenerateX25519Identity(); w.err == nil {
+		w.sealer, w.err = age.Encrypt((*cutter)(w), w.key.Recipient())
 	}
 }
 
