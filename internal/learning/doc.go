@@ -17,6 +17,7 @@
 //	set.go       the labelled examples, and how many are kept
 //	lessons.go   which of them teach what
 //	fit.go       the model, and whether it counts
+//	dissent.go   tenants whose reports would turn it off for all
 //	learner.go   the rounds in the background
 //	share.go     calls between pods; keep.go: copies in stores
 package learning

@@ -32,11 +32,14 @@ var rates = [...]float64{2, 1, 0.5}
 
 // A model is the result of a fit. It never changes.
 type model struct {
-	weights      *weights // nil: there are too few examples
+	weights      *weights // may be nil if the model does not count
 	median, edge float64  // of good mail's sums; the least sum of spam
 
 	good, spam           int // examples
 	goodAbove, spamAbove int // those of them that reach the edge, when their sender is left out
+
+	dissenters []uint64 // tenants whose reports it contradicts far more than other examples
+	leftOut    []uint64 // tenants who have not taught it, and whose mail it must not score
 }
 
 // counts reports whether the model has shown that it tells spam from good mail.
@@ -50,7 +53,7 @@ func (m *model) sparesGood() bool { return 20*(m.goodAbove-1) <= m.good }
 // describeLack returns why the model does not count, for people, or "".
 func (m *model) describeLack() string {
 	switch {
-	case m.weights == nil:
+	case m.good < leastExamples || m.spam < leastExamples:
 		return fmt.Sprintf("It needs %d examples each of good mail and of spam, and has %d and %d.", leastExamples, m.good, m.spam)
 	case !m.findsSpam():
 		return fmt.Sprintf("It recognises %d of its %d examples of spam, and needs a quarter.", m.spamAbove, m.spam)
@@ -70,7 +73,7 @@ func fit(ctx context.Context, good, spam []*example) *model {
 	slices.SortFunc(all, func(a, b *example) int { return cmp.Compare(a.ID, b.ID) })
 	m.weights = new(weights)
 	var sums [2][]float64 // of good mail and of spam
-	w := new(weights)
+	w, heard := new(weights), hearing{reports: map[uint64]tally{}}
 	for fold := range uint64(folds) {
 		clear(w[:])
 		w.train(ctx, slices.DeleteFunc(slices.Clone(all), func(x *example) bool { return x.Sender%folds == fold }))
@@ -79,7 +82,9 @@ func fit(ctx context.Context, good, spam []*example) *model {
 		}
 		for i, x := range all {
 			if yieldNowAndThen(i); x.Sender%folds == fold {
-				sums[btoi(x.Spam)] = append(sums[btoi(x.Spam)], w.sum(&x.features))
+				sum := w.sum(&x.features)
+				sums[btoi(x.Spam)] = append(sums[btoi(x.Spam)], sum)
+				heard.add(x, sum)
 			}
 		}
 		for h := range w {
@@ -89,6 +94,7 @@ func fit(ctx context.Context, good, spam []*example) *model {
 		}
 	}
 	m.setEdge(sums[0], sums[1])
+	m.dissenters = heard.listDissenters()
 	return m
 }
 

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"sluice/filter"
 )
 
 func TestReportAndUndo(t *testing.T) {
@@ -70,6 +72,16 @@ func TestEvidence(t *testing.T) {
 	p.send(mail{id: "2", domain: "z.test", text: spamText(2)})
 	p.Convict("1")
 	p.Convict("3")
+	p.want(0, 1)
+}
+
+func TestMailToTrap(t *testing.T) {
+	p := newNetwork().add(t)
+	p.send(mail{id: "1", domain: "x.test", text: spamText(1), change: func(o *filter.Outcome) {
+		o.Verdict, o.Recipients[0].Verdict = "refused_by_server", "refused_by_server"
+	}})
+	p.want(0, 0)
+	p.Convict("1")
 	p.want(0, 1)
 }
 

@@ -196,14 +196,13 @@ func (l *Learner) refit(ctx context.Context) {
 	if changes == l.fitted {
 		return
 	}
-	good, spam := chooseLessons(l.listExamples())
-	next := fit(ctx, good, spam)
+	next := fitSet(ctx, l.listExamples())
 	if next == nil {
 		return
 	}
 	l.fitted = changes
-	if before := l.model.Swap(next); next.counts() && !before.counts() {
-		l.config.Log.Info("the learned score counts", "good", next.good, "spam", next.spam)
+	if before := l.model.Swap(next); next.counts() && (!before.counts() || len(next.leftOut) != len(before.leftOut)) {
+		l.config.Log.Info("the learned score counts", "good", next.good, "spam", next.spam, "tenants_left_out", len(next.leftOut))
 	} else if before.counts() && !next.counts() {
 		l.config.Log.Info("the learned score no longer counts", "reason", next.describeLack())
 	}

@@ -69,7 +69,8 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 		return nil
 	}
 	s := openScanner(m.Learner.key, ch)
-	if current := m.Learner.model.Load(); current.counts() {
+	if current := m.Learner.model.Load(); current.counts() &&
+		(len(current.leftOut) == 0 || !slices.Contains(current.leftOut, m.Learner.key.hashTenant(e))) {
 		s.model = current
 	}
 	sender.Vetting.Subscribe(ch, func(v *sender.Vet) { v.Doubted = s.model != nil && s.finished && s.read(&v.Sender).sum >= 0 })
@@ -118,7 +119,8 @@ func (s *scanner) judge() {
 func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.Outcome) {
 	r, ok := readings.LastOfOutcome(o)
 	stopped := isStopped(&o)
-	if !ok || !stopped && o.Verdict != "delivered" { // what was deferred comes again
+	// What was deferred comes again. Mail to a trap ends as if a server had refused it, and Convict needs its example.
+	if !ok || !stopped && o.Verdict != "delivered" && o.Verdict != "refused_by_server" {
 		return
 	}
 	placing, _ := sender.Placed.LastOfOutcome(o)
@@ -126,9 +128,7 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	x := example{features: r.features}
 	x.Message, x.Text, x.Sender = k.hash(ofMessage, e.ID), r.text, k.hashSender(&placing.Sender, m.Sites)
 	x.Arrived, x.Known = time.Now().UnixNano(), placing.Standing == sender.Familiar
-	if len(e.Recipients) > 0 { // all have one tenant
-		x.Tenant = k.hash(ofTenant, strings.ToLower(e.Recipients[0].Tenant()))
-	}
+	x.Tenant = k.hashTenant(e)
 	x.ID = x.makeID()
 	suspect := r.sumOthers() >= tagScore
 	_, disliked := sender.Disliked.LastOfOutcome(o) // one tenant's reports must not count twice, and beyond their share
@@ -144,6 +144,14 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	}
 	x.Labelled = x.Arrived
 	m.Learner.waiting.add(x, !suspect && o.Verdict == "delivered")
+}
+
+// hashTenant returns the hash of the one tenant of a message's recipients, or 0 if there are none.
+func (k *key) hashTenant(e *filter.Envelope) uint64 {
+	if len(e.Recipients) == 0 {
+		return 0
+	}
+	return k.hash(ofTenant, strings.ToLower(e.Recipients[0].Tenant()))
 }
 
 // hashSender returns the hash by which a message's sender is counted. What nothing proves has other

@@ -1,0 +1,59 @@
+package learning
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"testing"
+)
+
+// makeReports returns a tenant's reports about n messages each of good mail and of spam.
+func makeReports(tenant, n int, wrong bool) []*example {
+	change := func(i int, x *example) { x.Tenant, x.Reporter, x.Spam = uint64(tenant), uint64(i+1), x.Spam != wrong }
+	return slices.Concat(makeExamples(10_000*tenant, n, label{Source: byUser}, change), makeExamples(10_000*tenant+n, n, reported, change))
+}
+
+func TestDissenters(t *testing.T) {
+	honest := slices.Concat(makeExamples(0, 300, knownMail, nil), makeExamples(1000, 300, tagged, nil))
+	befriended := makeExamples(2000, 40, tagged, func(_ int, x *example) { x.Tenant, x.Known, x.label = 2, true, knownMail })
+	unreported := makeExamples(3000, 40, tagged, func(_ int, x *example) { x.Known, x.label = true, knownMail })
+	for name, c := range map[string]struct {
+		more    []*example
+		counts  bool
+		leftOut []uint64
+	}{
+		"right reports":            {makeReports(2, 100, false), true, nil},
+		"a few mistakes":           {makeReports(2, 5, true), true, nil},
+		"all wrong":                {slices.Concat(makeReports(2, 100, true), makeReports(3, 30, false)), true, []uint64{2}},
+		"two such tenants":         {slices.Concat(makeReports(2, 100, true), makeReports(3, 100, true)), true, []uint64{2, 3}},
+		"spammers whom he knows":   {slices.Concat(makeReports(2, 100, true), befriended), true, []uint64{2}},
+		"the only tenant":          {makeReports(1, 40, true), false, nil},
+		"the rest fails by itself": {slices.Concat(makeReports(2, 100, true), unreported), false, nil},
+	} {
+		all := slices.Concat(honest, c.more)
+		m := fitSet(t.Context(), all)
+		if m.counts() != c.counts || !slices.Equal(m.leftOut, c.leftOut) || (m.describeLack() == "") != c.counts {
+			t.Errorf("%s: counts: %t, without %v; %s", name, m.counts(), m.leftOut, m.describeLack())
+		}
+		slices.Reverse(all)
+		if !reflect.DeepEqual(m, fitSet(t.Context(), all)) {
+			t.Errorf("%s: the order of examples matters", name)
+		}
+	}
+}
+
+func TestDissenterAloneHasNoScore(t *testing.T) {
+	p := newNetwork().add(t)
+	teach(p)
+	for i := range 7 {
+		id := fmt.Sprint("wanted", i)
+		p.send(mail{id: id, domain: fmt.Sprintf("shop%d.test", 40+i), text: spamText(100 + i), to: "eve@z.test"})
+		p.enterOpinion(t.Context(), Opinion{ID: id, Ham: true, User: "eve@z.test", Tenant: "z.test"})
+	}
+	p.doRound(t.Context())
+	for to, want := range map[string]float64{"ann@y.test": strangerPoints, "eve@z.test": 0} {
+		if got := p.send(mail{id: to, domain: "shop99.test", text: spamText(200), to: to}); got != want {
+			t.Errorf("%s: %v points, want %v; %+v", to, got, want, p.Status())
+		}
+	}
+}
