@@ -109,6 +109,17 @@ func (a *nodes) wake() {
 	}
 }
 
+// scheduleHello makes all streams send this pod's card. Of two streams to one pod, either may be closed next.
+func (a *nodes) scheduleHello() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, n := range a.byName {
+		for _, s := range n.streams {
+			s.outbox.schedule(func(d *due) { d.hello = true })
+		}
+	}
+}
+
 // setMembers replaces the list of members, and forgets nodes that have long been gone.
 func (a *nodes) setMembers(members []member) {
 	a.mu.Lock()

@@ -95,6 +95,7 @@ type Peer struct {
 	address atomic.Pointer[string] // of this pod's memberlist; empty while none runs
 
 	state atomic.Uint32 // a State
+	cards atomic.Uint32 // how often its card has changed
 	port  atomic.Uint32 // on which it accepts streams
 	reach atomic.Uint32 // the moment at which its memory begins
 

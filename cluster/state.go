@@ -51,11 +51,8 @@ func (p *Peer) setState(s State) {
 // sendHello sends this pod's card on all streams, and through Redis.
 func (p *Peer) sendHello() {
 	p.relay.announce(0)
-	for _, c := range p.nodes.others(nil) {
-		if c.stream != nil {
-			c.stream.outbox.schedule(func(d *due) { d.hello = true })
-		}
-	}
+	p.cards.Add(1) // before the streams are listed: see stream.hello
+	p.nodes.scheduleHello()
 }
 
 func (p *Peer) card() card {

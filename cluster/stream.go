@@ -34,6 +34,7 @@ type stream struct {
 	outbox  *outbox
 	calls   *calls
 	fetched chan struct{} // receives when a snapshot is complete
+	cards   uint32        // Peer.cards when it began
 }
 
 const (
@@ -46,7 +47,7 @@ var errMyself = errors.New("it is this process")
 func (p *Peer) newStream(c net.Conn) *stream {
 	p.ring.enable(p.clock.moment())
 	return &stream{
-		peer: p, conn: c, fetched: make(chan struct{}, 1),
+		peer: p, conn: c, fetched: make(chan struct{}, 1), cards: p.cards.Load(),
 		outbox: &outbox{wake: make(chan struct{}, 1), ended: make(chan struct{}), due: due{hello: true}},
 		calls:  &calls{open: map[uint32]chan<- []byte{}, busy: make(chan struct{}, maxHandled)},
 	}
@@ -151,7 +152,11 @@ func (s *stream) hello(body []byte) error {
 	if s.peer.nodes.join(s, name, last, c) {
 		s.peer.podCame(s.node, c)
 	}
-	s.outbox.schedule(func(d *due) { d.have = true }) // the other pod may lack changes of dead pods
+	missed := s.peer.cards.Load() != s.cards // until now sendHello did not know this stream
+	s.outbox.schedule(func(d *due) {
+		d.have = true // the other pod may lack changes of dead pods
+		d.hello = d.hello || missed
+	})
 	s.confirm(s.node.applied.Load())
 	return nil
 }
