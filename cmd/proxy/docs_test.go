@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/internal/replies"
 	"sluice/reports"
 )
 
@@ -25,7 +26,7 @@ func page(t *testing.T, path string) string {
 func TestHeadersPage(t *testing.T) {
 	const row = "| `%s` |"
 	text := page(t, "../../docs/reference/headers.md")
-	written := map[string]bool{reports.ReceiptField: true} // a module's
+	written := map[string]bool{reports.ReceiptField: true, replies.StampField: true} // of modules
 	for _, m := range regexp.MustCompile(`"(Received|Authentication-Results|X-[A-Za-z-]+):`).FindAllStringSubmatch(page(t, "../../stream/trace.go"), -1) {
 		written[m[1]] = true
 		if !strings.Contains(text, strings.ReplaceAll(row, "%s", m[1])) {

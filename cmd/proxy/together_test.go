@@ -252,6 +252,7 @@ func TestPodsWhileRedisFails(t *testing.T) {
 	others := []string{g.name(1), g.name(2)}
 	g.redis.Signal(syscall.SIGKILL)
 	g.awaitProblem(0, "Redis does not answer")
+	g.awaitProblem(1, "Redis does not answer") // until then it waits for redis_wait, which is long here
 	checkKnown()
 	g.awaitReply("250 ", 0, "a@brief.test", "b@y.test", "its entry has ended")
 	g.wantReply("5", 0, "a@long.test", "b@y.test", "its entry has not")

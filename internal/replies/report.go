@@ -59,7 +59,7 @@ func (r *report) note(name, value []byte) {
 	switch {
 	case isNamed(name, "Received"):
 		r.received = true
-	case isNamed(name, stampField) && len(r.stamps) < mostStamps:
+	case isNamed(name, StampField) && len(r.stamps) < mostStamps:
 		r.stamps = append(r.stamps, string(value[:min(len(value), longestField)]))
 	}
 }

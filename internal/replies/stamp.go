@@ -17,7 +17,7 @@ import (
 //
 // A stamp of another version counts as none, so a later version must write both while older pods run.
 const (
-	stampField   = "X-Sluice-Sent"
+	StampField   = "X-Sluice-Sent"
 	stampVersion = "1"
 	dayLayout    = "20060102"
 	macSize      = 12
@@ -32,7 +32,7 @@ func (b *Book) Stamp(from wire.Path) []byte {
 		return nil
 	}
 	day := time.Now().UTC().Format(dayLayout)
-	return []byte(stampField + ": " + stampVersion + " " + day + " " + macOf(b.Keys[0], day, b.mailboxOf(from.Local(), from.Domain())) + "\r\n")
+	return []byte(StampField + ": " + stampVersion + " " + day + " " + macOf(b.Keys[0], day, b.mailboxOf(from.Local(), from.Domain())) + "\r\n")
 }
 
 // isStampOf reports whether a field's value is a recent stamp of a recipient.
