@@ -64,6 +64,10 @@ func (c *crew) killNext(ctx context.Context, count int) error {
 			c.say("%d kills", c.killed)
 		}
 	}
+	if count == len(c.pods) {
+		// Claims have whole seconds. One of the second in which the new pods start could be theirs for ever.
+		time.Sleep(time.Second)
+	}
 	for _, i := range dead {
 		c.started[i] = time.Now()
 		if err := c.pods[i].start(ctx, c.env); err != nil {
