@@ -58,7 +58,9 @@ func outgoingScenario(ctx context.Context, l *ledgerRun) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var stop atomic.Bool
-	done := l.loadFrom(ctx, c.newGenerator(), func(n int) (mail, bool) {
+	g := c.newGenerator()
+	g.addresses = c.listReadyDoors // else all clients wait at the pod that starts, and the next kill hits none
+	done := l.loadFrom(ctx, g, func(n int) (mail, bool) {
 		if stop.Load() {
 			return mail{}, false
 		}

@@ -41,6 +41,16 @@ func (c *crew) newGenerator() *generator {
 	return g
 }
 
+// listReadyDoors returns the addresses of the pods that are ready, as a balancer would.
+func (c *crew) listReadyDoors() (doors []string) {
+	for _, d := range c.pods {
+		if !d.gone.Load() {
+			doors = append(doors, d.door())
+		}
+	}
+	return doors
+}
+
 // killNext kills the count oldest pods at a random instant, and starts them again.
 func (c *crew) killNext(ctx context.Context, count int) error {
 	select {
@@ -56,6 +66,7 @@ func (c *crew) killNext(ctx context.Context, count int) error {
 			return fmt.Errorf("%s has ended by itself:\n%s", d.name, d.tail())
 		}
 		k := kill{At: time.Now(), Pod: d.door()}
+		d.gone.Store(true)
 		d.kill()
 		k.Until = time.Now()
 		c.book.kill(k)
