@@ -163,15 +163,16 @@ func TestI1No250WithoutMostStores(t *testing.T) {
 func TestI7LostReplyOfShelvedMail(t *testing.T) {
 	t.Parallel()
 	for _, shelf := range []vault.Shelf{vault.Held, vault.Waiting} {
-		var r *rig
-		r = startRig(t, options{setup: func(s *stream.Setup) {
+		var started atomic.Pointer[rig]
+		r := startRig(t, options{setup: func(s *stream.Setup) {
 			s.Wrap = func(p *stream.Parcel, server stream.Destination) stream.Destination {
 				if p.Sending != nil || shelf == vault.Held {
 					return server
 				}
-				return Shelve(r.Vault, vault.Waiting, p, wire.ReplySpooled)
+				return Shelve(started.Load().Vault, vault.Waiting, p, wire.ReplySpooled)
 			}
 		}})
+		started.Store(r)
 		message, deliver := letter("minutes", 0), r.Drain
 		if shelf == vault.Held {
 			message, deliver = letter("offer", 0), r.Release
