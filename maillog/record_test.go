@@ -363,7 +363,7 @@ func TestLoggerUsesRing(t *testing.T) {
 func TestLogPage(t *testing.T) {
 	rec := testRecord(t)
 	rec.Tenant, rec.Tagged, rec.Detour, rec.Duplicate, rec.Uncertain = "a", true, stream.DetourTaken, true, true
-	rec.Threshold, rec.Relay = 1, "office"
+	rec.Threshold, rec.Relay, rec.Signed = 1, "office", true
 	rec.Engines = []filter.EngineVote{{Name: "clamav", Result: "infected", Detail: "Eicar", Took: time.Second}}
 	rec.Findings = append(rec.Findings, policy.Finding{Module: "antivirus", Rule: "antivirus.failed"},
 		policy.Finding{Module: "list", Rule: policy.RuleForgiven, Detail: "office.macro"},

@@ -23,7 +23,7 @@ func TestRealRspamd(t *testing.T) {
 		{"heavy", mark + "-heavy " + mark + "-light\r\n", "rspamd.score HEAVY=20.00 LIGHT=7.00 (spam); rspamd.reject (spam)"},
 		{"large and heavy", filler + mark + "-heavy\r\n", "rspamd.score HEAVY=20.00 (spam); rspamd.reject (spam)"},
 		{"later", mark + "-soft\r\n", "rspamd.score (spam); rspamd.soft_reject (spam)"},
-		{"virus", mark + "-virus\r\n", "rspamd.score (spam); rspamd.reject (spam)"},
+		{"virus", mark + "-virus\r\n", "rspamd.score (spam); rspamd.reject virus (spam)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for _, flows := range []bool{false, true, false} {
