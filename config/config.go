@@ -42,6 +42,7 @@ type Config struct {
 	Level
 	People
 	Tenants        []Tenant          `key:"tenants" doc:"Customers, each with domains and settings of its own."`
+	Provision      Provision         `key:"provision" doc:"Tenants and domains that are added by the API or in the console: see howto/tenants.md."`
 	DomainSettings map[string]Level  `key:"domain_settings" doc:"Settings of recipient domains. Write the domains as in routes. Only the most specific entry counts."`
 	Mailboxes      map[string]Level  `key:"mailboxes" doc:"Settings of mailboxes, by address."`
 	Aliases        map[string]string `key:"aliases" doc:"Other addresses of mailboxes: recipients are rewritten before they are routed."`
@@ -106,7 +107,7 @@ type People struct {
 
 type May struct {
 	Users  []string `key:"users" default:"release, lists, sensitivity, digest" oneof:"release|lists|sensitivity|digest|none" doc:"For their own mailbox: release held mail, allow and block senders, choose how strict the filter is, and when a digest comes."`
-	Admins []string `key:"admins" default:"lists, settings, aliases, people" oneof:"lists|settings|aliases|people|servers|none" doc:"For a domain or tenant: lists, thresholds and the like, aliases, who is admin or helpdesk, which servers get the mail."`
+	Admins []string `key:"admins" default:"lists, settings, aliases, people" oneof:"lists|settings|aliases|people|servers|domains|mailboxes|none" doc:"For a domain or tenant: lists, thresholds and the like, aliases, who is admin or helpdesk, which servers get the mail, adding proven domains and removing them, the list of mailboxes."`
 }
 
 type Digest struct {

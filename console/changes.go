@@ -62,8 +62,11 @@ func (c *Console) sees(p *person) func(owner string) bool {
 
 // mayUndo reports whether to show p a button that undoes a change. save may still refuse its value.
 func (c *Console) mayUndo(p *person, r settings.Record) bool {
-	return !guards[r.Kind].final && c.maySet(p, r.Owner, r.Kind)
+	return !isFinal(r.Kind) && c.maySet(p, r.Owner, r.Kind)
 }
+
+// isFinal reports whether changes of a kind cannot be undone. The console never gets a secret's earlier value.
+func isFinal(kind string) bool { return guards[kind].final || settings.IsSecret(kind) }
 
 // undo restores the value before a change, unless somebody has changed it again since.
 func (c *Console) undo(q *call) (any, error) {
@@ -76,7 +79,7 @@ func (c *Console) undo(q *call) (any, error) {
 		return nil, errChangedAgain
 	}
 	r := found[0]
-	if guards[r.Kind].final {
+	if isFinal(r.Kind) {
 		return nil, errForbidden
 	}
 	if err := c.save(q, []settings.Change{{Owner: r.Owner, Kind: r.Kind, Name: r.Name, Value: r.Before}}); err != nil {

@@ -29,6 +29,10 @@ const (
 	aliasesRight     right = "aliases"
 	peopleRight      right = "people"
 	serversRight     right = "servers"
+	domainsRight     right = "domains"
+	mailboxesRight   right = "mailboxes"
+	// operatorsRight is no word of May: only operators have it.
+	operatorsRight right = "operate"
 	// everybodysRight is no word of May: whoever sees a mailbox has it.
 	everybodysRight right = "see"
 )
@@ -61,6 +65,8 @@ var guards = map[string]guard{
 	settings.Servers:     {domain: serversRight, tenant: serversRight, check: (*Console).checkServers},
 	settings.Admin:       {tenant: peopleRight},
 	settings.Helpdesk:    {tenant: peopleRight},
+	settings.Tenant:      {final: true},
+	settings.Domain:      {final: true},
 	settings.Ask:         {mailbox: everybodysRight, final: true},
 	settings.Release:     {mailbox: everybodysRight, final: true, check: (*Console).checkRelease},
 	settings.Delete:      {mailbox: everybodysRight, final: true, check: (*Console).checkDelete},

@@ -39,6 +39,9 @@ type Book struct {
 	log      *slog.Logger
 	origin   uint32 // of this process's versions
 	memory   memory
+	below    belowIndex
+	claims   claimLocks
+	roll     rollCall
 	journals []*journal
 	stores   store.Set // those of the journals, for save
 	saving   tasks
@@ -46,6 +49,7 @@ type Book struct {
 
 	started time.Time
 	changed chan struct{} // receives when the result of Policy has changed
+	contest chan struct{} // receives when contested has grown
 
 	// changes counts the changes of Policy's result, and told is the part of them for which Changed
 	// was called. This pod is ready once told reaches needed.
@@ -70,6 +74,7 @@ type Book struct {
 	failed    map[version]struct{} // changes that Put has reported as not saved
 	sizes     map[version]int64    // of recent changes in stores; see noteSize
 	laid      map[string]struct{}  // owners with changes for Policy
+	contested []string             // domains that may have gone straight from one tenant to another
 	round     *round               // the next round; nil: none
 	refused   []refusal            // by the last call of Policy
 }
@@ -84,6 +89,7 @@ func Open(c Config) *Book {
 		saving:  tasks{ended: sync.Cond{L: new(sync.Mutex)}},
 		rounds:  make(chan struct{}, maxRounds),
 		changed: make(chan struct{}, 1),
+		contest: make(chan struct{}, 1),
 		known:   map[version]struct{}{},
 		failed:  map[version]struct{}{},
 		sizes:   map[version]int64{},
@@ -114,6 +120,7 @@ func (b *Book) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	running.Go(func() { b.tellChanges(ctx) })
 	running.Go(func() { b.forget(ctx) })
+	running.Go(func() { b.settleContests(ctx) })
 	if b.config.Pods != nil {
 		running.Go(func() { b.followPods(ctx) })
 	}
@@ -182,7 +189,12 @@ func (b *Book) take(records batch) {
 	since := horizon(b.now())
 	news := false
 	for owner, p := range records.all() {
-		if b.memory.merge(owner, p, since) && b.note(owner, p) {
+		if !b.memory.merge(owner, p, since) {
+			continue
+		}
+		b.below.note(owner, p)
+		b.noteContest(owner, p)
+		if b.note(owner, p) {
 			news = true
 		}
 	}
@@ -330,6 +342,9 @@ func (r record) export(owner string, older packed) Record {
 	}
 	if before, _ := older.next(); before.raw != nil && before.compareKey(r) == 0 {
 		out.Before = string(before.value)
+	}
+	if IsSecret(out.Kind) {
+		out.Value, out.Before = hide(out.Value), hide(out.Before)
 	}
 	return out
 }

@@ -3,6 +3,10 @@
 //
 //	record.go    one change, and the kinds of things that can be changed, one row each
 //	access.go    records that change nothing, but say who has been at a mailbox's mail
+//	provision.go records that make a tenant, or give it a domain; contest.go: two claims at once
+//	below.go     what is removed with a tenant or a domain
+//	aware.go     which pods do not know these records
+//	secret.go    kinds whose values nobody may read back
 //	book.go      a Book has all changes; Open, Run, Get, Of and Changes are for callers
 //
 // How a change is made:

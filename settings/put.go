@@ -20,21 +20,38 @@ func (e *Invalid) Error() string { return e.Field + ": " + e.Reason }
 
 // Put makes all of the changes, or none. It returns when a store has them, and all pods that
 // answer within a second have them, too. who is the author, for the list of changes. Changes
-// without an effect are left out. The error is an *Invalid or ErrNotSaved.
+// without an effect are left out. The error is an *Invalid, a *Conflict or ErrNotSaved.
+//
+// Removing a tenant or a domain removes all records below it, and so does adding one.
 //
 // Put does not stop when ctx ends: somebody who sends a form and closes the page has made the
 // change.
 func (b *Book) Put(ctx context.Context, who string, changes ...Change) error {
 	ctx = context.WithoutCancel(ctx)
+	defer b.claims.lock(changes)()
 	wanted, err := b.wanted(b.boundAccesses(changes, who))
 	if err != nil || len(wanted) == 0 {
 		return err
 	}
-	if err := b.agrees(wanted); err != nil {
+	if err := b.checkClaims(wanted); err != nil {
 		return err
 	}
-	v := b.newVersion(wanted)
-	records := b.addChoices(encode(wanted, cut(who), v), isOperator(ctx))
+	cleared, wanted := b.clearBelow(wanted)
+	if err := b.agrees(slices.SortedFunc(slices.Values(slices.Concat(cleared, wanted)), checked.compare)); err != nil {
+		return err
+	}
+	if err := b.write(ctx, who, cleared, wanted); err != nil {
+		return err
+	}
+	return b.checkKept(wanted)
+}
+
+// write saves two sorted lists of changes as one object, and gives them to all pods. Those of the
+// first get earlier versions.
+func (b *Book) write(ctx context.Context, who string, first, second []checked) error {
+	v := b.newVersion(slices.Concat(first, second))
+	later := version{v.time + int64(len(first)), v.origin}
+	records := b.addChoices(append(encode(first, cut(who), v), encode(second, cut(who), later)...), isOperator(ctx))
 	if err := b.save(ctx, v, records); err != nil {
 		return err
 	}

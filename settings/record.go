@@ -81,7 +81,7 @@ const (
 
 const day = 24 * time.Hour
 
-// kinds has a row for each kind, at the index number-1.
+// kinds has a row for each kind.
 var kinds = []kind{
 	{1, Allow, everybody, checkEntry, 0, true},
 	{2, Block, everybody, checkEntry, 0, true},
@@ -103,6 +103,8 @@ var kinds = []kind{
 	{18, Erase, mailboxes, checkAccess, day, false},
 	{19, SignIn, mailboxes | tenants, checkAccess, day, false},
 	{20, Resume, tenants, checkAccess, day, false},
+	{21, Tenant, tenants, checkTenant, 0, true},
+	{22, Domain, domains, checkDomain, 0, true},
 }
 
 // Numbers that code refers to.
@@ -115,6 +117,8 @@ const (
 	aliasNumber       = 8
 	readNumber        = 14
 	resumeNumber      = 20
+	tenantNumber      = 21
+	domainNumber      = 22
 )
 
 // Kinds returns the names of all kinds of changes.
@@ -136,9 +140,11 @@ func kindOf(name string) *kind {
 
 // kindNumbered returns the kind with a number, or nil: records of newer pods may have other
 // kinds.
-func kindNumbered(n byte) *kind {
-	if n == 0 || int(n) > len(kinds) {
-		return nil
+func kindNumbered(n byte) *kind { return kindsByNumber[n] }
+
+var kindsByNumber = func() (all [256]*kind) {
+	for i := range kinds {
+		all[kinds[i].number] = &kinds[i]
 	}
-	return &kinds[n-1]
-}
+	return all
+}()

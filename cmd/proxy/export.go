@@ -67,6 +67,7 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Release: nil, settings.Ask: nil, settings.Delete: nil,
 	settings.Read: nil, settings.Search: nil, settings.Download: nil, settings.Restore: nil, settings.Erase: nil, settings.SignIn: nil,
 	settings.Resume: nil,
+	settings.Tenant: (*exporter).addTenant, settings.Domain: (*exporter).addDomain,
 }
 
 // An exportedLevel is the settings of one owner.
@@ -264,6 +265,21 @@ func (e *exporter) addPeople(l *exportedLevel, records []settings.Record) {
 
 func (e *exporter) addServers(l *exportedLevel, records []settings.Record) {
 	e.remarks = append(e.remarks, fmt.Sprintf("Left out: the servers %q of %q. They belong under routes.", records[0].Value, l.owner))
+}
+
+func (e *exporter) addTenant(l *exportedLevel, _ []settings.Record) { sectionOf(e.out, l.tenant) }
+
+// addDomain adds a domain to those of its tenant, unless its record is not in force.
+func (e *exporter) addDomain(l *exportedLevel, records []settings.Record) {
+	if l.tenant != records[0].Value {
+		return
+	}
+	const remark = "Provisioned domains are listed under their tenants. In the file, each also needs a route."
+	if !slices.Contains(e.remarks, remark) {
+		e.remarks = append(e.remarks, remark)
+	}
+	tenant := exportedLevel{file: sectionOf(e.file, l.tenant), changed: sectionOf(e.out, l.tenant)}
+	tenant.changed["domains"] = append(tenant.list("domains"), l.owner)
 }
 
 // text returns the result as YAML.

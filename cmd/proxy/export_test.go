@@ -116,7 +116,8 @@ domain_settings:
 	}
 	for _, kind := range settings.Kinds() {
 		add, known := exports[kind]
-		if !known || add != nil && !slices.ContainsFunc(changes, func(c settings.Change) bool { return c.Kind == kind }) {
+		provisions := kind == settings.Tenant || kind == settings.Domain // see TestProvisionedTenant
+		if !known || add != nil && !provisions && !slices.ContainsFunc(changes, func(c settings.Change) bool { return c.Kind == kind }) {
 			t.Errorf("the kind %s needs a row in exports, and one here", kind)
 		}
 	}

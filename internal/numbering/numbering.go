@@ -38,6 +38,8 @@ const (
 	DigestsCall = 41 // settings: which records a pod has
 	ShardsCall  = 42 // settings: send some of them
 
+	ProvisionCall = 43 // settings: whether a pod knows provisioned tenants
+
 	LogbookCall = 48 // quarantine: pages of the record of what digests have listed
 
 	OriginCall = 52 // reports: who sent a delivered message

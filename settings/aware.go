@@ -1,0 +1,72 @@
+package settings
+
+import (
+	"context"
+	"slices"
+	"sync"
+)
+
+// provisionFormat is the answer of a pod that puts provisioned tenants in force.
+const provisionFormat = 1
+
+// A rollCall lets all who want to know the unaware pods at one time share one round of calls: a pod
+// answers only a few calls at once.
+type rollCall struct {
+	mu      sync.Mutex // guards current
+	current *rollRound
+}
+
+type rollRound struct {
+	done    chan struct{} // closed when unaware is set
+	unaware []string
+}
+
+// UnawarePods returns the names of running pods whose version does not know provisioned tenants, and
+// would refuse their mail. Pods that answer nothing are left out, so that a crash stops no provisioning.
+func (b *Book) UnawarePods(ctx context.Context) []string {
+	if b.config.Pods == nil {
+		return nil
+	}
+	b.roll.mu.Lock()
+	round, first := b.roll.current, b.roll.current == nil
+	if first {
+		round = &rollRound{done: make(chan struct{})}
+		b.roll.current = round
+	}
+	b.roll.mu.Unlock()
+	if first {
+		round.unaware = b.findUnaware(context.WithoutCancel(ctx))
+		b.roll.mu.Lock()
+		b.roll.current = nil
+		b.roll.mu.Unlock()
+		close(round.done)
+	}
+	<-round.done
+	return round.unaware
+}
+
+func (b *Book) findUnaware(ctx context.Context) []string {
+	_, silent := b.callPods(ctx, provisionCall)
+	if len(silent) == 0 {
+		return nil
+	}
+	running, _ := b.callPods(ctx, shardsCall, silent...) // all versions answer this
+	if len(running) == 0 {
+		return nil
+	}
+	_, unaware := b.callPods(ctx, provisionCall, running...) // they may have been busy
+	slices.Sort(unaware)
+	return unaware
+}
+
+// callPods sends a call without a body to the named pods, or to all others.
+func (b *Book) callPods(ctx context.Context, kind byte, to ...string) (answered, silent []string) {
+	for pod, answer := range b.config.Pods.Call(ctx, kind, nil, to...) {
+		if answer == nil {
+			silent = append(silent, pod.Name)
+		} else {
+			answered = append(answered, pod.Name)
+		}
+	}
+	return answered, silent
+}

@@ -1,0 +1,213 @@
+package settings
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"sluice/policy"
+)
+
+// A reference says which addresses the records of a kind mention. When a domain is removed, such a
+// record must go too: the domain's next owner would get its mail or its rights.
+type reference struct {
+	addresses func(name, value string) []string
+	// without returns the value that stays when a domain is removed. Nil: nothing stays.
+	without func(name, value, domain string) string
+}
+
+// references has a row for each kind whose records mention addresses.
+var references = map[string]reference{
+	Alias:    {addresses: func(name, value string) []string { return []string{name, value} }},
+	Admin:    {addresses: inName},
+	Helpdesk: {addresses: inName},
+	Digest:   {addresses: digestReader, without: digestWithoutReader},
+}
+
+func inName(name, _ string) []string { return []string{name} }
+
+func digestReader(_, value string) []string {
+	var d Digests
+	if json.Unmarshal([]byte(value), &d) != nil || d.To == "" {
+		return nil
+	}
+	return []string{d.To}
+}
+
+func digestWithoutReader(_, value, _ string) string {
+	var d Digests
+	_ = json.Unmarshal([]byte(value), &d) // digestReader has read it
+	d.To = ""
+	rest, _ := json.Marshal(d)
+	return string(rest)
+}
+
+// mentioned returns the domains of the addresses in a record.
+func (r record) mentioned() (domains []string) {
+	if k := kindNumbered(r.kind); k != nil && len(r.value) > 0 {
+		if find := references[k.name].addresses; find != nil {
+			for _, address := range find(string(r.name), string(r.value)) {
+				domains = append(domains, policy.DomainOf(address))
+			}
+		}
+	}
+	return domains
+}
+
+// A belowIndex finds what belongs to a tenant or a domain without reading all records. It only
+// grows, so readers check its answers against the records.
+type belowIndex struct {
+	mu sync.RWMutex // guards owners
+	// owners has for a tenant the domains that were claimed for it. For a domain it has its
+	// mailboxes, and the owners of records that mention it.
+	owners map[string]map[string]struct{}
+}
+
+// note adds new records of an owner.
+func (x *belowIndex) note(owner string, p packed) {
+	if !strings.HasPrefix(owner, policy.TenantOwner) && strings.Contains(owner, "@") {
+		x.add(policy.DomainOf(owner), owner)
+	}
+	for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
+		if r.kind == domainNumber && len(r.value) > 0 {
+			x.add(policy.TenantOwner+string(r.value), owner)
+		}
+		for _, domain := range r.mentioned() {
+			x.add(domain, owner)
+		}
+	}
+}
+
+func (x *belowIndex) add(above, owner string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.owners == nil {
+		x.owners = map[string]map[string]struct{}{}
+	}
+	if x.owners[above] == nil {
+		x.owners[above] = map[string]struct{}{}
+	}
+	x.owners[above][owner] = struct{}{}
+}
+
+// of returns the owners that were noted for a tenant or a domain, sorted.
+func (x *belowIndex) of(above string) []string {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return slices.Sorted(maps.Keys(x.owners[above]))
+}
+
+// clearBelow returns the further changes that follow if changes add or remove tenants and domains,
+// and those of the changes that are left. Both are sorted. What is added begins empty, as a removal
+// misses records that another pod saves at the same moment.
+func (b *Book) clearBelow(changes []checked) (cleared, left []checked) {
+	s := clearing{book: b, now: b.now().UnixMicro(), changes: map[recordKey]checked{}}
+	for _, c := range changes {
+		s.index = c.index
+		switch name := strings.TrimPrefix(c.Owner, policy.TenantOwner); {
+		case c.kind.number == tenantNumber && (c.Value == "" || !b.HasTenant(name)):
+			s.clearTenant(c.Owner)
+		case c.kind.number == domainNumber && c.Value == "":
+			s.removeDomain(c.Owner)
+		case c.kind.number == domainNumber:
+			s.clearDomain(c.Owner)
+		}
+	}
+	if len(s.changes) == 0 {
+		return nil, changes
+	}
+	for _, c := range changes {
+		key := recordKey{c.Owner, c.kind.number, c.Name}
+		if s.mentionsRemoved(c) {
+			continue // as by a form that sends all aliases again
+		}
+		delete(s.changes, key)
+		left = append(left, c)
+	}
+	return slices.SortedFunc(maps.Values(s.changes), checked.compare), left
+}
+
+// A recordKey names one setting.
+type recordKey struct {
+	owner string
+	kind  byte
+	name  string
+}
+
+// A clearing collects the changes that remove records.
+type clearing struct {
+	book    *Book
+	now     int64
+	index   int // of the change that causes them
+	changes map[recordKey]checked
+	removed []string // domains
+}
+
+func (s *clearing) clearTenant(owner string) {
+	s.clearOwner(owner)
+	for _, domain := range s.book.below.of(owner) {
+		if r, _ := s.book.single(domain, domainNumber); policy.TenantOwner+string(r.value) == owner {
+			s.removeDomain(domain)
+		}
+	}
+}
+
+// clearDomain removes the records of a domain and its mailboxes.
+func (s *clearing) clearDomain(domain string) {
+	s.clearOwner(domain)
+	for _, owner := range s.book.below.of(domain) {
+		if !strings.HasPrefix(owner, policy.TenantOwner) && policy.DomainOf(owner) == domain {
+			s.clearOwner(owner)
+		}
+	}
+}
+
+// removeDomain is clearDomain, and also takes the domain out of the records of others.
+func (s *clearing) removeDomain(domain string) {
+	s.removed = append(s.removed, domain)
+	s.clearDomain(domain)
+	for _, owner := range s.book.below.of(domain) {
+		for r, rest := recordsOf(&s.book.memory, owner).next(); r.raw != nil; r, rest = rest.next() {
+			if !r.holds(s.now) || !slices.Contains(r.mentioned(), domain) {
+				continue
+			}
+			value := string(r.value)
+			if c, is := s.changes[recordKey{owner, r.kind, string(r.name)}]; is {
+				value = c.Value
+			}
+			if without := references[kindNumbered(r.kind).name].without; without != nil && value != "" {
+				s.replace(owner, r, without(string(r.name), value, domain))
+			} else {
+				s.replace(owner, r, "")
+			}
+		}
+	}
+}
+
+// mentionsRemoved reports whether a change sets a record that is being removed for its domain's sake.
+func (s *clearing) mentionsRemoved(c checked) bool {
+	_, cleared := s.changes[recordKey{c.Owner, c.kind.number, c.Name}]
+	domains := record{kind: c.kind.number, name: []byte(c.Name), value: []byte(c.Value)}.mentioned()
+	return cleared && slices.ContainsFunc(domains, func(d string) bool { return slices.Contains(s.removed, d) })
+}
+
+// clearOwner removes an owner's records, also of kinds that only newer versions know. Records of
+// access end by themselves, and a choice goes with its servers.
+func (s *clearing) clearOwner(owner string) {
+	for r, rest := recordsOf(&s.book.memory, owner).next(); r.raw != nil; r, rest = rest.next() {
+		if r.holds(s.now) && !isAccess(r.kind) && r.kind != choiceNumber {
+			s.replace(owner, r, "")
+		}
+	}
+}
+
+func (s *clearing) replace(owner string, r record, value string) {
+	k := kindNumbered(r.kind)
+	if k == nil {
+		k = &kind{number: r.kind}
+	}
+	c := Change{Owner: owner, Kind: k.name, Name: string(r.name), Value: value}
+	s.changes[recordKey{owner, r.kind, c.Name}] = checked{Change: c, kind: k, index: s.index, replaces: r.version.time}
+}
