@@ -30,7 +30,7 @@ func (c *Console) askRelease(q *call) (any, error) {
 		return nil, err
 	}
 	page := &releasePage{Link: link}
-	page.Press = q.Method == "GET" && q.Header.Get("Sec-Purpose") == "" && link.Held.State == quarantine.Waiting &&
+	page.Press = q.Method == "GET" && q.Header.Get("Sec-Purpose") == "" && !q.URL.Query().Has("language") && link.Held.State == quarantine.Waiting &&
 		!c.asks(holderOf(link), link.Held) && slices.Contains(c.knownDevice(q.Request), link.Mailbox)
 	return page, nil
 }

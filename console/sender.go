@@ -19,6 +19,8 @@ type senderPage struct {
 	// Some recipients of outgoing mail may have it, and its sender is one of the tenant's own people.
 	Outgoing bool
 	Helps    []tracking.Help
+
+	tenant string
 }
 
 // maxSenderPages is the largest number of these pages that are made at once; further requests wait.
@@ -43,7 +45,7 @@ func (c *Console) explainRefusal(q *call) (any, error) {
 	}
 	t := c.tenant(o.Tenant)
 	page := &senderPage{ID: o.ID, Time: o.Time, Title: titleOf(t), Contact: t.Contact, Waiting: end != tracking.Refused}
-	page.Outgoing = o.IsOutgoing()
+	page.Outgoing, page.tenant = o.IsOutgoing(), o.Tenant
 	page.Why, page.Helps = tellSender(o)
 	return page, nil
 }

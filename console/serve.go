@@ -13,7 +13,7 @@ import (
 	"strings"
 	"sync"
 
-	"sluice/tracking"
+	"sluice/internal/language"
 )
 
 // apiPath is the prefix of the paths at which programs get the data of pages as JSON.
@@ -283,10 +283,17 @@ func (c *Console) openAPI(*call) (any, error) { return json.RawMessage(descripti
 //go:embed pages
 var pageFiles embed.FS
 
-// pages are the templates by name, each within the frame.
-var pages = sync.OnceValue(func() map[string]*template.Template {
-	frame := template.Must(template.New("").Funcs(template.FuncMap{"capital": func(e tracking.Ending) string { return strings.ToUpper(string(e[:1])) + string(e[1:]) }}).
-		ParseFS(pageFiles, "pages/frame.html"))
+// pages are the templates by language and name, each within the frame.
+var pages = func() map[*language.Language]func() map[string]*template.Template {
+	all := map[*language.Language]func() map[string]*template.Template{}
+	for _, l := range language.All {
+		all[l] = sync.OnceValue(func() map[string]*template.Template { return parsePages(l) })
+	}
+	return all
+}()
+
+func parsePages(l *language.Language) map[string]*template.Template {
+	frame := template.Must(template.New("").Funcs(funcsFor(l)).ParseFS(pageFiles, "pages/frame.html"))
 	files, err := pageFiles.ReadDir("pages")
 	if err != nil {
 		panic(err) // they are embedded
@@ -296,11 +303,12 @@ var pages = sync.OnceValue(func() map[string]*template.Template {
 		all[strings.TrimSuffix(f.Name(), ".html")] = template.Must(template.Must(frame.Clone()).ParseFS(pageFiles, "pages/"+f.Name()))
 	}
 	return all
-})
+}
 
 func (c *Console) writePage(q *call, name string, status int, data any) {
 	var out bytes.Buffer
-	if err := pages()[name].ExecuteTemplate(&out, "frame", c.newView(q, data)); err != nil {
+	v := c.newView(q, name, data)
+	if err := pages[v.lang]()[name].ExecuteTemplate(&out, "frame", v); err != nil {
 		c.Log.Error("page not written", "page", name, "class", classOf(err))
 		http.Error(q.w, errOurs.Text, http.StatusServiceUnavailable)
 		return

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"html/template"
 	"maps"
 	"math"
 	"net/url"
@@ -11,8 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/language"
 	"sluice/policy"
 	"sluice/quarantine"
+	"sluice/settings"
 	"sluice/stream/wire"
 	"sluice/tracking"
 )
@@ -24,27 +27,22 @@ type view struct {
 	call    *call
 	console *Console
 	now     time.Time // in the reader's time zone
+
+	reader     string             // the owner whose language, brand and time zone the page has
+	lang, menu *language.Language // of the content, and of header and footer
+	hasTimes   bool               // a time of day was written
 }
 
-func (c *Console) newView(q *call, data any) *view {
-	v := &view{Data: data, call: q, console: c}
+func (c *Console) newView(q *call, page string, data any) *view {
+	v := &view{Data: data, call: q, console: c, reader: c.readerOf(q, data)}
+	v.speak(page)
 	v.now = c.Now().In(cmp.Or(v.tenant().Zone, time.UTC))
 	return v
 }
 
 // tenant returns the tenant whose name and time zone the page uses.
 func (v *view) tenant() Tenant {
-	name := ""
-	switch page := v.Data.(type) {
-	case *senderPage:
-		return Tenant{Title: page.Title}
-	case *releasePage:
-		name, _ = v.console.tenantOf(page.Mailbox)
-	default:
-		if p := v.call.who; p != nil && p.mailbox != "" {
-			name, _ = v.console.tenantOf(p.mailbox)
-		}
-	}
+	name, _ := v.console.tenantOf(v.reader)
 	return v.console.tenant(name)
 }
 
@@ -91,7 +89,10 @@ func (v *view) Places() (all []navItem) {
 func (v *view) Static(name string) string { return Static(name) }
 
 // Clock returns the time of day.
-func (v *view) Clock(t time.Time) string { return t.In(v.now.Location()).Format("15:04") }
+func (v *view) Clock(t time.Time) string {
+	v.hasTimes = true
+	return t.In(v.now.Location()).Format("15:04")
+}
 
 // Day returns "today", "yesterday", a day of the week, or a date.
 func (v *view) Day(t time.Time) string {
@@ -99,19 +100,26 @@ func (v *view) Day(t time.Time) string {
 	midnight := func(t time.Time) time.Time { return time.Date(t.Year(), t.Month(), t.Day(), 0, 0, 0, 0, time.UTC) }
 	switch days := int(midnight(v.now).Sub(midnight(t)).Hours() / 24); {
 	case days == 0:
-		return "today"
+		return v.lang.Text("today")
 	case days == 1:
-		return "yesterday"
+		return v.lang.Text("yesterday")
 	case days > 1 && days < 7:
-		return t.Format("Monday")
+		return v.lang.Weekday(t)
 	case t.Year() == v.now.Year() || days < 0 && days > -180:
-		return t.Format("2 January")
+		return v.lang.Date(t)
 	}
-	return t.Format("2 January 2006")
+	return v.lang.DateWithYear(t)
 }
 
 // When returns the day and the time.
-func (v *view) When(t time.Time) string { return v.Day(t) + ", " + v.Clock(t) }
+func (v *view) When(t time.Time) string { return v.lang.Text("{1}, {2}", v.Day(t), v.Clock(t)) }
+
+// WhenWithZone is When for a reader who may be anywhere. It has a date, as his today may be another day.
+func (v *view) WhenWithZone(t time.Time) string { return dateWithZone(v.lang, t.In(v.now.Location())) }
+
+func dateWithZone(l *language.Language, t time.Time) string {
+	return l.Text("{1}, {2}", l.Date(t), language.ClockWithZone(t))
+}
 
 // ISO returns a time in the form of RFC 3339, for programs.
 func (v *view) ISO(t time.Time) string { return t.Format(time.RFC3339Nano) }
@@ -124,8 +132,7 @@ type day[T any] struct {
 
 func byDay[T any](v *view, rows []T, at func(T) time.Time) (days []day[T]) {
 	for _, row := range rows {
-		name := v.Day(at(row))
-		name = strings.ToUpper(name[:1]) + name[1:]
+		name := language.Capitalise(v.Day(at(row)))
 		if len(days) == 0 || days[len(days)-1].Name != name {
 			days = append(days, day[T]{Name: name})
 		}
@@ -167,17 +174,11 @@ func (v *view) Size(octets int64) string {
 	case octets < 1000_000:
 		return fmt.Sprintf("%d kB", octets/1000)
 	}
-	return fmt.Sprintf("%.1f MB", float64(octets)/1e6)
+	return v.lang.Decimal(float64(octets)/1e6) + " MB"
 }
 
 // Count returns a number with commas: "51,904".
-func (v *view) Count(n int) string {
-	text := strconv.Itoa(n)
-	for i := len(text) - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
-	return text
-}
+func (v *view) Count(n int) string { return v.lang.Number(n) }
 
 // Domain and Local split an address after its "@". A text without one is a domain.
 func (v *view) Domain(address string) string { return policy.DomainOf(address) }
@@ -294,8 +295,57 @@ func (m message) Whom() string {
 	return strconv.Itoa(len(m.To)) + " people"
 }
 
+// Whom is message.Whom in the page's language.
+func (v *view) Whom(m message) string {
+	if len(m.To) == 1 {
+		return m.Whom()
+	}
+	return v.lang.Text(m.Whom())
+}
+
+// Message returns the part of a story that lists show.
+func (s *story) Message() message { return s.message }
+
+// Recipients lists addresses, each with its own outcome if it has one. Staff get the verdict of the log.
+func (v *view) Recipients(all []recipient) string {
+	var named []string
+	for _, to := range all {
+		switch {
+		case to.Verdict == "":
+			named = append(named, to.Address)
+		case v.Staff() || v.lang == language.English:
+			named = append(named, to.Address+" ("+to.Verdict+")")
+		default:
+			ending := (&tracking.Outcome{Verdict: to.Verdict}).Ending()
+			named = append(named, to.Address+" ("+v.lang.Text(language.Capitalise(string(ending)))+")")
+		}
+	}
+	return strings.Join(named, ", ")
+}
+
+// Client returns the name that a mail server has given itself, in bold, or words for one without a name.
+func (v *view) Client(helo string) any {
+	if helo == "" {
+		return v.lang.Text("A mail server")
+	}
+	return template.HTML("<b>" + template.HTMLEscapeString(plain(helo)) + "</b>")
+}
+
+// ValueOf returns the value of a change for people.
+func (v *view) ValueOf(kind, value string) string {
+	if kind == settings.Sensitivity && v.lang != language.English {
+		return v.lang.Text(language.Capitalise(value))
+	}
+	return value
+}
+
+// AnyAtSender reports whether any of these messages waits on its sender's server, which will send a bounce.
+func (v *view) AnyAtSender(held []quarantine.Held) bool {
+	return slices.ContainsFunc(held, func(h quarantine.Held) bool { return h.Where == quarantine.AtSender })
+}
+
 // Date returns a day without its year.
-func (v *view) Date(t time.Time) string { return t.In(v.now.Location()).Format("2 January") }
+func (v *view) Date(t time.Time) string { return v.lang.Date(t.In(v.now.Location())) }
 
 // Seconds returns the time of day with seconds.
 func (v *view) Seconds(t time.Time) string { return t.In(v.now.Location()).Format("15:04:05") }
@@ -325,8 +375,8 @@ func (v *view) Paragraphs(text string) (all [][]string) {
 	return all
 }
 
-// Author returns the sender's name, or else the address.
-func (p *releasePage) Author() string { return cmp.Or(p.Held.Name, p.Held.From, "a mail server") }
+// Author returns the sender's name, or else the address, or "".
+func (p *releasePage) Author() string { return cmp.Or(p.Held.Name, p.Held.From) }
 
 // Path returns the path to which the page sends a decision.
 func (m *heldMessage) Path(act string) string {

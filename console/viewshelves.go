@@ -126,5 +126,3 @@ func countMessages(n int) string {
 	}
 	return strconv.Itoa(n) + " messages"
 }
-
-func (v *view) Messages(n int) string { return countMessages(n) }

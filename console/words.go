@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/language"
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/tracking"
@@ -94,28 +95,32 @@ func (s *story) Then() string {
 
 // answerFor returns a text that staff can send to the sender. remedied: staff can allow the sender.
 func (c *Console) answerFor(o *tracking.Outcome, remedied bool) string {
+	return c.answerIn(language.English, o, remedied)
+}
+
+func (c *Console) answerIn(l *language.Language, o *tracking.Outcome, remedied bool) string {
 	t := c.tenant(o.Tenant)
-	of := "your message of " + o.Time.In(cmp.Or(t.Zone, time.UTC)).Format("2 January, 15:04")
+	when := dateWithZone(l, o.Time.In(cmp.Or(t.Zone, time.UTC)))
 	var text string
 	switch end := o.Ending(); {
 	case end == tracking.Delivered || end == tracking.Marked:
-		text = of + ", has arrived at our mail server."
+		text = l.Text("your message of {1}, has arrived at our mail server.", when)
 	case o.Verdict == spooled:
-		text = of + ", has arrived here while our mail server was down, and is delivered when that is back. You need not do anything."
+		text = l.Text("your message of {1}, has arrived here while our mail server was down, and is delivered when that is back. You need not do anything.", when)
 	case end == tracking.Held:
-		text = of + ", is held by our mail filter until its recipient has looked at it. You need not do anything."
+		text = l.Text("your message of {1}, is held by our mail filter until its recipient has looked at it. You need not do anything.", when)
 	case end == tracking.Waiting:
-		text = of + ", is still on its way. Your mail server will try again by itself. You need not do anything."
+		text = l.Text("your message of {1}, is still on its way. Your mail server will try again by itself. You need not do anything.", when)
 	case remedied:
-		text = "our mail filter refused " + of + ", by mistake. We have allowed your address. Please send the message again."
+		text = l.Text("our mail filter refused your message of {1}, by mistake. We have allowed your address. Please send the message again.", when)
 	default:
 		why, helps := tellSender(o)
-		text = of + ", was not accepted. " + why
+		text = l.Join(l.Text("your message of {1}, was not accepted.", when), l.Text(why))
 		for _, h := range helps {
-			text += "\n\n" + h.Do + ". " + h.How
+			text += "\n\n" + l.Text(h.Do+". "+h.How)
 		}
 	}
-	return "Hello,\n\n" + text + "\n\nKind regards\n" + titleOf(t)
+	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + titleOf(t)
 }
 
 // serverRefusals explain refusals by a recipient's server, by status code (RFC 3463).

@@ -1,0 +1,177 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"html/template"
+	"net/http"
+	"regexp"
+	"strings"
+	"time"
+
+	"sluice/internal/language"
+	"sluice/policy"
+	"sluice/tracking"
+)
+
+// Templates are written in English, and translate with these functions (see package language):
+//
+//	{{t "Deliver"}}  {{t "Copies for {1}" .Mailbox}}  {{t .Wrong.Text}}   text, also what a handler has worded
+//	{{n "{n} more are held for you" (len .)}}                            with a number
+//	{{h "From {1}" (bdi .Name)}}                                         with arguments that have markup
+//	{{link "/mail" "See [Mail]."}}                                       with a link
+func funcsFor(l *language.Language) template.FuncMap {
+	markup := func(english string, args ...any) template.HTML {
+		for i, arg := range args {
+			if _, safe := arg.(template.HTML); !safe {
+				args[i] = template.HTMLEscapeString(fmt.Sprint(arg))
+			}
+		}
+		return template.HTML(language.English.Text(template.HTMLEscapeString(l.Text(english)), args...))
+	}
+	anchor := func(href, words string) string {
+		return `<a href="` + template.HTMLEscapeString(href) + `">` + words + "</a>"
+	}
+	return template.FuncMap{
+		"t": l.Text, "n": l.Count, "h": markup,
+		"bdi": func(text string) template.HTML {
+			return template.HTML("<bdi>" + template.HTMLEscapeString(text) + "</bdi>")
+		},
+		"link": func(path, english string) template.HTML {
+			return template.HTML(linkWords.ReplaceAllStringFunc(string(markup(english)), func(words string) string {
+				return anchor(path, words[1:len(words)-1])
+			}))
+		},
+		"join":    func(names []string) string { return strings.Join(names, ", ") },
+		"capital": func(e tracking.Ending) string { return l.Text(language.Capitalise(string(e))) },
+	}
+}
+
+var linkWords = regexp.MustCompile(`\[[^]]*]`)
+
+// usersPages are the pages that mailbox users and senders can open. All others are English below the menu.
+var usersPages = map[string]bool{
+	"login": true, "sender": true, "release": true, "failure": true, "quarantine": true, "held": true, "restore": true,
+	"lists": true, "settings": true, "mail": true, "story": true, "changes": true, "report": true,
+}
+
+// isTranslated reports whether a page has translations.
+func isTranslated(name string, data any) bool {
+	if page, is := data.(*settingsPage); is {
+		return isMailbox(page.Owner) && !page.May["thresholds"] // else it is an admin's
+	}
+	return usersPages[name]
+}
+
+// languageLife is how long a browser remembers the language that was chosen in it: a year.
+const languageLife = 365 * 24 * time.Hour
+
+// chosenLanguage returns the language that was chosen at the foot of a page, now or earlier, or nil.
+func (c *Console) chosenLanguage(r *http.Request) *language.Language {
+	if l := language.Named(r.URL.Query().Get("language")); l != nil {
+		return l
+	}
+	if cookie, err := r.Cookie(c.cookieName("language")); err == nil {
+		return language.Named(cookie.Value)
+	}
+	return nil
+}
+
+// languageFor returns the language for a request about an owner's mail.
+func (c *Console) languageFor(r *http.Request, owner string) *language.Language {
+	return cmp.Or(c.chosenLanguage(r), c.setLanguage(owner), browserLanguage(r), language.English)
+}
+
+func browserLanguage(r *http.Request) *language.Language {
+	return language.Accepted(r.Header.Get("Accept-Language"))
+}
+
+// setLanguage returns the setting in force for an owner, or nil if no level has one.
+func (c *Console) setLanguage(owner string) *language.Language {
+	return nil
+}
+
+// readerOf returns the owner whose language, brand and time zone a page has.
+func (c *Console) readerOf(q *call, data any) string {
+	switch page := data.(type) {
+	case *senderPage:
+		return policy.TenantOwner + page.tenant
+	case *releasePage:
+		return page.Mailbox
+	}
+	switch p := q.who; {
+	case p == nil:
+	case p.mailbox != "":
+		return p.mailbox
+	case len(p.tenants) == 1:
+		for name := range p.tenants {
+			return policy.TenantOwner + name
+		}
+	}
+	return policy.Everybody
+}
+
+// speak chooses the languages of a page, and says so in the answer's header.
+func (v *view) speak(page string) {
+	c, q := v.console, v.call
+	v.menu = c.languageFor(q.Request, v.reader)
+	if _, is := v.Data.(*senderPage); is { // a stranger need not speak the recipient's language
+		v.menu = cmp.Or(c.chosenLanguage(q.Request), browserLanguage(q.Request), v.menu)
+	}
+	if v.lang = v.menu; !isTranslated(page, v.Data) {
+		v.lang = language.English
+	}
+	if language.Named(q.URL.Query().Get("language")) != nil {
+		c.setCookie(q.w, "language", v.menu.Code, languageLife)
+	}
+	q.w.Header().Set("Content-Language", v.lang.Code)
+	q.w.Header().Set("Vary", "Accept-Language, Cookie")
+}
+
+// Language returns the language of the page's content, and Menu that of its header and footer.
+func (v *view) Language() *language.Language { return v.lang }
+func (v *view) Menu() *language.Language     { return v.menu }
+
+// A languageLink leads to the same page in another language.
+type languageLink struct {
+	*language.Language
+	Path string
+	Here bool
+}
+
+// Languages returns the links for the foot of the page. The answer to a form has none, unless its path is a page too.
+func (v *view) Languages() []languageLink {
+	if v.call.Method == http.MethodPost && v.Page() != "/login" && v.Page() != "/q" {
+		return nil
+	}
+	return v.linkLanguages("language", v.menu)
+}
+
+func (v *view) linkLanguages(parameter string, here *language.Language) (all []languageLink) {
+	fields := v.call.URL.Query()
+	for _, l := range language.All {
+		fields.Set(parameter, l.Code)
+		all = append(all, languageLink{l, "?" + fields.Encode(), l == here})
+	}
+	return all
+}
+
+// ShowsTimes reports whether the foot of the page names its time zone.
+func (v *view) ShowsTimes() bool { return v.hasTimes }
+
+// answerLanguage returns the language of the text that staff can send to a sender.
+func (v *view) answerLanguage() *language.Language {
+	return cmp.Or(language.Named(v.call.URL.Query().Get("answer")), v.lang)
+}
+
+// An answerText is the text that staff can send to a sender.
+type answerText struct {
+	Code, Subject, Text string
+	Others              []languageLink
+}
+
+// AnswerTo returns the answer to a story's sender, in the language that the reader has chosen for it.
+func (v *view) AnswerTo(s *story) answerText {
+	l := v.answerLanguage()
+	return answerText{l.Code, l.Text("Your message"), v.console.answerIn(l, s.Outcome, len(s.Remedies) > 0), v.linkLanguages("answer", l)}
+}

@@ -1,0 +1,76 @@
+package language
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/go-playground/locales"
+	"github.com/go-playground/locales/de"
+	"github.com/go-playground/locales/en"
+	"github.com/go-playground/locales/es"
+	"github.com/go-playground/locales/fr"
+	"github.com/go-playground/locales/it"
+	"github.com/go-playground/locales/ja"
+	"github.com/go-playground/locales/nl"
+	"github.com/go-playground/locales/pl"
+	"github.com/go-playground/locales/pt"
+	bcp47 "golang.org/x/text/language"
+)
+
+// A Language has the texts of one language, which are read when they are first needed.
+type Language struct {
+	Code string // "de"
+	Name string // in the language itself: "Deutsch"
+
+	locale func() locales.Translator // plural rules, and names of days and months, from CLDR
+	texts  func() map[string]forms
+}
+
+func newLanguage(code, name string, locale func() locales.Translator) *Language {
+	return &Language{code, name, sync.OnceValue(locale), sync.OnceValue(func() map[string]forms { return readTexts(code) })}
+}
+
+// English is the language of the code.
+var English = newLanguage("en", "English", en.New)
+
+// All are the languages, in the order in which people are offered them.
+var All = []*Language{
+	English, newLanguage("de", "Deutsch", de.New), newLanguage("es", "Español", es.New), newLanguage("fr", "Français", fr.New),
+	newLanguage("it", "Italiano", it.New), newLanguage("nl", "Nederlands", nl.New), newLanguage("pl", "Polski", pl.New),
+	newLanguage("pt", "Português", pt.New), newLanguage("ja", "日本語", ja.New),
+}
+
+// Codes returns the codes of All.
+func Codes() (codes []string) {
+	for _, l := range All {
+		codes = append(codes, l.Code)
+	}
+	return codes
+}
+
+// Named returns the language with a code, or nil. Case and a region do not matter: "pt-BR", "de_DE".
+func Named(code string) *Language {
+	code, _, _ = strings.Cut(strings.ReplaceAll(strings.TrimSpace(code), "_", "-"), "-")
+	if i := slices.IndexFunc(All, func(l *Language) bool { return strings.EqualFold(l.Code, code) }); i >= 0 {
+		return All[i]
+	}
+	return nil
+}
+
+// maxRanges is how many entries of Accept-Language are read: 32. Browsers send fewer than ten.
+const maxRanges = 32
+
+// Accepted returns the language that the field Accept-Language prefers among All, or nil.
+func Accepted(field string) (best *Language) {
+	most, entries := float32(0), strings.SplitN(field, ",", maxRanges+1)
+	for _, entry := range entries[:min(len(entries), maxRanges)] { // one by one, as a wrong one would spoil all
+		name, _, _ := strings.Cut(entry, ";")
+		if l := Named(name); l != nil && len(entry) < 64 {
+			if _, weight, err := bcp47.ParseAcceptLanguage(entry); err == nil && len(weight) == 1 && weight[0] > most {
+				best, most = l, weight[0]
+			}
+		}
+	}
+	return best
+}
