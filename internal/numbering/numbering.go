@@ -49,4 +49,6 @@ const (
 	StatusCall = 56 // cmd/proxy: a pod's part of the status page
 
 	CountsCall = 72 // internal/abuse: counts of outgoing mail
+
+	TallyCall = 88 // internal/tally: a pod's counts for the overview and for billing
 )
