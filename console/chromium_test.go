@@ -86,6 +86,8 @@ var screens = []screen{
 	{"settings", "user", "it@school.test", "/settings/tenant:school", ""},
 	{"settings-try", "user", "it@school.test", "/settings/tenant:school", "[value=try]"},
 	{"report", "operator", "", "/reports", ""},
+	{"overview", "user", "it@school.test", "/overview", ""},
+	{"usage", "operator", "", "/usage", ""},
 	{"changes", "user", "it@school.test", "/changes", ""},
 	{"suspensions", "user", "it@school.test", "/suspensions", ""},
 	{"status", "operator", "", "/status", ""},

@@ -31,6 +31,8 @@ func TestPagesAnswer(t *testing.T) {
 		{"settings", "/settings/ann@school.test", "Relaxed", [4]int{303, 200, 200, 200}},
 		{"changes", "/changes", "lena@parents.test allowed", [4]int{303, 200, 200, 200}},
 		{"suspensions", "/suspensions", "24 of 40 recipients did not exist", [4]int{303, 404, 200, 200}},
+		{"overview", "/overview", "What stopped the most", [4]int{303, 404, 200, 200}},
+		{"overview", "/usage", "Download as CSV", [4]int{303, 404, 200, 200}},
 		{"report", "/reports", "This is not spam", [4]int{303, 200, 200, 200}},
 		{"status", "/status", "has not answered since 13:42", [4]int{303, 404, 404, 200}},
 	} {

@@ -12,6 +12,8 @@
 // held.go also serves the vault's copies and waiting mail (shelves.go, viewshelves.go). download.go,
 // restore.go and erase.go have the vault's other pages. suspensions.go has the senders whose outgoing mail is stopped.
 //
+// overview.go has the counts of the last days, overviewchart.go their chart, usage.go those of a month.
+//
 // Each change passes one gate, save in rights.go, and held mail is read only through heldmail.go.
 // outgoing.go tells the story of outgoing mail.
 // waited.go joins the story of spooled mail with those of its later attempts.

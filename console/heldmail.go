@@ -61,6 +61,14 @@ func (m heldMail) entries(h quarantine.Held) (allow, block string) {
 
 // decide carries out a decision about a message that get or open has returned.
 func (m heldMail) decide(q *call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
+	answer, err := m.carryOut(q, h, act, o)
+	if err == nil && act == settings.Release && h.State != quarantine.Released && answer.State == quarantine.Released {
+		m.c.countRelease(h.Rcpt)
+	}
+	return answer, err
+}
+
+func (m heldMail) carryOut(q *call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
 	who := quarantine.Person{Name: m.who.name, Staff: m.who.all || m.c.over(m.who, h.Rcpt) >= helpdesk}
 	answer, changes := m.c.Desk.Propose(who, h, act, o)
 	save := func(changes []settings.Change) error { return m.c.save(q, changes) }

@@ -46,6 +46,8 @@ func questions(w *world) []question {
 		{"PATCH", "/settings/{owner}", `tenant:school {"admins":["ann@school.test"]}`, `tenant:clinic {"admins":["ann@school.test"]}`, [4]int{404, 403, 200, 200}},
 		{"POST", "/what-if", ` {"owner":"tenant:school","thresholds":{"quarantine":8}}`, ` {"owner":"tenant:clinic","thresholds":{"quarantine":8}}`, [4]int{404, 403, 200, 200}},
 		{"POST", "/reports", ` {"as":"spam","message":"VG86IHgKCng=","mailbox":"ann@school.test"}`, ` {"as":"spam","message":"VG86IHgKCng=","mailbox":"dr@clinic.test"}`, [4]int{200, 403, 403, 200}},
+		{"GET", "/overview", "?tenant=school", "?tenant=clinic", [4]int{404, 404, 200, 200}},
+		{"GET", "/usage", "?tenant=school", "?tenant=clinic", [4]int{404, 404, 200, 200}},
 		{"GET", "/changes", "", "", all},
 		{"GET", "/suspensions", "", "", [4]int{404, 404, 200, 200}},
 		{"DELETE", "/suspensions/{address}", "ann@school.test", "dr@clinic.test", [4]int{404, 404, 200, 200}},

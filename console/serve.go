@@ -76,6 +76,8 @@ var endpoints = []endpoint{
 	{"POST", "/what-if", (*Console).whatIf, user, "", true},
 	{"GET", reportsPath, (*Console).showReport, user, "report", false},
 	{"POST", reportsPath, (*Console).takeReport, user, "report", true},
+	{"GET", overviewPath, (*Console).showOverview, admin, "overview", true},
+	{"GET", usagePath, (*Console).showUsage, admin, "overview", true},
 	{"GET", "/changes", (*Console).listChanges, user, "changes", true},
 	{"POST", "/changes", (*Console).undo, user, "changes", false},
 	{"GET", suspensionsPath, (*Console).listSuspensions, admin, "suspensions", true},

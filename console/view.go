@@ -77,6 +77,7 @@ func (v *view) Places() (all []navItem) {
 		{waitingShelf.Path, waitingShelf.Name, user, v.uses(waitingShelf)}, {copyShelf.Path, copyShelf.Name, user, v.uses(copyShelf)},
 		{"/lists", "Lists", user, true}, {reportsPath, "Report", user, v.console.Report != nil}, {"/settings", "Settings", user, true},
 		{"/changes", "Changes", user, v.Staff() || v.HasVault()}, // users see there who has read their mail
+		{overviewPath, "Overview", admin, v.console.counter() != nil},
 		{suspensionsPath, "Suspended", admin, v.showsSuspensions()}, {"/status", "Status", operator, true},
 	} {
 		if v.call.who.highest() >= p.least && p.on {

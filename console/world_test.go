@@ -69,7 +69,7 @@ func newWorld(t testing.TB) *world {
 		},
 	})
 	w.Console = New(Config{
-		Site: w.site, Mail: mail, Book: w.book, Desk: w.desk, Keys: keys, URL: "https://filter.example.test", Sender: "filter@example.test",
+		Site: countedSite{w.site, newCounter(w)}, Mail: mail, Book: w.book, Desk: w.desk, Keys: keys, URL: "https://filter.example.test", Sender: "filter@example.test",
 		Operators: func() []string { return []string{"ops@school.test"} },
 		Tokens: func() []Token {
 			return []Token{{"monitoring", "t0ken", "helpdesk", "school"}, {"root", "r00t", "operator", ""}}

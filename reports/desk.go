@@ -13,13 +13,15 @@ import (
 	"sluice/store/seal"
 )
 
-// A Config is the configuration of a Desk. All fields are required, except Archive.
+// A Config is the configuration of a Desk. All fields are required, except Archive and Heard.
 type Config struct {
 	Memory    Memory
 	Catalogue *fingerprint.Catalogue
 	Seed      fingerprint.Seed // of the catalogue
 	Now       func() time.Time
 	Archive   Archive // nil: votes last as long as the Memory
+	// Heard is called for each report that is saved, unless it repeats or withdraws one. It must not wait.
+	Heard func(Report)
 }
 
 // A Memory is the memory that all pods share. *cluster.Peer implements it.
@@ -156,6 +158,9 @@ func (r *Report) ballot() ballot {
 // noteResult counts a report in the metrics, and spam against its sender: a user's for his tenant only.
 func (d *Desk) noteResult(r Report, result Result) {
 	count(r.Ham, result)
+	if d.config.Heard != nil && !r.Undo && (result == Counted || result == Unknown || result == Empty) {
+		d.config.Heard(r)
+	}
 	switch {
 	case result != Counted || r.Ham || r.Undo || r.Domain == "":
 	case r.User == "":

@@ -41,6 +41,8 @@ type Record struct {
 	Code      int                 // of our last reply
 	Enhanced  string
 
+	Direction policy.Direction // of the session
+
 	Relay     string // name of the relay client, if it has given all proofs
 	Tenant    string // of the recipients; for outgoing mail, of the sender
 	Route     string
@@ -135,7 +137,7 @@ func (tx *transaction) makeRecord() *Record {
 		Detour:    tx.message.detour.word,
 		Duplicate: e.duplicate, Uncertain: e.uncertain,
 		Connect: tx.connect, Scan: e.scan, Server: tx.server, Total: now.Sub(tx.began),
-		Engines: tx.run.Votes(),
+		Engines: tx.run.Votes(), Direction: s.direction(),
 	}
 	if s.isClient() {
 		r.Relay, r.Tenant = s.info.Provenance.Client, s.info.Provenance.Tenant

@@ -43,7 +43,7 @@ func (p *program) openReports(conf *loaded) {
 	for i, key := range p.pod.Keys(seedPurpose) {
 		own = append(own, reports.Keys{Seed: fingerprint.Seed(key[:]), Voters: voters[i]})
 	}
-	desk := reports.Config{Memory: p.pod, Seed: own[0].Seed, Now: time.Now}
+	desk := reports.Config{Memory: p.pod, Seed: own[0].Seed, Now: time.Now, Heard: p.countReport}
 	if len(p.stores.Stores()) > 0 {
 		p.keeper = p.newKeeper(conf, own)
 		desk.Archive = p.keeper.registers

@@ -43,6 +43,7 @@ func (p *program) openPeople(conf *loaded) error {
 	if err := p.openVault(conf); err != nil {
 		return err
 	}
+	p.openCounting()
 	stores := p.stores.Stores()
 	var archive *tracking.Archive // nil without stores
 	if len(stores) > 0 {
@@ -131,6 +132,7 @@ func (p *program) record(r *stream.Record) {
 	p.records.Record(r)
 	if r.ID != "" {
 		p.traffic.add(r.Time)
+		p.counting.mail.Record(r)
 		p.outcomes.Record(r)
 	}
 }
@@ -144,6 +146,7 @@ func (p *program) runPeople(ctx context.Context) {
 	running.Go(func() { p.book.Run(ctx) })
 	running.Go(func() { p.mail.Run(ctx) })
 	running.Go(func() { p.held.Run(ctx) })
+	running.Go(func() { p.runCounting(ctx) })
 	running.Go(func() { p.shelving.run(ctx) })
 	running.Go(func() { p.shelving.runSpool(ctx) })
 	running.Wait()

@@ -121,6 +121,7 @@ type program struct {
 	inbox       http.HandlerFunc    // of the demo; else nil
 	consoleURL  string              // empty: the console is not served
 	traffic     traffic
+	counting    counting
 	began       time.Time
 	unpacking   *unpack.Memory // for unpacking all messages
 	state       atomic.Pointer[state]

@@ -21,6 +21,7 @@ var togetherRows = []struct {
 	run  func(*together)
 }{
 	{"status", (*together).showStatus},
+	{"overview", (*together).countMail},
 	{"search", (*together).findMail},
 	{"list in the console", (*together).blockInConsole},
 	{"list by command", (*together).blockByCommand},

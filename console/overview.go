@@ -1,0 +1,249 @@
+package console
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"sluice/internal/tally"
+	"sluice/policy"
+)
+
+// A countingSite is a Site that counts mail. Without one there is no overview.
+type countingSite interface{ Counter() *tally.Counter }
+
+// counter returns the counts of all pods, or nil.
+func (c *Console) counter() *tally.Counter {
+	if site, is := c.Site.(countingSite); is {
+		return site.Counter()
+	}
+	return nil
+}
+
+const (
+	overviewPath = "/overview"
+	// defaultDays and maxDays are the days that an overview has: 30, and at most 90.
+	defaultDays, maxDays = 30, 90
+	// maxStoppers is the number of rules in each of its lists: 10.
+	maxStoppers = 10
+)
+
+var errNoTenant = &failure{Status: http.StatusNotFound, Text: "There is no such tenant, or you are not its admin.", Field: "tenant"}
+
+// counts are those of a tally.Row, as programs get them.
+type counts struct {
+	Incoming           int64 `json:"incoming"`
+	Delivered          int64 `json:"delivered"`
+	Marked             int64 `json:"marked"`
+	Held               int64 `json:"held"`
+	Refused            int64 `json:"refused"`
+	Recipients         int64 `json:"incoming_recipients"`
+	Bytes              int64 `json:"incoming_bytes"`
+	Deferred           int64 `json:"deferred_attempts"`
+	Released           int64 `json:"released"`
+	ReportedSpam       int64 `json:"reported_spam"`
+	ReportedHam        int64 `json:"reported_ham"`
+	WouldMark          int64 `json:"would_mark"`
+	WouldDivert        int64 `json:"would_divert"`
+	WouldHold          int64 `json:"would_hold"`
+	WouldDefer         int64 `json:"would_defer"`
+	WouldRefuse        int64 `json:"would_refuse"`
+	Outgoing           int64 `json:"outgoing"`
+	OutgoingRecipients int64 `json:"outgoing_recipients"`
+	OutgoingBytes      int64 `json:"outgoing_bytes"`
+	OutgoingRefused    int64 `json:"outgoing_refused"`
+}
+
+// countsOf returns the counts of a row, which may be nil.
+func countsOf(row *tally.Row) counts {
+	if row == nil {
+		return counts{}
+	}
+	n := &row.Counts
+	return counts{
+		Incoming:  n[tally.Delivered] + n[tally.Marked] + n[tally.Held],
+		Delivered: n[tally.Delivered], Marked: n[tally.Marked], Held: n[tally.Held], Refused: n[tally.Refused],
+		Recipients: n[tally.Recipients], Bytes: n[tally.Bytes], Deferred: n[tally.Deferred],
+		Released: n[tally.Released], ReportedSpam: n[tally.ReportedSpam], ReportedHam: n[tally.ReportedHam],
+		WouldMark: n[tally.WouldMark], WouldDivert: n[tally.WouldDivert], WouldHold: n[tally.WouldHold],
+		WouldDefer: n[tally.WouldDefer], WouldRefuse: n[tally.WouldRefuse],
+		Outgoing: n[tally.Sent], OutgoingRecipients: n[tally.SentRecipients], OutgoingBytes: n[tally.SentBytes], OutgoingRefused: n[tally.SentRefused],
+	}
+}
+
+// A coverage says whether counts may be too low, and why.
+type coverage struct {
+	Zone       string    `json:"zone"` // of days and months
+	Since      time.Time `json:"counted_since"`
+	Durable    bool      `json:"durable"` // there are stores
+	Incomplete bool      `json:"incomplete"`
+	Silent     []string  `json:"silent"` // pods and stores that did not answer
+	Lost       bool      `json:"lost"`   // stored counts are missing or do not open
+
+	Late bool `json:"-"` // counting began after the period did
+}
+
+// coverageOf returns that of a result for a period that begins at a time. Without stores nobody knows what
+// stopped pods have counted.
+func (c *Console) coverageOf(r *tally.Result, begin time.Time) coverage {
+	v := coverage{Zone: "UTC", Since: r.Since.UTC(), Durable: c.counter().Durable(), Silent: append([]string{}, r.Silent...), Lost: r.Lost, Late: r.Since.After(begin)}
+	v.Incomplete = v.Late || v.Lost || len(v.Silent) > 0 || !v.Durable
+	return v
+}
+
+// A subject is the tenant that a page of counts is about.
+type subject struct {
+	Tenant *string `json:"tenant"` // nil: all
+
+	Own []string `json:"-"` // the tenants of a visitor who has several, but not all
+	Any bool     `json:"-"` // the visitor may name any of several tenants
+}
+
+// row returns the name of the subject's row.
+func (s *subject) row() string {
+	if s.Tenant == nil {
+		return tally.All
+	}
+	return *s.Tenant
+}
+
+// subjectOf returns the tenant that a request names, or else all that the visitor may see, or his first.
+// Whoever is admin of all tenants may also name one that was deleted.
+func (c *Console) subjectOf(q *call) (s subject, err error) {
+	if c.counter() == nil {
+		return s, errNotFound
+	}
+	asked := strings.TrimSpace(q.URL.Query().Get("tenant"))
+	name := strings.TrimPrefix(asked, policy.TenantOwner) // "tenant:" is the mail without a tenant
+	if q.who.all || q.who.everywhere >= admin {
+		if s.Any = len(c.Site.Tenants()) > 1; asked != "" {
+			s.Tenant = &name
+		}
+		if name == tally.All {
+			return s, errNoTenant
+		}
+		return s, nil
+	}
+	own := slices.DeleteFunc(slices.Sorted(maps.Keys(q.who.tenants)), func(name string) bool { return q.who.tenants[name] < admin })
+	if asked == "" && len(own) > 0 {
+		name = own[0]
+	}
+	if !slices.Contains(own, name) {
+		return s, errNoTenant
+	}
+	if s.Tenant = &name; len(own) > 1 {
+		s.Own = own
+	}
+	return s, nil
+}
+
+// checkSubject returns errNoTenant for a name of which nothing is known, as zeros would hide a typing mistake.
+func (c *Console) checkSubject(s *subject, r *tally.Result) error {
+	if _, known := c.resolver.Tenant(s.row()); known || s.Tenant == nil || r.Lost || len(r.Silent) > 0 {
+		return nil
+	}
+	for _, t := range r.Tables {
+		if t[s.row()] != nil {
+			return nil
+		}
+	}
+	return errNoTenant
+}
+
+// An overview has the counts of the last days.
+type overview struct {
+	subject
+	Days  []dayCounts `json:"days"` // the oldest first
+	Total counts      `json:"total"`
+	// Stopped has the rules that refused or held the most, Shadow those that would have without shadow mode.
+	Stopped []stopper `json:"stopped"`
+	Shadow  []stopper `json:"shadow"`
+	coverage
+
+	narrow string // a word that leads a search in Mail to the tenant
+}
+
+type dayCounts struct {
+	Day string `json:"day"`
+	counts
+
+	Time time.Time `json:"-"`
+}
+
+type stopper struct {
+	Rule     string `json:"rule"`
+	Meaning  string `json:"meaning"`
+	Messages int64  `json:"messages"`
+}
+
+func (c *Console) showOverview(q *call) (any, error) {
+	s, err := c.subjectOf(q)
+	if err != nil {
+		return nil, err
+	}
+	days, err := strconv.Atoi(cmp.Or(q.URL.Query().Get("days"), strconv.Itoa(defaultDays)))
+	if err != nil || days < 1 || days > maxDays {
+		return nil, badInput("days", "Write a number of days from 1 to "+strconv.Itoa(maxDays)+".")
+	}
+	first := c.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 1-days)
+	page := &overview{subject: s}
+	var periods []string
+	for i := range days {
+		day := first.AddDate(0, 0, i)
+		periods, page.Days = append(periods, tally.DayOf(day)), append(page.Days, dayCounts{Day: tally.DayOf(day), Time: day})
+	}
+	found := c.counter().Read(q.Context(), periods, tally.Selection{Tenant: s.row()})
+	if err := c.checkSubject(&s, &found); err != nil {
+		return nil, err
+	}
+	var total tally.Row
+	for i, day := range periods {
+		if row := found.Tables[day][s.row()]; row != nil {
+			page.Days[i].counts = countsOf(row)
+			total.Add(row)
+		}
+	}
+	page.Total, page.coverage = countsOf(&total), c.coverageOf(&found, first)
+	page.Stopped = c.rankRules(&total, func(s tally.Stops) int64 { return s.Refused + s.Held })
+	page.Shadow = c.rankRules(&total, func(s tally.Stops) int64 { return s.Would })
+	if s.Tenant != nil && (q.who.seesAll() || len(q.who.tenants) > 1) {
+		page.narrow = *s.Tenant
+	}
+	return page, nil
+}
+
+// verdictMeanings explain the verdicts that stand in place of a rule if none has decided.
+var verdictMeanings = map[string]string{
+	"refused_by_server": "Your mail server did not accept it, mostly as there is no such mailbox.",
+	"rejected":          "Refused without a rule, such as for a wrong command.",
+}
+
+// rankRules returns the rules with the most messages.
+func (c *Console) rankRules(row *tally.Row, messages func(tally.Stops) int64) []stopper {
+	all := []stopper{}
+	for rule, s := range row.Rules {
+		if n := messages(s); n > 0 {
+			all = append(all, stopper{Rule: rule, Messages: n})
+		}
+	}
+	slices.SortFunc(all, func(a, b stopper) int {
+		return cmp.Or(cmp.Compare(b.Messages, a.Messages), cmp.Compare(a.Rule, b.Rule))
+	})
+	all = all[:min(len(all), maxStoppers)]
+	for i := range all {
+		all[i].Meaning = cmp.Or(verdictMeanings[all[i].Rule], c.meaning(all[i].Rule))
+	}
+	return all
+}
+
+// countRelease counts that a person has released a message to a mailbox.
+func (c *Console) countRelease(mailbox string) {
+	if counter := c.counter(); counter != nil {
+		tenant, _ := c.tenantOf(mailbox)
+		counter.AddOne(tenant, tally.Released)
+	}
+}

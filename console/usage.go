@@ -1,0 +1,187 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/csv"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"sluice/internal/tally"
+)
+
+const (
+	usagePath = "/usage"
+	// usageRows is the number of tenants on a page, unless a request has the field "limit": 100.
+	usageRows = 100
+	// fileRows is the number of tenants that are read at once for a file: 25,000, about 2 MB from each pod.
+	fileRows = 25_000
+)
+
+var errNoUsage = &failure{Status: http.StatusServiceUnavailable, Text: "The counts cannot be read at present, as pods or stores do not answer. Try again in a minute."}
+
+// A usagePage has the counts of one month, for the tenants that had mail in it.
+type usagePage struct {
+	subject
+	Month   string        `json:"month"`
+	Running bool          `json:"running"` // the month has not ended
+	Tenants []tenantUsage `json:"tenants"` // by name
+	Total   counts        `json:"total"`   // of all pages
+	Next    string        `json:"next"`
+	coverage
+
+	Begin time.Time `json:"-"`
+}
+
+type tenantUsage struct {
+	Tenant  string `json:"tenant"`
+	Deleted bool   `json:"deleted"` // it is not configured any more
+	Domains int    `json:"domains"` // that it has now
+	counts
+}
+
+func (c *Console) showUsage(q *call) (any, error) {
+	s, err := c.subjectOf(q)
+	if err != nil {
+		return nil, err
+	}
+	fields, now := q.URL.Query(), c.Now().UTC()
+	begin, err := time.Parse(tally.MonthLayout, cmp.Or(strings.TrimSpace(fields.Get("month")), now.Format(tally.MonthLayout)))
+	if err != nil || begin.After(now) {
+		return nil, badInput("month", "Write a month that has begun, such as "+now.Format(tally.MonthLayout)+".")
+	}
+	limit, err := limitOf(fields)
+	if err != nil {
+		return nil, err
+	}
+	switch fields.Get("format") {
+	case "":
+		return c.readUsage(q, s, begin, fields.Get("next"), cmp.Or(limit, usageRows))
+	case "csv":
+		return c.exportUsage(q, s, begin)
+	}
+	return nil, badInput("format", "The only other format is csv.")
+}
+
+// readUsage returns a *usagePage that begins with the tenant from.
+func (c *Console) readUsage(q *call, s subject, begin time.Time, from string, limit int) (any, error) {
+	page := &usagePage{subject: s, Month: begin.Format(tally.MonthLayout), Begin: begin, Tenants: []tenantUsage{}}
+	page.Running = c.Now().Before(begin.AddDate(0, 1, 0))
+	rows := tally.Selection{From: from, Limit: limit + 1}
+	if s.Tenant != nil {
+		rows = tally.Selection{Tenant: *s.Tenant}
+	}
+	found := c.counter().Read(q.Context(), []string{page.Month}, rows)
+	if err := c.checkSubject(&s, &found); err != nil {
+		return nil, err
+	}
+	table := found.Tables[page.Month]
+	page.Total, page.coverage = countsOf(table[s.row()]), c.coverageOf(&found, begin)
+	delete(table, tally.All)
+	for i, name := range slices.Sorted(maps.Keys(table)) {
+		if i == limit {
+			page.Next = name
+			break
+		}
+		t, known := c.resolver.Tenant(name)
+		page.Tenants = append(page.Tenants, tenantUsage{name, !known, len(t.Domains), countsOf(table[name])})
+	}
+	return page, nil
+}
+
+// usageColumns are those of the file, after month and tenant and before running and incomplete.
+var usageColumns = []struct {
+	name  string
+	value func(*tenantUsage) int64
+}{
+	{"domains", func(u *tenantUsage) int64 { return int64(u.Domains) }},
+	{"incoming", func(u *tenantUsage) int64 { return u.Incoming }},
+	{"incoming_recipients", func(u *tenantUsage) int64 { return u.Recipients }},
+	{"incoming_bytes", func(u *tenantUsage) int64 { return u.Bytes }},
+	{"held", func(u *tenantUsage) int64 { return u.Held }},
+	{"refused", func(u *tenantUsage) int64 { return u.Refused }},
+	{"outgoing", func(u *tenantUsage) int64 { return u.Outgoing }},
+	{"outgoing_recipients", func(u *tenantUsage) int64 { return u.OutgoingRecipients }},
+	{"outgoing_bytes", func(u *tenantUsage) int64 { return u.OutgoingBytes }},
+	{"outgoing_refused", func(u *tenantUsage) int64 { return u.OutgoingRefused }},
+}
+
+// exportUsage returns all pages of a month as one CSV file.
+func (c *Console) exportUsage(q *call, s subject, begin time.Time) (any, error) {
+	var pages []*usagePage
+	incomplete, failed, rows := false, false, 0
+	for from := ""; len(pages) == 0 || from != ""; {
+		read, err := c.readUsage(q, s, begin, from, fileRows)
+		if err != nil {
+			return nil, err
+		}
+		page := read.(*usagePage)
+		pages, from, rows = append(pages, page), page.Next, rows+len(page.Tenants)
+		incomplete, failed = incomplete || page.Incomplete, failed || page.Lost || len(page.Silent) > 0
+	}
+	if failed && rows == 0 { // no row could say so
+		return nil, errNoUsage
+	}
+	var file bytes.Buffer
+	w := csv.NewWriter(&file)
+	w.UseCRLF = true // RFC 4180
+	line := []string{"month", "tenant", "deleted"}
+	for _, column := range usageColumns {
+		line = append(line, column.name)
+	}
+	_ = w.Write(append(line, "running", "incomplete")) // a bytes.Buffer does not fail
+	for _, page := range pages {
+		for i := range page.Tenants {
+			u := &page.Tenants[i]
+			line = append(line[:0], page.Month, escapeCell(u.Tenant), strconv.FormatBool(u.Deleted))
+			for _, column := range usageColumns {
+				line = append(line, strconv.FormatInt(column.value(u), 10))
+			}
+			_ = w.Write(append(line, strconv.FormatBool(page.Running), strconv.FormatBool(incomplete)))
+		}
+	}
+	w.Flush()
+	name := "usage-" + pages[0].Month
+	if incomplete {
+		name += "-incomplete"
+	}
+	return download{message: &file, size: int64(file.Len()), csv: name}, nil
+}
+
+// escapeCell keeps a spreadsheet from taking a text for a formula. Those that split cells at semicolons or
+// tabs see the beginning of a cell there, too.
+func escapeCell(text string) string {
+	var out strings.Builder
+	begins := true
+	for _, r := range text {
+		if begins && strings.ContainsRune("=+-@＝＋－＠", r) {
+			out.WriteByte('\'')
+		}
+		out.WriteRune(r)
+		begins = strings.ContainsRune(";\t\r\n", r) || begins && (r == ' ' || r == '"')
+	}
+	return out.String()
+}
+
+// Months returns the links to the month before, this one, and the next if it has begun.
+func (p *usagePage) Months() (all []navItem) {
+	for _, step := range []int{-1, 0, 1} {
+		if month := p.Begin.AddDate(0, step, 0); step < 1 || !p.Running {
+			all = append(all, navItem{p.Path(usagePath, "month", month.Format(tally.MonthLayout)), month.Format("Jan 2006"), step == 0})
+		}
+	}
+	return all
+}
+
+// Volume returns a number of bytes for people: "48.2 MB".
+func (coverage) Volume(bytes int64) string {
+	n, units := float64(bytes)/1000, []string{"kB", "MB", "GB", "TB"}
+	for n >= 1000 && len(units) > 1 {
+		n, units = n/1000, units[1:]
+	}
+	return strconv.FormatFloat(n, 'f', 1, 64) + "\u00a0" + units[0]
+}

@@ -1,0 +1,250 @@
+// Package mailcount decides what the record of a transaction adds to the counts of package tally. A message
+// counts when its sender has a final reply, so attempts that come again are no messages. Mail that is held at
+// its sender never gets one: it counts at the first attempt, which all pods remember.
+package mailcount
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"sluice/internal/tally"
+	"sluice/policy"
+	"sluice/stream"
+)
+
+// Labels are the memory of all pods. A *cluster.Peer implements it.
+type Labels interface {
+	Labels(subjects ...[]byte) (values []byte, ages []time.Duration)
+	SetLabel(subject []byte, value byte)
+}
+
+const (
+	// counted is the label of a held message that was counted. It is the lowest, so it makes way first.
+	counted = 1
+	// maxQueued is the number of held messages that wait for their look-up: 4,096. Others count at their
+	// next attempt.
+	maxQueued = 4096
+	// maxLookup is the number of labels in one look-up: 256.
+	maxLookup = 256
+	// maxKnown is the number of held messages that a pod remembers itself, also while Redis fails: 20,000, or 5 MB.
+	maxKnown = 20_000
+)
+
+// A Recorder counts transactions.
+type Recorder struct {
+	counter *tally.Counter
+	labels  Labels
+	known   *lru.Cache[string, struct{}] // by subject
+	queue   chan *attempt
+}
+
+// An attempt is one of a message that is held at its sender.
+type attempt struct {
+	subject string // of its label
+	event   tally.Event
+}
+
+// New returns a Recorder. It counts held mail only while Run runs.
+func New(counter *tally.Counter, labels Labels) *Recorder {
+	known, _ := lru.New[string, struct{}](maxKnown) // fails only for a size of 0
+	return &Recorder{counter, labels, known, make(chan *attempt, maxQueued)}
+}
+
+// Record counts a transaction. It does not wait.
+func (r *Recorder) Record(rec *stream.Record) {
+	switch {
+	case rec.ID == "", rec.Direction == policy.OwnMail:
+	case rec.Duplicate && !slices.ContainsFunc(rec.Recipients, func(to stream.RecordRecipient) bool { return to.Earlier }):
+	case rec.Direction == policy.Outgoing:
+		if rec.Relay != "" { // or else nobody has proved to be a tenant's server
+			r.countOutgoing(rec)
+		}
+	default:
+		// Recipients of other tenants are told to come separately, but may be refused at once.
+		var space [4]string
+		tenants := space[:0]
+		for i := range rec.Recipients {
+			if tenant := rec.Recipients[i].Tenant; !slices.Contains(tenants, tenant) {
+				tenants = append(tenants, tenant)
+				r.countIncoming(rec, tenant)
+			}
+		}
+	}
+}
+
+// A fate is what a transaction has decided for a recipient. A message counts by the greatest of its fates.
+type fate int
+
+const (
+	none fate = iota // it was counted at another attempt, was for Sluice itself, or the sender gave up
+	deferred
+	refused
+	withheld // held at its sender
+	quarantined
+	delivered
+	fates
+)
+
+func fateOf(rec *stream.Record, to *stream.RecordRecipient) fate {
+	switch {
+	case to.Code >= 500:
+		return refused
+	case to.Code >= 400:
+		return deferred
+	case to.Earlier, to.Released:
+		return none
+	}
+	switch cmp.Or(to.Verdict, rec.Verdict) {
+	case stream.Delivered, stream.Diverted, stream.Spooled:
+		return delivered
+	case stream.Quarantined:
+		return quarantined
+	case stream.Held:
+		return withheld
+	case stream.Taken, stream.Aborted:
+		return none
+	case stream.Rejected, stream.RefusedByServer, stream.Discarded:
+		if rec.Code/100 != 4 { // or else all were told to come back
+			return refused
+		}
+	}
+	return deferred
+}
+
+// ruleOf returns the rule that decided for a recipient, or else the verdict.
+func ruleOf(rec *stream.Record, to *stream.RecordRecipient) string {
+	verdict, rule := to.Verdict, to.Rule
+	if verdict == "" {
+		verdict, rule = rec.Verdict, rec.Rule
+	}
+	if verdict == stream.RefusedByServer { // whatever a rule would have done in shadow mode
+		return string(verdict)
+	}
+	if verdict == rec.Verdict { // only the transaction names the rules of the protocol
+		rule = cmp.Or(rule, rec.Rule)
+	}
+	return cmp.Or(rule, string(verdict))
+}
+
+// wouldKinds has the count for each action that shadow mode has prevented.
+var wouldKinds = [policy.Actions]tally.Kind{
+	policy.Tag: tally.WouldMark, policy.Divert: tally.WouldDivert, policy.Quarantine: tally.WouldHold,
+	policy.Defer: tally.WouldDefer, policy.Reject: tally.WouldRefuse, policy.Discard: tally.WouldRefuse,
+}
+
+func (r *Recorder) countIncoming(rec *stream.Record, tenant string) {
+	e := tally.Event{Time: rec.Time, Tenant: tenant}
+	var n [fates]int64
+	most, again := none, false
+	for i := range rec.Recipients {
+		if to := &rec.Recipients[i]; to.Tenant == tenant {
+			f := fateOf(rec, to)
+			if n[f]++; f > most {
+				most, e.Rule = f, ruleOf(rec, to)
+			}
+			again = again || to.Earlier
+		}
+	}
+	switch most {
+	case none:
+		return
+	case deferred:
+		e.Counts[tally.Deferred] = 1
+	case refused:
+		if again { // it has counted as delivered
+			return
+		}
+		e.Counts[tally.Refused], e.Stops.Refused = 1, 1
+	case withheld, quarantined:
+		e.Counts[tally.Held], e.Stops.Held, e.Counts[tally.Recipients] = 1, 1, n[most]
+	case delivered:
+		kind := tally.Delivered
+		if rec.Tagged {
+			kind = tally.Marked
+		}
+		e.Counts[kind], e.Counts[tally.Recipients] = 1, n[delivered]+n[quarantined]
+	}
+	if most >= withheld {
+		e.Counts[tally.Bytes] = rec.Size
+		addShadow(&e, rec)
+	}
+	if most == withheld {
+		r.enqueue(&attempt{"held\x00" + rec.Hold + tenant, e})
+	} else {
+		r.counter.Add(&e)
+	}
+}
+
+// addShadow adds what would have happened without shadow mode.
+func addShadow(e *tally.Event, rec *stream.Record) {
+	if rec.Shadow == policy.Deliver {
+		return
+	}
+	would := wouldKinds[rec.Shadow]
+	e.Counts[would] = 1
+	// The record of any other message names the rule that has acted.
+	if e.Counts[tally.Delivered] == 1 && rec.Verdict != stream.Diverted && (would == tally.WouldHold || would == tally.WouldRefuse) {
+		e.Stops.Would = 1
+	}
+}
+
+func (r *Recorder) countOutgoing(rec *stream.Record) {
+	var n [fates]int64
+	for i := range rec.Recipients {
+		n[fateOf(rec, &rec.Recipients[i])]++
+	}
+	e := tally.Event{Time: rec.Time, Tenant: rec.Tenant}
+	switch taken := n[delivered] + n[quarantined]; {
+	case taken > 0:
+		e.Counts[tally.Sent], e.Counts[tally.SentRecipients], e.Counts[tally.SentBytes] = 1, taken, rec.Size
+	case n[refused] > 0:
+		e.Counts[tally.SentRefused] = 1
+	default:
+		return
+	}
+	r.counter.Add(&e)
+}
+
+func (r *Recorder) enqueue(a *attempt) {
+	if known, _ := r.known.ContainsOrAdd(a.subject, struct{}{}); known {
+		return
+	}
+	select {
+	case r.queue <- a:
+	default:
+		r.known.Remove(a.subject)
+	}
+}
+
+// Run counts the held messages that no pod has counted yet, until ctx ends and none waits.
+func (r *Recorder) Run(ctx context.Context) {
+	for ctx.Err() == nil || len(r.queue) > 0 {
+		select {
+		case first := <-r.queue:
+			attempts := []*attempt{first}
+			for len(r.queue) > 0 && len(attempts) < maxLookup {
+				attempts = append(attempts, <-r.queue)
+			}
+			r.countNew(attempts)
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (r *Recorder) countNew(attempts []*attempt) {
+	subjects := make([][]byte, len(attempts))
+	for i, a := range attempts {
+		subjects[i] = []byte(a.subject)
+	}
+	values, _ := r.labels.Labels(subjects...)
+	for i, a := range attempts {
+		if values[i] == 0 {
+			r.labels.SetLabel(subjects[i], counted)
+			r.counter.Add(&a.event)
+		}
+	}
+}
