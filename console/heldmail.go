@@ -117,6 +117,9 @@ func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (he
 // search is list for a query that may have words. Those are looked for in the text only if the query is about
 // one mailbox, whose user then learns of it. Subjects of held mail are no secret from staff.
 func (m heldMail) search(q *call, mailbox string, query quarantine.Query) (quarantine.Page, error) {
+	if mailbox != "" && query.Shelf == string(vault.Held) { // each row has this recipient, but the vault looks for words elsewhere
+		query.Text = strings.Join(slices.DeleteFunc(strings.Fields(query.Text), func(word string) bool { return strings.EqualFold(word, mailbox) }), " ")
+	}
 	words := strings.TrimSpace(query.Text + " " + query.From)
 	if m.hasVault() && mailbox != "" && words != "" && m.c.over(m.who, mailbox) != nobody {
 		if query.InText = query.Text != "" && m.reads(mailbox); query.InText || query.Shelf != string(vault.Held) {
