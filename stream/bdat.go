@@ -43,7 +43,7 @@ func (s *session) bdat(arg []byte) {
 		tx.openModules()
 	}
 	if m.chunks++; m.chunks > maxChunks {
-		s.hangUp(wire.ReplyTooMuch.With(s.net))
+		s.hangUp(s.closeFor(cutChunks))
 		return
 	}
 	if err := tx.receiveChunk(size, last); err != nil {

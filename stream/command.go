@@ -35,7 +35,7 @@ func (s *session) command(line []byte) {
 		s.replyIdle(wire.ReplyHelp)
 	case wire.VerbHTTP:
 		// A web page can make a browser connect here. That must not be a way to send mail.
-		s.hangUp(wire.ReplyTooMuch.With(s.net))
+		s.hangUp(s.closeFor(cutHTTP))
 	default:
 		s.refuse(wire.ReplyVerb)
 	}
@@ -44,7 +44,7 @@ func (s *session) command(line []byte) {
 // replyIdle replies to a command that does not lead to a message, such as NOOP, and counts it.
 func (s *session) replyIdle(r wire.Reply) {
 	if s.idle++; s.idle > s.setup.Limits.IdleCommands {
-		s.hangUp(wire.ReplyTooMuch.With(s.net))
+		s.hangUp(s.closeFor(cutIdleCommands))
 		return
 	}
 	s.reply(r)

@@ -99,7 +99,7 @@ func (b *dialogBooks) log() []byte {
 
 // record stores a transaction as one line. Sessions without a transaction are left out.
 func (b *dialogBooks) record(r *stream.Record) {
-	if r.Verdict == stream.NoMessage {
+	if r.ID == "" {
 		return
 	}
 	line := fmt.Sprintf("%s %d stage=%s rule=%s", r.Verdict, r.Code, r.Stage, r.Rule)

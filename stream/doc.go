@@ -24,7 +24,7 @@
 //	BDAT         bdat.go reads a message that comes in chunks, without DATA
 //	refused      refusal.go makes the reply, delay.go delays it for suspicious clients
 //	unsure       unsure.go defers what might be refused only because something is not known
-//	turned away  turnaway.go refuses connections beyond the limits
+//	turned away  turnaway.go refuses connections beyond the limits, and records each kind of 421
 //	From         author.go: what lists may decide before the author is proven
 //	held         held.go: the sender keeps the message until a person releases it
 //	greylisted   greylist.go: mail of new senders is deferred until they send it again

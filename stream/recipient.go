@@ -100,7 +100,7 @@ func (s *session) recipients(arg []byte) {
 	}
 	switch full := len(s.tx.asked) >= s.setup.Limits.maxAsked(); {
 	case len(s.tx.to) == 0 && (full || unknown <= 0) && !s.isClient():
-		s.hangUp(wire.ReplyTooMuch.With(s.net))
+		s.hangUp(s.closeFor(cutRecipients))
 		return
 	case full:
 		s.tx.crowded, s.tx.noted = true, true

@@ -54,7 +54,7 @@ type Server struct {
 	exact     memory[wire.Reply] // the same for pods that know only exact repetitions (exact.go)
 	budget    budget
 	count     counter
-	turned    recentClients
+	turned    [len(cuts)]recentClients
 	tarpitted atomic.Int32 // sessions that wait in the tarpit
 	balancers balancers
 	guesses   guesses

@@ -55,6 +55,7 @@ type session struct {
 	early   bool      // it did so before the greeting
 	closing bool      // nothing more is read
 	hungUp  bool      // by us, with a last reply
+	cut     cut       // why we have sent 421
 	records []*Record // of finished transactions, whose replies are not sent yet
 	claims  []claim   // the 250s that the client may not have yet
 
@@ -102,7 +103,7 @@ func (s *session) greet() bool {
 	// A client must wait for the greeting (RFC 5321 section 4.3.1). To check this costs no time.
 	s.early = s.relay == nil && (s.in.Len() > 0 || s.conn.Heard(&s.in))
 	if s.server.stopping.Load() {
-		s.reply(wire.ReplyShutdown.With(s.setup.Hostname))
+		s.reply(s.closeFor(cutShutdown))
 		s.closing = true
 	} else {
 		s.reply(wire.ReplyGreeting.With(s.setup.Hostname).With(s.info.ID))
@@ -181,9 +182,9 @@ func (s *session) lineFailed(err error) {
 	case errors.Is(err, conn.ErrInputFull): // 64 KiB without a line end: no reply
 	case !conn.IsTimeout(err):
 	case s.server.interrupted(s.phase.Load()):
-		s.reply(wire.ReplyShutdown.With(s.setup.Hostname))
+		s.reply(s.closeFor(cutShutdown))
 	default:
-		s.reply(wire.ReplyIdle)
+		s.reply(s.closeFor(cutIdle))
 	}
 }
 
@@ -205,7 +206,7 @@ func (s *session) replyTo(id string, r wire.Reply) {
 // refuse queues the reply to a client's mistake. After Limits.Errors mistakes the session ends.
 func (s *session) refuse(r wire.Reply) {
 	if s.errors++; s.errors >= s.setup.Limits.Errors {
-		s.hangUp(wire.ReplyTooMuch.With(s.net))
+		s.hangUp(s.closeFor(cutErrors))
 		return
 	}
 	s.reply(r)
@@ -331,7 +332,9 @@ func (s *session) end() {
 	s.settle(true)
 	s.passRecords()
 	if s.serial == 0 && (s.heard || s.in.Len() > 0) {
-		s.server.Record(s.sessionRecord())
+		s.server.Record(s.addCut(s.sessionRecord()))
+	} else if s.cut != notCut {
+		s.recordCut()
 	}
 	s.conn.CloseNotify()
 	s.in.Drop()

@@ -58,7 +58,7 @@ func (s *session) mailFrom(arg []byte) {
 		s.refuse(wire.ReplySequence)
 		return
 	case s.server.interrupted(phaseIdle):
-		s.hangUp(wire.ReplyShutdown.With(s.setup.Hostname))
+		s.hangUp(s.closeFor(cutShutdown))
 		return
 	}
 	s.updateSetup()

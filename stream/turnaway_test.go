@@ -1,26 +1,50 @@
-package stream
+package stream_test
 
 import (
-	"net/netip"
+	"slices"
 	"testing"
 	"time"
+
+	"sluice/internal/smtptest"
+	"sluice/stream"
 )
 
-func TestRecentClients(t *testing.T) {
-	var r recentClients
-	now := time.Now()
-	for _, step := range []struct {
-		after time.Duration
-		want  int
-	}{{0, turnedAwayRecords}, {time.Minute - 1, 0}, {time.Minute, turnedAwayRecords}} {
-		n := 0
-		for i := range 200 {
-			if r.add(netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}), now.Add(step.after)) {
-				n++
+// Each kind of 421 has a record that names it, also if the client has sent nothing, or a message before.
+func TestEach421IsRecorded(t *testing.T) {
+	for name, c := range map[string]struct {
+		rule    string
+		verdict stream.Verdict
+		before  int // other records
+		lines   []string
+	}{
+		"silence":           {"smtp.idle", stream.TurnedAway, 0, nil},
+		"a browser":         {"smtp.http", stream.NoMessage, 0, []string{"GET / HTTP/1.1"}},
+		"errors":            {"smtp.errors", stream.NoMessage, 0, []string{"X", "X"}},
+		"errors after MAIL": {"smtp.errors", stream.TurnedAway, 1, []string{"MAIL FROM:<a@x.test>", "X", "X"}},
+		"NOOP after MAIL":   {"smtp.idle_commands", stream.TurnedAway, 1, []string{"MAIL FROM:<a@x.test>", "NOOP", "NOOP"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startSluice(t, startServer(t, nil), func(conf *config) {
+				conf.Setup.Limits.Errors, conf.Setup.Limits.IdleCommands = 2, 1
+				if c.lines == nil {
+					conf.Setup.Timeouts.SenderCommand = 300 * time.Millisecond
+				}
+			})
+			client := smtptest.Dial(t, s.addr)
+			client.Want("220 *")
+			for i, line := range c.lines {
+				if client.Send(line); i < len(c.lines)-1 {
+					client.Want("*")
+				}
 			}
-		}
-		if n != step.want {
-			t.Errorf("after %v: %d records, want %d", step.after, n, step.want)
-		}
+			client.Want("421 *")
+			client.Closed()
+			client.Close()
+			all := s.records(c.before + 1)
+			i := slices.IndexFunc(all, func(r stream.Record) bool { return r.ID == "" })
+			if i < 0 || all[i].Rule != c.rule || all[i].Verdict != c.verdict || all[i].Code != 421 || !all[i].Peer.IsValid() {
+				t.Errorf("%+v", all)
+			}
+		})
 	}
 }

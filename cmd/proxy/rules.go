@@ -85,6 +85,13 @@ var ruleGroups = []ruleGroup{
 var formRules = map[string]string{
 	"smtp.authres_forged":       "An Authentication-Results field was written in our name (`authres_forged`).",
 	"smtp.bare_newline":         "The message has a line end that is not CRLF (`bare_newline`).",
+	"smtp.chunks":               "The session was ended, as a message came in too many `BDAT` chunks.",
+	"smtp.errors":               "The session was ended, as too many of its commands were refused (`limits.errors`).",
+	"smtp.http":                 "The session was ended, as its client spoke HTTP.",
+	"smtp.idle":                 "The session was ended, as no command came in time (`timeouts.sender_command`).",
+	"smtp.idle_commands":        "The session was ended, as it sent too many commands without a message (`limits.idle_commands`).",
+	"smtp.shutdown":             "The session was ended, as this pod stops.",
+	"smtp.unknown_recipients":   "The session was ended, as it named too many recipients that were refused (`limits.unknown_recipients`).",
 	"smtp.loop":                 "The message has passed too many servers, or this one too often, so it runs in a loop.",
 	"smtp.memory":               "Memory is short (`limits.memory`).",
 	"smtp.nul_dot":              "A line has only a dot and NUL octets. Servers that drop the NULs would see the end of the message there.",
