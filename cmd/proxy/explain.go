@@ -16,7 +16,9 @@ import (
 
 	"sluice/config"
 	"sluice/filter/dnsbl"
+	"sluice/internal/encryption"
 	"sluice/internal/sender"
+	"sluice/policy"
 )
 
 // senderFacts are all facts about a sender.
@@ -123,6 +125,38 @@ type ruleStory struct {
 	Action  string   `json:"action"` // by default; deliver: only the score counts
 	Plain   string   `json:"plain"`  // the meaning for everybody
 	Helps   []string `json:"helps"`  // what the sender can do
+	Advice  []advice `json:"advice"`
+}
+
+// An advice is one thing that an operator can do about a rule.
+type advice struct {
+	To    string `json:"to"`
+	Write string `json:"write,omitempty"` // into the configuration
+}
+
+// adviseOn returns what an operator can do about a rule of a module.
+func adviseOn(r filter.Rule) (all []advice) {
+	set := func(to, setting string) advice { return advice{to, fmt.Sprintf("rules: {%s: {%s}}", r.Name, setting)} }
+	switch module, _, _ := strings.Cut(r.Name, "."); {
+	case r.Name == encryption.RuleKey:
+		return []advice{{To: "Renew or remove the recipient's key in relay.encrypt."}}
+	case r.Name == policy.RuleAllow || r.Name == policy.RuleForgiven:
+		return []advice{set("To ignore all such entries", "off: true")}
+	case r.Name == policy.RuleBlock:
+		all = []advice{{To: "To let one sender through, remove the entry from its block list."}}
+	case module == "outgoing" || module == "leak": // no list applies to outgoing mail
+		off := set("To turn it off", "off: true")
+		return []advice{{off.To, "outgoing: {" + off.Write + "}"}}
+	default:
+		all = []advice{{"To forgive it for one sender", fmt.Sprintf("allow: [{sender: ADDRESS, rules: [%s]}]", r.Name)}}
+	}
+	switch { // points and actions are independent of each other
+	case r.Force == policy.Deliver && r.Class == policy.Plain && r.Score != 0:
+		all = append(all, set("To give other points", "score: "+decimal(r.Score/2)))
+	case r.Force.Over(policy.Tag) && r.Score == 0:
+		all = append(all, set("To deliver such mail with a mark", "action: tag"))
+	}
+	return append(all, set("To turn it off for everybody", "off: true"))
 }
 
 // storyOf returns the story of a rule. ok is false if there is no such rule.
@@ -131,8 +165,11 @@ func storyOf(name string) (s ruleStory, ok bool) {
 	if at := slices.IndexFunc(knownRules(), func(r filter.Rule) bool { return r.Name == name }); at >= 0 {
 		r := knownRules()[at]
 		s.Meaning, s.Score, s.Action = strings.ReplaceAll(r.Text, "`", ""), r.Score, r.Force.String()
-	} else if s.Meaning = formRules[name]; s.Meaning == "" {
+		s.Advice = adviseOn(r)
+	} else if s.Meaning = strings.ReplaceAll(formRules[name], "`", ""); s.Meaning == "" {
 		return s, false
+	} else {
+		s.Advice = []advice{{To: "It cannot be changed under rules or allow. If a setting is named above, change that."}}
 	}
 	e := tracking.Explain(name)
 	s.Plain = tracking.Sentence(e.Why)
@@ -156,6 +193,9 @@ func (s *ruleStory) print(a *app, asJSON bool) error {
 	if len(s.Helps) > 0 {
 		fmt.Fprintf(a.stdout, "\nWhat its sender can do:\n  %s\n", strings.Join(s.Helps, "\n  "))
 	}
-	fmt.Fprintf(a.stdout, "\nTo forgive it one sender: allow: [{sender: ADDRESS, rules: [%s]}]\nTo change it for everybody: rules: {%s: {score: 0}}, or {off: true}\n", s.Rule, s.Rule)
+	fmt.Fprintln(a.stdout)
+	for _, one := range s.Advice {
+		fmt.Fprintln(a.stdout, strings.TrimSuffix(one.To+": "+one.Write, ": "))
+	}
 	return nil
 }
