@@ -144,7 +144,7 @@ func (c *outgoingListCommand) Run(a *app) error {
 		}
 		fmt.Fprint(out, "SENDER\tTENANT\tSINCE\tWHY\n")
 		for _, s := range page.Suspensions {
-			fmt.Fprintf(out, "%s\t%s\t%s\t%s\n", wire.OneLine(s.Address, len(s.Address)), cmp.Or(s.Tenant, "-"), s.Since.Local().Format("2006-01-02 15:04"), s.Why())
+			fmt.Fprintf(out, "%s\t%s\t%s\t%s\n", wire.OneLine(s.Address, len(s.Address)), cmp.Or(s.Tenant, "-"), s.Since.Local().Format("2006-01-02 15:04 MST"), s.Why())
 		}
 	})
 }

@@ -15,7 +15,7 @@ import (
 func (d *pod) redisProblems() (all []console.Problem) {
 	for _, f := range d.RedisFaults() {
 		// Reason and time differ from pod to pod, while the page merges problems with the same What.
-		all = append(all, console.Problem{What: f.What, Remedy: fmt.Sprintf("%s Since %s: %s", f.Remedy, f.Since.Format("15:04"), f.Reason)})
+		all = append(all, console.Problem{What: f.What, Remedy: fmt.Sprintf("%s Since %s: %s", f.Remedy, f.Since.UTC().Format("15:04 UTC"), f.Reason)})
 	}
 	return all
 }

@@ -66,7 +66,7 @@ func (p *program) report(ctx context.Context) report {
 		} else if !s.Since.IsZero() {
 			peer.State, peer.OK = "No answer", false
 			say(false, "No mail is lost: it goes to the other servers of the route "+s.Route+", or waits with its senders. Start the server again, or remove it from the route.",
-				"%s has not answered since %s", s.Address, s.Since.Format("15:04"))
+				"%s has not answered since %s", s.Address, s.Since.UTC().Format("15:04 UTC"))
 		}
 		r.Servers = append(r.Servers, peer)
 	}
