@@ -15,6 +15,8 @@
 // overview.go has the counts of the last days, overviewchart.go their chart, usage.go those of a month.
 //
 // Each change passes one gate, save in rights.go, and held mail is read only through heldmail.go.
+// search.go chooses how a search for mail is meant, searchwords.go says how, and mailtabs.go has the tabs of its result.
+// limits.go refuses requests that are too large.
 // outgoing.go tells the story of outgoing mail.
 // waited.go joins the story of spooled mail with those of its later attempts.
 // access.go records who has been at another's mail, or has made a sign-in link for him.

@@ -1,14 +1,22 @@
 package console
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
+	"io"
+	"maps"
 	"net/netip"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"sluice/internal/language"
+	"sluice/internal/pasted"
+	"sluice/internal/textfile"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -28,6 +36,9 @@ type message struct {
 	Size    int64       `json:"size"`
 	Peer    netip.Addr  `json:"peer"`
 	Held    bool        `json:"held"` // a person can release it
+
+	// Would is how a delivered message would have ended without shadow mode; "": no differently.
+	Would tracking.Ending `json:"would,omitempty"`
 
 	Outgoing *departure `json:"outgoing,omitempty"` // nil: incoming mail
 
@@ -55,6 +66,9 @@ func (c *Console) messageOf(o *tracking.Outcome) message {
 	for i, to := range o.To {
 		m.To[i] = recipient{Address: plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule}
 	}
+	if would, rule := o.Would(); would != "" {
+		m.Would, m.Reason = would, wouldHave(would, rule, o)
+	}
 	m.addDeparture(o)
 	return m
 }
@@ -67,10 +81,16 @@ type mailPage struct {
 	// Since is how far back the search got. Unfinished means that time ran out there, and Next goes on.
 	Since      time.Time `json:"searched_since"`
 	Unfinished bool      `json:"unfinished"`
+	// Read says in sentences how the search was understood; "": all mail is listed.
+	Read string `json:"read"`
 
-	Query  url.Values              `json:"-"` // the search
-	Counts map[tracking.Ending]int `json:"-"`
-	All    int                     `json:"-"`
+	reading  reading
+	base     tracking.Query          // from the other fields
+	Verdict  string                  `json:"-"` // of the tab that is shown; "": all mail
+	Shadowed int                     `json:"-"`
+	Query    url.Values              `json:"-"` // the search
+	Counts   map[tracking.Ending]int `json:"-"`
+	All      int                     `json:"-"`
 }
 
 func (c *Console) findMail(q *call) (any, error) {
@@ -83,41 +103,81 @@ func (c *Console) findMail(q *call) (any, error) {
 
 // findPasted searches for the text in the search field. The form uses POST, because a pasted bounce
 // is too long for a URL and contains other people's addresses. If the search finds only one
-// message, findPasted redirects to its story.
+// message, and all of the text fits, findPasted redirects to its story.
 func (c *Console) findPasted(q *call) (any, error) {
-	fields := url.Values{"q": {q.form("q")}}
-	if text := q.form("q"); len(text) > maxTyped {
-		fields = condensed(tracking.ParseQuery(text, c.nowFor(q.who)))
+	if q.json {
+		return c.findPosted(q)
 	}
+	fields := url.Values{"q": {q.form("q")}}
 	found, err := c.search(q, fields)
-	if err == nil && len(found.Mail) == 1 && !found.Unfinished {
+	if err == nil && len(found.Mail) == 1 && found.Next == "" && len(found.reading.notes) == 0 {
 		return redirect("/mail/" + url.PathEscape(found.Mail[0].ID)), nil
+	}
+	if text := q.form("q"); len(text) > maxTyped {
+		if t := pasted.Read(text, c.nowFor(q.who)); t.Form == pasted.Bounce {
+			if fields.Set("q", t.String()); t.Cut && err == nil {
+				return found, nil // only this page can say what was left out
+			}
+		}
 	}
 	return redirect("/mail?" + fields.Encode()), err
 }
 
-// maxTyped is the longest search that is kept as typed, in bytes. A longer one is a pasted bounce.
+// maxTyped is the longest bounce that is kept as it is in the URL of its result: 200 bytes.
 const maxTyped = 200
 
-// condensed returns the search for a pasted bounce as the fields of a short URL.
-func condensed(query tracking.Query) url.Values {
+// findPosted is findMail for programs whose search is too long for a URL. Parameters come as a JSON object or as a
+// form, and replace those of the URL. A body of the type text/plain is the parameter q.
+func (c *Console) findPosted(q *call) (any, error) {
+	body, err := io.ReadAll(q.Body)
+	if err != nil {
+		return nil, bodyError(err, "The request has not arrived whole.")
+	}
+	posted, err := postedFields(q.Header.Get("Content-Type"), body)
+	if err != nil {
+		return nil, err
+	}
+	fields := q.URL.Query()
+	for name := range posted {
+		if !slices.Contains(searchFields, name) {
+			return nil, badInput(plain(name), "There is no such parameter. The text to search for belongs in q.")
+		}
+		fields[name] = posted[name]
+	}
+	found, err := c.search(q, fields)
+	if err != nil {
+		return nil, err
+	}
+	return found, nil
+}
+
+var searchFields = []string{"q", "rcpt", "from", "verdict", "since", "until", "limit", "next"}
+
+func postedFields(contentType string, body []byte) (url.Values, error) {
+	var object map[string]json.RawMessage
+	switch { // curl calls every body a form
+	case strings.HasPrefix(contentType, "text/plain"), strings.HasPrefix(contentType, "message/"):
+		return url.Values{"q": {textfile.Transcode(body)}}, nil
+	case !bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")):
+		fields, err := url.ParseQuery(string(body))
+		if err != nil {
+			return nil, badInput("", "This is neither a JSON object nor a form. Send a bounce as it is with Content-Type: text/plain.")
+		}
+		return fields, nil
+	case json.Unmarshal(body, &object) != nil:
+		return nil, badInput("", notOurJSON)
+	}
 	fields := url.Values{}
-	set := func(name, text string) {
-		if text != "" {
+	for name, value := range object {
+		text := string(value)
+		if _, err := strconv.Atoi(text); (err != nil || name != "limit") && json.Unmarshal(value, &text) != nil {
+			return nil, badInput(plain(name), wrongType)
+		}
+		if string(value) != "null" {
 			fields.Set(name, text)
 		}
 	}
-	if len(query.IDs) > 0 {
-		set("q", "id="+strings.Join(query.IDs, " id="))
-	}
-	set("rcpt", query.Rcpt)
-	set("from", query.From)
-	for name, t := range map[string]time.Time{"since": query.Since, "until": query.Until} {
-		if !t.IsZero() {
-			set(name, t.Format(time.RFC3339))
-		}
-	}
-	return fields
+	return fields, nil
 }
 
 // The sender of a held message retries for days. Pages show only the last attempt, so that retries
@@ -129,17 +189,28 @@ const (
 )
 
 func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
-	query, err := tracking.ReadQuery(fields, c.nowFor(q.who))
+	now, others := c.nowFor(q.who), maps.Clone(fields)
+	others.Del("q")
+	query, err := tracking.ReadQuery(others, now)
 	if wrong, ok := errors.AsType[*tracking.FieldError](err); ok {
 		return nil, badInput(wrong.Field, tracking.Sentence(wrong.Problem))
 	}
 	query.Owners = c.ownersOf(q.who)
 	query.Count = !q.json
-	found, err := c.Mail.Search(q.Context(), query)
+	s := search{mail: c.Mail, base: query, text: pasted.Read(fields.Get("q"), now)}
+	read, verdict := s.choose(q.Context()), fields.Get("verdict")
+	if read.refused = read.refused && verdict == ""; read.refused {
+		query.Verdict, verdict = string(tracking.Refused), string(tracking.Refused)
+	}
+	found, err := s.run(q.Context(), read, query)
 	if err != nil {
 		return nil, err
 	}
-	page := &mailPage{Mail: make([]message, 0, len(found.Mail)), Pods: found.Pods, Query: fields, Counts: found.Counts}
+	page := &mailPage{
+		Mail: make([]message, 0, len(found.Mail)), Pods: found.Pods, Query: fields, Counts: found.Counts, Shadowed: found.Shadowed,
+		Read: read.describe(language.English, query, now.Location()), reading: read, base: query, Verdict: strings.TrimPrefix(verdict, "all"),
+	}
+	found.Pods = slices.Concat(found.Pods, read.pods)
 	tried := map[string]bool{}
 	for turn := 1; ; turn++ {
 		for i := range found.Mail {
@@ -162,7 +233,7 @@ func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
 			break
 		}
 		query.Next, query.Count = found.Next, false
-		if found, err = c.Mail.Search(q.Context(), query); err != nil {
+		if found, err = s.run(q.Context(), read, query); err != nil {
 			return nil, err
 		}
 	}
@@ -211,6 +282,7 @@ type finding struct {
 	Score   float64 `json:"score"`
 	Detail  string  `json:"detail"`
 	Meaning string  `json:"meaning"`
+	File    string  `json:"file,omitempty"` // the name of the file that it is about
 }
 
 // A remedy is a list entry with which the message would pass at the next attempt. POST
@@ -234,7 +306,7 @@ func (c *Console) story(q *call) (any, error) {
 		Findings: make([]finding, len(o.Findings)), Remedies: c.remedies(q.who, o),
 	}
 	for i, f := range o.Findings {
-		s.Findings[i] = finding{f.Module, f.Rule, f.Score, plain(f.Detail), c.meaning(f.Rule)}
+		s.Findings[i] = finding{f.Module, f.Rule, f.Score, plain(f.Detail), c.meaning(f.Rule), plain(f.File)}
 	}
 	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
 	if !o.IsOutgoing() {

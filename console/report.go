@@ -55,7 +55,7 @@ var (
 	errNoOpinion  = badInput("as", "This must be spam or ham.")
 	errTooOld     = &failure{Status: http.StatusGone, Text: "This message is too old to be reported from here, or Sluice has restarted since. Report it as a file."}
 	errPodSilent  = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as the pod that saw this message may be one that does not answer. Try again in a minute, or report it as a file."}
-	errLargeFile  = badInput("message", fmt.Sprintf("This file is too large. The limit is %d MiB.", maxReported>>20))
+	errLargeFile  = &failure{Status: http.StatusRequestEntityTooLarge, Field: "message", Text: fmt.Sprintf("This file is too large. The limit is %d MiB.", maxReported>>20)}
 	errNoMessage  = badInput("message", "This is not one message. Save it from your mail program as an .eml or .msg file.")
 )
 

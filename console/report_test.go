@@ -56,7 +56,7 @@ func TestReportFile(t *testing.T) {
 		{"no file", ann, "", []string{"as", "spam"}, nil, 400, "not one message", nil},
 		{"a picture", ann, "\x89PNG\r\n", []string{"as", "spam"}, nil, 400, "not one message: it is a picture", nil},
 		{"an mbox", ann, strings.Repeat("From -\r\n"+small+"\r\n", 2), []string{"as", "spam"}, nil, 400, "it has several", nil},
-		{"too large", ann, small + strings.Repeat("x", maxReported), []string{"as", "spam"}, nil, 400, "limit is 16 MiB", nil},
+		{"too large", ann, small + strings.Repeat("x", maxReported), []string{"as", "spam"}, nil, 413, "limit is 16 MiB", nil},
 		{"several messages", ops, small, []string{"as", "spam"}, ErrUnreadable, 400, "not one message", &Report{}},
 		{"no store", ops, small, []string{"as", "spam"}, errors.New("down"), 503, "Not saved", &Report{}},
 	} {

@@ -25,6 +25,7 @@ func questions(w *world) []question {
 	all := [4]int{200, 200, 200, 200}
 	return []question{
 		{"GET", "/mail", "?rcpt=ann@school.test", "", all},
+		{"POST", "/mail", ` {"rcpt":"ann@school.test"}`, "", all},
 		{"GET", "/mail/{id}", annsMail, clinicsID, all},
 		{"POST", "/mail/{id}/report", annsMail + `/report {"as":"ham","mailbox":"ann@school.test"}`, clinicsID + `/report {"as":"ham"}`, [4]int{200, 403, 403, 200}},
 		{"GET", "/quarantine", "?rcpt=ann@school.test", "", all},

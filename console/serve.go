@@ -45,7 +45,7 @@ var endpoints = []endpoint{
 	{"POST", "/q/{link}", (*Console).doRelease, nobody, "release", false},
 
 	{"GET", "/mail", (*Console).findMail, user, "mail", true},
-	{"POST", "/mail", (*Console).findPasted, user, "mail", false},
+	{"POST", "/mail", (*Console).findPasted, user, "mail", true},
 	{"GET", "/mail/{id}", (*Console).story, user, "story", true},
 	{"POST", "/mail/{id}", (*Console).letThrough, user, "story", false},
 	{"POST", "/mail/{id}/report", (*Console).reportStory, user, "story", true},
@@ -112,12 +112,15 @@ func (q *call) input(v any) error {
 		return badInput(wrong.Field, wrongType)
 	}
 	if err != nil && err != io.EOF { // an empty body means {}
-		return badInput("", "This is not the JSON that is expected here. See /api/v1/openapi.json.")
+		return bodyError(err, notOurJSON)
 	}
 	return nil
 }
 
-const wrongType = "This value has the wrong type."
+const (
+	wrongType  = "This value has the wrong type."
+	notOurJSON = "This is not the JSON that is expected here. See /api/v1/openapi.json."
+)
 
 // A failure is an error to be shown to people and programs.
 type failure struct {
@@ -241,9 +244,13 @@ func (c *Console) result(e *endpoint, q *call) (any, error) {
 	if err := c.checkComplete(e); err != nil {
 		return nil, err
 	}
-	// Not ParseMultipartForm, which writes large files to disk.
-	if !q.json && q.ParseForm() != nil {
-		return nil, badInput("", "This is too much at once. The limit is one megabyte.")
+	if err := checkSize(q.Request); err != nil {
+		return nil, err
+	}
+	if !q.json {
+		if err := q.ParseForm(); err != nil { // not ParseMultipartForm, which writes large files to disk
+			return nil, bodyError(err, "This form cannot be read. Open the page again.")
+		}
 	}
 	return e.serve(c, q)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
-	"maps"
 	"math"
 	"net/url"
 	"slices"
@@ -185,35 +184,6 @@ func (v *view) Count(n int) string { return v.lang.Number(n) }
 func (v *view) Domain(address string) string { return policy.DomainOf(address) }
 func (v *view) Local(address string) string {
 	return strings.TrimSuffix(address, policy.DomainOf(address))
-}
-
-// A tab is a link that shows only the mail with one ending.
-type tab struct {
-	Ending tracking.Ending // "" for all
-	Path   string
-	N      int
-	Here   bool
-}
-
-// Tabs returns a tab for all mail and one for each ending, with the number of messages.
-func (v *view) Tabs(p *mailPage) []tab {
-	at := func(e tracking.Ending, n int) tab {
-		fields := maps.Clone(p.Query)
-		if fields == nil {
-			fields = url.Values{}
-		}
-		fields.Del("next")
-		fields.Del("verdict")
-		if e != "" {
-			fields.Set("verdict", string(e))
-		}
-		return tab{e, "/mail?" + fields.Encode(), n, p.Query.Get("verdict") == string(e)}
-	}
-	all := []tab{at("", p.All)}
-	for _, e := range tracking.Endings {
-		all = append(all, at(e, p.Counts[e]))
-	}
-	return all
 }
 
 // Older returns the URL of a list's next page.

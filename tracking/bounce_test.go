@@ -107,6 +107,12 @@ func TestReadQuery(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("\n got %+v, %v\nwant %+v", got, err, want)
 	}
+	// The recipient of a bounce is kept, also beside another.
+	for fields, want := range map[string]Query{"": {Rcpt: "ann@school.test"}, "&rcpt=school.test": {Rcpt: "school.test", Addresses: []string{"ann@school.test"}}} {
+		if got, err := ReadQuery(form("q=Not+delivered:%0Aann@school.test"+fields), noon); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%q: %+v, %v", fields, got, err)
+		}
+	}
 	for field, text := range map[string]string{"since": "since=monday", "until": "until=-3h", "limit": "limit=0", "next": "next=x"} {
 		if _, err := ReadQuery(form(text), noon); err == nil || err.(*FieldError).Field != field {
 			t.Errorf("%s: %v", text, err)

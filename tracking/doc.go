@@ -3,8 +3,10 @@
 //
 //	outcome.go   the outcome of one transaction
 //	query.go     what to search for, and whose mail may be seen
-//	bounce.go    ParseQuery makes a Query of whatever a person pastes; date.go reads dates
+//	bounce.go    ParseQuery makes a Query of whatever a person pastes
 //	log.go       searches all pods; page.go merges their answers
+//	union.go     joins the results of several searches
+//	shadow.go    what would have happened without shadow mode
 //	whatif.go    what other thresholds would have done
 //
 // In each pod:

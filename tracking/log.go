@@ -44,7 +44,9 @@ type Result struct {
 	// Query.Verdict. Each pod counts the attempts of a held message once. Nil unless Query.Count
 	// was set.
 	Counts map[Ending]int
-	Pods   []Pod // this one first
+	// Shadowed is how many of those Query.Shadow finds. Pods of earlier versions do not count them.
+	Shadowed int
+	Pods     []Pod // this one first
 	// Next is for Query.Next, or "" on the last page. Even a page without outcomes can have a
 	// next one: reading older days from the stores can take too long for one page.
 	Next string
@@ -172,7 +174,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	if q.Count {
 		result.Counts = map[Ending]int{}
 	}
-	found := page{limit: m.limit}
+	found := page{limit: m.limit, shadow: m.shadow}
 	var searched []int64
 	remembered := int64(0) // since when all pods remember
 	for name, body := range l.ask(ctx, searchCall, q, l.answerSearch) {
@@ -183,6 +185,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 		}
 		result.Pods = append(result.Pods, Pod{Name: name, OK: true, Since: time.UnixMilli(a.Since)})
 		searched, remembered = append(searched, a.Serials...), max(remembered, a.Since)
+		result.Shadowed += a.Shadowed
 		for i, n := range a.Counts {
 			if q.Count {
 				result.Counts[Endings[i]] += n
@@ -243,13 +246,7 @@ func (l *Log) Get(ctx context.Context, id string, owners ...string) (*Outcome, [
 		if err != nil && l.archive != nil { // time is up before the last day
 			found.Pods = append(found.Pods, podsOf(namesOf(l.archive.set()))...)
 		}
-		for _, p := range found.Pods {
-			if i := slices.IndexFunc(pods, func(known Pod) bool { return known.Name == p.Name }); i < 0 {
-				pods = append(pods, p)
-			} else if !p.OK {
-				pods[i] = p
-			}
-		}
+		pods = joinPods(pods, found.Pods)
 		if q.Next = found.Next; err != nil || q.Next == "" {
 			return nil, pods
 		}

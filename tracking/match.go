@@ -24,7 +24,7 @@ type matcher struct {
 	peers        []netip.Addr
 	ending       Ending
 	verdict      string
-	hold         bool
+	hold, shadow bool
 	series       series // where to search
 	count        bool
 	broad        bool // only the owners, and perhaps a verdict, are given
@@ -36,7 +36,7 @@ type matcher struct {
 const tenantOwner = "tenant:"
 
 func newMatcher(q *Query, h []*hasher) (*matcher, error) {
-	m := &matcher{limit: min(cmp.Or(max(q.Limit, 0), defaultLimit), maxLimit), until: 1<<63 - 1, hold: q.Hold, count: q.Count}
+	m := &matcher{limit: min(cmp.Or(max(q.Limit, 0), defaultLimit), maxLimit), until: 1<<63 - 1, hold: q.Hold, shadow: q.Shadow, count: q.Count}
 	if q.Hold && q.Brief {
 		m.series = heldMail
 	}
@@ -205,7 +205,7 @@ func (p *addressFilter) hasRecipient(o *Outcome) bool {
 }
 
 func (m *matcher) wanted(o *Outcome) bool {
-	return (m.ending == "" || o.Ending() == m.ending) && (m.verdict == "" || o.Verdict == m.verdict)
+	return (m.ending == "" || o.Ending() == m.ending) && (m.verdict == "" || o.Verdict == m.verdict) && (!m.shadow || o.isShadowed())
 }
 
 // mentions reports whether an outcome contains a word, which must be in lower case.

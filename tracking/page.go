@@ -33,18 +33,20 @@ func (l *resultList) truncate(n int) {
 
 // An answer has the results of a search by one pod, or in the stores. Pods send it as JSON.
 type answer struct {
-	Since   int64 // when the pod's memory begins
-	More    bool  // there are older outcomes
-	Counts  [len(Endings)]int
-	Serials []int64 // of the segments that were searched
-	Found   []byte  // a sealed segment, the newest outcome first
+	Since    int64 // when the pod's memory begins
+	More     bool  // there are older outcomes
+	Counts   [len(Endings)]int
+	Shadowed int     `json:",omitempty"`
+	Serials  []int64 // of the segments that were searched
+	Found    []byte  // a sealed segment, the newest outcome first
 }
 
 // A page combines what all pods and stores have found.
 type page struct {
 	resultList
-	limit int
-	floor *position // older outcomes may be missing; nil: none are
+	limit  int
+	shadow bool      // Query.Shadow, which pods of earlier versions ignore
+	floor  *position // older outcomes may be missing; nil: none are
 }
 
 // add adds an answer to the page. It returns an error if the answer is damaged.
@@ -59,7 +61,9 @@ func (p *page) add(a *answer) error {
 		d.read(e) // openSegment has checked it
 		at := position{d.at, d.id}
 		last = &at
-		p.insert(at, d)
+		if !p.shadow || d.isShadowed() {
+			p.insert(at, d)
+		}
 	}
 	if a.More && last != nil {
 		p.raise(*last)

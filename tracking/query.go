@@ -32,6 +32,9 @@ type Query struct {
 	// Brief, with Hold, allows the search to leave out attempts that have the same result as an earlier
 	// one of the last 24 hours. Then it does not read the outcomes of other mail.
 	Brief bool `json:",omitempty"`
+	// Shadow restricts the search to delivered mail that would have been refused, held or deferred
+	// without shadow mode (Outcome.Would).
+	Shadow bool `json:",omitempty"`
 	// Since and Until bound Outcome.Time; Until is exclusive. Zero: no bound.
 	Since, Until time.Time
 
@@ -55,10 +58,23 @@ func (e *FieldError) Error() string { return e.Field + ": " + e.Problem }
 
 // ReadQuery parses the fields of a form or URL: q (see ParseQuery), rcpt, from, verdict, since,
 // until, limit and next. A time is a date, an age such as "24h" or "7d", or as in RFC 3339; a
-// date in until includes that day. The caller sets Query.Owners. The error is a *FieldError.
+// date in until includes that day. verdict may also be "all", or "shadow" for Query.Shadow.
+// The caller sets Query.Owners. The error is a *FieldError.
 func ReadQuery(form url.Values, now time.Time) (Query, error) {
 	q := ParseQuery(form.Get("q"), now)
-	q.Rcpt, q.From, q.Verdict, q.Next = strings.TrimSpace(form.Get("rcpt")), strings.TrimSpace(form.Get("from")), form.Get("verdict"), form.Get("next")
+	if rcpt := strings.TrimSpace(form.Get("rcpt")); rcpt != "" {
+		if q.Rcpt != "" {
+			q.Addresses = append(q.Addresses, q.Rcpt)
+		}
+		q.Rcpt = rcpt
+	}
+	q.From, q.Verdict, q.Next = strings.TrimSpace(form.Get("from")), form.Get("verdict"), form.Get("next")
+	switch q.Verdict {
+	case "all":
+		q.Verdict = ""
+	case "shadow":
+		q.Verdict, q.Shadow = "", true
+	}
 	for _, f := range [...]struct {
 		name string
 		to   *time.Time

@@ -39,6 +39,7 @@ type finder struct {
 	*matcher
 	resultList // one more than the limit at most
 	counts     [len(Endings)]int
+	shadowed   int
 	serials    []int64         // of the segments that were searched
 	held       map[string]bool // keys of the held messages that were counted
 	entries    [][]byte
@@ -91,7 +92,8 @@ func (f *finder) inspect(r *decoder) {
 		if !theirs && len(f.owners) == 0 {
 			return
 		}
-		if theirs && r.flags&entryHeld == 0 && (!f.wanted(o) || !f.onPage(r.at, r.at)) { // most entries are only counted
+		mayBeShadowed := o.Verdict == "delivered" && (f.shadow || f.count && o.Rule != "")                 // the recipients show it
+		if theirs && r.flags&entryHeld == 0 && !mayBeShadowed && (!f.wanted(o) || !f.onPage(r.at, r.at)) { // most entries are only counted
 			f.counts[slices.Index(Endings[:], o.Ending())]++
 			return
 		}
@@ -102,6 +104,9 @@ func (f *finder) inspect(r *decoder) {
 	}
 	if f.first(o) {
 		f.counts[slices.Index(Endings[:], o.Ending())]++
+	}
+	if f.count && o.isShadowed() {
+		f.shadowed++
 	}
 	if p := (position{r.at, r.id}); f.wanted(o) && f.fits(p) {
 		p.id.text = strings.Clone(p.id.text)
@@ -136,7 +141,7 @@ func (f *finder) fits(p position) bool {
 
 // answer returns the outcomes that were found, packed for the pod that asked.
 func (f *finder) answer() *answer {
-	a := &answer{Counts: f.counts, Serials: f.serials, More: len(f.mail) > f.limit}
+	a := &answer{Counts: f.counts, Shadowed: f.shadowed, Serials: f.serials, More: len(f.mail) > f.limit}
 	var e encoder
 	e.begin(segmentSize, 0)
 	for i := range f.mail[:min(len(f.mail), f.limit)] {

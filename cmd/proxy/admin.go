@@ -34,8 +34,9 @@ const (
 	// webWriteWait limits how long an answer may take. Slow pages wait for stores or a mail server.
 	webWriteWait = 60 * time.Second
 	webIdle      = 60 * time.Second
-	// webHeader is the largest header of a request: 16 KiB, much more than browsers send.
-	webHeader = 16 << 10
+	// webHeader is the largest header of a request: 1 MiB, like its body. net/http refuses more
+	// with a bare 431, so this is above the console's limit for URLs, which it explains.
+	webHeader = 1 << 20
 	// webStop is how long a stop waits for requests in progress: 1 s.
 	webStop = time.Second
 )

@@ -118,3 +118,30 @@ func TestCommandsSayWhatMayBeMissing(t *testing.T) {
 		}
 	}
 }
+
+// A long bounce without an id leads to its message, whose story has what shadow mode and the bounce hide.
+func TestTraceOfLongBounce(t *testing.T) {
+	t.Parallel()
+	pods, files := clusterConfigs(t, 1, startHeld(t).Addr(), "shadow: true\n")
+	defer stopPods(startPods(t, files))
+	for to, name := range map[string]string{"eva@y.test": "%D0%A1%D1%87%D1%91%D1%82.js", "tom@y.test": "a.txt"} {
+		c := smtptest.Dial(t, pods[0].smtp)
+		c.Hello()
+		c.Envelope("ann@x.test", to)
+		c.Data("From: ann@x.test\r\nMIME-Version: 1.0\r\nContent-Type: application/octet-stream\r\nContent-Disposition: attachment; filename*=utf-8''" + name + "\r\n\r\nx\r\n")
+		c.Quit()
+	}
+	bounce := "An: ann@x.test\n\n您发给eva@y.test的邮件被拒收。\n" + strings.Repeat("Der Rest der Nachricht.\n", 4000)
+	for deadline := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
+		_, out, errs := command(t, bounce, "trace", "-", "--admin", pods[0].admin)
+		if strings.Contains(out, "Would have been refused") && strings.Contains(out, "Счёт.js") && strings.Contains(errs, "sent by ann@x.test, addressed to eva@y.test.") {
+			break
+		}
+		if time.Now().After(deadline) {
+			t.Fatal(out, errs)
+		}
+	}
+	if code, text := askAdmin(t, pods[0].admin, "GET", "/-/api/v1/mail?q="+strings.Repeat("x", 300<<10), ""); code != http.StatusRequestURITooLong || !json.Valid([]byte(text)) {
+		t.Errorf("a long URL: %d %s", code, text)
+	}
+}

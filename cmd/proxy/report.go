@@ -94,6 +94,10 @@ func (p *program) serveReport(w http.ResponseWriter, r *http.Request) {
 	}
 	most := int64(p.state.Load().conf.Limits.MaxMessage)
 	traced, err := p.readReport(r.Context(), &report, http.MaxBytesReader(w, r.Body, 2*most)) // bounds reading beyond the limit
+	if _, cut := errors.AsType[*http.MaxBytesError](err); cut || errors.Is(err, mailfile.ErrTooLarge) {
+		answer(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("the message is larger than limits.max_message, %s", p.state.Load().conf.Limits.MaxMessage))
+		return
+	}
 	if err != nil {
 		answer(w, http.StatusBadRequest, err.Error())
 		return

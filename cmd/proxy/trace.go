@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,8 @@ import (
 	"time"
 
 	"sluice/config"
+	"sluice/internal/pasted"
+	"sluice/internal/textfile"
 )
 
 type traceCommand struct {
@@ -26,7 +29,7 @@ type traceCommand struct {
 
 // A tracedMail is a message as the console's API returns it.
 type tracedMail struct {
-	ID, From, Author, Verdict, Rule, Reason, Peer, Reply string
+	ID, From, Author, Verdict, Rule, Reason, Peer, Reply, Would string
 
 	Time  time.Time
 	Score float64
@@ -40,10 +43,12 @@ type tracedMail struct {
 		Signed bool
 	}
 	Findings []struct {
-		Rule, Detail string
-		Score        float64
+		Rule, Detail, File string
+		Score              float64
 	}
 }
+
+const withZone = time.DateTime + " MST"
 
 // mostTraced is the largest number of messages that trace prints: 100, the newest last.
 const mostTraced = 100
@@ -51,11 +56,11 @@ const mostTraced = 100
 func (c *traceCommand) Run(a *app) error {
 	text := strings.Join(c.Text, " ")
 	if text == "-" {
-		all, err := io.ReadAll(io.LimitReader(a.stdin, 64<<10))
+		all, err := io.ReadAll(io.LimitReader(a.stdin, pasted.MaxText+1)) // the answer says if there is more
 		if err != nil {
 			return err
 		}
-		text = string(all)
+		text = textfile.Transcode(all)
 	}
 	since, err := config.ParseDuration(c.Since)
 	if err != nil {
@@ -76,13 +81,16 @@ func (c *traceCommand) Run(a *app) error {
 			Name string
 			OK   bool
 		}
-		Next       string
+		Next, Read string
 		Since      time.Time `json:"searched_since"`
 		Unfinished bool
 	}
-	body, err := c.api(a, http.MethodGet, "/mail", values, nil, &found)
+	body, err := c.search(a, values, &found)
 	if err != nil {
 		return err
+	}
+	if text != "" && found.Read != "" && !c.JSON {
+		fmt.Fprintln(a.stderr, found.Read)
 	}
 	for _, pod := range found.Pods {
 		if !pod.OK {
@@ -90,7 +98,7 @@ func (c *traceCommand) Run(a *app) error {
 		}
 	}
 	if found.Unfinished {
-		fmt.Fprintf(a.stderr, "The search got back to %s. To go on, add --next %s\n", found.Since.Local().Format(time.DateTime), found.Next)
+		fmt.Fprintf(a.stderr, "The search got back to %s. To go on, add --next %s\n", found.Since.Local().Format(withZone), found.Next)
 	}
 	if c.JSON {
 		_, err := fmt.Fprintln(a.stdout, body)
@@ -110,9 +118,24 @@ func (c *traceCommand) Run(a *app) error {
 	out := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
 	for i := len(found.Mail) - 1; i >= 0; i-- {
 		m := &found.Mail[i]
-		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s -> %s\n", m.Time.Local().Format(time.DateTime), m.ID, m.Verdict, cmp.Or(m.Rule, "-"), cmp.Or(m.Author, m.From, "<>"), m.recipients())
+		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s -> %s\n", m.Time.Local().Format(withZone), m.ID, m.verdict(), cmp.Or(m.Rule, "-"), cmp.Or(m.Author, m.From, "<>"), m.recipients())
 	}
 	return out.Flush()
+}
+
+// longURL is the length from which a search is sent by POST: 8 KiB. A running process of an earlier version knows only GET.
+const longURL = 8 << 10
+
+// search asks for mail, and decodes the answer into found.
+func (c *traceCommand) search(a *app, values url.Values, found any) (body string, err error) {
+	form := values.Encode()
+	if len(form) < longURL {
+		return c.api(a, http.MethodGet, "/mail", values, nil, found)
+	}
+	if body, err = c.ask(a, http.MethodPost, consoleAPI+"/mail", nil, strings.NewReader(form)); err != nil {
+		return "", err
+	}
+	return body, json.Unmarshal([]byte(body), found)
 }
 
 // none returns exit code 1 if a search found nothing, else nil.
@@ -121,6 +144,13 @@ func none(found int) error {
 		return exitCode(exitFailed)
 	}
 	return nil
+}
+
+func (m *tracedMail) verdict() string {
+	if m.Would != "" {
+		return m.Verdict + " (would be " + m.Would + ")"
+	}
+	return m.Verdict
 }
 
 func (m *tracedMail) recipients() string {
@@ -157,7 +187,7 @@ func (m *tracedMail) print(w io.Writer) error {
 		fmt.Fprintf(out, "server\t%s\n", m.Reply)
 	}
 	for _, f := range m.Findings {
-		fmt.Fprintf(out, "found\t%s %s %s\n", f.Rule, decimal(f.Score), f.Detail)
+		fmt.Fprintf(out, "found\t%s %s %s\n", f.Rule, decimal(f.Score), strings.TrimSpace(f.Detail+" "+f.File))
 	}
 	return out.Flush()
 }

@@ -1,0 +1,33 @@
+package tracking
+
+import "sluice/policy"
+
+// Would returns how a delivered message would have ended without shadow mode, at worst for one of
+// its recipients, and by which rule. It returns "" if the message would have ended as it did.
+//
+// It follows from Recipient.Weight, which ignores shadow mode, so the outcomes of all versions have it.
+func (o *Outcome) Would() (e Ending, rule string) {
+	worst := policy.Deliver
+	if o.Tagged {
+		worst = policy.Tag
+	}
+	for i := range o.To {
+		verdict, by := o.Verdict, o.Rule
+		if to := &o.To[i]; to.Verdict != "" {
+			verdict, by = to.Verdict, to.Rule
+		}
+		if a := o.To[i].Weight.Action; verdict == "delivered" && by != "" && a != policy.Divert && a.Over(worst) {
+			worst, e, rule = a, EndingOf(a), by
+		}
+	}
+	if o.Verdict != "delivered" {
+		return "", ""
+	}
+	return e, rule
+}
+
+// isShadowed reports whether Query.Shadow finds an outcome.
+func (o *Outcome) isShadowed() bool {
+	e, _ := o.Would()
+	return e != "" && e != Marked
+}
