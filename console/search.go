@@ -155,7 +155,7 @@ type rank int
 
 const (
 	hasAddress rank = 1 << iota
-	toAddress       // an address is its recipient; counts if the text has several
+	toAddress       // an address is its recipient; counts in a sentence or a bounce with several
 	isNear          // it is from the very time or day
 	wasRefused
 	toFailed   // a bounce names its recipient as the one that failed
@@ -223,7 +223,7 @@ func (s *search) rankOf(m *match, near []pasted.Period) (k rank, q tracking.Quer
 	switch {
 	case to >= 0 && from >= 0:
 		k, q = betweenTwo, tracking.Query{From: all[from], Rcpt: all[to]}
-	case to >= 0 && len(all) > 1:
+	case to >= 0 && len(all) > 1 && s.text.Form >= pasted.Sentence:
 		k, q = toAddress, tracking.Query{Rcpt: all[to]}
 	case to >= 0 && s.text.Failed > 0:
 		q = tracking.Query{Rcpt: all[to]}

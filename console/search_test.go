@@ -48,6 +48,7 @@ func TestSearchFindsWhatIsMeant(t *testing.T) {
 		"Deine Nachricht an eva@school.test wurde nicht angenommen.": "A", "邮件未送达\n您发给eva@school.test的邮件被对方服务器拒收。": "A",
 		"Warum ist die Mail von ann@partner.test nicht da?": "A", "Did tom@school.test get what ann@partner.test has sent?": "C",
 		"Neither eva@school.test nor tom@school.test has got it": "BA",
+		"Eva <eva@school.test>; Bob <bob@museum.test>":           "DBA",
 		// After the forms of Exchange, Postfix, Exim, Yahoo, QQ, GMX and Gmail.
 		"Von: Microsoft Outlook\nGesendet: 16.12.2026 13:06\nAn: Ann <ann@partner.test>\n\nEva Lang (eva@school.test)\n" + filler:               "A",
 		"From: MAILER-DAEMON@partner.test\nTo: ann@partner.test\n\n<eva@school.test>: host mx.school.test said: 550 5.7.26 No\n" + filler:       "A",

@@ -1,6 +1,7 @@
 package pasted
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -79,6 +80,7 @@ var dateForms = [...]struct {
 		}
 		return []day{{m[1], number(m[2]), number(m[3])}}
 	}},
+	{regexp.MustCompile(`^(20\d\d)(\d\d)(\d\d)`), func(m []string) []day { return []day{{m[1], number(m[2]), number(m[3])}} }},
 	{regexp.MustCompile(`^(?:令和 ?|R)(\d{1,2}|元) ?[年./] ?(\d{1,2}) ?[月./] ?(\d{1,2})日?` + weekdayAfter), func(m []string) []day {
 		year := time.Date(2018+max(number(m[1]), 1), 1, 1, 0, 0, 0, 0, time.UTC) // Reiwa began in 2019
 		return []day{{year.Format("2006"), number(m[2]), number(m[3])}}
@@ -107,6 +109,25 @@ func eitherOrder(m []string) []day {
 }
 func dayFirst(m []string) []day   { return []day{{m[3], monthByName[bare(m[2])], number(m[1])}} }
 func monthFirst(m []string) []day { return []day{{m[3], monthByName[bare(m[1])], number(m[2])}} }
+
+// inNumerals matches a date in Chinese numerals.
+var inNumerals = regexp.MustCompile(`(?:[〇一二三四五六七八九十]{1,4}年)?[一二三四五六七八九十]{1,2}月[一二三四五六七八九十]{1,3}[日号]`)
+
+// numerals makes "2十5" of "二十五", and tens matches that.
+var (
+	numerals = strings.NewReplacer("〇", "0", "一", "1", "二", "2", "三", "3", "四", "4", "五", "5", "六", "6", "七", "7", "八", "8", "九", "9")
+	tens     = regexp.MustCompile(`\d?十\d?`)
+)
+
+// replaceNumerals writes dates in Chinese numerals with digits.
+func replaceNumerals(text string) string {
+	return inNumerals.ReplaceAllStringFunc(text, func(date string) string {
+		return tens.ReplaceAllStringFunc(numerals.Replace(date), func(n string) string {
+			high, low, _ := strings.Cut(n, "十")
+			return cmp.Or(high, "1") + cmp.Or(low, "0")
+		})
+	})
+}
 
 // A date is a date in a text.
 type date struct {

@@ -43,7 +43,8 @@ func scanIDs(text string, short bool) (ids []string) {
 			continue
 		}
 		marked := hasMark(text[:i])
-		if !marked && isAlnum(byteAt(text, i-1)) {
+		joined := isAlnum(byteAt(text, i-1))
+		if !marked && joined && (!strings.EqualFold(text[max(0, i-2):i], "id") || isAlnum(byteAt(text, i-3))) {
 			continue
 		}
 		m := idForm.FindStringSubmatch(text[i:min(i+32, len(text))])
@@ -58,7 +59,7 @@ func scanIDs(text string, short bool) (ids []string) {
 		case isDigit(next), m[2] == "" && isAlnum(next):
 		case marked:
 			ids = appendNew(ids, id)
-		case m[2] != "" && next != '@', short && m[2] == "" && !isInName(text, i, end):
+		case m[2] != "" && next != '@', short && m[2] == "" && !joined && !isInName(text, i, end):
 			bare = appendNew(bare, id)
 		}
 	}

@@ -85,6 +85,11 @@ var smallWords = setOf(`from to on at and or for of by mail email e-mail message
 	de a le du et ou pour para el y o las mensaje da per il e alle messaggio van aan naar op om en voor bericht em as mensagem
 	od do dla i dnia wiadomosc から へ 宛 宛て の に`)
 
+// complaints make a sentence of an address and one word.
+var complaints = setOf(`refused rejected bounced blocked failed undeliverable undelivered abgelehnt abgewiesen blockiert unzustellbar
+	refusé rejeté bloqué rechazado bloqueado rifiutato respinto bloccato geweigerd geblokkeerd onbestelbaar recusado recusada rejeitado
+	odrzucona odrzucono zablokowana 拒否 不達 配信不能`)
+
 func setOf(words string) map[string]bool {
 	set := map[string]bool{}
 	for word := range strings.FieldsSeq(words) {

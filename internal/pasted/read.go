@@ -60,7 +60,7 @@ func Read(text string, now time.Time) Text {
 	folded := strings.TrimSpace(fold(text))
 	plain := strings.TrimSpace(decode(folded))
 	t.IDs = findIDs(folded, plain)
-	if isTyped(plain) {
+	if plain = replaceNumerals(plain); isTyped(plain) {
 		t.readLine(plain, now)
 	} else {
 		t.readBounce(plain, now)
@@ -111,9 +111,10 @@ func (t *Text) readLine(line string, now time.Time) {
 	})
 	switch {
 	case len(t.Addresses) == 0:
-	case all >= sentenceWords && len(t.Words) > 0, slices.ContainsFunc(t.Words, isUnspacedSentence):
+	case all >= sentenceWords && len(t.Words) > 0, slices.ContainsFunc(t.Words, isUnspacedSentence),
+		slices.ContainsFunc(t.Words, func(word string) bool { return complaints[bare(word)] }):
 		t.Form = Sentence
-	case len(t.Words) > 1:
+	case len(t.Words) > 1, len(named.FindAllString(line, 2)) > 1: // a list of people
 		t.Form = max(t.Form, Phrase)
 	}
 	if len(t.Words) == 0 {
@@ -139,18 +140,20 @@ func splitWords(text string) (words []string) {
 	return words
 }
 
+// likeNumber matches dates that count only beside an address. Alone they are rather a price or the number of an order.
+var likeNumber = regexp.MustCompile(`^(?:\d\d\.\d\d|\d{8})$`)
+
 // cutDates sets Times, and returns the line without its dates.
 func (t *Text) cutDates(line string, now time.Time) string {
 	dates := findDates(line, now)
-	if !strings.Contains(line, "@") { // "19.10" alone is rather a price or a version
-		dates = slices.DeleteFunc(dates, func(d date) bool {
-			return d.end-d.start == len("19.10") && line[d.start+2] == '.' && isDigit(line[d.end-1])
-		})
+	if !strings.Contains(line, "@") {
+		dates = slices.DeleteFunc(dates, func(d date) bool { return likeNumber.MatchString(line[d.start:d.end]) })
 	}
 	var rest strings.Builder
 	last := 0
 	for _, d := range dates {
 		before := strings.TrimRight(line[last:d.start], " ")
+		before = strings.TrimSuffix(before, " den") // "Samstag, den 26."
 		if word := before[strings.LastIndexByte(before, ' ')+1:]; isWeekday(word) && !strings.Contains(word, "@") {
 			before = strings.TrimSuffix(before, word)
 		}
@@ -192,14 +195,17 @@ var (
 	daemon = regexp.MustCompile(`(?i)^(?:mailer-daemon|mail-daemon|postmaster|microsoftexchange[0-9a-f]*)@`)
 	// fieldOfIDs matches header fields whose values look like addresses.
 	fieldOfIDs = regexp.MustCompile(`(?im)^[> ]*(?:[a-z-]*Message-ID|In-Reply-To|References|Content-ID):.*(?:\n[> ]* <[^\s>]+>(?: <[^\s>]+>)*$)*`)
-	// splitAddress matches an address that a line break has split at its "@".
-	splitAddress = regexp.MustCompile(`(\S)(?:@\n[> ]*|\n[> ]*@)(\S)`)
+	// splitAddress matches an address that a line break has split at its "@" or before the last label of its domain.
+	splitAddress = regexp.MustCompile(`(@[\w-]+\.|@[\w.-]*-|\w@)\n[> ]*([a-z0-9])|(@[\w-]+)\n[> ]*([a-z0-9-]*\.[a-z])|(\w)\n[> ]*(@\w)`)
+	// wrapped matches the end of a line that may have been cut at a fixed width, and the beginning of the next. An address
+	// in the two together is only a guess, so it comes after all others.
+	wrapped = regexp.MustCompile(`(?m)^.{71,79}\w\n[a-z0-9.]\S*`)
 )
 
 // readBounce reads a text of several lines, or a long one.
 func (t *Text) readBounce(text string, now time.Time) {
 	t.Form = Bounce
-	text = fieldOfIDs.ReplaceAllString(splitAddress.ReplaceAllString(text, "$1@$2"), "")
+	text = fieldOfIDs.ReplaceAllString(splitAddress.ReplaceAllString(text, "$1$2$3$4$5$6"), "")
 	var daemons []string
 	add := func(text string) {
 		for _, a := range addresses.Find(text) {
@@ -222,6 +228,11 @@ func (t *Text) readBounce(text string, now time.Time) {
 		t.Addresses = daemons[:1]
 	}
 	text = text[:min(len(text), maxDated)]
+	for _, lines := range wrapped.FindAllString(text, -1) {
+		if word := lines[strings.LastIndexByte(lines, ' ')+1:]; len(t.Addresses) < MaxAddresses {
+			add(strings.Replace(word, "\n", "", 1))
+		}
+	}
 	if t.Addresses == nil {
 		t.Words = splitWords(t.cutDates(strings.ToValidUTF8(strings.ReplaceAll(text, "\n", " "), ""), now))
 		return

@@ -30,13 +30,13 @@ func inQuotedPrintable(text string) string {
 
 func TestIDs(t *testing.T) {
 	for text, want := range map[string]string{
-		"Die Nummer ist " + id + ".": id, "番号は" + id + "です。": id, "„" + id + "“?": id, "_" + id + "_": id, "Nr." + id + ".Danke": id,
+		"Die Nummer ist " + id + ".": id, "番号は" + id + "です。": id, "„" + id + "“?": id, "_" + id + "_": id, "ID" + id: id, "Nr." + id + ".Danke": id,
 		width.Widen.String("id=" + id): id, "4F4HGT\u200b0NQ0Y68.1": id, "it is 4f4hgtOnqOy68.1!": id, "smtpd: 4F4HGT0NQ0Y68x1: reject": id,
 		"x\n(id=3D4F4HGT0N=\nQ0Y68.1=\n2)": id + "2", "550-5.7.1 Refused (id=4F4HGT0\n550 5.7.1 NQ0Y68.1)": id, "> (id=4F4HG\n>   T0NQ0Y68.1)": id,
 		"https://safe.test/?url=https%3A%2F%2Ff.test%2Fe%2F" + id + "&data=1": id, "The session was 4F4HGT0NQ0Y68.": "4F4HGT0NQ0Y68",
 		"Content-Transfer-Encoding: base64\n\n" + base64.StdEncoding.EncodeToString([]byte(strings.Repeat("\xc4\xe3", 15)+" (id="+id+") more")) + "\n": id,
 		// Words and names that only look like one.
-		"CONFIRMATIONS.1": "", "AM0PR04MB1234.prod.test": "", "a\nServer: AM0PR04MB1234": "", id + "@mail.test": "", "X" + id: "",
+		"CONFIRMATIONS.1": "", "AM0PR04MB1234.prod.test": "", "a\nServer: AM0PR04MB1234": "", id + "@mail.test": "", "X" + id: "", "ID4F4HGT0NQ0Y68": "",
 	} {
 		if got := strings.Join(Read(text, now).IDs, " "); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
@@ -51,6 +51,7 @@ func TestDates(t *testing.T) {
 			"25 Dec", "25-Dec-26", "25DEC2026", "December 25th, 2026", "Friday, 25th of December", "am 25. Dezember 2026", "Fr., 25. Dez. 26", "ven. 25 déc. 2026",
 			"le 25 decembre", "25 de diciembre de 2026", "25 dicembre", "vrijdag 25 december 2026", "sexta-feira, 25 de dezembro de 2026", "25 grudnia 2026 r.",
 			"2026年12月25日(金)", "１２月２５日", "令和8年12月25日", "R8.12.25", "２０２６／１２／２５", "gestern", "hier", "wczoraj", "昨日", "Date: 2026-12-25.",
+			"20261225", "十二月二十五日", "二〇二六年十二月二十五日", "am Freitag, den 25.12.2026",
 		},
 		"2026-12-25, 2025-12-26": {"25.12.26"},
 		"2026-12-05, 2026-05-12": {"05/12/2026", "5.12.2026"},
@@ -74,7 +75,7 @@ func TestDates(t *testing.T) {
 			}
 		}
 	}
-	for _, text := range []string{"10.1.12.25", "1.2.3", "550 5.7.26", "Marketing 12", "2026-02-30", "19.10", "1.2.26@x.test", "may5@x.test", "Hier ist die Mail", "12 juices"} {
+	for _, text := range []string{"10.1.12.25", "1.2.3", "550 5.7.26", "Marketing 12", "2026-02-30", "19.10", "20261225", "1.2.26@x.test", "may5@x.test", "Hier ist die Mail", "12 juices"} {
 		if got := Read(text, now); got.Times != nil {
 			t.Errorf("%q has the date %s", text, got.Times)
 		}
@@ -84,7 +85,7 @@ func TestDates(t *testing.T) {
 func TestForms(t *testing.T) {
 	for text, want := range map[string]Form{
 		eva + " invoice": Terms, "Ann Miller <" + eva + ">": Terms, `"Lang, Eva" <` + eva + ">": Terms, "An: " + eva: Terms, "@school.test": Terms,
-		"Eva Lang " + eva: Phrase, "Deine Nachricht an " + eva + " wurde nicht angenommen.": Sentence, eva + "へのメールが届きません": Sentence, "x\n" + eva: Bounce,
+		eva + " abgelehnt": Sentence, "Eva Lang " + eva: Phrase, "Deine Nachricht an " + eva + " wurde nicht angenommen.": Sentence, eva + "へのメールが届きません": Sentence, "x\n" + eva: Bounce,
 	} {
 		if got := Read(text, now); got.Form != want || len(got.Addresses) != 1 || !strings.HasSuffix(eva, got.Addresses[0]) {
 			t.Errorf("%q: %+v, want form %d", text, got, want)
@@ -96,6 +97,22 @@ func TestForms(t *testing.T) {
 	}
 	if got := Read(strings.Join(many, "\n"), now); !got.Cut || len(got.Addresses) != MaxAddresses {
 		t.Errorf("many addresses: %+v", got)
+	}
+}
+
+func TestAddressesInBounces(t *testing.T) {
+	long := strings.Repeat("text ", 14)
+	for _, text := range []string{
+		"to eva@school.\ntest failed", "to eva@sch\n> ool.test failed", "to eva\n @school.test", "to eva@\nschool.test", "to " + eva + ".\ndetails follow",
+		long + "eva@school.te\nst failed", long + "ev\na@school.test failed", "x\n&lt;" + eva + "&gt;", "From: ann@x\n <" + eva + ">",
+	} {
+		if got := Read(text, now); !slices.Contains(got.Addresses, eva) {
+			t.Errorf("%q: %+v", text, got)
+		}
+	}
+	got := Read("From: MAILER-DAEMON@x.test\nTo: ann@x.test\nMessage-Id:\n <1@x.test>\nFinal-Recipient: rfc822;\n "+eva, now)
+	if !slices.Equal(got.Addresses, []string{eva, "ann@x.test"}) || got.Failed != 1 {
+		t.Errorf("%+v", got)
 	}
 }
 
@@ -119,7 +136,7 @@ func TestPartsAreFoundInAnyText(t *testing.T) {
 			text = inQuotedPrintable(text)
 		}
 		got := Read(text, now)
-		if !slices.Equal(got.IDs, []string{id}) || !slices.Equal(got.Addresses, []string{eva}) || !slices.ContainsFunc(got.Times, func(t Time) bool { return t.At.Equal(at) }) {
+		if !slices.Equal(got.IDs, []string{id}) || slices.Index(got.Addresses, eva) != 0 || !slices.ContainsFunc(got.Times, func(t Time) bool { return t.At.Equal(at) }) {
 			t.Errorf("%q: %+v", text, got)
 		}
 		again := Read(got.String(), now)
