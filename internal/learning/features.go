@@ -99,7 +99,21 @@ func (k *key) hash(kind byte, name string) uint64 {
 	return binary.BigEndian.Uint64(sum[:]) // cut off, so it cannot be extended; HMAC takes five times as long
 }
 
-func (k *key) hashText(text []byte) uint64 { return xxh3.HashSeed(text, k.mixers[2]) }
+// shortInput is the most that XXH3 hashes without vector instructions: 240 octets.
+const shortInput = 240
+
+// hashText returns the hash of an excerpt. It chains short pieces, because xxh3 takes AVX-512 for a long
+// input, after which some Xeons run all code on that core a quarter slower.
+func (k *key) hashText(text []byte) uint64 {
+	sum := k.mixers[2]
+	for ; len(text) > shortInput; text = text[shortInput:] {
+		sum = xxh3.HashSeed(text[:shortInput], sum)
+	}
+	return xxh3.HashSeed(text, sum)
+}
+
+// hashTextAtOnce returns the hash that stored examples of earlier versions have.
+func (k *key) hashTextAtOnce(text []byte) uint64 { return xxh3.HashSeed(text, k.mixers[2]) }
 
 // index returns the index of a feature's weight.
 func (k *key) index(feature uint64) uint16 { return mix(feature, k.mixers[0], k.mixers[1]) }

@@ -119,7 +119,13 @@ func (l *Learner) enterOpinion(ctx context.Context, o Opinion) {
 	if o.Sample != nil {
 		q.text = o.Sample.text
 	}
-	x := l.makeExample(q, l.find(ctx, q), o)
+	found := l.find(ctx, q)
+	if found == nil && o.Sample != nil && o.Sample.atOnce != q.text {
+		earlier := q
+		earlier.text = o.Sample.atOnce
+		found = l.findHere(earlier) // every pod has all labelled examples
+	}
+	x := l.makeExample(q, found, o)
 	if x == nil {
 		return
 	}

@@ -3,6 +3,7 @@ package learning
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -44,6 +45,20 @@ func TestReportOfFile(t *testing.T) {
 	a.want(1, 1)
 	a.enterOpinion(t.Context(), Opinion{Undo: true, Sample: a.sample(unseen.content())})
 	b.want(1, 0)
+}
+
+func TestUndoOfFileThatEarlierVersionLearned(t *testing.T) {
+	p := newNetwork().add(t)
+	content := mail{domain: "x.test", text: strings.Repeat(spamText(1), 10)}.content()
+	earlier := p.sample(content)
+	if earlier.text == earlier.atOnce {
+		t.Fatal("the text is too short for two hashes")
+	}
+	earlier.text = earlier.atOnce
+	p.enterOpinion(t.Context(), Opinion{Sample: earlier})
+	p.want(0, 1)
+	p.enterOpinion(t.Context(), Opinion{Undo: true, Sample: p.sample(content)})
+	p.want(0, 0)
 }
 
 func TestReportOfKnownSender(t *testing.T) {

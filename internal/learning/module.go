@@ -203,6 +203,7 @@ func reachesTag(o *filter.Outcome, stopped bool) bool {
 type Sample struct {
 	features
 	text    uint64
+	atOnce  uint64 // see hashTextAtOnce
 	sender  uint64
 	claimed uint64 // the sender that it would have if From were proven
 }
@@ -229,7 +230,7 @@ func (m *Sampler) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel
 	s := openScanner(k, ch)
 	s.take = func(s *scanner) {
 		from.Name, from.Other = m.Proven, m.Other
-		m.Sample = &Sample{features: s.complete(&from, m.Traced), text: s.text, sender: k.hashSender(&from, m.Sites)}
+		m.Sample = &Sample{features: s.complete(&from, m.Traced), text: s.text, atOnce: s.atOnce, sender: k.hashSender(&from, m.Sites)}
 		if !m.Traced {
 			m.Sample.claimed = k.hash(ofSender, sender.NameOf(from.Author, m.Sites))
 		}

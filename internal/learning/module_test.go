@@ -164,7 +164,7 @@ func TestFeatures(t *testing.T) {
 func TestFeaturesStayTheSame(t *testing.T) {
 	s := newNetwork().add(t).sample(mail{domain: "x.test", text: `<b style="top:0" id=1>Hi</b>`}.content())
 	x := example{head{Text: s.text, Sender: s.sender}, s.features}
-	if got := fmt.Sprintf("%v %x", s.sizes, newKey([32]byte{}).hashText(x.appendWhole(nil))); got != "[50 14 4] d741c9e809c0adce" {
+	if got := fmt.Sprintf("%v %x", s.sizes, newKey([32]byte{}).hashTextAtOnce(x.appendWhole(nil))); got != "[50 14 4] d741c9e809c0adce" {
 		t.Error(got)
 	}
 }

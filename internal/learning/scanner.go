@@ -48,6 +48,7 @@ type scanner struct {
 	excerpt filter.FieldScanner
 	pages   markup.Pages
 	text    uint64 // hash of the excerpt
+	atOnce  uint64 // its other hash, of a reported message only
 
 	size, links, hosts int
 	finished           bool
@@ -72,7 +73,9 @@ func openScanner(k *key, ch *filter.Channel) *scanner {
 }
 
 func (s *scanner) takeExcerpt(text []byte) {
-	s.text = s.key.hashText(text)
+	if s.text = s.key.hashText(text); s.take != nil {
+		s.atOnce = s.key.hashTextAtOnce(text)
+	}
 	s.addText(text)
 }
 
@@ -225,6 +228,6 @@ func (s *scanner) Close() {
 	s.reset()
 	s.pages.Reset()
 	s.channel, s.excerpt, s.judging = nil, nil, judging{}
-	s.text, s.size, s.links, s.hosts, s.finished = 0, 0, 0, 0, false
+	s.text, s.atOnce, s.size, s.links, s.hosts, s.finished = 0, 0, 0, 0, 0, false
 	scanners.Put(s)
 }
