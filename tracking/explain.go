@@ -108,6 +108,7 @@ var explanations = []Explanation{
 	{rule: "protected.name", Why: "it shows the name of somebody you know, but does not come from that person", Told: "It shows a name that the recipient knows from another address.", Helps: []Help{ownServer}, AboutSender: true},
 	{rule: "protected.domain", Why: "its sender’s domain looks like yours, but is another", Told: "Your domain looks like the recipient’s own.", Helps: []Help{ownServer}, AboutSender: true},
 	{rule: "auth.own_domain", Why: "it claims to come from your own organisation, and does not", Told: "It claims to come from the recipient’s own organisation.", Helps: []Help{ownServer}, AboutSender: true},
+	{rule: "auth.own_by_other", Why: "it claims to come from your own organisation, but somebody else sent it", Told: "It claims to come from the recipient’s own organisation.", Helps: []Help{ownServer}, AboutSender: true},
 	{rule: "auth.forged", Why: "somebody else may have sent it under this name",
 		Told: "Your domain asks others to refuse mail that does not come from its own servers, and this message did not.", Helps: []Help{ownServer}, AboutSender: true},
 	{rule: "auth.unproven", Why: "somebody else may have sent it under this name",

@@ -46,7 +46,11 @@ func (s *scanner) addSPF(e *evidence) {
 // judge publishes the results of all look-ups. e has those of the signatures.
 func (s *scanner) judge(ctx context.Context, e evidence) {
 	s.addSPF(&e)
-	s.publishVerdict(s.assessAuthors(ctx, &e))
+	v := s.assessAuthors(ctx, &e)
+	s.publishVerdict(v)
+	if s.isByStranger(&v, &e) {
+		s.judgeOwnDomain(ruleOwnByOther)
+	}
 	// SPF might have passed if it was not checked or DNS did not answer.
 	if s.spf.Method == "" || s.rewritten || len(e.silent) > 0 || e.isAuthenticated() {
 		return
@@ -55,7 +59,7 @@ func (s *scanner) judge(ctx context.Context, e evidence) {
 	if s.vouched {
 		return
 	}
-	s.judgeOwnDomain()
+	s.judgeOwnDomain(ruleOwnDomain)
 	if !s.relayed && s.peer.IsValid() {
 		s.judgeOrigin(ctx)
 	}
@@ -93,8 +97,16 @@ func (s *scanner) signatures() (e evidence) {
 	return e
 }
 
+// isByStranger reports whether only another domain than the author's authenticates the message, which
+// shows no list or forwarder, and no DMARC policy has judged that.
+func (s *scanner) isByStranger(v *verdict, e *evidence) bool {
+	return (v.Result == "none" || v.Result == fail) && v.severity < vouched && !v.Authenticates &&
+		e.isAuthenticated() && len(e.silent) == 0 && s.spf.Method != "" && !s.exempt && !s.rewritten && !s.signs.show(e.proofs) &&
+		!slices.ContainsFunc(e.proofs, func(p proof) bool { return areRelated(p.domain, v.Domain) })
+}
+
 // judgeOwnDomain publishes a finding for each recipient's domain that From belongs to.
-func (s *scanner) judgeOwnDomain() {
+func (s *scanner) judgeOwnDomain(rule string) {
 	var domains []string // of recipients
 	for _, r := range s.envelope.Recipients {
 		if d := r.To.Domain(); !slices.Contains(domains, d) {
@@ -106,7 +118,7 @@ func (s *scanner) judgeOwnDomain() {
 		if own == "" || !slices.ContainsFunc(s.authors.domains, func(author string) bool { return dkim.Within(author, own) }) {
 			continue
 		}
-		f := Rules.Finding(ruleOwnDomain, "")
+		f := Rules.Finding(rule, "")
 		if len(domains) > 1 {
 			f.Domain = d
 		}

@@ -202,6 +202,28 @@ func TestOwnDomain(t *testing.T) {
 	}
 }
 
+// Without a DMARC policy, a forger's own domain must not clear mail in the recipient's name.
+func TestOwnDomainByOther(t *testing.T) {
+	for _, c := range []struct {
+		name, sender, author, to, fields string
+		want                             bool
+	}{
+		{"no policy", "list.test", "plain.test", "plain.test", "", true},
+		{"p=none", "list.test", "none.test", "none.test", "", true},
+		{"a policy that judges it", "list.test", "reject.test", "reject.test", "", false},
+		{"its own server", "plain.test", "plain.test", "plain.test", "", false},
+		{"to somebody else", "list.test", "plain.test", "other.test", "", false},
+		{"by a list", "list.test", "plain.test", "plain.test", "List-Id: <all.list.test>\r\nList-Post: <mailto:all@list.test>\r\n", false},
+	} {
+		m := message(c.fields+"From: ann@"+c.author+"\r\n\r\nHello\r\n", wire.PathOf("bob", c.to))
+		m.Session.Peer, m.Envelope.From = netip.MustParseAddrPort("192.0.2.1:25"), wire.PathOf("ann", c.sender)
+		rules := filtertest.Rules(filtertest.Run(t, Module{Resolver: world()}, m).Findings)
+		if slices.Contains(rules, ruleOwnByOther) != c.want {
+			t.Errorf("%s: %v", c.name, rules)
+		}
+	}
+}
+
 // A message without exactly one author cannot pass DMARC. It gets a finding all the same.
 func TestAuthor(t *testing.T) {
 	for fields, want := range map[string]string{

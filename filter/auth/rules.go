@@ -15,6 +15,7 @@ const (
 	ruleNoDomain    = "auth.no_domain"
 	ruleNoOrigin    = "auth.no_origin"
 	ruleOwnDomain   = "auth.own_domain"
+	ruleOwnByOther  = "auth.own_by_other"
 	ruleSPFFail     = "auth.spf_fail"
 	ruleSPFSoftFail = "auth.spf_softfail"
 	ruleSPFOpen     = "auth.spf_open"
@@ -45,6 +46,8 @@ var Rules = filter.Rules{
 		Enhanced: "5.7.27", Reply: "The sender's domain takes no mail, and your server has no host name"},
 	{Name: ruleOwnDomain, Score: 2, Class: policy.Sender, Text: "From is in the recipient's own domain, and no domain authenticates the message.",
 		Enhanced: "5.7.26", Reply: "Mail from your recipient's own domain needs SPF or DKIM"},
+	{Name: ruleOwnByOther, Score: 2, Class: policy.Sender, Text: "From is in the recipient's own domain, which has no DMARC policy or p=none. Only another domain authenticates the message, and nothing shows a list or a forwarder.",
+		Enhanced: "5.7.26", Reply: "Mail from the recipient's own domain must be authenticated by that domain"},
 	{Name: ruleSPFFail, Score: 1, Class: policy.Sender, Text: "The sender's domain says that the client may not send for it (SPF fail). Forwarded mail has this too.",
 		Enhanced: "5.7.23", Reply: "SPF: the sender's domain does not let this client send for it"},
 	{Name: ruleSPFSoftFail, Score: 0.3, Class: policy.Sender, Text: "The sender's domain says that the client should not send for it (SPF softfail).",
