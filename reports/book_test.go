@@ -106,6 +106,20 @@ func TestOperator(t *testing.T) {
 	}
 }
 
+// The answer to a report must not promise a refusal that no copy will get.
+func TestReportOfFewWords(t *testing.T) {
+	d := newDesk(t, cluster.New(cluster.Config{}), noon())
+	words := strings.Fields("buy cheap pills")
+	if id, state, result := d.Take(Report{Sketch: d.sketch(words)}); id != 0 || state != fingerprint.None || result != Empty {
+		t.Errorf("words alone: %v, %s, %s", id, state, result)
+	}
+	linked := d.sketch(words)
+	linked.Links = []uint64{7}
+	if _, state, result := d.Take(Report{Sketch: linked}); state != fingerprint.Score || result != Counted {
+		t.Errorf("with a link: %s, %s", state, result)
+	}
+}
+
 // TestUndoAll: what belongs to several campaigns is delivered once an operator wants it.
 func TestUndoAll(t *testing.T) {
 	d := newDesk(t, cluster.New(cluster.Config{}), noon())

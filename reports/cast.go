@@ -108,6 +108,9 @@ func (b *book) makePlan(by ballot, undo bool) (p plan) {
 		found = []fingerprint.ID{by.Sketch.ID()}
 		known = len(b.votes[found[0]]) > 0
 	}
+	if !known && !by.Ham && !undo && !canConvict(by.Sketch) && len(by.Sketch.Links) == 0 {
+		return plan{result: Empty}
+	}
 	if wanted := by.Source == byOperator && by.Ham != undo; !wanted {
 		found = found[:1]
 	}
@@ -131,6 +134,10 @@ func (b *book) makePlan(by ballot, undo bool) (p plan) {
 	}
 	return p
 }
+
+// canConvict reports whether a sketch has enough to recognise a copy: a few words are too few, and a
+// link only gives points.
+func canConvict(s *fingerprint.Sketch) bool { return s.Exact != [16]byte{} || len(s.Files) > 0 }
 
 // mayVote returns Counted, or the reason why the vote has no effect.
 func (b *book) mayVote(v *vote, known, undo bool) Result {

@@ -128,7 +128,7 @@ type Report struct {
 func (d *Desk) Take(r Report) (id fingerprint.ID, state fingerprint.State, result Result) {
 	id, state, result = d.cast(r.ballot(), r.Undo)
 	d.noteResult(r, result)
-	return id, state, result
+	return id, limitState(state, r.Sketch), result
 }
 
 // Submit is Take, but waits until the Archive has the report. An error is the Archive's. Then the
@@ -137,7 +137,15 @@ func (d *Desk) Submit(ctx context.Context, r Report) (id fingerprint.ID, state f
 	id, state, result, err = d.castSaved(ctx, r.ballot(), r.Undo)
 	d.noteResult(r, result)
 	d.teachReport(ctx, r, result)
-	return id, state, result, err
+	return id, limitState(state, r.Sketch), result, err
+}
+
+// limitState returns what a campaign's state means for a copy of the reported message.
+func limitState(state fingerprint.State, s *fingerprint.Sketch) fingerprint.State {
+	if state == fingerprint.Refuse && !canConvict(s) {
+		return fingerprint.Score
+	}
+	return state
 }
 
 // nobody is the sender of a message that is known not to be authenticated. No domain has this name.
