@@ -1,6 +1,7 @@
 package learning
 
 import (
+	"cmp"
 	"context"
 	"slices"
 )
@@ -15,29 +16,73 @@ const (
 
 // fitSet returns the model of a set, or nil if ctx ends first. It reorders all.
 //
-// A tenant's share of the examples is more than the model's test allows to be wrong. So a model that
-// fails is fitted once more, without its dissenters. They may be right about their own mail, which is
-// why the second model does not score it: nobody gets points from a model that ignores his objections.
+// A tenant's share of the examples is enough to blur the model for all. So it is fitted once more,
+// without its dissenters, and the second model is taken if it judges the others' examples much better.
+// Dissenters may be right about their own mail, which is why the second model does not score it:
+// nobody gets points from a model that ignores his objections.
 func fitSet(ctx context.Context, all []*example) *model {
 	good, spam := chooseLessons(all)
 	first := fit(ctx, good, spam)
-	if first == nil || first.counts() || len(first.dissenters) == 0 || !hasSeveralTenants(all) {
+	if first == nil {
+		return nil
+	}
+	firstTests := first.tests
+	if first.tests = nil; len(first.dissenters) == 0 || !hasSeveralTenants(all) {
 		return first
 	}
-	first.weights = nil // workMemory has no room for them
+	if !first.counts() {
+		first.weights = nil
+	}
 	// Reports also decide whom a tenant knows, and so which of his other mail is taken for good.
-	good, spam = chooseLessons(slices.DeleteFunc(slices.Clone(all), func(x *example) bool {
+	isDissenting := func(x *example) bool {
 		return (x.Source == byUser || x.Source == byStanding) && slices.Contains(first.dissenters, x.Tenant)
-	}))
+	}
+	good, spam = chooseLessons(slices.DeleteFunc(slices.Clone(all), isDissenting))
 	second := fit(ctx, good, spam)
 	switch {
 	case second == nil:
 		return nil
-	case !second.counts():
+	case !second.counts(), first.counts() && !isMuchBetter(second.tests, firstTests):
 		return first
 	}
-	second.leftOut = first.dissenters
+	second.leftOut, second.tests = first.dissenters, nil
 	return second
+}
+
+// A test is an example with its sum by a model that has not seen its sender.
+type test struct {
+	*example
+	sum float64
+}
+
+// isMuchBetter reports whether a ranks the examples that both have with less than two thirds of b's
+// mistakes. Reports of missed spam are hard examples, so honest tenants are often dissenters; but they
+// do not make the model worse for the others.
+func isMuchBetter(a, b []test) bool {
+	return 3*countMisranked(keepCommon(a, b)) < 2*countMisranked(keepCommon(b, a))
+}
+
+// keepCommon returns the tests of a whose examples b has too.
+func keepCommon(a, b []test) []test {
+	inB := make(map[*example]bool, len(b))
+	for _, t := range b {
+		inB[t.example] = true
+	}
+	return slices.DeleteFunc(slices.Clone(a), func(t test) bool { return !inB[t.example] })
+}
+
+// countMisranked returns the number of pairs in which good mail has a higher sum than spam. It sorts tests.
+func countMisranked(tests []test) (pairs int) {
+	slices.SortFunc(tests, func(a, b test) int { return cmp.Or(cmp.Compare(a.sum, b.sum), cmp.Compare(a.ID, b.ID)) })
+	spam := 0
+	for _, t := range tests {
+		if t.Spam {
+			spam++
+		} else {
+			pairs += spam
+		}
+	}
+	return pairs
 }
 
 // A tally counts examples, and those whose label is contradicted by a model that has not seen their sender.

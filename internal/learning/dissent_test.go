@@ -57,3 +57,64 @@ func TestDissenterAloneHasNoScore(t *testing.T) {
 		}
 	}
 }
+
+// Too few wrong reports to fail the model still teach it their sender by heart.
+func TestOneTenantsReportsSpareSenderElsewhere(t *testing.T) {
+	p := newNetwork().add(t)
+	teach(p)
+	for i := range 40 {
+		p.enterOpinion(t.Context(), Opinion{ID: fmt.Sprint("spam", i)}) // an operator agrees
+	}
+	notice := func(i int) string {
+		return writeText(i, "outage circuit maintenance window fibre ticket restored carrier", "<pre>%s</pre>")
+	}
+	report := func(id, user, tenant string, i int) {
+		p.send(mail{id: id, domain: "carrier.test", text: notice(i), to: user, forged: true})
+		p.enterOpinion(t.Context(), Opinion{ID: id, User: user, Tenant: tenant})
+		p.doRound(t.Context())
+	}
+	check := func(to string, want float64) {
+		t.Helper()
+		if got := p.send(mail{id: to, domain: "carrier.test", text: notice(99), to: to, forged: true}); got != want {
+			t.Errorf("%s: %v points, want %v", to, got, want)
+		}
+	}
+	for i := range 6 {
+		report(fmt.Sprint("notice", i), "eve@z.test", "z.test", i)
+	}
+	check("eve@z.test", strangerPoints)
+	check("ann@y.test", 0)
+	report("second", "joe@w.test", "w.test", 7)
+	check("ann@y.test", strangerPoints)
+}
+
+func TestSoleTeacherTeachesOnlyHimself(t *testing.T) {
+	p := newNetwork().add(t)
+	teach(p)
+	send := func(to string) float64 {
+		return p.send(mail{domain: "shop99.test", text: spamText(200), to: to, forged: true})
+	}
+	if own, other := send("ann@y.test"), send("eve@z.test"); own != strangerPoints || other != 0 {
+		t.Errorf("%v points for the tenant who reports, %v for another", own, other)
+	}
+	for i := range leastExamples {
+		p.send(mail{domain: fmt.Sprintf("junk%d.test", i), text: spamText(300 + i), points: 7})
+	}
+	if p.doRound(t.Context()); send("eve@z.test") != strangerPoints {
+		t.Errorf("no score, though other modules have stopped such mail too: %+v", p.Status())
+	}
+}
+
+func TestComparisonOfModels(t *testing.T) {
+	pair := func(good, spam float64) []test {
+		return []test{{&example{head: head{ID: 1}}, good}, {&example{head: head{ID: 2, label: reported}}, spam}}
+	}
+	right := pair(-1, 1)
+	wrong := []test{{right[0].example, 1}, {right[1].example, -1}}
+	if !isMuchBetter(right, wrong) || isMuchBetter(wrong, right) || isMuchBetter(right, right) {
+		t.Error("the order of the common examples does not decide")
+	}
+	if isMuchBetter(right, slices.Concat(right, pair(5, 4))) {
+		t.Error("examples that only one model has count against it")
+	}
+}

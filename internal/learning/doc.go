@@ -18,6 +18,7 @@
 //	lessons.go   which of them teach what
 //	fit.go       the model, and whether it counts
 //	dissent.go   tenants whose reports would turn it off for all
+//	accused.go   what only one tenant has reported
 //	learner.go   the rounds in the background
 //	share.go     calls between pods; keep.go: copies in stores
 package learning

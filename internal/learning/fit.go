@@ -40,6 +40,10 @@ type model struct {
 
 	dissenters []uint64 // tenants whose reports it contradicts far more than other examples
 	leftOut    []uint64 // tenants who have not taught it, and whose mail it must not score
+
+	sole     uint64            // see findSoleTeacher; 0: none
+	accusers map[uint64]uint64 // see listAccusers
+	tests    []test            // of all examples; fitSet drops them
 }
 
 // counts reports whether the model has shown that it tells spam from good mail.
@@ -71,9 +75,9 @@ func fit(ctx context.Context, good, spam []*example) *model {
 	}
 	all := slices.Concat(good, spam)
 	slices.SortFunc(all, func(a, b *example) int { return cmp.Compare(a.ID, b.ID) })
-	m.weights = new(weights)
+	m.weights, m.sole = new(weights), findSoleTeacher(spam)
 	var sums [2][]float64 // of good mail and of spam
-	w, heard := new(weights), hearing{reports: map[uint64]tally{}}
+	w, heard, accused := new(weights), hearing{reports: map[uint64]tally{}}, accusations{}
 	for fold := range uint64(folds) {
 		clear(w[:])
 		w.train(ctx, slices.DeleteFunc(slices.Clone(all), func(x *example) bool { return x.Sender%folds == fold }))
@@ -85,6 +89,8 @@ func fit(ctx context.Context, good, spam []*example) *model {
 				sum := w.sum(&x.features)
 				sums[btoi(x.Spam)] = append(sums[btoi(x.Spam)], sum)
 				heard.add(x, sum)
+				accused.add(x, sum)
+				m.tests = append(m.tests, test{x, sum})
 			}
 		}
 		for h := range w {
@@ -94,7 +100,7 @@ func fit(ctx context.Context, good, spam []*example) *model {
 		}
 	}
 	m.setEdge(sums[0], sums[1])
-	m.dissenters = heard.listDissenters()
+	m.dissenters, m.accusers = heard.listDissenters(), accused.listAccusers(m.edge)
 	return m
 }
 

@@ -32,9 +32,9 @@ type Settings struct {
 // LeastMemory is the least Settings.Memory: 4 MiB, for some 150 examples of each label.
 const LeastMemory = 4 << 20
 
-// workMemory is the part of Settings.Memory for the model, the next one and a fold, 512 KiB each, and for
-// lists during a round: 2 MiB.
-const workMemory = 2 << 20
+// workMemory is the part of Settings.Memory for the model, two candidates for the next one and a fold,
+// 512 KiB each, and for lists during a round: 2.25 MiB.
+const workMemory = 9 << 18
 
 // A Learner has the examples and the model of one pod. It survives a reload of the configuration.
 type Learner struct {

@@ -23,6 +23,7 @@ const (
 // Points of the findings.
 const (
 	strangerPoints = 5
+	doubtedPoints  = 4 // for a sender who would be known, if the model did not doubt his mail
 	knownPoints    = 2
 	goodPoints     = -2
 )
@@ -49,6 +50,8 @@ func (m Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure:
 // judging is the part of a scanner that scores its message.
 type judging struct {
 	model   *model          // nil: none counts
+	tenant  uint64          // set with model
+	sites   *sites.List     // likewise
 	placing *sender.Placing // nil: not known yet
 	reading *reading        // nil: the features are not complete yet
 	take    func(*scanner)  // if set, it gets the finished scanner, and nothing is scored
@@ -69,9 +72,10 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 		return nil
 	}
 	s := openScanner(m.Learner.key, ch)
-	if current := m.Learner.model.Load(); current.counts() &&
-		(len(current.leftOut) == 0 || !slices.Contains(current.leftOut, m.Learner.key.hashTenant(e))) {
-		s.model = current
+	if current := m.Learner.model.Load(); current.counts() {
+		if tenant := m.Learner.key.hashTenant(e); current.scores(tenant) {
+			s.model, s.tenant, s.sites = current, tenant, m.Sites
+		}
 	}
 	sender.Vetting.Subscribe(ch, func(v *sender.Vet) { v.Doubted = s.model != nil && s.finished && s.read(&v.Sender).sum >= 0 })
 	sender.Placed.Subscribe(ch, func(p sender.Placing) { s.placing = &p; s.judge() })
@@ -106,10 +110,12 @@ func (s *scanner) judge() {
 		return
 	case r.sum <= s.model.median:
 		f.Rule, f.Score = ruleGood, goodPoints
-	case r.sum < s.model.edge:
+	case r.sum < s.model.edge, s.model.spares(s.key.hashSender(&s.placing.Sender, s.sites), s.tenant):
 		return
 	case s.placing.Standing == sender.Familiar:
 		f.Score = knownPoints
+	case s.placing.Doubted:
+		f.Score = doubtedPoints
 	}
 	f.Detail = fmt.Sprintf("sum %.1f; good mail has %.1f, spam begins at %.1f", r.sum, s.model.median, s.model.edge)
 	s.channel.Publish(f)

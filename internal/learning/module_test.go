@@ -55,8 +55,8 @@ func TestFindings(t *testing.T) {
 func TestSpammerStaysStranger(t *testing.T) {
 	p := newNetwork().add(t)
 	teach(p)
-	for i := range 3 {
-		if points := p.send(mail{domain: "steady.test", text: spamText(100 + i)}); points != 5 {
+	for i, want := range []float64{5, 4, 4} {
+		if points := p.send(mail{domain: "steady.test", text: spamText(100 + i)}); points != want {
 			t.Errorf("message %d: %v points", i, points)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 type Placing struct {
 	Sender
 	Standing Standing // with the recipients' tenant
+	Doubted  bool     // he is a Stranger only because of Vetting
 }
 
 // Placed has an event right after each one of Found. The Module looks the standing up once, so that

@@ -24,7 +24,7 @@ func (m Module) vet(p Placing, e *filter.Envelope, ch *filter.Channel) Placing {
 	}
 	subjects := [][]byte{subjectOf("passed", p.Name), opinionOf("", p.Name), opinionOf(e.Recipients[0].Tenant(), p.Name)}
 	if values, _ := m.Known.Memory.Labels(subjects...); values[0] != seen && values[1] != vouched && values[2] != vouched {
-		p.Standing = Stranger
+		p.Standing, p.Doubted = Stranger, true
 	}
 	return p
 }
