@@ -52,7 +52,7 @@ func TestDissenterAloneHasNoScore(t *testing.T) {
 	}
 	p.doRound(t.Context())
 	for to, want := range map[string]float64{"ann@y.test": strangerPoints, "eve@z.test": 0} {
-		if got := p.send(mail{id: to, domain: "shop99.test", text: spamText(200), to: to}); got != want {
+		if got := p.send(mail{id: to, domain: to[:3] + "-shop.test", text: spamText(200), to: to}); got != want {
 			t.Errorf("%s: %v points, want %v; %+v", to, got, want, p.Status())
 		}
 	}
