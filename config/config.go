@@ -31,6 +31,8 @@ type Config struct {
 	Routes    []Route    `key:"routes" needs:"yes" doc:"Which servers take the mail of which recipient domains."`
 	Relay     Relay      `key:"relay" doc:"Outgoing mail: who may send it, and which way it takes. See howto/outgoing.md."`
 
+	Brand Brand `key:"brand" doc:"Name, logo and colour of pages and mails. See howto/brand.md."`
+
 	Lookahead   Size          `key:"lookahead" default:"256KiB" doc:"How much of a message is held back. A message up to this size reaches its server only after the verdict. 0: only the header is held back."`
 	BareNewline string        `key:"bare_newline" default:"normalise" oneof:"reject|normalise" doc:"A message with a CR or LF outside CRLF: refuse it with 550 5.5.2, or rewrite it as Postfix does (LF to CRLF, CR to a space)."`
 	FinalCRLF   string        `key:"final_crlf" default:"refuse" oneof:"refuse|add" doc:"A BDAT message without a final CRLF for a server without CHUNKING: refuse it with 554 5.6.3, or add the CRLF."`
@@ -90,6 +92,7 @@ type Level struct {
 	Attachments Attachments            `key:"attachments" doc:"Files that are refused. If a level has attachments, those of the levels above do not count."`
 	Rules       map[string]Rule        `key:"rules" doc:"What happens to mail with a finding, by the name of the finding's rule."`
 	UserRules   []UserRule             `key:"user_rules" doc:"Your own rules. Those of all levels apply. If two have the same name, the more specific level counts."`
+	Language    string                 `key:"language" check:"language" doc:"Language of pages and mails for mailbox users: en, de, es, fr, it, nl, pl, pt or ja. A person's own choice comes first. Unset at all levels: the browser's, and English for digests. See howto/languages.md."`
 	Digest      Digest                 `key:"digest" doc:"When people get a mail that lists what is held for them."`
 	Shadow      bool                   `key:"shadow" default:"false" doc:"Compute and count every verdict, but deliver all mail unchanged. It is on if one level turns it on."`
 	Soft        bool                   `key:"soft" default:"false" doc:"Answer 4xx where policy would refuse with 5xx. Replies of the servers do not change. It is on if one level turns it on."`
@@ -186,6 +189,7 @@ type Greylist struct {
 type Tenant struct {
 	Name    string   `key:"name" needs:"yes" doc:"Name in logs and metrics; routes refer to it as tenant."`
 	Domains []string `key:"domains" doc:"Recipient domains, written as in routes. Domains of routes with this tenant belong to it as well."`
+	Brand   Brand    `key:"brand" doc:"The tenant's own name, logo and colour. What it does not set is as at the top level."`
 	SealTo  []string `key:"seal_to" single:"yes" doc:"Public age keys (age1…) that alone open the tenant's copies. The console then cannot search or restore them; their owner exports them. Unset: vault.key opens them."`
 	Level
 	People

@@ -21,6 +21,7 @@
 //	reach.go        settings that apply to no recipient
 //	vault.go        the keys of the vault, and the settings that need one
 //	provision.go    tenants and domains that are not in the file
+//	brand.go        name, logo and colour; the check of language
 //	staff.go        who may do what in the console
 //	certificate.go  TLS certificates, and whether their files have changed
 //	problem.go      errors and warnings; meant.go: what was probably meant

@@ -47,6 +47,7 @@ var notations = byType(
 	written("IP range", parsePrefix),
 	written("URL", parsePage),
 	written("URL", parseFeedURL),
+	written("picture", parseLogo),
 	written("SHA-256", parsePin),
 	written("public key", parseFeedKey),
 )
@@ -98,6 +99,10 @@ var checks = map[string]func(key, text string) string{
 		}
 		return ""
 	},
+	"brand name": checkBrandName,
+	"colour":     checkColour,
+	"language":   checkLanguage,
+
 	"secret": longEnough(32), // as package cluster demands
 	"token":  longEnough(leastKey),
 	"key": func(key, text string) string {

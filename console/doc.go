@@ -7,7 +7,8 @@
 // Most pages have a file of their own for their handler: mail.go with remedy.go, held.go, release.go
 // for links in digests, lists.go, settings.go with fill.go and whatif.go, changes.go, report.go with reportstory.go, and sender.go
 // for refused senders. owners.go finds the owner that a request is about. view.go and viewsettings.go have the
-// methods that templates call, and words.go the longer texts. language.go translates pages.
+// methods that templates call, and words.go the longer texts. language.go translates pages, brand.go gives them
+// a name, a logo and a colour, and linkmail.go writes the mail with a sign-in link.
 //
 // held.go also serves the vault's copies and waiting mail (shelves.go, viewshelves.go). download.go,
 // restore.go and erase.go have the vault's other pages. suspensions.go has the senders whose outgoing mail is stopped.

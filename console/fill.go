@@ -19,6 +19,9 @@ func (c *Console) fillSettings(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := q.readUpload(); err != nil {
+		return nil, err
+	}
 	name := q.form("setting")
 	if !c.mayChange(q.who, owner)[name] {
 		return nil, errForbidden
@@ -54,6 +57,7 @@ func (c *Console) fillSettings(q *call) (any, error) {
 	}
 	if err == nil {
 		page.Saved = done
+		c.forgetLanguage(q, owner)
 	}
 	return page, err
 }
@@ -68,6 +72,8 @@ func (c *Console) filled(q *call, owner, name string) (json.RawMessage, error) {
 		return c.filledThresholds(q, owner)
 	case name == "digest":
 		v = settings.Digests{At: words(text), Zone: q.form("zone"), To: q.form("to")}
+	case name == "brand":
+		v = c.filledBrand(q, owner)
 	case name == "aliases":
 		aliases := map[string]string{}
 		for _, line := range linesOf(text) {

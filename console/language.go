@@ -29,22 +29,28 @@ func funcsFor(l *language.Language) template.FuncMap {
 		}
 		return template.HTML(language.English.Text(template.HTMLEscapeString(l.Text(english)), args...))
 	}
-	anchor := func(href, words string) string {
-		return `<a href="` + template.HTMLEscapeString(href) + `">` + words + "</a>"
-	}
 	return template.FuncMap{
-		"t": l.Text, "n": l.Count, "h": markup,
+		"t": l.Text, "n": l.Count, "h": markup, "anchor": anchor,
 		"bdi": func(text string) template.HTML {
 			return template.HTML("<bdi>" + template.HTMLEscapeString(text) + "</bdi>")
 		},
 		"link": func(path, english string) template.HTML {
 			return template.HTML(linkWords.ReplaceAllStringFunc(string(markup(english)), func(words string) string {
-				return anchor(path, words[1:len(words)-1])
+				return string(anchor(path, template.HTML(words[1:len(words)-1])))
 			}))
 		},
 		"join":    func(names []string) string { return strings.Join(names, ", ") },
 		"capital": func(e tracking.Ending) string { return l.Text(language.Capitalise(string(e))) },
 	}
+}
+
+// anchorHTML leaves it to html/template to escape a link, and to refuse a scheme that runs a script.
+var anchorHTML = template.Must(template.New("").Parse(`<a href="{{index . 0}}">{{index . 1}}</a>`))
+
+func anchor(href string, words any) template.HTML {
+	var out strings.Builder
+	_ = anchorHTML.Execute(&out, []any{href, words}) // it cannot fail: a Builder takes everything
+	return template.HTML(out.String())
 }
 
 var linkWords = regexp.MustCompile(`\[[^]]*]`)
@@ -77,6 +83,15 @@ func (c *Console) chosenLanguage(r *http.Request) *language.Language {
 	return nil
 }
 
+// forgetLanguage drops the browser's choice after somebody has saved his own, which it would hide.
+func (c *Console) forgetLanguage(q *call, owner string) {
+	if q.form("setting") == "language" && owner == q.who.mailbox {
+		c.setCookie(q.w, "language", "", 0)
+		q.Header.Del("Cookie") // for this page
+		q.URL.RawQuery = ""
+	}
+}
+
 // languageFor returns the language for a request about an owner's mail.
 func (c *Console) languageFor(r *http.Request, owner string) *language.Language {
 	return cmp.Or(c.chosenLanguage(r), c.setLanguage(owner), browserLanguage(r), language.English)
@@ -88,7 +103,7 @@ func browserLanguage(r *http.Request) *language.Language {
 
 // setLanguage returns the setting in force for an owner, or nil if no level has one.
 func (c *Console) setLanguage(owner string) *language.Language {
-	return nil
+	return language.Named(c.resolver.InForce(owner).Language)
 }
 
 // readerOf returns the owner whose language, brand and time zone a page has.

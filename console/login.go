@@ -1,17 +1,15 @@
 package console
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"sync"
 	"time"
 
-	"github.com/emersion/go-message/mail"
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
+	"sluice/internal/language"
 	"sluice/policy"
 )
 
@@ -89,11 +87,12 @@ func (c *Console) sendLink(q *call) (any, error) {
 	if wrong, ok := errors.AsType[*failure](err); ok {
 		return loginPage{Address: typed, Wrong: wrong}, err
 	}
+	l := c.languageFor(q.Request, address)
 	select {
 	case c.links.sending <- struct{}{}:
 		c.links.running.Go(func() {
 			defer func() { <-c.links.sending }()
-			c.mailLink(address)
+			c.mailLink(address, l)
 		})
 	default:
 	}
@@ -105,7 +104,7 @@ type relayer interface {
 	RelaysTo(domain string) bool
 }
 
-func (c *Console) mailLink(address string) {
+func (c *Console) mailLink(address string, l *language.Language) {
 	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
 	_, ours := c.tenantOf(address)
@@ -120,41 +119,9 @@ func (c *Console) mailLink(address string) {
 	if ours && !c.Site.Takes(ctx, address) {
 		return
 	}
-	if message, err := c.linkMail(address); err != nil || !c.Deliver(ctx, address, message) {
+	if message, err := c.linkMail(address, l); err != nil || !c.Deliver(ctx, address, message) {
 		c.Log.Warn("sign-in link not delivered") // the log line of its transaction says why
 	}
-}
-
-const linkText = "Open this link to see your held messages, and what happened to your mail:\r\n\r\n" +
-	"%s\r\n\r\n" +
-	"It works for 15 minutes. If you did not ask for it, do nothing.\r\n"
-
-// linkMail returns the message with a sign-in link.
-func (c *Console) linkMail(address string) ([]byte, error) {
-	var h mail.Header
-	h.SetDate(c.Now())
-	h.SetAddressList("From", []*mail.Address{{Name: "Sluice", Address: c.Sender}})
-	to, err := policy.ParseMailbox(address)
-	if err != nil {
-		return nil, err
-	}
-	h.SetAddressList("To", []*mail.Address{{Address: to.Local + "@" + to.Domain}}) // the header adds quotes
-	h.SetSubject("Your sign-in link")
-	h.Set("Auto-Submitted", "auto-generated") // no automatic replies (RFC 3834)
-	h.SetContentType("text/plain", map[string]string{"charset": "utf-8"})
-	if err := h.GenerateMessageIDWithHostname(policy.DomainOf(c.Sender)); err != nil {
-		return nil, err
-	}
-	var out bytes.Buffer
-	w, err := mail.CreateSingleInlineWriter(&out, h)
-	if err != nil {
-		return nil, err
-	}
-	link := c.URL + "/login/" + c.seal(signInPurpose, pass{Mailbox: address}, signInLife)
-	if _, err := fmt.Fprintf(w, linkText, link); err != nil {
-		return nil, err
-	}
-	return out.Bytes(), w.Close()
 }
 
 // signIn opens a link. It only sets a cookie in this browser, so a scanner that follows links

@@ -61,6 +61,8 @@ var guards = map[string]guard{
 	settings.SubjectMark: {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight},
 	settings.Sensitivity: {mailbox: sensitivityRight},
 	settings.Digest:      {mailbox: digestRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkDigest},
+	settings.Language:    {mailbox: digestRight, domain: settingsRight, tenant: settingsRight},
+	settings.Brand:       {tenant: settingsRight},
 	settings.Alias:       {domain: aliasesRight, tenant: aliasesRight, check: (*Console).checkAlias},
 	settings.Servers:     {domain: serversRight, tenant: serversRight, check: (*Console).checkServers},
 	settings.Admin:       {tenant: peopleRight},

@@ -182,6 +182,7 @@ func (c *Console) routes() http.Handler {
 		}
 	}
 	mux.HandleFunc("GET /static/{version}/{file}", serveStatic)
+	mux.HandleFunc("GET "+brandPath+"{kind}/{version}", c.serveBrand)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		c.fail(w, &call{Request: r, w: w, who: c.whoAsks(r), json: strings.HasPrefix(r.URL.Path, apiPath)}, errNotFound)
 	})

@@ -55,6 +55,7 @@ func (c *Console) Changed(owner string) (v Values) {
 		}
 		v.Aliases[r.Name] = r.Value
 	}
+	v.Language, v.Brand = ChangedLook(c.Book, owner)
 	v.Admins, v.Helpdesk = c.names(owner, settings.Admin), c.names(owner, settings.Helpdesk)
 	return v
 }
@@ -74,6 +75,7 @@ func (v Values) under(w Values) Values {
 	v.SubjectMark = cmp.Or(w.SubjectMark, v.SubjectMark)
 	v.Sensitivity = cmp.Or(w.Sensitivity, v.Sensitivity)
 	v.Digest = cmp.Or(w.Digest, v.Digest)
+	v.Language, v.Brand = cmp.Or(w.Language, v.Language), w.Brand.Over(v.Brand)
 	if len(w.Servers) > 0 {
 		v.Servers = w.Servers
 	}
@@ -151,6 +153,8 @@ var settable = []setting{
 	{"subject_mark", settings.SubjectMark, changeText(settings.SubjectMark)},
 	{"sensitivity", settings.Sensitivity, changeText(settings.Sensitivity)},
 	{"digest", settings.Digest, changeDigest},
+	{"language", settings.Language, changeLanguage},
+	{"brand", settings.Brand, changeBrand},
 	{"aliases", settings.Alias, (*Console).changeAliases},
 	{"servers", settings.Servers, changeServers},
 	{"admins", settings.Admin, changePeople(settings.Admin)},

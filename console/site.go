@@ -71,6 +71,8 @@ type Values struct {
 	SubjectMark *string           `json:"subject_mark"`
 	Sensitivity string            `json:"sensitivity"` // relaxed, normal or strict; mailboxes only
 	Digest      *settings.Digests `json:"digest"`
+	Language    string            `json:"language,omitempty"` // "de"
+	Brand       Brand             `json:"brand,omitzero"`     // tenants only
 	Aliases     map[string]string `json:"aliases"`
 	Servers     []string          `json:"servers"` // host:port; the first that answers gets the mail
 	Admins      []string          `json:"admins"`

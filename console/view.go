@@ -29,6 +29,7 @@ type view struct {
 
 	reader     string             // the owner whose language, brand and time zone the page has
 	lang, menu *language.Language // of the content, and of header and footer
+	look       *look              // nil: not yet looked up
 	hasTimes   bool               // a time of day was written
 }
 
@@ -44,9 +45,6 @@ func (v *view) tenant() Tenant {
 	name, _ := v.console.tenantOf(v.reader)
 	return v.console.tenant(name)
 }
-
-// House returns the name of the organisation.
-func (v *view) House() string { return titleOf(v.tenant()) }
 
 // Who returns the name of the person who is signed in, or "".
 func (v *view) Who() string {
@@ -304,6 +302,9 @@ func (v *view) Client(helo string) any {
 
 // ValueOf returns the value of a change for people.
 func (v *view) ValueOf(kind, value string) string {
+	if l := language.Named(value); kind == settings.Language && l != nil {
+		return l.Name
+	}
 	if kind == settings.Sensitivity && v.lang != language.English {
 		return v.lang.Text(language.Capitalise(value))
 	}

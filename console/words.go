@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/internal/language"
+	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/tracking"
@@ -120,7 +121,7 @@ func (c *Console) answerIn(l *language.Language, o *tracking.Outcome, remedied b
 			text += "\n\n" + l.Text(h.Do+". "+h.How)
 		}
 	}
-	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + titleOf(t)
+	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.brandOf(policy.TenantOwner+o.Tenant).Name, titleOf(t))
 }
 
 // serverRefusals explain refusals by a recipient's server, by status code (RFC 3463).
@@ -287,6 +288,8 @@ var kindWords = map[string]struct {
 	settings.Sensitivity: {"How strict", "", true},
 	settings.SubjectMark: {"Mark in front of subjects", "", true},
 	settings.Digest:      {"Digest", "", true},
+	settings.Language:    {"Language", "", true},
+	settings.Brand:       {"The brand’s %s set", "The brand’s %s reset", false},
 	settings.Alias:       {"Alias %s", "Alias %s removed", true},
 	settings.Servers:     {"Mail servers", "", true},
 	settings.Admin:       {"%s is an admin", "%s is no longer an admin", false},

@@ -5,25 +5,32 @@ import (
 	"cmp"
 	_ "embed"
 	"encoding/hex"
-	"fmt"
 	htmltemplate "html/template"
-	"io"
 	"net/url"
 	"slices"
+	"strings"
 	texttemplate "text/template"
 	"time"
+	"unicode/utf8"
 
 	"github.com/emersion/go-message/mail"
 
+	"sluice/internal/brand"
+	"sluice/internal/language"
 	"sluice/policy"
 )
 
 // A letter has the data for the templates of a digest.
 type letter struct {
-	Heading, Title, Mailbox, Times, URL string
+	*language.Language
+	brand.Palette
+	Logo *brand.Logo // nil: none
 
+	Heading, Title, Mailbox, Schedule, Zone, URL string
 	// Undelivered counts the rows of mail that the spool could not deliver. It is no spam, and may never expire.
 	Undelivered int
+	// AtSender counts the messages that wait on their senders' servers. Those are not deleted: they bounce.
+	AtSender int
 
 	Rows []row
 	More string // about messages without a row; "": all have one
@@ -31,7 +38,55 @@ type letter struct {
 
 // A row is one message of a digest.
 type row struct {
-	Name, Address, Subject, When, Reason, Link string
+	Name, Address, Subject, Link string
+	When                         string // and why it is held
+}
+
+// Author returns the name and the address.
+func (r row) Author() string { return strings.TrimSpace(r.Name + " <" + r.Address + ">") }
+
+// Lead returns the first paragraph, for HTML with its buttons or for text with its links.
+func (l *letter) Lead(buttons bool) string {
+	again, want := "To try again, open its link.", "If you want one of these messages, open its link."
+	if buttons {
+		again, want = "To try again, press Deliver.", "If you want one of these messages, press Deliver."
+	}
+	if l.Undelivered == len(l.Rows) {
+		return l.Text("This mail came while your mail server was down, and could not be delivered afterwards. " + again)
+	}
+	const mixed = "Some of this mail came while your mail server was down, and could not be delivered afterwards. "
+	switch {
+	case l.Undelivered > 0 && l.AtSender > 0:
+		return l.Text(mixed + "The rest looks like spam or could do harm. " + want)
+	case l.Undelivered > 0:
+		return l.Text(mixed + "The rest looks like spam or could do harm, and will be deleted automatically. " + want)
+	}
+	others := "The others will be deleted automatically."
+	if l.AtSender == len(l.Rows) {
+		others = "The others will not be delivered. Their senders are told so after some days."
+	} else if l.AtSender > 0 {
+		others = "The others will not be delivered. Where one still waits on its sender’s server, the sender is told so after some days."
+	}
+	return l.Text("Mail is held if it looks like spam or could do harm. " + want + " " + others)
+}
+
+// lineWidth is the width of a paragraph in the text form: 78 characters (RFC 5322 section 2.1.1).
+const lineWidth = 78
+
+// wrap breaks a paragraph at spaces. Mail programs break Japanese, which has none, by themselves.
+func wrap(paragraph string) string {
+	lines := []string{""}
+	for word := range strings.SplitSeq(paragraph, " ") {
+		switch last := &lines[len(lines)-1]; {
+		case *last == "":
+			*last = word
+		case utf8.RuneCountInString(*last+word) < lineWidth:
+			*last += " " + word
+		default:
+			lines = append(lines, word)
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 var (
@@ -41,7 +96,7 @@ var (
 	letterText string
 
 	asHTML = htmltemplate.Must(htmltemplate.New("html").Parse(letterHTML))
-	asText = texttemplate.Must(texttemplate.New("text").Parse(letterText))
+	asText = texttemplate.Must(texttemplate.New("text").Funcs(texttemplate.FuncMap{"wrap": wrap}).Parse(letterText))
 )
 
 const (
@@ -62,21 +117,17 @@ type digest struct {
 
 // letter returns the template data for a digest.
 func (d *Desk) letter(g *digest) *letter {
-	n := len(g.held)
+	n, zone, look := len(g.held), cmp.Or(g.plan.Zone, time.UTC), g.plan.Brand
 	l := &letter{
-		Heading: fmt.Sprintf("%d messages are held for ", n),
-		Title:   shown(g.plan.Title, nameSize), Mailbox: g.mailbox, Times: g.plan.times(), URL: d.Site.URL(),
+		Language: cmp.Or(language.Named(g.plan.Language), language.English), Palette: look.Palette(), Logo: look.Picture(),
+		Title: cmp.Or(look.Name, shown(g.plan.Title, nameSize)), Mailbox: g.mailbox, Zone: zone.String(), URL: d.Site.URL(),
 	}
-	if n == 1 {
-		l.Heading = "1 message is held for "
-	}
-	if g.plan.To != "" {
-		l.Heading += g.mailbox
-	} else {
-		l.Heading += "you"
+	l.Schedule = l.Text("It comes at {1}, and only when something new is held.", g.plan.times(l.Language))
+	if l.Heading = l.Count("{n} messages are held for you", n); g.plan.To != "" {
+		l.Heading = l.Count("{n} messages are held for {1}", n, g.mailbox)
 	}
 	if n > maxRows {
-		l.More = fmt.Sprintf("%d more are held.", n-maxRows)
+		l.More = l.Count("{n} more are held.", n-maxRows)
 	}
 	rows := slices.Clone(g.held[:min(n, maxRows)])
 	slices.Reverse(rows) // the oldest first
@@ -84,16 +135,18 @@ func (d *Desk) letter(g *digest) *letter {
 	for i := range rows {
 		h := &rows[i]
 		sealed := token{due: g.due, reach: reach, key: h.key(), mailbox: g.mailbox}
+		at := h.Time.In(zone)
+		when := l.Text("{1}, {2}", language.Capitalise(l.Weekday(at)), at.Format(atForm))
 		l.Rows = append(l.Rows, row{
-			Name: h.Name, Address: tail(h.From), Subject: h.Subject, Reason: h.Reason,
-			When: h.Time.In(cmp.Or(g.plan.Zone, time.UTC)).Format("Monday, 15:04"),
+			Name: h.Name, Address: tail(h.From), Subject: cmp.Or(h.Subject, l.Text("(no subject)")),
+			When: l.Join(l.Text("{1}.", when), l.Text(h.Reason)),
 			Link: l.URL + "/q/" + d.Keys.SealText(linkPurpose, sealed.append(nil)),
 		})
 		if h.IsUndelivered() {
 			l.Undelivered++
 		}
-		if h.Subject == "" {
-			l.Rows[i].Subject = "(no subject)"
+		if h.Where == AtSender {
+			l.AtSender++
 		}
 	}
 	return l
@@ -109,7 +162,7 @@ func tail(address string) string {
 
 // write returns a digest as a mail message. to is the address of its reader.
 func (d *Desk) write(g *digest, l *letter, to string) ([]byte, error) {
-	var out, text, html bytes.Buffer
+	var text, html bytes.Buffer
 	if err := asText.Execute(&text, l); err != nil {
 		return nil, err
 	}
@@ -127,35 +180,12 @@ func (d *Desk) write(g *digest, l *letter, to string) ([]byte, error) {
 		to = m.Local + "@" + m.Domain // the header adds quotes
 	}
 	h.SetAddressList("To", []*mail.Address{{Address: to}})
-	h.SetSubject(l.Heading)
+	h.SetSubject(g.plan.Brand.Prefix(l.Heading))
+	h.Set("Content-Language", l.Code)
 	// The same digest has the same id, so that servers can drop a second copy.
 	id := d.Keys.Hash("digest", g.mailbox, g.due.UTC().Format(time.RFC3339))
 	h.SetMessageID(hex.EncodeToString(id[:16]) + "@" + site.Hostname())
 	h.Set("List-Id", "<digest."+site.Hostname()+">")
 	h.Set("Auto-Submitted", "auto-generated") // no automatic replies (RFC 3834)
-	w, err := mail.CreateInlineWriter(&out, h)
-	if err != nil {
-		return nil, err
-	}
-	for _, part := range []struct {
-		kind string
-		body *bytes.Buffer
-	}{{"text/plain", &text}, {"text/html", &html}} {
-		var h mail.InlineHeader
-		h.SetContentType(part.kind, map[string]string{"charset": "utf-8"})
-		body, err := w.CreatePart(h)
-		if err != nil {
-			return nil, err
-		}
-		if _, err := io.Copy(body, part.body); err != nil {
-			return nil, err
-		}
-		if err := body.Close(); err != nil {
-			return nil, err
-		}
-	}
-	if err := w.Close(); err != nil {
-		return nil, err
-	}
-	return out.Bytes(), nil
+	return brand.WriteMail(h, text.Bytes(), html.Bytes(), l.Logo)
 }

@@ -92,7 +92,8 @@ func TestDigestAsMail(t *testing.T) {
 const digestText = `2 messages are held for you
 
 Mail is held if it looks like spam or could do harm. If you want one of these
-messages, open its link. The others will be deleted automatically.
+messages, open its link. The others will not be delivered. Their senders are
+told so after some days.
 
 
 Offer for the spring fair
@@ -110,6 +111,7 @@ Deliver: https://filter.example.test/q/TOKEN
 -- 
 Northfield School. This mail is for ann@school.test.
 It comes at 08:00, and only when something new is held.
+Times are in UTC.
 Change this: https://filter.example.test/settings
 `
 

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"strings"
 	"time"
+
+	"sluice/internal/brand"
+	"sluice/internal/language"
 )
 
 // A Plan says when a mailbox gets digests, and who reads them.
@@ -12,6 +15,9 @@ type Plan struct {
 	Zone  *time.Location // for At and for the times in digests; nil: UTC
 	To    string         // the reader's address; "": the mailbox itself
 	Title string         // the sender's name, such as that of the school or company
+
+	Language string      // "de"; "": English
+	Brand    brand.Brand // its name stands in place of Title
 }
 
 // atForm is the format of Plan.At.
@@ -38,10 +44,10 @@ func (p *Plan) last(now time.Time) (due time.Time) {
 }
 
 // times returns At for a sentence: "08:00 and 16:00".
-func (p *Plan) times() string {
+func (p *Plan) times(l *language.Language) string {
 	if len(p.At) < 2 {
 		return strings.Join(p.At, "")
 	}
 	last := len(p.At) - 1
-	return strings.Join(p.At[:last], ", ") + " and " + p.At[last]
+	return l.Text("{1} and {2}", strings.Join(p.At[:last], ", "), p.At[last])
 }

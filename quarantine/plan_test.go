@@ -3,6 +3,8 @@ package quarantine
 import (
 	"testing"
 	"time"
+
+	"sluice/internal/language"
 )
 
 func TestPlanAcrossClockChanges(t *testing.T) {
@@ -35,7 +37,7 @@ func TestPlanAcrossClockChanges(t *testing.T) {
 			t.Errorf("%v at %s: %s, want %s", c.plan.At, c.now, got, c.want)
 		}
 	}
-	if got := (&Plan{At: []string{"08:00", "12:00", "16:00"}}).times(); got != "08:00, 12:00 and 16:00" {
+	if got := (&Plan{At: []string{"08:00", "12:00", "16:00"}}).times(language.English); got != "08:00, 12:00 and 16:00" {
 		t.Error(got)
 	}
 }

@@ -24,6 +24,7 @@
 //
 //	personal.go  the lists of single mailboxes, which are read for each message
 //	apply.go     lays all others over the configuration file's settings; servers.go: over routes
+//	look.go      language and brand, which the console reads itself
 //	choice.go    which servers an operator chose; only those may be at private addresses
 //
 // Failures:

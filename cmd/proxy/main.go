@@ -10,6 +10,7 @@
 //	admin.go        HTTP for probes and metrics; control.go for commands, report.go for reports
 //	people.go       the console and what belongs to it; site.go: what it shows of the configuration
 //	site_tenants.go finds tenants and their staff; site_rights.go names those with rights in all
+//	site_look.go    the language and the brand in force
 //	learning.go     connects what learns while running
 //	layers.go       which defences are off, for the status page
 //	abuse.go        rates and suspensions of outgoing mail, and "proxy outgoing"

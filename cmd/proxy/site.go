@@ -102,6 +102,7 @@ func (s site) File(owner string) console.Values {
 		v.Thresholds, v.SubjectMark, v.Sensitivity = own.Thresholds, own.SubjectMark, string(own.Sensitivity)
 		v.Digest = (*settings.Digests)(own.Digest)
 	}
+	v.Language, v.Brand = s.fileLook(owner)
 	if c, _ := s.written(owner); c != nil { // policy keeps no text of lists
 		v.Block = c.Block
 		for _, a := range c.Allow {
@@ -126,6 +127,7 @@ func (s site) InForce(owner string) console.Values {
 	v := console.Values{
 		Thresholds: now.Thresholds, SubjectMark: now.SubjectMark, Sensitivity: string(now.Sensitivity), Digest: (*settings.Digests)(&now.Digest),
 	}
+	v.Language, v.Brand = s.look(owner)
 	if !strings.HasPrefix(owner, policy.TenantOwner) {
 		v.Servers = serversOf(in.Route(policy.DomainOf(owner)))
 	}
@@ -260,6 +262,7 @@ func (s site) Plan(owner string) quarantine.Plan {
 	if p.To != "" && s.leavesTenant(owner, p.To) {
 		p.To = ""
 	}
+	p.Language, p.Brand = s.look(owner)
 	_, p.Title, _ = strings.Cut(owner, "@")
 	if tenant, _ := s.TenantOf(p.Title); tenant != "" {
 		p.Title = tenant

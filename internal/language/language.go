@@ -1,6 +1,7 @@
 package language
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -73,4 +74,15 @@ func Accepted(field string) (best *Language) {
 		}
 	}
 	return best
+}
+
+// ParseCode returns the code of the language that a setting names, and "" for "".
+func ParseCode(text string) (string, error) {
+	if l := Named(text); l != nil {
+		return l.Code, nil
+	}
+	if text == "" {
+		return "", nil
+	}
+	return "", errors.New("must be one of " + strings.Join(Codes(), ", "))
 }
