@@ -52,6 +52,9 @@ var trials = []trial{
 	{ann, settings.Threshold, "reject", "99", "aAo", "o"},
 	{"school.test", settings.Threshold, "reject", "99", "aAo", "o"},
 	{"tenant:", settings.Threshold, "reject", "99", "o", "o"},
+	{ann, settings.Language, "", "de", "uaAo", "o"},
+	{"tenant:school", settings.Brand, "name", "Northfield Mail", "aAo", "o"},
+	{"tenant:", settings.Brand, "name", "Northfield Mail", "o", "o"},
 	{ann, settings.Sensitivity, "", "strict", "uaAo", "o"},
 	{"tenant:school", settings.SubjectMark, "", "[junk]", "aAo", "o"},
 	{ann, settings.Digest, "", `{"at":["07:00"],"zone":"","to":"tom@school.test"}`, "uaAo", "o"},
@@ -92,6 +95,8 @@ func (c trial) setting() (key string, value any, fields []string) {
 	switch c.kind {
 	case settings.Threshold:
 		return key, map[string]json.Number{c.name: json.Number(c.value)}, []string{c.name, c.value}
+	case settings.Brand:
+		return key, map[string]string{c.name: c.value}, []string{key + "." + c.name, c.value}
 	case settings.Digest:
 		var d settings.Digests
 		_ = json.Unmarshal([]byte(c.value), &d)
