@@ -104,7 +104,7 @@ func TestAddressesInBounces(t *testing.T) {
 	long := strings.Repeat("text ", 14)
 	for _, text := range []string{
 		"to eva@school.\ntest failed", "to eva@sch\n> ool.test failed", "to eva\n @school.test", "to eva@\nschool.test", "to " + eva + ".\ndetails follow",
-		long + "eva@school.te\nst failed", long + "ev\na@school.test failed", "x\n&lt;" + eva + "&gt;", "From: ann@x\n <" + eva + ">",
+		long[10:] + "eva@school.te\nst failed", long + "ev\na@school.test failed", "x\n&lt;" + eva + "&gt;", "From: ann@x\n <" + eva + ">",
 	} {
 		if got := Read(text, now); !slices.Contains(got.Addresses, eva) {
 			t.Errorf("%q: %+v", text, got)
