@@ -63,7 +63,7 @@ func TestOverview(t *testing.T) {
 		t.Errorf("%+v", all)
 	}
 	page := text(it.get("/overview"))
-	for _, want := range []string{"no stores", "Would have been refused", "400 delivered</title>", "verdict=refused", "q=list.block", "UTC"} {
+	for _, want := range []string{"no stores", "Would have been refused", "400 delivered</title>", "verdict=refused", "verdict=shadow", "q=list.block", "UTC"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q", want)
 		}

@@ -20,7 +20,8 @@ type Config struct {
 	Seed      fingerprint.Seed // of the catalogue
 	Now       func() time.Time
 	Archive   Archive // nil: votes last as long as the Memory
-	// Heard is called for each report that is saved, unless it repeats or withdraws one. It must not wait.
+	// Heard is called for each report that is saved, unless it is implied, or repeats or withdraws one.
+	// It must not wait.
 	Heard func(Report)
 }
 
@@ -116,6 +117,9 @@ type Report struct {
 	// ID is the message's id, if a receipt or the pod that judged it confirms that. Otherwise it is empty.
 	ID string
 
+	// Implied means that nobody has reported the message: it was released.
+	Implied bool
+
 	traced  bool   // Domain is certain, even if it is empty
 	relayed bool   // Domain is not that of From, but of a list or a service
 	author  string // the name in From, which nothing proves
@@ -166,7 +170,7 @@ func (r *Report) ballot() ballot {
 // noteResult counts a report in the metrics, and spam against its sender: a user's for his tenant only.
 func (d *Desk) noteResult(r Report, result Result) {
 	count(r.Ham, result)
-	if d.config.Heard != nil && !r.Undo && (result == Counted || result == Unknown || result == Empty) {
+	if d.config.Heard != nil && !r.Undo && !r.Implied && (result == Counted || result == Unknown || result == Empty) {
 		d.config.Heard(r)
 	}
 	switch {

@@ -111,6 +111,11 @@ func TestDemoInbox(t *testing.T) {
 	if !strings.Contains(read(inbox), arrived) {
 		t.Error("the message has not arrived at once")
 	}
+	// The demo has released one too. Neither a release nor its delivery is a report or another message.
+	overview := read(strings.Replace(inbox, "/demo/inbox", "/-/api/v1/overview?days=2", 1))
+	if _, total, _ := strings.Cut(overview, `"total"`); !regexp.MustCompile(`"held":2,.*"released":2,"reported_spam":1,"reported_ham":0,.*"outgoing":1,`).MatchString(total) {
+		t.Errorf("the overview: %s", total)
+	}
 }
 
 // A store that loses everything at a stop must not stand behind a real 250.

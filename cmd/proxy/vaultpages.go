@@ -49,7 +49,7 @@ const lessonTime = 5 * time.Second
 func (p *program) learnFromRelease(ctx context.Context, e vault.Entry) {
 	ctx, cancel := context.WithTimeout(ctx, lessonTime)
 	defer cancel()
-	report, conf, name := reports.Report{Ham: true}, p.state.Load().conf, ""
+	report, conf, name := reports.Report{Ham: true, Implied: true}, p.state.Load().conf, ""
 	if p.setReporter(&report, e.Card.Mailbox) != nil {
 		return // not reached: the mailbox was a recipient
 	}
