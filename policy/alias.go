@@ -7,11 +7,13 @@ import (
 
 // An alias is an address that stands for another mailbox.
 type alias struct {
-	from  Mailbox
-	to    Mailbox
-	scope *Scope
-	path  string // of the setting
-	state followState
+	from       Mailbox
+	next       Mailbox // as written
+	to         Mailbox // at the end of the chain
+	scope      *Scope
+	path       string // of the setting
+	state      followState
+	postmaster bool // every sender can reach it
 }
 
 type followState uint8
@@ -31,7 +33,7 @@ func (b *builder) addAliases(aliases map[string]string, o *owner, path string) {
 		if !ok {
 			continue
 		}
-		if b.aliases[key] != nil {
+		if b.aliases.get(key) != nil {
 			b.fail(at, "the same address again")
 			continue
 		}
@@ -40,12 +42,44 @@ func (b *builder) addAliases(aliases map[string]string, o *owner, path string) {
 			b.fail(at, err.Error())
 			continue
 		}
-		b.aliases[key] = &alias{from: m, to: to, path: at}
-		b.aliasOrder = append(b.aliasOrder, b.aliases[key])
+		b.addAlias(&alias{from: m, next: to, path: at})
 		if isPostmaster(m) {
 			b.postmasters = append(b.postmasters, m)
 		}
 	}
+}
+
+func (b *builder) addAlias(a *alias) {
+	a.to = a.next
+	b.aliases.set(string(a.from.AppendTo(nil)), a)
+	r := b.resident(a.from.Domain)
+	r.aliases, b.aliasOrder = append(r.aliases, a), append(b.aliasOrder, a)
+}
+
+// removeAliases removes aliases, and those whose chains pass them. It returns them all, each once.
+func (b *builder) removeAliases(aliases []*alias) (removed []*alias) {
+	gone, domains := map[*alias]bool{}, map[string]bool{}
+	for i := 0; i < len(aliases); i++ { // it grows
+		if a := aliases[i]; !gone[a] {
+			key := string(a.from.AppendTo(nil))
+			gone[a], domains[a.from.Domain], domains[a.next.Domain] = true, true, true
+			removed, aliases = append(removed, a), append(aliases, b.aliasesTo(key)...)
+			b.aliases.set(key, nil)
+		}
+	}
+	without := func(all []*alias) []*alias {
+		return slices.DeleteFunc(slices.Clone(all), func(a *alias) bool { return gone[a] })
+	}
+	for domain := range domains {
+		r := b.resident(domain)
+		r.aliases = without(r.aliases)
+		for key, all := range r.into {
+			if r.into[key] = without(all); len(r.into[key]) == 0 {
+				delete(r.into, key)
+			}
+		}
+	}
+	return removed
 }
 
 // follow replaces the target of an alias with the end of its chain. A chain that comes back to
@@ -56,11 +90,14 @@ func (b *builder) follow(a *alias) {
 	}
 	a.state = following
 	next, way := find(b.aliases, a.to), a.to
-	if person, ok := withoutDetail(a.to); ok && next == nil && find(b.mailboxes, a.to) == nil {
+	if person, ok := withoutDetail(a.to); ok && next == nil && find(b.mailboxPlaces, a.to) == nil {
 		way = person // as in Person
 	}
-	key := string(way.AppendTo(nil))
-	b.aliasesTo[key] = append(b.aliasesTo[key], a.from)
+	key, r := string(way.AppendTo(nil)), b.resident(way.Domain)
+	if r.into == nil {
+		r.into = map[string][]*alias{}
+	}
+	r.into[key] = append(r.into[key], a)
 	switch {
 	case next == nil:
 		if b.domains.find(a.to.Domain) == nil {

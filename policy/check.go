@@ -15,14 +15,31 @@ type builder struct {
 	live   *LiveLists        // nil: none
 	edits  map[string]func(*Level)
 
-	tenants     map[string]*owner // by name
-	owners      table[owner]
-	levels      table[domainLevel]
+	// These have only what this builder has added.
+	routes      []*Route
+	newTenants  []*owner
+	patterns    []string            // of tenants and routes
+	leveled     []string            // the patterns with settings
 	interned    map[string]*Scope   // by id
-	opaques     map[string]*Opaque  // by name
 	programs    map[string]compiled // by text
 	aliasOrder  []*alias            // for a fixed order of errors
 	postmasters []Mailbox           // addresses that every sender can reach, see addPostmasters
+	newContact  bool
+	changeable  map[*resident]bool
+}
+
+func newBuilder(s *Snapshot, edits map[string]func(*Level)) *builder {
+	return &builder{
+		Snapshot: s, edits: edits, seen: map[string]string{}, interned: map[string]*Scope{},
+		programs: map[string]compiled{}, changeable: map[*resident]bool{},
+	}
+}
+
+// target returns the route that a setting names, or nil.
+func (b *builder) target(name string) *Route {
+	rt := b.byName.get(name)
+	b.targets.set(name, rt)
+	return rt
 }
 
 func (b *builder) fail(path, problem string) {
@@ -40,12 +57,12 @@ func (b *builder) addRoute(path string, rt Route) {
 	switch {
 	case rt.Name == "":
 		b.fail(path, "needs domains, or a name by which rules send mail to it")
-	case b.byName[rt.Name].IsVault():
+	case b.byName.get(rt.Name).IsVault():
 		b.fail(path+".name", `with a vault, "vault" means the vault: give this route another name`)
-	case b.byName[rt.Name] != nil:
+	case b.byName.get(rt.Name) != nil:
 		b.fail(path+".name", "another route has this name")
 	default:
-		b.byName[rt.Name] = route
+		b.byName.set(rt.Name, route)
 	}
 	for i, text := range rt.Domains {
 		b.addDomain(index(path+".domains", i), text, route)
@@ -71,7 +88,8 @@ func (b *builder) addDomain(path, text string, rt *Route) {
 		return
 	}
 	b.seen[pattern] = path
-	b.domains[pattern] = rt
+	b.domains.set(pattern, rt)
+	b.patterns = append(b.patterns, pattern)
 }
 
 func (b *builder) checkServers(path string, rt *Route) {

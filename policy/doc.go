@@ -7,6 +7,9 @@
 // (tenant.go, lay.go), so that at run time each recipient has one Scope, and recipients with the
 // same policy share it (scope.go).
 //
+// WithTenants replaces single tenants (replace.go). The result shares the rest with the old
+// Snapshot (table.go); resident.go finds what is at a domain.
+//
 // The Snapshot answers five questions about plain data:
 //
 //	Alias   which mailbox a recipient stands for   (alias.go)

@@ -20,47 +20,49 @@ const maxDomain = 255
 // are allowed in the DNS, but not in host names.
 var names = idna.New(idna.MapForLookup(), idna.BidiRule(), idna.StrictDomainName(false))
 
-// A table has values by domain pattern, such as routes. For a domain the exact pattern
-// counts, else the longest subdomain pattern, else "*".
-type table[T any] map[string]*T
-
 // findPattern returns the value for the domains that match a pattern, or nil. Values of more exact
 // patterns are ignored.
 func (t table[T]) findPattern(pattern string) *T {
 	if pattern[0] == '.' {
 		pattern = "*" + pattern // any label will do
 	}
-	return t.findKey([]byte(pattern))
+	return t.findKey([]byte(pattern), anyDomain)
 }
 
-// find returns the value for a domain, or nil. It allocates only for a domain with characters
-// beyond ASCII.
-func (t table[T]) find(domain string) *T {
+// find returns the value for a domain, or nil: that of the exact pattern, else of the longest
+// subdomain pattern, else of "*". It allocates only for a domain with characters beyond ASCII.
+func (t table[T]) find(domain string) *T { return t.findOr(domain, anyDomain) }
+
+// findNamed is find without "*".
+func (t table[T]) findNamed(domain string) *T { return t.findOr(domain, "") }
+
+// findOr is find with another key in the place of "*".
+func (t table[T]) findOr(domain, last string) *T {
 	domain = strings.TrimSuffix(domain, ".") // without the final dot, which stands for the root
-	if domain == "" || len(domain) > maxDomain {
+	if domain == "" || len(domain) > maxDomain || len(t.shards) == 0 || last == "" && domain == anyDomain {
 		return nil
 	}
 	var space [maxDomain]byte
 	if isASCII(domain) {
-		return t.findKey(appendLower(space[:0], domain))
+		return t.findKey(appendLower(space[:0], domain), last)
 	}
 	name, err := canonical(domain)
 	if err != nil || !isASCII(name) {
-		return t[anyDomain] // the DNS has no such domain, so no other pattern matches
+		return t.get(last) // the DNS has no such domain, so no other pattern matches
 	}
-	return t.findKey(append(space[:0], name...))
+	return t.findKey(append(space[:0], name...), last)
 }
 
-// findKey is find for a canonical domain.
-func (t table[T]) findKey(domain []byte) *T {
+// findKey is findOr for a canonical domain.
+func (t table[T]) findKey(domain []byte, last string) *T {
 	for i, c := range domain {
 		if (c == '.') == (i > 0) { // the domain, and then those above it, with their dots
-			if v := t[string(domain[i:])]; v != nil { // this conversion does not copy
+			if v := t.getBytes(domain[i:]); v != nil {
 				return v
 			}
 		}
 	}
-	return t[anyDomain]
+	return t.get(last)
 }
 
 func isASCII(s string) bool {

@@ -68,7 +68,7 @@ func (b *builder) lay(before *Scope, tenant string, level *Level, path string) *
 	case AtSender:
 		sc.quarantine = atSender
 	default:
-		if sc.quarantine = b.byName[level.Quarantine]; sc.quarantine == nil {
+		if sc.quarantine = b.target(level.Quarantine); sc.quarantine == nil {
 			b.fail(path+"quarantine", errNoRoute(level.Quarantine))
 		}
 	}
@@ -164,7 +164,7 @@ func (b *builder) layRule(r *rule, set RuleSetting, quarantine *Route, path stri
 		r.route = nil
 	}
 	if set.Route != "" {
-		if r.route = b.byName[set.Route]; r.route == nil {
+		if r.route = b.target(set.Route); r.route == nil {
 			b.fail(path+".route", errNoRoute(set.Route))
 		}
 	}

@@ -73,7 +73,13 @@ func (s *Snapshot) SenderScope(tenant string, from Mailbox) *Scope {
 			}
 		}
 	}
-	return cmp.Or(s.relay.scopes[tenant], noScope)
+	if o := s.tenants.get(tenant); o != nil {
+		return o.resolve().sending.scope
+	}
+	if tenant == "" && s.global != nil {
+		return s.global.sending.scope
+	}
+	return noScope
 }
 
 // sending is the policy for the mail that the recipients of a Scope send.

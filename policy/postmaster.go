@@ -9,9 +9,20 @@ func isPostmaster(m Mailbox) bool { return strings.EqualFold(m.Local, "postmaste
 // addContact checks the text of a contact, and makes the address in it a postmaster.
 func (b *builder) addContact(path, text string) {
 	b.checkWords(path, text)
-	if m, ok := addressIn(text); ok {
-		b.postmasters = append(b.postmasters, m)
+	m, ok := addressIn(text)
+	if !ok {
+		return
 	}
+	key := string(m.AppendTo(nil))
+	if r := b.residents.get(m.Domain); r != nil && !r.contacts[key].IsNull() {
+		return
+	}
+	r := b.resident(m.Domain)
+	if r.contacts == nil {
+		r.contacts = map[string]Mailbox{}
+	}
+	r.contacts[key], b.newContact = m, true
+	b.postmasters = append(b.postmasters, m)
 }
 
 // addressIn returns the only address in a text for senders: alone, after "mailto:", or in a
@@ -40,6 +51,9 @@ func (b *builder) postmasterScope(sc *Scope) *Scope {
 	if sc.postmaster {
 		return sc
 	}
+	if sc.forPostmaster != nil {
+		return sc.forPostmaster
+	}
 	own := *sc
 	own.postmaster, own.forPostmaster = true, nil
 	own.thresholds, own.greylist = thresholds{}, Greylist{}
@@ -51,17 +65,17 @@ func (b *builder) postmasterScope(sc *Scope) *Scope {
 func (b *builder) addPostmasters() {
 	for _, m := range b.postmasters {
 		key := string(m.AppendTo(nil))
-		sc := b.mailboxes[key]
+		sc := b.mailboxes.get(key)
 		if sc == nil {
 			sc = b.scopeOf(m.Domain)
 		}
-		b.mailboxes[key] = b.postmasterScope(sc)
+		b.mailboxes.set(key, b.postmasterScope(sc))
+		if a := b.aliases.get(key); a != nil {
+			a.postmaster = true
+		}
 	}
-	for _, a := range b.aliases {
-		a.scope = b.ofAddress(a.to)
-	}
-	for _, m := range b.postmasters {
-		if a := find(b.aliases, m); a != nil {
+	for _, a := range b.aliasOrder {
+		if a.scope = b.ofAddress(a.to); a.postmaster {
 			a.scope = b.postmasterScope(a.scope)
 		}
 	}

@@ -109,7 +109,7 @@ func TestPostmasterScopesAreFew(t *testing.T) {
 		settings.Mailboxes[fmt.Sprintf("u%d@y.test", i)] = Level{SubjectMark: new(fmt.Sprint(i))}
 	}
 	s := mustNew(t, settings)
-	for _, sc := range s.mailboxes {
+	for _, sc := range s.mailboxes.all() {
 		if sc.forPostmaster != nil {
 			t.Fatal("a mailbox's Scope has one for a postmaster")
 		}

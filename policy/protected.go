@@ -3,7 +3,6 @@ package policy
 import (
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -74,23 +73,25 @@ func (sc *Scope) digestProtected(h io.Writer) {
 
 // addTenantDomains fills in what TenantDomains returns. Call it after addOwners.
 func (b *builder) addTenantDomains() {
-	patterns := slices.AppendSeq(slices.Collect(maps.Keys(b.owners)), maps.Keys(b.domains))
-	for _, pattern := range patterns {
+	for _, pattern := range b.patterns {
 		if pattern == anyDomain || pattern[0] == '[' {
 			continue
 		}
-		sc := b.global
+		domains := b.top.domains
 		if o := b.owners.findPattern(pattern); o != nil {
-			sc = o.scope
+			domains = &o.domains
 		}
-		*sc.domains = append(*sc.domains, strings.TrimPrefix(pattern, "."))
+		*domains = append(*domains, strings.TrimPrefix(pattern, "."))
 	}
 	tidy := func(domains *[]string) {
 		slices.Sort(*domains)
 		*domains = slices.Compact(*domains)
 	}
-	tidy(b.global.domains)
-	for _, o := range b.tenants {
-		tidy(o.scope.domains)
+	if b.global.forPostmaster == nil { // else it is that of an earlier Snapshot
+		tidy(b.top.domains)
+	}
+	for _, o := range b.newTenants {
+		slices.Sort(o.patterns)
+		tidy(&o.domains)
 	}
 }

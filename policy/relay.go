@@ -1,10 +1,8 @@
 package policy
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"crypto/subtle"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -52,11 +50,6 @@ type relaying struct {
 	clients  []*RelayClient
 	routes   []*Route
 	byTenant map[string]table[Route] // "": for tenants without routes of their own
-	scopes   map[string]*Scope       // of the senders of each tenant
-
-	// These two have no entry for "*", which would make every domain ours.
-	holders table[string] // the tenant of each of our domains
-	named   table[Route]
 }
 
 // RelayClients returns the clients in configuration order. The slice must not be changed.
@@ -79,43 +72,37 @@ func (s *Snapshot) RelayRoute(tenant, domain string) *Route {
 // HolderOf returns the tenant that may send as a domain. ours is false if no tenant and no route
 // names the domain. Unlike in TenantOf, "*" names none.
 func (s *Snapshot) HolderOf(domain string) (tenant string, ours bool) {
-	if t := s.relay.holders.find(domain); t != nil {
-		return *t, true
+	if s.owners.findNamed(domain) == nil && s.domains.findNamed(domain) == nil {
+		return "", false
 	}
-	return "", false
+	return s.TenantOf(domain), true
 }
 
 // Receives reports whether mail for m is this installation's: m is an alias, or a route names its
 // domain by more than "*".
 func (s *Snapshot) Receives(m Mailbox) bool {
-	return find(s.aliases, m) != nil || s.relay.named.find(m.Domain) != nil
+	return find(s.aliases, m) != nil || s.domains.findNamed(m.Domain) != nil
 }
 
 // addRelay adds clients and routes. Call it after addScopes.
 func (b *builder) addRelay(settings *RelaySettings) {
 	r := &b.relay
-	r.holders, r.named, r.scopes = make(table[string]), maps.Clone(b.domains), map[string]*Scope{"": b.global.sending.scope}
-	delete(r.named, anyDomain)
-	for _, pattern := range slices.AppendSeq(slices.Collect(maps.Keys(b.owners)), maps.Keys(r.named)) {
-		if pattern != anyDomain {
-			r.holders[pattern] = &cmp.Or(b.owners.findPattern(pattern), &owner{}).name
-		}
-	}
-	for name, o := range b.tenants {
-		r.scopes[name] = o.scope.sending.scope
-	}
+	names := map[string]bool{}
 	for i, c := range settings.Clients {
-		b.checkClient(index("relay.clients", i), &c)
-		r.clients = append(r.clients, &c)
+		b.checkClient(index("relay.clients", i), &c, names[c.Name])
+		r.clients, names[c.Name] = append(r.clients, &c), true
 	}
 	r.byTenant = map[string]table[Route]{"": {}}
 	for i, rt := range settings.Routes {
 		b.addRelayRoute(index("relay.routes", i), &rt)
 	}
-	for _, own := range r.byTenant {
-		for pattern, rt := range r.byTenant[""] {
-			own[pattern] = cmp.Or(own[pattern], rt)
+	for tenant, own := range r.byTenant {
+		for pattern, rt := range r.byTenant[""].all() {
+			if own.get(pattern) == nil {
+				own.set(pattern, rt)
+			}
 		}
+		r.byTenant[tenant] = own
 	}
 }
 
@@ -126,11 +113,11 @@ const (
 	widestClient6 = 48
 )
 
-func (b *builder) checkClient(path string, c *RelayClient) {
+func (b *builder) checkClient(path string, c *RelayClient, nameTaken bool) {
 	if c.Name == "" || strings.ContainsFunc(c.Name, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		b.fail(path+".name", "needs a name in ASCII, without blanks")
 	}
-	if slices.ContainsFunc(b.relay.clients, func(other *RelayClient) bool { return other.Name == c.Name }) {
+	if nameTaken {
 		b.fail(path+".name", "another client has this name")
 	}
 	b.checkRelayTenant(path+".tenant", c.Tenant)
@@ -177,7 +164,7 @@ func IsWide(p netip.Prefix) bool {
 }
 
 func (b *builder) checkRelayTenant(path, name string) {
-	if name != "" && b.tenants[name] == nil {
+	if name != "" && b.tenants.get(name) == nil {
 		b.fail(path, "no tenant has this name")
 	}
 }
@@ -191,24 +178,23 @@ func (b *builder) addRelayRoute(path string, rt *Route) {
 	}
 	if rt.Name == "" {
 		rt.Name = "relay:" + strings.TrimPrefix(rt.Tenant+":", ":") + rt.Domains[0]
-	} else if b.byName[rt.Name] != nil || slices.ContainsFunc(r.routes, func(other *Route) bool { return other.Name == rt.Name }) {
+	} else if b.byName.get(rt.Name) != nil || slices.ContainsFunc(r.routes, func(other *Route) bool { return other.Name == rt.Name }) {
 		b.fail(path+".name", "another route has this name")
 	}
 	b.checkRelayTenant(path+".tenant", rt.Tenant)
-	if r.byTenant[rt.Tenant] == nil {
-		r.byTenant[rt.Tenant] = make(table[Route])
-	}
+	own := r.byTenant[rt.Tenant]
 	for i, text := range rt.Domains {
 		pattern, problem := parsePattern(text)
-		if problem == "" && r.byTenant[rt.Tenant][pattern] != nil {
+		if problem == "" && own.get(pattern) != nil {
 			problem = "an earlier route has the same domain for the same tenant"
 		}
 		if problem != "" {
 			b.fail(index(path+".domains", i), problem)
 			continue
 		}
-		r.byTenant[rt.Tenant][pattern] = rt
+		own.set(pattern, rt)
 	}
+	r.byTenant[rt.Tenant] = own
 	b.checkServers(path, rt)
 	b.checkSession(path, rt)
 	r.routes = append(r.routes, rt)

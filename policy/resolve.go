@@ -61,40 +61,40 @@ type place struct {
 	values Values
 }
 
-// newPlace returns the place whose levels, the last of which is own, were laid into sc.
-func newPlace(sc *Scope, own *Level, source Source) *place {
-	p := &place{own, source, sc.values}
-	if own == nil {
-		p.values.Digest.lay(nil)
-	}
-	return p
-}
-
 // placeOf returns the place of an owner, and true. For an owner without one it returns the nearest
 // place above it, and false.
 func (s *Snapshot) placeOf(owner string) (p *place, own bool) {
 	name, isTenant := strings.CutPrefix(owner, TenantOwner)
 	domain := DomainOf(owner)
+	var z *zone
 	switch {
+	case owner == Everybody && s.topPlace != nil:
+		return s.topPlace, true
 	case isTenant:
-		p = s.tenantPlaces[name]
+		if o := s.tenants.get(name); o != nil {
+			return &o.place, true
+		}
 	case domain != owner:
 		if m, err := ParseMailbox(owner); err == nil {
 			p = find(s.mailboxPlaces, m)
 		}
-		if p == nil {
-			p, _ = s.placeOf(domain)
-			return p, false
+		if p != nil {
+			return p, true
 		}
+		p, _ = s.placeOf(domain)
+		return p, false
 	case IsPattern(domain):
-		p = s.domainPlaces.findPattern(domain)
+		z = s.zones.findPattern(domain)
 	default:
-		p = s.domainPlaces.find(domain)
+		z = s.zones.find(domain)
 	}
-	if p == nil {
-		return cmp.Or(s.tenantPlaces[""], &place{}), false
+	switch {
+	case z == nil:
+		return cmp.Or(s.topPlace, &place{}), false
+	case z.place == nil:
+		return &z.owner.place, false
 	}
-	return p, true
+	return z.place, true
 }
 
 // Own returns what is set for an owner itself, without the levels above, and where it stands in
@@ -133,23 +133,31 @@ func (s *Snapshot) InForce(owner string) Values {
 }
 
 // TenantOf returns the tenant of a domain, or "". No alias and no mailbox changes it.
-func (s *Snapshot) TenantOf(domain string) string { return s.scopeOf(domain).Tenant }
+func (s *Snapshot) TenantOf(domain string) string {
+	if z := s.zones.find(domain); z != nil && z.owner != nil {
+		return z.owner.name
+	}
+	return ""
+}
 
 // Owners yields, in any order, Everybody, each tenant, and each domain, pattern and mailbox for
 // which InForce may differ from the level above. Mailboxes that only People knows are missing.
 func (s *Snapshot) Owners() iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for name := range s.tenantPlaces {
+		if s.topPlace != nil && !yield(Everybody) {
+			return
+		}
+		for _, name := range s.tenantNames {
 			if !yield(TenantOwner + name) {
 				return
 			}
 		}
-		for pattern := range s.domainPlaces {
+		for pattern := range s.zones.all() {
 			if !yield(pattern) {
 				return
 			}
 		}
-		for key := range s.mailboxPlaces {
+		for key := range s.mailboxPlaces.all() {
 			domain := DomainOf(key)
 			if !yield(string(Mailbox{key[:len(key)-len(domain)-1], domain}.AppendAddress(nil))) {
 				return
@@ -164,12 +172,12 @@ func (s *Snapshot) AliasesThrough(m Mailbox) (all []Mailbox) {
 	seen := map[string]bool{string(m.AppendTo(nil)): true}
 	for next := []Mailbox{m}; len(next) > 0; {
 		last := len(next) - 1
-		before := s.aliasesTo[string(next[last].AppendTo(nil))]
+		before := s.aliasesTo(string(next[last].AppendTo(nil)))
 		next = next[:last]
-		for _, from := range before {
-			if key := string(from.AppendTo(nil)); !seen[key] { // a@ may stand for a+shop@
+		for _, a := range before {
+			if key := string(a.from.AppendTo(nil)); !seen[key] { // a@ may stand for a+shop@
 				seen[key] = true
-				all, next = append(all, from), append(next, from)
+				all, next = append(all, a.from), append(next, a.from)
 			}
 		}
 	}

@@ -50,6 +50,9 @@ type Route struct {
 	Contact string // instead of Settings.Contact
 
 	Spool *Spool // nil: while the servers are down, mail stays with its senders
+
+	// Template is the name of the route of which this is a copy for provisioned domains, or "".
+	Template string
 }
 
 // A Spool says when mail is taken although the servers of its route are down, and what happens if it fails later.

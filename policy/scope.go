@@ -132,8 +132,10 @@ func (s *Snapshot) ofAddress(m Mailbox) *Scope {
 }
 
 func (s *Snapshot) scopeOf(domain string) *Scope {
-	if sc := s.scopes.find(domain); sc != nil {
-		return sc
+	if z := s.zones.find(domain); z != nil && z.scope != nil {
+		return z.scope
+	} else if z != nil {
+		return z.owner.resolve()
 	}
 	if s.global == nil {
 		return noScope
@@ -150,11 +152,11 @@ func (s *Snapshot) Alias(m Mailbox) (Mailbox, bool) {
 	return m, false
 }
 
-// find returns m's entry in a map with the keys of Mailbox.AppendTo, or nil.
-func find[T any](all map[string]*T, m Mailbox) *T {
-	if len(all) == 0 {
+// find returns m's entry in a table with the keys of Mailbox.AppendTo, or nil.
+func find[T any](all table[T], m Mailbox) *T {
+	if len(all.shards) == 0 {
 		return nil
 	}
 	var space [keySpace]byte
-	return all[string(m.AppendTo(space[:0]))]
+	return all.getBytes(m.AppendTo(space[:0]))
 }

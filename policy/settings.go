@@ -10,6 +10,8 @@ type Settings struct {
 	// Routes are in configuration order, which does not matter: for each domain the route with
 	// the most exact pattern counts.
 	Routes []Route
+	// Provision names the route that package settings copies for provisioned domains. New ignores it.
+	Provision string
 	// Relay is for outgoing mail.
 	Relay RelaySettings
 	// Level is for all mail.

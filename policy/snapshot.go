@@ -4,22 +4,28 @@ package policy
 // and no rules.
 type Snapshot struct {
 	routes  []*Route
-	byName  map[string]*Route
+	byName  table[Route]
 	domains table[Route]
+	targets table[Route] // by name: the routes that Scopes point to
 	contact string
 
 	incomplete bool
 	relay      relaying
 
-	global    *Scope // nil in the zero Snapshot
-	scopes    table[Scope]
-	mailboxes map[string]*Scope // by Mailbox.AppendTo
-	aliases   map[string]*alias // the same
+	global      *Scope // nil in the zero Snapshot
+	top         *Scope // the same before it was interned, for laying tenants over it
+	topPlace    *place
+	tenants     table[owner] // by name
+	tenantNames []string     // sorted
+	owners      table[owner] // by domain pattern
+	levels      table[domainLevel]
+	zones       table[zone]        // with the keys of owners and of levels
+	opaques     map[string]*Opaque // by name
 
-	tenantPlaces  map[string]*place    // by name; "": the installation
-	domainPlaces  table[place]         // with the keys of scopes
-	mailboxPlaces map[string]*place    // by Mailbox.AppendTo
-	aliasesTo     map[string][]Mailbox // by the next alias or the mailbox of their way, the same
+	mailboxes     table[Scope]    // by Mailbox.AppendTo
+	mailboxPlaces table[place]    // the same
+	aliases       table[alias]    // the same
+	residents     table[resident] // by domain
 
 	people      People                     // nil: nobody has decided anything
 	releaseWord func(tenant string) string // nil: there is none
@@ -31,12 +37,12 @@ type Snapshot struct {
 // route.
 func (s *Snapshot) Route(domain string) *Route { return s.domains.find(domain) }
 
-// Routes returns every route, in configuration order. The slice must not be
-// changed.
+// Routes returns every route, in configuration order; those that WithTenants has added come last.
+// The slice must not be changed.
 func (s *Snapshot) Routes() []*Route { return s.routes }
 
 // RouteNamed returns the route of that name, or nil. That of the vault is not among Routes.
-func (s *Snapshot) RouteNamed(name string) *Route { return s.byName[name] }
+func (s *Snapshot) RouteNamed(name string) *Route { return s.byName.get(name) }
 
 // Shadow reports whether mail for recipients of sc on rt (nil: not known yet) is in shadow
 // mode. Then modules cannot refuse it at CONNECT, HELO, MAIL or RCPT either.
@@ -74,36 +80,18 @@ func (s *Snapshot) Contact(rt *Route, sc *Scope) string {
 
 // New returns a Snapshot of settings. The error is of type Errors and names all that is wrong.
 func New(settings Settings) (*Snapshot, error) {
-	b := builder{
-		Snapshot: &Snapshot{
-			byName:    make(map[string]*Route, len(settings.Routes)),
-			domains:   make(table[Route]),
-			scopes:    make(table[Scope]),
-			mailboxes: make(map[string]*Scope),
-			aliases:   make(map[string]*alias),
-			contact:   settings.Contact,
-			people:    settings.People, releaseWord: settings.ReleaseWord,
-
-			tenantPlaces:  make(map[string]*place),
-			domainPlaces:  make(table[place]),
-			mailboxPlaces: make(map[string]*place),
-			aliasesTo:     make(map[string][]Mailbox),
-		},
-		edits:    settings.Edits,
-		live:     settings.Live,
-		seen:     make(map[string]string),
-		tenants:  make(map[string]*owner),
-		owners:   make(table[owner]),
-		levels:   make(table[domainLevel]),
-		interned: make(map[string]*Scope),
-		opaques:  make(map[string]*Opaque),
-		programs: make(map[string]compiled),
-	}
+	b := newBuilder(&Snapshot{
+		contact: settings.Contact, people: settings.People, releaseWord: settings.ReleaseWord, opaques: map[string]*Opaque{},
+	}, settings.Edits)
+	b.live = settings.Live
 	b.addVault(&settings)
 	for i := range settings.Routes {
 		b.addRoute(index("routes", i), settings.Routes[i])
 	}
+	b.Snapshot.routes = b.routes
+	b.layTop(&settings.Level)
 	b.addScopes(&settings)
+	b.sortTenants()
 	b.addRelay(&settings.Relay)
 	b.incomplete = settings.Incomplete
 	if len(b.errors) > 0 {

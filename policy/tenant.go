@@ -3,7 +3,9 @@ package policy
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
+	"sync"
 )
 
 // A Tenant is one customer of an installation.
@@ -22,10 +24,62 @@ type Tenant struct {
 	Aliases map[string]string
 }
 
-// An owner is the builder's record of a tenant.
+// Tenants returns the names of all tenants, sorted. The slice must not be changed.
+func (s *Snapshot) Tenants() []string { return s.tenantNames }
+
+// DomainsOf returns the domains and patterns that belong to a tenant, canonical and sorted. The slice
+// must not be changed.
+func (s *Snapshot) DomainsOf(tenant string) []string {
+	if o := s.tenants.get(tenant); o != nil {
+		return o.patterns
+	}
+	return nil
+}
+
+// An owner is a Snapshot's record of a tenant.
 type owner struct {
-	name  string
+	name     string
+	patterns []string
+	domains  []string // for Scope.TenantDomains
+	place    place
+	zone     zone // of its domains without settings
+
+	// Most customers of a provider have no settings. Their Scopes, which take 2 kB and cannot have
+	// errors, are made when they are first needed.
+	once  sync.Once
+	top   *Scope
 	scope *Scope
+}
+
+// resolve returns the tenant's Scope. A builder calls layOwner instead until it has interned them.
+func (o *owner) resolve() *Scope {
+	o.once.Do(func() {
+		if o.scope == nil {
+			b := newBuilder(&Snapshot{}, nil)
+			o.scope = b.internDomain(b.layOwner(o))
+		}
+	})
+	return o.scope
+}
+
+// layOwner returns the Scope of a new tenant, before it is interned.
+func (b *builder) layOwner(o *owner) *Scope {
+	if o.scope == nil {
+		b.layTenant(o, &Level{}, "tenants[]")
+	}
+	return o.scope
+}
+
+func (b *builder) layTenant(o *owner, level *Level, path string) {
+	o.scope = b.lay(o.top, o.name, level, path)
+	o.scope.domains = &o.domains
+}
+
+// A zone has what holds for the domains of a pattern.
+type zone struct {
+	owner *owner // nil: they have no tenant
+	scope *Scope // nil: they have no settings, and the Scope is the owner's
+	place *place // the same
 }
 
 // source returns the Source of a key in the settings of o. A nil o stands for the top level.
@@ -36,22 +90,29 @@ func (o *owner) source(key string) Source {
 	return Source{o.name, key}
 }
 
-// A domainLevel is the builder's record of the settings for a domain.
+// A domainLevel is a Snapshot's record of the settings for a domain.
 type domainLevel struct {
 	*Level
 	path   string
 	source Source
 }
 
-// addScopes makes the Scopes of all levels. Call it after addRoute.
+// layTop makes the Scope of the whole installation. Call it after addRoute.
+func (b *builder) layTop(level *Level) {
+	level = b.edited(Everybody, level)
+	b.global = b.lay(nil, "", level, "")
+	b.global.domains = new([]string)
+	b.top, b.topPlace = new(*b.global), &place{own: level, values: b.global.values}
+}
+
+// addScopes makes the Scopes of the levels below the top. Call it after layTop.
 func (b *builder) addScopes(settings *Settings) {
-	b.global = b.layTenant("", &settings.Level, "")
 	b.addOwners(settings)
 	b.addTenantDomains()
 	b.addDomainLevels(settings.DomainLevels, nil, "")
 	for i := range settings.Tenants {
 		t := &settings.Tenants[i]
-		if o := b.tenants[t.Name]; o != nil {
+		if o := b.tenants.get(t.Name); o != nil && t.hasParts() {
 			b.addDomainLevels(t.DomainLevels, o, index("tenants", i)+".")
 		}
 	}
@@ -61,7 +122,7 @@ func (b *builder) addScopes(settings *Settings) {
 	b.addAliases(settings.Aliases, nil, "")
 	for i := range settings.Tenants {
 		t := &settings.Tenants[i]
-		if o := b.tenants[t.Name]; o != nil {
+		if o := b.tenants.get(t.Name); o != nil && t.hasParts() {
 			b.addMailboxes(t.Mailboxes, o, index("tenants", i)+".")
 			b.addAliases(t.Aliases, o, index("tenants", i)+".")
 		}
@@ -85,13 +146,30 @@ func (b *builder) edited(owner string, level *Level) *Level {
 	return &own
 }
 
-// layTenant returns the Scope of a tenant, or for the name "" the global one. level may be nil.
-func (b *builder) layTenant(name string, level *Level, path string) *Scope {
+// hasParts reports whether a tenant has anything for single domains or addresses.
+func (t *Tenant) hasParts() bool { return len(t.DomainLevels)+len(t.Mailboxes)+len(t.Aliases) > 0 }
+
+// addTenant adds a tenant without domains. level may be nil.
+func (b *builder) addTenant(name string, level *Level, path string) *owner {
 	level = b.edited(TenantOwner+name, level)
-	sc := b.lay(b.global, name, cmp.Or(level, &Level{}), path)
-	sc.domains = new([]string)
-	b.tenantPlaces[name] = newPlace(sc, level, Source{})
-	return sc
+	o := &owner{name: name, top: b.top, place: place{own: level, values: b.top.values}}
+	o.zone.owner = o
+	if level == nil || reflect.ValueOf(level).Elem().IsZero() {
+		o.place.values.lay(&Level{})
+	} else {
+		b.layTenant(o, level, path)
+		o.place.values = o.scope.values
+	}
+	b.tenants.set(name, o)
+	b.newTenants = append(b.newTenants, o)
+	return o
+}
+
+func (b *builder) sortTenants() {
+	for _, o := range b.newTenants {
+		b.tenantNames = append(b.tenantNames, o.name)
+	}
+	slices.Sort(b.tenantNames)
 }
 
 // editDomains applies the edits of domains. A domain whose settings were those of a pattern begins
@@ -103,11 +181,11 @@ func (b *builder) editDomains() {
 			continue // another kind of owner
 		}
 		d := *cmp.Or(b.levels.findPattern(domain), &domainLevel{})
-		if b.levels[domain] == nil {
-			d.path = "domain_settings[" + domain + "]"
+		if b.levels.get(domain) == nil {
+			d.path, b.leveled = "domain_settings["+domain+"]", append(b.leveled, domain)
 		}
 		d.Level = b.edited(owner, d.Level)
-		b.levels[domain] = &d
+		b.levels.set(domain, &d)
 	}
 }
 
@@ -123,18 +201,28 @@ func (b *builder) addEditedMailboxes() {
 // internDomains interns the Scopes of domains. Call it after addMailboxes, which lays the settings
 // of mailboxes over them.
 func (b *builder) internDomains() {
-	intern := func(sc *Scope) *Scope {
-		if sc.forPostmaster != nil {
-			return sc // already interned for another domain
+	if b.global.forPostmaster == nil { // else it is that of an earlier Snapshot
+		b.global = b.internDomain(b.global)
+	}
+	for _, o := range b.newTenants {
+		if o.scope != nil {
+			o.scope = b.internDomain(o.scope)
 		}
-		sc = b.intern(sc)
-		sc.forPostmaster = b.postmasterScope(sc)
-		return sc
 	}
-	b.global = intern(b.global)
-	for pattern, sc := range b.scopes {
-		b.scopes[pattern] = intern(sc)
+	for _, pattern := range slices.Concat(b.patterns, b.leveled) {
+		if z := b.zones.get(pattern); z != nil && z.scope != nil {
+			z.scope = b.internDomain(z.scope)
+		}
 	}
+}
+
+func (b *builder) internDomain(sc *Scope) *Scope {
+	if sc.forPostmaster != nil {
+		return sc // already interned for another domain
+	}
+	sc = b.intern(sc)
+	sc.forPostmaster = b.postmasterScope(sc)
+	return sc
 }
 
 // addOwners notes the tenant of each domain, from tenants and from routes with a tenant.
@@ -145,12 +233,11 @@ func (b *builder) addOwners(settings *Settings) {
 		case t.Name == "":
 			b.fail(path, "needs a name")
 			continue
-		case b.tenants[t.Name] != nil:
+		case b.tenants.get(t.Name) != nil:
 			b.fail(path+".name", "another tenant has this name")
 			continue
 		}
-		o := &owner{t.Name, b.layTenant(t.Name, &t.Level, path)}
-		b.tenants[t.Name] = o
+		o := b.addTenant(t.Name, &t.Level, path)
 		for j, text := range t.Domains {
 			b.own(index(path+".domains", j), text, o)
 		}
@@ -159,10 +246,9 @@ func (b *builder) addOwners(settings *Settings) {
 		if rt.Tenant == "" {
 			continue
 		}
-		o := b.tenants[rt.Tenant]
+		o := b.tenants.get(rt.Tenant)
 		if o == nil {
-			o = &owner{rt.Tenant, b.layTenant(rt.Tenant, nil, index("tenants", len(b.tenants)))}
-			b.tenants[rt.Tenant] = o
+			o = b.addTenant(rt.Tenant, nil, index("tenants", len(b.newTenants)))
 		}
 		for _, text := range rt.Domains {
 			b.own(index("routes", i)+".tenant", text, o)
@@ -172,14 +258,18 @@ func (b *builder) addOwners(settings *Settings) {
 
 func (b *builder) own(path, text string, o *owner) {
 	pattern, problem := parsePattern(text)
-	if other := b.owners[pattern]; problem == "" && other != nil && other != o {
+	other := b.owners.get(pattern)
+	if problem == "" && other != nil && other != o {
 		problem = "a domain of another tenant as well"
 	}
 	if problem != "" {
 		b.fail(path, problem)
 		return
 	}
-	b.owners[pattern] = o
+	if other == nil {
+		b.owners.set(pattern, o)
+		o.patterns, b.patterns = append(o.patterns, pattern), append(b.patterns, pattern)
+	}
 }
 
 // addDomainLevels adds the settings of domains. o is the tenant whose settings they are, or nil if
@@ -190,8 +280,8 @@ func (b *builder) addDomainLevels(levels map[string]Level, o *owner, path string
 		pattern, problem := parsePattern(text)
 		switch {
 		case problem != "":
-		case b.levels[pattern] != nil:
-			problem = "the same domain as " + b.levels[pattern].path
+		case b.levels.get(pattern) != nil:
+			problem = "the same domain as " + b.levels.get(pattern).path
 		case o != nil && b.owners.findPattern(pattern) != o:
 			problem = "not a domain of this tenant"
 		}
@@ -200,25 +290,44 @@ func (b *builder) addDomainLevels(levels map[string]Level, o *owner, path string
 			continue
 		}
 		level := levels[text]
-		b.levels[pattern] = &domainLevel{&level, at, o.source(text)}
+		b.levels.set(pattern, &domainLevel{&level, at, o.source(text)})
+		b.leveled = append(b.leveled, pattern)
 	}
 }
 
 // joinDomains makes a Scope for each domain pattern that belongs to a tenant or has settings. It
 // uses the most exact tenant and the most exact settings that match the pattern.
 func (b *builder) joinDomains() {
-	patterns := slices.AppendSeq(slices.Collect(maps.Keys(b.owners)), maps.Keys(b.levels))
-	slices.Sort(patterns)
+	patterns := slices.Clone(b.leveled)
+	for _, o := range b.newTenants {
+		for _, pattern := range o.patterns {
+			if b.levels.findPattern(pattern) == nil {
+				b.zones.set(pattern, &o.zone)
+			} else {
+				patterns = append(patterns, pattern)
+			}
+		}
+	}
+	slices.Sort(patterns) // for a fixed order of errors
 	for _, pattern := range slices.Compact(patterns) {
-		sc := b.global
-		if o := b.owners.findPattern(pattern); o != nil {
-			sc = o.scope
+		sc, o, d := b.top, b.owners.findPattern(pattern), b.levels.findPattern(pattern)
+		if o != nil {
+			sc = b.layOwner(o)
 		}
-		d := cmp.Or(b.levels.findPattern(pattern), &domainLevel{})
-		if d.Level != nil {
-			sc = b.lay(sc, sc.Tenant, d.Level, d.path)
-		}
-		b.scopes[pattern], b.domainPlaces[pattern] = sc, newPlace(sc, d.Level, d.source)
+		sc = b.lay(sc, sc.Tenant, d.Level, d.path)
+		b.zones.set(pattern, &zone{o, sc, &place{d.Level, d.source, sc.values}})
+	}
+}
+
+// laidScope returns the Scope of a domain before it is interned.
+func (b *builder) laidScope(domain string) *Scope {
+	switch z := b.zones.find(domain); {
+	case z == nil:
+		return b.top
+	case z.scope == nil:
+		return b.layOwner(z.owner)
+	default:
+		return z.scope
 	}
 }
 
@@ -229,7 +338,7 @@ func (b *builder) addMailboxes(levels map[string]Level, o *owner, path string) {
 		if !ok {
 			continue
 		}
-		if b.mailboxes[key] != nil {
+		if b.mailboxes.get(key) != nil {
 			b.fail(at, "the same mailbox again")
 			continue
 		}
@@ -241,10 +350,12 @@ func (b *builder) addMailboxes(levels map[string]Level, o *owner, path string) {
 // addMailbox adds the settings of a mailbox. level is nil if it has only an edit.
 func (b *builder) addMailbox(m Mailbox, level *Level, source Source, path string) {
 	level = cmp.Or(b.edited(string(m.AppendAddress(nil)), level), &Level{})
-	base, key := b.scopeOf(m.Domain), string(m.AppendTo(nil))
+	base, key := b.laidScope(m.Domain), string(m.AppendTo(nil))
 	sc := b.lay(base, base.Tenant, level, path)
-	b.mailboxPlaces[key] = newPlace(sc, level, source)
-	b.mailboxes[key] = b.intern(sc)
+	b.mailboxPlaces.set(key, &place{level, source, sc.values})
+	b.mailboxes.set(key, b.intern(sc))
+	r := b.resident(m.Domain)
+	r.mailboxes = append(r.mailboxes, key)
 	if isPostmaster(m) {
 		b.postmasters = append(b.postmasters, m)
 	}

@@ -13,7 +13,7 @@ func (rt *Route) IsVault() bool { return rt == inVault }
 // addVault makes the vault known by its name. Call it before the routes are added.
 func (b *builder) addVault(settings *Settings) {
 	if settings.Vault {
-		b.byName[InVault] = inVault
+		b.byName.set(InVault, inVault)
 	}
 }
 
