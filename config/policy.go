@@ -21,6 +21,7 @@ func (l *File) buildPolicy() {
 		Mailboxes:    l.levels(l.Mailboxes, "mailboxes", lists),
 		Aliases:      l.Aliases,
 		Vault:        l.HasVault(),
+		Provision:    l.Provision.Route,
 		Relay:        l.relaySettings(),
 	}
 	for i := range l.Routes {

@@ -62,3 +62,22 @@ func (s plainSite) AliasesThrough(address string) []string {
 }
 
 func (s plainSite) FileMailbox(address string) string { return s.Site.Mailbox(address) }
+
+// A tenantCounter is a Site that counts its tenants without listing them.
+type tenantCounter interface {
+	CountTenants() (all, implied int)
+}
+
+// countTenants returns the number of tenants with a name, and how many of them are Implied.
+func (c *Console) countTenants() (all, implied int) {
+	if counter, ok := c.Site.(tenantCounter); ok {
+		return counter.CountTenants()
+	}
+	tenants := c.Site.Tenants()
+	for _, t := range tenants[min(1, len(tenants)):] {
+		if all++; t.Implied {
+			implied++
+		}
+	}
+	return all, implied
+}

@@ -229,8 +229,8 @@ func (c *Console) over(p *person, owner string) role {
 // concernsOthers reports whether the settings of the whole installation are for operators alone,
 // and not for p: they hold for tenants that have admins and a may of their own, or that are not his.
 func (c *Console) concernsOthers(p *person) bool {
-	all := c.Site.Tenants()
-	return len(all) > 1 && (!all[1].Implied || p.everywhere == nobody)
+	all, implied := c.countTenants()
+	return all > 0 && (all > implied || p.everywhere == nobody)
 }
 
 // owns reports whether an owner is the mailbox of p. Staff can have a mailbox, too.

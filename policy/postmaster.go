@@ -6,6 +6,21 @@ import "strings"
 // and lower case are equal (RFC 5321 section 2.3.11).
 func isPostmaster(m Mailbox) bool { return strings.EqualFold(m.Local, "postmaster") }
 
+// PostmasterRoute returns the route for the bare <Postmaster> (RFC 5321 section 4.5.1), or nil: the
+// first that has domains and names its servers itself. If that is a provisioned tenant's, it returns
+// the route of which it is a copy, because this mail is for the operator.
+func (s *Snapshot) PostmasterRoute() *Route {
+	for _, rt := range s.routes {
+		if rt.Template != "" {
+			return s.RouteNamed(rt.Template)
+		}
+		if len(rt.Domains) > 0 && !rt.MX {
+			return rt
+		}
+	}
+	return nil
+}
+
 // addContact checks the text of a contact, and makes the address in it a postmaster.
 func (b *builder) addContact(path, text string) {
 	b.checkWords(path, text)

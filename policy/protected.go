@@ -73,21 +73,23 @@ func (sc *Scope) digestProtected(h io.Writer) {
 
 // addTenantDomains fills in what TenantDomains returns. Call it after addOwners.
 func (b *builder) addTenantDomains() {
+	isNew := b.global.forPostmaster == nil // else the top level is that of an earlier Snapshot
 	for _, pattern := range b.patterns {
 		if pattern == anyDomain || pattern[0] == '[' {
 			continue
 		}
-		domains := b.top.domains
+		domain := strings.TrimPrefix(pattern, ".")
 		if o := b.owners.findPattern(pattern); o != nil {
-			domains = &o.domains
+			o.domains = append(o.domains, domain)
+		} else if isNew {
+			*b.top.domains = append(*b.top.domains, domain)
 		}
-		*domains = append(*domains, strings.TrimPrefix(pattern, "."))
 	}
 	tidy := func(domains *[]string) {
 		slices.Sort(*domains)
 		*domains = slices.Compact(*domains)
 	}
-	if b.global.forPostmaster == nil { // else it is that of an earlier Snapshot
+	if isNew {
 		tidy(b.top.domains)
 	}
 	for _, o := range b.newTenants {

@@ -42,6 +42,7 @@ func (s *Snapshot) WithTenants(names []string, own Settings) (*Snapshot, error) 
 	case c.newContact:
 		return nil, ErrShared
 	}
+	c.addPostmasters()
 	c.replaceNames()
 	return c.Snapshot, nil
 }

@@ -91,6 +91,7 @@ func New(settings Settings) (*Snapshot, error) {
 	b.Snapshot.routes = b.routes
 	b.layTop(&settings.Level)
 	b.addScopes(&settings)
+	b.addPostmasters()
 	b.sortTenants()
 	b.addRelay(&settings.Relay)
 	b.incomplete = settings.Incomplete

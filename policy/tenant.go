@@ -132,7 +132,6 @@ func (b *builder) addScopes(settings *Settings) {
 		b.follow(a)
 	}
 	b.internDomains()
-	b.addPostmasters()
 }
 
 // edited returns an owner's level with its edit, if it has one. level may be nil.

@@ -2,6 +2,8 @@ package settings
 
 import (
 	"cmp"
+	"errors"
+	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -14,28 +16,123 @@ import (
 // longer allows are left out, and reported by Problems. An error is always one of the file itself.
 // A mailbox's own lists, sensitivity and digest are not in the Snapshot, which asks People for them.
 func (b *Book) Policy(file policy.Settings) (*policy.Snapshot, error) {
-	b.file.Store(&file)
+	b.applying.Lock()
+	defer b.applying.Unlock()
 	changes := b.changes.Load()
-	parts := b.parts(nil)
-	var refused []refusal
-	snapshot, err := policy.New(b.lay(file, parts))
+	dirty := b.takeDirty()
+	v, err := b.applyAll(newBaseline(file))
 	if err != nil {
-		if snapshot, err = policy.New(b.lay(file, nil)); err != nil {
-			return nil, err
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		for owner, routes := range dirty { // Renew has yet to apply them
+			b.index.dirty[owner] = b.index.dirty[owner] || routes
 		}
-		var fit []part
-		parts, refused = routed(parts, snapshot)
-		b.tryParts(file, parts, &fit, &refused, &snapshot)
+		return nil, err
 	}
-	b.inForce.Store(snapshot)
-	b.applied.Store(changes)
-	b.mu.Lock()
-	b.refused = refused
-	b.mu.Unlock()
-	return snapshot, nil
+	b.view = v
+	b.file.Store(v.file)
+	return b.publish(changes), nil
 }
 
-// IsCurrent reports whether s is the last result of Policy, and nothing has arrived since then for
+// publish makes b.view the policy in force. changes is the value of b.changes that it includes.
+func (b *Book) publish(changes int64) *policy.Snapshot {
+	v, first := b.view, int64(0)
+	for _, until := range v.expiring {
+		first = min(cmp.Or(first, until), until)
+	}
+	refused := slices.SortedStableFunc(slices.Values(v.refused), func(x, y refusal) int { return x.compare(y.part) })
+	told := false
+	for i := range refused {
+		x := &refused[i]
+		general := x.reason == noTemplate // it holds for all domains
+		if general && told || x.isGone(v.snapshot) {
+			x.reason = ""
+		}
+		told = told || general
+	}
+	b.expires.Store(first)
+	b.inForce.Store(v.snapshot)
+	b.applied.Store(changes)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.refused = refused
+	return v.snapshot
+}
+
+// settingsOf returns the settings of a file with what the Book adds to all of them.
+func (b *Book) settingsOf(f *baseline) policy.Settings {
+	s := f.Settings
+	s.People = b.People()
+	b.soften(&s)
+	return s
+}
+
+// applyAll returns a view of a file and all records.
+func (b *Book) applyAll(f *baseline) (*view, error) {
+	settings := b.settingsOf(f)
+	v := &view{file: f, expiring: map[string]int64{}, incomplete: settings.Incomplete}
+	parts := b.parts(b.laidOwners(), nil, v.expiring)
+	build := func(parts []part) (*policy.Snapshot, error) { return policy.New(f.lay(settings, parts)) }
+	var err error
+	v.refused = f.voidClaims(parts)
+	if v.snapshot, err = build(parts); err == nil {
+		return v, nil
+	}
+	fit, doubtful := partition(parts, part.isDoubtful)
+	if v.snapshot, err = build(fit); err != nil {
+		if v.snapshot, err = build(nil); err != nil {
+			return nil, err
+		}
+		firm := fit
+		fit = nil
+		tryParts(build, firm, &fit, &v.refused, &v.snapshot)
+	}
+	// Each attempt with build takes time for all tenants. So those that stand alone are tried alone.
+	doubtful, gone := routed(doubtful, v.snapshot)
+	own, shared := partition(doubtful, func(p part) bool { return v.isShared(v.tenantOf(p)) })
+	v.refused = append(v.refused, gone...)
+	tryParts(build, shared, &fit, &v.refused, &v.snapshot)
+	names := map[string]bool{}
+	for _, p := range own {
+		names[v.tenantOf(p)] = true
+	}
+	if refined := *v; b.refine(&refined, slices.Sorted(maps.Keys(names))) == nil {
+		return &refined, nil
+	}
+	tryParts(build, own, &fit, &v.refused, &v.snapshot)
+	return v, nil
+}
+
+// partition returns the parts for which is returns false, and the others.
+func partition(parts []part, is func(part) bool) (others, matching []part) {
+	for _, p := range parts {
+		if is(p) {
+			matching = append(matching, p)
+		} else {
+			others = append(others, p)
+		}
+	}
+	return others, matching
+}
+
+// isDoubtful reports whether policy may refuse p although no route depends on it.
+func (p part) isDoubtful() bool {
+	k := kindNumbered(p.kind)
+	return k.mayContradict() && !k.changesRoutes()
+}
+
+// domain returns the domain of an alias, or else of p's owner.
+func (p part) domain() string {
+	if p.kind == aliasNumber {
+		return policy.DomainOf(string(p.records[0].name))
+	}
+	return policy.DomainOf(p.owner)
+}
+
+// target returns the domain of what an alias stands for.
+func (p part) target() string { return policy.DomainOf(string(p.records[0].value)) }
+
+// IsCurrent reports whether s is the last result of Policy or Renew, and nothing has arrived since then for
 // which Changed is called.
 func (b *Book) IsCurrent(s *policy.Snapshot) bool {
 	return b.applied.Load() == b.changes.Load() && b.inForce.Load() == s
@@ -47,25 +144,33 @@ type refusal struct {
 	reason string // "": not worth reporting, as the owner gets no mail any more
 }
 
-// routed returns the parts whose domains have a route (left), and the others (refused). Former
-// customers can have many of the latter.
+// routed returns the aliases that lead to no route (refused), and the other parts (left). Former
+// customers can have many of the first, too many to try each.
 func routed(parts []part, s *policy.Snapshot) (left []part, refused []refusal) {
+	aliases := map[string]bool{}
 	for _, p := range parts {
-		gone := p.whose != tenants && s.Route(policy.DomainOf(p.owner)) == nil
-		if alias := p.records[0]; p.kind == aliasNumber {
-			gone = gone || s.Route(policy.DomainOf(string(alias.name))) == nil
-			if !gone && s.Route(policy.DomainOf(string(alias.value))) == nil {
-				refused = append(refused, refusal{p, "no route takes mail for what an alias stands for"})
-				continue
-			}
+		if p.kind == aliasNumber {
+			aliases[string(p.records[0].name)] = true
 		}
-		if gone {
-			refused = append(refused, refusal{p, ""})
-			continue
+	}
+	leadsOn := func(address string) bool {
+		m, _ := policy.ParseMailbox(address)
+		_, isAlias := s.Alias(m)
+		return isAlias || aliases[address] || s.Route(m.Domain) != nil
+	}
+	for _, p := range parts {
+		if p.kind == aliasNumber && !leadsOn(string(p.records[0].value)) {
+			refused = append(refused, refusal{p, "no route takes mail for what an alias stands for"})
+		} else {
+			left = append(left, p)
 		}
-		left = append(left, p)
 	}
 	return left, refused
+}
+
+// isGone reports whether p is about a domain that gets no mail any more.
+func (p part) isGone(s *policy.Snapshot) bool {
+	return p.kind != domainNumber && (p.whose != tenants || p.kind == aliasNumber) && s.Route(p.domain()) == nil
 }
 
 func (p part) same(q part) bool {
@@ -74,20 +179,21 @@ func (p part) same(q part) bool {
 
 // tryParts adds to fit the parts that policy accepts, and to refused the others. It sets snapshot
 // to the result for fit. It tries all parts at once, then each half: usually few are refused.
-func (b *Book) tryParts(file policy.Settings, parts []part, fit *[]part, refused *[]refusal, snapshot **policy.Snapshot) {
+func tryParts(build func([]part) (*policy.Snapshot, error), parts []part, fit *[]part, refused *[]refusal, snapshot **policy.Snapshot) {
 	if len(parts) == 0 {
 		return
 	}
-	more := append(slices.Clip(*fit), parts...)
-	made, err := policy.New(b.lay(file, more))
+	more := slices.Concat(*fit, parts)
+	slices.SortStableFunc(more, part.compare)
+	made, err := build(more)
 	switch {
 	case err == nil:
 		*fit, *snapshot = more, made
 	case len(parts) == 1:
 		*refused = append(*refused, refusal{parts[0], reasonOf(err)})
 	default:
-		b.tryParts(file, parts[:len(parts)/2], fit, refused, snapshot)
-		b.tryParts(file, parts[len(parts)/2:], fit, refused, snapshot)
+		tryParts(build, parts[:len(parts)/2], fit, refused, snapshot)
+		tryParts(build, parts[len(parts)/2:], fit, refused, snapshot)
 	}
 }
 
@@ -101,14 +207,14 @@ func reasonOf(err error) string {
 
 // agrees returns an *Invalid if the file does not allow a change. Without a file, it returns nil.
 func (b *Book) agrees(changes []checked) error {
-	file := b.file.Load()
 	first := slices.IndexFunc(changes, func(c checked) bool { return c.kind.mayContradict() })
-	if file == nil || first < 0 {
+	if b.file.Load() == nil || first < 0 {
 		return nil
 	}
-	b.mu.Lock()
-	refused := b.refused
-	b.mu.Unlock()
+	b.applying.Lock()
+	defer b.applying.Unlock()
+	b.catchUp()
+	v, refused := b.view, b.view.refused
 	inForce := func(p part) bool {
 		return !slices.ContainsFunc(refused, func(r refusal) bool { return r.same(p) })
 	}
@@ -117,8 +223,20 @@ func (b *Book) agrees(changes []checked) error {
 			return c.Owner == p.owner && c.kind.number == p.kind && (p.kind != aliasNumber || c.Name == string(p.records[0].name))
 		})
 	}
-	parts := slices.DeleteFunc(b.parts(changes), func(p part) bool { return !inForce(p) && !changed(p) })
-	_, err := policy.New(b.lay(*file, parts))
+	leftOut := func(p part) bool { return !inForce(p) && !changed(p) }
+	dirty := map[string]bool{}
+	for _, c := range changes {
+		if _, whose, _ := normalOwner(c.Owner); c.kind.appliesTo(whose) && !c.kind.isStaff() {
+			dirty[c.Owner] = dirty[c.Owner] || c.kind.changesRoutes()
+		}
+	}
+	err := policy.ErrShared
+	if r := b.regionOf(v, dirty, changes); r != nil {
+		_, err = v.replace(r, slices.DeleteFunc(b.partsIn(r, changes, nil), leftOut))
+	}
+	if errors.Is(err, policy.ErrShared) {
+		_, err = policy.New(v.file.lay(v.file.Settings, slices.DeleteFunc(b.parts(b.laidOwners(), changes, nil), leftOut)))
+	}
 	if err == nil {
 		return nil
 	}
@@ -132,21 +250,33 @@ type part struct {
 	whose   owners
 	kind    byte
 	records []record
+	chosen  []string // the servers that operators chose
 }
 
-// parts returns the changes that are in force once the given ones are made. Tenants come first, as
-// domains and mailboxes may belong to them.
-func (b *Book) parts(changes []checked) (all []part) {
+// laidOwners yields the owners that may have changes for Policy.
+func (b *Book) laidOwners() iter.Seq[string] {
 	b.mu.Lock()
-	laid := maps.Clone(b.laid)
-	b.mu.Unlock()
-	changed := map[string]packed{}
+	defer b.mu.Unlock()
+	return slices.Values(slices.Collect(maps.Keys(b.laid)))
+}
+
+// compare puts tenants first, as domains and mailboxes may belong to them.
+func (p part) compare(q part) int {
+	return cmp.Or(int(q.whose)-int(p.whose), strings.Compare(p.owner, q.owner), int(p.kind)-int(q.kind))
+}
+
+// parts returns the changes of some owners that are in force once the given ones are made, sorted.
+// It updates the owners' entries in expiring, which may be nil.
+func (b *Book) parts(of iter.Seq[string], changes []checked, expiring map[string]int64) []part {
+	var all []part
+	names, changed := slices.Collect(of), map[string]packed{}
 	for owner, p := range encode(changes, "", version{time: 1<<62 - 1}).all() {
-		changed[owner] = p
-		laid[owner] = struct{}{}
+		changed[owner], names = p, append(names, owner)
 	}
-	now, expires := b.now().UnixMicro(), int64(0)
-	for owner := range laid {
+	slices.Sort(names)
+	now := b.now().UnixMicro()
+	for _, owner := range slices.Compact(names) {
+		delete(expiring, owner)
 		_, whose, _ := normalOwner(owner)
 		records := recordsOf(&b.memory, owner)
 		if p := changed[owner]; p != nil {
@@ -154,29 +284,32 @@ func (b *Book) parts(changes []checked) (all []part) {
 		}
 		for r, rest := records.next(); r.raw != nil; r, rest = rest.next() {
 			k := kindNumbered(r.kind)
-			if k == nil || !k.appliesTo(whose) || !r.holds(now) {
+			if k == nil || !k.appliesTo(whose) || k.isStaff() || !r.holds(now) {
 				continue
 			}
-			if r.until != 0 && (expires == 0 || r.until < expires) {
-				expires = r.until
+			if r.until != 0 && expiring != nil {
+				expiring[owner] = min(cmp.Or(expiring[owner], r.until), r.until)
 			}
 			if last := len(all) - 1; last >= 0 && all[last].owner == owner && all[last].kind == r.kind && r.kind != aliasNumber {
 				all[last].records = append(all[last].records, r)
 				continue
 			}
-			all = append(all, part{owner, whose, r.kind, []record{r}})
+			p := part{owner: owner, whose: whose, kind: r.kind, records: []record{r}}
+			if k.name == Servers {
+				p.chosen = b.chosenByOperators(owner, r)
+			}
+			all = append(all, p)
 		}
 	}
-	if changes == nil {
-		b.expires.Store(expires)
-	}
-	slices.SortStableFunc(all, func(p, q part) int {
-		if p.whose != q.whose {
-			return int(q.whose) - int(p.whose)
+	sorted := make([]part, 0, len(all))
+	for _, whose := range [...]owners{tenants, domains, mailboxes} {
+		for _, p := range all {
+			if p.whose == whose {
+				sorted = append(sorted, p)
+			}
 		}
-		return strings.Compare(p.owner, q.owner)
-	})
-	return all
+	}
+	return sorted
 }
 
 // A layer is a copy of the file's settings, over which parts are laid. Its keys are canonical.
@@ -184,40 +317,51 @@ type layer struct {
 	policy.Settings
 	tenants map[string]int               // by name: the index in Tenants
 	aliases map[string]map[string]string // by alias: the map with its address
-	origins []int                        // of the routes that setServers added: the index in the file
+	routing
 }
 
-func (b *Book) lay(file policy.Settings, parts []part) policy.Settings {
-	file.People = b.People()
-	b.soften(&file)
+// lay returns s, which is the file's settings or an excerpt, with parts laid over it.
+func (f *baseline) lay(s policy.Settings, parts []part) policy.Settings {
 	if len(parts) == 0 {
-		return file
+		return s
 	}
-	l := &layer{Settings: file, tenants: map[string]int{}, aliases: map[string]map[string]string{}}
+	s, made := f.provide(s, parts)
+	l := &layer{Settings: s, tenants: make(map[string]int, len(s.Tenants)), aliases: map[string]map[string]string{}}
+	l.routing = routing{originals: s.Routes, fileNames: f.names}
 	l.Edits = map[string]func(*policy.Level){}
-	l.Tenants = slices.Clone(l.Tenants)
-	l.Routes = slices.Clone(l.Routes)
+	l.Tenants = slices.Clip(l.Tenants)
 	for i := range l.Tenants {
 		l.tenants[l.Tenants[i].Name] = i
 	}
+	routed := map[string]bool{} // tenants that need no entry in Tenants
+	for i := range s.Routes {
+		routed[s.Routes[i].Tenant] = true
+	}
+	parts = slices.DeleteFunc(slices.Clone(parts), func(p part) bool {
+		name, is := strings.CutPrefix(p.owner, policy.TenantOwner)
+		_, inFile := f.tenants[name]
+		return is && name != "" && !inFile && !made[name] // a former tenant
+	})
 	for _, p := range parts {
-		name, ok := strings.CutPrefix(p.owner, policy.TenantOwner)
-		if ok && name != "" && l.tenant(name) == nil {
+		name, is := strings.CutPrefix(p.owner, policy.TenantOwner)
+		if is && name != "" && l.tenant(name) == nil && (!routed[name] || p.kind == aliasNumber) {
 			l.tenants[name] = len(l.Tenants)
-			l.Tenants = append(l.Tenants, policy.Tenant{Name: name}) // so far only routes name it
+			l.Tenants = append(l.Tenants, policy.Tenant{Name: name})
 		}
 	}
-	l.Aliases = l.copyAliases(l.Aliases)
-	for i := range l.Tenants {
-		l.Tenants[i].Aliases = l.copyAliases(l.Tenants[i].Aliases)
+	if slices.ContainsFunc(parts, func(p part) bool { return p.kind == aliasNumber }) {
+		l.Aliases, l.Tenants = l.copyAliases(l.Aliases), slices.Clone(l.Tenants)
+		for i := range l.Tenants {
+			l.Tenants[i].Aliases = l.copyAliases(l.Tenants[i].Aliases)
+		}
 	}
 	for _, p := range parts {
 		switch kindNumbered(p.kind).name {
-		case Admin, Helpdesk: // policy does not know them
+		case Tenant, Domain: // see provide
 		case Alias:
 			l.setAlias(p)
 		case Servers:
-			l.setServers(p, file.Routes, b.chosenByOperators(p.owner, p.records[0]))
+			l.setServers(p)
 		default:
 			l.edit(p)
 		}
@@ -252,6 +396,9 @@ func normalMailbox(text string) string {
 
 // normalPattern returns a domain, ".y.test" or "*" in canonical form, and other texts unchanged.
 func normalPattern(text string) string {
+	if text == "*." {
+		return "*"
+	}
 	domain, below := strings.CutPrefix(text, ".")
 	normal, err := policy.NormalDomain(domain)
 	switch {
@@ -312,12 +459,11 @@ func list(records []record) *policy.List {
 func (l *layer) setAlias(p part) {
 	alias, to := string(p.records[0].name), string(p.records[0].value)
 	at := l.aliases[alias]
-	if at == nil {
+	if name := strings.TrimPrefix(p.owner, policy.TenantOwner); p.whose == tenants && name != "" {
+		delete(at, alias)
+		at = l.tenant(name).Aliases // policy checks that the address is the tenant's
+	} else if at == nil {
 		at = l.Aliases
-		if name := strings.TrimPrefix(p.owner, policy.TenantOwner); p.whose == tenants && name != "" {
-			at = l.tenant(name).Aliases // policy checks that the address is the tenant's
-		}
-		l.aliases[alias] = at
 	}
-	at[alias] = to
+	l.aliases[alias], at[alias] = at, to
 }

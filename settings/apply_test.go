@@ -158,7 +158,7 @@ func TestFileChanges(t *testing.T) {
 	// A customer leaves: nobody needs to hear of what he had set.
 	changed.Routes = changed.Routes[1:]
 	changed.Routes[0].Domains = []string{"new.test"}
-	if _, err := b.Policy(changed); err != nil || len(b.Problems()) != 1 {
+	if _, err := b.Policy(changed); err != nil || len(b.Problems()) != 0 {
 		t.Errorf("%v, problems: %v", err, b.Problems())
 	}
 	changed.Routes[0].Servers = nil

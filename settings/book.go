@@ -58,9 +58,11 @@ type Book struct {
 	tookOver              atomic.Bool // see Config.TakesOver
 	cutOff                atomic.Bool // without stores, it has started while Redis, the only way to other pods, was down
 
-	file    atomic.Pointer[policy.Settings] // from the last call of Policy
-	inForce atomic.Pointer[policy.Snapshot] // the last result of Policy
-	applied atomic.Int64                    // the value of changes that it includes
+	file     atomic.Pointer[baseline]        // from the last call of Policy
+	inForce  atomic.Pointer[policy.Snapshot] // the last result of Policy
+	applied  atomic.Int64                    // the value of changes that it includes
+	applying sync.Mutex                      // guards view
+	view     *view                           // nil until Policy has succeeded
 	// operator is the argument of SetOperators.
 	operator atomic.Pointer[func(who string) bool]
 	// expires is when the first change in force ends by itself, in microseconds; 0: none does.
@@ -75,8 +77,9 @@ type Book struct {
 	sizes     map[version]int64    // of recent changes in stores; see noteSize
 	laid      map[string]struct{}  // owners with changes for Policy
 	contested []string             // domains that may have gone straight from one tenant to another
-	round     *round               // the next round; nil: none
-	refused   []refusal            // by the last call of Policy
+	index     index
+	round     *round    // the next round; nil: none
+	refused   []refusal // by the last call of Policy
 }
 
 // Open returns a Book. It is empty until Run fills it.
@@ -94,6 +97,7 @@ func Open(c Config) *Book {
 		failed:  map[version]struct{}{},
 		sizes:   map[version]int64{},
 		laid:    map[string]struct{}{},
+		index:   newIndex(),
 	}
 	if b.now == nil {
 		b.now = time.Now
@@ -225,6 +229,7 @@ func (b *Book) note(owner string, p packed) (applies bool) {
 		}
 		k := kindNumbered(r.kind)
 		applies = applies || k != nil && k.appliesTo(whose)
+		b.index.note(owner, whose, r)
 	}
 	if applies {
 		b.laid[owner] = struct{}{}
@@ -271,6 +276,16 @@ func (b *Book) All(kind string) iter.Seq[Record] {
 			return
 		}
 		now := b.now().UnixMicro()
+		if owners, ok := b.holdersOf(k); ok {
+			for _, owner := range owners {
+				for _, r := range recordsOf(&b.memory, owner).standing(owner, k.number, now) {
+					if !yield(r) {
+						return
+					}
+				}
+			}
+			return
+		}
 		for i := range b.memory {
 			for owner, p := range b.memory.shard(i) {
 				for _, r := range p.standing(owner, k.number, now) {

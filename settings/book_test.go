@@ -220,12 +220,12 @@ func TestStoresDownAtStart(t *testing.T) {
 		if p.Book.Ready() != nil || !p.Incomplete() || len(p.Problems()) != 3 {
 			t.Errorf("after a minute: %v, incomplete: %v, problems: %v", p.Book.Ready(), p.Incomplete(), p.Problems())
 		}
-		if !p.lay(file(), p.parts(nil)).Soft {
+		if !p.settingsOf(newBaseline(file())).Soft {
 			t.Error("somebody can be refused for good, though a list may be missing")
 		}
 		s.set(nil)
 		time.Sleep(7 * time.Second)
-		if p.changed != 1 || p.lay(file(), p.parts(nil)).Soft {
+		if p.changed != 1 || p.settingsOf(newBaseline(file())).Soft {
 			t.Errorf("refusals are still temporary; told %d times that this is over", p.changed)
 		}
 		if p.Incomplete() || p.has(1) != 1 {
@@ -395,7 +395,7 @@ func TestExpiry(t *testing.T) {
 			t.Error("told of a change too early")
 		}
 		time.Sleep(2 * time.Minute)
-		if p.changed != 2 || len(p.lay(file(), p.parts(nil)).Edits) != 0 {
+		if p.changed != 2 || len(p.parts(p.laidOwners(), nil, nil)) != 0 {
 			t.Errorf("told %d times; the entry is still in force", p.changed)
 		}
 	})

@@ -7,27 +7,59 @@ import (
 	"sluice/policy"
 )
 
+// routing is what a layer knows of its routes. The maps are made for the first change of servers.
+type routing struct {
+	originals []policy.Route  // before any such change
+	fileNames map[string]bool // of all routes in the file
+
+	origins  []int            // of the routes that setServers added: the index in originals
+	byDomain map[string]share // by canonical pattern
+	byTenant map[string][]int // the indexes of the routes that name it
+	names    map[string]bool  // of the routes that setServers added
+}
+
+// indexRoutes prepares for changes of l.Routes.
+func (l *layer) indexRoutes() {
+	l.Routes = slices.Clone(l.Routes)
+	l.byDomain, l.byTenant, l.names = make(map[string]share, len(l.Routes)), map[string][]int{}, map[string]bool{}
+	for i := range l.Routes {
+		l.indexRoute(i)
+	}
+}
+
+func (l *layer) indexRoute(i int) {
+	r := &l.Routes[i]
+	for j, domain := range r.Domains {
+		l.byDomain[normalPattern(domain)] = share{i, r.Domains[j : j+1 : j+1]}
+	}
+	if r.Tenant != "" {
+		l.byTenant[r.Tenant] = append(l.byTenant[r.Tenant], i)
+	}
+}
+
 // setServers replaces the servers of a domain, or of all domains of a tenant. If a route has
-// other domains as well, it is split. file has the routes of the configuration file, and chosen
-// the servers of p that an operator chose.
-func (l *layer) setServers(p part, file []policy.Route, chosen []string) {
-	addresses := strings.Fields(string(p.records[0].value))
+// other domains as well, it is split.
+func (l *layer) setServers(p part) {
+	if l.byDomain == nil {
+		l.indexRoutes()
+	}
+	addresses, chosen := strings.Fields(string(p.records[0].value)), slices.Clip(p.chosen)
 	shares := l.sharesOf(p)
 	for _, s := range shares { // the file gives the owner these servers, if only for another of his domains
 		for _, address := range addresses {
-			if _, is := file[l.origin(s.route, file)].Named(address); is {
+			if _, is := l.originals[l.origin(s.route)].Named(address); is {
 				chosen = append(chosen, address)
 			}
 		}
 	}
 	for _, s := range shares {
-		r, origin := &l.Routes[s.route], l.origin(s.route, file)
+		r, origin := &l.Routes[s.route], l.origin(s.route)
 		if others := slices.DeleteFunc(slices.Clone(r.Domains), func(d string) bool { return slices.Contains(s.domains, d) }); len(others) > 0 {
 			r.Name, r.Domains = routeName(r), others
 			r = l.addRoute(*r, s.domains)
 			l.origins = append(l.origins, origin)
 		}
-		useServers(r, &file[origin], addresses, chosen)
+		useServers(r, &l.originals[origin], addresses, chosen)
 	}
 }
 
@@ -39,62 +71,69 @@ type share struct {
 
 // sharesOf returns the routes that take the mail of p's owner.
 func (l *layer) sharesOf(p part) (all []share) {
-	theirs := func(_ *policy.Route, domain string) bool { return normalPattern(domain) == p.owner }
-	if p.whose == tenants {
-		name, listed := strings.TrimPrefix(p.owner, policy.TenantOwner), []string(nil)
-		if t := l.tenant(name); t != nil {
-			listed = t.Domains
+	if p.whose == domains {
+		if s, ok := l.byDomain[p.owner]; ok {
+			return []share{s}
 		}
-		theirs = func(r *policy.Route, domain string) bool {
-			return r.Tenant == name || slices.Contains(listed, domain)
-		}
-	}
-	for i := range l.Routes {
-		r := &l.Routes[i]
-		if own := slices.DeleteFunc(slices.Clone(r.Domains), func(d string) bool { return !theirs(r, d) }); len(own) > 0 {
-			all = append(all, share{i, own})
-		}
-	}
-	if len(all) == 0 && p.whose == domains {
 		if i := l.routeBelow(p.owner); i >= 0 {
-			all = append(all, share{i, []string{p.owner}})
+			return []share{{i, []string{p.owner}}}
+		}
+		return nil
+	}
+	name, listed := strings.TrimPrefix(p.owner, policy.TenantOwner), []string(nil)
+	routes := slices.Clone(l.byTenant[name])
+	if t := l.tenant(name); t != nil {
+		listed = t.Domains
+	}
+	for _, domain := range listed {
+		if s, ok := l.byDomain[normalPattern(domain)]; ok {
+			routes = append(routes, s.route)
+		}
+	}
+	for i := 0; name == "" && i < len(l.Routes); i++ {
+		routes = append(routes, i)
+	}
+	slices.Sort(routes)
+	for _, i := range slices.Compact(routes) {
+		r := &l.Routes[i]
+		foreign := func(domain string) bool { return r.Tenant != name && !slices.Contains(listed, domain) }
+		if own := slices.DeleteFunc(slices.Clone(r.Domains), foreign); len(own) > 0 {
+			all = append(all, share{i, own})
 		}
 	}
 	return all
 }
 
-// origin returns the index of the file's route from which l.Routes[i] was made.
-func (l *layer) origin(i int, file []policy.Route) int {
-	if i < len(file) {
+// origin returns the index of the original from which l.Routes[i] was made.
+func (l *layer) origin(i int) int {
+	if i < len(l.originals) {
 		return i
 	}
-	return l.origins[i-len(file)]
+	return l.origins[i-len(l.originals)]
 }
 
 // routeBelow returns the index of the route with the most specific pattern that matches a domain,
 // or -1.
 func (l *layer) routeBelow(domain string) int {
-	found, longest := -1, 0
-	for i := range l.Routes {
-		for _, d := range l.Routes[i].Domains {
-			if d = normalPattern(d); d == "*" && longest == 0 || d[0] == '.' && len(d) > longest && strings.HasSuffix(domain, d) {
-				found = i
-				if d != "*" {
-					longest = len(d)
-				}
-			}
+	for i := range len(domain) {
+		if s, ok := l.byDomain[domain[i:]]; ok && domain[i] == '.' {
+			return s.route
 		}
 	}
-	return found
+	if s, ok := l.byDomain["*"]; ok {
+		return s.route
+	}
+	return -1
 }
 
 // addRoute adds a copy of a route for these domains, and returns it.
 func (l *layer) addRoute(r policy.Route, domains []string) *policy.Route {
 	r.Name, r.Domains = domains[0], domains
-	for slices.ContainsFunc(l.Routes, func(other policy.Route) bool { return routeName(&other) == r.Name }) {
+	for l.fileNames[r.Name] || l.names[r.Name] {
 		r.Name += "-servers"
 	}
-	l.Routes = append(l.Routes, r)
+	l.Routes, l.names[r.Name] = append(l.Routes, r), true
+	l.indexRoute(len(l.Routes) - 1)
 	return &l.Routes[len(l.Routes)-1]
 }
 

@@ -202,19 +202,14 @@ func (tx *transaction) adoptScope(asks []ask, a *ask) {
 	}
 }
 
-// routeFor returns a recipient's route, or nil. The bare <Postmaster> (RFC 5321 section
-// 4.5.1) gets the first route that has domains and names its servers itself, without MX.
+// routeFor returns a recipient's route, or nil. The bare <Postmaster> has no domain to go by.
 func (tx *transaction) routeFor(to wire.Path) *policy.Route {
 	p := tx.setup.Policy
 	if tx.setup.Local.takes(to) {
 		return tx.setup.Local.Route
 	}
 	if to.IsPostmaster() {
-		for _, rt := range p.Routes() {
-			if len(rt.Domains) > 0 && !rt.MX {
-				return rt
-			}
-		}
+		return p.PostmasterRoute()
 	}
 	return p.Route(to.Domain())
 }

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"reflect"
 	"strings"
 	"sync"
 	"time"
@@ -158,7 +157,11 @@ func (p *program) policy(conf *loaded) (*policy.Snapshot, error) {
 	file := conf.Settings
 	file.ReleaseWord, file.Live = p.ReleaseWord, &p.lists
 	p.book.SetOperators(p.operatorIn(conf))
-	return p.book.Policy(file)
+	snapshot, err := p.book.Policy(file)
+	if err == nil {
+		p.index.applied = conf.File
+	}
+	return snapshot, err
 }
 
 // ReleaseWord returns the word in X-Sluice-Released of a tenant's released mail: 16 hexadecimal digits that only the
@@ -166,24 +169,6 @@ func (p *program) policy(conf *loaded) (*policy.Snapshot, error) {
 func (p *program) ReleaseWord(tenant string) string {
 	sum := p.keys.Hash("released", tenant)
 	return hex.EncodeToString(sum[:8])
-}
-
-// renewPolicy puts people's changes in force.
-func (p *program) renewPolicy() {
-	p.changing.Lock()
-	defer p.changing.Unlock()
-	old := p.state.Load()
-	snapshot, err := p.policy(old.conf)
-	if err != nil {
-		return // not reached: the file was checked when it was read
-	}
-	next, setup := *old, *old.setup
-	setup.Policy = snapshot
-	next.setup = &setup
-	p.state.Store(&next)
-	if !reflect.DeepEqual(old.setup.Policy.Routes(), snapshot.Routes()) {
-		p.server.Reloaded() // which asks the mail servers what they can do
-	}
 }
 
 // leaveWait is how long a stop may take to pass on records of transactions: 5 s, enough for 64 MiB.

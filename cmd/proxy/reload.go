@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	"sluice/config"
+	"sluice/policy"
 	"sluice/stream/wire"
 
 	"github.com/VictoriaMetrics/metrics"
@@ -59,6 +61,31 @@ func (p *program) next(old *state) (next *state, warnings config.Problems, err e
 	p.logWideRights(conf)
 	next, err = p.build(conf)
 	return next, warnings, err
+}
+
+// renewPolicy puts people's changes in force.
+func (p *program) renewPolicy() {
+	p.changing.Lock()
+	defer p.changing.Unlock()
+	old := p.state.Load()
+	snapshot := p.book.Renew()
+	if p.index.applied != old.conf.File { // a reload has failed after the book had its file
+		var err error
+		if snapshot, err = p.policy(old.conf); err != nil {
+			return // not reached: the file was checked when it was read
+		}
+	}
+	if snapshot == old.setup.Policy {
+		return
+	}
+	next, setup := *old, *old.setup
+	setup.Policy, setup.Servers.Routes = snapshot, snapshot.Routes()
+	next.setup = &setup
+	p.state.Store(&next)
+	same := func(a, b *policy.Route) bool { return a == b || reflect.DeepEqual(a, b) }
+	if !slices.EqualFunc(old.setup.Policy.Routes(), snapshot.Routes(), same) {
+		p.server.Reloaded() // which asks new mail servers what they can do
+	}
 }
 
 func (p *program) logWarnings(warnings config.Problems) {

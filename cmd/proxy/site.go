@@ -41,21 +41,6 @@ func (s site) Refresh() {
 	}
 }
 
-// Tenants implements console.Site.
-func (s site) Tenants() []console.Tenant { return s.tenantIndex().all }
-
-// Tenant implements console.Resolver.
-func (s site) Tenant(name string) (console.Tenant, bool) {
-	index := s.tenantIndex()
-	if i, ok := index.byName[name]; ok {
-		return index.all[i], true
-	}
-	return console.Tenant{}, false
-}
-
-// TenantsNaming implements console.Resolver.
-func (s site) TenantsNaming(address string) []string { return s.tenantIndex().byStaff[address] }
-
 // chosen returns the words without "none".
 func chosen(words []string) []string {
 	return slices.DeleteFunc(slices.Clone(words), func(w string) bool { return w == "none" })
@@ -79,7 +64,7 @@ func (s site) written(owner string) (*config.Level, policy.Source) {
 	if isTenant {
 		source.Tenant = name
 	}
-	switch t := index.section(source.Tenant); {
+	switch t := index.written(source.Tenant); {
 	case own == nil || t == nil:
 		return nil, source
 	case isTenant:
@@ -112,7 +97,7 @@ func (s site) File(owner string) console.Values {
 		}
 	}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		if t := s.tenantIndex().section(name); t != nil {
+		if t := s.tenantIndex().written(name); t != nil {
 			v.Admins, v.Helpdesk = t.Admins, t.Helpdesk
 			maps.Copy(v.Aliases, t.Aliases)
 		}
@@ -280,14 +265,23 @@ func (s site) leavesTenant(mailbox, to string) bool {
 
 // Plans implements quarantine.Site.
 func (s site) Plans() (all []quarantine.Plan) {
-	owners := map[string]bool{}
-	for owner := range s.inForce().Owners() {
-		owners[owner] = true
-	}
+	in, owners, seen := s.inForce(), slices.Clone(s.tenantIndex().digesting), map[string]bool{}
 	for r := range s.book.All(settings.Digest) {
-		owners[r.Owner] = true
+		owners = append(owners, r.Owner)
 	}
-	for _, owner := range slices.Sorted(maps.Keys(owners)) {
+	for _, owner := range owners { // a pattern of the top level may set the times, and a tenant the zone
+		if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+			owners = append(owners, in.DomainsOf(name)...)
+		}
+	}
+	slices.Sort(owners)
+	for _, owner := range slices.Compact(owners) {
+		d := in.InForce(owner).Digest
+		key := strings.Join(d.At, " ") + "/" + d.Zone
+		if seen[key] {
+			continue
+		}
+		seen[key] = true
 		p := s.Plan(owner)
 		if !slices.ContainsFunc(all, func(q quarantine.Plan) bool { return slices.Equal(p.At, q.At) && p.Zone.String() == q.Zone.String() }) {
 			all = append(all, p)

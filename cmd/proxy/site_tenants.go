@@ -1,8 +1,8 @@
 package main
 
 import (
+	"iter"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -10,102 +10,192 @@ import (
 	"sluice/config"
 	"sluice/console"
 	"sluice/policy"
-	"sluice/settings"
 )
 
-// A siteIndex has the tenantIndex of the policy in force. It is made when somebody needs it.
+// This file is the one place that knows all tenants: those of the file, those that only its routes
+// name, and provisioned ones. Ask site.Tenant and site.section, and not the file's list.
+
+// A siteIndex has what is known of the tenants. Its parts are made when somebody needs them.
 type siteIndex struct {
 	latest     atomic.Pointer[tenantIndex]
-	making     sync.Mutex // so that many requests at once make only one
-	refreshing sync.Mutex // the same for site.Refresh
+	listed     atomic.Pointer[tenantList]
+	making     sync.Mutex   // so that many requests at once make only one
+	refreshing sync.Mutex   // the same for site.Refresh
+	applied    *config.File // what the book has; guarded by program.changing
 }
 
-// A tenantIndex finds the tenants of one policy by name and by their staff. It never changes, but
-// for zones.
+// A tenantIndex finds the tenants of one configuration by name and by their staff. It never changes,
+// but for zones.
 type tenantIndex struct {
-	conf    *loaded
-	policy  *policy.Snapshot
-	top     config.Tenant       // the top level of the file
-	all     []console.Tenant    // the top level, those of the file in its order, those that only routes name
-	byName  map[string]int      // the index in all
-	byStaff map[string][]string // by the address of an admin or helpdesk: the names
-	zones   sync.Map            // by name: *time.Location, each of which takes a file to be read
+	conf      *loaded
+	top       config.Tenant       // the top level of the file
+	byName    map[string]int      // the index in conf.Tenants
+	implied   []string            // those that only routes name, in their order
+	byStaff   map[string][]string // by the address of an admin or helpdesk: the names
+	matched   map[string][]string // by name: domains of routes that are the tenant's by a pattern; "": nobody's
+	digesting []string            // Everybody, and the owners that set a digest
+	zones     sync.Map            // by name: *time.Location, each of which takes a file to be read
+}
+
+// A tenantList is what Tenants returns for one policy.
+type tenantList struct {
+	policy *policy.Snapshot
+	all    []console.Tenant
 }
 
 func (s site) tenantIndex() *tenantIndex {
-	if index := s.index.latest.Load(); index != nil && index.policy == s.inForce() {
+	if index := s.index.latest.Load(); index != nil && index.conf == s.conf() {
 		return index
 	}
 	s.index.making.Lock()
 	defer s.index.making.Unlock()
-	index, state := s.index.latest.Load(), s.state.Load()
-	if index == nil || index.policy != state.setup.Policy {
-		index = newTenantIndex(state.conf, state.setup.Policy, s.book)
+	index, conf := s.index.latest.Load(), s.conf()
+	if index == nil || index.conf != conf {
+		index = newTenantIndex(conf)
 		s.index.latest.Store(index)
 	}
 	return index
 }
 
-// newTenantIndex returns the index for a policy. Each appointment causes a new policy, so the index
-// can have those in the book.
-func newTenantIndex(l *loaded, in *policy.Snapshot, book *settings.Book) *tenantIndex {
-	x := &tenantIndex{conf: l, policy: in, byName: map[string]int{}, byStaff: map[string][]string{}}
+func newTenantIndex(l *loaded) *tenantIndex {
+	x := &tenantIndex{conf: l, byName: make(map[string]int, len(l.Tenants)), byStaff: map[string][]string{}, matched: map[string][]string{}}
 	x.top = config.Tenant{Level: l.Level, People: l.People, DomainSettings: l.DomainSettings, Mailboxes: l.Mailboxes, Aliases: l.Aliases}
-	x.add(&x.top, false)
-	var patterns []string
+	x.addStaff(&x.top)
 	for i := range l.Tenants {
-		x.add(&l.Tenants[i], false)
-		patterns = append(patterns, l.Tenants[i].Domains...)
+		x.byName[l.Tenants[i].Name] = i
+		x.addStaff(&l.Tenants[i])
 	}
+	named := map[string]bool{"": true}
 	for i := range l.Routes {
 		r := &l.Routes[i]
-		if _, known := x.byName[r.Tenant]; !known {
-			x.add(&config.Tenant{Name: r.Tenant, People: config.People{May: l.May}}, true)
+		if _, written := x.byName[r.Tenant]; !written && !named[r.Tenant] {
+			x.implied, named[r.Tenant] = append(x.implied, r.Tenant), true
 		}
-		patterns = append(patterns, r.Domains...)
+		for _, domain := range exact(r.Domains) {
+			name := l.Policy.TenantOf(domain)
+			if _, own := slices.BinarySearch(l.Policy.DomainsOf(name), domain); !own {
+				x.matched[name] = append(x.matched[name], domain)
+			}
+		}
 	}
-	domains := exact(patterns)
-	slices.Sort(domains)
-	for _, d := range slices.Compact(domains) {
-		t := &x.all[x.byName[in.TenantOf(d)]]
-		t.Domains = append(t.Domains, d)
+	for _, domains := range x.matched {
+		slices.Sort(domains)
 	}
-	for _, kind := range []string{settings.Admin, settings.Helpdesk} {
-		for r := range book.All(kind) {
-			x.byStaff[r.Name] = append(x.byStaff[r.Name], strings.TrimPrefix(r.Owner, policy.TenantOwner))
+	for owner := range l.Policy.Owners() {
+		if own, _ := l.Policy.Own(owner); owner == policy.Everybody || own != nil && own.Digest != nil {
+			x.digesting = append(x.digesting, owner)
 		}
 	}
 	return x
 }
 
-func (x *tenantIndex) add(t *config.Tenant, implied bool) {
-	staff := func(written []string) (addresses []string) {
-		for _, text := range written {
-			if m, err := policy.ParseMailbox(text); err == nil {
-				address := string(m.AppendAddress(nil))
-				addresses, x.byStaff[address] = append(addresses, address), append(x.byStaff[address], t.Name)
-			}
-		}
-		return addresses
+func (x *tenantIndex) addStaff(t *config.Tenant) {
+	for _, address := range staff(slices.Concat(t.Admins, t.Helpdesk)) {
+		x.byStaff[address] = append(x.byStaff[address], t.Name)
 	}
-	x.byName[t.Name] = len(x.all)
-	x.all = append(x.all, console.Tenant{
-		Name: t.Name, Admins: staff(t.Admins), Helpdesk: staff(t.Helpdesk), Contact: t.Contact, Implied: implied,
-		May:  console.May{Users: chosen(t.May.Users), Admins: chosen(t.May.Admins)},
-		Zone: x.zone(x.policy.InForce(policy.TenantOwner + t.Name).Digest.Zone),
-	})
 }
 
-// section returns what the file has for a tenant, for "" its top level, or nil.
-func (x *tenantIndex) section(name string) *config.Tenant {
-	switch i, ok := x.byName[name]; {
-	case !ok || x.all[i].Implied:
-		return nil
-	case i == 0:
-		return &x.top
-	default:
-		return &x.conf.Tenants[i-1]
+// staff returns addresses of the file in the form of owners.
+func staff(written []string) (addresses []string) {
+	for _, text := range written {
+		if m, err := policy.ParseMailbox(text); err == nil {
+			addresses = append(addresses, string(m.AppendAddress(nil)))
+		}
 	}
+	return addresses
+}
+
+// written returns what the file has for a tenant, for "" its top level, or nil.
+func (x *tenantIndex) written(name string) *config.Tenant {
+	if i, ok := x.byName[name]; ok {
+		return &x.conf.Tenants[i]
+	}
+	if name == "" {
+		return &x.top
+	}
+	return nil
+}
+
+// section returns the settings of any tenant in force in the form of the file, without people's
+// changes, or nil if there is none. One that the file has no section for gets the top level's may.
+func (s site) section(name string) *config.Tenant {
+	x := s.tenantIndex()
+	if t := x.written(name); t != nil {
+		return t
+	}
+	if _, exists := slices.BinarySearch(s.inForce().Tenants(), name); !exists {
+		return nil
+	}
+	return &config.Tenant{Name: name, People: config.People{May: x.top.May}}
+}
+
+// inFile reports whether the file has a section for a tenant, or a route that names it.
+func (s site) inFile(name string) bool {
+	_, is := slices.BinarySearch(s.conf().Policy.Tenants(), name)
+	return is
+}
+
+// Tenant implements console.Resolver.
+func (s site) Tenant(name string) (console.Tenant, bool) {
+	x, in, t := s.tenantIndex(), s.inForce(), s.section(name)
+	if t == nil {
+		return console.Tenant{}, false
+	}
+	domains := x.matched[name]
+	if own := exact(in.DomainsOf(name)); len(own) > 0 {
+		domains = append(own, domains...)
+		slices.Sort(domains)
+	}
+	return console.Tenant{
+		Name: name, Domains: domains, Admins: staff(t.Admins), Helpdesk: staff(t.Helpdesk), Contact: t.Contact,
+		Implied: x.written(name) == nil && s.inFile(name) && !s.book.HasTenant(name),
+		May:     console.May{Users: chosen(t.May.Users), Admins: chosen(t.May.Admins)},
+		Zone:    x.zone(in.InForce(policy.TenantOwner + name).Digest.Zone),
+	}, true
+}
+
+// Tenants implements console.Site: the top level, those of the file in its order, those that only
+// routes name, and provisioned ones by name. After each change it takes time for all of them.
+func (s site) Tenants() []console.Tenant {
+	in, x := s.inForce(), s.tenantIndex()
+	if list := s.index.listed.Load(); list != nil && list.policy == in {
+		return list.all
+	}
+	names := []string{""}
+	for i := range x.conf.Tenants {
+		names = append(names, x.conf.Tenants[i].Name)
+	}
+	names = slices.Concat(names, x.implied, slices.DeleteFunc(slices.Clone(in.Tenants()), s.inFile))
+	all := slices.Collect(s.tenantsNamed(names))
+	s.index.listed.Store(&tenantList{in, all})
+	return all
+}
+
+// TenantsFrom yields the tenants with a name from this one on, sorted by name.
+func (s site) TenantsFrom(name string) iter.Seq[console.Tenant] {
+	names := s.inForce().Tenants()
+	first, _ := slices.BinarySearch(names, name)
+	return s.tenantsNamed(names[first:])
+}
+
+func (s site) tenantsNamed(names []string) iter.Seq[console.Tenant] {
+	return func(yield func(console.Tenant) bool) {
+		for _, name := range names {
+			if t, ok := s.Tenant(name); ok && !yield(t) {
+				return
+			}
+		}
+	}
+}
+
+// CountTenants returns the number of tenants with a name, and how many of them only routes name.
+func (s site) CountTenants() (all, implied int) {
+	return len(s.inForce().Tenants()), len(s.tenantIndex().implied)
+}
+
+// TenantsNaming implements console.Resolver.
+func (s site) TenantsNaming(address string) []string {
+	return append(s.book.TenantsNaming(address), s.tenantIndex().byStaff[address]...)
 }
 
 func (x *tenantIndex) zone(name string) *time.Location {

@@ -141,11 +141,8 @@ var ourID = regexp.MustCompile(` ?\(id=[\w.]+\)$`)
 func belongs(p *policy.Snapshot, to wire.Path, card *vault.Card) bool {
 	m, _ := p.Alias(mailboxOf(to))
 	route := p.Route(m.Domain)
-	if to.IsPostmaster() { // it has no domain, and goes by the first route that has one
-		routes := p.Routes()
-		if i := slices.IndexFunc(routes, func(rt *policy.Route) bool { return len(rt.Domains) > 0 && !rt.MX }); i >= 0 {
-			route = routes[i]
-		}
+	if to.IsPostmaster() {
+		route = p.PostmasterRoute()
 	}
 	return route != nil && cmp.Or(p.Scope(mailboxOf(to)).Tenant, route.Tenant) == card.Tenant
 }

@@ -1,0 +1,75 @@
+package settings
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"sluice/policy"
+)
+
+// An index finds records without reading them all. Book.mu guards it. But for dirty it only grows,
+// so readers check its answers against the records.
+type index struct {
+	// dirty has the owners whose records have changed since they were last applied. The value
+	// says whether that may concern routes.
+	dirty   map[string]bool
+	staff   map[string][]string          // by address: tenants in which it is admin or helpdesk
+	holders map[byte]map[string]struct{} // by kind, for those that are listed regularly: their owners
+}
+
+func newIndex() index {
+	x := index{dirty: map[string]bool{}, staff: map[string][]string{}, holders: map[byte]map[string]struct{}{}}
+	for _, name := range []string{Digest, Alias, Ask} {
+		x.holders[kindOf(name).number] = map[string]struct{}{}
+	}
+	return x
+}
+
+// note adds a new record.
+func (x *index) note(owner string, whose owners, r record) {
+	k := kindNumbered(r.kind)
+	if holders := x.holders[r.kind]; holders != nil {
+		holders[owner] = struct{}{}
+	}
+	switch {
+	case k == nil:
+	case k.isStaff():
+		address, tenant := string(r.name), strings.TrimPrefix(owner, policy.TenantOwner)
+		if known := x.staff[address]; len(r.value) > 0 {
+			if i, is := slices.BinarySearch(known, tenant); !is {
+				x.staff[address] = slices.Insert(known, i, tenant)
+			}
+		}
+	case k.appliesTo(whose):
+		x.dirty[owner] = x.dirty[owner] || k.changesRoutes()
+	}
+}
+
+func (k *kind) isStaff() bool { return k.name == Admin || k.name == Helpdesk }
+
+func (k *kind) changesRoutes() bool { return k.name == Servers || k.name == Tenant || k.name == Domain }
+
+// TenantsNaming returns the tenants whose records have, or had, a canonical address as admin or helpdesk.
+func (b *Book) TenantsNaming(address string) []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Clone(b.index.staff[address])
+}
+
+// holdersOf returns the owners that may have records of a kind. ok is false if they are not indexed.
+func (b *Book) holdersOf(k *kind) (all []string, ok bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	holders := b.index.holders[k.number]
+	return slices.Collect(maps.Keys(holders)), holders != nil
+}
+
+// takeDirty returns index.dirty, and empties it.
+func (b *Book) takeDirty() map[string]bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	dirty := b.index.dirty
+	b.index.dirty = map[string]bool{}
+	return dirty
+}
