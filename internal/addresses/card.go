@@ -18,7 +18,7 @@ func (r *reader) readCard(line string) bool {
 	first, name, found := r.at, line, false
 	for {
 		property, ok := r.next()
-		if r.at = r.line; !ok || !isCard && property == "" || isCard && strings.EqualFold(fold(property), "END:VCARD") {
+		if r.at = r.line; !ok || !isCard && property == "" || isCard && strings.EqualFold(Fold(property), "END:VCARD") {
 			break
 		}
 		if start := r.rest; r.isContinued() {
@@ -27,7 +27,7 @@ func (r *reader) readCard(line string) bool {
 			}
 			property += strings.NewReplacer("\n ", "", "\n\t", "").Replace("\n" + start[:len(start)-len(r.rest)])
 		}
-		property = fold(property)
+		property = Fold(property)
 		if value, ok := strings.CutPrefix(property, "FN:"); ok {
 			name = value
 		}

@@ -22,7 +22,7 @@ func Find(text string) []string {
 	var all []string
 	seen := map[string]bool{}
 	for _, line := range textfile.Lines(text) {
-		if line = fold(line); !strings.Contains(line, "@") {
+		if line = Fold(line); !strings.Contains(line, "@") {
 			continue
 		}
 		line = beforeAddress.ReplaceAllString(afterAddress.ReplaceAllString(line, "$1 $2"), "$1 $2")

@@ -37,6 +37,16 @@ func (r *reader) readLine(line string) {
 	r.keep(line, examine(line, r.List))
 }
 
+// readExact takes a line that is one entry as policy writes it, whatever its comment or its networks make it look like.
+func (r *reader) readExact(line string) bool {
+	t, ok := parseExact(line)
+	if ok {
+		r.begun = true
+		r.take(t)
+	}
+	return ok
+}
+
 // keep adds what was found in line to the result.
 func (r *reader) keep(line string, f findings) {
 	var seen map[string]bool
@@ -109,12 +119,18 @@ func parseExact(line string) (token, bool) {
 	if line = cutComment(line); line == "" {
 		return token{}, false
 	}
-	if !strings.ContainsFunc(line, func(r rune) bool { return r == ':' || r == '/' || r == '#' || endsWord(r) }) && trimWord(line) == line {
+	if !strings.ContainsFunc(line, func(r rune) bool { return r == '#' || endsWord(r) }) && trimWord(line) == line {
 		t := classify(token{text: line})
-		return t, t.kind != 0
+		return t, t.kind == Network || t.kind != 0 && !strings.ContainsAny(line, ":/")
 	}
-	if !strings.ContainsAny(line[:1], "[<") { // only an address literal and the null sender are more than words
-		return token{}, false
+	if !strings.ContainsAny(line[:1], `[<"`) { // an address literal, the null sender and a quoted local part are not words
+		blank := strings.IndexAny(line, " \t")
+		if blank < 0 || !strings.ContainsAny(line[len(line)-1:], "0123456789abcdefABCDEF:,") || !strings.ContainsAny(line[blank:], ".:") {
+			return token{}, false
+		}
+		if sender := line[:blank]; trimWord(sender) != sender || classify(token{text: sender}).kind&^Network == 0 { // else networks may follow
+			return token{}, false
+		}
 	}
 	entry, err := policy.NormalEntry(line)
 	if err != nil || entry[0] == '[' && !likeNetwork.MatchString(strings.TrimPrefix(entry[1:max(strings.IndexByte(entry, ']'), 1)], "ipv6:")) {

@@ -115,9 +115,10 @@ func Read(text string, o Options) *Result {
 			r.leave(Note{Text: raw, Cause: TooLong})
 			continue
 		}
-		line := fold(raw)
+		line := Fold(raw)
 		switch {
 		case isSkipped(line):
+		case (r.table == nil || r.table.heading == "" && r.table.isUsual()) && r.readExact(line):
 		case r.readCard(line):
 		case r.readSeparator(line):
 		case r.readHeading(raw, line):
@@ -125,7 +126,7 @@ func Read(text string, o Options) *Result {
 			if !r.begun && r.table == nil {
 				r.findTable(before)
 			}
-			if r.begun = true; r.table == nil || !r.readRow(raw) {
+			if r.begun = true; r.table == nil || !r.readRow(cutRowComment(raw)) {
 				r.readLine(line)
 			}
 		}

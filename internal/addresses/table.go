@@ -16,6 +16,8 @@ const (
 	maxTitles = 5
 	// maxCellLines is how many lines a cell in quotes may have, such as the notes of a contact.
 	maxCellLines = 200
+	// maxColumns is the widest table: 500. Outlook exports 92. A line with more cells is read as a list.
+	maxColumns = 500
 	// wideTable is the number of columns from which a table is an address book, where "OK" is a state and "Block" a name.
 	wideTable = 8
 )
@@ -30,6 +32,9 @@ type table struct {
 	columns   []int // those with the entries; nil: not chosen yet
 	named     bool  // the heading says that they are the right ones
 }
+
+// isUsual reports whether the separator also ends a word, as one that only "sep=" names does not.
+func (t *table) isUsual() bool { return strings.IndexByte(separators, t.separator) >= 0 }
 
 // Headings of a column with entries, in lower case and with only their letters, from the most telling to the least.
 // The first row is a heading in any language; these only choose between columns and spare a warning.
@@ -47,7 +52,7 @@ var (
 
 // rankHeading returns the index in headings of a cell, or -1.
 func rankHeading(cell string) int {
-	if len(cell) > 80 || strings.Contains(cell, "@") {
+	if len(cell) < 2 || len(cell) > 80 || strings.Contains(cell, "@") {
 		return -1
 	}
 	letters := strings.Map(func(r rune) rune {
@@ -60,6 +65,7 @@ func rankHeading(cell string) int {
 }
 
 func hasKnownHeading(line string) bool {
+	line = line[:min(len(line), 16<<10)] // more than maxColumns headings take
 	for cell := range strings.FieldsFuncSeq(line, func(r rune) bool { return strings.ContainsRune(separators, r) }) {
 		if rankHeading(cell) >= 0 {
 			return true
@@ -118,7 +124,7 @@ func (r *reader) readHeading(raw, line string) bool {
 	}
 	best := &table{heading: line, width: 1}
 	for _, separator := range []byte(candidates) {
-		if n := len(splitCells(raw, separator)); n > best.width {
+		if n := len(splitCells(raw, separator)); n > best.width && n <= maxColumns {
 			best.separator, best.width = separator, n
 		}
 	}
@@ -146,7 +152,7 @@ func (r *reader) hasEntryAhead() bool {
 		if !ok {
 			break
 		}
-		if line = fold(line[:min(len(line), textfile.MaxLine)]); !isSkipped(line) {
+		if line = Fold(line[:min(len(line), textfile.MaxLine)]); !isSkipped(line) {
 			if n++; slices.ContainsFunc(splitWords(line), func(t token) bool { return !t.isWord() }) {
 				return true
 			}
@@ -162,7 +168,7 @@ func splitCells(row string, separator byte) (cells []string) {
 	for i := 0; i <= len(row); i++ {
 		switch {
 		case i == len(row) || row[i] == separator && !quoted:
-			cell := fold(row[start:i])
+			cell := Fold(row[start:i])
 			if len(cell) > 1 && cell[0] == '"' && cell[len(cell)-1] == '"' && !strings.Contains(strings.ReplaceAll(cell[1:len(cell)-1], `""`, ""), `"`) {
 				cell = strings.TrimSpace(strings.ReplaceAll(cell[1:len(cell)-1], `""`, `"`))
 			}
@@ -172,6 +178,21 @@ func splitCells(row string, separator byte) (cells []string) {
 		}
 	}
 	return cells
+}
+
+// cutRowComment drops the comment of a row. Before the address, as in "Shop #4", or in quotes a "#" begins none.
+func cutRowComment(row string) string {
+	before := row
+	for _, mark := range []string{" #", "\t#"} {
+		before, _, _ = strings.Cut(before, mark)
+	}
+	if len(before) == len(row) || strings.Count(before, `"`)%2 != 0 {
+		return row
+	}
+	if strings.Contains(before, "@") || strings.Contains(before, ".") && strings.HasPrefix(row[len(before)+1:], "# ") {
+		return before
+	}
+	return row
 }
 
 // completeRow returns a row with the further lines of a cell in quotes, which it takes from c.
@@ -205,11 +226,11 @@ func (t *table) sample(c cursor) (rows [][]string) {
 		if !ok || len(line) > textfile.MaxLine {
 			break
 		}
-		if folded := fold(line); !isSkipped(folded) {
+		if folded := Fold(line); !isSkipped(folded) {
 			if len(rows) > 0 && !strings.ContainsAny(folded, "@.") && hasKnownHeading(folded) {
 				break // the next of joined tables
 			}
-			rows = append(rows, splitCells(t.completeRow(line, &c), t.separator))
+			rows = append(rows, splitCells(t.completeRow(cutRowComment(line), &c), t.separator))
 		}
 	}
 	return rows
@@ -273,7 +294,7 @@ func (r *reader) findTable(c cursor) {
 			return
 		}
 		t.width = len(rows[0])
-		if t.width < 2 || slices.ContainsFunc(rows, func(row []string) bool { return len(row) != t.width }) {
+		if t.width < 2 || t.width > maxColumns || slices.ContainsFunc(rows, func(row []string) bool { return len(row) != t.width }) {
 			continue
 		}
 		addresses, entries := countEntries(rows, t.width)
@@ -308,7 +329,7 @@ func (r *reader) findTable(c cursor) {
 // doubtColumns notes that the lines from c on have the shape of a table, though every cell has an entry.
 func (r *reader) doubtColumns(c cursor) {
 	line, _ := c.next()
-	line = fold(line)
+	line = Fold(line)
 	f := examine(line, r.List)
 	if len(r.Doubts) == 0 && !f.several && len(f.entries) > 1 && !strings.ContainsAny(line[len(line)-1:], separators) { // else it is one wrapped line
 		r.doubt(Note{Text: line, Cause: Several})
@@ -326,8 +347,8 @@ func (r *reader) readRow(raw string) bool {
 		r.chooseColumns(nil, cursor{rest: raw})
 	}
 	raw = t.completeRow(raw, &r.cursor)
-	cells, line := splitCells(raw, t.separator), fold(raw)
-	if len(cells) != t.width && (len(cells) <= t.columns[0] || len(cells) > t.width && strings.Contains(separators, string(t.separator))) {
+	cells, line := splitCells(raw, t.separator), Fold(raw)
+	if len(cells) != t.width && (len(cells) <= t.columns[0] || len(cells) > t.width && t.isUsual()) {
 		return false
 	}
 	var all findings

@@ -62,8 +62,8 @@ var spellings = strings.NewReplacer(
 	"\u2010", "-", "\u2011", "-", "\u2013", "-", "\u2212", "-",
 	"&lt;", "<", "&gt;", ">", "&quot;", `"`, "&nbsp;", " ", "&#64;", "@", "[.]", ".", "[@]", "@")
 
-// fold returns a line without invisible characters, and with ASCII for full-width letters and other punctuation.
-func fold(line string) string {
+// Fold returns a line without invisible characters, and with ASCII for full-width letters and other punctuation.
+func Fold(line string) string {
 	line = textfile.Clean(line)
 	if !strings.ContainsFunc(line, func(r rune) bool { return r >= utf8.RuneSelf || r == '&' || r == '[' }) {
 		return line
@@ -165,6 +165,8 @@ func appendWord(all []token, word string, at token) []token {
 			if plain, err := url.PathUnescape(word); err == nil {
 				word = plain
 			}
+		case "file": // "file:block.txt" names no domain
+			return all
 		case "sip", "x500", "x400", "spo": // QUIRK: Exchange lists these among a mailbox's addresses
 			return all
 		}

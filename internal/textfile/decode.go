@@ -206,8 +206,9 @@ func Lines(text string) iter.Seq2[int, string] {
 // encoding, marks, other line ends, indentation. It returns binary content unchanged.
 func CleanKey(content []byte) []byte {
 	text, _ := Decode(content) // a name in a code page may stand between the blocks
-	if text == "" || !utf8.ValidString(text) && !strings.Contains(text, "-----BEGIN ") && !strings.HasPrefix(text, "#") {
-		return content
+	hasLabel := strings.Contains(text, "-----BEGIN ") || strings.Contains(text, "AGE-SECRET-KEY-")
+	if text == "" || !hasLabel && strings.ContainsFunc(Clean(text), func(r rune) bool { return r > '~' }) || !hasLabel && bytes.ContainsAny(content, "\x01\x02\x03\x04\x05\x06") {
+		return content // DER has such bytes as tags
 	}
 	var out bytes.Buffer
 	for _, line := range Lines(strings.ReplaceAll(text, "----------BEGIN ", "-----\n-----BEGIN ")) { // joined without a line end
