@@ -18,6 +18,7 @@
 // Each change passes one gate, save in rights.go, and held mail is read only through heldmail.go.
 // search.go chooses how a search for mail is meant, searchwords.go says how, and mailtabs.go has the tabs of its result.
 // limits.go refuses requests that are too large.
+// pasted.go reads the addresses that people paste into lists and settings.
 // outgoing.go tells the story of outgoing mail.
 // waited.go joins the story of spooled mail with those of its later attempts.
 // access.go records who has been at another's mail, or has made a sign-in link for him.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/internal/addresses"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 // The settings page has a form for each setting. Its fields become the JSON that a program would
@@ -65,29 +65,27 @@ func (c *Console) fillSettings(q *call) (any, error) {
 // filled returns a setting's form as JSON, or null to reset it to the configuration file's value.
 func (c *Console) filled(q *call, owner, name string) (json.RawMessage, error) {
 	var v any
+	var err error
 	switch text := q.form(name); {
 	case q.form("do") == "reset":
 		return json.RawMessage("null"), nil
 	case name == "thresholds":
 		return c.filledThresholds(q, owner)
 	case name == "digest":
-		v = settings.Digests{At: words(text), Zone: q.form("zone"), To: q.form("to")}
+		v, err = readDigest(q)
 	case name == "brand":
 		v = c.filledBrand(q, owner)
 	case name == "aliases":
-		aliases := map[string]string{}
-		for _, line := range linesOf(text) {
-			alias, mailbox, ok := strings.Cut(line, " ")
-			if !ok {
-				return nil, badInput(name, "Write two addresses on each line: the alias, and the mailbox that gets its mail.")
-			}
-			aliases[alias] = strings.TrimSpace(mailbox)
-		}
-		v = aliases
-	case name == "servers", name == "admins", name == "helpdesk":
+		v, err = readAliases(text)
+	case name == "admins", name == "helpdesk":
+		v, err = readField(name, text)
+	case name == "servers":
 		v = words(text)
 	default:
 		v = text
+	}
+	if err != nil {
+		return nil, err
 	}
 	return json.Marshal(v)
 }
@@ -141,5 +139,5 @@ func linesOf(text string) (all []string) {
 
 // words returns the words of a field, separated by white space, commas or semicolons; never nil.
 func words(text string) []string {
-	return append([]string{}, strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,;\r\n\t", r) })...)
+	return append([]string{}, strings.FieldsFunc(addresses.Fold(text), func(r rune) bool { return strings.ContainsRune(" ,;\r\n\t", r) })...)
 }

@@ -26,6 +26,7 @@ func (e entry) Fixed() bool { return e.By == "" || !e.Until.IsZero() }
 type listPage struct {
 	Allow []entry `json:"allow"`
 	Block []entry `json:"block"`
+	intake
 
 	Owner     string   `json:"-"`
 	Owners    []choice `json:"-"`
@@ -88,28 +89,17 @@ func (c *Console) changeLists(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var in struct {
-		Add    listing `json:"add"`
-		Remove listing `json:"remove"`
-	}
-	pasted := linesOf(q.PostForm.Get("entries"))
-	switch q.form("to") {
-	case settings.Allow:
-		in.Add.Allow = pasted
-	case settings.Block:
-		in.Add.Block = pasted
-	}
-	if q.PostForm.Has("add_allow") || q.PostForm.Has("add_block") { // undoes a removal
-		in.Add = listing{q.PostForm["add_allow"], q.PostForm["add_block"]}
-	}
-	in.Remove = listing{q.PostForm["remove_allow"], q.PostForm["remove_block"]}
+	var in listRequest
 	if err := q.input(&in); err != nil {
 		return nil, err
 	}
 	if !c.maySet(q.who, owner, settings.Allow) {
 		return nil, errForbidden
 	}
-	err = c.save(q, listChanges(owner, in.Add, in.Remove))
+	read, err := in.read(q)
+	if err == nil {
+		err = c.save(q, listChanges(owner, in.Add, in.Remove))
+	}
 	wrong, mendable := errors.AsType[*failure](err)
 	if err != nil && !mendable {
 		return nil, err
@@ -117,10 +107,52 @@ func (c *Console) changeLists(q *call) (any, error) {
 	page := c.listsOf(q.who, owner)
 	if mendable {
 		page.Wrong, page.Pasted = wrong, q.PostForm.Get("entries")
+		if len(read.Taken) == 0 {
+			page.intake = read
+		}
 		return page, err
 	}
+	page.intake, page.Pasted = read, read.faultyText()
 	page.Saved = c.saved(q, noteOfLists(owner, in.Add, in.Remove))
 	return page, nil
+}
+
+// A listRequest is a request to change an owner's lists.
+type listRequest struct {
+	Add    listing `json:"add"`
+	Remove listing `json:"remove"`
+	// Paste has text, of which the entries are added even if other lines are wrong.
+	Paste struct {
+		Allow string `json:"allow"`
+		Block string `json:"block"`
+	} `json:"paste"`
+}
+
+// read puts the exact entries of the JSON or the form into Add and Remove.
+func (in *listRequest) read(q *call) (r intake, err error) {
+	if in.Add.Allow, err = r.readItems(settings.Allow, in.Add.Allow); err != nil {
+		return r, err
+	}
+	if in.Add.Block, err = r.readItems(settings.Block, in.Add.Block); err != nil {
+		return r, err
+	}
+	in.Remove = listing{spellOut(in.Remove.Allow), spellOut(in.Remove.Block)}
+	if !q.json {
+		switch q.form("to") {
+		case settings.Allow:
+			in.Paste.Allow = q.PostForm.Get("entries")
+		case settings.Block:
+			in.Paste.Block = q.PostForm.Get("entries")
+		}
+		in.Add = listing{q.PostForm["add_allow"], q.PostForm["add_block"]} // undoes a removal
+		in.Remove = listing{q.PostForm["remove_allow"], q.PostForm["remove_block"]}
+	}
+	in.Add.Allow = append(in.Add.Allow, r.readList(settings.Allow, in.Paste.Allow)...)
+	in.Add.Block = append(in.Add.Block, r.readList(settings.Block, in.Paste.Block)...)
+	if fault := r.Fault(); fault != nil && len(r.Taken) == 0 {
+		return r, badInput(fault.Text, fault.Reason)
+	}
+	return r, nil
 }
 
 // listChanges returns the changes for these entries. An entry that is added to one list is removed

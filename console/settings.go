@@ -315,12 +315,10 @@ func (c *Console) changeAliases(owner string, raw json.RawMessage) ([]settings.C
 		return nil, err
 	}
 	all := map[string]string{}
-	for typed, to := range aliases {
-		alias, ok := addressOf(typed)
-		if !ok {
-			return nil, badInput("aliases."+typed, "This is not a mail address.")
+	for _, typed := range slices.Sorted(maps.Keys(aliases)) {
+		if err := addAlias(all, typed, aliases[typed]); err != nil {
+			return nil, err
 		}
-		all[alias] = to
 	}
 	return c.exactly(owner, settings.Alias, all), nil
 }
@@ -330,6 +328,10 @@ func changePeople(kind string) func(*Console, string, json.RawMessage) ([]settin
 	return func(c *Console, owner string, raw json.RawMessage) ([]settings.Change, error) {
 		var people []string
 		if err := read(kind, raw, &people); err != nil {
+			return nil, err
+		}
+		people, err := readStaff(kind, people)
+		if err != nil {
 			return nil, err
 		}
 		named := map[string]string{}

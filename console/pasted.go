@@ -1,0 +1,252 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"sluice/internal/addresses"
+	"sluice/internal/textfile"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// reasons are the sentences for the causes of package addresses. They are keys of package language.
+var reasons = map[addresses.Cause]string{
+	addresses.Word:        "This is not an entry: neither an address nor a domain.",
+	addresses.Invalid:     "This is not a valid address or domain.",
+	addresses.Encoding:    "This has a damaged character.",
+	addresses.Star:        "A star is no pattern here: write the whole address, or only the domain.",
+	addresses.Split:       "A space or comma seems to stand within the address.",
+	addresses.Link:        "This is a link: write only its domain.",
+	addresses.OtherList:   "The word “{1}” asks for something else than this list does.",
+	addresses.TwoColumns:  "Two columns have addresses: paste only the right one.",
+	addresses.WithNetwork: "This is a sender and a network: join them with a space, or give each a line.",
+	addresses.NotAddress:  "This is not a mail address.",
+	addresses.NotDomain:   "This is not a domain.",
+	addresses.TooLong:     "This line is longer than one megabyte.",
+	addresses.Heading:     "This seems to be a heading.",
+	addresses.Title:       "This seems to be a heading.",
+	addresses.NoAddress:   "This has no address.",
+	addresses.Beside:      "This stands in a name, a remark or another column.",
+	addresses.Several:     "Every entry of this line was taken: remove those that are only names or remarks.",
+	addresses.NoDot:       "The domain has no dot, so no mail from the internet matches.",
+	addresses.WWW:         "Mail seldom comes from “www”: you may mean the domain without it.",
+	addresses.Scripts:     "The address mixes alphabets: a name may have run into it.",
+}
+
+const notANetwork = "This is not a valid network, such as 192.0.2.0/24."
+
+// A remark is about a piece of pasted text that was left out, or is doubtful.
+type remark struct {
+	addresses.Note
+	Reason string `json:"reason"` // in English
+}
+
+// Sentence returns the reason with {1} in place of Word.
+func (r remark) Sentence() string {
+	if errors.Is(r.Err, policy.ErrEntryNet) || errors.Is(r.Err, policy.ErrEntryBits) || errors.Is(r.Err, policy.ErrEntryMany) {
+		return notANetwork
+	}
+	return reasons[r.Cause]
+}
+
+func newRemark(n addresses.Note) remark {
+	r := remark{Note: n}
+	r.Reason = strings.Replace(r.Sentence(), "{1}", n.Word, 1)
+	return r
+}
+
+// An intake says what became of text that was added to a list.
+type intake struct {
+	Taken   []string `json:"taken,omitempty"`
+	LeftOut []remark `json:"left_out,omitempty"`
+	Doubts  []remark `json:"doubts,omitempty"`
+	More    int      `json:"more_left_out,omitempty"` // remarks beyond addresses.MaxNotes
+}
+
+// readList returns the entries in a text for the list of that kind, and adds them and the remarks to r.
+func (r *intake) readList(kind, text string) []string {
+	found := addresses.Read(text, addresses.Options{List: kind})
+	entries := found.Texts()
+	r.Taken, r.More = append(r.Taken, entries...), r.More+found.More
+	for _, n := range found.LeftOut {
+		r.LeftOut = append(r.LeftOut, newRemark(n))
+	}
+	for _, n := range found.Doubts {
+		r.Doubts = append(r.Doubts, newRemark(n))
+	}
+	return entries
+}
+
+// readItems is readList for a JSON array. A program gets all of its items or an error.
+func (r *intake) readItems(kind string, items []string) ([]string, error) {
+	before := len(r.LeftOut)
+	entries := r.readList(kind, strings.Join(items, "\n"))
+	for _, left := range r.LeftOut[before:] {
+		if left.Cause == addresses.Title {
+			left.Reason = reasons[addresses.Word]
+		} else if !left.Cause.IsFault() {
+			continue
+		}
+		return nil, badInput(left.Text, left.Reason)
+	}
+	return entries, nil
+}
+
+// Fault returns the first piece that has to be corrected, or nil.
+func (r intake) Fault() *remark {
+	if i := slices.IndexFunc(r.LeftOut, func(left remark) bool { return left.Cause.IsFault() }); i >= 0 {
+		return &r.LeftOut[i]
+	}
+	return nil
+}
+
+// faultyText returns the pieces that have to be corrected, one on each line.
+func (r *intake) faultyText() string {
+	var lines []string
+	for _, left := range r.LeftOut {
+		if left.Cause.IsFault() {
+			lines = append(lines, left.Text)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// maxTakenShown is how many of the entries that were taken a page repeats above the lists: 20.
+const maxTakenShown = 20
+
+// FirstTaken returns the entries that the page repeats.
+func (r intake) FirstTaken() string {
+	if len(r.Taken) > maxTakenShown {
+		return strings.Join(r.Taken[:maxTakenShown], ", ") + ", …"
+	}
+	return strings.Join(r.Taken, ", ")
+}
+
+// spellOut returns entries to remove, with those that are not exact as adding them would have read them.
+func spellOut(items []string) (entries []string) {
+	for _, item := range items {
+		if _, err := policy.NormalEntry(item); err != nil {
+			if found := addresses.Read(item, addresses.Options{}); found.Err() == nil && len(found.Taken) > 0 {
+				entries = append(entries, found.Texts()...)
+				continue
+			}
+		}
+		entries = append(entries, item)
+	}
+	return entries
+}
+
+// readField returns the addresses in the text of a setting's field. These get rights or mail, so whatever is
+// left out or doubtful is an error.
+func readField(field, text string) ([]string, error) {
+	found := addresses.Read(text, addresses.Options{Want: addresses.Address})
+	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
+		switch n.Cause {
+		case addresses.Heading, addresses.Scripts:
+			continue
+		case addresses.Word, addresses.Title, addresses.NoAddress, addresses.Star, addresses.Link:
+			n.Cause, n.Err = addresses.NotAddress, nil
+		case addresses.Several:
+			return nil, badInput(field, strconv.Quote(n.Text)+": These addresses may be two columns. Write one on each line.")
+		case addresses.NoDot:
+			if _, ok := addressOf(text); ok && !strings.Contains(text, "\n") {
+				continue // as an item of JSON, or alone, it is meant so
+			}
+		}
+		return nil, badInput(field, strconv.Quote(n.Text)+": "+newRemark(n).Reason)
+	}
+	return found.Texts(), nil
+}
+
+// readOneAddress is readField for a field with one address, or none.
+func readOneAddress(field, text, tooMany string) (string, error) {
+	all, err := readField(field, text)
+	switch {
+	case err != nil:
+		return "", err
+	case len(all) > 1:
+		return "", badInput(field, tooMany)
+	case len(all) == 0 && textfile.Trim(text) != "":
+		return "", badInput(field, reasons[addresses.NotAddress])
+	}
+	return strings.Join(all, ""), nil
+}
+
+// readStaff returns the addresses of admins or of the helpdesk, of which one item may have several.
+func readStaff(kind string, items []string) (people []string, err error) {
+	for _, item := range items {
+		some, err := readField(kind, item)
+		if err != nil {
+			return nil, err
+		}
+		people = append(people, some...)
+	}
+	return people, nil
+}
+
+const oneMailbox = "An alias has one mailbox. For several, let your mail server have a list."
+
+// addAlias adds an alias and its mailbox, both as they were typed, to all.
+func addAlias(all map[string]string, typed, to string) error {
+	field := "aliases." + typed
+	alias, err := readOneAddress(field, typed, "Write one alias at a time.")
+	if err != nil || alias == "" {
+		return cmp.Or(err, badInput(field, reasons[addresses.NotAddress]))
+	}
+	mailbox, err := readOneAddress(field, to, alias+": "+oneMailbox)
+	if err != nil {
+		return err
+	}
+	if before, twice := all[alias]; twice && before != mailbox {
+		return badInput(field, fmt.Sprintf("The alias %s stands here twice, for %s and for %s. An alias has one mailbox.", alias, before, mailbox))
+	}
+	all[alias] = mailbox
+	return nil
+}
+
+// arrows are what people write between an alias and its mailbox.
+var arrows = strings.NewReplacer("-->", ",", "->", ",", "=>", ",", "→", ",", " - ", ",", " — ", ",")
+
+// readAliases reads the field that has an alias and its mailbox on each line.
+func readAliases(text string) (map[string]string, error) {
+	all, swapped := map[string]string{}, false
+	for _, line := range textfile.Lines(text) {
+		line = addresses.Fold(line)
+		if heading := strings.ToLower(line); len(all) == 0 && !strings.Contains(line, "@") && strings.Contains(text, "@") && strings.ContainsAny(line, " \t,;") && line[0] != '#' {
+			first, _, _ := strings.Cut(strings.NewReplacer("\t", ",", ";", ",").Replace(heading), ",")
+			if first == heading {
+				first, _, _ = strings.Cut(heading, " ")
+			}
+			swapped = strings.Contains(heading, "alias") && !strings.Contains(first, "alias") && !strings.Contains(heading, "aliases")
+			continue
+		}
+		pair, err := readField("aliases", arrows.Replace(line))
+		switch {
+		case err != nil:
+			return nil, err
+		case len(pair) == 0:
+			continue
+		case len(pair) == 1:
+			return nil, badInput("aliases", pair[0]+": Write two addresses on each line: the alias, and the mailbox that gets its mail.")
+		case len(pair) > 2:
+			return nil, badInput("aliases", pair[0]+": "+oneMailbox)
+		case swapped:
+			slices.Reverse(pair)
+		}
+		if err := addAlias(all, pair[0], pair[1]); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// readDigest returns the form of the setting digest.
+func readDigest(q *call) (settings.Digests, error) {
+	to, err := readOneAddress("digest", q.form("to"), "A digest goes to one address.")
+	return settings.Digests{At: words(q.form("digest")), Zone: textfile.Clean(q.form("zone")), To: to}, err
+}
