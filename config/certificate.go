@@ -21,7 +21,7 @@ func (l *File) certificate(f Certificate, path string) *tls.Certificate {
 		}
 		return nil
 	}
-	cert, err := tls.LoadX509KeyPair(f.Cert, f.Key)
+	cert, err := loadKeyPair(f.Cert, f.Key)
 	if err != nil {
 		l.Errorf(path, "load certificate %s with key %s: %v", f.Cert, f.Key, err)
 		return nil

@@ -85,7 +85,8 @@ func TestEnvironment(t *testing.T) {
 		// Kubernetes sets such names for a Service called sluice.
 		{"not ours", []string{"SLUICE_PORT=tcp://10.0.0.1:25", "SLUICE_SERVICE_HOST=10.0.0.1"}, func(l *File) any { return string(l.Hostname) }, "mx.test", ""},
 		// Only the last line end is removed: a secret may end in one.
-		{"file", []string{"SLUICE_ROUTES__0__AUTH__PASSWORD_FILE=" + secretFile}, func(l *File) any { return string(l.Routes[0].Auth.Password) }, "from the file\n", ""},
+		{"file", []string{"SLUICE_ROUTES__0__AUTH__PASSWORD_FILE=" + secretFile}, func(l *File) any { return string(l.Routes[0].Auth.Password) }, "from the file\n",
+			"environment SLUICE_ROUTES__0__AUTH__PASSWORD_FILE: warning: " + secretFile + " has an empty line, which counts as a part of the password"},
 		{"file wins", []string{"SLUICE_ROUTES__0__AUTH__PASSWORD_FILE=" + secretFile, "SLUICE_ROUTES__0__AUTH__PASSWORD=plain"},
 			func(l *File) any { return string(l.Routes[0].Auth.Password) }, "from the file\n",
 			"environment SLUICE_ROUTES__0__AUTH__PASSWORD: warning: SLUICE_ROUTES__0__AUTH__PASSWORD_FILE is set too and wins"},

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding"
 	"fmt"
-	"os"
 	"reflect"
 	"slices"
 	"strconv"
@@ -23,7 +22,7 @@ type decoder struct {
 }
 
 func newDecoder() *decoder {
-	return &decoder{where: map[string]Position{}, written: map[string]string{}, faulty: map[string]bool{}, read: os.ReadFile}
+	return &decoder{where: map[string]Position{}, written: map[string]string{}, faulty: map[string]bool{}, read: readValueFile}
 }
 
 // A field is one setting of a struct in config.go.
@@ -426,7 +425,7 @@ func (d *decoder) expand(n *node, path string) (text string, ok bool) {
 			d.reject(n, path, "%v", err)
 			return "", false
 		}
-		out.WriteString(trimNewline(string(content)))
+		out.WriteString(d.valueOfFile(content, name, path, n.at))
 		rest = tail
 	}
 }

@@ -15,6 +15,8 @@
 //	scalar.go       notations: sizes, durations, addresses, keys
 //	check.go        settings that contradict each other; sockets.go: addresses used twice
 //	policy.go       the policy that the settings make; lists.go: lists of senders
+//	listfiles.go    files of senders and of brands, and the addresses of protected names
+//	textfiles.go    encodings of the configuration, of ${file:…} and of certificates
 //	spool.go        a route's waiting mail
 //	presets.go      well-known DNS lists
 //	relay.go        outgoing mail: its keys and their checks

@@ -32,15 +32,15 @@ func (d *decoder) environment(environ []string, root reflect.Value) {
 			continue
 		}
 		plain, isFile := strings.CutSuffix(name, "_FILE")
+		keys := strings.Split(strings.ToLower(strings.TrimPrefix(strings.TrimPrefix(plain, "SLUICE_"), "_")), "__")
 		if isFile {
 			content, err := d.read(value)
 			if err != nil {
 				d.problems.errorf(at, "%v", err)
 				continue
 			}
-			value = trimNewline(string(content))
+			value = d.valueOfFile(content, value, strings.Join(keys, "."), at)
 		}
-		keys := strings.Split(strings.ToLower(strings.TrimPrefix(strings.TrimPrefix(plain, "SLUICE_"), "_")), "__")
 		if path, ok := d.assign(root, keys, value, at); ok && isFile {
 			d.written[path] = "${file:" + values[name] + "}"
 		}

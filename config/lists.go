@@ -1,22 +1,18 @@
 package config
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"sluice/internal/textfile"
 	"sluice/policy"
 )
 
 // listFile begins an entry that names a file with more entries.
 const listFile = "file:"
-
-// maxListFile is the largest file of entries: 256 MiB, some ten million addresses.
-const maxListFile = 256 << 20
 
 // A listReader makes lists of senders. Equal lists are made only once.
 type listReader struct {
@@ -74,6 +70,7 @@ func (r *listReader) list(key string, items []listItem) *policy.List {
 		return nil
 	}
 	var all strings.Builder
+	all.WriteString(key + "\n") // a file that says REJECT fits only one list
 	for _, item := range items {
 		all.WriteString(item.text + "\n")
 	}
@@ -88,8 +85,12 @@ func (r *listReader) list(key string, items []listItem) *policy.List {
 			continue
 		}
 		if name, ok := strings.CutPrefix(item.text, listFile); ok {
-			r.readFile(l.Add, name, item.at)
-		} else if err := l.Add(item.text); err != nil && filepath.IsAbs(item.text) {
+			from := len(r.problems)
+			r.readSenders(l, key, name, item.at)
+			if !slices.ContainsFunc(r.problems[from:], func(p Problem) bool { return !p.Warning }) {
+				before += len(r.problems) - from // they are about the file, so once is enough
+			}
+		} else if err := addVisible(l, item.text); err != nil && filepath.IsAbs(item.text) {
 			r.Errorf(item.at, "%q: write %q for the entries of a file", key, listFile+item.text)
 		} else if err != nil {
 			r.Errorf(item.at, "%q: %s", key, EntryProblem(item.text, err))
@@ -101,6 +102,14 @@ func (r *listReader) list(key string, items []listItem) *policy.List {
 		r.known[text] = l // problems are reported for every list that has them
 	}
 	return l
+}
+
+// addVisible adds an entry without the invisible characters that came with it, with which it would never match.
+func addVisible(l *policy.List, entry string) error {
+	if l.Add(textfile.Clean(entry)) == nil {
+		return nil
+	}
+	return l.Add(entry)
 }
 
 // EntryProblem returns an explanation of err, which policy.List.Add returned for the entry text.
@@ -123,40 +132,9 @@ func matchesNobody(domain string) string {
 func (l *File) ReadEntries(add func(entry string) error, list []string, path string) {
 	for _, item := range itemsOf(list, path) {
 		if name, ok := strings.CutPrefix(item.text, listFile); ok {
-			l.readFile(add, name, item.at)
+			l.readLines(add, name, item.at)
 		} else if err := add(item.text); err != nil && !l.faulty[item.at] {
 			l.Errorf(item.at, "%q: %v", lastKey(path), err)
-		}
-	}
-}
-
-// readFile calls add with each entry of a file, and reports errors with their lines in the file.
-func (l *File) readFile(add func(entry string) error, name, at string) {
-	f, err := os.Open(name)
-	if err != nil {
-		l.Errorf(at, "%v", err)
-		return
-	}
-	defer f.Close()
-	sum := sha256.New()
-	all := &io.LimitedReader{R: f, N: maxListFile}
-	err = policy.ReadEntries(io.TeeReader(all, sum), add)
-	if all.N == 0 {
-		l.Errorf(at, "%s is larger than %s", name, Size(maxListFile))
-	}
-	l.DependsOn(name, [sha256.Size]byte(sum.Sum(nil)))
-	if err == nil {
-		return
-	}
-	errs := []error{err}
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		errs = joined.Unwrap()
-	}
-	for _, err := range errs {
-		if line, ok := errors.AsType[*policy.LineError](err); ok {
-			l.problems.errorf(Position{File: name, Line: line.Line, Column: 1}, "%v", line.Err)
-		} else {
-			l.Errorf(at, "%v", err)
 		}
 	}
 }

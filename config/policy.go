@@ -5,10 +5,10 @@ import (
 	"crypto/x509"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
+	"sluice/internal/textfile"
 	"sluice/policy"
 )
 
@@ -94,7 +94,7 @@ func (l *File) route(r *Route, path string) policy.Route {
 		}
 	}
 	if r.CA != "" {
-		pem, err := os.ReadFile(r.CA)
+		pem, err := textfile.ReadKey(r.CA)
 		out.Roots = x509.NewCertPool()
 		if err != nil {
 			l.Errorf(path+".ca", "%v", err)
@@ -176,9 +176,7 @@ func (l *File) level(c *Level, path string, lists *listReader) policy.Level {
 		out.UserRules = append(out.UserRules, rule)
 	}
 	out.Outgoing = l.outgoing(&c.Outgoing, join(path, "outgoing"), lists)
-	for _, p := range c.ProtectedNames {
-		out.ProtectedNames = append(out.ProtectedNames, policy.ProtectedName(p))
-	}
+	out.ProtectedNames = l.protectedNames(c.ProtectedNames, join(path, "protected_names"))
 	return out
 }
 

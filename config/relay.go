@@ -3,12 +3,12 @@ package config
 import (
 	"fmt"
 	"net/netip"
-	"os"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
 
+	"sluice/internal/textfile"
 	"sluice/policy"
 )
 
@@ -198,7 +198,7 @@ func (l *File) checkRelayReach() {
 		if tenant != "" && l.Policy.SenderScope(tenant, policy.Mailbox{}).Tenant != tenant {
 			l.Errorf(path+".tenant", `"tenant": no tenant has this name`)
 		}
-		if _, err := os.ReadFile(file); err != nil && !l.Faulty(path+".key") {
+		if _, err := textfile.ReadKey(file); err != nil && !l.Faulty(path+".key") {
 			l.Errorf(path+".key", "%v", err)
 		}
 	}

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"regexp"
 	"strings"
 
@@ -58,7 +57,7 @@ const maxNodes = 100_000
 
 // treeOf parses a YAML file. It returns nil if it reported a syntax error.
 func treeOf(file string, text []byte, ps *Problems) *node {
-	text = bytes.TrimPrefix(text, []byte("\ufeff")) // YAML 1.2 section 5.2; goccy takes it for a part of the first key
+	text = unifyConfig(text)
 	if unreadable(file, string(text), ps) {
 		return nil
 	}

@@ -95,7 +95,7 @@ func (p *program) serveListAdd(w http.ResponseWriter, r *http.Request) {
 	life, err := config.ParseDuration(cmp.Or(r.Form.Get("for"), defaultListTime))
 	warning := ""
 	if err == nil {
-		warning, err = p.addToList(r.Form.Get("list"), strings.TrimSpace(r.Form.Get("entry")), life)
+		warning, err = p.addTyped(r.Form.Get("list"), strings.TrimSpace(r.Form.Get("entry")), life)
 	}
 	if err != nil {
 		answer(w, statusFor(err, http.StatusBadRequest), err.Error())
@@ -106,7 +106,7 @@ func (p *program) serveListAdd(w http.ResponseWriter, r *http.Request) {
 }
 
 func (p *program) serveListRemove(w http.ResponseWriter, r *http.Request) {
-	if err := p.removeFromList(strings.TrimSpace(r.URL.Query().Get("entry"))); err != nil {
+	if err := p.removeTyped(strings.TrimSpace(r.URL.Query().Get("entry"))); err != nil {
 		answer(w, statusFor(err, http.StatusNotFound), err.Error())
 		return
 	}

@@ -108,6 +108,12 @@ func TestListsByCommand(t *testing.T) {
 	if err := p.removeFromList("spam.test"); err != nil || listed("a@spam.test") != policy.Unlisted {
 		t.Errorf("removed: %v, %d", err, listed("a@spam.test"))
 	}
+	if _, err := p.addTyped("block", "A <a@x.test>; @spam.test", time.Hour); err != nil || listed("a@x.test") != policy.Blocked || listed("a@spam.test") != policy.Blocked {
+		t.Errorf("two entries at once: %v", err)
+	}
+	if err := p.removeTyped("A <a@x.test>; @spam.test"); err != nil || listed("a@x.test") != policy.Unlisted || listed("a@spam.test") != policy.Unlisted {
+		t.Errorf("removed as they were added: %v", err)
+	}
 	if warning, _ := p.addToList("allow", "y.test", time.Hour); warning == "" {
 		t.Error("no warning that everybody can write in the name of y.test")
 	}
@@ -173,4 +179,21 @@ func TestExplain(t *testing.T) {
 		}
 	}
 	stopPods(pods)
+}
+
+func TestTypedEntries(t *testing.T) {
+	for text, want := range map[string]string{
+		"Spam.TEST 192.0.2.1":                   "Spam.TEST 192.0.2.1",
+		"Miller, Ann <ann@x.test>; *@spam.test": "ann@x.test|spam.test",
+		"\u200bann@x.test":                      "ann@x.test",
+		"ann@x.test OK":                         `"OK" is not what this list does`,
+		"sp*m@x.test":                           "stands for itself",
+		"file:block.txt":                        "not an entry",
+		"# ann@x.test":                          "not an entry",
+	} {
+		entries, _, err := readEntries("block", text)
+		if err == nil && strings.Join(entries, "|") != want || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %q, %v", text, entries, err)
+		}
+	}
 }

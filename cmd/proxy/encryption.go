@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"sluice/console"
 	"sluice/filter"
 	"sluice/internal/encryption"
+	"sluice/internal/textfile"
 	"sluice/policy"
 )
 
@@ -81,7 +81,7 @@ func (l *loaded) checkEncryptedTenant(path, tenant string) {
 
 // readKeyFile returns the content of the file that the setting at path names, or reports why it cannot.
 func (l *loaded) readKeyFile(path, name string) (file []byte, ok bool) {
-	file, err := os.ReadFile(name)
+	file, err := textfile.ReadKey(name)
 	if err != nil && !l.Faulty(path) {
 		l.Errorf(path, "%v", err)
 	}

@@ -9,13 +9,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"sluice/filter"
 	"sluice/fingerprint"
+	"sluice/internal/textfile"
 	"sluice/stream"
 )
 
@@ -38,7 +38,7 @@ func (feedKeyCommand) Run(a *app) error {
 
 // readFeedKey reads a secret key from a file. The file may contain all output of "proxy feed key".
 func readFeedKey(file string) (ed25519.PrivateKey, error) {
-	text, err := os.ReadFile(file)
+	text, err := textfile.ReadKey(file)
 	if err != nil {
 		return nil, err
 	}

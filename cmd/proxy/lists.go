@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"sluice/config"
+	finder "sluice/internal/addresses"
 	"sluice/internal/numbering"
 	"sluice/policy"
 )
@@ -24,6 +25,8 @@ const (
 	mostListTime = 30 * 24 * time.Hour
 	// mostListEntry is the longest entry: 480 bytes, since a register has 512.
 	mostListEntry = 480
+	// mostTyped is how many entries one command adds: 100, since each is confirmed by the stores on its own.
+	mostTyped = 100
 )
 
 // A listEntry is an entry made by "proxy list".
@@ -99,6 +102,80 @@ var (
 	errNoList    = errors.New(`want "block" or "allow"`)
 	errNotListed = errors.New("no list made by command has this entry; those of the configuration are changed there")
 )
+
+// readEntries returns the entries in what was typed for a list, and what is doubtful about them. One exact entry keeps
+// its spelling.
+func readEntries(list, text string) (entries, warnings []string, err error) {
+	found := finder.Read(text, finder.Options{List: list})
+	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
+		reason := n.Reason()
+		if n.Err != nil {
+			reason = config.EntryProblem(n.Text, n.Err)
+		} else if n.Cause == finder.Star {
+			reason = config.StarInAddress + "; write the domain for every sender there"
+		}
+		if n.Cause.IsFault() {
+			return nil, nil, fmt.Errorf("%q: %s", n.Text, reason)
+		}
+		warnings = append(warnings, fmt.Sprintf("%q: %s", n.Text, reason))
+	}
+	entries = found.Texts()
+	if len(entries) == 0 {
+		return nil, nil, fmt.Errorf("%q: %w", text, policy.ErrEntry)
+	}
+	if normal, _ := policy.NormalEntry(text); len(entries) == 1 && normal == entries[0] {
+		entries[0] = strings.TrimSpace(text)
+	}
+	return entries, warnings, nil
+}
+
+// addTyped adds the entries in a text on all pods, or none if one of them is wrong.
+func (p *program) addTyped(list, text string, life time.Duration) (warning string, err error) {
+	entries, warnings, err := readEntries(list, text)
+	if err != nil {
+		return "", err
+	}
+	if len(entries) > mostTyped {
+		return "", fmt.Errorf("%d entries, but a command takes at most %d; put them into a file of the configuration", len(entries), mostTyped)
+	}
+	for _, entry := range entries {
+		if _, err := entryKey(entry); err != nil {
+			return "", err
+		}
+	}
+	for i, entry := range entries {
+		warning, err := p.addToList(list, entry, life)
+		if err != nil && i > 0 {
+			err = fmt.Errorf("only the first %d of %d entries were added: %w", i, len(entries), err)
+		}
+		if err != nil {
+			return "", err
+		}
+		if warning != "" {
+			warnings = append(warnings, warning)
+		}
+	}
+	return strings.Join(warnings, "; "), nil
+}
+
+// removeTyped removes the entry that is written so, or else the entries that addTyped finds in the text.
+func (p *program) removeTyped(text string) error {
+	_, notExact := entryKey(text)
+	if notExact == nil {
+		if err := p.removeFromList(text); !errors.Is(err, errNotListed) {
+			return err
+		}
+	}
+	entries, _, err := readEntries("", text)
+	for _, entry := range entries {
+		if failed := p.removeFromList(entry); failed != nil && len(entries) > 1 {
+			err = errors.Join(err, fmt.Errorf("%s: %w", entry, failed))
+		} else if failed != nil {
+			err = failed
+		}
+	}
+	return err
+}
 
 // addToList adds an entry on all pods. warning is "" unless an allowed sender is easy to forge.
 func (p *program) addToList(list, entry string, life time.Duration) (warning string, err error) {

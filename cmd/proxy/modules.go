@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"slices"
 
 	"sluice/config"
@@ -21,6 +20,7 @@ import (
 	"sluice/filter/reputation"
 	"sluice/internal/protected"
 	"sluice/internal/sender"
+	"sluice/internal/textfile"
 	"sluice/reports"
 	"sluice/stream/mime"
 	"sluice/stream/unpack"
@@ -197,7 +197,7 @@ func (l *loaded) antivirusSettings() antivirus.Settings {
 			e.Profile = c.Profile
 		}
 		if c.CA != "" {
-			pem, _ := os.ReadFile(c.CA) // checkAntivirus reports the error
+			pem, _ := textfile.ReadKey(c.CA) // checkAntivirus reports the error
 			e.CA = string(pem)
 		}
 		s.Engines = append(s.Engines, e)
@@ -215,7 +215,7 @@ func (l *loaded) checkAntivirus() {
 				config.FormatDuration(e.Deadline), antivirus.Margin, config.FormatDuration(l.Timeouts.Scan))
 		}
 		if e.CA != "" {
-			if _, err := os.ReadFile(e.CA); err != nil {
+			if _, err := textfile.ReadKey(e.CA); err != nil {
 				l.Errorf(path+".ca", "%v", err)
 			}
 		}

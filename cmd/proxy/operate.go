@@ -94,6 +94,9 @@ func (c *listAddCommand) Run(a *app) error {
 	if warning != "" {
 		fmt.Fprintf(a.stderr, "warning: %s\n", warning)
 	}
+	if entries, _, err := readEntries(c.List, entry); err == nil {
+		entry = strings.Join(entries, ", ") // as the process has read it
+	}
 	_, err = fmt.Fprintf(a.stdout, "%s for %s: %s\n", map[string]string{"block": "blocked", "allow": "allowed"}[c.List], c.For, entry)
 	return err
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"sluice/console"
 	"sluice/internal/memstore"
 	"sluice/internal/storewatch"
+	"sluice/internal/textfile"
 	"sluice/store"
 )
 
@@ -23,7 +23,7 @@ func openStore(c *config.Store) (store.Store, error) {
 		AccessKey: string(c.AccessKey), SecretKey: string(c.SecretKey), Role: c.Credentials == "role", Addressing: c.Addressing,
 	}
 	if c.CA != "" {
-		pem, err := os.ReadFile(c.CA)
+		pem, err := textfile.ReadKey(c.CA)
 		if err != nil {
 			return nil, fmt.Errorf("ca: %w", err)
 		}

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
+	"sluice/internal/textfile"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/store"
@@ -177,7 +177,7 @@ func (c *vaultExportCommand) openVault(conf *loaded) (*vault.Vault, error) {
 	}
 	settings := conf.vaultSettings()
 	if c.Key != "" {
-		text, err := os.ReadFile(c.Key)
+		text, err := textfile.ReadKey(c.Key)
 		if err == nil {
 			err = vault.CheckKey(string(text))
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"sluice/internal/addresses"
 	"sluice/policy"
 	"sluice/stream/unpack"
 )
@@ -103,7 +104,9 @@ func (p *parser) choice(path string, c Choice, extension, kind func(string)) {
 	for i, text := range c.Extensions {
 		ext := strings.ToLower(strings.TrimPrefix(strings.TrimSpace(text), "."))
 		at := fmt.Sprintf("%s.extensions[%d]", path, i)
-		if p.usable(at, "extension "+ext, badExtension(ext)) {
+		if several := splitExtensions(text); len(several) > 0 && several[0] != ext {
+			p.addSeveral(at, several, extension)
+		} else if p.usable(at, "extension "+ext, badExtension(ext)) {
 			extension(ext)
 		}
 	}
@@ -112,6 +115,30 @@ func (p *parser) choice(path string, c Choice, extension, kind func(string)) {
 		at := fmt.Sprintf("%s.types[%d]", path, i)
 		if p.usable(at, "type "+name, badType(name)) {
 			kind(name)
+		}
+	}
+}
+
+// splitExtensions returns the extensions in a text such as "docm;xlsm" or "*.docm, *.xlsm".
+func splitExtensions(text string) []string {
+	all := strings.FieldsFunc(strings.ToLower(addresses.Fold(text)), func(r rune) bool { return strings.ContainsRune(" \t,;|\"'", r) })
+	for i, ext := range all {
+		all[i] = strings.TrimPrefix(strings.TrimPrefix(ext, "*."), ".")
+	}
+	return all
+}
+
+// addSeveral calls extension with each extension of one setting. Those that another setting has are skipped, and are
+// no error: a configuration with such a text has always been valid.
+func (p *parser) addSeveral(path string, several []string, extension func(string)) {
+	for _, ext := range several {
+		if problem := badExtension(ext); problem != "" {
+			p.errors = append(p.errors, &policy.Error{Path: path, Problem: problem})
+			return
+		}
+		if p.named["extension "+ext] == "" && p.named["one of several "+ext] == "" {
+			p.named["one of several "+ext] = path
+			extension(ext)
 		}
 	}
 }

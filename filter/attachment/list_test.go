@@ -44,6 +44,7 @@ func TestListsAreWhatSettingsSay(t *testing.T) {
 		"less":    {Settings{Allow: Choice{Extensions: []string{"iso"}, Types: []string{"iso", "application/x-ms*"}}}, "exe: pe udf application/x-executable", "iso: iso application/x-msdownload"},
 		"pattern": {Settings{Ban: Choice{Types: []string{"application/x-*"}}, Allow: Choice{Types: []string{"application/x-tar"}}}, "application/x-gzip", "application/x-tar"},
 		"bare":    {Settings{Bare: true, Ban: Choice{Extensions: []string{"xyz"}}}, "xyz:", "exe: pe application/x-msdownload"},
+		"several": {Settings{Bare: true, Ban: Choice{Extensions: []string{"docm;xlsm", "xlsm", "*.abc, .def", "\u200bghi"}}, Allow: Choice{Extensions: []string{"xlsm;txt"}}}, "docm: xlsm: abc: def: ghi:", "txt:"},
 		"script":  {Settings{Ban: Choice{Types: []string{"script"}}}, "script", ""},
 		"groups":  {Settings{Allow: Choice{Types: []string{"unsupported"}}}, "pe exe:", "cab iso"},
 	} {

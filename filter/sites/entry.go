@@ -5,16 +5,21 @@ import (
 	"strings"
 
 	"golang.org/x/net/publicsuffix"
+	"golang.org/x/text/unicode/norm"
+
+	"sluice/internal/addresses"
+	"sluice/internal/textfile"
+	"sluice/policy"
 )
 
 // Add adds one entry, in the form of a line of sites.txt. Duplicates are ignored.
 func (b *Builder) Add(entry string) error {
-	word, rest, _ := strings.Cut(strings.TrimSpace(entry), " ")
-	if word == "brand" {
+	word, rest, _ := strings.Cut(strings.ReplaceAll(textfile.Clean(entry), "\t", " "), " ")
+	if word = strings.ToLower(word); word == "brand" {
 		return b.addBrand(rest)
 	}
 	kind, known := kinds[word]
-	domains := strings.Fields(strings.ToLower(rest))
+	domains := splitDomains(rest)
 	if !known || len(domains) == 0 {
 		return ErrEntry
 	}
@@ -32,17 +37,23 @@ func (b *Builder) Add(entry string) error {
 
 func (b *Builder) addBrand(entry string) error {
 	name, domains, ok := strings.Cut(entry, "=")
-	owners := strings.Fields(strings.ToLower(domains))
+	if !ok {
+		name, domains, ok = strings.Cut(entry, "＝")
+	}
+	owners := splitDomains(domains)
 	if !ok || len(owners) == 0 {
 		return ErrEntry
 	}
-	words := Words(name)
+	words := Words(norm.NFC.String(name)) // macOS may save "ü" as two characters; mail has one
 	if len(words) == 0 {
 		return ErrBrand
 	}
 	for _, domain := range owners {
 		if !isDomain(domain) {
 			return ErrDomain
+		}
+		if rest, ok := strings.CutPrefix(domain, "www."); ok && !isSuffix(rest) {
+			domain = rest // copied from the browser; mail comes from the domain itself
 		}
 		b.list.owners[domain] = true
 	}
@@ -51,6 +62,17 @@ func (b *Builder) addBrand(entry string) error {
 		b.list.brands[words[0]] = append(slices.Clip(known), words)
 	}
 	return nil
+}
+
+// splitDomains returns the words of a text in lower case and with A-labels, whatever separates them.
+func splitDomains(text string) []string {
+	domains := strings.FieldsFunc(strings.ToLower(addresses.Fold(text)), func(r rune) bool { return strings.ContainsRune(" \n,;\"'", r) })
+	for i, word := range domains {
+		if domain, err := policy.NormalDomain(strings.TrimPrefix(strings.TrimPrefix(word, "*@"), "@")); err == nil {
+			domains[i] = domain
+		}
+	}
+	return domains
 }
 
 // isDomain reports whether a name in lower case is a domain, or a label of one.

@@ -62,7 +62,7 @@ func (b *Builder) List() *List { return &b.list }
 // Errors of Add. They do not quote the entry.
 var (
 	ErrEntry  = errors.New(`want "brand NAME = DOMAIN ...", or one of mailbox, hosting, short, cheap and domains`)
-	ErrDomain = errors.New("not a domain; write it in ASCII, without http:// and a path")
+	ErrDomain = errors.New("not a domain; write it without http:// and a path")
 	ErrEnding = errors.New(`not a top-level domain; write "top" and not ".top"`)
 	ErrBrand  = errors.New("the name has no letter or digit")
 )

@@ -116,3 +116,16 @@ func FuzzAdd(f *testing.F) {
 		}
 	})
 }
+
+func TestTypedBrands(t *testing.T) {
+	for _, entry := range []string{
+		"brand Bank Südtal = bank.test, bücher.test", "Brand\tBank Su\u0308dtal\t=\tbank.test;xn--bcher-kva.test;",
+		"brand\u00a0“Bank Südtal” ＝ www.bank.test，www.bücher.test", `brand Bank Süd` + "\u00ad" + `tal = "@bank.test" *@bücher.test`,
+	} {
+		b := NewBuilder()
+		err := b.Add(entry)
+		if l := b.List(); err != nil || l.Claimed("Bank Südtal", "x.test") == "" || l.Claimed("Bank Südtal", "bank.test")+l.Claimed("Bank Südtal", "xn--bcher-kva.test") != "" {
+			t.Errorf("%q is misread: %v", entry, err)
+		}
+	}
+}

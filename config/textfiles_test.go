@@ -1,0 +1,179 @@
+package config
+
+import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/text/encoding/unicode"
+
+	"sluice/policy"
+)
+
+func inUTF16(text string) string {
+	text, _ = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
+	return text
+}
+
+// savings are ways in which editors save a text.
+var savings = map[string]func(string) string{
+	"BOM":    func(s string) string { return "\ufeff" + s },
+	"CRLF":   func(s string) string { return strings.ReplaceAll(s, "\n", "\r\n") },
+	"CR":     func(s string) string { return strings.ReplaceAll(s, "\n", "\r") },
+	"UTF-16": func(s string) string { return inUTF16(strings.ReplaceAll(s, "\n", "\r\n")) },
+	"joined": func(s string) string { return "\ufeff" + strings.Replace(s, "\n", "\n\ufeff", 1) },
+}
+
+func tempFile(t *testing.T, content string) string {
+	name := filepath.Join(t.TempDir(), "file")
+	writeFile(t, name, content)
+	return name
+}
+
+// loadWith loads a configuration in which FILE has this content, and returns its errors and warnings without file names.
+func loadWith(t *testing.T, extra, content string) (l *File, errs, warnings string) {
+	name := tempFile(t, content)
+	l, found := Load(goodConfig(t, strings.ReplaceAll(extra, "FILE", name)+"\n"), noModules)
+	e, w := found.Split()
+	return l, strings.ReplaceAll(e.Error(), name, "FILE"), strings.ReplaceAll(w.Error(), name, "FILE")
+}
+
+func TestSavedConfiguration(t *testing.T) {
+	const text = baseConfig + "subject_mark: \"Müll\" # why\n"
+	want := mustLoad(t, Source{File: tempFile(t, text)}).Hash
+	for name, save := range savings {
+		if got := mustLoad(t, Source{File: tempFile(t, save(text))}); got.Hash != want {
+			t.Errorf("%s: another configuration", name)
+		}
+	}
+}
+
+func TestListFiles(t *testing.T) {
+	const block = `block: ["file:FILE"]`
+	for _, c := range []struct {
+		extra, content string
+		problem        string // an error, or a warning if it says so
+	}{
+		{block, inUTF16("ann@partner.test\r\n@museum.test\r\n"), ""},
+		{block, "E-Mail;Name\rann@partner.test;M\xfcller\r", ""},
+		{block, "# a\x00b\nann@partner.test\n", ""},
+		{block, "ann@partner.test REJECT\n", ""},
+		{`block: ["\u200bann@partner.test"]`, "", ""},
+		{block, "Ann <ann@partner.test>\nnews*@partner.test\n", "FILE:2:1: warning: " + StarInAddress},
+		{block, "ann@partner.test\na@b@partner.test\n", "FILE:2:1: warning: not an address: it has two at signs"},
+		{block, "\"bob@y.test\" <ann@partner.test>\n", "FILE:1:1: warning: left out, as it stands in a name"},
+		{block + "\n" + `allow: ["file:FILE"]`, "ann@partner.test REJECT\n", `FILE:1:1: "REJECT" is not what this list does`},
+		{block, "Ann;ann@partner.test;a@y.test\nBob;bob@museum.test;b@y.test\n", "FILE:1:1: two columns"},
+		{block, "ann@partner.test\nj\xf6rg@partner.test\n", "FILE:2:1: not UTF-8"},
+		{block, "PK\x03\x04\x14\x00", ".xlsx"},
+		{`block: ["file:/dev/zero"]`, "", "/dev/zero: a line is longer than 1MiB"},
+		{`block: ["file:/"]`, "", "is a directory"},
+		{`contact: "${file:/dev/zero}"`, "", "/dev/zero: larger than 16MiB"},
+	} {
+		l, errs, warnings := loadWith(t, c.extra, c.content)
+		if loads := c.problem == "" || strings.Contains(c.problem, "warning"); loads != (errs == "") || !strings.Contains(errs+warnings, c.problem) || c.problem == "" && strings.Contains(warnings, "FILE") {
+			t.Errorf("%s with %q: %s%s, want %q", c.extra, c.content, errs, warnings, c.problem)
+		} else if loads && l.Policy.Scope(policy.Mailbox{Local: "a", Domain: "y.test"}).Listed(policy.Mailbox{Local: "ann", Domain: "partner.test"}, netip.IPv6Loopback()) != policy.Blocked {
+			t.Errorf("%s with %q: not blocked", c.extra, c.content)
+		}
+	}
+}
+
+func TestLinesOfFiles(t *testing.T) {
+	read := func(content string) (lines []string, problems string) {
+		l := mustLoad(t, goodConfig(t, ""))
+		l.problems = nil
+		l.ReadEntries(func(line string) error { lines = append(lines, line); return nil }, []string{listFile + tempFile(t, content)}, "sites")
+		return lines, l.problems.Error()
+	}
+	for name, save := range savings {
+		if lines, problems := read(save("# ours\nbrand Süd = a.test\u00a0# why\nshort b.test\n")); strings.Join(lines, "|") != "brand Süd = a.test|short b.test" || problems != "" {
+			t.Errorf("%s: %q, %s", name, lines, problems)
+		}
+	}
+	if _, problems := read("# f\xfcr uns\nbrand S\xfcd = a.test\n"); !strings.Contains(problems, ":2:1: warning: not UTF-8") || strings.Contains(problems, ":1:1") {
+		t.Errorf("a code page: %s", problems)
+	}
+}
+
+func TestSavedSecrets(t *testing.T) {
+	const secret = "0123456789abcdef0123456789abcdef"
+	for _, c := range []struct{ path, content, want, warning string }{
+		{"privacy.key", secret + "\r\n", secret, ""},
+		{"privacy.key", "\ufeff" + secret + "\r\n", "\ufeff" + secret, "byte order mark"},
+		{"console.secret[1]", secret + "\n\n", secret + "\n", "an empty line"},
+		{"cluster.secret", inUTF16(secret), inUTF16(secret), "UTF-16"},
+		{"cluster.secret.0", secret + " \n", secret + " ", "a blank"},
+		{"cluster.secret", "\x93\x00\xfe \x01\n\n", "\x93\x00\xfe \x01\n", ""},
+		{"console.tokens[0].token", "\ufeff" + secret, "\ufeff" + secret, "clients have to send it"},
+		{"reports.token", secret + "\n\n", secret, ""},
+		{"routes[0].auth.password", inUTF16("pässword\r\n"), "pässword", ""},
+		{"routes[0].auth.password", "\ufeffword \n", "word ", "white space"},
+		{"stores[0].access_key", "\ufeff" + secret + " \r\n\r\n", secret, ""},
+		{"vault.key", inUTF16("# made\r\n AGE-SECRET-KEY-1X\r\n"), "# made\nAGE-SECRET-KEY-1X", ""},
+		{"subject_mark", "\ufeff[spam] \r\n", "[spam] ", ""},
+		{"subject_mark", "M\xfcll\n", "M\xfcll", "not UTF-8"},
+	} {
+		d := newDecoder()
+		got := d.valueOfFile([]byte(c.content), "FILE", c.path, Position{})
+		errs, warnings := d.problems.Split()
+		if said := warnings.Error(); got != c.want || len(errs) > 0 || !strings.Contains(said, c.warning) || (said == "") != (c.warning == "") || strings.Contains(said, secret) {
+			t.Errorf("%s with %q: %q, %v", c.path, c.content, got, d.problems)
+		}
+	}
+	marked := "\ufeff" + secret
+	l, errs, warnings := loadWith(t, `privacy: {key: "${file:FILE}"}`, marked)
+	if string(l.Privacy.Key) != marked || errs != "" || !strings.Contains(warnings, "FILE has a byte order mark") {
+		t.Errorf("in the file: %s%s", errs, warnings)
+	}
+	s := goodConfig(t, "")
+	s.Environ = []string{"SLUICE_PRIVACY__KEY_FILE=" + tempFile(t, marked)}
+	if l, found := Load(s, noModules); string(l.Privacy.Key) != marked || !strings.Contains(found.Error(), "has a byte order mark") {
+		t.Errorf("in the environment: %v", found)
+	}
+}
+
+func TestSavedCertificates(t *testing.T) {
+	public, private, _ := ed25519.GenerateKey(rand.Reader)
+	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour)}
+	cert, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
+	if err != nil {
+		t.Fatal(err)
+	}
+	key, _ := x509.MarshalPKCS8PrivateKey(private)
+	both := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert})) + string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))
+	for name, save := range savings {
+		file := tempFile(t, save(both))
+		if got, err := loadKeyPair(file, file); err != nil || !private.Equal(got.PrivateKey) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	if _, err := loadKeyPair(os.DevNull+"/none", os.DevNull); err == nil {
+		t.Error("no error for a missing file")
+	}
+}
+
+func TestPastedProtectedNames(t *testing.T) {
+	l, errs, _ := loadWith(t, `protected_names: [{name: "Lang,\u00a0Eva\u200e", addresses: ["Eva <eva@y.test>; lang@y.test", "@z.test"]}]`, "")
+	if want := []policy.ProtectedName{{Name: "Lang, Eva", Addresses: []string{"eva@y.test", "lang@y.test", "z.test"}}}; errs != "" || !reflect.DeepEqual(l.Settings.ProtectedNames, want) {
+		t.Errorf("%q, %s", l.Settings.ProtectedNames, errs)
+	}
+	for item, want := range map[string]string{
+		`name: "Eva Lang <eva@y.test>"`:       "has an address in it",
+		`name: "Eva Lang; Tom"`:               "each name is an item",
+		`name: Eva, addresses: ["e*@y.test"]`: "a star",
+	} {
+		if _, errs, _ := loadWith(t, fmt.Sprintf("protected_names: [{%s}]", item), ""); !strings.Contains(errs, want) {
+			t.Errorf("%s: %s", item, errs)
+		}
+	}
+}
