@@ -56,6 +56,10 @@ func (all secrets) handshake(c net.Conn, dialed bool) (net.Conn, error) {
 		err = errors.Join(all.prove(t, value, "dialed"), all.verify(t, value, "accepted"))
 	} else if err = all.verify(t, value, "dialed"); err == nil {
 		err = all.prove(t, value, "accepted")
+	} else if err == errWrongSecret {
+		// A proof that is wrong for every secret tells the other side why. A mere close would look
+		// like the death of this pod.
+		_, _ = t.Write(make([]byte, sha256.Size))
 	}
 	return tlsConn{t}, err
 }
@@ -75,10 +79,8 @@ func (all secrets) prove(w io.Writer, value []byte, role string) error {
 // verify reads the proof for a role. It accepts a proof made with any of the secrets.
 func (all secrets) verify(r io.Reader, value []byte, role string) error {
 	got := make([]byte, sha256.Size)
-	if _, err := io.ReadFull(r, got); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return errWrongSecret // the other side refused our proof
-	} else if err != nil {
-		return err
+	if _, err := io.ReadFull(r, got); err != nil {
+		return fmt.Errorf("read the proof: %w", err)
 	}
 	for _, s := range all {
 		if hmac.Equal(got, s.proof(value, role)) {
