@@ -8,13 +8,8 @@ import (
 	"time"
 )
 
-const (
-	// callTime is how long another pod may take to answer a call: 2 s.
-	callTime = 2 * time.Second
-	// maxHandled is the largest number of calls from one pod that are handled at once: 8. Further ones
-	// get no answer.
-	maxHandled = 8
-)
+// callTime is how long another pod may take to answer a call: 2 s.
+const callTime = 2 * time.Second
 
 // Handle registers f to answer the calls of a kind. If f returns nil, the caller gets no answer.
 // ctx ends after 2 s, or when the connection to the caller fails. f may keep the body.
@@ -55,8 +50,8 @@ func (p *Peer) Call(ctx context.Context, kind byte, body []byte, to ...string) i
 
 // calls are the calls on one stream, in both directions.
 type calls struct {
-	incoming message       // as far as it has arrived; used by the reader alone
-	busy     chan struct{} // one element for each call that is being handled
+	incoming message // as far as it has arrived; used by the reader alone
+	backlog  backlog
 	answers  sync.WaitGroup
 
 	mu   sync.Mutex // guards the rest
@@ -139,13 +134,9 @@ func (s *stream) receive(ctx context.Context, f frame) error {
 		c.finish(l.id, l.body)
 		return nil
 	}
-	select {
-	case c.busy <- struct{}{}:
-		c.answers.Go(func() {
-			s.outbox.enqueue(s.peer.answer(ctx, l))
-			<-c.busy
-		})
-	default:
+	if c.backlog.add(len(l.body)) {
+		c.answers.Go(func() { s.outbox.enqueue(c.backlog.answer(ctx, s.peer, l)) })
+	} else {
 		s.outbox.enqueue(message{kind: replyFrame, id: l.id, none: true})
 	}
 	return nil
@@ -162,8 +153,6 @@ func (p *Peer) answer(ctx context.Context, l message) (reply message) {
 			p.log.Error("a question of another pod could not be answered", "kind", l.call, "reason", "panic")
 		}
 	}()
-	ctx, cancel := context.WithTimeout(ctx, callTime)
-	defer cancel()
 	if body := f.(func(context.Context, []byte) []byte)(ctx, l.body); body != nil && len(body) <= maxBody {
 		reply.none, reply.body = false, body
 	}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -57,5 +58,27 @@ func TestCall(t *testing.T) {
 				t.Errorf("the others answer %v", all)
 			}
 		}), callTime, callTime)
+	})
+}
+
+// Calls wait for their turn, within their 2 s.
+func TestCallsWait(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		pods := newWorld(t).grow(2)
+		var busy atomic.Int32
+		pods[1].Handle(1, func(context.Context, []byte) []byte {
+			if busy.Add(1) > maxHandled {
+				t.Error("too many calls are handled at once")
+			}
+			defer busy.Add(-1)
+			time.Sleep(callTime * 3 / 10)
+			return []byte{}
+		})
+		for calls, want := range map[int]int{maxHandled + 1: maxHandled + 1, 3 * maxHandled: 3 * maxHandled, maxBacklog + 10: 3 * maxHandled} {
+			if n := countAnswers(pods[0].Peer, 1, calls, pods[1].name); n != want {
+				t.Errorf("%d of %d calls are answered, want %d", n, calls, want)
+			}
+			time.Sleep(2 * callTime)
+		}
 	})
 }

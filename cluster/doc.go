@@ -35,12 +35,16 @@
 //	repair.go    snapshots, for pods that have missed changes
 //	state.go     whether this pod may serve, and the card that tells the others
 //	member.go    Members; call.go: Call and Handle, for questions that only one pod can answer
+//	backlog.go   calls that wait for their turn
 //	handover.go  two processes of one pod during an upgrade
 //	dump.go      a copy of all tables for a later process; secret_earlier.go: the keys that come with it
 //
 // # Redis instead of tables
 //
 //	engine.go       queues requests for a Redis or Valkey server; enginerun.go sends them
+//	engineaddress.go  connects to a single server, through Sentinel, or to a Cluster
+//	engineshard.go  what differs in a Cluster: hash tags, and slots that move
+//	each.go         many look-ups in one round trip
 //	enginefault.go  what is wrong with the server, for the log and the status page
 //	checked.go      Save, Lookup and ReadAll, which report that the server has failed
 //	engineentry.go  the format of entries there

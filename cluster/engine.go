@@ -6,9 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/url"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,22 +14,24 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 )
 
-// An engine is a Redis or Valkey server that keeps all entries in place of the pods' tables
+// An engine is a Redis or Valkey, one server or a Cluster, that keeps all entries in place of the pods' tables
 // (engineentry.go). It outlives the pods, and any number of them can share it.
 //
 // One goroutine talks to it (enginerun.go). Requests that arrive while it waits for an answer are
 // sent together in the next pipeline, in order, so a pod reads what it wrote. A session that gives
 // up does not disturb the connection. While Redis is down or an answer is overdue, sessions do not
-// wait at all: nothing is known of senders, nobody is greylisted, and writes are queued.
+// wait at all: nothing is known of senders, nobody is greylisted, and writes are queued. A Cluster
+// counts as down while one of its shards is.
 type engine struct {
-	open func() *redis.Client
-	log  *slog.Logger
-	wait time.Duration // of a session
+	connector *connector // nil: the address is wrong
+	log       *slog.Logger
+	wait      time.Duration // of a session
 
 	requests chan *request
-	client   atomic.Pointer[redis.Client] // nil while Redis does not answer
-	answered chan struct{}                // receives when Redis answers again
-	sent     atomic.Pointer[time.Time]    // when the open pipeline was sent; nil: there is none
+	client   atomic.Pointer[redis.UniversalClient] // nil while Redis does not answer
+	sharded  atomic.Bool                           // see layout
+	answered chan struct{}                         // receives when Redis answers again
+	sent     atomic.Pointer[time.Time]             // when the open pipeline was sent; nil: there is none
 
 	since atomic.Pointer[time.Time] // when Redis began to remember; nil: not known yet
 
@@ -54,6 +53,7 @@ type engine struct {
 // A request is a group of commands that are sent together.
 type request struct {
 	queue     func(pipe redis.Pipeliner) // adds the commands
+	then      func()                     // is called by run if all commands have succeeded; may be nil
 	done      chan error                 // receives the first failure, or nil; nil: nobody waits
 	abandoned atomic.Bool                // its caller has given up
 }
@@ -69,59 +69,10 @@ const (
 	maxRequests = 4096
 )
 
-// engineParameters are added to the address, unless it sets them itself. By default the library
-// waits for seconds and repeats requests.
-var engineParameters = map[string]string{
-	"protocol":                "2",
-	"max_retries":             "-1",
-	"dialer_retries":          "1",
-	"context_timeout_enabled": "true",
-	"disable_identity":        "true",
-	"pool_size":               "2",
-}
-
-// openEngine parses the address of a Redis server (redis://, rediss:// or unix://), or of a
-// Sentinel if it has master_name=. open returns a new client, which connects when first used.
-func openEngine(address string) (open func() *redis.Client, err error) {
-	u, err := url.Parse(address)
-	if err != nil {
-		return nil, errors.New("want an address such as redis://host:6379") // err has the password
-	}
-	parameters := u.Query()
-	for name, value := range engineParameters {
-		if !parameters.Has(name) {
-			parameters.Set(name, value)
-		}
-	}
-	u.RawQuery = parameters.Encode()
-	if parameters.Has("master_name") {
-		o, err := redis.ParseFailoverURL(u.String())
-		if err != nil {
-			return nil, withoutName(err)
-		}
-		return func() *redis.Client { return redis.NewFailoverClient(o) }, nil
-	}
-	o, err := redis.ParseURL(u.String())
-	if err != nil {
-		return nil, withoutName(err)
-	}
-	return func() *redis.Client { return redis.NewClient(o) }, nil
-}
-
-// databaseOf returns the number of the database in an address that openEngine has accepted.
-func databaseOf(address string) int {
-	u, _ := url.Parse(address)
-	n, _ := strconv.Atoi(cmp.Or(u.Query().Get("db"), strings.Trim(u.Path, "/"))) // 0 for the path of a socket
-	return n
-}
-
-// withoutName removes the library's name from an error text: a ConfigError names the setting.
-func withoutName(err error) error { return errors.New(strings.TrimPrefix(err.Error(), "redis: ")) }
-
-func newEngine(open func() *redis.Client, log *slog.Logger) *engine {
+func newEngine(c *connector, log *slog.Logger) *engine {
 	silenceLibrary()
 	return &engine{
-		open: open, log: log, wait: engineTime, requests: make(chan *request, maxRequests), answered: make(chan struct{}, 1),
+		connector: c, log: log, wait: engineTime, requests: make(chan *request, maxRequests), answered: make(chan struct{}, 1),
 		down:     alarm{log: log, what: "Redis does not answer: until it does, nothing is known of any sender", mended: "Redis answers again"},
 		refusing: alarm{log: log, what: "Redis answers with errors: what pods learn is not saved", mended: "Redis accepts requests again"},
 		noCalls:  alarm{log: log, what: "Redis carries no calls between pods: changes in the console, releases and searches stay on one pod", mended: "Redis carries calls between pods again"},
@@ -193,9 +144,11 @@ func (e *engine) submit(ctx context.Context, queue func(pipe redis.Pipeliner)) e
 }
 
 // write queues commands whose answers nobody needs.
-func (e *engine) write(queue func(pipe redis.Pipeliner)) {
+func (e *engine) write(queue func(pipe redis.Pipeliner)) { e.enqueue(&request{queue: queue}) }
+
+func (e *engine) enqueue(r *request) {
 	select {
-	case e.requests <- &request{queue: queue}:
+	case e.requests <- r:
 	default:
 		engineLost.Inc()
 	}

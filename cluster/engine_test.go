@@ -168,6 +168,18 @@ func suite(t *testing.T, a, b *Peer) {
 		n := a.Entries()
 		return n["greylist"] > 0 && n["known"] > 12 && n["register"] >= 2
 	})
+	await("many look-ups at once", func() bool {
+		values := b.GetEach([]byte{7, 7, 8}, [][16]byte{key(1), key(2), key(1)})
+		known := b.KnownEach([][]byte{[]byte("stranger"), triplet(11)})
+		ages := b.FirstSeenEach(ctx, [][]byte{triplet(n), triplet(n + 1000)})
+		return string(values[0]) == "three" && values[1] == nil && string(values[2]) == "another kind" &&
+			!known[0] && known[1] && ages[0] >= ages[1] && ages[0] < loopTime
+	})
+	a.Count([]byte("y"), 0, 2, 0)
+	await("many reputations at once", func() bool {
+		all := b.ReputationEach([][]byte{[]byte("x"), []byte("y")})
+		return all[0] == [3]float32{} && near(all[1][1], 2)
+	})
 	a.Put(7, key(3), []byte("short"), time.Millisecond)
 	await("end of a life", func() bool { _, ok := a.Get(7, key(3)); return !ok })
 	await("value of another kind", func() bool { v, _ := a.Get(8, key(1)); return string(v) == "another kind" })
@@ -252,7 +264,7 @@ func TestEngineTime(t *testing.T) {
 		e := newEngine(nil, nil)
 		ask := func() { e.query(t.Context(), func(redis.Pipeliner) {}) }
 		within(t, "one that is known to be gone", took(ask), 0, 0)
-		e.client.Store(new(redis.Client))
+		e.client.Store(new(redis.UniversalClient))
 		within(t, "one that hangs", took(ask), engineTime, engineTime)
 		e.sent.Store(new(time.Now().Add(-2 * engineTime)))
 		within(t, "one whose answer is overdue", took(ask), 0, 0)

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -36,63 +37,132 @@ func (r CheckResult) String() string {
 	return "Redis " + r.Redis + ": " + text + r.Problem
 }
 
-// CheckRedis connects to the Redis server that c names, and tests whether pods can keep entries
-// there and call each other. It leaves no entry behind.
+// CheckRedis connects to the Redis that c names, and tests whether pods can keep entries there and
+// call each other. It leaves no entry behind.
 func (c Config) CheckRedis(ctx context.Context) (r CheckResult) {
-	open, err := openEngine(c.Redis)
+	connector, err := c.newConnector()
 	if err != nil {
 		r.Problem = err.Error()
 		return r
 	}
-	u, _ := url.Parse(c.Redis) // openEngine has parsed it
+	u, _ := url.Parse(c.Redis) // newConnector has parsed it
 	r.Redis = cmp.Or(u.Host, u.Path)
 	silenceLibrary()
-	ctx, cancel := context.WithTimeout(ctx, connectTime)
+	limited, cancel := context.WithTimeout(ctx, checkTime)
 	defer cancel()
-	client := open()
-	defer client.Close()
-	var about *redis.StringCmd
-	_, err = client.Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		about = pipe.Info(ctx)
-		pipe.Eval(ctx, tryScript, []string{checkKey})
-		return nil
-	})
-	facts := infoFacts(about.Val())
-	switch {
-	case facts["valkey_version"] != "":
-		r.Found = "Valkey " + facts["valkey_version"]
-	case facts["redis_version"] != "":
-		r.Found = "Redis " + facts["redis_version"]
+	client, err := connector.open(limited)
+	if err == nil {
+		defer client.Close()
+		err = tryCommands(limited, client)
 	}
-	policy := facts["maxmemory_policy"]
-	switch r.Works = err == nil; {
-	case err != nil && ctx.Err() != nil:
-		r.Problem = "no answer within " + connectTime.String()
-	case facts["redis_mode"] == "cluster":
-		r.Works, r.Problem = false, "it is a Redis Cluster; use a single server, with replicas if you like"
-	case err != nil:
-		r.Problem = reasonOf(err)
-		if fault, is := errors.AsType[*net.OpError](err); is && fault.Op == "dial" {
-			r.Problem += "; start it, or correct its address"
-		} else if isRefusal(err) {
-			r.Problem = strings.TrimSuffix(r.Problem, ".") + ". " + remedyFor(err)
-		}
-	case policy != "" && policy != "noeviction" && policy != "volatile-ttl":
-		r.Problem = "it may drop entries too early; set its maxmemory-policy to noeviction or volatile-ttl, not " + policy
+	if err != nil {
+		r.Problem = describeFailure(err)
+		return r
 	}
-	if r.Works {
-		c.checkDistance(ctx, client, &r)
+	r.Works = true
+	r.describeServers(limited, client)
+	c.checkDistance(limited, client, &r)
+	if len(c.Peers) > 0 {
+		return r
 	}
-	if r.Works && len(c.Peers) == 0 {
-		// These are not the channels of running pods, which would wait for this subscriber.
-		sub, err := subscribe(context.WithoutCancel(ctx), client, channels{all: "sluice:pods:check"}, uniqueName("check"))
-		if r.Works = err == nil; r.Works {
-			_ = sub.Close() // it has worked
-		} else {
-			r.addProblem("pods cannot call each other: " + strings.TrimSuffix(reasonOf(err), ".") + ". " + remedyFor(err))
-		}
+	if err := tryCalls(ctx, connector); err != nil {
+		r.Works = false
+		r.addProblem("pods cannot call each other: " + describeFailure(err))
 	}
 	return r
+}
+
+// checkTime bounds the test of entries: 6 s. A Cluster takes three connections, one after the other.
+const checkTime = 2 * connectTime
+
+// describeFailure returns the reason for an error, and its remedy.
+func describeFailure(err error) string {
+	if timeout, is := errors.AsType[net.Error](err); is && timeout.Timeout() {
+		return "no answer in time"
+	}
+	if fault, is := errors.AsType[*net.OpError](err); is && fault.Op == "dial" {
+		return reasonOf(err) + "; start it, or correct its address"
+	}
+	return strings.TrimSuffix(reasonOf(err), ".") + ". " + remedyFor(err)
+}
+
+// tryCommands runs the scripts and commands of entries on keys of its own, in each partition.
+func tryCommands(ctx context.Context, client redis.UniversalClient) error {
+	const life = 1000 // milliseconds, in case a key cannot be deleted
+	pipe, own := client.Pipeline(), checkKey+":"+uniqueName("")
+	for _, tag := range layoutOf(client).tags() {
+		text, index, hash := own+tag+"text", own+tag+"index", own+tag+"hash"
+		pipe.Eval(ctx, beganScript, []string{text}, life)
+		pipe.Del(ctx, text)
+		pipe.Eval(ctx, learnScript, []string{text}, 1, life)
+		pipe.Eval(ctx, labelScript, []string{text}, "x", life, "renew")
+		pipe.Eval(ctx, backdateScript, []string{text}, "x", "y", life)
+		pipe.Eval(ctx, countScript, []string{hash}, 1, 1, 1, life, life)
+		for _, value := range []string{"", "x"} {
+			pipe.Eval(ctx, putScript, []string{text, index, hash}, value, life, "key", "kind")
+		}
+		pipe.MGet(ctx, text)
+		pipe.HGetAll(ctx, hash)
+		pipe.ZRange(ctx, index, 0, -1)
+		pipe.PExpire(ctx, index, life*time.Millisecond)
+		pipe.Del(ctx, text, index, hash)
+	}
+	commands, err := execute(ctx, client, pipe)
+	return cmp.Or(connectionError(commands, err), firstRefusal(commands))
+}
+
+// tryCalls tests publish and subscribe, on other channels than running pods, which would wait for
+// this subscriber.
+func tryCalls(ctx context.Context, connector *connector) (err error) {
+	for range 3*len(connector.addresses()) + 1 { // of a Cluster's nodes, any one that works is enough
+		var client *redis.Client
+		var sub *redis.PubSub
+		if client, err = connector.openLine(ctx); err != nil {
+			return err
+		}
+		if sub, err = subscribe(ctx, client, channels{all: "sluice:pods:check"}, uniqueName("check")); err == nil {
+			_ = sub.Close() // it has worked
+		}
+		_ = client.Close()
+		if err == nil || isRefusal(err) || len(connector.addresses()) < 2 {
+			break
+		}
+	}
+	return err
+}
+
+// describeServers adds what INFO says of the primaries. Pods work without INFO and SCAN.
+func (r *CheckResult) describeServers(ctx context.Context, client redis.UniversalClient) {
+	var mu sync.Mutex
+	var primaries int
+	var policy string // one that drops entries
+	var noScan bool
+	r.Found = "Redis or Valkey (without INFO, its maxmemory-policy is not checked)"
+	_ = forEachPrimary(ctx, client, func(ctx context.Context, primary *redis.Client) error { // they have just answered
+		facts, scan := infoFacts(primary.Info(ctx).Val()), primary.Scan(ctx, 0, checkKey, 1)
+		mu.Lock()
+		defer mu.Unlock()
+		primaries, noScan = primaries+1, noScan || isRefusal(scan.Err())
+		switch {
+		case facts["valkey_version"] != "":
+			r.Found = "Valkey " + facts["valkey_version"]
+		case facts["redis_version"] != "":
+			r.Found = "Redis " + facts["redis_version"]
+		}
+		if p := facts["maxmemory_policy"]; p != "" && p != "noeviction" && p != "volatile-ttl" {
+			policy = p
+		}
+		return nil
+	})
+	if layoutOf(client).sharded {
+		r.Found += fmt.Sprintf(", Cluster, shards: %d", primaries)
+	}
+	if policy != "" {
+		r.addProblem("it may drop entries too early; set its maxmemory-policy to noeviction or volatile-ttl, not " + policy)
+	}
+	if noScan {
+		r.addProblem("warning: without the right to SCAN, entries are not counted")
+	}
 }
 
 // addProblem appends a problem to those that r has.
@@ -101,7 +171,7 @@ func (r *CheckResult) addProblem(text string) {
 }
 
 // checkDistance measures the round trip, as the shortest of three, and compares it with a session's wait.
-func (c Config) checkDistance(ctx context.Context, client *redis.Client, r *CheckResult) {
+func (c Config) checkDistance(ctx context.Context, client redis.UniversalClient, r *CheckResult) {
 	var trips []time.Duration
 	for range 3 {
 		if sent := time.Now(); client.PTTL(ctx, beganKey).Err() == nil {
@@ -121,11 +191,8 @@ func (c Config) checkDistance(ctx context.Context, client *redis.Client, r *Chec
 	}
 }
 
-// checkKey is the key for tests. It lives for a millisecond.
+// checkKey is a key that never has a value, and the beginning of the keys for tests.
 const checkKey = "sluice:check"
-
-// tryScript tests the features that entries need: scripts that write, and a time to live.
-const tryScript = `return redis.call('SET', KEYS[1], bit.bor(1, 2), 'PX', 1)`
 
 // infoFacts parses the answer to INFO, lines of name:value.
 func infoFacts(info string) map[string]string {

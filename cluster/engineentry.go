@@ -1,12 +1,14 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -22,7 +24,8 @@ import (
 //	r  register    the value, for its life
 //	l  label       see labelScript, 36 days from the last use
 //
-// "sluice:i:" with a kind of registers is the sorted set of their keys, by expiry.
+// "sluice:i:" with a kind of registers is the sorted set of their keys, by expiry. In a Cluster, the
+// keys of registers also have a hash tag (engineshard.go).
 const (
 	beganKey   = "sluice:began"
 	changesKey = "sluice:changes"
@@ -45,26 +48,41 @@ func (all secrets) redisKeys(k kind, text []byte) (keys []string) {
 	return keys
 }
 
-// firstSeen implements Peer.FirstSeen. Without an answer from Redis, it returns 36 h and true.
-func (e *engine) firstSeen(ctx context.Context, keys []string) (age time.Duration, known bool) {
-	var set *redis.StatusCmd
-	var left []*redis.DurationCmd
-	if !e.query(ctx, func(pipe redis.Pipeliner) {
-		set = pipe.SetArgs(ctx, keys[0], "", redis.SetArgs{Mode: "NX", TTL: greylistLife})
-		for _, key := range keys {
-			left = append(left, pipe.PTTL(ctx, key))
+// A sighting is the result of Peer.FirstSeen.
+type sighting struct {
+	age   time.Duration
+	known bool
+}
+
+// firstSeen implements Peer.FirstSeen for the keys of each triplet. Without an answer from Redis,
+// all are known for 36 h.
+func (e *engine) firstSeen(ctx context.Context, triplets ...[]string) []sighting {
+	set := make([]*redis.StatusCmd, len(triplets))
+	left := make([][]*redis.DurationCmd, len(triplets))
+	answered := len(triplets) > 0 && e.query(ctx, func(pipe redis.Pipeliner) {
+		for i, keys := range triplets {
+			set[i] = pipe.SetArgs(ctx, keys[0], "", redis.SetArgs{Mode: "NX", TTL: greylistLife})
+			for _, key := range keys {
+				left[i] = append(left[i], pipe.PTTL(ctx, key))
+			}
 		}
-	}) || left[0].Err() != nil || left[0].Val() <= 0 {
-		return greylistLife, true
-	}
-	age, known = greylistLife-left[0].Val(), set.Err() == redis.Nil
-	for _, l := range left[1:] {
-		if ttl := l.Val(); !known && ttl > 0 && greylistLife-ttl > age {
-			age, known = greylistLife-ttl, true
-			e.write(func(pipe redis.Pipeliner) { pipe.PExpire(context.Background(), keys[0], ttl) })
+	})
+	all := make([]sighting, len(triplets))
+	for i, keys := range triplets {
+		if !answered || left[i][0].Val() <= 0 {
+			all[i] = sighting{greylistLife, true}
+			continue
 		}
+		s := sighting{greylistLife - left[i][0].Val(), set[i].Err() == redis.Nil}
+		for _, l := range left[i][1:] {
+			if ttl := l.Val(); !s.known && ttl > 0 && greylistLife-ttl > s.age {
+				s = sighting{greylistLife - ttl, true}
+				e.write(func(pipe redis.Pipeliner) { pipe.PExpire(context.Background(), keys[0], ttl) })
+			}
+		}
+		all[i] = s
 	}
-	return age, known
+	return all
 }
 
 // learnScript adds bits to a known entry and renews its life.
@@ -78,29 +96,32 @@ func (e *engine) learn(key string, what seen) {
 	})
 }
 
-// known returns a known entry and the time since it was last renewed. ok is false if there is no
-// entry, or Redis does not answer.
-func (e *engine) known(keys []string) (what seen, age time.Duration, ok bool) {
-	ctx := context.Background()
-	var values []*redis.StringCmd
-	var left []*redis.DurationCmd
-	if !e.query(ctx, func(pipe redis.Pipeliner) {
-		for _, key := range keys {
-			values = append(values, pipe.Get(ctx, key))
-			left = append(left, pipe.PTTL(ctx, key))
+// known returns the known entry for the keys of each subject. It finds none if Redis does not answer.
+func (e *engine) known(subjects ...[]string) []recalled {
+	ctx, all := context.Background(), make([]recalled, len(subjects))
+	values := make([][]*redis.StringCmd, len(subjects))
+	left := make([][]*redis.DurationCmd, len(subjects))
+	if len(subjects) == 0 || !e.query(ctx, func(pipe redis.Pipeliner) {
+		for i, keys := range subjects {
+			for _, key := range keys {
+				values[i], left[i] = append(values[i], pipe.Get(ctx, key)), append(left[i], pipe.PTTL(ctx, key))
+			}
 		}
 	}) {
-		return 0, 0, false
+		return all
 	}
-	for i, v := range values {
-		if n, err := strconv.ParseInt(v.Val(), 10, 64); err == nil {
-			if i > 0 {
-				e.learn(keys[0], seen(n))
+	for i, keys := range subjects {
+		for j, v := range values[i] {
+			if n, err := strconv.ParseInt(v.Val(), 10, 64); err == nil {
+				if j > 0 {
+					e.learn(keys[0], seen(n))
+				}
+				all[i] = recalled{seen(n), knownLife - left[i][j].Val(), true}
+				break
 			}
-			return seen(n), knownLife - left[i].Val(), true
 		}
 	}
-	return 0, 0, false
+	return all
 }
 
 // countsLife is how long unchanged counts are kept: ten half-lives, which leave a thousandth.
@@ -115,45 +136,40 @@ for i, name in ipairs({'good', 'bad', 'unknown'}) do
 end
 redis.call('PEXPIRE', KEYS[1], ARGV[4])`
 
-func (e *engine) count(key string, c counts) {
-	e.write(func(pipe redis.Pipeliner) {
-		pipe.Eval(context.Background(), countScript, []string{key},
-			c.good, c.bad, c.unknown, countsLife.Milliseconds(), reputationHalfLife.Milliseconds())
-	})
+func queueCount(key string, c counts) func(redis.Pipeliner) {
+	return func(pipe redis.Pipeliner) {
+		ctx := context.Background()
+		_ = pipe.Process(ctx, unrepeatable{redis.NewCmd(ctx, "eval", countScript, 1, key, // it only queues
+			c.good, c.bad, c.unknown, countsLife.Milliseconds(), reputationHalfLife.Milliseconds())})
+	}
 }
 
-func (e *engine) reputation(keys []string) (good, bad, unknown float32) {
-	ctx := context.Background()
-	var values []*redis.SliceCmd
-	var left []*redis.DurationCmd
-	if !e.query(ctx, func(pipe redis.Pipeliner) {
-		for _, key := range keys {
-			values = append(values, pipe.HMGet(ctx, key, "good", "bad", "unknown"))
-			left = append(left, pipe.PTTL(ctx, key))
+// reputation returns good, bad and unknown for the keys of each subject.
+func (e *engine) reputation(subjects ...[]string) [][3]float32 {
+	ctx, all := context.Background(), make([][3]float32, len(subjects))
+	values := make([][]*redis.SliceCmd, len(subjects))
+	left := make([][]*redis.DurationCmd, len(subjects))
+	if len(subjects) == 0 || !e.query(ctx, func(pipe redis.Pipeliner) {
+		for i, keys := range subjects {
+			for _, key := range keys {
+				values[i], left[i] = append(values[i], pipe.HMGet(ctx, key, "good", "bad", "unknown")), append(left[i], pipe.PTTL(ctx, key))
+			}
 		}
 	}) {
-		return 0, 0, 0
+		return all
 	}
-	for i, v := range values {
-		part := math.Exp2(-float64(countsLife-left[i].Val()) / float64(reputationHalfLife))
-		for j, sum := range []*float32{&good, &bad, &unknown} {
-			if j < len(v.Val()) {
-				text, _ := v.Val()[j].(string)
+	for i := range subjects {
+		for j, v := range values[i] {
+			part := math.Exp2(-float64(countsLife-left[i][j].Val()) / float64(reputationHalfLife))
+			for at, count := range v.Val()[:min(len(v.Val()), len(all[i]))] {
+				text, _ := count.(string)
 				n, _ := strconv.ParseFloat(text, 32)
-				*sum += float32(n * part)
+				all[i][at] += float32(n * part)
 			}
 		}
 	}
-	return good, bad, unknown
+	return all
 }
-
-func (e *engine) forget(keys []string) {
-	e.write(func(pipe redis.Pipeliner) { pipe.Del(context.Background(), keys...) })
-}
-
-// name returns the register's key in Redis, and index the key of the set that lists its kind.
-func (k registerKey) name() string  { return "sluice:r:" + string(append([]byte{k.kind}, k.key[:]...)) }
-func (k registerKey) index() string { return "sluice:i:" + string([]byte{k.kind}) }
 
 // putScript writes a register, or deletes it if the value is empty. It also keeps the set that
 // lists the kind, and counts the kind's changes.
@@ -170,21 +186,23 @@ end
 redis.call('ZREMRANGEBYSCORE', KEYS[2], '-inf', now)
 redis.call('HINCRBY', KEYS[3], ARGV[4], 1)`
 
-func queuePut(k registerKey, value []byte, life time.Duration) func(redis.Pipeliner) {
+func (e *engine) queuePut(k registerKey, value []byte, life time.Duration) func(redis.Pipeliner) {
 	value = slices.Clone(value) // the caller may reuse it before it is sent
 	return func(pipe redis.Pipeliner) {
-		pipe.Eval(context.Background(), putScript, []string{k.name(), k.index(), changesKey},
+		l := e.layout()
+		tag := l.tagOf(k)
+		pipe.Eval(context.Background(), putScript, []string{l.name(k), indexKey(tag, k.kind), changesKey + tag},
 			value, max(life.Milliseconds(), 1), k.key[:], []byte{k.kind})
 	}
 }
 
 func (e *engine) put(k registerKey, value []byte, life time.Duration) {
-	e.write(queuePut(k, value, life))
+	e.write(e.queuePut(k, value, life))
 	e.watch.notify(k.kind)
 }
 
 func (e *engine) save(ctx context.Context, k registerKey, value []byte, life time.Duration) error {
-	if err := e.do(ctx, queuePut(k, value, life)); err != nil {
+	if err := e.do(ctx, e.queuePut(k, value, life)); err != nil {
 		engineLost.Inc()
 		return err
 	}
@@ -194,7 +212,7 @@ func (e *engine) save(ctx context.Context, k registerKey, value []byte, life tim
 
 func (e *engine) lookup(ctx context.Context, k registerKey) (value []byte, ok bool, err error) {
 	var v *redis.StringCmd
-	if err := e.do(ctx, func(pipe redis.Pipeliner) { v = pipe.Get(ctx, k.name()) }); err != nil || v.Err() != nil {
+	if err := e.do(ctx, func(pipe redis.Pipeliner) { v = pipe.Get(ctx, e.layout().name(k)) }); err != nil || v.Err() != nil {
 		return nil, false, err
 	}
 	return []byte(v.Val()), true, nil
@@ -202,15 +220,41 @@ func (e *engine) lookup(ctx context.Context, k registerKey) (value []byte, ok bo
 
 func (e *engine) get(k registerKey) (value []byte, ok bool) {
 	var v *redis.StringCmd
-	if !e.query(context.Background(), func(pipe redis.Pipeliner) { v = pipe.Get(context.Background(), k.name()) }) || v.Err() != nil {
+	if !e.query(context.Background(), func(pipe redis.Pipeliner) { v = pipe.Get(context.Background(), e.layout().name(k)) }) || v.Err() != nil {
 		return nil, false
 	}
 	return []byte(v.Val()), true
 }
 
+func (e *engine) getEach(kinds []byte, keys [][16]byte) [][]byte {
+	values, wanted := make([][]byte, len(keys)), make([]registerKey, len(keys))
+	for i, key := range keys {
+		wanted[i] = registerKey{kinds[i], key}
+	}
+	var stored func() []any
+	if len(keys) == 0 || !e.query(context.Background(), func(pipe redis.Pipeliner) { stored = e.layout().queueRegisters(pipe, wanted) }) {
+		return values
+	}
+	for i, v := range stored() {
+		if text, there := v.(string); there {
+			values[i] = []byte(text)
+		}
+	}
+	return values
+}
+
+// queueRegisters is queueGets for registers.
+func (l layout) queueRegisters(pipe redis.Pipeliner, keys []registerKey) (values func() []any) {
+	names := make([]string, len(keys))
+	for i, k := range keys {
+		names[i] = l.name(k)
+	}
+	return l.queueGets(pipe, names)
+}
+
 func (e *engine) left(k registerKey) time.Duration {
 	var left *redis.DurationCmd
-	if !e.query(context.Background(), func(pipe redis.Pipeliner) { left = pipe.PTTL(context.Background(), k.name()) }) {
+	if !e.query(context.Background(), func(pipe redis.Pipeliner) { left = pipe.PTTL(context.Background(), e.layout().name(k)) }) {
 		return 0
 	}
 	return max(left.Val(), 0)
@@ -232,14 +276,20 @@ func (e *engine) entries() (count map[kind]int, ok bool) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), listTime)
 	defer cancel()
+	var mu sync.Mutex
 	count = map[kind]int{}
-	keys := client.Scan(ctx, 0, "sluice:?:*", listPiece).Iterator()
-	for key := range keys.Vals(ctx) {
-		if i := strings.IndexByte(kindLetters, key[len("sluice:")]); i > 0 {
-			count[kind(i)]++
+	err := forEachPrimary(ctx, *client, func(ctx context.Context, primary *redis.Client) error {
+		keys := primary.Scan(ctx, 0, "sluice:?:*", listPiece).Iterator()
+		for key := range keys.Vals(ctx) {
+			if i := strings.IndexByte(kindLetters, key[len("sluice:")]); i > 0 {
+				mu.Lock()
+				count[kind(i)]++
+				mu.Unlock()
+			}
 		}
-	}
-	return count, keys.Err() == nil
+		return keys.Err()
+	})
+	return count, err == nil
 }
 
 // A storedRegister is a register as Redis has it.
@@ -273,48 +323,54 @@ func (e *engine) readAll(ctx context.Context, kind byte) (all []storedRegister, 
 	if err := e.do(ctx, func(pipe redis.Pipeliner) { now = pipe.Time(ctx) }); err != nil {
 		return nil, err
 	}
-	var index []redis.Z
-	if err := e.readAside(ctx, func(ctx context.Context, c *redis.Client) (err error) {
-		index, err = c.ZRangeWithScores(ctx, registerKey{kind: kind}.index(), 0, -1).Result()
-		return err
+	var partitions []*redis.ZSliceCmd
+	if err := e.readAside(ctx, func(l layout, pipe redis.Pipeliner) {
+		for _, tag := range l.tags() {
+			partitions = append(partitions, pipe.ZRangeWithScores(ctx, indexKey(tag, kind), 0, -1))
+		}
 	}); err != nil {
 		return nil, err
 	}
+	var index []redis.Z
+	for _, some := range partitions {
+		index = append(index, some.Val()...)
+	}
 	index = slices.DeleteFunc(index, func(z redis.Z) bool { key, _ := z.Member.(string); return len(key) != 16 })
 	for some := range slices.Chunk(index, listPiece) {
-		keys, names := make([][16]byte, len(some)), make([]string, len(some))
+		keys := make([]registerKey, len(some))
 		for i, z := range some {
-			keys[i] = [16]byte([]byte(z.Member.(string)))
-			names[i] = registerKey{kind, keys[i]}.name()
+			keys[i] = registerKey{kind, [16]byte([]byte(z.Member.(string)))}
 		}
-		var values []any
-		if err := e.readAside(ctx, func(ctx context.Context, c *redis.Client) (err error) {
-			values, err = c.MGet(ctx, names...).Result()
-			return err
-		}); err != nil {
+		var values func() []any
+		if err := e.readAside(ctx, func(l layout, pipe redis.Pipeliner) { values = l.queueRegisters(pipe, keys) }); err != nil {
 			return nil, err
 		}
-		for i, v := range values[:min(len(values), len(some))] {
+		for i, v := range values() {
 			if text, there := v.(string); there {
-				all = append(all, storedRegister{keys[i], []byte(text), max(time.UnixMilli(int64(some[i].Score)).Sub(now.Val()), 0)})
+				all = append(all, storedRegister{keys[i].key, []byte(text), max(time.UnixMilli(int64(some[i].Score)).Sub(now.Val()), 0)})
 			}
 		}
 	}
 	return all, nil
 }
 
-// readAside makes one request outside the line of requests.
-func (e *engine) readAside(ctx context.Context, read func(context.Context, *redis.Client) error) error {
+// readAside sends one pipeline outside the line of requests.
+func (e *engine) readAside(ctx context.Context, queue func(layout, redis.Pipeliner)) error {
 	client := e.client.Load()
 	if client == nil {
 		return asRedisError(errNotConnected)
 	}
 	limited, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
-	err := read(limited, client)
+	pipe := (*client).Pipeline()
+	queue(layoutOf(*client), pipe)
+	commands, err := pipe.Exec(limited)
+	err = cmp.Or(connectionError(commands, err), firstRefusal(commands))
 	if err != nil && ctx.Err() == nil && e.client.Load() == client {
 		engineErrors.Inc()
-		e.refusing.raiseError(err)
+		if limited.Err() != nil || isRefusal(err) && !hasCode(err, "CLUSTERDOWN") { // polls report the rest, and its end
+			e.refusing.raiseError(err)
+		}
 	}
 	return asRedisError(err)
 }

@@ -105,7 +105,10 @@ func reasonOf(err error) string {
 }
 
 const (
-	passwordRemedy = "Correct the user and the password in cluster.redis."
+	passwordRemedy = "Correct the user and the password in cluster.redis. With Sentinel, USER:PASSWORD@ is for the Sentinel, and username= and password= are for Redis."
+	clusterRemedy  = "This is a Redis Cluster: name its nodes in cluster.redis by redis:// or rediss://, without master_name."
+	shardRemedy    = "A shard of the Redis Cluster has no primary: wait for the fail-over, or start it. Mail flows meanwhile."
+	databaseRemedy = "Remove the number of the database from cluster.redis."
 	rightsRemedy   = "Give the user of cluster.redis the keys ~sluice:*, the channels &sluice:* and the commands in docs/operate/redis.md."
 )
 
@@ -122,8 +125,18 @@ var remedies = []struct{ word, remedy string }{
 	{"MISCONF ", "Redis cannot write to its disk; its log says why."},
 	{"NOREPLICAS ", "Start the replicas of Redis, or lower its min-replicas-to-write."},
 	{"LOADING ", "Wait until Redis has read its data."},
-	{"CROSSSLOT ", "This is a Redis Cluster: use a single server, with replicas if you like."},
-	{"MOVED ", "This is a Redis Cluster: use a single server, with replicas if you like."},
+	{"CLUSTERDOWN ", shardRemedy},
+	{"is not online", shardRemedy},
+	{"TRYAGAIN ", "Wait until the Redis Cluster has moved the slot, or finish the move with redis-cli --cluster fix."},
+	{"CROSSSLOT ", clusterRemedy},
+	{"MOVED ", clusterRemedy},
+	{"in cluster mode", databaseRemedy},
+	{errClusterDatabase.Error(), databaseRemedy},
+	{"cluster support disabled", "This is no Redis Cluster: remove cluster= and addr= from cluster.redis."},
+	{"certificate required", "Redis asks for a client certificate: set cluster.redis_client_cert."},
+	{"remote error: tls:", "Redis refuses the connection: check that it trusts cluster.redis_client_cert."},
+	{"unknown authority", "Name the authority of Redis's certificate in cluster.redis_ca."},
+	{"x509: ", "Give Redis a valid certificate for the host in cluster.redis."},
 }
 
 func remedyFor(err error) string {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 	"sync"
 	"time"
 
@@ -20,6 +21,8 @@ const (
 	maxBatch = 256
 	// pollEvery is how often a pod asks whether registers have changed, and tries a write: 500 ms.
 	pollEvery = 500 * time.Millisecond
+	// nodesEvery is how often a pod asks a Cluster for its nodes: 1 minute.
+	nodesEvery = time.Minute
 	// refusalQuiet is how long error replies count as a fault if polls get none: 1 minute.
 	refusalQuiet = time.Minute
 	// slowAfter is the number of polls in a row that must be too slow for a session before that is
@@ -29,7 +32,7 @@ const (
 
 // acquire keeps the connection to Redis open until release is called. e may be nil.
 func (e *engine) acquire() (release func()) {
-	if e == nil || e.open == nil {
+	if e == nil || e.connector == nil {
 		return func() {}
 	}
 	e.mu.Lock()
@@ -61,6 +64,7 @@ func (e *engine) run(ctx context.Context) {
 		default:
 			engineErrors.Inc()
 		}
+		e.connector.noteFailure(err)
 		if again = served && !again; again {
 			continue // a connection that was merely cut is no fault
 		}
@@ -72,13 +76,18 @@ func (e *engine) run(ctx context.Context) {
 // connect opens a connection and serves requests on it, until it fails or ctx ends. served reports
 // whether Redis had answered before that.
 func (e *engine) connect(ctx context.Context) (served bool, err error) {
-	client := e.open() // anew for each attempt: the name may lead to another server now
+	client, err := e.connector.open(ctx) // anew for each attempt: the name may lead to another server now
+	if err != nil {
+		return false, err
+	}
 	defer client.Close()
 	defer closeLate(ctx, client)()
+	e.sharded.Store(layoutOf(client).sharded)
 	if err := e.poll(client, connectTime); err != nil {
 		return false, err
 	}
-	e.client.Store(client)
+	defer e.followNodes(client)()
+	e.client.Store(&client)
 	defer e.client.Store(nil)
 	e.down.clear(0)
 	notify(e.answered)
@@ -97,9 +106,28 @@ func (e *engine) connect(ctx context.Context) (served bool, err error) {
 	return true, err
 }
 
+// followNodes keeps the list of a Cluster's nodes up to date, until stop is called.
+func (e *engine) followNodes(client redis.UniversalClient) (stop func()) {
+	if !layoutOf(client).sharded {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	var following sync.WaitGroup
+	following.Go(func() {
+		for more := true; more; more = sleep(ctx, nodesEvery) {
+			e.connector.noteNodes(ctx, client)
+		}
+	})
+	return func() {
+		cancel()
+		_ = client.Close() // it interrupts an open request
+		following.Wait()
+	}
+}
+
 // closeLate closes client 1 s after ctx has ended, unless stop is called before. Nothing else
 // interrupts a request to a server that hangs.
-func closeLate(ctx context.Context, client *redis.Client) (stop func()) {
+func closeLate(ctx context.Context, client redis.UniversalClient) (stop func()) {
 	stopped := make(chan struct{})
 	cancel := context.AfterFunc(ctx, func() {
 		select {
@@ -127,7 +155,7 @@ func (e *engine) batch(first ...*request) []*request {
 
 // send executes a batch. It returns an error if the connection has failed. An error reply concerns
 // only the request that got it.
-func (e *engine) send(client *redis.Client, limit time.Duration, batch []*request) error {
+func (e *engine) send(client redis.UniversalClient, limit time.Duration, batch []*request) error {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	pipe := client.Pipeline()
@@ -139,7 +167,7 @@ func (e *engine) send(client *redis.Client, limit time.Duration, batch []*reques
 		ends[i] = pipe.Len()
 	}
 	e.sent.Store(new(time.Now()))
-	commands, err := pipe.Exec(ctx)
+	commands, err := execute(ctx, client, pipe)
 	e.sent.Store(nil)
 	broken := connectionError(commands, err)
 	begin := 0
@@ -155,6 +183,8 @@ func (e *engine) send(client *redis.Client, limit time.Duration, batch []*reques
 			r.done <- err
 		} else if err != nil {
 			engineLost.Inc()
+		} else if r.then != nil {
+			r.then()
 		}
 	}
 	return broken
@@ -165,7 +195,7 @@ func (e *engine) send(client *redis.Client, limit time.Duration, batch []*reques
 func connectionError(commands []redis.Cmder, err error) error {
 	replied := err == nil
 	for _, c := range commands {
-		if e := c.Err(); e != nil && e != redis.Nil && !isRefusal(e) {
+		if e := c.Err(); e != nil && e != redis.Nil && !isRefusal(e) || hasCode(e, "CLUSTERDOWN") {
 			return e
 		}
 		replied = replied || c.Err() != nil
@@ -187,13 +217,16 @@ func firstRefusal(commands []redis.Cmder) error {
 
 // poll finds out whether Redis takes writes, how long it remembers, and which registers have
 // changed. It returns an error if Redis cannot even be read.
-func (e *engine) poll(client *redis.Client, limit time.Duration) error {
+func (e *engine) poll(client redis.UniversalClient, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	pipe := client.Pipeline()
-	probe := pipe.Eval(ctx, beganScript, []string{beganKey}, beganLife.Milliseconds())
+	pipe.Eval(ctx, beganScript, []string{beganKey}, beganLife.Milliseconds())
 	left := pipe.PTTL(ctx, beganKey)
-	changes := pipe.HGetAll(ctx, changesKey)
+	var changes []*redis.MapStringStringCmd
+	for _, tag := range layoutOf(client).tags() {
+		changes = append(changes, pipe.HGetAll(ctx, changesKey+tag))
+	}
 	sent := time.Now()
 	e.sent.Store(&sent)
 	commands, err := pipe.Exec(ctx)
@@ -204,12 +237,23 @@ func (e *engine) poll(client *redis.Client, limit time.Duration) error {
 	if e.client.Load() != nil { // else the time includes connecting
 		e.noteRoundTrip(time.Since(sent))
 	}
-	e.noteProbe(cmp.Or(firstRefusal([]redis.Cmder{probe}), changes.Err()))
+	e.noteProbe(firstRefusal(commands))
 	e.noteAge(left.Val())
-	if changes.Err() == nil {
-		e.noteChanges(changes.Val())
+	if firstRefusal(commands[len(commands)-len(changes):]) == nil {
+		e.noteChanges(joinChanges(changes))
 	}
 	return nil
+}
+
+// joinChanges returns for each kind of registers a text with its counts of changes in all partitions.
+func joinChanges(partitions []*redis.MapStringStringCmd) map[string]string {
+	all := map[string]string{}
+	for i, counts := range partitions {
+		for kind, count := range counts.Val() {
+			all[kind] += strconv.Itoa(i) + ":" + count + " "
+		}
+	}
+	return all
 }
 
 func (e *engine) noteRoundTrip(d time.Duration) {

@@ -36,21 +36,29 @@ func (p *Peer) Passed(triplet []byte, net netip.Prefix, domain string) {
 
 // Known reports whether a triplet, a net (as its String) or a domain is known; see Passed. Each
 // call counts as use. Anybody can claim to be a domain, so ask for a domain only if SPF passes.
-func (p *Peer) Known(subject []byte) bool {
-	what, age, ok := p.recall(subject)
-	if !ok || !what.trusted() {
+func (p *Peer) Known(subject []byte) bool { return p.use(subject, p.recall(subject)) }
+
+// use reports whether a subject's entry is trusted, and renews it if that is due.
+func (p *Peer) use(subject []byte, r recalled) bool {
+	if !r.ok || !r.what.trusted() {
 		return false
 	}
-	if age >= renewAfter {
-		p.learn(subject, what|usedAgain)
+	if r.age >= renewAfter {
+		p.learn(subject, r.what|usedAgain)
 	}
 	return true
 }
 
-// recall returns a subject's entry, if there is one (ok), and how long ago it was last renewed.
-func (p *Peer) recall(subject []byte) (what seen, age time.Duration, ok bool) {
+// A recalled is a subject's entry, if there is one (ok), and how long ago it was last renewed.
+type recalled struct {
+	what seen
+	age  time.Duration
+	ok   bool
+}
+
+func (p *Peer) recall(subject []byte) recalled {
 	if p.engine != nil {
-		return p.engine.known(p.secrets.redisKeys(knownKind, subject))
+		return p.engine.known(p.secrets.redisKeys(knownKind, subject))[0]
 	}
 	now := p.clock.moment()
 	for i, s := range p.tableSecrets() {
@@ -58,10 +66,10 @@ func (p *Peer) recall(subject []byte) (what seen, age time.Duration, ok bool) {
 			if i > 0 {
 				p.learn(subject, k.seen) // store it under the first secret
 			}
-			return k.seen, now.since(k.last), true
+			return recalled{k.seen, now.since(k.last), true}
 		}
 	}
-	return 0, 0, false
+	return recalled{}
 }
 
 // learn adds bits to the entry of a subject, and tells other pods if that changes or renews it.

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -65,8 +66,7 @@ func (p *Peer) RenewLabel(subject []byte, value byte) {
 // RemoveLabel removes a subject's label. If there is none, it leaves no trace, so a flood of subjects takes no room.
 func (p *Peer) RemoveLabel(subject []byte) {
 	if p.engine != nil {
-		keys := p.secrets.redisKeys(labelKind, subject)
-		p.engine.write(func(pipe redis.Pipeliner) { pipe.Del(context.Background(), keys...) })
+		p.engine.remove(p.secrets.redisKeys(labelKind, subject))
 	} else if l, _ := p.findLabel(p.clock.moment(), subject); l.value != 0 {
 		p.SetLabel(subject, 0)
 	}
@@ -221,29 +221,57 @@ if not label or ARGV[3] == 'renew' and string.sub(label, 1, 2) ~= ARGV[1] then
   local time = redis.call('TIME')
   label = ARGV[1] .. time[1] .. string.format('%03d', math.floor(time[2] / 1000))
 end
-redis.call('SET', KEYS[1], label, 'PX', ARGV[2])`
+redis.call('SET', KEYS[1], label, 'PX', ARGV[2])
+return label`
+
+// backdateScript replaces the label ARGV[1] by ARGV[2], unless it has changed since.
+const backdateScript = `
+if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3]) end`
 
 // labelFormat is the version of a label in Redis. Others count as no label.
 const labelFormat = 1
 
+// writeLabel runs labelScript. In a Cluster the keys for older secrets are in other slots. So they are
+// read beside the script, and a label that it has made anew is replaced by the older one afterwards.
 func (e *engine) writeLabel(keys []string, value byte, how string) {
-	e.write(func(pipe redis.Pipeliner) {
-		pipe.Eval(context.Background(), labelScript, keys, []byte{labelFormat, value}, labelLife.Milliseconds(), how)
+	ctx, begins := context.Background(), []byte{labelFormat, value}
+	var before func() []any
+	var written *redis.Cmd
+	e.enqueue(&request{
+		queue: func(pipe redis.Pipeliner) {
+			reachable := keys
+			if l := e.layout(); l.sharded && len(keys) > 1 {
+				before, reachable = l.queueGets(pipe, keys), keys[:1]
+			}
+			written = pipe.Eval(ctx, labelScript, reachable, begins, labelLife.Milliseconds(), how)
+		},
+		then: func() {
+			if before == nil {
+				return
+			}
+			all := before()
+			at := slices.IndexFunc(all, func(v any) bool { return v != nil })
+			if at > 0 && (how == "keep" || strings.HasPrefix(all[at].(string), string(begins))) {
+				e.write(func(pipe redis.Pipeliner) {
+					pipe.Eval(ctx, backdateScript, keys[:1], written.Val(), all[at], labelLife.Milliseconds())
+				})
+			}
+		},
 	})
 }
 
 // readLabels fills values and ages. keys has, for each label, one key for each secret.
 func (e *engine) readLabels(keys []string, values []byte, ages []time.Duration) {
 	ctx := context.Background()
-	var stored *redis.SliceCmd
+	var read func() []any
 	var now *redis.TimeCmd
-	queue := func(pipe redis.Pipeliner) { stored, now = pipe.MGet(ctx, keys...), pipe.Time(ctx) }
-	if len(keys) == 0 || !e.query(ctx, queue) || len(stored.Val()) != len(keys) {
+	queue := func(pipe redis.Pipeliner) { read, now = e.layout().queueGets(pipe, keys), pipe.Time(ctx) }
+	if len(keys) == 0 || !e.query(ctx, queue) {
 		return
 	}
-	each := len(keys) / len(values)
+	stored, each := read(), len(keys)/len(values)
 	for i := range values {
-		own := stored.Val()[i*each : (i+1)*each]
+		own := stored[i*each : (i+1)*each]
 		if at := slices.IndexFunc(own, func(v any) bool { return v != nil }); at >= 0 {
 			text, _ := own[at].(string)
 			values[i], ages[i] = parseLabel(text, now.Val())

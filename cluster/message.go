@@ -6,9 +6,11 @@ const (
 	// maxBody is the longest body of a call or an answer: 16 MiB, enough for the history that a
 	// stopping pod hands over.
 	maxBody = 16 << 20
-	// maxMessages is the largest number of messages that wait on one stream: 64. Without a limit, a
-	// pod that does not read would fill our memory.
-	maxMessages = 64
+	// maxMessages is the largest number of messages that wait on one stream: 2048, a full backlog of
+	// calls and of answers. maxMessagesSize is the most that their bodies take: 1 GiB. Without limits,
+	// a pod that does not read would fill our memory.
+	maxMessages     = 2 * maxBacklog
+	maxMessagesSize = 64 * maxBody
 	// pieceSize is the size of the pieces in which a message is sent: 128 KiB. Changes are sent
 	// between them, and need not wait for the whole message.
 	pieceSize = 128 << 10

@@ -11,6 +11,7 @@ type outbox struct {
 	mu       sync.Mutex // guards the rest
 	due      due
 	messages []message // the oldest first
+	size     int       // of their bodies
 }
 
 // due says which frames to send. A frame that is requested twice is sent once.
@@ -38,10 +39,10 @@ func (o *outbox) schedule(change func(d *due)) {
 func (o *outbox) enqueue(l message) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(o.messages) >= maxMessages {
+	if len(o.messages) >= maxMessages || o.size+len(l.body) > maxMessagesSize {
 		return false
 	}
-	o.messages = append(o.messages, l)
+	o.messages, o.size = append(o.messages, l), o.size+len(l.body)
 	notify(o.wake)
 	return true
 }
@@ -55,7 +56,7 @@ func (o *outbox) next() (d due, piece message, ok bool) {
 		return d, message{}, false
 	}
 	piece, rest := o.messages[0].split()
-	if piece.more {
+	if o.size -= len(piece.body); piece.more {
 		o.messages[0] = rest
 	} else {
 		o.messages = o.messages[1:]

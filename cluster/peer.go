@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/hex"
 	"log/slog"
 	"net"
@@ -32,9 +34,14 @@ type Config struct {
 	Advertise string
 	// Redis is the address of a Redis or Valkey server that keeps all entries in place of the
 	// pods' memory: redis://user:password@host:6379/0, rediss:// for TLS, or unix:///path. With
-	// ?master_name=NAME it is the address of a Sentinel. Redis Cluster is not supported. Without
-	// Peers, pods also find and call each other through it. Empty: none.
+	// ?master_name=NAME it is the address of a Sentinel. A node of a Redis Cluster is recognised;
+	// ?addr=HOST:PORT names further nodes or Sentinels. Without Peers, pods also find and call each
+	// other through it. Empty: none.
 	Redis string
+	// RedisRoots are the authorities to trust for rediss://. Nil means the system's.
+	RedisRoots *x509.CertPool
+	// RedisCertificate returns our certificate when Redis asks for one, at each connection. Nil means none.
+	RedisCertificate func() *tls.Certificate
 	// RedisWait is how long a session waits for an answer from Redis. It should be at least twice
 	// the round trip. Zero means 20 ms.
 	RedisWait time.Duration
@@ -146,10 +153,10 @@ func New(c Config) *Peer {
 		p.state.Store(uint32(Starting))
 	}
 	if c.Redis != "" {
-		open, _ := openEngine(c.Redis) // Run reports the error
-		p.engine = newEngine(open, p.log)
+		connector, _ := c.newConnector() // Run reports the error
+		p.engine = newEngine(connector, p.log)
 		p.engine.wait = cmp.Or(c.RedisWait, engineTime)
-		if open != nil && len(c.Peers) == 0 {
+		if connector != nil && len(c.Peers) == 0 {
 			p.relay = newRelay(p, databaseOf(c.Redis))
 		}
 	} else if len(c.Peers) > 0 {

@@ -23,6 +23,7 @@ type relay struct {
 	mu        sync.Mutex // guards the rest
 	running   bool
 	connected bool
+	sharded   bool      // to a node of a Cluster
 	queue     []*packet // to be published
 	number    uint64    // of the last packet that left the queue
 	ownBeat   uint64    // number of the last beat that came back

@@ -53,7 +53,7 @@ func awaitEchoes(t *testing.T, pods ...*Peer) {
 func TestRelayCalls(t *testing.T) {
 	smtptest.CheckLeaks(t)
 	r := smtptest.StartRedis(t)
-	a := startEchoPod(t, r, Config{Version: "v1", ConfigHash: func() string { return "c1" }})
+	a := startEchoPod(t, r, Config{Version: "v1", ConfigHash: func() string { return "c1" }, SharedHash: func() string { return "s1" }})
 	b := startEchoPod(t, r, Config{})
 	c, stop := startStoppablePod(t, r, Config{})
 	if m := c.Members(); len(m) != 3 {
@@ -61,7 +61,7 @@ func TestRelayCalls(t *testing.T) {
 	}
 	stop()
 	awaitEchoes(t, a, b)
-	if got, want := b.Members()[1], (Member{Name: a.name, Address: redisAddress, State: Ready, Version: "v1", Config: "c1"}); got != want {
+	if got, want := b.Members()[1], (Member{Name: a.name, Address: redisAddress, State: Ready, Version: "v1", Config: "c1", Shared: "s1"}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 	b.Handle(2, func(context.Context, []byte) []byte { return []byte{} })

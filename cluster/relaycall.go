@@ -152,11 +152,9 @@ func (r *relay) accept(from *relayPod, key transferKey, p *packet) bool {
 	case p.flags&noneBit != 0:
 		r.finish(key, nil)
 		return false
-	case !key.reply && from.handling >= maxHandled:
+	case !key.reply && !from.backlog.add(p.total):
 		r.sendNoAnswer(key)
 		return false
-	case !key.reply:
-		from.handling++
 	}
 	r.receiving = append(r.receiving, &transfer{
 		transferKey: key, call: p.call, total: p.total, allowed: len(p.data), until: time.Now().Add(callTime),
@@ -167,10 +165,9 @@ func (r *relay) accept(from *relayPod, key transferKey, p *packet) bool {
 
 // answer calls the handler of a call, and sends its answer.
 func (r *relay) answer(ctx context.Context, from *relayPod, t *transfer) {
-	reply := r.peer.answer(ctx, message{id: t.id, call: t.call, body: t.body})
+	reply := from.backlog.answer(ctx, r.peer, message{id: t.id, call: t.call, body: t.body})
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	from.handling--
 	if reply.none {
 		r.sendNoAnswer(t.transferKey)
 		return
@@ -213,7 +210,7 @@ func (r *relay) dropReceiving(match func(*transfer) bool) {
 		if t.reply {
 			r.finish(t.transferKey, nil)
 		} else if n := r.roster.pods[t.pod]; n != nil {
-			n.handling--
+			n.backlog.remove(t.total)
 		}
 		return true
 	})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -46,7 +47,10 @@ func (r *relay) run(ctx context.Context) {
 // connect opens connections to Redis, and uses them until one fails or ctx ends. served reports
 // whether they had worked before that.
 func (r *relay) connect(ctx context.Context, first bool) (served bool, err error) {
-	client := r.peer.engine.open()
+	client, err := r.peer.engine.connector.openLine(ctx)
+	if err != nil {
+		return false, err
+	}
 	defer client.Close()
 	defer closeLate(ctx, client)()
 	sub, err := subscribe(ctx, client, r.channels, r.peer.name)
@@ -54,7 +58,7 @@ func (r *relay) connect(ctx context.Context, first bool) (served bool, err error
 		return false, err
 	}
 	r.peer.engine.noCalls.clear(0)
-	r.begin(first)
+	r.begin(first, r.peer.engine.connector.isSharded())
 	search := time.AfterFunc(callTime, func() { // a subscriber may hang, or have another secret
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -84,7 +88,7 @@ func subscribe(ctx context.Context, client *redis.Client, c channels, name strin
 		_, err = sub.ReceiveTimeout(ctx, connectTime)
 	}
 	if err == nil {
-		err = checkLine(ctx, client, c.of(name))
+		_, err = checkLine(ctx, client, c.of(name))
 	}
 	if err != nil {
 		_ = sub.Close() // the first error counts
@@ -94,32 +98,45 @@ func subscribe(ctx context.Context, client *redis.Client, c channels, name strin
 }
 
 // checkLine returns an error unless client publishes on the server on which this pod listens, and
-// that is the primary. After a fail-over, either connection may stay with the former primary.
-func checkLine(ctx context.Context, client *redis.Client, own string) error {
+// that is the primary. After a fail-over, either connection may stay with the former primary. down
+// is the reply of a node that finds its Cluster down, or nil: it still passes on what is published.
+func checkLine(ctx context.Context, client *redis.Client, own string) (down, err error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
 	pipe := client.Pipeline()
 	heard := pipe.Publish(ctx, own, "")
 	probe := pipe.Del(ctx, checkKey) // a write that changes nothing
-	if err := cmp.Or(connectionError(pipe.Exec(ctx)), heard.Err()); err != nil {
-		return err
+	if err = connectionError(pipe.Exec(ctx)); hasCode(err, "CLUSTERDOWN") {
+		down, err = err, nil
+	}
+	if err := cmp.Or(err, heard.Err()); err != nil {
+		return nil, err
 	}
 	if err := probe.Err(); err != nil && strings.Contains(err.Error(), "READONLY ") {
-		return err
+		return nil, err
 	}
 	if heard.Val() == 0 {
-		return errNotHeard
+		return nil, errNotHeard
 	}
-	return nil
+	return down, nil
+}
+
+// hearsAll reports whether there are other pods, and all are reachable.
+func (r *relay) hearsAll() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	all := r.roster.members()
+	return len(all) > 0 && !slices.ContainsFunc(all, func(m Member) bool { return m.State == Unreachable })
 }
 
 // begin starts the search for the other pods on a new connection. After a failure the number of
-// subscribers says nothing, as others may still be connecting: the search then takes its full time.
-func (r *relay) begin(first bool) {
+// subscribers says nothing, as others may still be connecting. Nor does it in a Cluster, where a
+// node counts only its own. The search then takes its full time.
+func (r *relay) begin(first, sharded bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.connected, r.listeners = true, -1
-	if !first {
+	r.connected, r.sharded, r.listeners = true, sharded, -1
+	if !first || sharded {
 		r.listeners = math.MaxInt
 	}
 	r.enqueue(&packet{kind: helloPacket, flags: askBit})
@@ -162,7 +179,10 @@ func (r *relay) write(ctx, line context.Context, client *redis.Client) (err erro
 			_, err = r.publish(client)
 		case <-beat.C:
 			r.announce(beatBit)
-			err = checkLine(line, client, r.channels.of(r.peer.name))
+			var down error
+			if down, err = checkLine(line, client, r.channels.of(r.peer.name)); down != nil && !r.hearsAll() {
+				err = down // this node may be cut off from the others: try another
+			}
 		case <-line.Done():
 			return context.Cause(line)
 		case <-ctx.Done():
@@ -200,7 +220,7 @@ func (r *relay) publish(client *redis.Client) (more bool, err error) {
 		case p.to == "" && r.listeners < 0:
 			r.listeners = max(int(heard[i].Val())-1, 0)
 			r.checkSearch()
-		case n != nil && heard[i].Val() == 0 && n.number == p.echo: // nobody need wait for a dead pod
+		case n != nil && !r.sharded && heard[i].Val() == 0 && n.number == p.echo: // nobody need wait for a dead pod
 			n.cutOff = true
 			r.dropCalls(n.name)
 		}

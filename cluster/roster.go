@@ -21,14 +21,14 @@ type roster struct {
 type relayPod struct {
 	name      string
 	card      card
-	number    uint64 // of its last packet
-	ownNumber uint64 // of our last packet at that time
-	arrived   int    // place of its first packet among all that were admitted
-	last      int    // the same of its last packet
-	heard     int    // beat in which its last packet came
-	cutOff    bool   // since then, it or this pod has lost Redis
-	left      bool   // it has said that it leaves
-	handling  int    // its calls that are being received or answered
+	number    uint64  // of its last packet
+	ownNumber uint64  // of our last packet at that time
+	arrived   int     // place of its first packet among all that were admitted
+	last      int     // the same of its last packet
+	heard     int     // beat in which its last packet came
+	cutOff    bool    // since then, it or this pod has lost Redis
+	left      bool    // it has said that it leaves
+	backlog   backlog // its calls that are being received or answered
 }
 
 const (
@@ -97,7 +97,7 @@ func (r *roster) members() (all []Member) {
 		if !r.isMember(n) {
 			continue
 		}
-		m := Member{Name: n.name, Address: redisAddress, State: n.card.state, Version: n.card.version, Config: n.card.config}
+		m := Member{Name: n.name, Address: redisAddress, State: n.card.state, Version: n.card.version, Config: n.card.config, Shared: n.card.shared}
 		if !r.isReachable(n) {
 			m.State = Unreachable
 		}

@@ -81,7 +81,7 @@ func (c Config) Check() error {
 		return wrong("secrets", errors.New("peers and redis need a secret that all pods share"))
 	}
 	if c.Redis != "" {
-		if _, err := openEngine(c.Redis); err != nil {
+		if _, err := c.newConnector(); err != nil {
 			return wrong("redis", err)
 		}
 	}

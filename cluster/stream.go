@@ -49,7 +49,7 @@ func (p *Peer) newStream(c net.Conn) *stream {
 	return &stream{
 		peer: p, conn: c, fetched: make(chan struct{}, 1), cards: p.cards.Load(),
 		outbox: &outbox{wake: make(chan struct{}, 1), ended: make(chan struct{}), due: due{hello: true}},
-		calls:  &calls{open: map[uint32]chan<- []byte{}, busy: make(chan struct{}, maxHandled)},
+		calls:  &calls{open: map[uint32]chan<- []byte{}},
 	}
 }
 

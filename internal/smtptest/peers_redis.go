@@ -3,14 +3,19 @@ package smtptest
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -19,16 +24,24 @@ import (
 // A Redis is a real redis-server that a test can kill and start again. It stores nothing
 // on disk.
 type Redis struct {
-	Addr string // host:port on which it listens
+	Addr   string   // host:port on which it listens
+	Public string   // where clients reach it: Addr, unless there is TLS or a delay
+	URL    string   // for cluster.redis
+	Nodes  []*Redis // all servers that were started together, the primaries first
 
 	t       testing.TB
 	command *exec.Cmd
+	setup   *RedisSetup // nil: from StartRedis
+	args    []string
+	dir     string // empty: a new one at each start
+	bus     string // of a Cluster's node
 }
 
 // StartRedis runs a redis-server until the test ends.
 func StartRedis(t testing.TB) *Redis {
 	t.Helper()
 	r := &Redis{Addr: FreeAddr(t), t: t}
+	r.Public, r.URL, r.Nodes = r.Addr, "redis://"+r.Addr, []*Redis{r}
 	r.Start()
 	return r
 }
@@ -36,9 +49,8 @@ func StartRedis(t testing.TB) *Redis {
 // Start starts the server, or starts it again at the same address after Signal has ended it.
 func (r *Redis) Start() {
 	r.t.Helper()
-	_, port, _ := net.SplitHostPort(r.Addr)
-	r.command = exec.Command(NeedPeer(r.t, "redis-server"),
-		"--bind", "127.0.0.1", "--port", port, "--save", "", "--appendonly", "no", "--dir", r.t.TempDir(), "--loglevel", "warning")
+	r.command = exec.Command(NeedPeer(r.t, "redis-server"), append([]string{"--bind", "127.0.0.1", "--port", portOf(r.Addr),
+		"--save", "", "--appendonly", "no", "--dir", cmp.Or(r.dir, r.t.TempDir()), "--loglevel", "warning"}, r.args...)...)
 	run(r.t, r.Addr, r.command)
 }
 
@@ -55,24 +67,33 @@ const sentinelConfig = `
 bind 127.0.0.1
 port %s
 sentinel monitor sluice 127.0.0.1 %s 1
+%s
 `
 
 // StartSentinel runs a Sentinel that watches r under the name "sluice", and returns its address.
 func (r *Redis) StartSentinel() string {
 	r.t.Helper()
+	return r.startSentinel("", nil)
+}
+
+// startSentinel is StartSentinel with a further line of configuration, and with TLS if ca is not nil.
+func (r *Redis) startSentinel(line string, ca *CA) string {
+	r.t.Helper()
 	addr := FreeAddr(r.t)
-	_, own, _ := net.SplitHostPort(addr)
-	_, port, _ := net.SplitHostPort(r.Addr)
+	own, args := portOf(addr), []string{"--sentinel"}
+	if ca != nil {
+		own, args = "0", append(args, redisTLS(r.t, ca, addr)...)
+	}
 	config := filepath.Join(r.t.TempDir(), "sentinel.conf")
-	if err := os.WriteFile(config, fmt.Appendf(nil, sentinelConfig, own, port), 0o600); err != nil {
+	if err := os.WriteFile(config, fmt.Appendf(nil, sentinelConfig, own, portOf(r.Public), line), 0o600); err != nil {
 		r.t.Fatal(err)
 	}
-	run(r.t, addr, exec.Command(NeedPeer(r.t, "redis-server"), config, "--sentinel"))
+	run(r.t, addr, exec.Command(NeedPeer(r.t, "redis-server"), append([]string{config}, args...)...))
 	return addr
 }
 
-// Do sends a command as the default user, and returns the first line of the reply. The test fails
-// if that is an error. Words are separated by blanks, and may be quoted.
+// Do sends a command as the default user, and returns the text of the reply, or else its first line.
+// The test fails if that is an error. Words are separated by blanks, and may be quoted.
 func (r *Redis) Do(command string) string {
 	r.t.Helper()
 	c, err := net.Dial("tcp", r.Addr)
@@ -82,15 +103,59 @@ func (r *Redis) Do(command string) string {
 	defer c.Close()
 	_ = c.SetDeadline(time.Now().Add(peerStart))
 	fmt.Fprintf(c, "%s\r\n", command)
-	reply, err := bufio.NewReader(c).ReadString('\n')
+	in := bufio.NewReader(c)
+	reply, err := in.ReadString('\n')
 	if err != nil || reply[0] == '-' {
 		r.t.Fatalf("%s: %q, %v", command, reply, err)
+	}
+	if size, _ := strconv.Atoi(strings.TrimSpace(reply[1:])); reply[0] == '$' && size > 0 {
+		text := make([]byte, size)
+		if _, err := io.ReadFull(in, text); err != nil {
+			r.t.Fatalf("%s: %v", command, err)
+		}
+		return string(text)
 	}
 	return strings.TrimSpace(reply)
 }
 
 // Far returns an address at which r answers a round trip later, until the test ends.
 func (r *Redis) Far(roundTrip time.Duration) string {
+	r.t.Helper()
+	return r.relay(roundTrip, func(client net.Conn) net.Conn { return client })
+}
+
+// Counted returns an address of r, and the number of round trips made through it that read entries.
+func (r *Redis) Counted() (addr string, trips *atomic.Int64) {
+	r.t.Helper()
+	trips = new(atomic.Int64)
+	return r.relay(0, func(client net.Conn) net.Conn { return &countedConn{Conn: client, trips: trips} }), trips
+}
+
+// readingCommand matches the commands for which sessions wait.
+var readingCommand = regexp.MustCompile(`\r\n(get|mget|hmget|set)\r\n`)
+
+// A countedConn counts the requests with a readingCommand that follow an answer.
+type countedConn struct {
+	net.Conn
+	trips *atomic.Int64
+	open  atomic.Bool // a request is counted, and not answered yet
+}
+
+func (c *countedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if readingCommand.Match(b[:n]) && !c.open.Swap(true) {
+		c.trips.Add(1)
+	}
+	return n, err
+}
+
+func (c *countedConn) Write(b []byte) (int, error) {
+	c.open.Store(false)
+	return c.Conn.Write(b)
+}
+
+// relay returns an address that leads to r with a delay. Each client's connection passes through wrap.
+func (r *Redis) relay(roundTrip time.Duration, wrap func(net.Conn) net.Conn) string {
 	r.t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -101,10 +166,11 @@ func (r *Redis) Far(roundTrip time.Duration) string {
 	r.t.Cleanup(func() { l.Close(); end(); running.Wait() })
 	running.Go(func() {
 		for {
-			client, err := l.Accept()
+			accepted, err := l.Accept()
 			if err != nil {
 				return
 			}
+			client := wrap(accepted)
 			server, err := net.Dial("tcp", r.Addr)
 			if err != nil {
 				client.Close()
