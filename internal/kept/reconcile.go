@@ -200,12 +200,21 @@ func newMarks(m Memory) marks {
 	return all
 }
 
-func (m *marks) key() [16]byte { return [16]byte(binary.BigEndian.AppendUint64(m.origin[:], m.last)) }
+// keys returns the keys of the last mark: one for each part of the registers that can get lost by itself.
+func (m *marks) keys() [][16]byte {
+	key := [16]byte(binary.BigEndian.AppendUint64(m.origin[:], m.last))
+	if sharded, is := m.memory.(interface{ Spread([16]byte) [][16]byte }); is {
+		return sharded.Spread(key)
+	}
+	return [][16]byte{key}
+}
 
 func (m *marks) leave() {
 	m.count++
 	m.last = m.count
-	m.memory.Put(numbering.KeptRegister, m.key(), []byte{1}, markLife)
+	for _, key := range m.keys() {
+		m.memory.Put(numbering.KeptRegister, key, []byte{1}, markLife)
+	}
 }
 
 // intact reports whether the last mark is known to be there.
@@ -213,6 +222,8 @@ func (m *marks) intact(ctx context.Context) bool {
 	if m.last == 0 {
 		return false
 	}
-	_, ok, _ := m.memory.Lookup(ctx, numbering.KeptRegister, m.key())
-	return ok
+	return !slices.ContainsFunc(m.keys(), func(key [16]byte) bool {
+		_, ok, _ := m.memory.Lookup(ctx, numbering.KeptRegister, key)
+		return !ok
+	})
 }
