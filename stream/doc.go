@@ -37,7 +37,8 @@
 //	quarantined  onemailbox.go: one mailbox gets the message instead of the recipients
 //	recipients   split.go: no single reply is true for all of them
 //	next attempt retry.go knows which recipients have the message already. memory.go shares
-//	             such notes with all pods, notes.go defines their text, and exact.go has those
+//	             such notes with all pods, prefetch.go takes a stage's to and from Redis at once,
+//	             notes.go defines their text, and exact.go has those
 //	             that older pods read
 //	outgoing     relay.go finds out who a relay client is, login.go has its AUTH, relayfield.go removes its
 //	             secret field, relayrefusals.go quotes several servers in one reply. whole.go holds its

@@ -42,11 +42,11 @@ func (tx *transaction) exactSubject(net string, to ...wire.Path) Subject {
 
 // findExactReply notes that all recipients have the message, if the 250 for this very transaction
 // is remembered. It reports false if that is in doubt.
-func (tx *transaction) findExactReply() bool {
+func (tx *transaction) findExactReply(notes prefetched) bool {
 	if !tx.claim.known {
 		return true
 	}
-	r, known := tx.session.server.replies.lookup(tx.claim.subject)
+	r, known := tx.session.server.replies.lookupIn(notes, tx.claim.subject)
 	if !known || r == inDoubt {
 		return !known
 	}
@@ -59,9 +59,9 @@ func (tx *transaction) findExactReply() bool {
 
 // findExactCopy notes that the i-th recipient has the message, if Server.exact says so, and renews
 // that note. It reports false if that is in doubt.
-func (tx *transaction) findExactCopy(i int) bool {
+func (tx *transaction) findExactCopy(notes prefetched, i int) bool {
 	exact, subject := &tx.session.server.exact, tx.exactCopy(i)
-	r, known := exact.lookup(subject)
+	r, known := exact.lookupIn(notes, subject)
 	if !known || r == inDoubt {
 		return !known
 	}

@@ -121,7 +121,7 @@ func (tx *transaction) answeredBefore() bool {
 		return false
 	}
 	tx.identify()
-	if !tx.findCopies() || !tx.findExactReply() {
+	if notes := tx.prefetchCopies(); !tx.findCopies(notes) || !tx.findExactReply(notes) {
 		tx.refuse(wire.ReplyUnconfirmed, DeferredByServer, "end", "")
 		return true
 	}

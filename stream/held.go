@@ -125,12 +125,14 @@ func (tx *transaction) withhold() {
 // it without waiting for the others.
 func (tx *transaction) keepHeld(d policy.Disposition, stage string) {
 	s := tx.session
+	batch := s.server.beginNotes()
 	for i := range tx.to {
 		to := &tx.to[i]
 		if to.wait.hold = tx.message.label.hold; len(tx.to) > 1 {
 			// Only for messages of this size, as the recipients of others need not come separately.
-			s.server.turns.remember(tx.turnSubject(tx.tenant, to.To, tx.mail.Size), s.net, wait{turn: isDeferred, hold: to.wait.hold})
+			s.server.turns.rememberIn(batch, tx.turnSubject(tx.tenant, to.To, tx.mail.Size), s.net, wait{turn: isDeferred, hold: to.wait.hold}, retryLife)
 		}
 	}
+	batch.end()
 	tx.refuseBy(d, stage)
 }

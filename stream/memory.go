@@ -85,12 +85,19 @@ func (m *memory[V]) remember(subject Subject, net string, v V) bool {
 
 // rememberFor is remember for a value that is kept for life instead of m.life.
 func (m *memory[V]) rememberFor(subject Subject, net string, v V, life time.Duration) bool {
+	return m.rememberIn(nil, subject, net, v, life)
+}
+
+// rememberIn is rememberFor as part of a batch, which may be nil.
+func (m *memory[V]) rememberIn(b *noteBatch, subject Subject, net string, v V, life time.Duration) bool {
 	text := m.write(v)
 	e := m.add(subject, net, text, life)
 	if e == nil {
 		return false
 	}
-	if m.spare {
+	if m.spare && b != nil {
+		b.add(noteKey{m.kind, subject}, func() { m.keepSpare(e, text) })
+	} else if m.spare {
 		if _, taken := m.notes.Get(m.kind, subject); !taken { // without the lock: it may wait for Redis
 			m.keepSpare(e, text)
 		}
@@ -174,8 +181,11 @@ func (m *memory[V]) clock() time.Time {
 func (m *memory[V]) isUsed() bool { return m.notes.Any(m.kind) || m.spares.Load() > 0 }
 
 // lookup returns the value stored for subject. known is false if there is none.
-func (m *memory[V]) lookup(subject Subject) (v V, known bool) {
-	shared, ok := m.notes.Get(m.kind, subject)
+func (m *memory[V]) lookup(subject Subject) (v V, known bool) { return m.lookupIn(nil, subject) }
+
+// lookupIn is lookup for a note that may have been prefetched.
+func (m *memory[V]) lookupIn(notes prefetched, subject Subject) (v V, known bool) {
+	shared, ok := notes.get(m.notes, m.kind, subject)
 	text := string(shared)
 	if !ok {
 		if text = m.findSpare(subject); text == "" {
@@ -187,9 +197,16 @@ func (m *memory[V]) lookup(subject Subject) (v V, known bool) {
 }
 
 // forget deletes the value stored for subject.
-func (m *memory[V]) forget(subject Subject) {
+func (m *memory[V]) forget(subject Subject) { m.forgetIn(nil, subject) }
+
+// forgetIn is forget as part of a batch, which may be nil.
+func (m *memory[V]) forgetIn(b *noteBatch, subject Subject) {
 	// Each deletion is sent to all pods. A spare may still be on its way to a Redis that was down.
-	if _, ok := m.notes.Get(m.kind, subject); ok || m.findSpare(subject) != "" {
+	needed := b != nil // to Redis, asking costs more than deleting
+	if !needed {
+		_, needed = m.notes.Get(m.kind, subject)
+	}
+	if needed || m.findSpare(subject) != "" {
 		m.notes.Put(m.kind, subject, nil, 0)
 	}
 	m.mu.Lock()

@@ -165,7 +165,7 @@ func (tx *transaction) rememberCopiesOfPanic() {
 
 // findCopies notes which recipients got this message in an earlier attempt, and renews their
 // notes. It reports false if that is in doubt for one of them.
-func (tx *transaction) findCopies() bool {
+func (tx *transaction) findCopies(notes prefetched) bool {
 	s := tx.session
 	used, exactUsed := s.server.copies.isUsed(), s.server.exact.isUsed()
 	for i := range tx.to {
@@ -174,11 +174,11 @@ func (tx *transaction) findCopies() bool {
 		known := false
 		if used {
 			subject = tx.copySubject(i)
-			c, known = s.server.copies.lookup(subject)
+			c, known = s.server.copies.lookupIn(notes, subject)
 		}
 		switch {
 		case !known:
-			if exactUsed && !tx.findExactCopy(i) {
+			if exactUsed && !tx.findExactCopy(notes, i) {
 				return false
 			}
 		case c.reply == inDoubt:

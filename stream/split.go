@@ -79,14 +79,16 @@ func (tx *transaction) split(stage string, turnFor func(i int) turn) {
 		present = append(present, turnFor(i))
 	}
 	order := slices.Compact(slices.Sorted(slices.Values(present)))
+	batch := tx.session.server.beginNotes()
 	for i, t := range present {
 		to, m := &tx.to[i], tx.message
 		to.wait.hold = ""
 		if m.decided && m.judgements[i].d.Held {
 			to.wait.hold = m.label.hold
 		}
-		tx.setWait(tx.tenant, to.To, to.wait.again(t, slices.Index(order, t)))
+		tx.setWait(batch, tx.tenant, to.To, to.wait.again(t, slices.Index(order, t)))
 	}
+	batch.end()
 	tx.crowded = false
 	tx.refuse(wire.ReplyParted, Deferred, stage, "smtp.split")
 }
@@ -94,23 +96,25 @@ func (tx *transaction) split(stage string, turnFor func(i int) turn) {
 // takeTurns finds the recipients of a group who have to wait, and replies 452 to those whose
 // turn has not come.
 func (tx *transaction) takeTurns(asks []ask) {
+	notes, batch := tx.prefetchTurns(asks), tx.session.server.beginNotes()
+	defer batch.end()
 	for i := range asks {
 		a := &asks[i]
 		if !a.open() {
 			continue
 		}
-		w, known := tx.session.server.turns.lookup(tx.turnSubject(a.tenant, a.To, tx.mail.Size))
+		w, known := tx.session.server.turns.lookupIn(notes, tx.turnSubject(a.tenant, a.To, tx.mail.Size))
 		if !known {
-			w, _ = tx.session.server.turns.lookup(tx.turnSubject(a.tenant, a.To, anySize))
+			w, _ = tx.session.server.turns.lookupIn(notes, tx.turnSubject(a.tenant, a.To, anySize))
 		}
 		if w.hold != "" && tx.setup.Policy.Released(mailbox(a.given), w.hold) {
 			w = wait{}
-			tx.setWait(a.tenant, a.To, w)
+			tx.setWait(batch, a.tenant, a.To, w)
 		}
 		if a.wait = w; w.left > 0 {
 			a.reply = wire.ReplySeparately
 			w.left--
-			tx.setWait(a.tenant, a.To, w)
+			tx.setWait(batch, a.tenant, a.To, w)
 		}
 	}
 }
@@ -156,6 +160,8 @@ func (tx *transaction) noRecipients() wire.Reply {
 // separately go first the next time, and for more attempts each time: they may be deferred for
 // days.
 func (tx *transaction) endTurns(class int) {
+	batch := tx.session.server.beginNotes()
+	defer batch.end()
 	for i := range tx.to {
 		switch to := &tx.to[i]; {
 		case class == 4 && tx.crowded:
@@ -165,21 +171,21 @@ func (tx *transaction) endTurns(class int) {
 				// Chance decides, so that neither always comes first.
 				t = isDeferred
 			}
-			tx.setWait(tx.tenant, to.To, to.wait.again(t, 1))
+			tx.setWait(batch, tx.tenant, to.To, to.wait.again(t, 1))
 		case to.wait != (wait{}) && (class == 2 || class == 5):
-			tx.setWait(tx.tenant, to.To, wait{})
+			tx.setWait(batch, tx.tenant, to.To, wait{})
 		}
 	}
 }
 
 // setWait stores w for a recipient of this message, or deletes the stored wait if w is zero.
-func (tx *transaction) setWait(tenant string, to wire.Path, w wait) {
+func (tx *transaction) setWait(batch *noteBatch, tenant string, to wire.Path, w wait) {
 	turns, net := &tx.session.server.turns, tx.session.net
 	for _, size := range [...]int64{tx.mail.Size, anySize} {
 		if subject := tx.turnSubject(tenant, to, size); w != (wait{}) {
-			turns.remember(subject, net, w)
+			turns.rememberIn(batch, subject, net, w, retryLife)
 		} else {
-			turns.forget(subject)
+			turns.forgetIn(batch, subject)
 		}
 	}
 }

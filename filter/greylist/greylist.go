@@ -7,7 +7,8 @@
 //	Greylist         checks whether this mail, or enough other mail of the sender, has come again
 //	ObserveOutcome   records the sender when such mail is delivered
 //
-// subject.go decides which messages count as the same mail. A Memory is shared by all pods.
+// subject.go decides which messages count as the same mail. A Memory is shared by all pods;
+// prefetch.go asks one in Redis about all recipients at once.
 package greylist
 
 import (
@@ -90,7 +91,10 @@ func (m Module) Greylist(ctx context.Context, s *filter.Session, e *filter.Envel
 	var found identify.Sender
 	identify.Found.Subscribe(ch, func(one identify.Sender) { found = one })
 	from := m.senderOf(s, e, known, found)
-	if len(from.names) == 0 || m.knows(from) {
+	if len(from.names) == 0 {
+		return
+	}
+	if m.Memory = m.prefetchKnown(from, to); m.knows(from) {
 		return
 	}
 	waits := make([]time.Duration, len(to)) // time until the mail is accepted
@@ -100,11 +104,11 @@ func (m Module) Greylist(ctx context.Context, s *filter.Session, e *filter.Envel
 	if m.Recipients != nil {
 		expected = m.Recipients.Expects(e, to, ch)
 	}
+	m.prefetchAges(ctx, from, to, expected)
 	for i, one := range to {
 		delay := one.Scope.GreylistDelay()
 		triplets := from.triplets(one.To)
-		early := one.Why == policy.GreylistAll && m.Memory.Remembers() < young
-		if !early && (expected == nil || !expected[i]) && !slices.ContainsFunc(triplets, m.Memory.Known) {
+		if m.mayWait(one, expected != nil && expected[i], triplets) {
 			age := m.firstSeen(ctx, triplets)
 			waits[i], again[i] = max(0, delay-age), age >= delay
 		}

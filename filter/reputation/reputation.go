@@ -7,7 +7,7 @@
 //
 // subject.go has the senders that are counted, outcome.go what is counted, and score.go how counts
 // become a score. asn.go looks up the provider of an address. A Memory has the counts of all pods,
-// which decay.
+// which decay; prefetch.go reads several from Redis at once.
 package reputation
 
 import (

@@ -43,6 +43,7 @@ type past struct {
 
 // pastOf returns the score of subjects, given from the largest on, and the counts of the last one.
 func (m Module) pastOf(subjects []string) (p past) {
+	m.Memory = m.prefetch(subjects)
 	for _, subject := range subjects {
 		good, bad, unknown := m.Memory.Reputation([]byte(subject))
 		before := neighbours * p.Score
@@ -66,6 +67,7 @@ func (m Module) scoreOfSender(subjects []string) float64 {
 	if len(subjects) == 0 {
 		return 0
 	}
+	m.Memory = m.prefetch(subjects)
 	var scores []float64
 	for _, s := range subjects {
 		scores = append(scores, m.pastOf([]string{s}).Score)

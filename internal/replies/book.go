@@ -52,6 +52,26 @@ func (b *Book) has(fact, mailbox, name, more string) bool {
 	return b.Memory.Known(subjectOf(fact, mailbox, name, more))
 }
 
+// A remoteMemory is a Memory whose look-ups may take a round trip, and that can make many in one.
+type remoteMemory interface {
+	IsRemote() bool
+	KnownEach(subjects [][]byte) []bool
+}
+
+// hasEach returns a function that is has for the i-th of n mailboxes. A remote Memory is asked about all at once.
+func (b *Book) hasEach(fact string, n int, mailbox func(i int) string, name, more string) func(i int) bool {
+	remote, is := b.Memory.(remoteMemory)
+	if !is || !remote.IsRemote() {
+		return func(i int) bool { return b.has(fact, mailbox(i), name, more) }
+	}
+	subjects := make([][]byte, n)
+	for i := range subjects {
+		subjects[i] = subjectOf(fact, mailbox(i), name, more)
+	}
+	known := remote.KnownEach(subjects)
+	return func(i int) bool { return known[i] }
+}
+
 // mailboxOf returns the mailbox behind one of our own addresses, which may be an alias or have a +detail.
 func (b *Book) mailboxOf(local, domain string) string {
 	m := b.Policy().Person(policy.Mailbox{Local: strings.ToLower(local), Domain: domain})

@@ -115,15 +115,17 @@ func (a *arrival) findCorrespondent(from sender.Placing) {
 	if from.Name == "" || from.Author == "" || from.Standing == sender.Reported {
 		return
 	}
-	b, start := a.book, time.Now()
-	for i, to := range a.envelope.Recipients {
+	b, start, all := a.book, time.Now(), a.envelope.Recipients
+	mailboxAt := func(i int) string { return b.mailboxOf(all[i].To.Local(), all[i].To.Domain()) }
+	wrote := b.hasEach(wroteToName, len(all), mailboxAt, from.Name, "")
+	for i, to := range all {
 		if time.Since(start) > lookUpTime {
 			return
 		}
-		mailbox := b.mailboxOf(to.To.Local(), to.To.Domain())
-		if !b.has(wroteToName, mailbox, from.Name, "") {
+		if !wrote(i) {
 			continue
 		}
+		mailbox := mailboxAt(i)
 		wasSent := func(id string) bool { return id != "" && b.has(sentID, mailbox, from.Name, id) }
 		known := b.has(wroteToAddress, mailbox, from.Name, withoutDetail(from.Author))
 		answer := wasSent(a.parent) || slices.ContainsFunc(a.thread, wasSent)
@@ -160,9 +162,13 @@ func (b *Book) Expects(e *filter.Envelope, to []filter.Waiting, ch *filter.Chann
 	})
 	address, start := addressOf(e.From), time.Now()
 	name := sender.Identify(sender.Facts{From: [][]byte{e.From.Bytes()}, Identities: spf, Sites: b.Sites}).Name
-	for i := 0; name != "" && i < len(to) && time.Since(start) <= lookUpTime; i++ {
-		found[i] = b.has(wroteToAddress, b.mailboxOf(to[i].To.Local(), to[i].To.Domain()), name, withoutDetail(address)) &&
-			b.Known.Standing(to[i].Tenant(), name) != sender.Reported
+	if name == "" {
+		return found
+	}
+	mailboxAt := func(i int) string { return b.mailboxOf(to[i].To.Local(), to[i].To.Domain()) }
+	wrote := b.hasEach(wroteToAddress, len(to), mailboxAt, name, withoutDetail(address))
+	for i := 0; i < len(to) && time.Since(start) <= lookUpTime; i++ {
+		found[i] = wrote(i) && b.Known.Standing(to[i].Tenant(), name) != sender.Reported
 	}
 	return found
 }
