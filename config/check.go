@@ -31,6 +31,7 @@ func (l *File) check() {
 	l.checkVault()
 	l.checkProvision()
 	l.checkRest()
+	l.checkRedisTLS()
 	l.inheritMay()
 	l.buildPolicy()
 }

@@ -393,13 +393,15 @@ type Engine struct {
 }
 
 type Cluster struct {
-	Secret    []Secret      `key:"secret" check:"secret" single:"yes" doc:"Secret that all pods share: at least 32 bytes, from a file. To change it, write a list for some time: the first is used, all are accepted. Unset: derived from console.secret, which is enough for one pod."`
-	Address   ListenAddress `key:"address" default:"0.0.0.0:7946" doc:"Where other pods reach this one, by TCP and UDP. They also use the next port, by TCP. Without peers neither port is opened."`
-	Advertise string        `key:"advertise" doc:"IP address at which other pods reach this one, with :PORT if it is not that of address. Unset: the local address that leads to the peers."`
-	Peers     []string      `key:"peers" single:"yes" doc:"Where other pods are: names or IP addresses, with :PORT if it is not that of address. A name may stand for many pods, this one included."`
-	Redis     Secret        `key:"redis" doc:"URL of a Redis or Valkey that stores what pods share, instead of their memory. Without peers, pods also find and call each other through it. Write redis://USER:PASSWORD@HOST:6379/0, rediss:// for TLS, unix:///PATH."`
-	RedisWait time.Duration `key:"redis_wait" default:"20ms" min:"1ms" doc:"How long a session waits for each answer from Redis; then it goes on as if nothing were known. It should be more than twice the round trip, which check-config --connect prints."`
-	Memory    Size          `key:"memory" default:"128MiB" min:"1MiB" doc:"Memory limit for what is remembered. Memory is used only as needed."`
+	Secret          []Secret      `key:"secret" check:"secret" single:"yes" doc:"Secret that all pods share: at least 32 bytes, from a file. To change it, write a list for some time: the first is used, all are accepted. Unset: derived from console.secret, which is enough for one pod."`
+	Address         ListenAddress `key:"address" default:"0.0.0.0:7946" doc:"Where other pods reach this one, by TCP and UDP. They also use the next port, by TCP. Without peers neither port is opened."`
+	Advertise       string        `key:"advertise" doc:"IP address at which other pods reach this one, with :PORT if it is not that of address. Unset: the local address that leads to the peers."`
+	Peers           []string      `key:"peers" single:"yes" doc:"Where other pods are: names or IP addresses, with :PORT if it is not that of address. A name may stand for many pods, this one included."`
+	Redis           Secret        `key:"redis" doc:"URL of a Redis or Valkey that stores what pods share, instead of their memory. Without peers, pods also find and call each other through it. Write redis://USER:PASSWORD@HOST:6379/0, rediss:// for TLS, unix:///PATH. It may be a Sentinel or a node of a Cluster: see operate/redis.md."`
+	RedisWait       time.Duration `key:"redis_wait" default:"20ms" min:"1ms" doc:"How long a session waits for each answer from Redis; then it goes on as if nothing were known. It should be more than twice the round trip, which check-config --connect prints."`
+	RedisCA         string        `key:"redis_ca" doc:"PEM file with the certificate authorities to trust for rediss://. Unset: the system's."`
+	RedisClientCert Certificate   `key:"redis_client_cert" doc:"Our certificate, for a Redis that asks for one. It is read again for each new connection."`
+	Memory          Size          `key:"memory" default:"128MiB" min:"1MiB" doc:"Memory limit for what is remembered. Memory is used only as needed."`
 }
 
 type DNS struct {

@@ -26,6 +26,7 @@
 //	brand.go        name, logo and colour; the check of language
 //	staff.go        who may do what in the console
 //	certificate.go  TLS certificates, and whether their files have changed
+//	redis.go        the authorities and the certificate for Redis
 //	problem.go      errors and warnings; meant.go: what was probably meant
 //	hash.go         the hashes by which pods compare configurations
 //	dump.go         a configuration as YAML

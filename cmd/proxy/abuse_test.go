@@ -24,11 +24,7 @@ func (g *together) stopStolenAccount() {
 		g.t.Fatal(err)
 	}
 	defer far.Close()
-	var redis *smtptest.Redis
-	if g.redis != nil {
-		redis = smtptest.StartRedis(g.t)
-	}
-	g = startTogetherWith(g.t, redis, fmt.Sprintf(`relay:
+	g = startTogetherWith(g.t, g.redis.Another(g.t), fmt.Sprintf(`relay:
   clients: [{name: office, networks: [127.0.0.1]}]
   routes: [{domains: ["*"], servers: [{address: %q}], tls: none}]
 outgoing: {per_sender: 3/1h, suspend: {unknown: 2}}

@@ -152,6 +152,11 @@ func (p *program) writeGauges(w io.Writer) {
 			expiry(name, c.Leaf)
 		}
 	}
+	if read := s.conf.Cluster.RedisCertificate(); read != nil {
+		if leaf := read().Leaf; leaf != nil {
+			expiry("cluster/redis", leaf)
+		}
+	}
 	for _, r := range s.conf.Policy.Routes() {
 		if r.ClientCert != nil {
 			expiry("route/"+r.Name, r.ClientCert.Leaf)

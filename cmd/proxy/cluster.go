@@ -20,6 +20,8 @@ func (c *loaded) clusterSettings() cluster.Config {
 		Address: string(c.Cluster.Address), Advertise: c.Cluster.Advertise, Peers: c.Cluster.Peers,
 		Redis: string(c.Cluster.Redis), RedisWait: c.Cluster.RedisWait, Memory: int(c.Cluster.Memory), Version: build().Version,
 	}
+	s.RedisRoots, _ = c.Cluster.RedisRoots() // package config reports the error
+	s.RedisCertificate = c.Cluster.RedisCertificate()
 	for _, one := range c.Cluster.Secret {
 		s.Secrets = append(s.Secrets, []byte(one))
 	}

@@ -68,11 +68,7 @@ func (g *together) retryOutgoing() {
 		g.t.Fatal(err)
 	}
 	defer strict.Close()
-	var redis *smtptest.Redis
-	if g.redis != nil {
-		redis = smtptest.StartRedis(g.t)
-	}
-	g = startTogetherWith(g.t, redis, fmt.Sprintf(`relay:
+	g = startTogetherWith(g.t, g.redis.Another(g.t), fmt.Sprintf(`relay:
   clients: [{name: office, networks: [127.0.0.1]}]
   routes:
     - {domains: ["*"], servers: [{address: %q}], tls: none}

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/internal/smtptest"
 )
 
 func TestNoRepliesModuleWithoutARelay(t *testing.T) {
@@ -22,11 +21,7 @@ func TestNoRepliesModuleWithoutARelay(t *testing.T) {
 func (g *together) expectAnswer() {
 	const ann, pat = "ann@y.test", "pat@partner.test"
 	far := startHeld(g.t)
-	var redis *smtptest.Redis
-	if g.redis != nil {
-		redis = smtptest.StartRedis(g.t)
-	}
-	g = startTogetherWith(g.t, redis, fmt.Sprintf(`relay:
+	g = startTogetherWith(g.t, g.redis.Another(g.t), fmt.Sprintf(`relay:
   clients: [{name: office, networks: [127.0.0.1]}]
   routes: [{domains: ["*"], servers: [{address: %q}], tls: none}]
 greylist: {mode: doubt, delay: 1h}

@@ -64,7 +64,7 @@ func (g *together) spoolMail() {
 		if g.redis != nil { // another secret keeps them apart from the pods of the other rows
 			before, rest, _ := strings.Cut(text, "cluster: {")
 			_, after, _ := strings.Cut(rest, "\n")
-			text = fmt.Sprintf("%scluster: {secret: %s, redis: \"redis://%s\", redis_wait: 5s}\n%s", before, strings.Repeat("w", 32), g.redis.Addr, after)
+			text = fmt.Sprintf("%scluster: {secret: %s, redis: %q, redis_wait: 5s}\n%s", before, strings.Repeat("w", 32), g.redis.URL, after)
 		}
 		writeFile(t, file, text)
 	}

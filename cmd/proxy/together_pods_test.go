@@ -39,14 +39,21 @@ user_rules:
   - {name: odd, when: 'header("subject") contains "odd"', score: 5}
 `
 
+// togetherWays are the ways in which pods share data, each with its Redis. Nil: they are a mesh.
+var togetherWays = map[string]*smtptest.RedisSetup{"mesh": nil, "redis": {}, "sentinel": {Sentinel: true}, "cluster": {Shards: 3}}
+
 // startTogether starts the pods. If redis is not nil, they know nothing else of each other.
 func startTogether(t *testing.T, redis *smtptest.Redis) *together {
 	return startTogetherWith(t, redis, togetherSettings)
 }
 
 func startTogetherWith(t *testing.T, redis *smtptest.Redis, settings string) *together {
+	return startManyTogether(t, 3, redis, settings)
+}
+
+func startManyTogether(t *testing.T, pods int, redis *smtptest.Redis, settings string) *together {
 	g := &together{t: t, whole: t, server: startHeld(t), redis: redis}
-	g.members, g.files = clusterConfigs(t, 3, g.server.Addr(), settings)
+	g.members, g.files = clusterConfigs(t, pods, g.server.Addr(), settings)
 	for _, file := range g.files {
 		b, err := os.ReadFile(file)
 		if err != nil {
@@ -60,7 +67,7 @@ func startTogetherWith(t *testing.T, redis *smtptest.Redis, settings string) *to
 		if redis != nil { // the wait is for a busy machine
 			before, rest, _ := strings.Cut(text, " peers: [")
 			_, after, _ := strings.Cut(rest, "]")
-			text = fmt.Sprintf("%s redis: \"redis://%s\", redis_wait: 5s%s", before, redis.Addr, after)
+			text = fmt.Sprintf("%s redis: %q, redis_wait: 5s%s", before, redis.URL, after)
 		}
 		writeFile(t, file, text)
 	}

@@ -50,13 +50,13 @@ var togetherRows = []struct {
 func TestPodsTogether(t *testing.T) {
 	smtptest.Long(t)
 	t.Parallel()
-	var both sync.WaitGroup // they mostly wait, so they share one of the places for parallel tests
-	for _, way := range []string{"mesh", "redis"} {
-		both.Go(func() {
+	var all sync.WaitGroup // they mostly wait, so they share one of the places for parallel tests
+	for way, setup := range togetherWays {
+		all.Go(func() {
 			t.Run(way, func(t *testing.T) {
 				var redis *smtptest.Redis
-				if way == "redis" {
-					redis = smtptest.StartRedis(t)
+				if setup != nil {
+					redis = smtptest.StartRedisWith(t, *setup)
 				}
 				g := startTogether(t, redis)
 				for _, row := range togetherRows {
@@ -67,7 +67,7 @@ func TestPodsTogether(t *testing.T) {
 			})
 		})
 	}
-	both.Wait()
+	all.Wait()
 }
 
 func (g *together) showStatus() {

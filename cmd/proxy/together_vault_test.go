@@ -14,12 +14,8 @@ import (
 // withVault starts further pods, which work together in the same way as g's and have a vault in one real S3 server.
 // The pods of g have no stores, so that other rows show what pods share without any.
 func (g *together) withVault(settings string) *together {
-	var redis *smtptest.Redis
-	if g.redis != nil {
-		redis = smtptest.StartRedis(g.t)
-	}
 	s3 := smtptest.StartS3(g.t, "access", "secret-of-the-test", "mail")
-	return startTogetherWith(g.t, redis, settings+storeSecret+"vault: {key: "+vaultKeyFile(g.t)+"}\n"+fmt.Sprintf(
+	return startTogetherWith(g.t, g.redis.Another(g.t), settings+storeSecret+"vault: {key: "+vaultKeyFile(g.t)+"}\n"+fmt.Sprintf(
 		"stores: [{name: s3, url: %q, bucket: mail, region: us-east-1, access_key: access, secret_key: secret-of-the-test}]\n", s3.URL))
 }
 
