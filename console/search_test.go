@@ -181,3 +181,10 @@ func TestStoryNamesTheFile(t *testing.T) {
 	describedBy(t)(question{method: "GET", path: "/mail/{id}"}, "200", answer)
 	wantTexts(t, answer, []string{`"file":"Счёт за `})
 }
+
+func TestReadingIsTranslated(t *testing.T) {
+	_, help := newSearchWorld(t)
+	help.headers["Accept-Language"] = "de"
+	wantTexts(t, text(help.get("/mail?q=id%3D4F4HGT0NQ0ZZZ.1%0Aeva%40school.test%0A16.12.2026")),
+		[]string{"Gesucht wurde nach abgelehnten E-Mails an eva@school.test vom 16. Dezember 2026 (Europe/Berlin). Keine Nachricht hat die Nummer 4F4HGT0NQ0ZZZ.1."})
+}
