@@ -253,6 +253,9 @@ func (f *findings) examineCell(cell, next []token) {
 			taken++
 		}
 	}
+	for i := len(f.entries) - taken; i < len(f.entries); i++ {
+		f.entries[i].inText = f.entries[i].quoted && words > 0
+	}
 }
 
 func isConjunction(word string) bool {
@@ -318,10 +321,11 @@ func (f *findings) examineNamed(cell []token) {
 func (f *findings) weighCells(names [][]token) {
 	hasAddress := slices.ContainsFunc(f.entries, func(t token) bool { return t.kind == Address && !t.lacksDot() })
 	hasLikely := slices.ContainsFunc(f.entries, func(t token) bool { return t.isLikely() })
+	hasAlone := slices.ContainsFunc(f.entries, func(t token) bool { return t.kind == Address && !t.inText && !t.lacksDot() })
 	isRow := slices.ContainsFunc(names, func(cell []token) bool { return len(cell) > 1 || !isLowerWord(cell[0].text) })
 	angled := slices.ContainsFunc(f.entries, func(t token) bool { return t.angled })
 	f.entries = slices.DeleteFunc(f.entries, func(t token) bool {
-		beside := hasLikely && !t.isLikely() || hasAddress && (t.lacksDot() || isRow && !angled && t.kind == Domain && !strings.Contains(t.text, "@"))
+		beside := hasAlone && t.inText || hasLikely && !t.isLikely() || hasAddress && (t.lacksDot() || isRow && !angled && t.kind == Domain && !strings.Contains(t.text, "@"))
 		if beside {
 			f.add(t, Beside)
 		}

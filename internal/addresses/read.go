@@ -133,9 +133,10 @@ func Read(text string, o Options) *Result {
 	}
 }
 
-// isSkipped reports whether a line is empty, a comment, or a rule of dashes.
+// isSkipped reports whether a line is empty, a comment, a rule of dashes, or a fence of Markdown.
 func isSkipped(line string) bool {
-	return strings.Trim(line, "[]{}-=_,;|+\" \t") == "" || line[0] == '#' && !isHeadingOfNumbers(line) || strings.HasPrefix(line, "//")
+	return strings.Trim(line, "[]{}-=_,;|+\" \t") == "" || line[0] == '#' && !isHeadingOfNumbers(line) || strings.HasPrefix(line, "//") ||
+		strings.HasPrefix(line, "```") && !strings.ContainsAny(line, "@.")
 }
 
 // isHeadingOfNumbers reports whether the "#" of a line is the heading of a column, as in "#,Name,E-mail".

@@ -79,6 +79,10 @@ var forms = []struct{ name, text, taken, notes string }{
 	{"second column, tabs", "A\teva@school.test\nB\ttom@school.test", "", "1:two_columns 2:two_columns"},
 	{"second column or list", "A,B\nB,A", both, "1:several"},
 	{"second column, named", "Recipient,Sender\neva@school.test,A", ann, "1:heading 2:beside"},
+	{"domains and who added them", "Domain,Added by\nspam.test,A", "spam.test", "1:heading 2:beside"},
+	{"domains and addresses", "spam.test\tA\nmuseum.test\tB", bob, "1:two_columns"},
+	{"address in a quoted cell", `"B, sales",A`, ann, "1:beside"},
+	{"line end in a cell", "```csv\nName,Mail\n\"Ann\nMiller\",A\nBob,B\n```", both, "2:heading"},
 	{"address book", "First Name,Last Name,State,Notes,Web Page,E-mail Address,E-mail Display Name,E-mail 2 Address\n" +
 		"Ann,Block,OK,\"one\ntwo.test\",www.x.test,A,Ann (A),B\nEva,Lang,,,,,,\n", both, "1:heading 4:no_address"},
 	{"Google Contacts", "Name,E-mail 1 - Label,E-mail 1 - Value\nAnn,* Work,A ::: B", both, "1:heading"},

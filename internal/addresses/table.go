@@ -46,7 +46,7 @@ var (
 		regexp.MustCompile(`^` + qualifiers + `(senders?|from|absender|expéditeur|remitente|mittente|afzender|remetente|nadawca|差出人|送信者|发件人|отправитель)(e?mail)?` + qualifiers + `$`),
 		regexp.MustCompile(`^` + qualifiers + `(e?mails?|e?mailov[áa]|smtp|courriel|messagerie|électronique|correo(electr[óo]nico)?|correioeletrónico|postaelettronica|epost[a]?|sähköposti|` +
 			`(電子)?メール|eメール|(电子)?邮[件箱]|電子郵件|이메일|электронн(аяпочта|ойпочты)|элпочта|почта|البريدالإلكتروني)` + qualifiers + `$`),
-		regexp.MustCompile(`^` + qualifiers + `(address(es)?|adress[en]*|adres|domains?|domäne|domaine|dominio|domínio|domein|domena|ドメイン|域名|домен|entry|entries|ip|networks?|cidr)(name)?` + qualifiers + `$`),
+		regexp.MustCompile(`^` + qualifiers + `(address(es)?|adress[en]*|adres|domains?|domäne|domaine|dominio|domínio|domein|domena|ドメイン|域名|домен|адрес|entry|entries|ip|networks?|cidr)(name)?` + qualifiers + `$`),
 	}
 )
 
@@ -272,7 +272,7 @@ func (r *reader) chooseColumns(heading []string, c cursor) {
 		if t.named = slices.ContainsFunc(t.columns, func(i int) bool { return entries[i] > 0 }); t.named {
 			if rank == len(headings)-1 { // "Address" is also the street, and "IP" may be a condition
 				t.columns = slices.DeleteFunc(t.columns, func(i int) bool { return entries[i] == 0 })
-				t.named = len(t.columns) == 1 && addresses[t.columns[0]] == slices.Max(addresses)
+				t.named = len(t.columns) == 1
 			}
 			if t.named {
 				return
@@ -339,16 +339,18 @@ func (r *reader) doubtColumns(c cursor) {
 // readRow takes the entries of a row. It returns false if the line is none.
 func (r *reader) readRow(raw string) bool {
 	t := r.table
-	if strings.IndexByte(raw, t.separator) < 0 {
+	if strings.IndexByte(raw, t.separator) < 0 && (t.columns == nil || !strings.HasPrefix(raw, `"`)) {
 		return false
 	}
+	before := r.cursor
 	if t.columns == nil { // only "sep=" stood above
 		t.width = len(splitCells(raw, t.separator))
 		r.chooseColumns(nil, cursor{rest: raw})
 	}
 	raw = t.completeRow(raw, &r.cursor)
 	cells, line := splitCells(raw, t.separator), Fold(raw)
-	if len(cells) != t.width && (len(cells) <= t.columns[0] || len(cells) > t.width && t.isUsual()) {
+	if len(cells) != t.width && (len(cells) <= max(t.columns[0], 1) || len(cells) > t.width && t.isUsual()) {
+		r.cursor = before
 		return false
 	}
 	var all findings
@@ -371,11 +373,20 @@ func (r *reader) readRow(raw string) bool {
 					return true
 				}
 			}
-			others = append(others, words...)
+			for _, w := range words {
+				w.cell = i
+				others = append(others, w)
+			}
 		}
 	}
 	r.keep(line, t.weighOthers(line, all, others))
 	return true
+}
+
+// isSiteOf reports whether a domain only repeats that of an address, as the name of a firm or its site does.
+func isSiteOf(domain, address string) bool {
+	domain = strings.TrimPrefix(domain, "www.")
+	return strings.HasSuffix(address, "@"+domain) || strings.HasSuffix(address, "."+domain)
 }
 
 // weighOthers returns the findings of a row, given the words of the columns that were not chosen.
@@ -388,7 +399,9 @@ func (t *table) weighOthers(line string, f findings, others []token) findings {
 	for _, o := range others {
 		switch {
 		case o.kind == 0 || taken[o.entry] || o.lacksDot() || !o.isLikely():
-		case o.kind == Domain && isAddress && !strings.Contains(o.text, "@") && (t.heading != "" || t.width > 2): // a firm or its site
+		case o.kind == Domain && isAddress && !strings.Contains(o.text, "@") && (t.named || isSiteOf(o.entry, f.entries[0].entry)):
+		case o.cell < t.columns[0] && !t.named && o.kind != Network: // "spam.test, added by ann@y.test"
+			return refuse(line, TwoColumns, nil)
 		case t.named || len(f.entries) > 0 && o.kind != Network && o.kind != f.entries[0].kind:
 			f.add(o, Beside)
 		case o.kind == Network && len(f.entries) > 0 && f.entries[0].kind != Network:

@@ -26,6 +26,7 @@ type token struct {
 	quoted  bool
 	angled  bool // in <>
 	bracket bool // in () or []
+	inText  bool // in quotes with other words
 	label   bool // a colon follows, as in "From:"
 }
 
