@@ -4,8 +4,9 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"os"
 	"sync/atomic"
+
+	"sluice/internal/textfile"
 )
 
 func (l *File) checkRedisTLS() {
@@ -26,7 +27,7 @@ func (c *Cluster) RedisRoots() (*x509.CertPool, error) {
 		return nil, nil
 	}
 	roots := x509.NewCertPool()
-	pem, err := os.ReadFile(c.RedisCA)
+	pem, err := textfile.ReadKey(c.RedisCA)
 	if err == nil && !roots.AppendCertsFromPEM(pem) {
 		err = fmt.Errorf("%s holds no certificate", c.RedisCA)
 	}
@@ -43,7 +44,7 @@ func (c *Cluster) RedisCertificate() func() *tls.Certificate {
 	var last atomic.Pointer[tls.Certificate]
 	last.Store(new(tls.Certificate))
 	read := func() *tls.Certificate {
-		if cert, err := tls.LoadX509KeyPair(files.Cert, files.Key); err == nil {
+		if cert, err := loadKeyPair(files.Cert, files.Key); err == nil {
 			last.Store(&cert)
 		}
 		return last.Load()
