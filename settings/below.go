@@ -107,6 +107,7 @@ func (b *Book) clearBelow(changes []checked) (cleared, left []checked) {
 	for _, c := range changes {
 		s.index = c.index
 		switch name := strings.TrimPrefix(c.Owner, policy.TenantOwner); {
+		case c.needless:
 		case c.kind.number == tenantNumber && (c.Value == "" || !b.HasTenant(name)):
 			s.clearTenant(c.Owner)
 		case c.kind.number == domainNumber && c.Value == "":
@@ -119,9 +120,17 @@ func (b *Book) clearBelow(changes []checked) (cleared, left []checked) {
 		return nil, changes
 	}
 	for _, c := range changes {
+		if c.kind.number == domainNumber && c.Value != "" { // a new tenant may take what an earlier one of its name has left
+			s.removed = slices.DeleteFunc(s.removed, func(d string) bool { return d == c.Owner })
+		}
+	}
+	for _, c := range changes {
 		key := recordKey{c.Owner, c.kind.number, c.Name}
 		if s.mentionsRemoved(c) {
 			continue // as by a form that sends all aliases again
+		}
+		if _, cleared := s.changes[key]; cleared {
+			c.needless = false
 		}
 		delete(s.changes, key)
 		left = append(left, c)

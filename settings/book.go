@@ -303,6 +303,8 @@ type Filter struct {
 	Owner  func(owner string) bool // reports whose changes are wanted; nil: all
 	Before time.Time               // only earlier changes; zero: all
 	Limit  int                     // 0: 100
+	// Present leaves out the changes from before a domain or a tenant's name passed to who has it now.
+	Present bool
 }
 
 const defaultLimit = 100
@@ -323,9 +325,17 @@ func (b *Book) Changes(f Filter) []Record {
 			if f.Owner != nil && !f.Owner(owner) {
 				continue
 			}
+			held := int64(0)
+			if f.Present {
+				held = b.heldSince(owner)
+			}
 			for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
-				if r.version.time >= since && r.version.time < before && kindNumbered(r.kind) != nil {
-					found = append(found, r.export(owner, rest))
+				if r.version.time >= max(since, held) && r.version.time < before && kindNumbered(r.kind) != nil {
+					older := rest
+					if next, _ := rest.next(); next.version.time < held {
+						older = nil
+					}
+					found = append(found, r.export(owner, older))
 				}
 			}
 		}

@@ -5,13 +5,43 @@ import (
 	"time"
 )
 
-// Two pods that have not heard of each other's change can give one domain to two tenants. The later
-// record wins. Until the pods agreed, the other tenant could change the domain's settings, and got
-// mail for it. So the winner's claim is made anew: that removes all below the domain, and moves the
-// time from which its mail is his.
+// Two pods that have not heard of each other's change can give one domain to two tenants.
+//
+// Each Put sends its claim before it looks for another, so one of the two sees both. If that is the
+// later one, it gives the domain back. The earlier one waits for that, and has lost if it does not come.
+// So one caller gets a *Conflict.
+//
+// If the pods were cut off from each other, both calls have succeeded, and the later record wins.
+// Meanwhile the other tenant could change the domain's settings. So the winner's claim is made anew,
+// which removes all records below the domain.
 
-// contestAuthor is the author of these changes.
-const contestAuthor = "Sluice"
+// contestAuthor is the author of the claims that end a contest.
+const contestAuthor = "Sluice, after two claims at once"
+
+// yieldTime is how long the earlier claim waits for the later one to give way: 2 s.
+const yieldTime = 2 * tellTime
+
+// checkKept returns a *Conflict if a domain that was just saved is not its tenant's.
+func (b *Book) checkKept(ctx context.Context, changes []checked) (err error) {
+	var waited time.Duration
+	for _, c := range changes {
+		if c.kind.number != domainNumber || c.Value == "" {
+			continue
+		}
+		if latest, before := b.single(c.Owner, domainNumber); b.isContested(c.Owner) && string(latest.value) == c.Value {
+			_ = b.reclaim(ctx, c.Owner, string(before.value)) // if that is not saved, this claim stands
+		}
+		for ; b.isContested(c.Owner) && waited < yieldTime; waited += tellAgain {
+			time.Sleep(tellAgain)
+		}
+		if tenant, _, ok := b.Claim(c.Owner); !ok {
+			err = &Conflict{c.index, c.Owner + " or its tenant was removed at the same moment", true}
+		} else if tenant != c.Value {
+			err = &Conflict{c.index, c.Owner + " belongs to another tenant, which claimed it at the same moment; all else was saved", true}
+		}
+	}
+	return err
+}
 
 // contestEvery is the pause before contested domains are settled: about 1 s, in which one pod can do
 // it for all.
@@ -38,7 +68,7 @@ func (b *Book) queueContest(domain string) {
 // isContested reports whether a domain's record has replaced one of another tenant that still exists.
 func (b *Book) isContested(domain string) bool {
 	latest, before := b.single(domain, domainNumber)
-	if len(latest.value) == 0 || len(before.value) == 0 || string(latest.value) == string(before.value) {
+	if len(latest.value) == 0 || len(before.value) == 0 || string(latest.value) == string(before.value) || string(latest.who) == contestAuthor {
 		return false
 	}
 	_, deleted := b.Barred(string(before.value))
@@ -76,7 +106,13 @@ func (b *Book) settle(ctx context.Context, domain string) error {
 		return nil
 	}
 	r, _ := b.single(domain, domainNumber)
-	claim := checked{Change: Change{Owner: domain, Kind: Domain, Value: string(r.value)}, kind: kindNumbered(domainNumber), replaces: r.version.time}
+	return b.reclaim(ctx, domain, string(r.value))
+}
+
+// reclaim gives a domain to a tenant, without the records below it. The caller has its lock.
+func (b *Book) reclaim(ctx context.Context, domain, tenant string) error {
+	r, _ := b.single(domain, domainNumber)
+	claim := checked{Change: Change{Owner: domain, Kind: Domain, Value: tenant}, kind: kindNumbered(domainNumber), replaces: r.version.time}
 	cleared, claims := b.clearBelow([]checked{claim})
 	return b.write(ctx, contestAuthor, cleared, claims)
 }

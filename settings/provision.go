@@ -40,7 +40,7 @@ func checkDomain(_, name, value string) (string, string, error) {
 type Conflict struct {
 	Change int // its index among the arguments of Put
 	Reason string
-	// Saved is true if all changes were saved, but a claim on another pod has replaced this one.
+	// Saved is true if all changes were saved, but the domain has gone to another tenant.
 	Saved bool
 }
 
@@ -66,6 +66,30 @@ func (b *Book) HasTenant(name string) bool {
 	return len(r.value) > 0
 }
 
+// Provisioned is HasTenant, and also returns when the tenant was made.
+func (b *Book) Provisioned(name string) (since time.Time, is bool) {
+	r, _ := b.single(policy.TenantOwner+name, tenantNumber)
+	return time.UnixMicro(r.version.time).UTC(), len(r.value) > 0
+}
+
+// WasClaimed reports whether a record gives a domain to a tenant, or did in the last 90 days.
+func (b *Book) WasClaimed(domain string) bool {
+	r, _ := b.single(domain, domainNumber)
+	return r.raw != nil
+}
+
+// heldSince returns the time from which an owner's records are those of its present holder, in microseconds.
+func (b *Book) heldSince(owner string) int64 {
+	if strings.HasPrefix(owner, policy.TenantOwner) {
+		if latest, before := b.single(owner, tenantNumber); before.raw != nil && len(before.value) == 0 {
+			return latest.version.time - slack.Microseconds() // records that were saved with it may be earlier
+		}
+		return 0
+	}
+	r, _ := b.single(policy.DomainOf(owner), domainNumber)
+	return r.version.time
+}
+
 // Barred reports whether a name is that of a tenant that was deleted in the last 90 days, and
 // returns when it is free again. So long, lists of changes and of mail may have it.
 func (b *Book) Barred(name string) (until time.Time, is bool) {
@@ -75,7 +99,7 @@ func (b *Book) Barred(name string) (until time.Time, is bool) {
 }
 
 // Claim returns the tenant to which a record gives a domain, and since when. domain must be in its
-// canonical form. Mail from before that time is not the tenant's.
+// canonical form.
 func (b *Book) Claim(domain string) (tenant string, since time.Time, ok bool) {
 	r, _ := b.single(domain, domainNumber)
 	if len(r.value) == 0 {
@@ -112,19 +136,6 @@ func (b *Book) checkClaims(changes []checked) error {
 			if tenant, _, ok := b.Claim(c.Owner); ok && tenant != c.Value {
 				return &Conflict{Change: c.index, Reason: c.Owner + " belongs to another tenant"}
 			}
-		}
-	}
-	return nil
-}
-
-// checkKept returns a *Conflict if a domain that was just saved belongs to another tenant.
-func (b *Book) checkKept(changes []checked) error {
-	for _, c := range changes {
-		if c.kind.number != domainNumber || c.Value == "" {
-			continue
-		}
-		if tenant, _, ok := b.Claim(c.Owner); ok && tenant != c.Value {
-			return &Conflict{c.index, "another tenant has claimed " + c.Owner + " at the same moment, and has it; all else was saved", true}
 		}
 	}
 	return nil

@@ -29,21 +29,24 @@ func (e *Invalid) Error() string { return e.Field + ": " + e.Reason }
 func (b *Book) Put(ctx context.Context, who string, changes ...Change) error {
 	ctx = context.WithoutCancel(ctx)
 	defer b.claims.lock(changes)()
-	wanted, err := b.wanted(b.boundAccesses(changes, who))
-	if err != nil || len(wanted) == 0 {
+	all, err := b.compared(b.boundAccesses(changes, who))
+	if err != nil {
+		return err
+	}
+	cleared, wanted := b.clearBelow(all)
+	if wanted, err = b.effective(wanted); err != nil || len(wanted) == 0 {
 		return err
 	}
 	if err := b.checkClaims(wanted); err != nil {
 		return err
 	}
-	cleared, wanted := b.clearBelow(wanted)
 	if err := b.agrees(slices.SortedFunc(slices.Values(slices.Concat(cleared, wanted)), checked.compare)); err != nil {
 		return err
 	}
 	if err := b.write(ctx, who, cleared, wanted); err != nil {
 		return err
 	}
-	return b.checkKept(wanted)
+	return b.checkKept(ctx, wanted)
 }
 
 // write saves two sorted lists of changes as one object, and gives them to all pods. Those of the
@@ -69,8 +72,14 @@ type checked struct {
 	needless bool  // it would change nothing
 }
 
-// wanted returns the changes that would have an effect, in the order of records, or an *Invalid.
-func (b *Book) wanted(changes []Change) ([]checked, error) {
+// effective returns the changes that have an effect, or an *Invalid if there is no room for them.
+func (b *Book) effective(changes []checked) ([]checked, error) {
+	changes = slices.DeleteFunc(changes, func(c checked) bool { return c.needless })
+	return changes, b.haveRoom(changes)
+}
+
+// compared returns the changes in the order of records, one for each setting, or an *Invalid.
+func (b *Book) compared(changes []Change) ([]checked, error) {
 	now := b.now()
 	var all []checked
 	for i, c := range changes {
@@ -96,12 +105,10 @@ func (b *Book) wanted(changes []Change) ([]checked, error) {
 	last := all[:0]
 	for i, c := range all { // of several changes of the same thing, the last counts
 		if i+1 == len(all) || c.compare(all[i+1]) != 0 {
-			if !c.needless {
-				last = append(last, c)
-			}
+			last = append(last, c)
 		}
 	}
-	return last, b.haveRoom(last)
+	return last, nil
 }
 
 // opposite maps each of the two lists to the other. An entry on both would be blocked, so adding it

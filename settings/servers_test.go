@@ -62,7 +62,7 @@ func TestWhoChoseAServer(t *testing.T) {
 			for host := range strings.FieldsSeq(s.hosts) {
 				change.Value += host + ".test:25 "
 			}
-			wanted, err := b.wanted([]Change{change})
+			wanted, err := b.compared([]Change{change})
 			if strings.HasPrefix(s.who, "old") {
 				b.take(encode(wanted, s.who, b.newVersion(wanted)))
 			} else {
