@@ -14,6 +14,7 @@
 //
 //	desk.go     what the package needs from others
 //	held.go     one held message; list.go finds them, with people's decisions
+//	tenure.go   keeps a domain's earlier mail from its next tenant
 //	versions.go one row for a message that pods of two versions have held
 //	release.go  carries out decisions; entry.go chooses the list entry for a sender
 //	stored.go   one message in the vault; storedlist.go lists them, storeddigests.go for digests

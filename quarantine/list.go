@@ -285,7 +285,7 @@ type rows struct {
 func (r *rows) add(o *tracking.Outcome, to *tracking.Recipient) {
 	h, held := heldFor(o, to)
 	delivered := cmp.Or(to.Verdict, o.Verdict) == "delivered" && to.Code/100 == 2
-	if !held && !delivered {
+	if !held && !delivered || !r.desk.isPresentOwners(h.Rcpt, cmp.Or(to.Tenant, o.Tenant), o.Time) {
 		return
 	}
 	if h.Rcpt = r.desk.Site.Mailbox(h.Rcpt); r.wants != nil && !r.wants(h.Rcpt) {

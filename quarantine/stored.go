@@ -53,7 +53,7 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 		h.State = Copied
 	}
 	tenant, ours := d.access().TenantOf(policy.DomainOf(h.Rcpt))
-	if h.stray = !ours || tenant != c.Tenant; h.stray {
+	if h.stray = !ours || tenant != c.Tenant || !d.isPresentOwners(h.Rcpt, c.Tenant, e.Time); h.stray {
 		h.Rcpt = c.Mailbox
 	}
 	return h, !h.stray

@@ -4,6 +4,8 @@
 //	outcome.go   the outcome of one transaction
 //	query.go     what to search for, and whose mail may be seen
 //	bounce.go    ParseQuery makes a Query of whatever a person pastes
+//	tenure.go    keeps a domain's earlier mail from its next tenant
+//	bounce.go    ParseQuery makes a Query of whatever a person pastes; date.go reads dates
 //	log.go       searches all pods; page.go merges their answers
 //	union.go     joins the results of several searches
 //	shadow.go    what would have happened without shadow mode

@@ -230,6 +230,7 @@ func (r *decoder) body() bool {
 	for n := r.number(); n > 0 && !r.bad; n-- {
 		o.Findings = append(o.Findings, Finding{Module: r.word(), Rule: r.word(), Score: r.score(), Detail: r.text(), File: r.text()})
 	}
+	o.Time = time.UnixMilli(r.at)
 	o.takeAuthor()
 	o.takeRelay()
 	o.Hold, o.HeaderFrom, o.Subject = "", "", ""

@@ -35,6 +35,8 @@ type Log struct {
 	pods    Pods
 	archive *Archive
 	leaving atomic.Bool // HandOver was called: this pod takes no segments any more
+
+	tenureOf func(owner string) *Tenure // see SetTenures
 }
 
 // A Result is one page of search results.
@@ -166,6 +168,7 @@ func (l *Log) ask(ctx context.Context, kind byte, question any, own func(context
 // stores for up to 4 s. Pages that follow each other by Result.Next neither skip nor repeat
 // outcomes while new mail arrives. The error is ErrNext or that of ctx.
 func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
+	q.Tenures = l.findTenures(q.Owners...)
 	m, err := newMatcher(&q, l.ring.config.hashers())
 	if err != nil {
 		return Result{}, err

@@ -14,9 +14,9 @@ type matcher struct {
 	limit        int
 	before       *position // Query.Next; nil: begin with the newest
 	since, until int64
-	all          bool // the owners include everybody
-	tenants      []string
-	owners       []addressFilter
+	all          bool             // the owners include everybody
+	tenants      map[string]int64 // by name: since when, in milliseconds
+	owners       []ownerFilter
 	ids          []id
 	to, from     []addressFilter // all must match
 	any          []addressFilter
@@ -53,17 +53,7 @@ func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 	if !q.Until.IsZero() {
 		m.until = q.Until.UnixMilli()
 	}
-	for _, o := range q.Owners {
-		tenant, is := strings.CutPrefix(o, tenantOwner)
-		switch {
-		case is && tenant == "":
-			m.all = true
-		case is: // not empty, so it never matches mail without a tenant
-			m.tenants = append(m.tenants, tenant)
-		case o != "":
-			m.owners = append(m.owners, newAddressFilter(o, h))
-		}
-	}
+	m.addOwners(q, h)
 	for _, i := range q.IDs {
 		m.ids = append(m.ids, parseID(i))
 	}
@@ -87,7 +77,7 @@ func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 	}
 	m.addNeedles(m.ids, nil)
 	if !m.all && len(m.tenants) == 0 {
-		m.addNeedles(nil, m.owners)
+		m.addNeedles(nil, m.ownerAddresses())
 	}
 	for _, parties := range [...][]addressFilter{m.to, m.from, m.any} {
 		for i := range parties {
@@ -140,8 +130,8 @@ func (m *matcher) admit(o *Outcome) bool {
 	}
 	all := len(o.To)
 	o.To = slices.DeleteFunc(o.To, func(r Recipient) bool {
-		return !slices.Contains(m.tenants, cmp.Or(r.Tenant, o.Tenant)) &&
-			!slices.ContainsFunc(m.owners, func(p addressFilter) bool { return p.matches(r.Address) })
+		tenant := cmp.Or(r.Tenant, o.Tenant)
+		return !m.hasTenant(tenant, o.Time.UnixMilli()) && !m.hasOwner(r.Address, tenant, o.Time)
 	})
 	if len(o.To) == 0 {
 		return false

@@ -21,8 +21,7 @@ func (o *Outcome) IsOutgoing() bool { return o.Route == policy.OutgoingRoute }
 // admitOutgoing is admit for outgoing mail. What a tenant has tried to send is not its recipients' to see. Nor is it for
 // the owner of a reverse-path that a stranger, or another tenant's client, has only claimed.
 func (m *matcher) admitOutgoing(o *Outcome) bool {
-	return slices.Contains(m.tenants, o.Tenant) ||
-		o.Relay.OwnSender && slices.ContainsFunc(m.owners, func(p addressFilter) bool { return p.matches(o.From) })
+	return m.hasTenant(o.Tenant, o.Time.UnixMilli()) || o.Relay.OwnSender && m.hasOwner(o.From, o.Tenant, o.Time)
 }
 
 // Like the author (author.go), the facts of outgoing mail are stored as findings without a score. They follow the real

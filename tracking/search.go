@@ -88,7 +88,7 @@ func (f *finder) inspect(r *decoder) {
 		return
 	}
 	if f.broad && r.flags&entryShared == 0 {
-		theirs := f.all || slices.Contains(f.tenants, o.Tenant)
+		theirs := f.all || f.hasTenant(o.Tenant, r.at)
 		if !theirs && len(f.owners) == 0 {
 			return
 		}

@@ -40,7 +40,8 @@ const (
 type whatIfQuestion struct {
 	Owner      string
 	Thresholds policy.Thresholds
-	Since      int64 // milliseconds
+	Since      int64              // milliseconds
+	Tenures    map[string]*Tenure `json:",omitempty"`
 }
 
 // A tally is the answer of one pod.
@@ -74,7 +75,7 @@ func (l *Log) WhatIf(ctx context.Context, owner string, t policy.Thresholds) Wha
 	}
 	held := map[[heldOctets]byte]bool{}
 	var all []changed
-	for name, body := range l.ask(ctx, whatIfCall, whatIfQuestion{owner, t, since.UnixMilli()}, l.answerWhatIf) {
+	for name, body := range l.ask(ctx, whatIfCall, whatIfQuestion{owner, t, since.UnixMilli(), l.findTenures(owner)}, l.answerWhatIf) {
 		var a tally
 		if json.Unmarshal(body, &a) != nil {
 			w.Pods = append(w.Pods, Pod{Name: name})
@@ -116,7 +117,7 @@ func (l *Log) answerWhatIf(ctx context.Context, body []byte) []byte {
 	if json.Unmarshal(body, &q) != nil {
 		return nil
 	}
-	m, err := newMatcher(&Query{Owners: []string{q.Owner}}, l.ring.config.hashers())
+	m, err := newMatcher(&Query{Owners: []string{q.Owner}, Tenures: q.Tenures}, l.ring.config.hashers())
 	if err != nil {
 		return nil
 	}
