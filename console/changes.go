@@ -45,7 +45,7 @@ func (c *Console) listChanges(q *call) (any, error) {
 
 func (c *Console) changesBefore(p *person, before time.Time) *changePage {
 	page := &changePage{Changes: []change{}}
-	for _, r := range c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit}) {
+	for _, r := range c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.all}) {
 		page.Next = r.Time.Format(time.RFC3339Nano)
 		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, r.Name, r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands && !guards[r.Kind].access})
 	}
@@ -55,8 +55,11 @@ func (c *Console) changesBefore(p *person, before time.Time) *changePage {
 	return page
 }
 
-// sees returns a function that reports whether p may see the changes of an owner.
+// sees returns a function that reports whether p may see the changes of an owner. Nil means all.
 func (c *Console) sees(p *person) func(owner string) bool {
+	if p.all && c.provider().Provisions() {
+		return nil // also those of tenants and domains that were removed
+	}
 	return func(owner string) bool { return c.over(p, owner) != nobody }
 }
 
@@ -74,7 +77,7 @@ func (c *Console) undo(q *call) (any, error) {
 	if err != nil {
 		return nil, errNotFound
 	}
-	found := c.Book.Changes(settings.Filter{Owner: c.sees(q.who), Before: at.Add(1), Limit: 1})
+	found := c.Book.Changes(settings.Filter{Owner: c.sees(q.who), Before: at.Add(1), Limit: 1, Present: !q.who.all})
 	if len(found) == 0 || !found[0].Time.Equal(at) || !found[0].Stands {
 		return nil, errChangedAgain
 	}

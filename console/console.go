@@ -70,6 +70,7 @@ type Book interface {
 type Console struct {
 	Config
 	resolver    Resolver
+	plan        *plan // nil, but in the result of withPlan
 	handler     http.Handler
 	links       *links
 	senderPages chan struct{} // one element for each senderPage that is being made

@@ -14,6 +14,7 @@
 // restore.go and erase.go have the vault's other pages. suspensions.go has the senders whose outgoing mail is stopped.
 //
 // overview.go has the counts of the last days, overviewchart.go their chart, usage.go those of a month.
+// tenants.go and domains.go add and remove tenants and domains; provider.go has the checks for that.
 //
 // Each change passes one gate, save in rights.go, and held mail is read only through heldmail.go.
 // search.go chooses how a search for mail is meant, searchwords.go says how, and mailtabs.go has the tabs of its result.

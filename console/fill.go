@@ -23,7 +23,7 @@ func (c *Console) fillSettings(q *call) (any, error) {
 		return nil, err
 	}
 	name := q.form("setting")
-	if !c.mayChange(q.who, owner)[name] {
+	if !c.mayChange(q.who, owner)[name] || name == "domains" { // a domain has its own page, which asks before it removes
 		return nil, errForbidden
 	}
 	value, err := c.filled(q, owner, name)

@@ -23,7 +23,8 @@ var errIncomplete = &failure{
 // checkComplete returns errIncomplete for a page that shows people's changes, if they may be
 // missing. It would show empty lists and the file's settings, as if nobody had changed anything.
 func (c *Console) checkComplete(e *endpoint) error {
-	shows := e.method == http.MethodGet && (strings.HasSuffix(e.path, "/{owner}") || e.path == "/changes")
+	shows := e.method == http.MethodGet && (strings.HasSuffix(e.path, "/{owner}") || e.path == "/changes") ||
+		strings.HasPrefix(e.path, tenantsPath) || strings.HasPrefix(e.path, "/domains")
 	if site, is := c.Site.(partialSite); is && shows && site.Incomplete() {
 		return errIncomplete
 	}

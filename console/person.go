@@ -167,6 +167,9 @@ func isMailbox(owner string) bool {
 
 // tenantOf returns the tenant of an owner. ok is false if there is no such owner here.
 func (c *Console) tenantOf(owner string) (tenant string, ok bool) {
+	if tenant, ok = c.plan.tenantOf(owner); ok {
+		return tenant, true
+	}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		_, known := c.resolver.Tenant(name)
 		return name, known

@@ -43,7 +43,7 @@ type guard struct {
 	mailbox, domain, tenant right
 	// check returns an error if the person may not set this name to this value. Nil: he may set all.
 	check func(*Console, *attempt) error
-	// final is true if Undo does not apply: the change decides about a message.
+	// final is true if Undo does not apply: the change decides about a message, or removes other records.
 	final bool
 	// access is true for a record that somebody has been at a mailbox's mail. No request can name such
 	// a kind: handlers save it for what they have allowed.
@@ -67,8 +67,8 @@ var guards = map[string]guard{
 	settings.Servers:     {domain: serversRight, tenant: serversRight, check: (*Console).checkServers},
 	settings.Admin:       {tenant: peopleRight},
 	settings.Helpdesk:    {tenant: peopleRight},
-	settings.Tenant:      {final: true},
-	settings.Domain:      {final: true},
+	settings.Tenant:      {tenant: operatorsRight, check: (*Console).checkTenant, final: true},
+	settings.Domain:      {tenant: domainsRight, check: (*Console).checkDomain, final: true},
 	settings.Ask:         {mailbox: everybodysRight, final: true},
 	settings.Release:     {mailbox: everybodysRight, final: true, check: (*Console).checkRelease},
 	settings.Delete:      {mailbox: everybodysRight, final: true, check: (*Console).checkDelete},
@@ -102,6 +102,9 @@ func (c *Console) save(q *call, changes []settings.Change) error {
 	if wrong, ok := errors.AsType[*settings.Invalid](err); ok {
 		return badInput(fieldOf(changes[wrong.Change]), tracking.Sentence(wrong.Reason))
 	}
+	if taken, ok := errors.AsType[*settings.Conflict](err); ok {
+		return conflict(fieldOf(changes[taken.Change]), taken.Reason+".")
+	}
 	switch {
 	case errors.Is(err, settings.ErrNotSaved):
 		return errNotSaved
@@ -119,8 +122,15 @@ func (c *Console) permitAll(q *call, changes []settings.Change) ([]settings.Chan
 	for i := range changes {
 		changes[i].Owner = c.recordOwner(changes[i].Owner)
 	}
+	if err := c.permitProvision(q, changes); err != nil {
+		return nil, err
+	}
+	planned := c.withPlan(changes)
 	for _, change := range changes {
-		if err := c.permit(&attempt{change, q.Context(), q.who, changes}); err != nil {
+		if provisions(change) {
+			continue
+		}
+		if err := planned.permit(&attempt{change, q.Context(), q.who, changes}); err != nil {
 			return nil, err
 		}
 	}
@@ -184,6 +194,9 @@ func (c *Console) permitReport(p *person, mailbox string) (by string, err error)
 
 // maySet reports whether p may make some changes of a kind for an owner.
 func (c *Console) maySet(p *person, owner, kind string) bool {
+	if kind == settings.Domain && owner == policy.Everybody { // a provisioned domain has a tenant
+		return false
+	}
 	g := guards[kind]
 	needed := g.domain
 	if isMailbox(owner) {
@@ -294,7 +307,7 @@ func (c *Console) tryServers(ctx context.Context, p *person, owner string, serve
 		if slices.Contains(known, s) {
 			continue
 		}
-		if err := c.Site.Test(ctx, owner, s, p.all); err != nil {
+		if err := c.testServer(ctx, owner, s, p.all); err != nil {
 			return badInput("servers", s+": "+plain(err.Error()))
 		}
 	}

@@ -104,7 +104,7 @@ func TestEveryRoleAndRoute(t *testing.T) {
 			ask("a stranger", w.stranger(), q.own, http.StatusUnauthorized)
 		}
 	}
-	for _, q := range vaultQuestions {
+	for _, q := range slices.Concat(vaultQuestions, tenantQuestions) {
 		asked[q.method+" "+q.path] = true
 	}
 	for _, e := range endpoints {

@@ -83,6 +83,15 @@ var endpoints = []endpoint{
 	{"GET", suspensionsPath, (*Console).listSuspensions, admin, "suspensions", true},
 	{"POST", suspensionsPath, (*Console).resumeSender, admin, "suspensions", false},
 	{"DELETE", suspensionsPath + "/{address}", (*Console).resumeSender, admin, "", true},
+	{"GET", tenantsPath, (*Console).listTenants, operator, "tenants", true},
+	{"POST", tenantsPath, (*Console).addTenant, operator, "tenants", false},
+	{"GET", tenantsPath + "/{name}", (*Console).showTenant, operator, "tenant", true},
+	{"PUT", tenantsPath + "/{name}", (*Console).putTenant, operator, "", true},
+	{"POST", tenantsPath + "/{name}", (*Console).deleteTenant, operator, "tenant", false},
+	{"DELETE", tenantsPath + "/{name}", (*Console).deleteTenant, operator, "", true},
+	{"GET", "/domains", (*Console).openDomain, admin, "none", false},
+	{"GET", "/domains/{domain}", (*Console).showDomain, admin, "domain", true},
+	{"POST", "/domains/{domain}", (*Console).changeDomain, admin, "domain", false},
 	{"POST", "/sign-in-links", (*Console).makeSignInLink, operator, "", true},
 	{"GET", "/status", (*Console).status, operator, "status", true},
 	{"GET", "/openapi.json", (*Console).openAPI, nobody, "", true},
@@ -128,6 +137,7 @@ type failure struct {
 	Text   string `json:"error"`
 	Field  string `json:"field,omitempty"` // the wrong field of the input
 	About  string `json:"-"`               // "link" or "message": the page adds advice about it
+	Proof  *proof `json:"proof,omitempty"` // the record that would prove a domain
 }
 
 func (f *failure) Error() string { return f.Text }

@@ -39,11 +39,12 @@ type pass struct {
 	Mailbox string `json:"m,omitempty"` // of the person; empty: the link was printed for a role
 	Role    string `json:"r,omitempty"` // without a mailbox
 	Tenant  string `json:"t,omitempty"`
-	Until   int64  `json:"u"` // Unix seconds
+	Home    string `json:"h,omitempty"` // see homeOf
+	Until   int64  `json:"u"`           // Unix seconds
 }
 
 func (c *Console) seal(purpose string, p pass, life time.Duration) string {
-	p.Until = c.Now().Add(life).Unix()
+	p.Until, p.Home = c.Now().Add(life).Unix(), c.homeOf(p.Mailbox)
 	plain, err := json.Marshal(p)
 	if err != nil {
 		panic(err) // not reached: strings and a number can be encoded
@@ -55,7 +56,7 @@ func (c *Console) seal(purpose string, p pass, life time.Duration) string {
 // caller cannot tell which.
 func (c *Console) open(purpose, sealed string) (p pass, ok bool) {
 	plain, ok := c.Keys.OpenText(purpose, sealed)
-	if !ok || json.Unmarshal(plain, &p) != nil || c.Now().Unix() >= p.Until {
+	if !ok || json.Unmarshal(plain, &p) != nil || c.Now().Unix() >= p.Until || p.Home != c.homeOf(p.Mailbox) {
 		return pass{}, false
 	}
 	return p, true

@@ -57,6 +57,9 @@ func (c *Console) Changed(owner string) (v Values) {
 	}
 	v.Language, v.Brand = ChangedLook(c.Book, owner)
 	v.Admins, v.Helpdesk = c.names(owner, settings.Admin), c.names(owner, settings.Helpdesk)
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+		v.Domains = c.provider().DomainsOf(name)
+	}
 	return v
 }
 
@@ -158,6 +161,7 @@ var settable = []setting{
 	{"aliases", settings.Alias, (*Console).changeAliases},
 	{"servers", settings.Servers, changeServers},
 	{"admins", settings.Admin, changePeople(settings.Admin)},
+	{"domains", settings.Domain, (*Console).changeDomains},
 	{"helpdesk", settings.Helpdesk, changePeople(settings.Helpdesk)},
 }
 
@@ -185,6 +189,9 @@ func (c *Console) settingsOf(p *person, owner string) *settingsPage {
 		Now: c.inForce(owner), File: c.Site.File(owner), Set: c.Changed(owner),
 		Owner: owner, Owners: c.choices(p, owner), May: c.mayChange(p, owner),
 	}
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is && name != "" {
+		page.Now.Domains = c.tenant(name).Domains
+	}
 	page.Typed = page.Now.Thresholds
 	return page
 }
@@ -207,18 +214,26 @@ func (c *Console) patchSettings(q *call) (any, error) {
 }
 
 func (c *Console) patch(q *call, owner string, in map[string]json.RawMessage) error {
-	var all []settings.Change
-	allowed := c.mayChange(q.who, owner)
+	all, err := c.changesFor(q.who, owner, in)
+	if err != nil {
+		return err
+	}
+	return c.save(q, all)
+}
+
+// changesFor returns the changes that p asks for with the JSON of some settings.
+func (c *Console) changesFor(p *person, owner string, in map[string]json.RawMessage) (all []settings.Change, _ error) {
+	allowed := c.mayChange(p, owner)
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		i := slices.IndexFunc(settable, func(s setting) bool { return s.name == name })
 		if i < 0 {
-			return badInput(name, noSetting)
+			return nil, badInput(name, noSetting)
 		}
 		if !allowed[name] {
-			return errForbidden
+			return nil, errForbidden
 		}
 		s, raw := &settable[i], in[name]
-		if string(raw) == "null" {
+		if string(raw) == "null" && s.kind != settings.Domain { // whose records have other owners
 			for _, r := range c.Book.Of(owner, s.kind) {
 				all = append(all, settings.Change{Owner: owner, Kind: s.kind, Name: r.Name})
 			}
@@ -226,11 +241,11 @@ func (c *Console) patch(q *call, owner string, in map[string]json.RawMessage) er
 		}
 		some, err := s.changes(c, owner, raw)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		all = append(all, some...)
 	}
-	return c.save(q, all)
+	return all, nil
 }
 
 const noSetting = "There is no such setting here."

@@ -77,6 +77,7 @@ type Values struct {
 	Servers     []string          `json:"servers"` // host:port; the first that answers gets the mail
 	Admins      []string          `json:"admins"`
 	Helpdesk    []string          `json:"helpdesk"`
+	Domains     []string          `json:"domains,omitempty"` // tenants only
 	// Allow and Block are the entries of the lists, which have a page and a path of their own.
 	Allow []string `json:"-"`
 	Block []string `json:"-"`

@@ -75,7 +75,8 @@ func (v *view) Places() (all []navItem) {
 		{"/lists", "Lists", user, true}, {reportsPath, "Report", user, v.console.Report != nil}, {"/settings", "Settings", user, true},
 		{"/changes", "Changes", user, v.Staff() || v.HasVault()}, // users see there who has read their mail
 		{overviewPath, "Overview", admin, v.console.counter() != nil},
-		{suspensionsPath, "Suspended", admin, v.showsSuspensions()}, {"/status", "Status", operator, true},
+		{suspensionsPath, "Suspended", admin, v.showsSuspensions()}, {tenantsPath, "Tenants", operator, v.showsTenants()},
+		{"/status", "Status", operator, true},
 	} {
 		if v.call.who.highest() >= p.least && p.on {
 			all = append(all, navItem{p.path, p.name, v.call.URL.Path == p.path || strings.HasPrefix(v.call.URL.Path, p.path+"/")})

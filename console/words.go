@@ -294,6 +294,8 @@ var kindWords = map[string]struct {
 	settings.Servers:     {"Mail servers", "", true},
 	settings.Admin:       {"%s is an admin", "%s is no longer an admin", false},
 	settings.Helpdesk:    {"%s belongs to the helpdesk", "%s no longer belongs to the helpdesk", false},
+	settings.Tenant:      {"Tenant added", "Tenant deleted", false},
+	settings.Domain:      {"Domain added", "Domain removed", false},
 	settings.Release:     {"A held message released", "", false},
 	settings.Ask:         {"A held message asked for", "", false},
 	settings.Delete:      {"A held message deleted", "A held message no longer deleted", false},

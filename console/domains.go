@@ -1,0 +1,205 @@
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// maxDomains is the largest number of domains that can be added to a tenant: 1,000.
+const maxDomains = 1000
+
+// parseDomain returns a domain that can be provisioned, in its canonical form.
+func parseDomain(text string) (string, error) {
+	text = strings.TrimSpace(text)
+	if strings.HasPrefix(text, ".") || strings.Contains(text, "*") {
+		return "", badInput("domains", plain(text)+" is a pattern. Name each domain by itself.")
+	}
+	domain, err := policy.NormalDomain(strings.TrimSuffix(text, "."))
+	if err != nil || domain[0] == '[' || !strings.Contains(domain, ".") {
+		return "", badInput("domains", "“"+plain(text)+"” is not a domain. Write it like example.org.")
+	}
+	return domain, nil
+}
+
+// changeDomains returns the changes after which a tenant has these domains, beside those that the
+// configuration file gives it.
+func (c *Console) changeDomains(owner string, raw json.RawMessage) (all []settings.Change, err error) {
+	var typed, had []string
+	if err := read("domains", raw, &typed); err != nil {
+		return nil, err
+	}
+	if len(typed) > maxDomains {
+		return nil, badInput("domains", fmt.Sprintf("A tenant can have %d domains.", maxDomains))
+	}
+	name := strings.TrimPrefix(owner, policy.TenantOwner)
+	t, exists := c.resolver.Tenant(name)
+	if exists {
+		had = c.provider().DomainsOf(name)
+	}
+	wanted := map[string]bool{}
+	for _, text := range typed {
+		domain, err := parseDomain(text)
+		if err != nil {
+			return nil, err
+		}
+		if !wanted[domain] && !slices.Contains(had, domain) && !slices.Contains(t.Domains, domain) {
+			all = append(all, settings.Change{Owner: domain, Kind: settings.Domain, Value: name})
+		}
+		wanted[domain] = true
+	}
+	for _, domain := range had {
+		if !wanted[domain] {
+			all = append(all, settings.Change{Owner: domain, Kind: settings.Domain})
+		}
+	}
+	return all, nil
+}
+
+// A DNSRecord is a record that a domain needs, and whether the DNS has it.
+type DNSRecord struct {
+	Purpose string `json:"purpose"` // proof, MX, SPF, DKIM or DMARC
+	Type    string `json:"type"`    // TXT or MX
+	Name    string `json:"name"`
+	Value   string `json:"value"` // what to publish; "" if the present record is to stay, or nothing can be suggested
+	State   string `json:"state"` // found, missing, wrong, or unknown if the name servers fail
+	Note    string `json:"note"`  // a sentence for people, or ""
+}
+
+// A domainPage has the DNS records of a domain that a tenant has, or may want to add.
+type domainPage struct {
+	Domain  string      `json:"domain"`
+	Tenant  string      `json:"tenant"`
+	Active  bool        `json:"active"` // the tenant has it
+	Records []DNSRecord `json:"records"`
+
+	MayRemove bool     `json:"-"`
+	Wrong     *failure `json:"-"`
+}
+
+func domainPath(domain string) string { return "/domains/" + url.PathEscape(domain) }
+
+// openDomain takes the form in which an admin types a domain to add.
+func (c *Console) openDomain(q *call) (any, error) {
+	domain, err := parseDomain(q.URL.Query().Get("domain"))
+	return redirect(domainPath(domain) + "?tenant=" + url.QueryEscape(q.URL.Query().Get("tenant"))), err
+}
+
+// domainOf returns the page that a request is about, without its records. With the parameter tenant it
+// says nothing about who has the domain, unless that tenant does.
+func (c *Console) domainOf(q *call) (*domainPage, error) {
+	domain, err := parseDomain(q.PathValue("domain"))
+	if err != nil {
+		return nil, err
+	}
+	holder, routed := c.Site.TenantOf(domain)
+	page := &domainPage{Domain: domain, Tenant: q.URL.Query().Get("tenant")}
+	if page.Active = routed && (page.Tenant == "" || page.Tenant == holder); page.Active {
+		page.Tenant = holder
+	}
+	owner := policy.TenantOwner + page.Tenant
+	switch mayChange := c.maySet(q.who, owner, settings.Domain); {
+	case page.Active && c.over(q.who, domain) >= admin:
+		page.MayRemove = mayChange && slices.Contains(c.provider().DomainsOf(page.Tenant), domain)
+	case page.Active, page.Tenant == "", c.over(q.who, owner) == nobody:
+		return nil, errNotFound
+	case !mayChange:
+		return nil, errForbidden
+	}
+	return page, nil
+}
+
+func (c *Console) showDomain(q *call) (any, error) {
+	page, err := c.domainOf(q)
+	if err != nil {
+		return nil, err
+	}
+	c.addRecords(q, page)
+	return page, nil
+}
+
+// addRecords looks up the records of a page. The proof is needed only until the domain is added.
+func (c *Console) addRecords(q *call, page *domainPage) {
+	page.Records = []DNSRecord{}
+	if !page.Active {
+		wanted := c.proofOf(page.Tenant, page.Domain)
+		r := DNSRecord{Purpose: "proof", Type: "TXT", Name: wanted.Name, Value: wanted.Value, State: "missing"}
+		switch found, err := c.findProof(q.Context(), wanted); {
+		case err != nil:
+			r.State = "unknown"
+		case found:
+			r.State = "found"
+		}
+		page.Records = append(page.Records, r)
+	}
+	page.Records = append(page.Records, c.provider().CheckRecords(q.Context(), page.Tenant, page.Domain)...)
+}
+
+// changeDomain takes the forms that add and remove a domain.
+func (c *Console) changeDomain(q *call) (any, error) {
+	page, err := c.domainOf(q)
+	if err != nil {
+		return nil, err
+	}
+	change, next := settings.Change{Owner: page.Domain, Kind: settings.Domain, Value: page.Tenant}, domainPath(page.Domain)
+	confirmed, _ := parseDomain(q.form("domain"))
+	switch removes := q.form("do") == "remove"; {
+	case !removes && page.Active:
+	case !removes && len(c.provider().DomainsOf(page.Tenant)) >= maxDomains:
+		err = conflict("", fmt.Sprintf("A tenant can have %d domains.", maxDomains))
+	case !removes:
+		err = c.save(q, []settings.Change{change})
+	case !page.MayRemove:
+		return nil, errForbidden
+	case confirmed != page.Domain:
+		err = badInput("domain", "This is not the domain. Nothing was removed.")
+	default:
+		change.Value, next = "", ownerPath("/settings", policy.TenantOwner+page.Tenant)
+		err = c.save(q, []settings.Change{change})
+	}
+	if err != nil {
+		page.Wrong = c.failureOf(err)
+		c.addRecords(q, page)
+		return page, err
+	}
+	return redirect(next), nil
+}
+
+// recordWords say what each record is for.
+var recordWords = map[string]struct{ Title, Use string }{
+	"proof": {"Proof", "Shows that the domain is yours. You can remove it once the domain is added."},
+	"MX":    {"MX", "Brings the domain’s mail here."},
+	"SPF":   {"SPF", "Tells receivers that the domain’s mail may leave from here."},
+	"DKIM":  {"DKIM", "Lets receivers check the signatures of the domain’s mail."},
+	"DMARC": {"DMARC", "Tells receivers what to do with forged mail."},
+}
+
+// RecordWords returns the title of a record, and what it is for.
+func (v *view) RecordWords(r DNSRecord) struct{ Title, Use string } { return recordWords[r.Purpose] }
+
+// A domainList is the section about domains on a page of settings.
+type domainList struct {
+	Tenant    string
+	Domains   []string
+	MayAdd    bool
+	MayDelete bool // the tenant
+}
+
+// DomainList returns the domains of the owner whose settings the page shows, or nil if the reader has
+// nothing to do with them.
+func (v *view) DomainList() *domainList {
+	c, page := v.console, v.Data.(*settingsPage)
+	name, isTenant := strings.CutPrefix(page.Owner, policy.TenantOwner)
+	switch {
+	case isMailbox(page.Owner), page.Owner == policy.Everybody, c.over(v.call.who, page.Owner) < admin:
+		return nil
+	case !isTenant:
+		return &domainList{Domains: []string{page.Owner}}
+	}
+	return &domainList{name, c.tenant(name).Domains, page.May["domains"] && c.provider().Provisions(), v.call.who.all && !c.provider().InFile(name)}
+}

@@ -1,0 +1,293 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+// A provider is a Site to which tenants and domains can be added. Methods with a context wait for
+// other machines. None reads all tenants.
+type provider interface {
+	// Provisions reports whether the configuration has provision.route.
+	Provisions() bool
+	// TenantsAfter yields the tenants whose names sort after this one, in that order.
+	TenantsAfter(name string) iter.Seq[Tenant]
+	// InFile reports whether the configuration file has a tenant, FileNames whether it has a domain.
+	InFile(tenant string) bool
+	FileNames(domain string) bool
+	// Barred and DomainsOf are those of settings.Book.
+	Barred(tenant string) (until time.Time, is bool)
+	DomainsOf(tenant string) []string
+	// Tenure returns which mail of an owner is the present owner's, or nil if all is.
+	Tenure(owner string) *tracking.Tenure
+	// UnawarePods returns the pods whose version does not know provisioned tenants.
+	UnawarePods(ctx context.Context) []string
+	// HasWaitingMail reports whether a tenant has spooled mail for a domain; "" stands for any.
+	HasWaitingMail(ctx context.Context, tenant, domain string) (bool, error)
+	// LookUpTXT asks the name servers, and no cache. A name without records is no error.
+	LookUpTXT(ctx context.Context, name string) ([]string, error)
+	// CheckRecords returns the DNS records that a tenant needs for a domain's mail.
+	CheckRecords(ctx context.Context, tenant, domain string) []DNSRecord
+	// TestNew is Site.Test for a domain that is about to be added, or for a tenant without one ("").
+	TestNew(ctx context.Context, domain, server string, inside bool) error
+}
+
+func (c *Console) provider() provider {
+	if p, is := c.Site.(provider); is {
+		return p
+	}
+	return fileOnly{c.Site}
+}
+
+// fileOnly is the provider for a Site that is none.
+type fileOnly struct{ Site }
+
+func (fileOnly) Provisions() bool                     { return false }
+func (fileOnly) Barred(string) (time.Time, bool)      { return time.Time{}, false }
+func (fileOnly) DomainsOf(string) []string            { return nil }
+func (fileOnly) Tenure(string) *tracking.Tenure       { return nil }
+func (fileOnly) UnawarePods(context.Context) []string { return nil }
+
+func (fileOnly) HasWaitingMail(context.Context, string, string) (bool, error) { return false, nil }
+func (fileOnly) LookUpTXT(context.Context, string) ([]string, error) {
+	return nil, errors.ErrUnsupported
+}
+func (fileOnly) CheckRecords(context.Context, string, string) []DNSRecord { return nil }
+func (fileOnly) TestNew(context.Context, string, string, bool) error      { return errors.ErrUnsupported }
+
+func (s fileOnly) InFile(name string) bool {
+	return slices.ContainsFunc(s.Tenants(), func(t Tenant) bool { return t.Name == name })
+}
+
+func (s fileOnly) FileNames(domain string) bool {
+	_, is := s.TenantOf(domain)
+	return is
+}
+
+func (s fileOnly) TenantsAfter(name string) iter.Seq[Tenant] {
+	all := slices.DeleteFunc(slices.Clone(s.Tenants()), func(t Tenant) bool { return t.Name <= name })
+	slices.SortFunc(all, func(a, b Tenant) int { return strings.Compare(a.Name, b.Name) })
+	return slices.Values(all)
+}
+
+// A plan has what one request adds. Its other changes are judged as if that existed.
+type plan struct {
+	tenant  string            // "": none
+	domains map[string]string // their tenants
+}
+
+// withPlan returns a Console for which the tenant and the domains that the changes add exist. It
+// is for judging these changes: whether they may add them is not checked here.
+func (c *Console) withPlan(changes []settings.Change) *Console {
+	p := &plan{domains: map[string]string{}}
+	for _, change := range changes {
+		switch {
+		case change.Value == "":
+		case change.Kind == settings.Tenant:
+			p.tenant = strings.TrimPrefix(change.Owner, policy.TenantOwner)
+		case change.Kind == settings.Domain:
+			p.domains[change.Owner] = change.Value
+		}
+	}
+	if p.tenant == "" && len(p.domains) == 0 {
+		return c
+	}
+	return &Console{Config: c.Config, resolver: c.resolver, plan: p}
+}
+
+// tenantOf returns the tenant of an owner that p adds. p may be nil.
+func (p *plan) tenantOf(owner string) (tenant string, ok bool) {
+	if p == nil {
+		return "", false
+	}
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+		return name, name != "" && name == p.tenant
+	}
+	tenant, ok = p.domains[policy.DomainOf(owner)]
+	return tenant, ok
+}
+
+// testServer is Site.Test, also for a tenant that has no domain yet.
+func (c *Console) testServer(ctx context.Context, owner, server string, inside bool) error {
+	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
+	if !isTenant || name == "" || len(c.tenant(name).Domains) > 0 || c.provider().InFile(name) {
+		return c.Site.Test(ctx, owner, server, inside)
+	}
+	first := ""
+	if c.plan != nil {
+		for domain := range c.plan.domains {
+			if first == "" || domain < first {
+				first = domain
+			}
+		}
+	}
+	return c.provider().TestNew(ctx, first, server, inside)
+}
+
+// provisions reports whether a change adds or removes a tenant or a domain.
+func provisions(c settings.Change) bool {
+	return c.Kind == settings.Tenant || c.Kind == settings.Domain
+}
+
+func conflict(field, text string) *failure {
+	return &failure{Status: http.StatusConflict, Text: text, Field: field}
+}
+
+var (
+	errNoProvision  = conflict("", "Tenants and domains cannot be added, as the configuration file lacks provision.route.")
+	errUnsureClaims = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved: this pod does not know all tenants yet, as no store answers. Try again in a minute."}
+	errUnsureSpool  = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved: mail may be waiting, and too few stores answer to find out. Try again in a minute."}
+	errUnsureProof  = &failure{Status: http.StatusServiceUnavailable, Field: "domains", Text: "Not saved: the proof cannot be looked up, as the name servers fail. Try again in a minute."}
+)
+
+// checkProvider returns an error if the installation cannot take changes of tenants and domains now.
+func (c *Console) checkProvider(ctx context.Context, changes []settings.Change) error {
+	if site, is := c.Site.(partialSite); is && site.Incomplete() {
+		return errUnsureClaims
+	}
+	adds := slices.ContainsFunc(changes, func(c settings.Change) bool { return c.Value != "" })
+	if adds && !c.provider().Provisions() {
+		return errNoProvision
+	}
+	if old := c.provider().UnawarePods(ctx); len(old) > 0 {
+		return conflict("", fmt.Sprintf("Not saved: %s would refuse this mail, as its version does not know provisioned tenants. Finish the upgrade first.", strings.Join(old, ", ")))
+	}
+	return nil
+}
+
+// permitProvision is permit for the changes that add or remove tenants and domains. The rights for a
+// domain's record are those for its tenant.
+func (c *Console) permitProvision(q *call, all []settings.Change) error {
+	changes := slices.DeleteFunc(slices.Clone(all), func(c settings.Change) bool { return !provisions(c) })
+	if len(changes) == 0 {
+		return nil
+	}
+	planned := c.withPlan(slices.DeleteFunc(slices.Clone(changes), func(c settings.Change) bool { return c.Kind != settings.Tenant }))
+	for _, change := range changes {
+		owner := change.Owner
+		if change.Kind == settings.Domain {
+			owner = policy.TenantOwner + c.claimant(change)
+		}
+		if planned.over(q.who, owner) == nobody {
+			return errNotFound
+		}
+		if !planned.maySet(q.who, owner, change.Kind) {
+			return errForbidden
+		}
+	}
+	if err := c.checkProvider(q.Context(), changes); err != nil {
+		return err
+	}
+	for _, change := range changes {
+		if err := guards[change.Kind].check(c, &attempt{change, q.Context(), q.who, all}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// claimant returns the tenant that gets or loses a domain by a change, or "".
+func (c *Console) claimant(change settings.Change) string {
+	if had := c.Book.Of(change.Owner, settings.Domain); change.Value == "" && len(had) > 0 {
+		return had[0].Value
+	}
+	return change.Value
+}
+
+// checkTenant keeps the names of the file and of deleted tenants from being taken, and waiting mail
+// from being left behind.
+func (c *Console) checkTenant(a *attempt) error {
+	name := strings.TrimPrefix(a.Owner, policy.TenantOwner)
+	if c.provider().InFile(name) {
+		return errTenantInFile
+	}
+	if a.Value == "" {
+		return c.checkNothingWaits(a.ctx, name, "")
+	}
+	if until, is := c.provider().Barred(name); is {
+		return conflict("name", "A tenant of this name was deleted. The name is barred until "+until.Format("2 January 2006")+".")
+	}
+	return nil
+}
+
+// checkDomain lets a tenant have a domain that nobody else has. All but operators must prove it.
+func (c *Console) checkDomain(a *attempt) error {
+	if a.Value == "" {
+		return c.checkNothingWaits(a.ctx, c.claimant(a.Change), a.Owner)
+	}
+	if c.provider().FileNames(a.Owner) {
+		return conflict("domains", a.Owner+" is in the configuration file.")
+	}
+	for _, r := range c.Book.Of(a.Owner, settings.Domain) {
+		if r.Value != a.Value && slices.Contains(c.provider().DomainsOf(r.Value), a.Owner) {
+			return conflict("domains", a.Owner+" belongs to another tenant.")
+		}
+	}
+	if a.who.all {
+		return nil
+	}
+	wanted := c.proofOf(a.Value, a.Owner)
+	switch found, err := c.findProof(a.ctx, wanted); {
+	case err != nil:
+		return errUnsureProof
+	case !found:
+		f := conflict("domains", fmt.Sprintf("Prove that %s is yours: publish a TXT record at %s with the value “%s”, and try again.", a.Owner, wanted.Name, wanted.Value))
+		f.Proof = &wanted
+		return f
+	}
+	return nil
+}
+
+func (c *Console) checkNothingWaits(ctx context.Context, tenant, domain string) error {
+	switch waits, err := c.provider().HasWaitingMail(ctx, tenant, domain); {
+	case err != nil:
+		return errUnsureSpool
+	case waits:
+		return conflict("", "Nothing was removed, as mail is waiting for its server. Try again when it has been delivered. If it is damaged, an operator has to drop it first.")
+	}
+	return nil
+}
+
+// A proof is the TXT record by which the holder of a domain gives it to a tenant. It names the
+// installation, so that it proves nothing at another provider.
+type proof struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+func (c *Console) proofOf(tenant, domain string) proof {
+	host := ""
+	if u, err := url.Parse(c.URL); err == nil {
+		host = strings.ToLower(u.Hostname())
+	}
+	return proof{"_sluice." + domain, "tenant=" + url.QueryEscape(tenant) + " host=" + host}
+}
+
+func (c *Console) findProof(ctx context.Context, p proof) (bool, error) {
+	texts, err := c.provider().LookUpTXT(ctx, p.Name)
+	// QUIRK: some DNS panels keep the quotes that people paste with a value.
+	return slices.ContainsFunc(texts, func(text string) bool { return strings.Trim(text, `" `) == p.Value }), err
+}
+
+// homeOf returns the tenant of a mailbox whose domain can pass to another, and otherwise "". A session
+// ends when that changes: the address is somebody else's then.
+func (c *Console) homeOf(mailbox string) string {
+	if mailbox == "" {
+		return ""
+	}
+	if t := c.provider().Tenure(policy.DomainOf(mailbox)); t != nil {
+		return t.Tenant
+	}
+	return ""
+}

@@ -1,0 +1,229 @@
+package console
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+const tenantsPath = "/tenants"
+
+// A tenantRow is a tenant, as lists show it.
+type tenantRow struct {
+	Name        string   `json:"name"`
+	Domains     []string `json:"domains"`
+	Admins      []string `json:"admins"`
+	Provisioned bool     `json:"provisioned"` // false: it is in the configuration file
+}
+
+// A tenantList is one page of tenants, sorted by name.
+type tenantList struct {
+	Tenants []tenantRow `json:"tenants"`
+	Next    string      `json:"next"`
+
+	Query  string   `json:"-"`
+	MayAdd bool     `json:"-"`
+	Saved  *note    `json:"-"`
+	Wrong  *failure `json:"-"` // the error in the form for a new tenant
+}
+
+// A tenantPage is one tenant. Its page asks whether to delete it.
+type tenantPage struct {
+	tenantRow
+	Wrong *failure `json:"-"`
+}
+
+// The number of tenants on a page: 100, or at most 1,000 if the request says so.
+const (
+	tenantLimit    = 100
+	maxTenantLimit = 1000
+)
+
+var errTenantInFile = &failure{
+	Status: http.StatusConflict, Field: "name",
+	Text: "The configuration file has this tenant. Change it under Settings, or remove it from the file.",
+}
+
+func (c *Console) rowOf(t Tenant) tenantRow {
+	admins := union(t.Admins, c.names(policy.TenantOwner+t.Name, settings.Admin))
+	return tenantRow{t.Name, append([]string{}, t.Domains...), append([]string{}, admins...), !c.provider().InFile(t.Name)}
+}
+
+func (c *Console) listTenants(q *call) (any, error) {
+	fields, limit := q.URL.Query(), tenantLimit
+	if text := fields.Get("limit"); text != "" {
+		var err error
+		if limit, err = strconv.Atoi(text); err != nil || limit < 1 || limit > maxTenantLimit {
+			return nil, badInput("limit", "Write a number from 1 to 1000.")
+		}
+	}
+	return c.findTenants(strings.TrimSpace(fields.Get("q")), fields.Get("next"), limit), nil
+}
+
+// findTenants returns the tenants after a name whose names begin with a text. The first page also has
+// the tenant of the domain or address that the text may be.
+func (c *Console) findTenants(text, after string, limit int) *tenantList {
+	page := &tenantList{Tenants: []tenantRow{}, Query: text, MayAdd: c.provider().Provisions()}
+	if domain, err := policy.NormalDomain(policy.DomainOf(text)); err == nil && after == "" {
+		if name, _ := c.Site.TenantOf(domain); name != "" && !strings.HasPrefix(name, text) {
+			page.Tenants = append(page.Tenants, c.rowOf(c.tenant(name)))
+		}
+	}
+	named := 0
+	if after < text {
+		after = text
+		if t, is := c.resolver.Tenant(text); is {
+			page.Tenants, named = append(page.Tenants, c.rowOf(t)), 1
+		}
+	}
+	for t := range c.provider().TenantsAfter(after) {
+		if !strings.HasPrefix(t.Name, text) {
+			break
+		}
+		if named++; named > limit {
+			page.Next = after
+			break
+		}
+		page.Tenants, after = append(page.Tenants, c.rowOf(t)), t.Name
+	}
+	return page
+}
+
+func (c *Console) showTenant(q *call) (any, error) {
+	t, is := c.resolver.Tenant(q.PathValue("name"))
+	if !is {
+		return nil, errNotFound
+	}
+	return &tenantPage{tenantRow: c.rowOf(t)}, nil
+}
+
+// putTenant makes a tenant unless it exists, and changes its settings as patchSettings does.
+func (c *Console) putTenant(q *call) (any, error) {
+	in := map[string]json.RawMessage{}
+	if err := q.input(&in); err != nil {
+		return nil, err
+	}
+	if err := c.provision(q, q.PathValue("name"), in); err != nil {
+		return nil, err
+	}
+	return c.rowOf(c.tenant(q.PathValue("name"))), nil
+}
+
+// provision saves a tenant with its settings, all or nothing.
+func (c *Console) provision(q *call, name string, in map[string]json.RawMessage) error {
+	made := settings.Change{Owner: policy.TenantOwner + name, Kind: settings.Tenant, Value: "yes"}
+	if c.provider().InFile(name) && name != "" {
+		return errTenantInFile
+	}
+	if wrong, is := errors.AsType[*settings.Invalid](settings.Validate(made)); is {
+		return badInput("name", tracking.Sentence(wrong.Reason))
+	}
+	var all []settings.Change
+	if _, exists := c.resolver.Tenant(name); !exists {
+		all = append(all, made)
+	}
+	more, err := c.withPlan(all).changesFor(q.who, made.Owner, in)
+	if err != nil {
+		return err
+	}
+	return c.save(q, append(all, more...))
+}
+
+// addTenant takes the form for a new tenant. Unlike putTenant it changes none that exists.
+func (c *Console) addTenant(q *call) (any, error) {
+	name, in := strings.ToLower(q.form("name")), map[string]json.RawMessage{}
+	for _, key := range []string{"domains", "servers", "admins"} {
+		if list := words(q.form(key)); len(list) > 0 {
+			in[key], _ = json.Marshal(list) // texts always can be
+		}
+	}
+	var err error = &failure{Status: http.StatusConflict, Field: "name", Text: "There is a tenant of this name already."}
+	if _, exists := c.resolver.Tenant(name); !exists || name == "" {
+		err = c.provision(q, name, in)
+	}
+	if err != nil {
+		page := c.findTenants("", "", tenantLimit)
+		page.Wrong = c.failureOf(err)
+		return page, err
+	}
+	if domains := c.tenant(name).Domains; len(domains) == 1 {
+		return redirect(domainPath(domains[0])), nil
+	}
+	return redirect(ownerPath("/settings", policy.TenantOwner+name)), nil
+}
+
+// deleteTenant removes a tenant with its domains and all their records.
+func (c *Console) deleteTenant(q *call) (any, error) {
+	shown, err := c.showTenant(q)
+	if err != nil {
+		return nil, err
+	}
+	page := shown.(*tenantPage)
+	switch {
+	case !page.Provisioned:
+		err = errTenantInFile
+	case !q.json && q.form("name") != page.Name:
+		err = badInput("name", "This is not the tenant’s name. Nothing was deleted.")
+	default:
+		err = c.save(q, []settings.Change{{Owner: policy.TenantOwner + page.Name, Kind: settings.Tenant}})
+	}
+	switch {
+	case err != nil:
+		page.Wrong = c.failureOf(err)
+		return page, err
+	case q.json:
+		return page, nil
+	}
+	return redirect(tenantsPath + "?deleted=" + url.QueryEscape(page.Name)), nil
+}
+
+// Deleted returns the note about the tenant that was just deleted, or nil.
+func (v *view) Deleted() *note {
+	name := v.call.URL.Query().Get("deleted")
+	if _, barred := v.console.provider().Barred(name); !barred {
+		return nil
+	}
+	return &note{Head: name + " is deleted", Text: "Its mail is refused from now on. The name is barred for 90 days."}
+}
+
+// showsTenants reports whether the navigation has their page.
+func (v *view) showsTenants() bool {
+	for range v.console.provider().TenantsAfter("") {
+		return true
+	}
+	return v.console.provider().Provisions()
+}
+
+// TenantField returns a field of the form for a new tenant, with what was typed.
+func (v *view) TenantField(name, word, hint string) field {
+	f := field{name, word, hint, v.call.PostForm.Get(name), ""}
+	if wrong := v.Data.(*tenantList).Wrong; wrong != nil && strings.HasPrefix(wrong.Field, name) {
+		f.Wrong = wrong.Text
+	}
+	return f
+}
+
+// maxShownDomains is how many of its domains a tenant's row names: 3.
+const maxShownDomains = 3
+
+// Summary names the tenant's first domains.
+func (t tenantRow) Summary() string {
+	switch more := len(t.Domains) - maxShownDomains; {
+	case len(t.Domains) == 0:
+		return "No domain"
+	case more > 0:
+		return strings.Join(t.Domains[:maxShownDomains], ", ") + " and " + strconv.Itoa(more) + " more"
+	}
+	return strings.Join(t.Domains, ", ")
+}
+
+// Path returns the path of the tenant's page, SettingsPath that of its settings.
+func (t tenantRow) Path() string         { return ownerPath(tenantsPath, t.Name) }
+func (t tenantRow) SettingsPath() string { return ownerPath("/settings", policy.TenantOwner+t.Name) }
