@@ -8,7 +8,6 @@ import (
 	"iter"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -341,6 +340,6 @@ func TestTenantPagesInChromium(t *testing.T) {
 		{"domain", "user", "it@shop.test", "/domains/shop.test", ""},
 		{"domain-unproven", "user", "it@shop.test", "/domains/outlet.test?tenant=shop", ".go"},
 	}, func(scheme string, width int64) bool {
-		return scheme == "light" && width > 500 || os.Getenv("SLUICE_SHOTS") != ""
+		return scheme == "light" && width > 500
 	})
 }

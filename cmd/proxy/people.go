@@ -58,6 +58,7 @@ func (p *program) openPeople(conf *loaded) error {
 	p.mail = tracking.NewLog(ring, p.pod, archive)
 	p.consoleURL, p.command = conf.consoleURL(), newCommandToken()
 	site := site{p}
+	p.mail.SetTenures(site.Tenure)
 	p.held = quarantine.New(quarantine.Config{
 		Site: site, Mail: p.mail, Records: p.book, Pods: p.pod, Stores: p.stores, Vault: p.deskVault(), Registers: conf.digestRegisters(), Keys: keys, Log: p.log,
 		Deliver: func(ctx context.Context, from, to policy.Mailbox, message []byte) wire.Reply {

@@ -19,23 +19,29 @@ import (
 
 // Test implements console.Site.
 func (s site) Test(ctx context.Context, owner, address string, inside bool) error {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return fmt.Errorf("%q is no host:port", address)
-	}
 	state := s.state.Load()
 	domains := s.routedDomains(state, owner)
 	if len(domains) == 0 {
 		return fmt.Errorf("no route takes mail for %s", owner)
 	}
-	domain, server, named := domains[0], policy.Server{Address: address}, false
-	for _, d := range domains {
-		if own, is := state.conf.Policy.Route(d).Named(address); is {
-			domain, server, named = d, own, true
-			break
-		}
+	domain := domains[max(0, slices.IndexFunc(domains, func(d string) bool {
+		_, named := s.fileRoute(state, d).Named(address)
+		return named
+	}))]
+	return s.testOn(ctx, state.setup.Policy.Route(domain), s.fileRoute(state, domain), domain, address, inside)
+}
+
+// testOn tests a server in place of those of a route. file is the route as the configuration file has it.
+func (s site) testOn(ctx context.Context, route, file *policy.Route, domain, address string, inside bool) error {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return fmt.Errorf("%q is no host:port", address)
 	}
-	one := *state.setup.Policy.Route(domain)
+	server, named := file.Named(address)
+	if !named {
+		server = policy.Server{Address: address}
+	}
+	one := *route
 	one.Servers, one.MX, one.Typed, one.PublicOnly = []policy.Server{server}, false, nil, nil
 	if !named {
 		one.Typed = []string{address}
@@ -77,13 +83,13 @@ func domainIn(pattern string) string {
 func (s site) routedDomains(state *state, owner string) []string {
 	in, domains := state.setup.Policy, []string{owner}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		domains = nil
-		for _, t := range s.Tenants() {
-			if t.Name == name {
-				domains = slices.Clone(t.Domains)
-			}
+		t, _ := s.Tenant(name)
+		domains = slices.Clone(t.Domains)
+		var routes []*policy.Route
+		if s.inFile(name) { // only the file has patterns
+			routes = state.conf.Policy.Routes()
 		}
-		for _, rt := range in.Routes() {
+		for _, rt := range routes {
 			for _, pattern := range rt.Domains {
 				if !policy.IsPattern(pattern) {
 					continue
@@ -175,7 +181,7 @@ func serversNotInFile(state *state) []console.Problem {
 	}
 	var changed []string
 	for _, rt := range state.setup.Policy.Routes() {
-		if len(rt.Domains) == 0 {
+		if len(rt.Domains) == 0 || rt.Template != "" { // the file has no servers for provisioned domains
 			continue
 		}
 		file := state.conf.Policy.Route(domainIn(rt.Domains[0]))

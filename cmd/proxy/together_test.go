@@ -36,6 +36,7 @@ var togetherRows = []struct {
 	{"forgery and allow by From", (*together).stopForgery},
 	{"learning", (*together).learnFromReports},
 	{"waiting mail", (*together).spoolMail},
+	{"new tenant", (*together).provisionTenant},
 	{"lost 250", (*together).retryAfterLostReply},
 	{"outgoing mail again", (*together).retryOutgoing},
 	{"stolen account", (*together).stopStolenAccount},
