@@ -21,7 +21,7 @@ func (s site) fileLook(owner string) (code string, b console.Brand) {
 	}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		written := s.conf().Brand
-		if t := s.tenantIndex().section(name); t == nil {
+		if t := s.section(name); t == nil {
 			return code, b
 		} else if name != "" {
 			written = t.Brand
