@@ -169,5 +169,5 @@ func (g *together) apart(text string) string {
 	}
 	before, rest, _ := strings.Cut(text, "cluster: {")
 	_, after, _ := strings.Cut(rest, "\n")
-	return fmt.Sprintf("%scluster: {secret: %s, redis: \"redis://%s\", redis_wait: 5s}\n%s", before, strings.Repeat("p", 32), g.redis.Addr, after)
+	return fmt.Sprintf("%scluster: {secret: %s, redis: %q, redis_wait: 5s}\n%s", before, strings.Repeat("p", 32), g.redis.URL, after)
 }
