@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"sluice/internal/smtptest"
+	"sluice/internal/vault"
 )
 
 // startProvider starts the program with provision.route and a vault in a folder. server takes the mail.
@@ -125,6 +126,22 @@ func TestProvisionedTenant(t *testing.T) {
 	send("welcome", "250 ")
 	if a, b := countVerb(theirs, "DATA")+countVerb(theirs, "BDAT"), countVerb(ours, "DATA")+countVerb(ours, "BDAT"); a == 0 || a != b {
 		t.Errorf("%d messages for the tenant's server, %d for that of provision.route", a, b)
+	}
+}
+
+func TestWaitingMailKeepsItsTenant(t *testing.T) {
+	folder := t.TempDir()
+	p := newTestProgram(t, goodConfig(t, fmt.Sprintf("%svault: {key: %s}\nstores: [{name: a, url: \"file://%s\"}]\n", storeSecret, vaultKeyFile(t), folder)))
+	defer p.shelving.vault.Close(t.Context())
+	w := p.shelving.vault.Begin(vault.Waiting)
+	_, _ = w.Write([]byte(guardedMessage)) // Commit has its error
+	if _, err := w.Commit(t.Context(), vault.Card{Tenant: "shop", Mailbox: "sue@xn--bcher-kva.test"}); err != nil {
+		t.Fatal(err)
+	}
+	for of, want := range map[[2]string]bool{{"shop", ""}: true, {"shop", "xn--bcher-kva.test"}: true, {"shop", "shop.test"}: false, {"bar", ""}: false} {
+		if got, err := (site{p}).HasWaitingMail(t.Context(), of[0], of[1]); got != want || err != nil {
+			t.Errorf("%q: %t, %v", of, got, err)
+		}
 	}
 }
 
