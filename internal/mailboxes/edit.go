@@ -1,0 +1,261 @@
+package mailboxes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// An Invalid is the error for input that cannot be saved. Reason is a sentence for its author.
+type Invalid struct {
+	Field  string // the wrong text, mostly an address
+	Reason string
+}
+
+func (e *Invalid) Error() string { return e.Reason }
+
+func invalid(field, reason string) error {
+	return &Invalid{strings.ToValidUTF8(field[:min(len(field), maxAddress)], ""), reason}
+}
+
+// A Plan has the changes for one request or reading, and says what they do.
+type Plan struct {
+	Tenant  string
+	Changes []Change
+	Effects []Effect
+	// Appointed has the addresses that get a role by hand, even if the directory gives them the same.
+	Appointed []string
+	// Dropped is the number of mailboxes that leave the list, and of further addresses that leave a
+	// mailbox which stays.
+	Dropped int
+	// TooMany is true if so much is dropped that it may be a mistake.
+	TooMany bool
+}
+
+// An Effect is what a Plan does to one address.
+type Effect struct {
+	Address       string
+	Before, After State
+}
+
+// A State is the place of an address in a list.
+type State struct {
+	Listed bool
+	Of     string // the mailbox of a further address
+	Role   string
+}
+
+func (e Entry) state() State { return State{e.listed, e.of, e.role} }
+
+// Counts returns how many addresses a Plan adds, changes and removes.
+func (p *Plan) Counts() (added, changed, removed int) {
+	for _, e := range p.Effects {
+		switch {
+		case !e.Before.Listed:
+			added++
+		case !e.After.Listed:
+			removed++
+		default:
+			changed++
+		}
+	}
+	return added, changed, removed
+}
+
+// fewDrops is the number of mailboxes that can always be dropped at once: 10.
+const fewDrops = 10
+
+// isTooMany reports whether dropped is more than fewDrops, and more than a fifth of all.
+func isTooMany(dropped, all int) bool { return dropped > fewDrops && dropped*5 > all }
+
+// A draft has the entries that differ from those in the Index, whose lock its user has.
+type draft struct {
+	List
+	pairs map[string]pair
+}
+
+func (l List) draft() draft { return draft{l, map[string]pair{}} }
+
+func (d draft) pairOf(address string) pair {
+	if p, ok := d.pairs[address]; ok {
+		return p
+	}
+	return d.Index.addresses[address]
+}
+
+func (d draft) entry(address string) Entry { return settle(d.pairOf(address), d.Tenant, d.pairOf) }
+
+func (d draft) set(address string, s Source, e Entry) {
+	if p := d.pairOf(address); p[s] != e {
+		p[s] = e
+		d.pairs[address] = p
+	}
+}
+
+// plan returns the draft as a Plan, without Dropped and TooMany.
+func (d draft) plan() (*Plan, error) {
+	p := &Plan{Tenant: d.Tenant}
+	for address, after := range d.pairs {
+		for s, before := range d.Index.addresses[address] {
+			if before != after[s] {
+				p.Changes = append(p.Changes, Change{address, Source(s), after[s]})
+			}
+		}
+		if role := after[Hand].role; role != "" && role != d.Index.addresses[address][Hand].role {
+			p.Appointed = append(p.Appointed, address)
+		}
+		if before, after := d.Index.entry(d.Tenant, address), d.entry(address); before != after {
+			p.Effects = append(p.Effects, Effect{address, before.state(), after.state()})
+		}
+	}
+	slices.SortFunc(p.Effects, func(a, b Effect) int { return strings.Compare(a.Address, b.Address) })
+	if added, _, removed := p.Counts(); added > removed && d.size()+added-removed > MaxAddresses {
+		return nil, invalid("", fmt.Sprintf("A list can have %d addresses, further ones included.", MaxAddresses))
+	}
+	return p, nil
+}
+
+// planByHand is plan with Dropped and TooMany.
+func (d draft) planByHand() (*Plan, error) {
+	p, err := d.plan()
+	if err != nil {
+		return nil, err
+	}
+	mailboxes := 0
+	for _, e := range p.Effects {
+		switch {
+		case e.After.Listed || !d.owns(e.Address):
+		case e.Before.Of == "":
+			mailboxes++
+			p.Dropped++
+		case d.entry(e.Before.Of).listed:
+			p.Dropped++
+		}
+	}
+	if p.Dropped > fewDrops {
+		all := 0
+		d.each("", func(address string) bool {
+			if d.Index.entry(d.Tenant, address).of == "" && d.owns(address) {
+				all++
+			}
+			return true
+		})
+		p.TooMany = isTooMany(mailboxes, all) || isTooMany(p.Dropped, d.size())
+	}
+	return p, nil
+}
+
+// entries checks mailboxes, and returns the entry of each of their addresses.
+func (l List) entries(all []Mailbox) (map[string]Entry, error) {
+	wanted := make(map[string]Entry, len(all))
+	for _, m := range all {
+		e := Entry{listed: true, tenant: l.Tenant, role: m.Role}
+		own, err := l.checkAddresses(append([]string{m.Address}, m.Addresses...))
+		if err != nil {
+			return nil, err
+		}
+		members, err := l.checkAddresses(m.Members)
+		slices.Sort(members)
+		e.members = strings.Join(slices.Compact(members), "\t")
+		switch {
+		case err != nil:
+			return nil, err
+		case !slices.Contains(roles, m.Role):
+			return nil, invalid(own[0], "The role must be helpdesk, admin or empty.")
+		case len(m.Addresses) > MaxFurther:
+			return nil, invalid(own[0], fmt.Sprintf("A mailbox can have %d further addresses.", MaxFurther))
+		case len(members) > MaxMembers:
+			return nil, invalid(own[0], fmt.Sprintf("A group can have %d members. Without members, its digest goes to its own address.", MaxMembers))
+		}
+		for i, address := range own {
+			if i > 0 {
+				e = Entry{listed: true, tenant: l.Tenant, of: own[0]}
+			}
+			if other, twice := wanted[address]; twice && other != e && (i == 0 || address != own[0]) {
+				return nil, invalid(address, "This address is given twice, in different ways.")
+			} else if !twice {
+				wanted[address] = e
+			}
+		}
+	}
+	return wanted, nil
+}
+
+// checkAddresses returns addresses in canonical form, if all are the tenant's.
+func (l List) checkAddresses(texts []string) ([]string, error) {
+	all := make([]string, len(texts))
+	for i, text := range texts {
+		var ok bool
+		if all[i], ok = Normal(text); !ok {
+			return nil, invalid(text, "This is not a mail address.")
+		}
+		if !l.owns(all[i]) {
+			return nil, invalid(text, "This address is not in the domains of this list.")
+		}
+	}
+	return all, nil
+}
+
+// Edit returns the Plan that removes some addresses and then adds mailboxes. Removing a mailbox removes
+// its further addresses. Adding one that exists replaces what was set for it by hand. The error is an
+// *Invalid.
+func (l List) Edit(add []Mailbox, remove []string) (*Plan, error) {
+	wanted, err := l.entries(add)
+	if err != nil {
+		return nil, err
+	}
+	if remove, err = l.checkAddresses(remove); err != nil {
+		return nil, err
+	}
+	x, d := l.Index, l.draft()
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	for _, address := range remove {
+		for _, one := range append(x.furtherOf(l.Tenant, address), address) {
+			d.pairs[one] = pair{}
+		}
+	}
+	for address, e := range wanted {
+		if e.of == "" {
+			for _, old := range x.furtherOf(l.Tenant, address) {
+				d.set(old, Hand, Entry{})
+			}
+		}
+	}
+	for address, e := range wanted {
+		switch now := d.entry(address); {
+		case now.of != "" && now.of != e.of:
+			return nil, invalid(address, "This is a further address of "+now.of+". Remove it first.")
+		case e.of != "" && slices.ContainsFunc(x.further[address], func(a string) bool { return d.entry(a).of == address }):
+			return nil, invalid(address, "This is a mailbox with further addresses. Remove it first.")
+		}
+	}
+	for address, e := range wanted {
+		d.set(address, Hand, e)
+	}
+	return d.planByHand()
+}
+
+// Replace returns the Plan after which the list has these mailboxes and no others. The error is an
+// *Invalid.
+func (l List) Replace(all []Mailbox) (*Plan, error) {
+	wanted, err := l.entries(all)
+	if err != nil {
+		return nil, err
+	}
+	x, d := l.Index, l.draft()
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	l.each("", func(address string) bool {
+		if !wanted[address].listed && l.owns(address) {
+			d.pairs[address] = pair{}
+		}
+		return true
+	})
+	for address, e := range wanted {
+		if x.addresses[address].in(l.Tenant) != e {
+			d.pairs[address] = pair{Hand: e}
+		}
+	}
+	return d.planByHand()
+}

@@ -1,0 +1,77 @@
+package mailboxes
+
+import (
+	"slices"
+	"strings"
+
+	"sluice/policy"
+)
+
+// A List is one tenant's part of an Index.
+type List struct {
+	Index  *Index
+	Tenant string // "": the domains without one
+	// Owns reports whether a domain is the tenant's. It is called with the Index locked.
+	Owns func(domain string) bool
+}
+
+func (l List) owns(address string) bool { return l.Owns(policy.DomainOf(address)) }
+
+// each calls f for the addresses with an entry of the tenant, in order, until it returns false. The
+// caller has the lock.
+func (l List) each(from string, f func(address string) bool) {
+	if s := l.Index.tenants[l.Tenant]; s != nil {
+		s.sorted.AscendGreaterOrEqual(from, f)
+	}
+}
+
+// size returns the number of addresses. The caller has the lock.
+func (l List) size() int {
+	if s := l.Index.tenants[l.Tenant]; s != nil {
+		return s.sorted.Len()
+	}
+	return 0
+}
+
+// Size returns the number of addresses, further ones included.
+func (l List) Size() int {
+	l.Index.mu.RLock()
+	defer l.Index.mu.RUnlock()
+	return l.size()
+}
+
+// Has reports whether an address is in the list.
+func (l List) Has(address string) bool {
+	l.Index.mu.RLock()
+	defer l.Index.mu.RUnlock()
+	return l.Index.entry(l.Tenant, address).listed && l.owns(address)
+}
+
+// Page returns up to limit mailboxes in the order of their addresses, beginning with from, and the
+// address of the next one, or "". With search, it returns those that have this text in an address, or
+// as their role. The slice is never nil.
+func (l List) Page(from, search string, limit int) (page []Mailbox, next string) {
+	x, page := l.Index, []Mailbox{}
+	search = strings.ToLower(search)
+	matches := func(address string) bool { return strings.Contains(address, search) }
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	l.each(from, func(address string) bool {
+		e := x.entry(l.Tenant, address)
+		if e.of != "" && l.owns(e.of) || !matches(address) && e.role != search && !slices.ContainsFunc(x.further[address], matches) || !l.owns(address) {
+			return true
+		}
+		if len(page) == limit {
+			next = address
+			return false
+		}
+		further := slices.DeleteFunc(x.furtherOf(l.Tenant, address), func(a string) bool { return !l.owns(a) })
+		m := Mailbox{Address: address, Addresses: further, Role: e.role, Members: e.memberList()}
+		if x.addresses[address][Directory].isIn(l.Tenant) {
+			m.Source = "ldap"
+		}
+		page = append(page, m)
+		return true
+	})
+	return page, next
+}
