@@ -1,0 +1,85 @@
+package directory
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+)
+
+var (
+	readingsOK      = metrics.NewCounter(`sluice_directory_readings_total{result="ok"}`)
+	readingsDoubted = metrics.NewCounter(`sluice_directory_readings_total{result="doubted"}`)
+	readingsFailed  = metrics.NewCounter(`sluice_directory_readings_total{result="failed"}`)
+)
+
+// report counts a reading, and logs it if it differs from the one before.
+func (f *Follower) report(tenant string, before, o Outcome) {
+	switch {
+	case o.Doubted:
+		readingsDoubted.Inc()
+	case o.Error != "":
+		readingsFailed.Inc()
+	default:
+		readingsOK.Inc()
+	}
+	switch {
+	case o.Error != "" && o.Error != before.Error:
+		f.Log.Warn("directory not followed", "tenant", tenant, "reason", o.Error)
+	case o.Error == "" && (before.Error != "" || o.Added+o.Changed+o.Removed > 0):
+		f.Log.Info("directory read", "tenant", tenant, "mailboxes", o.Mailboxes, "added", o.Added, "changed", o.Changed, "removed", o.Removed)
+	}
+}
+
+// A Problem is a directory that is not followed, in sentences for people.
+type Problem struct{ What, Remedy string }
+
+// findProblems returns the number of directories, and a Problem for each that fails, sorted.
+func (f *Follower) findProblems() (directories int, all []Problem) {
+	const meanwhile = " No mail is refused for it: until then the mail server says who exists."
+	for tenant, source := range f.Sources() {
+		directories++
+		name := "The directory"
+		if tenant != "" {
+			name += " of " + tenant
+		}
+		o, known := f.last(tenant, source)
+		since := "This began at " + o.Since.UTC().Format("2 January 15:04 UTC") + ". "
+		switch {
+		case !known:
+		case o.Doubted:
+			all = append(all, Problem{name + " is doubted, so no mailbox is removed: " + o.Error,
+				since + `Try the filter with "sluice directory". If the reading is right, confirm it on the page Mailboxes, or call sync with force.` + meanwhile})
+		case o.Error != "":
+			all = append(all, Problem{name + " cannot be read: " + o.Error,
+				since + "Mailboxes and roles stay as they were. It is tried again within a minute." + meanwhile})
+		case time.Since(o.Next) >= overdue:
+			all = append(all, Problem{name + " has not been read in time", "See whether all pods are ready." + meanwhile})
+		}
+	}
+	slices.SortFunc(all, func(a, b Problem) int { return strings.Compare(a.What, b.What) })
+	return directories, all
+}
+
+// maxProblems is the largest number of directories that Problems names: 20.
+const maxProblems = 20
+
+// Problems returns what is wrong with the directories.
+func (f *Follower) Problems() []Problem {
+	_, all := f.findProblems()
+	if more := len(all) - maxProblems; more > 0 {
+		return append(all[:maxProblems], Problem{"More directories are not followed", fmt.Sprintf("%d more. The log names each tenant.", more)})
+	}
+	return all
+}
+
+// WriteGauges writes the numbers of directories, if there is one.
+func (f *Follower) WriteGauges(w io.Writer) {
+	if n, failing := f.findProblems(); n > 0 {
+		metrics.WriteGaugeUint64(w, "sluice_directories", uint64(n))
+		metrics.WriteGaugeUint64(w, "sluice_directories_failing", uint64(len(failing)))
+	}
+}
