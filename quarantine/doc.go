@@ -22,6 +22,7 @@
 //	link.go     links in digests, which release mail without signing in
 //	plan.go     when a mailbox gets a digest
 //	rounds.go   finds the digests that are due, each for one pod; send.go sends and records them
+//	readers.go  who gets a digest: the mailbox, another reader, or the members of a group
 //	logbook.go  what digests have listed; logbookpods.go and logbookstores.go pass it on
 //	told.go     the same in registers, for pods of versions without a logbook
 //	letter.go   the text of a digest, from letter.txt and letter.html; text.go: foreign text in it

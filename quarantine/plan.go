@@ -18,6 +18,8 @@ type Plan struct {
 
 	Language string      // "de"; "": English
 	Brand    brand.Brand // its name stands in place of Title
+	// Members get the digest in place of the mailbox, which is their group, unless To is set.
+	Members []string
 }
 
 // atForm is the format of Plan.At.

@@ -5,8 +5,6 @@ import (
 	"context"
 	"slices"
 	"time"
-
-	"sluice/policy"
 )
 
 const (
@@ -115,24 +113,12 @@ func (r *round) send(ctx context.Context, g *digest) (done result) {
 		}
 		return known.has(&h)
 	})
-	reader := cmp.Or(g.plan.To, g.mailbox)
-	to, err := policy.ParseMailbox(reader)
-	if len(g.held) == 0 || err != nil { // the address was checked when it was set
+	if len(g.held) == 0 {
 		return done
 	}
-	message, err := r.write(g, r.letter(g), reader)
-	if err != nil {
-		r.Log.Error("digest not written", "error", err)
+	var sent bool
+	if sent, done.deferred = r.deliverToReaders(ctx, g); !sent {
 		return done
-	}
-	reply := r.Deliver(ctx, policy.Mailbox{}, to, message)
-	if reply.Class() == 4 || reply.Code == 0 {
-		r.Log.Info("digest deferred", "code", reply.Code)
-		done.deferred = true
-		return done
-	}
-	if reply.Class() == 5 {
-		r.Log.Warn("digest refused", "code", reply.Code)
 	}
 	if r.registers && unread == nil { // else the register would lose what it has
 		r.tell(g, known, r.whole)
