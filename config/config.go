@@ -43,6 +43,7 @@ type Config struct {
 
 	Level
 	People
+	Directory
 	Tenants        []Tenant          `key:"tenants" doc:"Customers, each with domains and settings of its own."`
 	Provision      Provision         `key:"provision" doc:"Tenants and domains that are added by the API or in the console: see howto/tenants.md."`
 	DomainSettings map[string]Level  `key:"domain_settings" doc:"Settings of recipient domains. Write the domains as in routes. Only the most specific entry counts."`
@@ -193,6 +194,7 @@ type Tenant struct {
 	SealTo  []string `key:"seal_to" single:"yes" doc:"Public age keys (age1…) that alone open the tenant's copies. The console then cannot search or restore them; their owner exports them. Unset: vault.key opens them."`
 	Level
 	People
+	Directory
 	DomainSettings map[string]Level  `key:"domain_settings" doc:"Settings of the tenant's domains. Only the most specific entry counts."`
 	Mailboxes      map[string]Level  `key:"mailboxes" doc:"Settings of mailboxes in the tenant's domains, by address."`
 	Aliases        map[string]string `key:"aliases" doc:"Other addresses of mailboxes in the tenant's domains."`

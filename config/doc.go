@@ -24,6 +24,7 @@
 //	vault.go        the keys of the vault, and the settings that need one
 //	provision.go    tenants and domains that are not in the file
 //	brand.go        name, logo and colour; the check of language
+//	directory.go    lists of mailboxes, and LDAP
 //	staff.go        who may do what in the console
 //	certificate.go  TLS certificates, and whether their files have changed
 //	redis.go        the authorities and the certificate for Redis

@@ -10,6 +10,9 @@
 // methods that templates call, and words.go the longer texts. language.go translates pages, brand.go gives them
 // a name, a logo and a colour, and linkmail.go writes the mail with a sign-in link.
 //
+// mailboxes.go has a tenant's list of mailboxes, mailbox_rights.go who may change it and the roles in it, and
+// mailbox_directory.go its directory and settings.
+//
 // held.go also serves the vault's copies and waiting mail (shelves.go, viewshelves.go). download.go,
 // restore.go and erase.go have the vault's other pages. suspensions.go has the senders whose outgoing mail is stopped.
 //

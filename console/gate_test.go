@@ -77,6 +77,7 @@ var trials = []trial{
 	{"school.test", settings.Servers, "", "dead.school.test:25", "", ""},
 	{"tenant:school", settings.Admin, "tom@school.test", "yes", "aAo", "o"},
 	{"tenant:school", settings.Helpdesk, "tom@school.test", "yes", "aAo", "o"},
+	{"tenant:school", settings.Recipients, "", "listed", "aAo", "o"},
 	{"tenant:", settings.Admin, "tom@school.test", "yes", "o", "o"},
 	{ann, settings.Release, springFair, "yes", "uhaHAo", "haHAo"},
 	{ann, settings.Ask, springFair, "yes", "uhaHAo", "uhaHAo"},
@@ -203,7 +204,7 @@ func (w *world) begin() {
 
 func TestEveryChangeByEveryRoleAndWay(t *testing.T) {
 	for _, kind := range settings.Kinds() {
-		if g, ok := guards[kind]; !ok || !g.access && !provisions(settings.Change{Kind: kind}) && !slices.ContainsFunc(trials, func(c trial) bool { return c.kind == kind }) {
+		if g, ok := guards[kind]; !ok || !g.access && !settings.IsSecret(kind) && !provisions(settings.Change{Kind: kind}) && !slices.ContainsFunc(trials, func(c trial) bool { return c.kind == kind }) {
 			t.Errorf("the kind %s needs a row in guards, and one in trials", kind)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // mailbox returns the mailbox of an address, in its canonical form.
 func (c *Console) mailbox(text string) (string, error) {
 	address, ok := addressOf(text)
-	if ok {
+	if ok && !c.isDetached(address) {
 		address = c.recordOwner(address)
 	}
 	if !ok || address == "" {

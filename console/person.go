@@ -87,7 +87,7 @@ func (p *person) covers(other *person) bool {
 
 // personAt returns the person who gets the mail of a mailbox, with the rights that he has now.
 func (c *Console) personAt(mailbox string) *person {
-	p := c.holderOfAll(c.withoutForeign(c.Site.Addresses(mailbox), mailbox))
+	p := c.holderOfAll(c.withoutDetached(c.withoutForeign(c.Site.Addresses(mailbox), mailbox), mailbox))
 	p.name, p.mailbox = mailbox, mailbox
 	return p
 }
@@ -144,6 +144,7 @@ func (c *Console) holderOfAll(addresses []string) *person {
 			}
 		}
 	}
+	c.addListedRoles(p)
 	return p
 }
 

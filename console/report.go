@@ -61,6 +61,9 @@ var (
 
 // bodyLimit returns the size of the largest request to a path.
 func bodyLimit(path string) int64 {
+	if strings.HasPrefix(path, apiPath+mailboxesPath+"/") {
+		return maxMailboxesBody
+	}
 	if strings.TrimPrefix(path, apiPath) == reportsPath {
 		return maxReportBody
 	}

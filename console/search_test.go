@@ -126,7 +126,7 @@ func TestTooMuchNamesTheLimit(t *testing.T) {
 	ops := w.as("operator", "")
 	large := `{"q":"` + strings.Repeat("x", maxBody) + `"}`
 	for _, e := range endpoints {
-		if e.method == "GET" || e.path == reportsPath {
+		if e.method == "GET" || e.path == reportsPath || strings.HasPrefix(e.path, mailboxesPath) { // see TestMailboxesByAPI
 			continue
 		}
 		path := regexp.MustCompile(`\{\w+\}`).ReplaceAllString(e.path, "school.test")

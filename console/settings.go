@@ -163,6 +163,8 @@ var settable = []setting{
 	{"admins", settings.Admin, changePeople(settings.Admin)},
 	{"domains", settings.Domain, (*Console).changeDomains},
 	{"helpdesk", settings.Helpdesk, changePeople(settings.Helpdesk)},
+	{"recipients", settings.Recipients, changeText(settings.Recipients)},
+	{"ldap", settings.LDAP, (*Console).changeLDAP},
 }
 
 // mayChange returns which of an owner's settings p may change.
@@ -193,6 +195,7 @@ func (c *Console) settingsOf(p *person, owner string) *settingsPage {
 		page.Now.Domains = c.tenant(name).Domains
 	}
 	page.Typed = page.Now.Thresholds
+	c.addListSettings(page, p)
 	return page
 }
 

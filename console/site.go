@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -78,6 +79,9 @@ type Values struct {
 	Admins      []string          `json:"admins"`
 	Helpdesk    []string          `json:"helpdesk"`
 	Domains     []string          `json:"domains,omitempty"` // tenants only
+	// Recipients (server or listed) and LDAP are for tenants. Only the console sets them.
+	Recipients string          `json:"recipients,omitempty"`
+	LDAP       json.RawMessage `json:"ldap,omitempty"`
 	// Allow and Block are the entries of the lists, which have a page and a path of their own.
 	Allow []string `json:"-"`
 	Block []string `json:"-"`

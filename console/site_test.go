@@ -36,7 +36,7 @@ func newSite() *fakeSite {
 	if err != nil {
 		panic(err)
 	}
-	may := May{Users: []string{"release", "lists", "sensitivity", "digest"}, Admins: []string{"lists", "settings", "aliases", "people", "servers"}}
+	may := May{Users: []string{"release", "lists", "sensitivity", "digest"}, Admins: []string{"lists", "settings", "aliases", "people", "servers", "mailboxes"}}
 	mark := "[spam]"
 	return &fakeSite{
 		durable: true,

@@ -306,6 +306,9 @@ var kindWords = map[string]struct {
 	settings.Erase:       {"All stored mail of %s erased", "", false},
 	settings.SignIn:      {"A sign-in link made for %s", "", false},
 	settings.Resume:      {"The suspension of %s ended", "", false},
+	settings.Mailboxes:   {"Mailboxes: %s", "", false},
+	settings.Recipients:  {"Who says which recipients exist", "", true},
+	settings.LDAP:        {"The settings of the directory changed", "", false},
 }
 
 // thresholdWords say what each threshold is for.

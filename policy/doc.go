@@ -31,6 +31,9 @@
 //
 // A Scope also has the names and domains that others must not imitate (protected.go).
 //
+// The tenants' lists of mailboxes are outside the Snapshot, which asks them about further addresses and
+// unknown recipients (listed.go).
+//
 // Mail can be held and copied in the vault, which is a route without servers (vault.go).
 //
 // A server that an admin chose must be at a public address (route.go, public.go).

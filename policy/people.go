@@ -104,10 +104,14 @@ func (s *Snapshot) Released(to Mailbox, hold string) bool {
 
 // Person returns the mailbox whose decisions apply to a recipient, as named in RCPT. For an alias
 // it is the mailbox that the alias stands for, and for ann+shop@ it is ann@, unless ann+shop@ has
-// settings of its own. An alias may have a detail, too.
+// settings of its own. An alias may have a detail, too. For a further address in a list of
+// mailboxes it is its mailbox.
 func (s *Snapshot) Person(to Mailbox) Mailbox {
 	for range 2 { // info+shop@ is info@, which may stand for ann+info@
 		to, _ = s.Alias(to)
+		if mailbox, listed := s.listedMailbox(to); listed {
+			return mailbox
+		}
 		person, ok := withoutDetail(to)
 		if !ok || find(s.mailboxes, to) != nil {
 			break

@@ -173,7 +173,7 @@ func (s *Snapshot) AliasesThrough(m Mailbox) (all []Mailbox) {
 	for next := []Mailbox{m}; len(next) > 0; {
 		last := len(next) - 1
 		before := s.aliasesTo(string(next[last].AppendTo(nil)))
-		next = next[:last]
+		before, next = s.withFurther(before, next[last]), next[:last]
 		for _, a := range before {
 			if key := string(a.from.AppendTo(nil)); !seen[key] { // a@ may stand for a+shop@
 				seen[key] = true

@@ -109,9 +109,9 @@ func (sc *Scope) UserRules() bool { return sc != nil && sc.user != nil }
 // count. An alias can be a postmaster by its own name, so call Scope before Alias.
 func (s *Snapshot) Scope(m Mailbox) *Scope {
 	if a := find(s.aliases, m); a != nil {
-		return a.scope
+		return s.sharedScope(a.to, a.scope)
 	}
-	return s.ofAddress(m)
+	return s.sharedScope(m, s.ofAddress(m))
 }
 
 // ofAddress returns the Scope of an address that is no alias.

@@ -41,7 +41,9 @@ func checkAccess(_, name, value string) (string, string, error) {
 }
 
 // isAccess reports whether records of a kind are records of access.
-func isAccess(number byte) bool { return number >= readNumber && number <= resumeNumber }
+func isAccess(number byte) bool {
+	return number >= readNumber && number <= resumeNumber || number == mailboxesNumber
+}
 
 // boundAccesses renames the records of access for which their owner has no more room.
 func (b *Book) boundAccesses(changes []Change, who string) []Change {

@@ -39,6 +39,7 @@ type Book struct {
 	log      *slog.Logger
 	origin   uint32 // of this process's versions
 	memory   memory
+	lists    mailboxIndex
 	below    belowIndex
 	claims   claimLocks
 	roll     rollCall
@@ -202,6 +203,7 @@ func (b *Book) take(records batch) {
 			news = true
 		}
 	}
+	b.indexMailboxes(records)
 	if news {
 		b.tellChange()
 	}

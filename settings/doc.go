@@ -23,6 +23,7 @@
 // How changes are used:
 //
 //	personal.go  the lists of single mailboxes, which are read for each message
+//	mailboxes.go the tenants' lists of mailboxes, and their settings
 //	apply.go     lays all others over the configuration file's settings; servers.go: over routes
 //	look.go      language and brand, which the console reads itself
 //	baseline.go  finds one tenant in those settings, and makes the routes of provisioned domains

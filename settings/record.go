@@ -107,6 +107,9 @@ var kinds = []kind{
 	{20, Resume, tenants, checkAccess, day, false},
 	{21, Tenant, tenants, checkTenant, 0, true},
 	{22, Domain, domains, checkDomain, 0, true},
+	{23, Mailboxes, mailboxes | tenants, checkAccess, day, false},
+	{24, Recipients, tenants, checkRecipients, 0, false},
+	{25, LDAP, tenants, checkLDAP, 0, false},
 }
 
 // Numbers that code refers to.

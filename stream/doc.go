@@ -10,6 +10,7 @@
 //	MAIL         transaction.go, which also has the end of a transaction
 //	RCPT         recipient.go: policy decides, then the recipient's server replies;
 //	             provenance.go finds settings and route by who the client is
+//	             unlisted.go refuses those who are not in their tenant's list of mailboxes
 //	DATA         pump.go reads octets into a message.go, holds them in its window.go and
 //	             passes them to the modules of package filter; header.go reads the header
 //	end of data  deliver.go: judge.go asks policy for each recipient, the destinations get

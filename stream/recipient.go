@@ -124,6 +124,7 @@ func (s *session) recipients(arg []byte) {
 	}
 	s.in.Release() // look-ups and servers may take long
 	g.checked = s.tx.judgeRecipients(asks, g.checked)
+	s.tx.refuseUnlisted(asks)
 	if s.server.turns.isUsed() && s.listen.sending == nil { // turns are for a sender's next attempts
 		s.tx.takeTurns(asks)
 	}
@@ -397,7 +398,7 @@ func (tx *transaction) answer(asks []ask, i int) {
 	if tx.out != nil {
 		one.Reply = spoken(a.reply)
 	}
-	if one.Unknown = a.byServer && isUnknown(a.reply); one.Unknown && !s.isClient() {
+	if one.Unknown = a.byServer && isUnknown(a.reply) || one.Rule == ruleUnlisted; one.Unknown && !s.isClient() {
 		s.unknown++
 	}
 	if tx.isOutward() {

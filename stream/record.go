@@ -231,6 +231,8 @@ func reasonOf(r wire.Reply) string {
 	switch {
 	case r == wire.ReplyRelayDenied:
 		return "smtp.relay"
+	case r == wire.ReplyNoMailbox, r == wire.ReplyNoMailboxSoft:
+		return ruleUnlisted
 	case r == wire.ReplyNoClient:
 		return ruleNoClient
 	case r == wire.ReplyOtherTenant:

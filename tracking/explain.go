@@ -148,6 +148,7 @@ var explanations = []Explanation{
 		Told: "It waited while the recipient’s mail server was down, and was then refused.", Helps: []Help{CheckAddress}},
 	{rule: "spool.", Why: "it has waited for the recipient’s mail server", Told: "It has waited while the recipient’s mail server was down."},
 	{rule: "smtp.relay", Why: "no mailbox here has this address", Told: "No mailbox here has the address that you wrote to.", Helps: []Help{CheckAddress}},
+	{rule: "smtp.unlisted", Why: "no mailbox here has this address", Told: "No mailbox here has the address that you wrote to.", Helps: []Help{CheckAddress}},
 	{rule: "smtp.size", Why: "it is too large", Told: "It is too large.", Helps: []Help{SendLink}},
 	{rule: "smtp.syntax", Why: "one of its addresses is not valid", Told: "One of its addresses is not valid.", Helps: []Help{CheckAddress}},
 	{rule: "smtp.loop", Why: "it goes round in circles between mail servers", Told: "It has gone round in circles between mail servers.",

@@ -67,7 +67,8 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Language: (*exporter).addText, settings.Brand: (*exporter).addBrand,
 	settings.Release: nil, settings.Ask: nil, settings.Delete: nil,
 	settings.Read: nil, settings.Search: nil, settings.Download: nil, settings.Restore: nil, settings.Erase: nil, settings.SignIn: nil,
-	settings.Resume: nil,
+	settings.Resume:     nil,
+	settings.Recipients: (*exporter).addText, settings.Mailboxes: nil, settings.LDAP: nil,
 	settings.Tenant: (*exporter).addTenant, settings.Domain: (*exporter).addDomain,
 }
 

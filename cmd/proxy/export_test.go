@@ -100,6 +100,7 @@ domain_settings:
 		{Owner: "tenant:school", Kind: settings.SubjectMark, Value: "${file:" + secret + "}"},
 		{Owner: "tenant:school", Kind: settings.Admin, Name: `"${file:x}"@school.test`, Value: "yes"},
 		{Owner: "tenant:school", Kind: settings.Helpdesk, Name: "tom@school.test", Value: "yes"},
+		{Owner: "tenant:school", Kind: settings.Recipients, Value: "listed"},
 		{Owner: "tenant:school", Kind: settings.Alias, Name: "old@school.test", Value: `"${file:x}"@school.test`},
 		{Owner: "school.test", Kind: settings.Alias, Name: `"a: b #${file:x}"@school.test`, Value: "ann@school.test"},
 		{Owner: "bücher.test", Kind: settings.Allow, Name: "a.test", Value: "yes"},

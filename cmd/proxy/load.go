@@ -33,6 +33,8 @@ type loaded struct {
 	keyring   *signing.Keyring      // of relay.dkim
 	ciphers   *ciphers
 
+	directories fileDirectories
+
 	// What the program adds for the modules. Each can be nil.
 	unpacking *unpack.Memory // shared by all messages
 	resolver  *dns.Resolver
@@ -83,6 +85,7 @@ func (l *loaded) check() {
 	l.checkEncryption()
 	l.checkLearned()
 	l.checkLearning()
+	l.checkDirectories()
 	if len(l.Sites) > 0 {
 		b := sites.NewBuilder()
 		l.ReadEntries(b.Add, l.Sites, "sites")

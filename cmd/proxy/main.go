@@ -17,6 +17,7 @@
 //	history.go      the keys with which the history of messages hashes addresses
 //	signing.go      the keys that sign outgoing mail; dkim.go: their commands, and the check of DNS records
 //	encryption.go   the keys that encrypt outgoing mail and open incoming mail
+//	directory.go    connects lists of mailboxes and LDAP; directory_command.go: "sluice directory"
 //	scan.go         "proxy scan"; demo.go: "proxy demo"
 package main
 
@@ -78,9 +79,10 @@ type commands struct {
 		Release heldReleaseCommand `cmd:"" help:"Have a message delivered when its sender tries again."`
 		Delete  heldDeleteCommand  `cmd:"" help:"Have a message refused for good."`
 	} `cmd:"" help:"Decide about held mail."`
-	Vault    vaultCommands    `cmd:"" help:"Look after the sealed mail in the stores."`
-	Outgoing outgoingCommands `cmd:"" help:"Look after senders whose accounts may be stolen."`
-	Settings struct {
+	Vault     vaultCommands    `cmd:"" help:"Look after the sealed mail in the stores."`
+	Outgoing  outgoingCommands `cmd:"" help:"Look after senders whose accounts may be stolen."`
+	Directory directoryCommand `cmd:"" help:"Read an LDAP directory, and print its mailboxes as JSON for the API."`
+	Settings  struct {
 		Export exportCommand `cmd:"" help:"Print what people changed in the console as YAML for the configuration file."`
 	} `cmd:"" help:"Look at what people changed in the console."`
 	Report  reportCommand  `cmd:"" help:"Say of messages that they are spam, or that they are not, on all pods."`

@@ -134,6 +134,9 @@ var metricDocs = []metricDoc{
 	{"sluice_detours_refused_total", "counter", "", "The earlier name of sluice_notes_total for kind detour and result refused."},
 	{"sluice_detours_remembered_total", "counter", "", "The earlier name of sluice_notes_total for kind detour and result stored."},
 	{"sluice_detours_taken_total", "counter", "", "Messages sent to the server that an earlier attempt chose."},
+	{"sluice_directories", "gauge", "", "Tenants with ldap. Every pod counts all of them."},
+	{"sluice_directories_failing", "gauge", "", "Those whose last reading has failed, has dropped too many mailboxes, or is overdue. The status page names them."},
+	{"sluice_directory_readings_total", "counter", "result", "Readings of directories by this pod: ok, doubted (no mailbox was removed), failed."},
 	{"sluice_discarded_total", "counter", "", "Messages answered with 250 and not delivered, as a rule's discard demands."},
 	{"sluice_dkim_keys_unconfirmed", "gauge", "", "DKIM keys that sign although the DNS does not confirm them. Their signatures probably fail."},
 	{"sluice_dkim_messages_total", "counter", "result", "Attempts to send an outgoing message, if relay.dkim has keys: signed, no_key (none is for From's domain), author (From is not the tenant's)."},
@@ -231,6 +234,7 @@ func (p *program) writeMetrics(w io.Writer) {
 	metrics.ExposeMetadata(true)
 	metrics.WritePrometheus(&page, true)
 	p.writeGauges(&page)
+	p.follower.WriteGauges(&page)
 	out := bufio.NewWriter(w)
 	describeMetrics(out, page.String())
 	_ = out.Flush() // fails if the client has gone

@@ -77,6 +77,7 @@ func (p *program) openPeople(conf *loaded) error {
 		Suspensions: guardSite{site},
 	})
 	p.pod.Handle(statusCall, p.answerStatus)
+	p.openDirectories()
 	return nil
 }
 
@@ -147,6 +148,7 @@ func (p *program) runPeople(ctx context.Context) {
 	running.Go(func() { p.mail.Run(ctx) })
 	running.Go(func() { p.held.Run(ctx) })
 	running.Go(func() { p.runCounting(ctx) })
+	running.Go(func() { p.follower.Run(ctx) })
 	running.Go(func() { p.shelving.run(ctx) })
 	running.Go(func() { p.shelving.runSpool(ctx) })
 	running.Wait()

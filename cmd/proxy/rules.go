@@ -103,6 +103,7 @@ var formRules = map[string]string{
 	"smtp.separate":             "The recipient cannot share a transaction with the others, because he has another route, tenant or turn, or there are too many. The sender is told to send him the message separately.",
 	"smtp.sessions":             "The connection was refused, as there are as many sessions as `limits.sessions` allows.",
 	"smtp.sessions_per_address": "The connection was refused, as its address has as many sessions as `limits.sessions_per_address` allows.",
+	"smtp.unlisted":             "With `recipients: listed`, the recipient is not in his tenant's list of mailboxes.",
 	"smtp.settings_missing":     "The message would have been refused, but this pod lacks the changes that people have made, as no store and no other pod has answered. The sender is told to try again.",
 	"smtp.size":                 "The message is larger than `limits.max_message`, or the route's `max_message`.",
 	"smtp.slow":                 "The sender was too slow (`limits.data_rate`, `timeouts.sender_message`).",

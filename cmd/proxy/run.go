@@ -18,6 +18,7 @@ import (
 	"sluice/filter/antivirus"
 	"sluice/fingerprint"
 	"sluice/internal/abuse"
+	"sluice/internal/directory"
 	"sluice/internal/learning"
 	"sluice/internal/storewatch"
 	"sluice/maillog"
@@ -111,6 +112,7 @@ type program struct {
 	mail        *tracking.Log               // finds those of all pods
 	book        *settings.Book              // what people changed
 	held        *quarantine.Desk            // held mail
+	follower    *directory.Follower         // reads directories
 	console     *console.Console
 	index       siteIndex           // of the console's tenants
 	stores      store.Set           // has none unless the operator names some

@@ -165,6 +165,9 @@ func (s site) Takes(ctx context.Context, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
 	in := s.state.Load().setup.Policy
+	if in.LacksMailbox(to) {
+		return false
+	}
 	if target, is := in.Alias(to); is {
 		to = target
 	}
@@ -243,7 +246,7 @@ func (s site) Listed(mailbox, sender string, peer netip.Addr) policy.Listing {
 // Plan implements quarantine.Site.
 func (s site) Plan(owner string) quarantine.Plan {
 	d := s.Digest(owner)
-	p := quarantine.Plan{At: d.At, Zone: s.tenantIndex().zone(d.Zone), To: d.To}
+	p := quarantine.Plan{At: d.At, Zone: s.tenantIndex().zone(d.Zone), To: d.To, Members: s.digestMembers(owner)}
 	if p.To != "" && s.leavesTenant(owner, p.To) {
 		p.To = ""
 	}

@@ -19,7 +19,7 @@ import (
 func (p *program) openSpool() {
 	s := p.shelving
 	s.spool = spool.New(spool.Config{
-		Vault: s.vault, Pods: p.pod, Log: p.log, Drain: s.courier.Drain, Send: s.courier.Send,
+		Vault: s.vault, Pods: p.pod, Log: p.log, Drain: s.courier.Drain, Send: s.courier.Send, Listed: site{p}.isListed,
 		Setup: func() *stream.Setup { return p.state.Load().setup },
 		Ready: func() bool { return p.unready.Load() == nil && !p.stopping.Load() },
 		Reach: func(ctx context.Context, rt *policy.Route, domain string) error {

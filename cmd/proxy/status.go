@@ -101,6 +101,7 @@ func (p *program) report(ctx context.Context) report {
 	r.Problems = append(r.Problems, p.pod.redisProblems()...)
 	r.Problems = slices.Concat(r.Problems, conf.signingProblems(), conf.ciphers.problems(now))
 	r.Problems = append(r.Problems, p.guardProblems()...)
+	r.Problems = append(r.Problems, p.directoryProblems()...)
 	p.reportStores(conf, &r)
 	r.Problems = append(r.Problems, p.shelving.problems(now)...)
 	return r

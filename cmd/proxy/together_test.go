@@ -43,6 +43,7 @@ var togetherRows = []struct {
 	{"answer and bounce", (*together).expectAnswer},
 	{"one digest", (*together).sendOneDigest},
 	{"MTA-STS policy", (*together).shareMTASTS},
+	{"directory", (*together).followDirectory},
 	{"pod that stops", (*together).replacePod},
 	{"pod that is killed", (*together).killPod},
 	{"hand-over", (*together).upgradePod}, // the last: its pod is no child of the test any more

@@ -56,6 +56,8 @@ var (
 	ReplyRelayDenied = own(550, "5.7.1", "Relay denied",
 		"no route is for the recipient's domain, or the part before the last `@` names another host (`ann%other.test@y.test`), to which your server might relay it",
 		"add a route, if the domain is yours")
+	ReplyNoMailbox = own(550, "5.1.1", "No such mailbox here",
+		"with `recipients: listed`: the address is not in its tenant's [list of mailboxes](../howto/directory.md)", "add the mailbox to the list, or to the directory")
 	ReplyOtherTenant = own(550, "5.7.1", "The sender's domain belongs to another tenant",
 		"a [relay client](../howto/outgoing.md) gave a reverse-path in one of your domains that is not its tenant's", "correct the client's `tenant`, or give that tenant a client with the same proofs")
 	ReplyBareNewline = own(550, "5.5.2", "Bare CR or LF: lines must end in CRLF",
@@ -124,6 +126,8 @@ var (
 		"the message is to be held in the vault, or to wait there for its server, but too few stores have taken it", "the status page says what is wrong with the stores")
 	ReplyShrunkOffer = own(451, "4.3.5", "Recipient's server has lost an extension, try again",
 		"the sender used an extension that Sluice had offered, but this server does not support it. Sluice has already corrected its offer", "none")
+	ReplyNoMailboxSoft = own(450, "4.1.1", "No such mailbox here",
+		"with `recipients: listed` and `soft`: the address is not in its tenant's [list of mailboxes](../howto/directory.md)", "add the mailbox to the list, or to the directory")
 	ReplyIncomplete = own(451, "4.3.5", "Settings are not complete yet, try again later",
 		"Sluice or the recipient's server would have refused or discarded the message, but this pod lacks the changes that people have made, such as aliases, servers and allow lists: no store and no other pod has answered since it started",
 		"the status page says what is wrong with the stores")

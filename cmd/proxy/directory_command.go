@@ -1,0 +1,144 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"sluice/config"
+	"sluice/dns"
+	"sluice/internal/directory"
+	"sluice/internal/mailboxes"
+	"sluice/policy"
+)
+
+type directoryCommand struct {
+	Config string `required:"" help:"Configuration file." placeholder:"FILE"`
+	Tenant string `help:"Whose directory. Unset: that of the top level." placeholder:"NAME"`
+	configFlags
+}
+
+// Run prints a reading as the body for PUT /mailboxes, one mailbox a line.
+func (c *directoryCommand) Run(a *app) error {
+	l, found := load(c.source(a, c.Config))
+	if errs, _ := found.Split(); len(errs) > 0 {
+		return errs
+	}
+	if l.directories.sources[c.Tenant] == "" {
+		return l.errNoDirectory(c.Tenant)
+	}
+	resolver := dns.New(l.dnsSettings())
+	defer resolver.Close()
+	reading, err := l.readDirectory(a.ctx, resolver, c.Tenant)
+	if err != nil {
+		return fmt.Errorf("read the directory: %w", err)
+	}
+	lines := make([]string, len(reading.Mailboxes))
+	for i, m := range reading.Mailboxes {
+		line, _ := json.Marshal(m) // only strings
+		lines[i] = string(line)
+	}
+	fmt.Fprintln(a.stderr, describeReading(reading))
+	return a.print("{\"mailboxes\": [\n" + strings.Join(lines, ",\n") + "\n]}\n")
+}
+
+func (l *loaded) errNoDirectory(tenant string) error {
+	text := fmt.Sprintf("the file has no ldap for a tenant %q", tenant)
+	if tenant == "" {
+		text = "the file has no ldap at its top level"
+	}
+	switch known := slices.Sorted(maps.Keys(l.directories.sources)); {
+	case len(known) == 0:
+	case known[0] == "":
+		text += "; without --tenant, that of the top level is read"
+	default:
+		text += "; try --tenant " + known[0]
+	}
+	return errors.New(text)
+}
+
+func describeReading(r *directory.Reading) string {
+	roles := map[string]int{}
+	for _, m := range r.Mailboxes {
+		roles[m.Role]++
+	}
+	return fmt.Sprintf("entries: %d, without an address here: %d, mailboxes: %d, admins: %d, helpdesk: %d",
+		r.Entries, r.Skipped, len(r.Mailboxes), roles[mailboxes.Admin], roles[mailboxes.Helpdesk])
+}
+
+// readDirectory reads a tenant's directory with what the file alone knows. A reading without a mailbox is
+// an error.
+func (l *loaded) readDirectory(ctx context.Context, resolver *dns.Resolver, tenant string) (*directory.Reading, error) {
+	source, err := directory.Parse(l.directories.sources[tenant])
+	if err != nil {
+		return nil, err
+	}
+	in, reserved := l.Policy, map[string]bool{}
+	reserve := func(people ...[]string) {
+		for _, text := range slices.Concat(people...) {
+			if m, err := policy.ParseMailbox(text); err == nil {
+				reserved[string(in.Person(m).AppendAddress(nil))] = true
+			}
+		}
+	}
+	reserve(l.Console.Operators, l.Admins, l.Helpdesk)
+	for _, t := range slices.DeleteFunc(slices.Clone(l.Tenants), func(t config.Tenant) bool { return t.Name == tenant }) {
+		reserve(t.Admins, t.Helpdesk)
+	}
+	reading, err := source.Read(ctx, directory.DialBy(resolver.LookupServer), directory.Tenant{
+		Owns:     func(domain string) bool { return in.Route(domain) != nil && in.TenantOf(domain) == tenant },
+		Reserved: func(address string) bool { return reserved[address] },
+	})
+	if err != nil {
+		return nil, err
+	}
+	return reading, reading.ErrEmpty()
+}
+
+// A directoryResult is a line of "check-config --connect".
+type directoryResult struct {
+	Directory string `json:"directory"` // its tenant, as an owner
+	Works     bool   `json:"works"`
+	Found     string `json:"found,omitempty"`
+	Problem   string `json:"problem,omitempty"`
+}
+
+func (r directoryResult) String() string {
+	name := "directory"
+	if r.Directory != policy.Everybody {
+		name += " of " + strings.TrimPrefix(r.Directory, policy.TenantOwner)
+	}
+	if !r.Works {
+		return name + ": " + r.Problem
+	}
+	return name + ": read; " + r.Found
+}
+
+// checksAtOnce is the largest number of directories that are tried at once: 16.
+const checksAtOnce = 16
+
+// tryDirectories reads all directories of the file.
+func (l *loaded) tryDirectories(ctx context.Context, resolver *dns.Resolver) []directoryResult {
+	tenants := slices.Sorted(maps.Keys(l.directories.sources))
+	all, slots := make([]directoryResult, len(tenants)), make(chan struct{}, checksAtOnce)
+	var running sync.WaitGroup
+	for i, tenant := range tenants {
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			all[i].Directory = policy.TenantOwner + tenant
+			if reading, err := l.readDirectory(ctx, resolver, tenant); err != nil {
+				all[i].Problem = err.Error()
+			} else {
+				all[i].Works, all[i].Found = true, describeReading(reading)
+			}
+		})
+	}
+	running.Wait()
+	return all
+}

@@ -1,0 +1,143 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"sluice/internal/mailboxes"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// Every change of a list of mailboxes passes saveMailboxes, as every other change passes save.
+
+// A mailboxBook is a Book with lists of mailboxes. *settings.Book implements it.
+type mailboxBook interface {
+	MailboxIndex() *mailboxes.Index
+	PutMailboxes(ctx context.Context, who string, plan *mailboxes.Plan) error
+}
+
+// mailboxIndex returns the lists, or nil if the Book has none.
+func (c *Console) mailboxIndex() *mailboxes.Index {
+	if book, is := c.Book.(mailboxBook); is {
+		return book.MailboxIndex()
+	}
+	return nil
+}
+
+// saveMailboxes stores a plan with the visitor as its author, if he may make all its changes.
+func (c *Console) saveMailboxes(q *call, plan *mailboxes.Plan, force bool) (*listChange, error) {
+	if err := c.permitMailboxes(q.who, plan); err != nil {
+		return nil, err
+	}
+	if plan.TooMany && !force {
+		text := fmt.Sprintf(`This would drop %d mailboxes or addresses, so nothing was changed. If you mean it, add "force": true.`, plan.Dropped)
+		return nil, &failure{Status: http.StatusConflict, Text: text, Field: "force"}
+	}
+	if err := c.Book.(mailboxBook).PutMailboxes(q.Context(), q.who.name, plan); errors.Is(err, settings.ErrNotSaved) {
+		return nil, errNotSaved
+	} else if err != nil {
+		return nil, err
+	}
+	var done listChange
+	done.Added, done.Changed, done.Removed = plan.Counts()
+	return &done, nil
+}
+
+// permitMailboxes returns nil if p may carry out a plan. Whoever gets the mail of a mailbox has the roles
+// of all its addresses, so moving an address that has a role is like giving that role.
+func (c *Console) permitMailboxes(p *person, plan *mailboxes.Plan) error {
+	owner := policy.TenantOwner + plan.Tenant
+	if !c.maySet(p, owner, settings.Mailboxes) {
+		return errForbidden
+	}
+	appoints, reserved := c.may(p, owner, peopleRight), c.ReservedIn(plan.Tenant)
+	refuse := func(address string) error {
+		return &failure{Status: http.StatusForbidden, Field: address, Text: "This would change who is admin or helpdesk, which you may not do."}
+	}
+	if len(plan.Appointed) > 0 && !appoints {
+		return refuse(plan.Appointed[0])
+	}
+	for _, e := range plan.Effects {
+		moves := e.Before.Of != e.After.Of
+		switch {
+		case moves && e.After.Of != "" && reserved(e.Address):
+			return badInput(e.Address, "This address has rights beyond these domains, so it can only be a mailbox of its own.")
+		case appoints:
+		case e.Before.Role != e.After.Role, moves && c.holderAt(e.Address).tenants[plan.Tenant] != nobody:
+			return refuse(e.Address)
+		}
+	}
+	return nil
+}
+
+// holderAt returns a person with the roles of an address, and of all that lead through it.
+func (c *Console) holderAt(address string) *person {
+	return c.holderOfAll(c.withoutForeign(append(c.resolver.AliasesThrough(address), address), address))
+}
+
+// ReservedIn returns a function that reports whether an address has rights beyond a tenant, itself or by an
+// alias that leads to it. Such an address must not become a further address of a mailbox.
+func (c *Console) ReservedIn(tenant string) func(address string) bool {
+	top, wide := c.tenant(""), map[string]bool{}
+	for _, text := range slices.Concat(c.Operators(), top.Admins, top.Helpdesk) {
+		address, _ := addressOf(text)
+		wide[address] = true
+	}
+	return func(address string) bool {
+		if wide[address] {
+			return true
+		}
+		if len(c.resolver.TenantsNaming(address)) == 0 && len(c.resolver.AliasesThrough(address)) == 0 {
+			return false // as nearly all are
+		}
+		p := c.holderAt(address)
+		delete(p.tenants, tenant)
+		return p.highest() != nobody
+	}
+}
+
+// isDetached reports whether an address is a further one that has since got rights beyond its tenant. For
+// signing in it stands alone.
+func (c *Console) isDetached(address string) bool {
+	index := c.mailboxIndex()
+	if index == nil || !index.Used() {
+		return false
+	}
+	m, err := policy.ParseMailbox(address)
+	tenant, _ := c.tenantOf(address)
+	if mailbox, _ := index.MailboxOf(tenant, m); err != nil || mailbox == m {
+		return false
+	}
+	return c.ReservedIn(tenant)(address)
+}
+
+// withoutDetached returns the addresses of a mailbox without detached ones, and without the aliases that
+// lead through those.
+func (c *Console) withoutDetached(addresses []string, mailbox string) []string {
+	var detached []string
+	for _, a := range addresses {
+		if a != mailbox && c.isDetached(a) {
+			detached = append(append(detached, a), c.resolver.AliasesThrough(a)...)
+		}
+	}
+	return slices.DeleteFunc(addresses, func(a string) bool { return slices.Contains(detached, a) })
+}
+
+// addListedRoles gives p the roles that his addresses have in lists of mailboxes.
+func (c *Console) addListedRoles(p *person) {
+	index := c.mailboxIndex()
+	if index == nil || !index.Used() {
+		return
+	}
+	for _, address := range p.addresses {
+		if tenant, ours := c.tenantOf(address); ours {
+			if r := roleNamed(index.Role(tenant, address)); r > p.tenants[tenant] {
+				p.tenants[tenant] = r
+			}
+		}
+	}
+}

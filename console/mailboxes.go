@@ -1,0 +1,325 @@
+package console
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"sluice/internal/addresses"
+	"sluice/internal/mailboxes"
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+const (
+	mailboxesPath = "/mailboxes"
+	// maxMailboxesBody is the largest request for a list of mailboxes: 16 MiB.
+	maxMailboxesBody = 16 << 20
+	// mailboxLimit is the number of mailboxes on a page, and maxMailboxLimit the most that a program can ask for.
+	mailboxLimit, maxMailboxLimit = 100, 10_000
+)
+
+// A mailboxPage has a part of a tenant's list of mailboxes.
+type mailboxPage struct {
+	Mailboxes []mailboxes.Mailbox `json:"mailboxes"`
+	Next      string              `json:"next"`
+	Directory *directoryState     `json:"directory,omitempty"`
+
+	Owner      string   `json:"-"`
+	Owners     []choice `json:"-"`
+	Size       int      `json:"-"` // addresses in the whole list
+	Search     string   `json:"-"`
+	Listed     bool     `json:"-"` // "recipients: listed"
+	MayChange  bool     `json:"-"`
+	MayAppoint bool     `json:"-"`
+	Saved      *note    `json:"-"`
+	Wrong      *failure `json:"-"`
+	// What the forms show.
+	Pasted string             `json:"-"`
+	Edited *mailboxes.Mailbox `json:"-"`
+}
+
+// A listChange says what a request has done to a list, in addresses.
+type listChange struct {
+	Added   int `json:"added"`
+	Changed int `json:"changed"`
+	Removed int `json:"removed"`
+}
+
+// A givenMailbox is a mailbox in a request. An address alone stands for a mailbox without more.
+type givenMailbox mailboxes.Mailbox
+
+func (m *givenMailbox) UnmarshalJSON(text []byte) error {
+	if text[0] == '"' {
+		return json.Unmarshal(text, &m.Address)
+	}
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.DisallowUnknownFields()
+	return d.Decode((*mailboxes.Mailbox)(m))
+}
+
+func mailboxesOf(given []givenMailbox) []mailboxes.Mailbox {
+	all := make([]mailboxes.Mailbox, len(given))
+	for i := range given {
+		all[i] = mailboxes.Mailbox(given[i])
+	}
+	return all
+}
+
+// listOf returns the list that a request is about. Whoever may see a tenant's settings may see it.
+func (c *Console) listOf(q *call) (list mailboxes.List, owner string, err error) {
+	if owner, err = c.ownerOf(q); err != nil {
+		return list, "", err
+	}
+	tenant, is := strings.CutPrefix(owner, policy.TenantOwner)
+	index := c.mailboxIndex()
+	if !is || index == nil {
+		return list, "", errNotFound
+	}
+	if site, is := c.Site.(partialSite); is && site.Incomplete() {
+		return list, "", errIncomplete
+	}
+	owns := func(domain string) bool { name, ok := c.Site.TenantOf(domain); return ok && name == tenant }
+	return mailboxes.List{Index: index, Tenant: tenant, Owns: owns}, owner, nil
+}
+
+// listChoices returns the lists that a page offers to p. here is the owner that it shows; "": none yet.
+func (c *Console) listChoices(p *person, here string) []choice {
+	return slices.DeleteFunc(c.choices(p, here), func(o choice) bool { return !strings.HasPrefix(o.Owner, policy.TenantOwner) })
+}
+
+// ownMailboxes redirects to the list of the tenant that the request names, also by a domain or an address,
+// or else to the first list of the visitor.
+func (c *Console) ownMailboxes(q *call) (any, error) {
+	named := strings.TrimSpace(q.URL.Query().Get("owner"))
+	if named == "" {
+		for t := range c.tenantsOf(q.who) {
+			if owner := policy.TenantOwner + t.Name; (t.Name != "" || len(t.Domains) > 0) && c.over(q.who, owner) != nobody {
+				return redirect(ownerPath(mailboxesPath, owner)), nil
+			}
+		}
+		named = policy.Everybody
+	}
+	owner, err := c.owner(q.who, named)
+	tenant, _ := c.tenantOf(owner)
+	return redirect(ownerPath(mailboxesPath, policy.TenantOwner+tenant)), err
+}
+
+func (c *Console) showMailboxes(q *call) (any, error) {
+	list, owner, err := c.listOf(q)
+	if err != nil {
+		return nil, err
+	}
+	return c.pageOfMailboxes(q, list, owner)
+}
+
+func (c *Console) pageOfMailboxes(q *call, list mailboxes.List, owner string) (*mailboxPage, error) {
+	query, limit := q.URL.Query(), mailboxLimit
+	if text := query.Get("limit"); text != "" {
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 1 {
+			return nil, badInput("limit", "This must be a number of at least 1.")
+		}
+		limit = min(n, maxMailboxLimit)
+	}
+	if _, ok := mailboxes.Normal(query.Get("next")); !ok && query.Get("next") != "" {
+		return nil, errNext
+	}
+	page := &mailboxPage{
+		Owner: owner, Size: list.Size(), Search: strings.TrimSpace(query.Get("q")), Directory: c.lastReading(list.Tenant),
+		MayChange: c.maySet(q.who, owner, settings.Mailboxes), MayAppoint: c.may(q.who, owner, peopleRight),
+	}
+	page.Mailboxes, page.Next = list.Page(query.Get("next"), page.Search, limit)
+	if q.json {
+		return page, nil
+	}
+	page.Owners, page.Listed = c.listChoices(q.who, owner), c.recipientsOf(owner) == mailboxes.Listed
+	if address := query.Get("edit"); address != "" {
+		if one, _ := list.Page(address, "", 1); len(one) == 1 && one[0].Address == address {
+			page.Edited = &one[0]
+		}
+	}
+	return page, nil
+}
+
+// listToChange is listOf for a visitor who may change the list.
+func (c *Console) listToChange(q *call) (mailboxes.List, string, error) {
+	list, owner, err := c.listOf(q)
+	if err == nil && !c.maySet(q.who, owner, settings.Mailboxes) {
+		err = errForbidden
+	}
+	return list, owner, err
+}
+
+// changeMailboxes adds and removes mailboxes.
+func (c *Console) changeMailboxes(q *call) (any, error) {
+	list, owner, err := c.listToChange(q)
+	if err != nil {
+		return nil, err
+	}
+	if !q.json {
+		return c.fillMailboxes(q, list, owner)
+	}
+	var in struct {
+		Add    []givenMailbox `json:"add"`
+		Remove []givenMailbox `json:"remove"`
+		Force  bool           `json:"force"`
+	}
+	if err := q.input(&in); err != nil {
+		return nil, err
+	}
+	var remove []string
+	for _, m := range in.Remove {
+		remove = append(remove, m.Address)
+	}
+	plan, err := list.Edit(mailboxesOf(in.Add), remove)
+	if err != nil {
+		return nil, failureOfPlan(err)
+	}
+	return c.saveMailboxes(q, plan, in.Force)
+}
+
+// replaceMailboxes replaces a whole list.
+func (c *Console) replaceMailboxes(q *call) (any, error) {
+	list, _, err := c.listToChange(q)
+	if err != nil {
+		return nil, err
+	}
+	var in struct {
+		Mailboxes []givenMailbox  `json:"mailboxes"`
+		Force     bool            `json:"force"`
+		Next      string          `json:"next"` // these two are in the answer to GET
+		Directory json.RawMessage `json:"directory"`
+	}
+	switch err := q.input(&in); {
+	case err != nil:
+		return nil, err
+	case in.Mailboxes == nil:
+		return nil, badInput("mailboxes", "This is missing. To remove all mailboxes, give an empty list.")
+	case in.Next != "":
+		return nil, badInput("next", "This is only one page of the list. The other mailboxes would be removed.")
+	}
+	plan, err := list.Replace(mailboxesOf(in.Mailboxes))
+	if err != nil {
+		return nil, failureOfPlan(err)
+	}
+	return c.saveMailboxes(q, plan, in.Force)
+}
+
+func failureOfPlan(err error) error {
+	if wrong, ok := errors.AsType[*mailboxes.Invalid](err); ok {
+		return badInput(wrong.Field, wrong.Reason)
+	}
+	return err
+}
+
+// fillMailboxes carries out a form of the page.
+func (c *Console) fillMailboxes(q *call, list mailboxes.List, owner string) (any, error) {
+	var done note
+	var edited *mailboxes.Mailbox
+	var err error
+	switch do := q.form("do"); {
+	case do == "sync", do == "force":
+		var r *directoryState
+		if r, err = c.readDirectory(q, list.Tenant, do == "force"); err == nil {
+			done = note{Head: "The directory was read", Text: r.listChange.String()}
+		}
+	case q.PostForm.Has("remove"):
+		_, err = c.editMailboxes(q, list, nil, q.PostForm["remove"])
+		done = note{Head: "Removed", Text: plain(q.form("remove"))}
+	case q.PostForm.Has("address"):
+		edited = &mailboxes.Mailbox{Address: q.form("address"), Addresses: words(q.form("addresses")), Role: q.form("role"), Members: words(q.form("members"))}
+		_, err = c.editMailboxes(q, list, []mailboxes.Mailbox{*edited}, nil)
+		done = note{Head: "Saved", Text: plain(edited.Address)}
+	default:
+		done, err = c.addPasted(q, list)
+	}
+	wrong, mendable := errors.AsType[*failure](err)
+	if err != nil && !mendable {
+		return nil, err
+	}
+	page, bad := c.pageOfMailboxes(q, list, owner)
+	if bad != nil {
+		return nil, bad
+	}
+	if page.Edited = nil; mendable {
+		page.Wrong, page.Pasted, page.Edited = wrong, q.PostForm.Get("pasted"), edited
+		return page, err
+	}
+	page.Saved = c.saved(q, done)
+	return page, nil
+}
+
+func (c *Console) editMailboxes(q *call, list mailboxes.List, add []mailboxes.Mailbox, remove []string) (*listChange, error) {
+	plan, err := list.Edit(add, remove)
+	if err != nil {
+		return nil, failureOfPlan(err)
+	}
+	return c.saveMailboxes(q, plan, true) // a form removes only what somebody has pointed at
+}
+
+// addPasted makes each pasted address a mailbox, unless the list has it. One fault refuses all: with
+// "recipients: listed", the mail for an address that was overlooked would be refused.
+func (c *Console) addPasted(q *call, list mailboxes.List) (note, error) {
+	found := addresses.Read(q.PostForm.Get("pasted"), addresses.Options{Want: addresses.Address})
+	if fault, ok := errors.AsType[addresses.Note](found.Err()); ok {
+		return note{}, badInput(fmt.Sprintf("Line %d, %s", fault.Line, plain(fault.Text)), tracking.Sentence(fault.Reason()))
+	}
+	texts := found.Texts()
+	if len(texts) == 0 {
+		return note{}, badInput("", "There is no address in this text.")
+	}
+	var add []mailboxes.Mailbox
+	for _, address := range texts {
+		if !list.Has(address) {
+			add = append(add, mailboxes.Mailbox{Address: address})
+		}
+	}
+	if _, err := c.editMailboxes(q, list, add, nil); err != nil {
+		return note{}, err
+	}
+	done := note{Head: fmt.Sprintf("%d added", len(add))}
+	if known := len(texts) - len(add); known > 0 {
+		done.Text = fmt.Sprintf("Already in the list: %d. ", known)
+	}
+	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
+		if n.Cause != addresses.Heading {
+			done.Class, done.Text = "soon", done.Text+"Please check "+plain(n.Error())+"."
+			break
+		}
+	}
+	return done, nil
+}
+
+func (l listChange) String() string {
+	return fmt.Sprintf("Addresses added: %d, changed: %d, removed: %d.", l.Added, l.Changed, l.Removed)
+}
+
+// Further returns the first further addresses of a mailbox for its row, and how many more there are.
+func (*mailboxPage) Further(m mailboxes.Mailbox) string {
+	const most = 5
+	text := strings.Join(m.Addresses[:min(most, len(m.Addresses))], ", ")
+	if more := len(m.Addresses) - most; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
+
+// showsMailboxes reports whether the navigation has the page.
+func (v *view) showsMailboxes() bool {
+	c, p := v.console, v.call.who
+	if c.mailboxIndex() == nil {
+		return false
+	}
+	for t := range c.tenantsOf(p) {
+		if owner := policy.TenantOwner + t.Name; c.over(p, owner) != nobody {
+			return c.maySet(p, owner, settings.Mailboxes) || (mailboxes.List{Index: c.mailboxIndex(), Tenant: t.Name}).Size() > 0
+		}
+	}
+	return false
+}

@@ -1,0 +1,94 @@
+package policy
+
+// listedPeople are People who have the tenants' lists of mailboxes, which change while a Snapshot is in
+// force.
+type listedPeople interface {
+	// HasMailboxes reports whether any list may have an address. It takes no lock.
+	HasMailboxes() bool
+	// MailboxOf returns the mailbox of an address in a tenant's list, and whether the list has the address.
+	MailboxOf(tenant string, m Mailbox) (Mailbox, bool)
+	// FurtherAddresses returns those of a mailbox in a tenant's list.
+	FurtherAddresses(tenant string, m Mailbox) []Mailbox
+	// Decides reports whether a tenant's list says who exists at a domain, instead of the server.
+	Decides(tenant, domain string, tenantOf func(domain string) string) bool
+}
+
+// mailboxLists returns the lists, or nil if all are empty.
+func (s *Snapshot) mailboxLists() listedPeople {
+	if lists, ok := s.people.(listedPeople); ok && lists.HasMailboxes() {
+		return lists
+	}
+	return nil
+}
+
+// listedMailbox returns the mailbox of an address that is no alias, and whether its tenant's list has the
+// address. A further address stands alone if its mailbox is an alias, or is no longer in the tenant.
+func (s *Snapshot) listedMailbox(m Mailbox) (mailbox Mailbox, listed bool) {
+	lists := s.mailboxLists()
+	if lists == nil {
+		return m, false
+	}
+	tenant := s.TenantOf(m.Domain)
+	mailbox, listed = lists.MailboxOf(tenant, m)
+	if mailbox != m && (s.TenantOf(mailbox.Domain) != tenant || s.Route(mailbox.Domain) == nil || find(s.aliases, mailbox) != nil) {
+		return m, true
+	}
+	return mailbox, listed
+}
+
+// sharedScope returns the Scope of an address that is no alias, and would have own. A further address
+// has that of its mailbox, unless it is a postmaster.
+func (s *Snapshot) sharedScope(m Mailbox, own *Scope) *Scope {
+	if s.mailboxLists() == nil || own.postmaster {
+		return own
+	}
+	mailbox, listed := s.listedMailbox(m)
+	if person, ok := withoutDetail(m); ok && !listed && find(s.mailboxes, m) == nil && find(s.aliases, person) == nil {
+		m = person
+		mailbox, _ = s.listedMailbox(m)
+	}
+	if mailbox == m {
+		return own
+	}
+	return s.ofAddress(mailbox)
+}
+
+// withFurther returns some aliases, followed by the further addresses of m as if they were aliases.
+func (s *Snapshot) withFurther(some []*alias, m Mailbox) []*alias {
+	lists := s.mailboxLists()
+	if lists == nil {
+		return some
+	}
+	all := some[:len(some):len(some)]
+	for _, further := range lists.FurtherAddresses(s.TenantOf(m.Domain), m) {
+		if mailbox, _ := s.listedMailbox(further); mailbox != further && s.TenantOf(further.Domain) == s.TenantOf(m.Domain) && find(s.aliases, further) == nil {
+			all = append(all, &alias{from: further, to: m})
+		}
+	}
+	return all
+}
+
+// HasMailbox reports whether its tenant's list of mailboxes has a recipient, or the mailbox for which it
+// stands. ann+shop@ counts as ann@.
+func (s *Snapshot) HasMailbox(to Mailbox) bool {
+	_, listed := s.listedMailbox(s.Person(to))
+	return listed
+}
+
+// LacksMailbox reports whether a recipient, as named in RCPT, is known not to exist: its tenant has
+// "recipients: listed", and a complete list without it. Aliases and postmasters always exist.
+func (s *Snapshot) LacksMailbox(to Mailbox) bool {
+	lists := s.mailboxLists()
+	if lists == nil || s.incomplete {
+		return false
+	}
+	person, _ := withoutDetail(to)
+	for _, m := range [...]Mailbox{to, person} {
+		if _, listed := s.listedMailbox(m); listed || find(s.aliases, m) != nil || isPostmaster(m) {
+			return false
+		}
+	}
+	var space [keySpace]byte
+	key, domain := to.appendKey(space[:0])
+	return !s.Scope(to).postmaster && lists.Decides(s.TenantOf(to.Domain), string(key[domain:]), s.TenantOf)
+}

@@ -1,0 +1,24 @@
+package stream
+
+import "sluice/stream/wire"
+
+// ruleUnlisted is the rule that the log names for a recipient who is not in his tenant's list of mailboxes.
+const ruleUnlisted = "smtp.unlisted"
+
+// refuseUnlisted refuses the open recipients who are known not to exist. It comes after policy, as the
+// server's reply would: a client that is refused anyway does not learn who exists.
+func (tx *transaction) refuseUnlisted(asks []ask) {
+	p := tx.setup.Policy
+	if !tx.session.isIncoming() {
+		return
+	}
+	for i := range asks {
+		switch a := &asks[i]; {
+		case !a.open() || !p.LacksMailbox(mailbox(a.given)) || tx.setup.Local.takes(a.To) || p.Shadow(a.route, a.scope):
+		case p.Soft(a.route, a.scope):
+			a.reply = wire.ReplyNoMailboxSoft
+		default:
+			a.reply = wire.ReplyNoMailbox
+		}
+	}
+}
