@@ -76,6 +76,11 @@ groups:
         expr: max(sluice_vault_never_expiring) > 0
         labels: {severity: critical}
         annotations: {summary: "{{ $value }} messages that had a 250 could not be delivered, and no sender was told"}
+      - alert: SluiceDirectoryFailing
+        expr: max(sluice_directories_failing) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $value }} LDAP directories are not followed, so their mailboxes and roles are out of date"}
       - alert: SluiceSpooling
         expr: max by (route) (sluice_spool_route_down) == 1
         labels: {severity: warning}
