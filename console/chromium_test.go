@@ -24,7 +24,12 @@ import (
 // serve serves w by plain HTTP, at a name that the browser does not take for this machine's:
 // there it trusts pages least, and tells servers least about where a request comes from.
 func (w *world) serve() string {
-	server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) { w.ServeHTTP(out, r) }))
+	server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		if w.browserLanguage != "" {
+			r.Header.Set("Accept-Language", w.browserLanguage)
+		}
+		w.ServeHTTP(out, r)
+	}))
 	w.t.Cleanup(server.Close)
 	conf := w.Config
 	conf.URL = strings.Replace(server.URL, "127.0.0.1", "filter.test", 1)
@@ -35,7 +40,7 @@ func (w *world) serve() string {
 // browse starts a real browser with an empty profile.
 func browse(t *testing.T) context.Context {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(smtptest.NeedPeer(t, "chromium")),
-		chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-quic", true),
+		chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-quic", true), chromedp.Flag("accept-lang", "en"),
 		chromedp.Flag("host-resolver-rules", "MAP filter.test 127.0.0.1"))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox) // without it, it does not start as root
@@ -123,7 +128,7 @@ func TestPagesInChromium(t *testing.T) {
 }
 
 // lookAt looks at screens in those schemes and widths that it wants.
-func (w *world) lookAt(t *testing.T, screens []screen, wants func(scheme string, width int64) bool) {
+func (w *world) lookAt(t *testing.T, screens []screen, wants func(scheme string, width int64) bool, checks ...func(ctx context.Context, name string)) {
 	smtptest.Unraced(t, "TestEveryRoleAndRoute asks for the same pages")
 	axe := smtptest.NeedPeerFile(t, "/opt/axe-core/axe.min.js")
 	url := w.serve()
@@ -180,6 +185,9 @@ func (w *world) lookAt(t *testing.T, screens []screen, wants func(scheme string,
 				}
 				for _, v := range violations(t, ctx, string(axe)) {
 					t.Errorf("%s: %s", name, v)
+				}
+				for _, check := range checks {
+					check(ctx, name)
 				}
 				if shots != "" {
 					png, err := chromedp.Run(ctx, chromedp.FullScreenshot(100))

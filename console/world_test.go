@@ -36,6 +36,8 @@ type world struct {
 	desk *quarantine.Desk
 	log  *strings.Builder
 
+	browserLanguage string // replaces what Chromium asks for
+
 	mu      sync.Mutex // guards the rest
 	sent    map[string]string
 	clock   time.Time

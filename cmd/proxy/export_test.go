@@ -108,6 +108,10 @@ domain_settings:
 		{Owner: "a.sub.test", Kind: settings.Threshold, Name: "tag", Value: "3"},
 		{Owner: "ann@school.test", Kind: settings.Sensitivity, Value: "strict"},
 		{Owner: "ann@school.test", Kind: settings.Digest, Value: `{"at":["07:00"],"to":"\"${file:x}\"@school.test"}`},
+		{Owner: "ann@school.test", Kind: settings.Language, Value: "de"},
+		{Owner: "tenant:school", Kind: settings.Brand, Name: "name", Value: "${file:" + secret + "}"},
+		{Owner: "tenant:school", Kind: settings.Brand, Name: "colour", Value: "#123456"},
+		{Owner: "tenant:school", Kind: settings.Brand, Name: "logo", Value: `data:,<svg xmlns="http://www.w3.org/2000/svg"/>`},
 		{Owner: "firm.test", Kind: settings.Servers, Value: "127.0.0.1:9"},
 	}
 	owners := []string{"ann@y.test", "ann@routed.test", "ann@school.test", "ann@xn--bcher-kva.test", "ann@a.sub.test", "ann@b.sub.test"}
