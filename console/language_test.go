@@ -23,7 +23,7 @@ import (
 
 // notEnglish are the Latin words that Japanese pages have: names and subjects of the test's mail, and of products.
 var notEnglish = regexp.MustCompile(`Photos from the autumn concert|Offer for the spring fair|Room plan January|LAST CHANCE, Ann|Lena Vogt|Partner Ltd|` +
-	`Prize Centre|Jo Okafor|Northfield( School)?|Mailbox is full|school(-mail)?|Sluice|Word|Excel|Exchange|PDF|DKIM|DANE|UTC|MiB|kB|Trip|Minutes|` +
+	`Prize Centre|Jo Okafor|Northfield( School)?|Mailbox is full|school(-mail)?|Sluice|Word|Excel|Exchange|PDF|DKIM|DANE|UTC|MiB|kB|Trip|Minutes|zzz|「www|\w+@$|` +
 	`(Europe/)?Berlin|[\w./:@+-]*\w[.@/][\w./:@+-]+|\.(eml|msg|docx|xlsx)`)
 
 // englishIn returns the English in a page or mail of another language, if it is not marked as English.
@@ -151,8 +151,8 @@ func TestAnswerAndRefusalNameTheirZone(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	const id = "4F4HGT0NQ0Y5A.1"
-	clock := regexp.MustCompile(`\d\d:\d\d UTC[+-]\d+`).FindString(text(w.stranger().get("/e/" + id)))
-	story := text(w.as("user", "help@school.test").get("/mail/" + id + "?answer=de"))
+	clock := regexp.MustCompile(`\d\d:\d\d UTC[+-]\d+`).FindString(html.UnescapeString(text(w.stranger().get("/e/" + id))))
+	story := html.UnescapeString(text(w.as("user", "help@school.test").get("/mail/" + id + "?answer=de")))
 	if clock == "" || !strings.Contains(story, clock+" wurde nicht angenommen.") || !strings.Contains(story, "Copy the text") {
 		t.Errorf("the page has %q, and the helpdesk:\n%s", clock, story)
 	}
