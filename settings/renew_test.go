@@ -138,7 +138,8 @@ func TestRenewEqualsPolicy(t *testing.T) {
 		for range 40 {
 			for range 1 + chance.IntN(2) {
 				c := randomChange(chance)
-				if wanted, err := b.wanted([]Change{c}); err == nil && len(wanted) > 0 && chance.IntN(4) == 0 {
+				if wanted, err := b.compared([]Change{c}); err == nil && slices.ContainsFunc(wanted, func(c checked) bool { return !c.needless }) && chance.IntN(4) == 0 {
+					wanted, _ = b.effective(wanted)
 					err = b.write(t.Context(), "it", nil, wanted)
 					history = append(history, fmt.Sprintf("unchecked %v: %v", c, err))
 				} else {
