@@ -98,6 +98,7 @@ const maxReason = 200
 // reasonOf returns the text of an error, without the arguments and the script that Redis may quote.
 func reasonOf(err error) string {
 	text := strings.TrimPrefix(err.Error(), "redis: ")
+	text = strings.Replace(text, "ACL failure in script: ", "ACL failure: ", 1) // Valkey's, with the reason after it
 	for _, quote := range []string{", with args", " script: "} {
 		text, _, _ = strings.Cut(text, quote)
 	}
@@ -122,6 +123,7 @@ var remedies = []struct{ word, remedy string }{
 	{"NOPERM ", rightsRemedy},
 	{"can't run this command", rightsRemedy},
 	{"can't access", rightsRemedy},
+	{"ACL failure", rightsRemedy},
 	{"MISCONF ", "Redis cannot write to its disk; its log says why."},
 	{"NOREPLICAS ", "Start the replicas of Redis, or lower its min-replicas-to-write."},
 	{"LOADING ", "Wait until Redis has read its data."},

@@ -176,3 +176,10 @@ func TestReasonQuotesNoArguments(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestReasonOfValkeyForScriptWithoutRight(t *testing.T) {
+	err := errors.New("ERR ACL failure in script: User pod has no permissions to run the 'zadd' command script: 1f2e, on @user_script:9.")
+	if got := reasonOf(err); !strings.HasSuffix(got, "'zadd' command") || remedyFor(err) != rightsRemedy {
+		t.Error(got, remedyFor(err))
+	}
+}
