@@ -17,9 +17,9 @@ import (
 	"sluice/internal/smtptest"
 )
 
-// sendToMany sends one message to some recipients, with or without pipelined RCPTs, and returns the last reply.
-func sendToMany(t testing.TB, smtp, from, subject string, recipients int, pipelined bool) string {
-	c := smtptest.Dial(t, smtp)
+// sendToMany sends one message from an address of loopback to some recipients, with or without pipelined RCPTs, and returns the last reply.
+func sendToMany(t testing.TB, smtp, client, from, subject string, recipients int, pipelined bool) string {
+	c := smtptest.Dial(t, smtp, client)
 	defer c.Quit()
 	c.Hello()
 	c.Do("MAIL FROM:<" + from + ">")
@@ -54,7 +54,7 @@ func TestRedisRoundTrips(t *testing.T) {
 		for range 3 { // pods also read on their own account, and a long pipeline may come in pieces
 			sent++
 			before := trips.Load()
-			if got := sendToMany(t, g.members[0].smtp, fmt.Sprintf("a@from%d.test", sent), fmt.Sprint(subject, sent), recipients, pipelined); !strings.HasPrefix(got, reply) {
+			if got := sendToMany(t, g.members[0].smtp, "127.0.0.1", fmt.Sprintf("a@from%d.test", sent), fmt.Sprint(subject, sent), recipients, pipelined); !strings.HasPrefix(got, reply) {
 				t.Fatalf("%s, want %s", got, reply)
 			}
 			least = min(least, trips.Load()-before)
@@ -234,24 +234,29 @@ func measureRedis(redis *smtptest.Redis, idle redisUse, work func()) (u redisUse
 func TestRedisCosts(t *testing.T) {
 	messages, _ := strconv.Atoi(os.Getenv("SLUICE_REDIS_COSTS"))
 	if messages == 0 {
-		t.Skip("a measurement: set SLUICE_REDIS_COSTS=2000")
+		t.Skip("a measurement: set SLUICE_REDIS_COSTS=600")
 	}
 	for name, setup := range map[string]smtptest.RedisSetup{"server": {}, "cluster": {Shards: 3}} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			const pods = 5
 			redis := smtptest.StartRedisWith(t, setup)
 			g := startManyTogether(t, pods, redis, strings.Replace(togetherSettings, `mode: "off", delay: 1s`, "mode: doubt", 1))
 			time.Sleep(3 * time.Second)
-			u, s := measureRedis(redis, redisUse{}, func() { time.Sleep(19 * time.Second) })
+			u, s := measureRedis(redis, redisUse{}, func() { time.Sleep(9 * time.Second) })
 			idle := redisUse{commands: u.commands / s, in: u.in / s, out: u.out / s, cpu: u.cpu / s}
 			t.Logf("an idle pod of %d, each second: %.1f commands, %.0f B in, %.0f B out", pods, idle.commands/pods, idle.in/pods, idle.out/pods)
 			for i, kind := range []struct {
-				subject    string
-				recipients int
-			}{{"plain", 1}, {"plain", 10}, {"odd", 1}} {
+				subject, reply string
+				recipients     int
+			}{{"plain", "250", 1}, {"plain", "250", 10}, {"odd", "451 4.7.1 [greylist.", 1}} {
 				u, _ := measureRedis(redis, idle, func() {
 					for n := range messages {
-						sendToMany(t, g.members[n%pods].smtp, fmt.Sprintf("a@from%d-%d.test", i, n), fmt.Sprint(kind.subject, n), kind.recipients, true)
+						client := fmt.Sprintf("127.%d.%d.1", 1+64*i+n/256%64, n%256) // each in a new network
+						from := fmt.Sprintf("a@from%d-%d.test", i, n)
+						if got := sendToMany(t, g.members[n%pods].smtp, client, from, kind.subject, kind.recipients, true); !strings.HasPrefix(got, kind.reply) {
+							t.Fatalf("%s, want %s", got, kind.reply)
+						}
 					}
 				})
 				n := float64(messages)
