@@ -129,7 +129,7 @@ func (s *Server) Reloaded() {
 	s.probe()
 }
 
-// probe asks the servers of all routes for their extensions, in the background.
+// probe asks new servers for their extensions, in the background.
 func (s *Server) probe() {
 	setup := s.Setup()
 	s.servers.Probe(s.ctx, &setup.Servers, setup.Policy.Routes())

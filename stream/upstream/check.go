@@ -37,7 +37,8 @@ func (r CheckResult) String() string {
 func (p *Servers) Check(ctx context.Context, settings *Settings, routes []*policy.Route) []CheckResult {
 	var results []CheckResult
 	var pools []*pool // of the results; nil: there is no server to ask
-	add := func(r CheckResult, pl *pool) { results, pools = append(results, r), append(pools, pl) }
+	added := map[*pool]bool{}
+	add := func(r CheckResult, pl *pool) { results, pools, added[pl] = append(results, r), append(pools, pl), true }
 	for _, rt := range routes {
 		domains := knownDomains(rt)
 		if len(domains) == 0 {
@@ -52,7 +53,7 @@ func (p *Servers) Check(ctx context.Context, settings *Settings, routes []*polic
 				continue
 			}
 			for pl := range set.pools() {
-				if !slices.Contains(pools, pl) {
+				if !added[pl] {
 					add(CheckResult{Route: rt.Name, Server: pl.host.address}, pl)
 				}
 			}
@@ -199,19 +200,29 @@ var remedyFor = map[dialResult]string{
 const probeDomains = 8
 
 // Probe asks the servers of the routes in the background which extensions they offer, so that Offer
-// is right for the first clients, too. It returns at once.
+// is right for the first clients, too. It returns at once. routes are all that are in force. A server
+// is asked once for all routes with the same terms, and not again while its offer is known.
 func (p *Servers) Probe(ctx context.Context, settings *Settings, routes []*policy.Route) {
-	p.running.Go(func() { p.probeAll(ctx, settings, routes) })
+	due := p.named.follow(routes, &p.lessons)
+	p.running.Go(func() { p.probeEach(ctx, settings, due) })
 }
 
-func (p *Servers) probeAll(ctx context.Context, settings *Settings, routes []*policy.Route) {
+func (p *Servers) probeEach(ctx context.Context, settings *Settings, due []namedServer) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(p.ctx, cancel)()
-	several(len(routes), func(i int) {
-		domains := knownDomains(routes[i])
+	several(len(due), func(i int) {
+		s := &due[i]
+		defer p.named.asked(s.key)
+		if !s.route.MX {
+			if pl, err := p.pool(s.route, s.server, false); err == nil {
+				p.probe(ctx, settings, pl)
+			}
+			return
+		}
+		domains := knownDomains(s.route)
 		for _, domain := range domains[:min(len(domains), probeDomains)] {
-			set, err := p.targets(ctx, settings, routes[i], domain)
+			set, err := p.targets(ctx, settings, s.route, domain)
 			if err != nil {
 				continue // the first mail will show the error
 			}

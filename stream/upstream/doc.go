@@ -15,6 +15,7 @@
 //
 // offer.go knows which extensions servers offer, and offers them to clients. fit.go
 // finds what a server cannot take, and check.go asks servers before there is mail.
+// named.go knows which servers the routes name, so that each is asked once.
 // reach.go finds out whether a route that was down is back.
 // servers.go holds everything together, and settings.go is what a reload replaces.
 //

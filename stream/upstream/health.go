@@ -138,7 +138,7 @@ func (p *Servers) lookedUp(rt *policy.Route, err error) {
 	if e, failed := errors.AsType[*wire.ReplyError](err); failed {
 		fault = elsewhere(dialFault(dialDNS, e.Reply, e.Err))
 	}
-	key := lessonKey{rt.Tenant, rt.Name}
+	key := lessonKey{tenant: rt.Tenant, route: rt.Name}
 	p.mu.Lock()
 	if p.lookups[key] == nil {
 		p.lookups[key] = new(health)

@@ -2,6 +2,7 @@ package upstream
 
 import (
 	"strings"
+	"sync"
 
 	"github.com/VictoriaMetrics/metrics"
 )
@@ -54,11 +55,32 @@ func counters[V ~string](name, label string, values ...V) map[V]*metrics.Counter
 // labelEscape escapes a route's name for the value of a label.
 var labelEscape = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
+// routeLabels has the routes that have counters of their own: the first 1,000 that are used.
+type routeLabels struct {
+	mu    sync.Mutex // guards names
+	names map[string]bool
+}
+
+// of returns the value of the label route: its name, or "(other)".
+func (l *routeLabels) of(route string) string {
+	const most = 1000
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.names == nil {
+		l.names = map[string]bool{}
+	}
+	if !l.names[route] && len(l.names) >= most {
+		return "(other)"
+	}
+	l.names[route] = true
+	return labelEscape.Replace(route)
+}
+
 // dialled counts an attempt to open a session.
 func (p *Servers) dialled(route string, result dialResult) {
 	if p.relay != nil { // strangers' servers fail all the time, which must raise no alert
 		relayDials[result].Inc()
 		return
 	}
-	metrics.GetOrCreateCounter(`sluice_upstream_dial_total{route="` + labelEscape.Replace(route) + `",result="` + string(result) + `"}`).Inc()
+	metrics.GetOrCreateCounter(`sluice_upstream_dial_total{route="` + p.labels.of(route) + `",result="` + string(result) + `"}`).Inc()
 }

@@ -2,6 +2,7 @@ package upstream
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -63,7 +64,9 @@ func (l *lessons) makeOffer(settings *Settings) Offer {
 		if hosts == 0 {
 			largest = limit
 		}
-		o.Size = max(o.Size, largest)
+		if o.Size = max(o.Size, largest); all == 0 && utf8 && o.Size == settings.MaxMessage {
+			break // no further route can change anything
+		}
 	}
 	if len(routes) == 0 {
 		all, o.Size = 0, settings.MaxMessage
@@ -99,7 +102,29 @@ type lesson struct {
 	seen time.Time
 }
 
-type lessonKey struct{ tenant, route string }
+// A lessonKey names a route by MX. Routes that name their servers share what they learn, if they
+// greet them in the same way.
+type lessonKey struct {
+	tenant, route string
+	greeting
+}
+
+// A greeting has the terms on which a server's reply to EHLO may depend.
+type greeting struct {
+	protocol policy.Protocol
+	tlsMode  policy.TLSMode
+	implicit bool
+	identity policy.Identity
+	source   netip.Addr
+	ehloName string
+}
+
+func lessonKeyOf(rt *policy.Route) lessonKey {
+	if rt.MX {
+		return lessonKey{tenant: rt.Tenant, route: rt.Name}
+	}
+	return lessonKey{greeting: greeting{rt.Protocol, rt.TLS, rt.ImplicitTLS, rt.Identity, rt.SourceAddress, rt.EHLOName}}
+}
 
 // lessons records what the servers of all routes offered in their last replies to EHLO.
 type lessons struct {
@@ -112,7 +137,7 @@ type lessons struct {
 
 // learn notes what u's server offers.
 func (l *lessons) learn(pl *pool, u *session, now time.Time) {
-	key, address := lessonKey{pl.route.Tenant, pl.route.Name}, pl.host.address
+	key, address := lessonKeyOf(pl.route), pl.host.address
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	hosts := l.routes[key]
@@ -121,7 +146,7 @@ func (l *lessons) learn(pl *pool, u *session, now time.Time) {
 		l.routes[key] = hosts
 	}
 	old, had := hosts[address]
-	if !had && len(hosts) >= lessonHosts {
+	if !had && (pl.route.MX || pl.host.voice != nil) && len(hosts) >= lessonHosts { // else routes bound them
 		delete(hosts, slices.MinFunc(slices.Collect(maps.Keys(hosts)), func(a, b string) int {
 			return hosts[a].seen.Compare(hosts[b].seen)
 		}))
@@ -155,7 +180,7 @@ func (l *lessons) expire(now time.Time) {
 func (l *lessons) of(rt *policy.Route, f func(k lesson, known bool)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	hosts := l.routes[lessonKey{rt.Tenant, rt.Name}]
+	hosts := l.routes[lessonKeyOf(rt)]
 	if rt.MX {
 		for _, k := range hosts {
 			f(k, true)
@@ -171,10 +196,19 @@ func (l *lessons) of(rt *policy.Route, f func(k lesson, known bool)) {
 	}
 }
 
+// has reports whether the offer of a route's server is known, or for a route by MX that of any.
+func (l *lessons) has(rt *policy.Route, server policy.Server) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	hosts := l.routes[lessonKeyOf(rt)]
+	_, known := hosts[server.Address]
+	return known || rt.MX && len(hosts) > 0
+}
+
 // about returns what the pool's server answered to EHLO. known is false if no answer is remembered.
 func (l *lessons) about(pl *pool) (k lesson, known bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	k, known = l.routes[lessonKey{pl.route.Tenant, pl.route.Name}][pl.host.address]
+	k, known = l.routes[lessonKeyOf(pl.route)][pl.host.address]
 	return k, known
 }

@@ -77,13 +77,13 @@ func TestProbe(t *testing.T) {
 	}
 	settings := testSettings()
 	settings.Routes = snapshot.Routes()
-	p.probeAll(context.Background(), settings, snapshot.Routes())
+	p.probeEach(context.Background(), settings, new(namedServers).follow(snapshot.Routes(), &p.lessons))
 	if o := p.Offer(settings); !o.Ext.Has(wire.DSN) || o.Ext.Has(wire.Chunking|wire.SMTPUTF8) || o.Size != 1000000-wire.MaxTrace {
 		t.Errorf("%+v", o)
 	}
 	// A host to which a session is kept is not probed.
 	p.release(openOne(t, p, settings, snapshot.Routes()[0]))
-	p.probeAll(context.Background(), settings, snapshot.Routes())
+	p.probeEach(context.Background(), settings, new(namedServers).follow(snapshot.Routes(), &p.lessons))
 	if h := p.hosts[s.addr()]; h.sessions.Total != 1 || len(h.sessions.Idle) != 1 {
 		t.Errorf("%d connections, %d idle", h.sessions.Total, len(h.sessions.Idle))
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"time"
-	"unique"
 
 	"sluice/policy"
 )
@@ -40,22 +39,19 @@ func (p *Servers) States() []ServerState {
 }
 
 // StatesOf is States for the servers that these routes name. It leaves out those of earlier
-// settings, and those that were only tested.
+// settings, and those that were only tested. Of more than 500 routes, which must be those of the
+// last Probe, it returns each server once, and at most 100 that work and 100 that do not.
 func (p *Servers) StatesOf(routes []*policy.Route) []ServerState {
+	if len(routes) > manyRoutes {
+		return p.statesOfMany()
+	}
 	var all []ServerState
 	for _, rt := range routes {
-		for _, server := range rt.Servers {
-			key, _ := keyOf(rt, server, false)
-			p.mu.Lock()
-			if h := p.hosts[server.Address]; h != nil {
-				h.mu.Lock()
-				if pl := h.pools[unique.Make(key)]; pl != nil {
-					all = append(all, pl.state())
-				}
-				h.mu.Unlock()
+		eachServer(rt, func(key namedKey, _ policy.Server) {
+			if s, known := p.stateOf(rt, key); known {
+				all = append(all, s)
 			}
-			p.mu.Unlock()
-		}
+		})
 	}
 	return sortStates(all)
 }

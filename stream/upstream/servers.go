@@ -40,8 +40,10 @@ type Servers struct {
 	lookups map[lessonKey]*health
 	swept   time.Time // when forget ran last
 
+	named   namedServers
 	lessons lessons
 	mxNews  lineLimit
+	labels  routeLabels
 
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
