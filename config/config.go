@@ -45,6 +45,7 @@ type Config struct {
 	People
 	Directory
 	Tenants        []Tenant          `key:"tenants" doc:"Customers, each with domains and settings of its own."`
+	TenantFolders  []string          `key:"tenant_folders" doc:"Folders whose files *.yaml and *.yml have further tenants and routes: see operate/many-tenants.md. Only in the file."`
 	Provision      Provision         `key:"provision" doc:"Tenants and domains that are added by the API or in the console: see howto/tenants.md."`
 	DomainSettings map[string]Level  `key:"domain_settings" doc:"Settings of recipient domains. Write the domains as in routes. Only the most specific entry counts."`
 	Mailboxes      map[string]Level  `key:"mailboxes" doc:"Settings of mailboxes, by address."`

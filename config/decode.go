@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // A decoder sets the fields of a Config, one source after the other, and remembers where each was
@@ -30,13 +31,38 @@ type field struct {
 	reflect.StructField
 	key    string
 	shared bool // of an embedded struct, which others have too
+	needed bool // it has the tag needs
 }
 
-func fieldsOf(t reflect.Type) []field {
+// perType returns f(t), which it computes once and keeps in results.
+func perType[T any](results *sync.Map, t reflect.Type, f func(reflect.Type) T) T {
+	result, ok := results.Load(t)
+	if !ok {
+		result, _ = results.LoadOrStore(t, f(t))
+	}
+	return result.(T)
+}
+
+// Reflection is slow, and a file may have 100,000 sections of one type.
+var knownFields, knownDefaults sync.Map
+
+// fieldsOf returns the settings of a struct. The slice must not be changed.
+func fieldsOf(t reflect.Type) []field { return perType(&knownFields, t, listFields) }
+
+// defaultsOf returns a section with its defaults. Copies share its lists.
+func defaultsOf(t reflect.Type) reflect.Value {
+	return perType(&knownDefaults, t, func(t reflect.Type) reflect.Value {
+		v := reflect.New(t).Elem()
+		setDefaults(v)
+		return v
+	})
+}
+
+func listFields(t reflect.Type) []field {
 	var fs []field
 	for f := range t.Fields() {
 		if !f.Anonymous {
-			fs = append(fs, field{f, f.Tag.Get("key"), false})
+			fs = append(fs, field{f, f.Tag.Get("key"), false, f.Tag.Get("needs") != ""})
 			continue
 		}
 		for _, inner := range fieldsOf(f.Type) {
@@ -205,8 +231,10 @@ func (d *decoder) section(n *node, v reflect.Value, path string) {
 		d.value(p.value, v.FieldByIndex(f.Index), f.Tag, join(path, p.key))
 	}
 	for _, f := range fieldsOf(v.Type()) {
-		_, ok := seen[f.key]
-		if !ok && f.Tag.Get("needs") != "" && path != "" && !d.faulty[join(path, f.key)] {
+		if !f.needed {
+			continue
+		}
+		if _, ok := seen[f.key]; !ok && path != "" && !d.faulty[join(path, f.key)] {
 			d.problems.errorf(n.at, "key %q is missing", f.key)
 		}
 	}
@@ -214,10 +242,13 @@ func (d *decoder) section(n *node, v reflect.Value, path string) {
 
 // find returns the field of t, the section at path, with this key, or else the problem to report.
 func (d *decoder) find(t reflect.Type, path, key string) (f field, problem string) {
-	fields, known := fieldsOf(t), keysOf(t)
-	if i := slices.Index(known, key); i >= 0 {
-		return fields[i], ""
+	fields := fieldsOf(t)
+	for i := range fields {
+		if fields[i].key == key {
+			return fields[i], ""
+		}
 	}
+	known := keysOf(t)
 	if meant := nearestOf(key, known); meant != "" {
 		d.faulty[join(path, meant)] = true
 	}
@@ -257,9 +288,9 @@ func (d *decoder) list(n *node, v reflect.Value, tag reflect.StructTag, path str
 	out := reflect.MakeSlice(v.Type(), len(n.items), len(n.items))
 	for i, item := range n.items {
 		if isSection(out.Type().Elem()) {
-			setDefaults(out.Index(i))
+			out.Index(i).Set(defaultsOf(out.Type().Elem()))
 		}
-		d.value(item, out.Index(i), tag, fmt.Sprintf("%s[%d]", path, i))
+		d.value(item, out.Index(i), tag, path+"["+strconv.Itoa(i)+"]")
 	}
 	v.Set(out)
 }
@@ -281,7 +312,7 @@ func (d *decoder) mapping(n *node, v reflect.Value, path string) {
 			d.reject(p.value, path, "want one address; for several let your server have a list")
 			continue
 		case isSection(e.Type()):
-			setDefaults(e)
+			e.Set(defaultsOf(e.Type()))
 		}
 		item := fmt.Sprintf("%s[%s]", path, p.key)
 		d.value(p.value, e, "", item)

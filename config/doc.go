@@ -9,6 +9,7 @@
 //	config.go       every key: type, default, documentation
 //	load.go         Load, File, and which changes need a restart
 //	tree.go         the YAML file as a tree of values; star.go and syntax.go explain what is not YAML
+//	pieces.go       long lists are parsed in pieces; folders.go: further files of tenants and routes
 //	decode.go       the tree's values into a Config
 //	environment.go  environment variables and --set
 //	spelling.go     old names of settings, and our words after YAML 1.1
@@ -17,6 +18,7 @@
 //	policy.go       the policy that the settings make; lists.go: lists of senders
 //	listfiles.go    files of senders and of brands, and the addresses of protected names
 //	textfiles.go    encodings of the configuration, of ${file:…} and of certificates
+//	known.go        maps by which checks find one of many tenants and routes
 //	spool.go        a route's waiting mail
 //	presets.go      well-known DNS lists
 //	relay.go        outgoing mail: its keys and their checks

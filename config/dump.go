@@ -15,7 +15,7 @@ func (l *File) Dump(all bool) string {
 	// Times of digests that are not set are inherited, while an empty list turns digests off.
 	inherited := func(section reflect.Value, f field, _ string) bool {
 		digest, is := section.Interface().(Digest)
-		return is && f.key == "at" && digest.At == nil
+		return is && f.key == "at" && digest.At == nil || f.key == foldersKey // their tenants and routes are in the dump
 	}
 	return printer{File: l, all: all, omit: inherited}.keys(reflect.ValueOf(l.Config), "")
 }
@@ -24,14 +24,29 @@ type printer struct {
 	*File
 	all  bool
 	omit func(section reflect.Value, f field, path string) bool // nil: nothing is left out
+
+	// If all is set, most lines of each tenant and route are those of keys that it does not set.
+	setKeys map[string][]string  // by the path of a tenant or route; nil: unset is not used
+	unset   map[[2]string]string // by list and key: its lines where it is not set
 }
 
 // keys returns a line for each field of v, and the lines below it.
 func (p printer) keys(v reflect.Value, path string) string {
 	var out strings.Builder
+	set, isItem := p.setKeys[path]
+	list, _, _ := strings.Cut(path, "[")
 	for _, f := range fieldsOf(v.Type()) {
+		usual := isItem && !slices.Contains(set, f.key)
+		if lines, known := p.unset[[2]string{list, f.key}]; usual && known {
+			out.WriteString(lines)
+			continue
+		}
+		start := out.Len()
 		if at := join(path, f.key); p.omit == nil || !p.omit(v, f, at) {
 			p.key(&out, f.key, v.FieldByIndex(f.Index), at)
+		}
+		if usual {
+			p.unset[[2]string{list, f.key}] = out.String()[start:]
 		}
 	}
 	return out.String()
@@ -133,11 +148,14 @@ var plainYAML = regexp.MustCompile(`^[a-zA-Z/][a-zA-Z0-9._/-]*$`)
 
 // quoteYAML quotes a text if it needs that. Go's notation for \x, \u and \n is YAML's as well.
 func quoteYAML(s string) string {
-	_, noSize := parseSize(s)
-	_, noDuration := ParseDuration(s)
+	isAmount := func() bool {
+		_, noSize := parseSize(s)
+		_, noDuration := ParseDuration(s)
+		return noSize == nil || noDuration == nil
+	}
 	switch isWord := plainYAML.MatchString(s); {
 	case slices.Contains([]string{"true", "false", "null", "yes", "no", "on", "off", "y", "n"}, strings.ToLower(s)):
-	case isWord, noSize == nil, noDuration == nil:
+	case isWord, !strings.ContainsAny(s, "@:") && isAmount():
 		return s
 	}
 	return strconv.Quote(s)

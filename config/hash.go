@@ -23,8 +23,32 @@ var hostSettings = regexp.MustCompile(`^(hostname|(admin|console|cluster|listene
 
 // setHashes computes Hash and SharedHash.
 func (l *File) setHashes() {
-	l.Hash = l.hashWithout(l.namesOnePod)
-	l.SharedHash = l.hashWithout(hostSettings.MatchString)
+	p := printer{File: l, all: true, setKeys: l.keysOfItems()}
+	tenants := "" // no host has settings of its own there, so both hashes have the same lines
+	l.Hash = l.hashWithout(p, &tenants, l.namesOnePod)
+	l.SharedHash = l.hashWithout(p, &tenants, isHostSetting)
+}
+
+func isHostSetting(path string) bool {
+	if strings.HasPrefix(path, "routes[") && strings.Contains(path, "].servers") {
+		return false // saves the time of the expression
+	}
+	return hostSettings.MatchString(path)
+}
+
+// keysOfItems returns the keys that are set in each tenant and route, by its path.
+func (l *File) keysOfItems() map[string][]string {
+	all := make(map[string][]string, len(l.Tenants)+len(l.Routes))
+	for path := range l.where {
+		if !strings.HasPrefix(path, "tenants[") && !strings.HasPrefix(path, "routes[") {
+			continue
+		}
+		// The sections around a setting are in where as well.
+		if item, key, ok := strings.Cut(path, "."); ok && !strings.ContainsAny(key, ".[") {
+			all[item] = append(all[item], key)
+		}
+	}
+	return all
 }
 
 // namesOnePod reports whether a setting has a value that no two pods can have written alike. Leaving it out
@@ -40,8 +64,9 @@ func (l *File) namesOnePod(path string) bool {
 	return path == "cluster.advertise"
 }
 
-func (l *File) hashWithout(leftOut func(path string) bool) string {
-	omit := func(section reflect.Value, f field, path string) bool {
+func (l *File) hashWithout(p printer, tenants *string, leftOut func(path string) bool) string {
+	p.unset = map[[2]string]string{}
+	p.omit = func(section reflect.Value, f field, path string) bool {
 		owner := section.Type()
 		if len(f.Index) > 1 {
 			owner = owner.FieldByIndex(f.Index[:len(f.Index)-1]).Type
@@ -50,7 +75,20 @@ func (l *File) hashWithout(leftOut func(path string) bool) string {
 		return leftOut(path) || isNew && (!l.isSet(path) || hasDefault(section, f))
 	}
 	sum := sha256.New()
-	io.WriteString(sum, printer{File: l, all: true, omit: omit}.keys(reflect.ValueOf(l.Config), ""))
+	config := reflect.ValueOf(l.Config)
+	for _, f := range fieldsOf(config.Type()) {
+		var lines strings.Builder
+		if f.key == "tenants" && *tenants != "" {
+			io.WriteString(sum, *tenants)
+			continue
+		}
+		if !p.omit(config, f, f.key) {
+			p.key(&lines, f.key, config.FieldByIndex(f.Index), f.key)
+		}
+		if io.WriteString(sum, lines.String()); f.key == "tenants" {
+			*tenants = lines.String()
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(l.sums)) {
 		fmt.Fprintf(sum, "%s %x\n", name, l.sums[name])
 	}
@@ -62,8 +100,7 @@ func hasDefault(section reflect.Value, f field) bool {
 	if f.Type == reflect.TypeFor[Spool]() {
 		return false // an empty one differs from none
 	}
-	fresh := reflect.New(section.Type()).Elem()
-	setDefaults(fresh)
+	fresh := defaultsOf(section.Type())
 	value, unset := section.FieldByIndex(f.Index), fresh.FieldByIndex(f.Index)
 	return reflect.DeepEqual(value.Interface(), unset.Interface()) || value.Kind() == reflect.Slice && value.Len()+unset.Len() == 0
 }

@@ -52,10 +52,11 @@ type File struct {
 	modules *Modules
 	sums    map[string][sha256.Size]byte // of files that settings name
 	rules   []string                     // names of all rules; nil: not collected yet
+	known   *known                       // see index
 }
 
-// maxFile is the largest configuration file: 16 MiB, enough for a hundred thousand routes.
-const maxFile = 16 << 20
+// maxFile is the largest configuration file: 32 MiB, enough for 100,000 tenants with a route each.
+const maxFile = 32 << 20
 
 // Load reads and checks a configuration. Do not use the File if one of the problems is an error.
 func Load(s Source, m *Modules) (*File, Problems) {
@@ -74,11 +75,13 @@ func Load(s Source, m *Modules) (*File, Problems) {
 	if tree == nil {
 		return l, l.problems
 	}
+	l.addFolders(tree)
 	l.moveRenamed(tree)
 	l.section(tree, root, "")
 	l.environment(s.Environ, root)
 	l.flags(s.Flags, root)
 	l.applyPresets()
+	l.checkFolders()
 	l.check()
 	if m.Check != nil {
 		m.Check(l)

@@ -24,6 +24,7 @@ func (l *File) buildPolicy() {
 		Provision:    l.Provision.Route,
 		Relay:        l.relaySettings(),
 	}
+	l.Settings.Routes, l.Settings.Tenants = slices.Grow(l.Settings.Routes, len(l.Routes)), slices.Grow(l.Settings.Tenants, len(l.Tenants))
 	for i := range l.Routes {
 		path := fmt.Sprintf("routes[%d]", i)
 		l.Settings.Routes = append(l.Settings.Routes, l.route(&l.Routes[i], path))
@@ -52,12 +53,8 @@ func (l *File) buildPolicy() {
 // checkTenant warns if there are tenants, but none called name. If that is a typing error, the
 // route's domains do not get their tenant's settings.
 func (l *File) checkTenant(name, path string) {
-	known := make([]string, len(l.Tenants))
-	for i := range l.Tenants {
-		known[i] = l.Tenants[i].Name
-	}
-	if name != "" && len(known) > 0 && !slices.Contains(known, name) {
-		l.Warnf(path, "no tenant of this name has settings%s", nearest(name, known))
+	if name != "" && len(l.Tenants) > 0 && !l.index().tenants[name] {
+		l.Warnf(path, "no tenant of this name has settings%s", nearestIn(l, name, l.Tenants, func(t *Tenant) string { return t.Name }))
 	}
 }
 
@@ -93,13 +90,15 @@ func (l *File) route(r *Route, path string) policy.Route {
 			l.Errorf(path+".recipient", `"recipient": %v`, err)
 		}
 	}
-	if r.CA != "" {
+	if out.Roots = l.index().authorities[r.CA]; r.CA != "" && out.Roots == nil {
 		pem, err := textfile.ReadKey(r.CA)
 		out.Roots = x509.NewCertPool()
 		if err != nil {
 			l.Errorf(path+".ca", "%v", err)
 		} else if !out.Roots.AppendCertsFromPEM(pem) {
 			l.Errorf(path+".ca", "%s holds no certificate", r.CA)
+		} else {
+			l.known.authorities[r.CA] = out.Roots // routes with one pool share what is known of a server
 		}
 	}
 	return out
@@ -130,6 +129,9 @@ func (l *File) withThresholds(level policy.Level) policy.Level {
 }
 
 func (l *File) levels(in map[string]Level, path string, lists *listReader) map[string]policy.Level {
+	if len(in) == 0 {
+		return nil
+	}
 	out := make(map[string]policy.Level, len(in))
 	for _, name := range slices.Sorted(maps.Keys(in)) { // problems in a steady order
 		c := in[name]
@@ -143,8 +145,8 @@ func (l *File) level(c *Level, path string, lists *listReader) policy.Level {
 		Thresholds: policy.Thresholds(c.Thresholds), Greylist: policy.Greylist{Mode: c.Greylist.Mode},
 		Contact: c.Contact, Quarantine: c.Quarantine, Soft: c.Soft, Shadow: c.Shadow, SubjectMark: c.SubjectMark,
 		Ambiguity: c.Ambiguity, OverLimit: c.OverLimit, Unscannable: c.Unscannable,
-		Block: lists.list("block", itemsOf(c.Block, join(path, "block"))),
-		Rules: map[string]policy.RuleSetting{}, Sensitivity: c.Sensitivity, Copies: l.copies(c, path),
+		Block:       lists.list("block", itemsOf(c.Block, join(path, "block"))),
+		Sensitivity: c.Sensitivity, Copies: l.copies(c, path),
 	}
 	if d := c.Digest; d.At != nil || d.Zone != "" || d.To != "" {
 		out.Digest = (*policy.Digest)(&d)
@@ -165,6 +167,9 @@ func (l *File) level(c *Level, path string, lists *listReader) policy.Level {
 	if c.Quarantine != policy.AtSender {
 		l.checkRouteName(c.Quarantine, join(path, "quarantine"))
 	}
+	if len(c.Rules) > 0 { // policy needs less for a level that is zero
+		out.Rules = map[string]policy.RuleSetting{}
+	}
 	for _, name := range slices.Sorted(maps.Keys(c.Rules)) {
 		r := c.Rules[name]
 		l.checkRule(name, &r, fmt.Sprintf("%s[%s]", join(path, "rules"), name))
@@ -182,18 +187,15 @@ func (l *File) level(c *Level, path string, lists *listReader) policy.Level {
 
 // checkRouteName reports a route that does not exist.
 func (l *File) checkRouteName(name, path string) {
-	var known []string
-	for _, r := range l.Routes {
-		known = append(known, cmp.Or(r.Name, strings.Join(r.Domains[:min(1, len(r.Domains))], "")))
-	}
+	_, exists := l.index().routes[name]
 	switch {
-	case name == "" || slices.Contains(known, name) || l.faulty[path]:
+	case name == "" || exists || l.faulty[path]:
 	case name == policy.InVault && lastKey(path) != "bounce":
 		if !l.HasVault() {
 			l.Errorf(path, "%q: vault %s", lastKey(path), needsVault)
 		}
 	default:
-		l.Errorf(path, "%q: no route has this name%s", lastKey(path), nearest(name, known))
+		l.Errorf(path, "%q: no route has this name%s", lastKey(path), nearestIn(l, name, l.Routes, nameOf))
 	}
 }
 
@@ -245,8 +247,13 @@ func (l *File) unknownRule(name string) string {
 		for i := range l.DNSLists {
 			l.rules = append(l.rules, "dnsbl."+l.DNSLists[i].Name)
 		}
+		l.index().rules = map[string]bool{}
+		l.rules = slices.DeleteFunc(l.rules, func(rule string) (again bool) {
+			again, l.known.rules[rule] = l.known.rules[rule], true
+			return again
+		})
 	}
-	if slices.Contains(l.rules, name) {
+	if l.index().rules[name] {
 		return ""
 	}
 	if group, ok := strings.CutSuffix(name, "*"); ok {

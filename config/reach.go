@@ -15,6 +15,9 @@ const StarInAddress = "a star in an address stands for itself"
 // eachLevel calls f for every level of settings with its path and its domains, written as in routes.
 func (l *File) eachLevel(f func(path string, c *Level, domains []string)) {
 	below := func(path string, levels map[string]Level) {
+		if len(levels) == 0 {
+			return
+		}
 		for _, name := range slices.Sorted(maps.Keys(levels)) {
 			c := levels[name]
 			f(fmt.Sprintf("%s[%s]", path, name), &c, []string{domainOf(name)})
@@ -25,13 +28,7 @@ func (l *File) eachLevel(f func(path string, c *Level, domains []string)) {
 	below("mailboxes", l.Mailboxes)
 	for i := range l.Tenants {
 		t, path := &l.Tenants[i], fmt.Sprintf("tenants[%d]", i)
-		domains := slices.Clone(t.Domains)
-		for _, r := range l.Routes {
-			if r.Tenant == t.Name {
-				domains = append(domains, r.Domains...)
-			}
-		}
-		f(path, &t.Level, domains)
+		f(path, &t.Level, slices.Concat(t.Domains, l.index().domainsOf[t.Name]))
 		below(path+".domain_settings", t.DomainSettings)
 		below(path+".mailboxes", t.Mailboxes)
 	}
@@ -83,7 +80,7 @@ func names(r *policy.Route, domain string) bool {
 // allow such a sender from any network lets in everybody who claims to be a colleague.
 func (l *File) Forgeable(sender string) string {
 	domain := domainOf(strings.ToLower(sender))
-	if !slices.ContainsFunc(l.Policy.Routes(), func(r *policy.Route) bool { return names(r, domain) }) {
+	if !l.index().routed[domain] {
 		return ""
 	}
 	return fmt.Sprintf(`everybody can write in the name of %s; add where it sends from: "%s 192.0.2.0/24"`, domain, domain)
@@ -91,7 +88,7 @@ func (l *File) Forgeable(sender string) string {
 
 // checkDomain warns of a domain without a route.
 func (l *File) checkDomain(path, domain string) {
-	if len(l.routesFor(domain)) == 0 {
+	if !l.index().routed[strings.ToLower(domain)] && len(l.routesFor(domain)) == 0 {
 		l.Warnf(path, "no route takes mail for %s%s", domain, l.misspelt(domain))
 	}
 }
@@ -104,7 +101,10 @@ func (l *File) checkAliases(path string, aliases map[string]string) {
 		if strings.HasPrefix(from, "*@") {
 			l.Warnf(at, StarInAddress+"; each alias needs a line")
 		}
-		if near := l.misspelt(domain); near != "" && l.Policy.Route(domain) == nil {
+		if l.Policy.Route(domain) != nil {
+			continue
+		}
+		if near := l.misspelt(domain); near != "" {
 			l.Warnf(at, "no route takes mail for %s%s", domain, near)
 		}
 	}
@@ -131,6 +131,9 @@ func (l *File) routesFor(domain string) (found []*policy.Route) {
 // misspelt returns the part of a message that names the routed domain most like domain, or "". One
 // wrong letter in seven is taken for a typing error; more is another domain.
 func (l *File) misspelt(domain string) string {
+	if !l.maySuggest(len(l.Routes)) {
+		return ""
+	}
 	best, least := "", len(domain)/7+1
 	for _, r := range l.Policy.Routes() {
 		for _, d := range r.Domains {

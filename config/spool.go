@@ -33,13 +33,13 @@ func (l *File) spool(r *Route, route string) *policy.Spool {
 		l.Errorf(path, "only a route with domains can have a spool: waiting mail goes to its recipient's own server")
 	}
 	l.checkRouteName(r.Spool.Bounce, path+".bounce")
-	i := slices.IndexFunc(l.Routes, func(other Route) bool { return other.Name == r.Spool.Bounce })
+	i, named := l.index().routes[r.Spool.Bounce]
 	switch {
 	case l.faulty[path]:
 	case r.Spool.Bounce == "" && (l.Relays() || len(l.Relay.Routes) > 0):
 	case r.Spool.Bounce == "":
 		l.Warnf(path, "without bounce no sender is told of waiting mail that fails; it is held until somebody decides")
-	case i >= 0 && l.Routes[i].Recipient != "":
+	case named && l.Routes[i].Recipient != "":
 		l.Errorf(path+".bounce", `"bounce": this route gives all mail to one recipient, so no sender would be told`)
 	case r.Spool.Bounce == r.Name || r.Name == "" && slices.Index(r.Domains, r.Spool.Bounce) == 0:
 		l.Warnf(path+".bounce", "this is the route itself: while its servers are down, no sender can be told")

@@ -14,12 +14,13 @@ import (
 
 // withoutStars reports each star that begins a value but not an alias. It returns text with a
 // letter in place of each such star, so that the rest can be read, and the positions of the stars.
-func withoutStars(file, text string, ps *Problems) (string, map[Position]bool) {
-	if !strings.Contains(text, "*") {
+// names has the anchors above text, and gets those in it.
+func withoutStars(file, text string, names map[string]bool, ps *Problems) (string, map[Position]bool) {
+	if !strings.ContainsAny(text, "*&") {
 		return text, nil
 	}
 	lines := strings.SplitAfter(text, "\n")
-	stars, names := map[Position]bool{}, map[string]bool{}
+	stars := map[Position]bool{}
 	var line []rune  // with the last star, as goccy counts characters
 	var end Position // of the last star's word, which may have more stars
 	key := ""

@@ -51,21 +51,53 @@ func (k nodeKind) String() string {
 	return [...]string{"nothing", "text", "text", "a number", "true or false", "a list", "a map", "an error"}[k]
 }
 
-// maxNodes bounds the values of a file, aliases resolved: 100,000. Every real file has fewer, and
-// aliases of aliases could make any number.
-const maxNodes = 100_000
+// Aliases of aliases could make any number of values. They may add maxAliased, and aliasedEach for
+// each value that is written.
+const (
+	maxAliased  = 100_000
+	aliasedEach = 10
+)
 
 // treeOf parses a YAML file. It returns nil if it reported a syntax error.
 func treeOf(file string, text []byte, ps *Problems) *node {
-	text = unifyConfig(text)
-	if unreadable(file, string(text), ps) {
-		return nil
+	return treeInPieces(file, string(unifyConfig(text)), pieceSize, ps)
+}
+
+func treeInPieces(file, text string, size int, ps *Problems) (tree *node) {
+	g, before := grower{file: file, problems: ps, anchors: map[string]anchor{}, named: map[string]bool{}}, len(*ps)
+	for _, p := range piecesOf(text, size) {
+		g.before = p.before
+		switch next := g.parse(p.text); {
+		case next == nil:
+			return nil
+		case tree == nil:
+			tree = next
+		case !tree.continueWith(next): // the lines only looked like such a list
+			*ps = (*ps)[:before]
+			return treeInPieces(file, text, len(text), ps)
+		}
 	}
-	meant, stars := withoutStars(file, string(text), ps)
-	g := grower{file: file, lines: strings.Split(meant, "\n"), problems: ps, anchors: map[string]ast.Node{}, stars: stars}
-	parsed, err := parser.ParseBytes([]byte(meant), 0, parser.AllowDuplicateMapKey())
-	if err != nil {
-		syntaxProblem(file, g.lines, err, ps)
+	return tree
+}
+
+// parse returns the tree of one piece, or nil if it reported a syntax error.
+func (g *grower) parse(text string) *node {
+	var found Problems // with the lines of the piece
+	var parsed *ast.File
+	if !unreadable(g.file, text, &found) {
+		text, g.stars = withoutStars(g.file, text, g.named, &found)
+		g.lines = strings.Split(text, "\n")
+		var err error
+		if parsed, err = parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey()); err != nil {
+			syntaxProblem(g.file, g.lines, err, &found)
+			parsed = nil
+		}
+	}
+	for _, p := range found {
+		p.At.Line += g.before
+		*g.problems = append(*g.problems, p)
+	}
+	if parsed == nil {
 		return nil
 	}
 	var bodies []ast.Node
@@ -76,11 +108,11 @@ func treeOf(file string, text []byte, ps *Problems) *node {
 	}
 	switch len(bodies) {
 	case 0:
-		return &node{at: Position{File: file, Line: 1, Column: 1}, kind: mapping}
+		return &node{at: g.at(nil), kind: mapping}
 	case 1:
 		return g.grow(bodies[0])
 	default:
-		ps.errorf(g.at(bodies[1].GetToken()), "a second document; write everything into the first")
+		g.problems.errorf(g.at(bodies[1].GetToken()), "a second document; write everything into the first")
 		return nil
 	}
 }
@@ -88,30 +120,42 @@ func treeOf(file string, text []byte, ps *Problems) *node {
 // A grower converts goccy's syntax tree into nodes.
 type grower struct {
 	file     string
-	lines    []string
 	problems *Problems
-	anchors  map[string]ast.Node
-	stars    map[Position]bool // reported by withoutStars
-	nodes    int
+	anchors  map[string]anchor
+	named    map[string]bool // the anchors that withoutStars has seen
+	nodes    int             // that are written
+	aliased  int             // that aliases add
+	tooMany  bool
+
+	// These are about the piece that is being parsed.
+	before int
+	lines  []string
+	stars  map[Position]bool // reported by withoutStars
+}
+
+// An anchor is a value with a name. All its aliases share the node.
+type anchor struct {
+	node *node
+	size int // in nodes, aliases resolved
+}
+
+// isStar reports whether withoutStars has reported a position of the file.
+func (g *grower) isStar(at Position) bool {
+	at.Line -= g.before
+	return g.stars[at]
 }
 
 func (g *grower) at(t *token.Token) Position {
 	if t == nil || t.Position == nil {
 		return Position{File: g.file, Line: 1, Column: 1}
 	}
-	return Position{File: g.file, Line: t.Position.Line, Column: t.Position.Column}
+	return Position{File: g.file, Line: g.before + t.Position.Line, Column: t.Position.Column}
 }
 
 func (g *grower) grow(n ast.Node) *node {
 	out := &node{at: g.at(n.GetToken())}
-	if g.nodes++; g.nodes > maxNodes {
-		if g.nodes == maxNodes+1 {
-			g.problems.errorf(out.at, "more than %d values", maxNodes)
-		}
-		out.kind = broken
-		return out
-	}
-	if g.stars[out.at] {
+	g.nodes++
+	if g.isStar(out.at) {
 		out.kind = broken
 		return out
 	}
@@ -133,8 +177,10 @@ func (g *grower) grow(n ast.Node) *node {
 			out.items = append(out.items, g.grow(v))
 		}
 	case *ast.AnchorNode:
-		g.anchors[n.Name.GetToken().Value] = n.Value
-		return g.grow(n.Value)
+		before := g.nodes + g.aliased
+		value := g.grow(n.Value)
+		g.anchors[n.Name.GetToken().Value] = anchor{value, g.nodes + g.aliased - before}
+		return value
 	case *ast.AliasNode:
 		return g.alias(n, out)
 	default:
@@ -148,7 +194,7 @@ var commentValue = regexp.MustCompile(`: +#\S`)
 
 func (g *grower) pair(out *node, v *ast.MappingValueNode) {
 	at := g.at(v.Key.GetToken())
-	if g.stars[at] {
+	if g.isStar(at) {
 		return
 	}
 	if v.Key.IsMergeKey() {
@@ -160,7 +206,7 @@ func (g *grower) pair(out *node, v *ast.MappingValueNode) {
 		key = s.Value
 	}
 	value := g.grow(v.Value)
-	if value.kind == nothing && at.Line <= len(g.lines) && commentValue.MatchString(g.lines[at.Line-1]) {
+	if line := at.Line - g.before; value.kind == nothing && line <= len(g.lines) && commentValue.MatchString(g.lines[line-1]) {
 		g.problems.errorf(at, "%q has no value: # begins a comment; put the value into quotes", key)
 		value.kind = broken
 	}
@@ -175,7 +221,15 @@ func (g *grower) alias(n *ast.AliasNode, out *node) *node {
 		out.kind = broken
 		return out
 	}
-	return g.grow(target)
+	if most := maxAliased + aliasedEach*g.nodes; g.tooMany || g.aliased+target.size > most {
+		if !g.tooMany {
+			g.problems.errorf(out.at, "aliases add more than %d values", most)
+		}
+		out.kind, g.tooMany = broken, true
+		return out
+	}
+	g.aliased += target.size
+	return target.node
 }
 
 func (g *grower) scalar(n ast.Node, out *node) {
