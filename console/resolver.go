@@ -63,8 +63,9 @@ func (s plainSite) AliasesThrough(address string) []string {
 
 func (s plainSite) FileMailbox(address string) string { return s.Site.Mailbox(address) }
 
-// A tenantCounter is a Site that counts its tenants without listing them.
+// A tenantCounter is a Site that counts and yields its tenants without making a list of them.
 type tenantCounter interface {
+	EachTenant(yield func(Tenant) bool)
 	CountTenants() (all, implied int)
 }
 

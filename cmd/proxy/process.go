@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"sluice/dns"
+	"sluice/policy"
 )
 
 // noCore is the limit for core dumps: 1 byte. With 0 the kernel would still start a handler behind a pipe
@@ -60,10 +61,14 @@ const (
 	memoryHeadroom = 320 << 20
 	// sessionMemory is what a busy session needs for buffers and TLS, without its message: 64 KiB.
 	sessionMemory = 64 << 10
+	// tenantMemory is what a tenant with a route needs while a reload has it twice: 16 KiB.
+	tenantMemory = 16 << 10
+	// tenantStep is the number of tenants by which the limit grows at a time.
+	tenantStep = 1000
 )
 
 // limitMemory sets Go's soft memory limit from the configuration, unless GOMEMLIMIT is set.
-func limitMemory(c *loaded) {
+func limitMemory(c *loaded, in *policy.Snapshot) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
@@ -75,7 +80,7 @@ func limitMemory(c *loaded) {
 		limit += int64(c.Limits.Memory) / scanShare
 	}
 	if limit >= 0 {
-		limit += c.countLearningMemory()
+		limit += c.countLearningMemory() + int64(max(len(in.Tenants()), len(in.Routes()))/tenantStep*tenantStep)*tenantMemory
 	}
 	if limit < 0 {
 		limit = math.MaxInt64
@@ -176,14 +181,19 @@ func collectIdle(ctx context.Context) {
 		{Name: "/gc/cycles/total:gc-cycles"},
 		{Name: "/memory/classes/heap/objects:bytes"},
 		{Name: "/memory/classes/heap/stacks:bytes"},
+		{Name: "/gc/heap/live:bytes"},
 	}
-	last := uint64(0)
+	last, idleRounds := uint64(0), 0
 	every(ctx, idleCollection, func() {
 		metrics.Read(used)
 		cycles := used[0].Value.Uint64()
-		if cycles == last && used[1].Value.Uint64()+used[2].Value.Uint64() > heapFloor {
+		// A heap that is mostly settings gains nothing by a second one, and each collection takes a second.
+		settled := used[3].Value.Uint64() > 2*heapFloor+8*used[2].Value.Uint64() && used[1].Value.Uint64() < used[3].Value.Uint64()+heapFloor
+		if cycles == last && !(settled && idleRounds > 0) && used[1].Value.Uint64()+used[2].Value.Uint64() > heapFloor {
 			runtime.GC()
-			cycles++
+			cycles, idleRounds = cycles+1, idleRounds+1
+		} else if cycles != last {
+			idleRounds = 0
 		}
 		last = cycles
 	})

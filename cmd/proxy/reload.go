@@ -82,6 +82,9 @@ func (p *program) renewPolicy() {
 	setup.Policy, setup.Servers.Routes = snapshot, snapshot.Routes()
 	next.setup = &setup
 	p.state.Store(&next)
+	if len(snapshot.Tenants())/tenantStep != len(old.setup.Policy.Tenants())/tenantStep {
+		limitMemory(old.conf, snapshot)
+	}
 	same := func(a, b *policy.Route) bool { return a == b || reflect.DeepEqual(a, b) }
 	if !slices.EqualFunc(old.setup.Policy.Routes(), snapshot.Routes(), same) {
 		p.server.Reloaded() // which asks new mail servers what they can do

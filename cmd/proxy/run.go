@@ -249,7 +249,7 @@ func (p *program) use(next *state) {
 	p.shelving.follow(next.conf)
 	p.learner.Set(next.conf.learningSettings())
 	p.followKeys(next.conf)
-	limitMemory(next.conf)
+	limitMemory(next.conf, next.setup.Policy)
 	p.warnDescriptors(next.conf.Limits.Sessions)
 	var before, outgoing *filter.Chain
 	if old := p.state.Load(); old != nil {

@@ -18,7 +18,6 @@ import (
 // A siteIndex has what is known of the tenants. Its parts are made when somebody needs them.
 type siteIndex struct {
 	latest     atomic.Pointer[tenantIndex]
-	listed     atomic.Pointer[tenantList]
 	making     sync.Mutex   // so that many requests at once make only one
 	refreshing sync.Mutex   // the same for site.Refresh
 	applied    *config.File // what the book has; guarded by program.changing
@@ -35,12 +34,6 @@ type tenantIndex struct {
 	matched   map[string][]string // by name: domains of routes that are the tenant's by a pattern; "": nobody's
 	digesting []string            // Everybody, and the owners that set a digest
 	zones     sync.Map            // by name: *time.Location, each of which takes a file to be read
-}
-
-// A tenantList is what Tenants returns for one policy.
-type tenantList struct {
-	policy *policy.Snapshot
-	all    []console.Tenant
 }
 
 func (s site) tenantIndex() *tenantIndex {
@@ -154,21 +147,29 @@ func (s site) Tenant(name string) (console.Tenant, bool) {
 	}, true
 }
 
-// Tenants implements console.Site: the top level, those of the file in its order, those that only
-// routes name, and provisioned ones by name. After each change it takes time for all of them.
-func (s site) Tenants() []console.Tenant {
-	in, x := s.inForce(), s.tenantIndex()
-	if list := s.index.listed.Load(); list != nil && list.policy == in {
-		return list.all
+// Tenants implements console.Site. It takes time for all tenants: pages use EachTenant.
+func (s site) Tenants() []console.Tenant { return slices.Collect(s.EachTenant) }
+
+// EachTenant yields the top level, the tenants of the file in its order, those that only routes name,
+// and provisioned ones by name.
+func (s site) EachTenant(yield func(console.Tenant) bool) {
+	x := s.tenantIndex()
+	next := func(name string) bool {
+		t, ok := s.Tenant(name)
+		return !ok || yield(t)
 	}
-	names := []string{""}
-	for i := range x.conf.Tenants {
-		names = append(names, x.conf.Tenants[i].Name)
+	more := next("")
+	for i := 0; more && i < len(x.conf.Tenants); i++ {
+		more = next(x.conf.Tenants[i].Name)
 	}
-	names = slices.Concat(names, x.implied, slices.DeleteFunc(slices.Clone(in.Tenants()), s.inFile))
-	all := slices.Collect(s.tenantsNamed(names))
-	s.index.listed.Store(&tenantList{in, all})
-	return all
+	for i := 0; more && i < len(x.implied); i++ {
+		more = next(x.implied[i])
+	}
+	for _, name := range s.inForce().Tenants() {
+		if !more || !s.inFile(name) && !next(name) {
+			return
+		}
+	}
 }
 
 // TenantsFrom yields the tenants with a name from this one on, sorted by name.
