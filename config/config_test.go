@@ -212,7 +212,7 @@ func TestNearest(t *testing.T) {
 // A file that is too large is refused: its beginning may say something else.
 func TestFileTooLarge(t *testing.T) {
 	s := goodConfig(t, "#"+strings.Repeat(" ", maxFile)+"\nshadow: true\n")
-	want := s.File + ": larger than 16MiB; long lists can be in files of their own (file:PATH)"
+	want := s.File + ": larger than 32MiB; long lists can be in files of their own (file:PATH)"
 	if _, found := Load(s, noModules); len(found) != 1 || found[0].String() != want {
 		t.Errorf("got %v, want %s", found, want)
 	}

@@ -26,27 +26,36 @@ type printer struct {
 	omit func(section reflect.Value, f field, path string) bool // nil: nothing is left out
 
 	// If all is set, most lines of each tenant and route are those of keys that it does not set.
-	setKeys map[string][]string  // by the path of a tenant or route; nil: unset is not used
-	unset   map[[2]string]string // by list and key: its lines where it is not set
+	setKeys map[string][]string        // by the path of a tenant or route; nil: unset is not used
+	unset   map[reflect.Type][]*string // by the index of a field: its lines where it is not set; nil: not known yet
 }
 
 // keys returns a line for each field of v, and the lines below it.
 func (p printer) keys(v reflect.Value, path string) string {
 	var out strings.Builder
 	set, isItem := p.setKeys[path]
-	list, _, _ := strings.Cut(path, "[")
-	for _, f := range fieldsOf(v.Type()) {
-		usual := isItem && !slices.Contains(set, f.key)
-		if lines, known := p.unset[[2]string{list, f.key}]; usual && known {
-			out.WriteString(lines)
+	fields := fieldsOf(v.Type())
+	var unset []*string
+	if isItem {
+		if unset = p.unset[v.Type()]; unset == nil {
+			unset = make([]*string, len(fields))
+			p.unset[v.Type()] = unset
+		}
+		out.Grow(512)
+	}
+	for i := range fields {
+		usual := isItem && !slices.Contains(set, fields[i].key)
+		if usual && unset[i] != nil {
+			out.WriteString(*unset[i])
 			continue
 		}
+		f := fields[i]
 		start := out.Len()
 		if at := join(path, f.key); p.omit == nil || !p.omit(v, f, at) {
 			p.key(&out, f.key, v.FieldByIndex(f.Index), at)
 		}
 		if usual {
-			p.unset[[2]string{list, f.key}] = out.String()[start:]
+			unset[i] = new(out.String()[start:])
 		}
 	}
 	return out.String()
@@ -98,7 +107,7 @@ func (p printer) list(v reflect.Value, path string) string {
 	items := make([]string, v.Len())
 	if !isSection(v.Type().Elem()) {
 		for i := range items {
-			items[i] = p.scalarText(v.Index(i), fmt.Sprintf("%s[%d]", path, i))
+			items[i] = p.scalarText(v.Index(i), path+"["+strconv.Itoa(i)+"]")
 		}
 		return " [" + strings.Join(items, ", ") + "]"
 	}
@@ -107,7 +116,7 @@ func (p printer) list(v reflect.Value, path string) string {
 	}
 	alone, canBe := aloneIn(v.Type().Elem())
 	for i := range items {
-		at := fmt.Sprintf("%s[%d]", path, i)
+		at := path + "[" + strconv.Itoa(i) + "]"
 		isSet := func(f field) bool { return f.key != alone.key && p.isSet(join(at, f.key)) }
 		if canBe && !slices.ContainsFunc(fieldsOf(v.Type().Elem()), isSet) {
 			items[i] = "- " + p.scalarText(v.Index(i).FieldByIndex(alone.Index), at) + "\n"
@@ -153,9 +162,12 @@ func quoteYAML(s string) string {
 		_, noDuration := ParseDuration(s)
 		return noSize == nil || noDuration == nil
 	}
+	if strings.ContainsAny(s, "@:") { // addresses, of which a large file has many
+		return strconv.Quote(s)
+	}
 	switch isWord := plainYAML.MatchString(s); {
 	case slices.Contains([]string{"true", "false", "null", "yes", "no", "on", "off", "y", "n"}, strings.ToLower(s)):
-	case isWord, !strings.ContainsAny(s, "@:") && isAmount():
+	case isWord, isAmount():
 		return s
 	}
 	return strconv.Quote(s)

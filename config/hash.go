@@ -24,9 +24,15 @@ var hostSettings = regexp.MustCompile(`^(hostname|(admin|console|cluster|listene
 // setHashes computes Hash and SharedHash.
 func (l *File) setHashes() {
 	p := printer{File: l, all: true, setKeys: l.keysOfItems()}
-	tenants := "" // no host has settings of its own there, so both hashes have the same lines
-	l.Hash = l.hashWithout(p, &tenants, l.namesOnePod)
-	l.SharedHash = l.hashWithout(p, &tenants, isHostSetting)
+	common := map[string]string{"tenants": ""} // the lines of long lists that are the same for both hashes
+	isOwn := func(r Route) bool { return r.Source.IsValid() || r.EHLOName != "" || r.ClientCert != Certificate{} }
+	if !slices.ContainsFunc(l.Routes, isOwn) && !slices.ContainsFunc(slices.Collect(maps.Keys(l.written)), func(path string) bool {
+		return strings.HasPrefix(path, "routes[") && isHostSetting(path)
+	}) {
+		common["routes"] = ""
+	}
+	l.Hash = l.hashWithout(p, common, l.namesOnePod)
+	l.SharedHash = l.hashWithout(p, common, isHostSetting)
 }
 
 func isHostSetting(path string) bool {
@@ -64,8 +70,8 @@ func (l *File) namesOnePod(path string) bool {
 	return path == "cluster.advertise"
 }
 
-func (l *File) hashWithout(p printer, tenants *string, leftOut func(path string) bool) string {
-	p.unset = map[[2]string]string{}
+func (l *File) hashWithout(p printer, common map[string]string, leftOut func(path string) bool) string {
+	p.unset = map[reflect.Type][]*string{}
 	p.omit = func(section reflect.Value, f field, path string) bool {
 		owner := section.Type()
 		if len(f.Index) > 1 {
@@ -78,16 +84,15 @@ func (l *File) hashWithout(p printer, tenants *string, leftOut func(path string)
 	config := reflect.ValueOf(l.Config)
 	for _, f := range fieldsOf(config.Type()) {
 		var lines strings.Builder
-		if f.key == "tenants" && *tenants != "" {
-			io.WriteString(sum, *tenants)
-			continue
-		}
-		if !p.omit(config, f, f.key) {
+		known, isCommon := common[f.key]
+		if known == "" && !p.omit(config, f, f.key) {
 			p.key(&lines, f.key, config.FieldByIndex(f.Index), f.key)
+			known = lines.String()
 		}
-		if io.WriteString(sum, lines.String()); f.key == "tenants" {
-			*tenants = lines.String()
+		if isCommon {
+			common[f.key] = known
 		}
+		io.WriteString(sum, known)
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.sums)) {
 		fmt.Fprintf(sum, "%s %x\n", name, l.sums[name])

@@ -65,6 +65,7 @@ func treeOf(file string, text []byte, ps *Problems) *node {
 
 func treeInPieces(file, text string, size int, ps *Problems) (tree *node) {
 	g, before := grower{file: file, problems: ps, anchors: map[string]anchor{}, named: map[string]bool{}}, len(*ps)
+	text = strings.ReplaceAll(text, "\r\n", "\n") // QUIRK: goccy counts a comment that ends in CRLF as two lines
 	for _, p := range piecesOf(text, size) {
 		g.before = p.before
 		switch next := g.parse(p.text); {

@@ -136,10 +136,13 @@ func measureTenants(b *testing.B, src config.Source, n int) {
 	})
 	defer stop()
 	operator, admin := signIn(b, p, "operator", ""), signIn(b, p, "user", "it@t7.test")
-	open := func(u consoleUser, path string) {
+	var open func(u consoleUser, path string)
+	open = func(u consoleUser, path string) {
 		r, out := httptest.NewRequest("GET", path, nil), httptest.NewRecorder()
 		r.Header.Set(u.field, u.text)
-		if p.console.ServeHTTP(out, r); out.Code != 200 {
+		if p.console.ServeHTTP(out, r); out.Code == 303 && !strings.Contains(out.Header().Get("Location"), "login") {
+			open(u, out.Header().Get("Location"))
+		} else if out.Code != 200 {
 			b.Fatalf("%s: %d", path, out.Code)
 		}
 	}
