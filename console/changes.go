@@ -45,7 +45,7 @@ func (c *Console) listChanges(q *call) (any, error) {
 
 func (c *Console) changesBefore(p *person, before time.Time) *changePage {
 	page := &changePage{Changes: []change{}}
-	for _, r := range c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.all}) {
+	for _, r := range c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.all, Within: c.reachOf(p)}) {
 		page.Next = r.Time.Format(time.RFC3339Nano)
 		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, r.Name, r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands && !guards[r.Kind].access})
 	}
@@ -77,7 +77,7 @@ func (c *Console) undo(q *call) (any, error) {
 	if err != nil {
 		return nil, errNotFound
 	}
-	found := c.Book.Changes(settings.Filter{Owner: c.sees(q.who), Before: at.Add(1), Limit: 1, Present: !q.who.all})
+	found := c.Book.Changes(settings.Filter{Owner: c.sees(q.who), Before: at.Add(1), Limit: 1, Present: !q.who.all, Within: c.reachOf(q.who)})
 	if len(found) == 0 || !found[0].Time.Equal(at) || !found[0].Stands {
 		return nil, errChangedAgain
 	}

@@ -120,7 +120,8 @@ func (c *Console) subjectOf(q *call) (s subject, err error) {
 	asked := strings.TrimSpace(q.URL.Query().Get("tenant"))
 	name := strings.TrimPrefix(asked, policy.TenantOwner) // "tenant:" is the mail without a tenant
 	if q.who.all || q.who.everywhere >= admin {
-		if s.Any = len(c.Site.Tenants()) > 1; asked != "" {
+		named, _ := c.countTenants()
+		if s.Any = named > 0; asked != "" {
 			s.Tenant = &name
 		}
 		if name == tally.All {

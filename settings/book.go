@@ -307,6 +307,8 @@ type Filter struct {
 	Limit  int                     // 0: 100
 	// Present leaves out the changes from before a domain or a tenant's name passed to who has it now.
 	Present bool
+	// Within saves time if Owner wants only these tenants (as owners) and domains, and what is below them.
+	Within []string
 }
 
 const defaultLimit = 100
@@ -322,8 +324,8 @@ func (b *Book) Changes(f Filter) []Record {
 	newestFirst := func(a, b Record) int {
 		return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Name, b.Name))
 	}
-	for i := range b.memory {
-		for owner, p := range b.memory.shard(i) {
+	for some := range b.groupsSince(f.Within, &since) {
+		for owner, p := range some {
 			if f.Owner != nil && !f.Owner(owner) {
 				continue
 			}

@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -72,4 +73,45 @@ func (b *Book) takeDirty() map[string]bool {
 	dirty := b.index.dirty
 	b.index.dirty = map[string]bool{}
 	return dirty
+}
+
+// groupsSince yields the records of owners in groups: those below some tenants and domains, or else
+// the shards, the one that has changed last first. It ends at shards that are older than *since.
+func (b *Book) groupsSince(within []string, since *int64) iter.Seq[map[string]packed] {
+	return func(yield func(map[string]packed) bool) {
+		if group := b.recordsWithin(within); group != nil {
+			yield(group)
+			return
+		}
+		for _, s := range b.memory.byLatest() {
+			if s.latest < *since || !yield(b.memory.shard(s.index)) {
+				return
+			}
+		}
+	}
+}
+
+// recordsWithin returns at least the records of some tenants and domains and of what is below them. It
+// returns nil if there are none, or if that takes a search.
+func (b *Book) recordsWithin(owners []string) map[string]packed {
+	in := b.inForce.Load()
+	if len(owners) == 0 || in == nil || slices.Contains(owners, policy.Everybody) {
+		return nil
+	}
+	all := map[string]packed{}
+	for _, owner := range owners {
+		domains := []string{owner}
+		if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+			all[owner], domains = recordsOf(&b.memory, owner), in.DomainsOf(name)
+		}
+		for _, domain := range domains {
+			if policy.IsPattern(domain) {
+				return nil
+			}
+			for _, below := range append(b.below.of(domain), domain) {
+				all[below] = recordsOf(&b.memory, below)
+			}
+		}
+	}
+	return all
 }

@@ -2,6 +2,8 @@ package settings
 
 import (
 	"bytes"
+	"cmp"
+	"slices"
 	"sync"
 
 	"github.com/zeebo/xxh3"
@@ -19,6 +21,7 @@ type shard struct {
 	mu     sync.RWMutex // guards the rest
 	owners map[string]packed
 	digest uint64 // sum of the hashes of all owners' records
+	latest int64  // no record's time is later
 }
 
 func shardOf[T ~string | ~[]byte](owner T) int {
@@ -42,6 +45,9 @@ func (m *memory) merge(owner string, p packed, horizon int64) (news bool) {
 	merged := merge(old, p, horizon)
 	if bytes.Equal(old, merged) {
 		return false
+	}
+	for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
+		s.latest = max(s.latest, r.version.time)
 	}
 	s.digest += hash(owner, merged) - hash(owner, old)
 	if len(merged) == 0 {
@@ -79,6 +85,24 @@ func (m *memory) digests() (all [shardCount]uint64) {
 		all[i] = m[i].digest
 		m[i].mu.RUnlock()
 	}
+	return all
+}
+
+// A shardAge says when a shard has changed last.
+type shardAge struct {
+	index  int
+	latest int64
+}
+
+// byLatest returns the shards, the one with the latest record first.
+func (m *memory) byLatest() []shardAge {
+	all := make([]shardAge, len(m))
+	for i := range m {
+		m[i].mu.RLock()
+		all[i] = shardAge{i, m[i].latest}
+		m[i].mu.RUnlock()
+	}
+	slices.SortFunc(all, func(a, b shardAge) int { return cmp.Compare(b.latest, a.latest) })
 	return all
 }
 

@@ -202,7 +202,7 @@ var metricDocs = []metricDoc{
 	{"sluice_tls_sessions_total", "counter", "direction, version", "TLS handshakes with senders (in) and servers (out)."},
 	{"sluice_unpack_memory_bytes_in_use", "gauge", "", "Memory in use for unpacking messages."},
 	{"sluice_upstream_breaker_opened_total", "counter", "", "Times that a host was not used for a while after failures."},
-	{"sluice_upstream_dial_total", "counter", "route, result", "Attempts to connect to servers: ok, dns, refused, timeout, tls, banner, private (an admin's server at a private address)."},
+	{"sluice_upstream_dial_total", "counter", "route, result", "Attempts to connect to servers: ok, dns, refused, timeout, tls, banner, private (an admin's server at a private address). After 1,000 routes, further ones count as (other)."},
 	{"sluice_upstream_garbled_total", "counter", "", "Server replies that were not understood."},
 	{"sluice_upstream_reply_seconds", "histogram", "command", "Servers' time until they answered."},
 	{"sluice_upstream_reused_sessions_total", "counter", "", "Transactions on a kept server session."},

@@ -180,7 +180,11 @@ func serversNotInFile(state *state) []console.Problem {
 		}}
 	}
 	var changed []string
-	for _, rt := range state.setup.Policy.Routes() {
+	written := state.conf.Policy.Routes()
+	for i, rt := range state.setup.Policy.Routes() {
+		if i < len(written) && slices.Equal(rt.Servers, written[i].Servers) { // they keep their order
+			continue
+		}
 		if len(rt.Domains) == 0 || rt.Template != "" { // the file has no servers for provisioned domains
 			continue
 		}

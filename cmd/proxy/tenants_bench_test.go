@@ -162,6 +162,7 @@ func measureTenants(b *testing.B, src config.Source, n int) {
 	measure("admin-page-ms", ms, 20, func(int) { open(admin, "/settings") })
 	measure("operator-page-ms", ms, 20, func(int) { open(operator, "/settings") })
 	measure("changes-page-ms", ms, 5, func(int) { open(operator, "/changes") })
+	measure("admin-changes-ms", ms, 5, func(int) { open(admin, "/changes") })
 	measure("status-ms", ms, 5, func(int) { open(operator, "/status") })
 	measure("digest-plans-ms", ms, 20, func(int) { site{p}.Plans() })
 	in, recipients := site{p}.inForce(), make([]policy.Mailbox, 1000)
