@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -23,16 +24,54 @@ var hostSettings = regexp.MustCompile(`^(hostname|(admin|console|cluster|listene
 
 // setHashes computes Hash and SharedHash.
 func (l *File) setHashes() {
-	p := printer{File: l, all: true, setKeys: l.keysOfItems()}
-	common := map[string]string{"tenants": ""} // the lines of long lists that are the same for both hashes
-	isOwn := func(r Route) bool { return r.Source.IsValid() || r.EHLOName != "" || r.ClientCert != Certificate{} }
-	if !slices.ContainsFunc(l.Routes, isOwn) && !slices.ContainsFunc(slices.Collect(maps.Keys(l.written)), func(path string) bool {
-		return strings.HasPrefix(path, "routes[") && isHostSetting(path)
-	}) {
-		common["routes"] = ""
+	setKeys := l.keysOfItems()
+	own, shared := l.hashPrinter(setKeys, l.namesOnePod), l.hashPrinter(setKeys, isHostSetting)
+	ownSum, sharedSum := sha256.New(), sha256.New()
+	both, config := io.MultiWriter(ownSum, sharedSum), reflect.ValueOf(l.Config)
+	for _, f := range fieldsOf(config.Type()) {
+		if f.key == "tenants" || f.key == "routes" && !l.routesNameHost() { // long, and the same for both
+			own.writeKey(both, config, f)
+			continue
+		}
+		own.writeKey(ownSum, config, f)
+		shared.writeKey(sharedSum, config, f)
 	}
-	l.Hash = l.hashWithout(p, common, l.namesOnePod)
-	l.SharedHash = l.hashWithout(p, common, isHostSetting)
+	for _, name := range slices.Sorted(maps.Keys(l.sums)) {
+		fmt.Fprintf(both, "%s %x\n", name, l.sums[name])
+	}
+	l.Hash, l.SharedHash = hex.EncodeToString(ownSum.Sum(nil)[:6]), hex.EncodeToString(sharedSum.Sum(nil)[:6])
+}
+
+// routesNameHost reports whether a route has one of a host's own settings.
+func (l *File) routesNameHost() bool {
+	for path := range l.written {
+		if strings.HasPrefix(path, "routes[") && (isHostSetting(path) || isHostSetting(parentPath(path))) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(l.Routes, func(r Route) bool { return r.Source.IsValid() || r.EHLOName != "" || r.ClientCert != Certificate{} })
+}
+
+// writeKey writes the lines of a key of the top level; those of tenants and routes item by item.
+func (p printer) writeKey(w io.Writer, config reflect.Value, f field) {
+	v := config.FieldByIndex(f.Index)
+	switch {
+	case p.omit(config, f, f.key):
+	case (f.key == "tenants" || f.key == "routes") && v.Len() > 0:
+		lines := []byte(f.key + ":\n")
+		for i := range v.Len() {
+			indent := "  - "
+			for line := range strings.Lines(p.keys(v.Index(i), f.key+"["+strconv.Itoa(i)+"]")) {
+				lines, indent = append(append(lines, indent...), line...), "    "
+			}
+			w.Write(lines)
+			lines = lines[:0]
+		}
+	default:
+		var lines strings.Builder
+		p.key(&lines, f.key, v, f.key)
+		io.WriteString(w, lines.String())
+	}
 }
 
 func isHostSetting(path string) bool {
@@ -70,8 +109,9 @@ func (l *File) namesOnePod(path string) bool {
 	return path == "cluster.advertise"
 }
 
-func (l *File) hashWithout(p printer, common map[string]string, leftOut func(path string) bool) string {
-	p.unset = map[reflect.Type][]*string{}
+// hashPrinter returns the printer of a hash's input.
+func (l *File) hashPrinter(setKeys map[string][]string, leftOut func(path string) bool) printer {
+	p := printer{File: l, all: true, setKeys: setKeys, unset: map[reflect.Type][]*string{}}
 	p.omit = func(section reflect.Value, f field, path string) bool {
 		owner := section.Type()
 		if len(f.Index) > 1 {
@@ -80,24 +120,7 @@ func (l *File) hashWithout(p printer, common map[string]string, leftOut func(pat
 		isNew := !strings.Contains(hashedDefaults[owner.Name()], " "+f.key+" ")
 		return leftOut(path) || isNew && (!l.isSet(path) || hasDefault(section, f))
 	}
-	sum := sha256.New()
-	config := reflect.ValueOf(l.Config)
-	for _, f := range fieldsOf(config.Type()) {
-		var lines strings.Builder
-		known, isCommon := common[f.key]
-		if known == "" && !p.omit(config, f, f.key) {
-			p.key(&lines, f.key, config.FieldByIndex(f.Index), f.key)
-			known = lines.String()
-		}
-		if isCommon {
-			common[f.key] = known
-		}
-		io.WriteString(sum, known)
-	}
-	for _, name := range slices.Sorted(maps.Keys(l.sums)) {
-		fmt.Fprintf(sum, "%s %x\n", name, l.sums[name])
-	}
-	return hex.EncodeToString(sum.Sum(nil)[:6])
+	return p
 }
 
 // hasDefault reports whether a field of a section has the value that it would have if it were not set.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"maps"
 	"slices"
 
 	"sluice/config"
@@ -47,17 +46,19 @@ func (l *loaded) describeLayers() []console.Layer {
 
 // greylistsAnybody reports whether any level turns greylisting on.
 func (l *loaded) greylistsAnybody() bool {
-	levels := []config.Level{l.Level}
-	add := func(domains, mailboxes map[string]config.Level) {
-		levels = slices.AppendSeq(slices.AppendSeq(levels, maps.Values(domains)), maps.Values(mailboxes))
+	isOn := func(g config.Greylist) bool { return g.Mode == policy.GreylistDoubt || g.Mode == policy.GreylistAll }
+	anyOn := func(levels map[string]config.Level) bool {
+		for name := range levels {
+			if isOn(levels[name].Greylist) {
+				return true
+			}
+		}
+		return false
 	}
-	add(l.DomainSettings, l.Mailboxes)
-	for _, t := range l.Tenants {
-		levels = append(levels, t.Level)
-		add(t.DomainSettings, t.Mailboxes)
+	for i := range l.Tenants {
+		if t := &l.Tenants[i]; isOn(t.Greylist) || anyOn(t.DomainSettings) || anyOn(t.Mailboxes) {
+			return true
+		}
 	}
-	return slices.ContainsFunc(levels, func(level config.Level) bool {
-		mode := policy.GreylistMode(level.Greylist.Mode)
-		return mode == policy.GreylistDoubt || mode == policy.GreylistAll
-	})
+	return isOn(l.Greylist) || anyOn(l.DomainSettings) || anyOn(l.Mailboxes)
 }
