@@ -231,6 +231,9 @@ func TestMailsHaveLanguageAndBrand(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if strings.ContainsFunc(w.sent[ann], func(r rune) bool { return r > 127 }) {
+			t.Errorf("%s: not every server takes what is not ASCII", name)
+		}
 		subject, _ := m.Header.Subject()
 		if from, _ := m.Header.AddressList("From"); from[0].Name != "Northfield" || !strings.HasPrefix(subject, "Northfield: ") || m.Header.Get("Content-Language") != "ja" {
 			t.Errorf("%s: from %v: %s", name, from, subject)
@@ -248,6 +251,27 @@ func TestMailsHaveLanguageAndBrand(t *testing.T) {
 		}
 		if shots := os.Getenv("SLUICE_SHOTS"); shots != "" {
 			_ = os.WriteFile(filepath.Join(shots, name+".html"), []byte(parts[1]), 0o644)
+			_ = os.WriteFile(filepath.Join(shots, name+".eml"), []byte(w.sent[ann]), 0o644)
+		}
+	}
+}
+
+// A name cannot add a header field or an address, however it is written.
+func TestBrandNameStaysInItsField(t *testing.T) {
+	w := newWorld(t)
+	for _, typed := range []string{oddName, "Müller, \"Mail\" <a@b.test>\nBcc: c@d.test", strings.Repeat("北", 80)} {
+		if err := w.book.Put(t.Context(), ann, settings.Change{Owner: "tenant:school", Kind: settings.Brand, Name: "name", Value: typed}); err != nil {
+			t.Fatal(err)
+		}
+		raw, err := w.linkMail(ann, language.Named("ja"))
+		m, unread := mail.CreateReader(strings.NewReader(string(raw)))
+		if err != nil || unread != nil {
+			t.Fatal(err, unread)
+		}
+		name := strings.Join(strings.Fields(typed), " ")
+		subject, _ := m.Header.Subject()
+		if from, err := m.Header.AddressList("From"); err != nil || len(from) != 1 || from[0].Name != name || !strings.HasPrefix(subject, name) || m.Header.Has("Bcc") {
+			t.Errorf("%q: %v\n%s", typed, err, raw)
 		}
 	}
 }
