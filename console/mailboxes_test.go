@@ -62,7 +62,7 @@ func newListedWorld(t *testing.T) (w *world, it *visitor) {
 	return w, w.as("user", "it@school.test")
 }
 
-func (v *visitor) want(status int, words, method, path, body string) {
+func (v *visitor) wantAnswer(status int, words, method, path, body string) {
 	v.w.t.Helper()
 	r := v.send(method, path, body)
 	if answer := text(r); r.Code != status || !strings.Contains(answer, words) {
@@ -77,31 +77,31 @@ func TestMailboxesByAPI(t *testing.T) {
 		all = append(all, fmt.Sprintf(`{"address":"u%02d@school.test"}`, i))
 	}
 	list := func(n int) string { return `{"mailboxes":[` + strings.Join(all[:n], ",") + `]` }
-	it.want(200, `"added":52`, "PUT", schoolBoxes, list(52)+strings.Repeat(" ", 2*maxBody)+"}")
-	it.want(413, "16 MiB", "PUT", schoolBoxes, list(52)+strings.Repeat(" ", maxMailboxesBody)+"}")
+	it.wantAnswer(200, `"added":52`, "PUT", schoolBoxes, list(52)+strings.Repeat(" ", 2*maxBody)+"}")
+	it.wantAnswer(413, "16 MiB", "PUT", schoolBoxes, list(52)+strings.Repeat(" ", maxMailboxesBody)+"}")
 	before := len(w.book.all())
-	it.want(200, `{"added":0,"changed":0,"removed":0}`, "PUT", schoolBoxes, text(it.send("GET", schoolBoxes, "")))
-	it.want(400, "only one page", "PUT", schoolBoxes, text(it.send("GET", schoolBoxes+"?limit=50", "")))
-	it.want(409, "drop 50", "PUT", schoolBoxes, list(2)+"}")
-	it.want(409, "drop 11", "POST", schoolBoxes, `{"remove":[`+strings.Join(all[:11], ",")+`]}`)
-	it.want(400, `"field":"mailboxes"`, "PUT", schoolBoxes, `{}`)
-	it.want(400, `"field":"dr@clinic.test"`, "POST", schoolBoxes, `{"add":["new@school.test",{"address":"a@school.test","addresses":["dr@clinic.test"]}]}`)
-	it.want(400, "not the JSON", "POST", schoolBoxes, `{"add":[{"adress":"a@school.test"}]}`)
-	it.want(400, "wrong type", "POST", schoolBoxes, `{"add":[7]}`)
-	it.want(400, `"field":"limit"`, "GET", schoolBoxes+"?limit=0", "")
-	it.want(400, `"field":"next"`, "GET", schoolBoxes+"?next=x", "")
-	it.want(404, "", "GET", "/mailboxes/school.test", "")
+	it.wantAnswer(200, `{"added":0,"changed":0,"removed":0}`, "PUT", schoolBoxes, text(it.send("GET", schoolBoxes, "")))
+	it.wantAnswer(400, "only one page", "PUT", schoolBoxes, text(it.send("GET", schoolBoxes+"?limit=50", "")))
+	it.wantAnswer(409, "drop 50", "PUT", schoolBoxes, list(2)+"}")
+	it.wantAnswer(409, "drop 11", "POST", schoolBoxes, `{"remove":[`+strings.Join(all[:11], ",")+`]}`)
+	it.wantAnswer(400, `"field":"mailboxes"`, "PUT", schoolBoxes, `{}`)
+	it.wantAnswer(400, `"field":"dr@clinic.test"`, "POST", schoolBoxes, `{"add":["new@school.test",{"address":"a@school.test","addresses":["dr@clinic.test"]}]}`)
+	it.wantAnswer(400, "not the JSON", "POST", schoolBoxes, `{"add":[{"adress":"a@school.test"}]}`)
+	it.wantAnswer(400, "wrong type", "POST", schoolBoxes, `{"add":[7]}`)
+	it.wantAnswer(400, `"field":"limit"`, "GET", schoolBoxes+"?limit=0", "")
+	it.wantAnswer(400, `"field":"next"`, "GET", schoolBoxes+"?next=x", "")
+	it.wantAnswer(404, "", "GET", "/mailboxes/school.test", "")
 	if len(w.book.all()) != before {
 		t.Errorf("calls without an effect have changed something: %v", w.book.all())
 	}
-	it.want(200, `[{"address":"u50@school.test","addresses":[],"role":""}],"next":"u51@school.test"`, "GET", schoolBoxes+"?limit=1&next=u50@school.test", "")
-	it.want(200, `"removed":50`, "PUT", schoolBoxes, list(2)+`,"force":true}`)
+	it.wantAnswer(200, `[{"address":"u50@school.test","addresses":[],"role":""}],"next":"u51@school.test"`, "GET", schoolBoxes+"?limit=1&next=u50@school.test", "")
+	it.wantAnswer(200, `"removed":50`, "PUT", schoolBoxes, list(2)+`,"force":true}`)
 
 	outcome := w.Site.(listedSite).outcome
 	*outcome = directory.Outcome{Time: noon, Error: "it lacks 40", Doubted: true}
-	it.want(409, "it lacks 40", "POST", schoolBoxes+"/sync", "")
+	it.wantAnswer(409, "it lacks 40", "POST", schoolBoxes+"/sync", "")
 	outcome.Doubted = false
-	it.want(503, "cannot be read", "POST", schoolBoxes+"/sync", "")
+	it.wantAnswer(503, "cannot be read", "POST", schoolBoxes+"/sync", "")
 }
 
 func TestMailboxesAndRights(t *testing.T) {
@@ -111,13 +111,13 @@ func TestMailboxesAndRights(t *testing.T) {
 		return `{"add":[{"address":"tom@school.test","addresses":["` + address + `"]}]}`
 	}
 	for _, address := range []string{"ops@school.test", "front@school.test"} {
-		w.as("operator", "").want(400, "rights beyond", "POST", schoolBoxes, further(address))
+		w.as("operator", "").wantAnswer(400, "rights beyond", "POST", schoolBoxes, further(address))
 	}
 	tom := w.as("user", "tom@school.test")
-	tom.want(404, "", "GET", schoolBoxes, "")
-	it.want(200, "", "POST", schoolBoxes, `{"add":[{"address":"tom@school.test","role":"admin"}]}`)
-	tom.want(200, `"role":"admin"`, "GET", schoolBoxes, "")
-	tom.want(404, "", "GET", "/mailboxes/tenant:clinic", "")
+	tom.wantAnswer(404, "", "GET", schoolBoxes, "")
+	it.wantAnswer(200, "", "POST", schoolBoxes, `{"add":[{"address":"tom@school.test","role":"admin"}]}`)
+	tom.wantAnswer(200, `"role":"admin"`, "GET", schoolBoxes, "")
+	tom.wantAnswer(404, "", "GET", "/mailboxes/tenant:clinic", "")
 
 	school := &w.site.tenants[slices.IndexFunc(w.site.tenants, func(t Tenant) bool { return t.Name == "school" })]
 	may := school.May
@@ -126,18 +126,18 @@ func TestMailboxesAndRights(t *testing.T) {
 		`{"add":[{"address":"ann@school.test","role":"helpdesk"}]}`, `{"add":["tom@school.test"]}`, `{"remove":["tom@school.test"]}`,
 		`{"add":[{"address":"ann@school.test","addresses":["help@school.test"]}]}`, `{"add":[{"address":"ann@school.test","addresses":["tom@school.test"]}]}`,
 	} {
-		it.want(403, "admin or helpdesk", "POST", schoolBoxes, body)
+		it.wantAnswer(403, "admin or helpdesk", "POST", schoolBoxes, body)
 	}
-	it.want(200, "", "POST", schoolBoxes, `{"add":["bea@school.test"]}`)
+	it.wantAnswer(200, "", "POST", schoolBoxes, `{"add":["bea@school.test"]}`)
 	school.May = May{Admins: []string{"people"}}
-	it.want(403, "", "POST", schoolBoxes, `{"add":["eve@school.test"]}`)
+	it.wantAnswer(403, "", "POST", schoolBoxes, `{"add":["eve@school.test"]}`)
 	school.May = may
 
 	// A further address that gets wider rights later does not pass them on, and can still sign in.
-	it.want(200, "", "POST", schoolBoxes, further("root@school.test"))
+	it.wantAnswer(200, "", "POST", schoolBoxes, further("root@school.test"))
 	w.Operators = func() []string { return []string{"root@school.test"} }
-	tom.want(404, "", "GET", "/status", "")
-	w.as("user", "root@school.test").want(200, "", "GET", "/status", "")
+	tom.wantAnswer(404, "", "GET", "/status", "")
+	w.as("user", "root@school.test").wantAnswer(200, "", "GET", "/status", "")
 }
 
 func TestPageOfMailboxes(t *testing.T) {
@@ -156,7 +156,7 @@ func TestPageOfMailboxes(t *testing.T) {
 	press(400, "dr@clinic.test: This address is not in the domains", "pasted", "eve@school.test\ndr@clinic.test")
 	press(400, "not a mail address", "address", "ann@school.test", "addresses", "<b>")
 	press(200, "Removed", "remove", "tom@school.test")
-	it.want(200, `[{"address":"ann@school.test","addresses":["a.smith@school.test"],"role":"helpdesk"},{"address":"bea@school.test","addresses":[],"role":""}]`, "GET", schoolBoxes, "")
+	it.wantAnswer(200, `[{"address":"ann@school.test","addresses":["a.smith@school.test"],"role":"helpdesk"},{"address":"bea@school.test","addresses":[],"role":""}]`, "GET", schoolBoxes, "")
 	if page := text(it.get(schoolBoxes + "?q=smith")); !strings.Contains(page, "ann@school.test") || strings.Contains(page, "bea@") {
 		t.Errorf("a search:\n%s", page)
 	}
@@ -181,14 +181,14 @@ func TestDirectoryByAPI(t *testing.T) {
 	ldap := func(more string) string {
 		return fmt.Sprintf(`{"ldap":{"url":"ldaps://dc.test","base":"dc=test","bind":"cn=a","ca":%q%s}}`, ca, more)
 	}
-	it.want(403, "", "PATCH", path, ldap(`,"password":"x"`))
-	ops.want(400, `"field":"ldap.bind"`, "PATCH", path, ldap(""))
-	ops.want(400, `"field":"ldap.ca"`, "PATCH", path, ldap(`,"password":"x","ca":"/etc/ssl/certs/ca-certificates.crt"`))
-	ops.want(400, `"field":"ldap"`, "PATCH", path, ldap(`,"passwort":"x"`))
-	ops.want(400, "32 KiB", "PATCH", path, ldap(`,"password":"`+strings.Repeat("x", 33<<10)+`"`))
+	it.wantAnswer(403, "", "PATCH", path, ldap(`,"password":"x"`))
+	ops.wantAnswer(400, `"field":"ldap.bind"`, "PATCH", path, ldap(""))
+	ops.wantAnswer(400, `"field":"ldap.ca"`, "PATCH", path, ldap(`,"password":"x","ca":"/etc/ssl/certs/ca-certificates.crt"`))
+	ops.wantAnswer(400, `"field":"ldap"`, "PATCH", path, ldap(`,"passwort":"x"`))
+	ops.wantAnswer(400, "32 KiB", "PATCH", path, ldap(`,"password":"`+strings.Repeat("x", 33<<10)+`"`))
 	answers := text(ops.send("PATCH", path, ldap(`,"password":"`+password+`"`)))
-	ops.want(200, `"every":"1h"`, "PATCH", path, ldap(`,"every":"1h"`))
-	ops.want(400, "needs a password", "PATCH", path, ldap(`,"url":"ldaps://other.test"`))
+	ops.wantAnswer(200, `"every":"1h"`, "PATCH", path, ldap(`,"every":"1h"`))
+	ops.wantAnswer(400, "needs a password", "PATCH", path, ldap(`,"url":"ldaps://other.test"`))
 	if s := w.savedDirectory("tenant:school"); s == nil || s.Password != password || s.CA != ca {
 		t.Fatalf("saved: %+v", s)
 	}
@@ -196,9 +196,9 @@ func TestDirectoryByAPI(t *testing.T) {
 	if strings.Contains(answers, password) || strings.Contains(text(it.send("GET", path, ""))+text(it.send("GET", "/changes", "")), "dc.test") {
 		t.Error("the password is shown, or an admin sees the directory's settings")
 	}
-	if ops.want(200, "", "PATCH", path, `{"ldap":null}`); w.savedDirectory("tenant:school") != nil {
+	if ops.wantAnswer(200, "", "PATCH", path, `{"ldap":null}`); w.savedDirectory("tenant:school") != nil {
 		t.Error("null does not remove it")
 	}
-	it.want(400, "server or listed", "PATCH", path, `{"recipients":"all"}`)
-	it.want(200, `"recipients":"listed"`, "PATCH", path, `{"recipients":"listed"}`)
+	it.wantAnswer(400, "server or listed", "PATCH", path, `{"recipients":"all"}`)
+	it.wantAnswer(200, `"recipients":"listed"`, "PATCH", path, `{"recipients":"listed"}`)
 }
