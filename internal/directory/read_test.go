@@ -152,11 +152,18 @@ func TestDialTriesEachAddress(t *testing.T) {
 	c.Close()
 }
 
-// BenchmarkRead reports this process's CPU time for reading 50,000 entries with two addresses each, and for
-// finding that nothing has changed.
+// BenchmarkRead reports this process's CPU time for reading 50,000 entries, and for finding that nothing has
+// changed: with one address each, and with two more values of proxyAddresses.
 func BenchmarkRead(b *testing.B) {
 	ldif, _ := pupils(50_000)
 	source := sourceAt(smtptest.StartSlapd(b, ldif, "").LDAPS)
+	for n := range defaultAddresses {
+		source.Addresses = defaultAddresses[:n+1]
+		b.Run(strings.Join(source.Addresses, ","), func(b *testing.B) { benchmarkRead(b, source) })
+	}
+}
+
+func benchmarkRead(b *testing.B, source *Source) {
 	list := mailboxes.List{Index: new(mailboxes.Index), Tenant: "school", Owns: school.Owns}
 	follow := func() {
 		r, err := source.Read(b.Context(), dialIP, school)
