@@ -32,6 +32,7 @@ type Config struct {
 	Relay     Relay      `key:"relay" doc:"Outgoing mail: who may send it, and which way it takes. See howto/outgoing.md."`
 
 	Brand Brand `key:"brand" doc:"Name, logo and colour of pages and mails. See howto/brand.md."`
+	OIDC  OIDC  `key:"oidc" doc:"Single sign-on to the console, for domains without a tenant and for operators. See howto/single-sign-on.md."`
 
 	Lookahead   Size          `key:"lookahead" default:"256KiB" doc:"How much of a message is held back. A message up to this size reaches its server only after the verdict. 0: only the header is held back."`
 	BareNewline string        `key:"bare_newline" default:"normalise" oneof:"reject|normalise" doc:"A message with a CR or LF outside CRLF: refuse it with 550 5.5.2, or rewrite it as Postfix does (LF to CRLF, CR to a space)."`
@@ -193,6 +194,7 @@ type Tenant struct {
 	Domains []string `key:"domains" doc:"Recipient domains, written as in routes. Domains of routes with this tenant belong to it as well."`
 	Brand   Brand    `key:"brand" doc:"The tenant's own name, logo and colour. What it does not set is as at the top level."`
 	SealTo  []string `key:"seal_to" single:"yes" doc:"Public age keys (age1…) that alone open the tenant's copies. The console then cannot search or restore them; their owner exports them. Unset: vault.key opens them."`
+	OIDC    OIDC     `key:"oidc" doc:"Single sign-on to the console for the tenant's addresses. It gives no rights outside the tenant. See howto/single-sign-on.md."`
 	Level
 	People
 	Directory

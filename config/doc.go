@@ -25,6 +25,7 @@
 //	reach.go        settings that apply to no recipient
 //	vault.go        the keys of the vault, and the settings that need one
 //	provision.go    tenants and domains that are not in the file
+//	oidc.go         single sign-on
 //	brand.go        name, logo and colour; the check of language
 //	directory.go    lists of mailboxes, and LDAP
 //	staff.go        who may do what in the console

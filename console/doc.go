@@ -28,6 +28,9 @@
 // access.go records who has been at another's mail, or has made a sign-in link for him.
 // missing.go keeps pages from showing nothing where something could not be found out.
 //
+// oidc.go has single sign-on, oidc_session.go whom an issuer may sign in and with which rights, and
+// oidc_setting.go the setting.
+//
 // There are no accounts: whoever gets the mail of a mailbox is its user, and the configuration
 // grants all other rights. Sessions and links are sealed, and any pod can read those of another.
 //

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -68,24 +69,34 @@ func (l *links) may(address [32]byte, now time.Time) bool {
 
 func (c *Console) login(q *call) (any, error) {
 	if q.who != nil {
-		return redirect("/"), nil
+		return redirect(cmp.Or(wantedPage(q.URL.Query().Get("to")), "/")), nil
 	}
-	return loginPage{}, nil
+	return c.loginForm(q, "", nil), nil
 }
 
 type loginPage struct {
 	Address string // as typed
 	Asked   bool   // a link was requested
 	Wrong   *failure
+	Action  string // where the form goes
+
+	SignOn  bool     // some domains have an issuer
+	Refused *failure // why it has signed nobody in
+	Account string   // the address that it has named
 }
 
-// sendLink sends a sign-in link if the mailbox exists. The answer comes at once and is the same
-// either way, so that nobody learns which addresses exist.
+// sendLink sends a sign-in link if the mailbox exists, unless its domain's issuer takes over. The answer
+// comes at once and is the same either way, so that nobody learns which addresses exist.
 func (c *Console) sendLink(q *call) (any, error) {
 	typed := q.form("address")
 	address, err := c.mailbox(typed)
 	if wrong, ok := errors.AsType[*failure](err); ok {
-		return loginPage{Address: typed, Wrong: wrong}, err
+		return c.loginForm(q, typed, wrong), err
+	}
+	if q.form("by") != "mail" {
+		if result, err := c.beginSignOn(q, typed); result != nil {
+			return result, err
+		}
 	}
 	l := c.languageFor(q.Request, address)
 	select {

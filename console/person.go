@@ -44,6 +44,8 @@ type person struct {
 	everywhere role
 	all        bool // an operator
 	byLink     bool // he has only the link of a digest
+	// confinedTo is the tenant whose issuer has signed him in, or "". He has no rights outside it.
+	confinedTo string
 }
 
 // in returns the role of p in a tenant, without regard to his own mailbox.

@@ -63,6 +63,7 @@ var guards = map[string]guard{
 	settings.Digest:      {mailbox: digestRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkDigest},
 	settings.Language:    {mailbox: digestRight, domain: settingsRight, tenant: settingsRight},
 	settings.Brand:       {tenant: settingsRight},
+	settings.OIDC:        {tenant: operatorsRight, final: true},
 	settings.Alias:       {domain: aliasesRight, tenant: aliasesRight, check: (*Console).checkAlias},
 	settings.Servers:     {domain: serversRight, tenant: serversRight, check: (*Console).checkServers},
 	settings.Admin:       {tenant: peopleRight},
@@ -251,7 +252,7 @@ func (c *Console) concernsOthers(p *person) bool {
 
 // owns reports whether an owner is the mailbox of p. Staff can have a mailbox, too.
 func (c *Console) owns(p *person, owner string) bool {
-	if p.mailbox == "" || !isMailbox(owner) || c.Site.Mailbox(owner) != p.mailbox {
+	if p.mailbox == "" || !isMailbox(owner) || c.Site.Mailbox(owner) != p.mailbox || c.isBeyond(p, owner) {
 		return false
 	}
 	return len(c.withoutForeign([]string{owner}, p.mailbox)) > 0

@@ -39,6 +39,7 @@ var endpoints = []endpoint{
 	{"GET", "/login", (*Console).login, nobody, "login", false},
 	{"POST", "/login", (*Console).sendLink, nobody, "login", false},
 	{"GET", "/login/{link}", (*Console).signIn, nobody, "none", false},
+	{"GET", oidcPath, (*Console).finishSignOn, nobody, "login", false},
 	{"POST", "/logout", (*Console).signOut, nobody, "none", false},
 	{"GET", "/e/{id}", (*Console).explainRefusal, nobody, "sender", false},
 	{"GET", "/q/{link}", (*Console).askRelease, nobody, "release", false},
@@ -276,7 +277,7 @@ func (c *Console) fail(w http.ResponseWriter, q *call, f *failure) {
 	case q.json:
 		writeJSON(w, f.Status, f)
 	case f == errSignIn:
-		redirect("/login").write(w, q.Request)
+		c.loginFor(q.Request).write(w, q.Request)
 	default:
 		c.writePage(q, "failure", f.Status, f)
 	}

@@ -121,7 +121,7 @@ func (c *Console) whoAsks(r *http.Request) *person {
 	if p, ok := c.open(sessionPurpose, cookie.Value); ok {
 		return c.holder(p)
 	}
-	return nil
+	return c.whoIsVouchedFor(r)
 }
 
 // cookieName returns the full name of a cookie. The prefix "__Host-" makes browsers refuse it from

@@ -158,6 +158,7 @@ var settable = []setting{
 	{"digest", settings.Digest, changeDigest},
 	{"language", settings.Language, changeLanguage},
 	{"brand", settings.Brand, changeBrand},
+	{"oidc", settings.OIDC, (*Console).changeOIDC},
 	{"aliases", settings.Alias, (*Console).changeAliases},
 	{"servers", settings.Servers, changeServers},
 	{"admins", settings.Admin, changePeople(settings.Admin)},
@@ -191,6 +192,7 @@ func (c *Console) settingsOf(p *person, owner string) *settingsPage {
 		Now: c.inForce(owner), File: c.Site.File(owner), Set: c.Changed(owner),
 		Owner: owner, Owners: c.choices(p, owner), May: c.mayChange(p, owner),
 	}
+	c.addIssuer(page, p)
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is && name != "" {
 		page.Now.Domains = c.tenant(name).Domains
 	}

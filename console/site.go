@@ -74,6 +74,7 @@ type Values struct {
 	Digest      *settings.Digests `json:"digest"`
 	Language    string            `json:"language,omitempty"` // "de"
 	Brand       Brand             `json:"brand,omitzero"`     // tenants only
+	OIDC        json.RawMessage   `json:"oidc,omitempty"`     // tenants only; only the console sets it
 	Aliases     map[string]string `json:"aliases"`
 	Servers     []string          `json:"servers"` // host:port; the first that answers gets the mail
 	Admins      []string          `json:"admins"`

@@ -290,6 +290,7 @@ var kindWords = map[string]struct {
 	settings.Digest:      {"Digest", "", true},
 	settings.Language:    {"Language", "", true},
 	settings.Brand:       {"The brand’s %s set", "The brand’s %s reset", false},
+	settings.OIDC:        {"Single sign-on changed", "", false},
 	settings.Alias:       {"Alias %s", "Alias %s removed", true},
 	settings.Servers:     {"Mail servers", "", true},
 	settings.Admin:       {"%s is an admin", "%s is no longer an admin", false},

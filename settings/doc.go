@@ -26,6 +26,7 @@
 //	mailboxes.go the tenants' lists of mailboxes, and their settings
 //	apply.go     lays all others over the configuration file's settings; servers.go: over routes
 //	look.go      language and brand, which the console reads itself
+//	oidc.go      a tenant's issuer for single sign-on
 //	baseline.go  finds one tenant in those settings, and makes the routes of provisioned domains
 //	renew.go     recomputes only the tenants that have changed; index.go knows which
 //	choice.go    which servers an operator chose; only those may be at private addresses

@@ -21,7 +21,7 @@ type index struct {
 
 func newIndex() index {
 	x := index{dirty: map[string]bool{}, staff: map[string][]string{}, holders: map[byte]map[string]struct{}{}}
-	for _, name := range []string{Digest, Alias, Ask} {
+	for _, name := range []string{Digest, Alias, Ask, OIDC} {
 		x.holders[kindOf(name).number] = map[string]struct{}{}
 	}
 	return x

@@ -92,6 +92,7 @@ var kinds = []kind{
 	{7, Digest, everybody, checkDigest, 0, true},
 	{30, Language, everybody, checkLanguage, 0, false},
 	{31, Brand, tenants, checkBrand, 0, false},
+	{oidcNumber, OIDC, tenants, checkOIDC, 0, false},
 	{8, Alias, everybody, checkAlias, 0, true},
 	{9, Servers, domains | tenants, checkServers, 0, true},
 	{10, Admin, tenants, checkPerson, 0, true},

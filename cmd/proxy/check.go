@@ -24,7 +24,7 @@ type checkConfigCommand struct {
 	File    string `arg:"" help:"Configuration file; - is standard input."`
 	Strict  bool   `help:"Exit with 2 if there are warnings."`
 	JSON    bool   `help:"Print a JSON object a problem."`
-	Connect bool   `help:"If it is good, try every server of every route, every engine, every DNS list, every store, every directory, Redis and the DNS records of outgoing mail, and print what was found, a line each."`
+	Connect bool   `help:"If it is good, try every server of every route, every engine, every DNS list, every store, every directory, every issuer, Redis and the DNS records of outgoing mail, and print what was found, a line each."`
 	configFlags
 }
 
@@ -101,6 +101,9 @@ func (c *checkConfigCommand) connect(a *app, l *loaded) error {
 		show(w, w.Works)
 	}
 	for _, r := range l.checkSenderRecords(a.ctx, resolver) {
+		show(r, r.Works)
+	}
+	for _, r := range l.tryIssuers(a.ctx) {
 		show(r, r.Works)
 	}
 	for i := range l.Stores {

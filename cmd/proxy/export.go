@@ -65,7 +65,7 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Alias: (*exporter).addAliases, settings.Servers: (*exporter).addServers,
 	settings.Admin: (*exporter).addPeople, settings.Helpdesk: (*exporter).addPeople,
 	settings.Language: (*exporter).addText, settings.Brand: (*exporter).addBrand,
-	settings.Release: nil, settings.Ask: nil, settings.Delete: nil,
+	settings.Release: nil, settings.Ask: nil, settings.Delete: nil, settings.OIDC: nil,
 	settings.Read: nil, settings.Search: nil, settings.Download: nil, settings.Restore: nil, settings.Erase: nil, settings.SignIn: nil,
 	settings.Resume:     nil,
 	settings.Recipients: (*exporter).addText, settings.Mailboxes: nil, settings.LDAP: nil,

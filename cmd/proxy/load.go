@@ -15,6 +15,7 @@ import (
 	"sluice/filter/sites"
 	"sluice/fingerprint"
 	"sluice/internal/learning"
+	"sluice/internal/oidc"
 	"sluice/internal/replies"
 	"sluice/internal/signing"
 	"sluice/policy"
@@ -27,10 +28,11 @@ import (
 type loaded struct {
 	*config.File
 
-	providers *reputation.Providers // of IP addresses; nil: not known
-	model     *learned.Model        // nil: there is none
-	known     *sites.List           // brands and hosting services; nil: only the built-in ones
-	keyring   *signing.Keyring      // of relay.dkim
+	providers *reputation.Providers  // of IP addresses; nil: not known
+	model     *learned.Model         // nil: there is none
+	known     *sites.List            // brands and hosting services; nil: only the built-in ones
+	keyring   *signing.Keyring       // of relay.dkim
+	issuers   map[string]oidc.Source // by tenant
 	ciphers   *ciphers
 
 	directories fileDirectories
@@ -83,6 +85,7 @@ func (l *loaded) check() {
 	l.checkVault()
 	l.checkSigning()
 	l.checkEncryption()
+	l.checkIssuers()
 	l.checkLearned()
 	l.checkLearning()
 	l.checkDirectories()

@@ -11,6 +11,7 @@
 //	people.go       the console and what belongs to it; site.go: what it shows of the configuration
 //	site_tenants.go finds tenants and their staff; site_rights.go names those with rights in all
 //	site_look.go    the language and the brand in force
+//	oidc.go         the issuers for single sign-on
 //	learning.go     connects what learns while running
 //	layers.go       which defences are off, for the status page
 //	abuse.go        rates and suspensions of outgoing mail, and "proxy outgoing"

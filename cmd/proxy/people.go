@@ -57,6 +57,7 @@ func (p *program) openPeople(conf *loaded) error {
 	p.outcomes = maillog.NewTracker(ring, conf.Tracking.Addresses == "hashed")
 	p.mail = tracking.NewLog(ring, p.pod, archive)
 	p.consoleURL, p.command = conf.consoleURL(), newCommandToken()
+	p.openIssuers()
 	site := site{p}
 	p.mail.SetTenures(site.Tenure)
 	p.held = quarantine.New(quarantine.Config{

@@ -20,6 +20,7 @@ import (
 	"sluice/internal/abuse"
 	"sluice/internal/directory"
 	"sluice/internal/learning"
+	"sluice/internal/oidc"
 	"sluice/internal/storewatch"
 	"sluice/maillog"
 	"sluice/policy"
@@ -116,6 +117,7 @@ type program struct {
 	console     *console.Console
 	index       siteIndex           // of the console's tenants
 	stores      store.Set           // has none unless the operator names some
+	issuers     *oidc.Issuers       // for single sign-on
 	watched     []*storewatch.Store // the same stores
 	shelving    *shelving           // nil: there is no vault
 	keys        seal.Keys           // of links and stores

@@ -104,6 +104,7 @@ func (p *program) report(ctx context.Context) report {
 	r.Problems = append(r.Problems, p.directoryProblems()...)
 	p.reportStores(conf, &r)
 	r.Problems = append(r.Problems, p.shelving.problems(now)...)
+	r.Problems = append(r.Problems, p.issuerProblems()...)
 	return r
 }
 

@@ -31,6 +31,7 @@ var togetherRows = []struct {
 	{"report", (*together).reportSpam},
 	{"sender of a report", (*together).traceReport},
 	{"report from a story", (*together).reportStory},
+	{"single sign-on", (*together).signOnByIssuer},
 	{"greylisting", (*together).greylistSender},
 	{"known sender", (*together).knowSender},
 	{"forgery and allow by From", (*together).stopForgery},

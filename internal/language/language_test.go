@@ -53,7 +53,7 @@ var sources = strings.Fields(`console/pages/*.html quarantine/letter.* tracking/
 	quarantine/held.go quarantine/plan.go quarantine/release.go quarantine/storedrelease.go quarantine/restore.go
 	console/language.go console/linkmail.go console/view.go console/viewshelves.go console/words.go console/serve.go console/missing.go
 	console/held.go console/restore.go console/report.go console/reportstory.go console/outgoing.go console/waited.go console/shelves.go
-	console/search*.go console/pasted.go`)
+	console/search*.go console/pasted.go console/oidc.go`)
 
 // forStaff are the beginnings of sentences that only operators, admins or programs get.
 var forStaff = []string{

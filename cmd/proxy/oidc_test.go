@@ -1,0 +1,88 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"sluice/internal/oidc"
+	"sluice/internal/oidc/oidctest"
+	"sluice/internal/smtptest"
+)
+
+// signOnByIssuer is a row of TestPodsTogether.
+func (g *together) signOnByIssuer() {
+	issuer := oidctest.Start(g.t)
+	source := oidc.Source{Issuer: issuer.URL, ClientID: oidctest.ClientID, ClientSecret: "wrong", CA: string(smtptest.TheCA().PEM())}
+	jar, _ := cookiejar.New(nil)
+	browser := http.Client{Jar: jar, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	defer browser.CloseIdleConnections()
+	done := func(answer *http.Response, err error) *http.Response {
+		if err != nil {
+			g.t.Fatal(err)
+		}
+		answer.Body.Close()
+		return answer
+	}
+	at := func(pod int, path string) string { return "http://" + g.members[pod].admin + path }
+	signOn := func() int {
+		begun := done(browser.PostForm(at(1, "/login"), url.Values{"address": {"signon@y.test"}}))
+		if begun.StatusCode != http.StatusSeeOther {
+			return begun.StatusCode
+		}
+		back := issuer.Approve(begun.Header.Get("Location"), oidctest.Claims{"email": "signon@y.test"}, nil)
+		return done(browser.Get(at(1, "/oidc?"+back.Encode()))).StatusCode
+	}
+	awaitSession := func(what string, status int) {
+		for pod := range g.pods {
+			g.await(what, func() bool { return done(browser.Get(at(pod, "/api/v1/lists/signon@y.test"))).StatusCode == status })
+		}
+	}
+	g.api(0, "PATCH /settings/tenant:", `{"oidc": `+source.Text()+"}", nil)
+	g.await("a refusal of the secret", func() bool { return signOn() == http.StatusServiceUnavailable })
+	g.awaitProblem(2, issuer.URL+" signs nobody in")
+	source.ClientSecret = oidctest.ClientSecret
+	g.api(0, "PATCH /settings/tenant:", `{"oidc": `+source.Text()+"}", nil)
+	g.await("a sign-in", func() bool { return signOn() == http.StatusSeeOther })
+	awaitSession("the session on each pod", http.StatusOK)
+	g.api(0, "PATCH /settings/tenant:", `{"oidc": null}`, nil)
+	awaitSession("the end of the session", http.StatusUnauthorized)
+}
+
+func TestCheckIssuers(t *testing.T) {
+	t.Parallel()
+	issuer, folder := oidctest.Start(t), t.TempDir()
+	file, ca := filepath.Join(folder, "sluice.yaml"), filepath.Join(folder, "ca.pem")
+	writeFile(t, ca, string(smtptest.TheCA().PEM()))
+	writeFile(t, file, fmt.Sprintf(`hostname: mx.test
+listeners: [{address: "127.0.0.1:2525"}]
+routes: [{domains: [school.test], servers: [{address: %q}]}]
+dns: {servers: [%q]}
+tenants:
+  - name: school
+    domains: [school.test]
+    oidc: {issuer: %q, ca: %q, client_id: sluice, client_secret: s3cret}
+`, smtptest.FreeAddr(t), smtptest.StartDNS(t).Addr, issuer.URL, ca))
+	for _, c := range []struct {
+		args []string
+		code int
+		want string
+	}{
+		{[]string{"check-config", file}, 0, "set console.url"},
+		{[]string{"config", "dump", "--config", file}, 0, "client_secret"},
+		{[]string{"check-config", file, "--set", "oidc.issuer=https://id.test"}, 1, `"client_id": it is missing`},
+		{[]string{"check-config", file, "--set", "oidc.issuer=" + issuer.URL, "--set", "oidc.ca=" + file}, 1, "no certificate"},
+		{[]string{"check-config", file, "--connect"}, 1, "issuer " + issuer.URL + " of school: answers"}, // the mail server is down
+		{[]string{"check-config", file, "--connect", "--set", "oidc.issuer=" + issuer.URL + "/",
+			"--set", "oidc.ca=" + ca, "--set", "oidc.client_id=a", "--set", "oidc.client_secret=s3cret"}, 1, "it calls itself"},
+	} {
+		var out strings.Builder
+		if code := run(t.Context(), c.args, nil, &out, &out); code != c.code || !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), "s3cret") {
+			t.Errorf("%q: exit %d\n%s", c.args, code, &out)
+		}
+	}
+}

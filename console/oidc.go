@@ -1,0 +1,194 @@
+package console
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/internal/oidc"
+)
+
+// Single sign-on: /login sends the browser to the issuer of the typed domain, and /oidc is the way back.
+// What the way back needs is in a sealed cookie, so any pod can answer.
+
+const (
+	oidcPath = "/oidc"
+	// attemptPurpose ends with the version of the format.
+	attemptPurpose = "console oidc attempt 1"
+	// attemptCookie begins the names of the cookies. Each attempt has its own, so that tabs do not disturb each other.
+	attemptCookie = "oidc-"
+	// maxAttempts is the number of unfinished attempts that a browser keeps: 4.
+	maxAttempts = 4
+	// maxWanted is the length of the longest path to which a sign-in returns: 1,000 bytes, so that the cookie fits.
+	maxWanted = 1000
+)
+
+// A signOn is an attempt to sign in at an issuer.
+type signOn struct {
+	oidc.Attempt
+	vouching
+	Typed  string `json:"a"`           // the address
+	Wanted string `json:"w,omitempty"` // the page
+}
+
+var (
+	errIssuerDown     = &failure{Status: http.StatusServiceUnavailable, Text: "Your organisation’s sign-in does not work right now."}
+	errIssuerDenies   = &failure{Status: http.StatusForbidden, Text: "Your organisation has not signed you in."}
+	errIssuerInvalid  = &failure{Status: http.StatusForbidden, Text: "The answer of your organisation’s sign-in is not valid."}
+	errUnverified     = &failure{Status: http.StatusForbidden, Text: "Your account has no verified mail address."}
+	errForeignAccount = &failure{Status: http.StatusForbidden, Text: "This account cannot sign in here."}
+	errOldAttempt     = &failure{Status: http.StatusBadRequest, Text: "This sign-in is too old, or was begun in another browser."}
+)
+
+var issuerFailures = map[oidc.Reason]*failure{
+	oidc.Unavailable: errIssuerDown, oidc.Denied: errIssuerDenies, oidc.Invalid: errIssuerInvalid, oidc.Unverified: errUnverified,
+}
+
+// An issuerSite is a Site with single sign-on.
+type issuerSite interface {
+	Issuers() *oidc.Issuers
+}
+
+// issuers returns nil for a Site that has none.
+func (c *Console) issuers() *oidc.Issuers {
+	if site, is := c.Site.(issuerSite); is {
+		return site.Issuers()
+	}
+	return nil
+}
+
+// loginForm returns the page that asks for an address.
+func (c *Console) loginForm(q *call, typed string, wrong *failure) loginPage {
+	page := loginPage{Address: typed, Wrong: wrong, Action: "/login", SignOn: c.issuers().Any()}
+	if page.SignOn {
+		page.Action = loginPath(wantedPage(q.URL.Query().Get("to")))
+		// QUIRK: Chromium applies form-action to each redirect after a form. The issuer is not known before
+		// the address is typed, and may redirect to another.
+		schemes := " https:"
+		if !c.secure() {
+			schemes += " http:"
+		}
+		q.w.Header().Set("Content-Security-Policy", strings.Replace(contentPolicy, "form-action 'self'", "form-action 'self'"+schemes, 1))
+	}
+	return page
+}
+
+// loginFor returns where to send a stranger who has asked for a page.
+func (c *Console) loginFor(r *http.Request) redirect {
+	if r.Method != http.MethodGet || !c.issuers().Any() {
+		return "/login"
+	}
+	return redirect(loginPath(wantedPage(r.URL.RequestURI())))
+}
+
+func loginPath(wanted string) string {
+	if wanted == "" {
+		return "/login"
+	}
+	return "/login?to=" + url.QueryEscape(wanted)
+}
+
+// wantedPage returns a path with its query if a sign-in may return to it, and otherwise "".
+func wantedPage(text string) string {
+	u, err := url.Parse(text)
+	if err != nil || len(text) > maxWanted || !strings.HasPrefix(text, "/") || u.Host != "" || path.Clean(u.Path) != u.Path || strings.Contains(u.Path, `\`) {
+		return ""
+	}
+	if first := strings.Split(u.Path+"/", "/")[1]; slices.Contains([]string{"", "login", "oidc", "q"}, first) {
+		return "" // their links act, and a stranger could have chosen them
+	}
+	return u.RequestURI()
+}
+
+// beginSignOn sends the browser to the issuer of an address. It returns nil, nil if there is none. Only the
+// domain decides, so that nobody learns which addresses exist.
+func (c *Console) beginSignOn(q *call, typed string) (any, error) {
+	address, _ := addressOf(typed)
+	tenant, source, ok := c.issuerOf(address)
+	if !ok {
+		return nil, nil
+	}
+	s := signOn{vouching: c.vouchedBy(tenant, source, signInLife), Typed: address, Wanted: wantedPage(q.URL.Query().Get("to"))}
+	attempt, onward, err := c.issuers().Issuer(tenant, source).Begin(q.Context(), c.URL+oidcPath, address)
+	if err != nil {
+		return c.refuseSignOn(q, &s, "", err)
+	}
+	s.Attempt = attempt
+	open := slices.DeleteFunc(q.Cookies(), func(k *http.Cookie) bool { return !strings.HasPrefix(k.Name, c.cookieName(attemptCookie)) })
+	for _, old := range open[:max(0, len(open)-maxAttempts+1)] { // browsers send the oldest first
+		c.setCookie(q.w, strings.TrimPrefix(old.Name, c.cookieName("")), "", 0)
+	}
+	c.setSealed(q, attemptCookie+s.State, attemptPurpose, s, signInLife)
+	return redirect(onward), nil
+}
+
+// finishSignOn is the way back from an issuer.
+func (c *Console) finishSignOn(q *call) (any, error) {
+	var s signOn
+	query := q.URL.Query()
+	if !query.Has("state") { // a link to another language, or a bookmark
+		return redirect((&url.URL{Path: "/login", RawQuery: url.Values{"to": query["to"], "language": query["language"]}.Encode()}).String()), nil
+	}
+	name := attemptCookie + query.Get("state")
+	found := c.openSealed(q.Request, name, attemptPurpose, &s)
+	if found {
+		c.setCookie(q.w, name, "", 0)
+	}
+	source, stands := c.stands(s.vouching)
+	switch {
+	case !found && q.who != nil: // the browser's Back button
+		return redirect("/"), nil
+	case !found || !stands:
+		return c.refuseSignOn(q, &s, "", errors.New("the attempt is too old, its issuer was changed, or the browser has not sent its cookie"))
+	}
+	account, err := c.issuers().Issuer(s.Tenant, source).Finish(q.Context(), c.URL+oidcPath, s.Attempt, query)
+	if err != nil {
+		return c.refuseSignOn(q, &s, "", err)
+	}
+	mailbox, err := c.admit(s.Tenant, account)
+	if err != nil {
+		return c.refuseSignOn(q, &s, account.Address, err)
+	}
+	c.setSealed(q, "session", vouchedPurpose, vouchedSession{c.vouchedBy(s.Tenant, source, sessionLife), mailbox}, sessionLife)
+	return redirect(cmp.Or(s.Wanted, "/")), nil
+}
+
+// refuseSignOn logs why nobody was signed in, and returns the page that says so and offers a link by mail.
+// account is the address that the issuer has named, if that is what was refused.
+func (c *Console) refuseSignOn(q *call, s *signOn, account string, err error) (any, error) {
+	c.Log.Warn("single sign-on failed", "tenant", s.Tenant, "issuer", s.Issuer, "reason", err.Error())
+	f := errOldAttempt
+	if e, ok := errors.AsType[*oidc.Error](err); ok {
+		f = issuerFailures[e.Reason]
+	} else if account != "" {
+		f = errForeignAccount
+	}
+	q.URL.RawQuery = url.Values{"to": {s.Wanted}}.Encode() // the page's links must not have the code
+	page := c.loginForm(q, s.Typed, nil)
+	page.Refused, page.Account = f, plain(account)
+	return page, f
+}
+
+func (c *Console) setSealed(q *call, cookie, purpose string, content any, life time.Duration) {
+	text, err := json.Marshal(content)
+	if err != nil {
+		panic(err) // not reached: strings and numbers can be encoded
+	}
+	c.setCookie(q.w, cookie, c.Keys.SealText(purpose, text), life)
+}
+
+// openSealed reads what setSealed has set, and reports whether it is there.
+func (c *Console) openSealed(r *http.Request, cookie, purpose string, content any) bool {
+	found, err := r.Cookie(c.cookieName(cookie))
+	if err != nil {
+		return false
+	}
+	text, ok := c.Keys.OpenText(purpose, found.Value)
+	return ok && json.Unmarshal(text, content) == nil
+}

@@ -1,0 +1,112 @@
+package console
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"sluice/internal/oidc"
+	"sluice/policy"
+)
+
+// vouchedPurpose is that of sessions from an issuer, and ends with the version of their format. It is not
+// sessionPurpose, so that a pod which does not know their limits cannot open them.
+const vouchedPurpose = "console oidc session 1"
+
+// A vouching says which issuer a cookie depends on.
+type vouching struct {
+	Tenant string `json:"t"` // "": the top level
+	Issuer string `json:"i"`
+	Until  int64  `json:"u"` // Unix seconds
+}
+
+// A vouchedSession is the cookie of somebody whom an issuer has signed in.
+type vouchedSession struct {
+	vouching
+	Mailbox string `json:"m"`
+}
+
+func (c *Console) vouchedBy(tenant string, s oidc.Source, life time.Duration) vouching {
+	return vouching{tenant, s.Issuer, c.Now().Add(life).Unix()}
+}
+
+// stands reports whether v is not too old, and its tenant still has its issuer.
+func (c *Console) stands(v vouching) (oidc.Source, bool) {
+	s, ok := c.issuers().Source(v.Tenant)
+	return s, ok && s.Issuer == v.Issuer && c.Now().Unix() < v.Until
+}
+
+// issuerOf returns the issuer for the domain of an address, and whose it is. The top level's is for domains
+// without a tenant, and for foreign domains at which the file names an operator, admin or helpdesk for all.
+func (c *Console) issuerOf(address string) (tenant string, s oidc.Source, ok bool) {
+	tenant, ours := c.tenantOf(address)
+	if s, ok = c.issuers().Source(tenant); ok && !ours {
+		top := c.tenant("")
+		ok = slices.ContainsFunc(slices.Concat(c.Operators(), top.Admins, top.Helpdesk), func(text string) bool {
+			staff, _ := addressOf(text)
+			return policy.DomainOf(staff) == policy.DomainOf(address)
+		})
+	}
+	return tenant, s, ok
+}
+
+// admit returns the mailbox of an account at a tenant's issuer. The error says why it has none, for the log.
+func (c *Console) admit(tenant string, a oidc.Account) (mailbox string, err error) {
+	covers := func(text string) bool {
+		address, valid := addressOf(text)
+		owner, _, ok := c.issuerOf(address)
+		return valid && ok && owner == tenant
+	}
+	mailbox, valid := addressOf(a.Address)
+	_, ours := c.tenantOf(mailbox)
+	switch {
+	case !valid || !isMailbox(mailbox):
+		return "", errors.New("the claim is no mail address")
+	case !covers(mailbox):
+		return "", errors.New("the address is not in this issuer's domains")
+	case a.Domain != "" && !covers("x@"+a.Domain):
+		return "", errors.New("the account's organisation (hd) is not in this issuer's domains")
+	case c.recordOwner(mailbox) != mailbox:
+		// Mail for somebody who has left often goes to his manager, while his account may live on.
+		return "", errors.New("the address is an alias, a further address or a + form, and not the mailbox itself")
+	case !ours && c.personAt(mailbox).highest() <= user:
+		return "", errors.New("the address is at a foreign domain, and has no role")
+	}
+	return mailbox, nil
+}
+
+// whoIsVouchedFor returns the person whom an issuer has signed in, or nil. The session ends as soon as the
+// issuer could not begin it again.
+func (c *Console) whoIsVouchedFor(r *http.Request) *person {
+	var s vouchedSession
+	if !c.openSealed(r, "session", vouchedPurpose, &s) {
+		return nil
+	}
+	if _, ok := c.stands(s.vouching); !ok {
+		return nil
+	}
+	if _, err := c.admit(s.Tenant, oidc.Account{Address: s.Mailbox}); err != nil {
+		return nil
+	}
+	p := c.personAt(s.Mailbox)
+	if s.Tenant == "" {
+		return p
+	}
+	// Whoever runs a tenant's issuer can name any of its addresses, also an operator's.
+	confined := &person{name: p.name, mailbox: p.mailbox, tenants: map[string]role{}, confinedTo: s.Tenant}
+	if r := p.tenants[s.Tenant]; r != nobody {
+		confined.tenants[s.Tenant] = r
+	}
+	confined.addresses = slices.DeleteFunc(slices.Clone(p.addresses), func(a string) bool { return c.isBeyond(confined, a) })
+	return confined
+}
+
+// isBeyond reports whether p is confined to another tenant than that of an address.
+func (c *Console) isBeyond(p *person, address string) bool {
+	if p.confinedTo == "" {
+		return false
+	}
+	tenant, _ := c.tenantOf(address)
+	return tenant != p.confinedTo
+}

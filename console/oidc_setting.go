@@ -1,0 +1,54 @@
+package console
+
+import (
+	"encoding/json"
+	"strings"
+
+	"sluice/internal/oidc"
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+// addIssuer adds oidc to a tenant's settings. Only operators see it, and nobody its secret.
+func (c *Console) addIssuer(page *settingsPage, p *person) {
+	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
+	if !is || !p.all || c.issuers() == nil {
+		return
+	}
+	show := func(s oidc.Source) json.RawMessage {
+		s.ClientSecret = ""
+		return json.RawMessage(s.Text())
+	}
+	if s, ok := c.issuers().File()[tenant]; ok {
+		page.File.OIDC = show(s)
+	}
+	if s, ok := c.issuers().Source(tenant); ok {
+		if page.Now.OIDC = show(s); c.issuers().Saved(tenant) != "" {
+			page.Set.OIDC = page.Now.OIDC
+		}
+	}
+}
+
+// changeOIDC returns the changes that set a tenant's issuer. The saved secret stays if none is given, but is
+// never sent to another issuer or for another client.
+func (c *Console) changeOIDC(owner string, raw json.RawMessage) ([]settings.Change, error) {
+	refuse := func(e oidc.SettingError) error {
+		return badInput(strings.TrimSuffix("oidc."+e.Key, "."), tracking.Sentence(e.Problem))
+	}
+	if c.issuers() == nil {
+		return nil, badInput("oidc", noSetting)
+	}
+	s, wrong := oidc.Parse(string(raw))
+	if wrong != nil {
+		return nil, refuse(*wrong)
+	}
+	old, _ := oidc.Parse(c.issuers().Saved(strings.TrimPrefix(owner, policy.TenantOwner)))
+	if s.ClientSecret == "" && s.Issuer == old.Issuer && s.ClientID == old.ClientID {
+		s.ClientSecret = old.ClientSecret
+	}
+	if wrong := s.Check(); len(wrong) > 0 {
+		return nil, refuse(wrong[0])
+	}
+	return settings.OIDCChanges(owner, s.Text()), nil
+}

@@ -1,0 +1,340 @@
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/security"
+	"github.com/chromedp/chromedp"
+
+	"sluice/internal/oidc"
+	"sluice/internal/oidc/oidctest"
+	"sluice/internal/smtptest"
+	"sluice/settings"
+)
+
+type siteWithIssuers struct {
+	Site
+	issuers *oidc.Issuers
+}
+
+func (s siteWithIssuers) Issuers() *oidc.Issuers { return s.issuers }
+
+// A signOnWorld has an issuer for the school, one for the clinic and one at the top level.
+type signOnWorld struct {
+	*world
+	file  map[string]oidc.Source
+	mocks map[string]*oidctest.Issuer
+}
+
+func sourceAt(url string) oidc.Source {
+	return oidc.Source{Issuer: url, ClientID: oidctest.ClientID, ClientSecret: oidctest.ClientSecret, CA: string(smtptest.TheCA().PEM())}
+}
+
+func newSignOnWorld(t *testing.T) *signOnWorld {
+	w := &signOnWorld{newWorld(t), map[string]oidc.Source{}, map[string]*oidctest.Issuer{}}
+	w.fill()
+	for _, tenant := range []string{"", "school", "clinic"} {
+		w.mocks[tenant] = oidctest.Start(t)
+		w.file[tenant] = sourceAt(w.mocks[tenant].URL)
+	}
+	w.site.tenants[0].Domains = []string{"top.test"}
+	w.Operators = func() []string { return []string{"ops@school.test", "root@abroad.test"} }
+	w.changePod()
+	return w
+}
+
+// changePod lets a pod answer that has seen no request.
+func (w *signOnWorld) changePod() {
+	conf := w.Config
+	conf.Site = siteWithIssuers{w.site, oidc.New(oidc.Config{
+		File: func() map[string]oidc.Source { return w.file }, Saved: w.book.OIDCOf, AnySaved: w.book.HasOIDC, Now: w.now,
+	})}
+	w.Console = New(conf)
+}
+
+// approve types an address, and returns the way back from a tenant's issuer, whose token has these claims.
+func (w *signOnWorld) approve(v *visitor, login, typed, tenant string, token oidctest.Claims) string {
+	w.t.Helper()
+	return oidcPath + "?" + w.mocks[tenant].Approve(v.press(login, "address", typed).Header().Get("Location"), token, nil).Encode()
+}
+
+func (w *signOnWorld) signOn(address, tenant string) *visitor {
+	w.t.Helper()
+	v := w.stranger()
+	if r := v.get(w.approve(v, "/login", address, tenant, oidctest.Claims{"email": address})); r.Code != http.StatusSeeOther {
+		w.t.Fatalf("%s is not signed in: %d\n%s", address, r.Code, w.log)
+	}
+	return v
+}
+
+func (v *visitor) wantStatus(code int, paths ...string) {
+	v.w.t.Helper()
+	for _, path := range paths {
+		if r := v.send("GET", path, ""); r.Code != code {
+			v.w.t.Errorf("%s: %d, want %d", path, r.Code, code)
+		}
+	}
+}
+
+func TestSignOnInTwoTabsAndOnTwoPods(t *testing.T) {
+	w := newSignOnWorld(t)
+	v, wanted := w.stranger(), []string{"/mail?q=a%26b", "/lists/" + ann}
+	var ways []string
+	for range 10 { // attempts that were given up
+		v.press("/login", "address", ann)
+	}
+	if len(v.cookies) != maxAttempts {
+		t.Errorf("the browser has %d cookies", len(v.cookies))
+	}
+	clear(v.cookies)
+	for _, page := range wanted {
+		ways = append(ways, w.approve(v, v.get(page).Header().Get("Location"), "Ann@School.test", "school", oidctest.Claims{"email": "ANN@school.test"}))
+	}
+	w.changePod()
+	for i, back := range ways {
+		if r := w.stranger().get(back); r.Code != http.StatusBadRequest || len(r.Result().Cookies()) > 0 {
+			t.Errorf("in another browser: %d", r.Code)
+		}
+		if to := v.get(back).Header().Get("Location"); to != wanted[i] {
+			t.Errorf("led to %q, want %q\n%s", to, wanted[i], w.log)
+		}
+	}
+	v.wantStatus(http.StatusOK, "/lists/"+ann)
+	if r := v.get(ways[0]); r.Header().Get("Location") != "/" || len(v.cookies) != 1 {
+		t.Errorf("the Back button: %d, with %d cookies", r.Code, len(v.cookies))
+	}
+	if _, ok := w.Keys.OpenText(sessionPurpose, v.cookies[w.cookieName("session")]); ok {
+		t.Error("an older pod takes the session for one without limits")
+	}
+	w.Console.Close()
+	if len(w.sent) > 0 {
+		t.Error("a link was sent")
+	}
+	w.pass(sessionLife)
+	v.wantStatus(http.StatusUnauthorized, "/mail")
+	back := w.approve(v, "/login", ann, "school", oidctest.Claims{"email": ann})
+	if w.pass(signInLife); v.get(back).Code != http.StatusBadRequest {
+		t.Error("an old attempt works")
+	}
+}
+
+func TestWantedPageStaysHere(t *testing.T) {
+	for _, to := range []string{"", "/", "mail", "//a.test", "///a.test", `/\a.test`, "/\t/a.test", "/%2Fa.test", "/a/..//a.test", "https://a.test/mail",
+		"/login/LINK", "/mail/../login/LINK", "/%6Cogin/LINK", "/q/LINK", "/oidc?state=a", "/" + strings.Repeat("a", maxWanted)} {
+		if got := wantedPage(to); got != "" {
+			t.Errorf("%q leads to %q", to, got)
+		}
+	}
+}
+
+func TestSignOnRefuses(t *testing.T) {
+	w := newSignOnWorld(t)
+	for _, c := range []struct {
+		typed, tenant string
+		token         oidctest.Claims
+		want          *failure
+		logged        string
+	}{
+		{ann, "school", oidctest.Claims{"email": "dr@clinic.test"}, errForeignAccount, "not in this issuer's domains"},
+		{ann, "school", oidctest.Claims{"email": "root@abroad.test"}, errForeignAccount, "not in this issuer's domains"},
+		{ann, "school", oidctest.Claims{"email": "info@school.test"}, errForeignAccount, "alias"},
+		{ann, "school", oidctest.Claims{"email": "ann+x@school.test"}, errForeignAccount, "alias"},
+		{ann, "school", oidctest.Claims{"email": "<b>ann"}, errForeignAccount, "no mail address"},
+		{ann, "school", oidctest.Claims{"email": ann, "email_verified": false}, errUnverified, "email_verified"},
+		{ann, "school", oidctest.Claims{"email": ann, "iss": w.mocks["clinic"].URL}, errIssuerInvalid, "different provider"},
+		{ann, "school", oidctest.Claims{"email": ann, "aud": "wiki"}, errIssuerInvalid, "audience"},
+		{"a@top.test", "", oidctest.Claims{"email": ann}, errForeignAccount, "not in this issuer's domains"},
+		{"a@abroad.test", "", oidctest.Claims{"email": "a@abroad.test"}, errForeignAccount, "no role"},
+	} {
+		w.log.Reset()
+		v := w.stranger()
+		r := v.get(w.approve(v, "/login", c.typed, c.tenant, c.token))
+		page, log := text(r), w.log.String()
+		if r.Code != c.want.Status || !strings.Contains(page, c.want.Text) || !strings.Contains(page, "Send me a link") || strings.Contains(page, "code=") ||
+			strings.Contains(page, "<b>ann") || len(v.cookies) > 0 || !strings.Contains(log, c.logged) || strings.Contains(log, "@") {
+			t.Errorf("%v: %d\n%s\n%s", c.token, r.Code, log, page)
+		}
+	}
+	if _, err := w.admit("school", oidc.Account{Address: ann, Domain: "clinic.test"}); err == nil {
+		t.Error("an account of another organisation is admitted")
+	}
+}
+
+func TestTenantsIssuerGivesNoRightsOutside(t *testing.T) {
+	w := newSignOnWorld(t)
+	w.site.tenants[0].Admins, w.site.tenants[0].Helpdesk = []string{"chief@school.test"}, []string{"desk@school.test"}
+	w.site.tenants[1].Admins = append(w.site.tenants[1].Admins, "it@school.test")
+	w.site.aliases["it@clinic.test"], w.site.aliases["dr@clinic.test"], w.site.aliases["root@abroad.test"] = "tom@school.test", "tom@school.test", "boss@school.test"
+	for _, name := range []string{"ops", "chief", "desk", "it", "tom", "boss"} {
+		address := name + "@school.test"
+		w.as("user", address).wantStatus(http.StatusOK, "/lists/clinic.test") // by a link they have such rights
+		v := w.signOn(address, "school")
+		v.wantStatus(http.StatusOK, "/lists/"+address)
+		v.wantStatus(http.StatusNotFound, "/status", "/lists/clinic.test", "/settings/tenant:", "/mail/"+clinicsID)
+		v.wantStatus(map[bool]int{true: http.StatusOK, false: http.StatusNotFound}[name == "it"], "/lists/school.test")
+		if strings.Contains(text(v.send("GET", "/mail", "")), "hospital") {
+			t.Errorf("%s sees the clinic's mail", address)
+		}
+		// What is held for the file's alias of Tom is held for his mailbox, and so is the school's.
+		if held := text(v.send("GET", "/quarantine", "")); strings.Contains(held, "clinic.test") || strings.Contains(held, "hospital") && name != "tom" && name != "it" {
+			t.Errorf("%s sees %s", address, held)
+		}
+	}
+	delete(w.site.aliases, "root@abroad.test")
+	w.signOn("root@abroad.test", "").wantStatus(http.StatusOK, "/status")
+}
+
+func TestSignOnSessionEnds(t *testing.T) {
+	for name, change := range map[string]func(*signOnWorld){
+		"the domain has moved": func(w *signOnWorld) {
+			w.site.tenants[1].Domains, w.site.tenants[2].Domains, w.file["clinic"] = []string{"school.test"}, nil, w.file["school"]
+		},
+		"the domain is gone":      func(w *signOnWorld) { w.site.tenants[2].Domains = nil },
+		"the issuer is gone":      func(w *signOnWorld) { delete(w.file, "school") },
+		"the issuer is another":   func(w *signOnWorld) { w.file["school"] = w.file["clinic"] },
+		"the address is an alias": func(w *signOnWorld) { w.site.aliases[ann] = "it@school.test" },
+	} {
+		w := newSignOnWorld(t)
+		v, late := w.signOn(ann, "school"), w.stranger()
+		back := w.approve(late, "/login", ann, "school", oidctest.Claims{"email": ann})
+		change(w)
+		if session, attempt := v.send("GET", "/mail", "").Code, late.get(back).Code; session != http.StatusUnauthorized || attempt < 400 {
+			t.Errorf("%s: the session gets %d, and an attempt %d", name, session, attempt)
+		}
+	}
+}
+
+func TestLinksBesideSignOn(t *testing.T) {
+	w := newSignOnWorld(t)
+	w.mocks["school"].Replace(oidctest.Discovery, http.NotFound)
+	delete(w.file, "clinic")
+	v := w.stranger()
+	if r := v.press("/login", "address", ann); r.Code != http.StatusServiceUnavailable || !strings.Contains(text(r), `value="mail"`) {
+		t.Errorf("while the issuer is down: %d", r.Code)
+	}
+	for _, fields := range [][]string{{"address", ann, "by", "mail"}, {"address", "dr@clinic.test"}, {"address", "a@unknown.test"}} {
+		if page := text(v.press("/login", fields...)); !strings.Contains(page, "Check your mailbox") {
+			t.Errorf("%v: %s", fields, page)
+		}
+	}
+	v.get(w.mailed(ann))
+	v.wantStatus(http.StatusOK, "/mail")
+	clear(w.file)
+	if r := w.stranger().get("/login"); r.Header().Get("Content-Security-Policy") != contentPolicy || strings.Contains(text(r), "Continue") {
+		t.Error("the page knows single sign-on without an issuer")
+	}
+}
+
+func TestIssuerByAPI(t *testing.T) {
+	w := newSignOnWorld(t)
+	clear(w.file)
+	ops, admin, source := w.as("operator", ""), w.as("user", "it@school.test"), sourceAt(w.mocks["school"].URL)
+	var shown strings.Builder
+	patch := func(v *visitor, owner, value string, want int) {
+		t.Helper()
+		r := v.send("PATCH", "/settings/"+owner, `{"oidc": `+value+`}`)
+		if fmt.Fprint(&shown, r.Body); r.Code != want {
+			t.Errorf("%.80s: %d, want %d: %s", value, r.Code, want, r.Body)
+		}
+	}
+	patch(admin, "tenant:school", source.Text(), http.StatusForbidden)
+	patch(ops, "school.test", source.Text(), http.StatusForbidden)
+	patch(ops, "tenant:school", `{"issuer": "https://id.test", "client_id": "a", "client_secret": "b", "ca": "/etc/ca.pem"}`, http.StatusBadRequest)
+	patch(ops, "tenant:school", `{"url": "https://id.test"}`, http.StatusBadRequest)
+	patch(ops, "tenant:school", source.Text(), http.StatusOK)
+	source.ClientSecret, source.CA = "", strings.Repeat(source.CA, 15) // several records
+	patch(ops, "tenant:school", source.Text(), http.StatusOK)
+	patch(admin, "tenant:school", "null", http.StatusForbidden)
+	v := w.signOn(ann, "school")
+	var page struct{ Set struct{ OIDC oidc.Source } }
+	if err := json.Unmarshal(ops.send("GET", "/settings/tenant:school", "").Body.Bytes(), &page); err != nil || page.Set.OIDC != source || !w.issuers().Any() {
+		t.Errorf("the operator sees %v, %v", page, err)
+	}
+	if strings.Contains(text(admin.send("GET", "/settings/tenant:school", "")), "oidc") {
+		t.Error("an admin sees the issuer")
+	}
+	source.Issuer = w.mocks["clinic"].URL
+	patch(ops, "tenant:school", source.Text(), http.StatusBadRequest) // the secret is not for that one
+	patch(ops, "tenant:school", "null", http.StatusOK)
+	v.wantStatus(http.StatusUnauthorized, "/mail")
+	if r := ops.press("/changes", "time", w.book.all()[0].Time.Format(time.RFC3339Nano)); r.Code < 400 || w.issuers().Any() {
+		t.Errorf("Undo: %d", r.Code)
+	}
+	fmt.Fprint(&shown, ops.get("/changes").Body, ops.send("GET", "/changes", "").Body, w.log)
+	if all := shown.String(); strings.Contains(all, "s3cret") || !strings.Contains(all, "Single sign-on changed") || !strings.Contains(all, settings.Hidden) {
+		t.Error(all)
+	}
+}
+
+// The browser decides what the policy's form-action allows, and which cookies come back from another site.
+func TestSignOnInChromium(t *testing.T) {
+	smtptest.Unraced(t, "the other tests of single sign-on take the same steps")
+	axe, w := smtptest.NeedPeerFile(t, "/opt/axe-core/axe.min.js"), newSignOnWorld(t)
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) { w.ServeHTTP(out, r) }))
+	server.TLS = smtptest.TheCA().ServerConfig("filter.test")
+	w.URL = "https://" + strings.Replace(server.Listener.Addr().String(), "127.0.0.1", "filter.test", 1)
+	w.file["school"] = sourceAt(smtptest.StartOIDCProvider(t, oidctest.ClientSecret, w.URL+oidcPath))
+	w.mocks["clinic"].Replace(oidctest.Discovery, http.NotFound)
+	w.clock = time.Now()
+	w.changePod()
+	server.StartTLS()
+	t.Cleanup(server.Close)
+
+	ctx := browse(t)
+	run := func(steps ...chromedp.Action[chromedp.Void]) {
+		t.Helper()
+		if err := chromedp.Do(ctx, steps...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	press := func(button, address string) {
+		t.Helper()
+		see[string](t, ctx, `document.querySelector("input").value = "`+address+`"`)
+		if _, err := chromedp.RunResponse(ctx, chromedp.Click(button)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	look := func(name, words string) {
+		t.Helper()
+		if page := see[string](t, ctx, "document.body.innerText"); !strings.Contains(page, words) {
+			t.Fatalf("%s: %s", name, page)
+		}
+		for _, v := range violations(t, ctx, string(axe)) {
+			t.Errorf("%s: %s", name, v)
+		}
+		if shots := os.Getenv("SLUICE_SHOTS"); shots != "" {
+			png, err := chromedp.Run(ctx, chromedp.FullScreenshot(100))
+			if err != nil || os.WriteFile(filepath.Join(shots, "sign-on-"+name+".png"), png, 0o644) != nil {
+				t.Errorf("%s: no picture: %v", name, err)
+			}
+		}
+	}
+	wanted := w.URL + "/mail?q=" + url.QueryEscape("a@partner.test")
+	run(order(security.SetIgnoreCertificateErrors, security.SetIgnoreCertificateErrorsParams{Ignore: true}),
+		order(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: 375, Height: 700, DeviceScaleFactor: 1}),
+		chromedp.Navigate(wanted))
+	look("form", "Use your organisation’s account")
+	press(".go", "dr@clinic.test")
+	look("down", errIssuerDown.Text)
+	press(".go", ann)
+	press("button", "dr@clinic.test") // at the issuer
+	look("refused", "Its address is dr@clinic.test")
+	run(order(network.ClearBrowserCookies, cdp.Empty{})) // of the issuer's session
+	press(".go", ann)
+	press("button", ann)
+	if at, who := see[string](t, ctx, "location.href"), see[string](t, ctx, `document.querySelector(".who")?.innerText ?? ""`); at != wanted || !strings.Contains(who, ann) {
+		t.Errorf("%q is at %s", who, at)
+	}
+}
