@@ -3,11 +3,19 @@
 
 SHELL    := bash
 FUZZTIME ?= 60s
+PREFIX   ?= /usr/local
 
-.PHONY: build packages quick test lint api bench fuzz ledger pods thunderbird pictures
+.PHONY: build install uninstall packages quick test lint api bench fuzz ledger pods thunderbird pictures
 
 build: ## the one binary, static
 	CGO_ENABLED=0 go build -trimpath -o proxy ./cmd/proxy
+
+install: build ## the binary as PREFIX/bin/sluice, below DESTDIR if that is set
+	install -d "$(DESTDIR)$(PREFIX)/bin"
+	install -m 755 proxy "$(DESTDIR)$(PREFIX)/bin/sluice"
+
+uninstall: ## remove what install has put there
+	rm -f "$(DESTDIR)$(PREFIX)/bin/sluice"
 
 packages: ## Debian and RPM packages and a container image, for amd64 and arm64, in dist
 	rm -rf dist

@@ -67,7 +67,7 @@ type corpusSummary struct {
 
 func corpusCommand(ctx context.Context, args []string) error {
 	c := &corpusRun{}
-	fs := newFlags("corpus", "Measures CPU time a message over a folder of messages: of one `proxy scan` of the folder, start\n"+
+	fs := newFlags("corpus", "Measures CPU time a message over a folder of messages: of one `sluice scan` of the folder, start\n"+
 		"included, and of rspamd, which gets the messages by HTTP. They run one after the other in each round.")
 	fs.StringVar(&c.folder, "folder", "", "folder of messages, one in each file; required (bench/README.md names one)")
 	fs.IntVar(&c.rounds, "rounds", 5, "rounds; use at least 5 for published figures")
@@ -98,7 +98,7 @@ func corpusCommand(ctx context.Context, args []string) error {
 	return r.save(c.out, "corpus", nil)
 }
 
-// readCorpus finds the messages in a folder that proxy scan reads, too.
+// readCorpus finds the messages in a folder that sluice scan reads, too.
 func readCorpus(folder string) (corpus, error) {
 	var c corpus
 	var sizes []int64
@@ -180,7 +180,7 @@ func (c *corpusRun) measure(ctx context.Context, r *result) ([]corpusSample, err
 	return samples, nil
 }
 
-// scanFolder runs proxy scan over a folder. An exit status that only classifies the mail is
+// scanFolder runs sluice scan over a folder. An exit status that only classifies the mail is
 // no error.
 func scanFolder(ctx context.Context, binary, folder string) (took, cpu time.Duration, err error) {
 	cmd := exec.CommandContext(ctx, binary, "scan", "--quiet", folder)
@@ -195,7 +195,7 @@ func scanFolder(ctx context.Context, binary, folder string) (took, cpu time.Dura
 	switch cmd.ProcessState.ExitCode() {
 	case 0, 3, 4, 5: // docs/reference: delivered, quarantined, deferred, rejected
 	default:
-		return 0, 0, fmt.Errorf("proxy scan: %w: %s", err, complaint.String())
+		return 0, 0, fmt.Errorf("sluice scan: %w: %s", err, complaint.String())
 	}
 	return took, cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), nil
 }
@@ -288,7 +288,7 @@ func (c *corpusRun) report(r *result, samples []corpusSample) {
 			continue
 		}
 		figures.Summary = append(figures.Summary, m)
-		t.add(map[string]string{peerSluice: "Sluice, proxy scan", peerRspamd: "rspamd, HTTP"}[name],
+		t.add(map[string]string{peerSluice: "Sluice, sluice scan", peerRspamd: "rspamd, HTTP"}[name],
 			fmt.Sprintf("%.3f", m.CPU.Median), fmt.Sprintf("%.3f to %.3f", m.CPU.Min, m.CPU.Max),
 			ratioCell(m.ToSluice), spreadCell(m.ToSluice), fmt.Sprintf("%.0f", m.Rate.Median), fmt.Sprintf("%.1f", m.MB))
 	}
@@ -296,7 +296,7 @@ func (c *corpusRun) report(r *result, samples []corpusSample) {
 		c.corpus.Count, c.corpus.Octets/int64(c.corpus.Count), c.corpus.Median, c.corpus.P99), t)
 	r.Figures = figures
 	r.Targets = append(r.Targets, atMost("Sluice's CPU a message, ms", "%.3f", corpusCPU, figures.Summary[0].CPU.Median))
-	r.note("proxy scan reads one message after the other; rspamd has two workers and gets two messages at once")
-	r.note("the figures of proxy scan include its start; rspamd was running before")
+	r.note("sluice scan reads one message after the other; rspamd has two workers and gets two messages at once")
+	r.note("the figures of sluice scan include its start; rspamd was running before")
 	r.noteRounds(c.rounds)
 }

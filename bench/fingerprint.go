@@ -20,7 +20,7 @@ const (
 	ruleSimilar  = "fuzzy.similar"
 )
 
-// A fingerprintRun measures how well campaigns are recognised. It builds a feed and runs "proxy scan" with it.
+// A fingerprintRun measures how well campaigns are recognised. It builds a feed and runs "sluice scan" with it.
 type fingerprintRun struct {
 	*env
 	spam, ham, others string
@@ -288,7 +288,7 @@ func (c *fingerprintRun) good(ctx context.Context, ham []string) (figures []fing
 func (c *fingerprintRun) build(ctx context.Context, spam string, more ...string) error {
 	key, err := exec.CommandContext(ctx, c.binary, "feed", "key").Output()
 	if err != nil {
-		return fmt.Errorf("proxy feed key: %w", err)
+		return fmt.Errorf("sluice feed key: %w", err)
 	}
 	var pair struct{ Secret, Public string }
 	if err := json.Unmarshal(key, &pair); err != nil {
@@ -303,7 +303,7 @@ func (c *fingerprintRun) build(ctx context.Context, spam string, more ...string)
 	feed.Stderr = &complaint
 	out, err := feed.Output()
 	if err != nil {
-		return fmt.Errorf("proxy feed build: %w: %s", err, complaint.String())
+		return fmt.Errorf("sluice feed build: %w: %s", err, complaint.String())
 	}
 	c.say("%s", strings.TrimSpace(complaint.String()))
 	if err := os.WriteFile(filepath.Join(c.scratch, "feed"), out, 0o600); err != nil {
@@ -351,7 +351,7 @@ func (c *fingerprintRun) scan(ctx context.Context, what, folder string) (f finge
 	switch err := cmd.Wait(); cmd.ProcessState.ExitCode() {
 	case 0, 3, 4, 5: // these only classify the mail
 	default:
-		return f, fmt.Errorf("proxy scan: %w: %s", err, complaint.String())
+		return f, fmt.Errorf("sluice scan: %w: %s", err, complaint.String())
 	}
 	c.say("%-55s %6d messages, %6d refused, %6d found", f.What, f.Messages, f.Campaign, f.Found)
 	return f, nil

@@ -32,7 +32,7 @@ type learnedFigures struct {
 	CPU    float64            `json:"cpu_ms_per_message"` // of the test, start included
 }
 
-// lostShares are the shares of lost ham for which recall is given, as proxy eval writes them.
+// lostShares are the shares of lost ham for which recall is given, as sluice eval writes them.
 var lostShares = []string{"0", "0.001", "0.005"}
 
 // mostMissed is the target for 1-AUC: at most 0.08 percent.
@@ -218,7 +218,7 @@ func (c *learnedRun) bogofilterLearns(ctx context.Context) (f learnedFigures, er
 	return f, nil
 }
 
-// judge computes AUC and recall from scores, as proxy eval does.
+// judge computes AUC and recall from scores, as sluice eval does.
 func (f *learnedFigures) judge(ham, spam []float64) {
 	slices.Sort(ham)
 	above := 0.0

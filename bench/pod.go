@@ -151,7 +151,7 @@ func (d *pod) end(ctx context.Context, how syscall.Signal) error {
 	}
 }
 
-// A podStatus is the output of "proxy cluster status --json".
+// A podStatus is the output of "sluice cluster status --json".
 type podStatus struct {
 	Ready   bool
 	Members []struct{ Name, State string }

@@ -51,7 +51,7 @@ func weightsCommand(ctx context.Context, args []string) error {
 	return nil
 }
 
-// A judged message has the findings of proxy scan.
+// A judged message has the findings of sluice scan.
 type judged struct {
 	Findings []finding `json:"findings"`
 }
@@ -61,7 +61,7 @@ type finding struct {
 	Score float64 `json:"score"`
 }
 
-// scan runs proxy scan on a path and returns the result for each message.
+// scan runs sluice scan on a path and returns the result for each message.
 func (w *weightsRun) scan(ctx context.Context, path string) ([]judged, error) {
 	binary, err := w.sluice(ctx)
 	if err != nil {

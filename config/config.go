@@ -330,7 +330,7 @@ type Antivirus struct {
 
 type Fingerprint struct {
 	Memory  Size   `key:"memory" default:"64MiB" restart:"yes" doc:"Memory limit for campaigns, 400 bytes each, and for what good mail has in common. This memory is not part of limits.memory. 0 turns fingerprints off."`
-	Publish Secret `key:"publish" restart:"yes" doc:"Secret key from a file, as \"proxy feed key\" prints it. With it, campaigns reported to this or another pod are published as a feed, at /feed of admin.address: see howto/feeds.md."`
+	Publish Secret `key:"publish" restart:"yes" doc:"Secret key from a file, as \"sluice feed key\" prints it. With it, campaigns reported to this or another pod are published as a feed, at /feed of admin.address: see howto/feeds.md."`
 	Feeds   []Feed `key:"feeds" doc:"Feeds with campaigns that others know, at most 4. Changes are read every 5 s."`
 }
 
@@ -343,7 +343,7 @@ type Reports struct {
 
 type Feed struct {
 	URL *url.URL            `key:"url" needs:"yes" doc:"file:/PATH or https://HOST/PATH."`
-	Key []ed25519.PublicKey `key:"key" needs:"yes" single:"yes" doc:"Public key of the feed, as \"proxy feed key\" prints it. A list while the key changes."`
+	Key []ed25519.PublicKey `key:"key" needs:"yes" single:"yes" doc:"Public key of the feed, as \"sluice feed key\" prints it. A list while the key changes."`
 }
 
 type Authentication struct {
@@ -369,7 +369,7 @@ type Reputation struct {
 }
 
 type Learned struct {
-	Model      string        `key:"model" doc:"File that \"proxy train\" has printed. Read again at a reload. If the file is damaged or missing, Sluice reports that and continues with the previous model."`
+	Model      string        `key:"model" doc:"File that \"sluice train\" has printed. Read again at a reload. If the file is damaged or missing, Sluice reports that and continues with the previous model."`
 	KnownAfter time.Duration `key:"known_after" default:"3d" doc:"How long after his first clean message an authenticated sender is known. Only mail of known senders counts as good mail, for the model and for reputation.good, so this also applies without a model. 0s: from the second message."`
 	Online     bool          `key:"online" default:"true" doc:"Learn while running, from known senders, reports, releases, traps and stopped mail: see howto/learning.md. It is off where model is set."`
 	Every      time.Duration `key:"every" default:"1m" min:"100ms" doc:"How often a pod fetches the examples of the others and, if they have changed, fits its model."`
@@ -475,5 +475,5 @@ type Log struct {
 type Privacy struct {
 	Level    string `key:"level" default:"pseudonym" oneof:"pseudonym|domain|full|none" doc:"Envelope addresses in the log: keyed pseudonyms, pseudonyms with the domain, whole addresses, or nothing. With full, the log has the names of refused files, otherwise only their extensions."`
 	ClientIP string `key:"client_ip" default:"full" oneof:"full|net|none" doc:"Senders' IP addresses in the log: whole, shortened to /24 and /48, or nothing."`
-	Key      Secret `key:"key" check:"key" doc:"Key for the pseudonyms, at least 16 bytes. With it, \"proxy pseudonym\" prints what to search for in the log. Unset: derived from cluster.secret, or else from console.secret. If both are unset, pseudonyms change at a restart."`
+	Key      Secret `key:"key" check:"key" doc:"Key for the pseudonyms, at least 16 bytes. With it, \"sluice pseudonym\" prints what to search for in the log. Unset: derived from cluster.secret, or else from console.secret. If both are unset, pseudonyms change at a restart."`
 }

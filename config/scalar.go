@@ -460,7 +460,7 @@ func parsePin(text string) (Pin, error) {
 func parseFeedKey(text string) (ed25519.PublicKey, error) {
 	key, err := base64.StdEncoding.DecodeString(text)
 	if err != nil || len(key) != ed25519.PublicKeySize {
-		return nil, fmt.Errorf(`%q is no public key as "proxy feed key" prints it`, text)
+		return nil, fmt.Errorf(`%q is no public key as "sluice feed key" prints it`, text)
 	}
 	return key, nil
 }

@@ -35,7 +35,7 @@ func (l *File) checkStaff() {
 					l.Warnf(fmt.Sprintf("%s[%d]", path, i), "sign-in links leave by the relay for %s%s, so whoever has this domain can sign in", to.Domain, near)
 				}
 			default:
-				l.Warnf(fmt.Sprintf("%s[%d]", path, i), `no route takes mail for %s%s, so this address gets no sign-in link; name a mailbox here, or use "proxy console"`,
+				l.Warnf(fmt.Sprintf("%s[%d]", path, i), `no route takes mail for %s%s, so this address gets no sign-in link; name a mailbox here, or use "sluice console"`,
 					to.Domain, l.misspelt(to.Domain))
 			}
 		}

@@ -16,7 +16,7 @@ type entry struct {
 	By    string    `json:"by"` // "": the configuration file
 	Time  time.Time `json:"time,omitzero"`
 
-	Until time.Time `json:"-"` // when an entry made by "proxy list" expires
+	Until time.Time `json:"-"` // when an entry made by "sluice list" expires
 }
 
 // Fixed reports whether an entry cannot be removed on the page.
@@ -63,7 +63,7 @@ func (c *Console) listsOf(p *person, owner string) *listPage {
 			if e.List == settings.Block {
 				list = &page.Block
 			}
-			*list = append(*list, entry{Entry: e.Entry, By: "proxy list", Until: e.Until})
+			*list = append(*list, entry{Entry: e.Entry, By: "sluice list", Until: e.Until})
 		}
 	}
 	return page

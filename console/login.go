@@ -124,7 +124,7 @@ func (c *Console) mailLink(address string, l *language.Language) {
 		return
 	}
 	if relay, is := c.Site.(relayer); !ours && (!is || !relay.RelaysTo(policy.DomainOf(address))) {
-		c.Log.Warn(`no sign-in link for an operator, admin or helpdesk, as no route takes his mail; "proxy console" prints one`, "domain", policy.DomainOf(address))
+		c.Log.Warn(`no sign-in link for an operator, admin or helpdesk, as no route takes his mail; "sluice console" prints one`, "domain", policy.DomainOf(address))
 		return
 	}
 	if ours && !c.Site.Takes(ctx, address) {

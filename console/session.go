@@ -63,7 +63,7 @@ func (c *Console) open(purpose, sealed string) (p pass, ok bool) {
 }
 
 // SignInLink returns a link that signs somebody in, for use when mail does not work. It is valid
-// for 15 minutes. "proxy console" prints it, and so does a program that starts without a secret. of
+// for 15 minutes. "sluice console" prints it, and so does a program that starts without a secret. of
 // is a mailbox for the role user, and a tenant for helpdesk and admin ("": domains without one).
 func (c *Console) SignInLink(as, of string) (string, error) {
 	p := pass{Role: as}

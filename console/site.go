@@ -34,7 +34,7 @@ type Site interface {
 	ReleaseWord(tenant string) string
 	// Durable reports whether there are stores, so that changes outlive the pods.
 	Durable() bool
-	// Commanded returns the list entries made by "proxy list".
+	// Commanded returns the list entries made by "sluice list".
 	Commanded() []Commanded
 	// Rule returns what a rule means, for operators: its text in docs/reference/rules.md, or "".
 	Rule(name string) string
@@ -88,7 +88,7 @@ type Values struct {
 	Block []string `json:"-"`
 }
 
-// A Commanded is a list entry that "proxy list" made for a limited time.
+// A Commanded is a list entry that "sluice list" made for a limited time.
 type Commanded struct {
 	List  string // allow or block
 	Entry string

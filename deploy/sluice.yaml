@@ -1,5 +1,5 @@
 # An annotated configuration: two customers behind one Sluice, clamd, and a
-# mailbox as quarantine. "proxy check-config deploy/sluice.yaml" checks it.
+# mailbox as quarantine. "sluice check-config deploy/sluice.yaml" checks it.
 # docs/reference/config.md describes every key, docs/howto/policy.md explains
 # thresholds, lists and rules.
 
@@ -93,7 +93,7 @@ antivirus:
     # - {name: rspamd, type: rspamd, address: "rspamd.example.test:11333", in_memory: true}
     # - {name: dkim, type: milter, address: "unix:/run/opendkim/opendkim.sock", in_memory: true}
 
-# Who may report spam, beside you with "proxy report": docs/howto/reports.md. If a single Sluice restarts, it forgets
+# Who may report spam, beside you with "sluice report": docs/howto/reports.md. If a single Sluice restarts, it forgets
 # all reports, unless cluster.redis is set.
 # reports:
 #   spam: spam@report.example.test   # users forward spam to it as an attachment; the MX of report.example.test is Sluice
@@ -111,7 +111,7 @@ connection:                          # docs/operate/connections.md
   # per_net: {messages: 2000/1m}
   tarpit: 10s                        # how long a refused sender waits for the reply
 
-# Sluice learns from passing mail and from reports: docs/howto/learning.md. A model from "proxy train" replaces that.
+# Sluice learns from passing mail and from reports: docs/howto/learning.md. A model from "sluice train" replaces that.
 # learned: {model: /etc/sluice/learned.model}
 
 # reputation: {asn: /usr/share/GeoIP/GeoLite2-ASN.mmdb}   # with this file, earlier mail of a provider's other customers counts too
@@ -119,7 +119,7 @@ connection:                          # docs/operate/connections.md
 
 # Spam that others have seen, recognised even if it was changed: docs/howto/feeds.md.
 # fingerprint:
-#   feeds: [{url: "file:/etc/sluice/feed", key: PUBLIC}]     # "proxy feed key" makes the key, "proxy feed build" the feed
+#   feeds: [{url: "file:/etc/sluice/feed", key: PUBLIC}]     # "sluice feed key" makes the key, "sluice feed build" the feed
 
 tenants:
   - name: school
@@ -152,7 +152,7 @@ tenants:
 
 # DNS lists. Sluice asks only those that you name here. Each has its own terms, which
 # docs/operate/dns-lists.md summarises. All want you to use your own name server, not a public one.
-# Afterwards "proxy check-config --connect" reports whether they answer you.
+# Afterwards "sluice check-config --connect" reports whether they answer you.
 # dns_lists:
 #   - {preset: spamhaus-zen}           # with key: "${file:/etc/sluice/dqs.key}" it asks the Data Query Service
 #   - {preset: spamhaus-dbl}
@@ -176,5 +176,5 @@ dns:                                 # unset: the servers in /etc/resolv.conf
 
 privacy:                             # addresses in the log: docs/explain/privacy.md
   level: pseudonym
-  # key: "${file:/etc/sluice/pseudonym.key}"   # "proxy pseudonym" then prints what to search for
+  # key: "${file:/etc/sluice/pseudonym.key}"   # "sluice pseudonym" then prints what to search for
 log: {format: json}                  # postfix: for programs that read Postfix logs

@@ -1,7 +1,7 @@
 // Package reports learns which mail is spam and which is not, from operators, from users, and from
 // mail that is evidence by itself.
 //
-//	an operator      proxy report, POST /-/reports      Desk.Submit
+//	an operator      sluice report, POST /-/reports      Desk.Submit
 //	a user           the same, in his name              Desk.Submit
 //	either, by id    the story of a message             Desk.Recall, Desk.Submit
 //	a user by mail   Mailbox, if the message has a      Desk.Submit

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// mostForwarded is the largest number of messages in a report: 50. For more, use "proxy report".
+	// mostForwarded is the largest number of messages in a report: 50. For more, use "sluice report".
 	mostForwarded = 50
 	// mostHeader is the size of the part of a message that is searched for its receipt: the first 256
 	// KiB, as much as a window.

@@ -56,7 +56,7 @@
 //
 // Package upstream delivers to the recipients' servers, and package conn handles one connection,
 // of a client or to a server. setup.go has the settings that a reload replaces, shutdown.go ends
-// everything in order, and wirerules.go is for "proxy scan", which has no session.
+// everything in order, and wirerules.go is for "sluice scan", which has no session.
 //
 // deprecated.go keeps earlier names.
 package stream

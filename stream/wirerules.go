@@ -5,7 +5,7 @@ import (
 	"sluice/stream/wire"
 )
 
-// The functions below are for "proxy scan", which judges a message without a session.
+// The functions below are for "sluice scan", which judges a message without a session.
 
 // WireRefusal returns the rule by which a session refuses a message whatever policy decides: for
 // a bare CR or LF, NULs beside a lone dot, or too many hops. It returns "" if there is none.

@@ -109,7 +109,7 @@ func (p *program) guardProblems() (all []console.Problem) {
 			what = "A sender is suspended, as the account may be stolen"
 		}
 		all = append(all, console.Problem{
-			What: what, Remedy: "The page Suspended and \"proxy outgoing list\" show who. The mail waits in the queue of the sender's server.", Soon: true,
+			What: what, Remedy: "The page Suspended and \"sluice outgoing list\" show who. The mail waits in the queue of the sender's server.", Soon: true,
 		})
 	}
 	if p.guard.Unshared() > 0 {

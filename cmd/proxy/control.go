@@ -12,7 +12,7 @@ import (
 	"sluice/config"
 )
 
-// controlHandler answers the requests of commands such as "proxy reload".
+// controlHandler answers the requests of commands such as "sluice reload".
 func (p *program) controlHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /-/reload", p.serveReload)

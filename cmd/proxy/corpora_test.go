@@ -120,7 +120,7 @@ const heapGrowth = 128 << 20
 // cutsOfEach is how many random cuts of each message are tried as well.
 const cutsOfEach = 2
 
-// TestCorporaScan scans every message of the corpora like proxy scan: no module
+// TestCorporaScan scans every message of the corpora like sluice scan: no module
 // fails, memory is bounded, and the findings do not depend on how the content
 // is cut.
 func TestCorporaScan(t *testing.T) {
@@ -162,7 +162,7 @@ func TestCorporaScan(t *testing.T) {
 	t.Logf("at most %d MiB in use, behind %s", most>>20, largest)
 }
 
-// corporaScanner returns a scanner like that of proxy scan.
+// corporaScanner returns a scanner like that of sluice scan.
 func corporaScanner(t *testing.T) *mailScanner {
 	t.Helper()
 	conf := mustLoad(t, config.Source{File: "-", Stdin: strings.NewReader(scanConfig)})

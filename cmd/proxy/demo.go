@@ -15,6 +15,7 @@ import (
 
 	"sluice/config"
 	"sluice/dns"
+	"sluice/filter/literal"
 	"sluice/internal/signing"
 	"sluice/internal/vault"
 )
@@ -145,11 +146,12 @@ func (c *demoCommand) Run(a *app) error {
 	if err := p.held.SendNow(ctx, demoAnn); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.stdout, demoMore, admin, link, listen, listen, admin)
+	fmt.Fprintf(a.stdout, demoMore, admin, link, listen, listen, literal.GTUBE(), admin)
 	log.open.Store(true)
 	return <-ended
 }
 
+// demoMore names no command of Sluice, because who starts the demo by "go run" has none installed.
 const demoMore = `
 Open these in a browser:
 
@@ -161,7 +163,7 @@ Open these in a browser:
 Send more, and watch its log line here:
 
   swaks --server %s --to demo@example.test
-  swaks --server %s --to demo@example.test --body "$(go run ./cmd/proxy gtube)"
+  swaks --server %s --to demo@example.test --body '%s'
   curl http://%s/metrics
 
 Ctrl-C ends the demo.
@@ -182,7 +184,7 @@ func makeDemoKeys() (*signing.Key, string, error) {
 	return signingKey, strings.TrimSpace(vaultKey), err
 }
 
-// startDemoProxy starts the proxy like "proxy run". The channel gets the error that ends the proxy.
+// startDemoProxy starts the proxy like "sluice run". The channel gets the error that ends the proxy.
 func startDemoProxy(ctx context.Context, a *app, conf string, key *signing.Key, log io.Writer, server *demoServer) (*program, <-chan error, error) {
 	src := config.Source{File: "-", Stdin: strings.NewReader(conf)}
 	loaded, found := load(src)

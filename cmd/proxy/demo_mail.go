@@ -130,7 +130,7 @@ func (m *demoMail) message() string {
 		cmp.Or(m.from, demoFrom), m.to, m.name, strings.ReplaceAll(m.name, " ", "-")) + m.body
 }
 
-// reportTo reports the mail as spam, as "proxy report" does.
+// reportTo reports the mail as spam, as "sluice report" does.
 func (m *demoMail) reportTo(admin string) error {
 	r, err := http.Post("http://"+admin+"/-/reports?as=spam", "message/rfc822", strings.NewReader(m.message()))
 	if err != nil {

@@ -47,7 +47,7 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// proxy scan judges the demo's files as the demo does.
+// sluice scan judges the demo's files as the demo does.
 func TestDemoFiles(t *testing.T) {
 	smtptest.Unraced(t, "there is one goroutine")
 	for name, c := range map[string]struct{ body, want string }{

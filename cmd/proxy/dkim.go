@@ -11,7 +11,7 @@ import (
 	"sluice/policy"
 )
 
-// dkimCommands are the commands below "proxy dkim".
+// dkimCommands are the commands below "sluice dkim".
 type dkimCommands struct {
 	Key     dkimKeyCommand     `cmd:"" help:"Print a new private key for relay.dkim."`
 	Records dkimRecordsCommand `cmd:"" help:"Print the DNS record of each key in relay.dkim, as lines of a zone file."`

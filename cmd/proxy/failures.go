@@ -29,7 +29,7 @@ func (p *program) quietProblems(conf *loaded) (all []console.Problem) {
 		for _, name := range conf.listed.Off() {
 			all = append(all, console.Problem{
 				What:   fmt.Sprintf("The DNS list %s does not work, and is not asked for now", name),
-				Remedy: "Mail is judged without it. The log and \"proxy check-config --connect\" say why.", Soon: true,
+				Remedy: "Mail is judged without it. The log and \"sluice check-config --connect\" say why.", Soon: true,
 			})
 		}
 	}

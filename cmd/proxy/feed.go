@@ -21,7 +21,7 @@ import (
 
 type feedKeyCommand struct{}
 
-// A keyPair is what "proxy feed key" prints.
+// A keyPair is what "sluice feed key" prints.
 type keyPair struct {
 	Secret string `json:"secret"`
 	Public string `json:"public"`
@@ -36,7 +36,7 @@ func (feedKeyCommand) Run(a *app) error {
 	return json.NewEncoder(a.stdout).Encode(keyPair{encode(secret.Seed()), encode(public)})
 }
 
-// readFeedKey reads a secret key from a file. The file may contain all output of "proxy feed key".
+// readFeedKey reads a secret key from a file. The file may contain all output of "sluice feed key".
 func readFeedKey(file string) (ed25519.PrivateKey, error) {
 	text, err := textfile.ReadKey(file)
 	if err != nil {
@@ -57,13 +57,13 @@ func parseFeedKey(text []byte) (ed25519.PrivateKey, error) {
 	}
 	seed, err := base64.StdEncoding.DecodeString(pair.Secret)
 	if err != nil || len(seed) != ed25519.SeedSize {
-		return nil, errors.New(`no secret key as "proxy feed key" prints it`)
+		return nil, errors.New(`no secret key as "sluice feed key" prints it`)
 	}
 	return ed25519.NewKeyFromSeed(seed), nil
 }
 
 type feedBuildCommand struct {
-	Key  string   `required:"" help:"File with the secret that \"proxy feed key\" has printed." placeholder:"FILE"`
+	Key  string   `required:"" help:"File with the secret that \"sluice feed key\" has printed." placeholder:"FILE"`
 	Spam []string `required:"" sep:"none" help:"Messages, mbox files or folders of them, each message a campaign." placeholder:"PATH"`
 	Ham  []string `sep:"none" help:"Good mail, the more the better: what it has in common with spam then counts for nothing." placeholder:"PATH"`
 }

@@ -92,7 +92,7 @@ func TestFeedMistakes(t *testing.T) {
 		{`{feeds: [{url: "http://x.test/feed", key: "` + key + `"}]}`, "an https URL"},
 		{`{feeds: [{url: "file:/feed", key: "` + key[1:] + `"}]}`, "is no public key"},
 		{`{feeds: [{url: "file:/feed"}]}`, `"key" is missing`},
-		{`{publish: canary}`, `no secret key as "proxy feed key" prints it`},
+		{`{publish: canary}`, `no secret key as "sluice feed key" prints it`},
 		{`{memory: 1KiB}`, "less than 1MiB"},
 		{`{memory: 0, feeds: [{url: "file:/feed", key: "` + key + `"}]}`, "there is no room"},
 	} {

@@ -42,7 +42,7 @@ type heldList struct {
 // gap says why messages may be missing from an incomplete list.
 func (l *heldList) gap() string {
 	if len(l.Silent) == 0 && l.Unreadable > 0 {
-		return `some in the vault are damaged, or their key is missing; see "proxy status"`
+		return `some in the vault are damaged, or their key is missing; see the console's page Status`
 	}
 	if len(l.Silent) == 0 {
 		return "too much is held to list it all; name the mailbox with --rcpt"
@@ -110,7 +110,7 @@ func (c *heldListCommand) Run(a *app) error {
 }
 
 type heldShowCommand struct {
-	ID string `arg:"" help:"As \"proxy quarantine list\" prints it."`
+	ID string `arg:"" help:"As \"sluice quarantine list\" prints it."`
 	heldFlags
 }
 
@@ -132,7 +132,7 @@ func (c *heldShowCommand) Run(a *app) error {
 }
 
 type heldReleaseCommand struct {
-	ID    string `arg:"" help:"As \"proxy quarantine list\" prints it."`
+	ID    string `arg:"" help:"As \"sluice quarantine list\" prints it."`
 	Allow bool   `help:"And allow this sender from now on."`
 	heldFlags
 }
@@ -140,7 +140,7 @@ type heldReleaseCommand struct {
 func (c *heldReleaseCommand) Run(a *app) error { return c.decide(a, c.ID, "release", c.Allow, false) }
 
 type heldDeleteCommand struct {
-	ID    string `arg:"" help:"As \"proxy quarantine list\" prints it."`
+	ID    string `arg:"" help:"As \"sluice quarantine list\" prints it."`
 	Block bool   `help:"And block this sender from now on."`
 	heldFlags
 }

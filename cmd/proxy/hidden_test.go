@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// rulesOfAttachment returns the rules that "proxy scan" finds in a message with one attachment.
+// rulesOfAttachment returns the rules that "sluice scan" finds in a message with one attachment.
 func rulesOfAttachment(t *testing.T, fields, content string) (rules []string) {
 	t.Helper()
 	message := "From: a@x.test\r\nTo: b@y.test\r\nSubject: Yours\r\nMIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n" +

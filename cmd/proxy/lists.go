@@ -16,7 +16,7 @@ import (
 	"sluice/policy"
 )
 
-// listRegister is the kind of cluster registers that hold entries made by "proxy list": the list, a blank, and the
+// listRegister is the kind of cluster registers that hold entries made by "sluice list": the list, a blank, and the
 // entry.
 const listRegister = numbering.ListRegister
 
@@ -29,7 +29,7 @@ const (
 	mostTyped = 100
 )
 
-// A listEntry is an entry made by "proxy list".
+// A listEntry is an entry made by "sluice list".
 type listEntry struct {
 	List  string    `json:"list"` // block or allow
 	Entry string    `json:"entry"`

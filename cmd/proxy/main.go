@@ -1,4 +1,4 @@
-// Command proxy is Sluice's only binary: the proxy itself, and the commands for it.
+// Command proxy is Sluice's only binary, installed as sluice: the proxy itself, and the commands for it.
 //
 //	main.go         the command line; a command is in the file with its name, small ones are in operate.go
 //	load.go         the configuration, and what its files contain
@@ -14,12 +14,12 @@
 //	oidc.go         the issuers for single sign-on
 //	learning.go     connects what learns while running
 //	layers.go       which defences are off, for the status page
-//	abuse.go        rates and suspensions of outgoing mail, and "proxy outgoing"
+//	abuse.go        rates and suspensions of outgoing mail, and "sluice outgoing"
 //	history.go      the keys with which the history of messages hashes addresses
 //	signing.go      the keys that sign outgoing mail; dkim.go: their commands, and the check of DNS records
 //	encryption.go   the keys that encrypt outgoing mail and open incoming mail
 //	directory.go    connects lists of mailboxes and LDAP; directory_command.go: "sluice directory"
-//	scan.go         "proxy scan"; demo.go: "proxy demo"
+//	scan.go         "sluice scan"; demo.go: "sluice demo"
 package main
 
 import (
@@ -113,7 +113,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	var line commands
 	left := -1
 	parser, err := kong.New(&line,
-		kong.Name("proxy"),
+		kong.Name("sluice"),
 		kong.Description("Sluice: a stateless, zero-disk SMTP filtering proxy."),
 		kong.Writers(stdout, stderr),
 		kong.Exit(func(code int) { left = code }))
@@ -125,7 +125,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		return left // after --help
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "proxy: %v\n\"proxy --help\" lists the commands, \"proxy COMMAND --help\" what one takes.\n", err)
+		fmt.Fprintf(stderr, "sluice: %v\n\"sluice --help\" lists the commands, \"sluice COMMAND --help\" what one takes.\n", err)
 		return exitUsage
 	}
 	err = command.Run(&app{ctx, stdin, stdout, stderr, os.Environ()})
@@ -133,7 +133,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		return int(code)
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "proxy: %v\n", err)
+		fmt.Fprintf(stderr, "sluice: %v\n", err)
 		return exitFailed
 	}
 	return exitDone

@@ -67,7 +67,7 @@ func (c *statusCommand) Run(a *app) error {
 			fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s%s\n", m.Name, m.State, cmp.Or(m.Address, "-"), m.Version, m.Config, note)
 		}
 		if !s.Ready {
-			fmt.Fprint(out, "\nThis pod is not ready: \"proxy healthcheck\" says why.\n")
+			fmt.Fprint(out, "\nThis pod is not ready: \"sluice healthcheck\" says why.\n")
 		}
 		if e := s.Entries; e != nil {
 			fmt.Fprintf(out, "\nRemembered: %d told to come again, %d known senders, %d reputations, %d other entries\n",

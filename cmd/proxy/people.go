@@ -227,6 +227,6 @@ func (p *program) announceConsole() {
 		return
 	}
 	if link, err := p.console.SignInLink("operator", ""); err == nil {
-		p.log.Info("console; the link signs an operator in, for 15 minutes, and \"proxy console\" prints another", "url", link)
+		p.log.Info("console; the link signs an operator in, for 15 minutes, and \"sluice console\" prints another", "url", link)
 	}
 }

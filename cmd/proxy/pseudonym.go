@@ -22,7 +22,7 @@ type pseudonymCommand struct {
 // Help is printed below the flags.
 func (*pseudonymCommand) Help() string {
 	return "It prints a line an address, so this finds the messages from and to one:\n" +
-		"  grep -F \"$(proxy pseudonym --config sluice.yaml ann@example.test)\" LOG\n" +
+		"  grep -F \"$(sluice pseudonym --config sluice.yaml ann@example.test)\" LOG\n" +
 		"An alias is another address than the mailbox it leads to."
 }
 

@@ -15,9 +15,9 @@ import (
 // The pages under docs/reference are what the program prints.
 func TestReferencePages(t *testing.T) {
 	for _, page := range []struct{ file, want, command string }{
-		{"../../docs/reference/config.md", config.Reference(), "proxy config reference"},
-		{"../../docs/reference/metrics.md", metricsReference(), "proxy metrics"},
-		{"../../docs/reference/rules.md", rulesReference(), "proxy rules"},
+		{"../../docs/reference/config.md", config.Reference(), "sluice config reference"},
+		{"../../docs/reference/metrics.md", metricsReference(), "sluice metrics"},
+		{"../../docs/reference/rules.md", rulesReference(), "sluice rules"},
 	} {
 		got, err := os.ReadFile(page.file)
 		if err != nil {

@@ -100,7 +100,7 @@ type program struct {
 	tls     map[string]*listenerTLS // by listener's name
 
 	pod         *pod                        // data of the cluster
-	lists       policy.LiveLists            // entries made by "proxy list"
+	lists       policy.LiveLists            // entries made by "sluice list"
 	listing     sync.Mutex                  // held while lists are renewed
 	listed      atomic.Pointer[[]listEntry] // the last reading of the entries that has worked
 	campaigns   *campaigns                  // nil: fingerprint.memory is 0

@@ -54,13 +54,13 @@ listeners: [{address: "127.0.0.1:2525"}]
 routes: [{domains: ["*"], servers: [{address: "127.0.0.1:25"}], tls: none}]
 `
 
-// Run judges messages like "proxy run", but delivers nothing and changes nothing.
+// Run judges messages like "sluice run", but delivers nothing and changes nothing.
 func (c *scanCommand) Run(a *app) error {
 	// A scan keeps so little in memory that Go would spend a tenth of the time on collecting garbage.
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	s := &mailScanner{ctx: a.ctx, online: c.Online}
 	if err := c.sender(s); err != nil {
-		fmt.Fprintf(a.stderr, "proxy: %v\n", err)
+		fmt.Fprintf(a.stderr, "sluice: %v\n", err)
 		return exitCode(exitUsage)
 	}
 	src := c.source(a, c.Config)

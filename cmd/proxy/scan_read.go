@@ -24,7 +24,7 @@ func (a *app) newMailReader(label string, limit int) *mailReader {
 	}
 	r.Note = func(line string) {
 		r.erase()
-		fmt.Fprintf(a.stderr, "proxy: %s\n", line)
+		fmt.Fprintf(a.stderr, "sluice: %s\n", line)
 	}
 	return r
 }

@@ -123,7 +123,8 @@ func (s site) checkAddresses(ctx context.Context, host string, publicOnly bool) 
 	return nil
 }
 
-// linkName is the author of changes by people who signed in with a link of "proxy console".
+// linkName is the author of changes by people who signed in with a link of "sluice console". Stored
+// changes carry it, so it keeps the former name of the program.
 const linkName = "proxy console"
 
 // operatorIn returns a function that reports whether the author of a change is an operator under a

@@ -47,7 +47,7 @@ func (p *program) report(ctx context.Context) report {
 		say(false, "Its log says what it waits for.", "It is not ready: %s", *why)
 	}
 	if !p.reloadOK.Load() {
-		say(true, "Run \"proxy check-config\" on the file; the one before stays in force until it is mended.", "The configuration file has an error")
+		say(true, "Run \"sluice check-config\" on the file; the one before stays in force until it is mended.", "The configuration file has an error")
 	}
 	if conf.Shadow {
 		say(true, "Take \"shadow: true\" out of the configuration when you have seen enough.", "Nothing is refused or marked: this is shadow mode")
@@ -175,7 +175,7 @@ func (s site) Status(ctx context.Context) console.Status {
 	for _, m := range members[1:] {
 		if !m.SameConfig(members[0]) {
 			all.Problems = append(all.Problems, console.Problem{
-				What: "Not all pods have the same configuration", Remedy: "\"proxy cluster status\" shows which differ. Give them the same file and reload.", Soon: true,
+				What: "Not all pods have the same configuration", Remedy: "\"sluice cluster status\" shows which differ. Give them the same file and reload.", Soon: true,
 			})
 			break
 		}

@@ -40,7 +40,7 @@ func (c *trainCommand) Run(a *app) error {
 		return err
 	}
 	if m.Ham < fewExamples || m.Spam < fewExamples {
-		fmt.Fprintf(a.stderr, "proxy: %d different good messages and %d of spam are few: %d of each make a model that is worth using\n",
+		fmt.Fprintf(a.stderr, "sluice: %d different good messages and %d of spam are few: %d of each make a model that is worth using\n",
 			m.Ham, m.Spam, fewExamples)
 	}
 	_, err = m.WriteTo(a.stdout)
@@ -83,7 +83,7 @@ func (c *exampleFlags) read(a *app, f func(text []byte, spam bool)) error {
 			return fmt.Errorf("%s: %w", kind.name, cmp.Or(err, mailfile.ErrNoMessage))
 		}
 		if err != nil {
-			fmt.Fprintf(a.stderr, "proxy: left out: %v\n", err)
+			fmt.Fprintf(a.stderr, "sluice: left out: %v\n", err)
 		}
 	}
 	return nil
@@ -104,7 +104,7 @@ func unwrapped(content []byte) []byte {
 }
 
 type evalCommand struct {
-	Model string `required:"" placeholder:"FILE" help:"What \"proxy train\" has printed."`
+	Model string `required:"" placeholder:"FILE" help:"What \"sluice train\" has printed."`
 	exampleFlags
 	JSON bool `help:"Print a JSON object."`
 }

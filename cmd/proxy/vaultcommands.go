@@ -15,7 +15,7 @@ import (
 	"sluice/store"
 )
 
-// vaultCommands are the commands below "proxy vault".
+// vaultCommands are the commands below "sluice vault".
 type vaultCommands struct {
 	Key    vaultKeyCommand    `cmd:"" help:"Print a new secret key for vault.key."`
 	Care   vaultCareCommand   `cmd:"" help:"Bring the stores up to date with each other, and remove what has expired."`

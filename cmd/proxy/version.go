@@ -10,7 +10,7 @@ import (
 // version is set by the linker in a release. Without it the module's version is used.
 var version = ""
 
-// A buildInfo is the output of "proxy version --json".
+// A buildInfo is the output of "sluice version --json".
 type buildInfo struct {
 	Version  string `json:"version"`
 	Revision string `json:"revision,omitempty"`

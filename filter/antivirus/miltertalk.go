@@ -105,7 +105,7 @@ func (t *milterTalk) recipients() (*protocol.Action, error) {
 	if t.Envelope != nil {
 		to = t.Envelope.Recipients
 	}
-	if len(to) == 0 { // only in "proxy scan"; the protocol requires a recipient
+	if len(to) == 0 { // only in "sluice scan"; the protocol requires a recipient
 		return t.session.Rcpt("postmaster@"+t.hostname, "")
 	}
 	refused := 0

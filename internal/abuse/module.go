@@ -27,7 +27,7 @@ var Rules = filter.Rules{
 	},
 	{
 		Name: RuleSuspended, Force: policy.Defer, Reply: "This sender is suspended, as the account may be stolen; ask your administrator",
-		Text: "The sender wrote to many unknown recipients, or sent spam or malware (`outgoing.suspend`). `proxy outgoing resume` ends it.",
+		Text: "The sender wrote to many unknown recipients, or sent spam or malware (`outgoing.suspend`). `sluice outgoing resume` ends it.",
 	},
 }
 

@@ -96,7 +96,7 @@ func (g *Guard) suspend(s Suspension) {
 	g.writeLater(numbering.SuspensionRegister, g.writeOf(g.registerKey(w), &s, suspensionLife))
 	g.reportSuspension(&s, 0)
 	suspensionsBegun[s.Reason].Inc()
-	g.Log.Warn("a sender is suspended; \"proxy outgoing list\" shows who", "tenant", s.Tenant, "reason", s.Reason, "count", s.Count)
+	g.Log.Warn("a sender is suspended; \"sluice outgoing list\" shows who", "tenant", s.Tenant, "reason", s.Reason, "count", s.Count)
 }
 
 // writeLater queues a write for the registers and the stores. The caller holds mu.

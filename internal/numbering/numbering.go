@@ -13,7 +13,7 @@ const (
 	CopyRegister   = 4 // stream: a recipient who has these very octets already
 	RetryRegister  = 5 // stream: a recipient who has the message already, whatever its trace fields
 
-	ListRegister = 16 // cmd/proxy: an entry made by "proxy list"
+	ListRegister = 16 // cmd/proxy: an entry made by "sluice list"
 	VoteRegister = 17 // reports: a vote on a campaign
 	KeptRegister = 18 // internal/kept: the latest stamp, and marks that show whether Redis was emptied
 

@@ -52,7 +52,7 @@ var (
 var (
 	ReplyRefused = own(550, "5.7.1", "[<rule>] <file>: Refused",
 		"the policy refuses the message by this rule ([all rules](rules.md)), or by the score, to which this rule added most. If a file is the reason, its name follows, in ASCII and at most 80 characters long, with what was found in it, such as a virus: `[antivirus.infected] invoice.pdf (Win.Test.EICAR): Refused`. `; see <url>` is added if `refusal_url` or `console.url` is set, `; contact <address>` if `contact` is set. A rule's own `text` replaces `Refused`. The enhanced code is `5.6.0` for content that mail programs read in different ways, with `ambiguity: reject`, and `5.7.20` to `5.7.26` for rules under `auth` (RFC 7372)",
-		"look up the id in [the log](log.md#what-became-of-a-message); `proxy scan` shows more. Allow the sender, or change the rule's action or score")
+		"look up the id in [the log](log.md#what-became-of-a-message); `sluice scan` shows more. Allow the sender, or change the rule's action or score")
 	ReplyRelayDenied = own(550, "5.7.1", "Relay denied",
 		"no route is for the recipient's domain, or the part before the last `@` names another host (`ann%other.test@y.test`), to which your server might relay it",
 		"add a route, if the domain is yours")
@@ -133,7 +133,7 @@ var (
 		"the status page says what is wrong with the stores")
 	ReplyUnreachable = own(451, "4.4.1", "Recipient's server not reachable",
 		"Sluice could not connect to any server of the route",
-		"the log says why (`server not reachable`); `proxy check-config --connect` tries all of them")
+		"the log says why (`server not reachable`); `sluice check-config --connect` tries all of them")
 	ReplyUnconfirmed = own(451, "4.4.2", "Recipient's server did not confirm",
 		"the server closed the connection, replied too late, or sent something that is not SMTP. If that was after the end of data, the server may have the message, and Sluice remembers its reply if it still comes. Or the server of a quarantine refused the message: its reply is only in the log",
 		"check the server")
