@@ -60,13 +60,16 @@ func TestCheckIssuers(t *testing.T) {
 	writeFile(t, ca, string(smtptest.TheCA().PEM()))
 	writeFile(t, file, fmt.Sprintf(`hostname: mx.test
 listeners: [{address: "127.0.0.1:2525"}]
-routes: [{domains: [school.test], servers: [{address: %q}]}]
+routes: [{domains: [school.test, clinic.test], servers: [{address: %q}]}]
 dns: {servers: [%q]}
 tenants:
   - name: school
     domains: [school.test]
     oidc: {issuer: %q, ca: %q, client_id: sluice, client_secret: s3cret}
-`, smtptest.FreeAddr(t), smtptest.StartDNS(t).Addr, issuer.URL, ca))
+  - name: clinic
+    domains: [clinic.test]
+    oidc: {issuer: %q, ca: %[4]q, client_id: sluice, client_secret: s3cret}
+`, smtptest.FreeAddr(t), smtptest.StartDNS(t).Addr, issuer.URL, ca, issuer.URL+"/"))
 	for _, c := range []struct {
 		args []string
 		code int
@@ -77,8 +80,7 @@ tenants:
 		{[]string{"check-config", file, "--set", "oidc.issuer=https://id.test"}, 1, `"client_id": it is missing`},
 		{[]string{"check-config", file, "--set", "oidc.issuer=" + issuer.URL, "--set", "oidc.ca=" + file}, 1, "no certificate"},
 		{[]string{"check-config", file, "--connect"}, 1, "issuer " + issuer.URL + " of school: answers"}, // the mail server is down
-		{[]string{"check-config", file, "--connect", "--set", "oidc.issuer=" + issuer.URL + "/",
-			"--set", "oidc.ca=" + ca, "--set", "oidc.client_id=a", "--set", "oidc.client_secret=s3cret"}, 1, "it calls itself"},
+		{[]string{"check-config", file, "--connect"}, 1, "of clinic: discovery: it calls itself"},
 	} {
 		var out strings.Builder
 		if code := run(t.Context(), c.args, nil, &out, &out); code != c.code || !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), "s3cret") {
