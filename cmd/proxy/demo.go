@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"sluice/cmd/proxy/internal/demo"
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
@@ -25,7 +26,7 @@ type demoCommand struct {
 	Listen string `help:"Where Sluice listens; another port is taken if this one is in use." default:"127.0.0.1:2525"`
 }
 
-// demoConfig is the demo's configuration. Its servers are in this process (demo_server.go). At the
+// demoConfig is the demo's configuration. Its servers are in this process (package demo). At the
 // second listener a PROXY header gives the sender's address. startDemoProxy adds what would need files.
 const demoConfig = `
 hostname: sluice.test
@@ -79,30 +80,30 @@ func (c *demoCommand) Run(a *app) error {
 	if _, _, err := net.SplitHostPort(c.Listen); err != nil {
 		return fmt.Errorf("--listen: %w", err)
 	}
-	good, err := startDemoServer(false)
+	good, err := demo.StartServer(false)
 	if err != nil {
 		return err
 	}
-	defer good.close()
-	dying, err := startDemoServer(true)
+	defer good.Close()
+	dying, err := demo.StartServer(true)
 	if err != nil {
 		return err
 	}
-	defer dying.close()
-	resting, err := startDemoServer(false)
+	defer dying.Close()
+	resting, err := demo.StartServer(false)
 	if err != nil {
 		return err
 	}
-	defer resting.close()
+	defer resting.Close()
 	signingKey, vaultKey, err := makeDemoKeys()
 	if err != nil {
 		return err
 	}
-	names, err := startDemoDNS(signingKey.ZoneLine())
+	names, err := demo.StartDNS(signingKey.ZoneLine())
 	if err != nil {
 		return err
 	}
-	defer names.close()
+	defer names.Close()
 
 	console := "127.0.0.1:8025"
 	if c.Once {
@@ -110,7 +111,7 @@ func (c *demoCommand) Run(a *app) error {
 	}
 	listen, far, admin := demoAddress(c.Listen), demoAddress("127.0.0.1:0"), demoAddress(console)
 	relay := demoAddress("127.0.0.1:0")
-	conf := fmt.Sprintf(demoConfig, listen, far, relay, admin, names.addr, good.addr, dying.addr, resting.addr, good.addr,
+	conf := fmt.Sprintf(demoConfig, listen, far, relay, admin, names.Addr, good.Addr, dying.Addr, resting.Addr, good.Addr,
 		rand.Text()+rand.Text(), vaultKey)
 	log := &lateLog{out: a.stdout}
 	p, ended, err := startDemoProxy(ctx, a, conf, signingKey, log, good)
@@ -122,14 +123,14 @@ func (c *demoCommand) Run(a *app) error {
 	}
 
 	fmt.Fprintf(a.stdout, "Sluice listens on %s, in front of a mail server in this process. Nothing is stored on a disk.\n\n", listen)
-	latency, err := demoLatency(listen, good) // first, so that the console shows the others on top
+	latency, err := demo.MeasureLatency(listen, good) // first, so that the console shows the others on top
 	if err != nil {
 		return err
 	}
-	surprises := playDemo(a.stdout, listen, far, admin, good, dying)
+	surprises := demo.Play(a.stdout, listen, far, admin, good, dying)
 	fmt.Fprint(a.stdout, "\n", latency, "\n\n")
-	stage := demoStage{ctx: ctx, near: listen, far: far, relay: relay, admin: admin, good: good, resting: resting, key: signingKey}
-	surprises += stage.play(a.stdout)
+	stage := demo.Stage{Ctx: ctx, Near: listen, Far: far, Relay: relay, Admin: admin, Good: good, Resting: resting, Key: signingKey}
+	surprises += stage.Play(a.stdout)
 	if c.Once {
 		stop()
 		<-ended
@@ -143,7 +144,7 @@ func (c *demoCommand) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	if err := p.held.SendNow(ctx, demoAnn); err != nil {
+	if err := p.held.SendNow(ctx, demo.Ann); err != nil {
 		return err
 	}
 	fmt.Fprintf(a.stdout, demoMore, admin, link, listen, listen, literal.GTUBE(), admin)
@@ -185,7 +186,7 @@ func makeDemoKeys() (*signing.Key, string, error) {
 }
 
 // startDemoProxy starts the proxy like "sluice run". The channel gets the error that ends the proxy.
-func startDemoProxy(ctx context.Context, a *app, conf string, key *signing.Key, log io.Writer, server *demoServer) (*program, <-chan error, error) {
+func startDemoProxy(ctx context.Context, a *app, conf string, key *signing.Key, log io.Writer, server *demo.Server) (*program, <-chan error, error) {
 	src := config.Source{File: "-", Stdin: strings.NewReader(conf)}
 	loaded, found := load(src)
 	if errs, _ := found.Split(); len(errs) > 0 {
@@ -198,7 +199,7 @@ func startDemoProxy(ctx context.Context, a *app, conf string, key *signing.Key, 
 	if err != nil {
 		return nil, nil, err
 	}
-	p.inbox = server.serveInbox
+	p.inbox = server.ServeInbox
 	ended := make(chan error, 1)
 	go func() {
 		err := p.serve(ctx)

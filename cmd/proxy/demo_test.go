@@ -12,6 +12,7 @@ import (
 
 	"sluice/filter/literal"
 
+	"sluice/cmd/proxy/internal/demo"
 	"sluice/internal/smtptest"
 )
 
@@ -51,15 +52,15 @@ func TestDemo(t *testing.T) {
 func TestDemoFiles(t *testing.T) {
 	smtptest.Unraced(t, "there is one goroutine")
 	for name, c := range map[string]struct{ body, want string }{
-		"eicar":  {attaching("a.txt", []byte(literal.EICAR())), "literal.eicar in 2"},
-		"zipped": {attaching("a.zip", zipWithEICAR()), "literal.eicar in 2/1"},
-		"bomb":   {attaching("a.zip", zipBomb()), "archive.bomb in 2"},
-		"macro":  {attaching("a.xlsx", macroWorkbook()), "office.autorun in 2"},
-		"hidden": {hiddenProgram(), "attachment.banned in 1"},
-		"clean":  {attaching("a.zip", demoZip(textFile("a.txt", "Good news."))), ""},
+		"eicar":  {demo.Attaching("a.txt", []byte(literal.EICAR())), "literal.eicar in 2"},
+		"zipped": {demo.Attaching("a.zip", demo.ZipWithEICAR()), "literal.eicar in 2/1"},
+		"bomb":   {demo.Attaching("a.zip", demo.ZipBomb()), "archive.bomb in 2"},
+		"macro":  {demo.Attaching("a.xlsx", demo.MacroWorkbook()), "office.autorun in 2"},
+		"hidden": {demo.HiddenProgram(), "attachment.banned in 1"},
+		"clean":  {demo.Attaching("a.zip", demo.ZipText("a.txt", "Good news.")), ""},
 	} {
-		m := demoMail{name: name, to: "demo@example.test", body: c.body}
-		code, out, _ := command(t, m.message(), "scan", "-")
+		header := "From: <sender@elsewhere.test>\r\nTo: <demo@example.test>\r\nSubject: " + name + "\r\nMessage-ID: <" + name + "@elsewhere.test>\r\n"
+		code, out, _ := command(t, header+c.body, "scan", "-")
 		refused := strings.Contains(strings.Join(strings.Fields(out), " "), "reject "+c.want)
 		if want := map[bool]int{true: exitRefused, false: exitDone}[c.want != ""]; code != want || refused != (c.want != "") {
 			t.Errorf("%s: exit %d, want %q\n%s", name, code, c.want, out)

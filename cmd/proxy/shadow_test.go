@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"sluice/cluster"
+	"sluice/cmd/proxy/internal/demo"
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
@@ -131,10 +132,10 @@ func TestShadowIsAbsolute(t *testing.T) {
 	}{
 		{"clean", scanned(plain), policy.Defer}, // the dead engine's
 		{"exe", attached("run.exe", "application/octet-stream", aPE), policy.Reject},
-		{"bomb", attached("a.zip", "application/zip", zipBomb()), policy.Reject},
+		{"bomb", attached("a.zip", "application/zip", demo.ZipBomb()), policy.Reject},
 		{"GTUBE", scanned("\r\n" + literal.GTUBE() + "\r\n"), policy.Reject},
-		{"EICAR", attached("a.zip", "application/zip", zipWithEICAR()), policy.Reject},
-		{"ambiguous", scanned(hiddenProgram()), policy.Reject},
+		{"EICAR", attached("a.zip", "application/zip", demo.ZipWithEICAR()), policy.Reject},
+		{"ambiguous", scanned(demo.HiddenProgram()), policy.Reject},
 		{"larger than the window", scanned("\r\n" + strings.Repeat(strings.Repeat("0123456789", 90)+"\r\n", 400) + literal.GTUBE() + "\r\n"), policy.Reject},
 		{"forged", "Authentication-Results: mx.test; spf=pass\r\n" + scanned(plain), policy.Defer},
 	}

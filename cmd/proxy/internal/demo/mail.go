@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"cmp"
@@ -33,7 +33,7 @@ type demoMail struct {
 	note    string
 }
 
-// demoGreylist is a little longer than the delay of greylisting in demoConfig.
+// demoGreylist is a little longer than the delay of greylisting in the demo's configuration.
 const demoGreylist = 1100 * time.Millisecond
 
 const demoFrom = "sender@elsewhere.test"
@@ -47,13 +47,13 @@ func demoMails() []demoMail {
 			note: "streamed through a small window"},
 		{name: "GTUBE", to: "demo@example.test", body: "\r\n" + literal.GTUBE() + "\r\n", sender: "550",
 			note: "the server never saw it"},
-		{name: "EICAR in a zip", to: "demo@example.test", body: attaching("docs.zip", zipWithEICAR()), sender: "550 5.7.1 [literal.eicar]",
+		{name: "EICAR in a zip", to: "demo@example.test", body: Attaching("docs.zip", ZipWithEICAR()), sender: "550 5.7.1 [literal.eicar]",
 			note: "found in archives, behind base64"},
-		{name: "zip bomb", to: "demo@example.test", body: attaching("zeros.zip", zipBomb()), sender: "550 5.7.1 [archive.bomb]",
+		{name: "zip bomb", to: "demo@example.test", body: Attaching("zeros.zip", ZipBomb()), sender: "550 5.7.1 [archive.bomb]",
 			note: "48 MiB in 48 kB, refused on the way"},
-		{name: "macro that runs", to: "demo@example.test", body: attaching("offer.xlsx", macroWorkbook()), sender: "550 5.7.1 [office.autorun]",
+		{name: "macro that runs", to: "demo@example.test", body: Attaching("offer.xlsx", MacroWorkbook()), sender: "550 5.7.1 [office.autorun]",
 			note: "found by content, whatever its name"},
-		{name: "broken MIME", to: "demo@example.test", body: hiddenProgram(), sender: "550 5.7.1 [attachment.banned]",
+		{name: "broken MIME", to: "demo@example.test", body: HiddenProgram(), sender: "550 5.7.1 [attachment.banned]",
 			note: "an .exe that some programs see"},
 		{name: "GTUBE behind 1 MB", to: "demo@example.test", body: "\r\n" + large + literal.GTUBE() + "\r\n", sender: "550",
 			note: "the server never saw its end"},
@@ -69,7 +69,7 @@ func demoMails() []demoMail {
 			note: "mail servers come back"},
 		{name: "forged sender", from: "boss@bank.test", by: demoSender, to: "demo@example.test", body: "\r\nHello.\r\n", sender: "550 5.7.26 [auth.forged]",
 			note: "as bank.test asks to (DMARC)"},
-		{name: "Your account", from: "service@paypal-desk.test", by: demoDoubt, to: demoAnn, body: demoBait, sender: "250",
+		{name: "Your account", from: "service@paypal-desk.test", by: demoDoubt, to: Ann, body: demoBait, sender: "250",
 			note: "held for Ann, who may want it"},
 		{name: "unknown user", to: "nobody@example.test", body: "\r\nHello.\r\n", sender: "550",
 			note: "the server's own answer, at RCPT"},
@@ -89,8 +89,8 @@ const demoOffer = "Dear friend, our house has set aside a few places for people 
 
 var demoVariant = strings.NewReplacer("Dear friend", "Good morning Ann", "few", "handful of", "40", "15", "Friday", "Sunday", "partners", "advisers")
 
-// playDemo sends the messages, prints a row for each, and returns how many had an unexpected outcome.
-func playDemo(out io.Writer, proxy, far, admin string, servers ...*demoServer) (surprises int) {
+// Play sends the messages, prints a row for each, and returns how many had an unexpected outcome.
+func Play(out io.Writer, proxy, far, admin string, servers ...*Server) (surprises int) {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "MESSAGE\tSENDER GOT\tTAKEN\tTIME\t")
 	for _, m := range demoMails() {
@@ -117,7 +117,7 @@ func playDemo(out io.Writer, proxy, far, admin string, servers ...*demoServer) (
 	return surprises
 }
 
-func taken(servers []*demoServer) (n int) {
+func taken(servers []*Server) (n int) {
 	for _, s := range servers {
 		n += s.accepted()
 	}
@@ -222,11 +222,11 @@ func firstWords(reply string) string {
 // latencyRounds is how often demoLatency sends a message directly and another through Sluice: 101.
 const latencyRounds = 101
 
-// demoLatency sends a message directly and through Sluice, in turn, and returns the difference of the
+// MeasureLatency sends a message directly and through Sluice, in turn, and returns the difference of the
 // medians as a sentence.
-func demoLatency(proxy string, server *demoServer) (string, error) {
+func MeasureLatency(proxy string, server *Server) (string, error) {
 	m := &demoMails()[0]
-	direct, err := smtp.Dial(server.addr)
+	direct, err := smtp.Dial(server.Addr)
 	if err != nil {
 		return "", err
 	}

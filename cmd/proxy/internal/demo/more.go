@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"context"
@@ -18,12 +18,12 @@ import (
 
 // The demo's second table shows what is off by default: the vault, and outgoing mail.
 
-// A demoStage has the addresses and servers of a running demo.
-type demoStage struct {
-	ctx                     context.Context
-	near, far, relay, admin string
-	good, resting           *demoServer
-	key                     *signing.Key
+// A Stage has the addresses and servers of a running demo.
+type Stage struct {
+	Ctx                     context.Context
+	Near, Far, Relay, Admin string
+	Good, Resting           *Server
+	Key                     *signing.Key
 
 	found string // id of the copy that the search has found
 }
@@ -45,10 +45,10 @@ const (
 	demoPatience, demoPoll = time.Minute, 10 * time.Millisecond
 )
 
-func (s *demoStage) listSteps() []demoStep {
-	choir := demoMail{name: "Choir", by: demoDoubt, to: demoAnn, body: "\r\nThe rehearsal begins at seven.\r\n"}
+func (s *Stage) listSteps() []demoStep {
+	choir := demoMail{name: "Choir", by: demoDoubt, to: Ann, body: "\r\nThe rehearsal begins at seven.\r\n"}
 	return []demoStep{
-		{"held", func() string { return choir.send(s.near, s.far) }, "250", 0, "sealed, in a store in memory"},
+		{"held", func() string { return choir.send(s.Near, s.Far) }, "250", 0, "sealed, in a store in memory"},
 		{"released", s.release, "released", 1, "at once, with one tap"},
 		{"copies searched", s.search, "1 with", 0, "by the words of their text"},
 		{"copy restored", s.restore, "1 restored", 1, "as if Ann had deleted it"},
@@ -60,13 +60,13 @@ func (s *demoStage) listSteps() []demoStep {
 	}
 }
 
-// play takes the steps, prints a row for each, and returns how many had an unexpected outcome.
-func (s *demoStage) play(out io.Writer) (surprises int) {
+// Play takes the steps, prints a row for each, and returns how many had an unexpected outcome.
+func (s *Stage) Play(out io.Writer) (surprises int) {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "VAULT, OUTGOING\tRESULT\tTAKEN\tTIME\t")
-	servers := []*demoServer{s.good, s.resting}
+	servers := []*Server{s.Good, s.Resting}
 	first := demoMail{name: "before the outage", to: "demo@rests.test", body: "\r\nHello.\r\n"}
-	first.send(s.near, s.far) // the spool takes mail only for those whom their server has confirmed
+	first.send(s.Near, s.Far) // the spool takes mail only for those whom their server has confirmed
 	for _, step := range s.listSteps() {
 		before, start := taken(servers), time.Now()
 		got := step.do()
@@ -82,12 +82,12 @@ func (s *demoStage) play(out io.Writer) (surprises int) {
 }
 
 // call asks the console's API as the operator. With a body it is a POST.
-func (s *demoStage) call(path, body string, answer any) error {
+func (s *Stage) call(path, body string, answer any) error {
 	method := http.MethodGet
 	if body != "" {
 		method = http.MethodPost
 	}
-	request, err := http.NewRequestWithContext(s.ctx, method, "http://"+s.admin+"/-/api/v1"+path, strings.NewReader(body))
+	request, err := http.NewRequestWithContext(s.Ctx, method, "http://"+s.Admin+"/-/api/v1"+path, strings.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -104,35 +104,35 @@ func (s *demoStage) call(path, body string, answer any) error {
 }
 
 // await reports whether done comes true in time.
-func (s *demoStage) await(done func() bool) bool {
+func (s *Stage) await(done func() bool) bool {
 	for end := time.Now().Add(demoPatience); !done(); time.Sleep(demoPoll) {
-		if s.ctx.Err() != nil || time.Now().After(end) {
+		if s.Ctx.Err() != nil || time.Now().After(end) {
 			return false
 		}
 	}
 	return true
 }
 
-func (s *demoStage) release() string {
+func (s *Stage) release() string {
 	var list struct{ Held []struct{ ID string } }
-	if err := s.call("/quarantine?q=choir&rcpt="+demoAnn, "", &list); err != nil {
+	if err := s.call("/quarantine?q=choir&rcpt="+Ann, "", &list); err != nil {
 		return err.Error()
 	}
 	if len(list.Held) == 0 {
 		return "nothing is held"
 	}
 	var after struct{ State string }
-	if err := s.call("/quarantine/"+list.Held[0].ID+"/release", `{"rcpt": "`+demoAnn+`"}`, &after); err != nil {
+	if err := s.call("/quarantine/"+list.Held[0].ID+"/release", `{"rcpt": "`+Ann+`"}`, &after); err != nil {
 		return err.Error()
 	}
 	return after.State
 }
 
-func (s *demoStage) search() string {
+func (s *Stage) search() string {
 	var list struct{ Copies []struct{ ID string } }
 	var err error
 	s.await(func() bool { // a copy may be written after its delivery
-		err = s.call("/copies?q=rehearsal&rcpt="+demoAnn, "", &list)
+		err = s.call("/copies?q=rehearsal&rcpt="+Ann, "", &list)
 		return err != nil || len(list.Copies) > 0
 	})
 	if err != nil {
@@ -144,46 +144,46 @@ func (s *demoStage) search() string {
 	return fmt.Sprintf(`%d with "rehearsal"`, len(list.Copies))
 }
 
-func (s *demoStage) restore() string {
+func (s *Stage) restore() string {
 	var result struct{ Restored int }
-	if err := s.call("/copies/restore", fmt.Sprintf(`{"rcpt": %q, "ids": [%q]}`, demoAnn, s.found), &result); err != nil {
+	if err := s.call("/copies/restore", fmt.Sprintf(`{"rcpt": %q, "ids": [%q]}`, Ann, s.found), &result); err != nil {
 		return err.Error()
 	}
 	return fmt.Sprint(result.Restored, " restored")
 }
 
-func (s *demoStage) sendInOutage() string {
-	s.resting.setStopped(true)
+func (s *Stage) sendInOutage() string {
+	s.Resting.setStopped(true)
 	m := demoMail{name: "during the outage", to: "demo@rests.test", body: "\r\nHello.\r\n"}
-	return m.send(s.near, s.far)
+	return m.send(s.Near, s.Far)
 }
 
-func (s *demoStage) endOutage() string {
-	before := s.resting.accepted()
-	s.resting.setStopped(false)
-	if !s.await(func() bool { return s.resting.accepted() > before }) {
+func (s *Stage) endOutage() string {
+	before := s.Resting.accepted()
+	s.Resting.setStopped(false)
+	if !s.await(func() bool { return s.Resting.accepted() > before }) {
 		return "it still waits"
 	}
 	return "delivered"
 }
 
 // sendSigned sends a message out, and checks the signature that its recipient's server has got.
-func (s *demoStage) sendSigned() string {
-	m := demoMail{name: "Minutes", from: demoAnn, path: demoAnn, to: "friend@elsewhere.test", body: "\r\nHere they are.\r\n"}
-	if got := m.send(s.relay, ""); !strings.HasPrefix(got, "250") {
+func (s *Stage) sendSigned() string {
+	m := demoMail{name: "Minutes", from: Ann, path: Ann, to: "friend@elsewhere.test", body: "\r\nHere they are.\r\n"}
+	if got := m.send(s.Relay, ""); !strings.HasPrefix(got, "250") {
 		return got
 	}
 	signed := dkim.Message{Now: time.Now()}
-	signed.Write([]byte(s.good.lastMessage()))
+	signed.Write([]byte(s.Good.lastMessage()))
 	signed.Close()
 	if len(signed.Signatures()) == 0 {
 		return "250, not signed"
 	}
-	return fmt.Sprint("250, dkim=", signed.Signatures()[0].Verify([]string{s.key.Record}, nil).Status)
+	return fmt.Sprint("250, dkim=", signed.Signatures()[0].Verify([]string{s.Key.Record}, nil).Status)
 }
 
-func (s *demoStage) guessAddresses() string {
-	c, err := smtp.Dial(s.relay)
+func (s *Stage) guessAddresses() string {
+	c, err := smtp.Dial(s.Relay)
 	if err != nil {
 		return err.Error()
 	}
@@ -204,7 +204,7 @@ func (s *demoStage) guessAddresses() string {
 	return fmt.Sprint(demoGuesses, " times ", replyText(err))
 }
 
-func (s *demoStage) sendAsThief() string {
+func (s *Stage) sendAsThief() string {
 	m := demoMail{name: "You have won", from: demoBob, path: demoBob, to: "friend@elsewhere.test", body: "\r\nHello.\r\n"}
-	return m.send(s.relay, "")
+	return m.send(s.Relay, "")
 }

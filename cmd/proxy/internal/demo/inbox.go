@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ import (
 // held message delivered.
 
 const (
-	demoAnn  = "ann@example.test"
+	Ann      = "ann@example.test"
 	demoBait = "\r\nWe were not able to verify your account. Confirm it at http://203.0.113.5/signin before tonight,\r\n" +
 		"or it will be closed. http://bit.ly/3xyzabc\r\n"
 	// mostDemoText is the largest part of a message that the inbox shows: 16 KiB.
@@ -74,7 +74,7 @@ var demoInboxPage = template.Must(template.New("").Parse(`<!doctype html>
 <body>
 <header class="top narrow"><div>
   <p class="home"><img src="{{.Mark}}" alt="" width="26" height="26">The demo’s mail server</p>
-  <p class="who">` + demoAnn + `</p>
+  <p class="who">` + Ann + `</p>
 </div></header>
 <main class="one">
 <h1>Ann’s inbox</h1>
@@ -89,8 +89,8 @@ var demoInboxPage = template.Must(template.New("").Parse(`<!doctype html>
 </html>
 `))
 
-// serveInbox shows Ann's mail.
-func (s *demoServer) serveInbox(w http.ResponseWriter, _ *http.Request) {
+// ServeInbox shows Ann's mail.
+func (s *Server) ServeInbox(w http.ResponseWriter, _ *http.Request) {
 	s.mu.Lock()
 	letters := slices.Clone(s.forAnn)
 	s.mu.Unlock()

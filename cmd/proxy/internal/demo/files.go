@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"archive/zip"
@@ -41,9 +41,14 @@ func demoZip(members ...zipMember) []byte {
 	return b.Bytes()
 }
 
-func zipWithEICAR() []byte { return demoZip(textFile("bill.txt", literal.EICAR())) }
+// ZipText returns a ZIP archive with one file.
+func ZipText(name, text string) []byte { return demoZip(textFile(name, text)) }
 
-func zipBomb() []byte {
+// ZipWithEICAR returns a ZIP archive with the test virus.
+func ZipWithEICAR() []byte { return ZipText("bill.txt", literal.EICAR()) }
+
+// ZipBomb returns a ZIP archive with bombSize zeros.
+func ZipBomb() []byte {
 	return demoZip(zipMember{"zeros.bin", io.LimitReader(zeros{}, bombSize)})
 }
 
@@ -51,9 +56,9 @@ type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
-// macroWorkbook is an Excel workbook with a macro sheet that runs when it is
+// MacroWorkbook is an Excel workbook with a macro sheet that runs when it is
 // opened (ECMA-376 part 1, section 18.2.5; [MS-OFFMACRO2] section 2.2.1).
-func macroWorkbook() []byte {
+func MacroWorkbook() []byte {
 	const main = `xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"`
 	return demoZip(
 		textFile("[Content_Types].xml", `<Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types">`+
@@ -66,8 +71,8 @@ func macroWorkbook() []byte {
 	)
 }
 
-// attaching returns the last header fields and the body of a message with one attached file.
-func attaching(name string, content []byte) string {
+// Attaching returns the last header fields and the body of a message with one attached file.
+func Attaching(name string, content []byte) string {
 	return "Content-Type: multipart/mixed; boundary=part\r\n\r\n--part\r\n\r\nSee the file.\r\n--part\r\n" + filePart(name, content) + "--part--\r\n"
 }
 
@@ -83,9 +88,9 @@ func filePart(name string, content []byte) string {
 	return b.String()
 }
 
-// hiddenProgram returns a message with two Content-Type fields. Programs that use the first see a text,
+// HiddenProgram returns a message with two Content-Type fields. Programs that use the first see a text,
 // those that use the last see a program.
-func hiddenProgram() string {
+func HiddenProgram() string {
 	return "Content-Type: text/plain\r\nContent-Type: multipart/mixed; boundary=part\r\n\r\n" +
 		"--part\r\n" + filePart("photo.jpg.exe", append([]byte("MZ"), make([]byte, 62)...)) + "--part--\r\n"
 }

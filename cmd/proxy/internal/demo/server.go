@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"io"
@@ -15,10 +15,10 @@ import (
 // maxDemoMessage is the largest message for the demo's servers: 64 MiB, more than Sluice's limit.
 const maxDemoMessage = 64 << 20
 
-// A demoServer is a mail server in memory. It counts messages and keeps those for Ann. Every mailbox
+// A Server is a mail server in memory. It counts messages and keeps those for Ann. Every mailbox
 // exists, unless its name begins with nobody.
-type demoServer struct {
-	addr string
+type Server struct {
+	Addr string
 	dies bool // closes the connection instead of answering the end of data
 	smtp *smtp.Server
 
@@ -30,8 +30,9 @@ type demoServer struct {
 	sessions map[*smtp.Conn]bool
 }
 
-func startDemoServer(dies bool) (*demoServer, error) {
-	s := &demoServer{dies: dies, sessions: map[*smtp.Conn]bool{}}
+// StartServer starts a Server on a free port of loopback.
+func StartServer(dies bool) (*Server, error) {
+	s := &Server{dies: dies, sessions: map[*smtp.Conn]bool{}}
 	s.smtp = smtp.NewServer(s)
 	s.smtp.Domain = "mail.example.test"
 	s.smtp.MaxMessageBytes = maxDemoMessage
@@ -41,28 +42,28 @@ func startDemoServer(dies bool) (*demoServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.addr = l.Addr().String()
+	s.Addr = l.Addr().String()
 	go func() { _ = s.smtp.Serve(demoListener{l, s}) }()
 	return s, nil
 }
 
-func (s *demoServer) close() { _ = s.smtp.Close() }
+func (s *Server) Close() { _ = s.smtp.Close() }
 
 // accepted returns the number of messages that the server has accepted.
-func (s *demoServer) accepted() int {
+func (s *Server) accepted() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.messages
 }
 
-func (s *demoServer) lastMessage() string {
+func (s *Server) lastMessage() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.last
 }
 
 // setStopped begins or ends an outage. Either closes all sessions.
-func (s *demoServer) setStopped(stopped bool) {
+func (s *Server) setStopped(stopped bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stopped = stopped
@@ -74,7 +75,7 @@ func (s *demoServer) setStopped(stopped bool) {
 // A demoListener hangs up on clients while its server is stopped.
 type demoListener struct {
 	net.Listener
-	server *demoServer
+	server *Server
 }
 
 func (l demoListener) Accept() (net.Conn, error) {
@@ -88,7 +89,7 @@ func (l demoListener) Accept() (net.Conn, error) {
 }
 
 // NewSession implements smtp.Backend.
-func (s *demoServer) NewSession(c *smtp.Conn) (smtp.Session, error) {
+func (s *Server) NewSession(c *smtp.Conn) (smtp.Session, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.sessions[c] = true
@@ -97,7 +98,7 @@ func (s *demoServer) NewSession(c *smtp.Conn) (smtp.Session, error) {
 
 // A demoSession implements smtp.Session.
 type demoSession struct {
-	server *demoServer
+	server *Server
 	conn   *smtp.Conn
 	toAnn  bool
 }
@@ -108,7 +109,7 @@ const mostForAnn = 20
 func (*demoSession) Mail(string, *smtp.MailOptions) error { return nil }
 
 func (d *demoSession) Rcpt(to string, _ *smtp.RcptOptions) error {
-	d.toAnn = d.toAnn || to == demoAnn
+	d.toAnn = d.toAnn || to == Ann
 	if strings.HasPrefix(to, "nobody") {
 		return &smtp.SMTPError{Code: 550, EnhancedCode: smtp.EnhancedCode{5, 1, 1}, Message: "No such user here"}
 	}
@@ -167,16 +168,16 @@ const (
 	demoSender = "198.51.100.25"
 )
 
-// A demoDNS is a name server with demoZone.
-type demoDNS struct {
-	addr    string
+// A DNS is a name server with demoZone.
+type DNS struct {
+	Addr    string
 	server  dns.Server
 	records []dns.RR
 }
 
-// startDemoDNS starts one that also has a further record.
-func startDemoDNS(record string) (*demoDNS, error) {
-	d := new(demoDNS)
+// StartDNS starts one that also has a further record.
+func StartDNS(record string) (*DNS, error) {
+	d := new(DNS)
 	zone := dns.NewZoneParser(strings.NewReader(demoZone+record+"\n"), "", "")
 	for rr, ok := zone.Next(); ok; rr, ok = zone.Next() {
 		d.records = append(d.records, rr)
@@ -185,16 +186,16 @@ func startDemoDNS(record string) (*demoDNS, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.addr = packets.LocalAddr().String()
+	d.Addr = packets.LocalAddr().String()
 	d.server.PacketConn, d.server.Handler = packets, d
 	go func() { _ = d.server.ActivateAndServe() }()
 	return d, nil
 }
 
-func (d *demoDNS) close() { _ = d.server.PacketConn.Close() }
+func (d *DNS) Close() { _ = d.server.PacketConn.Close() }
 
 // ServeDNS implements dns.Handler.
-func (d *demoDNS) ServeDNS(w dns.ResponseWriter, query *dns.Msg) {
+func (d *DNS) ServeDNS(w dns.ResponseWriter, query *dns.Msg) {
 	m := new(dns.Msg).SetRcode(query, dns.RcodeNameError)
 	for _, rr := range d.records {
 		if h := rr.Header(); strings.EqualFold(h.Name, query.Question[0].Name) {
