@@ -51,9 +51,9 @@ func (p *program) serveWeb(name string, handler http.Handler, level slog.Level) 
 		if socket.Name != name {
 			continue
 		}
-		var l net.Listener = socket.watchedListener
+		var l net.Listener = socket
 		if certificate := p.tls[name]; certificate != nil {
-			l = tls.NewListener(l, certificate.get())
+			l = tls.NewListener(l, certificate.Get())
 		}
 		s.running.Go(func() { _ = s.http.Serve(l) })
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cluster"
+	"sluice/cmd/proxy/internal/process"
 )
 
 func (c *loaded) clusterSettings() cluster.Config {
@@ -39,7 +40,7 @@ type pod struct {
 // newPod returns this process's pod.
 func (p *program) newPod(conf *loaded) *pod {
 	s := conf.clusterSettings()
-	s.Secrets = conf.podSecrets(p.from.secrets)
+	s.Secrets = conf.podSecrets(p.from.Secrets)
 	s.Log = p.log
 	s.ConfigHash = func() string { return p.state.Load().conf.Hash }
 	s.SharedHash = func() string { return p.state.Load().conf.SharedHash }
@@ -57,7 +58,7 @@ func (d *pod) join(failed func(error)) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		if err := d.Run(ctx); err != nil {
-			failed(fmt.Errorf("cluster: %w%s", err, listenRemedy(err)))
+			failed(fmt.Errorf("cluster: %w%s", err, process.ListenRemedy(err)))
 		}
 	})
 	d.leave = func() {
@@ -82,7 +83,7 @@ const readyEvery = 10 * time.Millisecond
 // enter gets the data of the old process, if there is one, and of the other pods. It returns when
 // it has all data, after about 30 s at the latest, or when ctx ends.
 func (p *program) enter(ctx context.Context, running *sync.WaitGroup, failed func(error)) {
-	if err := p.from.learn(p.pod); err != nil {
+	if err := p.from.Learn(p.pod.Peer); err != nil {
 		p.log.Warn("what the older process remembers is not known here", "reason", err)
 	}
 	p.pod.join(failed)

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -101,9 +102,9 @@ func deliver(t *testing.T, smtp string) {
 }
 
 // startPods starts the program once for each configuration, and waits until all are ready.
-func startPods(t *testing.T, files []string) []*process {
+func startPods(t *testing.T, files []string) []*child {
 	t.Helper()
-	var pods []*process
+	var pods []*child
 	for _, file := range files {
 		pods = append(pods, start(t, nil, "run", "--config", file))
 	}
@@ -114,7 +115,7 @@ func startPods(t *testing.T, files []string) []*process {
 }
 
 // stopPods stops the programs that startPods has started.
-func stopPods(pods []*process) {
+func stopPods(pods []*child) {
 	for _, p := range pods {
 		p.signal(syscall.SIGTERM)
 	}
@@ -174,7 +175,7 @@ func TestHandOverFailsInACluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The new process gets all data and the cluster's ports, and then fails to listen on this port.
-	taken, err := listen(t.Context(), "", smtptest.FreeAddr(t))
+	taken, err := net.Listen("tcp", smtptest.FreeAddr(t))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func TestExplainSaysWhatFailed(t *testing.T) {
 	server := smtptest.StartDNS(t, "broken.test. SERVFAIL", "in-addr.arpa. SERVFAIL")
 	admin := smtptest.FreeAddr(t)
 	s := &typedSite{admin: admin}
-	s.process = start(t, nil, "run", "--config", configFor(t, smtptest.FreeAddr(t), admin, fmt.Sprintf(`dns: {servers: [%q]}
+	s.child = start(t, nil, "run", "--config", configFor(t, smtptest.FreeAddr(t), admin, fmt.Sprintf(`dns: {servers: [%q]}
 dns_lists: [{name: broken, zone: broken.test, score: 5}, {name: good, zone: good.test, score: 5}]
 console: {tokens: [{name: root, token: operator-0123456789, role: operator}]}
 `, server.Addr)))

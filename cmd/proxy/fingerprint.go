@@ -16,6 +16,7 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
+	"sluice/cmd/proxy/internal/process"
 	"sluice/filter"
 	"sluice/fingerprint"
 	"sluice/policy"
@@ -81,7 +82,7 @@ func (c *campaigns) run(ctx context.Context, log *slog.Logger) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { c.feeds.Run(ctx) })
-	every(ctx, lateInterval, func() {
+	process.Every(ctx, lateInterval, func() {
 		c.Late(func(message string, campaign fingerprint.ID) {
 			log.Info("recognised_late", "id", message, "campaign", campaign.String())
 		})

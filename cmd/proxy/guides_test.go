@@ -31,7 +31,7 @@ func guideBlocks(t *testing.T, guide, heading string) (blocks []string) {
 }
 
 // runConfig runs the program with a configuration, and waits until it is ready.
-func runConfig(t *testing.T, text string) *process {
+func runConfig(t *testing.T, text string) *child {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "sluice.yaml")
 	writeFile(t, file, text)
@@ -158,7 +158,7 @@ func TestMXGuide(t *testing.T) {
 	t.Parallel()
 	blocks, hosts := guideBlocks(t, "mx.md", "## Sluice"), []string{"127.0.9.1", "127.0.9.2"}
 	_, port, _ := net.SplitHostPort(smtptest.FreeAddr(t))
-	var pods []*process
+	var pods []*child
 	for _, host := range hosts {
 		pods = append(pods, runConfig(t, strings.Replace(baseConfig, `admin: {address: "127.0.0.1:0"}`+"\n", "", 1)+
 			fmt.Sprintf("dns: {servers: [%q]}\n", smtptest.StartDNS(t).Addr)+strings.Replace(blocks[0], "192.0.2.11:8025", host+":"+port, 1)))

@@ -24,8 +24,8 @@ import (
 // others, as no test depends on how long it takes.
 const patience = 5 * time.Minute
 
-// A process is the program in a process of its own.
-type process struct {
+// A child is the program in a process of its own.
+type child struct {
 	t     *testing.T
 	cmd   *exec.Cmd
 	lines chan map[string]any // its log; closed when nobody can write it any more
@@ -33,13 +33,13 @@ type process struct {
 }
 
 // start runs the test binary as the program. prepare may change the command.
-func start(t *testing.T, prepare func(*exec.Cmd), args ...string) *process {
+func start(t *testing.T, prepare func(*exec.Cmd), args ...string) *child {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &process{t: t, cmd: exec.Command(self, args...), lines: make(chan map[string]any, 1000), other: make(chan string, 1000)}
+	p := &child{t: t, cmd: exec.Command(self, args...), lines: make(chan map[string]any, 1000), other: make(chan string, 1000)}
 	p.cmd.Env = append(os.Environ(), asProgram+"=1")
 	if prepare != nil {
 		prepare(p.cmd)
@@ -59,7 +59,7 @@ func start(t *testing.T, prepare func(*exec.Cmd), args ...string) *process {
 	return p
 }
 
-func (p *process) read(out io.Reader) {
+func (p *child) read(out io.Reader) {
 	defer close(p.lines)
 	scanner := bufio.NewScanner(out)
 	for scanner.Scan() {
@@ -73,7 +73,7 @@ func (p *process) read(out io.Reader) {
 }
 
 // await returns the next log line whose message begins with this text.
-func (p *process) await(message string) map[string]any {
+func (p *child) await(message string) map[string]any {
 	p.t.Helper()
 	timeout := time.After(patience)
 	for {
@@ -92,7 +92,7 @@ func (p *process) await(message string) map[string]any {
 }
 
 // gone waits until every process that has the log open has ended.
-func (p *process) gone() {
+func (p *child) gone() {
 	p.t.Helper()
 	timeout := time.After(patience)
 	for {
@@ -107,7 +107,7 @@ func (p *process) gone() {
 	}
 }
 
-func (p *process) signal(s os.Signal) {
+func (p *child) signal(s os.Signal) {
 	p.t.Helper()
 	if err := p.cmd.Process.Signal(s); err != nil {
 		p.t.Fatal(err)

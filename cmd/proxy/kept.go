@@ -114,7 +114,7 @@ func (p *program) runKeeper(ctx context.Context) {
 	}
 	running.Go(func() { keep("the latest reports by traps and refusals", k.registers.Run, k.registers.Stop) })
 	if k.tables != nil {
-		k.tables.Inherited = learned || p.from.talk != nil
+		k.tables.Inherited = learned || p.from.TakesOver()
 		running.Go(func() { keep("what was learned of senders since the last snapshot", k.tables.Run, k.tables.Stop) })
 	}
 	running.Wait()

@@ -16,7 +16,7 @@ import (
 
 // A keptHost is one pod with a folder store, which a test restarts with other settings.
 type keptHost struct {
-	*process
+	*child
 	t                           *testing.T
 	smtp, admin, server, folder string
 	file                        string
@@ -51,12 +51,12 @@ func (h *keptHost) configure(secrets, extra string) {
 
 // restart ends the process, if there is one, and starts another.
 func (h *keptHost) restart(how syscall.Signal, secrets, extra string) {
-	if h.process != nil {
+	if h.child != nil {
 		h.signal(how)
 		h.gone()
 	}
 	h.configure(secrets, extra)
-	h.process = start(h.t, nil, "run", "--config", h.file)
+	h.child = start(h.t, nil, "run", "--config", h.file)
 	h.await("ready")
 }
 
@@ -128,7 +128,7 @@ func TestKeptAfterGeneratedSecret(t *testing.T) {
 	}
 	_ = syscall.Kill(pid, syscall.SIGTERM)
 	h.gone()
-	h.process = nil
+	h.child = nil
 	if h.restart(0, "o", greylist); !h.knows() {
 		t.Error("forgotten at the restart")
 	}
@@ -158,7 +158,7 @@ func TestKeptWithEmptiedRedis(t *testing.T) {
 	smtptest.Await(t, patience, "lists and reports in the emptied Redis", h.knows)
 	h.signal(syscall.SIGKILL)
 	h.gone()
-	h.process = nil
+	h.child = nil
 	empty()
 	h.restart(0, "o", redis)
 	smtptest.Await(t, patience, "lists and reports after a restart of all", h.knows)

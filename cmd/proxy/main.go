@@ -4,8 +4,7 @@
 //	load.go         the configuration, and what its files contain
 //	run.go          program, the running proxy, and state, which a reload replaces
 //	modules.go      the filter modules in their order, and their settings; rules.go: their rules
-//	serve.go        start, signals, stop; handover.go: a new process takes over
-//	listen.go       sockets and certificates; process.go: memory, core dumps, systemd
+//	serve.go        start, signals, stop; process.go: the sockets and the memory that a configuration needs
 //	metrics.go      counters and /metrics
 //	admin.go        HTTP for probes and metrics; control.go for commands, report.go for reports
 //	people.go       the console and what belongs to it; site.go: what it shows of the configuration

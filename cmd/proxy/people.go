@@ -48,7 +48,7 @@ func (p *program) openPeople(conf *loaded) error {
 	if len(stores) > 0 {
 		archive = &tracking.Archive{Stores: stores, Keys: keys, Log: p.log}
 	}
-	p.book = settings.Open(settings.Config{Stores: stores, Keys: keys, Pods: p.pod, Log: p.log, Changed: p.renewPolicy, TakesOver: p.from.talk != nil})
+	p.book = settings.Open(settings.Config{Stores: stores, Keys: keys, Pods: p.pod, Log: p.log, Changed: p.renewPolicy, TakesOver: p.from.TakesOver()})
 	hash := p.pod.Key("tracking")
 	ring := tracking.New(tracking.Config{
 		Memory: int(conf.Tracking.Memory), Keep: conf.Tracking.Keep, Hashed: conf.Tracking.Addresses == "hashed",

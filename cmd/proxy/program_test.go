@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/cmd/proxy/internal/process"
 	"sluice/config"
 	"sluice/maillog"
 	"sluice/policy"
@@ -45,7 +46,7 @@ func (f *fakeServer) StopAccepting() {
 	f.mu.Lock()
 	f.stopped = true
 	f.mu.Unlock()
-	closeSockets(f.p.mailSockets())
+	process.CloseSockets(f.p.mailSockets())
 }
 
 func (f *fakeServer) Shutdown(context.Context) error  { return nil }
@@ -96,7 +97,7 @@ func newLoggedProgram(t *testing.T, src config.Source) (*program, *logBuffer) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		closeSockets(p.sockets)
+		process.CloseSockets(p.sockets)
 		p.lines.Close(flushWait)
 	})
 	return p, log

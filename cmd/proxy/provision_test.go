@@ -37,7 +37,7 @@ console:
   secret: %s
   tokens: [{name: root, token: operator-0123456789, role: operator}]
 `, s.smtp, smtptest.FreeAddr(t), s.admin, s.dns.Addr, server, t.TempDir(), vaultKeyFile(t), strings.Repeat("s", 32)))
-	s.process = start(t, nil, "run", "--config", s.file)
+	s.child = start(t, nil, "run", "--config", s.file)
 	s.await("ready")
 	return s
 }

@@ -266,7 +266,7 @@ func TestReleasedRedisValuesHold(t *testing.T) {
 	pod := start(t, nil, "run", "--config", file,
 		"--set", "listeners.0.address="+smtp, "--set", "admin.address="+admin, "--set", "routes.0.servers.0.address="+startHeld(t).Addr())
 	pod.await("ready")
-	defer stopPods([]*process{pod})
+	defer stopPods([]*child{pod})
 
 	// A pod does not wait long for Redis, and knows nothing meanwhile: hence the repetitions.
 	for route, want := range map[string]string{"/-/lists": `"list":"block","entry":"command.test"`, "/-/explain?subject=127.0.0.1": `"good":1,`} {

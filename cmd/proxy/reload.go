@@ -6,7 +6,9 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"time"
 
+	"sluice/cmd/proxy/internal/process"
 	"sluice/config"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -23,8 +25,8 @@ var (
 func (p *program) reload() (report string, err error) {
 	p.changing.Lock()
 	defer p.changing.Unlock()
-	notifyReloading()
-	defer notify("READY=1")
+	process.NotifyReloading()
+	defer process.Notify("READY=1")
 	old := p.state.Load()
 	next, warnings, err := p.next(old)
 	if err != nil {
@@ -153,3 +155,6 @@ func (p *program) refreshCertificates() {
 	p.server.Reloaded()
 	p.log.Info("certificates replaced")
 }
+
+// certificateInterval is how often certificate files are checked: every minute.
+const certificateInterval = time.Minute

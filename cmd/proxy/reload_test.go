@@ -23,6 +23,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"sluice/cmd/proxy/internal/process"
 	"sluice/internal/smtptest"
 	"sluice/policy"
 	"sluice/settings"
@@ -153,7 +154,7 @@ func makeCertificate(t *testing.T, dir, file, name string, expires time.Time) (c
 // served returns the serial number of the certificate a listener shows for name.
 func served(t *testing.T, p *program, name string) int64 {
 	t.Helper()
-	cert, err := p.tls["smtp"].choose(&tls.ClientHelloInfo{
+	cert, err := p.tls["smtp"].Get().GetCertificate(&tls.ClientHelloInfo{
 		ServerName: name, SupportedVersions: []uint16{tls.VersionTLS13},
 		SignatureSchemes: []tls.SignatureScheme{tls.ECDSAWithP256AndSHA256}, SupportedCurves: []tls.CurveID{tls.X25519},
 	})
@@ -177,11 +178,11 @@ func TestCertificatesSwap(t *testing.T) {
 	if a, b, other := served(t, p, "a.test"), served(t, p, "b.test"), served(t, p, "c.test"); a != day(1).Unix() || b != day(2).Unix() || other != a {
 		t.Errorf("SNI: a.test %d, b.test %d, another name %d", a, b, other)
 	}
-	config := p.tls["smtp"].get()
+	config := p.tls["smtp"].Get()
 	failures := certificateFailures.Get()
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		go every(ctx, certificateInterval, p.refreshCertificates)
+		go process.Every(ctx, certificateInterval, p.refreshCertificates)
 		synctest.Wait()
 
 		makeCertificate(t, dir, "b", "b.test", day(20))
@@ -212,7 +213,7 @@ func TestCertificatesSwap(t *testing.T) {
 		cancel()
 		synctest.Wait()
 	})
-	if p.tls["smtp"].get() != config {
+	if p.tls["smtp"].Get() != config {
 		t.Error("the TLS configuration changed, and session tickets with it")
 	}
 	var page strings.Builder
@@ -258,7 +259,11 @@ func TestClientCertificateRenewal(t *testing.T) {
 	if got := route().ClientCert.Leaf.NotAfter; !got.Equal(day(20)) || s.setup.Servers.Routes[0] != route() {
 		t.Errorf("the route's certificate expires on %s", got)
 	}
-	if got := (*p.tls[consoleSocket].certs.Load())[0].Leaf.NotAfter; !got.Equal(day(20)) {
+	cert, err := p.tls[consoleSocket].Get().GetCertificate(&tls.ClientHelloInfo{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := cert.Leaf.NotAfter; !got.Equal(day(20)) {
 		t.Errorf("the console's certificate expires on %s", got)
 	}
 	spam, to := policy.Mailbox{Local: "a", Domain: "spam.test"}, policy.Mailbox{Local: "ann", Domain: "y.test"}
@@ -362,21 +367,5 @@ func TestAdmin(t *testing.T) {
 		if !strings.Contains(page, want) {
 			t.Errorf("no %q in metrics", want)
 		}
-	}
-}
-
-// An accept loop that hangs is reported as dead after a while.
-func TestLivenessOfAcceptLoop(t *testing.T) {
-	var l watchedListener
-	now := time.Now()
-	if !l.alive(now) {
-		t.Error("waiting, but dead")
-	}
-	l.left.Store(now.UnixNano())
-	if !l.alive(now.Add(acceptStall - time.Nanosecond)) {
-		t.Error("at work, but dead")
-	}
-	if l.alive(now.Add(acceptStall)) {
-		t.Error("away for long, but alive")
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sluice/cmd/proxy/internal/process"
 	"sluice/config"
 	"sluice/console"
 	"sluice/dns"
@@ -94,10 +95,10 @@ type program struct {
 	records *maillog.Recorder
 	counts  counts
 	server  mailServer
-	sockets []*socket
-	from    inheritance
-	signals chan os.Signal          // nil: serve makes it
-	tls     map[string]*listenerTLS // by listener's name
+	sockets []*process.Socket
+	from    process.Inheritance
+	signals chan os.Signal                  // nil: serve makes it
+	tls     map[string]*process.ListenerTLS // by listener's name
 
 	pod         *pod                        // data of the cluster
 	lists       policy.LiveLists            // entries made by "sluice list"
@@ -150,35 +151,35 @@ type state struct {
 
 // newProgram makes a program that can serve. The log comes first, as other parts need it.
 func newProgram(a *app, src config.Source, conf *loaded) (*program, error) {
-	p := &program{source: src, began: time.Now(), lines: maillog.NewRing(a.stdout), tls: map[string]*listenerTLS{}}
+	p := &program{source: src, began: time.Now(), lines: maillog.NewRing(a.stdout), tls: map[string]*process.ListenerTLS{}}
 	p.unpacking, p.dns = unpack.NewMemory(conf.unpackMemory()), dns.New(conf.dnsSettings())
 	p.log = maillog.NewLogger(p.lines, conf.Log)
-	quietLibraries(p.log)
+	process.QuietLibraries(p.log)
 	p.notReady("starting")
 
-	paceCollector()
-	if err := forbidCores(); err != nil {
+	process.PaceCollector()
+	if err := process.ForbidCores(); err != nil {
 		p.log.Warn("cores are not forbidden", "error", err)
 	}
 	var err error
-	if p.descriptors, err = raiseDescriptors(); err != nil {
+	if p.descriptors, err = process.RaiseDescriptors(); err != nil {
 		p.log.Warn("descriptors not counted", "error", err)
 	}
-	if p.from, err = inherit(); err != nil {
+	if p.from, err = process.Inherit(); err != nil {
 		return nil, err
 	}
 	var unclaimed []string
-	if p.sockets, unclaimed, err = openSockets(a.ctx, conf, p.from.sockets); err != nil {
+	if p.sockets, unclaimed, err = process.OpenSockets(a.ctx, conf.listSockets(), p.from.Sockets); err != nil {
 		return nil, err
 	}
 	if len(unclaimed) > 0 {
 		p.log.Warn("sockets that no listener claims", "names", unclaimed)
 	}
 	for _, c := range conf.Listeners {
-		p.tls[c.Name] = newListenerTLS()
+		p.tls[c.Name] = process.NewListenerTLS()
 	}
 	if conf.Console.TLS.Cert != "" {
-		p.tls[consoleSocket] = newListenerTLS()
+		p.tls[consoleSocket] = process.NewListenerTLS()
 	}
 	p.pod = p.newPod(conf)
 	key := conf.keyOfPseudonyms(p.pod.Peer)
@@ -231,10 +232,10 @@ func (p *program) build(conf *loaded) (*state, error) {
 // serveCertificates replaces the certificates of all listeners.
 func (p *program) serveCertificates(conf *loaded) {
 	for i, c := range conf.Listeners {
-		p.tls[c.Name].set(conf.Certificates[i])
+		p.tls[c.Name].Set(conf.Certificates[i])
 	}
 	if own := p.tls[consoleSocket]; own != nil && conf.ConsoleCertificate != nil {
-		own.set([]tls.Certificate{*conf.ConsoleCertificate})
+		own.Set([]tls.Certificate{*conf.ConsoleCertificate})
 	}
 	p.marks = conf.CertificateMarks()
 	p.badCertificate.Store(nil)
@@ -267,7 +268,7 @@ func (p *program) warnDescriptors(sessions int) {
 	if old := p.state.Load(); old != nil && old.conf.Limits.Sessions == sessions {
 		return
 	}
-	if need := descriptorsFor(sessions); p.descriptors > 0 && need > p.descriptors {
+	if need := process.DescriptorsFor(sessions); p.descriptors > 0 && need > p.descriptors {
 		p.log.Warn("limits.sessions needs more file descriptors than there are",
 			"sessions", sessions, "needed", need, "available", p.descriptors)
 	}
@@ -349,13 +350,13 @@ func (p *program) mailListeners() []*stream.Listener {
 				continue
 			}
 			l := &stream.Listener{
-				Listener: s.watchedListener,
+				Listener: s,
 				Implicit: c.TLS.Implicit,
 				Relay:    c.Relay,
 				Proxy:    c.ProxyProtocol.Trusted,
 			}
 			if c.TLS.Offered() {
-				l.TLS = p.tls[c.Name].get
+				l.TLS = p.tls[c.Name].Get
 			}
 			out = append(out, l)
 		}

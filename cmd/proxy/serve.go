@@ -11,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"sluice/cmd/proxy/internal/process"
 )
 
 // flushWait is how long a stop may take to write the queued lines of the log: 1 s.
@@ -49,13 +51,13 @@ func (p *program) serve(ctx context.Context) error {
 		defer close(entered)
 		p.enter(background, &running, func(err error) { failed <- err })
 	})
-	running.Go(func() { every(background, certificateInterval, p.refreshCertificates) })
+	running.Go(func() { process.Every(background, certificateInterval, p.refreshCertificates) })
 	running.Go(func() { p.dns.Watch(background, p.log) })
 	keyring := p.state.Load().conf.keyring // the first one, which leads to all others
 	running.Go(func() { keyring.Watch(background, p.log) })
-	running.Go(func() { collectIdle(background) })
+	running.Go(func() { process.CollectIdle(background) })
 	running.Go(func() { p.campaigns.run(background, p.log) })
-	go watchdog(background, p.alive)
+	go process.Watchdog(background, p.alive)
 
 	err := p.await(ctx, signals, failed, admin, entered, func() {
 		for _, l := range listeners {
@@ -74,7 +76,7 @@ func (p *program) serve(ctx context.Context) error {
 	}
 	admin.stop()
 	people.stop()
-	closeSockets(p.sockets)
+	process.CloseSockets(p.sockets)
 	stopBackground()
 	running.Wait()
 	p.shelving.close()
@@ -97,17 +99,17 @@ func (p *program) announce() {
 			p.log.Info("admin: /livez /readyz /metrics", "address", s.Addr().String())
 			continue
 		}
-		p.log.Info("listening", "name", s.Name, "address", s.Addr().String(), "certificates", p.tls[s.Name].count())
+		p.log.Info("listening", "name", s.Name, "address", s.Addr().String(), "certificates", p.tls[s.Name].Count())
 		names = append(names, s.Addr().String())
 	}
 	p.log.Info("ready; "+p.shelving.promise(),
 		"version", build().Version, "config", p.state.Load().conf.Hash)
 	p.announceConsole()
 	p.unready.Store(nil)
-	if err := p.from.confirm(); err != nil {
+	if err := p.from.Confirm(); err != nil {
 		p.log.Warn("the older process did not hear that this one is ready", "error", err)
 	}
-	notify("READY=1\nSTATUS=Listening on " + strings.Join(names, ", "))
+	process.Notify("READY=1\nSTATUS=Listening on " + strings.Join(names, ", "))
 }
 
 // await calls open when entered is closed, and handles signals until one ends the process.
@@ -154,19 +156,19 @@ func (p *program) delay() time.Duration { return p.state.Load().setup.Shutdown.D
 
 // giveAway hands over to a new process and reports whether that process serves.
 func (p *program) giveAway() bool {
-	notify("STATUS=Starting the new process")
+	process.Notify("STATUS=Starting the new process")
 	pid, err := 0, executableErr
 	if err == nil {
-		pid, err = handOver(executable, os.Args[1:], p.sockets, p.pod)
+		pid, err = process.HandOver(executable, os.Args[1:], p.sockets, p.pod.Peer, p.pod.part)
 	}
 	if err != nil {
 		p.pod.join(func(err error) { p.log.Error("this process is no longer among the pods", "error", err) })
 		p.log.Error("hand-over failed; this process serves on", "error", err)
-		notify("STATUS=Hand-over failed")
+		process.Notify("STATUS=Hand-over failed")
 		return false
 	}
 	p.log.Info("handed over", "pid", pid)
-	notify(fmt.Sprintf("MAINPID=%d", pid))
+	process.Notify(fmt.Sprintf("MAINPID=%d", pid))
 	p.notReady("handed over")
 	return true
 }
@@ -176,7 +178,7 @@ func (p *program) giveAway() bool {
 func (p *program) stop(signals <-chan os.Signal, delay time.Duration) error {
 	p.log.Info("stopping", "sessions", p.server.Sessions(), "delay", delay.String())
 	p.notReady("stopping")
-	notify("STOPPING=1")
+	process.Notify("STOPPING=1")
 	if delay > 0 {
 		timer := time.NewTimer(delay)
 		defer timer.Stop()
@@ -205,7 +207,7 @@ func waitForStop[T any](signals <-chan os.Signal, done <-chan T) (again bool) {
 func (p *program) drain(signals <-chan os.Signal) error {
 	p.stopping.Store(true)
 	p.server.StopAccepting()
-	closeSockets(p.mailSockets())
+	process.CloseSockets(p.mailSockets())
 	bounds := p.state.Load().setup.Shutdown
 	ctx, cancel := context.WithTimeout(context.Background(), bounds.Grace+bounds.Commit+drainSlack)
 	defer cancel()
@@ -234,8 +236,8 @@ func (p *program) cut() error {
 	return exitCode(exitFailed)
 }
 
-func (p *program) mailSockets() []*socket {
-	var out []*socket
+func (p *program) mailSockets() []*process.Socket {
+	var out []*process.Socket
 	for _, s := range p.sockets {
 		if s.Name != adminSocket && s.Name != consoleSocket {
 			out = append(out, s)
@@ -248,7 +250,7 @@ func (p *program) mailSockets() []*socket {
 func (p *program) alive() bool {
 	now := time.Now()
 	for _, s := range p.mailSockets() {
-		if !p.stopping.Load() && !s.alive(now) {
+		if !p.stopping.Load() && !s.Alive(now) {
 			return false
 		}
 	}

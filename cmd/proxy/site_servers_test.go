@@ -19,7 +19,7 @@ import (
 
 // A typedSite is a running program with an operator, an admin, and a name server of its own.
 type typedSite struct {
-	*process
+	*child
 	smtp, admin, file string
 	dns               *smtptest.DNS
 }
@@ -31,7 +31,7 @@ func startTypedSite(t *testing.T, route string) *typedSite {
 		dns: smtptest.StartDNS(t, "inside.test. 0 IN A 127.0.0.1"),
 	}
 	s.write(t, route)
-	s.process = start(t, nil, "run", "--config", s.file)
+	s.child = start(t, nil, "run", "--config", s.file)
 	s.await("ready")
 	return s
 }

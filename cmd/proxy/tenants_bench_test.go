@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/cmd/proxy/internal/process"
 	"sluice/config"
 	"sluice/policy"
 	"sluice/settings"
@@ -112,7 +113,7 @@ func startForBenchmark(b *testing.B, src config.Source) (p *program, stop func()
 		cancel()
 		<-ended
 		p.server.Shutdown(ctx)
-		closeSockets(p.sockets)
+		process.CloseSockets(p.sockets)
 		p.lines.Close(flushWait)
 	}
 }

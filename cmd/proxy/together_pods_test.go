@@ -25,7 +25,7 @@ type together struct {
 	members []member
 	relays  []string // each pod's relay listener, if the settings begin with "relay:"
 	files   []string
-	pods    []*process
+	pods    []*child
 }
 
 // togetherSettings hold mail with "offer" in its subject, and greylist mail for grey@y.test with "odd" there.

@@ -1,9 +1,10 @@
-package main
+package process
 
 import (
 	"net"
 	"strings"
 	"testing"
+	"time"
 )
 
 // An address that cannot be listened on ends the start with what to do about it.
@@ -24,5 +25,21 @@ func TestListenRemedies(t *testing.T) {
 		if err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", address, err, want)
 		}
+	}
+}
+
+// An accept loop that hangs is reported as dead after a while.
+func TestLivenessOfAcceptLoop(t *testing.T) {
+	var l watchedListener
+	now := time.Now()
+	if !l.Alive(now) {
+		t.Error("waiting, but dead")
+	}
+	l.left.Store(now.UnixNano())
+	if !l.Alive(now.Add(acceptStall - time.Nanosecond)) {
+		t.Error("at work, but dead")
+	}
+	if l.Alive(now.Add(acceptStall)) {
+		t.Error("away for long, but alive")
 	}
 }

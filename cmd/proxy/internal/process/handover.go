@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"bufio"
@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"sluice/cluster"
 )
 
 // handoverVariable is the environment variable with the list of sockets for the new process. Its
@@ -42,23 +44,24 @@ type legacy struct {
 // follow the socket for lines and the one for the cluster's data.
 const firstInherited = 3
 
-// handOver starts the program again with the same arguments and the listening sockets. It returns the new
-// process's id once that process serves. No connection is refused meanwhile.
+// HandOver starts the program again with the same arguments and the listening sockets. It returns the new
+// process's id once that process serves. No connection is refused meanwhile. part must release the ports of the
+// cluster.
 //
 // It does not use os/exec, which makes the sockets blocking for both processes, so that our Accept could not
 // be interrupted.
-func handOver(executable string, args []string, sockets []*socket, d *pod) (pid int, err error) {
+func HandOver(executable string, args []string, sockets []*Socket, d *cluster.Peer, part func()) (pid int, err error) {
 	pid, talk, err := startSuccessor(executable, args, sockets, d)
 	if err != nil {
 		return 0, err
 	}
 	defer talk.Close()
-	return pid, awaitReady(pid, talk, d)
+	return pid, awaitReady(pid, talk, part)
 }
 
 // startSuccessor starts the new process. talk is our end of the socket for lines. We close the other
 // end: if it stayed open here, we would not notice the new process's death.
-func startSuccessor(executable string, args []string, sockets []*socket, d *pod) (pid int, talk net.Conn, err error) {
+func startSuccessor(executable string, args []string, sockets []*Socket, d *cluster.Peer) (pid int, talk net.Conn, err error) {
 	files := []uintptr{0, 1, 2}
 	defer func() {
 		for _, fd := range files[firstInherited:] {
@@ -116,7 +119,7 @@ func socketPair() (ours net.Conn, theirs int, err error) {
 }
 
 // duplicate returns a second descriptor of a socket. The caller must close it.
-func duplicate(s *socket) (fd int, err error) {
+func duplicate(s *Socket) (fd int, err error) {
 	raw, err := s.SyscallConn()
 	if err != nil {
 		return -1, err
@@ -144,7 +147,7 @@ var errNotReady = errors.New("the new process ended before it was ready")
 
 // awaitReady waits until the new process serves, and releases the ports of the cluster for it. On
 // an error it kills the new process, so that two do not serve for good.
-func awaitReady(pid int, talk net.Conn, d *pod) error {
+func awaitReady(pid int, talk net.Conn, part func()) error {
 	child, err := os.FindProcess(pid)
 	if err != nil {
 		return err
@@ -155,7 +158,7 @@ func awaitReady(pid int, talk net.Conn, d *pod) error {
 		word, err := words.ReadString('\n')
 		switch {
 		case word == handoverKnows:
-			d.part()
+			part()
 			_, _ = io.WriteString(talk, handoverYours) // an error shows at the next read
 			continue
 		case word == handoverReady:
@@ -171,25 +174,25 @@ func awaitReady(pid int, talk net.Conn, d *pod) error {
 	}
 }
 
-// An inheritance is what an old process, or systemd, passed to this one.
-type inheritance struct {
-	sockets   []*socket
-	secrets   [][]byte
+// An Inheritance is what an old process, or systemd, passed to this one.
+type Inheritance struct {
+	Sockets   []*Socket
+	Secrets   [][]byte
 	talk      *os.File // nil: there is no old process
 	words     *bufio.Reader
 	knowledge net.Conn // for the cluster's data; nil: there is none
 }
 
-// inherit returns what an old process passed to this one, or else the sockets from systemd.
-func inherit() (inheritance, error) {
+// Inherit returns what an old process passed to this one, or else the sockets from systemd.
+func Inherit() (Inheritance, error) {
 	text := os.Getenv(handoverVariable)
 	if text == "" {
 		sockets, err := systemdSockets()
-		return inheritance{sockets: sockets}, err
+		return Inheritance{Sockets: sockets}, err
 	}
 	os.Unsetenv(handoverVariable)
-	var h inheritance
-	var list []*socket
+	var h Inheritance
+	var list []*Socket
 	if err := json.Unmarshal([]byte(text), &list); err != nil {
 		return h, fmt.Errorf("read %s: %w", handoverVariable, err)
 	}
@@ -199,7 +202,7 @@ func inherit() (inheritance, error) {
 			return h, fmt.Errorf("take over socket %s: %w", named.Name, err)
 		}
 		s.Name, s.Address = named.Name, named.Address
-		h.sockets = append(h.sockets, s)
+		h.Sockets = append(h.Sockets, s)
 	}
 	fd := firstInherited + len(list)
 	syscall.CloseOnExec(fd)
@@ -213,15 +216,18 @@ func inherit() (inheritance, error) {
 	if err := json.Unmarshal(line, &l); err != nil {
 		return h, fmt.Errorf("take over from the older process: %w", err)
 	}
-	h.secrets = l.Secrets
+	h.Secrets = l.Secrets
 	f := os.NewFile(uintptr(fd+1), "knowledge")
 	defer f.Close()
 	h.knowledge, err = net.FileConn(f)
 	return h, err
 }
 
-// learn gets the data of the old process, and waits until it has released the ports of the cluster.
-func (h inheritance) learn(d *pod) error {
+// TakesOver reports whether there is an old process.
+func (h Inheritance) TakesOver() bool { return h.talk != nil }
+
+// Learn gets the data of the old process, and waits until it has released the ports of the cluster.
+func (h Inheritance) Learn(d *cluster.Peer) error {
 	if h.knowledge == nil {
 		return nil
 	}
@@ -232,8 +238,8 @@ func (h inheritance) learn(d *pod) error {
 	return err
 }
 
-// confirm tells the old process that this one serves.
-func (h inheritance) confirm() error {
+// Confirm tells the old process that this one serves.
+func (h Inheritance) Confirm() error {
 	if h.talk == nil {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"context"
@@ -15,10 +15,10 @@ import (
 	"github.com/coreos/go-systemd/v22/activation"
 )
 
-// A socket is a listening socket. One from an old process is found by its name and address, one
+// A Socket is a listening socket. One from an old process is found by its name and address, one
 // from systemd by either.
-type socket struct {
-	Name    string `json:"name"`    // of the listener, or adminSocket
+type Socket struct {
+	Name    string `json:"name"`    // of the listener, or "admin" or "console"
 	Address string `json:"address"` // as configured; "" if systemd chose it
 
 	*watchedListener `json:"-"`
@@ -42,27 +42,17 @@ func (l *watchedListener) Accept() (net.Conn, error) {
 	return c, err
 }
 
-// alive reports whether the accept loop works.
-func (l *watchedListener) alive(now time.Time) bool {
+// Alive reports whether the accept loop works.
+func (l *watchedListener) Alive(now time.Time) bool {
 	left := l.left.Load()
 	return left == 0 || now.Sub(time.Unix(0, left)) < acceptStall
 }
 
-// openSockets returns the sockets for all listeners, admin and the console. It uses inherited ones, of which
+// OpenSockets returns the wanted sockets, which have only a name and an address. It uses inherited ones, of which
 // several can have one name, and opens the missing ones. Inherited sockets without a listener are closed; their
 // names are in unclaimed.
-func openSockets(ctx context.Context, l *loaded, inherited []*socket) (open []*socket, unclaimed []string, err error) {
-	wanted := make([]socket, 0, len(l.Listeners)+1)
-	for _, c := range l.Listeners {
-		wanted = append(wanted, socket{Name: c.Name, Address: string(c.Address)})
-	}
-	if l.Admin.Address != "" {
-		wanted = append(wanted, socket{Name: adminSocket, Address: string(l.Admin.Address)})
-	}
-	if l.Console.Address != "" {
-		wanted = append(wanted, socket{Name: consoleSocket, Address: string(l.Console.Address)})
-	}
-	claimed := map[*socket]bool{}
+func OpenSockets(ctx context.Context, wanted []Socket, inherited []*Socket) (open []*Socket, unclaimed []string, err error) {
+	claimed := map[*Socket]bool{}
 	for _, w := range wanted {
 		found := false
 		for _, s := range inherited {
@@ -76,7 +66,7 @@ func openSockets(ctx context.Context, l *loaded, inherited []*socket) (open []*s
 		}
 		s, err := listen(ctx, w.Name, w.Address)
 		if err != nil {
-			closeSockets(append(open, inherited...))
+			CloseSockets(append(open, inherited...))
 			return nil, nil, err
 		}
 		open = append(open, s)
@@ -92,34 +82,34 @@ func openSockets(ctx context.Context, l *loaded, inherited []*socket) (open []*s
 
 // serves reports whether an inherited socket is for a listener. One from an old process must have the same name
 // and address; for one from systemd either is enough.
-func (s *socket) serves(name, address string) bool {
+func (s *Socket) serves(name, address string) bool {
 	if s.Address != "" {
 		return s.Name == name && s.Address == address
 	}
 	return s.Name == name || s.Addr().String() == address
 }
 
-func closeSockets(sockets []*socket) {
+func CloseSockets(sockets []*Socket) {
 	for _, s := range sockets {
 		s.Close()
 	}
 }
 
-func listen(ctx context.Context, name, address string) (*socket, error) {
+func listen(ctx context.Context, name, address string) (*Socket, error) {
 	// Keep-alive takes four system calls for each connection, and our own timeouts are much shorter.
 	lc := net.ListenConfig{KeepAlive: -1}
 	// The guard against duplicates (RFC 1047) reads how much was acknowledged, which needs plain TCP.
 	lc.SetMultipathTCP(false)
 	ln, err := lc.Listen(ctx, familyOf(address), address)
 	if err != nil {
-		return nil, fmt.Errorf("%w%s", err, listenRemedy(err)) // err names the address
+		return nil, fmt.Errorf("%w%s", err, ListenRemedy(err)) // err names the address
 	}
-	return &socket{Name: name, Address: address,
+	return &Socket{Name: name, Address: address,
 		watchedListener: &watchedListener{TCPListener: ln.(*net.TCPListener)}}, nil
 }
 
-// listenRemedy returns advice to append to an error of listening on an address, or "".
-func listenRemedy(err error) string {
+// ListenRemedy returns advice to append to an error of listening on an address, or "".
+func ListenRemedy(err error) string {
 	switch {
 	case errors.Is(err, syscall.EACCES):
 		return "; ports below 1024 take root, CAP_NET_BIND_SERVICE, or a socket of systemd's (deploy/systemd)"
@@ -147,8 +137,8 @@ func familyOf(address string) string {
 }
 
 // systemdSockets returns the sockets of the systemd unit (sd_listen_fds).
-func systemdSockets() ([]*socket, error) {
-	var sockets []*socket
+func systemdSockets() ([]*Socket, error) {
+	var sockets []*Socket
 	for _, f := range activation.Files(true) {
 		s, err := socketFromFile(f)
 		if err != nil {
@@ -161,7 +151,7 @@ func systemdSockets() ([]*socket, error) {
 }
 
 // socketFromFile returns the socket in f, and closes f.
-func socketFromFile(f *os.File) (*socket, error) {
+func socketFromFile(f *os.File) (*Socket, error) {
 	defer f.Close()
 	ln, err := net.FileListener(f)
 	if err != nil {
@@ -172,18 +162,19 @@ func socketFromFile(f *os.File) (*socket, error) {
 		ln.Close()
 		return nil, fmt.Errorf("%s is no TCP socket", ln.Addr())
 	}
-	return &socket{watchedListener: &watchedListener{TCPListener: tcp}}, nil
+	return &Socket{watchedListener: &watchedListener{TCPListener: tcp}}, nil
 }
 
-// A listenerTLS has a listener's certificates. Its tls.Config stays the same when they change, so that session
+// A ListenerTLS has a listener's certificates. Its tls.Config stays the same when they change, so that session
 // tickets remain valid.
-type listenerTLS struct {
+type ListenerTLS struct {
 	config *tls.Config
 	certs  atomic.Pointer[[]tls.Certificate]
 }
 
-func newListenerTLS() *listenerTLS {
-	l := &listenerTLS{}
+// NewListenerTLS returns one without certificates.
+func NewListenerTLS() *ListenerTLS {
+	l := &ListenerTLS{}
 	l.config = &tls.Config{
 		DynamicRecordSizingDisabled: true,             // replies are short, and nothing else is written
 		MinVersion:                  tls.VersionTLS12, // RFC 8997 section 4: no older version for mail
@@ -193,7 +184,7 @@ func newListenerTLS() *listenerTLS {
 }
 
 // choose returns the first certificate for the name that a sender asks for, else the first of all.
-func (l *listenerTLS) choose(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+func (l *ListenerTLS) choose(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	certs := *l.certs.Load()
 	for i := range certs {
 		if len(certs) > 1 && hello.SupportsCertificate(&certs[i]) == nil {
@@ -203,13 +194,10 @@ func (l *listenerTLS) choose(hello *tls.ClientHelloInfo) (*tls.Certificate, erro
 	return &certs[0], nil
 }
 
-// set replaces the certificates, of which there must be at least one.
-func (l *listenerTLS) set(certs []tls.Certificate) { l.certs.Store(&certs) }
+// Set replaces the certificates, of which there must be at least one.
+func (l *ListenerTLS) Set(certs []tls.Certificate) { l.certs.Store(&certs) }
 
-func (l *listenerTLS) count() int { return len(*l.certs.Load()) }
+func (l *ListenerTLS) Count() int { return len(*l.certs.Load()) }
 
-// get implements stream.Listener's TLS.
-func (l *listenerTLS) get() *tls.Config { return l.config }
-
-// certificateInterval is how often certificate files are checked: every minute.
-const certificateInterval = time.Minute
+// Get implements stream.Listener's TLS.
+func (l *ListenerTLS) Get() *tls.Config { return l.config }
