@@ -37,7 +37,7 @@ type Chain struct {
 	running sync.WaitGroup // checks and scanners
 
 	// The entries whose modules implement each interface.
-	sessionCheckers, senderCheckers, recipientCheckers, greylisters, observers []*entry
+	sessionCheckers, senderCheckers, recipientCheckers, greylisters, observers, counters []*entry
 }
 
 // An entry is an Entry with its state while the chain runs.
@@ -67,6 +67,7 @@ func New(entries ...Entry) (*Chain, error) {
 	c.recipientCheckers = implementing[RecipientChecker](c.entries)
 	c.greylisters = implementing[Greylister](c.entries)
 	c.observers = implementing[OutcomeObserver](c.entries)
+	c.counters = implementing[TransactionCounter](c.entries)
 	return c, nil
 }
 

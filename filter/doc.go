@@ -7,7 +7,7 @@
 //	stream                 chain                        modules
 //	connect                Visit.Connect                SessionChecker
 //	HELO, EHLO             Visit.Helo                   SessionChecker
-//	MAIL                   Visit.Begin                  SenderChecker
+//	MAIL                   Visit.Begin                  TransactionCounter, SenderChecker
 //	a group of RCPTs       Run.Recipients               RecipientChecker
 //	greylisting            Run.Greylist                 Greylister, at RCPT or at the end of data
 //	data begins            Run.Open                     ContentModule.Open
@@ -16,7 +16,7 @@
 //	                                                    Field, Text, Link where they are implemented
 //	window outgrown        Run.Overflow                 Overflower.Overflow
 //	end of data            Run.Finish                   Scanner.Finish
-//	over, or aborted       Run.Ended, Run.Close         OutcomeObserver, Scanner.Close
+//	over, or aborted       Run.Ended, Run.Close         OutcomeObserver, TransactionCounter, Scanner.Close
 //	the connection ends    Visit.Close                  –
 //
 // After a reload, Chain.Succeed lets modules take over the state of their predecessors (Successor).

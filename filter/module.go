@@ -45,6 +45,9 @@ type Envelope struct {
 type Recipient struct {
 	To    wire.Path
 	Scope *policy.Scope // the recipient's effective policy; nil: the installation's
+	// RouteTenant is the tenant that the route gives to a recipient whose Scope has none. It is set
+	// only in Envelope.Recipients.
+	RouteTenant string
 }
 
 // A Module is one filter. It implements one or more of SessionChecker, SenderChecker,
@@ -168,6 +171,13 @@ type Successor interface {
 	// Retire is called when the next chain has no module of this name, or when the program ends.
 	// Transactions may still use the module afterwards.
 	Retire()
+}
+
+// A TransactionCounter is a module that must know whether transactions still use it, because it frees something
+// after the last one. Each BeginTransaction is followed by one EndTransaction. Neither may wait.
+type TransactionCounter interface {
+	BeginTransaction()
+	EndTransaction()
 }
 
 // An Entry is a module of a Chain with its settings.

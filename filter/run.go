@@ -36,6 +36,9 @@ func (v *Visit) Begin(ctx context.Context, e Envelope) *Run {
 	}
 	r := &Run{chain: v.chain, session: v.session, given: e}
 	r.envelope = &r.given
+	for _, e := range v.chain.counters {
+		e.contain(e.Module.(TransactionCounter).BeginTransaction)
+	}
 	r.early = [...]*board{v.connect, v.helo, nil}
 	if len(v.chain.senderCheckers) > 0 {
 		b := newBoard(v.chain.senderCheckers)
@@ -304,6 +307,9 @@ func (r *Run) Close() {
 		return
 	}
 	r.closed = true
+	for _, e := range r.chain.counters {
+		e.contain(e.Module.(TransactionCounter).EndTransaction)
+	}
 	r.early[2].cancelChecks() // the others are the Visit's
 	if r.content == nil {
 		return

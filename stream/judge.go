@@ -24,7 +24,7 @@ type judgement struct {
 func (tx *transaction) openModules() {
 	m, n := tx.message, len(tx.to)
 	for i := range tx.to {
-		m.checked = append(m.checked, filter.Recipient{To: tx.to[i].To, Scope: tx.to[i].scope})
+		m.checked = append(m.checked, filter.Recipient{To: tx.to[i].To, Scope: tx.to[i].scope, RouteTenant: tx.tenant})
 	}
 	m.judgements, m.outcomes = slices.Grow(m.judgements, n)[:n], slices.Grow(m.outcomes, n)[:n]
 	if !tx.awaitsField() {
