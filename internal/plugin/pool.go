@@ -1,0 +1,194 @@
+package plugin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+)
+
+// helloWait is how long the first workers may take for their hello: 10 s. A reload waits for them. Tests change it.
+var helloWait = 10 * time.Second
+
+const (
+	// laterHelloWait is helloWait for replacements: 1 min. On a busy host, a compiler that is killed after
+	// helloWait might never finish.
+	laterHelloWait = time.Minute
+	// firstPause and longestPause bound the wait before a worker is replaced. The first replacement comes at
+	// once. Then the pause doubles until a worker has answered a message.
+	firstPause   = 100 * time.Millisecond
+	longestPause = 5 * time.Second
+)
+
+// A pool has the workers of one version of a module.
+type pool struct {
+	name   string
+	key    string // see Settings.key
+	hello  *hello
+	report Reports
+	idle   chan *worker // unbuffered: only living workers are offered
+	stop   context.CancelFunc
+	ended  <-chan struct{} // closed by stop
+	health health
+
+	mu      sync.Mutex // guards users and stopped
+	users   int        // Sets, transactions and scanners
+	stopped bool
+}
+
+// startPool starts a module's workers side by side, and waits for their hellos. The caller is the pool's first user.
+func (h *Host) startPool(ctx context.Context, s Settings, r Reports) (*pool, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, helloWait, fmt.Errorf("no hello in %s; does it flush its output?", helloWait))
+	defer cancel()
+	p := &pool{name: s.Name, key: s.key(), report: r, idle: make(chan *worker), users: 1}
+	workers, hellos, errs := make([]*worker, s.Workers), make([]*hello, s.Workers), make([]error, s.Workers)
+	var starting sync.WaitGroup
+	for i := range workers {
+		starting.Go(func() { workers[i], hellos[i], errs[i] = p.startWorker(ctx, &s) })
+	}
+	starting.Wait()
+	if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
+		for _, w := range workers {
+			if w != nil {
+				w.kill()
+			}
+		}
+		return nil, errs[i]
+	}
+	p.hello = hellos[0]
+	p.health.init(s.Name, s.Workers)
+	life, stop := context.WithCancel(h.life())
+	p.stop, p.ended = stop, life.Done()
+	for _, w := range workers {
+		h.running.Go(func() { p.supervise(life, &s, w) })
+	}
+	return p, nil
+}
+
+func (p *pool) startWorker(ctx context.Context, s *Settings) (*worker, *hello, error) {
+	w, err := spawn(s, p.report.Stderr)
+	if err != nil {
+		return nil, nil, err
+	}
+	h, err := w.greet(ctx, s)
+	if err != nil {
+		return nil, nil, err
+	}
+	return w, h, nil
+}
+
+// supervise lends w, and replaces it whenever it fails, until ctx ends.
+func (p *pool) supervise(ctx context.Context, s *Settings, w *worker) {
+	var pause time.Duration
+	for {
+		if p.lend(ctx, w) {
+			pause = 0
+		}
+		p.health.ready.Add(-1)
+		w.kill()
+		for w = nil; w == nil; pause = min(max(2*pause, firstPause), longestPause) {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(pause):
+			}
+			w = p.replace(ctx, s)
+		}
+		p.health.ready.Add(1)
+	}
+}
+
+// lend offers w to messages until it fails or ctx ends, and reports whether it has answered one.
+func (p *pool) lend(ctx context.Context, w *worker) (answered bool) {
+	for {
+		select {
+		case <-ctx.Done():
+			return answered
+		case <-w.exited:
+			p.noteFault(fmt.Errorf("%w: %s", errExit, w.state))
+			return answered
+		case p.idle <- w:
+		}
+		select {
+		case <-ctx.Done():
+			return answered
+		case err := <-w.returned:
+			answered = answered || err == nil
+			if err != nil && !(errors.Is(err, errInstance) && w.isInStep()) {
+				return answered
+			}
+		}
+	}
+}
+
+// replace starts another worker. It returns nil if that fails.
+func (p *pool) replace(life context.Context, s *Settings) *worker {
+	if life.Err() != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeoutCause(life, laterHelloWait, fmt.Errorf("no hello in %s", laterHelloWait))
+	defer cancel()
+	w, h, err := p.startWorker(ctx, s)
+	if err == nil && !slices.Equal(h.subscribe, p.hello.subscribe) {
+		w.kill()
+		w, err = nil, errors.New("it subscribes to other events than at its start; reload to put the changed module in force")
+	}
+	if life.Err() == nil {
+		p.noteStart(err)
+	}
+	return w
+}
+
+var errStopped = errors.New("the module's workers have been stopped")
+
+// ask sends a message to a worker. It waits for a free one until ctx ends. The worker then has the whole
+// limit, even if ctx ends: otherwise a long queue or a sender who leaves would get healthy workers killed.
+func (p *pool) ask(ctx context.Context, tenant string, frames [][]byte, limit time.Duration) (answer, error) {
+	for {
+		var w *worker
+		select {
+		case w = <-p.idle:
+		case <-p.ended:
+			return answer{}, errStopped
+		case <-ctx.Done():
+			p.health.noteFailure()
+			return answer{}, ctx.Err()
+		}
+		if !w.isInStep() { // since an earlier message, so this one tries another worker
+			p.noteFault(errOutOfStep)
+			w.returned <- errOutOfStep
+			continue
+		}
+		var a answer
+		began := time.Now()
+		err := w.exchange(tenant, frames, limit, func(kind string, content []byte) error {
+			return a.take(p.name, p.hello, kind, content)
+		})
+		p.health.seconds.UpdateDuration(began)
+		if err != nil {
+			p.noteFault(err)
+		}
+		w.returned <- err
+		return a, err
+	}
+}
+
+// acquire adds a user, and reports whether the workers still run. Call release in either case.
+func (p *pool) acquire() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.users++
+	return !p.stopped
+}
+
+// release stops the workers after their last user. It does not wait.
+func (p *pool) release() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.users--; p.users == 0 {
+		p.stopped = true
+		p.stop()
+	}
+}

@@ -1,0 +1,221 @@
+package plugin
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"os/exec"
+	"runtime"
+	"strconv"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// A worker is one process of a module. It has one message at a time.
+type worker struct {
+	wasm     bool
+	process  *os.Process
+	in, out  *os.File // our ends of its standard input and output
+	reader   *bufio.Reader
+	exited   chan struct{} // closed when the process has been reaped
+	state    string        // how it ended; set before exited is closed
+	returned chan error    // gets what it did wrong, or nil, when a message gives it back
+}
+
+// errInstance means that a WebAssembly instance has ended, but its worker can take the next message.
+var errInstance = fmt.Errorf("%w: its instance has ended", errExit)
+
+// spawn starts a process for a module. stderr may be nil.
+func spawn(s *Settings, stderr io.Writer) (*worker, error) {
+	var cmd *exec.Cmd
+	if s.Wasm != nil {
+		// This path leads to the running program even if an upgrade has replaced its file.
+		cmd = &exec.Cmd{Path: "/proc/self/exe", Args: []string{"sluice", workerFlag, s.Name}}
+	} else {
+		cmd = exec.Command(s.Command[0], s.Command[1:]...)
+	}
+	cmd.Env, cmd.Stderr = []string{}, stderr
+	cmd.WaitDelay = time.Second // for a descendant that has left the group and keeps stderr open
+	// A group of its own lets us end its children too, and keeps Ctrl-C from it while mail drains.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
+	stdin, in, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer stdin.Close()
+	out, stdout, err := os.Pipe()
+	if err != nil {
+		in.Close()
+		return nil, err
+	}
+	defer stdout.Close()
+	cmd.Stdin, cmd.Stdout = stdin, stdout
+	// Go opens all files with close-on-exec, but whoever started us may have left others open. Linux 5.11 and later.
+	_ = unix.CloseRange(3, math.MaxUint32, unix.CLOSE_RANGE_CLOEXEC)
+
+	w := &worker{wasm: s.Wasm != nil, in: in, out: out, reader: bufio.NewReader(out), exited: make(chan struct{}), returned: make(chan error, 1)}
+	started := make(chan error)
+	go w.parent(cmd, started)
+	if err := <-started; err != nil {
+		in.Close()
+		out.Close()
+		return nil, err
+	}
+	return w, nil
+}
+
+// parent starts the process and reaps it. It keeps its thread meanwhile, because Linux sends Pdeathsig when
+// the thread ends that started a process.
+func (w *worker) parent(cmd *exec.Cmd, started chan<- error) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	if err := cmd.Start(); err != nil {
+		started <- err
+		return
+	}
+	w.process = cmd.Process
+	pid := cmd.Process.Pid
+	// With a limit of 0 the kernel would still start a handler behind a pipe (core(5)). This fails if the hard
+	// limit is 0 already.
+	_ = unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{Cur: 1, Max: 1}, nil)
+	started <- nil
+	// Until the process is reaped, no other group can get its id.
+	err := error(unix.EINTR)
+	for err == unix.EINTR {
+		err = unix.Waitid(unix.P_PID, pid, new(unix.Siginfo), unix.WEXITED|unix.WNOWAIT, nil)
+	}
+	if err == nil {
+		_ = unix.Kill(-pid, unix.SIGKILL)
+	}
+	_ = cmd.Wait()
+	w.state = cmd.ProcessState.String()
+	close(w.exited)
+}
+
+// kill ends the process and waits for that. A call that reads or writes returns.
+func (w *worker) kill() {
+	_ = w.process.Kill()
+	<-w.exited
+	w.in.Close()
+	w.out.Close()
+}
+
+// greet exchanges hellos. It kills the worker if that fails, or if ctx ends first.
+func (w *worker) greet(ctx context.Context, s *Settings) (*hello, error) {
+	spare := context.AfterFunc(ctx, w.kill)
+	var frames [][]byte
+	if w.wasm {
+		memory := appendFrame(nil, "memory", strconv.AppendInt(nil, s.Memory, 10))
+		frames = [][]byte{appendHead(memory, "wasm", len(s.Wasm)), s.Wasm, appendFrame(nil, "input", encodeHello(s))}
+	} else {
+		frames = [][]byte{encodeHello(s)}
+	}
+	_ = w.write(frames) // if the worker has ended, what it wrote says why
+	content, err := readUntil(w.reader, "hello", func(kind string, content []byte) error {
+		if w.wasm && kind == kindEnded {
+			return errors.New(printable(content))
+		}
+		return nil
+	})
+	var h *hello
+	if err == nil {
+		h, err = parseHello(s.Name, content)
+	}
+	if spare() && err == nil {
+		return h, nil
+	}
+	w.kill()
+	switch {
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	case err == io.EOF || err == io.ErrUnexpectedEOF:
+		return nil, fmt.Errorf("it ended before its hello (%s)", w.state)
+	}
+	return nil, err
+}
+
+func (w *worker) write(frames [][]byte) error {
+	for _, b := range frames {
+		if _, err := w.in.Write(b); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// exchange sends the frames of a message, and passes those of the answer to each. Its error wraps one of faults.
+func (w *worker) exchange(tenant string, frames [][]byte, limit time.Duration, each func(string, []byte) error) (err error) {
+	defer func() {
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			err = fmt.Errorf("%w: no answer in %s", errDeadline, limit)
+		} else if err != nil && faultOf(err) == nil {
+			err = fmt.Errorf("%w: %v", errExit, err)
+		}
+	}()
+	deadline := time.Now().Add(limit)
+	if err := errors.Join(w.in.SetWriteDeadline(deadline), w.out.SetReadDeadline(deadline)); err != nil {
+		return err
+	}
+	if w.wasm {
+		size := 0
+		for _, b := range frames {
+			size += len(b)
+		}
+		frames = append([][]byte{appendHead(appendFrame(nil, "tenant", []byte(tenant)), "input", size)}, frames...)
+	}
+	if err := w.write(frames); err != nil {
+		return err
+	}
+	_, err = readUntil(w.reader, "end", func(kind string, content []byte) error {
+		if w.wasm && kind == kindEnded {
+			return fmt.Errorf("%w: %s", errInstance, printable(content))
+		}
+		return each(kind, content)
+	})
+	if err == nil && !w.isInStep() {
+		return errOutOfStep
+	}
+	return err
+}
+
+var errOutOfStep = fmt.Errorf("%w: it wrote after its end, or before it had read ours", errFrame)
+
+// isInStep reports whether both pipes are empty, as they must be between messages. Otherwise the answer about
+// one message could be taken for that about the next.
+func (w *worker) isInStep() bool {
+	return w.reader.Buffered() == 0 && isEmpty(w.out) && isEmpty(w.in)
+}
+
+func isEmpty(pipe *os.File) (empty bool) {
+	raw, err := pipe.SyscallConn()
+	if err != nil {
+		return false
+	}
+	_ = raw.Control(func(fd uintptr) {
+		n, err := unix.IoctlGetUint32(int(fd), unix.TIOCINQ) // FIONREAD
+		empty = err == nil && n == 0
+	})
+	return empty
+}
+
+// faultOf returns the one of faults that err wraps, or nil.
+func faultOf(err error) error {
+	for _, f := range faults {
+		if errors.Is(err, f) {
+			return f
+		}
+	}
+	return nil
+}
+
+// printable returns a text from a worker without control characters.
+func printable(b []byte) string {
+	quoted := strconv.Quote(string(b[:min(len(b), maxRuleText)]))
+	return quoted[1 : len(quoted)-1]
+}
