@@ -29,13 +29,15 @@ quick: ## format, vet, and the tests that take no seconds: for every change
 test: ## every test, real peers included, and with the race detector where goroutines start
 	@.ci/test
 
-lint: api ## formatting, vet, staticcheck, and the exported Go API
+lint: api ## formatting, vet, staticcheck, the Python example, and the exported Go API
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go' 2>/dev/null || echo .)); test -z "$$unformatted" || { echo "gofmt: $$unformatted"; exit 1; }
 	go vet ./...
 	go vet -C deploy ./...
 	go vet -C .ci/api .
 	go vet .ci/report.go
 	go tool staticcheck ./...
+	pyflakes3 examples/bulk
+	mypy --strict --cache-dir=/dev/null examples/bulk
 
 api: ## code that was written for the released version's Go packages must still compile
 	go run -C .ci/api . ../.. ../../testdata/released/api.txt

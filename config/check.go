@@ -29,6 +29,7 @@ func (l *File) check() {
 	l.checkConsole()
 	l.checkStores()
 	l.checkVault()
+	l.checkModules()
 	l.checkProvision()
 	l.checkRest()
 	l.checkRedisTLS()

@@ -55,6 +55,7 @@ type Config struct {
 	Sites       []string       `key:"sites" doc:"Brands and hosting services that phishing uses, beside the built-in ones: \"brand example bank = examplebank.test\", \"hosting pages.test\"; file:PATH for a file with one entry a line. See operate/phishing.md."`
 	Content     Content        `key:"content" doc:"Limits for taking messages apart. A message beyond a limit gets a finding: see docs/reference/rules.md."`
 	Antivirus   Antivirus      `key:"antivirus" doc:"Antivirus engines that scan each message."`
+	Modules     []Module       `key:"modules" doc:"Filters of your own or of other people, for incoming and outgoing mail. A reload replaces them. See howto/modules.md."`
 	Fingerprint Fingerprint    `key:"fingerprint" doc:"Recognises mail that was reported before, even if it was changed: see explain/fingerprints.md."`
 	Reports     Reports        `key:"reports" doc:"Who may report mail, beside operators on this host: see howto/reports.md. Needs fingerprint.memory."`
 	Auth        Authentication `key:"auth" doc:"SPF, DKIM and DMARC."`

@@ -24,6 +24,7 @@
 //	relay.go        outgoing mail: its keys and their checks
 //	reach.go        settings that apply to no recipient
 //	vault.go        the keys of the vault, and the settings that need one
+//	modules.go      other people's modules, and the settings that name their rules
 //	provision.go    tenants and domains that are not in the file
 //	oidc.go         single sign-on
 //	brand.go        name, logo and colour; the check of language

@@ -56,6 +56,9 @@ func (l *File) checkForgiven(rules []string, path string) {
 	}
 	for i, name := range rules {
 		at := fmt.Sprintf("%s[%d]", path, i)
+		if l.putOffRule(name, at, true) {
+			continue
+		}
 		if problem := l.unknownRule(name); problem != "" {
 			l.Errorf(at, "%s", problem)
 		} else if strings.HasPrefix(name, "list.") {

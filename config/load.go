@@ -53,6 +53,8 @@ type File struct {
 	sums    map[string][sha256.Size]byte // of files that settings name
 	rules   []string                     // names of all rules; nil: not collected yet
 	known   *known                       // see index
+
+	moduleRules []moduleRule
 }
 
 // maxFile is the largest configuration file: 32 MiB, enough for 100,000 tenants with a route each.

@@ -229,6 +229,9 @@ func (l *File) checkUserRule(u *policy.UserRule, path string) {
 
 // checkRuleName warns of a rule that does not exist.
 func (l *File) checkRuleName(name, path string) {
+	if l.putOffRule(name, path, false) {
+		return
+	}
 	if problem := l.unknownRule(name); problem != "" {
 		l.Warnf(path, "%s", problem)
 	}

@@ -140,6 +140,7 @@ func (p *program) writeGauges(w io.Writer) {
 	p.writeStoreGauges(w)
 	p.writeGuardGauges(w)
 	p.shelving.writeGauges(w)
+	p.plugins.WriteGauges(w)
 	expiry := func(name string, c *x509.Certificate) {
 		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_tls_cert_expiry_timestamp_seconds{name=%q}", name), float64(c.NotAfter.Unix()))
 	}

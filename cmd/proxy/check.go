@@ -30,6 +30,11 @@ type checkConfigCommand struct {
 
 func (c *checkConfigCommand) Run(a *app) error {
 	l, found := load(c.source(a, c.File))
+	if errs, _ := found.Split(); len(errs) == 0 {
+		more, stop := l.startPluginsOnce(a)
+		stop()
+		found = append(found, more...)
+	}
 	errs, warnings := found.Split()
 	all := append(errs, warnings...)
 	if c.JSON {

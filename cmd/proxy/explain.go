@@ -95,6 +95,10 @@ func (p *program) standing(sender string) standing {
 }
 
 func (p *program) serveExplain(w http.ResponseWriter, r *http.Request) {
+	if rule, ok := p.state.Load().conf.plugins.Rule(r.URL.Query().Get("subject")); ok {
+		answerJSON(w, storyAmong([]filter.Rule{rule}, rule.Name))
+		return
+	}
 	sender, err := p.senderName(r.URL.Query().Get("subject"))
 	if err != nil {
 		answer(w, http.StatusBadRequest, err.Error())
@@ -161,13 +165,19 @@ func adviseOn(r filter.Rule) (all []advice) {
 
 // storyOf returns the story of a rule. ok is false if there is no such rule.
 func storyOf(name string) (s ruleStory, ok bool) {
+	s = storyAmong(knownRules(), name)
+	return s, s.Meaning != ""
+}
+
+// storyAmong returns the story of one of these rules or of formRules. Without such a rule it has no Meaning.
+func storyAmong(rules []filter.Rule, name string) (s ruleStory) {
 	s.Rule, s.Action = name, "deliver"
-	if at := slices.IndexFunc(knownRules(), func(r filter.Rule) bool { return r.Name == name }); at >= 0 {
-		r := knownRules()[at]
+	if at := slices.IndexFunc(rules, func(r filter.Rule) bool { return r.Name == name }); at >= 0 {
+		r := rules[at]
 		s.Meaning, s.Score, s.Action = strings.ReplaceAll(r.Text, "`", ""), r.Score, r.Force.String()
 		s.Advice = adviseOn(r)
 	} else if s.Meaning = strings.ReplaceAll(formRules[name], "`", ""); s.Meaning == "" {
-		return s, false
+		return s
 	} else {
 		s.Advice = []advice{{To: "It cannot be changed under rules or allow. If a setting is named above, change that."}}
 	}
@@ -176,7 +186,7 @@ func storyOf(name string) (s ruleStory, ok bool) {
 	for _, h := range e.Helps {
 		s.Helps = append(s.Helps, h.Do+". "+h.How)
 	}
-	return s, true
+	return s
 }
 
 func (s *ruleStory) print(a *app, asJSON bool) error {

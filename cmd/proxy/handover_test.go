@@ -346,6 +346,7 @@ func TestUnitFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeFile(t, filepath.Join(dir, "sluice.service.d", "state.conf"), page(t, "../../deploy/systemd/state.conf"))
+	writeFile(t, filepath.Join(dir, "sluice.service.d", "wasm.conf"), page(t, "../../deploy/systemd/wasm.conf"))
 	out, err := exec.Command(analyze, "verify", "--man=no", filepath.Join(dir, "sluice.socket"), filepath.Join(dir, "sluice.service")).CombinedOutput()
 	if err != nil || len(out) > 0 {
 		t.Errorf("%v\n%s", err, out)

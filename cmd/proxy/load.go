@@ -16,6 +16,7 @@ import (
 	"sluice/fingerprint"
 	"sluice/internal/learning"
 	"sluice/internal/oidc"
+	"sluice/internal/plugin"
 	"sluice/internal/replies"
 	"sluice/internal/signing"
 	"sluice/policy"
@@ -34,6 +35,10 @@ type loaded struct {
 	keyring   *signing.Keyring       // of relay.dkim
 	issuers   map[string]oidc.Source // by tenant
 	ciphers   *ciphers
+
+	pluginSettings []plugin.Settings // until startPlugins
+	plugins        *plugin.Set       // other people's modules; nil: none, or not started
+	pluginWarnings config.Problems   // of their start
 
 	directories fileDirectories
 
@@ -74,6 +79,7 @@ func (l *loaded) check() {
 		}
 	}
 	l.checkAntivirus()
+	l.checkPlugins()
 	l.checkDNSLists()
 	// Package config checks the secrets.
 	if e, wrong := errors.AsType[*cluster.ConfigError](l.clusterSettings().Check()); wrong && e.Part != "secrets" {

@@ -5,6 +5,7 @@
 //	run.go          program, the running proxy, and state, which a reload replaces
 //	modules.go      the filter modules in their order, and their settings; rules.go: their rules
 //	serve.go        start, signals, stop; process.go: the sockets and the memory that a configuration needs
+//	plugins.go      other people's modules: their files, their start and their problems
 //	metrics.go      counters and /metrics
 //	admin.go        HTTP for probes and metrics; control.go for commands, report.go for reports
 //	people.go       the console and what belongs to it; site.go: what it shows of the configuration
@@ -29,9 +30,12 @@ import (
 	"os"
 
 	"github.com/alecthomas/kong"
+
+	"sluice/internal/plugin"
 )
 
 func main() {
+	plugin.ServeIfWorker()
 	os.Exit(run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 

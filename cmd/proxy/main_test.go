@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"sluice/internal/plugin"
 )
 
 // asProgram in the environment makes the test binary be the program, so that
@@ -16,6 +18,7 @@ import (
 const asProgram = "PROXY_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
+	plugin.ServeIfWorker()
 	if os.Getenv(asProgram) != "" {
 		os.Exit(run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 	}

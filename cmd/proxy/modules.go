@@ -83,7 +83,7 @@ func modules(l *loaded, engines *antivirus.Module, extra ...filter.Entry) []filt
 	if engines != nil {
 		all = append(all, filter.Entry{Module: engines, Deadline: engines.Deadline(), OnFailure: engines.OnFailure()})
 	}
-	return append(all, extra...)
+	return slices.Concat(all, l.plugins.Entries(), extra)
 }
 
 const (

@@ -148,8 +148,15 @@ func (c *explainCommand) Run(a *app) error {
 	if rule, is := storyOf(c.Sender); is {
 		return rule.print(a, c.JSON)
 	}
-	var e senderFacts
+	var e struct {
+		senderFacts
+		ruleStory // only the running process knows the rules of other people's modules
+	}
 	return c.query(a, "/-/explain", url.Values{"subject": {c.Sender}}, c.JSON, &e, func(out *tabwriter.Writer) {
+		if e.Rule != "" {
+			_ = e.print(a, false) // it fails only for JSON
+			return
+		}
 		fmt.Fprintf(out, "%s\n", strings.TrimSpace(e.Subject+"  "+e.PTR))
 		if len(e.Unanswered) > 0 {
 			fmt.Fprintf(out, "no answer:\t%s\n", strings.Join(e.Unanswered, ", "))

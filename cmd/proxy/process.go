@@ -34,6 +34,7 @@ func limitMemory(c *loaded, in *policy.Snapshot) {
 	}
 	if limit >= 0 {
 		limit += c.countLearningMemory() + int64(max(len(in.Tenants()), len(in.Routes()))/tenantStep*tenantStep)*tenantMemory
+		limit += c.eventMemory()
 	}
 	if limit < 0 {
 		limit = math.MaxInt64

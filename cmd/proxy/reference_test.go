@@ -69,6 +69,7 @@ func TestMetricDocs(t *testing.T) {
 		"sluice_dnsbl_off", "sluice_dnsbl_queries_total", "sluice_notes_total", "sluice_tenant_messages_total", "sluice_tagged_total",
 		"sluice_feed_age_seconds", "sluice_fingerprint_reports_total", "sluice_store_failing", "sluice_store_requests_total",
 		"sluice_spool_oldest_seconds", "sluice_spool_route_down", "sluice_spool_stranded", "sluice_spool_waiting", // see TestSpoolGauges
+		"sluice_module_failures_total", "sluice_module_memory_bytes_in_use", "sluice_module_seconds", "sluice_module_workers", // see TestPluginsInProgram
 		"sluice_directories", "sluice_directories_failing",
 	}
 	for _, name := range slices.Sorted(maps.Keys(described)) {

@@ -64,7 +64,7 @@ func (p *program) outgoingModules(c *loaded, incoming []filter.Entry) []filter.E
 			all = append(all, onlyContent(e))
 		}
 	}
-	return all
+	return append(all, c.plugins.Entries()...)
 }
 
 // onlyContent returns e with a module that reads messages and does nothing else: it checks no session,

@@ -22,6 +22,7 @@ import (
 	"sluice/internal/directory"
 	"sluice/internal/learning"
 	"sluice/internal/oidc"
+	"sluice/internal/plugin"
 	"sluice/internal/storewatch"
 	"sluice/maillog"
 	"sluice/policy"
@@ -125,6 +126,7 @@ type program struct {
 	command     console.Token       // of commands on this host
 	inbox       http.HandlerFunc    // of the demo; else nil
 	consoleURL  string              // empty: the console is not served
+	plugins     plugin.Host         // runs other people's modules
 	traffic     traffic
 	counting    counting
 	began       time.Time
@@ -205,7 +207,15 @@ func newProgram(a *app, src config.Source, conf *loaded) (*program, error) {
 }
 
 // build creates a state from a valid configuration. Call use to put it in force.
-func (p *program) build(conf *loaded) (*state, error) {
+func (p *program) build(conf *loaded) (_ *state, err error) {
+	if err := p.startPlugins(conf); err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			conf.plugins.Release()
+		}
+	}()
 	conf.unpacking, conf.resolver, conf.log, conf.memory = p.unpacking, p.dns, p.log, p.pod
 	conf.campaigns, conf.desk, conf.learner = p.campaigns, p.desk, p.learner
 	conf.written = p.newBook(conf)
@@ -261,6 +271,7 @@ func (p *program) use(next *state) {
 	next.setup.Chain.Succeed(before)
 	next.setup.Relay.Chain.Succeed(outgoing)
 	p.state.Store(next)
+	p.plugins.Use(next.conf.plugins)
 }
 
 // warnDescriptors warns if there are too few file descriptors for limits.sessions, once for each value.

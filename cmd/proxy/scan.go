@@ -15,6 +15,7 @@ import (
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/fingerprint"
+	"sluice/internal/plugin"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -68,6 +69,11 @@ func (c *scanCommand) Run(a *app) error {
 		src.File, src.Stdin = "-", strings.NewReader(scanConfig)
 	}
 	conf, found := load(src)
+	if errs, _ := found.Split(); len(errs) > 0 {
+		return errs
+	}
+	found, stop := conf.startPluginsOnce(a)
+	defer stop()
 	if errs, _ := found.Split(); len(errs) > 0 {
 		return errs
 	}
@@ -145,6 +151,7 @@ type mailScanner struct {
 	online  bool // the DNS may be asked
 	chain   *filter.Chain
 	parts   *partsModule
+	plugins *plugin.Set
 	policy  *policy.Snapshot
 	setup   stream.Setup
 	session filter.Session
@@ -159,7 +166,7 @@ func (s *mailScanner) build(conf *loaded) error {
 	if err != nil {
 		return err
 	}
-	s.parts = &partsModule{}
+	s.parts, s.plugins = &partsModule{}, conf.plugins
 	if s.chain, err = chain(conf, engines, filter.Entry{Module: s.parts}); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"sluice/filter"
+	"sluice/internal/plugin"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -20,6 +21,7 @@ type scanResult struct {
 	identities []filter.Identity
 	others     []scanOutcome // for the other classes
 	octets     int64
+	plugins    *plugin.Set // for the meaning of their rules
 }
 
 // A scanOutcome is the outcome of a message for one class.
@@ -55,7 +57,7 @@ func (r *scanResult) exitCode() int {
 
 // scan judges one message.
 func (s *mailScanner) scan(name string, content []byte) *scanResult {
-	result := &scanResult{file: name, octets: int64(len(content)), online: s.online}
+	result := &scanResult{file: name, octets: int64(len(content)), online: s.online, plugins: s.plugins}
 	for i, c := range s.classes {
 		o := s.judge(c, content)
 		switch {
@@ -86,7 +88,7 @@ func (s *mailScanner) judge(c *scanClass, content []byte) scanOutcome {
 	defer run.Close()
 	var to []filter.Recipient
 	for _, path := range c.paths {
-		to = append(to, filter.Recipient{To: path, Scope: c.scope})
+		to = append(to, filter.Recipient{To: path, Scope: c.scope, RouteTenant: c.tenant()})
 	}
 	own := slices.Concat(run.Recipients(ctx, to)...)
 	early := slices.Concat(run.Early(), own)

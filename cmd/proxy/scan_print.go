@@ -110,7 +110,8 @@ func (r *scanResult) printFindings(out io.Writer, explain bool) {
 		fmt.Fprintln(out, strings.TrimRight(line, " \n"))
 		rule := r.findings[i].Rule
 		i++
-		if text := explanation(rule); explain && !told[rule] && text != "" {
+		own, _ := r.plugins.Rule(rule)
+		if text := cmp.Or(own.Text, explanation(rule)); explain && !told[rule] && text != "" {
 			fmt.Fprintf(out, "    %s\n", text)
 		}
 		told[rule] = true

@@ -85,6 +85,7 @@ func (p *program) serve(ctx context.Context) error {
 	p.pod.Flush() // to the new process after a hand-over
 	p.state.Load().setup.Chain.Retire()
 	p.state.Load().setup.Relay.Chain.Retire()
+	p.plugins.Close()
 	return err
 }
 

@@ -150,6 +150,9 @@ func (s site) Rule(name string) string {
 	if text := ruleTexts()[name]; text != "" {
 		return text
 	}
+	if r, ok := s.conf().plugins.Rule(name); ok {
+		return r.Text
+	}
 	return formRules[name]
 }
 

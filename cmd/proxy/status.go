@@ -102,6 +102,7 @@ func (p *program) report(ctx context.Context) report {
 	r.Problems = slices.Concat(r.Problems, conf.signingProblems(), conf.ciphers.problems(now))
 	r.Problems = append(r.Problems, p.guardProblems()...)
 	r.Problems = append(r.Problems, p.directoryProblems()...)
+	r.Problems = append(r.Problems, conf.pluginProblems(now)...)
 	p.reportStores(conf, &r)
 	r.Problems = append(r.Problems, p.shelving.problems(now)...)
 	r.Problems = append(r.Problems, p.issuerProblems()...)

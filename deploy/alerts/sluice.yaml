@@ -148,6 +148,16 @@ groups:
         expr: sluice_client_ip_suspect == 1
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} sees a balancer's address instead of the senders'"}
+      - alert: SluiceModuleDown
+        expr: sluice_module_workers == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "Module {{ $labels.module }} has no worker on {{ $labels.instance }}"}
+      - alert: SluiceModuleFailing
+        expr: sum by (module) (increase(sluice_module_failures_total[10m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "Module {{ $labels.module }} keeps failing"}
       - alert: SluicePanicked
         expr: increase(sluice_panics_total[10m]) > 0
         labels: {severity: warning}

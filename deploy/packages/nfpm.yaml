@@ -25,6 +25,7 @@ contents:
   - {src: ../UPGRADING.md, dst: /usr/share/doc/sluice/UPGRADING.md}
   - {src: sluice.yaml, dst: /usr/share/doc/sluice/examples/sluice.yaml}
   - {src: systemd/state.conf, dst: /usr/share/doc/sluice/examples/state.conf}
+  - {src: systemd/wasm.conf, dst: /usr/share/doc/sluice/examples/wasm.conf}
   - {src: clamd/clamd.conf, dst: /usr/share/doc/sluice/examples/clamd.conf}
   - {src: certbot/sluice, dst: /usr/share/doc/sluice/examples/certbot-hook}
   - {src: "alerts/*", dst: /usr/share/doc/sluice/examples/alerts/}
