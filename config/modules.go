@@ -75,7 +75,7 @@ func (l *File) putOffRule(name, path string, needed bool) bool {
 // CheckModuleRules reports the settings that name a rule of a Module which is not among declared. Load cannot:
 // a module declares its rules when it has been started.
 func (l *File) CheckModuleRules(declared []string) (ps Problems) {
-	started := &File{rules: declared}
+	started := &File{modules: &Modules{Rules: declared}}
 	for _, r := range l.moduleRules {
 		if problem := started.unknownRule(r.name); problem != "" {
 			ps = append(ps, l.ProblemAt(r.path, problem, !r.needed))
