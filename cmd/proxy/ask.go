@@ -26,7 +26,7 @@ type adminFlags struct {
 	wait time.Duration // for an answer; zero: adminWait
 }
 
-// adminWait is how long a request may take: 15 s, enough for a reload on a busy disk.
+// adminWait is how long a request may take: 15 s.
 const adminWait = 15 * time.Second
 
 // adminBody is the largest answer that a command reads: 64 MiB, enough for the longest list.

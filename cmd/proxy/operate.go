@@ -33,6 +33,7 @@ type reloadCommand struct {
 }
 
 func (c *reloadCommand) Run(a *app) error {
+	c.wait = webWriteWait // modules may have to be compiled
 	body, err := c.ask(a, http.MethodPost, "/-/reload", nil, nil)
 	_, refused := errors.AsType[refusal](err)
 	switch {

@@ -260,6 +260,7 @@ func BenchmarkPlugins(b *testing.B) {
 	for b.Loop() {
 		n++
 		for _, c := range clients {
+			_ = c.Conn().SetDeadline(time.Now().Add(time.Minute))
 			c.Envelope("a@x.test", "b@y.test")
 			if reply := c.Data(fmt.Sprintf("From: a@x.test\r\nSubject: Report %d\r\n\r\n%s", n, &body)); !strings.HasPrefix(reply, "250") {
 				b.Fatal(reply)

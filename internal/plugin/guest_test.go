@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 		serveAsGuest()
 		os.Exit(0)
 	}
-	helloWait = 5 * time.Minute
+	helloWait, compileWait = 5*time.Minute, 5*time.Minute
 	goleak.VerifyTestMain(m)
 }
 

@@ -365,6 +365,19 @@ func TestStartErrors(t *testing.T) {
 	}
 }
 
+func TestNoHello(t *testing.T) {
+	defer func(before time.Duration) { helloWait = before }(helloWait)
+	helloWait = brief
+	sleeper, mute := settings("m"), wasm(nil)
+	sleeper.Command = []string{"/bin/sleep", "600"}
+	mute.Wasm = bytes.Replace(mute.Wasm, []byte("hello"), []byte("other"), 1)
+	for _, s := range []Settings{sleeper, mute} {
+		if _, err := new(Host).Start(t.Context(), []Settings{s}, 1, Reports{}); err == nil || !strings.Contains(err.Error(), "no hello in") {
+			t.Error(err)
+		}
+	}
+}
+
 func TestWorkerInheritsNothing(t *testing.T) {
 	socket, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM, 0) // without close-on-exec
 	if err != nil {

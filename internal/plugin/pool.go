@@ -9,13 +9,7 @@ import (
 	"time"
 )
 
-// helloWait is how long the first workers may take for their hello: 10 s. A reload waits for them. Tests change it.
-var helloWait = 10 * time.Second
-
 const (
-	// laterHelloWait is helloWait for replacements: 1 min. On a busy host, a compiler that is killed after
-	// helloWait might never finish.
-	laterHelloWait = time.Minute
 	// firstPause and longestPause bound the wait before a worker is replaced. The first replacement comes at
 	// once. Then the pause doubles until a worker has answered a message.
 	firstPause   = 100 * time.Millisecond
@@ -40,8 +34,6 @@ type pool struct {
 
 // startPool starts a module's workers side by side, and waits for their hellos. The caller is the pool's first user.
 func (h *Host) startPool(ctx context.Context, s Settings, r Reports) (*pool, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, helloWait, fmt.Errorf("no hello in %s; does it flush its output?", helloWait))
-	defer cancel()
 	p := &pool{name: s.Name, key: s.key(), report: r, idle: make(chan *worker), users: 1}
 	workers, hellos, errs := make([]*worker, s.Workers), make([]*hello, s.Workers), make([]error, s.Workers)
 	var starting sync.WaitGroup
@@ -128,9 +120,7 @@ func (p *pool) replace(life context.Context, s *Settings) *worker {
 	if life.Err() != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeoutCause(life, laterHelloWait, fmt.Errorf("no hello in %s", laterHelloWait))
-	defer cancel()
-	w, h, err := p.startWorker(ctx, s)
+	w, h, err := p.startWorker(life, s)
 	if err == nil && !slices.Equal(h.subscribe, p.hello.subscribe) {
 		w.kill()
 		w, err = nil, errors.New("it subscribes to other events than at its start; reload to put the changed module in force")

@@ -29,11 +29,13 @@ import (
 //	memory, wasm, input    at the start: the limit, the code, and our hello as the content of input
 //	tenant, input          for each message; input has all its frames
 //
-// It writes what the instance writes, or a frame kindEnded. Both sides are one binary, so there is no version.
+// It writes kindCompiled, and then what an instance writes, or kindEnded. Both sides are one binary, so there is no version.
 
 const (
 	// workerFlag is the first argument of a worker. A program that does not call ServeIfWorker refuses it as an unknown flag.
 	workerFlag = "--module-worker"
+	// kindCompiled is the kind of the empty frame that says that the guest is about to start.
+	kindCompiled = "sluice.compiled"
 	// kindEnded is the kind of the frame that says why an instance has ended, or could not be made.
 	kindEnded = "sluice.ended"
 	// keptInstances is the number of tenants whose instances a worker keeps: 8. A new one costs a Go guest about 8 ms.
@@ -73,6 +75,9 @@ func (r *runner) serve() error {
 	}
 	_, hello, err := readFrame(r.in, math.MaxInt32)
 	if err != nil {
+		return err
+	}
+	if _, err := os.Stdout.Write(appendHead(nil, kindCompiled, 0)); err != nil {
 		return err
 	}
 	instances, _ := simplelru.NewLRU(keptInstances, func(_ string, i *instance) { i.stop() })

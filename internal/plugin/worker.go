@@ -17,6 +17,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// The limits of a worker's start, for which a reload waits. Tests change them.
+var (
+	// helloWait is how long a module may take for its hello: 10 s.
+	helloWait = 10 * time.Second
+	// compileWait is how long WebAssembly may take to compile before that: 30 s. A small Go program needs 3 s
+	// of CPU for each worker, and a pod may have a fraction of a core. A hand-over allows 60 s in all.
+	compileWait = 30 * time.Second
+)
+
 // A worker is one process of a module. It has one message at a time.
 type worker struct {
 	wasm     bool
@@ -110,16 +119,23 @@ func (w *worker) kill() {
 func (w *worker) greet(ctx context.Context, s *Settings) (*hello, error) {
 	spare := context.AfterFunc(ctx, w.kill)
 	var frames [][]byte
+	compiling, wait := w.wasm, helloWait
 	if w.wasm {
+		wait = compileWait
 		memory := appendFrame(nil, "memory", strconv.AppendInt(nil, s.Memory, 10))
 		frames = [][]byte{appendHead(memory, "wasm", len(s.Wasm)), s.Wasm, appendFrame(nil, "input", encodeHello(s))}
 	} else {
 		frames = [][]byte{encodeHello(s)}
 	}
+	_ = w.limit(wait)   // it fails only after kill
 	_ = w.write(frames) // if the worker has ended, what it wrote says why
 	content, err := readUntil(w.reader, "hello", func(kind string, content []byte) error {
 		if w.wasm && kind == kindEnded {
 			return errors.New(printable(content))
+		}
+		if compiling && kind == kindCompiled {
+			compiling = false
+			return w.limit(helloWait)
 		}
 		return nil
 	})
@@ -134,10 +150,20 @@ func (w *worker) greet(ctx context.Context, s *Settings) (*hello, error) {
 	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
+	case errors.Is(err, os.ErrDeadlineExceeded) && compiling:
+		return nil, fmt.Errorf("not compiled in %s; it needs more CPU, or fewer workers", compileWait)
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return nil, fmt.Errorf("no hello in %s; does it flush its output?", helloWait)
 	case err == io.EOF || err == io.ErrUnexpectedEOF:
 		return nil, fmt.Errorf("it ended before its hello (%s)", w.state)
 	}
 	return nil, err
+}
+
+// limit bounds all reading and writing from now on.
+func (w *worker) limit(d time.Duration) error {
+	deadline := time.Now().Add(d)
+	return errors.Join(w.in.SetWriteDeadline(deadline), w.out.SetReadDeadline(deadline))
 }
 
 func (w *worker) write(frames [][]byte) error {
@@ -158,8 +184,7 @@ func (w *worker) exchange(tenant string, frames [][]byte, limit time.Duration, e
 			err = fmt.Errorf("%w: %v", errExit, err)
 		}
 	}()
-	deadline := time.Now().Add(limit)
-	if err := errors.Join(w.in.SetWriteDeadline(deadline), w.out.SetReadDeadline(deadline)); err != nil {
+	if err := w.limit(limit); err != nil {
 		return err
 	}
 	if w.wasm {
