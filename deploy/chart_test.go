@@ -1,10 +1,7 @@
 package main
 
 import (
-	"crypto/x509"
-	"encoding/pem"
 	"fmt"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,6 +24,21 @@ const (
 	all     = `{image: registry.test/sluice:1, secret: s, tlsSecret: t, service: {type: NodePort, annotations: {a.test/b: c}},
 		proxyProtocol: {enabled: true, trustedCIDRs: [10.0.0.0/8]}, autoscaling: {enabled: true}, clamd: {enabled: true},
 		config: {hostname: mx.test, shutdown: {delay: 30s}, console: {url: "https://filter.test"}, limits: {memory: 2GiB}, routes: [{domains: [a.test], mx: true}]}}`
+	twoSecrets = `{image: i, secret: s, config: {hostname: mx.test, routes: [{domains: [a.test], mx: true}],
+		cluster: {secret: ["${file:/run/secrets/sluice/cluster}", "${file:/run/secrets/sluice/next}"]}}}`
+	provider = `{image: registry.test/sluice:1, secret: s, tlsSecret: t, extraSecrets: [passwords], tenantConfigMaps: [tenants-a, tenants-b],
+		redis: {secret: r, caSecret: ca, clientCertSecret: t}, vault: {secret: v, keys: [new, old]},
+		stores: [{name: eu, url: "https://s3.test", bucket: mail, secret: s3, caSecret: ca}, {name: us, url: "https://s3.test", bucket: more, credentials: role},
+			{name: asia, url: "https://s3.test", bucket: third, credentials: role}],
+		relay: {enabled: true, tlsSecret: out, service: {type: LoadBalancer, port: 587, loadBalancerSourceRanges: [192.0.2.0/24]}, proxyProtocol: {enabled: true, trustedCIDRs: [10.0.0.0/24]}},
+		networkPolicy: {enabled: true, relay: [{ipBlock: {cidr: 10.0.0.0/24}}], console: [{podSelector: {matchLabels: {app: ingress}}}]},
+		serviceAccount: {create: true, annotations: {a.test/role: mail}}, imagePullSecrets: [{name: pull}], priorityClassName: high,
+		nodeSelector: {pool: mail}, tolerations: [{key: mail, operator: Exists}], affinity: {podAffinity: {}}, podLabels: {team: mail}, podAnnotations: {a.test/b: "1"},
+		extraEnv: [{name: TZ, value: UTC}], extraVolumes: [{name: model, configMap: {name: model}}], extraVolumeMounts: [{name: model, mountPath: /etc/sluice-model}],
+		clamd: {enabled: true, nodeSelector: {pool: large}},
+		config: {hostname: mx.test, console: {url: "https://filter.test"}, copies: true, vault: {held: 7d}, cluster: {redis_wait: 50ms},
+			routes: [{name: customers, servers: [{address: "mail.a.test:25"}]}], provision: {route: customers},
+			relay: {clients: [{name: office, tenant: tenants-b, password: "${file:/run/secrets/extra/passwords/office}"}]}}}`
 )
 
 // Kubernetes knows every field of what the chart makes, Services lead to ports of pods,
@@ -40,7 +52,12 @@ func TestChart(t *testing.T) {
 		values  string
 		objects int
 		delay   string
-	}{"one": {one, 5, "10s"}, "several": {several, 5, "10s"}, "all": {all, 10, "30s"}} {
+	}{
+		"one": {one, 5, "10s"}, "several": {several, 5, "10s"}, "all": {all, 11, "30s"}, "provider": {provider, 14, "10s"},
+		"one with a secret": {"{secret: s, " + one[1:], 5, "10s"},
+		"only folders":      {`{image: i, replicas: 1, tenantConfigMaps: [a], config: {hostname: mx.test}}`, 5, "10s"},
+		"two secrets":       {twoSecrets, 5, "10s"},
+	} {
 		t.Run(name, func(t *testing.T) {
 			objects, err := render(c.values)
 			if err != nil || len(objects) != c.objects {
@@ -63,6 +80,7 @@ func TestChart(t *testing.T) {
 						}
 					}
 				case *appsv1.Deployment:
+					checkRestricted(t, object)
 					if object.Name == "mail" {
 						checkConfig(t, b.path, object, objects)
 						if delay := object.Spec.Template.Spec.Containers[0].Env[0].Value; delay != c.delay {
@@ -78,28 +96,19 @@ func TestChart(t *testing.T) {
 // checkConfig has the program read the configuration as it would in the pod.
 func checkConfig(t *testing.T, program string, d *appsv1.Deployment, objects []kruntime.Object) {
 	t.Helper()
-	secrets := t.TempDir()
-	writeFile(t, secrets+"/sluice/cluster", strings.Repeat("s", 32))
-	server := httptest.NewTLSServer(nil) // has a certificate
-	defer server.Close()
-	certificate := server.TLS.Certificates[0]
-	key, err := x509.MarshalPKCS8PrivateKey(certificate.PrivateKey)
-	if err != nil {
-		t.Fatal(err)
-	}
-	writeFile(t, secrets+"/tls/tls.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Certificate[0]})))
-	writeFile(t, secrets+"/tls/tls.key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
-	check := exec.Command(program, "check-config", "--strict", filepath.Join(secrets, "sluice.yaml"))
+	root := mountVolumes(t, program, d.Spec.Template.Spec)
+	below := strings.NewReplacer("/run/secrets", root+"/run/secrets", "/etc/sluice", root+"/etc/sluice")
+	check := exec.Command(program, "check-config", "--strict", root+"/etc/sluice/sluice.yaml")
 	for _, object := range objects {
 		if m, ok := object.(*corev1.ConfigMap); ok && m.Name == "mail" {
-			writeFile(t, filepath.Join(secrets, "sluice.yaml"), strings.ReplaceAll(m.Data["sluice.yaml"], "/run/secrets", secrets))
+			writeFile(t, root+"/etc/sluice/sluice.yaml", below.Replace(m.Data["sluice.yaml"]))
 		}
 	}
 	for _, v := range d.Spec.Template.Spec.Containers[0].Env {
 		if v.ValueFrom != nil && v.ValueFrom.FieldRef.FieldPath == "status.podIP" {
 			v.Value = "2001:db8::7"
 		}
-		check.Env = append(check.Env, v.Name+"="+strings.ReplaceAll(v.Value, "/run/secrets", secrets))
+		check.Env = append(check.Env, v.Name+"="+below.Replace(v.Value))
 	}
 	if env := strings.Join(check.Env, " "); strings.Contains(env, "SLUICE_CLUSTER__PEERS=") != strings.Contains(env, "SLUICE_CLUSTER__ADVERTISE=2001:db8::7") {
 		t.Errorf("a pod with peers has to announce its own address: %s", env)
@@ -129,18 +138,30 @@ func TestChartExplainsWrongValues(t *testing.T) {
 		{one, "replicas: 1=replica: 1", "additional properties 'replica' not allowed"},
 		{one, "hostname: mx.test=hostname: mx.test, admin: {}", "config.admin comes from the chart"},
 		{all, "trustedCIDRs: [10.0.0.0/8]=trustedCIDRs: []", "proxyProtocol.trustedCIDRs is missing"},
+		{provider, "secret: r, =", "redis.secret is missing"},
+		{provider, "redis_wait: 50ms=redis: x", "config.cluster.redis comes from the value redis"},
+		{provider, "held: 7d=key: x", "config.vault.key comes from the value vault"},
+		{provider, "secret: s3, =", "stores[0].secret is missing"},
+		{provider, "secret: s3, =secret_key: x, ", "additional properties 'secret_key' not allowed"},
+		{provider, "relay: [{ipBlock: {cidr: 10.0.0.0/24}}]=relay: []", "networkPolicy.relay is missing"},
+		{provider, "ipBlock: {cidr: 10.0.0.0/24}=cidr: 10.0.0.0/24", "invalid propertyName 'cidr'"},
+		{provider, "trustedCIDRs: [10.0.0.0/24]=trustedCIDRs: []", "relay.proxyProtocol.trustedCIDRs is missing"},
+		{one, "replicas: 1=replicas: 1, relay: {enabled: true}", "config.relay.clients is missing"},
+		{one, "replicas: 1=replicas: 1, redis: {secret: r}", "secret is missing"},
+		{one, "replicas: 1=replicas: 1, vault: {secret: v}", "stores is missing"},
+		{one, "mx.test=" + strings.Repeat("x", 1<<20), "put tenants and routes into tenantConfigMaps"},
 		{all, "type: NodePort=type: Nodeport", "at '/service/type': value must be one of 'LoadBalancer', 'NodePort', 'ClusterIP'"},
 	} {
 		old, new, _ := strings.Cut(c.change, "=")
 		values := strings.Replace(c.values, old, new, 1)
 		if _, err := render(values); err == nil || values == c.values || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s\ngot %v\nwant %s", c.change, err, c.want)
+			t.Errorf("%.80s\ngot %v\nwant %s", c.change, err, c.want)
 		}
 	}
 }
 
-// render returns what "helm install mail chart" would create.
-func render(values string) ([]kruntime.Object, error) {
+// render returns what "helm install mail chart" would create in a namespace that has the live objects.
+func render(values string, live ...kruntime.Object) ([]kruntime.Object, error) {
 	chart, err := loader.LoadDir("chart")
 	if err != nil {
 		return nil, err
@@ -153,7 +174,7 @@ func render(values string) ([]kruntime.Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, err := engine.Render(chart, merged)
+	files, err := engine.RenderWithClientProvider(chart, merged, namespace(live))
 	if err != nil {
 		return nil, err
 	}

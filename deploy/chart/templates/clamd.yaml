@@ -10,26 +10,43 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: {{ .Release.Name }}-clamd}
 spec:
+  replicas: {{ .Values.clamd.replicas | default 2 }}   # mail is deferred while none answers
+  strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: 1}}
   selector: {matchLabels: {app: {{ .Release.Name }}-clamd}}
   template:
     metadata: {labels: {app: {{ .Release.Name }}-clamd}}
     spec:
+      {{- include "sluice.placement" (merge (pick .Values.clamd "nodeSelector" "tolerations" "affinity") (pick .Values "imagePullSecrets" "priorityClassName")) }}
       enableServiceLinks: false
       automountServiceAccountToken: false
+      topologySpreadConstraints:
+        - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: {{ .Release.Name }}-clamd}}, matchLabelKeys: [pod-template-hash]}
+      securityContext: {runAsNonRoot: true, runAsUser: {{ .Values.clamd.user | default 100 | int }}, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: clamd
           image: {{ .Values.clamd.image | quote }}
+          command: {{ .Values.clamd.command | default (list "/init-unprivileged") | toJson }}
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           ports: [{name: clamd, containerPort: 3310}]
           readinessProbe: {tcpSocket: {port: clamd}}
           resources: {requests: {memory: 2Gi}, limits: {memory: 4Gi}}   # signatures are there twice while new ones are read
           volumeMounts:
             - {name: config, mountPath: /etc/clamav/clamd.conf, subPath: clamd.conf}
             - {name: signatures, mountPath: /var/lib/clamav}
+            - {name: log, mountPath: /var/log/clamav}
             - {name: messages, mountPath: /run/clamav-scan}
       volumes:
         - {name: config, configMap: {name: {{ .Release.Name }}-clamd}}
         - {name: signatures, emptyDir: {}}
+        - {name: log, emptyDir: {}}   # freshclam's
         - {name: messages, emptyDir: {medium: Memory, sizeLimit: 1Gi}}   # clamd writes each one to a file
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: {{ .Release.Name }}-clamd}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: {{ .Release.Name }}-clamd}}
 ---
 apiVersion: v1
 kind: Service

@@ -35,3 +35,25 @@ spec:
   ports:
     - {name: http, port: 80, targetPort: console}
 {{- end }}
+{{- if (.Values.relay).enabled }}
+{{- $service := .Values.relay.service | default dict }}
+{{- $type := $service.type | default "ClusterIP" }}
+---
+# For your mail servers. It is apart from the MX's Service, which the whole Internet reaches.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-relay
+  annotations: {{ toJson ($service.annotations | default dict) }}
+spec:
+  type: {{ $type }}
+  {{- if ne $type "ClusterIP" }}
+  externalTrafficPolicy: Local   # otherwise a stranger appears with a node's address, which a client's networks may include
+  {{- end }}
+  {{- with $service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  selector: {app: {{ .Release.Name }}}
+  ports:
+    - {name: relay, port: {{ $service.port | default 25 }}, targetPort: relay}
+{{- end }}
