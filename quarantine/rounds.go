@@ -53,6 +53,7 @@ type rounds struct {
 	started   time.Time
 	lateUntil time.Time // until then, rounds also send digests that are older than patience
 	failing   bool      // the log has said why there are no digests
+	unread    bool      // the last round left digests because Redis failed, which is usually brief
 }
 
 // An ending says what a round has left to do.
@@ -78,7 +79,7 @@ func (d *Desk) Run(ctx context.Context) {
 	)
 	for ctx.Err() == nil {
 		now, all := d.Now(), crewOf(d.Pods.Members())
-		if d.due(before, now, end >= failed || !slices.Equal(all, with)) {
+		if d.due(before, now, end >= failed || d.unread || !slices.Equal(all, with)) {
 			end, before, with = d.round(ctx, now), now, all
 			if end == finished {
 				d.lateUntil = time.Time{}
@@ -168,6 +169,7 @@ type round struct {
 	whole     bool // all pods and stores have answered
 	registers bool // digests are also recorded in registers
 	storeless bool // the stores have failed in this round
+	waits     bool // a digest waits for a register that could not be read
 	end       ending
 
 	deleting  sync.WaitGroup // of copies of pages
@@ -190,6 +192,7 @@ func (d *Desk) round(ctx context.Context, now time.Time) ending {
 	defer d.contacts.setCrew(nil)
 	defer r.deleting.Wait()
 	err := r.run(ctx)
+	d.unread = r.waits
 	if err != nil && ctx.Err() == nil && !d.failing {
 		d.Log.Warn("no digests", "error", err)
 	}

@@ -20,6 +20,7 @@ type result struct {
 	keys     []uint64 // for the logbook
 	sent     bool     // its server has taken it, or refused it for good
 	deferred bool
+	unread   bool // it waits for its register
 }
 
 // sendAll sends digests and records them. It stops if they cannot be recorded, or if the crew changes.
@@ -55,6 +56,7 @@ func (r *round) sendAll(ctx context.Context, digests []*digest) error {
 			if one.deferred {
 				r.leaves(deferred)
 			}
+			r.waits = r.waits || one.unread
 		}
 		if sent {
 			err, keys = cmp.Or(err, r.keep(finishing, r.logbook.add(r.Now(), keys), true)), nil
@@ -105,7 +107,7 @@ func (r *round) keep(ctx context.Context, pages []page, isNew bool) error {
 func (r *round) send(ctx context.Context, g *digest) (done result) {
 	known, unread := r.told(ctx, g, r.since)
 	if unread != nil && r.now.Sub(g.due) < wholeWait {
-		return result{deferred: true} // the cluster reports the failure
+		return result{deferred: true, unread: true} // the cluster reports the failure
 	}
 	g.held = slices.DeleteFunc(g.held, func(h Held) bool {
 		if known.has(&h) && r.whole {
