@@ -75,6 +75,7 @@ func (d *dialer) dial(ctx context.Context) (*client, error) {
 	if err != nil {
 		return nil, &stageError{stage: stageConnect, err: err}
 	}
+	defer context.AfterFunc(interruption, func() { conn.Close() })()
 	c := &client{conn: conn, helo: d.helo}
 	c.setConn(conn)
 	if _, err = io.WriteString(conn, d.header); err == nil {

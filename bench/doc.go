@@ -12,7 +12,9 @@
 // round, so that a disturbance of the machine affects all peers alike. The ledger's audit is a
 // pure function (check.go) of the records (books.go) of the generator and the sinks. Its scenarios
 // are in scenarios.go and queue.go, and those with several pods (ledgerpods.go) in ledgeroutgoing.go and
-// ledgervault.go, whose stores are in ledgerstores.go. sideoutgoing.go is sidebyside for outgoing mail.
+// ledgervault.go, whose stores are in ledgerstores.go. sideoutgoing.go is sidebyside for outgoing mail,
+// sidemail.go for stored and generated mail (mixed.go, newsletter.go), and sidemx.go adds TLS, signatures
+// and DNS to that. profile.go profiles Sluice under the same mail. interrupt.go ends a command at a signal.
 //
 // corpus.go, learned.go, fingerprint.go and weights.go need neither sink nor generator: they
 // run proxy on folders of mail. detect.go replays such folders through pods (detectreplay.go) and

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -23,6 +24,10 @@ type env struct {
 	binary  string // path of Sluice's binary; built on first use if empty
 	foreign bool   // binary was given by --sluice, so its version is unknown
 
+	names string  // address of the peers' name server; empty: their default
+	mx    *mxSite // nil: peers get mail without TLS, from loopback
+
+	mu      sync.Mutex // guards running
 	running []*process
 }
 
@@ -41,14 +46,42 @@ func newEnv(out, binary string, keep bool) (*env, error) {
 			return nil, err
 		}
 	}
-	return &env{out: out, scratch: scratch, binary: binary, foreign: binary != "", keep: keep}, nil
+	e := &env{out: out, scratch: scratch, binary: binary, foreign: binary != "", keep: keep}
+	openEnvs.Store(e, nil)
+	return e, nil
+}
+
+// started returns the processes so far.
+func (e *env) started() []*process {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.Clone(e.running)
+}
+
+// stopFrom stops the processes that were started after the first n, the latest first.
+func (e *env) stopFrom(n int) {
+	all := e.started()
+	for _, p := range slices.Backward(all[min(n, len(all)):]) {
+		p.stop()
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.running = e.running[:min(n, len(e.running))]
+}
+
+// abort kills all processes.
+func (e *env) abort() {
+	for _, p := range e.started() {
+		if !p.ended() || p.successors.Load() {
+			p.kill()
+		}
+	}
 }
 
 // close stops all processes, the latest first, and removes the temporary folders.
 func (e *env) close() {
-	for _, p := range slices.Backward(e.running) {
-		p.stop()
-	}
+	defer openEnvs.Delete(e)
+	e.stopFrom(0)
 	if e.shared != "" {
 		os.RemoveAll(e.shared) //nolint:errcheck // a temporary folder
 	}
@@ -87,6 +120,11 @@ func (e *env) memoryFolder(name string) (string, error) {
 
 // start starts a process that close will stop.
 func (e *env) start(dir, name string, argv ...string) (*process, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if interruption.Err() != nil { // abort would miss it
+		return nil, errInterrupted
+	}
 	p, err := startProcess(dir, name, argv...)
 	if err == nil {
 		e.running = append(e.running, p)
@@ -114,11 +152,33 @@ func (e *env) sluice(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if profile := filepath.Join(root, releaseProfile); isFile(profile) {
+		return e.build(ctx, "-pgo", profile)
+	}
+	return e.build(ctx)
+}
+
+// releaseProfile is the CPU profile with which releases are optimised, if the checkout has one.
+const releaseProfile = "cmd/proxy/release.pgo"
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// build builds the checkout with further flags, and makes the result the binary of the run.
+func (e *env) build(ctx context.Context, flags ...string) (string, error) {
+	root, err := moduleRoot()
+	if err != nil {
+		return "", err
+	}
 	e.say("building Sluice from %s", root)
 	path := filepath.Join(e.scratch, "sluice.bin")
-	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-o", path, "./cmd/proxy")
+	build := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-trimpath", "-o", path}, flags, []string{"./cmd/proxy"})...)
+	build.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that its compilers end with it
+	build.Cancel = func() error { return syscall.Kill(-build.Process.Pid, syscall.SIGKILL) }
 	build.Dir = root
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as it is released
+	build.Env = append(os.Environ(), "GOTMPDIR="+e.scratch, "CGO_ENABLED=0") // as it is released
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build ./cmd/proxy: %w\n%s", err, out)
 	}

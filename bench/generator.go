@@ -141,6 +141,8 @@ func (w *worker) attempt(ctx context.Context, m posted, to []string) (attempt, o
 			return a, outcome{}
 		}
 	}
+	conn := w.client.conn
+	defer context.AfterFunc(interruption, func() { conn.Close() })() // the server of "load" is not ours to kill
 	o := w.client.send(envelope{m.from, to}, m.content, m.data, w.how(m.mail))
 	a.Stage, a.Code, a.Text, a.Start, a.End = o.stage, o.code, o.text, o.start, o.end
 	a.Accepted, a.Refused, a.Pod = o.accepted(to), o.refused(to), w.pod

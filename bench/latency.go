@@ -135,13 +135,18 @@ func (l *latencyRun) sample(ctx context.Context, p *peer, length time.Duration) 
 	}
 	when := arrival{time.Duration(float64(time.Second) / l.rate), 1}
 	go when.feed(ctx, queue, func(n int) (mail, bool) { return mails(n), n < count })
-	return l.collect(p, count, results, waits)
+	return l.collect(ctx, p, count, results, waits)
 }
 
-func (l *latencyRun) collect(p *peer, count int, results <-chan outcome, waits <-chan time.Duration) (latencySample, error) {
+func (l *latencyRun) collect(ctx context.Context, p *peer, count int, results <-chan outcome, waits <-chan time.Duration) (latencySample, error) {
 	var whole, end, due []time.Duration
 	for range count {
-		o := <-results
+		var o outcome
+		select {
+		case o = <-results:
+		case <-ctx.Done(): // no more messages are fed
+			return latencySample{}, ctx.Err()
+		}
 		if !o.ok() {
 			return latencySample{}, fmt.Errorf("%s: %s: %d %s %v", p.label, o.stage, o.code, o.text, o.err)
 		}

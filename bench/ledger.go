@@ -171,13 +171,10 @@ func runScenario(ctx context.Context, e *env, f ledgerFlags, s scenario, seed ui
 	e.say("%s, seed %d: %s", s.name, seed, s.summary)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	first := len(e.running)
+	first := len(e.started())
 	start := time.Now()
 	err := s.run(ctx, l)
-	for _, p := range slices.Backward(e.running[first:]) {
-		p.stop()
-	}
-	e.running = e.running[:first]
+	e.stopFrom(first)
 	if err != nil {
 		return ledgerLine{}, err
 	}

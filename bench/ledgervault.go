@@ -199,7 +199,7 @@ func (v *vaultRun) killUnderLoad(ctx context.Context, pods int, serverUp bool) e
 	if err := v.switchServer(ctx, serverUp); err != nil {
 		return err
 	}
-	for began := time.Now(); returns && v.spooledSink.messages.Load() == 0 && time.Since(began) < drainWait; {
+	for began := time.Now(); returns && v.spooledSink.messages.Load() == 0 && time.Since(began) < drainWait && ctx.Err() == nil; {
 		time.Sleep(10 * time.Millisecond)
 	}
 	v.permit(mailPerKill)

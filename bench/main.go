@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
-	"syscall"
 )
 
 // A command is one measurement or tool of this program.
@@ -32,6 +30,7 @@ func commands() []command {
 		{"shapes", "peak memory with the most demanding messages, one and many", shapesCommand},
 		{"antivirus", "how much clamd delays the reply, beside clamd alone", antivirusCommand},
 		{"allocs", "heap allocations a message, by the running binary's own metric", allocs},
+		{"profile", "a CPU profile of Sluice under generated mail, or a folder's", profileCommand},
 		{"ledger", "kills, failures, restarts and hand-overs under load; then an audit", ledger},
 		{"pods", "several instances that share data: killed, separated, flooded", podsCommand},
 		{"check", "audits the books written by load and sink", checkCommand},
@@ -42,10 +41,7 @@ func commands() []command {
 }
 
 func main() {
-	// SIGINT and SIGTERM cancel the context, so that the command stops its peers.
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := dispatch(ctx, os.Args[1:], os.Stderr)
-	stop()
+	err := runUntilSignal(func(ctx context.Context) error { return dispatch(ctx, os.Args[1:], os.Stderr) })
 	switch {
 	case err == nil:
 	case errors.Is(err, flag.ErrHelp):

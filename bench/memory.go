@@ -94,7 +94,7 @@ func (m *memoryRun) measure(ctx context.Context, r *result) error {
 			return err
 		}
 		t.add(fmt.Sprintf("a clear-text session, of %d", m.sessions), fmt.Sprintf("%.1f KiB", f.PerClear/1024))
-		r.Targets = append(r.Targets, atMost("KiB a session waiting after RCPT", "%.1f", 16, f.PerClear/1024))
+		r.Targets = append(r.Targets, atMost("KiB a session waiting after RCPT", "%.1f", 12, f.PerClear/1024))
 	}
 	if m.tlsSessions > 0 {
 		c := sluiceConfig{Server: sink, MaxConnections: m.tlsSessions + 100, Sessions: m.tlsSessions + 1000,

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// mixedKinds are the kinds of messages in the mixed corpus, a third each.
+// mixedKinds are the kinds of messages in outgoing mail, a third each.
 var mixedKinds = []string{"text", "html", "attachment"}
 
 // mixedFiles writes one message of each kind and of about size octets, and returns their

@@ -18,7 +18,8 @@ const silentZone = "silent.test."
 type nameServer struct {
 	address string
 	silent  atomic.Bool
-	zone    atomic.Pointer[zone] // if set, it has all records instead
+	zone    atomic.Pointer[zone]       // if set, it has all records instead
+	cached  atomic.Pointer[cachedZone] // likewise
 }
 
 // startNameServer runs a nameServer at host, an address of this machine, until ctx ends.
@@ -36,6 +37,10 @@ func startNameServer(ctx context.Context, host string) (*nameServer, error) {
 
 func (n *nameServer) answer(w dns.ResponseWriter, query *dns.Msg) {
 	if z := n.zone.Load(); z != nil {
+		w.WriteMsg(z.reply(query)) //nolint:errcheck // a client that has gone needs no response
+		return
+	}
+	if z := n.cached.Load(); z != nil {
 		w.WriteMsg(z.reply(query)) //nolint:errcheck // a client that has gone needs no response
 		return
 	}

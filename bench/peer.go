@@ -44,17 +44,33 @@ func (r *running) cpu() (time.Duration, error) {
 	return sum, err
 }
 
+// awaitIdle waits until the peer takes less than a tenth of a core, but at most for startWait. After its
+// start rspamd compiles its expressions, which would slow it and all others in the first rounds.
+func (r *running) awaitIdle(ctx context.Context) error {
+	const step = 500 * time.Millisecond
+	last := -step
+	for began := time.Now(); ctx.Err() == nil && time.Since(began) < startWait; sleep(ctx, step) {
+		now, err := r.cpu()
+		if err != nil || now-last < step/10 {
+			return err
+		}
+		last = now
+	}
+	return ctx.Err()
+}
+
 // Names of the peers.
 const (
-	peerDirect  = "direct"
-	peerSluice  = "sluice"
-	peerHAProxy = "haproxy"
-	peerNginx   = "nginx"
-	peerPostfix = "postfix"
-	peerHaraka  = "haraka"
-	peerRspamd  = "rspamd"
-	peerSpampd  = "spampd"
-	peerAmavis  = "amavis"
+	peerDirect   = "direct"
+	peerSluice   = "sluice"
+	peerBaseline = "baseline"
+	peerHAProxy  = "haproxy"
+	peerNginx    = "nginx"
+	peerPostfix  = "postfix"
+	peerHaraka   = "haraka"
+	peerRspamd   = "rspamd"
+	peerSpampd   = "spampd"
+	peerAmavis   = "amavis"
 )
 
 // peers returns all peers, in the order of tables and charts.
@@ -106,6 +122,7 @@ func choosePeers(list string, r *result, e *env) ([]*peer, error) {
 // Defaults of --peers: peers that only forward mail, and peers that scan it.
 var (
 	forwarders = strings.Join([]string{peerDirect, peerSluice, peerHAProxy, peerNginx, peerPostfix, peerHaraka}, ",")
+	mxPeers    = strings.Join([]string{peerDirect, peerSluice, peerHAProxy, peerRspamd}, ",") // for a folder, and all that --mx can set up
 	scanners   = strings.Join([]string{peerDirect, peerSluice, peerHAProxy, peerRspamd, peerSpampd, peerAmavis}, ",")
 )
 

@@ -91,6 +91,9 @@ func (e *env) startPostfix(ctx context.Context, name, extra string) (*postfix, e
 	if err != nil {
 		return nil, err
 	}
+	if e.mx != nil {
+		extra += e.mx.postfixSettings()
+	}
 	f := &postfix{dir: dir}
 	if err := f.prepare(address, extra); err != nil {
 		return nil, err

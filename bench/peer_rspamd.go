@@ -30,6 +30,9 @@ var rspamdNetwork = []string{
 // startRspamd starts rspamd as a milter of a Postfix, which queues each message before it sends
 // it to the sink.
 func startRspamd(ctx context.Context, e *env, to string) (*running, error) {
+	if e.mx != nil {
+		return e.startRspamdBehindPostfix(ctx, to, e.mx.rspamdSettings(e.names))
+	}
 	return e.startRspamdBehindPostfix(ctx, to, nil)
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -29,6 +30,9 @@ type sluiceConfig struct {
 	Clamd          string // address of an antivirus engine
 	Memory         string // limits.memory
 	BareNewline    string // bare_newline
+	DNS            string // address of the name server
+	Proxied        bool   // clients send a PROXY header
+	Binary         string // empty: that of the run
 }
 
 // sluiceYAML has a route for y.test only, since the ledger needs domains without one.
@@ -41,7 +45,13 @@ listeners:
 {{- if .Cert}}
     tls: {cert: {{.Cert}}, key: {{.Key}}{{if .Implicit}}, implicit: true{{end}}}
 {{- end}}
+{{- if .Proxied}}
+    proxy_protocol: {trusted: [127.0.0.0/8]}
+{{- end}}
 admin: {address: {{.Admin}}}
+{{- if .DNS}}
+dns: {servers: ["{{.DNS}}"]}
+{{- end}}
 routes:
   - domains: ["y.test"]
     servers: [{address: "{{.Server}}", max_connections: {{.MaxConnections}}}]
@@ -93,7 +103,28 @@ func sluiceVersion() string {
 }
 
 func startSluice(ctx context.Context, e *env, to string) (*running, error) {
-	return e.startSluice(ctx, "sluice", sluiceConfig{Server: to})
+	return e.startSluice(ctx, "sluice", e.configurePeer(to))
+}
+
+// configurePeer returns the settings of Sluice as a peer in front of the server at to.
+func (e *env) configurePeer(to string) sluiceConfig {
+	c := sluiceConfig{Server: to, DNS: e.names}
+	if e.mx != nil {
+		c.Cert, c.Key, c.Proxied = e.mx.cert.cert, e.mx.cert.key, true
+	}
+	return c
+}
+
+// baselinePeer returns another binary of Sluice as a peer.
+func baselinePeer(binary string) *peer {
+	return &peer{name: peerBaseline, label: "Sluice, baseline", share: rarely(1), version: func() string { return filepath.Base(binary) },
+		start: func(ctx context.Context, e *env, to string) (run *running, err error) {
+			c := e.configurePeer(to)
+			if c.Binary, err = filepath.Abs(binary); err != nil {
+				return nil, err
+			}
+			return e.startSluice(ctx, peerBaseline, c)
+		}}
 }
 
 // startSluice starts Sluice and returns when it is ready. It chooses the addresses that c lacks.
@@ -122,7 +153,7 @@ func (e *env) startSluice(ctx context.Context, name string, c sluiceConfig) (*ru
 	if err := os.WriteFile(file, []byte(c.yaml()), 0o644); err != nil {
 		return nil, err
 	}
-	p, err := e.start(dir, name, binary, "run", "--config", file)
+	p, err := e.start(dir, name, cmp.Or(c.Binary, binary), "run", "--config", file)
 	if err != nil {
 		return nil, err
 	}

@@ -148,7 +148,7 @@ func floodPods(ctx context.Context, p *podRun) error {
 	}
 	for _, again := range []bool{false, true} {
 		if again {
-			time.Sleep(11 * time.Second) // longer than greylist.delay
+			sleep(ctx, 11*time.Second) // longer than greylist.delay
 		}
 		if _, err := p.goodMail(ctx, pods, 0, goodMails); err != nil {
 			return err

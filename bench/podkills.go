@@ -85,7 +85,7 @@ func (p *podRun) underLoad(ctx context.Context, pods []*pod, disturb func(contex
 			return nil, nil, err
 		}
 	}
-	time.Sleep(strangerDelay)
+	sleep(ctx, strangerDelay)
 	p.say("%s: the sample retries at every pod", p.check.name)
 	crowd.retryAll(ctx, p.random, p.sample/perStranger)
 	return crowd, waits, nil

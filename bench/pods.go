@@ -155,12 +155,9 @@ func (e *env) runPodCheck(ctx context.Context, f podFlags, c podCheck, r *result
 	p := &podRun{env: e, podFlags: f, check: c, random: rand.New(rand.NewPCG(f.seed, 0)), result: r}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	first := len(e.running)
+	first := len(e.started())
 	err = c.run(ctx, p)
-	for _, one := range slices.Backward(e.running[first:]) {
-		one.stop()
-	}
-	e.running = e.running[:first]
+	e.stopFrom(first)
 	return p.broken, err
 }
 

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -34,7 +35,7 @@ type process struct {
 
 	cmd        *exec.Cmd
 	done       chan struct{} // closed when it has ended
-	successors bool          // whether processes of its group may outlive it, as after a hand-over
+	successors atomic.Bool   // whether processes of its group may outlive it, as after a hand-over
 }
 
 // startProcess starts argv in dir, with its output in dir/name.log.
@@ -84,7 +85,7 @@ func (p *process) kill() {
 // stop sends SIGTERM to the process. After stopWait it kills it, and its children in any case.
 func (p *process) stop() {
 	if p.ended() {
-		if p.successors { // the group's id is not reused while a member lives
+		if p.successors.Load() { // the group's id is not reused while a member lives
 			syscall.Kill(-p.pid(), syscall.SIGKILL) //nolint:errcheck // none left is fine
 		}
 		return

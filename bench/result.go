@@ -134,6 +134,9 @@ func (r *result) footer() []string {
 
 // print writes the result as text.
 func (r *result) print(w io.Writer) {
+	if interruption.Err() != nil { // the figures would be those of killed peers
+		return
+	}
 	fmt.Fprintf(w, "\n%s\n", r.Title)
 	for _, t := range r.tables {
 		fmt.Fprintf(w, "\n%s\n\n", t.caption)
@@ -162,6 +165,9 @@ func (r *result) print(w io.Writer) {
 
 // save writes NAME.json and NAME.txt to dir, and NAME.svg if svg is not nil.
 func (r *result) save(dir, name string, svg []byte) error {
+	if interruption.Err() != nil {
+		return errInterrupted
+	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}

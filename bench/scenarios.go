@@ -228,7 +228,7 @@ func handoverScenario(ctx context.Context, l *ledgerRun) error {
 	if err != nil {
 		return err
 	}
-	proxy.successors = true // so that close stops the whole group
+	proxy.successors.Store(true) // so that close stops the whole group
 	holder := proxy.pid()
 	return l.disturbed(ctx, l.generator(proxy.config.Listen), func(int) error {
 		if err := syscall.Kill(holder, syscall.SIGUSR2); err != nil {

@@ -3,9 +3,11 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,13 +15,14 @@ import (
 
 // A sample is the result of one peer with one message size in one round.
 type sample struct {
-	Round    int     `json:"round"`
-	Peer     string  `json:"peer"`
-	Size     int     `json:"size"` // octets of a message
-	Messages int     `json:"messages"`
-	Seconds  float64 `json:"seconds"`
-	Rate     float64 `json:"messages_per_second"`
-	CPU      float64 `json:"cpu_ms_per_message"` // of all the peer's processes; 0 without a proxy
+	Round    int      `json:"round"`
+	Peer     string   `json:"peer"`
+	Size     int      `json:"size"`     // octets of a message
+	Messages int      `json:"messages"` // that were accepted; rate and CPU time are for these
+	Refused  refusals `json:"refused,omitempty"`
+	Seconds  float64  `json:"seconds"`
+	Rate     float64  `json:"messages_per_second"`
+	CPU      float64  `json:"cpu_ms_per_message"` // of all the peer's processes; 0 without a proxy
 }
 
 // A sideRun is one run of the command "sidebyside": its flags and what it started.
@@ -31,6 +34,8 @@ type sideRun struct {
 	kept             bool
 	files            map[int][]string // messages to send, by size; nil: smtp-source makes them
 	sink             string
+	mailFolder       string       // empty without --folder
+	mail             *mailRun     // nil without --folder or --mixed
 	outgoing         *outgoingRun // nil without --outgoing
 	peers            []*peer
 	running          map[string]*running
@@ -42,22 +47,37 @@ var defaultMessages = map[int]int{2e3: 4000, 50e3: 2500, 1e6: 250}
 
 func sideBySide(ctx context.Context, args []string) error {
 	s := &sideRun{running: map[string]*running{}}
-	fs := newFlags("sidebyside", "Compares peers: smtp-source sends through each of them to smtp-sink, one peer after the other in each\n"+
+	fs := newFlags("sidebyside", "Compares peers: a client sends through each of them to a sink, one peer after the other in each\n"+
 		"round. Ratios are taken within a round.")
 	fs.IntVar(&s.rounds, "rounds", 5, "rounds; use at least 5 for published figures")
-	fs.IntVar(&s.sessions, "sessions", 20, "parallel sessions of smtp-source")
+	fs.IntVar(&s.sessions, "sessions", 20, "parallel sessions of the client")
 	sizes := fs.String("sizes", "2k,50k,1m", "message sizes")
-	messages := fs.Int("messages", 0, "messages in a run; 0: 4000 of 2k, 2500 of 50k, 250 of 1m")
-	fs.BoolVar(&s.kept, "kept", false, "send many messages over each connection (smtp-source -d) instead of one")
-	mixed := fs.Bool("mixed", false, "send text, HTML and attachments instead of smtp-source's filler; by default through peers that scan")
+	messages := fs.Int("messages", 0, "messages in a run; 0: 4000 of 2k, 2500 of 50k, 250 of 1m, and at least 2000 of a folder")
+	fs.BoolVar(&s.kept, "kept", false, "send many messages over each connection instead of one")
+	mixed := fs.Bool("mixed", false, "send newsletters, receipts, text and attachments instead of smtp-source's filler; by default through peers that scan")
+	fs.StringVar(&s.mailFolder, "folder", "", "send the messages below this folder, one in each file")
+	mx := fs.Bool("mx", false, "with --folder or --mixed: STARTTLS, public clients, and DKIM, SPF and DMARC from a local name server")
+	baseline := fs.String("baseline", "", "another binary of Sluice, which runs as a further peer")
 	outgoing := fs.Bool("outgoing", false, "sign and relay text, HTML and attachments, beside Postfix with rspamd; by default 600 each of 2k and 50k")
-	list := fs.String("peers", "", "peers to run (default "+forwarders+"; with --mixed "+scanners+")")
+	list := fs.String("peers", "", "peers to run (default "+forwarders+"; with --mixed "+scanners+"; with --folder or --mx "+mxPeers+")")
 	newRun := runFlags(fs)
 	if err := parse(fs, args); err != nil {
 		return err
 	}
+	switch {
+	case s.rounds < 1 || s.sessions < 1 || *messages < 0:
+		return errors.New("--rounds, --sessions and --messages: want at least 1")
+	case s.mailFolder != "" && (*mixed || *outgoing || *sizes != fs.Lookup("sizes").DefValue):
+		return errors.New("--folder has its own mail: leave out --mixed, --outgoing and --sizes")
+	case *mx && (s.kept || *outgoing || s.mailFolder == "" && !*mixed):
+		return errors.New("--mx needs --folder or --mixed, and goes with neither --kept nor --outgoing")
+	case *mx || s.mailFolder != "":
+		*list = cmp.Or(*list, mxPeers)
+	case *mixed && !*outgoing:
+		*list = cmp.Or(*list, scanners)
+	}
 	if *outgoing {
-		*mixed, *messages, *list = true, cmp.Or(*messages, outgoingMessages), cmp.Or(*list, peerSluice+","+peerRspamd)
+		*messages, *list = cmp.Or(*messages, outgoingMessages), cmp.Or(*list, peerSluice+","+peerRspamd)
 		if *sizes == fs.Lookup("sizes").DefValue {
 			*sizes = "2k,50k"
 		}
@@ -71,7 +91,7 @@ func sideBySide(ctx context.Context, args []string) error {
 		return err
 	}
 	defer s.close()
-	if *mixed {
+	if *outgoing {
 		s.files = map[int][]string{}
 		for _, size := range s.sizes {
 			if s.files[size], err = s.mixedFiles(size); err != nil {
@@ -79,38 +99,34 @@ func sideBySide(ctx context.Context, args []string) error {
 			}
 		}
 	}
-	if *list == "" {
-		*list = forwarders
-		if *mixed {
-			*list = scanners
-		}
-	}
-	title := fmt.Sprintf("Side by side: smtp-source -> peer -> smtp-sink, %d sessions, one message a connection, %d rounds", s.sessions, s.rounds)
-	name := "sidebyside"
-	if s.kept {
-		title = fmt.Sprintf("Side by side: smtp-source -d -> peer -> smtp-sink, %d kept connections, %d rounds", s.sessions, s.rounds)
-		name = "sidebyside-kept"
-	}
-	if *mixed {
-		title += "; text, HTML and attachment in turn"
-		name += "-mixed"
-	}
-	if *outgoing {
-		title = fmt.Sprintf("Outgoing mail: smtp-source -> peer, which scans and signs -> sink, %d sessions, %d rounds", s.sessions, s.rounds)
-		name = strings.Replace(name, "-mixed", "-outgoing", 1)
-	}
-	r := newResult(title, "sidebyside", args)
-	if s.peers, err = choosePeers(*list, r, s.env); err != nil {
+	r := newResult("", "sidebyside", args)
+	if s.peers, err = choosePeers(cmp.Or(*list, forwarders), r, s.env); err != nil {
 		return err
 	}
-	if *outgoing {
+	for _, p := range s.peers {
+		if *mx && !slices.Contains(strings.Split(mxPeers, ","), p.name) {
+			return fmt.Errorf("%s: with --mx, the peers are %s", p.label, mxPeers)
+		}
+	}
+	if *baseline != "" {
+		after := slices.IndexFunc(s.peers, func(p *peer) bool { return p.name == peerSluice })
+		s.peers = slices.Insert(s.peers, after+1, baselinePeer(*baseline))
+	}
+	switch {
+	case *outgoing:
 		err = s.prepareOutgoing(ctx)
-	} else {
-		s.sink, err = s.startSMTPSink(ctx)
+	case *mixed || s.mailFolder != "":
+		err = s.prepareMail(ctx, *mx, *messages)
+	default:
+		if err = s.serveNames(ctx); err == nil {
+			s.sink, err = s.startSMTPSink(ctx)
+		}
 	}
 	if err != nil {
 		return err
 	}
+	var name string
+	r.Title, name = s.describe()
 	samples, err := s.measure(ctx, r)
 	if err != nil {
 		return err
@@ -118,6 +134,62 @@ func sideBySide(ctx context.Context, args []string) error {
 	s.report(r, samples)
 	r.print(os.Stdout)
 	return r.save(s.out, name, s.chart(r, samples))
+}
+
+// prepareMail makes the mail of --folder or --mixed, and starts the name server and the sink.
+func (s *sideRun) prepareMail(ctx context.Context, mx bool, messages int) (err error) {
+	if mx {
+		if s.mx, err = s.makeMXSite(); err != nil {
+			return err
+		}
+	}
+	if err := s.loadMail(ctx, messages); err != nil {
+		return err
+	}
+	if err := s.serveNames(ctx); err != nil {
+		return err
+	}
+	return s.startMailSink(ctx)
+}
+
+// describe returns the title of the run, and the name of its files.
+func (s *sideRun) describe() (title, name string) {
+	title, name = "Side by side: smtp-source -> peer -> smtp-sink", "sidebyside"
+	connections := "sessions, one message a connection"
+	if s.kept {
+		connections, name = "kept connections", name+"-kept"
+	}
+	switch {
+	case s.outgoing != nil:
+		title, name = "Outgoing mail, scanned and signed", name+"-outgoing"
+	case s.mailFolder != "":
+		title, name = fmt.Sprintf("%d stored messages", len(s.mail.mails[s.sizes[0]])), name+"-folder"
+	case s.mail != nil:
+		title, name = "Generated mail", name+"-mixed"
+	}
+	if s.mx != nil {
+		title, name = title+" with STARTTLS and DKIM", name+"-mx"
+	}
+	return fmt.Sprintf("%s, %d %s, %d rounds", title, s.sessions, connections, s.rounds), name
+}
+
+// countFor returns the number of messages in a run of a peer. Different messages are sent equally often,
+// so that a slow peer gets the same mail as the others.
+func (s *sideRun) countFor(p *peer, size int) int {
+	count := max(20, s.messages[size]/p.share(size))
+	if s.mail == nil {
+		return count
+	}
+	different := len(s.mail.mails[size])
+	return (count + different - 1) / different * different
+}
+
+// countWarmUp returns the number of messages that a peer gets before the rounds.
+func (s *sideRun) countWarmUp(p *peer, size int) int {
+	if s.mx != nil { // so that it has cached the records of all senders
+		return max(20, len(s.mail.mails[size]))
+	}
+	return max(20, s.messages[size]/10/p.share(size))
 }
 
 // messageCounts returns the number of messages in a run by size. fixed is --messages.
@@ -144,17 +216,24 @@ func (s *sideRun) measure(ctx context.Context, r *result) ([]sample, error) {
 			return nil, err
 		}
 		for _, size := range s.sizes {
-			if _, err := s.sample(ctx, p, size, max(20, s.messages[size]/10)); err != nil {
+			if _, err := s.sample(ctx, p, size, s.countWarmUp(p, size)); err != nil {
 				return nil, fmt.Errorf("warm up: %w", err)
 			}
 		}
 	}
-	r.Versions["smtp-source/sink"] = postfixVersion()
+	if run := s.running[peerRspamd]; run != nil {
+		if err := run.awaitIdle(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if s.mail == nil {
+		r.Versions["smtp-source/sink"] = postfixVersion()
+	}
 	var samples []sample
 	for round := range s.rounds {
 		for _, size := range s.sizes {
 			for _, p := range rotate(s.peers, round) {
-				one, err := s.sample(ctx, p, size, max(20, s.messages[size]/p.share(size)))
+				one, err := s.sample(ctx, p, size, s.countFor(p, size))
 				if err != nil {
 					return nil, err
 				}
@@ -177,7 +256,16 @@ func (s *sideRun) sample(ctx context.Context, p *peer, size, count int) (sample,
 			return sample{}, err
 		}
 	}
-	took, count, err := s.send(ctx, run.address, count, size)
+	var took time.Duration
+	var refused refusals
+	if s.mail != nil {
+		took, refused, err = s.sendMails(ctx, p, s.mail.mails[size], count)
+		if count -= refused.total(); err == nil && count == 0 {
+			err = fmt.Errorf("all messages were refused: %s", refused.commonest())
+		}
+	} else {
+		took, count, err = s.send(ctx, run.address, count, size)
+	}
 	if err == nil && s.outgoing != nil {
 		var rest time.Duration
 		rest, err = s.outgoing.awaitMore(ctx, count)
@@ -191,7 +279,7 @@ func (s *sideRun) sample(ctx context.Context, p *peer, size, count int) (sample,
 			return sample{}, err
 		}
 	}
-	return sample{Peer: p.name, Size: size, Messages: count, Seconds: took.Seconds(),
+	return sample{Peer: p.name, Size: size, Messages: count, Refused: refused, Seconds: took.Seconds(),
 		Rate: float64(count) / took.Seconds(), CPU: float64(after-before) / float64(time.Millisecond) / float64(count)}, nil
 }
 

@@ -27,8 +27,9 @@ const (
 
 // A signingKey is the DKIM key of x.test, with the selector "bench": RSA of 2,048 bits.
 type signingKey struct {
-	file string
-	text string // of its record
+	file    string
+	text    string // of its record
+	private *rsa.PrivateKey
 }
 
 func (e *env) makeSigningKey() (signingKey, error) {
@@ -40,7 +41,7 @@ func (e *env) makeSigningKey() (signingKey, error) {
 	if err != nil {
 		return signingKey{}, err
 	}
-	k := signingKey{filepath.Join(e.scratch, "dkim.pem"), "v=DKIM1; k=rsa; p=" + base64.StdEncoding.EncodeToString(public)}
+	k := signingKey{filepath.Join(e.scratch, "dkim.pem"), "v=DKIM1; k=rsa; p=" + base64.StdEncoding.EncodeToString(public), key}
 	return k, os.WriteFile(k.file, pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}), 0o600)
 }
 
@@ -59,14 +60,19 @@ outgoing: {per_sender: "0", per_tenant: "0"}
 // An outgoingRun is what "sidebyside --outgoing" adds to a run. Its sink is ours, because a message
 // counts only when it has arrived: Postfix replies as soon as its queue has it.
 type outgoingRun struct {
-	key  signingKey
+	arrivals
+	key signingKey
+}
+
+// arrivals follows the messages that reach a sink in this process.
+type arrivals struct {
 	sink *sink
 	sent int64
 }
 
 // prepareOutgoing starts the sink, and makes the peers sign.
 func (s *sideRun) prepareOutgoing(ctx context.Context) (err error) {
-	o := &outgoingRun{sink: &sink{name: "sink"}}
+	o := &outgoingRun{arrivals: arrivals{sink: &sink{name: "sink"}}}
 	if o.key, err = s.makeSigningKey(); err != nil {
 		return err
 	}
@@ -136,7 +142,7 @@ func (o *outgoingRun) startRspamd(ctx context.Context, e *env, to string) (*runn
 
 // awaitMore waits until the sink has count more messages than at the last call, and returns how
 // long that took.
-func (o *outgoingRun) awaitMore(ctx context.Context, count int) (time.Duration, error) {
+func (o *arrivals) awaitMore(ctx context.Context, count int) (time.Duration, error) {
 	began := time.Now()
 	for o.sent += int64(count); o.sink.messages.Load() < o.sent; time.Sleep(time.Millisecond) {
 		if ctx.Err() != nil {

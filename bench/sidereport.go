@@ -15,13 +15,16 @@ type sideFigures struct {
 
 // A sideSummary combines all rounds for one peer and one message size.
 type sideSummary struct {
-	Peer           string `json:"peer"`
-	Size           int    `json:"size"`
-	Rate           spread `json:"messages_per_second"`
-	CPU            spread `json:"cpu_ms_per_message"`
-	ToHAProxy      spread `json:"ratio_to_haproxy"`      // its rate divided by HAProxy's in the same round
-	SluiceToThis   spread `json:"ratio_of_sluice_to_it"` // Sluice's rate divided by its rate in the same round
-	RoundsMeasured int    `json:"rounds"`
+	Peer           string   `json:"peer"`
+	Size           int      `json:"size"`
+	Rate           spread   `json:"messages_per_second"`
+	CPU            spread   `json:"cpu_ms_per_message"`
+	ToHAProxy      spread   `json:"ratio_to_haproxy"`          // its rate divided by HAProxy's in the same round
+	SluiceToThis   spread   `json:"ratio_of_sluice_to_it"`     // Sluice's rate divided by its rate in the same round
+	SluiceCPU      spread   `json:"cpu_ratio_of_sluice_to_it"` // likewise for the CPU time
+	Sent           int      `json:"sent"`                      // in all rounds
+	Refused        refusals `json:"refused,omitempty"`
+	RoundsMeasured int      `json:"rounds"`
 }
 
 // byRound returns one figure of one peer and size, by round.
@@ -48,8 +51,18 @@ func summarise(samples []sample, name string, size int) sideSummary {
 		}
 		return values
 	}
+	sent, refused := 0, refusals{}
+	for _, s := range samples {
+		if s.Peer == name && s.Size == size {
+			sent += s.Messages + s.Refused.total()
+			for reply, n := range s.Refused {
+				refused[reply] += n
+			}
+		}
+	}
 	return sideSummary{
-		Peer: name, Size: size, RoundsMeasured: len(rates),
+		SluiceCPU: spreadOf(paired(byRound(samples, peerSluice, size, cpuOf), byRound(samples, name, size, cpuOf))),
+		Peer:      name, Size: size, Sent: sent, Refused: refused, RoundsMeasured: len(rates),
 		Rate:         spreadOf(list(rates)),
 		CPU:          spreadOf(list(byRound(samples, name, size, cpuOf))),
 		ToHAProxy:    spreadOf(paired(rates, byRound(samples, peerHAProxy, size, rateOf))),
@@ -61,21 +74,33 @@ func summarise(samples []sample, name string, size int) sideSummary {
 func (s *sideRun) report(r *result, samples []sample) {
 	figures := sideFigures{Sessions: s.sessions, Kept: s.kept, Samples: samples}
 	for _, size := range s.sizes {
-		t := &table{head: []string{"", "messages/s", "(lowest to highest)", "to HAProxy", "(spread)", "Sluice to it", "(spread)", "CPU ms"}}
+		t := &table{head: []string{"", "messages/s", "(lowest to highest)", "to HAProxy", "(spread)", "Sluice to it", "(spread)", "CPU ms", "Sluice's to it", "refused"}}
 		for _, p := range s.peers {
 			m := summarise(samples, p.name, size)
 			figures.Summary = append(figures.Summary, m)
 			t.add(p.label, fmt.Sprintf("%.0f", m.Rate.Median), fmt.Sprintf("%.0f to %.0f", m.Rate.Min, m.Rate.Max),
 				ratioCell(m.ToHAProxy), spreadCell(m.ToHAProxy), ratioCell(m.SluiceToThis), spreadCell(m.SluiceToThis),
-				cpuCell(m.CPU.Median))
+				cpuCell(m.CPU.Median), ratioCell(m.SluiceCPU), fmt.Sprintf("%d of %d", m.Refused.total(), m.Sent))
+			if len(m.Refused) > 0 {
+				reply := m.Refused.commonest()
+				r.note("%s, %s: refused mail counts as time and CPU, but not as messages; %d times %q", p.label, s.nameSize(size), m.Refused[reply], reply)
+			}
 		}
-		r.table(formatSize(size)+": median of the rounds; ratios are taken within each round", t)
+		r.table(s.nameSize(size)+": median of the rounds; ratios are taken within each round", t)
 	}
 	r.Figures = figures
-	if !s.kept {
+	if !s.kept && s.mx == nil {
 		r.Targets = s.targets(figures.Summary)
 	}
 	r.noteRounds(s.rounds)
+}
+
+// nameSize returns a size as a heading.
+func (s *sideRun) nameSize(size int) string {
+	if s.mailFolder != "" {
+		return fmt.Sprintf("%.0f kB on average", float64(size)/1e3)
+	}
+	return formatSize(size)
 }
 
 func ratioCell(s spread) string {
@@ -106,22 +131,25 @@ type ratioTarget struct {
 	ratio float64
 }
 
-// The targets. With mixed mail Sluice has content to decode, unpack and inspect, so its targets are
-// lower.
+// The targets. Real mail has content to decode, unpack and inspect, so its target beside HAProxy is
+// lower than that of filler.
 var (
 	forwarderTargets = []ratioTarget{
 		{peerHAProxy, 2e3, 1}, {peerHAProxy, 50e3, 1}, {peerHAProxy, 1e6, 0.95},
 		{peerPostfix, 50e3, 1.8}, {peerHaraka, 50e3, 7},
 	}
-	mixedTargets    = []ratioTarget{{peerHAProxy, 2e3, 1}, {peerHAProxy, 50e3, 0.9}, {peerHAProxy, 1e6, 0.7}}
+	mixedTargets    = []ratioTarget{{peerRspamd, 50e3, 10}}
 	outgoingTargets = []ratioTarget{{peerRspamd, 50e3, 3}}
 )
 
 // targets returns the targets for all peers and sizes that were measured.
 func (s *sideRun) targets(all []sideSummary) []target {
 	wanted := forwarderTargets
-	if s.files != nil {
+	if s.mail != nil {
 		wanted = mixedTargets
+	}
+	if s.mailFolder != "" {
+		wanted = []ratioTarget{{peerHAProxy, s.sizes[0], 0.75}}
 	}
 	if s.outgoing != nil {
 		wanted = outgoingTargets
@@ -136,14 +164,19 @@ func (s *sideRun) targets(all []sideSummary) []target {
 	var targets []target
 	for _, w := range wanted {
 		if m, ok := find(w.peer, w.size); ok && m.SluiceToThis.Median > 0 {
-			what := fmt.Sprintf("Sluice to %s at %s", peerNamed(w.peer).label, formatSize(w.size))
+			what := fmt.Sprintf("Sluice to %s at %s", peerNamed(w.peer).label, s.nameSize(w.size))
 			targets = append(targets, atLeast(what, "%.2f", w.ratio, m.SluiceToThis.Median))
 		}
 	}
 	if m, ok := find(peerSluice, 2e3); ok && s.outgoing != nil {
 		targets = append(targets, atMost("Sluice's CPU for a signed message of 2 kB, ms", "%.2f", 3, m.CPU.Median))
 	}
-	if s.files != nil {
+	if s.mailFolder != "" {
+		if m, ok := find(peerBaseline, s.sizes[0]); ok && m.SluiceCPU.Median > 0 {
+			targets = append(targets, atMost("Sluice's CPU a message to the baseline's (for d1e4c584)", "%.2f", 0.5, m.SluiceCPU.Median))
+		}
+	}
+	if s.files != nil || s.mail != nil {
 		return targets
 	}
 	for _, w := range []struct {
@@ -162,7 +195,7 @@ func (s *sideRun) targets(all []sideSummary) []target {
 func (s *sideRun) chart(r *result, samples []sample) []byte {
 	c := barChart{title: r.Title, footer: r.footer()}
 	for _, size := range s.sizes {
-		p := panel{title: formatSize(size), unit: "messages/s"}
+		p := panel{title: s.nameSize(size), unit: "messages/s"}
 		for _, q := range s.peers {
 			m := summarise(samples, q.name, size)
 			b := bar{label: q.label, value: m.Rate, strong: q.name == peerSluice}

@@ -1,0 +1,77 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
+
+var errInterrupted = errors.New("interrupted")
+
+// interruption ends when the program is told to end. A command's own context also ends in its
+// normal course, after which replies are still awaited.
+var interruption, interrupt = context.WithCancel(context.Background())
+
+// interruptGrace is how long an interrupted command may take to return: 5 s. Only one that is
+// computing, or in a fixed pause, needs longer.
+var interruptGrace = 5 * time.Second
+
+// openEnvs has each *env that is not closed yet as a key.
+var openEnvs sync.Map
+
+// runUntilSignal runs a command. SIGINT and SIGTERM end its context and kill its peers, which ends
+// all waits for them. If it does not return soon, its folders are removed without it.
+func runUntilSignal(run func(context.Context) error) error {
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	go watchGoRun(signals)
+	done := make(chan error, 1)
+	go func() { done <- run(interruption) }()
+	select {
+	case err := <-done:
+		return err
+	case <-signals:
+	}
+	interrupt()
+	for e := range openEnvs.Range {
+		e.(*env).abort()
+	}
+	select {
+	case err := <-done:
+		if err == nil { // load and sink end in this way
+			return nil
+		}
+	case <-time.After(interruptGrace):
+		for e := range openEnvs.Range {
+			e.(*env).close()
+		}
+	}
+	return errInterrupted
+}
+
+// watchGoRun sends a signal when the "go run" that started this program has ended: it dies of SIGTERM
+// without passing it on.
+func watchGoRun(signals chan<- os.Signal) {
+	parent := os.Getppid()
+	if name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", parent)); strings.TrimSpace(string(name)) != "go" {
+		return
+	}
+	for os.Getppid() == parent {
+		time.Sleep(200 * time.Millisecond)
+	}
+	signals <- syscall.SIGTERM
+}
+
+// sleep waits for a time, or until ctx ends.
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}

@@ -1,0 +1,166 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// markVariable names a file that a stand-in creates when it is in use. It also marks all processes of one case.
+const markVariable = "BENCH_TEST_MARK"
+
+// TestMain lets the test binary act as bench, and as a Sluice that stops answering.
+func TestMain(m *testing.M) {
+	mark := os.Getenv(markVariable)
+	switch {
+	case mark == "":
+		os.Exit(m.Run())
+	case filepath.Base(os.Args[0]) == "sluice":
+		standIn(mark)
+	default:
+		interruptGrace = time.Hour // each command must return by itself
+		main()
+	}
+}
+
+func standIn(mark string) {
+	stall := func() {
+		os.WriteFile(mark, nil, 0o644)
+		time.Sleep(10 * time.Minute)
+		os.Exit(1)
+	}
+	if os.Args[1] != "run" {
+		stall()
+	}
+	config, _ := os.ReadFile(os.Args[3])
+	addresses := regexp.MustCompile(`address: "?([\d.:]+)`).FindAllStringSubmatch(string(config), 2)
+	l, err := net.Listen("tcp", addresses[0][1])
+	if err != nil {
+		panic(err)
+	}
+	go http.ListenAndServe(addresses[1][1], http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/readyz" {
+			stall()
+		}
+	}))
+	if strings.Contains(mark, "latency") { // it hung between two messages, after the two of its warm-up
+		s := &sink{}
+		go s.serve(l)
+		eventually(context.Background(), "mail", func() bool { return s.messages.Load() > 2 })
+	} else if conn, err := l.Accept(); err == nil {
+		defer conn.Close()
+	}
+	stall()
+}
+
+// findMarked returns the processes of one case.
+func findMarked(mark string) (found []string) {
+	files, _ := filepath.Glob("/proc/[0-9]*/environ")
+	for _, file := range files {
+		if text, _ := os.ReadFile(file); bytes.Contains(text, []byte(markVariable+"="+mark+"\x00")) {
+			found = append(found, filepath.Dir(file))
+		}
+	}
+	return found
+}
+
+func TestCommandsEndOnSignal(t *testing.T) {
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	mail := t.TempDir()
+	for i, name := range []string{"good/ham/1.eml", "good/ham/2.eml", "good/spam/3.eml", "good/spam/4.eml", "spam/spam/5.eml"} {
+		os.MkdirAll(filepath.Dir(filepath.Join(mail, name)), 0o755)
+		os.WriteFile(filepath.Join(mail, name), bulkMessage("newsletter", 20e3, i), 0o644)
+	}
+	cases := map[string]string{
+		"sidebyside": "--folder MAIL --peers sluice", "latency": "--rate 2 --length 1h --peers sluice", "tls": "",
+		"memory": "--sessions 10", "corpus": "--folder MAIL --rspamd=false", "learned": "--folder MAIL/good",
+		"fingerprint": "--spam MAIL/spam --ham MAIL/good", "detect": "--folder MAIL --peers none", "weights": "--spam MAIL/spam --ham MAIL/good",
+		"shapes": "--size 100k", "antivirus": "--sizes 50k", "allocs": "", "ledger": "--scenarios kill --kills 100000",
+		"pods": "--checks kill --pods 2", "load": "--to ADDRESS", "sink": "--listen ADDRESS",
+	}
+	for i, c := range commands() {
+		flags, ok := cases[c.name]
+		if !ok {
+			if !slices.Contains([]string{"check", "peers", "profile"}, c.name) { // these take no stand-in
+				t.Errorf("%s has no case", c.name)
+			}
+			continue
+		}
+		t.Run(c.name, func(t *testing.T) {
+			if why := map[string]string{"antivirus": missingClamd(), "tls": missingProgram("haproxy")()}[c.name]; why != "" {
+				t.Skip(why)
+			}
+			dir, scratch := t.TempDir(), t.TempDir()
+			mark := filepath.Join(dir, c.name+".mark")
+			isBusy := func() bool { return isFile(mark) }
+			address, err := freeAddress()
+			if err != nil {
+				t.Fatal(err)
+			}
+			switch c.name {
+			case "load": // its server never greets
+				l, err := net.Listen("tcp", "127.0.0.1:0")
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer l.Close()
+				address = l.Addr().String()
+				accepted := make(chan net.Conn, 1)
+				go func() { conn, _ := l.Accept(); accepted <- conn }()
+				isBusy = func() bool { return len(accepted) > 0 }
+			case "sink":
+				isBusy = func() bool {
+					conn, err := net.Dial("tcp", address)
+					if err == nil {
+						t.Cleanup(func() { conn.Close() })
+					}
+					return err == nil
+				}
+			default:
+				if err := os.Symlink(self, filepath.Join(dir, "sluice")); err != nil {
+					t.Fatal(err)
+				}
+				flags += fmt.Sprintf(" --sluice %s/sluice --out %[1]s/out", dir)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Second)
+			defer cancel()
+			cmd := exec.CommandContext(ctx, self, strings.Fields(c.name+" "+strings.NewReplacer("MAIL", mail, "ADDRESS", address).Replace(flags))...)
+			var output bytes.Buffer
+			cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), markVariable+"="+mark, "TMPDIR="+scratch), &output, &output
+			if err := cmd.Start(); err != nil {
+				t.Fatal(err)
+			}
+			running, ended := context.WithCancel(context.Background())
+			go func() { cmd.Wait(); ended() }()
+			err = eventually(running, "work", isBusy)
+			cmd.Process.Signal([]os.Signal{syscall.SIGTERM, os.Interrupt}[(i+1)%2])
+			<-running.Done()
+			if err != nil || ctx.Err() != nil {
+				t.Fatalf("before the signal: %v; after it: %v\n%s", err, ctx.Err(), &output)
+			}
+			if c.name != "load" && c.name != "sink" && (cmd.ProcessState.ExitCode() != 1 || !strings.HasSuffix(output.String(), "bench: interrupted\n")) {
+				t.Errorf("%v\n%s", cmd.ProcessState, &output)
+			}
+			if eventually(ctx, "end", func() bool { return findMarked(mark) == nil }) != nil {
+				t.Errorf("still running: %v", findMarked(mark))
+			}
+			if left, _ := filepath.Glob(scratch + "/sluice-bench-*"); left != nil || isFile(filepath.Join(dir, "out", c.name+".json")) {
+				t.Errorf("it left %v, or a result", left)
+			}
+		})
+	}
+}

@@ -1,0 +1,227 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// folderMessages is the least number of messages in a run over a folder: 2,000, a few seconds.
+	folderMessages = 2000
+	// folderMost bounds the octets of a folder's messages, which are kept in memory: 1 GB.
+	folderMost = 1e9
+	// mixedVariants is the number of different messages of each size.
+	mixedVariants = 24
+	// sideRecipient gets all mail.
+	sideRecipient = "b@y.test"
+)
+
+// A sideMail is a message that is ready to be sent.
+type sideMail struct {
+	domain string // of its author and its reverse-path
+	data   []byte // with dot-stuffing and the end of data
+	client string // its address, with --mx
+}
+
+// A mailRun is what --folder and --mixed add to a run: smtp-source can send only one file, has no
+// TLS, and stops at the first refusal, so client and server are ours.
+type mailRun struct {
+	arrivals
+	mails map[int][]sideMail // by size; a folder's by their mean size
+}
+
+// mixedOrder has the kinds of --mixed in their shares.
+var mixedOrder = []string{"newsletter", "receipt", "text", "newsletter", "receipt", "attachment"}
+
+// makeMixed returns the messages of --mixed of one size.
+func makeMixed(size int) ([][]byte, error) {
+	others := map[string][]byte{}
+	var list [][]byte
+	for n := range mixedVariants {
+		kind := mixedOrder[n%len(mixedOrder)]
+		if kind == "newsletter" || kind == "receipt" {
+			list = append(list, bulkMessage(kind, size, n))
+			continue
+		}
+		if others[kind] == nil {
+			var err error
+			if others[kind], err = mixedMessage(kind, size); err != nil {
+				return nil, err
+			}
+		}
+		list = append(list, others[kind])
+	}
+	return list, nil
+}
+
+// readFolder returns the messages below a folder. If most is above 0, it returns at most so many,
+// evenly spread over the files.
+func readFolder(ctx context.Context, folder string, most int) ([][]byte, error) {
+	c, err := readCorpus(folder + string(os.PathSeparator)) // the separator follows a link
+	if err != nil {
+		return nil, err
+	}
+	list := make([][]byte, min(c.Count, cmp.Or(most, c.Count)))
+	octets := 0
+	for i := range list {
+		if list[i], err = os.ReadFile(c.Files[i*c.Count/len(list)]); err != nil || ctx.Err() != nil {
+			return nil, cmp.Or(err, ctx.Err())
+		}
+		if octets += len(list[i]); octets > folderMost {
+			return nil, fmt.Errorf("%s has more than 1 GB of mail: take a part with --messages", folder)
+		}
+	}
+	return list, nil
+}
+
+// prepareMails makes stored messages arrive now, and returns them with their mean size. With an mx,
+// each is signed and has a client.
+func prepareMails(ctx context.Context, stored [][]byte, mx *mxSite) (mails []sideMail, size int, err error) {
+	now := time.Now()
+	for _, content := range stored {
+		s := parseStored(content, false)
+		m := sideMail{domain: cmp.Or(strings.ToLower(s.origin.author), "x.test")}
+		content = s.render(now, sideRecipient)
+		if mx != nil {
+			m.client = mx.addSender(m.domain)
+			content, err = mx.sign(m.domain, content)
+		}
+		if err != nil || ctx.Err() != nil {
+			return nil, 0, cmp.Or(err, ctx.Err())
+		}
+		m.data = stuff(content)
+		mails, size = append(mails, m), size+len(content)
+	}
+	return mails, size / len(mails), nil
+}
+
+// loadMail reads the folder, or else makes mixed mail, and sets the number of messages in a run.
+func (s *sideRun) loadMail(ctx context.Context, fixed int) error {
+	s.mail = &mailRun{mails: map[int][]sideMail{}}
+	if s.mailFolder != "" {
+		stored, err := readFolder(ctx, s.mailFolder, fixed)
+		if err != nil {
+			return err
+		}
+		mails, size, err := prepareMails(ctx, stored, s.mx)
+		s.sizes, s.mail.mails[size], s.messages = []int{size}, mails, map[int]int{size: cmp.Or(fixed, folderMessages)}
+		return err
+	}
+	for _, size := range s.sizes {
+		stored, err := makeMixed(size)
+		if err != nil {
+			return err
+		}
+		if s.mail.mails[size], _, err = prepareMails(ctx, stored, s.mx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// startMailSink starts the sink of a mailRun.
+func (s *sideRun) startMailSink(ctx context.Context) (err error) {
+	s.mail.sink = &sink{name: "sink"}
+	if s.mx != nil {
+		s.mail.sink.tls = s.mx.serverTLS // for clients that HAProxy passes through
+	}
+	if s.sink, err = freeAddress(); err != nil {
+		return err
+	}
+	_, err = serveSink(ctx, s.mail.sink, s.sink)
+	return err
+}
+
+// refusals counts the messages that a peer has not accepted, by the reply.
+type refusals map[string]int
+
+func (r refusals) total() (n int) {
+	for _, count := range r {
+		n += count
+	}
+	return n
+}
+
+// commonest returns the most frequent reply.
+func (r refusals) commonest() (reply string) {
+	for _, one := range sortedKeys(r) {
+		if r[one] > r[reply] {
+			reply = one
+		}
+	}
+	return reply
+}
+
+// sendMails sends count messages, from the first on and again from the first, over parallel sessions.
+// It returns when the sink has all that were accepted.
+func (s *sideRun) sendMails(ctx context.Context, p *peer, mails []sideMail, count int) (time.Duration, refusals, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var mu sync.Mutex // guards refused
+	refused := refusals{}
+	var next atomic.Int64
+	var sessions sync.WaitGroup
+	began := time.Now()
+	for range s.sessions {
+		sessions.Go(func() {
+			var c *client
+			for n := int(next.Add(1)); n <= count && ctx.Err() == nil; n = int(next.Add(1)) {
+				var o outcome
+				c, o = s.sendMail(ctx, p, c, mails[(n-1)%len(mails)])
+				switch {
+				case o.ok():
+				case o.code >= 400:
+					text, _, _ := strings.Cut(repliedID.ReplaceAllString(o.text, ""), "\n")
+					mu.Lock()
+					refused[fmt.Sprintf("%d %s", o.code, strings.TrimSpace(text))]++
+					mu.Unlock()
+				default:
+					cancel(&stageError{stage: o.stage, code: o.code, text: o.text, err: o.err})
+				}
+			}
+			if c != nil {
+				c.quit()
+			}
+		})
+	}
+	sessions.Wait()
+	if ctx.Err() != nil {
+		return 0, nil, context.Cause(ctx)
+	}
+	_, err := s.mail.awaitMore(ctx, count-refused.total())
+	return time.Since(began), refused, err
+}
+
+// sendMail sends one message over c, or over a new connection if c is nil. It returns the
+// connection if that stays open.
+func (s *sideRun) sendMail(ctx context.Context, p *peer, c *client, m sideMail) (*client, outcome) {
+	if c == nil {
+		d := dialer{address: s.running[p.name].address, helo: "mail." + m.domain}
+		if s.mx != nil {
+			d.tls = s.mx.clientTLS
+			if p.name != peerDirect {
+				d.header = "PROXY TCP4 " + m.client + " 127.0.0.1 40000 25\r\n"
+			}
+		}
+		var err error
+		if c, err = d.dial(ctx); err != nil {
+			if e, ok := errors.AsType[*stageError](err); ok {
+				return nil, outcome{stage: e.stage, code: e.code, text: e.text, err: e.err}
+			}
+			return nil, outcome{stage: stageConnect, err: err}
+		}
+	}
+	o := c.send(envelope{"bounces.bench@" + m.domain, []string{sideRecipient}}, nil, m.data, manner{pipelining: true})
+	if s.kept && o.ok() {
+		return c, o
+	}
+	c.quit()
+	return nil, o
+}

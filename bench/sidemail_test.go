@@ -1,0 +1,131 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"mime/multipart"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/emersion/go-msgauth/dkim"
+	"github.com/miekg/dns"
+)
+
+func TestBulkMailIsBuiltLikeRealMail(t *testing.T) {
+	for _, kind := range []string{"newsletter", "receipt"} {
+		for _, size := range []int{2e3, 50e3, 1e6} {
+			if got := len(bulkMessage(kind, size, 1)); got < size*85/100 || got > size*115/100 {
+				t.Errorf("%s of %d octets has %d", kind, size, got)
+			}
+		}
+		message := bulkMessage(kind, 50e3, 1)
+		if !bytes.Equal(message, bulkMessage(kind, 50e3, 1)) || bytes.Equal(message, bulkMessage(kind, 50e3, 2)) {
+			t.Errorf("%s: the number alone must decide", kind)
+		}
+		_, body := splitMessage(message)
+		parts := multipart.NewReader(bytes.NewReader(body), "alt-1")
+		var html []byte
+		for range 2 {
+			part, err := parts.NextPart()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if html, err = io.ReadAll(part); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for what, least := range map[string]int{"<": 400, "<table": 20, "style=\"": 70, "@media": 5, "href=\"https://click.": 8} {
+			if n := bytes.Count(html, []byte(what)); n < least {
+				t.Errorf("%s has %d times %s, want at least %d", kind, n, what, least)
+			}
+		}
+	}
+}
+
+func TestFolderIsSentWholeAndRefusalsDoNotCount(t *testing.T) {
+	folder := t.TempDir()
+	for i := range 7 {
+		dir := filepath.Join(folder, strings.Repeat("deep/", i))
+		os.MkdirAll(dir, 0o755)
+		os.WriteFile(filepath.Join(dir, "m"), fmt.Appendf(nil, "From: <a@d%d.test>\nX-Spam-Flag: YES\n\n.\nlast line", i), 0o644)
+	}
+	s := &sideRun{env: &env{}, mailFolder: folder, sessions: 3}
+	if err := s.prepareMail(t.Context(), false, 30); err != nil {
+		t.Fatal(err)
+	}
+	size := s.sizes[0]
+	mails := s.mail.mails[size]
+	if got := string(mails[0].data); len(mails) != 7 || !strings.HasSuffix(got, ".test>\r\n\r\n..\r\nlast line\r\n.\r\n") {
+		t.Fatalf("%d messages, the first is %q", len(mails), got)
+	}
+	if fast, slow := s.countFor(peerNamed(peerSluice), size), s.countFor(peerNamed(peerRspamd), size); fast != 35 || slow != 21 {
+		t.Errorf("%d and %d messages, want whole passes over the folder", fast, slow)
+	}
+	if part, err := readFolder(t.Context(), folder, 3); len(part) != 3 || err != nil {
+		t.Errorf("%d messages of 3: %v", len(part), err)
+	}
+
+	direct := peerNamed(peerDirect)
+	s.peers, s.running = []*peer{direct}, map[string]*running{peerDirect: {address: s.sink}}
+	refusing, err := parsePlan("end5:50", 1, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.mail.sink = &sink{plan: refusing}
+	if s.running[peerDirect].address, err = freeAddress(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := serveSink(t.Context(), s.mail.sink, s.running[peerDirect].address); err != nil {
+		t.Fatal(err)
+	}
+	one, err := s.sample(t.Context(), direct, size, 70)
+	arrived := int(s.mail.sink.messages.Load())
+	if err != nil || arrived == 70 || one.Messages != arrived || one.Refused.total() != 70-arrived || one.Rate != float64(arrived)/one.Seconds {
+		t.Fatalf("%d arrived: %+v, %v", arrived, one, err)
+	}
+	r := &result{}
+	s.report(r, []sample{one})
+	var text strings.Builder
+	r.print(&text)
+	if !strings.Contains(text.String(), fmt.Sprintf("%d of 70", 70-arrived)) || !strings.Contains(text.String(), "554 5.3.0 refused on purpose") {
+		t.Errorf("the report hides refusals:\n%s", &text)
+	}
+}
+
+func TestMXMailPassesByItsRecords(t *testing.T) {
+	x, err := (&env{scratch: t.TempDir()}).makeMXSite()
+	if err != nil {
+		t.Fatal(err)
+	}
+	mails, _, err := prepareMails(t.Context(), [][]byte{bulkMessage("receipt", 2e3, 1), bulkMessage("receipt", 2e3, 2)}, x)
+	if err != nil {
+		t.Fatal(err)
+	}
+	lookUp := func(name string) ([]string, error) {
+		for _, rr := range x.records.reply(new(dns.Msg).SetQuestion(name+".", dns.TypeTXT)).Answer {
+			return []string{strings.Join(rr.(*dns.TXT).Txt, "")}, nil
+		}
+		return nil, fmt.Errorf("no record for %s", name)
+	}
+	for _, m := range mails {
+		content := bytes.ReplaceAll(bytes.TrimSuffix(m.data, []byte(".\r\n")), []byte("\r\n.."), []byte("\r\n."))
+		results, err := dkim.VerifyWithOptions(bytes.NewReader(content), &dkim.VerifyOptions{LookupTXT: lookUp})
+		if err != nil || len(results) != 1 || results[0].Err != nil || results[0].Domain != m.domain {
+			t.Errorf("%s: %+v, %v", m.domain, results, err)
+		}
+		if spf, err := lookUp(m.domain); err != nil || spf[0] != "v=spf1 ip4:"+m.client+" -all" {
+			t.Errorf("%s from %s: %q, %v", m.domain, m.client, spf, err)
+		}
+	}
+}
+
+func TestFolderTargets(t *testing.T) {
+	samples := []sample{{Peer: peerSluice, Size: 9, Rate: 70, CPU: 1}, {Peer: peerBaseline, Size: 9, Rate: 50, CPU: 2.5}, {Peer: peerHAProxy, Size: 9, Rate: 100}}
+	got := (&sideRun{mailFolder: "mail", sizes: []int{9}, mail: &mailRun{}}).targets([]sideSummary{summarise(samples, peerBaseline, 9), summarise(samples, peerHAProxy, 9)})
+	if len(got) != 2 || got[0].Got != 0.7 || got[0].Met || got[1].Got != 0.4 || !got[1].Met {
+		t.Errorf("%+v", got)
+	}
+}
