@@ -3,7 +3,6 @@ package mime
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"strings"
 	"unicode/utf8"
 
@@ -14,6 +13,8 @@ import (
 	"golang.org/x/text/encoding/simplifiedchinese"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"sluice/internal/byteset"
 )
 
 // A charset is a character set and how to decode it.
@@ -181,16 +182,9 @@ func validPrefix(b []byte) int {
 }
 
 // asciiPrefix returns how many octets at the beginning of b are ASCII.
-func asciiPrefix(b []byte) int {
-	n := 0
-	for len(b)-n >= 8 && binary.NativeEndian.Uint64(b[n:])&0x8080808080808080 == 0 {
-		n += 8
-	}
-	for n < len(b) && b[n] < utf8.RuneSelf {
-		n++
-	}
-	return n
-}
+func asciiPrefix(b []byte) int { return beyondASCII.Find(b) }
+
+var beyondASCII = byteset.Where(func(c byte) bool { return c >= utf8.RuneSelf })
 
 // isASCII reports whether b has no octet above 0x7F.
 func isASCII(b []byte) bool { return asciiPrefix(b) == len(b) }

@@ -1,6 +1,10 @@
 package mime
 
-import "bytes"
+import (
+	"bytes"
+
+	"sluice/internal/byteset"
+)
 
 // An embedded finds files that are encoded inside text, as old mail programs sent them and lenient
 // ones still show them: uuencode, begin-base64, yEnc and BinHex. It also notes text encrypted with
@@ -99,12 +103,11 @@ func (e *embedded) write(b []byte) {
 // search returns the offset of the next line in b that may begin a file, or len(b).
 func (e *embedded) search(b []byte) int {
 	for at := 0; ; {
-		i := bytes.IndexByte(b[at:], '\n')
-		if i < 0 {
+		if at += firstLine.Find(b[at:]) + 1; at > len(b) {
+			e.within = b[len(b)-1] != '\n'
 			return len(b)
 		}
-		at += i + 1
-		if at == len(b) || firstOctet[b[at]] && (mayBegin(b[at:]) || e.armed && b[at] == ':') {
+		if mayBegin(b[at:]) || e.armed && b[at] == ':' {
 			e.within = false
 			return at
 		}
@@ -132,10 +135,8 @@ func (e *embedded) line(b []byte) []byte {
 	return rest
 }
 
-// firstOctet has the octets with which the first line of a file can begin.
-var firstOctet = [256]bool{
-	'b': true, '=': true, '-': true, '(': true, ':': true,
-}
+// firstLine matches a line end and an octet with which the first line of a file can begin.
+var firstLine = byteset.Pair{First: byteset.Of("\n"), Second: byteset.Of("b=-(:")}
 
 // mayBegin reports whether a line that begins with b may be the first line of a file.
 func mayBegin(b []byte) bool {

@@ -3,6 +3,8 @@ package mime
 import (
 	"bytes"
 	"slices"
+
+	"sluice/internal/byteset"
 )
 
 // lineKeep is how much of a line is parsed as one piece: 2 KiB, twice the longest boundary. The
@@ -99,15 +101,17 @@ func blockSize(b []byte) int {
 		at++
 	}
 	for at := 0; ; {
-		i := bytes.IndexByte(b[at:], '\n')
-		if i < 0 {
+		if at += dashLine.Find(b[at:]) + 1; at > len(b) {
 			return len(b)
 		}
-		if at += i + 1; mayBeDashes(b[at:]) {
+		if mayBeDashes(b[at:]) {
 			return at
 		}
 	}
 }
+
+// dashLine matches a line end before a line for which mayBeDashes can be true.
+var dashLine = byteset.Pair{First: byteset.Of("\n"), Second: byteset.Of("-\x00")}
 
 // nulsAt returns the start of the line that end is in, if only NULs stand between them.
 // Otherwise it returns end.

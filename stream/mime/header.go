@@ -3,6 +3,8 @@ package mime
 import (
 	"bytes"
 	"strings"
+
+	"sluice/internal/byteset"
 )
 
 // A header gathers the lines of a header and finds the fields in them.
@@ -107,7 +109,7 @@ func (h *header) classify(line []byte) (kind lineKind, nameEnd, value int) {
 	switch {
 	case len(text) == 0:
 		return lineEmpty, 0, 0
-	case len(bytes.TrimLeft(text, headerBlanks)) == 0:
+	case text[len(text)-1] <= ' ' && len(bytes.TrimLeft(text, headerBlanks)) == 0:
 		return lineBlanks, 0, 0
 	case text[0] == ' ' || text[0] == '\t':
 		if h.empty() {
@@ -118,6 +120,9 @@ func (h *header) classify(line []byte) (kind lineKind, nameEnd, value int) {
 	colon := bytes.IndexByte(text, ':')
 	if colon < 0 {
 		colon = len(text)
+	}
+	if colon > 0 && colon < len(text) && blankOrControl.Find(text) >= colon { // nearly always
+		return lineField, colon, colon + 1
 	}
 	name := bytes.TrimRight(text[:colon], headerBlanks)
 	if len(name) == 0 || bytes.IndexByte(name, ' ') >= 0 || bytes.IndexByte(name, '\t') >= 0 {
@@ -139,6 +144,8 @@ func (h *header) classify(line []byte) (kind lineKind, nameEnd, value int) {
 	}
 	return lineField, len(name), colon + 1
 }
+
+var blankOrControl = byteset.Where(func(c byte) bool { return c <= ' ' || c == 0x7f })
 
 // headerBlanks are skipped in headers by some programs. QUIRK: Thunderbird removes every NUL.
 const headerBlanks = paramBlanks + "\x00"

@@ -1,6 +1,11 @@
 package mime
 
-import "bytes"
+import (
+	"bytes"
+	"math/bits"
+
+	"sluice/internal/byteset"
+)
 
 // A qp decodes quoted-printable (RFC 2045 section 6.7) as tolerantly as mail programs do: hex
 // digits may be in lower case, an invalid escape stays as it is, blanks may stand between the "="
@@ -42,6 +47,9 @@ func (d *qp) write(b []byte, emit func([]byte)) {
 func (d *qp) decode(b []byte, emit func([]byte)) int {
 	read := 0
 	for read < len(b) {
+		if !d.long && !d.some {
+			read += d.decodeUsual(b[read:], emit)
+		}
 		end := bytes.IndexByte(b[read:], '\n')
 		if end < 0 {
 			return len(b) - len(d.text(b[read:], false, emit))
@@ -56,6 +64,69 @@ func (d *qp) decode(b []byte, emit func([]byte)) int {
 		read += end + 1
 	}
 	return read
+}
+
+// qpRun is the longest text between two escapes or line ends that decodeUsual takes: 80 octets, a
+// little more than a line may have.
+const qpRun = 80
+
+var qpMarks = byteset.Of("=\n")
+
+// decodeUsual decodes lines at the beginning of b as long as they are well-formed and do not end in a
+// blank, and returns their length. It leaves the last lines of b, and those that fill the output.
+func (d *qp) decodeUsual(b []byte, emit func([]byte)) int {
+	buf := d.out.spare(0, emit)
+	read, wrote := decodeUsualLines(buf[len(buf):outSize], b)
+	d.out.buf = buf[:len(buf)+wrote]
+	return read
+}
+
+// decodeUsualLines is decodeUsual for as many lines as fit in dst. It copies qpRun octets for each run,
+// whatever its length, as that takes no branch.
+func decodeUsualLines(dst, src []byte) (read, wrote int) {
+	from, w := 0, 0 // src[from:] goes to dst[w:]
+	// No line grows, so one bound serves for both.
+	for at, last := 0, min(len(src), len(dst))-byteset.BlockSize-qpRun; at <= last; at += byteset.BlockSize {
+		for marks := qpMarks.Mark((*[byteset.BlockSize]byte)(src[at:])); marks != 0; marks &= marks - 1 {
+			i := at + bits.TrailingZeros64(marks)
+			if i < from { // the end of a soft break
+				continue
+			}
+			if i-from >= qpRun {
+				return read, wrote
+			}
+			copyRun((*[qpRun]byte)(dst[w:w+qpRun]), (*[qpRun]byte)(src[from:from+qpRun]))
+			w += i - from
+			mark := src[i : i+3]
+			switch high, low := hexValue[mark[1]], hexValue[mark[2]]; {
+			case mark[0] == '\n':
+				if blanksBefore(src[:i-crs(src[:i])]) > 0 {
+					return read, wrote
+				}
+				from, w = i+1, w+1
+				read, wrote = from, w
+			case high|low >= 0:
+				dst[w] = byte(high<<4 | low)
+				from, w = i+3, w+1
+			case mark[1] == '\r' && mark[2] == '\n':
+				from = i + 3
+				read, wrote = from, w
+			default:
+				return read, wrote
+			}
+		}
+	}
+	return read, wrote
+}
+
+// copyRun copies in pieces that the compiler moves without a call.
+func copyRun(dst, src *[qpRun]byte) {
+	type piece = [16]byte
+	*(*piece)(dst[0:]) = piece(src[0:])
+	*(*piece)(dst[16:]) = piece(src[16:])
+	*(*piece)(dst[32:]) = piece(src[32:])
+	*(*piece)(dst[48:]) = piece(src[48:])
+	*(*piece)(dst[64:]) = piece(src[64:])
 }
 
 // text decodes a line without its end, or the beginning of a line. It returns the rest whose

@@ -3,8 +3,10 @@ package mime
 import (
 	"bytes"
 	"io"
+	"math/rand/v2"
 	"mime/quotedprintable"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -83,5 +85,22 @@ func BenchmarkQP(b *testing.B) {
 	for b.Loop() {
 		d.reset()
 		d.write(text, func([]byte) {})
+	}
+}
+
+// Single octets never reach decodeUsual, so they show what it must do.
+func TestQPUsualLines(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	bits := []string{"=\r\n", "=\r\n", "\r\n", "\r\n", "=3D", "=c3=A4", "\n", "=\n", " ", "\t", "\r", "=", "=4", "= \r\n"}
+	for range 100 {
+		var in []byte
+		for kinds := 6 + r.IntN(len(bits)-5); len(in) < outSize+2000; {
+			in = append(append(in, strings.Repeat("x", r.IntN(1<<r.IntN(8)))...), bits[r.IntN(kinds)]...)
+		}
+		whole, single := newQP(), newQP()
+		got, want := decodeAll(whole, in), decodeAll(single, slices.Collect(slices.Chunk(in, 1))...)
+		if !bytes.Equal(got, want) || !slices.Equal(whole.defects(), single.defects()) {
+			t.Fatalf("%q: %q %v, want %q %v", in, got, whole.defects(), want, single.defects())
+		}
 	}
 }
