@@ -2,7 +2,8 @@ package links
 
 import (
 	"bytes"
-	"slices"
+
+	"sluice/internal/byteset"
 )
 
 // urlSize limits how much of an address is read: 32 KiB. An address inside 50 redirectors, each of
@@ -68,11 +69,18 @@ func special(s []byte) (port string, ok bool) {
 	return "", false
 }
 
+var controls = byteset.Where(func(c byte) bool { return c < ' ' })
+
 // trim removes characters that browsers ignore around and in an address, and cuts it at urlSize.
 func (c *canon) trim(raw []byte) []byte {
-	raw = bytes.TrimFunc(raw, func(r rune) bool { return r <= ' ' })
+	for len(raw) > 0 && raw[0] <= ' ' {
+		raw = raw[1:]
+	}
+	for len(raw) > 0 && raw[len(raw)-1] <= ' ' {
+		raw = raw[:len(raw)-1]
+	}
 	raw = raw[:min(len(raw), urlSize)]
-	if slices.ContainsFunc(raw, func(b byte) bool { return b < ' ' }) {
+	if controls.Find(raw) < len(raw) {
 		return c.ignore(raw)
 	}
 	return raw
@@ -131,10 +139,7 @@ func (c *canon) absolute(raw []byte, n int) bool {
 		c.tricks |= oddSlashes
 	}
 	rest = rest[slashes:]
-	end := 0
-	for end < len(rest) && authorityEnd[rest[end]] == 0 {
-		end++
-	}
+	end := authorityEnd.Find(rest)
 	if end < len(rest) && rest[end] == '\\' && !lenient {
 		return false
 	}
@@ -149,11 +154,16 @@ func (c *canon) absolute(raw []byte, n int) bool {
 	return true
 }
 
-// authorityEnd marks the characters that end an authority.
-var authorityEnd = [256]uint8{'/': 1, '\\': 1, '?': 1, '#': 1}
+var (
+	authorityEnd   = byteset.Of(`/\?#`)
+	authorityMarks = byteset.Of("@:")
+)
 
 // authority appends host and port, without a standard port. It returns false for an invalid host.
 func (c *canon) authority(a []byte, standard string) bool {
+	if authorityMarks.Find(a) == len(a) {
+		return c.appendHost(a)
+	}
 	if at := bytes.LastIndexByte(a, '@'); at >= 0 {
 		c.tricks |= withUser
 		a = a[at+1:]
@@ -201,6 +211,11 @@ var restClass = func() (t [256]uint8) {
 	return t
 }()
 
+var (
+	restStops = byteset.Where(func(c byte) bool { return restClass[c] != plain })
+	slashDot  = byteset.Pair{First: byteset.Of("/"), Second: byteset.Of(".")}
+)
+
 // rest appends path and query, and sets c.fragment. Lenient: a backslash in the path is a slash.
 func (c *canon) rest(p []byte, lenient bool) {
 	path := len(c.out)
@@ -210,9 +225,7 @@ func (c *canon) rest(p []byte, lenient bool) {
 	query := -1
 	for i := 0; i < len(p); {
 		from := i
-		for i < len(p) && restClass[p[i]] == plain {
-			i++
-		}
+		i += restStops.Find(p[i:])
 		c.out = append(c.out, p[from:i]...)
 		if i == len(p) {
 			break
@@ -241,7 +254,7 @@ func (c *canon) rest(p []byte, lenient bool) {
 	if query < 0 {
 		query = len(c.out)
 	}
-	if bytes.Contains(c.out[path:query], []byte("/.")) {
+	if slashDot.Find(c.out[path:query]) < query-path {
 		c.dots(path, query)
 	}
 }

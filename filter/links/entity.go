@@ -19,6 +19,14 @@ func appendText(dst, text []byte, attribute bool) []byte {
 			return append(dst, text...)
 		}
 		n := at + entityLen(text[at:])
+		if r := decodeUsual(text[at:n]); r != 0 {
+			dst, text = utf8.AppendRune(append(dst, text[:at]...), r), text[n:]
+			continue
+		}
+		if attribute && isFieldName(text[at:n], text[n:]) {
+			dst, text = append(dst, text[:n]...), text[n:]
+			continue
+		}
 		e := string(text[at:n])
 		decoded := html.UnescapeString(e)
 		if attribute && !isWhole(e, decoded, text[n:]) {
@@ -27,6 +35,42 @@ func appendText(dst, text []byte, attribute bool) []byte {
 		dst = append(append(dst, text[:at]...), decoded...)
 		text = text[n:]
 	}
+}
+
+// decodeUsual returns the character for one of the references that mail has most, or else 0.
+func decodeUsual(e []byte) (r rune) {
+	switch string(e) {
+	case "&amp;":
+		return '&'
+	case "&nbsp;":
+		return 0xA0
+	case "&zwnj;":
+		return 0x200C
+	case "&quot;":
+		return '"'
+	case "&lt;":
+		return '<'
+	case "&gt;":
+		return '>'
+	}
+	if len(e) < len("&#32;") || len(e) > len("&#65535;") || e[1] != '#' || e[len(e)-1] != ';' {
+		return 0
+	}
+	for _, c := range e[2 : len(e)-1] {
+		if !isDigit(c) {
+			return 0
+		}
+		r = r*10 + rune(c-'0')
+	}
+	if r >= 0x80 && r < 0xA0 { // these stand for characters of windows-1252
+		return 0
+	}
+	return r
+}
+
+// isFieldName reports whether e is clearly the name of a field in a query, which isWhole would refuse.
+func isFieldName(e, next []byte) bool {
+	return len(e) > 1 && e[1] != '#' && e[len(e)-1] != ';' && (len(next) > 0 && next[0] == '=' || string(e) == "&utm")
 }
 
 // isWhole reports whether a character reference is decoded in an attribute. There a name must be

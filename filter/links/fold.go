@@ -1,8 +1,9 @@
 package links
 
 import (
-	"encoding/binary"
 	"unicode/utf8"
+
+	"sluice/internal/byteset"
 )
 
 // unseen replaces invisible characters in a finder's buffer.
@@ -25,7 +26,8 @@ func invisible(r rune) bool {
 // and the number of octets of src that it read: not all if dst is full.
 func fold(dst []byte, w int, src []byte) (_, n int) {
 	for n < len(src) && len(dst)-w >= utf8.UTFMax {
-		if ascii := asciiLen(src[n:min(len(src), n+len(dst)-w)]); ascii > 0 {
+		if src[n] < 0x80 {
+			ascii := beyondASCII.Find(src[n:min(len(src), n+len(dst)-w)])
 			copy(dst[w:], src[n:n+ascii])
 			w, n = w+ascii, n+ascii
 			continue
@@ -53,26 +55,9 @@ func fold(dst []byte, w int, src []byte) (_, n int) {
 }
 
 // asciiLen returns the number of ASCII octets at the start of b.
-func asciiLen(b []byte) int {
-	const high = 0x8080808080808080
-	n := 0
-	for ; len(b)-n >= 32; n += 32 {
-		q := b[n : n+32 : n+32]
-		if (binary.LittleEndian.Uint64(q)|binary.LittleEndian.Uint64(q[8:])|
-			binary.LittleEndian.Uint64(q[16:])|binary.LittleEndian.Uint64(q[24:]))&high != 0 {
-			break
-		}
-	}
-	for ; len(b)-n >= 8; n += 8 {
-		if binary.LittleEndian.Uint64(b[n:])&high != 0 {
-			break
-		}
-	}
-	for n < len(b) && b[n] < 0x80 {
-		n++
-	}
-	return n
-}
+func asciiLen(b []byte) int { return beyondASCII.Find(b) }
+
+var beyondASCII = byteset.Where(func(c byte) bool { return c >= 0x80 })
 
 // folded returns the octet that replaces r, or 0 to keep r. Host reports whether a host name may
 // precede r: then the full stop of Chinese and Japanese is a dot, otherwise a blank.

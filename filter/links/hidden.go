@@ -3,6 +3,7 @@ package links
 import (
 	"bytes"
 	"strconv"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 )
@@ -79,6 +80,10 @@ func isVoid(tag []byte) bool {
 // count adds the letters of a hidden text. The invisible characters that pad preview lines are none.
 func (h *hidden) count(text []byte) {
 	for len(text) > 0 && h.letters < muchHidden {
+		if text[0] <= ' ' {
+			text = text[1+notSpace.Find(text[1:]):]
+			continue
+		}
 		r, n := utf8.DecodeRune(text)
 		if text = text[n:]; unicode.IsLetter(r) {
 			h.letters++
@@ -89,14 +94,38 @@ func (h *hidden) count(text []byte) {
 // farAway is the least distance that moves an element out of sight: 500 pixels.
 const farAway = 500
 
+// hidingLengths has, by first letter, a bit for the length of each property that hidingOf knows. So
+// most others need no closer look.
+var hidingLengths = func() (t [32]uint32) {
+	for property := range strings.FieldsSeq(`display visibility opacity height max-height clip clip-path left top right
+		text-indent margin-left margin-top font-size color`) {
+		t[property[0]%32] |= 1 << len(property)
+	}
+	return t
+}()
+
+// cutDeclaration returns the property and the value of the first declaration, and what follows it.
+func cutDeclaration(style []byte) (property, value, rest []byte) {
+	property = style
+	if end := bytes.IndexByte(style, ';'); end >= 0 {
+		property, rest = style[:end], style[end+1:]
+	}
+	if colon := bytes.IndexByte(property, ':'); colon >= 0 {
+		property, value = style[:colon], property[colon+1:]
+	}
+	return bytes.TrimSpace(property), value, rest
+}
+
 // hidingOf returns what the declarations in a style attribute do.
 func hidingOf(style []byte) (h hiding) {
 	for len(style) > 0 {
-		var declaration []byte
-		declaration, style, _ = bytes.Cut(style, []byte(";"))
-		key, value, _ := bytes.Cut(declaration, []byte(":"))
+		var key, value []byte
+		key, value, style = cutDeclaration(style)
+		if len(key) == 0 || hidingLengths[key[0]%32]>>len(key)&1 == 0 {
+			continue
+		}
 		var property name
-		property.add(bytes.TrimSpace(key))
+		property.add(key)
 		value = bytes.TrimSpace(value)
 		hides := false
 		switch string(property.get()) {
@@ -144,6 +173,12 @@ func cutNumber(value []byte) (n float64, unit []byte, ok bool) {
 	}
 	if !digits {
 		return 0, nil, false // without an error, which would be allocated
+	}
+	if end <= 2 && isDigit(value[0]) && isDigit(value[end-1]) { // as most are
+		for _, c := range value[:end] {
+			n = n*10 + float64(c-'0')
+		}
+		return n, value[end:], true
 	}
 	n, err := strconv.ParseFloat(string(value[:end]), 64)
 	return n, value[end:], err == nil

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/net/publicsuffix"
 
 	"sluice/filter"
+	"sluice/internal/byteset"
 )
 
 // hostSize is the longest host name: 253 octets, the limit of RFC 1035 section 2.3.4 as text.
@@ -41,6 +42,8 @@ var hostPlain = func() (t [256]bool) {
 	return t
 }()
 
+var notHostPlain = byteset.Where(func(c byte) bool { return !hostPlain[c] })
+
 // appendHost appends the canonical form of h. It returns false if h is not a valid host.
 func (c *canon) appendHost(h []byte) bool {
 	if len(h) == 0 || len(h) > hostWritten {
@@ -49,13 +52,10 @@ func (c *canon) appendHost(h []byte) bool {
 	if h[0] == '[' {
 		return c.appendIPv6(h)
 	}
-	for _, b := range h {
-		if !hostPlain[b] {
-			var ok bool
-			if h, ok = c.decodeHost(h); !ok {
-				return false
-			}
-			break
+	if notHostPlain.Find(h) < len(h) {
+		var ok bool
+		if h, ok = c.decodeHost(h); !ok {
+			return false
 		}
 	}
 	h = bytes.TrimRight(h, ".")
@@ -68,7 +68,7 @@ func (c *canon) appendHost(h []byte) bool {
 			return c.appendIPv4(h)
 		}
 	}
-	if bytes.HasPrefix(h, []byte("xn--")) || bytes.Contains(h, []byte(".xn--")) {
+	if bytes.IndexByte(h, 'x') >= 0 && (bytes.HasPrefix(h, []byte("xn--")) || bytes.Contains(h, []byte(".xn--"))) {
 		c.tricks |= inUnicode
 	}
 	c.host = len(c.out)

@@ -1,8 +1,6 @@
 package links
 
-import (
-	"bytes"
-)
+import "bytes"
 
 // A state is the position of a tokenizer in the markup.
 //
@@ -115,6 +113,11 @@ func (z *tokenizer) read(b []byte) {
 		at, beside := i, z.beside
 		switch z.state {
 		case inText:
+			if !beside && len(z.held) == 0 {
+				if i += z.readUsual(b[i:]); z.state != inText {
+					continue
+				}
+			}
 			n := bytes.IndexByte(b[i:], '<')
 			if n < 0 {
 				z.text(b[i:], false)

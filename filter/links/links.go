@@ -14,6 +14,8 @@
 // unclosed quotes), both readings are followed. Files that scripts and data: addresses contain are
 // decoded and passed to filter.Content as further leaves.
 //
+// The tokenizer (html.go) has a fast way for the usual form of tags (usual.go).
+//
 // The traits of all links together, of hidden text and of the wording are published at the end.
 //
 // Time is linear in the content, memory is bounded, and it does not matter how the content is cut.

@@ -61,6 +61,10 @@ func wanted(name []byte) attrKind {
 		}
 		name = name[colon+1:] // xlink:href, v:src
 	}
+	return wantedWithoutPrefix(name)
+}
+
+func wantedWithoutPrefix(name []byte) attrKind {
 	switch string(name) {
 	case "href":
 		return reference

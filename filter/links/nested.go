@@ -2,6 +2,8 @@ package links
 
 import (
 	"strings"
+
+	"sluice/internal/byteset"
 )
 
 // maxLayers is the depth down to which nested addresses are followed: 50.
@@ -11,15 +13,16 @@ const maxLayers = 50
 // of two filters and a service that counts clicks.
 const manyLayers = 3
 
+// innerMark matches the beginning of "http", also in base64.
+var innerMark = byteset.Pair{First: byteset.Of("hHa"), Second: byteset.Of("tTH")}
+
 // inner calls f with each address inside rest, the path, query or fragment of another address,
 // until f returns false. It decodes an address as far as needed to read it.
 func inner(rest string, f func(string) bool) {
 	for i := 0; i < len(rest); {
-		n := strings.IndexAny(rest[i:], "hHa")
-		if n < 0 {
+		if i += innerMark.FindInString(rest[i:]); i == len(rest) {
 			return
 		}
-		i += n
 		if strings.HasPrefix(rest[i:], "aHR0c") { // "http" in base64
 			n := codeLen(rest[i:])
 			if url := decoded(rest[i : i+n]); url != "" && !f(url) {
@@ -56,7 +59,7 @@ func inner(rest string, f func(string) bool) {
 // schemeLen returns the length of "http" or "https" at the start of s, or 0 if no colon follows.
 // The colon may be escaped several times.
 func schemeLen(s string) int {
-	if len(s) < 7 || !strings.EqualFold(s[:4], "http") {
+	if len(s) < 7 || s[0]|0x20 != 'h' || s[3]|0x20 != 'p' || !strings.EqualFold(s[:4], "http") {
 		return 0
 	}
 	n := 4
@@ -189,7 +192,7 @@ func domainTarget(rest string) string {
 // shapeTarget returns the target of a known redirector, or "".
 func shapeTarget(host, rest string) string {
 	for _, k := range shapes {
-		if (host == k.host || strings.HasSuffix(host, "."+k.host)) && strings.HasPrefix(rest, k.path) {
+		if above, ok := strings.CutSuffix(host, k.host); ok && (above == "" || above[len(above)-1] == '.') && strings.HasPrefix(rest, k.path) {
 			return k.target(rest)
 		}
 	}
@@ -280,7 +283,7 @@ func (s *scanner) leadsTo(domain, href string) (found bool) {
 		for _, url := range level {
 			leads := func(url string) bool {
 				if s.canon.parse([]byte(url)) {
-					found = registered(string(s.canon.out[s.canon.host:s.canon.hostEnd])) == domain
+					found = s.findDomain() == domain
 				}
 				next = append(next, url)
 				return !found && len(next) < shownLayers

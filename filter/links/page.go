@@ -6,9 +6,11 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"unicode"
 	"unicode/utf8"
 
 	"sluice/filter"
+	"sluice/internal/byteset"
 	vocabulary "sluice/internal/markup"
 )
 
@@ -110,6 +112,11 @@ func (p *page) text(z *tokenizer, b []byte) {
 		p.buf = appendText(p.buf[:0], b, false)
 		b = p.buf
 	}
+	p.plainText(z, b, false)
+}
+
+// plainText receives decoded text between tags. ascii reports that it is known to be ASCII without NULs.
+func (p *page) plainText(z *tokenizer, b []byte, ascii bool) {
 	if z.depth == 0 {
 		p.seen.html(b)
 		if p.letters < muchText {
@@ -123,7 +130,9 @@ func (p *page) text(z *tokenizer, b []byte) {
 		p.anchor.long = n < len(b)
 	}
 	p.words.mode(z.depth > 0)
-	p.words.write(b)
+	if !ascii || !p.words.addASCII(b) {
+		p.words.write(b)
+	}
 }
 
 // fewLetters is the least text of a page that is more than a picture: 100 octets. A short answer
@@ -132,12 +141,25 @@ const fewLetters = 100
 
 // count adds the number of octets in text that are not blank to p.letters, up to muchText.
 func (p *page) count(text []byte) {
-	for word := range bytes.FieldsSeq(text) {
-		if p.letters += len(word); p.letters >= muchText {
-			return
+	for len(text) > 0 && p.letters < muchText {
+		if !notSpace.Has(text[0]) {
+			text = text[notSpace.Find(text):]
+			continue
+		}
+		if n := notVisibleASCII.Find(text); n > 0 {
+			text, p.letters = text[n:], p.letters+n
+			continue
+		}
+		r, n := utf8.DecodeRune(text)
+		if text = text[n:]; !unicode.IsSpace(r) {
+			p.letters += n
 		}
 	}
 }
+
+var notVisibleASCII = byteset.Where(func(c byte) bool { return c <= ' ' || c >= 0x80 })
+
+var notSpace = byteset.Where(func(c byte) bool { return c >= 0x80 || !unicode.IsSpace(rune(c)) })
 
 // isMail reports whether mail programs show the page with the message, not as a file.
 func (p *page) isMail() bool {
@@ -246,11 +268,15 @@ func (p *page) showsAddress(text []byte) []byte {
 	return p.shown.url
 }
 
+var brackets = byteset.Of("<>")
+
 // attribute handles the value of an attribute.
 func (p *page) attribute(z *tokenizer, v []byte) {
 	// A bracket may mean that the closing quote is missing. Then the address ends before it.
-	if cut := bytes.IndexAny(v, "<>"); cut > 0 && (z.want == reference || z.want == urlValue) && !hasPrefixFold(v, "data:") {
-		p.linkOrLoad(z, v[:cut])
+	if z.want == reference || z.want == urlValue {
+		if cut := brackets.Find(v); cut > 0 && cut < len(v) && !hasPrefixFold(v, "data:") {
+			p.linkOrLoad(z, v[:cut])
+		}
 	}
 	if bytes.IndexByte(v, '&') >= 0 {
 		p.buf = appendText(p.buf[:0], v, true)
@@ -264,12 +290,7 @@ func (p *page) attribute(z *tokenizer, v []byte) {
 	case urlSet:
 		p.set(v)
 	case styles:
-		if z.depth == 0 && p.markup != nil {
-			p.markup.AddStyle(v)
-		}
-		if z.depth == 0 && p.s.traits.anchors <= fewLinks { // with more, hidden text does not count
-			p.hidden.next = hidingOf(v)
-		}
+		p.style(z, v)
 		p.css(v)
 	case content:
 		if z.kind&metaKind != 0 {
@@ -290,6 +311,16 @@ func (p *page) attribute(z *tokenizer, v []byte) {
 			z.inner.write(bytes.Clone(v)) // v may be in buf
 			z.inner.close()
 		}
+	}
+}
+
+// style handles the declarations in a style attribute, except for their addresses.
+func (p *page) style(z *tokenizer, v []byte) {
+	if z.depth == 0 && p.markup != nil {
+		p.markup.AddStyle(v)
+	}
+	if z.depth == 0 && p.s.traits.anchors <= fewLinks { // with more, hidden text does not count
+		p.hidden.next = hidingOf(v)
 	}
 }
 
@@ -344,8 +375,13 @@ func (p *page) set(v []byte) {
 // refreshing matches the beginning of a meta refresh with an address: "5; url=", or without "url=".
 var refreshing = regexp.MustCompile(`(?is)^(?:.*?url[ \t\r\n\f]*=|[ .\d]+[;,])`)
 
+var letterUR = byteset.Pair{First: byteset.Of("uU"), Second: byteset.Of("rR")}
+
 // refresh takes the address in a meta refresh.
 func (p *page) refresh(v []byte) {
+	if len(v) > 0 && strings.IndexByte(" .0123456789", v[0]) < 0 && letterUR.Find(v) == len(v) {
+		return // as for most meta elements
+	}
 	if begin := refreshing.Find(v); begin != nil {
 		p.link(bytes.Trim(v[len(begin):], " \t\r\n\f\"'"))
 	}
@@ -371,7 +407,7 @@ func (p *page) endKept(k kind) {
 func (p *page) strictly(b []byte) {
 	strict := p.words.strict
 	p.words.strict = true
-	p.words.scan(b, 0, len(b))
+	p.words.scanCode(b)
 	p.words.strict = strict
 }
 
@@ -392,10 +428,12 @@ func (p *page) css(v []byte) {
 	}
 }
 
+var styleMarks = byteset.Of("(@")
+
 // findStyleAddress returns the argument of the first url(…) or @import "…", and what follows it.
 func findStyleAddress(v []byte) (url, rest []byte, found bool) {
-	for i, c := range v {
-		switch {
+	for i := styleMarks.Find(v); i < len(v); i += 1 + styleMarks.Find(v[i+1:]) {
+		switch c := v[i]; {
 		case c == '(' && i >= len("url") && hasPrefixFold(v[i-len("url"):], "url"):
 			url, _, _ = bytes.Cut(v[i+1:], []byte(")"))
 			return url, v[i+1+len(url):], true
@@ -426,5 +464,5 @@ func unescapeCSS(v []byte) []byte {
 
 // hasPrefixFold reports whether b begins with prefix, in any case of letters.
 func hasPrefixFold(b []byte, prefix string) bool {
-	return len(b) >= len(prefix) && strings.EqualFold(string(b[:len(prefix)]), prefix)
+	return len(b) >= len(prefix) && (prefix == "" || b[0]|0x20 == prefix[0]|0x20) && strings.EqualFold(string(b[:len(prefix)]), prefix)
 }

@@ -18,8 +18,8 @@ type scanner struct {
 	canon      canon
 	pages      []*page         // open
 	seen       map[string]link // by canonical address
-	host       string          // of the last new link
-	domain     string          // its registered domain
+	hosts      [8]knownHost    // the last ones: the links of a message have few
+	hostsSeen  int
 	notes      [ruleCount]note
 	pending    bool // there are notes to publish
 	leaves     []leaf
@@ -30,6 +30,9 @@ type scanner struct {
 	traits     traits
 	full       bool // there are more than mostLinks
 }
+
+// A knownHost is a host with its registered domain.
+type knownHost struct{ name, domain string }
 
 // A note is a finding that is published once.
 type note struct {

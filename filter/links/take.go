@@ -134,10 +134,7 @@ func (s *scanner) add(at place, depth int) string {
 	c := &s.canon
 	url := string(c.out)
 	host := url[c.host:c.hostEnd]
-	if host != s.host {
-		s.host, s.domain = host, registered(host)
-	}
-	domain := s.domain
+	domain := s.findDomain()
 	rest := url[c.hostEnd:]
 	fragment := string(c.fragment)
 	name := c.tricks&inUnicode != 0
@@ -151,6 +148,21 @@ func (s *scanner) add(at place, depth int) string {
 	}
 	s.look(at, host, domain, rest, fragment, depth)
 	return domain
+}
+
+// findDomain returns the registered domain of the address in s.canon.
+func (s *scanner) findDomain() string {
+	host := s.canon.out[s.canon.host:s.canon.hostEnd]
+	for i := range s.hosts {
+		if h := &s.hosts[i]; h.name == string(host) {
+			return h.domain
+		}
+	}
+	h := &s.hosts[s.hostsSeen%len(s.hosts)]
+	s.hostsSeen++
+	h.name = string(host)
+	h.domain = registered(h.name)
+	return h.domain
 }
 
 // disguises has the rule for each trick. Among tricks with the same rule, only the first is noted.
@@ -178,7 +190,7 @@ func (s *scanner) compare(at place, href, shown []byte) string {
 	if s.notes[mismatch].state != 0 || !s.canon.parse(shown) {
 		return s.take(at, href, 0)
 	}
-	said := registered(string(s.canon.out[s.canon.host:s.canon.hostEnd]))
+	said := s.findDomain()
 	target := s.take(at, href, 0)
 	if target == "" || target == said {
 		return target

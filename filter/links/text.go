@@ -3,6 +3,9 @@ package links
 import (
 	"bytes"
 	"regexp"
+	"unicode/utf8"
+
+	"sluice/internal/byteset"
 )
 
 // blockSize is the amount of text that a finder collects before it searches: 16 KiB, so that
@@ -48,13 +51,23 @@ func (f *finder) write(b []byte) {
 	}
 }
 
+// addASCII is write for ASCII without NULs. It returns false, and adds nothing, if the buffer is nearly
+// full.
+func (f *finder) addASCII(b []byte) bool {
+	if len(b)+utf8.UTFMax > len(f.buf)-f.n {
+		return false
+	}
+	f.n += copy(f.buf[f.n:], b)
+	return true
+}
+
 var nul = []byte{0}
 
 var newline = []byte("\n")
 
 // gap ends the current word.
 func (f *finder) gap() {
-	if f.n > 0 && f.buf[f.n-1] > ' ' {
+	if f.n > 0 && f.buf[f.n-1] > ' ' && !f.addASCII(newline) {
 		f.write(newline)
 	}
 }
@@ -92,41 +105,35 @@ func (f *finder) search(final bool) {
 	f.from = max(done-keep, 0)
 }
 
-var marks = [...]byte{':', '.', '[', '(', '{'}
+var (
+	marks  = byteset.Of(":.[({")
+	colons = byteset.Of(":")
+	// schemeMark matches each colon at which schemed may find an address.
+	schemeMark = byteset.Pair{First: colons, Second: byteset.Of("/\\])" + string(rune(unseen)))}
+)
 
-// places has the next place of each mark, or -1 before the first search.
-type places [len(marks)]int
-
-// next returns the place of the first mark in b at or after i, or len(b). It looks only for
-// marks[:kinds].
-func (p *places) next(b []byte, i int, kinds int) int {
-	first := len(b)
-	for k := range kinds {
-		if p[k] < i {
-			p[k] = len(b)
-			if at := bytes.IndexByte(b[i:], marks[k]); at >= 0 {
-				p[k] = i + at
-			}
+// scanCode is scan for all of b, if strict is set.
+func (f *finder) scanCode(b []byte) {
+	for i, done := 0, 0; ; {
+		p := i + schemeMark.Find(b[i:])
+		if p == len(b) {
+			return
 		}
-		first = min(first, p[k])
+		done = max(done, f.schemed(b, p, done))
+		i = max(done, p+1)
 	}
-	return first
 }
 
 // scan passes on the addresses in b whose marks lie from i up to limit. It returns where the next
 // search must begin, which is never before the end of the last address.
 func (f *finder) scan(b []byte, i, limit int) (done int) {
-	kinds := len(marks)
+	wanted := marks
 	if f.strict {
-		kinds = 1
-	}
-	at := places{}
-	for k := range at {
-		at[k] = -1
+		wanted = colons
 	}
 	done = i
 	for {
-		p := at.next(b, i, kinds)
+		p := i + wanted.Find(b[min(i, len(b)):])
 		if p >= limit {
 			return max(i, done)
 		}
@@ -211,11 +218,8 @@ func schemeBefore(b []byte) (scheme string, plain bool) {
 
 // append appends authority and path to f.clean without their disguises, which it returns.
 func (f *finder) append(b []byte) (t tricks) {
-	end, plain := 0, true
-	for ; end < len(b) && authorityEnd[b[end]] == 0; end++ {
-		plain = plain && plainText[b[end]]
-	}
-	if plain {
+	end := authorityEnd.Find(b)
+	if disguising.Find(b[:end]) == end {
 		f.clean = append(f.clean, b[:end]...)
 	} else {
 		t = f.appendAuthority(b[:end])
@@ -231,13 +235,8 @@ func (f *finder) append(b []byte) (t tricks) {
 	}
 }
 
-// plainText marks the octets that need no change in an authority.
-var plainText = func() (t [256]bool) {
-	for c := byte(' ') + 1; c < 0x7f; c++ {
-		t[c] = bytes.IndexByte([]byte("[({"), c) < 0
-	}
-	return t
-}()
+// disguising has the octets that may need a change in an authority.
+var disguising = byteset.Where(func(c byte) bool { return c <= ' ' || c >= 0x7f || stops[c] == opens })
 
 // appendAuthority appends an authority with plain dots to f.clean, and returns its disguises.
 func (f *finder) appendAuthority(b []byte) (t tricks) {
@@ -392,6 +391,8 @@ var stops = func() (t [256]uint8) {
 	return t
 }()
 
+var wordStops = byteset.Where(func(c byte) bool { return stops[c] != goesOn && stops[c] != trailing })
+
 // wordEnd returns the index after the address that continues at b[i]. An address ends before the
 // first blank, quote, unmatched bracket or further address, and without final punctuation.
 func wordEnd(b []byte, i int) int {
@@ -400,6 +401,9 @@ func wordEnd(b []byte, i int) int {
 	depth := 0
 loop:
 	for ; i < len(b); i++ {
+		if i += wordStops.Find(b[i:]); i == len(b) {
+			break
+		}
 		switch stops[b[i]] {
 		case ends:
 			break loop

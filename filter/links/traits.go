@@ -25,6 +25,8 @@ type traits struct {
 	discussed bool
 	clickable int // different links that readers can click, without those inside them
 	wording   phrases.Reader
+	host      string     // of the last link that readers can click
+	kind      sites.Kind // of that host
 
 	// Of the pages that are shown, not of files.
 	letters int                  // octets of text that are not blank, up to muchText, of the page with most
@@ -115,7 +117,10 @@ func (s *scanner) site(at place, host, domain string, depth int) {
 	if depth == 1 {
 		s.traits.clickable++
 	}
-	k := s.traits.sites.Of(host)
+	if host != s.traits.host {
+		s.traits.host, s.traits.kind = host, s.traits.sites.Of(host)
+	}
+	k := s.traits.kind
 	if k == 0 || domain == s.traits.from {
 		return
 	}
