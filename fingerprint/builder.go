@@ -1,13 +1,17 @@
 package fingerprint
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"hash"
 	"math/bits"
 	"slices"
+	"strings"
 
 	"github.com/zeebo/xxh3"
+
+	"sluice/internal/byteset"
 )
 
 // Limits on how much of one message is read.
@@ -36,6 +40,8 @@ type Builder struct {
 	digest hash.Hash // of all words
 	buffer []byte    // words that are not in digest yet
 	text   []byte    // of a link
+	linked [][]byte  // texts of links that were hashed, as most links repeat an earlier one
+	store  []byte    // has their octets
 }
 
 // A hashed is the hash of one word.
@@ -57,8 +63,12 @@ type under struct {
 // bufferSize is how much text is hashed at once: 1 KiB.
 const bufferSize = 1 << 10
 
+// storeSize is the room for texts of links that were hashed: 4 KiB. Others are hashed each time.
+const storeSize = 4 << 10
+
 func newBuilder(seeds []*Seed, release func(*Builder)) *Builder {
 	b := &Builder{seeds: seeds, under: make([]under, len(seeds)), release: release, digest: sha256.New(), buffer: make([]byte, 0, bufferSize+wordSize+1)}
+	b.store = make([]byte, 0, storeSize)
 	for i, s := range seeds {
 		b.under[i].mac = newMAC(s)
 	}
@@ -71,7 +81,7 @@ func (b *Builder) reset() {
 	b.left, b.words, b.files, b.last = mostText, 0, 0, [2]hashed{}
 	b.reader.n, b.reader.skip, b.reader.cut, b.reader.quote = 0, false, b.reader.cut[:0], false
 	b.digest.Reset()
-	b.buffer = b.buffer[:0]
+	b.buffer, b.linked, b.store = b.buffer[:0], b.linked[:0], b.store[:0]
 	for i := range b.under {
 		u := &b.under[i]
 		u.text.reset()
@@ -110,7 +120,13 @@ func (b *Builder) word(w []byte, class bool) {
 	if b.reader.quote {
 		next.hash, end = next.hash^mixQuoted, 1
 	}
-	b.buffer = append(append(b.buffer, w...), end)
+	if n := len(b.buffer); len(w) <= shortWord && cap(w) >= shortWord { // a copy of fixed size takes no branch
+		whole := [shortWord]byte(w[:shortWord])
+		*(*[shortWord]byte)(b.buffer[n : n+shortWord]) = whole
+		b.buffer = append(b.buffer[:n+len(w)], end)
+	} else {
+		b.buffer = append(append(b.buffer, w...), end)
+	}
 	if len(b.buffer) >= bufferSize {
 		b.digest.Write(b.buffer)
 		b.buffer = b.buffer[:0]
@@ -137,15 +153,35 @@ func mix(x, y, by uint64) uint64 {
 // Link adds a link: its registered domain, its host and the whole address, all in canonical form.
 // If domain is empty, only the page is added.
 func (b *Builder) Link(domain, host, url string) {
+	if !b.takesLinks() {
+		return
+	}
 	if domain != "" {
 		b.text = append(b.text[:0], domain...)
 		b.link()
 	}
-	b.text = append(append(b.text[:0], host...), pageShape(url)...)
+	b.text = appendPageShape(append(b.text[:0], host...), url)
 	b.link()
 }
 
+// takesLinks reports whether there is room for another link under some seed.
+func (b *Builder) takesLinks() bool {
+	for i := range b.under {
+		if len(b.under[i].links) < mostLinks {
+			return true
+		}
+	}
+	return false
+}
+
 func (b *Builder) link() {
+	if slices.ContainsFunc(b.linked, func(text []byte) bool { return bytes.Equal(text, b.text) }) {
+		return
+	}
+	if n := len(b.store); n+len(b.text) <= storeSize {
+		b.store = append(b.store, b.text...)
+		b.linked = append(b.linked, b.store[n:])
+	}
 	for i := range b.under {
 		u := &b.under[i]
 		sum := u.mac.of(ofLink, b.text)
@@ -156,41 +192,35 @@ func (b *Builder) link() {
 	}
 }
 
-// pageShape returns the path of an address and the names in its query. Numbers and codes, which
+// appendPageShape appends the path of an address and the names in its query. Numbers and codes, which
 // differ for each recipient, are replaced.
-func pageShape(url string) []byte {
-	host := 0 // slashes seen before the path
-	var out []byte
+func appendPageShape(out []byte, url string) []byte {
+	for range 3 { // the slashes before the path
+		_, url, _ = strings.Cut(url, "/")
+	}
 	value := false // inside the value of a query field
-	for i := 0; i < len(url); {
-		c := url[i]
-		if host < 3 {
-			if c == '/' {
-				host++
-			}
-			i++
+	for len(url) > 0 {
+		if c := url[0]; notWordy.Has(c) {
+			value = c == '=' || value && c != '&'
+			out, url = append(out, c), url[1:]
 			continue
 		}
-		from, digits := i, 0
-		for ; i < len(url) && octets[url[i]]&isWordy != 0; i++ {
-			if octets[url[i]] == isDigit {
-				digits++
-			}
-		}
-		switch {
-		case i == from:
-			value = c == '=' || value && c != '&'
-			out = append(out, c)
-			i++
+		word := url[:notWordy.FindInString(url)]
+		switch url = url[len(word):]; {
 		case value:
-		case digits > 0 || i-from > 2*codeSize:
+		case len(word) > 2*codeSize || anyDigit.FindInString(word) < len(word):
 			out = append(out, '0')
 		default:
-			out = append(out, url[from:i]...)
+			out = append(out, word...)
 		}
 	}
 	return out
 }
+
+var (
+	notWordy = byteset.Where(func(c byte) bool { return octets[c]&isWordy == 0 })
+	anyDigit = byteset.Of("0123456789")
+)
 
 // File adds an attached file: the SHA-256 of its octets, and their number.
 func (b *Builder) File(sum [32]byte, size int64) {
@@ -265,10 +295,39 @@ func (s *smallest) add(h uint32) {
 
 // finish returns the smallest hashes, at most queryText, in ascending order.
 func (s *smallest) finish() []uint32 {
-	slices.Sort(s.kept[:s.n])
+	s.sort()
 	s.n = min(len(slices.Compact(s.kept[:s.n])), queryText)
 	if s.n == queryText {
 		s.limit = s.kept[s.n-1]
 	}
 	return s.kept[:s.n]
+}
+
+// sort sorts the numbers that are kept. As they are hashes, spread evenly below limit, sorting them by
+// their first bits leaves little for an insertion sort.
+func (s *smallest) sort() {
+	const firstBits = 10
+	var (
+		starts   [1 << firstBits]uint16
+		unsorted = s.kept
+		shift    = max(bits.Len32(s.limit)-firstBits, 0)
+	)
+	for _, h := range unsorted[:s.n] {
+		starts[h>>shift]++
+	}
+	sum := uint16(0)
+	for i, n := range &starts {
+		starts[i], sum = sum, sum+n
+	}
+	for _, h := range unsorted[:s.n] {
+		s.kept[starts[h>>shift]] = h
+		starts[h>>shift]++
+	}
+	kept := s.kept[:s.n]
+	for i, h := range kept {
+		for ; i > 0 && kept[i-1] > h; i-- {
+			kept[i] = kept[i-1]
+		}
+		kept[i] = h
+	}
 }

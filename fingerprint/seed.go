@@ -28,9 +28,12 @@ func (s *Seed) shingle(words uint64) uint32 {
 }
 
 // A mac computes keyed hashes (HMAC-SHA-256).
-type mac struct{ hash.Hash }
+type mac struct {
+	hash.Hash
+	space *[sha256.Size]byte // for arguments of Hash, which would be allocated each time
+}
 
-func newMAC(s *Seed) mac { return mac{hmac.New(sha256.New, s[:])} }
+func newMAC(s *Seed) mac { return mac{hmac.New(sha256.New, s[:]), new([sha256.Size]byte)} }
 
 // Kinds of hashed texts, so that the hash of a link never equals that of a file.
 const (
@@ -40,10 +43,10 @@ const (
 	ofLink  byte = 'u'
 )
 
-func (m mac) of(kind byte, text []byte) (sum [sha256.Size]byte) {
+func (m mac) of(kind byte, text []byte) [sha256.Size]byte {
 	m.Reset()
-	m.Write([]byte{kind})
+	m.Write(append(m.space[:0], kind))
 	m.Write(text)
-	m.Sum(sum[:0])
-	return sum
+	m.Sum(m.space[:0])
+	return *m.space
 }

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"unicode/utf8"
 
+	"sluice/internal/byteset"
 	"sluice/internal/lookalike"
 )
 
@@ -73,6 +74,14 @@ func (r *reader) text(b []byte, quoted bool) {
 		b = r.mend(b)
 	}
 	for len(b) > 0 {
+		if r.skip {
+			b = b[notPrintable.Find(b):]
+		} else if r.n == 0 {
+			b = r.readPlain(b)
+		}
+		if len(b) == 0 {
+			return
+		}
 		if b[0] >= 0x80 {
 			if !utf8.FullRune(b) {
 				r.cut = append(r.cut, b...)
@@ -110,6 +119,62 @@ func (r *reader) text(b []byte, quoted bool) {
 			b = b[1:]
 		}
 	}
+}
+
+// shortWord is the longest word that is handled in one step: 16 octets.
+const shortWord = 16
+
+var (
+	notBlank     = byteset.Where(func(c byte) bool { return octets[c] != 0 })
+	notPrintable = byteset.Where(func(c byte) bool { return octets[c] == 0 || c >= 0x80 })
+)
+
+// readPlain is the fast way for most of a text: blanks, short words of ASCII letters with perhaps a
+// mark after them, and links. It begins between two words, and returns the rest of b from the first
+// other thing on.
+func (r *reader) readPlain(b []byte) []byte {
+	for len(b) >= shortWord+2 {
+		if octets[b[0]] == 0 {
+			b = b[notBlank.Find(b):]
+			continue
+		}
+		first, n := leadingLetters(binary.LittleEndian.Uint64(b))
+		second, more := leadingLetters(binary.LittleEndian.Uint64(b[8:]))
+		if n += more * (n / 8); n == 0 && octets[b[0]] != isMark {
+			break
+		}
+		end := n
+		if octets[b[end]] == isMark {
+			end++
+		}
+		if octets[b[end]] != 0 || n == 3 && b[3] == '.' && uint32(first) == www {
+			return r.readLink(b)
+		}
+		if n > 0 {
+			binary.LittleEndian.PutUint64(r.space[:], first)
+			binary.LittleEndian.PutUint64(r.space[8:], second)
+			r.word(r.space[:n], false)
+		}
+		b = b[end+1:]
+	}
+	return b
+}
+
+// www is "www." as leadingLetters returns it.
+const www = 'w' | 'w'<<8 | 'w'<<16 | '.'<<24
+
+// readLink reads a link if b begins with one, perhaps in brackets, and returns the rest of b.
+func (r *reader) readLink(b []byte) []byte {
+	link := b
+	if octets[link[0]] == isMark {
+		link = link[1:]
+	}
+	if string(link[:8]) != "https://" && string(link[:7]) != "http://" {
+		return b
+	}
+	r.word(anyLink, true)
+	r.skip = true
+	return b[notPrintable.Find(b):]
 }
 
 // leadingLetters returns how many of the eight octets of x, from the lowest on, are letters of

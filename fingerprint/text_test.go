@@ -2,7 +2,9 @@ package fingerprint
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -69,4 +71,37 @@ func FuzzText(f *testing.F) {
 			}
 		}
 	})
+}
+
+// Single octets never reach readPlain, so they show what it must do.
+func TestPlainWords(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	bits := strings.Split(" | | | |\r\n    |a|Word|sixteenlettersss|www|.|,|(|:|@|$|7|http://|https://|é|\u00a0|漢|"+strings.Repeat("x", 250), "|")
+	for range 2000 {
+		var text string
+		for range 40 {
+			text += bits[r.IntN(len(bits))]
+		}
+		if got, want := wordsOf(text, len(text)), wordsOf(text, 1); !slices.Equal(got, want) {
+			t.Fatalf("%q: %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestSmallestAreSorted(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 200 {
+		var s smallest
+		s.reset()
+		all, most := make([]uint32, r.IntN(3000)), ^uint32(0)>>r.IntN(32)
+		for i := range all {
+			all[i] = r.Uint32N(most)
+			s.add(all[i])
+		}
+		slices.Sort(all)
+		all = slices.Compact(all)
+		if got, want := s.finish(), all[:min(len(all), queryText)]; !slices.Equal(got, want) {
+			t.Fatalf("%v, want %v", got, want)
+		}
+	}
 }
