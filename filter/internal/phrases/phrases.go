@@ -12,6 +12,8 @@ import (
 	"slices"
 	"unicode"
 	"unicode/utf8"
+
+	"sluice/internal/byteset"
 )
 
 const (
@@ -34,6 +36,7 @@ type Reader struct {
 	Wallet   bool       // there is a word like the address of a Bitcoin wallet
 
 	splitter
+	table  *table
 	octets int
 	words  int                 // of the current text
 	begun  [longestPhrase]hash // phrases that the last words may begin
@@ -56,6 +59,10 @@ func (r *Reader) Begin() {
 
 // Break ends the current word, as a tag or the end of the text does.
 func (r *Reader) Break() {
+	if r.class == between { // after most tags
+		r.word.gap++
+		return
+	}
 	if w, ok := r.next(' '); ok {
 		r.addWord(w)
 	}
@@ -65,6 +72,12 @@ func (r *Reader) Break() {
 // Write reads the next piece of the text, in UTF-8.
 func (r *Reader) Write(b []byte) {
 	for len(b) > 0 && r.words < mostWords && r.octets < mostOctets {
+		if r.class == between {
+			n := r.addPlain(b[:min(len(b), mostOctets-r.octets)])
+			if b, r.octets = b[n:], r.octets+n; len(b) == 0 || r.octets == mostOctets {
+				return
+			}
+		}
 		c, n := rune(b[0]), 1
 		if c >= utf8.RuneSelf {
 			c, n = utf8.DecodeRune(b)
@@ -77,29 +90,68 @@ func (r *Reader) Write(b []byte) {
 			r.endRun()
 		}
 		if r.words < mostWords {
-			n = r.addAlike(b[:min(len(b), max(0, mostOctets-r.octets))])
+			n = r.addLetters(b[:min(len(b), max(0, mostOctets-r.octets))])
 			b, r.octets = b[n:], r.octets+n
 		}
 	}
 }
 
-// addAlike adds the ASCII characters that b begins with, as long as they continue the current word or
-// the gap after it, and returns their number. It is the fast way for most of a text.
-func (r *Reader) addAlike(b []byte) (n int) {
-	switch {
-	case r.class == between:
-		for n < len(b) && separators[b[n]] {
-			n++
+// addPlain is the fast way for most of a text. It begins between two words, adds runs of ASCII letters
+// and digits as long as a separator follows them, and returns the number of octets that it read. It
+// leaves runs that may be a wallet's address or reach mostWords.
+func (r *Reader) addPlain(b []byte) (n int) {
+	for n < len(b) {
+		if separators[b[n]] {
+			gap := notSeparator.Find(b[n:])
+			n, r.word.gap = n+gap, r.word.gap+gap
+			continue
 		}
-		r.word.gap += n
-	case r.class == letter && r.run.length > 0:
-		h := r.word.hash
-		for ; n < len(b) && b[n]|0x20-'a' < 26; n++ {
-			h = h.with(rune(b[n] | 0x20))
+		run := b[n : n+notInRun.Find(b[n:])]
+		end := n + len(run)
+		if end == len(b) || !separators[b[end]] || r.words+len(run) >= mostWords || len(run) >= 33 && mayBeWallet(run) {
+			break
 		}
-		r.word.hash = h
-		r.run.addAll(b[:n])
+		for gap := r.word.gap; len(run) > 0; gap = 0 {
+			h, i, digits := noLetters, 0, 0
+			if run[0] > '9' {
+				for ; i < len(run) && run[i] > '9'; i++ {
+					h = h.with(rune(run[i] | 0x20))
+				}
+			} else {
+				for ; i < len(run) && run[i] <= '9'; i++ {
+					h = h.with(rune(run[i]))
+				}
+				digits = i
+			}
+			r.addWord(word{h, digits, gap})
+			run = run[i:]
+		}
+		n, r.word = end+1, word{hash: noLetters, gap: 1}
 	}
+	return n
+}
+
+func mayBeWallet(run []byte) bool {
+	return len(run) <= 62 && (run[0] == '1' || run[0] == '3' || run[0] == 'b')
+}
+
+var (
+	notSeparator = byteset.Where(func(c byte) bool { return !separators[c] })
+	notInRun     = byteset.Where(func(c byte) bool { return c|0x20-'a' >= 26 && c-'0' >= 10 })
+)
+
+// addLetters adds the ASCII letters that b begins with if they continue the current word, and returns
+// their number.
+func (r *Reader) addLetters(b []byte) (n int) {
+	if r.class != letter || r.run.length == 0 {
+		return 0
+	}
+	h := r.word.hash
+	for ; n < len(b) && b[n]|0x20-'a' < 26; n++ {
+		h = h.with(rune(b[n] | 0x20))
+	}
+	r.word.hash = h
+	r.run.addAll(b[:n])
 	return n
 }
 
@@ -114,14 +166,19 @@ var separators = func() (is [256]bool) {
 
 func (r *Reader) addWord(w word) {
 	r.words++
-	t := known()
-	begun := r.begun
-	before := begun[:r.nBegun]
-	r.nBegun = 0
-	for _, h := range before {
-		r.addPhrase(t, h.then(w.hash))
+	if r.table == nil {
+		r.table = known()
 	}
-	r.addPhrase(t, w.hash)
+	t, before := r.table, r.begun[:r.nBegun]
+	r.nBegun = 0 // addPhrase overwrites only those that were read
+	for _, h := range before {
+		if h = h.then(w.hash); t.mayHave(h) {
+			r.addPhrase(t, h)
+		}
+	}
+	if t.mayHave(w.hash) {
+		r.addPhrase(t, w.hash)
+	}
 
 	switch {
 	case w.digits == 3 && r.number && w.gap == 1:

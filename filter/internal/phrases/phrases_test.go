@@ -130,3 +130,24 @@ func BenchmarkReader(b *testing.B) {
 		new(Reader).Write(letterText)
 	}
 }
+
+// addPlain takes no word from single characters, so they show what it must do, also at mostWords.
+func TestPlainRuns(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	bits := strings.Split(" | | |,|\r\n  |m|5|000|$|USD|million|next of kin|a1b2|é|\u200b|1BoatSLRHtKNngkdXEeobR76b53LETtpyT", "|")
+	for range 300 {
+		var text strings.Builder
+		for range 1 << random.IntN(12) {
+			text.WriteString(bits[random.IntN(len(bits))])
+		}
+		var whole, single Reader
+		whole.Write([]byte(text.String()))
+		for _, c := range text.String() {
+			single.Write([]byte(string(c)))
+		}
+		whole.Break()
+		if single.Break(); whole != single {
+			t.Fatalf("%q: %+v, want %+v", text.String(), whole, single)
+		}
+	}
+}

@@ -40,22 +40,44 @@ type entry struct {
 	continues bool  // a longer phrase begins with it
 }
 
+// tableSlots is the size of a table: 8,192 entries, of which half may be used.
+const (
+	slotBits   = 13
+	tableSlots = 1 << slotBits
+)
+
+type slot struct {
+	key hash // 0: the slot is free
+	entry
+}
+
 // A table has the phrases, and each beginning of one.
 type table struct {
-	entries map[hash]entry
+	slots   [tableSlots]slot // open addressing, which is quicker than a map
+	used    int
 	perhaps [1 << 11]uint64 // a bit for the first 17 bits of each key: most words need no look-up
 }
 
-func (t *table) find(h hash) entry {
-	if t.perhaps[h>>53]&(1<<(h>>47&63)) == 0 {
-		return entry{}
+func (t *table) mayHave(h hash) bool { return t.perhaps[h>>53]&(1<<(h>>47&63)) != 0 }
+
+// slot returns the slot that has h, or else the free one for it.
+func (t *table) slot(h hash) *slot {
+	for i := h * 0x9E3779B97F4A7C15 >> (64 - slotBits); ; i++ {
+		if s := &t.slots[i%tableSlots]; s.key == h || s.key == 0 {
+			return s
+		}
 	}
-	return t.entries[h]
 }
+
+func (t *table) find(h hash) entry { return t.slot(h).entry }
 
 func (t *table) set(h hash, e entry) {
 	t.perhaps[h>>53] |= 1 << (h >> 47 & 63)
-	t.entries[h] = e
+	s := t.slot(h)
+	if s.key == 0 {
+		t.used++
+	}
+	*s = slot{h, e}
 }
 
 //go:embed phrases.txt
@@ -71,7 +93,7 @@ var known = sync.OnceValue(func() *table {
 
 // parseTable reads a text in the form of phrases.txt.
 func parseTable(text string) (*table, error) {
-	t := &table{entries: map[hash]entry{}}
+	t := new(table)
 	for i, line := range strings.Split(text, "\n") {
 		if line == "" || line[0] == '#' {
 			continue
@@ -95,6 +117,9 @@ func (t *table) add(kind Kind, phrase string) error {
 	var h hash
 	words := 0
 	for _, c := range phrase + " " {
+		if t.used >= tableSlots/2 {
+			return fmt.Errorf("no room for %q: raise slotBits", phrase)
+		}
 		w, ok := s.next(c)
 		if !ok {
 			continue
@@ -103,12 +128,12 @@ func (t *table) add(kind Kind, phrase string) error {
 			h = w.hash
 			continue
 		}
-		e := t.entries[h]
+		e := t.find(h)
 		e.continues = true
 		t.set(h, e)
 		h = h.then(w.hash)
 	}
-	e := t.entries[h]
+	e := t.find(h)
 	if words == 0 || words > longestPhrase || e.points > 0 {
 		return fmt.Errorf("%q is empty, too long or there already", phrase)
 	}
