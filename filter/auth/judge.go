@@ -153,5 +153,7 @@ func value(text string) string {
 	if text != "" && !strings.ContainsFunc(text, special) {
 		return text
 	}
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"`
+	return `"` + quoter.Replace(text) + `"`
 }
+
+var quoter = strings.NewReplacer(`\`, `\\`, `"`, `\"`)

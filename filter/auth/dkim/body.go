@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"hash"
 	"slices"
+
+	"sluice/internal/byteset"
 )
 
 // A canonical is a canonical form, which hides small changes on the way (RFC 6376 section 3.4).
@@ -35,7 +37,8 @@ type body struct {
 	blank bool // blanks held back
 	cr    bool // a CR held back, which may begin a CRLF
 
-	out []byte // scratch of line
+	out     []byte // scratch of line
+	pending []byte // counted in size, but not written to hash yet
 }
 
 // A cut is the place in the body where a signature with a length (l=) ends.
@@ -47,7 +50,7 @@ type cut struct {
 func (b *body) reset() {
 	if b.wanted {
 		b.hash.Reset()
-		*b = body{hash: b.hash, cuts: b.cuts[:0], out: b.out}
+		*b = body{hash: b.hash, cuts: b.cuts[:0], out: b.out, pending: b.pending[:0]}
 	}
 }
 
@@ -115,51 +118,38 @@ func (b *body) writeSimple(p []byte) {
 // writeRelaxed hashes the relaxed form, which also merges blanks and omits them at the end of a
 // line (RFC 6376 section 3.4.4).
 func (b *body) writeRelaxed(p []byte) {
-	for len(p) > 0 {
-		if !b.cr {
-			if text := bytes.TrimLeft(p, " \t"); len(text) < len(p) {
-				b.blank, p = true, text // blanks are mostly at the beginning of a line
-				continue
+	tab := -1 // the next one
+	for at := 0; at < len(p); {
+		switch c := p[at]; {
+		case b.cr || b.blank && c == '\r':
+			b.line(p[at : at+1])
+			at++
+		case c == ' ' || c == '\t':
+			b.blank = true
+			at += notBlank.Find(p[at:])
+		default: // up to the next blank that may change, both forms are the same
+			if tab < at {
+				before, _, _ := bytes.Cut(p[at:], []byte("\t"))
+				tab = at + len(before)
 			}
-			if n := settled(p); n > 0 && !(b.blank && p[0] == '\r') {
-				if b.blank {
-					b.blank = false
-					b.add(space)
-				}
-				b.add(p[:n-len(crlf)])
-				b.lines++
-				p = p[n:]
-				continue
+			end := at + looseSpace.Find(p[at:tab])
+			if p[end-1] == ' ' {
+				end--
 			}
+			if b.blank {
+				b.blank = false
+				b.add(space)
+			}
+			b.writeSimple(p[at:end])
+			at = end
 		}
-		n := bytes.IndexByte(p, '\n') + 1
-		if n == 0 {
-			n = len(p)
-		}
-		b.line(p[:n])
-		p = p[n:]
 	}
 }
 
-// settled returns the length of the lines at the start of p that the relaxed form does not change.
-// The last of them is not empty. Most mail has only such lines, which are hashed at once.
-func settled(p []byte) (n int) {
-	for at := 0; ; {
-		i := bytes.IndexByte(p[at:], '\n')
-		if i < 1 || p[at+i-1] != '\r' {
-			return n
-		}
-		line := p[at : at+i-1]
-		at += i + 1
-		if len(line) == 0 {
-			continue
-		}
-		if line[len(line)-1] == ' ' || bytes.IndexByte(line, '\t') >= 0 || bytes.Contains(line, []byte("  ")) {
-			return n
-		}
-		n = at
-	}
-}
+var (
+	notBlank   = byteset.Where(func(c byte) bool { return c != ' ' && c != '\t' })
+	looseSpace = byteset.Pair{First: byteset.Of(" "), Second: byteset.Of(" \r")}
+)
 
 // line hashes a line or a piece of one, octet by octet.
 func (b *body) line(p []byte) {
@@ -218,6 +208,7 @@ func (b *body) close() {
 		b.hashed(crlf)
 	}
 	b.hashed(nil) // a cut may be at the very end
+	b.flush()
 	b.hash.Sum(b.sum[:0])
 }
 
@@ -245,11 +236,29 @@ func (b *body) hashed(p []byte) {
 	for b.next < len(b.cuts) && b.cuts[b.next].at <= b.size+int64(len(p)) {
 		c := &b.cuts[b.next]
 		n := c.at - b.size
+		b.flush()
 		b.hash.Write(p[:n])
 		b.size, p = c.at, p[n:]
 		b.hash.Sum(c.sum[:0])
 		b.next++
 	}
-	b.hash.Write(p)
 	b.size += int64(len(p))
+	if len(b.pending)+len(p) > pendingSize {
+		b.flush()
+	}
+	if len(p) > pendingSize/2 {
+		b.flush()
+		b.hash.Write(p)
+	} else {
+		b.pending = append(b.pending, p...)
+	}
+}
+
+// pendingSize is how much of short lines is gathered for the hash: 2 KiB. SHA-256 with AVX2 is
+// quickest with many blocks at once.
+const pendingSize = 2 << 10
+
+func (b *body) flush() {
+	b.hash.Write(b.pending)
+	b.pending = b.pending[:0]
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"golang.org/x/net/idna"
+
+	"sluice/internal/byteset"
 )
 
 // names converts U-labels to A-labels. It accepts underscores, which selectors may have.
@@ -14,6 +16,8 @@ const (
 	longestDomain = 253
 	longestLabel  = 63
 )
+
+var notInLabel = byteset.Where(func(c byte) bool { return strings.IndexByte("abcdefghijklmnopqrstuvwxyz0123456789-_", c) < 0 })
 
 // Domain returns a name in lower case and with A-labels, without a final dot, or "" if it is not a
 // valid name of a host, a domain or a key.
@@ -31,7 +35,7 @@ func Domain(text string) string {
 		return ""
 	}
 	for label := range strings.SplitSeq(text, ".") {
-		if label == "" || len(label) > longestLabel || strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-_") != "" {
+		if label == "" || len(label) > longestLabel || notInLabel.FindInString(label) < len(label) {
 			return ""
 		}
 	}

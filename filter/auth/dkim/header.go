@@ -3,6 +3,7 @@ package dkim
 import (
 	"bytes"
 	"crypto/sha256"
+	"slices"
 	"strings"
 )
 
@@ -98,11 +99,13 @@ func (h *header) value(f *field) []byte { return h.text[f.colon+1 : f.end] }
 // of returns the indexes of the fields with a name in lower case, from the top.
 func (h *header) of(name string) (places []int) {
 	i, ok := h.named[name]
-	for place := range h.fields {
-		if ok && h.fields[place].name == i {
-			places = append(places, place)
-		}
+	if !ok {
+		return nil
 	}
+	for place := h.names[i].lowest; place >= 0; place = h.fields[place].above {
+		places = append(places, place)
+	}
+	slices.Reverse(places)
 	return places
 }
 

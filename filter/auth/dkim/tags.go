@@ -3,6 +3,9 @@ package dkim
 import (
 	"encoding/base64"
 	"strings"
+	"unicode/utf8"
+
+	"sluice/internal/byteset"
 )
 
 // maxTags is the greatest number of tags in a list: 50. A signature has a dozen.
@@ -19,6 +22,7 @@ type tags []tag
 
 // parseTags parses list. It returns false if list is malformed or too long, or has a tag twice.
 func parseTags(list string) (all tags, ok bool) {
+	all = make(tags, 0, min(strings.Count(list, ";")+1, maxTags))
 	for at := 0; at < len(list); {
 		end := len(list)
 		if i := strings.IndexByte(list[at:], ';'); i >= 0 {
@@ -83,16 +87,25 @@ func (all tags) has(name, word string) bool {
 
 // solid returns text without blanks.
 func solid(text string) string {
-	if !strings.ContainsAny(text, blanks) {
+	n := blankSet.FindInString(text)
+	if n == len(text) {
 		return text
 	}
-	return strings.Map(func(r rune) rune {
-		if strings.ContainsRune(blanks, r) {
-			return -1
-		}
-		return r
-	}, text)
+	if !utf8.ValidString(text) {
+		text = string([]rune(text)) // so that no broken pieces join to a character
+		n = blankSet.FindInString(text)
+	}
+	var kept strings.Builder
+	kept.Grow(len(text))
+	for ; n < len(text); n = blankSet.FindInString(text) {
+		kept.WriteString(text[:n])
+		text = text[n+1:]
+	}
+	kept.WriteString(text)
+	return kept.String()
 }
+
+var blankSet = byteset.Of(blanks)
 
 // octets decodes base64 without blanks. It returns false if text is malformed or empty. QUIRK: some
 // signatures and many keys in DNS lack the padding.
