@@ -21,6 +21,8 @@ func Words(text string) (words []string) {
 	var spelled strings.Builder
 	for _, r := range text {
 		switch {
+		case r <= unicode.MaxASCII:
+			spelled.WriteRune(unicode.ToLower(r))
 		case unicode.In(r, unicode.Cf, unicode.Me, unicode.Other_Default_Ignorable_Code_Point): // invisible
 		case capitals[r] != 0:
 			spelled.WriteRune(capitals[r])
@@ -30,7 +32,11 @@ func Words(text string) (words []string) {
 			spelled.WriteString(Spell(r))
 		}
 	}
-	return strings.FieldsFunc(shapes.Replace(plainer.Replace(spelled.String())), func(r rune) bool {
+	plain := spelled.String()
+	if strings.ContainsFunc(plain, func(r rune) bool { return r > unicode.MaxASCII }) {
+		plain = plainer.Replace(plain)
+	}
+	return strings.FieldsFunc(shapes.Replace(plain), func(r rune) bool {
 		return !unicode.In(r, unicode.L, unicode.N, unicode.Mc)
 	})
 }

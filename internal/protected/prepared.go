@@ -6,7 +6,6 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
-	"sluice/filter/auth/dkim"
 	"sluice/internal/lookalike"
 	"sluice/policy"
 )
@@ -102,12 +101,11 @@ func findUsage(names []name, words, addresses []string) usage {
 
 // findImitation returns how an author's domain looks like one of a tenant's, or "". The recipient's
 // domain counts too, as a route for "*" names none.
-func findImitation(author *lookalike.Domain, own []lookalike.Domain, recipient string) (how string) {
-	to := lookalike.NewDomain(dkim.Domain(recipient))
-	if author.IsOf(&to) {
+func findImitation(author *lookalike.Domain, own []lookalike.Domain, to *lookalike.Domain) (how string) {
+	if author.IsOf(to) {
 		return ""
 	}
-	how = author.Imitates(&to)
+	how = author.Imitates(to)
 	for i := range own {
 		if author.IsOf(&own[i]) {
 			return ""

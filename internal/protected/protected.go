@@ -11,8 +11,10 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"sluice/filter"
+	"sluice/filter/auth/dkim"
 	"sluice/internal/lookalike"
 	"sluice/internal/sender"
 	"sluice/policy"
@@ -40,6 +42,24 @@ var Rules = filter.Rules{
 type Module struct {
 	names   cache[policy.ProtectedName, name]
 	domains cache[string, lookalike.Domain]
+	last    atomic.Pointer[recipientDomain]
+}
+
+// A recipientDomain is a recipient's domain, as written and prepared.
+type recipientDomain struct {
+	written string
+	lookalike.Domain
+}
+
+// prepareRecipient prepares a recipient's domain for comparing. It is mostly the same as the last one.
+func (m *Module) prepareRecipient(domain string) *lookalike.Domain {
+	last := m.last.Load()
+	if last == nil || last.written != domain {
+		domain = strings.Clone(domain) // not the whole address
+		last = &recipientDomain{domain, lookalike.NewDomain(dkim.Domain(domain))}
+		m.last.Store(last)
+	}
+	return &last.Domain
 }
 
 var (
@@ -48,7 +68,7 @@ var (
 )
 
 // New returns a module. Its settings are those in each recipient's Scope.
-func New() *Module { return &Module{newCache(newName), newCache(lookalike.NewDomain)} }
+func New() *Module { return &Module{names: newCache(newName), domains: newCache(lookalike.NewDomain)} }
 
 func (*Module) Name() string { return "protected" }
 
@@ -154,7 +174,7 @@ func (s *scanner) judgeDomain(author lookalike.Domain) {
 	s.publish(ruleDomain, func(i int) string {
 		r := &s.to[i]
 		if i == 0 || r.Scope != s.to[i-1].Scope || r.To.Domain() != s.to[i-1].To.Domain() {
-			how = findImitation(&author, s.module.domains.get(r.Scope.TenantDomains()), r.To.Domain())
+			how = findImitation(&author, s.module.domains.get(r.Scope.TenantDomains()), s.module.prepareRecipient(r.To.Domain()))
 		}
 		if how == "" || s.found[i].domain {
 			return ""
