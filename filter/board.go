@@ -159,19 +159,21 @@ func (b *board) hasSubscriber(topic any) bool {
 	return slices.ContainsFunc(b.subs, func(s subscription) bool { return s.topic == topic })
 }
 
-// subscription returns the i-th subscription. ok is false if there is none, or if from may not
-// publish any more.
-func (b *board) subscription(from *Channel, i int) (s subscription, ok bool) {
+// findSubscription returns the next subscription to topic from index i on, and its index. That is -1
+// if there is none, or if from may not publish any more.
+func (b *board) findSubscription(from *Channel, topic any, i int) (subscription, int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !from.open() {
 		dropped.Inc()
-		return s, false
+		return subscription{}, -1
 	}
-	if i == len(b.subs) {
-		return s, false
+	for ; i < len(b.subs); i++ {
+		if b.subs[i].topic == topic {
+			return b.subs[i], i
+		}
 	}
-	return b.subs[i], true
+	return subscription{}, -1
 }
 
 // keep stores an event for modules that are called later.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"regexp"
 
+	"sluice/internal/byteset"
 	"sluice/stream/mime"
 	"sluice/stream/unpack"
 )
@@ -56,5 +57,26 @@ func common(f mime.Field) bool {
 		return false
 	}
 	const multipart = "multipart/"
-	return len(value) < len(multipart) || !bytes.EqualFold(value[:len(multipart)], []byte(multipart)) || commonMultipart.Match(value)
+	return len(value) < len(multipart) || !bytes.EqualFold(value[:len(multipart)], []byte(multipart)) ||
+		hasOnlyBoundary(value[len(multipart):]) || commonMultipart.Match(value)
+}
+
+var (
+	notLetter   = byteset.Where(func(c byte) bool { return c|0x20 < 'a' || c|0x20 > 'z' })
+	quotedStops = byteset.Of("\"\\\r\n")
+	tokenStops  = byteset.Of("; \t\r\n\"\\()%")
+)
+
+// hasOnlyBoundary reports whether b is a subtype and a boundary, which spares most multiparts the
+// regular expression.
+func hasOnlyBoundary(b []byte) bool {
+	b, separated := bytes.CutPrefix(b[notLetter.Find(b):], []byte(";"))
+	b, named := bytes.CutPrefix(bytes.TrimLeft(b, " \t\r\n"), []byte("boundary="))
+	if !separated || !named || len(b) == 0 {
+		return false
+	}
+	if len(b) > 2 && b[0] == '"' && b[len(b)-1] == '"' {
+		return quotedStops.Find(b[1:]) == len(b)-2
+	}
+	return tokenStops.Find(b) == len(b)
 }

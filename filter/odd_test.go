@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -128,4 +129,23 @@ func (w *oddWatcher) odd() string {
 		}
 	}
 	return strings.Join(all, " ")
+}
+
+func TestOnlyBoundaryIsCommon(t *testing.T) {
+	r, taken := rand.New(rand.NewPCG(1, 2)), 0
+	bits := []string{"a", "a", `"`, `"`, ";", " ", "\r\n", `\`, "(", "%", "=", "é", "\xff"}
+	for range 20_000 {
+		value := "multipart/mixed;" + strings.Repeat(bits[r.IntN(len(bits))], r.IntN(2)) + "boundary="
+		for range r.IntN(5) {
+			value += bits[r.IntN(len(bits))]
+		}
+		if hasOnlyBoundary([]byte(value[len("multipart/"):])) {
+			if taken++; !commonMultipart.MatchString(value) {
+				t.Fatalf("%q is not common", value)
+			}
+		}
+	}
+	if taken == 0 {
+		t.Error("no value has only a boundary")
+	}
 }

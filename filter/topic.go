@@ -103,11 +103,11 @@ func (t *Topic[T]) Publish(ch *Channel, event T) {
 		ch.board.keep(ch, published{t, event})
 	}
 	for i := 0; ; i++ {
-		s, ok := ch.board.subscription(ch, i)
-		if !ok {
+		var s subscription
+		if s, i = ch.board.findSubscription(ch, t, i); i < 0 {
 			return
 		}
-		if s.topic == any(t) && s.ch.enter() {
+		if s.ch.enter() {
 			deliver(s, event)
 		}
 	}

@@ -25,6 +25,8 @@ type scanner struct {
 	part     *filter.Part // of the last text
 	shown    bool         // most programs show that part
 	reading  int          // of that part; others are ignored
+	host     string       // of the last link
+	kind     sites.Kind   // of that host
 	sketch   *fingerprint.Sketch
 	matches  []fingerprint.Match
 	local    bool // one of them counts for some tenants only
@@ -83,7 +85,10 @@ func (s *scanner) text(t filter.ShownText) {
 // link adds a link. It omits the domain of a site where anybody can get a page, and ignores short
 // addresses, as their target is unknown.
 func (s *scanner) link(l filter.Link) {
-	switch kind := s.module.sites().Of(l.Host); {
+	if l.Host != s.host {
+		s.host, s.kind = l.Host, s.module.sites().Of(l.Host)
+	}
+	switch kind := s.kind; {
 	case kind&sites.Short != 0:
 	case kind&sites.Hosting != 0:
 		s.builder.Link("", l.Host, l.URL)

@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"sluice/filter"
+	"sluice/internal/byteset"
 	"sluice/policy"
 )
 
@@ -43,6 +44,8 @@ var (
 		{[]byte(EICAR()), len(eicarHead)},
 	}
 	anchor = []byte(common)
+	// anchorStart matches two octets: a hyphen alone is too frequent in style sheets.
+	anchorStart = byteset.Pair{First: byteset.Of(common[:1]), Second: byteset.Of(common[1:2])}
 )
 
 // A needle is one of the strings, with the offset of the anchor in it.
@@ -122,11 +125,12 @@ func (s *scanner) publish(k int, p *filter.Part) {
 // each calls f for every string in text, in order. k is the index of the string in needles.
 func each(text []byte, f func(k int)) {
 	for i := 0; ; i++ {
-		next := bytes.Index(text[i:], anchor)
-		if next < 0 {
+		if i += anchorStart.Find(text[i:]); i == len(text) {
 			return
 		}
-		i += next
+		if !bytes.HasPrefix(text[i:], anchor) {
+			continue
+		}
 		for k := range needles {
 			n := &needles[k]
 			if start := i - n.at; start >= 0 && bytes.HasPrefix(text[start:], n.text) {
