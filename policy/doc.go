@@ -28,6 +28,7 @@
 //
 // A Provenance says whether mail is incoming, outgoing or our own (provenance.go). relay.go has the
 // clients and routes of outgoing mail, outgoing.go the settings that its sender chooses.
+// added.go has the clients that tenants get at run time.
 //
 // A Scope also has the names and domains that others must not imitate (protected.go).
 //

@@ -15,6 +15,8 @@ const OutgoingRoute = "(outgoing)"
 // RelaySettings say who may send outgoing mail, and which way it takes.
 type RelaySettings struct {
 	Clients []RelayClient
+	// Added has further clients; nil: none.
+	Added AddedClients
 	// Routes are for all domains that Settings.Routes do not name. One with a Tenant is only for the
 	// mail of that tenant.
 	Routes []Route
@@ -48,6 +50,9 @@ func SameSecret(given, secret string) bool {
 // relaying is what a Snapshot knows of outgoing mail.
 type relaying struct {
 	clients  []*RelayClient
+	names    map[string]bool // of clients
+	senders  map[string]bool // the tenants of clients
+	added    AddedClients
 	routes   []*Route
 	byTenant map[string]table[Route] // "": for tenants without routes of their own
 }
@@ -87,10 +92,10 @@ func (s *Snapshot) Receives(m Mailbox) bool {
 // addRelay adds clients and routes. Call it after addScopes.
 func (b *builder) addRelay(settings *RelaySettings) {
 	r := &b.relay
-	names := map[string]bool{}
+	r.names, r.senders, r.added = map[string]bool{}, map[string]bool{}, settings.Added
 	for i, c := range settings.Clients {
-		b.checkClient(index("relay.clients", i), &c, names[c.Name])
-		r.clients, names[c.Name] = append(r.clients, &c), true
+		b.checkClient(index("relay.clients", i), &c, r.names[c.Name])
+		r.clients, r.names[c.Name], r.senders[c.Tenant] = append(r.clients, &c), true, true
 	}
 	r.byTenant = map[string]table[Route]{"": {}}
 	for i, rt := range settings.Routes {

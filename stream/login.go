@@ -105,7 +105,7 @@ func (l *loginServer) Next(response []byte) (challenge []byte, done bool, err er
 // password, so that nobody can try passwords from elsewhere.
 func (s *session) logIn(user, password string) {
 	s.updateSetup()
-	clients, c := s.setup.Policy.RelayClients(), &policy.RelayClient{}
+	clients, c := s.setup.Policy.RelayClientsFor(user, password, s.info.Peer.Addr()), &policy.RelayClient{}
 	if i := slices.IndexFunc(clients, func(c *policy.RelayClient) bool { return c.Name == user }); i >= 0 {
 		c = clients[i]
 	}
@@ -116,6 +116,10 @@ func (s *session) logIn(user, password string) {
 		return
 	}
 	s.pause(wait)
+	if c.Name == "" && s.setup.Policy.MayLackClients() {
+		s.refuse(wire.ReplyAuthLater)
+		return
+	}
 	if !right {
 		loginFailures.Inc()
 		s.relay.wrongPassword = true

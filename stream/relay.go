@@ -64,7 +64,7 @@ func (s *session) hasAddressOf(c *policy.RelayClient) bool {
 
 // isClientByAddress reports whether the session's address is all the proof that some client needs.
 func (s *session) isClientByAddress() bool {
-	return s.relay != nil && slices.ContainsFunc(s.setup.Policy.RelayClients(), func(c *policy.RelayClient) bool {
+	return s.relay != nil && slices.ContainsFunc(s.setup.Policy.RelayClientsFor("", "", s.info.Peer.Addr()), func(c *policy.RelayClient) bool {
 		return c.Password == "" && c.FieldName == "" && s.hasAddressOf(c)
 	})
 }
@@ -72,7 +72,7 @@ func (s *session) isClientByAddress() bool {
 // findCandidates returns the clients whose proofs the session has given, apart from a field. After
 // AUTH that is at most the one who has logged in.
 func (s *session) findCandidates() (found []*policy.RelayClient) {
-	for _, c := range s.setup.Policy.RelayClients() {
+	for _, c := range s.setup.Policy.RelayClientsFor(s.relay.user, s.relay.password, s.info.Peer.Addr()) {
 		switch {
 		case s.relay.user == "" && c.Password != "":
 		case s.relay.user != "" && (c.Name != s.relay.user || !policy.SameSecret(s.relay.password, c.Password)):

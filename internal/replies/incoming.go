@@ -91,10 +91,10 @@ func (a *arrival) Finish(context.Context) error {
 	if !a.report.returnsHeader() {
 		return nil
 	}
-	clients := a.book.Policy().RelayClients()
+	inForce := a.book.Policy()
 	for i, to := range a.envelope.Recipients {
 		// A tenant without a client sends all its mail by other ways.
-		relays := to.Scope != nil && slices.ContainsFunc(clients, func(c *policy.RelayClient) bool { return c.Tenant == to.Scope.Tenant })
+		relays := to.Scope != nil && inForce.Sends(to.Scope.Tenant)
 		if relays && !slices.ContainsFunc(a.report.stamps, func(stamp string) bool { return a.book.isStampOf(stamp, to.To) }) {
 			a.channel.PublishAbout(i, Rules.Finding(ruleBackscatter, ""))
 		}
