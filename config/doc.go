@@ -26,6 +26,7 @@
 //	vault.go        the keys of the vault, and the settings that need one
 //	modules.go      other people's modules, and the settings that name their rules
 //	provision.go    tenants and domains that are not in the file
+//	given.go        single keys that come as JSON, for those tenants
 //	oidc.go         single sign-on
 //	brand.go        name, logo and colour; the check of language
 //	directory.go    lists of mailboxes, and LDAP

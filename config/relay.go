@@ -99,7 +99,7 @@ func (l *File) checkRelay() {
 	switch {
 	case len(r.Clients) > 0 && !l.Relays():
 		l.Warnf("relay.clients", "no listener has relay: true, so these cannot send")
-	case len(r.Clients) == 0 && l.Relays() && !l.faulty["relay.clients"]:
+	case len(r.Clients) == 0 && l.Relays() && l.Provision.Route == "" && !l.faulty["relay.clients"]:
 		l.Warnf("listeners", "a listener has relay: true, but without relay.clients nobody may send")
 	}
 	for i := range r.Clients {

@@ -29,7 +29,7 @@ func (l *File) spool(r *Route, route string) *policy.Spool {
 	if !l.HasVault() && !l.faulty["vault.key"] {
 		l.Errorf(path, `"spool" %s`, needsVault)
 	}
-	if len(r.Domains) == 0 && !l.faulty[route+".domains"] {
+	if len(r.Domains) == 0 && (r.Name == "" || r.Name != l.Provision.Route) && !l.faulty[route+".domains"] {
 		l.Errorf(path, "only a route with domains can have a spool: waiting mail goes to its recipient's own server")
 	}
 	l.checkRouteName(r.Spool.Bounce, path+".bounce")
