@@ -18,6 +18,7 @@
 //
 // overview.go has the counts of the last days, overviewchart.go their chart, usage.go those of a month.
 // tenants.go and domains.go add and remove tenants and domains; provider.go has the checks for that.
+// provided.go has their tokens, relay clients, DKIM keys and further settings, provided_forms.go the page for these.
 //
 // Each change passes one gate, save in rights.go, and held mail is read only through heldmail.go.
 // search.go chooses how a search for mail is meant, searchwords.go says how, and mailtabs.go has the tabs of its result.

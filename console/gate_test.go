@@ -204,7 +204,7 @@ func (w *world) begin() {
 
 func TestEveryChangeByEveryRoleAndWay(t *testing.T) {
 	for _, kind := range settings.Kinds() {
-		if g, ok := guards[kind]; !ok || !g.access && !settings.IsSecret(kind) && !provisions(settings.Change{Kind: kind}) && !slices.ContainsFunc(trials, func(c trial) bool { return c.kind == kind }) {
+		if g, ok := guards[kind]; !ok || !g.access && !settings.IsSecret(kind) && !provisions(settings.Change{Kind: kind}) && !isProvided(settings.Change{Kind: kind}) && !slices.ContainsFunc(trials, func(c trial) bool { return c.kind == kind }) {
 			t.Errorf("the kind %s needs a row in guards, and one in trials", kind)
 		}
 	}

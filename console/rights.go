@@ -70,6 +70,11 @@ var guards = map[string]guard{
 	settings.Helpdesk:    {tenant: peopleRight},
 	settings.Tenant:      {tenant: operatorsRight, check: (*Console).checkTenant, final: true},
 	settings.Domain:      {tenant: domainsRight, check: (*Console).checkDomain, final: true},
+	settings.Key:         {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkKey},
+	settings.Spool:       {tenant: operatorsRight, check: (*Console).checkKey},
+	settings.Token:       {tenant: peopleRight, final: true},
+	settings.Client:      {tenant: outgoingRight, check: (*Console).checkClient, final: true},
+	settings.DKIM:        {domain: outgoingRight, tenant: outgoingRight, final: true},
 	settings.Mailboxes:   {tenant: mailboxesRight, final: true, access: true},
 	settings.Recipients:  {tenant: mailboxesRight},
 	settings.LDAP:        {tenant: operatorsRight, final: true},
@@ -138,7 +143,7 @@ func (c *Console) permitAll(q *call, changes []settings.Change) ([]settings.Chan
 			return nil, err
 		}
 	}
-	return changes, nil
+	return changes, c.checkProvidedPods(q.Context(), changes)
 }
 
 // maxDetours is how often an alias may lead to another by an address with a "+": 8. Such ways can

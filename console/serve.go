@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"sluice/internal/language"
+	"sluice/internal/provided"
 )
 
 // apiPath is the prefix of the paths at which programs get the data of pages as JSON.
@@ -79,6 +80,8 @@ var endpoints = []endpoint{
 	{"GET", "/settings/{owner}", (*Console).showSettings, user, "settings", true},
 	{"POST", "/settings/{owner}", (*Console).fillSettings, user, "settings", false},
 	{"PATCH", "/settings/{owner}", (*Console).patchSettings, user, "", true},
+	{"GET", "/settings/{owner}/advanced", (*Console).showAdvanced, admin, "advanced", false},
+	{"POST", "/settings/{owner}/advanced", (*Console).changeAdvanced, admin, "advanced", false},
 	{"POST", "/what-if", (*Console).whatIf, user, "", true},
 	{"GET", reportsPath, (*Console).showReport, user, "report", false},
 	{"POST", reportsPath, (*Console).takeReport, user, "report", true},
@@ -107,8 +110,9 @@ var endpoints = []endpoint{
 type call struct {
 	*http.Request
 	w    http.ResponseWriter
-	who  *person // nil: not signed in
-	json bool    // from a program
+	who  *person         // nil: not signed in
+	json bool            // from a program
+	once provided.Result // what only this answer shows
 }
 
 // form returns a field of a form. Programs send JSON: see input.

@@ -112,7 +112,7 @@ func (c *Console) whoAsks(r *http.Request) *person {
 				return p
 			}
 		}
-		return nil
+		return c.tokenHolder(given)
 	}
 	cookie, err := r.Cookie(c.cookieName("session"))
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/internal/provided"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -130,6 +131,9 @@ type settingsPage struct {
 	Now  Values `json:"now"`  // in force, with those of the levels above
 	File Values `json:"file"` // from the configuration file, at this level
 	Set  Values `json:"set"`  // changed by people, at this level
+	// Advanced has what else people have set at this level: see providedValues.
+	Advanced map[string]any `json:"advanced,omitempty"`
+	provided.Result
 
 	Owner  string            `json:"-"`
 	Owners []choice          `json:"-"`
@@ -190,7 +194,7 @@ func (c *Console) showSettings(q *call) (any, error) {
 func (c *Console) settingsOf(p *person, owner string) *settingsPage {
 	page := &settingsPage{
 		Now: c.inForce(owner), File: c.Site.File(owner), Set: c.Changed(owner),
-		Owner: owner, Owners: c.choices(p, owner), May: c.mayChange(p, owner),
+		Owner: owner, Owners: c.choices(p, owner), May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
 	}
 	c.addIssuer(page, p)
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is && name != "" {
@@ -215,11 +219,13 @@ func (c *Console) patchSettings(q *call) (any, error) {
 	if err := c.patch(q, owner, in); err != nil {
 		return nil, err
 	}
-	return c.settingsOf(q.who, owner), nil
+	page := c.settingsOf(q.who, owner)
+	page.Result = q.once
+	return page, nil
 }
 
 func (c *Console) patch(q *call, owner string, in map[string]json.RawMessage) error {
-	all, err := c.changesFor(q.who, owner, in)
+	all, err := c.changesAsked(q, owner, in)
 	if err != nil {
 		return err
 	}

@@ -63,7 +63,7 @@ type Tenant struct {
 // May is what people may change themselves.
 type May struct {
 	Users  []string // any of release, lists, sensitivity, digest
-	Admins []string // any of lists, settings, aliases, people, servers, domains, mailboxes
+	Admins []string // any of lists, settings, aliases, people, servers, domains, mailboxes, outgoing
 }
 
 // Values are the settings of one owner. Nil or empty: not set.

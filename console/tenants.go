@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/internal/provided"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -113,7 +114,10 @@ func (c *Console) putTenant(q *call) (any, error) {
 	if err := c.provision(q, q.PathValue("name"), in); err != nil {
 		return nil, err
 	}
-	return c.rowOf(c.tenant(q.PathValue("name"))), nil
+	return struct {
+		tenantRow
+		provided.Result
+	}{c.rowOf(c.tenant(q.PathValue("name"))), q.once}, nil
 }
 
 // provision saves a tenant with its settings, all or nothing.
@@ -129,7 +133,7 @@ func (c *Console) provision(q *call, name string, in map[string]json.RawMessage)
 	if _, exists := c.resolver.Tenant(name); !exists {
 		all = append(all, made)
 	}
-	more, err := c.withPlan(all).changesFor(q.who, made.Owner, in)
+	more, err := c.withPlan(all).changesAsked(q, made.Owner, in)
 	if err != nil {
 		return err
 	}

@@ -192,6 +192,7 @@ func tryParts(build func([]part) (*policy.Snapshot, error), parts []part, fit *[
 	case len(parts) == 1:
 		*refused = append(*refused, refusal{parts[0], reasonOf(err)})
 	default:
+		parts = keysFirst(parts)
 		tryParts(build, parts[:len(parts)/2], fit, refused, snapshot)
 		tryParts(build, parts[len(parts)/2:], fit, refused, snapshot)
 	}
@@ -251,6 +252,9 @@ type part struct {
 	kind    byte
 	records []record
 	chosen  []string // the servers that operators chose
+
+	edits []func(*policy.Level) // of the kind Key
+	spool *policy.Spool         // of the kind Spool
 }
 
 // laidOwners yields the owners that may have changes for Policy.
@@ -305,6 +309,7 @@ func (b *Book) parts(of iter.Seq[string], changes []checked, expiring map[string
 	for _, whose := range [...]owners{tenants, domains, mailboxes} {
 		for _, p := range all {
 			if p.whose == whose {
+				b.readKeys(&p)
 				sorted = append(sorted, p)
 			}
 		}
@@ -357,7 +362,7 @@ func (f *baseline) lay(s policy.Settings, parts []part) policy.Settings {
 	}
 	for _, p := range parts {
 		switch kindNumbered(p.kind).name {
-		case Tenant, Domain: // see provide
+		case Tenant, Domain, Spool: // see provide
 		case Alias:
 			l.setAlias(p)
 		case Servers:
@@ -418,6 +423,9 @@ func (l *layer) edit(p part) {
 			before(level)
 		}
 		set(level, kindNumbered(p.kind).name, p.records)
+		for _, edit := range p.edits {
+			edit(level)
+		}
 	}
 }
 

@@ -129,11 +129,15 @@ func (f *baseline) voidClaims(parts []part) (all []refusal) {
 // parts make.
 func (f *baseline) provide(s policy.Settings, parts []part) (_ policy.Settings, made map[string]bool) {
 	made = map[string]bool{}
-	routes := map[string]int{} // by tenant: the index in s.Routes
+	routes := map[string]int{}           // by tenant: the index in s.Routes
+	spools := map[string]*policy.Spool{} // by owner
 	s.Routes = slices.Clip(s.Routes)
 	for _, p := range parts { // tenants come first
 		if p.kind == tenantNumber {
 			made[strings.TrimPrefix(p.owner, policy.TenantOwner)] = true
+		}
+		if p.kind == spoolNumber {
+			spools[p.owner] = p.spool
 		}
 		if p.kind != domainNumber {
 			continue
@@ -151,6 +155,9 @@ func (f *baseline) provide(s policy.Settings, parts []part) (_ policy.Settings, 
 		}
 		r := *f.template
 		r.Name, r.Template, r.Tenant, r.Domains = policy.TenantOwner+tenant, r.Name, tenant, []string{p.owner}
+		if spool, isSet := spools[policy.TenantOwner+tenant]; isSet {
+			r.Spool = spool
+		}
 		for f.names[r.Name] {
 			r.Name += "+"
 		}

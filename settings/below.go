@@ -77,6 +77,9 @@ func (x *belowIndex) note(owner string, p packed) {
 		for _, domain := range r.mentioned() {
 			x.add(domain, owner)
 		}
+		for _, term := range r.terms(owner) {
+			x.add(termPrefix+term, owner)
+		}
 	}
 }
 

@@ -30,6 +30,8 @@ type Config struct {
 	// TakesOver says that this process replaces one that serves. If that lacks records too, this one
 	// is ready once it has the others: waiting for a store would only make the upgrade fail.
 	TakesOver bool
+	// Reader reads records of the kinds Key and Spool. Nil: they have no effect.
+	Reader KeyReader
 }
 
 // A Book has all changes that people have made.

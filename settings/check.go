@@ -44,8 +44,8 @@ func normal(c Change) (Change, *kind, error) {
 		return c, nil, invalid("kind", "nothing of this kind can be changed")
 	}
 	for field, text := range map[string]string{"name": c.Name, "value": c.Value} {
-		if k.name == Brand && field == "value" {
-			continue // a logo is longer, and checkBrand makes one line of a name
+		if (k.name == Brand || k.name == Key) && field == "value" {
+			continue // a logo or JSON is longer, and checkBrand makes one line of a name
 		}
 		if len(text) > maxText || !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl) {
 			return c, nil, invalid(field, "must be one line of text, of at most 4096 octets")

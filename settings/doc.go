@@ -7,6 +7,7 @@
 //	below.go     what is removed with a tenant or a domain
 //	aware.go     which pods do not know these records
 //	secret.go    kinds whose values nobody may read back
+//	provided.go  records for a tenant's tokens, clients, DKIM keys, and further keys of the file
 //	book.go      a Book has all changes; Open, Run, Get, Of and Changes are for callers
 //
 // How a change is made:

@@ -49,7 +49,9 @@ func (x *index) note(owner string, whose owners, r record) {
 
 func (k *kind) isStaff() bool { return k.name == Admin || k.name == Helpdesk }
 
-func (k *kind) changesRoutes() bool { return k.name == Servers || k.name == Tenant || k.name == Domain }
+func (k *kind) changesRoutes() bool {
+	return k.name == Servers || k.name == Tenant || k.name == Domain || k.name == Spool
+}
 
 // TenantsNaming returns the tenants whose records have, or had, a canonical address as admin or helpdesk.
 func (b *Book) TenantsNaming(address string) []string {

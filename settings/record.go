@@ -66,7 +66,7 @@ func (k *kind) appliesTo(whose owners) bool {
 
 // mayContradict reports whether policy can refuse a change that is valid by itself.
 func (k *kind) mayContradict() bool {
-	return k.name == Threshold || k.name == SubjectMark || k.name == Alias || k.name == Servers
+	return k.name == Threshold || k.name == SubjectMark || k.name == Alias || k.name == Servers || k.name == Key
 }
 
 // owners says who can have settings of a kind.
@@ -108,6 +108,11 @@ var kinds = []kind{
 	{20, Resume, tenants, checkAccess, day, false},
 	{21, Tenant, tenants, checkTenant, 0, true},
 	{22, Domain, domains, checkDomain, 0, true},
+	{40, Key, everybody, checkNamedJSON, 0, true},
+	{41, Spool, tenants, checkSpool, 0, true},
+	{42, Token, tenants, checkNamedJSON, 0, false},
+	{43, Client, tenants, checkNamedJSON, 0, false},
+	{44, DKIM, domains, checkNamedJSON, 0, false},
 	{23, Mailboxes, mailboxes | tenants, checkAccess, day, false},
 	{24, Recipients, tenants, checkRecipients, 0, false},
 	{25, LDAP, tenants, checkLDAP, 0, false},

@@ -5,7 +5,7 @@ const Hidden = "(hidden)"
 
 // secretKinds has the kinds whose values are passwords, keys or tokens. Stores get them sealed, like
 // all records.
-var secretKinds = map[string]bool{LDAP: true, OIDC: true}
+var secretKinds = map[string]bool{Token: true, Client: true, DKIM: true, LDAP: true, OIDC: true}
 
 // IsSecret reports whether the values of a kind are shown as Hidden.
 func IsSecret(kind string) bool { return secretKinds[kind] }

@@ -70,6 +70,8 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Resume:     nil,
 	settings.Recipients: (*exporter).addText, settings.Mailboxes: nil, settings.LDAP: nil,
 	settings.Tenant: (*exporter).addTenant, settings.Domain: (*exporter).addDomain,
+	settings.Key: (*exporter).addKeys, settings.Spool: (*exporter).addSpool,
+	settings.Token: (*exporter).addSecrets, settings.Client: (*exporter).addSecrets, settings.DKIM: (*exporter).addSecrets,
 }
 
 // An exportedLevel is the settings of one owner.

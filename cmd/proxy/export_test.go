@@ -113,6 +113,12 @@ domain_settings:
 		{Owner: "tenant:school", Kind: settings.Brand, Name: "colour", Value: "#123456"},
 		{Owner: "tenant:school", Kind: settings.Brand, Name: "logo", Value: `data:,<svg xmlns="http://www.w3.org/2000/svg"/>`},
 		{Owner: "firm.test", Kind: settings.Servers, Value: "127.0.0.1:9"},
+		{Owner: "tenant:school", Kind: settings.Key, Name: "contact", Value: `"https://school.test/help"`},
+		{Owner: "tenant:school", Kind: settings.Key, Name: "outgoing", Value: `{"suspend":{"unknown":3},"thresholds":{"reject":7.5}}`},
+		{Owner: "tenant:school", Kind: settings.Spool, Value: "false"},
+		{Owner: "tenant:school", Kind: settings.Token, Name: "portal", Value: `"spam.test"`},
+		{Owner: "tenant:school", Kind: settings.Client, Name: "mail", Value: `"spam.test"`},
+		{Owner: "school.test", Kind: settings.DKIM, Name: "s1", Value: `"spam.test"`},
 	}
 	owners := []string{"ann@y.test", "ann@routed.test", "ann@school.test", "ann@xn--bcher-kva.test", "ann@a.sub.test", "ann@b.sub.test"}
 	for i, mark := range []string{" ", "true", "no", "null", "~", "12", "1e3", "0x1f", "08:00", "- a", "? a", "a: b", "a #b", "*a", "&a", "!a", "<<", "|", "'", `"\`, " a ", "é\u2028", "${file:", "${file::a}", "$${file:a}", "a-", "inf"} {

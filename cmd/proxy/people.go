@@ -48,7 +48,7 @@ func (p *program) openPeople(conf *loaded) error {
 	if len(stores) > 0 {
 		archive = &tracking.Archive{Stores: stores, Keys: keys, Log: p.log}
 	}
-	p.book = settings.Open(settings.Config{Stores: stores, Keys: keys, Pods: p.pod, Log: p.log, Changed: p.renewPolicy, TakesOver: p.from.TakesOver()})
+	p.book = settings.Open(settings.Config{Stores: stores, Keys: keys, Pods: p.pod, Log: p.log, Changed: p.renewPolicy, TakesOver: p.from.TakesOver(), Reader: newKeyReader()})
 	hash := p.pod.Key("tracking")
 	ring := tracking.New(tracking.Config{
 		Memory: int(conf.Tracking.Memory), Keep: conf.Tracking.Keep, Hashed: conf.Tracking.Addresses == "hashed",
@@ -159,7 +159,7 @@ func (p *program) runPeople(ctx context.Context) {
 // policy returns the policy of the file with people's changes.
 func (p *program) policy(conf *loaded) (*policy.Snapshot, error) {
 	file := conf.Settings
-	file.ReleaseWord, file.Live = p.ReleaseWord, &p.lists
+	file.ReleaseWord, file.Live, file.Relay.Added = p.ReleaseWord, &p.lists, p.addedClients(conf)
 	p.book.SetOperators(p.operatorIn(conf))
 	snapshot, err := p.book.Policy(file)
 	if err == nil {

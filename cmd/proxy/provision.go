@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"slices"
 	"strings"
 	"time"
 
@@ -107,9 +106,4 @@ func (s site) fileRoute(state *state, domain string) *policy.Route {
 		}
 	}
 	return state.conf.Policy.Route(domain)
-}
-
-// sends reports whether a tenant has a client for outgoing mail.
-func (s site) sends(tenant string) bool {
-	return slices.ContainsFunc(s.inForce().RelayClients(), func(c *policy.RelayClient) bool { return c.Tenant == tenant })
 }

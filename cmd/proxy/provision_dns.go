@@ -23,7 +23,7 @@ func (s site) CheckRecords(ctx context.Context, tenant, domain string) []console
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
 	all := conf.checkMX(ctx, resolver, domain)
-	if s.sends(tenant) {
+	if s.inForce().Sends(tenant) || len(s.addedKeys(domain)) > 0 {
 		for _, r := range conf.keyring.CheckDomain(ctx, resolver, signing.Sender{Domain: domain, Sources: conf.findSources(tenant)}) {
 			all = append(all, senderRecord(r))
 		}

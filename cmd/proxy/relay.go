@@ -96,7 +96,7 @@ func (p *program) departureSteps(c *loaded) (steps []departureStep) {
 		steps = append(steps, c.ciphers.directory.EncryptCopies)
 	}
 	steps = append(steps, c.stampSteps()...)
-	if len(c.Relay.DKIM) > 0 {
+	if len(c.Relay.DKIM) > 0 || c.Provision.Route != "" {
 		steps = append(steps, c.signCopies)
 	}
 	return steps

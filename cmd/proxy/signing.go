@@ -72,6 +72,9 @@ func (p *program) followKeys(next *loaded) {
 	if s := p.state.Load(); s != nil {
 		old = s.conf.keyring
 	}
+	if next.keyring != old && next.Provision.Route != "" {
+		next.keyring.Follow(func(domain string) (string, bool) { return site{p}.inForce().HolderOf(domain) }, site{p}.addedKeys)
+	}
 	next.keyring.Succeed(old)
 }
 

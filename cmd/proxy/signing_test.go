@@ -20,6 +20,7 @@ import (
 // A smartHost is a running program whose client sends for x.test from this host. All mail, also that
 // for x.test and y.test, goes to one server.
 type smartHost struct {
+	output *logBuffer
 	*program
 	t      *testing.T
 	dns    *smtptest.DNS
@@ -46,13 +47,20 @@ relay:
 
 func startSmartHost(t *testing.T, relay string) *smartHost {
 	t.Helper()
+	return startHostWith(t, func(dns, remote string) string { return fmt.Sprintf(smartHostConfig, dns, remote, relay) })
+}
+
+// startHostWith starts a program whose configuration is made of the addresses of a name server and a mail server.
+func startHostWith(t *testing.T, configuration func(dns, remote string) string) *smartHost {
+	t.Helper()
 	h := &smartHost{t: t, dns: smtptest.StartDNS(t), remote: &smtptest.Server{Extensions: []string{"PIPELINING", "8BITMIME"}}}
 	if err := h.remote.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(h.remote.Close)
 	src, log := config.Source{File: filepath.Join(t.TempDir(), "sluice.yaml")}, &logBuffer{}
-	writeFile(t, src.File, fmt.Sprintf(smartHostConfig, h.dns.Addr, h.remote.Addr(), relay))
+	writeFile(t, src.File, configuration(h.dns.Addr, h.remote.Addr()))
+	h.output = log
 	var err error
 	if h.program, err = newProgram(&app{ctx: t.Context(), stdout: log, stderr: log}, src, mustLoad(t, src)); err != nil {
 		t.Fatal(err)

@@ -134,6 +134,7 @@ func (s site) Tenant(name string) (console.Tenant, bool) {
 	if t == nil {
 		return console.Tenant{}, false
 	}
+	t = s.withProvided(t)
 	domains := x.matched[name]
 	if own := exact(in.DomainsOf(name)); len(own) > 0 {
 		domains = append(own, domains...)

@@ -38,6 +38,7 @@ var togetherRows = []struct {
 	{"learning", (*together).learnFromReports},
 	{"waiting mail", (*together).spoolMail},
 	{"new tenant", (*together).provisionTenant},
+	{"a tenant's token, client and key", (*together).provideForTenant},
 	{"lost 250", (*together).retryAfterLostReply},
 	{"outgoing mail again", (*together).retryOutgoing},
 	{"stolen account", (*together).stopStolenAccount},

@@ -72,7 +72,7 @@ func (p *program) openVault(conf *loaded) error {
 	if !conf.HasVault() {
 		return nil
 	}
-	v, err := vault.New(vault.Options{Stores: p.stores, Settings: conf.vaultSettings(), Log: p.log})
+	v, err := vault.New(vault.Options{Stores: p.stores, Settings: conf.vaultSettings(), SealTo: site{p}.sealTo, Log: p.log})
 	if err != nil {
 		return fmt.Errorf("vault: %w", err)
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"sluice/internal/vaultaccess"
 	"sluice/policy"
 	"sluice/reports"
+	"sluice/settings"
 	"sluice/stream/wire"
 )
 
@@ -103,10 +105,22 @@ func (s site) KeepsCopies(owner string) bool {
 	if top := setting(policy.Everybody); top != nil && *top && (name == "" || setting(owner) == nil) {
 		return true
 	}
-	for other := range in.Owners() {
-		if on := setting(other); on != nil && *on {
-			if name == "" || other == owner || !strings.HasPrefix(other, policy.TenantOwner) && in.TenantOf(policy.DomainOf(other)) == name {
-				return true
+	candidates, terms := []iter.Seq[string]{slices.Values([]string{owner}), s.conf().Policy.Owners()}, []string{"copies"}
+	if name != "" {
+		terms = nil
+		for _, domain := range in.DomainsOf(name) {
+			terms = append(terms, "copies "+domain)
+		}
+	}
+	for _, term := range terms {
+		candidates = append(candidates, s.book.Find(term))
+	}
+	for _, owners := range candidates {
+		for other := range owners {
+			if on := setting(other); on != nil && *on {
+				if name == "" || other == owner || !strings.HasPrefix(other, policy.TenantOwner) && in.TenantOf(policy.DomainOf(other)) == name {
+					return true
+				}
 			}
 		}
 	}
@@ -121,9 +135,16 @@ func (s site) Spools(owner string) bool {
 	if !isTenant {
 		return spools(in.Route(policy.DomainOf(owner)))
 	}
+	if name == "" {
+		for other := range s.book.Find(settings.Spool) {
+			if spools(in.RouteNamed(other)) { // a provisioned route has its owner's name
+				return true
+			}
+		}
+	}
 	tenant, _ := s.Tenant(name)
 	return slices.ContainsFunc(tenant.Domains, func(domain string) bool { return spools(in.Route(domain)) }) ||
-		slices.ContainsFunc(in.Routes(), func(rt *policy.Route) bool { return spools(rt) && (name == "" || rt.Tenant == name) })
+		slices.ContainsFunc(s.conf().Policy.Routes(), func(rt *policy.Route) bool { return spools(rt) && (name == "" || rt.Tenant == name) })
 }
 
 // someMailboxOf returns the mailbox that an owner is, or one of a domain that has no settings of its own.

@@ -15,7 +15,8 @@ func (r *Keyring) CheckDomain(ctx context.Context, resolver Resolver, s Sender) 
 		c.checkSource(ctx, source) // for its addresses: PTR records are not the sender's to publish
 	}
 	all := append(c.checkSPF(ctx, s), c.checkDMARC(ctx, s.Domain))
-	for _, k := range r.findKeys(s.Domain) {
+	keys, _ := r.findKeys(s.Domain)
+	for _, k := range keys {
 		report := Report{Record: "DKIM", Name: k.Name(), Works: true, Publish: k.ZoneLine()}
 		switch seen := k.Confirm(resolver.LookupTXT(ctx, k.Name())); {
 		case seen.Status == dkim.TempError:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/VictoriaMetrics/metrics"
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"sluice/filter/auth/dkim"
 )
@@ -23,6 +24,8 @@ type Keyring struct {
 	byDomain map[string][]*Key
 	holderOf func(domain string) (tenant string, ours bool)
 	connect  func() Resolver
+	added    func(domain string) []Added // nil: there are none
+	parsed   *lru.Cache[string, *addedSet]
 
 	since    time.Time     // when it came into force
 	looked   chan struct{} // closed when the DNS has been asked for all keys
@@ -47,6 +50,9 @@ func NewKeyring(keys []*Key, holderOf func(domain string) (tenant string, ours b
 // Keys returns all keys. The slice must not be changed.
 func (r *Keyring) Keys() []*Key { return r.keys }
 
+// KeysOf returns those of Keys that are for a domain itself.
+func (r *Keyring) KeysOf(domain string) []*Key { return r.byDomain[domain] }
+
 // Sign returns the signatures for a message from an author in a domain, or nothing if no key is for
 // that domain. The caller must know that the message may be sent in that name; if not, domain is "".
 func (r *Keyring) Sign(ctx context.Context, domain string, message [][]byte) ([]byte, error) {
@@ -54,12 +60,16 @@ func (r *Keyring) Sign(ctx context.Context, domain string, message [][]byte) ([]
 		foreignAuthor.Inc()
 		return nil, nil
 	}
-	keys := r.findKeys(domain)
+	keys, added := r.findKeys(domain)
 	if len(keys) == 0 {
 		withoutKey.Inc()
 		return nil, nil
 	}
-	r.awaitLook(ctx, keys)
+	if added != nil {
+		added.look(ctx, r.connect)
+	} else {
+		r.awaitLook(ctx, keys)
+	}
 	var signers []dkim.Signer
 	for _, k := range choose(keys) {
 		signers = append(signers, k.Signer)
@@ -72,11 +82,15 @@ func (r *Keyring) Sign(ctx context.Context, domain string, message [][]byte) ([]
 }
 
 // findKeys returns the keys of a domain, or of its nearest parent in the same tenant. A domain that
-// is nobody's is the author only of our own mail, which may use the keys of any parent.
-func (r *Keyring) findKeys(domain string) []*Key {
+// is nobody's is the author only of our own mail, which may use the keys of any parent. The set is nil
+// unless some of the keys were added.
+func (r *Keyring) findKeys(domain string) ([]*Key, *addedSet) {
 	tenant, ours := r.holderOf(domain)
 	for name := domain; name != ""; _, name, _ = strings.Cut(name, ".") {
-		keys := r.byDomain[name]
+		keys, added := r.byDomain[name], r.findAdded(name)
+		if added != nil {
+			keys = added.keys
+		}
 		if keys == nil {
 			continue
 		}
@@ -85,10 +99,10 @@ func (r *Keyring) findKeys(domain string) []*Key {
 			holder, held = r.holderOf("_domainkey." + name)
 		}
 		if !ours || held && holder == tenant {
-			return keys
+			return keys, added
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // choose returns those of a domain's keys that sign: for each algorithm the last that the DNS has

@@ -71,7 +71,7 @@ func (r *Keyring) CheckRecords(ctx context.Context, resolver Resolver, senders [
 	for i, s := range senders {
 		running.Go(func() error {
 			found[i] = append(c.checkSPF(ctx, s), c.checkDMARC(ctx, s.Domain))
-			if len(r.findKeys(s.Domain)) == 0 {
+			if keys, _ := r.findKeys(s.Domain); len(keys) == 0 {
 				found[i] = append(found[i], Report{"DKIM", s.Domain, true, "relay.dkim has no key for it, so its mail is not signed", ""})
 			}
 			return nil

@@ -178,11 +178,19 @@ func (r *keyring) find(id string) *key {
 }
 
 // chooseRecipients returns those who can open a new card.
-func (r *keyring) chooseRecipients(shelf Shelf, tenant string) []age.Recipient {
-	if owners := r.sealTo[tenant]; shelf == Copy && len(owners) > 0 {
-		return owners
+func (v *Vault) chooseRecipients(r *keyring, shelf Shelf, tenant string) (_ []age.Recipient, err error) {
+	owners := r.sealTo[tenant]
+	if shelf == Copy && v.sealTo != nil {
+		if publicKeys, isSet := v.sealTo(tenant); isSet {
+			if owners, err = parseRecipients(publicKeys); err != nil {
+				return nil, fmt.Errorf("seal_to: %w", err)
+			}
+		}
 	}
-	return []age.Recipient{r.keys[0].recipient}
+	if shelf == Copy && len(owners) > 0 {
+		return owners, nil
+	}
+	return []age.Recipient{r.keys[0].recipient}, nil
 }
 
 func (r *keyring) keep(s Shelf) time.Duration {

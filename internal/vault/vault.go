@@ -47,6 +47,8 @@ var (
 
 // Options are what a vault needs. Only Settings can change later.
 type Options struct {
+	// SealTo, if not nil, can replace a tenant's entry in Settings.SealTo. It is called for each copy.
+	SealTo func(tenant string) (publicKeys []string, isSet bool)
 	Stores store.Set // required
 	Settings
 	Now func() time.Time // nil: time.Now
@@ -93,6 +95,7 @@ type Vault struct {
 	log    *slog.Logger
 	ring   atomic.Pointer[keyring]
 	count  counters
+	sealTo func(tenant string) ([]string, bool)
 
 	life   context.Context // of work that outlasts its caller
 	end    context.CancelFunc
@@ -115,7 +118,7 @@ func New(o Options) (*Vault, error) {
 		return nil, fmt.Errorf("a vault needs 1 to %d stores", maxStores)
 	}
 	v := &Vault{
-		need: len(stores)/2 + 1, now: o.Now, log: o.Log,
+		need: len(stores)/2 + 1, now: o.Now, log: o.Log, sealTo: o.SealTo,
 		caring: make(chan struct{}, 1), wake: make(chan struct{}, 1),
 	}
 	if err := v.Reload(o.Settings); err != nil {

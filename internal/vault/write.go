@@ -263,8 +263,12 @@ func (w *Writer) sealEntries(cards []Card) ([]draft, error) {
 // sealEntry gives the entry a name that is not yet taken. Two recipients can be one mailbox, and then only the
 // size of the card tells their entries apart.
 func (w *Writer) sealEntry(ring *keyring, rec *record, taken map[string]bool) (draft, error) {
+	recipients, err := w.vault.chooseRecipients(ring, w.shelf, rec.Tenant)
+	if err != nil {
+		return draft{}, err
+	}
 	for padding := 0; ; {
-		card, err := rec.seal(ring.chooseRecipients(w.shelf, rec.Tenant), padding, len(w.rest))
+		card, err := rec.seal(recipients, padding, len(w.rest))
 		if err != nil {
 			return draft{}, err
 		}

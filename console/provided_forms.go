@@ -1,0 +1,184 @@
+package console
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"sluice/internal/provided"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// An advancedPage has the forms for an owner's settings of package provided.
+type advancedPage struct {
+	Owner    string
+	IsTenant bool
+	Domains  []string
+	Tokens   []provided.Token
+	Clients  []provided.Client
+	DKIM     []provided.SigningKey
+	Keys     []keyForm
+	May      may
+	Operator bool
+
+	provided.Result
+	Saved *note
+	Wrong *failure
+}
+
+// A keyForm is the form of one key. Choices are its possible values in JSON; without any it takes JSON as text.
+type keyForm struct {
+	Title, Hint, Example string
+	Choices              []string
+
+	Name, Value string
+	May, IsSet  bool
+}
+
+func choicesOf(words ...string) (all []string) {
+	for _, word := range words {
+		all = append(all, `"`+word+`"`)
+	}
+	return all
+}
+
+var onOrOff = []string{"true", "false"}
+
+// keyForms has a row for each of provided.Keys.
+var keyForms = map[string]keyForm{
+	"quarantine":      {Title: "Where mail is held", Hint: "In the vault, or with its sender.", Choices: choicesOf("vault", "sender")},
+	"copies":          {Title: "Copies", Hint: "Keep a sealed copy of delivered mail in the vault.", Choices: onOrOff},
+	"seal_to":         {Title: "Own keys for copies", Hint: "Public age keys that alone open new copies. The console then cannot search or restore them.", Example: `["age1…"]`},
+	"spool":           {Title: "Spool", Hint: "Take mail for added domains while their servers are down. false turns it off.", Example: `{"after": "5m", "keep": "14d"}`},
+	"outgoing":        {Title: "Limits for outgoing mail", Hint: "Rates, suspension and data that must not leave.", Example: `{"per_sender": "500/1h", "per_tenant": "10000/1h"}`},
+	"may":             {Title: "Rights", Hint: "What users and admins may change themselves.", Example: `{"admins": ["lists", "settings", "people", "outgoing"]}`},
+	"protected_names": {Title: "Protected names", Hint: "Mail of anybody else with such a name in From is marked.", Example: `[{"name": "Ann Smith", "addresses": ["ann@example.org"]}]`},
+	"greylist":        {Title: "Greylisting", Hint: "Which mail of new senders is deferred until they try again.", Choices: choicesOf("off", "doubt", "all")},
+	"sensitivity":     {Title: "Sensitivity", Hint: "For mailboxes that have not chosen one.", Choices: choicesOf("relaxed", "normal", "strict")},
+	"contact":         {Title: "Contact", Hint: "A web page or a phone number for senders of refused mail.", Example: `"https://example.org/mail"`},
+	"attachments":     {Title: "Attachments", Hint: "Files that are refused.", Example: `{"ban": {"extensions": ["iso"]}}`},
+	"rules":           {Title: "Rules", Hint: "What happens to mail with a finding.", Example: `{"literal.gtube": {"action": "tag"}}`},
+	"user_rules":      {Title: "Own rules", Hint: "They apply beside those of the levels above.", Example: `[{"name": "offer", "when": "header('subject') contains 'offer'", "score": 3}]`},
+	"ambiguity":       {Title: "Ambiguous content", Hint: "Content that mail programs read in different ways.", Choices: choicesOf("scan", "reject")},
+	"over_limit":      {Title: "Oversized content", Hint: "Content beyond the limits for unpacking.", Choices: choicesOf("reject", "tag", "accept")},
+	"unscannable":     {Title: "Unscanned content", Hint: "Content that too few antivirus engines could scan. closed defers it.", Choices: choicesOf("closed", "tag", "open")},
+	"shadow":          {Title: "Shadow mode", Hint: "Count every verdict, but deliver all mail unchanged.", Choices: onOrOff},
+	"soft":            {Title: "Soft mode", Hint: "Defer mail instead of refusing it.", Choices: onOrOff},
+}
+
+// Word returns a choice without the quotes of JSON.
+func (keyForm) Word(choice string) string { return strings.Trim(choice, `"`) }
+
+// IsWrong reports whether the error is about a setting.
+func (p *advancedPage) IsWrong(name string) bool {
+	return p.Wrong != nil && strings.HasPrefix(p.Wrong.Field, name)
+}
+
+// Name returns the owner as people read it, Back the path of its other settings.
+func (p *advancedPage) Name() string { return strings.TrimPrefix(p.Owner, policy.TenantOwner) }
+func (p *advancedPage) Back() string { return ownerPath("/settings", p.Owner) }
+
+// AdvancedPath returns the path of the page with an owner's further settings, or "" if he has none.
+func (p *settingsPage) AdvancedPath() string {
+	if p.Advanced == nil {
+		return ""
+	}
+	return ownerPath("/settings", p.Owner) + "/advanced"
+}
+
+func (c *Console) showAdvanced(q *call) (any, error) {
+	owner, err := c.ownerOf(q)
+	if err != nil {
+		return nil, err
+	}
+	values := c.providedValues(q.who, owner)
+	if values == nil {
+		return nil, errNotFound
+	}
+	page := &advancedPage{Owner: owner, May: may{}, Operator: q.who.all}
+	if page.Tokens, page.IsTenant = values["tokens"].([]provided.Token); page.IsTenant {
+		page.Clients, page.DKIM = values["clients"].([]provided.Client), values["dkim"].([]provided.SigningKey)
+		page.Domains = c.tenant(page.Name()).Domains
+	}
+	for name := range providedLists {
+		page.May[name] = c.mayProvide(q.who, owner, name)
+	}
+	for _, key := range provided.Keys {
+		f := keyForms[key.Name]
+		value, _ := values[key.Name].(json.RawMessage)
+		f.Name, f.Value, f.IsSet, f.May = key.Name, string(value), value != nil, c.mayProvide(q.who, owner, key.Name)
+		if f.IsSet && !slices.Contains(f.Choices, f.Value) { // such as a route for quarantine
+			var wide bytes.Buffer
+			_ = json.Indent(&wide, value, "", "  ") // it was checked
+			f.Choices, f.Value = nil, wide.String()
+		}
+		if f.May || f.IsSet {
+			page.Keys = append(page.Keys, f)
+		}
+	}
+	return page, nil
+}
+
+// changeAdvanced takes one of the page's forms.
+func (c *Console) changeAdvanced(q *call) (any, error) {
+	shown, err := c.showAdvanced(q)
+	if err != nil {
+		return nil, err
+	}
+	page, name := shown.(*advancedPage), q.form("setting")
+	plan, err := c.beginPlan(q.who, page.Owner, []string{name}, nil)
+	if err == nil {
+		err = providedFailure(planForm(q, plan, name))
+	}
+	if err == nil {
+		err = c.save(q, plan.Changes)
+	}
+	if err != nil {
+		page.Wrong = c.failureOf(err)
+		if i := slices.IndexFunc(page.Keys, func(f keyForm) bool { return f.Name == name }); i >= 0 && page.Keys[i].Choices == nil {
+			page.Keys[i].Value = q.form("value")
+		}
+		return page, err
+	}
+	if shown, err = c.showAdvanced(q); err != nil {
+		return nil, err
+	}
+	page = shown.(*advancedPage)
+	page.Result, page.Saved = plan.Result, c.saved(q, note{Head: "Saved"})
+	return page, nil
+}
+
+// planForm adds to a plan what a form says about a setting.
+func planForm(q *call, plan *provided.Plan, setting string) error {
+	name, remove := strings.ToLower(q.form("name")), q.form("do") == "remove"
+	switch key, isKey := provided.FindKey(plan.Owner, setting); {
+	case isKey && (remove || q.form("value") == ""):
+		return plan.SetKey(key, []byte("null"))
+	case isKey:
+		return plan.SetKey(key, []byte(q.form("value")))
+	case setting == "dkim":
+		domain := q.form("domain")
+		if !slices.Contains(plan.Had, domain) {
+			return badInput("dkim", "This is not a domain of the tenant.")
+		}
+		keys := plan.SigningKeys(strings.TrimPrefix(plan.Owner, policy.TenantOwner), []string{domain})
+		if remove {
+			keys = slices.DeleteFunc(keys, func(k provided.SigningKey) bool { return k.Selector == name })
+		} else {
+			keys = append(keys, provided.SigningKey{Domain: domain, Selector: name, Key: q.form("key")})
+		}
+		return plan.ReplaceSigningKeys([]string{domain}, keys)
+	case remove:
+		plan.Remove(providedLists[setting].kind, name)
+		return nil
+	case providedLists[setting].kind == settings.Token:
+		return plan.SetToken(provided.Token{Name: name, Role: q.form("role"), Renew: true})
+	}
+	client := provided.Client{Name: name, Renew: q.form("proof") != "networks"}
+	if networks := words(q.form("networks")); len(networks) > 0 {
+		client.Networks = networks
+	}
+	return plan.SetClient(client)
+}
