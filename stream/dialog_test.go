@@ -22,7 +22,7 @@ import (
 	"sluice/stream"
 )
 
-// TestDialogs plays the transcripts, most of them rows of docs/reference/protocol.md.
+// TestDialogs plays the transcripts, most of them rows of testdata/protocol.md.
 func TestDialogs(t *testing.T) {
 	smtptest.CheckLeaks(t)
 	smtptest.RunDialogs(t, "../testdata/dialogs", startDialog)

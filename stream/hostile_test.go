@@ -55,7 +55,7 @@ func falseEnds() (ends []string) {
 	return ends
 }
 
-// TestI5FalseEnds tests rows h01 and h02 of docs/reference/protocol.md. Whatever line ends surround
+// TestI5FalseEnds tests rows h01 and h02 of testdata/protocol.md. Whatever line ends surround
 // a dot, the data is one message or is refused. Both connections stay in step, and the server sees
 // one transaction at most, even if it takes LF.LF for the end of data.
 func TestI5FalseEnds(t *testing.T) {
@@ -253,7 +253,7 @@ func TestLateReplyIsRemembered(t *testing.T) {
 // TestRowsAreCovered checks that each row of the tables in protocol.md has a test: a dialog whose
 // name begins with that of the row, or the test that the row names.
 func TestRowsAreCovered(t *testing.T) {
-	page, err := os.ReadFile("../docs/reference/protocol.md")
+	page, err := os.ReadFile("../testdata/protocol.md")
 	if err != nil {
 		t.Fatal(err)
 	}
