@@ -4,7 +4,7 @@
 #	sluice check-config --connect /etc/sluice/sluice.yaml
 #	systemctl enable --now sluice
 #
-# All settings, with comments: /usr/share/doc/sluice/examples/sluice.yaml
+# More settings, with comments: /usr/share/doc/sluice/examples/sluice.yaml
 
 hostname: mx.example.test                    # <- this host's name, as the MX record has it
 routes:
