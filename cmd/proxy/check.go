@@ -2,8 +2,11 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
@@ -31,9 +34,14 @@ type checkConfigCommand struct {
 func (c *checkConfigCommand) Run(a *app) error {
 	l, found := load(c.source(a, c.File))
 	if errs, _ := found.Split(); len(errs) == 0 {
-		more, stop := l.startPluginsOnce(a)
-		stop()
-		found = append(found, more...)
+		l.shared.Stderr = a.stderr // only their workers can tell what is wrong with other people's modules
+		err := l.buildChains(a.ctx)
+		l.built.Stop()
+		more, isProblems := errors.AsType[config.Problems](err)
+		if err != nil && !isProblems {
+			return err
+		}
+		found = slices.Concat(found, more, l.BuildWarnings)
 	}
 	errs, warnings := found.Split()
 	all := append(errs, warnings...)
@@ -89,7 +97,7 @@ func (c *checkConfigCommand) connect(a *app, l *loaded) error {
 	for _, r := range servers.Check(a.ctx, &settings, settings.Routes) {
 		show(r, r.Works)
 	}
-	engines, err := l.engines()
+	engines, err := l.NewEngines()
 	if err != nil {
 		return err
 	}
@@ -99,7 +107,7 @@ func (c *checkConfigCommand) connect(a *app, l *loaded) error {
 			show(r, r.Works)
 		}
 	}
-	for _, r := range l.dnsLists(resolver).Check(a.ctx) {
+	for _, r := range l.NewDNSLists(resolver, nil).Check(a.ctx) {
 		show(r, r.Works)
 	}
 	for _, w := range l.checkExchangers(a.ctx, resolver) {
@@ -179,5 +187,5 @@ func (a *app) print(text string) error {
 
 func (referenceCommand) Run(a *app) error { return a.print(config.Reference()) }
 func (metricsCommand) Run(a *app) error   { return a.print(metricsReference()) }
-func (rulesCommand) Run(a *app) error     { return a.print(rulesReference()) }
+func (rulesCommand) Run(a *app) error     { return a.print(assemble.RulesReference()) }
 func (gtubeCommand) Run(a *app) error     { return a.print(literal.GTUBE() + "\n") }

@@ -155,27 +155,6 @@ func TestAttachmentSettings(t *testing.T) {
 	}
 }
 
-// Each module of the chain has a group of rules, and each rule a sentence.
-func TestRuleGroups(t *testing.T) {
-	seen := map[string]bool{}
-	for _, g := range ruleGroups {
-		for _, r := range g.all() {
-			if seen[r.Name] {
-				t.Errorf("%s is there twice", r.Name)
-			}
-			seen[r.Name] = true
-			if r.Text == "" || !strings.HasSuffix(r.Text, ".") {
-				t.Errorf("%s: no sentence: %q", r.Name, r.Text)
-			}
-		}
-	}
-	for _, e := range modules(mustLoad(t, goodConfig(t, "")), nil) {
-		if name := e.Module.Name(); !seen[name+".failed"] {
-			t.Errorf("module %s has no group of rules", name)
-		}
-	}
-}
-
 // Every example of the page is a configuration without a warning.
 func TestPolicyExamples(t *testing.T) {
 	page, err := os.ReadFile("../../docs/howto/policy.md")

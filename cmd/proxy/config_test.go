@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"flag"
 	"os"
 	"path/filepath"
@@ -9,6 +10,8 @@ import (
 	"testing"
 
 	"sluice/config"
+	"sluice/filter"
+	"sluice/filter/antivirus"
 )
 
 var update = flag.Bool("update", false, "write what was found to testdata/config/*.want")
@@ -75,6 +78,16 @@ func mustLoad(t *testing.T, s config.Source) *loaded {
 		t.Fatal(errs)
 	}
 	return l
+}
+
+// chain returns the chain of incoming mail. It ends with these engines, if any, and the extra modules.
+func chain(l *loaded, engines *antivirus.Module, extra ...filter.Entry) (*filter.Chain, error) {
+	if engines != nil {
+		l.shared.Extra = []filter.Entry{{Module: engines, Deadline: engines.Deadline(), OnFailure: engines.OnFailure()}}
+	}
+	l.shared.Extra = append(l.shared.Extra, extra...)
+	err := l.buildChains(context.Background())
+	return l.built.Incoming.Chain, err
 }
 
 // Problems of a configuration may quote addresses. They are removed for the

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/internal/replies"
 	"sluice/reports"
 )
@@ -78,12 +79,12 @@ func TestReasonsAreRules(t *testing.T) {
 			continue
 		}
 		for _, m := range regexp.MustCompile(`"((?:smtp|spool)\.[a-z_]+)"`).FindAllStringSubmatch(page(t, file), -1) {
-			if found++; formRules[m[1]] == "" && ruleTexts()[m[1]] == "" {
+			if found++; assemble.FormRules[m[1]] == "" && assemble.ListRules().FindText(m[1]) == "" {
 				t.Errorf("%s of %s is not described", m[1], file)
 			}
 		}
 	}
-	if found < len(formRules) {
+	if found < len(assemble.FormRules) {
 		t.Errorf("found only %d", found)
 	}
 }

@@ -10,17 +10,14 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/console"
-	"sluice/filter"
 	"sluice/internal/encryption"
-	"sluice/internal/textfile"
 	"sluice/policy"
 )
 
-// ciphers has the keys of relay.encrypt and relay.decrypt.
+// ciphers has the keys of relay.encrypt.
 type ciphers struct {
 	directory encryption.Directory
 	files     []keyFile // of the directory, each once
-	opener    encryption.Module
 }
 
 type keyFile struct {
@@ -52,18 +49,6 @@ func (l *loaded) checkEncryption() {
 		}
 		l.checkEncryptedTenant(path, c.Tenant)
 	}
-	for i, c := range l.Relay.Decrypt {
-		path := fmt.Sprintf("relay.decrypt[%d].key", i)
-		file, ok := l.readKeyFile(path, c.Key)
-		if !ok {
-			continue
-		}
-		keys, err := encryption.ParsePrivateKeys(file)
-		if err != nil {
-			l.Errorf(path, "%s: %v", c.Key, err)
-		}
-		l.ciphers.opener.Add(c.Tenant, keys)
-	}
 }
 
 // checkEncryptedTenant refuses an entry that has no tenant although all clients have one. It looks like
@@ -79,18 +64,9 @@ func (l *loaded) checkEncryptedTenant(path, tenant string) {
 	}
 }
 
-// readKeyFile returns the content of the file that the setting at path names, or reports why it cannot.
-func (l *loaded) readKeyFile(path, name string) (file []byte, ok bool) {
-	file, err := textfile.ReadKey(name)
-	if err != nil && !l.Faulty(path) {
-		l.Errorf(path, "%v", err)
-	}
-	return file, err == nil
-}
-
 // readRecipientKey returns the key in a file, or nil after an error.
 func (l *loaded) readRecipientKey(path, name string) *encryption.Key {
-	file, ok := l.readKeyFile(path, name)
+	file, ok := l.ReadKeyFile(path, name)
 	if !ok {
 		return nil
 	}
@@ -105,16 +81,6 @@ func (l *loaded) readRecipientKey(path, name string) *encryption.Key {
 	l.DependsOn(name, sha256.Sum256(file))
 	l.ciphers.files = append(l.ciphers.files, keyFile{name, k})
 	return k
-}
-
-// decryptEntries returns the module that opens incoming mail, if there are keys.
-func (l *loaded) decryptEntries() []filter.Entry {
-	if len(l.Relay.Decrypt) == 0 {
-		return nil
-	}
-	m, content := l.ciphers.opener, l.contentModule()
-	m.Limits, m.Memory = content.Unpack, content.Memory
-	return []filter.Entry{{Module: m}}
 }
 
 // problems returns the lines of the status page about the keys of recipients.

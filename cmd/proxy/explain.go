@@ -14,6 +14,7 @@ import (
 	"sluice/filter"
 	"sluice/tracking"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/filter/dnsbl"
 	"sluice/internal/encryption"
@@ -51,7 +52,7 @@ func (p *program) senderName(text string) (string, error) {
 	}
 	name := strings.ToLower(strings.TrimSuffix(text, "."))
 	if at := strings.LastIndexByte(name, '@'); at >= 0 && config.IsDomain(name[at+1:]) {
-		if own := sender.NameOf(name, p.state.Load().conf.known); strings.Contains(own, "@") {
+		if own := sender.NameOf(name, p.state.Load().conf.KnownSites); strings.Contains(own, "@") {
 			return own, nil
 		}
 		return "", fmt.Errorf("%w; write %s, as single addresses are remembered only at providers that give one to anybody", errNoSender, name[at+1:])
@@ -78,9 +79,9 @@ func (p *program) explain(ctx context.Context, sender string) senderFacts {
 	if p.pod.pingRedis(ctx) != nil {
 		e.Unanswered = append(e.Unanswered, "reputation")
 	}
-	if conf.listed != nil {
+	if conf.built.Lists != nil {
 		var silent []string
-		e.Lists, silent = conf.listed.LookUp(ctx, sender[strings.LastIndexByte(sender, '@')+1:])
+		e.Lists, silent = conf.built.Lists.LookUp(ctx, sender[strings.LastIndexByte(sender, '@')+1:])
 		for _, name := range silent {
 			e.Unanswered = append(e.Unanswered, "DNS list "+name)
 		}
@@ -89,13 +90,13 @@ func (p *program) explain(ctx context.Context, sender string) senderFacts {
 }
 
 func (p *program) standing(sender string) standing {
-	s := p.state.Load().conf.reputation().Standing(sender)
+	s := p.state.Load().conf.NewReputation(p.pod).Standing(sender)
 	short := func(n float32) float64 { return math.Round(float64(n)*100) / 100 }
 	return standing{short(s.Good), short(s.Bad), short(s.Unknown), s.Score}
 }
 
 func (p *program) serveExplain(w http.ResponseWriter, r *http.Request) {
-	if rule, ok := p.state.Load().conf.plugins.Rule(r.URL.Query().Get("subject")); ok {
+	if rule, ok := p.state.Load().conf.built.Plugins.Rule(r.URL.Query().Get("subject")); ok {
 		answerJSON(w, storyAmong([]filter.Rule{rule}, rule.Name))
 		return
 	}
@@ -113,7 +114,7 @@ func (p *program) serveForget(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	p.state.Load().conf.reputation().Forget(sender)
+	p.state.Load().conf.NewReputation(p.pod).Forget(sender)
 	if err := p.pod.pingRedis(r.Context()); err != nil {
 		answer(w, http.StatusServiceUnavailable, "not forgotten: "+err.Error())
 		return
@@ -165,18 +166,18 @@ func adviseOn(r filter.Rule) (all []advice) {
 
 // storyOf returns the story of a rule. ok is false if there is no such rule.
 func storyOf(name string) (s ruleStory, ok bool) {
-	s = storyAmong(knownRules(), name)
+	s = storyAmong(assemble.ListRules(), name)
 	return s, s.Meaning != ""
 }
 
-// storyAmong returns the story of one of these rules or of formRules. Without such a rule it has no Meaning.
+// storyAmong returns the story of one of these rules or of assemble.FormRules. Without such a rule it has no Meaning.
 func storyAmong(rules []filter.Rule, name string) (s ruleStory) {
 	s.Rule, s.Action = name, "deliver"
 	if at := slices.IndexFunc(rules, func(r filter.Rule) bool { return r.Name == name }); at >= 0 {
 		r := rules[at]
 		s.Meaning, s.Score, s.Action = strings.ReplaceAll(r.Text, "`", ""), r.Score, r.Force.String()
 		s.Advice = adviseOn(r)
-	} else if s.Meaning = strings.ReplaceAll(formRules[name], "`", ""); s.Meaning == "" {
+	} else if s.Meaning = strings.ReplaceAll(assemble.FormRules[name], "`", ""); s.Meaning == "" {
 		return s
 	} else {
 		s.Advice = []advice{{To: "It cannot be changed under rules or allow. If a setting is named above, change that."}}

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/policy"
 )
@@ -12,7 +13,7 @@ import (
 func TestAdviceWorksForEveryRule(t *testing.T) {
 	var byKind [3][]string // so that few configurations have to be loaded
 	var names [3][]string
-	for _, r := range knownRules() {
+	for _, r := range assemble.ListRules() {
 		s, _ := storyOf(r.Name)
 		if len(s.Advice) == 0 {
 			t.Errorf("%s has no advice", r.Name)
@@ -41,7 +42,7 @@ func TestAdviceWorksForEveryRule(t *testing.T) {
 		if errs, _ := found.Split(); len(errs) > 0 {
 			t.Fatal(errs)
 		}
-		for _, r := range knownRules() {
+		for _, r := range assemble.ListRules() {
 			if !strings.Contains(" "+strings.Join(names[kind], " ")+" ", " "+r.Name+" ") {
 				continue
 			}
@@ -51,7 +52,7 @@ func TestAdviceWorksForEveryRule(t *testing.T) {
 			}
 		}
 	}
-	for name := range formRules {
+	for name := range assemble.FormRules {
 		if _, out, _ := command(t, "", "explain", name); !strings.Contains(out, "cannot be changed under rules") {
 			t.Errorf("%s: %s", name, out)
 		}

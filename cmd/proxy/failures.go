@@ -25,8 +25,8 @@ func (p *program) withRecords(h http.HandlerFunc) http.HandlerFunc {
 // quietProblems returns the failures in spite of which mail flows: of DNS lists, and of new
 // certificates.
 func (p *program) quietProblems(conf *loaded) (all []console.Problem) {
-	if conf.listed != nil {
-		for _, name := range conf.listed.Off() {
+	if conf.built.Lists != nil {
+		for _, name := range conf.built.Lists.Off() {
 			all = append(all, console.Problem{
 				What:   fmt.Sprintf("The DNS list %s does not work, and is not asked for now", name),
 				Remedy: "Mail is judged without it. The log and \"sluice check-config --connect\" say why.", Soon: true,

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/sha256"
@@ -10,9 +9,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
 	"sluice/fingerprint"
 	"sluice/internal/textfile"
@@ -21,19 +20,13 @@ import (
 
 type feedKeyCommand struct{}
 
-// A keyPair is what "sluice feed key" prints.
-type keyPair struct {
-	Secret string `json:"secret"`
-	Public string `json:"public"`
-}
-
 func (feedKeyCommand) Run(a *app) error {
 	public, secret, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		return err
 	}
 	encode := base64.StdEncoding.EncodeToString
-	return json.NewEncoder(a.stdout).Encode(keyPair{encode(secret.Seed()), encode(public)})
+	return json.NewEncoder(a.stdout).Encode(assemble.KeyPair{encode(secret.Seed()), encode(public)})
 }
 
 // readFeedKey reads a secret key from a file. The file may contain all output of "sluice feed key".
@@ -42,24 +35,11 @@ func readFeedKey(file string) (ed25519.PrivateKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := parseFeedKey(text)
+	key, err := assemble.ParseFeedKey(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	return key, nil
-}
-
-func parseFeedKey(text []byte) (ed25519.PrivateKey, error) {
-	pair := keyPair{Secret: string(bytes.TrimSpace(text))}
-	if strings.HasPrefix(pair.Secret, "{") {
-		pair = keyPair{}
-		_ = json.Unmarshal(text, &pair) // an error leaves no secret
-	}
-	seed, err := base64.StdEncoding.DecodeString(pair.Secret)
-	if err != nil || len(seed) != ed25519.SeedSize {
-		return nil, errors.New(`no secret key as "sluice feed key" prints it`)
-	}
-	return ed25519.NewKeyFromSeed(seed), nil
 }
 
 type feedBuildCommand struct {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/fingerprint"
 	"sluice/internal/smtptest"
@@ -29,7 +30,7 @@ func withText(text string) string {
 func makeFeed(t *testing.T, spam, ham map[string]string) (settings, said string) {
 	t.Helper()
 	code, out, stderr := command(t, "", "feed", "key")
-	var pair keyPair
+	var pair assemble.KeyPair
 	if err := json.Unmarshal([]byte(out), &pair); err != nil || code != exitDone {
 		t.Fatalf("feed key: %d %q %s", code, out, stderr)
 	}
@@ -123,7 +124,7 @@ func TestFeedRefuses(t *testing.T) {
 // An installation can follow the campaigns that were reported to another.
 func TestPublishedFeed(t *testing.T) {
 	_, out, _ := command(t, "", "feed", "key")
-	var pair keyPair
+	var pair assemble.KeyPair
 	if err := json.Unmarshal([]byte(out), &pair); err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,6 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/process"
 	"sluice/filter"
 	"sluice/fingerprint"
@@ -44,13 +44,21 @@ func (l *loaded) newCampaigns(seed fingerprint.Seed, log *slog.Logger) (*campaig
 	}
 	all := &campaigns{Catalogue: c, feeds: fingerprint.Subscriber{Catalogue: c, Log: log}}
 	if l.Fingerprint.Publish != "" {
-		key, err := parseFeedKey([]byte(l.Fingerprint.Publish))
+		key, err := assemble.ParseFeedKey([]byte(l.Fingerprint.Publish))
 		if err != nil {
 			return nil, err
 		}
 		all.public = c.Publish(key)
 	}
 	return all, nil
+}
+
+// catalogue returns nil if c is nil.
+func (c *campaigns) catalogue() *fingerprint.Catalogue {
+	if c == nil {
+		return nil
+	}
+	return c.Catalogue
 }
 
 // feedWait is how long a start or a reload waits for new feeds: 5 s. Others are read later.
@@ -115,14 +123,10 @@ func (p *program) serveFeed(w http.ResponseWriter, r *http.Request) {
 	p.campaigns.public.ServeHTTP(w, r)
 }
 
-func (l *loaded) reportAddresses() *reports.Addresses {
-	return &reports.Addresses{Spam: strings.ToLower(l.Reports.Spam), Ham: strings.ToLower(l.Reports.Ham), Traps: folded(l.Reports.Traps)}
-}
-
 // reportMailbox returns the destination of mail to report addresses and traps, or nil if none are set.
 func (l *loaded) reportMailbox() *stream.Local {
-	at := l.reportAddresses()
-	if l.desk == nil || at.Spam+at.Ham == "" && len(at.Traps) == 0 {
+	at := l.ReportAddresses()
+	if l.shared.Desk == nil || at.Spam+at.Ham == "" && len(at.Traps) == 0 {
 		return nil
 	}
 	return &stream.Local{
@@ -131,7 +135,7 @@ func (l *loaded) reportMailbox() *stream.Local {
 		Takes: func(to policy.Mailbox) bool { return at.Takes(to.Local + "@" + to.Domain) },
 		Open: func(s *filter.Session, from wire.Path, run *filter.Run) stream.Destination {
 			trusted := filter.Within(l.Auth.Exempt, s.Address())
-			return l.desk.Mailbox(at, reports.Reporter{From: from, Trusted: trusted, Identities: run.Identities})
+			return l.shared.Desk.Mailbox(at, reports.Reporter{From: from, Trusted: trusted, Identities: run.Identities})
 		},
 	}
 }

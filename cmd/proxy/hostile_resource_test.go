@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
 	"sluice/internal/hostile"
 	"sluice/internal/smtptest"
@@ -183,7 +184,7 @@ func TestHostileAtOnce(t *testing.T) {
 	collectOften(t)
 	meter := &heapMeter{}
 	f := startFront(t, nil, 256<<10, func(s *stream.Setup) { s.Limits.Memory = sharedMemory }, filter.Entry{Module: meter})
-	f.unpacking.SetLimit(sharedMemory / unpackShare)
+	f.unpacking.SetLimit(sharedMemory / assemble.UnpackShare)
 	cases := hostile.Cases()
 	if !smtptest.Race { // minutes of packing prove no more
 		cases = resources()

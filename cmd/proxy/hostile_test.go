@@ -268,8 +268,8 @@ func startFront(t testing.TB, engines *antivirus.Module, window int64, change fu
 	}
 	t.Cleanup(f.server.Close)
 	conf := hostileConfig(t, f.server.Addr())
-	conf.unpacking = unpack.NewMemory(conf.unpackMemory())
-	f.unpacking = conf.unpacking
+	conf.shared.Unpacking = unpack.NewMemory(conf.UnpackMemory())
+	f.unpacking = conf.shared.Unpacking
 	modules, err := chain(conf, engines, extra...)
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,6 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cluster"
-	"sluice/config"
 	"sluice/console"
 	"sluice/filter"
 	"sluice/filter/attachment"
@@ -17,7 +16,6 @@ import (
 	"sluice/filter/links"
 	"sluice/internal/learning"
 	"sluice/internal/sender"
-	"sluice/policy"
 	"sluice/reports"
 )
 
@@ -29,32 +27,16 @@ const (
 	examplesWait = 5 * time.Second
 )
 
-// learnsOnline reports whether the pods learn while they run.
-func (l *loaded) learnsOnline() bool { return l.Learned.Online && l.Learned.Model == "" }
-
 func (l *loaded) learningSettings() learning.Settings {
-	return learning.Settings{On: l.learnsOnline(), Every: l.Learned.Every, Memory: int64(l.Learned.Memory)}
+	return learning.Settings{On: l.LearnsOnline(), Every: l.Learned.Every, Memory: int64(l.Learned.Memory)}
 }
 
 // countLearningMemory returns the memory that examples may take.
 func (l *loaded) countLearningMemory() int64 {
-	if !l.learnsOnline() {
+	if !l.LearnsOnline() {
 		return 0
 	}
 	return int64(l.Learned.Memory)
-}
-
-func (l *loaded) checkLearning() {
-	if l.Learned.Memory < learning.LeastMemory {
-		l.Errorf("learned.memory", "less than %s; learned.online: false turns learning off", config.Size(learning.LeastMemory))
-	}
-	switch {
-	case !l.Learned.Keep:
-	case len(l.Stores) == 0:
-		l.Errorf("learned.keep", "there are no stores to keep examples in; name one under stores")
-	case !l.learnsOnline():
-		l.Warnf("learned.keep", "nothing is kept, as learned.model or learned.online turns learning off")
-	}
 }
 
 // openLearner sets p.learner. It needs the pod, the stores and the desk for reports.
@@ -89,31 +71,11 @@ func (p *program) runLearner(ctx context.Context) {
 	}
 }
 
-// learningEntry returns the module that learns while running.
-func (l *loaded) learningEntry() filter.Entry {
-	at := l.reportAddresses()
-	skips := func(s *filter.Session, e *filter.Envelope) bool {
-		if s.Provenance.Direction != policy.Incoming || s.Provenance.IsHandedOver() {
-			return true
-		}
-		if at.Spam == "" && at.Ham == "" {
-			return false
-		}
-		for _, r := range e.Recipients { // a report has spam in it, and comes from a known sender
-			if to := (reports.Addresses{Spam: at.Spam, Ham: at.Ham}); to.Takes(r.To.Local() + "@" + r.To.Domain()) {
-				return true
-			}
-		}
-		return false
-	}
-	return learning.Module{Learner: l.learner, Sites: l.known, Skips: skips}.Entry()
-}
-
 // teachLearner passes a report, or evidence, to the learner.
 func (p *program) teachLearner(ctx context.Context, l reports.Lesson) {
 	conf := p.state.Load().conf
 	switch {
-	case !conf.learnsOnline():
+	case !conf.LearnsOnline():
 	case l.Evidence:
 		p.learner.Convict(l.ID)
 	default:
@@ -128,10 +90,10 @@ func (p *program) readSample(ctx context.Context, conf *loaded, l reports.Lesson
 	if l.Message == nil {
 		return nil
 	}
-	s := &learning.Sampler{Learner: p.learner, Sites: conf.known, Traced: l.Traced, Proven: l.Name, Other: l.Other}
+	s := &learning.Sampler{Learner: p.learner, Sites: conf.KnownSites, Traced: l.Traced, Proven: l.Name, Other: l.Other}
 	modules, err := filter.New(
 		filter.Entry{Module: conf.contentModule()}, filter.Entry{Module: attachment.Module{}},
-		filter.Entry{Module: headers.Module{Sites: conf.known}}, filter.Entry{Module: links.Module{Sites: conf.known}},
+		filter.Entry{Module: headers.Module{Sites: conf.KnownSites}}, filter.Entry{Module: links.Module{Sites: conf.KnownSites}},
 		sender.Module{Alone: true}.Entry(), filter.Entry{Module: s},
 	)
 	if err != nil {
@@ -172,10 +134,10 @@ func (l *loaded) describeLearning() console.Layer {
 		How:     "Nothing is learned from your own good mail and spam.",
 		Setting: "learned: {online: true}", Page: "docs/howto/learning.md",
 	}
-	if !l.learnsOnline() || l.learner == nil {
+	if !l.LearnsOnline() || l.shared.Learner == nil {
 		return layer
 	}
-	s := l.learner.Status()
+	s := l.shared.Learner.Status()
 	layer.State = fmt.Sprintf("The learned score counts. It rests on %d examples of good mail and %d of spam.", s.Good, s.Spam)
 	if s.Counts {
 		return layer

@@ -11,10 +11,6 @@ import (
 	"testing"
 
 	"sluice/console"
-	"sluice/filter"
-	"sluice/internal/learning"
-	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // writeLesson returns a message whose words are typical of its kind, in an order of its own.
@@ -96,31 +92,6 @@ func TestMistakesInLearning(t *testing.T) {
 	} {
 		if _, found := load(goodConfig(t, settings+"\n")); len(found) != 1 || !strings.Contains(fmt.Sprint(found), want) {
 			t.Errorf("%s: %v, want %s", settings, found, want)
-		}
-	}
-}
-
-func TestOnlyIncomingMailIsLearnedFrom(t *testing.T) {
-	conf, _ := load(goodConfig(t, "reports: {spam: spam@reports.test, traps: [trap@y.test]}\n"))
-	skips := conf.learningEntry().Module.(learning.Module).Skips
-	for _, c := range []struct {
-		from policy.Provenance
-		to   string
-		want bool
-	}{
-		{policy.Provenance{}, "b@y.test", false},
-		{policy.Provenance{}, "trap@y.test", false},
-		{policy.Provenance{}, "Spam@reports.test", true},
-		{policy.Provenance{Direction: policy.Outgoing, Client: "office"}, "b@x.test", true},
-		{policy.Provenance{Client: "office"}, "b@y.test", true},
-		{policy.Provenance{Direction: policy.OwnMail}, "b@y.test", true},
-	} {
-		to, err := wire.ParsePath(c.to)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := skips(&filter.Session{Provenance: c.from}, &filter.Envelope{Recipients: []filter.Recipient{{To: to}}}); got != c.want {
-			t.Errorf("%+v to %s is skipped: %t", c.from, c.to, got)
 		}
 	}
 }

@@ -3,9 +3,8 @@
 //	main.go         the command line; a command is in the file with its name, small ones are in operate.go
 //	load.go         the configuration, and what its files contain
 //	run.go          program, the running proxy, and state, which a reload replaces
-//	modules.go      the filter modules in their order, and their settings; rules.go: their rules
+//	plugins.go      the problems of other people's modules, for the status page
 //	serve.go        start, signals, stop; process.go: the sockets and the memory that a configuration needs
-//	plugins.go      other people's modules: their files, their start and their problems
 //	metrics.go      counters and /metrics
 //	admin.go        HTTP for probes and metrics; control.go for commands, report.go for reports
 //	people.go       the console and what belongs to it; site.go: what it shows of the configuration
@@ -17,9 +16,12 @@
 //	abuse.go        rates and suspensions of outgoing mail, and "sluice outgoing"
 //	history.go      the keys with which the history of messages hashes addresses
 //	signing.go      the keys that sign outgoing mail; dkim.go: their commands, and the check of DNS records
-//	encryption.go   the keys that encrypt outgoing mail and open incoming mail
+//	encryption.go   the keys that encrypt outgoing mail
 //	directory.go    connects lists of mailboxes and LDAP; directory_command.go: "sluice directory"
 //	scan.go         "sluice scan"; demo.go: "sluice demo"
+//
+// The folder internal has the parts that need no running program: assemble has the table of modules, and process,
+// scan and demo what their names say.
 package main
 
 import (

@@ -5,6 +5,7 @@ import (
 	"os"
 	"runtime/debug"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/process"
 	"sluice/policy"
 )
@@ -25,16 +26,16 @@ func limitMemory(c *loaded, in *policy.Snapshot) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
-	limit := int64(c.Limits.Memory) + int64(c.Cluster.Memory) + int64(c.Tracking.Memory) + c.unpackMemory() + memoryHeadroom + int64(c.Limits.Sessions)*sessionMemory
+	limit := int64(c.Limits.Memory) + int64(c.Cluster.Memory) + int64(c.Tracking.Memory) + c.UnpackMemory() + memoryHeadroom + int64(c.Limits.Sessions)*sessionMemory
 	if len(c.Stores) > 0 {
 		limit += int64(c.Tracking.Memory) // for held mail that was read from them
 	}
 	if len(c.Antivirus.Engines) > 0 {
-		limit += int64(c.Limits.Memory) / scanShare
+		limit += int64(c.Limits.Memory) / assemble.ScanShare
 	}
 	if limit >= 0 {
 		limit += c.countLearningMemory() + int64(max(len(in.Tenants()), len(in.Routes()))/tenantStep*tenantStep)*tenantMemory
-		limit += c.eventMemory()
+		limit += c.EventMemory()
 	}
 	if limit < 0 {
 		limit = math.MaxInt64

@@ -10,6 +10,7 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/internal/provided"
 	"sluice/internal/signing"
@@ -130,7 +131,7 @@ const knownValues = 256
 
 func newKeyReader() keyReader {
 	known, _ := lru.New[[2]string, config.Given](knownValues) // fails only without a size
-	return keyReader{&config.Modules{Attachments: refusedFiles}, known}
+	return keyReader{&config.Modules{Attachments: assemble.RefusedFiles}, known}
 }
 
 func (r keyReader) read(key, value string) config.Given {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 
 	"github.com/VictoriaMetrics/metrics"
@@ -17,7 +18,7 @@ func TestReferencePages(t *testing.T) {
 	for _, page := range []struct{ file, want, command string }{
 		{"../../docs/reference/config.md", config.Reference(), "sluice config reference"},
 		{"../../docs/reference/metrics.md", metricsReference(), "sluice metrics"},
-		{"../../docs/reference/rules.md", rulesReference(), "sluice rules"},
+		{"../../docs/reference/rules.md", assemble.RulesReference(), "sluice rules"},
 	} {
 		got, err := os.ReadFile(page.file)
 		if err != nil {
@@ -31,7 +32,7 @@ func TestReferencePages(t *testing.T) {
 
 // Every setting and every metric has a sentence.
 func TestSentences(t *testing.T) {
-	if strings.Contains(config.Reference()+metricsReference()+rulesReference(), "|  |\n") {
+	if strings.Contains(config.Reference()+metricsReference()+assemble.RulesReference(), "|  |\n") {
 		t.Error("a setting or a metric has no sentence")
 	}
 }

@@ -28,11 +28,8 @@ relay: {clients: [{name: office, networks: [10.0.0.1]}]}
 	defer state.setup.Chain.Retire()
 
 	var names []string
-	for _, e := range p.outgoingModules(state.conf, modules(state.conf, state.engines)) {
+	for _, e := range state.conf.built.Outgoing.Entries {
 		names = append(names, e.Module.Name())
-		if _, shared := e.Module.(contentReader); !shared && slices.Contains([]string{"fuzzy", "learned", "dnsbl", "antivirus"}, e.Module.Name()) {
-			t.Errorf("%s does more than read content", e.Module.Name())
-		}
 	}
 	for name, want := range map[string]bool{
 		"outgoing": true, "leak": true, "content": true, "literal": true, "attachment": true, "headers": true, "links": true, "fuzzy": true, "learned": true, "dnsbl": true, "antivirus": true,

@@ -62,7 +62,7 @@ func (p *program) next(old *state) (next *state, warnings config.Problems, err e
 	p.logWarnings(warnings)
 	p.logWideRights(conf)
 	next, err = p.build(conf)
-	return next, append(warnings, conf.pluginWarnings...), err
+	return next, append(warnings, conf.BuildWarnings...), err
 }
 
 // renewPolicy puts people's changes in force.

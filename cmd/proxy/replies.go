@@ -5,7 +5,6 @@ import (
 
 	"sluice/cluster"
 	"sluice/filter"
-	"sluice/filter/greylist"
 	"sluice/internal/replies"
 	"sluice/internal/shelves"
 	"sluice/policy"
@@ -15,20 +14,17 @@ import (
 // stampPurpose derives the keys of X-Sluice-Sent. Stamps last 30 days, so it must never change.
 const stampPurpose = "sent stamps"
 
-// sendsMail reports whether outgoing mail passes this installation. Other pods may have the listeners for its clients.
-func (l *loaded) sendsMail() bool { return l.Relays() || len(l.Relay.Clients) > 0 }
-
-// newBook returns what knows whom mailboxes have written to, or nil if nothing is relayed. c.memory must be set.
+// newBook returns what knows whom mailboxes have written to, or nil if nothing is relayed. c.shared.Memory must be set.
 func (p *program) newBook(c *loaded) *replies.Book {
-	if !c.sendsMail() {
+	if !c.SendsMail() {
 		return nil
 	}
 	b := &replies.Book{
-		Memory: c.memory, Known: c.knownSenders(), Quota: new(replies.Quota), Sites: c.known,
+		Memory: c.shared.Memory, Known: c.knownSenders(), Quota: new(replies.Quota), Sites: c.KnownSites,
 		Policy: func() *policy.Snapshot { return p.state.Load().setup.Policy },
 	}
-	if old := p.state.Load(); old != nil && old.conf.written != nil {
-		b.Quota = old.conf.written.Quota
+	if old := p.state.Load(); old != nil && old.conf.shared.Written != nil {
+		b.Quota = old.conf.shared.Written.Quota
 	}
 	// Not an inherited secret, which ends with a restart. Stamps from before cluster.secret was set stay good.
 	if secrets := append(c.clusterSettings().Secrets, c.derivedSecrets()...); len(secrets) > 0 {
@@ -37,19 +33,9 @@ func (p *program) newBook(c *loaded) *replies.Book {
 	return b
 }
 
-// greylistEntries returns the module that greylists, after the one that finds correspondents, whom it spares.
-func (l *loaded) greylistEntries() []filter.Entry {
-	m := greylist.Module{Memory: l.memory, Exempt: l.Auth.Exempt}
-	if l.written == nil {
-		return []filter.Entry{m.Entry()}
-	}
-	m.Recipients = l.written
-	return []filter.Entry{l.written.Incoming(), m.Entry()}
-}
-
 // stampSteps returns the step that adds X-Sluice-Sent, if there is a secret for it.
 func (l *loaded) stampSteps() []departureStep {
-	b := l.written
+	b := l.shared.Written
 	if b == nil || len(b.Keys) == 0 {
 		return nil
 	}
@@ -72,7 +58,7 @@ func (s *shelving) keepSent(c *loaded) []filter.Entry {
 	if s == nil {
 		return nil
 	}
-	outbox := &shelves.Outbox{Vault: s.vault, Memory: c.memory, Policy: s.courier.Policy}
+	outbox := &shelves.Outbox{Vault: s.vault, Memory: c.shared.Memory, Policy: s.courier.Policy}
 	c.relay.Sent = outbox.Keep
 	return []filter.Entry{outbox.Entry()}
 }

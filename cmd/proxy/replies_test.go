@@ -12,7 +12,7 @@ import (
 func TestNoRepliesModuleWithoutARelay(t *testing.T) {
 	state := newTestProgram(t, goodConfig(t, "")).state.Load()
 	defer state.setup.Chain.Retire()
-	if slices.ContainsFunc(modules(state.conf, nil), func(e filter.Entry) bool { return e.Module.Name() == "replies" }) || state.conf.knownSenders().Relays {
+	if slices.ContainsFunc(state.conf.built.Incoming.Entries, func(e filter.Entry) bool { return e.Module.Name() == "replies" }) || state.conf.knownSenders().Relays {
 		t.Error("incoming mail pays for replies")
 	}
 }

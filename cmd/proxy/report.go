@@ -209,7 +209,7 @@ func (p *program) readReport(ctx context.Context, r *reports.Report, from io.Rea
 	if r.Sketch, err = p.sketch(ctx, content); err != nil {
 		return false, err
 	}
-	return p.desk.Trace(ctx, r, content, conf.known), nil
+	return p.desk.Trace(ctx, r, content, conf.KnownSites), nil
 }
 
 type reportCommand struct {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
 	"sluice/policy"
 )
@@ -12,13 +13,14 @@ import (
 // in the reference of rules.
 func asDocumented(t *testing.T, findings []policy.Finding) {
 	t.Helper()
+	known := assemble.ListRules()
 	for _, f := range findings {
-		i := slices.IndexFunc(knownRules(), func(r filter.Rule) bool { return r.Name == f.Rule })
+		i := slices.IndexFunc(known, func(r filter.Rule) bool { return r.Name == f.Rule })
 		if i < 0 {
 			t.Errorf("%s is no known rule", f.Rule)
 			continue
 		}
-		r := knownRules()[i]
+		r := known[i]
 		// A rule scores once, and only some of its findings are of its class.
 		if f.Force != r.Force || f.Score != 0 && f.Score != r.Score || f.Class != policy.Plain && f.Class != r.Class {
 			t.Errorf("%s asks for %v, scores %v and is of class %v; documented are %v, %v and %v", f.Rule, f.Force, f.Score, f.Class, r.Force, r.Score, r.Class)

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/process"
 	"sluice/config"
 	"sluice/console"
@@ -154,7 +155,7 @@ type state struct {
 // newProgram makes a program that can serve. The log comes first, as other parts need it.
 func newProgram(a *app, src config.Source, conf *loaded) (*program, error) {
 	p := &program{source: src, began: time.Now(), lines: maillog.NewRing(a.stdout), tls: map[string]*process.ListenerTLS{}}
-	p.unpacking, p.dns = unpack.NewMemory(conf.unpackMemory()), dns.New(conf.dnsSettings())
+	p.unpacking, p.dns = unpack.NewMemory(conf.UnpackMemory()), dns.New(conf.dnsSettings())
 	p.log = maillog.NewLogger(p.lines, conf.Log)
 	process.QuietLibraries(p.log)
 	p.notReady("starting")
@@ -208,29 +209,23 @@ func newProgram(a *app, src config.Source, conf *loaded) (*program, error) {
 
 // build creates a state from a valid configuration. Call use to put it in force.
 func (p *program) build(conf *loaded) (_ *state, err error) {
-	if err := p.startPlugins(conf); err != nil {
+	conf.shared = assemble.Shared{
+		Unpacking: p.unpacking, Resolver: p.dns, Log: p.log, Memory: p.pod, Catalogue: p.campaigns.catalogue(),
+		Desk: p.desk, Learner: p.learner, Host: &p.plugins, VaultIncoming: p.shelving.entries(),
+	}
+	conf.shared.Written = p.newBook(conf)
+	p.prepareRelay(conf)
+	if err := conf.buildChains(context.Background()); err != nil {
 		return nil, err
 	}
 	defer func() {
 		if err != nil {
-			conf.plugins.Release()
+			conf.built.Stop()
 		}
 	}()
-	conf.unpacking, conf.resolver, conf.log, conf.memory = p.unpacking, p.dns, p.log, p.pod
-	conf.campaigns, conf.desk, conf.learner = p.campaigns, p.desk, p.learner
-	conf.written = p.newBook(conf)
-	engines, err := conf.engines()
-	if err != nil {
-		return nil, err
-	}
-	incoming := modules(conf, engines, p.shelving.entries()...)
-	modules, err := filter.New(incoming...)
-	if err != nil {
-		return nil, err
-	}
-	if err := p.buildRelay(conf, incoming); err != nil {
-		return nil, err
-	}
+	p.logWarnings(conf.BuildWarnings)
+	engines, modules := conf.built.Engines, conf.built.Incoming.Chain
+	conf.relay.Chain = conf.built.Outgoing.Chain
 	snapshot, err := p.policy(conf)
 	if err != nil {
 		return nil, err
@@ -256,7 +251,7 @@ func (p *program) serveCertificates(conf *loaded) {
 func (p *program) use(next *state) {
 	p.serveCertificates(next.conf)
 	p.records.SetPrivacy(next.conf.Privacy)
-	p.unpacking.SetLimit(next.conf.unpackMemory())
+	p.unpacking.SetLimit(next.conf.UnpackMemory())
 	p.dns.Set(next.conf.dnsSettings())
 	_ = p.campaigns.follow(context.Background(), next.conf) // the log has the error
 	p.shelving.follow(next.conf)
@@ -271,7 +266,7 @@ func (p *program) use(next *state) {
 	next.setup.Chain.Succeed(before)
 	next.setup.Relay.Chain.Succeed(outgoing)
 	p.state.Store(next)
-	p.plugins.Use(next.conf.plugins)
+	p.plugins.Use(next.conf.built.Plugins)
 }
 
 // warnDescriptors warns if there are too few file descriptors for limits.sessions, once for each value.

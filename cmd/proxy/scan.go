@@ -11,11 +11,11 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/fingerprint"
-	"sluice/internal/plugin"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -72,25 +72,21 @@ func (c *scanCommand) Run(a *app) error {
 	if errs, _ := found.Split(); len(errs) > 0 {
 		return errs
 	}
-	found, stop := conf.startPluginsOnce(a)
-	defer stop()
-	if errs, _ := found.Split(); len(errs) > 0 {
-		return errs
-	}
 	conf.Connection = config.Connection{} // files are not limited in rate
-	conf.delivered = true
+	conf.shared = assemble.Shared{Delivered: true, Stderr: a.stderr}
 	if c.Online {
-		conf.resolver = dns.New(conf.dnsSettings())
-		defer conf.resolver.Close()
+		conf.shared.Resolver = dns.New(conf.dnsSettings())
+		defer conf.shared.Resolver.Close()
 	}
 	if len(conf.Fingerprint.Feeds) > 0 {
-		var err error
-		if conf.campaigns, err = conf.newCampaigns(fingerprint.Seed{}, nil); err != nil {
+		known, err := conf.newCampaigns(fingerprint.Seed{}, nil)
+		if err != nil {
 			return err
 		}
-		if err := conf.campaigns.follow(a.ctx, conf); err != nil {
+		if err := known.follow(a.ctx, conf); err != nil {
 			return err
 		}
+		conf.shared.Catalogue = known.catalogue()
 	}
 	s.policy = conf.Policy
 	if err := c.recipients(s); err != nil {
@@ -99,6 +95,7 @@ func (c *scanCommand) Run(a *app) error {
 	if err := s.build(conf); err != nil {
 		return err
 	}
+	defer conf.built.Stop()
 	r := a.newMailReader("scan", int(conf.Limits.MaxMessage))
 	out := bufio.NewWriter(erasingWriter{&r.progress, a.stdout})
 	r.flush = out.Flush
@@ -151,7 +148,7 @@ type mailScanner struct {
 	online  bool // the DNS may be asked
 	chain   *filter.Chain
 	parts   *partsModule
-	plugins *plugin.Set
+	rules   assemble.Rules
 	policy  *policy.Snapshot
 	setup   stream.Setup
 	session filter.Session
@@ -162,14 +159,12 @@ type mailScanner struct {
 
 // build makes the modules and the settings for all messages.
 func (s *mailScanner) build(conf *loaded) error {
-	engines, err := conf.engines()
-	if err != nil {
+	s.parts = &partsModule{}
+	conf.shared.Extra = []filter.Entry{{Module: s.parts}}
+	if err := conf.buildChains(s.ctx); err != nil {
 		return err
 	}
-	s.parts, s.plugins = &partsModule{}, conf.plugins
-	if s.chain, err = chain(conf, engines, filter.Entry{Module: s.parts}); err != nil {
-		return err
-	}
+	s.chain, s.rules = conf.built.Incoming.Chain, conf.KnownRules
 	s.setup = *setup(conf, conf.Policy, s.chain)
 	if len(s.classes) == 0 {
 		s.classes = []*scanClass{{}}

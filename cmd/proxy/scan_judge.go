@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
-	"sluice/internal/plugin"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -21,7 +21,7 @@ type scanResult struct {
 	identities []filter.Identity
 	others     []scanOutcome // for the other classes
 	octets     int64
-	plugins    *plugin.Set // for the meaning of their rules
+	rules      assemble.Rules // for their meaning
 }
 
 // A scanOutcome is the outcome of a message for one class.
@@ -57,7 +57,7 @@ func (r *scanResult) exitCode() int {
 
 // scan judges one message.
 func (s *mailScanner) scan(name string, content []byte) *scanResult {
-	result := &scanResult{file: name, octets: int64(len(content)), online: s.online, plugins: s.plugins}
+	result := &scanResult{file: name, octets: int64(len(content)), online: s.online, rules: s.rules}
 	for i, c := range s.classes {
 		o := s.judge(c, content)
 		switch {

@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 	"unicode"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
 	"sluice/policy"
 	"sluice/stream/mime"
@@ -110,20 +111,19 @@ func (r *scanResult) printFindings(out io.Writer, explain bool) {
 		fmt.Fprintln(out, strings.TrimRight(line, " \n"))
 		rule := r.findings[i].Rule
 		i++
-		own, _ := r.plugins.Rule(rule)
-		if text := cmp.Or(own.Text, explanation(rule)); explain && !told[rule] && text != "" {
+		if text := r.explanation(rule); explain && !told[rule] && text != "" {
 			fmt.Fprintf(out, "    %s\n", text)
 		}
 		told[rule] = true
 	}
-	if rule := r.disposition.Rule; explain && formRules[rule] != "" {
-		fmt.Fprintf(out, "  %s\n    %s\n", rule, formRules[rule])
+	if rule := r.disposition.Rule; explain && assemble.FormRules[rule] != "" {
+		fmt.Fprintf(out, "  %s\n    %s\n", rule, assemble.FormRules[rule])
 	}
 }
 
 // explanation returns the meaning of a rule, or "".
-func explanation(rule string) string {
-	if text := ruleTexts()[rule]; text != "" {
+func (r *scanResult) explanation(rule string) string {
+	if text := r.rules.FindText(rule); text != "" {
 		return text
 	}
 	switch module, _, _ := strings.Cut(rule, "."); module {

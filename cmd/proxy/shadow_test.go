@@ -52,20 +52,17 @@ func startStandIn(t *testing.T, conf string) *standIn {
 		t.Fatal(errs)
 	}
 	if len(loaded.Fingerprint.Feeds) > 0 {
-		var err error
-		if loaded.campaigns, err = loaded.newCampaigns(fingerprint.Seed{}, nil); err != nil {
+		known, err := loaded.newCampaigns(fingerprint.Seed{}, nil)
+		if err != nil {
 			t.Fatal(err)
 		}
-		if err := loaded.campaigns.follow(t.Context(), loaded); err != nil {
+		if err := known.follow(t.Context(), loaded); err != nil {
 			t.Fatal(err)
 		}
+		loaded.shared.Catalogue = known.catalogue()
 	}
-	loaded.resolver, loaded.memory = dns.New(loaded.dnsSettings()), cluster.New(cluster.Config{})
-	engines, err := loaded.engines()
-	if err != nil {
-		t.Fatal(err)
-	}
-	modules, err := chain(loaded, engines)
+	loaded.shared.Resolver, loaded.shared.Memory = dns.New(loaded.dnsSettings()), cluster.New(cluster.Config{})
+	modules, err := chain(loaded, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +76,7 @@ func startStandIn(t *testing.T, conf string) *standIn {
 		Setup:  func() *stream.Setup { return set },
 		Notes:  &smtptest.Notes{},
 		Record: func(r *stream.Record) { s.records <- r },
-		DNS:    loaded.resolver,
+		DNS:    loaded.shared.Resolver,
 		Log:    slog.New(slog.NewTextHandler(&s.log, nil)),
 	}
 	ended := make(chan error, 1)

@@ -22,7 +22,7 @@ func (l *loaded) checkSigning() {
 	paths := map[*signing.Key]string{}
 	for i, c := range l.Relay.DKIM {
 		path := fmt.Sprintf("relay.dkim[%d]", i)
-		file, ok := l.readKeyFile(path+".key", c.Key)
+		file, ok := l.ReadKeyFile(path+".key", c.Key)
 		if !ok {
 			continue
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/netip"
@@ -10,6 +11,7 @@ import (
 
 	"sluice/quarantine"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/console"
 	"sluice/policy"
@@ -147,13 +149,7 @@ func (s site) Commanded() (all []console.Commanded) {
 
 // Rule implements console.Site.
 func (s site) Rule(name string) string {
-	if text := ruleTexts()[name]; text != "" {
-		return text
-	}
-	if r, ok := s.conf().plugins.Rule(name); ok {
-		return r.Text
-	}
-	return formRules[name]
+	return cmp.Or(s.conf().KnownRules.FindText(name), assemble.FormRules[name])
 }
 
 // askWait is how long a mail server may take to answer for a page: 20 s.

@@ -21,5 +21,5 @@ func (s site) ListedFor(mailbox string, o policy.Origin) policy.Listing {
 
 // IsShared implements quarantine.OriginSite.
 func (s site) IsShared(domain string) bool {
-	return cmp.Or(s.state.Load().conf.known, sites.Default()).Of(domain)&sites.Mailbox != 0
+	return cmp.Or(s.state.Load().conf.KnownSites, sites.Default()).Of(domain)&sites.Mailbox != 0
 }

@@ -30,7 +30,7 @@ func TestSites(t *testing.T) {
 		t.Fatal(found)
 	}
 	for _, name := range []string{"Example Bank", "Other Bank", "Netflix"} {
-		if l.known.Claimed(name, "x.test") == "" {
+		if l.KnownSites.Claimed(name, "x.test") == "" {
 			t.Errorf("%s is not known", name)
 		}
 	}

@@ -129,7 +129,7 @@ func (s *shelving) follow(conf *loaded) {
 		return
 	}
 	if err := s.vault.Reload(conf.vaultSettings()); err != nil { // not reached: checkVault has seen them
-		conf.log.Error("the vault keeps its old settings", "error", err)
+		conf.shared.Log.Error("the vault keeps its old settings", "error", err)
 	}
 }
 

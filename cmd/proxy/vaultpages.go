@@ -56,7 +56,7 @@ func (p *program) learnFromRelease(ctx context.Context, e vault.Entry) {
 		return // not reached: the mailbox was a recipient
 	}
 	if e.Card.Proof == "proven" {
-		name = sender.NameOf(e.Card.Author, conf.known)
+		name = sender.NameOf(e.Card.Author, conf.KnownSites)
 	}
 	if name != "" {
 		conf.knownSenders().Vouch(report.Tenant, name)

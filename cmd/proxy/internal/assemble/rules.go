@@ -1,88 +1,46 @@
-package main
+package assemble
 
 import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
-	"sync"
 
 	"sluice/filter"
-	"sluice/filter/antivirus"
-	"sluice/filter/attachment"
-	"sluice/filter/auth"
-	"sluice/filter/connection"
-	"sluice/filter/dnsbl"
-	"sluice/filter/fuzzy"
-	"sluice/filter/greylist"
-	"sluice/filter/headers"
-	"sluice/filter/learned"
-	"sluice/filter/links"
-	"sluice/filter/literal"
-	"sluice/filter/reputation"
-	"sluice/internal/abuse"
 	"sluice/internal/encryption"
-	"sluice/internal/leak"
-	"sluice/internal/protected"
-	"sluice/internal/replies"
-	"sluice/internal/sender"
-	"sluice/internal/shelves"
 	"sluice/policy"
-	"sluice/reports"
 	"sluice/stream"
 )
 
-// A ruleGroup has the rules of a module, or of another source.
-type ruleGroup struct {
-	name   string // of the module, or where they come from
-	module bool   // a module of the chain, which can fail
-	text   string
-	rules  []filter.Rule
+// wireRules are found by package stream.
+var wireRules = []filter.Rule{
+	{Name: "smtp.early_talker", Score: stream.EarlyTalkerScore, Text: "The sender talked before the greeting (`banner_delay`)."},
+	{Name: "smtp.nul", Text: "The message contains NUL octets."},
+	{Name: "smtp.long_line", Text: "A line of the message is longer than 1,000 octets (RFC 5322 section 2.1.1)."},
 }
 
-// ruleGroups have all rules that an operator can name, in the order of the modules.
-var ruleGroups = []ruleGroup{
-	{"smtp", false, "What a sender does on the wire.", []filter.Rule{
-		{Name: "smtp.early_talker", Score: stream.EarlyTalkerScore, Text: "The sender talked before the greeting (`banner_delay`)."},
-		{Name: "smtp.nul", Text: "The message contains NUL octets."},
-		{Name: "smtp.long_line", Text: "A line of the message is longer than 1,000 octets (RFC 5322 section 2.1.1)."},
-	}},
-	{"list", false, "The allow and block lists.", []filter.Rule{
+// listRules and userRules are found by package policy.
+var (
+	listRules = []filter.Rule{
 		{Name: policy.RuleBlock, Force: policy.Reject, Text: "The sender is on a block list. The detail says whose it is: mailbox, domain, tenant or top level."},
 		{Name: policy.RuleAllow, Text: "The sender is on an allow list, so the score and findings about the sender have no effect. The detail says whose list it is. If this rule is off, allow lists have no effect."},
 		{Name: policy.RuleForgiven, Text: "An allow list exempts this sender from the rule in the detail. If this rule is off, `allow` entries with `rules` have no effect."},
-	}},
-	{"user", false, "Rules under `user_rules`: `user.` and the name.", []filter.Rule{
+	}
+	userRules = []filter.Rule{
 		{Name: policy.RuleUserFailed, Force: policy.Defer, Text: "A user rule could not be evaluated."},
-	}},
-	{"outgoing", true, "Who sends outgoing mail, and how much. Set these rules under `outgoing.rules`.", slices.Concat(outgoingRules, abuse.Rules)},
-	{"content", true, "The message taken apart: MIME, archives, documents.", filter.ContentRules},
-	{"leak", true, "Data that must not leave in outgoing mail (`outgoing.leak`). Set these rules under `outgoing.rules`.", leak.Rules},
-	{"literal", true, "Strings made for tests.", literal.Rules},
-	{"attachment", true, "Files that nobody should get by mail.", attachment.Rules},
-	{"headers", true, "What a header says about who made it.", headers.Rules},
-	{"links", true, "Links in the message.", links.Rules},
-	{"protected", true, "Mail that poses as the recipient's own people (`protected_names`).", protected.Rules},
-	{"sender", true, "Who sent a message, as its header shows.", sender.Rules},
-	{"decrypt", true, "Incoming PGP/MIME mail, opened for scanning (`relay.decrypt`).", encryption.Rules},
-	{"learned", true, "Points learned from your own good mail and spam (`learned`).", learned.Rules},
-	{"fuzzy", true, "Mail of known campaigns, changed or not (`fingerprint`).", fuzzy.Rules},
-	{"reports", true, "What is learned from reports, traps and refusals (`reports`).", reports.Rules},
-	{"connection", true, "Who connects: how often, under which name, from which host.", connection.Rules},
-	{"auth", true, "Which domains authenticate a message: SPF, DKIM, DMARC.", auth.Rules},
-	{"dnsbl", true, "DNS lists under `dns_lists`: `dnsbl.` and the name.", dnsbl.Rules},
-	{"reputation", true, "What senders did before (`reputation`).", reputation.Rules},
-	{"replies", true, "Answers to outgoing mail, and its bounces (`relay`).", replies.Rules},
-	{"greylist", true, "Mail of new senders, which is deferred until it comes again (`greylist`).", greylist.Rules},
-	{"antivirus", true, "The antivirus engines.", antivirus.Rules},
-	{"rspamd", false, "Engines of type `rspamd`.", antivirus.RspamdRules},
-	{"spamd", false, "Engines of type `spamd`.", antivirus.SpamdRules},
-	{"milter", false, "Engines of type `milter`.", antivirus.MilterRules},
-	{"vault", true, "What the vault keeps of a message for lists and searches (`vault`).", shelves.Rules},
+	}
+)
+
+// outgoingRules are the rules that only outgoing mail has. Package stream finds the first two.
+var outgoingRules = []filter.Rule{
+	{Name: policy.RuleOutgoingSender, Force: policy.Reject, Text: "The reverse-path is neither null nor in a domain of the client's tenant. Tenants that forward mail turn this rule off. Another tenant's domain is refused in any case."},
+	{Name: policy.RuleOutgoingAuthor, Text: "From is not exactly one address of the client's tenant, so the message is not signed."},
+	{Name: encryption.RuleKey, Force: policy.Defer, Text: "The recipient's key in `relay.encrypt` has expired or is revoked. No setting of this rule lets the mail leave in clear."},
 }
 
-// formRules are reasons in the log that cannot be set under "rules".
-var formRules = map[string]string{
+// FormRules are reasons in the log that cannot be set under "rules".
+var FormRules = map[string]string{
 	"smtp.authres_forged":       "An Authentication-Results field was written in our name (`authres_forged`).",
 	"smtp.bare_newline":         "The message has a line end that is not CRLF (`bare_newline`).",
 	"smtp.chunks":               "The session was ended, as a message came in too many `BDAT` chunks.",
@@ -115,39 +73,55 @@ var formRules = map[string]string{
 	"spool.waited":              "The message has waited for its server. The detail is the id under which it came.",
 }
 
-// knownRules returns the rules of all groups.
-var knownRules = sync.OnceValue(func() (all []filter.Rule) {
-	for _, g := range ruleGroups {
-		all = append(all, g.all()...)
+// Rules are the rules that an operator can name.
+type Rules []filter.Rule
+
+// ListRules returns the built-in rules. A configuration may have more: see Loaded.KnownRules.
+func ListRules() (all Rules) {
+	for _, m := range listSections() {
+		all = append(all, m.listRules()...)
 	}
 	return all
-})
-
-// all returns the rules of a group, with the one for a failure of its module.
-func (g ruleGroup) all() []filter.Rule {
-	failed := g.name + ".failed"
-	if !g.module || slices.ContainsFunc(g.rules, func(r filter.Rule) bool { return r.Name == failed }) {
-		return g.rules
-	}
-	return append(slices.Clone(g.rules), filter.Rule{Name: failed, Force: policy.Defer, Text: "The module failed."})
 }
 
-// ruleNames returns the names of all rules.
-var ruleNames = sync.OnceValue(func() (names []string) {
-	for _, r := range knownRules() {
+// listSections returns the rows of the table that have rules, in the order of the reference.
+func listSections() (all []module) {
+	for _, m := range table {
+		if m.text == "" {
+			continue
+		}
+		at := slices.IndexFunc(all, func(other module) bool { return other.name == m.listedBefore })
+		if at < 0 {
+			at = len(all)
+		}
+		all = slices.Insert(all, at, m)
+	}
+	return all
+}
+
+// listRules returns the rules of a row, with the one for a failure of its module.
+func (m module) listRules() []filter.Rule {
+	failed := m.name + ".failed"
+	if m.origins == 0 || slices.ContainsFunc(m.rules, func(r filter.Rule) bool { return r.Name == failed }) {
+		return m.rules
+	}
+	return append(slices.Clone(m.rules), filter.Rule{Name: failed, Force: policy.Defer, Text: "The module failed."})
+}
+
+func (rs Rules) listNames() (names []string) {
+	for _, r := range rs {
 		names = append(names, r.Name)
 	}
 	return names
-})
+}
 
-// ruleTexts returns the meaning of each rule, by its name.
-var ruleTexts = sync.OnceValue(func() map[string]string {
-	texts := map[string]string{}
-	for _, r := range knownRules() {
-		texts[r.Name] = r.Text
+// FindText returns the meaning of a rule, or "".
+func (rs Rules) FindText(name string) string {
+	if at := slices.IndexFunc(rs, func(r filter.Rule) bool { return r.Name == name }); at >= 0 {
+		return rs[at].Text
 	}
-	return texts
-})
+	return ""
+}
 
 const rulesHead = `# Rules
 
@@ -176,27 +150,27 @@ func ownAction(defaults *policy.Snapshot, r *filter.Rule) string {
 	return words
 }
 
-// rulesReference returns docs/reference/rules.md.
-func rulesReference() string {
+// RulesReference returns docs/reference/rules.md.
+func RulesReference() string {
 	var out strings.Builder
 	out.WriteString(rulesHead)
 	defaults, err := policy.New(policy.Settings{})
 	if err != nil {
 		panic(err) // nothing is set, so nothing can be wrong
 	}
-	for _, g := range ruleGroups {
+	for _, g := range listSections() {
 		fmt.Fprintf(&out, "\n## %s\n\n%s\n\n| rule | score | action | meaning |\n|---|---|---|---|\n", g.name, g.text)
-		for _, r := range g.all() {
+		for _, r := range g.listRules() {
 			score := ""
 			if r.Score != 0 {
-				score = decimal(r.Score)
+				score = strconv.FormatFloat(r.Score, 'f', -1, 64)
 			}
 			fmt.Fprintf(&out, "| `%s` | %s | %s | %s |\n", r.Name, score, ownAction(defaults, &r), r.Text)
 		}
 	}
 	out.WriteString("\n## Other reasons\n\nThey are logged like rules, but cannot be set under `rules`.\n\n| reason | meaning |\n|---|---|\n")
-	for _, name := range slices.Sorted(maps.Keys(formRules)) {
-		fmt.Fprintf(&out, "| `%s` | %s |\n", name, formRules[name])
+	for _, name := range slices.Sorted(maps.Keys(FormRules)) {
+		fmt.Fprintf(&out, "| `%s` | %s |\n", name, FormRules[name])
 	}
 	return out.String()
 }

@@ -1,0 +1,184 @@
+package assemble
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"sluice/config"
+	"sluice/filter/attachment"
+	"sluice/filter/learned"
+	"sluice/filter/reputation"
+	"sluice/filter/sites"
+	"sluice/fingerprint"
+	"sluice/internal/encryption"
+	"sluice/internal/learning"
+	"sluice/internal/plugin"
+	"sluice/internal/textfile"
+	"sluice/policy"
+)
+
+// A Loaded is a configuration with the data that its modules have read from files.
+type Loaded struct {
+	*config.File
+
+	KnownSites *sites.List // brands and hosting services; nil: only the built-in ones
+	KnownRules Rules       // Build adds those of other people's modules
+	// BuildWarnings are about what only running modules can tell. Build sets them, even if it fails.
+	BuildWarnings config.Problems
+
+	providers      *reputation.Providers // of IP addresses; nil: not known
+	model          *learned.Model        // nil: there is none
+	opener         encryption.Module     // has the keys of relay.decrypt
+	pluginSettings []plugin.Settings     // until startPlugins
+}
+
+// Load reads a configuration into l, which must not be used if there is an error among the problems. It starts
+// nothing. checkMore checks the settings that belong to no module.
+func (l *Loaded) Load(s config.Source, checkMore func()) (found config.Problems) {
+	l.KnownRules = ListRules()
+	l.File, found = config.Load(s, &config.Modules{
+		Rules:       l.KnownRules.listNames(),
+		Attachments: RefusedFiles,
+		Check: func(f *config.File) {
+			l.File = f
+			l.check()
+			checkMore()
+		},
+	})
+	return found
+}
+
+// check makes the modules check their settings and read their files.
+func (l *Loaded) check() {
+	for _, m := range table {
+		if m.check != nil {
+			m.check(l)
+		}
+	}
+	if len(l.Sites) > 0 { // for several modules
+		b := sites.NewBuilder()
+		l.ReadEntries(b.Add, l.Sites, "sites")
+		l.KnownSites = b.List()
+	}
+}
+
+// RefusedFiles returns the list for the setting attachments. Equal lists have the same name.
+func RefusedFiles(a *config.Attachments) (*policy.Opaque, error) {
+	if a.Default && len(a.Ban.Extensions)+len(a.Ban.Types)+len(a.Allow.Extensions)+len(a.Allow.Types) == 0 {
+		return &policy.Opaque{Name: "default", Value: attachment.DefaultList}, nil
+	}
+	list, err := attachment.ParseList(attachment.Settings{
+		Bare: !a.Default, Ban: attachment.Choice(a.Ban), Allow: attachment.Choice(a.Allow),
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &policy.Opaque{Name: fmt.Sprintf("%t %q %q", a.Default, a.Ban, a.Allow), Value: list}, nil
+}
+
+func (l *Loaded) checkReputation() {
+	if l.Reputation.ASN == "" {
+		return
+	}
+	var err error
+	if l.providers, err = reputation.ReadProviders(l.Reputation.ASN); err != nil {
+		l.Errorf("reputation.asn", "%v", err)
+	}
+}
+
+// checkLearned reads the model. A bad one is only a warning: mail and other settings do not depend on it.
+func (l *Loaded) checkLearned() {
+	if l.Learned.Model == "" {
+		return
+	}
+	var err error
+	if l.model, err = learned.ReadFile(l.Learned.Model); err != nil {
+		l.Warnf("learned.model", "%v; a running process goes on with the model that it has, a new one has no learned score", err)
+		return
+	}
+	l.DependsOn(l.Learned.Model, l.model.Sum)
+}
+
+// checkFingerprint checks the settings for fingerprints. It does not try to read the feeds.
+func (l *Loaded) checkFingerprint() {
+	if m := l.Fingerprint.Memory; m != 0 && m < fingerprint.LeastMemory {
+		l.Errorf("fingerprint.memory", "less than %s; 0 turns it off", config.Size(fingerprint.LeastMemory))
+	}
+	if l.Fingerprint.Publish != "" {
+		if _, err := ParseFeedKey([]byte(l.Fingerprint.Publish)); err != nil {
+			l.Errorf("fingerprint.publish", "%v", err)
+		}
+	}
+	if l.Fingerprint.Memory == 0 && len(l.Fingerprint.Feeds) > 0 {
+		l.Errorf("fingerprint.feeds", "without memory (fingerprint.memory: 0) there is no room for them")
+	}
+	if len(l.Fingerprint.Feeds) > fingerprint.MostFeeds {
+		l.Errorf("fingerprint.feeds", "more than %d feeds", fingerprint.MostFeeds)
+	}
+}
+
+// LearnsOnline reports whether the pods learn while they run.
+func (l *Loaded) LearnsOnline() bool { return l.Learned.Online && l.Learned.Model == "" }
+
+func (l *Loaded) checkLearning() {
+	if l.Learned.Memory < learning.LeastMemory {
+		l.Errorf("learned.memory", "less than %s; learned.online: false turns learning off", config.Size(learning.LeastMemory))
+	}
+	switch {
+	case !l.Learned.Keep:
+	case len(l.Stores) == 0:
+		l.Errorf("learned.keep", "there are no stores to keep examples in; name one under stores")
+	case !l.LearnsOnline():
+		l.Warnf("learned.keep", "nothing is kept, as learned.model or learned.online turns learning off")
+	}
+}
+
+// ParseFeedKey returns the secret key in text, which may be all output of "sluice feed key".
+func ParseFeedKey(text []byte) (ed25519.PrivateKey, error) {
+	pair := KeyPair{Secret: string(bytes.TrimSpace(text))}
+	if strings.HasPrefix(pair.Secret, "{") {
+		pair = KeyPair{}
+		_ = json.Unmarshal(text, &pair) // an error leaves no secret
+	}
+	seed, err := base64.StdEncoding.DecodeString(pair.Secret)
+	if err != nil || len(seed) != ed25519.SeedSize {
+		return nil, errors.New(`no secret key as "sluice feed key" prints it`)
+	}
+	return ed25519.NewKeyFromSeed(seed), nil
+}
+
+// A KeyPair is what "sluice feed key" prints.
+type KeyPair struct {
+	Secret string `json:"secret"`
+	Public string `json:"public"`
+}
+
+// checkDecrypt reads the keys of relay.decrypt.
+func (l *Loaded) checkDecrypt() {
+	for i, c := range l.Relay.Decrypt {
+		path := fmt.Sprintf("relay.decrypt[%d].key", i)
+		file, ok := l.ReadKeyFile(path, c.Key)
+		if !ok {
+			continue
+		}
+		keys, err := encryption.ParsePrivateKeys(file)
+		if err != nil {
+			l.Errorf(path, "%s: %v", c.Key, err)
+		}
+		l.opener.Add(c.Tenant, keys)
+	}
+}
+
+// ReadKeyFile returns the content of the file that the setting at path names, or reports why it cannot.
+func (l *Loaded) ReadKeyFile(path, name string) (file []byte, ok bool) {
+	file, err := textfile.ReadKey(name)
+	if err != nil && !l.Faulty(path) {
+		l.Errorf(path, "%v", err)
+	}
+	return file, err == nil
+}

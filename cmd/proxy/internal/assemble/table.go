@@ -1,0 +1,201 @@
+package assemble
+
+import (
+	"context"
+	"slices"
+
+	"sluice/filter"
+	"sluice/filter/antivirus"
+	"sluice/filter/attachment"
+	"sluice/filter/auth"
+	"sluice/filter/connection"
+	"sluice/filter/dnsbl"
+	"sluice/filter/fuzzy"
+	"sluice/filter/greylist"
+	"sluice/filter/headers"
+	"sluice/filter/learned"
+	"sluice/filter/links"
+	"sluice/filter/literal"
+	"sluice/filter/reputation"
+	"sluice/internal/abuse"
+	"sluice/internal/encryption"
+	"sluice/internal/leak"
+	"sluice/internal/protected"
+	"sluice/internal/replies"
+	"sluice/internal/sender"
+	"sluice/internal/shelves"
+	"sluice/reports"
+)
+
+// A module is a row of the table.
+type module struct {
+	name    string
+	origins origins // none: no module, only rules that others find
+
+	rules        []filter.Rule
+	text         string // heads its rules in the reference; "": it has none there
+	listedBefore string // the section that it precedes in the reference; "": it is in the table's order
+
+	// Each function may be nil.
+	check func(*Loaded)                         // checks its settings and reads its files; it starts nothing
+	open  func(*builder, context.Context) error // makes what can fail, once for all chains; Built.Stop must end what it starts
+	build func(*builder) []filter.Entry         // is called for each chain; nothing: the module is off
+}
+
+// origins are the kinds of mail that pass a module. Each kind has its chain.
+type origins uint8
+
+const (
+	incoming origins = 1 << iota
+	// No module of outgoing mail judges the connecting host, and only one learns, whom they write to: what our own
+	// people send says nothing else about the senders of incoming mail.
+	outgoing
+	// outgoingContent: the module of incoming mail also reads outgoing messages, so that both chains share its model,
+	// its lists' health or its connections.
+	outgoingContent
+)
+
+// table has the modules in the order in which a message passes them.
+var table = []module{
+	{
+		name: "smtp", rules: wireRules,
+		text: "What a sender does on the wire.",
+	},
+	{
+		name: "list", rules: listRules,
+		text: "The allow and block lists.",
+	},
+	{
+		name: "user", rules: userRules,
+		text: "Rules under `user_rules`: `user.` and the name.",
+	},
+	{
+		name: "outgoing", origins: outgoing, rules: slices.Concat(outgoingRules, abuse.Rules),
+		build: always(func(b *builder) filter.Entry { return filter.Entry{Module: b.Guard} }),
+		text:  "Who sends outgoing mail, and how much. Set these rules under `outgoing.rules`.",
+	},
+	// It takes the message apart for the others.
+	{
+		name: "content", origins: incoming | outgoing, rules: filter.ContentRules,
+		build: always(func(b *builder) filter.Entry { return filter.Entry{Module: b.NewContent(b.Unpacking)} }),
+		text:  "The message taken apart: MIME, archives, documents.",
+	},
+	// It costs nothing.
+	{
+		name: "literal", origins: incoming | outgoing, rules: literal.Rules,
+		build: always(func(*builder) filter.Entry { return filter.Entry{Module: literal.Module{}} }),
+		text:  "Strings made for tests.",
+	},
+	// It needs only the beginning of a file.
+	{
+		name: "attachment", origins: incoming | outgoing, rules: attachment.Rules,
+		build: always(func(*builder) filter.Entry { return filter.Entry{Module: attachment.Module{}} }),
+		text:  "Files that nobody should get by mail.",
+	},
+	{
+		name: "leak", origins: outgoing, rules: leak.Rules, listedBefore: "literal",
+		build: always(func(*builder) filter.Entry { return filter.Entry{Module: leak.New()} }),
+		text:  "Data that must not leave in outgoing mail (`outgoing.leak`). Set these rules under `outgoing.rules`.",
+	},
+	{
+		name: "headers", origins: incoming | outgoing, rules: headers.Rules, build: (*builder).buildHeaders,
+		text: "What a header says about who made it.",
+	},
+	{
+		name: "links", origins: incoming | outgoing, rules: links.Rules, build: (*builder).buildLinks,
+		text: "Links in the message.",
+	},
+	{
+		name: "sender", origins: incoming | outgoing, rules: sender.Rules, build: (*builder).buildSender,
+		text: "Who sent a message, as its header shows.",
+	},
+	{
+		name: "protected", origins: incoming, rules: protected.Rules, listedBefore: "sender",
+		build: always(func(*builder) filter.Entry { return protected.New().Entry() }),
+		text:  "Mail that poses as the recipient's own people (`protected_names`).",
+	},
+	{
+		name: "decrypt", origins: incoming, rules: encryption.Rules, check: (*Loaded).checkDecrypt, build: (*builder).buildDecrypt,
+		text: "Incoming PGP/MIME mail, opened for scanning (`relay.decrypt`).",
+	},
+	// Its other half, and its rules, are below.
+	{
+		name: "replies", origins: outgoing, build: (*builder).buildReplies,
+	},
+	// The next ones read the text that links has found. This one learns while running, and has a
+	// message's example before reports labels it.
+	{
+		name: "learned", origins: incoming, rules: learned.Rules, check: (*Loaded).checkLearning, build: (*builder).buildLearning,
+		text: "Points learned from your own good mail and spam (`learned`).",
+	},
+	{
+		name: "fuzzy", origins: incoming | outgoing, rules: fuzzy.Rules, check: (*Loaded).checkFingerprint, build: (*builder).buildFuzzy,
+		text: "Mail of known campaigns, changed or not (`fingerprint`).",
+	},
+	// It is built with fuzzy, as each calls the other.
+	{
+		name: "reports", origins: incoming, rules: reports.Rules,
+		text: "What is learned from reports, traps and refusals (`reports`).",
+	},
+	// With learned.model, this one runs instead of the one that learns.
+	{
+		name: "learned", origins: incoming | outgoingContent, check: (*Loaded).checkLearned, build: (*builder).buildLearned,
+	},
+	// The others wait for answers, the last ones longest.
+	{
+		name: "connection", origins: incoming, rules: connection.Rules, build: (*builder).buildConnection,
+		text: "Who connects: how often, under which name, from which host.",
+	},
+	{
+		name: "auth", origins: incoming, rules: auth.Rules, build: (*builder).buildAuth,
+		text: "Which domains authenticate a message: SPF, DKIM, DMARC.",
+	},
+	{
+		name: "dnsbl", origins: incoming | outgoingContent, rules: dnsbl.Rules,
+		check: (*Loaded).checkDNSLists, build: (*builder).buildDNSLists,
+		text: "DNS lists under `dns_lists`: `dnsbl.` and the name.",
+	},
+	{
+		name: "reputation", origins: incoming, rules: reputation.Rules, check: (*Loaded).checkReputation, build: (*builder).buildReputation,
+		text: "What senders did before (`reputation`).",
+	},
+	{
+		name: "replies", origins: incoming, rules: replies.Rules, build: (*builder).buildReplies,
+		text: "Answers to outgoing mail, and its bounces (`relay`).",
+	},
+	{
+		name: "greylist", origins: incoming, rules: greylist.Rules, build: (*builder).buildGreylist,
+		text: "Mail of new senders, which is deferred until it comes again (`greylist`).",
+	},
+	{
+		name: "antivirus", origins: incoming | outgoingContent, rules: antivirus.Rules,
+		check: (*Loaded).checkAntivirus, open: (*builder).openEngines, build: (*builder).buildAntivirus,
+		text: "The antivirus engines.",
+	},
+	{
+		name: "rspamd", rules: antivirus.RspamdRules,
+		text: "Engines of type `rspamd`.",
+	},
+	{
+		name: "spamd", rules: antivirus.SpamdRules,
+		text: "Engines of type `spamd`.",
+	},
+	{
+		name: "milter", rules: antivirus.MilterRules,
+		text: "Engines of type `milter`.",
+	},
+	// Other people's modules have their names from the configuration, and their rules from their workers.
+	{
+		name: "modules", origins: incoming | outgoing,
+		check: (*Loaded).checkPlugins, open: (*builder).openPlugins, build: func(b *builder) []filter.Entry { return b.built.Plugins.Entries() },
+	},
+	{
+		name: "vault", origins: incoming | outgoing, rules: shelves.Rules, build: (*builder).buildVault,
+		text: "What the vault keeps of a message for lists and searches (`vault`).",
+	},
+}
+
+// always returns the build of a module that is never off.
+func always(entry func(*builder) filter.Entry) func(*builder) []filter.Entry {
+	return func(b *builder) []filter.Entry { return []filter.Entry{entry(b)} }
+}
