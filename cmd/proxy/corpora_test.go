@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/cmd/proxy/internal/scan"
 	"sluice/config"
 	"sluice/filter"
 	"sluice/filter/filtertest"
@@ -133,20 +134,20 @@ func TestCorporaScan(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	most, largest := uint64(0), ""
 	corpora(t, func(m corpusMessage) {
-		whole := s.scan(m.name, m.content)
-		for _, f := range whole.findings {
+		whole := s.Scan(m.name, m.content)
+		for _, f := range whole.Findings {
 			if strings.HasSuffix(f.Rule, ".failed") {
 				t.Errorf("%s: %v", m.name, f)
 			}
 		}
-		parts := partLines(whole.parts)
-		findings := s.cut(m.content, nil)
+		parts := partLines(whole.Parts)
+		findings := scanInPieces(s, m.content, nil)
 		for range cutsOfEach {
 			sizes := filtertest.RandomSizes(random, len(m.content))
-			if got := s.cut(m.content, sizes); !slices.Equal(got, findings) {
+			if got := scanInPieces(s, m.content, sizes); !slices.Equal(got, findings) {
 				t.Errorf("%s: cuts show:\n%v\nwhole:\n%v", m.name, got, findings)
 			}
-			again, _ := s.parts.take()
+			again, _ := s.Parts.Take()
 			if got := partLines(again); !slices.Equal(got, parts) {
 				t.Errorf("%s: cuts show in the parts:\n%s\nwhole:\n%s", m.name, strings.Join(got, "\n"), strings.Join(parts, "\n"))
 			}
@@ -163,29 +164,29 @@ func TestCorporaScan(t *testing.T) {
 }
 
 // corporaScanner returns a scanner like that of sluice scan.
-func corporaScanner(t *testing.T) *mailScanner {
+func corporaScanner(t *testing.T) *scan.Scanner {
 	t.Helper()
 	conf := mustLoad(t, config.Source{File: "-", Stdin: strings.NewReader(scanConfig)})
-	s := &mailScanner{ctx: context.Background(), policy: conf.Policy}
-	if err := s.build(conf); err != nil {
+	s := &scan.Scanner{Ctx: context.Background(), Policy: conf.Policy}
+	if err := conf.buildScanner(s); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := s.close(); err != nil {
+		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
 	})
 	return s
 }
 
-// cut runs the chain over content in pieces of these sizes. The last piece has the rest.
-func (s *mailScanner) cut(content []byte, sizes []int) []policy.Finding {
-	visit := s.visit(s.ctx)
+// scanInPieces runs the chain over content in pieces of these sizes. The last piece has the rest.
+func scanInPieces(s *scan.Scanner, content []byte, sizes []int) []policy.Finding {
+	visit := s.Visit(s.Ctx)
 	defer visit.Close()
-	run := visit.Begin(s.ctx, filter.Envelope{ID: "scan", From: s.from, Size: -1})
+	run := visit.Begin(s.Ctx, filter.Envelope{ID: "scan", From: s.From, Size: -1})
 	defer run.Close()
 	run.Open(nil)
-	content = s.setup.AsDelivered(content)
+	content = s.Setup.AsDelivered(content)
 	for len(content) > 0 {
 		n := len(content)
 		if len(sizes) > 0 {
@@ -194,7 +195,7 @@ func (s *mailScanner) cut(content []byte, sizes []int) []policy.Finding {
 		run.Write(content[:n])
 		content = content[n:]
 	}
-	return run.Finish(s.ctx)
+	return run.Finish(s.Ctx)
 }
 
 // partLines is all that is known of parts, a line each.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/scan"
 	"sluice/filter"
 	"sluice/fingerprint"
 	"sluice/internal/textfile"
@@ -109,7 +110,7 @@ func (b *feedBuilder) catalogue(campaigns int) (*fingerprint.Catalogue, error) {
 }
 
 // sketches reads messages like the running proxy, and returns their sketches.
-func (b *feedBuilder) sketches(a *app, r *mailReader, paths []string) (all []sketched, err error) {
+func (b *feedBuilder) sketches(a *app, r *scan.Reader, paths []string) (all []sketched, err error) {
 	c, err := b.catalogue(0)
 	if err != nil {
 		return nil, err
@@ -119,7 +120,7 @@ func (b *feedBuilder) sketches(a *app, r *mailReader, paths []string) (all []ske
 	if err != nil {
 		return nil, err
 	}
-	err = r.read(paths, func(_ string, content []byte) {
+	err = r.ReadEach(paths, func(_ string, content []byte) {
 		if s := reader.sketch(a.ctx, content); s != nil {
 			all = append(all, sketched{s, authorDomain(content)})
 		}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/cmd/proxy/internal/scan"
 	"sluice/console"
 	"sluice/fingerprint"
 	"sluice/internal/mailfile"
@@ -204,7 +205,7 @@ func (p *program) readReport(ctx context.Context, r *reports.Report, from io.Rea
 	conf := p.state.Load().conf
 	content, err := mailfile.ReadOne(from, int(conf.Limits.MaxMessage))
 	if err != nil {
-		return false, explainLimit(err)
+		return false, scan.ExplainLimit(err)
 	}
 	if r.Sketch, err = p.sketch(ctx, content); err != nil {
 		return false, err
@@ -230,7 +231,7 @@ func (c *reportCommand) Run(a *app) error {
 	var failed []error
 	r := a.newMailReader("", maxReport)
 	r.Good = c.As == "ham"
-	err := r.read(c.Files, func(name string, content []byte) {
+	err := r.ReadEach(c.Files, func(name string, content []byte) {
 		if err := c.report(a, name, content); err != nil {
 			failed = append(failed, fmt.Errorf("%s: %w", name, err))
 		}

@@ -1,31 +1,20 @@
 package main
 
 import (
-	"bufio"
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"net/netip"
 	"runtime/debug"
-	"slices"
 	"strings"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/scan"
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/fingerprint"
-	"sluice/policy"
-	"sluice/stream"
 	"sluice/stream/wire"
-)
-
-// Exit codes of scan, by severity.
-const (
-	exitAside    = 3 // diverted or quarantined
-	exitDeferred = 4
-	exitRefused  = 5 // or discarded
 )
 
 type scanCommand struct {
@@ -59,7 +48,7 @@ routes: [{domains: ["*"], servers: [{address: "127.0.0.1:25"}], tls: none}]
 func (c *scanCommand) Run(a *app) error {
 	// A scan keeps so little in memory that Go would spend a tenth of the time on collecting garbage.
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
-	s := &mailScanner{ctx: a.ctx, online: c.Online}
+	s := &scan.Scanner{Ctx: a.ctx, Online: c.Online}
 	if err := c.sender(s); err != nil {
 		fmt.Fprintf(a.stderr, "sluice: %v\n", err)
 		return exitCode(exitUsage)
@@ -88,24 +77,23 @@ func (c *scanCommand) Run(a *app) error {
 		}
 		conf.shared.Catalogue = known.catalogue()
 	}
-	s.policy = conf.Policy
-	if err := c.recipients(s); err != nil {
+	s.Policy = conf.Policy
+	if err := s.SortRecipients(c.Rcpt); err != nil {
 		return err
 	}
-	if err := s.build(conf); err != nil {
+	if err := conf.buildScanner(s); err != nil {
 		return err
 	}
 	defer conf.built.Stop()
 	r := a.newMailReader("scan", int(conf.Limits.MaxMessage))
-	out := bufio.NewWriter(erasingWriter{&r.progress, a.stdout})
-	r.flush = out.Flush
+	out := r.NewWriter(a.stdout)
 	worst := exitDone
-	err := r.read(c.Files, func(name string, content []byte) {
-		result := s.scan(name, content)
-		worst = max(worst, result.exitCode())
-		result.print(out, c)
+	err := r.ReadEach(c.Files, func(name string, content []byte) {
+		result := s.Scan(name, content)
+		worst = max(worst, result.ExitCode())
+		result.Print(out, scan.Format{JSON: c.JSON, Explain: c.Explain, Quiet: c.Quiet})
 	})
-	if err := errors.Join(explainLimit(err), out.Flush(), s.close()); err != nil {
+	if err := errors.Join(scan.ExplainLimit(err), out.Flush(), s.Close()); err != nil {
 		return err
 	}
 	if worst != exitDone {
@@ -115,111 +103,44 @@ func (c *scanCommand) Run(a *app) error {
 }
 
 // sender sets the session, the sender and the recipients of s from the flags.
-func (c *scanCommand) sender(s *mailScanner) error {
+func (c *scanCommand) sender(s *scan.Scanner) error {
 	if c.IP != "" {
 		ip, err := netip.ParseAddr(c.IP)
 		if err != nil {
 			return fmt.Errorf("--ip: %q is no address", c.IP)
 		}
-		s.session.Peer = netip.AddrPortFrom(ip.Unmap(), 0)
-		s.session.Helo = "[" + c.IP + "]" // no rule objects to it
+		s.Session.Peer = netip.AddrPortFrom(ip.Unmap(), 0)
+		s.Session.Helo = "[" + c.IP + "]" // no rule objects to it
 	}
-	s.session.Helo = cmp.Or(c.Helo, s.session.Helo)
+	s.Session.Helo = cmp.Or(c.Helo, s.Session.Helo)
 	if c.From != "" && c.From != "<>" {
 		from, err := wire.ParsePath(c.From)
 		if err != nil {
 			return errors.New("--from: not a mailbox")
 		}
-		s.from = from
+		s.From = from
 	}
 	for _, text := range c.Rcpt {
 		to, err := wire.ParsePath(text)
 		if err != nil || to.IsNull() {
 			return fmt.Errorf("--rcpt: %q is no mailbox", text)
 		}
-		s.to = append(s.to, to)
+		s.To = append(s.To, to)
 	}
 	return nil
 }
 
-// A mailScanner judges messages, one after the other.
-type mailScanner struct {
-	ctx     context.Context
-	online  bool // the DNS may be asked
-	chain   *filter.Chain
-	parts   *partsModule
-	rules   assemble.Rules
-	policy  *policy.Snapshot
-	setup   stream.Setup
-	session filter.Session
-	from    wire.Path
-	to      []wire.Path
-	classes []*scanClass
-}
-
-// build makes the modules and the settings for all messages.
-func (s *mailScanner) build(conf *loaded) error {
-	s.parts = &partsModule{}
-	conf.shared.Extra = []filter.Entry{{Module: s.parts}}
-	if err := conf.buildChains(s.ctx); err != nil {
+// buildScanner gives s the modules and the settings for all messages. The caller must call l.built.Stop.
+func (l *loaded) buildScanner(s *scan.Scanner) error {
+	l.shared.Extra = []filter.Entry{{Module: &s.Parts}}
+	if err := l.buildChains(s.Ctx); err != nil {
 		return err
 	}
-	s.chain, s.rules = conf.built.Incoming.Chain, conf.KnownRules
-	s.setup = *setup(conf, conf.Policy, s.chain)
-	if len(s.classes) == 0 {
-		s.classes = []*scanClass{{}}
-	}
+	s.Use(setup(l, l.Policy, l.built.Incoming.Chain), l.KnownRules)
 	return nil
 }
 
-// close waits until the modules have finished.
-func (s *mailScanner) close() error {
-	s.chain.Retire()
-	return s.chain.Wait(s.ctx)
-}
-
-// A scanClass has recipients to whom the same settings apply.
-type scanClass struct {
-	route  *policy.Route // nil: no recipient was named
-	scope  *policy.Scope // nil: likewise; the top level's settings apply
-	domain string
-	paths  []wire.Path
-}
-
-// tenant returns the recipients' tenant, or "".
-func (c *scanClass) tenant() string {
-	switch {
-	case c.scope != nil && c.scope.Tenant != "":
-		return c.scope.Tenant
-	case c.route != nil:
-		return c.route.Tenant
-	}
-	return ""
-}
-
-// recipients sorts the recipients into classes.
-func (c *scanCommand) recipients(s *mailScanner) error {
-	for i, to := range s.to {
-		box := mailboxOf(to)
-		if as, is := s.policy.Alias(box); is {
-			box = as
-		}
-		route, scope := s.policy.Route(box.Domain), s.policy.Scope(mailboxOf(to))
-		if routes := s.policy.Routes(); to.IsPostmaster() && len(routes) > 0 {
-			route = routes[0]
-		}
-		if route == nil {
-			return fmt.Errorf("--rcpt: no route takes %q, it would be refused: 550 5.7.1 Relay denied", c.Rcpt[i])
-		}
-		at := slices.IndexFunc(s.classes, func(c *scanClass) bool { return c.route == route && c.scope == scope && c.domain == box.Domain })
-		if at < 0 {
-			at, s.classes = len(s.classes), append(s.classes, &scanClass{route: route, scope: scope, domain: box.Domain})
-		}
-		s.classes[at].paths = append(s.classes[at].paths, wire.PathOf(box.Local, box.Domain))
-	}
-	return nil
-}
-
-func mailboxOf(p wire.Path) policy.Mailbox {
-	return policy.Mailbox{Local: p.Local(), Domain: p.Domain()}
+// newMailReader returns a reader of the messages that a command names.
+func (a *app) newMailReader(label string, limit int) *scan.Reader {
+	return scan.NewReader(a.stdin, a.stderr, label, limit)
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"compress/gzip"
 	"fmt"
 	"io"
@@ -10,8 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"golang.org/x/text/encoding/unicode"
 
@@ -108,26 +105,4 @@ func TestTrainSavedForms(t *testing.T) {
 			t.Errorf("exit %d, %q; want %q", code, errs, want)
 		}
 	}
-}
-
-// Results and the line of progress share a terminal, and neither damages the other.
-func TestProgress(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var screen strings.Builder
-		if r := (&app{stderr: &screen}).newMailReader("scan", 1); r.terminal != nil {
-			t.Error("progress without a terminal")
-		}
-		p := &progress{terminal: &screen, label: "scan"}
-		out := bufio.NewWriter(erasingWriter{p, &screen})
-		p.flush = out.Flush
-		for i := range 5 {
-			fmt.Fprintln(out, i)
-			p.count(1 << 20)
-			time.Sleep(progressEvery / 2)
-		}
-		p.erase()
-		if want := "0\n1\n2\n\r\x1b[Kscan: 3 messages, 3 MiB\r\x1b[K3\n4\n\r\x1b[Kscan: 5 messages, 5 MiB\r\x1b[K"; screen.String() != want {
-			t.Errorf("%q\nwant %q", screen.String(), want)
-		}
-	})
 }

@@ -13,8 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"sluice/cmd/proxy/internal/scan"
 	"sluice/filter/literal"
 )
+
+// Exit codes of scan, on which scripts rely.
+const exitAside, exitDeferred, exitRefused = 3, 4, 5
 
 // scanned returns a message without findings. body may begin with more header fields.
 func scanned(body string) string {
@@ -77,13 +81,13 @@ func files(t testing.TB, content map[string]string) string {
 }
 
 // results runs scan --json and returns what it printed.
-func results(t *testing.T, stdin string, args ...string) (code int, out []scanJSON, stderr string) {
+func results(t *testing.T, stdin string, args ...string) (code int, out []scan.JSON, stderr string) {
 	t.Helper()
 	code, stdout, stderr := command(t, stdin, append([]string{"scan", "--json"}, args...)...)
 	decoder := json.NewDecoder(strings.NewReader(stdout))
 	decoder.DisallowUnknownFields()
 	for decoder.More() {
-		var one scanJSON
+		var one scan.JSON
 		if err := decoder.Decode(&one); err != nil {
 			t.Fatalf("%v\n%s", err, stdout)
 		}
@@ -93,7 +97,7 @@ func results(t *testing.T, stdin string, args ...string) (code int, out []scanJS
 }
 
 // brief returns the outcome of each message: file, disposition, rule.
-func brief(all []scanJSON) (lines []string) {
+func brief(all []scan.JSON) (lines []string) {
 	for _, r := range all {
 		lines = append(lines, strings.TrimSpace(filepath.Base(r.File)+" "+r.Disposition+" "+r.Rule))
 	}

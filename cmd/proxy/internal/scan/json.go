@@ -1,4 +1,4 @@
-package main
+package scan
 
 import (
 	"cmp"
@@ -12,7 +12,8 @@ import (
 
 // Scripts rely on these names.
 type (
-	scanJSON struct {
+	// JSON is the result for one message.
+	JSON struct {
 		File        string        `json:"file"`
 		Disposition string        `json:"disposition"`
 		Rule        string        `json:"rule"`
@@ -38,15 +39,15 @@ type (
 )
 
 // json prints the result as an object on one line.
-func (r *scanResult) json(out io.Writer) {
-	o := scanJSON{
+func (r *Result) json(out io.Writer) {
+	o := JSON{
 		File: r.file, Disposition: r.disposition.Action.String(), Rule: r.disposition.Rule,
 		Score: r.disposition.Score, Findings: []findingJSON{}, Parts: []partJSON{},
 	}
-	for i, f := range r.findings {
+	for i, f := range r.Findings {
 		o.Findings = append(o.Findings, findingJSON{f.Module, f.Rule, r.effects[i].Score, f.Place, f.Detail})
 	}
-	for _, p := range r.parts {
+	for _, p := range r.Parts {
 		// The type is the declared one, or for members of archives the recognised one.
 		one := partJSON{Path: p.Path, Type: cmp.Or(first(p.Declared), first(p.Types)), Name: first(p.Names), Size: p.Size}
 		if p.Kind == mime.Leaf {

@@ -1,4 +1,4 @@
-package main
+package scan
 
 import (
 	"cmp"
@@ -16,8 +16,11 @@ import (
 	"sluice/stream/wire"
 )
 
-// print prints the result in the form that the flags choose.
-func (r *scanResult) print(out io.Writer, c *scanCommand) {
+// A Format has the flags that choose what is printed.
+type Format struct{ JSON, Explain, Quiet bool }
+
+// Print prints the result in the form that the flags choose.
+func (r *Result) Print(out io.Writer, c Format) {
 	if c.JSON {
 		r.json(out)
 		return
@@ -44,7 +47,7 @@ func (r *scanResult) print(out io.Writer, c *scanCommand) {
 		}
 		fmt.Fprintf(out, "  thresholds%s: %s\n", whose, thresholdWords(r.thresholds))
 	}
-	if c.Explain || len(r.findings) > 0 {
+	if c.Explain || len(r.Findings) > 0 {
 		fmt.Fprintln(out)
 	}
 }
@@ -93,11 +96,11 @@ func addresses(paths []wire.Path) string {
 }
 
 // printFindings prints a line for each finding.
-func (r *scanResult) printFindings(out io.Writer, explain bool) {
+func (r *Result) printFindings(out io.Writer, explain bool) {
 	var lines strings.Builder
 	w := tabwriter.NewWriter(&lines, 0, 0, 2, ' ', 0)
-	for i := range r.findings {
-		f := &r.findings[i]
+	for i := range r.Findings {
+		f := &r.Findings[i]
 		place := ""
 		if f.Place != "" {
 			place = "in " + f.Place
@@ -109,7 +112,7 @@ func (r *scanResult) printFindings(out io.Writer, explain bool) {
 	i := 0
 	for line := range strings.Lines(lines.String()) {
 		fmt.Fprintln(out, strings.TrimRight(line, " \n"))
-		rule := r.findings[i].Rule
+		rule := r.Findings[i].Rule
 		i++
 		if text := r.explanation(rule); explain && !told[rule] && text != "" {
 			fmt.Fprintf(out, "    %s\n", text)
@@ -122,7 +125,7 @@ func (r *scanResult) printFindings(out io.Writer, explain bool) {
 }
 
 // explanation returns the meaning of a rule, or "".
-func (r *scanResult) explanation(rule string) string {
+func (r *Result) explanation(rule string) string {
 	if text := r.rules.FindText(rule); text != "" {
 		return text
 	}
@@ -172,10 +175,10 @@ func thresholdWords(t [3]float64) string {
 func score(s float64) string { return fmt.Sprintf("%.1f", s) }
 
 // printParts prints a line for each part: path, type, size, names.
-func (r *scanResult) printParts(out io.Writer) {
+func (r *Result) printParts(out io.Writer) {
 	var lines strings.Builder
 	w := tabwriter.NewWriter(&lines, 0, 0, 2, ' ', 0)
-	for i, p := range r.parts {
+	for i, p := range r.Parts {
 		if isBody(p) {
 			continue // it is on the line of its message
 		}
@@ -183,8 +186,8 @@ func (r *scanResult) printParts(out io.Writer) {
 		if path == "" {
 			path, size = "message", octets(r.octets)
 		}
-		if i+1 < len(r.parts) && isBody(r.parts[i+1]) && r.parts[i+1].Parent == p {
-			if body := whatIs(r.parts[i+1]); p.Parent == nil {
+		if i+1 < len(r.Parts) && isBody(r.Parts[i+1]) && r.Parts[i+1].Parent == p {
+			if body := whatIs(r.Parts[i+1]); p.Parent == nil {
 				what = body
 			} else {
 				what += ", " + body
@@ -276,7 +279,7 @@ func onScreen(s string) string {
 }
 
 // printIdentities prints a line for each domain that the message claims to come from.
-func (r *scanResult) printIdentities(out io.Writer) {
+func (r *Result) printIdentities(out io.Writer) {
 	if len(r.identities) == 0 {
 		return
 	}

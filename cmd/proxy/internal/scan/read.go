@@ -1,6 +1,7 @@
-package main
+package scan
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -10,27 +11,27 @@ import (
 	"sluice/internal/mailfile"
 )
 
-// A mailReader reads the messages that a command names, and tells on standard error what it leaves out.
-type mailReader struct {
+// A Reader reads the messages that a command names, and tells on standard error what it leaves out.
+type Reader struct {
 	mailfile.Reader
 	progress
 }
 
-// newMailReader returns a reader of messages up to limit. On a terminal it shows how far it is, after the label.
-func (a *app) newMailReader(label string, limit int) *mailReader {
-	r := &mailReader{Reader: mailfile.Reader{Limit: limit, Stdin: a.stdin}}
-	if label != "" && isTerminal(a.stderr) {
-		r.progress = progress{terminal: a.stderr, label: label}
+// NewReader returns a reader of messages up to limit. On a terminal it shows how far it is, after the label.
+func NewReader(stdin io.Reader, stderr io.Writer, label string, limit int) *Reader {
+	r := &Reader{Reader: mailfile.Reader{Limit: limit, Stdin: stdin}}
+	if label != "" && isTerminal(stderr) {
+		r.progress = progress{terminal: stderr, label: label}
 	}
 	r.Note = func(line string) {
 		r.erase()
-		fmt.Fprintf(a.stderr, "sluice: %s\n", line)
+		fmt.Fprintf(stderr, "sluice: %s\n", line)
 	}
 	return r
 }
 
-// read calls f with each message, like mailfile.Reader.Read.
-func (r *mailReader) read(files []string, f func(name string, content []byte)) error {
+// ReadEach calls f with each message, like mailfile.Reader.Read.
+func (r *Reader) ReadEach(files []string, f func(name string, content []byte)) error {
 	defer r.erase()
 	return r.Read(files, func(name string, content []byte) {
 		f(name, content)
@@ -38,8 +39,15 @@ func (r *mailReader) read(files []string, f func(name string, content []byte)) e
 	})
 }
 
-// explainLimit adds to an error of reading what the limit means if it is limits.max_message.
-func explainLimit(err error) error {
+// NewWriter returns a buffer for results, which may share a terminal with the line of progress.
+func (p *progress) NewWriter(to io.Writer) *bufio.Writer {
+	out := bufio.NewWriter(erasingWriter{p, to})
+	p.flush = out.Flush
+	return out
+}
+
+// ExplainLimit adds to an error of reading what the limit means if it is limits.max_message.
+func ExplainLimit(err error) error {
 	if errors.Is(err, mailfile.ErrTooLarge) {
 		return fmt.Errorf("%w\nwhat is larger than limits.max_message would be refused: 552 5.3.4", err)
 	}
