@@ -1,6 +1,7 @@
 package links
 
 import (
+	"slices"
 	"strings"
 
 	"sluice/internal/byteset"
@@ -192,6 +193,9 @@ func domainTarget(rest string) string {
 // shapeTarget returns the target of a known redirector, or "".
 func shapeTarget(host, rest string) string {
 	for _, k := range shapes {
+		if len(rest) < 2 || rest[1] != k.path[1] {
+			continue
+		}
 		if above, ok := strings.CutSuffix(host, k.host); ok && (above == "" || above[len(above)-1] == '.') && strings.HasPrefix(rest, k.path) {
 			return k.target(rest)
 		}
@@ -200,12 +204,9 @@ func shapeTarget(host, rest string) string {
 }
 
 // hostLen returns the length of the host at the start of s.
-func hostLen(s string) int {
-	if n := strings.IndexAny(s, "/?#:\\"); n >= 0 {
-		return n
-	}
-	return len(s)
-}
+func hostLen(s string) int { return hostEnds.FindInString(s) }
+
+var hostEnds = byteset.Of(`/?#:\`)
 
 // look examines a new link: the site that it leads to, and the addresses inside it.
 func (s *scanner) look(at place, host, domain, rest, fragment string, depth int) {
@@ -274,6 +275,18 @@ func oneSlash(url string) bool {
 // shownLayers is the number of layers that leadsTo searches: 8, more than ordinary mail has. It
 // is called for each anchor, so it must be cheap.
 const shownLayers = 8
+
+// mayLead reports whether leadsTo can find any address in href. Most links have none.
+func mayLead(href []byte) bool {
+	rest := href[min(len(href), len("https://")):]
+	for i := innerMark.Find(rest); i < len(rest); i += 1 + innerMark.Find(rest[i+1:]) {
+		if hasPrefixFold(rest[i:], "http") || hasPrefixFold(rest[i:], "aHR0c") {
+			return true
+		}
+	}
+	path := rest[hostEnds.Find(rest):]
+	return slices.ContainsFunc(shapes, func(k shape) bool { return hasPrefixFold(path, k.path) })
+}
 
 // leadsTo reports whether the link href contains an address in domain.
 func (s *scanner) leadsTo(domain, href string) (found bool) {

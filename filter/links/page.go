@@ -44,8 +44,9 @@ type page struct {
 	seen    shown             // the visible text, for other modules
 	markup  *vocabulary.Pages // collects its names for another module; nil: none does
 	shown   struct {
-		on  bool   // the finder reads an anchor's text
-		url []byte // the first address in it
+		on     bool                 // the finder reads an anchor's text
+		url    []byte               // the first address in it
+		folded [anchorText + 4]byte // that text, as the finder reads it
 	}
 }
 
@@ -251,7 +252,7 @@ func (p *page) showsAddress(text []byte) []byte {
 	if bytes.IndexByte(text, '.') < 0 && asciiLen(text) == len(text) {
 		return nil
 	}
-	var space [anchorText + 4]byte
+	space := &p.shown.folded
 	n, _ := fold(space[:], 0, text)
 	bare := bytes.IndexByte(space[:n], '/') < 0
 	if bare && bytes.ContainsAny(space[:n], " \t\r\n") {

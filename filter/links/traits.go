@@ -102,7 +102,7 @@ func (s *scanner) anchor(href []byte, domain string) {
 		return
 	}
 	switch {
-	case domain == t.from || t.from != "" && s.leadsTo(t.from, string(href)):
+	case domain == t.from || t.from != "" && mayLead(href) && s.leadsTo(t.from, string(href)):
 		t.home = true
 	case !slices.Contains(t.targets[:], domain):
 		if free := slices.Index(t.targets[:], ""); free >= 0 {
