@@ -106,6 +106,11 @@ func (r *Reader) addPlain(b []byte) (n int) {
 			n, r.word.gap = n+gap, r.word.gap+gap
 			continue
 		}
+		if h, size := hashLetters(b[n:]); size > 0 && n+size < len(b) && separators[b[n+size]] && r.words+1 < mostWords {
+			r.addWord(word{hash: h, gap: r.word.gap}) // the run is one word
+			n, r.word = n+size+1, word{hash: noLetters, gap: 1}
+			continue
+		}
 		run := b[n : n+notInRun.Find(b[n:])]
 		end := n + len(run)
 		if end == len(b) || !separators[b[end]] || r.words+len(run) >= mostWords || len(run) >= 33 && mayBeWallet(run) {
@@ -114,9 +119,7 @@ func (r *Reader) addPlain(b []byte) (n int) {
 		for gap := r.word.gap; len(run) > 0; gap = 0 {
 			h, i, digits := noLetters, 0, 0
 			if run[0] > '9' {
-				for ; i < len(run) && run[i] > '9'; i++ {
-					h = h.with(rune(run[i] | 0x20))
-				}
+				h, i = hashLetters(run)
 			} else {
 				for ; i < len(run) && run[i] <= '9'; i++ {
 					h = h.with(rune(run[i]))
@@ -129,6 +132,14 @@ func (r *Reader) addPlain(b []byte) (n int) {
 		n, r.word = end+1, word{hash: noLetters, gap: 1}
 	}
 	return n
+}
+
+// hashLetters returns the hash and the number of the ASCII letters that b begins with.
+func hashLetters(b []byte) (h hash, n int) {
+	for h = noLetters; n < len(b) && b[n]|0x20-'a' < 26; n++ {
+		h = h.with(rune(b[n] | 0x20))
+	}
+	return h, n
 }
 
 func mayBeWallet(run []byte) bool {
