@@ -148,6 +148,9 @@ func (b *board) subscribe(s subscription) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.sealed {
+		if b.subs == nil {
+			b.subs = make([]subscription, 0, fewModules)
+		}
 		b.subs = append(b.subs, s)
 	}
 }
