@@ -85,7 +85,10 @@ func (m *message) holdKey() string {
 // that has changed, so that policy has to decide again.
 func (tx *transaction) findReleased(stage policy.Stage) (changed bool) {
 	m := tx.message
-	matters := func(j judgement) bool { return j.d.Action != policy.Deliver || j.d.Greylist != "" || j.d.Released }
+	// A release that has also allowed the sender is still one: for the server's filter, and for the counts.
+	matters := func(j judgement) bool {
+		return j.d.Action != policy.Deliver || j.d.Greylist != "" || j.d.Released || isFavoured(j)
+	}
 	if stage == policy.AtEnd && !slices.ContainsFunc(m.judgements, matters) {
 		return false
 	}

@@ -134,6 +134,23 @@ func TestI1HeldUntilReleased(t *testing.T) {
 	}
 }
 
+// "Deliver and always allow" lets the message pass by the allow list. It is a released one all the same, or it
+// would lack the field for the server's filter, and count a second time. The sender's other mail is not.
+func TestReleasedAndAllowed(t *testing.T) {
+	people := &deciders{personal: map[string]policy.Personal{}}
+	s := startHolding(t, startServer(t, nil), people)
+	wantReply(t, s.offer(doubtful("1"), "ann@y.test"), "451")
+	people.release("ann", s.records(1)[0].Hold)
+	people.decide("ann", policy.Personal{Listing: policy.Allowed})
+	for i, id := range []string{"1", "2"} {
+		wantReply(t, s.offer(doubtful(id), "ann@y.test"), "250")
+		recorded, marked := s.records(i + 2)[i+1].Recipients[0].Released, strings.Contains(string(s.messages(i + 1)[i].Content), "X-Sluice-Released")
+		if want := id == "1"; recorded != want || marked != want {
+			t.Errorf("message %s: released in the record %t, in the header %t", id, recorded, marked)
+		}
+	}
+}
+
 // A message above the threshold for refusals is refused, not held. A released message is accepted
 // whatever its score is, unless it has a virus.
 func TestI4ReleasedAndRefused(t *testing.T) {
