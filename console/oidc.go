@@ -162,7 +162,9 @@ func (c *Console) finishSignOn(q *call) (any, error) {
 // refuseSignOn logs why nobody was signed in, and returns the page that says so and offers a link by mail.
 // account is the address that the issuer has named, if that is what was refused.
 func (c *Console) refuseSignOn(q *call, s *signOn, account string, err error) (any, error) {
-	c.Log.Warn("single sign-on failed", "tenant", s.Tenant, "issuer", s.Issuer, "reason", err.Error())
+	if c.issuers().MayLog(s.Tenant, s.Issuer) {
+		c.Log.Warn("single sign-on failed", "tenant", s.Tenant, "issuer", s.Issuer, "reason", err.Error())
+	}
 	f := errOldAttempt
 	if e, ok := errors.AsType[*oidc.Error](err); ok {
 		f = issuerFailures[e.Reason]

@@ -172,6 +172,18 @@ func TestSignOnRefuses(t *testing.T) {
 	}
 }
 
+func TestStrangersCannotFloodTheLog(t *testing.T) {
+	w := newSignOnWorld(t)
+	for range 40 {
+		w.stranger().get(oidcPath + "?state=none")
+	}
+	v := w.stranger()
+	v.get(w.approve(v, "/login", ann, "school", oidctest.Claims{"email": ann, "aud": "wiki"}))
+	if log := w.log.String(); strings.Count(log, "has not sent its cookie") != 30 || !strings.Contains(log, "audience") {
+		t.Errorf("want 30 lines about strangers, and the issuer's own:\n%s", log)
+	}
+}
+
 func TestTenantsIssuerGivesNoRightsOutside(t *testing.T) {
 	w := newSignOnWorld(t)
 	w.site.tenants[0].Admins, w.site.tenants[0].Helpdesk = []string{"chief@school.test"}, []string{"desk@school.test"}

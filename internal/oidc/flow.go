@@ -78,10 +78,15 @@ func (i *Issuer) Finish(ctx context.Context, back string, a Attempt, query url.V
 		return Account{}, refuse(Invalid, "the browser comes back from another issuer")
 	case query.Get("code") == "":
 		return Account{}, refuse(Invalid, "the browser comes back without a code")
+	case !i.codes.take(i.now(), maxFailedCodes):
+		return Account{}, refuse(Unavailable, "%d codes have failed within a minute, so this one was not sent to the issuer", maxFailedCodes)
 	}
 	ctx, cancel := context.WithTimeout(gooidc.ClientContext(context.WithoutCancel(ctx), i.client), answerTime)
 	defer cancel()
 	account, err := i.redeem(ctx, d, back, a, query.Get("code"))
+	if err == nil {
+		i.codes.giveBack()
+	}
 	if e, _ := errors.AsType[*Error](err); e == nil || e.Reason == Unavailable || e.Reason == Invalid { // the others concern one person
 		i.mu.Lock()
 		i.signsIn = outcome{i.now(), err}

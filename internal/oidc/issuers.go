@@ -44,8 +44,9 @@ type Config struct {
 type Issuers struct {
 	Config
 
-	mu    sync.Mutex // guards known
-	known *simplelru.LRU[string, *Issuer]
+	mu     sync.Mutex // guards known
+	known  *simplelru.LRU[string, *Issuer]
+	strays quota // of log lines about attempts that belong to no issuer in force
 }
 
 // New returns the Issuers of a Config. It asks none of them.
@@ -112,6 +113,8 @@ func (all *Issuers) Failures() (found []Failure) {
 
 // An Issuer signs people in.
 type Issuer struct {
+	codes, lines quota // codes that have signed nobody in, and log lines
+
 	source Source
 	client *http.Client
 	now    func() time.Time

@@ -263,3 +263,27 @@ func TestCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestWrongCodesAreLimited(t *testing.T) {
+	s := newSite(t)
+	wrong := func(_ *Attempt, query url.Values) { query.Set("code", "wrong") }
+	for range maxFailedCodes - 1 {
+		s.issuer().codes.take(s.clock, maxFailedCodes)
+	}
+	for range 2 { // these use up nothing
+		if _, err := s.signIn(t, claims{"email": ann}, nil, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, err := s.signIn(t, nil, nil, wrong)
+	wantError(t, err, Denied, "invalid_grant")
+	before := s.mock.Asked(oidctest.Token)
+	_, err = s.signIn(t, nil, nil, wrong)
+	if wantError(t, err, Unavailable, "within a minute"); s.mock.Asked(oidctest.Token) != before {
+		t.Error("the issuer was asked beyond the limit")
+	}
+	s.clock = s.clock.Add(time.Minute)
+	if _, err := s.signIn(t, claims{"email": ann}, nil, nil); err != nil {
+		t.Errorf("a minute later: %v", err)
+	}
+}
