@@ -73,6 +73,9 @@ func (s *search) choose(ctx context.Context) reading {
 		notes = append(notes, "No message has the number "+strings.Join(t.IDs, ", ")+".")
 	}
 	literal := reading{queries: []tracking.Query{{Addresses: t.Addresses, Words: storedWords(t.Words)}}, periods: periodsOf(t.Times, pasted.Time.Near)}
+	if t.Span != (pasted.Period{}) {
+		literal.periods = []pasted.Period{t.Span}
+	}
 	if t.Form == pasted.Terms || len(t.Addresses) == 0 {
 		return done(literal)
 	}
@@ -112,6 +115,10 @@ func (s *search) mayFind(ctx context.Context, r reading) bool {
 // whether there is any.
 func (s *search) byAddresses(ctx context.Context, times []pasted.Time) (r reading, found bool) {
 	r.periods = periodsOf(times, pasted.Time.Around)
+	near := periodsOf(times, pasted.Time.Near)
+	if span := s.text.Span; len(times) > 0 && span != (pasted.Period{}) {
+		r.periods, near = []pasted.Period{span}, []pasted.Period{span}
+	}
 	var single, pairs []parties
 	for i, a := range s.text.Addresses {
 		r.queries = append(r.queries, tracking.Query{Addresses: []string{a}})
@@ -125,7 +132,6 @@ func (s *search) byAddresses(ctx context.Context, times []pasted.Time) (r readin
 		s.addMatches(ctx, &matches, pairs, r.periods, "")
 		s.addMatches(ctx, &matches, slices.Concat(single, pairs), r.periods, string(tracking.Refused))
 	}
-	near := periodsOf(times, pasted.Time.Near)
 	var best rank
 	var queries []tracking.Query
 	for _, m := range matches.all {

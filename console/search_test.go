@@ -59,6 +59,9 @@ func TestSearchFindsWhatIsMeant(t *testing.T) {
 		"Tu mensaje para eva@sch=\nool.test no se entreg=C3=B3.\nTo: ann@partner.test":                                                          "A",
 		"Not delivered (id=4F4HGT0NQ0ZZZ.1)\neva@school.test":                                                                                   "A",
 		"eva@school.test 16.12.26": "A", "eva@school.test 12/16/2026": "A", "Wed, 16 Dec 2026 12:06:00 +0000": "BA",
+		"eva@school.test since 15.12.2026": "DA", "eva@school.test before 17.12.2026": "A", "eva@school.test 15.12.2026 - 18.12.2026": "DA",
+		"Seit dem 10.12. kommt nichts mehr bei eva@school.test an": "A", "shop@bikes.test, bob@museum.test": "DB",
+		"ann@": "CA", "*museum*": "B", "bob%40museum.test": "B", "ann@partner.test->eva@school.test": "A",
 		// Nothing, and never all mail.
 		"eva@school.test invoice": "", "eva@school.test 15.12.2026": "", "Not delivered:\nnobody@school.test": "", "<>": "", ",;": "", "Blocked\nSee below": "",
 		"Date: Tue, 1 Dec 2026 10:00:00 +0000\neva@school.test": "", filler: "",

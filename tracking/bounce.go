@@ -33,7 +33,9 @@ func ParseQuery(text string, now time.Time) (q Query) {
 	if q.Addresses = t.Addresses; t.Form == pasted.Bounce && len(t.Addresses) > 0 {
 		q.Addresses, q.Rcpt, period = nil, t.Addresses[0], pasted.Time.Around
 	}
-	if len(t.Times) > 0 {
+	if t.Span != (pasted.Period{}) {
+		q.Since, q.Until = t.Span.Since, t.Span.Until
+	} else if len(t.Times) > 0 {
 		p := period(t.Times[0])
 		q.Since, q.Until = p.Since, p.Until
 	}

@@ -39,7 +39,9 @@ var (
 	octet     = regexp.MustCompile(`=[0-9A-F]{2}`)
 	// base64Part is the body of a part in a message's source.
 	base64Part = regexp.MustCompile(`\n\n[A-Za-z0-9+/]{60,76}(?:\n[A-Za-z0-9+/]+)*=*`)
-	entity     = regexp.MustCompile(`&(?:lt|gt|quot|nbsp|amp|#\d{2,5}|#x[0-9a-fA-F]{2,4});`)
+	// escapedAt matches the "@" of an address that was copied from a link.
+	escapedAt = regexp.MustCompile(`(\w)%40([\w-]+\.\w)`)
+	entity    = regexp.MustCompile(`&(?:lt|gt|quot|nbsp|amp|#\d{2,5}|#x[0-9a-fA-F]{2,4});`)
 )
 
 // decode returns a folded text without the encodings that a message's source has.
@@ -54,6 +56,9 @@ func decode(text string) string {
 			n, _ := strconv.ParseUint(code[1:], 16, 8)
 			return string([]byte{byte(n)})
 		})
+	}
+	if !strings.Contains(text, "@") {
+		text = escapedAt.ReplaceAllString(text, "$1@$2")
 	}
 	return fold(strings.ToValidUTF8(entity.ReplaceAllStringFunc(text, html.UnescapeString), " "))
 }

@@ -5,6 +5,7 @@
 //	clean.go   undoes what mail programs and keyboards do to a text
 //	id.go      finds the ids of messages and sessions
 //	date.go    finds dates; clock.go reads the time after one
+//	span.go    dates as the ends of a span, as in "since yesterday"
 //	names.go   months, weekdays and small words in nine languages
 //
 // Package addresses finds the addresses. Nothing here searches: package console chooses among the

@@ -22,6 +22,8 @@ type Text struct {
 	// other dates in a bounce may be part of a subject.
 	Times []Time
 	Dated bool
+	// Span is set if a typed line has its dates as ends, as in "since yesterday". One end may be zero.
+	Span Period
 	// Cut means that the text is longer than MaxText, or has more addresses than MaxAddresses.
 	Cut bool
 }
@@ -81,13 +83,16 @@ func Read(text string, now time.Time) Text {
 // named matches an address in brackets with the name before it.
 var named = regexp.MustCompile(`(?:"[^"]*"|(?:[^\s@<>]+ ){0,3}[^\s@<>]+) ?([<(\[][^\s<>()]+@[^\s<>()]+[>)\]])`)
 
+// alternatives matches what stands between addresses of which any is meant.
+var alternatives = regexp.MustCompile(`(?i)@[^\s,;]+ ?(?:[,;]| (?:or|oder|ou|o|of|lub) )[^@]+@`)
+
 // readLine reads one short line.
 func (t *Text) readLine(line string, now time.Time) {
-	line = t.cutDates(line, now)
+	line = t.cutDates(t.cutSpan(strings.ReplaceAll(line, "->", " -> "), now), now)
 	t.Addresses = addresses.Find(line)
 	all := len(strings.Fields(line)) - len(t.Addresses)
 	for _, word := range splitWords(named.ReplaceAllString(line, " $1")) {
-		if !strings.Contains(word, "@") {
+		if !strings.Contains(word, "@") || len(word) > 1 && strings.HasSuffix(word, "@") { // "ann@" at any domain
 			t.Words = append(t.Words, word)
 			continue
 		}
@@ -106,6 +111,7 @@ func (t *Text) readLine(line string, now time.Time) {
 	if len(t.Addresses)+len(t.Times) == 0 {
 		return
 	}
+	isList := len(t.Addresses) > 1 && alternatives.MatchString(line)
 	t.Words = slices.DeleteFunc(t.Words, func(word string) bool {
 		return bare(word) == "" || smallWords[bare(word)] || strings.HasSuffix(word, ":") && strings.Count(word, ":") == 1
 	})
@@ -114,7 +120,7 @@ func (t *Text) readLine(line string, now time.Time) {
 	case all >= sentenceWords && len(t.Words) > 0, slices.ContainsFunc(t.Words, isUnspacedSentence),
 		slices.ContainsFunc(t.Words, func(word string) bool { return complaints[bare(word)] }):
 		t.Form = Sentence
-	case len(t.Words) > 1, len(named.FindAllString(line, 2)) > 1: // a list of people
+	case len(t.Words) > 1, len(named.FindAllString(line, 2)) > 1, isList: // a list of people
 		t.Form = max(t.Form, Phrase)
 	}
 	if len(t.Words) == 0 {
@@ -133,7 +139,7 @@ func isUnspacedSentence(word string) bool {
 
 func splitWords(text string) (words []string) {
 	for word := range strings.FieldsSeq(text) {
-		if word = strings.Trim(word, "<>()[]\"',;„“”«»「」、。"); word != "" {
+		if word = strings.Trim(word, "*<>()[]\"',;„“”«»「」、。"); word != "" {
 			words = append(words, word)
 		}
 	}
@@ -143,12 +149,17 @@ func splitWords(text string) (words []string) {
 // likeNumber matches dates that count only beside an address. Alone they are rather a price or the number of an order.
 var likeNumber = regexp.MustCompile(`^(?:\d\d\.\d\d|\d{8})$`)
 
-// cutDates sets Times, and returns the line without its dates.
-func (t *Text) cutDates(line string, now time.Time) string {
+func findLineDates(line string, now time.Time) []date {
 	dates := findDates(line, now)
 	if !strings.Contains(line, "@") {
 		dates = slices.DeleteFunc(dates, func(d date) bool { return likeNumber.MatchString(line[d.start:d.end]) })
 	}
+	return dates
+}
+
+// cutDates sets Times, and returns the line without its dates.
+func (t *Text) cutDates(line string, now time.Time) string {
+	dates := findLineDates(line, now)
 	var rest strings.Builder
 	last := 0
 	for _, d := range dates {

@@ -82,6 +82,28 @@ func TestDates(t *testing.T) {
 	}
 }
 
+func TestSpans(t *testing.T) {
+	day := func(at time.Time) string { return strings.TrimPrefix(at.Format("Jan 2"), "Jan 1") }
+	for want, texts := range map[string][]string{
+		"Dec 25/": {"since yesterday", "seit gestern", "depuis le 25 déc.", "after:2026/12/25", "ab dem 25.12.26", "12月25日以降"},
+		"/Dec 20": {"before 20.12.2026", "bis 19.12.", "antes del 20/12/2026", "12月19日まで"},
+		"Dec 1/Dec 6": {
+			"01.12.2026 - 05.12.2026", "12/01/2026 – 12/05/2026", "1.-5.12.2026", "vom 1. bis 5. Dezember", "from Dec 1 to Dec 5", "du 1er déc. au 5 déc.",
+			"between 1 Dec and 5 Dec", "after:2026/12/01 before:2026/12/06", "12月1日から12月5日まで",
+		},
+		"/": {"from 25.12.2026", "1 Dec and 5 Dec", "1 Dec or 5 Dec", "Dec 5 - Dec 1"},
+	} {
+		for _, text := range texts {
+			for _, text := range []string{eva + " " + text, text + " " + eva} {
+				got := Read(text, now)
+				if span := day(got.Span.Since) + "/" + day(got.Span.Until); span != want || got.Words != nil || len(got.Addresses) != 1 {
+					t.Errorf("%q: %s, %+v, want %s", text, span, got, want)
+				}
+			}
+		}
+	}
+}
+
 func TestForms(t *testing.T) {
 	for text, want := range map[string]Form{
 		eva + " invoice": Terms, "Ann Miller <" + eva + ">": Terms, `"Lang, Eva" <` + eva + ">": Terms, "An: " + eva: Terms, "@school.test": Terms,
