@@ -36,6 +36,8 @@ var reasons = map[addresses.Cause]string{
 	addresses.NoDot:       "The domain has no dot, so no mail from the internet matches.",
 	addresses.WWW:         "Mail seldom comes from “www”: you may mean the domain without it.",
 	addresses.Scripts:     "The address mixes alphabets: a name may have run into it.",
+	addresses.Prefix:      "A bullet, a number, a label or a wildcard seems to have become a part of the address.",
+	addresses.CutOff:      "An ellipsis follows, so the entry or the list may be cut off.",
 }
 
 const notANetwork = "This is not a valid network, such as 192.0.2.0/24."
@@ -153,7 +155,7 @@ func readField(field, text string) ([]string, error) {
 			n.Cause, n.Err = addresses.NotAddress, nil
 		case addresses.Several:
 			return nil, badInput(field, strconv.Quote(n.Text)+": These addresses may be two columns. Write one on each line.")
-		case addresses.NoDot:
+		case addresses.NoDot, addresses.Prefix:
 			if _, ok := addressOf(text); ok && !strings.Contains(text, "\n") {
 				continue // as an item of JSON, or alone, it is meant so
 			}

@@ -12,8 +12,12 @@ const neither = "neither"
 var actions = func() map[string]string {
 	all := map[string]string{}
 	for action, words := range map[string]string{
-		"allow": "ok permit accept allow allowed safe trusted whitelist whitelisted allowlist welcomelist whitelist_from welcomelist_from allowlist_from",
-		"block": "reject discard deny denied drop block blocked blacklist blacklisted blocklist denylist blacklist_from blocklist_from",
+		"allow": "ok permit accept allow allowed safe trusted whitelist whitelisted allowlist welcomelist whitelist_from welcomelist_from allowlist_from " +
+			"erlauben erlaubt erlaubte zulassen zugelassen autoriser autorisé autorisés permitir permitido permitidos consenti consentito consentiti " +
+			"toestaan toegestaan zezwól dozwolony dozwolone 許可",
+		"block": "reject discard deny denied drop block blocked blacklist blacklisted blocklist denylist blacklist_from blocklist_from " +
+			"sperren gesperrt gesperrte blockieren blockiert blockierte bloquer bloqué bloqués bloquear bloqueado bloqueados blocca bloccato bloccati " +
+			"blokkeren geblokkeerd zablokuj zablokowany zablokowane ブロック 拒否",
 	} {
 		for word := range strings.FieldsSeq(words) {
 			all[word] = action

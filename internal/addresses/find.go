@@ -26,7 +26,7 @@ func Find(text string) []string {
 			continue
 		}
 		line = beforeAddress.ReplaceAllString(afterAddress.ReplaceAllString(line, "$1 $2"), "$1 $2")
-		line = strings.NewReplacer(" #", " ", "\t#", " ", ">#", "> ", "...", " ", "…", " ").Replace(" " + line)
+		line = strings.NewReplacer(" #", " ", "\t#", " ", ">#", "> ", "...", " ", "…", " ", "->", " ").Replace(" " + line)
 		for _, t := range splitWords(line) {
 			if local, domain, ok := strings.Cut(t.text, "@"); ok && t.kind == 0 { // "ann@y.test:550", "ann@y.test's"
 				if end := strings.IndexAny(domain, ":'/?!=&*\\"); end > 0 {

@@ -47,8 +47,31 @@ func (r *reader) readExact(line string) bool {
 	return ok
 }
 
+// The names that mail programs show for the fields of the author and of the recipients.
+var (
+	fromLabels = strings.Fields("from von de da van od 差出人 送信者 发件人 от")
+	toLabels   = strings.Fields("to cc bcc an kopie à a cci para aan do dw 宛先 收件人 кому")
+)
+
+// namesRecipients reports whether line has the recipients of a pasted header. Whoever pastes one means its author.
+func (r *reader) namesRecipients(line string) bool {
+	label, _, ok := strings.Cut(line[:min(len(line), 20)], ":")
+	if !ok {
+		return false
+	}
+	label = strings.ToLower(strings.Trim(label, "> *"))
+	r.hasFrom = r.hasFrom || slices.Contains(fromLabels, label)
+	return r.hasFrom && slices.Contains(toLabels, label)
+}
+
 // keep adds what was found in line to the result.
 func (r *reader) keep(line string, f findings) {
+	if r.namesRecipients(line) {
+		for _, t := range f.entries {
+			f.add(t, Beside)
+		}
+		f.entries = nil
+	}
 	var seen map[string]bool
 	if len(f.entries)+len(f.notes) > 1 {
 		seen = map[string]bool{}

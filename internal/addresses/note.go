@@ -35,16 +35,18 @@ const (
 	NoDot   Cause = "no_dot"  // ann@partner
 	WWW     Cause = "www"     // www.y.test
 	Scripts Cause = "scripts" // Latin and other letters in one local part
+	Prefix  Cause = "prefix"  // -ann@y.test, from=ann@y.test, %@y.test
+	CutOff  Cause = "cut_off" // ann@partner.te…
 )
 
 // Causes has all causes.
 var Causes = []Cause{Word, Invalid, Encoding, Star, Split, Link, OtherList, TwoColumns, WithNetwork, NotAddress, NotDomain, TooLong,
-	Heading, Title, NoAddress, Beside, Several, NoDot, WWW, Scripts}
+	Heading, Title, NoAddress, Beside, Several, NoDot, WWW, Scripts, Prefix, CutOff}
 
 // IsFault reports whether c means that an entry which the person wanted may be missing.
 func (c Cause) IsFault() bool {
 	switch c {
-	case Heading, Title, NoAddress, Beside, Several, NoDot, WWW, Scripts:
+	case Heading, Title, NoAddress, Beside, Several, NoDot, WWW, Scripts, Prefix, CutOff:
 		return false
 	}
 	return true
@@ -78,6 +80,8 @@ var reasons = map[Cause]string{
 	NoDot:       "the domain has no dot, so no mail from the internet matches",
 	WWW:         `mail seldom comes from "www."; the domain without it is another entry`,
 	Scripts:     "the address mixes Latin and other letters; a name may have run into it",
+	Prefix:      "a bullet, a number, a label or a wildcard seems to have become a part of the address",
+	CutOff:      "an ellipsis follows, so the entry or the list may be cut off",
 }
 
 // Reason returns the cause in English, without the text.

@@ -1,6 +1,8 @@
 package addresses
 
 import (
+	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -98,6 +100,8 @@ type reader struct {
 	titles  int
 	section string // a word such as "Blocked" that stood alone above
 	kept    [2]int // notes: faults, others
+	hasFrom bool   // a line such as "From: …" stood above
+	number  int    // with which the last entry began, as in "1.ann@y.test"
 }
 
 // Read finds the entries in a text that was typed, pasted, or decoded by textfile.Decode. Its time is in
@@ -166,6 +170,7 @@ func (r *reader) doubt(n Note) { r.note(&r.Doubts, n) }
 
 // take adds an entry if it is of a wanted kind.
 func (r *reader) take(t token) {
+	isNumbered := r.countOn(t)
 	switch {
 	case r.section != "" && actionOf(r.section) != r.List:
 		r.leave(Note{Text: t.text, Cause: OtherList, Word: r.section})
@@ -176,6 +181,10 @@ func (r *reader) take(t token) {
 	case r.Want != 0 && r.Want&t.kind == 0:
 		r.leave(Note{Text: t.text, Cause: NotDomain})
 		return
+	case t.cutOff:
+		r.doubt(Note{Text: t.text, Cause: CutOff})
+	case isNumbered || t.kind == Address && hasPrefix(t.entry):
+		r.doubt(Note{Text: t.text, Cause: Prefix})
 	case t.lacksDot():
 		r.doubt(Note{Text: t.text, Cause: NoDot})
 	case t.kind == Domain && strings.HasPrefix(t.entry, "www.") && strings.Count(t.entry, ".") > 1:
@@ -184,6 +193,25 @@ func (r *reader) take(t token) {
 		r.doubt(Note{Text: t.text, Cause: Scripts})
 	}
 	r.Taken = append(r.Taken, Entry{Text: t.entry, Line: r.at, Kind: t.kind})
+}
+
+// countOn reports whether an address begins with the number after that of the last, as in a list without blanks.
+func (r *reader) countOn(t token) bool {
+	last := r.number
+	if r.number = 0; t.kind == Address && '1' <= t.entry[0] && t.entry[0] <= '9' {
+		if digits, _, _ := strings.Cut(t.entry, "."); len(digits) <= 4 {
+			r.number, _ = strconv.Atoi(digits)
+		}
+	}
+	return last > 0 && r.number == last+1
+}
+
+// hasPrefix reports whether an address begins with what is valid there, but is mostly something else.
+func hasPrefix(address string) bool {
+	if label, _, ok := strings.Cut(address, "="); ok && slices.Contains([]string{"from", "to", "sender", "email", "mail", "address", "user"}, label) {
+		return true
+	}
+	return strings.IndexByte("-!%?=~^${", address[0]) >= 0 || address[0] == '+' && (address[1] < '0' || address[1] > '9')
 }
 
 func mixesScripts(s string) bool {

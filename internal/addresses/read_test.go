@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"sluice/policy"
 )
 
 const (
@@ -99,6 +101,17 @@ var forms = []struct{ name, text, taken, notes string }{
 	{"no separator", "AB", "", "1:invalid"},
 	{"link", "https://partner.test/x", "", "1:link"},
 	{"code page", "M\xfcller;A\nJ\xf6rg;j\xf6rg@y.test", ann, "2:encoding"},
+	{"JSON on one line", `["A", "B"]`, both, ""},
+	{"YAML on one line", "senders: [A, B]", both, ""},
+	{"PowerShell", "BlockedSenders : {A, B}\n{A}", both, ""},
+	{"cut off", "{A, B...}\nann@partner.te…", both + "|ann@partner.te", "1:cut_off 2:cut_off"},
+	{"sentence without blanks", "メール：Aです\nmuseum.testも", ann + "|museum.test", ""},
+	{"bullets without a blank", "-A\nfrom=B\n%@y.test\n+4930@fax.test", "-" + ann + "|from=" + bob + "|%@y.test|+4930@fax.test", "1:prefix 2:prefix 3:prefix"},
+	{"numbers without a blank", "1.A\n2.B", "1." + ann + "|2." + bob, "2:prefix"},
+	{"header", "From: Ann <A>\nTo: Eva <eva@school.test>\nCc: B", ann, "2:beside 3:beside"},
+	{"header with tabs", "Von:\tAnn <A>\nAn:\tEva <eva@school.test>", ann, "2:beside"},
+	{"actions in German", "Name;E-Mail;Aktion\nAnn;A;sperren\nBob;B;erlauben", ann, "1:heading 3:other_list"},
+	{"sections in French", "Bloqués\nA\nAutorisés\nB", ann, "1:heading 3:heading 4:other_list"},
 	{"doubts", "ann@partner\nwww.museum.test\n山田A", "ann@partner|www.museum.test|山田" + ann, "1:no_dot 2:www 3:scripts"},
 }
 
@@ -127,6 +140,14 @@ func TestForms(t *testing.T) {
 	}
 }
 
+func TestWrongNetworksAreCalledNetworks(t *testing.T) {
+	for _, text := range []string{"192.0.2.0/255.255.255.0", "192.0.2.*", "192.0.2.7:25"} {
+		if r := Read(text, Options{}); len(r.LeftOut) != 1 || r.LeftOut[0].Err != policy.ErrEntryNet {
+			t.Errorf("%s: %+v", text, r)
+		}
+	}
+}
+
 func TestWantedKinds(t *testing.T) {
 	for want, result := range map[Kind]string{
 		Address:             ann + " 2:not_address 3:not_address",
@@ -145,6 +166,7 @@ func TestFind(t *testing.T) {
 		"<A>: host said: 550 #5.1.1 <B>... unknown",
 		"Final-Recipient: rfc822;A\r\n# B's mail",
 		"发送给ann@partner.test的邮件被退回。bob@museum.test。谢谢",
+		"A->B",
 		"to=<Ann@Partner.test>, „B“",
 	} {
 		if got := strings.Join(Find(expand(text)), "|"); got != both {

@@ -28,6 +28,7 @@ type token struct {
 	bracket bool // in () or []
 	inText  bool // in quotes with other words
 	label   bool // a colon follows, as in "From:"
+	cutOff  bool // an ellipsis follows
 }
 
 func (t *token) isWord() bool { return t.kind == 0 && t.fault == "" }
@@ -99,6 +100,7 @@ const maxAddress = 512
 // splitWords returns the tokens of a folded line, up to its comment.
 func splitWords(line string) (all []token) {
 	var at token // what holds for the next one
+	hasBraces := strings.Contains(line, "}")
 	for len(line) > 0 {
 		r, size := utf8.DecodeRuneInString(line)
 		word := ""
@@ -118,6 +120,8 @@ func splitWords(line string) (all []token) {
 			word = "<>"
 		case r == '<' || r == '>':
 			at.angled = r == '<'
+		case r == '[' && (len(all) == 0 || all[len(all)-1].label): // a list of JSON or YAML, and no remark
+		case r == '{' && hasBraces && !isInLocalPart(line): // a list of PowerShell
 		case r == '(' || r == '[' || r == ')' || r == ']':
 			at.bracket = r == '(' || r == '['
 		case r == ',' || r == ';' || r == '\t' || r == '|':
@@ -128,11 +132,18 @@ func splitWords(line string) (all []token) {
 			word = cutWord(line)
 		}
 		if word != "" {
+			at.cutOff = strings.HasSuffix(strings.TrimSuffix(word, "}"), "...") || strings.HasPrefix(line[len(word):], "…")
 			all, size = appendWord(all, word, at), len(word)
 		}
 		line = line[size:]
 	}
 	return all
+}
+
+// isInLocalPart reports whether the brace with which line begins is closed before an at sign, as in "{x}@y.test".
+func isInLocalPart(line string) bool {
+	local, _, _ := strings.Cut(line[:min(len(line), maxAddress)], "@")
+	return strings.Contains(local, "}")
 }
 
 // cutWord returns the word with which line begins.
@@ -186,6 +197,9 @@ func appendWord(all []token, word string, at token) []token {
 
 func isNumber(s string) bool { return s != "" && strings.Trim(s, "0123456789:") == "" }
 
+// runOn matches a domain into which a sentence runs without a blank. No top-level domain mixes scripts so.
+var runOn = regexp.MustCompile(`^(.*\.[A-Za-z]{2,})[` + unspaced + `]+$`)
+
 // trimWord drops the punctuation of a sentence or of markup around a word, and a remark without a blank before it.
 func trimWord(word string) string {
 	if at := strings.LastIndexByte(word, '@'); at >= 0 {
@@ -194,7 +208,10 @@ func trimWord(word string) string {
 		}
 	}
 	if !strings.HasSuffix(word, "::") {
-		word = strings.TrimRight(word, ".:!?")
+		word = strings.TrimRight(word, ".:!?}")
+	}
+	if word != "" && word[len(word)-1] >= utf8.RuneSelf {
+		word = runOn.ReplaceAllString(word, "$1")
 	}
 	for len(word) > 2 && word[0] == word[len(word)-1] && strings.ContainsAny(word[:1], "*_") && !strings.Contains(word, "@*") && word[1] != '.' && word[1] != '@' {
 		word = word[1 : len(word)-1]
@@ -228,6 +245,8 @@ func classify(t token) token {
 	switch {
 	case err != policy.ErrEntryAll && !isNetwork && strings.Contains(text, "*"):
 		t.fault = Star
+	case isNetwork && err != nil && err != policy.ErrEntryAll && err != policy.ErrEntryBits: // a mask, a port or a star
+		t.fault, t.err = Invalid, policy.ErrEntryNet
 	case err != nil && (isNetwork || hasAt && (local != "" || strings.Contains(domain, "."))):
 		t.fault, t.err = Invalid, err
 	case err == nil:
