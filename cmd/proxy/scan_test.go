@@ -197,6 +197,8 @@ func TestScanForm(t *testing.T) {
 		{"forged, kept", "", authres + scanned(plain), "deliver"},
 		{"forged", "authres_forged: reject\n", authres + scanned(plain), "reject smtp.authres_forged"},
 		{"forged in shadow", "shadow: true\nauthres_forged: reject\n", authres + scanned(plain), "deliver smtp.authres_forged"},
+		{"banned at the top level", "attachments: {ban: {extensions: [\"docm;xlsm\"]}}\n", attached("a.xlsm", "application/octet-stream", []byte("hi")), "reject attachment.banned"},
+		{"allowed at the top level", "attachments: {allow: {extensions: [js]}}\n", attached("a.js", "application/octet-stream", []byte("hi")), "deliver"},
 		{"shadow", "shadow: true\n", scanned("\r\n" + literal.GTUBE() + "\r\n"), "deliver literal.gtube"},
 		{"soft", "soft: true\n", scanned("\r\n" + literal.GTUBE() + "\r\n"), "defer literal.gtube"},
 	} {

@@ -11,6 +11,7 @@ import (
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/filter/antivirus"
+	"sluice/filter/attachment"
 	"sluice/filter/auth"
 	"sluice/filter/connection"
 	"sluice/filter/dnsbl"
@@ -56,6 +57,27 @@ func (l *Loaded) NewContent(unpacking *unpack.Memory) filter.Content {
 // the limit for one message: otherwise the sender of a large one would try again for ever.
 func (l *Loaded) UnpackMemory() int64 {
 	return max(int64(l.Limits.Memory)/UnpackShare, int64(l.Content.Unpack.Memory))
+}
+
+func (b *builder) buildAttachment() []filter.Entry {
+	if b.Delivered {
+		return []filter.Entry{{Module: topLevelFiles{scope: b.Policy.Scope(policy.Mailbox{})}}}
+	}
+	return []filter.Entry{{Module: attachment.Module{}}}
+}
+
+// topLevelFiles judges the attachments of a message without recipients by the top level's setting,
+// where attachment.Module would take its built-in list.
+type topLevelFiles struct {
+	attachment.Module
+	scope *policy.Scope
+}
+
+func (m topLevelFiles) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
+	if len(e.Recipients) == 0 {
+		e = &filter.Envelope{Recipients: []filter.Recipient{{Scope: m.scope}}}
+	}
+	return m.Module.Open(s, e, ch)
 }
 
 func (b *builder) buildHeaders() []filter.Entry {

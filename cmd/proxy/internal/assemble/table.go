@@ -89,7 +89,7 @@ var table = []module{
 	// It needs only the beginning of a file.
 	{
 		name: "attachment", origins: incoming | outgoing, rules: attachment.Rules,
-		build: always(func(*builder) filter.Entry { return filter.Entry{Module: attachment.Module{}} }),
+		build: (*builder).buildAttachment,
 		text:  "Files that nobody should get by mail.",
 	},
 	{
