@@ -65,8 +65,9 @@ func (l List) Page(from, search string, limit int) (page []Mailbox, next string)
 			next = address
 			return false
 		}
-		further := slices.DeleteFunc(x.furtherOf(l.Tenant, address), func(a string) bool { return !l.owns(a) })
-		m := Mailbox{Address: address, Addresses: further, Role: e.role, Members: e.memberList()}
+		isGone := func(a string) bool { return !l.owns(a) } // with its domain
+		further, members := slices.DeleteFunc(x.furtherOf(l.Tenant, address), isGone), slices.DeleteFunc(e.memberList(), isGone)
+		m := Mailbox{Address: address, Addresses: further, Role: e.role, Members: members}
 		if x.addresses[address][Directory].isIn(l.Tenant) {
 			m.Source = "ldap"
 		}

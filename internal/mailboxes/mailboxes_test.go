@@ -306,3 +306,14 @@ func BenchmarkOneChange(b *testing.B) {
 		})
 	}
 }
+
+// What a list shows must be accepted again, by a program and by the form Edit.
+func TestMembersLeaveWithTheirDomain(t *testing.T) {
+	l := newList()
+	l.apply(l.Replace([]Mailbox{{Address: "team@school.test", Members: []string{"ann@annex.test", "tom@school.test"}}}))
+	l.Owns = func(domain string) bool { return domain == "school.test" }
+	page, _ := l.Page("", "", 1)
+	if _, err := l.Replace(page); err != nil || !reflect.DeepEqual(page[0].Members, []string{"tom@school.test"}) {
+		t.Errorf("%v: %v", page, err)
+	}
+}
