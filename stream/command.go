@@ -92,7 +92,8 @@ func (s *session) capabilities() wire.Reply {
 	if !s.isPublic() {
 		s.offered |= ownExtensions
 	}
-	lines := []byte(s.setup.Hostname + "\nPIPELINING\nSIZE ")
+	var space [256]byte
+	lines := append(append(space[:0], s.setup.Hostname...), "\nPIPELINING\nSIZE "...)
 	lines = strconv.AppendInt(lines, offer.Size, 10)
 	lines = append(lines, "\n8BITMIME\nENHANCEDSTATUSCODES"...)
 	for _, e := range []struct {

@@ -7,7 +7,7 @@
 //
 //	connect      server.go accepts the connection, counter.go counts it
 //	commands     session.go has the loop, command.go all verbs but these:
-//	MAIL         transaction.go, which also has the end of a transaction
+//	MAIL         transaction.go, which also has the end of a transaction; stack.go makes room for it
 //	RCPT         recipient.go: policy decides, then the recipient's server replies;
 //	             provenance.go finds settings and route by who the client is
 //	             unlisted.go refuses those who are not in their tenant's list of mailboxes

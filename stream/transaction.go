@@ -61,6 +61,7 @@ func (s *session) mailFrom(arg []byte) {
 		s.hangUp(s.closeFor(cutShutdown))
 		return
 	}
+	growStack()
 	s.updateSetup()
 	m, err := wire.ParseMail(arg, s.offered)
 	if err != nil {
