@@ -52,8 +52,9 @@ type OriginSought struct {
 }
 
 // SeekOrigin is Seek for an Origin, without its Coauthors. space needs twice AddressSpace.
-func SeekOrigin(o Origin, space []byte) OriginSought {
-	s := OriginSought{path: Seek(o.Sender, o.Peer, space), proof: o.Author.Proof}
+func SeekOrigin(o Origin, space []byte) (s OriginSought) { // in place: a copy takes 2 KiB of each session's stack
+	s.path = Seek(o.Sender, o.Peer, space)
+	s.proof = o.Author.Proof
 	if a := o.Author.Address; !a.IsNull() {
 		s.author = Seek(a, o.Peer, s.path.address[len(s.path.address):])
 	}

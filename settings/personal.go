@@ -22,9 +22,14 @@ func (p people) Of(to, sender policy.Mailbox, peer netip.Addr) policy.Personal {
 
 // OfOrigin implements policy.OriginPeople.
 func (p people) OfOrigin(to policy.Mailbox, o policy.Origin) (decided policy.Personal) {
+	r, rest := p.recordsOf(to).next()
+	if r.raw == nil {
+		return decided
+	}
 	var space [2 * policy.AddressSpace]byte
-	sought, now := policy.SeekOrigin(o, space[:0]), p.now().UnixMicro()
-	for r, rest := p.recordsOf(to).next(); r.raw != nil && r.kind <= sensitivityNumber; r, rest = rest.next() {
+	sought := policy.SeekOrigin(o, space[:0]) // alone in its statement, which saves a copy on the stack
+	now := p.now().UnixMicro()
+	for ; r.raw != nil && r.kind <= sensitivityNumber; r, rest = rest.next() {
 		switch {
 		case !r.holds(now):
 		case r.kind == allowNumber:

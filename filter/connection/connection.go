@@ -111,14 +111,17 @@ func (*Module) Retire() {}
 
 // CheckSession counts a session and checks the sender's host name, or at HELO the HELO name.
 func (m *Module) CheckSession(ctx context.Context, s *filter.Session, ch *filter.Channel) {
+	if s.Helo == "" {
+		m.count(Sessions, s, ch)
+	}
+	if !m.judges(s) {
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, m.settings.Timeout)
 	defer cancel()
 	if s.Helo == "" {
-		m.count(Sessions, s, ch)
-		if m.judges(s) {
-			m.checkHostName(ctx, s.Address(), ch)
-		}
-	} else if m.judges(s) {
+		m.checkHostName(ctx, s.Address(), ch)
+	} else {
 		m.checkHelo(ctx, s.Helo, s.Address(), ch)
 	}
 }
