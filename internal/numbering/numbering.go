@@ -50,6 +50,6 @@ const (
 
 	CountsCall = 72 // internal/abuse: counts of outgoing mail
 
-	TallyCall = 88 // internal/tally: a pod's counts for the overview and for billing
+	TallyCall     = 88 // internal/tally: a pod's counts for the overview and for billing
 	DirectoryCall = 96 // internal/directory: how the last readings have ended
 )
