@@ -80,7 +80,9 @@ func (l *File) CertificateMarks() map[string]FileMark {
 		all = append(all, l.Listeners[i].TLS.files()...)
 	}
 	for i := range l.Routes {
-		all = append(all, l.Routes[i].ClientCert)
+		if c := l.Routes[i].ClientCert; c != (Certificate{}) {
+			all = append(all, c)
+		}
 	}
 	for i := range l.Relay.Routes {
 		all = append(all, l.Relay.Routes[i].ClientCert)
@@ -88,6 +90,9 @@ func (l *File) CertificateMarks() map[string]FileMark {
 	marks := map[string]FileMark{}
 	for _, c := range all {
 		for _, name := range []string{c.Cert, c.Key} {
+			if _, seen := marks[name]; seen { // many routes may share a file
+				continue
+			}
 			marks[name] = FileMark{}
 			if info, err := os.Stat(name); err == nil {
 				marks[name] = FileMark{info.ModTime(), info.Size()}

@@ -120,7 +120,7 @@ func defaultListenerName(c *Listener, i int, taken map[string]bool) string {
 
 func (l *File) checkRoutes() {
 	for i := range l.Routes {
-		r, path := &l.Routes[i], fmt.Sprintf("routes[%d]", i)
+		r, path := &l.Routes[i], itemPath("routes", i)
 		l.checkRoute(r, path)
 		if r.TLS == "auto" {
 			l.Errorf(path+".tls", "tls: auto is only for relay.routes")
@@ -156,16 +156,15 @@ func (l *File) checkRoute(r *Route, path string) {
 		l.Errorf(path+".max_message", "%s is more than limits.max_message, %s", r.MaxMessage, l.Limits.MaxMessage)
 	}
 	for j, s := range r.Servers {
-		l.checkServer(r, s, fmt.Sprintf("%s.servers[%d].address", path, j))
+		l.checkServer(r, s, itemPath(path+".servers", j)+".address")
 	}
 }
 
 // checkGreylist warns of settings for greylisting if no mail is greylisted.
 func (l *File) checkGreylist() {
-	used := false
 	var idle []string
 	l.eachLevel(func(path string, c *Level, _ []string) {
-		used = used || c.Greylist.Mode == policy.GreylistDoubt || c.Greylist.Mode == policy.GreylistAll
+		l.greylists = l.greylists || c.Greylist.Mode == policy.GreylistDoubt || c.Greylist.Mode == policy.GreylistAll
 		if c.Greylist.Delay != nil {
 			idle = append(idle, join(path, "greylist.delay"))
 		}
@@ -174,11 +173,14 @@ func (l *File) checkGreylist() {
 		}
 	})
 	for _, path := range idle {
-		if !used {
+		if !l.greylists {
 			l.Warnf(path, "has no effect without greylist: doubt")
 		}
 	}
 }
+
+// Greylists reports whether any level turns greylisting on.
+func (l *File) Greylists() bool { return l.greylists }
 
 // eachAddress calls f for each address that receives reports: with its path, and in lower case.
 func (c *Reports) eachAddress(f func(path, address string)) {

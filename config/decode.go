@@ -15,23 +15,26 @@ import (
 // written. Paths look like "routes[0].tls" and "rules[literal.gtube].score".
 type decoder struct {
 	problems Problems
-	where    map[string]Position // by path
-	written  map[string]string   // by path: values that hold ${file:…}
-	broken   int                 // values that could not be read as YAML
-	faulty   map[string]bool     // paths with an error, and keys that an unknown one was probably meant to be
+	where    positions
+	written  map[string]string // by path: values that hold ${file:…}
+	broken   int               // values that could not be read as YAML
+	faulty   map[string]bool   // paths with an error, and keys that an unknown one was probably meant to be
 	read     func(file string) ([]byte, error)
 }
 
 func newDecoder() *decoder {
-	return &decoder{where: map[string]Position{}, written: map[string]string{}, faulty: map[string]bool{}, read: readValueFile}
+	return &decoder{written: map[string]string{}, faulty: map[string]bool{}, read: readValueFile}
 }
 
 // A field is one setting of a struct in config.go.
 type field struct {
 	reflect.StructField
 	key    string
-	shared bool // of an embedded struct, which others have too
-	needed bool // it has the tag needs
+	shared bool              // of an embedded struct, which others have too
+	needed bool              // it has the tag needs
+	alone  bool              // it has the tag alone
+	hashed bool              // it is in hashedDefaults
+	brief  reflect.StructTag // Tag without doc, which makes each look-up slow
 }
 
 // perType returns f(t), which it computes once and keeps in results.
@@ -62,7 +65,12 @@ func listFields(t reflect.Type) []field {
 	var fs []field
 	for f := range t.Fields() {
 		if !f.Anonymous {
-			fs = append(fs, field{f, f.Tag.Get("key"), false, f.Tag.Get("needs") != ""})
+			key := f.Tag.Get("key")
+			fs = append(fs, field{
+				StructField: f, key: key, needed: f.Tag.Get("needs") != "", alone: f.Tag.Get("alone") != "",
+				hashed: strings.Contains(hashedDefaults[t.Name()], " "+key+" "),
+				brief:  reflect.StructTag(strings.Replace(string(f.Tag), " doc:"+strconv.Quote(f.Tag.Get("doc")), "", 1)),
+			})
 			continue
 		}
 		for _, inner := range fieldsOf(f.Type) {
@@ -90,6 +98,12 @@ func join(path, key string) string {
 		return key
 	}
 	return path + "." + key
+}
+
+// itemPath returns the path of an item of a list.
+func itemPath(list string, i int) string {
+	var digits [20]byte
+	return list + "[" + string(strconv.AppendInt(digits[:0], int64(i), 10)) + "]"
 }
 
 // lastKey returns the last key of a path, with its index in a list. Keys that an operator chose,
@@ -153,7 +167,7 @@ func (d *decoder) reject(n *node, path, format string, args ...any) {
 
 // value decodes n into v. The tag is that of v's field, or of the list that contains v.
 func (d *decoder) value(n *node, v reflect.Value, tag reflect.StructTag, path string) {
-	d.where[path] = n.at
+	d.where.set(path, n.at)
 	delete(d.written, path)
 	before := len(d.problems) + d.broken
 	defer func() {
@@ -187,7 +201,7 @@ func (d *decoder) value(n *node, v reflect.Value, tag reflect.StructTag, path st
 // aloneIn returns the field of t whose value can be written instead of the whole map, if any.
 func aloneIn(t reflect.Type) (f field, ok bool) {
 	fields := fieldsOf(t)
-	i := slices.IndexFunc(fields, func(f field) bool { return f.Tag.Get("alone") != "" })
+	i := slices.IndexFunc(fields, func(f field) bool { return f.alone })
 	if i < 0 {
 		return field{}, false
 	}
@@ -199,9 +213,9 @@ func (d *decoder) section(n *node, v reflect.Value, path string) {
 	if n.kind != mapping {
 		if f, ok := aloneIn(v.Type()); ok {
 			for _, key := range keysOf(v.Type()) {
-				delete(d.where, join(path, key)) // of a map that another source had here
+				d.where.delete(join(path, key)) // of a map that another source had here
 			}
-			d.where[join(path, f.key)] = n.at
+			d.where.set(join(path, f.key), n.at)
 			d.value(n, v.FieldByIndex(f.Index), f.Tag, path)
 		} else if path == "" {
 			d.faulty[""] = true
@@ -228,9 +242,11 @@ func (d *decoder) section(n *node, v reflect.Value, path string) {
 		if p.value.kind == nothing {
 			p.value.at = p.at
 		}
-		d.value(p.value, v.FieldByIndex(f.Index), f.Tag, join(path, p.key))
+		d.value(p.value, v.FieldByIndex(f.Index), f.brief, join(path, p.key))
 	}
-	for _, f := range fieldsOf(v.Type()) {
+	fields := fieldsOf(v.Type())
+	for i := range fields {
+		f := &fields[i]
 		if !f.needed {
 			continue
 		}
@@ -286,11 +302,15 @@ func (d *decoder) list(n *node, v reflect.Value, tag reflect.StructTag, path str
 		return
 	}
 	out := reflect.MakeSlice(v.Type(), len(n.items), len(n.items))
+	var defaults reflect.Value
+	if t := v.Type().Elem(); isSection(t) {
+		defaults = defaultsOf(t)
+	}
 	for i, item := range n.items {
-		if isSection(out.Type().Elem()) {
-			out.Index(i).Set(defaultsOf(out.Type().Elem()))
+		if defaults.IsValid() {
+			out.Index(i).Set(defaults)
 		}
-		d.value(item, out.Index(i), tag, path+"["+strconv.Itoa(i)+"]")
+		d.value(item, out.Index(i), tag, itemPath(path, i))
 	}
 	v.Set(out)
 }
@@ -316,7 +336,7 @@ func (d *decoder) mapping(n *node, v reflect.Value, path string) {
 		}
 		item := fmt.Sprintf("%s[%s]", path, p.key)
 		d.value(p.value, e, "", item)
-		d.where[item] = p.at
+		d.where.set(item, p.at)
 		out.SetMapIndex(key, e)
 	}
 	v.Set(out)

@@ -3,7 +3,6 @@ package config
 import (
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,17 +25,20 @@ type printer struct {
 	omit func(section reflect.Value, f field, path string) bool // nil: nothing is left out
 
 	// If all is set, most lines of each tenant and route are those of keys that it does not set.
-	setKeys map[string][]string        // by the path of a tenant or route; nil: unset is not used
-	unset   map[reflect.Type][]*string // by the index of a field: its lines where it is not set; nil: not known yet
+	// unset has these by the index of the field, or nil where they are not known yet. It may be nil.
+	unset map[reflect.Type][]*string
 }
 
 // keys returns a line for each field of v, and the lines below it.
 func (p printer) keys(v reflect.Value, path string) string {
 	var out strings.Builder
-	set, isItem := p.setKeys[path]
+	setKeys := p.where.keysOf(path)
+	isItem := setKeys != nil && p.unset != nil
 	fields := fieldsOf(v.Type())
 	var unset []*string
+	var set []string
 	if isItem {
+		set = slices.AppendSeq(make([]string, 0, 8), setKeys)
 		if unset = p.unset[v.Type()]; unset == nil {
 			unset = make([]*string, len(fields))
 			p.unset[v.Type()] = unset
@@ -63,7 +65,10 @@ func (p printer) keys(v reflect.Value, path string) string {
 
 func (p printer) key(out *strings.Builder, key string, v reflect.Value, path string) {
 	if text := p.value(v, path); text != "" {
-		out.WriteString(key + ":" + text + "\n")
+		out.WriteString(key)
+		out.WriteByte(':')
+		out.WriteString(text)
+		out.WriteByte('\n')
 	}
 }
 
@@ -107,7 +112,7 @@ func (p printer) list(v reflect.Value, path string) string {
 	items := make([]string, v.Len())
 	if !isSection(v.Type().Elem()) {
 		for i := range items {
-			items[i] = p.scalarText(v.Index(i), path+"["+strconv.Itoa(i)+"]")
+			items[i] = p.scalarText(v.Index(i), itemPath(path, i))
 		}
 		return " [" + strings.Join(items, ", ") + "]"
 	}
@@ -116,7 +121,7 @@ func (p printer) list(v reflect.Value, path string) string {
 	}
 	alone, canBe := aloneIn(v.Type().Elem())
 	for i := range items {
-		at := path + "[" + strconv.Itoa(i) + "]"
+		at := itemPath(path, i)
 		isSet := func(f field) bool { return f.key != alone.key && p.isSet(join(at, f.key)) }
 		if canBe && !slices.ContainsFunc(fieldsOf(v.Type().Elem()), isSet) {
 			items[i] = "- " + p.scalarText(v.Index(i).FieldByIndex(alone.Index), at) + "\n"
@@ -152,8 +157,15 @@ func (p printer) scalarText(v reflect.Value, path string) string {
 	return fmt.Sprint(v.Interface())
 }
 
-// plainYAML matches texts that every YAML reader takes for a string.
-var plainYAML = regexp.MustCompile(`^[a-zA-Z/][a-zA-Z0-9._/-]*$`)
+// isPlainYAML reports whether every YAML reader takes a text for a string, unless it is a keyword.
+func isPlainYAML(s string) bool {
+	for i := range len(s) {
+		if c := s[i]; !isLetter(c) && c != '/' && (i == 0 || !isAlphanumeric(c) && c != '.' && c != '_' && c != '-') {
+			return false
+		}
+	}
+	return s != ""
+}
 
 // quoteYAML quotes a text if it needs that. Go's notation for \x, \u and \n is YAML's as well.
 func quoteYAML(s string) string {
@@ -165,7 +177,7 @@ func quoteYAML(s string) string {
 	if strings.ContainsAny(s, "@:") { // addresses, of which a large file has many
 		return strconv.Quote(s)
 	}
-	switch isWord := plainYAML.MatchString(s); {
+	switch isWord := isPlainYAML(s); {
 	case slices.Contains([]string{"true", "false", "null", "yes", "no", "on", "off", "y", "n"}, strings.ToLower(s)):
 	case isWord, isAmount():
 		return s

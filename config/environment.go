@@ -99,8 +99,8 @@ func (d *decoder) assign(v reflect.Value, keys []string, text string, at Positio
 	}
 	errs := len(d.problems)
 	for p := parentPath(path); p != ""; p = parentPath(p) {
-		if _, ok := d.where[p]; !ok {
-			d.where[p] = at // the sections around it exist by this value
+		if _, ok := d.where.get(p); !ok {
+			d.where.set(p, at) // the sections around it exist by this value
 		}
 	}
 	d.value(textNode(v.Type(), text, at), v, tag, path)

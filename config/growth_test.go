@@ -103,7 +103,9 @@ tenants:
   - {name: c, thresholds: {tag: 3}, may: {users: [none]}}
 `), &Modules{Attachments: func(*Attachments) (*policy.Opaque, error) { return nil, nil }})
 		plain := func(leftOut func(string) bool) string {
-			sum := sha256.Sum256([]byte(f.hashPrinter(nil, leftOut).keys(reflect.ValueOf(f.Config), "")))
+			p := f.hashPrinter(leftOut)
+			p.unset = nil
+			sum := sha256.Sum256([]byte(p.keys(reflect.ValueOf(f.Config), "")))
 			return hex.EncodeToString(sum[:6])
 		}
 		if len(f.Tenants) != 3 || f.Hash != plain(f.namesOnePod) || f.SharedHash != plain(hostSettings.MatchString) {

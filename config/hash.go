@@ -10,7 +10,6 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -24,8 +23,7 @@ var hostSettings = regexp.MustCompile(`^(hostname|(admin|console|cluster|listene
 
 // setHashes computes Hash and SharedHash.
 func (l *File) setHashes() {
-	setKeys := l.keysOfItems()
-	own, shared := l.hashPrinter(setKeys, l.namesOnePod), l.hashPrinter(setKeys, isHostSetting)
+	own, shared := l.hashPrinter(l.namesOnePod), l.hashPrinter(isHostSetting)
 	ownSum, sharedSum := sha256.New(), sha256.New()
 	both, config := io.MultiWriter(ownSum, sharedSum), reflect.ValueOf(l.Config)
 	for _, f := range fieldsOf(config.Type()) {
@@ -61,7 +59,7 @@ func (p printer) writeKey(w io.Writer, config reflect.Value, f field) {
 		lines := []byte(f.key + ":\n")
 		for i := range v.Len() {
 			indent := "  - "
-			for line := range strings.Lines(p.keys(v.Index(i), f.key+"["+strconv.Itoa(i)+"]")) {
+			for line := range strings.Lines(p.keys(v.Index(i), itemPath(f.key, i))) {
 				lines, indent = append(append(lines, indent...), line...), "    "
 			}
 			w.Write(lines)
@@ -81,21 +79,6 @@ func isHostSetting(path string) bool {
 	return hostSettings.MatchString(path)
 }
 
-// keysOfItems returns the keys that are set in each tenant and route, by its path.
-func (l *File) keysOfItems() map[string][]string {
-	all := make(map[string][]string, len(l.Tenants)+len(l.Routes))
-	for path := range l.where {
-		if !strings.HasPrefix(path, "tenants[") && !strings.HasPrefix(path, "routes[") {
-			continue
-		}
-		// The sections around a setting are in where as well.
-		if item, key, ok := strings.Cut(path, "."); ok && !strings.ContainsAny(key, ".[") {
-			all[item] = append(all[item], key)
-		}
-	}
-	return all
-}
-
 // namesOnePod reports whether a setting has a value that no two pods can have written alike. Leaving it out
 // makes no hashes differ that were equal.
 func (l *File) namesOnePod(path string) bool {
@@ -110,15 +93,10 @@ func (l *File) namesOnePod(path string) bool {
 }
 
 // hashPrinter returns the printer of a hash's input.
-func (l *File) hashPrinter(setKeys map[string][]string, leftOut func(path string) bool) printer {
-	p := printer{File: l, all: true, setKeys: setKeys, unset: map[reflect.Type][]*string{}}
+func (l *File) hashPrinter(leftOut func(path string) bool) printer {
+	p := printer{File: l, all: true, unset: map[reflect.Type][]*string{}}
 	p.omit = func(section reflect.Value, f field, path string) bool {
-		owner := section.Type()
-		if len(f.Index) > 1 {
-			owner = owner.FieldByIndex(f.Index[:len(f.Index)-1]).Type
-		}
-		isNew := !strings.Contains(hashedDefaults[owner.Name()], " "+f.key+" ")
-		return leftOut(path) || isNew && (!l.isSet(path) || hasDefault(section, f))
+		return leftOut(path) || !f.hashed && (!l.isSet(path) || hasDefault(section, f))
 	}
 	return p
 }

@@ -55,6 +55,7 @@ type File struct {
 	known   *known                       // see index
 
 	moduleRules []moduleRule
+	greylists   bool // set by checkGreylist
 }
 
 // maxFile is the largest configuration file: 32 MiB, enough for 100,000 tenants with a route each.
@@ -115,19 +116,20 @@ func (l *File) DependsOn(file string, sum [sha256.Size]byte) { l.sums[file] = su
 
 // isSet reports whether a setting was written, by whatever source.
 func (l *File) isSet(path string) bool {
-	_, set := l.where[path]
+	_, set := l.where.get(path)
 	return set
 }
 
 // at returns where a setting was written, or else the nearest section around it.
 func (d *decoder) at(path string) Position {
 	for p := path; p != ""; {
-		if at, ok := d.where[p]; ok {
+		if at, ok := d.where.get(p); ok {
 			return at
 		}
 		p = parentPath(p)
 	}
-	return d.where[""]
+	at, _ := d.where.get("")
+	return at
 }
 
 func parentPath(path string) string {

@@ -21,17 +21,18 @@ func (l *File) buildPolicy() {
 		Mailboxes:    l.levels(l.Mailboxes, "mailboxes", lists),
 		Aliases:      l.Aliases,
 		Vault:        l.HasVault(),
+		Live:         new(policy.LiveLists), // so that a program can use l.Policy as it is
 		Provision:    l.Provision.Route,
 		Relay:        l.relaySettings(),
 	}
 	l.Settings.Routes, l.Settings.Tenants = slices.Grow(l.Settings.Routes, len(l.Routes)), slices.Grow(l.Settings.Tenants, len(l.Tenants))
 	for i := range l.Routes {
-		path := fmt.Sprintf("routes[%d]", i)
+		path := itemPath("routes", i)
 		l.Settings.Routes = append(l.Settings.Routes, l.route(&l.Routes[i], path))
 		l.checkTenant(l.Routes[i].Tenant, path+".tenant")
 	}
 	for i := range l.Tenants {
-		t, path := &l.Tenants[i], fmt.Sprintf("tenants[%d]", i)
+		t, path := &l.Tenants[i], itemPath("tenants", i)
 		l.Settings.Tenants = append(l.Settings.Tenants, policy.Tenant{
 			Name: t.Name, Domains: t.Domains,
 			Level:        l.level(&t.Level, path, lists),

@@ -27,7 +27,7 @@ func (l *File) eachLevel(f func(path string, c *Level, domains []string)) {
 	below("domain_settings", l.DomainSettings)
 	below("mailboxes", l.Mailboxes)
 	for i := range l.Tenants {
-		t, path := &l.Tenants[i], fmt.Sprintf("tenants[%d]", i)
+		t, path := &l.Tenants[i], itemPath("tenants", i)
 		f(path, &t.Level, slices.Concat(t.Domains, l.index().domainsOf[t.Name]))
 		below(path+".domain_settings", t.DomainSettings)
 		below(path+".mailboxes", t.Mailboxes)
@@ -63,7 +63,10 @@ func (l *File) checkReach() {
 	})
 	l.checkAliases("aliases", l.Aliases)
 	for i := range l.Tenants {
-		path := fmt.Sprintf("tenants[%d]", i)
+		if len(l.Tenants[i].Domains)+len(l.Tenants[i].Aliases) == 0 {
+			continue
+		}
+		path := itemPath("tenants", i)
 		for j, domain := range l.Tenants[i].Domains {
 			l.checkDomain(fmt.Sprintf("%s.domains[%d]", path, j), domain)
 		}

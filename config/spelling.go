@@ -60,7 +60,7 @@ func (d *decoder) presentKeys(keys []string, at Position) (_ []string, use bool)
 		return keys, true
 	}
 	source, _, _ := strings.Cut(at.File, " ") // "environment" or "flag"
-	before := d.where[now]
+	before, _ := d.where.get(now)
 	isSet := before != at && before.Line == 0 && strings.HasPrefix(before.File, source+" ")
 	d.warnRenamed(at, old, isSet)
 	return strings.Split(now, "."), !isSet

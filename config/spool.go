@@ -16,7 +16,7 @@ type Spool struct {
 
 // hasSpool reports whether any source has set the spool at path, or one of its keys.
 func (l *File) hasSpool(path string) bool {
-	return slices.ContainsFunc([]string{path, path + ".after", path + ".keep", path + ".bounce"}, l.isSet)
+	return l.isSet(path) || l.isSet(path+".after") || l.isSet(path+".keep") || l.isSet(path+".bounce")
 }
 
 // spool checks the spool of a route, whose path is given, and returns it. It returns nil if the route has none.
@@ -25,7 +25,7 @@ func (l *File) spool(r *Route, route string) *policy.Spool {
 	if !l.hasSpool(path) {
 		return nil
 	}
-	l.where[path] = l.at(path) // for the dump and the hash, if only a variable or a flag has set a key
+	l.where.set(path, l.at(path)) // for the dump and the hash, if only a variable or a flag has set a key
 	if !l.HasVault() && !l.faulty["vault.key"] {
 		l.Errorf(path, `"spool" %s`, needsVault)
 	}

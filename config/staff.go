@@ -10,7 +10,7 @@ import (
 // inheritMay gives tenants the top level's value for each key of may that they do not set.
 func (l *File) inheritMay() {
 	for i := range l.Tenants {
-		may, path := &l.Tenants[i].May, fmt.Sprintf("tenants[%d].may.", i)
+		may, path := &l.Tenants[i].May, itemPath("tenants", i)+".may."
 		if !l.isSet(path + "users") {
 			may.Users = l.May.Users
 		}
@@ -44,8 +44,9 @@ func (l *File) checkStaff() {
 	check("admins", l.Admins)
 	check("helpdesk", l.Helpdesk)
 	for i := range l.Tenants {
-		check(fmt.Sprintf("tenants[%d].admins", i), l.Tenants[i].Admins)
-		check(fmt.Sprintf("tenants[%d].helpdesk", i), l.Tenants[i].Helpdesk)
+		path := itemPath("tenants", i)
+		check(path+".admins", l.Tenants[i].Admins)
+		check(path+".helpdesk", l.Tenants[i].Helpdesk)
 	}
 }
 

@@ -23,8 +23,8 @@ func (l *File) checkVault() {
 	if l.HasVault() || l.faulty["vault.key"] {
 		return
 	}
-	for i, t := range l.Tenants {
-		if len(t.SealTo) > 0 {
+	for i := range l.Tenants {
+		if len(l.Tenants[i].SealTo) > 0 {
 			l.Errorf(fmt.Sprintf("tenants[%d].seal_to", i), `"seal_to" %s`, needsVault)
 		}
 	}
