@@ -12,7 +12,6 @@ type builder struct {
 	*Snapshot
 	errors Errors
 	seen   map[string]string // path of each domain pattern so far
-	live   *LiveLists        // nil: none
 	edits  map[string]func(*Level)
 
 	// These have only what this builder has added.
@@ -33,6 +32,17 @@ func newBuilder(s *Snapshot, edits map[string]func(*Level)) *builder {
 		Snapshot: s, edits: edits, seen: map[string]string{}, interned: map[string]*Scope{},
 		programs: map[string]compiled{}, changeable: map[*resident]bool{},
 	}
+}
+
+// reserve makes room in a new Snapshot for routes and tenants with one domain each.
+func (b *builder) reserve(routes, tenants int) {
+	b.byName.reserve(routes)
+	b.domains.reserve(routes)
+	b.tenants.reserve(tenants)
+	b.owners.reserve(tenants)
+	b.zones.reserve(tenants)
+	b.seen, b.routes = make(map[string]string, routes), slices.Grow(b.routes, routes)
+	b.newTenants, b.patterns = slices.Grow(b.newTenants, tenants), slices.Grow(b.patterns, routes+tenants)
 }
 
 // target returns the route that a setting names, or nil.

@@ -139,6 +139,9 @@ func NormalEntry(entry string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if len(networks) == 0 {
+		return sender, nil
+	}
 	var words []string
 	for _, p := range networks {
 		if p.IsSingleIP() {
@@ -167,6 +170,9 @@ func isNetwork(word []byte) bool {
 
 // parseNetwork reads an address or a prefix. The error is ErrEntryNet or ErrEntryBits.
 func parseNetwork(s string) (netip.Prefix, error) {
+	if strings.Contains(s, "@") { // most entries, and netip takes longer for its errors than we for an address
+		return netip.Prefix{}, ErrEntryNet
+	}
 	if a, err := netip.ParseAddr(s); err == nil && a.Zone() == "" {
 		a = a.Unmap()
 		return netip.PrefixFrom(a, a.BitLen()), nil

@@ -10,6 +10,8 @@ type Snapshot struct {
 	contact string
 
 	incomplete bool
+	softened   bool       // by WithRuntime
+	live       *LiveLists // that the Scopes have
 	relay      relaying
 
 	global      *Scope // nil in the zero Snapshot
@@ -59,7 +61,7 @@ func (s *Snapshot) Soft(rt *Route, sc *Scope) bool {
 	if sc.Outgoing() != nil {
 		return sc.soft
 	}
-	return s.global != nil && s.global.soft || rt != nil && rt.Soft || sc != nil && sc.soft
+	return s.softened || s.global != nil && s.global.soft || rt != nil && rt.Soft || sc != nil && sc.soft
 }
 
 // Incomplete reports whether people's changes may be missing. Then no refusal is final: they may
@@ -84,6 +86,7 @@ func New(settings Settings) (*Snapshot, error) {
 		contact: settings.Contact, people: settings.People, releaseWord: settings.ReleaseWord, opaques: map[string]*Opaque{},
 	}, settings.Edits)
 	b.live = settings.Live
+	b.reserve(len(settings.Routes), len(settings.Tenants))
 	b.addVault(&settings)
 	for i := range settings.Routes {
 		b.addRoute(index("routes", i), settings.Routes[i])
@@ -96,6 +99,23 @@ func New(settings Settings) (*Snapshot, error) {
 	b.addRelay(&settings.Relay)
 	b.incomplete = settings.Incomplete
 	if len(b.errors) > 0 {
+		return nil, b.errors
+	}
+	return b.Snapshot, nil
+}
+
+// WithRuntime returns s with the parts of settings that a running program adds to those of a file:
+// People, ReleaseWord, Relay, Incomplete and Soft. It cannot take back a Soft that New was given. Its
+// time does not depend on the number of tenants. The error is of type Errors, or it is ErrShared if s
+// was made with another Live.
+func (s *Snapshot) WithRuntime(settings *Settings) (*Snapshot, error) {
+	if s.top == nil || s.live != settings.Live {
+		return nil, ErrShared
+	}
+	b := newBuilder(s.fork(), nil)
+	b.people, b.releaseWord, b.relay = settings.People, settings.ReleaseWord, relaying{}
+	b.incomplete, b.softened = settings.Incomplete, settings.Soft
+	if b.addRelay(&settings.Relay); len(b.errors) > 0 {
 		return nil, b.errors
 	}
 	return b.Snapshot, nil

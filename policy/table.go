@@ -34,6 +34,17 @@ func (t table[T]) fork() table[T] {
 	return table[T]{shards}
 }
 
+// reserve makes room for n entries in an empty table, which saves growing a large one.
+func (t *table[T]) reserve(n int) {
+	if n <= smallTable {
+		return
+	}
+	t.shards = make([]shard[T], tableShards)
+	for i := range t.shards {
+		t.shards[i].entries = make(map[string]*T, n/tableShards)
+	}
+}
+
 // get returns the value of a key, or nil.
 func (t table[T]) get(key string) *T {
 	if len(t.shards) == 0 {

@@ -15,12 +15,19 @@ import (
 // Policy returns a Snapshot of the file's settings with people's changes. Changes that the file no
 // longer allows are left out, and reported by Problems. An error is always one of the file itself.
 // A mailbox's own lists, sensitivity and digest are not in the Snapshot, which asks People for them.
-func (b *Book) Policy(file policy.Settings) (*policy.Snapshot, error) {
+func (b *Book) Policy(file policy.Settings) (*policy.Snapshot, error) { return b.PolicyFrom(file, nil) }
+
+// PolicyFrom is Policy for a caller who has built the Snapshot of the file, which saves building it
+// again. file may since have got other values only for what policy.Snapshot.WithRuntime takes, and
+// for Live. built may be nil.
+func (b *Book) PolicyFrom(file policy.Settings, built *policy.Snapshot) (*policy.Snapshot, error) {
 	b.applying.Lock()
 	defer b.applying.Unlock()
 	changes := b.changes.Load()
 	dirty := b.takeDirty()
-	v, err := b.applyAll(newBaseline(file))
+	f := newBaseline(file)
+	f.built = built
+	v, err := b.applyAll(f)
 	if err != nil {
 		b.mu.Lock()
 		defer b.mu.Unlock()
@@ -72,7 +79,21 @@ func (b *Book) applyAll(f *baseline) (*view, error) {
 	settings := b.settingsOf(f)
 	v := &view{file: f, expiring: map[string]int64{}, incomplete: settings.Incomplete}
 	parts := b.parts(b.laidOwners(), nil, v.expiring)
-	build := func(parts []part) (*policy.Snapshot, error) { return policy.New(f.lay(settings, parts)) }
+	build := func(parts []part) (*policy.Snapshot, error) {
+		if len(parts) == 0 && f.built != nil {
+			if s, err := f.built.WithRuntime(&settings); err == nil {
+				return s, nil
+			}
+		}
+		laid := f.lay(settings, parts)
+		plain := laid
+		plain.Soft = f.Soft // so that catchUp can end the softness without a new build
+		s, err := policy.New(plain)
+		if err != nil {
+			return nil, err
+		}
+		return s.WithRuntime(&laid)
+	}
 	var err error
 	v.refused = f.voidClaims(parts)
 	if v.snapshot, err = build(parts); err == nil {

@@ -16,6 +16,7 @@ type baseline struct {
 	names     map[string]bool     // of all routes
 	addressed map[string]*topKeys // by canonical domain
 	template  *policy.Route       // provision.route; nil: there is none
+	built     *policy.Snapshot    // of Settings alone; nil: not known
 }
 
 const (

@@ -83,3 +83,50 @@ func BenchmarkLookUp(b *testing.B) {
 		b.Error("the sender is not on the list")
 	}
 }
+
+// BenchmarkTenants has 100,000 provisioned tenants, each with a domain and an admin. It times what a pod
+// does for a change that another has made, and a checkpoint to a store in memory.
+func BenchmarkTenants(b *testing.B) {
+	book := Open(Config{Stores: []store.Store{storetest.NewMemory("one")}, Keys: seal.New([]byte("a secret")), Log: slog.New(slog.DiscardHandler)})
+	at := time.Now().Add(-time.Hour).UnixMicro()
+	receive := func(all ...Change) {
+		changes := make([]checked, len(all))
+		for i, c := range all {
+			changes[i] = checked{Change: c, kind: kindOf(c.Kind)}
+		}
+		slices.SortFunc(changes, checked.compare)
+		at += 10
+		book.take(encode(changes, "portal", version{at, 1}))
+	}
+	for i := range 100_000 {
+		name := fmt.Sprint("t", i)
+		receive(append(newTenant(name, name+".test"), Change{Owner: "tenant:" + name, Kind: Admin, Name: "it@" + name + ".test", Value: yes})...)
+	}
+	_, err := book.Policy(policy.Settings{Provision: "customers", Routes: []policy.Route{{Name: "customers", Servers: []policy.Server{{Address: "mx.test:25"}}}}})
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Run("received threshold", func(b *testing.B) {
+		for i := 0; b.Loop(); i++ {
+			owner := fmt.Sprint("tenant:t", i%100_000)
+			if receive(Change{Owner: owner, Kind: Threshold, Name: "tag", Value: "3"}); book.Renew().InForce(owner).Thresholds.Tag == nil {
+				b.Fatal("the threshold is not in force")
+			}
+		}
+	})
+	b.Run("received tenant", func(b *testing.B) {
+		for b.Loop() {
+			name := fmt.Sprint("new", at)
+			if receive(newTenant(name, name+".test")...); book.Renew().Route(name+".test") == nil {
+				b.Fatal("the tenant has no route")
+			}
+		}
+	})
+	b.Run("checkpoint", func(b *testing.B) {
+		for b.Loop() {
+			if err := book.journals[0].writeCheckpoint(b.Context()); err != nil {
+				b.Fatal(err)
+			}
+		}
+	})
+}

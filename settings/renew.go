@@ -56,7 +56,13 @@ func (b *Book) catchUp() {
 			dirty[owner] = true
 		}
 	}
-	if b.settingsOf(v.file).Incomplete == v.incomplete && (len(dirty) == 0 || b.applyDirty(v, dirty) == nil) {
+	settings := b.settingsOf(v.file)
+	if settings.Incomplete != v.incomplete && len(dirty) < manyOwners {
+		if s, err := v.snapshot.WithRuntime(&settings); err == nil {
+			v.snapshot, v.incomplete = s, settings.Incomplete
+		}
+	}
+	if settings.Incomplete == v.incomplete && (len(dirty) == 0 || b.applyDirty(v, dirty) == nil) {
 		return
 	}
 	if whole, err := b.applyAll(v.file); err == nil { // the file has had no error before

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"fmt"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -9,7 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/storetest"
 	"sluice/policy"
+	"sluice/store"
+	"sluice/store/seal"
 )
 
 // providerFile has tenants of every shape: with a route of their own, on a shared one, with a
@@ -204,5 +208,36 @@ func TestProvisionedDomainsGetRoutes(t *testing.T) {
 	}
 	if s = put(Change{Owner: "tenant:shop", Kind: Tenant}); s.Route("shop.test") != nil || slices.Contains(s.Tenants(), "shop") || len(b.Problems()) != 0 {
 		t.Errorf("after the deletion: tenants %v, problems %v", s.Tenants(), b.Problems())
+	}
+}
+
+func TestPolicyFromEqualsPolicy(t *testing.T) {
+	file := providerFile(false)
+	file.Live = new(policy.LiveLists)
+	built, err := policy.New(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file.ReleaseWord = func(string) string { return "word" }
+	for _, live := range []*policy.LiveLists{file.Live, new(policy.LiveLists)} {
+		b := Open(Config{Stores: []store.Store{storetest.NewMemory("one")}, Keys: seal.New([]byte("a secret")), Log: slog.New(slog.DiscardHandler)})
+		shares := live == file.Live
+		file := file
+		file.Live = live
+		s, err := b.PolicyFrom(file, built)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if shared := s.Routes()[0] == built.Routes()[0]; shared != shares || !s.Incomplete() || !s.Soft(nil, nil) || built.Soft(nil, nil) {
+			t.Errorf("before the store is read: shared %t, incomplete %t, soft %t", shared, s.Incomplete(), s.Soft(nil, nil))
+		}
+		b.complete()
+		next := b.Renew()
+		if next.Incomplete() || next.Soft(nil, nil) || next.Routes()[0] != s.Routes()[0] {
+			t.Errorf("after it is read: incomplete %t, soft %t, or it was built again", next.Incomplete(), next.Soft(nil, nil))
+		}
+		if whole, err := b.Policy(file); err != nil || !maps.Equal(answers(next), answers(whole)) {
+			t.Errorf("the answers differ from those of Policy: %v", err)
+		}
 	}
 }
