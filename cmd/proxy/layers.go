@@ -6,7 +6,6 @@ import (
 	"sluice/config"
 	"sluice/console"
 	"sluice/filter/antivirus"
-	"sluice/policy"
 )
 
 // describeLayers returns the defences that need a setting, and whether each has it.
@@ -35,30 +34,11 @@ func (l *loaded) describeLayers() []console.Layer {
 			Setting: `antivirus: {engines: [{name: clamav, address: "127.0.0.1:3310"}]}`, Page: "docs/operate/antivirus.md",
 		},
 		{
-			Name: "greylisting", Title: "Greylisting", On: l.greylistsAnybody(),
+			Name: "greylisting", Title: "Greylisting", On: l.Greylists(),
 			How:     "Doubtful mail of new senders is accepted at once. Let it wait for a second attempt.",
 			Setting: "greylist: doubt", Page: "docs/operate/greylisting.md",
 		},
 		reports,
 		l.describeLearning(),
 	}
-}
-
-// greylistsAnybody reports whether any level turns greylisting on.
-func (l *loaded) greylistsAnybody() bool {
-	isOn := func(g config.Greylist) bool { return g.Mode == policy.GreylistDoubt || g.Mode == policy.GreylistAll }
-	anyOn := func(levels map[string]config.Level) bool {
-		for name := range levels {
-			if isOn(levels[name].Greylist) {
-				return true
-			}
-		}
-		return false
-	}
-	for i := range l.Tenants {
-		if t := &l.Tenants[i]; isOn(t.Greylist) || anyOn(t.DomainSettings) || anyOn(t.Mailboxes) {
-			return true
-		}
-	}
-	return isOn(l.Greylist) || anyOn(l.DomainSettings) || anyOn(l.Mailboxes)
 }

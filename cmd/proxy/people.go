@@ -159,9 +159,9 @@ func (p *program) runPeople(ctx context.Context) {
 // policy returns the policy of the file with people's changes.
 func (p *program) policy(conf *loaded) (*policy.Snapshot, error) {
 	file := conf.Settings
-	file.ReleaseWord, file.Live, file.Relay.Added = p.ReleaseWord, &p.lists, p.addedClients(conf)
+	file.ReleaseWord, file.Live, file.Relay.Added = p.ReleaseWord, p.lists, p.addedClients(conf)
 	p.book.SetOperators(p.operatorIn(conf))
-	snapshot, err := p.book.Policy(file)
+	snapshot, err := p.book.PolicyFrom(file, conf.Policy)
 	if err == nil {
 		p.index.applied = conf.File
 	}

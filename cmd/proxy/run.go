@@ -103,7 +103,7 @@ type program struct {
 	tls     map[string]*process.ListenerTLS // by listener's name
 
 	pod         *pod                        // data of the cluster
-	lists       policy.LiveLists            // entries made by "sluice list"
+	lists       *policy.LiveLists           // entries made by "sluice list"
 	listing     sync.Mutex                  // held while lists are renewed
 	listed      atomic.Pointer[[]listEntry] // the last reading of the entries that has worked
 	campaigns   *campaigns                  // nil: fingerprint.memory is 0
@@ -156,6 +156,7 @@ type state struct {
 func newProgram(a *app, src config.Source, conf *loaded) (*program, error) {
 	p := &program{source: src, began: time.Now(), lines: maillog.NewRing(a.stdout), tls: map[string]*process.ListenerTLS{}}
 	p.unpacking, p.dns = unpack.NewMemory(conf.UnpackMemory()), dns.New(conf.dnsSettings())
+	p.lists = conf.Settings.Live
 	p.log = maillog.NewLogger(p.lines, conf.Log)
 	process.QuietLibraries(p.log)
 	p.notReady("starting")

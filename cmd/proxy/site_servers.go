@@ -87,7 +87,7 @@ func (s site) routedDomains(state *state, owner string) []string {
 		domains = slices.Clone(t.Domains)
 		var routes []*policy.Route
 		if s.inFile(name) { // only the file has patterns
-			routes = state.conf.Policy.Routes()
+			routes = s.tenantIndex().patterned
 		}
 		for _, rt := range routes {
 			for _, pattern := range rt.Domains {

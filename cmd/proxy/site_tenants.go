@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"weak"
 
 	"sluice/config"
 	"sluice/console"
@@ -21,6 +22,23 @@ type siteIndex struct {
 	making     sync.Mutex   // so that many requests at once make only one
 	refreshing sync.Mutex   // the same for site.Refresh
 	applied    *config.File // what the book has; guarded by program.changing
+	servers    atomic.Pointer[serverCheck]
+}
+
+// A serverCheck is the result of serversNotInFile for a policy, which it does not keep in memory.
+type serverCheck struct {
+	policy   weak.Pointer[policy.Snapshot]
+	problems []console.Problem
+}
+
+// checkServers is serversNotInFile, which compares all routes, once for each policy.
+func (x *siteIndex) checkServers(state *state) []console.Problem {
+	check, in := x.servers.Load(), weak.Make(state.setup.Policy)
+	if check == nil || check.policy != in {
+		check = &serverCheck{in, serversNotInFile(state)}
+		x.servers.Store(check)
+	}
+	return check.problems
 }
 
 // A tenantIndex finds the tenants of one configuration by name and by their staff. It never changes,
@@ -33,6 +51,9 @@ type tenantIndex struct {
 	byStaff   map[string][]string // by the address of an admin or helpdesk: the names
 	matched   map[string][]string // by name: domains of routes that are the tenant's by a pattern; "": nobody's
 	digesting []string            // Everybody, and the owners that set a digest
+	copying   []string            // the owners that turn copies on
+	spooling  map[string]bool     // the tenants that have a route with a spool; "": any route has one
+	patterned []*policy.Route     // the routes that have a domain pattern
 	zones     sync.Map            // by name: *time.Location, each of which takes a file to be read
 }
 
@@ -51,7 +72,7 @@ func (s site) tenantIndex() *tenantIndex {
 }
 
 func newTenantIndex(l *loaded) *tenantIndex {
-	x := &tenantIndex{conf: l, byName: make(map[string]int, len(l.Tenants)), byStaff: map[string][]string{}, matched: map[string][]string{}}
+	x := &tenantIndex{conf: l, byName: make(map[string]int, len(l.Tenants)), byStaff: map[string][]string{}, matched: map[string][]string{}, spooling: map[string]bool{}}
 	x.top = config.Tenant{Level: l.Level, People: l.People, DomainSettings: l.DomainSettings, Mailboxes: l.Mailboxes, Aliases: l.Aliases}
 	x.addStaff(&x.top)
 	for i := range l.Tenants {
@@ -71,12 +92,24 @@ func newTenantIndex(l *loaded) *tenantIndex {
 			}
 		}
 	}
+	for _, rt := range l.Policy.Routes() {
+		if slices.ContainsFunc(rt.Domains, policy.IsPattern) {
+			x.patterned = append(x.patterned, rt)
+		}
+		if rt.Spool != nil {
+			x.spooling[""], x.spooling[rt.Tenant] = true, true
+		}
+	}
 	for _, domains := range x.matched {
 		slices.Sort(domains)
 	}
 	for owner := range l.Policy.Owners() {
-		if own, _ := l.Policy.Own(owner); owner == policy.Everybody || own != nil && own.Digest != nil {
+		own, _ := l.Policy.Own(owner)
+		if owner == policy.Everybody || own != nil && own.Digest != nil {
 			x.digesting = append(x.digesting, owner)
+		}
+		if own != nil && own.Copies != nil && *own.Copies {
+			x.copying = append(x.copying, owner)
 		}
 	}
 	return x

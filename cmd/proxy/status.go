@@ -97,7 +97,7 @@ func (p *program) report(ctx context.Context) report {
 			}
 		})
 	}
-	r.Problems = append(r.Problems, serversNotInFile(state)...)
+	r.Problems = append(r.Problems, p.index.checkServers(state)...)
 	r.Problems = append(r.Problems, p.pod.redisProblems()...)
 	r.Problems = slices.Concat(r.Problems, conf.signingProblems(), conf.ciphers.problems(now))
 	r.Problems = append(r.Problems, p.guardProblems()...)

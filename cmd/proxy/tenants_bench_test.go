@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -17,13 +16,13 @@ import (
 	"testing"
 	"time"
 
-	"sluice/cmd/proxy/internal/process"
 	"sluice/config"
+	"sluice/internal/smtptest"
 	"sluice/policy"
 	"sluice/settings"
 )
 
-// BenchmarkManyTenants reports the CPU time of a start, of pages and of changes, and the peak of
+// BenchmarkManyTenants reports the CPU time of a start, of pages, changes and messages, and the peak of
 // resident memory. Each tenant has a domain, a route and an admin. Run one case at a time:
 //
 //	go test ./cmd/proxy -run '^$' -bench 'ManyTenants/file/^10000$' -benchtime 1x
@@ -42,30 +41,30 @@ func BenchmarkManyTenants(b *testing.B) {
 }
 
 func writeManyTenants(b *testing.B, from string, n int) config.Source {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
+	mail := &smtptest.Server{}
+	if err := mail.Start(); err != nil {
 		b.Fatal(err)
 	}
-	l.Close() // the server is down, so nothing but its probe takes time
-	server, folder := l.Addr().String(), b.TempDir()
+	b.Cleanup(mail.Close)
+	server, folder := mail.Addr(), b.TempDir()
 	var routes, tenants strings.Builder
 	for i := 0; from == "file" && i < n; i++ {
-		fmt.Fprintf(&routes, "  - domains: [t%d.test]\n    tenant: t%[1]d\n    servers: [{address: %q}]\n", i, server)
+		fmt.Fprintf(&routes, "  - domains: [t%d.test]\n    tenant: t%[1]d\n    servers: [{address: %q}]\n    tls: none\n", i, server)
 		fmt.Fprintf(&tenants, "  - name: t%d\n    admins: [it@t%[1]d.test]\n", i)
 	}
 	src := config.Source{File: filepath.Join(folder, "sluice.yaml")}
-	err = os.WriteFile(src.File, fmt.Appendf(nil, `hostname: mx.test
+	err := os.WriteFile(src.File, fmt.Appendf(nil, `hostname: mx.test
 listeners: [{address: "127.0.0.1:0"}]
 admin: {address: none}
-dns: {servers: [%[1]q]}
+dns: {servers: [%[6]q]}
 console: {secret: %[2]s}
 stores: [{name: here, url: "file://%[3]s"}]
 provision: {route: customers}
 routes:
-  - {name: customers, servers: [{address: %[1]q}]}
+  - {name: customers, tls: none, servers: [{address: %[1]q}]}
 %[4]stenants:
   - name: first
-%[5]s`, server, strings.Repeat("secret", 8), b.TempDir(), &routes, &tenants), 0o600)
+%[5]s`, server, strings.Repeat("secret", 8), b.TempDir(), &routes, &tenants, smtptest.StartDNS(b).Addr), 0o600)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -92,7 +91,7 @@ routes:
 	return src
 }
 
-// startForBenchmark returns a program that has read its records and asked its servers.
+// startForBenchmark returns a program that has read its records and serves.
 func startForBenchmark(b *testing.B, src config.Source) (p *program, stop func()) {
 	conf, found := load(src)
 	if errs, _ := found.Split(); len(errs) > 0 {
@@ -102,18 +101,18 @@ func startForBenchmark(b *testing.B, src config.Source) (p *program, stop func()
 	if err != nil {
 		b.Fatal(err)
 	}
-	p.server.Reloaded()
+	p.signals = make(chan os.Signal, 1)
 	ctx, cancel := context.WithCancel(b.Context())
-	ended := make(chan struct{})
-	go func() { defer close(ended); p.book.Run(ctx) }()
-	for p.book.Incomplete() || !p.book.IsCurrent(site{p}.inForce()) {
+	ended := make(chan error)
+	go func() { ended <- p.serve(ctx) }()
+	for p.unready.Load() != nil || p.book.Incomplete() || !p.book.IsCurrent(site{p}.inForce()) {
 		time.Sleep(50 * time.Millisecond)
 	}
 	return p, func() {
 		cancel()
-		<-ended
-		p.server.Shutdown(ctx)
-		process.CloseSockets(p.sockets)
+		if err := <-ended; err != nil {
+			b.Error(err)
+		}
 		p.lines.Close(flushWait)
 	}
 }
@@ -136,6 +135,12 @@ func measureTenants(b *testing.B, src config.Source, n int) {
 		site{p}.tenantIndex()
 	})
 	defer stop()
+	status, _ := os.ReadFile("/proc/self/status")
+	if peak := regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status); peak != nil {
+		kB, _ := strconv.Atoi(string(peak[1]))
+		b.ReportMetric(float64(kB>>10), "start-peak-MiB")
+	}
+	b.ReportMetric(float64(smtptest.Heap()>>20), "live-MiB")
 	operator, admin := signIn(b, p, "operator", ""), signIn(b, p, "user", "it@t7.test")
 	var open func(u consoleUser, path string)
 	open = func(u consoleUser, path string) {
@@ -164,6 +169,7 @@ func measureTenants(b *testing.B, src config.Source, n int) {
 	measure("operator-page-ms", ms, 20, func(int) { open(operator, "/settings") })
 	measure("changes-page-ms", ms, 5, func(int) { open(operator, "/changes") })
 	measure("admin-changes-ms", ms, 5, func(int) { open(admin, "/changes") })
+	measure("first-status-ms", ms, 1, func(int) { open(operator, "/status") })
 	measure("status-ms", ms, 5, func(int) { open(operator, "/status") })
 	measure("digest-plans-ms", ms, 20, func(int) { site{p}.Plans() })
 	in, recipients := site{p}.inForce(), make([]policy.Mailbox, 1000)
@@ -175,11 +181,22 @@ func measureTenants(b *testing.B, src config.Source, n int) {
 			b.Fatal("the route is another tenant's")
 		}
 	})
-	status, _ := os.ReadFile("/proc/self/status")
-	if peak := regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status); peak != nil {
-		kB, _ := strconv.Atoi(string(peak[1]))
-		b.ReportMetric(float64(kB>>10), "peak-MiB")
+	client := smtptest.Dial(b, p.mailListeners()[0].Addr().String())
+	client.Hello()
+	content := "From: a@x.test\r\nDate: Thu, 17 Dec 2026 10:00:00 +0000\r\nSubject: Minutes\r\n\r\n" + strings.Repeat("We meet on Monday at nine.\r\n", 100)
+	send := func(i int) {
+		_ = client.Conn().SetDeadline(time.Now().Add(time.Minute)) // else the next read fails
+		client.Envelope("a@x.test", "ann@"+recipients[i%40*25].Domain) // fewer tenants than max_connections
+		if reply := client.Data(fmt.Sprintf("Message-ID: <%d@x.test>\r\n%s", i, content)); !strings.HasPrefix(reply, "250") {
+			b.Fatal(reply)
+		}
 	}
+	for i := range 40 {
+		send(i)
+	}
+	measure("message-µs", time.Microsecond, 5000, send) // with the client and the mail server
+	client.Quit()
+	measure("idle-ms/min", ms, 1, func(int) { time.Sleep(time.Minute) })
 	measure("top-level-change-ms", ms, 1, func(int) { operator.want(200, `PATCH /settings/tenant: {"thresholds": {"tag": 4}}`) })
 }
 

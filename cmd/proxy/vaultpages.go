@@ -105,7 +105,7 @@ func (s site) KeepsCopies(owner string) bool {
 	if top := setting(policy.Everybody); top != nil && *top && (name == "" || setting(owner) == nil) {
 		return true
 	}
-	candidates, terms := []iter.Seq[string]{slices.Values([]string{owner}), s.conf().Policy.Owners()}, []string{"copies"}
+	candidates, terms := []iter.Seq[string]{slices.Values([]string{owner}), slices.Values(s.tenantIndex().copying)}, []string{"copies"}
 	if name != "" {
 		terms = nil
 		for _, domain := range in.DomainsOf(name) {
@@ -143,8 +143,7 @@ func (s site) Spools(owner string) bool {
 		}
 	}
 	tenant, _ := s.Tenant(name)
-	return slices.ContainsFunc(tenant.Domains, func(domain string) bool { return spools(in.Route(domain)) }) ||
-		slices.ContainsFunc(s.conf().Policy.Routes(), func(rt *policy.Route) bool { return spools(rt) && (name == "" || rt.Tenant == name) })
+	return s.tenantIndex().spooling[name] || slices.ContainsFunc(tenant.Domains, func(domain string) bool { return spools(in.Route(domain)) })
 }
 
 // someMailboxOf returns the mailbox that an owner is, or one of a domain that has no settings of its own.
