@@ -80,6 +80,8 @@ func (p printer) value(v reflect.Value, path string) string {
 	switch {
 	case !set && (!p.all || whole), v.Kind() == reflect.Pointer && v.IsNil():
 		return ""
+	case v.Type() == reflect.TypeFor[OIDC]() && !p.HasOIDC(path), v.Type() == reflect.TypeFor[LDAP]() && !p.HasLDAP(path):
+		return "" // their defaults alone would turn them on
 	case isSection(v.Type()):
 		if keys := p.keys(v, path); keys != "" {
 			return "\n" + indented(keys)

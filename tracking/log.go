@@ -36,7 +36,7 @@ type Log struct {
 	archive *Archive
 	leaving atomic.Bool // HandOver was called: this pod takes no segments any more
 
-	tenureOf func(owner string) *Tenure // see SetTenures
+	tenureOf *func(owner string) *Tenure // see SetTenures; a pointer keeps a Log comparable
 }
 
 // A Result is one page of search results.

@@ -20,7 +20,7 @@ func (t *Tenure) Covers(tenant string, at time.Time) bool {
 
 // SetTenures makes searches and WhatIf limit each owner for whom tenureOf returns a Tenure. Call it
 // before the Log is used.
-func (l *Log) SetTenures(tenureOf func(owner string) *Tenure) { l.tenureOf = tenureOf }
+func (l *Log) SetTenures(tenureOf func(owner string) *Tenure) { l.tenureOf = &tenureOf }
 
 // findTenures returns the value of Query.Tenures.
 func (l *Log) findTenures(owners ...string) (all map[string]*Tenure) {
@@ -28,7 +28,7 @@ func (l *Log) findTenures(owners ...string) (all map[string]*Tenure) {
 		return nil
 	}
 	for _, owner := range owners {
-		if t := l.tenureOf(owner); t != nil {
+		if t := (*l.tenureOf)(owner); t != nil {
 			if all == nil {
 				all = map[string]*Tenure{}
 			}

@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"os"
 
 	"sluice/config"
 	"sluice/console"
 	"sluice/internal/directory"
 	"sluice/internal/mailboxes"
+	"sluice/internal/textfile"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -43,7 +43,7 @@ func (l *loaded) addDirectory(tenant string, d *config.Directory, path string) {
 		Filter: c.Filter, Admins: c.Admins, Helpdesk: c.Helpdesk, Addresses: c.Addresses, Every: config.FormatDuration(c.Every),
 	}
 	if c.CA != "" {
-		pem, err := os.ReadFile(c.CA)
+		pem, err := textfile.Read(c.CA, textfile.MaxKey)
 		if err != nil {
 			l.Errorf(path+".ca", "%v", err)
 		} else {

@@ -94,7 +94,7 @@ domain_settings: {BÜCHER.test: {thresholds: {reject: 10}, block: [spam.test]}, 
 		t.Error("a mailbox's choice has made a new policy")
 	}
 	ann, plan := head.now("ann@a.sub.test"), site{p}.Plan("ann@a.sub.test")
-	if got := fmt.Sprint(ann.Sensitivity, *ann.Digest, plan); got != "strict{[09:00] Asia/Tokyo bob@school.test} {[09:00] Asia/Tokyo bob@school.test school}" {
+	if got := fmt.Sprint(ann.Sensitivity, *ann.Digest, plan.At, plan.Zone, []string{plan.To, plan.Title}); got != "strict{[09:00] Asia/Tokyo bob@school.test} [09:00] Asia/Tokyo [bob@school.test school]" {
 		t.Errorf("Ann has %s", got)
 	}
 	if plans := fmt.Sprint(site{p}.Plans()); !strings.Contains(plans, "[09:00] Asia/Tokyo") || !strings.Contains(plans, "[08:00] Europe/Berlin") {
