@@ -117,13 +117,15 @@ const movingPause = 10 * time.Millisecond
 
 // execute is pipe.Exec, but repeats the commands that get TRYAGAIN until they get another reply or
 // ctx is about to end. That is the reply to a script whose keys are being moved to another shard.
+// Meanwhile the library can also run out of attempts while it follows ASK or MOVED. A command with
+// any of these replies has not been carried out.
 func execute(ctx context.Context, client redis.UniversalClient, pipe redis.Pipeliner) ([]redis.Cmder, error) {
 	commands, err := pipe.Exec(ctx)
 	end, _ := ctx.Deadline()
 	for {
 		var again []redis.Cmder
 		for _, c := range commands {
-			if hasCode(c.Err(), "TRYAGAIN") {
+			if layoutOf(client).sharded && hasCode(c.Err(), "TRYAGAIN", "ASK", "MOVED") {
 				again = append(again, c)
 			}
 		}
