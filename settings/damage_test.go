@@ -61,6 +61,37 @@ func TestSeveralEntriesNeedNoCheckpoint(t *testing.T) {
 	})
 }
 
+// A checkpoint that is written during a change can have its first owner's records, and not the others'.
+func TestCheckpointWithPartOfChange(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		s := newFaulty("one")
+		w := newWorld(t, s)
+		p := w.grow(1)[0]
+		saveAll(t, p.Book, allow("bea@school.test", "a@y.test"), allow("cem@school.test", "a@y.test"))
+		p.kill()
+		name := slices.Max(s.names(journalPrefix))
+		sealed, _ := s.Memory.Get(t.Context(), name)
+		writer := Open(p.config)
+		records, err := writer.open(name, sealed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for owner, first := range records.all() {
+			writer.take(batch(nil).add(owner, first))
+			break
+		}
+		if err := writer.journals[0].writeCheckpoint(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		p = w.grow(1)[0]
+		for _, owner := range []string{"bea@school.test", "cem@school.test"} {
+			if _, has := p.Get(owner, Allow, "a@y.test"); !has {
+				t.Errorf("the entry of %s is lost", owner)
+			}
+		}
+	})
+}
+
 func TestHalfWrittenChange(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		s := newFaulty("one")

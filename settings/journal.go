@@ -40,6 +40,9 @@ const (
 	// settled is the age from which a change in a store is read although no pod has sent it: 60
 	// s. Until then, the pod that made it may still report that saving has failed.
 	settled = time.Minute
+	// overlapTime is how much older than a checkpoint a change may be that reaches its writer while it
+	// is written: 3 minutes, more than settled and followEvery together.
+	overlapTime = 3 * time.Minute
 	// knownTime is how long a Book remembers which changes it has read: 26 hours. Older ones are in
 	// the checkpoint (renewTime), and are no longer listed.
 	knownTime = 26 * time.Hour
@@ -235,7 +238,7 @@ func (j *journal) keepUp(ctx context.Context) error {
 		return err
 	}
 	there := parseNames(names)
-	unread, failed := b.sort(there, all)
+	unread, failed := b.sort(there, all, checkpoints.at(0).before(overlapTime))
 	for _, name := range failed {
 		if err := j.store.Delete(ctx, name); err != nil {
 			return err
@@ -354,7 +357,9 @@ func (j *journal) readOne(ctx context.Context, name string) error {
 // reported as not saved. Unless all is set, changes younger than settled are not read yet.
 //
 // A change that a pod has sent is read only to learn its size, if the next version is known too.
-func (b *Book) sort(there []version, all bool) (unread, failed []string) {
+// If all is set, changes after overlap are read even if their first record is known: a checkpoint is
+// written while changes arrive, so it may have only some records of one.
+func (b *Book) sort(there []version, all bool, overlap version) (unread, failed []string) {
 	late := b.now().Add(-settled).UnixMicro()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -362,6 +367,9 @@ func (b *Book) sort(there []version, all bool) (unread, failed []string) {
 		_, known := b.known[v]
 		_, refused := b.failed[v]
 		if _, next := b.known[version{v.time + 1, v.origin}]; next && b.sizes[v] == 0 && v.time < late {
+			known = false
+		}
+		if all && b.sizes[v] == 0 && v.time > overlap.time {
 			known = false
 		}
 		switch {
