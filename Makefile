@@ -5,7 +5,7 @@ SHELL    := bash
 FUZZTIME ?= 60s
 PREFIX   ?= /usr/local
 
-.PHONY: build install uninstall packages quick test lint api bench pgo fuzz ledger pods thunderbird pictures
+.PHONY: build install uninstall packages quick test lint api bench pgo fuzz ledger pods costs thunderbird pictures
 
 build: ## the one binary, static
 	CGO_ENABLED=0 go build -trimpath -pgo=$(or $(wildcard cmd/proxy/release.pgo),off) -o proxy ./cmd/proxy
@@ -59,6 +59,9 @@ ledger: ## 1,000 kills under load, failing servers, restarts; then the books are
 
 pods: ## several instances that share what they know, killed, parted and flooded: takes some 15 minutes
 	go run ./bench pods
+
+costs: ## what messages and idle pods cost in Redis and in a store: takes some 30 minutes
+	SLUICE_REDIS_COSTS=600 SLUICE_STORE_COSTS=10m go test ./cmd/proxy -run '^Test(Redis|Store)Costs$$' -v -parallel 7 -timeout 60m -count 1
 
 pictures: ## docs/pictures anew, from the console's pages in Chromium
 	SLUICE_PICTURES=$(CURDIR)/docs/pictures go test ./console -run '^TestPictures' -count 1

@@ -27,7 +27,7 @@ func (feedKeyCommand) Run(a *app) error {
 		return err
 	}
 	encode := base64.StdEncoding.EncodeToString
-	return json.NewEncoder(a.stdout).Encode(assemble.KeyPair{encode(secret.Seed()), encode(public)})
+	return json.NewEncoder(a.stdout).Encode(assemble.KeyPair{Secret: encode(secret.Seed()), Public: encode(public)})
 }
 
 // readFeedKey reads a secret key from a file. The file may contain all output of "sluice feed key".

@@ -234,7 +234,7 @@ func measureRedis(redis *smtptest.Redis, idle redisUse, work func()) (u redisUse
 func TestRedisCosts(t *testing.T) {
 	messages, _ := strconv.Atoi(os.Getenv("SLUICE_REDIS_COSTS"))
 	if messages == 0 {
-		t.Skip("a measurement: set SLUICE_REDIS_COSTS=600")
+		t.Skip("long: run \"make costs\", or set SLUICE_REDIS_COSTS=600")
 	}
 	for name, setup := range map[string]smtptest.RedisSetup{"server": {}, "cluster": {Shards: 3}} {
 		t.Run(name, func(t *testing.T) {

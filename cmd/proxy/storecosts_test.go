@@ -41,7 +41,7 @@ func (g *together) sumMetric(pattern string) (sum float64) {
 func TestStoreCosts(t *testing.T) {
 	span, _ := time.ParseDuration(os.Getenv("SLUICE_STORE_COSTS"))
 	if span == 0 {
-		t.Skip("a measurement: set SLUICE_STORE_COSTS=10m")
+		t.Skip("long: run \"make costs\", or set SLUICE_STORE_COSTS=10m")
 	}
 	vault := "vault: {key: " + vaultKeyFile(t) + "}\n"
 	holding := vault + strings.Replace(togetherSettings, "quarantine: sender", "quarantine: vault", 1)

@@ -185,7 +185,7 @@ func measureTenants(b *testing.B, src config.Source, n int) {
 	client.Hello()
 	content := "From: a@x.test\r\nDate: Thu, 17 Dec 2026 10:00:00 +0000\r\nSubject: Minutes\r\n\r\n" + strings.Repeat("We meet on Monday at nine.\r\n", 100)
 	send := func(i int) {
-		_ = client.Conn().SetDeadline(time.Now().Add(time.Minute)) // else the next read fails
+		_ = client.Conn().SetDeadline(time.Now().Add(time.Minute))     // else the next read fails
 		client.Envelope("a@x.test", "ann@"+recipients[i%40*25].Domain) // fewer tenants than max_connections
 		if reply := client.Data(fmt.Sprintf("Message-ID: <%d@x.test>\r\n%s", i, content)); !strings.HasPrefix(reply, "250") {
 			b.Fatal(reply)
