@@ -324,7 +324,7 @@ func TestRelayHandOver(t *testing.T) {
 
 // With Peers, pods do not use the channels.
 func TestRedisBesidePeers(t *testing.T) {
-	smtptest.CheckLeaks(t)
+	checkLeaks(t)
 	r := smtptest.StartRedis(t)
 	r.Do("ACL SETUSER default resetchannels")
 	free := smtptest.FreeAddrs(t, 4)
