@@ -72,7 +72,6 @@ func TestDemoFiles(t *testing.T) {
 // Opening the form changes nothing.
 func TestDemoInbox(t *testing.T) {
 	smtptest.Long(t)
-	t.Parallel()
 	p := start(t, nil, "demo", "--listen", "127.0.0.1:0")
 	inbox := ""
 	for inbox == "" {

@@ -121,7 +121,6 @@ func TestCommandsSayWhatMayBeMissing(t *testing.T) {
 
 // A long bounce without an id leads to its message, whose story has what shadow mode and the bounce hide.
 func TestTraceOfLongBounce(t *testing.T) {
-	t.Parallel()
 	pods, files := clusterConfigs(t, 1, startHeld(t).Addr(), "shadow: true\n")
 	defer stopPods(startPods(t, files))
 	for to, name := range map[string]string{"eva@y.test": "%D0%A1%D1%87%D1%91%D1%82.js", "tom@y.test": "a.txt"} {

@@ -58,6 +58,9 @@ func TestPodsTogether(t *testing.T) {
 	for way, setup := range togetherWays {
 		all.Go(func() {
 			t.Run(way, func(t *testing.T) {
+				if way == "sentinel" || way == "cluster" {
+					smtptest.Unraced(t, "only package cluster differs from one server, and it has its own tests")
+				}
 				var redis *smtptest.Redis
 				if setup != nil {
 					redis = smtptest.StartRedisWith(t, *setup)
