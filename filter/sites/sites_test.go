@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/text/unicode/norm"
+
+	"sluice/internal/textfile"
 	"sluice/policy"
 )
 
@@ -97,7 +100,8 @@ func TestRead(t *testing.T) {
 
 // FuzzAdd checks that every accepted entry can be found.
 func FuzzAdd(f *testing.F) {
-	for _, entry := range []string{"brand a b = x.test", "hosting x.test", "cheap icu", "brand Ünal = y", "short \x00"} {
+	for _, entry := range []string{"brand a b = x.test", "hosting x.test", "cheap icu", "brand Ünal = y", "short \x00",
+		"brand a\x14b = x.test", "Brand\tSu\u0308d ＝ x.test", "Short @bücher.test;x.test"} {
 		f.Add(entry)
 	}
 	f.Fuzz(func(t *testing.T, entry string) {
@@ -106,13 +110,23 @@ func FuzzAdd(f *testing.F) {
 			return
 		}
 		l := b.List()
-		if name, ok := strings.CutPrefix(strings.TrimSpace(entry), "brand "); ok {
-			name, _, _ = strings.Cut(name, "=")
+		// An entry means what its author sees, so invisible characters are no part of it.
+		word, rest, _ := strings.Cut(strings.ReplaceAll(textfile.Clean(entry), "\t", " "), " ")
+		if strings.ToLower(word) == "brand" {
+			name, _, ok := strings.Cut(rest, "=")
+			if !ok {
+				name, _, _ = strings.Cut(rest, "＝")
+			}
+			name = norm.NFC.String(name)
 			if l.Claimed(name, "example.com") == "" && !l.isOwner("example.com") {
 				t.Errorf("%q is never found", name)
 			}
-		} else if fields := strings.Fields(strings.ToLower(entry)); l.Of(fields[1]) == 0 {
-			t.Errorf("%q is of no kind", fields[1])
+			return
+		}
+		for _, domain := range splitDomains(rest) {
+			if l.Of(domain)&kinds[strings.ToLower(word)] == 0 {
+				t.Errorf("%q is not of the kind %q", domain, word)
+			}
 		}
 	})
 }
