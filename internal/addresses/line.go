@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/net/publicsuffix"
+
 	"sluice/policy"
 )
 
@@ -296,6 +298,9 @@ func isSplit(cell []token, i, words int, next []token) bool {
 		t.kind == Domain && strings.HasPrefix(cell[i+1].text, "@") && (cell[i+1].text == "@" || t.text[0] != '@')) {
 		return true // "ann@partner .test", "ann.miller @partner.test"
 	}
+	if t.dotted && i+1 < len(cell) && completesDomain(t, cell[i+1].text, i+2 == len(cell)) {
+		return true // "ann@partner.co. uk"
+	}
 	if t.lacksDot() && len(next) == 1 && next[0].isWord() && next[0].after == ',' {
 		return true // "ann@partner,test"
 	}
@@ -307,6 +312,16 @@ func isSplit(cell []token, i, words int, next []token) bool {
 		return !before.label && before.text != "-" && (!before.quoted || t.quoted) && !slices.ContainsFunc(cell[i:min(i+6, len(cell))], func(t token) bool { return t.kind == Address })
 	}
 	return len(cell) == 2 && before.quoted == t.quoted && isLowerWord(before.text) && !strings.Contains(t.entry, before.text) // "ann miller@partner.test"
+}
+
+// completesDomain reports whether the word after an entry and its dot is a top-level domain. Many words are,
+// so it must end its cell, or make a suffix such as "co.uk" with the entry's last label.
+func completesDomain(t token, word string, isLast bool) bool {
+	if !isLowerWord(word) {
+		return false
+	}
+	suffix, icann := publicsuffix.PublicSuffix("x." + t.entry[strings.LastIndexAny(t.entry, ".@")+1:] + "." + word)
+	return icann && (isLast || suffix != word)
 }
 
 // isLowerWord reports whether a word is more like a piece of an address than like a name or a heading.
@@ -329,7 +344,7 @@ func (f *findings) examineNamed(cell []token) {
 		case !t.angled && t.kind == Address && !t.lacksDot():
 			f.add(t, Beside)
 		case !t.angled || t.isWord():
-		case i > 0 && cell[i-1].angled && cell[i-1].kind == 0 && !cell[i-1].label && !t.quoted, t.lacksDot() && i+1 < len(cell) && cell[i+1].angled:
+		case i > 0 && cell[i-1].angled && cell[i-1].kind == 0 && !cell[i-1].label && !t.quoted, (t.lacksDot() || t.dotted) && i+1 < len(cell) && cell[i+1].angled:
 			f.add(token{text: join(cell)}, Split)
 			return
 		case t.fault != "":

@@ -98,6 +98,8 @@ var forms = []struct{ name, text, taken, notes string }{
 	{"stars", "news*@partner.test\n*partner.test\n*\n*@*", "", "1:star 2:star 3:invalid 4:invalid"},
 	{"split", "ann @partner.test\nann@partner,test\nann@partner .test\nann miller@partner.test\nann at partner.test\nAnn <ann miller@partner.test>\nann.miller @partner.test",
 		"", "1:split 2:split 3:split 4:split 5:split 6:split 7:split"},
+	{"blank after a dot", "ann@partner.co. uk\nAnn <ann@mail.partner. de>\npartner.com. au please\nmail.partner.co. jp", "", "1:split 2:split 3:split 4:split"},
+	{"end of a sentence", "A. Thanks\nB. it is spam", both, ""},
 	{"no separator", "AB", "", "1:invalid"},
 	{"link", "https://partner.test/x", "", "1:link"},
 	{"code page", "M\xfcller;A\nJ\xf6rg;j\xf6rg@y.test", ann, "2:encoding"},

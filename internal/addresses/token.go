@@ -29,6 +29,7 @@ type token struct {
 	inText  bool // in quotes with other words
 	label   bool // a colon follows, as in "From:"
 	cutOff  bool // an ellipsis follows
+	dotted  bool // a dot follows
 }
 
 func (t *token) isWord() bool { return t.kind == 0 && t.fault == "" }
@@ -133,6 +134,7 @@ func splitWords(line string) (all []token) {
 		}
 		if word != "" {
 			at.cutOff = strings.HasSuffix(strings.TrimSuffix(word, "}"), "...") || strings.HasPrefix(line[len(word):], "…")
+			at.dotted = strings.HasSuffix(word, ".")
 			all, size = appendWord(all, word, at), len(word)
 		}
 		line = line[size:]
