@@ -6,6 +6,7 @@
 //	id.go      finds the ids of messages and sessions
 //	date.go    finds dates; clock.go reads the time after one
 //	span.go    dates as the ends of a span, as in "since yesterday"
+//	weekday.go a weekday that stands for a date
 //	names.go   months, weekdays and small words in nine languages
 //
 // Package addresses finds the addresses. Nothing here searches: package console chooses among the

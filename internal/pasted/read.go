@@ -88,7 +88,8 @@ var alternatives = regexp.MustCompile(`(?i)@[^\s,;]+ ?(?:[,;]| (?:or|oder|ou|o|o
 
 // readLine reads one short line.
 func (t *Text) readLine(line string, now time.Time) {
-	line = t.cutDates(t.cutSpan(strings.ReplaceAll(line, "->", " -> "), now), now)
+	line = replaceWeekday(strings.ReplaceAll(line, "->", " -> "), now)
+	line = t.cutDates(t.cutSpan(line, now), now)
 	t.Addresses = addresses.Find(line)
 	all := len(strings.Fields(line)) - len(t.Addresses)
 	for _, word := range splitWords(named.ReplaceAllString(line, " $1")) {

@@ -51,12 +51,14 @@ func TestDates(t *testing.T) {
 			"25 Dec", "25-Dec-26", "25DEC2026", "December 25th, 2026", "Friday, 25th of December", "am 25. Dezember 2026", "Fr., 25. Dez. 26", "ven. 25 déc. 2026",
 			"le 25 decembre", "25 de diciembre de 2026", "25 dicembre", "vrijdag 25 december 2026", "sexta-feira, 25 de dezembro de 2026", "25 grudnia 2026 r.",
 			"2026年12月25日(金)", "１２月２５日", "令和8年12月25日", "R8.12.25", "２０２６／１２／２５", "gestern", "hier", "wczoraj", "昨日", "Date: 2026-12-25.",
-			"20261225", "十二月二十五日", "二〇二六年十二月二十五日", "am Freitag, den 25.12.2026",
+			"20261225", "十二月二十五日", "二〇二六年十二月二十五日", "am Freitag, den 25.12.2026", "Friday", "last Friday", "am Freitag", "vendredi dernier", "金曜日",
 		},
 		"2026-12-25, 2025-12-26": {"25.12.26"},
 		"2026-12-05, 2026-05-12": {"05/12/2026", "5.12.2026"},
 		"2026-03-01":             {"1er mars", "1 mrt 2026", "1. März", "1º de março", "Mar 1"},
 		"2026-08-15":             {"15 août", "15 ago 2026", "15 sierpnia"},
+		"2026-12-26":             {"on Saturday"},
+		"2026-12-19":             {"last Saturday"},
 		"2025-12-31":             {"31.12."},
 		"2027-01-30":             {"30.01.2027"},
 		"2026-12-25 14:05": {
@@ -75,7 +77,8 @@ func TestDates(t *testing.T) {
 			}
 		}
 	}
-	for _, text := range []string{"10.1.12.25", "1.2.3", "550 5.7.26", "Marketing 12", "2026-02-30", "19.10", "20261225", "1.2.26@x.test", "may5@x.test", "Hier ist die Mail", "12 juices"} {
+	for _, text := range []string{"10.1.12.25", "1.2.3", "550 5.7.26", "Marketing 12", "2026-02-30", "19.10", "20261225", "1.2.26@x.test", "may5@x.test", "Hier ist die Mail", "12 juices",
+		"Friday", eva + " Black Friday", "Meeting on Monday", "monday@x.test"} {
 		if got := Read(text, now); got.Times != nil {
 			t.Errorf("%q has the date %s", text, got.Times)
 		}
@@ -85,7 +88,7 @@ func TestDates(t *testing.T) {
 func TestSpans(t *testing.T) {
 	day := func(at time.Time) string { return strings.TrimPrefix(at.Format("Jan 2"), "Jan 1") }
 	for want, texts := range map[string][]string{
-		"Dec 25/": {"since yesterday", "seit gestern", "depuis le 25 déc.", "after:2026/12/25", "ab dem 25.12.26", "12月25日以降"},
+		"Dec 25/": {"since yesterday", "seit gestern", "depuis le 25 déc.", "after:2026/12/25", "ab dem 25.12.26", "12月25日以降", "since Friday", "seit letztem Freitag"},
 		"/Dec 20": {"before 20.12.2026", "bis 19.12.", "antes del 20/12/2026", "12月19日まで"},
 		"Dec 1/Dec 6": {
 			"01.12.2026 - 05.12.2026", "12/01/2026 – 12/05/2026", "1.-5.12.2026", "vom 1. bis 5. Dezember", "from Dec 1 to Dec 5", "du 1er déc. au 5 déc.",
