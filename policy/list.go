@@ -155,7 +155,7 @@ func (s *Sought) compare(entry []byte, found *matches) {
 	if isNetwork(sender) {
 		sender, networks = nil, sender
 	}
-	switch {
+	switch sender = unquoteAmbiguous(sender); {
 	case !s.isOf(sender):
 	case len(networks) == 0:
 		s.addAnywhere(sender, found)

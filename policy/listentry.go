@@ -139,7 +139,7 @@ func NormalEntry(entry string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if len(networks) == 0 {
+	if sender = quoteAmbiguous(sender); len(networks) == 0 {
 		return sender, nil
 	}
 	var words []string
@@ -156,6 +156,34 @@ func NormalEntry(entry string) (string, error) {
 		words = slices.Insert(words, 0, sender)
 	}
 	return strings.Join(words, " "), nil
+}
+
+// quoteAmbiguous puts quotes around a local part that needs none in mail, but with which an entry would be read
+// as something else: as "*@domain", or without the white space at its beginning.
+func quoteAmbiguous(sender string) string {
+	at := strings.LastIndexByte(sender, '@')
+	if at <= 0 || !isStarred(sender) && strings.TrimSpace(sender) == sender {
+		return sender
+	}
+	return `"` + sender[:at] + `"` + sender[at:]
+}
+
+// unquoteAmbiguous undoes quoteAmbiguous.
+func unquoteAmbiguous(sender []byte) []byte {
+	if len(sender) == 0 || sender[0] != '"' {
+		return sender
+	}
+	end := bytes.LastIndex(sender, []byte(`"@`))
+	if end < 2 || !isPlain(sender[1:end]) {
+		return sender
+	}
+	return slices.Concat(sender[1:end], sender[end+1:])
+}
+
+// isStarred reports whether s is like "*@domain" or "@domain".
+func isStarred(s string) bool {
+	domain, ok := strings.CutPrefix(strings.TrimPrefix(s, "*"), "@")
+	return ok && domain != ""
 }
 
 // isNetwork reports whether the first word of an entry in normal form is a network, not a sender:
@@ -198,7 +226,7 @@ func parseSender(s string) (string, error) {
 	if s == nullKey {
 		return s, nil
 	}
-	if domain, ok := strings.CutPrefix(strings.TrimPrefix(s, "*"), "@"); ok && domain != "" {
+	if isStarred(s) {
 		return "", ErrEntryStar
 	}
 	if strings.Contains(s, "@") {

@@ -12,6 +12,8 @@ func TestNormalEntry(t *testing.T) {
 		`"bob"@y.test`:                 "bob@y.test",
 		`"Bob B"@y.test`:               `"bob b"@y.test`,
 		`"a\"b"@y.test 192.0.2.1`:      `"a\"b"@y.test 192.0.2.1`,
+		`"*"@y.test`:                   `"*"@y.test`,
+		`"@A"@y.test 192.0.2.1`:        `"@a"@y.test 192.0.2.1`,
 		"bücher.test":                  "xn--bcher-kva.test",
 		".Y.test":                      ".y.test",
 		"<>":                           "<>",
@@ -36,6 +38,8 @@ func FuzzSought(f *testing.F) {
 	f.Add("y.test 192.0.2.0/24,192.0.2.7\n.x.y.test", ".y.test\n.test 192.0.2.0/25", "a@x.x.y.test", "192.0.2.7")
 	f.Add("\"a b\"@y.test 2001:db8::/32\n<>", "2001:db8::1\n[::1]", `"a b"@y.test`, "2001:db8::1")
 	f.Add("a@y.test\nlocalhost", "a@y.test", "a@localhost", "::ffff:192.0.2.1")
+	f.Add(`"@"@y`, `"*"@y.test`, "*@y.test", "")
+	f.Add("\"\u00a0a\"@y.test 192.0.2.0/24", "y.test", "\u00a0a@y.test", "192.0.2.1")
 	f.Add("", "..test\n.y.test", "a@x..y.test", "")
 	f.Fuzz(func(t *testing.T, allow, block, sender, peer string) {
 		var m Mailbox
