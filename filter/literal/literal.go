@@ -45,7 +45,7 @@ var (
 	}
 	anchor = []byte(common)
 	// anchorStart matches two octets: a hyphen alone is too frequent in style sheets.
-	anchorStart = byteset.Pair{First: byteset.Of(common[:1]), Second: byteset.Of(common[1:2])}
+	anchorStart = byteset.AfterOctet(common[0], byteset.Of(common[1:2]))
 )
 
 // A needle is one of the strings, with the offset of the anchor in it.
