@@ -136,7 +136,7 @@ func (e *embedded) line(b []byte) []byte {
 }
 
 // firstLine matches a line end and an octet with which the first line of a file can begin.
-var firstLine = byteset.Pair{First: byteset.Of("\n"), Second: byteset.Of("b=-(:")}
+var firstLine = byteset.AfterOctet('\n', byteset.Of("b=-(:"))
 
 // mayBegin reports whether a line that begins with b may be the first line of a file.
 func mayBegin(b []byte) bool {

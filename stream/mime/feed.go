@@ -111,7 +111,7 @@ func blockSize(b []byte) int {
 }
 
 // dashLine matches a line end before a line for which mayBeDashes can be true.
-var dashLine = byteset.Pair{First: byteset.Of("\n"), Second: byteset.Of("-\x00")}
+var dashLine = byteset.AfterOctet('\n', byteset.Of("-\x00"))
 
 // nulsAt returns the start of the line that end is in, if only NULs stand between them.
 // Otherwise it returns end.

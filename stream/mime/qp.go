@@ -66,8 +66,8 @@ func (d *qp) decode(b []byte, emit func([]byte)) int {
 	return read
 }
 
-// qpRun is the longest text between two escapes or line ends that decodeUsual takes: 80 octets, a
-// little more than a line may have.
+// qpRun is the longest text between two escapes or line ends that decodeLinesPortably takes: 80 octets,
+// a little more than a line may have.
 const qpRun = 80
 
 var qpMarks = byteset.Of("=\n")
@@ -81,9 +81,9 @@ func (d *qp) decodeUsual(b []byte, emit func([]byte)) int {
 	return read
 }
 
-// decodeUsualLines is decodeUsual for as many lines as fit in dst. It copies qpRun octets for each run,
+// decodeLinesPortably is decodeUsual for as many lines as fit in dst. It copies qpRun octets for each run,
 // whatever its length, as that takes no branch.
-func decodeUsualLines(dst, src []byte) (read, wrote int) {
+func decodeLinesPortably(dst, src []byte) (read, wrote int) {
 	from, w := 0, 0 // src[from:] goes to dst[w:]
 	// No line grows, so one bound serves for both.
 	for at, last := 0, min(len(src), len(dst))-byteset.BlockSize-qpRun; at <= last; at += byteset.BlockSize {

@@ -104,3 +104,18 @@ func TestQPUsualLines(t *testing.T) {
 		}
 	}
 }
+
+// Any two octets after a "=", at each place of a vector.
+func TestQPEachEscape(t *testing.T) {
+	whole, single, after := newQP(), newQP(), strings.Repeat("y", 70)+"\r\n"
+	for i := range 1 << 16 {
+		line := append([]byte(strings.Repeat("x", i%37)), '=', byte(i>>8), byte(i), '\r', '\n')
+		whole.reset()
+		single.reset()
+		got := decodeAll(whole, slices.Concat(line, []byte(after+after+after)))
+		want := append(decodeAll(single, line[:len(line)-1], line[len(line)-1:]), after+after+after...)
+		if !bytes.Equal(got, want) || whole.bad != single.bad {
+			t.Fatalf("%q: %q, want %q", line, got, want)
+		}
+	}
+}

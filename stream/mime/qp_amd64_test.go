@@ -1,0 +1,12 @@
+//go:build !purego
+
+package mime
+
+import "testing"
+
+func TestQPWithoutAVX2(t *testing.T) {
+	defer func(had bool) { hasAVX2 = had }(hasAVX2)
+	hasAVX2 = false
+	TestQPUsualLines(t)
+	TestQPEachEscape(t)
+}
