@@ -38,7 +38,6 @@ type Builder struct {
 	last   [2]hashed
 	files  int
 	digest hash.Hash // of all words
-	buffer []byte    // words that are not in digest yet
 	text   []byte    // of a link
 	linked [][]byte  // texts of links that were hashed, as most links repeat an earlier one
 	store  []byte    // has their octets
@@ -60,28 +59,26 @@ type under struct {
 	links    []uint64
 }
 
-// bufferSize is how much text is hashed at once: 1 KiB.
-const bufferSize = 1 << 10
-
 // storeSize is the room for texts of links that were hashed: 4 KiB. Others are hashed each time.
 const storeSize = 4 << 10
 
 func newBuilder(seeds []*Seed, release func(*Builder)) *Builder {
-	b := &Builder{seeds: seeds, under: make([]under, len(seeds)), release: release, digest: sha256.New(), buffer: make([]byte, 0, bufferSize+wordSize+1)}
+	b := &Builder{seeds: seeds, under: make([]under, len(seeds)), release: release, digest: sha256.New()}
 	b.store = make([]byte, 0, storeSize)
 	for i, s := range seeds {
 		b.under[i].mac = newMAC(s)
 	}
-	b.reader.word = b.word
+	b.reader.take = b.addWords
 	b.reset()
 	return b
 }
 
 func (b *Builder) reset() {
 	b.left, b.words, b.files, b.last = mostText, 0, 0, [2]hashed{}
-	b.reader.n, b.reader.skip, b.reader.cut, b.reader.quote = 0, false, b.reader.cut[:0], false
+	b.reader.n, b.reader.skip, b.reader.cut, b.reader.quoted = 0, false, b.reader.cut[:0], false
+	b.reader.size, b.reader.count = 0, 0
 	b.digest.Reset()
-	b.buffer, b.linked, b.store = b.buffer[:0], b.linked[:0], b.store[:0]
+	b.linked, b.store = b.linked[:0], b.store[:0]
 	for i := range b.under {
 		u := &b.under[i]
 		u.text.reset()
@@ -110,38 +107,43 @@ const (
 	mixQuoted = 0xA0761D6478BD642F
 )
 
-// word adds the next word. class means that w stands for any address, number or the like.
-func (b *Builder) word(w []byte, class bool) {
-	if b.words == mostWords {
-		return
+// addWords takes a batch of words.
+func (b *Builder) addWords(text []byte, list []listed) {
+	list = list[:min(len(list), mostWords-b.words)]
+	quoted := uint64(0)
+	if b.reader.quoted {
+		quoted = mixQuoted
 	}
-	b.words++
-	next, end := hashed{xxh3.Hash(w), class}, byte(0)
-	if b.reader.quote {
-		next.hash, end = next.hash^mixQuoted, 1
-	}
-	if n := len(b.buffer); len(w) <= shortWord && cap(w) >= shortWord { // a copy of fixed size takes no branch
-		whole := [shortWord]byte(w[:shortWord])
-		*(*[shortWord]byte)(b.buffer[n : n+shortWord]) = whole
-		b.buffer = append(b.buffer[:n+len(w)], end)
-	} else {
-		b.buffer = append(append(b.buffer, w...), end)
-	}
-	if len(b.buffer) >= bufferSize {
-		b.digest.Write(b.buffer)
-		b.buffer = b.buffer[:0]
-	}
-	if b.words > 2 && !(class && b.last[0].class && b.last[1].class) {
-		triple := mix(mix(b.last[0].hash, b.last[1].hash, mixWord), next.hash, mixTriple)
-		for i, s := range b.seeds {
-			u, h := &b.under[i], s.shingle(triple)
-			u.text.add(h)
-			if len(u.order) < mostOrdered {
-				u.order = append(u.order, h)
-			}
+	var triples [len(b.reader.list)]uint64
+	n, at, first, second := 0, 0, b.last[0], b.last[1]
+	for i, w := range list {
+		next := hashed{xxh3.Hash(text[at:at+int(w.size)]) ^ quoted, w.class}
+		at += int(w.size) + 1
+		if b.words+i >= 2 && !(next.class && first.class && second.class) {
+			triples[n] = mix(mix(first.hash, second.hash, mixWord), next.hash, mixTriple)
+			n++
 		}
+		first, second = second, next
 	}
-	b.last[0], b.last[1] = b.last[1], next
+	b.words, b.last = b.words+len(list), [2]hashed{first, second}
+	b.digest.Write(text[:at])
+	for i, s := range b.seeds {
+		b.under[i].addTriples(s, triples[:n])
+	}
+}
+
+// addTriples adds the hashes of groups of three words. Those in order get into text only at the end,
+// when most of them are known to be too large.
+func (u *under) addTriples(s *Seed, triples []uint64) {
+	had, n := len(u.order), min(len(triples), mostOrdered-len(u.order))
+	u.order = slices.Grow(u.order, n)[:had+n]
+	seed, added := *s, u.order[had:]
+	for i, triple := range triples[:n] {
+		added[i] = seed.shingle(triple)
+	}
+	for _, triple := range triples[n:] {
+		u.text.add(seed.shingle(triple))
+	}
 }
 
 // mix combines two hashes, whose order matters. by is one of the odd numbers above.
@@ -198,29 +200,34 @@ func appendPageShape(out []byte, url string) []byte {
 	for range 3 { // the slashes before the path
 		_, url, _ = strings.Cut(url, "/")
 	}
-	value := false // inside the value of a query field
-	for len(url) > 0 {
-		if c := url[0]; notWordy.Has(c) {
+	var block byteset.Block
+	value := false               // inside the value of a query field
+	word, digits := 0, uint64(0) // where the current word begins, and whether it has digits
+	for at := 0; at <= len(url); at += byteset.BlockSize {
+		textKinds.ReadString(&block, url[at:])
+		rest := block.Marks[1] // digits after the last mark
+		for marks := ^(block.Marks[0] | rest); marks != 0; marks &= marks - 1 {
+			end := at + bits.TrailingZeros64(marks)
+			switch digits |= rest & (marks ^ (marks - 1)); {
+			case value:
+			case end-word > 2*codeSize || digits != 0:
+				out = append(out, '0')
+			default:
+				out = append(out, url[word:end]...)
+			}
+			if end == len(url) {
+				break
+			}
+			c := url[end]
 			value = c == '=' || value && c != '&'
-			out, url = append(out, c), url[1:]
-			continue
+			out, word, digits, rest = append(out, c), end+1, 0, rest&^(marks^(marks-1))
 		}
-		word := url[:notWordy.FindInString(url)]
-		switch url = url[len(word):]; {
-		case value:
-		case len(word) > 2*codeSize || anyDigit.FindInString(word) < len(word):
-			out = append(out, '0')
-		default:
-			out = append(out, word...)
-		}
+		digits |= rest
 	}
 	return out
 }
 
-var (
-	notWordy = byteset.Where(func(c byte) bool { return octets[c]&isWordy == 0 })
-	anyDigit = byteset.Of("0123456789")
-)
+var notWordy = byteset.Where(func(c byte) bool { return octets[c]&isWordy == 0 })
 
 // File adds an attached file: the SHA-256 of its octets, and their number.
 func (b *Builder) File(sum [32]byte, size int64) {
@@ -233,6 +240,10 @@ func (b *Builder) File(sum [32]byte, size int64) {
 func (b *Builder) Picture(sum [32]byte, size int64) {
 	b.file(sum, size, func(u *under, h [16]byte) { u.pictures = append(u.pictures, h) })
 }
+
+// NeedsPictures reports whether the text so far is too short to recognise. Once it is not, Picture
+// ignores the sum.
+func (b *Builder) NeedsPictures() bool { return b.words+b.reader.count < exactFrom }
 
 func (b *Builder) file(sum [32]byte, size int64, add func(u *under, h [16]byte)) {
 	if size < leastFile || b.files == mostFiles {
@@ -249,11 +260,11 @@ func (b *Builder) file(sum [32]byte, size int64, add func(u *under, h [16]byte))
 // Finish returns the sketch. Afterwards, the caller may only call Close.
 func (b *Builder) Finish() *Sketch {
 	b.reader.end()
-	b.digest.Write(b.buffer)
 	all := b.digest.Sum(b.text[:0])
 	s := &Sketch{own: b.seeds[0], feeds: make([]feedMarks, 0, len(b.seeds)-1)}
 	for i := range b.under {
 		u := &b.under[i]
+		u.text.addAll(u.order)
 		m := Marks{Text: slices.Clone(u.text.finish()), Files: slices.Clone(u.files), Links: slices.Clone(u.links), order: slices.Clone(u.order)}
 		if b.words >= exactFrom {
 			sum := u.mac.of(ofExact, all)
@@ -272,7 +283,7 @@ func (b *Builder) Finish() *Sketch {
 
 // smallest keeps the smallest of many numbers, each once.
 type smallest struct {
-	kept  [2 * queryText]uint32
+	kept  [3 * queryText]uint32
 	n     int
 	limit uint32 // numbers from here on are ignored
 }
@@ -293,6 +304,33 @@ func (s *smallest) add(h uint32) {
 	s.n++
 }
 
+// addAll adds many numbers. It first lowers limit: if they begin in queryText different ways below it,
+// there are at least that many different ones.
+func (s *smallest) addAll(all []uint32) {
+	const shift = 32 - 14
+	var begun [1 << (32 - shift) / 64]uint64
+	for _, h := range all {
+		begun[h>>shift/64] |= 1 << (h >> shift % 64)
+	}
+	ways := 0
+	for i, word := range begun[:len(begun)-1] {
+		if ways += bits.OnesCount64(word); ways >= queryText {
+			s.limit = min(s.limit, uint32(i+1)*64<<shift)
+			break
+		}
+	}
+	n := s.n
+	for _, h := range all {
+		if n == len(s.kept) {
+			s.n = n
+			n = len(s.finish())
+		}
+		s.kept[n] = h
+		n += int((uint64(h) - uint64(s.limit)) >> 63) // if h is less, but without a branch
+	}
+	s.n = n
+}
+
 // finish returns the smallest hashes, at most queryText, in ascending order.
 func (s *smallest) finish() []uint32 {
 	s.sort()
@@ -303,15 +341,19 @@ func (s *smallest) finish() []uint32 {
 	return s.kept[:s.n]
 }
 
-// sort sorts the numbers that are kept. As they are hashes, spread evenly below limit, sorting them by
+// sort sorts the numbers that are kept. As they are hashes, spread evenly, sorting them by
 // their first bits leaves little for an insertion sort.
 func (s *smallest) sort() {
 	const firstBits = 10
 	var (
 		starts   [1 << firstBits]uint16
 		unsorted = s.kept
-		shift    = max(bits.Len32(s.limit)-firstBits, 0)
+		used     uint32 // bits
 	)
+	for _, h := range unsorted[:s.n] {
+		used |= h
+	}
+	shift := max(bits.Len32(used)-firstBits, 0) % 32
 	for _, h := range unsorted[:s.n] {
 		starts[h>>shift]++
 	}

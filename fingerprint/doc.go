@@ -20,6 +20,7 @@
 // # Files
 //
 //	text.go, fold.go       words of a text, and letters that look alike
+//	batch.go               words on their way to the builder
 //	builder.go, sketch.go  the sketch of a message; seed.go: the secret
 //	catalogue.go           campaigns; rows.go, slots.go: their memory outside Go's heap
 //	lookup.go              finds the campaigns that a message resembles

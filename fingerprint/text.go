@@ -2,7 +2,6 @@ package fingerprint
 
 import (
 	"bytes"
-	"encoding/binary"
 	"math/bits"
 	"unicode/utf8"
 
@@ -18,13 +17,13 @@ const wordSize = 256
 // count as the same word, as do all numbers and all codes, because senders change these from copy
 // to copy.
 type reader struct {
-	word  func(w []byte, class bool) // receives each word, valid during the call
-	space [wordSize + utf8.UTFMax]byte
+	batch
+	block byteset.Block // scratch
+	space [wordSize + byteset.BlockSize]byte
 	n     int    // octets in space
 	kinds uint8  // of these octets
 	skip  bool   // ignore the rest of an address, up to the next blank
 	cut   []byte // the first octets of an incomplete character
-	quote bool   // the text is quoted
 }
 
 // Kinds of octets; blanks have none. Octets beyond ASCII count as letters.
@@ -53,22 +52,11 @@ var octets = func() (t [256]uint8) {
 	return t
 }()
 
-// small maps capital letters to small ones, and other octets to themselves.
-var small = func() (t [256]byte) {
-	for c := range t {
-		t[c] = byte(c)
-		if c >= 'A' && c <= 'Z' {
-			t[c] += 'a' - 'A'
-		}
-	}
-	return t
-}()
-
 // text reads more text.
 func (r *reader) text(b []byte, quoted bool) {
-	if quoted != r.quote {
+	if quoted != r.quoted {
 		r.end()
-		r.quote = quoted
+		r.quoted = quoted
 	}
 	if len(r.cut) > 0 {
 		b = r.mend(b)
@@ -92,76 +80,138 @@ func (r *reader) text(b []byte, quoted bool) {
 			b = b[size:]
 			continue
 		}
-		n, kinds, i := r.n, r.kinds, 0
-		for len(b) >= 8 && n+8 <= wordSize { // most words have a few letters
-			letters, few := leadingLetters(binary.LittleEndian.Uint64(b))
-			binary.LittleEndian.PutUint64(r.space[n:], letters)
-			n, b = n+few, b[few:]
-			if few > 0 {
-				kinds |= isLetter
-			}
-			if few < 8 {
-				break
-			}
-		}
-		for i < len(b) && n < wordSize && b[i] < 0x80 && octets[b[i]] != 0 {
-			r.space[n] = small[b[i]]
-			kinds |= octets[b[i]]
-			i, n = i+1, n+1
-		}
-		r.n, r.kinds = n, kinds
-		b = b[i:]
+		b = b[r.collect(b):]
 		switch {
-		case n >= wordSize:
+		case r.n >= wordSize:
 			r.full()
-		case len(b) > 0 && b[0] < 0x80:
+		case len(b) > 0 && octets[b[0]] == 0:
 			r.blank()
 			b = b[1:]
 		}
 	}
 }
 
-// shortWord is the longest word that is handled in one step: 16 octets.
-const shortWord = 16
+var notPrintable = byteset.Where(func(c byte) bool { return octets[c] == 0 || c >= 0x80 })
 
-var (
-	notBlank     = byteset.Where(func(c byte) bool { return octets[c] != 0 })
-	notPrintable = byteset.Where(func(c byte) bool { return octets[c] == 0 || c >= 0x80 })
+// textKinds are the sets for marksOf. Octets beyond ASCII are in the first and the last, special ones in
+// the last two.
+var textKinds = byteset.KindsOf(
+	byteset.Where(func(c byte) bool { return octets[c] == isLetter }),
+	byteset.Where(func(c byte) bool { return octets[c] == isDigit }),
+	byteset.Where(func(c byte) bool { return octets[c]&(isMark|isSpecial) != 0 }),
+	byteset.Where(func(c byte) bool { return octets[c] == isSpecial || c >= 0x80 }),
 )
 
-// readPlain is the fast way for most of a text: blanks, short words of ASCII letters with perhaps a
-// mark after them, and links. It begins between two words, and returns the rest of b from the first
-// other thing on.
+// marksOf returns a bit for each octet of a block that is of some kind. Letters are those of ASCII.
+func marksOf(block *byteset.Block) (letters, digits, marks, special, foreign uint64) {
+	m := &block.Marks
+	return m[0] &^ m[3], m[1], m[2] &^ m[3], m[2] & m[3], m[0] & m[3]
+}
+
+// collect appends the visible ASCII characters that b begins with to space, as far as there is room, and
+// returns their number.
+func (r *reader) collect(b []byte) (read int) {
+	block := &r.block
+	for n := byteset.BlockSize; n == byteset.BlockSize; read += n {
+		textKinds.Read(block, b[read:])
+		letters, digits, marks, special, _ := marksOf(block)
+		n = min(bits.TrailingZeros64(^(letters | digits | marks | special)), wordSize-r.n)
+		*(*[byteset.BlockSize]byte)(r.space[r.n:]) = [byteset.BlockSize]byte(block.Folded[:])
+		r.n += n
+		taken := uint64(1)<<n - 1
+		r.kinds |= kindIf(letters&taken, isLetter) | kindIf(digits&taken, isDigit) | kindIf(marks&taken, isMark) | kindIf(special&taken, isSpecial)
+	}
+	return read
+}
+
+func kindIf(marks uint64, kind uint8) uint8 {
+	if marks == 0 {
+		return 0
+	}
+	return kind
+}
+
+// readPlain is the fast way for most of a text. If there are only ASCII letters, digits and ordinary marks
+// between two blanks, the words are the runs of letters and digits, unless a mark joins two digits or
+// the text begins with "www.". readPlain begins between two words, and returns the rest of b from the
+// first other thing on.
 func (r *reader) readPlain(b []byte) []byte {
-	for len(b) >= shortWord+2 {
-		if octets[b[0]] == 0 {
-			b = b[notBlank.Find(b):]
-			continue
+	for len(b) > 0 && b[0] < 0x80 {
+		textKinds.Read(&r.block, b)
+		letters, digits, marks, special, foreign := marksOf(&r.block)
+		blanks := ^(letters | digits | marks | special | foreign) & (1<<min(len(b), byteset.BlockSize) - 1)
+		other := special | foreign | digits<<1&marks&(digits>>1)
+		size := bits.Len64(blanks & (other&-other - 1)) // up to the last blank before it
+		if letters|digits == 1<<byteset.BlockSize-1 && letters != 0 && digits != 0 {
+			size = r.addLongCode(b)
+		} else if at := r.addRuns((letters|digits)&(1<<size-1), digits, blanks); at < size {
+			return b[at:]
 		}
-		first, n := leadingLetters(binary.LittleEndian.Uint64(b))
-		second, more := leadingLetters(binary.LittleEndian.Uint64(b[8:]))
-		if n += more * (n / 8); n == 0 && octets[b[0]] != isMark {
-			break
-		}
-		end := n
-		if octets[b[end]] == isMark {
-			end++
-		}
-		if octets[b[end]] != 0 || n == 3 && b[3] == '.' && uint32(first) == www {
+		if size == 0 {
 			return r.readLink(b)
 		}
-		if n > 0 {
-			binary.LittleEndian.PutUint64(r.space[:], first)
-			binary.LittleEndian.PutUint64(r.space[8:], second)
-			r.word(r.space[:n], false)
-		}
-		b = b[end+1:]
+		b = b[size:]
 	}
 	return b
 }
 
-// www is "www." as leadingLetters returns it.
-const www = 'w' | 'w'<<8 | 'w'<<16 | '.'<<24
+var notAlphanumeric = byteset.Where(func(c byte) bool { return octets[c]&isWordy == 0 || c >= 0x80 })
+
+// addLongCode adds a code that fills the first block of b, such as a key. It returns its length with the
+// blanks after it, or 0 if it is not a word by itself.
+func (r *reader) addLongCode(b []byte) int {
+	n := byteset.BlockSize + notAlphanumeric.Find(b[byteset.BlockSize:])
+	if n >= wordSize || n == len(b) || octets[b[n]] != 0 {
+		return 0
+	}
+	r.word(anyCode, true)
+	for n < len(b) && octets[b[n]] == 0 {
+		n++
+	}
+	return n
+}
+
+// shortWord is the longest word that is copied in one step: 16 octets.
+const shortWord = 16
+
+// addRuns adds each run of bits in wordy as a word of r.block. It returns the index of a "www." after a
+// blank, at which it stops, or else byteset.BlockSize.
+func (r *reader) addRuns(wordy, digits, blanks uint64) int {
+	r.makeRoom()
+	block, size, count, end := &r.block, r.size, r.count, r.separator()
+	for starts, ends := wordy&^(wordy<<1), wordy<<1&^wordy; starts != 0; starts, ends = starts&(starts-1), ends&(ends-1) {
+		at := bits.TrailingZeros64(starts) % byteset.BlockSize
+		n := bits.TrailingZeros64(ends) - at
+		text := (*[shortWord]byte)(block.Folded[at:])
+		isLink := string(text[:4]) == "www." && (blanks<<1|1)&starts&-starts != 0
+		if own := digits & (ends&-ends - starts&-starts); own != 0 || n > shortWord || isLink {
+			if r.size, r.count = size, count; isLink {
+				return at
+			}
+			r.addRun(block.Folded[at:at+n], bits.OnesCount64(own))
+			r.makeRoom()
+			size, count = r.size, r.count
+			continue
+		}
+		*(*[shortWord]byte)(r.octets[size:]) = *text
+		r.octets[size+n], r.list[count] = end, listed{size: uint16(n)}
+		size, count = size+n+1, count+1
+	}
+	r.size, r.count = size, count
+	return byteset.BlockSize
+}
+
+// addRun adds a word of letters and so many digits.
+func (r *reader) addRun(w []byte, digits int) {
+	switch {
+	case digits == len(w):
+		r.word(numberOf(digits), true)
+	case digits > 0 && len(w) >= codeSize:
+		r.word(anyCode, true)
+	default:
+		r.word(w, false)
+	}
+}
 
 // readLink reads a link if b begins with one, perhaps in brackets, and returns the rest of b.
 func (r *reader) readLink(b []byte) []byte {
@@ -169,23 +219,12 @@ func (r *reader) readLink(b []byte) []byte {
 	if octets[link[0]] == isMark {
 		link = link[1:]
 	}
-	if string(link[:8]) != "https://" && string(link[:7]) != "http://" {
+	if len(link) < 8 || string(link[:8]) != "https://" && string(link[:7]) != "http://" {
 		return b
 	}
 	r.word(anyLink, true)
 	r.skip = true
 	return b[notPrintable.Find(b):]
-}
-
-// leadingLetters returns how many of the eight octets of x, from the lowest on, are letters of
-// ASCII (n), and these letters in small form. The other octets of small are undefined.
-func leadingLetters(x uint64) (small uint64, n int) {
-	const each = 0x0101010101010101
-	small = x | 0x20*each
-	low := small & (0x7F * each)
-	// The first sum sets the highest bit of an octet from 'a' on, the second one after 'z'.
-	letter := (low + (0x80-'a')*each) &^ (low + (0x7F-'z')*each) &^ x & (0x80 * each)
-	return small, bits.TrailingZeros64(^letter&(0x80*each)) / 8
 }
 
 // mend completes a character that was cut, and returns the rest of b.
@@ -264,6 +303,7 @@ func (r *reader) blank() {
 func (r *reader) end() {
 	r.cut = r.cut[:0]
 	r.blank()
+	r.flush()
 }
 
 // Words that replace all others of a kind.
@@ -275,6 +315,9 @@ var (
 	anyNumber  = []byte("\x01number 0123456789")
 )
 
+// numberOf returns the word for all numbers with so many digits.
+func numberOf(digits int) []byte { return anyNumber[:len(anyNumber)-10+min(digits, 10)] }
+
 // codeSize is the least length of a code of letters and digits: 10 octets. Names of products are
 // shorter.
 const codeSize = 10
@@ -285,6 +328,10 @@ func (r *reader) words() (address bool) {
 	b := r.space[:r.n]
 	if r.kinds == isLetter {
 		r.word(b, false)
+		return false
+	}
+	if r.kinds == isWordy && len(b) >= codeSize && notWordy.Find(b) == len(b) { // a ligature may have blanks
+		r.word(anyCode, true)
 		return false
 	}
 	if r.kinds&isSpecial != 0 && bytes.Contains(b, []byte("://")) || bytes.HasPrefix(b, []byte("www.")) {
@@ -309,7 +356,7 @@ func (r *reader) words() (address bool) {
 		case kinds&isLetter == 0 && money:
 			r.word(anyAmount, true)
 		case kinds&isLetter == 0:
-			r.word(anyNumber[:len(anyNumber)-10+min(digits, 10)], true)
+			r.word(numberOf(digits), true)
 		case digits > 0 && n >= codeSize:
 			r.word(anyCode, true)
 		default:

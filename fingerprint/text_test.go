@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,7 +12,12 @@ import (
 
 // wordsOf returns the words of a text that arrives in pieces of the given size.
 func wordsOf(text string, size int) (words []string) {
-	r := reader{word: func(w []byte, _ bool) { words = append(words, string(w)) }}
+	var r reader
+	r.take = func(text []byte, list []listed) {
+		for _, w := range list {
+			words, text = append(words, string(text[:w.size])), text[w.size+1:]
+		}
+	}
 	for b := []byte(text); len(b) > 0; {
 		n := min(size, len(b))
 		r.text(bytes.Clone(b[:n]), false)
@@ -76,14 +82,41 @@ func FuzzText(f *testing.F) {
 // Single octets never reach readPlain, so they show what it must do.
 func TestPlainWords(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	bits := strings.Split(" | | | |\r\n    |a|Word|sixteenlettersss|www|.|,|(|:|@|$|7|http://|https://|é|\u00a0|漢|"+strings.Repeat("x", 250), "|")
+	bits := strings.Split(" | | | |\r\n    |a|Word|sixteenlettersss|www|WWW.|12|ﷺ|.|,|(|:|@|$|7|http://|https://|é|\u00a0|漢|"+strings.Repeat("Y7", 32)+"|"+strings.Repeat("x", 250), "|")
 	for range 2000 {
 		var text string
-		for range 40 {
+		for range 1 << r.IntN(9) {
 			text += bits[r.IntN(len(bits))]
 		}
 		if got, want := wordsOf(text, len(text)), wordsOf(text, 1); !slices.Equal(got, want) {
 			t.Fatalf("%q: %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestPageShapes(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	bits := strings.Split("/|?|=|&|-|%| |a|Page|7|é|tenletters|"+strings.Repeat("x", 60), "|")
+	parts := regexp.MustCompile(`[a-zA-Z0-9é]+|.`)
+	for range 2000 {
+		var path, want string
+		for range r.IntN(40) {
+			path += bits[r.IntN(len(bits))]
+		}
+		value := false
+		for _, part := range parts.FindAllString(path, -1) {
+			switch {
+			case notWordy.Has(part[0]):
+				want, value = want+part, part == "=" || value && part != "&"
+			case value:
+			case len(part) > 2*codeSize || strings.Contains(part, "7"):
+				want += "0"
+			default:
+				want += part
+			}
+		}
+		if got := appendPageShape(nil, "https://x.test/"+path); string(got) != want {
+			t.Fatalf("%q: %q, want %q", path, got, want)
 		}
 	}
 }
@@ -96,12 +129,29 @@ func TestSmallestAreSorted(t *testing.T) {
 		all, most := make([]uint32, r.IntN(3000)), ^uint32(0)>>r.IntN(32)
 		for i := range all {
 			all[i] = r.Uint32N(most)
-			s.add(all[i])
 		}
+		single := r.IntN(len(all) + 1)
+		for _, h := range all[:single] {
+			s.add(h)
+		}
+		s.addAll(all[single:])
 		slices.Sort(all)
 		all = slices.Compact(all)
 		if got, want := s.finish(), all[:min(len(all), queryText)]; !slices.Equal(got, want) {
 			t.Fatalf("%v, want %v", got, want)
+		}
+	}
+}
+
+// A picture's hash may be left out exactly when it makes no difference.
+func TestNeedsPictures(t *testing.T) {
+	for words := range 2 * exactFrom {
+		b := newBuilder([]*Seed{{1}}, func(*Builder) {})
+		b.Text([]byte(strings.Repeat("word ", words)), false)
+		needed := b.NeedsPictures()
+		b.Picture([32]byte{1}, leastFile)
+		if counts := len(b.Finish().Files) > 0; counts != needed {
+			t.Errorf("after %d words: needed %v, counts %v", words, needed, counts)
 		}
 	}
 }

@@ -59,9 +59,9 @@ func (s *scanner) PartData(*filter.Part, []byte) {}
 
 func (s *scanner) Field(p *filter.Part, f mime.Field) { s.from.Take(p, f) }
 
-// OpenPart requests the hashes of files.
+// OpenPart requests the hashes of files. Most pictures follow a text, and then do not count.
 func (s *scanner) OpenPart(p *filter.Part) {
-	if isFile(p) {
+	if isFile(p) && (!isPicture(p) || s.builder.NeedsPictures()) {
 		p.WantHash()
 	}
 }
