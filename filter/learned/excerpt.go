@@ -2,11 +2,13 @@ package learned
 
 import (
 	"bytes"
+	"math/bits"
 	"regexp"
 	"slices"
 	"strings"
 
 	"sluice/filter"
+	"sluice/internal/byteset"
 	"sluice/stream/mime"
 )
 
@@ -125,36 +127,32 @@ func (x *excerpt) reset() {
 	x.page, x.plain = x.page[:0], x.plain[:0]
 }
 
-// folded has each octet in lower case, and a blank for control characters.
-var folded = func() (table [256]byte) {
-	for c := range table {
-		if table[c] = byte(max(c, ' ')); 'A' <= c && c <= 'Z' {
-			table[c] |= 0x20
-		}
-	}
-	return table
-}()
+var blanks = byteset.KindsOf(byteset.Where(func(c byte) bool { return c <= ' ' }))
 
-// fold appends at most limit octets of text to dst, in lower case and with single blanks. Its loop has
-// no branch on the text, as the processor would guess wrong at each word.
+// fold appends at most limit octets of text to dst, in lower case and with single blanks. Control
+// characters are blanks.
 func fold(dst, text []byte, limit int) []byte {
+	const size = byteset.BlockSize
 	if limit = min(limit, len(text)); limit <= 0 {
 		return dst
 	}
-	afterBlank := 0
+	afterBlank := uint64(0)
 	if len(dst) > 0 && dst[len(dst)-1] <= ' ' {
 		afterBlank = 1
 	}
-	dst = slices.Grow(dst, limit)
-	room, n := dst[len(dst):len(dst)+limit], 0
-	for _, c := range text {
-		if uint(n) >= uint(len(room)) {
-			break
+	n, end := len(dst), len(dst)+limit
+	dst = slices.Grow(dst, limit+2*size)[:end+2*size]
+	var block byteset.Block
+	for ; len(text) > 0 && n < end; text = text[min(len(text), size):] {
+		blanks.Read(&block, text)
+		blank := block.Marks[0]
+		kept := ^(blank & (blank<<1 | afterBlank)) & (1<<min(len(text), size) - 1)
+		for starts, ends := kept&^(kept<<1), kept<<1&^kept; starts != 0; starts, ends = starts&(starts-1), ends&(ends-1) {
+			at := bits.TrailingZeros64(starts)
+			*(*[size]byte)(dst[n:]) = [size]byte(block.Folded[at:])
+			n += bits.TrailingZeros64(ends) - at
 		}
-		blank := (int(c) - ' ' - 1) >> 8 & 1
-		room[n] = folded[c]
-		n += 1 - blank&afterBlank
-		afterBlank = blank
+		afterBlank = blank >> (size - 1)
 	}
-	return dst[:len(dst)+n]
+	return dst[:min(n, end)]
 }

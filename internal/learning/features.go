@@ -157,16 +157,14 @@ func (c *collector) addText(text []byte) {
 		c.groups[textGroup] = make([]uint16, mostText)
 	}
 	list, seen := (*[mostText]uint16)(c.groups[textGroup][:mostText]), &c.seen[0]
-	mask, factor, piece, n := c.key.mixers[0], c.key.mixers[1], uint32(0), uint64(0)
-	for at, octet := range text {
-		piece = piece<<8 | uint32(octet)
-		list[at%mostText] = mix(uint64(piece), mask, factor)
-	}
-	for _, i := range list[min(3, len(text)):len(text)] { // the first three pieces are short
-		word := seen[i/64]
-		list[n%mostText] = i
-		n += ^word >> (i % 64) & 1
-		seen[i/64] = word | 1<<(i%64)
+	mask, factor, n := c.key.mixers[0], c.key.mixers[1], uint64(0)
+	for at := 0; at < len(text)-3; at++ {
+		i := mix(uint64(binary.BigEndian.Uint32(text[at:at+4])), mask, factor)
+		before := seen[i/64]
+		after := before | 1<<(i%64)
+		seen[i/64], list[n%mostText] = after, i
+		_, isNew := bits.Sub64(before, after, 0)
+		n += isNew
 	}
 	c.groups[textGroup] = list[:n]
 }

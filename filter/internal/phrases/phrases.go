@@ -1,7 +1,7 @@
 // Package phrases counts the stock phrases of some kinds of spam in a text, and finds sums of
 // millions and addresses of Bitcoin wallets.
 //
-//	phrases.txt --> table, by the hash of a phrase's words (table.go)
+//	phrases.txt --> table, by the hash of a phrase's words (table.go, hash.go)
 //	text --> Reader: words --> table --> points for each Kind
 //
 // Case, accents and punctuation do not matter. The text may be cut anywhere between characters. A
@@ -9,6 +9,7 @@
 package phrases
 
 import (
+	"math/bits"
 	"slices"
 	"unicode"
 	"unicode/utf8"
@@ -39,7 +40,8 @@ type Reader struct {
 	table  *table
 	octets int
 	words  int                 // of the current text
-	begun  [longestPhrase]hash // phrases that the last words may begin
+	last   hash                // its last word, or 0
+	begun  [longestPhrase]hash // phrases that the last two or more words begin
 	nBegun int                 // their number
 	found  [mostFound]hash
 	nFound int
@@ -54,13 +56,13 @@ type Reader struct {
 // Begin begins another text. A phrase that an earlier one had does not count again.
 func (r *Reader) Begin() {
 	r.Break()
-	r.words, r.nBegun, r.number, r.large, r.currency = 0, 0, false, 0, 0
+	r.words, r.last, r.nBegun, r.number, r.large, r.currency = 0, 0, 0, false, 0, 0
 }
 
 // Break ends the current word, as a tag or the end of the text does.
 func (r *Reader) Break() {
 	if r.class == between { // after most tags
-		r.word.gap++
+		r.gap++
 		return
 	}
 	if w, ok := r.next(' '); ok {
@@ -100,56 +102,110 @@ func (r *Reader) Write(b []byte) {
 // and digits as long as a separator follows them, and returns the number of octets that it read. It
 // leaves runs that may be a wallet's address or reach mostWords.
 func (r *Reader) addPlain(b []byte) (n int) {
-	for n < len(b) {
-		if separators[b[n]] {
-			gap := notSeparator.Find(b[n:])
-			n, r.word.gap = n+gap, r.word.gap+gap
-			continue
+	var block byteset.Block
+	for long := false; n < len(b) && b[n] < utf8.RuneSelf; {
+		size, more := 0, true
+		if !long { // a long run is seldom alone
+			size, more = r.addBlock(&block, b[n:])
 		}
-		if h, size := hashLetters(b[n:]); size > 0 && n+size < len(b) && separators[b[n+size]] && r.words+1 < mostWords {
-			r.addWord(word{hash: h, gap: r.word.gap}) // the run is one word
-			n, r.word = n+size+1, word{hash: noLetters, gap: 1}
-			continue
+		if size == 0 {
+			size = r.addRun(b[n:])
+			long, more = size > byteset.BlockSize, true
 		}
-		run := b[n : n+notInRun.Find(b[n:])]
-		end := n + len(run)
-		if end == len(b) || !separators[b[end]] || r.words+len(run) >= mostWords || len(run) >= 33 && mayBeWallet(run) {
+		if n += size; size == 0 || !more {
 			break
 		}
-		for gap := r.word.gap; len(run) > 0; gap = 0 {
-			h, i, digits := noLetters, 0, 0
-			if run[0] > '9' {
-				h, i = hashLetters(run)
-			} else {
-				for ; i < len(run) && run[i] <= '9'; i++ {
-					h = h.with(rune(run[i]))
-				}
-				digits = i
-			}
-			r.addWord(word{h, digits, gap})
-			run = run[i:]
-		}
-		n, r.word = end+1, word{hash: noLetters, gap: 1}
 	}
 	return n
 }
 
-// hashLetters returns the hash and the number of the ASCII letters that b begins with.
-func hashLetters(b []byte) (h hash, n int) {
-	for h = noLetters; n < len(b) && b[n]|0x20-'a' < 26; n++ {
-		h = h.with(rune(b[n] | 0x20))
+var (
+	letters   = byteset.Where(isLetter)
+	digits    = byteset.Of("0123456789")
+	textKinds = byteset.KindsOf(letters, digits, byteset.Where(func(c byte) bool { return separators[c] }))
+	notLetter = byteset.Where(func(c byte) bool { return !letters.Has(c) })
+	notDigit  = byteset.Where(func(c byte) bool { return !digits.Has(c) })
+	notInRun  = byteset.Where(func(c byte) bool { return !letters.Has(c) && !digits.Has(c) })
+)
+
+func isLetter(c byte) bool { return c|0x20-'a' < 26 }
+
+// addBlock is addPlain for one block, up to a run of 32 or more octets. more is false if it is certain
+// that addPlain must stop after that.
+func (r *Reader) addBlock(block *byteset.Block, b []byte) (size int, more bool) {
+	textKinds.Read(block, b)
+	letters, digits, gaps := block.Marks[0], block.Marks[1], block.Marks[2]
+	if letters|digits == 0 { // between most tags
+		size = bits.TrailingZeros64(^gaps)
+		r.gap += size
+		return size, size == byteset.BlockSize
 	}
-	return h, n
+	long := letters | digits
+	long &= long >> 1
+	long &= long >> 2
+	long &= long >> 4
+	long &= long >> 8
+	long &= long >> 16
+	other := ^(letters | digits | gaps)
+	stop := other | long
+	size = bits.Len64(gaps & (stop&-stop - 1)) // up to the last separator before it
+	letters, digits = letters&(1<<size-1), digits&(1<<size-1)
+	starts, ends := letters&^(letters<<1)|digits&^(digits<<1), letters<<1&^letters|digits<<1&^digits
+	if r.words+bits.OnesCount64(starts) >= mostWords {
+		return 0, true
+	}
+	t, end := r.lookUpTable(), -r.gap // of the last word
+	for ; starts != 0; starts, ends = starts&(starts-1), ends&(ends-1) {
+		at, before := bits.TrailingZeros64(starts)%byteset.BlockSize, end
+		end = bits.TrailingZeros64(ends)
+		var h hash
+		switch n, text := uint(end-at), block.Folded[at:at+16]; {
+		case n <= 8:
+			h = h.withFirst(text, n)
+		case n <= 16:
+			h = h.withFirst(text, 8).withFirst(text[8:], n-8)
+		default:
+			h = hashASCII(b[at:end])
+		}
+		switch {
+		case digits&starts&-starts != 0:
+			r.addWord(word{h, end - at, at - before})
+		case r.nBegun > 0 || r.number || t.mayHave(h) || t.mayHave(r.last.then(h)):
+			r.addWord(word{h, 0, at - before})
+		default: // all that addWord would do
+			r.words, r.last, r.groups = r.words+1, h, 0
+		}
+	}
+	r.gap = size - end
+	return size, other == 0 || long != 0
+}
+
+// addRun is addPlain for one run of any length, with the separators after it.
+func (r *Reader) addRun(b []byte) (size int) {
+	run := b[:notInRun.Find(b)]
+	if len(run) == len(b) || !separators[b[len(run)]] || r.words+len(run) >= mostWords || len(run) >= 33 && mayBeWallet(run) {
+		return 0
+	}
+	for size = len(run) + 1; len(run) > 0; r.gap = 0 {
+		w, n := word{gap: r.gap}, 0
+		if isLetter(run[0]) {
+			n = notLetter.Find(run)
+		} else {
+			n = notDigit.Find(run)
+			w.digits = n
+		}
+		w.hash, run = hashASCII(run[:n]), run[n:]
+		r.addWord(w)
+	}
+	for r.gap++; size < len(b) && separators[b[size]]; size++ {
+		r.gap++
+	}
+	return size
 }
 
 func mayBeWallet(run []byte) bool {
 	return len(run) <= 62 && (run[0] == '1' || run[0] == '3' || run[0] == 'b')
 }
-
-var (
-	notSeparator = byteset.Where(func(c byte) bool { return !separators[c] })
-	notInRun     = byteset.Where(func(c byte) bool { return c|0x20-'a' >= 26 && c-'0' >= 10 })
-)
 
 // addLetters adds the ASCII letters that b begins with if they continue the current word, and returns
 // their number.
@@ -157,11 +213,8 @@ func (r *Reader) addLetters(b []byte) (n int) {
 	if r.class != letter || r.run.length == 0 {
 		return 0
 	}
-	h := r.word.hash
-	for ; n < len(b) && b[n]|0x20-'a' < 26; n++ {
-		h = h.with(rune(b[n] | 0x20))
-	}
-	r.word.hash = h
+	n = notLetter.Find(b)
+	r.spelling.addASCII(b[:n])
 	r.run.addAll(b[:n])
 	return n
 }
@@ -175,19 +228,27 @@ var separators = func() (is [256]bool) {
 	return is
 }()
 
-func (r *Reader) addWord(w word) {
-	r.words++
+func (r *Reader) lookUpTable() *table {
 	if r.table == nil {
 		r.table = known()
 	}
-	t, before := r.table, r.begun[:r.nBegun]
+	return r.table
+}
+
+func (r *Reader) addWord(w word) {
+	r.words++
+	t, before := r.lookUpTable(), r.begun[:r.nBegun]
 	r.nBegun = 0 // addPhrase overwrites only those that were read
 	for _, h := range before {
 		if h = h.then(w.hash); t.mayHave(h) {
 			r.addPhrase(t, h)
 		}
 	}
-	if t.mayHave(w.hash) {
+	// So many words begin a phrase that it is quicker to look for each pair.
+	if h := r.last.then(w.hash); t.mayHave(h) {
+		r.addPhrase(t, h)
+	}
+	if r.last = w.hash; t.mayHave(w.hash) {
 		r.addPhrase(t, w.hash)
 	}
 
@@ -276,19 +337,6 @@ func (r *Reader) endRun() {
 	*u = run{}
 }
 
-// A hash stands for a word or a phrase (FNV-1a).
-type hash uint64
-
-const (
-	noLetters hash = 14695981039346656037
-	prime     hash = 1099511628211
-)
-
-var letterM = noLetters.with('m')
-
-func (h hash) with(c rune) hash    { return (h ^ hash(c)) * prime }
-func (h hash) then(word hash) hash { return (h.with(' ') ^ word) * prime }
-
 // A word is a series of letters, a series of digits, the sign of a currency, or one character of a
 // script that is written without blanks.
 type word struct {
@@ -310,8 +358,9 @@ const (
 
 // A splitter finds the words in a series of characters.
 type splitter struct {
-	word  word
-	class class // of the last character
+	spelling    spelling // of the current word
+	digits, gap int      // likewise
+	class       class    // of the last character
 }
 
 // next reads a character, and returns the word that has ended before it, if any.
@@ -320,21 +369,18 @@ func (s *splitter) next(c rune) (ended word, ok bool) {
 	if k == ignored {
 		return ended, false
 	}
-	if k != s.class || k == single {
-		if s.class != between {
-			ended, ok = s.word, true
-			s.word = word{}
-		}
-		s.word.hash, s.class = noLetters, k
+	if s.class != between && (k != s.class || k == single) {
+		ended, ok = word{s.spelling.sum(), s.digits, s.gap}, true
+		*s = splitter{}
 	}
-	switch k {
+	switch s.class = k; k {
 	case between:
-		s.word.gap++
+		s.gap++
 	case digit:
-		s.word.digits++
+		s.digits++
 		fallthrough
 	default:
-		s.word.hash = s.word.hash.with(c)
+		s.spelling.addRune(c)
 	}
 	return ended, ok
 }

@@ -134,7 +134,7 @@ func BenchmarkReader(b *testing.B) {
 // addPlain takes no word from single characters, so they show what it must do, also at mostWords.
 func TestPlainRuns(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	bits := strings.Split(" | | |,|\r\n  |m|5|000|$|USD|million|next of kin|a1b2|é|\u200b|1BoatSLRHtKNngkdXEeobR76b53LETtpyT", "|")
+	bits := strings.Split(" | | |,|\r\n  |m|5|000|$|USD|million|next of kin|a1b2|Beneficiary|confidentialities|eightchr|"+strings.Repeat("X", 30)+"|é|\u200b|1BoatSLRHtKNngkdXEeobR76b53LETtpyT", "|")
 	for range 300 {
 		var text strings.Builder
 		for range 1 << random.IntN(12) {

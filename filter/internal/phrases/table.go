@@ -51,7 +51,7 @@ type slot struct {
 	entry
 }
 
-// A table has the phrases, and each beginning of one.
+// A table has the phrases, and each beginning of two or more words.
 type table struct {
 	slots   [tableSlots]slot // open addressing, which is quicker than a map
 	used    int
@@ -124,13 +124,18 @@ func (t *table) add(kind Kind, phrase string) error {
 		if !ok {
 			continue
 		}
+		if w.hash == tooLong {
+			return fmt.Errorf("%q has a word of more than %d octets", phrase, longestWord)
+		}
 		if words++; words == 1 {
 			h = w.hash
 			continue
 		}
-		e := t.find(h)
-		e.continues = true
-		t.set(h, e)
+		if words > 2 {
+			e := t.find(h)
+			e.continues = true
+			t.set(h, e)
+		}
 		h = h.then(w.hash)
 	}
 	e := t.find(h)
