@@ -223,7 +223,7 @@ func (c *Conn) Send(p []byte, stall time.Duration) error {
 	return err
 }
 
-// WriteBuffers writes all of bufs, in one writev where it can. It fails with
+// WriteBuffers writes all of bufs, in one system call where it can. It fails with
 // os.ErrDeadlineExceeded if there is no progress for the time stall and, if watch is set, with
 // ErrPeerSpoke if the peer sends or closes first. The caller must not use bufs afterwards.
 func (c *Conn) WriteBuffers(bufs net.Buffers, stall time.Duration, watch bool) error {

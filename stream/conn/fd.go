@@ -11,7 +11,8 @@ import (
 
 // The descriptors of package net never block, so these calls return as soon as the kernel has
 // copied the data. They do not notify Go's scheduler, whose work around a call that might block
-// costs more than most of these calls.
+// costs more than most of these calls. They are the calls for sockets, as read and writev take a
+// detour through the kernel's code for files.
 
 // maxPieces is the largest number of pieces that writeFD writes at once: 16. Trace fields, the
 // chunks of a window and the terminator are seven pieces.
@@ -20,7 +21,7 @@ const maxPieces = 16
 // readFD reads into p what has arrived. If nothing has, it returns ErrWouldBlock.
 func readFD(fd uintptr, p []byte) (int, error) {
 	for {
-		n, _, errno := unix.RawSyscall(unix.SYS_READ, fd, uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)))
+		n, _, errno := unix.RawSyscall6(unix.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), 0, 0, 0)
 		switch {
 		case errno == unix.EINTR:
 		case errno == unix.EAGAIN:
@@ -47,18 +48,42 @@ func writeFD(fd uintptr, bufs net.Buffers) (int, error) {
 		}
 	}
 	for n > 0 {
-		written, _, errno := unix.RawSyscall(unix.SYS_WRITEV, fd, uintptr(unsafe.Pointer(&pieces)), uintptr(n))
+		written, errno := sendPieces(fd, pieces[:n])
 		switch {
 		case errno == unix.EINTR:
 		case errno == unix.EAGAIN:
 			return 0, ErrWouldBlock
 		case errno != 0:
-			return 0, os.NewSyscallError("writev", errno)
+			return 0, os.NewSyscallError("write", errno)
 		default:
 			return int(written), nil
 		}
 	}
 	return 0, nil
+}
+
+// sendPieces sends pieces, at least one, in one system call.
+func sendPieces(fd uintptr, pieces []unix.Iovec) (written uintptr, errno unix.Errno) {
+	if len(pieces) == 1 {
+		written, _, errno = unix.RawSyscall6(unix.SYS_SENDTO, fd, uintptr(unsafe.Pointer(pieces[0].Base)), uintptr(pieces[0].Len), unix.MSG_NOSIGNAL, 0, 0)
+		return written, errno
+	}
+	message := unix.Msghdr{Iov: &pieces[0]}
+	message.SetIovlen(len(pieces))
+	written, _, errno = unix.RawSyscall(unix.SYS_SENDMSG, fd, uintptr(unsafe.Pointer(&message)), unix.MSG_NOSIGNAL)
+	return written, errno
+}
+
+// countAcknowledged returns the number of octets that the peer's TCP has acknowledged, or -1 if the
+// socket does not tell.
+func countAcknowledged(fd uintptr) int64 {
+	var info unix.TCPInfo
+	size := uint32(unix.SizeofTCPInfo)
+	_, _, errno := unix.RawSyscall6(unix.SYS_GETSOCKOPT, fd, unix.IPPROTO_TCP, unix.TCP_INFO, uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
+	if errno != 0 {
+		return -1
+	}
+	return int64(info.Bytes_acked)
 }
 
 // peekFD returns nil if a read would return an octet or the end, ErrWouldBlock if it would

@@ -6,8 +6,6 @@ import (
 	"os"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // ErrWouldBlock means that a read would have to wait. It is a temporary net.Error, so a TLS
@@ -44,20 +42,32 @@ type socket struct {
 	cause error // why the last Write failed
 	one   [1][]byte
 
-	// Arguments and results of the functions below, which raw calls with the descriptor. The
-	// functions are made once, as a closure for each read would be an allocation.
-	buf    []byte
-	in     *Input
-	out    net.Buffers
-	n      int
-	err    error
-	quiet  bool
-	acked  int64
-	wait   func(fd uintptr) bool                             // reads into buf; for Read: called again when readable
-	fillIn func(fd uintptr) bool                             // reads into in; likewise
-	send   func(fd uintptr) bool                             // writes out; for Write: called again when writable
-	now    struct{ read, send, peek, info func(fd uintptr) } // for Control: called once, whatever the deadline
+	// raw calls control and attempt with the descriptor. They are made once, as a closure for each
+	// read would be an allocation.
+	control func(fd uintptr)      // for Control: does op once, whatever the deadline
+	attempt func(fd uintptr) bool // for Read and Write: does op, and again whenever the socket is ready
+
+	// Their arguments and results.
+	op    operation
+	quiet bool
+	buf   []byte
+	in    *Input
+	out   net.Buffers
+	n     int
+	err   error
+	acked int64
 }
+
+// An operation is what a socket does with its descriptor.
+type operation uint8
+
+const (
+	opRead operation = iota // into buf
+	opFill                  // into in
+	opSend                  // from out
+	opPeek                  // sets quiet
+	opInfo                  // sets acked
+)
 
 var _ net.Conn = (*socket)(nil)
 
@@ -72,17 +82,33 @@ func newSocket(c net.Conn) *socket {
 		return s
 	}
 	s.tcp, s.raw = t, raw
-	s.fillIn, s.send = s.tryFill, s.trySend
-	s.wait = func(fd uintptr) bool { s.now.read(fd); return s.err != ErrWouldBlock }
-	s.now.read = func(fd uintptr) { s.n, s.err = readFD(fd, s.buf) }
-	s.now.send = func(fd uintptr) { s.trySend(fd) }
-	s.now.peek = func(fd uintptr) { s.quiet = peekFD(fd) == ErrWouldBlock }
-	s.now.info = func(fd uintptr) {
-		if info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
-			s.acked = int64(info.Bytes_acked)
-		}
-	}
+	s.control, s.attempt = func(fd uintptr) { s.try(fd) }, s.try
 	return s
+}
+
+// try does s.op. It reports false if that has to wait for the socket.
+func (s *socket) try(fd uintptr) bool {
+	switch s.op {
+	case opRead:
+		s.n, s.err = readFD(fd, s.buf)
+		return s.err != ErrWouldBlock
+	case opFill:
+		s.fillWith(func(p []byte) (int, error) { return readFD(fd, p) })
+		return s.err != ErrWouldBlock
+	case opSend:
+		return s.trySend(fd)
+	case opPeek:
+		s.quiet = peekFD(fd) == ErrWouldBlock
+	case opInfo:
+		s.acked = countAcknowledged(fd)
+	}
+	return true
+}
+
+// doNow does op once, without waiting. It fails only if the socket is closed.
+func (s *socket) doNow(op operation) error {
+	s.op = op
+	return s.raw.Control(s.control)
 }
 
 // How Read gets octets. The record layer asks for a header, then for a body: with fromAhead it
@@ -116,7 +142,8 @@ func (s *socket) Read(p []byte) (int, error) {
 		return s.Conn.Read(p)
 	}
 	s.buf, s.n, s.err = p, 0, nil
-	err := s.raw.Read(s.wait)
+	s.op = opRead
+	err := s.raw.Read(s.attempt)
 	s.buf = nil
 	if err == nil {
 		err = s.err
@@ -163,7 +190,7 @@ func (s *socket) writev(bufs net.Buffers) error {
 	}
 	s.out, s.n, s.err = bufs, 0, nil
 	defer func() { s.out = nil }()
-	if err := s.raw.Control(s.now.send); err != nil {
+	if err := s.doNow(opSend); err != nil {
 		return err
 	}
 	s.written += int64(s.n)
@@ -218,8 +245,8 @@ func (s *socket) writeWatched() error {
 
 // writeRest writes the rest of out under the deadline that is set.
 func (s *socket) writeRest() error {
-	s.n, s.err = 0, nil
-	err := s.raw.Write(s.send)
+	s.op, s.n, s.err = opSend, 0, nil
+	err := s.raw.Write(s.attempt)
 	s.written += int64(s.n)
 	if err == nil {
 		err = s.err
@@ -268,7 +295,8 @@ func (s *socket) fill(in *Input) error {
 	s.in, s.n, s.err = in, 0, nil
 	var err error
 	if s.raw != nil {
-		err = s.raw.Read(s.fillIn)
+		s.op = opFill
+		err = s.raw.Read(s.attempt)
 	} else {
 		s.fillWith(s.Conn.Read)
 	}
@@ -280,11 +308,6 @@ func (s *socket) fill(in *Input) error {
 		return err
 	}
 	return s.err
-}
-
-func (s *socket) tryFill(fd uintptr) bool {
-	s.fillWith(func(p []byte) (int, error) { return readFD(fd, p) })
-	return s.err != ErrWouldBlock
 }
 
 // fillWith calls read once to fill s.in, and stores its results in s.n and s.err. If s.in
@@ -306,7 +329,7 @@ func (s *socket) readNow(p []byte) (int, error) {
 		return 0, ErrWouldBlock
 	}
 	s.buf, s.n, s.err = p, 0, nil
-	if err := s.raw.Control(s.now.read); err != nil {
+	if err := s.doNow(opRead); err != nil {
 		return 0, err
 	}
 	s.buf = nil
@@ -319,7 +342,7 @@ func (s *socket) silent() bool {
 	s.quiet = s.ahead.Len() == 0
 	if s.quiet && s.raw != nil {
 		s.quiet = false
-		_ = s.raw.Control(s.now.peek) // fails if the socket is closed
+		_ = s.doNow(opPeek) // fails if the socket is closed
 	}
 	return s.quiet
 }
@@ -329,7 +352,7 @@ func (s *socket) silent() bool {
 // (TCP_INFO, Linux 4.1).
 func (s *socket) Acknowledged(n int64) (yes, known bool) {
 	s.acked = -1
-	if s.raw == nil || s.raw.Control(s.now.info) != nil || s.acked < 0 {
+	if s.raw == nil || s.doNow(opInfo) != nil || s.acked < 0 {
 		return false, false
 	}
 	return s.acked >= n, true
