@@ -1,6 +1,9 @@
 package wire
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+)
 
 // ParseHelo parses the argument of HELO, EHLO or LHLO and returns the name in it. The
 // name need not be a domain. It has at most 255 octets, no control characters, and
@@ -15,7 +18,10 @@ func ParseHelo(arg []byte) (name string, err error) {
 			return "", ErrSyntax
 		}
 	}
-	b := bytes.Join(bytes.Fields(arg), []byte(" "))
+	b := arg
+	if slices.ContainsFunc(arg, func(c byte) bool { return c <= ' ' || c > '~' }) { // else it has no white space
+		b = bytes.Join(bytes.Fields(arg), []byte(" "))
+	}
 	if len(b) == 0 {
 		return "", ErrSyntax
 	}

@@ -6,8 +6,8 @@
 // which parse paths (address.go, mailbox.go, path.go). Replies are in reply.go and
 // parsereply.go, the extensions that a server offers in ehlo.go. Message data passes
 // through a Framer (frame.go) or a Liner (liner.go), which share one pass over every
-// octet (lines.go, nuldot.go), and, if it has to change for the server, through
-// Normalise and a Stuffer (stuff.go).
+// octet (lines.go, nuldot.go; usual_amd64.go and usual_other.go skip ordinary lines), and, if it
+// has to change for the server, through Normalise and a Stuffer (stuff.go).
 //
 // Commands are parsed as leniently as Postfix does by default; a test compares the two.
 // Control characters, lengths and ambiguous input are treated more strictly. Each

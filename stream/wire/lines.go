@@ -12,7 +12,8 @@ const step = 32
 // lines finds the line ends and the faults of message data, in one pass. Calling
 // bytes.IndexByte for each line, with one more pass for CR and one for NUL, took 1.4
 // times as long for lines of 76 octets, and 1.5 times for lines of 8, because of the
-// many calls. It took 0.8 times as long for lines of 500.
+// many calls. It took 0.8 times as long for lines of 500. Where the processor has vectors,
+// skipUsualLines passes over the lines in which there is nothing to find.
 type lines struct {
 	faults Fault
 	length int // octets of the current line so far; 0: line start
@@ -70,6 +71,8 @@ func (l *lines) scan(p []byte, dots bool) int {
 			if dots && i < len(p) && p[i] == '.' {
 				return i
 			}
+			i += skipUsualLines(p[i:])
+			start = i
 		}
 	}
 }
