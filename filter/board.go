@@ -24,6 +24,7 @@ type board struct {
 	mu      sync.Mutex // guards what follows, and the channels; never held while a module runs
 	awaited int        // tasks that have neither ended nor been abandoned
 	subs    []subscription
+	room    *subscriptionRoom // that subs began in; nil on the board of a check
 	events  []published
 	votes   []EngineVote
 	nested  int  // callbacks that are running
@@ -48,15 +49,23 @@ type published struct {
 	event any // T
 }
 
+// fewCheckers is the largest number of modules for which the board of a check needs no second
+// allocation: 4, as many as are built in for any check.
+const fewCheckers = 4
+
 // newBoard returns a board for checks by some modules.
 func newBoard(modules []*entry) *board {
-	b := &board{channels: make([]Channel, len(modules)), keeps: true}
-	b.join(modules)
-	return b
+	b := &struct {
+		board
+		few [fewCheckers]Channel
+	}{}
+	b.keeps = true
+	b.join(modules, b.few[:])
+	return &b.board
 }
 
 // fewModules is the largest number of modules for which a contentBoard needs no second allocation:
-// 16, a few more than are built in. Their channels take about 2.5 KiB.
+// 16, a few more than are built in. Their channels take about 1 KiB.
 const fewModules = 16
 
 // A contentBoard is the board of a message's content, together with other data of the same
@@ -69,17 +78,17 @@ type contentBoard struct {
 
 func newContentBoard(modules []*entry) *contentBoard {
 	b := &contentBoard{}
-	if n := len(modules); n <= fewModules {
-		b.channels = b.few[:n]
-	} else {
-		b.channels = make([]Channel, n)
-	}
-	b.join(modules)
+	b.join(modules, b.few[:])
 	return b
 }
 
-// join connects one channel to b for each module.
-func (b *board) join(modules []*entry) {
+// join connects one channel to b for each module. The channels are in room if they fit.
+func (b *board) join(modules []*entry, room []Channel) {
+	if n := len(modules); n <= len(room) {
+		b.channels = room[:n]
+	} else {
+		b.channels = make([]Channel, n)
+	}
 	for i, e := range modules {
 		b.channels[i].board, b.channels[i].entry = b, e
 	}
@@ -92,7 +101,7 @@ func (b *board) unlessEmpty() *board {
 		return b
 	}
 	for i := range b.channels {
-		if ch := &b.channels[i]; len(ch.notes)+len(ch.results) > 0 {
+		if b.channels[i].said != nil {
 			return b
 		}
 	}
@@ -113,8 +122,10 @@ func (b *board) eachNote(f func(note)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for i := range b.channels {
-		for _, n := range b.channels[i].notes {
-			f(n)
+		if said := b.channels[i].said; said != nil {
+			for _, n := range said.notes {
+				f(n)
+			}
 		}
 	}
 }
@@ -132,14 +143,16 @@ func (b *board) findings(prior []policy.Finding) []policy.Finding {
 }
 
 // collect calls of for each channel, in chain order, and returns all the texts together.
-func (b *board) collect(of func(*Channel) []string) (texts []string) {
+func (b *board) collect(of func(*said) []string) (texts []string) {
 	if b == nil {
 		return nil
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for i := range b.channels {
-		texts = append(texts, of(&b.channels[i])...)
+		if said := b.channels[i].said; said != nil {
+			texts = append(texts, of(said)...)
+		}
 	}
 	return texts
 }
@@ -148,11 +161,30 @@ func (b *board) subscribe(s subscription) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.sealed {
-		if b.subs == nil {
-			b.subs = make([]subscription, 0, fewModules)
+		if b.subs == nil && !b.keeps {
+			b.room = subscriptionRooms.Get().(*subscriptionRoom)
+			b.subs = b.room[:0]
 		}
 		b.subs = append(b.subs, s)
 	}
+}
+
+// A subscriptionRoom is the memory for the subscriptions of one message: 48, more than the built-in
+// modules make.
+type subscriptionRoom [48]subscription
+
+var subscriptionRooms = sync.Pool{New: func() any { return new(subscriptionRoom) }}
+
+// dropSubscriptions leaves the memory of b's subscriptions to another message. b must be sealed, so
+// that a late call delivers nothing.
+func (b *board) dropSubscriptions() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.room != nil {
+		clear(b.room[:min(len(b.subs), len(b.room))])
+		subscriptionRooms.Put(b.room)
+	}
+	b.subs, b.room = nil, nil
 }
 
 // hasSubscriber reports whether there is a subscription to topic.
@@ -162,20 +194,30 @@ func (b *board) hasSubscriber(topic any) bool {
 	return slices.ContainsFunc(b.subs, func(s subscription) bool { return s.topic == topic })
 }
 
-// findSubscription returns the next subscription to topic from index i on, and its index. That is -1
-// if there is none, or if from may not publish any more.
-func (b *board) findSubscription(from *Channel, topic any, i int) (subscription, int) {
+// enterNext begins a callback (Channel.enter) for the next subscription to topic, from index i on, that
+// may have one. It returns the subscription and its index. That is -1 if there is none, or if from may
+// not publish any more.
+func (b *board) enterNext(from *Channel, topic any, i int) (subscription, int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !from.open() {
-		dropped.Inc()
-		return subscription{}, -1
-	}
-	for ; i < len(b.subs); i++ {
-		if b.subs[i].topic == topic {
-			return b.subs[i], i
+	for ; from.open(); i++ {
+		for i < len(b.subs) && b.subs[i].topic != topic {
+			i++
+		}
+		if i == len(b.subs) {
+			return subscription{}, -1
+		}
+		s := b.subs[i]
+		switch ok, full := s.ch.enter(); {
+		case ok:
+			return s, i
+		case full:
+			b.mu.Unlock()
+			s.ch.fail(flooded)
+			b.mu.Lock()
 		}
 	}
+	dropped.Inc()
 	return subscription{}, -1
 }
 

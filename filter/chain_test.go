@@ -503,3 +503,17 @@ func TestAllocations(t *testing.T) {
 		t.Errorf("message: %v allocations", n)
 	}
 }
+
+func TestFinishBy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hang := func(ctx context.Context, _ *Channel) error { <-ctx.Done(); return ctx.Err() }
+		chain := chainOf(t, &fake{name: "a", now: true}, &fake{name: "b", finish: hang})
+		r, deadline := begin(t, chain), time.Now().Add(time.Second)
+		found := r.FinishBy(t.Context(), deadline)
+		if len(found) != 1 || found[0].Rule != "b.failed" || found[0].Detail != "deadline" || !time.Now().Equal(deadline) {
+			t.Errorf("findings %v, %v after the deadline", found, time.Since(deadline))
+		}
+		r.Close()
+		chain.Wait(t.Context())
+	})
+}

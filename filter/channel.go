@@ -38,15 +38,29 @@ type Channel struct {
 	failed atomic.Bool
 
 	// Guarded by board.mu.
+	users   int32 // the run, its task, and running callbacks: at 0 the scanner is closed
+	said    *said // nil: nothing
+	awaited bool  // its task is awaited
+
+	// Set by the session's goroutine before other goroutines can see them.
+	finished bool // Finish was called without a task
+	scanner  Scanner
+}
+
+// said has what a module has published on a Channel. It is separate because a message has some 30
+// channels, and most of them stay empty.
+type said struct {
 	notes   []note
 	results []string // for the Authentication-Results field
 	fields  []string // header fields, each with its CRLF
-	users   int      // the run, its task, and running callbacks: at 0 the scanner is closed
-	awaited bool     // its task is awaited
+}
 
-	// Set by the session's goroutine before other goroutines can see them.
-	scanner  Scanner
-	finished bool // Finish was called without a task
+// saying returns ch.said for an addition. The caller must hold board.mu.
+func (ch *Channel) saying() *said {
+	if ch.said == nil {
+		ch.said = new(said)
+	}
+	return ch.said
 }
 
 // Publish publishes a finding. The caller need not set f.Module.
@@ -84,10 +98,11 @@ func (ch *Channel) publish(f policy.Finding, to int) {
 	f.Module = ch.entry.name
 	b := ch.board
 	b.mu.Lock()
-	flood := len(ch.notes) >= maxFindings
+	said := ch.saying()
+	flood := len(said.notes) >= maxFindings
 	accepted := ch.open() && !flood
 	if accepted {
-		ch.notes = append(ch.notes, note{f, to})
+		said.notes = append(said.notes, note{f, to})
 	}
 	b.mu.Unlock()
 	if !accepted {
@@ -107,11 +122,11 @@ func (ch *Channel) Authenticated(text string) {
 	}
 	ch.board.mu.Lock()
 	defer ch.board.mu.Unlock()
-	if !ch.open() || ch.board.oneRecipient || len(ch.results) >= maxResults {
+	if !ch.open() || ch.board.oneRecipient || len(ch.saying().results) >= maxResults {
 		dropped.Inc()
 		return
 	}
-	ch.results = append(ch.results, cleanResult(text))
+	ch.said.results = append(ch.said.results, cleanResult(text))
 }
 
 // AddField adds a header field at the top of the message. Lines of value end in LF or CRLF;
@@ -125,10 +140,10 @@ func (ch *Channel) AddField(name, value string) bool {
 	text, ok := fieldText(name, value)
 	ch.board.mu.Lock()
 	defer ch.board.mu.Unlock()
-	if !ok || !ch.open() || ch.board.oneRecipient || len(ch.fields) >= maxFields {
+	if !ok || !ch.open() || ch.board.oneRecipient || len(ch.saying().fields) >= maxFields {
 		return false
 	}
-	ch.fields = append(ch.fields, text)
+	ch.said.fields = append(ch.said.fields, text)
 	return true
 }
 
@@ -174,7 +189,8 @@ func (ch *Channel) fail(why failure) {
 	b.mu.Lock()
 	first := !ch.failed.Swap(true)
 	if first && !b.sealed {
-		ch.notes = append(ch.notes, note{Finding: policy.Finding{
+		said := ch.saying()
+		said.notes = append(said.notes, note{Finding: policy.Finding{
 			Module: ch.entry.name, Rule: ch.entry.name + failedRule, Detail: why.String(), Force: ch.entry.OnFailure.Force(),
 		}})
 	}
@@ -191,6 +207,9 @@ func (ch *Channel) recovered() {
 	}
 }
 
+// isUnfinished reports whether ch has a scanner whose Finish is still to be called.
+func (ch *Channel) isUnfinished() bool { return ch.scanner != nil && !ch.finished && !ch.failed.Load() }
+
 // finishIfReady finishes the scanner now if its Finish need not wait (Ready).
 func (ch *Channel) finishIfReady(ctx context.Context) {
 	defer ch.recovered()
@@ -204,24 +223,17 @@ func (ch *Channel) finishIfReady(ctx context.Context) {
 	}
 }
 
-// enter reports whether a callback of ch's module may begin. If so, the caller must defer leave.
-func (ch *Channel) enter() bool {
+// enter reports whether a callback of ch's module may begin. If so, the caller must defer leave. If
+// full is set, the caller must fail ch. It must hold board.mu.
+func (ch *Channel) enter() (ok, full bool) {
 	b := ch.board
-	b.mu.Lock()
-	full := b.nested >= maxNested
-	ok := ch.open() && !full
-	if ok {
-		b.nested++
-		ch.users++
-	}
-	b.mu.Unlock()
-	if !ok {
+	if full = b.nested >= maxNested; full || !ch.open() {
 		dropped.Inc()
+		return false, full
 	}
-	if full {
-		ch.fail(flooded)
-	}
-	return ok
+	b.nested++
+	ch.users++
+	return true, false
 }
 
 // leave must be deferred. It ends a callback of ch's module, and turns a panic into its failure.
@@ -231,8 +243,7 @@ func (ch *Channel) leave() {
 	}
 	ch.board.mu.Lock()
 	ch.board.nested--
-	ch.board.mu.Unlock()
-	ch.release()
+	ch.releaseAndUnlock()
 }
 
 // hold keeps the scanner from being closed until release is called.
@@ -245,6 +256,11 @@ func (ch *Channel) hold() {
 // release ends one use of the scanner, and closes the scanner after the last use.
 func (ch *Channel) release() {
 	ch.board.mu.Lock()
+	ch.releaseAndUnlock()
+}
+
+// releaseAndUnlock is release for a caller that holds board.mu.
+func (ch *Channel) releaseAndUnlock() {
 	ch.users--
 	last := ch.users == 0
 	ch.board.mu.Unlock()

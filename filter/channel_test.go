@@ -273,3 +273,26 @@ func TestEventsDoNotAllocate(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 }
+
+// A closed run's subscriptions give their memory to the next run. Late calls must not reach that one.
+func TestSubscriptionsStayWithTheirMessage(t *testing.T) {
+	for _, n := range []int{1, len(subscriptionRoom{}) + 1} {
+		old, late, _ := place(t)
+		for range n {
+			words.Subscribe(late, func(string) { t.Error("delivered to a closed run") })
+		}
+		old.Close()
+		r, a, b := place(t)
+		var got []string
+		for range n {
+			words.Subscribe(b, func(s string) { got = append(got, s) })
+		}
+		words.Subscribe(late, func(string) { t.Error("delivered to a closed run") })
+		words.Publish(late, "late")
+		words.Publish(a, "own")
+		if !slices.Equal(got, slices.Repeat([]string{"own"}, n)) {
+			t.Errorf("%d subscriptions got %v", n, got)
+		}
+		r.Close()
+	}
+}

@@ -3,6 +3,7 @@ package filter
 import (
 	"context"
 	"slices"
+	"time"
 
 	"sluice/policy"
 )
@@ -203,7 +204,11 @@ func (r *Run) writeFrom(i int, p []byte) (next int) {
 
 // Finish finishes every scanner, each under its deadline and ctx, and returns Findings. A scanner
 // that fails adds a finding. Scanners that are Ready come first, and need no goroutine.
-func (r *Run) Finish(ctx context.Context) []policy.Finding {
+func (r *Run) Finish(ctx context.Context) []policy.Finding { return r.FinishBy(ctx, time.Time{}) }
+
+// FinishBy is Finish with a deadline for all scanners that wait; zero means none. If all are Ready,
+// that needs no timer.
+func (r *Run) FinishBy(ctx context.Context, deadline time.Time) []policy.Finding {
 	r.awaitEarly(ctx)
 	if r.content == nil || r.finished {
 		return r.Findings()
@@ -212,18 +217,32 @@ func (r *Run) Finish(ctx context.Context) []policy.Finding {
 	if b := r.content.body; b != nil {
 		b.channel.finishIfReady(ctx) // first, as it still tells the others about parts
 	}
+	waits := false
 	for i := range r.channels {
 		r.channels[i].finishIfReady(ctx)
+		waits = waits || r.channels[i].isUnfinished()
+	}
+	if waits {
+		r.finishOthers(ctx, deadline)
+	}
+	r.content.seal()
+	return r.Findings()
+}
+
+// finishOthers finishes the scanners that are not Ready, at the same time.
+func (r *Run) finishOthers(ctx context.Context, deadline time.Time) {
+	if !deadline.IsZero() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, deadline)
+		defer cancel()
 	}
 	r.content.start(ctx, func(ch *Channel) task {
-		if ch.scanner == nil || ch.finished || ch.failed.Load() {
+		if !ch.isUnfinished() {
 			return nil
 		}
 		return ch.scanner.Finish
 	})
 	r.content.await(ctx)
-	r.content.seal()
-	return r.Findings()
 }
 
 // Waits reports whether Finish may wait.
@@ -251,14 +270,14 @@ func (r *Run) AboutRecipients() (found map[int][]policy.Finding) {
 // HELO, the sender and the content, each in chain order.
 func (r *Run) Authentication() (texts []string) {
 	for _, b := range [...]*board{r.early[0], r.early[1], r.early[2], r.content} {
-		texts = append(texts, b.collect(func(ch *Channel) []string { return ch.results })...)
+		texts = append(texts, b.collect(func(s *said) []string { return s.results })...)
 	}
 	return texts
 }
 
 // Fields returns the header fields that modules have added, each with its CRLF, in chain order.
 func (r *Run) Fields() []string {
-	return r.content.collect(func(ch *Channel) []string { return ch.fields })
+	return r.content.collect(func(s *said) []string { return s.fields })
 }
 
 // Identities returns the identities of the sender that modules have published so far.
@@ -315,6 +334,7 @@ func (r *Run) Close() {
 		return
 	}
 	r.content.seal()
+	r.content.dropSubscriptions()
 	for i := range r.channels {
 		if r.channels[i].scanner != nil {
 			r.channels[i].release()

@@ -102,14 +102,8 @@ func (t *Topic[T]) Publish(ch *Channel, event T) {
 	if ch.board.keeps || t.kept {
 		ch.board.keep(ch, published{t, event})
 	}
-	for i := 0; ; i++ {
-		var s subscription
-		if s, i = ch.board.findSubscription(ch, t, i); i < 0 {
-			return
-		}
-		if s.ch.enter() {
-			deliver(s, event)
-		}
+	for s, i := ch.board.enterNext(ch, t, 0); i >= 0; s, i = ch.board.enterNext(ch, t, i+1) {
+		deliver(s, event)
 	}
 }
 
