@@ -16,8 +16,10 @@ const (
 	batchSize = 64 << 10
 	// keepLine is the largest buffer that is used again: 16 KiB, more than a line of 100 recipients.
 	keepLine = 16 << 10
-	// gatherLines is the pause after a write: 5 ms. Without it every line costs a system call.
+	// gatherLines is the pause after a write, for each of its lines: 5 ms. Without it every line costs a system call.
 	gatherLines = 5 * time.Millisecond
+	// gatherMost is the longest pause: 20 ms, as a write costs as much as ten lines.
+	gatherMost = 20 * time.Millisecond
 )
 
 var linesDropped = metrics.NewCounter("sluice_log_dropped_total")
@@ -104,7 +106,10 @@ func (r *Ring) write() {
 		if _, err := r.out.Write(batch); err != nil {
 			linesDropped.Add(lines)
 		}
-		pause.Reset(gatherLines)
+		if len(batch) >= batchSize {
+			continue // more lines are waiting
+		}
+		pause.Reset(min(time.Duration(lines)*gatherLines, gatherMost))
 		select {
 		case <-pause.C:
 		case <-r.ending:

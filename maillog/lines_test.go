@@ -100,3 +100,28 @@ func TestLinesStayWhole(t *testing.T) {
 		t.Errorf("%d lines, want %d", n, 8*400)
 	}
 }
+
+// Lines that fill batches are written without a pause, and others after gatherMost at the latest.
+func TestPauses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		out := &gate{opened: make(chan struct{})}
+		r := NewRing(out)
+		defer r.Close(time.Second)
+		text := make([]byte, batchSize/8)
+		r.Write(text)
+		synctest.Wait() // until it is being written
+		for range 30 {
+			r.Write(text)
+		}
+		close(out.opened)
+		time.Sleep(gatherLines)
+		if synctest.Wait(); len(r.queue) > 0 {
+			t.Errorf("%d lines wait after full batches", len(r.queue))
+		}
+		r.Write(text)
+		time.Sleep(gatherMost)
+		if synctest.Wait(); out.b.Len() != 32*len(text) {
+			t.Errorf("%d of 32 lines are written", out.b.Len()/len(text))
+		}
+	})
+}
