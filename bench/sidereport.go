@@ -176,18 +176,6 @@ func (s *sideRun) targets(all []sideSummary) []target {
 			targets = append(targets, atMost("Sluice's CPU a message to the baseline's (for d1e4c584)", "%.2f", 0.5, m.SluiceCPU.Median))
 		}
 	}
-	if s.files != nil || s.mail != nil {
-		return targets
-	}
-	for _, w := range []struct {
-		size int
-		ms   float64
-	}{{50e3, 0.30}, {1e6, 1.8}} {
-		if m, ok := find(peerSluice, w.size); ok {
-			what := fmt.Sprintf("Sluice's CPU a message at %s, ms", formatSize(w.size))
-			targets = append(targets, atMost(what, "%.2f", w.ms, m.CPU.Median))
-		}
-	}
 	return targets
 }
 

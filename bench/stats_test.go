@@ -71,7 +71,11 @@ func TestSummariseAndTargets(t *testing.T) {
 		t.Errorf("ratio %v", m.SluiceToThis)
 	}
 	targets := (&sideRun{}).targets([]sideSummary{m, summarise(samples, peerSluice, 50e3)})
-	if len(targets) != 2 || !targets[0].Met || targets[1].Met {
-		t.Errorf("targets %+v: want the ratio met and the CPU missed", targets)
+	if len(targets) != 1 || !targets[0].Met {
+		t.Errorf("targets %+v: want the ratio met, and none for the CPU time", targets)
+	}
+	m.SluiceToThis.Median = 0.99
+	if targets := (&sideRun{}).targets([]sideSummary{m}); len(targets) != 1 || targets[0].Met {
+		t.Errorf("targets %+v: want the ratio missed", targets)
 	}
 }
