@@ -141,7 +141,8 @@ func (p *pacer) collected() {
 }
 
 // CollectIdle collects garbage if the heap is large and nothing else has caused a collection for a while,
-// until ctx ends.
+// until ctx ends. It returns the free memory to the system at once: the runtime would take minutes, and
+// keep as much as the heap may grow.
 func CollectIdle(ctx context.Context) {
 	used := []metrics.Sample{
 		{Name: "/gc/cycles/total:gc-cycles"},
@@ -156,7 +157,7 @@ func CollectIdle(ctx context.Context) {
 		// A heap that is mostly settings gains nothing by a second one, and each collection takes a second.
 		settled := used[3].Value.Uint64() > 2*heapFloor+8*used[2].Value.Uint64() && used[1].Value.Uint64() < used[3].Value.Uint64()+heapFloor
 		if cycles == last && !(settled && idleRounds > 0) && used[1].Value.Uint64()+used[2].Value.Uint64() > heapFloor {
-			runtime.GC()
+			debug.FreeOSMemory()
 			cycles, idleRounds = cycles+1, idleRounds+1
 		} else if cycles != last {
 			idleRounds = 0
