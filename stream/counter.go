@@ -58,8 +58,9 @@ func (c *counter) strained() bool {
 // IPv6 /64 count as one, as they belong to one customer.
 func countedAs(a netip.Addr) netip.Addr {
 	a = a.Unmap()
-	if p, err := a.Prefix(64); err == nil && a.Is6() {
-		return p.Addr()
+	if !a.Is6() {
+		return a
 	}
-	return a
+	p, _ := a.Prefix(64) // never fails for IPv6
+	return p.Addr()
 }

@@ -5,7 +5,7 @@
 //
 // # How a message passes through
 //
-//	connect      server.go accepts the connection, counter.go counts it
+//	connect      server.go accepts the connection, crew.go has a goroutine for it, counter.go counts it
 //	commands     session.go has the loop, command.go all verbs but these:
 //	MAIL         transaction.go, which also has the end of a transaction; stack.go makes room for it
 //	RCPT         recipient.go: policy decides, then the recipient's server replies;

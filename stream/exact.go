@@ -36,21 +36,22 @@ func (tx *transaction) exactCopy(i int) Subject { return tx.exactSubject("", tx.
 func (tx *transaction) exactSubject(net string, to ...wire.Path) Subject {
 	m := tx.message
 	var both [2 * sha256.Size]byte
-	m.hash.Sum(append(both[:0], m.head[:]...))
+	body := m.bodySum()
+	copy(both[copy(both[:], m.head[:]):], body[:])
 	return tx.session.server.subject(tx.tenant, net, tx.mail.From, to, m.size, sha256.Sum256(both[:]))
 }
 
 // findExactReply notes that all recipients have the message, if the 250 for this very transaction
 // is remembered. It reports false if that is in doubt.
 func (tx *transaction) findExactReply(notes prefetched) bool {
-	if !tx.claim.known {
+	if !tx.message.claim.known {
 		return true
 	}
-	r, known := tx.session.server.replies.lookupIn(notes, tx.claim.subject)
+	r, known := tx.session.server.replies.lookupIn(notes, tx.message.claim.subject)
 	if !known || r == inDoubt {
 		return !known
 	}
-	tx.claim.stored = true
+	tx.message.claim.stored = true
 	for i := range tx.to {
 		tx.hasCopy(i, r)
 	}
@@ -67,6 +68,6 @@ func (tx *transaction) findExactCopy(notes prefetched, i int) bool {
 	}
 	exact.remember(subject, tx.session.net, r)
 	tx.hasCopy(i, r)
-	tx.claim.exact = append(tx.claim.exact, subject)
+	tx.message.claim.exact = append(tx.message.claim.exact, subject)
 	return true
 }

@@ -161,7 +161,7 @@ type recipientCopy struct {
 
 // openClaim notes that the message gets the reply r, a 250.
 func (tx *transaction) openClaim(r wire.Reply) {
-	c := &tx.claim
+	c := &tx.message.claim
 	c.open, c.reply = true, r
 	if !c.known {
 		return
@@ -182,7 +182,7 @@ const impatience = 60
 // repetitions get 451 until the sender has the 250, or the 250 is remembered. The caller must call
 // end when the server has replied, and must not change who is in the groups before that.
 func (tx *transaction) doubtMeanwhile() (end func()) {
-	if !tx.claim.known {
+	if !tx.message.claim.known {
 		return func() {}
 	}
 	done := make(chan struct{})
@@ -195,14 +195,14 @@ func (tx *transaction) doubtMeanwhile() (end func()) {
 				server.copies.rememberFor(tx.copySubject(place), net, copied{reply: inDoubt}, doubtLife)
 			}
 		}
-		server.replies.rememberFor(tx.claim.subject, net, inDoubt, doubtLife)
+		server.replies.rememberFor(tx.message.claim.subject, net, inDoubt, doubtLife)
 	})
 	return func() {
 		if timer.Stop() {
 			return
 		}
 		<-done
-		tx.claim.doubted = !tx.claim.late
+		tx.message.claim.doubted = !tx.message.claim.late
 		for i, o := range tx.message.outcomes { // the doubts about the others become copies
 			if o.reply.Class() != 2 && !o.late {
 				tx.session.server.copies.forget(tx.copySubject(i))

@@ -2,7 +2,6 @@ package stream
 
 import (
 	"bytes"
-	"context"
 	"slices"
 	"time"
 
@@ -69,14 +68,8 @@ func (tx *transaction) judgeHeader() bool {
 // vote waits for the modules and returns their findings about the message. Findings
 // about single recipients are added to those recipients.
 func (tx *transaction) vote() []policy.Finding {
-	ctx := tx.session.server.ctx
-	if tx.run.Waits() {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, tx.setup.Timeouts.Scan)
-		defer cancel()
-	}
 	start := time.Now()
-	findings := tx.run.Finish(ctx)
+	findings := tx.run.FinishBy(tx.session.server.ctx, start.Add(tx.setup.Timeouts.Scan))
 	tx.ended.scan = time.Since(start)
 	for i, found := range tx.run.AboutRecipients() {
 		tx.to[i].found = slices.Concat(tx.to[i].found, found)

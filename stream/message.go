@@ -52,8 +52,10 @@ type message struct {
 	hash       *blake3.Hasher // of the header, then of the body
 	split      headerEnd      // where in the content the header ends
 	head       contentHash    // of the header, once the body has begun
+	body       contentHash    // of the body, once bodySum has made it
 	size       int64          // octets of content
 
+	claim    claim // its 250, once there is one
 	detour   detouring
 	withheld policy.Disposition // the provisional one, if state is withheld
 
@@ -147,9 +149,11 @@ func (m *message) hashContent(p []byte) {
 
 // bodySum returns the hash of the body, or of all content if the header has no end. Call it only
 // after the last octet of content.
-func (m *message) bodySum() (sum same.Sum) {
-	m.hash.Sum(sum[:0])
-	return sum
+func (m *message) bodySum() same.Sum {
+	if m.body == (contentHash{}) {
+		m.hash.Sum(m.body[:0])
+	}
+	return same.Sum(m.body)
 }
 
 // headerWasRead reports whether m.facts describe the whole header, as it is in the content.

@@ -73,8 +73,8 @@ func (tx *transaction) prefetchCopies() prefetched {
 	for i := range tx.to {
 		wanted = append(wanted, noteKey{s.copies.kind, tx.copySubject(i)}, noteKey{s.exact.kind, tx.exactCopy(i)})
 	}
-	if tx.claim.known {
-		wanted = append(wanted, noteKey{s.replies.kind, tx.claim.subject})
+	if tx.message.claim.known {
+		wanted = append(wanted, noteKey{s.replies.kind, tx.message.claim.subject})
 	}
 	return prefetch(notes, wanted)
 }

@@ -392,7 +392,7 @@ func (tx *transaction) answer(asks []ask, i int) {
 	} else if !a.byServer {
 		a.d.Rule = reasonOf(a.reply)
 	}
-	tx.refused = refusal{a.reply, a.byServer, a.d, a.scope}
+	tx.refused = &refusal{a.reply, a.byServer, a.d, a.scope}
 	one := &tx.asked[len(tx.asked)-1]
 	one.Verdict, one.Rule = tx.refused.verdict(), a.d.Rule
 	if tx.out != nil {

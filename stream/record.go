@@ -275,10 +275,10 @@ func spoken(r wire.Reply) string {
 // or the sender has given up.
 func (tx *transaction) recordRefusal(r *Record) {
 	r.Stage, r.Verdict = "rcpt", Aborted
-	if len(tx.to) > 0 || len(tx.asked) == 0 {
+	if len(tx.to) > 0 || tx.refused == nil {
 		return
 	}
-	last := &tx.refused
+	last := tx.refused
 	r.Code, r.Enhanced = last.reply.Code, last.reply.Enhanced
 	r.Verdict = last.verdict()
 	if last.byServer && r.Upstream != "" { // else the reply is ours

@@ -46,9 +46,9 @@ func (tx *transaction) identify() {
 	if m.whole { // a session that it is handed over to has notes of its own
 		tenant = outgoingNotes + tenant
 	}
-	tx.claim.identity = identity{tenant, tx.session.net, same.Identify(tx.mail.From, header, m.bodySum()), tx.findOrigin()}
-	if tx.claim.known = m.facts.hasMessageID; tx.claim.known {
-		tx.claim.subject = tx.exactTransaction()
+	tx.message.claim.identity = identity{tenant, tx.session.net, same.Identify(tx.mail.From, header, m.bodySum()), tx.findOrigin()}
+	if tx.message.claim.known = m.facts.hasMessageID; tx.message.claim.known {
+		tx.message.claim.subject = tx.exactTransaction()
 	}
 }
 
@@ -100,7 +100,7 @@ func nameOfMark(a policy.Action) string {
 
 // copySubject returns the Subject of the i-th recipient's copy. The message must be identified.
 func (tx *transaction) copySubject(i int) Subject {
-	return tx.session.server.subjectFor(tx.claim.identity.tenant, tx.claim.identity.sum, tx.to[i].To)
+	return tx.session.server.subjectFor(tx.message.claim.identity.tenant, tx.message.claim.identity.sum, tx.to[i].To)
 }
 
 // hasCopy notes that the i-th recipient got the message in an earlier attempt, with the reply r.
@@ -122,7 +122,7 @@ func (tx *transaction) rememberCopies() {
 		return
 	}
 	s := tx.session
-	attempt := s.server.describe(tx.claim.identity, s.net)
+	attempt := s.server.describe(tx.message.claim.identity, s.net)
 	for i, o := range tx.message.outcomes {
 		if o.reply.Class() == 2 && o.verdict != Discarded && !o.earlier {
 			r := o.reply
@@ -158,7 +158,7 @@ func (s *Server) forgetCopy(subject Subject) {
 // recovers from a second panic.
 func (tx *transaction) rememberCopiesOfPanic() {
 	defer contain()
-	if tx.open && !tx.claim.open {
+	if tx.open && !tx.message.claim.open {
 		tx.rememberCopies()
 	}
 }
@@ -190,7 +190,7 @@ func (tx *transaction) findCopies(notes prefetched) bool {
 				s.server.copies.rememberFor(subject, s.net, c, c.life())
 			}
 			tx.hasCopy(i, c.reply)
-			tx.claim.copies = append(tx.claim.copies, subject)
+			tx.message.claim.copies = append(tx.message.claim.copies, subject)
 		}
 	}
 	return true
@@ -198,7 +198,7 @@ func (tx *transaction) findCopies(notes prefetched) bool {
 
 // attemptFor returns this attempt, with what policy has decided for the i-th recipient.
 func (tx *transaction) attemptFor(i int) same.Attempt {
-	a := tx.session.server.describe(tx.claim.identity, tx.session.net)
+	a := tx.session.server.describe(tx.message.claim.identity, tx.session.net)
 	a.Action = nameOfMark(tx.message.judgements[i].d.Action)
 	return a
 }
@@ -215,8 +215,8 @@ func (tx *transaction) readOn(g *group, places []int, err error) bool {
 		tx.dest = nil
 	}
 	g.dest = nil
-	tx.claim.late = true
-	c := tx.claim
+	tx.message.claim.late = true
+	c := tx.message.claim
 	if c.known {
 		server.replies.rememberFor(c.subject, from, inDoubt, doubtLife)
 	}

@@ -35,7 +35,7 @@ func (tx *transaction) reportSent() {
 	if len(sent.To) == 0 {
 		return
 	}
-	if id := tx.claim.identity; m.facts.isDated() {
+	if id := tx.message.claim.identity; m.facts.isDated() {
 		sent.Subject = tx.session.server.subjectFor(id.tenant, id.sum, wire.Path{})
 	}
 	tx.setup.Relay.Sent(tx.session.server.commits, &sent)

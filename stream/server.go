@@ -164,12 +164,14 @@ func (s *Server) Serve(l *Listener) error {
 		return nil
 	}
 	defer s.serving.Done()
+	crew := newCrew()
+	defer crew.dismiss()
 	var pause time.Duration
 	for {
 		c, err := l.Accept()
 		if err == nil {
 			pause = 0
-			s.start(l, c) // also if we were told to stop meanwhile: nobody else has this connection
+			crew.start(s.newSession(l, c).run) // also if we were told to stop meanwhile: nobody else has this connection
 		}
 		switch {
 		case s.deaf.Load():
@@ -198,7 +200,10 @@ const (
 )
 
 // start begins to serve a connection in a goroutine of its own.
-func (s *Server) start(l *Listener, c net.Conn) {
+func (s *Server) start(l *Listener, c net.Conn) { go s.newSession(l, c).run() }
+
+// newSession returns the session of a connection. The caller must run it, as Shutdown waits for it.
+func (s *Server) newSession(l *Listener, c net.Conn) *session {
 	setup := s.Setup()
 	s.budget.limit.Store(setup.Limits.Memory)
 	ss := &session{
@@ -212,7 +217,7 @@ func (s *Server) start(l *Listener, c net.Conn) {
 	s.mu.Lock()
 	s.sessions[ss] = struct{}{}
 	s.mu.Unlock()
-	go ss.run()
+	return ss
 }
 
 // run serves a session from its first octet to the close.

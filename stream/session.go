@@ -321,9 +321,9 @@ func (s *session) end() {
 		s.reply(wire.ReplyLocal)
 		s.flush()
 	}
-	if s.tx.claim.open { // there was a panic after the message was confirmed
-		s.claims = append(s.claims, s.tx.claim)
-		s.tx.claim = claim{}
+	if s.tx.open && s.tx.message.claim.open { // there was a panic after the message was confirmed
+		s.claims = append(s.claims, s.tx.message.claim)
+		s.tx.message.claim = claim{}
 	}
 	s.tx.close()
 	if s.visit != nil {

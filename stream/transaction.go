@@ -26,7 +26,7 @@ type transaction struct {
 	asked    []RecordRecipient // every RCPT, for the log
 	to       []recipient       // the accepted ones, in order
 	answered []answered        // by a server
-	refused  refusal           // of the last refused recipient
+	refused  *refusal          // of the last refused recipient; nil: there is none
 	against  []policy.Finding  // about refused recipients only, for the log
 	crowded  bool              // some recipients have to come in another transaction
 	pending  bool              // somebody was told 452: see later in split.go
@@ -41,7 +41,6 @@ type transaction struct {
 	out *outgoing // nil: the mail cannot leave by the relay routes
 
 	message *message // its data; noMessage until that begins
-	claim   claim    // its 250, once there is one
 	ended   ending
 
 	// For the log: the time spent waiting for the client, for the server to accept a
@@ -109,8 +108,8 @@ func (tx *transaction) close() {
 		return
 	}
 	s := tx.session
-	if tx.claim.doubted { // there was no 250
-		s.server.replies.forget(tx.claim.subject)
+	if tx.message.claim.doubted { // there was no 250
+		s.server.replies.forget(tx.message.claim.subject)
 	}
 	tx.message.window.release()
 	if tx.out != nil {

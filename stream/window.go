@@ -50,7 +50,7 @@ func (w *window) hold(p []byte) {
 	}
 	w.size += int64(len(p))
 	if n := len(w.held); n > 0 {
-		// Neighbours in one chunk become one piece, so that writev gets fewer of them.
+		// Neighbours in one chunk become one piece, so that the write has fewer of them.
 		if prev := w.held[n-1]; cap(prev) > len(prev) && &prev[:len(prev)+1][len(prev)] == &p[0] {
 			w.held[n-1] = prev[:len(prev)+len(p)]
 			return

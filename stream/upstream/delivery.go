@@ -29,10 +29,10 @@ type Delivery struct {
 	replayed bool        // no further replay: one was made, or no server could be reached
 
 	framing framing
-	counted bool // the content came by BDAT
-	awaited bool // the server has answered DATA with 354
-	begun   bool // octets of the message were given to Write
-	dots    dotter
+	counted bool    // the content came by BDAT
+	awaited bool    // the server has answered DATA with 354
+	begun   bool    // octets of the message were given to Write
+	dots    *dotter // nil unless the framing is converted
 }
 
 // Deliver prepares the delivery of a message to a server of rt. No server is contacted

@@ -50,7 +50,7 @@ func (d *Delivery) begin(ctx context.Context, deadline time.Time) error {
 		return nil
 	case d.counted:
 		// DATA is sent when the first octets have been converted.
-		d.framing, d.dots, d.awaited = converted, dotter{reject: d.settings.RejectBareNewline}, false
+		d.framing, d.dots, d.awaited = converted, &dotter{reject: d.settings.RejectBareNewline}, false
 		return nil
 	}
 	d.framing = byData
