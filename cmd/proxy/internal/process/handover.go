@@ -102,9 +102,28 @@ func startSuccessor(executable string, args []string, sockets []*Socket, d *clus
 	if err != nil {
 		return 0, nil, fmt.Errorf("start %s: %w", executable, err)
 	}
-	go func() { _ = d.Attach(ours[1]) }() // ends with either process
+	go attachSuccessor(d, ours[1]) // ends with either process
 	return pid, ours[0], nil
 }
+
+// attachSuccessor shares the data with the new process from that process's first octet on. Attach gives up a peer
+// that is silent for 5 s, but a start takes longer if it compiles modules or loads many tenants.
+func attachSuccessor(d *cluster.Peer, conn net.Conn) {
+	r := bufio.NewReader(conn)
+	if _, err := r.Peek(1); err != nil {
+		conn.Close()
+		return
+	}
+	_ = d.Attach(peekedConn{conn, r}) // the new process logs an error
+}
+
+// A peekedConn is a connection whose first octets are in a buffer.
+type peekedConn struct {
+	net.Conn
+	r *bufio.Reader
+}
+
+func (c peekedConn) Read(p []byte) (int, error) { return c.r.Read(p) }
 
 // socketPair returns the two ends of a connection, the second for another process.
 func socketPair() (ours net.Conn, theirs int, err error) {
