@@ -163,7 +163,7 @@ var metricDocs = []metricDoc{
 	{"sluice_log_dropped_total", "counter", "", "Log lines lost because the log's reader was too slow."},
 	{"sluice_messages_total", "counter", "verdict, stage", "Transactions by outcome and stage."},
 	{"sluice_messages_unscanned_total", "counter", "engine, policy", "Messages that a module, an antivirus engine or a user rule (user) could not check completely."},
-	{"sluice_module_failures_total", "counter", "module, reason", "What workers of a module under modules did wrong: exit, deadline, frame (malformed or out of turn), flood, rule (not declared), start (of a replacement)."},
+	{"sluice_module_failures_total", "counter", "module, reason", "Failures of a module under modules: exit, deadline, frame (malformed or out of turn), flood, rule (not declared), busy (no free worker), memory (for events), start (of a replacement)."},
 	{"sluice_module_memory_bytes_in_use", "gauge", "", "Events of messages that are collected for modules."},
 	{"sluice_module_seconds", "histogram", "module", "A worker's time for a message, without the wait for a free worker."},
 	{"sluice_module_workers", "gauge", "module", "Workers of a module that run. At 0, on_failure applies to all mail."},

@@ -41,7 +41,13 @@ var (
 	errRule     = errors.New("rule")     // a finding of a rule that the hello did not declare
 )
 
-var faults = []error{errExit, errDeadline, errFrame, errFlood, errRule}
+// Why a message can go unchecked by no fault of a worker. These are labels, too.
+var (
+	errBusy   = errors.New("busy")   // no worker became free in time
+	errMemory = errors.New("memory") // there is no room for its events
+)
+
+var faults = []error{errExit, errDeadline, errFrame, errFlood, errRule, errBusy, errMemory}
 
 // appendHead appends the line that comes before n octets of content.
 func appendHead(dst []byte, kind string, n int) []byte {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -70,6 +71,15 @@ func serveAsGuest() {
 			send("finding", `{"rule":"hit"}`)
 			fmt.Fprintln(os.Stderr, "secret of the message")
 			os.Exit(1)
+		case "term": // as many times as the setting has files
+			files, _ := filepath.Glob(hello.Settings["signals"])
+			if len(files) > 0 && os.Remove(files[0]) == nil {
+				unix.Kill(os.Getpid(), unix.SIGTERM)
+				time.Sleep(time.Hour)
+			}
+			send("finding", `{"rule":"hit"}`)
+		case "143":
+			os.Exit(143)
 		case "flood":
 			for {
 				send("finding", `{"rule":"hit"}`)

@@ -17,10 +17,26 @@ var secondsBuckets = []float64{0.001, 0.005, 0.025, 0.1, 0.5, 2, 10}
 // health is the state of a pool for operators.
 type health struct {
 	wanted   int
-	ready    atomic.Int32           // workers that have sent their hello and not failed since
-	failed   atomic.Int64           // when the module last failed, in Unix seconds
-	startErr atomic.Pointer[string] // why the last replacement did not start; nil: it did
+	ready    atomic.Int32            // workers that have sent their hello and not failed since
+	failed   atomic.Pointer[failure] // the last one; nil: there was none
+	startErr atomic.Pointer[string]  // why the last replacement did not start; nil: it did
 	seconds  *metrics.PrometheusHistogram
+}
+
+type failure struct {
+	at     time.Time
+	reason error // one of faults
+}
+
+// faultTexts say on the status page what a module has done.
+var faultTexts = map[error]string{
+	errExit:     "it ended",
+	errDeadline: "it did not answer within its deadline",
+	errFrame:    "it wrote a bad frame",
+	errFlood:    "it wrote too many frames",
+	errRule:     "it named a rule that it has not declared",
+	errBusy:     "no worker was free; it may need more workers",
+	errMemory:   "events did not fit into limits.memory or max_size",
 }
 
 func (h *health) init(module string, workers int) {
@@ -37,18 +53,23 @@ func faultCounter(module, reason string) *metrics.Counter {
 	return metrics.GetOrCreateCounter(fmt.Sprintf("sluice_module_failures_total{module=%q,reason=%q}", module, reason))
 }
 
-func (h *health) noteFailure() { h.failed.Store(time.Now().Unix()) }
-
-// noteFault counts and logs what a worker did wrong. Only the kind of the fault is logged, as err may quote mail.
+// noteFault counts and logs a failure. Only the kind of the fault is logged, as err may quote mail.
 func (p *pool) noteFault(err error) {
 	reason := faultOf(err).Error()
-	p.health.noteFailure()
+	p.health.failed.Store(&failure{time.Now(), faultOf(err)})
 	faultCounter(p.name, reason).Inc()
 	if p.report.Log != nil {
 		p.report.Log.Warn("module failed", "module", p.name, "reason", reason)
 	}
 	if p.report.Stderr != nil {
 		fmt.Fprintf(p.report.Stderr, "module %s failed: %v\n", p.name, err)
+	}
+}
+
+// noteTerminated logs that SIGTERM has ended a worker.
+func (p *pool) noteTerminated() {
+	if p.report.Log != nil {
+		p.report.Log.Info("a module's worker got SIGTERM and is replaced", "module", p.name)
 	}
 }
 
@@ -75,11 +96,12 @@ type Problem struct {
 func (s *Set) Problems(now time.Time) (all []Problem) {
 	for _, m := range s.all() {
 		h := &m.pool.health
-		ready, failed := int(h.ready.Load()), time.Unix(h.failed.Load(), 0)
+		ready, failed := int(h.ready.Load()), h.failed.Load()
 		if why := h.startErr.Load(); why != nil && ready < h.wanted {
 			all = append(all, Problem{fmt.Sprintf("The module %s has %d of %d workers: %s", m.name, ready, h.wanted, *why), ready == 0})
-		} else if now.Sub(failed) < failureShown {
-			all = append(all, Problem{fmt.Sprintf("The module %s failed at %s", m.name, failed.UTC().Format("15:04 UTC")), false})
+		} else if failed != nil && now.Sub(failed.at) < failureShown {
+			when := failed.at.UTC().Format("15:04 UTC")
+			all = append(all, Problem{fmt.Sprintf("The module %s failed at %s: %s", m.name, when, faultTexts[failed.reason]), false})
 		}
 	}
 	return all

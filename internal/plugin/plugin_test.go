@@ -218,6 +218,7 @@ func TestLimitsOfEvents(t *testing.T) {
 	r.memory = 500
 	r.reload(s)
 	r.want(long, "m.failed") // not m.size, which refuses
+	r.awaitLog("reason=memory")
 	r.want(mail("short"), "")
 	if held := r.host.held.Load(); held != 0 {
 		t.Errorf("%d octets are still held", held)

@@ -1,11 +1,13 @@
 package plugin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -26,6 +28,7 @@ type pool struct {
 	stop   context.CancelFunc
 	ended  <-chan struct{} // closed by stop
 	health health
+	usual  atomic.Int64 // how long an answer takes, as a time.Duration
 
 	mu      sync.Mutex // guards users and stopped
 	users   int        // Sets, transactions and scanners
@@ -99,7 +102,11 @@ func (p *pool) lend(ctx context.Context, w *worker) (answered bool) {
 		case <-ctx.Done():
 			return answered
 		case <-w.exited:
-			p.noteFault(fmt.Errorf("%w: %s", errExit, w.state))
+			if w.wasTerminated() {
+				p.noteTerminated()
+			} else {
+				p.noteFault(fmt.Errorf("%w: %s", errExit, w.state))
+			}
 			return answered
 		case p.idle <- w:
 		}
@@ -133,18 +140,17 @@ func (p *pool) replace(life context.Context, s *Settings) *worker {
 
 var errStopped = errors.New("the module's workers have been stopped")
 
-// ask sends a message to a worker. It waits for a free one until ctx ends. The worker then has the whole
-// limit, even if ctx ends: otherwise a long queue or a sender who leaves would get healthy workers killed.
+// ask sends a message to a worker. Once it has one, that has the whole limit, even if ctx ends: otherwise a
+// long queue or a sender who leaves would get healthy workers killed.
 func (p *pool) ask(ctx context.Context, tenant string, frames [][]byte, limit time.Duration) (answer, error) {
-	for {
-		var w *worker
-		select {
-		case w = <-p.idle:
-		case <-p.ended:
-			return answer{}, errStopped
-		case <-ctx.Done():
-			p.health.noteFailure()
-			return answer{}, ctx.Err()
+	due := time.Now().Add(limit)
+	if end, ok := ctx.Deadline(); ok && end.Before(due) {
+		due = end
+	}
+	for spare := p.health.wanted; ; {
+		w, err := p.awaitWorker(ctx, due.Add(-p.answerTime(limit)))
+		if err != nil {
+			return answer{}, err
 		}
 		if !w.isInStep() { // since an earlier message, so this one tries another worker
 			p.noteFault(errOutOfStep)
@@ -153,16 +159,63 @@ func (p *pool) ask(ctx context.Context, tenant string, frames [][]byte, limit ti
 		}
 		var a answer
 		began := time.Now()
-		err := w.exchange(tenant, frames, limit, func(kind string, content []byte) error {
+		err = w.exchange(tenant, frames, limit, func(kind string, content []byte) error {
 			return a.take(p.name, p.hello, kind, content)
 		})
 		p.health.seconds.UpdateDuration(began)
-		if err != nil {
+		switch {
+		case err == nil:
+			p.noteAnswer(time.Since(began))
+			if ctx.Err() == context.DeadlineExceeded {
+				p.noteFault(errBusy) // the wait has made the answer late
+			}
+		case spare > 0 && errors.Is(err, errExit) && w.wasTerminated():
+			spare-- // one signal may have reached all workers
+			p.noteTerminated()
+			w.returned <- err
+			continue
+		default:
 			p.noteFault(err)
 		}
 		w.returned <- err
 		return a, err
 	}
+}
+
+// awaitWorker returns a worker that is free now, or becomes free before last.
+func (p *pool) awaitWorker(ctx context.Context, last time.Time) (*worker, error) {
+	select {
+	case w := <-p.idle:
+		return w, nil
+	default:
+	}
+	waiting, cancel := context.WithDeadline(ctx, last)
+	defer cancel()
+	select {
+	case w := <-p.idle:
+		return w, nil
+	case <-p.ended:
+		return nil, errStopped
+	case <-waiting.Done():
+	}
+	if ctx.Err() == context.Canceled { // the session has ended
+		return nil, ctx.Err()
+	}
+	p.noteFault(errBusy)
+	return nil, errBusy
+}
+
+// answerTime returns how much of limit a message must have left to wait for a worker. Under overload the oldest
+// message in the queue has almost none. If it were served, every worker would only write answers that come too late.
+func (p *pool) answerTime(limit time.Duration) time.Duration {
+	usual := time.Duration(p.usual.Load())
+	return min(usual+usual/2+limit/20, limit-limit/10)
+}
+
+// noteAnswer adds the time of an answer to the moving average. An update that is lost in a race does no harm.
+func (p *pool) noteAnswer(took time.Duration) {
+	usual := cmp.Or(p.usual.Load(), int64(took))
+	p.usual.Store(usual + (int64(took)-usual)/8)
 }
 
 // acquire adds a user, and reports whether the workers still run. Call release in either case.

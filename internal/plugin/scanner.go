@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
-	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"unicode/utf8"
@@ -33,10 +33,7 @@ const (
 	copied = 4 << 10
 )
 
-var (
-	errMemory = errors.New("no memory left for events")
-	errEvents = errors.New("the events of other modules exceed max_size")
-)
+var errEvents = fmt.Errorf("%w: the events of other modules exceed max_size", errMemory)
 
 // A scanner collects the events of one message for one module.
 type scanner struct {
@@ -259,7 +256,7 @@ func (s *scanner) Finish(ctx context.Context) error {
 	s.mu.Unlock()
 	m := s.module
 	if err != nil {
-		m.pool.health.noteFailure()
+		m.pool.noteFault(err)
 		return err
 	}
 	a, err := m.pool.ask(ctx, s.tenant(), s.frames(late), m.deadline)

@@ -32,9 +32,9 @@ type worker struct {
 	process  *os.Process
 	in, out  *os.File // our ends of its standard input and output
 	reader   *bufio.Reader
-	exited   chan struct{} // closed when the process has been reaped
-	state    string        // how it ended; set before exited is closed
-	returned chan error    // gets what it did wrong, or nil, when a message gives it back
+	exited   chan struct{}    // closed when the process has been reaped
+	state    *os.ProcessState // how it ended; set before exited is closed
+	returned chan error       // gets what it did wrong, or nil, when a message gives it back
 }
 
 // errInstance means that a WebAssembly instance has ended, but its worker can take the next message.
@@ -103,7 +103,7 @@ func (w *worker) parent(cmd *exec.Cmd, started chan<- error) {
 		_ = unix.Kill(-pid, unix.SIGKILL)
 	}
 	_ = cmd.Wait()
-	w.state = cmd.ProcessState.String()
+	w.state = cmd.ProcessState
 	close(w.exited)
 }
 
@@ -113,6 +113,21 @@ func (w *worker) kill() {
 	<-w.exited
 	w.in.Close()
 	w.out.Close()
+}
+
+// wasTerminated ends a worker that has failed, and reports whether SIGTERM had ended it before. That is no fault of
+// the module: systemd signals all processes of a service at once, while the proxy still finishes its messages.
+func (w *worker) wasTerminated() bool {
+	if w.wasm { // it ignores the signal, and may have lost only an instance
+		return false
+	}
+	w.kill()
+	if w.state == nil {
+		return false
+	}
+	status := w.state.Sys().(syscall.WaitStatus)
+	// Java and shells report the signal in their exit status.
+	return status.Signal() == syscall.SIGTERM || status.ExitStatus() == 128+int(syscall.SIGTERM)
 }
 
 // greet exchanges hellos. It kills the worker if that fails, or if ctx ends first.
