@@ -27,6 +27,8 @@ type Settings struct {
 	Workers   int
 	Memory    int64 // of one WebAssembly instance
 	MaxSize   int64 // of one message's events
+
+	IdentityWait time.Duration // how long after the end of data identities may come
 }
 
 // key is equal for settings whose workers are interchangeable. It is empty for a command: nobody knows which

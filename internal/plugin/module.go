@@ -50,6 +50,9 @@ func (h *Host) newModule(s *Settings, p *pool, earlier *Set, memory int64) (*mod
 		fields: wants("field"), texts: wants("text"), links: wants("link"), identities: wants("identity"),
 		parts: wants("part") || wants("data"), data: wants("data"),
 	}
+	if m.identities {
+		m.waitForPublishers = s.IdentityWait // the sender decides how slow its name servers are
+	}
 	for _, what := range p.hello.subscribe {
 		name, topic, isTopic := strings.Cut(what, ".")
 		if !isTopic {

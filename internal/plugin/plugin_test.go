@@ -323,6 +323,19 @@ func TestSubscribers(t *testing.T) {
 	}
 }
 
+// A sender's dead name server must not make a module fail, nor those that wait for that module.
+func TestWaitForIdentitiesIsAddedToTheDeadline(t *testing.T) {
+	t.Parallel()
+	all := []Settings{command("m", "identity"), command("n", "m.told"), command("other", "text")}
+	for i := range all {
+		all[i].IdentityWait = time.Hour
+	}
+	e := newRig(t, all...).set.Entries()
+	if e[0].Deadline != time.Hour+patience || e[1].Deadline != time.Hour+2*patience || e[2].Deadline != patience {
+		t.Errorf("deadlines: %s, %s, %s", e[0].Deadline, e[1].Deadline, e[2].Deadline)
+	}
+}
+
 func TestStartErrors(t *testing.T) {
 	t.Parallel()
 	saying := func(hello string) Settings {

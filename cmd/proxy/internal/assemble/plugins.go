@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"sluice/config"
+	"sluice/filter/auth"
 	"sluice/internal/plugin"
 )
 
@@ -46,6 +47,7 @@ func (l *Loaded) checkPlugins() {
 		s := plugin.Settings{
 			Name: m.Name, Command: m.Command, Values: m.Settings, Deadline: m.Deadline, OnFailure: m.OnFailure,
 			Workers: m.Workers, Memory: int64(m.Memory), MaxSize: int64(m.MaxSize),
+			IdentityWait: auth.Module{Deadline: l.DNS.Timeout}.Entry().Deadline,
 		}
 		if m.Wasm != "" {
 			var err error
