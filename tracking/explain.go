@@ -177,6 +177,9 @@ func Explain(rule string) Explanation {
 			}
 		}
 	}
+	if strings.HasSuffix(rule, ".size") { // every module under modules has this rule
+		return Explain("limit.")
+	}
 	return Explanation{}
 }
 

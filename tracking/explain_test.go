@@ -14,6 +14,8 @@ func TestExplain(t *testing.T) {
 		"antivirus.heuristic": "antivirus.heuristic",
 		"antivirus.other":     "antivirus.",
 		"list.allowed":        "", // a whole name is no beginning of others
+		"cards.size":          "limit.",
+		"smtp.size":           "smtp.size",
 		"_":                   "",
 		"..":                  "",
 	} {
