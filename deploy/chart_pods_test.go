@@ -211,3 +211,12 @@ func TestChartClosesPorts(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
+
+// Modules may take 40 s to start. The liveness probe would end the pod after 30 s.
+func TestChartWaitsForModules(t *testing.T) {
+	values := strings.Replace(one, "hostname:", "modules: [{name: cards, wasm: /modules/cards.wasm}], hostname:", 1)
+	probe := rendered[*appsv1.Deployment](t, "mail", values).Spec.Template.Spec.Containers[0].StartupProbe
+	if probe == nil || probe.PeriodSeconds*probe.FailureThreshold < 60 {
+		t.Errorf("startup probe: %v", probe)
+	}
+}

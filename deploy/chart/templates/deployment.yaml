@@ -77,8 +77,8 @@ spec:
             {{- if (.Values.relay).enabled }}
             - {name: relay, containerPort: 2526}
             {{- end }}
-          {{- if or .Values.tenantConfigMaps .Values.config.provision }}
-          startupProbe: {httpGet: {path: /livez, port: admin}, periodSeconds: 2, failureThreshold: 150}   # many tenants take time to load
+          {{- if or .Values.tenantConfigMaps .Values.config.provision .Values.config.modules }}
+          startupProbe: {httpGet: {path: /livez, port: admin}, periodSeconds: 2, failureThreshold: 150}   # many tenants take time to load, and modules to compile
           {{- end }}
           livenessProbe: {httpGet: {path: /livez, port: admin}}
           # While the last pod of a node stops, it still gets connections until this probe has failed this often.
