@@ -85,12 +85,11 @@ func (d *base64) until(watch base64Fault, b []byte, emit func([]byte)) int {
 	size := len(b)
 	for len(b) > 0 {
 		if d.n == 0 && len(b) >= 4 {
-			read, wrote := decodeGroups(d.out.buf[len(d.out.buf):cap(d.out.buf)], b)
-			if read > 0 {
+			read, wrote := decodeGroupLines(d.out.buf[len(d.out.buf):cap(d.out.buf)], b)
+			if b = b[read:]; wrote > 0 {
 				d.out.buf = d.out.buf[:len(d.out.buf)+wrote]
 				d.total += int64(wrote)
 				d.sextet()
-				b = b[read:]
 			}
 			if cap(d.out.buf)-len(d.out.buf) < 8 {
 				d.out.flush(emit)

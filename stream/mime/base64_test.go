@@ -4,6 +4,7 @@ import (
 	"bytes"
 	stdbase64 "encoding/base64"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -164,5 +165,28 @@ func BenchmarkBase64(b *testing.B) {
 	for b.Loop() {
 		d.reset()
 		d.write(text, func([]byte) {})
+	}
+}
+
+// Single octets never reach decodeGroupLines, so they show what it must do with any octet at any place.
+func TestBase64EachOctet(t *testing.T) {
+	plain := make([]byte, 150)
+	for i := range plain {
+		plain[i] = byte(i * 37)
+	}
+	text, whole, single := lines(stdbase64.StdEncoding.EncodeToString(plain), 76), newBase64(), newBase64()
+	for c := range 256 {
+		for at := range 80 {
+			in := []byte(text)
+			if in[at] = byte(c); at%2 == 0 { // line ends alone are no data after padding
+				in = append(in, "=="+strings.Repeat("\r\n", 20)...)
+			}
+			whole.reset()
+			single.reset()
+			got, want := decodeAll(whole, in), decodeAll(single, slices.Collect(slices.Chunk(in, 1))...)
+			if !bytes.Equal(got, want) || whole.ended != single.ended || !slices.Equal(whole.defects(), single.defects()) {
+				t.Fatalf("%q: %q %v, want %q %v", in, got, whole.defects(), want, single.defects())
+			}
+		}
 	}
 }

@@ -33,11 +33,11 @@
 // a line is odd (header.go, multipart.go), where something only looks like a
 // header or like base64 (guess.go), and at odd octets of base64 (twin.go).
 //
-// A leaf uses decoders (decoder.go) for base64 (base64.go) and quoted-printable (qp.go,
-// with AVX2 in qp_amd64.*, else qp_other.go). It finds files in text with embedded.go,
-// uu.go, yenc.go, binhex.go and pgp.go, files from Outlook with tnef.go and mapi.go, and
-// signed mail with smime.go, pem.go and der.go. held.go counts the octets that it holds
-// for later.
+// A leaf uses decoders (decoder.go) for base64 (base64.go) and quoted-printable (qp.go),
+// with AVX2 in base64_amd64.go and qp_amd64.go (else base64_other.go, qp_other.go).
+// It finds files in text with embedded.go, uu.go, yenc.go, binhex.go and pgp.go, files
+// from Outlook with tnef.go and mapi.go, and signed mail with smime.go, pem.go and
+// der.go. held.go counts the octets that it holds for later.
 //
 // Text (text.go) turns a text leaf into UTF-8, with textstream.go, charset.go, utf7.go
 // and meta.go. For header fields there are encoded words (word.go), addresses

@@ -4,9 +4,9 @@ package mime
 
 import "testing"
 
-func TestQPWithoutAVX2(t *testing.T) {
+func TestDecodersWithoutAVX2(t *testing.T) {
 	defer func(had bool) { hasAVX2 = had }(hasAVX2)
 	hasAVX2 = false
 	TestQPUsualLines(t)
-	TestQPEachEscape(t)
+	TestBase64Long(t)
 }
