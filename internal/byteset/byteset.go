@@ -3,6 +3,8 @@
 //	byteset.go      the sets, and the searches in portable Go
 //	search_amd64.*  the same searches with AVX2, 32 octets at a time
 //	search_other.go other processors
+//	after*          pairs whose first octet is fixed
+//	kinds*          marks for several sets at once, to split text into words
 //
 // It uses no AVX-512, after which some Xeons run all code on that core a quarter slower.
 package byteset
