@@ -54,6 +54,7 @@ type message struct {
 	head       contentHash    // of the header, once the body has begun
 	body       contentHash    // of the body, once bodySum has made it
 	size       int64          // octets of content
+	sum        same.Sum       // see sumMessage
 
 	claim    claim // its 250, once there is one
 	detour   detouring

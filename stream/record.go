@@ -62,6 +62,10 @@ type Record struct {
 	HeaderFrom string
 	Subject    string
 
+	// Sum is equal for all attempts of a message, or zero if its end was not judged. It is a hash of the
+	// content without a key: never for a log or a store.
+	Sum [32]byte
+
 	// Connect is the time until the server had replied to MAIL and RCPT. Scan is the wait for
 	// modules. Server is all waits for the server, Connect included. Own is the rest of Total,
 	// without the waits for the sender.
@@ -194,6 +198,9 @@ func (tx *transaction) recordJudgement(r *Record) {
 	}
 	first := max(0, slices.IndexFunc(m.outcomes, func(o outcome) bool { return o.verdict == r.Verdict }))
 	tx.ended.scope = tx.to[first].scope
+	if m.complete {
+		r.Sum = tx.sumMessage()
+	}
 	d := &m.judgements[first].d
 	r.Score, r.Threshold, r.Shadow = d.Score, d.Threshold, d.Would
 	if tx.setup.Local.has(tx.route) {

@@ -34,19 +34,28 @@ type origin struct {
 	domain string
 }
 
-// identify sets the identity of a complete message in its claim.
-func (tx *transaction) identify() {
+// sumMessage returns the sum that all attempts of a complete message have.
+func (tx *transaction) sumMessage() same.Sum {
 	m := tx.message
+	if m.sum != (same.Sum{}) {
+		return m.sum
+	}
 	header := same.Sum(m.head)
 	// A message that we deliver later differs from the attempt that brought it only in our fields.
 	if m.facts.identity.HasID && m.headerWasRead() && tx.session.listen.sending == nil {
 		header = m.facts.identity.Sum
 	}
-	tenant := tx.tenant
+	m.sum = same.Identify(tx.mail.From, header, m.bodySum())
+	return m.sum
+}
+
+// identify sets the identity of a complete message in its claim.
+func (tx *transaction) identify() {
+	m, tenant := tx.message, tx.tenant
 	if m.whole { // a session that it is handed over to has notes of its own
 		tenant = outgoingNotes + tenant
 	}
-	tx.message.claim.identity = identity{tenant, tx.session.net, same.Identify(tx.mail.From, header, m.bodySum()), tx.findOrigin()}
+	tx.message.claim.identity = identity{tenant, tx.session.net, tx.sumMessage(), tx.findOrigin()}
 	if tx.message.claim.known = m.facts.hasMessageID; tx.message.claim.known {
 		tx.message.claim.subject = tx.exactTransaction()
 	}
