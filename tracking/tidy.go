@@ -27,12 +27,13 @@ const (
 // A tidier keeps the objects in one store few: it deletes old days and replaced parts, merges small
 // objects (merge.go) and indexes old ones (index.go). It deletes an outcome from its store only after that
 // store has confirmed another object with it. So several pods may do this at once, and may be killed at
-// any moment.
+// any moment. They avoid it all the same, or requests would grow with the square of their number.
 type tidier struct {
 	log      *Log
 	archive  *Archive
 	own, any store.Set       // its store; all stores, its own first
 	damaged  map[string]bool // names of objects that cannot be opened, and are left alone
+	waits    map[folder]turnWait
 
 	mu      sync.Mutex // guards touched
 	touched map[folder]bool
@@ -42,7 +43,7 @@ func newTidier(l *Log, i int) *tidier {
 	all := l.archive.Stores
 	return &tidier{
 		log: l, archive: l.archive, own: store.NewSet(all[i]), any: store.NewSet(slices.Concat(all[i:], all[:i])...),
-		damaged: map[string]bool{}, touched: map[folder]bool{},
+		damaged: map[string]bool{}, waits: map[folder]turnWait{}, touched: map[folder]bool{},
 	}
 }
 
@@ -56,6 +57,7 @@ func (t *tidier) touch(f folder) {
 // run tidies until ctx ends.
 func (t *tidier) run(ctx context.Context) {
 	var surveyed time.Time
+	early := mathrand.N(tidyAllEvery) // by which the second survey comes sooner
 	for pause := firstTidy + mathrand.N(firstTidy); ; pause = tidyEvery {
 		select {
 		case <-time.After(pause):
@@ -65,7 +67,8 @@ func (t *tidier) run(ctx context.Context) {
 		var err error
 		if time.Since(surveyed) >= tidyAllEvery {
 			if err = t.survey(ctx); err == nil {
-				surveyed = time.Now()
+				// Pods that start together must not delete an old day together.
+				surveyed, early = time.Now().Add(-early), 0
 			}
 		}
 		if failed := t.tidyTouched(ctx); err == nil {
@@ -129,29 +132,68 @@ func (t *tidier) tidyTouched(ctx context.Context) (err error) {
 	return err
 }
 
-// tidy deletes the replaced parts in a folder, and merges its small objects. It leaves those whose
-// segment a pod has in memory: searches do not read them, and the pod may replace them itself.
+// tidy deletes the replaced parts in a folder, and merges its small objects. Objects whose segment a pod
+// has in memory are that pod's: it deletes their parts, and nobody merges them, as searches do not read
+// them and the pod may replace them. The others are orphans, for which pods take turns.
 func (t *tidier) tidy(ctx context.Context, f folder) error {
 	names, err := t.list(ctx, f.prefix())
 	if err != nil {
 		return err
 	}
 	needed, replaced := splitReplaced(parseObjects(names))
+	small := slices.DeleteFunc(needed, func(o object) bool { return o.class > classSmall || t.damaged[o.name] })
+	var k keepers
+	if len(small) > 1 || len(replaced) > 0 {
+		k = t.log.findKeepers(ctx, f.series)
+	}
+	var own, orphans []string
 	for _, o := range replaced {
-		if err := t.delete(ctx, o.name); err != nil {
-			return err
+		if isOwn, kept := k.families[familyOf(o.serial)]; isOwn {
+			own = append(own, o.name)
+		} else if !kept {
+			orphans = append(orphans, o.name)
 		}
 	}
-	small := slices.DeleteFunc(needed, func(o object) bool { return o.class > classSmall || t.damaged[o.name] })
-	if len(small) > 1 {
-		remembered := t.log.remembered(ctx, f.series)
-		small = slices.DeleteFunc(small, func(o object) bool { return remembered[familyOf(o.serial)] })
+	if err := t.delete(ctx, own...); err != nil {
+		return err
 	}
-	if len(small) > 1 {
-		defer t.archive.dropListing(f)
-		return t.merge(ctx, f, small)
+	small = slices.DeleteFunc(small, func(o object) bool { _, kept := k.families[familyOf(o.serial)]; return kept })
+	var first string
+	if len(orphans) > 0 {
+		first = orphans[0]
+	} else if len(small) > 1 {
+		first = small[0].name
 	}
-	return nil
+	if !t.takeTurn(f, first, k.rank) {
+		return nil
+	}
+	if err := t.delete(ctx, orphans...); err != nil || len(small) < 2 {
+		return err
+	}
+	defer t.archive.dropListing(f)
+	return t.merge(ctx, f, small)
+}
+
+// A turnWait counts the rounds in which a folder had the same first orphan.
+type turnWait struct {
+	orphan string
+	rounds int
+}
+
+// takeTurn reports whether this pod has to tidy the orphans of a folder now. orphan is the first that needs
+// it, or "". Each pod that comes before this one gets two rounds, since it may be idle or of an older version.
+func (t *tidier) takeTurn(f folder, orphan string, rank int) bool {
+	w := t.waits[f]
+	if w.orphan != orphan {
+		w = turnWait{orphan: orphan}
+	}
+	if orphan == "" || w.rounds >= 2*rank {
+		delete(t.waits, f)
+		return orphan != ""
+	}
+	t.waits[f] = turnWait{orphan, w.rounds + 1}
+	t.touch(f)
+	return false
 }
 
 func (t *tidier) list(ctx context.Context, prefix string) ([]string, error) {
@@ -187,16 +229,26 @@ func (t *tidier) get(ctx context.Context, o *object) (segment, error) {
 	return s, err
 }
 
-// remembered returns the families of the segments of a series that the pods which answer have in memory.
-func (l *Log) remembered(ctx context.Context, in series) map[int64]bool {
-	families := map[int64]bool{}
+// keepers say which segments of a series the pods that answer have in memory.
+type keepers struct {
+	families map[int64]bool // true: this pod has it
+	rank     int            // the number of those pods whose names sort before this one's
+}
+
+func (l *Log) findKeepers(ctx context.Context, in series) keepers {
+	k, own := keepers{families: map[int64]bool{}}, l.ring.config.Pod
 	nothing := Query{Until: time.UnixMilli(1), Hold: in == heldMail, Brief: in == heldMail}
-	for _, body := range l.ask(ctx, searchCall, nothing, l.answerSearch) {
+	for pod, body := range l.ask(ctx, searchCall, nothing, l.answerSearch) {
 		var a answer
-		_ = json.Unmarshal(body, &a) // to merge the objects of a silent pod does no harm
+		if json.Unmarshal(body, &a) != nil {
+			continue // to tidy the objects of a silent pod does no harm
+		}
+		if pod < own {
+			k.rank++
+		}
 		for _, serial := range a.Serials {
-			families[familyOf(serial)] = true
+			k.families[familyOf(serial)] = pod == own // this pod answers last
 		}
 	}
-	return families
+	return k
 }

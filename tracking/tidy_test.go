@@ -97,6 +97,53 @@ func TestPodsMergeAtOnce(t *testing.T) {
 	})
 }
 
+// Pods that start together, beside what others have left. The first by name is idle.
+func TestEachObjectIsTidiedByOnePod(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		d, c := newDepot("eu"), runningFrom(noon)
+		want := leftovers(t, 20, 1, d)
+		var mu sync.Mutex
+		requests := map[[2]string]int{}
+		d.set(500*time.Millisecond, func(method, name string) error {
+			mu.Lock()
+			defer mu.Unlock()
+			requests[[2]string{method, name}]++
+			return nil
+		})
+		var n ether
+		var logs []*Log
+		for _, c.Pod = range []string{"a", "b", "c", "d", "e", "f"} {
+			logs = append(logs, NewLog(New(c), n.join(c.Pod), archiveOf(d)))
+		}
+		var kills []func()
+		for _, l := range logs[1:] {
+			kills = append(kills, start(t, l))
+		}
+		for range 60 {
+			for _, l := range logs[1:] {
+				want = append(want, number(len(want)))
+				l.ring.Add(ordinary(len(want)-1, c.Now()))
+				time.Sleep(time.Second)
+			}
+		}
+		time.Sleep(3 * tidyEvery)
+		for _, kill := range kills {
+			kill()
+		}
+		d.set(0, nil)
+		for request, times := range requests {
+			if request[0] != "LIST" && times > 1 {
+				t.Fatalf("%d times %s", times, request)
+			}
+		}
+		needed, replaced := splitReplaced(parseObjects(d.names("")))
+		leftOver := slices.DeleteFunc(needed, func(o object) bool { return o.first >= noon.UnixMilli() })
+		if got := stored(t, c, d); !slices.Equal(got, want) || len(replaced) > 0 || len(leftOver) != 1 {
+			t.Errorf("%d of %d outcomes, %d replaced parts, %d objects of earlier pods", len(got), len(want), len(replaced), len(leftOver))
+		}
+	})
+}
+
 // A store that cannot take the merged object keeps the small ones.
 func TestMergeInSeveralStores(t *testing.T) {
 	full, works := newDepot("disk"), newDepot("eu")

@@ -13,6 +13,9 @@ import (
 // take the same, and the other is deleted. The one danger is to delete a batch that only the loser covers.
 // So a pod deletes and writes only if the latest sums are the same as in its last round: by then each
 // rival has finished or given up, and all later sums are made from these.
+//
+// The same rule leaves the work to one pod: the others find a new sum in each round, and then do not even
+// list the batches. Rounds begin at random times, so that pods which start together are no rivals.
 const (
 	// compactEvery is the pause between a pod's rounds: 5 minutes.
 	compactEvery = 5 * time.Minute
@@ -29,27 +32,28 @@ type compactor struct {
 	*Counter
 	seen    map[string]sumName // listing.latest
 	batches map[string]int     // the highest number of each series
+	follows bool               // another pod had written a sum
 }
 
 // compact does one round. It needs all stores, as any of them may have the latest sum.
 func (c *compactor) compact(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, compactTime)
 	defer cancel()
-	copies := map[string]int{}
-	for _, s := range c.config.Stores.Stores() {
-		names, err := s.List(ctx, folder, "")
+	if c.follows {
+		r, err := c.beginRound(ctx, afterBatches)
 		if err != nil {
-			return fmt.Errorf("list store %s: %w", s.Name(), err)
+			return err
 		}
-		for _, name := range names {
-			copies[name]++
+		if !maps.Equal(c.seen, r.latest) {
+			c.seen = r.latest
+			return cmp.Or(r.errs...)
 		}
 	}
-	r := &round{compactor: c, listing: parseListing(slices.Sorted(maps.Keys(copies))), copies: copies, covers: map[string]map[string]int{}}
-	r.oldest = DayOf(c.config.Now().AddDate(0, 0, -KeptDays))
-	r.readCovers(ctx)
-	r.dropCovered()
-	if maps.Equal(c.seen, r.latest) {
+	r, err := c.beginRound(ctx, "")
+	if err != nil {
+		return err
+	}
+	if c.follows = !maps.Equal(c.seen, r.latest); !c.follows {
 		r.deleteReplaced(ctx)
 		r.writeSums(ctx)
 	}
@@ -60,12 +64,31 @@ func (c *compactor) compact(ctx context.Context) error {
 	return cmp.Or(r.errs...)
 }
 
+// beginRound lists the names after one, and frees the memory of what the sums cover.
+func (c *compactor) beginRound(ctx context.Context, after string) (*round, error) {
+	copies := map[string]int{}
+	for _, s := range c.config.Stores.Stores() {
+		names, err := s.List(ctx, folder, after)
+		if err != nil {
+			return nil, fmt.Errorf("list store %s: %w", s.Name(), err)
+		}
+		for _, name := range names {
+			copies[name]++
+		}
+	}
+	r := &round{compactor: c, listing: parseListing(slices.Sorted(maps.Keys(copies))), copies: copies, covers: map[string]map[string]int{}}
+	r.oldest = DayOf(c.config.Now().AddDate(0, 0, -KeptDays))
+	r.readCovers(ctx)
+	r.dropCovered()
+	return r, nil
+}
+
 // A round is one call of compact.
 type round struct {
 	*compactor
 	listing
 	copies map[string]int            // by name: how many stores have it
-	covers map[string]map[string]int // by period that has batches; none if its sum cannot be read
+	covers map[string]map[string]int // by period that has batches, listed or in memory; none if its sum cannot be read
 	oldest string                    // the first day that is kept
 	errs   []error
 }
@@ -82,6 +105,13 @@ func (r *round) readCovers(ctx context.Context) {
 	for _, b := range r.listing.batches {
 		periods[b.day], periods[monthOf(b.day)] = true, true
 	}
+	r.mu.Lock()
+	for day, s := range r.series {
+		if len(s.batches) > 0 {
+			periods[day], periods[monthOf(day)] = true, true
+		}
+	}
+	r.mu.Unlock()
 	for period := range periods {
 		sum, ok := r.latest[period]
 		if !ok {

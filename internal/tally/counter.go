@@ -7,8 +7,10 @@ import (
 	"iter"
 	"log/slog"
 	"maps"
+	mathrand "math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
@@ -50,6 +52,7 @@ type Counter struct {
 	config Config
 	began  time.Time
 	cache  *lru.Cache[string, *object]
+	settle atomic.Pointer[func()] // see SetSettler
 
 	adding sync.Mutex // guards fresh. Nobody holds it for long, as messages wait for it
 	fresh  map[cell]*Row
@@ -132,6 +135,16 @@ func (c *Counter) AddOne(tenant string, k Kind) {
 	c.Add(&e)
 }
 
+// SetSettler names a function that is called before counts are read or stored, and adds the events that
+// its owner has kept back. It may wait briefly.
+func (c *Counter) SetSettler(f func()) { c.settle.Store(&f) }
+
+func (c *Counter) callSettler() {
+	if f := c.settle.Load(); f != nil {
+		(*f)()
+	}
+}
+
 // collect moves fresh counts into the open batches. Call it with mu held.
 func (c *Counter) collect() {
 	c.adding.Lock()
@@ -155,6 +168,7 @@ func (c *Counter) collect() {
 // closeBatches packs the open batches that can be written now, and those of past days. So while the stores
 // fail, today's counts add up in one batch.
 func (c *Counter) closeBatches() {
+	c.callSettler()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.collect()
@@ -236,17 +250,17 @@ func (c *Counter) Run(ctx context.Context) {
 	defer running.Wait()
 	if c.Durable() {
 		running.Go(func() {
-			c.repeat(ctx, compactEvery, "counts not compacted; none is lost", (&compactor{Counter: c}).compact)
+			c.repeat(ctx, compactEvery/2+mathrand.N(compactEvery), compactEvery, "counts not compacted; none is lost", (&compactor{Counter: c}).compact)
 		})
 	}
-	c.repeat(ctx, flushEvery, "counts not stored; they wait in memory", c.Flush)
+	c.repeat(ctx, flushEvery, flushEvery, "counts not stored; they wait in memory", c.Flush)
 }
 
-// repeat calls work after each pause. It logs the warning once for each outage.
-func (c *Counter) repeat(ctx context.Context, pause time.Duration, warning string, work func(context.Context) error) {
-	for failing := false; ; {
+// repeat calls work after first, and then after each pause. It logs the warning once for each outage.
+func (c *Counter) repeat(ctx context.Context, first, pause time.Duration, warning string, work func(context.Context) error) {
+	for failing, wait := false, first; ; wait = pause {
 		select {
-		case <-time.After(pause):
+		case <-time.After(wait):
 		case <-ctx.Done():
 			return
 		}

@@ -21,6 +21,8 @@ import (
 const (
 	folder  = "counts/"
 	version = 1
+	// afterBatches sorts after the names of batches, and before those of sums.
+	afterBatches = folder + "c"
 	// shardRows is the number of rows in one object of a sum, on average at most: 2,048. So the page of
 	// one tenant reads little, however many there are.
 	shardRows = 2048

@@ -109,8 +109,8 @@ func (r *reading) list(ctx context.Context) listing {
 	return parseListing(names)
 }
 
-func (r *reading) addObject(period string, o *object) {
-	r.noteErrors(r.result.Tables[period].addPacked(o.rows, r.Rows))
+func (r *reading) addObject(period string, o *object, rows Selection) {
+	r.noteErrors(r.result.Tables[period].addPacked(o.rows, rows))
 	r.first, r.result.Lost = min(r.first, o.Began), r.result.Lost || o.Lost
 }
 
@@ -125,9 +125,11 @@ func (r *reading) addSums(ctx context.Context, stored listing) {
 	r.noteErrors(errs...)
 	for _, p := range r.Periods {
 		if sum, ok := stored.latest[p]; ok {
+			rows := r.Rows
 			for _, name := range sum.shardsFor(r.Rows) {
 				if o := objects[name]; o != nil {
-					r.addObject(p, o)
+					r.addObject(p, o, rows)
+					r.result.Tables[p].trim(&rows)
 					maps.Copy(r.Covers, o.Covers)
 				}
 			}
@@ -194,7 +196,7 @@ func (r *reading) addBatches(ctx context.Context, stored listing) {
 	r.noteErrors(errs...)
 	for i, name := range names {
 		if o := objects[name]; o != nil {
-			r.addObject(periods[i], o)
+			r.addObject(periods[i], o, r.Rows)
 		}
 	}
 	r.result.Lost = r.result.Lost || gap && len(r.result.Silent) == 0 // or else a silent store may have them
@@ -214,6 +216,7 @@ func (c *Counter) answerCall(_ context.Context, body []byte) []byte {
 
 // answer returns this pod's own counts.
 func (c *Counter) answer(q *question) answer {
+	c.callSettler()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.collect()

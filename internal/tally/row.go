@@ -146,6 +146,8 @@ type Selection struct {
 	Tenant string
 	From   string
 	Limit  int
+
+	last string // if set, Limit rows up to this name are known, so later ones are not among the first
 }
 
 // everyRow selects a whole table.
@@ -157,12 +159,14 @@ func (t Table) addPacked(p packed, s Selection) error {
 	for left := s.Limit; len(rows.data) > 0; {
 		name, body := rows.field(), reader{data: rows.field()}
 		switch {
+		case s.Limit == 0 && string(name) > s.Tenant:
+			return rows.err
 		case s.Limit == 0 && string(name) != s.Tenant:
 			continue
 		case s.Limit == 0, string(name) == All:
 		case string(name) < s.From:
 			continue
-		case left == 0:
+		case left == 0, s.last != "" && string(name) > s.last:
 			return rows.err
 		default:
 			left--
@@ -179,6 +183,18 @@ func (t Table) addPacked(p packed, s Selection) error {
 		}
 	}
 	return rows.err
+}
+
+// trim drops the rows of t that cannot be selected any more, if they are many, and narrows s to the others.
+func (t Table) trim(s *Selection) {
+	if s.Limit == 0 || len(t)-1 < s.Limit+s.Limit/2 {
+		return
+	}
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(t)), func(name string) bool { return name == All })
+	s.last = names[s.Limit-1]
+	for _, name := range names[s.Limit:] {
+		delete(t, name)
+	}
 }
 
 // choose returns the selected rows, without copying them.

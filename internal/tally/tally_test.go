@@ -9,10 +9,13 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/smtptest"
 	"sluice/internal/storetest"
 	"sluice/store"
 	"sluice/store/seal"
@@ -209,6 +212,53 @@ func TestIdlePodWritesNothing(t *testing.T) {
 			t.Errorf("%s is not sealed", name)
 		}
 	}
+}
+
+// A slowStore takes time for each request, so that the rounds of pods can overlap. It counts the names that it lists.
+type slowStore struct {
+	*storetest.Faulty
+	listed *atomic.Int64
+}
+
+func (s slowStore) List(ctx context.Context, prefix, after string) ([]string, error) {
+	names, err := s.Faulty.List(ctx, prefix, after)
+	s.listed.Add(int64(len(names)))
+	time.Sleep(time.Millisecond)
+	return names, err
+}
+
+func TestRequestsGrowWithThePods(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		const pods, batches = 16, 90
+		s := slowStore{storetest.NewFaulty("eu"), new(atomic.Int64)}
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		var all []*Counter
+		for range pods {
+			c := New(Config{Stores: store.NewSet(s), Keys: seal.New([]byte("secret"))})
+			all = append(all, c)
+			running.Go(func() { c.Run(ctx) })
+		}
+		for range batches {
+			for _, c := range all {
+				c.AddOne("school", Delivered)
+			}
+			time.Sleep(30 * time.Second)
+		}
+		time.Sleep(4 * compactEvery)
+		cancel()
+		running.Wait()
+		// Each batch is read and deleted once. Each pod reads the sums, and lists all in its first and last rounds.
+		if gets, deletes, listed := s.Requests("get"), s.Requests("delete"), s.listed.Load(); gets > 2*pods*batches || deletes > 2*pods*batches || listed > 12*pods*batches {
+			t.Errorf("%d GET, %d DELETE and %d listed names for %d batches", gets, deletes, listed, pods*batches)
+		}
+		month := time.Now().Format(MonthLayout)
+		for _, c := range all {
+			if n := c.Read(t.Context(), []string{month}, Selection{Tenant: All}).Tables[month].rowOf(All).Counts[Delivered]; n != pods*batches || c.size != 0 {
+				t.Errorf("%d are counted, and %d bytes in memory", n, c.size)
+			}
+		}
+	})
 }
 
 func TestMonthsOutliveDays(t *testing.T) {
