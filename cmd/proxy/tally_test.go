@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -47,4 +48,11 @@ user_rules: [{name: offer, when: 'header("message-id") contains "offer"', score:
 	smtptest.Await(t, patience, "a new batch", func() bool { return batches() > before })
 	h.restart(syscall.SIGKILL, "o", settings)
 	await(counts{2, 1, 1})
+
+	h.restart(syscall.SIGTERM, "o", strings.Replace(settings, "tag: 8, quarantine: 10", "tag: 28, quarantine: 29", 1))
+	if reply := sendBy(t, h.smtp, "a@x.test", "b@y.test", mailOf("a@x.test", "offer", "Hello\r\n")); !strings.HasPrefix(reply, "250") {
+		t.Fatalf("under a higher threshold the held message gets %s", reply)
+	}
+	send("third")
+	await(counts{3, 1, 1})
 }

@@ -1,13 +1,12 @@
 // Package mailcount decides what the record of a transaction adds to the counts of package tally. A message
 // counts when its sender has a final reply, so attempts that come again are no messages. Mail that is held at
-// its sender never gets one: it counts at the first attempt, which all pods remember.
+// its sender never gets one: it counts at the first attempt, which all pods remember (held.go).
 package mailcount
 
 import (
 	"cmp"
-	"context"
 	"slices"
-	"time"
+	"sync"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
@@ -16,42 +15,26 @@ import (
 	"sluice/stream"
 )
 
-// Labels are the memory of all pods. A *cluster.Peer implements it.
-type Labels interface {
-	Labels(subjects ...[]byte) (values []byte, ages []time.Duration)
-	SetLabel(subject []byte, value byte)
-}
-
-const (
-	// counted is the label of a held message that was counted. It is the lowest, so it makes way first.
-	counted = 1
-	// maxQueued is the number of held messages that wait for their look-up: 4,096. Others count at their
-	// next attempt.
-	maxQueued = 4096
-	// maxLookup is the number of labels in one look-up: 256.
-	maxLookup = 256
-	// maxKnown is the number of held messages that a pod remembers itself, also while Redis fails: 20,000, or 5 MB.
-	maxKnown = 20_000
-)
-
 // A Recorder counts transactions.
 type Recorder struct {
 	counter *tally.Counter
 	labels  Labels
-	known   *lru.Cache[string, struct{}] // by subject
-	queue   chan *attempt
+	known   *lru.Cache[string, struct{}] // the subjects of labels that this pod has set or seen
+	wake    chan struct{}
+
+	settling sync.Mutex // held by settle, and guards spare
+	spare    queue
+
+	mu      sync.Mutex // guards waiting. Nobody holds it for long, as messages wait for it
+	waiting queue
 }
 
-// An attempt is one of a message that is held at its sender.
-type attempt struct {
-	subject string // of its label
-	event   tally.Event
-}
-
-// New returns a Recorder. It counts held mail only while Run runs.
+// New returns the Recorder of a counter.
 func New(counter *tally.Counter, labels Labels) *Recorder {
 	known, _ := lru.New[string, struct{}](maxKnown) // fails only for a size of 0
-	return &Recorder{counter, labels, known, make(chan *attempt, maxQueued)}
+	r := &Recorder{counter: counter, labels: labels, known: known, wake: make(chan struct{}, 1)}
+	counter.SetSettler(r.settle)
+	return r
 }
 
 // Record counts a transaction. It does not wait.
@@ -168,15 +151,13 @@ func (r *Recorder) countIncoming(rec *stream.Record, tenant string) {
 		}
 		e.Counts[kind], e.Counts[tally.Recipients] = 1, n[delivered]+n[quarantined]
 	}
-	if most >= withheld {
-		e.Counts[tally.Bytes] = rec.Size
-		addShadow(&e, rec)
-	}
-	if most == withheld {
-		r.enqueue(&attempt{"held\x00" + rec.Hold + tenant, e})
-	} else {
+	if most < withheld {
 		r.counter.Add(&e)
+		return
 	}
+	e.Counts[tally.Bytes] = rec.Size
+	addShadow(&e, rec)
+	r.enqueue(&e, rec, most == withheld)
 }
 
 // addShadow adds what would have happened without shadow mode.
@@ -207,44 +188,4 @@ func (r *Recorder) countOutgoing(rec *stream.Record) {
 		return
 	}
 	r.counter.Add(&e)
-}
-
-func (r *Recorder) enqueue(a *attempt) {
-	if known, _ := r.known.ContainsOrAdd(a.subject, struct{}{}); known {
-		return
-	}
-	select {
-	case r.queue <- a:
-	default:
-		r.known.Remove(a.subject)
-	}
-}
-
-// Run counts the held messages that no pod has counted yet, until ctx ends and none waits.
-func (r *Recorder) Run(ctx context.Context) {
-	for ctx.Err() == nil || len(r.queue) > 0 {
-		select {
-		case first := <-r.queue:
-			attempts := []*attempt{first}
-			for len(r.queue) > 0 && len(attempts) < maxLookup {
-				attempts = append(attempts, <-r.queue)
-			}
-			r.countNew(attempts)
-		case <-ctx.Done():
-		}
-	}
-}
-
-func (r *Recorder) countNew(attempts []*attempt) {
-	subjects := make([][]byte, len(attempts))
-	for i, a := range attempts {
-		subjects[i] = []byte(a.subject)
-	}
-	values, _ := r.labels.Labels(subjects...)
-	for i, a := range attempts {
-		if values[i] == 0 {
-			r.labels.SetLabel(subjects[i], counted)
-			r.counter.Add(&a.event)
-		}
-	}
 }

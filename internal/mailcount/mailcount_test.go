@@ -9,6 +9,7 @@ import (
 	"sluice/internal/tally"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/stream/wire"
 )
 
 type labels map[string]byte
@@ -113,6 +114,67 @@ func TestHeldMailCountsOnce(t *testing.T) {
 	}
 	if want := (tally.Counts{tally.Held: 2, tally.Recipients: 2, tally.Bytes: 200}); row.Counts != want {
 		t.Errorf("%v, want %v", row.Counts, want)
+	}
+}
+
+func TestHeldMailThatPassesCountsOnce(t *testing.T) {
+	attempt := func(verdict stream.Verdict, sum byte, names ...string) *stream.Record {
+		r := record(verdict, 250, "r")
+		r.Sum[0], r.Recipients = sum, nil
+		if verdict != stream.Held {
+			r.Hold = ""
+		}
+		for _, name := range names {
+			path, err := wire.ParsePath(name + "@school.test")
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.Recipients = append(r.Recipients, to{To: path, Tenant: "school", Code: 250})
+		}
+		return r
+	}
+	type later = []*stream.Record
+	for name, c := range map[string]struct {
+		later                 later
+		delivered, recipients int64
+	}{
+		"it passes":               {later{attempt(stream.Held, 1, "ann", "bob"), attempt(stream.Delivered, 1, "ann", "bob")}, 0, 2},
+		"for one, then the other": {later{attempt(stream.Spooled, 1, "bob"), attempt(stream.Held, 1, "ann"), attempt(stream.Delivered, 1, "ann")}, 0, 2},
+		"into the vault":          {later{attempt(stream.Quarantined, 1, "ann", "bob")}, 0, 2},
+		"for a third recipient":   {later{attempt(stream.Delivered, 1, "ann", "eve")}, 1, 3},
+		"another message":         {later{attempt(stream.Delivered, 2, "ann")}, 1, 3},
+		"the same octets anew":    {later{attempt(stream.Delivered, 1, "ann"), attempt(stream.Delivered, 1, "ann")}, 1, 3},
+	} {
+		for _, where := range []string{"this pod", "another pod", "this pod without Redis"} {
+			counter, shared := tally.New(tally.Config{}), labels{}
+			r := New(counter, shared)
+			r.Record(attempt(stream.Held, 1, "ann", "bob"))
+			switch where {
+			case "another pod":
+				finish(r)
+				r = New(counter, shared)
+			case "this pod without Redis":
+				finish(r)
+				clear(shared)
+			}
+			for _, rec := range c.later {
+				r.Record(rec)
+			}
+			want := tally.Counts{tally.Held: 1, tally.Delivered: c.delivered, tally.Recipients: c.recipients, tally.Bytes: 100 * (1 + c.delivered)}
+			if got := finish(r).Counts; got != want {
+				t.Errorf("%s, on %s: %v, want %v", name, where, got, want)
+			}
+		}
+	}
+}
+
+func TestFullQueueLosesNoDelivery(t *testing.T) {
+	r := New(tally.New(tally.Config{}), labels{})
+	for range maxQueued + 10 {
+		r.Record(record(stream.Delivered, 250, ""))
+	}
+	if n := finish(r).Counts[tally.Delivered]; n != maxQueued+10 {
+		t.Errorf("%d are counted", n)
 	}
 }
 
