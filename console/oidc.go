@@ -14,11 +14,11 @@ import (
 	"sluice/internal/oidc"
 )
 
-// Single sign-on: /login sends the browser to the issuer of the typed domain, and /oidc is the way back.
+// Single sign-on: /login sends the browser to the issuer of the typed domain, and /oidc or /oidc/TENANT is the way back.
 // What the way back needs is in a sealed cookie, so any pod can answer.
 
 const (
-	oidcPath = "/oidc"
+	oidcPath = oidc.SharedPath
 	// attemptPurpose ends with the version of the format.
 	attemptPurpose = "console oidc attempt 1"
 	// attemptCookie begins the names of the cookies. Each attempt has its own, so that tabs do not disturb each other.
@@ -35,6 +35,7 @@ type signOn struct {
 	vouching
 	Typed  string `json:"a"`           // the address
 	Wanted string `json:"w,omitempty"` // the page
+	Back   string `json:"b"`           // the path of the redirect URI
 }
 
 var (
@@ -115,11 +116,15 @@ func (c *Console) beginSignOn(q *call, typed string) (any, error) {
 		return nil, nil
 	}
 	s := signOn{vouching: c.vouchedBy(tenant, source, signInLife), Typed: address, Wanted: wantedPage(q.URL.Query().Get("to"))}
-	attempt, onward, err := c.issuers().Issuer(tenant, source).Begin(q.Context(), c.URL+oidcPath, address)
+	back, err := c.issuers().ChoosePath(q.Context(), tenant, source)
 	if err != nil {
 		return c.refuseSignOn(q, &s, "", err)
 	}
-	s.Attempt = attempt
+	attempt, onward, err := c.issuers().Issuer(tenant, source).Begin(q.Context(), c.URL+back, address)
+	if err != nil {
+		return c.refuseSignOn(q, &s, "", err)
+	}
+	s.Attempt, s.Back = attempt, back
 	open := slices.DeleteFunc(q.Cookies(), func(k *http.Cookie) bool { return !strings.HasPrefix(k.Name, c.cookieName(attemptCookie)) })
 	for _, old := range open[:max(0, len(open)-maxAttempts+1)] { // browsers send the oldest first
 		c.setCookie(q.w, strings.TrimPrefix(old.Name, c.cookieName("")), "", 0)
@@ -147,7 +152,10 @@ func (c *Console) finishSignOn(q *call) (any, error) {
 	case !found || !stands:
 		return c.refuseSignOn(q, &s, "", errors.New("the attempt is too old, its issuer was changed, or the browser has not sent its cookie"))
 	}
-	account, err := c.issuers().Issuer(s.Tenant, source).Finish(q.Context(), c.URL+oidcPath, s.Attempt, query)
+	if err := c.issuers().CheckPath(s.Tenant, source, s.Back, oidc.PathOf(q.PathValue("tenant")), query); err != nil {
+		return c.refuseSignOn(q, &s, "", err)
+	}
+	account, err := c.issuers().Issuer(s.Tenant, source).Finish(q.Context(), c.URL+s.Back, s.Attempt, query)
 	if err != nil {
 		return c.refuseSignOn(q, &s, "", err)
 	}

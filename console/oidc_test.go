@@ -59,7 +59,7 @@ func newSignOnWorld(t *testing.T) *signOnWorld {
 func (w *signOnWorld) changePod() {
 	conf := w.Config
 	conf.Site = siteWithIssuers{w.site, oidc.New(oidc.Config{
-		File: func() map[string]oidc.Source { return w.file }, Saved: w.book.OIDCOf, AnySaved: w.book.HasOIDC, Now: w.now,
+		File: func() map[string]oidc.Source { return w.file }, Saved: w.book.OIDCOf, SavedTenants: w.book.TenantsWithOIDC, Now: w.now,
 	})}
 	w.Console = New(conf)
 }
@@ -67,7 +67,10 @@ func (w *signOnWorld) changePod() {
 // approve types an address, and returns the way back from a tenant's issuer, whose token has these claims.
 func (w *signOnWorld) approve(v *visitor, login, typed, tenant string, token oidctest.Claims) string {
 	w.t.Helper()
-	return oidcPath + "?" + w.mocks[tenant].Approve(v.press(login, "address", typed).Header().Get("Location"), token, nil).Encode()
+	onward := v.press(login, "address", typed).Header().Get("Location")
+	back := w.mocks[tenant].Approve(onward, token, nil)
+	u, _ := url.Parse(onward) // Approve has parsed it
+	return strings.TrimPrefix(u.Query().Get("redirect_uri"), w.URL) + "?" + back.Encode()
 }
 
 func (w *signOnWorld) signOn(address, tenant string) *visitor {
@@ -170,6 +173,47 @@ func TestSignOnRefuses(t *testing.T) {
 	if _, err := w.admit("school", oidc.Account{Address: ann, Domain: "clinic.test"}); err == nil {
 		t.Error("an account of another organisation is admitted")
 	}
+}
+
+func TestIssuersWithoutIssHaveTheirOwnWayBack(t *testing.T) {
+	w := newSignOnWorld(t)
+	w.mocks[""].OmitIss()
+	w.mocks["school"].OmitIss()
+	people := map[string]string{"": "a@top.test", "school": ann, "clinic": "dr@clinic.test"}
+	begin := func(tenant string) (v *visitor, path, query string) {
+		v = w.stranger()
+		path, query, _ = strings.Cut(w.approve(v, "/login", people[tenant], tenant, oidctest.Claims{"email": people[tenant]}), "?")
+		return v, path, query
+	}
+	want := func(tenant, want string) {
+		t.Helper()
+		if v, path, query := begin(tenant); path != want || v.get(path+"?"+query).Code != http.StatusSeeOther {
+			t.Errorf("%q: no sign-in at %s, want one at %s\n%s", tenant, path, want, w.log)
+		}
+	}
+	// The answer to an attempt of each tenant comes without iss, at the path of another issuer.
+	for _, c := range [][2]string{{"school", "/oidc"}, {"school", "/oidc/clinic"}, {"clinic", "/oidc"}, {"clinic", "/oidc/school"}, {"", "/oidc/school"}} {
+		v, _, query := begin(c[0])
+		r := v.get(c[1] + "?" + strings.Replace(query, "&iss=", "&other=", 1))
+		if !strings.Contains(text(r), errIssuerInvalid.Text) || w.mocks[c[0]].Asked(oidctest.Token) > 0 {
+			t.Errorf("%q at %s: %d, and the issuer got %d codes", c[0], c[1], r.Code, w.mocks[c[0]].Asked(oidctest.Token))
+		}
+	}
+	want("", "/oidc")
+	want("school", "/oidc/school")
+	want("clinic", "/oidc")
+
+	delete(w.file, "")
+	w.file["clinic"] = w.file["school"]
+	want("school", "/oidc") // the only issuer
+	v, path, query := begin("school")
+	if r := w.as("operator", "").send("PATCH", "/settings/tenant:clinic", `{"oidc": `+sourceAt(w.mocks["clinic"].URL).Text()+`}`); r.Code != http.StatusOK {
+		t.Fatal(r.Body)
+	}
+	if r := v.get(path + "?" + query); r.Code != http.StatusForbidden {
+		t.Errorf("an attempt from before the second issuer: %d", r.Code)
+	}
+	want("school", "/oidc/school")
 }
 
 func TestStrangersCannotFloodTheLog(t *testing.T) {

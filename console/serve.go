@@ -41,6 +41,7 @@ var endpoints = []endpoint{
 	{"POST", "/login", (*Console).sendLink, nobody, "login", false},
 	{"GET", "/login/{link}", (*Console).signIn, nobody, "none", false},
 	{"GET", oidcPath, (*Console).finishSignOn, nobody, "login", false},
+	{"GET", oidcPath + "/{tenant}", (*Console).finishSignOn, nobody, "login", false},
 	{"POST", "/logout", (*Console).signOut, nobody, "none", false},
 	{"GET", "/e/{id}", (*Console).explainRefusal, nobody, "sender", false},
 	{"GET", "/q/{link}", (*Console).askRelease, nobody, "release", false},

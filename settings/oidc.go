@@ -51,14 +51,17 @@ func (b *Book) OIDCOf(tenant string) string {
 	return string(text)
 }
 
-// HasOIDC reports whether records give an issuer to some tenant.
-func (b *Book) HasOIDC() bool {
+// TenantsWithOIDC returns up to limit tenants to which records give an issuer, in no order.
+func (b *Book) TenantsWithOIDC(limit int) (tenants []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for owner := range b.index.holders[oidcNumber] {
-		if b.OIDCOf(strings.TrimPrefix(owner, policy.TenantOwner)) != "" {
-			return true
+		if len(tenants) >= limit {
+			break
+		}
+		if tenant := strings.TrimPrefix(owner, policy.TenantOwner); b.OIDCOf(tenant) != "" {
+			tenants = append(tenants, tenant)
 		}
 	}
-	return false
+	return tenants
 }

@@ -52,7 +52,7 @@ func (l *loaded) addIssuer(tenant string, c *config.OIDC, path string) {
 func (p *program) openIssuers() {
 	p.issuers = oidc.New(oidc.Config{
 		File:  func() map[string]oidc.Source { return p.state.Load().conf.issuers },
-		Saved: p.book.OIDCOf, AnySaved: p.book.HasOIDC, Now: time.Now,
+		Saved: p.book.OIDCOf, SavedTenants: p.book.TenantsWithOIDC, Now: time.Now,
 	})
 }
 
@@ -111,7 +111,10 @@ func (l *loaded) tryIssuers(ctx context.Context) []issuerResult {
 			if err := oidc.NewIssuer(l.issuers[tenant], time.Now).Try(ctx); err != nil {
 				r.Problem = err.Error()
 			} else {
-				r.Works, r.Found = true, "answers; only a sign-in shows whether it knows the client, its secret and the redirect URI "+l.consoleURL()+"/oidc"
+				r.Works, r.Found = true, "answers; only a sign-in shows whether it knows the client, its secret and the redirect URI "+l.consoleURL()+oidc.SharedPath
+				if tenant != "" {
+					r.Found += " (also register " + l.consoleURL() + oidc.PathOf(tenant) + ")"
+				}
 			}
 			return nil
 		})

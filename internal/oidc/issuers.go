@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -34,8 +35,8 @@ type Config struct {
 	File func() map[string]Source
 	// Saved returns the Text of the issuer that an operator has saved for a tenant, or "".
 	Saved func(tenant string) string
-	// AnySaved reports whether Saved returns one for some tenant.
-	AnySaved func() bool
+	// SavedTenants returns up to limit tenants for which Saved returns one.
+	SavedTenants func(limit int) []string
 	// Now is the clock.
 	Now func() time.Time
 }
@@ -59,7 +60,9 @@ func New(conf Config) *Issuers {
 }
 
 // Any reports whether there is an issuer. all may be nil.
-func (all *Issuers) Any() bool { return all != nil && (len(all.File()) > 0 || all.AnySaved()) }
+func (all *Issuers) Any() bool {
+	return all != nil && (len(all.File()) > 0 || len(all.SavedTenants(1)) > 0)
+}
 
 // Source returns the settings in force for a tenant. An operator's replace the file's. all may be nil.
 func (all *Issuers) Source(tenant string) (s Source, ok bool) {
@@ -72,6 +75,24 @@ func (all *Issuers) Source(tenant string) (s Source, ok bool) {
 	}
 	s, ok = all.File()[tenant]
 	return s, ok
+}
+
+// maxSharing is the largest number of tenants that IsOnly compares: 100.
+const maxSharing = 100
+
+// IsOnly reports whether all tenants that have an issuer have this one, and are at most 100.
+func (all *Issuers) IsOnly(issuer string) bool {
+	file := all.File()
+	if len(file) > maxSharing {
+		return false
+	}
+	tenants := slices.AppendSeq(all.SavedTenants(maxSharing+1), maps.Keys(file))
+	slices.Sort(tenants)
+	tenants = slices.Compact(tenants)
+	return len(tenants) <= maxSharing && !slices.ContainsFunc(tenants, func(tenant string) bool {
+		s, _ := all.Source(tenant)
+		return s.Issuer != issuer
+	})
 }
 
 // Issuer returns the Issuer for a tenant's Source.
@@ -148,6 +169,12 @@ func NewIssuer(s Source, now func() time.Time) *Issuer {
 func (i *Issuer) Try(ctx context.Context) error {
 	_, err := i.discover(ctx)
 	return err
+}
+
+// SendsIss reports whether the issuer promises to name itself on the way back (RFC 9207).
+func (i *Issuer) SendsIss(ctx context.Context) (bool, error) {
+	d, err := i.discover(ctx)
+	return err == nil && d.sendsIss, err
 }
 
 func (i *Issuer) lastFailure() (time.Time, error) {

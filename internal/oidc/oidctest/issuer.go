@@ -39,6 +39,7 @@ type Issuer struct {
 	info     map[string]Claims
 	replaced map[string]http.HandlerFunc
 	asked    map[string]int
+	noIss    bool
 }
 
 type grant struct {
@@ -73,6 +74,13 @@ func (i *Issuer) RotateKey() {
 	_, i.key, _ = ed25519.GenerateKey(nil)
 }
 
+// OmitIss makes the Issuer one that does not name itself on the way back.
+func (i *Issuer) OmitIss() {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.noIss = true
+}
+
 // Replace lets another handler answer at a path. Nil restores the Issuer's own.
 func (i *Issuer) Replace(path string, h http.HandlerFunc) {
 	i.mu.Lock()
@@ -102,7 +110,11 @@ func (i *Issuer) Approve(onward string, token, info Claims) url.Values {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.grants[code] = g
-	return url.Values{"code": {code}, "state": {u.Query().Get("state")}, "iss": {i.URL}}
+	back := url.Values{"code": {code}, "state": {u.Query().Get("state")}}
+	if !i.noIss {
+		back.Set("iss", i.URL)
+	}
+	return back
 }
 
 var encode = base64.RawURLEncoding.EncodeToString
@@ -130,7 +142,7 @@ func (i *Issuer) answer(r *http.Request) (int, Claims) {
 	case Discovery:
 		return http.StatusOK, Claims{
 			"issuer": i.URL, "authorization_endpoint": i.URL + "/auth", "token_endpoint": i.URL + Token, "jwks_uri": i.URL + Keys, "userinfo_endpoint": i.URL + UserInfo,
-			"id_token_signing_alg_values_supported": []string{"EdDSA"}, "authorization_response_iss_parameter_supported": true,
+			"id_token_signing_alg_values_supported": []string{"EdDSA"}, "authorization_response_iss_parameter_supported": !i.noIss,
 		}
 	case Keys:
 		return http.StatusOK, Claims{"keys": []Claims{{"kty": "OKP", "crv": "Ed25519", "kid": public, "x": public}}}
