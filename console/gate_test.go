@@ -275,6 +275,7 @@ func TestGateRefuses(t *testing.T) {
 	unalias := settings.Change{Owner: "school.test", Kind: settings.Alias, Name: "ops@school.test"}
 	for name, err := range map[string]error{
 		"an unknown kind":               save(visitors['o'], settings.Change{Owner: "school.test", Kind: "colour", Value: "blue"}),
+		"mailboxes without a plan":      save(visitors['o'], settings.Change{Owner: "tenant:school", Kind: settings.Mailboxes, Name: "x", Value: "yes"}),
 		"one of two":                    save(ann, entry(ann), entry("tom@school.test")),
 		"an alias of another tenant":    save(visitors['a'], entry("doctor@school.test")),
 		"the same, with a detail":       save(visitors['a'], entry("doctor+x@school.test")),
@@ -291,6 +292,21 @@ func TestGateRefuses(t *testing.T) {
 	}
 	if all := w.book.all(); len(all) > 0 {
 		t.Errorf("saved: %v", all)
+	}
+}
+
+// Stored changes and JSON keep the former name of the program.
+func TestPagesCallTheLinksAuthorSluice(t *testing.T) {
+	w, _, _ := newGateWorld(t)
+	ops := w.as("operator", "")
+	ops.press("/lists/school.test", "entries", "a.test", "to", settings.Allow)
+	for _, path := range []string{"/changes", "/lists/school.test"} {
+		if page := text(ops.get(path)); strings.Count(page, "sluice console") != 2 || strings.Contains(page, linkAuthor) {
+			t.Errorf("%s: %s", path, page)
+		}
+		if data := text(ops.send("GET", path, "")); !strings.Contains(data, linkAuthor) {
+			t.Errorf("%s as JSON: %s", path, data)
+		}
 	}
 }
 
@@ -345,7 +361,7 @@ func TestOnlyOneWay(t *testing.T) {
 			return true
 		})
 	}
-	for name, want := range map[string][]string{"Put": {"rights.go"}, "Decide": nil} {
+	for name, want := range map[string][]string{"Put": {"rights.go"}, "PutMailboxes": {"rights.go"}, "Decide": nil} {
 		if !slices.Equal(found[name], want) {
 			t.Errorf("%s is used in %v", name, found[name])
 		}

@@ -77,7 +77,7 @@ func (m heldMail) carryOut(q *call, h quarantine.Held, act string, o quarantine.
 	}
 	if h.IsStray() { // an operator has it, and no mailbox has its records
 		save = func([]settings.Change) error { return nil }
-	} else if _, err := m.c.permitAll(q, changes); err != nil {
+	} else if _, err := m.c.permitAll(q, changes, nil); err != nil {
 		return quarantine.Answer{}, err
 	}
 	q.allowTime(deliveryTime)

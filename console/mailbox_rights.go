@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -11,8 +10,6 @@ import (
 	"sluice/policy"
 	"sluice/settings"
 )
-
-// Every change of a list of mailboxes passes saveMailboxes, as every other change passes save.
 
 // A mailboxBook is a Book with lists of mailboxes. *settings.Book implements it.
 type mailboxBook interface {
@@ -28,18 +25,16 @@ func (c *Console) mailboxIndex() *mailboxes.Index {
 	return nil
 }
 
-// saveMailboxes stores a plan with the visitor as its author, if he may make all its changes.
-func (c *Console) saveMailboxes(q *call, plan *mailboxes.Plan, force bool) (*listChange, error) {
-	if err := c.permitMailboxes(q.who, plan); err != nil {
-		return nil, err
-	}
-	if plan.TooMany && !force {
-		text := fmt.Sprintf(`This would drop %d mailboxes or addresses, so nothing was changed. If you mean it, add "force": true.`, plan.Dropped)
-		return nil, &failure{Status: http.StatusConflict, Text: text, Field: "force"}
-	}
-	if err := c.Book.(mailboxBook).PutMailboxes(q.Context(), q.who.name, plan); errors.Is(err, settings.ErrNotSaved) {
-		return nil, errNotSaved
-	} else if err != nil {
+// A listEdit is a change of a list of mailboxes.
+type listEdit struct {
+	plan  *mailboxes.Plan
+	force bool // it may drop too many
+}
+
+// applyPlan saves a plan, and returns what it has changed.
+func (c *Console) applyPlan(q *call, plan *mailboxes.Plan, force bool) (*listChange, error) {
+	change := settings.Change{Owner: policy.TenantOwner + plan.Tenant, Kind: settings.Mailboxes}
+	if err := c.saveEdit(q, []settings.Change{change}, &listEdit{plan, force}); err != nil {
 		return nil, err
 	}
 	var done listChange
@@ -47,13 +42,13 @@ func (c *Console) saveMailboxes(q *call, plan *mailboxes.Plan, force bool) (*lis
 	return &done, nil
 }
 
-// permitMailboxes returns nil if p may carry out a plan. Whoever gets the mail of a mailbox has the roles
+// checkMailboxes returns nil if somebody may carry out a plan. Whoever gets the mail of a mailbox has the roles
 // of all its addresses, so moving an address that has a role is like giving that role.
-func (c *Console) permitMailboxes(p *person, plan *mailboxes.Plan) error {
-	owner := policy.TenantOwner + plan.Tenant
-	if !c.maySet(p, owner, settings.Mailboxes) {
+func (c *Console) checkMailboxes(a *attempt) error {
+	if a.list == nil {
 		return errForbidden
 	}
+	p, owner, plan := a.who, a.Owner, a.list.plan
 	appoints, reserved := c.may(p, owner, peopleRight), c.ReservedIn(plan.Tenant)
 	refuse := func(address string) error {
 		return &failure{Status: http.StatusForbidden, Field: address, Text: "This would change who is admin or helpdesk, which you may not do."}
@@ -70,6 +65,9 @@ func (c *Console) permitMailboxes(p *person, plan *mailboxes.Plan) error {
 		case e.Before.Role != e.After.Role, moves && c.holderAt(e.Address).tenants[plan.Tenant] != nobody:
 			return refuse(e.Address)
 		}
+	}
+	if plan.TooMany && !a.list.force {
+		return conflict("force", fmt.Sprintf(`This would drop %d mailboxes or addresses, so nothing was changed. If you mean it, add "force": true.`, plan.Dropped))
 	}
 	return nil
 }

@@ -181,7 +181,7 @@ func (c *Console) changeMailboxes(q *call) (any, error) {
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.saveMailboxes(q, plan, in.Force)
+	return c.applyPlan(q, plan, in.Force)
 }
 
 // replaceMailboxes replaces a whole list.
@@ -208,7 +208,7 @@ func (c *Console) replaceMailboxes(q *call) (any, error) {
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.saveMailboxes(q, plan, in.Force)
+	return c.applyPlan(q, plan, in.Force)
 }
 
 func failureOfPlan(err error) error {
@@ -260,7 +260,7 @@ func (c *Console) editMailboxes(q *call, list mailboxes.List, add []mailboxes.Ma
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.saveMailboxes(q, plan, true) // a form removes only what somebody has pointed at
+	return c.applyPlan(q, plan, true) // a form removes only what somebody has pointed at
 }
 
 // addPasted makes each pasted address a mailbox, unless the list has it. One fault refuses all: with

@@ -190,7 +190,7 @@ func (c *Console) permitProvision(q *call, all []settings.Change) error {
 		return err
 	}
 	for _, change := range changes {
-		if err := guards[change.Kind].check(c, &attempt{change, q.Context(), q.who, all}); err != nil {
+		if err := guards[change.Kind].check(c, &attempt{change, q.Context(), q.who, all, nil}); err != nil {
 			return err
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"sluice/tracking"
 )
 
-// Every change passes save, and save asks permit about it, whether it comes from a form, from JSON,
+// Every change passes saveEdit, which asks permit about it, whether it comes from a form, from JSON,
 // from Undo, from a remedy or from a link in a digest. Handlers ask maySet only to know which buttons
 // to show, or to refuse before they parse.
 
@@ -75,7 +75,7 @@ var guards = map[string]guard{
 	settings.Token:       {tenant: peopleRight, final: true},
 	settings.Client:      {tenant: outgoingRight, check: (*Console).checkClient, final: true},
 	settings.DKIM:        {domain: outgoingRight, tenant: outgoingRight, final: true},
-	settings.Mailboxes:   {tenant: mailboxesRight, final: true, access: true},
+	settings.Mailboxes:   {tenant: mailboxesRight, check: (*Console).checkMailboxes, final: true, access: true},
 	settings.Recipients:  {tenant: mailboxesRight},
 	settings.LDAP:        {tenant: operatorsRight, final: true},
 	settings.Ask:         {mailbox: everybodysRight, final: true},
@@ -96,18 +96,27 @@ type attempt struct {
 	ctx  context.Context
 	who  *person
 	with []settings.Change // all that are saved together
+	list *listEdit         // what a change of the kind Mailboxes stands for
 }
 
 // save stores changes with the visitor as their author, if he may make all of them.
-func (c *Console) save(q *call, changes []settings.Change) error {
+func (c *Console) save(q *call, changes []settings.Change) error { return c.saveEdit(q, changes, nil) }
+
+// saveEdit is save. With a list, the only change is one of the kind Mailboxes, and the list's plan is
+// stored in its place.
+func (c *Console) saveEdit(q *call, changes []settings.Change, list *listEdit) error {
 	if len(changes) == 0 {
 		return nil
 	}
-	changes, err := c.permitAll(q, changes)
+	changes, err := c.permitAll(q, changes, list)
 	if err != nil {
 		return err
 	}
-	err = c.Book.Put(settings.WithOperator(q.Context(), q.who.all), q.who.name, changes...)
+	if ctx := settings.WithOperator(q.Context(), q.who.all); list != nil {
+		err = c.Book.(mailboxBook).PutMailboxes(ctx, q.who.name, list.plan)
+	} else {
+		err = c.Book.Put(ctx, q.who.name, changes...)
+	}
 	if wrong, ok := errors.AsType[*settings.Invalid](err); ok {
 		return badInput(fieldOf(changes[wrong.Change]), tracking.Sentence(wrong.Reason))
 	}
@@ -126,7 +135,7 @@ func (c *Console) save(q *call, changes []settings.Change) error {
 }
 
 // permitAll returns changes as they are saved, if the visitor may make all of them.
-func (c *Console) permitAll(q *call, changes []settings.Change) ([]settings.Change, error) {
+func (c *Console) permitAll(q *call, changes []settings.Change, list *listEdit) ([]settings.Change, error) {
 	changes = slices.Clone(changes)
 	for i := range changes {
 		changes[i].Owner = c.recordOwner(changes[i].Owner)
@@ -139,7 +148,7 @@ func (c *Console) permitAll(q *call, changes []settings.Change) ([]settings.Chan
 		if provisions(change) {
 			continue
 		}
-		if err := planned.permit(&attempt{change, q.Context(), q.who, changes}); err != nil {
+		if err := planned.permit(&attempt{change, q.Context(), q.who, changes, list}); err != nil {
 			return nil, err
 		}
 	}

@@ -85,12 +85,16 @@ func (c *Console) SignInLink(as, of string) (string, error) {
 	return c.URL + "/login/" + c.seal(signInPurpose, p, signInLife), nil
 }
 
+// linkAuthor is the name of somebody who has signed in with a link of "sluice console". Stored changes
+// have it and older pods compare it, so it keeps the former name of the program. Pages show view.Author.
+const linkAuthor = "proxy console"
+
 // holder returns the person to whom a pass belongs.
 func (c *Console) holder(p pass) *person {
 	if p.Mailbox != "" {
 		return c.personAt(p.Mailbox)
 	}
-	return c.appointed("proxy console", roleNamed(p.Role), p.Tenant)
+	return c.appointed(linkAuthor, roleNamed(p.Role), p.Tenant)
 }
 
 // appointed returns a person with a role but without a mailbox.

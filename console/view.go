@@ -54,6 +54,14 @@ func (v *view) Who() string {
 	return v.call.who.name
 }
 
+// Author returns the name of a person as pages show it.
+func (v *view) Author(name string) string {
+	if name == linkAuthor {
+		return "sluice console"
+	}
+	return name
+}
+
 // Staff reports whether the reader looks after others' mail. Only staff see rules and codes.
 func (v *view) Staff() bool { return v.call.who.highest() >= helpdesk }
 
