@@ -85,6 +85,13 @@ func (l *File) readSenders(list *policy.List, key, name, path string) {
 		key = "allow"
 	}
 	found := addresses.Read(f.text, addresses.Options{List: key})
+	senders := 0
+	for _, e := range found.Taken {
+		if e.Kind != addresses.Network {
+			senders++
+		}
+	}
+	list.Grow(senders)
 	for _, e := range found.Taken {
 		if err := list.Add(e.Text); err != nil {
 			f.fail(e.Line, err.Error())

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
+	"maps"
 	"net/netip"
 
 	"github.com/gaissmai/bart"
@@ -82,8 +83,8 @@ func (l *List) Add(entry string) error {
 		l.senders, l.networks = make(map[string]bool), make(map[string]*bart.Lite)
 	}
 	if len(networks) == 0 {
-		if !l.senders[sender] {
-			l.senders[sender] = true
+		before := len(l.senders)
+		if l.senders[sender] = true; len(l.senders) > before {
 			l.addHash(sender)
 		}
 		return nil
@@ -102,9 +103,22 @@ func (l *List) Add(entry string) error {
 	return nil
 }
 
+// Grow makes room for n more entries, which saves time if they are many.
+func (l *List) Grow(n int) {
+	if n <= len(l.senders) {
+		return
+	}
+	senders := make(map[string]bool, len(l.senders)+n)
+	maps.Copy(senders, l.senders)
+	if l.senders = senders; l.networks == nil {
+		l.networks = make(map[string]*bart.Lite)
+	}
+}
+
 // addHash adds an entry to the digest.
 func (l *List) addHash(entry string) {
-	sum := sha256.Sum256([]byte(entry))
+	var space [128]byte
+	sum := sha256.Sum256(append(space[:0], entry...))
 	l.digest[0] += binary.LittleEndian.Uint64(sum[:])
 	l.digest[1] += binary.LittleEndian.Uint64(sum[8:])
 }

@@ -88,6 +88,13 @@ func comment(line []byte) int {
 
 // parseEntry returns an entry's sender part in normal form, "" for any sender, and its networks.
 func parseEntry(entry string) (sender string, networks []netip.Prefix, err error) {
+	if isPlainEntry(entry) {
+		return strings.Clone(entry), nil, nil // it may be a piece of a large text
+	}
+	return parseAnyEntry(entry)
+}
+
+func parseAnyEntry(entry string) (sender string, networks []netip.Prefix, err error) {
 	if len(entry) > maxEntry {
 		return "", nil, ErrEntryLength
 	}

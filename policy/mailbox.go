@@ -122,6 +122,13 @@ var (
 // ParseMailbox reads "local@domain" as an operator writes it, the local part in quotes if it needs
 // them. Errors do not quote the text.
 func ParseMailbox(text string) (Mailbox, error) {
+	if m, _, ok := cutPlainAddress(text); ok {
+		return m, nil
+	}
+	return parseAnyMailbox(text)
+}
+
+func parseAnyMailbox(text string) (Mailbox, error) {
 	if !utf8.ValidString(text) {
 		return Mailbox{}, errNoUTF8
 	}

@@ -86,7 +86,13 @@ func New(settings Settings) (*Snapshot, error) {
 		contact: settings.Contact, people: settings.People, releaseWord: settings.ReleaseWord, opaques: map[string]*Opaque{},
 	}, settings.Edits)
 	b.live = settings.Live
-	b.reserve(len(settings.Routes), len(settings.Tenants))
+	named := 0 // routes that name a tenant, who needs no entry in Tenants
+	for i := range settings.Routes {
+		if settings.Routes[i].Tenant != "" {
+			named++
+		}
+	}
+	b.reserve(len(settings.Routes), max(named, len(settings.Tenants)))
 	b.addVault(&settings)
 	for i := range settings.Routes {
 		b.addRoute(index("routes", i), settings.Routes[i])

@@ -19,7 +19,11 @@ type claim struct {
 // Whoever gets the mail of a mailbox has the rights of all its addresses, and some people can edit their
 // own entry. So an address that two entries share, or that is reserved, never becomes a further address.
 func build(entries []*entry, named map[string]*entry, t Tenant) []mailboxes.Mailbox {
-	claims := make(map[string]claim, len(entries))
+	n := 0
+	for _, e := range entries {
+		n += len(e.addresses)
+	}
+	claims, anyShared := make(map[string]claim, n), false
 	for _, e := range entries {
 		e.addresses = slices.DeleteFunc(e.addresses, func(address string) bool {
 			switch c, known := claims[address]; {
@@ -30,7 +34,7 @@ func build(entries []*entry, named map[string]*entry, t Tenant) []mailboxes.Mail
 			case c.last.dn == e.dn: // an entry that changes may come on two pages
 				return true
 			default:
-				claims[address] = claim{e, true, mailboxes.LowerRole(c.role, e.role)}
+				claims[address], anyShared = claim{e, true, mailboxes.LowerRole(c.role, e.role)}, true
 			}
 			return false
 		})
@@ -40,7 +44,11 @@ func build(entries []*entry, named map[string]*entry, t Tenant) []mailboxes.Mail
 		own := -1 // the index of the entry's mailbox
 		for _, address := range e.addresses {
 			m := mailboxes.Mailbox{Address: address, Addresses: []string{}}
-			switch c := claims[address]; {
+			var c claim
+			if anyShared {
+				c = claims[address]
+			}
+			switch {
 			case c.shared && c.last != e:
 				continue
 			case c.shared:

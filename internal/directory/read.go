@@ -171,6 +171,7 @@ func (e *entry) addAddresses(found *ldap.Entry, names []string, t Tenant) error 
 			if ranged {
 				return errRanged
 			}
+			e.addresses = slices.Grow(e.addresses, len(a.Values))
 			for _, value := range a.Values {
 				const prefix = "smtp:" // with any other prefix it is no address, as that has no colon
 				if len(value) > len(prefix) && strings.EqualFold(value[:len(prefix)], prefix) {

@@ -147,11 +147,16 @@ func (d draft) planByHand() (*Plan, error) {
 
 // entries checks mailboxes, and returns the entry of each of their addresses.
 func (l List) entries(all []Mailbox) (map[string]Entry, error) {
-	wanted := make(map[string]Entry, len(all))
+	n := len(all)
+	for i := range all {
+		n += len(all[i].Addresses)
+	}
+	wanted := make(map[string]Entry, min(n, MaxAddresses))
+	var own []string
 	for _, m := range all {
 		e := Entry{listed: true, tenant: l.Tenant, role: m.Role}
-		own, err := l.checkAddresses(append([]string{m.Address}, m.Addresses...))
-		if err != nil {
+		own = append(append(own[:0], m.Address), m.Addresses...)
+		if err := l.normalise(own); err != nil {
 			return nil, err
 		}
 		members, err := l.checkAddresses(m.Members)
@@ -183,17 +188,22 @@ func (l List) entries(all []Mailbox) (map[string]Entry, error) {
 
 // checkAddresses returns addresses in canonical form, if all are the tenant's.
 func (l List) checkAddresses(texts []string) ([]string, error) {
-	all := make([]string, len(texts))
-	for i, text := range texts {
+	all := slices.Clone(texts)
+	return all, l.normalise(all)
+}
+
+// normalise is checkAddresses in place.
+func (l List) normalise(all []string) error {
+	for i, text := range all {
 		var ok bool
 		if all[i], ok = Normal(text); !ok {
-			return nil, invalid(text, "This is not a mail address.")
+			return invalid(text, "This is not a mail address.")
 		}
 		if !l.owns(all[i]) {
-			return nil, invalid(text, "This address is not in the domains of this list.")
+			return invalid(text, "This address is not in the domains of this list.")
 		}
 	}
-	return all, nil
+	return nil
 }
 
 // Edit returns the Plan that removes some addresses and then adds mailboxes. Removing a mailbox removes

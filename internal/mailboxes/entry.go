@@ -55,8 +55,10 @@ func Normal(text string) (address string, ok bool) {
 		return "", false
 	}
 	var space [policy.AddressSpace]byte
-	address = string(m.AppendAddress(space[:0]))
-	return address, len(address) <= maxAddress
+	if normal := m.AppendAddress(space[:0]); string(normal) != text {
+		text = string(normal)
+	}
+	return text, len(text) <= maxAddress
 }
 
 // A Source is who has made an entry.

@@ -19,7 +19,7 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 	var missing []string
-	var addresses, mailboxes, dropped, droppedMailboxes int
+	var addresses, mailboxes, dropped, droppedMailboxes, unchanged int
 	l.each("", func(address string) bool {
 		old := x.addresses[address][Directory]
 		if !old.isIn(l.Tenant) || !l.owns(address) {
@@ -29,7 +29,9 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 		if old.of == "" {
 			mailboxes++
 		}
-		if !wanted[address].listed {
+		if e := wanted[address]; e == old {
+			unchanged++
+		} else if !e.listed {
 			missing = append(missing, address)
 			if old.of == "" {
 				droppedMailboxes++
@@ -42,6 +44,10 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 	})
 	tooMany := len(wanted) == 0 || isTooMany(droppedMailboxes, mailboxes) || isTooMany(dropped, addresses)
 	doubted := tooMany && !force
+	if unchanged == len(wanted) && len(missing) == 0 { // as after most readings
+		return &Plan{Tenant: l.Tenant, TooMany: tooMany}, nil
+	}
+	d.pairs = make(map[string]pair, len(wanted)-unchanged+len(missing))
 	for address, e := range wanted {
 		if doubted {
 			e = withoutGain(e, x.addresses[address][Directory])
