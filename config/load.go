@@ -20,6 +20,8 @@ type Source struct {
 	Stdin   io.Reader
 	Environ []string // as os.Environ returns it
 	Flags   []string // "key=value"
+	// Live are the lists of a running program, so that it can use File.Policy after a reload too. Nil: new ones.
+	Live *policy.LiveLists
 }
 
 // Modules checks the settings of the filter modules, none of which this package imports.
@@ -64,6 +66,7 @@ const maxFile = 32 << 20
 // Load reads and checks a configuration. Do not use the File if one of the problems is an error.
 func Load(s Source, m *Modules) (*File, Problems) {
 	l := &File{decoder: newDecoder(), name: s.File, modules: m, sums: map[string][sha256.Size]byte{}}
+	l.Settings.Live = s.Live
 	root := reflect.ValueOf(&l.Config).Elem()
 	setDefaults(root)
 	text, err := s.text()

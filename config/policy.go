@@ -21,7 +21,7 @@ func (l *File) buildPolicy() {
 		Mailboxes:    l.levels(l.Mailboxes, "mailboxes", lists),
 		Aliases:      l.Aliases,
 		Vault:        l.HasVault(),
-		Live:         new(policy.LiveLists), // so that a program can use l.Policy as it is
+		Live:         cmp.Or(l.Settings.Live, new(policy.LiveLists)), // so that a program can use l.Policy as it is
 		Provision:    l.Provision.Route,
 		Relay:        l.relaySettings(),
 	}

@@ -27,7 +27,10 @@ func (b *Book) PolicyFrom(file policy.Settings, built *policy.Snapshot) (*policy
 	dirty := b.takeDirty()
 	f := newBaseline(file)
 	f.built = built
-	v, err := b.applyAll(f)
+	v, err := b.applyFew(f)
+	if err != nil {
+		v, err = b.applyAll(f)
+	}
 	if err != nil {
 		b.mu.Lock()
 		defer b.mu.Unlock()
@@ -72,6 +75,34 @@ func (b *Book) settingsOf(f *baseline) policy.Settings {
 	s.People = b.People()
 	b.soften(&s)
 	return s
+}
+
+// tenantsPerOwner is how many tenants the file must have for each owner with records, so that applyFew is
+// worth trying: 4.
+const tenantsPerOwner = 4
+
+// applyFew is applyAll for a file with many tenants, of which few have records. It recomputes only those in the
+// file's own Snapshot, as Renew would if the records arrived now. After an error, applyAll has to decide.
+func (b *Book) applyFew(f *baseline) (*view, error) {
+	b.mu.Lock()
+	few := len(b.laid) > 0 && len(b.laid)*tenantsPerOwner <= len(f.tenants)
+	b.mu.Unlock()
+	if f.built == nil || !few {
+		return nil, policy.ErrShared
+	}
+	settings := b.settingsOf(f)
+	s, err := f.built.WithRuntime(&settings)
+	if err != nil {
+		return nil, err
+	}
+	v, dirty := &view{file: f, snapshot: s, expiring: map[string]int64{}, incomplete: settings.Incomplete}, map[string]bool{}
+	for _, p := range b.parts(b.laidOwners(), nil, nil) {
+		dirty[p.owner] = dirty[p.owner] || kindNumbered(p.kind).changesRoutes()
+	}
+	if len(dirty) == 0 {
+		return v, nil
+	}
+	return v, b.applyDirty(v, dirty)
 }
 
 // applyAll returns a view of a file and all records.
@@ -282,7 +313,7 @@ type part struct {
 func (b *Book) laidOwners() iter.Seq[string] {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.Values(slices.Collect(maps.Keys(b.laid)))
+	return slices.Values(slices.AppendSeq(make([]string, 0, len(b.laid)), maps.Keys(b.laid)))
 }
 
 // compare puts tenants first, as domains and mailboxes may belong to them.
@@ -293,16 +324,14 @@ func (p part) compare(q part) int {
 // parts returns the changes of some owners that are in force once the given ones are made, sorted.
 // It updates the owners' entries in expiring, which may be nil.
 func (b *Book) parts(of iter.Seq[string], changes []checked, expiring map[string]int64) []part {
-	var all []part
 	names, changed := slices.Collect(of), map[string]packed{}
 	for owner, p := range encode(changes, "", version{time: 1<<62 - 1}).all() {
 		changed[owner], names = p, append(names, owner)
 	}
-	slices.Sort(names)
+	all := make([]part, 0, 2*len(names)) // a provisioned tenant has three parts and two owners
 	now := b.now().UnixMicro()
-	for _, owner := range slices.Compact(names) {
+	for owner, whose := range sortOwners(names) {
 		delete(expiring, owner)
-		_, whose, _ := normalOwner(owner)
 		records := recordsOf(&b.memory, owner)
 		if p := changed[owner]; p != nil {
 			records = merge(records, p, 0)
@@ -326,16 +355,29 @@ func (b *Book) parts(of iter.Seq[string], changes []checked, expiring map[string
 			all = append(all, p)
 		}
 	}
-	sorted := make([]part, 0, len(all))
-	for _, whose := range [...]owners{tenants, domains, mailboxes} {
-		for _, p := range all {
-			if p.whose == whose {
-				b.readKeys(&p)
-				sorted = append(sorted, p)
+	for i := range all {
+		b.readKeys(&all[i])
+	}
+	return all
+}
+
+// sortOwners yields each valid owner once with its type, in the order of part.compare.
+func sortOwners(names []string) iter.Seq2[string, owners] {
+	slices.Sort(names)
+	names = slices.Compact(names)
+	types := make([]owners, len(names))
+	for i, owner := range names {
+		_, types[i], _ = normalOwner(owner)
+	}
+	return func(yield func(string, owners) bool) {
+		for _, whose := range [...]owners{tenants, domains, mailboxes} {
+			for i, owner := range names {
+				if types[i] == whose && !yield(owner, whose) {
+					return
+				}
 			}
 		}
 	}
-	return sorted
 }
 
 // A layer is a copy of the file's settings, over which parts are laid. Its keys are canonical.
@@ -359,15 +401,18 @@ func (f *baseline) lay(s policy.Settings, parts []part) policy.Settings {
 	for i := range l.Tenants {
 		l.tenants[l.Tenants[i].Name] = i
 	}
-	routed := map[string]bool{} // tenants that need no entry in Tenants
+	routed := make(map[string]bool, len(s.Routes)) // tenants that need no entry in Tenants
 	for i := range s.Routes {
 		routed[s.Routes[i].Tenant] = true
 	}
-	parts = slices.DeleteFunc(slices.Clone(parts), func(p part) bool {
+	isFormer := func(p part) bool { // of a former tenant
 		name, is := strings.CutPrefix(p.owner, policy.TenantOwner)
 		_, inFile := f.tenants[name]
-		return is && name != "" && !inFile && !made[name] // a former tenant
-	})
+		return is && name != "" && !inFile && !made[name]
+	}
+	if slices.ContainsFunc(parts, isFormer) {
+		parts = slices.DeleteFunc(slices.Clone(parts), isFormer)
+	}
 	for _, p := range parts {
 		name, is := strings.CutPrefix(p.owner, policy.TenantOwner)
 		if is && name != "" && l.tenant(name) == nil && (!routed[name] || p.kind == aliasNumber) {

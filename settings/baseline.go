@@ -129,8 +129,14 @@ func (f *baseline) voidClaims(parts []part) (all []refusal) {
 // provide returns s with a route for each tenant that parts give domains to, and the tenants that
 // parts make.
 func (f *baseline) provide(s policy.Settings, parts []part) (_ policy.Settings, made map[string]bool) {
-	made = map[string]bool{}
-	routes := map[string]int{}           // by tenant: the index in s.Routes
+	n := 0
+	for i := range parts {
+		if parts[i].kind == tenantNumber {
+			n++
+		}
+	}
+	made = make(map[string]bool, n)
+	routes := make(map[string]int, n)    // by tenant: the index in s.Routes
 	spools := map[string]*policy.Spool{} // by owner
 	s.Routes = slices.Clip(s.Routes)
 	for _, p := range parts { // tenants come first

@@ -345,7 +345,7 @@ func (b *Book) Changes(f Filter) []Record {
 				}
 			}
 		}
-		if len(found) > 2*limit { // saves memory: only the newest are wanted
+		if len(found) >= limit+limit/4+1 { // only the newest are wanted, and since ends the search
 			slices.SortFunc(found, newestFirst)
 			since = found[limit-1].Time.UnixMicro()
 			found = found[:limit]

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"sync"
 	"testing"
@@ -524,4 +525,29 @@ func TestReadsOnce(t *testing.T) {
 			t.Errorf("%d reads for %d changes", reads, changes)
 		}
 	})
+}
+
+// Changes reads few owners, and finds what reading all would.
+func TestPagesOfChangesAmongManyOwners(t *testing.T) {
+	b, chance := Open(Config{}), rand.New(rand.NewPCG(1, 1))
+	for i := range 6000 {
+		c := Change{Owner: fmt.Sprintf("u%d@y.test", chance.IntN(4000)), Kind: Allow, Name: fmt.Sprintf("d%d.test", i), Value: yes}
+		if err := b.Put(t.Context(), "it", c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	asked, before := 0, time.Time{}
+	count := func(string) bool { asked++; return true }
+	for page := range 5 {
+		found := b.Changes(Filter{Owner: count, Before: before})
+		for i, r := range found {
+			if want := fmt.Sprintf("d%d.test", 5999-page*defaultLimit-i); r.Name != want {
+				t.Fatalf("page %d has %s, want %s", page, r.Name, want)
+			}
+		}
+		if len(found) != defaultLimit || page == 0 && asked > 2*defaultLimit {
+			t.Fatalf("page %d has %d changes, after reading %d owners", page, len(found), asked)
+		}
+		before = found[len(found)-1].Time
+	}
 }

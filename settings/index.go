@@ -78,15 +78,15 @@ func (b *Book) takeDirty() map[string]bool {
 }
 
 // groupsSince yields the records of owners in groups: those below some tenants and domains, or else
-// the shards, the one that has changed last first. It ends at shards that are older than *since.
+// those of byLatest. It ends at groups that are older than *since.
 func (b *Book) groupsSince(within []string, since *int64) iter.Seq[map[string]packed] {
 	return func(yield func(map[string]packed) bool) {
 		if group := b.recordsWithin(within); group != nil {
 			yield(group)
 			return
 		}
-		for _, s := range b.memory.byLatest() {
-			if s.latest < *since || !yield(b.memory.shard(s.index)) {
+		for _, g := range b.memory.byLatest() {
+			if g.latest < *since || !yield(b.memory.recordsIn(g)) {
 				return
 			}
 		}

@@ -22,6 +22,8 @@ type shard struct {
 	owners map[string]packed
 	digest uint64 // sum of the hashes of all owners' records
 	latest int64  // no record's time is later
+	newest string // the owner who got a record of that time
+	second int64  // no record of another owner is later
 }
 
 func shardOf[T ~string | ~[]byte](owner T) int {
@@ -47,7 +49,14 @@ func (m *memory) merge(owner string, p packed, horizon int64) (news bool) {
 		return false
 	}
 	for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
-		s.latest = max(s.latest, r.version.time)
+		switch at := r.version.time; {
+		case owner == s.newest:
+			s.latest = max(s.latest, at)
+		case at > s.latest:
+			s.latest, s.newest, s.second = at, owner, s.latest
+		default:
+			s.second = max(s.second, at)
+		}
 	}
 	s.digest += hash(owner, merged) - hash(owner, old)
 	if len(merged) == 0 {
@@ -88,21 +97,37 @@ func (m *memory) digests() (all [shardCount]uint64) {
 	return all
 }
 
-// A shardAge says when a shard has changed last.
-type shardAge struct {
-	index  int
-	latest int64
+// A group is the owner in a shard who has changed last, or all others in it. So the latest changes are found
+// without reading the many old records beside them.
+type group struct {
+	latest int64 // no record in it is later
+	shard  int
+	newest string
+	others bool
 }
 
-// byLatest returns the shards, the one with the latest record first.
-func (m *memory) byLatest() []shardAge {
-	all := make([]shardAge, len(m))
+// byLatest returns the groups of all shards, the one with the latest record first.
+func (m *memory) byLatest() []group {
+	all := make([]group, 0, 2*len(m))
 	for i := range m {
-		m[i].mu.RLock()
-		all[i] = shardAge{i, m[i].latest}
-		m[i].mu.RUnlock()
+		s := &m[i]
+		s.mu.RLock()
+		if len(s.owners) > 0 {
+			all = append(all, group{s.latest, i, s.newest, false}, group{s.second, i, s.newest, true})
+		}
+		s.mu.RUnlock()
 	}
-	slices.SortFunc(all, func(a, b shardAge) int { return cmp.Compare(b.latest, a.latest) })
+	slices.SortFunc(all, func(a, b group) int { return cmp.Compare(b.latest, a.latest) })
+	return all
+}
+
+// recordsIn returns the records of a group by owner.
+func (m *memory) recordsIn(g group) map[string]packed {
+	if !g.others {
+		return map[string]packed{g.newest: recordsOf(m, g.newest)}
+	}
+	all := m.shard(g.shard)
+	delete(all, g.newest)
 	return all
 }
 

@@ -241,3 +241,36 @@ func TestPolicyFromEqualsPolicy(t *testing.T) {
 		}
 	}
 }
+
+// A reload recomputes only the tenants that have records.
+func TestPolicyFromKeepsTenantsWithoutRecords(t *testing.T) {
+	file, shared := providerFile(false), 0
+	for i := range 40 {
+		name := fmt.Sprint("more", i)
+		file.Routes = append(file.Routes, policy.Route{Domains: []string{name + ".test"}, Tenant: name, Servers: file.Routes[0].Servers})
+	}
+	built, err := policy.New(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := range uint64(60) {
+		chance, b := rand.New(rand.NewPCG(seed, 2)), Open(Config{})
+		for range 1 + chance.IntN(8) {
+			_ = b.Put(t.Context(), "it", randomChange(chance)) // without a file, nothing contradicts
+		}
+		s, err := b.PolicyFrom(file, built)
+		if err != nil {
+			t.Fatal(err)
+		}
+		problems := fmt.Sprint(b.Problems())
+		if whole, err := b.Policy(file); err != nil || !maps.Equal(answers(s), answers(whole)) || problems != fmt.Sprint(b.Problems()) {
+			t.Fatalf("seed %d: the answers or problems differ from those of Policy: %v\n%s\n%v", seed, err, problems, b.Problems())
+		}
+		if len(b.laid) > 0 && s.Route("more7.test") == built.Route("more7.test") {
+			shared++
+		}
+	}
+	if shared < 10 {
+		t.Errorf("only %d reloads were made without computing everything", shared)
+	}
+}

@@ -21,7 +21,7 @@ type routing struct {
 // indexRoutes prepares for changes of l.Routes.
 func (l *layer) indexRoutes() {
 	l.Routes = slices.Clone(l.Routes)
-	l.byDomain, l.byTenant, l.names = make(map[string]share, len(l.Routes)), map[string][]int{}, map[string]bool{}
+	l.byDomain, l.byTenant, l.names = make(map[string]share, len(l.Routes)), make(map[string][]int, len(l.Routes)), map[string]bool{}
 	for i := range l.Routes {
 		l.indexRoute(i)
 	}

@@ -51,7 +51,9 @@ func (p *program) next(old *state) (next *state, warnings config.Problems, err e
 	if p.source.File == "-" {
 		return nil, nil, errors.New("the configuration came from standard input and cannot be read again")
 	}
-	conf, found := load(p.source)
+	source := p.source
+	source.Live = p.lists
+	conf, found := load(source)
 	errs, warnings := found.Split()
 	if len(errs) == 0 {
 		errs = conf.NeedsRestart(old.conf.File)

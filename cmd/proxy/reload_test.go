@@ -82,6 +82,16 @@ func TestReloadUnderLoad(t *testing.T) {
 	}
 }
 
+func TestReloadBuildsThePolicyOnce(t *testing.T) {
+	p := newTestProgram(t, goodConfig(t, ""))
+	if _, err := p.reload(); err != nil {
+		t.Fatal(err)
+	}
+	if s := p.state.Load(); s.setup.Policy.Route("y.test") != s.conf.Policy.Route("y.test") || s.conf.Settings.Live != p.lists {
+		t.Error("the policy in force was not made from that of the file")
+	}
+}
+
 // Settings that a running process cannot change fail the reload by name.
 func TestReloadNeedsRestart(t *testing.T) {
 	src := goodConfig(t, "")

@@ -181,11 +181,7 @@ func serversNotInFile(state *state) []console.Problem {
 		}}
 	}
 	var changed []string
-	written := state.conf.Policy.Routes()
-	for i, rt := range state.setup.Policy.Routes() {
-		if i < len(written) && slices.Equal(rt.Servers, written[i].Servers) { // they keep their order
-			continue
-		}
+	for _, rt := range findChangedRoutes(state.conf.Policy, state.setup.Policy) {
 		if len(rt.Domains) == 0 || rt.Template != "" { // the file has no servers for provisioned domains
 			continue
 		}
@@ -206,6 +202,29 @@ func serversNotInFile(state *state) []console.Problem {
 			"sends mail to the servers of the file.",
 		Soon: true,
 	}}
+}
+
+// findChangedRoutes returns the routes in force that may have other servers than the file has for their domains.
+func findChangedRoutes(file, in *policy.Snapshot) (changed []*policy.Route) {
+	written, now := file.Routes(), in.Routes()
+	hasPattern := func(rt *policy.Route) bool { return slices.ContainsFunc(rt.Domains, policy.IsPattern) }
+	if len(now) > 2*len(written) && !slices.ContainsFunc(written, hasPattern) { // most are provisioned, and need not be read
+		seen := map[*policy.Route]bool{nil: true}
+		for _, from := range written {
+			for _, domain := range from.Domains {
+				if rt := in.Route(domain); !seen[rt] {
+					seen[rt], changed = true, append(changed, rt)
+				}
+			}
+		}
+		return changed
+	}
+	for i, rt := range now {
+		if i >= len(written) || rt != written[i] && !slices.Equal(rt.Servers, written[i].Servers) { // they keep their order
+			changed = append(changed, rt)
+		}
+	}
+	return changed
 }
 
 // serverAddresses returns the addresses of a route's servers, sorted. rt can be nil.
