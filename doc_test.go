@@ -260,7 +260,7 @@ func rawOnDescriptors(files []*ast.File, info *types.Info) map[*ast.Ident]bool {
 			}
 			if number, ok := call.Args[0].(*ast.SelectorExpr); ok {
 				_, constant := info.Uses[number.Sel].(*types.Const)
-				found[fun.Sel] = constant && slices.Contains([]string{"SYS_READ", "SYS_WRITEV", "SYS_RECVFROM"}, number.Sel.Name)
+				found[fun.Sel] = constant && slices.Contains([]string{"SYS_READ", "SYS_RECVFROM", "SYS_SENDTO", "SYS_SENDMSG", "SYS_GETSOCKOPT"}, number.Sel.Name)
 			}
 			return true
 		})
