@@ -1,6 +1,10 @@
 package links
 
-import "bytes"
+import (
+	"bytes"
+
+	"sluice/internal/byteset"
+)
 
 // A state is the position of a tokenizer in the markup.
 //
@@ -108,9 +112,16 @@ func (z *tokenizer) write(b []byte) {
 	}
 }
 
+// besideStops has the octets that end a name or a value. While two tokenizers read one tag, each of these
+// is a step by itself, so that the order of their links does not depend on where the input is cut.
+var besideStops = byteset.Of(" \t\n\f\r/>=\"'")
+
 func (z *tokenizer) read(b []byte) {
 	for i := 0; i < len(b); {
-		at, beside := i, z.beside
+		b, at, beside := b, i, z.beside
+		if beside {
+			b = b[:i+max(1, besideStops.Find(b[i:]))]
+		}
 		switch z.state {
 		case inText:
 			if !beside && len(z.held) == 0 {

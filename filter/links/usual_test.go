@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-
-	"sluice/filter"
 )
 
 // Single octets never reach readUsualTag, so they show what it must do.
@@ -18,7 +16,6 @@ func TestUsualMarkup(t *testing.T) {
 		all := strings.Split(list, "|")
 		return strings.ReplaceAll(all[r.IntN(len(all))], "N", strconv.Itoa(r.IntN(1000)))
 	}
-	byURL := func(a, b filter.Link) int { return strings.Compare(a.URL, b.URL) }
 	linked := 0
 	for range 300 {
 		var page strings.Builder
@@ -35,9 +32,6 @@ func TestUsualMarkup(t *testing.T) {
 		s := page.String()
 		whole, found := drive{html: true}.run(t, s)
 		single, singleFound := drive{html: true}.run(t, s, slices.Repeat([]int{1}, len(s))...)
-		// Where a value has markup, the cuts decide which of the two readings finds its link first.
-		slices.SortFunc(whole, byURL)
-		slices.SortFunc(single, byURL)
 		if !slices.Equal(whole, single) || !slices.Equal(found, singleFound) {
 			t.Fatalf("%q: %v %v, want %v %v", s, whole, found, single, singleFound)
 		}
