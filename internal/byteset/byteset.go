@@ -10,6 +10,7 @@
 package byteset
 
 import (
+	"bytes"
 	"strings"
 	"unsafe"
 )
@@ -58,6 +59,10 @@ func (s *Set) Find(b []byte) int { return find(s, b) }
 // FindInString is Find for a string.
 func (s *Set) FindInString(text string) int { return find(s, view(text)) }
 
+// FindUpTo does two searches in one pass. end is the index of the first c in b, or len(b). first is the index
+// of the first octet before it that is in the set, or end.
+func (s *Set) FindUpTo(b []byte, c byte) (first, end int) { return findUpTo(s, b, c) }
+
 // A Pair matches an octet of First that is followed by one of Second.
 type Pair struct{ First, Second *Set }
 
@@ -84,6 +89,13 @@ func findPortably(s *Set, b []byte) int {
 		}
 	}
 	return len(b)
+}
+
+func findUpToPortably(s *Set, b []byte, c byte) (first, end int) {
+	if end = bytes.IndexByte(b, c); end < 0 {
+		end = len(b)
+	}
+	return findPortably(s, b[:end]), end
 }
 
 func findPairPortably(first, second *Set, b []byte) int {

@@ -44,6 +44,11 @@ func TestSearchesAgree(t *testing.T) {
 				if got, want := (Pair{first, second}).Find(b), findPairPortably(first, second, b); got != want {
 					t.Fatalf("Pair.Find in %q at %d: %d, want %d", b, at, got, want)
 				}
+				c := page[r.IntN(len(page))]
+				in, end := first.FindUpTo(b, c)
+				if wantIn, wantEnd := findUpToPortably(first, b, c); in != wantIn || end != wantEnd {
+					t.Fatalf("FindUpTo %q in %q at %d: %d and %d, want %d and %d", c, b, at, in, end, wantIn, wantEnd)
+				}
 				if n != BlockSize {
 					continue
 				}
@@ -58,7 +63,10 @@ func TestSearchesAgree(t *testing.T) {
 func TestResults(t *testing.T) {
 	signs, high := Of("<&"), Where(func(c byte) bool { return c >= 0x80 })
 	pair := Pair{signs, high}
+	in, end := signs.FindUpTo([]byte("a&b;<"), ';')
+	none, last := signs.FindUpTo([]byte("abc"), ';')
 	for i, c := range [][2]int{
+		{in, 1}, {end, 3}, {none, 3}, {last, 3},
 		{signs.Find(nil), 0}, {signs.FindInString("é&<"), 2}, {signs.FindInString("none"), 4}, {high.FindInString("aé"), 1},
 		{pair.Find(nil), 0}, {pair.FindInString("<a&é"), 2}, {pair.FindInString("é<"), 3},
 		{int(signs.Mark(&[BlockSize]byte{0: '<', 1: 'a', 3: '&'})), 0b1001},

@@ -11,6 +11,9 @@ var hasAVX2 = cpu.X86.HasAVX2
 func find(s *Set, b []byte) int
 
 //go:noescape
+func findUpTo(s *Set, b []byte, c byte) (first, end int)
+
+//go:noescape
 func findPair(first, second *Set, b []byte) int
 
 //go:noescape

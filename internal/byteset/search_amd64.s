@@ -79,6 +79,73 @@ endOfPage:
 portable:
 	JMP ·findPortably(SB)
 
+// func findUpTo(s *Set, b []byte, c byte) (first, end int)
+TEXT ·findUpTo(SB), NOSPLIT, $0-56
+	CMPB ·hasAVX2(SB), $0
+	JEQ  portable
+	MOVQ s+0(FP), AX
+	MOVQ b_base+8(FP), SI
+	MOVQ b_len+16(FP), BX // the octets that are left
+	LOAD(AX, Y3, Y4)
+	VPBROADCASTD lowBits<>(SB), Y5
+	VPBROADCASTB c+32(FP), Y6
+	XORL DI, DI
+	MOVQ BX, R9 // first
+
+	// Steps of 64 octets make most searches in markup end in the first one.
+next:
+	XORL R10, R10
+	CMPQ BX, $64
+	JLT  short
+
+step:
+	MATCH((SI), Y3, Y4, CX)
+	MATCH(32(SI), Y3, Y4, AX)
+	SHLQ      $32, AX
+	ORQ       AX, CX
+	VPCMPEQB  (SI), Y6, Y0
+	VPCMPEQB  32(SI), Y6, Y1
+	VPMOVMSKB Y0, DX
+	VPMOVMSKB Y1, AX
+	SHLQ      $32, AX
+	ORQ       R10, DX
+	ORQ       AX, DX
+	ORQ       DX, CX
+	BSFQ      CX, CX
+	CMOVQEQ   R9, CX // none: beyond what is known
+	ADDQ      DI, CX
+	CMPQ      CX, R9
+	CMOVQLT   CX, R9
+	BSFQ      DX, DX
+	JNZ       found
+	ADDQ      $64, SI
+	ADDQ      $64, DI
+	SUBQ      $64, BX
+	JMP       next
+
+found:
+	ADDQ DX, DI
+
+done:
+	MOVQ R9, first+40(FP)
+	MOVQ DI, end+48(FP)
+	VZEROUPPER
+	RET
+
+	// As in find, this reads octets after b and ignores them, but only in a page that b is in.
+short:
+	TESTQ BX, BX
+	JZ    done
+	BTSQ  BX, R10 // an end at len(b)
+	MOVL  SI, CX
+	ANDL  $4095, CX
+	CMPL  CX, $(4096-64)
+	JLE   step
+	VZEROUPPER
+
+portable:
+	JMP ·findUpToPortably(SB)
+
 // func findPair(first, second *Set, b []byte) int
 TEXT ·findPair(SB), NOSPLIT, $0-48
 	CMPB ·hasAVX2(SB), $0
