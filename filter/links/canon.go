@@ -116,6 +116,37 @@ func (c *canon) parse(raw []byte) bool {
 	return c.absolute(raw, n)
 }
 
+// unusualInRest has the octets of a path or query that rest may change, and all that trim may remove.
+var unusualInRest = byteset.Where(func(c byte) bool { return restClass[c] != plain && c != '?' })
+
+// parseUsual is parse for the form that nearly all links have: "http://" or "https://", a host in lower
+// case that ends in a word, and a path. It returns false for others, which may be valid too.
+func (c *canon) parseUsual(raw []byte) bool {
+	host := len("http://")
+	if bytes.HasPrefix(raw, []byte("https://")) {
+		host++
+	} else if !bytes.HasPrefix(raw, []byte("http://")) {
+		return false
+	}
+	path := host + notHostPlain.Find(raw[host:])
+	if path == len(raw) || raw[path] != '/' || len(raw) > urlSize || !isUsualHost(raw[host:path]) {
+		return false
+	}
+	c.tricks, c.fragment, c.host, c.hostEnd = 0, nil, host, path
+	rest := raw[path:]
+	n := unusualInRest.Find(rest)
+	switch {
+	case n == len(rest) && slashDot.Find(raw) == len(raw):
+		c.out = append(c.out[:0], raw...)
+	case raw[len(raw)-1] > ' ' && controls.Find(rest[n:]) == len(rest)-n:
+		c.out = append(c.out[:0], raw[:path]...)
+		c.rest(rest, true)
+	default:
+		return false
+	}
+	return true
+}
+
 // absolute is like parse, but for a trimmed address. n is the length of the address's scheme.
 func (c *canon) absolute(raw []byte, n int) bool {
 	c.fragment = nil

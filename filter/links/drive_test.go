@@ -16,6 +16,7 @@ import (
 // What is written to it is the text.
 type drive struct {
 	html   bool
+	mail   bool // the part is shown with the message
 	fields []mime.Field
 	links  []string // given to Link
 	module Module
@@ -26,6 +27,9 @@ func (drive) Name() string { return "links" }
 func (d drive) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	sc := d.module.Open(s, e, ch).(*scanner)
 	part := &filter.Part{Path: "1", Text: true, HTML: d.html}
+	if d.mail {
+		part.MIME = new(mime.Part)
+	}
 	sc.OpenPart(part)
 	for _, f := range d.fields {
 		sc.Field(part, f)

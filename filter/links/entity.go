@@ -14,6 +14,7 @@ const entitySize = 34
 // appendText appends text, or an attribute's value, with its character references decoded.
 func appendText(dst, text []byte, attribute bool) []byte {
 	for {
+		dst, text = appendPadding(dst, text)
 		at := bytes.IndexByte(text, '&')
 		if at < 0 {
 			return append(dst, text...)
@@ -52,6 +53,12 @@ func decodeUsual(e []byte) (r rune) {
 		return '<'
 	case "&gt;":
 		return '>'
+	case "&shy;":
+		return 0xAD
+	case "&rsquo;":
+		return '’'
+	case "&#x27;":
+		return '\''
 	}
 	if len(e) < len("&#32;") || len(e) > len("&#65535;") || e[1] != '#' || e[len(e)-1] != ';' {
 		return 0

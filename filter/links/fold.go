@@ -26,6 +26,11 @@ func invisible(r rune) bool {
 // and the number of octets of src that it read: not all if dst is full.
 func fold(dst []byte, w int, src []byte) (_, n int) {
 	for n < len(src) && len(dst)-w >= utf8.UTFMax {
+		if c, size := padding(src[n:]); size > 0 {
+			dst[w] = c
+			w, n = w+1, n+size
+			continue
+		}
 		if src[n] < 0x80 {
 			ascii := beyondASCII.Find(src[n:min(len(src), n+len(dst)-w)])
 			copy(dst[w:], src[n:n+ascii])

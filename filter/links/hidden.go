@@ -21,12 +21,15 @@ const (
 	faded                      // they are transparent, unless an element inside sets their colour
 	sized                      // they have a size that can be read
 	colored                    // they have a colour
+
+	hides = gone | tiny | faded
 )
 
 // hidden counts the letters that a page hides by style attributes. Classes are not followed:
 // newsletters use them to hide a second layout for small screens.
 type hidden struct {
 	next    hiding // of the tag that is being read
+	last    hiding // of the tag before it
 	how     hiding // of the open element that hides; 0: there is none
 	tag     name   // of that element
 	depth   int    // open elements with this name, from that one on
@@ -36,8 +39,8 @@ type hidden struct {
 // addTag handles a complete tag.
 func (h *hidden) addTag(tag *name, end bool) {
 	next := h.next
-	h.next = 0
-	if h.how == 0 && next&(gone|tiny|faded) == 0 {
+	h.next, h.last = 0, next
+	if h.how == 0 && next&hides == 0 {
 		return
 	}
 	same := h.how != 0 && bytes.Equal(tag.get(), h.tag.get())
@@ -64,7 +67,7 @@ func (h *hidden) addTag(tag *name, end bool) {
 		h.how &^= faded
 	}
 	if h.how == 0 {
-		h.how, h.tag, h.depth = next&(gone|tiny|faded), *tag, 1
+		h.how, h.tag, h.depth = next&hides, *tag, 1
 	}
 }
 
@@ -81,8 +84,16 @@ func isVoid(tag []byte) bool {
 func (h *hidden) count(text []byte) {
 	for len(text) > 0 && h.letters < muchHidden {
 		if text[0] <= ' ' {
-			text = text[1+notSpace.Find(text[1:]):]
+			if text = text[1:]; len(text) > 0 && text[0] <= ' ' {
+				text = text[notSpace.Find(text):]
+			}
 			continue
+		}
+		if text[0] >= utf8.RuneSelf {
+			if n, _ := skipPadding(text); n > 0 {
+				text = text[n:]
+				continue
+			}
 		}
 		r, n := utf8.DecodeRune(text)
 		if text = text[n:]; unicode.IsLetter(r) {
@@ -104,62 +115,46 @@ var hidingLengths = func() (t [32]uint32) {
 	return t
 }()
 
-// cutDeclaration returns the property and the value of the first declaration, and what follows it.
-func cutDeclaration(style []byte) (property, value, rest []byte) {
-	property = style
-	if end := bytes.IndexByte(style, ';'); end >= 0 {
-		property, rest = style[:end], style[end+1:]
-	}
-	if colon := bytes.IndexByte(property, ':'); colon >= 0 {
-		property, value = style[:colon], property[colon+1:]
-	}
-	return bytes.TrimSpace(property), value, rest
-}
+// mayHide reports whether hidingOf may know a property.
+func mayHide(key []byte) bool { return len(key) > 0 && hidingLengths[key[0]%32]>>len(key)&1 != 0 }
 
-// hidingOf returns what the declarations in a style attribute do.
-func hidingOf(style []byte) (h hiding) {
-	for len(style) > 0 {
-		var key, value []byte
-		key, value, style = cutDeclaration(style)
-		if len(key) == 0 || hidingLengths[key[0]%32]>>len(key)&1 == 0 {
-			continue
+// hidingOf returns what a declaration in a style attribute does.
+func hidingOf(key, value []byte) (h hiding) {
+	var property name
+	property.add(key)
+	value = trimSpace(value)
+	isGone := false
+	switch string(property.get()) {
+	case "display":
+		isGone = hasPrefixFold(value, "none")
+	case "visibility":
+		isGone = hasPrefixFold(value, "hidden") || hasPrefixFold(value, "collapse")
+	case "opacity":
+		n, _, ok := cutNumber(value)
+		isGone = ok && n < 0.05
+	case "height", "max-height":
+		n, _, ok := cutNumber(value)
+		isGone = ok && n == 0
+	case "clip", "clip-path":
+		isGone = hasPrefixFold(value, "rect(0") || hasPrefixFold(value, "rect(1px") || hasPrefixFold(value, "inset(50%") || hasPrefixFold(value, "inset(100%")
+	case "left", "top", "right", "text-indent", "margin-left", "margin-top":
+		n, _, _ := cutNumber(value)
+		isGone = n <= -farAway
+	case "font-size":
+		if n, unit, ok := cutNumber(value); ok && (n == 0 || n <= 1 && hasPrefixFold(unit, "p")) {
+			h |= tiny
+		} else {
+			h |= sized
 		}
-		var property name
-		property.add(key)
-		value = bytes.TrimSpace(value)
-		hides := false
-		switch string(property.get()) {
-		case "display":
-			hides = hasPrefixFold(value, "none")
-		case "visibility":
-			hides = hasPrefixFold(value, "hidden") || hasPrefixFold(value, "collapse")
-		case "opacity":
-			n, _, ok := cutNumber(value)
-			hides = ok && n < 0.05
-		case "height", "max-height":
-			n, _, ok := cutNumber(value)
-			hides = ok && n == 0
-		case "clip", "clip-path":
-			hides = hasPrefixFold(value, "rect(0") || hasPrefixFold(value, "rect(1px") || hasPrefixFold(value, "inset(50%") || hasPrefixFold(value, "inset(100%")
-		case "left", "top", "right", "text-indent", "margin-left", "margin-top":
-			n, _, _ := cutNumber(value)
-			hides = n <= -farAway
-		case "font-size":
-			if n, unit, ok := cutNumber(value); ok && (n == 0 || n <= 1 && hasPrefixFold(unit, "p")) {
-				h |= tiny
-			} else {
-				h |= sized
-			}
-		case "color":
-			if hasPrefixFold(value, "transparent") {
-				h |= faded
-			} else {
-				h |= colored
-			}
+	case "color":
+		if hasPrefixFold(value, "transparent") {
+			h |= faded
+		} else {
+			h |= colored
 		}
-		if hides {
-			h |= gone
-		}
+	}
+	if isGone {
+		h |= gone
 	}
 	return h
 }

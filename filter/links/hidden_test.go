@@ -55,8 +55,9 @@ func TestHiddenText(t *testing.T) {
 }
 
 func TestStylesDoNotAllocate(t *testing.T) {
+	p := &page{s: new(scanner)}
 	style := []byte("height:auto; font-size:14px; margin-top:-2.5px; color:#333")
-	if n := testing.AllocsPerRun(10, func() { hidingOf(style) }); n > 0 {
+	if n := testing.AllocsPerRun(10, func() { p.readStyle(style) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

@@ -68,13 +68,28 @@ func (c *canon) appendHost(h []byte) bool {
 			return c.appendIPv4(h)
 		}
 	}
-	if bytes.IndexByte(h, 'x') >= 0 && (bytes.HasPrefix(h, []byte("xn--")) || bytes.Contains(h, []byte(".xn--"))) {
+	if hasALabel(h) {
 		c.tricks |= inUnicode
 	}
 	c.host = len(c.out)
 	c.out = append(c.out, h...)
 	c.hostEnd = len(c.out)
 	return true
+}
+
+// hasALabel reports whether a label of h begins with "xn--".
+func hasALabel(h []byte) bool {
+	return bytes.IndexByte(h, 'x') >= 0 && (bytes.HasPrefix(h, []byte("xn--")) || bytes.Contains(h, []byte(".xn--")))
+}
+
+// isUsualHost reports whether appendHost would append h, which has only hostPlain octets, as it is and
+// without tricks. It may return false although it would.
+func isUsualHost(h []byte) bool {
+	if len(h) < 2 || len(h) > hostSize || h[0] == '.' || hasALabel(h) {
+		return false
+	}
+	last := h[bytes.LastIndexByte(h, '.')+1:]
+	return len(last) > 0 && !isDigit(last[0])
 }
 
 // hostWritten is the longest host as written, in octets: 4 KiB, since each of its characters may be

@@ -93,13 +93,11 @@ type tokenizer struct {
 }
 
 func (z *tokenizer) reset() {
-	inner, value := z.inner, z.value[:0]
-	if cap(value) > 4*blockSize {
-		value = nil
-	}
-	*z = tokenizer{page: z.page, depth: z.depth, inner: inner, value: value, held: z.held[:0], closing: z.closing[:0]}
-	if inner != nil {
-		inner.reset()
+	// The other fields are set on the way to the states that read them.
+	z.state, z.within, z.beside = inText, false, false
+	z.value, z.held = emptied(z.value), z.held[:0]
+	if z.inner != nil {
+		z.inner.reset()
 	}
 }
 
@@ -169,6 +167,9 @@ var less = []byte("<")
 func (z *tokenizer) open(b []byte) int {
 	c := b[0]
 	switch {
+	case z.state == opened && len(b) >= len("!--") && string(b[:2]) == "!-": // as the next two steps would
+		z.state, z.dashes = declared, 1
+		return 2 + z.open(b[2:])
 	case z.state == declared:
 		if c == '-' {
 			if z.dashes++; z.dashes == 2 {
@@ -407,6 +408,7 @@ func (z *tokenizer) endBeside() {
 
 // begin prepares the inner tokenizer for new markup.
 func (z *tokenizer) begin() {
+	z.page.events++
 	if z.inner == nil {
 		z.inner = &tokenizer{page: z.page, depth: z.depth + 1}
 	}
@@ -416,32 +418,33 @@ func (z *tokenizer) begin() {
 // comment reads a comment, and returns the number of octets that it read. The content is read as
 // markup too, as some programs show conditional comments.
 func (z *tokenizer) comment(b []byte) int {
-	n := 0
-	for {
+	for n := 0; ; n++ {
 		at := bytes.IndexByte(b[n:], '>')
 		if at < 0 {
-			z.inner.write(b)
-			z.remember(b)
+			z.inner.read(b)
+			z.last = z.lastWith(b)
 			return len(b)
 		}
 		n += at
-		z.remember(b[max(0, n-3):n])
-		if l := z.last; l[1] == '-' && l[2] == '-' || l == [3]byte{'-', '-', '!'} {
-			z.inner.write(b[:n])
+		if l := z.lastWith(b[:n]); l[1] == '-' && l[2] == '-' || l == [3]byte{'-', '-', '!'} {
+			z.inner.read(b[:n])
 			z.inner.close()
 			z.state = inText
 			return n + 1
 		}
-		n++
-		z.last = [3]byte{}
 	}
 }
 
-// remember keeps the last three octets of a comment.
-func (z *tokenizer) remember(b []byte) {
-	for _, c := range b[max(0, len(b)-3):] {
-		z.last = [3]byte{z.last[1], z.last[2], c}
+// lastWith returns the last three octets of a comment that continues with b.
+func (z *tokenizer) lastWith(b []byte) [3]byte {
+	if len(b) >= len(z.last) {
+		return [3]byte(b[len(b)-len(z.last):])
 	}
+	last := z.last
+	for _, c := range b {
+		last = [3]byte{last[1], last[2], c}
+	}
+	return last
 }
 
 // raw reads an element's content up to its closing tag, and returns the number of octets read.

@@ -255,7 +255,7 @@ func benchmark(b *testing.B, html bool, text string) {
 	b.SetBytes(int64(len(text)))
 	b.ReportAllocs()
 	for b.Loop() {
-		clear(s.seen)
+		s.seen.reset()
 		s.full = false
 		s.OpenPart(part)
 		s.Text(part, piece)

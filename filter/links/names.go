@@ -1,6 +1,9 @@
 package links
 
-import "bytes"
+import (
+	"bytes"
+	"strings"
+)
 
 // A kind is a set of properties that a tag has by its name.
 type kind uint8
@@ -51,6 +54,7 @@ const (
 	program            // a script
 	markup             // HTML
 	reference          // href: the target of an anchor
+	attrKinds
 )
 
 // wanted returns the kind of the attribute with this name.
@@ -64,23 +68,46 @@ func wanted(name []byte) attrKind {
 	return wantedWithoutPrefix(name)
 }
 
+// attributes has the names of the attributes of each kind. Those of programs begin with "on".
+var attributes = [attrKinds]string{
+	reference: "href",
+	urlValue: `src action formaction background data poster longdesc lowsrc dynsrc codebase classid archive manifest
+		ping icon usemap data-src data-href data-url`,
+	urlSet:  "srcset imagesrcset data-srcset",
+	styles:  "style",
+	content: "content",
+	perhaps: "value cite originalsrc data-saferedirecturl to values from",
+	markup:  "srcdoc",
+}
+
+// A knownAttribute is an entry of attributesByShape.
+type knownAttribute struct {
+	name string
+	kind attrKind
+}
+
+// attributesByShape has the attributes by shapeOfName. Most other names find no entry to compare with.
+var attributesByShape = func() (t [256][]knownAttribute) {
+	for kind, list := range attributes {
+		for name := range strings.FieldsSeq(list) {
+			at := shapeOfName([]byte(name))
+			t[at] = append(t[at], knownAttribute{name, attrKind(kind)})
+		}
+	}
+	return t
+}()
+
+// shapeOfName is a hash of the length and the first and last octets of a name, which must not be empty.
+func shapeOfName(name []byte) uint8 { return name[0]*31 + name[len(name)-1]*7 + uint8(len(name)) }
+
 func wantedWithoutPrefix(name []byte) attrKind {
-	switch string(name) {
-	case "href":
-		return reference
-	case "src", "action", "formaction", "background", "data", "poster", "longdesc", "lowsrc", "dynsrc",
-		"codebase", "classid", "archive", "manifest", "ping", "icon", "usemap", "data-src", "data-href", "data-url":
-		return urlValue
-	case "srcset", "imagesrcset", "data-srcset":
-		return urlSet
-	case "style":
-		return styles
-	case "content":
-		return content
-	case "value", "cite", "originalsrc", "data-saferedirecturl", "to", "values", "from":
-		return perhaps
-	case "srcdoc":
-		return markup
+	if len(name) == 0 {
+		return unwanted
+	}
+	for _, a := range attributesByShape[shapeOfName(name)] {
+		if a.name == string(name) {
+			return a.kind
+		}
 	}
 	if len(name) > 3 && name[0] == 'o' && name[1] == 'n' {
 		return program

@@ -209,9 +209,10 @@ func hostLen(s string) int { return hostEnds.FindInString(s) }
 var hostEnds = byteset.Of(`/?#:\`)
 
 // look examines a new link: the site that it leads to, and the addresses inside it.
-func (s *scanner) look(at place, host, domain, rest, fragment string, depth int) {
+func (s *scanner) look(at place, h *knownHost, rest, fragment string, depth int) {
+	host, domain := h.name, h.domain
 	if !at.passive {
-		s.site(at, host, domain, depth)
+		s.site(at, h, depth)
 	}
 	if at.part.HTML {
 		s.traits.calls(rest)
@@ -296,7 +297,7 @@ func (s *scanner) leadsTo(domain, href string) (found bool) {
 		for _, url := range level {
 			leads := func(url string) bool {
 				if s.canon.parse([]byte(url)) {
-					found = s.findDomain() == domain
+					found = s.findHost().domain == domain
 				}
 				next = append(next, url)
 				return !found && len(next) < shownLayers

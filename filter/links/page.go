@@ -2,7 +2,10 @@ package links
 
 import (
 	"bytes"
+	"encoding/binary"
+	"math/bits"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -43,7 +46,12 @@ type page struct {
 	hidden  hidden
 	seen    shown             // the visible text, for other modules
 	markup  *vocabulary.Pages // collects its names for another module; nil: none does
-	shown   struct {
+	repeats *repeats          // nil until a page is HTML
+	events  int               // counts links, scripts and inner markup: a tag with any is no repeat
+
+	betweenWords bool // the last thing in this piece was a tag of depth 0 that ends a word
+
+	shown struct {
 		on     bool                 // the finder reads an anchor's text
 		url    []byte               // the first address in it
 		folded [anchorText + 4]byte // that text, as the finder reads it
@@ -66,7 +74,7 @@ func (p *page) free() {
 	p.base, p.href = p.base[:0], p.href[:0]
 	p.anchor.open, p.anchor.text, p.anchor.long = false, p.anchor.text[:0], false
 	p.shown.on, p.letters, p.picture = false, 0, false
-	p.hidden, p.markup = hidden{}, nil
+	p.hidden, p.markup, p.betweenWords = hidden{}, nil, false
 	pages.Put(p)
 }
 
@@ -118,6 +126,7 @@ func (p *page) text(z *tokenizer, b []byte) {
 
 // plainText receives decoded text between tags. ascii reports that it is known to be ASCII without NULs.
 func (p *page) plainText(z *tokenizer, b []byte, ascii bool) {
+	p.betweenWords = false
 	if z.depth == 0 {
 		p.seen.html(b)
 		if p.letters < muchText {
@@ -132,7 +141,7 @@ func (p *page) plainText(z *tokenizer, b []byte, ascii bool) {
 	}
 	p.words.mode(z.depth > 0)
 	if !ascii || !p.words.addASCII(b) {
-		p.words.write(b)
+		p.words.add(b)
 	}
 }
 
@@ -142,23 +151,41 @@ const fewLetters = 100
 
 // count adds the number of octets in text that are not blank to p.letters, up to muchText.
 func (p *page) count(text []byte) {
-	for len(text) > 0 && p.letters < muchText {
-		if !notSpace.Has(text[0]) {
-			text = text[notSpace.Find(text):]
+	letters := p.letters
+	for len(text) > 0 && letters < muchText {
+		if len(text) >= wordLen {
+			if x := binary.LittleEndian.Uint64(text); x&highBits == 0 {
+				text, letters = text[wordLen:], letters+wordLen-countBlanks(x)
+				continue
+			}
+		}
+		if text[0]-'!' <= '~'-'!' {
+			text, letters = text[1:], letters+1
 			continue
 		}
-		if n := notVisibleASCII.Find(text); n > 0 {
-			text, p.letters = text[n:], p.letters+n
+		if n, invisible := skipPadding(text); n > 0 {
+			text, letters = text[n:], letters+invisible
 			continue
 		}
 		r, n := utf8.DecodeRune(text)
 		if text = text[n:]; !unicode.IsSpace(r) {
-			p.letters += n
+			letters += n
 		}
 	}
+	p.letters = letters
 }
 
-var notVisibleASCII = byteset.Where(func(c byte) bool { return c <= ' ' || c >= 0x80 })
+// Words with the same value in each octet.
+const (
+	lowBits  = 0x0101010101010101
+	highBits = 0x80 * lowBits
+)
+
+// countBlanks returns the number of blanks among eight ASCII characters.
+func countBlanks(x uint64) int {
+	from := func(c uint64) uint64 { return x + (0x80-c)*lowBits } // sets the high bit of octets from c on
+	return bits.OnesCount64((from('\t')&^from('\r'+1) | from(' ')&^from(' '+1)) & highBits)
+}
 
 var notSpace = byteset.Where(func(c byte) bool { return c >= 0x80 || !unicode.IsSpace(rune(c)) })
 
@@ -193,10 +220,9 @@ func (p *page) tag(z *tokenizer) {
 	if p.svg && z.depth == 0 && !z.end {
 		p.pictureTag(z.tag.get())
 	}
-	p.words.gap()
-	if z.depth == 0 {
-		p.seen.tag(z.tag.get(), z.end)
-		p.s.traits.wording.Break()
+	p.endWord(z)
+	if z.depth == 0 && string(z.tag.get()) == "blockquote" {
+		p.seen.quote(z.end)
 	}
 	if p.anchor.open && z.depth == 0 && string(z.tag.get()) == "img" {
 		p.picture = true
@@ -210,6 +236,16 @@ func (p *page) tag(z *tokenizer) {
 	} else if len(p.href) > 0 {
 		p.anchor.open = true
 		p.anchor.href, p.href = p.href, p.anchor.href[:0]
+	}
+}
+
+// endWord handles a tag that is not inline.
+func (p *page) endWord(z *tokenizer) {
+	p.words.gap()
+	if z.depth == 0 {
+		p.seen.endWord()
+		p.s.traits.wording.Break()
+		p.betweenWords = true
 	}
 }
 
@@ -283,6 +319,14 @@ func (p *page) attribute(z *tokenizer, v []byte) {
 		p.buf = appendText(p.buf[:0], v, true)
 		v = p.buf
 	}
+	p.decodedAttribute(z, v)
+}
+
+// decodedAttribute handles a value without character references.
+func (p *page) decodedAttribute(z *tokenizer, v []byte) {
+	if z.want != styles {
+		p.events++
+	}
 	switch z.want {
 	case reference:
 		p.reference(z, v)
@@ -317,13 +361,63 @@ func (p *page) attribute(z *tokenizer, v []byte) {
 
 // style handles the declarations in a style attribute, except for their addresses.
 func (p *page) style(z *tokenizer, v []byte) {
-	if z.depth == 0 && p.markup != nil {
-		p.markup.AddStyle(v)
+	if z.depth > 0 || !p.followsHiding() && !p.markup.WantsNames() {
+		return
 	}
-	if z.depth == 0 && p.s.traits.anchors <= fewLinks { // with more, hidden text does not count
-		p.hidden.next = hidingOf(v)
+	var how hiding
+	if len(v) < wordLen || len(v) > longestRepeat {
+		how = p.readStyle(v)
+	} else if slot := p.repeats.slot(v, len(v), styleValue); p.repeats.has(slot, v, styleValue) {
+		p.markup.Repeat(int(slot.names))
+		how = slot.hiding
+	} else {
+		names := p.markup.Count()
+		how = p.readStyle(v)
+		p.repeats.add(slot, v, styleValue, effect{names: uint16(p.markup.Count() - names), hiding: how})
+	}
+	if p.followsHiding() {
+		p.hidden.next = how
 	}
 }
+
+// readStyle collects the properties in a style attribute, and returns what they hide.
+func (p *page) readStyle(v []byte) (h hiding) {
+	v = slices.Clip(v) // markup looks at octets after a name
+	names, follows := p.markup.WantsNames(), p.followsHiding()
+	for len(v) > 0 {
+		colon, end := colons.FindUpTo(v, ';')
+		property := trimSpace(v[:colon])
+		if names && colon < end {
+			p.markup.AddProperty(property)
+		} else if names { // for AddStyle, a property goes on to the next colon
+			p.markup.AddStyle(v)
+			names = false
+		}
+		if follows && mayHide(property) {
+			h |= hidingOf(property, v[min(colon+1, end):end])
+		}
+		v = v[min(end+1, len(v)):]
+	}
+	return h
+}
+
+// trimSpace is bytes.TrimSpace, and quicker for a word after at most one blank.
+func trimSpace(b []byte) []byte {
+	if len(b) < 2 {
+		return bytes.TrimSpace(b)
+	}
+	first := 0
+	if b[0] == ' ' {
+		first = 1
+	}
+	if b[first]-'!' <= '~'-'!' && b[len(b)-1]-'!' <= '~'-'!' {
+		return b[first:]
+	}
+	return bytes.TrimSpace(b)
+}
+
+// followsHiding reports whether hidden text can still count. With more than fewLinks anchors it does not.
+func (p *page) followsHiding() bool { return p.s.traits.anchors <= fewLinks }
 
 // reference handles an href. The href of an anchor is kept until the anchor's text is known.
 func (p *page) reference(z *tokenizer, v []byte) {
@@ -362,14 +456,20 @@ func (p *page) link(v []byte) { p.s.take(p.place(p.base), v, 0) }
 // place returns the place of a link in this page. Base is for relative addresses, and may be nil.
 func (p *page) place(base []byte) place { return place{part: p.part, page: p, base: base} }
 
-// setAddress matches an item of a srcset: an address, and perhaps a descriptor before the next comma.
-var setAddress = regexp.MustCompile(`[\s,]*(?:(\S*[^\s,]),+(?:\s|$)|(\S*[^\s,])[^,]*)`)
+var setBlanks = byteset.Of(" \t\n\f\r")
 
-// set takes the addresses in a srcset.
+// set takes the addresses in a srcset. Commas follow an address at once, or after its descriptor.
 func (p *page) set(v []byte) {
-	for item := setAddress.FindSubmatch(v); item != nil; item = setAddress.FindSubmatch(v) {
-		p.load(bytes.Join(item[1:], nil)) // only one is there
-		v = v[bytes.Index(v, item[0])+len(item[0]):]
+	for {
+		if v = bytes.TrimLeft(v, " \t\n\f\r,"); len(v) == 0 {
+			return
+		}
+		word := v[:setBlanks.Find(v)]
+		url := bytes.TrimRight(word, ",")
+		p.load(url)
+		if v = v[len(word):]; len(url) == len(word) {
+			_, v, _ = bytes.Cut(v, []byte(","))
+		}
 	}
 }
 
@@ -463,7 +563,15 @@ func unescapeCSS(v []byte) []byte {
 	})
 }
 
-// hasPrefixFold reports whether b begins with prefix, in any case of letters.
+// hasPrefixFold reports whether b begins with prefix, which is ASCII, in any case of letters.
 func hasPrefixFold(b []byte, prefix string) bool {
-	return len(b) >= len(prefix) && (prefix == "" || b[0]|0x20 == prefix[0]|0x20) && strings.EqualFold(string(b[:len(prefix)]), prefix)
+	if len(b) < len(prefix) {
+		return false
+	}
+	for i := range len(prefix) {
+		if b[i] != prefix[i] && (b[i]^prefix[i] != 0x20 || !isAlpha(b[i])) {
+			return false
+		}
+	}
+	return true
 }

@@ -16,10 +16,9 @@ type scanner struct {
 	envelope *filter.Envelope
 
 	canon      canon
-	pages      []*page         // open
-	seen       map[string]link // by canonical address
-	hosts      [8]knownHost    // the last ones: the links of a message have few
-	hostsSeen  int
+	pages      []*page // open
+	seen       *knownLinks
+	hosts      knownHosts
 	notes      [ruleCount]note
 	pending    bool // there are notes to publish
 	leaves     []leaf
@@ -30,9 +29,6 @@ type scanner struct {
 	traits     traits
 	full       bool // there are more than mostLinks
 }
-
-// A knownHost is a host with its registered domain.
-type knownHost struct{ name, domain string }
 
 // A note is a finding that is published once.
 type note struct {
@@ -55,12 +51,6 @@ type place struct {
 	passive bool
 }
 
-// A link is what is remembered of an address that was published.
-type link struct {
-	domain  string // registered
-	passive bool   // at all its places so far
-}
-
 func (s *scanner) Write([]byte)                  {}
 func (s *scanner) PartData(*filter.Part, []byte) {}
 
@@ -72,6 +62,12 @@ func (s *scanner) OpenPart(p *filter.Part) {
 	pg := pages.Get().(*page)
 	pg.s, pg.part, pg.svg = s, p, isSVG(p)
 	pg.seen.open(s.ch, p)
+	if p.HTML {
+		if pg.repeats == nil {
+			pg.repeats = new(repeats)
+		}
+		pg.repeats.reset()
+	}
 	s.pages = append(s.pages, pg)
 	if pg.isMail() {
 		s.traits.wording.Begin()
@@ -89,6 +85,7 @@ func (s *scanner) Text(p *filter.Part, b []byte) {
 	}
 	if p.HTML {
 		pg.html.write(b)
+		pg.betweenWords = false
 		if carries(p) {
 			pg.file = append(pg.file, b...)
 		}
@@ -171,7 +168,7 @@ func (s *scanner) Close() {
 		pg.free()
 	}
 	clear(s.pages)
-	clear(s.seen)
+	s.seen.reset()
 	clear(s.leaves)
 	*s = scanner{canon: s.canon, pages: s.pages[:0], seen: s.seen, leaves: s.leaves[:0], code: s.code, traits: traits{called: s.traits.called[:0]}, series: series{code: s.series.code}}
 	scanners.Put(s)

@@ -15,16 +15,19 @@ type shown struct {
 	wanted bool // by another module
 	part   *filter.Part
 	ch     *filter.Channel
-	buf    []byte
-	quoted bool // buf is quoted text
-	quotes int  // open blockquote elements
-	inLine bool // in plain text: not at the beginning of a line
-	inWord bool // in HTML: the last word may continue
+	buf    []byte // its capacity is shownSize
+	quoted bool   // buf is quoted text
+	quotes int    // open blockquote elements
+	inLine bool   // in plain text: not at the beginning of a line
+	inWord bool   // in HTML: the last word may continue
 }
 
 // open begins a part.
 func (s *shown) open(ch *filter.Channel, p *filter.Part) {
 	*s = shown{wanted: filter.Shown.Wanted(ch), part: p, ch: ch, buf: s.buf[:0]}
+	if s.buf == nil {
+		s.buf = make([]byte, 0, shownSize)
+	}
 }
 
 // plain adds plain text. A quoted line begins with ">".
@@ -66,23 +69,28 @@ func (s *shown) html(b []byte) {
 	}
 }
 
-// tag handles a tag that ends a word.
-func (s *shown) tag(name []byte, end bool) {
-	if !s.wanted {
-		return
-	}
+// endWord handles a tag that ends a word.
+func (s *shown) endWord() {
 	if s.inWord {
-		s.add(newline)
-		s.inWord = false
+		s.addNewline()
 	}
-	if string(name) == "blockquote" {
-		if end {
-			s.quotes = max(0, s.quotes-1)
-		} else {
-			s.quotes++
-		}
-		s.turn(s.quotes > 0)
+}
+
+func (s *shown) addNewline() {
+	s.buf, s.inWord = append(s.buf, '\n'), false
+	if len(s.buf) == shownSize {
+		s.close()
 	}
+}
+
+// quote handles a blockquote tag.
+func (s *shown) quote(end bool) {
+	if end {
+		s.quotes = max(0, s.quotes-1)
+	} else {
+		s.quotes++
+	}
+	s.turn(s.quotes > 0)
 }
 
 // turn begins quoted text, or text that is not quoted, and publishes the text before it.

@@ -10,6 +10,9 @@ import (
 // take makes an address that was found canonical, notes its tricks, and publishes it if it is
 // new. It returns the registered domain that the address leads to, or "".
 func (s *scanner) take(at place, raw []byte, t tricks) string {
+	if at.page != nil {
+		at.page.events++
+	}
 	if s.full || !s.resolve(at, raw) {
 		return ""
 	}
@@ -24,19 +27,25 @@ func (s *scanner) take(at place, raw []byte, t tricks) string {
 // before. If readers can click it now and could not before, it is examined again.
 func (s *scanner) recall(at place, depth int) (domain string, ok bool) {
 	c := &s.canon
-	l, ok := s.seen[string(c.out)]
-	if l.passive && !at.passive {
-		url := string(c.out)
-		s.seen[url] = link{domain: l.domain}
-		s.look(at, url[c.host:c.hostEnd], l.domain, url[c.hostEnd:], string(c.fragment), depth)
+	l := s.seen.find(c.out)
+	if l == nil {
+		return "", false
 	}
-	return l.domain, ok
+	domain = l.domain
+	if l.passive && !at.passive {
+		l.passive = false
+		s.look(at, s.findHost(), l.url[c.hostEnd:], string(c.fragment), depth)
+	}
+	return domain, true
 }
 
 // resolve writes the canonical form of raw to s.canon; at.base completes a relative address. It
 // returns false for an address without a host, which it has then handled itself.
 func (s *scanner) resolve(at place, raw []byte) bool {
 	c := &s.canon
+	if c.parseUsual(raw) { // as the steps below would
+		return true
+	}
 	if hasPrefixFold(raw, "data:") {
 		s.data(at, raw)
 		return false
@@ -120,49 +129,33 @@ func join(base, raw []byte) []byte {
 	return append(bytes.Clone(base[:end]), raw...)
 }
 
-// add publishes the address in s.canon, which must be new, and the addresses inside it. It returns
-// the registered domain, or "" if the message has too many links.
+// add publishes the address in s.canon, which recall did not find, and the addresses inside it.
+// It returns the registered domain, or "" if the message has too many links.
 func (s *scanner) add(at place, depth int) string {
-	if len(s.seen) >= mostLinks {
+	if len(s.seen.all) >= mostLinks {
 		s.full = true
 		s.note(overLimit, at, "links")
 		return ""
 	}
-	if s.seen == nil {
-		s.seen = map[string]link{}
-	}
 	c := &s.canon
-	url := string(c.out)
-	host := url[c.host:c.hostEnd]
-	domain := s.findDomain()
-	rest := url[c.hostEnd:]
-	fragment := string(c.fragment)
-	name := c.tricks&inUnicode != 0
-	s.seen[url] = link{domain, at.passive}
-	filter.Links.Publish(s.ch, filter.Link{URL: url, Host: host, Domain: domain})
-	if name && confusing(host) {
+	host := s.findHost()
+	domain := host.domain
+	url := s.seen.add(c.out, domain, at.passive)
+	rest, fragment, name := url[c.hostEnd:], string(c.fragment), c.tricks&inUnicode != 0
+	filter.Links.Publish(s.ch, filter.Link{URL: url, Host: host.name, Domain: domain})
+	if name && confusing(host.name) {
 		s.note(mixed, at, "")
 	}
 	if strings.HasPrefix(url, "file:") {
 		s.note(fileLink, at, "")
 	}
-	s.look(at, host, domain, rest, fragment, depth)
+	s.look(at, host, rest, fragment, depth)
 	return domain
 }
 
-// findDomain returns the registered domain of the address in s.canon.
-func (s *scanner) findDomain() string {
-	host := s.canon.out[s.canon.host:s.canon.hostEnd]
-	for i := range s.hosts {
-		if h := &s.hosts[i]; h.name == string(host) {
-			return h.domain
-		}
-	}
-	h := &s.hosts[s.hostsSeen%len(s.hosts)]
-	s.hostsSeen++
-	h.name = string(host)
-	h.domain = registered(h.name)
-	return h.domain
+// findHost returns the host of the address in s.canon. The result is valid until the next call.
+func (s *scanner) findHost() *knownHost {
+	return s.hosts.find(s.canon.out[s.canon.host:s.canon.hostEnd])
 }
 
 // disguises has the rule for each trick. Among tricks with the same rule, only the first is noted.
@@ -177,6 +170,9 @@ var disguises = [...]struct {
 
 // judge notes how an address was disguised.
 func (s *scanner) judge(at place, t tricks) {
+	if t == 0 {
+		return
+	}
 	for _, d := range disguises {
 		if t&d.trick != 0 {
 			s.note(d.rule, at, d.detail)
@@ -190,7 +186,7 @@ func (s *scanner) compare(at place, href, shown []byte) string {
 	if s.notes[mismatch].state != 0 || !s.canon.parse(shown) {
 		return s.take(at, href, 0)
 	}
-	said := s.findDomain()
+	said := s.findHost().domain
 	target := s.take(at, href, 0)
 	if target == "" || target == said {
 		return target

@@ -40,14 +40,19 @@ func (f *finder) write(b []byte) {
 	for len(b) > 0 {
 		var text []byte
 		text, b, _ = bytes.Cut(b, nul)
-		for {
-			w, n := fold(f.buf[:], f.n, text)
-			f.n, text = w, text[n:]
-			if len(text) == 0 {
-				break
-			}
-			f.search(false)
+		f.add(text)
+	}
+}
+
+// add is write for text without NULs.
+func (f *finder) add(text []byte) {
+	for {
+		w, n := fold(f.buf[:], f.n, text)
+		f.n, text = w, text[n:]
+		if len(text) == 0 {
+			return
 		}
+		f.search(false)
 	}
 }
 
@@ -67,8 +72,17 @@ var newline = []byte("\n")
 
 // gap ends the current word.
 func (f *finder) gap() {
-	if f.n > 0 && f.buf[f.n-1] > ' ' && !f.addASCII(newline) {
-		f.write(newline)
+	if f.n > 0 && f.buf[f.n-1] > ' ' {
+		f.addNewline()
+	}
+}
+
+func (f *finder) addNewline() {
+	if len(f.buf)-f.n > utf8.UTFMax {
+		f.buf[f.n] = '\n'
+		f.n++
+	} else {
+		f.add(newline)
 	}
 }
 
@@ -144,6 +158,7 @@ func (f *finder) scan(b []byte, i, limit int) (done int) {
 			for next < limit && b[next] == '.' {
 				next++
 			}
+		case b[p] == '.' && next+1 < len(b) && b[next] == ' ' && stops[b[next+1]] != opens: // a sentence's end
 		case b[p] == ':':
 			end = f.schemed(b, p, done)
 		case b[p] != '.' && dotForm(b[p:]) == 0: // a usual bracket

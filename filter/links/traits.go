@@ -25,8 +25,6 @@ type traits struct {
 	discussed bool
 	clickable int // different links that readers can click, without those inside them
 	wording   phrases.Reader
-	host      string     // of the last link that readers can click
-	kind      sites.Kind // of that host
 
 	// Of the pages that are shown, not of files.
 	letters int                  // octets of text that are not blank, up to muchText, of the page with most
@@ -113,17 +111,17 @@ func (s *scanner) anchor(href []byte, domain string) {
 
 // site counts a link that readers can click, and notes whether it leads to a shortener, to free
 // hosting or to a cheap domain.
-func (s *scanner) site(at place, host, domain string, depth int) {
+func (s *scanner) site(at place, h *knownHost, depth int) {
 	if depth == 1 {
 		s.traits.clickable++
 	}
-	if host != s.traits.host {
-		s.traits.host, s.traits.kind = host, s.traits.sites.Of(host)
-	}
-	k := s.traits.kind
-	if k == 0 || domain == s.traits.from {
+	if h.domain == s.traits.from {
 		return
 	}
+	if !h.hasKind {
+		h.kind, h.hasKind = s.traits.sites.Of(h.name), true
+	}
+	k := h.kind
 	if k&sites.Short != 0 {
 		s.note(shortened, at, "")
 	}

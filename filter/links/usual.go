@@ -11,41 +11,83 @@ import (
 // Nearly all markup has one form: <name name="value" …>. This file reads that form a tag at a time. At
 // anything else it leaves the tokenizer in the state that it would have reached by itself.
 
-// usualName is the length below which a name is read in one step: 16 letters.
-const usualName = 16
-
-var (
-	// textStops ends text that needs no decoding or folding.
-	textStops = byteset.Where(func(c byte) bool { return c == '<' || c == '&' || c >= 0x80 })
-	// valueStops ends a value in double quotes, or shows that it may contain markup or an address.
-	valueStops = byteset.Of("\"<&(@/\\")
+const (
+	// usualName is the number of letters of a name that are read in one step: 16.
+	usualName = 16
+	// usualAhead is the most octets before a value: a name and `="`. Nearer to the end of a piece, the
+	// tokenizer reads by itself.
+	usualAhead = nameSize + 2
 )
+
+// textStops has the octets of text that may need decoding or folding.
+var textStops = byteset.Where(func(c byte) bool { return c == '&' || c >= 0x80 })
+
+// valueStops has, for each kind of attribute, the octets that a usual value lacks. They show that it may
+// contain markup or character references, or a style an address.
+var valueStops = func() (t [attrKinds]*byteset.Set) {
+	others := byteset.Of("<>&")
+	for k := range t {
+		t[k] = others
+	}
+	t[unwanted], t[styles] = byteset.Of("<"), byteset.Of(`<&(@/\`)
+	return t
+}()
 
 // readUsual reads text and tags from state inText on, and returns the number of octets that it read.
 func (z *tokenizer) readUsual(b []byte) (read int) {
+	p := z.page
 	for z.state == inText && read < len(b) {
+		size := 0 // of the next tag, if its first ">" ends it
+		if z.depth == 0 && p.inLayout() {
+			var n int
+			n, size = p.readLayout(b[read:])
+			read += n
+		}
 		rest := b[read:]
-		if rest[0] != '<' {
-			n := textStops.Find(rest)
-			if n < len(rest) && rest[n] == '<' {
-				z.page.plainText(z, rest[:n], true)
-			} else if more := bytes.IndexByte(rest[n:], '<'); more >= 0 {
-				n += more
-				z.page.text(z, rest[:n])
-			} else {
+		if len(rest) == 0 || rest[0] != '<' {
+			n := z.readUsualText(rest)
+			if n == 0 {
 				break
 			}
 			read, rest = read+n, rest[n:]
 		}
-		z.state = opened
-		read += 1 + z.readUsualTag(rest[1:])
+		if len(rest) < wordLen || !isAlpha(rest[1]) && (rest[1] != '/' || !isAlpha(rest[2])) { // no tag with a name
+			z.state = opened
+			return read + 1
+		}
+		if size == 0 {
+			size = bytes.IndexByte(rest[:min(len(rest), longestRepeat)], '>') + 1
+		}
+		if size == 0 {
+			z.state = opened
+			read += 1 + z.readUsualTag(rest[1:])
+		} else if slot := p.repeats.slot(rest, size, role(z.depth)); p.repeats.has(slot, rest[:size], role(z.depth)) {
+			p.repeatTag(z, rest, &slot.effect)
+			read += size
+		} else {
+			read += z.readNewTag(rest, size, slot)
+		}
 	}
 	return read
 }
 
+// readUsualText reads the text before the next "<" and returns its length, or 0 if there is no "<".
+func (z *tokenizer) readUsualText(b []byte) int {
+	odd, n := textStops.FindUpTo(b, '<')
+	switch {
+	case n == len(b):
+		return 0
+	case odd == n:
+		z.page.plainText(z, b[:n], true)
+	default:
+		z.page.text(z, b[:n])
+	}
+	return n
+}
+
 // readUsualTag reads a tag from state opened on, and returns the number of octets that it read.
 func (z *tokenizer) readUsualTag(b []byte) (i int) {
-	if len(b) <= usualName+1 {
+	if len(b) <= usualAhead {
 		return 0
 	}
 	end := b[0] == '/'
@@ -53,7 +95,13 @@ func (z *tokenizer) readUsualTag(b []byte) (i int) {
 		i++
 	}
 	n := z.tag.setLetters(b[i:])
-	if n == 0 || n == usualName || tagClass[b[i+n]]&(blankClass|slashClass|closeClass) == 0 {
+	if n == 0 {
+		return 0
+	}
+	if tagClass[b[i+n]] == 0 {
+		n = z.tag.addRest(b[i:])
+	}
+	if tagClass[b[i+n]]&(blankClass|slashClass|closeClass) == 0 {
 		return 0
 	}
 	i += n
@@ -69,42 +117,67 @@ func (z *tokenizer) readUsualTag(b []byte) (i int) {
 		for i < len(b) && tagClass[b[i]]&(blankClass|slashClass) != 0 {
 			i++
 		}
-		if len(b)-i <= usualName+1 {
-			break
-		}
-		if b[i] == '>' {
+		if i < len(b) && b[i] == '>' {
 			z.finish()
 			return i + 1
 		}
-		n := z.attr.setLetters(b[i:])
-		if n == 0 || n == usualName || b[i+n] != '=' || b[i+n+1] != '"' {
+		if len(b)-i <= usualAhead {
 			break
 		}
-		i += n + len(`="`)
+		rest := b[i:]
+		n := z.attr.setLetters(rest)
+		if n == 0 {
+			break
+		}
+		if rest[n] == '=' {
+			z.want = wantedWithoutPrefix(z.attr.b[:n])
+		} else {
+			n = z.attr.addRest(rest)
+			z.want = wanted(z.attr.b[:n])
+		}
+		if string(rest[n:n+2]) != `="` {
+			break
+		}
 		if names != nil {
 			names.AddAttribute(z.attr.b[:n])
 		}
-		z.want = wantedWithoutPrefix(z.attr.b[:n])
-		n = valueStops.Find(b[i:])
-		if i+n == len(b) || b[i+n] != '"' || z.want != unwanted && z.want != styles {
-			z.state, z.value = double, z.value[:0]
-			if i < len(b) {
-				i += z.readValue(b[i:])
-			}
+		i += n + len(`="`)
+		odd, size := valueStops[z.want].FindUpTo(b[i:], '"')
+		if odd < size || i+size == len(b) {
+			z.state = double
+			i += z.readValue(b[i:])
 			continue
 		}
-		if z.want == styles && n > 0 {
-			z.page.style(z, b[i:i+n])
+		if z.want != unwanted && size > 0 {
+			z.page.usualAttribute(z, b[i:i+size])
 		}
-		i += n + 1
+		i += size + 1
 	}
 	return i
+}
+
+// usualAttribute is attribute for a value without valueStops.
+func (p *page) usualAttribute(z *tokenizer, v []byte) {
+	if z.want == styles {
+		p.style(z, v)
+	} else {
+		p.decodedAttribute(z, v)
+	}
+}
+
+// addRest adds the rest of the name that b begins with, such as "h1" or "data-id", after setLetters. It
+// returns the name's length, at most nameSize. b must have as many octets.
+func (n *name) addRest(b []byte) int {
+	for ; n.n < nameSize && tagClass[b[n.n]] == 0; n.n++ {
+		n.b[n.n] = lower(b[n.n])
+	}
+	return n.n
 }
 
 // setLetters sets the name to the ASCII letters that b begins with, at most usualName, and returns
 // their number. b must have usualName octets.
 func (n *name) setLetters(b []byte) int {
-	const each = 0x0101010101010101
+	const each = lowBits
 	// The first sum sets the highest bit of an octet from 'a' on, the second one after 'z'.
 	count := func(x uint64) int {
 		low := x & (0x7F * each)

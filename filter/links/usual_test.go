@@ -20,9 +20,9 @@ func TestUsualMarkup(t *testing.T) {
 	for range 300 {
 		var page strings.Builder
 		for range 12 {
-			page.WriteString(pick("<a|<A|</a|<td|<img|<b|<h1|<style|</style|<title|</title|<!--|<sixteenlettersss|<v:rect"))
+			page.WriteString(pick("<a|<A|</a|<td|<img|<b|<h1|<style|</style|<title|</title|<!--|<sixteenlettersss|<v:rect|<twenty-four-octets-in-it|<twenty-five-octets-in-it5"))
 			for range r.IntN(4) {
-				page.WriteString(pick(" | | |\r\n|/|") + pick("href|SRC|style|class|onclick|data-src|background|http:|sixteenlettersss"))
+				page.WriteString(pick(" | | |\r\n|/|") + pick("href|SRC|style|class|onclick|data-src|background|http:|sixteenlettersss|v:src|twenty-four-octets-v:src|twenty-five-octets-vv:src"))
 				page.WriteString(pick(`="|="|="|="|='|=| = "|`))
 				page.WriteString(pick(`|x|http://aN.test/|display:none|a:url(//bN.test)|@import 'cN.com'|a:\75rl(dN.com)|<a href='//eN.test|&lt;`))
 				page.WriteString(pick(`"|"|"|"|"|'|`))
