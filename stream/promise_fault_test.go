@@ -130,7 +130,7 @@ func TestI4PanicInTheLog(t *testing.T) {
 	smtptest.CheckLeaks(t)
 	s := startSluice(t, startServer(t, nil), func(c *config) {
 		c.Route.Servers[0].MaxConnections = 1
-		c.Setup.Servers.Timeouts.PoolSlot = time.Millisecond
+		c.Setup.Servers.Timeouts.PoolSlot = 2 * promiseGuard // the probe frees its slot soon, but a lost slot fails the test
 		c.Setup.Limits.Memory = 64 << 10
 		c.record = func(r *stream.Record) {
 			if r.Size > 0 {
