@@ -11,13 +11,9 @@ import (
 // Nearly all markup has one form: <name name="value" …>. This file reads that form a tag at a time. At
 // anything else it leaves the tokenizer in the state that it would have reached by itself.
 
-const (
-	// usualName is the number of letters of a name that are read in one step: 16.
-	usualName = 16
-	// usualAhead is the most octets before a value: a name and `="`. Nearer to the end of a piece, the
-	// tokenizer reads by itself.
-	usualAhead = nameSize + 2
-)
+// usualAhead is the most octets before a value: a name and `="`. Nearer to the end of a piece, the
+// tokenizer reads by itself.
+const usualAhead = nameSize + 2
 
 // textStops has the octets of text that may need decoding or folding.
 var textStops = byteset.Where(func(c byte) bool { return c == '&' || c >= 0x80 })
@@ -174,8 +170,8 @@ func (n *name) addRest(b []byte) int {
 	return n.n
 }
 
-// setLetters sets the name to the ASCII letters that b begins with, at most usualName, and returns
-// their number. b must have usualName octets.
+// setLetters sets the name to the ASCII letters that b begins with, at most 16, and returns
+// their number. b must have 16 octets.
 func (n *name) setLetters(b []byte) int {
 	const each = lowBits
 	// The first sum sets the highest bit of an octet from 'a' on, the second one after 'z'.
