@@ -59,6 +59,8 @@ func FuzzQP(f *testing.F) {
 	for _, s := range []string{"abc =\r\n=41 \t\r\n=4\n= \n", "=\r", " \r\r\n", strings.Repeat(" ", 2000) + "\r\n"} {
 		f.Add([]byte(s), uint16(3))
 	}
+	f.Add([]byte("a=\r\n \t\r\nb"), uint16(4))
+	onlyBlanks, escapeBlanks := regexp.MustCompile(`(?m)^[ \t]+\r?\n`), strings.NewReplacer(" ", "=20", "\t", "=09")
 	f.Fuzz(func(t *testing.T, in []byte, cut uint16) {
 		got := decodeAll(newQP(), in)
 		n := min(int(cut), len(in))
@@ -66,13 +68,13 @@ func FuzzQP(f *testing.F) {
 			t.Fatalf("%q cut at %d: %q, whole %q", in, n, b, got)
 		}
 		// The standard library also drops CRs at the end of a line, long runs of blanks, and lines
-		// of nothing else.
+		// of nothing else. It gets the last as escapes.
 		if bytes.Count(in, []byte("\r")) != bytes.Count(in, []byte("\r\n")) || len(in) > qpBlanks {
 			return
 		}
-		std, err := io.ReadAll(quotedprintable.NewReader(bytes.NewReader(in)))
-		blanks := regexp.MustCompile(`(?m)^[ \t]+(\r?)$`)
-		if err == nil && !bytes.Equal(blanks.ReplaceAll(got, []byte("$1")), blanks.ReplaceAll(std, []byte("$1"))) {
+		kept := onlyBlanks.ReplaceAllStringFunc(string(in), escapeBlanks.Replace)
+		std, err := io.ReadAll(quotedprintable.NewReader(strings.NewReader(kept)))
+		if err == nil && !bytes.Equal(got, std) {
 			t.Fatalf("%q: %q, standard library %q", in, got, std)
 		}
 	})
