@@ -30,7 +30,8 @@ import (
 )
 
 const (
-	patience = time.Minute
+	// patience is long because endless recursion first fills a huge stack, which the race detector makes slow.
+	patience = 5 * time.Minute
 	// brief is the deadline of modules that never answer.
 	brief = 100 * time.Millisecond
 )
