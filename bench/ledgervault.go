@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/url"
@@ -284,7 +285,9 @@ func (v *vaultRun) releaseAll(ctx context.Context, box string) (found int, err e
 				continue
 			}
 			found++
-			if err := v.release(ctx, box, row.ID); err != nil {
+			// A kill can leave an entry in one store only, whose sender has had no 250. It is seen only if that
+			// store is among the first to answer. It counts as left, and the audit finds any mail that is lost.
+			if err := v.release(ctx, box, row.ID); err != nil && !errors.As(err, new(notFoundError)) {
 				return 0, err
 			}
 		}

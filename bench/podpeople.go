@@ -212,8 +212,14 @@ func (p *people) ask(ctx context.Context, method, path, body string) ([]byte, er
 	if err == nil && response.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s %s: %s: %s", method, path, response.Status, answer)
 	}
+	if err != nil && response.StatusCode == http.StatusNotFound {
+		err = notFoundError{err}
+	}
 	return answer, err
 }
+
+// A notFoundError is the error of ask for the status 404.
+type notFoundError struct{ error }
 
 // send returns the first reply that refuses a letter, or else the reply to its end of data.
 func (p *people) send(ctx context.Context, l letter) (code int, text string, err error) {
