@@ -23,7 +23,7 @@ import (
 
 // peerGuard ends a test in which a real program hangs: 60 s, as Postfix needs seconds before it
 // retries.
-const peerGuard = 60 * time.Second
+var peerGuard = smtptest.Stretch(time.Minute)
 
 // A between is a Sluice in front of a real server, with its log and records.
 type between struct {

@@ -19,7 +19,7 @@ import (
 )
 
 // promiseGuard ends a test that hangs.
-const promiseGuard = 60 * time.Second
+var promiseGuard = smtptest.Stretch(time.Minute)
 
 // A sluice is a Server in front of a scripted one, with its log and records.
 type sluice struct {

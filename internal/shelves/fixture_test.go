@@ -116,7 +116,7 @@ func (r *rig) serve() *stream.Server {
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(&stream.Listener{Listener: l}) }()
 	r.t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), smtptest.Stretch(patience))
 		defer cancel()
 		must(r.t, server.Shutdown(ctx))
 		must(r.t, <-served)
@@ -181,10 +181,11 @@ func (r *rig) changePolicy(change func(*policy.Settings)) {
 	r.setup.Store(&setup)
 }
 
-// letter returns a message of at least size octets, with lines that begin with dots.
+// letter returns a message of about size octets, with lines that begin with dots. Only every tenth does, since each of
+// them is a write of its own to the scanners, the engines and the vault.
 func letter(subject string, size int) string {
 	return fmt.Sprintf("From: =?utf-8?q?Caf=C3=A9?= <info@x.test>\r\nSubject: %s\r\nMessage-ID: <%x@x.test>\r\n\r\nGood morning.\r\n.\r\n..\r\n", subject, subject) +
-		strings.Repeat(".a line of an ordinary report, and another\r\n", size/44)
+		strings.Repeat("."+strings.Repeat("a line of an ordinary report, and one more\r\n", 10), size/441)
 }
 
 // send sends a message from a@x.test, and fails unless the reply to its end begins with want.

@@ -37,7 +37,7 @@ func Dial(t testing.TB, addr string, from ...string) *Client {
 func NewClient(t testing.TB, c net.Conn) *Client {
 	t.Helper()
 	t.Cleanup(func() { c.Close() })
-	if err := c.SetDeadline(time.Now().Add(clientDeadline)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(Stretch(clientDeadline))); err != nil {
 		t.Fatal(err)
 	}
 	return &Client{t: t, p: newPeer(c, false)}

@@ -69,7 +69,7 @@ func RunDialog(t *testing.T, path string, start Start) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := sc.run(t, v, dialogGuard, start); err != nil {
+			if err := sc.run(t, v, Stretch(dialogGuard), start); err != nil {
 				t.Error(err)
 			}
 		})

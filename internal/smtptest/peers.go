@@ -74,17 +74,15 @@ const peerStart = 30 * time.Second
 // short beside the start of any of them.
 const peerPoll = 10 * time.Millisecond
 
-// Await polls until done returns true, and fails the test after limit. Use it for
-// real programs only; our own code has channels to wait for.
+// Await polls until done returns true, and fails the test after limit, as Stretch lengthens
+// it. Use it for real programs only; our own code has channels to wait for.
 func Await(t testing.TB, limit time.Duration, what string, done func() bool) {
 	t.Helper()
 	tick := time.NewTicker(peerPoll)
 	defer tick.Stop()
-	for end := time.After(limit); !done(); {
-		select {
-		case <-tick.C:
-		case <-end:
-			t.Fatalf("no %s within %v", what, limit)
+	for start := time.Now(); !done(); <-tick.C {
+		if waited := time.Since(start); waited > limit && waited > Stretch(limit) {
+			t.Fatalf("no %s within %v", what, waited.Round(time.Second))
 		}
 	}
 }

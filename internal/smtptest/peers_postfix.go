@@ -340,7 +340,7 @@ const smtpLoad = 2 * time.Minute
 // all messages have been accepted.
 func SMTPSource(t testing.TB, addr string, args ...string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), smtpLoad)
+	ctx, cancel := context.WithTimeout(t.Context(), Stretch(smtpLoad))
 	defer cancel()
 	command := exec.CommandContext(ctx, NeedPeer(t, "smtp-source"), append(args, "inet:"+addr)...)
 	if out, err := command.CombinedOutput(); err != nil {

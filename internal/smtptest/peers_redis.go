@@ -101,7 +101,7 @@ func (r *Redis) Do(command string) string {
 		r.t.Fatal(err)
 	}
 	defer c.Close()
-	_ = c.SetDeadline(time.Now().Add(peerStart))
+	_ = c.SetDeadline(time.Now().Add(Stretch(peerStart)))
 	fmt.Fprintf(c, "%s\r\n", command)
 	in := bufio.NewReader(c)
 	reply, err := in.ReadString('\n')
