@@ -21,7 +21,7 @@ type matcher struct {
 	to, from     []addressFilter // all must match
 	any          []addressFilter
 	words        []string // in lower case
-	peers        []netip.Addr
+	peers        []netip.Prefix
 	ending       Ending
 	verdict      string
 	hold, shadow bool
@@ -69,8 +69,8 @@ func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 	}
 	m.to, m.from, m.any = parties(q.Rcpt), parties(q.From), parties(q.Addresses...)
 	for _, w := range q.Words {
-		if a, err := netip.ParseAddr(w); err == nil {
-			m.peers = append(m.peers, a.Unmap())
+		if network, ok := parseNetwork(w); ok {
+			m.peers = append(m.peers, network)
 		} else if w != "" {
 			m.words = append(m.words, strings.ToLower(w))
 		}
@@ -92,6 +92,16 @@ func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 		m.verdict = q.Verdict
 	}
 	return m, nil
+}
+
+// parseNetwork parses a network, or an IP address as the network that has no other.
+func parseNetwork(word string) (netip.Prefix, bool) {
+	if a, err := netip.ParseAddr(word); err == nil {
+		a = a.Unmap()
+		return netip.PrefixFrom(a, a.BitLen()), true
+	}
+	network, err := netip.ParsePrefix(word)
+	return network, err == nil
 }
 
 // addNeedles adds a group of needles, for outcomes with one of these ids or addresses.
@@ -177,8 +187,8 @@ func (m *matcher) match(o *Outcome) bool {
 			return false
 		}
 	}
-	for _, a := range m.peers {
-		if o.Peer != a {
+	for _, network := range m.peers {
+		if !network.Contains(o.Peer) {
 			return false
 		}
 	}

@@ -24,7 +24,7 @@ type Query struct {
 	// recipient.
 	Addresses []string
 	// Words must each occur somewhere in an outcome: in an address, a subject, a rule and so on.
-	// Case does not matter.
+	// Case does not matter. An IP address or a network is compared with the client's address.
 	Words []string
 	// Verdict is an Ending, or a verdict of the log.
 	Verdict string

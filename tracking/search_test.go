@@ -3,6 +3,7 @@ package tracking
 import (
 	"bytes"
 	"fmt"
+	"net/netip"
 	"reflect"
 	"slices"
 	"testing"
@@ -68,6 +69,33 @@ func TestQueries(t *testing.T) {
 			if got := ids(t, l, c.q); !slices.Equal(got, c.want) {
 				t.Errorf("%s, hashed %t: %q, want %q", c.name, hashed, got, c.want)
 			}
+		}
+	}
+}
+
+func TestSearchForClients(t *testing.T) {
+	mail := few()
+	for i, client := range []string{"10.1.2.3", "10.1.2.200", "10.1.12.3", "2001:db8:1::7"} {
+		mail[i].Peer = netip.MustParseAddr(client)
+	}
+	l := one(Config{}, mail...)
+	for typed, want := range map[string][]string{
+		"10.1.2.3":                      {"A.1"},
+		"[10.1.2.3]":                    {"A.1"},
+		"::ffff:10.1.2.3":               {"A.1"},
+		"10.1.2.0/24":                   {"B.1", "A.1"},
+		"10.1.2.3/25":                   {"A.1"},
+		"10.1.12.0/22":                  {"H.1"},
+		"10.0.0.0/8":                    {"H.1", "B.1", "A.1"},
+		"10.1.2.0/24 info@partner.test": {"A.1"},
+		"10.1.2.0/24 today":             {"B.1", "A.1"},
+		"2001:DB8::/32":                 {"M.1"},
+		"2001:db8:2::/48":               {},
+	} {
+		q := ParseQuery(typed, noon)
+		q.Owners = everybody
+		if got := ids(t, l, q); !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", typed, got, want)
 		}
 	}
 }
