@@ -66,7 +66,7 @@ func (s *search) choose(ctx context.Context) reading {
 	if len(t.IDs) > 0 {
 		byID := reading{queries: []tracking.Query{{IDs: t.IDs}}}
 		// A word can look like a session's id.
-		isSure := len(t.Addresses) == 0 && (len(t.Words) < 2 || strings.Contains(t.IDs[0], "."))
+		isSure := len(t.Addresses) == 0 && (strings.Contains(t.IDs[0], ".") || len(t.Words) < 2 && strings.ContainsAny(t.IDs[0], "0123456789"))
 		if isSure || s.mayFind(ctx, byID) {
 			return done(byID)
 		}

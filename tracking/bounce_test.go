@@ -1,10 +1,13 @@
 package tracking
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"net/url"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -59,6 +62,8 @@ func TestParseQuery(t *testing.T) {
 		// Numbers of messages and of sessions.
 		" 4F4HGT0NQ0Y68.1\n": {IDs: []string{"4F4HGT0NQ0Y68.1"}},
 		"4F4HGT0NQ0Y68":      {IDs: []string{"4F4HGT0NQ0Y68"}},
+		"ABCDEFGHJKMNP.1":    {IDs: []string{"ABCDEFGHJKMNP.1"}},
+		"abcdefghjkmnp.1":    {IDs: []string{"ABCDEFGHJKMNP.1"}},
 		// Read aloud: O for 0.
 		"4f4hgtOnqOy68.1":                                 {IDs: []string{"4F4HGT0NQ0Y68.1"}},
 		"(id=4F4HGT0NQ0Y68.1)":                            {IDs: []string{"4F4HGT0NQ0Y68.1"}},
@@ -66,6 +71,8 @@ func TestParseQuery(t *testing.T) {
 		`{"id":"4F4HGT0NQ0Y68.1","session":"4F4HGT0NQ0"}`: {IDs: []string{"4F4HGT0NQ0Y68.1"}},
 		// Words that only look like an id.
 		"CONFIRMATIONS":                         {Words: []string{"CONFIRMATIONS"}},
+		"estrangements":                         {Words: []string{"estrangements"}},
+		"confirmations.2026":                    {Words: []string{"confirmations.2026"}},
 		"AM0PR04MB1234.eurprd04.prod.test down": {Words: []string{"am0pr04mb1234.eurprd04.prod.test", "down"}},
 
 		"Ann@School.test":                        {Addresses: []string{"Ann@School.test"}},
@@ -147,4 +154,17 @@ func FuzzParseQuery(f *testing.F) {
 			t.Errorf("the id before it is lost: %+v", again)
 		}
 	})
+}
+
+// Whatever its bits are, an id is read as one.
+func TestEveryIDIsRead(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for n := range 3000 {
+		want := id{session: random.Uint64(), serial: uint32(n % 3)}.String()
+		for _, form := range []string{"%s", "where is %s?", "(id=%s)"} {
+			if text := fmt.Sprintf(form, want); !slices.Equal(ParseQuery(text, noon).IDs, []string{want}) {
+				t.Errorf("%q is read as %+v", text, ParseQuery(text, noon))
+			}
+		}
+	}
 }

@@ -48,7 +48,7 @@ func scanIDs(text string, short bool) (ids []string) {
 			continue
 		}
 		m := idForm.FindStringSubmatch(text[i:min(i+32, len(text))])
-		if m == nil || !strings.ContainsAny(m[1], "0123456789") && !marked {
+		if m == nil || !marked && isWord(m[1], m[2] != "") {
 			continue
 		}
 		id, end := misread.Replace(strings.ToUpper(m[1])), i+len(m[0])
@@ -67,6 +67,12 @@ func scanIDs(text string, short bool) (ids []string) {
 		ids = appendNew(ids, id)
 	}
 	return ids
+}
+
+// isWord reports whether 13 characters in the form of a session's id are rather a word. About one id in 240 has no
+// digit, but none has an I, L or O, and we write them in capitals. numbered means that a transaction's number follows.
+func isWord(text string, numbered bool) bool {
+	return !strings.ContainsAny(text, "0123456789") && (strings.ContainsAny(text, "ILOilo") || !numbered && text != strings.ToUpper(text))
 }
 
 func hasMark(before string) bool {
