@@ -214,7 +214,7 @@ func TestI7LostReplyWithRedis(t *testing.T) {
 	var members []member
 	var files []string
 	for range 2 {
-		m, file := clusterConfigs(t, 1, h.Addr(), fmt.Sprintf("cluster: {secret: \"${file:%s}\", redis: \"redis://%s/0\"}\n", secret, redis.Addr))
+		m, file := clusterConfigs(t, 1, h.Addr(), fmt.Sprintf("cluster: {secret: \"${file:%s}\", redis: \"redis://%s/0\", redis_wait: 5s}\n", secret, redis.Addr))
 		members, files = append(members, m...), append(files, file...)
 	}
 	pods := startPods(t, files)

@@ -140,7 +140,7 @@ func TestKeptAfterGeneratedSecret(t *testing.T) {
 func TestKeptWithEmptiedRedis(t *testing.T) {
 	h := newKeptHost(t)
 	r := smtptest.StartRedis(t)
-	redis := fmt.Sprintf("cluster: {secret: %s, redis: \"redis://%s\"}", strings.Repeat("c", 32), r.Addr)
+	redis := fmt.Sprintf("cluster: {secret: %s, redis: \"redis://%s\", redis_wait: 5s}", strings.Repeat("c", 32), r.Addr)
 	empty := func() {
 		r.Signal(syscall.SIGKILL)
 		smtptest.Await(t, patience, "the end of Redis", func() bool {

@@ -49,9 +49,11 @@ func TestRedisRoundTrips(t *testing.T) {
 	g := startManyTogether(t, 2, redis, "relay: {clients: [{name: office, networks: [192.0.2.1]}]}\n"+
 		strings.Replace(togetherSettings, `mode: "off", delay: 1s`, "mode: doubt", 1))
 	sent := 0
-	count := func(reply, subject string, recipients int, pipelined bool) int {
+	// Pods also read on their own account, and a long pipeline may come in pieces. Both only add to a count, and
+	// more often on a busy machine. So count returns the least of some messages, and stops when that is enough.
+	count := func(reply, subject string, recipients int, pipelined bool, tries, enough int) int {
 		least := int64(1 << 20)
-		for range 3 { // pods also read on their own account, and a long pipeline may come in pieces
+		for ; tries > 0 && least > int64(enough); tries-- {
 			sent++
 			before := trips.Load()
 			if got := sendToMany(t, g.members[0].smtp, "127.0.0.1", fmt.Sprintf("a@from%d.test", sent), fmt.Sprint(subject, sent), recipients, pipelined); !strings.HasPrefix(got, reply) {
@@ -62,7 +64,8 @@ func TestRedisRoundTrips(t *testing.T) {
 		return int(least)
 	}
 	for reply, subject := range map[string]string{"250 ": "plain", "451 4.7.1 [greylist.": "odd", "451 ": "offer"} {
-		one, pipelined, single := count(reply, subject, 1, true), count(reply, subject, 50, true), count(reply, subject, 50, false)
+		one := count(reply, subject, 1, true, 5, 0)
+		pipelined, single := count(reply, subject, 50, true, 30, one+2), count(reply, subject, 50, false, 30, one+49)
 		t.Logf("%s: %d round trips for one recipient, %d for 50 pipelined ones, %d for 50 single ones", subject, one, pipelined, single)
 		// RCPTs are taken in groups of limits.unknown_recipients, so 50 make three.
 		if one == 0 || pipelined > one+2 || single > one+49 {

@@ -261,14 +261,14 @@ func TestReleasedRedisValuesHold(t *testing.T) {
 	restoreRedis(t, client)
 	free := smtptest.FreeAddrs(t, 2)
 	smtp, admin, file := free[0], free[1], filepath.Join(t.TempDir(), "sluice.yaml")
-	settings := strings.Replace(readReleased(t, "sluice.yaml"), "cluster: {", `cluster: {redis: "redis://`+server.Addr+`/0", `, 1)
+	settings := strings.Replace(readReleased(t, "sluice.yaml"), "cluster: {", `cluster: {redis: "redis://`+server.Addr+`/0", redis_wait: 5s, `, 1)
 	writeFile(t, file, settings+"greylist: {mode: all, delay: 2s}\nauth: {enabled: false, exempt: []}\n")
 	pod := start(t, nil, "run", "--config", file,
 		"--set", "listeners.0.address="+smtp, "--set", "admin.address="+admin, "--set", "routes.0.servers.0.address="+startHeld(t).Addr())
 	pod.await("ready")
 	defer stopPods([]*child{pod})
 
-	// A pod does not wait long for Redis, and knows nothing meanwhile: hence the repetitions.
+	// A pod knows nothing until it has connected to Redis: hence the repetitions.
 	for route, want := range map[string]string{"/-/lists": `"list":"block","entry":"command.test"`, "/-/explain?subject=127.0.0.1": `"good":1,`} {
 		smtptest.Await(t, patience, want, func() bool {
 			_, text := askAdmin(t, admin, "GET", route, "")
