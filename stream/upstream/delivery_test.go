@@ -283,7 +283,8 @@ func TestSendersCannotCloseAHost(t *testing.T) {
 // is slow for some senders only is not.
 func TestSilence(t *testing.T) {
 	now := time.Now()
-	p := New(func() time.Time { return now }, nil, nil)
+	clock, pass := shareClock(&now)
+	p := New(clock, nil, nil)
 	defer p.Close()
 	gone := script(hello, []string{"> MAIL", "> RCPT", "250 ok", "wait end"})
 	well := script(hello, begin, []string{"eof"})
@@ -306,7 +307,7 @@ func TestSilence(t *testing.T) {
 	}
 	to(first, late)
 	to(second, testSettings())
-	now = now.Add(silentSpan)
+	pass(silentSpan)
 	to(first, late) // one of them tries the silent host
 	to(second, testSettings())
 	set, err := p.targets(t.Context(), late, rt, "")

@@ -153,7 +153,8 @@ func TestSTARTTLS(t *testing.T) {
 // After octets were injected, the host is not used for longer than its breaker's pause.
 func TestInjectionIsDistrusted(t *testing.T) {
 	now := time.Now()
-	p := New(func() time.Time { return now }, nil, nil)
+	clock, pass := shareClock(&now)
+	p := New(clock, nil, nil)
 	defer p.Close()
 	s := startTLSScripted(t, nil, script(helloTLS[:4], []string{"220 go|250 injected", "eof"}))
 	rt := testRoute(s.addr())
@@ -163,7 +164,7 @@ func TestInjectionIsDistrusted(t *testing.T) {
 		if _, err := acquireOne(p, testSettings(), rt); err == nil {
 			t.Fatal("no error")
 		}
-		now = now.Add(9 * time.Minute)
+		pass(9 * time.Minute)
 	}
 	if injectedOctets.Get() != before+1 {
 		t.Error("not counted")

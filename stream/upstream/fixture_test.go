@@ -17,6 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"sluice/internal/smtptest"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/wire"
@@ -103,7 +104,7 @@ func (s *scriptedServer) lines() string {
 
 func (s *scriptedServer) play(n int, c net.Conn, script []string) error {
 	defer func() { c.Close() }()
-	c.SetDeadline(time.Now().Add(20 * time.Second))
+	c.SetDeadline(time.Now().Add(smtptest.Stretch(time.Minute)))
 	in := bufio.NewReader(c)
 	for _, step := range script {
 		verb, arg, _ := strings.Cut(step, " ")
@@ -330,4 +331,12 @@ func abortIdle(p *Servers, addr string) {
 	for _, u := range p.hosts[addr].expire(time.Now(), true) {
 		u.abort()
 	}
+}
+
+// shareClock returns a clock that shows *now, and the function by which a test lets time pass. The sweep reads the clock
+// every second, whatever the test does.
+func shareClock(now *time.Time) (clock func() time.Time, pass func(time.Duration)) {
+	var mu sync.Mutex
+	return func() time.Time { mu.Lock(); defer mu.Unlock(); return *now },
+		func(d time.Duration) { mu.Lock(); defer mu.Unlock(); *now = now.Add(d) }
 }

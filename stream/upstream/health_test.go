@@ -27,7 +27,8 @@ func newsOf(b *bytes.Buffer) string {
 func TestNews(t *testing.T) {
 	ca := newTestCA(t)
 	now := time.Now()
-	p := New(func() time.Time { return now }, nil, nil)
+	clock, pass := shareClock(&now)
+	p := New(clock, nil, nil)
 	defer p.Close()
 	var log bytes.Buffer
 	p.Log = slog.New(slog.NewTextHandler(&log, nil))
@@ -53,7 +54,7 @@ func TestNews(t *testing.T) {
 		{time.Second, ""}, // fails now and then
 		{0, ""},
 	} {
-		now = now.Add(step.after)
+		pass(step.after)
 		if u, err := acquireOne(p, testSettings(), rt); err == nil {
 			p.abort(u)
 		}

@@ -236,7 +236,8 @@ func TestSlotsWait(t *testing.T) {
 // If the breakers of all hosts are open, the reply is 451 at once, without a connection.
 func TestBreakerKeepsAway(t *testing.T) {
 	now := time.Now()
-	p := New(func() time.Time { return now }, nil, nil)
+	clock, pass := shareClock(&now)
+	p := New(clock, nil, nil)
 	defer p.Close()
 	dead := []string{"close"}
 	s := startScripted(t, dead, dead, dead, dead, dead, script(hello, begin, takesData), script(hello, begin))
@@ -250,7 +251,7 @@ func TestBreakerKeepsAway(t *testing.T) {
 	if _, err := acquireOne(p, settings, rt); !errors.Is(err, errDown) {
 		t.Errorf("breaker closed: %v", err)
 	}
-	now = now.Add(7 * time.Second)
+	pass(7 * time.Second)
 	u := openOne(t, p, settings, rt) // the trial of the open breaker
 	if u.pool.health.breaker.IsOpen() {
 		t.Error("open after a good trial")

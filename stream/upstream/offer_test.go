@@ -11,7 +11,8 @@ import (
 
 func TestOffer(t *testing.T) {
 	now := time.Now()
-	p := New(func() time.Time { return now }, nil, nil)
+	clock, pass := shareClock(&now)
+	p := New(clock, nil, nil)
 	defer p.Close()
 	snapshot, err := policy.New(policy.Settings{Routes: []policy.Route{
 		{Name: "a", Domains: []string{"a.test"}, TLS: policy.TLSVerify, Servers: []policy.Server{{Address: "a:1", Weight: 1}}},
@@ -53,11 +54,11 @@ func TestOffer(t *testing.T) {
 	if !p.lacks(rt, wire.SMTPUTF8) || p.lacks(rt, wire.DSN) {
 		t.Error("lacks")
 	}
-	now = now.Add(lessonSure)
+	pass(lessonSure)
 	if p.lacks(rt, wire.SMTPUTF8) {
 		t.Error("an old lesson is sure")
 	}
-	now = now.Add(lessonKeep)
+	pass(lessonKeep)
 	p.lessons.expire(now)
 	check("forgotten", wire.SMTPUTF8, 50<<20)
 	if len(p.lessons.routes) != 0 {

@@ -158,10 +158,7 @@ func TestPoolUnderLoad(t *testing.T) {
 
 // A session ends after a number of messages, at a maximum age, and when it was idle for too long.
 func TestSessionLife(t *testing.T) {
-	var mu sync.Mutex
-	now := time.Now()
-	clock := func() time.Time { mu.Lock(); defer mu.Unlock(); return now }
-	pass := func(d time.Duration) { mu.Lock(); defer mu.Unlock(); now = now.Add(d) }
+	clock, pass := shareClock(new(time.Now()))
 	p := New(clock, nil, nil)
 	defer p.Close()
 	s := startSink(t)
