@@ -1,6 +1,8 @@
 package main
 
 import (
+	"crypto/ed25519"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -34,6 +36,11 @@ func makeFeed(t *testing.T, spam, ham map[string]string) (settings, said string)
 	if err := json.Unmarshal([]byte(out), &pair); err != nil || code != exitDone {
 		t.Fatalf("feed key: %d %q %s", code, out, stderr)
 	}
+	return makeFeedWith(t, pair, spam, ham)
+}
+
+func makeFeedWith(t *testing.T, pair assemble.KeyPair, spam, ham map[string]string) (settings, said string) {
+	t.Helper()
 	dir := t.TempDir()
 	file, key := filepath.Join(dir, "feed"), filepath.Join(dir, "key")
 	writeFile(t, key, pair.Secret+"\n")
@@ -41,7 +48,7 @@ func makeFeed(t *testing.T, spam, ham map[string]string) (settings, said string)
 	if len(ham) > 0 {
 		args = append(args, "--ham", files(t, ham))
 	}
-	code, out, said = command(t, "", args...)
+	code, out, said := command(t, "", args...)
 	if code != exitDone {
 		t.Fatalf("feed build: %d %s", code, said)
 	}
@@ -56,7 +63,10 @@ func TestFeed(t *testing.T) {
 	for i, news := range []string{"Who has a saddle for a Dutch one?", "Mine has lost its bell, and so has the neighbour's.", "The tour begins at nine."} {
 		ham[fmt.Sprint(i)] = strings.Replace(withText(news+footer), "sender.test", fmt.Sprintf("member%d.test", i), 1)
 	}
-	settings, said := makeFeed(t, map[string]string{
+	// The key seeds the sketches, which estimate how alike two texts are. One key in a hundred misses "changed".
+	key, encode := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), base64.StdEncoding.EncodeToString
+	pair := assemble.KeyPair{Secret: encode(key.Seed()), Public: encode(key.Public().(ed25519.PublicKey))}
+	settings, said := makeFeedWith(t, pair, map[string]string{
 		"1": withText(spamText), "again": withText(spamText), "list": withText("Buy pills from us, they are cheap and nobody asks." + footer),
 	}, ham)
 	if !strings.HasPrefix(said, "2 campaigns, 0 of them disputed") {
