@@ -42,7 +42,7 @@ func (p *Peer) stayConnected(ctx, streams context.Context, m member) {
 			continue
 		}
 		began := time.Now()
-		err := p.connectTo(ctx, streams, m.streams)
+		err := p.connectTo(ctx, streams, m)
 		p.logEnd(m.name, err)
 		p.nodes.dialFailed(m.name)
 		switch longer := max(2*pause, minRedial); {
@@ -57,17 +57,19 @@ func (p *Peer) stayConnected(ctx, streams context.Context, m member) {
 	}
 }
 
-func (p *Peer) connectTo(ctx, streams context.Context, address string) error {
+func (p *Peer) connectTo(ctx, streams context.Context, m member) error {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTime)
 	defer cancel()
-	c, err := p.dial(ctx, address)
+	c, err := p.dial(ctx, m.streams)
 	if err != nil {
 		return err
 	}
 	if c, err = p.handshake(ctx, c, true); err != nil {
 		return err
 	}
-	return p.newStream(c).serve(streams)
+	s := p.newStream(c)
+	s.dialed = m.name
+	return s.serve(streams)
 }
 
 // handshake returns c, encrypted, once both sides have proved that they know the secret.

@@ -30,7 +30,8 @@ const (
 type stream struct {
 	peer    *Peer
 	conn    net.Conn
-	node    *node // the other pod; nil before its HELLO
+	dialed  string // name of the pod that we have dialed; empty if the other side has
+	node    *node  // the other pod; nil before its HELLO
 	outbox  *outbox
 	calls   *calls
 	fetched chan struct{} // receives when a snapshot is complete
@@ -42,7 +43,10 @@ const (
 	errHole     protocolError = "changes are missing"
 )
 
-var errMyself = errors.New("it is this process")
+var (
+	errMyself    = errors.New("it is this process")
+	errSuccessor = errors.New("another pod has its address")
+)
 
 func (p *Peer) newStream(c net.Conn) *stream {
 	p.ring.enable(p.clock.moment())
@@ -138,6 +142,10 @@ func (s *stream) handle(ctx context.Context, f frame) error {
 
 // hello handles a HELLO. The first one is answered with an ACK, which starts the other pod's
 // flow of changes.
+//
+// A pod that was killed stays a member for a while, and its successor may have its address. So the
+// pod that has dialed sends its own HELLO only once it knows who has answered: the successor would
+// close a good stream to it for the new one.
 func (s *stream) hello(body []byte) error {
 	name, last, c, ok := readHello(body)
 	switch {
@@ -148,6 +156,8 @@ func (s *stream) hello(body []byte) error {
 	case s.node != nil:
 		s.peer.nodes.update(s.node, c)
 		return nil
+	case s.dialed != "" && name != s.dialed:
+		return errSuccessor
 	}
 	if s.peer.nodes.join(s, name, last, c) {
 		s.peer.podCame(s.node, c)

@@ -26,6 +26,7 @@ type world struct {
 	ends  []*worldLink
 	apart func(a, b *pod) bool // separated: they cannot connect, and neither is a member for the other
 
+	dead    []member                 // see listDead
 	stalled func(from, to *pod) bool // see stall
 	rogues  bool                     // some pods send garbage
 	alarms  atomic.Int32             // errors in the log
@@ -161,6 +162,14 @@ func (w *world) kill(p *pod) {
 	w.tellAll()
 }
 
+// listDead makes a pod that does not exist a member for all, as one that was killed is for a while.
+func (w *world) listDead(m member) {
+	w.mu.Lock()
+	w.dead = append(w.dead, m)
+	w.mu.Unlock()
+	w.tellAll()
+}
+
 // part separates the pods for which apart returns true, or connects all again if it is nil.
 func (w *world) part(apart func(a, b *pod) bool) {
 	w.mu.Lock()
@@ -231,7 +240,7 @@ func (p *pod) members() []member {
 	w := p.world
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	var others []member
+	others := slices.Clone(w.dead)
 	for _, o := range w.pods {
 		if o != p && (w.apart == nil || !w.apart(p, o)) {
 			others = append(others, member{name: o.name, address: o.at, streams: o.at, card: o.card()})

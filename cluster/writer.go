@@ -20,6 +20,13 @@ type writer struct {
 
 // write sends frames until the stream ends, and a BEAT every 5 s.
 func (s *stream) write() {
+	if s.dialed != "" { // nothing may come before our HELLO, which waits for theirs: see stream.hello
+		select {
+		case <-s.outbox.wake:
+		case <-s.outbox.ended:
+			return
+		}
+	}
 	w := writer{stream: s}
 	beat := time.NewTicker(beatEvery)
 	defer beat.Stop()
