@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// confirmTime is how long the reply for a new triplet may wait for other pods to confirm it: 250
+// confirmTime is how long the reply for a new triplet or note may wait for other pods to confirm it: 250
 // ms, which no sender notices. Nobody waits for a slower pod again until it has caught up.
 const confirmTime = 250 * time.Millisecond
 
@@ -97,6 +97,14 @@ func (p *Peer) publish(record []byte) (number uint64) {
 		p.nodes.wake()
 	}
 	return number
+}
+
+// AwaitPuts returns when the other pods have what was Put here so far, after 250 ms, or when ctx ends.
+// With Redis it does not wait: a value is there once Get finds it.
+func (p *Peer) AwaitPuts(ctx context.Context) {
+	if p.engine == nil {
+		p.awaitOthers(ctx, p.ring.lastNumber())
+	}
 }
 
 // awaitOthers returns when all other pods have the change with this number, after confirmTime, or

@@ -8,7 +8,7 @@ var (
 		greylistKind: metrics.NewCounter(`sluice_cluster_refused_total{kind="greylist"}`),
 		registerKind: metrics.NewCounter(`sluice_cluster_refused_total{kind="register"}`),
 	}
-	// confirmSeconds is how long new triplets waited for all pods to confirm them.
+	// confirmSeconds is how long new triplets and notes waited for all pods to confirm them.
 	confirmSeconds = metrics.NewPrometheusHistogramExt("sluice_cluster_confirm_seconds",
 		[]float64{.0005, .001, .002, .005, .01, .025, .05, .1, .25})
 

@@ -40,7 +40,7 @@ func (p *Peer) Put(kind byte, key [16]byte, value []byte, life time.Duration) {
 		if len(value) == 0 {
 			until = max(until, r.until, now+ringLife)
 		}
-		*r = newRegister(until, r.version+1, value)
+		*r = newRegister(until, max(r.version+1, p.findFirstVersion(kind)), value)
 		record = p.tables.registers.encode(nil, k, r, now)
 	})
 	if !room {
@@ -169,13 +169,14 @@ func (r register) merge(other register) register {
 //	record: kind u8, key 16 bytes, version u32, remaining life u32 in ticks, value
 type registers struct {
 	*table[registerKey, register]
-	watch watch
+	deletions *table[registerKey, deletion] // of notes; locked after the registers
+	watch     watch
 }
 
 const registerRecord = 1 + 16 + 4 + 4
 
 func newRegisters(size int) *registers {
-	r := &registers{table: newTable[registerKey, register](size)}
+	r := &registers{table: newTable[registerKey, register](size), deletions: newTable[registerKey, deletion](size / 8)}
 	r.refuse = func(key registerKey, b *bucket[registerKey, register], now moment) bool {
 		n := 0
 		for i := range b {
@@ -225,5 +226,5 @@ func (t *registers) merge(body []byte, a arrival) error {
 
 func (t *registers) dump(b []byte, shard int, now moment) []byte {
 	t.each(shard, now, func(key registerKey, r *register) { b = t.encode(b, key, r, now) })
-	return b
+	return t.dumpDeletions(b, shard, now)
 }

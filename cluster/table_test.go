@@ -155,8 +155,9 @@ func flood(t testing.TB, memory, triplets int) {
 		all.known.update(now, subjectOf(n), func(v *known) { v.last = now })
 		all.reputation.update(now, subjectOf(n), func(v *counts) { *v = v.add(counts{bad: 1}, now) })
 		all.labels.update(now, subjectOf(n), func(v *label) { *v = label{since: now, last: now, value: 1} })
+		all.registers.deletions.update(now, registerKeyOf(n), func(v *deletion) { v.until = now + 1000 })
 		if n%16 == 0 {
-			all.registers.update(now, registerKeyOf(n/16), func(v *register) { v.until = now + 1000 })
+			all.registers.update(now, registerKeyOf(n/16), func(v *register) { *v = newRegister(now+1000, 1, []byte("x")) })
 		}
 	}
 	if smtptest.Race {
@@ -171,7 +172,7 @@ func flood(t testing.TB, memory, triplets int) {
 	runtime.KeepAlive(all)
 	// Compared with the heap without them, not before them: what earlier tests left may go meanwhile.
 	all = nil
-	if got, want := int(with-smtptest.Heap()), memory*7/8; got < want*98/100 || got > want*102/100 {
+	if got, want := int(with-smtptest.Heap()), memory/64*57; got < want*98/100 || got > want*102/100 {
 		t.Errorf("full tables take %d octets, want %d within 2 %%", got, want)
 	}
 }

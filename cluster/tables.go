@@ -26,7 +26,7 @@ type replicated interface {
 	count(now moment) int
 }
 
-// newTables returns empty tables that grow to seven eighths of memory, in bytes. The rest is for
+// newTables returns empty tables that grow to 57/64 of memory, in bytes. The rest is for
 // the ring and for buffers.
 func newTables(memory int) *tables {
 	part := memory / 16

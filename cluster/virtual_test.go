@@ -94,6 +94,13 @@ func difference(a, b *Peer, part float64) (diff string) {
 			}
 		})
 	}
+	for i := range a.tables.registers.deletions.len() {
+		a.tables.registers.deletions.each(i, now, func(k registerKey, x *deletion) {
+			if y, _ := b.tables.registers.deletions.get(there, k); x.version != y.version {
+				diff = fmt.Sprintf("deleted note of version %d, or %d", x.version, y.version)
+			}
+		})
+	}
 	return diff
 }
 

@@ -1,0 +1,185 @@
+package cluster
+
+import (
+	"context"
+	"encoding/binary"
+	"testing"
+	"time"
+
+	"sluice/internal/numbering"
+	"sluice/internal/smtptest"
+)
+
+func keyNo(n int) (key [16]byte) {
+	binary.BigEndian.PutUint64(key[:], uint64(n))
+	return key
+}
+
+// smallMemory leaves room for some 900 registers and 2,300 deleted notes.
+func smallMemory(c *Config) { c.Memory = 4 << 20 }
+
+// noteKinds are the kinds of notes that a message with mixed replies leaves.
+var noteKinds = []byte{numbering.TurnRegister, numbering.CopyRegister, numbering.RetryRegister}
+
+// churnNotes writes and deletes more notes than fit into smallMemory.
+func churnNotes(p *pod) {
+	for n := range 3000 {
+		for _, kind := range noteKinds {
+			p.Put(kind, keyNo(1e6+n), []byte("x"), 24*time.Hour)
+			p.Put(kind, keyNo(1e6+n), nil, 0)
+		}
+		if n%100 == 0 {
+			p.AwaitPuts(context.Background())
+		}
+	}
+}
+
+func TestDeletedNotesLeaveRoom(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		w := newWorld(t)
+		first := w.add(smallMemory)
+		w.add(smallMemory)
+		w.ready()
+		kinds := append([]byte{numbering.SuspensionRegister}, noteKinds...)
+		putAll := func(from, to int) {
+			for n := from; n < to; n++ {
+				for _, kind := range kinds {
+					first.Put(kind, keyNo(n), []byte("kept"), time.Hour)
+				}
+			}
+		}
+		putAll(0, 10)
+		churnNotes(first)
+		putAll(10, 20)
+		first.AwaitPuts(context.Background())
+		w.add(smallMemory)
+		w.ready()
+		for _, p := range w.alive() {
+			missing := 0
+			for n := range 20 {
+				for _, kind := range kinds {
+					if value, _ := p.Get(kind, keyNo(n)); string(value) != "kept" {
+						missing++
+					}
+				}
+			}
+			if missing > 0 {
+				t.Errorf("%s lacks %d of %d values", p.name, missing, 20*len(kinds))
+			}
+		}
+	})
+}
+
+// A deleted note must not return from a pod that has missed its deletion, even if only a pod that
+// has started later knows of that.
+func TestDeletedNoteStaysDeleted(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		w := newWorld(t)
+		pods := w.grow(2)
+		pods[0].Put(numbering.RetryRegister, keyNo(1), []byte("x"), 24*time.Hour)
+		time.Sleep(time.Second)
+		w.part(func(a, b *pod) bool { return (a == pods[1]) != (b == pods[1]) })
+		pods[0].Put(numbering.RetryRegister, keyNo(1), nil, 0)
+		churnNotes(pods[0])
+		time.Sleep(30 * time.Minute)
+		w.add()
+		w.ready()
+		w.kill(pods[0])
+		w.part(nil)
+		time.Sleep(2 * repairEvery)
+		for _, p := range w.alive() {
+			if _, ok := p.Get(numbering.RetryRegister, keyNo(1)); ok {
+				t.Errorf("%s has the note", p.name)
+			}
+		}
+	})
+}
+
+// A deletion that overtakes its note must count, although there is no room for the note.
+func TestDeletionNeedsNoRoom(t *testing.T) {
+	r := newRegisters(1) // one bucket
+	merge := func(n int, note register) {
+		_, body, _, _ := cutRecord(r.encode(nil, registerKey{numbering.RetryRegister, keyNo(n)}, &note, now))
+		if err := r.merge(body, arrival{now: now, written: now}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for n := range kindShare {
+		merge(n, newRegister(now+100, 1, []byte("x")))
+	}
+	merge(99, newRegister(now+100, 2, nil))
+	merge(0, newRegister(now+100, 2, nil))
+	merge(99, newRegister(now+100, 1, []byte("late")))
+	merge(100, newRegister(now+100, 1, []byte("new")))
+	for n, want := range map[int]string{0: "", 1: "x", 99: "", 100: "new"} {
+		if got, _ := r.get(now, registerKey{numbering.RetryRegister, keyNo(n)}); string(got.value()) != want {
+			t.Errorf("note %d is %q, want %q", n, got.value(), want)
+		}
+	}
+}
+
+// A list entry that was taken back must not return from a pod that has missed its deletion.
+func TestOtherDeletionsStay(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		w := newWorld(t)
+		pods := []*pod{w.add(smallMemory), w.add(smallMemory)}
+		w.ready()
+		pods[0].Put(numbering.ListRegister, keyNo(1), []byte("blocked"), 12*time.Hour)
+		pods[0].AwaitPuts(context.Background())
+		w.part(func(a, b *pod) bool { return a != b })
+		pods[0].Put(numbering.ListRegister, keyNo(1), nil, 0)
+		churnNotes(pods[0])
+		time.Sleep(30 * time.Minute)
+		w.part(nil)
+		time.Sleep(2 * repairEvery)
+		for _, p := range pods {
+			if value, ok := p.Get(numbering.ListRegister, keyNo(1)); ok {
+				t.Errorf("%s has %q again", p.name, value)
+			}
+		}
+	})
+}
+
+// A deletion is forgotten by one pod, and stays on another that has more memory.
+func TestNewNoteBeatsOldDeletion(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		w := newWorld(t)
+		small, large := w.add(smallMemory), w.add(func(c *Config) { c.Memory = 512 << 20 })
+		w.ready()
+		key := registerKey{numbering.RetryRegister, keyNo(1)}
+		small.Put(key.kind, key.key, []byte("old"), time.Hour)
+		small.Put(key.kind, key.key, nil, 0)
+		churnNotes(small)
+		time.Sleep(time.Minute)
+		_, here := small.tables.registers.deletions.get(small.clock.moment(), key)
+		if _, there := large.tables.registers.deletions.get(large.clock.moment(), key); here || !there {
+			t.Fatalf("the small pod has the deletion: %t, the large one: %t", here, there)
+		}
+		small.Put(key.kind, key.key, []byte("new"), time.Hour)
+		small.AwaitPuts(context.Background())
+		if value, _ := large.Get(key.kind, key.key); string(value) != "new" {
+			t.Errorf("the other pod has %q", value)
+		}
+	})
+}
+
+func TestAwaitPuts(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		w := newWorld(t)
+		pods := w.grow(3)
+		time.Sleep(time.Second)
+		pods[0].Put(numbering.RetryRegister, keyNo(1), []byte("x"), time.Hour)
+		pods[0].AwaitPuts(context.Background())
+		w.kill(pods[0])
+		for _, p := range pods[1:] {
+			if _, ok := p.Get(numbering.RetryRegister, keyNo(1)); !ok {
+				t.Errorf("%s lacks the value", p.name)
+			}
+		}
+		w.stall(func(from, to *pod) bool { return true })
+		pods[1].Put(numbering.RetryRegister, keyNo(2), []byte("x"), time.Hour)
+		within(t, "the wait for a silent pod", took(func() { pods[1].AwaitPuts(context.Background()) }), confirmTime, confirmTime)
+		w.stall(nil)
+		time.Sleep(time.Second) // so that the pods need not wait for each other when they stop
+	})
+}
