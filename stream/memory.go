@@ -11,7 +11,7 @@ import (
 )
 
 // Notes keep small values for all pods, as a sender may try again at any of them. Package
-// cluster implements them. No method waits for other pods.
+// cluster implements them. None of these methods waits for other pods.
 type Notes interface {
 	// Put stores a value under a kind from 1 to 15 and a key. It is kept for the time life. An
 	// empty value deletes the stored one.
@@ -42,6 +42,9 @@ const (
 	// sweepEvery is the shortest time between two searches for expired notes of a network that has
 	// reached its limit: 1 minute, as a search visits all notes.
 	sweepEvery = time.Minute
+	// sweepChecks is the largest number of notes of which one search asks whether they still exist: 1024,
+	// which Redis answers in about a millisecond.
+	sweepChecks = 1024
 )
 
 // A memory keeps values of one kind in Notes, as text, and bounds the number that this pod adds for
@@ -115,7 +118,7 @@ func (m *memory[V]) add(subject Subject, net, text string, life time.Duration) *
 	}
 	m.uncount(m.added[subject])
 	if m.perNet[net] >= most && now.Sub(m.swept) >= sweepEvery {
-		m.sweep(now)
+		m.sweep(now, most)
 	}
 	if m.perNet[net] >= most {
 		m.countResult("refused")
@@ -135,12 +138,25 @@ func (m *memory[V]) add(subject Subject, net, text string, life time.Duration) *
 	return m.added[subject]
 }
 
-// sweep uncounts the expired notes that stand behind one with a longer life.
-func (m *memory[V]) sweep(now time.Time) {
+// sweep uncounts the expired notes that stand behind one with a longer life. For networks that have
+// most notes, it also uncounts some that another pod has deleted, because the retry went there.
+func (m *memory[V]) sweep(now time.Time, most int) {
 	m.swept = now
-	for _, e := range m.added {
-		if !now.Before(e.Value.(addition).until) {
+	var doubtful []noteKey
+	for subject, e := range m.added { // in random order, so that each note is checked at some time
+		if a := e.Value.(addition); !now.Before(a.until) {
 			m.uncount(e)
+		} else if a.text == "" && m.perNet[a.net] >= most && len(doubtful) < sweepChecks {
+			doubtful = append(doubtful, noteKey{m.kind, subject})
+		}
+	}
+	var notes prefetched
+	if remote, is := m.notes.(remoteNotes); is && len(doubtful) > 0 {
+		notes = prefetch(remote, doubtful)
+	}
+	for _, key := range doubtful {
+		if _, exists := notes.get(m.notes, key.kind, key.subject); !exists {
+			m.uncount(m.added[key.subject])
 		}
 	}
 }

@@ -109,6 +109,55 @@ func TestMemoryOfMixedLives(t *testing.T) {
 	}
 }
 
+// batchNotes answer many questions at once, as those in Redis do.
+type batchNotes struct {
+	Notes
+	largest *int // number of keys in one call
+}
+
+func (batchNotes) IsRemote() bool { return true }
+
+func (n batchNotes) GetEach(kinds []byte, keys [][16]byte) [][]byte {
+	*n.largest = max(*n.largest, len(keys))
+	values := make([][]byte, len(keys))
+	for i, key := range keys {
+		if value, ok := n.Get(kinds[i], key); ok {
+			values[i] = value
+		}
+	}
+	return values
+}
+
+// The pod that gets the retry deletes the note. It must not go on counting where it was made: all
+// outgoing mail of a site may come from one network.
+func TestMemoryForgetsNotesDeletedElsewhere(t *testing.T) {
+	for _, remote := range []bool{false, true} {
+		m, now := clockedMemory()
+		largest := 0
+		if remote {
+			m.notes = batchNotes{m.notes, &largest}
+		}
+		const waiting = 100
+		for i := range 3 * retryNotesOfNet {
+			*now = now.Add(time.Second)
+			if !m.remember(subjectNo(i), netNo(0), toAside) {
+				t.Fatalf("remote %t: note %d was refused", remote, i+1)
+			}
+			if i >= waiting {
+				m.notes.Put(m.kind, subjectNo(i), nil, 0)
+			}
+		}
+		for i := range waiting {
+			if m.added[subjectNo(i)] == nil {
+				t.Fatalf("remote %t: note %d exists, but does not count", remote, i+1)
+			}
+		}
+		if remote && largest != sweepChecks {
+			t.Errorf("asked for %d notes at once", largest)
+		}
+	}
+}
+
 // fullNotes take nothing.
 type fullNotes struct{ Notes }
 
