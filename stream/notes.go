@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -35,6 +36,19 @@ func (s *Server) initNotes() {
 		notes: s.Notes, kind: exactNote, label: "exact", write: writeReply, read: readReply, mostOfNet: exactOfNet,
 	}
 	s.copies = memory[copied]{notes: s.Notes, kind: copyNote, label: "copy", write: writeCopied, read: readCopied, spare: true}
+}
+
+// gossipedNotes are Notes that take a moment to reach the other pods.
+type gossipedNotes interface {
+	AwaitPuts(ctx context.Context)
+}
+
+// shareNotes waits briefly until the other pods have this pod's notes. Call it before a 4xx whose
+// retry needs them: Exim tries the next MX at once, and this pod may be gone by then.
+func (s *Server) shareNotes() {
+	if notes, is := s.Notes.(gossipedNotes); is {
+		notes.AwaitPuts(s.ctx)
+	}
 }
 
 // separator stands between the fields of a note.

@@ -1,9 +1,11 @@
 package stream_test
 
 import (
+	"context"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"sluice/internal/smtptest"
 	"sluice/policy"
@@ -72,5 +74,45 @@ func TestI1AttemptsAtTwoPods(t *testing.T) {
 	}
 	if q.sent["b@y.test"] != 2 || q.sent["c@y.test"] == 0 || !strings.HasPrefix(q.bounced["d@y.test"], "550 ") || len(q.bounced) != 1 {
 		t.Errorf("told: %v, bounced: %v", q.sent, q.bounced)
+	}
+}
+
+// slowNotes reach the other pod only when somebody waits for that.
+type slowNotes struct {
+	smtptest.Notes
+	other *slowNotes
+
+	mu     sync.Mutex // guards unsent
+	unsent []func()
+}
+
+func (n *slowNotes) Put(kind byte, key [16]byte, value []byte, life time.Duration) {
+	n.Notes.Put(kind, key, value, life)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.unsent = append(n.unsent, func() { n.other.Notes.Put(kind, key, value, life) })
+}
+
+func (n *slowNotes) AwaitPuts(context.Context) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, send := range n.unsent {
+		send()
+	}
+	n.unsent = nil
+}
+
+// TestI7RetryOvertakesNotes repeats a message at the other pod as soon as mixed replies have caused a 451.
+func TestI7RetryOvertakesNotes(t *testing.T) {
+	smtptest.CheckLeaks(t)
+	up := startLMTP(t, overQuota)
+	var notes [2]slowNotes
+	q := queue("Subject: x\r\nDate: Thu, 17 Dec 2026 10:00:00 +0000\r\n\r\nbody\r\n", "b@y.test", "full@y.test")
+	for i := range notes {
+		notes[i].other = &notes[1-i]
+		q.attempt(startSluice(t, up, byLMTP, func(c *config) { c.notes = &notes[i] }), false)
+	}
+	if have := copies(up); have["b@y.test"] != 1 || q.sent["b@y.test"] != 2 {
+		t.Errorf("copies: %v, told: %v", have, q.sent)
 	}
 }

@@ -89,6 +89,7 @@ func (tx *transaction) split(stage string, turnFor func(i int) turn) {
 		tx.setWait(batch, tx.tenant, to.To, to.wait.again(t, slices.Index(order, t)))
 	}
 	batch.end()
+	tx.session.server.shareNotes()
 	tx.crowded = false
 	tx.refuse(wire.ReplyParted, Deferred, stage, "smtp.split")
 }
