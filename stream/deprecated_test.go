@@ -4,18 +4,11 @@ import (
 	"maps"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/stream/wire"
 )
-
-// noNotes forgets all that it is given.
-type noNotes struct{ Notes }
-
-func (noNotes) Put(byte, [16]byte, []byte, time.Duration) {}
-func (noNotes) Get(byte, [16]byte) ([]byte, bool)         { return nil, false }
 
 func TestEarlierCountersCount(t *testing.T) {
 	want := map[string]uint64{
@@ -28,8 +21,7 @@ func TestEarlierCountersCount(t *testing.T) {
 	for name := range want {
 		got[name] = metrics.GetOrCreateCounter(name).Get()
 	}
-	s := &Server{Notes: noNotes{}}
-	s.initNotes()
+	s, _ := newNotes()
 	s.detours.mostOfNet, s.replies.mostOfNet = 1, 1
 	subject := func(i int) Subject { return Subject{byte(i), byte(i >> 8)} }
 	for i := range retryNotes + 2 {
