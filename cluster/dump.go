@@ -21,7 +21,7 @@ const (
 	reachRecord    = 4
 )
 
-// Dump yields all entries in parts of up to about 512 KiB, but no registers of the kinds in except.
+// Dump yields all entries in parts of less than 1 MiB, but no registers of the kinds in except.
 // Parts can be joined, and are valid until the next one is yielded. Seal them: they include the
 // keys of the entries' hashes. Entries in Redis are not included.
 func (p *Peer) Dump(except ...byte) iter.Seq[[]byte] {

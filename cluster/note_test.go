@@ -163,6 +163,20 @@ func TestNewNoteBeatsOldDeletion(t *testing.T) {
 	})
 }
 
+// A full shard of registers must fit into a frame together with its deleted notes.
+func TestDeletionsFitIntoFrames(t *testing.T) {
+	longest, deleted := newRegister(now+1, 1, make([]byte, maxValue)), register{until: now + 1}
+	for size := 1 << 16; size < 1<<30; size += size / 16 {
+		r := newRegisters(size)
+		shards := (r.deletions.len() + r.len() - 1) / r.len()
+		octets := len(bucket[registerKey, register]{}) * (r.most*len(r.encode(nil, registerKey{}, &longest, now)) +
+			shards*r.deletions.most*len(r.encode(nil, registerKey{}, &deleted, now)))
+		if octets > maxFrame*3/4 { // the last frame also has the progress of each pod
+			t.Errorf("registers of %d octets have pieces of %d", size, octets)
+		}
+	}
+}
+
 func TestAwaitPuts(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -121,7 +121,7 @@ type registerKey struct {
 
 // A register is a value for which the last write wins. A deleted register stays as an empty value,
 // for at least the rest of its life and as long as older changes may still arrive. Otherwise
-// another pod could bring the value back.
+// another pod could bring the value back. Deleted notes stay in a table of their own (note.go).
 type register struct {
 	until   moment
 	version uint32

@@ -43,7 +43,7 @@ const (
 	// reached its limit: 1 minute, as a search visits all notes.
 	sweepEvery = time.Minute
 	// sweepChecks is the largest number of notes of which one search asks whether they still exist: 1024,
-	// which Redis answers in about a millisecond.
+	// as Redis has to answer while a session waits.
 	sweepChecks = 1024
 )
 

@@ -6,10 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"sluice/cluster"
 	"sluice/internal/same"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
+
+// Nothing would wait for the other pods if the method were renamed.
+var _ gossipedNotes = (*cluster.Peer)(nil)
 
 // Another pod can read the notes of this one, but nothing else that may be stored.
 func TestNotesAsText(t *testing.T) {
