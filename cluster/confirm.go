@@ -6,14 +6,19 @@ import (
 	"time"
 )
 
-// confirmTime is how long the reply for a new triplet or note may wait for other pods to confirm it: 250
+// confirmTime is how long the reply for a new triplet may wait for other pods to confirm it: 250
 // ms, which no sender notices. Nobody waits for a slower pod again until it has caught up.
 const confirmTime = 250 * time.Millisecond
 
+// putTime is how long AwaitPuts waits, also for pods that were too slow before: 5 s. Changes can queue behind
+// a snapshot for a second or more, and a note that comes too late costs a second copy of a message.
+const putTime = 5 * time.Second
+
 // A waiter waits until all pods have our changes up to a number.
 type waiter struct {
-	number uint64
-	done   chan struct{}
+	number  uint64
+	patient bool // it also waits for pods that were too slow
+	done    chan struct{}
 }
 
 // confirm notes that n has our changes up to number.
@@ -27,30 +32,34 @@ func (a *nodes) confirm(n *node, number uint64) {
 	a.release()
 }
 
-// release wakes the waiters whose changes all nodes have confirmed. It ignores nodes that were
-// too slow. Call it with mu held.
+// release wakes the waiters whose changes all nodes have confirmed. Only patient ones wait for nodes
+// that were too slow. Call it with mu held.
 func (a *nodes) release() {
 	if len(a.waiters) == 0 {
 		return
 	}
-	everybody := ^uint64(0)
+	everybody, quick := ^uint64(0), ^uint64(0)
 	for _, n := range a.byName {
-		if len(n.streams) > 0 && n.slowUntil == 0 {
-			everybody = min(everybody, n.confirmed)
+		if len(n.streams) == 0 {
+			continue
+		}
+		if everybody = min(everybody, n.confirmed); n.slowUntil == 0 {
+			quick = min(quick, n.confirmed)
 		}
 	}
 	a.waiters = slices.DeleteFunc(a.waiters, func(w *waiter) bool {
-		if w.number <= everybody {
+		done := w.number <= everybody || w.number <= quick && !w.patient
+		if done {
 			close(w.done)
 		}
-		return w.number <= everybody
+		return done
 	})
 }
 
 // await returns when all nodes have our changes up to number, after limit, or when ctx ends. Nodes
 // that have not confirmed the changes within limit are marked as too slow.
-func (a *nodes) await(ctx context.Context, number uint64, limit time.Duration) {
-	w := &waiter{number, make(chan struct{})}
+func (a *nodes) await(ctx context.Context, number uint64, limit time.Duration, patient bool) {
+	w := &waiter{number, patient, make(chan struct{})}
 	a.mu.Lock()
 	a.waiters = append(a.waiters, w)
 	a.release()
@@ -77,15 +86,6 @@ func (a *nodes) await(ctx context.Context, number uint64, limit time.Duration) {
 	a.release()
 }
 
-// expectAll makes await wait again for nodes that were too slow.
-func (a *nodes) expectAll() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for _, n := range a.byName {
-		n.slowUntil = 0
-	}
-}
-
 // publish queues a change for all other pods. It returns the number by which they confirm the
 // change, or 0 if there can be no other pods.
 func (p *Peer) publish(record []byte) (number uint64) {
@@ -99,11 +99,12 @@ func (p *Peer) publish(record []byte) (number uint64) {
 	return number
 }
 
-// AwaitPuts returns when the other pods have what was Put here so far, after 250 ms, or when ctx ends.
+// AwaitPuts returns when the other pods have what was Put here so far, after 5 s, or when ctx ends.
 // With Redis it does not wait: a value is there once Get finds it.
 func (p *Peer) AwaitPuts(ctx context.Context) {
-	if p.engine == nil {
-		p.awaitOthers(ctx, p.ring.lastNumber())
+	if number := p.ring.lastNumber(); p.engine == nil && number > 0 {
+		defer confirmSeconds.UpdateDuration(time.Now())
+		p.nodes.await(ctx, number, putTime, true)
 	}
 }
 
@@ -112,7 +113,7 @@ func (p *Peer) AwaitPuts(ctx context.Context) {
 func (p *Peer) awaitOthers(ctx context.Context, number uint64) {
 	if number > 0 {
 		began := time.Now()
-		p.nodes.await(ctx, number, confirmTime)
+		p.nodes.await(ctx, number, confirmTime, false)
 		confirmSeconds.UpdateDuration(began)
 	}
 }

@@ -30,8 +30,7 @@ func (p *Peer) serveAttached(s *stream) {
 func (p *Peer) Flush() {
 	p.pending.flush()
 	p.engine.flush()
-	p.nodes.expectAll()
-	p.nodes.await(context.Background(), p.ring.lastNumber(), drainTime)
+	p.nodes.await(context.Background(), p.ring.lastNumber(), drainTime, true)
 }
 
 // Secrets returns the secrets in use. The process that takes over needs them to find entries: if

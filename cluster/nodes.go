@@ -23,7 +23,7 @@ type node struct {
 	address    string    // of its memberlist; empty: not a member
 	streams    []*stream // the newest last; rarely more than one
 	confirmed  uint64    // number of our last change that it has
-	slowUntil  uint64    // if not 0, nobody waits for it before it has this change
+	slowUntil  uint64    // if not 0, only patient waiters wait for it before it has this change
 	backlog    uint64    // number of its last change before the stream began; 0: we have it
 	dialFailed bool      // the last attempt to dial it has failed
 	seen       time.Time // when it was last connected or a member

@@ -192,8 +192,31 @@ func TestAwaitPuts(t *testing.T) {
 		}
 		w.stall(func(from, to *pod) bool { return true })
 		pods[1].Put(numbering.RetryRegister, keyNo(2), []byte("x"), time.Hour)
-		within(t, "the wait for a silent pod", took(func() { pods[1].AwaitPuts(context.Background()) }), confirmTime, confirmTime)
+		within(t, "the wait for a silent pod", took(func() { pods[1].AwaitPuts(context.Background()) }), putTime, putTime)
 		w.stall(nil)
 		time.Sleep(time.Second) // so that the pods need not wait for each other when they stop
+	})
+}
+
+// A pod that is busy with a snapshot confirms late, but takes mail meanwhile.
+func TestAwaitPutsOfSlowPod(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		w := newWorld(t)
+		pods := w.grow(3)
+		time.Sleep(time.Second)
+		w.stall(func(from, to *pod) bool { return to == pods[2] })
+		pods[0].FirstSeen(context.Background(), triplet(1)) // finds it too slow
+		time.AfterFunc(2*time.Second, func() { w.stall(nil) })
+		pods[0].Put(numbering.RetryRegister, keyNo(1), []byte("x"), time.Hour)
+		pods[0].AwaitPuts(context.Background())
+		if _, ok := pods[2].Get(numbering.RetryRegister, keyNo(1)); !ok {
+			t.Error("the slow pod lacks the value")
+		}
+
+		w.stall(func(from, to *pod) bool { return to == pods[2] })
+		time.AfterFunc(time.Second, func() { w.kill(pods[2]) })
+		pods[0].Put(numbering.RetryRegister, keyNo(2), []byte("x"), time.Hour)
+		within(t, "the wait for a pod that dies", took(func() { pods[0].AwaitPuts(context.Background()) }), time.Second, 2*time.Second)
+		time.Sleep(3 * time.Second)
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// writeSize is about the size of one write: 256 KiB. New changes wait for no more than that.
+// writeSize is about the size of one write: 256 KiB. New changes wait for that, and for what TCP has buffered.
 const writeSize = 256 << 10
 
 // A writer sends a stream's frames. It remembers its position in the ring and in a snapshot, as

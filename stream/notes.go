@@ -43,7 +43,7 @@ type gossipedNotes interface {
 	AwaitPuts(ctx context.Context)
 }
 
-// shareNotes waits briefly until the other pods have this pod's notes. Call it before a 4xx whose
+// shareNotes waits until the other pods have this pod's notes. Call it before a 4xx whose
 // retry needs them: Exim tries the next MX at once, and this pod may be gone by then.
 func (s *Server) shareNotes() {
 	if notes, is := s.Notes.(gossipedNotes); is {
