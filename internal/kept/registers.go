@@ -284,7 +284,9 @@ func (r *Registers) Run(ctx context.Context) {
 		r.eachStore(func(f *follower) { f.compact(ctx) })
 		// Redis that has lost everything gets it back at once.
 		for next := time.Now().Add(around(followEvery)); sleep(ctx, retryEvery) && done && time.Now().Before(next); {
-			done = r.marks.last == 0 || r.marks.intact(ctx)
+			if r.marks.last != 0 && !r.marks.intact(ctx) {
+				break
+			}
 		}
 	}
 }
