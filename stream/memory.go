@@ -3,6 +3,8 @@ package stream
 import (
 	"cmp"
 	"container/list"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -95,7 +97,11 @@ func (m *memory[V]) rememberFor(subject Subject, net string, v V, life time.Dura
 func (m *memory[V]) rememberIn(b *noteBatch, subject Subject, net string, v V, life time.Duration) bool {
 	text := m.write(v)
 	e := m.add(subject, net, text, life)
+	if e == nil && m.sweep() {
+		e = m.add(subject, net, text, life)
+	}
 	if e == nil {
+		m.countResult("refused")
 		return false
 	}
 	if m.spare && b != nil {
@@ -112,16 +118,12 @@ func (m *memory[V]) rememberIn(b *noteBatch, subject Subject, net string, v V, l
 func (m *memory[V]) add(subject Subject, net, text string, life time.Duration) *list.Element {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	now, most := m.clock(), cmp.Or(m.mostOfNet, retryNotesOfNet)
+	now := m.clock()
 	for e := m.order.Front(); e != nil && !now.Before(e.Value.(addition).until); e = m.order.Front() {
 		m.uncount(e)
 	}
 	m.uncount(m.added[subject])
-	if m.perNet[net] >= most && now.Sub(m.swept) >= sweepEvery {
-		m.sweep(now, most)
-	}
-	if m.perNet[net] >= most {
-		m.countResult("refused")
+	if m.isFull(net) {
 		return nil
 	}
 	if m.order.Len() >= retryNotes {
@@ -138,27 +140,49 @@ func (m *memory[V]) add(subject Subject, net, text string, life time.Duration) *
 	return m.added[subject]
 }
 
-// sweep uncounts the expired notes that stand behind one with a longer life. For networks that have
-// most notes, it also uncounts some that another pod has deleted, because the retry went there.
-func (m *memory[V]) sweep(now time.Time, most int) {
-	m.swept = now
-	var doubtful []noteKey
+// isFull reports whether a network has reached its limit. Call it with mu held.
+func (m *memory[V]) isFull(net string) bool {
+	return m.perNet[net] >= cmp.Or(m.mostOfNet, retryNotesOfNet)
+}
+
+// sweep uncounts the expired notes that stand behind one with a longer life. For full networks, it also
+// uncounts some that another pod has deleted, because the retry went there. It reports false if it is not due.
+//
+// A note that Redis fails to return counts as deleted. So while Redis is down, a full network may add
+// sweepChecks further notes a minute.
+func (m *memory[V]) sweep() bool {
+	doubtful, due := m.sweepExpired()
+	var notes prefetched
+	if remote, is := m.notes.(remoteNotes); is && len(doubtful) > 0 { // without the lock: it waits for Redis
+		notes = prefetch(remote, slices.Collect(maps.Keys(doubtful)))
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for key, e := range doubtful {
+		if _, exists := notes.get(m.notes, key.kind, key.subject); !exists && m.added[key.subject] == e {
+			m.uncount(e)
+		}
+	}
+	return due
+}
+
+// sweepExpired uncounts all expired notes, if that is due, and returns some shared notes of full networks.
+func (m *memory[V]) sweepExpired() (doubtful map[noteKey]*list.Element, due bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now := m.clock()
+	if now.Sub(m.swept) < sweepEvery {
+		return nil, false
+	}
+	m.swept, doubtful = now, map[noteKey]*list.Element{}
 	for subject, e := range m.added { // in random order, so that each note is checked at some time
 		if a := e.Value.(addition); !now.Before(a.until) {
 			m.uncount(e)
-		} else if a.text == "" && m.perNet[a.net] >= most && len(doubtful) < sweepChecks {
-			doubtful = append(doubtful, noteKey{m.kind, subject})
+		} else if a.text == "" && m.isFull(a.net) && len(doubtful) < sweepChecks {
+			doubtful[noteKey{m.kind, subject}] = e
 		}
 	}
-	var notes prefetched
-	if remote, is := m.notes.(remoteNotes); is && len(doubtful) > 0 {
-		notes = prefetch(remote, doubtful)
-	}
-	for _, key := range doubtful {
-		if _, exists := notes.get(m.notes, key.kind, key.subject); !exists {
-			m.uncount(m.added[key.subject])
-		}
-	}
+	return doubtful, true
 }
 
 // keepSpare keeps the text of an addition on this pod, unless it was replaced or forgotten meanwhile.

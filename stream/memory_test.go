@@ -158,6 +158,41 @@ func TestMemoryForgetsNotesDeletedElsewhere(t *testing.T) {
 	}
 }
 
+// slowNotes call meanwhile before they answer a batch.
+type slowNotes struct {
+	batchNotes
+	meanwhile func()
+}
+
+func (n slowNotes) GetEach(kinds []byte, keys [][16]byte) [][]byte {
+	values := n.batchNotes.GetEach(kinds, keys)
+	n.meanwhile()
+	return values
+}
+
+// While one session waits for Redis in a sweep, others go on, and what they add still counts afterwards.
+func TestMemoryWorksDuringASweep(t *testing.T) {
+	m, _ := clockedMemory()
+	m.mostOfNet = 2
+	m.notes = slowNotes{batchNotes{m.notes, new(int)}, func() {
+		if !m.mu.TryLock() {
+			t.Fatal("the memory is locked while Redis is asked")
+		}
+		m.mu.Unlock()
+		m.remember(subjectNo(0), netNo(0), toAside)
+	}}
+	for i := range 2 {
+		m.remember(subjectNo(i), netNo(0), toAside)
+		m.notes.Put(m.kind, subjectNo(i), nil, 0)
+	}
+	if !m.remember(subjectNo(2), netNo(0), toAside) {
+		t.Error("a deleted note still counts")
+	}
+	if m.remember(subjectNo(3), netNo(0), toAside) {
+		t.Error("the note that was made again during the sweep does not count")
+	}
+}
+
 // fullNotes take nothing.
 type fullNotes struct{ Notes }
 
