@@ -7,7 +7,7 @@ import (
 )
 
 // confirmTime is how long the reply for a new triplet may wait for other pods to confirm it: 250
-// ms, which no sender notices. Nobody waits for a slower pod again until it has caught up.
+// ms, which no sender notices. Triplets do not wait for a slower pod again until it has caught up.
 const confirmTime = 250 * time.Millisecond
 
 // putTime is how long AwaitPuts waits, also for pods that were too slow before: 5 s. Changes can queue behind
@@ -102,18 +102,17 @@ func (p *Peer) publish(record []byte) (number uint64) {
 // AwaitPuts returns when the other pods have what was Put here so far, after 5 s, or when ctx ends.
 // With Redis it does not wait: a value is there once Get finds it.
 func (p *Peer) AwaitPuts(ctx context.Context) {
-	if number := p.ring.lastNumber(); p.engine == nil && number > 0 {
-		defer confirmSeconds.UpdateDuration(time.Now())
-		p.nodes.await(ctx, number, putTime, true)
+	if p.engine == nil {
+		p.awaitOthers(ctx, p.ring.lastNumber(), putTime, true)
 	}
 }
 
-// awaitOthers returns when all other pods have the change with this number, after confirmTime, or
-// when ctx ends.
-func (p *Peer) awaitOthers(ctx context.Context, number uint64) {
+// awaitOthers returns when all other pods have the change with this number, after limit, or
+// when ctx ends. Unless it is patient, it leaves out pods that were too slow.
+func (p *Peer) awaitOthers(ctx context.Context, number uint64, limit time.Duration, patient bool) {
 	if number > 0 {
 		began := time.Now()
-		p.nodes.await(ctx, number, confirmTime, false)
+		p.nodes.await(ctx, number, limit, patient)
 		confirmSeconds.UpdateDuration(began)
 	}
 }

@@ -43,7 +43,7 @@ func (p *Peer) FirstSeen(ctx context.Context, triplet []byte) (age time.Duration
 	}
 	number := p.publish(p.tables.greylist.encode(nil, key, f, now))
 	if !known {
-		p.awaitOthers(ctx, number)
+		p.awaitOthers(ctx, number, confirmTime, false)
 	}
 	return now.since(f.at), known
 }

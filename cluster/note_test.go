@@ -2,18 +2,12 @@ package cluster
 
 import (
 	"context"
-	"encoding/binary"
 	"testing"
 	"time"
 
 	"sluice/internal/numbering"
 	"sluice/internal/smtptest"
 )
-
-func keyNo(n int) (key [16]byte) {
-	binary.BigEndian.PutUint64(key[:], uint64(n))
-	return key
-}
 
 // smallMemory leaves room for some 900 registers and 2,300 deleted notes.
 func smallMemory(c *Config) { c.Memory = 4 << 20 }
@@ -25,8 +19,8 @@ var noteKinds = []byte{numbering.TurnRegister, numbering.CopyRegister, numbering
 func churnNotes(p *pod) {
 	for n := range 3000 {
 		for _, kind := range noteKinds {
-			p.Put(kind, keyNo(1e6+n), []byte("x"), 24*time.Hour)
-			p.Put(kind, keyNo(1e6+n), nil, 0)
+			p.Put(kind, key(1e6+n), []byte("x"), 24*time.Hour)
+			p.Put(kind, key(1e6+n), nil, 0)
 		}
 		if n%100 == 0 {
 			p.AwaitPuts(context.Background())
@@ -44,7 +38,7 @@ func TestDeletedNotesLeaveRoom(t *testing.T) {
 		putAll := func(from, to int) {
 			for n := from; n < to; n++ {
 				for _, kind := range kinds {
-					first.Put(kind, keyNo(n), []byte("kept"), time.Hour)
+					first.Put(kind, key(n), []byte("kept"), time.Hour)
 				}
 			}
 		}
@@ -58,7 +52,7 @@ func TestDeletedNotesLeaveRoom(t *testing.T) {
 			missing := 0
 			for n := range 20 {
 				for _, kind := range kinds {
-					if value, _ := p.Get(kind, keyNo(n)); string(value) != "kept" {
+					if value, _ := p.Get(kind, key(n)); string(value) != "kept" {
 						missing++
 					}
 				}
@@ -76,10 +70,10 @@ func TestDeletedNoteStaysDeleted(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		w := newWorld(t)
 		pods := w.grow(2)
-		pods[0].Put(numbering.RetryRegister, keyNo(1), []byte("x"), 24*time.Hour)
+		pods[0].Put(numbering.RetryRegister, key(1), []byte("x"), 24*time.Hour)
 		time.Sleep(time.Second)
 		w.part(func(a, b *pod) bool { return (a == pods[1]) != (b == pods[1]) })
-		pods[0].Put(numbering.RetryRegister, keyNo(1), nil, 0)
+		pods[0].Put(numbering.RetryRegister, key(1), nil, 0)
 		churnNotes(pods[0])
 		time.Sleep(30 * time.Minute)
 		w.add()
@@ -88,7 +82,7 @@ func TestDeletedNoteStaysDeleted(t *testing.T) {
 		w.part(nil)
 		time.Sleep(2 * repairEvery)
 		for _, p := range w.alive() {
-			if _, ok := p.Get(numbering.RetryRegister, keyNo(1)); ok {
+			if _, ok := p.Get(numbering.RetryRegister, key(1)); ok {
 				t.Errorf("%s has the note", p.name)
 			}
 		}
@@ -99,7 +93,7 @@ func TestDeletedNoteStaysDeleted(t *testing.T) {
 func TestDeletionNeedsNoRoom(t *testing.T) {
 	r := newRegisters(1) // one bucket
 	merge := func(n int, note register) {
-		_, body, _, _ := cutRecord(r.encode(nil, registerKey{numbering.RetryRegister, keyNo(n)}, &note, now))
+		_, body, _, _ := cutRecord(r.encode(nil, registerKey{numbering.RetryRegister, key(n)}, &note, now))
 		if err := r.merge(body, arrival{now: now, written: now}); err != nil {
 			t.Fatal(err)
 		}
@@ -112,7 +106,7 @@ func TestDeletionNeedsNoRoom(t *testing.T) {
 	merge(99, newRegister(now+100, 1, []byte("late")))
 	merge(100, newRegister(now+100, 1, []byte("new")))
 	for n, want := range map[int]string{0: "", 1: "x", 99: "", 100: "new"} {
-		if got, _ := r.get(now, registerKey{numbering.RetryRegister, keyNo(n)}); string(got.value()) != want {
+		if got, _ := r.get(now, registerKey{numbering.RetryRegister, key(n)}); string(got.value()) != want {
 			t.Errorf("note %d is %q, want %q", n, got.value(), want)
 		}
 	}
@@ -124,16 +118,16 @@ func TestOtherDeletionsStay(t *testing.T) {
 		w := newWorld(t)
 		pods := []*pod{w.add(smallMemory), w.add(smallMemory)}
 		w.ready()
-		pods[0].Put(numbering.ListRegister, keyNo(1), []byte("blocked"), 12*time.Hour)
+		pods[0].Put(numbering.ListRegister, key(1), []byte("blocked"), 12*time.Hour)
 		pods[0].AwaitPuts(context.Background())
 		w.part(func(a, b *pod) bool { return a != b })
-		pods[0].Put(numbering.ListRegister, keyNo(1), nil, 0)
+		pods[0].Put(numbering.ListRegister, key(1), nil, 0)
 		churnNotes(pods[0])
 		time.Sleep(30 * time.Minute)
 		w.part(nil)
 		time.Sleep(2 * repairEvery)
 		for _, p := range pods {
-			if value, ok := p.Get(numbering.ListRegister, keyNo(1)); ok {
+			if value, ok := p.Get(numbering.ListRegister, key(1)); ok {
 				t.Errorf("%s has %q again", p.name, value)
 			}
 		}
@@ -146,7 +140,7 @@ func TestNewNoteBeatsOldDeletion(t *testing.T) {
 		w := newWorld(t)
 		small, large := w.add(smallMemory), w.add(func(c *Config) { c.Memory = 512 << 20 })
 		w.ready()
-		key := registerKey{numbering.RetryRegister, keyNo(1)}
+		key := registerKey{numbering.RetryRegister, key(1)}
 		small.Put(key.kind, key.key, []byte("old"), time.Hour)
 		small.Put(key.kind, key.key, nil, 0)
 		churnNotes(small)
@@ -182,16 +176,16 @@ func TestAwaitPuts(t *testing.T) {
 		w := newWorld(t)
 		pods := w.grow(3)
 		time.Sleep(time.Second)
-		pods[0].Put(numbering.RetryRegister, keyNo(1), []byte("x"), time.Hour)
+		pods[0].Put(numbering.RetryRegister, key(1), []byte("x"), time.Hour)
 		pods[0].AwaitPuts(context.Background())
 		w.kill(pods[0])
 		for _, p := range pods[1:] {
-			if _, ok := p.Get(numbering.RetryRegister, keyNo(1)); !ok {
+			if _, ok := p.Get(numbering.RetryRegister, key(1)); !ok {
 				t.Errorf("%s lacks the value", p.name)
 			}
 		}
 		w.stall(func(from, to *pod) bool { return true })
-		pods[1].Put(numbering.RetryRegister, keyNo(2), []byte("x"), time.Hour)
+		pods[1].Put(numbering.RetryRegister, key(2), []byte("x"), time.Hour)
 		within(t, "the wait for a silent pod", took(func() { pods[1].AwaitPuts(context.Background()) }), putTime, putTime)
 		w.stall(nil)
 		time.Sleep(time.Second) // so that the pods need not wait for each other when they stop
@@ -207,15 +201,15 @@ func TestAwaitPutsOfSlowPod(t *testing.T) {
 		w.stall(func(from, to *pod) bool { return to == pods[2] })
 		pods[0].FirstSeen(context.Background(), triplet(1)) // finds it too slow
 		time.AfterFunc(2*time.Second, func() { w.stall(nil) })
-		pods[0].Put(numbering.RetryRegister, keyNo(1), []byte("x"), time.Hour)
+		pods[0].Put(numbering.RetryRegister, key(1), []byte("x"), time.Hour)
 		pods[0].AwaitPuts(context.Background())
-		if _, ok := pods[2].Get(numbering.RetryRegister, keyNo(1)); !ok {
+		if _, ok := pods[2].Get(numbering.RetryRegister, key(1)); !ok {
 			t.Error("the slow pod lacks the value")
 		}
 
 		w.stall(func(from, to *pod) bool { return to == pods[2] })
 		time.AfterFunc(time.Second, func() { w.kill(pods[2]) })
-		pods[0].Put(numbering.RetryRegister, keyNo(2), []byte("x"), time.Hour)
+		pods[0].Put(numbering.RetryRegister, key(2), []byte("x"), time.Hour)
 		within(t, "the wait for a pod that dies", took(func() { pods[0].AwaitPuts(context.Background()) }), time.Second, 2*time.Second)
 		time.Sleep(3 * time.Second)
 	})
