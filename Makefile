@@ -54,7 +54,7 @@ bench: ## figures beside other proxies, on this machine, in bench/out; CORPUS=DI
 pgo: ## cmd/proxy/release.pgo anew, from generated mail: build and packages are optimised by it, tests are not
 	go run ./bench profile --file cmd/proxy/release.pgo
 
-ledger: ## 1,000 kills under load, failing servers, restarts; then the books are audited: takes over an hour
+ledger: ## 1,000 kills under load, failing servers, restarts; then the books are audited: takes about an hour
 	go run ./bench ledger --kills 1000
 
 pods: ## several instances that share what they know, killed, parted and flooded: takes some 20 minutes
