@@ -95,6 +95,8 @@ func TestI7ThreePodsDrainAndOneIsKilled(t *testing.T) {
 		w.stores[1].Set(nil) // it has all entries and no mark
 		// What the server had confirmed when the pod died may come again, as that may not have been recorded.
 		got = w.wait(20 * time.Minute)
+		// Or one store alone has the record. Until care finds it, lists by the other two show the message.
+		must(w.vault.Care(w.Context()))
 		all := slices.Clone(got)
 		w.wantOnce(slices.DeleteFunc(got, func(d delivery) bool {
 			return d.pod == victim.name && d.at.Equal(died) &&
