@@ -212,7 +212,14 @@ func TestDiscoveryIsSharedAndKeysRotate(t *testing.T) {
 		all.Wait()
 	}
 	for range 2 {
-		if _, err := s.signIn(t, claims{"email": ann}, nil, nil); err != nil {
+		// QUIRK: for a moment after it has fetched keys, go-oidc answers a new fetch with the same ones.
+		var err error
+		smtptest.Await(t, time.Minute, "request for the new key", func() bool {
+			before := s.mock.Asked(oidctest.Keys)
+			_, err = s.signIn(t, claims{"email": ann}, nil, nil)
+			return s.mock.Asked(oidctest.Keys) > before
+		})
+		if err != nil {
 			t.Error(err)
 		}
 		s.mock.RotateKey()
