@@ -30,6 +30,8 @@ type child struct {
 	cmd   *exec.Cmd
 	lines chan map[string]any // its log; closed when nobody can write it any more
 	other chan string         // what was no log line
+
+	warnings []string // among the lines that await has read
 }
 
 // start runs the test binary as the program. prepare may change the command.
@@ -80,15 +82,34 @@ func (p *child) await(message string) map[string]any {
 		select {
 		case line, ok := <-p.lines:
 			if !ok {
-				p.t.Fatalf("the program ended before it said %q", message)
+				p.t.Fatalf("the program ended before it said %q: %q", message, p.takeWarnings())
 			}
+			p.noteWarning(line)
 			if text, _ := line["msg"].(string); strings.HasPrefix(text, message) {
 				return line
 			}
 		case <-timeout:
-			p.t.Fatalf("the program did not say %q", message)
+			p.t.Fatalf("the program did not say %q: %q", message, p.takeWarnings())
 		}
 	}
+}
+
+func (p *child) noteWarning(line map[string]any) {
+	if line["level"] == "WARN" || line["level"] == "ERROR" {
+		p.warnings = append(p.warnings, fmt.Sprint(line))
+	}
+}
+
+// takeWarnings returns the warnings and errors so far, and what was no log line. It is for a test
+// that has failed, as await misses the lines afterwards.
+func (p *child) takeWarnings() []string {
+	for range len(p.lines) {
+		p.noteWarning(<-p.lines)
+	}
+	for range len(p.other) {
+		p.warnings = append(p.warnings, <-p.other)
+	}
+	return p.warnings
 }
 
 // gone waits until every process that has the log open has ended.

@@ -72,6 +72,13 @@ func startManyTogether(t *testing.T, pods int, redis *smtptest.Redis, settings s
 		writeFile(t, file, text)
 	}
 	g.pods = startPods(t, g.files)
+	t.Cleanup(func() {
+		if t.Failed() {
+			for i, p := range g.pods {
+				t.Logf("pod %d has warned of:\n%s", i, strings.Join(p.takeWarnings(), "\n"))
+			}
+		}
+	})
 	g.awaitAll()
 	return g
 }

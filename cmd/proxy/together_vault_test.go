@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"sync"
@@ -37,7 +38,9 @@ func (g *together) releaseFromVault() {
 				g.t.Error(err)
 				return
 			}
-			answer.Body.Close()
+			defer answer.Body.Close()
+			text, _ := io.ReadAll(answer.Body)
+			g.t.Logf("pod %d answers the release with %s %s", pod, answer.Status, text)
 		})
 	}
 	taps.Wait()
@@ -49,8 +52,9 @@ func (g *together) releaseFromVault() {
 		g.api(2, "GET /copies?rcpt=vault@y.test&q=morning", "", &list)
 		return len(list.Copies) == 1
 	})
-	g.api(1, "POST /copies/restore", `{"rcpt": "vault@y.test", "ids": ["`+list.Copies[0].ID+`"]}`, nil)
+	var restored any
+	g.api(1, "POST /copies/restore", `{"rcpt": "vault@y.test", "ids": ["`+list.Copies[0].ID+`"]}`, &restored)
 	if got := g.delivered("vault@y.test"); len(got) != 2 || got[1].From != "" || !bytes.Equal(got[1].Content, got[0].Content) {
-		g.t.Errorf("after the restore the server has %+v", got)
+		g.t.Errorf("after the restore %v the server has %+v", restored, got)
 	}
 }
