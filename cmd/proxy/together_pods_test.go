@@ -151,6 +151,15 @@ func (g *together) awaitReply(begins string, pod int, from, to, subject string) 
 // api sends a request, such as "GET /status", to a pod's console. result may be nil.
 func (g *together) api(pod int, request, body string, result any) {
 	g.t.Helper()
+	if !g.tryAPI(pod, request, body, result) {
+		g.t.FailNow()
+	}
+}
+
+// tryAPI is api for a request that needs a store. It reports false after a 503, which asks people to
+// try again: the store has not answered within 10 s, as happens on a busy machine.
+func (g *together) tryAPI(pod int, request, body string, result any) bool {
+	g.t.Helper()
 	method, path, _ := strings.Cut(request, " ")
 	r, _ := http.NewRequest(method, "http://"+g.members[pod].admin+"/-/api/v1"+path, strings.NewReader(body))
 	r.Close = true
@@ -161,9 +170,14 @@ func (g *together) api(pod int, request, body string, result any) {
 	}
 	defer answer.Body.Close()
 	text, _ := io.ReadAll(answer.Body)
+	if answer.StatusCode == http.StatusServiceUnavailable {
+		g.t.Logf("%s at pod %d: %s %s", request, pod, answer.Status, text)
+		return false
+	}
 	if answer.StatusCode/100 != 2 || result != nil && json.Unmarshal(text, result) != nil {
 		g.t.Fatalf("%s at pod %d: %s %s", request, pod, answer.Status, text)
 	}
+	return true
 }
 
 func (g *together) status(pod int) (s console.Status) {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"sluice/internal/smtptest"
@@ -21,16 +22,37 @@ func (g *together) withVault(settings string) *together {
 }
 
 // releaseFromVault has a pod hold a message and die. The others release it at once, and deliver it once.
+// Where a slow store makes a pod ask for another try, it gets one. That must not cause a second delivery.
 func (g *together) releaseFromVault() {
 	g = g.withVault("copies: true\n" + strings.Replace(togetherSettings, "quarantine: sender", "quarantine: vault", 1))
-	g.wantReply("250 ", 0, "a@vault.test", "vault@y.test", "our offer")
+	g.awaitReply("250 ", 0, "a@vault.test", "vault@y.test", "our offer")
 	g.stop(0, syscall.SIGKILL)
-	id := g.awaitHeld(1, "vault@y.test", 1)[0]
+	var list struct{ Held, Copies []struct{ ID string } }
+	g.await("held mail", func() bool { return g.tryAPI(1, "GET /quarantine?rcpt=vault@y.test", "", &list) && len(list.Held) == 1 })
+	g.await("release", func() bool { return g.releaseAtOnce(list.Held[0].ID, "vault@y.test", 1, 2, 1, 2) })
+	if got := g.delivered("vault@y.test"); len(got) != 1 || got[0].From != "a@vault.test" || !bytes.HasPrefix(got[0].Content, []byte("X-Sluice-Released: ")) {
+		g.t.Fatalf("the server has %+v", got)
+	}
+	g.await("its copy", func() bool {
+		return g.tryAPI(2, "GET /copies?rcpt=vault@y.test&q=morning", "", &list) && len(list.Copies) == 1
+	})
+	var restored any
+	g.await("restore", func() bool {
+		return g.tryAPI(1, "POST /copies/restore", `{"rcpt": "vault@y.test", "ids": ["`+list.Copies[0].ID+`"]}`, &restored)
+	})
+	if got := g.delivered("vault@y.test"); len(got) != 2 || got[1].From != "" || !bytes.Equal(got[1].Content, got[0].Content) {
+		g.t.Errorf("after the restore %v the server has %+v", restored, got)
+	}
+}
+
+// releaseAtOnce has several pods release one message at the same time. It reports whether one says that it is released.
+func (g *together) releaseAtOnce(id, mailbox string, pods ...int) bool {
 	var taps sync.WaitGroup
-	for _, pod := range []int{1, 2, 1, 2} {
+	var released atomic.Bool
+	for _, pod := range pods {
 		taps.Go(func() {
 			url := "http://" + g.members[pod].admin + "/-/api/v1/quarantine/" + id + "/release"
-			r, _ := http.NewRequest(http.MethodPost, url, strings.NewReader(`{"rcpt": "vault@y.test"}`))
+			r, _ := http.NewRequest(http.MethodPost, url, strings.NewReader(fmt.Sprintf(`{"rcpt": %q}`, mailbox)))
 			r.Close = true
 			r.Header.Set("Content-Type", "application/json")
 			answer, err := http.DefaultClient.Do(r)
@@ -41,20 +63,11 @@ func (g *together) releaseFromVault() {
 			defer answer.Body.Close()
 			text, _ := io.ReadAll(answer.Body)
 			g.t.Logf("pod %d answers the release with %s %s", pod, answer.Status, text)
+			if bytes.Contains(text, []byte(`"state":"released"`)) {
+				released.Store(true)
+			}
 		})
 	}
 	taps.Wait()
-	if got := g.delivered("vault@y.test"); len(got) != 1 || got[0].From != "a@vault.test" || !bytes.HasPrefix(got[0].Content, []byte("X-Sluice-Released: ")) {
-		g.t.Fatalf("the server has %+v", got)
-	}
-	var list struct{ Copies []struct{ ID string } }
-	g.await("its copy", func() bool {
-		g.api(2, "GET /copies?rcpt=vault@y.test&q=morning", "", &list)
-		return len(list.Copies) == 1
-	})
-	var restored any
-	g.api(1, "POST /copies/restore", `{"rcpt": "vault@y.test", "ids": ["`+list.Copies[0].ID+`"]}`, &restored)
-	if got := g.delivered("vault@y.test"); len(got) != 2 || got[1].From != "" || !bytes.Equal(got[1].Content, got[0].Content) {
-		g.t.Errorf("after the restore %v the server has %+v", restored, got)
-	}
+	return released.Load()
 }
