@@ -5,6 +5,7 @@ import (
 	cryptorand "crypto/rand"
 	"errors"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -51,10 +52,17 @@ func (c *claims) remove(path string) {
 	delete(c.open, path)
 }
 
-func (c *claims) isWithdrawn(path string) bool {
+// findEnded returns a function that reports whether a claim is of this process, and had ended at this call. Call it
+// before a list: if a claim ends while the list is on its way, the list may lack its mark "sent" or "gone".
+func (c *claims) findEnded() func(path string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.open != nil && strings.Contains(path, c.tag) && !c.open[path]
+	tag, made, open := c.tag, c.made, maps.Clone(c.open)
+	return func(path string) bool {
+		_, number, ours := strings.Cut(path, "-"+tag)
+		n, err := strconv.Atoi(number)
+		return made > 0 && ours && err == nil && n <= made && !open[path]
+	}
 }
 
 // A claim is the right to deliver or move an entry.
@@ -120,6 +128,7 @@ func (v *Vault) acquire(ctx context.Context, e Entry) (won *claim, err error) {
 
 // findRival lists an entry, and returns the first claim that holds besides mine. Both may be nil.
 func (v *Vault) findRival(ctx context.Context, n name, mine *claim) (group, *mark, error) {
+	hasEnded := v.claims.findEnded()
 	g, err := v.lookUp(ctx, n)
 	now := v.now()
 	switch {
@@ -131,7 +140,7 @@ func (v *Vault) findRival(ctx context.Context, n name, mine *claim) (group, *mar
 		return g, nil, ErrNone
 	}
 	for _, m := range g.marks {
-		if m.isLiveClaim(now) && (mine == nil || m.path != mine.path) && !v.claims.isWithdrawn(m.path) {
+		if m.isLiveClaim(now) && (mine == nil || m.path != mine.path) && !hasEnded(m.path) {
 			return g, &m, nil
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"sluice/internal/storetest"
+	"sluice/store"
 )
 
 func TestThreePodsDeliverEachEntryOnce(t *testing.T) {
@@ -74,6 +75,29 @@ func TestTapsAtOnceEndWithOneDelivery(t *testing.T) {
 		got := must(w.Get(w.ctx, e.ID))
 		w.want("unsent, claimed", []bool{got.Sent.IsZero(), got.Claimed}, []bool{false, false})
 		w.wantContent(e, letter("s"))
+	})
+}
+
+// lateLists is a store whose lists take a second to arrive, and are out of date by then.
+type lateLists struct{ *storetest.Faulty }
+
+func (s lateLists) ListPage(ctx context.Context, prefix, after string, limit int) ([]string, error) {
+	defer time.Sleep(time.Second)
+	return s.Faulty.ListPage(ctx, prefix, after, limit)
+}
+
+// The second tap at a pod lists the first one's claim. That delivery ends before the list arrives.
+func TestTapDuringADeliveryOfTheSamePod(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		e := w.put(Held, ann, "s")
+		w.set = store.NewSet(lateLists{w.a}, lateLists{w.b}, lateLists{w.c})
+		v, second := w.addPod(Settings{}), make(chan error, 1)
+		w.wantError(v.DeliverOnce(w.ctx, e, func(ctx context.Context, r io.Reader) error {
+			go func() { second <- v.DeliverOnce(w.ctx, e, discard) }()
+			time.Sleep(time.Second / 2)
+			return discard(ctx, r)
+		}), nil)
+		w.wantError(<-second, ErrSent)
 	})
 }
 
