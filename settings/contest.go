@@ -2,7 +2,11 @@ package settings
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
+
+	"sluice/policy"
 )
 
 // Two pods that have not heard of each other's change can give one domain to two tenants.
@@ -13,7 +17,8 @@ import (
 //
 // If the pods were cut off from each other, both calls have succeeded, and the later record wins.
 // Meanwhile the other tenant could change the domain's settings. So the winner's claim is made anew,
-// which removes all records below the domain.
+// which removes all records below the domain. Those that are older than this claim, but reach a pod
+// only after it, are removed when they come.
 
 // contestAuthor is the author of the claims that end a contest.
 const contestAuthor = "Sluice, after two claims at once"
@@ -47,12 +52,28 @@ func (b *Book) checkKept(ctx context.Context, changes []checked) (err error) {
 // it for all.
 const contestEvery = time.Second
 
-// noteContest has a domain settled if it is contested. p has its new records.
+// noteContest has an owner's domain settled if it is contested, or may have records from before the end
+// of a contest. p has the owner's new records.
 func (b *Book) noteContest(owner string, p packed) {
-	if len(p.ofKind(domainNumber)) == 0 || !b.isContested(owner) {
+	if len(p.ofKind(domainNumber)) > 0 && b.isContested(owner) {
+		b.queueContest(owner)
 		return
 	}
-	b.queueContest(owner)
+	end := b.findContestEnd(owner)
+	for r, rest := p.next(); end > 0 && r.raw != nil; r, rest = rest.next() {
+		if len(r.value) > 0 && r.version.time <= end { // also the claim itself, for the records that are here already
+			b.queueContest(policy.DomainOf(owner))
+			return
+		}
+	}
+}
+
+// findContestEnd returns the time of the claim in force for an owner's domain if that has ended a contest, or 0.
+func (b *Book) findContestEnd(owner string) int64 {
+	if r, _ := b.single(policy.DomainOf(owner), domainNumber); string(r.who) == contestAuthor {
+		return r.version.time
+	}
+	return 0
 }
 
 func (b *Book) queueContest(domain string) {
@@ -90,7 +111,8 @@ func (b *Book) settleContests(ctx context.Context) {
 		domains := b.contested
 		b.contested = nil
 		b.mu.Unlock()
-		for _, domain := range domains {
+		slices.Sort(domains)
+		for _, domain := range slices.Compact(domains) {
 			// A pod that lacks records may lack the very one that has settled it.
 			if b.Ready() != nil || b.Incomplete() || b.settle(ctx, domain) != nil {
 				b.queueContest(domain)
@@ -99,14 +121,29 @@ func (b *Book) settleContests(ctx context.Context) {
 	}
 }
 
-// settle repeats the claim of a contested domain.
+// settle repeats the claim of a contested domain, or removes what that has missed.
 func (b *Book) settle(ctx context.Context, domain string) error {
 	defer b.claims.lock([]Change{{Owner: domain, Kind: Domain}})()
 	if !b.isContested(domain) {
-		return nil
+		return b.clearMissed(ctx, domain)
 	}
 	r, _ := b.single(domain, domainNumber)
 	return b.reclaim(ctx, domain, string(r.value))
+}
+
+// clearMissed removes the records below a domain that are older than the end of its contest.
+func (b *Book) clearMissed(ctx context.Context, domain string) error {
+	end := b.findContestEnd(domain)
+	if end == 0 {
+		return nil
+	}
+	s := clearing{book: b, now: b.now().UnixMicro(), changes: map[recordKey]checked{}}
+	s.clearDomain(domain)
+	maps.DeleteFunc(s.changes, func(_ recordKey, c checked) bool { return c.replaces >= end })
+	if len(s.changes) == 0 {
+		return nil
+	}
+	return b.write(ctx, contestAuthor, slices.SortedFunc(maps.Values(s.changes), checked.compare), nil)
 }
 
 // reclaim gives a domain to a tenant, without the records below it. The caller has its lock.

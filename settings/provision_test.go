@@ -161,6 +161,45 @@ func TestOneDomainOneTenant(t *testing.T) {
 	})
 }
 
+// A pod may settle a contest before it has all that the loser has saved.
+func TestLosersLateSettingsAreRemoved(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		pods := newWorld(t, newFaulty("a")).grow(2)
+		pods[0].cut = true
+		saveAll(t, pods[0].Book, newTenant("loser", "cut.test")...)
+		saveAll(t, pods[1].Book, newTenant("winner", "cut.test")...)
+		time.Sleep(settled - time.Second) // the claims are read from the store well before the next changes
+		saveAll(t, pods[0].Book, Change{Owner: "cut.test", Kind: Servers, Value: "mx.loser.test:25"},
+			Change{Owner: "ann@cut.test", Kind: Allow, Name: "loser.test", Value: "yes"})
+		time.Sleep(5 * time.Minute)
+		for i, p := range pods {
+			if left := slices.Concat(p.Of("cut.test", Servers), p.Of("ann@cut.test", Allow)); len(left) > 0 {
+				t.Errorf("pod %d has left the winner %v", i, left)
+			}
+		}
+	})
+}
+
+// What the winner saves afterwards stays, even if the clock of the pod that has settled is ahead.
+func TestWinnersSettingsStay(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		w := newWorld(t, newFaulty("a"))
+		behind, ahead := w.add(0), w.add(10*time.Minute)
+		time.Sleep(time.Minute)
+		saveAll(t, ahead.Book, newTenant("winner", "cut.test")...)
+		if err := ahead.reclaim(t.Context(), "cut.test", "winner"); err != nil {
+			t.Fatal(err)
+		}
+		saveAll(t, behind.Book, Change{Owner: "cut.test", Kind: Servers, Value: "mx.winner.test:25"})
+		time.Sleep(5 * time.Minute)
+		for i, p := range []*pod{behind, ahead} {
+			if len(p.Of("cut.test", Servers)) != 1 {
+				t.Errorf("pod %d has lost the winner's server", i)
+			}
+		}
+	})
+}
+
 func TestDomainOfDeletedTenantIsFree(t *testing.T) {
 	b := Open(Config{})
 	saveAll(t, b, newTenant("shop")...)

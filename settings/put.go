@@ -184,15 +184,16 @@ func (p packed) count() (n int) {
 
 // newVersion returns the version of the first of these changes. Each of the others is a
 // microsecond later, so that lists of changes can be divided anywhere, and each can be undone
-// alone. The versions are new, and later than what the changes replace, even if another pod's
-// clock is fast.
+// alone. The versions are new, and later than what the changes replace and than the end of a
+// contest for their domain, even if another pod's clock is fast.
 func (b *Book) newVersion(changes []checked) version {
+	var after int64
+	for _, c := range changes {
+		after = max(after, c.replaces, b.findContestEnd(c.Owner))
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.last = max(b.now().UnixMicro(), b.last+1)
-	for _, c := range changes {
-		b.last = max(b.last, c.replaces+1)
-	}
+	b.last = max(b.now().UnixMicro(), b.last+1, after+1)
 	first := version{b.last, b.origin}
 	b.last += int64(len(changes) - 1)
 	return first
