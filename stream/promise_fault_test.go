@@ -75,8 +75,11 @@ func TestI4ModuleFaults(t *testing.T) {
 				for _, content := range []string{shortMessage, longMessage} {
 					t.Run(fmt.Sprintf("%s in %s, %s, %d", how, hook, onFailure, len(content)), func(t *testing.T) {
 						t.Parallel()
-						s := startSluice(t, startServer(t, nil), lookahead(1000),
-							withModules(t, filter.Entry{Module: faulty{hook, how}, Deadline: 20 * time.Millisecond, OnFailure: onFailure}))
+						entry := filter.Entry{Module: faulty{hook, how}, Deadline: time.Minute, OnFailure: onFailure}
+						if how == "hang" { // only here: on a busy machine, the hooks that work can miss it too
+							entry.Deadline = 20 * time.Millisecond
+						}
+						s := startSluice(t, startServer(t, nil), lookahead(1000), withModules(t, entry))
 						c := s.dial()
 						got := attempt(c, false, content, "b@y.test")
 						c.Quit()
