@@ -156,8 +156,8 @@ func TestLargeSnapshot(t *testing.T) {
 	const n = 12_000
 	s := newShaky("one")
 	h := startHost(t, testKeys, cluster.New(cluster.Config{Memory: 1 << 30}), s)
-	for i := range uint64(n) {
-		h.Put(1, [16]byte(binary.BigEndian.AppendUint64(make([]byte, 8), i)), make([]byte, maxValue), day)
+	for i := range uint64(n) { // of several kinds: by chance, one kind alone may overrun its share of a bucket
+		h.Put(byte(1+i%8), [16]byte(binary.BigEndian.AppendUint64(make([]byte, 8), i)), make([]byte, maxValue), day)
 	}
 	s.room.Store(1)
 	if err := h.stop(); err == nil || len(s.names()) > 0 {
