@@ -171,11 +171,10 @@ func TestLosersLateSettingsAreRemoved(t *testing.T) {
 		time.Sleep(settled - time.Second) // the claims are read from the store well before the next changes
 		saveAll(t, pods[0].Book, Change{Owner: "cut.test", Kind: Servers, Value: "mx.loser.test:25"},
 			Change{Owner: "ann@cut.test", Kind: Allow, Name: "loser.test", Value: "yes"})
+		pods[0].kill() // or it would settle too, with all that it knows
 		time.Sleep(5 * time.Minute)
-		for i, p := range pods {
-			if left := slices.Concat(p.Of("cut.test", Servers), p.Of("ann@cut.test", Allow)); len(left) > 0 {
-				t.Errorf("pod %d has left the winner %v", i, left)
-			}
+		if left := slices.Concat(pods[1].Of("cut.test", Servers), pods[1].Of("ann@cut.test", Allow)); len(left) > 0 {
+			t.Errorf("the winner is left with %v", left)
 		}
 	})
 }
