@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -56,6 +57,21 @@ func TestCardIsShort(t *testing.T) {
 	}
 	if c, ok := readCard(append(b, "what a newer version adds"...)); !ok || c.version != long[:maxText] {
 		t.Errorf("it became %v, %v", c, ok)
+	}
+}
+
+// Another version may send texts of any length that one octet can state.
+func TestHelloWithLongTexts(t *testing.T) {
+	for length := 1; length <= 255; length++ {
+		text := strings.Repeat("x", length)
+		b := appendHello(nil, text, 7, card{})
+		b = b[:len(b)-2] // without the card's empty texts
+		for range 2 {
+			b = append(append(b, byte(length)), text...)
+		}
+		if name, last, c, ok := readHello(b); !ok || name != text || last != 7 || c != (card{version: text, config: text}) {
+			t.Errorf("with %d octets: %q, %d, %v, %t", length, name, last, c, ok)
+		}
 	}
 }
 

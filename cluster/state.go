@@ -128,7 +128,8 @@ func readCard(b []byte) (c card, ok bool) {
 		if len(b) == 0 || len(b) < 1+int(b[0]) {
 			return card{}, false
 		}
-		*text, b = string(b[1:1+b[0]]), b[1+b[0]:]
+		end := 1 + int(b[0])
+		*text, b = string(b[1:end]), b[end:]
 	}
 	if len(b) > 0 && len(b) >= 1+int(b[0]) && b[0] <= maxText {
 		c.shared = string(b[1 : 1+b[0]])
@@ -149,8 +150,9 @@ func readHello(b []byte) (name string, last uint64, c card, ok bool) {
 	if len(b) == 0 || b[0] == 0 || len(b) < 1+int(b[0]) {
 		return "", 0, card{}, false
 	}
-	name = string(b[1 : 1+b[0]])
-	last, b, err := number(b[1+b[0]:])
+	end := 1 + int(b[0])
+	name = string(b[1:end])
+	last, b, err := number(b[end:])
 	if err != nil {
 		return "", 0, card{}, false
 	}
