@@ -129,8 +129,7 @@ func (l *File) readSenders(list *policy.List, key, name, path string) {
 }
 
 func checkEntry(entry string) error {
-	_, err := policy.NormalEntry(entry)
-	return err
+	return new(policy.List).Add(entry)
 }
 
 // noteProblem returns why a piece of a list was left out. It does not quote it: the file may be a secret.
@@ -184,10 +183,10 @@ func (l *File) protectedNames(names []ProtectedName, path string) (all []policy.
 		for j, text := range p.Addresses {
 			found := addresses.Read(text, addresses.Options{Want: addresses.Address | addresses.Domain})
 			at := fmt.Sprintf("%s.addresses[%d]", at, j)
-			switch _, err := policy.NormalDomain(text); {
+			switch _, err := policy.ParseMailbox("any@" + text); { // NormalDomain would refuse more than policy.New does
 			case len(found.LeftOut) == 0 && len(found.Taken) > 0:
 				out.Addresses = append(out.Addresses, found.Texts()...)
-			case err == nil: // a domain of one label
+			case err == nil && !strings.Contains(text, "@"): // a domain of one label
 				out.Addresses = append(out.Addresses, text)
 			case l.faulty[at]:
 			case len(found.LeftOut) > 0:

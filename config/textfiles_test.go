@@ -68,6 +68,8 @@ func TestListFiles(t *testing.T) {
 		{block, "# a\x00b\nann@partner.test\n", ""},
 		{block, "ann@partner.test REJECT\n", ""},
 		{`block: ["\u200bann@partner.test"]`, "", ""},
+		{`block: ["ann@partner.test", "y.test！x.test"]`, "", ""},
+		{block, "ann@partner.test\nbob@y.test＋x.test\n", "FILE:2:1: warning: not an address"},
 		{block, "Ann <ann@partner.test>\nnews*@partner.test\n", "FILE:2:1: warning: " + StarInAddress},
 		{block, "ann@partner.test\na@b@partner.test\n", "FILE:2:1: warning: not an address: it has two at signs"},
 		{block, "\"bob@y.test\" <ann@partner.test>\n", "FILE:1:1: warning: left out, as it stands in a name"},
@@ -166,6 +168,9 @@ func TestPastedProtectedNames(t *testing.T) {
 	l, errs, _ := loadWith(t, `protected_names: [{name: "Lang,\u00a0Eva\u200e", addresses: ["Eva <eva@y.test>; lang@y.test", "@z.test"]}]`, "")
 	if want := []policy.ProtectedName{{Name: "Lang, Eva", Addresses: []string{"eva@y.test", "lang@y.test", "z.test"}}}; errs != "" || !reflect.DeepEqual(l.Settings.ProtectedNames, want) {
 		t.Errorf("%q, %s", l.Settings.ProtectedNames, errs)
+	}
+	if _, errs, _ := loadWith(t, `protected_names: [{name: Eva, addresses: ["y！z"]}]`, ""); errs != "" {
+		t.Errorf("a file that d1e4c584 loads: %s", errs)
 	}
 	for item, want := range map[string]string{
 		`name: "Eva Lang <eva@y.test>"`:       "has an address in it",

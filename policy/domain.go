@@ -132,6 +132,17 @@ func parsePattern(text string) (pattern, problem string) {
 
 // NormalDomain returns a domain in lower case with A-labels. The error says what is wrong with it.
 func NormalDomain(domain string) (string, error) {
+	name, err := parseDomain(domain)
+	if err == nil && !isASCII(domain) {
+		return parseDomain(name) // see parseDomain
+	}
+	return name, err
+}
+
+// parseDomain is NormalDomain for the file's settings. It may return a name that it would itself refuse,
+// because UTS 46 maps characters such as the full-width comma to ASCII that no domain has. Files with
+// such names must go on loading.
+func parseDomain(domain string) (string, error) {
 	name, problem := parsePattern(domain)
 	if problem == "" && IsPattern(name) {
 		problem = "not a single domain"

@@ -140,8 +140,20 @@ func cutSender(entry []byte) (sender, rest []byte) {
 }
 
 // NormalEntry returns the normal form of an entry: in lower case, with A-labels and sorted
-// networks. Errors are those of List.Add.
+// networks. Errors are those of List.Add. It also refuses an entry whose normal form could not be read
+// again (see parseDomain), since that is the form in which entries are stored.
 func NormalEntry(entry string) (string, error) {
+	normal, err := rewriteEntry(entry)
+	if err != nil || isASCII(entry) {
+		return normal, err
+	}
+	if again, _ := rewriteEntry(normal); again != normal {
+		return "", ErrEntry
+	}
+	return normal, nil
+}
+
+func rewriteEntry(entry string) (string, error) {
 	sender, networks, err := parseEntry(entry)
 	if err != nil {
 		return "", err

@@ -1,9 +1,13 @@
 package policy
 
 import (
+	"bytes"
 	"net/netip"
 	"strings"
 	"testing"
+	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 func TestNormalEntry(t *testing.T) {
@@ -32,6 +36,38 @@ func TestNormalEntry(t *testing.T) {
 	}
 }
 
+// UTS 46 maps some hundred characters to ASCII that no domain has. Whatever is accepted with one of them
+// must be stored in a form that can be read again.
+func TestNormalFormsAreReadAgain(t *testing.T) {
+	refused := 0
+	for c := rune(utf8.RuneSelf); c < 0x1F200; c++ {
+		if !strings.ContainsFunc(norm.NFKC.String(string(c)), func(r rune) bool { return r < utf8.RuneSelf }) {
+			continue
+		}
+		for _, form := range []string{"y.test?", "?y.test", "?.y.test", "ü?.test", "a.test?y.test", "ann@y.test?", "y.test? 192.0.2.1"} {
+			text := strings.Replace(form, "?", string(c), 1)
+			for name, normalize := range map[string]func(string) (string, error){"entry": NormalEntry, "domain": NormalDomain} {
+				if normal, err := normalize(text); err != nil {
+					refused++
+				} else if again, err := normalize(normal); again != normal {
+					t.Fatalf("the %s %+q becomes %q, and that %q, %v", name, text, normal, again, err)
+				}
+			}
+		}
+	}
+	if normal, err := NormalEntry("ｙ．ｔｅｓｔ"); normal != "y.test" || refused == 0 {
+		t.Errorf("in full width: %q, %v; %d are refused", normal, err, refused)
+	}
+}
+
+// mapsToPunctuation reports whether the domain of an entry gets ASCII that no domain has from UTS 46.
+func mapsToPunctuation(entry string) bool {
+	sender, _ := cutSender([]byte(strings.TrimSpace(entry)))
+	domain := string(sender[bytes.LastIndexByte(sender, '@')+1:])
+	name, err := canonical(domain)
+	return err == nil && !isASCII(domain) && strings.ContainsFunc(name, func(c rune) bool { return !inDomain(byte(c)) })
+}
+
 // FuzzSought compares entries that are matched as text with the same entries in a List.
 func FuzzSought(f *testing.F) {
 	f.Add("a@y.test\n192.0.2.0/24", "y.test\n.test", "a@y.test", "192.0.2.1")
@@ -41,6 +77,7 @@ func FuzzSought(f *testing.F) {
 	f.Add(`"@"@y`, `"*"@y.test`, "*@y.test", "")
 	f.Add("\"\u00a0a\"@y.test 192.0.2.0/24", "y.test", "\u00a0a@y.test", "192.0.2.1")
 	f.Add("", "..test\n.y.test", "a@x..y.test", "")
+	f.Add(".oG\u037e\nａ．ｂ＠y.test", "ann@y.test，\ny.test\u00a0x.test", "a.b@y.test", "")
 	f.Fuzz(func(t *testing.T, allow, block, sender, peer string) {
 		var m Mailbox
 		if at := strings.LastIndexByte(sender, '@'); at >= 0 {
@@ -51,10 +88,10 @@ func FuzzSought(f *testing.F) {
 		add := func(text string, ask func([]byte)) *List {
 			var b, normal List
 			for _, entry := range strings.Split(text, "\n") {
-				if b.Add(entry) != nil {
+				n, err := NormalEntry(entry)
+				if err != nil && mapsToPunctuation(entry) || b.Add(entry) != nil { // only files may have the former
 					continue
 				}
-				n, err := NormalEntry(entry)
 				if err != nil {
 					t.Fatalf("%q is an entry, but has no normal form: %v", entry, err)
 				}

@@ -58,7 +58,7 @@ func (b *builder) layProtected(sc *Scope, level *Level, path string) {
 
 func normalAddress(text string) (string, error) {
 	if !strings.Contains(text, "@") {
-		return NormalDomain(text)
+		return parseDomain(text)
 	}
 	m, err := ParseMailbox(text)
 	return string(m.AppendTo(nil)), err

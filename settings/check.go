@@ -89,6 +89,9 @@ func normalOwner(text string) (owner string, whose owners, err error) {
 
 func normalAddress(text string) (string, error) {
 	m, err := policy.ParseMailbox(text)
+	if err == nil {
+		_, err = policy.NormalDomain(m.Domain) // else what is stored could not be read again
+	}
 	if err != nil {
 		return "", err
 	}

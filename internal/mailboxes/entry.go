@@ -56,6 +56,9 @@ func Normal(text string) (address string, ok bool) {
 	}
 	var space [policy.AddressSpace]byte
 	if normal := m.AppendAddress(space[:0]); string(normal) != text {
+		if _, err := policy.NormalDomain(m.Domain); err != nil { // what is stored could not be read again
+			return "", false
+		}
 		text = string(normal)
 	}
 	return text, len(text) <= maxAddress

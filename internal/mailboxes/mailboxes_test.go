@@ -93,6 +93,7 @@ func TestEdit(t *testing.T) {
 		{"bea dr@clinic.test", "", "dr@clinic.test: This address is not in the domains"},
 		{"", "dr@clinic.test", "dr@clinic.test: This address is not in the domains"},
 		{"a:b", "", "a:b@school.test: This is not a mail address"},
+		{"bea@annex.test，x", "", "bea@annex.test，x: This is not a mail address"},
 	} {
 		l := newList()
 		l.apply(l.Replace(boxes(start)))
