@@ -106,7 +106,7 @@ func (x *belowIndex) of(above string) []string {
 // and those of the changes that are left. Both are sorted. What is added begins empty, as a removal
 // misses records that another pod saves at the same moment.
 func (b *Book) clearBelow(changes []checked) (cleared, left []checked) {
-	s := clearing{book: b, now: b.now().UnixMicro(), changes: map[recordKey]checked{}}
+	s := b.newClearing()
 	for _, c := range changes {
 		s.index = c.index
 		switch name := strings.TrimPrefix(c.Owner, policy.TenantOwner); {
@@ -155,6 +155,10 @@ type clearing struct {
 	index   int // of the change that causes them
 	changes map[recordKey]checked
 	removed []string // domains
+}
+
+func (b *Book) newClearing() *clearing {
+	return &clearing{book: b, now: b.now().UnixMicro(), changes: map[recordKey]checked{}}
 }
 
 func (s *clearing) clearTenant(owner string) {

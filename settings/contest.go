@@ -137,7 +137,7 @@ func (b *Book) clearMissed(ctx context.Context, domain string) error {
 	if end == 0 {
 		return nil
 	}
-	s := clearing{book: b, now: b.now().UnixMicro(), changes: map[recordKey]checked{}}
+	s := b.newClearing()
 	s.clearDomain(domain)
 	maps.DeleteFunc(s.changes, func(_ recordKey, c checked) bool { return c.replaces >= end })
 	if len(s.changes) == 0 {
