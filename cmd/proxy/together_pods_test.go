@@ -160,16 +160,10 @@ func (g *together) api(pod int, request, body string, result any) {
 // try again: the store has not answered within 10 s, as happens on a busy machine.
 func (g *together) tryAPI(pod int, request, body string, result any) bool {
 	g.t.Helper()
-	method, path, _ := strings.Cut(request, " ")
-	r, _ := http.NewRequest(method, "http://"+g.members[pod].admin+"/-/api/v1"+path, strings.NewReader(body))
-	r.Close = true
-	r.Header.Set("Content-Type", "application/json")
-	answer, err := http.DefaultClient.Do(r)
+	answer, text, err := g.callAPI(pod, request, body)
 	if err != nil {
 		g.t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	text, _ := io.ReadAll(answer.Body)
 	if answer.StatusCode == http.StatusServiceUnavailable {
 		g.t.Logf("%s at pod %d: %s %s", request, pod, answer.Status, text)
 		return false
@@ -178,6 +172,21 @@ func (g *together) tryAPI(pod int, request, body string, result any) bool {
 		g.t.Fatalf("%s at pod %d: %s %s", request, pod, answer.Status, text)
 	}
 	return true
+}
+
+// callAPI returns a pod's answer to a request, and its body. Any goroutine may call it.
+func (g *together) callAPI(pod int, request, body string) (*http.Response, []byte, error) {
+	method, path, _ := strings.Cut(request, " ")
+	r, _ := http.NewRequest(method, "http://"+g.members[pod].admin+"/-/api/v1"+path, strings.NewReader(body))
+	r.Close = true
+	r.Header.Set("Content-Type", "application/json")
+	answer, err := http.DefaultClient.Do(r)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer answer.Body.Close()
+	text, _ := io.ReadAll(answer.Body)
+	return answer, text, nil
 }
 
 func (g *together) status(pod int) (s console.Status) {
@@ -218,8 +227,7 @@ func (g *together) awaitHeld(pod int, mailbox string, n int) (ids []string) {
 	g.t.Helper()
 	var list struct{ Held []struct{ ID string } }
 	g.await("held mail", func() bool {
-		g.api(pod, "GET /quarantine?rcpt="+mailbox, "", &list)
-		return len(list.Held) == n
+		return g.tryAPI(pod, "GET /quarantine?rcpt="+mailbox, "", &list) && len(list.Held) == n
 	})
 	for _, h := range list.Held {
 		ids = append(ids, h.ID)

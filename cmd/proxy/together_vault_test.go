@@ -3,8 +3,6 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"io"
-	"net/http"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -27,12 +25,12 @@ func (g *together) releaseFromVault() {
 	g = g.withVault("copies: true\n" + strings.Replace(togetherSettings, "quarantine: sender", "quarantine: vault", 1))
 	g.awaitReply("250 ", 0, "a@vault.test", "vault@y.test", "our offer")
 	g.stop(0, syscall.SIGKILL)
-	var list struct{ Held, Copies []struct{ ID string } }
-	g.await("held mail", func() bool { return g.tryAPI(1, "GET /quarantine?rcpt=vault@y.test", "", &list) && len(list.Held) == 1 })
-	g.await("release", func() bool { return g.releaseAtOnce(list.Held[0].ID, "vault@y.test", 1, 2, 1, 2) })
+	id := g.awaitHeld(1, "vault@y.test", 1)[0]
+	g.await("release", func() bool { return g.releaseAtOnce(id, "vault@y.test", 1, 2, 1, 2) })
 	if got := g.delivered("vault@y.test"); len(got) != 1 || got[0].From != "a@vault.test" || !bytes.HasPrefix(got[0].Content, []byte("X-Sluice-Released: ")) {
 		g.t.Fatalf("the server has %+v", got)
 	}
+	var list struct{ Copies []struct{ ID string } }
 	g.await("its copy", func() bool {
 		return g.tryAPI(2, "GET /copies?rcpt=vault@y.test&q=morning", "", &list) && len(list.Copies) == 1
 	})
@@ -51,17 +49,11 @@ func (g *together) releaseAtOnce(id, mailbox string, pods ...int) bool {
 	var released atomic.Bool
 	for _, pod := range pods {
 		taps.Go(func() {
-			url := "http://" + g.members[pod].admin + "/-/api/v1/quarantine/" + id + "/release"
-			r, _ := http.NewRequest(http.MethodPost, url, strings.NewReader(fmt.Sprintf(`{"rcpt": %q}`, mailbox)))
-			r.Close = true
-			r.Header.Set("Content-Type", "application/json")
-			answer, err := http.DefaultClient.Do(r)
+			answer, text, err := g.callAPI(pod, "POST /quarantine/"+id+"/release", fmt.Sprintf(`{"rcpt": %q}`, mailbox))
 			if err != nil {
 				g.t.Error(err)
 				return
 			}
-			defer answer.Body.Close()
-			text, _ := io.ReadAll(answer.Body)
 			g.t.Logf("pod %d answers the release with %s %s", pod, answer.Status, text)
 			if bytes.Contains(text, []byte(`"state":"released"`)) {
 				released.Store(true)
