@@ -106,6 +106,7 @@ func FuzzRead(f *testing.F) {
 		f.Add([]byte(expand(c.text)))
 	}
 	f.Add([]byte("\xff\xfea\x00@\x00b\x00\r\x00\n\x00c.test"))
+	f.Add([]byte(";n@partner.test\u037a\nBob;")) // UTS 46 makes a blank of it
 	f.Fuzz(checkRead)
 }
 
