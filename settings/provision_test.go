@@ -3,6 +3,7 @@ package settings
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -163,20 +164,40 @@ func TestOneDomainOneTenant(t *testing.T) {
 
 // A pod may settle a contest before it has all that the loser has saved.
 func TestLosersLateSettingsAreRemoved(t *testing.T) {
-	smtptest.Bubble(t, func(t *testing.T) {
-		pods := newWorld(t, newFaulty("a")).grow(2)
-		pods[0].cut = true
-		saveAll(t, pods[0].Book, newTenant("loser", "cut.test")...)
-		saveAll(t, pods[1].Book, newTenant("winner", "cut.test")...)
-		time.Sleep(settled - time.Second) // the claims are read from the store well before the next changes
-		saveAll(t, pods[0].Book, Change{Owner: "cut.test", Kind: Servers, Value: "mx.loser.test:25"},
-			Change{Owner: "ann@cut.test", Kind: Allow, Name: "loser.test", Value: "yes"})
-		pods[0].kill() // or it would settle too, with all that it knows
-		time.Sleep(5 * time.Minute)
-		if left := slices.Concat(pods[1].Of("cut.test", Servers), pods[1].Of("ann@cut.test", Allow)); len(left) > 0 {
-			t.Errorf("the winner is left with %v", left)
-		}
-	})
+	for name, c := range map[string]struct {
+		mailboxes int
+		outage    time.Duration // in which the store can only be read
+	}{"one mailbox": {1, 0}, "many mailboxes": {10_000, 0}, "the store fails": {1, 10 * time.Minute}} {
+		t.Run(name, func(t *testing.T) {
+			smtptest.Bubble(t, func(t *testing.T) {
+				store := newFaulty("a")
+				pods := newWorld(t, store).grow(2)
+				pods[0].cut = true
+				readable := time.Now().Add(settled) // no pod knows of the contest before
+				saveAll(t, pods[0].Book, newTenant("loser", "cut.test")...)
+				saveAll(t, pods[1].Book, newTenant("winner", "cut.test")...)
+				time.Sleep(time.Until(readable) - 2*tellTime) // the claims are read from the store well before the next changes
+				late := []Change{{Owner: "cut.test", Kind: Servers, Value: "mx.loser.test:25"}}
+				for i := range c.mailboxes {
+					late = append(late, Change{Owner: fmt.Sprintf("user%d@cut.test", i), Kind: Allow, Name: "loser.test", Value: "yes"})
+				}
+				saveAll(t, pods[0].Book, late...)
+				pods[0].kill() // or it would settle too, with all that it knows
+				if c.outage > 0 {
+					store.set(func(operation, _ string) error { return map[string]error{"put": errDown}[operation] })
+					time.Sleep(c.outage)
+					if len(pods[1].Of("cut.test", Servers)) == 0 {
+						t.Fatal("the late settings have not come, or were removed without a store")
+					}
+					store.set(nil)
+				}
+				time.Sleep(5 * time.Minute)
+				if left := slices.DeleteFunc(inForceIn(pods[1].Book), func(r string) bool { return !strings.Contains(r, "loser.test") }); len(left) > 0 {
+					t.Errorf("the winner is left with %d settings, such as %s", len(left), left[0])
+				}
+			})
+		})
+	}
 }
 
 // What the winner saves afterwards stays, even if the clock of the pod that has settled is ahead.
