@@ -76,6 +76,7 @@ func TestTarLoose(t *testing.T) {
 func FuzzTarLoose(f *testing.F) {
 	f.Add("a", []byte("x"), uint16(3))
 	f.Add(strings.Repeat("n", 300), bytes.Repeat([]byte("y"), 1000), uint16(600))
+	f.Add(strings.Repeat("n", NameSize)+".js", []byte("z"), uint16(510))
 	f.Fuzz(func(t *testing.T, name string, content []byte, flip uint16) {
 		var b bytes.Buffer
 		w := tar.NewWriter(&b)
@@ -88,6 +89,9 @@ func FuzzTarLoose(f *testing.F) {
 		first := tarBlockOf("first", '0', "", func(h []byte) { copy(h[100:], "zzzzzzz") })
 		packed := append(first, b.Bytes()...)
 		r := read(t, TypeTar, "", packed, 0, fuzzLimits)
+		if len(name) > NameSize && r.has(RuleName) {
+			name = cutName(name)
+		}
 		if n := len(r.members); n != 2 || !bytes.Equal(r.members[1].data, content[:min(len(content), keep)]) || !slices.Contains(r.members[1].Names, name) {
 			t.Errorf("%q:\n%s", name, r)
 		}
