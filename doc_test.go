@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // The rules in this file hold for the whole program. Each failure message includes the reason for the
@@ -50,82 +50,59 @@ func folder(p *packages.Package) string {
 	return strings.TrimPrefix(cmp.Or(strings.TrimPrefix(p.PkgPath, "sluice"), "/."), "/")
 }
 
-// A row is one package of the table in docs/architecture.md.
-type row struct{ ours, outside []string }
-
-var (
-	tableRow = regexp.MustCompile("^\\| `([^`]+)` \\| ([^|]+) \\| ([^|]+) \\|$")
-	quoted   = regexp.MustCompile("`([^`]+)`")
-)
-
-// table returns the rows of the table in docs/architecture.md by package.
-func table(t *testing.T) map[string]row {
-	t.Helper()
-	text, err := os.ReadFile("docs/architecture.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	list := func(cell string) []string {
-		var names []string
-		for _, m := range quoted.FindAllStringSubmatch(cell, -1) {
-			names = append(names, m[1])
-		}
-		slices.Sort(names)
-		return names
-	}
-	rows := map[string]row{}
-	for line := range strings.Lines(string(text)) {
-		if m := tableRow.FindStringSubmatch(strings.TrimSpace(line)); m != nil {
-			rows[m[1]] = row{list(m[2]), list(m[3])}
-		}
-	}
-	if len(rows) == 0 {
-		t.Fatal("docs/architecture.md has no table of packages")
-	}
-	return rows
+// layers has, for each package, those that it must not import, not even through others. A name that ends
+// in "/..." includes the packages below it.
+var layers = []struct{ packages, never, reason string }{
+	{"policy", "filter/... stream/... cluster store/... settings config", "policy is plain data and a function"},
+	{"stream", "internal/vault/... cluster store/... settings console config", "a session reaches all of these through interfaces"},
+	{"filter/...", "stream cluster settings console config", "a module publishes findings, and declares what it needs"},
+	{"internal/vault", "stream/... policy filter/...", "the vault knows no sessions and no rights"},
+	{"console", "stream config", "its Site gives it the settings in force"},
+	{"cmd/proxy", "internal/testkit/...", "what tests share is no part of the program"},
 }
 
-func TestImportsEqualTheTable(t *testing.T) {
-	const reason = "the table in docs/architecture.md decides which packages import which: change it first"
-	want := table(t)
-	for _, p := range load(t, packages.NeedImports|packages.NeedModule|packages.NeedDeps) {
-		name := folder(p)
-		if name == "." {
-			continue // contains no code
+func TestLayers(t *testing.T) {
+	all := load(t, packages.NeedImports|packages.NeedDeps)
+	for _, layer := range layers {
+		for pattern := range strings.FieldsSeq(layer.packages + " " + layer.never) {
+			if !slices.ContainsFunc(all, func(p *packages.Package) bool { return matches(p, pattern) }) {
+				t.Errorf("there is no package %s, so its rule forbids nothing", pattern)
+			}
 		}
-		w, ok := want[name]
-		if !ok {
-			t.Errorf("%s has no row in the table of packages; %s", name, reason)
+		for _, p := range all {
+			if !matches(p, layer.packages) {
+				continue
+			}
+			if way := findImport(p, layer.never, map[*packages.Package]bool{}); way != "" {
+				t.Errorf("%s; %s", way, layer.reason)
+			}
 		}
-		got := imports(p)
-		if !slices.Equal(got.ours, w.ours) {
-			t.Errorf("%s imports our packages %v, but the table has %v; %s", name, got.ours, w.ours, reason)
-		}
-		if !slices.Equal(got.outside, w.outside) {
-			t.Errorf("%s imports the modules %v, but the table has %v; %s", name, got.outside, w.outside, reason)
-		}
-		delete(want, name)
-	}
-	for name := range want {
-		t.Errorf("the table has %s, but there is no such package; %s", name, reason)
 	}
 }
 
-// imports returns the imports of p: our packages, and the modules of others.
-func imports(p *packages.Package) row {
-	var r row
-	for path, imported := range p.Imports {
-		switch {
-		case imported.Module == nil: // standard library
-		case imported.Module.Main:
-			r.ours = append(r.ours, strings.TrimPrefix(path, "sluice/"))
-		default:
-			r.outside = append(r.outside, imported.Module.Path)
+// matches reports whether p is one of our packages that the patterns name.
+func matches(p *packages.Package, patterns string) bool {
+	return slices.ContainsFunc(strings.Fields(patterns), func(pattern string) bool {
+		top, below := strings.CutSuffix("sluice/"+pattern, "/...")
+		return p.PkgPath == top || below && strings.HasPrefix(p.PkgPath, top+"/")
+	})
+}
+
+// findImport returns a chain of imports from p to a package that the patterns name, or "".
+func findImport(p *packages.Package, patterns string, seen map[*packages.Package]bool) string {
+	if matches(p, patterns) {
+		return folder(p)
+	}
+	if seen[p] {
+		return ""
+	}
+	seen[p] = true
+	for _, imported := range p.Imports {
+		if way := findImport(imported, patterns, seen); way != "" {
+			return folder(p) + " imports " + way
 		}
 	}
-	slices.Sort(r.ours)
-	slices.Sort(r.outside)
-	return row{slices.Compact(r.ours), slices.Compact(r.outside)}
+	return ""
 }
 
 func TestWalkNamesWhatIsThere(t *testing.T) {
@@ -144,14 +121,13 @@ func TestWalkNamesWhatIsThere(t *testing.T) {
 		}
 		code.Write(file)
 	}
-	packages := table(t)
 	names := regexp.MustCompile("`([A-Z]?[a-z][A-Za-z]+)`").FindAllStringSubmatch(walk, -1)
 	if len(names) < 10 {
 		t.Errorf("found only %v", names)
 	}
 	for _, m := range names {
-		if _, is := packages[m[1]]; is {
-			continue
+		if info, err := os.Stat(m[1]); err == nil && info.IsDir() {
+			continue // a package
 		}
 		if !regexp.MustCompile(`(?m)^(type|func( \(.*\))?) ` + m[1] + `\b`).MatchString(code.String()) {
 			t.Errorf("%s is in none of the files to which that section refers; %s", m[1], reason)
@@ -211,7 +187,7 @@ var writers = func() map[string]bool {
 }()
 
 // mayWrite are the folders with code that is not part of the running program, and the store that is a folder.
-var mayWrite = []string{"bench", "internal/smtptest", "store/internal/folder"}
+var mayWrite = []string{"bench", "internal/testkit/smtptest", "store/internal/folder"}
 
 func TestNoCallCanWriteAFile(t *testing.T) {
 	smtptest.Long(t)

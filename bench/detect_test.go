@@ -15,7 +15,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 var builtSluice = flag.String("sluice", "", "Sluice's binary for TestDetect; default: built from this checkout")

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/registered"
+	"sluice/internal/mail/dnsname"
 )
 
 // An origin is where a stored message came from, and what authenticated it.
@@ -71,7 +71,7 @@ func domainOf(address string) string {
 
 // registeredDomain returns the domain under which name is registered, or else name.
 func registeredDomain(name string) string {
-	return registered.Domain(strings.ToLower(strings.TrimSuffix(name, ".")))
+	return dnsname.Domain(strings.ToLower(strings.TrimSuffix(name, ".")))
 }
 
 // publicAddress returns the zero address unless text is an address of the Internet.

@@ -12,7 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // startTestSink runs s until the test ends, and returns its address.

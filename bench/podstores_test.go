@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // TestKillsWithStores is a short form of "pods --checks folder,bucket".

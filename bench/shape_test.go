@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // Sluice would stop reading a damaged archive at its beginning, and the figures would mean

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // In this test each pod is a process of its own, so that it can be killed. Each sees new triplets

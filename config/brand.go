@@ -6,8 +6,8 @@ import (
 	"os"
 	"strings"
 
-	"sluice/internal/brand"
-	"sluice/internal/language"
+	"sluice/internal/ui/brand"
+	"sluice/internal/ui/language"
 )
 
 // Brand is how the service looks to mailbox users and refused senders.

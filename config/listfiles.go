@@ -8,8 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"sluice/internal/addresses"
-	"sluice/internal/textfile"
+	"sluice/internal/parse/addrlist"
+	"sluice/internal/parse/textfile"
 	"sluice/policy"
 )
 
@@ -84,10 +84,10 @@ func (l *File) readSenders(list *policy.List, key, name, path string) {
 	if key == "sender" {
 		key = "allow"
 	}
-	found := addresses.Read(f.text, addresses.Options{List: key})
+	found := addrlist.Read(f.text, addrlist.Options{List: key})
 	senders := 0
 	for _, e := range found.Taken {
-		if e.Kind != addresses.Network {
+		if e.Kind != addrlist.Network {
 			senders++
 		}
 	}
@@ -101,7 +101,7 @@ func (l *File) readSenders(list *policy.List, key, name, path string) {
 	exact := found.Err() != nil && policy.ReadEntries(bytes.NewReader(f.content), checkEntry) == nil
 	if exact {
 		_ = policy.ReadEntries(bytes.NewReader(f.content), func(entry string) error { // it has no error
-			if addresses.Read(entry, addresses.Options{List: key}).Err() != nil {
+			if addrlist.Read(entry, addrlist.Options{List: key}).Err() != nil {
 				return list.Add(entry)
 			}
 			return nil
@@ -110,8 +110,8 @@ func (l *File) readSenders(list *policy.List, key, name, path string) {
 	stars := 0
 	for _, n := range found.LeftOut {
 		switch {
-		case n.Cause == addresses.Heading:
-		case n.Cause == addresses.Star && strings.Contains(n.Text, "@") && list.Add(n.Text) == nil:
+		case n.Cause == addrlist.Heading:
+		case n.Cause == addrlist.Star && strings.Contains(n.Text, "@") && list.Add(n.Text) == nil:
 			f.warn(n.Line, StarInAddress)
 			stars++
 		case !n.Cause.IsFault() || exact:
@@ -120,7 +120,7 @@ func (l *File) readSenders(list *policy.List, key, name, path string) {
 			f.fail(n.Line, noteProblem(n))
 		}
 	}
-	if stars == addresses.MaxNotes && !exact { // a worse fault may be among those that were only counted
+	if stars == addrlist.MaxNotes && !exact { // a worse fault may be among those that were only counted
 		l.Errorf(path, "%s has %d or more addresses with a star, which is no pattern here", name, stars)
 	}
 	for _, n := range found.Doubts {
@@ -133,7 +133,7 @@ func checkEntry(entry string) error {
 }
 
 // noteProblem returns why a piece of a list was left out. It does not quote it: the file may be a secret.
-func noteProblem(n addresses.Note) string {
+func noteProblem(n addrlist.Note) string {
 	if n.Err != nil {
 		return EntryProblem(n.Text, n.Err)
 	}
@@ -174,14 +174,14 @@ func (l *File) protectedNames(names []ProtectedName, path string) (all []policy.
 	for i, p := range names {
 		at := fmt.Sprintf("%s[%d]", path, i)
 		out := policy.ProtectedName{Name: textfile.Clean(p.Name)}
-		switch name := addresses.Fold(p.Name); {
-		case len(addresses.Find(name)) > 0 && strings.ContainsAny(name, " <"):
+		switch name := addrlist.Fold(p.Name); {
+		case len(addrlist.Find(name)) > 0 && strings.ContainsAny(name, " <"):
 			l.Errorf(at+".name", `"name" has an address in it; write that under "addresses"`)
 		case strings.ContainsAny(name, ";\t") || strings.Contains(textfile.Trim(textfile.Unify(p.Name)), "\n"):
 			l.Errorf(at+".name", `"name" has a semicolon, a tab or a line end; each name is an item of its own`)
 		}
 		for j, text := range p.Addresses {
-			found := addresses.Read(text, addresses.Options{Want: addresses.Address | addresses.Domain})
+			found := addrlist.Read(text, addrlist.Options{Want: addrlist.Address | addrlist.Domain})
 			at := fmt.Sprintf("%s.addresses[%d]", at, j)
 			switch _, err := policy.ParseMailbox("any@" + text); { // NormalDomain would refuse more than policy.New does
 			case len(found.LeftOut) == 0 && len(found.Taken) > 0:

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/textfile"
+	"sluice/internal/parse/textfile"
 	"sluice/policy"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"sluice/internal/textfile"
+	"sluice/internal/parse/textfile"
 )
 
 func (l *File) checkRedisTLS() {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/textfile"
+	"sluice/internal/parse/textfile"
 	"sluice/policy"
 )
 

@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"sluice/internal/textfile"
+	"sluice/internal/parse/textfile"
 )
 
 // unifyConfig returns a configuration file as UTF-8 without marks. Line ends are changed only where the YAML

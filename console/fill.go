@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/addresses"
+	"sluice/internal/parse/addrlist"
 	"sluice/policy"
 )
 
@@ -139,5 +139,5 @@ func linesOf(text string) (all []string) {
 
 // words returns the words of a field, separated by white space, commas or semicolons; never nil.
 func words(text string) []string {
-	return append([]string{}, strings.FieldsFunc(addresses.Fold(text), func(r rune) bool { return strings.ContainsRune(" ,;\r\n\t", r) })...)
+	return append([]string{}, strings.FieldsFunc(addrlist.Fold(text), func(r rune) bool { return strings.ContainsRune(" ,;\r\n\t", r) })...)
 }

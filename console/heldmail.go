@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"sluice/internal/vault"
-	"sluice/internal/vaultaccess"
+	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/language"
+	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/tracking"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/emersion/go-message/mail"
 	"golang.org/x/net/html"
 
-	"sluice/internal/language"
+	"sluice/internal/ui/language"
 	"sluice/internal/vault"
 	"sluice/quarantine"
 	"sluice/settings"

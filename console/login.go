@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
-	"sluice/internal/language"
+	"sluice/internal/ui/language"
 	"sluice/policy"
 )
 

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/language"
-	"sluice/internal/pasted"
-	"sluice/internal/textfile"
+	"sluice/internal/parse/mailquery"
+	"sluice/internal/parse/textfile"
+	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -114,7 +114,7 @@ func (c *Console) findPasted(q *call) (any, error) {
 		return redirect("/mail/" + url.PathEscape(found.Mail[0].ID)), nil
 	}
 	if text := q.form("q"); len(text) > maxTyped {
-		if t := pasted.Read(text, c.nowFor(q.who)); t.Form == pasted.Bounce {
+		if t := mailquery.Read(text, c.nowFor(q.who)); t.Form == mailquery.Bounce {
 			if fields.Set("q", t.String()); t.Cut && err == nil {
 				return found, nil // only this page can say what was left out
 			}
@@ -197,7 +197,7 @@ func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
 	}
 	query.Owners = c.ownersOf(q.who)
 	query.Count = !q.json
-	s := search{mail: c.Mail, base: query, text: pasted.Read(fields.Get("q"), now)}
+	s := search{mail: c.Mail, base: query, text: mailquery.Read(fields.Get("q"), now)}
 	read, verdict := s.choose(q.Context()), fields.Get("verdict")
 	if read.refused = read.refused && verdict == ""; read.refused {
 		query.Verdict, verdict = string(tracking.Refused), string(tracking.Refused)

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/directory"
-	"sluice/internal/mailboxes"
+	"sluice/internal/tenant/directory"
+	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"sluice/internal/mailboxes"
+	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/settings"
 )

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/addresses"
-	"sluice/internal/mailboxes"
+	"sluice/internal/parse/addrlist"
+	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -266,8 +266,8 @@ func (c *Console) editMailboxes(q *call, list mailboxes.List, add []mailboxes.Ma
 // addPasted makes each pasted address a mailbox, unless the list has it. One fault refuses all: with
 // "recipients: listed", the mail for an address that was overlooked would be refused.
 func (c *Console) addPasted(q *call, list mailboxes.List) (note, error) {
-	found := addresses.Read(q.PostForm.Get("pasted"), addresses.Options{Want: addresses.Address})
-	if fault, ok := errors.AsType[addresses.Note](found.Err()); ok {
+	found := addrlist.Read(q.PostForm.Get("pasted"), addrlist.Options{Want: addrlist.Address})
+	if fault, ok := errors.AsType[addrlist.Note](found.Err()); ok {
 		return note{}, badInput(fmt.Sprintf("Line %d, %s", fault.Line, plain(fault.Text)), tracking.Sentence(fault.Reason()))
 	}
 	texts := found.Texts()
@@ -288,7 +288,7 @@ func (c *Console) addPasted(q *call, list mailboxes.List) (note, error) {
 		done.Text = fmt.Sprintf("Already in the list: %d. ", known)
 	}
 	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
-		if n.Cause != addresses.Heading {
+		if n.Cause != addrlist.Heading {
 			done.Class, done.Text = "soon", done.Text+"Please check "+plain(n.Error())+"."
 			break
 		}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/directory"
-	"sluice/internal/smtptest"
+	"sluice/internal/tenant/directory"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/oidc"
+	"sluice/internal/tenant/oidc"
 )
 
 // Single sign-on: /login sends the browser to the issuer of the typed domain, and /oidc or /oidc/TENANT is the way back.

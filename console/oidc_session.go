@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/internal/oidc"
+	"sluice/internal/tenant/oidc"
 	"sluice/policy"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"sluice/internal/oidc"
+	"sluice/internal/tenant/oidc"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"

@@ -18,9 +18,9 @@ import (
 	"github.com/chromedp/cdproto/security"
 	"github.com/chromedp/chromedp"
 
-	"sluice/internal/oidc"
-	"sluice/internal/oidc/oidctest"
-	"sluice/internal/smtptest"
+	"sluice/internal/tenant/oidc"
+	"sluice/internal/tenant/oidc/oidctest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/settings"
 )
 

@@ -9,15 +9,15 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/tally"
+	"sluice/internal/stats"
 	"sluice/policy"
 )
 
 // A countingSite is a Site that counts mail. Without one there is no overview.
-type countingSite interface{ Counter() *tally.Counter }
+type countingSite interface{ Counter() *stats.Counter }
 
 // counter returns the counts of all pods, or nil.
-func (c *Console) counter() *tally.Counter {
+func (c *Console) counter() *stats.Counter {
 	if site, is := c.Site.(countingSite); is {
 		return site.Counter()
 	}
@@ -34,7 +34,7 @@ const (
 
 var errNoTenant = &failure{Status: http.StatusNotFound, Text: "There is no such tenant, or you are not its admin.", Field: "tenant"}
 
-// counts are those of a tally.Row, as programs get them.
+// counts are those of a stats.Row, as programs get them.
 type counts struct {
 	Incoming           int64 `json:"incoming"`
 	Delivered          int64 `json:"delivered"`
@@ -59,19 +59,19 @@ type counts struct {
 }
 
 // countsOf returns the counts of a row, which may be nil.
-func countsOf(row *tally.Row) counts {
+func countsOf(row *stats.Row) counts {
 	if row == nil {
 		return counts{}
 	}
 	n := &row.Counts
 	return counts{
-		Incoming:  n[tally.Delivered] + n[tally.Marked] + n[tally.Held],
-		Delivered: n[tally.Delivered], Marked: n[tally.Marked], Held: n[tally.Held], Refused: n[tally.Refused],
-		Recipients: n[tally.Recipients], Bytes: n[tally.Bytes], Deferred: n[tally.Deferred],
-		Released: n[tally.Released], ReportedSpam: n[tally.ReportedSpam], ReportedHam: n[tally.ReportedHam],
-		WouldMark: n[tally.WouldMark], WouldDivert: n[tally.WouldDivert], WouldHold: n[tally.WouldHold],
-		WouldDefer: n[tally.WouldDefer], WouldRefuse: n[tally.WouldRefuse],
-		Outgoing: n[tally.Sent], OutgoingRecipients: n[tally.SentRecipients], OutgoingBytes: n[tally.SentBytes], OutgoingRefused: n[tally.SentRefused],
+		Incoming:  n[stats.Delivered] + n[stats.Marked] + n[stats.Held],
+		Delivered: n[stats.Delivered], Marked: n[stats.Marked], Held: n[stats.Held], Refused: n[stats.Refused],
+		Recipients: n[stats.Recipients], Bytes: n[stats.Bytes], Deferred: n[stats.Deferred],
+		Released: n[stats.Released], ReportedSpam: n[stats.ReportedSpam], ReportedHam: n[stats.ReportedHam],
+		WouldMark: n[stats.WouldMark], WouldDivert: n[stats.WouldDivert], WouldHold: n[stats.WouldHold],
+		WouldDefer: n[stats.WouldDefer], WouldRefuse: n[stats.WouldRefuse],
+		Outgoing: n[stats.Sent], OutgoingRecipients: n[stats.SentRecipients], OutgoingBytes: n[stats.SentBytes], OutgoingRefused: n[stats.SentRefused],
 	}
 }
 
@@ -89,7 +89,7 @@ type coverage struct {
 
 // coverageOf returns that of a result for a period that begins at a time. Without stores nobody knows what
 // stopped pods have counted.
-func (c *Console) coverageOf(r *tally.Result, begin time.Time) coverage {
+func (c *Console) coverageOf(r *stats.Result, begin time.Time) coverage {
 	v := coverage{Zone: "UTC", Since: r.Since.UTC(), Durable: c.counter().Durable(), Silent: append([]string{}, r.Silent...), Lost: r.Lost, Late: r.Since.After(begin)}
 	v.Incomplete = v.Late || v.Lost || len(v.Silent) > 0 || !v.Durable
 	return v
@@ -106,7 +106,7 @@ type subject struct {
 // row returns the name of the subject's row.
 func (s *subject) row() string {
 	if s.Tenant == nil {
-		return tally.All
+		return stats.All
 	}
 	return *s.Tenant
 }
@@ -124,7 +124,7 @@ func (c *Console) subjectOf(q *call) (s subject, err error) {
 		if s.Any = named > 0; asked != "" {
 			s.Tenant = &name
 		}
-		if name == tally.All {
+		if name == stats.All {
 			return s, errNoTenant
 		}
 		return s, nil
@@ -143,7 +143,7 @@ func (c *Console) subjectOf(q *call) (s subject, err error) {
 }
 
 // checkSubject returns errNoTenant for a name of which nothing is known, as zeros would hide a typing mistake.
-func (c *Console) checkSubject(s *subject, r *tally.Result) error {
+func (c *Console) checkSubject(s *subject, r *stats.Result) error {
 	if _, known := c.resolver.Tenant(s.row()); known || s.Tenant == nil || r.Lost || len(r.Silent) > 0 {
 		return nil
 	}
@@ -195,13 +195,13 @@ func (c *Console) showOverview(q *call) (any, error) {
 	var periods []string
 	for i := range days {
 		day := first.AddDate(0, 0, i)
-		periods, page.Days = append(periods, tally.DayOf(day)), append(page.Days, dayCounts{Day: tally.DayOf(day), Time: day})
+		periods, page.Days = append(periods, stats.DayOf(day)), append(page.Days, dayCounts{Day: stats.DayOf(day), Time: day})
 	}
-	found := c.counter().Read(q.Context(), periods, tally.Selection{Tenant: s.row()})
+	found := c.counter().Read(q.Context(), periods, stats.Selection{Tenant: s.row()})
 	if err := c.checkSubject(&s, &found); err != nil {
 		return nil, err
 	}
-	var total tally.Row
+	var total stats.Row
 	for i, day := range periods {
 		if row := found.Tables[day][s.row()]; row != nil {
 			page.Days[i].counts = countsOf(row)
@@ -209,8 +209,8 @@ func (c *Console) showOverview(q *call) (any, error) {
 		}
 	}
 	page.Total, page.coverage = countsOf(&total), c.coverageOf(&found, first)
-	page.Stopped = c.rankRules(&total, func(s tally.Stops) int64 { return s.Refused + s.Held })
-	page.Shadow = c.rankRules(&total, func(s tally.Stops) int64 { return s.Would })
+	page.Stopped = c.rankRules(&total, func(s stats.Stops) int64 { return s.Refused + s.Held })
+	page.Shadow = c.rankRules(&total, func(s stats.Stops) int64 { return s.Would })
 	if s.Tenant != nil && (q.who.seesAll() || len(q.who.tenants) > 1) {
 		page.narrow = *s.Tenant
 	}
@@ -224,7 +224,7 @@ var verdictMeanings = map[string]string{
 }
 
 // rankRules returns the rules with the most messages.
-func (c *Console) rankRules(row *tally.Row, messages func(tally.Stops) int64) []stopper {
+func (c *Console) rankRules(row *stats.Row, messages func(stats.Stops) int64) []stopper {
 	all := []stopper{}
 	for rule, s := range row.Rules {
 		if n := messages(s); n > 0 {
@@ -245,6 +245,6 @@ func (c *Console) rankRules(row *tally.Row, messages func(tally.Stops) int64) []
 func (c *Console) countRelease(mailbox string) {
 	if counter := c.counter(); counter != nil {
 		tenant, _ := c.tenantOf(mailbox)
-		counter.AddOne(tenant, tally.Released)
+		counter.AddOne(tenant, stats.Released)
 	}
 }

@@ -9,36 +9,36 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/storetest"
-	"sluice/internal/tally"
+	"sluice/internal/stats"
+	"sluice/internal/testkit/storetest"
 	"sluice/store"
 	"sluice/store/seal"
 )
 
 type countedSite struct {
 	*fakeSite
-	counter *tally.Counter
+	counter *stats.Counter
 }
 
-func (s countedSite) Counter() *tally.Counter { return s.counter }
+func (s countedSite) Counter() *stats.Counter { return s.counter }
 
 // newCounter returns three weeks of the school, one message of the clinic, and one of a deleted tenant.
-func newCounter(w *world) *tally.Counter {
-	c := tally.New(tally.Config{Now: w.now})
+func newCounter(w *world) *stats.Counter {
+	c := stats.New(stats.Config{Now: w.now})
 	for day := range int64(21) {
 		at, n := noon.AddDate(0, 0, -int(day)), 100+day%7*20
-		for _, e := range []tally.Event{
-			{Counts: tally.Counts{tally.Delivered: 4 * n, tally.Marked: n / 4, tally.Recipients: 5 * n, tally.Bytes: n * 300_000, tally.Deferred: 30}},
-			{Counts: tally.Counts{tally.Refused: n}, Rule: "list.block", Stops: tally.Stops{Refused: n}},
-			{Counts: tally.Counts{tally.Held: 40}, Rule: "office.macro", Stops: tally.Stops{Held: 40}},
-			{Counts: tally.Counts{tally.WouldRefuse: 2}, Rule: "links.mismatch", Stops: tally.Stops{Would: 2}},
+		for _, e := range []stats.Event{
+			{Counts: stats.Counts{stats.Delivered: 4 * n, stats.Marked: n / 4, stats.Recipients: 5 * n, stats.Bytes: n * 300_000, stats.Deferred: 30}},
+			{Counts: stats.Counts{stats.Refused: n}, Rule: "list.block", Stops: stats.Stops{Refused: n}},
+			{Counts: stats.Counts{stats.Held: 40}, Rule: "office.macro", Stops: stats.Stops{Held: 40}},
+			{Counts: stats.Counts{stats.WouldRefuse: 2}, Rule: "links.mismatch", Stops: stats.Stops{Would: 2}},
 		} {
 			e.Time, e.Tenant = at, "school"
 			c.Add(&e)
 		}
 	}
-	c.AddOne("clinic", tally.Delivered)
-	c.AddOne("=gone", tally.Sent)
+	c.AddOne("clinic", stats.Delivered)
+	c.AddOne("=gone", stats.Sent)
 	return c
 }
 
@@ -55,7 +55,7 @@ func TestOverview(t *testing.T) {
 	w.fill()
 	it, ops := w.as("user", "it@school.test"), w.as("operator", "")
 	o := answerOf[overview](t, it, "/overview?days=2")
-	if *o.Tenant != "school" || len(o.Days) != 2 || o.Days[1].Day != tally.DayOf(noon) || o.Days[1].Delivered != 400 || o.Total.Incoming != 880+55+80 ||
+	if *o.Tenant != "school" || len(o.Days) != 2 || o.Days[1].Day != stats.DayOf(noon) || o.Days[1].Delivered != 400 || o.Total.Incoming != 880+55+80 ||
 		len(o.Stopped) != 2 || o.Stopped[0].Rule != "list.block" || o.Stopped[0].Messages != 220 || o.Shadow[0].Messages != 4 || !o.Incomplete || o.Durable {
 		t.Errorf("%+v", o)
 	}
@@ -112,13 +112,13 @@ func TestUsage(t *testing.T) {
 
 func TestCountsSayWhatIsMissing(t *testing.T) {
 	w, bucket, now := newWorld(t), storetest.NewFaulty("bucket"), noon.AddDate(0, -2, 0)
-	counter := tally.New(tally.Config{Stores: store.NewSet(bucket), Keys: seal.New([]byte("secret")), Now: func() time.Time { return now }})
+	counter := stats.New(stats.Config{Stores: store.NewSet(bucket), Keys: seal.New([]byte("secret")), Now: func() time.Time { return now }})
 	w.Site = countedSite{w.site, counter}
 	ops := w.as("operator", "")
 	if u := answerOf[usagePage](t, ops, "/usage"); u.Incomplete {
 		t.Errorf("%+v", u)
 	}
-	if u := answerOf[usagePage](t, ops, "/usage?month="+now.Format(tally.MonthLayout)); !u.Incomplete || u.Running {
+	if u := answerOf[usagePage](t, ops, "/usage?month="+now.Format(stats.MonthLayout)); !u.Incomplete || u.Running {
 		t.Errorf("the first month: %+v", u)
 	}
 	bucket.Set(storetest.Down)

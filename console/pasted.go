@@ -8,43 +8,43 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/addresses"
-	"sluice/internal/textfile"
+	"sluice/internal/parse/addrlist"
+	"sluice/internal/parse/textfile"
 	"sluice/policy"
 	"sluice/settings"
 )
 
-// reasons are the sentences for the causes of package addresses. They are keys of package language.
-var reasons = map[addresses.Cause]string{
-	addresses.Word:        "This is not an entry: neither an address nor a domain.",
-	addresses.Invalid:     "This is not a valid address or domain.",
-	addresses.Encoding:    "This has a damaged character.",
-	addresses.Star:        "A star is no pattern here: write the whole address, or only the domain.",
-	addresses.Split:       "A space or comma seems to stand within the address.",
-	addresses.Link:        "This is a link: write only its domain.",
-	addresses.OtherList:   "The word “{1}” asks for something else than this list does.",
-	addresses.TwoColumns:  "Two columns have addresses: paste only the right one.",
-	addresses.WithNetwork: "This is a sender and a network: join them with a space, or give each a line.",
-	addresses.NotAddress:  "This is not a mail address.",
-	addresses.NotDomain:   "This is not a domain.",
-	addresses.TooLong:     "This line is longer than one megabyte.",
-	addresses.Heading:     "This seems to be a heading.",
-	addresses.Title:       "This seems to be a heading.",
-	addresses.NoAddress:   "This has no address.",
-	addresses.Beside:      "This stands in a name, a remark or another column.",
-	addresses.Several:     "Every entry of this line was taken: remove those that are only names or remarks.",
-	addresses.NoDot:       "The domain has no dot, so no mail from the internet matches.",
-	addresses.WWW:         "Mail seldom comes from “www”: you may mean the domain without it.",
-	addresses.Scripts:     "The address mixes alphabets: a name may have run into it.",
-	addresses.Prefix:      "A bullet, a number, a label or a wildcard seems to have become a part of the address.",
-	addresses.CutOff:      "An ellipsis follows, so the entry or the list may be cut off.",
+// reasons are the sentences for the causes of package addrlist. They are keys of package language.
+var reasons = map[addrlist.Cause]string{
+	addrlist.Word:        "This is not an entry: neither an address nor a domain.",
+	addrlist.Invalid:     "This is not a valid address or domain.",
+	addrlist.Encoding:    "This has a damaged character.",
+	addrlist.Star:        "A star is no pattern here: write the whole address, or only the domain.",
+	addrlist.Split:       "A space or comma seems to stand within the address.",
+	addrlist.Link:        "This is a link: write only its domain.",
+	addrlist.OtherList:   "The word “{1}” asks for something else than this list does.",
+	addrlist.TwoColumns:  "Two columns have addresses: paste only the right one.",
+	addrlist.WithNetwork: "This is a sender and a network: join them with a space, or give each a line.",
+	addrlist.NotAddress:  "This is not a mail address.",
+	addrlist.NotDomain:   "This is not a domain.",
+	addrlist.TooLong:     "This line is longer than one megabyte.",
+	addrlist.Heading:     "This seems to be a heading.",
+	addrlist.Title:       "This seems to be a heading.",
+	addrlist.NoAddress:   "This has no address.",
+	addrlist.Beside:      "This stands in a name, a remark or another column.",
+	addrlist.Several:     "Every entry of this line was taken: remove those that are only names or remarks.",
+	addrlist.NoDot:       "The domain has no dot, so no mail from the internet matches.",
+	addrlist.WWW:         "Mail seldom comes from “www”: you may mean the domain without it.",
+	addrlist.Scripts:     "The address mixes alphabets: a name may have run into it.",
+	addrlist.Prefix:      "A bullet, a number, a label or a wildcard seems to have become a part of the address.",
+	addrlist.CutOff:      "An ellipsis follows, so the entry or the list may be cut off.",
 }
 
 const notANetwork = "This is not a valid network, such as 192.0.2.0/24."
 
 // A remark is about a piece of pasted text that was left out, or is doubtful.
 type remark struct {
-	addresses.Note
+	addrlist.Note
 	Reason string `json:"reason"` // in English
 }
 
@@ -56,7 +56,7 @@ func (r remark) Sentence() string {
 	return reasons[r.Cause]
 }
 
-func newRemark(n addresses.Note) remark {
+func newRemark(n addrlist.Note) remark {
 	r := remark{Note: n}
 	r.Reason = strings.Replace(r.Sentence(), "{1}", n.Word, 1)
 	return r
@@ -67,12 +67,12 @@ type intake struct {
 	Taken   []string `json:"taken,omitempty"`
 	LeftOut []remark `json:"left_out,omitempty"`
 	Doubts  []remark `json:"doubts,omitempty"`
-	More    int      `json:"more_left_out,omitempty"` // remarks beyond addresses.MaxNotes
+	More    int      `json:"more_left_out,omitempty"` // remarks beyond addrlist.MaxNotes
 }
 
 // readList returns the entries in a text for the list of that kind, and adds them and the remarks to r.
 func (r *intake) readList(kind, text string) []string {
-	found := addresses.Read(text, addresses.Options{List: kind})
+	found := addrlist.Read(text, addrlist.Options{List: kind})
 	entries := found.Texts()
 	r.Taken, r.More = append(r.Taken, entries...), r.More+found.More
 	for _, n := range found.LeftOut {
@@ -89,8 +89,8 @@ func (r *intake) readItems(kind string, items []string) ([]string, error) {
 	before := len(r.LeftOut)
 	entries := r.readList(kind, strings.Join(items, "\n"))
 	for _, left := range r.LeftOut[before:] {
-		if left.Cause == addresses.Title {
-			left.Reason = reasons[addresses.Word]
+		if left.Cause == addrlist.Title {
+			left.Reason = reasons[addrlist.Word]
 		} else if !left.Cause.IsFault() {
 			continue
 		}
@@ -133,7 +133,7 @@ func (r intake) FirstTaken() string {
 func spellOut(items []string) (entries []string) {
 	for _, item := range items {
 		if _, err := policy.NormalEntry(item); err != nil {
-			if found := addresses.Read(item, addresses.Options{}); found.Err() == nil && len(found.Taken) > 0 {
+			if found := addrlist.Read(item, addrlist.Options{}); found.Err() == nil && len(found.Taken) > 0 {
 				entries = append(entries, found.Texts()...)
 				continue
 			}
@@ -146,16 +146,16 @@ func spellOut(items []string) (entries []string) {
 // readField returns the addresses in the text of a setting's field. These get rights or mail, so whatever is
 // left out or doubtful is an error.
 func readField(field, text string) ([]string, error) {
-	found := addresses.Read(text, addresses.Options{Want: addresses.Address})
+	found := addrlist.Read(text, addrlist.Options{Want: addrlist.Address})
 	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
 		switch n.Cause {
-		case addresses.Heading, addresses.Scripts:
+		case addrlist.Heading, addrlist.Scripts:
 			continue
-		case addresses.Word, addresses.Title, addresses.NoAddress, addresses.Star, addresses.Link:
-			n.Cause, n.Err = addresses.NotAddress, nil
-		case addresses.Several:
+		case addrlist.Word, addrlist.Title, addrlist.NoAddress, addrlist.Star, addrlist.Link:
+			n.Cause, n.Err = addrlist.NotAddress, nil
+		case addrlist.Several:
 			return nil, badInput(field, strconv.Quote(n.Text)+": These addresses may be two columns. Write one on each line.")
-		case addresses.NoDot, addresses.Prefix:
+		case addrlist.NoDot, addrlist.Prefix:
 			if _, ok := addressOf(text); ok && !strings.Contains(text, "\n") {
 				continue // as an item of JSON, or alone, it is meant so
 			}
@@ -174,7 +174,7 @@ func readOneAddress(field, text, tooMany string) (string, error) {
 	case len(all) > 1:
 		return "", badInput(field, tooMany)
 	case len(all) == 0 && textfile.Trim(text) != "":
-		return "", badInput(field, reasons[addresses.NotAddress])
+		return "", badInput(field, reasons[addrlist.NotAddress])
 	}
 	return strings.Join(all, ""), nil
 }
@@ -198,7 +198,7 @@ func addAlias(all map[string]string, typed, to string) error {
 	field := "aliases." + typed
 	alias, err := readOneAddress(field, typed, "Write one alias at a time.")
 	if err != nil || alias == "" {
-		return cmp.Or(err, badInput(field, reasons[addresses.NotAddress]))
+		return cmp.Or(err, badInput(field, reasons[addrlist.NotAddress]))
 	}
 	mailbox, err := readOneAddress(field, to, alias+": "+oneMailbox)
 	if err != nil {
@@ -218,7 +218,7 @@ var arrows = strings.NewReplacer("-->", ",", "->", ",", "=>", ",", "→", ",", "
 func readAliases(text string) (map[string]string, error) {
 	all, swapped := map[string]string{}, false
 	for _, line := range textfile.Lines(text) {
-		line = addresses.Fold(line)
+		line = addrlist.Fold(line)
 		if heading := strings.ToLower(line); len(all) == 0 && !strings.Contains(line, "@") && strings.Contains(text, "@") && strings.ContainsAny(line, " \t,;") && line[0] != '#' {
 			first, _, _ := strings.Cut(strings.NewReplacer("\t", ",", ";", ",").Replace(heading), ",")
 			if first == heading {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/addresses"
-	"sluice/internal/language"
+	"sluice/internal/parse/addrlist"
+	"sluice/internal/ui/language"
 	"sluice/settings"
 )
 
@@ -54,7 +54,7 @@ func TestPastedJSON(t *testing.T) {
 	var got intake
 	r := ann.send("POST", "/lists/"+owner, `{"add":{"block":["A <a@x.test>"]},"paste":{"block":"*@y.test\nword"}}`)
 	if err := json.Unmarshal(r.Body.Bytes(), &got); err != nil || !slices.Equal(got.Taken, []string{"a@x.test", "y.test"}) ||
-		len(got.LeftOut) != 1 || got.LeftOut[0].Line != 2 || got.LeftOut[0].Cause != addresses.Word {
+		len(got.LeftOut) != 1 || got.LeftOut[0].Line != 2 || got.LeftOut[0].Cause != addrlist.Word {
 		t.Errorf("%d %s", r.Code, r.Body)
 	}
 	if ann.send("POST", "/lists/"+owner, `{"remove":{"block":["*@y.test"]}}`); !slices.Equal(w.blocked(owner), []string{"a@x.test"}) {
@@ -97,7 +97,7 @@ func TestPastedSettings(t *testing.T) {
 }
 
 func TestCausesHaveSentences(t *testing.T) {
-	for _, cause := range addresses.Causes {
+	for _, cause := range addrlist.Causes {
 		if reasons[cause] == "" {
 			t.Errorf("%s has no sentence", cause)
 		}

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/provided"
+	"sluice/internal/tenant/provision"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -19,10 +19,10 @@ import (
 // A providedSite is a Site whose tenants can get at run time what otherwise only the configuration file gives.
 type providedSite interface {
 	// Provided returns the records for that. ok is false without provision.route.
-	Provided() (s provided.Store, ok bool)
+	Provided() (s provision.Store, ok bool)
 }
 
-func (c *Console) provided() (s provided.Store, ok bool) {
+func (c *Console) provided() (s provision.Store, ok bool) {
 	if site, is := c.Site.(providedSite); is {
 		return site.Provided()
 	}
@@ -35,11 +35,11 @@ const outgoingRight right = "outgoing"
 // providedLists are the settings of a tenant that are lists of entries with secrets.
 var providedLists = map[string]struct {
 	kind string
-	set  func(*provided.Plan, []byte) error
+	set  func(*provision.Plan, []byte) error
 }{
-	"tokens":  {settings.Token, (*provided.Plan).SetTokens},
-	"clients": {settings.Client, (*provided.Plan).SetClients},
-	"dkim":    {settings.DKIM, (*provided.Plan).SetSigningKeys},
+	"tokens":  {settings.Token, (*provision.Plan).SetTokens},
+	"clients": {settings.Client, (*provision.Plan).SetClients},
+	"dkim":    {settings.DKIM, (*provision.Plan).SetSigningKeys},
 }
 
 var (
@@ -60,21 +60,21 @@ func (c *Console) tokenHolder(token string) *person {
 	return c.appointed("token "+t.Name, min(roleNamed(t.Role), admin), tenant)
 }
 
-// mayProvide reports whether p may change one of providedLists or provided.Keys for an owner.
+// mayProvide reports whether p may change one of providedLists or provision.Keys for an owner.
 func (c *Console) mayProvide(p *person, owner, name string) bool {
 	if list, is := providedLists[name]; is {
 		return strings.HasPrefix(owner, policy.TenantOwner) && c.maySet(p, owner, list.kind)
 	}
-	key, is := provided.FindKey(owner, name)
+	key, is := provision.FindKey(owner, name)
 	return is && (key.Admins || p.all) && c.maySet(p, owner, key.Change(owner, "").Kind)
 }
 
-// changesAsked is changesFor with the settings of package provided. It notes in q what the answer shows once.
+// changesAsked is changesFor with the settings of package provision. It notes in q what the answer shows once.
 func (c *Console) changesAsked(q *call, owner string, in map[string]json.RawMessage) ([]settings.Change, error) {
 	_, known := c.Site.(providedSite)
 	usual, names := maps.Clone(in), []string(nil)
 	for _, name := range slices.Sorted(maps.Keys(in)) {
-		_, isKey := provided.FindKey(owner, name)
+		_, isKey := provision.FindKey(owner, name)
 		if _, isList := providedLists[name]; known && (isKey || isList && strings.HasPrefix(owner, policy.TenantOwner)) {
 			delete(usual, name)
 			names = append(names, name)
@@ -89,7 +89,7 @@ func (c *Console) changesAsked(q *call, owner string, in map[string]json.RawMess
 		return nil, err
 	}
 	for _, name := range names {
-		if key, is := provided.FindKey(owner, name); is {
+		if key, is := provision.FindKey(owner, name); is {
 			err = plan.SetKey(key, in[name])
 		} else {
 			err = providedLists[name].set(plan, in[name])
@@ -103,7 +103,7 @@ func (c *Console) changesAsked(q *call, owner string, in map[string]json.RawMess
 }
 
 // beginPlan returns a plan for some settings, if p may change them. with are the other changes of the request.
-func (c *Console) beginPlan(p *person, owner string, names []string, with []settings.Change) (*provided.Plan, error) {
+func (c *Console) beginPlan(p *person, owner string, names []string, with []settings.Change) (*provision.Plan, error) {
 	store, ok := c.provided()
 	switch {
 	case slices.ContainsFunc(names, func(name string) bool { return !c.mayProvide(p, owner, name) }):
@@ -113,7 +113,7 @@ func (c *Console) beginPlan(p *person, owner string, names []string, with []sett
 	case !ok:
 		return nil, errNotProvided
 	}
-	plan := &provided.Plan{Store: store, Owner: owner}
+	plan := &provision.Plan{Store: store, Owner: owner}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		t, exists := c.resolver.Tenant(name)
 		plan.IsNew, plan.Had, plan.Gets = !exists, t.Domains, slices.Clone(t.Domains)
@@ -129,7 +129,7 @@ func (c *Console) beginPlan(p *person, owner string, names []string, with []sett
 }
 
 func providedFailure(err error) error {
-	if wrong, is := errors.AsType[*provided.Wrong](err); is {
+	if wrong, is := errors.AsType[*provision.Wrong](err); is {
 		return badInput(wrong.Field, tracking.Sentence(wrong.Text))
 	}
 	return err
@@ -153,7 +153,7 @@ func (c *Console) checkProvidedPods(ctx context.Context, changes []settings.Chan
 func (c *Console) checkKey(a *attempt) error {
 	name := cmp.Or(a.Name, a.Kind)
 	store, ok := c.provided()
-	switch key, is := provided.FindKey(a.Owner, name); {
+	switch key, is := provision.FindKey(a.Owner, name); {
 	case !is || !key.Admins && !a.who.all:
 		return errForbidden
 	case a.Value == "":
@@ -179,15 +179,15 @@ func (c *Console) providedValues(p *person, owner string) map[string]any {
 		return nil
 	}
 	all := map[string]any{}
-	for _, key := range provided.Keys {
+	for _, key := range provision.Keys {
 		if value := store.Value(owner, key.Name); value != "" {
 			all[key.Name] = json.RawMessage(value)
 		}
 	}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		all["tokens"] = append([]provided.Token{}, store.Tokens(name)...)
-		all["clients"] = append([]provided.Client{}, store.Clients(name)...)
-		all["dkim"] = append([]provided.SigningKey{}, store.SigningKeys(name, c.tenant(name).Domains)...)
+		all["tokens"] = append([]provision.Token{}, store.Tokens(name)...)
+		all["clients"] = append([]provision.Client{}, store.Clients(name)...)
+		all["dkim"] = append([]provision.SigningKey{}, store.SigningKeys(name, c.tenant(name).Domains)...)
 	}
 	return all
 }

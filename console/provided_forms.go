@@ -6,24 +6,24 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/provided"
+	"sluice/internal/tenant/provision"
 	"sluice/policy"
 	"sluice/settings"
 )
 
-// An advancedPage has the forms for an owner's settings of package provided.
+// An advancedPage has the forms for an owner's settings of package provision.
 type advancedPage struct {
 	Owner    string
 	IsTenant bool
 	Domains  []string
-	Tokens   []provided.Token
-	Clients  []provided.Client
-	DKIM     []provided.SigningKey
+	Tokens   []provision.Token
+	Clients  []provision.Client
+	DKIM     []provision.SigningKey
 	Keys     []keyForm
 	May      may
 	Operator bool
 
-	provided.Result
+	provision.Result
 	Saved *note
 	Wrong *failure
 }
@@ -46,7 +46,7 @@ func choicesOf(words ...string) (all []string) {
 
 var onOrOff = []string{"true", "false"}
 
-// keyForms has a row for each of provided.Keys.
+// keyForms has a row for each of provision.Keys.
 var keyForms = map[string]keyForm{
 	"quarantine":      {Title: "Where mail is held", Hint: "In the vault, or with its sender.", Choices: choicesOf("vault", "sender")},
 	"copies":          {Title: "Copies", Hint: "Keep a sealed copy of delivered mail in the vault.", Choices: onOrOff},
@@ -98,14 +98,14 @@ func (c *Console) showAdvanced(q *call) (any, error) {
 		return nil, errNotFound
 	}
 	page := &advancedPage{Owner: owner, May: may{}, Operator: q.who.all}
-	if page.Tokens, page.IsTenant = values["tokens"].([]provided.Token); page.IsTenant {
-		page.Clients, page.DKIM = values["clients"].([]provided.Client), values["dkim"].([]provided.SigningKey)
+	if page.Tokens, page.IsTenant = values["tokens"].([]provision.Token); page.IsTenant {
+		page.Clients, page.DKIM = values["clients"].([]provision.Client), values["dkim"].([]provision.SigningKey)
 		page.Domains = c.tenant(page.Name()).Domains
 	}
 	for name := range providedLists {
 		page.May[name] = c.mayProvide(q.who, owner, name)
 	}
-	for _, key := range provided.Keys {
+	for _, key := range provision.Keys {
 		f := keyForms[key.Name]
 		value, _ := values[key.Name].(json.RawMessage)
 		f.Name, f.Value, f.IsSet, f.May = key.Name, string(value), value != nil, c.mayProvide(q.who, owner, key.Name)
@@ -151,9 +151,9 @@ func (c *Console) changeAdvanced(q *call) (any, error) {
 }
 
 // planForm adds to a plan what a form says about a setting.
-func planForm(q *call, plan *provided.Plan, setting string) error {
+func planForm(q *call, plan *provision.Plan, setting string) error {
 	name, remove := strings.ToLower(q.form("name")), q.form("do") == "remove"
-	switch key, isKey := provided.FindKey(plan.Owner, setting); {
+	switch key, isKey := provision.FindKey(plan.Owner, setting); {
 	case isKey && (remove || q.form("value") == ""):
 		return plan.SetKey(key, []byte("null"))
 	case isKey:
@@ -165,18 +165,18 @@ func planForm(q *call, plan *provided.Plan, setting string) error {
 		}
 		keys := plan.SigningKeys(strings.TrimPrefix(plan.Owner, policy.TenantOwner), []string{domain})
 		if remove {
-			keys = slices.DeleteFunc(keys, func(k provided.SigningKey) bool { return k.Selector == name })
+			keys = slices.DeleteFunc(keys, func(k provision.SigningKey) bool { return k.Selector == name })
 		} else {
-			keys = append(keys, provided.SigningKey{Domain: domain, Selector: name, Key: q.form("key")})
+			keys = append(keys, provision.SigningKey{Domain: domain, Selector: name, Key: q.form("key")})
 		}
 		return plan.ReplaceSigningKeys([]string{domain}, keys)
 	case remove:
 		plan.Remove(providedLists[setting].kind, name)
 		return nil
 	case providedLists[setting].kind == settings.Token:
-		return plan.SetToken(provided.Token{Name: name, Role: q.form("role"), Renew: true})
+		return plan.SetToken(provision.Token{Name: name, Role: q.form("role"), Renew: true})
 	}
-	client := provided.Client{Name: name, Renew: q.form("proof") != "networks"}
+	client := provision.Client{Name: name, Renew: q.form("proof") != "networks"}
 	if networks := words(q.form("networks")); len(networks) > 0 {
 		client.Networks = networks
 	}

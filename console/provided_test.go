@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/provided"
-	"sluice/internal/signing"
+	"sluice/internal/outgoing/signing"
+	"sluice/internal/tenant/provision"
 	"sluice/settings"
 )
 
@@ -23,8 +23,8 @@ func (w *world) provideAll() *fakeProvider {
 	return p
 }
 
-func (p fakeProvided) Provided() (provided.Store, bool) {
-	return provided.Store{Book: p.w.book.Book, File: p}, !p.off
+func (p fakeProvided) Provided() (provision.Store, bool) {
+	return provision.Store{Book: p.w.book.Book, File: p}, !p.off
 }
 
 func (fakeProvided) CheckKey(string, []byte) ([]string, error) { return nil, nil }
@@ -141,7 +141,7 @@ func TestProvidedAnswers(t *testing.T) {
 	ops.want(200, `PATCH /settings/tenant:shop {"tokens": []}`)
 	p.unaware, p.off = nil, true
 	ops.want(409, `PATCH /settings/tenant:school {"copies": false}`, "provision.route")
-	for _, key := range provided.Keys {
+	for _, key := range provision.Keys {
 		if keyForms[key.Name].Title == "" {
 			t.Errorf("%s has no form", key.Name)
 		}
@@ -154,8 +154,8 @@ type lastingRecords struct {
 	book *settings.Book
 }
 
-func (l lastingRecords) Provided() (provided.Store, bool) {
-	return provided.Store{Book: l.book, File: l}, true
+func (l lastingRecords) Provided() (provision.Store, bool) {
+	return provision.Store{Book: l.book, File: l}, true
 }
 
 func TestAdvancedPageInChromium(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"strings"
 
-	"sluice/internal/mailfile"
+	"sluice/internal/parse/mailfile"
 )
 
 // A Report says that a message is spam, or that it is not.

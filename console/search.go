@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/pasted"
+	"sluice/internal/parse/mailquery"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -22,11 +22,11 @@ import (
 
 // A reading is the way in which a text was understood.
 type reading struct {
-	queries []tracking.Query // without times and owners; mail that one of them finds is listed
-	periods []pasted.Period  // one must match; none: any time
-	refused bool             // only refused mail is listed, unless the visitor names a verdict
-	notes   []string         // sentences about what the text has, and the mail has not
-	pods    []tracking.Pod   // that did not answer while it was chosen
+	queries []tracking.Query   // without times and owners; mail that one of them finds is listed
+	periods []mailquery.Period // one must match; none: any time
+	refused bool               // only refused mail is listed, unless the visitor names a verdict
+	notes   []string           // sentences about what the text has, and the mail has not
+	pods    []tracking.Pod     // that did not answer while it was chosen
 }
 
 const (
@@ -46,7 +46,7 @@ const (
 type search struct {
 	mail Mail
 	base tracking.Query // from the other fields of the request
-	text pasted.Text
+	text mailquery.Text
 	pods []tracking.Pod // that have not answered a try
 }
 
@@ -72,11 +72,11 @@ func (s *search) choose(ctx context.Context) reading {
 		}
 		notes = append(notes, "No message has the number "+strings.Join(t.IDs, ", ")+".")
 	}
-	literal := reading{queries: []tracking.Query{{Addresses: t.Addresses, Words: storedWords(t.Words)}}, periods: periodsOf(t.Times, pasted.Time.Near)}
-	if t.Span != (pasted.Period{}) {
-		literal.periods = []pasted.Period{t.Span}
+	literal := reading{queries: []tracking.Query{{Addresses: t.Addresses, Words: storedWords(t.Words)}}, periods: periodsOf(t.Times, mailquery.Time.Near)}
+	if t.Span != (mailquery.Period{}) {
+		literal.periods = []mailquery.Period{t.Span}
 	}
-	if t.Form == pasted.Terms || len(t.Addresses) == 0 {
+	if t.Form == mailquery.Terms || len(t.Addresses) == 0 {
 		return done(literal)
 	}
 	if len(t.Words) > 0 {
@@ -113,11 +113,11 @@ func (s *search) mayFind(ctx context.Context, r reading) bool {
 
 // byAddresses returns the reading for the best of the messages that have one of the text's addresses, and
 // whether there is any.
-func (s *search) byAddresses(ctx context.Context, times []pasted.Time) (r reading, found bool) {
-	r.periods = periodsOf(times, pasted.Time.Around)
-	near := periodsOf(times, pasted.Time.Near)
-	if span := s.text.Span; len(times) > 0 && span != (pasted.Period{}) {
-		r.periods, near = []pasted.Period{span}, []pasted.Period{span}
+func (s *search) byAddresses(ctx context.Context, times []mailquery.Time) (r reading, found bool) {
+	r.periods = periodsOf(times, mailquery.Time.Around)
+	near := periodsOf(times, mailquery.Time.Near)
+	if span := s.text.Span; len(times) > 0 && span != (mailquery.Period{}) {
+		r.periods, near = []mailquery.Period{span}, []mailquery.Period{span}
 	}
 	var single, pairs []parties
 	for i, a := range s.text.Addresses {
@@ -146,7 +146,7 @@ func (s *search) byAddresses(ctx context.Context, times []pasted.Time) (r readin
 	if best == 0 {
 		return r, false
 	}
-	r.queries, r.refused = queries[:min(len(queries), pasted.MaxAddresses)], best&wasRefused != 0
+	r.queries, r.refused = queries[:min(len(queries), mailquery.MaxAddresses)], best&wasRefused != 0
 	if best&isNear != 0 {
 		r.periods = near
 	}
@@ -184,7 +184,7 @@ type matches struct {
 }
 
 // addMatches searches for the mail of each of some parties, and reports whether there is no more than it has added.
-func (s *search) addMatches(ctx context.Context, to *matches, each []parties, periods []pasted.Period, verdict string) (whole bool) {
+func (s *search) addMatches(ctx context.Context, to *matches, each []parties, periods []mailquery.Period, verdict string) (whole bool) {
 	if len(each) == 0 {
 		return true
 	}
@@ -224,12 +224,12 @@ func (s *search) noteSilent(pods []tracking.Pod) bool {
 }
 
 // rankOf returns the rank of a message, and the query that finds those of the same parties.
-func (s *search) rankOf(m *match, near []pasted.Period) (k rank, q tracking.Query) {
+func (s *search) rankOf(m *match, near []mailquery.Period) (k rank, q tracking.Query) {
 	all, o, to, from := s.text.Addresses, m.Outcome, m.to, m.from
 	switch {
 	case to >= 0 && from >= 0:
 		k, q = betweenTwo, tracking.Query{From: all[from], Rcpt: all[to]}
-	case to >= 0 && len(all) > 1 && s.text.Form >= pasted.Sentence:
+	case to >= 0 && len(all) > 1 && s.text.Form >= mailquery.Sentence:
 		k, q = toAddress, tracking.Query{Rcpt: all[to]}
 	case to >= 0 && s.text.Failed > 0:
 		q = tracking.Query{Rcpt: all[to]}
@@ -239,10 +239,10 @@ func (s *search) rankOf(m *match, near []pasted.Period) (k rank, q tracking.Quer
 	if to >= 0 && to < s.text.Failed {
 		k |= toFailed
 	}
-	if s.text.Form >= pasted.Sentence && o.Ending() == tracking.Refused {
+	if s.text.Form >= mailquery.Sentence && o.Ending() == tracking.Refused {
 		k |= wasRefused
 	}
-	if slices.ContainsFunc(near, func(p pasted.Period) bool { return !o.Time.Before(p.Since) && o.Time.Before(p.Until) }) {
+	if slices.ContainsFunc(near, func(p mailquery.Period) bool { return !o.Time.Before(p.Since) && o.Time.Before(p.Until) }) {
 		k |= isNear
 	}
 	return k | hasAddress, q
@@ -306,13 +306,13 @@ func (r *reading) join(base tracking.Query) (all []tracking.Query) {
 }
 
 // periodsUnder returns the periods that are searched, at least one.
-func (r *reading) periodsUnder(base tracking.Query) []pasted.Period {
-	var span pasted.Period
+func (r *reading) periodsUnder(base tracking.Query) []mailquery.Period {
+	var span mailquery.Period
 	if n := len(r.periods); n > 0 {
 		if base.Since.IsZero() && base.Until.IsZero() && n*len(r.queries) <= maxQueries {
 			return r.periods
 		}
-		span = pasted.Period{Since: r.periods[n-1].Since, Until: r.periods[0].Until}
+		span = mailquery.Period{Since: r.periods[n-1].Since, Until: r.periods[0].Until}
 	}
 	if !base.Since.IsZero() {
 		span.Since = base.Since
@@ -320,16 +320,16 @@ func (r *reading) periodsUnder(base tracking.Query) []pasted.Period {
 	if !base.Until.IsZero() {
 		span.Until = base.Until
 	}
-	return []pasted.Period{span}
+	return []mailquery.Period{span}
 }
 
 // periodsOf returns the periods of some times, the latest first. Those that overlap are joined.
-func periodsOf(times []pasted.Time, period func(pasted.Time) pasted.Period) (all []pasted.Period) {
-	var each []pasted.Period
+func periodsOf(times []mailquery.Time, period func(mailquery.Time) mailquery.Period) (all []mailquery.Period) {
+	var each []mailquery.Period
 	for _, t := range times {
 		each = append(each, period(t))
 	}
-	slices.SortFunc(each, func(a, b pasted.Period) int { return b.Until.Compare(a.Until) })
+	slices.SortFunc(each, func(a, b mailquery.Period) int { return b.Until.Compare(a.Until) })
 	for _, p := range each {
 		if n := len(all) - 1; n < 0 || p.Until.Before(all[n].Since) {
 			all = append(all, p)

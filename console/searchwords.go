@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/language"
+	"sluice/internal/ui/language"
 	"sluice/tracking"
 )
 

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"sync"
 
-	"sluice/internal/language"
-	"sluice/internal/provided"
+	"sluice/internal/tenant/provision"
+	"sluice/internal/ui/language"
 )
 
 // apiPath is the prefix of the paths at which programs get the data of pages as JSON.
@@ -111,9 +111,9 @@ var endpoints = []endpoint{
 type call struct {
 	*http.Request
 	w    http.ResponseWriter
-	who  *person         // nil: not signed in
-	json bool            // from a program
-	once provided.Result // what only this answer shows
+	who  *person          // nil: not signed in
+	json bool             // from a program
+	once provision.Result // what only this answer shows
 }
 
 // form returns a field of a form. Programs send JSON: see input.

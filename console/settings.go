@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/provided"
+	"sluice/internal/tenant/provision"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -133,7 +133,7 @@ type settingsPage struct {
 	Set  Values `json:"set"`  // changed by people, at this level
 	// Advanced has what else people have set at this level: see providedValues.
 	Advanced map[string]any `json:"advanced,omitempty"`
-	provided.Result
+	provision.Result
 
 	Owner  string            `json:"-"`
 	Owners []choice          `json:"-"`

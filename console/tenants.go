@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/provided"
+	"sluice/internal/tenant/provision"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -116,7 +116,7 @@ func (c *Console) putTenant(q *call) (any, error) {
 	}
 	return struct {
 		tenantRow
-		provided.Result
+		provision.Result
 	}{c.rowOf(c.tenant(q.PathValue("name"))), q.once}, nil
 }
 

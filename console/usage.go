@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/tally"
+	"sluice/internal/stats"
 )
 
 const (
@@ -50,9 +50,9 @@ func (c *Console) showUsage(q *call) (any, error) {
 		return nil, err
 	}
 	fields, now := q.URL.Query(), c.Now().UTC()
-	begin, err := time.Parse(tally.MonthLayout, cmp.Or(strings.TrimSpace(fields.Get("month")), now.Format(tally.MonthLayout)))
+	begin, err := time.Parse(stats.MonthLayout, cmp.Or(strings.TrimSpace(fields.Get("month")), now.Format(stats.MonthLayout)))
 	if err != nil || begin.After(now) {
-		return nil, badInput("month", "Write a month that has begun, such as "+now.Format(tally.MonthLayout)+".")
+		return nil, badInput("month", "Write a month that has begun, such as "+now.Format(stats.MonthLayout)+".")
 	}
 	limit, err := limitOf(fields)
 	if err != nil {
@@ -69,11 +69,11 @@ func (c *Console) showUsage(q *call) (any, error) {
 
 // readUsage returns a *usagePage that begins with the tenant from.
 func (c *Console) readUsage(q *call, s subject, begin time.Time, from string, limit int) (any, error) {
-	page := &usagePage{subject: s, Month: begin.Format(tally.MonthLayout), Begin: begin, Tenants: []tenantUsage{}}
+	page := &usagePage{subject: s, Month: begin.Format(stats.MonthLayout), Begin: begin, Tenants: []tenantUsage{}}
 	page.Running = c.Now().Before(begin.AddDate(0, 1, 0))
-	rows := tally.Selection{From: from, Limit: limit + 1}
+	rows := stats.Selection{From: from, Limit: limit + 1}
 	if s.Tenant != nil {
-		rows = tally.Selection{Tenant: *s.Tenant}
+		rows = stats.Selection{Tenant: *s.Tenant}
 	}
 	found := c.counter().Read(q.Context(), []string{page.Month}, rows)
 	if err := c.checkSubject(&s, &found); err != nil {
@@ -81,7 +81,7 @@ func (c *Console) readUsage(q *call, s subject, begin time.Time, from string, li
 	}
 	table := found.Tables[page.Month]
 	page.Total, page.coverage = countsOf(table[s.row()]), c.coverageOf(&found, begin)
-	delete(table, tally.All)
+	delete(table, stats.All)
 	for i, name := range slices.Sorted(maps.Keys(table)) {
 		if i == limit {
 			page.Next = name
@@ -171,7 +171,7 @@ func escapeCell(text string) string {
 func (p *usagePage) Months() (all []navItem) {
 	for _, step := range []int{-1, 0, 1} {
 		if month := p.Begin.AddDate(0, step, 0); step < 1 || !p.Running {
-			all = append(all, navItem{p.Path(usagePath, "month", month.Format(tally.MonthLayout)), month.Format("Jan 2006"), step == 0})
+			all = append(all, navItem{p.Path(usagePath, "month", month.Format(stats.MonthLayout)), month.Format("Jan 2006"), step == 0})
 		}
 	}
 	return all

@@ -17,10 +17,10 @@ import (
 	"filippo.io/age"
 	"github.com/chromedp/chromedp"
 
-	"sluice/internal/smtptest"
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/smtptest"
+	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
-	"sluice/internal/vaultaccess"
+	"sluice/internal/vault/vaultaccess"
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/store"

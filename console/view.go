@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/language"
+	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"

@@ -17,7 +17,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // validated returns answers as authentic ones. Names without a record do not exist.

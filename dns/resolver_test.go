@@ -15,7 +15,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 type attempts = func(ctx context.Context, server string, q question) (*dns.Msg, *net.DNSError)

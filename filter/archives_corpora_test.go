@@ -23,7 +23,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // A member is a file in an archive, as another program extracts it.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream/mime"
 	"sluice/stream/unpack"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"regexp"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 	"sluice/stream/mime"
 	"sluice/stream/unpack"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/registered"
+	"sluice/internal/mail/dnsname"
 	"sluice/stream/mime"
 	"sluice/stream/wire"
 )
@@ -31,7 +31,7 @@ func Within(networks []netip.Prefix, a netip.Addr) bool {
 
 // RegisteredDomain returns the registered domain of a name, such as x.test for www.x.test, or name
 // if there is none. Senders are remembered by it, as its owner can make any number of names in it.
-func RegisteredDomain(name string) string { return registered.Domain(name) }
+func RegisteredDomain(name string) string { return dnsname.Domain(name) }
 
 // SenderOf returns the proven sender of a message, or "": the registered domain that authenticates
 // it. If shared reports that anybody can get an address in this domain, the sender is the address

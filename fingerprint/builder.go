@@ -11,7 +11,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // Limits on how much of one message is read.

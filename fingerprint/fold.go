@@ -4,7 +4,7 @@ import (
 	"sync"
 	"unicode"
 
-	"sluice/internal/lookalike"
+	"sluice/internal/mail/lookalike"
 )
 
 // Results of fold for characters that do not become another character.

@@ -5,8 +5,8 @@ import (
 	"math/bits"
 	"unicode/utf8"
 
-	"sluice/internal/byteset"
-	"sluice/internal/lookalike"
+	"sluice/internal/mail/lookalike"
+	"sluice/internal/parse/byteset"
 )
 
 // wordSize is the longest word, in octets: 256. Addresses of links may be longer, but are

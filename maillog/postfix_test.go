@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"sluice/config"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
 )

@@ -15,7 +15,7 @@ import (
 
 	"sluice/config"
 	"sluice/filter"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"

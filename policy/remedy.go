@@ -3,7 +3,7 @@ package policy
 import (
 	"strings"
 
-	"sluice/internal/registered"
+	"sluice/internal/mail/dnsname"
 )
 
 // AllowEntry returns the entry that allows the next message of o's sender, and nobody else's, or ""
@@ -46,7 +46,7 @@ func entryOfPath(path, author Mailbox, shared func(domain string) bool) string {
 	switch {
 	case own && isLasting(author, shared):
 		return string(address)
-	case !author.IsNull() && (shared(domain) || shared(registered.Domain(domain))):
+	case !author.IsNull() && (shared(domain) || shared(dnsname.Domain(domain))):
 		return ""
 	case !isToken(path.Local):
 		return string(address)
@@ -66,7 +66,7 @@ func isLasting(author Mailbox, shared func(domain string) bool) bool {
 func sameOwner(a, b Mailbox) bool {
 	ofKey := func(m Mailbox) string {
 		key, at := m.appendKey(nil)
-		return registered.Domain(string(key[at:]))
+		return dnsname.Domain(string(key[at:]))
 	}
 	return ofKey(a) == ofKey(b)
 }

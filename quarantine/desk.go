@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/vaultaccess"
+	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/store"

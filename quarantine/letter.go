@@ -15,8 +15,8 @@ import (
 
 	"github.com/emersion/go-message/mail"
 
-	"sluice/internal/brand"
-	"sluice/internal/language"
+	"sluice/internal/ui/brand"
+	"sluice/internal/ui/language"
 	"sluice/policy"
 )
 

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/smtptest"
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/smtptest"
+	"sluice/internal/testkit/storetest"
 	"sluice/policy"
 	"sluice/store"
 	"sluice/store/seal"

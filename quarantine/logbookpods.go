@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/numbering"
+	"sluice/internal/cluster/numbering"
 )
 
 // callers are Pods that can call each other, as *cluster.Peer can. Other Pods share only registers.

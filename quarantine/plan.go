@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/brand"
-	"sluice/internal/language"
+	"sluice/internal/ui/brand"
+	"sluice/internal/ui/language"
 )
 
 // A Plan says when a mailbox gets digests, and who reads them.

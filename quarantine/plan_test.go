@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/language"
+	"sluice/internal/ui/language"
 )
 
 func TestPlanAcrossClockChanges(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // recipe returns the code block of a kind in the page about held mail, with releaseWord filled in.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"sluice/internal/vault"
-	"sluice/internal/vaultaccess"
+	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
 	"sluice/tracking"
 )

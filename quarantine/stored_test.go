@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
-	"sluice/internal/vaultaccess"
+	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
 	"sluice/store"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/internal/numbering"
+	"sluice/internal/cluster/numbering"
 )
 
 // Versions without a logbook record digests in a register for each mailbox. These are read, and written

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"sluice/fingerprint"
-	"sluice/internal/numbering"
+	"sluice/internal/cluster/numbering"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/fingerprint"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // testSeed is that of all pods in these tests.

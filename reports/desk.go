@@ -9,7 +9,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/fingerprint"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/store/seal"
 )
 

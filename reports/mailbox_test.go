@@ -9,7 +9,7 @@ import (
 	"sluice/cluster"
 	"sluice/filter"
 	"sluice/fingerprint"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/stream/wire"
 )
 

@@ -14,7 +14,7 @@ import (
 	"sluice/filter/fuzzy"
 	"sluice/filter/links"
 	"sluice/fingerprint"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
 

@@ -15,8 +15,8 @@ import (
 	"sluice/cluster"
 	"sluice/filter/sites"
 	"sluice/fingerprint"
-	"sluice/internal/numbering"
-	"sluice/internal/sender"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/filter/sender"
 	"sluice/stream"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sluice/cluster"
 	"sluice/filter"
 	"sluice/fingerprint"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 )
 
 // A neighbour is a memory with one other pod, which is silent if it is nil.

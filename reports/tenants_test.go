@@ -15,7 +15,7 @@ import (
 	"sluice/filter/links"
 	"sluice/filter/reputation"
 	"sluice/fingerprint"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 )
 
 // A signer is a module that proves From, as module auth does.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"sluice/cluster"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // TestTakeOver: a process gets the changes that no store has from the process before it, over the

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

@@ -1,8 +1,8 @@
 package settings
 
 import (
-	"sluice/internal/brand"
-	"sluice/internal/language"
+	"sluice/internal/ui/brand"
+	"sluice/internal/ui/language"
 )
 
 // Kinds of changes that say how pages and mails look. They do not touch how mail is judged.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	lists "sluice/internal/mailboxes"
+	lists "sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 )
 

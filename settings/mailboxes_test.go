@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	lists "sluice/internal/mailboxes"
-	"sluice/internal/smtptest"
+	lists "sluice/internal/tenant/mailboxes"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/numbering"
+	"sluice/internal/cluster/numbering"
 )
 
 // Pods connects a Book to the other pods. *cluster.Peer implements it.

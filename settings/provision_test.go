@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/smtptest"
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/smtptest"
+	"sluice/internal/testkit/storetest"
 )
 
 // newTenant returns the changes that make a tenant with some domains.

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/store"
 	"sluice/store/seal"
 )

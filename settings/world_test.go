@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/storetest"
 	"sluice/store"
 	"sluice/store/seal"
 )

@@ -18,7 +18,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 func mustOpenFolder(t *testing.T, root, prefix string) Store {

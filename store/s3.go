@@ -21,7 +21,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
-	"sluice/internal/checksum"
+	"sluice/internal/store/checksum"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/storetest"
 	"sluice/store"
 )
 

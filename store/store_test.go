@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // exercise tests every method of a store.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
 

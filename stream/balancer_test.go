@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // If nearly all sessions come from a few private addresses, these hide the clients.

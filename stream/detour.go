@@ -3,7 +3,7 @@ package stream
 import (
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/internal/same"
+	"sluice/internal/mail/dedup"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -66,7 +66,7 @@ func (tx *transaction) detourSubject(belongs func(d policy.Disposition) bool) Su
 			to = append(to, tx.to[i].To)
 		}
 	}
-	return tx.session.server.subjectFor(tx.tenant, same.Identify(tx.mail.From, tx.message.facts.identity.Sum, same.Sum{}), to...)
+	return tx.session.server.subjectFor(tx.tenant, dedup.Identify(tx.mail.From, tx.message.facts.identity.Sum, dedup.Sum{}), to...)
 }
 
 // detoured returns the provisional decision d, or the final decision of an earlier attempt if

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"sluice/filter"
-	"sluice/internal/same"
+	"sluice/internal/mail/dedup"
 	"sluice/policy"
 )
 
@@ -34,7 +34,7 @@ func (tx *transaction) greylistAsks(asks []ask, early []policy.Finding) {
 // case. It reports whether there are new findings, so that policy has to decide again.
 func (tx *transaction) greylist() bool {
 	m, greylists := tx.message, func(j judgement) bool { return j.d.Greylist != "" }
-	if !m.complete && m.facts.signed && slices.ContainsFunc(m.judgements, greylists) && tx.findOrigin().proof != same.Named {
+	if !m.complete && m.facts.signed && slices.ContainsFunc(m.judgements, greylists) && tx.findOrigin().proof != dedup.Named {
 		// Only its signature can show that this sender has tried from another network, and that is
 		// verified at the end. The message flows until then.
 		return false

@@ -10,7 +10,7 @@ import (
 	"sluice/cluster"
 	"sluice/filter"
 	"sluice/filter/greylist"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

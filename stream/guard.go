@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/same"
+	"sluice/internal/mail/dedup"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/wire"
@@ -108,8 +108,8 @@ func (s *Server) subject(tenant, net string, from wire.Path, to []wire.Path, siz
 	return subjectOf(m, tenant, net, from, to, size, content)
 }
 
-// subjectFor returns the Subject of a message (same.Identify) to some recipients of a tenant.
-func (s *Server) subjectFor(tenant string, message same.Sum, to ...wire.Path) Subject {
+// subjectFor returns the Subject of a message (dedup.Identify) to some recipients of a tenant.
+func (s *Server) subjectFor(tenant string, message dedup.Sum, to ...wire.Path) Subject {
 	return s.subject(tenant, "", wire.Path{}, to, 0, contentHash(message))
 }
 

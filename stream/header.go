@@ -5,7 +5,7 @@ import (
 	"iter"
 	"strings"
 
-	"sluice/internal/same"
+	"sluice/internal/mail/dedup"
 	"sluice/stream/mime"
 )
 
@@ -24,8 +24,8 @@ type headerFacts struct {
 	own          int  // those of this installation
 	hasMessageID bool // without one, no reply to the message is remembered
 	hasDate      bool
-	signed       bool        // it has a DKIM-Signature field
-	identity     same.Header // for recognising the message at its next attempt
+	signed       bool         // it has a DKIM-Signature field
+	identity     dedup.Header // for recognising the message at its next attempt
 	// forgedAuthres has the place of each Authentication-Results field in our name: the offsets
 	// of its first octet and of the octet after its last CRLF.
 	forgedAuthres [][2]int
@@ -74,7 +74,7 @@ func (h *headerEnd) scan(p []byte) {
 // readHeader returns the facts about a header block. Its dots may be stuffed, as no field name
 // begins with a dot.
 func readHeader(p []byte, hostname string) headerFacts {
-	h := headerFacts{identity: same.ReadHeader(p)}
+	h := headerFacts{identity: dedup.ReadHeader(p)}
 	mark := ownMark(hostname)
 	for at, field := range fields(p) {
 		switch name, value := splitField(field); {

@@ -6,20 +6,20 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/same"
+	"sluice/internal/mail/dedup"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
 
 // Mail that is quarantined at its sender (policy.AtSender) gets 451 at each attempt, until a
 // person releases it. From then on every attempt is let through, as the sender may not get the
-// first 250. A released message is recognised by all that its reader sees (package same):
+// first 250. A released message is recognised by all that its reader sees (package dedup):
 // otherwise anybody with one released message could send others in its place. Its key has:
 //
 //	32 digits   policy.HoldKey of the sender and five header fields
 //	32 digits   of the body
 //	"v2"        the version
-//	32 digits   of the whole header (same.SumShown)
+//	32 digits   of the whole header (dedup.SumShown)
 //
 // A key of version 1 ends after the body, and its sender has all tags. Releases with such a key
 // are honoured. Pods that know only version 1 look for releases that begin with their key, so they
@@ -34,8 +34,8 @@ import (
 // A label has the From and Subject that a list shows, and the header's parts of the key.
 type label struct {
 	from, subject string
-	hold, holdV1  string   // the first part of the key, and of that of version 1
-	shown         same.Sum // of the header
+	hold, holdV1  string    // the first part of the key, and of that of version 1
+	shown         dedup.Sum // of the header
 }
 
 // holdVersion follows the part of a key that is like version 1. Later versions have other digits.
@@ -63,9 +63,9 @@ func (tx *transaction) readLabel() {
 	// The last two decide how the body is shown.
 	seen := []string{id, m.label.from, m.label.subject, first("Content-Type"), first("Content-Transfer-Encoding")}
 	fields := strings.Join(seen, "\n")
-	m.label.hold = policy.HoldKey(string(same.Sender(tx.mail.From).Bytes()), fields)
+	m.label.hold = policy.HoldKey(string(dedup.Sender(tx.mail.From).Bytes()), fields)
 	m.label.holdV1 = policy.HoldKey(string(tx.mail.From.Bytes()), fields)
-	m.label.shown = same.SumShown(block)
+	m.label.shown = dedup.SumShown(block)
 }
 
 // holdKey returns the whole key of a message that may be held, or "" if it has no label.
@@ -76,7 +76,7 @@ func (m *message) holdKey() string {
 	}
 	body, header := m.bodySum(), m.label.shown
 	if !m.headerWasRead() {
-		header = same.Sum(m.head)
+		header = dedup.Sum(m.head)
 	}
 	return m.label.hold + hex.EncodeToString(body[:16]) + holdVersion + hex.EncodeToString(header[:16])
 }

@@ -9,7 +9,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/same"
+	"sluice/internal/mail/dedup"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -45,7 +45,7 @@ func (tx *transaction) judgeHeader() bool {
 		m.facts.forgedAuthres = nil
 	}
 	if tx.session.isClient() {
-		m.facts.identity = same.ReadRelayedHeader(block)
+		m.facts.identity = dedup.ReadRelayedHeader(block)
 	}
 	if m.whole {
 		tx.judgeAuthor(block)

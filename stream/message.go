@@ -8,7 +8,7 @@ import (
 	"github.com/zeebo/blake3"
 
 	"sluice/filter"
-	"sluice/internal/same"
+	"sluice/internal/mail/dedup"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -54,7 +54,7 @@ type message struct {
 	head       contentHash    // of the header, once the body has begun
 	body       contentHash    // of the body, once bodySum has made it
 	size       int64          // octets of content
-	sum        same.Sum       // see sumMessage
+	sum        dedup.Sum      // see sumMessage
 
 	claim    claim // its 250, once there is one
 	detour   detouring
@@ -150,11 +150,11 @@ func (m *message) hashContent(p []byte) {
 
 // bodySum returns the hash of the body, or of all content if the header has no end. Call it only
 // after the last octet of content.
-func (m *message) bodySum() same.Sum {
+func (m *message) bodySum() dedup.Sum {
 	if m.body == (contentHash{}) {
 		m.hash.Sum(m.body[:0])
 	}
-	return same.Sum(m.body)
+	return dedup.Sum(m.body)
 }
 
 // headerWasRead reports whether m.facts describe the whole header, as it is in the content.

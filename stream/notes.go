@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/numbering"
-	"sluice/internal/same"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/mail/dedup"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -98,7 +98,7 @@ func readCopied(text string) (c copied, err error) {
 	proof, proofErr := strconv.ParseUint(fields[2], 10, 8)
 	deferred, deferredErr := strconv.ParseBool(fields[5])
 	exact, exactErr := hex.DecodeString(fields[6])
-	c.Attempt = same.Attempt{Net: fields[1], Proof: same.Proof(proof), Domain: fields[3], Action: fields[4], Deferred: deferred}
+	c.Attempt = dedup.Attempt{Net: fields[1], Proof: dedup.Proof(proof), Domain: fields[3], Action: fields[4], Deferred: deferred}
 	copy(c.exact[:], exact)
 	c.reply, err = readReply(fields[7])
 	return c, errors.Join(proofErr, deferredErr, exactErr, err)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/same"
+	"sluice/internal/mail/dedup"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -33,10 +33,10 @@ func TestNotesAsText(t *testing.T) {
 		}
 	}
 	longest := copied{
-		same.Attempt{Net: "0123456789abcdef", Proof: same.Named, Domain: "0123456789abcdef", Action: "quarantine"},
+		dedup.Attempt{Net: "0123456789abcdef", Proof: dedup.Named, Domain: "0123456789abcdef", Action: "quarantine"},
 		subjectNo(1), cutText(wire.Reply{Code: 250, Enhanced: "2.999.999", Text: strings.Repeat("x", 1000)}),
 	}
-	for _, c := range []copied{longest, {Attempt: same.Attempt{Deferred: true}}, {reply: inDoubt}} {
+	for _, c := range []copied{longest, {Attempt: dedup.Attempt{Deferred: true}}, {reply: inDoubt}} {
 		text := writeCopied(c)
 		if got, err := readCopied(text); err != nil || got != c || len(text) > 512 { // the most that a cluster takes
 			t.Errorf("%+v became %d octets, and %+v, %v", c, len(text), got, err)

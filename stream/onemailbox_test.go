@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"sluice/filter/literal"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

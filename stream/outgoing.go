@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/upstream"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"sluice/filter/literal"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

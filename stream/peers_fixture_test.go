@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"sluice/dns"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
 )

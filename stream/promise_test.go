@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // longMessage is larger than the small windows of these tests.

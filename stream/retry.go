@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/same"
+	"sluice/internal/mail/dedup"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/wire"
@@ -13,7 +13,7 @@ import (
 
 // Recipients may have a message although its sender has no 250: the reply was lost (guard.go), or
 // it was a 451, as an LMTP server replies for each recipient, and each group has its own delivery.
-// They are remembered one by one, so that a retry gives nobody a second copy. Package same says
+// They are remembered one by one, so that a retry gives nobody a second copy. Package dedup says
 // what a retry is. Nothing is remembered of a message that has no field with a time or an id
 // (isDated), as two such messages may be equal by chance.
 
@@ -21,7 +21,7 @@ import (
 type identity struct {
 	tenant string
 	net    string // for which the notes count
-	sum    same.Sum
+	sum    dedup.Sum
 	origin origin
 }
 
@@ -30,22 +30,22 @@ const outgoingNotes = "\x00outgoing "
 
 // An origin is the best proof that the client sends for a domain.
 type origin struct {
-	proof  same.Proof
+	proof  dedup.Proof
 	domain string
 }
 
 // sumMessage returns the sum that all attempts of a complete message have.
-func (tx *transaction) sumMessage() same.Sum {
+func (tx *transaction) sumMessage() dedup.Sum {
 	m := tx.message
-	if m.sum != (same.Sum{}) {
+	if m.sum != (dedup.Sum{}) {
 		return m.sum
 	}
-	header := same.Sum(m.head)
+	header := dedup.Sum(m.head)
 	// A message that we deliver later differs from the attempt that brought it only in our fields.
 	if m.facts.identity.HasID && m.headerWasRead() && tx.session.listen.sending == nil {
 		header = m.facts.identity.Sum
 	}
-	m.sum = same.Identify(tx.mail.From, header, m.bodySum())
+	m.sum = dedup.Identify(tx.mail.From, header, m.bodySum())
 	return m.sum
 }
 
@@ -67,9 +67,9 @@ func (tx *transaction) findOrigin() (o origin) {
 		switch {
 		case !i.Authenticates:
 		case i.Method == "spf":
-			return origin{same.Named, i.Domain}
-		case i.Method == "dkim" && o.proof == same.NoProof:
-			o = origin{same.Signed, i.Domain}
+			return origin{dedup.Named, i.Domain}
+		case i.Method == "dkim" && o.proof == dedup.NoProof:
+			o = origin{dedup.Signed, i.Domain}
 		}
 	}
 	return o
@@ -77,7 +77,7 @@ func (tx *transaction) findOrigin() (o origin) {
 
 // A copied is the note about a recipient who has a message, or may have it.
 type copied struct {
-	same.Attempt
+	dedup.Attempt
 	exact Subject    // of the note that was written beside it (exact.go)
 	reply wire.Reply // that a retry gets, or inDoubt
 }
@@ -91,15 +91,15 @@ func (c *copied) life() time.Duration {
 }
 
 // describe returns the attempt of a client in net, with keyed digests of its network and domain.
-func (s *Server) describe(id identity, net string) same.Attempt {
+func (s *Server) describe(id identity, net string) dedup.Attempt {
 	digest := func(text string) string {
 		sum := s.subject(id.tenant, text, wire.Path{}, nil, 0, contentHash(id.sum))
 		return hex.EncodeToString(sum[:8])
 	}
-	return same.Attempt{Net: digest(net), Proof: id.origin.proof, Domain: digest(filter.RegisteredDomain(id.origin.domain))}
+	return dedup.Attempt{Net: digest(net), Proof: id.origin.proof, Domain: digest(filter.RegisteredDomain(id.origin.domain))}
 }
 
-// nameOfMark returns an action as same.Attempt has it.
+// nameOfMark returns an action as dedup.Attempt has it.
 func nameOfMark(a policy.Action) string {
 	if a == policy.Deliver {
 		return ""
@@ -206,7 +206,7 @@ func (tx *transaction) findCopies(notes prefetched) bool {
 }
 
 // attemptFor returns this attempt, with what policy has decided for the i-th recipient.
-func (tx *transaction) attemptFor(i int) same.Attempt {
+func (tx *transaction) attemptFor(i int) dedup.Attempt {
 	a := tx.session.server.describe(tx.message.claim.identity, tx.session.net)
 	a.Action = nameOfMark(tx.message.judgements[i].d.Action)
 	return a

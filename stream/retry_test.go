@@ -14,7 +14,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/filter"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
 )

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"sluice/filter"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
 )
 

@@ -19,7 +19,7 @@ import (
 
 	"sluice/dns"
 	"sluice/filter"
-	"sluice/internal/hostaddr"
+	"sluice/internal/cluster/hostaddr"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/upstream"

@@ -12,7 +12,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/filter"
-	"sluice/internal/sessionid"
+	"sluice/internal/mail/sessionid"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/wire"

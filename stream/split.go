@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"sluice/internal/same"
+	"sluice/internal/mail/dedup"
 	"sluice/stream/wire"
 )
 
@@ -200,5 +200,5 @@ func (tx *transaction) turnSubject(tenant string, to wire.Path, size int64) Subj
 	if tx.session.relay != nil { // at RCPT the tenant may not be known yet
 		tenant = outgoingNotes
 	}
-	return tx.session.server.subject(tenant, "", same.Sender(tx.mail.From), []wire.Path{to}, anySize-1-size, contentHash{})
+	return tx.session.server.subject(tenant, "", dedup.Sender(tx.mail.From), []wire.Path{to}, anySize-1-size, contentHash{})
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
 )

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"sluice/internal/smtptest"
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/smtptest"
+	"sluice/internal/testkit/storetest"
 	"sluice/store"
 	"sluice/store/seal"
 )

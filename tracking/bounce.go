@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/pasted"
+	"sluice/internal/parse/mailquery"
 	"sluice/policy"
 )
 
@@ -19,7 +19,7 @@ import (
 // If a text can be meant in several ways, this is the first; the console tries all. now gives the
 // current day and the time zone. The caller sets Query.Owners.
 func ParseQuery(text string, now time.Time) (q Query) {
-	t := pasted.Read(text, now)
+	t := mailquery.Read(text, now)
 	if len(t.IDs) > 0 {
 		return Query{IDs: t.IDs}
 	}
@@ -29,11 +29,11 @@ func ParseQuery(text string, now time.Time) (q Query) {
 		}
 		q.Words = append(q.Words, word)
 	}
-	period := pasted.Time.Near
-	if q.Addresses = t.Addresses; t.Form == pasted.Bounce && len(t.Addresses) > 0 {
-		q.Addresses, q.Rcpt, period = nil, t.Addresses[0], pasted.Time.Around
+	period := mailquery.Time.Near
+	if q.Addresses = t.Addresses; t.Form == mailquery.Bounce && len(t.Addresses) > 0 {
+		q.Addresses, q.Rcpt, period = nil, t.Addresses[0], mailquery.Time.Around
 	}
-	if t.Span != (pasted.Period{}) {
+	if t.Span != (mailquery.Period{}) {
 		q.Since, q.Until = t.Span.Since, t.Span.Until
 	} else if len(t.Times) > 0 {
 		p := period(t.Times[0])

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/storetest"
 	"sluice/store"
 	"sluice/store/seal"
 )

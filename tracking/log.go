@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/numbering"
+	"sluice/internal/cluster/numbering"
 )
 
 // Pods are the other pods. A *cluster.Peer implements it.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/sessionid"
+	"sluice/internal/mail/sessionid"
 	"sluice/store"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/sessionid"
-	"sluice/internal/smtptest"
+	"sluice/internal/mail/sessionid"
+	"sluice/internal/testkit/smtptest"
 	"sluice/store"
 )
 

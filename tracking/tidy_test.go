@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // leftovers makes some pods store some outcomes each, and die. It returns the ids, the oldest first.

@@ -14,7 +14,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/console"
-	"sluice/internal/abuse"
+	"sluice/internal/filter/abuse"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/store/seal"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"sluice/filter/literal"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // A reload starts the health checks of new engines, and stops those of removed

@@ -10,7 +10,7 @@ import (
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
-	"sluice/internal/storewatch"
+	"sluice/internal/store/storewatch"
 	"sluice/stream/upstream"
 )
 

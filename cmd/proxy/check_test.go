@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"sluice/filter/literal"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // check-config --connect tries every engine, and fails if one does not answer.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // A held server holds back its reply to the end of data if a test asks for that.

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
 )
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"sluice/config"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
 )

@@ -18,8 +18,8 @@ import (
 	"sluice/config"
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/mailfile"
-	"sluice/internal/smtptest"
+	"sluice/internal/parse/mailfile"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

@@ -17,7 +17,7 @@ import (
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
-	"sluice/internal/signing"
+	"sluice/internal/outgoing/signing"
 	"sluice/internal/vault"
 )
 

@@ -13,7 +13,7 @@ import (
 	"sluice/filter/literal"
 
 	"sluice/cmd/proxy/internal/demo"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // The demo is the first that anybody sees: every outcome is as its table says,

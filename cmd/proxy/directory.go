@@ -8,9 +8,9 @@ import (
 
 	"sluice/config"
 	"sluice/console"
-	"sluice/internal/directory"
-	"sluice/internal/mailboxes"
-	"sluice/internal/textfile"
+	"sluice/internal/parse/textfile"
+	"sluice/internal/tenant/directory"
+	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/stream/wire"
 )

@@ -12,8 +12,8 @@ import (
 
 	"sluice/config"
 	"sluice/dns"
-	"sluice/internal/directory"
-	"sluice/internal/mailboxes"
+	"sluice/internal/tenant/directory"
+	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"sluice/console"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // startDirectory starts a directory with two people at a domain.

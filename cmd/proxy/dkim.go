@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/signing"
+	"sluice/internal/outgoing/signing"
 	"sluice/policy"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"sluice/config"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 const listed = `

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"sluice/cmd/proxy/internal/assemble"
-	"sluice/internal/replies"
+	"sluice/internal/filter/correspondents"
 	"sluice/reports"
 )
 
@@ -27,7 +27,7 @@ func page(t *testing.T, path string) string {
 func TestHeadersPage(t *testing.T) {
 	const row = "| `%s` |"
 	text := page(t, "../../docs/reference/headers.md")
-	written := map[string]bool{reports.ReceiptField: true, replies.StampField: true} // of modules
+	written := map[string]bool{reports.ReceiptField: true, correspondents.StampField: true} // of modules
 	for _, m := range regexp.MustCompile(`"(Received|Authentication-Results|X-[A-Za-z-]+):`).FindAllStringSubmatch(page(t, "../../stream/trace.go"), -1) {
 		written[m[1]] = true
 		if !strings.Contains(text, strings.ReplaceAll(row, "%s", m[1])) {
@@ -74,7 +74,7 @@ func TestReasonsAreRules(t *testing.T) {
 		t.Fatal(files, err)
 	}
 	found := 0
-	for _, file := range append(files, "../../internal/spool/failure.go") {
+	for _, file := range append(files, "../../internal/vault/spool/failure.go") {
 		if strings.HasSuffix(file, "_test.go") {
 			continue
 		}

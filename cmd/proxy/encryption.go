@@ -10,7 +10,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/console"
-	"sluice/internal/encryption"
+	"sluice/internal/outgoing/encryption"
 	"sluice/policy"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/auth"
-	"sluice/internal/hostaddr"
+	"sluice/internal/cluster/hostaddr"
 	"sluice/policy"
 )
 

@@ -17,8 +17,8 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/filter/dnsbl"
-	"sluice/internal/encryption"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
+	"sluice/internal/outgoing/encryption"
 	"sluice/policy"
 )
 

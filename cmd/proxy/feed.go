@@ -15,7 +15,7 @@ import (
 	"sluice/cmd/proxy/internal/scan"
 	"sluice/filter"
 	"sluice/fingerprint"
-	"sluice/internal/textfile"
+	"sluice/internal/parse/textfile"
 	"sluice/stream"
 )
 

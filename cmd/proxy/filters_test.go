@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"sluice/filter/antivirus"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // TestI3RealFilters has a real rspamd, OpenDKIM and SpamAssassin judge mail, as they do

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 func TestProtectedNamesTag(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // TestGreylistOfAllPods: a sender whom one pod has deferred is accepted by another, by a

@@ -14,7 +14,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // guideBlocks returns the blocks of code in a guide that follow a heading.

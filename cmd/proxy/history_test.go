@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // A single pod with hashed addresses is killed. Then its history is found by address, and its held mail is

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"sluice/filter/antivirus"
-	"sluice/internal/hostile"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/hostile"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

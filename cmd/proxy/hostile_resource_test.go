@@ -20,8 +20,8 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
-	"sluice/internal/hostile"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/hostile"
+	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
 )
 

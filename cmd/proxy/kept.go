@@ -11,8 +11,8 @@ import (
 
 	"sluice/console"
 	"sluice/fingerprint"
-	"sluice/internal/kept"
-	"sluice/internal/numbering"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/persist"
 	"sluice/reports"
 )
 
@@ -31,8 +31,8 @@ const (
 
 // A keeper keeps what pods share in the stores. A nil *keeper keeps nothing, as there are no stores.
 type keeper struct {
-	registers *kept.Registers // reports, lists made by command, and suspensions
-	tables    *kept.Tables    // all else; nil: Redis has it
+	registers *persist.Registers // reports, lists made by command, and suspensions
+	tables    *persist.Tables    // all else; nil: Redis has it
 	deadline  atomic.Pointer[time.Time]
 }
 
@@ -58,12 +58,12 @@ func (p *program) openReports(conf *loaded) {
 func (p *program) newKeeper(conf *loaded, own []reports.Keys) *keeper {
 	seed, _ := binary.Append(nil, binary.BigEndian, own[0]) // the size is fixed
 	kinds := []byte{numbering.ListRegister, numbering.VoteRegister, numbering.SuspensionRegister, numbering.NoticeRegister}
-	k := &keeper{registers: kept.NewRegisters(kept.Config{
+	k := &keeper{registers: persist.NewRegisters(persist.Config{
 		Stores: p.stores, Keys: p.keys, Memory: p.pod, Log: p.log, Kinds: kinds,
 		Seed: seed, Seeds: func(stored [][]byte) { p.acceptSeeds(stored, own) },
 	})}
 	if conf.Cluster.Redis == "" {
-		k.tables = &kept.Tables{
+		k.tables = &persist.Tables{
 			Stores: p.stores, Keys: p.keys, Pod: p.pod, Log: p.log,
 			Except: append([]byte{numbering.KeptRegister}, kinds...),
 		}
@@ -145,7 +145,7 @@ func (k *keeper) saveEntry(key [16]byte, value []byte, life time.Duration) error
 	if k == nil {
 		return nil
 	}
-	return k.registers.Save(context.Background(), numbering.ListRegister, kept.Write{Key: key, Value: value, Life: life})
+	return k.registers.Save(context.Background(), numbering.ListRegister, persist.Write{Key: key, Value: value, Life: life})
 }
 
 // mayHaveEntry reports whether a store has an entry of a list, or has not been read yet.

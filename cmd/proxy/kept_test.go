@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // A keptHost is one pod with a folder store, which a test restarts with other settings.

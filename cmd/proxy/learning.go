@@ -14,8 +14,8 @@ import (
 	"sluice/filter/attachment"
 	"sluice/filter/headers"
 	"sluice/filter/links"
-	"sluice/internal/learning"
-	"sluice/internal/sender"
+	"sluice/internal/filter/learning"
+	"sluice/internal/filter/sender"
 	"sluice/reports"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"sluice/config"
-	finder "sluice/internal/addresses"
-	"sluice/internal/numbering"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/parse/addrlist"
 	"sluice/policy"
 )
 
@@ -106,12 +106,12 @@ var (
 // readEntries returns the entries in what was typed for a list, and what is doubtful about them. One exact entry keeps
 // its spelling.
 func readEntries(list, text string) (entries, warnings []string, err error) {
-	found := finder.Read(text, finder.Options{List: list})
+	found := addrlist.Read(text, addrlist.Options{List: list})
 	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
 		reason := n.Reason()
 		if n.Err != nil {
 			reason = config.EntryProblem(n.Text, n.Err)
-		} else if n.Cause == finder.Star {
+		} else if n.Cause == addrlist.Star {
 			reason = config.StarInAddress + "; write the domain for every sender there"
 		}
 		if n.Cause.IsFault() {

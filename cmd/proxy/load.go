@@ -9,9 +9,9 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/filter"
-	"sluice/internal/oidc"
-	"sluice/internal/sender"
-	"sluice/internal/signing"
+	"sluice/internal/filter/sender"
+	"sluice/internal/outgoing/signing"
+	"sluice/internal/tenant/oidc"
 	"sluice/policy"
 	"sluice/stream"
 )

@@ -33,7 +33,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"sluice/internal/plugin"
+	"sluice/internal/filter/plugin"
 )
 
 func main() {

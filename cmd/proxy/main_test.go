@@ -10,7 +10,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"sluice/internal/plugin"
+	"sluice/internal/filter/plugin"
 )
 
 // asProgram in the environment makes the test binary be the program, so that

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // seriesIn finds a metric and the labels in braces after it.

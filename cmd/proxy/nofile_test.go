@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // writeOpen finds system calls that could put something on a disk: an open

@@ -13,8 +13,8 @@ import (
 
 	"sluice/config"
 	"sluice/console"
-	"sluice/internal/oidc"
-	"sluice/internal/textfile"
+	"sluice/internal/parse/textfile"
+	"sluice/internal/tenant/oidc"
 	"sluice/policy"
 )
 

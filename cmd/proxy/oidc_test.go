@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/oidc"
-	"sluice/internal/oidc/oidctest"
-	"sluice/internal/smtptest"
+	"sluice/internal/tenant/oidc"
+	"sluice/internal/tenant/oidc/oidctest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // signOnByIssuer is a row of TestPodsTogether.

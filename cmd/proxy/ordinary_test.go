@@ -3,8 +3,8 @@ package main
 import (
 	"testing"
 
-	"sluice/internal/hostile"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/hostile"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

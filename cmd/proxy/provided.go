@@ -12,19 +12,19 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
-	"sluice/internal/provided"
-	"sluice/internal/signing"
+	"sluice/internal/outgoing/signing"
+	"sluice/internal/tenant/provision"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/settings"
 )
 
-// This file connects package provided to the configuration, the policy, the vault and the export.
+// This file connects package provision to the configuration, the policy, the vault and the export.
 
-func (s site) store() provided.Store { return provided.Store{Book: s.book, File: providedFile{s}} }
+func (s site) store() provision.Store { return provision.Store{Book: s.book, File: providedFile{s}} }
 
 // Provided returns the Store for the console. ok is false without provision.route.
-func (s site) Provided() (_ provided.Store, ok bool) { return s.store(), s.Provisions() }
+func (s site) Provided() (_ provision.Store, ok bool) { return s.store(), s.Provisions() }
 
 // addedClients returns policy.RelaySettings.Added for a configuration.
 func (p *program) addedClients(conf *loaded) policy.AddedClients {
@@ -48,7 +48,7 @@ func (s site) sealTo(tenant string) (publicKeys []string, isSet bool) {
 	if value == "" {
 		return nil, false
 	}
-	return provided.ReadSealTo([]byte(value)), true
+	return provision.ReadSealTo([]byte(value)), true
 }
 
 // withProvided returns a tenant's section with the may and the contact that were set at run time.
@@ -64,7 +64,7 @@ func (s site) withProvided(t *config.Tenant) *config.Tenant {
 	return &changed
 }
 
-// A providedFile implements provided.File.
+// A providedFile implements provision.File.
 type providedFile struct{ site }
 
 func (f providedFile) CheckKey(name string, value []byte) ([]string, error) {
@@ -74,8 +74,8 @@ func (f providedFile) CheckKey(name string, value []byte) ([]string, error) {
 		return nil, err
 	}
 	if name == "seal_to" {
-		if err := vault.CheckSealTo(provided.ReadSealTo(value)); err != nil {
-			return nil, &provided.Wrong{Field: name, Text: err.Error()}
+		if err := vault.CheckSealTo(provision.ReadSealTo(value)); err != nil {
+			return nil, &provision.Wrong{Field: name, Text: err.Error()}
 		}
 	}
 	return warnings, nil
@@ -84,7 +84,7 @@ func (f providedFile) CheckKey(name string, value []byte) ([]string, error) {
 func (f providedFile) CheckClient(user string, networks []string, hasPassword bool) ([]netip.Prefix, []string, error) {
 	conf, entry := f.conf(), map[string]any{"name": user, "networks": networks}
 	if slices.ContainsFunc(conf.Relay.Clients, func(c config.RelayClient) bool { return c.Name == user }) {
-		return nil, nil, &provided.Wrong{Field: ".name", Text: "a client in the configuration file has this user name"}
+		return nil, nil, &provision.Wrong{Field: ".name", Text: "a client in the configuration file has this user name"}
 	}
 	if hasPassword {
 		entry["password"] = strings.Repeat("x", 64) // the real one may be known only by its hash
@@ -92,7 +92,7 @@ func (f providedFile) CheckClient(user string, networks []string, hasPassword bo
 	text, _ := json.Marshal(entry) // texts always can be
 	given, found := conf.ReadGiven("client", text)
 	warnings, err := splitGiven(found, "client")
-	if wrong, is := err.(*provided.Wrong); is {
+	if wrong, is := err.(*provision.Wrong); is {
 		wrong.Field = strings.TrimPrefix(wrong.Field, "client")
 	}
 	return given.Networks, warnings, err
@@ -105,7 +105,7 @@ func splitGiven(found config.Problems, key string) (warnings []string, err error
 			p.At.File = key
 		}
 		if !p.Warning {
-			return nil, &provided.Wrong{Field: p.At.File, Text: p.Text}
+			return nil, &provision.Wrong{Field: p.At.File, Text: p.Text}
 		}
 		warnings = append(warnings, p.At.File+": "+p.Text)
 	}

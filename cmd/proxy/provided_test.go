@@ -20,9 +20,9 @@ import (
 	"filippo.io/age"
 
 	"sluice/config"
-	"sluice/internal/provided"
-	"sluice/internal/signing"
-	"sluice/internal/smtptest"
+	"sluice/internal/outgoing/signing"
+	"sluice/internal/tenant/provision"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 
@@ -129,7 +129,7 @@ func TestProvidedSecrets(t *testing.T) {
 	text, _ := signing.MakeKey(signing.RSA)
 	key, _ := signing.ParseKey("shop.test", "s1", text)
 	pem, _ := json.Marshal(string(text))
-	var result provided.Result
+	var result provision.Result
 	_ = json.Unmarshal([]byte(h.operate(`PUT /tenants/shop {"domains": ["shop.test"], "tokens": [{"name": "given", "token": "`+token+`"}, {"name": "made", "role": "admin"}],
 		"clients": [{"name": "given", "password": "`+password+`"}, {"name": "made"}], "dkim": [{"domain": "shop.test", "selector": "s1", "key": `+string(pem)+`}]}`, "200 ")), &result)
 	admin, made := result.Made.Tokens["made"], result.Made.Passwords["shop/made"]
@@ -271,7 +271,7 @@ func TestEveryKeyOfATenantIsProvided(t *testing.T) {
 	otherwise := strings.Fields("name domains brand thresholds subject_mark allow block language digest admins helpdesk recipients ldap oidc domain_settings mailboxes aliases")
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[config.Tenant]()) {
 		key := f.Tag.Get("key")
-		if _, is := provided.FindKey("tenant:shop", key); !is && !f.Anonymous && !slices.Contains(otherwise, key) {
+		if _, is := provision.FindKey("tenant:shop", key); !is && !f.Anonymous && !slices.Contains(otherwise, key) {
 			t.Errorf("a provisioned tenant cannot have %s", key)
 		}
 	}

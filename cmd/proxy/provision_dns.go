@@ -10,7 +10,7 @@ import (
 
 	"sluice/console"
 	"sluice/dns"
-	"sluice/internal/signing"
+	"sluice/internal/outgoing/signing"
 	"sluice/tracking"
 )
 

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/vault"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/console"
-	"sluice/internal/kept"
+	"sluice/internal/cluster/persist"
 )
 
 // redisProblems returns the faults of Redis for the status page.
@@ -37,7 +37,7 @@ func (d *pod) pingRedis(ctx context.Context) error {
 
 // statusFor returns the HTTP status for a command's error: 503 if Redis or the stores have failed, else usual.
 func statusFor(err error, usual int) int {
-	if errors.Is(err, cluster.ErrRedis) || errors.Is(err, kept.ErrNotSaved) {
+	if errors.Is(err, cluster.ErrRedis) || errors.Is(err, persist.ErrNotSaved) {
 		return http.StatusServiceUnavailable
 	}
 	return usual

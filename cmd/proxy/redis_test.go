@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"sluice/console"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // sendToMany sends one message from an address of loopback to some recipients, with or without pipelined RCPTs, and returns the last reply.

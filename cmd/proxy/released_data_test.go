@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"sluice/config"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/reports"
 	"sluice/store"

@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/process"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/settings"
 )

@@ -5,8 +5,8 @@ import (
 
 	"sluice/cluster"
 	"sluice/filter"
-	"sluice/internal/replies"
-	"sluice/internal/shelves"
+	"sluice/internal/filter/correspondents"
+	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
 	"sluice/stream"
 )
@@ -15,12 +15,12 @@ import (
 const stampPurpose = "sent stamps"
 
 // newBook returns what knows whom mailboxes have written to, or nil if nothing is relayed. c.shared.Memory must be set.
-func (p *program) newBook(c *loaded) *replies.Book {
+func (p *program) newBook(c *loaded) *correspondents.Book {
 	if !c.SendsMail() {
 		return nil
 	}
-	b := &replies.Book{
-		Memory: c.shared.Memory, Known: c.knownSenders(), Quota: new(replies.Quota), Sites: c.KnownSites,
+	b := &correspondents.Book{
+		Memory: c.shared.Memory, Known: c.knownSenders(), Quota: new(correspondents.Quota), Sites: c.KnownSites,
 		Policy: func() *policy.Snapshot { return p.state.Load().setup.Policy },
 	}
 	if old := p.state.Load(); old != nil && old.conf.shared.Written != nil {
@@ -58,7 +58,7 @@ func (s *shelving) keepSent(c *loaded) []filter.Entry {
 	if s == nil {
 		return nil
 	}
-	outbox := &shelves.Outbox{Vault: s.vault, Memory: c.shared.Memory, Policy: s.courier.Policy}
+	outbox := &vaultmail.Outbox{Vault: s.vault, Memory: c.shared.Memory, Policy: s.courier.Policy}
 	c.relay.Sent = outbox.Keep
 	return []filter.Entry{outbox.Entry()}
 }

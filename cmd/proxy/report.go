@@ -17,7 +17,7 @@ import (
 	"sluice/cmd/proxy/internal/scan"
 	"sluice/console"
 	"sluice/fingerprint"
-	"sluice/internal/mailfile"
+	"sluice/internal/parse/mailfile"
 	"sluice/policy"
 	"sluice/reports"
 )

@@ -16,7 +16,7 @@ import (
 
 	"sluice/console"
 	"sluice/fingerprint"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // A lure is a text that somebody reports.

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
-	"sluice/internal/hostile"
+	"sluice/internal/testkit/hostile"
 )
 
 func inUTF16(s string, mark unicode.BOMPolicy) string {

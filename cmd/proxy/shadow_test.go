@@ -14,7 +14,7 @@ import (
 	"sluice/dns"
 	"sluice/filter/literal"
 	"sluice/fingerprint"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
 )

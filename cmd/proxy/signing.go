@@ -12,7 +12,7 @@ import (
 
 	"sluice/console"
 	"sluice/dns"
-	"sluice/internal/signing"
+	"sluice/internal/outgoing/signing"
 	"sluice/stream"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"sluice/config"
 	"sluice/dns"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"sluice/config"
 	"sluice/console"
-	"sluice/internal/brand"
-	"sluice/internal/language"
+	"sluice/internal/ui/brand"
+	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/settings"
 )

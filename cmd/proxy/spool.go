@@ -9,7 +9,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/console"
-	"sluice/internal/spool"
+	"sluice/internal/vault/spool"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/smtptest"
-	"sluice/internal/spool"
+	"sluice/internal/testkit/smtptest"
+	"sluice/internal/vault/spool"
 )
 
 func TestSpoolGauges(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/console"
-	"sluice/internal/numbering"
+	"sluice/internal/cluster/numbering"
 )
 
 // statusCall is the kind of the request for a pod's report.

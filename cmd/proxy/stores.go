@@ -10,9 +10,9 @@ import (
 
 	"sluice/config"
 	"sluice/console"
-	"sluice/internal/memstore"
-	"sluice/internal/storewatch"
-	"sluice/internal/textfile"
+	"sluice/internal/parse/textfile"
+	"sluice/internal/store/memstore"
+	"sluice/internal/store/storewatch"
 	"sluice/store"
 )
 

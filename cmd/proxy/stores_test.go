@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"sluice/console"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 const storeSecret = "console: {secret: 0123456789abcdef0123456789abcdef}\n"

@@ -4,20 +4,20 @@ import (
 	"context"
 	"sync"
 
-	"sluice/internal/mailcount"
-	"sluice/internal/tally"
+	"sluice/internal/stats"
+	"sluice/internal/stats/mailcount"
 	"sluice/policy"
 	"sluice/reports"
 )
 
 // A counting has the counts for the overview and for billing.
 type counting struct {
-	counter *tally.Counter
+	counter *stats.Counter
 	mail    *mailcount.Recorder
 }
 
 func (p *program) openCounting() {
-	p.counting.counter = tally.New(tally.Config{Stores: p.stores, Keys: p.keys, Pods: p.pod, Log: p.log})
+	p.counting.counter = stats.New(stats.Config{Stores: p.stores, Keys: p.keys, Pods: p.pod, Log: p.log})
 	p.counting.mail = mailcount.New(p.counting.counter, p.pod)
 }
 
@@ -35,16 +35,16 @@ func (p *program) runCounting(ctx context.Context) {
 }
 
 // Counter returns the counts for the console's overview.
-func (s site) Counter() *tally.Counter { return s.counting.counter }
+func (s site) Counter() *stats.Counter { return s.counting.counter }
 
 // countReport counts a report for the tenant of its user. An operator's belongs to no tenant.
 func (p *program) countReport(r reports.Report) {
-	tenant, kind := tally.All, tally.ReportedSpam
+	tenant, kind := stats.All, stats.ReportedSpam
 	if r.User != "" {
 		tenant = p.state.Load().setup.Policy.TenantOf(policy.DomainOf(r.User))
 	}
 	if r.Ham {
-		kind = tally.ReportedHam
+		kind = stats.ReportedHam
 	}
 	p.counting.counter.AddOne(tenant, kind)
 }

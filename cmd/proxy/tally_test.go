@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 func TestCountsOutliveTheProcess(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"sluice/config"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/settings"
 )

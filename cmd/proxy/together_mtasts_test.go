@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // shareMTASTS shows that a new pod knows a policy whose TXT record has gone.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"sluice/console"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // together is three running programs in front of one server, for the rows of TestPodsTogether.

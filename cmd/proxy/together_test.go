@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"sluice/console"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // togetherRows are what pods do together, whether they are a mesh or share a Redis. Each feature that

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"sluice/config"
-	"sluice/internal/pasted"
-	"sluice/internal/textfile"
+	"sluice/internal/parse/mailquery"
+	"sluice/internal/parse/textfile"
 )
 
 type traceCommand struct {
@@ -56,7 +56,7 @@ const mostTraced = 100
 func (c *traceCommand) Run(a *app) error {
 	text := strings.Join(c.Text, " ")
 	if text == "-" {
-		all, err := io.ReadAll(io.LimitReader(a.stdin, pasted.MaxText+1)) // the answer says if there is more
+		all, err := io.ReadAll(io.LimitReader(a.stdin, mailquery.MaxText+1)) // the answer says if there is more
 		if err != nil {
 			return err
 		}

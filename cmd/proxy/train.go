@@ -12,7 +12,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/learned"
 	"sluice/filter/links"
-	"sluice/internal/mailfile"
+	"sluice/internal/parse/mailfile"
 )
 
 type trainCommand struct {

@@ -8,9 +8,9 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/antivirus"
-	"sluice/internal/shelves"
-	"sluice/internal/spool"
 	"sluice/internal/vault"
+	"sluice/internal/vault/spool"
+	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -19,7 +19,7 @@ import (
 // A shelving is the vault on the path of mail. A program without a vault has none, and methods accept nil.
 type shelving struct {
 	vault   *vault.Vault
-	courier *shelves.Courier
+	courier *vaultmail.Courier
 	spool   *spool.Spool
 }
 
@@ -76,7 +76,7 @@ func (p *program) openVault(conf *loaded) error {
 	if err != nil {
 		return fmt.Errorf("vault: %w", err)
 	}
-	p.shelving = &shelving{vault: v, courier: &shelves.Courier{
+	p.shelving = &shelving{vault: v, courier: &vaultmail.Courier{
 		Vault: v,
 		Send: func(ctx context.Context, m stream.Sending) ([]wire.Reply, error) {
 			return p.server.(*stream.Server).Send(ctx, m) // tests that replace the server have no vault
@@ -94,7 +94,7 @@ func (s *shelving) entries() []filter.Entry {
 	if s == nil {
 		return nil
 	}
-	return []filter.Entry{shelves.Module{Also: s.maySpool}.Entry()}
+	return []filter.Entry{vaultmail.Module{Also: s.maySpool}.Entry()}
 }
 
 // secondScan returns the chain that inspects mail when it leaves the vault, or nil. It shares the engines with the
@@ -115,10 +115,10 @@ func (s *shelving) join(setup *stream.Setup) *stream.Setup {
 		return setup
 	}
 	setup.Destinations = map[string]func(*stream.Parcel) stream.Destination{
-		policy.InVault: func(p *stream.Parcel) stream.Destination { return shelves.Hold(s.vault, p) },
+		policy.InVault: func(p *stream.Parcel) stream.Destination { return vaultmail.Hold(s.vault, p) },
 	}
 	setup.Wrap = func(p *stream.Parcel, server stream.Destination) stream.Destination {
-		return s.spool.Wrap(p, shelves.Copy(s.vault, p, server)) // spooled mail gets its copy when it is delivered
+		return s.spool.Wrap(p, vaultmail.Copy(s.vault, p, server)) // spooled mail gets its copy when it is delivered
 	}
 	return setup
 }

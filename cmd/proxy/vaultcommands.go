@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/textfile"
+	"sluice/internal/parse/textfile"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/store"

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/sender"
-	"sluice/internal/shelves"
+	"sluice/internal/filter/sender"
 	"sluice/internal/vault"
-	"sluice/internal/vaultaccess"
+	"sluice/internal/vault/vaultaccess"
+	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
 	"sluice/reports"
 	"sluice/settings"
@@ -37,7 +37,7 @@ func (p *program) deskVault() *vaultaccess.Handle {
 
 // replyToPerson turns the courier's own error into a refusal, as the quarantine knows only those of the vault.
 func replyToPerson(r wire.Reply, err error) (wire.Reply, error) {
-	if errors.Is(err, shelves.ErrOtherTenant) {
+	if errors.Is(err, vaultmail.ErrOtherTenant) {
 		return wire.Reply{Code: 550, Enhanced: "5.1.2", Text: "The recipient's domain has been moved or removed"}, nil
 	}
 	return r, err

@@ -7,9 +7,9 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/internal/vault"
-	"sluice/internal/vaultaccess"
+	"sluice/internal/vault/vaultaccess"
 )
 
 // newVaultProgram returns a program with a vault in a folder. extra may begin with further routes.

@@ -15,7 +15,7 @@ import (
 
 	protocol "github.com/d--j/go-milter"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 

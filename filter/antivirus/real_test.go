@@ -12,7 +12,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // maxStream is StreamMaxLength of the tests' clamd: 3 MiB.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"sluice/internal/addresses"
+	"sluice/internal/parse/addrlist"
 	"sluice/policy"
 	"sluice/stream/unpack"
 )
@@ -121,7 +121,7 @@ func (p *parser) choice(path string, c Choice, extension, kind func(string)) {
 
 // splitExtensions returns the extensions in a text such as "docm;xlsm" or "*.docm, *.xlsm".
 func splitExtensions(text string) []string {
-	all := strings.FieldsFunc(strings.ToLower(addresses.Fold(text)), func(r rune) bool { return strings.ContainsRune(" \t,;|\"'", r) })
+	all := strings.FieldsFunc(strings.ToLower(addrlist.Fold(text)), func(r rune) bool { return strings.ContainsRune(" \t,;|\"'", r) })
 	for i, ext := range all {
 		all[i] = strings.TrimPrefix(strings.TrimPrefix(ext, "*."), ".")
 	}

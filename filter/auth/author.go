@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"sluice/filter/auth/dkim"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 )
 
 // mostDomains is the largest number of domains in From whose policy is looked up: 4. Honest mail has

@@ -12,7 +12,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
 	"sluice/filter/filtertest"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/stream/wire"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
 

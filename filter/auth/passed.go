@@ -6,7 +6,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/stream/mime"
 	"sluice/stream/wire"
 )

@@ -9,7 +9,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 func one(ip string, e Event) key { return key{e, netip.MustParsePrefix(ip)} }

@@ -7,7 +7,7 @@ import (
 
 	"sluice/dns"
 	"sluice/filter"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/stream/wire"
 )
 

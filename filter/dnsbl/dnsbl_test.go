@@ -11,7 +11,7 @@ import (
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream/wire"
 )

@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"sluice/filter"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 	"sluice/stream/mime"
 )

@@ -8,7 +8,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/sites"
 	"sluice/fingerprint"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 	"sluice/stream/mime"
 	"sluice/stream/unpack"

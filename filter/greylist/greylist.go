@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"sluice/filter"
-	identify "sluice/internal/sender"
+	identify "sluice/internal/filter/sender"
 	"sluice/policy"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"sluice/filter"
-	"sluice/internal/same"
-	identify "sluice/internal/sender"
+	identify "sluice/internal/filter/sender"
+	"sluice/internal/mail/dedup"
 	"sluice/stream/wire"
 )
 
@@ -30,7 +30,7 @@ func (m Module) senderOf(s *filter.Session, e *filter.Envelope, known []filter.I
 	if filter.Within(m.Exempt, client) {
 		return sender{}
 	}
-	from := sender{domain: filter.RegisteredDomain(e.From.Domain()), local: same.Series(e.From)}
+	from := sender{domain: filter.RegisteredDomain(e.From.Domain()), local: dedup.Series(e.From)}
 	if spf := spfOf(known); spf.Authenticates {
 		from.confirmed, from.domain = true, filter.RegisteredDomain(spf.Domain)
 		from.names = append(from.names, from.domain)

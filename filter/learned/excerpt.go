@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"sluice/filter"
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 	"sluice/stream/mime"
 )
 

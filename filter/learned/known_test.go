@@ -6,7 +6,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/links"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 )
 
 // A placer is a module that gives the sender of each message a standing.

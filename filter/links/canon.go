@@ -3,7 +3,7 @@ package links
 import (
 	"bytes"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // urlSize limits how much of an address is read: 32 KiB. An address inside 50 redirectors, each of

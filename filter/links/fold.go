@@ -3,7 +3,7 @@ package links
 import (
 	"unicode/utf8"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // unseen replaces invisible characters in a finder's buffer.

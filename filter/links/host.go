@@ -9,7 +9,7 @@ import (
 	"golang.org/x/net/publicsuffix"
 
 	"sluice/filter"
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // hostSize is the longest host name: 253 octets, the limit of RFC 1035 section 2.3.4 as text.

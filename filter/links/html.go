@@ -3,7 +3,7 @@ package links
 import (
 	"bytes"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // A state is the position of a tokenizer in the markup.

@@ -14,7 +14,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // openText returns a part with text for s.

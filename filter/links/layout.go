@@ -3,7 +3,7 @@ package links
 import (
 	"bytes"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // Between two texts or links, a page has its layout: indentation, and tags of tables that it had before.

@@ -16,7 +16,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/filtertest"
 	"sluice/filter/literal"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // message puts content into a message of one part.

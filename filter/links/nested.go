@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // maxLayers is the depth down to which nested addresses are followed: 50.

@@ -13,8 +13,8 @@ import (
 	"unicode/utf8"
 
 	"sluice/filter"
-	"sluice/internal/byteset"
-	vocabulary "sluice/internal/markup"
+	vocabulary "sluice/internal/filter/markup"
+	"sluice/internal/parse/byteset"
 )
 
 // anchorText is the longest anchor text that is examined: 512 octets. Longer text is no address.

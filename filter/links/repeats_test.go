@@ -14,7 +14,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	vocabulary "sluice/internal/markup"
+	vocabulary "sluice/internal/filter/markup"
 )
 
 // compose joins n random items of a list, in which "|" separates and N is a number.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"sluice/filter"
-	vocabulary "sluice/internal/markup"
+	vocabulary "sluice/internal/filter/markup"
 	"sluice/stream/mime"
 )
 

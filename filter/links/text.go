@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"unicode/utf8"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // blockSize is the amount of text that a finder collects before it searches: 16 KiB, so that

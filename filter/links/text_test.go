@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/filter/filtertest"
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 func TestText(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"sync"
 
 	"sluice/filter"
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 	"sluice/policy"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"sluice/filter"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/stream/wire"
 )
 

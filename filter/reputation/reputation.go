@@ -19,7 +19,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
 

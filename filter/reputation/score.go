@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"sluice/filter"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 )
 
 const (

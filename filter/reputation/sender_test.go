@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/stream/wire"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 )
 
 // Senders are counted by subjects, which are plain text:

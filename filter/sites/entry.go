@@ -7,8 +7,8 @@ import (
 	"golang.org/x/net/publicsuffix"
 	"golang.org/x/text/unicode/norm"
 
-	"sluice/internal/addresses"
-	"sluice/internal/textfile"
+	"sluice/internal/parse/addrlist"
+	"sluice/internal/parse/textfile"
 	"sluice/policy"
 )
 
@@ -66,7 +66,7 @@ func (b *Builder) addBrand(entry string) error {
 
 // splitDomains returns the words of a text in lower case and with A-labels, whatever separates them.
 func splitDomains(text string) []string {
-	domains := strings.FieldsFunc(strings.ToLower(addresses.Fold(text)), func(r rune) bool { return strings.ContainsRune(" \n,;\"'", r) })
+	domains := strings.FieldsFunc(strings.ToLower(addrlist.Fold(text)), func(r rune) bool { return strings.ContainsRune(" \n,;\"'", r) })
 	for i, word := range domains {
 		if domain, err := policy.NormalDomain(strings.TrimPrefix(strings.TrimPrefix(word, "*@"), "@")); err == nil {
 			domains[i] = domain

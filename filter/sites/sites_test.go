@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"sluice/internal/textfile"
+	"sluice/internal/parse/textfile"
 	"sluice/policy"
 )
 

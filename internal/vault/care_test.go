@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/storetest"
 )
 
 func (w *world) wantSameStores() {

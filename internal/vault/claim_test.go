@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/storetest"
 	"sluice/store"
 )
 

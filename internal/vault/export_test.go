@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/storetest"
 )
 
 func TestExport(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"filippo.io/age"
 
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/storetest"
 )
 
 func TestI6NothingIsReadable(t *testing.T) {

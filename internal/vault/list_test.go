@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/storetest"
 )
 
 func TestScopes(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sluice/internal/checksum"
+	"sluice/internal/store/checksum"
 	"sluice/store"
 )
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"sluice/internal/smtptest"
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/smtptest"
+	"sluice/internal/testkit/storetest"
 	"sluice/store"
 )
 

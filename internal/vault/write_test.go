@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"sluice/internal/storetest"
+	"sluice/internal/testkit/storetest"
 	"sluice/store"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/hostile"
+	"sluice/internal/testkit/hostile"
 	"sluice/stream/wire"
 )
 

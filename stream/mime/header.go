@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // A header gathers the lines of a header and finds the fields in them.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // slideRecord is an ExOleObjStg ([MS-PPT] section 2.10.34).

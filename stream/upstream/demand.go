@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"sluice/dns"
-	"sluice/internal/mtasts"
+	"sluice/internal/outgoing/mtasts"
 	"sluice/policy"
 	"sluice/stream/wire"
 )

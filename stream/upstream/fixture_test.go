@@ -17,7 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/wire"

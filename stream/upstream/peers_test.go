@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // A real Unbound validates zones that ldns has signed, and a real Postfix is the MX of all of them.

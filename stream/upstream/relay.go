@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"sluice/dns"
-	"sluice/internal/mtasts"
+	"sluice/internal/outgoing/mtasts"
 	"sluice/policy"
 )
 

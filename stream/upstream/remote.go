@@ -13,7 +13,7 @@ import (
 	"golang.org/x/net/idna"
 
 	"sluice/dns"
-	"sluice/internal/mtasts"
+	"sluice/internal/outgoing/mtasts"
 	"sluice/policy"
 	"sluice/stream/wire"
 )

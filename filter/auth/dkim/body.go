@@ -7,7 +7,7 @@ import (
 	"hash"
 	"slices"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // A canonical is a canonical form, which hides small changes on the way (RFC 6376 section 3.4).

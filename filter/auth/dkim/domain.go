@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/net/idna"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // names converts U-labels to A-labels. It accepts underscores, which selectors may have.

@@ -16,7 +16,7 @@ import (
 
 	oracle "github.com/emersion/go-msgauth/dkim"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // published returns the records of the test keys.

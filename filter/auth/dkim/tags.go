@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 // maxTags is the greatest number of tags in a list: 50. A signature has a dozen.

@@ -14,7 +14,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"sluice/internal/byteset"
+	"sluice/internal/parse/byteset"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"sync"
 
 	"sluice/filter"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
 

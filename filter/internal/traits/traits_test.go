@@ -10,7 +10,7 @@ import (
 	"sluice/filter/headers"
 	"sluice/filter/internal/traits"
 	"sluice/filter/links"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 )
 
 // An authenticator is a module for which SPF or DKIM passes for some domains.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"sluice/internal/smtptest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // inflated decodes a stream and returns its content, and the octets after it.

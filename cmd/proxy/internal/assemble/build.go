@@ -10,10 +10,10 @@ import (
 	"sluice/filter/antivirus"
 	"sluice/filter/dnsbl"
 	"sluice/fingerprint"
-	"sluice/internal/abuse"
-	"sluice/internal/learning"
-	"sluice/internal/plugin"
-	"sluice/internal/replies"
+	"sluice/internal/filter/abuse"
+	"sluice/internal/filter/correspondents"
+	"sluice/internal/filter/learning"
+	"sluice/internal/filter/plugin"
 	"sluice/reports"
 	"sluice/stream/unpack"
 )
@@ -27,9 +27,9 @@ type Shared struct {
 	Catalogue *fingerprint.Catalogue
 	Desk      *reports.Desk
 	Learner   *learning.Learner
-	Written   *replies.Book // needs Memory
-	Guard     *abuse.Guard  // nil: there is no chain for outgoing mail
-	Delivered bool          // messages were delivered before, and may have our own Received field
+	Written   *correspondents.Book // needs Memory
+	Guard     *abuse.Guard         // nil: there is no chain for outgoing mail
+	Delivered bool                 // messages were delivered before, and may have our own Received field
 
 	Host   *plugin.Host // runs other people's modules; nil: Build makes one, which Stop closes
 	Stderr io.Writer    // gets the standard error of these modules

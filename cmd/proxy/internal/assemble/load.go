@@ -15,10 +15,10 @@ import (
 	"sluice/filter/reputation"
 	"sluice/filter/sites"
 	"sluice/fingerprint"
-	"sluice/internal/encryption"
-	"sluice/internal/learning"
-	"sluice/internal/plugin"
-	"sluice/internal/textfile"
+	"sluice/internal/filter/learning"
+	"sluice/internal/filter/plugin"
+	"sluice/internal/outgoing/encryption"
+	"sluice/internal/parse/textfile"
 	"sluice/policy"
 )
 

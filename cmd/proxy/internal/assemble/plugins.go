@@ -13,7 +13,7 @@ import (
 
 	"sluice/config"
 	"sluice/filter/auth"
-	"sluice/internal/plugin"
+	"sluice/internal/filter/plugin"
 )
 
 const (

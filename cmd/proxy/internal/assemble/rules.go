@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"sluice/filter"
-	"sluice/internal/encryption"
+	"sluice/internal/outgoing/encryption"
 	"sluice/policy"
 	"sluice/stream"
 )

@@ -4,7 +4,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/greylist"
 	"sluice/filter/learned"
-	"sluice/internal/sender"
+	"sluice/internal/filter/sender"
 )
 
 // NewKnownSenders returns who is known to all pods. It is nil, and knows nobody, without a memory.

@@ -17,13 +17,13 @@ import (
 	"sluice/filter/links"
 	"sluice/filter/literal"
 	"sluice/filter/reputation"
-	"sluice/internal/abuse"
-	"sluice/internal/encryption"
-	"sluice/internal/leak"
-	"sluice/internal/protected"
-	"sluice/internal/replies"
-	"sluice/internal/sender"
-	"sluice/internal/shelves"
+	"sluice/internal/filter/abuse"
+	"sluice/internal/filter/correspondents"
+	"sluice/internal/filter/impersonation"
+	"sluice/internal/filter/leak"
+	"sluice/internal/filter/sender"
+	"sluice/internal/outgoing/encryption"
+	"sluice/internal/vault/vaultmail"
 	"sluice/reports"
 )
 
@@ -110,8 +110,8 @@ var table = []module{
 		text: "Who sent a message, as its header shows.",
 	},
 	{
-		name: "protected", origins: incoming, rules: protected.Rules, listedBefore: "sender",
-		build: always(func(*builder) filter.Entry { return protected.New().Entry() }),
+		name: "protected", origins: incoming, rules: impersonation.Rules, listedBefore: "sender",
+		build: always(func(*builder) filter.Entry { return impersonation.New().Entry() }),
 		text:  "Mail that poses as the recipient's own people (`protected_names`).",
 	},
 	{
@@ -160,7 +160,7 @@ var table = []module{
 		text: "What senders did before (`reputation`).",
 	},
 	{
-		name: "replies", origins: incoming, rules: replies.Rules, build: (*builder).buildReplies,
+		name: "replies", origins: incoming, rules: correspondents.Rules, build: (*builder).buildReplies,
 		text: "Answers to outgoing mail, and its bounces (`relay`).",
 	},
 	{
@@ -190,7 +190,7 @@ var table = []module{
 		check: (*Loaded).checkPlugins, open: (*builder).openPlugins, build: func(b *builder) []filter.Entry { return b.built.Plugins.Entries() },
 	},
 	{
-		name: "vault", origins: incoming | outgoing, rules: shelves.Rules, build: (*builder).buildVault,
+		name: "vault", origins: incoming | outgoing, rules: vaultmail.Rules, build: (*builder).buildVault,
 		text: "What the vault keeps of a message for lists and searches (`vault`).",
 	},
 }

@@ -15,12 +15,12 @@ import (
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/fingerprint"
-	"sluice/internal/abuse"
-	"sluice/internal/learning"
-	"sluice/internal/plugin"
-	"sluice/internal/replies"
-	"sluice/internal/shelves"
-	"sluice/internal/smtptest"
+	"sluice/internal/filter/abuse"
+	"sluice/internal/filter/correspondents"
+	"sluice/internal/filter/learning"
+	"sluice/internal/filter/plugin"
+	"sluice/internal/testkit/smtptest"
+	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
 	"sluice/reports"
 	"sluice/stream/mime"
@@ -73,8 +73,8 @@ antivirus: {engines: [{name: clamav, address: "127.0.0.1:9"}]}
 	defer resolver.Close()
 	all := Shared{
 		Resolver: resolver, Memory: cluster.New(cluster.Config{}), Catalogue: catalogue, Desk: new(reports.Desk),
-		Learner: new(learning.Learner), Written: new(replies.Book), Guard: new(abuse.Guard),
-		VaultIncoming: []filter.Entry{shelves.Module{}.Entry()},
+		Learner: new(learning.Learner), Written: new(correspondents.Book), Guard: new(abuse.Guard),
+		VaultIncoming: []filter.Entry{vaultmail.Module{}.Entry()},
 	}
 	for _, c := range []struct {
 		extra              string

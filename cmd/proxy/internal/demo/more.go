@@ -13,7 +13,7 @@ import (
 	"github.com/emersion/go-smtp"
 
 	"sluice/filter/auth/dkim"
-	"sluice/internal/signing"
+	"sluice/internal/outgoing/signing"
 )
 
 // The demo's second table shows what is off by default: the vault, and outgoing mail.

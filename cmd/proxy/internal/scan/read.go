@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"sluice/internal/mailfile"
+	"sluice/internal/parse/mailfile"
 )
 
 // A Reader reads the messages that a command names, and tells on standard error what it leaves out.

@@ -1,0 +1,55 @@
+// Package numbering has the numbers of all registers and calls that pods share through package cluster.
+//
+// Pods of different versions run side by side, and registers outlive them. So a number never
+// changes, and is never used for something else. To add one, take a free number near those of the
+// same package, and end its name in Register or Call. Registers and calls are counted separately.
+package numbering
+
+// Kinds of registers, for Put and Get. 1 to 15 belong to package stream (see its Notes).
+const (
+	ReplyRegister  = 1 // stream: the reply that a client may not have read
+	DetourRegister = 2 // stream: another server for a large message's next attempt
+	TurnRegister   = 3 // stream: which recipients' turn it is
+	CopyRegister   = 4 // stream: a recipient who has these very octets already
+	RetryRegister  = 5 // stream: a recipient who has the message already, whatever its trace fields
+
+	ListRegister = 16 // cmd/proxy: an entry made by "sluice list"
+	VoteRegister = 17 // reports: a vote on a campaign
+	KeptRegister = 18 // internal/cluster/persist: the latest stamp, and marks that show whether Redis was emptied
+
+	PolicyRegister = 40 // internal/outgoing/mtasts: a domain's MTA-STS policy
+
+	ToldRegister = 48 // quarantine: what earlier digests have listed
+
+	SpoolRegister = 64 // internal/vault/spool: that mail waits, and since when a route is down
+
+	SuspensionRegister = 72 // internal/filter/abuse: a sender's suspension, or its end
+	NoticeRegister     = 73 // internal/filter/abuse: which pod tells the admins, or that one has
+)
+
+// Kinds of calls, for Call and Handle.
+const (
+	SearchCall = 32 // tracking: find outcomes
+	WhatIfCall = 33 // tracking: what other thresholds would have done
+	RoomCall   = 34 // tracking: how much a pod can take over
+	TakeCall   = 35 // tracking: take over a segment
+
+	RecordsCall = 40 // settings: new records
+	DigestsCall = 41 // settings: which records a pod has
+	ShardsCall  = 42 // settings: send some of them
+
+	ProvisionCall = 43 // settings: whether a pod knows provisioned tenants
+
+	LogbookCall = 48 // quarantine: pages of the record of what digests have listed
+
+	OriginCall = 52 // reports: who sent a delivered message
+
+	LearnCall = 54 // internal/filter/learning: examples
+
+	StatusCall = 56 // cmd/proxy: a pod's part of the status page
+
+	CountsCall = 72 // internal/filter/abuse: counts of outgoing mail
+
+	TallyCall     = 88 // internal/stats: a pod's counts for the overview and for billing
+	DirectoryCall = 96 // internal/tenant/directory: how the last readings have ended
+)

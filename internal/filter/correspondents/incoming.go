@@ -1,0 +1,174 @@
+package correspondents
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"sluice/filter"
+	"sluice/internal/filter/sender"
+	"sluice/policy"
+	"sluice/stream/mime"
+	"sluice/stream/wire"
+)
+
+const (
+	ruleKnown       = "replies.known"
+	ruleAnswer      = "replies.answer"
+	ruleBackscatter = "replies.backscatter"
+)
+
+// Rules of the module for incoming mail.
+var Rules = filter.Rules{
+	{Name: ruleKnown, Score: -2, Text: "The recipient has written to the address in From, which is authenticated. The mail is not greylisted."},
+	{Name: ruleAnswer, Score: -2, Text: "The message answers one that the recipient sent to the domain in From, which is authenticated. The mail is not greylisted."},
+	{Name: ruleBackscatter, Reply: "The recipient did not send the returned message",
+		Text: "A delivery report returns a header that the recipient has not sent through the relay in the last 30 days. Has no effect unless you set a score or an action."},
+	{Name: "replies.failed", Text: "The module failed. Has no effect unless you set a score or an action."},
+}
+
+// Incoming returns the module that has the Rules. It needs filter.Content and sender.Module in the chain.
+func (b *Book) Incoming() filter.Entry {
+	return filter.Entry{Module: incoming{b}, OnFailure: policy.Open}
+}
+
+type incoming struct{ *Book }
+
+var _ filter.FieldScanner = (*arrival)(nil)
+
+func (incoming) Name() string { return "replies" }
+
+func (m incoming) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
+	a := &arrival{book: m.Book, envelope: e, channel: ch}
+	if e.From.IsNull() && len(m.Keys) > 0 {
+		a.report = new(report)
+	}
+	sender.Placed.Subscribe(ch, a.findCorrespondent)
+	return a
+}
+
+// An arrival reads one incoming message.
+type arrival struct {
+	quiet
+	book     *Book
+	envelope *filter.Envelope
+	channel  *filter.Channel
+
+	parent string   // the first id in In-Reply-To
+	thread []string // the first id in References, and the last ones
+	report *report  // nil: it is no bounce
+}
+
+// mostThread is how many ids of References are looked up: 4. Each costs a question to Redis.
+const mostThread = 4
+
+func (a *arrival) Field(p *filter.Part, f mime.Field) {
+	switch {
+	case p.Parent != nil:
+		a.report.field(p, f)
+	case a.parent == "" && isNamed(f.Name, "In-Reply-To"):
+		a.parent, _ = cutID(f.Value)
+	case a.thread == nil && isNamed(f.Name, "References"):
+		for rest := f.Value; len(rest) > 0; {
+			var id string
+			if id, rest = cutID(rest); id == "" {
+				continue
+			}
+			if len(a.thread) == mostThread {
+				a.thread = slices.Delete(a.thread, 1, 2)
+			}
+			a.thread = append(a.thread, id)
+		}
+	}
+}
+
+func (a *arrival) OpenPart(p *filter.Part)           { a.report.open(p) }
+func (a *arrival) PartData(p *filter.Part, b []byte) { a.report.data(p, b) }
+func (a *arrival) ClosePart(p *filter.Part)          { a.report.close(p) }
+
+// Finish marks a bounce for the recipients whose stamp it lacks.
+func (a *arrival) Finish(context.Context) error {
+	if !a.report.returnsHeader() {
+		return nil
+	}
+	inForce := a.book.Policy()
+	for i, to := range a.envelope.Recipients {
+		// A tenant without a client sends all its mail by other ways.
+		relays := to.Scope != nil && inForce.Sends(to.Scope.Tenant)
+		if relays && !slices.ContainsFunc(a.report.stamps, func(stamp string) bool { return a.book.isStampOf(stamp, to.To) }) {
+			a.channel.PublishAbout(i, Rules.Finding(ruleBackscatter, ""))
+		}
+	}
+	return nil
+}
+
+// lookUpTime is the time after which no further recipient is looked up: 0.5 s. It matters only with a slow Redis, and
+// is taken from the deadline of the module that authenticates.
+const lookUpTime = 500 * time.Millisecond
+
+// expected has an event for each recipient who gets replies.known or replies.answer.
+var expected = filter.NewKeptTopic[wire.Path]()
+
+// findCorrespondent publishes the findings for recipients who have written to the message's sender.
+func (a *arrival) findCorrespondent(from sender.Placing) {
+	// Whoever has answered a spammer and then reported him does not want his mail.
+	if from.Name == "" || from.Author == "" || from.Standing == sender.Reported {
+		return
+	}
+	b, start, all := a.book, time.Now(), a.envelope.Recipients
+	mailboxAt := func(i int) string { return b.mailboxOf(all[i].To.Local(), all[i].To.Domain()) }
+	wrote := b.hasEach(wroteToName, len(all), mailboxAt, from.Name, "")
+	for i, to := range all {
+		if time.Since(start) > lookUpTime {
+			return
+		}
+		if !wrote(i) {
+			continue
+		}
+		mailbox := mailboxAt(i)
+		wasSent := func(id string) bool { return id != "" && b.has(sentID, mailbox, from.Name, id) }
+		known := b.has(wroteToAddress, mailbox, from.Name, withoutDetail(from.Author))
+		answer := wasSent(a.parent) || slices.ContainsFunc(a.thread, wasSent)
+		if known {
+			a.channel.PublishAbout(i, Rules.Finding(ruleKnown, ""))
+		}
+		if answer {
+			a.channel.PublishAbout(i, Rules.Finding(ruleAnswer, ""))
+		}
+		if known || answer {
+			expected.Publish(a.channel, to.To)
+		}
+	}
+}
+
+// Expects reports for each of to whether the message is from a correspondent, and so need not be greylisted. ch is a
+// filter.Greylister's. Before the end of data nothing proves From, so a reverse-path that SPF confirms stands in.
+func (b *Book) Expects(e *filter.Envelope, to []filter.Waiting, ch *filter.Channel) []bool {
+	found, placed := make([]bool, len(to)), false
+	sender.Placed.Subscribe(ch, func(sender.Placing) { placed = true })
+	expected.Subscribe(ch, func(p wire.Path) {
+		for i := range to {
+			found[i] = found[i] || to[i].To.Same(p)
+		}
+	})
+	if placed || e.From.IsNull() {
+		return found
+	}
+	var spf []filter.Identity
+	filter.Identities.Subscribe(ch, func(i filter.Identity) {
+		if i.Method == "spf" {
+			spf = append(spf, i)
+		}
+	})
+	address, start := addressOf(e.From), time.Now()
+	name := sender.Identify(sender.Facts{From: [][]byte{e.From.Bytes()}, Identities: spf, Sites: b.Sites}).Name
+	if name == "" {
+		return found
+	}
+	mailboxAt := func(i int) string { return b.mailboxOf(to[i].To.Local(), to[i].To.Domain()) }
+	wrote := b.hasEach(wroteToAddress, len(to), mailboxAt, name, withoutDetail(address))
+	for i := 0; i < len(to) && time.Since(start) <= lookUpTime; i++ {
+		found[i] = wrote(i) && b.Known.Standing(to[i].Tenant(), name) != sender.Reported
+	}
+	return found
+}

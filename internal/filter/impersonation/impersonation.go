@@ -1,0 +1,215 @@
+// Package impersonation finds mail that poses as the recipient's own people: From shows a protected name
+// with another address, or its domain looks like one of the tenant's.
+//
+//	header          From (from.go) --> each recipient's names and domains (prepared.go) --> findings
+//	DMARC, sender   a name with its own address --> a finding if that address is forged
+//
+// Package lookalike compares. Nothing is looked up, and nothing is remembered about senders.
+package impersonation
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"sluice/filter"
+	"sluice/filter/auth/dkim"
+	"sluice/internal/filter/sender"
+	"sluice/internal/mail/lookalike"
+	"sluice/policy"
+	"sluice/stream/mime"
+)
+
+const (
+	ruleName   = "protected.name"
+	ruleDomain = "protected.domain"
+)
+
+// Rules of the module.
+var Rules = filter.Rules{
+	{Name: ruleName, Score: 4, Force: policy.Tag, Class: policy.Sender,
+		Text:  "From shows one of the recipient's `protected_names`, but its address is not one of that name's, or is forged. The detail says which.",
+		Reply: "The name in From is reserved for somebody else"},
+	{Name: ruleDomain, Score: 3, Class: policy.Sender,
+		Text:  "The domain in From looks like one of the tenant's own, but is not. The detail says how.",
+		Reply: "The domain in From looks like the recipient's"},
+	{Name: "protected.failed", Text: "The module failed. Has no effect unless you set a score or an action."},
+}
+
+// A Module compares From with the recipients' names and domains. It serves all sessions at once, and
+// needs filter.Content in the chain.
+type Module struct {
+	names   cache[policy.ProtectedName, name]
+	domains cache[string, lookalike.Domain]
+	last    atomic.Pointer[recipientDomain]
+}
+
+// A recipientDomain is a recipient's domain, as written and prepared.
+type recipientDomain struct {
+	written string
+	lookalike.Domain
+}
+
+// prepareRecipient prepares a recipient's domain for comparing. It is mostly the same as the last one.
+func (m *Module) prepareRecipient(domain string) *lookalike.Domain {
+	last := m.last.Load()
+	if last == nil || last.written != domain {
+		domain = strings.Clone(domain) // not the whole address
+		last = &recipientDomain{domain, lookalike.NewDomain(dkim.Domain(domain))}
+		m.last.Store(last)
+	}
+	return &last.Domain
+}
+
+var (
+	_ filter.ContentModule = (*Module)(nil)
+	_ filter.FieldScanner  = (*scanner)(nil)
+)
+
+// New returns a module. Its settings are those in each recipient's Scope.
+func New() *Module { return &Module{names: newCache(newName), domains: newCache(lookalike.NewDomain)} }
+
+func (*Module) Name() string { return "protected" }
+
+// Entry returns the module's entry in a chain. Its failures do not hold up mail.
+func (m *Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure: policy.Open} }
+
+// Open returns the scanner for one message, or nil if it has no recipients.
+func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
+	if len(e.Recipients) == 0 {
+		return nil
+	}
+	s := &scanner{module: m, channel: ch, to: e.Recipients, found: make([]found, len(e.Recipients))}
+	s.from.Follow(ch)
+	if slices.ContainsFunc(s.to, func(r filter.Recipient) bool { return len(r.Scope.ProtectedNames()) > 0 }) {
+		s.hasNames = true
+		filter.Identities.Subscribe(ch, s.noteIdentity)
+		sender.Found.Subscribe(ch, s.judgeOwner)
+	}
+	return s
+}
+
+// A scanner reads the From fields of one message.
+type scanner struct {
+	module   *Module
+	channel  *filter.Channel
+	to       []filter.Recipient
+	found    []found // for each of to
+	hasNames bool
+	from     sender.Reader
+	denying  string // the domain whose SPF record denies the client
+}
+
+// found is what is known for one recipient.
+type found struct {
+	name, domain bool // the finding is published
+	owner        bool // From has a protected name with its own address
+}
+
+// Field publishes findings at once, so that a message larger than its window can still be tagged.
+func (s *scanner) Field(p *filter.Part, f mime.Field) {
+	field := s.from.Take(p, f)
+	if field == nil {
+		return
+	}
+	from := newFrom(field, s.from.IsLong())
+	if s.hasNames {
+		s.judgeNames(&from)
+	}
+	for _, domain := range from.domains {
+		s.judgeDomain(lookalike.NewDomain(domain))
+	}
+}
+
+func (s *scanner) judgeNames(from *from) {
+	words := from.readWords()
+	var last *policy.Scope
+	var use usage
+	s.publish(ruleName, func(i int) string {
+		if sc := s.to[i].Scope; i == 0 || sc != last {
+			last, use = sc, findUsage(s.module.names.get(sc.ProtectedNames()), words, from.addresses)
+		}
+		f := &s.found[i]
+		if f.owner = f.owner || use == byOwner; use != byOther || f.name {
+			return ""
+		}
+		f.name = true
+		return "another address"
+	})
+}
+
+// noteIdentity judges the owner's address as soon as DMARC fails, whatever its policy: many mailbox
+// providers have p=none. A result has a Reason if the failure is harmless, as for an automatic reply.
+func (s *scanner) noteIdentity(i filter.Identity) {
+	switch {
+	case i.Method == "dmarc" && i.Result == "fail" && i.Reason == "":
+		s.publishForged()
+	case i.Method == "spf" && (i.Result == "fail" || i.Result == "softfail"):
+		s.denying = i.Domain
+	}
+}
+
+// judgeOwner judges the owner's address when all is known.
+func (s *scanner) judgeOwner(who sender.Sender) {
+	if who.Forged || who.Name == "" && s.denying != "" && strings.HasSuffix(who.Author, "@"+s.denying) {
+		s.publishForged()
+	}
+}
+
+// publishForged publishes that the address which has a right to a name is forged.
+func (s *scanner) publishForged() {
+	s.publish(ruleName, func(i int) string {
+		f := &s.found[i]
+		if !f.owner || f.name {
+			return ""
+		}
+		f.name = true
+		return "a forged address"
+	})
+}
+
+func (s *scanner) judgeDomain(author lookalike.Domain) {
+	how := ""
+	s.publish(ruleDomain, func(i int) string {
+		r := &s.to[i]
+		if i == 0 || r.Scope != s.to[i-1].Scope || r.To.Domain() != s.to[i-1].To.Domain() {
+			how = findImitation(&author, s.module.domains.get(r.Scope.TenantDomains()), s.module.prepareRecipient(r.To.Domain()))
+		}
+		if how == "" || s.found[i].domain {
+			return ""
+		}
+		s.found[i].domain = true
+		return how
+	})
+}
+
+// publish publishes a rule about each recipient for whom detail, which is called for all in turn, is
+// not empty. If it is the same for all, the finding is about the message, and so counts in a
+// provisional decision.
+func (s *scanner) publish(rule string, detail func(recipient int) string) {
+	details := make([]string, len(s.to))
+	same := true
+	for i := range details {
+		details[i] = detail(i)
+		same = same && details[i] == details[0]
+	}
+	for i, d := range details {
+		switch {
+		case d == "":
+		case same:
+			s.channel.Publish(Rules.Finding(rule, d))
+			return
+		default:
+			s.channel.PublishAbout(i, Rules.Finding(rule, d))
+		}
+	}
+}
+
+func (*scanner) IsReady() bool                 { return true }
+func (*scanner) Finish(context.Context) error  { return nil }
+func (*scanner) Write([]byte)                  {}
+func (*scanner) OpenPart(*filter.Part)         {}
+func (*scanner) PartData(*filter.Part, []byte) {}
+func (*scanner) ClosePart(*filter.Part)        {}
+func (*scanner) Close()                        {}

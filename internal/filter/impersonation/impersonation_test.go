@@ -1,0 +1,151 @@
+package impersonation
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"sluice/filter"
+	"sluice/filter/filtertest"
+	"sluice/internal/filter/sender"
+	"sluice/policy"
+	"sluice/stream/wire"
+)
+
+func protect(name string, addresses ...string) policy.Level {
+	return policy.Level{ProtectedNames: []policy.ProtectedName{{Name: name, Addresses: addresses}}}
+}
+
+func settings() policy.Settings {
+	return policy.Settings{
+		Level: protect("Help Desk", "operator.test"),
+		Tenants: []policy.Tenant{
+			{
+				Name: "mill", Domains: []string{"millbrook.test", ".millbrook.example", "riverside.test"},
+				Level:        protect("Ann Lee", "Ann@millbrook.test", "annlee@free.test"),
+				DomainLevels: map[string]policy.Level{"riverside.test": protect("Ann Lee Roe", "roe@riverside.test")},
+				Mailboxes:    map[string]policy.Level{"cy@millbrook.test": protect("Lee, Ann", "namesake@x.test")},
+			},
+			{Name: "other", Domains: []string{"other.test"}},
+		},
+	}
+}
+
+// scan returns the findings for each recipient. publish, unless nil, is called after the header.
+func scan(t *testing.T, from, to string, publish func(*filter.Channel)) string {
+	t.Helper()
+	snapshot, err := policy.New(settings())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var recipients []filter.Recipient
+	for address := range strings.FieldsSeq(to) {
+		local, domain, _ := strings.Cut(address, "@")
+		recipients = append(recipients, filter.Recipient{To: wire.PathOf(local, domain), Scope: snapshot.Scope(policy.Mailbox{Local: local, Domain: domain})})
+	}
+	other := &neighbour{}
+	chain, err := filter.New(filter.Entry{Module: filter.Content{}}, New().Entry(), filter.Entry{Module: other})
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := chain.Visit().Begin(t.Context(), filter.Envelope{})
+	defer run.Close()
+	run.Open(recipients)
+	run.Write([]byte("From: " + from + "\r\n\r\nHello\r\n"))
+	if publish != nil {
+		publish(other.channel)
+	}
+	all := run.Finish(t.Context())
+	var each []string
+	for i := range recipients {
+		found := slices.DeleteFunc(slices.Concat(all, run.AboutRecipients()[i]), func(f policy.Finding) bool { return f.Module != "protected" })
+		each = append(each, strings.ReplaceAll(strings.Join(filtertest.Rules(found), "+"), "protected.", ""))
+	}
+	return strings.Join(each, ",")
+}
+
+// A neighbour lends its channel to a test.
+type neighbour struct{ channel *filter.Channel }
+
+func (*neighbour) Name() string { return "neighbour" }
+func (n *neighbour) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel) filter.Scanner {
+	n.channel = ch
+	return nil
+}
+
+const bo = "bo@millbrook.test"
+
+func TestFindings(t *testing.T) {
+	for _, c := range []struct{ from, to, want string }{
+		{"Ann Lee <x@x.test>", bo, "name"},
+		{"Lee, Ann <x@x.test>", bo, "name"},
+		{"=?utf-8?b?w4Fubg==?=\r\n =?iso-8859-1?q?_L=E9e?= <x@x.test>", bo, "name"},
+		{"<x@x.test> (Ann Lee)", bo, "name"},
+		{"Ann Lee x@x.test", bo, "name"},
+		{"Ann Lee: x@x.test;", bo, "name"},
+		{"Ann Lee", bo, "name"},
+		{"ann.lee@x.test", bo, "name"},
+		{`"A\nn Lee" <x@x.test>`, bo, "name"},
+		{"\u202eeeL nnA <x@x.test>", bo, "name"},
+		{`"Ann Lee <ann@millbrook.test>" <x@x.test>`, bo, "name"},
+		{"Ann Lee <ann@millbrook.test>, x@x.test", bo, "name"},
+		{"x@x.test\r\nFrom: Ann Lee <x@x.test>\r\nFrom: Ann Lee <x@x.test>", bo, "name"},
+		{"Ann Lee <bo@millbrook.test>", bo, "name"},
+		{"Ann Lee <ANN+news@Millbrook.test>", bo, ""},
+		{"Lee, Ann <annlee@free.test>", bo, ""},
+		{"Ann Roe <ann@lee.test>", bo, ""},
+
+		{"Help Desk <any@operator.test>", bo + " a@other.test", ","},
+		{"Help Desk <any@x.test>", bo + " a@other.test a@nobodys.test", "name,name,name"},
+		{"Ann Lee <x@x.test>", "a@other.test " + bo, ",name"},
+		{"Ann Lee <namesake@x.test>", bo + " cy@millbrook.test", "name,"},
+		{"Ann Lee Roe <roe@riverside.test>", bo + " a@riverside.test", "name,"},
+		{"Ann Lee Roe <ann@millbrook.test>", "a@riverside.test", "name"},
+
+		{"x@rnillbrook.test", bo + " a@riverside.test a@other.test", "domain,domain,"},
+		{"Ann Lee <ann@milbrook.test>", bo, "name+domain"},
+		{"x@millbrook.example", bo, ""}, // the tenant has both endings
+		{"x@news.millbrook.test", bo, ""},
+		{"x@nob0dys.test", "a@nobodys.test", "domain"},
+	} {
+		if got := scan(t, c.from, c.to, nil); got != c.want {
+			t.Errorf("%q to %s: %q, want %q", c.from, c.to, got, c.want)
+		}
+	}
+}
+
+func TestForgedOwner(t *testing.T) {
+	const author = "annlee@free.test"
+	for name, c := range map[string]struct {
+		who  sender.Sender
+		id   filter.Identity
+		want string
+	}{
+		"proven":             {sender.Sender{Name: author}, filter.Identity{Method: "spf", Result: "fail", Domain: "free.test"}, ","},
+		"nothing is known":   {sender.Sender{}, filter.Identity{Method: "dmarc", Result: "none"}, ","},
+		"forged":             {sender.Sender{Forged: true}, filter.Identity{}, "name,"},
+		"forged, by DMARC":   {sender.Sender{Forged: true}, filter.Identity{Method: "dmarc", Result: "fail"}, "name,"},
+		"p=none":             {sender.Sender{}, filter.Identity{Method: "dmarc", Result: "fail", Policy: "none"}, "name,"},
+		"only SPF":           {sender.Sender{}, filter.Identity{Method: "spf", Result: "softfail", Domain: "free.test"}, "name,"},
+		"an automatic reply": {sender.Sender{}, filter.Identity{Method: "dmarc", Result: "fail", Reason: "harmless"}, ","},
+	} {
+		c.who.Author = author
+		got := scan(t, "Ann Lee <"+author+">", bo+" a@other.test", func(ch *filter.Channel) {
+			filter.Identities.Publish(ch, c.id)
+			sender.Found.Publish(ch, c.who)
+		})
+		if got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func FuzzFrom(f *testing.F) {
+	f.Add("Lee, \"A\\nn\" (x) <a@b.test>, g: \u202ec@d;")
+	f.Fuzz(func(t *testing.T, value string) {
+		read := sender.ReadFrom([][]byte{[]byte(value)})
+		if from := newFrom(&read.Fields[0], read.IsLong()); len(from.readWords()) > mostWords || len(from.addresses) > sender.MostPlain+1 {
+			t.Errorf("%q is not bounded", value)
+		}
+	})
+}

@@ -1,0 +1,245 @@
+package learning
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/filter"
+	"sluice/filter/sites"
+	"sluice/internal/filter/sender"
+	"sluice/policy"
+)
+
+// The module has the name and the rules of the one that scores by a model from a file.
+const (
+	moduleName = "learned"
+	ruleScore  = moduleName + ".score"
+	ruleGood   = moduleName + ".good"
+)
+
+// Points of the findings.
+const (
+	strangerPoints = 5
+	doubtedPoints  = 4 // for a sender who would be known, if the model did not doubt his mail
+	knownPoints    = 2
+	goodPoints     = -2
+)
+
+// A Module scores messages by the Learner's model, and gives it their examples. It needs filter/links
+// and sender.Module before it in the chain.
+type Module struct {
+	Learner *Learner    // required
+	Sites   *sites.List // has the shared providers; nil: sites.Default
+	// Skips reports whether a message is neither scored nor learned from. It may be nil.
+	Skips func(*filter.Session, *filter.Envelope) bool
+}
+
+var (
+	_ filter.ContentModule   = Module{}
+	_ filter.OutcomeObserver = Module{}
+)
+
+func (Module) Name() string { return moduleName }
+
+// Entry returns the module's entry in a chain. Its failures do not hold up mail.
+func (m Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure: policy.Open} }
+
+// judging is the part of a scanner that scores its message.
+type judging struct {
+	model   *model          // nil: none counts
+	tenant  uint64          // set with model
+	sites   *sites.List     // likewise
+	placing *sender.Placing // nil: not known yet
+	reading *reading        // nil: the features are not complete yet
+	take    func(*scanner)  // if set, it gets the finished scanner, and nothing is scored
+}
+
+// A reading is what was read of a message, for its outcome.
+type reading struct {
+	features
+	text    uint64
+	sum     float64 // by the model, if one counts
+	channel *filter.Channel
+}
+
+var readings = filter.NewKeptTopic[*reading]()
+
+func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
+	if m.Skips != nil && m.Skips(session, e) {
+		return nil
+	}
+	s := openScanner(m.Learner.key, ch)
+	if current := m.Learner.model.Load(); current.counts() {
+		if tenant := m.Learner.key.hashTenant(e); current.scores(tenant) {
+			s.model, s.tenant, s.sites = current, tenant, m.Sites
+		}
+	}
+	sender.Vetting.Subscribe(ch, func(v *sender.Vet) { v.Doubted = s.model != nil && s.finished && s.read(&v.Sender).sum >= 0 })
+	sender.Placed.Subscribe(ch, func(p sender.Placing) { s.placing = &p; s.judge() })
+	return s
+}
+
+// read completes the features and sums them up, once.
+func (s *scanner) read(from *sender.Sender) *reading {
+	if s.reading == nil {
+		s.reading = &reading{features: s.complete(from, true), text: s.text, channel: s.channel}
+		if s.model != nil {
+			s.reading.sum = s.model.weights.sum(&s.reading.features)
+		}
+	}
+	return s.reading
+}
+
+// judge publishes the message's finding, if its content and its sender are known. They come in either
+// order, but not at the same time: a scanner that is Ready finishes before those that wait.
+func (s *scanner) judge() {
+	if s.take != nil {
+		s.take(s)
+	}
+	if !s.finished || s.placing == nil {
+		return
+	}
+	r := s.read(&s.placing.Sender)
+	readings.Publish(s.channel, r)
+	f := policy.Finding{Rule: ruleScore, Score: strangerPoints, Mild: true}
+	switch {
+	case s.model == nil:
+		return
+	case r.sum <= s.model.median:
+		f.Rule, f.Score = ruleGood, goodPoints
+	case r.sum < s.model.edge, s.model.spares(s.key.hashSender(&s.placing.Sender, s.sites), s.tenant):
+		return
+	case s.placing.Standing == sender.Familiar:
+		f.Score = knownPoints
+	case s.placing.Doubted:
+		f.Score = doubtedPoints
+	}
+	f.Detail = fmt.Sprintf("sum %.1f; good mail has %.1f, spam begins at %.1f", r.sum, s.model.median, s.model.edge)
+	s.channel.Publish(f)
+}
+
+// ObserveOutcome makes an example of a message that was judged, with the label that follows.
+func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.Outcome) {
+	r, ok := readings.LastOfOutcome(o)
+	stopped := isStopped(&o)
+	// What was deferred comes again. Mail to a trap ends as if a server had refused it, and Convict needs its example.
+	if !ok || !stopped && o.Verdict != "delivered" && o.Verdict != "refused_by_server" {
+		return
+	}
+	placing, _ := sender.Placed.LastOfOutcome(o)
+	k := m.Learner.key
+	x := example{features: r.features}
+	x.Message, x.Text, x.Sender = k.hash(ofMessage, e.ID), r.text, k.hashSender(&placing.Sender, m.Sites)
+	x.Arrived, x.Known = time.Now().UnixNano(), placing.Standing == sender.Familiar
+	x.Tenant = k.hashTenant(e)
+	x.ID = x.makeID()
+	suspect := r.sumOthers() >= tagScore
+	_, disliked := sender.Disliked.LastOfOutcome(o) // one tenant's reports must not count twice, and beyond their share
+	released := slices.IndexFunc(o.Recipients, func(to filter.RecipientOutcome) bool { return to.Released && to.Verdict == "delivered" })
+	switch {
+	case released >= 0:
+		to := o.Recipients[released].To
+		x.label = label{Source: byUser, Reporter: k.hash(ofUser, strings.ToLower(to.Local()+"@"+to.Domain()))}
+	case x.Known && !suspect && o.Verdict == "delivered":
+		x.label = label{Source: byStanding}
+	case !x.Known && suspect && !disliked && reachesTag(&o, stopped):
+		x.label = label{Source: byScore, Spam: true}
+	}
+	x.Labelled = x.Arrived
+	m.Learner.waiting.add(x, !suspect && o.Verdict == "delivered")
+}
+
+// hashTenant returns the hash of the one tenant of a message's recipients, or 0 if there are none.
+func (k *key) hashTenant(e *filter.Envelope) uint64 {
+	if len(e.Recipients) == 0 {
+		return 0
+	}
+	return k.hash(ofTenant, strings.ToLower(e.Recipients[0].Tenant()))
+}
+
+// hashSender returns the hash by which a message's sender is counted. What nothing proves has other
+// hashes, so that a forgery says nothing about the real sender.
+func (k *key) hashSender(s *sender.Sender, shared *sites.List) uint64 {
+	switch {
+	case s.Name != "":
+		return k.hash(ofSender, s.Name)
+	case s.Author != "":
+		return k.hash(ofStranger, sender.NameOf(s.Author, shared))
+	}
+	return k.hash(ofStranger, cmp.Or(s.Other, filter.CustomerNet(s.Client).String()))
+}
+
+// tagScore is the least score of other modules that labels a message as spam: 6, the default of
+// thresholds.tag. All tenants share the model, so the stricter settings of one must not teach it.
+const tagScore = 6
+
+// sumOthers returns the points that other modules gave, before anybody's settings changed them.
+func (r *reading) sumOthers() (sum float64) {
+	r.channel.EachFinding(func(f policy.Finding) {
+		if f.Module != moduleName {
+			sum += f.Score
+		}
+	})
+	return sum
+}
+
+func isStopped(o *filter.Outcome) bool {
+	return o.Tagged || o.Verdict == "rejected" || o.Verdict == "quarantined" || o.Verdict == "held" || o.Verdict == "discarded" ||
+		o.Shadow != policy.Deliver && o.Shadow != policy.Defer
+}
+
+// reachesTag reports whether a message would have been tagged, or worse, without this module.
+func reachesTag(o *filter.Outcome, stopped bool) bool {
+	own := 0.0
+	for _, f := range o.Findings {
+		if f.Rule == policy.RuleAllow {
+			return false
+		}
+		if f.Module == moduleName {
+			own += f.Score
+		}
+	}
+	return (stopped || own < 0) && o.Score-own >= max(tagScore, o.Threshold)
+}
+
+// A Sample is a message that was read from a file, for a report.
+type Sample struct {
+	features
+	text    uint64
+	atOnce  uint64 // see hashTextAtOnce
+	sender  uint64
+	claimed uint64 // the sender that it would have if From were proven
+}
+
+// A Sampler is a module that reads a reported message as Module would have. The chain needs the
+// modules for content before it, and a sender.Module that is Alone.
+type Sampler struct {
+	Learner *Learner
+	Sites   *sites.List
+	// Traced reports that it is known who sent the message. Then Proven and Other are the Name and
+	// Other of its sender.Sender.
+	Traced        bool
+	Proven, Other string
+
+	Sample *Sample // the result; nil: the message could not be read
+}
+
+func (*Sampler) Name() string { return moduleName }
+
+func (m *Sampler) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel) filter.Scanner {
+	k := m.Learner.key
+	var from sender.Sender
+	sender.Found.Subscribe(ch, func(found sender.Sender) { from = found })
+	s := openScanner(k, ch)
+	s.take = func(s *scanner) {
+		from.Name, from.Other = m.Proven, m.Other
+		m.Sample = &Sample{features: s.complete(&from, m.Traced), text: s.text, atOnce: s.atOnce, sender: k.hashSender(&from, m.Sites)}
+		if !m.Traced {
+			m.Sample.claimed = k.hash(ofSender, sender.NameOf(from.Author, m.Sites))
+		}
+	}
+	return s
+}

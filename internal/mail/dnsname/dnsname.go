@@ -1,0 +1,13 @@
+// Package dnsname finds the domain under which a name is registered, by the list of public suffixes.
+// It stands below package policy, which cannot import filter.RegisteredDomain.
+package dnsname
+
+import "golang.org/x/net/publicsuffix"
+
+// Domain returns the registered domain of a name in lower case, or the name itself if it has none.
+func Domain(name string) string {
+	if domain, err := publicsuffix.EffectiveTLDPlusOne(name); err == nil {
+		return domain
+	}
+	return name
+}

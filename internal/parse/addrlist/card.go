@@ -1,0 +1,52 @@
+package addrlist
+
+import (
+	"regexp"
+	"strings"
+)
+
+// mailProperty matches the beginning of a line with an address in a vCard (RFC 6350 section 6.4.2) or in LDIF (RFC 2849).
+var mailProperty = regexp.MustCompile(`(?i)^(([a-z0-9-]+\.)?email(;[^:]*)?|mail|mozillaSecondEmail|proxyAddresses|mailAlternateAddress):`)
+
+// readCard reads the contact that begins with line, if one does. Only its properties for mail count.
+func (r *reader) readCard(line string) bool {
+	isCard := strings.EqualFold(line, "BEGIN:VCARD")
+	if !isCard && !strings.HasPrefix(line, "dn:") {
+		return line == "version: 1"
+	}
+	r.begun = true
+	first, name, found := r.at, line, false
+	for {
+		property, ok := r.next()
+		if r.at = r.line; !ok || !isCard && property == "" || isCard && strings.EqualFold(Fold(property), "END:VCARD") {
+			break
+		}
+		if start := r.rest; r.isContinued() {
+			for r.isContinued() {
+				r.next()
+			}
+			property += strings.NewReplacer("\n ", "", "\n\t", "").Replace("\n" + start[:len(start)-len(r.rest)])
+		}
+		property = Fold(property)
+		if value, ok := strings.CutPrefix(property, "FN:"); ok {
+			name = value
+		}
+		if key := mailProperty.FindString(property); key != "" && len(key) < len(property) {
+			value := strings.TrimSpace(property[len(key):])
+			if f := examine(value, r.List); len(f.entries) > 0 || !strings.EqualFold(key, "proxyAddresses:") {
+				r.keep(value, f)
+				found = true
+			}
+		}
+	}
+	if !found {
+		r.at = first
+		r.leave(Note{Text: name, Cause: NoAddress})
+	}
+	return true
+}
+
+// isContinued reports whether the next line belongs to the last.
+func (c *cursor) isContinued() bool {
+	return strings.HasPrefix(c.rest, " ") || strings.HasPrefix(c.rest, "\t")
+}

@@ -1,0 +1,14 @@
+// Package addrlist finds addresses, domains and networks in what people type, paste and export.
+//
+//	read.go     Read: a text, line by line
+//	note.go     what was left out or is doubtful, and why
+//	table.go    columns and their headings
+//	card.go     vCard and LDIF
+//	line.go     which words of a line are entries, and which are names or remarks
+//	action.go   words of other programs' lists, such as REJECT
+//	token.go    the words of a line
+//	find.go     Find: every address in a sentence or a bounce
+//
+// Package policy decides what a valid entry is. Nothing that looks like an address is dropped without a Note,
+// except in a comment.
+package addrlist

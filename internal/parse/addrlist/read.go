@@ -1,0 +1,236 @@
+package addrlist
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"sluice/internal/parse/textfile"
+	"sluice/policy"
+)
+
+// A Kind is a kind of entry, or a set of kinds.
+type Kind uint8
+
+// The kinds of entries.
+const (
+	Address    Kind = 1 << iota // ann@y.test
+	Domain                      // y.test, also written @y.test or *@y.test
+	Subdomains                  // .y.test, also written *.y.test or *@*.y.test
+	Network                     // 192.0.2.0/24, or a sender with networks
+	Null                        // <>
+)
+
+// Options say what a text is meant to hold. The zero value takes every entry, and no line with an action.
+type Options struct {
+	// Want has the kinds to take. Zero means all.
+	Want Kind
+	// List is "allow" or "block" if the entries are for such a list. Words such as REJECT must agree with it.
+	List string
+}
+
+// An Entry is something that was taken.
+type Entry struct {
+	Text string // in the form of policy.NormalEntry
+	Line int    // from 1
+	Kind Kind
+}
+
+// MaxNotes is how many faults a Result keeps, and how many other notes: 1,000 each. The rest is counted.
+const MaxNotes = 1000
+
+// maxShown is the longest Note.Text, in bytes: enough for any address that people use.
+const maxShown = 200
+
+// A Result is what Read found, in the order of the text.
+type Result struct {
+	Taken   []Entry // an entry that stands on two lines is there twice
+	LeftOut []Note
+	Doubts  []Note // about entries that were taken
+	More    int    // notes beyond MaxNotes
+}
+
+// Texts returns the entries that were taken, each once.
+func (r *Result) Texts() []string {
+	texts := make([]string, 0, len(r.Taken))
+	seen := make(map[string]bool, len(r.Taken))
+	for _, e := range r.Taken {
+		if !seen[e.Text] {
+			seen[e.Text] = true
+			texts = append(texts, e.Text)
+		}
+	}
+	return texts
+}
+
+// Err returns the first Note whose cause is a fault, or nil.
+func (r *Result) Err() error {
+	for _, n := range r.LeftOut {
+		if n.Cause.IsFault() {
+			return n
+		}
+	}
+	return nil
+}
+
+// A cursor is a place in a text. A copy looks ahead.
+type cursor struct {
+	rest string
+	line int // the number of the line that next returned last
+}
+
+func (c *cursor) next() (line string, ok bool) {
+	if c.rest == "" {
+		return "", false
+	}
+	line, c.rest, _ = strings.Cut(c.rest, "\n")
+	c.line++
+	return line, true
+}
+
+type reader struct {
+	Options
+	Result
+	cursor
+	at      int    // the line where the current record begins
+	table   *table // nil: lines have no columns
+	begun   bool   // a line with an entry or a fault has been read
+	titles  int
+	section string // a word such as "Blocked" that stood alone above
+	kept    [2]int // notes: faults, others
+	hasFrom bool   // a line such as "From: …" stood above
+	number  int    // with which the last entry began, as in "1.ann@y.test"
+}
+
+// Read finds the entries in a text that was typed, pasted, or decoded by textfile.Decode. Its time is in
+// proportion to the length of the text.
+func Read(text string, o Options) *Result {
+	r := &reader{Options: o, cursor: cursor{rest: textfile.Unify(text)}}
+	for {
+		before := r.cursor
+		raw, ok := r.next()
+		if !ok {
+			return &r.Result
+		}
+		r.at = r.line
+		if len(raw) > textfile.MaxLine {
+			r.leave(Note{Text: raw, Cause: TooLong})
+			continue
+		}
+		line := Fold(raw)
+		switch {
+		case isSkipped(line):
+		case (r.table == nil || r.table.heading == "" && r.table.isUsual()) && r.readExact(line):
+		case r.readCard(line):
+		case r.readSeparator(line):
+		case r.readHeading(raw, line):
+		default:
+			if !r.begun && r.table == nil {
+				r.findTable(before)
+			}
+			if r.begun = true; r.table == nil || !r.readRow(cutRowComment(raw)) {
+				r.readLine(line)
+			}
+		}
+	}
+}
+
+// isSkipped reports whether a line is empty, a comment, a rule of dashes, or a fence of Markdown.
+func isSkipped(line string) bool {
+	return strings.Trim(line, "[]{}-=_,;|+\" \t") == "" || line[0] == '#' && !isHeadingOfNumbers(line) || strings.HasPrefix(line, "//") ||
+		strings.HasPrefix(line, "```") && !strings.ContainsAny(line, "@.")
+}
+
+// isHeadingOfNumbers reports whether the "#" of a line is the heading of a column, as in "#,Name,E-mail".
+func isHeadingOfNumbers(line string) bool {
+	return len(line) > 2 && strings.ContainsAny(line[1:2], ",;") && !strings.ContainsAny(line, "@.") && hasKnownHeading(line)
+}
+
+func (r *reader) note(to *[]Note, n Note) {
+	kept := &r.kept[1]
+	if n.Cause.IsFault() {
+		kept = &r.kept[0]
+	}
+	if *kept == MaxNotes {
+		r.More++
+		return
+	}
+	*kept++
+	if len(n.Text) > maxShown {
+		n.Text = strings.ToValidUTF8(n.Text[:maxShown], "") + "…"
+	}
+	n.Line, n.Text = r.at, strings.ToValidUTF8(n.Text, "\ufffd")
+	*to = append(*to, n)
+}
+
+func (r *reader) leave(n Note) { r.note(&r.LeftOut, n) }
+func (r *reader) doubt(n Note) { r.note(&r.Doubts, n) }
+
+// take adds an entry if it is of a wanted kind.
+func (r *reader) take(t token) {
+	isNumbered := r.countOn(t)
+	switch {
+	case r.section != "" && actionOf(r.section) != r.List:
+		r.leave(Note{Text: t.text, Cause: OtherList, Word: r.section})
+		return
+	case r.Want == Address && t.kind != Address:
+		r.leave(Note{Text: t.text, Cause: NotAddress})
+		return
+	case r.Want != 0 && r.Want&t.kind == 0:
+		r.leave(Note{Text: t.text, Cause: NotDomain})
+		return
+	case t.cutOff:
+		r.doubt(Note{Text: t.text, Cause: CutOff})
+	case isNumbered || t.kind == Address && hasPrefix(t.entry):
+		r.doubt(Note{Text: t.text, Cause: Prefix})
+	case t.lacksDot():
+		r.doubt(Note{Text: t.text, Cause: NoDot})
+	case t.kind == Domain && strings.HasPrefix(t.entry, "www.") && strings.Count(t.entry, ".") > 1:
+		r.doubt(Note{Text: t.text, Cause: WWW})
+	case t.kind == Address && mixesScripts(t.entry[:strings.LastIndexByte(t.entry, '@')]):
+		r.doubt(Note{Text: t.text, Cause: Scripts})
+	}
+	r.Taken = append(r.Taken, Entry{Text: t.entry, Line: r.at, Kind: t.kind})
+}
+
+// countOn reports whether an address begins with the number after that of the last, as in a list without blanks.
+func (r *reader) countOn(t token) bool {
+	last := r.number
+	if r.number = 0; t.kind == Address && '1' <= t.entry[0] && t.entry[0] <= '9' {
+		if digits, _, _ := strings.Cut(t.entry, "."); len(digits) <= 4 {
+			r.number, _ = strconv.Atoi(digits)
+		}
+	}
+	return last > 0 && r.number == last+1
+}
+
+// hasPrefix reports whether an address begins with what is valid there, but is mostly something else.
+func hasPrefix(address string) bool {
+	if label, _, ok := strings.Cut(address, "="); ok && slices.Contains([]string{"from", "to", "sender", "email", "mail", "address", "user"}, label) {
+		return true
+	}
+	return strings.IndexByte("-!%?=~^${", address[0]) >= 0 || address[0] == '+' && (address[1] < '0' || address[1] > '9')
+}
+
+func mixesScripts(s string) bool {
+	return strings.ContainsFunc(s, func(c rune) bool { return c >= utf8.RuneSelf && unicode.IsLetter(c) && !unicode.Is(unicode.Latin, c) }) &&
+		strings.ContainsFunc(s, func(c rune) bool { return 'a' <= c && c <= 'z' })
+}
+
+// wordNote returns the note for a line or cell without any entry.
+func wordNote(text string) Note {
+	_, err := policy.NormalEntry(text)
+	switch {
+	case !utf8.ValidString(text):
+		return Note{Text: text, Cause: Encoding}
+	case strings.Contains(text, "://"):
+		return Note{Text: text, Cause: Link}
+	case err == nil:
+		err = policy.ErrEntry
+	case err != policy.ErrEntry:
+		return Note{Text: text, Cause: Invalid, Err: err}
+	}
+	return Note{Text: text, Cause: Word, Err: err}
+}

@@ -1,0 +1,215 @@
+package stats
+
+import (
+	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
+)
+
+// A Kind is one thing that is counted. docs/reference/counts.md defines each.
+type Kind int
+
+// Their order is that of stored rows. Another kind needs another version of the format.
+const (
+	Delivered Kind = iota
+	Marked
+	Held
+	Refused
+	Recipients // of Delivered, Marked and Held, as Bytes are
+	Bytes
+	Deferred // attempts, not messages
+	Released
+	ReportedSpam
+	ReportedHam
+	WouldMark
+	WouldDivert
+	WouldHold
+	WouldDefer
+	WouldRefuse
+	Sent
+	SentRecipients
+	SentBytes
+	SentRefused
+	kinds
+)
+
+// Counts has a number for each Kind.
+type Counts [kinds]int64
+
+// Stops are the messages that one rule has stopped, or would have without shadow mode.
+type Stops struct{ Refused, Held, Would int64 }
+
+// A Row has the counts of one tenant for a day or a month.
+type Row struct {
+	Counts
+	Rules map[string]Stops // not complete for a month
+}
+
+// All is the name of the row that has the sum of all tenants.
+const All = "\x00"
+
+// Add adds other to r.
+func (r *Row) Add(other *Row) {
+	r.addCounts(&other.Counts)
+	for rule, s := range other.Rules {
+		r.addStops(rule, s)
+	}
+}
+
+func (r *Row) addCounts(c *Counts) {
+	for k, n := range c {
+		r.Counts[k] += n
+	}
+}
+
+func (r *Row) addStops(rule string, s Stops) {
+	if r.Rules == nil {
+		r.Rules = map[string]Stops{}
+	}
+	old := r.Rules[rule]
+	r.Rules[rule] = Stops{old.Refused + s.Refused, old.Held + s.Held, old.Would + s.Would}
+}
+
+// A Table has rows by the tenant's name.
+type Table map[string]*Row
+
+// rowOf returns the row of a tenant, which it adds if there is none.
+func (t Table) rowOf(tenant string) *Row {
+	r := t[tenant]
+	if r == nil {
+		r = new(Row)
+		t[tenant] = r
+	}
+	return r
+}
+
+// packed is a Table without pointers. Its rows are sorted by name, and all numbers are uvarints:
+//
+//	row   length and name, length and body
+//	body  a number for each Kind, then for each rule: length and name, refused, held, would
+type packed []byte
+
+func appendField[T string | []byte](b []byte, field T) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(field))), field...)
+}
+
+func (t Table) pack() (p packed) {
+	var body []byte
+	for _, name := range slices.Sorted(maps.Keys(t)) {
+		body = body[:0]
+		for _, n := range t[name].Counts {
+			body = binary.AppendUvarint(body, uint64(n))
+		}
+		for rule, s := range t[name].Rules {
+			body = appendField(body, rule)
+			for _, n := range [...]int64{s.Refused, s.Held, s.Would} {
+				body = binary.AppendUvarint(body, uint64(n))
+			}
+		}
+		p = appendField(appendField(p, name), body)
+	}
+	return p
+}
+
+// A reader takes numbers and fields from the front of its data. After an error nothing is left.
+type reader struct {
+	data []byte
+	err  error
+}
+
+var errFormat = errors.New("it is damaged, sealed with another secret, or of a later version")
+
+func (r *reader) number() int64 {
+	n, size := binary.Uvarint(r.data)
+	if size <= 0 || int64(n) < 0 {
+		r.data, r.err = nil, errFormat
+		return 0
+	}
+	r.data = r.data[size:]
+	return int64(n)
+}
+
+func (r *reader) field() (field []byte) {
+	n := r.number()
+	if n > int64(len(r.data)) {
+		r.data, r.err = nil, errFormat
+		return nil
+	}
+	field, r.data = r.data[:n], r.data[n:]
+	return field
+}
+
+// A Selection chooses rows: that of Tenant, or with a Limit that of All and the first Limit others whose
+// names are not before From.
+type Selection struct {
+	Tenant string
+	From   string
+	Limit  int
+
+	last string // if set, Limit rows up to this name are known, so later ones are not among the first
+}
+
+// everyRow selects a whole table.
+var everyRow = Selection{Limit: 1 << 30}
+
+// addPacked adds the selected rows of p to t. The first Limit rows of t are then exact; more may follow.
+func (t Table) addPacked(p packed, s Selection) error {
+	rows := reader{data: p}
+	for left := s.Limit; len(rows.data) > 0; {
+		name, body := rows.field(), reader{data: rows.field()}
+		switch {
+		case s.Limit == 0 && string(name) > s.Tenant:
+			return rows.err
+		case s.Limit == 0 && string(name) != s.Tenant:
+			continue
+		case s.Limit == 0, string(name) == All:
+		case string(name) < s.From:
+			continue
+		case left == 0, s.last != "" && string(name) > s.last:
+			return rows.err
+		default:
+			left--
+		}
+		row := t.rowOf(string(name))
+		for k := range row.Counts {
+			row.Counts[k] += body.number()
+		}
+		for len(body.data) > 0 {
+			row.addStops(string(body.field()), Stops{body.number(), body.number(), body.number()})
+		}
+		if body.err != nil {
+			return body.err
+		}
+	}
+	return rows.err
+}
+
+// trim drops the rows of t that cannot be selected any more, if they are many, and narrows s to the others.
+func (t Table) trim(s *Selection) {
+	if s.Limit == 0 || len(t)-1 < s.Limit+s.Limit/2 {
+		return
+	}
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(t)), func(name string) bool { return name == All })
+	s.last = names[s.Limit-1]
+	for _, name := range names[s.Limit:] {
+		delete(t, name)
+	}
+}
+
+// choose returns the selected rows, without copying them.
+func (t Table) choose(s Selection) Table {
+	names := []string{s.Tenant}
+	if s.Limit > 0 {
+		names = slices.DeleteFunc(slices.Collect(maps.Keys(t)), func(name string) bool { return name == All || name < s.From })
+		slices.Sort(names)
+		names = append(names[:min(len(names), s.Limit)], All)
+	}
+	chosen := Table{}
+	for _, name := range names {
+		if row := t[name]; row != nil {
+			chosen[name] = row
+		}
+	}
+	return chosen
+}

@@ -1,0 +1,177 @@
+package vaultmail
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/filter"
+	"sluice/internal/vault"
+	"sluice/policy"
+	"sluice/stream"
+	"sluice/stream/unpack"
+	"sluice/stream/wire"
+)
+
+// ErrOtherTenant means that an entry was not delivered, as its recipient's domain has moved or has no route.
+var ErrOtherTenant = errors.New("the recipient no longer belongs to the tenant that has the message")
+
+// A Courier delivers entries of the vault to their recipients' servers, after the antivirus engines have scanned them
+// again. All fields but Engines are required. Its methods take entries with or without their cards.
+//
+// Each method returns a reply or an error. A 2xx is the server's: it has the message. After any other reply, the
+// server's or ours, the entry is as it was. An error is ErrOtherTenant or one of package vault, and then no server has
+// got the end of data (I2).
+type Courier struct {
+	Vault *vault.Vault
+	// Send is that of the stream.Server.
+	Send func(context.Context, stream.Sending) ([]wire.Reply, error)
+	// Policy returns the policy in force.
+	Policy func() *policy.Snapshot
+	// Engines returns filter.Content and the antivirus module as a chain, or nil if there are no engines.
+	Engines func() *filter.Chain
+	// Sender returns the address in From of a message that has a copy attached.
+	Sender func() string
+}
+
+// Release delivers a held entry once, with its own envelope and X-Sluice-Released. It goes on if ctx ends, so that a
+// person who closes the page leaves no doubt whether the message was delivered.
+func (c *Courier) Release(ctx context.Context, e vault.Entry) (wire.Reply, error) {
+	return c.deliver(context.WithoutCancel(ctx), vault.Held, e, c.sendOnce)
+}
+
+// Drain delivers a waiting entry once, with its own envelope, as it would have been delivered when it came.
+func (c *Courier) Drain(ctx context.Context, e vault.Entry) (wire.Reply, error) {
+	return c.deliver(ctx, vault.Waiting, e, c.sendOnce)
+}
+
+// Restore delivers a copy, as often as it is called. The reverse-path is null, so that no absence notice goes out.
+// attached wraps the copy in a new message, for servers that drop a Message-ID which they have seen.
+func (c *Courier) Restore(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error) {
+	return c.deliver(ctx, vault.Copy, e, func(ctx context.Context, e vault.Entry, m stream.Sending) (r wire.Reply, err error) {
+		if m.Content, err = c.Vault.Open(ctx, e); err != nil {
+			return r, err
+		}
+		m.Mail.From, m.Mail.Ret, m.Mail.EnvID = wire.Path{}, "", ""
+		m.To, m.Client = []wire.Rcpt{{To: m.To[0].To}}, nil
+		if attached {
+			m.Content = attach(m.Content, &e.Card, c.Sender())
+		}
+		return c.send(ctx, m)
+	})
+}
+
+// A sendFunc sends an entry. m lacks only its content.
+type sendFunc func(ctx context.Context, e vault.Entry, m stream.Sending) (wire.Reply, error)
+
+// deliver checks that an entry of a shelf may be delivered, calls send, and counts a failure.
+func (c *Courier) deliver(ctx context.Context, shelf vault.Shelf, e vault.Entry, send sendFunc) (r wire.Reply, err error) {
+	defer func() { countFailure(shelf, r, err) }()
+	if e.Shelf != shelf {
+		return r, vault.ErrNone
+	}
+	if e.Card.Mailbox == "" {
+		if e, err = c.Vault.Load(ctx, e); err != nil {
+			return r, err
+		}
+	}
+	m, err := sendingOf(&e.Card)
+	if err != nil {
+		return r, err
+	}
+	switch p := c.Policy(); {
+	case p.Incomplete(): // the domain may have another server or tenant by now
+		return wire.ReplyIncomplete, nil
+	case !belongs(p, m.To[0].To, &e.Card):
+		return r, ErrOtherTenant
+	}
+	if c.Engines != nil {
+		m.Chain, m.Heeds = c.Engines(), func(f policy.Finding) bool { return isNews(f, &e.Card) }
+	}
+	return send(ctx, e, m)
+}
+
+// errNotDelivered has the vault withdraw a claim.
+var errNotDelivered = errors.New("not delivered")
+
+// sendOnce sends an entry under a claim. It gets a copy, like any delivered mail.
+func (c *Courier) sendOnce(ctx context.Context, e vault.Entry, m stream.Sending) (r wire.Reply, err error) {
+	m.Released, m.Note = e.Shelf == vault.Held, &e.Card
+	if e.Shelf == vault.Waiting {
+		m.Waited = e.Card.Tracking
+	}
+	ours := ""
+	if word := c.Policy().ReleaseWord(e.Card.Tenant); m.Released && word != "" {
+		ours = "X-Sluice-Released: " + word + "\r\n"
+	}
+	err = c.Vault.DeliverOnce(ctx, e, func(ctx context.Context, message io.Reader) (err error) {
+		m.Content = io.MultiReader(strings.NewReader(ours), message)
+		if r, err = c.send(ctx, m); err == nil && r.Class() != 2 {
+			return errNotDelivered
+		}
+		return err
+	})
+	if r.Code != 0 { // even if the stores have missed that it is sent: the server has it
+		return r, nil
+	}
+	return r, err
+}
+
+// send sends a message to its one recipient.
+func (c *Courier) send(ctx context.Context, m stream.Sending) (wire.Reply, error) {
+	replies, err := c.Send(ctx, m)
+	if err != nil {
+		return wire.Reply{}, err
+	}
+	r := replies[0]
+	r.Text = ourID.ReplaceAllString(r.Text, "")
+	return r, nil
+}
+
+// ourID matches what our own session appends to a reply. People would take it for the server's words.
+var ourID = regexp.MustCompile(` ?\(id=[\w.]+\)$`)
+
+// belongs reports whether mail for a recipient still goes to the tenant of a card.
+func belongs(p *policy.Snapshot, to wire.Path, card *vault.Card) bool {
+	m, _ := p.Alias(mailboxOf(to))
+	route := p.Route(m.Domain)
+	if to.IsPostmaster() {
+		route = p.PostmasterRoute()
+	}
+	return route != nil && cmp.Or(p.Scope(mailboxOf(to)).Tenant, route.Tenant) == card.Tenant
+}
+
+// isNews reports whether a finding of the second scan counts: it is about malware, or says that the engines have not
+// seen everything. A finding that the card has was weighed when the message came, and may be why it was held.
+func isNews(f policy.Finding, card *vault.Card) bool {
+	switch {
+	case namesVirus(f.Rule, f.Detail): // the same rule may have held it as spam
+		return !slices.ContainsFunc(card.Findings, func(old vault.Finding) bool { return namesVirus(old.Rule, old.Detail) })
+	case f.Rule == "content.failed", f.Rule == unpack.RuleTime, f.Rule == unpack.RuleMemory:
+	case !strings.HasPrefix(f.Rule, "antivirus."):
+		return false
+	}
+	return !slices.ContainsFunc(card.Findings, func(old vault.Finding) bool { return old.Rule == f.Rule })
+}
+
+// namesVirus reports whether rspamd or a milter stops a message for a virus. Package antivirus says so in the detail.
+func namesVirus(rule, detail string) bool {
+	engine, action, _ := strings.Cut(rule, ".")
+	return (engine == "rspamd" || engine == "milter") && slices.Contains([]string{"reject", "discard", "quarantine"}, action) &&
+		strings.HasPrefix(detail, "virus ")
+}
+
+// countFailure counts an attempt to deliver an entry, unless it has worked or somebody else was faster.
+func countFailure(shelf vault.Shelf, r wire.Reply, err error) {
+	if r.Class() == 2 || errors.Is(err, vault.ErrSent) || errors.Is(err, vault.ErrClaimed) || errors.Is(err, vault.ErrNone) {
+		return
+	}
+	result := cmp.Or(map[int]string{4: "deferred", 5: "refused"}[r.Class()], "failed")
+	metrics.GetOrCreateCounter(`sluice_vault_undelivered_total{shelf="` + string(shelf) + `",result="` + result + `"}`).Inc()
+}
