@@ -86,10 +86,11 @@ type Pods interface {
 // A Desk lists held mail and carries out what people decide about it.
 type Desk struct {
 	Config
+	needs
 	rounds
 }
 
-// New returns a Desk.
+// New returns a Desk. Its Site, Records and Pods must not be replaced afterwards.
 func New(c Config) *Desk {
 	if c.Now == nil {
 		c.Now = time.Now
@@ -97,8 +98,8 @@ func New(c Config) *Desk {
 	if c.Log == nil {
 		c.Log = slog.Default()
 	}
-	d := &Desk{Config: c}
-	d.shareLogbook()
+	d := &Desk{Config: c, needs: needsOf(c)}
+	d.pods.Handle(logbookCall, d.answerLogbook)
 	return d
 }
 

@@ -42,10 +42,7 @@ func (h *Held) origin() policy.Origin {
 
 // listed returns what the mailbox's lists say now about a message.
 func (d *Desk) listed(h *Held) policy.Listing {
-	if s, ok := d.Site.(OriginSite); ok {
-		return s.ListedFor(h.Rcpt, h.origin())
-	}
-	return d.Site.Listed(h.Rcpt, h.Sender, h.peer)
+	return d.site.ListedFor(h.Rcpt, h.origin())
 }
 
 // AllowEntry returns the list entry with which the sender's next message is not held, or "" if there
@@ -54,7 +51,7 @@ func (d *Desk) AllowEntry(h Held) string {
 	if h.ByRule || h.IsUndelivered() || h.stray {
 		return ""
 	}
-	return validEntry(h.Rcpt, settings.Allow, h.origin().AllowEntry(SharedBy(d.Site)))
+	return validEntry(h.Rcpt, settings.Allow, h.origin().AllowEntry(d.site.IsShared))
 }
 
 // BlockEntry returns the list entry that refuses the sender's next message and nobody else's, or ""
@@ -63,7 +60,7 @@ func (d *Desk) BlockEntry(h Held) string {
 	if h.IsUndelivered() || h.stray {
 		return ""
 	}
-	return validEntry(h.Rcpt, settings.Block, h.origin().BlockEntry(SharedBy(d.Site)))
+	return validEntry(h.Rcpt, settings.Block, h.origin().BlockEntry(d.site.IsShared))
 }
 
 // validEntry returns an entry if a mailbox's list can have it, or else "".

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/settings"
@@ -146,9 +147,12 @@ func (q *Query) wants(h *Held) bool {
 	if q.From != "" && !isFrom(h.From, q.From) && !isFrom(h.Sender, q.From) {
 		return false
 	}
-	text := strings.ToLower(h.Name + "\n" + h.From + "\n" + h.Sender + "\n" + h.Rcpt + "\n" + h.Subject)
+	if q.Text == "" {
+		return true
+	}
+	text := strings.ToLower(strings.Join([]string{h.Name, h.From, h.Sender, h.Rcpt, h.Subject, mailaddr.Fold(h.From), mailaddr.Fold(h.Sender)}, "\n"))
 	for word := range strings.FieldsSeq(strings.ToLower(q.Text)) {
-		if !strings.Contains(text, word) {
+		if !strings.Contains(text, word) && !strings.Contains(text, mailaddr.Fold(word)) {
 			return false
 		}
 	}
@@ -157,8 +161,8 @@ func (q *Query) wants(h *Held) bool {
 
 // isFrom reports whether an address is the given one, or at the given domain.
 func isFrom(address, given string) bool {
-	address, given = strings.ToLower(address), strings.ToLower(given)
-	return address == given || strings.HasSuffix(address, "@"+strings.TrimPrefix(given, "@"))
+	address, given = mailaddr.Fold(address), mailaddr.Fold(strings.TrimPrefix(given, "@"))
+	return address == given || strings.HasSuffix(address, "@"+given)
 }
 
 // Get returns the message with this id that is held for a mailbox. The error may be ErrGone or
@@ -279,6 +283,12 @@ type rows struct {
 	all       []Held
 	at        map[uint64]int       // index in all, by Held.key
 	delivered map[uint64]time.Time // by Held.key
+}
+
+// isPresentOwners reports whether mail that came for an address and a tenant at a time belongs to who
+// has the address now.
+func (d *Desk) isPresentOwners(address, tenant string, at time.Time) bool {
+	return d.site.Tenure(address).Covers(tenant, at)
 }
 
 // add adds an attempt for one recipient. The newest have to come first.

@@ -141,3 +141,17 @@ func TestPagesNeitherSkipNorRepeat(t *testing.T) {
 		t.Errorf("nonsense for After: %v", err)
 	}
 }
+
+func TestQueryForInternationalSender(t *testing.T) {
+	w := newWorld(t, clockAt(at("15 12:00")))
+	w.hold(at("15 09:00"), ann, "A", func(o *tracking.Outcome) { o.From = "info@xn--bcher-kva.test" })
+	w.hold(at("15 08:00"), ann, "U", func(o *tracking.Outcome) { o.From = "info@bücher.test" })
+	w.hold(at("15 07:00"), ann, "other")
+	for _, text := range []string{"info@bücher.test", "BÜCHER.test", "Info@XN--bcher-kva.test"} {
+		for _, q := range []Query{{Owners: everybody, From: text}, {Owners: everybody, Text: text}} {
+			if held, _, err := w.desk("pod-1").List(t.Context(), q); err != nil || subjects(held) != "A U" {
+				t.Errorf("%+v: %q, %v", q, subjects(held), err)
+			}
+		}
+	}
+}

@@ -3,7 +3,6 @@ package quarantine
 import (
 	"context"
 	"encoding/json"
-	"iter"
 	"slices"
 	"sync"
 	"time"
@@ -11,12 +10,6 @@ import (
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
 )
-
-// callers are Pods that can call each other, as *cluster.Peer can. Other Pods share only registers.
-type callers interface {
-	Call(ctx context.Context, kind byte, body []byte, to ...string) iter.Seq2[cluster.Member, []byte]
-	Handle(kind byte, f func(ctx context.Context, body []byte) []byte)
-}
 
 const (
 	// logbookCall is the kind of the calls by which pods exchange pages. Call and answer are an
@@ -96,13 +89,6 @@ func (c *contacts) answering(members []cluster.Member) (names []string) {
 		}
 	}
 	return names
-}
-
-// shareLogbook makes this pod answer calls about the logbook.
-func (d *Desk) shareLogbook() {
-	if pods, ok := d.Pods.(callers); ok {
-		pods.Handle(logbookCall, d.answerLogbook)
-	}
 }
 
 // encodeExchange completes an exchange with what each one has, and returns its JSON.
@@ -198,29 +184,26 @@ func (d *Desk) fetchFromPods(ctx context.Context, own crew) (s survey) {
 
 // fetchFromPod gets the pages that a pod has, and returns its last answer.
 func (d *Desk) fetchFromPod(ctx context.Context, pod string) (answer exchange, ok bool) {
-	pods, can := d.Pods.(callers)
-	for can {
+	for {
 		ok = false
-		for _, body := range pods.Call(ctx, logbookCall, d.encodeExchange(exchange{Fetch: true, Have: d.logbook.lengths()}, nil), pod) {
+		for _, body := range d.pods.Call(ctx, logbookCall, d.encodeExchange(exchange{Fetch: true, Have: d.logbook.lengths()}, nil), pod) {
 			answer, ok = d.mergeExchange(body)
 		}
 		if !ok || len(answer.Pages) < pagesAtOnce {
-			break
+			return answer, ok
 		}
 	}
-	return answer, ok
 }
 
 // sendToPods passes pages to the other pods, and reports whether one of them has confirmed all.
 func (d *Desk) sendToPods(ctx context.Context, pages []page) (confirmed bool) {
-	pods, can := d.Pods.(callers)
 	to := d.contacts.answering(d.Pods.Members())
 	for some := range slices.Chunk(pages, pagesAtOnce) {
-		if !can || len(to) == 0 {
+		if len(to) == 0 {
 			return false
 		}
 		var answered []string
-		for m, body := range pods.Call(ctx, logbookCall, d.encodeExchange(exchange{}, some), to...) {
+		for m, body := range d.pods.Call(ctx, logbookCall, d.encodeExchange(exchange{}, some), to...) {
 			if _, ok := d.mergeExchange(body); ok {
 				answered = append(answered, m.Name)
 			} else {

@@ -80,6 +80,7 @@ func TestNothingSavedNothingChanged(t *testing.T) {
 	w.hold(at("15 09:00"), ann, "offer")
 	d := w.desk("pod-1")
 	d.Records = unsaved{d.Records}
+	d = New(d.Config)
 	a, err := d.Decide(t.Context(), Person{}, ann, policy.HoldKey("info@partner.test", "offer"), settings.Release, Options{Allow: true})
 	if !errors.Is(err, settings.ErrNotSaved) || a != (Answer{}) {
 		t.Errorf("%+v, %v", a, err)

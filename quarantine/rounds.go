@@ -182,7 +182,7 @@ func (d *Desk) round(ctx context.Context, now time.Time) ending {
 	if members[0].State != cluster.Ready {
 		return yielded // it does not yet know which digests others have sent
 	}
-	if pods, ok := d.Pods.(interface{ Expected() int }); ok && len(members) == 1 && pods.Expected() > 1 && now.Sub(d.started) < aloneWait {
+	if len(members) == 1 && d.pods.Expected() > 1 && now.Sub(d.started) < aloneWait {
 		return yielded // it would take all mailboxes for its own
 	}
 	r := &round{Desk: d, now: now, pod: members[0].Name, crew: crewOf(members)}
@@ -222,7 +222,7 @@ func (r *round) run(ctx context.Context) error {
 		return err
 	}
 	r.whole, r.others, r.since = whole && !pods.silent, pods, r.logbook.extend(r.now)
-	if records, ok := r.Records.(interface{ Incomplete() bool }); ok && records.Incomplete() {
+	if r.records.Incomplete() {
 		if r.now.Sub(r.started) < time.Minute {
 			r.leaves(yielded) // nothing to warn of: they are on their way
 			return nil

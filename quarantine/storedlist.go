@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"strings"
 
@@ -163,14 +162,12 @@ func (d *Desk) isOwned(mailbox string, owners []string) bool {
 
 // askedFor returns the ids of the messages that somebody asks for, if the query wants only those and Records can tell.
 func (d *Desk) askedFor(q *Query) (asked map[string]bool, known bool) {
-	records, can := d.Records.(interface {
-		All(kind string) iter.Seq[settings.Record]
-	})
-	if !can || !q.Asked {
+	all := d.records.All(settings.Ask)
+	if all == nil || !q.Asked {
 		return nil, false
 	}
 	asked = map[string]bool{}
-	for r := range records.All(settings.Ask) {
+	for r := range all {
 		if d.isOwned(r.Owner, q.Owners) {
 			asked[r.Name] = true
 		}

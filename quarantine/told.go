@@ -42,7 +42,7 @@ type told struct {
 // to the last digest before both the pods' memory and the logbook begin. The latter begins at since.
 // If the register cannot be read, it returns the error and goes by the logbook's beginning alone.
 func (d *Desk) told(ctx context.Context, g *digest, since time.Time) (t told, err error) {
-	b, ok, err := d.lookUpTold(ctx, d.toldKey(g.mailbox))
+	b, ok, err := d.pods.Lookup(ctx, toldRegister, d.toldKey(g.mailbox))
 	if !ok || len(b) < 4 {
 		if begins := d.Now().Add(-d.Pods.Remembers()); begins.Before(since) && err == nil {
 			since = begins
@@ -54,19 +54,6 @@ func (d *Desk) told(ctx context.Context, g *digest, since time.Time) (t told, er
 		t.keys = append(t.keys, binary.BigEndian.Uint32(b))
 	}
 	return t, nil
-}
-
-// checkedPods are Pods that tell a failure from a missing register, as *cluster.Peer does.
-type checkedPods interface {
-	Lookup(ctx context.Context, kind byte, key [16]byte) (value []byte, ok bool, err error)
-}
-
-func (d *Desk) lookUpTold(ctx context.Context, key [16]byte) (value []byte, ok bool, err error) {
-	if pods, can := d.Pods.(checkedPods); can {
-		return pods.Lookup(ctx, toldRegister, key)
-	}
-	value, ok = d.Pods.Get(toldRegister, key)
-	return value, ok, nil
 }
 
 // has reports whether an earlier digest has listed a message. For one in the vault only the logbook counts,

@@ -30,6 +30,7 @@ func TestDigestWaitsForRegisters(t *testing.T) {
 		var down atomic.Bool
 		d := w.desk("pod-1")
 		d.Pods = failingPods{d.Pods, &down}
+		d = New(d.Config)
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		defer running.Wait()

@@ -4,11 +4,11 @@ import (
 	"cmp"
 
 	"sluice/filter/sites"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
-	"sluice/quarantine"
 )
 
-var _ quarantine.OriginSite = site{}
+var _ backend.DeskSite = site{}
 
 // ListedFor implements quarantine.OriginSite.
 func (s site) ListedFor(mailbox string, o policy.Origin) policy.Listing {

@@ -1,0 +1,24 @@
+package backend
+
+import (
+	"sluice/policy"
+	"sluice/tracking"
+)
+
+// DeskSite is what the quarantine needs beyond quarantine.Site.
+type DeskSite interface {
+	Origins
+	Tenures
+}
+
+// Origins compares lists with From as well. It is quarantine.OriginSite.
+type Origins interface {
+	ListedFor(mailbox string, o policy.Origin) policy.Listing
+	IsShared(domain string) bool
+}
+
+// Tenures knows the domains that have passed from one tenant to another.
+type Tenures interface {
+	// Tenure returns which mail of an owner is the present owner's, or nil if all is.
+	Tenure(owner string) *tracking.Tenure
+}
