@@ -21,12 +21,6 @@ type webServer struct {
 	running sync.WaitGroup
 }
 
-// Names of the sockets for HTTP, by which the new process finds them after a hand-over.
-const (
-	adminSocket   = "admin"
-	consoleSocket = "console"
-)
-
 const (
 	// webHeaderWait and webReadWait limit how long clients may take for the header and the request.
 	webHeaderWait = 5 * time.Second
@@ -133,7 +127,7 @@ func (p *program) writeGauges(w io.Writer) {
 	metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_build_info{version=%q}", build().Version), 1)
 	p.writeNameServers(w)
 	s.conf.writeSigningGauges(w)
-	s.conf.ciphers.writeGauges(w)
+	writeEncryptionGauges(w, s.conf.Ciphers)
 	p.pod.writeGauges(w)
 	p.campaigns.writeGauges(w)
 	p.writeLearnedGauges(w)

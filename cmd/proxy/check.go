@@ -80,11 +80,11 @@ func (c *checkConfigCommand) Run(a *app) error {
 
 // connect tries the servers, the engines, the DNS lists, the stores and Redis. It fails if one does not work.
 func (c *checkConfigCommand) connect(a *app, l *loaded) error {
-	resolver := dns.New(l.dnsSettings())
+	resolver := dns.New(l.DNSSettings())
 	defer resolver.Close()
 	servers := upstream.New(nil, resolver, nil)
 	defer servers.Close()
-	settings := serverSettings(l).WithDefaults()
+	settings := l.ServerSettings().WithDefaults()
 	encoder, all := json.NewEncoder(a.stdout), true
 	show := func(result any, works bool) {
 		all = all && works
@@ -110,7 +110,7 @@ func (c *checkConfigCommand) connect(a *app, l *loaded) error {
 	for _, r := range l.NewDNSLists(resolver, nil).Check(a.ctx) {
 		show(r, r.Works)
 	}
-	for _, w := range l.checkExchangers(a.ctx, resolver) {
+	for _, w := range l.CheckExchangers(a.ctx, resolver) {
 		show(w, w.Works)
 	}
 	for _, r := range l.checkSenderRecords(a.ctx, resolver) {
@@ -120,7 +120,7 @@ func (c *checkConfigCommand) connect(a *app, l *loaded) error {
 		show(r, r.Works)
 	}
 	for i := range l.Stores {
-		s, err := openStore(&l.Stores[i])
+		s, err := assemble.OpenStore(&l.Stores[i])
 		if err != nil {
 			return err
 		}
@@ -131,7 +131,7 @@ func (c *checkConfigCommand) connect(a *app, l *loaded) error {
 		show(r, r.Works)
 	}
 	if l.Cluster.Redis != "" {
-		r := l.clusterSettings().CheckRedis(a.ctx)
+		r := l.ClusterSettings().CheckRedis(a.ctx)
 		show(r, r.Works)
 	}
 	if !all {

@@ -16,19 +16,6 @@ import (
 	"sluice/cmd/proxy/internal/process"
 )
 
-func (c *loaded) clusterSettings() cluster.Config {
-	s := cluster.Config{
-		Address: string(c.Cluster.Address), Advertise: c.Cluster.Advertise, Peers: c.Cluster.Peers,
-		Redis: string(c.Cluster.Redis), RedisWait: c.Cluster.RedisWait, Memory: int(c.Cluster.Memory), Version: build().Version,
-	}
-	s.RedisRoots, _ = c.Cluster.RedisRoots() // package config reports the error
-	s.RedisCertificate = c.Cluster.RedisCertificate()
-	for _, one := range c.Cluster.Secret {
-		s.Secrets = append(s.Secrets, []byte(one))
-	}
-	return s
-}
-
 // A pod is this process as a member of the cluster.
 type pod struct {
 	*cluster.Peer
@@ -39,9 +26,9 @@ type pod struct {
 
 // newPod returns this process's pod.
 func (p *program) newPod(conf *loaded) *pod {
-	s := conf.clusterSettings()
-	s.Secrets = conf.podSecrets(p.from.Secrets)
-	s.Log = p.log
+	s := conf.ClusterSettings()
+	s.Secrets = conf.PodSecrets(p.from.Secrets)
+	s.Log, s.Version = p.log, build().Version
 	s.ConfigHash = func() string { return p.state.Load().conf.Hash }
 	s.SharedHash = func() string { return p.state.Load().conf.SharedHash }
 	return &pod{Peer: cluster.New(s)}

@@ -194,7 +194,7 @@ func startDemoProxy(ctx context.Context, a *app, conf string, key *signing.Key, 
 	}
 	loaded.Stores[0].URL = demoStoreURL
 	loaded.Relay.DKIM = []config.SigningKey{{}}
-	loaded.keyring = signing.NewKeyring([]*signing.Key{key}, loaded.Policy.HolderOf, func() signing.Resolver { return dns.New(loaded.dnsSettings()) })
+	loaded.Keyring = signing.NewKeyring([]*signing.Key{key}, loaded.Policy.HolderOf, func() signing.Resolver { return dns.New(loaded.DNSSettings()) })
 	p, err := newProgram(&app{ctx: ctx, stdout: log, stderr: a.stderr}, src, loaded)
 	if err != nil {
 		return nil, nil, err

@@ -3,58 +3,14 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"iter"
 
-	"sluice/config"
 	"sluice/console"
-	"sluice/internal/parse/textfile"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
-
-// fileDirectories has what the configuration file says about lists of mailboxes, by tenant.
-type fileDirectories struct {
-	listed  map[string]bool   // "recipients: listed"
-	sources map[string]string // directory.Source.Text
-}
-
-// checkDirectories checks the settings recipients and ldap, and sets l.directories.
-func (l *loaded) checkDirectories() {
-	l.directories = fileDirectories{map[string]bool{}, map[string]string{}}
-	l.addDirectory("", &l.Directory, "ldap")
-	for i := range l.Tenants {
-		l.addDirectory(l.Tenants[i].Name, &l.Tenants[i].Directory, fmt.Sprintf("tenants[%d].ldap", i))
-	}
-}
-
-func (l *loaded) addDirectory(tenant string, d *config.Directory, path string) {
-	if d.Recipients == mailboxes.Listed {
-		l.directories.listed[tenant] = true
-	}
-	if !l.HasLDAP(path) {
-		return
-	}
-	c := &d.LDAP
-	s := directory.Source{
-		URL: c.URL, Bind: c.Bind, Password: string(c.Password), Base: c.Base,
-		Filter: c.Filter, Admins: c.Admins, Helpdesk: c.Helpdesk, Addresses: c.Addresses, Every: config.FormatDuration(c.Every),
-	}
-	if c.CA != "" {
-		pem, err := textfile.Read(c.CA, textfile.MaxKey)
-		if err != nil {
-			l.Errorf(path+".ca", "%v", err)
-		} else {
-			s.CA = cmp.Or(string(pem), "\n") // an empty file must not mean the system's
-		}
-	}
-	for _, wrong := range s.Check() {
-		l.Errorf(path+"."+wrong.Key, "%q: %s", wrong.Key, wrong.Problem)
-	}
-	l.directories.sources[tenant] = s.Text()
-}
 
 // directoryAuthor is the author of what was read from a directory, as the list of changes shows it.
 const directoryAuthor = "ldap"
@@ -79,14 +35,14 @@ func (p *program) openDirectories() {
 
 // directorySource returns the settings of a tenant's directory, or "". An operator's replace the file's.
 func (s site) directorySource(tenant string) string {
-	return cmp.Or(s.book.MailboxIndex().Directory(tenant), s.conf().directories.sources[tenant])
+	return cmp.Or(s.book.MailboxIndex().Directory(tenant), s.conf().Directories.Sources[tenant])
 }
 
 // directorySources yields each tenant that has a directory, with directorySource.
 func (s site) directorySources() iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		index := s.book.MailboxIndex()
-		for tenant, source := range s.conf().directories.sources {
+		for tenant, source := range s.conf().Directories.Sources {
 			if index.Directory(tenant) == "" && !yield(tenant, source) {
 				return
 			}
@@ -101,7 +57,7 @@ func (s site) directorySources() iter.Seq2[string, string] {
 
 // FileRecipients returns the configuration file's setting recipients for a tenant.
 func (s site) FileRecipients(tenant string) string {
-	if s.conf().directories.listed[tenant] {
+	if s.conf().Directories.Listed[tenant] {
 		return mailboxes.Listed
 	}
 	return mailboxes.Server

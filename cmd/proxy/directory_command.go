@@ -29,10 +29,10 @@ func (c *directoryCommand) Run(a *app) error {
 	if errs, _ := found.Split(); len(errs) > 0 {
 		return errs
 	}
-	if l.directories.sources[c.Tenant] == "" {
+	if l.Directories.Sources[c.Tenant] == "" {
 		return l.errNoDirectory(c.Tenant)
 	}
-	resolver := dns.New(l.dnsSettings())
+	resolver := dns.New(l.DNSSettings())
 	defer resolver.Close()
 	reading, err := l.readDirectory(a.ctx, resolver, c.Tenant)
 	if err != nil {
@@ -52,7 +52,7 @@ func (l *loaded) errNoDirectory(tenant string) error {
 	if tenant == "" {
 		text = "the file has no ldap at its top level"
 	}
-	switch known := slices.Sorted(maps.Keys(l.directories.sources)); {
+	switch known := slices.Sorted(maps.Keys(l.Directories.Sources)); {
 	case len(known) == 0:
 	case known[0] == "":
 		text += "; without --tenant, that of the top level is read"
@@ -74,7 +74,7 @@ func describeReading(r *directory.Reading) string {
 // readDirectory reads a tenant's directory with what the file alone knows. A reading without a mailbox is
 // an error.
 func (l *loaded) readDirectory(ctx context.Context, resolver *dns.Resolver, tenant string) (*directory.Reading, error) {
-	source, err := directory.Parse(l.directories.sources[tenant])
+	source, err := directory.Parse(l.Directories.Sources[tenant])
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ const checksAtOnce = 16
 
 // tryDirectories reads all directories of the file.
 func (l *loaded) tryDirectories(ctx context.Context, resolver *dns.Resolver) []directoryResult {
-	tenants := slices.Sorted(maps.Keys(l.directories.sources))
+	tenants := slices.Sorted(maps.Keys(l.Directories.Sources))
 	all, slots := make([]directoryResult, len(tenants)), make(chan struct{}, checksAtOnce)
 	var running sync.WaitGroup
 	for i, tenant := range tenants {

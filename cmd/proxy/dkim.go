@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -43,11 +42,11 @@ func (c *dkimRecordsCommand) Run(a *app) error {
 	if errs, _ := found.Split(); len(errs) > 0 {
 		return errs
 	}
-	if len(l.keyring.Keys()) == 0 {
+	if len(l.Keyring.Keys()) == 0 {
 		return errors.New("relay.dkim has no keys")
 	}
 	var zone strings.Builder
-	for _, k := range l.keyring.Keys() {
+	for _, k := range l.Keyring.Keys() {
 		zone.WriteString(k.ZoneLine() + "\n")
 	}
 	return a.print(zone.String())
@@ -62,7 +61,7 @@ func (l *loaded) checkSenderRecords(ctx context.Context, resolver signing.Resolv
 	for _, t := range l.Tenants {
 		domains = append(domains, t.Domains...)
 	}
-	for _, k := range l.keyring.Keys() {
+	for _, k := range l.Keyring.Keys() {
 		domains = append(domains, k.Domain)
 	}
 	var senders []signing.Sender
@@ -75,26 +74,8 @@ func (l *loaded) checkSenderRecords(ctx context.Context, resolver signing.Resolv
 		seen[domain] = true
 		tenant, ours := l.Policy.HolderOf(domain)
 		if ours && slices.ContainsFunc(l.Policy.RelayClients(), func(c *policy.RelayClient) bool { return c.Tenant == tenant }) {
-			senders = append(senders, signing.Sender{Domain: domain, Sources: l.findSources(tenant)})
+			senders = append(senders, signing.Sender{Domain: domain, Sources: l.FindSources(tenant)})
 		}
 	}
-	return l.keyring.CheckRecords(ctx, resolver, senders)
-}
-
-// findSources returns how the MX hosts of others see a tenant's mail arrive.
-func (l *loaded) findSources(tenant string) (all []signing.Source) {
-	routes := l.Policy.RelayRoutes()
-	for _, r := range routes {
-		replaced := func(pattern string) bool {
-			return r.Tenant != tenant && slices.ContainsFunc(routes, func(own *policy.Route) bool {
-				return own.Tenant == tenant && slices.Contains(own.Domains, pattern)
-			})
-		}
-		used := slices.ContainsFunc(r.Domains, func(pattern string) bool { return !replaced(pattern) })
-		source := signing.Source{Name: cmp.Or(r.EHLOName, string(l.Hostname)), Address: r.SourceAddress}
-		if r.MX && used && (r.Tenant == tenant || r.Tenant == "") && !slices.Contains(all, source) {
-			all = append(all, source)
-		}
-	}
-	return all
+	return l.Keyring.CheckRecords(ctx, resolver, senders)
 }

@@ -116,16 +116,16 @@ func (b *feedBuilder) sketches(a *app, r *scan.Reader, paths []string) (all []sk
 		return nil, err
 	}
 	defer c.Close()
-	reader, err := newSketcher(filter.Content{}, c)
+	reader, err := assemble.NewSketcher(filter.Content{}, c)
 	if err != nil {
 		return nil, err
 	}
 	err = r.ReadEach(paths, func(_ string, content []byte) {
-		if s := reader.sketch(a.ctx, content); s != nil {
+		if s := reader.Sketch(a.ctx, content); s != nil {
 			all = append(all, sketched{s, authorDomain(content)})
 		}
 	})
-	return all, errors.Join(err, reader.chain.Wait(a.ctx))
+	return all, errors.Join(err, reader.Wait(a.ctx))
 }
 
 // maxFeedMail is the largest message for a feed: 50 MiB, the default of limits.max_message.

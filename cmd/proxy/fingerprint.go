@@ -10,9 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"sluice/filter/fuzzy"
-	"sluice/filter/links"
-
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cmd/proxy/internal/assemble"
@@ -138,35 +135,4 @@ func (l *loaded) reportMailbox() *stream.Local {
 			return l.shared.Desk.Mailbox(at, reports.Reporter{From: from, Trusted: trusted, Identities: run.Identities})
 		},
 	}
-}
-
-// A sketcher makes the same sketches of messages as the running proxy.
-type sketcher struct {
-	chain *filter.Chain
-	last  *fingerprint.Sketch
-}
-
-func newSketcher(content filter.Content, c *fingerprint.Catalogue) (s *sketcher, err error) {
-	s = new(sketcher)
-	module := &fuzzy.Module{Catalogue: c, Sketched: func(_ *filter.Session, _ *filter.Envelope, found *fingerprint.Sketch) { s.last = found }}
-	s.chain, err = filter.New(filter.Entry{Module: content}, filter.Entry{Module: links.Module{}}, module.Entry())
-	return s, err
-}
-
-// sketch returns the sketch of a message, or nil if it cannot be read.
-func (s *sketcher) sketch(ctx context.Context, message []byte) *fingerprint.Sketch {
-	s.last = nil
-	send(ctx, s.chain, message)
-	return s.last
-}
-
-// send passes a message without a sender to the modules of a chain.
-func send(ctx context.Context, chain *filter.Chain, message []byte) {
-	visit := chain.Visit()
-	defer visit.Close()
-	run := visit.Begin(ctx, filter.Envelope{Size: -1})
-	defer run.Close()
-	run.Open(nil)
-	run.Write(message)
-	run.Finish(ctx)
 }

@@ -194,16 +194,16 @@ func TestPodSecrets(t *testing.T) {
 		name      string
 		got, want [][]byte
 	}{
-		{"no secret", of("").podSecrets(generated), generated},
-		{"after a generated one", one.podSecrets(generated), slices.Concat(generated, one.tableSecrets())},
-		{"after one that was removed", two.podSecrets(one.podSecrets(generated)), slices.Concat(generated, two.tableSecrets())},
-		{"cluster.secret", of("console: {secret: " + a + "}\ncluster: {secret: " + b + "}\n").podSecrets(generated), [][]byte{[]byte(b)}},
+		{"no secret", of("").PodSecrets(generated), generated},
+		{"after a generated one", one.PodSecrets(generated), slices.Concat(generated, one.TableSecrets())},
+		{"after one that was removed", two.PodSecrets(one.PodSecrets(generated)), slices.Concat(generated, two.TableSecrets())},
+		{"cluster.secret", of("console: {secret: " + a + "}\ncluster: {secret: " + b + "}\n").PodSecrets(generated), [][]byte{[]byte(b)}},
 	} {
 		if !slices.EqualFunc(c.got, c.want, bytes.Equal) {
 			t.Errorf("%s: %q, want %q", c.name, c.got, c.want)
 		}
 	}
-	if s := one.tableSecrets(); len(s) != 1 || bytes.Contains(s[0], []byte(a)) || bytes.Equal(s[0], two.tableSecrets()[0]) {
+	if s := one.TableSecrets(); len(s) != 1 || bytes.Contains(s[0], []byte(a)) || bytes.Equal(s[0], two.TableSecrets()[0]) {
 		t.Errorf("derived: %q", s)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cluster"
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/console"
 	"sluice/filter"
 	"sluice/filter/attachment"
@@ -42,7 +43,7 @@ func (l *loaded) countLearningMemory() int64 {
 // openLearner sets p.learner. It needs the pod, the stores and the desk for reports.
 func (p *program) openLearner(conf *loaded) {
 	c := learning.Config{Key: p.pod.Key(featuresPurpose), Log: p.log, Pods: p.pod}
-	if secrets := conf.tableSecrets(); len(secrets) > 0 { // not an inherited one, which ends with a restart
+	if secrets := conf.TableSecrets(); len(secrets) > 0 { // not an inherited one, which ends with a restart
 		c.Key = cluster.New(cluster.Config{Secrets: secrets}).Key(featuresPurpose)
 	}
 	if conf.Learned.Keep {
@@ -100,7 +101,7 @@ func (p *program) readSample(ctx context.Context, conf *loaded, l reports.Lesson
 		p.log.Error("a report is not learned from", "error", err)
 		return nil
 	}
-	send(ctx, modules, l.Message)
+	assemble.Send(ctx, modules, l.Message)
 	return s.Sample
 }
 

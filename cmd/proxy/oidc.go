@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -11,47 +10,15 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"sluice/config"
 	"sluice/console"
-	"sluice/internal/parse/textfile"
 	"sluice/internal/tenant/oidc"
 	"sluice/policy"
 )
 
-// checkIssuers checks the settings oidc, and sets l.issuers.
-func (l *loaded) checkIssuers() {
-	l.issuers = map[string]oidc.Source{}
-	l.addIssuer("", &l.OIDC, "oidc")
-	for i := range l.Tenants {
-		l.addIssuer(l.Tenants[i].Name, &l.Tenants[i].OIDC, fmt.Sprintf("tenants[%d].oidc", i))
-	}
-}
-
-func (l *loaded) addIssuer(tenant string, c *config.OIDC, path string) {
-	if !l.HasOIDC(path) {
-		return
-	}
-	s := oidc.Source{Issuer: c.Issuer, ClientID: c.ClientID, ClientSecret: string(c.ClientSecret), Claim: c.Claim}
-	if c.CA != "" {
-		if pem, err := textfile.Read(c.CA, textfile.MaxKey); err != nil {
-			l.Errorf(path+".ca", "%v", err)
-		} else {
-			s.CA = cmp.Or(string(pem), "\n") // an empty file must not mean the system's
-		}
-	}
-	for _, wrong := range s.Check() {
-		l.Errorf(path+"."+wrong.Key, "%q: %s", wrong.Key, wrong.Problem)
-	}
-	if l.Console.URL == "" && len(l.issuers) == 0 {
-		l.Warnf(path, "set console.url: the issuer sends people back to it")
-	}
-	l.issuers[tenant] = s
-}
-
 // openIssuers makes the part that knows the issuers. Call it when there is a book.
 func (p *program) openIssuers() {
 	p.issuers = oidc.New(oidc.Config{
-		File:  func() map[string]oidc.Source { return p.state.Load().conf.issuers },
+		File:  func() map[string]oidc.Source { return p.state.Load().conf.Issuers },
 		Saved: p.book.OIDCOf, SavedTenants: p.book.TenantsWithOIDC, Now: time.Now,
 	})
 }
@@ -101,19 +68,19 @@ const issuersAtOnce = 16
 
 // tryIssuers discovers all issuers of the file.
 func (l *loaded) tryIssuers(ctx context.Context) []issuerResult {
-	all := make([]issuerResult, len(l.issuers))
+	all := make([]issuerResult, len(l.Issuers))
 	var running errgroup.Group
 	running.SetLimit(issuersAtOnce)
-	for i, tenant := range slices.Sorted(maps.Keys(l.issuers)) {
+	for i, tenant := range slices.Sorted(maps.Keys(l.Issuers)) {
 		running.Go(func() error {
 			r := &all[i]
-			r.Issuer, r.Owner = l.issuers[tenant].Issuer, policy.TenantOwner+tenant
-			if err := oidc.NewIssuer(l.issuers[tenant], time.Now).Try(ctx); err != nil {
+			r.Issuer, r.Owner = l.Issuers[tenant].Issuer, policy.TenantOwner+tenant
+			if err := oidc.NewIssuer(l.Issuers[tenant], time.Now).Try(ctx); err != nil {
 				r.Problem = err.Error()
 			} else {
-				r.Works, r.Found = true, "answers; only a sign-in shows whether it knows the client, its secret and the redirect URI "+l.consoleURL()+oidc.SharedPath
+				r.Works, r.Found = true, "answers; only a sign-in shows whether it knows the client, its secret and the redirect URI "+l.ConsoleURL()+oidc.SharedPath
 				if tenant != "" {
-					r.Found += " (also register " + l.consoleURL() + oidc.PathOf(tenant) + ")"
+					r.Found += " (also register " + l.ConsoleURL() + oidc.PathOf(tenant) + ")"
 				}
 			}
 			return nil

@@ -5,9 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
-	"net"
 	"net/http"
-	"net/netip"
 	"strings"
 	"sync"
 	"time"
@@ -56,7 +54,7 @@ func (p *program) openPeople(conf *loaded) error {
 	})
 	p.outcomes = maillog.NewTracker(ring, conf.Tracking.Addresses == "hashed")
 	p.mail = tracking.NewLog(ring, p.pod, archive)
-	p.consoleURL, p.command = conf.consoleURL(), newCommandToken()
+	p.consoleURL, p.command = conf.ConsoleURL(), newCommandToken()
 	p.openIssuers()
 	site := site{p}
 	p.mail.SetTenures(site.Tenure)
@@ -67,7 +65,7 @@ func (p *program) openPeople(conf *loaded) error {
 		},
 	})
 	p.console = console.New(console.Config{
-		Site: site, Mail: p.mail, Book: p.book, Desk: p.held, Keys: keys, URL: cmp.Or(p.consoleURL, "http://localhost"), Sender: conf.consoleSender(), Log: p.log,
+		Site: site, Mail: p.mail, Book: p.book, Desk: p.held, Keys: keys, URL: cmp.Or(p.consoleURL, "http://localhost"), Sender: conf.ConsoleSender(), Log: p.log,
 		Deliver: func(ctx context.Context, to string, message []byte) bool {
 			m, err := policy.ParseMailbox(to)
 			return err == nil && p.server.Deliver(ctx, policy.Mailbox{}, m, message).Class() == 2
@@ -95,37 +93,6 @@ func (p *program) consoleTokens() (all []console.Token) {
 		all = append(all, console.Token{Name: t.Name, Token: string(t.Token), Role: t.Role, Tenant: t.Tenant})
 	}
 	return append(all, p.command)
-}
-
-// consoleURL returns the URL for people, or "" if the console is not served.
-func (c *loaded) consoleURL() string {
-	if c.Console.URL != "" {
-		return strings.TrimSuffix(string(c.Console.URL), "/")
-	}
-	host, port, err := net.SplitHostPort(string(cmp.Or(c.Console.Address, c.Admin.Address)))
-	if err != nil {
-		return ""
-	}
-	if ip, err := netip.ParseAddr(host); host == "" || err == nil && ip.IsUnspecified() {
-		host = "localhost"
-	}
-	scheme := "http"
-	if c.Console.TLS.Cert != "" {
-		scheme = "https"
-	}
-	return scheme + "://" + net.JoinHostPort(host, port)
-}
-
-// refusalURL returns the page that explains refusals: the operator's, else the console's, else "".
-func (c *loaded) refusalURL() string {
-	if c.RefusalURL == "" && c.Console.URL != "" {
-		return c.consoleURL() + "/e/"
-	}
-	return string(c.RefusalURL)
-}
-
-func (c *loaded) consoleSender() string {
-	return cmp.Or(c.Console.Sender, "filter@"+string(c.Hostname))
 }
 
 // record implements stream.Server's Record.

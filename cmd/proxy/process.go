@@ -50,10 +50,10 @@ func (l *loaded) listSockets() []process.Socket {
 		wanted = append(wanted, process.Socket{Name: c.Name, Address: string(c.Address)})
 	}
 	if l.Admin.Address != "" {
-		wanted = append(wanted, process.Socket{Name: adminSocket, Address: string(l.Admin.Address)})
+		wanted = append(wanted, process.Socket{Name: assemble.AdminSocket, Address: string(l.Admin.Address)})
 	}
 	if l.Console.Address != "" {
-		wanted = append(wanted, process.Socket{Name: consoleSocket, Address: string(l.Console.Address)})
+		wanted = append(wanted, process.Socket{Name: assemble.ConsoleSocket, Address: string(l.Console.Address)})
 	}
 	return wanted
 }

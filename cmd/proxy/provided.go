@@ -117,7 +117,7 @@ func (f providedFile) HasToken(token string) bool {
 }
 
 func (f providedFile) SigningKeys(domain string) []*signing.Key {
-	return f.conf().keyring.KeysOf(domain)
+	return f.conf().Keyring.KeysOf(domain)
 }
 
 // A keyReader implements settings.KeyReader. Most tenants have the same values, so it remembers the last ones.

@@ -69,7 +69,7 @@ func (s site) HasWaitingMail(ctx context.Context, tenant, domain string) (bool, 
 
 // LookUpTXT uses a resolver of its own: the cache would remember that the record was missing.
 func (s site) LookUpTXT(ctx context.Context, name string) ([]string, error) {
-	resolver := dns.New(s.conf().dnsSettings())
+	resolver := dns.New(s.conf().DNSSettings())
 	defer resolver.Close()
 	texts, err := resolver.LookupTXT(ctx, name)
 	if dns.IsNotFound(err) {

@@ -8,6 +8,7 @@ import (
 
 	miekg "github.com/miekg/dns"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/console"
 	"sluice/dns"
 	"sluice/internal/outgoing/signing"
@@ -18,13 +19,13 @@ import (
 // uses no cache, so that a record is found as soon as it is published.
 func (s site) CheckRecords(ctx context.Context, tenant, domain string) []console.DNSRecord {
 	conf := s.conf()
-	resolver := dns.New(conf.dnsSettings())
+	resolver := dns.New(conf.DNSSettings())
 	defer resolver.Close()
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
 	all := conf.checkMX(ctx, resolver, domain)
 	if s.inForce().Sends(tenant) || len(s.addedKeys(domain)) > 0 {
-		for _, r := range conf.keyring.CheckDomain(ctx, resolver, signing.Sender{Domain: domain, Sources: conf.findSources(tenant)}) {
+		for _, r := range conf.Keyring.CheckDomain(ctx, resolver, signing.Sender{Domain: domain, Sources: conf.FindSources(tenant)}) {
 			all = append(all, senderRecord(r))
 		}
 	}
@@ -34,14 +35,13 @@ func (s site) CheckRecords(ctx context.Context, tenant, domain string) []console
 // checkMX returns a record for each host that a domain's MX records should name. Another name for one of
 // its addresses does as well.
 func (l *loaded) checkMX(ctx context.Context, resolver *dns.Resolver, domain string) (all []console.DNSRecord) {
-	c := exchangerCheck{resolver: resolver, l: l}
 	published, err := resolver.LookupMX(ctx, domain)
-	failed := isUnanswered(err)
+	failed := assemble.IsUnanswered(err)
 	addresses := map[string][]netip.Addr{} // by the hosts that are published
 	for _, mx := range published[:min(len(published), maxExchangers)] {
 		host := strings.ToLower(strings.TrimSuffix(mx.Host, "."))
-		addresses[host], err = c.lookUp(ctx, host)
-		failed = failed || isUnanswered(err)
+		addresses[host], err = assemble.LookUpHost(ctx, resolver, host)
+		failed = failed || assemble.IsUnanswered(err)
 	}
 	ours := map[string]bool{}
 	for _, host := range l.exchangers() {
@@ -49,7 +49,7 @@ func (l *loaded) checkMX(ctx context.Context, resolver *dns.Resolver, domain str
 		if failed {
 			r.State = "unknown"
 		}
-		own, _ := c.lookUp(ctx, host)
+		own, _ := assemble.LookUpHost(ctx, resolver, host)
 		for name, theirs := range addresses {
 			if name == host || slices.ContainsFunc(theirs, func(a netip.Addr) bool { return slices.Contains(own, a) }) {
 				r.State, ours[name] = "found", true

@@ -9,9 +9,6 @@ import (
 	"sluice/stream/wire"
 )
 
-// pseudonymKey is the name of the key that is derived from the cluster's secret.
-const pseudonymKey = "pseudonyms"
-
 // pseudonymCommand prints the pseudonyms that the log has instead of addresses.
 type pseudonymCommand struct {
 	Addresses []string `arg:"" name:"address" help:"Addresses as they stand in envelopes; <> is the null sender."`
@@ -42,10 +39,10 @@ func (c *pseudonymCommand) Run(a *app) error {
 	switch {
 	case conf.Privacy.Level == "none":
 		return errNoAddresses
-	case conf.Privacy.Level != "full" && conf.Privacy.Key == "" && len(conf.tableSecrets()) == 0:
+	case conf.Privacy.Level != "full" && conf.Privacy.Key == "" && len(conf.TableSecrets()) == 0:
 		return errNoKey
 	}
-	key := conf.keyOfPseudonyms(nil)
+	key := conf.KeyOfPseudonyms(nil)
 	p := maillog.NewPrivacy(conf.Privacy, key[:])
 	for _, text := range c.Addresses {
 		var path wire.Path // the null sender's

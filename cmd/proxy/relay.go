@@ -4,14 +4,13 @@ import (
 	"context"
 
 	"sluice/stream"
-	"sluice/stream/upstream"
 )
 
 // prepareRelay sets c.relay but for its chain, and what that chain needs in c.shared.
 func (p *program) prepareRelay(c *loaded) {
 	c.relay = stream.Relay{Prepare: inTurn(p.departureSteps(c))}
 	if len(c.Relay.Encrypt) > 0 {
-		c.relay.CopyFor = c.ciphers.directory.FindName
+		c.relay.CopyFor = c.Ciphers.Directory.FindName
 	}
 	if c.Relays() {
 		c.relay.Release = p.guard.Release
@@ -26,7 +25,7 @@ type departureStep func(context.Context, *stream.Departure) error
 // signs it.
 func (p *program) departureSteps(c *loaded) (steps []departureStep) {
 	if len(c.Relay.Encrypt) > 0 {
-		steps = append(steps, c.ciphers.directory.EncryptCopies)
+		steps = append(steps, c.Ciphers.Directory.EncryptCopies)
 	}
 	steps = append(steps, c.stampSteps()...)
 	if len(c.Relay.DKIM) > 0 || c.Provision.Route != "" {
@@ -47,13 +46,5 @@ func inTurn(steps []departureStep) func(context.Context, *stream.Departure) erro
 			}
 		}
 		return nil
-	}
-}
-
-// remoteSettings returns the settings for other people's servers.
-func (c *loaded) remoteSettings() upstream.RelaySettings {
-	r := &c.Relay
-	return upstream.RelaySettings{
-		PrivateNetworks: r.PrivateNetworks, Patience: r.Patience, SMTPPort: uint16(r.Ports.SMTP), HTTPSPort: uint16(r.Ports.HTTPS),
 	}
 }

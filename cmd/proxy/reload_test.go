@@ -23,6 +23,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/process"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
@@ -269,7 +270,7 @@ func TestClientCertificateRenewal(t *testing.T) {
 	if got := route().ClientCert.Leaf.NotAfter; !got.Equal(day(20)) || s.setup.Servers.Routes[0] != route() {
 		t.Errorf("the route's certificate expires on %s", got)
 	}
-	cert, err := p.tls[consoleSocket].Get().GetCertificate(&tls.ClientHelloInfo{})
+	cert, err := p.tls[assemble.ConsoleSocket].Get().GetCertificate(&tls.ClientHelloInfo{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,7 +27,7 @@ func (p *program) newBook(c *loaded) *correspondents.Book {
 		b.Quota = old.conf.shared.Written.Quota
 	}
 	// Not an inherited secret, which ends with a restart. Stamps from before cluster.secret was set stay good.
-	if secrets := append(c.clusterSettings().Secrets, c.derivedSecrets()...); len(secrets) > 0 {
+	if secrets := append(c.ClusterSettings().Secrets, c.DerivedSecrets()...); len(secrets) > 0 {
 		b.Keys = cluster.New(cluster.Config{Secrets: secrets}).Keys(stampPurpose)
 	}
 	return b

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/scan"
 	"sluice/console"
 	"sluice/fingerprint"
@@ -189,11 +190,11 @@ func (p *program) submitReport(ctx context.Context, r reports.Report) (done cons
 
 // sketch returns the sketch of a reported message.
 func (p *program) sketch(ctx context.Context, message []byte) (*fingerprint.Sketch, error) {
-	s, err := newSketcher(p.state.Load().conf.contentModule(), p.campaigns.Catalogue)
+	s, err := assemble.NewSketcher(p.state.Load().conf.contentModule(), p.campaigns.Catalogue)
 	if err != nil {
 		return nil, err
 	}
-	if found := s.sketch(ctx, message); found != nil {
+	if found := s.Sketch(ctx, message); found != nil {
 		return found, nil
 	}
 	return nil, errors.New("the message cannot be read")

@@ -155,7 +155,7 @@ type state struct {
 // newProgram makes a program that can serve. The log comes first, as other parts need it.
 func newProgram(a *app, src config.Source, conf *loaded) (*program, error) {
 	p := &program{source: src, began: time.Now(), lines: maillog.NewRing(a.stdout), tls: map[string]*process.ListenerTLS{}}
-	p.unpacking, p.dns = unpack.NewMemory(conf.UnpackMemory()), dns.New(conf.dnsSettings())
+	p.unpacking, p.dns = unpack.NewMemory(conf.UnpackMemory()), dns.New(conf.DNSSettings())
 	p.lists = conf.Settings.Live
 	p.log = maillog.NewLogger(p.lines, conf.Log)
 	process.QuietLibraries(p.log)
@@ -183,10 +183,10 @@ func newProgram(a *app, src config.Source, conf *loaded) (*program, error) {
 		p.tls[c.Name] = process.NewListenerTLS()
 	}
 	if conf.Console.TLS.Cert != "" {
-		p.tls[consoleSocket] = process.NewListenerTLS()
+		p.tls[assemble.ConsoleSocket] = process.NewListenerTLS()
 	}
 	p.pod = p.newPod(conf)
-	key := conf.keyOfPseudonyms(p.pod.Peer)
+	key := conf.KeyOfPseudonyms(p.pod.Peer)
 	p.records = maillog.New(p.lines, conf.Log, key[:])
 	seed := p.pod.Key(seedPurpose)
 	if p.campaigns, err = conf.newCampaigns(fingerprint.Seed(seed[:]), p.log); err != nil {
@@ -240,7 +240,7 @@ func (p *program) serveCertificates(conf *loaded) {
 	for i, c := range conf.Listeners {
 		p.tls[c.Name].Set(conf.Certificates[i])
 	}
-	if own := p.tls[consoleSocket]; own != nil && conf.ConsoleCertificate != nil {
+	if own := p.tls[assemble.ConsoleSocket]; own != nil && conf.ConsoleCertificate != nil {
 		own.Set([]tls.Certificate{*conf.ConsoleCertificate})
 	}
 	p.marks = conf.CertificateMarks()
@@ -253,7 +253,7 @@ func (p *program) use(next *state) {
 	p.serveCertificates(next.conf)
 	p.records.SetPrivacy(next.conf.Privacy)
 	p.unpacking.SetLimit(next.conf.UnpackMemory())
-	p.dns.Set(next.conf.dnsSettings())
+	p.dns.Set(next.conf.DNSSettings())
 	_ = p.campaigns.follow(context.Background(), next.conf) // the log has the error
 	p.shelving.follow(next.conf)
 	p.learner.Set(next.conf.learningSettings())
@@ -281,73 +281,6 @@ func (p *program) warnDescriptors(sessions int) {
 	}
 }
 
-// setup returns the settings of package stream.
-func setup(c *loaded, snapshot *policy.Snapshot, modules *filter.Chain) *stream.Setup {
-	t := c.Timeouts
-	return stream.Setup{
-		Hostname: string(c.Hostname), ID: c.Hash,
-		Policy: snapshot, Chain: modules, Local: c.reportMailbox(), Relay: c.relay,
-		Lookahead:     unlessZero(int64(c.Lookahead), -1),
-		BareNewline:   map[string]stream.BareNewline{"normalise": stream.NormaliseBareNewline}[c.BareNewline],
-		ReceivedFor:   c.ReceivedFor,
-		AuthresForged: map[string]stream.AuthresForged{"reject": stream.RejectAuthres, "remove": stream.RemoveAuthres}[c.AuthForged],
-		RefusalURL:    c.refusalURL(),
-		BannerDelay:   c.BannerDelay,
-		Tarpit:        c.Connection.Tarpit,
-		Limits: stream.Limits{
-			MaxMessage: int64(c.Limits.MaxMessage), Memory: int64(c.Limits.Memory),
-			Sessions: c.Limits.Sessions, SessionsPerAddress: c.Limits.SessionsPerAddress,
-			Exempt: c.Limits.Exempt, Recipients: c.Limits.Recipients,
-			Errors: c.Limits.Errors, Unknown: c.Limits.Unknown, IdleCommands: c.Limits.IdleCommands, DataRate: c.Limits.DataRate,
-		},
-		Timeouts: stream.Timeouts{
-			SenderTLS: t.SenderTLS, SenderCommand: t.SenderCommand,
-			SenderData: t.SenderData, SenderMessage: t.SenderMessage,
-			Scan: t.Scan,
-		},
-		Servers: serverSettings(c),
-		Shutdown: stream.Shutdown{
-			Delay: c.Shutdown.Delay,
-			// 0 would mean the default.
-			Grace:  unlessZero(c.Shutdown.Grace, 1),
-			Commit: unlessZero(c.Shutdown.Commit, 1),
-		},
-	}.WithDefaults()
-}
-
-// serverSettings returns the settings of package upstream.
-func serverSettings(c *loaded) upstream.Settings {
-	t := c.Timeouts
-	return upstream.Settings{
-		Hostname: string(c.Hostname), Routes: c.Policy.Routes(), MaxMessage: int64(c.Limits.MaxMessage),
-		AddFinalCRLF: c.FinalCRLF == "add", RejectBareNewline: c.BareNewline != "normalise",
-		Relay: c.remoteSettings(),
-		Timeouts: upstream.Timeouts{
-			Connect: t.Connect, ConnectAll: t.ConnectAll,
-			Greeting: t.ServerGreeting, Recipient: t.ServerRecipient,
-			Data: t.ServerData, Write: t.ServerWrite,
-			Commit: t.ServerCommit, Late: t.ServerLate, Reset: t.ServerReset,
-			PoolIdle: t.PoolIdle, PoolAge: t.PoolAge, PoolSlot: t.PoolSlot,
-		},
-	}
-}
-
-func (c *loaded) dnsSettings() dns.Settings {
-	s := dns.Settings{Timeout: c.DNS.Timeout}
-	for _, server := range c.DNS.Servers {
-		s.Servers = append(s.Servers, server.String())
-	}
-	return s
-}
-
-// unlessZero returns v, or the other value if v is 0, as 0 means the default in a stream.Setup.
-func unlessZero[T int64 | time.Duration](v, instead T) T {
-	if v == 0 {
-		return instead
-	}
-	return v
-}
-
 // mailListeners returns the mail sockets with their listeners' settings.
 func (p *program) mailListeners() []*stream.Listener {
 	var out []*stream.Listener
@@ -373,3 +306,10 @@ func (p *program) mailListeners() []*stream.Listener {
 
 // executable is the program for a hand-over. Its path is read at the start, since the file may be replaced later.
 var executable, executableErr = os.Executable()
+
+// setup returns the settings of package stream.
+func setup(c *loaded, snapshot *policy.Snapshot, modules *filter.Chain) *stream.Setup {
+	s := c.NewSetup(snapshot, modules)
+	s.Local, s.Relay = c.reportMailbox(), c.relay
+	return s.WithDefaults()
+}

@@ -64,7 +64,7 @@ func (c *scanCommand) Run(a *app) error {
 	conf.Connection = config.Connection{} // files are not limited in rate
 	conf.shared = assemble.Shared{Delivered: true, Stderr: a.stderr}
 	if c.Online {
-		conf.shared.Resolver = dns.New(conf.dnsSettings())
+		conf.shared.Resolver = dns.New(conf.DNSSettings())
 		defer conf.shared.Resolver.Close()
 	}
 	if len(conf.Fingerprint.Feeds) > 0 {

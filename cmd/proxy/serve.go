@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/process"
 )
 
@@ -44,8 +45,8 @@ func (p *program) serve(ctx context.Context) error {
 	var running sync.WaitGroup
 	listeners := p.mailListeners()
 	failed := make(chan error, len(listeners)+1) // one for each sender
-	admin := p.serveWeb(adminSocket, p.adminHandler(), slog.LevelWarn)
-	people := p.serveWeb(consoleSocket, p.console, slog.LevelDebug)
+	admin := p.serveWeb(assemble.AdminSocket, p.adminHandler(), slog.LevelWarn)
+	people := p.serveWeb(assemble.ConsoleSocket, p.console, slog.LevelDebug)
 	entered := make(chan struct{})
 	running.Go(func() {
 		defer close(entered)
@@ -53,7 +54,7 @@ func (p *program) serve(ctx context.Context) error {
 	})
 	running.Go(func() { process.Every(background, certificateInterval, p.refreshCertificates) })
 	running.Go(func() { p.dns.Watch(background, p.log) })
-	keyring := p.state.Load().conf.keyring // the first one, which leads to all others
+	keyring := p.state.Load().conf.Keyring // the first one, which leads to all others
 	running.Go(func() { keyring.Watch(background, p.log) })
 	running.Go(func() { process.CollectIdle(background) })
 	running.Go(func() { p.campaigns.run(background, p.log) })
@@ -93,10 +94,10 @@ func (p *program) serve(ctx context.Context) error {
 func (p *program) announce() {
 	var names []string
 	for _, s := range p.sockets {
-		if s.Name == consoleSocket {
+		if s.Name == assemble.ConsoleSocket {
 			continue // see announceConsole
 		}
-		if s.Name == adminSocket {
+		if s.Name == assemble.AdminSocket {
 			p.log.Info("admin: /livez /readyz /metrics", "address", s.Addr().String())
 			continue
 		}
@@ -240,7 +241,7 @@ func (p *program) cut() error {
 func (p *program) mailSockets() []*process.Socket {
 	var out []*process.Socket
 	for _, s := range p.sockets {
-		if s.Name != adminSocket && s.Name != consoleSocket {
+		if s.Name != assemble.AdminSocket && s.Name != assemble.ConsoleSocket {
 			out = append(out, s)
 		}
 	}

@@ -61,7 +61,7 @@ func startStandIn(t *testing.T, conf string) *standIn {
 		}
 		loaded.shared.Catalogue = known.catalogue()
 	}
-	loaded.shared.Resolver, loaded.shared.Memory = dns.New(loaded.dnsSettings()), cluster.New(cluster.Config{})
+	loaded.shared.Resolver, loaded.shared.Memory = dns.New(loaded.DNSSettings()), cluster.New(cluster.Config{})
 	modules, err := chain(loaded, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"io"
 	"slices"
@@ -11,45 +10,9 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/console"
-	"sluice/dns"
 	"sluice/internal/outgoing/signing"
 	"sluice/stream"
 )
-
-// checkSigning reads the keys of relay.dkim into l.keyring.
-func (l *loaded) checkSigning() {
-	var keys []*signing.Key
-	paths := map[*signing.Key]string{}
-	for i, c := range l.Relay.DKIM {
-		path := fmt.Sprintf("relay.dkim[%d]", i)
-		file, ok := l.ReadKeyFile(path+".key", c.Key)
-		if !ok {
-			continue
-		}
-		k, err := signing.ParseKey(c.Domain, c.Selector, file)
-		if err != nil {
-			l.Errorf(path+".key", "%s: %v", c.Key, err)
-			continue
-		}
-		if (k.Domain == "" || k.Selector == "") && !l.Faulty(path+".domain") && !l.Faulty(path+".selector") {
-			l.Errorf(path, "domain and selector make no name in the DNS")
-		}
-		if warning := k.Warning(); warning != "" {
-			l.Warnf(path+".key", "%s: %s", c.Key, warning)
-		}
-		l.DependsOn(c.Key, sha256.Sum256([]byte(k.Record)))
-		keys, paths[k] = append(keys, k), path
-	}
-	for _, k := range keys {
-		isRSA := func(o *signing.Key) bool { return o.Algorithm == signing.RSA && o.Domain == k.Domain }
-		if k.Algorithm == signing.Ed25519 && len(keys) == len(l.Relay.DKIM) && !slices.ContainsFunc(keys, isRSA) {
-			l.Errorf(paths[k]+".key", "%s needs an RSA key too: large providers take an Ed25519 signature for a failed one", k.Domain)
-		}
-	}
-	l.keyring = signing.NewKeyring(keys,
-		func(domain string) (string, bool) { return l.Policy.HolderOf(domain) }, // there is none yet if it has errors
-		func() signing.Resolver { return dns.New(l.dnsSettings()) })
-}
 
 // signCopies is the departureStep that signs. It is the last.
 func (l *loaded) signCopies(ctx context.Context, d *stream.Departure) error {
@@ -57,7 +20,7 @@ func (l *loaded) signCopies(ctx context.Context, d *stream.Departure) error {
 		if c.Refusal.Code != 0 {
 			continue
 		}
-		fields, err := l.keyring.Sign(ctx, d.Author.Domain, append([][]byte{c.Fields}, c.Content...))
+		fields, err := l.Keyring.Sign(ctx, d.Author.Domain, append([][]byte{c.Fields}, c.Content...))
 		if err != nil {
 			return err
 		}
@@ -70,12 +33,12 @@ func (l *loaded) signCopies(ctx context.Context, d *stream.Departure) error {
 func (p *program) followKeys(next *loaded) {
 	var old *signing.Keyring
 	if s := p.state.Load(); s != nil {
-		old = s.conf.keyring
+		old = s.conf.Keyring
 	}
-	if next.keyring != old && next.Provision.Route != "" {
-		next.keyring.Follow(func(domain string) (string, bool) { return site{p}.inForce().HolderOf(domain) }, site{p}.addedKeys)
+	if next.Keyring != old && next.Provision.Route != "" {
+		next.Keyring.Follow(func(domain string) (string, bool) { return site{p}.inForce().HolderOf(domain) }, site{p}.addedKeys)
 	}
-	next.keyring.Succeed(old)
+	next.Keyring.Succeed(old)
 }
 
 // namedKeys is the number of keys that a line of the status page names: 3.
@@ -84,7 +47,7 @@ const namedKeys = 3
 // signingProblems returns the lines of the status page about keys that the DNS does not confirm.
 func (l *loaded) signingProblems() (all []console.Problem) {
 	names := map[bool][]string{}
-	for _, f := range l.keyring.Faults() {
+	for _, f := range l.Keyring.Faults() {
 		names[f.Signs] = append(names[f.Signs], f.Key.Name()+" ("+f.Reason+")")
 	}
 	list := func(names []string) string {
@@ -104,6 +67,6 @@ func (l *loaded) signingProblems() (all []console.Problem) {
 }
 
 func (l *loaded) writeSigningGauges(w io.Writer) {
-	unconfirmed := slices.DeleteFunc(l.keyring.Faults(), func(f signing.Fault) bool { return !f.Signs })
+	unconfirmed := slices.DeleteFunc(l.Keyring.Faults(), func(f signing.Fault) bool { return !f.Signs })
 	metrics.WriteGaugeUint64(w, "sluice_dkim_keys_unconfirmed", uint64(len(unconfirmed)))
 }

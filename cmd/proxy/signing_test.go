@@ -194,7 +194,7 @@ func TestSourcesOfATenant(t *testing.T) {
 	l := mustLoad(t, config.Source{File: "-", Stdin: strings.NewReader(text)})
 	for tenant, want := range map[string]string{"x": "x.mx.test bank.mx.test ", "y": "mx.test bank.mx.test "} {
 		got := ""
-		for _, s := range l.findSources(tenant) {
+		for _, s := range l.FindSources(tenant) {
 			got += s.Name + " "
 		}
 		if got != want {

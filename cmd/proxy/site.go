@@ -185,7 +185,7 @@ func (s site) Takes(ctx context.Context, address string) bool {
 func (s site) URL() string { return s.consoleURL }
 
 // Sender implements quarantine.Site.
-func (s site) Sender() string { return s.conf().consoleSender() }
+func (s site) Sender() string { return s.conf().ConsoleSender() }
 
 // Mailbox implements quarantine.Site.
 func (s site) Mailbox(address string) string { return mailboxIn(s.inForce(), address) }

@@ -99,7 +99,7 @@ func (p *program) report(ctx context.Context) report {
 	}
 	r.Problems = append(r.Problems, p.index.checkServers(state)...)
 	r.Problems = append(r.Problems, p.pod.redisProblems()...)
-	r.Problems = slices.Concat(r.Problems, conf.signingProblems(), conf.ciphers.problems(now))
+	r.Problems = slices.Concat(r.Problems, conf.signingProblems(), encryptionProblems(conf.Ciphers, now))
 	r.Problems = append(r.Problems, p.guardProblems()...)
 	r.Problems = append(r.Problems, p.directoryProblems()...)
 	r.Problems = append(r.Problems, conf.pluginProblems(now)...)

@@ -3,57 +3,21 @@ package main
 import (
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/config"
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/console"
-	"sluice/internal/parse/textfile"
 	"sluice/internal/store/memstore"
 	"sluice/internal/store/storewatch"
 	"sluice/store"
 )
 
-// openStore returns the store that c describes, without connecting.
-func openStore(c *config.Store) (store.Store, error) {
-	s := store.Config{
-		Name: c.Name, URL: string(c.URL), Bucket: c.Bucket, Prefix: c.Prefix, Region: c.Region,
-		AccessKey: string(c.AccessKey), SecretKey: string(c.SecretKey), Role: c.Credentials == "role", Addressing: c.Addressing,
-	}
-	if c.CA != "" {
-		pem, err := textfile.ReadKey(c.CA)
-		if err != nil {
-			return nil, fmt.Errorf("ca: %w", err)
-		}
-		if s.CA = string(pem); s.CA == "" {
-			return nil, fmt.Errorf("ca: %s is empty", c.CA)
-		}
-	}
-	return store.Open(s)
-}
-
-func isFolder(c config.Store) bool { return strings.HasPrefix(strings.ToLower(string(c.URL)), "file:") }
-
-func (l *loaded) checkStores() {
-	for i := range l.Stores {
-		if _, err := openStore(&l.Stores[i]); err != nil {
-			l.Errorf(fmt.Sprintf("stores[%d]", i), "%v", err)
-		}
-	}
-	severalPods := len(l.Cluster.Peers) > 0 || l.Cluster.Redis != ""
-	hasBucket := slices.ContainsFunc(l.Stores, func(c config.Store) bool { return !isFolder(c) })
-	if severalPods && len(l.Stores) > 0 && !hasBucket {
-		l.Warnf("stores", "pods do not share a folder, so each finds only its own older history; give several pods a bucket")
-	}
-}
-
 // openStores sets p.stores. All its requests are watched.
 func (p *program) openStores(conf *loaded) error {
 	var all []store.Store
 	for i, c := range conf.Stores {
-		s, err := openStore(&conf.Stores[i])
+		s, err := assemble.OpenStore(&conf.Stores[i])
 		if c.URL == demoStoreURL {
 			s, err = memstore.New(c.Name, demoRoom), nil
 		}

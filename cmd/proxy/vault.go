@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"sluice/filter"
@@ -23,56 +22,12 @@ type shelving struct {
 	spool   *spool.Spool
 }
 
-// vaultSettings returns what a reload may change in the vault.
-func (l *loaded) vaultSettings() vault.Settings {
-	s := vault.Settings{Held: l.Vault.Held, Copies: l.Vault.Copies, SealTo: map[string][]string{}}
-	for _, key := range l.Vault.Key {
-		s.Keys = append(s.Keys, string(key))
-	}
-	for _, t := range l.Tenants {
-		if len(t.SealTo) > 0 {
-			s.SealTo[t.Name] = t.SealTo
-		}
-	}
-	return s
-}
-
-// checkVault checks the keys of the vault, and whether the stores can bear it.
-func (l *loaded) checkVault() {
-	if !l.HasVault() {
-		return
-	}
-	for i, key := range l.Vault.Key {
-		if path := fmt.Sprintf("vault.key[%d]", i); !l.Faulty(path) && !l.Faulty("vault.key") {
-			if err := vault.CheckKey(string(key)); err != nil {
-				l.Errorf(path, `%v; "sluice vault key" writes a new one`, err)
-			}
-		}
-	}
-	for i, t := range l.Tenants {
-		if len(t.SealTo) == 0 {
-			continue
-		}
-		if err := vault.CheckSealTo(t.SealTo); err != nil {
-			l.Errorf(fmt.Sprintf("tenants[%d].seal_to", i), "%v", err)
-		}
-	}
-	switch folder := slices.IndexFunc(l.Stores, isFolder); {
-	case len(l.Stores) == 0 && !l.Faulty("stores"):
-		l.Errorf("vault", "the vault needs stores: name a folder or buckets there, see docs/operate/stores.md")
-	case folder >= 0 && (len(l.Cluster.Peers) > 0 || l.Cluster.Redis != ""):
-		l.Errorf(fmt.Sprintf("stores[%d].url", folder), "pods do not share a folder, so each would have a vault of its own; give several pods buckets")
-	case len(l.Stores) == 2:
-		l.Warnf("stores", "with two stores the vault needs both, so it fails if either does; use one or three")
-	}
-}
-
 // openVault sets p.shelving if there is a vault. p.stores must be open.
 func (p *program) openVault(conf *loaded) error {
 	if !conf.HasVault() {
 		return nil
 	}
-	v, err := vault.New(vault.Options{Stores: p.stores, Settings: conf.vaultSettings(), SealTo: site{p}.sealTo, Log: p.log})
+	v, err := vault.New(vault.Options{Stores: p.stores, Settings: conf.VaultSettings(), SealTo: site{p}.sealTo, Log: p.log})
 	if err != nil {
 		return fmt.Errorf("vault: %w", err)
 	}
@@ -83,7 +38,7 @@ func (p *program) openVault(conf *loaded) error {
 		},
 		Policy:  func() *policy.Snapshot { return p.state.Load().setup.Policy },
 		Engines: func() *filter.Chain { return p.state.Load().secondScan },
-		Sender:  conf.consoleSender,
+		Sender:  conf.ConsoleSender,
 	}}
 	p.openSpool()
 	return nil
@@ -128,7 +83,7 @@ func (s *shelving) follow(conf *loaded) {
 	if s == nil {
 		return
 	}
-	if err := s.vault.Reload(conf.vaultSettings()); err != nil { // not reached: checkVault has seen them
+	if err := s.vault.Reload(conf.VaultSettings()); err != nil { // not reached: checkVault has seen them
 		conf.shared.Log.Error("the vault keeps its old settings", "error", err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/vault"
 	"sluice/policy"
@@ -175,7 +176,7 @@ func (c *vaultExportCommand) openVault(conf *loaded) (*vault.Vault, error) {
 	if !conf.HasVault() {
 		return nil, errors.New("this configuration has no vault.key")
 	}
-	settings := conf.vaultSettings()
+	settings := conf.VaultSettings()
 	if c.Key != "" {
 		text, err := textfile.ReadKey(c.Key)
 		if err == nil {
@@ -188,7 +189,7 @@ func (c *vaultExportCommand) openVault(conf *loaded) (*vault.Vault, error) {
 	}
 	var stores []store.Store
 	for i := range conf.Stores {
-		s, err := openStore(&conf.Stores[i])
+		s, err := assemble.OpenStore(&conf.Stores[i])
 		if err != nil {
 			return nil, fmt.Errorf("store %s: %w", conf.Stores[i].Name, err)
 		}

@@ -1,10 +1,6 @@
-// Package assemble turns a configuration into the chains of modules. Load checks and starts nothing; Build may
-// start processes, and stops them if it fails.
+// Package assemble reads and checks a configuration, and builds the chains of modules from it.
 //
-//	table.go    one row a module: name, origins, rules, check, build
-//	load.go     Load, and the modules' checks that read files
-//	build.go    Build, what it gets from the program, and what it returns
-//	modules.go  the modules' settings; senders.go: of those that remember senders
-//	plugins.go  other people's modules: their files and their start
-//	rules.go    the rules that belong to no module's package, and the reference of all
+// Load checks every setting and reads the files that the settings name. It starts nothing, so commands use it as
+// the running proxy does. Build then makes the chains from the table of modules in table.go. It may start
+// processes, and stops them if it fails.
 package assemble

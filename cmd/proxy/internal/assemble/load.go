@@ -18,11 +18,13 @@ import (
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/plugin"
 	"sluice/internal/outgoing/encryption"
+	"sluice/internal/outgoing/signing"
 	"sluice/internal/parse/textfile"
+	"sluice/internal/tenant/oidc"
 	"sluice/policy"
 )
 
-// A Loaded is a configuration with the data that its modules have read from files.
+// A Loaded is a configuration with the data from the files that it names.
 type Loaded struct {
 	*config.File
 
@@ -31,29 +33,32 @@ type Loaded struct {
 	// BuildWarnings are about what only running modules can tell. Build sets them, even if it fails.
 	BuildWarnings config.Problems
 
+	Keyring     *signing.Keyring       // of relay.dkim
+	Issuers     map[string]oidc.Source // by tenant
+	Ciphers     *Ciphers
+	Directories Directories
+
 	providers      *reputation.Providers // of IP addresses; nil: not known
 	model          *learned.Model        // nil: there is none
 	opener         encryption.Module     // has the keys of relay.decrypt
 	pluginSettings []plugin.Settings     // until startPlugins
 }
 
-// Load reads a configuration into l, which must not be used if there is an error among the problems. It starts
-// nothing. checkMore checks the settings that belong to no module.
-func (l *Loaded) Load(s config.Source, checkMore func()) (found config.Problems) {
-	l.KnownRules = ListRules()
+// Load reads a configuration, which must not be used if there is an error among the problems. It starts nothing.
+func Load(s config.Source) (l *Loaded, found config.Problems) {
+	l = &Loaded{KnownRules: ListRules()}
 	l.File, found = config.Load(s, &config.Modules{
 		Rules:       l.KnownRules.listNames(),
 		Attachments: RefusedFiles,
 		Check: func(f *config.File) {
 			l.File = f
 			l.check()
-			checkMore()
 		},
 	})
-	return found
+	return l, found
 }
 
-// check makes the modules check their settings and read their files.
+// check checks the settings and reads their files: those of the modules, and then all others.
 func (l *Loaded) check() {
 	for _, m := range table {
 		if m.check != nil {
@@ -65,6 +70,14 @@ func (l *Loaded) check() {
 		l.ReadEntries(b.Add, l.Sites, "sites")
 		l.KnownSites = b.List()
 	}
+	l.checkSocketNames()
+	l.checkCluster()
+	l.checkStores()
+	l.checkVault()
+	l.checkSigning()
+	l.checkEncryption()
+	l.checkIssuers()
+	l.checkDirectories()
 }
 
 // RefusedFiles returns the list for the setting attachments. Equal lists have the same name.

@@ -39,8 +39,8 @@ func mustLoad(t *testing.T, extra string) *Loaded {
 listeners: [{address: "127.0.0.1:0"}]
 routes: [{domains: [y.test], servers: [{address: "127.0.0.1:9"}], tls: none}]
 `
-	l := new(Loaded)
-	if errs, _ := l.Load(config.Source{File: "-", Stdin: strings.NewReader(base + extra)}, func() {}).Split(); len(errs) > 0 {
+	l, found := Load(config.Source{File: "-", Stdin: strings.NewReader(base + extra)})
+	if errs, _ := found.Split(); len(errs) > 0 {
 		t.Fatal(errs)
 	}
 	return l

@@ -1,4 +1,4 @@
-package main
+package assemble
 
 import (
 	"bytes"
@@ -12,17 +12,17 @@ import (
 // over tells them from a generated one.
 const derivedMark = "derived from console.secret "
 
-// tableSecrets returns the secrets of what a pod remembers: cluster.secret, or else one for each
+// TableSecrets returns the secrets of what a pod remembers: cluster.secret, or else one for each
 // console.secret. It returns none if both are unset.
-func (c *loaded) tableSecrets() [][]byte {
-	if secrets := c.clusterSettings().Secrets; len(secrets) > 0 {
+func (c *Loaded) TableSecrets() [][]byte {
+	if secrets := c.ClusterSettings().Secrets; len(secrets) > 0 {
 		return secrets
 	}
-	return c.derivedSecrets()
+	return c.DerivedSecrets()
 }
 
-// derivedSecrets returns a secret for each console.secret.
-func (c *loaded) derivedSecrets() (secrets [][]byte) {
+// DerivedSecrets returns a secret for each console.secret.
+func (c *Loaded) DerivedSecrets() (secrets [][]byte) {
 	for _, one := range c.Console.Secret {
 		key := seal.New([]byte(one)).Hash("tables")
 		secrets = append(secrets, append([]byte(derivedMark), key[:]...))
@@ -30,13 +30,13 @@ func (c *loaded) derivedSecrets() (secrets [][]byte) {
 	return secrets
 }
 
-// podSecrets returns tableSecrets for a process that has inherited those of an older one.
+// PodSecrets returns TableSecrets for a process that has inherited those of an older one.
 //
 // Without cluster.secret, a secret that the older process has generated stays in use: lost replies and
 // receipts depend on it, and an older version that takes over again knows only the first. Stores get
 // the keys that follow from it, so nothing in them is lost when it ends with a restart.
-func (c *loaded) podSecrets(inherited [][]byte) [][]byte {
-	own := c.tableSecrets()
+func (c *Loaded) PodSecrets(inherited [][]byte) [][]byte {
+	own := c.TableSecrets()
 	switch {
 	case len(own) == 0:
 		return inherited
@@ -47,11 +47,14 @@ func (c *loaded) podSecrets(inherited [][]byte) [][]byte {
 	return append(generated, own...)
 }
 
-// keyOfPseudonyms returns the key that applies without privacy.key, or that of fallback if the
+// KeyOfPseudonyms returns the key that applies without privacy.key, or that of fallback if the
 // configuration has no secret. It depends on nothing inherited, so that a command can compute it.
-func (c *loaded) keyOfPseudonyms(fallback *cluster.Peer) [32]byte {
-	if secrets := c.tableSecrets(); len(secrets) > 0 || fallback == nil {
+func (c *Loaded) KeyOfPseudonyms(fallback *cluster.Peer) [32]byte {
+	if secrets := c.TableSecrets(); len(secrets) > 0 || fallback == nil {
 		return cluster.New(cluster.Config{Secrets: secrets}).Key(pseudonymKey)
 	}
 	return fallback.Key(pseudonymKey)
 }
+
+// pseudonymKey is the name of the key that is derived from the cluster's secret.
+const pseudonymKey = "pseudonyms"

@@ -1,4 +1,4 @@
-package main
+package assemble
 
 import (
 	"context"
@@ -19,18 +19,18 @@ import (
 // domainsAtOnce is the number of domains whose MX records are looked up at the same time: 16.
 const domainsAtOnce = 16
 
-// An exchangerWarning is about the MX records of a routed domain.
-type exchangerWarning struct {
+// An ExchangerWarning is about the MX records of a routed domain.
+type ExchangerWarning struct {
 	Domain  string `json:"domain"`
 	Works   bool   `json:"works"` // always: mail still flows, and the MX may be about to change
 	Warning string `json:"warning"`
 }
 
-func (w exchangerWarning) String() string { return "MX of " + w.Domain + ": warning: " + w.Warning }
+func (w ExchangerWarning) String() string { return "MX of " + w.Domain + ": warning: " + w.Warning }
 
-// checkExchangers warns of each MX of a routed domain that is neither this host nor in auth.exempt. If
+// CheckExchangers warns of each MX of a routed domain that is neither this host nor in auth.exempt. If
 // it passes mail on to us, SPF and DNS lists judge it instead of the senders.
-func (l *loaded) checkExchangers(ctx context.Context, resolver auth.Resolver) []exchangerWarning {
+func (l *Loaded) CheckExchangers(ctx context.Context, resolver auth.Resolver) []ExchangerWarning {
 	var domains []string
 	for _, r := range l.Routes {
 		if l.Auth.Enabled && !r.MX { // else the MX records name the servers behind us
@@ -42,8 +42,8 @@ func (l *loaded) checkExchangers(ctx context.Context, resolver auth.Resolver) []
 		return nil
 	}
 	c := exchangerCheck{resolver: resolver, l: l}
-	c.own, _ = c.lookUp(ctx, string(l.Hostname)) // behind NAT these are not local
-	found := make([][]exchangerWarning, len(domains))
+	c.own, _ = LookUpHost(ctx, c.resolver, string(l.Hostname)) // behind NAT these are not local
+	found := make([][]ExchangerWarning, len(domains))
 	room := make(chan struct{}, domainsAtOnce)
 	var running sync.WaitGroup
 	for i, domain := range domains {
@@ -59,17 +59,17 @@ func (l *loaded) checkExchangers(ctx context.Context, resolver auth.Resolver) []
 
 type exchangerCheck struct {
 	resolver auth.Resolver
-	l        *loaded
+	l        *Loaded
 	own      []netip.Addr // of our host name
 }
 
-func (c *exchangerCheck) checkDomain(ctx context.Context, domain string) (found []exchangerWarning) {
+func (c *exchangerCheck) checkDomain(ctx context.Context, domain string) (found []ExchangerWarning) {
 	warn := func(format string, args ...any) {
-		found = append(found, exchangerWarning{domain, true, fmt.Sprintf(format, args...)})
+		found = append(found, ExchangerWarning{domain, true, fmt.Sprintf(format, args...)})
 	}
 	name, _ := policy.NormalDomain(domain)
 	records, err := c.resolver.LookupMX(ctx, name)
-	if isUnanswered(err) {
+	if IsUnanswered(err) {
 		warn("not checked, as the DNS does not answer")
 	}
 	for _, mx := range records {
@@ -77,10 +77,10 @@ func (c *exchangerCheck) checkDomain(ctx context.Context, domain string) (found 
 		if host == "" || strings.EqualFold(host, string(c.l.Hostname)) {
 			continue
 		}
-		addresses, err := c.lookUp(ctx, host)
+		addresses, err := LookUpHost(ctx, c.resolver, host)
 		if strangers := slices.DeleteFunc(addresses, c.isTrusted); len(strangers) > 0 {
 			warn("%s %v is neither this host nor in auth.exempt; if it passes mail on to this host, add the addresses from which it does, or honest mail is refused as forged", host, strangers)
-		} else if isUnanswered(err) {
+		} else if IsUnanswered(err) {
 			warn("%s is not checked, as the DNS does not answer", host)
 		}
 	}
@@ -91,8 +91,9 @@ func (c *exchangerCheck) isTrusted(a netip.Addr) bool {
 	return filter.Within(c.l.Auth.Exempt, a) || slices.Contains(c.own, a) || hostaddr.IsLocal(a)
 }
 
-func (c *exchangerCheck) lookUp(ctx context.Context, host string) (all []netip.Addr, err error) {
-	found, err := c.resolver.LookupIPAddr(ctx, host)
+// LookUpHost returns the addresses of a host.
+func LookUpHost(ctx context.Context, resolver auth.Resolver, host string) (all []netip.Addr, err error) {
+	found, err := resolver.LookupIPAddr(ctx, host)
 	for _, one := range found {
 		if a, ok := netip.AddrFromSlice(one.IP); ok {
 			all = append(all, a.Unmap())
@@ -101,8 +102,8 @@ func (c *exchangerCheck) lookUp(ctx context.Context, host string) (all []netip.A
 	return all, err
 }
 
-// isUnanswered reports whether a look-up has failed, rather than found nothing.
-func isUnanswered(err error) bool {
+// IsUnanswered reports whether a look-up has failed, rather than found nothing.
+func IsUnanswered(err error) bool {
 	e, ok := errors.AsType[*net.DNSError](err)
 	return err != nil && (!ok || !e.IsNotFound)
 }

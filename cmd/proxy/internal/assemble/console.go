@@ -1,0 +1,40 @@
+package assemble
+
+import (
+	"cmp"
+	"net"
+	"net/netip"
+	"strings"
+)
+
+// ConsoleURL returns the URL for people, or "" if the console is not served.
+func (c *Loaded) ConsoleURL() string {
+	if c.Console.URL != "" {
+		return strings.TrimSuffix(string(c.Console.URL), "/")
+	}
+	host, port, err := net.SplitHostPort(string(cmp.Or(c.Console.Address, c.Admin.Address)))
+	if err != nil {
+		return ""
+	}
+	if ip, err := netip.ParseAddr(host); host == "" || err == nil && ip.IsUnspecified() {
+		host = "localhost"
+	}
+	scheme := "http"
+	if c.Console.TLS.Cert != "" {
+		scheme = "https"
+	}
+	return scheme + "://" + net.JoinHostPort(host, port)
+}
+
+// refusalURL returns the page that explains refusals: the operator's, else the console's, else "".
+func (c *Loaded) refusalURL() string {
+	if c.RefusalURL == "" && c.Console.URL != "" {
+		return c.ConsoleURL() + "/e/"
+	}
+	return string(c.RefusalURL)
+}
+
+// ConsoleSender returns the From address of Sluice's own mail.
+func (c *Loaded) ConsoleSender() string {
+	return cmp.Or(c.Console.Sender, "filter@"+string(c.Hostname))
+}

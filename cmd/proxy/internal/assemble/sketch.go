@@ -1,0 +1,45 @@
+package assemble
+
+import (
+	"context"
+
+	"sluice/filter"
+	"sluice/filter/fuzzy"
+	"sluice/filter/links"
+	"sluice/fingerprint"
+)
+
+// A Sketcher makes the same sketches of messages as the running proxy.
+type Sketcher struct {
+	chain *filter.Chain
+	last  *fingerprint.Sketch
+}
+
+// NewSketcher returns a Sketcher for the seed of c.
+func NewSketcher(content filter.Content, c *fingerprint.Catalogue) (s *Sketcher, err error) {
+	s = new(Sketcher)
+	module := &fuzzy.Module{Catalogue: c, Sketched: func(_ *filter.Session, _ *filter.Envelope, found *fingerprint.Sketch) { s.last = found }}
+	s.chain, err = filter.New(filter.Entry{Module: content}, filter.Entry{Module: links.Module{}}, module.Entry())
+	return s, err
+}
+
+// Sketch returns the sketch of a message, or nil if it cannot be read.
+func (s *Sketcher) Sketch(ctx context.Context, message []byte) *fingerprint.Sketch {
+	s.last = nil
+	Send(ctx, s.chain, message)
+	return s.last
+}
+
+// Send passes a message without a sender to the modules of a chain.
+func Send(ctx context.Context, chain *filter.Chain, message []byte) {
+	visit := chain.Visit()
+	defer visit.Close()
+	run := visit.Begin(ctx, filter.Envelope{Size: -1})
+	defer run.Close()
+	run.Open(nil)
+	run.Write(message)
+	run.Finish(ctx)
+}
+
+// Wait returns when the modules have finished.
+func (s *Sketcher) Wait(ctx context.Context) error { return s.chain.Wait(ctx) }
