@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // markVariable names a file that a stand-in creates when it is in use. It also marks all processes of one case.
@@ -75,7 +77,16 @@ func findMarked(mark string) (found []string) {
 	return found
 }
 
+// peerOfCommand has the commands that need another program.
+var peerOfCommand = map[string]string{"antivirus": "clamd", "tls": "haproxy"}
+
 func TestCommandsEndOnSignal(t *testing.T) {
+	smtptest.Long(t)
+	interruptCommands(t, func(name string) bool { return peerOfCommand[name] == "" })
+}
+
+// interruptCommands sends a signal to each chosen command while it is busy.
+func interruptCommands(t *testing.T, chosen func(name string) bool) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -100,10 +111,10 @@ func TestCommandsEndOnSignal(t *testing.T) {
 			}
 			continue
 		}
+		if !chosen(c.name) {
+			continue
+		}
 		t.Run(c.name, func(t *testing.T) {
-			if why := map[string]string{"antivirus": missingClamd(), "tls": missingProgram("haproxy")()}[c.name]; why != "" {
-				t.Skip(why)
-			}
 			dir, scratch := t.TempDir(), t.TempDir()
 			mark := filepath.Join(dir, c.name+".mark")
 			isBusy := func() bool { return isFile(mark) }

@@ -4,18 +4,12 @@ import (
 	"archive/zip"
 	"bytes"
 	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
-
-	"sluice/internal/testkit/smtptest"
 )
 
 // Sluice would stop reading a damaged archive at its beginning, and the figures would mean
 // nothing.
 func TestShapesAreWhole(t *testing.T) {
-	smtptest.Long(t)
 	const n = 300_000
 	r, err := zip.NewReader(bytes.NewReader(storedZip(n)), int64(len(storedZip(n))))
 	if err != nil || len(r.File) != 1 {
@@ -27,28 +21,6 @@ func TestShapesAreWhole(t *testing.T) {
 	}
 	if got, err := io.ReadAll(f); err != nil || !bytes.Equal(got, noise(n)) {
 		t.Errorf("zip: %d octets, %v", len(got), err)
-	}
-	for _, c := range []struct {
-		file    string
-		content []byte
-		argv    []string
-		want    int
-	}{
-		{"a.xz", wideXZ(n), []string{"xz", "-dc"}, n},
-		{"a.zst", wideZstd(), []string{"zstd", "-dcq"}, 31 << 20},
-		{"a.7z", sevenZip(n), []string{"bsdtar", "-xOf"}, n},
-	} {
-		t.Run(c.file, func(t *testing.T) {
-			program := smtptest.NeedPeer(t, c.argv[0])
-			file := filepath.Join(t.TempDir(), c.file)
-			if err := os.WriteFile(file, c.content, 0o644); err != nil {
-				t.Fatal(err)
-			}
-			out, err := exec.Command(program, append(c.argv[1:], file)...).Output()
-			if err != nil || len(out) != c.want {
-				t.Errorf("%d octets, want %d; %v", len(out), c.want, err)
-			}
-		})
 	}
 }
 

@@ -4,19 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/emulation"
-	"github.com/chromedp/cdproto/network"
-	"github.com/chromedp/cdproto/security"
-	"github.com/chromedp/chromedp"
 
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/oidc/oidctest"
@@ -331,66 +322,5 @@ func TestIssuerByAPI(t *testing.T) {
 	fmt.Fprint(&shown, ops.get("/changes").Body, ops.send("GET", "/changes", "").Body, w.log)
 	if all := shown.String(); strings.Contains(all, "s3cret") || !strings.Contains(all, "Single sign-on changed") || !strings.Contains(all, settings.Hidden) {
 		t.Error(all)
-	}
-}
-
-// The browser decides what the policy's form-action allows, and which cookies come back from another site.
-func TestSignOnInChromium(t *testing.T) {
-	smtptest.Unraced(t, "the other tests of single sign-on take the same steps")
-	axe, w := smtptest.NeedPeerFile(t, "/opt/axe-core/axe.min.js"), newSignOnWorld(t)
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) { w.ServeHTTP(out, r) }))
-	server.TLS = smtptest.TheCA().ServerConfig("filter.test")
-	w.URL = "https://" + strings.Replace(server.Listener.Addr().String(), "127.0.0.1", "filter.test", 1)
-	w.file["school"] = sourceAt(smtptest.StartOIDCProvider(t, oidctest.ClientSecret, w.URL+oidcPath))
-	w.mocks["clinic"].Replace(oidctest.Discovery, http.NotFound)
-	w.clock = time.Now()
-	w.changePod()
-	server.StartTLS()
-	t.Cleanup(server.Close)
-
-	ctx := browse(t)
-	run := func(steps ...chromedp.Action[chromedp.Void]) {
-		t.Helper()
-		if err := chromedp.Do(ctx, steps...); err != nil {
-			t.Fatal(err)
-		}
-	}
-	press := func(button, address string) {
-		t.Helper()
-		see[string](t, ctx, `document.querySelector("input").value = "`+address+`"`)
-		if _, err := chromedp.RunResponse(ctx, chromedp.Click(button)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	look := func(name, words string) {
-		t.Helper()
-		if page := see[string](t, ctx, "document.body.innerText"); !strings.Contains(page, words) {
-			t.Fatalf("%s: %s", name, page)
-		}
-		for _, v := range violations(t, ctx, string(axe)) {
-			t.Errorf("%s: %s", name, v)
-		}
-		if shots := os.Getenv("SLUICE_SHOTS"); shots != "" {
-			png, err := chromedp.Run(ctx, chromedp.FullScreenshot(100))
-			if err != nil || os.WriteFile(filepath.Join(shots, "sign-on-"+name+".png"), png, 0o644) != nil {
-				t.Errorf("%s: no picture: %v", name, err)
-			}
-		}
-	}
-	wanted := w.URL + "/mail?q=" + url.QueryEscape("a@partner.test")
-	run(order(security.SetIgnoreCertificateErrors, security.SetIgnoreCertificateErrorsParams{Ignore: true}),
-		order(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: 375, Height: 700, DeviceScaleFactor: 1}),
-		chromedp.Navigate(wanted))
-	look("form", "Use your organisation’s account")
-	press(".go", "dr@clinic.test")
-	look("down", errIssuerDown.Text)
-	press(".go", ann)
-	press("button", "dr@clinic.test") // at the issuer
-	look("refused", "Its address is dr@clinic.test")
-	run(order(network.ClearBrowserCookies, cdp.Empty{})) // of the issuer's session
-	press(".go", ann)
-	press("button", ann)
-	if at, who := see[string](t, ctx, "location.href"), see[string](t, ctx, `document.querySelector(".who")?.innerText ?? ""`); at != wanted || !strings.Contains(who, ann) {
-		t.Errorf("%q is at %s", who, at)
 	}
 }

@@ -1,13 +1,10 @@
 package maillog
 
 import (
-	"os/exec"
-	"regexp"
 	"strings"
 	"testing"
 
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
 )
@@ -72,29 +69,6 @@ func TestPostfixEnds(t *testing.T) {
 		lines := strings.Split(strings.TrimSpace(lineOf(t, "postfix", config.Privacy{Level: "none"}, rec)), "\n")
 		if last := lines[len(lines)-1]; !strings.HasSuffix(last, want[i]) {
 			t.Errorf("%s: got\n%s\nwant\n%s", rec.Verdict, last, want[i])
-		}
-	}
-}
-
-// pflogsumm, which reads logs of Postfix, counts each message for what it was.
-func TestPflogsummReadsTheLog(t *testing.T) {
-	pflogsumm := smtptest.NeedPeer(t, "pflogsumm")
-	var log strings.Builder
-	for _, rec := range postfixRecords(t) {
-		log.WriteString(lineOf(t, "postfix", config.Privacy{Level: "domain", ClientIP: "full"}, rec))
-	}
-	count := exec.Command(pflogsumm, "--syslog-name=sluice")
-	count.Stdin = strings.NewReader(log.String())
-	out, err := count.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	for _, want := range []string{
-		`5 +received`, `2 +delivered`, `2 +deferred`, `1 +bounced`, `4 +rejected`, `1 +discarded`,
-		`1 +5.2.2 Mailbox full`, `literal.gtube \(total: 1\)`, `list.block \(total: 1\)`,
-	} {
-		if !regexp.MustCompile(`(?m)^ +` + want).Match(out) {
-			t.Errorf("no %q in\n%s", want, out)
 		}
 	}
 }

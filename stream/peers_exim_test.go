@@ -1,3 +1,5 @@
+//go:build integration
+
 package stream_test
 
 import (
@@ -124,13 +126,4 @@ func TestEximBouncesOnlyWhoIsRefused(t *testing.T) {
 	if have := counts(server.Copies()); !maps.Equal(have, map[string]int{"b@y.test": 1, "c@y.test": 1}) {
 		t.Errorf("copies: %v", have)
 	}
-}
-
-func listOf(t *testing.T, entry string) *policy.List {
-	t.Helper()
-	var b policy.List
-	if err := b.Add(entry); err != nil {
-		t.Fatal(err)
-	}
-	return &b
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package stream_test
 
 import (
@@ -15,7 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"sluice/dns"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
@@ -35,18 +36,6 @@ type between struct {
 	records []stream.Record
 
 	stop func() // stops it gracefully; called when the test ends, or before
-}
-
-// A config has what a test may change before a Sluice starts.
-type config struct {
-	stream.Setup
-	stream.Listener
-	policy.Route
-	notes stream.Notes           // nil: notes of its own
-	more  func(*policy.Settings) // changes the settings, beside the route
-	// record gets every record as well.
-	record func(*stream.Record)
-	dns    *dns.Resolver
 }
 
 // serverAt sets the recipients' server.
@@ -92,8 +81,6 @@ func startBetween(t *testing.T, server string, change ...func(*config)) *between
 	t.Cleanup(b.stop)
 	return b
 }
-
-func serve(s *stream.Server, l *stream.Listener, served chan<- error) { served <- s.Serve(l) }
 
 // route puts c in force, with server behind it.
 func (b *between) route(t *testing.T, c config, server string) {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/dns"
 	"sluice/filter"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
@@ -292,3 +293,26 @@ func withModules(t testing.TB, entries ...filter.Entry) func(*config) {
 
 // lookahead sets the window.
 func lookahead(n int64) func(*config) { return func(c *config) { c.Setup.Lookahead = n } }
+
+// A config has what a test may change before a Sluice starts.
+type config struct {
+	stream.Setup
+	stream.Listener
+	policy.Route
+	notes stream.Notes           // nil: notes of its own
+	more  func(*policy.Settings) // changes the settings, beside the route
+	// record gets every record as well.
+	record func(*stream.Record)
+	dns    *dns.Resolver
+}
+
+func serve(s *stream.Server, l *stream.Listener, served chan<- error) { served <- s.Serve(l) }
+
+func listOf(t *testing.T, entry string) *policy.List {
+	t.Helper()
+	var b policy.List
+	if err := b.Add(entry); err != nil {
+		t.Fatal(err)
+	}
+	return &b
+}

@@ -1,3 +1,5 @@
+//go:build integration
+
 package antivirus
 
 import (
@@ -112,3 +114,5 @@ func TestRealSpamAssassin(t *testing.T) {
 		})
 	}
 }
+
+const letter = "From: <a@x.test>\r\nTo: b@y.test\r\nSubject: x\r\nDate: Mon, 01 Jun 2026 10:00:00 +0000\r\nMessage-ID: <1@x.test>\r\n\r\n"

@@ -76,5 +76,3 @@ func judge(t testing.TB, m *Module, s filter.Session, content string, flows bool
 	}
 	return j
 }
-
-const letter = "From: <a@x.test>\r\nTo: b@y.test\r\nSubject: x\r\nDate: Mon, 01 Jun 2026 10:00:00 +0000\r\nMessage-ID: <1@x.test>\r\n\r\n"

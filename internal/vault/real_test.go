@@ -7,25 +7,11 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/store"
 )
-
-// startServers runs three versitygw.
-func startServers(t testing.TB) (servers []*smtptest.S3, stores []store.Store) {
-	for i := range 3 {
-		s := smtptest.StartS3(t, "key", "secret", "mail")
-		servers = append(servers, s)
-		stores = append(stores, must(store.Open(store.Config{
-			Name: strconv.Itoa(i), URL: s.URL, Bucket: "mail", Prefix: "sluice", Region: "us-east-1", AccessKey: "key", SecretKey: "secret",
-		})))
-	}
-	return servers, stores
-}
 
 // exerciseStores uses all of the vault on real stores. It calls fail in between, and mend before care.
 func exerciseStores(t *testing.T, set store.Set, fail, mend func()) {
@@ -79,12 +65,6 @@ func exerciseStores(t *testing.T, set store.Set, fail, mend func()) {
 		w.set = store.NewSet(s)
 		w.want("it has the message", slices.Equal(must(read(w.ctx, w.addPod(Settings{}), large)), content), true)
 	}
-}
-
-func TestThreeRealServers(t *testing.T) {
-	t.Parallel()
-	servers, stores := startServers(t)
-	exerciseStores(t, store.NewSet(stores...), func() { servers[0].Signal(syscall.SIGKILL) }, servers[0].Start)
 }
 
 func TestRealFolder(t *testing.T) {

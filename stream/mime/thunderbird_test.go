@@ -1,3 +1,5 @@
+//go:build integration
+
 package mime
 
 import (
@@ -108,17 +110,6 @@ func (d damaged) missed(p *Parser, list []attachment) string {
 		}
 	}
 	return ""
-}
-
-// holds reports whether one of the parts contains a whole file.
-func holds(parts []*toldPart, file []byte) bool {
-	return slices.ContainsFunc(parts, func(p *toldPart) bool { return bytes.Contains(flat(p.data), flat(file)) })
-}
-
-// flat removes line ends, blanks and NULs. In text, Thunderbird changes line ends and drops NULs
-// that no encoding protects, and so do modules that get our text (filter/links).
-func flat(b []byte) []byte {
-	return bytes.Join(bytes.FieldsFunc(b, func(r rune) bool { return r == 0 || unicode.IsSpace(r) }), nil)
 }
 
 // extension returns the ASCII letters and digits after the last dot of a name, as programs change

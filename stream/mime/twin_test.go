@@ -3,8 +3,10 @@ package mime
 import (
 	"bytes"
 	stdbase64 "encoding/base64"
+	"slices"
 	"strings"
 	"testing"
+	"unicode"
 )
 
 // placedBase64 is the reference for programs that decode a "=" as a sextet.
@@ -58,4 +60,15 @@ func words(letters string, n int) []string {
 		from = to
 	}
 	return list
+}
+
+// holds reports whether one of the parts contains a whole file.
+func holds(parts []*toldPart, file []byte) bool {
+	return slices.ContainsFunc(parts, func(p *toldPart) bool { return bytes.Contains(flat(p.data), flat(file)) })
+}
+
+// flat removes line ends, blanks and NULs. In text, Thunderbird changes line ends and drops NULs
+// that no encoding protects, and so do modules that get our text (filter/links).
+func flat(b []byte) []byte {
+	return bytes.Join(bytes.FieldsFunc(b, func(r rune) bool { return r == 0 || unicode.IsSpace(r) }), nil)
 }

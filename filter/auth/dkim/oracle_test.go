@@ -3,10 +3,8 @@ package dkim
 import (
 	"bytes"
 	"crypto"
-	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -15,8 +13,6 @@ import (
 	"time"
 
 	oracle "github.com/emersion/go-msgauth/dkim"
-
-	"sluice/internal/testkit/smtptest"
 )
 
 // published returns the records of the test keys.
@@ -63,9 +59,11 @@ func damaged(message string) []string {
 	}
 }
 
-// TestAgreement compares our results with those of go-msgauth and, if it is installed, OpenDKIM.
-func TestAgreement(t *testing.T) {
-	var messages []string
+// TestAgreement compares our results with those of go-msgauth.
+func TestAgreement(t *testing.T) { agree(t, variedMessages(t)) }
+
+// variedMessages returns messages with signatures of all kinds, whole and damaged.
+func variedMessages(t *testing.T) (messages []string) {
 	for n := range 8 {
 		messages = append(messages, damaged(signed(t, plain, n))...)
 		messages = append(messages, damaged(signed(t, "From: a@x.test\r\n\r\n", n))...)
@@ -76,11 +74,14 @@ func TestAgreement(t *testing.T) {
 		messages = append(messages, sign(plain, "c", c, "h", "to:subject"), sign(plain, "c", c, "i", "@y.test"),
 			sign(plain, "c", c, "x", "1600000000"), sign(plain, "c", c, "v", "3"), sign(plain, "c", c, "l", "7"), sign(plain, "c", c, "l", "700"))
 	}
-	agree(t, messages)
+	return messages
 }
 
 // TestCorpora compares the results for public mail.
-func TestCorpora(t *testing.T) {
+func TestCorpora(t *testing.T) { agree(t, signedCorpora(t)) }
+
+// signedCorpora returns public mail with signatures by go-msgauth.
+func signedCorpora(t *testing.T) []string {
 	root := os.Getenv("SLUICE_CORPORA")
 	if root == "" {
 		t.Skip("corpora: SLUICE_CORPORA is not set")
@@ -103,7 +104,7 @@ func TestCorpora(t *testing.T) {
 		t.Fatalf("only %d messages", len(messages))
 	}
 	t.Logf("%d messages", len(messages))
-	agree(t, messages)
+	return messages
 }
 
 // readable returns a message as it would arrive. It returns false if OpenDKIM's test mode cannot
@@ -133,8 +134,8 @@ func readable(text []byte) (string, bool) {
 	return message, ended && from == 1 && strings.HasSuffix(body, "\r\n") && len(header) < 8000
 }
 
-// agree fails the test if another program's result for a message differs.
-func agree(t *testing.T, messages []string) {
+// verifyAll returns our result for the first signature of each message.
+func verifyAll(t *testing.T, messages []string) []Result {
 	t.Helper()
 	ours := make([]Result, len(messages))
 	passed := 0
@@ -146,64 +147,20 @@ func agree(t *testing.T, messages []string) {
 	if passed < len(messages)/10 {
 		t.Errorf("only %d of %d passed", passed, len(messages))
 	}
-	t.Run("go-msgauth", func(t *testing.T) {
-		for i, message := range messages {
-			theirs, err := oracle.VerifyWithOptions(strings.NewReader(message), &oracle.VerifyOptions{LookupTXT: published})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if (ours[i].Status == Pass) != (theirs[0].Err == nil) {
-				t.Errorf("they say %v, we say %v of\n%s", theirs[0].Err, ours[i], message)
-			}
-		}
-	})
-	t.Run("OpenDKIM", func(t *testing.T) {
-		for i, theirs := range openDKIM(t, messages) {
-			if theirs != "" && (ours[i].Status == Pass || ours[i] == partial) != (theirs == "succeeded") {
-				t.Errorf("they say %s, we say %v of\n%s", theirs, ours[i], messages[i])
-			}
-		}
-	})
+	return ours
 }
 
-// openDKIM returns the results of a real OpenDKIM for the signatures of messages: succeeded,
-// failed, or nothing. QUIRK: it does not find the signature in some messages with an old date.
-func openDKIM(t *testing.T, messages []string) (results []string) {
+// agree fails the test if go-msgauth's result for a message differs.
+func agree(t *testing.T, messages []string) {
 	t.Helper()
-	program := smtptest.NeedPeer(t, "opendkim")
-	dir := t.TempDir()
-	write := func(name, text string) string {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+	ours := verifyAll(t, messages)
+	for i, message := range messages {
+		theirs, err := oracle.VerifyWithOptions(strings.NewReader(message), &oracle.VerifyOptions{LookupTXT: published})
+		if err != nil {
 			t.Fatal(err)
 		}
-		return path
+		if (ours[i].Status == Pass) != (theirs[0].Err == nil) {
+			t.Errorf("they say %v, we say %v of\n%s", theirs[0].Err, ours[i], message)
+		}
 	}
-	var zone string
-	for selector := range keys() {
-		zone += selector + "._domainkey.x.test " + record(selector) + "\n"
-	}
-	config := write("conf", "Mode v\nSyslog no\nTestDNSData file:"+write("zone", zone)+"\n")
-	var files []string
-	for i, message := range messages {
-		files = append(files, write(fmt.Sprint(i), message))
-	}
-	var problems strings.Builder
-	command := exec.Command(program, "-x", config, "-v", "-v", "-t", strings.Join(files, ","))
-	command.Stderr = &problems
-	out, err := command.Output()
-	if err != nil {
-		t.Fatalf("opendkim: %v, %s", err, problems.String()[max(0, problems.Len()-500):])
-	}
-	said := map[string]string{}
-	for _, found := range regexp.MustCompile(`(?m)^opendkim: (\S+): verification .* (succeeded|failed)`).FindAllStringSubmatch(string(out), -1) {
-		said[found[1]] = found[2]
-	}
-	for _, file := range files {
-		results = append(results, said[file])
-	}
-	if silent := len(messages) - len(said); silent > len(messages)/10 {
-		t.Fatalf("opendkim says nothing of %d messages", silent)
-	}
-	return results
 }

@@ -37,35 +37,25 @@ func signOurs(t testing.TB, message string, size int, selectors ...string) strin
 	return string(fields) + message
 }
 
-// wantPasses fails the test unless go-msgauth accepts the first signature of each message, and
-// OpenDKIM those of the messages that it can read.
+// asStored returns the message as a server stores it: with an end of its header.
+func asStored(message string) string {
+	if !strings.Contains(message, "\r\n\r\n") {
+		return strings.TrimSuffix(message, "\r\n") + "\r\n\r\n"
+	}
+	return message
+}
+
+// wantPasses fails the test unless we and go-msgauth accept the first signature of each message.
 func wantPasses(t *testing.T, messages []string) {
 	t.Helper()
-	var forOpenDKIM []string
 	for i, message := range messages {
 		if got := verify(time.Now(), message); got[0].Status != Pass {
 			t.Errorf("message %d: we say %v of %.600q", i, got[0], message)
 		}
-		if !strings.Contains(message, "\r\n\r\n") {
-			message = strings.TrimSuffix(message, "\r\n") + "\r\n\r\n" // as a server stores it
-		}
+		message = asStored(message)
 		theirs, err := oracle.VerifyWithOptions(strings.NewReader(message), &oracle.VerifyOptions{LookupTXT: published, MaxVerifications: 1})
 		if len(theirs) == 0 || theirs[0].Err != nil {
 			t.Errorf("message %d: go-msgauth says %v, %v of %.900q", i, theirs, err, message)
-		}
-		if _, ok := readable([]byte("X-" + message)); ok {
-			forOpenDKIM = append(forOpenDKIM, message)
-		}
-	}
-	t.Logf("%d messages, %d of them for OpenDKIM", len(messages), len(forOpenDKIM))
-	if len(forOpenDKIM) < len(messages)/5 {
-		t.Error("OpenDKIM can read too few")
-	}
-	for some := range slices.Chunk(forOpenDKIM, 500) {
-		for i, theirs := range openDKIM(t, some) {
-			if theirs == "failed" {
-				t.Errorf("OpenDKIM refuses %.900q", some[i])
-			}
 		}
 	}
 }
@@ -97,7 +87,9 @@ func oddMessage(r *rand.Rand) string {
 	return message
 }
 
-func TestSignOddMessages(t *testing.T) {
+func TestSignOddMessages(t *testing.T) { wantPasses(t, signOddMessages(t)) }
+
+func signOddMessages(t *testing.T) []string {
 	r := rand.New(rand.NewPCG(6376, 8463))
 	messages := []string{
 		// Blanks at the end of the body have broken other signers (MimeKit#187, PHPMailer#2837).
@@ -107,11 +99,13 @@ func TestSignOddMessages(t *testing.T) {
 	for i := range 300 {
 		messages = append(messages, signOurs(t, oddMessage(r), 1+r.IntN(1<<r.IntN(10)), []string{"rsa", "ed", "ed"}[i%3]))
 	}
-	wantPasses(t, messages)
+	return messages
 }
 
-// TestSignCorpus signs the files *.eml in the folders below SLUICE_MAIL.
-func TestSignCorpus(t *testing.T) {
+func TestSignCorpus(t *testing.T) { wantPasses(t, signCorpus(t)) }
+
+// signCorpus signs the files *.eml in the folders below SLUICE_MAIL.
+func signCorpus(t *testing.T) []string {
 	root := os.Getenv("SLUICE_MAIL")
 	if root == "" {
 		t.Skip("corpora: SLUICE_MAIL is not set")
@@ -130,7 +124,7 @@ func TestSignCorpus(t *testing.T) {
 			messages = append(messages, signOurs(t, message, 32<<10, []string{"rsa", "ed", "ed", "ed"}[i%4]))
 		}
 	}
-	wantPasses(t, messages)
+	return messages
 }
 
 func TestSignedFields(t *testing.T) {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package encryption
 
 import (
@@ -10,13 +12,6 @@ import (
 
 	"sluice/internal/testkit/smtptest"
 )
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
 
 // A peer runs GnuPG and OpenSSL in a folder of its own.
 type peer struct {
@@ -78,18 +73,6 @@ func (p *peer) makePGP(address, lasts string) []byte {
 func (p *peer) makeCertificate() []byte {
 	p.openssl(nil, "req -x509 -newkey rsa:2048 -nodes -days 100 -subj /CN=pat -keyout key -out cert")
 	return p.read("cert")
-}
-
-func withCRLF(text []byte) string {
-	return strings.ReplaceAll(strings.ReplaceAll(string(text), "\r\n", "\n"), "\n", "\r\n")
-}
-
-// wrapPGP returns a message as Thunderbird writes it.
-func wrapPGP(armour []byte) string {
-	return "From: a@x.test\r\nContent-Type: multipart/encrypted;\r\n protocol=\"application/pgp-encrypted\"; boundary=\"--b\"\r\n\r\n" +
-		"This is an OpenPGP/MIME encrypted message (RFC 4880 and 3156)\r\n" +
-		"----b\r\nContent-Type: application/pgp-encrypted\r\nContent-Description: PGP/MIME version identification\r\n\r\nVersion: 1\r\n\r\n" +
-		"----b\r\nContent-Type: application/octet-stream;\r\n name=\"encrypted.asc\"\r\n\r\n" + withCRLF(armour) + "\r\n----b--\r\n"
 }
 
 // asExchange returns a message of wrapPGP as Exchange passes it on.
