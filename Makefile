@@ -5,7 +5,7 @@ SHELL    := bash
 FUZZTIME ?= 60s
 PREFIX   ?= /usr/local
 
-.PHONY: build install uninstall packages quick test lint api bench pgo fuzz ledger pods costs thunderbird pictures
+.PHONY: build install uninstall packages quick test integration vet lint api bench pgo fuzz ledger pods costs thunderbird pictures
 
 build: ## the one binary, static
 	CGO_ENABLED=0 go build -trimpath -pgo=$(or $(wildcard cmd/proxy/release.pgo),off) -o proxy ./cmd/proxy
@@ -21,21 +21,30 @@ packages: ## Debian and RPM packages and a container image, for amd64 and arm64,
 	rm -rf dist
 	go run -C deploy .
 
-quick: ## format, vet, and the tests that take no seconds: for every change
-	@unformatted=$$(gofmt -l $$(git ls-files '*.go' 2>/dev/null || echo .)); test -z "$$unformatted" || { echo "gofmt: $$unformatted"; exit 1; }
-	go vet ./...
-	go test -short ./...
+# Compiling takes half of the checks' time. With the settings of "make build" they all share the release's
+# compiled packages, and the compiler is faster if it collects garbage less often.
+CHECKS := quick test integration vet lint api fuzz
+$(CHECKS): export CGO_ENABLED := 0
+$(CHECKS): export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -trimpath '-toolexec=env GOGC=500 GOMEMLIMIT=1200MiB'
 
-test: ## every test, real peers included, and with the race detector where goroutines start
+quick: vet ## format, vet, and the tests that start no program and take no seconds: before each commit
+	go test -short -vet=off ./...
+
+test: ## all tests that need only Go, and with the race detector if there is a C compiler: before a merge
 	@.ci/test
 
-lint: api ## formatting, vet, staticcheck, the Python example, and the exported Go API
+integration: ## the tests with real peers, and those of the packages; as root on Debian it installs the peers
+	@.ci/test integration
+
+vet: ## format and vet, also of the tests with real peers
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go' 2>/dev/null || echo .)); test -z "$$unformatted" || { echo "gofmt: $$unformatted"; exit 1; }
-	go vet ./...
+	go vet -tags integration ./...
+
+lint: vet api ## formatting, vet, staticcheck, the Python example, and the exported Go API
 	go vet -C deploy ./...
 	go vet -C .ci/api .
 	go vet .ci/report.go
-	go tool staticcheck ./...
+	go tool staticcheck -tags integration ./...
 	pyflakes3 examples/bulk
 	mypy --strict --cache-dir=/dev/null examples/bulk
 
@@ -61,10 +70,10 @@ pods: ## several instances that share what they know, killed, parted and flooded
 	go run ./bench pods
 
 costs: ## what messages and idle pods cost in Redis and in a store: takes some 30 minutes
-	SLUICE_REDIS_COSTS=600 SLUICE_STORE_COSTS=10m go test ./cmd/proxy -run '^Test(Redis|Store)Costs$$' -v -parallel 7 -timeout 60m -count 1
+	SLUICE_REDIS_COSTS=600 SLUICE_STORE_COSTS=10m go test -tags integration ./cmd/proxy -run '^Test(Redis|Store)Costs$$' -v -parallel 7 -timeout 60m -count 1
 
 pictures: ## docs/pictures anew, from the console's pages in Chromium
-	SLUICE_PICTURES=$(CURDIR)/docs/pictures go test ./console -run '^TestPictures' -count 1
+	SLUICE_PICTURES=$(CURDIR)/docs/pictures go test -tags integration ./console -run '^TestPictures' -count 1
 
 thunderbird: ## damaged mail, read by Thunderbird and by us, for READTIME (default 10m): what it shows we must see
 	@READTIME=$(READTIME) .ci/thunderbird
