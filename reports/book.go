@@ -73,9 +73,9 @@ type tally struct{ votes, wrong int }
 func (t tally) heard() bool { return t.wrong <= mostWrong }
 
 // newBook returns a book without votes. Renew reads them.
-func newBook(c Config) *book {
+func newBook(c Config, registers checkedMemory) *book {
 	b := &book{
-		registers: checked(c.Memory), catalogue: c.Catalogue, archive: cmp.Or[Archive](c.Archive, noArchive{}),
+		registers: registers, catalogue: c.Catalogue, archive: cmp.Or[Archive](c.Archive, noArchive{}),
 		all: map[voteKey]*entry{}, votes: map[fingerprint.ID]map[voteKey]*entry{},
 		standings: map[fingerprint.ID]standing{}, voters: map[subject]tally{},
 	}

@@ -2,7 +2,10 @@ package reports
 
 import (
 	"context"
+	"errors"
+	"time"
 
+	"sluice/cluster"
 	"sluice/fingerprint"
 )
 
@@ -209,5 +212,16 @@ func (b *book) apply(s *step) Result {
 		b.enter(s.key, s.vote, w.Value)
 	}
 	b.settle(s.vote.Campaign)
+	return Counted
+}
+
+// save writes a vote's register, or deletes it if octets is empty. It returns Counted, Full or Failed.
+func (b *book) save(key voteKey, octets []byte, life time.Duration) Result {
+	switch err := b.registers.Save(context.Background(), register, key, octets, life); {
+	case errors.Is(err, cluster.ErrNoRoom):
+		return Full
+	case err != nil:
+		return Failed
+	}
 	return Counted
 }

@@ -45,6 +45,7 @@ type Desk struct {
 	receipts *sealer
 	queue    chan *evidence
 	origins  origins
+	pods     caller
 	senders  *sender.Known // nil: the Memory has no labels
 
 	teach func(context.Context, Lesson) // nil: nobody else learns
@@ -58,23 +59,20 @@ const receiptsPurpose = "receipts"
 
 // New returns a Desk without votes. Renew reads them.
 func New(c Config) *Desk {
+	n := needsOf(c.Memory)
 	key := c.Memory.Key(receiptsPurpose)
 	secrets := [][]byte{key[:]}
-	if m, has := c.Memory.(interface{ Keys(string) [][32]byte }); has { // of all secrets
-		for _, other := range m.Keys(receiptsPurpose)[1:] {
-			secrets = append(secrets, other[:])
-		}
+	for _, other := range n.secrets.Keys(receiptsPurpose)[1:] {
+		secrets = append(secrets, other[:])
 	}
 	d := &Desk{
-		book: newBook(c), config: c,
+		book: newBook(c, n.registers), config: c, pods: n.pods,
 		receipts: &sealer{seal.New(secrets...), c.Now}, queue: make(chan *evidence, mostQueued),
 	}
-	if labels, has := c.Memory.(sender.Memory); has {
-		d.senders = &sender.Known{Memory: labels}
+	if n.labels != nil {
+		d.senders = &sender.Known{Memory: n.labels}
 	}
-	if pods, has := c.Memory.(caller); has {
-		pods.Handle(originCall, d.origins.answer)
-	}
+	d.pods.Handle(originCall, d.origins.answer)
 	return d
 }
 

@@ -6,13 +6,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"iter"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
-	"sluice/cluster"
 	"sluice/filter/sites"
 	"sluice/fingerprint"
 	"sluice/internal/cluster/numbering"
@@ -47,12 +45,6 @@ type origin struct {
 // fill makes r a report on the message with this id and origin.
 func (o *origin) fill(r *Report, id string) {
 	r.ID, r.Domain, r.relayed, r.traced = id, cmp.Or(o.Name, o.Other), o.Name == "", true
-}
-
-// A caller is a Memory that can ask other pods, as *cluster.Peer does.
-type caller interface {
-	Handle(kind byte, f func(ctx context.Context, body []byte) []byte)
-	Call(ctx context.Context, kind byte, body []byte, to ...string) iter.Seq2[cluster.Member, []byte]
 }
 
 // origins are those of the messages that this pod judged last.
@@ -124,14 +116,10 @@ func (d *Desk) findOrigin(ctx context.Context, id string) (origin, error) {
 	if from, ok := d.origins.get(id); ok {
 		return from, nil
 	}
-	pods, has := d.config.Memory.(caller)
-	if !has {
-		return origin{}, ErrForgotten
-	}
 	ctx, cancel := context.WithTimeout(ctx, originWait)
 	defer cancel()
 	err := ErrForgotten
-	for _, answer := range pods.Call(ctx, originCall, append([]byte{originFormat}, id...)) {
+	for _, answer := range d.pods.Call(ctx, originCall, append([]byte{originFormat}, id...)) {
 		var from origin
 		if len(answer) == 0 {
 			err = ErrSilent

@@ -34,7 +34,7 @@ func (n neighbour) Call(ctx context.Context, _ byte, body []byte, _ ...string) i
 func TestRecall(t *testing.T) {
 	memory := cluster.New(cluster.Config{})
 	saw, asks := site{newDesk(t, memory, noon()), t}, site{newDesk(t, memory, noon()), t}
-	asks.config.Memory = neighbour{memory, saw.Desk}
+	asks.pods = neighbour{memory, saw.Desk}
 	saw.send("shop.test", textOf(1))
 	var r Report
 	if err := asks.Recall(t.Context(), &r, "abc.1"); err != nil || r.Domain != "shop.test" || r.ID != "abc.1" {
@@ -51,7 +51,7 @@ func TestRecall(t *testing.T) {
 	if err := asks.Recall(t.Context(), &r, "abc.2"); !errors.Is(err, ErrForgotten) {
 		t.Errorf("an unknown id: %v", err)
 	}
-	asks.config.Memory = neighbour{memory, nil}
+	asks.pods = neighbour{memory, nil}
 	if err := asks.Recall(t.Context(), &r, "abc.2"); !errors.Is(err, ErrSilent) {
 		t.Errorf("a silent pod: %v", err)
 	}
