@@ -57,7 +57,7 @@ func (c *Console) changesBefore(p *person, before time.Time) *changePage {
 
 // sees returns a function that reports whether p may see the changes of an owner. Nil means all.
 func (c *Console) sees(p *person) func(owner string) bool {
-	if p.all && c.provider().Provisions() {
+	if p.all && c.site.Provisions() {
 		return nil // also those of tenants and domains that were removed
 	}
 	return func(owner string) bool { return c.over(p, owner) != nobody }

@@ -69,7 +69,7 @@ type Book interface {
 // A Console serves the web pages for people and the API for programs.
 type Console struct {
 	Config
-	resolver    Resolver
+	needs
 	plan        *plan // nil, but in the result of withPlan
 	handler     http.Handler
 	links       *links
@@ -77,7 +77,8 @@ type Console struct {
 	reports     chan struct{} // one element for each report that is being read
 }
 
-// New returns a Console. Call Close when it is no longer needed.
+// New returns a Console. Its Site, Mail and Book must not be replaced afterwards. Call Close when it is
+// no longer needed.
 func New(conf Config) *Console {
 	if conf.Now == nil {
 		conf.Now = time.Now
@@ -87,10 +88,7 @@ func New(conf Config) *Console {
 	}
 	conf.Log = cmp.Or(conf.Log, slog.Default())
 	c := &Console{Config: conf, links: newLinks(), senderPages: make(chan struct{}, maxSenderPages), reports: make(chan struct{}, maxReports)}
-	c.resolver = plainSite{c}
-	if r, is := conf.Site.(Resolver); is {
-		c.resolver = r
-	}
+	c.needs = needsOf(c)
 	c.handler = c.routes()
 	return c
 }

@@ -36,5 +36,6 @@
 // grants all other rights. Sessions and links are sealed, and any pod can read those of another.
 //
 // The package stores nothing, and does not know the configuration file or the engine: it gets the
-// current configuration from a Site (site.go, resolver.go).
+// current configuration from a Site (site.go, resolver.go). What else it asks of a Site is declared in
+// package backend; needs.go has the defaults.
 package console

@@ -40,7 +40,7 @@ func (c *Console) changeDomains(owner string, raw json.RawMessage) (all []settin
 	name := strings.TrimPrefix(owner, policy.TenantOwner)
 	t, exists := c.resolver.Tenant(name)
 	if exists {
-		had = c.provider().DomainsOf(name)
+		had = c.site.DomainsOf(name)
 	}
 	wanted := map[string]bool{}
 	for _, text := range typed {
@@ -105,7 +105,7 @@ func (c *Console) domainOf(q *call) (*domainPage, error) {
 	owner := policy.TenantOwner + page.Tenant
 	switch mayChange := c.maySet(q.who, owner, settings.Domain); {
 	case page.Active && c.over(q.who, domain) >= admin:
-		page.MayRemove = mayChange && slices.Contains(c.provider().DomainsOf(page.Tenant), domain)
+		page.MayRemove = mayChange && slices.Contains(c.site.DomainsOf(page.Tenant), domain)
 	case page.Active, page.Tenant == "", c.over(q.who, owner) == nobody:
 		return nil, errNotFound
 	case !mayChange:
@@ -137,7 +137,7 @@ func (c *Console) addRecords(q *call, page *domainPage) {
 		}
 		page.Records = append(page.Records, r)
 	}
-	page.Records = append(page.Records, c.provider().CheckRecords(q.Context(), page.Tenant, page.Domain)...)
+	page.Records = append(page.Records, c.site.CheckRecords(q.Context(), page.Tenant, page.Domain)...)
 }
 
 // changeDomain takes the forms that add and remove a domain.
@@ -150,7 +150,7 @@ func (c *Console) changeDomain(q *call) (any, error) {
 	confirmed, _ := parseDomain(q.form("domain"))
 	switch removes := q.form("do") == "remove"; {
 	case !removes && page.Active:
-	case !removes && len(c.provider().DomainsOf(page.Tenant)) >= maxDomains:
+	case !removes && len(c.site.DomainsOf(page.Tenant)) >= maxDomains:
 		err = conflict("", fmt.Sprintf("A tenant can have %d domains.", maxDomains))
 	case !removes:
 		err = c.save(q, []settings.Change{change})
@@ -201,5 +201,5 @@ func (v *view) DomainList() *domainList {
 	case !isTenant:
 		return &domainList{Domains: []string{page.Owner}}
 	}
-	return &domainList{name, c.tenant(name).Domains, page.May["domains"] && c.provider().Provisions(), v.call.who.all && !c.provider().InFile(name)}
+	return &domainList{name, c.tenant(name).Domains, page.May["domains"] && c.site.Provisions(), v.call.who.all && !c.site.InFile(name)}
 }

@@ -89,7 +89,7 @@ func (m halfMail) Get(ctx context.Context, id string, owners ...string) (*tracki
 func TestPodThatDoesNotAnswer(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
-	w.Mail = halfMail{w.Mail}
+	w.setMail(halfMail{w.Mail})
 	v := w.as("user", "help@school.test")
 	if page := text(v.get("/mail")); !strings.Contains(page, "pod-2 did not answer, so some messages may be missing here.") {
 		t.Errorf("nobody is told:\n%s", page)

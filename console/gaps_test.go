@@ -42,7 +42,7 @@ func TestUnfinishedSearch(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	pages := 0
-	w.Mail = slowMail{w.Mail, &pages}
+	w.setMail(slowMail{w.Mail, &pages})
 	v := w.as("user", "help@school.test")
 	wantTexts(t, text(v.get("/mail?q=nobody@nowhere.test")), []string{"Nothing found so far", "Search further back", "goes back to yesterday", "next=1-"})
 	if pages != 1 {

@@ -28,7 +28,8 @@ func TestLanguagesInChromium(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
 			w.fill()
-			w.Console.Site, w.browserLanguage = brandedSite{w.site}, code
+			w.setSite(brandedSite{w.site})
+			w.browserLanguage = code
 			w.lookAt(t, users, func(s string, _ int64) bool { return s == scheme }, func(ctx context.Context, name string) {
 				if cut := see[[]string](t, ctx, cutText); len(cut) > 0 {
 					t.Errorf("%s cuts %q", name, cut)

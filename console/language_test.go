@@ -213,7 +213,7 @@ func (s brandedSite) File(owner string) Values {
 func TestMailsHaveLanguageAndBrand(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
-	w.Console.Site = brandedSite{w.site}
+	w.setSite(brandedSite{w.site})
 	w.desk.Site = plannedSite{deskSite{w.site}, "ja", testBrand}
 	if err := w.book.Put(t.Context(), ann, settings.Change{Owner: ann, Kind: settings.Language, Value: "ja"}); err != nil {
 		t.Fatal(err)

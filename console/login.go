@@ -110,11 +110,6 @@ func (c *Console) sendLink(q *call) (any, error) {
 	return loginPage{Address: plain(typed), Asked: true}, nil
 }
 
-// A relayer is a Site whose Deliver may reach foreign domains.
-type relayer interface {
-	RelaysTo(domain string) bool
-}
-
 func (c *Console) mailLink(address string, l *language.Language) {
 	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
@@ -123,7 +118,7 @@ func (c *Console) mailLink(address string, l *language.Language) {
 	if !ours && c.personAt(address).highest() <= user || !c.links.may(c.Keys.Hash(signInPurpose, address), c.Now()) {
 		return
 	}
-	if relay, is := c.Site.(relayer); !ours && (!is || !relay.RelaysTo(policy.DomainOf(address))) {
+	if !ours && !c.site.RelaysTo(policy.DomainOf(address)) {
 		c.Log.Warn(`no sign-in link for an operator, admin or helpdesk, as no route takes his mail; "sluice console" prints one`, "domain", policy.DomainOf(address))
 		return
 	}

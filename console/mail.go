@@ -250,7 +250,7 @@ func (c *Console) ownersOf(p *person) []string {
 	}
 	var owners []string
 	for t := range c.tenantsOf(p) {
-		if named, _ := c.countTenants(); t.Name == "" && named > 0 { // an empty name would stand for everybody
+		if named, _ := c.site.CountTenants(); t.Name == "" && named > 0 { // an empty name would stand for everybody
 			owners = append(owners, t.Domains...)
 		} else {
 			owners = append(owners, policy.TenantOwner+t.Name)

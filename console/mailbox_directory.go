@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -16,16 +15,6 @@ import (
 	"sluice/settings"
 	"sluice/tracking"
 )
-
-// A directorySite is a Site that reads directories.
-type directorySite interface {
-	// FileRecipients returns the configuration file's setting recipients for a tenant.
-	FileRecipients(tenant string) string
-	// SyncDirectory is directory.Follower.Sync.
-	SyncDirectory(ctx context.Context, tenant string, force bool) (directory.Outcome, error)
-	// LastReading returns the zero Outcome if none is known.
-	LastReading(tenant string) (o directory.Outcome, hasDirectory bool)
-}
 
 // A directoryState says how a directory was last read.
 type directoryState struct {
@@ -51,10 +40,8 @@ func stateOfDirectory(o directory.Outcome) *directoryState {
 
 // lastReading returns nil for a tenant without a directory.
 func (c *Console) lastReading(tenant string) *directoryState {
-	if site, is := c.Site.(directorySite); is {
-		if o, has := site.LastReading(tenant); has {
-			return stateOfDirectory(o)
-		}
+	if o, has := c.site.LastReading(tenant); has {
+		return stateOfDirectory(o)
 	}
 	return nil
 }
@@ -80,13 +67,9 @@ func (c *Console) syncMailboxes(q *call) (any, error) {
 }
 
 func (c *Console) readDirectory(q *call, tenant string, force bool) (*directoryState, error) {
-	site, is := c.Site.(directorySite)
-	if !is {
-		return nil, errNoDirectory
-	}
 	_, _ = io.Copy(io.Discard, q.Body) // or the time limit for reading it would end the request
 	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(syncWait))
-	switch o, err := site.SyncDirectory(q.Context(), tenant, force); {
+	switch o, err := c.site.SyncDirectory(q.Context(), tenant, force); {
 	case errors.Is(err, directory.ErrNone):
 		return nil, errNoDirectory
 	case err != nil:
@@ -111,7 +94,7 @@ func (c *Console) recipientsAt(owner string) (set, file string) {
 	for _, r := range c.Book.Of(owner, settings.Recipients) {
 		set = r.Value
 	}
-	if site, is := c.Site.(directorySite); is && site.FileRecipients(strings.TrimPrefix(owner, policy.TenantOwner)) == mailboxes.Listed {
+	if c.site.FileRecipients(strings.TrimPrefix(owner, policy.TenantOwner)) == mailboxes.Listed {
 		file = mailboxes.Listed
 	}
 	return set, file
@@ -119,7 +102,7 @@ func (c *Console) recipientsAt(owner string) (set, file string) {
 
 // savedDirectory returns the setting ldap that an operator has saved for a tenant, given as an owner, or nil.
 func (c *Console) savedDirectory(owner string) *directory.Source {
-	index := c.mailboxIndex()
+	index := c.lists.MailboxIndex()
 	if index == nil {
 		return nil
 	}

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -10,20 +9,6 @@ import (
 	"sluice/policy"
 	"sluice/settings"
 )
-
-// A mailboxBook is a Book with lists of mailboxes. *settings.Book implements it.
-type mailboxBook interface {
-	MailboxIndex() *mailboxes.Index
-	PutMailboxes(ctx context.Context, who string, plan *mailboxes.Plan) error
-}
-
-// mailboxIndex returns the lists, or nil if the Book has none.
-func (c *Console) mailboxIndex() *mailboxes.Index {
-	if book, is := c.Book.(mailboxBook); is {
-		return book.MailboxIndex()
-	}
-	return nil
-}
 
 // A listEdit is a change of a list of mailboxes.
 type listEdit struct {
@@ -101,7 +86,7 @@ func (c *Console) ReservedIn(tenant string) func(address string) bool {
 // isDetached reports whether an address is a further one that has since got rights beyond its tenant. For
 // signing in it stands alone.
 func (c *Console) isDetached(address string) bool {
-	index := c.mailboxIndex()
+	index := c.lists.MailboxIndex()
 	if index == nil || !index.Used() {
 		return false
 	}
@@ -127,7 +112,7 @@ func (c *Console) withoutDetached(addresses []string, mailbox string) []string {
 
 // addListedRoles gives p the roles that his addresses have in lists of mailboxes.
 func (c *Console) addListedRoles(p *person) {
-	index := c.mailboxIndex()
+	index := c.lists.MailboxIndex()
 	if index == nil || !index.Used() {
 		return
 	}

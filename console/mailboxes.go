@@ -77,11 +77,11 @@ func (c *Console) listOf(q *call) (list mailboxes.List, owner string, err error)
 		return list, "", err
 	}
 	tenant, is := strings.CutPrefix(owner, policy.TenantOwner)
-	index := c.mailboxIndex()
+	index := c.lists.MailboxIndex()
 	if !is || index == nil {
 		return list, "", errNotFound
 	}
-	if site, is := c.Site.(partialSite); is && site.Incomplete() {
+	if c.site.Incomplete() {
 		return list, "", errIncomplete
 	}
 	owns := func(domain string) bool { name, ok := c.Site.TenantOf(domain); return ok && name == tenant }
@@ -313,12 +313,12 @@ func (*mailboxPage) Further(m mailboxes.Mailbox) string {
 // showsMailboxes reports whether the navigation has the page.
 func (v *view) showsMailboxes() bool {
 	c, p := v.console, v.call.who
-	if c.mailboxIndex() == nil {
+	if c.lists.MailboxIndex() == nil {
 		return false
 	}
 	for t := range c.tenantsOf(p) {
 		if owner := policy.TenantOwner + t.Name; c.over(p, owner) != nobody {
-			return c.maySet(p, owner, settings.Mailboxes) || (mailboxes.List{Index: c.mailboxIndex(), Tenant: t.Name}).Size() > 0
+			return c.maySet(p, owner, settings.Mailboxes) || (mailboxes.List{Index: c.lists.MailboxIndex(), Tenant: t.Name}).Size() > 0
 		}
 	}
 	return false

@@ -58,7 +58,7 @@ const schoolBoxes = "/mailboxes/tenant:school"
 
 func newListedWorld(t *testing.T) (w *world, it *visitor) {
 	w = newWorld(t)
-	w.Site = listedSite{w.site, w.book, &directory.Outcome{}}
+	w.setSite(listedSite{w.site, w.book, &directory.Outcome{}})
 	return w, w.as("user", "it@school.test")
 }
 

@@ -9,12 +9,6 @@ import (
 	"sluice/tracking"
 )
 
-// A partialSite is a Site that may lack people's changes.
-type partialSite interface {
-	// Incomplete reports whether no store and no other pod has delivered them yet.
-	Incomplete() bool
-}
-
 var errIncomplete = &failure{
 	Status: http.StatusServiceUnavailable,
 	Text:   "What people have changed cannot be read at present, as no store answers. Try again in a minute.",
@@ -25,27 +19,16 @@ var errIncomplete = &failure{
 func (c *Console) checkComplete(e *endpoint) error {
 	shows := e.method == http.MethodGet && (strings.HasSuffix(e.path, "/{owner}") || e.path == "/changes") ||
 		strings.HasPrefix(e.path, tenantsPath) || strings.HasPrefix(e.path, "/domains")
-	if site, is := c.Site.(partialSite); is && shows && site.Incomplete() {
+	if shows && c.site.Incomplete() {
 		return errIncomplete
 	}
 	return nil
 }
 
-// A recentFinder is a Mail that also says which pods it asked for a recent message.
-type recentFinder interface {
-	FindRecent(ctx context.Context, id string) (*tracking.Outcome, []tracking.Pod)
-}
-
 // findRecent returns the outcome of a message that a pod remembers. If there is none, the error
 // says whether that is certain.
 func (c *Console) findRecent(ctx context.Context, id string) (*tracking.Outcome, error) {
-	var o *tracking.Outcome
-	var pods []tracking.Pod
-	if mail, is := c.Mail.(recentFinder); is {
-		o, pods = mail.FindRecent(ctx, id)
-	} else {
-		o = c.Mail.Recent(ctx, id)
-	}
+	o, pods := c.recent.FindRecent(ctx, id)
 	switch {
 	case o != nil:
 		return o, nil

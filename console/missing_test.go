@@ -23,8 +23,6 @@ func (m patchyMail) WhatIf(ctx context.Context, owner string, t policy.Threshold
 	return w
 }
 
-var _ recentFinder = (*tracking.Log)(nil)
-
 func TestSilentPodIsNoEmptyAnswer(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
@@ -32,7 +30,8 @@ func TestSilentPodIsNoEmptyAnswer(t *testing.T) {
 	for _, silent := range []bool{false, true} {
 		status := http.StatusNotFound
 		if silent {
-			w.Mail, status = patchyMail{w.Mail}, http.StatusServiceUnavailable
+			w.setMail(patchyMail{w.Mail})
+			status = http.StatusServiceUnavailable
 		}
 		if r := w.stranger().get("/e/4F4HGT0NQ0ZZZ.1"); r.Code != status {
 			t.Errorf("the sender's page answers %d, want %d", r.Code, status)
@@ -52,7 +51,7 @@ func (siteWithoutRecords) Incomplete() bool { return true }
 
 func TestMissingChangesAreNoEmptyLists(t *testing.T) {
 	w := newWorld(t)
-	w.Site = siteWithoutRecords{w.Site}
+	w.setSite(siteWithoutRecords{w.Site})
 	v := w.as("operator", "")
 	for path, want := range map[string]int{"/lists/school.test": 503, "/settings/school.test": 503, "/changes": 503, "/status": 200, "/mail": 200} {
 		if page, json := v.get(path).Code, v.get(apiPath+path).Code; page != want || json != want {

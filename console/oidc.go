@@ -51,22 +51,9 @@ var issuerFailures = map[oidc.Reason]*failure{
 	oidc.Unavailable: errIssuerDown, oidc.Denied: errIssuerDenies, oidc.Invalid: errIssuerInvalid, oidc.Unverified: errUnverified,
 }
 
-// An issuerSite is a Site with single sign-on.
-type issuerSite interface {
-	Issuers() *oidc.Issuers
-}
-
-// issuers returns nil for a Site that has none.
-func (c *Console) issuers() *oidc.Issuers {
-	if site, is := c.Site.(issuerSite); is {
-		return site.Issuers()
-	}
-	return nil
-}
-
 // loginForm returns the page that asks for an address.
 func (c *Console) loginForm(q *call, typed string, wrong *failure) loginPage {
-	page := loginPage{Address: typed, Wrong: wrong, Action: "/login", SignOn: c.issuers().Any()}
+	page := loginPage{Address: typed, Wrong: wrong, Action: "/login", SignOn: c.site.Issuers().Any()}
 	if page.SignOn {
 		page.Action = loginPath(wantedPage(q.URL.Query().Get("to")))
 		// QUIRK: Chromium applies form-action to each redirect after a form. The issuer is not known before
@@ -82,7 +69,7 @@ func (c *Console) loginForm(q *call, typed string, wrong *failure) loginPage {
 
 // loginFor returns where to send a stranger who has asked for a page.
 func (c *Console) loginFor(r *http.Request) redirect {
-	if r.Method != http.MethodGet || !c.issuers().Any() {
+	if r.Method != http.MethodGet || !c.site.Issuers().Any() {
 		return "/login"
 	}
 	return redirect(loginPath(wantedPage(r.URL.RequestURI())))
@@ -116,11 +103,11 @@ func (c *Console) beginSignOn(q *call, typed string) (any, error) {
 		return nil, nil
 	}
 	s := signOn{vouching: c.vouchedBy(tenant, source, signInLife), Typed: address, Wanted: wantedPage(q.URL.Query().Get("to"))}
-	back, err := c.issuers().ChoosePath(q.Context(), tenant, source)
+	back, err := c.site.Issuers().ChoosePath(q.Context(), tenant, source)
 	if err != nil {
 		return c.refuseSignOn(q, &s, "", err)
 	}
-	attempt, onward, err := c.issuers().Issuer(tenant, source).Begin(q.Context(), c.URL+back, address)
+	attempt, onward, err := c.site.Issuers().Issuer(tenant, source).Begin(q.Context(), c.URL+back, address)
 	if err != nil {
 		return c.refuseSignOn(q, &s, "", err)
 	}
@@ -152,10 +139,10 @@ func (c *Console) finishSignOn(q *call) (any, error) {
 	case !found || !stands:
 		return c.refuseSignOn(q, &s, "", errors.New("the attempt is too old, its issuer was changed, or the browser has not sent its cookie"))
 	}
-	if err := c.issuers().CheckPath(s.Tenant, source, s.Back, oidc.PathOf(q.PathValue("tenant")), query); err != nil {
+	if err := c.site.Issuers().CheckPath(s.Tenant, source, s.Back, oidc.PathOf(q.PathValue("tenant")), query); err != nil {
 		return c.refuseSignOn(q, &s, "", err)
 	}
-	account, err := c.issuers().Issuer(s.Tenant, source).Finish(q.Context(), c.URL+s.Back, s.Attempt, query)
+	account, err := c.site.Issuers().Issuer(s.Tenant, source).Finish(q.Context(), c.URL+s.Back, s.Attempt, query)
 	if err != nil {
 		return c.refuseSignOn(q, &s, "", err)
 	}
@@ -170,7 +157,7 @@ func (c *Console) finishSignOn(q *call) (any, error) {
 // refuseSignOn logs why nobody was signed in, and returns the page that says so and offers a link by mail.
 // account is the address that the issuer has named, if that is what was refused.
 func (c *Console) refuseSignOn(q *call, s *signOn, account string, err error) (any, error) {
-	if c.issuers().MayLog(s.Tenant, s.Issuer) {
+	if c.site.Issuers().MayLog(s.Tenant, s.Issuer) {
 		c.Log.Warn("single sign-on failed", "tenant", s.Tenant, "issuer", s.Issuer, "reason", err.Error())
 	}
 	f := errOldAttempt

@@ -33,7 +33,7 @@ func (c *Console) vouchedBy(tenant string, s oidc.Source, life time.Duration) vo
 
 // stands reports whether v is not too old, and its tenant still has its issuer.
 func (c *Console) stands(v vouching) (oidc.Source, bool) {
-	s, ok := c.issuers().Source(v.Tenant)
+	s, ok := c.site.Issuers().Source(v.Tenant)
 	return s, ok && s.Issuer == v.Issuer && c.Now().Unix() < v.Until
 }
 
@@ -41,7 +41,7 @@ func (c *Console) stands(v vouching) (oidc.Source, bool) {
 // without a tenant, and for foreign domains at which the file names an operator, admin or helpdesk for all.
 func (c *Console) issuerOf(address string) (tenant string, s oidc.Source, ok bool) {
 	tenant, ours := c.tenantOf(address)
-	if s, ok = c.issuers().Source(tenant); ok && !ours {
+	if s, ok = c.site.Issuers().Source(tenant); ok && !ours {
 		top := c.tenant("")
 		ok = slices.ContainsFunc(slices.Concat(c.Operators(), top.Admins, top.Helpdesk), func(text string) bool {
 			staff, _ := addressOf(text)

@@ -13,18 +13,18 @@ import (
 // addIssuer adds oidc to a tenant's settings. Only operators see it, and nobody its secret.
 func (c *Console) addIssuer(page *settingsPage, p *person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
-	if !is || !p.all || c.issuers() == nil {
+	if !is || !p.all || c.site.Issuers() == nil {
 		return
 	}
 	show := func(s oidc.Source) json.RawMessage {
 		s.ClientSecret = ""
 		return json.RawMessage(s.Text())
 	}
-	if s, ok := c.issuers().File()[tenant]; ok {
+	if s, ok := c.site.Issuers().File()[tenant]; ok {
 		page.File.OIDC = show(s)
 	}
-	if s, ok := c.issuers().Source(tenant); ok {
-		if page.Now.OIDC = show(s); c.issuers().Saved(tenant) != "" {
+	if s, ok := c.site.Issuers().Source(tenant); ok {
+		if page.Now.OIDC = show(s); c.site.Issuers().Saved(tenant) != "" {
 			page.Set.OIDC = page.Now.OIDC
 		}
 	}
@@ -36,14 +36,14 @@ func (c *Console) changeOIDC(owner string, raw json.RawMessage) ([]settings.Chan
 	refuse := func(e oidc.SettingError) error {
 		return badInput(strings.TrimSuffix("oidc."+e.Key, "."), tracking.Sentence(e.Problem))
 	}
-	if c.issuers() == nil {
+	if c.site.Issuers() == nil {
 		return nil, badInput("oidc", noSetting)
 	}
 	s, wrong := oidc.Parse(string(raw))
 	if wrong != nil {
 		return nil, refuse(*wrong)
 	}
-	old, _ := oidc.Parse(c.issuers().Saved(strings.TrimPrefix(owner, policy.TenantOwner)))
+	old, _ := oidc.Parse(c.site.Issuers().Saved(strings.TrimPrefix(owner, policy.TenantOwner)))
 	if s.ClientSecret == "" && s.Issuer == old.Issuer && s.ClientID == old.ClientID {
 		s.ClientSecret = old.ClientSecret
 	}

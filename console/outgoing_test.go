@@ -103,7 +103,7 @@ func TestSignInLinkLeavesByTheRelay(t *testing.T) {
 	if ask("ops@abroad.test") != "" {
 		t.Error("a link without a relay")
 	}
-	w.Site = relayingSite{w.Site}
+	w.setSite(relayingSite{w.Site})
 	if ask("eve@abroad.test") != "" || ask("ops@nowhere.test") != "" {
 		t.Error("a link to a stranger, or without a route")
 	}

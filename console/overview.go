@@ -13,17 +13,6 @@ import (
 	"sluice/policy"
 )
 
-// A countingSite is a Site that counts mail. Without one there is no overview.
-type countingSite interface{ Counter() *stats.Counter }
-
-// counter returns the counts of all pods, or nil.
-func (c *Console) counter() *stats.Counter {
-	if site, is := c.Site.(countingSite); is {
-		return site.Counter()
-	}
-	return nil
-}
-
 const (
 	overviewPath = "/overview"
 	// defaultDays and maxDays are the days that an overview has: 30, and at most 90.
@@ -90,7 +79,7 @@ type coverage struct {
 // coverageOf returns that of a result for a period that begins at a time. Without stores nobody knows what
 // stopped pods have counted.
 func (c *Console) coverageOf(r *stats.Result, begin time.Time) coverage {
-	v := coverage{Zone: "UTC", Since: r.Since.UTC(), Durable: c.counter().Durable(), Silent: append([]string{}, r.Silent...), Lost: r.Lost, Late: r.Since.After(begin)}
+	v := coverage{Zone: "UTC", Since: r.Since.UTC(), Durable: c.site.Counter().Durable(), Silent: append([]string{}, r.Silent...), Lost: r.Lost, Late: r.Since.After(begin)}
 	v.Incomplete = v.Late || v.Lost || len(v.Silent) > 0 || !v.Durable
 	return v
 }
@@ -114,13 +103,13 @@ func (s *subject) row() string {
 // subjectOf returns the tenant that a request names, or else all that the visitor may see, or his first.
 // Whoever is admin of all tenants may also name one that was deleted.
 func (c *Console) subjectOf(q *call) (s subject, err error) {
-	if c.counter() == nil {
+	if c.site.Counter() == nil {
 		return s, errNotFound
 	}
 	asked := strings.TrimSpace(q.URL.Query().Get("tenant"))
 	name := strings.TrimPrefix(asked, policy.TenantOwner) // "tenant:" is the mail without a tenant
 	if q.who.all || q.who.everywhere >= admin {
-		named, _ := c.countTenants()
+		named, _ := c.site.CountTenants()
 		if s.Any = named > 0; asked != "" {
 			s.Tenant = &name
 		}
@@ -197,7 +186,7 @@ func (c *Console) showOverview(q *call) (any, error) {
 		day := first.AddDate(0, 0, i)
 		periods, page.Days = append(periods, stats.DayOf(day)), append(page.Days, dayCounts{Day: stats.DayOf(day), Time: day})
 	}
-	found := c.counter().Read(q.Context(), periods, stats.Selection{Tenant: s.row()})
+	found := c.site.Counter().Read(q.Context(), periods, stats.Selection{Tenant: s.row()})
 	if err := c.checkSubject(&s, &found); err != nil {
 		return nil, err
 	}
@@ -243,7 +232,7 @@ func (c *Console) rankRules(row *stats.Row, messages func(stats.Stops) int64) []
 
 // countRelease counts that a person has released a message to a mailbox.
 func (c *Console) countRelease(mailbox string) {
-	if counter := c.counter(); counter != nil {
+	if counter := c.site.Counter(); counter != nil {
 		tenant, _ := c.tenantOf(mailbox)
 		counter.AddOne(tenant, stats.Released)
 	}

@@ -113,7 +113,7 @@ func TestUsage(t *testing.T) {
 func TestCountsSayWhatIsMissing(t *testing.T) {
 	w, bucket, now := newWorld(t), storetest.NewFaulty("bucket"), noon.AddDate(0, -2, 0)
 	counter := stats.New(stats.Config{Stores: store.NewSet(bucket), Keys: seal.New([]byte("secret")), Now: func() time.Time { return now }})
-	w.Site = countedSite{w.site, counter}
+	w.setSite(countedSite{w.site, counter})
 	ops := w.as("operator", "")
 	if u := answerOf[usagePage](t, ops, "/usage"); u.Incomplete {
 		t.Errorf("%+v", u)

@@ -153,10 +153,7 @@ func (c *Console) holderOfAll(addresses []string) *person {
 // tenantsOf yields the tenants in which p has a role, the one without a name first.
 func (c *Console) tenantsOf(p *person) iter.Seq[Tenant] {
 	if p.seesAll() {
-		if counter, ok := c.Site.(tenantCounter); ok {
-			return counter.EachTenant
-		}
-		return slices.Values(c.Site.Tenants())
+		return c.site.EachTenant
 	}
 	return func(yield func(Tenant) bool) {
 		for _, name := range slices.Sorted(maps.Keys(p.tenants)) {

@@ -16,19 +16,6 @@ import (
 	"sluice/tracking"
 )
 
-// A providedSite is a Site whose tenants can get at run time what otherwise only the configuration file gives.
-type providedSite interface {
-	// Provided returns the records for that. ok is false without provision.route.
-	Provided() (s provision.Store, ok bool)
-}
-
-func (c *Console) provided() (s provision.Store, ok bool) {
-	if site, is := c.Site.(providedSite); is {
-		return site.Provided()
-	}
-	return s, false
-}
-
 // outgoingRight is for relay clients and DKIM keys.
 const outgoingRight right = "outgoing"
 
@@ -49,7 +36,7 @@ var (
 
 // tokenHolder returns the program that has a tenant's own token, or nil.
 func (c *Console) tokenHolder(token string) *person {
-	store, ok := c.provided()
+	store, ok := c.site.Provided()
 	if !ok {
 		return nil
 	}
@@ -71,11 +58,10 @@ func (c *Console) mayProvide(p *person, owner, name string) bool {
 
 // changesAsked is changesFor with the settings of package provision. It notes in q what the answer shows once.
 func (c *Console) changesAsked(q *call, owner string, in map[string]json.RawMessage) ([]settings.Change, error) {
-	_, known := c.Site.(providedSite)
 	usual, names := maps.Clone(in), []string(nil)
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		_, isKey := provision.FindKey(owner, name)
-		if _, isList := providedLists[name]; known && (isKey || isList && strings.HasPrefix(owner, policy.TenantOwner)) {
+		if _, isList := providedLists[name]; isKey || isList && strings.HasPrefix(owner, policy.TenantOwner) {
 			delete(usual, name)
 			names = append(names, name)
 		}
@@ -104,7 +90,7 @@ func (c *Console) changesAsked(q *call, owner string, in map[string]json.RawMess
 
 // beginPlan returns a plan for some settings, if p may change them. with are the other changes of the request.
 func (c *Console) beginPlan(p *person, owner string, names []string, with []settings.Change) (*provision.Plan, error) {
-	store, ok := c.provided()
+	store, ok := c.site.Provided()
 	switch {
 	case slices.ContainsFunc(names, func(name string) bool { return !c.mayProvide(p, owner, name) }):
 		return nil, errForbidden
@@ -152,7 +138,7 @@ func (c *Console) checkProvidedPods(ctx context.Context, changes []settings.Chan
 // no longer allows.
 func (c *Console) checkKey(a *attempt) error {
 	name := cmp.Or(a.Name, a.Kind)
-	store, ok := c.provided()
+	store, ok := c.site.Provided()
 	switch key, is := provision.FindKey(a.Owner, name); {
 	case !is || !key.Admins && !a.who.all:
 		return errForbidden
@@ -166,7 +152,7 @@ func (c *Console) checkKey(a *attempt) error {
 }
 
 func (c *Console) checkClient(a *attempt) error {
-	if store, ok := c.provided(); !a.who.all && (!ok || store.ChangesNetworks(a.Change)) {
+	if store, ok := c.site.Provided(); !a.who.all && (!ok || store.ChangesNetworks(a.Change)) {
 		return errNetworks
 	}
 	return nil
@@ -174,7 +160,7 @@ func (c *Console) checkClient(a *attempt) error {
 
 // providedValues returns what was set for an owner, by name, as far as p may see it.
 func (c *Console) providedValues(p *person, owner string) map[string]any {
-	store, ok := c.provided()
+	store, ok := c.site.Provided()
 	if !ok || owner == policy.Everybody || c.over(p, owner) < admin {
 		return nil
 	}

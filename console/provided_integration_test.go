@@ -24,6 +24,6 @@ func TestAdvancedPageInChromium(t *testing.T) {
 	p := w.provideAll()
 	w.as("operator", "").want(200, `PATCH /settings/tenant:school {"copies": true, "outgoing": {"per_sender": "100/1h"}, "tokens": [{"name": "portal"}],
 		"clients": [{"name": "mail", "networks": ["192.0.2.0/28"], "renew": true}], "dkim": [{"domain": "school.test", "selector": "s1"}]}`)
-	w.Site = lastingRecords{fakeProvided{p}, w.book.Book}
+	w.setSite(lastingRecords{fakeProvided{p}, w.book.Book})
 	w.lookAt(t, []screen{{"advanced", "operator", "", "/settings/tenant:school/advanced", ""}}, func(scheme string, _ int64) bool { return scheme == "light" })
 }

@@ -19,7 +19,7 @@ type fakeProvided struct{ *fakeProvider }
 
 func (w *world) provideAll() *fakeProvider {
 	p := w.provide()
-	w.Site = fakeProvided{p}
+	w.setSite(fakeProvided{p})
 	return p
 }
 

@@ -2,84 +2,15 @@ package console
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"iter"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"sluice/policy"
 	"sluice/settings"
-	"sluice/tracking"
 )
-
-// A provider is a Site to which tenants and domains can be added. Methods with a context wait for
-// other machines. None reads all tenants.
-type provider interface {
-	// Provisions reports whether the configuration has provision.route.
-	Provisions() bool
-	// TenantsAfter yields the tenants whose names sort after this one, in that order.
-	TenantsAfter(name string) iter.Seq[Tenant]
-	// InFile reports whether the configuration file has a tenant, FileNames whether it has a domain.
-	InFile(tenant string) bool
-	FileNames(domain string) bool
-	// Barred and DomainsOf are those of settings.Book.
-	Barred(tenant string) (until time.Time, is bool)
-	DomainsOf(tenant string) []string
-	// Tenure returns which mail of an owner is the present owner's, or nil if all is.
-	Tenure(owner string) *tracking.Tenure
-	// UnawarePods returns the pods whose version does not know provisioned tenants.
-	UnawarePods(ctx context.Context) []string
-	// HasWaitingMail reports whether a tenant has spooled mail for a domain; "" stands for any.
-	HasWaitingMail(ctx context.Context, tenant, domain string) (bool, error)
-	// LookUpTXT asks the name servers, and no cache. A name without records is no error.
-	LookUpTXT(ctx context.Context, name string) ([]string, error)
-	// CheckRecords returns the DNS records that a tenant needs for a domain's mail.
-	CheckRecords(ctx context.Context, tenant, domain string) []DNSRecord
-	// TestNew is Site.Test for a domain that is about to be added, or for a tenant without one ("").
-	TestNew(ctx context.Context, domain, server string, inside bool) error
-}
-
-func (c *Console) provider() provider {
-	if p, is := c.Site.(provider); is {
-		return p
-	}
-	return fileOnly{c.Site}
-}
-
-// fileOnly is the provider for a Site that is none.
-type fileOnly struct{ Site }
-
-func (fileOnly) Provisions() bool                     { return false }
-func (fileOnly) Barred(string) (time.Time, bool)      { return time.Time{}, false }
-func (fileOnly) DomainsOf(string) []string            { return nil }
-func (fileOnly) Tenure(string) *tracking.Tenure       { return nil }
-func (fileOnly) UnawarePods(context.Context) []string { return nil }
-
-func (fileOnly) HasWaitingMail(context.Context, string, string) (bool, error) { return false, nil }
-func (fileOnly) LookUpTXT(context.Context, string) ([]string, error) {
-	return nil, errors.ErrUnsupported
-}
-func (fileOnly) CheckRecords(context.Context, string, string) []DNSRecord { return nil }
-func (fileOnly) TestNew(context.Context, string, string, bool) error      { return errors.ErrUnsupported }
-
-func (s fileOnly) InFile(name string) bool {
-	return slices.ContainsFunc(s.Tenants(), func(t Tenant) bool { return t.Name == name })
-}
-
-func (s fileOnly) FileNames(domain string) bool {
-	_, is := s.TenantOf(domain)
-	return is
-}
-
-func (s fileOnly) TenantsAfter(name string) iter.Seq[Tenant] {
-	all := slices.DeleteFunc(slices.Clone(s.Tenants()), func(t Tenant) bool { return t.Name <= name })
-	slices.SortFunc(all, func(a, b Tenant) int { return strings.Compare(a.Name, b.Name) })
-	return slices.Values(all)
-}
 
 // A plan has what one request adds. Its other changes are judged as if that existed.
 type plan struct {
@@ -103,7 +34,7 @@ func (c *Console) withPlan(changes []settings.Change) *Console {
 	if p.tenant == "" && len(p.domains) == 0 {
 		return c
 	}
-	return &Console{Config: c.Config, resolver: c.resolver, plan: p}
+	return &Console{Config: c.Config, needs: c.needs, plan: p}
 }
 
 // tenantOf returns the tenant of an owner that p adds. p may be nil.
@@ -121,7 +52,7 @@ func (p *plan) tenantOf(owner string) (tenant string, ok bool) {
 // testServer is Site.Test, also for a tenant that has no domain yet.
 func (c *Console) testServer(ctx context.Context, owner, server string, inside bool) error {
 	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
-	if !isTenant || name == "" || len(c.tenant(name).Domains) > 0 || c.provider().InFile(name) {
+	if !isTenant || name == "" || len(c.tenant(name).Domains) > 0 || c.site.InFile(name) {
 		return c.Site.Test(ctx, owner, server, inside)
 	}
 	first := ""
@@ -132,7 +63,7 @@ func (c *Console) testServer(ctx context.Context, owner, server string, inside b
 			}
 		}
 	}
-	return c.provider().TestNew(ctx, first, server, inside)
+	return c.site.TestNew(ctx, first, server, inside)
 }
 
 // provisions reports whether a change adds or removes a tenant or a domain.
@@ -153,14 +84,14 @@ var (
 
 // checkProvider returns an error if the installation cannot take changes of tenants and domains now.
 func (c *Console) checkProvider(ctx context.Context, changes []settings.Change) error {
-	if site, is := c.Site.(partialSite); is && site.Incomplete() {
+	if c.site.Incomplete() {
 		return errUnsureClaims
 	}
 	adds := slices.ContainsFunc(changes, func(c settings.Change) bool { return c.Value != "" })
-	if adds && !c.provider().Provisions() {
+	if adds && !c.site.Provisions() {
 		return errNoProvision
 	}
-	if old := c.provider().UnawarePods(ctx); len(old) > 0 {
+	if old := c.site.UnawarePods(ctx); len(old) > 0 {
 		return conflict("", fmt.Sprintf("Not saved: %s would refuse this mail, as its version does not know provisioned tenants. Finish the upgrade first.", strings.Join(old, ", ")))
 	}
 	return nil
@@ -209,13 +140,13 @@ func (c *Console) claimant(change settings.Change) string {
 // from being left behind.
 func (c *Console) checkTenant(a *attempt) error {
 	name := strings.TrimPrefix(a.Owner, policy.TenantOwner)
-	if c.provider().InFile(name) {
+	if c.site.InFile(name) {
 		return errTenantInFile
 	}
 	if a.Value == "" {
 		return c.checkNothingWaits(a.ctx, name, "")
 	}
-	if until, is := c.provider().Barred(name); is {
+	if until, is := c.site.Barred(name); is {
 		return conflict("name", "A tenant of this name was deleted. The name is barred until "+until.Format("2 January 2006")+".")
 	}
 	return nil
@@ -226,11 +157,11 @@ func (c *Console) checkDomain(a *attempt) error {
 	if a.Value == "" {
 		return c.checkNothingWaits(a.ctx, c.claimant(a.Change), a.Owner)
 	}
-	if c.provider().FileNames(a.Owner) {
+	if c.site.FileNames(a.Owner) {
 		return conflict("domains", a.Owner+" is in the configuration file.")
 	}
 	for _, r := range c.Book.Of(a.Owner, settings.Domain) {
-		if r.Value != a.Value && slices.Contains(c.provider().DomainsOf(r.Value), a.Owner) {
+		if r.Value != a.Value && slices.Contains(c.site.DomainsOf(r.Value), a.Owner) {
 			return conflict("domains", a.Owner+" belongs to another tenant.")
 		}
 	}
@@ -250,7 +181,7 @@ func (c *Console) checkDomain(a *attempt) error {
 }
 
 func (c *Console) checkNothingWaits(ctx context.Context, tenant, domain string) error {
-	switch waits, err := c.provider().HasWaitingMail(ctx, tenant, domain); {
+	switch waits, err := c.site.HasWaitingMail(ctx, tenant, domain); {
 	case err != nil:
 		return errUnsureSpool
 	case waits:
@@ -275,7 +206,7 @@ func (c *Console) proofOf(tenant, domain string) proof {
 }
 
 func (c *Console) findProof(ctx context.Context, p proof) (bool, error) {
-	texts, err := c.provider().LookUpTXT(ctx, p.Name)
+	texts, err := c.site.LookUpTXT(ctx, p.Name)
 	// QUIRK: some DNS panels keep the quotes that people paste with a value.
 	return slices.ContainsFunc(texts, func(text string) bool { return strings.Trim(text, `" `) == p.Value }), err
 }
@@ -286,7 +217,7 @@ func (c *Console) homeOf(mailbox string) string {
 	if mailbox == "" {
 		return ""
 	}
-	if t := c.provider().Tenure(policy.DomainOf(mailbox)); t != nil {
+	if t := c.site.Tenure(policy.DomainOf(mailbox)); t != nil {
 		return t.Tenant
 	}
 	return ""

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"sluice/policy"
-	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/tracking"
 )
@@ -47,7 +46,7 @@ func (c *Console) entryFor(o *tracking.Outcome) string {
 	if o.IsHashed() {
 		return ""
 	}
-	entry := o.Origin().AllowEntry(quarantine.SharedBy(c.Site))
+	entry := o.Origin().AllowEntry(c.site.IsShared)
 	if entry == "" && o.From == "" && o.Proof != policy.Forged { // anybody can use the null sender, so only from this server
 		entry = "<> " + o.Peer.String()
 	}

@@ -26,8 +26,8 @@ type Resolver interface {
 	FileMailbox(address string) string
 }
 
-// A plainSite is the Resolver for a Site that is none. It works with the methods of Site alone, so
-// it is slow with many tenants, and takes every alias for one of the file.
+// A plainSite has the defaults for a Site that is no Resolver, or lacks a part of backend.Site. It works
+// with the methods of Site alone, so it is slow with many tenants, and takes every alias for one of the file.
 type plainSite struct{ *Console }
 
 func (plainSite) Refresh() {}
@@ -62,26 +62,6 @@ func (s plainSite) AliasesThrough(address string) []string {
 }
 
 func (s plainSite) FileMailbox(address string) string { return s.Site.Mailbox(address) }
-
-// A tenantCounter is a Site that counts and yields its tenants without making a list of them.
-type tenantCounter interface {
-	EachTenant(yield func(Tenant) bool)
-	CountTenants() (all, implied int)
-}
-
-// countTenants returns the number of tenants with a name, and how many of them are Implied.
-func (c *Console) countTenants() (all, implied int) {
-	if counter, ok := c.Site.(tenantCounter); ok {
-		return counter.CountTenants()
-	}
-	tenants := c.Site.Tenants()
-	for _, t := range tenants[min(1, len(tenants)):] {
-		if all++; t.Implied {
-			implied++
-		}
-	}
-	return all, implied
-}
 
 // reachOf returns the tenants and domains outside which p sees nothing, or nil if there is no such bound.
 func (c *Console) reachOf(p *person) (owners []string) {

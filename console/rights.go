@@ -113,7 +113,7 @@ func (c *Console) saveEdit(q *call, changes []settings.Change, list *listEdit) e
 		return err
 	}
 	if ctx := settings.WithOperator(q.Context(), q.who.all); list != nil {
-		err = c.Book.(mailboxBook).PutMailboxes(ctx, q.who.name, list.plan)
+		err = c.lists.PutMailboxes(ctx, q.who.name, list.plan)
 	} else {
 		err = c.Book.Put(ctx, q.who.name, changes...)
 	}
@@ -260,7 +260,7 @@ func (c *Console) over(p *person, owner string) role {
 // concernsOthers reports whether the settings of the whole installation are for operators alone,
 // and not for p: they hold for tenants that have admins and a may of their own, or that are not his.
 func (c *Console) concernsOthers(p *person) bool {
-	all, implied := c.countTenants()
+	all, implied := c.site.CountTenants()
 	return all > 0 && (all > implied || p.everywhere == nobody)
 }
 

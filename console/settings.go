@@ -59,7 +59,7 @@ func (c *Console) Changed(owner string) (v Values) {
 	v.Language, v.Brand = ChangedLook(c.Book, owner)
 	v.Admins, v.Helpdesk = c.names(owner, settings.Admin), c.names(owner, settings.Helpdesk)
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		v.Domains = c.provider().DomainsOf(name)
+		v.Domains = c.site.DomainsOf(name)
 	}
 	return v
 }

@@ -53,29 +53,12 @@ func (s *shelf) messagePath(h quarantine.Held, below string) string {
 	return s.Path + "/" + url.PathEscape(h.ID) + below + "?rcpt=" + url.QueryEscape(h.Rcpt)
 }
 
-// A copyingSite and a spoolingSite are Sites that say for whom the vault is used. An owner is a mailbox, or a
-// domain or a tenant, which stands for any of its mailboxes, or policy.Everybody for any at all.
-type (
-	copyingSite interface {
-		// KeepsCopies reports whether delivered mail gets a copy.
-		KeepsCopies(owner string) bool
-	}
-	spoolingSite interface {
-		// Spools reports whether mail is taken while its server is down.
-		Spools(owner string) bool
-	}
-)
-
 // isOn reports whether mail comes onto a shelf for an owner.
 func (c *Console) isOn(s *shelf, owner string) bool {
 	if c.needVault() != nil {
 		return false
 	}
-	if site, is := c.Site.(copyingSite); is && s == copyShelf {
-		return site.KeepsCopies(owner)
-	}
-	site, is := c.Site.(spoolingSite)
-	return is && s == waitingShelf && site.Spools(owner)
+	return s == copyShelf && c.site.KeepsCopies(owner) || s == waitingShelf && c.site.Spools(owner)
 }
 
 // isOnFor reports whether mail that p may see comes onto a shelf.

@@ -54,7 +54,7 @@ var errTenantInFile = &failure{
 
 func (c *Console) rowOf(t Tenant) tenantRow {
 	admins := union(t.Admins, c.names(policy.TenantOwner+t.Name, settings.Admin))
-	return tenantRow{t.Name, append([]string{}, t.Domains...), append([]string{}, admins...), !c.provider().InFile(t.Name)}
+	return tenantRow{t.Name, append([]string{}, t.Domains...), append([]string{}, admins...), !c.site.InFile(t.Name)}
 }
 
 func (c *Console) listTenants(q *call) (any, error) {
@@ -71,7 +71,7 @@ func (c *Console) listTenants(q *call) (any, error) {
 // findTenants returns the tenants after a name whose names begin with a text. The first page also has
 // the tenant of the domain or address that the text may be.
 func (c *Console) findTenants(text, after string, limit int) *tenantList {
-	page := &tenantList{Tenants: []tenantRow{}, Query: text, MayAdd: c.provider().Provisions()}
+	page := &tenantList{Tenants: []tenantRow{}, Query: text, MayAdd: c.site.Provisions()}
 	if domain, err := policy.NormalDomain(policy.DomainOf(text)); err == nil && after == "" {
 		if name, _ := c.Site.TenantOf(domain); name != "" && !strings.HasPrefix(name, text) {
 			page.Tenants = append(page.Tenants, c.rowOf(c.tenant(name)))
@@ -84,7 +84,7 @@ func (c *Console) findTenants(text, after string, limit int) *tenantList {
 			page.Tenants, named = append(page.Tenants, c.rowOf(t)), 1
 		}
 	}
-	for t := range c.provider().TenantsAfter(after) {
+	for t := range c.site.TenantsAfter(after) {
 		if !strings.HasPrefix(t.Name, text) {
 			break
 		}
@@ -123,7 +123,7 @@ func (c *Console) putTenant(q *call) (any, error) {
 // provision saves a tenant with its settings, all or nothing.
 func (c *Console) provision(q *call, name string, in map[string]json.RawMessage) error {
 	made := settings.Change{Owner: policy.TenantOwner + name, Kind: settings.Tenant, Value: "yes"}
-	if c.provider().InFile(name) && name != "" {
+	if c.site.InFile(name) && name != "" {
 		return errTenantInFile
 	}
 	if wrong, is := errors.AsType[*settings.Invalid](settings.Validate(made)); is {
@@ -191,7 +191,7 @@ func (c *Console) deleteTenant(q *call) (any, error) {
 // Deleted returns the note about the tenant that was just deleted, or nil.
 func (v *view) Deleted() *note {
 	name := v.call.URL.Query().Get("deleted")
-	if _, barred := v.console.provider().Barred(name); !barred {
+	if _, barred := v.console.site.Barred(name); !barred {
 		return nil
 	}
 	return &note{Head: name + " is deleted", Text: "Its mail is refused from now on. The name is barred for 90 days."}
@@ -199,10 +199,10 @@ func (v *view) Deleted() *note {
 
 // showsTenants reports whether the navigation has their page.
 func (v *view) showsTenants() bool {
-	for range v.console.provider().TenantsAfter("") {
+	for range v.console.site.TenantsAfter("") {
 		return true
 	}
-	return v.console.provider().Provisions()
+	return v.console.site.Provisions()
 }
 
 // TenantField returns a field of the form for a new tenant, with what was typed.

@@ -17,7 +17,7 @@ func TestTenantPagesInChromium(t *testing.T) {
 	w := newWorld(t)
 	p := w.provide()
 	w.site.tenants = append(w.site.tenants, Tenant{Name: "shop", Domains: []string{"shop.test"}, Admins: []string{"it@shop.test"}, May: w.site.tenants[0].May})
-	w.Site = lastingShop{p}
+	w.setSite(lastingShop{p})
 	w.lookAt(t, []screen{
 		{"tenants", "operator", "", "/tenants", ""},
 		{"tenant-settings", "operator", "", "/settings/tenant:shop", ""},

@@ -35,7 +35,7 @@ func (w *world) provide() *fakeProvider {
 	for i := range w.site.tenants {
 		w.site.tenants[i].May.Admins = append(slices.Clone(w.site.tenants[i].May.Admins), "domains")
 	}
-	w.Site = p
+	w.setSite(p)
 	return p
 }
 
@@ -66,10 +66,10 @@ func (p *fakeProvider) Tenure(owner string) *tracking.Tenure {
 
 func (p *fakeProvider) Provisions() bool { return !p.off }
 func (p *fakeProvider) TenantsAfter(name string) iter.Seq[Tenant] {
-	return fileOnly{p}.TenantsAfter(name)
+	return plainOf(p).TenantsAfter(name)
 }
-func (p *fakeProvider) InFile(name string) bool              { return fileOnly{p.fakeSite}.InFile(name) }
-func (p *fakeProvider) FileNames(domain string) bool         { return fileOnly{p.fakeSite}.FileNames(domain) }
+func (p *fakeProvider) InFile(name string) bool              { return plainOf(p.fakeSite).InFile(name) }
+func (p *fakeProvider) FileNames(domain string) bool         { return plainOf(p.fakeSite).FileNames(domain) }
 func (p *fakeProvider) Barred(name string) (time.Time, bool) { return p.w.book.Barred(name) }
 func (p *fakeProvider) DomainsOf(name string) []string       { return p.w.book.DomainsOf(name) }
 func (p *fakeProvider) UnawarePods(context.Context) []string { return p.unaware }
@@ -321,3 +321,6 @@ func TestTenantsInPages(t *testing.T) {
 		t.Errorf("the form has replaced a tenant's domains: %d", r.Code)
 	}
 }
+
+// plainOf returns the defaults for a Site.
+func plainOf(s Site) plainSite { return plainSite{&Console{Config: Config{Site: s}}} }

@@ -75,7 +75,7 @@ func (c *Console) readUsage(q *call, s subject, begin time.Time, from string, li
 	if s.Tenant != nil {
 		rows = stats.Selection{Tenant: *s.Tenant}
 	}
-	found := c.counter().Read(q.Context(), []string{page.Month}, rows)
+	found := c.site.Counter().Read(q.Context(), []string{page.Month}, rows)
 	if err := c.checkSubject(&s, &found); err != nil {
 		return nil, err
 	}

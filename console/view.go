@@ -83,7 +83,7 @@ func (v *view) Places() (all []navItem) {
 		{"/lists", "Lists", user, true}, {reportsPath, "Report", user, v.console.Report != nil}, {"/settings", "Settings", user, true},
 		{mailboxesPath, "Mailboxes", helpdesk, v.Staff() && v.showsMailboxes()},
 		{"/changes", "Changes", user, v.Staff() || v.HasVault()}, // users see there who has read their mail
-		{overviewPath, "Overview", admin, v.console.counter() != nil},
+		{overviewPath, "Overview", admin, v.console.site.Counter() != nil},
 		{suspensionsPath, "Suspended", admin, v.showsSuspensions()}, {tenantsPath, "Tenants", operator, v.showsTenants()},
 		{"/status", "Status", operator, true},
 	} {

@@ -87,6 +87,16 @@ func newWorld(t testing.TB) *world {
 	return w
 }
 
+func (w *world) setSite(s Site) {
+	w.Site = s
+	w.needs = needsOf(w.Console)
+}
+
+func (w *world) setMail(m Mail) {
+	w.Mail = m
+	w.needs = needsOf(w.Console)
+}
+
 func (w *world) deliver(to string, message []byte) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -14,6 +14,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/console"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -24,6 +25,7 @@ type site struct{ *program }
 func (s site) conf() *loaded { return s.state.Load().conf }
 
 var _ console.Resolver = site{}
+var _ backend.Site[console.Tenant, console.DNSRecord] = site{}
 
 // inForce returns the policy by which mail is judged now.
 func (s site) inForce() *policy.Snapshot { return s.state.Load().setup.Policy }

@@ -1,0 +1,164 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/internal/stats"
+	"sluice/internal/tenant/directory"
+	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/oidc"
+	"sluice/internal/tenant/provision"
+	"sluice/internal/ui/backend"
+	"sluice/quarantine"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+// Site, Mail and Book are released and cannot grow. This file finds out what they have beyond these
+// interfaces, and has the defaults for what they lack.
+
+var (
+	_ recentFinder = (*tracking.Log)(nil)
+	_ mailboxBook  = (*settings.Book)(nil)
+)
+
+// needs has the parts of a Config with the methods that their exported types lack.
+type needs struct {
+	resolver Resolver
+	site     backend.Site[Tenant, DNSRecord]
+	recent   recentFinder
+	lists    mailboxBook
+}
+
+func needsOf(c *Console) needs {
+	plain := plainSite{c}
+	return needs{
+		resolver: as[Resolver](c.Site, plain),
+		site: as[backend.Site[Tenant, DNSRecord]](c.Site, adaptedSite{
+			as[backend.Provider[Tenant, DNSRecord]](c.Site, plain),
+			as[backend.TenantCounter[Tenant]](c.Site, plain),
+			as[backend.Provisioned](c.Site, plain),
+			as[backend.Directories](c.Site, plain),
+			as[backend.SignOn](c.Site, plain),
+			as[backend.Counts](c.Site, plain),
+			as[backend.Partial](c.Site, plain),
+			as[backend.Relay](c.Site, plain),
+			as[backend.Copies](c.Site, plain),
+			as[backend.Spool](c.Site, plain),
+			quarantine.SharedBy(c.Site),
+		}),
+		recent: as[recentFinder](c.Mail, plainMail{c.Mail}),
+		lists:  as[mailboxBook](c.Book, plainBook{}),
+	}
+}
+
+// as returns v if it implements I, or else the fallback.
+func as[I any](v any, fallback I) I {
+	if i, is := v.(I); is {
+		return i
+	}
+	return fallback
+}
+
+// An adaptedSite completes a Site: each part is the Site itself, or a plainSite.
+type adaptedSite struct {
+	backend.Provider[Tenant, DNSRecord]
+	backend.TenantCounter[Tenant]
+	backend.Provisioned
+	backend.Directories
+	backend.SignOn
+	backend.Counts
+	backend.Partial
+	backend.Relay
+	backend.Copies
+	backend.Spool
+	isShared func(domain string) bool
+}
+
+func (s adaptedSite) IsShared(domain string) bool { return s.isShared(domain) }
+
+func (plainSite) Provisions() bool                             { return false }
+func (plainSite) Barred(string) (time.Time, bool)              { return time.Time{}, false }
+func (plainSite) DomainsOf(string) []string                    { return nil }
+func (plainSite) Tenure(string) *tracking.Tenure               { return nil }
+func (plainSite) UnawarePods(context.Context) []string         { return nil }
+func (plainSite) Provided() (s provision.Store, ok bool)       { return s, false }
+func (plainSite) FileRecipients(string) string                 { return "" }
+func (plainSite) LastReading(string) (directory.Outcome, bool) { return directory.Outcome{}, false }
+func (plainSite) Issuers() *oidc.Issuers                       { return nil }
+func (plainSite) Counter() *stats.Counter                      { return nil }
+func (plainSite) Incomplete() bool                             { return false }
+func (plainSite) RelaysTo(string) bool                         { return false }
+func (plainSite) KeepsCopies(string) bool                      { return false }
+func (plainSite) Spools(string) bool                           { return false }
+
+func (plainSite) HasWaitingMail(context.Context, string, string) (bool, error) { return false, nil }
+func (plainSite) CheckRecords(context.Context, string, string) []DNSRecord     { return nil }
+func (plainSite) TestNew(context.Context, string, string, bool) error          { return errors.ErrUnsupported }
+
+func (plainSite) LookUpTXT(context.Context, string) ([]string, error) {
+	return nil, errors.ErrUnsupported
+}
+
+func (plainSite) SyncDirectory(context.Context, string, bool) (directory.Outcome, error) {
+	return directory.Outcome{}, directory.ErrNone
+}
+
+func (s plainSite) InFile(name string) bool {
+	_, is := s.Tenant(name)
+	return is
+}
+
+func (s plainSite) FileNames(domain string) bool {
+	_, is := s.Site.TenantOf(domain)
+	return is
+}
+
+func (s plainSite) TenantsAfter(name string) iter.Seq[Tenant] {
+	all := slices.DeleteFunc(slices.Clone(s.Site.Tenants()), func(t Tenant) bool { return t.Name <= name })
+	slices.SortFunc(all, func(a, b Tenant) int { return strings.Compare(a.Name, b.Name) })
+	return slices.Values(all)
+}
+
+func (s plainSite) EachTenant(yield func(Tenant) bool) { slices.Values(s.Site.Tenants())(yield) }
+
+func (s plainSite) CountTenants() (all, implied int) {
+	tenants := s.Site.Tenants()
+	for _, t := range tenants[min(1, len(tenants)):] {
+		if all++; t.Implied {
+			implied++
+		}
+	}
+	return all, implied
+}
+
+// A recentFinder is a Mail that also says which pods it asked for a recent message.
+type recentFinder interface {
+	FindRecent(ctx context.Context, id string) (*tracking.Outcome, []tracking.Pod)
+}
+
+type plainMail struct{ Mail }
+
+func (m plainMail) FindRecent(ctx context.Context, id string) (*tracking.Outcome, []tracking.Pod) {
+	return m.Recent(ctx, id), nil
+}
+
+// A mailboxBook is a Book with lists of mailboxes.
+type mailboxBook interface {
+	// MailboxIndex returns the lists, or nil if the Book has none.
+	MailboxIndex() *mailboxes.Index
+	PutMailboxes(ctx context.Context, who string, plan *mailboxes.Plan) error
+}
+
+type plainBook struct{}
+
+func (plainBook) MailboxIndex() *mailboxes.Index { return nil }
+
+func (plainBook) PutMailboxes(context.Context, string, *mailboxes.Plan) error {
+	return errors.ErrUnsupported
+}

@@ -1,0 +1,117 @@
+package backend
+
+import (
+	"context"
+	"iter"
+	"time"
+
+	"sluice/internal/stats"
+	"sluice/internal/tenant/directory"
+	"sluice/internal/tenant/oidc"
+	"sluice/internal/tenant/provision"
+)
+
+// Site is what the console needs beyond console.Site and console.Resolver. The type parameters stand
+// for the console's types of these names, as it imports this package.
+//
+// Owners are as in package policy. Only methods with a context wait for other machines.
+type Site[Tenant, DNSRecord any] interface {
+	Provider[Tenant, DNSRecord]
+	TenantCounter[Tenant]
+	Provisioned
+	Directories
+	SignOn
+	Counts
+	Partial
+	Relay
+	Copies
+	Spool
+	// IsShared reports whether anybody can get an address at a domain.
+	IsShared(domain string) bool
+}
+
+// A Provider adds tenants and domains at run time. No method reads all tenants.
+type Provider[Tenant, DNSRecord any] interface {
+	Tenures
+	// Provisions reports whether the configuration has provision.route.
+	Provisions() bool
+	// TenantsAfter yields the tenants whose names sort after this one, in that order.
+	TenantsAfter(name string) iter.Seq[Tenant]
+	// InFile reports whether the configuration file has a tenant, FileNames whether it has a domain.
+	InFile(tenant string) bool
+	FileNames(domain string) bool
+	// Barred and DomainsOf are those of settings.Book.
+	Barred(tenant string) (until time.Time, is bool)
+	DomainsOf(tenant string) []string
+	// UnawarePods returns the pods whose version does not know provisioned tenants.
+	UnawarePods(ctx context.Context) []string
+	// HasWaitingMail reports whether a tenant has spooled mail for a domain; "" stands for any.
+	HasWaitingMail(ctx context.Context, tenant, domain string) (bool, error)
+	// LookUpTXT asks the name servers, and no cache. A name without records is no error.
+	LookUpTXT(ctx context.Context, name string) ([]string, error)
+	// CheckRecords returns the DNS records that a tenant needs for a domain's mail.
+	CheckRecords(ctx context.Context, tenant, domain string) []DNSRecord
+	// TestNew is console.Site.Test for a domain that is about to be added, or for a tenant without one ("").
+	TestNew(ctx context.Context, domain, server string, inside bool) error
+}
+
+// A TenantCounter counts and yields the tenants without making a list of them.
+type TenantCounter[Tenant any] interface {
+	// EachTenant yields what console.Site.Tenants returns.
+	EachTenant(yield func(Tenant) bool)
+	// CountTenants returns the number of tenants with a name, and how many of them are implied.
+	CountTenants() (all, implied int)
+}
+
+// Provisioned gives tenants at run time what otherwise only the configuration file gives.
+type Provisioned interface {
+	// Provided returns the records for that. ok is false without provision.route.
+	Provided() (s provision.Store, ok bool)
+}
+
+// Directories reads tenants' mailboxes from their directories.
+type Directories interface {
+	// FileRecipients returns the configuration file's setting recipients for a tenant.
+	FileRecipients(tenant string) string
+	// SyncDirectory is directory.Follower.Sync.
+	SyncDirectory(ctx context.Context, tenant string, force bool) (directory.Outcome, error)
+	// LastReading returns the zero Outcome if none is known.
+	LastReading(tenant string) (o directory.Outcome, hasDirectory bool)
+}
+
+// SignOn has single sign-on.
+type SignOn interface {
+	// Issuers returns nil if there is none.
+	Issuers() *oidc.Issuers
+}
+
+// Counts counts mail.
+type Counts interface {
+	// Counter returns the counts of all pods. Nil means that there is no overview.
+	Counter() *stats.Counter
+}
+
+// Partial may lack people's changes.
+type Partial interface {
+	// Incomplete reports whether no store and no other pod has delivered them yet.
+	Incomplete() bool
+}
+
+// Relay sends the console's own mail to foreign domains.
+type Relay interface {
+	// RelaysTo reports whether console.Config.Deliver reaches a domain that is not ours.
+	RelaysTo(domain string) bool
+}
+
+// Copies and Spool say for whom the vault is used. An owner is a mailbox, or a domain or a tenant,
+// which stands for any of its mailboxes, or policy.Everybody for any at all.
+type (
+	Copies interface {
+		// KeepsCopies reports whether delivered mail gets a copy.
+		KeepsCopies(owner string) bool
+	}
+	Spool interface {
+		// Spools reports whether mail is taken while its server is down.
+		Spools(owner string) bool
+	}
+)
