@@ -30,6 +30,7 @@ var syntax = sync.OnceValues(func() ([]*packages.Package, error) {
 // load returns every package of the module, without its tests.
 func load(t *testing.T, mode packages.LoadMode) []*packages.Package {
 	t.Helper()
+	smtptest.Long(t)
 	pkgs, err := syntax()
 	if mode != packages.LoadSyntax {
 		pkgs, err = packages.Load(&packages.Config{Mode: mode | packages.NeedName}, "./...")
@@ -190,7 +191,6 @@ var writers = func() map[string]bool {
 var mayWrite = []string{"bench", "internal/testkit/smtptest", "store/internal/folder"}
 
 func TestNoCallCanWriteAFile(t *testing.T) {
-	smtptest.Long(t)
 	const reason = "no content and no address of a message may reach a disk (I6), so the program opens no files for writing"
 	for _, p := range load(t, packages.LoadSyntax) {
 		if slices.Contains(mayWrite, folder(p)) {

@@ -11,6 +11,7 @@ import (
 
 	"sluice/internal/outgoing/signing"
 	"sluice/internal/tenant/provision"
+	"sluice/internal/testkit/smtptest"
 	"sluice/settings"
 )
 
@@ -39,6 +40,7 @@ func (fakeProvided) CheckClient(_ string, networks []string, _ bool) (parsed []n
 }
 
 func TestProvidedByEveryRoleAndWay(t *testing.T) {
+	smtptest.Long(t)
 	w, browsers, _ := newGateWorld(t)
 	w.provideAll()
 	key, _ := signing.MakeKey(signing.RSA)

@@ -509,6 +509,7 @@ func TestPut(t *testing.T) {
 // TestReadsOnce has a store with a week of changes. A pod reads each of them once, not every time
 // that it lists them.
 func TestReadsOnce(t *testing.T) {
+	smtptest.Long(t)
 	smtptest.Bubble(t, func(t *testing.T) {
 		s, reads := newFaulty("one"), 0
 		pods := newWorld(t, s).grow(2)

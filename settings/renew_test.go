@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/policy"
 	"sluice/store"
@@ -129,6 +130,7 @@ func answers(s *policy.Snapshot) map[string]string {
 // A Snapshot that was changed tenant by tenant answers like one that is made from nothing, and earlier
 // ones do not change. Some changes bypass Put's checks, as those of two pods at one moment do.
 func TestRenewEqualsPolicy(t *testing.T) {
+	smtptest.Long(t)
 	shared, steps := 0, 0
 	for seed := range uint64(24) {
 		chance, settings := rand.New(rand.NewPCG(seed, 1)), providerFile(seed%4 == 0)

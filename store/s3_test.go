@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // startBucket starts a server that confirms every write, and sends the request to seen.
@@ -41,6 +43,7 @@ func mustOpenBucket(t *testing.T, c Config) *bucket {
 }
 
 func TestPrivateAuthority(t *testing.T) {
+	smtptest.Long(t)
 	server, _ := startBucket(t, (*httptest.Server).StartTLS)
 	if err := mustOpenBucket(t, Config{URL: server.URL}).Put(t.Context(), "a", nil); fmt.Sprint(err) != "the certificate of the store is not trusted" {
 		t.Errorf("without ca: %v", err)

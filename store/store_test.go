@@ -74,6 +74,7 @@ const (
 
 // TestBadServers has servers that do everything wrong.
 func TestBadServers(t *testing.T) {
+	smtptest.Long(t)
 	smtptest.CheckLeaks(t)
 	refuse := func(status int, code string) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {

@@ -19,6 +19,7 @@ func noSuchUser(c smtptest.Command) (a smtptest.Answer) {
 // A client that names one unknown recipient after the other is disconnected, even if it begins a
 // new transaction for each.
 func TestCollectorIsCutOff(t *testing.T) {
+	smtptest.Long(t)
 	smtptest.CheckLeaks(t)
 	for _, reset := range []bool{false, true} {
 		s := startSluice(t, startServer(t, noSuchUser), func(c *config) { c.Setup.Limits.Unknown = 2 })
@@ -37,6 +38,7 @@ func TestCollectorIsCutOff(t *testing.T) {
 
 // Mail to an old list reaches the addresses that still exist, however many do not, in any order.
 func TestOldListReachesTheLiving(t *testing.T) {
+	smtptest.Long(t)
 	smtptest.CheckLeaks(t)
 	s := startSluice(t, startServer(t, noSuchUser), func(c *config) { c.Setup.Limits.Unknown = 2 })
 	var to []string

@@ -12,6 +12,7 @@ import (
 
 // The server answers no end of data until one client was sent away. That client's retry is no second copy.
 func TestStalledServerGetsOneCopy(t *testing.T) {
+	smtptest.Long(t)
 	t.Parallel()
 	answer := make(chan struct{})
 	release := sync.OnceFunc(func() { close(answer) })

@@ -377,6 +377,7 @@ func TestI1CopiesEndWithTheGuard(t *testing.T) {
 // TestI7ImpatientSender disconnects while the server is still busy, and sends the message again at
 // once. The server must not get a second copy, whatever it replies to the first.
 func TestI7ImpatientSender(t *testing.T) {
+	smtptest.Long(t)
 	smtptest.CheckLeaks(t)
 	h, up := startHeld(t)
 	s := startSluice(t, up, func(c *config) { c.Setup.Servers.Timeouts.Commit = promiseGuard })

@@ -172,6 +172,7 @@ func TestRelayBehindABalancer(t *testing.T) {
 }
 
 func TestRelayLogin(t *testing.T) {
+	smtptest.Long(t)
 	t.Parallel()
 	h := startSmartHost(t, nil)
 	encode := func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
@@ -490,6 +491,7 @@ func TestTenantToTenant(t *testing.T) {
 
 // One server takes the message and is late with its reply, one hangs up, one refuses it.
 func TestEachDomainHasItsOutcome(t *testing.T) {
+	smtptest.Long(t)
 	t.Parallel()
 	release := make(chan struct{})
 	atEnd := func(a smtptest.Answer) *smtptest.Server {

@@ -269,6 +269,7 @@ func TestLoopIsSeenInASmallWindow(t *testing.T) {
 // Refusals by the server do not count as mistakes of the client. So mail to a list with many
 // addresses that the server calls malformed or forbidden (qmail replies 553) reaches the others.
 func TestServersRefusalsAreNoErrors(t *testing.T) {
+	smtptest.Long(t)
 	smtptest.CheckLeaks(t)
 	s := startSluice(t, startServer(t, func(c smtptest.Command) (a smtptest.Answer) {
 		if strings.Contains(c.Line, "gone") {

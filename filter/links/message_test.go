@@ -277,6 +277,7 @@ func TestLink(t *testing.T) {
 // Input made to be slow costs only a few times as much as plain text. With
 // quadratic cost the test would time out.
 func TestHostile(t *testing.T) {
+	smtptest.Long(t)
 	size := smtptest.Rounds(1 << 17)
 	for _, unit := range []string{
 		".", ":", "a.", "a:", "://", "http:", "http://", "http://a", "http://a.b:", "(dot)", "[.]", "a(dot)", " [.] a", "a.b@", "h**p:",

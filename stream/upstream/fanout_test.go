@@ -67,6 +67,7 @@ func TestFanoutMixedReplies(t *testing.T) {
 }
 
 func TestFanoutUncertainForEach(t *testing.T) {
+	smtptest.Long(t)
 	t.Parallel()
 	o, answer := newOutside(t), make(chan struct{})
 	o.domain("cut.test", answering(".", smtptest.Answer{Cut: true}))

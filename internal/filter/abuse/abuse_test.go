@@ -243,6 +243,7 @@ func TestInventedSendersAreNoFlood(t *testing.T) {
 }
 
 func TestMillionSenders(t *testing.T) {
+	smtptest.Long(t)
 	heap := func() int64 {
 		var m runtime.MemStats
 		runtime.GC()

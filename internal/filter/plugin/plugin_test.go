@@ -256,6 +256,7 @@ func TestCommandThatNeverReads(t *testing.T) {
 }
 
 func TestFaultsOfWasm(t *testing.T) {
+	smtptest.Long(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name, reason string
@@ -427,6 +428,7 @@ func TestReplacementThatDoesNotStart(t *testing.T) {
 }
 
 func TestSwap(t *testing.T) {
+	smtptest.Long(t)
 	t.Parallel()
 	r := newRig(t, command("m", "field"))
 	old, pids := r.chain, r.pids()

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // With several times more mail than the workers can check, they still check as much as they can.
@@ -68,6 +70,7 @@ func TestFaultsHaveTexts(t *testing.T) {
 }
 
 func TestTerminatedWorkers(t *testing.T) {
+	smtptest.Long(t)
 	t.Parallel()
 	s, dir := command("m", "field"), t.TempDir()
 	s.Workers, s.Values["signals"] = 2, filepath.Join(dir, "*")

@@ -94,6 +94,7 @@ func (a reply) end(cookie string) {
 }
 
 func TestFaultsDiscardTheReading(t *testing.T) {
+	smtptest.Long(t)
 	for want, fault := range map[string]func(reply){
 		"closed the connection": func(a reply) { a.Conn.(*tls.Conn).NetConn().Close() },
 		"cut off":               func(a reply) { a.Close() },

@@ -21,6 +21,7 @@ import (
 var waiting = flag.Int("waiting", 2000, "messages in TestServerDownForADay; with more than the default it also measures memory")
 
 func TestServerDownForADay(t *testing.T) {
+	smtptest.Long(t)
 	inWorld(t, func(w *world) {
 		measures := *waiting > 2000 // the heap is that of all tests
 		w.fill(*waiting/100, 100)

@@ -46,6 +46,7 @@ func TestCopiesOnlyOfConfirmedMail(t *testing.T) {
 
 // A message that the server confirms too late for its sender has a copy, as its retry is not delivered.
 func TestCopyAfterALateReply(t *testing.T) {
+	smtptest.Long(t)
 	t.Parallel()
 	answer := make(chan struct{})
 	r := startRig(t, options{
@@ -64,6 +65,7 @@ func TestCopyAfterALateReply(t *testing.T) {
 }
 
 func TestStoresThatHangDoNotStopMail(t *testing.T) {
+	smtptest.Long(t)
 	t.Parallel()
 	r, awake := startRig(t, options{}), make(chan struct{})
 	r.disks[0].Set(beforeWrites(func() { <-awake }))
