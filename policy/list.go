@@ -68,9 +68,12 @@ const (
 // network. To allow one sender from there, write both parts: "a@y.test 192.0.2.0/24". An
 // entry that is in both lists blocks. If several blocks match, each needs an exception.
 type List struct {
-	senders  map[string]bool       // entries without networks
-	networks map[string]*bart.Lite // of the other entries, by sender part; "": any sender
-	digest   [2]uint64             // a sum of hashes, so the order of entries does not matter
+	senders map[string]bool // entries without networks
+	// networks has a *bart.Lite with the other entries for each sender part; "": any sender. If the field named
+	// that type, every package that uses policy would compile bart's generic code again. An interface with
+	// methods would move each Sought to the heap.
+	networks map[string]any
+	digest   [2]uint64 // a sum of hashes, so the order of entries does not matter
 }
 
 // Add adds one entry. Adding an entry twice is not an error. Errors do not quote it.
@@ -80,7 +83,7 @@ func (l *List) Add(entry string) error {
 		return err
 	}
 	if l.senders == nil {
-		l.senders, l.networks = make(map[string]bool), make(map[string]*bart.Lite)
+		l.senders, l.networks = make(map[string]bool), make(map[string]any)
 	}
 	if len(networks) == 0 {
 		before := len(l.senders)
@@ -89,7 +92,7 @@ func (l *List) Add(entry string) error {
 		}
 		return nil
 	}
-	known := l.networks[sender]
+	known, _ := l.networks[sender].(*bart.Lite)
 	if known == nil {
 		known = &bart.Lite{}
 		l.networks[sender] = known
@@ -111,7 +114,7 @@ func (l *List) Grow(n int) {
 	senders := make(map[string]bool, len(l.senders)+n)
 	maps.Copy(senders, l.senders)
 	if l.senders = senders; l.networks == nil {
-		l.networks = make(map[string]*bart.Lite)
+		l.networks = make(map[string]any)
 	}
 }
 
@@ -210,7 +213,7 @@ func (s *Sought) look(l *List, sender []byte, found *matches) {
 	if l.senders[string(sender)] {
 		s.addAnywhere(sender, found)
 	}
-	if networks := l.networks[string(sender)]; networks != nil && s.peer.IsValid() {
+	if networks, has := l.networks[string(sender)].(*bart.Lite); has && s.peer.IsValid() {
 		if p, ok := networks.LookupPrefixLPM(netip.PrefixFrom(s.peer, s.peer.BitLen())); ok {
 			found.add(match{int16(len(sender)), int16(p.Bits())})
 		}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"net/netip"
 	"strings"
+
+	"github.com/gaissmai/bart"
 )
 
 // An Author is the address that readers see in From, and what is known about its truth.
@@ -218,7 +220,7 @@ func (l *List) namesSender(peer netip.Addr, fits func(sender string) bool) bool 
 		}
 	}
 	for sender, networks := range l.networks {
-		if sender != "" && sender != nullKey && peer.IsValid() && networks.Contains(peer.Unmap().WithZone("")) && fits(sender) {
+		if sender != "" && sender != nullKey && peer.IsValid() && networks.(*bart.Lite).Contains(peer.Unmap().WithZone("")) && fits(sender) {
 			return true
 		}
 	}
