@@ -27,7 +27,7 @@ func (p *Peer) Save(ctx context.Context, kind byte, key [16]byte, value []byte, 
 		return ErrNoRoom
 	}
 	if p.engine != nil {
-		return p.engine.save(ctx, registerKey{kind, key}, value, life)
+		return engineOf(p).save(ctx, registerKey{kind, key}, value, life)
 	}
 	p.Put(kind, key, value, life)
 	if _, ok := p.Get(kind, key); !ok && len(value) > 0 {
@@ -39,7 +39,7 @@ func (p *Peer) Save(ctx context.Context, kind byte, key [16]byte, value []byte, 
 // Lookup is like Get. If err is nil and ok is false, there really is no value.
 func (p *Peer) Lookup(ctx context.Context, kind byte, key [16]byte) (value []byte, ok bool, err error) {
 	if p.engine != nil {
-		return p.engine.lookup(ctx, registerKey{kind, key})
+		return engineOf(p).lookup(ctx, registerKey{kind, key})
 	}
 	value, ok = p.Get(kind, key)
 	return value, ok, nil
@@ -55,7 +55,7 @@ func (p *Peer) ReadAll(ctx context.Context, kind byte, f func(key [16]byte, valu
 		}
 		return nil
 	}
-	all, err := p.engine.readAll(ctx, kind)
+	all, err := engineOf(p).readAll(ctx, kind)
 	for _, r := range all {
 		f(r.key, r.value, r.left)
 	}

@@ -13,7 +13,7 @@ func (p *Peer) IsRemote() bool { return p.engine != nil }
 // GetEach is Get for the register of kinds[i] and keys[i], for each i. One without a value gives nil.
 func (p *Peer) GetEach(kinds []byte, keys [][16]byte) [][]byte {
 	if p.engine != nil {
-		return p.engine.getEach(kinds, keys)
+		return engineOf(p).getEach(kinds, keys)
 	}
 	values := make([][]byte, len(keys))
 	for i, key := range keys {
@@ -33,7 +33,7 @@ func (p *Peer) KnownEach(subjects [][]byte) []bool {
 		}
 		return known
 	}
-	for i, r := range p.engine.known(p.secrets.redisKeysOfEach(knownKind, subjects)...) {
+	for i, r := range engineOf(p).known(p.secrets.redisKeysOfEach(knownKind, subjects)...) {
 		known[i] = p.use(subjects[i], r)
 	}
 	return known
@@ -48,7 +48,7 @@ func (p *Peer) FirstSeenEach(ctx context.Context, triplets [][]byte) []time.Dura
 		}
 		return ages
 	}
-	for i, s := range p.engine.firstSeen(ctx, p.secrets.redisKeysOfEach(greylistKind, triplets)...) {
+	for i, s := range engineOf(p).firstSeen(ctx, p.secrets.redisKeysOfEach(greylistKind, triplets)...) {
 		ages[i] = s.age
 	}
 	return ages
@@ -57,7 +57,7 @@ func (p *Peer) FirstSeenEach(ctx context.Context, triplets [][]byte) []time.Dura
 // ReputationEach is Reputation for each subject: good, bad and unknown.
 func (p *Peer) ReputationEach(subjects [][]byte) [][3]float32 {
 	if p.engine != nil {
-		return p.engine.reputation(p.secrets.redisKeysOfEach(reputationKind, subjects)...)
+		return engineOf(p).reputation(p.secrets.redisKeysOfEach(reputationKind, subjects)...)
 	}
 	all := make([][3]float32, len(subjects))
 	for i, s := range subjects {

@@ -50,6 +50,15 @@ type engine struct {
 	stop  func() // ends run, and waits for it
 }
 
+// engineOf returns the engine of p, or nil.
+//
+// No field or method of Peer and Config, or of the types that these lead to, names a type of go-redis. Otherwise
+// every package that uses them would compile some 2,300 methods for that library's generic code, which takes seconds.
+func engineOf(p *Peer) *engine {
+	e, _ := p.engine.(*engine)
+	return e
+}
+
 // A request is a group of commands that are sent together.
 type request struct {
 	queue     func(pipe redis.Pipeliner) // adds the commands

@@ -44,7 +44,7 @@ var engineParameters = map[string]string{
 var errClusterDatabase = errors.New("a Redis Cluster has only database 0")
 
 // newConnector parses c.Redis. It does not connect.
-func (c Config) newConnector() (*connector, error) {
+func newConnector(c Config) (*connector, error) {
 	u, err := url.Parse(c.Redis)
 	if err != nil {
 		return nil, errors.New("want an address such as redis://host:6379") // err has the password
@@ -59,7 +59,7 @@ func (c Config) newConnector() (*connector, error) {
 		}
 	}
 	if !parameters.Has("master_name") {
-		return c.parseServer(u, parameters)
+		return parseServer(c, u, parameters)
 	}
 	u.RawQuery = parameters.Encode()
 	o, err := redis.ParseFailoverURL(u.String())
@@ -71,7 +71,7 @@ func (c Config) newConnector() (*connector, error) {
 }
 
 // parseServer parses the address of a single server or of a Cluster.
-func (c Config) parseServer(u *url.URL, parameters url.Values) (*connector, error) {
+func parseServer(c Config, u *url.URL, parameters url.Values) (*connector, error) {
 	if parameters.Has("cluster") && parameters.Get("cluster") != "true" {
 		return nil, errors.New("want cluster=true, or leave it out")
 	}

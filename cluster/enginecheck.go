@@ -40,7 +40,7 @@ func (r CheckResult) String() string {
 // CheckRedis connects to the Redis that c names, and tests whether pods can keep entries there and
 // call each other. It leaves no entry behind.
 func (c Config) CheckRedis(ctx context.Context) (r CheckResult) {
-	connector, err := c.newConnector()
+	connector, err := newConnector(c)
 	if err != nil {
 		r.Problem = err.Error()
 		return r
@@ -60,8 +60,8 @@ func (c Config) CheckRedis(ctx context.Context) (r CheckResult) {
 		return r
 	}
 	r.Works = true
-	r.describeServers(limited, client)
-	c.checkDistance(limited, client, &r)
+	describeServers(limited, client, &r)
+	checkDistance(limited, c, client, &r)
 	if len(c.Peers) > 0 {
 		return r
 	}
@@ -131,8 +131,8 @@ func tryCalls(ctx context.Context, connector *connector) (err error) {
 	return err
 }
 
-// describeServers adds what INFO says of the primaries. Pods work without INFO and SCAN.
-func (r *CheckResult) describeServers(ctx context.Context, client redis.UniversalClient) {
+// describeServers adds to r what INFO says of the primaries. Pods work without INFO and SCAN.
+func describeServers(ctx context.Context, client redis.UniversalClient, r *CheckResult) {
 	var mu sync.Mutex
 	var primaries int
 	var policy string // one that drops entries
@@ -171,7 +171,7 @@ func (r *CheckResult) addProblem(text string) {
 }
 
 // checkDistance measures the round trip, as the shortest of three, and compares it with a session's wait.
-func (c Config) checkDistance(ctx context.Context, client redis.UniversalClient, r *CheckResult) {
+func checkDistance(ctx context.Context, c Config, client redis.UniversalClient, r *CheckResult) {
 	var trips []time.Duration
 	for range 3 {
 		if sent := time.Now(); client.PTTL(ctx, beganKey).Err() == nil {

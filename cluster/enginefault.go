@@ -23,10 +23,10 @@ func (p *Peer) RedisFaults() (all []Fault) {
 	if p.engine == nil {
 		return nil
 	}
-	if f, is := p.engine.down.current(); is {
+	if f, is := engineOf(p).down.current(); is {
 		return []Fault{f} // the others follow from it
 	}
-	for _, a := range []*alarm{&p.engine.refusing, &p.engine.noCalls, &p.engine.slow} {
+	for _, a := range []*alarm{&engineOf(p).refusing, &engineOf(p).noCalls, &engineOf(p).slow} {
 		if f, is := a.current(); is {
 			all = append(all, f)
 		}

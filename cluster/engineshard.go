@@ -67,7 +67,7 @@ func indexKey(tag string, kind byte) string { return "sluice:i:" + tag + string(
 // them show whether any part was emptied.
 func (p *Peer) Spread(key [16]byte) [][16]byte {
 	keys := [][16]byte{key}
-	for p.engine != nil && len(keys) < len(p.engine.layout().tags()) {
+	for p.engine != nil && len(keys) < len(engineOf(p).layout().tags()) {
 		key[8]++
 		keys = append(keys, key)
 	}

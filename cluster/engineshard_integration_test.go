@@ -138,7 +138,7 @@ func TestRedisClusterResharding(t *testing.T) {
 	move(5)
 	wantValues(before)
 	fresh := before
-	for p.engine.layout().tagOf(registerKey{7, key(fresh)}) != clusterTags[0] {
+	for engineOf(p).layout().tagOf(registerKey{7, key(fresh)}) != clusterTags[0] {
 		fresh++
 	}
 	saved := make(chan error, 1)

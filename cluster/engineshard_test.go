@@ -52,11 +52,11 @@ func TestRedisAddresses(t *testing.T) {
 		"unix:///run/redis?cluster=true":         "redis://",
 		"redis://a.test?master_name=m&cluster=1": "unexpected option",
 	} {
-		if _, err := (Config{Redis: address}).newConnector(); (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := newConnector(Config{Redis: address}); (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v, want %q", address, err, want)
 		}
 	}
-	if _, err := withTLS(Config{Redis: "redis://a.test"}).newConnector(); err == nil {
+	if _, err := newConnector(withTLS(Config{Redis: "redis://a.test"})); err == nil {
 		t.Error("an authority is accepted for an address without TLS")
 	}
 }
@@ -66,10 +66,10 @@ func TestSpreadReachesAllPartitions(t *testing.T) {
 	if keys := p.Spread(key(1)); len(keys) != 1 {
 		t.Errorf("%d keys for a single server", len(keys))
 	}
-	p.engine.sharded.Store(true)
+	engineOf(p).sharded.Store(true)
 	tags := map[string]bool{}
 	for _, k := range p.Spread([16]byte{8: 250, 15: 7}) {
-		tags[p.engine.layout().tagOf(registerKey{18, k})] = true
+		tags[engineOf(p).layout().tagOf(registerKey{18, k})] = true
 	}
 	if len(tags) != len(clusterTags) {
 		t.Errorf("only %v", tags)

@@ -22,7 +22,7 @@ const greylistLife = 36 * time.Hour
 // triplet may have any form, but must be the same text on all pods. Only its hash is kept.
 func (p *Peer) FirstSeen(ctx context.Context, triplet []byte) (age time.Duration, known bool) {
 	if p.engine != nil {
-		s := p.engine.firstSeen(ctx, p.secrets.redisKeys(greylistKind, triplet))[0]
+		s := engineOf(p).firstSeen(ctx, p.secrets.redisKeys(greylistKind, triplet))[0]
 		return s.age, s.known
 	}
 	now := p.clock.moment()

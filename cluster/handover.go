@@ -29,7 +29,7 @@ func (p *Peer) serveAttached(s *stream) {
 // here, for 1 s at most. Call it before the process exits.
 func (p *Peer) Flush() {
 	p.pending.flush()
-	p.engine.flush()
+	engineOf(p).flush()
 	p.nodes.await(context.Background(), p.ring.lastNumber(), drainTime, true)
 }
 

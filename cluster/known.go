@@ -58,7 +58,7 @@ type recalled struct {
 
 func (p *Peer) recall(subject []byte) recalled {
 	if p.engine != nil {
-		return p.engine.known(p.secrets.redisKeys(knownKind, subject))[0]
+		return engineOf(p).known(p.secrets.redisKeys(knownKind, subject))[0]
 	}
 	now := p.clock.moment()
 	for i, s := range p.tableSecrets() {
@@ -75,7 +75,7 @@ func (p *Peer) recall(subject []byte) recalled {
 // learn adds bits to the entry of a subject, and tells other pods if that changes or renews it.
 func (p *Peer) learn(subject []byte, what seen) {
 	if p.engine != nil {
-		p.engine.learn(p.secrets.redisKeys(knownKind, subject)[0], what)
+		engineOf(p).learn(p.secrets.redisKeys(knownKind, subject)[0], what)
 		return
 	}
 	now := p.clock.moment()

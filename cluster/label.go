@@ -26,7 +26,7 @@ const (
 // register it makes way when the memory is full: lower values first.
 func (p *Peer) SetLabel(subject []byte, value byte) {
 	if p.engine != nil {
-		p.engine.writeLabel(p.secrets.redisKeys(labelKind, subject)[:1], value, "set")
+		engineOf(p).writeLabel(p.secrets.redisKeys(labelKind, subject)[:1], value, "set")
 		return
 	}
 	now := p.clock.moment()
@@ -37,7 +37,7 @@ func (p *Peer) SetLabel(subject []byte, value byte) {
 // it sets one with this value. KeepLabel does not wait.
 func (p *Peer) KeepLabel(subject []byte, value byte) {
 	if p.engine != nil {
-		p.engine.writeLabel(p.secrets.redisKeys(labelKind, subject), value, "keep")
+		engineOf(p).writeLabel(p.secrets.redisKeys(labelKind, subject), value, "keep")
 		return
 	}
 	now := p.clock.moment()
@@ -55,7 +55,7 @@ func (p *Peer) KeepLabel(subject []byte, value byte) {
 // RenewLabel is KeepLabel, unless the subject's label has another value or was removed: then it is SetLabel.
 func (p *Peer) RenewLabel(subject []byte, value byte) {
 	if p.engine != nil {
-		p.engine.writeLabel(p.secrets.redisKeys(labelKind, subject), value, "renew")
+		engineOf(p).writeLabel(p.secrets.redisKeys(labelKind, subject), value, "renew")
 	} else if l, ok := p.findLabel(p.clock.moment(), subject); ok && l.value != value {
 		p.SetLabel(subject, value)
 	} else {
@@ -66,7 +66,7 @@ func (p *Peer) RenewLabel(subject []byte, value byte) {
 // RemoveLabel removes a subject's label. If there is none, it leaves no trace, so a flood of subjects takes no room.
 func (p *Peer) RemoveLabel(subject []byte) {
 	if p.engine != nil {
-		p.engine.remove(p.secrets.redisKeys(labelKind, subject))
+		engineOf(p).remove(p.secrets.redisKeys(labelKind, subject))
 	} else if l, _ := p.findLabel(p.clock.moment(), subject); l.value != 0 {
 		p.SetLabel(subject, 0)
 	}
@@ -81,7 +81,7 @@ func (p *Peer) Labels(subjects ...[]byte) (values []byte, ages []time.Duration) 
 		for _, s := range subjects {
 			keys = append(keys, p.secrets.redisKeys(labelKind, s)...)
 		}
-		p.engine.readLabels(keys, values, ages)
+		engineOf(p).readLabels(keys, values, ages)
 		return values, ages
 	}
 	now := p.clock.moment()

@@ -84,8 +84,8 @@ type Peer struct {
 	secrets secrets
 	earlier earlierKeys
 
-	engine   *engine // nil: the tables have all entries
-	relay    *relay  // nil: other pods are reached by streams only
+	engine   any    // see engineOf; nil: the tables have all entries
+	relay    *relay // nil: other pods are reached by streams only
 	tables   *tables
 	ring     *ring
 	pending  pendingCounts
@@ -153,9 +153,9 @@ func New(c Config) *Peer {
 		p.state.Store(uint32(Starting))
 	}
 	if c.Redis != "" {
-		connector, _ := c.newConnector() // Run reports the error
+		connector, _ := newConnector(c) // Run reports the error
 		p.engine = newEngine(connector, p.log)
-		p.engine.wait = cmp.Or(c.RedisWait, engineTime)
+		engineOf(p).wait = cmp.Or(c.RedisWait, engineTime)
 		if connector != nil && len(c.Peers) == 0 {
 			p.relay = newRelay(p, databaseOf(c.Redis))
 		}

@@ -32,7 +32,7 @@ func (p *Peer) Put(kind byte, key [16]byte, value []byte, life time.Duration) {
 		return
 	}
 	if p.engine != nil {
-		p.engine.put(k, value, life)
+		engineOf(p).put(k, value, life)
 		return
 	}
 	var record []byte
@@ -55,7 +55,7 @@ func (p *Peer) Put(kind byte, key [16]byte, value []byte, life time.Duration) {
 // fails or is slow: see Lookup.
 func (p *Peer) Get(kind byte, key [16]byte) (value []byte, ok bool) {
 	if p.engine != nil {
-		return p.engine.get(registerKey{kind, key})
+		return engineOf(p).get(registerKey{kind, key})
 	}
 	r, _ := p.tables.registers.get(p.clock.moment(), registerKey{kind, key})
 	return append([]byte{}, r.value()...), r.length > 0 // a copy, so that a miss allocates nothing
@@ -69,7 +69,7 @@ func (p *Peer) Any(kind byte) bool {
 // Left returns the remaining life of a value, or 0 if there is none.
 func (p *Peer) Left(kind byte, key [16]byte) time.Duration {
 	if p.engine != nil {
-		return p.engine.left(registerKey{kind, key})
+		return engineOf(p).left(registerKey{kind, key})
 	}
 	now := p.clock.moment()
 	if r, _ := p.tables.registers.get(now, registerKey{kind, key}); r.length > 0 {
@@ -81,7 +81,7 @@ func (p *Peer) Left(kind byte, key [16]byte) time.Duration {
 // All returns the keys and values of a kind, in any order. It is empty if Redis fails: see ReadAll.
 func (p *Peer) All(kind byte) iter.Seq2[[16]byte, []byte] {
 	if p.engine != nil {
-		return p.engine.all(kind)
+		return engineOf(p).all(kind)
 	}
 	type pair struct {
 		key   [16]byte
@@ -108,7 +108,7 @@ func (p *Peer) All(kind byte) iter.Seq2[[16]byte, []byte] {
 // on any pod. Call it before All, so that no change is missed. Expiry does not close it.
 func (p *Peer) Changed(kind byte) <-chan struct{} {
 	if p.engine != nil {
-		return p.engine.watch.next(kind)
+		return engineOf(p).watch.next(kind)
 	}
 	return p.tables.registers.watch.next(kind)
 }

@@ -77,7 +77,7 @@ func (p *Peer) runRelay(ctx context.Context) {
 
 	start, cancel := context.WithTimeout(ctx, p.searchTime)
 	defer cancel()
-	p.engine.await(start, p.searchTime)
+	engineOf(p).await(start, p.searchTime)
 	select {
 	case <-searched:
 	case <-start.Done():

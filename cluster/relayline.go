@@ -25,7 +25,7 @@ var errNotHeard = errors.New("this pod does not get what it publishes")
 
 // run subscribes and publishes, again after each failure, until ctx ends.
 func (r *relay) run(ctx context.Context) {
-	e, failures := r.peer.engine, 0
+	e, failures := engineOf(r.peer), 0
 	for first := true; ctx.Err() == nil; first = false {
 		served, err := r.connect(ctx, first)
 		if failures++; served || e.client.Load() == nil {
@@ -47,7 +47,7 @@ func (r *relay) run(ctx context.Context) {
 // connect opens connections to Redis, and uses them until one fails or ctx ends. served reports
 // whether they had worked before that.
 func (r *relay) connect(ctx context.Context, first bool) (served bool, err error) {
-	client, err := r.peer.engine.connector.openLine(ctx)
+	client, err := engineOf(r.peer).connector.openLine(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -57,8 +57,8 @@ func (r *relay) connect(ctx context.Context, first bool) (served bool, err error
 	if err != nil {
 		return false, err
 	}
-	r.peer.engine.noCalls.clear(0)
-	r.begin(first, r.peer.engine.connector.isSharded())
+	engineOf(r.peer).noCalls.clear(0)
+	r.begin(first, engineOf(r.peer).connector.isSharded())
 	search := time.AfterFunc(callTime, func() { // a subscriber may hang, or have another secret
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -66,8 +66,8 @@ func (r *relay) connect(ctx context.Context, first bool) (served bool, err error
 	})
 	line, cut := context.WithCancelCause(context.Background())
 	var reading sync.WaitGroup
-	reading.Go(func() { cut(r.read(line, sub)) })
-	err = r.write(ctx, line, client)
+	reading.Go(func() { cut(readPackets(line, r, sub)) })
+	err = writePackets(ctx, line, r, client)
 	cut(err)
 	search.Stop()
 	_ = sub.Close() // it ends read
@@ -154,9 +154,9 @@ func (r *relay) end() {
 	r.answers.Wait()
 }
 
-// read handles what is published for this pod, until the connection fails. Its own beats keep a
+// readPackets handles what is published for this pod, until the connection fails. Its own beats keep a
 // working connection from being silent.
-func (r *relay) read(ctx context.Context, sub *redis.PubSub) error {
+func readPackets(ctx context.Context, r *relay, sub *redis.PubSub) error {
 	for {
 		got, err := sub.ReceiveTimeout(ctx, unreachableBeats*relayBeat)
 		if err != nil {
@@ -168,15 +168,15 @@ func (r *relay) read(ctx context.Context, sub *redis.PubSub) error {
 	}
 }
 
-// write publishes the queue and the beats until line ends or that fails. When ctx ends, it tells
+// writePackets publishes the queue and the beats until line ends or that fails. When ctx ends, it tells
 // the others that this pod leaves.
-func (r *relay) write(ctx, line context.Context, client *redis.Client) (err error) {
+func writePackets(ctx, line context.Context, r *relay, client *redis.Client) (err error) {
 	beat := time.NewTicker(relayBeat)
 	defer beat.Stop()
 	for err == nil {
 		select {
 		case <-r.wake:
-			_, err = r.publish(client)
+			_, err = publishPackets(r, client)
 		case <-beat.C:
 			r.announce(beatBit)
 			var down error
@@ -188,7 +188,7 @@ func (r *relay) write(ctx, line context.Context, client *redis.Client) (err erro
 		case <-ctx.Done():
 			r.announce(byeBit)
 			for more := true; more && err == nil; {
-				more, err = r.publish(client)
+				more, err = publishPackets(r, client)
 			}
 			return ctx.Err()
 		}
@@ -196,8 +196,8 @@ func (r *relay) write(ctx, line context.Context, client *redis.Client) (err erro
 	return err
 }
 
-// publish sends the first packets of the queue. more reports that others are left.
-func (r *relay) publish(client *redis.Client) (more bool, err error) {
+// publishPackets sends the first packets of the queue. more reports that others are left.
+func publishPackets(r *relay, client *redis.Client) (more bool, err error) {
 	packets, more := r.dequeue()
 	ctx, cancel := context.WithTimeout(context.Background(), connectTime)
 	defer cancel()

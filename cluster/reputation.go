@@ -28,7 +28,7 @@ func (p *Peer) Count(subject []byte, good, bad, unknown float32) {
 		return
 	}
 	if p.engine != nil {
-		p.engine.write(queueCount(p.secrets.redisKeys(reputationKind, subject)[0], change))
+		engineOf(p).write(queueCount(p.secrets.redisKeys(reputationKind, subject)[0], change))
 		return
 	}
 	now, key := p.clock.moment(), p.secrets[0].subject(reputationKind, subject)
@@ -42,7 +42,7 @@ func (p *Peer) Count(subject []byte, good, bad, unknown float32) {
 // Reputation returns a subject's counts on all pods, or zeros if there are none.
 func (p *Peer) Reputation(subject []byte) (good, bad, unknown float32) {
 	if p.engine != nil {
-		c := p.engine.reputation(p.secrets.redisKeys(reputationKind, subject))[0]
+		c := engineOf(p).reputation(p.secrets.redisKeys(reputationKind, subject))[0]
 		return c[0], c[1], c[2]
 	}
 	now := p.clock.moment()
@@ -57,7 +57,7 @@ func (p *Peer) Reputation(subject []byte) (good, bad, unknown float32) {
 // Forget resets the counts of a subject on all pods.
 func (p *Peer) Forget(subject []byte) {
 	if p.engine != nil {
-		p.engine.remove(p.secrets.redisKeys(reputationKind, subject))
+		engineOf(p).remove(p.secrets.redisKeys(reputationKind, subject))
 		return
 	}
 	p.pending.flush() // otherwise earlier counts would follow the reset

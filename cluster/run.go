@@ -24,7 +24,7 @@ func (p *Peer) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
-	defer p.engine.acquire()()
+	defer engineOf(p).acquire()()
 	if len(p.config.Peers) == 0 {
 		if p.relay != nil {
 			p.runRelay(ctx)
@@ -81,7 +81,7 @@ func (c Config) Check() error {
 		return wrong("secrets", errors.New("peers and redis need a secret that all pods share"))
 	}
 	if c.Redis != "" {
-		if _, err := c.newConnector(); err != nil {
+		if _, err := newConnector(c); err != nil {
 			return wrong("redis", err)
 		}
 	}

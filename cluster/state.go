@@ -27,7 +27,7 @@ func (p *Peer) Ready() error {
 // While that is less than a day, most senders are new to it.
 func (p *Peer) Remembers() time.Duration {
 	if p.engine != nil {
-		return p.engine.remembers()
+		return engineOf(p).remembers()
 	}
 	return p.clock.moment().since(moment(p.reach.Load()))
 }

@@ -60,7 +60,7 @@ func (p *Peer) newStream(c net.Conn) *stream {
 // serve reads and writes frames until the connection fails or ctx ends. It closes the connection
 // and returns the reason.
 func (s *stream) serve(ctx context.Context) error {
-	defer s.peer.engine.acquire()() // after a hand-over Run has ended, but sessions go on
+	defer engineOf(s.peer).acquire()() // after a hand-over Run has ended, but sessions go on
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(ctx, func() { s.conn.Close() })
 	var writing sync.WaitGroup

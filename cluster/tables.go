@@ -79,7 +79,7 @@ func (p *Peer) Entries() map[string]int {
 	count, all := map[kind]int{}, map[string]int{}
 	if p.engine != nil {
 		var ok bool
-		if count, ok = p.engine.entries(); !ok {
+		if count, ok = engineOf(p).entries(); !ok {
 			return nil
 		}
 	}
