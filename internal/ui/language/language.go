@@ -6,16 +6,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/go-playground/locales"
-	"github.com/go-playground/locales/de"
-	"github.com/go-playground/locales/en"
-	"github.com/go-playground/locales/es"
-	"github.com/go-playground/locales/fr"
-	"github.com/go-playground/locales/it"
-	"github.com/go-playground/locales/ja"
-	"github.com/go-playground/locales/nl"
-	"github.com/go-playground/locales/pl"
-	"github.com/go-playground/locales/pt"
 	bcp47 "golang.org/x/text/language"
 )
 
@@ -24,22 +14,22 @@ type Language struct {
 	Code string // "de"
 	Name string // in the language itself: "Deutsch"
 
-	locale func() locales.Translator // plural rules, and names of days and months, from CLDR
+	locale locale
 	texts  func() map[string]forms
 }
 
-func newLanguage(code, name string, locale func() locales.Translator) *Language {
-	return &Language{code, name, sync.OnceValue(locale), sync.OnceValue(func() map[string]forms { return readTexts(code) })}
+func newLanguage(code, name string) *Language {
+	return &Language{code, name, locales[code], sync.OnceValue(func() map[string]forms { return readTexts(code) })}
 }
 
 // English is the language of the code.
-var English = newLanguage("en", "English", en.New)
+var English = newLanguage("en", "English")
 
 // All are the languages, in the order in which people are offered them.
 var All = []*Language{
-	English, newLanguage("de", "Deutsch", de.New), newLanguage("es", "Español", es.New), newLanguage("fr", "Français", fr.New),
-	newLanguage("it", "Italiano", it.New), newLanguage("nl", "Nederlands", nl.New), newLanguage("pl", "Polski", pl.New),
-	newLanguage("pt", "Português", pt.New), newLanguage("ja", "日本語", ja.New),
+	English, newLanguage("de", "Deutsch"), newLanguage("es", "Español"), newLanguage("fr", "Français"),
+	newLanguage("it", "Italiano"), newLanguage("nl", "Nederlands"), newLanguage("pl", "Polski"),
+	newLanguage("pt", "Português"), newLanguage("ja", "日本語"),
 }
 
 // Codes returns the codes of All.

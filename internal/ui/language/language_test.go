@@ -22,7 +22,7 @@ func TestFilesAreComplete(t *testing.T) {
 	for _, l := range All {
 		needed := map[string]bool{}
 		for n := range 200 {
-			needed[strings.ToLower(l.locale().CardinalPluralRule(float64(n), 0).String())] = true
+			needed[l.locale.plural(n)] = true
 		}
 		for key := range l.texts() {
 			if English.texts()[key] == nil {

@@ -62,7 +62,7 @@ func (l *Language) Lacks(english string) []string {
 
 func (l *Language) form(key string, n int) string {
 	f := l.texts()[key]
-	return cmp.Or(f[strings.ToLower(l.locale().CardinalPluralRule(float64(n), 0).String())], f["other"])
+	return cmp.Or(f[l.locale.plural(max(n, -n))], f["other"])
 }
 
 // numbered returns placeholders and their values by turns.
