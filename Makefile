@@ -5,10 +5,10 @@ SHELL    := bash
 FUZZTIME ?= 60s
 PREFIX   ?= /usr/local
 
-.PHONY: build install uninstall packages quick test integration vet lint api bench pgo fuzz ledger pods costs thunderbird pictures
+.PHONY: build install uninstall packages quick test integration vet lint api bench fuzz ledger pods costs thunderbird pictures
 
 build: ## the one binary, static
-	CGO_ENABLED=0 go build -trimpath -pgo=$(or $(wildcard cmd/proxy/release.pgo),off) -o proxy ./cmd/proxy
+	CGO_ENABLED=0 go build -trimpath -o proxy ./cmd/proxy
 
 install: build ## the binary as PREFIX/bin/sluice, below DESTDIR if that is set
 	install -d "$(DESTDIR)$(PREFIX)/bin"
@@ -59,9 +59,6 @@ bench: ## figures beside other proxies, on this machine, in bench/out; CORPUS=DI
 	for measurement in sidebyside 'sidebyside --mixed' latency tls memory allocs shapes antivirus; do go run ./bench $$measurement || exit; done
 	$(if $(CORPUS),go run ./bench corpus --folder '$(CORPUS)')
 	go test ./filter -run '^$$' -bench 'Content|Chain'
-
-pgo: ## cmd/proxy/release.pgo anew, from generated mail: build and packages are optimised by it, tests are not
-	go run ./bench profile --file cmd/proxy/release.pgo
 
 ledger: ## 1,000 kills under load, failing servers, restarts; then the books are audited: takes about an hour
 	go run ./bench ledger --kills 1000

@@ -148,22 +148,7 @@ func (e *env) sluice(ctx context.Context) (string, error) {
 	if e.binary != "" {
 		return e.binary, nil
 	}
-	root, err := moduleRoot()
-	if err != nil {
-		return "", err
-	}
-	if profile := filepath.Join(root, releaseProfile); isFile(profile) {
-		return e.build(ctx, "-pgo", profile)
-	}
 	return e.build(ctx)
-}
-
-// releaseProfile is the CPU profile with which releases are optimised, if the checkout has one.
-const releaseProfile = "cmd/proxy/release.pgo"
-
-func isFile(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
 }
 
 // build builds the checkout with further flags, and makes the result the binary of the run.

@@ -175,3 +175,8 @@ func interruptCommands(t *testing.T, chosen func(name string) bool) {
 		})
 	}
 }
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}

@@ -28,7 +28,7 @@ func init() { go http.ListenAndServe(%q, http.HandlerFunc(pprof.Profile)) }
 func profileCommand(ctx context.Context, args []string) error {
 	s := &sideRun{running: map[string]*running{}, sessions: 20, sizes: []int{2e3, 50e3, 1e6}}
 	fs := newFlags("profile", "Builds Sluice with a profiler, sends it the mail of sidebyside --mixed, and writes a CPU profile,\n"+
-		"for go tool pprof and for go build -pgo.")
+		"for go tool pprof.")
 	file := fs.String("file", "bench/out/cpu.pprof", "file for the profile")
 	seconds := fs.Int("seconds", 30, "length of the profile")
 	fs.StringVar(&s.mailFolder, "folder", "", "send the messages below this folder instead")

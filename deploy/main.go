@@ -64,7 +64,7 @@ func release(dist string, architectures ...string) error {
 	for _, arch := range architectures {
 		b := binary{filepath.Join(dist, "sluice-"+arch), arch, head}
 		defer os.Remove(b.path)
-		if err := b.build("-pgo=" + findProfile()); err != nil {
+		if err := b.build(); err != nil {
 			return err
 		}
 		binaries = append(binaries, b)
@@ -119,25 +119,14 @@ func git(args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// findProfile returns the CPU profile by which a release is optimised, or "off". It is not called
-// default.pgo, since tests that build the program would then compile every package again.
-func findProfile() string {
-	const profile = "cmd/proxy/release.pgo"
-	if _, err := os.Stat("../" + profile); err != nil {
-		return "off"
-	}
-	return profile
-}
-
-// build compiles the program, with further flags. The packages that it is made of are cached
+// build compiles the program. The packages that it is made of are cached
 // together with those of "make build".
-func (b binary) build(flags ...string) error {
+func (b binary) build() error {
 	target, err := filepath.Abs(b.path)
 	if err != nil {
 		return err
 	}
-	compile := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -X main.version=v"+b.version, "-o", target)
-	compile.Args = append(append(compile.Args, flags...), "./cmd/proxy")
+	compile := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -X main.version=v"+b.version, "-o", target, "./cmd/proxy")
 	compile.Dir = ".."
 	compile.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+b.arch)
 	if out, err := compile.CombinedOutput(); err != nil {
