@@ -5,6 +5,8 @@ import (
 	"crypto/x509"
 	"slices"
 	"strings"
+
+	"sluice/internal/mail/dnsname"
 )
 
 // known has what the checks look up for each of many tenants and routes.
@@ -37,7 +39,7 @@ func (l *File) index() *known {
 		r := &l.Routes[i]
 		k.domainsOf[r.Tenant] = append(k.domainsOf[r.Tenant], r.Domains...)
 		for _, domain := range r.Domains {
-			k.routed[strings.ToLower(domain)] = true
+			k.routed[dnsname.Fold(domain)] = true
 		}
 	}
 	l.known = k

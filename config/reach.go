@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 )
 
@@ -76,13 +77,13 @@ func (l *File) checkReach() {
 
 // names reports whether a route lists a domain itself, and not only a pattern for it.
 func names(r *policy.Route, domain string) bool {
-	return slices.ContainsFunc(r.Domains, func(d string) bool { return strings.EqualFold(d, domain) })
+	return slices.ContainsFunc(r.Domains, func(d string) bool { return dnsname.Fold(d) == dnsname.Fold(domain) })
 }
 
 // Forgeable returns a warning if sender is in one of the recipients' own domains, or else "". To
 // allow such a sender from any network lets in everybody who claims to be a colleague.
 func (l *File) Forgeable(sender string) string {
-	domain := domainOf(strings.ToLower(sender))
+	domain := dnsname.Fold(domainOf(sender))
 	if !l.index().routed[domain] {
 		return ""
 	}
@@ -91,7 +92,7 @@ func (l *File) Forgeable(sender string) string {
 
 // checkDomain warns of a domain without a route.
 func (l *File) checkDomain(path, domain string) {
-	if !l.index().routed[strings.ToLower(domain)] && len(l.routesFor(domain)) == 0 {
+	if !l.index().routed[dnsname.Fold(domain)] && len(l.routesFor(domain)) == 0 {
 		l.Warnf(path, "no route takes mail for %s%s", domain, l.misspelt(domain))
 	}
 }
@@ -122,9 +123,9 @@ func (l *File) routesFor(domain string) (found []*policy.Route) {
 		}
 		return found
 	}
-	below, of := strings.ToLower(strings.TrimPrefix(domain, "*")), l.Policy.Route("x"+domain)
+	below, of := dnsname.Fold(strings.TrimPrefix(domain, "*")), l.Policy.Route("x"+domain)
 	for _, r := range l.Policy.Routes() {
-		if r == of || slices.ContainsFunc(r.Domains, func(d string) bool { return strings.HasSuffix("."+strings.ToLower(d), below) }) {
+		if r == of || slices.ContainsFunc(r.Domains, func(d string) bool { return strings.HasSuffix("."+dnsname.Fold(d), below) }) {
 			found = append(found, r)
 		}
 	}

@@ -1,9 +1,9 @@
 package console
 
 import (
-	"strings"
 	"time"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/vault"
 )
 
@@ -50,7 +50,7 @@ func (c *Console) erase(q *call) (any, error) {
 		return nil, err
 	}
 	page := asked.(*erasure)
-	if !q.json && !strings.EqualFold(q.form("address"), page.Mailbox) {
+	if !q.json && mailaddr.Fold(q.form("address")) != page.Mailbox {
 		page.Wrong = c.failureOf(badInput("address", "This is not the address above. Nothing was erased."))
 		return page, page.Wrong
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
@@ -118,7 +119,7 @@ func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (he
 // one mailbox, whose user then learns of it. Subjects of held mail are no secret from staff.
 func (m heldMail) search(q *call, mailbox string, query quarantine.Query) (quarantine.Page, error) {
 	if mailbox != "" && query.Shelf == string(vault.Held) { // each row has this recipient, but the vault looks for words elsewhere
-		query.Text = strings.Join(slices.DeleteFunc(strings.Fields(query.Text), func(word string) bool { return strings.EqualFold(word, mailbox) }), " ")
+		query.Text = strings.Join(slices.DeleteFunc(strings.Fields(query.Text), func(word string) bool { return mailaddr.Fold(word) == mailaddr.Fold(mailbox) }), " ")
 	}
 	words := strings.TrimSpace(query.Text + " " + query.From)
 	if m.hasVault() && mailbox != "" && words != "" && m.c.over(m.who, mailbox) != nobody {

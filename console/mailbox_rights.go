@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/settings"
@@ -67,7 +68,7 @@ func (c *Console) holderAt(address string) *person {
 func (c *Console) ReservedIn(tenant string) func(address string) bool {
 	top, wide := c.tenant(""), map[string]bool{}
 	for _, text := range slices.Concat(c.Operators(), top.Admins, top.Helpdesk) {
-		address, _ := addressOf(text)
+		address, _ := mailaddr.Normal(text)
 		wide[address] = true
 	}
 	return func(address string) bool {

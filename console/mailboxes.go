@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
@@ -127,7 +128,7 @@ func (c *Console) pageOfMailboxes(q *call, list mailboxes.List, owner string) (*
 		}
 		limit = min(n, maxMailboxLimit)
 	}
-	if _, ok := mailboxes.Normal(query.Get("next")); !ok && query.Get("next") != "" {
+	if _, err := mailaddr.Normal(query.Get("next")); err != nil && query.Get("next") != "" {
 		return nil, errNext
 	}
 	page := &mailboxPage{

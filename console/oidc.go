@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/oidc"
 )
 
@@ -97,7 +98,10 @@ func wantedPage(text string) string {
 // beginSignOn sends the browser to the issuer of an address. It returns nil, nil if there is none. Only the
 // domain decides, so that nobody learns which addresses exist.
 func (c *Console) beginSignOn(q *call, typed string) (any, error) {
-	address, _ := addressOf(typed)
+	address, err := mailaddr.Normal(typed)
+	if err != nil {
+		return nil, nil
+	}
 	tenant, source, ok := c.issuerOf(address)
 	if !ok {
 		return nil, nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/oidc"
 	"sluice/policy"
 )
@@ -44,7 +45,7 @@ func (c *Console) issuerOf(address string) (tenant string, s oidc.Source, ok boo
 	if s, ok = c.site.Issuers().Source(tenant); ok && !ours {
 		top := c.tenant("")
 		ok = slices.ContainsFunc(slices.Concat(c.Operators(), top.Admins, top.Helpdesk), func(text string) bool {
-			staff, _ := addressOf(text)
+			staff, _ := mailaddr.Normal(text)
 			return policy.DomainOf(staff) == policy.DomainOf(address)
 		})
 	}
@@ -54,14 +55,14 @@ func (c *Console) issuerOf(address string) (tenant string, s oidc.Source, ok boo
 // admit returns the mailbox of an account at a tenant's issuer. The error says why it has none, for the log.
 func (c *Console) admit(tenant string, a oidc.Account) (mailbox string, err error) {
 	covers := func(text string) bool {
-		address, valid := addressOf(text)
+		address, err := mailaddr.Normal(text)
 		owner, _, ok := c.issuerOf(address)
-		return valid && ok && owner == tenant
+		return err == nil && ok && owner == tenant
 	}
-	mailbox, valid := addressOf(a.Address)
+	mailbox, err = mailaddr.Normal(a.Address)
 	_, ours := c.tenantOf(mailbox)
 	switch {
-	case !valid || !isMailbox(mailbox):
+	case err != nil || !isMailbox(mailbox):
 		return "", errors.New("the claim is no mail address")
 	case !covers(mailbox):
 		return "", errors.New("the address is not in this issuer's domains")

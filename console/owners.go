@@ -4,25 +4,20 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 )
 
 // mailbox returns the mailbox of an address, in its canonical form.
 func (c *Console) mailbox(text string) (string, error) {
-	address, ok := addressOf(text)
-	if ok && !c.isDetached(address) {
+	address, err := mailaddr.Normal(text)
+	if err == nil && !c.isDetached(address) {
 		address = c.recordOwner(address)
 	}
-	if !ok || address == "" {
+	if address == "" {
 		return "", badInput("address", "This is not a mail address.")
 	}
 	return address, nil
-}
-
-// addressOf returns text in the form of policy.NormalEntry, and whether it is an address.
-func addressOf(text string) (string, bool) {
-	m, err := policy.ParseMailbox(strings.TrimSpace(text))
-	return string(m.AppendAddress(nil)), err == nil
 }
 
 // ownerOf returns the owner that a request is about.
@@ -39,8 +34,8 @@ func (c *Console) owner(p *person, text string) (owner string, err error) {
 			return "", errNotFound
 		}
 	default:
-		domain, ok := addressOf("x@" + text)
-		if !ok {
+		domain, err := mailaddr.Normal("x@" + text)
+		if err != nil {
 			return "", errNotFound
 		}
 		owner = domain[2:]

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/parse/textfile"
 	"sluice/policy"
@@ -156,7 +157,7 @@ func readField(field, text string) ([]string, error) {
 		case addrlist.Several:
 			return nil, badInput(field, strconv.Quote(n.Text)+": These addresses may be two columns. Write one on each line.")
 		case addrlist.NoDot, addrlist.Prefix:
-			if _, ok := addressOf(text); ok && !strings.Contains(text, "\n") {
+			if _, err := mailaddr.Normal(text); err == nil && !strings.Contains(text, "\n") {
 				continue // as an item of JSON, or alone, it is meant so
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -131,8 +132,8 @@ func (c *Console) holderOfAll(addresses []string) *person {
 		return nobody
 	}
 	p.all = slices.ContainsFunc(c.Operators(), func(text string) bool {
-		address, ok := addressOf(text)
-		return ok && slices.Contains(addresses, address)
+		address, err := mailaddr.Normal(text)
+		return err == nil && slices.Contains(addresses, address)
 	})
 	top := c.tenant("")
 	p.everywhere = roleAmong(top.Admins, top.Helpdesk)

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/mailfile"
 )
 
@@ -120,7 +121,7 @@ func (c *Console) fillReport(q *call, page *reportPage) error {
 		return err
 	}
 	page.Mailbox = in.Mailbox
-	by, err := c.permitReport(q.who, strings.ToLower(strings.TrimSpace(in.Mailbox)))
+	by, err := c.permitReport(q.who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)))
 	switch {
 	case err != nil:
 		return err

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/tracking"
 )
 
@@ -53,7 +54,7 @@ func (c *Console) reportStory(q *call) (any, error) {
 	}
 	s := page.(*story)
 	var done Reported
-	by, err := c.permitReport(q.who, strings.ToLower(strings.TrimSpace(in.Mailbox)))
+	by, err := c.permitReport(q.who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)))
 	switch {
 	case err != nil:
 	case in.As != "spam" && in.As != "ham":

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -296,11 +297,11 @@ func (c *Console) checkDigest(a *attempt) error {
 // address has its roles, only somebody who could give these roles away may change where it leads.
 func (c *Console) checkAlias(a *attempt) error {
 	field := "aliases." + a.Name
-	alias, ok := addressOf(a.Name)
-	if !ok || a.Value != "" && !slices.Contains(c.levels(alias), a.Owner) {
+	alias, err := mailaddr.Normal(a.Name)
+	if err != nil || a.Value != "" && !slices.Contains(c.levels(alias), a.Owner) {
 		return badInput(field, "This address is not in the domains of these settings.")
 	}
-	to, _ := addressOf(a.Value)
+	to, _ := mailaddr.Normal(a.Value)
 	if a.Value != "" && slices.ContainsFunc(c.Book.Of(a.Owner, settings.Alias), func(r settings.Record) bool { return r.Name == alias && r.Value == to }) {
 		return nil // the form sends all aliases again
 	}

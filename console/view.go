@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/quarantine"
@@ -334,8 +335,8 @@ func (v *view) Seconds(t time.Time) string { return t.In(v.now.Location()).Forma
 
 // IsAddress reports whether an owner or a contact is a mail address.
 func (v *view) IsAddress(text string) bool {
-	_, ok := addressOf(text)
-	return ok
+	_, err := mailaddr.Normal(text)
+	return err == nil
 }
 
 // IsDomain reports whether an owner is a domain.

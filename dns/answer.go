@@ -8,7 +8,8 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 	"github.com/miekg/dns"
-	"golang.org/x/net/idna"
+
+	"sluice/internal/mail/dnsname"
 )
 
 const (
@@ -40,18 +41,15 @@ type question struct {
 	kind uint16
 }
 
-// names converts U-labels to A-labels, as package policy does for recipients' domains.
-var names = idna.New(idna.MapForLookup(), idna.BidiRule(), idna.StrictDomainName(false))
-
 // newQuestion returns the question for a name. It returns false if the name is invalid.
 func newQuestion(name string, kind uint16) (question, bool) {
 	name = strings.TrimSuffix(name, ".")
-	if len(name) > maxName || !utf8.ValidString(name) {
+	if len(name) > maxName {
 		return question{}, false
 	}
 	if strings.ContainsFunc(name, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		var err error
-		if name, err = names.ToASCII(name); err != nil {
+		if name, err = dnsname.ToASCII(name); err != nil {
 			return question{}, false
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/net/idna"
+	"sluice/internal/mail/dnsname"
 )
 
 // anyDomain is the pattern that every domain matches.
@@ -14,11 +14,6 @@ const anyDomain = "*"
 // maxDomain is the longest domain that can have a route, in octets: 255 (RFC 5321 section
 // 4.5.3.1.2).
 const maxDomain = 255
-
-// names converts U-labels to A-labels as in UTS 46 for look-up, without the transitional mapping:
-// "straße" and "strasse" are two domains. It accepts underscores and other ASCII characters that
-// are allowed in the DNS, but not in host names.
-var names = idna.New(idna.MapForLookup(), idna.BidiRule(), idna.StrictDomainName(false))
 
 // findPattern returns the value for the domains that match a pattern, or nil. Values of more exact
 // patterns are ignored.
@@ -159,16 +154,11 @@ func inDomain(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '-' || c == '.' || c == '_'
 }
 
-var errInvalid = errors.New("not UTF-8")
-
 // canonical returns domain in lower-case A-labels, without a final dot.
 func canonical(domain string) (string, error) {
 	if isASCII(domain) {
 		return strings.ToLower(domain), nil
 	}
-	if !utf8.ValidString(domain) {
-		return "", errInvalid // idna would accept some of these
-	}
-	key, err := names.ToASCII(domain)
-	return strings.TrimSuffix(strings.ToLower(key), "."), err
+	key, err := dnsname.ToASCII(domain)
+	return strings.TrimSuffix(key, "."), err
 }

@@ -227,9 +227,7 @@ func (b *book) settle(id fingerprint.ID) {
 func (b *book) Refuses(id fingerprint.ID, tenant string) bool {
 	against, _ := b.tenants.Load(id)
 	s, ok := against.(standing)
-	return ok && slices.ContainsFunc(*b.keys.Load(), func(k Keys) bool {
-		return slices.Contains(s.tenants, k.subjectOf(ofTenant, tenant))
-	})
+	return ok && b.anyHash(tenant, func(_ Keys, t subject) bool { return slices.Contains(s.tenants, t) })
 }
 
 // Spares reports whether a campaign has no effect on a tenant's mail, as only users of one or two
@@ -237,9 +235,7 @@ func (b *book) Refuses(id fingerprint.ID, tenant string) bool {
 func (b *book) Spares(id fingerprint.ID, tenant string) bool {
 	against, _ := b.tenants.Load(id)
 	s, _ := against.(standing)
-	return s.audience != nil && !slices.ContainsFunc(*b.keys.Load(), func(k Keys) bool {
-		return slices.Contains(s.audience, k.subjectOf(ofTenant, tenant))
-	})
+	return s.audience != nil && !b.anyHash(tenant, func(_ Keys, t subject) bool { return slices.Contains(s.audience, t) })
 }
 
 // IsLocal reports whether a campaign rests on the reports of one or two tenants' users. It does not block.
@@ -254,8 +250,8 @@ func (b *book) IsLocal(id fingerprint.ID) bool {
 func (b *book) Objects(id fingerprint.ID, tenant, sender string) bool {
 	against, _ := b.tenants.Load(id)
 	s, ok := against.(standing)
-	return ok && slices.ContainsFunc(*b.keys.Load(), func(k Keys) bool {
-		return slices.Contains(s.objections, objection{k.subjectOf(ofTenant, tenant), k.Seed.Owner(sender)})
+	return ok && b.anyHash(tenant, func(k Keys, t subject) bool {
+		return slices.Contains(s.objections, objection{t, k.Seed.Owner(sender)})
 	})
 }
 

@@ -156,7 +156,11 @@ const nobody = "-"
 func (r *Report) ballot() ballot {
 	v := ballot{vote: vote{Source: byOperator, Ham: r.Ham, Sketch: r.Sketch}, domain: r.Domain}
 	if r.User != "" {
-		v.Source, v.kind, v.voter, v.tenant = byUser, ofUser, canonical(r.User), r.Tenant
+		key, spelled := formsOf(r.User)
+		v.Source, v.kind, v.voter, v.tenant = byUser, ofUser, key, foldTenant(r.Tenant)
+		if spelled != key || r.Tenant != v.tenant {
+			v.earlier = &ballot{kind: ofUser, voter: spelled, tenant: r.Tenant, domain: r.Domain}
+		}
 	} else if r.traced { // the sender in an operator's vote only says who loses the text
 		v.domain = cmp.Or(r.Domain, nobody)
 	} else {

@@ -2,8 +2,11 @@ package reports
 
 import (
 	"slices"
+	"strings"
+	"unicode"
 
 	"sluice/fingerprint"
+	"sluice/internal/mail/dnsname"
 )
 
 // Keys are what the hashes in votes depend on. They follow from the pods' first secret.
@@ -38,28 +41,54 @@ type ballot struct {
 	kind          byte // of the voter's hash; 0: an operator
 	voter, tenant string
 	domain        string // that authenticated the message; empty: none
+
+	earlier *ballot // with U-labels, as earlier versions have hashed it; nil: it has none
+}
+
+// foldTenant returns a tenant with A-labels if it is a domain, which stands for recipients without a tenant.
+func foldTenant(tenant string) string {
+	if strings.Contains(tenant, ".") && strings.ContainsFunc(tenant, func(r rune) bool { return r > unicode.MaxASCII }) {
+		return dnsname.Fold(tenant)
+	}
+	return tenant
+}
+
+// anyHash reports whether f is true for one of the hashes that votes may have of a tenant.
+func (b *book) anyHash(tenant string, f func(Keys, subject) bool) bool {
+	folded := foldTenant(tenant)
+	return slices.ContainsFunc(*b.keys.Load(), func(k Keys) bool {
+		return f(k, k.subjectOf(ofTenant, folded)) || folded != tenant && f(k, k.subjectOf(ofTenant, tenant))
+	})
+}
+
+// hashed returns a vote with only the hashes of a ballot.
+func (k Keys) hashed(by *ballot) (v vote) {
+	if by.kind != 0 {
+		v.Voter = k.subjectOf(by.kind, by.voter)
+	}
+	if by.kind == ofUser {
+		v.Tenant = k.subjectOf(ofTenant, by.tenant)
+	}
+	if by.domain != "" {
+		v.Owner = k.Seed.Owner(by.domain)
+	}
+	return v
 }
 
 // voteOn returns a ballot as a vote on a campaign. Where earlier votes have the same voter, tenant or
-// owner under other Keys, it has their hashes: otherwise a voter would count twice, or be heard again.
+// owner under other Keys or with U-labels, it has their hashes: otherwise a voter would count twice, or
+// be heard again.
 func (b *book) voteOn(id fingerprint.ID, by ballot) vote {
-	v, all := by.vote, *b.keys.Load()
+	var all []vote
+	for _, k := range *b.keys.Load() {
+		if all = append(all, k.hashed(&by)); by.earlier != nil {
+			all = append(all, k.hashed(by.earlier))
+		}
+	}
+	v := by.vote
 	v.Campaign, v.Sketch = id, b.catalogue.Reported(v.Sketch)
-	for i := range all {
-		var under vote
-		if by.kind != 0 {
-			under.Voter = all[i].subjectOf(by.kind, by.voter)
-		}
-		if by.kind == ofUser {
-			under.Tenant = all[i].subjectOf(ofTenant, by.tenant)
-		}
-		if by.domain != "" {
-			under.Owner = all[i].Seed.Owner(by.domain)
-		}
-		if i == 0 {
-			v.Voter, v.Tenant, v.Owner = under.Voter, under.Tenant, under.Owner
-			continue
-		}
+	v.Voter, v.Tenant, v.Owner = all[0].Voter, all[0].Tenant, all[0].Owner
+	for _, under := range all[1:] {
 		if !b.voters[under.Voter].heard() {
 			v.Voter = under.Voter
 		}

@@ -10,19 +10,28 @@ import (
 
 	"sluice/filter"
 	"sluice/fingerprint"
+	"sluice/internal/mail/dnsname"
+	"sluice/internal/mail/mailaddr"
 	"sluice/stream/wire"
 )
 
-// Addresses receive reports by mail, and are in lower case. Mail to them is not delivered.
+// Addresses receive reports by mail, and are in the form of policy.Mailbox.AppendTo. One with U-labels
+// matches only mail that has them too. Mail to them is not delivered.
 type Addresses struct {
 	Spam, Ham string   // empty: there is no such address
 	Traps     []string // nobody writes to them
 }
 
-// Takes reports whether address is one of these. Upper and lower case do not matter.
+// Takes reports whether address is one of these. Upper and lower case do not matter, and its domain may
+// have U-labels.
 func (a *Addresses) Takes(address string) bool {
-	address = strings.ToLower(address)
-	return address != "" && (address == a.Spam || address == a.Ham || slices.Contains(a.Traps, address))
+	return address != "" && (isAmong(address, a.Spam, a.Ham) || isAmong(address, a.Traps...))
+}
+
+// isAmong reports whether one of all, which are as in Addresses, is an envelope's address.
+func isAmong(address string, all ...string) bool {
+	key, lower := mailaddr.Key(address), strings.ToLower(address)
+	return slices.Contains(all, key) || lower != key && slices.Contains(all, lower)
 }
 
 // A Reporter is the sender of a report by mail.
@@ -39,7 +48,7 @@ func (r *Reporter) authenticated() bool {
 	if r.Trusted {
 		return true
 	}
-	domain := filter.RegisteredDomain(r.From.Domain())
+	domain := filter.RegisteredDomain(dnsname.Fold(r.From.Domain()))
 	return slices.ContainsFunc(r.Identities(), func(i filter.Identity) bool {
 		return i.Authenticates && filter.RegisteredDomain(i.Domain) == domain
 	})
@@ -109,10 +118,10 @@ func (m *Mailbox) Commit(ctx context.Context, octets net.Buffers, _ time.Time) (
 	}
 	m.letter.parser.Close()
 	for _, to := range m.to {
-		switch to {
-		case m.addresses.Spam:
+		switch {
+		case isAmong(to, m.addresses.Spam):
 			replies = append(replies, m.report(ctx, false))
-		case m.addresses.Ham:
+		case isAmong(to, m.addresses.Ham):
 			replies = append(replies, m.report(ctx, true))
 		default:
 			replies = append(replies, replyTrap)

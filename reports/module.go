@@ -27,7 +27,7 @@ type Module struct {
 	Shared func(domain string) bool
 	// Sites has the domains that many people share. Nil: sites.Default.
 	Sites *sites.List
-	// Traps are addresses that nobody writes to, in lower case.
+	// Traps are addresses that nobody writes to, as in Addresses.
 	Traps []string
 
 	open sync.Map // *filter.Envelope -> *scanner
@@ -115,7 +115,7 @@ func (s *scanner) Finish(context.Context) error  { return nil }
 func (s *scanner) IsReady() bool                 { return true }
 func (s *scanner) Close()                        { s.module.open.Delete(s.envelope) }
 
-// addressOf returns a path as an address in lower case.
+// addressOf returns a path as an address in lower case. Its domain may have U-labels.
 func addressOf(p wire.Path) string { return strings.ToLower(p.Local() + "@" + p.Domain()) }
 
 // reportable are the verdicts of messages that are remembered for a report. After the others the
@@ -177,6 +177,6 @@ func (m *Module) released(s *scanner, o *filter.Outcome, from sender.Sender) {
 // they follow from mail forged in the trap's name.
 func (m *Module) trapped(e *filter.Envelope, o *filter.Outcome) bool {
 	return !e.From.IsNull() && slices.ContainsFunc(o.Recipients, func(r filter.RecipientOutcome) bool {
-		return slices.Contains(m.Traps, addressOf(r.To))
+		return isAmong(addressOf(r.To), m.Traps...)
 	})
 }

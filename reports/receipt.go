@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/store/seal"
 )
 
@@ -46,27 +47,27 @@ type receipt struct {
 // address.
 type recipientHash [4]byte
 
-// hash returns the hash of an address for this receipt.
-func (r *receipt) hash(address string) recipientHash {
+// hash returns the hash of one of an address's forms for this receipt.
+func (r *receipt) hash(form string) recipientHash {
 	m := hmac.New(sha256.New, r.salt[:])
-	m.Write([]byte(canonical(address)))
+	m.Write([]byte(form))
 	return recipientHash(m.Sum(nil))
 }
 
 // names reports whether the message went to an address.
 func (r *receipt) names(address string) bool {
-	return slices.Contains(r.recipients, r.hash(address))
+	key, spelled := formsOf(address)
+	return slices.Contains(r.recipients, r.hash(key)) || spelled != key && slices.Contains(r.recipients, r.hash(spelled))
 }
 
-// canonical returns the common form of all addresses of a mailbox: in lower case and without a plus
-// sign and what follows it.
-func canonical(address string) string {
-	at := strings.LastIndexByte(address, '@')
-	if at < 0 {
-		return strings.ToLower(address)
+// formsOf returns the common form of all addresses of a mailbox: in lower case, with A-labels, and without
+// a plus sign and what follows it. spelled keeps U-labels, as in receipts and votes of earlier versions.
+func formsOf(address string) (key, spelled string) {
+	if at := strings.LastIndexByte(address, '@'); at >= 0 {
+		local, _, _ := strings.Cut(address[:at], "+")
+		address = local + address[at:]
 	}
-	local, _, _ := strings.Cut(address[:at], "+")
-	return strings.ToLower(local + address[at:])
+	return mailaddr.Key(address), strings.ToLower(address)
 }
 
 // A sealer writes and reads receipts.
@@ -96,8 +97,13 @@ func (s *sealer) seal(id string, r receipt, to []string) string {
 	rand.Read(r.salt[:]) // never fails (crypto/rand)
 	plain = append(plain, r.salt[:]...)
 	for _, address := range to {
-		one := r.hash(address)
+		key, spelled := formsOf(address)
+		one := r.hash(key)
 		plain = append(plain, one[:]...)
+		if spelled != key { // for pods of earlier versions
+			one = r.hash(spelled)
+			plain = append(plain, one[:]...)
+		}
 	}
 	day := s.today()
 	sealed := append(binary.BigEndian.AppendUint16(nil, day), s.keys.Seal(purposeOf(day), plain)...)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 )
 
@@ -459,7 +460,7 @@ func (l *layer) copyAliases(aliases map[string]string) map[string]string {
 
 // normalMailbox returns an address in its canonical form, and other texts as they are.
 func normalMailbox(text string) string {
-	if address, err := normalAddress(text); err == nil {
+	if address, err := mailaddr.Normal(text); err == nil {
 		return address
 	}
 	return text

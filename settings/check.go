@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 )
 
@@ -76,7 +77,7 @@ func normalOwner(text string) (owner string, whose owners, err error) {
 		}
 		return text, tenants, nil
 	case strings.Contains(text, "@"):
-		if owner, err = normalAddress(text); err != nil {
+		if owner, err = mailaddr.Normal(text); err != nil {
 			return "", 0, invalid("owner", err.Error())
 		}
 		return owner, mailboxes, nil
@@ -85,17 +86,6 @@ func normalOwner(text string) (owner string, whose owners, err error) {
 		return "", 0, invalid("owner", err.Error())
 	}
 	return owner, domains, nil
-}
-
-func normalAddress(text string) (string, error) {
-	m, err := policy.ParseMailbox(text)
-	if err == nil {
-		_, err = policy.NormalDomain(m.Domain) // else what is stored could not be read again
-	}
-	if err != nil {
-		return "", err
-	}
-	return string(m.AppendAddress(nil)), nil
 }
 
 // Each kind has one of the functions below (kind.check). It returns a change's name and value in
@@ -117,7 +107,7 @@ func checkYes(value string) error {
 }
 
 func checkPerson(_, name, value string) (string, string, error) {
-	address, err := normalAddress(name)
+	address, err := mailaddr.Normal(name)
 	if err != nil {
 		return "", "", invalid("name", err.Error())
 	}
@@ -190,7 +180,7 @@ func checkDigest(_, name, value string) (string, string, error) {
 		return "", "", invalid("value", "zone: write one like Europe/Berlin")
 	}
 	if d.To != "" {
-		to, err := normalAddress(d.To)
+		to, err := mailaddr.Normal(d.To)
 		if err != nil {
 			return "", "", invalid("value", "to: "+err.Error())
 		}
@@ -206,7 +196,7 @@ func checkDigest(_, name, value string) (string, string, error) {
 }
 
 func checkAlias(owner, name, value string) (string, string, error) {
-	alias, err := normalAddress(name)
+	alias, err := mailaddr.Normal(name)
 	if err != nil {
 		return "", "", invalid("name", err.Error())
 	}
@@ -216,7 +206,7 @@ func checkAlias(owner, name, value string) (string, string, error) {
 	if value == "" {
 		return alias, "", nil
 	}
-	to, err := normalAddress(value)
+	to, err := mailaddr.Normal(value)
 	if err != nil {
 		return "", "", invalid("value", err.Error())
 	}

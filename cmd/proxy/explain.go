@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"sluice/filter"
+	"sluice/internal/mail/mailaddr"
 	"sluice/tracking"
 
 	"sluice/cmd/proxy/internal/assemble"
@@ -50,7 +51,7 @@ func (p *program) senderName(text string) (string, error) {
 	if client, err := netip.ParseAddr(text); err == nil {
 		return client.Unmap().WithZone("").String(), nil
 	}
-	name := strings.ToLower(strings.TrimSuffix(text, "."))
+	name := mailaddr.Fold(strings.TrimSuffix(text, "."))
 	if at := strings.LastIndexByte(name, '@'); at >= 0 && config.IsDomain(name[at+1:]) {
 		if own := sender.NameOf(name, p.state.Load().conf.KnownSites); strings.Contains(own, "@") {
 			return own, nil

@@ -9,6 +9,7 @@ import (
 
 	"sluice/console"
 	"sluice/dns"
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/tracking"
@@ -35,7 +36,7 @@ const clockSlack = time.Hour
 func (s site) Tenure(owner string) *tracking.Tenure {
 	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
 	if !isTenant {
-		if !s.book.WasClaimed(strings.ToLower(policy.DomainOf(owner))) {
+		if !s.book.WasClaimed(dnsname.Fold(policy.DomainOf(owner))) {
 			return nil
 		}
 		name = s.inForce().TenantOf(policy.DomainOf(s.Mailbox(owner))) // an alias's mail is that of its mailbox's tenant

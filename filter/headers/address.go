@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"sluice/filter"
+	"sluice/internal/mail/dnsname"
 	"sluice/stream/mime"
 )
 
@@ -47,7 +48,7 @@ func (m *mailbox) address() string {
 
 // sameOwner reports whether two domains belong to the same registered domain.
 func sameOwner(a, b []byte) bool {
-	return bytes.EqualFold(a, b) || filter.RegisteredDomain(strings.ToLower(string(a))) == filter.RegisteredDomain(strings.ToLower(string(b)))
+	return bytes.EqualFold(a, b) || filter.RegisteredDomain(dnsname.Fold(string(a))) == filter.RegisteredDomain(dnsname.Fold(string(b)))
 }
 
 // claimedDomain returns the first domain in a display name, or "", and whether it is in an address.

@@ -8,6 +8,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 )
 
@@ -201,7 +202,7 @@ func (m *message) showsOther(wantAddress bool) bool {
 
 // repliesToFreemail reports whether Reply-To has an address that anybody can get.
 func (m *message) repliesToFreemail() bool {
-	return m.count[replyTo] > 0 && m.sites.Of(strings.ToLower(string(m.replyTo.Domain)))&sites.Mailbox != 0
+	return m.count[replyTo] > 0 && m.sites.Of(dnsname.Fold(string(m.replyTo.Domain)))&sites.Mailbox != 0
 }
 
 // divertsToFreemail reports whether replies go to a freemail address, and From has none.

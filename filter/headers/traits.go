@@ -9,6 +9,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/internal/mail/dnsname"
 	"sluice/stream/mime"
 )
 
@@ -142,7 +143,7 @@ func (m *message) claims() (brand string, hit bool) {
 }
 
 // fromIs reports whether the domain in From is of one of the kinds.
-func (m *message) fromIs(k sites.Kind) bool { return m.sites.Of(m.domain)&k != 0 }
+func (m *message) fromIs(k sites.Kind) bool { return m.sites.Of(dnsname.Fold(m.domain))&k != 0 }
 
 // employer matches the employer in names like "Ann Example (Google)".
 var employer = regexp.MustCompile(`\([^()]*\)`)

@@ -9,17 +9,14 @@ import (
 	"golang.org/x/net/publicsuffix"
 
 	"sluice/filter"
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/parse/byteset"
 )
 
 // hostSize is the longest host name: 253 octets, the limit of RFC 1035 section 2.3.4 as text.
 const hostSize = 253
 
-// names converts U-labels to A-labels as browsers do for a look-up. It accepts underscores, which
-// are valid in DNS.
-var names = idna.New(idna.MapForLookup(), idna.BidiRule(), idna.StrictDomainName(false))
-
-// loose converts names that the variable names rejects, since a resolver may be less strict.
+// loose converts names that dnsname.ToASCII rejects, since a resolver may be less strict.
 var loose = idna.New(idna.MapForLookup(), idna.ValidateLabels(false), idna.CheckHyphens(false),
 	idna.CheckJoiners(false), idna.VerifyDNSLength(false), idna.StrictDomainName(false))
 
@@ -129,7 +126,7 @@ func (c *canon) decodeHost(h []byte) ([]byte, bool) {
 			}
 			return r
 		}, string(h))
-		name, err := names.ToASCII(visible)
+		name, err := dnsname.ToASCII(visible)
 		if err != nil {
 			if name, err = loose.ToASCII(visible); err != nil {
 				return nil, false

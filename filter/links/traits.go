@@ -10,6 +10,7 @@ import (
 	"sluice/filter/internal/phrases"
 	sums "sluice/filter/internal/traits"
 	"sluice/filter/sites"
+	"sluice/internal/mail/dnsname"
 	"sluice/stream/mime"
 )
 
@@ -66,7 +67,7 @@ func (t *traits) field(f mime.Field) {
 		for list := f.Value; len(list) > 0 && t.from == ""; {
 			var m mime.Mailbox
 			m, list = mime.NextMailbox(list)
-			t.from = registered(strings.ToLower(string(m.Domain)))
+			t.from = registered(dnsname.Fold(string(m.Domain)))
 		}
 	case isField(f, "to") && t.to == "":
 		m, _ := mime.NextMailbox(f.Value)

@@ -6,6 +6,8 @@ import (
 	"unicode"
 
 	"golang.org/x/net/publicsuffix"
+
+	"sluice/internal/mail/dnsname"
 )
 
 // Of returns all kinds of a host and of the domains above it. host must be in lower case.
@@ -37,7 +39,7 @@ func (l *List) Claimed(text, domain string) string {
 // isOwner reports whether a domain belongs to a brand. A domain at which anybody can get an address
 // or a page belongs to none.
 func (l *List) isOwner(domain string) bool {
-	domain = strings.ToLower(domain)
+	domain = dnsname.Fold(domain)
 	if l.Of(domain)&(Mailbox|Hosting) != 0 {
 		return false
 	}

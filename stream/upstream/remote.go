@@ -10,9 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/net/idna"
-
 	"sluice/dns"
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/outgoing/mtasts"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -69,7 +68,7 @@ func (far *farRequest) note(u *session, rt *policy.Route) {
 // aLabels returns a domain as the DNS and certificates have it, or unchanged if it is invalid.
 func aLabels(domain string) string {
 	if !isASCII(domain) {
-		if a, err := idna.Lookup.ToASCII(domain); err == nil {
+		if a, err := dnsname.ToASCII(domain); err == nil {
 			return a
 		}
 	}

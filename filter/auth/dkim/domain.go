@@ -3,13 +3,9 @@ package dkim
 import (
 	"strings"
 
-	"golang.org/x/net/idna"
-
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/parse/byteset"
 )
-
-// names converts U-labels to A-labels. It accepts underscores, which selectors may have.
-var names = idna.New(idna.MapForLookup(), idna.BidiRule(), idna.StrictDomainName(false))
 
 // Lengths of a domain and of one of its labels, in octets (RFC 1035 section 2.3.4).
 const (
@@ -22,15 +18,7 @@ var notInLabel = byteset.Where(func(c byte) bool { return strings.IndexByte("abc
 // Domain returns a name in lower case and with A-labels, without a final dot, or "" if it is not a
 // valid name of a host, a domain or a key.
 func Domain(text string) string {
-	text = strings.TrimSuffix(text, ".")
-	if strings.ContainsFunc(text, func(r rune) bool { return r >= 0x80 }) {
-		a, err := names.ToASCII(text)
-		if err != nil {
-			return ""
-		}
-		text = a
-	}
-	text = strings.ToLower(text)
+	text = dnsname.Fold(strings.TrimSuffix(text, ".")) // an invalid name keeps octets that no label may have
 	if len(text) > longestDomain {
 		return ""
 	}

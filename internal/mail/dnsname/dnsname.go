@@ -1,5 +1,6 @@
-// Package dnsname finds the domain under which a name is registered, by the list of public suffixes.
-// It stands below package policy, which cannot import filter.RegisteredDomain.
+// Package dnsname converts international names to A-labels, by the program's one IDNA profile, and finds
+// the domain under which a name is registered, by the list of public suffixes. It stands below package
+// policy, which cannot import filter.RegisteredDomain.
 package dnsname
 
 import "golang.org/x/net/publicsuffix"

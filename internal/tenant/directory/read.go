@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/mailboxes"
 )
 
@@ -177,7 +178,7 @@ func (e *entry) addAddresses(found *ldap.Entry, names []string, t Tenant) error 
 				if len(value) > len(prefix) && strings.EqualFold(value[:len(prefix)], prefix) {
 					value = value[len(prefix):]
 				}
-				if address, ok := mailboxes.Normal(value); ok && t.Owns(address[strings.LastIndexByte(address, '@')+1:]) {
+				if address, err := mailaddr.Normal(value); err == nil && len(address) <= mailboxes.MaxAddress && t.Owns(address[strings.LastIndexByte(address, '@')+1:]) {
 					e.addresses = append(e.addresses, address)
 				}
 			}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"sluice/internal/mail/mailaddr"
 )
 
 // An Invalid is the error for input that cannot be saved. Reason is a sentence for its author.
@@ -15,7 +17,7 @@ type Invalid struct {
 func (e *Invalid) Error() string { return e.Reason }
 
 func invalid(field, reason string) error {
-	return &Invalid{strings.ToValidUTF8(field[:min(len(field), maxAddress)], ""), reason}
+	return &Invalid{strings.ToValidUTF8(field[:min(len(field), MaxAddress)], ""), reason}
 }
 
 // A Plan has the changes for one request or reading, and says what they do.
@@ -195,8 +197,8 @@ func (l List) checkAddresses(texts []string) ([]string, error) {
 // normalise is checkAddresses in place.
 func (l List) normalise(all []string) error {
 	for i, text := range all {
-		var ok bool
-		if all[i], ok = Normal(text); !ok {
+		var err error
+		if all[i], err = mailaddr.Normal(text); err != nil || len(all[i]) > MaxAddress {
 			return invalid(text, "This is not a mail address.")
 		}
 		if !l.owns(all[i]) {

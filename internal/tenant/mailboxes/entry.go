@@ -3,8 +3,6 @@ package mailboxes
 import (
 	"slices"
 	"strings"
-
-	"sluice/policy"
 )
 
 const (
@@ -17,8 +15,8 @@ const (
 	// MaxMembers is the largest number of members who get a group's digest: 100. That of a larger
 	// group goes to the group's address.
 	MaxMembers = 100
-	// maxAddress is the longest address, in octets (RFC 5321 section 4.5.3.1).
-	maxAddress = 320
+	// MaxAddress is the longest address, in octets (RFC 5321 section 4.5.3.1).
+	MaxAddress = 320
 )
 
 // Roles of a mailbox in its tenant.
@@ -46,22 +44,6 @@ type Mailbox struct {
 	Role      string   `json:"role"`
 	Members   []string `json:"members,omitempty"` // of a group: they get its digest
 	Source    string   `json:"source,omitempty"`  // "ldap" if the directory has it; ignored in input
-}
-
-// Normal returns an address in its canonical form, and whether text is one.
-func Normal(text string) (address string, ok bool) {
-	m, err := policy.ParseMailbox(strings.TrimSpace(text))
-	if err != nil {
-		return "", false
-	}
-	var space [policy.AddressSpace]byte
-	if normal := m.AppendAddress(space[:0]); string(normal) != text {
-		if _, err := policy.NormalDomain(m.Domain); err != nil { // what is stored could not be read again
-			return "", false
-		}
-		text = string(normal)
-	}
-	return text, len(text) <= maxAddress
 }
 
 // A Source is who has made an entry.

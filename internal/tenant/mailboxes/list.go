@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 )
 
@@ -53,7 +54,10 @@ func (l List) Has(address string) bool {
 func (l List) Page(from, search string, limit int) (page []Mailbox, next string) {
 	x, page := l.Index, []Mailbox{}
 	search = strings.ToLower(search)
-	matches := func(address string) bool { return strings.Contains(address, search) }
+	folded := mailaddr.Fold(search) // for a domain in U-labels
+	matches := func(address string) bool {
+		return strings.Contains(address, search) || folded != search && strings.Contains(address, folded)
+	}
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 	l.each(from, func(address string) bool {

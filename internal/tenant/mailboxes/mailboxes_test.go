@@ -118,7 +118,7 @@ func TestLimits(t *testing.T) {
 		"1000 further":   {{Address: "a@school.test", Addresses: many}},
 		"100 members":    {{Address: "a@school.test", Members: many[:MaxMembers+1]}},
 		"not in the":     {{Address: "a@school.test", Members: []string{"dr@clinic.test"}}},
-		"not a mail add": {box(strings.Repeat("a", maxAddress))},
+		"not a mail add": {box(strings.Repeat("a", MaxAddress))},
 	} {
 		if _, err := newList().Replace(all); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

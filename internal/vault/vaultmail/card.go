@@ -7,9 +7,8 @@ import (
 	"strings"
 	"unicode"
 
-	"golang.org/x/net/idna"
-
 	"sluice/filter"
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/stream"
@@ -113,8 +112,8 @@ func splitFrom(from string) (name, address string) {
 
 // isProved reports whether SPF or DKIM has proved the domain of a reverse-path, or a domain above it.
 func isProved(from wire.Path, identities []filter.Identity) bool {
-	domain, err := idna.ToASCII(strings.ToLower(from.Domain()))
-	return err == nil && domain != "" && slices.ContainsFunc(identities, func(i filter.Identity) bool {
+	domain := dnsname.Fold(from.Domain())
+	return domain != "" && slices.ContainsFunc(identities, func(i filter.Identity) bool {
 		return i.Authenticates && (i.Method == "spf" || i.Method == "dkim") && strings.HasSuffix("."+domain, "."+i.Domain)
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 
 	"sluice/config"
 	"sluice/dns"
@@ -266,11 +265,18 @@ func (b *builder) buildAntivirus() []filter.Entry {
 	return []filter.Entry{{Module: engines, Deadline: engines.Deadline(), OnFailure: engines.OnFailure()}}
 }
 
-// ReportAddresses returns the report addresses and traps in lower case.
+// ReportAddresses returns the report addresses and traps in the form in which they are compared.
 func (l *Loaded) ReportAddresses() *reports.Addresses {
-	at := &reports.Addresses{Spam: strings.ToLower(l.Reports.Spam), Ham: strings.ToLower(l.Reports.Ham)}
+	keyOf := func(text string) string {
+		m, err := policy.ParseMailbox(text)
+		if err != nil {
+			return "" // it is not set
+		}
+		return string(m.AppendTo(nil))
+	}
+	at := &reports.Addresses{Spam: keyOf(l.Reports.Spam), Ham: keyOf(l.Reports.Ham)}
 	for _, trap := range l.Reports.Traps {
-		at.Traps = append(at.Traps, strings.ToLower(trap))
+		at.Traps = append(at.Traps, keyOf(trap))
 	}
 	return at
 }
