@@ -48,8 +48,8 @@ lint: vet api ## formatting, vet, staticcheck, the Python example, and the expor
 	pyflakes3 examples/bulk
 	mypy --strict --cache-dir=/dev/null examples/bulk
 
-api: ## code that was written for the released version's Go packages must still compile
-	go run -C .ci/api . ../.. ../../testdata/released/api.txt
+api: ## code that was written for a released version's Go packages must still compile
+	go run -C .ci/api . ../.. $(addprefix ../../,$(wildcard testdata/released/api.txt testdata/released/*/api.txt))
 
 fuzz: ## every fuzz target for FUZZTIME (default 60s) each
 	@FUZZTIME=$(FUZZTIME) .ci/fuzz

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -88,6 +89,14 @@ func (m *module) parseDeclarations(text []byte) (*apidiff.Module, error) {
 	return api, nil
 }
 
+// moved has the present paths of the internal packages whose types the API of 3b7d52a5 mentions. No other module
+// can import them, so their paths break nothing. The names of the types are still compared.
+var moved = map[string]string{
+	"sluice/internal/brand":       "sluice/internal/ui/brand",
+	"sluice/internal/mailboxes":   "sluice/internal/tenant/mailboxes",
+	"sluice/internal/vaultaccess": "sluice/internal/vault/vaultaccess",
+}
+
 // declarations is an importer that prefers the kept declarations to compiled code.
 type declarations struct {
 	files   map[string][]byte // by import path
@@ -97,7 +106,7 @@ type declarations struct {
 
 func (d *declarations) Import(path string) (*types.Package, error) {
 	if d.files[path] == nil {
-		return d.others.Import(path)
+		return d.others.Import(cmp.Or(moved[path], path))
 	}
 	if pkg := d.checked[path]; pkg != nil {
 		return pkg, nil

@@ -1,4 +1,4 @@
-// Command api fails if the exported Go API has changed in a way that breaks code written for the released
+// Command api fails if the exported Go API has changed in a way that breaks code written for a released
 // version. "make api" runs it, and so does "make lint".
 //
 // The released API is kept as Go declarations with empty bodies. Unlike a commit they are in every copy of
@@ -10,6 +10,7 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -22,27 +23,37 @@ import (
 func main() {
 	write := flag.Bool("write", false, "write the module's API to FILE, at a release")
 	flag.Parse()
-	if flag.NArg() != 2 {
-		fmt.Fprintln(os.Stderr, "usage: api [-write] MODULE-FOLDER FILE")
+	var err error
+	switch {
+	case *write && flag.NArg() == 2:
+		err = record(flag.Arg(0), flag.Arg(1))
+	case !*write && flag.NArg() >= 2:
+		err = check(flag.Arg(0), flag.Args()[1:]...)
+	default:
+		fmt.Fprintln(os.Stderr, "usage: api MODULE-FOLDER FILE...\n       api -write MODULE-FOLDER FILE")
 		os.Exit(2)
 	}
-	run := check
-	if *write {
-		run = record
-	}
-	if err := run(flag.Arg(0), flag.Arg(1)); err != nil {
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "api:", err)
 		os.Exit(1)
 	}
 }
 
-// check returns an error that lists the incompatible changes from the API in file to the module in folder.
-func check(folder, file string) error {
-	text, err := os.ReadFile(file)
+// check returns an error that lists the incompatible changes from the API in each file to the module in folder.
+func check(folder string, files ...string) error {
+	now, err := loadModule(folder)
 	if err != nil {
 		return err
 	}
-	now, err := loadModule(folder)
+	var all []error
+	for _, file := range files {
+		all = append(all, compare(file, now))
+	}
+	return errors.Join(all...)
+}
+
+func compare(file string, now *module) error {
+	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
@@ -52,8 +63,8 @@ func check(folder, file string) error {
 	}
 	changes := apidiff.ModuleChanges(released, now.api).Changes
 	if broken := slices.DeleteFunc(changes, func(c apidiff.Change) bool { return c.Compatible }); len(broken) > 0 {
-		return fmt.Errorf("these changes break code written for the released version:%s\n"+
-			"Keep the old name and signature, and add a new function or an optional interface", listChanges(broken))
+		return fmt.Errorf("these changes break code written for the version in %s:%s\n"+
+			"Keep the old name and signature, and add a new function or an optional interface", file, listChanges(broken))
 	}
 	return nil
 }

@@ -36,10 +36,9 @@ type Old = Key
 func Open(name string) Store { return nil }
 `
 
-func TestCheck(t *testing.T) {
-	folder := t.TempDir()
-	file := filepath.Join(folder, "api.txt")
-	write := func(name, text string) {
+// writerOf returns a function that writes files below folder.
+func writerOf(t *testing.T, folder string) func(name, text string) {
+	return func(name, text string) {
 		t.Helper()
 		name = filepath.Join(folder, name)
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
@@ -49,6 +48,12 @@ func TestCheck(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+}
+
+func TestCheck(t *testing.T) {
+	folder := t.TempDir()
+	file := filepath.Join(folder, "api.txt")
+	write := writerOf(t, folder)
 	write("go.mod", "module m\ngo 1.26\n")
 	write("a/a.go", releasedCode)
 	write("b/b.go", "package b\nfunc B() {}")
@@ -90,5 +95,51 @@ func TestCheck(t *testing.T) {
 	write("api.txt", "")
 	if err := check(folder, file); err == nil {
 		t.Error("an empty file passes")
+	}
+}
+
+func TestEachReleaseIsChecked(t *testing.T) {
+	folder := t.TempDir()
+	write := writerOf(t, folder)
+	write("go.mod", "module m\ngo 1.26\n")
+	write("first.txt", "-- m/a --\npackage a\nfunc First() {}\n")
+	write("second.txt", "-- m/a --\npackage a\nfunc Second() {}\n")
+	for code, want := range map[string]string{
+		"func First() {}; func Second() {}": "",
+		"func First() {}":                   "second.txt:\n\t./a.Second: removed",
+		"func Second() {}":                  "first.txt:\n\t./a.First: removed",
+	} {
+		write("a/a.go", "package a\n"+code)
+		err := check(folder, filepath.Join(folder, "first.txt"), filepath.Join(folder, "second.txt"))
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", code, err, want)
+		}
+	}
+}
+
+func TestOnlyTheListedMovesAreIgnored(t *testing.T) {
+	folder := t.TempDir()
+	write := writerOf(t, folder)
+	write("go.mod", "module sluice\ngo 1.26\n")
+	for _, path := range []string{"ui/brand", "elsewhere/brand", "ui/other"} {
+		write("internal/"+path+"/p.go", "package p\ntype T struct{}\ntype U struct{}")
+	}
+	code := func(path, field string) string {
+		return "package a\nimport p \"sluice/internal/" + path + "\"\ntype Config struct{ " + field + " }\n"
+	}
+	for _, c := range []struct{ from, to, field, want string }{
+		{"brand", "ui/brand", "Look p.T", ""},
+		{"brand", "ui/brand", "Look p.U", "Look: changed"},
+		{"brand", "ui/brand", "Look *p.T", "Look: changed"},
+		{"brand", "ui/brand", "Brand p.T", "Look: removed"},
+		{"brand", "elsewhere/brand", "Look p.T", "Look: changed"},
+		{"other", "ui/other", "Look p.T", "no longer uses this package"},
+	} {
+		write("api.txt", "-- sluice/a --\n"+code(c.from, "Look p.T"))
+		write("a/a.go", code(c.to, c.field))
+		err := check(folder, filepath.Join(folder, "api.txt"))
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s becomes %s, with %s: got %v, want %q", c.from, c.to, c.field, err, c.want)
+		}
 	}
 }
