@@ -1,0 +1,55 @@
+package settings
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"sluice/cluster"
+	"sluice/internal/testkit/released"
+	"sluice/store"
+)
+
+// The checkpoint and the journal after it have the changes that the release listed.
+func TestReleasedRecordsOpen(t *testing.T) {
+	var answers struct {
+		Page struct {
+			Changes []struct {
+				Time                          time.Time
+				Who, Owner, Kind, Name, After string
+			}
+		} `json:"/changes"`
+	}
+	released.Second.ReadJSON(t, "answers.json", &answers)
+	released.Second.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		b := Open(Config{Stores: []store.Store{released.Second.Store(t)}, Keys: released.Keys(), Pods: cluster.New(cluster.Config{}), Now: time.Now})
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go b.Run(ctx)
+		time.Sleep(2 * time.Second)
+		if err := b.Ready(); err != nil || b.Problems() != nil {
+			t.Fatalf("%v, with the problems %v", err, b.Problems())
+		}
+		got := b.Changes(Filter{Owner: func(string) bool { return true }, Limit: 100})
+		if len(got) != 39 || len(answers.Page.Changes) != 39 {
+			t.Fatalf("got %d changes and want %d, not 39 of each", len(got), len(answers.Page.Changes))
+		}
+		for i, want := range answers.Page.Changes {
+			if r := got[i]; !r.Time.Equal(want.Time) || r.Who != want.Who || r.Owner != want.Owner || r.Kind != want.Kind || r.Name != want.Name || r.Value != want.After {
+				t.Errorf("got %+v, want %+v", r, want)
+			}
+		}
+		for _, c := range []Change{{Owner: "tenant:shop", Kind: OIDC, Value: `"client_id":"sluice"`}, {Owner: "tenant:firm", Kind: LDAP, Value: "dc=school,dc=test"}} {
+			if !strings.Contains(b.Secret(c.Owner, c.Kind, ""), c.Value) {
+				t.Errorf("%s of %s lacks %s", c.Kind, c.Owner, c.Value)
+			}
+		}
+		// Nobody is known as an operator here, so only the record of the choice can say so.
+		servers := recordsOf(&b.memory, "tenant:firm").ofKind(9)
+		if len(servers) != 1 || !slices.Equal(b.chosenByOperators("tenant:firm", servers[0]), []string{"127.0.0.1:30438"}) {
+			t.Error("the server does not count as an operator's choice")
+		}
+	})
+}
