@@ -26,6 +26,10 @@ func (r *Recorder) appendPostfix(b []byte, rec *stream.Record, p *Privacy) []byt
 	var space [textSpace]byte
 	client := append(p.appendIP(append(space[:0], "unknown["...), rec.Peer.Addr()), ']')
 	if rec.ID == "" {
+		if strings.HasPrefix(rec.Rule, "smtp.tls_") {
+			b = add(r.postfixHead(b, rec, "smtpd", rec.Session), "SSL_accept error from ")
+			b = add(append(b, client...), ": ", rec.Rule, "\n")
+		}
 		b = r.postfixHead(b, rec, "smtpd", rec.Session)
 		b = append(append(b, "disconnect from "...), client...)
 		b = add(p.appendForeign(add(b, ", helo=<"), rec.Helo, nil), ">, stage=", rec.Stage, ", code=")

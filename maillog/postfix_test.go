@@ -72,3 +72,19 @@ func TestPostfixEnds(t *testing.T) {
 		}
 	}
 }
+
+// A failed handshake has a line before that of the session, which stays as it is.
+func TestPostfixHandshakeLine(t *testing.T) {
+	const head = "Nov 21 20:01:02 pod-1 sluice/smtpd[42]: S: "
+	const last = head + "disconnect from unknown[2001:db8:1:2::3], helo=<me>, stage=connect, code=0\n"
+	for rule, want := range map[string]string{
+		"smtp.tls_version":    head + "SSL_accept error from unknown[2001:db8:1:2::3]: smtp.tls_version\n" + last,
+		"smtp.relay_password": last,
+	} {
+		like := testRecord(t)
+		rec := &stream.Record{Session: "S", Time: like.Time, Peer: like.Peer, Helo: "me", Verdict: stream.NoMessage, Stage: "connect", Rule: rule}
+		if got := lineOf(t, "postfix", config.Privacy{Level: "none", ClientIP: "full"}, rec); got != want {
+			t.Errorf("got\n%swant\n%s", got, want)
+		}
+	}
+}

@@ -296,9 +296,9 @@ func (tx *transaction) recordRefusal(r *Record) {
 	tx.ended.scope = last.scope
 }
 
-// sessionRecord returns the record of a session that ends before MAIL.
+// sessionRecord returns the record of a session that ends before MAIL, or with a failed handshake.
 func (s *session) sessionRecord() *Record {
-	now, rule := time.Now(), ""
+	now, rule := time.Now(), s.tlsFailure
 	if s.relay != nil && s.relay.wrongPassword {
 		rule = rulePassword
 	}

@@ -34,8 +34,8 @@ type Server struct {
 	// Notes keeps small values that are needed when a message is sent again. Required.
 	Notes Notes
 	// Record gets a record of every transaction that ends, and of every session whose
-	// client has sent something but no MAIL; see also TurnedAway. It must not block. Nil: records
-	// are dropped.
+	// client has sent something but no MAIL, or whose TLS handshake has failed; see also TurnedAway.
+	// It must not block. Nil: records are dropped.
 	Record func(*Record)
 	// DNS looks up recipients' servers and clients' host names. Shutdown closes it. Nil: a
 	// Resolver that asks the system's servers.

@@ -1,15 +1,11 @@
 package stream
 
 import (
-	"context"
-	"crypto/tls"
 	"errors"
 	"io"
 	"net/netip"
 	"sync/atomic"
 	"time"
-
-	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/filter"
 	"sluice/internal/mail/sessionid"
@@ -59,6 +55,8 @@ type session struct {
 	records []*Record // of finished transactions, whose replies are not sent yet
 	claims  []claim   // the 250s that the client may not have yet
 
+	tlsFailure string // the rule for a handshake that has failed (handshake.go)
+
 	phase atomic.Int32 // one of the phases below, for Shutdown
 }
 
@@ -89,10 +87,10 @@ func (s *session) serve() {
 
 // greet queues the greeting. It returns false if implicit TLS comes first and fails.
 func (s *session) greet() bool {
+	s.visit = s.chain(s.setup).Visit()
 	if s.listen.Implicit && !s.startTLS() {
 		return false
 	}
-	s.visit = s.chain(s.setup).Visit()
 	s.visit.Connect(s.server.ctx, s.info) // look-ups begin; RCPT waits for them
 	// There is no delay in shadow mode. As the recipients are not known yet, only the shadow mode
 	// of the whole installation counts here.
@@ -267,29 +265,6 @@ func (s *session) gone() bool {
 	return err != nil
 }
 
-// startTLS makes the handshake. If that fails, it returns false, and the session must end.
-func (s *session) startTLS() bool {
-	wait := s.setup.Timeouts.SenderTLS
-	if s.server.strained() {
-		wait = min(wait, strainedHandshake)
-	}
-	s.conn.SetDeadline(time.Now().Add(wait))
-	if err := s.conn.StartTLSServer(context.Background(), s.listen.TLS()); err != nil {
-		countTLS("failed")
-		s.closing = true
-		return false
-	}
-	s.conn.SetDeadline(time.Time{})
-	st := s.conn.TLS().ConnectionState()
-	s.info.TLS = conn.TLSText(st)
-	countTLS(tls.VersionName(st.Version))
-	return true
-}
-
-func countTLS(version string) {
-	metrics.GetOrCreateCounter(`sluice_tls_sessions_total{direction="sender",version="` + version + `"}`).Inc()
-}
-
 // closeGracefully sends a FIN and waits a little for the client to close. This is needed if the
 // client's TCP has not yet acknowledged a 250, or if the client may still be writing: a close
 // with unread octets resets the connection, and the client would lose our last reply.
@@ -331,7 +306,7 @@ func (s *session) end() {
 	}
 	s.settle(true)
 	s.passRecords()
-	if s.serial == 0 && (s.heard || s.in.Len() > 0) {
+	if s.serial == 0 && (s.heard || s.in.Len() > 0) || s.tlsFailure != "" {
 		s.server.Record(s.addCut(s.sessionRecord()))
 	} else if s.cut != notCut {
 		s.recordCut()

@@ -165,8 +165,7 @@ func socketFromFile(f *os.File) (*Socket, error) {
 	return &Socket{watchedListener: &watchedListener{TCPListener: tcp}}, nil
 }
 
-// A ListenerTLS has a listener's certificates. Its tls.Config stays the same when they change, so that session
-// tickets remain valid.
+// A ListenerTLS has a listener's certificates. Its tls.Config stays the same when they change.
 type ListenerTLS struct {
 	config *tls.Config
 	certs  atomic.Pointer[[]tls.Certificate]
@@ -179,6 +178,9 @@ func NewListenerTLS() *ListenerTLS {
 		DynamicRecordSizingDisabled: true,             // replies are short, and nothing else is written
 		MinVersion:                  tls.VersionTLS12, // RFC 8997 section 4: no older version for mail
 		GetCertificate:              l.choose,
+		// QUIRK: Microsoft's mail servers hang up if a TLS 1.3 ticket comes before they have sent their
+		// Finished, which is when Go sends it, and they do not fall back to clear text (golang/go#70232).
+		SessionTicketsDisabled: true,
 	}
 	return l
 }

@@ -1,10 +1,14 @@
 package process
 
 import (
+	"crypto/tls"
+	"io"
 	"net"
 	"strings"
 	"testing"
 	"time"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // An address that cannot be listened on ends the start with what to do about it.
@@ -41,5 +45,34 @@ func TestLivenessOfAcceptLoop(t *testing.T) {
 	}
 	if l.Alive(now.Add(acceptStall)) {
 		t.Error("away for long, but alive")
+	}
+}
+
+// A ticketCounter counts the tickets that a client gets.
+type ticketCounter struct{ n int }
+
+func (*ticketCounter) Get(string) (*tls.ClientSessionState, bool) { return nil, false }
+func (c *ticketCounter) Put(string, *tls.ClientSessionState)      { c.n++ }
+
+// No client gets a session ticket, neither with the first certificate nor with one that replaces it.
+func TestListenerSendsNoTickets(t *testing.T) {
+	l := NewListenerTLS()
+	for _, name := range []string{"first.test", "second.test"} {
+		l.Set([]tls.Certificate{smtptest.TheCA().Certificate(name)})
+		for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
+			var tickets ticketCounter
+			config := smtptest.TheCA().ClientConfig(name)
+			config.MaxVersion, config.ClientSessionCache = version, &tickets
+			near, far := net.Pipe()
+			go func() {
+				defer far.Close()
+				_, _ = io.WriteString(tls.Server(far, l.Get()), "220")
+			}()
+			got, err := io.ReadAll(tls.Client(near, config))
+			near.Close()
+			if string(got) != "220" || tickets.n > 0 {
+				t.Errorf("%s, %s: read %q (%v) and %d tickets", name, tls.VersionName(version), got, err, tickets.n)
+			}
+		}
 	}
 }
