@@ -59,6 +59,8 @@ var layers = []struct{ packages, never, reason string }{
 	{"filter/...", "stream cluster settings console config", "a module publishes findings, and declares what it needs"},
 	{"internal/vault", "stream/... policy filter/...", "the vault knows no sessions and no rights"},
 	{"console", "stream config", "its Site gives it the settings in force"},
+	{"cmd/proxy/internal/assemble", "cmd/proxy/internal/site console", "commands check a file without a running proxy"},
+	{"cmd/proxy/internal/site", "cmd/proxy/internal/daemon", "the site is handed what it needs"},
 	{"cmd/proxy", "internal/testkit/...", "what tests share is no part of the program"},
 }
 
@@ -188,7 +190,7 @@ var writers = func() map[string]bool {
 }()
 
 // mayWrite are the folders with code that is not part of the running program, and the store that is a folder.
-var mayWrite = []string{"bench", "internal/testkit/smtptest", "store/internal/folder"}
+var mayWrite = []string{"bench", "internal/testkit/proxytest", "internal/testkit/smtptest", "store/internal/folder"}
 
 func TestNoCallCanWriteAFile(t *testing.T) {
 	const reason = "no content and no address of a message may reach a disk (I6), so the program opens no files for writing"

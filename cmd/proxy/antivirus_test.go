@@ -2,48 +2,14 @@ package main
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"sluice/filter/literal"
 	"sluice/internal/testkit/smtptest"
 )
-
-// A reload starts the health checks of new engines, and stops those of removed
-// ones.
-func TestEnginesOverReload(t *testing.T) {
-	smtptest.CheckLeaks(t)
-	engine, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer engine.Close()
-	engine.(*net.TCPListener).SetDeadline(time.Now().Add(time.Minute)) //nolint:errcheck // of an open socket
-	isAsked := func() {
-		t.Helper()
-		c, err := engine.Accept()
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.Close()
-	}
-	src := goodConfig(t, "")
-	p := newTestProgram(t, src)
-	reload := func(extra string) {
-		t.Helper()
-		writeFile(t, src.File, baseConfig+extra)
-		if _, err := p.reload(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	reload(fmt.Sprintf("antivirus: {engines: [{name: one, address: %q}]}\n", engine.Addr()))
-	isAsked()
-	reload("")
-}
 
 // scan asks the engines that are configured.
 func TestScanWithEngine(t *testing.T) {

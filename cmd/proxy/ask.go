@@ -15,6 +15,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 )
 
@@ -44,7 +45,7 @@ func (f adminFlags) address(a *app) (string, error) {
 	if f.Config == "" {
 		src.File, src.Stdin = "-", strings.NewReader("")
 	}
-	l, found := load(src)
+	l, found := assemble.Load(src)
 	// Without a hash the file was not read. The default address may be that of another process.
 	if errs, _ := found.Split(); len(errs) > 0 && (l.Hash == "" && f.Config != "" || l.Faulty("admin.address")) {
 		return "", fmt.Errorf("the admin address is not known; give it with --admin, or correct this:\n%w", errs)

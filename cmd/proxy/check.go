@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
@@ -23,6 +24,15 @@ func (f configFlags) source(a *app, file string) config.Source {
 	return config.Source{File: file, Stdin: a.stdin, Environ: a.environ, Flags: f.Set}
 }
 
+// load reads a configuration. Its warnings are dropped.
+func load(s config.Source) (*assemble.Loaded, error) {
+	l, found := assemble.Load(s)
+	if errs, _ := found.Split(); len(errs) > 0 {
+		return nil, errs
+	}
+	return l, nil
+}
+
 type checkConfigCommand struct {
 	File    string `arg:"" help:"Configuration file; - is standard input."`
 	Strict  bool   `help:"Exit with 2 if there are warnings."`
@@ -32,11 +42,11 @@ type checkConfigCommand struct {
 }
 
 func (c *checkConfigCommand) Run(a *app) error {
-	l, found := load(c.source(a, c.File))
+	l, found := assemble.Load(c.source(a, c.File))
 	if errs, _ := found.Split(); len(errs) == 0 {
-		l.shared.Stderr = a.stderr // only their workers can tell what is wrong with other people's modules
-		err := l.buildChains(a.ctx)
-		l.built.Stop()
+		// Only their workers can tell what is wrong with other people's modules.
+		built, err := l.Build(a.ctx, assemble.Shared{Stderr: a.stderr})
+		built.Stop()
 		more, isProblems := errors.AsType[config.Problems](err)
 		if err != nil && !isProblems {
 			return err
@@ -79,7 +89,7 @@ func (c *checkConfigCommand) Run(a *app) error {
 }
 
 // connect tries the servers, the engines, the DNS lists, the stores and Redis. It fails if one does not work.
-func (c *checkConfigCommand) connect(a *app, l *loaded) error {
+func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 	resolver := dns.New(l.DNSSettings())
 	defer resolver.Close()
 	servers := upstream.New(nil, resolver, nil)
@@ -113,10 +123,10 @@ func (c *checkConfigCommand) connect(a *app, l *loaded) error {
 	for _, w := range l.CheckExchangers(a.ctx, resolver) {
 		show(w, w.Works)
 	}
-	for _, r := range l.checkSenderRecords(a.ctx, resolver) {
+	for _, r := range checkSenderRecords(a.ctx, l, resolver) {
 		show(r, r.Works)
 	}
-	for _, r := range l.tryIssuers(a.ctx) {
+	for _, r := range tryIssuers(a.ctx, l) {
 		show(r, r.Works)
 	}
 	for i := range l.Stores {
@@ -127,7 +137,7 @@ func (c *checkConfigCommand) connect(a *app, l *loaded) error {
 		r := storewatch.Report(a.ctx, s)
 		show(r, r.Works)
 	}
-	for _, r := range l.tryDirectories(a.ctx, resolver) {
+	for _, r := range tryDirectories(a.ctx, l, resolver) {
 		show(r, r.Works)
 	}
 	if l.Cluster.Redis != "" {
@@ -165,9 +175,9 @@ type dumpCommand struct {
 }
 
 func (c *dumpCommand) Run(a *app) error {
-	l, found := load(c.source(a, c.Config))
-	if errs, _ := found.Split(); len(errs) > 0 {
-		return errs
+	l, err := load(c.source(a, c.Config))
+	if err != nil {
+		return err
 	}
 	return a.print(l.Dump(c.Effective))
 }
@@ -186,6 +196,19 @@ func (a *app) print(text string) error {
 }
 
 func (referenceCommand) Run(a *app) error { return a.print(config.Reference()) }
-func (metricsCommand) Run(a *app) error   { return a.print(metricsReference()) }
+func (metricsCommand) Run(a *app) error   { return a.print(daemon.MetricsReference()) }
 func (rulesCommand) Run(a *app) error     { return a.print(assemble.RulesReference()) }
 func (gtubeCommand) Run(a *app) error     { return a.print(literal.GTUBE() + "\n") }
+
+// printWideRights names those who have rights in tenants because of the top level. These are notes
+// and no warnings: they may well be meant, and then nothing could end them for --strict.
+func (c *checkConfigCommand) printWideRights(a *app, l *assemble.Loaded) error {
+	for _, note := range l.WideRights() {
+		if !c.JSON {
+			fmt.Fprintf(a.stdout, "%s: note: %s\n", note.At, note.Text)
+		} else if err := json.NewEncoder(a.stdout).Encode(withSeverity(note, "note")); err != nil {
+			return err
+		}
+	}
+	return nil
+}

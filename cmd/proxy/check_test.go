@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 	"net"
 	"strings"
@@ -72,5 +73,28 @@ cluster: {secret: %s, redis: "redis://`, server.Addr(), smtptest.StartDNS(t).Add
 		if code != c.exit || !strings.Contains(out, c.want) || strings.Contains(out, "hunter2") {
 			t.Errorf("exit %d, want %d and %q in\n%s%s", code, c.exit, c.want, out, errs)
 		}
+	}
+}
+
+func TestCheckNamesTopLevelRights(t *testing.T) {
+	src := goodConfig(t, twoTenants+`may: {users: [release], admins: [people, servers]}
+helpdesk: [desk@y.test]
+admins: [chief@y.test]
+console: {operators: [ops@elsewhere.test], tokens: [{name: monitor, token: "0123456789abcdef0123"}]}
+`)
+	var out bytes.Buffer
+	if code := run(t.Context(), []string{"check-config", src.File}, nil, &out, &out); code != exitDone {
+		t.Errorf("check-config: %d", code)
+	}
+	for _, want := range []string{
+		"note: desk@y.test sees", "note: chief@y.test sees", `note: the token "monitor" sees`, `note: the admins of the tenant "school" may choose`,
+		"warning: no route takes mail for elsewhere.test",
+	} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("check-config lacks %q:\n%s", want, &out)
+		}
+	}
+	if notes := mustLoad(t, goodConfig(t, "helpdesk: [desk@y.test]\n")).WideRights(); len(notes) > 0 {
+		t.Errorf("without tenants: %v", notes)
 	}
 }

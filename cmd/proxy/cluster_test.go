@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -69,8 +70,6 @@ func clusterConfigs(t *testing.T, n int, server, extra string) (pods []member, f
 	}
 	return pods, files
 }
-
-const guardedMessage = "Message-ID: <1@x.test>\r\nDate: Wed, 23 Dec 2026 12:00:00 +0000\r\nFrom: a@x.test\r\nSubject: once\r\n\r\nbody\r\n"
 
 // loseReply sends a message to a pod and hangs up before the reply. It calls meanwhile once
 // the server has the message.
@@ -194,7 +193,7 @@ func TestHandOverFailsInACluster(t *testing.T) {
 	stopPods(pods)
 }
 
-func statusOf(t *testing.T, admin string) (s clusterStatus) {
+func statusOf(t *testing.T, admin string) (s daemon.ClusterStatus) {
 	t.Helper()
 	code, out, errs := command(t, "", "cluster", "status", "--json", "--admin", admin)
 	if err := json.Unmarshal([]byte(out), &s); code != 0 || err != nil {

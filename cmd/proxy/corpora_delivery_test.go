@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
@@ -75,11 +76,11 @@ shadow: true
 bare_newline: reject
 routes: [{domains: [y.test], servers: [{address: "` + d.up.Addr() + `"}], tls: none}]
 `)})
-	modules, err := chain(conf, nil)
+	modules, err := chain(conf, assemble.Shared{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := setup(conf, conf.Policy, modules).WithDefaults()
+	s := conf.NewSetup(conf.Policy, modules).WithDefaults()
 	server := &stream.Server{
 		Setup: func() *stream.Setup { return s },
 		Notes: &smtptest.Notes{},

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/scan"
 	"sluice/config"
 	"sluice/filter"
@@ -168,7 +169,7 @@ func corporaScanner(t *testing.T) *scan.Scanner {
 	t.Helper()
 	conf := mustLoad(t, config.Source{File: "-", Stdin: strings.NewReader(scanConfig)})
 	s := &scan.Scanner{Ctx: context.Background(), Policy: conf.Policy}
-	if err := conf.buildScanner(s); err != nil {
+	if _, err := buildScanner(s, conf, assemble.Shared{}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {

@@ -13,12 +13,15 @@ import (
 	"syscall"
 	"time"
 
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/cmd/proxy/internal/demo"
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
 	"sluice/internal/outgoing/signing"
+	"sluice/internal/store/memstore"
 	"sluice/internal/vault"
+	"sluice/store"
 )
 
 type demoCommand struct {
@@ -114,7 +117,7 @@ func (c *demoCommand) Run(a *app) error {
 	conf := fmt.Sprintf(demoConfig, listen, far, relay, admin, names.Addr, good.Addr, dying.Addr, resting.Addr, good.Addr,
 		rand.Text()+rand.Text(), vaultKey)
 	log := &lateLog{out: a.stdout}
-	p, ended, err := startDemoProxy(ctx, a, conf, signingKey, log, good)
+	p, ended, err := startDemoProxy(ctx, conf, signingKey, log, good)
 	if err != nil {
 		return err
 	}
@@ -140,11 +143,11 @@ func (c *demoCommand) Run(a *app) error {
 		}
 		return nil
 	}
-	link, err := p.console.SignInLink("operator", "")
+	link, err := p.Console().SignInLink("operator", "")
 	if err != nil {
 		return err
 	}
-	if err := p.held.SendNow(ctx, demo.Ann); err != nil {
+	if err := p.Quarantine().SendNow(ctx, demo.Ann); err != nil {
 		return err
 	}
 	fmt.Fprintf(a.stdout, demoMore, admin, link, listen, listen, literal.GTUBE(), admin)
@@ -186,24 +189,26 @@ func makeDemoKeys() (*signing.Key, string, error) {
 }
 
 // startDemoProxy starts the proxy like "sluice run". The channel gets the error that ends the proxy.
-func startDemoProxy(ctx context.Context, a *app, conf string, key *signing.Key, log io.Writer, server *demo.Server) (*program, <-chan error, error) {
+func startDemoProxy(ctx context.Context, conf string, key *signing.Key, log io.Writer, server *demo.Server) (*daemon.Proxy, <-chan error, error) {
 	src := config.Source{File: "-", Stdin: strings.NewReader(conf)}
-	loaded, found := load(src)
-	if errs, _ := found.Split(); len(errs) > 0 {
-		return nil, nil, errs
+	loaded, err := load(src)
+	if err != nil {
+		return nil, nil, err
 	}
 	loaded.Stores[0].URL = demoStoreURL
 	loaded.Relay.DKIM = []config.SigningKey{{}}
 	loaded.Keyring = signing.NewKeyring([]*signing.Key{key}, loaded.Policy.HolderOf, func() signing.Resolver { return dns.New(loaded.DNSSettings()) })
-	p, err := newProgram(&app{ctx: ctx, stdout: log, stderr: a.stderr}, src, loaded)
+	p, err := daemon.New(ctx, loaded, daemon.Options{
+		Source: src, Log: log, Version: build().Version, Inbox: server.ServeInbox,
+		OpenStore: func(c *config.Store) (store.Store, error) { return memstore.New(c.Name, demoRoom), nil },
+	})
 	if err != nil {
 		return nil, nil, err
 	}
-	p.inbox = server.ServeInbox
 	ended := make(chan error, 1)
 	go func() {
-		err := p.serve(ctx)
-		p.lines.Close(flushWait)
+		err := p.Serve(ctx)
+		p.Close()
 		ended <- err
 	}()
 	return p, ended, nil

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/filter/literal"
-
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/demo"
+	"sluice/filter/literal"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -120,7 +120,7 @@ func TestDemoInbox(t *testing.T) {
 
 // A store that loses everything at a stop must not stand behind a real 250.
 func TestOnlyTheDemoHasAStoreInMemory(t *testing.T) {
-	_, found := load(goodConfig(t, storeSecret+`stores: [{name: memory, url: "`+demoStoreURL+`"}]`))
+	_, found := assemble.Load(goodConfig(t, storeSecret+`stores: [{name: memory, url: "`+demoStoreURL+`"}]`))
 	if errs, _ := found.Split(); len(errs) == 0 || !strings.Contains(errs.Error(), demoStoreURL) {
 		t.Errorf("errors: %v", errs)
 	}

@@ -1,107 +1,145 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"iter"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
 
-	"sluice/console"
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/config"
+	"sluice/dns"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
-// directoryAuthor is the author of what was read from a directory, as the list of changes shows it.
-const directoryAuthor = "ldap"
+type directoryCommand struct {
+	Config string `required:"" help:"Configuration file." placeholder:"FILE"`
+	Tenant string `help:"Whose directory. Unset: that of the top level." placeholder:"NAME"`
+	configFlags
+}
 
-// openDirectories makes the part that reads directories. Call it when there is a book.
-func (p *program) openDirectories() {
-	s, index := site{p}, p.book.MailboxIndex()
-	p.follower = directory.NewFollower(directory.Config{
-		Sources: s.directorySources, Source: s.directorySource, Dial: directory.DialBy(p.dns.LookupServer), Pods: p.pod, Log: p.log,
-		List: func(tenant string) (mailboxes.List, func(string) bool) {
-			s.Refresh()
-			owns := func(domain string) bool { name, ok := s.TenantOf(domain); return ok && name == tenant }
-			return mailboxes.List{Index: index, Tenant: tenant, Owns: owns}, p.console.ReservedIn(tenant)
-		},
-		Save: func(ctx context.Context, plan *mailboxes.Plan) error {
-			return p.book.PutMailboxes(ctx, directoryAuthor, plan)
-		},
-		Ready: func() bool { return p.unready.Load() == nil && !s.Incomplete() },
+// Run prints a reading as the body for PUT /mailboxes, one mailbox a line.
+func (c *directoryCommand) Run(a *app) error {
+	l, err := load(c.source(a, c.Config))
+	if err != nil {
+		return err
+	}
+	if l.Directories.Sources[c.Tenant] == "" {
+		return errNoDirectory(l, c.Tenant)
+	}
+	resolver := dns.New(l.DNSSettings())
+	defer resolver.Close()
+	reading, err := readDirectory(a.ctx, l, resolver, c.Tenant)
+	if err != nil {
+		return fmt.Errorf("read the directory: %w", err)
+	}
+	lines := make([]string, len(reading.Mailboxes))
+	for i, m := range reading.Mailboxes {
+		line, _ := json.Marshal(m) // only strings
+		lines[i] = string(line)
+	}
+	fmt.Fprintln(a.stderr, describeReading(reading))
+	return a.print("{\"mailboxes\": [\n" + strings.Join(lines, ",\n") + "\n]}\n")
+}
+
+func errNoDirectory(l *assemble.Loaded, tenant string) error {
+	text := fmt.Sprintf("the file has no ldap for a tenant %q", tenant)
+	if tenant == "" {
+		text = "the file has no ldap at its top level"
+	}
+	switch known := slices.Sorted(maps.Keys(l.Directories.Sources)); {
+	case len(known) == 0:
+	case known[0] == "":
+		text += "; without --tenant, that of the top level is read"
+	default:
+		text += "; try --tenant " + known[0]
+	}
+	return errors.New(text)
+}
+
+func describeReading(r *directory.Reading) string {
+	roles := map[string]int{}
+	for _, m := range r.Mailboxes {
+		roles[m.Role]++
+	}
+	return fmt.Sprintf("entries: %d, without an address here: %d, mailboxes: %d, admins: %d, helpdesk: %d",
+		r.Entries, r.Skipped, len(r.Mailboxes), roles[mailboxes.Admin], roles[mailboxes.Helpdesk])
+}
+
+// readDirectory reads a tenant's directory with what the file alone knows. A reading without a mailbox is
+// an error.
+func readDirectory(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver, tenant string) (*directory.Reading, error) {
+	source, err := directory.Parse(l.Directories.Sources[tenant])
+	if err != nil {
+		return nil, err
+	}
+	in, reserved := l.Policy, map[string]bool{}
+	reserve := func(people ...[]string) {
+		for _, text := range slices.Concat(people...) {
+			if m, err := policy.ParseMailbox(text); err == nil {
+				reserved[string(in.Person(m).AppendAddress(nil))] = true
+			}
+		}
+	}
+	reserve(l.Console.Operators, l.Admins, l.Helpdesk)
+	for _, t := range slices.DeleteFunc(slices.Clone(l.Tenants), func(t config.Tenant) bool { return t.Name == tenant }) {
+		reserve(t.Admins, t.Helpdesk)
+	}
+	reading, err := source.Read(ctx, directory.DialBy(resolver.LookupServer), directory.Tenant{
+		Owns:     func(domain string) bool { return in.Route(domain) != nil && in.TenantOf(domain) == tenant },
+		Reserved: func(address string) bool { return reserved[address] },
 	})
-	index.SetRules(mailboxes.Rules{Recipients: s.FileRecipients, Reading: p.follower.Reading})
+	if err != nil {
+		return nil, err
+	}
+	return reading, reading.ErrEmpty()
 }
 
-// directorySource returns the settings of a tenant's directory, or "". An operator's replace the file's.
-func (s site) directorySource(tenant string) string {
-	return cmp.Or(s.book.MailboxIndex().Directory(tenant), s.conf().Directories.Sources[tenant])
+// A directoryResult is a line of "check-config --connect".
+type directoryResult struct {
+	Directory string `json:"directory"` // its tenant, as an owner
+	Works     bool   `json:"works"`
+	Found     string `json:"found,omitempty"`
+	Problem   string `json:"problem,omitempty"`
 }
 
-// directorySources yields each tenant that has a directory, with directorySource.
-func (s site) directorySources() iter.Seq2[string, string] {
-	return func(yield func(string, string) bool) {
-		index := s.book.MailboxIndex()
-		for tenant, source := range s.conf().Directories.Sources {
-			if index.Directory(tenant) == "" && !yield(tenant, source) {
-				return
+func (r directoryResult) String() string {
+	name := "directory"
+	if r.Directory != policy.Everybody {
+		name += " of " + strings.TrimPrefix(r.Directory, policy.TenantOwner)
+	}
+	if !r.Works {
+		return name + ": " + r.Problem
+	}
+	return name + ": read; " + r.Found
+}
+
+// checksAtOnce is the largest number of directories that are tried at once: 16.
+const checksAtOnce = 16
+
+// tryDirectories reads all directories of the file.
+func tryDirectories(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver) []directoryResult {
+	tenants := slices.Sorted(maps.Keys(l.Directories.Sources))
+	all, slots := make([]directoryResult, len(tenants)), make(chan struct{}, checksAtOnce)
+	var running sync.WaitGroup
+	for i, tenant := range tenants {
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			all[i].Directory = policy.TenantOwner + tenant
+			if reading, err := readDirectory(ctx, l, resolver, tenant); err != nil {
+				all[i].Problem = err.Error()
+			} else {
+				all[i].Works, all[i].Found = true, describeReading(reading)
 			}
-		}
-		for tenant, source := range index.Directories() {
-			if _, exists := s.Tenant(tenant); exists && !yield(tenant, source) { // it may have left the file
-				return
-			}
-		}
+		})
 	}
-}
-
-// FileRecipients returns the configuration file's setting recipients for a tenant.
-func (s site) FileRecipients(tenant string) string {
-	if s.conf().Directories.Listed[tenant] {
-		return mailboxes.Listed
-	}
-	return mailboxes.Server
-}
-
-// SyncDirectory reads a tenant's directory now, for the console.
-func (s site) SyncDirectory(ctx context.Context, tenant string, force bool) (directory.Outcome, error) {
-	return s.follower.Sync(ctx, tenant, force)
-}
-
-// LastReading returns how a tenant's directory was last read, for the console. The Outcome is zero if that
-// is not known.
-func (s site) LastReading(tenant string) (o directory.Outcome, hasDirectory bool) {
-	if last, known := s.follower.Last(tenant); known {
-		o = last
-	}
-	return o, s.directorySource(tenant) != ""
-}
-
-// directoryProblems returns the lines about directories for the status page.
-func (p *program) directoryProblems() (all []console.Problem) {
-	for _, one := range p.follower.Problems() {
-		all = append(all, console.Problem{What: one.What, Remedy: one.Remedy, Soon: true})
-	}
+	running.Wait()
 	return all
-}
-
-// digestMembers returns those who get the digest of a group in place of its address.
-func (s site) digestMembers(group string) (all []string) {
-	index := s.book.MailboxIndex()
-	if !index.Used() {
-		return nil
-	}
-	tenantOf := func(address string) string { return s.inForce().TenantOf(policy.DomainOf(address)) }
-	for _, member := range index.Members(tenantOf(group), group) {
-		if tenant, ours := s.TenantOf(policy.DomainOf(member)); ours && tenant == tenantOf(group) && !s.leavesTenant(group, member) {
-			all = append(all, member)
-		}
-	}
-	return all
-}
-
-// isListed implements spool.Config.Listed.
-func (s site) isListed(tenant string, to wire.Path) bool {
-	in := s.inForce()
-	return in.TenantOf(to.Domain()) == tenant && in.HasMailbox(policy.Mailbox{Local: to.Local(), Domain: to.Domain()})
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/internal/outgoing/signing"
 	"sluice/policy"
 )
@@ -38,9 +39,9 @@ type dkimRecordsCommand struct {
 }
 
 func (c *dkimRecordsCommand) Run(a *app) error {
-	l, found := load(c.source(a, c.Config))
-	if errs, _ := found.Split(); len(errs) > 0 {
-		return errs
+	l, err := load(c.source(a, c.Config))
+	if err != nil {
+		return err
 	}
 	if len(l.Keyring.Keys()) == 0 {
 		return errors.New("relay.dkim has no keys")
@@ -53,7 +54,7 @@ func (c *dkimRecordsCommand) Run(a *app) error {
 }
 
 // checkSenderRecords says whether the DNS has what receivers expect of outgoing mail.
-func (l *loaded) checkSenderRecords(ctx context.Context, resolver signing.Resolver) []signing.Report {
+func checkSenderRecords(ctx context.Context, l *assemble.Loaded, resolver signing.Resolver) []signing.Report {
 	var domains []string
 	for _, r := range l.Routes {
 		domains = append(domains, r.Domains...)

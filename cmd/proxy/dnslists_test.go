@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/internal/testkit/smtptest"
 )
@@ -69,7 +70,7 @@ func TestExampleDNSLists(t *testing.T) {
 		t.Fatal("the lists have moved")
 	}
 	used := regexp.MustCompile("(?m)^# ?").ReplaceAllString(text[from:to], "")
-	conf, found := load(goodConfig(t, used))
+	conf, found := assemble.Load(goodConfig(t, used))
 	if len(found) > 0 || len(conf.DNSLists) < 9 {
 		t.Errorf("%d lists, %v", len(conf.DNSLists), found)
 	}
@@ -110,5 +111,65 @@ DNS list broken: SERVFAIL; correct the zone; if it is right, look at the name se
 `
 	if _, got, _ := strings.Cut(out, "\nDNS"); "DNS"+got != want || code != exitFailed {
 		t.Errorf("code %d\n%s", code, out)
+	}
+}
+
+// Modules accept every preset that the page names.
+func TestAllPresetsLoad(t *testing.T) {
+	rows := regexp.MustCompile("(?m)^\\| \\[`([a-z-]+)`\\]\\S+ \\| ([^|]+)").FindAllStringSubmatch(page(t, "../../docs/operate/dns-lists.md"), -1)
+	text := "dns_lists:\n"
+	for _, row := range rows {
+		text += "- preset: " + row[1] + "\n"
+		if strings.Contains(row[2], "KEY.") {
+			text += "  key: k\n"
+		}
+	}
+	conf, found := assemble.Load(goodConfig(t, text+"rules: {dnsbl.spamcop: {shadow: true}}\n"))
+	if len(found) > 0 || len(conf.DNSLists) < 10 {
+		t.Errorf("%d lists, %v", len(conf.DNSLists), found)
+	}
+}
+
+func TestMistakesWithPresets(t *testing.T) {
+	for entry, want := range map[string]string{
+		"{preset: spamhaus-zem}":                   `nearest "spamhaus-zen"`,
+		"{prest: spamcop}":                         `nearest "preset"`,
+		"{preset: abusix}":                         `needs "key"`,
+		`{preset: spamhaus-zen, key: ""}`:          `"key" is empty`,
+		"{preset: spamcop, key: s3cr3t}":           "has no keys",
+		"{preset: spamhaus-zen, key: s3cr3t.zen.}": "without the zone",
+		"zen.test": "want a map",
+	} {
+		_, found := assemble.Load(goodConfig(t, "dns_lists: ["+entry+"]\n"))
+		if got := fmt.Sprint(found); len(found) != 1 || !strings.Contains(got, want) || strings.Contains(got, "s3cr3t") {
+			t.Errorf("%s: %s, want %s", entry, got, want)
+		}
+	}
+}
+
+// Only the chosen list is asked, with its key, which the sender does not get to see.
+func TestPresetRefuses(t *testing.T) {
+	smtptest.CheckLeaks(t)
+	const zone = ".s3cr3t.zen.dq.spamhaus.net."
+	server := smtptest.StartDNS(t, "7.0.0.127"+zone+" 60 IN A 127.0.0.9", "7.0.0.127"+zone+` 60 IN TXT "See https://list.test/?key=s3cr3t"`)
+	s := startStandIn(t, fmt.Sprintf(`
+hostname: mx.test
+listeners: [{address: "127.0.0.1:0"}]
+routes: [{domains: [y.test], servers: [{address: %%q}], tls: none}]
+dns: {servers: [%q]}
+auth: {exempt: []}
+dns_lists: [{preset: spamhaus-zen, key: s3cr3t}]
+`, server.Addr))
+	c := smtptest.Dial(t, s.addr, "127.0.0.7")
+	c.Want("220 *")
+	c.Send("EHLO mail.x.test")
+	c.Want("250 *")
+	c.Send("MAIL FROM:<a@x.test>", "RCPT TO:<b@y.test>")
+	c.Want("250 *", "550 5.7.1 [dnsbl.spamhaus-zen] Your server's address is on a block list: See https://list.test/?key=KEY (id=*")
+	c.Quit()
+	for _, query := range server.Asked() {
+		if name, _, _ := strings.Cut(strings.ToLower(query), " "); !strings.HasSuffix(name, zone) && !strings.HasSuffix(name, ".test.") && !strings.HasSuffix(name, ".arpa.") {
+			t.Errorf("asked about %s", query)
+		}
 	}
 }

@@ -14,15 +14,6 @@ import (
 	"sluice/reports"
 )
 
-func page(t *testing.T, path string) string {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
 // The page about header fields lists every field that stream writes, and no other.
 func TestHeadersPage(t *testing.T) {
 	const row = "| `%s` |"

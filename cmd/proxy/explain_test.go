@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/config"
 	"sluice/policy"
 )
@@ -14,7 +15,7 @@ func TestAdviceWorksForEveryRule(t *testing.T) {
 	var byKind [3][]string // so that few configurations have to be loaded
 	var names [3][]string
 	for _, r := range assemble.ListRules() {
-		s, _ := storyOf(r.Name)
+		s, _ := daemon.StoryOf(r.Name)
 		if len(s.Advice) == 0 {
 			t.Errorf("%s has no advice", r.Name)
 		}
@@ -38,7 +39,7 @@ func TestAdviceWorksForEveryRule(t *testing.T) {
 		}
 	}
 	for kind, form := range []string{"allow: [%]", "rules: {%}", "rules: {%}"} {
-		l, found := load(config.Source{File: "-", Stdin: strings.NewReader(baseConfig + strings.Replace(form, "%", strings.Join(byKind[kind], ", "), 1))})
+		l, found := assemble.Load(config.Source{File: "-", Stdin: strings.NewReader(baseConfig + strings.Replace(form, "%", strings.Join(byKind[kind], ", "), 1))})
 		if errs, _ := found.Split(); len(errs) > 0 {
 			t.Fatal(errs)
 		}

@@ -5,8 +5,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,7 +13,6 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
-	"sluice/fingerprint"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -107,7 +104,7 @@ func TestFeedMistakes(t *testing.T) {
 		{`{memory: 1KiB}`, "less than 1MiB"},
 		{`{memory: 0, feeds: [{url: "file:/feed", key: "` + key + `"}]}`, "there is no room"},
 	} {
-		_, found := load(goodConfig(t, "fingerprint: "+c.settings+"\n"))
+		_, found := assemble.Load(goodConfig(t, "fingerprint: "+c.settings+"\n"))
 		if errs, _ := found.Split(); len(errs) != 1 || !strings.Contains(errs.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.settings, errs, c.want)
 		}
@@ -140,22 +137,12 @@ func TestPublishedFeed(t *testing.T) {
 	}
 	key := filepath.Join(t.TempDir(), "key")
 	writeFile(t, key, out)
-	p := newTestProgram(t, goodConfig(t, "fingerprint: {publish: \"${file:"+key+"}\"}\n"))
-	builder := p.campaigns.Builder()
-	builder.Text([]byte(spamText), false)
-	sketch := builder.Finish()
-	builder.Close()
-	p.campaigns.Set(sketch.ID(), sketch, fingerprint.Refuse, fingerprint.Facts{})
-	answer := httptest.NewRecorder()
-	p.adminHandler().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/feed", nil))
-	if answer.Code != http.StatusServiceUnavailable {
-		t.Errorf("before it is ready: %d", answer.Code)
+	h := startHost(t, goodConfig(t, "fingerprint: {publish: \"${file:"+key+"}\"}\n"))
+	if code, _, errs := command(t, withText(spamText), "report", "--admin", h.admin, "--as", "spam", "-"); code != exitDone {
+		t.Fatal(errs)
 	}
-	p.unready.Store(nil)
-	answer = httptest.NewRecorder()
-	p.adminHandler().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/feed", nil))
 	feed := filepath.Join(t.TempDir(), "feed")
-	writeFile(t, feed, answer.Body.String())
+	writeFile(t, feed, h.ask("GET /feed"))
 	src := goodConfig(t, fmt.Sprintf("fingerprint: {feeds: [{url: \"file:%s\", key: %q}]}\n", feed, pair.Public))
 	_, results, stderr := results(t, "", "--config", src.File, files(t, map[string]string{"m": withText(spamText)}))
 	if got := brief(results); !slices.Equal(got, []string{"m reject fuzzy.campaign"}) {
@@ -167,14 +154,9 @@ func TestPublishedFeed(t *testing.T) {
 func TestFeedsAtReload(t *testing.T) {
 	settings, _ := makeFeed(t, map[string]string{"1": withText(spamText)}, nil)
 	src := goodConfig(t, settings)
-	p := newTestProgram(t, src)
-	gauges := func() string {
-		var page strings.Builder
-		p.writeGauges(&page)
-		return page.String()
-	}
+	h := startHost(t, src)
 	const known = `sluice_fingerprint_campaigns{state="refuse"} `
-	if page := gauges(); !strings.Contains(page, known+"1\n") || !strings.Contains(page, `sluice_feed_age_seconds{feed="file:/`) {
+	if page := h.ask("GET /metrics"); !strings.Contains(page, known+"1\n") || !strings.Contains(page, `sluice_feed_age_seconds{feed="file:/`) {
 		t.Errorf("with a feed: %s", page)
 	}
 	text, err := os.ReadFile(src.File)
@@ -182,10 +164,10 @@ func TestFeedsAtReload(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeFile(t, src.File, strings.Replace(string(text), settings, "", 1))
-	if _, err := p.reload(); err != nil {
-		t.Fatal(err)
+	if code, _, errs := command(t, "", "reload", "--admin", h.admin); code != exitDone {
+		t.Fatal(errs)
 	}
-	if page := gauges(); !strings.Contains(page, known+"0\n") || strings.Contains(page, "sluice_feed_age") {
+	if page := h.ask("GET /metrics"); !strings.Contains(page, known+"0\n") || strings.Contains(page, "sluice_feed_age") {
 		t.Errorf("without it: %s", page)
 	}
 }

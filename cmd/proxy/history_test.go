@@ -1,20 +1,16 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
-	"sluice/cluster"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -82,16 +78,6 @@ func TestHistoryOutlivesKill(t *testing.T) {
 	})
 	send("a@x.test", "250")
 	await("the time of delivery", func() bool { return look() && !list.Held[0].Delivered.IsZero() })
-}
-
-// What was hashed while a secret of the cluster was the first is still found.
-func TestKeysOfEarlierClusterSecrets(t *testing.T) {
-	first, second := strings.Repeat("1", 32), strings.Repeat("2", 32)
-	keys := moreAddressKeys(mustLoad(t, goodConfig(t, fmt.Sprintf("cluster: {secret: [%q, %q]}\n", first, second))))
-	want := cluster.New(cluster.Config{Secrets: [][]byte{[]byte(second)}}).Key("tracking")
-	if !slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, want[:]) }) {
-		t.Error("the key of the second secret is not tried")
-	}
 }
 
 func TestCommandsSayWhatMayBeMissing(t *testing.T) {

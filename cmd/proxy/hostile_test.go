@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/filter"
 	"sluice/filter/antivirus"
@@ -86,11 +87,11 @@ func (*hostileProbe) Close()                        {}
 
 // hostileConfig returns a configuration with only defaults, and mail for y.test
 // going to server.
-func hostileConfig(t testing.TB, server string) *loaded {
+func hostileConfig(t testing.TB, server string) *assemble.Loaded {
 	t.Helper()
 	text := fmt.Sprintf("hostname: mx.test\nlisteners: [{address: \"127.0.0.1:0\"}]\n"+
 		"routes: [{domains: [\"*\"], servers: [{address: %q}], tls: none}]\n", server)
-	conf, found := load(config.Source{File: "-", Stdin: strings.NewReader(text)})
+	conf, found := assemble.Load(config.Source{File: "-", Stdin: strings.NewReader(text)})
 	if errs, _ := found.Split(); len(errs) > 0 {
 		t.Fatal(errs)
 	}
@@ -109,11 +110,11 @@ func newHostileScanner(t testing.TB, engines *antivirus.Module, extra ...filter.
 	t.Helper()
 	conf := hostileConfig(t, "127.0.0.1:25")
 	s := &hostileScanner{}
-	modules, err := chain(conf, engines, append(extra, filter.Entry{Module: &s.probe})...)
+	modules, err := chain(conf, assemble.Shared{}, engines, append(extra, filter.Entry{Module: &s.probe})...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.setup = setup(conf, conf.Policy, modules)
+	s.setup = conf.NewSetup(conf.Policy, modules)
 	t.Cleanup(func() {
 		if err := modules.Wait(context.Background()); err != nil {
 			t.Error(err)
@@ -268,13 +269,12 @@ func startFront(t testing.TB, engines *antivirus.Module, window int64, change fu
 	}
 	t.Cleanup(f.server.Close)
 	conf := hostileConfig(t, f.server.Addr())
-	conf.shared.Unpacking = unpack.NewMemory(conf.UnpackMemory())
-	f.unpacking = conf.shared.Unpacking
-	modules, err := chain(conf, engines, extra...)
+	f.unpacking = unpack.NewMemory(conf.UnpackMemory())
+	modules, err := chain(conf, assemble.Shared{Unpacking: f.unpacking}, engines, extra...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	setup := setup(conf, conf.Policy, modules)
+	setup := conf.NewSetup(conf.Policy, modules)
 	setup.Lookahead = window
 	if change != nil {
 		change(setup)

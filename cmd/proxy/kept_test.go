@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -182,36 +180,5 @@ func TestNotSaved(t *testing.T) {
 	}
 	if !h.knows() {
 		t.Error("what was not saved is in force")
-	}
-}
-
-func TestPodSecrets(t *testing.T) {
-	of := func(settings string) *loaded { return mustLoad(t, goodConfig(t, settings)) }
-	a, b := strings.Repeat("a", 32), strings.Repeat("b", 32)
-	one, two := of("console: {secret: "+a+"}\n"), of("console: {secret: "+b+"}\n")
-	generated := [][]byte{bytes.Repeat([]byte("g"), 32)}
-	for _, c := range []struct {
-		name      string
-		got, want [][]byte
-	}{
-		{"no secret", of("").PodSecrets(generated), generated},
-		{"after a generated one", one.PodSecrets(generated), slices.Concat(generated, one.TableSecrets())},
-		{"after one that was removed", two.PodSecrets(one.PodSecrets(generated)), slices.Concat(generated, two.TableSecrets())},
-		{"cluster.secret", of("console: {secret: " + a + "}\ncluster: {secret: " + b + "}\n").PodSecrets(generated), [][]byte{[]byte(b)}},
-	} {
-		if !slices.EqualFunc(c.got, c.want, bytes.Equal) {
-			t.Errorf("%s: %q, want %q", c.name, c.got, c.want)
-		}
-	}
-	if s := one.TableSecrets(); len(s) != 1 || bytes.Contains(s[0], []byte(a)) || bytes.Equal(s[0], two.TableSecrets()[0]) {
-		t.Errorf("derived: %q", s)
-	}
-}
-
-func TestPseudonymOfOneHost(t *testing.T) {
-	src := goodConfig(t, "console: {secret: "+strings.Repeat("s", 32)+"}\n")
-	want := string(newTestProgram(t, src).records.Privacy().AppendAddress(nil, path(t, "u@y.test")))
-	if code, out, errs := command(t, "", "pseudonym", "--config", src.File, "u@y.test"); code != 0 || strings.TrimSpace(out) != want {
-		t.Errorf("%q, want %q: %s", out, want, errs)
 	}
 }

@@ -6,10 +6,9 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
-
-	"sluice/filter"
 )
 
 // example returns the nth good message, or the nth spam message.
@@ -118,22 +117,19 @@ func TestUnwrapped(t *testing.T) {
 // stays, and all other changes apply.
 func TestReloadModel(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "learned.model")
-	src := goodConfig(t, "auth: {enabled: false}\nlearned: {model: "+file+"}\n") // no question to the DNS
-	p := newTestProgram(t, src)
-	judged := func() (rules string) {
-		visit := p.state.Load().setup.Chain.Visit()
-		defer visit.Close()
-		run := visit.Begin(t.Context(), filter.Envelope{})
-		defer run.Close()
-		run.Open(nil)
-		run.Write([]byte(example(5000, true)))
-		for _, f := range run.Finish(t.Context()) {
-			if f.Module == "learned" {
-				rules += f.Rule
-			}
-		}
-		return rules
+	src, base := goodConfig(t, ""), fmt.Sprintf(`hostname: mx.test
+listeners: [{address: "127.0.0.1:0"}]
+admin: {address: "127.0.0.1:0"}
+routes: [{domains: [y.test], servers: [{address: %q}], tls: none}]
+auth: {enabled: false}
+`, startHeld(t).Addr())
+	writeFile(t, src.File, base+"learned: {model: "+file+"}\n")
+	h, sent := startHost(t, src), 0
+	judged := func() string {
+		sent++
+		return regexp.MustCompile(`learned\.\w+`).FindString(h.logOf(example(5000+sent, true)))
 	}
+	hash := func() string { return regexp.MustCompile(`sluice_config_info{.*`).FindString(h.ask("GET /metrics")) }
 	ham, spam := examples(t, 0, 300)
 	good, err := os.ReadFile(model(t, ham, spam))
 	if err != nil {
@@ -149,20 +145,20 @@ func TestReloadModel(t *testing.T) {
 		if c.content != "" {
 			writeFile(t, file, strings.TrimSuffix(c.content, "-"))
 		}
-		before := p.state.Load().conf.Hash
-		report, err := p.reload()
-		if after := p.state.Load().conf.Hash; (after == before) != (c.content == "" || c.name == "empty") {
+		before := hash()
+		code, report, errs := command(t, "", "reload", "--admin", h.admin)
+		if after := hash(); (after == before) != (c.content == "" || c.name == "empty") {
 			t.Errorf("%s: configuration %s after %s", c.name, after, before)
 		}
-		if err != nil || !strings.Contains(report, c.report) || strings.Contains(report, "learned.model") != (c.report != "") {
-			t.Errorf("%s: reported %q, %v", c.name, report, err)
+		if code != exitDone || !strings.Contains(report, c.report) || strings.Contains(report, "learned.model") != (c.report != "") {
+			t.Errorf("%s: reported %q, %v", c.name, report, errs)
 		}
 		if got := judged(); got != c.want {
 			t.Errorf("%s: found %q, want %q", c.name, got, c.want)
 		}
 	}
-	writeFile(t, src.File, baseConfig)
-	if _, err := p.reload(); err != nil || judged() != "" {
-		t.Errorf("there is a score without a model, %v", err)
+	writeFile(t, src.File, base)
+	if code, _, errs := command(t, "", "reload", "--admin", h.admin); code != exitDone || judged() != "" {
+		t.Errorf("there is a score without a model, %v", errs)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/console"
 )
 
@@ -90,7 +91,7 @@ func TestMistakesInLearning(t *testing.T) {
 	for settings, want := range map[string]string{
 		"learned: {memory: 1MiB}": "less than 4MiB", "learned: {every: 10ms}": "100ms", "learned: {keep: true}": "there are no stores",
 	} {
-		if _, found := load(goodConfig(t, settings+"\n")); len(found) != 1 || !strings.Contains(fmt.Sprint(found), want) {
+		if _, found := assemble.Load(goodConfig(t, settings+"\n")); len(found) != 1 || !strings.Contains(fmt.Sprint(found), want) {
 			t.Errorf("%s: %v, want %s", settings, found, want)
 		}
 	}

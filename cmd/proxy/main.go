@@ -1,27 +1,9 @@
 // Command proxy is Sluice's only binary, installed as sluice: the proxy itself, and the commands for it.
 //
-//	main.go         the command line; a command is in the file with its name, small ones are in operate.go
-//	load.go         the configuration, and what its files contain
-//	run.go          program, the running proxy, and state, which a reload replaces
-//	plugins.go      the problems of other people's modules, for the status page
-//	serve.go        start, signals, stop; process.go: the sockets and the memory that a configuration needs
-//	metrics.go      counters and /metrics
-//	admin.go        HTTP for probes and metrics; control.go for commands, report.go for reports
-//	people.go       the console and what belongs to it; site.go: what it shows of the configuration
-//	site_tenants.go finds tenants and their staff; site_rights.go names those with rights in all
-//	site_look.go    the language and the brand in force
-//	oidc.go         the issuers for single sign-on
-//	learning.go     connects what learns while running
-//	layers.go       which defences are off, for the status page
-//	abuse.go        rates and suspensions of outgoing mail, and "sluice outgoing"
-//	history.go      the keys with which the history of messages hashes addresses
-//	signing.go      the keys that sign outgoing mail; dkim.go: their commands, and the check of DNS records
-//	encryption.go   the keys that encrypt outgoing mail
-//	directory.go    connects lists of mailboxes and LDAP; directory_command.go: "sluice directory"
-//	scan.go         "sluice scan"; demo.go: "sluice demo"
-//
-// The folder internal has the parts that need no running program: assemble has the table of modules, and process,
-// scan and demo what their names say.
+// This package has the commands: their flags, what they print, and their exit codes. A command is in the file with its
+// name; those that only ask the running process are in operate.go. The work is done below internal, where each package
+// knows only the later ones: daemon is the running proxy, site holds the configuration in force, and assemble reads and
+// checks the file.
 package main
 
 import (
@@ -33,6 +15,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/internal/filter/plugin"
 )
 
@@ -136,6 +119,9 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	err = command.Run(&app{ctx, stdin, stdout, stderr, os.Environ()})
 	if code, ok := errors.AsType[exitCode](err); ok {
 		return int(code)
+	}
+	if errors.Is(err, daemon.ErrCut) {
+		return exitFailed // the log has it
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "sluice: %v\n", err)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/config"
 )
 
@@ -33,7 +35,7 @@ type reloadCommand struct {
 }
 
 func (c *reloadCommand) Run(a *app) error {
-	c.wait = webWriteWait // modules may have to be compiled
+	c.wait = daemon.WebWriteWait // modules may have to be compiled
 	body, err := c.ask(a, http.MethodPost, "/-/reload", nil, nil)
 	_, refused := errors.AsType[refusal](err)
 	switch {
@@ -55,7 +57,7 @@ type statusCommand struct {
 }
 
 func (c *statusCommand) Run(a *app) error {
-	var s clusterStatus
+	var s daemon.ClusterStatus
 	return c.query(a, "/-/cluster", nil, c.JSON, &s, func(out *tabwriter.Writer) {
 		fmt.Fprint(out, "POD\tSTATE\tADDRESS\tVERSION\tCONFIGURATION\n")
 		for i, m := range s.Members {
@@ -95,7 +97,7 @@ func (c *listAddCommand) Run(a *app) error {
 	if warning != "" {
 		fmt.Fprintf(a.stderr, "warning: %s\n", warning)
 	}
-	if entries, _, err := readEntries(c.List, entry); err == nil {
+	if entries, _, err := daemon.ReadEntries(c.List, entry); err == nil {
 		entry = strings.Join(entries, ", ") // as the process has read it
 	}
 	_, err = fmt.Fprintf(a.stdout, "%s for %s: %s\n", map[string]string{"block": "blocked", "allow": "allowed"}[c.List], c.For, entry)
@@ -122,7 +124,7 @@ type listShowCommand struct {
 }
 
 func (c *listShowCommand) Run(a *app) error {
-	var all []listEntry
+	var all []daemon.ListEntry
 	return c.query(a, "/-/lists", nil, c.JSON, &all, func(out *tabwriter.Writer) {
 		if len(all) == 0 {
 			fmt.Fprintln(out, "Nothing was added by command.")
@@ -146,16 +148,16 @@ type explainCommand struct {
 }
 
 func (c *explainCommand) Run(a *app) error {
-	if rule, is := storyOf(c.Sender); is {
-		return rule.print(a, c.JSON)
+	if rule, is := daemon.StoryOf(c.Sender); is {
+		return printStory(a, &rule, c.JSON)
 	}
 	var e struct {
-		senderFacts
-		ruleStory // only the running process knows the rules of other people's modules
+		daemon.SenderFacts
+		daemon.RuleStory // only the running process knows the rules of other people's modules
 	}
 	return c.query(a, "/-/explain", url.Values{"subject": {c.Sender}}, c.JSON, &e, func(out *tabwriter.Writer) {
 		if e.Rule != "" {
-			_ = e.print(a, false) // it fails only for JSON
+			_ = printStory(a, &e.RuleStory, false) // it fails only for JSON
 			return
 		}
 		fmt.Fprintf(out, "%s\n", strings.TrimSpace(e.Subject+"  "+e.PTR))
@@ -203,4 +205,34 @@ type consoleCommand struct {
 
 func (c *consoleCommand) Run(a *app) error {
 	return c.print(a, http.MethodPost, "/-/console", url.Values{"as": {c.As}, "for": {c.For}})
+}
+
+type exportCommand struct {
+	Tenant string `help:"Only what belongs to this tenant." placeholder:"NAME"`
+	adminFlags
+}
+
+func (c *exportCommand) Run(a *app) error {
+	return c.print(a, http.MethodGet, "/-/settings", url.Values{"tenant": {c.Tenant}})
+}
+
+func printStory(a *app, s *daemon.RuleStory, asJSON bool) error {
+	if asJSON {
+		return json.NewEncoder(a.stdout).Encode(s)
+	}
+	fmt.Fprintf(a.stdout, "%s: %s\n", s.Rule, s.Meaning)
+	switch {
+	case s.Action != "deliver":
+		fmt.Fprintf(a.stdout, "\nBy itself it asks for: %s.\n", s.Action)
+	case s.Score != 0:
+		fmt.Fprintf(a.stdout, "\nIt gives %s points.\n", decimal(s.Score))
+	}
+	if len(s.Helps) > 0 {
+		fmt.Fprintf(a.stdout, "\nWhat its sender can do:\n  %s\n", strings.Join(s.Helps, "\n  "))
+	}
+	fmt.Fprintln(a.stdout)
+	for _, one := range s.Advice {
+		fmt.Fprintln(a.stdout, strings.TrimSuffix(one.To+": "+one.Write, ": "))
+	}
+	return nil
 }

@@ -32,9 +32,9 @@ var (
 )
 
 func (c *pseudonymCommand) Run(a *app) error {
-	conf, found := load(c.source(a, c.Config))
-	if errs, _ := found.Split(); len(errs) > 0 {
-		return errs
+	conf, err := load(c.source(a, c.Config))
+	if err != nil {
+		return err
 	}
 	switch {
 	case conf.Privacy.Level == "none":

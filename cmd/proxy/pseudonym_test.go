@@ -55,11 +55,15 @@ func TestPseudonymWithoutKey(t *testing.T) {
 
 // Without privacy.key, pseudonyms depend on the cluster's secret: all pods write the
 // same, and the command finds it.
-func TestPseudonymOfACluster(t *testing.T) {
-	src := goodConfig(t, "cluster: {secret: "+strings.Repeat("s", 32)+"}\n")
-	p := newTestProgram(t, src)
-	want := string(p.records.Privacy().AppendAddress(nil, path(t, "u@y.test")))
-	if code, out, errs := command(t, "", "pseudonym", "--config", src.File, "u@y.test"); code != 0 || strings.TrimSpace(out) != want {
-		t.Errorf("%q, want %q: %s", out, want, errs)
+func TestPseudonymOfACluster(t *testing.T) { checkPseudonym(t, "cluster") }
+
+func TestPseudonymOfOneHost(t *testing.T) { checkPseudonym(t, "console") }
+
+// checkPseudonym checks that the command prints what a proxy logs whose only secret is in this section.
+func checkPseudonym(t *testing.T, section string) {
+	secret := section + ": {secret: " + strings.Repeat("s", 32) + "}\n"
+	line := startHost(t, goodConfig(t, secret)).logOf(guardedMessage)
+	if out, errs := pseudonymOf(t, secret, "u@y.test"); out == "" || !strings.Contains(line, `"`+strings.TrimSpace(out)+`"`) {
+		t.Errorf("%q is not in %s: %s", out, line, errs)
 	}
 }

@@ -2,56 +2,11 @@ package main
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
-	"testing"
 
-	"sluice/filter"
 	"sluice/internal/testkit/smtptest"
-	"sluice/policy"
 )
-
-// The chain of outgoing mail reads content with all modules that can, and no module of incoming mail
-// checks a client's session or learns from its outcome.
-func TestOutgoingModules(t *testing.T) {
-	dns := smtptest.StartDNS(t, "phish.test.list.test. 60 IN A 127.0.0.2", "test.list.test. 60 IN A 127.0.0.2")
-	src := goodConfig(t, "")
-	writeFile(t, src.File, strings.Replace(baseConfig, `:0"}]`, `:0", relay: true}]`, 1)+fmt.Sprintf(`dns: {servers: [%q]}
-dns_lists: [{name: links, zone: list.test, ask: [links, dkim], score: 20}]
-learned: {model: %s}
-antivirus: {engines: [{name: clamav, address: "127.0.0.1:9", on_failure: open}]}
-relay: {clients: [{name: office, networks: [10.0.0.1]}]}
-`, dns.Addr, filepath.Join(t.TempDir(), "none")))
-	p := newTestProgram(t, src)
-	state := p.state.Load()
-	defer state.setup.Chain.Retire()
-
-	var names []string
-	for _, e := range state.conf.built.Outgoing.Entries {
-		names = append(names, e.Module.Name())
-	}
-	for name, want := range map[string]bool{
-		"outgoing": true, "leak": true, "content": true, "literal": true, "attachment": true, "headers": true, "links": true, "fuzzy": true, "learned": true, "dnsbl": true, "antivirus": true,
-		"connection": false, "auth": false, "reputation": false, "greylist": false, "reports": false, "protected": false,
-	} {
-		if slices.Contains(names, name) != want {
-			t.Errorf("%s is among %q: %t", name, names, !want)
-		}
-	}
-
-	// A list that is asked about signatures too must not wait for a module that is not there.
-	visit := state.setup.Relay.Chain.Visit()
-	defer visit.Close()
-	run := visit.Begin(t.Context(), filter.Envelope{})
-	defer run.Close()
-	run.Open(nil)
-	run.Write([]byte("From: a@y.test\r\n\r\nSee https://phish.test/a\r\n"))
-	found := slices.DeleteFunc(run.Finish(t.Context()), func(f policy.Finding) bool { return f.Module != "dnsbl" })
-	if len(found) != 1 || found[0].Rule != "dnsbl.links" {
-		t.Errorf("findings of the list: %+v", found)
-	}
-}
 
 // retryOutgoing has a client send a message again at other pods, after one of two servers has refused it.
 func (g *together) retryOutgoing() {

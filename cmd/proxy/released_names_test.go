@@ -5,8 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"maps"
-	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"os"
 	"regexp"
@@ -15,12 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/alecthomas/kong"
+
 	"sluice/config"
 	"sluice/filter"
 	"sluice/policy"
 	"sluice/stream"
-
-	"github.com/alecthomas/kong"
 )
 
 // released is the folder with what the released version wrote. Its README says what each file is.
@@ -150,14 +148,14 @@ func (n names) addOutputs(t *testing.T) {
 	_, out, _ = command(t, "x: 1\n", "check-config", "--json", "-")
 	n.addFields(t, "check-config", out)
 
-	p := newTestProgram(t, config.Source{File: released + "sluice.yaml"})
-	callAdmin(p, "POST /-/lists?list=block&entry=spam.test&for=1h", "")
+	h := startHost(t, config.Source{File: released + "sluice.yaml"})
+	h.ask("POST /-/lists?list=block&entry=spam.test&for=1h")
 	for _, route := range []string{"/-/cluster", "/-/lists", "/-/explain?subject=a.test"} {
 		name, _, _ := strings.Cut(route, "?")
-		n.addFields(t, name, callAdmin(p, "GET "+route, "").Body.String())
+		n.addFields(t, name, h.ask("GET "+route))
 	}
 	var api map[string]any
-	if err := json.Unmarshal(callAdmin(p, "GET /api/v1/openapi.json", "").Body.Bytes(), &api); err != nil {
+	if err := json.Unmarshal([]byte(h.ask("GET /api/v1/openapi.json")), &api); err != nil {
 		t.Fatal(err)
 	}
 	for route, methods := range api["paths"].(map[string]any) {
@@ -218,42 +216,6 @@ func (n names) addSchema(api map[string]any, at string, part any) {
 				n.add(at + "." + name)
 				n.addSchema(api, at+"."+name, schema)
 			}
-		}
-	}
-}
-
-// callAdmin sends a request such as "GET /livez" from this host to the admin address.
-func callAdmin(p *program, request, cookie string) *httptest.ResponseRecorder {
-	method, target, _ := strings.Cut(request, " ")
-	r := httptest.NewRequest(method, "http://localhost"+target, nil)
-	r.RemoteAddr = "127.0.0.1:1"
-	r.Header.Set("Cookie", cookie)
-	w := httptest.NewRecorder()
-	p.adminHandler().ServeHTTP(w, r)
-	return w
-}
-
-func TestReleasedRoutesStay(t *testing.T) {
-	p := newTestProgram(t, config.Source{
-		File: released + "sluice.yaml", Environ: []string{"SLUICE_FINGERPRINT__PUBLISH_FILE=" + released + "feed.key"},
-	})
-	// A route may answer 404 for a link or an id, but not with the words that it has for an unknown route.
-	var unknown []string
-	for _, request := range []string{"GET /x/x/x", "GET /-/x", "GET /api/v1/x"} {
-		unknown = append(unknown, callAdmin(p, request, "").Body.String())
-	}
-	exists := func(route string) bool {
-		w := callAdmin(p, regexp.MustCompile(`{.*?}`).ReplaceAllString(route, "x"), "")
-		return w.Code != http.StatusMethodNotAllowed && (w.Code != http.StatusNotFound || !slices.Contains(unknown, w.Body.String()))
-	}
-	for _, route := range strings.Split(strings.TrimSpace(readReleased(t, "routes.txt")), "\n") {
-		if !exists(route) {
-			t.Errorf("%s is gone", route)
-		}
-	}
-	for _, route := range []string{"GET /never", "PUT /mail", "PUT /-/lists", "GET /-/never", "PUT /api/v1/mail", "GET /api/v1/never"} {
-		if exists(route) {
-			t.Errorf("%s seems to exist, so this test cannot fail", route)
 		}
 	}
 }

@@ -2,20 +2,8 @@ package main
 
 import (
 	"fmt"
-	"slices"
 	"strings"
-	"testing"
-
-	"sluice/filter"
 )
-
-func TestNoRepliesModuleWithoutARelay(t *testing.T) {
-	state := newTestProgram(t, goodConfig(t, "")).state.Load()
-	defer state.setup.Chain.Retire()
-	if slices.ContainsFunc(state.conf.built.Incoming.Entries, func(e filter.Entry) bool { return e.Module.Name() == "replies" }) || state.conf.knownSenders().Relays {
-		t.Error("incoming mail pays for replies")
-	}
-}
 
 // expectAnswer: one pod relays a message, another does not greylist its answer, and a third knows its bounce.
 func (g *together) expectAnswer() {

@@ -3,35 +3,20 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
-	"net/url"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
-	"testing/synctest"
 
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/console"
-	"sluice/fingerprint"
 	"sluice/internal/testkit/smtptest"
 )
-
-// A lure is a text that somebody reports.
-const lure = "Dear customer, your parcel could not be delivered because nobody was at home yesterday afternoon.\r\n" +
-	"Please confirm the street, the house number and a small fee for customs within two days, or else it goes back to the warehouse.\r\n" +
-	"Our drivers are on the road from early morning until late in the evening, and will ring the bell twice before they leave.\r\n"
 
 // changedLure is lure with other words in some places.
 var changedLure = strings.NewReplacer("customer", "friend", "yesterday", "today", "small", "tiny", "twice", "once").Replace(lure) +
 	"This text was put behind it, so that nobody knows it again.\r\n"
-
-// mailOf returns a message with a text.
-func mailOf(from, id, text string) string {
-	return "Message-ID: <" + id + "@x.test>\r\nDate: Wed, 23 Dec 2026 12:00:00 +0000\r\nFrom: " + from + "\r\nTo: b@y.test\r\nSubject: news\r\n\r\n" + text
-}
 
 // sendBy sends a message by a pod and returns the reply to it.
 func sendBy(t *testing.T, smtp, from, to, message string) string {
@@ -47,7 +32,7 @@ func sendBy(t *testing.T, smtp, from, to, message string) string {
 func reportBy(t *testing.T, admin, message string, args ...string) string {
 	t.Helper()
 	code, out, errs := command(t, message, append([]string{"report", "--admin", admin, "-"}, args...)...)
-	var r reported
+	var r daemon.Reported
 	if err := json.Unmarshal([]byte(out), &r); code != 0 || err != nil || r.File != "-" || len(r.Campaign) != 16 {
 		t.Fatalf("report %q: %d %s%s", args, code, out, errs)
 	}
@@ -164,88 +149,6 @@ func TestReportByMail(t *testing.T) {
 	stopPods(pods)
 }
 
-// TestReportsNeedTheToken: other hosts can report with it, and do nothing else.
-func TestReportsNeedTheToken(t *testing.T) {
-	const token = "0123456789abcdef0123456789abcdef"
-	p := newTestProgram(t, goodConfig(t, "reports: {token: "+token+"}\n"))
-	for _, c := range []struct {
-		method, path, from, token string
-		want                      int
-	}{
-		{"POST", "/-/reports?as=spam", "127.0.0.1:9", "", http.StatusOK},
-		{"POST", "/-/reports?as=spam", "192.0.2.1:9", token, http.StatusOK},
-		{"POST", "/-/reports?as=spam", "192.0.2.1:9", "", http.StatusUnauthorized},
-		{"POST", "/-/reports?as=spam", "192.0.2.1:9", token[1:], http.StatusUnauthorized},
-		{"POST", "/-/reports?as=other", "127.0.0.1:9", "", http.StatusBadRequest},
-		{"POST", "/-/reports?as=spam&by=nobody", "127.0.0.1:9", "", http.StatusBadRequest},
-		{"POST", "/-/reload", "192.0.2.1:9", token, http.StatusForbidden},
-	} {
-		r := httptest.NewRequest(c.method, "http://127.0.0.1:8025"+c.path, strings.NewReader(mailOf("a@x.test", "1", lure)))
-		r.RemoteAddr = c.from
-		r.Header.Set("Authorization", "Bearer "+c.token)
-		w := httptest.NewRecorder()
-		p.adminHandler().ServeHTTP(w, r)
-		if w.Code != c.want {
-			t.Errorf("%s %s from %s: %d %s", c.method, c.path, c.from, w.Code, w.Body)
-		}
-	}
-}
-
-// TestReportsAtOnce: few reports are read at once. The others wait, but not forever.
-func TestReportsAtOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		entered, release := 0, make(chan struct{})
-		h := oneByOne(func(http.ResponseWriter, *http.Request) { entered++; <-release })
-		codes := make(chan int, mostReading+2)
-		ask := func() {
-			w := httptest.NewRecorder()
-			h(w, httptest.NewRequest(http.MethodPost, "/-/reports", nil))
-			codes <- w.Code
-		}
-		for range mostReading {
-			go ask()
-			synctest.Wait()
-		}
-		go ask()
-		if code := <-codes; code != http.StatusServiceUnavailable || entered != mostReading {
-			t.Errorf("%d at once, then %d", entered, code)
-		}
-		go ask()
-		synctest.Wait()
-		close(release)
-		for range mostReading + 1 {
-			if code := <-codes; code != http.StatusOK {
-				t.Errorf("who has waited: %d", code)
-			}
-		}
-	})
-}
-
-// TestReportsOfOneUser: whoever writes his address in several ways is one user all the same.
-func TestReportsOfOneUser(t *testing.T) {
-	p := newTestProgram(t, goodConfig(t, ""))
-	report := func(by string) bool {
-		r := httptest.NewRequest(http.MethodPost, "http://127.0.0.1:8025/-/reports?as=spam&by="+url.QueryEscape(by), strings.NewReader(mailOf("a@x.test", "1", lure)))
-		r.RemoteAddr = "127.0.0.1:9"
-		w := httptest.NewRecorder()
-		p.adminHandler().ServeHTTP(w, r)
-		var answer reported
-		if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil {
-			t.Fatalf("by %s: %s", by, w.Body)
-		}
-		id, err := strconv.ParseUint(answer.Campaign, 16, 64)
-		return err == nil && p.desk.Refuses(fingerprint.ID(id), "y.test")
-	}
-	for _, by := range []string{"ann@y.test", "Ann@Y.test", "ann+shop@y.test", `"ann"@y.test`, `"a\nn"@y.test`, "bob@y.test"} {
-		if report(by) {
-			t.Fatalf("refused after the report by %s", by)
-		}
-	}
-	if !report("eve@y.test") {
-		t.Error("three users have reported it")
-	}
-}
-
 // TestReportFolder: all messages in a user's Junk folder count as the word of one user.
 func TestReportFolder(t *testing.T) {
 	members, files := clusterConfigs(t, 1, "127.0.0.1:9", "")
@@ -277,16 +180,4 @@ func (g *together) traceReport() {
 		g.api(2, "POST /reports", string(body), &done)
 		return done.State == "disputed"
 	})
-}
-
-// A saved file is the same message, whatever ends its lines.
-func TestReportWithOtherLineEnds(t *testing.T) {
-	report := newTestProgram(t, goodConfig(t, "")).consoleReporter()
-	campaigns := map[string]bool{}
-	for _, end := range []string{"\r\n", "\n", "\r"} {
-		done, err := report(t.Context(), console.Report{Message: []byte(strings.ReplaceAll(mailOf("a@x.test", "1", lure), "\r\n", end))})
-		if campaigns[done.Campaign] = true; err != nil || done.Campaign == "" || len(campaigns) > 1 {
-			t.Errorf("%q: %+v, %v", end, done, err)
-		}
-	}
 }

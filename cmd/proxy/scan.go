@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/cmd/proxy/internal/scan"
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter"
-	"sluice/fingerprint"
 	"sluice/stream/wire"
 )
 
@@ -57,38 +57,32 @@ func (c *scanCommand) Run(a *app) error {
 	if c.Config == "" {
 		src.File, src.Stdin = "-", strings.NewReader(scanConfig)
 	}
-	conf, found := load(src)
-	if errs, _ := found.Split(); len(errs) > 0 {
-		return errs
+	conf, err := load(src)
+	if err != nil {
+		return err
 	}
 	conf.Connection = config.Connection{} // files are not limited in rate
-	conf.shared = assemble.Shared{Delivered: true, Stderr: a.stderr}
+	shared := assemble.Shared{Delivered: true, Stderr: a.stderr}
 	if c.Online {
-		conf.shared.Resolver = dns.New(conf.DNSSettings())
-		defer conf.shared.Resolver.Close()
+		shared.Resolver = dns.New(conf.DNSSettings())
+		defer shared.Resolver.Close()
 	}
-	if len(conf.Fingerprint.Feeds) > 0 {
-		known, err := conf.newCampaigns(fingerprint.Seed{}, nil)
-		if err != nil {
-			return err
-		}
-		if err := known.follow(a.ctx, conf); err != nil {
-			return err
-		}
-		conf.shared.Catalogue = known.catalogue()
+	if shared.Catalogue, err = daemon.ReadFeeds(a.ctx, conf); err != nil {
+		return err
 	}
 	s.Policy = conf.Policy
 	if err := s.SortRecipients(c.Rcpt); err != nil {
 		return err
 	}
-	if err := conf.buildScanner(s); err != nil {
+	built, err := buildScanner(s, conf, shared)
+	if err != nil {
 		return err
 	}
-	defer conf.built.Stop()
+	defer built.Stop()
 	r := a.newMailReader("scan", int(conf.Limits.MaxMessage))
 	out := r.NewWriter(a.stdout)
 	worst := exitDone
-	err := r.ReadEach(c.Files, func(name string, content []byte) {
+	err = r.ReadEach(c.Files, func(name string, content []byte) {
 		result := s.Scan(name, content)
 		worst = max(worst, result.ExitCode())
 		result.Print(out, scan.Format{JSON: c.JSON, Explain: c.Explain, Quiet: c.Quiet})
@@ -130,14 +124,14 @@ func (c *scanCommand) sender(s *scan.Scanner) error {
 	return nil
 }
 
-// buildScanner gives s the modules and the settings for all messages. The caller must call l.built.Stop.
-func (l *loaded) buildScanner(s *scan.Scanner) error {
-	l.shared.Extra = []filter.Entry{{Module: &s.Parts}}
-	if err := l.buildChains(s.Ctx); err != nil {
-		return err
+// buildScanner gives s the modules and the settings for all messages. The caller must stop what it returns.
+func buildScanner(s *scan.Scanner, l *assemble.Loaded, shared assemble.Shared) (assemble.Built, error) {
+	shared.Extra = []filter.Entry{{Module: &s.Parts}}
+	built, err := l.Build(s.Ctx, shared)
+	if err == nil {
+		s.Use(l.NewSetup(l.Policy, built.Incoming.Chain), l.KnownRules)
 	}
-	s.Use(setup(l, l.Policy, l.built.Incoming.Chain), l.KnownRules)
-	return nil
+	return built, err
 }
 
 // newMailReader returns a reader of the messages that a command names.

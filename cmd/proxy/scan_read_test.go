@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -67,11 +66,9 @@ func TestScanSavedForms(t *testing.T) {
 
 // A report of a saved message is about the same campaign as one of the message itself.
 func TestReportSavedForms(t *testing.T) {
-	p := newTestProgram(t, goodConfig(t, ""))
-	admin := httptest.NewServer(p.adminHandler())
-	defer admin.Close()
+	h := startHost(t, goodConfig(t, ""))
 	report := func(file string) (int, string, string) {
-		return command(t, file, "report", "--admin", admin.Listener.Addr().String(), "--as", "spam", "-")
+		return command(t, file, "report", "--admin", h.admin, "--as", "spam", "-")
 	}
 	m := mailOf("a@x.test", "1", lure)
 	_, want, _ := report(m)
@@ -84,11 +81,8 @@ func TestReportSavedForms(t *testing.T) {
 	if code, out, errs := report(aPDF); code != exitFailed || out != "" || !strings.Contains(errs, "a PDF, not a message") {
 		t.Errorf("a PDF: exit %d, %s%s", code, out, errs)
 	}
-	w := httptest.NewRecorder()
-	r := httptest.NewRequest(http.MethodPost, admin.URL+"/-/reports?as=spam", strings.NewReader(aPDF))
-	r.RemoteAddr = "127.0.0.1:9"
-	if p.adminHandler().ServeHTTP(w, r); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "a PDF") {
-		t.Errorf("a PDF by HTTP: %d %s", w.Code, w.Body)
+	if status, text := askAdmin(t, h.admin, http.MethodPost, "/-/reports?as=spam", aPDF); status != http.StatusBadRequest || !strings.Contains(text, "a PDF") {
+		t.Errorf("a PDF by HTTP: %d %s", status, text)
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"sluice/cmd/proxy/internal/scan"
 	"sluice/filter/literal"
@@ -19,12 +18,6 @@ import (
 
 // Exit codes of scan, on which scripts rely.
 const exitAside, exitDeferred, exitRefused = 3, 4, 5
-
-// scanned returns a message without findings. body may begin with more header fields.
-func scanned(body string) string {
-	return "From: Ann <ann@sender.test>\r\nTo: bob@y.test\r\nSubject: Docs\r\n" +
-		"Date: " + time.Now().Format(time.RFC1123Z) + "\r\nMessage-ID: <1@sender.test>\r\nMIME-Version: 1.0\r\n" + body
-}
 
 const plain = "\r\nHello.\r\n"
 
@@ -145,7 +138,7 @@ func TestScanInputs(t *testing.T) {
 		{"bad address", "", []string{"--ip", "1.2.3", at("a.eml")}, exitUsage, nil, "--ip"},
 		{"bad sender", "", []string{"--from", "a b", at("a.eml")}, exitUsage, nil, "--from"},
 		{"bad recipient", "", []string{"--rcpt", "<>", at("a.eml")}, exitUsage, nil, "--rcpt"},
-		{"bad configuration", "", []string{"--config", "testdata/config/unknown-keys.yaml", at("a.eml")}, exitFailed, nil, "unknown key"},
+		{"bad configuration", "", []string{"--config", "internal/assemble/testdata/config/unknown-keys.yaml", at("a.eml")}, exitFailed, nil, "unknown key"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			code, got, errs := results(t, c.stdin, c.args...)
@@ -446,4 +439,16 @@ func settle(out string) string {
 		lines = append(lines, strings.Repeat(" ", len(line)-len(strings.TrimLeft(line, " ")))+strings.Join(words, " "))
 	}
 	return strings.Join(lines, "\n")
+}
+
+func TestScanKnowsSensitivity(t *testing.T) {
+	dir := files(t, map[string]string{
+		"c":    baseConfig + "thresholds: {tag: 2, reject: 50}\nmailboxes: {strict@y.test: {sensitivity: strict}}\n",
+		"bare": "From: a@b.test\r\nTo: bob@y.test\r\nSubject: x\r\nMessage-ID: <1@b.test>\r\n" + plain, // no Date: 1.5 points
+	})
+	for rcpt, want := range map[string]string{"strict@y.test": "bare tag headers.no_date", "ann@y.test": "bare deliver"} {
+		if _, got, errs := results(t, "", "--config", dir+"/c", dir+"/bare", "--rcpt", rcpt); !slices.Equal(brief(got), []string{want}) {
+			t.Errorf("%s: %v %s", rcpt, brief(got), errs)
+		}
+	}
 }

@@ -9,11 +9,12 @@ import (
 	"testing"
 
 	"sluice/cluster"
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/cmd/proxy/internal/demo"
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
-	"sluice/fingerprint"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
@@ -47,26 +48,20 @@ func startStandIn(t *testing.T, conf string) *standIn {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.server.Close)
-	loaded, found := load(config.Source{File: "-", Stdin: strings.NewReader(fmt.Sprintf(conf, s.server.Addr()))})
+	loaded, found := assemble.Load(config.Source{File: "-", Stdin: strings.NewReader(fmt.Sprintf(conf, s.server.Addr()))})
 	if errs, _ := found.Split(); len(errs) > 0 {
 		t.Fatal(errs)
 	}
-	if len(loaded.Fingerprint.Feeds) > 0 {
-		known, err := loaded.newCampaigns(fingerprint.Seed{}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := known.follow(t.Context(), loaded); err != nil {
-			t.Fatal(err)
-		}
-		loaded.shared.Catalogue = known.catalogue()
-	}
-	loaded.shared.Resolver, loaded.shared.Memory = dns.New(loaded.DNSSettings()), cluster.New(cluster.Config{})
-	modules, err := chain(loaded, nil)
+	known, err := daemon.ReadFeeds(t.Context(), loaded)
 	if err != nil {
 		t.Fatal(err)
 	}
-	set := setup(loaded, loaded.Policy, modules)
+	shared := assemble.Shared{Catalogue: known, Resolver: dns.New(loaded.DNSSettings()), Memory: cluster.New(cluster.Config{})}
+	modules, err := chain(loaded, shared, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	set := loaded.NewSetup(loaded.Policy, modules)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +71,7 @@ func startStandIn(t *testing.T, conf string) *standIn {
 		Setup:  func() *stream.Setup { return set },
 		Notes:  &smtptest.Notes{},
 		Record: func(r *stream.Record) { s.records <- r },
-		DNS:    loaded.shared.Resolver,
+		DNS:    shared.Resolver,
 		Log:    slog.New(slog.NewTextHandler(&s.log, nil)),
 	}
 	ended := make(chan error, 1)

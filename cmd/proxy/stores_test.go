@@ -16,8 +16,6 @@ import (
 	"sluice/internal/testkit/smtptest"
 )
 
-const storeSecret = "console: {secret: 0123456789abcdef0123456789abcdef}\n"
-
 // askAdmin sends a request to a pod's admin address.
 func askAdmin(t *testing.T, admin, method, path, body string) (status int, text string) {
 	t.Helper()
@@ -118,23 +116,6 @@ func TestFolderStoreFails(t *testing.T) {
 	var status console.Status
 	if _, text := askAdmin(t, pod.admin, "GET", "/-/api/v1/status", ""); json.Unmarshal([]byte(text), &status) != nil || len(status.Stores) != 1 || !status.Stores[0].OK || status.Restart != "" {
 		t.Errorf("after kill -9 the status is %s", text)
-	}
-}
-
-func TestStatusSaysWhatARestartLoses(t *testing.T) {
-	const secret = "secret: 0123456789abcdef0123456789abcdef"
-	for extra, want := range map[string][2]string{
-		"": {"A restart loses what people have changed, releases", "greylisting"},
-		"cluster: {" + secret + ", peers: [127.0.0.1]}\n":             {"Stopping all pods at once loses", "reports"},
-		"cluster: {" + secret + ", redis: \"redis://127.0.0.1:9\"}\n": {"Stopping all pods at once loses", "held mail, and the history."},
-	} {
-		if got := mustLoad(t, goodConfig(t, extra)).describeLoss(); !strings.HasPrefix(got, want[0]) || !strings.Contains(got, want[1]) {
-			t.Errorf("%s: %s", extra, got)
-		}
-	}
-	p := newTestProgram(t, goodConfig(t, ""))
-	if status := (site{p}).Status(t.Context()); status.Restart == "" {
-		t.Errorf("the status is %+v", status)
 	}
 }
 

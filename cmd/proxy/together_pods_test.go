@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/console"
 	"sluice/internal/testkit/smtptest"
 )
@@ -102,7 +103,7 @@ func (g *together) awaitAll() {
 	for _, m := range g.members {
 		g.await("all pods", func() bool {
 			all := statusOf(g.t, m.admin).Members
-			return len(all) == len(g.members) && !slices.ContainsFunc(all, func(m memberStatus) bool { return m.State != "ready" })
+			return len(all) == len(g.members) && !slices.ContainsFunc(all, func(m daemon.MemberStatus) bool { return m.State != "ready" })
 		})
 	}
 }

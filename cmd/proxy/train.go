@@ -57,20 +57,20 @@ type exampleFlags struct {
 // read reads every message like the proxy, and calls f with the text for the model. It is an error if there is no
 // message of one kind.
 func (c *exampleFlags) read(a *app, f func(text []byte, spam bool)) error {
-	conf, found := load(config.Source{File: "-", Stdin: strings.NewReader(scanConfig)})
-	if errs, _ := found.Split(); len(errs) > 0 {
-		return errs
+	conf, err := load(config.Source{File: "-", Stdin: strings.NewReader(scanConfig)})
+	if err != nil {
+		return err
 	}
 	spam, seen := false, 0
 	chain, err := filter.New(
-		filter.Entry{Module: conf.contentModule()},
+		filter.Entry{Module: conf.NewContent(nil)},
 		filter.Entry{Module: links.Module{}},
 		filter.Entry{Module: learned.Reader{Take: func(text []byte) { seen++; f(text, spam) }}},
 	)
 	if err != nil {
 		return err
 	}
-	form := setup(conf, conf.Policy, chain)
+	form := conf.NewSetup(conf.Policy, chain)
 	for _, kind := range []struct {
 		name  string
 		files []string

@@ -2,116 +2,198 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
 	"time"
 
-	"sluice/filter"
-	"sluice/filter/antivirus"
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/internal/parse/textfile"
 	"sluice/internal/vault"
-	"sluice/internal/vault/spool"
-	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
-	"sluice/stream"
-	"sluice/stream/wire"
+	"sluice/store"
 )
 
-// A shelving is the vault on the path of mail. A program without a vault has none, and methods accept nil.
-type shelving struct {
-	vault   *vault.Vault
-	courier *vaultmail.Courier
-	spool   *spool.Spool
+// vaultCommands are the commands below "sluice vault".
+type vaultCommands struct {
+	Key    vaultKeyCommand    `cmd:"" help:"Print a new secret key for vault.key."`
+	Care   vaultCareCommand   `cmd:"" help:"Bring the stores up to date with each other, and remove what has expired."`
+	Drop   vaultDropCommand   `cmd:"" help:"Delete a message that is damaged in all stores, or whose key is lost."`
+	Erase  vaultEraseCommand  `cmd:"" help:"Delete all held mail and all copies of a mailbox, for good."`
+	Export vaultExportCommand `cmd:"" help:"Print a mailbox's copies as an mbox. This needs no running process."`
 }
 
-// openVault sets p.shelving if there is a vault. p.stores must be open.
-func (p *program) openVault(conf *loaded) error {
-	if !conf.HasVault() {
-		return nil
-	}
-	v, err := vault.New(vault.Options{Stores: p.stores, Settings: conf.VaultSettings(), SealTo: site{p}.sealTo, Log: p.log})
+// upkeepWait is how long care and erasing may take: 6 hours, as long as the console allows them.
+const upkeepWait = 6 * time.Hour
+
+type vaultKeyCommand struct{}
+
+func (vaultKeyCommand) Run(a *app) error {
+	key, err := vault.NewKey()
 	if err != nil {
-		return fmt.Errorf("vault: %w", err)
+		return err
 	}
-	p.shelving = &shelving{vault: v, courier: &vaultmail.Courier{
-		Vault: v,
-		Send: func(ctx context.Context, m stream.Sending) ([]wire.Reply, error) {
-			return p.server.(*stream.Server).Send(ctx, m) // tests that replace the server have no vault
-		},
-		Policy:  func() *policy.Snapshot { return p.state.Load().setup.Policy },
-		Engines: func() *filter.Chain { return p.state.Load().secondScan },
-		Sender:  conf.ConsoleSender,
-	}}
-	p.openSpool()
-	return nil
+	return a.print(key)
 }
 
-// entries returns the modules that the vault needs in the chain.
-func (s *shelving) entries() []filter.Entry {
-	if s == nil {
-		return nil
-	}
-	return []filter.Entry{vaultmail.Module{Also: s.maySpool}.Entry()}
+type vaultCareCommand struct {
+	JSON bool `help:"Print JSON."`
+	adminFlags
 }
 
-// secondScan returns the chain that inspects mail when it leaves the vault, or nil. It shares the engines with the
-// chain of other mail, which starts and retires them.
-func (s *shelving) secondScan(conf *loaded, engines *antivirus.Module) (*filter.Chain, error) {
-	if s == nil || engines == nil {
-		return nil, nil
+func (c *vaultCareCommand) Run(a *app) error {
+	c.wait = upkeepWait
+	var r vault.CareReport
+	text, err := c.api(a, http.MethodPost, "/vault/care", nil, nil, &r)
+	if err != nil {
+		return err
 	}
-	return filter.New(
-		filter.Entry{Module: conf.contentModule()},
-		filter.Entry{Module: engines, Deadline: engines.Deadline(), OnFailure: engines.OnFailure()},
-	)
-}
-
-// join puts the vault into a Setup that is not in use yet, and returns that.
-func (s *shelving) join(setup *stream.Setup) *stream.Setup {
-	if s == nil {
-		return setup
+	if !c.JSON {
+		text = fmt.Sprintf("entries  %d\ncopied   %d\nremoved  %d\ndamaged  %d", r.Entries, r.Copied, r.Removed, r.Damaged)
 	}
-	setup.Destinations = map[string]func(*stream.Parcel) stream.Destination{
-		policy.InVault: func(p *stream.Parcel) stream.Destination { return vaultmail.Hold(s.vault, p) },
-	}
-	setup.Wrap = func(p *stream.Parcel, server stream.Destination) stream.Destination {
-		return s.spool.Wrap(p, vaultmail.Copy(s.vault, p, server)) // spooled mail gets its copy when it is delivered
-	}
-	return setup
-}
-
-// follow gives the vault the settings of a configuration.
-func (s *shelving) follow(conf *loaded) {
-	if s == nil {
-		return
-	}
-	if err := s.vault.Reload(conf.VaultSettings()); err != nil { // not reached: checkVault has seen them
-		conf.shared.Log.Error("the vault keeps its old settings", "error", err)
+	switch err := a.print(text + "\n"); {
+	case len(r.Failed) > 0:
+		return fmt.Errorf("not brought up to date: %s; the status page says why", strings.Join(r.Failed, ", "))
+	case r.Damaged > 0:
+		return errors.New("some objects are damaged in all stores that have them; the log names one each minute")
+	default:
+		return err
 	}
 }
 
-// lateWritesWait is how long a stop waits for the vault's writes to slow stores: 5 s. Care makes up for the rest.
-const lateWritesWait = 5 * time.Second
-
-// run does the vault's care until ctx ends.
-func (s *shelving) run(ctx context.Context) {
-	if s != nil {
-		s.vault.Run(ctx)
-	}
+type vaultDropCommand struct {
+	Entry string `arg:"" help:"As the log names it."`
+	adminFlags
 }
 
-// close lets the vault finish its writes. Call it when no message is under way any more.
-func (s *shelving) close() {
-	if s == nil {
-		return
+func (c *vaultDropCommand) Run(a *app) error {
+	c.wait = upkeepWait
+	if _, err := c.api(a, http.MethodDelete, "/vault/entries/"+url.PathEscape(c.Entry), nil, nil, new(struct{})); err != nil {
+		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), lateWritesWait)
-	defer cancel()
-	s.vault.Close(ctx)
+	return a.print("Dropped. Neither its sender nor its recipient is told.\n")
 }
 
-// promise returns what a 250 means, for the log.
-func (s *shelving) promise() string {
-	if s == nil {
-		return "stores nothing: messages pass in memory only, and a 250 comes after the server's own"
+type vaultEraseCommand struct {
+	Address string `arg:"" help:"The mailbox."`
+	JSON    bool   `help:"Print JSON."`
+	adminFlags
+}
+
+func (c *vaultEraseCommand) Run(a *app) error {
+	if _, err := parseVaultAddress(c.Address); err != nil {
+		return err
 	}
-	return "has a vault: a 250 comes after the server's own, or when most stores have the sealed message"
+	c.wait = upkeepWait
+	var r struct {
+		vault.Erased
+		Remains string
+	}
+	text, err := c.api(a, http.MethodDelete, "/vault/"+url.PathEscape(c.Address), nil, nil, &r)
+	if err != nil {
+		return err
+	}
+	if !c.JSON {
+		text = fmt.Sprintf("Erased. Held messages: %d. Copies: %d.\n%s", r.Held, r.Copies, r.Remains)
+	}
+	return a.print(text + "\n")
+}
+
+func parseVaultAddress(address string) (policy.Mailbox, error) {
+	m, err := policy.ParseMailbox(strings.ToLower(address))
+	if err != nil || m.Local == "" || m.Domain == "" {
+		return m, fmt.Errorf("%q is not the address of a mailbox", address)
+	}
+	return m, nil
+}
+
+type vaultExportCommand struct {
+	Config string   `required:"" help:"Configuration file with the stores and vault.key; - is standard input." placeholder:"FILE"`
+	Rcpt   []string `required:"" help:"The mailbox. Repeat it for addresses that the file does not have as its aliases." placeholder:"ADDRESS" sep:"none"`
+	Key    string   `help:"File with the secret key for copies under seal_to." placeholder:"FILE"`
+	Shelf  string   `help:"What to export: copy, held or waiting." enum:"copy,held,waiting" default:"copy"`
+	Tenant *string  `help:"The tenant that had the mailbox. Without it: the one that has its domain in the file." placeholder:"NAME"`
+	configFlags
+}
+
+func (c *vaultExportCommand) Run(a *app) error {
+	conf, err := load(c.source(a, c.Config))
+	if err != nil {
+		return err
+	}
+	tenant, addresses, err := c.findMailbox(conf.Policy)
+	if err != nil {
+		return err
+	}
+	v, err := c.openVault(conf)
+	if err != nil {
+		return err
+	}
+	done, cancel := context.WithCancel(a.ctx)
+	cancel() // an export writes nothing that is worth waiting for
+	defer v.Close(done)
+
+	n, err := v.Export(a.ctx, a.stdout, vault.Query{Shelf: vault.Shelf(c.Shelf), Scope: vault.OfMailbox(tenant, addresses...)})
+	fmt.Fprintln(a.stderr, "Messages exported:", n)
+	switch {
+	case errors.Is(err, vault.ErrOtherKey):
+		return fmt.Errorf("%w\nname the file with the secret key for seal_to with --key", err)
+	case err == nil && n == 0:
+		fmt.Fprintf(a.stderr, "The tenant was %q. Mail is only found under the tenant that had it (--tenant), and with the key in vault.key that sealed it.\n", tenant)
+	}
+	return err
+}
+
+// findMailbox returns where the mail of the recipients may be filed. An address may have been a mailbox of its own
+// before it became an alias.
+func (c *vaultExportCommand) findMailbox(p *policy.Snapshot) (tenant string, addresses []string, err error) {
+	for i, address := range c.Rcpt {
+		m, err := parseVaultAddress(address)
+		if err != nil {
+			return "", nil, fmt.Errorf("--rcpt: %w", err)
+		}
+		person := p.Person(m)
+		if i == 0 {
+			tenant = p.TenantOf(person.Domain)
+		}
+		mailbox := string(person.AppendAddress(nil))
+		addresses = append(addresses, mailbox, string(m.AppendAddress(nil)))
+		for _, alias := range p.AliasesThrough(person) {
+			if string(p.Person(alias).AppendAddress(nil)) == mailbox {
+				addresses = append(addresses, string(alias.AppendAddress(nil)))
+			}
+		}
+	}
+	if c.Tenant != nil {
+		tenant = *c.Tenant
+	}
+	return tenant, addresses, nil
+}
+
+func (c *vaultExportCommand) openVault(conf *assemble.Loaded) (*vault.Vault, error) {
+	if !conf.HasVault() {
+		return nil, errors.New("this configuration has no vault.key")
+	}
+	settings := conf.VaultSettings()
+	if c.Key != "" {
+		text, err := textfile.ReadKey(c.Key)
+		if err == nil {
+			err = vault.CheckKey(string(text))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("--key: %w", err)
+		}
+		settings.OwnerKeys = []string{string(text)}
+	}
+	var stores []store.Store
+	for i := range conf.Stores {
+		s, err := assemble.OpenStore(&conf.Stores[i])
+		if err != nil {
+			return nil, fmt.Errorf("store %s: %w", conf.Stores[i].Name, err)
+		}
+		stores = append(stores, s)
+	}
+	return vault.New(vault.Options{Stores: store.NewSet(stores...), Settings: settings})
 }

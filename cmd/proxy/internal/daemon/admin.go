@@ -1,0 +1,108 @@
+package daemon
+
+import (
+	"context"
+	"crypto/tls"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+)
+
+// A webServer serves HTTP on all sockets with one name.
+type webServer struct {
+	http    http.Server
+	running sync.WaitGroup
+}
+
+const (
+	// webHeaderWait and webReadWait limit how long clients may take for the header and the request.
+	webHeaderWait = 5 * time.Second
+	webReadWait   = 30 * time.Second
+	// WebWriteWait limits how long an answer may take. Slow pages wait for stores or a mail server.
+	WebWriteWait = 60 * time.Second
+	webIdle      = 60 * time.Second
+	// webHeader is the largest header of a request: 1 MiB, like its body. net/http refuses more
+	// with a bare 431, so this is above the console's limit for URLs, which it explains.
+	webHeader = 1 << 20
+	// webStop is how long a stop waits for requests in progress: 1 s.
+	webStop = time.Second
+)
+
+// serveWeb serves HTTP on the sockets with this name. It logs errors of clients at the given level.
+func (p *Proxy) serveWeb(name string, handler http.Handler, level slog.Level) *webServer {
+	s := &webServer{http: http.Server{
+		Handler: handler, ReadHeaderTimeout: webHeaderWait, ReadTimeout: webReadWait, WriteTimeout: WebWriteWait,
+		IdleTimeout: webIdle, MaxHeaderBytes: webHeader, ErrorLog: slog.NewLogLogger(p.log.Handler(), level),
+	}}
+	for _, socket := range p.sockets {
+		if socket.Name != name {
+			continue
+		}
+		var l net.Listener = socket
+		if certificate := p.certificates.tls[name]; certificate != nil {
+			l = tls.NewListener(l, certificate.Get())
+		}
+		s.running.Go(func() { _ = s.http.Serve(l) })
+	}
+	return s
+}
+
+// stop shuts the server down. It may be called twice.
+func (s *webServer) stop() {
+	ctx, cancel := context.WithTimeout(context.Background(), webStop)
+	defer cancel()
+	if s.http.Shutdown(ctx) != nil {
+		s.http.Close()
+	}
+	s.running.Wait()
+}
+
+func (p *Proxy) adminHandler() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /livez", p.serveLive)
+	mux.HandleFunc("GET /readyz", p.serveReady)
+	mux.HandleFunc("GET /metrics", p.serveMetrics)
+	mux.Handle("POST /-/reports", p.forReporters(oneByOne(p.serveReport)))
+	if p.campaigns != nil && p.campaigns.public != nil {
+		mux.HandleFunc("GET /feed", p.serveFeed)
+	}
+	mux.Handle("/-/", forOperators(p.controlHandler()))
+	if p.options.Inbox != nil {
+		mux.HandleFunc("GET /demo/inbox", p.options.Inbox)
+	}
+	if p.site.Config().Console.Address == "" {
+		mux.Handle("/", forOperators(p.console))
+	}
+	return mux
+}
+
+func answer(w http.ResponseWriter, status int, text string) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.WriteHeader(status)
+	_, _ = io.WriteString(w, text+"\n")
+}
+
+func (p *Proxy) serveLive(w http.ResponseWriter, _ *http.Request) {
+	if !p.alive() {
+		answer(w, http.StatusServiceUnavailable, "an accept loop does not answer")
+		return
+	}
+	answer(w, http.StatusOK, "ok")
+}
+
+func (p *Proxy) serveReady(w http.ResponseWriter, _ *http.Request) {
+	if why := p.unready.Load(); why != nil {
+		answer(w, http.StatusServiceUnavailable, *why)
+		return
+	}
+	answer(w, http.StatusOK, "ready")
+}
+
+func (p *Proxy) serveMetrics(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+	p.writeMetrics(w)
+}

@@ -1,0 +1,135 @@
+package daemon
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"maps"
+	"sync/atomic"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/process"
+	"sluice/cmd/proxy/internal/site"
+	"sluice/config"
+)
+
+var certificateFailures = metrics.NewCounter("sluice_tls_cert_reload_failures_total")
+
+const (
+	// certificateInterval is how often certificate files are checked: every minute.
+	certificateInterval = time.Minute
+	// certificateWarning is when an expiring certificate is reported: 14 days before its end.
+	// Automatic renewal happens earlier.
+	certificateWarning = 14 * 24 * time.Hour
+)
+
+// certificates are those that the sockets offer.
+type certificates struct {
+	tls   map[string]*process.ListenerTLS // by socket's name
+	marks map[string]config.FileMark      // guarded by Proxy.reloading
+	bad   atomic.Pointer[string]          // why changed certificates are not in force; nil: they are
+}
+
+func (p *Proxy) openCertificates(conf site.Config) (service, error) {
+	p.certificates.tls = map[string]*process.ListenerTLS{}
+	for _, c := range conf.Listeners {
+		p.certificates.tls[c.Name] = process.NewListenerTLS()
+	}
+	if conf.Console.TLS.Cert != "" {
+		p.certificates.tls[assemble.ConsoleSocket] = process.NewListenerTLS()
+	}
+	return service{
+		apply:  p.certificates.replace,
+		run:    func(ctx context.Context) { process.Every(ctx, certificateInterval, p.refreshCertificates) },
+		report: p.reportCertificates,
+		gauges: p.writeCertificateGauges,
+	}, nil
+}
+
+// replace replaces the certificates of all listeners.
+func (c *certificates) replace(next *site.State) {
+	conf := next.Config
+	for i, l := range conf.Listeners {
+		c.tls[l.Name].Set(conf.Certificates[i])
+	}
+	if own := c.tls[assemble.ConsoleSocket]; own != nil && conf.ConsoleCertificate != nil {
+		own.Set([]tls.Certificate{*conf.ConsoleCertificate})
+	}
+	c.marks = conf.CertificateMarks()
+	c.bad.Store(nil)
+}
+
+// refreshCertificates loads all certificates again if a file has changed. On an error the old ones stay, and
+// the next call tries again.
+func (p *Proxy) refreshCertificates() {
+	p.reloading.Lock()
+	defer p.reloading.Unlock()
+	old := p.site.State()
+	if maps.Equal(old.Config.CertificateMarks(), p.certificates.marks) {
+		p.certificates.bad.Store(nil) // the old files are back
+		return
+	}
+	conf := *old.Config.Loaded
+	var found config.Problems
+	conf.File, found = old.Config.Renewed()
+	errs, warnings := found.Split()
+	if len(errs) > 0 {
+		certificateFailures.Inc()
+		p.certificates.bad.Store(&errs[0].Text)
+		p.log.Error("new certificate not usable; the old one stays", "problem", errs[0].Text)
+		return
+	}
+	for _, w := range warnings {
+		p.log.Warn("new certificate", "problem", w.Text)
+	}
+	if p.site.Use(site.Config{Loaded: &conf}, old.Chains, p.certificates.replace) != nil {
+		return // not reached: the file was checked when it was read
+	}
+	p.server.Reloaded()
+	p.log.Info("certificates replaced")
+}
+
+func (p *Proxy) reportCertificates(_ context.Context, r *report) {
+	if why := p.certificates.bad.Load(); why != nil {
+		r.say(true, "Correct the files. All certificates stay as they were until then.", "A certificate's files have changed, and cannot be used: %s", *why)
+	}
+	conf := p.site.Config()
+	for i, certs := range conf.Certificates {
+		for _, c := range certs {
+			if left := time.Until(c.Leaf.NotAfter); left < certificateWarning {
+				r.say(left > 0, "Renew it. The new files are loaded automatically.", "The certificate of listener %s ends on %s", conf.Listeners[i].Name, c.Leaf.NotAfter.Format(time.DateOnly))
+			}
+		}
+	}
+}
+
+func (p *Proxy) writeCertificateGauges(w io.Writer) {
+	conf := p.site.Config()
+	expiry := func(name string, c *x509.Certificate) {
+		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_tls_cert_expiry_timestamp_seconds{name=%q}", name), float64(c.NotAfter.Unix()))
+	}
+	for i, certs := range conf.Certificates {
+		for j, c := range certs {
+			name := conf.Listeners[i].Name
+			if j > 0 {
+				name = fmt.Sprintf("%s/%d", name, j)
+			}
+			expiry(name, c.Leaf)
+		}
+	}
+	if read := conf.Cluster.RedisCertificate(); read != nil {
+		if leaf := read().Leaf; leaf != nil {
+			expiry("cluster/redis", leaf)
+		}
+	}
+	for _, r := range p.site.FilePolicy().Routes() { // provisioned routes only repeat these
+		if r.ClientCert != nil {
+			expiry("route/"+r.Name, r.ClientCert.Leaf)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/cluster"
+	"sluice/cmd/proxy/internal/process"
+	"sluice/cmd/proxy/internal/site"
+)
+
+// A pod is this process as a member of the cluster.
+type pod struct {
+	*cluster.Peer
+
+	mu    sync.Mutex // guards leave
+	leave func()     // stops Run and waits for it; nil: it does not run
+}
+
+// openPod sets p.pod.
+func (p *Proxy) openPod(conf site.Config) (service, error) {
+	s := conf.ClusterSettings()
+	s.Secrets = conf.PodSecrets(p.from.Secrets)
+	s.Log, s.Version = p.log, p.options.Version
+	s.ConfigHash = func() string { return p.site.Config().Hash }
+	s.SharedHash = func() string { return p.site.Config().SharedHash }
+	p.pod = &pod{Peer: cluster.New(s)}
+	p.pod.Handle(statusCall, p.answerStatus)
+	return service{
+		ready: p.pod.Ready,
+		stop: func() {
+			p.pod.part()
+			p.pod.Flush() // to the new process after a hand-over
+		},
+		problems: p.pod.redisProblems,
+		gauges:   p.pod.writeGauges,
+		memory:   func(c site.Config) int64 { return int64(c.Cluster.Memory) },
+	}, nil
+}
+
+// join connects the pod to the others, unless it is connected already. It calls failed on an error.
+func (d *pod) join(failed func(error)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.leave != nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() {
+		if err := d.Run(ctx); err != nil {
+			failed(fmt.Errorf("cluster: %w%s", err, process.ListenRemedy(err)))
+		}
+	})
+	d.leave = func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// part passes the pod's data to the others, disconnects it and releases its ports.
+func (d *pod) part() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.leave != nil {
+		d.leave()
+		d.leave = nil
+	}
+}
+
+func (d *pod) writeGauges(w io.Writer) {
+	there, lag := 0, time.Duration(0)
+	for _, m := range d.Members() {
+		if m.State != cluster.Unreachable {
+			there++
+		}
+		lag = max(lag, m.Lag)
+	}
+	metrics.WriteGaugeUint64(w, "sluice_gossip_members", uint64(there))
+	metrics.WriteGaugeUint64(w, "sluice_gossip_members_expected", uint64(max(d.Expected(), 1)))
+	metrics.WriteGaugeFloat64(w, "sluice_gossip_lag_seconds", lag.Seconds())
+	metrics.WriteGaugeUint64(w, "sluice_cluster_engine_faults", uint64(len(d.RedisFaults())))
+	fill := d.Fill()
+	for _, kind := range slices.Sorted(maps.Keys(fill)) {
+		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_cluster_fill{kind=%q}", kind), fill[kind])
+	}
+}

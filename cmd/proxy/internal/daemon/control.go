@@ -1,0 +1,151 @@
+package daemon
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+
+	"sluice/config"
+)
+
+// controlHandler answers the requests of commands such as "sluice reload".
+func (p *Proxy) controlHandler() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST /-/reload", p.serveReload)
+	mux.HandleFunc("GET /-/cluster", func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, p.status()) })
+	mux.HandleFunc("GET /-/lists", func(w http.ResponseWriter, _ *http.Request) {
+		all, err := p.lists.readLists()
+		if err == nil && len(all) == 0 {
+			err = p.keeper.checkRead()
+		}
+		if err != nil {
+			answer(w, http.StatusServiceUnavailable, fmt.Sprintf("%v; %d entries that were read before stay in force", err, len(all)))
+			return
+		}
+		answerJSON(w, append([]ListEntry{}, all...)) // [] if there is none
+	})
+	mux.HandleFunc("POST /-/lists", p.serveListAdd)
+	mux.HandleFunc("DELETE /-/lists", p.serveListRemove)
+	mux.HandleFunc("GET /-/explain", p.serveExplain)
+	mux.HandleFunc("/-/api/v1/", p.serveAPI)
+	mux.HandleFunc("POST /-/console", p.serveSignIn)
+	mux.HandleFunc("GET /-/settings", p.withRecords(p.serveSettings))
+	mux.HandleFunc("POST /-/forget", p.serveForget)
+	return mux
+}
+
+// forOperators refuses requests from other hosts, and those that foreign web pages cause in a browser.
+func forOperators(h http.Handler) http.Handler {
+	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !fromHere(r) {
+			what, is := strings.CutPrefix(r.URL.Path, "/-/")
+			if !is {
+				what = "the console" // unless console.address is set
+			}
+			answer(w, http.StatusForbidden, what+" is for this host only")
+			return
+		}
+		h.ServeHTTP(w, r)
+	}))
+}
+
+// fromHere reports whether a request comes from this host and was sent to an IP address or "localhost". A
+// request to another name may come from a foreign web page whose name leads to this host (DNS rebinding).
+func fromHere(r *http.Request) bool {
+	from, err := netip.ParseAddrPort(r.RemoteAddr)
+	if err != nil || !from.Addr().Unmap().IsLoopback() {
+		return false
+	}
+	host, _, err := net.SplitHostPort(r.Host)
+	if err != nil {
+		host = strings.Trim(r.Host, "[]")
+	}
+	_, err = netip.ParseAddr(host)
+	return err == nil || strings.EqualFold(host, "localhost")
+}
+
+func answerJSON(w http.ResponseWriter, value any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	_ = json.NewEncoder(w).Encode(value) // fails if the client has gone
+}
+
+func (p *Proxy) serveReload(w http.ResponseWriter, _ *http.Request) {
+	hash, err := p.reload()
+	if err != nil {
+		answer(w, http.StatusConflict, err.Error())
+		return
+	}
+	answer(w, http.StatusOK, hash)
+}
+
+// defaultListTime is how long an entry of a list lasts by default.
+const defaultListTime = "24h"
+
+// serveListAdd adds an entry to a list. It reads list, entry and for from the URL or a form.
+func (p *Proxy) serveListAdd(w http.ResponseWriter, r *http.Request) {
+	if err := r.ParseForm(); err != nil {
+		answer(w, http.StatusBadRequest, "the form cannot be read")
+		return
+	}
+	life, err := config.ParseDuration(cmp.Or(r.Form.Get("for"), defaultListTime))
+	warning := ""
+	if err == nil {
+		warning, err = p.lists.addTyped(r.Form.Get("list"), strings.TrimSpace(r.Form.Get("entry")), life)
+	}
+	if err != nil {
+		answer(w, statusFor(err, http.StatusBadRequest), err.Error())
+		return
+	}
+	p.log.Info("added to a list by command", "list", r.Form.Get("list"), "for", config.FormatDuration(life))
+	answer(w, http.StatusOK, warning)
+}
+
+func (p *Proxy) serveListRemove(w http.ResponseWriter, r *http.Request) {
+	if err := p.lists.removeTyped(strings.TrimSpace(r.URL.Query().Get("entry"))); err != nil {
+		answer(w, statusFor(err, http.StatusNotFound), err.Error())
+		return
+	}
+	p.log.Info("removed from a list by command")
+	answer(w, http.StatusOK, "removed")
+}
+
+// A ClusterStatus has all pods as this process sees them.
+type ClusterStatus struct {
+	Node    string         `json:"node"` // this one's name
+	Ready   bool           `json:"ready"`
+	Members []MemberStatus `json:"members"` // this one first
+	Entries *EntryCounts   `json:"entries"` // null: Redis does not answer, or has too many to count
+}
+
+type MemberStatus struct {
+	Name    string `json:"name"`
+	Address string `json:"address"` // empty without a cluster, and during a hand-over
+	State   string `json:"state"`
+	Version string `json:"version"`
+	Config  string `json:"config"`           // hash of the configuration
+	Shared  string `json:"shared,omitempty"` // the same without the host's own settings
+}
+
+type EntryCounts struct {
+	Greylist   int `json:"greylist"`
+	Known      int `json:"known"`
+	Reputation int `json:"reputation"`
+	Registers  int `json:"registers"`
+}
+
+func (p *Proxy) status() ClusterStatus {
+	s := ClusterStatus{Ready: p.unready.Load() == nil}
+	for _, m := range p.pod.Members() {
+		s.Members = append(s.Members, MemberStatus{m.Name, m.Address, m.State.String(), m.Version, m.Config, m.Shared})
+	}
+	s.Node = s.Members[0].Name
+	if n := p.pod.Entries(); n != nil {
+		s.Entries = &EntryCounts{n["greylist"], n["known"], n["reputation"], n["register"]}
+	}
+	return s
+}

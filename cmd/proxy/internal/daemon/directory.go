@@ -1,0 +1,41 @@
+package daemon
+
+import (
+	"context"
+
+	"sluice/cmd/proxy/internal/site"
+	"sluice/console"
+	"sluice/internal/tenant/directory"
+	"sluice/internal/tenant/mailboxes"
+)
+
+// directoryAuthor is the author of what was read from a directory, as the list of changes shows it.
+const directoryAuthor = "ldap"
+
+// openDirectories makes the part that reads directories.
+func (p *Proxy) openDirectories(site.Config) (service, error) {
+	s, index := p.site, p.site.Book().MailboxIndex()
+	follower := directory.NewFollower(directory.Config{
+		Sources: s.DirectorySources, Source: s.DirectorySource, Dial: directory.DialBy(p.dns.LookupServer), Pods: p.pod, Log: p.log,
+		List: func(tenant string) (mailboxes.List, func(string) bool) {
+			s.Refresh()
+			owns := func(domain string) bool { name, ok := s.TenantOf(domain); return ok && name == tenant }
+			return mailboxes.List{Index: index, Tenant: tenant, Owns: owns}, p.console.ReservedIn(tenant)
+		},
+		Save: func(ctx context.Context, plan *mailboxes.Plan) error {
+			return p.site.Book().PutMailboxes(ctx, directoryAuthor, plan)
+		},
+		Ready: func() bool { return p.unready.Load() == nil && !s.Incomplete() },
+	})
+	index.SetRules(mailboxes.Rules{Recipients: s.FileRecipients, Reading: follower.Reading})
+	s.Parts.Directories = follower
+	return service{run: follower.Run, problems: func() []console.Problem { return directoryProblems(follower) }, gauges: follower.WriteGauges}, nil
+}
+
+// directoryProblems returns the lines about directories for the status page.
+func directoryProblems(f *directory.Follower) (all []console.Problem) {
+	for _, one := range f.Problems() {
+		all = append(all, console.Problem{What: one.What, Remedy: one.Remedy, Soon: true})
+	}
+	return all
+}

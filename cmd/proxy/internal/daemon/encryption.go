@@ -1,0 +1,45 @@
+package daemon
+
+import (
+	"io"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/site"
+	"sluice/console"
+)
+
+func (p *Proxy) openEncryption(site.Config) (service, error) {
+	return service{
+		problems: func() []console.Problem { return encryptionProblems(p.site.Config().Ciphers, time.Now()) },
+		gauges:   func(w io.Writer) { writeEncryptionGauges(w, p.site.Config().Ciphers) },
+	}, nil
+}
+
+// encryptionProblems returns the lines of the status page about the keys of recipients.
+func encryptionProblems(c *assemble.Ciphers, now time.Time) (all []console.Problem) {
+	for _, f := range c.Files {
+		if text, usable := f.Key.Warning(now); text != "" {
+			all = append(all, console.Problem{
+				What: "The encryption key " + f.Name + " " + text, Soon: usable,
+				Remedy: "Ask its owner for a new one, replace the file and reload. Without a valid key, mail for its recipients waits in your server's queue.",
+			})
+		}
+	}
+	return all
+}
+
+func writeEncryptionGauges(w io.Writer, c *assemble.Ciphers) {
+	var expiring, unusable uint64
+	for _, p := range encryptionProblems(c, time.Now()) {
+		if p.Soon {
+			expiring++
+		} else {
+			unusable++
+		}
+	}
+	metrics.WriteGaugeUint64(w, `sluice_encryption_keys{state="expiring"}`, expiring)
+	metrics.WriteGaugeUint64(w, `sluice_encryption_keys{state="unusable"}`, unusable)
+}

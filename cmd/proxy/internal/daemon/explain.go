@@ -1,0 +1,124 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"net/netip"
+	"strings"
+
+	"sluice/cmd/proxy/internal/site"
+	"sluice/config"
+	"sluice/filter"
+	"sluice/filter/dnsbl"
+	"sluice/internal/filter/sender"
+	"sluice/internal/mail/mailaddr"
+)
+
+// SenderFacts are all facts about a sender.
+type SenderFacts struct {
+	Subject    string          `json:"subject"`
+	PTR        string          `json:"ptr"`   // confirmed; empty: none
+	Lists      []dnsbl.Listing `json:"lists"` // those that list the sender
+	Reputation standing        `json:"reputation"`
+	// Known is true for a known sender. What the people of a tenant have released or reported is left out.
+	Known bool `json:"known,omitempty"`
+	// Unanswered has what could not be looked up: "host name", "reputation", or "DNS list" and a name.
+	Unanswered []string `json:"unanswered,omitempty"`
+}
+
+// A standing counts a sender's good messages, his bad ones, and the recipients who do not exist. The
+// numbers decrease with time.
+type standing struct {
+	Good    float64 `json:"good"`
+	Bad     float64 `json:"bad"`
+	Unknown float64 `json:"unknown"`
+	Score   float64 `json:"score"` // added to its next message
+}
+
+var errNoSender = errors.New("want an IP address or a domain")
+
+// senderName returns the name under which the reputation of an address or domain is stored.
+func (p *Proxy) senderName(text string) (string, error) {
+	if client, err := netip.ParseAddr(text); err == nil {
+		return client.Unmap().WithZone("").String(), nil
+	}
+	name := mailaddr.Fold(strings.TrimSuffix(text, "."))
+	if at := strings.LastIndexByte(name, '@'); at >= 0 && config.IsDomain(name[at+1:]) {
+		if own := sender.NameOf(name, p.site.Config().KnownSites); strings.Contains(own, "@") {
+			return own, nil
+		}
+		return "", fmt.Errorf("%w; write %s, as single addresses are remembered only at providers that give one to anybody", errNoSender, name[at+1:])
+	}
+	if !config.IsDomain(name) || !strings.Contains(name, ".") {
+		return "", errNoSender
+	}
+	return name, nil
+}
+
+// explain collects the facts about a sender.
+func (p *Proxy) explain(ctx context.Context, sender string) SenderFacts {
+	state := p.site.State()
+	conf := state.Config
+	e := SenderFacts{Subject: sender, Lists: []dnsbl.Listing{}, Reputation: p.standing(sender)}
+	if client, err := netip.ParseAddr(sender); err == nil {
+		naming, cancel := context.WithTimeout(ctx, conf.DNS.Timeout)
+		defer cancel()
+		if e.PTR, err = p.dns.HostName(naming, client); err != nil {
+			e.Unanswered = append(e.Unanswered, "host name")
+		}
+	} else {
+		e.Known = p.isKnown(conf, sender)
+	}
+	if p.pod.pingRedis(ctx) != nil {
+		e.Unanswered = append(e.Unanswered, "reputation")
+	}
+	if state.Chains.Lists != nil {
+		var silent []string
+		e.Lists, silent = state.Chains.Lists.LookUp(ctx, sender[strings.LastIndexByte(sender, '@')+1:])
+		for _, name := range silent {
+			e.Unanswered = append(e.Unanswered, "DNS list "+name)
+		}
+	}
+	return e
+}
+
+// isKnown reports whether a domain or an address is that of a known sender, whatever the tenant.
+func (p *Proxy) isKnown(conf site.Config, address string) bool {
+	return conf.NewKnownSenders(p.pod).Is("", sender.NameOf(address, conf.KnownSites))
+}
+
+func (p *Proxy) standing(sender string) standing {
+	s := p.site.Config().NewReputation(p.pod).Standing(sender)
+	short := func(n float32) float64 { return math.Round(float64(n)*100) / 100 }
+	return standing{short(s.Good), short(s.Bad), short(s.Unknown), s.Score}
+}
+
+func (p *Proxy) serveExplain(w http.ResponseWriter, r *http.Request) {
+	if rule, ok := p.site.State().Chains.Plugins.Rule(r.URL.Query().Get("subject")); ok {
+		answerJSON(w, storyAmong([]filter.Rule{rule}, rule.Name))
+		return
+	}
+	sender, err := p.senderName(r.URL.Query().Get("subject"))
+	if err != nil {
+		answer(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	answerJSON(w, p.explain(r.Context(), sender))
+}
+
+func (p *Proxy) serveForget(w http.ResponseWriter, r *http.Request) {
+	sender, err := p.senderName(r.URL.Query().Get("subject"))
+	if err != nil {
+		answer(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	p.site.Config().NewReputation(p.pod).Forget(sender)
+	if err := p.pod.pingRedis(r.Context()); err != nil {
+		answer(w, http.StatusServiceUnavailable, "not forgotten: "+err.Error())
+		return
+	}
+	answer(w, http.StatusOK, "forgotten: "+sender)
+}

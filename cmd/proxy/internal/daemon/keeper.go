@@ -1,0 +1,165 @@
+package daemon
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"sluice/cmd/proxy/internal/site"
+	"sluice/console"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/persist"
+	"sluice/reports"
+)
+
+const (
+	// restoreWait is how long a start waits for what stores have of reports, lists and tables: 15 s.
+	// The rest arrives while the pod serves.
+	restoreWait = 15 * time.Second
+	// restoreGlance replaces it if other pods or Redis remember them: 2 s.
+	restoreGlance = 2 * time.Second
+	// keepWait is how long a stop may take to store them: 5 s.
+	keepWait = 5 * time.Second
+
+	// seedPurpose is the purpose of the key from which the seed of fingerprints is taken.
+	seedPurpose = "fingerprints"
+)
+
+// A keeper keeps what pods share in the stores. A nil *keeper keeps nothing, as there are no stores.
+type keeper struct {
+	registers *persist.Registers // reports, lists made by command, and suspensions
+	tables    *persist.Tables    // all else; nil: Redis has it
+	deadline  atomic.Pointer[time.Time]
+}
+
+// openKeeper sets p.keeper if there are stores.
+func (p *Proxy) openKeeper(conf site.Config) (service, error) {
+	if len(p.stores.Stores()) == 0 {
+		return service{}, nil
+	}
+	own := p.reportKeys()
+	seed, _ := binary.Append(nil, binary.BigEndian, own[0]) // the size is fixed
+	kinds := []byte{numbering.ListRegister, numbering.VoteRegister, numbering.SuspensionRegister, numbering.NoticeRegister}
+	k := &keeper{registers: persist.NewRegisters(persist.Config{
+		Stores: p.stores, Keys: p.keys, Memory: p.pod, Log: p.log, Kinds: kinds,
+		Seed: seed, Seeds: func(stored [][]byte) { p.acceptSeeds(stored, own) },
+	})}
+	if conf.Cluster.Redis == "" {
+		k.tables = &persist.Tables{
+			Stores: p.stores, Keys: p.keys, Pod: p.pod, Log: p.log,
+			Except: append([]byte{numbering.KeptRegister}, kinds...),
+		}
+	}
+	p.keeper = k
+	return service{run: p.runKeeper, ready: k.ready, problems: k.problems}, nil
+}
+
+// acceptSeeds keeps reports in force that were made under other secrets.
+func (p *Proxy) acceptSeeds(stored [][]byte, own []reports.Keys) {
+	var all []reports.Keys
+	for _, seed := range stored {
+		var keys reports.Keys
+		if _, err := binary.Decode(seed, binary.BigEndian, &keys); err == nil {
+			all = append(all, keys)
+		}
+	}
+	if p.desk != nil {
+		p.desk.Accept(append(all, own...)...)
+	}
+}
+
+// runKeeper restores what the stores have, keeps them up to date until ctx ends, and then a last time.
+func (p *Proxy) runKeeper(ctx context.Context) {
+	k := p.keeper
+	for p.pod.Ready() != nil { // what other pods know is newer than any store
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(readyEvery):
+		}
+	}
+	wait, learned := restoreWait, p.pod.Remembers() > time.Since(p.began)+time.Second
+	if learned {
+		wait = restoreGlance
+	}
+	k.deadline.Store(new(time.Now().Add(wait)))
+	var running sync.WaitGroup
+	keep := func(what string, run func(context.Context), stop func(context.Context) error) {
+		run(ctx)
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), keepWait)
+		defer cancel()
+		if err := stop(last); err != nil {
+			p.log.Warn("not saved at the stop", "what", what, "reason", err.Error())
+		}
+	}
+	running.Go(func() { keep("the latest reports by traps and refusals", k.registers.Run, k.registers.Stop) })
+	if k.tables != nil {
+		k.tables.Inherited = learned || p.from.TakesOver()
+		running.Go(func() { keep("what was learned of senders since the last snapshot", k.tables.Run, k.tables.Stop) })
+	}
+	running.Wait()
+}
+
+var errRestoring = errors.New("reports, lists and what is known of senders have not arrived from the stores yet")
+
+// ready returns nil once the pod has what the stores that work have, or has waited long enough.
+func (k *keeper) ready() error {
+	select {
+	case <-k.registers.Tried():
+		if k.tables == nil || k.tables.Tried() {
+			return nil
+		}
+	default:
+	}
+	if deadline := k.deadline.Load(); deadline != nil && time.Now().After(*deadline) {
+		return nil
+	}
+	return errRestoring
+}
+
+// saveEntry returns nil once a store has a change of a list made by command, or if there are no stores.
+func (k *keeper) saveEntry(key [16]byte, value []byte, life time.Duration) error {
+	if k == nil {
+		return nil
+	}
+	return k.registers.Save(context.Background(), numbering.ListRegister, persist.Write{Key: key, Value: value, Life: life})
+}
+
+// mayHaveEntry reports whether a store has an entry of a list, or has not been read yet.
+func (k *keeper) mayHaveEntry(key [16]byte) bool {
+	return k != nil && (!k.registers.Complete() || k.registers.Has(numbering.ListRegister, key))
+}
+
+var errUnread = errors.New("no store has answered since this process started")
+
+// checkRead returns an error if reports and lists may be missing. The status page has the reason.
+func (k *keeper) checkRead() error {
+	if k != nil && k.registers.Unread() {
+		return errUnread
+	}
+	return nil
+}
+
+// explainDelay returns the error for a change that the registers have not taken. If a store has the
+// change, it comes into force later.
+func (k *keeper) explainDelay(otherwise string, err error) error {
+	if k == nil {
+		return fmt.Errorf("%s: %w", otherwise, err)
+	}
+	return fmt.Errorf("saved in a store, but not in force yet: %w", err)
+}
+
+func (k *keeper) problems() (all []console.Problem) {
+	found := k.registers.Problems()
+	if k.tables != nil {
+		found = append(found, k.tables.Problems()...)
+	}
+	for _, one := range found {
+		all = append(all, console.Problem{What: one.What, Remedy: one.Remedy})
+	}
+	return all
+}

@@ -1,0 +1,46 @@
+package daemon
+
+import (
+	"slices"
+
+	"sluice/cmd/proxy/internal/site"
+	"sluice/config"
+	"sluice/console"
+	"sluice/filter/antivirus"
+	"sluice/internal/filter/learning"
+)
+
+// describeLayers returns the defences that need a setting, and whether each has it.
+func describeLayers(l site.Config, learner *learning.Learner) []console.Layer {
+	scans := slices.ContainsFunc(l.Antivirus.Engines, func(e config.Engine) bool {
+		return e.Type == string(antivirus.TypeClamd) || e.Type == string(antivirus.TypeICAP)
+	})
+	reports := console.Layer{
+		Name: "reports", Title: "Reports", On: l.Reports.Spam != "" || l.Reports.Token != "" || len(l.Reports.Traps) > 0,
+		How:     "Users have no address to which they can forward spam. Name one in a domain of its own, whose MX is Sluice.",
+		Setting: "reports: {spam: spam@reports.example.test}", Page: "docs/howto/reports.md",
+	}
+	if l.Fingerprint.Memory == 0 {
+		reports.On, reports.Setting = false, "fingerprint: {memory: 64MiB}"
+		reports.How = "Nobody can report spam, as fingerprints are off. Give them memory and restart."
+	}
+	return []console.Layer{
+		{
+			Name: "lists", Title: "DNS lists", On: len(l.DNSLists) > 0,
+			How:     "Known sources of spam are not recognised. Choose lists whose terms of use you meet.",
+			Setting: "dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}]", Page: "docs/operate/dns-lists.md",
+		},
+		{
+			Name: "antivirus", Title: "Antivirus", On: scans,
+			How:     "No message is scanned for viruses. Run clamd or an ICAP service, and name it.",
+			Setting: `antivirus: {engines: [{name: clamav, address: "127.0.0.1:3310"}]}`, Page: "docs/operate/antivirus.md",
+		},
+		{
+			Name: "greylisting", Title: "Greylisting", On: l.Greylists(),
+			How:     "Doubtful mail of new senders is accepted at once. Let it wait for a second attempt.",
+			Setting: "greylist: doubt", Page: "docs/operate/greylisting.md",
+		},
+		reports,
+		describeLearning(l, learner),
+	}
+}

@@ -1,0 +1,124 @@
+package daemon
+
+import (
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/internal/testkit/smtptest"
+	"sluice/policy"
+	"sluice/stream"
+)
+
+// metricsPage is what a program answers to a scrape after some mail, with as many
+// kinds of metrics as one process can have.
+func metricsPage(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	makeCertificate(t, dir, "a", "a.test", time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC))
+	makeCertificate(t, dir, "b", "b.test", time.Date(2100, 1, 2, 0, 0, 0, 0, time.UTC))
+	src := goodConfig(t, "")
+	writeFile(t, src.File, strings.Replace(baseConfig, `{address: "127.0.0.1:0"}]`, `{address: "127.0.0.1:0", tls: {cert: `+dir+`/a.crt, key: `+dir+
+		`/a.key, certs: [{cert: `+dir+`/b.crt, key: `+dir+`/b.key}]}}]`, 1)+
+		"antivirus: {engines: [{name: clamav, address: \"127.0.0.1:9\"}]}\n")
+	p := newTestProgram(t, src)
+	defer p.site.State().Setup.Chain.Retire()
+	for _, rec := range []*stream.Record{
+		{Verdict: stream.NoMessage},
+		{ID: "S.1", Verdict: stream.Delivered, Stage: "end", Tagged: true, Rule: "a.b", Tenant: `a "b" \ é`},
+		{ID: "S.2", Verdict: stream.Rejected, Stage: "end", Rule: "a.b"},
+		{ID: "S.3", Verdict: stream.Delivered, Stage: "end", Rule: "a.b", Shadow: policy.Reject},
+	} {
+		p.recorder.counts.add(rec)
+	}
+	answer := httptest.NewRecorder()
+	p.adminHandler().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	return answer.Body.String()
+}
+
+// promtool accepts the metrics.
+func TestPromtoolAcceptsMetrics(t *testing.T) {
+	promtool := smtptest.NeedPeer(t, "promtool")
+	check := exec.Command(promtool, "check", "metrics")
+	check.Stdin = strings.NewReader(metricsPage(t))
+	if out, err := check.CombinedOutput(); err != nil || len(out) > 0 {
+		t.Errorf("promtool check metrics: %v\n%s", err, out)
+	}
+}
+
+// Each metric is described once, in the words of its reference, and before its first
+// series.
+func TestMetricsAreDescribed(t *testing.T) {
+	page := metricsPage(t)
+	for _, m := range metricDocs {
+		if !strings.Contains(page, "\n"+m.name) {
+			continue // nothing has been counted yet
+		}
+		head := "# HELP " + m.name + " " + m.help + "\n# TYPE " + m.name + " " + m.kind + "\n" + m.name
+		if !strings.Contains(page, head) || strings.Count(page, "# TYPE "+m.name+" ") != 1 {
+			t.Errorf("%s is not described once", m.name)
+		}
+	}
+}
+
+// A failed user rule raises the alert for mail that was not scanned.
+func TestUserRuleFailureCounted(t *testing.T) {
+	tagged := metrics.GetOrCreateCounter(`sluice_tagged_total{rule="literal.gtube"}`)
+	errors, unscanned, tags := userErrors.Get(), userUnscanned.Get(), tagged.Get()
+	rec := &stream.Record{ID: "S.1", Rule: "literal.gtube", Tagged: true}
+	rec.Findings = append(rec.Findings, policy.Finding{Module: "user", Rule: policy.RuleUserFailed}, policy.Finding{Module: "user", Rule: policy.RuleUserFailed})
+	new(counts).add(rec)
+	if userErrors.Get() != errors+1 || userUnscanned.Get() != unscanned+1 || tagged.Get() != tags+1 {
+		t.Errorf("errors %d, unscanned %d, tagged %d; want one more each than %d, %d, %d", userErrors.Get(), userUnscanned.Get(), tagged.Get(), errors, unscanned, tags)
+	}
+}
+
+// Every metric the program registers is described, and nothing else is.
+func TestMetricDocs(t *testing.T) {
+	p := newTestProgram(t, goodConfig(t, ""))
+	var page strings.Builder
+	metrics.WritePrometheus(&page, false)
+	p.writeGauges(&page)
+	found := map[string]bool{}
+	for line := range strings.Lines(page.String()) {
+		name := line[:strings.IndexAny(line, "{ ")]
+		for _, suffix := range []string{"_bucket", "_sum", "_count"} {
+			name = strings.TrimSuffix(name, suffix)
+		}
+		if strings.HasPrefix(name, "sluice_") {
+			found[name] = true
+		}
+	}
+	described := map[string]bool{}
+	for _, m := range metricDocs {
+		described[m.name] = true
+	}
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		if !described[name] {
+			t.Errorf("%s has no line in metricDocs", name)
+		}
+	}
+	// These are made when they are first counted.
+	later := []string{
+		"sluice_messages_total", "sluice_reject_total", "sluice_shadow_would_reject_total",
+		"sluice_tls_sessions_total", "sluice_upstream_dial_total", "sluice_tls_cert_expiry_timestamp_seconds",
+		"sluice_cluster_snapshots_total", "sluice_scan_seconds", "sluice_signature_age_seconds",
+		"sluice_dnsbl_off", "sluice_dnsbl_queries_total", "sluice_notes_total", "sluice_tenant_messages_total", "sluice_tagged_total",
+		"sluice_feed_age_seconds", "sluice_fingerprint_reports_total", "sluice_store_failing", "sluice_store_requests_total",
+		"sluice_spool_oldest_seconds", "sluice_spool_route_down", "sluice_spool_stranded", "sluice_spool_waiting", // see TestSpoolGauges
+		"sluice_module_failures_total", "sluice_module_memory_bytes_in_use", "sluice_module_seconds", "sluice_module_workers", // see TestPluginsInProgram
+		"sluice_directories", "sluice_directories_failing",
+	}
+	for _, name := range slices.Sorted(maps.Keys(described)) {
+		if !found[name] && !slices.Contains(later, name) && !strings.HasPrefix(name, "sluice_vault_") { // see TestVaultFollowsReloads
+			t.Errorf("%s is described but not there", name)
+		}
+	}
+}

@@ -1,0 +1,126 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/site"
+	"sluice/console"
+	"sluice/filter"
+	"sluice/internal/filter/correspondents"
+	"sluice/internal/filter/plugin"
+	"sluice/stream/unpack"
+)
+
+// modules is what the chains of all configurations share.
+type modules struct {
+	unpacking *unpack.Memory // for unpacking all messages
+	host      plugin.Host    // runs other people's modules
+	quota     correspondents.Quota
+}
+
+func (p *Proxy) openModules(conf site.Config) (service, error) {
+	m := &p.modules
+	m.unpacking = unpack.NewMemory(conf.UnpackMemory())
+	return service{
+		apply: func(next *site.State) { m.unpacking.SetLimit(next.Config.UnpackMemory()) },
+		stop: func() {
+			chains := p.site.State().Chains
+			chains.Incoming.Chain.Retire()
+			chains.Outgoing.Chain.Retire()
+			m.host.Close()
+		},
+		problems: p.moduleProblems,
+		report:   p.reportEngines,
+		gauges: func(w io.Writer) {
+			metrics.WriteGaugeUint64(w, "sluice_unpack_memory_bytes_in_use", uint64(m.unpacking.Held()))
+			m.host.WriteGauges(w)
+		},
+		memory: func(c site.Config) int64 {
+			octets := c.UnpackMemory() + c.EventMemory()
+			if len(c.Antivirus.Engines) > 0 {
+				octets += int64(c.Limits.Memory) / assemble.ScanShare
+			}
+			return octets
+		},
+	}, nil
+}
+
+// buildChains builds the modules and destinations of a valid configuration. The caller must use or stop them.
+func (p *Proxy) buildChains(conf site.Config) (*site.Chains, error) {
+	shared := assemble.Shared{
+		Unpacking: p.modules.unpacking, Resolver: p.dns, Log: p.log, Memory: p.pod, Catalogue: p.campaigns.catalogue(),
+		Desk: p.desk, Learner: p.learner, Written: p.newBook(conf), Host: &p.modules.host, VaultIncoming: p.shelving.entries(),
+	}
+	chains := &site.Chains{Local: p.reportMailbox(conf), Relay: p.prepareRelay(conf, &shared)}
+	var err error
+	if chains.Built, err = conf.Build(context.Background(), shared); err != nil {
+		return nil, err
+	}
+	p.logWarnings(conf.BuildWarnings)
+	chains.Relay.Chain = chains.Outgoing.Chain
+	if err := p.shelving.join(chains, p.contentModule(conf)); err != nil {
+		chains.Stop()
+		return nil, err
+	}
+	return chains, nil
+}
+
+func (p *Proxy) contentModule(conf site.Config) filter.Content {
+	return conf.NewContent(p.modules.unpacking)
+}
+
+// succeed makes the chains of next take over from those of old, which is nil at the start.
+func succeed(old, next *site.State) {
+	var before site.Chains
+	if old != nil {
+		before = *old.Chains
+	}
+	next.Chains.Incoming.Chain.Succeed(before.Incoming.Chain)
+	next.Chains.Outgoing.Chain.Succeed(before.Outgoing.Chain)
+}
+
+// moduleProblems returns the DNS lists and other people's modules that fail, for the status page.
+func (p *Proxy) moduleProblems() (all []console.Problem) {
+	chains := p.site.State().Chains
+	if chains.Lists != nil {
+		for _, name := range chains.Lists.Off() {
+			all = append(all, console.Problem{
+				What:   fmt.Sprintf("The DNS list %s does not work, and is not asked for now", name),
+				Remedy: "Mail is judged without it. The log and \"sluice check-config --connect\" say why.", Soon: true,
+			})
+		}
+	}
+	for _, one := range chains.Plugins.Problems(time.Now()) {
+		all = append(all, console.Problem{
+			What: one.What, Soon: !one.Down,
+			Remedy: "Mail that it could not check is treated as its on_failure says. \"sluice scan --config\" with such a message shows the module's own errors.",
+		})
+	}
+	return all
+}
+
+// engineWait is how long an antivirus engine may take for its status: 1 s, since another pod may wait for it.
+const engineWait = time.Second
+
+// reportEngines adds the antivirus engines, and what is wrong with them, to a pod's report.
+func (p *Proxy) reportEngines(ctx context.Context, r *report) {
+	if engines := p.site.State().Chains.Engines; engines != nil {
+		ctx, cancel := context.WithTimeout(ctx, engineWait)
+		defer cancel()
+		for _, e := range engines.Check(ctx) {
+			peer := console.Peer{Name: e.Engine, Detail: e.Address, State: cmp.Or(e.Found, "Answers"), OK: e.Works}
+			if !e.Works {
+				peer.State = "No answer"
+				r.say(false, "Start it again. Until then, mail is treated as on_failure says.", "The antivirus engine %s does not work: %s", e.Engine, e.Problem)
+			}
+			r.Engines = append(r.Engines, peer)
+		}
+	}
+}

@@ -1,0 +1,258 @@
+package daemon
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/scan"
+	"sluice/cmd/proxy/internal/site"
+	"sluice/console"
+	"sluice/filter"
+	"sluice/fingerprint"
+	"sluice/internal/parse/mailfile"
+	"sluice/policy"
+	"sluice/reports"
+	"sluice/stream"
+	"sluice/stream/wire"
+)
+
+// openReports sets p.desk if there are fingerprints.
+func (p *Proxy) openReports(site.Config) (service, error) {
+	if p.campaigns == nil {
+		return service{}, nil
+	}
+	own := p.reportKeys()
+	c := reports.Config{Memory: p.pod, Seed: own[0].Seed, Now: time.Now, Heard: p.countReport, Catalogue: p.campaigns.Catalogue}
+	if p.keeper != nil {
+		c.Archive = p.keeper.registers
+	}
+	p.desk = reports.New(c)
+	p.desk.Accept(own...)
+	return service{start: func(context.Context) { p.desk.Renew() }, run: p.whileServing(p.desk.Run)}, nil
+}
+
+// reportKeys returns the keys of reports for each secret.
+func (p *Proxy) reportKeys() (own []reports.Keys) {
+	voters := p.pod.Keys(reports.VotersPurpose)
+	for i, key := range p.pod.Keys(seedPurpose) {
+		own = append(own, reports.Keys{Seed: fingerprint.Seed(key[:]), Voters: voters[i]})
+	}
+	return own
+}
+
+// A Reported is the result of a report.
+type Reported struct {
+	File     string `json:"file,omitempty"`
+	Campaign string `json:"campaign"` // empty: the message has too little text to be recognised
+	State    string `json:"state"`
+	Traced   bool   `json:"traced,omitempty"` // it is known who sent the message
+}
+
+// forReporters allows requests from this host, and from others if they have the token.
+func (p *Proxy) forReporters(h http.Handler) http.Handler {
+	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		token := string(p.site.Config().Reports.Token)
+		given, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+		switch {
+		case fromHere(r), token != "" && subtle.ConstantTimeCompare([]byte(given), []byte(token)) == 1:
+			h.ServeHTTP(w, r)
+		default:
+			w.Header().Set("WWW-Authenticate", "Bearer")
+			answer(w, http.StatusUnauthorized, "reports from other hosts need the token (reports.token)")
+		}
+	}))
+}
+
+const (
+	// mostReading is the largest number of reports that are read at once: 4. A user who moves a thousand messages
+	// to the Junk folder causes a thousand reports at the same time.
+	mostReading = 4
+	// reportWait is how long a report waits for its turn: 20 s.
+	reportWait = 20 * time.Second
+)
+
+// oneByOne limits how many reports are read at once. The others wait.
+func oneByOne(h http.HandlerFunc) http.HandlerFunc {
+	reading := make(chan struct{}, mostReading)
+	return func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case reading <- struct{}{}:
+			defer func() { <-reading }()
+		case <-time.After(reportWait):
+			w.Header().Set("Retry-After", "60")
+			answer(w, http.StatusServiceUnavailable, "too many reports at once")
+			return
+		case <-r.Context().Done():
+			return
+		}
+		// The time limits begin only now, not while the report waited.
+		c := http.NewResponseController(w)
+		_ = c.SetReadDeadline(time.Now().Add(webReadWait)) // a test's recorder has none
+		_ = c.SetWriteDeadline(time.Now().Add(WebWriteWait))
+		h(w, r)
+	}
+}
+
+// serveReport takes a report: a message, with as=spam or as=ham. undo=true takes it back.
+// by=ADDRESS is the user who reports; without it the report is an operator's.
+func (p *Proxy) serveReport(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
+	as, by := q.Get("as"), q.Get("by")
+	switch {
+	case p.desk == nil:
+		answer(w, http.StatusConflict, "fingerprint.memory is 0: nothing can be learned")
+		return
+	case as != "spam" && as != "ham":
+		answer(w, http.StatusBadRequest, "want as=spam or as=ham")
+		return
+	}
+	report := reports.Report{Ham: as == "ham", Undo: q.Get("undo") == "true"}
+	if err := p.setReporter(&report, by); err != nil {
+		answer(w, http.StatusBadRequest, "by: "+err.Error())
+		return
+	}
+	most := int64(p.site.Config().Limits.MaxMessage)
+	traced, err := p.readReport(r.Context(), &report, http.MaxBytesReader(w, r.Body, 2*most)) // bounds reading beyond the limit
+	if _, cut := errors.AsType[*http.MaxBytesError](err); cut || errors.Is(err, mailfile.ErrTooLarge) {
+		answer(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("the message is larger than limits.max_message, %s", p.site.Config().Limits.MaxMessage))
+		return
+	}
+	if err != nil {
+		answer(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	switch done, err := p.submitReport(r.Context(), report); {
+	case errors.Is(err, errNoRoomForReport):
+		answer(w, http.StatusInsufficientStorage, err.Error())
+	case err != nil:
+		answer(w, http.StatusServiceUnavailable, err.Error())
+	default:
+		answerJSON(w, Reported{Campaign: done.Campaign, State: done.State, Traced: traced})
+	}
+}
+
+// consoleReporter returns what takes the console's reports, or nil if nothing can be learned.
+func (p *Proxy) consoleReporter() console.Reporter {
+	if p.campaigns == nil {
+		return nil
+	}
+	return func(ctx context.Context, r console.Report) (console.Reported, error) {
+		report := reports.Report{Ham: r.Ham, Undo: r.Undo}
+		if err := p.setReporter(&report, r.By); err != nil {
+			return console.Reported{}, err
+		}
+		if err := p.findReported(ctx, &report, r); err != nil {
+			return console.Reported{}, err
+		}
+		return p.submitReport(ctx, report)
+	}
+}
+
+// findReported adds to a report the message that the console names by its id, or has as a file.
+func (p *Proxy) findReported(ctx context.Context, report *reports.Report, r console.Report) error {
+	if r.ID == "" {
+		if _, err := p.readReport(ctx, report, bytes.NewReader(r.Message)); err != nil {
+			return console.ErrUnreadable
+		}
+		return nil
+	}
+	switch err := p.desk.Recall(ctx, report, r.ID); {
+	case errors.Is(err, reports.ErrSilent):
+		return console.ErrPodSilent
+	case err != nil:
+		return console.ErrTooOld
+	}
+	return nil
+}
+
+// setReporter makes a report that of a user. If by is empty, it stays an operator's.
+func (p *Proxy) setReporter(r *reports.Report, by string) error {
+	if by == "" {
+		return nil
+	}
+	m, err := policy.ParseMailbox(by)
+	if err != nil {
+		return err
+	}
+	r.User, r.Tenant = m.Local+"@"+m.Domain, cmp.Or(p.site.TenantOfMailbox(m), strings.ToLower(m.Domain))
+	return nil
+}
+
+var errNoRoomForReport = errors.New("there is no room for it")
+
+// submitReport enters a report and logs it. An error means that it is not saved.
+func (p *Proxy) submitReport(ctx context.Context, r reports.Report) (done console.Reported, err error) {
+	id, state, result, err := p.desk.Submit(ctx, r)
+	switch unread := p.keeper.checkRead(); {
+	case unread != nil && result == reports.Unknown:
+		return done, fmt.Errorf("not saved: %w, so the campaign may only be missing here", unread)
+	case err != nil:
+		return done, err
+	case result == reports.Full:
+		return done, errNoRoomForReport
+	case result == reports.Failed:
+		return done, p.keeper.explainDelay("not saved", errors.New(p.pod.redisFailure()))
+	}
+	as := "spam"
+	if r.Ham {
+		as = "ham"
+	}
+	p.log.Info("reported", "as", as, "undo", r.Undo, "campaign", id.String(), "state", state.String(), "result", string(result))
+	done = console.Reported{State: state.String(), Result: string(result)}
+	if id != 0 {
+		done.Campaign = id.String()
+	}
+	return done, nil
+}
+
+// sketch returns the sketch of a reported message.
+func (p *Proxy) sketch(ctx context.Context, message []byte) (*fingerprint.Sketch, error) {
+	s, err := assemble.NewSketcher(p.contentModule(p.site.Config()), p.campaigns.Catalogue)
+	if err != nil {
+		return nil, err
+	}
+	if found := s.Sketch(ctx, message); found != nil {
+		return found, nil
+	}
+	return nil, errors.New("the message cannot be read")
+}
+
+// readReport reads a message, and adds its sketch and its sender to a report. It is an error if
+// there are several messages. traced reports whether the sender is known.
+func (p *Proxy) readReport(ctx context.Context, r *reports.Report, from io.Reader) (traced bool, err error) {
+	conf := p.site.Config()
+	content, err := mailfile.ReadOne(from, int(conf.Limits.MaxMessage))
+	if err != nil {
+		return false, scan.ExplainLimit(err)
+	}
+	if r.Sketch, err = p.sketch(ctx, content); err != nil {
+		return false, err
+	}
+	return p.desk.Trace(ctx, r, content, conf.KnownSites), nil
+}
+
+// reportMailbox returns the destination of mail to report addresses and traps, or nil if none are set.
+func (p *Proxy) reportMailbox(l site.Config) *stream.Local {
+	at := l.ReportAddresses()
+	if p.desk == nil || at.Spam+at.Ham == "" && len(at.Traps) == 0 {
+		return nil
+	}
+	return &stream.Local{
+		// A report contains bad mail, but must be accepted anyway.
+		Route: &policy.Route{Name: "reports", Shadow: true},
+		Takes: func(to policy.Mailbox) bool { return at.Takes(to.Local + "@" + to.Domain) },
+		Open: func(s *filter.Session, from wire.Path, run *filter.Run) stream.Destination {
+			trusted := filter.Within(l.Auth.Exempt, s.Address())
+			return p.desk.Mailbox(at, reports.Reporter{From: from, Trusted: trusted, Identities: run.Identities})
+		},
+	}
+}

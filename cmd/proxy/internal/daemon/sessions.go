@@ -1,0 +1,129 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/cmd/proxy/internal/process"
+	"sluice/cmd/proxy/internal/site"
+	"sluice/console"
+	"sluice/policy"
+	"sluice/stream"
+	"sluice/stream/upstream"
+	"sluice/stream/wire"
+)
+
+// A mailServer is a *stream.Server, or a replacement in tests.
+type mailServer interface {
+	Serve(*stream.Listener) error
+	StopAccepting()
+	Shutdown(context.Context) error
+	Sessions() int
+	Reloaded()
+	Deliver(ctx context.Context, from, to policy.Mailbox, message []byte) wire.Reply
+	Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox) wire.Reply
+	Servers() []upstream.ServerState
+	SendersHidden() bool
+}
+
+// newServer returns the mail server. Tests replace it.
+var newServer = func(p *Proxy) mailServer {
+	return &stream.Server{
+		Setup:  func() *stream.Setup { return p.site.State().Setup },
+		DNS:    p.dns,
+		Notes:  p.pod,
+		Record: p.recorder.record,
+		Log:    p.log,
+	}
+}
+
+// warnDescriptors warns if there are too few file descriptors for limits.sessions, once for each value. available
+// is 0 if it is not known.
+func (p *Proxy) warnDescriptors(sessions int, available uint64) {
+	if old := p.site.State(); old != nil && old.Config.Limits.Sessions == sessions {
+		return
+	}
+	if need := process.DescriptorsFor(sessions); available > 0 && need > available {
+		p.log.Warn("limits.sessions needs more file descriptors than there are",
+			"sessions", sessions, "needed", need, "available", available)
+	}
+}
+
+// mailListeners returns the mail sockets with their listeners' settings.
+func (p *Proxy) mailListeners() []*stream.Listener {
+	var out []*stream.Listener
+	for _, c := range p.site.Config().Listeners {
+		for _, s := range p.sockets {
+			if s.Name != c.Name {
+				continue
+			}
+			l := &stream.Listener{
+				Listener: s,
+				Implicit: c.TLS.Implicit,
+				Relay:    c.Relay,
+				Proxy:    c.ProxyProtocol.Trusted,
+			}
+			if c.TLS.Offered() {
+				l.TLS = p.certificates.tls[c.Name].Get
+			}
+			out = append(out, l)
+		}
+	}
+	return out
+}
+
+// sessionMemory is what a busy session needs for buffers and TLS, without its message: 64 KiB.
+const sessionMemory = 64 << 10
+
+// openSessions sets p.server.
+func (p *Proxy) openSessions(site.Config) (service, error) {
+	descriptors, err := process.RaiseDescriptors()
+	if err != nil {
+		p.log.Warn("descriptors not counted", "error", err)
+	}
+	p.server = newServer(p)
+	return service{
+		apply:  func(next *site.State) { p.warnDescriptors(next.Config.Limits.Sessions, descriptors) },
+		report: p.reportServers,
+		gauges: func(w io.Writer) {
+			metrics.WriteGaugeUint64(w, "sluice_sessions_active", uint64(p.server.Sessions()))
+			metrics.WriteGaugeUint64(w, "sluice_sessions_max", uint64(p.site.Config().Limits.Sessions))
+		},
+		memory: func(c site.Config) int64 { return int64(c.Limits.Memory) + int64(c.Limits.Sessions)*sessionMemory },
+	}, nil
+}
+
+// reportServers adds the recipients' servers, and what is wrong with them, to a pod's report.
+func (p *Proxy) reportServers(_ context.Context, r *report) {
+	if p.server.SendersHidden() {
+		r.say(false, "Have the balancer pass on who connects: docs/howto/balancer.md.", "Nearly all mail comes from one private address, so nobody is judged by where he sends from")
+	}
+	for _, s := range p.server.Servers() {
+		peer := console.Peer{Name: s.Address, Detail: "route " + s.Route, State: "Answers", OK: true}
+		if s.Connections > 0 {
+			peer.Value = strconv.Itoa(s.Connections)
+		}
+		if s.Private {
+			peer.State, peer.OK = "Private address", false
+			r.Problems = append(r.Problems, privateServer(s))
+		} else if !s.Since.IsZero() {
+			peer.State, peer.OK = "No answer", false
+			r.say(false, "No mail is lost: it goes to the other servers of the route "+s.Route+", or waits with its senders. Start the server again, or remove it from the route.",
+				"%s has not answered since %s", s.Address, s.Since.UTC().Format("15:04 UTC"))
+		}
+		r.Servers = append(r.Servers, peer)
+	}
+}
+
+// privateServer returns the problem of an admin's server that is not dialled.
+func privateServer(s upstream.ServerState) console.Problem {
+	return console.Problem{
+		What: fmt.Sprintf("%s gets no mail: an admin chose it for the route %s, and its address is a private one", s.Address, s.Route),
+		Remedy: "No mail is lost: it goes to the other servers of the route, or waits with its senders. " +
+			"If the server is right, name it in the route in the configuration file. If not, choose another under Settings.",
+	}
+}

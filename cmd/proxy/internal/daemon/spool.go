@@ -1,0 +1,90 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/cmd/proxy/internal/site"
+	"sluice/console"
+	"sluice/internal/vault/spool"
+	"sluice/policy"
+	"sluice/stream"
+	"sluice/stream/wire"
+)
+
+// openSpool gives p.shelving its spool. Every vault has one, as mail may still wait for a route that has lost its own.
+func (p *Proxy) openSpool(site.Config) (service, error) {
+	s := p.shelving
+	if s == nil {
+		return service{}, nil
+	}
+	s.spool = spool.New(spool.Config{
+		Vault: s.vault, Pods: p.pod, Log: p.log, Drain: s.courier.Drain, Send: s.courier.Send, Listed: p.site.IsListed,
+		Setup: func() *stream.Setup { return p.site.State().Setup },
+		Ready: func() bool { return p.unready.Load() == nil && !p.stopping.Load() },
+		Reach: func(ctx context.Context, rt *policy.Route, domain string) error {
+			return p.server.(*stream.Server).Reach(ctx, rt, domain)
+		},
+	})
+	return service{
+		run:      s.spool.Run,
+		problems: func() []console.Problem { return spoolProblems(s.spool.Status()) },
+		gauges:   func(w io.Writer) { writeSpoolGauges(w, s.spool.Status()) },
+	}, nil
+}
+
+// maySpool reports whether a recipient's route has a spool.
+func (s *shelving) maySpool(to wire.Path) bool {
+	rt := s.courier.Policy().Route(to.Domain())
+	return rt != nil && rt.Spool != nil
+}
+
+// spoolProblems returns the lines about waiting mail for the status page. Numbers that differ from pod to pod are in the
+// remedies, as the page joins equal lines.
+func spoolProblems(s spool.Status) (all []console.Problem) {
+	at := func(t time.Time) string { return t.UTC().Format("2 January 15:04 UTC") }
+	for _, o := range s.Down {
+		if o.Spooling {
+			all = append(all, console.Problem{
+				What: "No server of the route " + o.Route + " answers, so its mail is spooled",
+				Remedy: "This began at " + at(o.Since) + ". Mail for known recipients is stored here, and other mail waits with its senders. " +
+					"Start a server again: nothing else is needed.",
+			})
+		}
+	}
+	if s.Waiting > 0 {
+		all = append(all, console.Problem{
+			What: "Mail is waiting for its server", Soon: true,
+			Remedy: fmt.Sprintf("%d in all, the oldest since %s. It is delivered when its server takes it. Until then people can read it here.", s.Waiting, at(s.Oldest)),
+		})
+	}
+	if s.Stranded > 0 {
+		all = append(all, console.Problem{
+			What:   "Mail is waiting for a domain that has no route, or has moved to another tenant",
+			Remedy: fmt.Sprintf("%d in all. Give the domain back to its tenant until this mail is delivered, or download the mail. After 14 days it is held.", s.Stranded),
+		})
+	}
+	if s.Err != nil {
+		all = append(all, console.Problem{What: "Waiting mail cannot be listed, so none is delivered", Remedy: "No mail is lost. Most stores must answer."})
+	}
+	return all
+}
+
+func writeSpoolGauges(w io.Writer, s spool.Status) {
+	metrics.WriteGaugeUint64(w, "sluice_spool_waiting", uint64(s.Waiting))
+	metrics.WriteGaugeUint64(w, "sluice_spool_stranded", uint64(s.Stranded))
+	age := 0.0
+	if !s.Oldest.IsZero() {
+		age = max(0, time.Since(s.Oldest).Seconds())
+	}
+	metrics.WriteGaugeUint64(w, "sluice_spool_oldest_seconds", uint64(age))
+	for _, o := range s.Down {
+		if o.Spooling {
+			metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_spool_route_down{route=%q}", o.Route), 1)
+		}
+	}
+}

@@ -1,0 +1,36 @@
+package daemon
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"sluice/internal/vault/spool"
+)
+
+func TestSpoolGauges(t *testing.T) {
+	var page strings.Builder
+	since := time.Now().Add(-100 * time.Hour)
+	writeSpoolGauges(&page, spool.Status{Waiting: 3, Stranded: 1, Oldest: since, Down: []spool.Outage{{Route: "a", Spooling: true}, {Route: "b"}}})
+	for _, want := range []string{"sluice_spool_waiting 3\n", "sluice_spool_stranded 1\n", "sluice_spool_oldest_seconds 36", `sluice_spool_route_down{route="a"} 1`} {
+		if !strings.Contains(page.String(), want) || strings.Contains(page.String(), `"b"`) {
+			t.Errorf("want %q in\n%s", want, &page)
+		}
+	}
+}
+
+func TestSpoolProblems(t *testing.T) {
+	at := time.Date(2026, 12, 25, 12, 0, 0, 0, time.UTC)
+	for want, status := range map[string]spool.Status{
+		"": {Down: []spool.Outage{{Route: "a", Since: at}}},
+		"is spooled. This began at 25 December 12:00 UTC":  {Down: []spool.Outage{{Route: "a", Since: at, Spooling: true}}},
+		"7 in all, the oldest since 25 December 12:00 UTC": {Waiting: 7, Oldest: at},
+		"another tenant. 2 in all":                         {Stranded: 2},
+		"cannot be listed":                                 {Err: errors.New("no answer")},
+	} {
+		if got := spoolProblems(status); len(got) != min(len(want), 1) || want != "" && !strings.Contains(got[0].What+". "+got[0].Remedy, want) {
+			t.Errorf("%+v, want %q", got, want)
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package daemon
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/filter"
+	"sluice/internal/outgoing/encryption"
+	"sluice/policy"
+	"sluice/tracking"
+)
+
+// A RuleStory explains a rule to an operator.
+type RuleStory struct {
+	Rule    string   `json:"rule"`
+	Meaning string   `json:"meaning"`
+	Score   float64  `json:"score"`  // by default
+	Action  string   `json:"action"` // by default; deliver: only the score counts
+	Plain   string   `json:"plain"`  // the meaning for everybody
+	Helps   []string `json:"helps"`  // what the sender can do
+	Advice  []advice `json:"advice"`
+}
+
+// An advice is one thing that an operator can do about a rule.
+type advice struct {
+	To    string `json:"to"`
+	Write string `json:"write,omitempty"` // into the configuration
+}
+
+// adviseOn returns what an operator can do about a rule of a module.
+func adviseOn(r filter.Rule) (all []advice) {
+	set := func(to, setting string) advice { return advice{to, fmt.Sprintf("rules: {%s: {%s}}", r.Name, setting)} }
+	switch module, _, _ := strings.Cut(r.Name, "."); {
+	case r.Name == encryption.RuleKey:
+		return []advice{{To: "Renew or remove the recipient's key in relay.encrypt."}}
+	case r.Name == policy.RuleAllow || r.Name == policy.RuleForgiven:
+		return []advice{set("To ignore all such entries", "off: true")}
+	case r.Name == policy.RuleBlock:
+		all = []advice{{To: "To let one sender through, remove the entry from its block list."}}
+	case module == "outgoing" || module == "leak": // no list applies to outgoing mail
+		off := set("To turn it off", "off: true")
+		return []advice{{off.To, "outgoing: {" + off.Write + "}"}}
+	default:
+		all = []advice{{"To forgive it for one sender", fmt.Sprintf("allow: [{sender: ADDRESS, rules: [%s]}]", r.Name)}}
+	}
+	switch { // points and actions are independent of each other
+	case r.Force == policy.Deliver && r.Class == policy.Plain && r.Score != 0:
+		all = append(all, set("To give other points", "score: "+strconv.FormatFloat(r.Score/2, 'f', -1, 64)))
+	case r.Force.Over(policy.Tag) && r.Score == 0:
+		all = append(all, set("To deliver such mail with a mark", "action: tag"))
+	}
+	return append(all, set("To turn it off for everybody", "off: true"))
+}
+
+// StoryOf returns the story of a rule. ok is false if there is no such rule.
+func StoryOf(name string) (s RuleStory, ok bool) {
+	s = storyAmong(assemble.ListRules(), name)
+	return s, s.Meaning != ""
+}
+
+// storyAmong returns the story of one of these rules or of assemble.FormRules. Without such a rule it has no Meaning.
+func storyAmong(rules []filter.Rule, name string) (s RuleStory) {
+	s.Rule, s.Action = name, "deliver"
+	if at := slices.IndexFunc(rules, func(r filter.Rule) bool { return r.Name == name }); at >= 0 {
+		r := rules[at]
+		s.Meaning, s.Score, s.Action = strings.ReplaceAll(r.Text, "`", ""), r.Score, r.Force.String()
+		s.Advice = adviseOn(r)
+	} else if s.Meaning = strings.ReplaceAll(assemble.FormRules[name], "`", ""); s.Meaning == "" {
+		return s
+	} else {
+		s.Advice = []advice{{To: "It cannot be changed under rules or allow. If a setting is named above, change that."}}
+	}
+	e := tracking.Explain(name)
+	s.Plain = tracking.Sentence(e.Why)
+	for _, h := range e.Helps {
+		s.Helps = append(s.Helps, h.Do+". "+h.How)
+	}
+	return s
+}

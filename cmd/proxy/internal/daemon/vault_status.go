@@ -1,0 +1,60 @@
+package daemon
+
+import (
+	"fmt"
+	"time"
+
+	"sluice/console"
+	"sluice/internal/vault"
+)
+
+// careOverdue is the age at which the last complete care is reported: 2 days, as it runs daily.
+const careOverdue = 48 * time.Hour
+
+// vaultProblems returns the vault's lines for the status page.
+func vaultProblems(s vault.Status, now time.Time) (all []console.Problem) {
+	say := func(soon bool, remedy, what string, args ...any) {
+		all = append(all, console.Problem{What: fmt.Sprintf(what, args...), Remedy: remedy, Soon: soon})
+	}
+	at := func(t time.Time) string { return t.UTC().Format("2 January 15:04 UTC") }
+	count := func(n int, one, several string) string {
+		if n == 1 {
+			return "1 " + one
+		}
+		return fmt.Sprint(n, " ", several)
+	}
+	const care = `run "sluice vault care"`
+	if s.KeyMissing > 0 {
+		say(false, "Put the old key back into vault.key, after the new one, until its mail has expired.",
+			"The key of %s in the vault is missing", count(s.KeyMissing, "message", "messages"))
+	}
+	if s.Refused > 0 {
+		say(false, "No mail is lost: it waits with its senders. Most stores must answer, and have room.",
+			"%s not be stored in the vault, the last at %s", count(s.Refused, "message could", "messages could"), at(s.LastRefused))
+	}
+	if s.Uncopied > 0 {
+		say(false, "This mail cannot be restored. Most stores must answer, and have room. The count ends after a day without a failure.",
+			"%s delivered without a copy, the last at %s", count(s.Uncopied, "message was", "messages were"), at(s.LastUncopied))
+	}
+	if s.NeverExpire > 0 {
+		say(false, "It had a 250, and its sender was not told. Release, download or delete it under Held mail.",
+			"%s not be delivered after waiting for a server", count(s.NeverExpire, "message could", "messages could"))
+	}
+	if s.Damaged > 0 {
+		say(false, "Find out which store changes objects, and "+care+". A damaged message is never delivered; the log says how to drop one that waits.",
+			"%s damaged in a store", count(s.Damaged, "object of the vault is", "objects of the vault are"))
+	}
+	if s.FailedWrites > 0 {
+		say(true, "Care copies them within an hour of the store's return. To have that now, "+care+".",
+			"A store has missed %s of the vault", count(s.FailedWrites, "write", "writes"))
+	}
+	switch {
+	case s.CareError != nil:
+		say(true, "Until care works, expired mail stays and stores are not brought up to date. When all stores answer, "+care+".",
+			"Care of the vault has failed: %v", s.CareError)
+	case !s.LastCare.IsZero() && now.Sub(s.LastCare) > careOverdue:
+		say(true, "Expired mail stays, and stores are not brought up to date. To see why, "+care+".",
+			"The vault has had no complete care since %s", at(s.LastCare))
+	}
+	return all
+}

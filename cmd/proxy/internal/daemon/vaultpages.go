@@ -1,0 +1,85 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"sluice/internal/filter/sender"
+	"sluice/internal/vault"
+	"sluice/internal/vault/vaultaccess"
+	"sluice/internal/vault/vaultmail"
+	"sluice/reports"
+	"sluice/stream/wire"
+)
+
+// deskVault returns the vault as the quarantine and the console need it, or nil if there is none.
+func (p *Proxy) deskVault() *vaultaccess.Handle {
+	if p.shelving == nil {
+		return nil
+	}
+	courier := p.shelving.courier
+	return vaultaccess.Wrap(&vaultaccess.Access{
+		Shelves: p.shelving.vault, TenantOf: p.site.TenantOf, Learn: p.learnFromRelease,
+		Release: func(ctx context.Context, e vault.Entry) (wire.Reply, error) {
+			return replyToPerson(courier.Release(ctx, e))
+		},
+		Restore: func(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error) {
+			return replyToPerson(courier.Restore(ctx, e, attached))
+		},
+	})
+}
+
+// replyToPerson turns the courier's own error into a refusal, as the quarantine knows only those of the vault.
+func replyToPerson(r wire.Reply, err error) (wire.Reply, error) {
+	if errors.Is(err, vaultmail.ErrOtherTenant) {
+		return wire.Reply{Code: 550, Enhanced: "5.1.2", Text: "The recipient's domain has been moved or removed"}, nil
+	}
+	return r, err
+}
+
+// lessonTime is how long the answer to a release waits for what is learned from it: 5 s.
+const lessonTime = 5 * time.Second
+
+// learnFromRelease does for a message from the vault what modules do when released mail passes them: it vouches for
+// its sender, and enters its recipient's report of ham.
+func (p *Proxy) learnFromRelease(ctx context.Context, e vault.Entry) {
+	ctx, cancel := context.WithTimeout(ctx, lessonTime)
+	defer cancel()
+	report, conf, name := reports.Report{Ham: true, Implied: true}, p.site.Config(), ""
+	if p.setReporter(&report, e.Card.Mailbox) != nil {
+		return // not reached: the mailbox was a recipient
+	}
+	if e.Card.Proof == "proven" {
+		name = sender.NameOf(e.Card.Author, conf.KnownSites)
+	}
+	if name != "" {
+		conf.NewKnownSenders(p.pod).Vouch(report.Tenant, name)
+	}
+	if p.campaigns == nil {
+		return
+	}
+	var err error
+	if p.desk.Recall(ctx, &report, e.Card.Tracking) != nil { // the pod that judged it has forgotten it
+		err = p.readStored(ctx, &report, e, name)
+	}
+	if err == nil {
+		_, _, _, err = p.desk.Submit(ctx, report)
+	}
+	if err != nil {
+		p.log.Info("nothing learned from a release", "id", e.Card.Tracking)
+	}
+}
+
+// readStored adds an entry's message to a report. name is that of its authenticated sender, or "".
+func (p *Proxy) readStored(ctx context.Context, report *reports.Report, e vault.Entry, name string) error {
+	message, err := p.shelving.vault.Open(ctx, e)
+	if err != nil {
+		return err
+	}
+	traced, err := p.readReport(ctx, report, message)
+	if !traced {
+		report.ID, report.Domain = e.Card.Tracking, name
+	}
+	return err
+}

@@ -1,0 +1,113 @@
+package site
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"strings"
+	"time"
+
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/console"
+	"sluice/dns"
+	"sluice/internal/mail/dnsname"
+	"sluice/internal/vault"
+	"sluice/policy"
+	"sluice/tracking"
+)
+
+// The methods by which the console adds and removes tenants and domains. Its interface provider has
+// their contracts.
+
+func (s *Site) Provisions() bool                         { return s.conf().Provision.Route != "" }
+func (s *Site) InFile(tenant string) bool                { return s.inFile(tenant) }
+func (s *Site) FileNames(domain string) bool             { return s.book.FileNames(domain) }
+func (s *Site) Barred(tenant string) (time.Time, bool)   { return s.book.Barred(tenant) }
+func (s *Site) DomainsOf(tenant string) []string         { return s.book.DomainsOf(tenant) }
+func (s *Site) UnawarePods(ctx context.Context) []string { return s.book.UnawarePods(ctx) }
+
+func (s *Site) TenantsAfter(name string) iter.Seq[console.Tenant] {
+	return s.TenantsFrom(name + "\x00")
+}
+
+// clockSlack is how much earlier than a tenant's record its first mail may seem to be, by the clock of
+// another pod: 1 hour.
+const clockSlack = time.Hour
+
+// Tenure returns which mail of an owner is the present owner's. It is nil unless the owner's tenant or
+// domain was provisioned.
+func (s *Site) Tenure(owner string) *tracking.Tenure {
+	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
+	if !isTenant {
+		if !s.book.WasClaimed(dnsname.Fold(policy.DomainOf(owner))) {
+			return nil
+		}
+		name = s.Policy().TenantOf(policy.DomainOf(s.Mailbox(owner))) // an alias's mail is that of its mailbox's tenant
+	}
+	t := &tracking.Tenure{Tenant: name}
+	if made, is := s.book.Provisioned(name); is && !s.inFile(name) {
+		t.Since = made.Add(-clockSlack)
+	} else if isTenant {
+		return nil
+	}
+	return t
+}
+
+// HasWaitingMail counts entries whose cards do not open, as they may be for the domain.
+func (s *Site) HasWaitingMail(ctx context.Context, tenant, domain string) (bool, error) {
+	if s.Parts.Vault == nil {
+		return false, nil
+	}
+	q := vault.Query{Shelf: vault.Waiting, Scope: vault.OfTenants(tenant), Limit: 1, Match: func(e vault.Entry) bool {
+		theirs, _ := policy.NormalDomain(policy.DomainOf(e.Card.Mailbox))
+		return domain == "" || theirs == domain
+	}}
+	for {
+		page, err := s.Parts.Vault.List(ctx, q)
+		found := len(page.Entries)+page.Damaged+page.KeyMissing > 0
+		if q.Next = page.Next; err != nil || found || q.Next == "" {
+			return found, err
+		}
+	}
+}
+
+// LookUpTXT uses a resolver of its own: the cache would remember that the record was missing.
+func (s *Site) LookUpTXT(ctx context.Context, name string) ([]string, error) {
+	resolver := dns.New(s.conf().DNSSettings())
+	defer resolver.Close()
+	texts, err := resolver.LookupTXT(ctx, name)
+	if dns.IsNotFound(err) {
+		return nil, nil
+	}
+	return texts, err
+}
+
+// TestNew tests a server on provision.route.
+func (s *Site) TestNew(ctx context.Context, domain, address string, inside bool) error {
+	template := provisionRoute(s.conf())
+	if template == nil {
+		return errors.New("the configuration file lacks provision.route")
+	}
+	if domain == "" {
+		domain = domainIn("*")
+	}
+	return s.testOn(ctx, template, template, domain, address, inside)
+}
+
+// provisionRoute returns the route that provision.route names, or nil.
+func provisionRoute(l *assemble.Loaded) *policy.Route {
+	if l.Provision.Route == "" {
+		return nil
+	}
+	return l.Policy.RouteNamed(l.Provision.Route)
+}
+
+// fileRoute returns the route of the file from which a domain's route in force was made.
+func (s *Site) fileRoute(state *State, domain string) *policy.Route {
+	if tenant, _, claimed := s.book.Claim(domain); claimed && !s.book.FileNames(domain) && state.Setup.Policy.TenantOf(domain) == tenant {
+		if template := provisionRoute(state.Config.Loaded); template != nil {
+			return template
+		}
+	}
+	return state.filePolicy().Route(domain)
+}

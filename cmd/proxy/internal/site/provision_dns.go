@@ -1,0 +1,110 @@
+package site
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"strings"
+
+	miekg "github.com/miekg/dns"
+
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/console"
+	"sluice/dns"
+	"sluice/internal/outgoing/signing"
+	"sluice/tracking"
+)
+
+// CheckRecords returns the DNS records that a tenant needs for a domain, and whether they are there. It
+// uses no cache, so that a record is found as soon as it is published.
+func (s *Site) CheckRecords(ctx context.Context, tenant, domain string) []console.DNSRecord {
+	conf := s.conf()
+	resolver := dns.New(conf.DNSSettings())
+	defer resolver.Close()
+	ctx, cancel := context.WithTimeout(ctx, askWait)
+	defer cancel()
+	all := checkMX(ctx, conf, resolver, domain)
+	if s.Policy().Sends(tenant) || len(s.AddedKeys(domain)) > 0 {
+		for _, r := range conf.Keyring.CheckDomain(ctx, resolver, signing.Sender{Domain: domain, Sources: conf.FindSources(tenant)}) {
+			all = append(all, senderRecord(r))
+		}
+	}
+	return all
+}
+
+// checkMX returns a record for each host that a domain's MX records should name. Another name for one of
+// its addresses does as well.
+func checkMX(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver, domain string) (all []console.DNSRecord) {
+	published, err := resolver.LookupMX(ctx, domain)
+	failed := assemble.IsUnanswered(err)
+	addresses := map[string][]netip.Addr{} // by the hosts that are published
+	for _, mx := range published[:min(len(published), maxExchangers)] {
+		host := strings.ToLower(strings.TrimSuffix(mx.Host, "."))
+		addresses[host], err = assemble.LookUpHost(ctx, resolver, host)
+		failed = failed || assemble.IsUnanswered(err)
+	}
+	ours := map[string]bool{}
+	for _, host := range exchangers(l) {
+		r := console.DNSRecord{Purpose: "MX", Type: "MX", Name: domain, Value: "10 " + host + ".", State: "missing"}
+		if failed {
+			r.State = "unknown"
+		}
+		own, _ := assemble.LookUpHost(ctx, resolver, host)
+		for name, theirs := range addresses {
+			if name == host || slices.ContainsFunc(theirs, func(a netip.Addr) bool { return slices.Contains(own, a) }) {
+				r.State, ours[name] = "found", true
+			}
+		}
+		all = append(all, r)
+	}
+	var others []string
+	for name := range addresses {
+		if !ours[name] && name != "" {
+			others = append(others, name)
+		}
+	}
+	if slices.Sort(others); len(others) > 0 && !failed {
+		all[0].Note = "The MX records name " + strings.Join(others, ", ") + ". Mail that is sent there is not filtered here."
+	}
+	return all
+}
+
+// maxExchangers is how many MX records of a domain are looked at: 10, as for SPF (RFC 7208 section 4.6.4).
+const maxExchangers = 10
+
+// exchangers returns the hosts that the MX records of our domains should name.
+func exchangers(l *assemble.Loaded) (hosts []string) {
+	for _, host := range l.Provision.MX {
+		hosts = append(hosts, strings.ToLower(string(host)))
+	}
+	if len(hosts) == 0 {
+		return []string{strings.ToLower(string(l.Hostname))}
+	}
+	return hosts
+}
+
+// senderRecord returns a report about an SPF, DKIM or DMARC record for the console.
+func senderRecord(r signing.Report) console.DNSRecord {
+	out := console.DNSRecord{Purpose: r.Record, Type: "TXT", Name: r.Name, State: "wrong"}
+	if r.Record == "DMARC" {
+		out.Name = "_dmarc." + r.Name
+	}
+	if rr, err := miekg.NewRR(r.Publish); err == nil && rr != nil {
+		if txt, is := rr.(*miekg.TXT); is {
+			out.Value = strings.Join(txt.Txt, "")
+		}
+	}
+	switch {
+	case r.Problem == "":
+		out.State = "found"
+	case r.IsUnanswered():
+		out.State = "unknown"
+	case r.Problem == "no key":
+		out.State = "missing"
+	case strings.HasPrefix(r.Problem, "no record"):
+		out.State, out.Note = "missing", tracking.Sentence(r.Problem)
+	default:
+		out.Note = tracking.Sentence(r.Problem)
+	}
+	return out
+}

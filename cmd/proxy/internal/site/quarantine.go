@@ -1,0 +1,138 @@
+package site
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"sluice/filter/sites"
+	"sluice/policy"
+	"sluice/quarantine"
+	"sluice/settings"
+)
+
+// URL implements quarantine.Site.
+func (s *Site) URL() string { return s.conf().ConsoleURL() }
+
+// Sender implements quarantine.Site.
+func (s *Site) Sender() string { return s.conf().ConsoleSender() }
+
+// Mailbox implements quarantine.Site.
+func (s *Site) Mailbox(address string) string { return mailboxIn(s.Policy(), address) }
+
+// FileMailbox implements console.Resolver.
+func (s *Site) FileMailbox(address string) string { return mailboxIn(s.FilePolicy(), address) }
+
+// mailboxIn returns the mailbox of an address under a policy.
+func mailboxIn(in *policy.Snapshot, address string) string {
+	m, err := policy.ParseMailbox(strings.ToLower(address))
+	if err != nil {
+		return strings.ToLower(address)
+	}
+	return string(in.Person(m).AppendAddress(nil))
+}
+
+// AliasesThrough implements console.Resolver.
+func (s *Site) AliasesThrough(address string) (all []string) {
+	if m, err := policy.ParseMailbox(address); err == nil {
+		for _, alias := range s.Policy().AliasesThrough(m) {
+			all = append(all, string(alias.AppendAddress(nil)))
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+// Addresses implements quarantine.Site.
+func (s *Site) Addresses(mailbox string) []string {
+	aliases := slices.DeleteFunc(s.AliasesThrough(mailbox), func(alias string) bool { return s.Mailbox(alias) != mailbox })
+	return append([]string{mailbox}, aliases...)
+}
+
+// Quarantine implements quarantine.Site.
+func (s *Site) Quarantine(mailbox string) string {
+	in := s.Policy()
+	name := in.InForce(mailbox).Quarantine
+	if rt := in.RouteNamed(name); rt != nil && !rt.Recipient.IsNull() {
+		return rt.Recipient.Local + "@" + rt.Recipient.Domain
+	}
+	return name
+}
+
+// Listed implements quarantine.Site.
+func (s *Site) Listed(mailbox, sender string, peer netip.Addr) policy.Listing {
+	to, err := policy.ParseMailbox(mailbox)
+	if err != nil {
+		return policy.Unlisted
+	}
+	from, _ := policy.ParseMailbox(sender) // an error means the null sender
+	if own := s.book.People().Of(to, from, peer).Listing; own != policy.Unlisted {
+		return own
+	}
+	return s.Policy().Scope(to).Listed(from, peer)
+}
+
+// Plan implements quarantine.Site.
+func (s *Site) Plan(owner string) quarantine.Plan {
+	d := s.Digest(owner)
+	p := quarantine.Plan{At: d.At, Zone: s.tenantIndex().zone(d.Zone), To: d.To, Members: s.digestMembers(owner)}
+	if p.To != "" && s.leavesTenant(owner, p.To) {
+		p.To = ""
+	}
+	p.Language, p.Brand = s.look(owner)
+	_, p.Title, _ = strings.Cut(owner, "@")
+	if tenant, _ := s.TenantOf(p.Title); tenant != "" {
+		p.Title = tenant
+	}
+	return p
+}
+
+// leavesTenant reports whether a mailbox's digest would reach another tenant through an alias that
+// people have made. Its links release mail, which such an alias must not grant.
+func (s *Site) leavesTenant(mailbox, to string) bool {
+	tenantOf := func(address string) string { return s.Policy().TenantOf(policy.DomainOf(address)) }
+	reader := tenantOf(s.Mailbox(to))
+	return reader != tenantOf(mailbox) && reader != tenantOf(s.FileMailbox(to))
+}
+
+// Plans implements quarantine.Site.
+func (s *Site) Plans() (all []quarantine.Plan) {
+	in, owners, seen := s.Policy(), slices.Clone(s.tenantIndex().digesting), map[string]bool{}
+	for r := range s.book.All(settings.Digest) {
+		owners = append(owners, r.Owner)
+	}
+	for _, owner := range owners { // a pattern of the top level may set the times, and a tenant the zone
+		if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+			owners = append(owners, in.DomainsOf(name)...)
+		}
+	}
+	slices.Sort(owners)
+	for _, owner := range slices.Compact(owners) {
+		d := in.InForce(owner).Digest
+		key := strings.Join(d.At, " ") + "/" + d.Zone
+		if seen[key] {
+			continue
+		}
+		seen[key] = true
+		p := s.Plan(owner)
+		if !slices.ContainsFunc(all, func(q quarantine.Plan) bool { return slices.Equal(p.At, q.At) && p.Zone.String() == q.Zone.String() }) {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// ListedFor implements quarantine.OriginSite.
+func (s *Site) ListedFor(mailbox string, o policy.Origin) policy.Listing {
+	to, err := policy.ParseMailbox(mailbox)
+	if err != nil {
+		return policy.Unlisted
+	}
+	return s.Policy().ListedFor(to, o)
+}
+
+// IsShared implements quarantine.OriginSite.
+func (s *Site) IsShared(domain string) bool {
+	return cmp.Or(s.conf().KnownSites, sites.Default()).Of(domain)&sites.Mailbox != 0
+}

@@ -1,0 +1,191 @@
+package site
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"sluice/console"
+	"sluice/dns"
+	"sluice/policy"
+)
+
+// Test implements console.Site.
+func (s *Site) Test(ctx context.Context, owner, address string, inside bool) error {
+	state := s.State()
+	domains := s.routedDomains(state, owner)
+	if len(domains) == 0 {
+		return fmt.Errorf("no route takes mail for %s", owner)
+	}
+	domain := domains[max(0, slices.IndexFunc(domains, func(d string) bool {
+		_, named := s.fileRoute(state, d).Named(address)
+		return named
+	}))]
+	return s.testOn(ctx, state.Setup.Policy.Route(domain), s.fileRoute(state, domain), domain, address, inside)
+}
+
+// testOn tests a server in place of those of a route. file is the route as the configuration file has it.
+func (s *Site) testOn(ctx context.Context, route, file *policy.Route, domain, address string, inside bool) error {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return fmt.Errorf("%q is no host:port", address)
+	}
+	server, named := file.Named(address)
+	if !named {
+		server = policy.Server{Address: address}
+	}
+	one := *route
+	one.Servers, one.MX, one.Typed, one.PublicOnly = []policy.Server{server}, false, nil, nil
+	if !named {
+		one.Typed = []string{address}
+		if !inside {
+			one.PublicOnly = one.Typed
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, askWait)
+	defer cancel()
+	if err := s.checkAddresses(ctx, host, one.PublicOnly != nil); err != nil {
+		return err
+	}
+	to := policy.Mailbox{Local: "postmaster", Domain: domain}
+	if strings.HasPrefix(domain, anyLabel) {
+		to = policy.Mailbox{Local: "postmaster"} // every server takes that (RFC 5321 section 4.5.1)
+	}
+	if r := s.Parts.Server.Ask(ctx, &one, to); r.Class() != 2 {
+		return fmt.Errorf("it says: %d %s", r.Code, r.Text)
+	}
+	return nil
+}
+
+// anyLabel begins a made-up domain that stands for all domains of a pattern.
+const anyLabel = "any-domain-at-all."
+
+// domainIn returns a domain that matches an entry of a route's domains.
+func domainIn(pattern string) string {
+	switch {
+	case pattern == "*":
+		return anyLabel + "invalid"
+	case policy.IsPattern(pattern):
+		return anyLabel + pattern[1:]
+	}
+	return pattern
+}
+
+// routedDomains returns domains of an owner that have a route. For a tenant's patterns it returns
+// made-up ones, after the others.
+func (s *Site) routedDomains(state *State, owner string) []string {
+	in, domains := state.Setup.Policy, []string{owner}
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+		t, _ := s.Tenant(name)
+		domains = slices.Clone(t.Domains)
+		var routes []*policy.Route
+		if s.inFile(name) { // only the file has patterns
+			routes = s.tenantIndex().patterned
+		}
+		for _, rt := range routes {
+			for _, pattern := range rt.Domains {
+				if !policy.IsPattern(pattern) {
+					continue
+				}
+				domain := domainIn(pattern)
+				if tenant, ok := s.TenantOf(domain); ok && tenant == name {
+					domains = append(domains, domain)
+				}
+			}
+		}
+	}
+	return slices.DeleteFunc(domains, func(d string) bool { return in.Route(d) == nil })
+}
+
+// checkAddresses returns an error for the page if a server's host has no address, or one that must
+// not be dialled. Package upstream checks that again for each connection.
+func (s *Site) checkAddresses(ctx context.Context, host string, publicOnly bool) error {
+	literal, err := netip.ParseAddr(host)
+	addresses := []netip.Addr{literal}
+	if err != nil {
+		addresses, err = s.Parts.Resolver.LookupServer(ctx, host)
+	}
+	switch {
+	case dns.IsNotFound(err):
+		return errors.New("there is no host of this name")
+	case err != nil:
+		return errors.New("its address cannot be looked up at present, as the name servers fail; try again later")
+	case publicOnly && slices.ContainsFunc(addresses, func(a netip.Addr) bool { return !policy.IsPublic(a) }):
+		return errors.New("it is in the network of this installation, where only operators can choose servers")
+	}
+	return nil
+}
+
+// shownServers is the largest number of routes that serversNotInFile names: 5.
+const shownServers = 5
+
+// serversNotInFile returns a problem if people have changed servers, and the file does not agree.
+// A pod that lacks their changes sends mail to the file's servers.
+func serversNotInFile(state *State) []console.Problem {
+	if state.Setup.Policy.Incomplete() {
+		return []console.Problem{{
+			What:   "Servers that were changed in the console are not known yet, so mail goes to those in the configuration file",
+			Remedy: "If a domain has moved, put its new servers into the file, under routes, and reload.", Soon: true,
+		}}
+	}
+	var changed []string
+	for _, rt := range findChangedRoutes(state.filePolicy(), state.Setup.Policy) {
+		if len(rt.Domains) == 0 || rt.Template != "" { // the file has no servers for provisioned domains
+			continue
+		}
+		file := state.filePolicy().Route(domainIn(rt.Domains[0]))
+		if now := serverAddresses(rt); !slices.Equal(now, serverAddresses(file)) {
+			changed = append(changed, rt.Name+" ("+strings.Join(now, ", ")+")")
+		}
+	}
+	if len(changed) == 0 {
+		return nil
+	}
+	if more := len(changed) - shownServers; more > 0 {
+		changed = append(changed[:shownServers], fmt.Sprintf("and %d more", more))
+	}
+	return []console.Problem{{
+		What: "Servers were changed in the console, and the configuration file has others: " + strings.Join(changed, ", "),
+		Remedy: "Put these servers into the file, under routes. A pod that starts while no store and no other pod answers " +
+			"sends mail to the servers of the file.",
+		Soon: true,
+	}}
+}
+
+// findChangedRoutes returns the routes in force that may have other servers than the file has for their domains.
+func findChangedRoutes(file, in *policy.Snapshot) (changed []*policy.Route) {
+	written, now := file.Routes(), in.Routes()
+	hasPattern := func(rt *policy.Route) bool { return slices.ContainsFunc(rt.Domains, policy.IsPattern) }
+	if len(now) > 2*len(written) && !slices.ContainsFunc(written, hasPattern) { // most are provisioned, and need not be read
+		seen := map[*policy.Route]bool{nil: true}
+		for _, from := range written {
+			for _, domain := range from.Domains {
+				if rt := in.Route(domain); !seen[rt] {
+					seen[rt], changed = true, append(changed, rt)
+				}
+			}
+		}
+		return changed
+	}
+	for i, rt := range now {
+		if i >= len(written) || rt != written[i] && !slices.Equal(rt.Servers, written[i].Servers) { // they keep their order
+			changed = append(changed, rt)
+		}
+	}
+	return changed
+}
+
+// serverAddresses returns the addresses of a route's servers, sorted. rt can be nil.
+func serverAddresses(rt *policy.Route) (all []string) {
+	if rt != nil {
+		for _, s := range rt.Servers {
+			all = append(all, s.Address)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}

@@ -1,0 +1,169 @@
+package site
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/config"
+	"sluice/console"
+	"sluice/internal/stats"
+	"sluice/internal/tenant/oidc"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// chosen returns the words without "none".
+func chosen(words []string) []string {
+	return slices.DeleteFunc(slices.Clone(words), func(w string) bool { return w == "none" })
+}
+
+// TenantOf implements console.Site.
+func (s *Site) TenantOf(domain string) (tenant string, ok bool) {
+	in := s.Policy()
+	if in.Route(domain) == nil {
+		return "", false
+	}
+	return in.TenantOf(domain), true
+}
+
+// written returns the section of the file that has an owner's own settings, and where it stands. It
+// returns nil if there is none.
+func (s *Site) written(owner string) (*config.Level, policy.Source) {
+	index := s.tenantIndex()
+	own, source := index.conf.Policy.Own(owner)
+	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
+	if isTenant {
+		source.Tenant = name
+	}
+	switch t := index.written(source.Tenant); {
+	case own == nil || t == nil:
+		return nil, source
+	case isTenant:
+		return &t.Level, source
+	case strings.Contains(owner, "@"):
+		return new(t.Mailboxes[source.Key]), source
+	default:
+		return new(t.DomainSettings[source.Key]), source
+	}
+}
+
+// File implements console.Site.
+func (s *Site) File(owner string) console.Values {
+	file := s.FilePolicy()
+	v := console.Values{Aliases: map[string]string{}}
+	if !strings.ContainsAny(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) {
+		v.Servers = serversOf(file.Route(owner))
+	}
+	if own, _ := file.Own(owner); own != nil {
+		v.Thresholds, v.SubjectMark, v.Sensitivity = own.Thresholds, own.SubjectMark, string(own.Sensitivity)
+		v.Digest = (*settings.Digests)(own.Digest)
+	}
+	v.Language, v.Brand = s.fileLook(owner)
+	if c, _ := s.written(owner); c != nil { // policy keeps no text of lists
+		v.Block = c.Block
+		for _, a := range c.Allow {
+			if len(a.Rules) == 0 {
+				v.Allow = append(v.Allow, a.Sender)
+			}
+		}
+	}
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+		if t := s.tenantIndex().written(name); t != nil {
+			v.Admins, v.Helpdesk = t.Admins, t.Helpdesk
+			maps.Copy(v.Aliases, t.Aliases)
+		}
+	}
+	return v
+}
+
+// InForce implements console.Resolver.
+func (s *Site) InForce(owner string) console.Values {
+	in := s.Policy()
+	now := in.InForce(owner)
+	v := console.Values{
+		Thresholds: now.Thresholds, SubjectMark: now.SubjectMark, Sensitivity: string(now.Sensitivity), Digest: (*settings.Digests)(&now.Digest),
+	}
+	v.Language, v.Brand = s.look(owner)
+	if !strings.HasPrefix(owner, policy.TenantOwner) {
+		v.Servers = serversOf(in.Route(policy.DomainOf(owner)))
+	}
+	return v
+}
+
+// serversOf returns the addresses of a route's servers. rt can be nil.
+func serversOf(rt *policy.Route) (all []string) {
+	if rt != nil {
+		for _, server := range rt.Servers {
+			all = append(all, server.Address)
+		}
+	}
+	return all
+}
+
+// Digest implements console.Site. The field To is only set if the owner's own level sets it.
+func (s *Site) Digest(owner string) settings.Digests {
+	return settings.Digests(s.Policy().InForce(owner).Digest)
+}
+
+// Durable implements console.Site.
+func (s *Site) Durable() bool { return len(s.conf().Stores) > 0 }
+
+// Commanded implements console.Site.
+func (s *Site) Commanded() []console.Commanded { return s.Parts.Commanded() }
+
+// Rule implements console.Site.
+func (s *Site) Rule(name string) string {
+	return cmp.Or(s.conf().KnownRules.FindText(name), assemble.FormRules[name])
+}
+
+// askWait is how long a mail server may take to answer for a page: 20 s.
+const askWait = 20 * time.Second
+
+// Takes implements console.Site.
+func (s *Site) Takes(ctx context.Context, address string) bool {
+	to, err := policy.ParseMailbox(address)
+	if err != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, askWait)
+	defer cancel()
+	in := s.Policy()
+	if in.LacksMailbox(to) {
+		return false
+	}
+	if target, is := in.Alias(to); is {
+		to = target
+	}
+	rt := in.Route(to.Domain)
+	if rt == nil {
+		return false
+	}
+	r := s.Parts.Server.Ask(ctx, rt, to)
+	if r.Class() == 4 || r.Class() == 5 && in.Incomplete() {
+		s.Parts.Log.Warn("no sign-in link, as it cannot be found out now whether the mailbox exists", "route", rt.Name, "code", r.Code, "enhanced", r.Enhanced)
+	}
+	return r.Class() == 2
+}
+
+// Incomplete reports whether this pod has stores, and has not got people's changes from them or from
+// another pod yet. The console asks it.
+func (s *Site) Incomplete() bool { return s.Durable() && s.book.Incomplete() }
+
+// Issuers returns the issuers, for the console.
+func (s *Site) Issuers() *oidc.Issuers { return s.Parts.Issuers }
+
+// Counter returns the counts for the console's overview.
+func (s *Site) Counter() *stats.Counter { return s.Parts.Counter }
+
+// RelaysTo reports whether our own mail can leave for a foreign domain. The console asks before it sends a sign-in link.
+func (s *Site) RelaysTo(domain string) bool {
+	return s.Policy().RelayRoute("", domain) != nil
+}
+
+// Status implements console.Site.
+func (s *Site) Status(ctx context.Context) console.Status { return s.Parts.Status(ctx) }
