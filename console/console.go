@@ -27,7 +27,7 @@ type Config struct {
 	// Deliver sends one of Sluice's own messages to a mailbox, with the null reverse-path. It
 	// reports whether the mailbox's server has accepted it. Nothing is queued.
 	Deliver func(ctx context.Context, to string, message []byte) bool
-	// Sender is the From address of sign-in mail.
+	// Sender is the From address of sign-in mail. If it is empty, a Site with a method Sender is asked each time.
 	Sender string
 	// Operators returns the addresses of the operators, who may do everything, in lower case.
 	Operators func() []string

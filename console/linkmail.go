@@ -38,8 +38,9 @@ func (c *Console) linkMail(address string, l *language.Language) ([]byte, error)
 		l.Text("It works for 15 minutes. If you did not ask for it, do nothing."),
 	}
 	var h mail.Header
+	from := cmp.Or(c.Sender, c.site.Sender())
 	h.SetDate(c.Now())
-	h.SetAddressList("From", []*mail.Address{{Name: words.Name, Address: c.Sender}})
+	h.SetAddressList("From", []*mail.Address{{Name: words.Name, Address: from}})
 	to, err := policy.ParseMailbox(address)
 	if err != nil {
 		return nil, err
@@ -48,7 +49,7 @@ func (c *Console) linkMail(address string, l *language.Language) ([]byte, error)
 	h.SetSubject(b.Prefix(words.Subject))
 	h.Set("Content-Language", l.Code)
 	h.Set("Auto-Submitted", "auto-generated") // no automatic replies (RFC 3834)
-	if err := h.GenerateMessageIDWithHostname(policy.DomainOf(c.Sender)); err != nil {
+	if err := h.GenerateMessageIDWithHostname(policy.DomainOf(from)); err != nil {
 		return nil, err
 	}
 	var html bytes.Buffer

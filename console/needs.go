@@ -48,6 +48,7 @@ func needsOf(c *Console) needs {
 			as[backend.Counts](c.Site, plain),
 			as[backend.Partial](c.Site, plain),
 			as[backend.Relay](c.Site, plain),
+			as[backend.Author](c.Site, plain),
 			as[backend.Copies](c.Site, plain),
 			as[backend.Spool](c.Site, plain),
 			quarantine.SharedBy(c.Site),
@@ -75,6 +76,7 @@ type adaptedSite struct {
 	backend.Counts
 	backend.Partial
 	backend.Relay
+	backend.Author
 	backend.Copies
 	backend.Spool
 	isShared func(domain string) bool
@@ -94,6 +96,7 @@ func (plainSite) Issuers() *oidc.Issuers                       { return nil }
 func (plainSite) Counter() *stats.Counter                      { return nil }
 func (plainSite) Incomplete() bool                             { return false }
 func (plainSite) RelaysTo(string) bool                         { return false }
+func (plainSite) Sender() string                               { return "" }
 func (plainSite) KeepsCopies(string) bool                      { return false }
 func (plainSite) Spools(string) bool                           { return false }
 

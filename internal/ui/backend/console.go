@@ -24,6 +24,7 @@ type Site[Tenant, DNSRecord any] interface {
 	Counts
 	Partial
 	Relay
+	Author
 	Copies
 	Spool
 	// IsShared reports whether anybody can get an address at a domain.
@@ -101,6 +102,12 @@ type Partial interface {
 type Relay interface {
 	// RelaysTo reports whether console.Config.Deliver reaches a domain that is not ours.
 	RelaysTo(domain string) bool
+}
+
+// An Author names the sender of the console's own mail, which a reload can change.
+type Author interface {
+	// Sender returns the From address, for a console.Config that has none.
+	Sender() string
 }
 
 // Copies and Spool say for whom the vault is used. An owner is a mailbox, or a domain or a tenant,

@@ -16,7 +16,6 @@ func (p *Proxy) openConsole(conf site.Config) (service, error) {
 	p.command = newCommandToken()
 	p.console = console.New(console.Config{
 		Site: p.site, Mail: p.mail, Book: p.site.Book(), Desk: p.held, Keys: p.keys, URL: cmp.Or(conf.ConsoleURL(), "http://localhost"), Log: p.log,
-		Sender: conf.ConsoleSender(),
 		Deliver: func(ctx context.Context, to string, message []byte) bool {
 			m, err := policy.ParseMailbox(to)
 			return err == nil && p.server.Deliver(ctx, policy.Mailbox{}, m, message).Class() == 2

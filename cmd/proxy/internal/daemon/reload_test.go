@@ -339,3 +339,28 @@ block: [canary@]
 		}
 	}
 }
+
+// Sluice's own mail has the host name in force, not that of the start.
+func TestOwnMailFollowsTheHostname(t *testing.T) {
+	smtptest.Long(t)
+	var text string
+	h := startHostWith(t, func(dns, remote string) string {
+		text = fmt.Sprintf(smartHostConfig, dns, remote, "") + storeSecret +
+			fmt.Sprintf("stores: [{name: a, url: \"file://%s\"}]\nvault: {key: %s}\n", t.TempDir(), vaultKeyFile(t))
+		return text
+	})
+	writeFile(t, h.options.Source.File, strings.Replace(text, "hostname: mx.test", "hostname: new.test", 1))
+	if _, err := h.reload(); err != nil {
+		t.Fatal(err)
+	}
+	r := httptest.NewRequest("POST", "/login", strings.NewReader("address=ann@y.test"))
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	h.console.ServeHTTP(httptest.NewRecorder(), r)
+	smtptest.Await(t, time.Minute, "sign-in mail", func() bool { return len(h.remote.Messages()) > 0 })
+	if got := string(h.last()); !strings.Contains(got, "<filter@new.test>") {
+		t.Errorf("sign-in mail:\n%.600s", got)
+	}
+	if got := h.shelving.courier.Sender(); got != "filter@new.test" {
+		t.Errorf("restored mail comes from %s", got)
+	}
+}
