@@ -20,6 +20,9 @@ type decoder struct {
 	broken   int               // values that could not be read as YAML
 	faulty   map[string]bool   // paths with an error, and keys that an unknown one was probably meant to be
 	read     func(file string) ([]byte, error)
+
+	hidden    []hiddenValue
+	strayKeys Problems // about private keys in settings that are no secrets
 }
 
 func newDecoder() *decoder {
@@ -225,8 +228,12 @@ func (d *decoder) section(n *node, v reflect.Value, path string) {
 		}
 		return
 	}
-	seen := map[string]Position{}
+	seen, secretLine := map[string]Position{}, -1
 	for _, p := range n.pairs {
+		if p.at.Line == secretLine && p.value.kind == nothing && !slices.Contains(keysOf(v.Type()), p.key) {
+			d.problems.errorf(p.at, "this is no key; put a secret that has a comma into quotes")
+			continue
+		}
 		if truthWords[p.key] != nil {
 			p.key = restoreWord(p.key, keysOf(v.Type()))
 		}
@@ -239,6 +246,9 @@ func (d *decoder) section(n *node, v reflect.Value, path string) {
 			continue
 		}
 		seen[p.key] = p.at
+		if holdsSecret(f.Type) {
+			secretLine = p.at.Line
+		}
 		if p.value.kind == nothing {
 			p.value.at = p.at
 		}
@@ -362,6 +372,11 @@ func (d *decoder) scalar(n *node, v reflect.Value, tag reflect.StructTag, path s
 	if !ok {
 		return
 	}
+	if v.Type() == reflect.TypeFor[Secret]() {
+		d.hide(text, redacted, n.at, path)
+	} else {
+		d.hidePasted(text, n.at, path)
+	}
 	if err := s.set(v, text); err != nil {
 		d.reject(n, path, "%v", err)
 		return
@@ -384,6 +399,7 @@ func (d *decoder) plain(n *node, v reflect.Value, tag reflect.StructTag, path st
 	if !ok {
 		return
 	}
+	d.hidePasted(text, n.at, path)
 	structured, words := n.kind == list || n.kind == mapping, strings.Split(tag.Get("oneof"), "|")
 	text = restoreWord(text, words)
 	switch {
@@ -476,7 +492,7 @@ func (d *decoder) expand(n *node, path string) (text string, ok bool) {
 			d.reject(n, path, "%v", err)
 			return "", false
 		}
-		out.WriteString(d.valueOfFile(content, name, path, n.at))
+		out.WriteString(d.hideContent(d.valueOfFile(content, name, path, n.at), name, n.at, path))
 		rest = tail
 	}
 }

@@ -35,6 +35,7 @@
 //	certificate.go  TLS certificates, and whether their files have changed
 //	redis.go        the authorities and the certificate for Redis
 //	problem.go      errors and warnings; meant.go: what was probably meant
+//	secrets.go      keeps keys and secrets out of problems and dumps
 //	hash.go         the hashes by which pods compare configurations
 //	dump.go         a configuration as YAML
 //	reference.go    the page with all keys

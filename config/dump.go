@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/ed25519"
 	"fmt"
 	"reflect"
 	"slices"
@@ -16,13 +17,15 @@ func (l *File) Dump(all bool) string {
 		digest, is := section.Interface().(Digest)
 		return is && f.key == "at" && digest.At == nil || f.key == foldersKey // their tenants and routes are in the dump
 	}
-	return printer{File: l, all: all, omit: inherited}.keys(reflect.ValueOf(l.Config), "")
+	return printer{File: l, all: all, omit: inherited, without: l.dumpRedactor()}.keys(reflect.ValueOf(l.Config), "")
 }
 
 type printer struct {
 	*File
 	all  bool
 	omit func(section reflect.Value, f field, path string) bool // nil: nothing is left out
+	// without removes secrets from a value. It is nil for hashes, whose input must not change.
+	without func(text, path string) string
 
 	// If all is set, most lines of each tenant and route are those of keys that it does not set.
 	// unset has these by the index of the field, or nil where they are not known yet. It may be nil.
@@ -111,6 +114,9 @@ func (p printer) value(v reflect.Value, path string) string {
 }
 
 func (p printer) list(v reflect.Value, path string) string {
+	if text, ok := p.written[path]; ok && p.without != nil { // the whole list is from a file
+		return " [" + quoteYAML(text) + "]"
+	}
 	items := make([]string, v.Len())
 	if !isSection(v.Type().Elem()) {
 		for i := range items {
@@ -149,14 +155,23 @@ func (p printer) scalarText(v reflect.Value, path string) string {
 	switch {
 	case v.Kind() == reflect.Float64:
 		return formatted(v.Interface())
+	case v.Type() == reflect.TypeFor[Pin](), v.Type() == reflect.TypeFor[ed25519.PublicKey](), v.Type() == reflect.TypeFor[Logo]():
+		return quoteYAML(formatted(v.Interface())) // they look random, but are public
 	case isScalar(v.Type()):
-		return quoteYAML(formatted(v.Interface()))
+		return p.quote(formatted(v.Interface()), path)
 	case v.Kind() == reflect.Pointer:
 		return p.scalarText(v.Elem(), path)
 	case v.Kind() == reflect.String:
-		return quoteYAML(v.String())
+		return p.quote(v.String(), path)
 	}
 	return fmt.Sprint(v.Interface())
+}
+
+func (p printer) quote(text, path string) string {
+	if p.without != nil {
+		text = p.without(text, path)
+	}
+	return quoteYAML(text)
 }
 
 // isPlainYAML reports whether every YAML reader takes a text for a string, unless it is a keyword.

@@ -33,13 +33,17 @@ func (d *decoder) environment(environ []string, root reflect.Value) {
 		}
 		plain, isFile := strings.CutSuffix(name, "_FILE")
 		keys := strings.Split(strings.ToLower(strings.TrimPrefix(strings.TrimPrefix(plain, "SLUICE_"), "_")), "__")
-		if isFile {
+		path := strings.Join(keys, ".")
+		if !isFile {
+			d.hideVariable(name, value, at, path)
+		} else {
 			content, err := d.read(value)
 			if err != nil {
+				d.hideVariable(name, value, at, path) // it may be the secret itself
 				d.problems.errorf(at, "%v", err)
 				continue
 			}
-			value = d.valueOfFile(content, value, strings.Join(keys, "."), at)
+			value = d.hideContent(d.valueOfFile(content, value, path, at), value, at, path)
 		}
 		if path, ok := d.assign(root, keys, value, at); ok && isFile {
 			d.written[path] = "${file:" + values[name] + "}"
@@ -90,11 +94,10 @@ func (d *decoder) assign(v reflect.Value, keys []string, text string, at Positio
 			return fail("%q has no keys below it that can be set here", path)
 		}
 	}
-	isSecret := v.Type() == reflect.TypeFor[Secret]() || v.Type() == reflect.TypeFor[[]Secret]()
 	switch {
 	case !isLine(v.Type()):
 		return fail("%q can only be written in the file", path)
-	case isSecret && strings.HasPrefix(at.File, "flag"):
+	case holdsSecret(v.Type()) && strings.HasPrefix(at.File, "flag"):
 		return fail("secrets do not belong into arguments, which every process can read")
 	}
 	errs := len(d.problems)

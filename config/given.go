@@ -34,7 +34,7 @@ func (l *File) ReadGiven(key string, value []byte) (Given, Problems) {
 	d := json.NewDecoder(bytes.NewReader(value))
 	if d.UseNumber(); d.Decode(&parsed) != nil {
 		s.problems.errorf(Position{File: key}, "%q is not JSON", key)
-		return Given{}, s.problems
+		return Given{}, s.finish()
 	}
 	n := s.nodeOf(parsed, key)
 	var g Given
@@ -46,7 +46,7 @@ func (l *File) ReadGiven(key string, value []byte) (Given, Problems) {
 	default:
 		g.Edit = s.givenKey(key, n)
 	}
-	return g, s.problems
+	return g, s.finish()
 }
 
 // ReadChecked is ReadGiven for a value that has passed it before. It does not depend on any file.

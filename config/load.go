@@ -75,11 +75,11 @@ func Load(s Source, m *Modules) (*File, Problems) {
 			err = fmt.Errorf("%s: %w", pe.Op, pe.Err) // which file, the position says
 		}
 		l.problems.errorf(Position{File: s.File}, "%v", err)
-		return l, l.problems
+		return l, l.finish()
 	}
 	tree := treeOf(s.File, text, &l.problems)
 	if tree == nil {
-		return l, l.problems
+		return l, l.finish()
 	}
 	l.addFolders(tree)
 	l.moveRenamed(tree)
@@ -93,7 +93,7 @@ func Load(s Source, m *Modules) (*File, Problems) {
 		m.Check(l)
 	}
 	l.setHashes()
-	return l, l.problems
+	return l, l.finish()
 }
 
 func (s Source) text() ([]byte, error) {

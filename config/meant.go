@@ -219,6 +219,9 @@ func (n *node) mapMeant(t reflect.Type) string {
 				return fmt.Sprintf("{address: %q}", n.text)
 			}
 		case f.key == "name" && f.Tag.Get("needs") != "" && IsDomain(n.text):
+			if slices.ContainsFunc(fieldsOf(t), func(f field) bool { return holdsSecret(f.Type) }) {
+				return "{name: NAME, …}"
+			}
 			return fmt.Sprintf("{name: %s, …}", n.text)
 		case words != "":
 			if slices.Contains(strings.Split(words, "|"), n.text) {

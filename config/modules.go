@@ -86,5 +86,5 @@ func (l *File) CheckModuleRules(declared []string) (ps Problems) {
 
 // ProblemAt returns a problem with the setting at path that was found after Load.
 func (l *File) ProblemAt(path, text string, warning bool) Problem {
-	return Problem{At: l.at(path), Text: text, Warning: warning}
+	return l.redact(Problems{{At: l.at(path), Text: text, Warning: warning}})[0]
 }

@@ -20,6 +20,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"sluice/internal/parse/secrets"
 	"sluice/policy"
 )
 
@@ -265,7 +266,12 @@ func parseNumber(text string) (float64, error) {
 // A Secret is printed as "[redacted]".
 type Secret string
 
-const redacted = "[redacted]"
+const redacted = secrets.Redacted
+
+// holdsSecret reports whether a setting of type t is a secret, or a list of them.
+func holdsSecret(t reflect.Type) bool {
+	return t == reflect.TypeFor[Secret]() || t == reflect.TypeFor[[]Secret]()
+}
 
 func (s Secret) String() string {
 	if s == "" {

@@ -64,7 +64,7 @@ func starMeant(key, word string) string {
 	}
 	mark, rest := word[:1], word[1:]
 	switch {
-	case key == "password", key == "key", rest == "": // a secret is never quoted
+	case secretName.MatchString(key), key == "value", rest == "": // a secret is never quoted
 	case key == "address" && mark == ":":
 		return fmt.Sprintf("write %q for every address", word)
 	case !IsDomain(rest):

@@ -84,7 +84,7 @@ func needsBlank(key string) string { return fmt.Sprintf("%q: a blank has to foll
 func syntaxProblem(file string, lines []string, err error, ps *Problems) {
 	at, message := Position{File: file, Line: 1, Column: 1}, "not YAML"
 	if se, ok := errors.AsType[*yaml.SyntaxError](err); ok {
-		message = se.GetMessage()
+		message = quoted.ReplaceAllLiteralString(se.GetMessage(), `"…"`)
 		if t := se.GetToken(); t != nil && t.Position != nil {
 			at.Line, at.Column = t.Position.Line, t.Position.Column
 		}
@@ -106,6 +106,9 @@ func syntaxProblem(file string, lines []string, err error, ps *Problems) {
 	}
 	if strings.HasPrefix(message, "value is not allowed") {
 		message = "does not fit what stands above; the keys of one map begin in the same column"
+	}
+	if strings.HasPrefix(message, "invalid header option") {
+		message = "a value that begins with | or > has to stand in quotes"
 	}
 	ps.errorf(at, "%s", message)
 }

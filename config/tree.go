@@ -243,6 +243,9 @@ func (g *grower) alias(n *ast.AliasNode, out *node) *node {
 	return target.node
 }
 
+// yamlTag matches the tags that YAML itself has.
+var yamlTag = regexp.MustCompile(`^!!(str|int|float|bool|null|binary|timestamp|map|omap|seq|set)$`)
+
 func (g *grower) scalar(n ast.Node, out *node) {
 	out.text = n.GetToken().Value
 	switch n := n.(type) {
@@ -257,7 +260,11 @@ func (g *grower) scalar(n ast.Node, out *node) {
 	case *ast.BoolNode:
 		out.kind, out.text = truth, strings.ToLower(out.text) // True and TRUE as well
 	default:
-		g.problems.errorf(out.at, "%q is not understood here", out.text)
+		if strings.HasPrefix(out.text, "!") && !yamlTag.MatchString(out.text) { // it may be a password
+			g.problems.errorf(out.at, "a value that begins with ! has to stand in quotes")
+		} else {
+			g.problems.errorf(out.at, "%q is not understood here", out.text)
+		}
 		out.kind = broken
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"sluice/cmd/proxy/internal/daemon"
 	"sluice/internal/filter/plugin"
+	"sluice/internal/parse/secrets"
 )
 
 func main() {
@@ -113,7 +114,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		return left // after --help
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "sluice: %v\n\"sluice --help\" lists the commands, \"sluice COMMAND --help\" what one takes.\n", err)
+		fmt.Fprintf(stderr, "sluice: %v\n\"sluice --help\" lists the commands, \"sluice COMMAND --help\" what one takes.\n", secrets.Redact(err.Error()))
 		return exitUsage
 	}
 	err = command.Run(&app{ctx, stdin, stdout, stderr, os.Environ()})
@@ -124,7 +125,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		return exitFailed // the log has it
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "sluice: %v\n", err)
+		fmt.Fprintf(stderr, "sluice: %v\n", secrets.RedactCredentials(err.Error())) // a key may stand for its file
 		return exitFailed
 	}
 	return exitDone
