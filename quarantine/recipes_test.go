@@ -32,7 +32,7 @@ func recipe(t *testing.T, kind string) string {
 }
 
 // Header fields of mail that a filter behind Sluice takes for spam. Only the first has our word.
-var released = map[string]string{
+var releasedFields = map[string]string{
 	"our word":  "X-Sluice-Released: Hd3kPq9xWvTb\n",
 	"a guess":   "X-Sluice-Released: Hd3kPq9xWvT\n",
 	"more":      "X-Sluice-Released: Hd3kPq9xWvTb or not\n",
@@ -63,7 +63,7 @@ func TestRecipeForDovecot(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, field := range released {
+	for name, field := range releasedFields {
 		lda := exec.Command(deliver, "-c", dir+"/dovecot.conf")
 		lda.SysProcAttr = &syscall.SysProcAttr{Credential: credential}
 		lda.Env = []string{"USER=ann", "HOME=" + dir}
@@ -72,7 +72,7 @@ func TestRecipeForDovecot(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", name, err, out)
 		}
 	}
-	for folder, want := range map[string]int{"mail/new": 1, "mail/.Junk/new": len(released) - 1} {
+	for folder, want := range map[string]int{"mail/new": 1, "mail/.Junk/new": len(releasedFields) - 1} {
 		mail, err := filepath.Glob(filepath.Join(dir, folder, "*"))
 		if err != nil || len(mail) != want {
 			t.Errorf("%d messages in %s, want %d", len(mail), folder, want)
@@ -104,7 +104,7 @@ func TestRecipeForRspamd(t *testing.T) {
 		}
 		return said.Action
 	}
-	for name, field := range released {
+	for name, field := range releasedFields {
 		want := "reject"
 		if name == "our word" {
 			want = "no action"
