@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/filter/antivirus"
 	"sluice/filter/literal"
 	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
@@ -59,11 +58,4 @@ func setAsideLate(t *testing.T, rule, extra string, virus []byte) {
 
 func TestQuarantineBeyondTheWindow(t *testing.T) {
 	setAsideLate(t, literal.RuleEICAR, "", []byte(literal.EICAR()))
-}
-
-// TestQuarantineOfAnEngineBeyondTheWindow runs setAsideLate with a real clamd.
-func TestQuarantineOfAnEngineBeyondTheWindow(t *testing.T) {
-	clamd := smtptest.StartClamd(t, literal.EICAR(), "")
-	setAsideLate(t, antivirus.RuleInfected, fmt.Sprintf("antivirus: {engines: [{name: clamav, address: %q}]}\n", clamd.Addr),
-		[]byte(smtptest.VirusMark+"-bad"))
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -20,7 +22,7 @@ func startDirectory(t *testing.T, domain string) smtptest.Slapd {
 		smtptest.SlapdPerson("it", "mail: it@"+domain, "title: postmaster"), "")
 }
 
-// followDirectory is a row of TestPodsTogether.
+// followDirectory is a row of TestPodsTogetherWithPeers.
 func (g *together) followDirectory() {
 	server := startDirectory(g.t, "y.test")
 	set := func(password string) {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -133,33 +132,6 @@ func TestKeptAfterGeneratedSecret(t *testing.T) {
 	if _, out, _ := command(t, "", "cluster", "status", "--json", "--admin", h.admin); !strings.Contains(out, `"greylist":1,`) {
 		t.Errorf("the greylist is not back: %s", out)
 	}
-}
-
-func TestKeptWithEmptiedRedis(t *testing.T) {
-	h := newKeptHost(t)
-	r := smtptest.StartRedis(t)
-	redis := fmt.Sprintf("cluster: {secret: %s, redis: \"redis://%s\", redis_wait: 5s}", strings.Repeat("c", 32), r.Addr)
-	empty := func() {
-		r.Signal(syscall.SIGKILL)
-		smtptest.Await(t, patience, "the end of Redis", func() bool {
-			c, err := net.Dial("tcp", r.Addr)
-			if err == nil {
-				c.Close()
-			}
-			return err != nil
-		})
-		r.Start()
-	}
-	h.restart(0, "o", redis)
-	h.teach()
-	empty()
-	smtptest.Await(t, patience, "lists and reports in the emptied Redis", h.knows)
-	h.signal(syscall.SIGKILL)
-	h.gone()
-	h.child = nil
-	empty()
-	h.restart(0, "o", redis)
-	smtptest.Await(t, patience, "lists and reports after a restart of all", h.knows)
 }
 
 // TestNotSaved has a file in the place of the store's folder.

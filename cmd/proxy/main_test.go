@@ -11,6 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	"sluice/internal/filter/plugin"
+	"sluice/internal/testkit/smtptest"
 )
 
 // asProgram in the environment makes the test binary be the program, so that
@@ -69,6 +70,7 @@ func TestExitCodes(t *testing.T) {
 // A command prints its own answer and nothing else: no library writes to standard
 // error while the process starts, before our log exists.
 func TestNothingBeforeTheAnswer(t *testing.T) {
+	smtptest.Long(t)
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "version")
 	cmd.Env = append(os.Environ(), asProgram+"=1")
 	out, err := cmd.CombinedOutput()

@@ -131,24 +131,3 @@ func (g *together) reportStory() {
 	g.api(2, report, `{"as": "spam", "undo": true}`, nil)
 	g.await("delivery", func() bool { return !refused(0) })
 }
-
-// knowWhileRedisFails makes a sender known, and returns what checks his mail once Redis is down: it is
-// delivered, as that of a stranger.
-func (g *together) knowWhileRedisFails() (check func()) {
-	const from, to = "a@steady.test", "steady@y.test"
-	restore := g.authenticate("", sendsFromHere("steady.test")...)
-	n := 0
-	earns := func(pod int) bool {
-		n++
-		g.wantReply("250 ", pod, from, to, fmt.Sprint("letter ", n))
-		return strings.Contains(g.lastFor(to), "reputation.good")
-	}
-	earns(0)
-	g.await("a good reputation", func() bool { return earns(1) })
-	return func() {
-		defer restore()
-		if earns(1) || strings.Contains(g.lastFor(to), "reputation.") {
-			g.t.Errorf("a known sender without Redis:\n%s", g.lastFor(to))
-		}
-	}
-}

@@ -40,8 +40,6 @@ user_rules:
   - {name: odd, when: 'header("subject") contains "odd"', score: 5}
 `
 
-// togetherWays are the ways in which pods share data, each with its Redis. Nil: they are a mesh.
-var togetherWays = map[string]*smtptest.RedisSetup{"mesh": nil, "redis": {}, "sentinel": {Sentinel: true}, "cluster": {Shards: 3}}
 
 // startTogether starts the pods. If redis is not nil, they know nothing else of each other.
 func startTogether(t *testing.T, redis *smtptest.Redis) *together {

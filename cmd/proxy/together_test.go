@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -13,13 +12,16 @@ import (
 	"sluice/internal/testkit/smtptest"
 )
 
+type togetherRow struct {
+	name string
+	run  func(*together)
+}
+
 // togetherRows are what pods do together, whether they are a mesh or share a Redis. Each feature that
 // involves more than one pod has a row. Rows run one after the other on the same three pods: a row uses
 // addresses of its own, and starts again what it has stopped.
-var togetherRows = []struct {
-	name string
-	run  func(*together)
-}{
+// Rows that need another program are in peerRows.
+var togetherRows = []togetherRow{
 	{"status", (*together).showStatus},
 	{"overview", (*together).countMail},
 	{"search", (*together).findMail},
@@ -27,7 +29,6 @@ var togetherRows = []struct {
 	{"list by command", (*together).blockByCommand},
 	{"list and search by From", (*together).blockAuthor},
 	{"release", (*together).releaseMail},
-	{"release from the vault", (*together).releaseFromVault},
 	{"report", (*together).reportSpam},
 	{"sender of a report", (*together).traceReport},
 	{"report from a story", (*together).reportStory},
@@ -36,45 +37,33 @@ var togetherRows = []struct {
 	{"known sender", (*together).knowSender},
 	{"forgery and allow by From", (*together).stopForgery},
 	{"learning", (*together).learnFromReports},
-	{"waiting mail", (*together).spoolMail},
 	{"new tenant", (*together).provisionTenant},
-	{"a tenant's token, client and key", (*together).provideForTenant},
 	{"lost 250", (*together).retryAfterLostReply},
 	{"outgoing mail again", (*together).retryOutgoing},
 	{"stolen account", (*together).stopStolenAccount},
 	{"answer and bounce", (*together).expectAnswer},
 	{"one digest", (*together).sendOneDigest},
 	{"MTA-STS policy", (*together).shareMTASTS},
-	{"directory", (*together).followDirectory},
 	{"pod that stops", (*together).replacePod},
 	{"pod that is killed", (*together).killPod},
 	{"hand-over", (*together).upgradePod}, // the last: its pod is no child of the test any more
 }
 
+// TestPodsTogether runs togetherRows in a mesh.
 func TestPodsTogether(t *testing.T) {
 	smtptest.Long(t)
 	t.Parallel()
-	var all sync.WaitGroup // they mostly wait, so they share one of the places for parallel tests
-	for way, setup := range togetherWays {
-		all.Go(func() {
-			t.Run(way, func(t *testing.T) {
-				if way == "sentinel" || way == "cluster" {
-					smtptest.Unraced(t, "only package cluster differs from one server, and it has its own tests")
-				}
-				var redis *smtptest.Redis
-				if setup != nil {
-					redis = smtptest.StartRedisWith(t, *setup)
-				}
-				g := startTogether(t, redis)
-				for _, row := range togetherRows {
-					if !t.Run(row.name, func(t *testing.T) { g.t = t; row.run(g) }) {
-						break // the pods are in no known state
-					}
-				}
-			})
-		})
+	runRows(t, nil, togetherRows)
+}
+
+// runRows runs rows on the same three pods. If redis is nil, they are a mesh.
+func runRows(t *testing.T, redis *smtptest.Redis, rows []togetherRow) {
+	g := startTogether(t, redis)
+	for _, row := range rows {
+		if !t.Run(row.name, func(t *testing.T) { g.t = t; row.run(g) }) {
+			break // the pods are in no known state
+		}
 	}
-	all.Wait()
 }
 
 func (g *together) showStatus() {
@@ -233,52 +222,4 @@ func (g *together) upgradePod() {
 	g.await("its mail", func() bool { n, silent := g.search(0, "a@upgrade.test"); return n == 1 && silent == nil })
 	g.api(0, "POST /lists/upgrade@y.test", `{"add": {"block": ["upgrade.test"]}}`, nil)
 	g.awaitReply("5", 2, "a@upgrade.test", "upgrade@y.test", "after")
-}
-
-// While Redis fails, pods keep what they know, claim nothing, and say so. Afterwards they catch up.
-func TestPodsWhileRedisFails(t *testing.T) {
-	smtptest.Long(t)
-	t.Parallel()
-	g := startTogether(t, smtptest.StartRedis(t))
-	spam := mailOf("a@report.test", "reported", lure)
-	fails := func(reason string, args ...string) {
-		t.Helper()
-		if code, out := g.command(0, spam, args...); code == 0 || !strings.Contains(out, reason) {
-			t.Errorf("%q: %d %s", args, code, out)
-		}
-	}
-	g.redis.Do("CONFIG SET maxmemory 1")
-	fails("OOM", "list", "add", "block", "full.test")
-	fails("OOM", "report", "--as", "spam", "-")
-	g.awaitProblem(1, "maxmemory")
-	g.redis.Do("CONFIG SET maxmemory 0")
-
-	reportBy(t, g.members[0].admin, spam, "--as", "spam")
-	checkKnown := g.knowWhileRedisFails()
-	g.mustCommand(0, "list", "add", "block", "long.test")
-	g.mustCommand(0, "list", "add", "block", "brief.test", "--for", "3s")
-	others := []string{g.name(1), g.name(2)}
-	g.redis.Signal(syscall.SIGKILL)
-	g.awaitProblem(0, "Redis does not answer")
-	g.awaitProblem(1, "Redis does not answer") // until then it waits for redis_wait, which is long here
-	checkKnown()
-	g.awaitReply("250 ", 0, "a@brief.test", "b@y.test", "its entry has ended")
-	g.wantReply("5", 0, "a@long.test", "b@y.test", "its entry has not")
-	fails("Redis does not work", "list", "add", "block", "down.test")
-	fails("Redis does not work", "list", "remove", "long.test")
-	fails("Redis does not work", "report", "--as", "spam", "--undo", "-")
-	if reply := sendBy(t, g.members[0].smtp, "a@report.test", "b@y.test", mailOf("a@report.test", "2", changedLure)); reply[0] != '5' {
-		t.Errorf("reported mail: %s", reply)
-	}
-	if _, silent := g.search(0, "a@long.test"); !slices.Contains(silent, others[0]) || !slices.Contains(silent, others[1]) {
-		t.Errorf("a search misses %q, want %q", silent, others)
-	}
-
-	g.api(0, "POST /lists/b@y.test", `{"add": {"block": ["meanwhile.test"]}}`, nil)
-	g.redis.Start()
-	g.awaitReply("5", 1, "a@meanwhile.test", "b@y.test", "blocked")
-	g.await("a page without Redis", func() bool {
-		return !slices.ContainsFunc(g.status(0).Problems, func(p console.Problem) bool { return strings.Contains(p.What, "Redis") })
-	})
-	stopPods(g.pods)
 }

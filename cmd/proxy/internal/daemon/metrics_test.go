@@ -4,7 +4,6 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
 )
@@ -41,16 +39,6 @@ func metricsPage(t *testing.T) string {
 	answer := httptest.NewRecorder()
 	p.adminHandler().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	return answer.Body.String()
-}
-
-// promtool accepts the metrics.
-func TestPromtoolAcceptsMetrics(t *testing.T) {
-	promtool := smtptest.NeedPeer(t, "promtool")
-	check := exec.Command(promtool, "check", "metrics")
-	check.Stdin = strings.NewReader(metricsPage(t))
-	if out, err := check.CombinedOutput(); err != nil || len(out) > 0 {
-		t.Errorf("promtool check metrics: %v\n%s", err, out)
-	}
 }
 
 // Each metric is described once, in the words of its reference, and before its first
