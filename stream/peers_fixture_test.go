@@ -22,9 +22,8 @@ import (
 	"sluice/stream"
 )
 
-// peerGuard ends a test in which a real program hangs: 60 s, as Postfix needs seconds before it
-// retries.
-var peerGuard = smtptest.Stretch(time.Minute)
+// peerGuard ends a test in which a real program hangs.
+const peerGuard = smtptest.Patience
 
 // A between is a Sluice in front of a real server, with its log and records.
 type between struct {

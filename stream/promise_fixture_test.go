@@ -20,7 +20,7 @@ import (
 )
 
 // promiseGuard ends a test that hangs.
-var promiseGuard = smtptest.Stretch(time.Minute)
+const promiseGuard = smtptest.Patience
 
 // A sluice is a Server in front of a scripted one, with its log and records.
 type sluice struct {

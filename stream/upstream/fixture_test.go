@@ -104,7 +104,7 @@ func (s *scriptedServer) lines() string {
 
 func (s *scriptedServer) play(n int, c net.Conn, script []string) error {
 	defer func() { c.Close() }()
-	c.SetDeadline(time.Now().Add(smtptest.Stretch(time.Minute)))
+	c.SetDeadline(time.Now().Add(smtptest.Patience))
 	in := bufio.NewReader(c)
 	for _, step := range script {
 		verb, arg, _ := strings.Cut(step, " ")

@@ -8,10 +8,6 @@ import (
 	"time"
 )
 
-// clientDeadline bounds every wait of a Client by the wall clock: a test that
-// reaches it has failed.
-const clientDeadline = 60 * time.Second
-
 // A Client speaks raw SMTP in a test. An unexpected reply or a broken connection
 // ends the test. The connection is closed when the test ends.
 type Client struct {
@@ -37,7 +33,7 @@ func Dial(t testing.TB, addr string, from ...string) *Client {
 func NewClient(t testing.TB, c net.Conn) *Client {
 	t.Helper()
 	t.Cleanup(func() { c.Close() })
-	if err := c.SetDeadline(time.Now().Add(Stretch(clientDeadline))); err != nil {
+	if err := c.SetDeadline(time.Now().Add(Patience)); err != nil {
 		t.Fatal(err)
 	}
 	return &Client{t: t, p: newPeer(c, false)}

@@ -34,10 +34,6 @@ type Instance struct {
 // A Start starts a proxy with the settings of a dialog's header.
 type Start func(t testing.TB, setup *DialogSetup) *Instance
 
-// dialogGuard bounds one dialog by the wall clock: a minute, where the time-outs
-// that scripts set are well under a second.
-const dialogGuard = 60 * time.Second
-
 // RunDialogs runs every script in folder, each in all its variants, as subtests.
 func RunDialogs(t *testing.T, folder string, start Start) {
 	t.Helper()
@@ -60,6 +56,9 @@ func RunDialog(t *testing.T, path string, start Start) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if sc.long {
+		Long(t)
+	}
 	for _, v := range sc.variants {
 		if v == "tls" && (sc.setup.TLS != "" || sc.setup.Proxy != nil) {
 			continue // the script tests TLS itself, or sends a PROXY header before it
@@ -69,7 +68,7 @@ func RunDialog(t *testing.T, path string, start Start) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := sc.run(t, v, Stretch(dialogGuard), start); err != nil {
+			if err := sc.run(t, v, Patience, start); err != nil {
 				t.Error(err)
 			}
 		})

@@ -154,7 +154,7 @@ func TestDialogPasses(t *testing.T) {
 				if v == "tls" && (strings.Contains(text, "S! half-close") || strings.Contains(text, "STARTTLS")) {
 					continue // splice cannot half-close TLS, and does not support STARTTLS within TLS
 				}
-				if err := runText(t, text, v, dialogGuard); err != nil {
+				if err := runText(t, text, v, Patience); err != nil {
 					t.Errorf("%s: %v", v, err)
 				}
 			}
@@ -164,6 +164,7 @@ func TestDialogPasses(t *testing.T) {
 
 // TestDialogFails has one script for each failure that a dialog must report.
 func TestDialogFails(t *testing.T) {
+	Long(t)
 	CheckLeaks(t)
 	const ok = "S< 220 *\nU< 220 x\n"
 	for _, c := range []struct{ text, want string }{
@@ -251,7 +252,7 @@ func TestDialogFails(t *testing.T) {
 		{"S< 220 *\nU< 220 x\nR: refused *", "R: got"},
 		{"S< 220 *\nU< 220 x\nR: delivered 250\nR: delivered 250", "no such record"},
 	} {
-		guard := dialogGuard
+		guard := Patience
 		if c.want == "nothing more happened" {
 			guard = 200 * time.Millisecond // what the case waits for
 		}
@@ -264,6 +265,7 @@ func TestDialogFails(t *testing.T) {
 
 // TestDialogShows checks that a failure lists the last step of each side.
 func TestDialogShows(t *testing.T) {
+	Long(t)
 	err := runText(t, "S< 220 *\nS> X\nS< 250 *\nU< 220 x\nU> X\nU> Y", "plain", 2*time.Second)
 	for _, want := range []string{"here.txt:3: S< 250 *", "here.txt:6: U> Y", "all steps"} {
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -3,6 +3,12 @@
 // time and canaries. It implements SMTP from the RFCs alone and shares no code
 // with the packages it tests, so that a misreading there fails a test.
 //
+// # Peers
+//
+// What finds and starts other programs, such as NeedPeer and StartPostfix, exists
+// only with the build tag "integration". So the compiler refuses a test that needs
+// one, unless its file has the tag too. "make integration" runs those tests.
+//
 // # Dialogs
 //
 // A dialog is a text file that drives clients and servers around one running
@@ -89,6 +95,7 @@
 //	learn DOMAIN A B C   the extensions that the domain's servers offer when the
 //	                     proxy probes them at its start; by default none
 //	variants plain bytewise tls lookahead0   (default: the first three)
+//	long                 the dialog waits on the real clock: "go test -short" skips it
 //	set NAME VALUE       see DialogSetup; limit.NAME, timeout.NAME and
 //	                     shutdown.NAME set one field of the proxy's limits
 //

@@ -1,15 +1,13 @@
+//go:build integration
+
 package smtptest
 
 import (
-	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -66,77 +64,9 @@ func findPeer(name string) (string, error) {
 	return "", fmt.Errorf("%s is not installed", name)
 }
 
-// peerStart is how long a real program may take until it listens: 30 s,
-// because a loaded machine with two cores needed five.
-const peerStart = 30 * time.Second
-
-// peerPoll is how often the state of a real program is polled: 10 ms, which is
-// short beside the start of any of them.
-const peerPoll = 10 * time.Millisecond
-
-// Await polls until done returns true, and fails the test after limit, as Stretch lengthens
-// it. Use it for real programs only; our own code has channels to wait for.
-func Await(t testing.TB, limit time.Duration, what string, done func() bool) {
-	t.Helper()
-	tick := time.NewTicker(peerPoll)
-	defer tick.Stop()
-	for start := time.Now(); !done(); <-tick.C {
-		if waited := time.Since(start); waited > limit && waited > Stretch(limit) {
-			t.Fatalf("no %s within %v", what, waited.Round(time.Second))
-		}
-	}
-}
-
-// lastPort is the last port that FreeAddrs returned. Each process begins elsewhere, since
-// several run at the same time.
-var lastPort atomic.Uint32
-
-func init() { lastPort.Store(rand.Uint32N(20_000)) }
-
-// FreeAddrs returns n loopback addresses with ports in a row on which nothing listens.
-// Until the test ends, no connection and no other caller gets these ports, also in another
-// process, so that a program can be started again on its own.
-func FreeAddrs(t testing.TB, n int) []string {
-	t.Helper()
-	for {
-		end := 10_000 + int(lastPort.Add(uint32(n))%20_000) // below net.ipv4.ip_local_port_range
-		var free []string
-		for port := end - n; port < end && reservePort(t, port); port++ {
-			free = append(free, fmt.Sprintf("127.0.0.1:%d", port))
-		}
-		if len(free) == n {
-			return free
-		}
-	}
-}
-
-// reservePort reports whether port is free, and keeps other test processes from taking it before its
-// program listens. The claim is an abstract socket: like a port, it belongs to the network
-// namespace and ends with its process.
-func reservePort(t testing.TB, port int) bool {
-	if runtime.GOOS == "linux" {
-		claim, err := net.Listen("unix", fmt.Sprint("@sluice-test-port-", port))
-		if errors.Is(err, syscall.EADDRINUSE) {
-			return false
-		} else if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { claim.Close() })
-	}
-	syscall.ForkLock.RLock() // a child that is forked meanwhile would keep the port open until its exec
-	defer syscall.ForkLock.RUnlock()
-	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-	if err == nil {
-		l.Close()
-	}
-	return err == nil
-}
-
-// FreeAddr returns a loopback address with a port on which nothing listens, as FreeAddrs does.
-func FreeAddr(t testing.TB) string {
-	t.Helper()
-	return FreeAddrs(t, 1)[0]
-}
+// peerStop is how long a real program may take to end after SIGTERM: 30 s. One that a test has
+// suspended never does.
+const peerStop = 30 * time.Second
 
 // run starts a program, waits until it listens on addr, and stops it when the test
 // ends.
@@ -152,7 +82,7 @@ func run(t testing.TB, addr string, command *exec.Cmd) {
 }
 
 // runUntil starts a program in its own process group and waits until up returns true.
-// When the test ends the program gets SIGTERM, and SIGKILL after peerStart.
+// When the test ends the program gets SIGTERM, and SIGKILL after peerStop.
 func runUntil(t testing.TB, command *exec.Cmd, up func() bool) {
 	t.Helper()
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -162,7 +92,7 @@ func runUntil(t testing.TB, command *exec.Cmd, up func() bool) {
 	ended := make(chan struct{})
 	go wait(command, ended)
 	t.Cleanup(func() { stop(command, ended) })
-	Await(t, peerStart, filepath.Base(command.Path)+" listening", func() bool {
+	Await(t, Patience, filepath.Base(command.Path)+" listening", func() bool {
 		select {
 		case <-ended:
 			t.Fatalf("%s exited at once: %v", filepath.Base(command.Path), command.ProcessState)
@@ -181,7 +111,7 @@ func stop(command *exec.Cmd, ended <-chan struct{}) {
 	command.Process.Signal(syscall.SIGTERM)
 	select {
 	case <-ended:
-	case <-time.After(peerStart):
+	case <-time.After(peerStop):
 	}
 	// Kill children that outlived it. The process group has no others.
 	syscall.Kill(-command.Process.Pid, syscall.SIGKILL)

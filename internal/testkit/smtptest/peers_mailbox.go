@@ -1,3 +1,5 @@
+//go:build integration
+
 package smtptest
 
 import (
@@ -34,7 +36,7 @@ func (m Mailbox) Delivered() [][]byte {
 // AwaitDelivered waits for n messages in the mailbox and returns them.
 func (m Mailbox) AwaitDelivered(n int) [][]byte {
 	m.t.Helper()
-	Await(m.t, peerStart, strconv.Itoa(n)+" messages delivered", func() bool { return len(m.Delivered()) >= n })
+	Await(m.t, Patience, strconv.Itoa(n)+" messages delivered", func() bool { return len(m.Delivered()) >= n })
 	return m.Delivered()
 }
 

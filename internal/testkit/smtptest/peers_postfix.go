@@ -1,3 +1,5 @@
+//go:build integration
+
 package smtptest
 
 import (
@@ -317,30 +319,22 @@ func (p *Postfix) Queued() int {
 	return len(found)
 }
 
-// postfixQuiet is how long a Postfix may take to empty its queue: 2 minutes. If a
-// delivery attempt still had a message open when the next was due, Postfix ignores the
-// message for 60 s, whatever its settings.
-const postfixQuiet = 2 * time.Minute
-
 // AwaitQuiet waits until all clients have disconnected and the queue is empty, so
-// that Delivered is complete.
+// that Delivered is complete. If a delivery attempt still had a message open when the
+// next was due, Postfix ignores the message for 60 s, whatever its settings.
 func (p *Postfix) AwaitQuiet() {
 	p.t.Helper()
-	Await(p.t, postfixQuiet, "quiet Postfix", func() bool {
+	Await(p.t, Patience, "quiet Postfix", func() bool {
 		log := p.Log()
 		return strings.Count(log, ": connect from ") == strings.Count(log, ": disconnect from ") && p.Queued() == 0
 	})
 }
 
-// smtpLoad bounds one run of smtp-source: 2 minutes, enough with the race detector on
-// two busy cores.
-const smtpLoad = 2 * time.Minute
-
 // SMTPSource runs Postfix's load generator against addr and returns when
 // all messages have been accepted.
 func SMTPSource(t testing.TB, addr string, args ...string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), Stretch(smtpLoad))
+	ctx, cancel := context.WithTimeout(t.Context(), Patience)
 	defer cancel()
 	command := exec.CommandContext(ctx, NeedPeer(t, "smtp-source"), append(args, "inet:"+addr)...)
 	if out, err := command.CombinedOutput(); err != nil {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package smtptest
 
 import (
@@ -21,26 +23,10 @@ import (
 	"time"
 )
 
-// A Redis is a real redis-server that a test can kill and start again. It stores nothing
-// on disk.
-type Redis struct {
-	Addr   string   // host:port on which it listens
-	Public string   // where clients reach it: Addr, unless there is TLS or a delay
-	URL    string   // for cluster.redis
-	Nodes  []*Redis // all servers that were started together, the primaries first
-
-	t       testing.TB
-	command *exec.Cmd
-	setup   *RedisSetup // nil: from StartRedis
-	args    []string
-	dir     string // empty: a new one at each start
-	bus     string // of a Cluster's node
-}
-
 // StartRedis runs a redis-server until the test ends.
 func StartRedis(t testing.TB) *Redis {
 	t.Helper()
-	r := &Redis{Addr: FreeAddr(t), t: t}
+	r := &Redis{Addr: FreeAddr(t), t: t, another: StartRedis}
 	r.Public, r.URL, r.Nodes = r.Addr, "redis://"+r.Addr, []*Redis{r}
 	r.Start()
 	return r
@@ -101,7 +87,7 @@ func (r *Redis) Do(command string) string {
 		r.t.Fatal(err)
 	}
 	defer c.Close()
-	_ = c.SetDeadline(time.Now().Add(Stretch(peerStart)))
+	_ = c.SetDeadline(time.Now().Add(Patience))
 	fmt.Fprintf(c, "%s\r\n", command)
 	in := bufio.NewReader(c)
 	reply, err := in.ReadString('\n')

@@ -1,3 +1,5 @@
+//go:build integration
+
 package smtptest
 
 import (
@@ -9,13 +11,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-)
-
-// The least rights that a user of Redis needs, as docs/operate/redis.md gives them.
-const (
-	RedisRights = "~sluice:* &sluice:* +get +mget +set +del +pttl +pexpire +hset +hmget +hgetall +hincrby " +
-		"+zadd +zrem +zrange +zremrangebyscore +eval +time +scan +select +publish +subscribe"
-	RedisClusterRights = "+cluster|shards +cluster|slots +asking"
 )
 
 // A RedisSetup describes the servers for StartRedisWith. Their URL names a user with the least rights.
@@ -46,7 +41,8 @@ func StartRedisWith(t testing.TB, s RedisSetup) *Redis {
 	if s.TLS != nil {
 		scheme = "rediss"
 	}
-	r.Nodes, r.setup, r.URL = nodes, &s, scheme+"://pod:hunter2@"+r.Public
+	r.Nodes, r.URL = nodes, scheme+"://pod:hunter2@"+r.Public
+	r.another = func(t testing.TB) *Redis { return StartRedisWith(t, s) }
 	switch {
 	case s.Shards > 0:
 		joinRedisCluster(t, nodes[:s.Shards], nodes[s.Shards:])
@@ -54,18 +50,6 @@ func StartRedisWith(t testing.TB, s RedisSetup) *Redis {
 		r.URL = scheme + "://:sesame@" + r.startSentinel("requirepass sesame", s.TLS) + "?master_name=sluice&username=pod&password=hunter2"
 	}
 	return r
-}
-
-// Another starts further servers like those of r, until t ends. It returns nil if r is nil.
-func (r *Redis) Another(t testing.TB) *Redis {
-	t.Helper()
-	switch {
-	case r == nil:
-		return nil
-	case r.setup == nil:
-		return StartRedis(t)
-	}
-	return StartRedisWith(t, *r.setup)
 }
 
 func portOf(addr string) string {
@@ -128,11 +112,11 @@ func joinRedisCluster(t testing.TB, primaries, replicas []*Redis) {
 	}
 	for i, r := range replicas {
 		id := primaries[i].Do("CLUSTER MYID")
-		Await(t, peerStart, "primary known to its replica", func() bool { return strings.Contains(r.Do("CLUSTER NODES"), id) })
+		Await(t, Patience, "primary known to its replica", func() bool { return strings.Contains(r.Do("CLUSTER NODES"), id) })
 		r.Do("CLUSTER REPLICATE " + id)
 	}
 	for i, r := range all {
-		Await(t, 2*peerStart, "Redis Cluster", func() bool {
+		Await(t, Patience, "Redis Cluster", func() bool {
 			return strings.Contains(r.Do("CLUSTER INFO"), "cluster_state:ok") && strings.Count(r.Do("CLUSTER NODES"), "slave") == len(replicas) &&
 				(i < len(primaries) || strings.Contains(r.Do("INFO replication"), "master_link_status:up"))
 		})

@@ -1,3 +1,5 @@
+//go:build integration
+
 package smtptest
 
 import (
@@ -7,13 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-)
-
-// The directory of StartSlapd, and the account that may read it.
-const (
-	SlapdBase     = "dc=school,dc=test"
-	SlapdBind     = "cn=sluice," + SlapdBase
-	SlapdPassword = "reads the directory"
 )
 
 // A Slapd is a real OpenLDAP server with a certificate of TheCA. It answers only after a bind, and gives at

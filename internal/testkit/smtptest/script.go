@@ -19,6 +19,7 @@ type script struct {
 	down     []string // hosts on which nothing listens
 	learn    []learn
 	variants []string
+	long     bool              // it waits on the real clock
 	sides    map[string][]step // S, S2, U, U2, V …
 	order    []string          // the sides, by first appearance
 	records  []step
@@ -210,6 +211,9 @@ func (sc *script) header(words []string) error {
 		return nil
 	case words[0] == "learn" && len(words) >= 2:
 		sc.learn = append(sc.learn, learn{words[1], words[2:]})
+		return nil
+	case words[0] == "long" && len(words) == 1:
+		sc.long = true
 		return nil
 	case words[0] == "variants" && len(words) > 1:
 		for _, v := range words[1:] {

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"sluice/filter"
 	"sluice/filter/links"
@@ -21,7 +20,7 @@ import (
 	"sluice/stream/wire"
 )
 
-const patience = time.Minute
+const patience = smtptest.Patience
 
 // beforeWrites returns a fault that only calls wait before each write.
 func beforeWrites(wait func()) storetest.Fault {
@@ -116,7 +115,7 @@ func (r *rig) serve() *stream.Server {
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(&stream.Listener{Listener: l}) }()
 	r.t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), smtptest.Stretch(patience))
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
 		must(r.t, server.Shutdown(ctx))
 		must(r.t, <-served)
