@@ -166,7 +166,7 @@ func (p *Servers) readExchangers(hostname, domain string, mx []*net.MX, err erro
 		return nil, &wire.ReplyError{Reply: wire.ReplyUnreachable, Err: &lookupError{"MX", err}}
 	}
 	for i := range mx {
-		if strings.EqualFold(strings.TrimSuffix(mx[i].Host, "."), hostname) {
+		if strings.EqualFold(strings.TrimSuffix(mx[i].Host, "."), aLabels(hostname)) {
 			first := slices.IndexFunc(mx, func(m *net.MX) bool { return m.Pref == mx[i].Pref })
 			if first == 0 {
 				return nil, errLoop

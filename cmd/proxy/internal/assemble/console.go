@@ -5,6 +5,8 @@ import (
 	"net"
 	"net/netip"
 	"strings"
+
+	"sluice/internal/mail/dnsname"
 )
 
 // ConsoleURL returns the URL for people, or "" if the console is not served.
@@ -34,7 +36,9 @@ func (c *Loaded) refusalURL() string {
 	return string(c.RefusalURL)
 }
 
-// ConsoleSender returns the From address of Sluice's own mail.
+// ConsoleSender returns the From address of Sluice's own mail. It has A-labels, which every server takes.
 func (c *Loaded) ConsoleSender() string {
-	return cmp.Or(c.Console.Sender, "filter@"+string(c.Hostname))
+	address := cmp.Or(c.Console.Sender, "filter@"+string(c.Hostname))
+	at := strings.LastIndexByte(address, '@') + 1
+	return address[:at] + dnsname.Fold(address[at:])
 }

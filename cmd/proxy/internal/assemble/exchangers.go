@@ -13,6 +13,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/auth"
 	"sluice/internal/cluster/hostaddr"
+	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 )
 
@@ -74,7 +75,7 @@ func (c *exchangerCheck) checkDomain(ctx context.Context, domain string) (found 
 	}
 	for _, mx := range records {
 		host := strings.TrimSuffix(mx.Host, ".")
-		if host == "" || strings.EqualFold(host, string(c.l.Hostname)) {
+		if host == "" || strings.EqualFold(host, dnsname.Fold(string(c.l.Hostname))) {
 			continue
 		}
 		addresses, err := LookUpHost(ctx, c.resolver, host)

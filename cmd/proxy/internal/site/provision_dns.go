@@ -11,6 +11,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/console"
 	"sluice/dns"
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/outgoing/signing"
 	"sluice/tracking"
 )
@@ -75,10 +76,10 @@ const maxExchangers = 10
 // exchangers returns the hosts that the MX records of our domains should name.
 func exchangers(l *assemble.Loaded) (hosts []string) {
 	for _, host := range l.Provision.MX {
-		hosts = append(hosts, strings.ToLower(string(host)))
+		hosts = append(hosts, dnsname.Fold(string(host)))
 	}
 	if len(hosts) == 0 {
-		return []string{strings.ToLower(string(l.Hostname))}
+		return []string{dnsname.Fold(string(l.Hostname))}
 	}
 	return hosts
 }

@@ -11,6 +11,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/console"
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/stats"
 	"sluice/internal/tenant/oidc"
 	"sluice/policy"
@@ -86,7 +87,7 @@ func (s *Site) InForce(owner string) console.Values {
 	in := s.Policy()
 	now := in.InForce(owner)
 	v := console.Values{
-		Thresholds: now.Thresholds, SubjectMark: now.SubjectMark, Sensitivity: string(now.Sensitivity), Digest: (*settings.Digests)(&now.Digest),
+		Thresholds: now.Thresholds, SubjectMark: now.SubjectMark, Sensitivity: string(now.Sensitivity), Digest: new(digestsOf(now.Digest)),
 	}
 	v.Language, v.Brand = s.look(owner)
 	if !strings.HasPrefix(owner, policy.TenantOwner) {
@@ -107,7 +108,12 @@ func serversOf(rt *policy.Route) (all []string) {
 
 // Digest implements console.Site. The field To is only set if the owner's own level sets it.
 func (s *Site) Digest(owner string) settings.Digests {
-	return settings.Digests(s.Policy().InForce(owner).Digest)
+	return digestsOf(s.Policy().InForce(owner).Digest)
+}
+
+func digestsOf(d policy.Digest) settings.Digests {
+	d.To = mailaddr.Fold(d.To) // the policy has it as the file spells it
+	return settings.Digests(d)
 }
 
 // Durable implements console.Site.
