@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 // An arrival is a pattern of times at which messages are due:
@@ -67,10 +69,8 @@ func (a arrival) feed(ctx context.Context, queue chan<- posted, next func(number
 		if a.every == 0 {
 			due = time.Now()
 		} else if wait := time.Until(due); wait > 0 {
-			select {
-			case <-ctx.Done():
+			if !pace.Sleep(ctx, wait) {
 				return
-			case <-time.After(wait):
 			}
 		}
 		select {

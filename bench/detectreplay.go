@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/emersion/go-smtp"
+
+	"sluice/internal/cluster/pace"
 )
 
 // A verdict is what a filter did with a message.
@@ -169,10 +171,8 @@ func (d *detectRun) play(ctx context.Context, s *stage, t *trial) error {
 		if t.Reported, err = d.sendReport(ctx, s.pods[(s.turn+1)%len(s.pods)].admin, as, by, delivered); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, d.pause) {
 			return ctx.Err()
-		case <-time.After(d.pause):
 		}
 	}
 	return d.actAsTenant(ctx, s, t)

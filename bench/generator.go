@@ -7,6 +7,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 const (
@@ -101,12 +103,7 @@ func (w *worker) deliver(ctx context.Context, m posted) {
 func (w *worker) pause(ctx context.Context, try int) bool {
 	wait := min(backoffMost, backoffFirst<<min(try-1, 10))
 	wait = wait/2 + time.Duration(w.random.Int64N(int64(wait)))
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(wait):
-		return true
-	}
+	return pace.Sleep(ctx, wait)
 }
 
 // settle returns the recipients for whom a retry is needed after a.

@@ -67,11 +67,3 @@ func watchGoRun(signals chan<- os.Signal) {
 	}
 	signals <- syscall.SIGTERM
 }
-
-// sleep waits for a time, or until ctx ends.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 // crewSize is the number of pods in the scenarios that have several.
@@ -53,10 +55,8 @@ func (c *crew) listReadyDoors() (doors []string) {
 
 // killNext kills the count oldest pods at a random instant, and starts them again.
 func (c *crew) killNext(ctx context.Context, count int) error {
-	select {
-	case <-ctx.Done():
+	if !pace.Sleep(ctx, killAfterLeast+time.Duration(c.random.Int64N(int64(killAfterMost-killAfterLeast)))) {
 		return ctx.Err()
-	case <-time.After(killAfterLeast + time.Duration(c.random.Int64N(int64(killAfterMost-killAfterLeast)))):
 	}
 	var dead []int
 	for range count {

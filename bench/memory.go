@@ -8,6 +8,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 const (
@@ -168,10 +170,8 @@ func warm(ctx context.Context, d dialer) error {
 // quietRSS waits until Go has collected garbage and returned memory, and reads VmRSS.
 func (m *memoryRun) quietRSS(ctx context.Context, run *running) (int64, error) {
 	m.say("waiting %v for a quiet heap", m.settle)
-	select {
-	case <-ctx.Done():
+	if !pace.Sleep(ctx, m.settle) {
 		return 0, ctx.Err()
-	case <-time.After(m.settle):
 	}
 	rss, err := run.rss()
 	if err == nil {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 // A peer is one way from the generator to the sink: through a proxy, or directly.
@@ -49,7 +51,7 @@ func (r *running) cpu() (time.Duration, error) {
 func (r *running) awaitIdle(ctx context.Context) error {
 	const step = 500 * time.Millisecond
 	last := -step
-	for began := time.Now(); ctx.Err() == nil && time.Since(began) < startWait; sleep(ctx, step) {
+	for began := time.Now(); ctx.Err() == nil && time.Since(began) < startWait; pace.Sleep(ctx, step) {
 		now, err := r.cpu()
 		if err != nil || now-last < step/10 {
 			return err

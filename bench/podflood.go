@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/cluster/pace"
 )
 
 // Millions of senders would take an hour over SMTP. A guest reports them to the pods instead: it is
@@ -148,7 +149,7 @@ func floodPods(ctx context.Context, p *podRun) error {
 	}
 	for _, again := range []bool{false, true} {
 		if again {
-			sleep(ctx, 11*time.Second) // longer than greylist.delay
+			pace.Sleep(ctx, 11*time.Second) // longer than greylist.delay
 		}
 		if _, err := p.goodMail(ctx, pods, 0, goodMails); err != nil {
 			return err

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 // podParts starts a sink and a name server at host, an address of this machine, and returns a
@@ -85,7 +87,7 @@ func (p *podRun) underLoad(ctx context.Context, pods []*pod, disturb func(contex
 			return nil, nil, err
 		}
 	}
-	sleep(ctx, strangerDelay)
+	pace.Sleep(ctx, strangerDelay)
 	p.say("%s: the sample retries at every pod", p.check.name)
 	crowd.retryAll(ctx, p.random, p.sample/perStranger)
 	return crowd, waits, nil

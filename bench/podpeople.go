@@ -14,6 +14,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 // people work with one pod, by its API and by SMTP, and remember what it has confirmed.
@@ -70,10 +72,7 @@ func (p *people) repeat(ctx context.Context, a activity) {
 			p.err = fmt.Errorf("%s: %w", a.name, err)
 		}
 		p.mu.Unlock()
-		select {
-		case <-time.After(rand.N(2 * personPause)):
-		case <-ctx.Done():
-		}
+		pace.Sleep(ctx, rand.N(2*personPause))
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 // storeYAML holds mail about offers at its sender, and keeps everything in one store.
@@ -108,10 +110,7 @@ func (p *podRun) workAndKill(ctx context.Context, d *pod, all *people, life time
 	if err != nil {
 		return fmt.Errorf("%w: %v\n%s", err, all.lastError(), d.tail())
 	}
-	select {
-	case <-time.After(life):
-	case <-ctx.Done():
-	}
+	pace.Sleep(ctx, life)
 	err = d.end(ctx, syscall.SIGKILL)
 	all.kills = append(all.kills, time.Now())
 	return err

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 const (
@@ -85,10 +87,8 @@ func (p *ledgerProxy) restart(ctx context.Context, l *ledgerRun) error {
 func (l *ledgerRun) killing(ctx context.Context, p *ledgerProxy) error {
 	for n := range l.kills {
 		wait := killAfterLeast + time.Duration(l.random.Int64N(int64(killAfterMost-killAfterLeast)))
-		select {
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, wait) {
 			return ctx.Err()
-		case <-time.After(wait):
 		}
 		k := kill{At: time.Now()}
 		p.kill()

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 // Strangers are senders that Sluice does not know, so their mail is greylisted at RCPT. When they
@@ -109,10 +111,7 @@ func (c *crowd) send(ctx context.Context, rate, returning int) {
 }
 
 func sleepUntil(ctx context.Context, when time.Time) {
-	select {
-	case <-time.After(time.Until(when)):
-	case <-ctx.Done():
-	}
+	pace.Sleep(ctx, time.Until(when))
 }
 
 // session lets strangers send to a random pod over one session, from number first on, while more

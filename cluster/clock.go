@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"context"
-	"math/rand/v2"
 	"time"
 )
 
@@ -39,16 +37,3 @@ func (m moment) since(earlier moment) time.Duration {
 }
 
 func ticks(d time.Duration) moment { return moment(d / tick) }
-
-// sleep waits for d, plus or minus up to a quarter at random, so that pods that start together do
-// not stay in step. It reports false if ctx has ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d*3/4 + rand.N(d/2+1))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
-}

@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 const (
@@ -36,7 +38,7 @@ func (p *Peer) stayConnected(ctx, streams context.Context, m member) {
 	if p.name < m.name {
 		pause = 0
 	}
-	for sleep(ctx, pause) {
+	for pace.Sleep(ctx, pace.Jitter(pause)) {
 		if p.nodes.connected(m.name) {
 			pause = secondDial
 			continue
@@ -95,7 +97,7 @@ func (p *Peer) accept(ctx context.Context, l net.Listener, running *sync.WaitGro
 		}
 		if err != nil {
 			p.log.Warn("a cluster connection could not be accepted", "error", err)
-			if !sleep(ctx, minRedial) {
+			if !pace.Sleep(ctx, pace.Jitter(minRedial)) {
 				return
 			}
 			continue

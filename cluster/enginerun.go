@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"sluice/internal/cluster/pace"
 )
 
 const (
@@ -69,7 +71,7 @@ func (e *engine) run(ctx context.Context) {
 			continue // a connection that was merely cut is no fault
 		}
 		e.down.raiseError(err)
-		sleep(ctx, engineRetry)
+		pace.Sleep(ctx, pace.Jitter(engineRetry))
 	}
 }
 
@@ -114,7 +116,7 @@ func (e *engine) followNodes(client redis.UniversalClient) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var following sync.WaitGroup
 	following.Go(func() {
-		for more := true; more; more = sleep(ctx, nodesEvery) {
+		for more := true; more; more = pace.Sleep(ctx, pace.Jitter(nodesEvery)) {
 			e.connector.noteNodes(ctx, client)
 		}
 	})

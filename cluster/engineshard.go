@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"sluice/internal/cluster/pace"
 )
 
 // A Redis Cluster spreads keys over 16384 slots, and a command may name only keys of one slot. Most
@@ -129,7 +131,7 @@ func execute(ctx context.Context, client redis.UniversalClient, pipe redis.Pipel
 				again = append(again, c)
 			}
 		}
-		if len(again) == 0 || time.Until(end) < requestTime/4 || !sleep(ctx, movingPause) {
+		if len(again) == 0 || time.Until(end) < requestTime/4 || !pace.Sleep(ctx, pace.Jitter(movingPause)) {
 			return commands, err
 		}
 		pipe = client.Pipeline()

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 const (
@@ -38,7 +40,7 @@ func (p *Peer) join(ctx context.Context, g *gossip, port uint16) {
 			if ctx.Err() == nil {
 				p.log.Error("other pods cannot reach this one", "reason", err)
 			}
-			if !sleep(ctx, joinMissing) {
+			if !pace.Sleep(ctx, pace.Jitter(joinMissing)) {
 				return
 			}
 			continue

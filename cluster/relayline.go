@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"sluice/internal/cluster/pace"
 )
 
 const (
@@ -40,7 +42,7 @@ func (r *relay) run(ctx context.Context) {
 			r.mu.Unlock()
 			pause = relayBeat
 		}
-		sleep(ctx, pause)
+		pace.Sleep(ctx, pace.Jitter(pause))
 	}
 }
 

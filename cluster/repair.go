@@ -3,10 +3,11 @@ package cluster
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 // A pod that has missed changes fetches a snapshot: all entries of another pod's tables, one frame
@@ -132,13 +133,13 @@ func (p *Peer) stayCurrent(ctx context.Context, list membership) {
 	p.setState(Ready)
 	list.announce(p.card())
 	for {
-		interval := time.NewTimer(repairEvery*3/4 + rand.N(repairEvery/2)) // not all at once
+		interval := time.NewTimer(pace.Jitter(repairEvery)) // not all at once
 		select {
 		case <-ctx.Done():
 		case <-interval.C:
 			p.repairs.add(repair{cause: "interval"})
 		case <-p.repairs.more:
-			sleep(ctx, repairDelay)
+			pace.Sleep(ctx, pace.Jitter(repairDelay))
 		}
 		interval.Stop()
 		if ctx.Err() != nil {

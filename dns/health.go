@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"sluice/internal/cluster/pace"
 )
 
 // A failed question does not show that a server fails: senders choose the names, and many zones are
@@ -152,10 +154,7 @@ func (r *Resolver) Watch(ctx context.Context, log *slog.Logger) {
 			})
 		}
 		probing.Wait()
-		select {
-		case <-ctx.Done():
-		case <-time.After(probePause):
-		}
+		pace.Sleep(ctx, probePause)
 	}
 }
 

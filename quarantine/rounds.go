@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/cluster/pace"
 	"sluice/internal/vault"
 	"sluice/policy"
 )
@@ -94,10 +95,7 @@ func (d *Desk) Run(ctx context.Context) {
 		if end == yielded {
 			pause = soon/2 + rand.N(soon) // two pods that gave way to each other must not meet again
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		pace.Sleep(ctx, pause)
 	}
 	d.leave(ctx, end)
 }

@@ -14,6 +14,7 @@ import (
 
 	"sluice/fingerprint"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/pace"
 )
 
 const (
@@ -90,9 +91,7 @@ func (b *book) follow(ctx context.Context) {
 	for {
 		changed := b.registers.Changed(register)
 		b.Renew()
-		select {
-		case <-time.After(renewEvery): // collects further changes
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, renewEvery) { // collects further changes
 			return
 		}
 		select {

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sluice/internal/cluster/pace"
 	"sluice/policy"
 	"sluice/store"
 	"sluice/store/seal"
@@ -164,7 +165,7 @@ func (b *Book) tellChanges(ctx context.Context) {
 			b.config.Changed()
 		}
 		b.told.Store(n)
-		if !sleep(ctx, changedEvery) {
+		if !pace.Sleep(ctx, changedEvery) {
 			return
 		}
 	}
@@ -172,24 +173,10 @@ func (b *Book) tellChanges(ctx context.Context) {
 
 // forget drops old changes every day.
 func (b *Book) forget(ctx context.Context) {
-	for sleep(ctx, day) {
+	for pace.Sleep(ctx, day) {
 		b.memory.forget(horizon(b.now()))
 	}
 }
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
-}
-
-// around returns a random duration near d, so that pods do not act at the same moment.
-func around(d time.Duration) time.Duration { return d*3/4 + rand.N(d/2+1) }
 
 // take merges checked records into memory.
 func (b *Book) take(records batch) {

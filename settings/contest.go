@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/internal/cluster/pace"
 	"sluice/policy"
 )
 
@@ -104,7 +105,7 @@ func (b *Book) settleContests(ctx context.Context) {
 			return
 		case <-b.contest:
 		}
-		if !sleep(ctx, around(contestEvery)) {
+		if !pace.Sleep(ctx, pace.Jitter(contestEvery)) {
 			return
 		}
 		b.mu.Lock()

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/internal/cluster/pace"
 	"sluice/store"
 )
 
@@ -208,7 +209,7 @@ func (j *journal) follow(ctx context.Context) {
 		if j.read.IsZero() {
 			pause = retryEvery
 		}
-		if !sleep(ctx, around(pause)) {
+		if !pace.Sleep(ctx, pace.Jitter(pause)) {
 			return
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/pace"
 )
 
 // Pods connects a Book to the other pods. *cluster.Peer implements it.
@@ -100,7 +101,7 @@ func (b *Book) tell(limit time.Duration, records batch, pods ...string) (late []
 				late = append(late, pod.Name)
 			}
 		}
-		if len(late) == 0 || !sleep(ctx, around(tellAgain)) {
+		if len(late) == 0 || !pace.Sleep(ctx, pace.Jitter(tellAgain)) {
 			return late
 		}
 		pods = late
@@ -153,7 +154,7 @@ func (b *Book) followPods(ctx context.Context) {
 			pause = learnEvery
 		}
 		select {
-		case <-time.After(around(pause)):
+		case <-time.After(pace.Jitter(pause)):
 		case <-rejoined:
 		case <-ctx.Done():
 			return

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/internal/cluster/pace"
 	"sluice/store"
 )
 
@@ -59,9 +60,7 @@ func (t *tidier) run(ctx context.Context) {
 	var surveyed time.Time
 	early := mathrand.N(tidyAllEvery) // by which the second survey comes sooner
 	for pause := firstTidy + mathrand.N(firstTidy); ; pause = tidyEvery {
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, pause) {
 			return
 		}
 		var err error

@@ -17,6 +17,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/pace"
 	"sluice/store"
 	"sluice/store/seal"
 )
@@ -259,9 +260,7 @@ func (c *Counter) Run(ctx context.Context) {
 // repeat calls work after first, and then after each pause. It logs the warning once for each outage.
 func (c *Counter) repeat(ctx context.Context, first, pause time.Duration, warning string, work func(context.Context) error) {
 	for failing, wait := false, first; ; wait = pause {
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, wait) {
 			return
 		}
 		err := work(ctx)

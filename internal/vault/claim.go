@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 const (
@@ -119,8 +121,8 @@ func (v *Vault) acquire(ctx context.Context, e Entry) (won *claim, err error) {
 			mine.withdraw(ctx)
 			mine = nil
 		}
-		if err := sleep(ctx, pause/2+rand.N(pause)); err != nil {
-			return nil, err
+		if !pace.Sleep(ctx, pause/2+rand.N(pause)) {
+			return nil, ctx.Err()
 		}
 		pause *= 2
 	}
@@ -204,7 +206,7 @@ func (c *claim) recordSent() {
 	}
 	v.spawn(func() {
 		defer v.claims.remove(c.path)
-		for time.Since(c.made) < claimTime && sleep(v.life, retrySent) == nil {
+		for time.Since(c.made) < claimTime && pace.Sleep(v.life, retrySent) {
 			if v.startPut(path, nil).wait(v.life) == nil {
 				return
 			}

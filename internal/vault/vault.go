@@ -189,13 +189,3 @@ func (v *Vault) spawn(work func()) {
 		}
 	}()
 }
-
-// sleep waits for d, and returns an error if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}

@@ -105,20 +105,6 @@ func deleteObject(ctx context.Context, s store.Store, name string) error {
 	return s.Delete(ctx, name)
 }
 
-// sleep waits for about d, so that pods do not act at the same moment. It reports false if ctx has ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(around(d))
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
-}
-
-func around(d time.Duration) time.Duration { return d*3/4 + rand.N(d/2+1) }
-
 // isClosed reports whether c is closed.
 func isClosed(c <-chan struct{}) bool {
 	select {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/pace"
 	"sluice/store"
 	"sluice/store/seal"
 )
@@ -272,7 +273,7 @@ func (r *Registers) Run(ctx context.Context) {
 	var flushing sync.WaitGroup
 	defer flushing.Wait()
 	flushing.Go(func() {
-		for sleep(ctx, flushEvery) {
+		for pace.Sleep(ctx, pace.Jitter(flushEvery)) {
 			_ = r.flush(ctx) // the next one tries again; stores report their own failures
 		}
 	})
@@ -283,7 +284,7 @@ func (r *Registers) Run(ctx context.Context) {
 		}
 		r.eachStore(func(f *follower) { f.compact(ctx) })
 		// Redis that has lost everything gets it back at once.
-		for next := time.Now().Add(around(followEvery)); sleep(ctx, retryEvery) && done && time.Now().Before(next); {
+		for next := time.Now().Add(pace.Jitter(followEvery)); pace.Sleep(ctx, pace.Jitter(retryEvery)) && done && time.Now().Before(next); {
 			if r.marks.last != 0 && !r.marks.intact(ctx) {
 				break
 			}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/cluster/pace"
 	"sluice/internal/testkit/smtptest"
 	"sluice/store/seal"
 )
@@ -170,7 +171,7 @@ func TestEmptiedMemory(t *testing.T) {
 		p.set("b", "1", day)
 		other.set("b", "", 0)
 		for range 20 { // at any moment between two rounds
-			time.Sleep(around(time.Minute))
+			time.Sleep(pace.Jitter(time.Minute))
 			m.empty()
 			time.Sleep(2 * retryEvery)
 			p.want("after it was emptied", "a=1")

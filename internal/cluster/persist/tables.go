@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sluice/internal/cluster/pace"
 	"sluice/store"
 	"sluice/store/seal"
 )
@@ -56,13 +57,13 @@ type Tables struct {
 func (t *Tables) Run(ctx context.Context) {
 	t.merged, t.done = map[string]bool{}, map[string]bool{}
 	for t.restore(ctx); !t.restored.Load(); t.restore(ctx) {
-		if !sleep(ctx, retryEvery) {
+		if !pace.Sleep(ctx, pace.Jitter(retryEvery)) {
 			return
 		}
 	}
-	due := time.Now().Add(around(snapshotEvery))
+	due := time.Now().Add(pace.Jitter(snapshotEvery))
 	var covered, before uint64 // Pod.Changes: as far as a snapshot has them, and at the last look
-	for sleep(ctx, lookEvery) {
+	for pace.Sleep(ctx, pace.Jitter(lookEvery)) {
 		t.restore(ctx) // from stores that were down
 		changes := t.Pod.Changes(t.Except...)
 		if changes == covered && !t.Inherited {
@@ -70,13 +71,13 @@ func (t *Tables) Run(ctx context.Context) {
 			continue
 		}
 		if t.findNew(ctx) {
-			covered, due = max(covered, before), time.Now().Add(around(snapshotEvery))
+			covered, due = max(covered, before), time.Now().Add(pace.Jitter(snapshotEvery))
 		} else if !time.Now().Before(due) {
 			if t.write(ctx) == nil {
 				covered = changes
 				t.prune(ctx)
 			}
-			due = time.Now().Add(around(snapshotEvery))
+			due = time.Now().Add(pace.Jitter(snapshotEvery))
 		}
 		before = changes
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"sluice/internal/cluster/pace"
 	"sluice/store"
 )
 
@@ -50,9 +51,7 @@ func (l *Learner) makePrefix() string {
 // keepExamples saves the examples from time to time, until ctx ends.
 func (l *Learner) keepExamples(ctx context.Context) {
 	for len(l.config.Stores.Stores()) > 0 {
-		select {
-		case <-time.After(keepRounds * l.settings.Load().Every):
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, keepRounds*l.settings.Load().Every) {
 			return
 		}
 		look, cancel := context.WithTimeout(ctx, keepWait)

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 const (
@@ -84,10 +86,8 @@ func (p *pool) supervise(ctx context.Context, s *Settings, w *worker) {
 		p.health.ready.Add(-1)
 		w.kill()
 		for w = nil; w == nil; pause = min(max(2*pause, firstPause), longestPause) {
-			select {
-			case <-ctx.Done():
+			if !pace.Sleep(ctx, pause) {
 				return
-			case <-time.After(pause):
 			}
 			w = p.replace(ctx, s)
 		}

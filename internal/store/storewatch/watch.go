@@ -15,6 +15,7 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
+	"sluice/internal/cluster/pace"
 	"sluice/store"
 )
 
@@ -173,10 +174,8 @@ func (s *Store) Run(ctx context.Context) {
 				s.note(ctx, put, time.Time{}, &err) // each single request has worked
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, checkEvery) {
 			return
-		case <-time.After(checkEvery):
 		}
 		_, err := s.Failure()
 		try = err != nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/internal/cluster/pace"
 	"sluice/internal/vault"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -126,7 +127,7 @@ func (s *Spool) sendNotice(ctx context.Context, e *vault.Entry, n *notice) (wire
 // repeatNotices tries deferred notices again until ctx ends: the sender's server may greylist, or be the one that is down.
 func (s *Spool) repeatNotices(ctx context.Context) {
 	var all []notice
-	for sleep(ctx, shortestRest) {
+	for pace.Sleep(ctx, shortestRest) {
 		for len(all) < maxNotices && len(s.notices) > 0 {
 			all = append(all, <-s.notices)
 		}

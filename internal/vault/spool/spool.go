@@ -10,6 +10,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/pace"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/stream"
@@ -86,7 +87,7 @@ func (s *Spool) Run(ctx context.Context) {
 	running.Go(func() { s.drain(ctx, work) })
 	running.Go(func() { s.repeatNotices(ctx) })
 	var before crew
-	for sleep(ctx, tick) {
+	for pace.Sleep(ctx, tick) {
 		s.outages.tryDue(ctx, &running, s.Setup().Policy)
 		if now := crewOf(s.Pods.Members()); !slices.Equal(now, before) {
 			before = now
@@ -95,15 +96,6 @@ func (s *Spool) Run(ctx context.Context) {
 	}
 	defer time.AfterFunc(leaveTime, cancel).Stop()
 	running.Wait()
-}
-
-// sleep waits, and reports whether ctx goes on.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }
 
 // epoch changes when a server is back, or pods have come or gone. Then a pass begins anew, from the oldest mail.
@@ -116,7 +108,7 @@ func (s *Spool) mayDrain() bool { return s.Ready() && !s.Setup().Policy.Incomple
 func (s *Spool) drain(ctx, work context.Context) {
 	var ended time.Time // of the last pass
 	var epoch uint64    // at its beginning
-	for ok := true; ok; ok = sleep(ctx, tick) {
+	for ok := true; ok; ok = pace.Sleep(ctx, tick) {
 		if s.mayDrain() && (ended.IsZero() || s.isDue(time.Since(ended), epoch)) {
 			epoch = s.epoch()
 			s.newPass(epoch).run(ctx, work)
