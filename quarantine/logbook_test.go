@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/cluster/shard"
 	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/policy"
@@ -503,7 +504,7 @@ func TestBesidePodWithoutLogbook(t *testing.T) {
 		until(t, "1 08:00")
 		var running sync.WaitGroup
 		running.Go(func() {
-			r := &round{Desk: New(c), now: time.Now(), pod: "pod-0", crew: crew{"pod-0"}, since: time.Now(), registers: true}
+			r := &round{Desk: New(c), now: time.Now(), pod: "pod-0", crew: shard.Pods{"pod-0"}, since: time.Now(), registers: true}
 			digests, _ := r.collect(t.Context())
 			for some := range slices.Chunk(digests, sendersAtOnce) { // it does not give way
 				for _, g := range some {
@@ -539,7 +540,7 @@ func TestNewPodWaitsOnlyForOlderPod(t *testing.T) {
 		until(t, "1 08:05")
 		n := 0
 		for _, m := range mailboxes(100) {
-			if (crew{"pod-0", "pod-1"}).assigns(m, "pod-1") {
+			if assigns(shard.Pods{"pod-0", "pod-1"}, m, "pod-1") {
 				n++
 			}
 		}

@@ -9,6 +9,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/shard"
 )
 
 const (
@@ -33,7 +34,7 @@ type exchange struct {
 	Fetch bool           `json:"fetch,omitempty"`
 	Have  map[uint64]int `json:"have,omitempty"`
 	// Crew is, in an answer, the crew of the round that the pod is in. Empty: it is in none.
-	Crew crew `json:"crew,omitempty"`
+	Crew shard.Pods `json:"crew,omitempty"`
 	// Started is, in an answer, when the pod began its rounds. Zero: not yet.
 	Started time.Time `json:"started,omitzero"`
 }
@@ -42,7 +43,7 @@ type exchange struct {
 type contacts struct {
 	mu      sync.Mutex     // guards the rest
 	misses  map[string]int // unanswered calls in a row, for each pod that has ever called or answered
-	crew    crew           // of this pod's round; nil: it is in none
+	crew    shard.Pods     // of this pod's round; nil: it is in none
 	started time.Time      // rounds.started
 }
 
@@ -52,7 +53,7 @@ func (c *contacts) setStarted(t time.Time) {
 	c.started = t
 }
 
-func (c *contacts) setCrew(all crew) {
+func (c *contacts) setCrew(all shard.Pods) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.crew = all
@@ -143,7 +144,7 @@ type survey struct {
 	silent bool // one did not answer: pages may be missing
 	rival  bool // one is in a round with another crew, so its mailboxes may be among ours
 
-	older   crew                 // those of a version without a logbook
+	older   shard.Pods           // those of a version without a logbook
 	started map[string]time.Time // of the others that have begun their rounds
 }
 
@@ -155,12 +156,12 @@ func (s *survey) olderHad(mailbox string, at time.Time) bool {
 			then = append(then, pod)
 		}
 	}
-	return slices.ContainsFunc(s.older, func(pod string) bool { return then.assigns(mailbox, pod) })
+	return slices.ContainsFunc(s.older, func(pod string) bool { return assigns(then, mailbox, pod) })
 }
 
 // fetchFromPods gets the pages that other pods have. It asks one after the other, so that each page
 // travels once.
-func (d *Desk) fetchFromPods(ctx context.Context, own crew) (s survey) {
+func (d *Desk) fetchFromPods(ctx context.Context, own shard.Pods) (s survey) {
 	s.started = map[string]time.Time{}
 	for _, m := range d.Pods.Members()[1:] {
 		answer, ok := d.fetchFromPod(ctx, m.Name)

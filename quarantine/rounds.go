@@ -2,8 +2,6 @@ package quarantine
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"math/rand/v2"
 	"slices"
@@ -13,6 +11,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/internal/cluster/pace"
+	"sluice/internal/cluster/shard"
 	"sluice/internal/vault"
 	"sluice/policy"
 )
@@ -74,12 +73,12 @@ func (d *Desk) Run(ctx context.Context) {
 	d.contacts.setStarted(d.started)
 	d.lateUntil = d.started.Add(patience)
 	var (
-		before time.Time // of the last round
-		with   crew      // of the last round
+		before time.Time  // of the last round
+		with   shard.Pods // of the last round
 		end    = yielded
 	)
 	for ctx.Err() == nil {
-		now, all := d.Now(), crewOf(d.Pods.Members())
+		now, all := d.Now(), shard.Alive(d.Pods.Members())
 		if d.due(before, now, end >= failed || d.unread || !slices.Equal(all, with)) {
 			end, before, with = d.round(ctx, now), now, all
 			if end == finished {
@@ -130,29 +129,10 @@ func (d *Desk) due(before, now time.Time, urgent bool) bool {
 	})
 }
 
-// A crew is the sorted names of the pods that share the mailboxes. Pods with the same crew have no
-// mailbox in common. A pod that cannot be reached but is alive still sends the digests of its share.
-type crew []string
-
-func crewOf(members []cluster.Member) (all crew) {
-	for _, m := range members {
-		if m.State == cluster.Ready || m.State == cluster.Unreachable {
-			all = append(all, m.Name)
-		}
-	}
-	slices.Sort(all)
-	return all
-}
-
-// assigns reports whether a mailbox is assigned to a pod. If a pod comes or goes, only its share moves
-// (rendezvous hashing). All versions of the program must compute the same.
-func (c crew) assigns(mailbox, pod string) bool {
-	weight := func(name string) uint64 {
-		sum := sha256.Sum256([]byte(name + "\x00" + mailbox))
-		return binary.BigEndian.Uint64(sum[:])
-	}
-	own := weight(pod)
-	return !slices.ContainsFunc(c, func(name string) bool { return weight(name) > own })
+// assigns reports whether a mailbox is assigned to one of the pods. Pods that count the same ones have no mailbox in
+// common. They count those that are alive: a pod that cannot be reached still sends the digests of its share.
+func assigns(pods shard.Pods, mailbox, pod string) bool {
+	return pods.Rank(pod, mailbox, shard.SHA256) == 0
 }
 
 // A round is one attempt to send the digests that are due.
@@ -160,7 +140,7 @@ type round struct {
 	*Desk
 	now   time.Time
 	pod   string
-	crew  crew
+	crew  shard.Pods
 	since time.Time // logbook.since
 
 	others    survey
@@ -183,7 +163,7 @@ func (d *Desk) round(ctx context.Context, now time.Time) ending {
 	if len(members) == 1 && d.pods.Expected() > 1 && now.Sub(d.started) < aloneWait {
 		return yielded // it would take all mailboxes for its own
 	}
-	r := &round{Desk: d, now: now, pod: members[0].Name, crew: crewOf(members)}
+	r := &round{Desk: d, now: now, pod: members[0].Name, crew: shard.Alive(members)}
 	// A pod shows its crew before it asks for those of the others. So of two rounds that could send the
 	// same digest, at least one sees the other.
 	d.contacts.setCrew(r.crew)
@@ -269,7 +249,7 @@ func (r *round) collect(ctx context.Context) (all []*digest, err error) {
 		g, known := digests[mailbox]
 		if !known {
 			plan := r.Site.Plan(mailbox)
-			if due := plan.last(r.now); (r.isOpen(due) || r.isOpenForVault(due)) && r.crew.assigns(mailbox, r.pod) {
+			if due := plan.last(r.now); (r.isOpen(due) || r.isOpenForVault(due)) && assigns(r.crew, mailbox, r.pod) {
 				g = &digest{mailbox: mailbox, plan: plan, due: due}
 				all = append(all, g)
 			}
@@ -325,7 +305,7 @@ func (d *Desk) SendNow(ctx context.Context, mailbox string) error {
 		return err
 	}
 	now := d.Now()
-	r := &round{Desk: d, now: now, crew: crewOf(d.Pods.Members()), since: d.logbook.extend(now), registers: true}
+	r := &round{Desk: d, now: now, crew: shard.Alive(d.Pods.Members()), since: d.logbook.extend(now), registers: true}
 	g := &digest{mailbox: mailbox, plan: d.Site.Plan(mailbox), due: now}
 	g.held = slices.DeleteFunc(held, func(h Held) bool { return h.State != Waiting || h.Time.After(now) })
 	return r.sendAll(ctx, r.dropListed([]*digest{g}))

@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"sluice/internal/cluster/shard"
 )
 
 const (
@@ -38,7 +40,7 @@ func (r *round) sendAll(ctx context.Context, digests []*digest) error {
 	results := make(chan result, sendersAtOnce)
 	var keys []uint64 // not yet in the logbook
 	for running := 0; ; {
-		if len(digests) > 0 && !slices.Equal(crewOf(r.Pods.Members()), r.crew) {
+		if len(digests) > 0 && !slices.Equal(shard.Alive(r.Pods.Members()), r.crew) {
 			r.leaves(yielded)
 			digests = nil
 		}

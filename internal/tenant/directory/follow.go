@@ -13,6 +13,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"sluice/internal/cluster/shard"
 	"sluice/internal/tenant/mailboxes"
 )
 
@@ -99,7 +100,7 @@ func NewFollower(c Config) *Follower {
 func (f *Follower) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
-	var with crew
+	var with shard.Pods
 	sending := make(chan struct{}, 1) // a pod that does not answer must not delay readings
 	ticks := time.NewTicker(tick)
 	defer ticks.Stop()
@@ -111,7 +112,7 @@ func (f *Follower) Run(ctx context.Context) {
 		}
 		due := f.findDue(time.Now())
 		if len(due) > 0 && f.Ready() {
-			if now := f.crew(); !slices.Equal(now.pods, with.pods) {
+			if now := shard.Ready(f.Pods.Members()); !slices.Equal(now, with) {
 				with = now
 				f.fetchOutcomes(ctx)
 				due = f.findDue(time.Now())
@@ -154,7 +155,7 @@ func (f *Follower) findDue(now time.Time) (due []string) {
 }
 
 // begin returns those of the due tenants that this pod reads now, and notes them as running.
-func (f *Follower) begin(due []string, with crew, now time.Time) (begun []string) {
+func (f *Follower) begin(due []string, with shard.Pods, now time.Time) (begun []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	room := maxFresh
@@ -165,7 +166,7 @@ func (f *Follower) begin(due []string, with crew, now time.Time) (begun []string
 	}
 	for _, tenant := range due {
 		since, still := f.dueSince[tenant]
-		if len(begun) < room && still && f.running[tenant] == nil && now.Sub(since) >= time.Duration(with.place(tenant))*standIn {
+		if len(begun) < room && still && f.running[tenant] == nil && now.Sub(since) >= time.Duration(place(with, tenant))*standIn {
 			f.running[tenant] = &run{now, make(chan struct{})}
 			begun = append(begun, tenant)
 		}

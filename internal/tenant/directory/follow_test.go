@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/cluster/shard"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/testkit/smtptest"
 )
@@ -187,7 +188,7 @@ func TestNewPodLearnsAndOlderPodIsPassedOver(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		w := newWorld(t)
 		for i := range 20 { // one of them is before the new pods in the line
-			if old := fmt.Sprint("old", i); (crew{[]string{"a", old}}).place("school") == 1 && len(w.pods) == 0 {
+			if old := fmt.Sprint("old", i); place(shard.Pods{"a", old}, "school") == 1 && len(w.pods) == 0 {
 				w.pods = append(w.pods, &pod{w: w, name: old})
 			}
 		}

@@ -6,10 +6,9 @@ import (
 	"iter"
 	"maps"
 
-	"github.com/zeebo/xxh3"
-
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/shard"
 )
 
 // Outcomes are only in memory. A pod that lacks one refuses nobody for that tenant, and the directory is
@@ -38,30 +37,8 @@ func encode(outcomes map[string]Outcome) []byte {
 	return b
 }
 
-// A crew has the names of the pods that share the directories, this pod's first.
-type crew struct{ pods []string }
-
-func (f *Follower) crew() (c crew) {
-	for i, m := range f.Pods.Members() {
-		if i == 0 || m.State == cluster.Ready {
-			c.pods = append(c.pods, m.Name)
-		}
-	}
-	return c
-}
-
-// place returns how many pods are before this one in the line for a tenant's directory. If a pod comes or
-// goes, only its share moves (rendezvous hashing). All versions of the program must compute the same.
-func (c crew) place(tenant string) (n int) {
-	weight := func(pod string) uint64 { return xxh3.HashString(pod + "\x00" + tenant) }
-	own := weight(c.pods[0])
-	for _, pod := range c.pods[1:] {
-		if weight(pod) > own {
-			n++
-		}
-	}
-	return n
-}
+// place returns how many pods are before this one, the first of those that are ready, in the line for a tenant's directory.
+func place(ready shard.Pods, tenant string) int { return ready.Rank(ready[0], tenant, shard.XXH3) }
 
 func (f *Follower) answer(_ context.Context, body []byte) []byte {
 	switch n, ok := f.merge(body); {

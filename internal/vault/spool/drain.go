@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/internal/cluster/shard"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
@@ -96,7 +97,7 @@ func (s *Spool) planFor(e *vault.Entry, a addressee) plan {
 type pass struct {
 	*Spool
 	epoch uint64
-	crew  crew
+	ready shard.Pods
 
 	serving sync.WaitGroup
 	room    chan struct{}
@@ -104,7 +105,7 @@ type pass struct {
 }
 
 func (s *Spool) newPass(epoch uint64) *pass {
-	return &pass{Spool: s, epoch: epoch, crew: crewOf(s.Pods.Members()), room: make(chan struct{}, atOnce)}
+	return &pass{Spool: s, epoch: epoch, ready: shard.Ready(s.Pods.Members()), room: make(chan struct{}, atOnce)}
 }
 
 // goesOn reports whether the pass is still wanted.
@@ -122,7 +123,7 @@ func (p *pass) isDue(e *vault.Entry, plan *plan, now time.Time) bool {
 	} else if plan.untried || now.Before(since) {
 		return false
 	}
-	return now.Sub(since) >= helpAfter || p.crew.isOurs(e.Box)
+	return now.Sub(since) >= helpAfter || isOurs(p.ready, e.Box)
 }
 
 // run makes the pass. It begins no delivery after ctx has ended, and gives up those under way when work ends.

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/internal/cluster/shard"
 	"sluice/internal/vault"
 )
 
@@ -33,7 +34,7 @@ type pauses struct {
 }
 
 func (p *pauses) sharedBy(e *vault.Entry) *pause {
-	return &p.shared[weigh("", e.Box)%uint64(len(p.shared))]
+	return &p.shared[shard.SHA256(e.Box)%uint64(len(p.shared))]
 }
 
 // holds reports whether an entry pauses.

@@ -11,6 +11,7 @@ import (
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
+	"sluice/internal/cluster/shard"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/stream"
@@ -86,10 +87,10 @@ func (s *Spool) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	running.Go(func() { s.drain(ctx, work) })
 	running.Go(func() { s.repeatNotices(ctx) })
-	var before crew
+	var before shard.Pods
 	for pace.Sleep(ctx, tick) {
 		s.outages.tryDue(ctx, &running, s.Setup().Policy)
-		if now := crewOf(s.Pods.Members()); !slices.Equal(now, before) {
+		if now := shard.Ready(s.Pods.Members()); !slices.Equal(now, before) {
 			before = now
 			s.changes.Add(1)
 		}
