@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"sluice/internal/store/sealed"
 )
 
 const (
@@ -45,7 +47,7 @@ func (all checkpoints) at(i int) version {
 }
 
 func (j *journal) listCheckpoints(ctx context.Context) (all checkpoints, err error) {
-	names, err := j.list(ctx, checkpointPrefix, "")
+	names, err := sealed.List(ctx, j.store, checkpointPrefix, "", listTime)
 	if err != nil {
 		return nil, err
 	}
@@ -71,12 +73,12 @@ func (j *journal) readCheckpoint(ctx context.Context, all checkpoints) error {
 		if err != nil {
 			return err
 		}
-		if missed.count() == 0 {
+		if missed.Count() == 0 {
 			broken.replaced = i > 0
 			break
 		}
 		if i == 0 {
-			broken.unopened, broken.version = missed, c.version
+			broken.Unopened, broken.version = missed, c.version
 		}
 		if !slices.Contains(j.unsound, c.version) {
 			j.unsound = append(j.unsound, c.version)
@@ -129,7 +131,7 @@ func (j *journal) tidy(ctx context.Context, all checkpoints, there []version) er
 	j.mu.Unlock()
 	switch {
 	case checkpoint == version{} && b.memory.empty() && !unsaved:
-	case checkpoint == version{}, lacks, unsaved, j.broken.count() > 0, since > maxObjects, checkpoint.time < now.Add(-renewTime).UnixMicro():
+	case checkpoint == version{}, lacks, unsaved, j.broken.Count() > 0, since > maxObjects, checkpoint.time < now.Add(-renewTime).UnixMicro():
 		if err := j.writeCheckpoint(ctx); err != nil {
 			return err
 		}
@@ -151,7 +153,7 @@ func (j *journal) writeCheckpoint(ctx context.Context) error {
 	put := func(last bool) error {
 		name := pieceName(v, n, last)
 		n++
-		err := j.put(ctx, name, b.seal(name, piece))
+		err := j.put(ctx, name, b.format().Seal(name, piece))
 		piece = piece[:0]
 		return err
 	}
@@ -173,7 +175,7 @@ func (j *journal) deleteOld(ctx context.Context, latest, previous version) error
 		journalPrefix + min(latest.before(keepTime).String(), previous.before(slack).String()),
 	} {
 		prefix := first[:strings.IndexByte(first, '/')+1]
-		names, err := j.list(ctx, prefix, "")
+		names, err := sealed.List(ctx, j.store, prefix, "", listTime)
 		if err != nil {
 			return err
 		}

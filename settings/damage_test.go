@@ -70,13 +70,12 @@ func TestCheckpointWithPartOfChange(t *testing.T) {
 		saveAll(t, p.Book, allow("bea@school.test", "a@y.test"), allow("cem@school.test", "a@y.test"))
 		p.kill()
 		name := slices.Max(s.names(journalPrefix))
-		sealed, _ := s.Memory.Get(t.Context(), name)
 		writer := Open(p.config)
-		records, err := writer.open(name, sealed)
+		records, err := writer.format().Read(t.Context(), s.Memory, name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for owner, first := range records.all() {
+		for owner, first := range batch(records).all() {
 			writer.take(batch(nil).add(owner, first))
 			break
 		}

@@ -1,15 +1,14 @@
 package settings
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"sluice/internal/cluster/pace"
+	"sluice/internal/store/sealed"
 	"sluice/store"
 )
 
@@ -26,8 +25,8 @@ const (
 	// saveTime is how long a store may take to write an object: 10 s. If all stores fail, a
 	// person waits that long. The largest objects have 1 MiB.
 	saveTime = 10 * time.Second
-	// readTime bounds the reading of an object or a list: 60 s. Nobody waits for it.
-	readTime = time.Minute
+	// listTime bounds the reading of a list: 60 s. Nobody waits for it.
+	listTime = time.Minute
 	// followEvery is how often a store is checked for changes that no pod has sent: 30 s.
 	followEvery = 30 * time.Second
 	// unopenedEvery is how often we try again to read a checkpoint that none of our secrets
@@ -47,12 +46,7 @@ const (
 	// knownTime is how long a Book remembers which changes it has read: 26 hours. Older ones are in
 	// the checkpoint (renewTime), and are no longer listed.
 	knownTime = 26 * time.Hour
-	// atOnce is the largest number of objects that are read from one store in parallel: 8.
-	atOnce = 8
 )
-
-// sealPurpose is the purpose for seal.Keys.
-const sealPurpose = "settings"
 
 // A journal reads and writes one store.
 type journal struct {
@@ -68,23 +62,15 @@ type journal struct {
 
 	mu       sync.Mutex // guards the rest
 	tried    bool
-	err      error     // the last error; nil: it works
-	since    time.Time // of err, or of the first success after one
-	unopened unopened  // objects that hold up the pod, or whose content is lost
-	unsaved  bool      // the last write has failed
+	err      error           // the last error; nil: it works
+	since    time.Time       // of err, or of the first success after one
+	unopened sealed.Unopened // objects that hold up the pod, or whose content is lost
+	unsaved  bool            // the last write has failed
 }
-
-// unopened has the names of objects that could not be opened.
-type unopened struct {
-	sealed  []string // a secret that is not listed may open them
-	damaged []string // no secret can
-}
-
-func (u unopened) count() int { return len(u.sealed) + len(u.damaged) }
 
 // A brokenCheckpoint is a store's latest checkpoint, if some of its pieces could not be opened.
 type brokenCheckpoint struct {
-	unopened
+	sealed.Unopened
 	version  version
 	replaced bool // an earlier one was read instead
 }
@@ -95,9 +81,9 @@ type savingStore struct {
 	journal *journal
 }
 
-func (s savingStore) Put(ctx context.Context, name string, sealed []byte) error {
+func (s savingStore) Put(ctx context.Context, name string, object []byte) error {
 	defer s.journal.book.saving.add(-1)
-	err := s.journal.put(ctx, name, sealed)
+	err := s.journal.put(ctx, name, object)
 	s.journal.note(err)
 	return err
 }
@@ -109,7 +95,7 @@ func (b *Book) save(ctx context.Context, v version, records batch) error {
 	}
 	name := journalPrefix + v.String()
 	b.saving.add(len(b.journals))
-	if b.stores.Put(ctx, name, b.seal(name, records), 1) == nil {
+	if b.stores.Put(ctx, name, b.format().Seal(name, records), 1) == nil {
 		b.noteSize(v, records)
 		return nil
 	}
@@ -132,49 +118,18 @@ func (b *Book) noteSize(first version, records batch) {
 	b.sizes[first] = last - first.time + 1
 }
 
-func (j *journal) put(ctx context.Context, name string, sealed []byte) error {
+func (j *journal) put(ctx context.Context, name string, object []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, saveTime)
 	defer cancel()
-	err := j.store.Put(ctx, name, sealed)
+	err := j.store.Put(ctx, name, object)
 	j.mu.Lock()
 	j.unsaved = err != nil
 	j.mu.Unlock()
 	return err
 }
 
-func (j *journal) list(ctx context.Context, prefix, after string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, readTime)
-	defer cancel()
-	return j.store.List(ctx, prefix, after)
-}
-
-// seal returns the sealed content of an object. The content includes the name, so that a store
-// cannot return one object for another.
-func (b *Book) seal(name string, records batch) []byte {
-	return b.config.Keys.Seal(sealPurpose, append([]byte(name+"\n"), records...))
-}
-
-var (
-	// errSealed is returned for an object that was not written by us, was sealed with a secret that
-	// is no longer listed, or is damaged so that it looks like that.
-	errSealed = errors.New("no secret opens it")
-	// errDamaged is returned for an object that is certainly damaged.
-	errDamaged = errors.New("it is damaged")
-)
-
-func (b *Book) open(name string, sealed []byte) (batch, error) {
-	plain, ok := b.config.Keys.Open(sealPurpose, sealed)
-	if !ok && b.config.Keys.IsDamaged(sealPurpose, sealed, []byte(name+"\n")) {
-		return nil, errDamaged
-	} else if !ok {
-		return nil, errSealed
-	}
-	records, ok := bytes.CutPrefix(plain, []byte(name+"\n"))
-	if !ok || batch(records).check() != nil {
-		return nil, errSealed
-	}
-	return records, nil
-}
+// format returns the format of the objects in stores.
+func (b *Book) format() sealed.Format { return sealed.Format{Keys: b.config.Keys, Purpose: "settings"} }
 
 // note records the result of an access to the store, and logs when the store fails or recovers.
 func (j *journal) note(err error) {
@@ -231,10 +186,10 @@ func (j *journal) keepUp(ctx context.Context) error {
 		j.whole = began
 	}
 	from := checkpoints.at(0).before(slack)
-	if j.broken.count() > 0 {
+	if j.broken.Count() > 0 {
 		from = version{} // changes from before the checkpoint may still be there
 	}
-	names, err := j.list(ctx, journalPrefix, journalPrefix+from.String())
+	names, err := sealed.List(ctx, j.store, journalPrefix, journalPrefix+from.String(), listTime)
 	if err != nil {
 		return err
 	}
@@ -252,12 +207,12 @@ func (j *journal) keepUp(ctx context.Context) error {
 	j.read = began
 	// A damaged change holds up nothing: waiting would not bring it back. A damaged checkpoint does,
 	// unless its records came from elsewhere.
-	replaceable := j.broken.replaced || len(j.broken.sealed) == 0 && !b.Incomplete()
+	replaceable := j.broken.replaced || len(j.broken.Sealed) == 0 && !b.Incomplete()
 	if !replaceable {
-		missed.sealed = slices.Concat(j.broken.sealed, j.broken.damaged, missed.sealed)
+		missed.Sealed = slices.Concat(j.broken.Sealed, j.broken.Damaged, missed.Sealed)
 	}
 	j.noteUnopened(missed)
-	if len(missed.sealed) > 0 {
+	if len(missed.Sealed) > 0 {
 		return nil // no new checkpoint, as it would replace what cannot be read
 	}
 	b.complete()
@@ -265,12 +220,12 @@ func (j *journal) keepUp(ctx context.Context) error {
 }
 
 // noteUnopened records which objects could not be opened, and logs if there are more than before.
-func (j *journal) noteUnopened(u unopened) {
+func (j *journal) noteUnopened(u sealed.Unopened) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if u.count() > j.unopened.count() {
+	if u.Count() > j.unopened.Count() {
 		j.book.log.Warn("objects with people's changes cannot be opened", "store", j.store.Name(),
-			"objects", u.count(), "first", slices.Concat(u.sealed, u.damaged)[0])
+			"objects", u.Count(), "first", slices.Concat(u.Sealed, u.Damaged)[0])
 	}
 	j.unopened = u
 }
@@ -282,7 +237,7 @@ func (j *journal) readsAll(now time.Time, latest version) bool {
 	if j.book.Incomplete() {
 		again = unopenedEvery
 	}
-	return now.Sub(j.read) > slack/2 || j.broken.count() > 0 && (now.Sub(j.whole) >= again || latest != j.broken.version)
+	return now.Sub(j.read) > slack/2 || j.broken.Count() > 0 && (now.Sub(j.whole) >= again || latest != j.broken.version)
 }
 
 func parseNames(names []string) (all []version) {
@@ -300,58 +255,18 @@ func (v version) before(d time.Duration) version {
 }
 
 // fetch reads and merges objects. It returns those that cannot be opened.
-func (j *journal) fetch(ctx context.Context, names []string) (missed unopened, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	type result struct {
-		name string
-		err  error
-	}
-	results := make(chan result, len(names)) // room for all, as fetch may return early
-	slots := make(chan struct{}, atOnce)
-	var reading sync.WaitGroup
-	defer reading.Wait()
-	reading.Go(func() {
-		for _, name := range names {
-			slots <- struct{}{}
-			reading.Go(func() {
-				results <- result{name, j.readOne(ctx, name)}
-				<-slots
-			})
+func (j *journal) fetch(ctx context.Context, names []string) (sealed.Unopened, error) {
+	return j.book.format().Fetch(ctx, j.store, names, func(i int, content []byte) error {
+		records := batch(content)
+		if err := records.check(); err != nil {
+			return err
 		}
+		j.book.take(records)
+		if v, ok := parseVersion(strings.TrimPrefix(names[i], journalPrefix)); ok {
+			j.book.noteSize(v, records)
+		}
+		return nil
 	})
-	for range names {
-		switch r := <-results; {
-		case errors.Is(r.err, errSealed):
-			missed.sealed = append(missed.sealed, r.name)
-		case errors.Is(r.err, errDamaged):
-			missed.damaged = append(missed.damaged, r.name)
-		case r.err != nil && err == nil:
-			err = r.err
-			cancel()
-		}
-	}
-	slices.Sort(missed.sealed)
-	slices.Sort(missed.damaged)
-	return missed, err
-}
-
-func (j *journal) readOne(ctx context.Context, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, readTime)
-	defer cancel()
-	sealed, err := j.store.Get(ctx, name)
-	if err != nil {
-		return err
-	}
-	records, err := j.book.open(name, sealed)
-	if err != nil {
-		return err
-	}
-	j.book.take(records)
-	if v, ok := parseVersion(strings.TrimPrefix(name, journalPrefix)); ok {
-		j.book.noteSize(v, records)
-	}
-	return nil
 }
 
 // sort returns the names of the objects to read, and of those to delete: changes that Put has

@@ -15,7 +15,7 @@ func (b *Book) Works() map[string]bool {
 	all := map[string]bool{}
 	for _, j := range b.journals {
 		j.mu.Lock()
-		all[j.store.Name()] = j.err == nil && len(j.unopened.sealed) == 0
+		all[j.store.Name()] = j.err == nil && len(j.unopened.Sealed) == 0
 		j.mu.Unlock()
 	}
 	return all
@@ -63,14 +63,14 @@ func (j *journal) problem() (p Problem, failing bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	name := j.store.Name()
-	if sealed := j.unopened.sealed; len(sealed) > 0 {
+	if sealed := j.unopened.Sealed; len(sealed) > 0 {
 		return Problem{
 			fmt.Sprintf("%d objects in the store %s cannot be opened: they were sealed with a secret that is not listed, or are damaged. The first is %s.", len(sealed), name, sealed[0]),
 			"Add the old secret to console.secret, after the new one, and leave it there for two days. If there is no other secret, " +
 				"put the objects back from a backup, or delete them to go on without the changes in them.",
 		}, j.err != nil
 	}
-	if damaged := j.unopened.damaged; len(damaged) > 0 && j.err == nil {
+	if damaged := j.unopened.Damaged; len(damaged) > 0 && j.err == nil {
 		return Problem{
 			fmt.Sprintf("%d changes in the store %s are damaged and not in force. The first is %s. All other changes are in force.", len(damaged), name, damaged[0]),
 			"The name has the time of the change. If it was confirmed, make it again. Then delete the object, or wait a day or two.",

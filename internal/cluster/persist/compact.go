@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"sluice/internal/store/sealed"
 )
 
 const (
@@ -57,7 +59,7 @@ func (f *follower) findNeedless(keep int, now time.Time) (needless []string) {
 	later := f.stampsIn(f.names[keep:])
 	for i, name := range f.names {
 		o := f.objects[name]
-		made, _ := timeOf(registersPrefix, name)
+		made, _ := sealed.TimeOf(registersPrefix, name)
 		needed := slices.ContainsFunc(o.has, func(v version) bool {
 			return !obsolete(v.stamp, now) && (i >= keep || later[v.id] < v.stamp)
 		})
@@ -85,7 +87,7 @@ func (f *follower) isDue(from int, now time.Time) bool {
 	if len(opened) == 0 {
 		return false
 	}
-	made, _ := timeOf(registersPrefix, opened[0])
+	made, _ := sealed.TimeOf(registersPrefix, opened[0])
 	return len(opened) > maxObjects || now.Sub(made) > renewTime
 }
 
@@ -105,7 +107,7 @@ func (f *follower) writeCopy(ctx context.Context, entries map[id]*entry, now tim
 	if len(f.names) > 0 {
 		latest = f.names[len(f.names)-1]
 	}
-	base, pieces, left := newName(registersPrefix, now, latest)+copyMark, 0, len(entries)
+	base, pieces, left := sealed.NewName(registersPrefix, now, latest)+copyMark, 0, len(entries)
 	var plain []byte
 	for _, e := range entries {
 		one := e.record
@@ -116,7 +118,7 @@ func (f *follower) writeCopy(ctx context.Context, entries map[id]*entry, now tim
 		}
 		name := fmt.Sprintf("%s%04d", base, pieces)
 		write, cancel := context.WithTimeout(ctx, moveTime)
-		err := f.store.Put(write, name, sealObject(f.registers.config.Keys, name, plain))
+		err := f.store.Put(write, name, formatOf(f.registers.config.Keys).Seal(name, plain))
 		cancel()
 		if err != nil {
 			return err

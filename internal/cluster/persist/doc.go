@@ -14,6 +14,6 @@
 //	tables.go     when snapshots are written and read
 //	snapshot.go   their objects
 //
-// object.go has names and sealing for both. No object is ever replaced, and none is deleted that
+// Package sealed names and seals the objects of both. No object is ever replaced, and none is deleted that
 // cannot be opened, until all that it may contain has expired.
 package persist

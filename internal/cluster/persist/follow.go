@@ -5,10 +5,10 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"sluice/internal/store/sealed"
 	"sluice/store"
 )
 
@@ -18,8 +18,6 @@ import (
 //	registers/1/TIME-RANDOM.copy0000 …  all records of that time, in pieces
 
 const (
-	// atOnce is the largest number of objects that are read from one store in parallel: 8.
-	atOnce = 8
 	// unopenedEvery is how often an object that could not be opened is read again: every 5 minutes.
 	unopenedEvery = 5 * time.Minute
 	// mostListings is how often a store is listed in a row if objects vanish before they are read: 3.
@@ -64,7 +62,7 @@ func (f *follower) keepUp(ctx context.Context) {
 	unopened := slices.DeleteFunc(slices.Clone(f.names), func(name string) bool { return f.objects[name].failed.IsZero() })
 	if before := f.unopened.Swap(&unopened); len(unopened) > 0 && (before == nil || len(*before) < len(unopened)) {
 		f.registers.config.Log.Warn("objects with reports or lists cannot be opened", "store", f.store.Name(),
-			"objects", len(unopened), "first", unopened[0], "reason", errUnopened.Error())
+			"objects", len(unopened), "first", unopened[0], "reason", sealed.ErrUnopened.Error())
 	}
 }
 
@@ -82,27 +80,20 @@ func (f *follower) readNew(ctx context.Context) error {
 		o := f.objects[name]
 		return o != nil && (o.failed.IsZero() || time.Since(o.failed) < unopenedEvery)
 	})
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	found, slots := make([]*object, len(unread)), make(chan struct{}, atOnce)
-	var reading sync.WaitGroup
-	for i := 0; i < len(unread) && ctx.Err() == nil; i++ {
-		slots <- struct{}{}
-		reading.Go(func() {
-			var err error
-			if found[i], err = f.readOne(ctx, unread[i]); err != nil {
-				cancel(err)
-			}
-			<-slots
-		})
-	}
-	reading.Wait()
+	found := make([]*object, len(unread))
+	missed, err := formatOf(f.registers.config.Keys).Fetch(ctx, f.store, unread, func(i int, content []byte) (err error) {
+		found[i], err = f.merge(content)
+		return err
+	})
 	for i, o := range found {
 		if o != nil {
 			f.objects[unread[i]] = o
 		}
 	}
-	return context.Cause(ctx)
+	for _, name := range slices.Concat(missed.Sealed, missed.Damaged) {
+		f.objects[name] = &object{failed: time.Now()}
+	}
+	return err
 }
 
 // dropUnsaved deletes the objects that Save has reported as not saved, and returns the other names.
@@ -118,15 +109,11 @@ func (f *follower) dropUnsaved(ctx context.Context, names []string) []string {
 	})
 }
 
-// readOne merges the records of an object. An error is the store's.
-func (f *follower) readOne(ctx context.Context, name string) (*object, error) {
-	plain, err := readObject(ctx, f.store, f.registers.config.Keys, name)
-	if err != nil && err != errUnopened {
+// merge merges the records of an object, unless they are malformed.
+func (f *follower) merge(content []byte) (*object, error) {
+	records, err := parseRecords(content)
+	if err != nil {
 		return nil, err
-	}
-	records, malformed := parseRecords(plain)
-	if err != nil || malformed != nil {
-		return &object{failed: time.Now()}, nil
 	}
 	f.registers.merge(records)
 	o := &object{has: make([]version, len(records))}

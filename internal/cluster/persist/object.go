@@ -1,14 +1,10 @@
 package persist
 
 import (
-	"bytes"
 	"context"
-	"errors"
-	"fmt"
-	"math/rand/v2"
-	"strings"
 	"time"
 
+	"sluice/internal/store/sealed"
 	"sluice/store"
 	"sluice/store/seal"
 )
@@ -32,71 +28,23 @@ const (
 	longestLife = 36 * day
 
 	day = 24 * time.Hour
-
-	// sealPurpose is the purpose for seal.Keys.
-	sealPurpose = "kept"
-	// timeForm begins the names of objects, so that they sort by time.
-	timeForm = "20060102T150405.000000"
 )
 
 // A Problem is something that is wrong now, and its remedy, each in sentences for people.
 type Problem struct{ What, Remedy string }
 
-// newName returns a name that no other pod makes. It sorts after latest, which may be empty, even
-// if a clock is wrong.
-func newName(prefix string, now time.Time, latest string) string {
-	if last, ok := timeOf(prefix, latest); ok && !now.Truncate(time.Microsecond).After(last) {
-		now = last.Add(time.Microsecond)
-	}
-	return fmt.Sprintf("%s%s-%08x", prefix, now.UTC().Format(timeForm), rand.Uint32())
-}
-
-// timeOf returns the time in a name. ok is false if the name is none of ours.
-func timeOf(prefix, name string) (t time.Time, ok bool) {
-	at, _, ok := strings.Cut(strings.TrimPrefix(name, prefix), "-")
-	t, err := time.Parse(timeForm, at)
-	return t, ok && err == nil
-}
-
-// sealObject returns the content of an object. It includes the name, so that a store cannot return
-// one object for another.
-func sealObject(keys seal.Keys, name string, plain []byte) []byte {
-	return keys.Seal(sealPurpose, append([]byte(name+"\n"), plain...))
-}
-
-var errUnopened = errors.New("it is damaged, or sealed with a secret that is not listed")
-
-// openObject returns what sealObject has sealed, or errUnopened.
-func openObject(keys seal.Keys, name string, sealed []byte) ([]byte, error) {
-	plain, opened := keys.Open(sealPurpose, sealed)
-	plain, named := bytes.CutPrefix(plain, []byte(name+"\n"))
-	if !opened || !named {
-		return nil, errUnopened
-	}
-	return plain, nil
-}
+// formatOf returns the format of our objects.
+func formatOf(keys seal.Keys) sealed.Format { return sealed.Format{Keys: keys, Purpose: "kept"} }
 
 // listObjects returns the names of our objects in a store, the oldest first.
 func listObjects(ctx context.Context, s store.Store, prefix string) (ours []string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
-	defer cancel()
-	names, err := s.List(ctx, prefix, "")
+	names, err := sealed.List(ctx, s, prefix, "", askTime)
 	for _, name := range names {
-		if _, ok := timeOf(prefix, name); ok {
+		if _, ok := sealed.TimeOf(prefix, name); ok {
 			ours = append(ours, name)
 		}
 	}
 	return ours, err
-}
-
-func readObject(ctx context.Context, s store.Store, keys seal.Keys, name string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, moveTime)
-	defer cancel()
-	sealed, err := s.Get(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	return openObject(keys, name, sealed)
 }
 
 func deleteObject(ctx context.Context, s store.Store, name string) error {

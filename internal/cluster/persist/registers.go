@@ -15,6 +15,7 @@ import (
 
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
+	"sluice/internal/store/sealed"
 	"sluice/store"
 	"sluice/store/seal"
 )
@@ -136,7 +137,7 @@ func (r *Registers) Save(ctx context.Context, kind byte, writes ...Write) error 
 		records, after = append(records, one), one.stamp
 	}
 	records = r.appendSeed(records, now)
-	name := newName(registersPrefix, now, "")
+	name := sealed.NewName(registersPrefix, now, "")
 	if err := r.writeObject(ctx, name, records); err != nil {
 		r.mu.Lock()
 		r.unsaved[name] = true
@@ -213,7 +214,7 @@ func (r *Registers) writeObject(ctx context.Context, name string, records []reco
 	for i := range records {
 		plain = records[i].append(plain)
 	}
-	return r.config.Stores.Put(ctx, name, sealObject(r.config.Keys, name, plain), 1)
+	return r.config.Stores.Put(ctx, name, formatOf(r.config.Keys).Seal(name, plain), 1)
 }
 
 // merge puts those records in force that replace what this pod has.
@@ -234,7 +235,7 @@ func (r *Registers) current(now time.Time) map[id]*entry {
 	defer r.mu.Unlock()
 	maps.DeleteFunc(r.entries, func(_ id, e *entry) bool { return obsolete(e.stamp, now) })
 	maps.DeleteFunc(r.unsaved, func(name string, _ bool) bool {
-		made, _ := timeOf(registersPrefix, name)
+		made, _ := sealed.TimeOf(registersPrefix, name)
 		return now.Sub(made) > day
 	})
 	return maps.Clone(r.entries)
@@ -258,7 +259,7 @@ func (r *Registers) flush(ctx context.Context) error {
 	defer cancel()
 	for some := range slices.Chunk(records, pieceSize/(recordHead+maxValue)) {
 		some = r.appendSeed(some, time.Now())
-		if err := r.writeObject(ctx, newName(registersPrefix, time.Now(), ""), some); err != nil {
+		if err := r.writeObject(ctx, sealed.NewName(registersPrefix, time.Now(), ""), some); err != nil {
 			r.queue(records)
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sluice/internal/cluster/pace"
+	"sluice/internal/store/sealed"
 	"sluice/internal/testkit/smtptest"
 	"sluice/store/seal"
 )
@@ -277,7 +278,7 @@ func TestDamagedObject(t *testing.T) {
 		s.Put(t.Context(), registersPrefix+"notes.txt", nil)
 		for _, name := range s.names() {
 			data, _ := s.Get(t.Context(), name)
-			if plain, _ := openObject(testKeys, name, data); bytes.Contains(plain, []byte("half")) {
+			if plain, _ := formatOf(testKeys).Open(name, data); bytes.Contains(plain, []byte("half")) {
 				s.halve(name)
 			}
 		}
@@ -285,6 +286,25 @@ func TestDamagedObject(t *testing.T) {
 		if p.want("with two damaged objects", "a=1", "b=1"); !strings.Contains(fmt.Sprint(p.Problems()), names[1]) || !p.Complete() {
 			t.Errorf("complete: %v, %v", p.Complete(), p.Problems())
 		}
+	})
+}
+
+// A store that returns an object under another name could bring back a value that was removed.
+func TestObjectUnderAnotherNameIsNotRead(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		first, second := newShaky("one"), newShaky("one")
+		p := startPod(t, newMemory(), first)
+		p.set("a", "1", day)
+		p.kill()
+		name, other := first.latest(), sealed.NewName(registersPrefix, time.Now(), first.latest())
+		data, _ := first.Get(t.Context(), name)
+		second.Put(t.Context(), other, data)
+		p = p.restart(0, second)
+		if p.want("under another name"); !strings.Contains(fmt.Sprint(p.Problems()), other) {
+			t.Errorf("problems: %v", p.Problems())
+		}
+		second.Put(t.Context(), name, data)
+		p.restart(0, second).want("under its own name", "a=1")
 	})
 }
 

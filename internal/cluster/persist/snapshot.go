@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/store/sealed"
 	"sluice/store"
 )
 
@@ -41,7 +42,7 @@ func (s *snapshot) isWhole() bool {
 func groupSnapshots(names []string) (all []snapshot) {
 	for _, object := range names {
 		name := object[:strings.LastIndexByte(object, '/')]
-		if _, ok := timeOf(tablesPrefix, name); !ok {
+		if _, ok := sealed.TimeOf(tablesPrefix, name); !ok {
 			continue
 		}
 		if len(all) == 0 || all[len(all)-1].name != name {
@@ -101,10 +102,10 @@ func (t *Tables) merge(ctx context.Context, stores store.Set, s snapshot) (whole
 	for _, name := range s.objects[:len(s.objects)-1] {
 		var refusal error // of a copy that a store has returned
 		read, cancel := context.WithTimeout(ctx, moveTime)
-		err := stores.Get(read, name, func(sealed []byte) error {
-			plain, err := openObject(t.Keys, name, sealed)
+		err := stores.Get(read, name, func(object []byte) error {
+			plain, err := formatOf(t.Keys).Open(name, object)
 			if err != nil || len(plain) < 8 {
-				refusal = errUnopened
+				refusal = sealed.ErrUnopened
 				return refusal
 			}
 			age = time.Since(time.UnixMicro(int64(binary.BigEndian.Uint64(plain))))
@@ -140,7 +141,7 @@ func (t *Tables) findNew(ctx context.Context) bool {
 // write writes a snapshot to all stores, and returns when each piece is in one of them. If it fails,
 // it deletes the pieces, so that a store that is nearly full keeps its room for people's changes.
 func (t *Tables) write(ctx context.Context) (err error) {
-	changes, name := t.Pod.Changes(t.Except...), newName(tablesPrefix, time.Now(), t.latest)
+	changes, name := t.Pod.Changes(t.Except...), sealed.NewName(tablesPrefix, time.Now(), t.latest)
 	t.latest = name
 	var written []string
 	var plain []byte
@@ -150,7 +151,7 @@ func (t *Tables) write(ctx context.Context) (err error) {
 		write, cancel := context.WithTimeout(ctx, moveTime)
 		defer cancel()
 		plain = append(binary.BigEndian.AppendUint64(nil, uint64(time.Now().UnixMicro())), plain...)
-		err = t.Stores.Put(write, object, sealObject(t.Keys, object, plain), 1)
+		err = t.Stores.Put(write, object, formatOf(t.Keys).Seal(object, plain), 1)
 		plain = plain[:0]
 	}
 	for part := range t.Pod.Dump(t.Except...) {
@@ -197,12 +198,12 @@ func (t *Tables) pruneStore(ctx context.Context, s store.Store) error {
 	kept := 0
 	for _, one := range all {
 		if one.isWhole() {
-			_, err := readObject(ctx, s, t.Keys, one.objects[len(one.objects)-1])
-			made, _ := timeOf(tablesPrefix, one.name)
+			_, err := formatOf(t.Keys).Read(ctx, s, one.objects[len(one.objects)-1])
+			made, _ := sealed.TimeOf(tablesPrefix, one.name)
 			switch sound, read := t.done[one.name]; {
-			case errors.Is(err, errUnopened) && time.Since(made) < longestLife:
+			case errors.Is(err, sealed.ErrUnopened) && time.Since(made) < longestLife:
 				continue
-			case err != nil && !errors.Is(err, errUnopened):
+			case err != nil && !errors.Is(err, sealed.ErrUnopened):
 				return err
 			case err == nil && (sound || !read) && kept < keptSnapshots:
 				kept++

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/store/sealed"
 	"sluice/internal/testkit/smtptest"
 	"sluice/store/seal"
 )
@@ -106,7 +107,7 @@ func TestDamagedSnapshot(t *testing.T) {
 		}
 		sound, damaged := s.snapshots()[1], s.snapshots()[0]
 		s.halve(damaged.objects[0])
-		s.Put(t.Context(), pieceName(newName(tablesPrefix, time.Now(), s.latest()), 0), []byte("a kill cut it short"))
+		s.Put(t.Context(), pieceName(sealed.NewName(tablesPrefix, time.Now(), s.latest()), 0), []byte("a kill cut it short"))
 		h := startHost(t, testKeys, newPeer(), s)
 		if h.want("from the one before", "a"); !strings.Contains(fmt.Sprint(h.Problems()), damaged.name) {
 			t.Errorf("problems: %v", h.Problems())
