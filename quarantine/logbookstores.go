@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"sluice/store"
 )
@@ -65,20 +66,19 @@ func (d *Desk) fetchFromStores(ctx context.Context, now time.Time) (whole bool, 
 		return false, fmt.Errorf("read what earlier digests have listed: %w", silent)
 	}
 	errs := make([]error, len(needed))
-	var reading sync.WaitGroup
-	free := make(chan struct{}, requestsAtOnce)
+	var reading errgroup.Group
+	reading.SetLimit(requestsAtOnce)
 	for i, o := range needed {
 		if n, has := have[o.id]; has && n >= o.length {
 			d.logbook.setStored(o.id, o.name)
 			continue
 		}
-		free <- struct{}{}
-		reading.Go(func() {
-			defer func() { <-free }()
+		reading.Go(func() error {
 			errs[i] = d.fetchPage(ctx, o)
+			return nil
 		})
 	}
-	reading.Wait()
+	_ = reading.Wait() // errs has them all
 	whole = silent == nil
 	for _, err := range errs {
 		if errors.Is(err, store.ErrNone) {

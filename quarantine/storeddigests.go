@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"sluice/internal/vault"
 )
 
@@ -70,8 +72,8 @@ func (r *cardReader) read(ctx context.Context, batch []vault.Entry) {
 		r.logbook.mark(known)
 		batch = slices.DeleteFunc(batch, func(e vault.Entry) bool { return known[keyOfEntry(e.ID)] || !e.Sent.IsZero() })
 	}
-	var running sync.WaitGroup
-	places := make(chan struct{}, readersAtOnce)
+	var running errgroup.Group
+	running.SetLimit(readersAtOnce)
 	boxes := map[string]chan struct{}{} // closed when the box's first card has told whose it is
 	for i := range batch {
 		told, follows := boxes[batch[i].Box]
@@ -79,18 +81,17 @@ func (r *cardReader) read(ctx context.Context, batch []vault.Entry) {
 			told = make(chan struct{})
 			boxes[batch[i].Box] = told
 		}
-		places <- struct{}{}
-		running.Go(func() {
-			defer func() { <-places }()
+		running.Go(func() error {
 			if follows {
 				<-told
 			} else {
 				defer close(told)
 			}
 			r.readOne(ctx, batch[i])
+			return nil
 		})
 	}
-	running.Wait()
+	_ = running.Wait() // none returns an error
 }
 
 func (r *cardReader) readOne(ctx context.Context, e vault.Entry) {

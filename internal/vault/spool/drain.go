@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"sluice/internal/cluster/shard"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultmail"
@@ -99,13 +101,14 @@ type pass struct {
 	epoch uint64
 	ready shard.Pods
 
-	serving sync.WaitGroup
-	room    chan struct{}
+	serving errgroup.Group
 	busy    sync.Map // the mailboxes that are being served
 }
 
 func (s *Spool) newPass(epoch uint64) *pass {
-	return &pass{Spool: s, epoch: epoch, ready: shard.Ready(s.Pods.Members()), room: make(chan struct{}, atOnce)}
+	p := &pass{Spool: s, epoch: epoch, ready: shard.Ready(s.Pods.Members())}
+	p.serving.SetLimit(atOnce)
+	return p
 }
 
 // goesOn reports whether the pass is still wanted.
@@ -150,7 +153,7 @@ func (p *pass) run(ctx, work context.Context) {
 			p.begin(ctx, work, e, known)
 		}
 	}
-	p.serving.Wait()
+	_ = p.serving.Wait() // none returns an error
 	if p.goesOn(ctx) {
 		p.conclude(found, before)
 	}
@@ -161,19 +164,18 @@ func (p *pass) begin(ctx, work context.Context, first vault.Entry, known bool) {
 	if _, busy := p.busy.LoadOrStore(first.Box, true); busy {
 		return // from an earlier day on
 	}
-	p.room <- struct{}{}
-	p.serving.Go(func() {
+	p.serving.Go(func() error {
 		defer func() {
 			if fault := recover(); fault != nil {
 				p.Log.Error("panic while waiting mail was delivered", "type", fmt.Sprintf("%T", fault))
 				panics.Inc()
 			}
 			p.busy.Delete(first.Box)
-			<-p.room
 		}()
 		if known || p.isWorthServing(ctx, first) {
 			p.serve(ctx, work, &first)
 		}
+		return nil
 	})
 }
 
