@@ -45,18 +45,12 @@ func (tx *transaction) newHandOver() *handOver {
 // Open implements upstream.Leg.
 func (h *handOver) Open(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, error) {
 	h.Close()
-	if !h.server.mayServe(nil) {
+	if h.conn = h.server.connectOwn(&Listener{provenance: h.provenance}, h.peer, h.local); h.conn == nil {
 		return nil, errHandOver
 	}
-	near, far := net.Pipe()
-	h.server.start(&Listener{provenance: h.provenance}, clientSide{far, h.peer, h.local})
-	h.server.serving.Done()
-	h.conn = &ownConn{Conn: near}
-	defer h.closeWith(ctx)()
-	for _, line := range [][]byte{nil /* the greeting comes first */, []byte("EHLO " + h.helo + "\r\n"), h.mail.AppendTo(nil, ownExtensions)} {
-		if r := h.conn.ask(line); r.Class() >= 4 {
-			return nil, &wire.ReplyError{Reply: r}
-		}
+	defer h.conn.closeWith(ctx)()
+	if r := h.conn.begin(h.helo, h.mail); r.Class() >= 4 {
+		return nil, &wire.ReplyError{Reply: r}
 	}
 	return h.Add(ctx, to)
 }
@@ -64,18 +58,12 @@ func (h *handOver) Open(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, erro
 // errHandOver means that there is no session with ourselves, as the server is stopping.
 var errHandOver = &wire.ReplyError{Reply: wire.ReplyLocal, Err: errors.New("no session for our own domains")}
 
-// closeWith closes the session when ctx ends, until stop is called.
-func (h *handOver) closeWith(ctx context.Context) (stop func() bool) {
-	c := h.conn
-	return context.AfterFunc(ctx, func() { c.Close() })
-}
-
 // Add implements upstream.Leg.
 func (h *handOver) Add(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, error) {
 	if h.conn == nil {
 		return nil, errHandOver
 	}
-	defer h.closeWith(ctx)()
+	defer h.conn.closeWith(ctx)()
 	var commands []byte
 	for _, one := range to {
 		commands = one.AppendTo(commands, ownExtensions)
@@ -106,7 +94,7 @@ func (h *handOver) Commit(ctx context.Context, octets net.Buffers, deadline time
 	}
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	defer h.closeWith(ctx)()
+	defer h.conn.closeWith(ctx)()
 	defer h.Close() // which waits until nothing reads octets any more
 	size := 0
 	for _, p := range octets {
@@ -123,20 +111,10 @@ func (h *handOver) Late(context.Context, int) ([]wire.Reply, error) { return nil
 // Close implements upstream.Leg.
 func (h *handOver) Close() {
 	if h.conn != nil {
-		h.conn.Close()
-		h.conn.writing.Wait()
+		h.conn.end()
 	}
 	h.conn, h.accepted = nil, 0
 }
 
 // Address implements upstream.Leg. The other session's line in the log names the server.
 func (h *handOver) Address() string { return "" }
-
-// clientSide is the server's side of a session with ourselves that has a client's addresses.
-type clientSide struct {
-	net.Conn
-	peer, local netip.AddrPort
-}
-
-func (c clientSide) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.peer) }
-func (c clientSide) LocalAddr() net.Addr  { return net.TCPAddrFromAddrPort(c.local) }

@@ -3,9 +3,6 @@ package stream
 import (
 	"bytes"
 	"context"
-	"errors"
-	"net"
-	"sync"
 	"unicode/utf8"
 
 	"sluice/policy"
@@ -50,17 +47,6 @@ func (s *Server) Deliver(ctx context.Context, from, to policy.Mailbox, message [
 	return replies[0]
 }
 
-// connectOwn begins a session with ourselves for m. It returns nil if the server has stopped.
-func (s *Server) connectOwn(m *Sending) *ownConn {
-	if !s.mayServe(nil) {
-		return nil
-	}
-	defer s.serving.Done()
-	near, far := net.Pipe()
-	s.start(&Listener{provenance: policy.Provenance{Direction: policy.OwnMail}, sending: m}, ownSide{far})
-	return &ownConn{Conn: near}
-}
-
 // ownPath converts a mailbox to a path. It returns an error if the path would not be valid.
 func ownPath(m policy.Mailbox) (wire.Path, error) {
 	if m.IsNull() {
@@ -68,39 +54,3 @@ func ownPath(m policy.Mailbox) (wire.Path, error) {
 	}
 	return wire.ParsePath(string(wire.PathOf(m.Local, m.Domain).Bytes()))
 }
-
-// An ownConn is the client's side of a session with ourselves.
-type ownConn struct {
-	net.Conn
-	writing sync.WaitGroup
-	in      []byte
-}
-
-// ask sends a command, if it is not nil, and returns the reply, or ReplyLocal if none comes. It
-// reads while it writes, as a session that fails may reply before it has read everything.
-func (c *ownConn) ask(command []byte) wire.Reply {
-	if command != nil {
-		c.writing.Go(func() { _, _ = c.Write(command) }) // after an error no reply comes
-	}
-	for {
-		r, n, err := wire.ParseReply(c.in)
-		if err == nil {
-			c.in = c.in[n:]
-			return r
-		}
-		var more [1 << 10]byte
-		if errors.Is(err, wire.ErrShort) {
-			n, _ = c.Read(more[:])
-		}
-		if n == 0 {
-			return wire.ReplyLocal
-		}
-		c.in = append(c.in, more[:n]...)
-	}
-}
-
-// ownSide is the server's side of a session with ourselves. Its addresses are this host's.
-type ownSide struct{ net.Conn }
-
-func (ownSide) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
-func (ownSide) LocalAddr() net.Addr  { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }

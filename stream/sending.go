@@ -1,11 +1,10 @@
 package stream
 
 import (
-	"bytes"
 	"context"
 	"io"
+	"net/netip"
 	"slices"
-	"strconv"
 
 	"sluice/filter"
 	"sluice/policy"
@@ -47,9 +46,8 @@ type Sending struct {
 	ended chan []outcome // gets the recipients' outcomes before the reply to the end of data is sent
 }
 
-// sendSize is how much content is read and sent at a time: 64 KiB. With maxChunks that is enough
-// for more than 1 GiB.
-const sendSize = 64 << 10
+// thisHost is the address of both ends of a session for our own mail.
+var thisHost = netip.MustParseAddrPort("127.0.0.1:0")
 
 // Send delivers a message as Deliver does, but reads it as it goes, and returns a reply for each
 // recipient. Recipients who cannot share a transaction with the first get 452 4.5.3. An error is
@@ -60,18 +58,15 @@ func (s *Server) Send(ctx context.Context, m Sending) ([]wire.Reply, error) {
 	all := func(r wire.Reply) []wire.Reply { return slices.Repeat([]wire.Reply{r}, len(m.To)) }
 	hostname := s.Setup().Hostname
 	m.ended = make(chan []outcome, 1)
-	c := s.connectOwn(&m)
+	c := s.connectOwn(&Listener{provenance: policy.Provenance{Direction: policy.OwnMail}, sending: &m}, thisHost, thisHost)
 	if c == nil {
 		return all(wire.ReplyShutdown.With(hostname)), nil
 	}
-	defer c.writing.Wait()
-	defer c.Close()
-	defer context.AfterFunc(ctx, func() { c.Close() })()
+	defer c.end()
+	defer c.closeWith(ctx)()
 
-	for _, line := range [][]byte{nil /* the greeting comes first */, []byte("EHLO " + hostname + "\r\n"), m.Mail.AppendTo(nil, ownExtensions)} {
-		if r := c.ask(line); r.Class() >= 4 {
-			return all(r), nil
-		}
+	if r := c.begin(hostname, m.Mail); r.Class() >= 4 {
+		return all(r), nil
 	}
 	replies := make([]wire.Reply, len(m.To))
 	var accepted []wire.Path // as in transaction.to, unless two are aliases of one mailbox
@@ -101,73 +96,6 @@ func (s *Server) Send(ctx context.Context, m Sending) ([]wire.Reply, error) {
 		n++
 	}
 	return replies, err
-}
-
-// ownExtensions are offered to our own sessions, whatever all servers together support: what the
-// recipient's server lacks shows when it is asked.
-const ownExtensions = wire.Size | wire.EightBitMIME | wire.SMTPUTF8 | wire.DSN | wire.RequireTLS | wire.Chunking
-
-// sendContent sends a message, and returns the reply to its end. After an error of content it sends
-// no end of data.
-func (c *ownConn) sendContent(content io.Reader, counted bool) (wire.Reply, error) {
-	if !counted {
-		if r := c.ask([]byte("DATA\r\n")); r.Class() != 3 {
-			return r, nil
-		}
-	}
-	var piece bytes.Buffer
-	if counted {
-		for {
-			piece.Reset()
-			n, err := piece.ReadFrom(io.LimitReader(content, sendSize))
-			if err != nil {
-				return wire.ReplyLocal, err
-			}
-			command := strconv.AppendInt([]byte("BDAT "), n, 10)
-			if n < sendSize {
-				command = append(command, " LAST"...)
-			}
-			if r := c.ask(slices.Concat(command, []byte("\r\n"), piece.Bytes())); n < sendSize || r.Class() != 2 {
-				return r, nil
-			}
-		}
-	}
-	var failed error
-	c.writing.Go(func() {
-		if failed = c.writeData(content); failed != nil {
-			c.Close()
-		}
-	})
-	r := c.ask(nil)
-	if r.Class() != 2 {
-		c.Close() // the session may have stopped reading
-	}
-	c.writing.Wait()
-	return r, failed
-}
-
-// writeData writes content with stuffed dots, and the end of data. It returns only errors of
-// content: after one of the connection, no reply comes.
-func (c *ownConn) writeData(content io.Reader) error {
-	var stuffer wire.Stuffer
-	var stuffed []byte
-	piece := make([]byte, sendSize)
-	for {
-		n, err := content.Read(piece)
-		stuffed = stuffer.Append(stuffed[:0], piece[:n])
-		switch {
-		case err == io.EOF:
-			if !stuffer.AtLineStart() {
-				stuffed = append(stuffed, "\r\n"...)
-			}
-			stuffed = append(stuffed, terminator...)
-		case err != nil:
-			return err
-		}
-		if _, broken := c.Write(stuffed); broken != nil || err != nil {
-			return nil
-		}
-	}
 }
 
 // scope returns the policy by which m is judged for recipients with the policy sc.
