@@ -177,7 +177,7 @@ func (s *session) updateSetup() {
 	if setup == s.setup {
 		return
 	}
-	if chain := s.chain(setup); chain != s.chain(s.setup) {
+	if chain := s.source.chain(setup); chain != s.source.chain(s.setup) {
 		s.visit.Close()
 		s.visit = chain.Visit()
 		s.info.Helo = "" // new modules get the same calls as the old ones, in the same order

@@ -1,6 +1,11 @@
 package stream
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"sluice/policy"
+)
 
 // A client that names one unknown recipient after the other is collecting addresses, or has a
 // very old list. Postfix delays every reply by a second after 10 errors, and disconnects at 20
@@ -25,6 +30,12 @@ func (s *session) delayUnknown() {
 // clients are refused without a wait, so that a flood cannot use up the sessions.
 const tarpitShare = 10
 
+// earnsTarpit reports whether the replies to a group of RCPTs are to wait in the tarpit.
+func (s *session) earnsTarpit(asks []ask) bool {
+	return s.setup.Tarpit > 0 && s.isPublic() && len(s.tx.to) == 0 &&
+		slices.ContainsFunc(asks, func(a ask) bool { return !a.byServer && a.d.Action == policy.Reject })
+}
+
 // tarpit delays the replies to a client whose recipients policy has rejected, as programs that
 // send spam have little time for each address. There is no delay for clients that are greylisted
 // or over a rate limit, or that have another recipient accepted, and none in shadow mode.
@@ -35,6 +46,18 @@ func (s *session) tarpit() {
 		tarpitted.Inc()
 		s.pause(s.setup.Tarpit)
 	}
+}
+
+// talksEarly waits for Setup.BannerDelay, and reports whether the client has sent something before the greeting.
+func (s *session) talksEarly() bool {
+	// There is no delay in shadow mode. As the recipients are not known yet, only the shadow mode
+	// of the whole installation counts here.
+	if d := s.setup.BannerDelay; d > 0 && s.isPublic() && !s.setup.Policy.Shadow(nil, nil) {
+		s.conn.SetReadDeadline(time.Now().Add(d))
+		_ = s.conn.Fill(&s.in)
+	}
+	// A client must wait for the greeting (RFC 5321 section 4.3.1). To check this costs no time.
+	return s.relay == nil && (s.in.Len() > 0 || s.conn.Heard(&s.in))
 }
 
 // pause delays the queued replies by d, or until the grace period of a shutdown is over.

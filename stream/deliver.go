@@ -36,9 +36,6 @@ type outcome struct {
 func (tx *transaction) finish() {
 	tx.session.in.Release() // modules and servers may take long
 	tx.conclude(time.Now())
-	if tx.out != nil {
-		tx.reportSent()
-	}
 	tx.end()
 }
 
@@ -46,10 +43,10 @@ func (tx *transaction) finish() {
 // There is no reply if the sender has gone.
 func (tx *transaction) end() {
 	s, r := tx.session, tx.ended.reply
+	s.source.report(tx)
 	if tx.noted {
 		tx.settleNotes(r.Class())
 	}
-	s.listen.sending.report(tx.message.outcomes)
 	if r.Code == 0 {
 		s.closing = true
 		tx.close()
@@ -76,9 +73,7 @@ func (tx *transaction) end() {
 func (tx *transaction) conclude(arrived time.Time) {
 	m := tx.message
 	m.complete = true
-	if m.whole {
-		tx.endWhole()
-	}
+	tx.transport().endContent(tx)
 	if m.discard { // decided when it outgrew its window
 		tx.makeGroups()
 		tx.confirm()
@@ -102,7 +97,7 @@ func (tx *transaction) conclude(arrived time.Time) {
 		tx.keepHeld(m.withheld, "end")
 		return
 	case holding:
-		if m.whole && !tx.prepareCopies() {
+		if !tx.transport().prepareCopies(tx) {
 			return
 		}
 		tx.makeGroups()
@@ -262,17 +257,8 @@ func (tx *transaction) commitAll(deadline time.Time) bool {
 			}
 			defer tx.doubtMeanwhile()()
 		}
-		if m.whole {
-			tx.commitOutward(g, deadline)
-			continue
-		}
-		replies, err := g.dest.Commit(s.server.commits, tx.octets(g, true), deadline)
-		for k, r := range replies {
-			m.outcomes[g.to[k]] = tx.outcomeOf(g, r)
-		}
-		if err != nil {
+		if !tx.transport().commit(tx, g, deadline) {
 			lost = g.dest
-			tx.failed(g, len(replies), err)
 		}
 	}
 	return true
@@ -387,8 +373,8 @@ func (tx *transaction) combineReplies() {
 	first := outcomes[0]
 	tx.ended.stage = "end"
 	if !slices.ContainsFunc(outcomes, func(o outcome) bool { return o.reply.Class() != first.reply.Class() }) {
-		if tx.message.whole && first.reply.Class() == 5 {
-			first.reply = tx.joinRefusals()
+		if first.reply.Class() == 5 {
+			first.reply = tx.transport().joinRefusals(tx)
 		}
 		switch {
 		case first.reply.Class() == 2:

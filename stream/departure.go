@@ -82,7 +82,7 @@ func (d *Departure) Reserve(n int64) error {
 
 // prepareCopies makes the copies of an outgoing message, and sets the outcomes of recipients who
 // cannot get theirs. It returns false if it has refused the message.
-func (tx *transaction) prepareCopies() bool {
+func (outward) prepareCopies(tx *transaction) bool {
 	s, m, o := tx.session, tx.message, tx.out
 	for i := range tx.to {
 		if m.outcomes[i].reply.Code != 0 {

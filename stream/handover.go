@@ -118,3 +118,14 @@ func (h *handOver) Close() {
 
 // Address implements upstream.Leg. The other session's line in the log names the server.
 func (h *handOver) Address() string { return "" }
+
+// handedOver is the source of the session that a handOver opens. Its mail is judged like a stranger's.
+type handedOver struct{ stranger }
+
+// commandWait is long, as the other session may still be reading the message.
+func (handedOver) commandWait(s *session) time.Duration { return s.setup.Timeouts.SenderMessage }
+
+func (handedOver) describe(tx *transaction, r *Record) {
+	tx.recordClient(r)
+	tx.recordHold(r)
+}

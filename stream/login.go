@@ -122,7 +122,7 @@ func (s *session) logIn(user, password string) {
 	}
 	if !right {
 		loginFailures.Inc()
-		s.relay.wrongPassword = true
+		s.authFailure = rulePassword
 		s.server.Log.Warn("relay client not logged in: wrong name, password or address", "session", s.info.ID, "relay", c.Name)
 		s.refuse(wire.ReplyAuthFailed)
 		return

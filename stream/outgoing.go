@@ -20,11 +20,10 @@ import (
 
 // An outgoing is what a transaction has if its mail may go to any domain.
 type outgoing struct {
-	refusal  wire.Reply // for every recipient; Code 0: none
-	tenant   string     // that chooses routes and keys
-	scope    *policy.Scope
-	findings []policy.Finding // about the sender and the author
-	author   policy.Mailbox   // see Departure.Author
+	refusal wire.Reply // for every recipient; Code 0: none
+	tenant  string     // that chooses routes and keys
+	scope   *policy.Scope
+	author  policy.Mailbox // see Departure.Author
 
 	awaited []*policy.RelayClient // of whom one has yet to show its field (relay.go)
 	early   []byte                // the content so far
@@ -79,11 +78,18 @@ func (tx *transaction) findWay(to wire.Path) (way upstream.Way) {
 	return way
 }
 
-// fanOut returns the Destination of Setup.outward.
-func (tx *transaction) fanOut() Destination {
+// outward is the transport of Setup.outward. It holds the message whole (whole.go).
+type outward struct{}
+
+func (outward) open(tx *transaction) bool {
 	tx.out.fanout = tx.session.server.remote.Deliver(&tx.setup.Servers, tx.mail, tx.client, tx.findWay)
-	return tx.out.fanout
+	tx.dest = tx.out.fanout
+	return tx.reserveDeclared()
 }
+
+func (outward) release(tx *transaction) { tx.freeRoom() }
+
+func (outward) isUnknown(a *ask) bool { return a.byServer && isUnknownAbroad(a.reply) }
 
 // isUnknownAbroad is isUnknown for outgoing mail, where it counts against the sender: the reply must
 // be about the recipient's address, not the sender's (RFC 3463 section 3.2).
@@ -102,7 +108,7 @@ func (tx *transaction) judgeAuthor(block []byte) {
 	case at > 0 && whole && !showsOther(from.Fields[0]) && (p.Direction == policy.OwnMail || p.Holds(address[at+1:])):
 		o.author = policy.Mailbox{Local: address[:at], Domain: address[at+1:]}
 	case p.Direction == policy.Outgoing:
-		o.findings = append(o.findings, foreignAuthor)
+		tx.aboutSender = append(tx.aboutSender, foreignAuthor)
 	}
 }
 
@@ -142,8 +148,8 @@ func showsOther(from sender.Field) bool {
 	return false
 }
 
-// commitOutward delivers each copy to its recipients in g, all at once, and notes the outcomes.
-func (tx *transaction) commitOutward(g *group, deadline time.Time) {
+// commit delivers each copy to its recipients in g, all at once, and notes the outcomes.
+func (outward) commit(tx *transaction, g *group, deadline time.Time) bool {
 	s, m, f := tx.session, tx.message, tx.out.fanout
 	_ = f.Begin(s.server.commits, true) // it only notes that no dots are stuffed
 	m.trace = tx.appendTrace(m.trace[:0], g, true)
@@ -172,7 +178,7 @@ func (tx *transaction) commitOutward(g *group, deadline time.Time) {
 		}
 	}
 	if len(unsure) == 0 {
-		return
+		return true
 	}
 	uncertain.Inc()
 	tx.ended.uncertain = true
@@ -181,6 +187,7 @@ func (tx *transaction) commitOutward(g *group, deadline time.Time) {
 			m.outcomes[place].late = true
 		}
 	}
+	return true
 }
 
 // isSpoken reports whether err has a server's own reply.

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -110,7 +111,9 @@ func (s *session) recipients(arg []byte) {
 	g := rcptGroups.Get().(*rcptGroup)
 	asks := g.asks
 	for most := max(1, min(s.setup.Limits.Recipients, unknown)); ; {
-		asks = append(asks, s.tx.ask(asks, arg))
+		i := len(asks)
+		asks = append(asks, ask{}) // filled in place: a variable would escape to the heap
+		s.tx.ask(&asks[i], asks[:i], arg)
 		line, n, err := wire.Line(s.in.Bytes())
 		if err != nil || len(asks) >= most {
 			break
@@ -124,20 +127,12 @@ func (s *session) recipients(arg []byte) {
 	}
 	s.in.Release() // look-ups and servers may take long
 	g.checked = s.tx.judgeRecipients(asks, g.checked)
-	s.tx.refuseUnlisted(asks)
-	if s.server.turns.isUsed() && s.listen.sending == nil { // turns are for a sender's next attempts
-		s.tx.takeTurns(asks)
-	}
-	s.tx.offer(asks)
-	if s.relay != nil {
-		s.tx.refill(asks, g)
-	}
+	s.source.offer(&s.tx, asks, g)
 	s.tx.deferDoubtfulAsks(asks)
 	for i := 0; i < len(asks) && !s.closing; i++ {
 		s.tx.answer(asks, i)
 	}
-	refused := s.setup.Tarpit > 0 && s.isPublic() && len(s.tx.to) == 0 &&
-		slices.ContainsFunc(asks, func(a ask) bool { return !a.byServer && a.d.Action == policy.Reject })
+	refused := s.earnsTarpit(asks)
 	g.asks, g.checked = reusable(asks, keptByMessage), reusable(g.checked, keptByMessage)
 	rcptGroups.Put(g)
 	if s.unknown > 0 {
@@ -148,35 +143,35 @@ func (s *session) recipients(arg []byte) {
 	}
 }
 
-// ask parses one RCPT, and sets the reply if that needs neither modules nor the server.
+// ask parses one RCPT into a, and sets the reply if that needs neither modules nor the server.
 // asks are the earlier RCPTs of its group.
-func (tx *transaction) ask(asks []ask, arg []byte) ask {
+func (tx *transaction) ask(a *ask, asks []ask, arg []byte) {
 	offered := tx.session.offered
 	if !tx.mail.SMTPUTF8 {
 		offered &^= wire.SMTPUTF8 // a UTF-8 address needs it for the whole transaction
 	}
 	rcpt, err := wire.ParseRcpt(arg, offered)
-	a := ask{given: rcpt.To, recipient: recipient{Rcpt: rcpt}, same: -1}
+	*a = ask{given: rcpt.To, recipient: recipient{Rcpt: rcpt}, same: -1}
 	if err != nil {
 		a.reply = wire.ReplyForParse(err)
-		return a
+		return
 	}
-	if tx.place(&a); a.reply.Code != 0 {
-		return a
+	if tx.session.source.place(tx, a); a.reply.Code != 0 {
+		return
 	}
 	if a.scope.Postmaster() {
-		tx.adoptScope(asks, &a)
+		tx.adoptScope(asks, a)
 	}
 	for i := range tx.answered {
 		if tx.answered[i].to.Same(a.To) {
 			a.reply, a.byServer = tx.answered[i].reply, true
-			return a
+			return
 		}
 	}
 	for i := range asks {
 		if asks[i].To.Same(a.To) && asks[i].same < 0 {
 			a.same = i
-			return a
+			return
 		}
 	}
 	switch {
@@ -185,7 +180,6 @@ func (tx *transaction) ask(asks []ask, arg []byte) ask {
 	case a.route.MaxMessage > 0 && tx.mail.Size > a.route.MaxMessage:
 		a.reply = wire.ReplyTooBig(a.route.MaxMessage)
 	}
-	return a
 }
 
 // adoptScope gives a's policy to earlier recipients of the transaction that are the same mailbox,
@@ -201,6 +195,21 @@ func (tx *transaction) adoptScope(asks []ask, a *ask) {
 			asks[i].scope = a.scope
 		}
 	}
+}
+
+// findRoute follows a recipient's alias and finds its route. It returns the refusal if that fails.
+func (tx *transaction) findRoute(a *ask) wire.Reply {
+	if to, is := tx.setup.Policy.Alias(mailbox(a.given)); is {
+		a.To = wire.PathOf(to.Local, to.Domain)
+		if !tx.mail.SMTPUTF8 && a.To.NeedsUTF8() {
+			return wire.ReplyNeedsUTF8 // RFC 6531 section 3.4: it must not be sent to a server
+		}
+	}
+	if a.route = tx.routeFor(a.To); a.route == nil {
+		return wire.ReplyRelayDenied
+	}
+	a.tenant = cmp.Or(a.tenant, a.route.Tenant)
+	return wire.Reply{}
 }
 
 // routeFor returns a recipient's route, or nil. The bare <Postmaster> has no domain to go by.
@@ -335,17 +344,12 @@ func (tx *transaction) offerWith(first *ask, asks []ask) bool {
 	if alone {
 		tx.closeDestination()
 		tx.route, tx.tenant, tx.turn = first.route, first.tenant, first.wait.turn
-		if tx.isOutward() {
-			tx.dest = tx.fanOut()
-		} else {
-			tx.dest = tx.destination(tx.route)
+		if !tx.transport().open(tx) {
+			for _, a := range together {
+				a.reply = wire.ReplyMemory
+			}
+			return false
 		}
-	}
-	if alone && tx.isOutward() && !tx.reserveDeclared() {
-		for _, a := range together {
-			a.reply = wire.ReplyMemory
-		}
-		return false
 	}
 	replies, err := tx.offerTo(tx.session.server.ctx, tx.dest, rcpts, alone)
 	if err != nil {
@@ -357,8 +361,8 @@ func (tx *transaction) offerWith(first *ask, asks []ask) bool {
 		accepted = accepted || a.reply.Class() == 2
 		tx.answered = append(tx.answered, answered{a.To, a.reply})
 	}
-	if !accepted && tx.isOutward() {
-		tx.freeRoom()
+	if !accepted {
+		tx.transport().release(tx)
 	}
 	return accepted
 }
@@ -395,14 +399,10 @@ func (tx *transaction) answer(asks []ask, i int) {
 	tx.refused = &refusal{a.reply, a.byServer, a.d, a.scope}
 	one := &tx.asked[len(tx.asked)-1]
 	one.Verdict, one.Rule = tx.refused.verdict(), a.d.Rule
-	if tx.out != nil {
-		one.Reply = spoken(a.reply)
-	}
-	if one.Unknown = a.byServer && isUnknown(a.reply) || one.Rule == ruleUnlisted; one.Unknown && !s.isClient() {
+	one.Unknown = tx.transport().isUnknown(a)
+	s.source.describeRefusal(tx, one, a.reply)
+	if a.isUnknown() && !s.isClient() {
 		s.unknown++
-	}
-	if tx.isOutward() {
-		one.Unknown = a.byServer && isUnknownAbroad(a.reply)
 	}
 	if !a.byServer && slices.Contains(senderMistakes, a.reply.Code) && !s.isClient() {
 		s.refuse(a.reply) // also counts the mistake
@@ -413,6 +413,9 @@ func (tx *transaction) answer(asks []ask, i int) {
 
 // senderMistakes are the codes of our replies to a malformed RCPT.
 var senderMistakes = []int{500, 501, 553, 555}
+
+// isUnknown reports whether a refused recipient may not exist, by its server or its tenant's list.
+func (a *ask) isUnknown() bool { return a.byServer && isUnknown(a.reply) || a.d.Rule == ruleUnlisted }
 
 // isUnknown reports whether a server's reply to RCPT may mean that there is no such mailbox: any
 // 5xx except a refusal by policy (RFC 3463 section 3.8).

@@ -143,12 +143,6 @@ func (tx *transaction) makeRecord() *Record {
 		Connect: tx.connect, Scan: e.scan, Server: tx.server, Total: now.Sub(tx.began),
 		Engines: tx.run.Votes(), Direction: s.direction(),
 	}
-	if s.isClient() {
-		r.Relay, r.Tenant = s.info.Provenance.Client, s.info.Provenance.Tenant
-	}
-	if s.relay != nil { // also if no recipient has got as far as a route
-		r.Route = policy.OutgoingRoute
-	}
 	if tx.route != nil {
 		r.Tenant, r.Route = tx.tenant, tx.route.Name
 	}
@@ -163,10 +157,7 @@ func (tx *transaction) makeRecord() *Record {
 	if r.Rule == "" && (r.Verdict == Rejected || r.Verdict == Deferred) {
 		r.Rule = reasonOf(e.reply)
 	}
-	r.Findings = s.listen.sending.appendWaited(r.Findings)
-	if tx.out != nil {
-		tx.recordOutward(r)
-	}
+	s.source.describe(tx, r)
 	r.Recipients = slices.Clone(tx.asked)
 	for i := range r.Recipients {
 		if one := &r.Recipients[i]; one.Verdict == r.Verdict && one.Rule == r.Rule {
@@ -223,14 +214,26 @@ func (tx *transaction) recordJudgement(r *Record) {
 		default:
 			one.Verdict, one.Rule = r.Verdict, cmp.Or(tx.ended.rule, j.d.Rule)
 		}
-		if j.d.Route.IsVault() || tx.session.listen.sending != nil { // the vault lists it, and can erase it
+	}
+	r.Findings = appendNew(r.Findings, tx.against)
+}
+
+// recordHold fills in what a person needs to release the message, if it is held or quarantined for
+// a recipient, or was released.
+func (tx *transaction) recordHold(r *Record) {
+	m := tx.message
+	if !m.decided {
+		return
+	}
+	for i := range tx.to {
+		if m.judgements[i].d.Route.IsVault() { // the vault lists it, and can erase it
 			continue
 		}
+		one := &tx.asked[tx.to[i].asked]
 		if one.Verdict == Held || one.Verdict == Quarantined || one.Released && (one.Verdict == Delivered || one.Verdict == Spooled) {
 			r.Hold, r.HeaderFrom, r.Subject = m.holdKey(), m.label.from, m.label.subject
 		}
 	}
-	r.Findings = appendNew(r.Findings, tx.against)
 }
 
 // reasonOf returns the rule that the log names for a refusal without a finding, or "".
@@ -298,13 +301,10 @@ func (tx *transaction) recordRefusal(r *Record) {
 
 // sessionRecord returns the record of a session that ends before MAIL, or with a failed handshake.
 func (s *session) sessionRecord() *Record {
-	now, rule := time.Now(), s.tlsFailure
-	if s.relay != nil && s.relay.wrongPassword {
-		rule = rulePassword
-	}
+	now := time.Now()
 	return &Record{
 		Session: s.info.ID, Config: s.setup.ID, Time: now,
-		Peer: s.info.Peer, Helo: s.helo, TLS: s.info.TLS, Rule: rule,
+		Peer: s.info.Peer, Helo: s.helo, TLS: s.info.TLS, Rule: cmp.Or(s.authFailure, s.tlsFailure),
 		Verdict: NoMessage, Stage: "connect", Total: now.Sub(s.began),
 		Findings: s.findings(s.visit.Findings()),
 	}

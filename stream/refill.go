@@ -41,9 +41,7 @@ func (tx *transaction) refill(asks []ask, g *rcptGroup) {
 		if g.checked = tx.judgeRecipients(asks, g.checked[:0]); len(g.checked) == 0 {
 			return
 		}
-		if tx.session.server.turns.isUsed() {
-			tx.takeTurns(asks)
-		}
+		tx.takeTurns(asks)
 		tx.offer(asks)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"time"
 
 	"sluice/filter"
 	"sluice/policy"
@@ -18,13 +19,37 @@ import (
 // A client with a header field as its last proof is Unproven until its header has come. Modules get
 // none of its message before that, and then a new Run begins, without the field.
 
-// A relaySession is what only sessions at a relay listener have.
+// A relaySession is the source of a session at a relay listener, and what only such sessions have.
 type relaySession struct {
 	// nameless is set if the connection is a balancer's own, which may pass on anybody's commands.
 	nameless bool
 	// user and password are those of a successful AUTH (login.go).
 	user, password string
-	wrongPassword  bool
+}
+
+func (*relaySession) chain(setup *Setup) *filter.Chain { return setup.Relay.Chain }
+
+func (*relaySession) commandWait(s *session) time.Duration { return s.usualCommandWait() }
+
+func (*relaySession) place(tx *transaction, a *ask) { tx.placeOutward(a) }
+
+func (*relaySession) offer(tx *transaction, asks []ask, g *rcptGroup) {
+	tx.takeTurns(asks)
+	tx.offer(asks)
+	tx.refill(asks, g)
+}
+
+func (*relaySession) describeRefusal(_ *transaction, one *RecordRecipient, r wire.Reply) {
+	one.Reply = spoken(r)
+}
+
+func (*relaySession) report(tx *transaction) { tx.reportSent() }
+
+func (*relaySession) describe(tx *transaction, r *Record) {
+	r.Route = policy.OutgoingRoute // also if no recipient has got as far as a route
+	tx.recordClient(r)
+	tx.recordHold(r)
+	tx.recordOutward(r)
 }
 
 // relayOffer are the extensions of a relay listener. They cannot follow those of the servers, which
@@ -85,7 +110,7 @@ func (s *session) findCandidates() (found []*policy.RelayClient) {
 }
 
 // findClient decides at MAIL whose message this is. The reverse-path chooses among the candidates.
-func (tx *transaction) findClient() {
+func (*relaySession) findClient(tx *transaction) {
 	s, o := tx.session, new(outgoing)
 	tx.out, o.secrets = o, newSecretFilter(tx.setup.Policy.RelayClients())
 	s.become(policy.Provenance{Direction: policy.Outgoing})
@@ -118,9 +143,9 @@ func (tx *transaction) findClient() {
 func (tx *transaction) takeClient(c *policy.RelayClient, unproven bool) {
 	s, o := tx.session, tx.out
 	p := tx.setup.Policy.ProvenanceOf(c)
-	o.tenant, o.scope, o.findings = c.Tenant, p.SenderScope(mailbox(tx.mail.From)), nil
+	o.tenant, o.scope, tx.aboutSender = c.Tenant, p.SenderScope(mailbox(tx.mail.From)), nil
 	if !tx.mail.From.IsNull() && !p.Holds(tx.mail.From.Domain()) {
-		o.findings = append(o.findings, foreignSender)
+		tx.aboutSender = append(tx.aboutSender, foreignSender)
 	}
 	p.Unproven = unproven
 	s.become(p)

@@ -26,7 +26,7 @@ type quote struct {
 
 // joinRefusals returns the reply to outgoing mail that is refused for good for all recipients. If the
 // words differ, it has a line for each: the client writes the one reply into the bounce of them all.
-func (tx *transaction) joinRefusals() wire.Reply {
+func (outward) joinRefusals(tx *transaction) wire.Reply {
 	var quotes []quote
 	for i, o := range tx.message.outcomes {
 		k := slices.IndexFunc(quotes, func(q quote) bool { return q.reply == o.reply })

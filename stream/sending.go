@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/netip"
 	"slices"
+	"time"
 
 	"sluice/filter"
 	"sluice/policy"
@@ -98,9 +99,60 @@ func (s *Server) Send(ctx context.Context, m Sending) ([]wire.Reply, error) {
 	return replies, err
 }
 
+// A Sending is the source of the session that Send opens.
+
+func (m *Sending) chain(*Setup) *filter.Chain { return m.Chain }
+
+func (*Sending) commandWait(s *session) time.Duration { return s.usualCommandWait() }
+
+func (*Sending) findClient(*transaction) {}
+
+func (m *Sending) place(tx *transaction, a *ask) {
+	p := tx.setup.Policy
+	scope := p.Scope(mailbox(a.given))
+	a.scope, a.tenant = m.scope(scope), scope.Tenant
+	if m.Route != "" {
+		a.route, a.tenant, a.reply = namedRoute(p, m.Route)
+		return
+	}
+	if r := tx.findRoute(a); r != wire.ReplyRelayDenied || !m.Anywhere {
+		a.reply = r
+		return
+	}
+	if tx.out == nil {
+		tenant, _ := p.HolderOf(tx.mail.From.Domain())
+		tx.out = &outgoing{tenant: tenant, scope: &policy.Scope{Tenant: tenant}}
+	}
+	tx.placeOutward(a)
+}
+
+// offer takes no turns, as those are for a sender's next attempts.
+func (*Sending) offer(tx *transaction, asks []ask, _ *rcptGroup) { tx.offer(asks) }
+
+func (*Sending) describeRefusal(tx *transaction, one *RecordRecipient, r wire.Reply) {
+	if tx.out != nil {
+		one.Reply = spoken(r)
+	}
+}
+
+// report passes the recipients' outcomes to Send.
+func (m *Sending) report(tx *transaction) {
+	m.ended <- slices.Clone(tx.message.outcomes) // a Sending has one transaction
+}
+
+// describe records no key for a release: the vault lists the message, and can erase it.
+func (m *Sending) describe(tx *transaction, r *Record) {
+	if m.Waited != "" {
+		r.Findings = append(r.Findings, policy.Finding{Module: "spool", Rule: RuleWaited, Detail: m.Waited})
+	}
+	if tx.out != nil {
+		tx.recordOutward(r)
+	}
+}
+
 // scope returns the policy by which m is judged for recipients with the policy sc.
 func (m *Sending) scope(sc *policy.Scope) *policy.Scope {
-	if m == nil || m.Chain == nil {
+	if m.Chain == nil {
 		return sc.Unfiltered()
 	}
 	return sc.OnlyRules()
@@ -124,11 +176,4 @@ func (m *Sending) deliverOrRefuse(d policy.Disposition) policy.Disposition {
 	}
 	d.Released = m.Released && !d.Refuses()
 	return d
-}
-
-// report passes the recipients' outcomes to Send. m is nil for mail that is not our own.
-func (m *Sending) report(outcomes []outcome) {
-	if m != nil {
-		m.ended <- slices.Clone(outcomes) // a Sending has one transaction
-	}
 }

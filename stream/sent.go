@@ -41,6 +41,17 @@ func (tx *transaction) reportSent() {
 	tx.setup.Relay.Sent(tx.session.server.commits, &sent)
 }
 
+// recordClient adds the relay client to a record, if it has given all proofs.
+func (tx *transaction) recordClient(r *Record) {
+	if !tx.session.isClient() {
+		return
+	}
+	p := tx.session.info.Provenance
+	if r.Relay = p.Client; tx.route == nil {
+		r.Tenant = p.Tenant
+	}
+}
+
 // recordOutward adds to the record of outgoing mail what each recipient's own delivery had.
 func (tx *transaction) recordOutward(r *Record) {
 	r.OwnSender = tx.session.isClient() && tx.session.info.Provenance.Holds(tx.mail.From.Domain())

@@ -211,9 +211,7 @@ func (s *Server) newSession(l *Listener, c net.Conn) *session {
 		info:  filter.Session{ID: newID(), Peer: addrPort(c.RemoteAddr()), Provenance: l.provenance},
 		local: addrPort(c.LocalAddr()),
 	}
-	if l.Relay {
-		ss.relay, ss.info.Provenance.Direction = new(relaySession), policy.Outgoing
-	}
+	ss.chooseSource()
 	s.mu.Lock()
 	s.sessions[ss] = struct{}{}
 	s.mu.Unlock()

@@ -34,7 +34,8 @@ type session struct {
 	// nameFailed is set if the DNS did not say whether the client has a host name.
 	nameFailed bool
 
-	relay *relaySession // nil: not at a relay listener
+	source source        // who sends
+	relay  *relaySession // nil: not at a relay listener
 
 	helo    string
 	esmtp   bool
@@ -55,7 +56,8 @@ type session struct {
 	records []*Record // of finished transactions, whose replies are not sent yet
 	claims  []claim   // the 250s that the client may not have yet
 
-	tlsFailure string // the rule for a handshake that has failed (handshake.go)
+	tlsFailure  string // the rule for a handshake that has failed (handshake.go)
+	authFailure string // the same for AUTH (login.go)
 
 	phase atomic.Int32 // one of the phases below, for Shutdown
 }
@@ -87,19 +89,12 @@ func (s *session) serve() {
 
 // greet queues the greeting. It returns false if implicit TLS comes first and fails.
 func (s *session) greet() bool {
-	s.visit = s.chain(s.setup).Visit()
+	s.visit = s.source.chain(s.setup).Visit()
 	if s.listen.Implicit && !s.startTLS() {
 		return false
 	}
 	s.visit.Connect(s.server.ctx, s.info) // look-ups begin; RCPT waits for them
-	// There is no delay in shadow mode. As the recipients are not known yet, only the shadow mode
-	// of the whole installation counts here.
-	if d := s.setup.BannerDelay; d > 0 && s.isPublic() && !s.setup.Policy.Shadow(nil, nil) {
-		s.conn.SetReadDeadline(time.Now().Add(d))
-		_ = s.conn.Fill(&s.in)
-	}
-	// A client must wait for the greeting (RFC 5321 section 4.3.1). To check this costs no time.
-	s.early = s.relay == nil && (s.in.Len() > 0 || s.conn.Heard(&s.in))
+	s.early = s.talksEarly()
 	if s.server.stopping.Load() {
 		s.reply(s.closeFor(cutShutdown))
 		s.closing = true
@@ -146,18 +141,20 @@ func (s *session) waited(from, to time.Time) {
 
 // setLineDeadline sets the deadline for the next command.
 func (s *session) setLineDeadline() {
-	wait := s.setup.Timeouts.SenderCommand
-	if s.server.strained() {
-		wait = min(wait, strainedCommand)
-	}
-	if s.info.Provenance.IsHandedOver() { // the other session may still be reading the message
-		wait = s.setup.Timeouts.SenderMessage
-	}
+	wait := s.source.commandWait(s)
 	now := time.Now()
 	if s.tx.open { // it may hold a server's session, so it must end some time
 		wait = min(wait, s.tx.began.Add(s.setup.Timeouts.SenderMessage).Sub(now))
 	}
 	s.setReadDeadline(now.Add(wait))
+}
+
+// usualCommandWait returns the time limit for a command, which is shorter under load.
+func (s *session) usualCommandWait() time.Duration {
+	if s.server.strained() {
+		return min(s.setup.Timeouts.SenderCommand, strainedCommand)
+	}
+	return s.setup.Timeouts.SenderCommand
 }
 
 // setReadDeadline sets a deadline, or one that has passed if the server stops. Shutdown
@@ -338,10 +335,7 @@ func (s *session) findings(found []policy.Finding) []policy.Finding {
 	if s.early {
 		found = append(found, policy.Finding{Module: "smtp", Rule: "smtp.early_talker", Score: EarlyTalkerScore})
 	}
-	if o := s.tx.out; o != nil {
-		found = append(found, o.findings...)
-	}
-	return found
+	return append(found, s.tx.aboutSender...)
 }
 
 // EarlyTalkerScore is the score of a client that sends something before the greeting: 2. Mail

@@ -97,6 +97,9 @@ func (tx *transaction) split(stage string, turnFor func(i int) turn) {
 // takeTurns finds the recipients of a group who have to wait, and replies 452 to those whose
 // turn has not come.
 func (tx *transaction) takeTurns(asks []ask) {
+	if !tx.session.server.turns.isUsed() {
+		return
+	}
 	notes, batch := tx.prefetchTurns(asks), tx.session.server.beginNotes()
 	defer batch.end()
 	for i := range asks {

@@ -25,11 +25,3 @@ func namedRoute(p *policy.Snapshot, name string) (*policy.Route, string, wire.Re
 	}
 	return nil, "", wire.ReplyRelayDenied
 }
-
-// appendWaited appends the finding RuleWaited if m was spooled. m is nil for mail that is not our own.
-func (m *Sending) appendWaited(findings []policy.Finding) []policy.Finding {
-	if m == nil || m.Waited == "" {
-		return findings
-	}
-	return append(findings, policy.Finding{Module: "spool", Rule: RuleWaited, Detail: m.Waited})
-}

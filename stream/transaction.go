@@ -38,7 +38,8 @@ type transaction struct {
 	dest   Destination // of route; nil: no server has been asked
 	turn   turn
 
-	out *outgoing // nil: the mail cannot leave by the relay routes
+	out         *outgoing        // nil: the mail cannot leave by the relay routes
+	aboutSender []policy.Finding // of outgoing mail: about its sender and its author
 
 	message *message // its data; noMessage until that begins
 	ended   ending
@@ -95,9 +96,7 @@ func (tx *transaction) begin(s *session, m wire.Mail) {
 	tx.mail, tx.client = m, s.client()
 	tx.message = noMessage
 	s.phase.Store(phaseOpen)
-	if s.relay != nil {
-		tx.findClient()
-	}
+	s.source.findClient(tx)
 	tx.beginRun()
 }
 
@@ -112,9 +111,7 @@ func (tx *transaction) close() {
 		s.server.replies.forget(tx.message.claim.subject)
 	}
 	tx.message.window.release()
-	if tx.out != nil {
-		tx.freeRoom()
-	}
+	tx.transport().release(tx)
 	tx.closeOthers()
 	tx.closeDestination()
 	s.phase.Store(phaseIdle)

@@ -9,9 +9,6 @@ const ruleUnlisted = "smtp.unlisted"
 // server's reply would: a client that is refused anyway does not learn who exists.
 func (tx *transaction) refuseUnlisted(asks []ask) {
 	p := tx.setup.Policy
-	if !tx.session.isIncoming() {
-		return
-	}
 	for i := range asks {
 		switch a := &asks[i]; {
 		case !a.open() || !p.LacksMailbox(mailbox(a.given)) || tx.setup.Local.takes(a.To) || p.Shadow(a.route, a.scope):

@@ -108,9 +108,9 @@ func (tx *transaction) holdWhole(p []byte) {
 	}
 }
 
-// endWhole takes the end of the content. It adds the last line end if BDAT has brought none, as a
+// endContent takes the end of the content. It adds the last line end if BDAT has brought none, as a
 // signature must cover what every server gets.
-func (tx *transaction) endWhole() {
+func (outward) endContent(tx *transaction) {
 	m := tx.message
 	if tx.awaitsField() && m.state == holding {
 		tx.holdWhole(tx.out.secrets.pass(tx.takeUnproven(nil, true)))
