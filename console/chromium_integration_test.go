@@ -206,5 +206,5 @@ func TestOneTapInChromium(t *testing.T) {
 	if err := chromedp.Do(ctx, chromedp.Navigate(second)); err != nil {
 		t.Fatal(err)
 	}
-	smtptest.Await(t, time.Minute, "second release", func() bool { return len(w.book.Of("ann@school.test", settings.Release)) == 2 })
+	smtptest.Await(t, smtptest.Patience, "second release", func() bool { return len(w.book.Of("ann@school.test", settings.Release)) == 2 })
 }

@@ -4,7 +4,6 @@ package console
 
 import (
 	"testing"
-	"time"
 
 	"github.com/chromedp/chromedp"
 
@@ -48,7 +47,7 @@ func TestRestoreGoesOnInChromium(t *testing.T) {
 		t.Fatal(err)
 	}
 	see[int](t, ctx, `since.value = "2026-12-01T00:00"; since.form.requestSubmit(); 0`)
-	smtptest.Await(t, time.Minute, "the last page", func() bool {
+	smtptest.Await(t, smtptest.Patience, "the last page", func() bool {
 		title, _ := chromedp.Run(ctx, chromedp.Evaluate[string]("document.title")) // fails between pages
 		return title == "101 messages restored"
 	})

@@ -5,7 +5,6 @@ package main
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
@@ -27,13 +26,13 @@ func TestGreylistPostfix(t *testing.T) {
 	}
 	c.Quit()
 	const told = "451 4.7.1 [greylist.new] Try again in 1 second"
-	smtptest.Await(t, time.Minute, "both deferrals in Postfix's log", func() bool {
+	smtptest.Await(t, smtptest.Patience, "both deferrals in Postfix's log", func() bool {
 		log := postfix.Log()
 		return strings.Contains(log, told) && strings.Contains(log, "in reply to RCPT TO") && strings.Contains(log, "in reply to end of DATA")
 	})
 	postfix.SendFrom("127.0.0.9")
-	smtptest.Await(t, time.Minute, "both messages at the server", func() bool { return len(s.server.Messages()) >= 2 })
-	smtptest.Await(t, time.Minute, "an empty queue", func() bool { return postfix.Queued() == 0 })
+	smtptest.Await(t, smtptest.Patience, "both messages at the server", func() bool { return len(s.server.Messages()) >= 2 })
+	smtptest.Await(t, smtptest.Patience, "an empty queue", func() bool { return postfix.Queued() == 0 })
 	if all := s.server.Messages(); len(all) != 2 || len(all[0].Rcpt)+len(all[1].Rcpt) != 4 {
 		t.Errorf("%d messages at the server, want 2 with 2 recipients each", len(all))
 	}

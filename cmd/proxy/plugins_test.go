@@ -210,7 +210,7 @@ func BenchmarkPlugins(b *testing.B) {
 		}
 		defer proxy.Wait()
 		defer proxy.Process.Kill()
-		smtptest.Await(b, time.Minute, "the greeting", func() bool { _, err := greet(address); return err == nil })
+		smtptest.Await(b, smtptest.Patience, "the greeting", func() bool { _, err := greet(address); return err == nil })
 		c := smtptest.Dial(b, address)
 		c.Hello()
 		clients, pids = append(clients, c), append(pids, proxy.Process.Pid)

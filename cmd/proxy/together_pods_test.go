@@ -40,7 +40,6 @@ user_rules:
   - {name: odd, when: 'header("subject") contains "odd"', score: 5}
 `
 
-
 // startTogether starts the pods. If redis is not nil, they know nothing else of each other.
 func startTogether(t *testing.T, redis *smtptest.Redis) *together {
 	return startTogetherWith(t, redis, togetherSettings)

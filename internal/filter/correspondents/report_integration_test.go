@@ -5,7 +5,6 @@ package correspondents
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"sluice/internal/testkit/smtptest"
 )
@@ -48,7 +47,7 @@ func TestBouncesOfRealServers(t *testing.T) {
 			}
 			c.Quit()
 			var all []string
-			smtptest.Await(t, time.Minute, "four bounces", func() bool {
+			smtptest.Await(t, smtptest.Patience, "four bounces", func() bool {
 				all = bounces()
 				for _, m := range next.Messages() {
 					all = append(all, string(m.Content))

@@ -214,7 +214,7 @@ func TestDiscoveryIsSharedAndKeysRotate(t *testing.T) {
 	for range 2 {
 		// QUIRK: for a moment after it has fetched keys, go-oidc answers a new fetch with the same ones.
 		var err error
-		smtptest.Await(t, time.Minute, "request for the new key", func() bool {
+		smtptest.Await(t, smtptest.Patience, "request for the new key", func() bool {
 			before := s.mock.Asked(oidctest.Keys)
 			_, err = s.signIn(t, claims{"email": ann}, nil, nil)
 			return s.mock.Asked(oidctest.Keys) > before

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
@@ -33,15 +32,15 @@ func TestPostfixAndDovecot(t *testing.T) {
 	}
 	r.run()
 	send("before", "ann@y.test")
-	smtptest.Await(t, time.Minute, "the first message", func() bool { return strings.Contains(postfix.Log(), "status=sent") })
+	smtptest.Await(t, smtptest.Patience, "the first message", func() bool { return strings.Contains(postfix.Log(), "status=sent") })
 	away.Store(true)
 	cut()
 	send("meanwhile", "ann@y.test", "new@y.test")
-	smtptest.Await(t, time.Minute, "a spooled and a deferred recipient", func() bool {
+	smtptest.Await(t, smtptest.Patience, "a spooled and a deferred recipient", func() bool {
 		return strings.Contains(postfix.Log(), "status=sent ("+spooled) && strings.Contains(postfix.Log(), "status=deferred")
 	})
 	away.Store(false)
-	smtptest.Await(t, time.Minute, "empty queues", func() bool { return postfix.Queued() == 0 && r.waiting(".dot\r\n") == nil })
+	smtptest.Await(t, smtptest.Patience, "empty queues", func() bool { return postfix.Queued() == 0 && r.waiting(".dot\r\n") == nil })
 	for name, n := range map[string]int{"ann": 2, "new": 1} {
 		got := dovecot.Mailbox(name).Delivered()
 		if len(got) != n || slices.ContainsFunc(got, func(m []byte) bool {

@@ -272,7 +272,7 @@ func TestMailIsDrainedWhateverTheBreakerSays(t *testing.T) {
 		t.Error("new mail does not go straight to the server")
 	}
 	r.run()
-	smtptest.Await(t, time.Minute, "a record of each delivery with the id of its arrival", func() bool {
+	smtptest.Await(t, smtptest.Patience, "a record of each delivery with the id of its arrival", func() bool {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		var came, went []string

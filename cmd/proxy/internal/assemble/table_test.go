@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"sluice/cluster"
 	"sluice/config"
@@ -154,7 +153,7 @@ func TestWorkersRunOnlyAfterAGoodBuild(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		smtptest.Await(t, time.Minute, "the worker's end", func() bool {
+		smtptest.Await(t, smtptest.Patience, "the worker's end", func() bool {
 			_, err := os.Stat("/proc/" + strings.TrimSpace(string(pid)))
 			return err != nil
 		})

@@ -356,7 +356,7 @@ func TestOwnMailFollowsTheHostname(t *testing.T) {
 	r := httptest.NewRequest("POST", "/login", strings.NewReader("address=ann@y.test"))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	h.console.ServeHTTP(httptest.NewRecorder(), r)
-	smtptest.Await(t, time.Minute, "sign-in mail", func() bool { return len(h.remote.Messages()) > 0 })
+	smtptest.Await(t, smtptest.Patience, "sign-in mail", func() bool { return len(h.remote.Messages()) > 0 })
 	if got := string(h.last()); !strings.Contains(got, "<filter@new.test>") {
 		t.Errorf("sign-in mail:\n%.600s", got)
 	}

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	oracle "github.com/emersion/go-msgauth/dkim"
 
@@ -56,7 +55,7 @@ func startHostWith(t *testing.T, configuration func(dns, remote string) string) 
 		<-ended
 		h.Close()
 	})
-	smtptest.Await(t, time.Minute, "readiness", func() bool { return h.unready.Load() == nil })
+	smtptest.Await(t, smtptest.Patience, "readiness", func() bool { return h.unready.Load() == nil })
 	return h
 }
 
@@ -130,7 +129,7 @@ func TestSigning(t *testing.T) {
 	r, e := makeSigningKey(t, signing.RSA), makeSigningKey(t, signing.Ed25519)
 	h := startSmartHost(t, fmt.Sprintf("dkim: [{domain: X.test, selector: r, key: %q}, {domain: x.test, selector: e, key: %q}, {domain: y.test, selector: r, key: %[1]q}]", r, e))
 	const unconfirmed = "does not confirm r._domainkey.x.test (no key)"
-	smtptest.Await(t, time.Minute, "the status line", func() bool { return h.hasProblem(unconfirmed) })
+	smtptest.Await(t, smtptest.Patience, "the status line", func() bool { return h.hasProblem(unconfirmed) })
 	var page strings.Builder
 	if h.writeMetrics(&page); !strings.Contains(page.String(), "\nsluice_dkim_keys_unconfirmed 3\n") {
 		t.Error("the gauge is not 3")
@@ -139,7 +138,7 @@ func TestSigning(t *testing.T) {
 	if _, err := h.reload(); err != nil {
 		t.Fatal(err)
 	}
-	smtptest.Await(t, time.Minute, "the end of the status line", func() bool { return !h.hasProblem("does not confirm") })
+	smtptest.Await(t, smtptest.Patience, "the end of the status line", func() bool { return !h.hasProblem("does not confirm") })
 
 	const both = "x.test x.test"
 	for _, c := range []struct{ message, want string }{
