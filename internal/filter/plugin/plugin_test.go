@@ -339,6 +339,7 @@ func TestWaitForIdentitiesIsAddedToTheDeadline(t *testing.T) {
 }
 
 func TestStartErrors(t *testing.T) {
+	smtptest.Long(t)
 	t.Parallel()
 	saying := func(hello string) Settings {
 		s := command("m")
@@ -382,6 +383,7 @@ func TestStartErrors(t *testing.T) {
 }
 
 func TestNoHello(t *testing.T) {
+	smtptest.Long(t)
 	defer func(before time.Duration) { helloWait = before }(helloWait)
 	helloWait = brief
 	sleeper, mute := settings("m"), wasm(nil)
@@ -468,6 +470,7 @@ func TestUnchangedWasmKeepsItsWorkers(t *testing.T) {
 }
 
 func TestReloadsLeaveNothing(t *testing.T) {
+	smtptest.Long(t)
 	s := settings("m")
 	s.Command = []string{"/bin/sh", "-c", `printf 'hello 9\n{"abi":1}'; while read -r line; do :; done`}
 	r := newRig(t)
