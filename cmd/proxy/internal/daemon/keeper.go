@@ -12,6 +12,7 @@ import (
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/pace"
 	"sluice/internal/cluster/persist"
 	"sluice/reports"
 )
@@ -76,10 +77,8 @@ func (p *Proxy) acceptSeeds(stored [][]byte, own []reports.Keys) {
 func (p *Proxy) runKeeper(ctx context.Context) {
 	k := p.keeper
 	for p.pod.Ready() != nil { // what other pods know is newer than any store
-		select {
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, readyEvery) {
 			return
-		case <-time.After(readyEvery):
 		}
 	}
 	wait, learned := restoreWait, p.pod.Remembers() > time.Since(p.began)+time.Second

@@ -10,6 +10,7 @@ import (
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
+	"sluice/internal/cluster/pace"
 )
 
 // A row names a service and opens it. open may use what the rows above it have set in the Proxy, but no State is in
@@ -125,9 +126,7 @@ func (p *Proxy) enter(ctx context.Context, running *sync.WaitGroup, failed func(
 	}
 	for err := p.checkReady(); err != nil; err = p.checkReady() {
 		p.notReady("starting: " + err.Error())
-		select {
-		case <-time.After(readyEvery):
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, readyEvery) {
 			return
 		}
 	}
