@@ -38,8 +38,8 @@ func (d *decoder) hideContent(text, file string, at Position, path string) strin
 	return text
 }
 
-// hostOrAddress matches a domain, a host with a port, and a mailbox.
-var hostOrAddress = regexp.MustCompile(`^([a-z0-9._-]+@)?[a-z0-9-]*(\.[a-z0-9-]+)+(:\d+)?$`)
+// hostOrAddress matches a domain, a host with a port, a mailbox, and a path such as certs/key.pem.
+var hostOrAddress = regexp.MustCompile(`^([a-z0-9._-]+@|([a-z0-9._-]+/)+)?[a-z0-9-]*(\.[a-z0-9-]+)+(:\d+)?$`)
 
 // hideVariable hides the value of an environment variable, since that is how containers get their secrets. It leaves
 // those that are plainly none, as the error helps more with them: a short word, a path, a host or a network.

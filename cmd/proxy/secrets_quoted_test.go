@@ -298,6 +298,7 @@ func TestErrorsWithoutSecretsSayWhatToWrite(t *testing.T) {
 		{line: fmt.Sprintf("subject_mark: %q", listPlanted()[2].text), begins: `-:4:15: warning: "subject_mark" has a private key in it`},
 		// Other values are quoted.
 		{line: fmt.Sprintf(dkim, "/nonexistent/key.pem"), begins: "-:4:51: open /nonexistent/key.pem: no such file or directory"},
+		{"", "SLUICE_ROUTES__0__CA", "certs/absent.pem", "environment", "open certs/absent.pem: no such file or directory"},
 		{line: "lookahead: 256 kilobytes", begins: `-:4:12: "lookahead": want a size`, ends: `got "256 kilobytes"`},
 		{"", "SLUICE_ROUTES__0__SERVERS__0__ADDRESS", "mail.y.test", "environment", `got "mail.y.test"; write "mail.y.test:25" or the like`},
 	} {
