@@ -26,8 +26,7 @@ func fitSet(ctx context.Context, all []*example) *model {
 	if first == nil {
 		return nil
 	}
-	firstTests := first.tests
-	if first.tests = nil; len(first.dissenters) == 0 || !hasSeveralTenants(all) {
+	if len(first.dissenters) == 0 || !hasSeveralTenants(all) {
 		return first
 	}
 	if !first.counts() {
@@ -42,10 +41,10 @@ func fitSet(ctx context.Context, all []*example) *model {
 	switch {
 	case second == nil:
 		return nil
-	case !second.counts(), first.counts() && !isMuchBetter(second.tests, firstTests):
+	case !second.counts(), first.counts() && !isMuchBetter(second.tests, first.tests):
 		return first
 	}
-	second.leftOut, second.tests = first.dissenters, nil
+	second.leftOut = first.dissenters
 	return second
 }
 

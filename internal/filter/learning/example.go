@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"time"
 
 	"github.com/zeebo/xxh3"
 )
@@ -29,7 +30,7 @@ type label struct {
 	Source   source
 	Spam     bool
 	Undone   bool   // a person has taken the label back: the example teaches nothing
-	Reporter uint64 // of byUser
+	Reporter uint64 // of byUser; see also isFiled
 	Labelled int64  // Unix time in nanoseconds
 }
 
@@ -55,6 +56,21 @@ func (h *head) makeID() uint64 {
 	return xxh3.Hash(b[:])
 }
 
+// isFiled reports whether the label is that of a folder. Such an example has its sender as Reporter, so that versions
+// without Lessons take it for a report, and no user's share limits it.
+func (h *head) isFiled() bool { return h.isPersonal() && h.Reporter == h.Sender }
+
+// isReported reports whether a person has judged this very message.
+func (h *head) isReported() bool { return h.isPersonal() && !h.isFiled() }
+
+// dated returns the time by which the newest examples are chosen.
+func (h *head) dated() int64 {
+	if h.isFiled() && !h.Undone {
+		return h.Arrived
+	}
+	return h.Labelled
+}
+
 // replaces reports whether h is the label to keep of two for one example. An operator's replaces a
 // user's, and a person's any other; among equals the later one wins. All pods decide alike.
 func (h *head) replaces(other *head) bool {
@@ -67,6 +83,13 @@ func (h *head) replaces(other *head) bool {
 type example struct {
 	head
 	features
+}
+
+// makeUndone returns what takes an example out on all pods.
+func (x *example) makeUndone() *example {
+	undone := &example{head: x.head}
+	undone.Undone, undone.Labelled = true, max(time.Now().UnixNano(), x.Labelled+1)
+	return undone
 }
 
 // exampleOverhead is what an example takes besides its features, with its places in lists and maps:

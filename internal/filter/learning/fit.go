@@ -43,7 +43,7 @@ type model struct {
 
 	sole     uint64            // see findSoleTeacher; 0: none
 	accusers map[uint64]uint64 // see listAccusers
-	tests    []test            // of all examples; fitSet drops them
+	tests    []test            // of all examples; the model in force has none
 }
 
 // counts reports whether the model has shown that it tells spam from good mail.
@@ -53,6 +53,17 @@ func (m *model) findsSpam() bool { return 4*m.spamAbove >= m.spam }
 
 // sparesGood allows 5 % and one, as some good examples are spam that nobody has reported.
 func (m *model) sparesGood() bool { return 20*(m.goodAbove-1) <= m.good }
+
+// countPoints returns the points for a stranger's message with this sum.
+func (m *model) countPoints(sum float64) float64 {
+	switch {
+	case sum <= m.median:
+		return goodPoints
+	case sum < m.edge:
+		return 0
+	}
+	return strangerPoints
+}
 
 // describeLack returns why the model does not count, for people, or "".
 func (m *model) describeLack() string {

@@ -45,7 +45,9 @@ type Learner struct {
 	waiting  waiting
 	opinions chan Opinion
 	reset    chan struct{} // the settings have changed
+	offered  chan struct{} // another pod has brought examples that should count at once
 	keeper   keeper
+	teaching atomic.Bool // a Lesson is open
 
 	fetching sync.Mutex        // held while another pod is asked; guards cursors
 	cursors  map[string]uint64 // by pod: its last change that is merged here
@@ -61,7 +63,7 @@ type Learner struct {
 func New(c Config, s Settings) *Learner {
 	l := &Learner{
 		config: c, key: newKey(c.Key), opinions: make(chan Opinion, mostOpinions), reset: make(chan struct{}, 1),
-		cursors: map[string]uint64{}, set: set{entries: map[uint64]entry{}},
+		offered: make(chan struct{}, 1), cursors: map[string]uint64{}, set: set{entries: map[uint64]entry{}},
 	}
 	l.model.Store(new(model))
 	l.Set(s)
@@ -78,7 +80,7 @@ func (l *Learner) Set(s Settings) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.set.room = l.countRoom() * 5 / 16 // twice, and an eighth of it for opinions: 0.66 of all
+	l.set.room = l.countLabelRoom()
 	l.set.trim()
 	l.set.changes++
 	l.mergeLocked(nil)
@@ -95,6 +97,10 @@ func (l *Learner) countRoom() int64 {
 	}
 	return 0
 }
+
+// countLabelRoom returns the memory for the examples of one label. Twice that, and three eighths of it for examples
+// without features, is 0.74 of all.
+func (l *Learner) countLabelRoom() int64 { return l.countRoom() * 5 / 16 }
 
 // mergeLocked enters examples, and leaves the rest of the memory to those that wait. The caller must hold mu.
 func (l *Learner) mergeLocked(all []*example) {
@@ -114,6 +120,13 @@ func (l *Learner) listExamples() []*example {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.set.list()
+}
+
+// findByID returns a labelled example, or nil.
+func (l *Learner) findByID(id uint64) *example {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.set.entries[id].example
 }
 
 // Start gets the examples of the other pods, of the process that this one replaces, and of the stores,
@@ -137,6 +150,7 @@ func (l *Learner) Run(ctx context.Context) {
 	for {
 		select {
 		case <-time.After(l.settings.Load().Every):
+		case <-l.offered:
 		case <-l.reset:
 			l.fetching.Lock()
 			clear(l.cursors) // there may be room for more
@@ -190,22 +204,39 @@ func (l *Learner) promote() {
 func (l *Learner) refit(ctx context.Context) {
 	l.fitting.Lock()
 	defer l.fitting.Unlock()
-	l.mu.Lock()
-	changes := l.set.changes
-	l.mu.Unlock()
-	if changes == l.fitted {
-		return
+	if l.countChanges() != l.fitted {
+		l.fitLocked(ctx)
 	}
+}
+
+// fitAnew replaces the model, and returns it with its tests. If ctx ends first, it returns the old one without any.
+func (l *Learner) fitAnew(ctx context.Context) (*model, []test) {
+	l.fitting.Lock()
+	defer l.fitting.Unlock()
+	tests := l.fitLocked(ctx)
+	return l.model.Load(), tests
+}
+
+func (l *Learner) countChanges() uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.set.changes
+}
+
+// fitLocked replaces the model, and returns its tests. The caller must hold fitting.
+func (l *Learner) fitLocked(ctx context.Context) (tests []test) {
+	changes := l.countChanges()
 	next := fitSet(ctx, l.listExamples())
 	if next == nil {
-		return
+		return nil
 	}
-	l.fitted = changes
+	l.fitted, tests, next.tests = changes, next.tests, nil
 	if before := l.model.Swap(next); next.counts() && (!before.counts() || len(next.leftOut) != len(before.leftOut)) {
 		l.config.Log.Info("the learned score counts", "good", next.good, "spam", next.spam, "tenants_left_out", len(next.leftOut))
 	} else if before.counts() && !next.counts() {
 		l.config.Log.Info("the learned score no longer counts", "reason", next.describeLack())
 	}
+	return tests
 }
 
 // Stop passes the latest labels to the other pods and the stores. An error is that of the stores.

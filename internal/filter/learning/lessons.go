@@ -28,7 +28,7 @@ func findStandings(all []*example) standings {
 			r.tenant = 0
 		}
 		switch last := s.words[r]; {
-		case x.Undone:
+		case x.Undone, x.isFiled(): // folders have mistakes
 		case !x.isPersonal():
 			s.stopped[x.Sender] = s.stopped[x.Sender] || x.Spam
 		case last == nil || x.Labelled > last.Labelled || x.Labelled == last.Labelled && x.ID > last.ID:
@@ -62,6 +62,9 @@ func (s *standings) teaches(x *example) bool {
 		return false
 	case x.Source == byStanding:
 		return s.isTrusted(x)
+	case x.isFiled() && !x.Spam:
+		word := s.findWord(x)
+		return word == nil || !word.Spam
 	case x.Source == byScore:
 		return !s.known[x.Sender] && !s.isTrusted(x)
 	case x.Source == byUser && x.Spam: // people report newsletters that others want

@@ -136,7 +136,7 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	x.Arrived, x.Known = time.Now().UnixNano(), placing.Standing == sender.Familiar
 	x.Tenant = k.hashTenant(e)
 	x.ID = x.makeID()
-	suspect := r.sumOthers() >= tagScore
+	suspect := sumOthers(r.channel) >= tagScore
 	_, disliked := sender.Disliked.LastOfOutcome(o) // one tenant's reports must not count twice, and beyond their share
 	released := slices.IndexFunc(o.Recipients, func(to filter.RecipientOutcome) bool { return to.Released && to.Verdict == "delivered" })
 	switch {
@@ -177,8 +177,8 @@ func (k *key) hashSender(s *sender.Sender, shared *sites.List) uint64 {
 const tagScore = 6
 
 // sumOthers returns the points that other modules gave, before anybody's settings changed them.
-func (r *reading) sumOthers() (sum float64) {
-	r.channel.EachFinding(func(f policy.Finding) {
+func sumOthers(ch *filter.Channel) (sum float64) {
+	ch.EachFinding(func(f policy.Finding) {
 		if f.Module != moduleName {
 			sum += f.Score
 		}
@@ -211,7 +211,8 @@ type Sample struct {
 	text    uint64
 	atOnce  uint64 // see hashTextAtOnce
 	sender  uint64
-	claimed uint64 // the sender that it would have if From were proven
+	claimed uint64  // the sender that it would have if From were proven
+	points  float64 // of the modules for content
 }
 
 // A Sampler is a module that reads a reported message as Module would have. The chain needs the
@@ -237,6 +238,7 @@ func (m *Sampler) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel
 	s.take = func(s *scanner) {
 		from.Name, from.Other = m.Proven, m.Other
 		m.Sample = &Sample{features: s.complete(&from, m.Traced), text: s.text, atOnce: s.atOnce, sender: k.hashSender(&from, m.Sites)}
+		m.Sample.points = sumOthers(ch)
 		if !m.Traced {
 			m.Sample.claimed = k.hash(ofSender, sender.NameOf(from.Author, m.Sites))
 		}

@@ -98,11 +98,16 @@ const (
 	goodShelf = iota
 	spamShelf
 	opinionShelf // examples that have no features
+	// Filed examples that were taken out. All must fit, or other pods would keep some.
+	unfiledGoodShelf
+	unfiledSpamShelf
 	shelves
 )
 
 func (x *example) chooseShelf() int {
 	switch {
+	case x.isFiled() && x.Undone:
+		return unfiledGoodShelf + btoi(x.Spam)
 	case x.sizes == [groups]uint16{}:
 		return opinionShelf
 	case x.Spam:
@@ -111,9 +116,9 @@ func (x *example) chooseShelf() int {
 	return goodShelf
 }
 
-// sortNewestFirst sorts examples by the time of their label.
+// sortNewestFirst sorts examples by the time of their label, or of their arrival if they are filed.
 func sortNewestFirst(all []*example) {
-	slices.SortFunc(all, func(a, b *example) int { return cmp.Or(cmp.Compare(b.Labelled, a.Labelled), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(all, func(a, b *example) int { return cmp.Or(cmp.Compare(b.dated(), a.dated()), cmp.Compare(a.ID, b.ID)) })
 }
 
 // A quota counts the examples of senders, users or tenants.
@@ -129,7 +134,7 @@ type quotaKey struct {
 func splitSurplus(all []*example, room int64) (kept, surplus []*example) {
 	sortNewestFirst(all)
 	// What people said of a sender outlasts his further mail.
-	slices.SortStableFunc(all, func(a, b *example) int { return cmp.Compare(btoi(b.isPersonal()), btoi(a.isPersonal())) })
+	slices.SortStableFunc(all, func(a, b *example) int { return cmp.Compare(btoi(b.isReported()), btoi(a.isReported())) })
 	senders := quota{}
 	all = slices.DeleteFunc(all, func(x *example) bool {
 		key := quotaKey{x.chooseShelf(), x.Sender}
@@ -142,7 +147,7 @@ func splitSurplus(all []*example, room int64) (kept, surplus []*example) {
 	several := hasSeveralTenants(all)
 	users, tenants := quota{}, quota{}
 	var count [shelves]int
-	left := [shelves]int64{room, room, room / 8}
+	left := [shelves]int64{room, room, room / 8, room / 8, room / 8}
 	for _, x := range all {
 		shelf := x.chooseShelf()
 		user, tenant := quotaKey{shelf, x.Reporter}, quotaKey{shelf, x.Tenant}

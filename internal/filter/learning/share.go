@@ -29,7 +29,7 @@ const (
 	askExamples = 2 // IDs -> those examples
 	askFind     = 3 // a query -> the example that fits best, if any
 	askWaiting  = 4 // a position -> the next one, a flag for each of a batch (1: harmless), and the examples
-	askFetch    = 5 // the name of a pod that stops -> nothing, once its examples are fetched
+	askFetch    = 5 // the name of a pod that stops, or has had a Lesson -> nothing, once its examples are fetched
 )
 
 // batch is the number of examples in one answer: 128, about half a megabyte.
@@ -76,6 +76,10 @@ func (l *Learner) answer(ctx context.Context, call []byte) []byte {
 		return l.appendWaiting(b, word(0))
 	case question == askFetch:
 		l.fetchFrom(ctx, string(body))
+		select {
+		case l.offered <- struct{}{}:
+		default:
+		}
 		return b
 	}
 	return nil

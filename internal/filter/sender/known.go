@@ -16,8 +16,8 @@ type Memory interface {
 // spam is authenticated too, and some is delivered.
 //
 // People decide first: the latest release or report of the tenant, or of an operator. Without one,
-// a sender is known After his first clean message, or once the tenant has written to him, unless mail
-// of his was stopped. Each of these facts is forgotten 36 days after it last happened.
+// a sender is known After his first clean message, or once the tenant has written to him or has his mail in
+// its folders, unless mail of his was stopped. Each of these facts is forgotten 36 days after it last happened.
 //
 // It has no state of its own, and its methods hardly wait. They ignore an empty name. The nil Known
 // knows nobody.
@@ -56,8 +56,11 @@ func (k *Known) Standing(tenant, name string) Standing {
 	if k == nil || name == "" {
 		return Stranger
 	}
-	const ofTenant, ofOperator, first, stop, pardon, written = 0, 1, 2, 3, 4, 5
-	subjects := [...][]byte{opinionOf(tenant, name), opinionOf("", name), subjectOf("seen", name), subjectOf("stopped", name), subjectOf("pardoned", name), nil}
+	const ofTenant, ofOperator, first, stop, pardon, filed, filedForAll, written = 0, 1, 2, 3, 4, 5, 6, 7
+	subjects := [...][]byte{
+		opinionOf(tenant, name), opinionOf("", name), subjectOf("seen", name), subjectOf("stopped", name), subjectOf("pardoned", name),
+		subjectOf(filedBy(tenant), name), subjectOf(filedBy(""), name), nil,
+	}
 	asked := subjects[:written]
 	if k.Relays {
 		asked = append(asked, subjectOf(writtenBy(tenant), name))
@@ -79,7 +82,7 @@ func (k *Known) Standing(tenant, name string) Standing {
 	case opinion == vouched:
 		return Familiar
 	case values[stop] == stopped:
-	case values[first] == seen && ages[first] >= k.After, k.Relays && values[written] == seen:
+	case values[first] == seen && ages[first] >= k.After, k.Relays && values[written] == seen, values[filed] == seen, values[filedForAll] == seen:
 		return Familiar
 	}
 	return Stranger

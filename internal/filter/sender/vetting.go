@@ -19,7 +19,7 @@ func (m Module) vet(p Placing, e *filter.Envelope, ch *filter.Channel) Placing {
 	}
 	v := &Vet{Sender: p.Sender}
 	if Vetting.Publish(ch, v); !v.Doubted {
-		m.Known.keep(p.Name, "passed", seen)
+		m.Known.Pass(p.Name)
 		return p
 	}
 	subjects := [][]byte{subjectOf("passed", p.Name), opinionOf("", p.Name), opinionOf(e.Recipients[0].Tenant(), p.Name)}

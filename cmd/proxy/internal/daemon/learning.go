@@ -101,17 +101,24 @@ func (p *Proxy) readSample(ctx context.Context, conf site.Config, l reports.Less
 		return nil
 	}
 	s := &learning.Sampler{Learner: p.learner, Sites: conf.KnownSites, Traced: l.Traced, Proven: l.Name, Other: l.Other}
+	p.passToSampler(ctx, s, l.Message, time.Now())
+	return s.Sample
+}
+
+// passToSampler passes a message through the modules whose findings are features, as if it arrived at the given time.
+func (p *Proxy) passToSampler(ctx context.Context, s *learning.Sampler, message []byte, at time.Time) {
+	conf := p.site.Config()
 	modules, err := filter.New(
 		filter.Entry{Module: p.contentModule(conf)}, filter.Entry{Module: attachment.Module{}},
-		filter.Entry{Module: headers.Module{Sites: conf.KnownSites}}, filter.Entry{Module: links.Module{Sites: conf.KnownSites}},
+		filter.Entry{Module: headers.Module{Sites: conf.KnownSites, Now: func() time.Time { return at }}},
+		filter.Entry{Module: links.Module{Sites: conf.KnownSites}},
 		sender.Module{Alone: true}.Entry(), filter.Entry{Module: s},
 	)
 	if err != nil {
 		p.log.Error("a report is not learned from", "error", err)
-		return nil
+		return
 	}
-	assemble.Send(ctx, modules, l.Message)
-	return s.Sample
+	assemble.Send(ctx, modules, message)
 }
 
 func (p *Proxy) writeLearnedGauges(w io.Writer) {
