@@ -8,7 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
@@ -126,20 +127,20 @@ const checksAtOnce = 16
 // tryDirectories reads all directories of the file.
 func tryDirectories(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver) []directoryResult {
 	tenants := slices.Sorted(maps.Keys(l.Directories.Sources))
-	all, slots := make([]directoryResult, len(tenants)), make(chan struct{}, checksAtOnce)
-	var running sync.WaitGroup
+	all := make([]directoryResult, len(tenants))
+	var running errgroup.Group
+	running.SetLimit(checksAtOnce)
 	for i, tenant := range tenants {
-		slots <- struct{}{}
-		running.Go(func() {
-			defer func() { <-slots }()
+		running.Go(func() error {
 			all[i].Directory = policy.TenantOwner + tenant
 			if reading, err := readDirectory(ctx, l, resolver, tenant); err != nil {
 				all[i].Problem = err.Error()
 			} else {
 				all[i].Works, all[i].Found = true, describeReading(reading)
 			}
+			return nil
 		})
 	}
-	running.Wait()
+	_ = running.Wait() // none fails
 	return all
 }

@@ -8,7 +8,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"sluice/filter"
 	"sluice/filter/auth"
@@ -45,16 +46,15 @@ func (l *Loaded) CheckExchangers(ctx context.Context, resolver auth.Resolver) []
 	c := exchangerCheck{resolver: resolver, l: l}
 	c.own, _ = LookUpHost(ctx, c.resolver, string(l.Hostname)) // behind NAT these are not local
 	found := make([][]ExchangerWarning, len(domains))
-	room := make(chan struct{}, domainsAtOnce)
-	var running sync.WaitGroup
+	var running errgroup.Group
+	running.SetLimit(domainsAtOnce)
 	for i, domain := range domains {
-		room <- struct{}{}
-		running.Go(func() {
-			defer func() { <-room }()
+		running.Go(func() error {
 			found[i] = c.checkDomain(ctx, domain)
+			return nil
 		})
 	}
-	running.Wait()
+	_ = running.Wait() // none fails
 	return slices.Concat(found...)
 }
 

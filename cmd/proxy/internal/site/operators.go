@@ -6,6 +6,7 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
+	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -49,13 +50,10 @@ func (s *Site) standsFor(conf *assemble.Loaded, address, mailbox string) bool {
 // CommandName is the author of changes by commands, as the list of changes shows it.
 const CommandName = "command"
 
-func folded(texts []string) []string {
-	out := make([]string, len(texts))
-	for i, t := range texts {
-		out[i] = strings.ToLower(t)
-	}
-	return out
-}
-
 // Operators returns the addresses under console.operators.
-func (s *Site) Operators() []string { return folded(s.conf().Console.Operators) }
+func (s *Site) Operators() (all []string) {
+	for _, text := range s.conf().Console.Operators {
+		all = append(all, mailaddr.Fold(text))
+	}
+	return all
+}
