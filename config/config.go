@@ -71,6 +71,7 @@ type Config struct {
 	Cluster    Cluster    `key:"cluster" restart:"yes" doc:"What several instances of Sluice (pods) share: greylisted and known senders, reputation, replies that got lost. A single instance needs no setting here. See operate/cluster.md."`
 	DNS        DNS        `key:"dns" doc:"Name servers for routes, senders' names and all modules."`
 	DNSLists   []DNSList  `key:"dns_lists" doc:"DNS lists that are asked about senders and about links in messages. Unset: none."`
+	LinkLists  []linkList `key:"link_lists" doc:"Lists of phishing and malware links, which are fetched by URL and held in memory; at most 16. See operate/link-lists.md. Unset: none."`
 	Limits     Limits     `key:"limits" doc:"Limits for senders."`
 	Timeouts   Timeouts   `key:"timeouts" doc:"Limits for every wait."`
 	Shutdown   Shutdown   `key:"shutdown" doc:"How long a stop may take."`

@@ -164,6 +164,11 @@ tenants:
 #   - {preset: dnswl}                  # a list of good servers
 #   - {name: psbl, zone: psbl.surriel.com, score: 2}   # a list without a preset
 
+# Lists of phishing and malware links. Sluice fetches only those that you name here; docs/operate/link-lists.md has their terms.
+# link_lists:
+#   - {preset: phishing-database}
+#   - {url: "https://lists.firm.test/bad-links.txt", every: 10m}
+
 dns:                                 # unset: the servers in /etc/resolv.conf
   # servers: [127.0.0.1]             # best is a name server on this host that validates DNSSEC
   timeout: 5s

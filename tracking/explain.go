@@ -93,6 +93,7 @@ var explanations = []Explanation{
 	{rule: "spamd.", Why: "it looks like spam", Told: "It looks like advertising sent to many people.", Helps: []Help{plainText}, AboutSender: true},
 	{rule: "milter.spam", Why: "it looks like spam", Told: "It looks like advertising sent to many people.", Helps: []Help{plainText}, AboutSender: true},
 	{rule: "milter.", Why: "another mail filter here refuses it", Told: "Another mail filter here refuses it.", Helps: []Help{plainText}},
+	{rule: "links.listed", Why: "it has a link that is known for fraud or malware", Told: "A link in it is on a list of dangerous sites.", Helps: []Help{plainText}},
 	{rule: "links.mismatch", Why: "its links lead elsewhere than they say", Told: "Links in it lead elsewhere than they say.",
 		Helps: []Help{{"Write out the links", "Put the address itself into the text, instead of words with a link behind them."}}},
 	{rule: "links.mixed", Why: "its links imitate the names of other sites", Told: "Links in it use letters that look like others.", Helps: []Help{plainText}},

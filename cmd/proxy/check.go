@@ -37,7 +37,7 @@ type checkConfigCommand struct {
 	File    string `arg:"" help:"Configuration file; - is standard input."`
 	Strict  bool   `help:"Exit with 2 if there are warnings."`
 	JSON    bool   `help:"Print a JSON object a problem."`
-	Connect bool   `help:"If it is good, try every server of every route, every engine, every DNS list, every store, every directory, every issuer, Redis and the DNS records of outgoing mail, and print what was found, a line each."`
+	Connect bool   `help:"If it is good, try every server of every route, every engine, every DNS list, every link list, every store, every directory, every issuer, Redis and the DNS records of outgoing mail, and print what was found, a line each."`
 	configFlags
 }
 
@@ -88,7 +88,7 @@ func (c *checkConfigCommand) Run(a *app) error {
 	return nil
 }
 
-// connect tries the servers, the engines, the DNS lists, the stores and Redis. It fails if one does not work.
+// connect tries the servers, the engines, the DNS lists, the link lists, the stores and Redis. It fails if one does not work.
 func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 	resolver := dns.New(l.DNSSettings())
 	defer resolver.Close()
@@ -119,6 +119,9 @@ func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 	}
 	for _, r := range l.NewDNSLists(resolver, nil).Check(a.ctx) {
 		show(r, r.Works)
+	}
+	for _, s := range l.ReadLinkLists(a.ctx).Statuses() {
+		show(s, s.Works)
 	}
 	for _, w := range l.CheckExchangers(a.ctx, resolver) {
 		show(w, w.Works)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -14,6 +15,7 @@ import (
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter"
+	"sluice/internal/filter/linklist"
 	"sluice/stream/wire"
 )
 
@@ -23,6 +25,7 @@ type scanCommand struct {
 	Explain bool     `help:"Explain each rule, and print the thresholds."`
 	Quiet   bool     `help:"Print only the disposition of each message."`
 	Online  bool     `help:"Ask the DNS: for DKIM and DMARC, and with --ip for SPF and the sender's host name. Otherwise it is never asked."`
+	Lists   bool     `name:"link-lists" help:"Fetch the link_lists of --config, and compare links with them. Otherwise they are not used."`
 	IP      string   `name:"ip" help:"Address that the message came from." placeholder:"ADDR"`
 	Helo    string   `help:"Name that the sender gave. Unset: its address in brackets." placeholder:"NAME"`
 	From    string   `help:"Reverse-path; <> is the null sender." placeholder:"MAILBOX"`
@@ -70,6 +73,11 @@ func (c *scanCommand) Run(a *app) error {
 	if shared.Catalogue, err = daemon.ReadFeeds(a.ctx, conf); err != nil {
 		return err
 	}
+	if c.Lists {
+		if shared.ListedLinks, err = fetchLinkLists(a.ctx, conf); err != nil {
+			return err
+		}
+	}
 	s.Policy = conf.Policy
 	if err := s.SortRecipients(c.Rcpt); err != nil {
 		return err
@@ -94,6 +102,20 @@ func (c *scanCommand) Run(a *app) error {
 		return exitCode(worst)
 	}
 	return nil
+}
+
+// fetchLinkLists fails unless it has all lists, since a message would look clean without one.
+func fetchLinkLists(ctx context.Context, l *assemble.Loaded) (*linklist.Set, error) {
+	if len(l.LinkLists) == 0 {
+		return nil, errors.New("--link-lists: the configuration has no link_lists")
+	}
+	lists := l.ReadLinkLists(ctx)
+	for _, s := range lists.Statuses() {
+		if !s.Works {
+			return nil, errors.New(s.String())
+		}
+	}
+	return lists, nil
 }
 
 // sender sets the session, the sender and the recipients of s from the flags.

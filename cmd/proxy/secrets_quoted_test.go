@@ -155,6 +155,7 @@ func listSurroundings(t *testing.T, dir string) map[string]string {
 		"antivirus":       `"antivirus": {"engines": [{"name": "e", "type": "rspamd", "address": "127.0.0.1:9", "tls": true}]}`,
 		"modules":         fmt.Sprintf(`"modules": [{"name": "own", "command": [%q]}]`, filepath.Join(dir, "absent")),
 		"dns_lists":       `"dns_lists": [{"name": "list", "zone": "list.test", "score": 1}]`,
+		"link_lists":      `"link_lists": [{"url": "https://127.0.0.1:9/list"}]`,
 		"user_rules":      `"user_rules": [{"name": "own", "when": "true", "score": 1}]`,
 		"protected_names": `"protected_names": [{"name": "Ann Lee"}]`,
 		"allow":           `"allow": [{"sender": "z.test", "rules": ["literal.gtube"]}]`,

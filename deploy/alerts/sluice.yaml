@@ -42,6 +42,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Feed {{ $labels.feed }} is {{ $value | humanizeDuration }} old"}
+      - alert: SluiceLinkListFailing
+        expr: max by (instance, list) (sluice_link_list_failing) == 1
+        for: 20m
+        labels: {severity: warning}
+        annotations: {summary: "Link list {{ $labels.list }} cannot be updated on {{ $labels.instance }}"}
       - alert: SluiceNameServerDown
         expr: avg_over_time(sluice_dns_server_up[5m]) < 0.5
         for: 2m

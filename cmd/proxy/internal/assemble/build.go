@@ -13,7 +13,9 @@ import (
 	"sluice/internal/filter/abuse"
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/filter/learning"
+	"sluice/internal/filter/linklist"
 	"sluice/internal/filter/plugin"
+	"sluice/policy"
 	"sluice/reports"
 	"sluice/stream/unpack"
 )
@@ -30,6 +32,9 @@ type Shared struct {
 	Written   *correspondents.Book // needs Memory
 	Guard     *abuse.Guard         // nil: there is no chain for outgoing mail
 	Delivered bool                 // messages were delivered before, and may have our own Received field
+
+	ListedLinks   *linklist.Set           // nil: link lists are not used
+	PolicyInForce func() *policy.Snapshot // has the tenants of the API too; nil: that of the file
 
 	Host   *plugin.Host // runs other people's modules; nil: Build makes one, which Stop closes
 	Stderr io.Writer    // gets the standard error of these modules

@@ -16,6 +16,7 @@ import (
 	"sluice/filter/sites"
 	"sluice/fingerprint"
 	"sluice/internal/filter/learning"
+	"sluice/internal/filter/linklist"
 	"sluice/internal/filter/plugin"
 	"sluice/internal/outgoing/encryption"
 	"sluice/internal/outgoing/signing"
@@ -37,6 +38,8 @@ type Loaded struct {
 	Issuers     map[string]oidc.Source // by tenant
 	Ciphers     *Ciphers
 	Directories Directories
+
+	LinkListSettings []linklist.Settings // of link_lists, with their presets
 
 	providers      *reputation.Providers // of IP addresses; nil: not known
 	model          *learned.Model        // nil: there is none

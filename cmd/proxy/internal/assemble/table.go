@@ -21,6 +21,7 @@ import (
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/filter/impersonation"
 	"sluice/internal/filter/leak"
+	"sluice/internal/filter/linklist"
 	"sluice/internal/filter/sender"
 	"sluice/internal/outgoing/encryption"
 	"sluice/internal/vault/vaultmail"
@@ -104,6 +105,11 @@ var table = []module{
 	{
 		name: "links", origins: incoming | outgoing, rules: links.Rules, build: (*builder).buildLinks,
 		text: "Links in the message.",
+	},
+	{
+		name: "linklists", origins: incoming | outgoing, rules: linklist.Rules,
+		check: (*Loaded).checkLinkLists, build: (*builder).buildLinkLists,
+		text: "Lists of bad links under `link_lists`.",
 	},
 	{
 		name: "sender", origins: incoming | outgoing, rules: sender.Rules, build: (*builder).buildSender,

@@ -31,6 +31,11 @@ func describeLayers(l site.Config, learner *learning.Learner) []console.Layer {
 			Setting: "dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}]", Page: "docs/operate/dns-lists.md",
 		},
 		{
+			Name: "link_lists", Title: "Link lists", On: len(l.LinkLists) > 0,
+			How:     "Links to known phishing and malware are not recognised. Choose lists whose terms of use you meet.",
+			Setting: "link_lists: [{preset: phishing-database}]", Page: "docs/operate/link-lists.md",
+		},
+		{
 			Name: "antivirus", Title: "Antivirus", On: scans,
 			How:     "No message is scanned for viruses. Run clamd or an ICAP service, and name it.",
 			Setting: `antivirus: {engines: [{name: clamav, address: "127.0.0.1:3310"}]}`, Page: "docs/operate/antivirus.md",

@@ -57,6 +57,7 @@ func (p *Proxy) buildChains(conf site.Config) (*site.Chains, error) {
 	shared := assemble.Shared{
 		Unpacking: p.modules.unpacking, Resolver: p.dns, Log: p.log, Memory: p.pod, Catalogue: p.campaigns.catalogue(),
 		Desk: p.desk, Learner: p.learner, Written: p.newBook(conf), Host: &p.modules.host, VaultIncoming: p.shelving.entries(),
+		ListedLinks: &p.linkLists, PolicyInForce: p.site.Policy,
 	}
 	chains := &site.Chains{Local: p.reportMailbox(conf), Relay: p.prepareRelay(conf, &shared)}
 	var err error

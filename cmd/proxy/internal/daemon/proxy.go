@@ -23,6 +23,7 @@ import (
 	"sluice/dns"
 	"sluice/internal/filter/abuse"
 	"sluice/internal/filter/learning"
+	"sluice/internal/filter/linklist"
 	"sluice/maillog"
 	"sluice/quarantine"
 	"sluice/reports"
@@ -61,9 +62,10 @@ type Proxy struct {
 	pod          *pod
 	recorder     recorder
 	server       mailServer
-	keys         seal.Keys        // of links and stores
-	stores       store.Set        // has none unless the operator names some
-	campaigns    *campaigns       // nil: fingerprint.memory is 0
+	keys         seal.Keys  // of links and stores
+	stores       store.Set  // has none unless the operator names some
+	campaigns    *campaigns // nil: fingerprint.memory is 0
+	linkLists    linklist.Set
 	mail         *tracking.Log    // finds the transactions of all pods
 	shelving     *shelving        // nil: there is no vault
 	held         *quarantine.Desk // held mail

@@ -34,6 +34,7 @@ var table = []row{
 	{"signing", (*Proxy).openSigning},
 	{"encryption", (*Proxy).openEncryption},
 	{"fingerprints", (*Proxy).openCampaigns},
+	{"link lists", (*Proxy).openLinkLists},
 	{"history", (*Proxy).openHistory},
 	{"vault", (*Proxy).openVault},
 	{"spool", (*Proxy).openSpool},

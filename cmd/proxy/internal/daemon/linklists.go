@@ -1,0 +1,74 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/cmd/proxy/internal/site"
+	"sluice/console"
+	"sluice/internal/filter/linklist"
+)
+
+// linkListWait is how long a start or a reload waits for new link lists: 2 s. Slower ones count when they are read.
+const linkListWait = 2 * time.Second
+
+func (p *Proxy) openLinkLists(site.Config) (service, error) {
+	p.linkLists.Log = p.log
+	return service{
+		apply: func(next *site.State) {
+			ctx, cancel := context.WithTimeout(context.Background(), linkListWait)
+			defer cancel()
+			p.linkLists.Follow(ctx, next.Config.LinkListSettings)
+		},
+		stop:     p.linkLists.Stop,
+		problems: p.linkListProblems,
+		gauges:   p.writeLinkListGauges,
+		memory: func(c site.Config) (octets int64) {
+			for _, s := range c.LinkListSettings {
+				octets += int64(s.MostEntries) * linklist.EntryMemory
+			}
+			return octets
+		},
+	}, nil
+}
+
+func (p *Proxy) linkListProblems() (all []console.Problem) {
+	for _, s := range p.linkLists.Statuses() {
+		if s.Cause == "" {
+			continue
+		}
+		meanwhile := "Mail is judged without it."
+		if s.Entries > 0 {
+			meanwhile = fmt.Sprintf("Its edition of %s, with %d entries, is still in use.", s.Confirmed.UTC().Format("2006-01-02 15:04 UTC"), s.Entries)
+		}
+		all = append(all, console.Problem{
+			What: fmt.Sprintf("The link list %s could not be updated: %s", s.List, s.Problem), Remedy: s.Remedy + " " + meanwhile, Soon: true,
+		})
+	}
+	return all
+}
+
+func (p *Proxy) writeLinkListGauges(w io.Writer) {
+	for _, s := range p.linkLists.Statuses() {
+		age := math.Inf(1)
+		if !s.Confirmed.IsZero() {
+			age = time.Since(s.Confirmed).Seconds()
+		}
+		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_link_list_age_seconds{list=%q}", s.List), age)
+		metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_link_list_entries{list=%q}", s.List), uint64(s.Entries))
+		for _, cause := range slices.Sorted(maps.Keys(linklist.Remedies)) {
+			failing := uint64(0)
+			if cause == s.Cause {
+				failing = 1
+			}
+			metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_link_list_failing{list=%q,cause=%q}", s.List, cause), failing)
+		}
+	}
+}
