@@ -12,32 +12,28 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"sluice/internal/testkit/released"
 	"sluice/internal/testkit/smtptest"
 )
 
-// restoreRedis writes the entries of redis.txt. Redis computes ages from the time to live, so each
+// restoreRedis writes the entries of a sample. Redis computes ages from the time to live, so each
 // entry is as old as it was when the sample was made.
-func restoreRedis(t *testing.T, client *redis.Client) {
-	for line := range strings.Lines(readReleased(t, "redis.txt")) {
-		words := strings.Fields(line)
-		write := []any{map[string]string{"string": "SET", "hash": "HSET", "zset": "ZADD"}[words[0]]}
-		for i, word := range words[2:] {
-			text, err := strconv.Unquote(word)
-			if err != nil {
-				t.Fatalf("%s: %v", word, err)
-			}
-			if words[0] == "zset" && i%2 == 1 { // the time at which a register ends
+func restoreRedis(t *testing.T, client *redis.Client, entries []released.Entry) {
+	for _, e := range entries {
+		write := []any{map[string]string{"string": "SET", "hash": "HSET", "zset": "ZADD"}[e.Type], e.Key}
+		for i, text := range e.Values {
+			if e.Type == "zset" && i%2 == 0 { // the time at which a register ends
 				left, _ := strconv.ParseInt(text, 10, 64)
 				text = strconv.FormatInt(time.Now().UnixMilli()+left, 10)
 			}
 			write = append(write, text)
 		}
 		err := client.Do(t.Context(), write...).Err()
-		if err == nil && words[1] != "-1" {
-			err = client.Do(t.Context(), "PEXPIRE", write[1], words[1]).Err()
+		if err == nil && e.Life >= 0 {
+			err = client.PExpire(t.Context(), e.Key, e.Life).Err()
 		}
 		if err != nil {
-			t.Fatalf("%s: %v", line, err)
+			t.Fatalf("%q: %v", e.Key, err)
 		}
 	}
 }
@@ -45,21 +41,28 @@ func restoreRedis(t *testing.T, client *redis.Client) {
 func TestReleasedRedisValuesHold(t *testing.T) {
 	smtptest.Long(t)
 	t.Parallel()
-	server := smtptest.StartRedis(t)
+	released.Each(t, func(t *testing.T, r released.Release) { runOnRedis(t, r, smtptest.StartRedis(t), "redis.txt") })
+	t.Run("cluster", func(t *testing.T) {
+		runOnRedis(t, released.Second, smtptest.StartRedisWith(t, smtptest.RedisSetup{Shards: 1}), "redis-cluster.txt")
+	})
+}
+
+func runOnRedis(t *testing.T, r released.Release, server *smtptest.Redis, sample string) {
 	client := redis.NewClient(&redis.Options{Addr: server.Addr})
 	defer client.Close()
-	restoreRedis(t, client)
+	restoreRedis(t, client, r.Entries(t, sample))
 	free := smtptest.FreeAddrs(t, 2)
 	smtp, admin, file := free[0], free[1], filepath.Join(t.TempDir(), "sluice.yaml")
-	settings := strings.Replace(readReleased(t, "sluice.yaml"), "cluster: {", `cluster: {redis: "redis://`+server.Addr+`/0", redis_wait: 5s, `, 1)
+	settings := strings.Replace(released.First.Read(t, "sluice.yaml"), "cluster: {", `cluster: {redis: "redis://`+server.Addr+`/0", redis_wait: 5s, `, 1)
 	writeFile(t, file, settings+"greylist: {mode: all, delay: 2s}\nauth: {enabled: false, exempt: []}\n")
 	pod := start(t, nil, "run", "--config", file,
 		"--set", "listeners.0.address="+smtp, "--set", "admin.address="+admin, "--set", "routes.0.servers.0.address="+startHeld(t).Addr())
 	pod.await("ready")
 	defer stopPods([]*child{pod})
 
+	counted := map[released.Release]string{released.First: `"good":1,`, released.Second: `"bad":1,`}[r]
 	// A pod knows nothing until it has connected to Redis: hence the repetitions.
-	for route, want := range map[string]string{"/-/lists": `"list":"block","entry":"command.test"`, "/-/explain?subject=127.0.0.1": `"good":1,`} {
+	for route, want := range map[string]string{"/-/lists": `"list":"block","entry":"command.test"`, "/-/explain?subject=127.0.0.1": counted} {
 		smtptest.Await(t, patience, want, func() bool {
 			_, text := askAdmin(t, admin, "GET", route, "")
 			return strings.Contains(text, want)
@@ -84,13 +87,15 @@ func TestReleasedRedisValuesHold(t *testing.T) {
 		t.Errorf("a sender who was told to come again gets %s", reply)
 	}
 	// Without greylist entries, only the entries of known senders can let this one pass.
-	if err := client.Del(t.Context(), client.Keys(t.Context(), "sluice:g:*").Val()...).Err(); err != nil {
-		t.Fatal(err)
+	for _, key := range client.Keys(t.Context(), "sluice:g:*").Val() {
+		if err := client.Del(t.Context(), key).Err(); err != nil {
+			t.Fatal(err)
+		}
 	}
 	if reply := send("first@partner.test", guardedMessage); !strings.HasPrefix(reply, "250") {
 		t.Errorf("a known sender gets %s", reply)
 	}
 	smtptest.Await(t, patience, "the refusal of reported spam", func() bool {
-		return strings.Contains(send("first@partner.test", readReleased(t, "spam.eml")), "[fuzzy.campaign]")
+		return strings.Contains(send("first@partner.test", r.Read(t, "spam.eml")), "[fuzzy.campaign]")
 	})
 }

@@ -7,14 +7,15 @@ import (
 	"io"
 	"strings"
 	"testing"
-	"time"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/internal/testkit/released"
 )
 
 // The feed and the model judge a message as they did, which also needs the same sketches and features.
-func TestReleasedFeedAndModelJudge(t *testing.T) {
-	packed, err := gzip.NewReader(strings.NewReader(readReleased(t, "model.gz")))
+func TestReleasedFeedAndModelJudge(t *testing.T) { released.Each(t, judgeByFeedAndModel) }
+
+func judgeByFeedAndModel(t *testing.T, r released.Release) {
+	packed, err := gzip.NewReader(strings.NewReader(r.Read(t, "model.gz")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,34 +24,27 @@ func TestReleasedFeedAndModelJudge(t *testing.T) {
 		t.Fatal(err)
 	}
 	var key struct{ Public string }
-	readReleasedJSON(t, "feed.key", &key)
+	r.ReadJSON(t, "feed.key", &key)
 	dir := t.TempDir()
 	writeFile(t, dir+"/model", string(model))
-	writeFile(t, dir+"/feed", readReleased(t, "feed"))
-	writeFile(t, dir+"/sluice.yaml", readReleased(t, "sluice.yaml")+
+	writeFile(t, dir+"/feed", r.Read(t, "feed"))
+	writeFile(t, dir+"/sluice.yaml", released.First.Read(t, "sluice.yaml")+
 		fmt.Sprintf("learned: {model: %q}\nfingerprint: {feeds: [{url: %q, key: %q}]}\n", dir+"/model", "file:"+dir+"/feed", key.Public))
-	var tokens struct{ Time time.Time }
-	readReleasedJSON(t, "tokens.json", &tokens)
-	smtptest.Bubble(t, func(t *testing.T) {
-		time.Sleep(time.Until(tokens.Time)) // the feed has not expired then
-		_, out, errs := command(t, "", "scan", "--json", "--config", dir+"/sluice.yaml", released+"spam.eml")
+	r.Bubble(t, func(t *testing.T, _ released.Tokens) { // the feed has not expired then
+		_, out, errs := command(t, "", "scan", "--json", "--config", dir+"/sluice.yaml", r.Path(t, "spam.eml"))
 		var got struct {
 			Findings []struct{ Rule, Detail string }
 		}
 		if err := json.Unmarshal([]byte(out), &got); err != nil {
 			t.Fatalf("%v: %s%s", err, out, errs)
 		}
-		for _, want := range []string{"{fuzzy.campaign 9f00aae0a740a893}", "{learned.score 0 of 320 good"} {
+		for _, want := range map[released.Release][]string{
+			released.First:  {"{fuzzy.campaign 9f00aae0a740a893}", "{learned.score 0 of 320 good"},
+			released.Second: {"{fuzzy.campaign 6a6d67bcda478e41}", "{learned.score 0 of 320 good"},
+		}[r] {
 			if !strings.Contains(fmt.Sprint(got.Findings), want) {
 				t.Errorf("got %v, want %s", got.Findings, want)
 			}
 		}
 	})
-}
-
-func readReleasedJSON(t *testing.T, name string, v any) {
-	t.Helper()
-	if err := json.Unmarshal([]byte(readReleased(t, name)), v); err != nil {
-		t.Fatalf("%s: %v", name, err)
-	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,23 +16,12 @@ import (
 
 	"sluice/config"
 	"sluice/filter"
+	"sluice/internal/testkit/released"
 	"sluice/policy"
 	"sluice/stream"
 )
 
-// released is the folder with what the released version wrote. Its README says what each file is.
-const released = "../../testdata/released/"
-
-var release = flag.Bool("release", false, "write the present names to testdata/released/names.txt")
-
-func readReleased(t *testing.T, name string) string {
-	t.Helper()
-	text, err := os.ReadFile(released + name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
+var release = flag.String("release", "", "write the present names to testdata/released/`COMMIT`/names.txt")
 
 // names is a set of lines such as "flag run --config".
 type names map[string]bool
@@ -45,14 +33,18 @@ func TestReleasedNamesStay(t *testing.T) {
 	n.addReferences(t)
 	n.addCommands(kong.Must(&commands{}).Model.Node, "")
 	n.addOutputs(t)
-	if *release {
-		writeFile(t, released+"names.txt", strings.Join(slices.Sorted(maps.Keys(n)), "\n")+"\n")
+	if *release != "" {
+		writeFile(t, released.Release(*release).Path(t, "names.txt"), strings.Join(slices.Sorted(maps.Keys(n)), "\n")+"\n")
 	}
-	want := strings.Split(strings.TrimSpace(readReleased(t, "names.txt")), "\n")
+	released.Each(t, n.wantAllOf)
+}
+
+func (n names) wantAllOf(t *testing.T, r released.Release) {
+	want := strings.Split(strings.TrimSpace(r.Read(t, "names.txt")), "\n")
 	if len(want) < 1000 {
 		t.Fatalf("only %d names", len(want))
 	}
-	upgrading := readReleased(t, "../../UPGRADING.md")
+	upgrading := released.First.Read(t, "../../UPGRADING.md")
 	for _, name := range want {
 		words := strings.Fields(name)
 		switch {
@@ -129,7 +121,7 @@ func (n names) addOutputs(t *testing.T) {
 	to := path(t, "ann@school.test")
 	n.addFields(t, "log", lineOf(t, config.Privacy{Level: "full", ClientIP: "full"}, &stream.Record{
 		Session: "A", ID: "A.1", Config: "c", Time: time.Unix(1, 0), Peer: netip.MustParseAddrPort("192.0.2.1:1"), Helo: "h", TLS: "TLS1.3",
-		From: to, Recipients: []stream.RecordRecipient{{To: to, Code: 250, Verdict: stream.Rejected, Rule: "list.block"}}, Size: 1,
+		From: to, Recipients: []stream.RecordRecipient{{To: to, Code: 250, Verdict: stream.Rejected, Rule: "list.block", TLS: "dane"}}, Size: 1,
 		Verdict: stream.Deferred, Stage: "end", Rule: "smtp.split", Score: 1, Threshold: 1, Tagged: true, Shadow: policy.Reject,
 		Findings: []policy.Finding{
 			{Module: "attachment", Rule: "attachment.banned", Score: 1, Detail: "d", Place: "1", File: "a.exe"},
@@ -139,7 +131,7 @@ func (n names) addOutputs(t *testing.T) {
 		},
 		Engines: []filter.EngineVote{{Name: "av", Result: "infected", Detail: "d", Took: s}},
 		Code:    451, Enhanced: "4.5.3", Tenant: "t", Route: "r", Upstream: "192.0.2.2:25", Reply: "250 queued as 4F5G6H",
-		Detour: stream.DetourNoted, Duplicate: true, Uncertain: true, Connect: s, Scan: s, Server: s, Own: s, Total: s,
+		Detour: stream.DetourNoted, Relay: "r", Signed: true, Duplicate: true, Uncertain: true, Connect: s, Scan: s, Server: s, Own: s, Total: s,
 	}))
 
 	_, gtube, _ := command(t, "", "gtube")
@@ -148,11 +140,15 @@ func (n names) addOutputs(t *testing.T) {
 	_, out, _ = command(t, "x: 1\n", "check-config", "--json", "-")
 	n.addFields(t, "check-config", out)
 
-	h := startHost(t, config.Source{File: released + "sluice.yaml"})
+	h := startHost(t, config.Source{File: released.First.Path(t, "sluice.yaml")})
 	h.ask("POST /-/lists?list=block&entry=spam.test&for=1h")
 	for _, route := range []string{"/-/cluster", "/-/lists", "/-/explain?subject=a.test"} {
 		name, _, _ := strings.Cut(route, "?")
 		n.addFields(t, name, h.ask("GET "+route))
+	}
+	header, _, _ := strings.Cut(h.ask("GET /-/api/v1/usage?format=csv"), "\n")
+	for i, column := range strings.Split(strings.TrimSpace(header), ",") {
+		n.add("column usage", fmt.Sprint(i+1), column)
 	}
 	var api map[string]any
 	if err := json.Unmarshal([]byte(h.ask("GET /api/v1/openapi.json")), &api); err != nil {

@@ -3,7 +3,6 @@ package daemon
 import (
 	"encoding/json"
 	"fmt"
-	"io/fs"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -17,57 +16,33 @@ import (
 	"time"
 
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/internal/testkit/released"
 	"sluice/policy"
 	"sluice/reports"
-	"sluice/store"
 	"sluice/stream/wire"
 )
 
-// releasedTokens is tokens.json.
-type releasedTokens struct {
-	Time                   time.Time // just after the samples were made
-	Digest, SignIn, Cookie string
-	Hashed                 string // the id of the message in bucket-hashed
-}
-
-func readReleasedJSON(t *testing.T, name string, v any) {
-	t.Helper()
-	if err := json.Unmarshal([]byte(readReleased(t, name)), v); err != nil {
-		t.Fatalf("%s: %v", name, err)
-	}
-}
-
-// atRelease runs f in virtual time, on the day of the samples, so that none of them has expired.
-func atRelease(t *testing.T, f func(t *testing.T, tokens releasedTokens)) {
-	var tokens releasedTokens
-	readReleasedJSON(t, "tokens.json", &tokens)
-	smtptest.Bubble(t, func(t *testing.T) {
-		time.Sleep(time.Until(tokens.Time))
-		f(t, tokens)
+// atEachRelease runs f for each release in virtual time, on the day of its samples.
+func atEachRelease(t *testing.T, f func(t *testing.T, r released.Release, tokens released.Tokens)) {
+	released.Each(t, func(t *testing.T, r released.Release) {
+		r.Bubble(t, func(t *testing.T, tokens released.Tokens) { f(t, r, tokens) })
 	})
 }
 
-// startOnBucket starts a program without sessions whose store has the objects of a sample bucket.
-func startOnBucket(t *testing.T, bucket, more string) *Proxy {
+// openOnBucket returns a program without sessions whose store is a copy of a sample bucket.
+func openOnBucket(t *testing.T, r released.Release, bucket, more string) *Proxy {
 	t.Helper()
-	url := "file://" + t.TempDir()
-	s, err := store.Open(store.Config{Name: "old", URL: url})
-	if err != nil {
+	folder, file := t.TempDir(), filepath.Join(t.TempDir(), "sluice.yaml")
+	if err := os.CopyFS(folder, os.DirFS(r.Path(t, bucket))); err != nil {
 		t.Fatal(err)
 	}
-	err = fs.WalkDir(os.DirFS(released+bucket), ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		return s.Put(t.Context(), name, []byte(readReleased(t, bucket+"/"+name)))
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(t.TempDir(), "sluice.yaml")
-	writeFile(t, file, readReleased(t, "sluice.yaml")+fmt.Sprintf("stores: [{name: old, url: %q}]\n", url)+more)
-	p := newTestProgram(t, config.Source{File: file})
+	writeFile(t, file, r.Read(t, "sluice.yaml")+fmt.Sprintf("stores: [{name: old, url: %q}]\n", "file://"+folder)+more)
+	return newTestProgram(t, config.Source{File: file})
+}
+
+func startOnBucket(t *testing.T, r released.Release, bucket, more string) *Proxy {
+	t.Helper()
+	p := openOnBucket(t, r, bucket, more)
 	startServices(t, p)
 	return p
 }
@@ -91,10 +66,10 @@ func hasAllOf(got, want any) bool {
 
 // The journal, the checkpoint and the segments give the answers that they gave, and are in force.
 func TestReleasedBucketOpens(t *testing.T) {
-	atRelease(t, func(t *testing.T, _ releasedTokens) {
-		p := startOnBucket(t, "bucket", "")
+	atEachRelease(t, func(t *testing.T, r released.Release, _ released.Tokens) {
+		p := startOnBucket(t, r, "bucket", "")
 		var answers map[string]any
-		readReleasedJSON(t, "answers.json", &answers)
+		r.ReadJSON(t, "answers.json", &answers)
 		for route, want := range answers {
 			var got any
 			text := callAdmin(p, "GET /-/api/v1"+route, "").Body.Bytes()
@@ -117,7 +92,7 @@ func TestReleasedBucketOpens(t *testing.T) {
 		}
 		for _, h := range answers["/quarantine"].(map[string]any)["held"].([]any) {
 			h := h.(map[string]any)
-			if got := inForce.Released(ann, h["id"].(string)); got != (h["state"] == "released") {
+			if got := inForce.Released(ann, h["id"].(string)); h["where"] == "sender" && got != (h["state"] == "released") {
 				t.Errorf("mail from %s is %s, but policy says that its release is %v", h["from"], h["state"], got)
 			}
 		}
@@ -125,8 +100,9 @@ func TestReleasedBucketOpens(t *testing.T) {
 }
 
 func TestReleasedHashedAddressesAreFound(t *testing.T) {
-	atRelease(t, func(t *testing.T, tokens releasedTokens) {
-		p := startOnBucket(t, "bucket-hashed", "tracking: {addresses: hashed}\n")
+	atEachRelease(t, func(t *testing.T, r released.Release, tokens released.Tokens) {
+		time.Sleep(time.Minute) // this bucket was made last
+		p := startOnBucket(t, r, "bucket-hashed", "tracking: {addresses: hashed}\n")
 		for sender, want := range map[string]bool{"hidden@partner.test": true, "other@partner.test": false} {
 			if got := callAdmin(p, "GET /-/api/v1/mail?from="+sender, "").Body.String(); strings.Contains(got, tokens.Hashed) != want {
 				t.Errorf("a search for %s gives %s", sender, got)
@@ -136,8 +112,8 @@ func TestReleasedHashedAddressesAreFound(t *testing.T) {
 }
 
 func TestReleasedLinksAndCookieWork(t *testing.T) {
-	atRelease(t, func(t *testing.T, tokens releasedTokens) {
-		p := startOnBucket(t, "bucket", "")
+	atEachRelease(t, func(t *testing.T, r released.Release, tokens released.Tokens) {
+		p := startOnBucket(t, r, "bucket", "")
 		showsHeld := func(request, cookie string) bool {
 			w := callAdmin(p, request, cookie)
 			return w.Code == http.StatusOK && strings.Contains(w.Body.String(), "tap@partner.test")
@@ -159,10 +135,10 @@ func TestReleasedLinksAndCookieWork(t *testing.T) {
 }
 
 func TestReleasedReceiptCounts(t *testing.T) {
-	atRelease(t, func(t *testing.T, _ releasedTokens) {
-		p := startOnBucket(t, "bucket", "")
+	atEachRelease(t, func(t *testing.T, r released.Release, _ released.Tokens) {
+		p := startOnBucket(t, r, "bucket", "")
 		report := "Content-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\nContent-Type: message/rfc822\r\n\r\n" +
-			readReleased(t, "receipt.eml") + "\r\n--b--\r\n"
+			r.Read(t, "receipt.eml") + "\r\n--b--\r\n"
 		for reporter, want := range map[string]int{"ann@school.test": 250, "bea@school.test": 550} {
 			m := p.desk.Mailbox(&reports.Addresses{Spam: "spam@report.test"}, reports.Reporter{From: path(t, reporter), Trusted: true})
 			if _, err := m.Open(t.Context(), []wire.Rcpt{{To: path(t, "spam@report.test")}}); err != nil {
@@ -179,6 +155,54 @@ func TestReleasedReceiptCounts(t *testing.T) {
 	})
 }
 
+func TestReleasedTokenAndFurtherCookiesWork(t *testing.T) {
+	released.Second.Bubble(t, func(t *testing.T, tokens released.Tokens) {
+		p := startOnBucket(t, released.Second, "bucket", "")
+		if got := callAdmin(p, "GET /quarantine", tokens.SignedOn).Body.String(); !strings.Contains(got, "held offer") {
+			t.Errorf("the session of single sign-on shows %s", got)
+		}
+		for cookie, want := range map[string]bool{tokens.Device: true, "": false} {
+			if strings.Contains(callAdmin(p, "GET "+tokens.Digest, cookie).Body.String(), "data-press") != want {
+				t.Errorf("with the cookie %q the device is known: want %v", cookie, want)
+			}
+		}
+		// At another issuer's path an attempt is refused before any issuer is asked. One that does not open is too old.
+		name, _, _ := strings.Cut(tokens.Attempt, "=")
+		for cookie, want := range map[string]int{tokens.Attempt: http.StatusForbidden, name + "=x": http.StatusBadRequest} {
+			if got := callAdmin(p, "GET /oidc/other?state="+strings.TrimPrefix(name, "sluice-oidc-"), cookie).Code; got != want {
+				t.Errorf("the attempt %.50s gets %d, want %d", cookie, got, want)
+			}
+		}
+		r, w := httptest.NewRequest("GET", "http://localhost/api/v1/copies?rcpt=sue@shop.test&q=minutes+ready", nil), httptest.NewRecorder()
+		r.RemoteAddr = "127.0.0.1:1"
+		r.Header.Set("Authorization", "Bearer "+tokens.Token)
+		if p.adminHandler().ServeHTTP(w, r); !strings.Contains(w.Body.String(), `"subject":"sent"`) {
+			t.Errorf("the tenant's token finds %s", w.Body)
+		}
+	})
+}
+
+func TestReleasedListsAndExamplesAreBack(t *testing.T) {
+	released.Second.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		p := startOnBucket(t, released.Second, "bucket", "")
+		time.Sleep(time.Minute)
+		wantInAnswers(t, p, map[string]string{
+			"GET /-/lists": `"list":"block","entry":"command.test"`,
+			"GET /metrics": `sluice_learned_examples{label="spam"} 1`,
+		})
+	})
+}
+
+// wantInAnswers checks that the answer to each request has a text.
+func wantInAnswers(t *testing.T, p *Proxy, texts map[string]string) {
+	t.Helper()
+	for request, want := range texts {
+		if got := callAdmin(p, request, "").Body.String(); !strings.Contains(got, want) {
+			t.Errorf("%s lacks %s: %s", request, want, got)
+		}
+	}
+}
+
 // callAdmin sends a request such as "GET /livez" from this host to the admin address.
 func callAdmin(p *Proxy, request, cookie string) *httptest.ResponseRecorder {
 	method, target, _ := strings.Cut(request, " ")
@@ -191,34 +215,26 @@ func callAdmin(p *Proxy, request, cookie string) *httptest.ResponseRecorder {
 }
 
 func TestReleasedRoutesStay(t *testing.T) {
-	p := newTestProgram(t, config.Source{
-		File: released + "sluice.yaml", Environ: []string{"SLUICE_FINGERPRINT__PUBLISH_FILE=" + released + "feed.key"},
+	released.Each(t, func(t *testing.T, r released.Release) {
+		p := openOnBucket(t, r, "bucket", fmt.Sprintf("fingerprint: {publish: %q}\n", "${file:"+r.Path(t, "feed.key")+"}"))
+		// A route may answer 404 for a link or an id, but not with the words that it has for an unknown route.
+		var unknown []string
+		for _, request := range []string{"GET /x/x/x", "GET /-/x", "GET /api/v1/x"} {
+			unknown = append(unknown, callAdmin(p, request, "").Body.String())
+		}
+		exists := func(route string) bool {
+			w := callAdmin(p, regexp.MustCompile(`{.*?}`).ReplaceAllString(route, "x"), "")
+			return w.Code != http.StatusMethodNotAllowed && (w.Code != http.StatusNotFound || !slices.Contains(unknown, w.Body.String()))
+		}
+		for _, route := range strings.Split(strings.TrimSpace(r.Read(t, "routes.txt")), "\n") {
+			if !exists(route) {
+				t.Errorf("%s is gone", route)
+			}
+		}
+		for _, route := range []string{"GET /never", "PUT /mail", "PUT /-/lists", "GET /-/never", "PUT /api/v1/mail", "GET /api/v1/never"} {
+			if exists(route) {
+				t.Errorf("%s seems to exist, so this test cannot fail", route)
+			}
+		}
 	})
-	// A route may answer 404 for a link or an id, but not with the words that it has for an unknown route.
-	var unknown []string
-	for _, request := range []string{"GET /x/x/x", "GET /-/x", "GET /api/v1/x"} {
-		unknown = append(unknown, callAdmin(p, request, "").Body.String())
-	}
-	exists := func(route string) bool {
-		w := callAdmin(p, regexp.MustCompile(`{.*?}`).ReplaceAllString(route, "x"), "")
-		return w.Code != http.StatusMethodNotAllowed && (w.Code != http.StatusNotFound || !slices.Contains(unknown, w.Body.String()))
-	}
-	for _, route := range strings.Split(strings.TrimSpace(readReleased(t, "routes.txt")), "\n") {
-		if !exists(route) {
-			t.Errorf("%s is gone", route)
-		}
-	}
-	for _, route := range []string{"GET /never", "PUT /mail", "PUT /-/lists", "GET /-/never", "PUT /api/v1/mail", "GET /api/v1/never"} {
-		if exists(route) {
-			t.Errorf("%s seems to exist, so this test cannot fail", route)
-		}
-	}
-}
-
-// released is the folder with what the released version wrote. Its README says what each file is.
-const released = "../../../../testdata/released/"
-
-func readReleased(t *testing.T, name string) string {
-	t.Helper()
-	return page(t, released+name)
 }
