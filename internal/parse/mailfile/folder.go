@@ -47,6 +47,11 @@ func (r *Reader) skipOrFail(name string, err error) {
 		r.fail(name, err)
 		return
 	}
+	if r.sorter != nil {
+		r.sorter.addSkipped(name, what)
+		r.sorter.pass()
+		return
+	}
 	if r.skipped == nil {
 		r.skipped = map[NotMessage]int{}
 	}

@@ -3,7 +3,20 @@ package mailfile
 import (
 	"bytes"
 	"slices"
-	"strings"
+)
+
+// Files that may have mail, in a form that cannot be read.
+const (
+	aPST       NotMessage = "an Outlook data file (.pst or .ost)"
+	aDBX       NotMessage = "a folder of Outlook Express (.dbx)"
+	aDbox      NotMessage = "a file of Dovecot’s mdbox or sdbox"
+	aMailCrypt NotMessage = "a file encrypted by Dovecot (mail_crypt)"
+	anLZ4      NotMessage = "a file compressed with LZ4"
+	anXZ       NotMessage = "a file compressed with xz"
+	a7z        NotMessage = "a 7z archive"
+	aRAR       NotMessage = "a RAR archive"
+	anAge      NotMessage = "a file encrypted with age"
+	anOpenPGP  NotMessage = "an OpenPGP file"
 )
 
 // magics has the beginnings of files that people take for messages, or that lie beside them.
@@ -12,8 +25,10 @@ var magics = []struct {
 	what   NotMessage
 }{
 	{"%PDF-", "a PDF"},
-	{"!BDN", "an Outlook data file (.pst or .ost)"},
-	{"\xcf\xad\x12\xfe", "a folder of Outlook Express (.dbx)"},
+	{"!BDN", aPST},
+	{"2 M1e C", aDbox},
+	{"CRYPTED\x03\x07", aMailCrypt},
+	{"\xcf\xad\x12\xfe", aDBX},
 	{"\x78\x9f\x3e\x22", "an attachment of Outlook (winmail.dat)"},
 	{"// <!-- <mdb:mork", "an index of Thunderbird (.msf)"},
 	{"SQLite format 3", "a database"},
@@ -21,12 +36,12 @@ var magics = []struct {
 	{"\xff\xd8\xff", "a picture"},
 	{"GIF87a", "a picture"},
 	{"GIF89a", "a picture"},
-	{"7z\xbc\xaf", "a 7z archive"},
-	{"Rar!\x1a", "a RAR archive"},
-	{"\x04\x22\x4d\x18", "a file compressed with LZ4"},
-	{"Dovecot-LZ4", "a file compressed with LZ4"},
-	{"age-encryption.org/", "a file encrypted with age"},
-	{"-----BEGIN PGP", "an OpenPGP file"},
+	{"7z\xbc\xaf", a7z},
+	{"Rar!\x1a", aRAR},
+	{"\x04\x22\x4d\x18", anLZ4},
+	{"Dovecot-LZ4", anLZ4},
+	{"age-encryption.org/", anAge},
+	{"-----BEGIN PGP", anOpenPGP},
 	{`{\rtf`, "an RTF document"},
 	{"<!doctype html", "a web page"},
 	{"<html", "a web page"},
@@ -117,19 +132,4 @@ var (
 func isMailField(name []byte) bool {
 	return slices.ContainsFunc(mailFields, func(f string) bool { return equalASCII(name, f) }) ||
 		slices.ContainsFunc(mailPrefixes, func(p string) bool { return len(name) > len(p) && equalASCII(name[:len(p)], p) })
-}
-
-// junkNames are what common programs and languages call the folders for spam and deleted mail.
-var junkNames = []string{"junk", "spam", "trash", "bin", "bulk", "bulk mail", "junk mail", "junk e-mail", "junk email", "junk-e-mail", "deleted",
-	"deleted items", "deleted messages", "papierkorb", "spamverdacht", "gelöschte elemente", "gel&apy-schte elemente", "corbeille",
-	"courrier indésirable", "courrier ind&aok-sirable", "papelera", "correo no deseado", "cestino", "posta indesiderata", "prullenbak",
-	"ongewenste e-mail", "lixeira", "kosz"}
-
-// isJunk reports whether a folder or mbox has such a name. In a Maildir, dots separate the levels of a folder's name.
-func isJunk(name string, folder bool) bool {
-	name = strings.ToLower(name)
-	if !folder {
-		return slices.Contains(junkNames, strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".mbox"))
-	}
-	return slices.ContainsFunc(strings.Split(name, "."), func(level string) bool { return slices.Contains(junkNames, level) })
 }

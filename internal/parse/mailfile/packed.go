@@ -3,6 +3,7 @@ package mailfile
 import (
 	"archive/tar"
 	"archive/zip"
+	"bufio"
 	"bytes"
 	"compress/bzip2"
 	"compress/gzip"
@@ -85,8 +86,8 @@ func (r *Reader) unpack(s source, packing string, head []byte) (err error) {
 		in = bzip2.NewReader(s.in)
 	case "xz":
 		// The library takes the memory that each block asks for, and only the first can be seen from here.
-		if r.single {
-			return NotMessage("a file compressed with xz")
+		if r.single || r.foreign {
+			return anXZ
 		}
 		if asksLargeWindow(head) {
 			return errWindow
@@ -128,7 +129,15 @@ func asksLargeWindow(head []byte) bool {
 
 // inside returns the source for what comes out of s.
 func (r *Reader) inside(s source, name string, in io.Reader) source {
-	return source{name: name, in: &meter{in: in, count: &r.budget.unpacked, check: r.budget.check}, depth: s.depth + 1}
+	return source{name: name, in: &meter{in: in, count: &r.budget.unpacked, check: r.checkUnpacking}, depth: s.depth + 1}
+}
+
+// checkUnpacking returns an error if no more is to be unpacked.
+func (r *Reader) checkUnpacking() error {
+	if r.sorter != nil && r.sorter.stopped() {
+		return r.sorter.err
+	}
+	return r.budget.check()
 }
 
 // readArchive reads an archive like a folder.
@@ -139,6 +148,10 @@ func (r *Reader) readArchive(s source, packing string) error {
 		walk = r.walkZip
 	}
 	junk := "" // what was last left out
+	var archive place
+	if r.sorter != nil {
+		archive = r.sorter.at
+	}
 	err := walk(s, func(path string, open func() (io.ReadCloser, error)) error {
 		path = strings.Map(showRune, strings.ReplaceAll(path, `\`, "/"))
 		levels := strings.Split(path, "/")
@@ -151,7 +164,7 @@ func (r *Reader) readArchive(s source, packing string) error {
 				return nil
 			}
 		}
-		if strings.HasPrefix(levels[len(levels)-1], ".") {
+		if strings.HasPrefix(levels[len(levels)-1], ".") || r.sorter != nil && !r.sorter.enterArchive(archive, levels) {
 			return nil
 		}
 		name := s.name + "/" + path
@@ -166,7 +179,7 @@ func (r *Reader) readArchive(s source, packing string) error {
 		r.skipOrFail(name, explainUnpacking(packing, err))
 		return nil
 	})
-	if err == nil && r.count+len(r.errs) == before {
+	if err == nil && r.count+len(r.errs) == before && r.sorter == nil {
 		return NotMessage("a " + packing + " archive without mail")
 	}
 	return explainUnpacking(packing, err)
@@ -202,6 +215,8 @@ func (r *Reader) walkTar(s source, visit visitor) error {
 func (r *Reader) walkZip(s source, visit visitor) error {
 	if s.file != nil {
 		r.budget.packed = s.file.Size()
+	} else if r.sorter != nil {
+		return r.streamZip(bufio.NewReader(s.in), visit)
 	} else {
 		most := int64(maxHeldZip)
 		if r.single {

@@ -35,8 +35,11 @@ type Reader struct {
 
 	take    func(name string, content []byte)
 	errs    []error
-	count   int  // of messages
-	single  bool // an upload: it has one message, and may cost little more than that
+	count   int     // of messages
+	single  bool    // an upload: it has one message, and may cost little more than that
+	foreign bool    // an upload of any number of messages
+	inMbox  bool    // the current message is in one
+	sorter  *Sorter // is told all that happens, if this is its Reader
 	skipped map[NotMessage]int
 	budget  budget // of the current file
 	buffers []*bufio.Reader
@@ -82,11 +85,18 @@ func ReadOne(in io.Reader, limit int) (message []byte, err error) {
 }
 
 // done reports whether nothing that follows can change the result.
-func (r *Reader) done() bool { return r.single && (r.count > 1 || len(r.errs) > 0) }
+func (r *Reader) done() bool {
+	return r.single && (r.count > 1 || len(r.errs) > 0) || r.sorter != nil && r.sorter.stopped()
+}
 
 // fail keeps an error, if there is one, with the name of its file.
 func (r *Reader) fail(name string, err error) {
 	if err == nil {
+		return
+	}
+	if r.sorter != nil {
+		r.sorter.addProblem(name, err)
+		r.sorter.pass()
 		return
 	}
 	if _, named := errors.AsType[*fs.PathError](err); !named && !r.single {

@@ -144,6 +144,8 @@ func (r *Reader) readSingle(name string, in *bufio.Reader) error {
 
 // readMbox reads what follows the first separator. If there are several messages, they are numbered.
 func (r *Reader) readMbox(name string, in *bufio.Reader) (err error) {
+	r.inMbox = true
+	defer func() { r.inMbox = false }()
 	for n, more := 1, true; more && !r.done(); n++ {
 		if more, err = r.readMessage(in, true); err == nil {
 			r.content = bytes.TrimLeft(r.content, byteOrderMark+"\r\n")
