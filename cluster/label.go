@@ -73,7 +73,7 @@ func (p *Peer) RemoveLabel(subject []byte) {
 }
 
 // Labels returns the value of each subject's label, or 0, and for how long it has had this value. It
-// finds none if Redis fails or is slow.
+// finds none if Redis fails or is slow: then all ages are negative.
 func (p *Peer) Labels(subjects ...[]byte) (values []byte, ages []time.Duration) {
 	values, ages = make([]byte, len(subjects)), make([]time.Duration, len(subjects))
 	if p.engine != nil {
@@ -267,6 +267,9 @@ func (e *engine) readLabels(keys []string, values []byte, ages []time.Duration) 
 	var now *redis.TimeCmd
 	queue := func(pipe redis.Pipeliner) { read, now = e.layout().queueGets(pipe, keys), pipe.Time(ctx) }
 	if len(keys) == 0 || !e.query(ctx, queue) {
+		for i := range ages {
+			ages[i] = -1
+		}
 		return
 	}
 	stored, each := read(), len(keys)/len(values)

@@ -3,6 +3,7 @@ package stream
 import (
 	"time"
 
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -21,7 +22,7 @@ func (tx *transaction) overflow() {
 	}
 	m.detour.large, tx.noted = true, true
 	tx.run.Preview(tx.session.server.ctx)
-	tx.decide(policy.AtWindow, tx.run.Findings())
+	tx.decide(policy.AtWindow, append(tx.run.Findings(), sender.ProvisionalFindings(tx.run)...))
 	if m.allHeld() {
 		tx.withhold()
 		return

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
 
@@ -40,7 +41,7 @@ func appendField(b []byte, name, sep string, words ...string) []byte {
 
 // appendTrace appends the fields that are put before every message: Received (RFC 5321 section
 // 4.4) and, except in shadow mode, the authentication results (RFC 8601), the message's id, the
-// verdict (if judged is set), and what is done to the message: that it is tagged, and for a
+// verdict (if judged is set), the findings so far, and what is done to the message: that it is tagged, and for a
 // quarantine its envelope. The fields say only what holds for all recipients of the group.
 // Received has no "for" unless the operator wants it, as it may reveal one recipient to another.
 func (tx *transaction) appendTrace(b []byte, g *group, judged bool) []byte {
@@ -74,10 +75,11 @@ func (tx *transaction) appendTrace(b []byte, g *group, judged bool) []byte {
 			b = appendField(b, "X-Sluice-Released:", "", word)
 		}
 	}
+	d, findings := tx.shared(g)
 	if judged {
-		d, findings := tx.shared(g)
-		b = appendVerdict(b, &d, findings)
+		b = appendVerdict(b, &d)
 	}
+	b = appendFindings(b, findings)
 	switch {
 	case g.d.Action == policy.Tag:
 		// Rules of mail stores look for these, which SpamAssassin and rspamd set.
@@ -137,20 +139,30 @@ func (tx *transaction) concerns(f policy.Finding, i int) bool {
 // 4 KiB. The log has all.
 const maxTraceRules = 50
 
-// appendVerdict appends the decision and the findings.
-func appendVerdict(b []byte, d *policy.Disposition, findings []policy.Finding) []byte {
-	words := append(make([]string, 0, maxTraceRules), d.Action.String())
+// appendVerdict appends the decision.
+func appendVerdict(b []byte, d *policy.Disposition) []byte {
+	words := append(make([]string, 0, 3), d.Action.String())
 	if d.Rule != "" {
 		words = append(words, "rule="+cleanName(d.Rule))
 	}
 	if !math.IsNaN(d.Score) { // else recipients have different ones
 		words = append(words, "score="+strconv.FormatFloat(d.Score, 'f', 2, 64))
 	}
-	b = appendField(b, "X-Sluice-Verdict:", ";", words...)
+	return appendField(b, "X-Sluice-Verdict:", ";", words...)
+}
+
+// appendFindings appends the findings, if there are any. It moves a warning to their front: the rules of
+// mail servers look for it, so maxTraceRules must not cut it.
+func appendFindings(b []byte, findings []policy.Finding) []byte {
 	if len(findings) == 0 {
 		return b
 	}
-	words = words[:0]
+	if at := slices.IndexFunc(findings, sender.IsWarning); at > 0 {
+		warning := findings[at]
+		copy(findings[1:], findings[:at])
+		findings[0] = warning
+	}
+	words := make([]string, 0, maxTraceRules)
 	for _, f := range findings[:min(len(findings), maxTraceRules)] {
 		text := cleanName(f.Rule)
 		if f.Score != 0 {

@@ -160,6 +160,8 @@ var explanations = []Explanation{
 	{rule: "smtp.split", Why: "its sender has to send it to each recipient separately", Told: "Its recipients get their mail in different ways, so it has to be sent to them one by one.", Helps: []Help{wait}},
 	{rule: "smtp.early_talker", Why: "its sender’s server did not wait for its turn", Told: "The server that sent it did not wait for its turn.", Helps: []Help{ownServer}},
 	{rule: "smtp.", Why: "its sender’s server stopped halfway", Told: "The transfer stopped halfway.", Helps: []Help{wait}},
+	// A warning is no reason. If one decides, a setting has given it an action or points.
+	{rule: "sender.", Why: "a rule of this organisation stops it", Told: "A rule of the recipient’s organisation does not accept it."},
 	{rule: "user.", Why: "a rule of this organisation stops it", Told: "A rule of the recipient’s organisation does not accept it."},
 }
 

@@ -127,23 +127,23 @@ func (s *scanner) publishVerdict(v verdict) {
 	case vouched:
 		s.vouched = true
 	case tagged:
-		s.publishUnproven(v.why)
+		s.unproven = true
+		s.channel.Publish(Rules.Finding(ruleUnproven, v.why))
 	case suspected:
 		s.channel.Publish(Rules.Finding(ruleSuspect, ""))
 	case refused:
 		s.channel.Publish(Rules.Finding(ruleForged, ""))
 	}
 	if v.Method != "" {
-		v.Authenticates = v.Authenticates && v.Result != "none"
-		s.state(v.Identity, "header.from", v.Domain, "policy.dmarc", v.Policy)
+		s.state(v.identity(), "header.from", v.Domain, "policy.dmarc", v.Policy)
 	}
 }
 
-func (s *scanner) publishUnproven(why string) {
-	if !s.unproven {
-		s.unproven = true
-		s.channel.Publish(Rules.Finding(ruleUnproven, why))
-	}
+// identity returns the result as other modules get it.
+func (v *verdict) identity() filter.Identity {
+	i := v.Identity
+	i.Authenticates = i.Authenticates && i.Result != "none"
+	return i
 }
 
 // isStrict reports whether only the author's very domain is aligned, for the method of one. p may be

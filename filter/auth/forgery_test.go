@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"cmp"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"sluice/cluster"
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
 	"sluice/filter/filtertest"
@@ -126,34 +126,51 @@ func shortRules(rules []string) string {
 	return strings.ReplaceAll(strings.Join(rules, " "), "auth.", "")
 }
 
-// A message can be tagged only before it flows to its server. What is said then is not said again.
+// A large message flows with what is known or presumed at its window. At its end it has the findings of a small one.
 func TestPreview(t *testing.T) {
 	const content = "From: a@reject.test\r\n\r\nHello\r\n"
+	broken := func(content, domain string) string {
+		return strings.Replace(signed(t, content, domain), "Hello", "Jello", 1)
+	}
 	for _, c := range []struct{ name, client, path, content, early, final string }{
-		{"unsigned", stranger, "x@other.test", content, "relayed unproven", ""},
-		{"unsigned, honest", bank, "a@reject.test", content, "author", ""},
-		{"signed by another", stranger, "x@other.test", signed(t, content, "list.test"), "unproven", "unproven relayed"},
-		{"signed by the author", stranger, "x@other.test", signed(t, content, "reject.test"), "", "author"},
-		{"relayed", relay, "a@reject.test", by(stranger) + signed(t, content, "list.test"), "spf_fail unproven", "spf_fail unproven relayed"},
+		{"unsigned", stranger, "x@other.test", content, "relayed unproven sender.unproven", "sender.unproven relayed unproven"},
+		{"unsigned, honest", bank, "a@reject.test", content, "author sender.first", "sender.first author"},
+		{"signed by another", stranger, "x@other.test", signed(t, content, "list.test"), "unproven sender.unproven", "sender.unproven relayed unproven"},
+		{"signed by the author", stranger, "x@other.test", signed(t, content, "reject.test"), "sender.first", "sender.first author"},
+		{"the author's signature fails", stranger, "x@other.test", broken(content, "reject.test"), "sender.first", "sender.unproven dkim_fail relayed unproven"},
+		{"a signature without a key", stranger, "x@nowhere.test", strings.Replace(signed(t, content, "reject.test"), "s=k;", "s=gone;", 1),
+			"unproven sender.unproven", "sender.unproven dkim_fail forged nobody"},
+		{"a useless signature", stranger, "x@nowhere.test", broken(strings.Replace(content, "reject", "quarantine", 1), "list.test"),
+			"unproven sender.unproven", "sender.unproven dkim_fail suspect nobody"},
+		{"relayed", relay, "a@reject.test", by(stranger) + signed(t, content, "list.test"),
+			"spf_fail unproven sender.unproven", "sender.unproven spf_fail relayed unproven"},
+		{"the relay's own", relay, "a@reject.test", content, "", ""},
+		{"the relay's own, signed", relay, "a@reject.test", signed(t, content, "reject.test"), "", "author"},
 	} {
-		chain, err := filter.New(town().Entry())
+		chain, err := filter.New(sender.Module{Known: &sender.Known{Memory: cluster.New(cluster.Config{})}}.Entry(), town().Entry())
 		if err != nil {
 			t.Fatal(err)
 		}
-		v := chain.Visit()
-		v.Connect(t.Context(), filter.Session{Peer: netip.AddrPortFrom(netip.MustParseAddr(c.client), 25)})
-		run := v.Begin(t.Context(), envelopeFrom(c.path))
-		run.Recipients(t.Context(), nil)
-		run.Open(nil)
-		run.Write([]byte(strings.TrimSuffix(c.content, "lo\r\n")))
-		run.Preview(t.Context())
-		early := shortRules(filtertest.Rules(run.Findings()))
-		run.Write([]byte("lo\r\n"))
-		if final := shortRules(filtertest.Rules(run.Finish(t.Context()))); early != c.early || final != cmp.Or(c.final, c.early) {
-			t.Errorf("%s: %q, then %q", c.name, early, final)
+		for _, large := range []bool{false, true} {
+			v := chain.Visit()
+			v.Connect(t.Context(), filter.Session{Peer: netip.AddrPortFrom(netip.MustParseAddr(c.client), 25)})
+			run := v.Begin(t.Context(), envelopeFrom(c.path))
+			run.Recipients(t.Context(), nil)
+			run.Open([]filter.Recipient{{To: wire.PathOf("b", "y.test")}})
+			run.Write([]byte(strings.TrimSuffix(c.content, "lo\r\n")))
+			if large {
+				run.Preview(t.Context())
+				if early := shortRules(filtertest.Rules(append(run.Findings(), sender.ProvisionalFindings(run)...))); early != c.early {
+					t.Errorf("%s: %q at the window", c.name, early)
+				}
+			}
+			run.Write([]byte("lo\r\n"))
+			if final := shortRules(filtertest.Rules(run.Finish(t.Context()))); final != c.final {
+				t.Errorf("%s, large %t: %q at the end", c.name, large, final)
+			}
+			run.Close()
+			v.Close()
 		}
-		run.Close()
-		v.Close()
 	}
 }
 

@@ -91,28 +91,54 @@ func (s *scanner) begin() {
 	s.lookups = s.module.lookUp(names, s.authors.domains, checkHop)
 }
 
-// Preview publishes what is certain before the body has ended, as a large message can be tagged only
-// now. Without signatures that is everything.
+// Preview publishes what is certain before the body has ended, so that a large message need not come again
+// for its marks. Without signatures that is everything. With them, it only presumes.
 func (s *scanner) Preview(ctx context.Context) {
 	if s.lookups == nil || s.exempt || !s.lookups.wait(ctx) {
 		return
 	}
 	s.takeHop()
-	if len(s.message.Signatures()) == 0 {
-		s.judge(ctx, s.signatures())
-		s.judged = true
+	if len(s.message.Signatures()) > 0 {
+		sender.Presumed.Publish(s.channel, s.presume(ctx))
 		return
 	}
+	s.judge(ctx, s.signatures())
+	s.judged = true
+	sender.Presumed.Publish(s.channel, sender.Presumption{Sender: s.identify(s.identities)})
+}
+
+// presume returns what holds if each signature whose key exists is good.
+func (s *scanner) presume(ctx context.Context) (p sender.Presumption) {
 	var hoped evidence
+	identities := slices.Clip(s.identities)
 	for i, signature := range s.message.Signatures() {
-		if key := s.lookups.keys[i]; len(key.records) > 0 || key.err != nil && !isNotFound(key.err) {
+		switch key := s.lookups.keys[i]; {
+		case len(key.records) > 0:
 			hoped.proofs = append(hoped.proofs, proof{signature.Domain, true, true})
+			identities = append(identities, filter.Identity{Method: "dkim", Result: pass, Domain: signature.Domain, Authenticates: true})
+		case key.err != nil && !isNotFound(key.err):
+			hoped.silent = append(hoped.silent, proof{domain: signature.Domain, signed: true})
 		}
 	}
 	s.addSPF(&hoped)
-	if v := s.assessAuthors(ctx, &hoped); v.severity >= tagged {
-		s.publishUnproven(v.why)
+	v := s.assessAuthors(ctx, &hoped)
+	if v.severity >= tagged {
+		f := Rules.Finding(ruleUnproven, v.why)
+		f.Module = s.module.Name()
+		p.Findings = append(p.Findings, f)
 	}
+	p.Sender = s.identify(append(identities, v.identity()))
+	return p
+}
+
+// identify returns the sender that identities show.
+func (s *scanner) identify(identities []filter.Identity) sender.Sender {
+	who := sender.Identify(sender.Facts{
+		Read: s.from, Envelope: s.envelope, Identities: identities, Sites: s.module.Sites, Client: s.client,
+	})
+	who.Forged = who.Forged && !s.vouched || s.unproven
+	who.Outside = s.relayed || !s.module.exempts(s.peer)
+	return who
 }
 
 // takeHop publishes the result of SPF for the first hop behind a relay, once.
@@ -149,11 +175,7 @@ func (s *scanner) Finish(ctx context.Context) error {
 	} else {
 		filter.SignaturesVerified.Publish(s.channel, struct{}{})
 	}
-	who := sender.Identify(sender.Facts{
-		Read: s.from, Envelope: s.envelope, Identities: s.identities, Sites: s.module.Sites, Client: s.client,
-	})
-	who.Forged = who.Forged && !s.vouched || s.unproven
-	sender.Found.Publish(s.channel, who)
+	sender.Found.Publish(s.channel, s.identify(s.identities))
 	return nil
 }
 

@@ -7,6 +7,7 @@
 //	hop.go       the client behind relays that are trusted
 //	known.go     which senders are known, for all pods
 //	standing.go  a message's sender with his standing, and what its outcome adds to it
+//	warning.go   the findings that a sender is new, or not proven
 //	vetting.go   a learned model's say in who becomes known
 //
 // It looks nothing up: filter/auth checks SPF, DKIM and DMARC, and then calls Identify.

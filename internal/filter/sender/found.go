@@ -49,12 +49,14 @@ func Of(o filter.Outcome) Sender {
 
 // Rules of the Module.
 var Rules = filter.Rules{
+	{Name: RuleFirst, Text: "From is authenticated, and this sender is new to the recipient's tenant. Your mail server can warn people of it."},
+	{Name: RuleUnproven, Text: "From is not authenticated, so nothing says who wrote the message. Your mail server can warn people of it."},
 	{Name: "sender.failed", Text: "The module failed. Has no effect unless you set a score or an action."},
 }
 
 // A Module reads a message's author and client from its header, so that they are known even if
-// nothing authenticates it. It needs filter.Content in the chain. It also publishes on Placed, and
-// tells Known how messages have ended.
+// nothing authenticates it. It needs filter.Content in the chain. It also publishes on Placed and the
+// warnings, and tells Known how messages have ended.
 type Module struct {
 	Exempt []netip.Prefix // relays that are trusted
 	// Alone reports that no other module publishes on Found, so that this one must.
@@ -66,6 +68,7 @@ var (
 	_ filter.ContentModule   = Module{}
 	_ filter.OutcomeObserver = Module{}
 	_ filter.FieldScanner    = (*scanner)(nil)
+	_ filter.Previewer       = (*scanner)(nil)
 )
 
 func (Module) Name() string { return "sender" }
@@ -74,14 +77,20 @@ func (Module) Name() string { return "sender" }
 func (m Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure: policy.Open} }
 
 func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
-	Found.Subscribe(ch, func(found Sender) { Placed.Publish(ch, m.vet(m.place(found, e), e, ch)) })
-	return &scanner{module: m, channel: ch, peer: s.Address(), relayed: filter.Within(m.Exempt, s.Address())}
+	Found.Subscribe(ch, func(found Sender) {
+		var room [1]string // a transaction has one tenant, unless its domains have none
+		placing, newTo := m.place(found, e, room[:0])
+		warn(found, newTo, e, ch)
+		Placed.Publish(ch, m.vet(placing, e, ch))
+	})
+	return &scanner{module: m, channel: ch, envelope: e, peer: s.Address(), relayed: filter.Within(m.Exempt, s.Address())}
 }
 
 // A scanner collects the fields of one message that say who sent it.
 type scanner struct {
 	module   Module
 	channel  *filter.Channel
+	envelope *filter.Envelope
 	peer     netip.Addr
 	relayed  bool
 	from     Reader

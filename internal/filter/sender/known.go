@@ -9,6 +9,7 @@ import (
 type Memory interface {
 	SetLabel(subject []byte, value byte)
 	KeepLabel(subject []byte, value byte)
+	// Labels returns negative ages if it could not find out.
 	Labels(subjects ...[]byte) (values []byte, ages []time.Duration)
 }
 
@@ -36,6 +37,10 @@ const (
 	seen
 	vouched
 	doubted
+
+	// met is the value for a sender's clean mail to one tenant. There are many such labels, and a lost one only
+	// costs a warning, so they have the lowest value.
+	met = stopped
 )
 
 // A Standing is what is known of a sender.
@@ -53,19 +58,35 @@ func (k *Known) Is(tenant, name string) bool { return k.Standing(tenant, name) =
 // Standing returns a sender's standing with a tenant, named as by filter.Recipient.Tenant. While
 // Redis does not answer, everybody is a Stranger.
 func (k *Known) Standing(tenant, name string) Standing {
+	standing, _ := k.lookUp(tenant, name)
+	return standing
+}
+
+// The labels that lookUp asks for, in their order.
+const ofTenant, ofOperator, first, stop, pardon, filed, filedForAll, firstHere, written = 0, 1, 2, 3, 4, 5, 6, 7, 8
+
+// lookUp returns a sender's standing, and whether he is new to the tenant. He is until After has passed since his
+// first clean message to it, or somebody of it has written to him, vouched for him or filed his mail. While Redis
+// does not answer, nobody is new.
+func (k *Known) lookUp(tenant, name string) (_ Standing, isNew bool) {
 	if k == nil || name == "" {
-		return Stranger
+		return Stranger, false
 	}
-	const ofTenant, ofOperator, first, stop, pardon, filed, filedForAll, written = 0, 1, 2, 3, 4, 5, 6, 7
 	subjects := [...][]byte{
 		opinionOf(tenant, name), opinionOf("", name), subjectOf("seen", name), subjectOf("stopped", name), subjectOf("pardoned", name),
-		subjectOf(filedBy(tenant), name), subjectOf(filedBy(""), name), nil,
+		subjectOf(filedBy(tenant), name), subjectOf(filedBy(""), name), subjectOf(metBy(tenant), name), nil,
 	}
 	asked := subjects[:written]
 	if k.Relays {
 		asked = append(asked, subjectOf(writtenBy(tenant), name))
 	}
 	values, ages := k.Memory.Labels(asked...)
+	acquainted := values[firstHere] == met && ages[firstHere] >= k.After || values[ofTenant] == vouched ||
+		values[filed] == seen || k.Relays && values[written] == seen
+	return k.standingBy(values, ages), !acquainted && ages[firstHere] >= 0
+}
+
+func (k *Known) standingBy(values []byte, ages []time.Duration) Standing {
 	if values[ofTenant] == doubted && values[pardon] != withdrawn && ages[pardon] <= ages[ofTenant] {
 		values[ofTenant] = withdrawn
 	}
@@ -99,6 +120,8 @@ func (k *Known) Stopped(name string) { k.keep(name, "stopped", stopped) }
 func (k *Known) WrittenTo(tenant, name string) { k.keep(name, writtenBy(tenant), seen) }
 
 func writtenBy(tenant string) string { return "written\x00" + strings.ToLower(tenant) }
+
+func metBy(tenant string) string { return "met\x00" + strings.ToLower(tenant) }
 
 // Vouch records a release or a report of ham. The tenant "" is an operator, who speaks for all.
 func (k *Known) Vouch(tenant, name string) { k.set(tenant, name, vouched) }

@@ -30,6 +30,8 @@ type Sender struct {
 	Forged bool
 	// Client is the first hop that is not trusted (FirstHop), or else the session's address.
 	Client netip.Addr
+	// Outside reports that the message was authenticated, with whatever result, and did not begin in an exempt network.
+	Outside bool
 }
 
 // Proven returns Name, or else Other: somebody who answers for the message, or "".

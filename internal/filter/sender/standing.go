@@ -29,8 +29,9 @@ func IsKnown(o filter.Outcome) bool {
 	return p.Standing == Familiar
 }
 
-// place returns the placing of a message. Recipients of several tenants must agree on a standing.
-func (m Module) place(s Sender, e *filter.Envelope) Placing {
+// place returns the placing of a message, and newTo with the tenants to whom its sender is new. Recipients of
+// several tenants must agree on a standing.
+func (m Module) place(s Sender, e *filter.Envelope, newTo tenants) (Placing, tenants) {
 	p := Placing{Sender: s}
 	var asked []string
 	for i := range e.Recipients {
@@ -38,13 +39,16 @@ func (m Module) place(s Sender, e *filter.Envelope) Placing {
 		if slices.Contains(asked, tenant) {
 			continue
 		}
-		standing := m.Known.Standing(tenant, s.Name)
+		standing, isNew := m.Known.lookUp(tenant, s.Name)
+		if isNew {
+			newTo = append(newTo, tenant)
+		}
 		if asked != nil && standing != p.Standing {
-			return Placing{Sender: s}
+			standing = Stranger
 		}
 		p.Standing, asked = standing, append(asked, tenant)
 	}
-	return p
+	return p, newTo
 }
 
 // ObserveOutcome records whether an authenticated sender's message was clean, stopped or released.
@@ -60,12 +64,28 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 			m.Known.Vouch(e.Recipients[at].Tenant(), s.Name)
 		}
 	}
-	switch clean, bad := Judge(&o); {
+	clean, bad := Judge(&o)
+	// A tag by the tenant's own settings does not count: a rule that tags new senders would keep them new.
+	if s.Outside && o.Verdict == "delivered" && !bad && ownScore(&o) < doubtful {
+		m.meet(s.Name, e)
+	}
+	switch {
 	case released: // that counts for its tenant only
 	case clean:
 		m.Known.Seen(s.Name)
 	case bad, o.Verdict == "held" && !bySettings(&o):
 		m.Known.Stopped(s.Name)
+	}
+}
+
+// meet records a sender's clean message for the tenants of its recipients.
+func (m Module) meet(name string, e *filter.Envelope) {
+	last := ""
+	for i := range e.Recipients {
+		if tenant := e.Recipients[i].Tenant(); tenant != last {
+			m.Known.keep(name, metBy(tenant), met)
+			last = tenant
+		}
 	}
 }
 
@@ -87,10 +107,10 @@ func Judge(o *filter.Outcome) (clean, bad bool) {
 }
 
 // bySettings reports whether an outcome says nothing about the message: a list, an operator's rule,
-// a rule of SMTP, the sender's reputation, or a tenant's own reports or low threshold have decided. What
+// a rule of SMTP, a warning, the sender's reputation, or a tenant's own reports or low threshold have decided. What
 // follows from an outcome counts in all tenants.
 func bySettings(o *filter.Outcome) bool {
-	for _, other := range []string{"reputation.", "list.", "user.", "smtp."} {
+	for _, other := range []string{"reputation.", "list.", "user.", "smtp.", RuleFirst, RuleUnproven} {
 		if strings.HasPrefix(o.Rule, other) {
 			return true
 		}
@@ -105,11 +125,12 @@ func bySettings(o *filter.Outcome) bool {
 const leastBad = 6
 
 // ownScore returns the score of a message without the points for its sender's reputation, and those
-// that were learned while running: either would confirm itself. Points for a correspondent are for one mailbox only.
+// that were learned while running: either would confirm itself. Points for a correspondent are for one mailbox only,
+// and those for a warning for one tenant.
 func ownScore(o *filter.Outcome) float64 {
 	score := o.Score
 	for _, f := range o.Findings {
-		if f.Module == "reputation" || f.Module == "replies" || f.Mild {
+		if f.Module == "reputation" || f.Module == "replies" || f.Mild || IsWarning(f) {
 			score -= f.Score
 		}
 	}

@@ -51,6 +51,7 @@ var FormRules = map[string]string{
 	"smtp.shutdown":             "The session was ended, as this pod stops.",
 	"smtp.unknown_recipients":   "The session was ended, as it named too many recipients that were refused (`limits.unknown_recipients`).",
 	"smtp.loop":                 "The message has passed too many servers, or this one too often, so it runs in a loop.",
+	"smtp.mark_missed":          "A message larger than the window was delivered with the marks of its first judgement, although its last one wanted others.",
 	"smtp.memory":               "Memory is short (`limits.memory`).",
 	"smtp.nul_dot":              "A line has only a dot and NUL octets. Servers that drop the NULs would see the end of the message there.",
 	"smtp.relay":                "No route takes mail for the recipient's domain.",

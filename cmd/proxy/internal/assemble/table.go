@@ -113,7 +113,7 @@ var table = []module{
 	},
 	{
 		name: "sender", origins: incoming | outgoing, rules: sender.Rules, build: (*builder).buildSender,
-		text: "Who sent a message, as its header shows.",
+		text: "Who sent a message, and [warnings](../howto/warnings.md) about him.",
 	},
 	{
 		name: "protected", origins: incoming, rules: impersonation.Rules, listedBefore: "sender",
