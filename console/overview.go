@@ -152,10 +152,16 @@ type overview struct {
 	// Stopped has the rules that refused or held the most, Shadow those that would have without shadow mode.
 	Stopped []stopper `json:"stopped"`
 	Shadow  []stopper `json:"shadow"`
+	// SenderFirst and SenderUnproven are the messages of Total.Incoming that have these findings.
+	SenderFirst    int64 `json:"sender_first"`
+	SenderUnproven int64 `json:"sender_unproven"`
 	coverage
 
 	narrow string // a word that leads a search in Mail to the tenant
 }
+
+// Percent returns n as a share of the incoming messages, of which there must be some.
+func (o *overview) Percent(n int64) int64 { return (100*n + o.Total.Incoming/2) / o.Total.Incoming }
 
 type dayCounts struct {
 	Day string `json:"day"`
@@ -198,6 +204,7 @@ func (c *Console) showOverview(q *call) (any, error) {
 		}
 	}
 	page.Total, page.coverage = countsOf(&total), c.coverageOf(&found, first)
+	page.SenderFirst, page.SenderUnproven = total.Counts[stats.FromNew], total.Counts[stats.FromUnproven]
 	page.Stopped = c.rankRules(&total, func(s stats.Stops) int64 { return s.Refused + s.Held })
 	page.Shadow = c.rankRules(&total, func(s stats.Stops) int64 { return s.Would })
 	if s.Tenant != nil && (q.who.seesAll() || len(q.who.tenants) > 1) {

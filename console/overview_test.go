@@ -29,6 +29,7 @@ func newCounter(w *world) *stats.Counter {
 		at, n := noon.AddDate(0, 0, -int(day)), 100+day%7*20
 		for _, e := range []stats.Event{
 			{Counts: stats.Counts{stats.Delivered: 4 * n, stats.Marked: n / 4, stats.Recipients: 5 * n, stats.Bytes: n * 300_000, stats.Deferred: 30}},
+			{Counts: stats.Counts{stats.FromNew: n, stats.FromUnproven: 9}},
 			{Counts: stats.Counts{stats.Refused: n}, Rule: "list.block", Stops: stats.Stops{Refused: n}},
 			{Counts: stats.Counts{stats.Held: 40}, Rule: "office.macro", Stops: stats.Stops{Held: 40}},
 			{Counts: stats.Counts{stats.WouldRefuse: 2}, Rule: "links.mismatch", Stops: stats.Stops{Would: 2}},
@@ -56,14 +57,15 @@ func TestOverview(t *testing.T) {
 	it, ops := w.as("user", "it@school.test"), w.as("operator", "")
 	o := answerOf[overview](t, it, "/overview?days=2")
 	if *o.Tenant != "school" || len(o.Days) != 2 || o.Days[1].Day != stats.DayOf(noon) || o.Days[1].Delivered != 400 || o.Total.Incoming != 880+55+80 ||
-		len(o.Stopped) != 2 || o.Stopped[0].Rule != "list.block" || o.Stopped[0].Messages != 220 || o.Shadow[0].Messages != 4 || !o.Incomplete || o.Durable {
+		len(o.Stopped) != 2 || o.Stopped[0].Rule != "list.block" || o.Stopped[0].Messages != 220 || o.Shadow[0].Messages != 4 ||
+		o.SenderFirst != 220 || o.SenderUnproven != 18 || !o.Incomplete || o.Durable {
 		t.Errorf("%+v", o)
 	}
 	if all := answerOf[overview](t, ops, "/overview?days=1"); all.Tenant != nil || all.Total.Delivered != 401 || all.Total.Outgoing != 1 {
 		t.Errorf("%+v", all)
 	}
 	page := text(it.get("/overview"))
-	for _, want := range []string{"no stores", "Would have been refused", "400 delivered</title>", "verdict=refused", "verdict=shadow", "q=list.block", "UTC"} {
+	for _, want := range []string{"no stores", "Would have been refused", "400 delivered</title>", "verdict=refused", "verdict=shadow", "q=list.block", "UTC", "sender.first: 22"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q", want)
 		}

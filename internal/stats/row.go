@@ -10,7 +10,7 @@ import (
 // A Kind is one thing that is counted. docs/reference/counts.md defines each.
 type Kind int
 
-// Their order is that of stored rows. Another kind needs another version of the format.
+// Their order is that of stored rows. The format has a place for those up to SentRefused; others are in ruleOfKind.
 const (
 	Delivered Kind = iota
 	Marked
@@ -31,8 +31,17 @@ const (
 	SentRecipients
 	SentBytes
 	SentRefused
+	FromNew      // of Delivered, Marked and Held, those with sender.first
+	FromUnproven // and with sender.unproven
 	kinds
 )
+
+// placed is the number of kinds that have a place in a stored row.
+const placed = SentRefused + 1
+
+// ruleOfKind has the names under which a stored row has the other kinds, as the Would of a rule. Pods that do not know
+// them keep them in the sums of days, and show them among the rules in shadow mode, so the names explain themselves.
+var ruleOfKind = [kinds - placed]string{"sender.first (only a warning)", "sender.unproven (only a warning)"}
 
 // Counts has a number for each Kind.
 type Counts [kinds]int64
@@ -87,25 +96,36 @@ func (t Table) rowOf(tenant string) *Row {
 // packed is a Table without pointers. Its rows are sorted by name, and all numbers are uvarints:
 //
 //	row   length and name, length and body
-//	body  a number for each Kind, then for each rule: length and name, refused, held, would
+//	body  a number for each placed Kind, then for each rule: length and name, refused, held, would
 type packed []byte
 
 func appendField[T string | []byte](b []byte, field T) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(field))), field...)
 }
 
+func appendStops(b []byte, rule string, s Stops) []byte {
+	b = appendField(b, rule)
+	for _, n := range [...]int64{s.Refused, s.Held, s.Would} {
+		b = binary.AppendUvarint(b, uint64(n))
+	}
+	return b
+}
+
 func (t Table) pack() (p packed) {
 	var body []byte
 	for _, name := range slices.Sorted(maps.Keys(t)) {
 		body = body[:0]
-		for _, n := range t[name].Counts {
+		row := t[name]
+		for _, n := range row.Counts[:placed] {
 			body = binary.AppendUvarint(body, uint64(n))
 		}
-		for rule, s := range t[name].Rules {
-			body = appendField(body, rule)
-			for _, n := range [...]int64{s.Refused, s.Held, s.Would} {
-				body = binary.AppendUvarint(body, uint64(n))
+		for i, n := range row.Counts[placed:] {
+			if n > 0 {
+				body = appendStops(body, ruleOfKind[i], Stops{Would: n})
 			}
+		}
+		for rule, s := range row.Rules {
+			body = appendStops(body, rule, s)
 		}
 		p = appendField(appendField(p, name), body)
 	}
@@ -172,11 +192,16 @@ func (t Table) addPacked(p packed, s Selection) error {
 			left--
 		}
 		row := t.rowOf(string(name))
-		for k := range row.Counts {
+		for k := range placed {
 			row.Counts[k] += body.number()
 		}
 		for len(body.data) > 0 {
-			row.addStops(string(body.field()), Stops{body.number(), body.number(), body.number()})
+			rule, stops := string(body.field()), Stops{body.number(), body.number(), body.number()}
+			if i := slices.Index(ruleOfKind[:], rule); i >= 0 {
+				row.Counts[placed+Kind(i)] += stops.Would
+			} else {
+				row.addStops(rule, stops)
+			}
 		}
 		if body.err != nil {
 			return body.err

@@ -393,6 +393,16 @@ func TestPackedRows(t *testing.T) {
 	}
 }
 
+// Pods that do not know a kind keep it as a rule.
+func TestKindsWithoutAPlace(t *testing.T) {
+	want := Table{"a": {Counts: Counts{FromNew: 7}}}
+	p := packed("\x01a\x34" + strings.Repeat("\x00", 19) + "\x1dsender.first (only a warning)\x00\x00\x07")
+	got := Table{}
+	if err := got.addPacked(p, everyRow); err != nil || !reflect.DeepEqual(got, want) || string(want.pack()) != string(p) {
+		t.Errorf("%v, %+v, %q", err, got["a"], want.pack())
+	}
+}
+
 // readAgain checks that rows which can be read are the same after packing them.
 func readAgain(t *testing.T, p []byte) {
 	first, second := Table{}, Table{}

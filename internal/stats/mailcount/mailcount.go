@@ -10,6 +10,7 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
+	"sluice/internal/filter/sender"
 	"sluice/internal/stats"
 	"sluice/policy"
 	"sluice/stream"
@@ -157,7 +158,20 @@ func (r *Recorder) countIncoming(rec *stream.Record, tenant string) {
 	}
 	e.Counts[stats.Bytes] = rec.Size
 	addShadow(&e, rec)
+	addWarning(&e, rec)
 	r.enqueue(&e, rec, most == withheld)
+}
+
+// addWarning adds the warning about the sender, if there is one.
+func addWarning(e *stats.Event, rec *stream.Record) {
+	for i := range rec.Findings {
+		switch rec.Findings[i].Rule {
+		case sender.RuleFirst:
+			e.Counts[stats.FromNew] = 1
+		case sender.RuleUnproven:
+			e.Counts[stats.FromUnproven] = 1
+		}
+	}
 }
 
 // addShadow adds what would have happened without shadow mode.

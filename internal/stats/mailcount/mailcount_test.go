@@ -60,6 +60,9 @@ func TestWhatCounts(t *testing.T) {
 	one := counts{stats.Delivered: 1, stats.Recipients: 1, stats.Bytes: 100}
 	held := counts{stats.Held: 1, stats.Recipients: 1, stats.Bytes: 100}
 	unknown, earlier := to{Tenant: "school", Code: 550, Verdict: stream.RefusedByServer}, to{Tenant: "school", Code: 250, Earlier: true}
+	warned := func(rule string) func(*stream.Record) {
+		return func(r *stream.Record) { r.Findings = []policy.Finding{{Rule: rule}} }
+	}
 	outgoing := func(r *stream.Record) { r.Direction, r.Relay = policy.Outgoing, "office" }
 	for name, c := range map[string]struct {
 		record *stream.Record
@@ -71,13 +74,18 @@ func TestWhatCounts(t *testing.T) {
 		"one of three unknown": {record(stream.Delivered, 250, "", ann, ann, unknown), counts{stats.Delivered: 1, stats.Recipients: 2, stats.Bytes: 100}, nil},
 		"marked": {with(record(stream.Delivered, 250, "r"), func(r *stream.Record) { r.Tagged = true }),
 			counts{stats.Marked: 1, stats.Recipients: 1, stats.Bytes: 100}, nil},
-		"in the vault":      {record(stream.Quarantined, 250, "r"), held, rules{"r": {Held: 1}}},
-		"at its sender":     {record(stream.Held, 451, "r"), held, rules{"r": {Held: 1}}},
-		"after a release":   {record(stream.Delivered, 250, "", to{Tenant: "school", Code: 250, Released: true}), counts{}, nil},
-		"after a lost 250":  {record(stream.Delivered, 250, "", earlier, unknown), counts{}, nil},
-		"refused":           {record(stream.Rejected, 550, "r"), counts{stats.Refused: 1}, rules{"r": {Refused: 1}}},
-		"discarded":         {record(stream.Discarded, 250, "r"), counts{stats.Refused: 1}, rules{"r": {Refused: 1}}},
-		"no such mailboxes": {record(stream.RefusedByServer, 550, "", unknown, unknown), counts{stats.Refused: 1}, rules{"refused_by_server": {Refused: 1}}},
+		"from a new sender": {with(record(stream.Delivered, 250, ""), warned("sender.first")),
+			counts{stats.Delivered: 1, stats.Recipients: 1, stats.Bytes: 100, stats.FromNew: 1}, nil},
+		"unproven": {with(record(stream.Held, 451, "r"), warned("sender.unproven")),
+			counts{stats.Held: 1, stats.Recipients: 1, stats.Bytes: 100, stats.FromUnproven: 1}, rules{"r": {Held: 1}}},
+		"unproven, deferred": {with(record(stream.Deferred, 451, ""), warned("sender.unproven")), counts{stats.Deferred: 1}, nil},
+		"in the vault":       {record(stream.Quarantined, 250, "r"), held, rules{"r": {Held: 1}}},
+		"at its sender":      {record(stream.Held, 451, "r"), held, rules{"r": {Held: 1}}},
+		"after a release":    {record(stream.Delivered, 250, "", to{Tenant: "school", Code: 250, Released: true}), counts{}, nil},
+		"after a lost 250":   {record(stream.Delivered, 250, "", earlier, unknown), counts{}, nil},
+		"refused":            {record(stream.Rejected, 550, "r"), counts{stats.Refused: 1}, rules{"r": {Refused: 1}}},
+		"discarded":          {record(stream.Discarded, 250, "r"), counts{stats.Refused: 1}, rules{"r": {Refused: 1}}},
+		"no such mailboxes":  {record(stream.RefusedByServer, 550, "", unknown, unknown), counts{stats.Refused: 1}, rules{"refused_by_server": {Refused: 1}}},
 		"refused for one, so all come again": {record(stream.Deferred, 451, "", ann, to{Tenant: "school", Code: 250, Verdict: stream.Rejected}),
 			counts{stats.Deferred: 1}, nil},
 		"greylisted":         {record(stream.Greylisted, 451, "", to{Tenant: "school", Code: 451}), counts{stats.Deferred: 1}, nil},
