@@ -207,6 +207,7 @@ func serverFields(w *fieldWriter, rec *stream.Record, p *Privacy) {
 	}
 	text(w, "enhanced", rec.Enhanced)
 	text(w, "detour", string(rec.Detour))
+	w.truth("mark_missed", slices.ContainsFunc(rec.Findings, func(f policy.Finding) bool { return f.Rule == "smtp.mark_missed" }))
 	w.truth("signed", rec.Signed)
 	w.truth("duplicate", rec.Duplicate)
 	w.truth("uncertain", rec.Uncertain)

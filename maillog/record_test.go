@@ -367,6 +367,7 @@ func TestLogPage(t *testing.T) {
 	rec.Engines = []filter.EngineVote{{Name: "clamav", Result: "infected", Detail: "Eicar", Took: time.Second}}
 	rec.Findings = append(rec.Findings, policy.Finding{Module: "antivirus", Rule: "antivirus.failed"},
 		policy.Finding{Module: "list", Rule: policy.RuleForgiven, Detail: "office.macro"},
+		policy.Finding{Module: "smtp", Rule: "smtp.mark_missed"},
 		policy.Finding{Module: "fuzzy", Rule: "fuzzy.link", Detail: "9bbc3d5c62515f9c"})
 	line := lineOf(t, "json", config.Privacy{Level: "pseudonym", ClientIP: "full"}, rec)
 	var fields map[string]json.RawMessage

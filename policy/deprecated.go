@@ -19,16 +19,6 @@ func (b *ListBuilder) Read(r io.Reader) error { return ReadEntries(r, b.Add) }
 // List returns what was added.
 func (b *ListBuilder) List() *List { return &b.list }
 
-// SubjectMark returns what is put before the subject of tagged mail, or "".
-//
-// Deprecated: Use the field Mark of a [Disposition].
-func (sc *Scope) SubjectMark() string {
-	if sc == nil {
-		return ""
-	}
-	return sc.mark
-}
-
 // String returns a placeholder, not the address.
 //
 // Deprecated: fmt prints the placeholder by itself.

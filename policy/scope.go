@@ -63,6 +63,14 @@ func (sc *Scope) ID() string { return sc.id }
 // be able to reach; see Snapshot.Scope.
 func (sc *Scope) Postmaster() bool { return sc != nil && sc.postmaster }
 
+// SubjectMark returns what is put before the subject of tagged mail, or "".
+func (sc *Scope) SubjectMark() string {
+	if sc == nil {
+		return ""
+	}
+	return sc.mark
+}
+
 // Unfiltered returns a Scope of the same tenant that filters nothing, for our own mail.
 func (sc *Scope) Unfiltered() *Scope { return &Scope{Tenant: sc.Tenant, copies: sc.copies} }
 

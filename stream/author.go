@@ -17,7 +17,7 @@ import (
 //	            bulk services has that, and that of hijacked computers seldom. It is decided again,
 //	            from the same findings, when From is known.
 //	at window   a signature is taken to be good, and the message not to be forged. If that was wrong
-//	            and it should have been tagged, it is deferred once, and the next attempt is tagged.
+//	            and it should have been tagged, it is deferred once, as for any late tag (mark.go).
 //	at the end  package sender has the answer.
 
 // An authorship is what is known about a message's From.
@@ -25,8 +25,6 @@ type authorship struct {
 	author    policy.Author
 	coauthors []policy.Mailbox
 	presumed  bool // it is taken to be proven, until the end of data
-	missed    bool // an earlier attempt has missed its tag
-	favoured  bool // an allow entry matched at the window
 }
 
 // AuthorOf returns the author of a message after Run.Finish, for a policy.Case. content has to
@@ -98,14 +96,12 @@ func (tx *transaction) findAuthor(stage policy.Stage) {
 		from := readFrom(m.headerBlock())
 		a.learn(sender.Identify(sender.Facts{Read: from, Identities: tx.run.Identities()}), from)
 		a.presumed = a.author.Proof == policy.Unproven && m.facts.signed && !a.author.Address.IsNull()
-		tx.addMissedTag()
 	} else {
 		s := sender.OfRun(tx.run)
 		var from *sender.From
 		if s.Author == "" && m.state == holding {
 			from = readFrom(m.headerBlock())
 		}
-		a.favoured = m.detour.large && slices.ContainsFunc(m.judgements, isFavoured)
 		a.presumed = false
 		a.learn(s, from)
 	}
@@ -158,35 +154,4 @@ func (tx *transaction) settlePutOff(r *recipient, j *judgement) {
 	if d := tx.decideCase(&c); d.Refuses() {
 		j.d, j.added, j.weight = d, c.Added, c.Weight
 	}
-}
-
-// missesTag reports whether a message flows without the tag that the final decision d asks for,
-// after an allow entry matched at the window that does not now. If so, it defers the message.
-func (tx *transaction) missesTag(begun, d policy.Disposition) bool {
-	m, s := tx.message, tx.session
-	if !m.authorship.favoured || isFavoured(m.judgements[0]) || d.Action != policy.Tag || begun.Action != policy.Deliver || m.authorship.missed ||
-		!s.server.detours.remember(tx.detourSubject(nil), s.net, detour{action: policy.Tag, rule: d.Rule}) {
-		return false
-	}
-	tx.refuseLate(d.Rule)
-	return true
-}
-
-// addMissedTag makes the rule that missesTag has noted at an earlier attempt ask for a tag now.
-func (tx *transaction) addMissedTag() {
-	m := tx.message
-	known, ok := tx.session.server.detours.lookup(tx.detourSubject(nil))
-	if m.authorship.missed = ok && known.action == policy.Tag; !m.authorship.missed {
-		return
-	}
-	module, _, _ := strings.Cut(known.rule, ".")
-	f := policy.Finding{Module: module, Rule: known.rule}
-	m.findings = slices.DeleteFunc(slices.Clone(m.findings), func(other policy.Finding) bool {
-		if other.Rule == f.Rule {
-			f.Score += other.Score
-		}
-		return other.Rule == f.Rule
-	})
-	f.Force = policy.Tag
-	m.findings = append(m.findings, f)
 }

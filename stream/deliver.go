@@ -105,7 +105,7 @@ func (tx *transaction) conclude(arrived time.Time) {
 			return
 		}
 	default:
-		if tx.partlyCopied() || tx.misrouted() {
+		if tx.partlyCopied() || tx.misrouted() || tx.mismarked() {
 			return
 		}
 	}

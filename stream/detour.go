@@ -30,13 +30,15 @@ import (
 // that have seen a part of it never get its end (I2). It is delivered as soon as two attempts
 // in a row come to the same decision.
 //
+// A message whose marks are wrong takes a detour, too: see mark.go.
+//
 // In shadow mode no decision names a server, so nothing is remembered, and what was
 // remembered before is not used.
 
 // A detour is where a final decision wanted to send a message. The route is kept by name, as a
 // reload may change or remove it.
 type detour struct {
-	action policy.Action // Divert or Quarantine; or Tag, without a route (author.go)
+	action policy.Action // Divert or Quarantine; or Tag or Deliver, without a route (mark.go)
 	route  string
 	rule   string // that decided it
 }
@@ -45,9 +47,9 @@ type detour struct {
 type Detour string
 
 const (
-	DetourNoted  Detour = "noted"  // the final decision named another server, to which the retry will go
-	DetourTaken  Detour = "taken"  // it went to the server that an earlier attempt's decision named
-	DetourMissed Detour = "missed" // the same, but now the decision names another one
+	DetourNoted  Detour = "noted"  // the final decision named another server or other marks, which the retry will get
+	DetourTaken  Detour = "taken"  // it got the server or the marks that an earlier attempt's decision named
+	DetourMissed Detour = "missed" // it went to that server, but now the decision names another one
 )
 
 // A detouring says whether a message is larger than its window, and whether it takes a detour.
@@ -55,6 +57,10 @@ type detouring struct {
 	large bool
 	taken bool // it goes to the server that an earlier attempt's decision named
 	word  Detour
+
+	provisional policy.Disposition // by which it would flow without a note
+	marked      bool               // it flows with the marks that an earlier attempt's decision named
+	markMissed  bool               // it goes on with other marks than the final decision's
 }
 
 // detourSubject returns the Subject of the message to those recipients for whom belongs is true,
@@ -70,15 +76,19 @@ func (tx *transaction) detourSubject(belongs func(d policy.Disposition) bool) Su
 }
 
 // detoured returns the provisional decision d, or the final decision of an earlier attempt if
-// that named another server.
+// that named another server or other marks.
 func (tx *transaction) detoured(d policy.Disposition) policy.Disposition {
+	m := tx.message
+	m.detour.provisional = d
 	for i := range tx.to {
 		if tx.inShadow(tx.to[i].scope) || tx.session.listen.sending != nil {
 			return d
 		}
 	}
-	m := tx.message
 	known, ok := tx.session.server.detours.lookup(tx.detourSubject(nil))
+	if ok && !known.action.Reroutes() {
+		return tx.markedAs(known, d)
+	}
 	route := tx.setup.Policy.RouteNamed(known.route)
 	if !ok || route == nil {
 		return d
@@ -104,18 +114,11 @@ func (tx *transaction) misrouted() bool {
 	m := tx.message
 	d, agreed := m.agreed(tx.alike)
 	if !agreed {
-		for i, j := range m.judgements {
-			if j.first == i {
-				tx.noteDetour(j.d, func(b policy.Disposition) bool { return tx.alike(j.d, b) })
-			}
-		}
-		tx.split("end", func(i int) turn { return m.groupTurn(i, tx.alike) })
+		tx.noteGroups()
+		tx.split("end", func(i int) turn { return m.groupTurn(i, tx.sameCopy) })
 		return true
 	}
 	begun := m.groups[0].d
-	if tx.missesTag(begun, d) {
-		return true
-	}
 	if tx.alike(begun, d) || !d.Action.Reroutes() && !m.detour.taken {
 		if d.Action.Reroutes() {
 			m.groups[0].d = d
@@ -132,7 +135,9 @@ func (tx *transaction) misrouted() bool {
 		}
 	} else {
 		rule = begun.Rule // why the message is delayed: d's own rule asks for no delay
-		tx.session.server.detours.forget(tx.detourSubject(nil))
+		if _, agreed := m.agreed(tx.sameCopy); !agreed || !tx.needsDetour(d) || !tx.noteDetour(d, nil) {
+			tx.session.server.detours.forget(tx.detourSubject(nil))
+		}
 	}
 	tx.refuseLate(rule)
 	return true
@@ -140,15 +145,55 @@ func (tx *transaction) misrouted() bool {
 
 // refuseLate defers a message because a rule has decided too late for this attempt.
 func (tx *transaction) refuseLate(rule string) {
+	tx.session.server.shareNotes()
 	tx.refuse(worded(wire.ReplyDeferred, policy.Disposition{Rule: rule}), Deferred, "end", rule)
 }
 
-// noteDetour remembers the server that d names for the recipients for whom belongs is true,
-// unless that is their own server. It reports whether it has done so.
+// needsDetour reports whether the next attempt would not follow the final decision d by itself.
+func (tx *transaction) needsDetour(d policy.Disposition) bool {
+	return d.Action.Reroutes() || tx.mayDeferForMarks() && marksDiffer(tx.message.detour.provisional, d)
+}
+
+// noteDetour remembers d for the recipients for whom belongs is true. It reports false if there is no room.
 func (tx *transaction) noteDetour(d policy.Disposition, belongs func(policy.Disposition) bool) bool {
-	s := tx.session
-	return d.Action.Reroutes() &&
-		s.server.detours.remember(tx.detourSubject(belongs), s.net, detour{d.Action, d.Route.Name, d.Rule})
+	note := detour{action: d.Action, rule: d.Rule}
+	if d.Action.Reroutes() {
+		note.route = d.Route.Name
+	}
+	return tx.session.server.detours.remember(tx.detourSubject(belongs), tx.session.net, note)
+}
+
+// eachGroup yields the final decision of each group of recipients who can share the next attempt, and
+// the function that selects the group.
+func (tx *transaction) eachGroup(yield func(policy.Disposition, func(policy.Disposition) bool) bool) {
+	m := tx.message
+	for i, j := range m.judgements {
+		if j.first == i && m.groupTurn(i, tx.sameCopy) == turn(i) &&
+			!yield(j.d, func(other policy.Disposition) bool { return tx.sameCopy(j.d, other) }) {
+			return
+		}
+	}
+}
+
+// noteGroups remembers the detour of each group that needs one. It reports whether there was room for all.
+func (tx *transaction) noteGroups() bool {
+	all := true
+	for d, belongs := range tx.eachGroup {
+		all = (!tx.needsDetour(d) || tx.noteDetour(d, belongs)) && all
+	}
+	return all
+}
+
+// forgetGroups takes back what noteGroups and noteTurns have remembered.
+func (tx *transaction) forgetGroups() {
+	for _, belongs := range tx.eachGroup {
+		tx.session.server.detours.forget(tx.detourSubject(belongs))
+	}
+	batch := tx.session.server.beginNotes()
+	defer batch.end()
+	for i := range tx.to {
+		tx.setWait(batch, tx.tenant, tx.to[i].To, wait{})
+	}
 }
 
 // groupTurn returns the turn of the i-th recipient if the message is split into groups: the index

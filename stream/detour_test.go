@@ -181,7 +181,7 @@ func TestI1I2Detours(t *testing.T) {
 		"tagged after all": {
 			{"", "quarantine-aside", again, stream.Deferred, stream.DetourNoted, [3]int{}},
 			{"", "tag", again + "[sway.quarantine-aside]", stream.Deferred, stream.DetourMissed, [3]int{}},
-			{"", "tag", "250 ", stream.Delivered, "", [3]int{1, 0, 0}},
+			{"", "tag", "250 ", stream.Delivered, stream.DetourTaken, [3]int{1, 0, 0}}, // with its marks
 		},
 		"clean, begun elsewhere": {
 			{"to-other", "quarantine-aside", again, stream.Deferred, stream.DetourNoted, [3]int{}},

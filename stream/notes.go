@@ -114,7 +114,7 @@ func readDetour(text string) (d detour, err error) {
 		return d, err
 	}
 	d.route, d.rule = fields[1], fields[2]
-	if err = d.action.UnmarshalText([]byte(fields[0])); err == nil && !d.action.Reroutes() && (d.action != policy.Tag || d.route != "") {
+	if err = d.action.UnmarshalText([]byte(fields[0])); err == nil && !d.action.Reroutes() && (d.action != policy.Tag && d.action != policy.Deliver || d.route != "") {
 		err = policy.ErrAction
 	}
 	return d, err

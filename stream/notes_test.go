@@ -22,7 +22,7 @@ func TestNotesAsText(t *testing.T) {
 			t.Errorf("%+v became %+v, %v", r, got, err)
 		}
 	}
-	for _, d := range []detour{{policy.Quarantine, "aside", "user.x"}, {policy.Divert, "a b", ""}} {
+	for _, d := range []detour{{policy.Quarantine, "aside", "user.x"}, {policy.Divert, "a b", ""}, {policy.Tag, "", "user.x"}, {policy.Deliver, "", ""}} {
 		if got, err := readDetour(writeDetour(d)); err != nil || got != d {
 			t.Errorf("%+v became %+v, %v", d, got, err)
 		}

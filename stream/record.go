@@ -154,6 +154,7 @@ func (tx *transaction) makeRecord() *Record {
 		tx.recordRefusal(r)
 	}
 	tx.recordJudgement(r)
+	tx.recordMissedMark(r)
 	if r.Rule == "" && (r.Verdict == Rejected || r.Verdict == Deferred) {
 		r.Rule = reasonOf(e.reply)
 	}

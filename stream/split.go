@@ -74,21 +74,32 @@ func (w wait) again(t turn, least int) wait {
 // split defers the message, so that its recipients come separately at the next attempts, in the
 // order of their turns. turnFor returns the turn of the i-th recipient.
 func (tx *transaction) split(stage string, turnFor func(i int) turn) {
+	tx.noteTurns(turnFor)
+	tx.refuseParted(stage)
+}
+
+// noteTurns remembers the recipients' turns. It reports whether there was room for all.
+func (tx *transaction) noteTurns(turnFor func(i int) turn) bool {
 	var present []turn
 	for i := range tx.to {
 		present = append(present, turnFor(i))
 	}
 	order := slices.Compact(slices.Sorted(slices.Values(present)))
-	batch := tx.session.server.beginNotes()
+	batch, all := tx.session.server.beginNotes(), true
+	defer batch.end()
 	for i, t := range present {
 		to, m := &tx.to[i], tx.message
 		to.wait.hold = ""
 		if m.decided && m.judgements[i].d.Held {
 			to.wait.hold = m.label.hold
 		}
-		tx.setWait(batch, tx.tenant, to.To, to.wait.again(t, slices.Index(order, t)))
+		all = tx.setWait(batch, tx.tenant, to.To, to.wait.again(t, slices.Index(order, t))) && all
 	}
-	batch.end()
+	return all
+}
+
+// refuseParted defers a message whose recipients' turns are noted.
+func (tx *transaction) refuseParted(stage string) {
 	tx.session.server.shareNotes()
 	tx.crowded = false
 	tx.refuse(wire.ReplyParted, Deferred, stage, "smtp.split")
@@ -183,15 +194,17 @@ func (tx *transaction) endTurns(class int) {
 }
 
 // setWait stores w for a recipient of this message, or deletes the stored wait if w is zero.
-func (tx *transaction) setWait(batch *noteBatch, tenant string, to wire.Path, w wait) {
-	turns, net := &tx.session.server.turns, tx.session.net
+// It reports false if there is no room.
+func (tx *transaction) setWait(batch *noteBatch, tenant string, to wire.Path, w wait) bool {
+	turns, net, stored := &tx.session.server.turns, tx.session.net, true
 	for _, size := range [...]int64{tx.mail.Size, anySize} {
 		if subject := tx.turnSubject(tenant, to, size); w != (wait{}) {
-			turns.rememberIn(batch, subject, net, w, retryLife)
+			stored = turns.rememberIn(batch, subject, net, w, retryLife) && stored
 		} else {
 			turns.forgetIn(batch, subject)
 		}
 	}
+	return stored
 }
 
 // anySize stands for any declared size, or for none.

@@ -22,7 +22,7 @@ func (g *together) knowWhileRedisFails() (check func()) {
 	g.await("a good reputation", func() bool { return earns(1) })
 	return func() {
 		defer restore()
-		if earns(1) || strings.Contains(g.lastFor(to), "reputation.") {
+		if earns(1) || strings.Contains(g.lastFor(to), "reputation.") || strings.Contains(g.lastFor(to), "sender.first") {
 			g.t.Errorf("a known sender without Redis:\n%s", g.lastFor(to))
 		}
 	}

@@ -36,6 +36,8 @@ var togetherRows = []togetherRow{
 	{"greylisting", (*together).greylistSender},
 	{"known sender", (*together).knowSender},
 	{"forgery and allow by From", (*together).stopForgery},
+	{"warnings", (*together).warnOfSenders},
+	{"late tag", (*together).tagLate},
 	{"learning", (*together).learnFromReports},
 	{"new tenant", (*together).provisionTenant},
 	{"lost 250", (*together).retryAfterLostReply},

@@ -150,7 +150,7 @@ var (
 		"the message is [quarantined at its sender](../howto/policy.md#mail-stays-with-its-sender). A page and a contact are added as in refusals",
 		"the recipient releases it, or allows the sender")
 	ReplyDeferred = own(451, "4.7.1", "[<rule>] <file>: Try again later",
-		"a rule defers the message. Its own `text` replaces `Try again later`, and a file is named as in refusals. Reasons: an antivirus engine did not answer or could not scan everything (`antivirus.quorum`, `antivirus.unscannable`); unpacking took too much time or memory (`limit.time`, `limit.memory`); no quarantine is set; or the policy chose another server when a message larger than the window was already on its way. The next attempt goes there",
+		"a rule defers the message. Its own `text` replaces `Try again later`, and a file is named as in refusals. Reasons: an antivirus engine did not answer or could not scan everything (`antivirus.quorum`, `antivirus.unscannable`); unpacking took too much time or memory (`limit.time`, `limit.memory`); no quarantine is set; or the policy chose another server, or other marks, when [a message larger than the window](../explain/scoring.md#a-large-message) was already on its way. The next attempt follows that choice",
 		"check the engine. For time and memory, none: the next attempt may succeed")
 	ReplyNobodyYet = own(451, "4.5.1", "No recipient accepted yet, try again later",
 		"`DATA` without an accepted recipient, after some were deferred", "none")
@@ -166,7 +166,7 @@ var (
 		"to `RCPT`: this recipient has another route or tenant than those before; the transaction has too many recipients, or too many unknown ones; or this recipient has to wait for others (next row)",
 		"none: senders do that on their own")
 	ReplyParted = own(451, "4.5.3", "Recipients need separate transactions, try again later",
-		"to the end of data: some recipients should get the message and others not, but one reply counts for all. At the next attempts, Sluice [accepts one kind of recipient at a time](../explain/delivery-guarantee.md#several-recipients)",
+		"to the end of data: some recipients should get the message and others not, but one reply counts for all; or a message larger than the window is tagged for only some. At the next attempts, Sluice [accepts one kind of recipient at a time](../explain/delivery-guarantee.md#several-recipients)",
 		"none. [The log](log.md#why-was-it-deferred) shows which recipients do not get it, and by which rule")
 )
 

@@ -8,7 +8,7 @@ package numbering
 // Kinds of registers, for Put and Get. 1 to 15 belong to package stream (see its Notes).
 const (
 	ReplyRegister  = 1 // stream: the reply that a client may not have read
-	DetourRegister = 2 // stream: another server for a large message's next attempt
+	DetourRegister = 2 // stream: another server, or other marks, for a large message's next attempt
 	TurnRegister   = 3 // stream: which recipients' turn it is
 	CopyRegister   = 4 // stream: a recipient who has these very octets already
 	RetryRegister  = 5 // stream: a recipient who has the message already, whatever its trace fields

@@ -1,0 +1,23 @@
+package stream
+
+import (
+	"encoding/binary"
+	"net/netip"
+
+	"sluice/filter"
+	"sluice/policy"
+)
+
+// FillNotes uses up the room that a client's network has for detours or for turns.
+func (s *Server) FillNotes(kind byte, client string) {
+	net := filter.CustomerNet(netip.MustParseAddr(client)).String()
+	for i := range retryNotesOfNet {
+		var subject Subject
+		binary.BigEndian.PutUint32(subject[:], uint32(i))
+		if kind == detourNote {
+			s.detours.remember(subject, net, detour{action: policy.Tag})
+		} else {
+			s.turns.remember(subject, net, wait{turn: 1})
+		}
+	}
+}
