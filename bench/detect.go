@@ -21,11 +21,15 @@ type detectRun struct {
 	wrong            float64 // share of all mail that is reported as what it is not
 	tenant           string  // what a second tenant does
 	operator, assume bool
-	sly              bool // spammers send harmless mail first
+	sly              bool    // spammers send harmless mail first
+	learn, marks     bool    // the earlier mail is learned from folders; with another filter's marks
+	misfiled         float64 // share of that mail which is in the wrong folder
 	pause            time.Duration
 	seed             uint64
 	rivals           []string
 
+	earlier  []*storedMail  // is learned, and not replayed
+	learned  string         // the pod's summary of that
 	failed   []error        // of rivals
 	declined map[string]int // reports that Sluice did not take, by HTTP status
 }
@@ -58,6 +62,9 @@ func detectCommand(ctx context.Context, args []string) error {
 	fs.Float64Var(&d.wrong, "wrong", 0, "share of the delivered mail that its recipients report as what it is not, from 0 to 1")
 	fs.StringVar(&d.tenant, "tenant", tenantNone, "a second tenant gets copies of the good mail: none, silent, or hostile, which reports all mail as what it is not")
 	fs.BoolVar(&d.sly, "harmless-first", false, "each spammer first sends two harmless letters")
+	fs.BoolVar(&d.learn, "learn", false, "hand the earlier half of each collection to Sluice as \"sluice learn\" does, and replay the later half")
+	fs.Float64Var(&d.misfiled, "misfiled", 0, "with --learn: share of each folder that is in the other one, from 0 to 1")
+	fs.BoolVar(&d.marks, "marks", false, "with --learn: the folders have SpamAssassin's fields, subject mark and wrapping")
 	only := fs.String("only", "", "take only the collections with these names, separated by commas")
 	fs.DurationVar(&d.pause, "pause", 250*time.Millisecond, "time for the pods to share a report and learn from it, before the next message")
 	fs.Uint64Var(&d.seed, "seed", 1, "chooses the recipients, and what they report")
@@ -83,6 +90,9 @@ func detectCommand(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	if d.learn {
+		d.earlier, stored = splitHalves(stored)
+	}
 	d.say("signing %d messages", len(stored))
 	trials, err := dealTrials(stored, d.seed, d.share, time.Now())
 	if err != nil {
@@ -106,6 +116,9 @@ func (d *detectRun) checkFlags(others, settings string) error {
 	}
 	if !(d.wrong >= 0 && d.wrong <= 1) || !slices.Contains([]string{tenantNone, tenantSilent, tenantHostile}, d.tenant) {
 		return errors.New("--wrong must be from 0 to 1, and --tenant none, silent or hostile")
+	}
+	if !(d.misfiled >= 0 && d.misfiled <= 1) || !d.learn && (d.misfiled > 0 || d.marks) {
+		return errors.New("--misfiled must be from 0 to 1, and it and --marks need --learn")
 	}
 	for name := range strings.SplitSeq(others, ",") {
 		if _, known := rivals[name]; known {
@@ -241,6 +254,9 @@ func (d *detectRun) report(r *result, trials []*trial, filters []string) {
 	r.Figures = figures
 	r.note("noted: has a receiver's results of authentication; damaged: stored without an author, or with a broken header")
 	r.note("deferred mail was not sent again, and counts as neither stopped nor touched")
+	if d.learn {
+		r.note("%s", d.learned)
+	}
 	for _, status := range sortedKeys(d.declined) {
 		r.note("%d more reports were answered with %s", d.declined[status], status)
 	}

@@ -125,6 +125,11 @@ func (d *detectRun) replay(ctx context.Context, trials []*trial) error {
 	if err != nil {
 		return err
 	}
+	if d.learn {
+		if err := d.teach(ctx, pods[0].admin); err != nil {
+			return fmt.Errorf("learn: %w", err)
+		}
+	}
 	s := &stage{pods: pods, box: &box, turn: -1, written: map[string]bool{}}
 	said := time.Time{}
 	for i, t := range trials {

@@ -1,0 +1,42 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"sluice/internal/testkit/smtptest"
+)
+
+// TestDetectLearns: only the later half is replayed, and meets a model of the earlier one.
+func TestDetectLearns(t *testing.T) {
+	smtptest.Long(t)
+	dir := t.TempDir()
+	for label, text := range map[string]string{labelGood: "Here are the minutes of our meeting.", labelSpam: "Unlock your voucher for gadgets, hurry!"} {
+		folder := filepath.Join(dir, label, "site")
+		if err := os.MkdirAll(folder, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		for i := range 70 {
+			message := fmt.Appendf(nil, "From: bo@%[1]s%[2]d.test\nTo: ann@box.test\nSubject: A note\nDate: 1 Mar %[2]d 10:00:00 +0000\n\n%[3]s\n", label, 1971+i/2, text)
+			if err := os.WriteFile(filepath.Join(folder, fmt.Sprint(i)), fmt.Appendf(message, "%d\n", i), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if err := detectCommand(t.Context(), []string{"--folder", dir, "--out", dir, "--sluice", *builtSluice, "--peers", "none", "--learn", "--marks"}); err != nil {
+		t.Fatal(err)
+	}
+	var got struct{ Figures detectFigures }
+	if text, err := os.ReadFile(filepath.Join(dir, "detect.json")); err != nil || json.Unmarshal(text, &got) != nil || len(got.Figures.Messages) != 70 {
+		t.Fatalf("%v: %s", err, text)
+	}
+	for _, m := range got.Figures.Messages {
+		if spam := filepath.Dir(m.File) == filepath.Join(dir, labelSpam, "site"); spam != slices.Contains(m.Rules[peerSluice], "learned.score") {
+			t.Errorf("%s: %v", m.File, m.Rules[peerSluice])
+		}
+	}
+}
