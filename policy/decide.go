@@ -35,7 +35,7 @@ type Finding struct {
 	// The greater of the two counts, not their sum.
 	Overlaps bool
 	// Mild: Score is a guess. It never lifts the score to the threshold for rejection, nor alone to any
-	// other. A message has at most one such finding.
+	// other, but to that for a tag if it is 7 or more. A message has at most one such finding.
 	Mild bool
 }
 

@@ -1,7 +1,10 @@
 package policy
 
 // A mild finding (Finding.Mild) is a guess. Its points count only as far as they neither get a message
-// refused, nor stop one against which nothing else has points.
+// refused, nor stop one against which nothing else has points. Only a sure one may tag alone.
+
+// sureScore is the score from which a mild finding is sure: 7. Its module must have shown how seldom that is wrong.
+const sureScore = 7
 
 // mildMargin is how far a mild finding leaves the score below a threshold: 0.1 points, in grains.
 const mildMargin = grainsPerPoint / 10
@@ -18,7 +21,9 @@ func (j judge) limitMild(f *Finding, others int64) int64 {
 	}
 	stayBelow(j.thresholds.reject)
 	if others <= 0 && !r.scored {
-		stayBelow(j.thresholds.tag)
+		if f.Score < sureScore {
+			stayBelow(j.thresholds.tag)
+		}
 		stayBelow(j.thresholds.quarantine)
 	}
 	return n

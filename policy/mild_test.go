@@ -19,6 +19,9 @@ func TestMildFinding(t *testing.T) {
 		"others reject":         {Level{Thresholds: usual}, 15, 5, Reject, 15, "links.a"},
 		"below 0 it counts":     {Level{Thresholds: usual}, 16, -2, Tag, 14, "links.a"},
 		"it does not tag alone": {Level{Thresholds: Thresholds{Tag: new(4.0)}}, 0, 5, Deliver, 3.9, ""},
+		"a sure one does":       {Level{Thresholds: usual}, -0.5, 7, Tag, 6.5, "learned.score"},
+		"but it holds nothing alone": {
+			Level{Thresholds: Thresholds{Tag: new(4.0), Reject: new(6.0)}}, 0, 7, Tag, 5.9, "learned.score"},
 		"unless the operator gives it more": {
 			Level{Thresholds: usual, Rules: map[string]RuleSetting{"learned.score": {Score: new(20.0)}}}, 0, 5, Tag, 14.9, "learned.score"},
 	} {

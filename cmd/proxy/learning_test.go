@@ -6,12 +6,15 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/console"
+	"sluice/internal/filter/learning"
 )
 
 // writeLesson returns a message whose words are typical of its kind, in an order of its own.
@@ -85,6 +88,37 @@ func (g *together) learnFromReports() {
 		g.t.Errorf("the new pod's first messages:\n%s\n%s", spam, good)
 	}
 	g.awaitAll()
+}
+
+// learnFromFolders: a lesson at one pod counts at another without waiting for its round, and a third takes it back.
+func (g *together) learnFromFolders() {
+	teach := func(pod int, undo bool) {
+		w := daemon.SendLesson(g.t.Context(), g.members[pod].admin, daemon.LessonOptions{Undo: undo})
+		defer w.Close()
+		for i := range 120 {
+			domain := fmt.Sprintf("filed%d.test", i)
+			message := "Authentication-Results: mx.y.test; dkim=pass header.d=" + domain + "\r\n" + writeLesson("a@"+domain, i%2 == 1, i)
+			if err := w.Add([]learning.Kind{learning.Good, learning.Spam}[i%2], domain, []byte(message)); err != nil {
+				g.t.Fatal(err)
+			}
+		}
+		if s, err := w.Finish(); err != nil || s.Changed != 120 || s.Senders != 60 {
+			g.t.Fatalf("%+v, %v", s, err)
+		}
+	}
+	await := func(want bool, pods ...int) {
+		for _, pod := range pods {
+			g.await(fmt.Sprint("a model and a known sender: ", want), func() bool {
+				_, out := g.command(pod, "", "explain", "filed2.test")
+				counts := slices.ContainsFunc(g.status(pod).Layers, func(l console.Layer) bool { return strings.Contains(l.State, "score counts.") })
+				return counts == want && strings.Contains(out, "known sender:") == want
+			})
+		}
+	}
+	teach(0, false)
+	await(true, 1, 2)
+	teach(2, true)
+	await(false, 0, 1)
 }
 
 func TestMistakesInLearning(t *testing.T) {

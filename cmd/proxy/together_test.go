@@ -39,6 +39,7 @@ var togetherRows = []togetherRow{
 	{"warnings", (*together).warnOfSenders},
 	{"late tag", (*together).tagLate},
 	{"learning", (*together).learnFromReports},
+	{"learning from folders", (*together).learnFromFolders},
 	{"new tenant", (*together).provisionTenant},
 	{"lost 250", (*together).retryAfterLostReply},
 	{"outgoing mail again", (*together).retryOutgoing},

@@ -32,7 +32,7 @@ const (
 
 // Rules of the module.
 var Rules = filter.Rules{
-	{Name: ruleScore, Text: "The message looks more like spam than nearly all of your good mail. Scores 5, or 2 for a known sender, but never up to `reject`; with `learned.model`, 3 or 5."},
+	{Name: ruleScore, Text: "The message looks more like spam than nearly all of your good mail. Scores 5, or 2 for a known sender; once the model has proven itself, 3 if it only leans that way and 7 if it is sure. Never up to `reject`. With `learned.model`, 3 or 5."},
 	{Name: ruleGood, Text: "The message looks less like spam than most of your good mail. Scores -2."},
 	{Name: module + ".failed", Text: "The module failed. Has no effect unless you set a score or an action."},
 }

@@ -9,6 +9,8 @@
 // that it has not seen, and gives no points unless it passes. So wrong labels turn it off, rather
 // than against good mail. No text is kept, and mail never waits for another pod or for a fit.
 //
+// A Lesson brings examples from folders of stored mail, without what their receiver added and without what is misfiled.
+//
 //	features.go  the three groups of features; scanner.go reads them from a message
 //	module.go    the module of the chain: findings, and labels that follow from an outcome
 //	example.go   an example, and its binary form
@@ -17,6 +19,8 @@
 //	set.go       the labelled examples, and how many are kept
 //	lessons.go   which of them teach what
 //	fit.go       the model, and whether it counts
+//	points.go    the points for a sum, and when they may tag alone
+//	folders.go   a Lesson; stored.go and marks.go undo the receiver's work
 //	dissent.go   tenants whose reports would turn it off for all
 //	accused.go   what only one tenant has reported
 //	learner.go   the rounds in the background

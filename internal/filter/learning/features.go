@@ -51,6 +51,11 @@ func (w *weights) sum(f *features) (sum float64) {
 	return sum
 }
 
+// sumText returns the part of the sum that is the text's.
+func (w *weights) sumText(f *features) float64 {
+	return w.sum(&features{list: f.list, sizes: [groups]uint16{textGroup: f.sizes[textGroup]}})
+}
+
 // move changes the weights of features, so that each group's part of their sum grows by step.
 func (w *weights) move(f *features, step float64) {
 	list := f.list
@@ -171,11 +176,15 @@ func (c *collector) addText(text []byte) {
 
 // addFact adds a feature of the build, and reports whether it is new. Case does not matter.
 func addFact[T string | []byte](c *collector, kind byte, value T) bool {
+	return c.add(buildGroup, hashFact(kind, value))
+}
+
+func hashFact[T string | []byte](kind byte, value T) uint64 {
 	h := uint64(kind)
 	for i := range min(len(value), 100) {
 		h = (h ^ uint64(value[i]|0x20)) * 0x100000001b3
 	}
-	return c.add(buildGroup, h)
+	return h
 }
 
 // addAmount adds a feature of the build for a number's power of two.

@@ -34,9 +34,13 @@ var rates = [...]float64{2, 1, 0.5}
 type model struct {
 	weights      *weights // may be nil if the model does not count
 	median, edge float64  // of good mail's sums; the least sum of spam
+	// A stranger's mail gets some points from leaning on, and enough for a tag from sure. See setProvenEdges.
+	leaning, sure float64
 
 	good, spam           int // examples
 	goodAbove, spamAbove int // those of them that reach the edge, when their sender is left out
+	spamSure             int // those that reach sure
+	designed             int // good examples that are designed pages
 
 	dissenters []uint64 // tenants whose reports it contradicts far more than other examples
 	leftOut    []uint64 // tenants who have not taught it, and whose mail it must not score
@@ -53,17 +57,6 @@ func (m *model) findsSpam() bool { return 4*m.spamAbove >= m.spam }
 
 // sparesGood allows 5 % and one, as some good examples are spam that nobody has reported.
 func (m *model) sparesGood() bool { return 20*(m.goodAbove-1) <= m.good }
-
-// countPoints returns the points for a stranger's message with this sum.
-func (m *model) countPoints(sum float64) float64 {
-	switch {
-	case sum <= m.median:
-		return goodPoints
-	case sum < m.edge:
-		return 0
-	}
-	return strangerPoints
-}
 
 // describeLack returns why the model does not count, for people, or "".
 func (m *model) describeLack() string {
@@ -99,6 +92,7 @@ func fit(ctx context.Context, good, spam []*example) *model {
 			if yieldNowAndThen(i); x.Sender%folds == fold {
 				sum := w.sum(&x.features)
 				sums[btoi(x.Spam)] = append(sums[btoi(x.Spam)], sum)
+				m.designed += btoi(!x.Spam && x.isDesigned())
 				heard.add(x, sum)
 				accused.add(x, sum)
 				m.tests = append(m.tests, test{x, sum})
@@ -149,11 +143,14 @@ func (m *model) setEdge(good, spam []float64) {
 	slices.Sort(good)
 	percentile := func(p int) float64 { return good[(len(good)-1)*p/100] }
 	m.median = percentile(50)
-	m.edge = max(leastEdge, m.median+edgeSpreads*(percentile(84)-percentile(16))/2)
+	spread := (percentile(84) - percentile(16)) / 2
+	m.edge = max(leastEdge, m.median+edgeSpreads*spread)
+	m.setProvenEdges(good, spread)
 	for _, sum := range good {
 		m.goodAbove += btoi(sum >= m.edge)
 	}
 	for _, sum := range spam {
 		m.spamAbove += btoi(sum >= m.edge)
+		m.spamSure += btoi(sum >= m.sure)
 	}
 }

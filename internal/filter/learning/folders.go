@@ -63,10 +63,12 @@ type Lesson struct {
 	message []byte
 }
 
-// A note is what a Summary needs to know of an example.
+// A note is what a Lesson knows of an example besides.
 type note struct {
-	name   string
-	points float64 // of the rules for content
+	name       string
+	points     float64  // of the rules for content
+	plain      bool     // see isPlain
+	extensions []uint16 // see listExtensions
 }
 
 // A relative says why a sender would be known.
@@ -190,7 +192,8 @@ func (n *Lesson) addReceived(ctx context.Context, kind Kind, name string, m *sto
 		}
 		return
 	}
-	n.notes[x.ID] = note{strings.ToValidUTF8(strings.Clone(name[max(0, len(name)-longestName):]), "\uFFFD"), s.Sample.points}
+	name = strings.ToValidUTF8(strings.Clone(name[max(0, len(name)-longestName):]), "\uFFFD")
+	n.notes[x.ID] = note{name, s.Sample.points, s.Sample.plain, m.listExtensions(n.learner.key)}
 	if n.pending = append(n.pending, x); len(n.pending) == mostPending {
 		n.stage()
 	}
@@ -205,10 +208,12 @@ func (n *Lesson) stage() {
 	sortNewestFirst(all)
 	n.floors = map[quotaKey]int64{}
 	for _, x := range all {
-		for key, most := range map[quotaKey]int{{btoi(x.Spam), x.Sender}: mostOfSender, {btoi(x.Spam), 0}: mostOfLabel} {
-			if counts[key]++; counts[key] == most {
-				n.floors[key] = x.Arrived
-			}
+		own, label := quotaKey{btoi(x.Spam), x.Sender}, quotaKey{btoi(x.Spam), 0}
+		if counts[own]++; counts[own] == mostOfSender {
+			n.floors[own] = x.Arrived
+		}
+		if counts[label]++; counts[label] == mostOfLabel {
+			n.floors[label] = x.Arrived
 		}
 	}
 }
@@ -220,6 +225,7 @@ func (n *Lesson) Finish(ctx context.Context) (Summary, error) {
 	n.stage()
 	var misfiled []*example
 	if !n.Undo {
+		n.removeUnknownMarks()
 		misfiled = n.findMisfiled(ctx)
 	}
 	if !l.settings.Load().On {
@@ -240,7 +246,7 @@ func (n *Lesson) Finish(ctx context.Context) (Summary, error) {
 	if s.Counts, s.Lack = m.counts(), m.describeLack(); s.Counts && n.tenant != 0 && !m.scores(n.tenant) {
 		s.Counts, s.Lack = false, "The model rests on other tenants' examples, which contradict these or are nearly all from one."
 	}
-	if s.Counts && !n.Undo {
+	if s.TagsAlone = s.Counts && m.tagsAlone(); s.Counts && !n.Undo {
 		s.Trial = n.try(m, tests)
 	}
 	if !n.Undo {

@@ -257,6 +257,7 @@ type Status struct {
 	Good, Spam int    // examples that it was fitted to
 	Waiting    int    // messages of this pod that a report can still label
 	Counts     bool   // it gives points
+	TagsAlone  bool   // it may give a stranger's mail enough for a tag
 	Lack       string // why not, for people
 	Unkept     error  // why the stores lack examples, or this pod those of the stores
 }
@@ -264,7 +265,7 @@ type Status struct {
 // Status returns the present state. It does not wait.
 func (l *Learner) Status() Status {
 	m := l.model.Load()
-	s := Status{Good: m.good, Spam: m.spam, Counts: m.counts(), Lack: m.describeLack()}
+	s := Status{Good: m.good, Spam: m.spam, Counts: m.counts(), TagsAlone: m.tagsAlone(), Lack: m.describeLack()}
 	if err := l.keeper.failure.Load(); err != nil {
 		s.Unkept = *err
 	}

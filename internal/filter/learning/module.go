@@ -20,14 +20,6 @@ const (
 	ruleGood   = moduleName + ".good"
 )
 
-// Points of the findings.
-const (
-	strangerPoints = 5
-	doubtedPoints  = 4 // for a sender who would be known, if the model did not doubt his mail
-	knownPoints    = 2
-	goodPoints     = -2
-)
-
 // A Module scores messages by the Learner's model, and gives it their examples. It needs filter/links
 // and sender.Module before it in the chain.
 type Module struct {
@@ -104,18 +96,19 @@ func (s *scanner) judge() {
 	}
 	r := s.read(&s.placing.Sender)
 	readings.Publish(s.channel, r)
-	f := policy.Finding{Rule: ruleScore, Score: strangerPoints, Mild: true}
-	switch {
-	case s.model == nil:
+	if s.model == nil {
 		return
-	case r.sum <= s.model.median:
-		f.Rule, f.Score = ruleGood, goodPoints
-	case r.sum < s.model.edge, s.model.spares(s.key.hashSender(&s.placing.Sender, s.sites), s.tenant):
+	}
+	f := policy.Finding{Rule: ruleScore, Score: s.model.countPoints(&r.features, r.sum, r.sum >= s.model.edge && s.isPlain()), Mild: true}
+	switch stranger := s.placing.Standing != sender.Familiar && !s.placing.Doubted; {
+	case f.Score < 0:
+		f.Rule = ruleGood
+	case f.Score == 0, !stranger && r.sum < s.model.edge, s.model.spares(s.key.hashSender(&s.placing.Sender, s.sites), s.tenant):
 		return
 	case s.placing.Standing == sender.Familiar:
 		f.Score = knownPoints
 	case s.placing.Doubted:
-		f.Score = doubtedPoints
+		f.Score = min(f.Score, doubtedPoints)
 	}
 	f.Detail = fmt.Sprintf("sum %.1f; good mail has %.1f, spam begins at %.1f", r.sum, s.model.median, s.model.edge)
 	s.channel.Publish(f)
@@ -213,6 +206,7 @@ type Sample struct {
 	sender  uint64
 	claimed uint64  // the sender that it would have if From were proven
 	points  float64 // of the modules for content
+	plain   bool    // see isPlain
 }
 
 // A Sampler is a module that reads a reported message as Module would have. The chain needs the
@@ -238,7 +232,7 @@ func (m *Sampler) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel
 	s.take = func(s *scanner) {
 		from.Name, from.Other = m.Proven, m.Other
 		m.Sample = &Sample{features: s.complete(&from, m.Traced), text: s.text, atOnce: s.atOnce, sender: k.hashSender(&from, m.Sites)}
-		m.Sample.points = sumOthers(ch)
+		m.Sample.points, m.Sample.plain = sumOthers(ch), s.isPlain()
 		if !m.Traced {
 			m.Sample.claimed = k.hash(ofSender, sender.NameOf(from.Author, m.Sites))
 		}

@@ -141,16 +141,22 @@ func (m *storedMail) appendUnmarked(b []byte, mark string) []byte {
 	entry := m.arrival.Entry
 	onTop := entry < m.index("From") // QUIRK: some exports sort the fields
 	for i, f := range m.header {
-		switch received := bytes.EqualFold(f.Name, []byte("Received")); {
-		case i <= entry && (onTop || received), !received && isAddedOnTheWay(f.Name):
+		switch name := strings.ToLower(string(f.Name)); {
+		case i <= entry && (onTop || name == "received"):
 			continue
-		case bytes.EqualFold(f.Name, []byte("Subject")):
+		case name == "subject":
 			f.Value = unmarkSubject(f.Value, mark)
+		case name == "received", name == "dkim-signature": // the sender's, which rules may read
+		case isAddedOnTheWay(f.Name), slices.ContainsFunc(filterWords, func(word string) bool { return strings.Contains(name, word) }):
+			continue
 		}
 		b = append(append(append(b, f.Name...), ':'), f.Value...)
 	}
 	return append(b, m.rest...)
 }
+
+// filterWords are in the names of fields that filters write.
+var filterWords = strings.Fields("spam junk phish virus scan filter quarantine greylist bayes x-ham- x-klms x-kse x-tm-as x-cmae x-crm114")
 
 // verdictWords are in what filters put before or after a subject.
 const verdictWords = `(?:spam|junk|phish|suspect|suspicious|bulk|virus|extern|unchecked|marketing)`

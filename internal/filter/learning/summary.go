@@ -92,7 +92,7 @@ func (n *Lesson) try(m *model, tests []test) *Trial {
 		if !is {
 			continue
 		}
-		stopped := note.points+m.countPoints(one.sum) >= tagScore
+		stopped := note.points+m.countPoints(&one.features, one.sum, note.plain) >= tagScore
 		if one.Spam {
 			t.Spam, t.SpamStopped = t.Spam+1, t.SpamStopped+btoi(stopped)
 		} else if t.Good++; stopped {

@@ -156,7 +156,12 @@ func describeLearning(l site.Config, learner *learning.Learner) console.Layer {
 	}
 	s := learner.Status()
 	layer.State = fmt.Sprintf("The learned score counts. It rests on %d examples of good mail and %d of spam.", s.Good, s.Spam)
-	if s.Counts {
+	switch {
+	case s.TagsAlone:
+		layer.State += " It has proven itself on them, and tags a stranger's mail alone where it is sure."
+		return layer
+	case s.Counts:
+		layer.State += " It does not tag mail alone: that takes 200 good examples, and spam that stands clear of them."
 		return layer
 	}
 	layer.State = "The learned score does not count yet. " + s.Lack
@@ -165,5 +170,6 @@ func describeLearning(l site.Config, learner *learning.Learner) console.Layer {
 	} else {
 		layer.State += " Without auth.enabled no sender is known, so good examples come only from releases and reports of ham."
 	}
+	layer.State += ` "sluice learn" takes both from the mail that you already have.`
 	return layer
 }
