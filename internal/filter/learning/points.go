@@ -32,6 +32,10 @@ const (
 	leastDesign = 30
 	// leastDesigned is the number of such good examples without which the further edges do not hold for such mail: 20.
 	leastDesigned = 20
+	// leastLetters is the number of other good examples with which a model knows letters: 200. A plain letter is then
+	// spam from letterMargin above the upper edge: 1.5.
+	leastLetters = 200
+	letterMargin = 1.5
 )
 
 func (f *features) isDesigned() bool { return f.sizes[markupGroup] >= leastDesign }
@@ -56,9 +60,8 @@ func (m *model) tagsAlone() bool { return m.counts() && 10*m.spamSure >= m.spam 
 
 // countPoints returns the points for a stranger's message. isPlain is the result of that function.
 //
-// A model takes for spam what is unlike its good mail. At a site whose good mail is newsletters, or all in one language,
-// that is any everyday letter, so a plain letter must also have the very words of spam. Where it is letters, that is any
-// receipt.
+// A model takes for spam what is unlike its good mail: receipts where that is letters, and everyday letters where it is
+// newsletters or all in one language. So both kinds must be proven by themselves.
 func (m *model) countPoints(f *features, sum float64, isPlain bool) float64 {
 	unproven := f.isDesigned() && m.designed < leastDesigned
 	switch {
@@ -66,12 +69,19 @@ func (m *model) countPoints(f *features, sum float64, isPlain bool) float64 {
 		return goodPoints
 	case sum < m.leaning, sum < m.edge && unproven:
 		return 0
-	case sum < m.edge, isPlain && m.good >= leastForLeaning && m.weights.sumText(f) < leastSure:
+	case sum < m.edge, isPlain && m.good >= leastForLeaning && !m.convictsLetter(f, sum):
 		return leaningPoints
 	case sum < m.sure, unproven, !m.tagsAlone():
 		return strangerPoints
 	}
 	return surePoints
+}
+
+// convictsLetter reports whether a plain letter has the very words of spam, or is far beyond the upper edge of a model
+// that knows many good letters. Everyday letters in languages that only a site's spam had reached 2.2 by their words, and
+// 3.7 in all; 5.6 where the good mail was newsletters.
+func (m *model) convictsLetter(f *features, sum float64) bool {
+	return m.good-m.designed >= leastLetters && sum >= m.sure+letterMargin || m.weights.sumText(f) >= leastSure
 }
 
 // isPlain reports whether a message is a plain letter: it has few links, and no other module has points against it.
