@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/console"
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/filter/antivirus"
@@ -32,6 +33,12 @@ var (
 		Close()
 	} = (*antivirus.Module)(nil)
 )
+
+// console.Brand is released as an alias of an internal type, into which "make api" does not look.
+var _ interface {
+	Over(console.Brand) console.Brand
+	Prefix(string) string
+} = console.Brand{Name: "", Logo: "", Colour: ""}
 
 func TestDeprecatedRuleNamesAreRules(t *testing.T) {
 	all := slices.Concat(links.Rules, attachment.Rules, filter.ContentRules)
