@@ -36,6 +36,7 @@ var screens = []screen{
 	{"settings", "user", "it@school.test", "/settings/tenant:school", ""},
 	{"settings-try", "user", "it@school.test", "/settings/tenant:school", "[value=try]"},
 	{"report", "operator", "", "/reports", ""},
+	{"learning", "user", "it@school.test", "/learning", ""},
 	{"overview", "user", "it@school.test", "/overview", ""},
 	{"usage", "operator", "", "/usage", ""},
 	{"changes", "user", "it@school.test", "/changes", ""},

@@ -75,6 +75,7 @@ type Console struct {
 	links       *links
 	senderPages chan struct{} // one element for each senderPage that is being made
 	reports     chan struct{} // one element for each report that is being read
+	uploads     chan struct{} // the same for uploads of stored mail
 }
 
 // New returns a Console. Its Site, Mail and Book must not be replaced afterwards. Call Close when it is
@@ -88,6 +89,7 @@ func New(conf Config) *Console {
 	}
 	conf.Log = cmp.Or(conf.Log, slog.Default())
 	c := &Console{Config: conf, links: newLinks(), senderPages: make(chan struct{}, maxSenderPages), reports: make(chan struct{}, maxReports)}
+	c.uploads = make(chan struct{}, maxUploads)
 	c.needs = needsOf(c)
 	c.handler = c.routes()
 	return c

@@ -23,7 +23,7 @@ func checkSize(r *http.Request) error {
 	if _, err := url.ParseQuery(r.URL.RawQuery); err != nil { // URL.Query would drop a condition, and more would be found
 		return errBadURL
 	}
-	if limit := bodyLimit(r.URL.Path); r.ContentLength > limit && limit != maxReportBody { // a report shows its form again
+	if limit := bodyLimit(r); r.ContentLength > limit && limit != maxReportBody { // a report shows its form again
 		return tooLarge(limit)
 	}
 	return nil
@@ -32,6 +32,9 @@ func checkSize(r *http.Request) error {
 func tooLarge(limit int64) error {
 	if limit == maxReportBody {
 		return errLargeFile
+	}
+	if limit == maxUpload {
+		return errLargeUpload
 	}
 	return &failure{Status: http.StatusRequestEntityTooLarge, Text: fmt.Sprintf("This is too much at once. The limit is %d MiB for one request.", limit>>20)}
 }

@@ -14,6 +14,7 @@ import (
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/provision"
 	"sluice/internal/ui/backend"
+	"sluice/internal/ui/lesson"
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/tracking"
@@ -51,6 +52,7 @@ func needsOf(c *Console) needs {
 			as[backend.Author](c.Site, plain),
 			as[backend.Copies](c.Site, plain),
 			as[backend.Spool](c.Site, plain),
+			as[backend.Learner](c.Site, plain),
 			quarantine.SharedBy(c.Site),
 		}),
 		recent: as[recentFinder](c.Mail, plainMail{c.Mail}),
@@ -79,6 +81,7 @@ type adaptedSite struct {
 	backend.Author
 	backend.Copies
 	backend.Spool
+	backend.Learner
 	isShared func(domain string) bool
 }
 
@@ -99,6 +102,11 @@ func (plainSite) RelaysTo(string) bool                         { return false }
 func (plainSite) Sender() string                               { return "" }
 func (plainSite) KeepsCopies(string) bool                      { return false }
 func (plainSite) Spools(string) bool                           { return false }
+func (plainSite) Learns() bool                                 { return false }
+
+func (plainSite) BeginLesson(lesson.Options) (lesson.Lesson, error) {
+	return nil, errors.ErrUnsupported
+}
 
 func (plainSite) HasWaitingMail(context.Context, string, string) (bool, error) { return false, nil }
 func (plainSite) CheckRecords(context.Context, string, string) []DNSRecord     { return nil }

@@ -60,8 +60,12 @@ var (
 	errNoMessage  = badInput("message", "This is not one message. Save it from your mail program as an .eml or .msg file.")
 )
 
-// bodyLimit returns the size of the largest request to a path.
-func bodyLimit(path string) int64 {
+// bodyLimit returns the size of the largest request of its kind.
+func bodyLimit(r *http.Request) int64 {
+	path := r.URL.Path
+	if isUpload(r) {
+		return maxUpload
+	}
 	if strings.HasPrefix(path, apiPath+mailboxesPath+"/") {
 		return maxMailboxesBody
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/ui/lesson"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -88,6 +89,7 @@ var guards = map[string]guard{
 	settings.Restore:     accessGuard,
 	settings.Erase:       accessGuard,
 	settings.SignIn:      accessGuard,
+	lesson.Change:        {tenant: listsRight, final: true, access: true},
 	settings.Resume:      {tenant: everybodysRight, check: (*Console).checkResume, final: true, access: true},
 }
 

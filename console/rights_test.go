@@ -47,6 +47,7 @@ func questions(w *world) []question {
 		{"PATCH", "/settings/{owner}", `tenant:school {"admins":["ann@school.test"]}`, `tenant:clinic {"admins":["ann@school.test"]}`, [4]int{404, 403, 200, 200}},
 		{"POST", "/what-if", ` {"owner":"tenant:school","thresholds":{"quarantine":8}}`, ` {"owner":"tenant:clinic","thresholds":{"quarantine":8}}`, [4]int{404, 403, 200, 200}},
 		{"POST", "/reports", ` {"as":"spam","message":"VG86IHgKCng=","mailbox":"ann@school.test"}`, ` {"as":"spam","message":"VG86IHgKCng=","mailbox":"dr@clinic.test"}`, [4]int{200, 403, 403, 200}},
+		{"POST", "/learning", "?tenant=school " + anMbox, "?tenant=clinic " + anMbox, [4]int{404, 404, 200, 200}},
 		{"GET", "/overview", "?tenant=school", "?tenant=clinic", [4]int{404, 404, 200, 200}},
 		{"GET", "/usage", "?tenant=school", "?tenant=clinic", [4]int{404, 404, 200, 200}},
 		{"GET", "/mailboxes/{owner}", "tenant:school", "tenant:clinic", [4]int{404, 200, 200, 200}},

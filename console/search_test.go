@@ -134,7 +134,7 @@ func TestTooMuchNamesTheLimit(t *testing.T) {
 			continue
 		}
 		path := regexp.MustCompile(`\{\w+\}`).ReplaceAllString(e.path, "school.test")
-		if e.api {
+		if e.api && e.path != learningPath { // its limit is in TestUploadsThatTeachNothing
 			if r := ops.send(e.method, path, large); r.Code != http.StatusRequestEntityTooLarge || !strings.HasPrefix(text(r), `{"error":"This is too much at once. The limit is 1 MiB`) {
 				t.Errorf("%s %s: %d", e.method, path, r.Code)
 			}

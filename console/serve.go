@@ -86,6 +86,8 @@ var endpoints = []endpoint{
 	{"POST", "/what-if", (*Console).whatIf, user, "", true},
 	{"GET", reportsPath, (*Console).showReport, user, "report", false},
 	{"POST", reportsPath, (*Console).takeReport, user, "report", true},
+	{"GET", learningPath, (*Console).showLearning, admin, "learning", false},
+	{"POST", learningPath, (*Console).takeUpload, admin, "learning", true},
 	{"GET", overviewPath, (*Console).showOverview, admin, "overview", true},
 	{"GET", usagePath, (*Console).showUsage, admin, "overview", true},
 	{"GET", "/changes", (*Console).listChanges, user, "changes", true},
@@ -228,7 +230,7 @@ func withHeaders(next http.Handler) http.Handler {
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-store")
 		h.Set("X-Content-Type-Options", "nosniff")
-		r.Body = http.MaxBytesReader(w, r.Body, bodyLimit(r.URL.Path))
+		r.Body = http.MaxBytesReader(w, r.Body, bodyLimit(r))
 		next.ServeHTTP(w, r)
 	})
 }

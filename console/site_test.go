@@ -27,6 +27,7 @@ type fakeSite struct {
 	tested  []string
 	stores  bool // the school has copies and a spool
 	changed func(owner string) Values
+	lesson  fakeLesson // the last one
 }
 
 func points(n float64) *float64 { return &n }

@@ -85,6 +85,7 @@ func (v *view) Places() (all []navItem) {
 		{mailboxesPath, "Mailboxes", helpdesk, v.Staff() && v.showsMailboxes()},
 		{"/changes", "Changes", user, v.Staff() || v.HasVault()}, // users see there who has read their mail
 		{overviewPath, "Overview", admin, v.console.site.Counter() != nil},
+		{learningPath, "Learning", admin, v.console.site.Learns()},
 		{suspensionsPath, "Suspended", admin, v.showsSuspensions()}, {tenantsPath, "Tenants", operator, v.showsTenants()},
 		{"/status", "Status", operator, true},
 	} {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/internal/ui/language"
+	"sluice/internal/ui/lesson"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -312,6 +313,7 @@ var kindWords = map[string]struct {
 	settings.Erase:       {"All stored mail of %s erased", "", false},
 	settings.SignIn:      {"A sign-in link made for %s", "", false},
 	settings.Resume:      {"The suspension of %s ended", "", false},
+	lesson.Change:        {"Learning from stored mail: %s", "", false},
 	settings.Mailboxes:   {"Mailboxes: %s", "", false},
 	settings.Recipients:  {"Who says which recipients exist", "", true},
 	settings.LDAP:        {"The settings of the directory changed", "", false},

@@ -42,7 +42,7 @@ func checkAccess(_, name, value string) (string, string, error) {
 
 // isAccess reports whether records of a kind are records of access.
 func isAccess(number byte) bool {
-	return number >= readNumber && number <= resumeNumber || number == mailboxesNumber
+	return number >= readNumber && number <= resumeNumber || number == mailboxesNumber || number == learnNumber
 }
 
 // boundAccesses renames the records of access for which their owner has no more room.

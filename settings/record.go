@@ -106,6 +106,7 @@ var kinds = []kind{
 	{18, Erase, mailboxes, checkAccess, day, false},
 	{19, SignIn, mailboxes | tenants, checkAccess, day, false},
 	{20, Resume, tenants, checkAccess, day, false},
+	{learnNumber, "learn", tenants, checkAccess, day, false}, // Name: how much stored mail was uploaded for learning
 	{21, Tenant, tenants, checkTenant, 0, true},
 	{22, Domain, domains, checkDomain, 0, true},
 	{40, Key, everybody, checkNamedJSON, 0, true},
@@ -130,6 +131,7 @@ const (
 	resumeNumber      = 20
 	tenantNumber      = 21
 	domainNumber      = 22
+	learnNumber       = 26
 )
 
 // Kinds returns the names of all kinds of changes.

@@ -43,6 +43,7 @@ type commands struct {
 	Run         runCommand         `cmd:"" help:"Serve."`
 	Demo        demoCommand        `cmd:"" help:"Show what Sluice does, with servers in memory and no file."`
 	Scan        scanCommand        `cmd:"" help:"Judge messages in files as they would be judged on their way."`
+	Learn       learnCommand       `cmd:"" help:"Have the running process learn from the mail that you already have."`
 	Train       trainCommand       `cmd:"" help:"Make a model of your own good mail and spam, for learned.model."`
 	Eval        evalCommand        `cmd:"" help:"Measure how well a model tells spam from good mail."`
 	CheckConfig checkConfigCommand `cmd:"" help:"Report everything that is wrong with a configuration."`

@@ -55,3 +55,20 @@ if (step && performance.getEntriesByType("navigation")[0]?.type === "navigate") 
   step.querySelector("button").disabled = true;
   step.submit();
 }
+
+// An upload above the limit is refused before it is sent, and another says that it goes on (see learning.html).
+const upload = document.querySelector("form[data-most]");
+if (upload) {
+  const files = upload.elements.file, busy = upload.querySelector("[data-busy]");
+  const show = (sending) => {
+    upload.querySelector("button").disabled = sending;
+    busy.textContent = sending ? busy.dataset.busy : "";
+  };
+  files.addEventListener("change", () => {
+    const size = [...files.files].reduce((sum, file) => sum + file.size, 0);
+    files.setCustomValidity(size > upload.dataset.most ? upload.dataset.large : "");
+    files.reportValidity();
+  });
+  upload.addEventListener("submit", () => show(true));
+  addEventListener("pageshow", () => show(false));
+}

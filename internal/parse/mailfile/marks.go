@@ -86,12 +86,9 @@ var leadingFields = []string{"x-mozilla-status", "x-mozilla-status2", "x-mozilla
 // servers remove a sender's.
 func (m *marks) readHeader(message []byte, mbox bool) {
 	leading := true
-	for len(message) > 0 {
+	for len(message) > 0 && message[0] != '\r' && message[0] != '\n' {
 		end := endOfField(message)
 		name := strings.ToLower(string(fieldName(message[:end])))
-		if name == "" {
-			return
-		}
 		_, value, _ := bytes.Cut(message[:end], []byte(":"))
 		value, message = bytes.TrimSpace(value), message[end:]
 		switch leading = leading && slices.Contains(leadingFields, name); {

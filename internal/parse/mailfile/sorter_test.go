@@ -225,7 +225,7 @@ func TestProblems(t *testing.T) {
 	s.want(t, map[string]Kind{"packed": Good})
 	got := fmt.Sprint(s.Sorting())
 	for _, want := range []string{
-		"readpst", "1 [m/b.pst]", "mdbox or sdbox cannot be read: make a plain copy", "mail_crypt_save_version=0", " 2048 [m/new/",
+		"readpst", "1 [m/b.pst]", "mdbox or sdbox; copy it", "mail_crypt_save_version=0", " 2048 [m/new/",
 		"cut off 1 [m/cur/2]", "no such file or directory 1 [none]", "named twice", "a PDF 1", "name it 3 [m/cur/4 m/loop m/out]", "m/cur/3?",
 	} {
 		if !strings.Contains(got, want) {

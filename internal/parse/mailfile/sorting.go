@@ -52,9 +52,9 @@ var errTwice = errors.New("named twice, as different kinds; it was read as the f
 var remedies = map[NotMessage]string{
 	aPST:       "convert it with \"readpst -r -o FOLDER FILE\" (package pst-utils), and give that folder",
 	aDBX:       "import it into Thunderbird, and give that profile",
-	aDbox:      adviseCopy(""),
-	anLZ4:      adviseCopy("-o plugin/zlib_save= "),
-	aMailCrypt: adviseCopy("-o plugin/mail_crypt_save_version=0 "),
+	aDbox:      adviseCopy("backup -u USER maildir:COPY:LAYOUT=fs"),
+	anLZ4:      adviseCopy("-o plugin/zlib_save= -o maildir_copy_with_hardlinks=no backup -u USER maildir:COPY"),
+	aMailCrypt: adviseCopy("-o plugin/mail_crypt_save_version=0 backup -u USER maildir:COPY"),
 	a7z:        "unpack it, or pack it as zip or tar",
 	aRAR:       "unpack it, or pack it as zip or tar",
 	anXZ:       "unpack it, or pack it with gzip",
@@ -62,8 +62,8 @@ var remedies = map[NotMessage]string{
 	anOpenPGP:  "decrypt it first",
 }
 
-func adviseCopy(options string) string {
-	return "make a plain copy with \"doveadm " + options + "backup -u USER maildir:/tmp/copy/USER\", and give that folder"
+func adviseCopy(arguments string) string {
+	return "copy it to a new folder with \"doveadm " + arguments + "\", and give that folder"
 }
 
 // A ledger collects a Sorting, in bounded memory.
@@ -103,7 +103,7 @@ func (l *ledger) addProblem(name string, err error) {
 	case what == "empty":
 		addRemark(&l.skipped, name, string(what))
 	case remedies[what] != "":
-		addRemark(&l.problems, name, string(what)+" cannot be read: "+remedies[what])
+		addRemark(&l.problems, name, string(what)+"; "+remedies[what])
 	case errors.Is(err, fs.ErrPermission):
 		addRemark(&l.problems, name, "permission denied: run this as the owner of the mail, or as root")
 	default:

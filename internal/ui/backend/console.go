@@ -9,6 +9,7 @@ import (
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/provision"
+	"sluice/internal/ui/lesson"
 )
 
 // Site is what the console needs beyond console.Site and console.Resolver. The type parameters stand
@@ -27,6 +28,7 @@ type Site[Tenant, DNSRecord any] interface {
 	Author
 	Copies
 	Spool
+	Learner
 	// IsShared reports whether anybody can get an address at a domain.
 	IsShared(domain string) bool
 }
@@ -90,6 +92,14 @@ type SignOn interface {
 type Counts interface {
 	// Counter returns the counts of all pods. Nil means that there is no overview.
 	Counter() *stats.Counter
+}
+
+// A Learner learns from stored mail.
+type Learner interface {
+	// Learns reports whether learning while running is on.
+	Learns() bool
+	// BeginLesson returns learning.ErrBusy while another Lesson is open.
+	BeginLesson(lesson.Options) (lesson.Lesson, error)
 }
 
 // Partial may lack people's changes.

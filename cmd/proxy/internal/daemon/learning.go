@@ -18,6 +18,7 @@ import (
 	"sluice/filter/links"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/sender"
+	"sluice/internal/ui/lesson"
 	"sluice/reports"
 )
 
@@ -51,6 +52,7 @@ func (p *Proxy) openLearner(conf site.Config) (service, error) {
 		c.Stores, c.Seal = p.stores, p.keys
 	}
 	p.learner = learning.New(c, learningSettings(conf))
+	p.site.Parts.BeginLesson = p.beginUploadedLesson
 	if p.desk != nil {
 		p.desk.Teach(p.teachLearner)
 	}
@@ -62,6 +64,14 @@ func (p *Proxy) openLearner(conf site.Config) (service, error) {
 		gauges:   p.writeLearnedGauges,
 		memory:   countLearningMemory,
 	}, nil
+}
+
+func (p *Proxy) beginUploadedLesson(o lesson.Options) (lesson.Lesson, error) {
+	l, err := p.BeginLesson(LessonOptions(o))
+	if err != nil {
+		return nil, err
+	}
+	return l, nil
 }
 
 // startLearner gets the examples, so that the first message meets the model of the other pods.

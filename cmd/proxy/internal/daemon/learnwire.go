@@ -22,6 +22,7 @@ import (
 //
 // on the admin address, which takes it from this host only. All parameters are optional: see LessonOptions. Size
 // octets of a message follow each line. The last line is {"end":true}: a body that stops before it teaches nothing.
+// An empty line says that the client is still looking for mail.
 // The answer is a LessonSummary as JSON, or a sentence with the status 400, or 409 for an error of BeginLesson.
 type LessonFrame struct {
 	Kind learning.Kind `json:"kind,omitempty"`
@@ -78,6 +79,8 @@ func (l *Lesson) addFrames(ctx context.Context, body io.Reader, next func()) err
 		var f LessonFrame
 		line, err := in.ReadSlice('\n')
 		switch {
+		case string(line) == "\n":
+			n--
 		case json.Unmarshal(line, &f) == nil && f.End:
 			return nil
 		case err == io.EOF:
@@ -102,11 +105,12 @@ func (l *Lesson) addFrames(ctx context.Context, body io.Reader, next func()) err
 
 // A LessonWriter is a Lesson in another process of this host, and is used like one: SendLesson, Add, Finish and Close.
 // Add waits while that process is behind, so a count of its calls shows the progress. No more than 5 minutes may pass
-// between two calls. It is for one goroutine.
+// between two calls of it or KeepAlive. It is for one goroutine.
 type LessonWriter struct {
-	pipe   *io.PipeWriter
-	out    *bufio.Writer
-	cancel context.CancelFunc
+	pipe    *io.PipeWriter
+	out     *bufio.Writer
+	cancel  context.CancelFunc
+	flushed time.Time
 
 	done    chan struct{} // closed when the request has ended, and the rest is set
 	summary LessonSummary
@@ -162,6 +166,20 @@ func (w *LessonWriter) Add(kind learning.Kind, name string, message []byte) erro
 	f := LessonFrame{Kind: kind, Name: name[max(0, len(name)-longestName):], Size: int64(len(message))}
 	_ = json.NewEncoder(w.out).Encode(f) // Flush has the error
 	_, _ = w.out.Write(message)
+	return w.flush()
+}
+
+// KeepAlive stands for Add while there is nothing to send. It is cheap, and returns what Add would.
+func (w *LessonWriter) KeepAlive() error {
+	if time.Since(w.flushed) < lessonIdle/10 {
+		return nil
+	}
+	_ = w.out.WriteByte('\n') // Flush has the error
+	return w.flush()
+}
+
+func (w *LessonWriter) flush() error {
+	w.flushed = time.Now()
 	if err := w.out.Flush(); err != nil {
 		if <-w.done; w.err == nil {
 			return err

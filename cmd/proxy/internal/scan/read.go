@@ -2,6 +2,7 @@ package scan
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -37,6 +38,24 @@ func (r *Reader) ReadEach(files []string, f func(name string, content []byte)) e
 		f(name, content)
 		r.count(len(content))
 	})
+}
+
+// Sort has s read the sources, and shows how far it is.
+func (r *Reader) Sort(ctx context.Context, s *mailfile.Sorter, sources []mailfile.Source) error {
+	defer r.erase()
+	take, pass := s.Take, s.Pass
+	s.Stdin = r.Stdin
+	s.Take = func(kind mailfile.Kind, name string, content []byte) error {
+		r.count(len(content))
+		return take(kind, name, content)
+	}
+	s.Pass = func() error {
+		if r.count(0); pass == nil {
+			return nil
+		}
+		return pass()
+	}
+	return s.Read(ctx, sources)
 }
 
 // NewWriter returns a buffer for results, which may share a terminal with the line of progress.

@@ -24,6 +24,7 @@ import (
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/ui/backend"
+	"sluice/internal/ui/lesson"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/quarantine"
@@ -70,6 +71,8 @@ type Parts struct {
 	Status func(context.Context) console.Status
 	// Commanded returns the entries made by "sluice list".
 	Commanded func() []console.Commanded
+	// BeginLesson is that of backend.Learner.
+	BeginLesson func(lesson.Options) (lesson.Lesson, error)
 	// CheckRead returns an error while suspensions may be missing, as no store has answered.
 	CheckRead func() error
 	// Renewed is called when people's changes have replaced a State. It must not call Use, Renew or Refresh.
@@ -88,6 +91,11 @@ func Open(c settings.Config, lists *policy.LiveLists) *Site {
 	s.book = settings.Open(c)
 	return s
 }
+
+// Learns and BeginLesson implement backend.Learner.
+func (s *Site) Learns() bool { return s.Config().LearnsOnline() }
+
+func (s *Site) BeginLesson(o lesson.Options) (lesson.Lesson, error) { return s.Parts.BeginLesson(o) }
 
 // Book returns what people have changed.
 func (s *Site) Book() *settings.Book { return s.book }

@@ -1,0 +1,73 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"sluice/config"
+	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/lesson"
+)
+
+func TestLearnDryRun(t *testing.T) {
+	m := writeLesson("a@firm.test", false, 1)
+	t.Chdir(files(t, map[string]string{"m/cur/1": m, "m/.Junk/cur/1": m, "m/.Trash/cur/1": m, "a,b/1": m, "c/1": m, "old.pst": "!BDN", "none/a.pdf": aPDF}))
+	for _, c := range []struct {
+		args string
+		code int
+		want string
+	}{
+		{"m", exitDone, "spam 1 a junk folder m/.Junk good 1 no special name m left out - trash m/.Trash"},
+		// A flag takes all that a pattern of the shell has found.
+		{"m --spam a,b c --sent=m/.Trash", exitDone, "Found 3 junk messages, 1 good one and 1 sent one."},
+		{"--spam a,b --ham m --spam c", exitDone, "Found 2 junk messages, 1 good one and"},
+		{"c old.pst", exitFailed, "and give that folder. old.pst"},
+		{"none", exitFailed, "found no mail"},
+		{"", exitUsage, "name a folder"},
+		{"m --since 6m", exitUsage, "--since: want days"},
+		{"m --spam --json", exitUsage, "expected folder"},
+	} {
+		code, out, errs := command(t, "", strings.Fields("learn --dry-run "+c.args)...)
+		if got := strings.Join(strings.Fields(out+errs), " "); code != c.code || !strings.Contains(got, c.want) {
+			t.Errorf("%s: %d, no %q in %s", c.args, code, c.want, got)
+		}
+	}
+}
+
+// The command and the console's API teach the same process.
+func TestLearnAndUndo(t *testing.T) {
+	smtptest.Long(t)
+	tree, junk := map[string]string{"ann/cur/0:2,T": "deleted", "ann/cur/1800000000.x": "\x1f\x8b\x08"}, ""
+	for i := range 40 {
+		tree[fmt.Sprintf("ann/cur/%d:2,S", i)] = writeLesson(fmt.Sprintf("a@firm%d.test", i), false, i)
+		junk += "From - Mon Dec 21 10:00:00 2026\r\n" + writeLesson(fmt.Sprintf("a@shop%d.test", i), true, i)
+	}
+	tree["bob/Junk"], tree["sluice.yaml"] = junk, "listeners: [{address: '127.0.0.1:0'}]\nadmin: {address: '127.0.0.1:0'}\nhostname: mx.y.test\n"+
+		"routes: [{domains: [y.test], servers: [{address: '127.0.0.1:9'}]}]\n"
+	dir := files(t, tree)
+	h := startHost(t, config.Source{File: filepath.Join(dir, "sluice.yaml")})
+	learn := func(flags ...string) (int, string, string) {
+		return command(t, "", append([]string{"learn", dir, "--admin", h.admin, "--since", "all"}, flags...)...)
+	}
+	code, out, errs := learn()
+	if code != exitFailed || !strings.Contains(errs, "1800000000.x") || !strings.Contains(out, "of 40 junk messages, and 0 of 40 good ones.") ||
+		!strings.Contains(out, "learned.keep") || !strings.Contains(h.ask("GET /metrics"), "sluice_learned_active 1") {
+		t.Fatalf("%d: %s%s", code, out, errs)
+	}
+	var undone lesson.Result
+	_, out = askAdmin(t, h.admin, "POST", consoleAPI+"/learning?do=undo&name=Junk", junk)
+	if err := json.Unmarshal([]byte(out), &undone); err != nil || undone.Learned == nil || undone.Learned.Changed != 40 ||
+		!strings.Contains(h.ask("GET "+consoleAPI+"/changes"), "undone for 40 junk messages") {
+		t.Fatalf("upload: %s", out)
+	}
+	_, out, _ = learn("--undo", "--json")
+	if err := json.Unmarshal([]byte(out), &undone); err != nil || undone.Learned.Taken.Good != 40 || undone.Learned.Taken.Spam != 0 {
+		t.Errorf("undo: %s", out)
+	}
+	if code, _, errs := learn("--tenant", "nobody"); code != exitFailed || !strings.Contains(errs, "no such tenant") {
+		t.Errorf("%d: %s", code, errs)
+	}
+}

@@ -1,0 +1,306 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"mime"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/internal/filter/learning"
+	"sluice/internal/parse/mailfile"
+	"sluice/internal/ui/lesson"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+const (
+	learningPath = "/learning"
+	// maxUpload is the largest request with stored mail: 4 GiB. It is read as it arrives.
+	maxUpload = 4 << 30
+	// uploadTime is how long such a request may take, as no other can teach this pod meanwhile: an hour. uploadIdle is
+	// how long it may stall, and finishTime how long the result may then take.
+	uploadTime, uploadIdle, finishTime = time.Hour, time.Minute, 5 * time.Minute
+	// maxUploads is the largest number of them that are read at once. Each holds a message and a window for unpacking.
+	maxUploads = 2
+	// maxFolderRows is the number of folders up to which each gets a row on the page.
+	maxFolderRows = 200
+)
+
+var (
+	errNoLearning  = &failure{Status: http.StatusNotFound, Text: "Learning while running is turned off here."}
+	errLearning    = &failure{Status: http.StatusServiceUnavailable, Text: "Nothing was learned, as Sluice is learning from other mail. Try again when that has ended."}
+	errSlowUpload  = &failure{Status: http.StatusRequestTimeout, Text: "Nothing was learned, as this has taken more than an hour. Send fewer folders at a time."}
+	errLargeUpload = &failure{Status: http.StatusRequestEntityTooLarge, Field: "file", Text: "This is too much at once. The limit is 4 GiB. Send fewer folders at a time."}
+	errCutUpload   = badInput("file", "Nothing was learned, as the file has not arrived whole. Try again.")
+	errNoMail      = badInput("file", "Nothing was learned, as no mail to learn from was found.")
+)
+
+// A learningPage has the form for stored mail, and the result of the last upload.
+type learningPage struct {
+	*lesson.Result
+	Form  learningForm `json:"-"`
+	Own   []string     `json:"-"` // the tenants of an admin
+	Any   bool         `json:"-"` // the visitor may name any of several tenants
+	Wrong *failure     `json:"-"`
+}
+
+// A learningForm has the fields before the files. Programs send them in the URL.
+type learningForm struct {
+	Tenant, As, Since, Do string
+}
+
+func (f *learningForm) set(name, value string) error {
+	field := map[string]*string{"tenant": &f.Tenant, "as": &f.As, "since": &f.Since, "do": &f.Do}[name]
+	if field == nil {
+		return badInput("", "The fields are tenant, as, since and do.")
+	}
+	*field = strings.TrimSpace(value)
+	return nil
+}
+
+// Rows returns the table of folders.
+func (p *learningPage) Rows() []lesson.Row { return p.ListFolders(maxFolderRows) }
+
+// Limit and TooLarge let the browser refuse files before it sends them.
+func (*learningPage) Limit() int64     { return maxUpload }
+func (*learningPage) TooLarge() string { return errLargeUpload.Text }
+
+// isUpload reports whether a request may be as large as maxUpload. Any other form would be read into memory.
+func isUpload(r *http.Request) bool {
+	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	return r.URL.Path == apiPath+learningPath || r.URL.Path == learningPath && kind == "multipart/form-data"
+}
+
+func (c *Console) newLearningPage(p *person) *learningPage {
+	if p.all || p.everywhere >= admin {
+		named, _ := c.site.CountTenants()
+		return &learningPage{Any: named > 0}
+	}
+	return &learningPage{Own: slices.DeleteFunc(slices.Sorted(maps.Keys(p.tenants)), func(name string) bool { return p.tenants[name] < admin })}
+}
+
+func (c *Console) showLearning(q *call) (any, error) {
+	if !c.site.Learns() {
+		return nil, errNoLearning
+	}
+	return c.newLearningPage(q.who), nil
+}
+
+// takeUpload learns from stored mail.
+func (c *Console) takeUpload(q *call) (any, error) {
+	if !c.site.Learns() {
+		return nil, errNoLearning
+	}
+	ctx, cancel := context.WithTimeout(q.Context(), uploadTime)
+	defer cancel()
+	u := &upload{console: c, call: q, page: c.newLearningPage(q.who), body: &patientBody{ReadCloser: q.Body, control: http.NewResponseController(q.w)}}
+	q.Body = u.body
+	if err := u.run(ctx); err != nil {
+		u.page.Wrong = c.failureOf(err)
+		return u.page, u.page.Wrong
+	}
+	return u.page, nil
+}
+
+// A patientBody lets a request take longer than others, while it goes on. It keeps the first error, which readers of
+// archives take for damage.
+type patientBody struct {
+	io.ReadCloser
+	control *http.ResponseController
+	err     error
+}
+
+func (b *patientBody) Read(p []byte) (n int, _ error) {
+	if b.err == nil {
+		_ = b.control.SetReadDeadline(time.Now().Add(uploadIdle)) // a test's recorder has none
+		n, b.err = b.ReadCloser.Read(p)
+	}
+	return n, b.err
+}
+
+// An upload is one request with stored mail.
+type upload struct {
+	console *Console
+	call    *call
+	page    *learningPage
+	body    *patientBody
+
+	options lesson.Options
+	sorter  *mailfile.Sorter // nil before the first file
+	lesson  lesson.Lesson    // nil in a dry run
+}
+
+func (u *upload) run(ctx context.Context) error {
+	select {
+	case u.console.uploads <- struct{}{}:
+		defer func() { <-u.console.uploads }()
+	default:
+		return errLearning
+	}
+	defer func() {
+		if u.lesson != nil {
+			u.lesson.Close()
+		}
+	}()
+	_ = u.body.control.SetWriteDeadline(time.Now().Add(uploadTime + finishTime))
+	read := u.readForm
+	if u.call.json {
+		read = u.readBody
+	}
+	err := read(ctx)
+	if err == nil {
+		_, err = io.Copy(io.Discard, u.body) // the end of an archive, which must have arrived too
+	}
+	_, large := errors.AsType[*http.MaxBytesError](u.body.err)
+	_, worded := errors.AsType[*failure](err)
+	switch {
+	case large:
+		return errLargeUpload
+	case worded:
+		return err
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return errSlowUpload
+	case err != nil:
+		return errCutUpload
+	case u.sorter == nil:
+		return errNoMail
+	}
+	_ = u.body.control.SetReadDeadline(time.Time{}) // its end would cancel the request
+	return u.finish()
+}
+
+// readBody reads the request of a program, which is one file.
+func (u *upload) readBody(ctx context.Context) error {
+	fields := u.call.URL.Query()
+	for name := range fields {
+		if name == "name" {
+			continue
+		}
+		if err := u.page.Form.set(name, fields.Get(name)); err != nil {
+			return err
+		}
+	}
+	if strings.HasPrefix(u.call.Header.Get("Content-Type"), "multipart/form-data") {
+		return badInput("file", "Send the file itself as the body, not a form.")
+	}
+	return u.readFile(ctx, fields.Get("name"), u.body)
+}
+
+// readForm reads the request part by part, as ParseMultipartForm would write the files to disk.
+func (u *upload) readForm(ctx context.Context) error {
+	const longestField = 1 << 10
+	parts, err := u.call.MultipartReader()
+	for err == nil {
+		part, end := parts.NextPart()
+		switch {
+		case end == io.EOF:
+			return nil
+		case end != nil:
+			return end
+		case part.FormName() == "file":
+			err = u.readFile(ctx, part.FileName(), part)
+		case u.sorter != nil:
+			return badInput("", "Nothing was learned, as the fields must come before the files.")
+		default:
+			value, _ := io.ReadAll(io.LimitReader(part, longestField)) // the next part has the same error
+			err = u.page.Form.set(part.FormName(), string(value))
+		}
+	}
+	return err
+}
+
+var uploadKinds = map[string]mailfile.Kind{"": "", "ham": mailfile.Good, "spam": mailfile.Spam, "sent": mailfile.Sent}
+
+func (u *upload) readFile(ctx context.Context, name string, in io.Reader) error {
+	if u.sorter == nil {
+		if err := u.begin(ctx); err != nil {
+			return err
+		}
+	}
+	if name == "" {
+		name = "upload"
+	}
+	return u.sorter.ReadUpload(ctx, mailfile.Source{Path: name, Kind: uploadKinds[u.page.Form.As]}, in)
+}
+
+// begin checks the fields and the visitor's rights, before any mail is read.
+func (u *upload) begin(ctx context.Context) (err error) {
+	c, form := u.console, u.page.Form
+	u.options = lesson.Options{Tenant: strings.TrimPrefix(form.Tenant, policy.TenantOwner), Undo: form.Do == "undo"}
+	if form.Tenant == "" && len(u.page.Own) == 1 {
+		u.options.Tenant = u.page.Own[0]
+	}
+	_, known := uploadKinds[form.As]
+	switch owner := policy.TenantOwner + u.options.Tenant; {
+	case c.over(u.call.who, owner) == nobody:
+		return &failure{Status: http.StatusNotFound, Field: "tenant", Text: "Name a tenant whose admin you are."}
+	case !c.maySet(u.call.who, owner, lesson.Change):
+		return errForbidden
+	case !known:
+		return badInput("as", "This must be ham, spam, sent or nothing.")
+	case !slices.Contains([]string{"", "learn", "dry_run", "undo"}, form.Do):
+		return badInput("do", "This must be learn, dry_run or undo.")
+	case u.options.SetSince(form.Since, c.Now()) != nil:
+		return badInput("since", "This must be days or years such as 90d or 2y, a past date such as 2026-01-31, or all.")
+	}
+	u.sorter = &mailfile.Sorter{Since: u.options.Since, Take: func(kind mailfile.Kind, name string, content []byte) error {
+		if u.lesson == nil {
+			return nil
+		}
+		return u.lesson.Add(ctx, learning.Kind(kind), name, content)
+	}}
+	if form.Do == "dry_run" {
+		return nil
+	}
+	u.lesson, err = c.site.BeginLesson(u.options)
+	return c.explainLesson(err)
+}
+
+// explainLesson returns nil or a *failure.
+func (c *Console) explainLesson(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, learning.ErrBusy):
+		return errLearning
+	case errors.Is(err, learning.ErrOff):
+		return errNoLearning
+	}
+	return c.failureOf(err)
+}
+
+// finish puts the lesson into force, once that is recorded.
+func (u *upload) finish() error {
+	q, r := u.call, &lesson.Result{Sorting: u.sorter.Sorting(), Since: u.options.Since, Undo: u.options.Undo}
+	switch u.page.Result = r; {
+	case u.lesson == nil:
+		return nil
+	case r.IsEmpty() && len(r.Problems) > 0 && q.json: // a program gets only the error
+		return badInput("file", fmt.Sprintf("Nothing was learned: %s: %s.", r.Problems[0].Files[0], r.Problems[0].What))
+	case r.IsEmpty():
+		return errNoMail
+	}
+	record := settings.Change{Owner: policy.TenantOwner + u.options.Tenant, Kind: lesson.Change, Name: r.DescribeChange(), Value: "yes"}
+	if err := u.console.save(q, []settings.Change{record}); err != nil {
+		return err
+	}
+	summary, err := u.lesson.Finish(q.Context())
+	if err != nil {
+		return u.console.explainLesson(err)
+	}
+	if r.Learned = &summary; !q.who.all { // these sentences may name stores and Redis
+		if summary.Unkept != "" {
+			summary.Unkept = "The examples are in no store, so they may not outlive a restart. An operator can see why."
+		}
+		if len(summary.Warnings) > 0 {
+			summary.Warnings = []string{"Not all senders were made known. Try again later, or with fewer folders."}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,195 @@
+package lesson
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/internal/filter/learning"
+	"sluice/internal/parse/mailfile"
+	"sluice/internal/ui/language"
+)
+
+// A Paragraph is some sentences, and the names of the files or messages that they are about.
+type Paragraph struct {
+	Text  string
+	Names []string
+}
+
+// A Row is a line in the table of folders.
+type Row struct {
+	Kind, Name, Why, Messages string
+}
+
+var kindOrder = []mailfile.Kind{mailfile.Spam, mailfile.Good, mailfile.Sent, mailfile.LeftOut}
+
+// ListFolders returns how the folders were classed, by kind. If there are more than most, those that were classed for
+// the same reason share a row.
+func (r *Result) ListFolders(most int) (rows []Row) {
+	all := slices.Clone(r.Folders)
+	slices.SortStableFunc(all, func(a, b mailfile.Folder) int {
+		order := slices.Index(kindOrder, a.Kind) - slices.Index(kindOrder, b.Kind)
+		if len(all) > most {
+			return cmp.Or(order, cmp.Compare(a.Why, b.Why), b.Messages-a.Messages)
+		}
+		return order
+	})
+	for rest := all; len(rest) > 0; {
+		f, n := rest[0], 1
+		for ; len(all) > most && n < len(rest) && rest[n].Kind == f.Kind && rest[n].Why == f.Why; n++ {
+			f.Messages += rest[n].Messages
+		}
+		row := Row{strings.ReplaceAll(string(f.Kind), "_", " "), f.Name, f.Why, number(f.Messages)}
+		if rest = rest[n:]; n > 1 {
+			row.Name += " and " + number(n-1) + " more"
+		}
+		if f.Messages == 0 {
+			row.Messages = "-"
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// DescribeProblems returns what could not be read.
+func (r *Result) DescribeProblems() (all []Paragraph) {
+	for _, p := range r.Problems {
+		all = append(all, describeRemark("Not read", p))
+	}
+	return all
+}
+
+func describeRemark(head string, r mailfile.Remark) Paragraph {
+	p := Paragraph{fmt.Sprintf("%s: %s.", head, r.What), slices.Clone(r.Files)}
+	if more := r.Count - len(r.Files); more > 0 {
+		p.Names = append(p.Names, "and "+number(more)+" more")
+	}
+	return p
+}
+
+// DescribeReading returns what was found, and what was passed over.
+func (r *Result) DescribeReading() []Paragraph {
+	n := r.Count()
+	text := "Found " + listCounts(n) + "."
+	if r.Old > 0 {
+		text += fmt.Sprintf(" Not opened: %s from before %s.", count(r.Old, "file"), r.Since.Format(time.DateOnly))
+	}
+	if n.Spam == 0 && n.Good > 0 {
+		text += " No junk was among them: if its folder or label has a name that is not known here, it was taken for good mail."
+	}
+	all := []Paragraph{{Text: text}}
+	for _, s := range r.Skipped {
+		s.Files = s.Files[:1] // most of it is as expected
+		all = append(all, describeRemark("Skipped", s))
+	}
+	return all
+}
+
+// DescribeLearning returns what has changed, and what that achieves.
+func (r *Result) DescribeLearning() (all []Paragraph) {
+	s := r.Learned
+	if s == nil {
+		return nil
+	}
+	add := func(names []string, text string) { all = append(all, Paragraph{text, names}) }
+	if r.Undo {
+		add(nil, fmt.Sprintf("Took back %s, and %s.", count(s.Changed, "example"), count(s.Senders, "known sender")))
+	} else {
+		all = append(all, r.describeTaken()...)
+	}
+	if !s.Counts {
+		add(nil, strings.TrimSpace("The learned score does not count yet. "+s.Lack))
+	} else if t := s.Trial; t != nil {
+		add(t.Stopped, describeTrial(t))
+	}
+	if s.TagsAlone {
+		add(nil, "It has proven enough to tag a stranger’s mail without another rule.")
+	}
+	for _, w := range s.Warnings {
+		add(nil, w)
+	}
+	switch {
+	case !s.Kept:
+		add(nil, s.Unkept)
+	case !r.Undo:
+		add(nil, "The examples are in a store, and outlive a restart.")
+	}
+	return all
+}
+
+func (r *Result) describeTaken() []Paragraph {
+	s, out := r.Learned, r.Learned.LeftOut
+	text := fmt.Sprintf("Learned from %s, and made %s known.", listCounts(s.Taken), count(s.Senders, "sender"))
+	if s.Changed == 0 && s.Taken.Good+s.Taken.Spam > 0 {
+		text += " It had all these examples before."
+	}
+	var reasons []string
+	for _, reason := range []struct {
+		n    int
+		text string
+	}{
+		{out.Surplus, "as copies, or beyond the limits for a sender, a tenant or a kind"}, {out.Old, "from before " + r.Since.Format(time.DateOnly)},
+		{out.Reported, "that somebody has reported"}, {out.Impersonal, "sent by a program, to nobody or to many"},
+		{out.TooLarge, "above limits.max_message"}, {out.Unreadable, "without a header or an author"},
+	} {
+		if reason.n > 0 {
+			reasons = append(reasons, number(reason.n)+" "+reason.text)
+		}
+	}
+	all := []Paragraph{{Text: text}}
+	if len(reasons) > 0 {
+		all = append(all, Paragraph{Text: "Not used: " + strings.Join(reasons, "; ") + "."})
+	}
+	if s.Unproven > 0 {
+		all = append(all, Paragraph{Text: count(s.Unproven, "good message") + " made nobody known, as your server had not noted an authenticated sender."})
+	}
+	if out.Misfiled > 0 {
+		all = append(all, Paragraph{"Left out " + count(out.Misfiled, "message") + " that may be in the wrong folder:", s.Misfiled})
+	}
+	return all
+}
+
+func describeTrial(t *learning.Trial) string {
+	var parts []string
+	if t.Spam > 0 {
+		parts = append(parts, fmt.Sprintf("%d %% of %s", 100*t.SpamStopped/t.Spam, count(t.Spam, "junk message")))
+	}
+	if t.Good > 0 {
+		noun := "good message"
+		if t.Spam > 0 {
+			noun = "good one"
+		}
+		parts = append(parts, number(t.GoodStopped)+" of "+count(t.Good, noun))
+	}
+	if len(parts) == 0 {
+		return "The learned score counts."
+	}
+	text := "Tried on senders that it had not learned from, Sluice would have stopped " + strings.Join(parts, ", and ")
+	if len(t.Stopped) > 0 {
+		return text + ":"
+	}
+	return text + "."
+}
+
+func listCounts(n learning.Counts) string {
+	return fmt.Sprintf("%s, %s and %s", count(n.Spam, "junk message"), count(n.Good, "good one"), count(n.Sent, "sent one"))
+}
+
+// DescribeChange returns the name of the record in the list of changes.
+func (r *Result) DescribeChange() string {
+	if r.Undo {
+		return "undone for " + listCounts(r.Count())
+	}
+	return listCounts(r.Count())
+}
+
+func number(n int) string { return language.English.Number(n) }
+
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return number(n) + " " + noun
+}
