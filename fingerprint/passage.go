@@ -14,6 +14,9 @@ const (
 	leastLine = 5
 	// leastSentence is the shortest text that cannot be a greeting: 8.
 	leastSentence = 8
+	// mostChanges is in how many places a short message with the same footer differs: 3, its line, a name in the
+	// footer, and a few words at the end.
+	mostChanges = 3
 )
 
 // A hit is a hash of a campaign in a message.
@@ -77,10 +80,13 @@ type overlap struct {
 	sampled float64 // the share of hashes that can be misses
 }
 
+// sampleBound returns the size up to which a row certainly has all hashes of its message.
+func sampleBound(row []uint32) uint32 { return row[max(len(row)-1-rowOpening, len(row)/2)] }
+
 // locate fills o. A row has all hashes of its message up to some size, so only those can be misses.
 func (s *search) locate(one *copied, o *overlap) {
 	row := one.text[:one.n]
-	bound := row[max(len(row)-1-rowOpening, len(row)/2)]
+	bound := sampleBound(row)
 	o.sampled = float64(bound) / (1 << 32)
 	var found [rowText]bool // text and HTML often say the same: only the first place counts
 	for at, h := range s.order {
@@ -113,6 +119,20 @@ func (o *overlap) longestMiss(from, to hit) (longest int) {
 		}
 	}
 	return longest
+}
+
+// countChanges returns the number of places with misses that hits separate.
+func (o *overlap) countChanges() (n int) {
+	seen := 0
+	for _, h := range o.hits[:o.n] {
+		if h.misses > seen {
+			n, seen = n+1, h.misses
+		}
+	}
+	if o.misses > seen {
+		n++
+	}
+	return n
 }
 
 // sharesPassage reports whether the message has only a passage in common with a campaign, while
@@ -149,9 +169,34 @@ func (s *search) sharesPassage(one *copied) bool {
 	case before >= leastSentence && first[0].misses > 0:
 		return missing > 0
 	case before >= leastLine, before > 1 && first[0] == o.hits[0] && after < leastSentence:
-		return missing >= leastLine
+		// So few new words may as well be changed ones, and missing has those of the whole text.
+		isCopy := after < leastSentence && o.countChanges() > mostChanges || before < leastLine && s.hasOpening(one, first)
+		return missing >= leastLine && !isCopy
 	}
 	return missing >= leastLine && first.length() <= mostBanner && after >= max(first.length(), leastSentence)
+}
+
+// hasOpening reports whether a block begins with the opening of a campaign's message. Then that message has no line
+// of its own above the block, and the hashes that are missing belong to words that were changed further down.
+//
+// A row does not mark the hashes of its opening. But all others are the smallest of its text. So a hash is of the
+// opening if the row lacks smaller ones of the block.
+func (s *search) hasOpening(one *copied, b block) bool {
+	const leastSkipped, leastHits = 2, 2 // a name may bring a small hash; a line of five words leaves one hit
+	row, text := one.text[:one.n], s.order[b[0].at:b[len(b)-1].at+1]
+	bound, hits := sampleBound(row), 0
+	for _, h := range b[:min(len(b), rowOpening)] {
+		skipped := 0
+		for _, other := range text {
+			if bound < other && other < s.order[h.at] && !slices.Contains(row, other) && !s.Good.common(other) {
+				skipped++
+			}
+		}
+		if skipped >= leastSkipped {
+			hits++
+		}
+	}
+	return hits >= leastHits
 }
 
 // markPassages marks the known text in a new good message that says something else besides. It

@@ -150,6 +150,37 @@ func TestRecallOfChangedCopies(t *testing.T) {
 	}
 }
 
+// Changed words at the beginning of a copy are no line above a footer, if the rest shows that it is a copy. Three
+// places do not show that: a short message may have a name in its footer, and some words below it.
+func TestChangedOpenings(t *testing.T) {
+	const trials = 200
+	for _, v := range []struct {
+		name        string
+		words       int
+		changed     []int
+		least, most int // of the trials are refused
+	}{
+		{"two words of the opening, and two far below", 400, []int{1, 2, 150, 250}, 198, 200},
+		{"four places", 55, []int{0, 1, 2, 25, 48, 53}, 190, 200},
+		{"a line, a name and an end", 55, []int{0, 1, 2, 3, 4, 5, 6, 25, 54}, 0, 129},
+	} {
+		c, found := newCatalogue(t), 0
+		for n := range uint64(trials) {
+			words := textOf(n, v.words)
+			report(t, c, strings.Join(words, " "), "a")
+			for _, at := range v.changed {
+				words[at] = text(9000+n*1000+uint64(at), 1)
+			}
+			if kind, _ := kindOf(t, c, strings.Join(words, " ")); kind == Campaign {
+				found++
+			}
+		}
+		if t.Logf("%s: %d of %d are refused", v.name, found, trials); found < v.least || found > v.most {
+			t.Fail()
+		}
+	}
+}
+
 // A report takes back what copies have taught, but leaves a text to who had it first.
 func TestTakeBack(t *testing.T) {
 	letter := text(1, 80)
