@@ -150,6 +150,11 @@ tenants:
     domain_settings:
       firm.test: {subject_mark: ""}
 
+# Lists of phishing and malware links. Sluice fetches only those that you name here; docs/operate/link-lists.md has their terms.
+# link_lists:
+#   - {preset: phishing-database}
+#   - {url: "https://lists.firm.test/bad-links.txt", every: 10m}
+
 # DNS lists. Sluice asks only those that you name here. Each has its own terms, which
 # docs/operate/dns-lists.md summarises. All want you to use your own name server, not a public one.
 # Afterwards "sluice check-config --connect" reports whether they answer you.
@@ -163,11 +168,6 @@ tenants:
 #   - {preset: uribl}
 #   - {preset: dnswl}                  # a list of good servers
 #   - {name: psbl, zone: psbl.surriel.com, score: 2}   # a list without a preset
-
-# Lists of phishing and malware links. Sluice fetches only those that you name here; docs/operate/link-lists.md has their terms.
-# link_lists:
-#   - {preset: phishing-database}
-#   - {url: "https://lists.firm.test/bad-links.txt", every: 10m}
 
 dns:                                 # unset: the servers in /etc/resolv.conf
   # servers: [127.0.0.1]             # best is a name server on this host that validates DNSSEC
