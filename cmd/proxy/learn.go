@@ -159,7 +159,11 @@ func (c *learnCommand) print(stdout, stderr io.Writer, r *lesson.Result) error {
 		fmt.Fprint(out, "To class a folder otherwise, name it with --ham, --spam or --sent.\n\n")
 	}
 	printParagraphs(out, "", r.DescribeReading())
-	printParagraphs(out, "", r.DescribeLearning())
+	printParagraphs(out, "", r.DescribeTaken())
+	if r.Learned != nil {
+		fmt.Fprintln(out)
+	}
+	printParagraphs(out, "", r.DescribeOutcome())
 	if c.DryRun {
 		fmt.Fprintln(out, "Nothing was changed, as this is a dry run.")
 	}

@@ -50,7 +50,8 @@ func TestSummaryInWords(t *testing.T) {
 		"Redis is down.":                                             {Warnings: []string{"Redis is down."}},
 		"1 message that may be in the wrong folder: [c]":             {LeftOut: learning.LeftOut{Misfiled: 1}, Misfiled: []string{"c"}},
 	} {
-		if got := fmt.Sprint((&Result{Learned: &s}).DescribeLearning()); !strings.Contains(got, want) {
+		r := Result{Learned: &s}
+		if got := fmt.Sprint(r.DescribeTaken(), r.DescribeOutcome()); !strings.Contains(got, want) {
 			t.Errorf("no %q in %s", want, got)
 		}
 	}

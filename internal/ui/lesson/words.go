@@ -62,11 +62,15 @@ func (r *Result) DescribeProblems() (all []Paragraph) {
 }
 
 func describeRemark(head string, r mailfile.Remark) Paragraph {
-	p := Paragraph{fmt.Sprintf("%s: %s.", head, r.What), slices.Clone(r.Files)}
-	if more := r.Count - len(r.Files); more > 0 {
-		p.Names = append(p.Names, "and "+number(more)+" more")
+	return Paragraph{fmt.Sprintf("%s: %s.", head, r.What), listSome(r.Files, r.Count)}
+}
+
+// listSome returns the first names of a total, and says how many more there are.
+func listSome(names []string, total int) []string {
+	if total > len(names) {
+		return append(slices.Clone(names), "and "+number(total-len(names))+" more")
 	}
-	return p
+	return names
 }
 
 // DescribeReading returns what was found, and what was passed over.
@@ -87,22 +91,20 @@ func (r *Result) DescribeReading() []Paragraph {
 	return all
 }
 
-// DescribeLearning returns what has changed, and what that achieves.
-func (r *Result) DescribeLearning() (all []Paragraph) {
+// DescribeOutcome returns what the lesson has achieved.
+func (r *Result) DescribeOutcome() (all []Paragraph) {
 	s := r.Learned
 	if s == nil {
 		return nil
 	}
 	add := func(names []string, text string) { all = append(all, Paragraph{text, names}) }
 	if r.Undo {
-		add(nil, fmt.Sprintf("Took back %s, and %s.", count(s.Changed, "example"), count(s.Senders, "known sender")))
-	} else {
-		all = append(all, r.describeTaken()...)
+		add(nil, fmt.Sprintf("Took back %s and %s.", count(s.Changed, "example"), count(s.Senders, "known sender")))
 	}
 	if !s.Counts {
 		add(nil, strings.TrimSpace("The learned score does not count yet. "+s.Lack))
 	} else if t := s.Trial; t != nil {
-		add(t.Stopped, describeTrial(t))
+		add(listSome(t.Stopped, t.GoodStopped), describeTrial(t))
 	}
 	if s.TagsAlone {
 		add(nil, "It has proven enough to tag a stranger’s mail without another rule.")
@@ -119,7 +121,12 @@ func (r *Result) DescribeLearning() (all []Paragraph) {
 	return all
 }
 
-func (r *Result) describeTaken() []Paragraph {
+// DescribeTaken returns which messages were learned from, and why others were not.
+func (r *Result) DescribeTaken() []Paragraph {
+	const mostMisfiled = 10 // the JSON names more
+	if r.Learned == nil || r.Undo {
+		return nil
+	}
 	s, out := r.Learned, r.Learned.LeftOut
 	text := fmt.Sprintf("Learned from %s, and made %s known.", listCounts(s.Taken), count(s.Senders, "sender"))
 	if s.Changed == 0 && s.Taken.Good+s.Taken.Spam > 0 {
@@ -146,7 +153,8 @@ func (r *Result) describeTaken() []Paragraph {
 		all = append(all, Paragraph{Text: count(s.Unproven, "good message") + " made nobody known, as your server had not noted an authenticated sender."})
 	}
 	if out.Misfiled > 0 {
-		all = append(all, Paragraph{"Left out " + count(out.Misfiled, "message") + " that may be in the wrong folder:", s.Misfiled})
+		text := "Left out " + count(out.Misfiled, "message") + " that may be in the wrong folder:"
+		all = append(all, Paragraph{text, listSome(s.Misfiled[:min(len(s.Misfiled), mostMisfiled)], out.Misfiled)})
 	}
 	return all
 }
