@@ -50,7 +50,7 @@ var errTwice = errors.New("named twice, as different kinds; it was read as the f
 
 // remedies has what to do about files that have mail in a form that cannot be read.
 var remedies = map[NotMessage]string{
-	aPST:       "convert it with \"readpst -r -o FOLDER FILE\" (package pst-utils), and give that folder",
+	aPST:       "run \"readpst -r FILE\" (package pst-utils) in a new folder, and give that folder",
 	aDBX:       "import it into Thunderbird, and give that profile",
 	aDbox:      adviseCopy("backup -u USER maildir:COPY:LAYOUT=fs"),
 	anLZ4:      adviseCopy("-o plugin/zlib_save= -o maildir_copy_with_hardlinks=no backup -u USER maildir:COPY"),
