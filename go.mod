@@ -2,6 +2,9 @@ module sluice
 
 go 1.26.8
 
+// Mail servers and Samba have certificates with negative serial numbers, which OpenSSL accepts.
+godebug x509negativeserial=1
+
 require (
 	blitiri.com.ar/go/spf v1.6.0
 	filippo.io/age v1.3.2
