@@ -249,9 +249,7 @@ func (n *Lesson) Finish(ctx context.Context) (Summary, error) {
 	if s.TagsAlone = s.Counts && m.tagsAlone(); s.Counts && !n.Undo {
 		s.Trial = n.try(m, tests)
 	}
-	if !n.Undo {
-		n.makeKnown(m, tests, misfiled)
-	}
+	n.changeKnown(ctx, m, tests, misfiled)
 	n.keep(ctx)
 	out := &s.LeftOut
 	out.Surplus = s.Read.sum() - s.Taken.sum() - out.Old - out.TooLarge - out.Unreadable - out.Impersonal - out.Misfiled - out.Reported
@@ -310,7 +308,7 @@ func (x *example) kind() Kind {
 	return Good
 }
 
-// takeBack takes out the examples and the known senders.
+// takeBack takes out the examples.
 func (n *Lesson) takeBack() {
 	var undone []*example
 	for _, x := range n.staged.list() {
@@ -319,16 +317,27 @@ func (n *Lesson) takeBack() {
 	}
 	n.learner.merge(undone)
 	n.summary.Changed = len(undone)
-	for name := range n.named {
-		n.summary.Senders += btoi(n.Known.Unfile(n.Tenant, name))
+}
+
+// changeKnown makes the senders known or, for an undo, takes that back.
+func (n *Lesson) changeKnown(ctx context.Context, m *model, tests []test, misfiled []*example) {
+	var err error
+	s := &n.summary
+	if n.Undo {
+		s.Senders, err = n.Known.Unfile(ctx, n.Tenant, slices.Collect(maps.Keys(n.named)))
+	} else {
+		s.Senders, err = n.makeKnown(ctx, m, tests, misfiled)
+	}
+	if err != nil {
+		s.Warnings = append(s.Warnings, "Not all known senders were changed, so run this again later: "+err.Error()+".")
+	}
+	if len(n.named) == mostNamed {
+		s.Warnings = append(s.Warnings, "Only the first 50,000 senders were taken. Learn from fewer folders at a time.")
 	}
 }
 
-// knownAtOnce is the number of senders after which makeKnown waits for Redis, whose queue drops what it has no room for: 100.
-const knownAtOnce = 100
-
 // makeKnown makes those known who were written to, and those who have written, unless as much of their mail is spam.
-func (n *Lesson) makeKnown(m *model, tests []test, misfiled []*example) {
+func (n *Lesson) makeKnown(ctx context.Context, m *model, tests []test, misfiled []*example) (int, error) {
 	balance, passed := map[uint64]int{}, map[uint64]bool{}
 	for _, x := range n.staged.list() {
 		balance[x.Sender] += 1 - 2*btoi(x.Spam)
@@ -341,21 +350,20 @@ func (n *Lesson) makeKnown(m *model, tests []test, misfiled []*example) {
 	for _, t := range tests {
 		passed[t.Sender] = passed[t.Sender] || m.counts() && n.owns(t.example) && !t.Spam
 	}
-	for _, name := range slices.Sorted(maps.Keys(n.named)) {
+	var names []string
+	for name, why := range n.named {
 		hash := n.learner.key.hash(ofSender, name)
-		if good, judged := balance[hash]; judged && good <= 0 && n.named[name] != wasWrittenTo {
-			continue
-		}
-		if n.Known.File(n.Tenant, name); passed[hash] {
-			n.Known.Pass(name)
-		}
-		if n.summary.Senders++; n.summary.Senders%knownAtOnce == 0 {
-			n.Known.Is(n.Tenant, name)
+		if good, judged := balance[hash]; !judged || good > 0 || why == wasWrittenTo {
+			names = append(names, name)
 		}
 	}
-	if len(n.named) == mostNamed {
-		n.summary.Warnings = append(n.summary.Warnings, "Only the first 50,000 senders were made known. Learn from fewer folders at a time.")
+	known, err := n.Known.File(ctx, n.Tenant, names)
+	for _, name := range names[:known] {
+		if passed[n.learner.key.hash(ofSender, name)] {
+			n.Known.Pass(name) // if that is lost, his next message is vetted
+		}
 	}
+	return known, err
 }
 
 // keep saves the examples in the stores.

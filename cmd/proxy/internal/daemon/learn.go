@@ -91,12 +91,7 @@ func (l *Lesson) Finish(ctx context.Context) (LessonSummary, error) {
 	if err != nil {
 		return s, err
 	}
-	p := l.proxy
-	if err := p.pod.pingRedis(ctx); err != nil {
-		s.Warnings = append(s.Warnings, fmt.Sprintf("Known senders were not changed, so run this again later: %s.", err))
-		s.Senders = 0
-	}
-	p.log.Info("learned from stored mail", "tenant", l.lesson.Tenant, "undo", l.lesson.Undo,
+	l.proxy.log.Info("learned from stored mail", "tenant", l.lesson.Tenant, "undo", l.lesson.Undo,
 		"good", s.Taken.Good, "spam", s.Taken.Spam, "changed", s.Changed, "senders", s.Senders)
 	return s, nil
 }
