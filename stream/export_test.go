@@ -10,6 +10,7 @@ import (
 
 // FillNotes uses up the room that a client's network has for detours or for turns.
 func (s *Server) FillNotes(kind byte, client string) {
+	s.init() // the server may be in it
 	net := filter.CustomerNet(netip.MustParseAddr(client)).String()
 	for i := range retryNotesOfNet {
 		var subject Subject

@@ -92,9 +92,9 @@ func TestWhoIsNew(t *testing.T) {
 				k.WrittenTo("a.test", "x.test")
 			case "operator":
 				k.Vouch("", "x.test")
-				k.File("", "x.test")
+				k.File(t.Context(), "", []string{"x.test"})
 			case "filed":
-				k.File("a.test", "x.test")
+				k.File(t.Context(), "a.test", []string{"x.test"})
 			case "forged":
 				pass(t, k, Sender{Author: "pat@x.test", Other: "x.test", Outside: true}, outcomes["clean"], "a.test")
 			default:
