@@ -9,6 +9,7 @@ const (
 	other field = iota
 	bcc
 	cc
+	contentDescription
 	contentEncoding
 	contentType
 	date
@@ -37,26 +38,27 @@ var fieldTable = [fields]struct {
 	name       string
 	once, kept bool
 }{
-	bcc:               {name: "Bcc", once: true},
-	cc:                {name: "Cc", once: true, kept: true},
-	contentEncoding:   {name: "Content-Transfer-Encoding"},
-	contentType:       {name: "Content-Type"},
-	date:              {name: "Date", once: true, kept: true},
-	from:              {name: "From", kept: true},
-	inReplyTo:         {name: "In-Reply-To", once: true},
-	listID:            {name: "List-Id"},
-	messageID:         {name: "Message-ID", once: true, kept: true},
-	mimeVersion:       {name: "MIME-Version", once: true},
-	originatingScript: {name: "X-PHP-Originating-Script", kept: true},
-	received:          {name: "Received"},
-	references:        {name: "References", once: true},
-	replyTo:           {name: "Reply-To", once: true, kept: true},
-	sender:            {name: "Sender", once: true},
-	subject:           {name: "Subject", once: true, kept: true},
-	to:                {name: "To", once: true, kept: true},
-	unsubscribe:       {name: "List-Unsubscribe"},
-	xMailer:           {name: "X-Mailer", kept: true},
-	xMimeOLE:          {name: "X-MimeOLE"},
+	bcc:                {name: "Bcc", once: true},
+	cc:                 {name: "Cc", once: true, kept: true},
+	contentDescription: {name: "Content-Description", kept: true},
+	contentEncoding:    {name: "Content-Transfer-Encoding"},
+	contentType:        {name: "Content-Type"},
+	date:               {name: "Date", once: true, kept: true},
+	from:               {name: "From", kept: true},
+	inReplyTo:          {name: "In-Reply-To", once: true},
+	listID:             {name: "List-Id"},
+	messageID:          {name: "Message-ID", once: true, kept: true},
+	mimeVersion:        {name: "MIME-Version", once: true},
+	originatingScript:  {name: "X-PHP-Originating-Script", kept: true},
+	received:           {name: "Received"},
+	references:         {name: "References", once: true},
+	replyTo:            {name: "Reply-To", once: true, kept: true},
+	sender:             {name: "Sender", once: true},
+	subject:            {name: "Subject", once: true, kept: true},
+	to:                 {name: "To", once: true, kept: true},
+	unsubscribe:        {name: "List-Unsubscribe"},
+	xMailer:            {name: "X-Mailer", kept: true},
+	xMimeOLE:           {name: "X-MimeOLE"},
 }
 
 // fieldOf returns the field with this name, or other.

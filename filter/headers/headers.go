@@ -20,6 +20,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/internal/traits"
 	"sluice/filter/sites"
+	"sluice/policy"
 	"sluice/stream/mime"
 )
 
@@ -41,7 +42,7 @@ func (Module) Name() string { return "headers" }
 
 func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	s := scanners.Get().(*scanner)
-	s.envelope, s.traits = e, traits.Of(ch, m.Authenticates)
+	s.message.envelope, s.traits = e, traits.Of(ch, m.Authenticates)
 	s.channel, s.hostname, s.now, s.message.sites = ch, m.Hostname, m.Now, m.Sites
 	if session != nil && session.Provenance.IsHandedOver() { // the Received field on top is really ours
 		s.hostname = ""
@@ -64,7 +65,6 @@ var scanners = sync.Pool{New: func() any { return new(scanner) }}
 // A scanner checks one message.
 type scanner struct {
 	channel  *filter.Channel
-	envelope *filter.Envelope
 	hostname string
 	now      func() time.Time
 	message  message
@@ -112,18 +112,36 @@ func (s *scanner) judgeHeader() {
 	}
 	s.message.read(now())
 	for i := range headerRules {
-		if f, hit := headerRules[i].judge(&s.message); hit {
+		if f, hit := headerRules[i].judge(&s.message); hit && s.message.excused {
+			s.putOff(f)
+		} else if hit {
 			s.channel.Publish(f)
 		}
 	}
 	s.judgeTraits(traitRules)
-	s.judgeRecipients()
+	m := &s.message
+	s.traits.Concealed = m.isBlind() || !m.isPosted() && m.leadsAway()
+	if !m.mayInvite() {
+		s.judgeRecipients()
+	}
+}
+
+// putOff publishes a trait that lists have for good reasons, if nobody answers for the fields of the list.
+func (s *scanner) putOff(f policy.Finding) {
+	ch, sum := s.channel, s.traits
+	sum.WhenChecked(func(p traits.Proof) {
+		if !p.BelievesList() {
+			sum.Publish(ch, f)
+		}
+	})
 }
 
 // judgeTraits publishes the findings of some rules. They count towards the limit for traits.
 func (s *scanner) judgeTraits(rules []rule) {
 	for i := range rules {
-		if f, hit := rules[i].judge(&s.message); hit {
+		if f, hit := rules[i].judge(&s.message); hit && s.message.excused {
+			s.putOff(f)
+		} else if hit {
 			s.traits.Publish(s.channel, f)
 		}
 	}
@@ -133,7 +151,9 @@ func (s *scanner) judgeTraits(rules []rule) {
 // authenticated.
 func (s *scanner) judgeTemplate() {
 	for i := range templateRules {
-		if f, hit := templateRules[i].judge(&s.message); hit {
+		if f, hit := templateRules[i].judge(&s.message); hit && s.message.excused {
+			s.putOff(f)
+		} else if hit {
 			ch, sum := s.channel, s.traits
 			sum.WhenChecked(func(p traits.Proof) { sum.PublishTemplate(ch, f, p) })
 		}
@@ -144,13 +164,23 @@ func (s *scanner) judgeTemplate() {
 // sender's name.
 func (s *scanner) judgeRecipients() {
 	m := &s.message
-	if m.listed || bytes.IndexByte(m.subject, '@') < 0 && bytes.IndexByte(m.author, '@') < 0 {
+	if bytes.IndexByte(m.subject, '@') < 0 && bytes.IndexByte(m.author, '@') < 0 {
 		return
 	}
 	f := calledByAddress.Finding(nil)
 	sender, subject, author := strings.ToLower(m.from.address()), bytes.ToLower(m.subject), bytes.ToLower(m.author)
-	s.traits.PublishFor(s.channel, s.envelope, m.to.address(), f, func(address string) bool {
+	ch, sum, envelope, to := s.channel, s.traits, m.envelope, m.to.address()
+	fits := func(address string) bool {
 		return address != sender && (bytes.Contains(subject, []byte(address)) || bytes.Contains(author, []byte(address)))
+	}
+	if !m.listed {
+		sum.PublishFor(ch, envelope, to, f, fits)
+		return
+	}
+	sum.WhenChecked(func(p traits.Proof) {
+		if !p.BelievesList() {
+			sum.PublishFor(ch, envelope, to, f, fits)
+		}
 	})
 }
 
@@ -160,13 +190,16 @@ func (*scanner) IsReady() bool { return true }
 // Finish applies the rules that need the whole message.
 func (s *scanner) Finish(context.Context) error {
 	s.judgeHeader()
+	if m := &s.message; m.mayInvite() && !m.calendar {
+		s.judgeRecipients()
+	}
 	s.judgeTraits(bodyRules)
 	s.judgeTemplate()
 	return nil
 }
 
 func (s *scanner) Close() {
-	s.channel, s.envelope, s.now, s.judged, s.traits = nil, nil, nil, false, nil
+	s.channel, s.now, s.judged, s.traits = nil, nil, false, nil
 	s.message.reset()
 	scanners.Put(s)
 }

@@ -15,18 +15,20 @@ const valueSize = 4 << 10
 
 // A message has the facts that rules use. Its slices are reused for the next message.
 type message struct {
-	count  [fields]int
-	value  [fields][]byte // the first value of each kept field, unfolded, at most valueSize
-	sites  *sites.List
-	listed bool // the reader can unsubscribe
-	tight  bool // a visible field has no blank after its colon
-	ours   bool // the topmost Received field claims to be ours
+	count    [fields]int
+	value    [fields][]byte // the first value of each kept field, unfolded, at most valueSize
+	sites    *sites.List
+	envelope *filter.Envelope
+	listed   bool // the reader can unsubscribe
+	tight    bool // a visible field has no blank after its colon
+	ours     bool // the topmost Received field claims to be ours
 
 	// Known when the header has ended.
 	from, replyTo, to mailbox
 	author            []byte // all names in From, decoded
 	domain            string // in From, in lower case
 	found             cause  // causes of the traits that were found
+	excused           bool   // the rule that is being checked does not apply if the fields of a list are believed
 	subject           []byte // decoded
 	now               time.Time
 	date              moment
@@ -40,6 +42,7 @@ type message struct {
 	multipart bool // there is a multipart
 	oddType   bool // a multipart is of a type that is not meant for pages
 	file      bool // there is an attachment
+	calendar  bool // there is an invitation, or an answer to one
 	needed    bool // a visible text is not declared as ASCII, and so needs base64
 	base64    bool // a visible text is in base64
 }
@@ -116,6 +119,7 @@ func (m *message) addPart(p *filter.Part) {
 		m.oddType = m.oddType || p.Kind == mime.Multipart && slices.ContainsFunc(p.Declared, isOddType)
 		return
 	}
+	m.calendar = m.calendar || slices.Contains(p.Declared, "text/calendar")
 	shown := p.Text && p.MIME != nil && !p.MIME.Attached && len(p.Names) == 0
 	switch {
 	case !shown:

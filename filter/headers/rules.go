@@ -21,6 +21,7 @@ type rule struct {
 
 // judge returns the rule's finding about a message, if there is one.
 func (r *rule) judge(m *message) (f policy.Finding, hit bool) {
+	m.excused = false
 	detail, hit := r.find(m)
 	if hit {
 		f = r.Finding(nil)
@@ -49,7 +50,8 @@ var headerRules = []rule{
 	{filter.Rule{Name: "headers.no_date", Score: 1.5, Text: "There is no Date field."}, missing(date)},
 	{filter.Rule{Name: "headers.no_subject", Score: 0.5, Text: "There is no Subject field, or it is empty."},
 		is(func(m *message) bool { return len(m.value[subject]) == 0 })},
-	{filter.Rule{Name: "headers.no_to", Score: 1, Text: "There is no To, Cc or Bcc field."}, missing(to, cc, bcc)},
+	{filter.Rule{Name: "headers.no_to", Score: 1, Text: "There is no To, Cc or Bcc field. Does not apply beside headers.free_blind."},
+		is(func(m *message) bool { return m.count[to]+m.count[cc]+m.count[bcc] == 0 && !m.isFreeBlind() })},
 	{filter.Rule{Name: "headers.no_mime_version", Score: 0.2, Text: "There is a content type or encoding but no MIME-Version field."},
 		is(func(m *message) bool {
 			return m.count[mimeVersion] == 0 && m.count[contentType]+m.count[contentEncoding] > 0
@@ -60,9 +62,9 @@ var headerRules = []rule{
 	{filter.Rule{Name: "headers.from_malformed", Score: 1.5, Text: "The address in From is not valid."},
 		is(func(m *message) bool { return len(m.from.Domain) > 0 && !m.from.wellFormed() })},
 	{filter.Rule{Name: "headers.from_address", Score: 2, Text: "The name in From contains a mail address of another domain."},
-		is(func(m *message) bool { return m.showsOther(true) && !m.namesReplyAddress() })},
+		unless((*message).isPosted, func(m *message) bool { return m.showsOther(true) && !m.namesReplyAddress() })},
 	{filter.Rule{Name: "headers.from_domain", Score: 0.7, Text: "The name in From contains the name of another domain."},
-		is(func(m *message) bool { return m.showsOther(false) })},
+		unless((*message).isPosted, func(m *message) bool { return m.showsOther(false) })},
 	{filter.Rule{Name: "headers.from_disguise", Score: 2.5, Text: "The name or address in From has invisible characters, reversed text, mixed alphabets or styled letters. The detail says which."},
 		func(m *message) (string, bool) {
 			d := max(disguiseOf(m.author), disguiseOf(m.from.Local), disguiseOf(m.from.Domain))
@@ -71,7 +73,7 @@ var headerRules = []rule{
 	{filter.Rule{Name: "headers.from_base64", Score: 1, Text: "The name in From is encoded in base64, although it is ASCII."},
 		is(func(m *message) bool { return needlessWord(m.from.Name, m.author) })},
 	{filter.Rule{Name: "headers.reply_freemail", Score: 2, Text: "Replies go to a freemail address, but the message is not from one."},
-		is((*message).divertsToFreemail)},
+		unless((*message).isPosted, (*message).divertsToFreemail)},
 	{filter.Rule{Name: "headers.reply_other", Score: 0, Text: "Replies go to another domain than the one in From."},
 		is(func(m *message) bool {
 			return len(m.replyTo.Domain) > 0 && len(m.from.Domain) > 0 && !sameOwner(m.replyTo.Domain, m.from.Domain)
@@ -80,12 +82,10 @@ var headerRules = []rule{
 		is(func(m *message) bool { return len(m.value[replyTo]) > 0 && !m.replyTo.wellFormed() })},
 
 	// The recipients.
-	{filter.Rule{Name: "headers.to_undisclosed", Score: 1.5, Text: "To and Cc contain no address (undisclosed recipients)."},
-		is(func(m *message) bool {
-			return m.count[to]+m.count[cc] > 0 && bytes.IndexByte(m.value[to], '@') < 0 && bytes.IndexByte(m.value[cc], '@') < 0
-		})},
+	{filter.Rule{Name: "headers.to_undisclosed", Score: 1.5, Text: "To and Cc contain no address (undisclosed recipients). Does not apply beside headers.free_blind."},
+		is(func(m *message) bool { return m.count[to]+m.count[cc] > 0 && m.isBlind() && !m.isFreeBlind() })},
 	{filter.Rule{Name: "headers.to_is_from", Score: 0.7, Text: "To and From have the same address."},
-		is(func(m *message) bool { return sameAddress(&m.to, &m.from) && m.to.wellFormed() && !m.passedOn() })},
+		unless((*message).isPosted, func(m *message) bool { return sameAddress(&m.to, &m.from) && m.to.wellFormed() && !m.isForm() })},
 	{filter.Rule{Name: "headers.to_malformed", Score: 1, Text: "The first address in To is not valid."},
 		// QUIRK: a computer writes to itself by the short name it has: root@web1.
 		is(func(m *message) bool {
@@ -114,10 +114,8 @@ var headerRules = []rule{
 		is(func(m *message) bool { return needlessWord(m.value[subject], m.subject) })},
 	{filter.Rule{Name: "headers.subject_gap", Score: 2, Text: "The subject continues after five or more spaces."},
 		is(func(m *message) bool { return gapped(m.value[subject]) })},
-	{filter.Rule{Name: "headers.subject_reply", Score: 0.3, Text: "The subject begins with Re:, but no field names the message that is answered."},
-		is(func(m *message) bool {
-			return isReply(m.subject) && m.count[inReplyTo]+m.count[references]+m.count[listID] == 0
-		})},
+	{filter.Rule{Name: "headers.subject_reply", Score: 1, Text: "The subject begins with Re:, but no field names the message that is answered."},
+		unless((*message).isPosted, func(m *message) bool { return isReply(m.subject) && m.count[inReplyTo]+m.count[references] == 0 })},
 
 	// The program that wrote the message.
 	{filter.Rule{Name: "headers.message_id_malformed", Score: 1.5, Text: "Message-ID does not have the form <left@right>."},
@@ -142,6 +140,10 @@ var bodyRules = []rule{
 		is(func(m *message) bool { return m.blank && !m.file })},
 	{filter.Rule{Name: "headers.page_type", Score: 3, Text: "The message has only an HTML page, but is sent as multipart/digest, multipart/report or multipart/parallel."},
 		is(func(m *message) bool { return m.isPage() && m.oddType })},
+	{filter.Rule{Name: "headers.reply_only", Score: 2, Text: "The message has no link, and a person asks for replies at another domain, which is no freemail domain. Does not apply to lists, or beside headers.blind_reply."},
+		unless((*message).isPosted, func(m *message) bool {
+			return !m.linked && !m.calendar && m.leadsAway() && !m.repliesToFreemail() && (!m.isBlind() || m.fromIs(sites.Mailbox))
+		})},
 	{filter.Rule{Name: "headers.base64_text", Score: 0.5, Text: "Text is encoded in base64, although it is declared as ASCII."},
 		is(func(m *message) bool { return m.base64 && !m.needed })},
 }
@@ -149,7 +151,7 @@ var bodyRules = []rule{
 // templateRules are the traits that ordinary templates have. They are checked last.
 var templateRules = []rule{
 	{filter.Rule{Name: "headers.html_only", Score: 1.5, Text: "The message is an HTML page with links and has no plain text version. Does not apply if the reader can unsubscribe."},
-		is(func(m *message) bool { return m.isPage() && m.linked && !m.listed })},
+		unless((*message).canLeave, func(m *message) bool { return m.isPage() && m.linked })},
 	{filter.Rule{Name: "headers.lone_page", Score: 1.5, Text: "The message is a multipart, but has only an HTML page and no plain text version."},
 		is(func(m *message) bool { return m.isPage() && m.multipart })},
 }
@@ -193,7 +195,7 @@ func duplicate(m *message) (string, bool) {
 // address if wantAddress is true, or else alone.
 // QUIRK: mailing lists put the author's address into the name before their own.
 func (m *message) showsOther(wantAddress bool) bool {
-	if m.count[listID] > 0 || len(m.from.Domain) == 0 {
+	if len(m.from.Domain) == 0 {
 		return false
 	}
 	domain, address := claimedDomain(m.author)
@@ -207,7 +209,7 @@ func (m *message) repliesToFreemail() bool {
 
 // divertsToFreemail reports whether replies go to a freemail address, and From has none.
 func (m *message) divertsToFreemail() bool {
-	return len(m.from.Domain) > 0 && m.repliesToFreemail() && !m.fromIs(sites.Mailbox) && !m.passedOn()
+	return len(m.from.Domain) > 0 && m.repliesToFreemail() && !m.fromIs(sites.Mailbox) && !m.isForm()
 }
 
 // namesReplyAddress reports whether the name in From contains the freemail address that replies go
@@ -217,14 +219,18 @@ func (m *message) namesReplyAddress() bool {
 	return m.divertsToFreemail() && bytes.Contains(bytes.ToLower(m.author), []byte(strings.ToLower(m.replyTo.address())))
 }
 
-// passedOn reports whether a program sent the message for the person in Reply-To.
-// QUIRK: mailing lists put their own address into From, since the author's would fail DMARC. So do
-// forms on web sites, which write to the site's owner.
-func (m *message) passedOn() bool {
-	if m.count[listID] > 0 {
+// isForm reports whether a program of the recipient's own site sent the message for the person in Reply-To.
+// QUIRK: forms on web sites write to the site's owner from his own domain, since the visitor's would fail DMARC.
+func (m *message) isForm() bool {
+	if m.count[replyTo] == 0 {
+		return false
+	}
+	if isMachine(m.from.Local) && sameOwner(m.from.Domain, m.to.Domain) {
 		return true
 	}
-	return m.count[replyTo] > 0 && (sameAddress(&m.to, &m.from) || isMachine(m.from.Local) && sameOwner(m.from.Domain, m.to.Domain))
+	// Scams have the same address in From and To as well, but it is not the recipient's.
+	e := m.envelope
+	return sameAddress(&m.to, &m.from) && (e == nil || len(e.Recipients) == 0 || sameOwner([]byte(e.Recipients[0].To.Domain()), m.to.Domain))
 }
 
 // addedID reports whether a server on the way added a missing message-id.

@@ -3,11 +3,13 @@ package headers
 import (
 	"bytes"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"sluice/filter"
+	"sluice/filter/internal/traits"
 	"sluice/filter/sites"
 	"sluice/internal/mail/dnsname"
 	"sluice/stream/mime"
@@ -25,7 +27,19 @@ var traitRules = []rule{
 	{filter.Rule{Name: "headers.from_cheap", Score: 2, Text: "The domain in From has a top-level domain that is often abused."},
 		single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Cheap) }))},
 	{filter.Rule{Name: "headers.from_random", Score: 1.5, Text: "The domain in From looks like random letters."},
-		single(aboutDomain, is(func(m *message) bool { return isRandom(m.domain) }))},
+		single(aboutDomain, is(func(m *message) bool { return traits.IsRandom(m.domain) }))},
+	{filter.Rule{Name: "headers.from_numbered", Score: 2, Text: "The address in From has numbers both before the @ and in a subdomain."},
+		single(aboutDomain, is(func(m *message) bool { return isNumbered(m.from.Local, m.domain) }))},
+	{filter.Rule{Name: "headers.from_title", Score: 1.5, Text: "The name in From begins with a form of address, such as Mr, Mrs or Barrister, and the address is a freemail address or replies go to another."},
+		is(func(m *message) bool { return hasTitle(m.author) && (m.fromIs(sites.Mailbox) || m.leadsAway()) })},
+	{filter.Rule{Name: "headers.mailer_bulk", Score: 4.5, Text: "The header has the marks of a program that is used almost only for unwanted mail. The detail names the field."},
+		single(aboutProgram, findBulkProgram)},
+	{filter.Rule{Name: "headers.mailer_odd", Score: 2.5, Text: "The header names a program for mass mail from a desk, or one that has been obsolete for ten years, or has the Message-ID of a program that it does not name."},
+		single(aboutProgram, is((*message).hasOddProgram))},
+	{filter.Rule{Name: "headers.date_language", Score: 2, Text: "The subject or the name in From is Japanese, but Date has the time zone of China."},
+		is(func(m *message) bool {
+			return bytes.Contains(m.value[date], []byte("+0800")) && (hasKana(m.subject) || hasKana(m.author))
+		})},
 	{filter.Rule{Name: "headers.from_stray", Score: 3, Text: "The name in From ends with a comma, semicolon, underscore or vertical bar."},
 		single(aboutWriting, is(func(m *message) bool { return strays(m.value[from], m.author) }))},
 	{filter.Rule{Name: "headers.from_symbols", Score: 3, Text: "The name in From contains emoji or other symbols."},
@@ -35,7 +49,7 @@ var traitRules = []rule{
 	{filter.Rule{Name: "headers.unencoded", Score: 2.5, Text: "From or Subject contains non-ASCII letters that are not encoded."},
 		single(aboutWriting, is(func(m *message) bool { return !ascii(m.value[from]) || !ascii(m.value[subject]) }))},
 	{filter.Rule{Name: "headers.subject_symbols", Score: 1, Text: "The subject contains emoji or other symbols. Does not apply if the reader can unsubscribe."},
-		single(aboutWriting, is(func(m *message) bool { return !m.listed && hasSymbols(m.subject) }))},
+		single(aboutWriting, unless((*message).canLeave, func(m *message) bool { return hasSymbols(m.subject) }))},
 	{filter.Rule{Name: "headers.no_message_id", Score: 2, Text: "The message has From and Date but no Message-ID, or only one that a server on the way added."},
 		is(func(m *message) bool {
 			return m.count[from] > 0 && m.count[date] > 0 && (m.count[messageID] == 0 || addedID(m.value[messageID]))
@@ -43,55 +57,84 @@ var traitRules = []rule{
 	{filter.Rule{Name: "headers.unsubscribe", Score: 3, Text: "List-Unsubscribe contains neither a mail address nor a link."},
 		is(func(m *message) bool { return m.count[unsubscribe] > 0 && !m.listed })},
 	{filter.Rule{Name: "headers.free_blind", Score: 2, Text: "The message is from a freemail address and shows no recipient. Does not apply to lists."},
-		is(func(m *message) bool { return m.isBlind() && m.fromIs(sites.Mailbox) })},
+		unless((*message).fromList, func(m *message) bool { return m.isBlind() && m.fromIs(sites.Mailbox) })},
 	{filter.Rule{Name: "headers.free_reply", Score: 2.5, Text: "The message is from a freemail address, and replies go to another one. Does not apply to lists."},
-		is(func(m *message) bool { return m.repliesElsewhere() && m.repliesToFreemail() && m.fromIs(sites.Mailbox) })},
+		unless((*message).fromList, func(m *message) bool { return m.repliesElsewhere() && m.repliesToFreemail() && m.fromIs(sites.Mailbox) })},
 	{filter.Rule{Name: "headers.blind_reply", Score: 1.5, Text: "The message shows no recipient, and replies go to another domain than the one in From, which is no freemail domain. Does not apply to lists."},
-		is(func(m *message) bool {
+		unless((*message).fromList, func(m *message) bool {
 			return m.isBlind() && m.repliesElsewhere() && !m.fromIs(sites.Mailbox) && !sameOwner(m.replyTo.Domain, m.from.Domain)
 		})},
 }
 
-// fromList reports whether the message comes from a mailing list, or the reader can unsubscribe.
-func (m *message) fromList() bool { return m.listed || m.count[listID] > 0 }
+// fromList reports whether the message says that it comes from a mailing list, or that the reader can
+// unsubscribe.
+func (m *message) fromList() bool { return m.listed || m.isPosted() }
 
-// isBlind reports whether a message that is not from a list has no address in To and Cc.
+// isPosted reports whether the message says that it comes from a mailing list.
+func (m *message) isPosted() bool { return m.count[listID] > 0 }
+
+// canLeave reports whether the message says that the reader can unsubscribe.
+func (m *message) canLeave() bool { return m.listed }
+
+// unless returns a find function for a condition that does not count in mail with the fields of a list,
+// which claim looks for. Anybody can write those, so the finding is only put off: see scanner.putOff.
+func unless(claim, condition func(*message) bool) func(*message) (string, bool) {
+	return is(func(m *message) bool {
+		m.excused = claim(m)
+		return condition(m)
+	})
+}
+
+// isBlind reports whether a message has no address in To and Cc.
 func (m *message) isBlind() bool {
-	return !m.fromList() && bytes.IndexByte(m.value[to], '@') < 0 && bytes.IndexByte(m.value[cc], '@') < 0
+	return bytes.IndexByte(m.value[to], '@') < 0 && bytes.IndexByte(m.value[cc], '@') < 0
 }
 
-// repliesElsewhere reports whether a message that is not from a list has another address in Reply-To
-// than in From.
+// isFreeBlind reports whether headers.free_blind applies for certain. Other rules then leave that fact to it.
+func (m *message) isFreeBlind() bool { return m.isBlind() && !m.fromList() && m.fromIs(sites.Mailbox) }
+
+// repliesElsewhere reports whether a message has another address in Reply-To than in From.
 func (m *message) repliesElsewhere() bool {
-	return !m.fromList() && len(m.replyTo.Domain) > 0 && len(m.from.Domain) > 0 && !sameAddress(&m.replyTo, &m.from)
+	return len(m.replyTo.Domain) > 0 && len(m.from.Domain) > 0 && !sameAddress(&m.replyTo, &m.from)
 }
 
-// manyConsonants is the shortest series of consonants that names hardly have: 6.
-const manyConsonants = 6
+// leadsAway reports whether a person asks for replies at another domain, or at another freemail address.
+// QUIRK: lists without List-Id ask for replies at their own address, which is in To.
+func (m *message) leadsAway() bool {
+	return m.repliesElsewhere() && !isMachine(m.from.Local) && !m.isForm() && !sameAddress(&m.replyTo, &m.to) &&
+		(!sameOwner(m.replyTo.Domain, m.from.Domain) || m.repliesToFreemail())
+}
 
-// isRandom reports whether a label of a domain in lower case has manyConsonants in a row. H, s and the f
-// of pf do not count, as German joins many consonants with them. Nor does an A-label, which is a code.
-func isRandom(domain string) bool {
-	if strings.Contains(domain, "xn--") {
-		return false
-	}
-	n := 0
-	for i, c := range []byte(domain) {
-		switch {
-		case c == 'h', c == 's', c == 'f' && i > 0 && domain[i-1] == 'p':
-		case c < 'a', c > 'z', strings.IndexByte("aeiouy", c) >= 0:
-			n = 0
-		default:
-			if n++; n == manyConsonants {
-				return true
-			}
-		}
-	}
-	return false
+// hasTitle reports whether a name begins with a form of address.
+func hasTitle(name []byte) bool {
+	name = bytes.TrimLeft(name, `"' `)
+	end := bytes.IndexAny(name, ". ")
+	return end > 0 && slices.ContainsFunc(titles, func(t string) bool { return len(t) == end && strings.EqualFold(t, string(name[:end])) })
+}
+
+var titles = []string{"mr", "mrs", "ms", "miss", "madam", "mme", "barr", "barrister", "sgt", "capt", "engr"}
+
+// isNumbered reports whether an address has a number both in its local part and in a name below its
+// registered domain, as when a program makes addresses by the hundred.
+func isNumbered(local []byte, domain string) bool {
+	return bytes.ContainsAny(local, decimal) && strings.ContainsAny(domain, decimal) &&
+		strings.ContainsAny(strings.TrimSuffix(domain, filter.RegisteredDomain(domain)), decimal)
+}
+
+// hasKana reports whether text has letters that only Japanese uses.
+func hasKana(text []byte) bool {
+	return !ascii(text) && bytes.ContainsFunc(text, func(r rune) bool { return r >= 'ぁ' && r <= 'ヺ' })
 }
 
 // calledByAddress is the only trait that is about single recipients.
-var calledByAddress = filter.Rule{Name: "headers.subject_to", Score: 2.5, Text: "The subject or the name in From contains the recipient's address. Does not apply if the reader can unsubscribe."}
+var calledByAddress = filter.Rule{Name: "headers.subject_to", Score: 2.5, Text: "The subject or the name in From contains the recipient's address. Does not apply if the reader can unsubscribe, or to the guest's address at the end of an invitation's subject."}
+
+// mayInvite reports whether the subject ends with an address in parentheses.
+// QUIRK: Google Calendar names the guest so.
+func (m *message) mayInvite() bool {
+	open := bytes.LastIndexByte(m.subject, '(')
+	return open >= 0 && bytes.HasSuffix(m.subject, []byte(")")) && bytes.IndexByte(m.subject[open:], '@') >= 0
+}
 
 // A cause is a common cause of several rules.
 type cause uint8
@@ -99,6 +142,7 @@ type cause uint8
 const (
 	aboutDomain cause = 1 << iota
 	aboutWriting
+	aboutProgram
 )
 
 // single limits find: it no longer matches once another rule with the same cause has matched.

@@ -1,6 +1,7 @@
 package headers
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -53,5 +54,20 @@ func TestSites(t *testing.T) {
 	result := filtertest.Run(t, m, filtertest.Message{Content: []byte(content)})
 	if rules := filtertest.Rules(result.Findings); len(rules) != 1 || rules[0] != "headers.from_brand" {
 		t.Errorf("%v", rules)
+	}
+}
+
+// A form writes from the recipient's own address to that address. A scam writes from and to a third.
+func TestForm(t *testing.T) {
+	content := strings.ReplaceAll(changed("To: ann@x.test", "Reply-To: cy@gmail.com")+"\nText\n", "\n", "\r\n")
+	for recipient, want := range map[string]bool{"ann@x.test": false, "bob@y.test": true} {
+		path, err := wire.ParsePath(recipient)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m := filtertest.Message{Content: []byte(content), Envelope: filter.Envelope{Recipients: []filter.Recipient{{To: path}}}}
+		if rules := filtertest.Rules(filtertest.Run(t, module, m).Findings); slices.Contains(rules, "headers.reply_freemail") != want {
+			t.Errorf("to %s: %v", recipient, rules)
+		}
 	}
 }

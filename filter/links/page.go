@@ -40,14 +40,15 @@ type page struct {
 		text []byte
 		long bool // text is cut
 	}
-	file    []byte // the whole markup, if people open the page as a file
-	letters int    // octets of visible text that are not blank, up to muchText
-	picture bool   // there is one inside an anchor
-	hidden  hidden
-	seen    shown             // the visible text, for other modules
-	markup  *vocabulary.Pages // collects its names for another module; nil: none does
-	repeats *repeats          // nil until a page is HTML
-	events  int               // counts links, scripts and inner markup: a tag with any is no repeat
+	file     []byte // the whole markup, if people open the page as a file
+	letters  int    // octets of visible text that are not blank, up to muchText
+	picture  bool   // there is one inside an anchor
+	hidden   hidden
+	calendar *calendarReader   // nil: the text is no calendar
+	seen     shown             // the visible text, for other modules
+	markup   *vocabulary.Pages // collects its names for another module; nil: none does
+	repeats  *repeats          // nil until a page is HTML
+	events   int               // counts links, scripts and inner markup: a tag with any is no repeat
 
 	betweenWords bool // the last thing in this piece was a tag of depth 0 that ends a word
 
@@ -74,7 +75,7 @@ func (p *page) free() {
 	p.base, p.href = p.base[:0], p.href[:0]
 	p.anchor.open, p.anchor.text, p.anchor.long = false, p.anchor.text[:0], false
 	p.shown.on, p.letters, p.picture = false, 0, false
-	p.hidden, p.markup, p.betweenWords = hidden{}, nil, false
+	p.hidden, p.markup, p.betweenWords, p.calendar = hidden{}, nil, false, nil
 	pages.Put(p)
 }
 
@@ -96,6 +97,7 @@ func (p *page) close() {
 			p.end()
 		}
 	}
+	p.s.traits.quote.endLine()
 	p.carried(p.file)
 	p.asksPassword(p.file)
 	p.words.flush()
@@ -205,7 +207,7 @@ func (p *page) read(text []byte) {
 	case p.hidden.how != 0:
 		p.hidden.count(text)
 	default:
-		p.s.traits.wording.Write(text)
+		p.s.traits.read(text)
 	}
 }
 
@@ -223,6 +225,7 @@ func (p *page) tag(z *tokenizer) {
 	p.endWord(z)
 	if z.depth == 0 && string(z.tag.get()) == "blockquote" {
 		p.seen.quote(z.end)
+		p.s.traits.quote.found = true
 	}
 	if p.anchor.open && z.depth == 0 && string(z.tag.get()) == "img" {
 		p.picture = true
@@ -245,6 +248,7 @@ func (p *page) endWord(z *tokenizer) {
 	if z.depth == 0 {
 		p.seen.endWord()
 		p.s.traits.wording.Break()
+		p.s.traits.quote.endLine()
 		p.betweenWords = true
 	}
 }
@@ -276,7 +280,7 @@ func (p *page) endAnchor() {
 	}
 	if domain != "" && p.isMail() {
 		p.s.traits.countAnchor(a.href, p.base)
-		if shown == nil {
+		if shown == nil || p.s.notes[mismatch].state != 0 {
 			p.s.anchor(a.href, domain)
 		}
 	}

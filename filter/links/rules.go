@@ -40,6 +40,10 @@ const (
 	threat
 	callback
 	stock
+	madeUp
+	onlyInPDF
+	pitch
+	opener
 	ruleCount
 	firstTrait = hosted
 )
@@ -72,15 +76,19 @@ var Rules = filter.Rules{
 	calledInLink: {Name: "links.recipient", Score: 1, Text: "A link contains the recipient's address. Does not apply if the reader can unsubscribe."},
 	hiddenText:   {Name: "links.hidden_text", Score: 4, Text: "A page with at most 5 links hides 400 letters or more by its style."},
 	unencrypted:  {Name: "links.plain", Score: 2.5, Text: "A page has 1 to 5 links, and none uses https. Does not apply where links.lone or links.elsewhere could, unless From fails authentication."},
+	madeUp:       {Name: "links.made_up", Score: 1.5, Text: "One of at most 5 links leads to a domain of random letters, or to a host whose name contains another domain."},
+	onlyInPDF:    {Name: "links.pdf", Score: 2.5, Text: "The message has fewer than 30 words, and a PDF whose links all lead to one site, which is not the sender's."},
 
-	fortune:   {Name: "text.fortune", Score: 3, Text: "The text names a sum of millions and has at most one link. Does not apply to replies and lists."},
-	scam:      {Name: "text.scam", Score: 3, Text: "A letter has several phrases of scams that promise an inheritance, a donation, a loan or a deal. Does not apply to replies and lists."},
-	extortion: {Name: "text.extortion", Score: 4, Text: "A letter has several phrases of extortion by somebody who claims to have filmed the reader. Does not apply to replies and lists."},
-	wallet:    {Name: "text.wallet", Score: 3.5, Text: "A letter has the address of a Bitcoin wallet, and phrases of extortion. Does not apply to replies and lists."},
-	sales:     {Name: "text.sales", Score: 3, Text: "A letter has several phrases with which strangers offer services, goods or addresses. Does not apply to replies and lists."},
-	optOut:    {Name: "text.opt_out", Score: 3, Text: "A letter asks the reader to reply if no more mail is wanted. Does not apply to replies and lists."},
+	fortune:   {Name: "text.fortune", Score: 3, Text: "The text names a sum of millions and has at most one link. Does not apply to replies."},
+	scam:      {Name: "text.scam", Score: 3, Text: "A letter has several phrases of scams that promise an inheritance, a donation, a loan or a deal. Does not apply to replies."},
+	extortion: {Name: "text.extortion", Score: 4, Text: "A letter has several phrases of extortion by somebody who claims to have filmed the reader. Does not apply to replies."},
+	wallet:    {Name: "text.wallet", Score: 3.5, Text: "A letter has the address of a Bitcoin wallet, and phrases of extortion. Does not apply to replies."},
+	sales:     {Name: "text.sales", Score: 3, Text: "A letter has several phrases with which strangers offer services, goods or addresses. Does not apply to replies."},
+	optOut:    {Name: "text.opt_out", Score: 3, Text: "A letter asks the reader to reply if no more mail is wanted. Does not apply to replies."},
 	lure:      {Name: "text.lure", Score: 2.5, Text: "The text has several phrases about prizes, casinos, dates, cures or easy money. Does not apply to replies, or to a page with many links of which one leads to the sender's site."},
 	threat:    {Name: "text.threat", Score: 2, Text: "The text has several phrases about danger to an account, a parcel or a payment, and no link leads to the sender's site. Does not apply to replies."},
-	callback:  {Name: "text.callback", Score: 3, Text: "The text has several phrases of false invoices that ask for a call, and no link leads to the sender's site. Does not apply to replies and lists."},
-	stock:     {Name: "text.stock", Score: 3.5, Text: "A text with at most 5 links has about twice the phrases that text.scam, text.extortion, text.sales, text.callback or text.lure needs."},
+	callback:  {Name: "text.callback", Score: 3, Text: "The text has several phrases of false invoices that ask for a call, and no link leads to the sender's site. Does not apply to replies."},
+	stock:     {Name: "text.stock", Score: 3.5, Text: "A text with at most 5 links has about twice the phrases that text.scam, text.extortion, text.sales, text.callback or text.lure needs. Does not apply to known senders."},
+	pitch:     {Name: "text.pitch", Score: 2, Text: "A letter has two phrases of scams or of strangers' offers, too few for text.scam and text.sales. Does not apply to replies and known senders."},
+	opener:    {Name: "text.opener", Score: 2, Text: "A letter of fewer than 80 words without a link has a phrase of scams, and shows no recipient or asks for replies at another address. Does not apply to replies and known senders."},
 }

@@ -8,6 +8,7 @@ import (
 	"sluice/filter"
 	vocabulary "sluice/internal/filter/markup"
 	"sluice/stream/mime"
+	"sluice/stream/unpack"
 )
 
 // A scanner reads one message.
@@ -69,7 +70,10 @@ func (s *scanner) OpenPart(p *filter.Part) {
 		pg.repeats.reset()
 	}
 	s.pages = append(s.pages, pg)
-	if pg.isMail() {
+	if slices.Contains(p.Declared, "text/calendar") {
+		pg.calendar, s.traits.invites = new(calendarReader), true
+		s.traits.wording.Begin()
+	} else if pg.isMail() {
 		s.traits.wording.Begin()
 		if p.HTML {
 			vocabulary.Find(s.ch, &pg.markup)
@@ -92,8 +96,10 @@ func (s *scanner) Text(p *filter.Part, b []byte) {
 	} else {
 		pg.words.write(b)
 		pg.seen.plain(b)
-		if pg.isRead() {
-			s.traits.wording.Write(b)
+		if pg.calendar != nil && p.Reading == 0 {
+			pg.calendar.write(b, &s.traits.wording)
+		} else if pg.isRead() {
+			s.traits.read(b)
 		}
 	}
 	s.submit()
@@ -121,7 +127,9 @@ func (s *scanner) ClosePart(p *filter.Part) {
 
 // Link handles an address that a document refers to.
 func (s *scanner) Link(p *filter.Part, url []byte) {
-	s.take(place{part: p}, url, 0)
+	if domain := s.take(place{part: p}, url, 0); domain != "" && slices.Contains(p.Types, unpack.TypePDF) {
+		s.traits.addFromPDF(domain)
+	}
 	s.submit()
 }
 

@@ -17,13 +17,14 @@ import (
 // Traits are properties of all links of a message together. Honest mail has one now and then,
 // phishing has several at once.
 type traits struct {
-	sites  *sites.List
-	sum    *sums.Sum
-	from   string // registered domain in From
-	to     string // first address in To
-	listed bool   // it comes from a mailing list, or the reader can unsubscribe (RFC 2369)
-	// discussed: it answers another message, or comes from a list to which people write.
-	discussed bool
+	sites     *sites.List
+	sum       *sums.Sum
+	from      string // registered domain in From
+	to        string // first address in To
+	listed    bool   // it comes from a mailing list, or the reader can unsubscribe (RFC 2369)
+	answers   bool   // it says that it answers another message
+	invites   bool   // it has a calendar
+	quote     quoteFinder
 	clickable int // different links that readers can click, without those inside them
 	wording   phrases.Reader
 
@@ -35,6 +36,9 @@ type traits struct {
 	targets [fewLinks]string     // the first registered domains of anchors that do not show their address
 	home    bool                 // one leads to the sender's site
 
+	inPDF    string // the registered domain to which the links in PDF files lead
+	mixedPDF bool   // they lead to several
+
 	called []string // mail addresses inside links, in lower case, at most mostCalled
 }
 
@@ -45,6 +49,8 @@ const (
 	littleText = 300
 	// fewLinks is the most links of a letter or a short notice: 5. Newsletters have more.
 	fewLinks = 5
+	// fewWords is the least text that says more than "see the file": 30 words.
+	fewWords = 30
 	// mostCalled limits the mail addresses in links that are compared with the recipients: 8.
 	mostCalled = 8
 )
@@ -55,9 +61,8 @@ func (t *traits) field(f mime.Field) {
 	switch {
 	case hasPrefixFold(f.Name, "list-"):
 		t.listed = t.listed || filter.CanLeave(f)
-		t.discussed = t.discussed || isField(f, "list-post")
 	case isField(f, "in-reply-to"), isField(f, "references"):
-		t.discussed = true
+		t.answers = true
 	case isField(f, "subject"):
 		var space [256]byte
 		t.wording.Write(mime.AppendWords(space[:0], f.Value))
@@ -79,6 +84,29 @@ func isField(f mime.Field, name string) bool {
 	return len(f.Name) == len(name) && hasPrefixFold(f.Name, name)
 }
 
+// read reads text that the message shows.
+func (t *traits) read(text []byte) {
+	t.wording.Write(text)
+	if t.answers {
+		t.quote.write(text)
+	}
+}
+
+// addFromPDF notes the registered domain of a link in a PDF file.
+func (t *traits) addFromPDF(domain string) {
+	t.mixedPDF = t.mixedPDF || t.inPDF != "" && t.inPDF != domain
+	t.inPDF = domain
+}
+
+// isMadeUp reports whether a host's registered domain looks like random letters, or whether the labels before
+// it spell another domain, as in bank.com.x.test and bank-co-jp.x.test.
+func isMadeUp(host, domain string) bool {
+	below := strings.TrimSuffix(host, domain)
+	return sums.IsRandom(domain) || len(below) > len("www.com.") && slices.ContainsFunc(innerEndings, func(e string) bool { return strings.Contains(below, e) })
+}
+
+var innerEndings = []string{".com.", "-com.", ".com-", ".gov.", "-gov.", ".co.", "-co-", ".or.", ".ne.", "-ne-", "-jp."}
+
 var hrefSeed = maphash.MakeSeed()
 
 // countAnchor counts an anchor of a page. base completes a relative address.
@@ -94,7 +122,7 @@ func (t *traits) countAnchor(href, base []byte) {
 	}
 }
 
-// anchor notes the target of an anchor whose text shows no address.
+// anchor notes the target of an anchor, unless its text shows that.
 func (s *scanner) anchor(href []byte, domain string) {
 	t := &s.traits
 	if t.home {
@@ -131,6 +159,9 @@ func (s *scanner) site(at place, h *knownHost, depth int) {
 	}
 	if k&sites.Cheap != 0 {
 		s.note(cheap, at, "")
+	}
+	if s.traits.clickable <= fewLinks && isMadeUp(h.name, h.domain) {
+		s.note(madeUp, at, "")
 	}
 }
 
@@ -174,8 +205,7 @@ func (p *page) end() {
 // alternatives are groups of rules with a common cause, the strongest first. Only one of each group
 // is published.
 var alternatives = [][]int{
-	{hosted, shortened, cheap}, {pictureOnly}, {hiddenText},
-	{fortune}, {extortion, scam, sales, callback, lure, threat}, {wallet, stock}, {optOut},
+	{hosted, madeUp, shortened, cheap}, {pictureOnly}, {hiddenText}, {onlyInPDF},
 }
 
 // judgeTraits publishes the findings that only the whole message shows.
@@ -187,7 +217,13 @@ func (s *scanner) judgeTraits() {
 	if t.anchors > fewLinks {
 		s.notes[hiddenText] = note{}
 	}
-	s.noteWording()
+	if t.clickable > fewLinks {
+		s.notes[madeUp] = note{}
+	}
+	if t.inPDF != "" && !t.mixedPDF && t.inPDF != t.from && t.anchors == 0 && t.wording.Length() < fewWords {
+		s.note(onlyInPDF, place{}, "")
+	}
+	s.judgeWording()
 	for _, rules := range alternatives {
 		for _, r := range rules {
 			if n := &s.notes[r]; n.state == noted {
@@ -197,12 +233,14 @@ func (s *scanner) judgeTraits() {
 		}
 	}
 	plain := t.anchors > 0 && t.anchors <= fewLinks && !t.secure
-	if t.targets[0] != "" && !t.home && !t.listed && s.notes[pictureOnly].state != noted {
-		s.judgeTargets(plain)
-	} else if plain {
+	away := t.targets[0] != "" && !t.home && s.notes[pictureOnly].state != noted
+	if away {
+		s.judgeTargets(plain && !t.listed)
+	}
+	if plain && (!away || t.listed) {
 		t.sum.Publish(s.ch, Rules[unencrypted].Finding(nil))
 	}
-	if len(t.called) > 0 {
+	if len(t.called) > 0 && !t.invites {
 		t.sum.PublishFor(s.ch, s.envelope, t.to, Rules[calledInLink].Finding(nil), func(address string) bool { return slices.Contains(t.called, address) })
 	}
 }
@@ -214,9 +252,11 @@ func (s *scanner) judgeTraits() {
 func (s *scanner) judgeTargets(plain bool) {
 	t := &s.traits
 	ch, sum, targets, short := s.ch, t.sum, t.targets, t.letters < muchText
+	listed, invites := t.listed, t.invites
 	sum.WhenChecked(func(p sums.Proof) {
 		switch {
-		case slices.ContainsFunc(targets[:], p.ServesAuthor):
+		case listed && p.BelievesList(), slices.ContainsFunc(targets[:], p.ServesAuthor):
+		case invites && slices.ContainsFunc(targets[:], p.Authenticates): // a calendar service cannot sign for its user
 		case short && targets[1] == "":
 			sum.Publish(ch, Rules[lonePage].Finding(nil))
 		default:

@@ -1,6 +1,7 @@
 package links
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -78,6 +79,38 @@ func TestRecipientInLink(t *testing.T) {
 		about := filtertest.Run(t, Module{}, m).About
 		if got := slices.Contains(filtertest.Rules(about[1]), RuleRecipient); got != want || len(about[0]) > 0 {
 			t.Errorf("%s: %v", link, about)
+		}
+	}
+}
+
+func TestMadeUpHost(t *testing.T) {
+	for link, want := range map[string]string{
+		"https://bank.com.login.test/":   "links.made_up",
+		"https://www-bank-co-jp.z.test/": "links.made_up",
+		"https://oqvajxvk.test/":         "links.made_up",
+		"https://shop.z.com.br/":         "",
+		"https://d3kxqvjzt.cdn.test/":    "",
+	} {
+		if _, rules := see(t, message("Content-Type: text/plain", "See "+link)); strings.Join(rules, " ") != want {
+			t.Errorf("%s: %v, want %q", link, rules, want)
+		}
+	}
+}
+
+func TestLinkOnlyInPDF(t *testing.T) {
+	for _, c := range []struct{ text, links, want string }{
+		{"See the file.", "https://z.test/a https://www.z.test/b", "links.pdf"},
+		{"See the file.", "https://z.test/a https://w.test/b", ""},
+		{"See the file.", "https://x.test/pay", ""},
+		{strings.Repeat("word ", fewWords), "https://z.test/a", ""},
+	} {
+		content := "From: ann@x.test\nContent-Type: multipart/mixed; boundary=b\n\n--b\n\n" + c.text + "\n--b\nContent-Type: application/pdf\n\n%PDF-1.4\n"
+		for i, link := range strings.Fields(c.links) {
+			content += fmt.Sprintf("%d 0 obj\n<</S/URI/URI(%s)>>\nendobj\n", i+1, link)
+		}
+		content += "trailer<</Size 3>>\n%%EOF\n--b--\n"
+		if _, rules := see(t, []byte(strings.ReplaceAll(content, "\n", "\r\n"))); strings.Join(rules, " ") != c.want {
+			t.Errorf("%s, %s: %v, want %q", c.text, c.links, rules, c.want)
 		}
 	}
 }

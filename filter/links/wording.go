@@ -2,8 +2,11 @@ package links
 
 import (
 	"math"
+	"slices"
 
+	"sluice/filter"
 	"sluice/filter/internal/phrases"
+	sums "sluice/filter/internal/traits"
 	"sluice/filter/sites"
 )
 
@@ -19,40 +22,87 @@ var stockPhrases = [phrases.Kinds]struct {
 	phrases.OptOut:    {optOut, 2, math.MaxInt, (*traits).isLetter},
 	phrases.Lure:      {lure, 2, 5, func(t *traits) bool { return !t.home || t.clickable <= fewLinks }},
 	phrases.Threat:    {threat, 2, math.MaxInt, func(t *traits) bool { return !t.home }},
-	phrases.Callback:  {callback, 3, 5, func(t *traits) bool { return !t.home && !t.listed }},
+	phrases.Callback:  {callback, 3, 5, func(t *traits) bool { return !t.home && (!t.listed || t.isLetter()) }},
 }
 
-// manyFromFreemail is the points for scams that text.stock needs at a freemail address: 4. Banks and
-// lawyers, who use such words honestly, do not write from there.
+// manyFromFreemail is the points for scams that text.stock needs at a freemail address, or with
+// concealed recipients or replies: 4. Banks and lawyers, who use such words honestly, do not write so.
 const manyFromFreemail = 4
 
-// isLetter reports whether the message has few links and does not say that it is sent in bulk.
-func (t *traits) isLetter() bool { return t.clickable <= fewLinks && !t.listed }
+// shortLetter is the least text of a letter that says what it is about: 80 words.
+const shortLetter = 80
 
-// noteWording notes the traits of the words that the message shows. People who answer each other or
-// write to a list may quote anything, so their words do not count.
-func (s *scanner) noteWording() {
+// isLetter reports whether the message has few links.
+func (t *traits) isLetter() bool { return t.clickable <= fewLinks }
+
+// A ruleSet has a bit for each index of Rules.
+type ruleSet uint64
+
+// wordRules are the rules about words, in groups of which only the first that applies is published.
+var wordRules = [][]int{{fortune}, {extortion, scam, sales, callback, lure, threat, pitch}, {wallet, stock, opener}, {optOut}}
+
+// forStrangers are the rules that do not apply to known senders: without them, words alone hardly tag.
+const forStrangers ruleSet = 1<<stock | 1<<pitch | 1<<opener
+
+// judgeWording publishes the traits of the words that the message shows. People who answer each other may
+// quote anything, so the words of a reply do not count. But anybody can write In-Reply-To: a reply is a
+// message that also quotes something, or comes from a known sender.
+func (s *scanner) judgeWording() {
 	t := &s.traits
-	if t.discussed {
+	if t.answers && t.quote.found {
 		return
 	}
+	found := t.findWording()
+	if found == 0 {
+		return
+	}
+	ch, sum, answers := s.ch, t.sum, t.answers
+	sum.WhenChecked(func(p sums.Proof) {
+		switch {
+		case p.KnowsAuthor() && answers:
+		case p.KnowsAuthor():
+			publishWording(ch, sum, found&^forStrangers)
+		default:
+			publishWording(ch, sum, found)
+		}
+	})
+}
+
+func publishWording(ch *filter.Channel, sum *sums.Sum, found ruleSet) {
+	for _, rules := range wordRules {
+		if i := slices.IndexFunc(rules, func(r int) bool { return found&(1<<r) != 0 }); i >= 0 {
+			sum.Publish(ch, Rules[rules[i]].Finding(nil))
+		}
+	}
+}
+
+// findWording returns the rules that the words break.
+func (t *traits) findWording() (found ruleSet) {
 	t.wording.Break()
-	if t.wording.Millions && t.clickable <= 1 && !t.listed {
-		s.note(fortune, place{}, "")
+	points := &t.wording.Points
+	if t.wording.Millions && t.clickable <= 1 {
+		found |= 1 << fortune
 	}
 	for kind, k := range stockPhrases {
-		many := k.many
-		if phrases.Kind(kind) == phrases.Scam && t.sites.Of(t.from)&sites.Mailbox != 0 {
-			many = manyFromFreemail
-		}
-		if t.wording.Points[kind] >= k.least && k.applies(t) {
-			s.note(k.rule, place{}, "")
-			if t.wording.Points[kind] >= many && t.clickable <= fewLinks {
-				s.note(stock, place{}, "")
+		if points[kind] >= k.least && k.applies(t) {
+			many := k.many
+			if phrases.Kind(kind) == phrases.Scam && (t.sum.Concealed || t.sites.Of(t.from)&sites.Mailbox != 0) {
+				many = manyFromFreemail
+			}
+			found |= 1 << k.rule
+			if points[kind] >= many && t.isLetter() {
+				found |= 1 << stock
 			}
 		}
 	}
-	if t.wording.Wallet && t.wording.Points[phrases.Extortion] >= 2 && t.isLetter() {
-		s.note(wallet, place{}, "")
+	if t.wording.Wallet && points[phrases.Extortion] >= 2 && t.isLetter() {
+		found |= 1 << wallet
 	}
+	switch { // everyday letters have a phrase or two, and must not get both
+	case points[phrases.Scam] > 0 && t.sum.Concealed && t.clickable == 0 && t.wording.Length() < shortLetter:
+		found |= 1 << opener
+	case points[phrases.Scam]+points[phrases.Sales] >= 2 && t.isLetter():
+		found |= 1 << pitch
+	}
+	return found
 }

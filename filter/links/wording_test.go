@@ -14,20 +14,33 @@ func TestWording(t *testing.T) {
 		heir        = "Dear friend, you are next of kin to an unclaimed estate."
 		filmed      = "I have hacked your webcam. Pay in Bitcoin, or all your contacts get the film."
 		notice      = "Dear customer, verify your account. "
+		reply       = "\r\nIn-Reply-To: <1@y.test>"
+		calendar    = "Content-Type: text/calendar\r\nContent-Disposition: attachment; filename=a.ics"
+		event       = "BEGIN:VEVENT\r\nSUMMARY:Unclaimed\r\nDescription;LANGUAGE=en:You are\\nnext of k\r\n in\\, dear\\nfriend\r\nEND:VEVENT"
 		prize       = "You have won! Claim your prize. "
 	)
 	address := " 1" + strings.Repeat("aB3", 11)
 	for _, c := range []struct{ fields, text, want string }{
-		{plain, "Dear friend, get back to me about Sunday.", ""},
+		{plain, "Dear friend, get back to me about Sunday.", "text.pitch"},
+		{plain, "Get back to me about Sunday.", ""},
 		{plain, "It is worth $4 million.", "text.fortune"},
 		{plain, "It is worth $4 million: https://a.test/ https://b.test/", ""},
 		{plain, heir, "text.scam"},
 		{plain, heir + " Kindly reply to the barrister with your full name.", "text.scam text.stock"},
 		{plain, "Lieber Freund, ich bin Frau Muster und biete eine Erbschaft von 2.500.000 Euro.", "text.fortune text.scam"},
 		{page, "<p>Dear fr<b>ie</b>nd</p><p>next of kin</p>unclaimed", "text.scam"},
-		{plain + "\r\nIn-Reply-To: <1@y.test>", heir, ""},
-		{plain + "\r\nList-Post: <mailto:all@y.test>", heir + prize, ""},
-		{plain + "\r\nList-Unsubscribe: <https://example.com/leave>", heir + " $4 million", ""},
+		// A field alone spares no words. A reply that quotes is spared.
+		{plain + reply, heir, "text.scam"},
+		{plain + "\r\nList-Post: <mailto:all@y.test>", heir + prize, "text.scam"},
+		{plain + "\r\nList-Unsubscribe: <https://example.com/leave>", heir + " $4 million", "text.fortune text.scam"},
+		{plain, "> " + heir, "text.scam"},
+		{plain + reply, "Is this real?\r\n> " + heir, ""},
+		{plain + reply, "Ist das echt?\r\n\r\nVon: Ann\r\n" + heir, ""},
+		{page + reply, "<p>Is this real?</p><blockquote>" + heir + "</blockquote>", ""},
+		{page + reply, "<p>Is this real?</p><p><b>From:</b> Ann</p>" + heir, ""},
+		{page + reply, "<p>A word From: me</p>" + heir, "text.scam"},
+		{calendar, event, "text.scam"},
+		{calendar, "BEGIN:VEVENT\r\nX-NOTE:" + heir + "\r\nEND:VEVENT", ""},
 		{plain + "\r\nContent-Disposition: attachment; filename=a.txt", heir, ""},
 		{plain, filmed, "text.extortion"},
 		{plain, filmed + address, "text.extortion text.wallet"},
@@ -47,6 +60,8 @@ func TestWording(t *testing.T) {
 		}
 	}
 	filtertest.Cuts(t, Module{}, filtertest.Message{Content: message(plain, "Chère amie, "+filmed+address)})
+	filtertest.Cuts(t, Module{}, filtertest.Message{Content: message(calendar, event)})
+	filtertest.Cuts(t, Module{}, filtertest.Message{Content: message(plain+reply, heir+"\r\n  差出人: Ann")})
 }
 
 func TestScamFromFreemail(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"unicode"
 
 	"golang.org/x/net/publicsuffix"
+	"golang.org/x/text/unicode/norm"
 
 	"sluice/internal/mail/dnsname"
 )
@@ -25,11 +26,11 @@ func (l *List) Of(host string) (k Kind) {
 // Claimed returns the brand that text names, or "" if there is none or if domain belongs to a
 // brand.
 func (l *List) Claimed(text, domain string) string {
-	words := Words(text)
+	words := splitName(text)
 	for i, word := range words {
 		for _, brand := range l.brands[word] {
 			if len(brand) <= len(words)-i && slices.Equal(brand, words[i:i+len(brand)]) && !l.isOwner(domain) {
-				return strings.Join(brand, " ")
+				return joinName(brand)
 			}
 		}
 	}
@@ -59,6 +60,35 @@ func (l *List) isOwner(domain string) bool {
 		domain = domain[dot+1:]
 	}
 }
+
+// splitName is Words for scripts that are written without blanks too: each of their characters is a word.
+// Wide Latin letters, which are common between those, count as plain ones.
+func splitName(text string) []string {
+	if !strings.ContainsFunc(text, func(r rune) bool { return r >= firstKana }) {
+		return Words(text)
+	}
+	var spaced strings.Builder
+	for _, r := range norm.NFKC.String(text) {
+		if isUnspaced(r) {
+			spaced.WriteString(" " + string(r) + " ")
+		} else {
+			spaced.WriteRune(r)
+		}
+	}
+	return Words(spaced.String())
+}
+
+// joinName puts the words of splitName together again.
+func joinName(words []string) string {
+	if strings.ContainsFunc(words[len(words)-1], isUnspaced) {
+		return strings.Join(words, "")
+	}
+	return strings.Join(words, " ")
+}
+
+func isUnspaced(r rune) bool { return r >= firstKana && r <= lastHan }
+
+const firstKana, lastHan = 0x3040, 0x9FFF
 
 // Words returns the words of a text in lower case: runs of letters, digits and "&".
 func Words(text string) []string {

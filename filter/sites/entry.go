@@ -44,7 +44,7 @@ func (b *Builder) addBrand(entry string) error {
 	if !ok || len(owners) == 0 {
 		return ErrEntry
 	}
-	words := Words(norm.NFC.String(name)) // macOS may save "ü" as two characters; mail has one
+	words := splitName(norm.NFC.String(name)) // macOS may save "ü" as two characters; mail has one
 	if len(words) == 0 {
 		return ErrBrand
 	}

@@ -143,3 +143,22 @@ func TestTypedBrands(t *testing.T) {
 		}
 	}
 }
+
+// Japanese and Chinese have no blanks, so a name may stand inside a longer word.
+func TestClaimedWithoutBlanks(t *testing.T) {
+	b := NewBuilder()
+	if err := b.Add("brand ABC銀行 = abc.test"); err != nil {
+		t.Fatal(err)
+	}
+	list := b.List()
+	for _, c := range []struct{ name, domain, want string }{
+		{"株式会社ＡＢＣ銀行サポート", "x.test", "abc銀行"},
+		{"ABC 銀行", "x.test", "abc銀行"},
+		{"ABC銀行", "mail.abc.test", ""},
+		{"ABC商事", "x.test", ""},
+	} {
+		if got := list.Claimed(c.name, c.domain); got != c.want {
+			t.Errorf("%s at %s: %q, want %q", c.name, c.domain, got, c.want)
+		}
+	}
+}

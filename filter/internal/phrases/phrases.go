@@ -40,6 +40,7 @@ type Reader struct {
 	table  *table
 	octets int
 	words  int                 // of the current text
+	most   int                 // of an earlier one
 	last   hash                // its last word, or 0
 	begun  [longestPhrase]hash // phrases that the last two or more words begin
 	nBegun int                 // their number
@@ -56,8 +57,12 @@ type Reader struct {
 // Begin begins another text. A phrase that an earlier one had does not count again.
 func (r *Reader) Begin() {
 	r.Break()
+	r.most = r.Length()
 	r.words, r.last, r.nBegun, r.number, r.large, r.currency = 0, 0, 0, false, 0, 0
 }
+
+// Length returns the number of words in the longest text, as far as it was read.
+func (r *Reader) Length() int { return max(r.most, r.words) }
 
 // Break ends the current word, as a tag or the end of the text does.
 func (r *Reader) Break() {

@@ -1,7 +1,7 @@
 // Package traits keeps the one sum of a message's traits, to which packages headers and links add.
 //
 //	headers, links --> Sum.Publish --> findings, together at most Most
-//	               --> Sum.WhenChecked <-- filter.Identities, sender.Found
+//	               --> Sum.WhenChecked <-- filter.Identities, sender.Placed, sender.Found
 //
 // A trait is a fact that honest mail has now and then, while spam has several at once. Traits are no
 // proof, so their sum stays below the score at which mail is refused.
@@ -9,6 +9,7 @@ package traits
 
 import (
 	"slices"
+	"strings"
 	"sync"
 
 	"sluice/filter"
@@ -27,6 +28,10 @@ const (
 
 // A Sum counts the points for the traits of one message. It may be used by any goroutine.
 type Sum struct {
+	// Concealed reports that the message shows no recipient, or that a person asks for replies at
+	// another address. Package headers sets it when the header has ended; only scanners may use it.
+	Concealed bool
+
 	mu       sync.Mutex // guards what follows
 	all      float64
 	template float64
@@ -49,6 +54,7 @@ func Of(ch *filter.Channel, authenticates bool) *Sum {
 	wanted.Subscribe(ch, func(into **Sum) { *into = s })
 	if authenticates {
 		filter.Identities.Subscribe(ch, s.addIdentity)
+		sender.Placed.Subscribe(ch, s.addStanding)
 		sender.Found.Subscribe(ch, s.endWaiting)
 	}
 	return s
@@ -62,9 +68,17 @@ func (s *Sum) addIdentity(i filter.Identity) {
 	}
 }
 
+// addStanding comes before endWaiting, as the module of package sender is opened before ours.
+func (s *Sum) addStanding(p sender.Placing) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.proof.known = p.Standing == sender.Familiar
+}
+
 func (s *Sum) endWaiting(from sender.Sender) {
 	s.mu.Lock()
 	s.proof.checked, s.proof.author = true, from.Name != ""
+	s.proof.shared = strings.Contains(from.Name, "@")
 	waiting, proof := s.waiting, s.proof
 	s.waiting = nil
 	s.mu.Unlock()
@@ -77,16 +91,33 @@ func (s *Sum) endWaiting(from sender.Sender) {
 type Proof struct {
 	checked bool
 	author  bool     // From is authenticated
+	shared  bool     // and is at a provider that gives anybody an address
+	known   bool     // and the recipients' tenant knows the author
 	domains []string // registered domains that authenticate the message
 }
 
 // BelievesAuthor reports whether From is authenticated, or nothing is checked, as in a file.
 func (p Proof) BelievesAuthor() bool { return p.author || !p.checked }
 
+// KnowsAuthor reports whether From is authenticated, and is a known sender's.
+func (p Proof) KnowsAuthor() bool { return p.known }
+
+// BelievesList reports whether the fields of a list count: somebody answers for the message, or nothing
+// is checked. A freemail provider alone does not, as it runs no list.
+func (p Proof) BelievesList() bool {
+	if !p.checked || p.known {
+		return true
+	}
+	return slices.ContainsFunc(p.domains, func(d string) bool { return !p.shared || d != p.domains[0] })
+}
+
+// Authenticates reports whether a registered domain authenticates the message.
+func (p Proof) Authenticates(domain string) bool { return slices.Contains(p.domains, domain) }
+
 // ServesAuthor reports whether From is authenticated, and a registered domain authenticates the
 // message too.
 func (p Proof) ServesAuthor(domain string) bool {
-	return p.author && slices.Contains(p.domains, domain)
+	return p.author && p.Authenticates(domain)
 }
 
 // WhenChecked calls f when the message has been authenticated, or at once if no module does that.

@@ -3,6 +3,7 @@ package traits_test
 import (
 	"context"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,6 +17,7 @@ import (
 // An authenticator is a module for which SPF or DKIM passes for some domains.
 type authenticator struct {
 	domains []string
+	author  string
 	channel *filter.Channel
 }
 
@@ -29,13 +31,17 @@ func (a authenticator) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Ch
 }
 
 func (a authenticator) Finish(context.Context) error {
-	facts := sender.Facts{From: [][]byte{[]byte("app@x.test")}}
+	facts := sender.Facts{From: [][]byte{[]byte(a.author)}}
 	for _, domain := range a.domains {
 		i := filter.Identity{Method: "dkim", Result: "pass", Domain: domain, Authenticates: true}
 		facts.Identities = append(facts.Identities, i)
 		filter.Identities.Publish(a.channel, i)
 	}
-	sender.Found.Publish(a.channel, sender.Identify(facts))
+	from := sender.Identify(facts)
+	if from.Name == "known.test" {
+		sender.Placed.Publish(a.channel, sender.Placing{Sender: from, Standing: sender.Familiar})
+	}
+	sender.Found.Publish(a.channel, from)
 	return nil
 }
 
@@ -44,7 +50,8 @@ func score(t *testing.T, message string, domains []string) map[string]float64 {
 	checks := domains != nil
 	entries := []filter.Entry{{Module: filter.Content{}}, {Module: headers.Module{Authenticates: checks}}, {Module: links.Module{Authenticates: checks}}}
 	if checks {
-		entries = append(entries, filter.Entry{Module: authenticator{domains: domains}})
+		author, _, _ := strings.Cut(strings.TrimPrefix(message, "From: "), "\n")
+		entries = append(entries, filter.Entry{Module: authenticator{domains: domains, author: author}})
 	}
 	chain, err := filter.New(entries...)
 	if err != nil {
@@ -126,6 +133,41 @@ Content-Type: text/html
 		}
 		if sum != traits.Most || len(points) < 11 {
 			t.Errorf("%v points, want %v: %v", sum, traits.Most, points)
+		}
+	}
+}
+
+// The texts are invented.
+func TestWhoIsSpared(t *testing.T) {
+	const (
+		to      = "To: bob@y.test\nSubject: News\n"
+		leave   = "List-Unsubscribe: <mailto:leave@x.test>\n"
+		list    = "List-Id: <all.list.test>\n"
+		page    = "Content-Type: text/html\n\n<a href=\"https://z.test/1\">Read on</a>\n"
+		heir    = "\nDear friend, the barrister says that you are next of kin to an unclaimed inheritance. Kindly reply.\n"
+		invited = "To: bob@y.test\nSubject: Invitation: Lunch (bob@y.test)\nContent-Type: multipart/mixed; boundary=b\n\n" +
+			"--b\nContent-Type: text/html\n\n<a href=\"https://calendar.test/yes?bob@y.test\">Yes</a>\n--b\nContent-Type: text/"
+		event = "\n\nBEGIN:VEVENT\nSUMMARY:Lunch\nEND:VEVENT\n--b--\n"
+	)
+	for name, c := range map[string]struct{ from, rest, domains, want string }{
+		"a newsletter":           {"app@x.test", to + leave + page, "x.test", ""},
+		"nobody answers for it":  {"app@x.test", to + leave + page, "", "headers.html_only links.lone"},
+		"its subject":            {"app@x.test", "To: bob@y.test\nSubject: For bob@y.test\n" + leave + "\nText\n", "", "headers.subject_to"},
+		"a list":                 {"ann@gmail.com", "Subject: News\nBcc:\n" + list + "\nText\n", "gmail.com list.test", ""},
+		"freemail runs no list":  {"ann@gmail.com", "Subject: News\nBcc:\n" + list + "\nText\n", "gmail.com", "headers.free_blind"},
+		"a stranger's words":     {"app@x.test", to + heir, "x.test", "text.scam text.stock"},
+		"a known sender's words": {"app@known.test", to + heir, "known.test", "text.scam"},
+		"a stranger's reply":     {"app@x.test", to + "References: <1@y.test>\n" + heir, "x.test", "text.scam text.stock"},
+		"a known sender's reply": {"app@known.test", to + "References: <1@y.test>\n" + heir, "known.test", ""},
+		"an opener":              {"app@x.test", to + "Reply-To: cy@z.test\n\nI have news. Get back to me.\n", "x.test", "headers.reply_only headers.reply_other text.opener"},
+		"an everyday letter":     {"ann@gmail.com", "Subject: Party\n\nHow are you today? We meet at six. Get back to me.\n", "gmail.com", "headers.free_blind text.opener"},
+		"an invitation":          {"cy@x.test", invited + "calendar" + event, "calendar.test", ""},
+		"one that nobody signs":  {"cy@x.test", invited + "calendar" + event, "", "links.lone"},
+		"only the same subject":  {"cy@x.test", invited + "plain" + event, "calendar.test", "headers.subject_to links.lone links.recipient"},
+	} {
+		points := score(t, "From: "+c.from+"\n"+c.rest, append([]string{}, strings.Fields(c.domains)...))
+		if got := strings.Join(slices.Sorted(maps.Keys(points)), " "); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}
 }

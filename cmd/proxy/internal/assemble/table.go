@@ -98,6 +98,11 @@ var table = []module{
 		build: always(func(*builder) filter.Entry { return filter.Entry{Module: leak.New()} }),
 		text:  "Data that must not leave in outgoing mail (`outgoing.leak`). Set these rules under `outgoing.rules`.",
 	},
+	// Before headers and links, whose traits must have the standing of a sender when he is authenticated.
+	{
+		name: "sender", origins: incoming | outgoing, rules: sender.Rules, build: (*builder).buildSender,
+		text: "Who sent a message, and [warnings](../howto/warnings.md) about him.",
+	},
 	{
 		name: "headers", origins: incoming | outgoing, rules: headers.Rules, build: (*builder).buildHeaders,
 		text: "What a header says about who made it.",
@@ -112,11 +117,7 @@ var table = []module{
 		text: "Lists of bad links under `link_lists`.",
 	},
 	{
-		name: "sender", origins: incoming | outgoing, rules: sender.Rules, build: (*builder).buildSender,
-		text: "Who sent a message, and [warnings](../howto/warnings.md) about him.",
-	},
-	{
-		name: "protected", origins: incoming, rules: impersonation.Rules, listedBefore: "sender",
+		name: "protected", origins: incoming, rules: impersonation.Rules,
 		build: always(func(*builder) filter.Entry { return impersonation.New().Entry() }),
 		text:  "Mail that poses as the recipient's own people (`protected_names`).",
 	},
