@@ -7,11 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/mail/bounce"
 	"sluice/internal/ui/language"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
+	"sluice/stream/wire"
 	"sluice/tracking"
 )
 
@@ -125,12 +127,21 @@ func (c *Console) answerIn(l *language.Language, o *tracking.Outcome, remedied b
 	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.brandOf(policy.TenantOwner+o.Tenant).Name, titleOf(t))
 }
 
-// serverRefusals explain refusals by a recipient's server, by status code (RFC 3463).
+// isNoMailbox reports whether the server that has refused a message says that there is no such mailbox.
+func isNoMailbox(o *tracking.Outcome) bool {
+	at := bounce.AtRCPT
+	if o.Size > 0 {
+		at = bounce.AtEnd
+	}
+	visible := o.Enhanced != "" || o.Reply != "" // not if the transaction is another tenant's
+	return visible && bounce.IsNoMailbox(wire.Reply{Code: o.Code, Enhanced: o.Enhanced, Text: o.Reply}, at)
+}
+
+// serverRefusals explain other refusals by a recipient's server, by status code (RFC 3463).
 var serverRefusals = []struct {
 	code, told string
 	help       tracking.Help
 }{
-	{"5.1.", "There is no such mailbox.", tracking.CheckAddress},
 	{"5.2.2", "The mailbox is full.", tracking.Help{Do: "Send it again in some days", How: "Or tell the recipient in another way that the mailbox is full."}},
 	{"5.2.3", "It is too large for this mailbox.", tracking.SendLink},
 	{"5.3.4", "It is too large for the recipient’s mail server.", tracking.SendLink},
@@ -139,6 +150,9 @@ var serverRefusals = []struct {
 // tellSender explains to a message's sender why it was not delivered, and what he can do.
 func tellSender(o *tracking.Outcome) (why string, helps []tracking.Help) {
 	if o.Verdict == "refused_by_server" || o.Verdict == "deferred_by_server" {
+		if isNoMailbox(o) {
+			return "There is no such mailbox.", []tracking.Help{tracking.CheckAddress}
+		}
 		for _, r := range serverRefusals {
 			if strings.HasPrefix(o.Enhanced, r.code) {
 				return r.told, []tracking.Help{r.help}

@@ -111,6 +111,10 @@ func (tx *transaction) decideEach(stage policy.Stage) {
 			*j = m.judgements[first]
 			continue
 		}
+		if r.report {
+			*j = judgement{first: i}
+			continue
+		}
 		c := tx.caseFor(stage, r.scope)
 		c.Domain, c.Personal, c.Released = r.To.Domain(), r.personal, r.released
 		c.Route, c.Size, c.Findings = tx.route, m.size, m.findings
@@ -129,7 +133,7 @@ func (tx *transaction) decideEach(stage policy.Stage) {
 // sameCase reports whether policy must decide the same for a and b. perDomain is set if there are
 // findings about the recipients of one domain only.
 func sameCase(a, b *recipient, perDomain bool) bool {
-	return a.scope == b.scope && a.personal == b.personal && a.released == b.released &&
+	return a.scope == b.scope && a.personal == b.personal && a.released == b.released && a.report == b.report &&
 		len(a.found) == 0 && len(b.found) == 0 && !a.putOff && !b.putOff && (!perDomain || a.To.Domain() == b.To.Domain())
 }
 

@@ -29,6 +29,8 @@ type outgoing struct {
 	early   []byte                // the content so far
 	header  headerEnd             // in early
 	secrets secretFilter
+	unknown int  // recipients who did not exist while it was awaited (unproven.go)
+	putOff  bool // one of them was accepted
 
 	room       budget // of its window: what is reserved for it (whole.go)
 	overflowed bool   // the modules know that it is large
@@ -58,7 +60,7 @@ func (tx *transaction) placeOutward(a *ask) {
 	case way.Route != nil && way.Route.MaxMessage > 0 && tx.mail.Size > way.Route.MaxMessage:
 		a.reply = wire.ReplyTooBig(way.Route.MaxMessage)
 	default:
-		a.route = tx.setup.outward
+		a.route, a.report = tx.setup.outward, way.Own != nil && tx.isReport(a.To)
 	}
 }
 
@@ -89,12 +91,11 @@ func (outward) open(tx *transaction) bool {
 
 func (outward) release(tx *transaction) { tx.freeRoom() }
 
-func (outward) isUnknown(a *ask) bool { return a.byServer && isUnknownAbroad(a.reply) }
-
-// isUnknownAbroad is isUnknown for outgoing mail, where it counts against the sender: the reply must
-// be about the recipient's address, not the sender's (RFC 3463 section 3.2).
-func isUnknownAbroad(r wire.Reply) bool {
-	return r.Class() == 5 && strings.HasPrefix(r.Enhanced, "5.1.") && r.Enhanced != "5.1.7" && r.Enhanced != "5.1.8"
+// isReport reports whether outgoing mail for a recipient ends in this process. It does not leave, and is
+// meant to contain bad mail.
+func (tx *transaction) isReport(to wire.Path) bool {
+	target, _ := tx.setup.Policy.Alias(mailbox(to))
+	return tx.setup.Local != nil && tx.setup.Local.Takes(target)
 }
 
 // judgeAuthor finds out whether From is exactly one address that may be signed for.

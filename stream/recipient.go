@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/mail/bounce"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -19,6 +19,7 @@ type recipient struct {
 	scope     *policy.Scope    // the effective policy
 	personal  policy.Personal  // what the mailbox's owner has decided about the sender
 	released  bool             // the owner has released this message
+	report    bool             // of outgoing mail: it is one of our addresses for reports, so no rule applies
 	found     []policy.Finding // by modules about this recipient alone
 	putOff    bool             // policy has put off a rejection at RCPT (author.go)
 	against   []policy.Finding // the findings then
@@ -270,6 +271,9 @@ func (tx *transaction) judgeRecipients(asks []ask, checked []filter.Recipient) [
 
 // decideFor returns what policy decides for one recipient before there is a message.
 func (tx *transaction) decideFor(a *ask, early []policy.Finding) policy.Disposition {
+	if a.report {
+		return policy.Disposition{}
+	}
 	c := tx.caseFor(policy.AtRCPT, a.scope)
 	c.Route, c.Domain, c.Findings, c.Personal = a.route, a.To.Domain(), early, a.personal
 	if len(a.found) > 0 {
@@ -355,6 +359,9 @@ func (tx *transaction) offerWith(first *ask, asks []ask) bool {
 	if err != nil {
 		replies = slices.Repeat([]wire.Reply{wire.ReplyFor(err)}, len(rcpts))
 	}
+	if alone {
+		tx.putOffUnknown(replies)
+	}
 	accepted := !alone
 	for i, a := range together {
 		a.reply, a.byServer = replies[i], true
@@ -399,9 +406,13 @@ func (tx *transaction) answer(asks []ask, i int) {
 	tx.refused = &refusal{a.reply, a.byServer, a.d, a.scope}
 	one := &tx.asked[len(tx.asked)-1]
 	one.Verdict, one.Rule = tx.refused.verdict(), a.d.Rule
-	one.Unknown = tx.transport().isUnknown(a)
+	one.Unknown = a.isUnknown()
 	s.source.describeRefusal(tx, one, a.reply)
-	if a.isUnknown() && !s.isClient() {
+	switch {
+	case !one.Unknown || s.isClient():
+	case tx.awaitsField():
+		tx.out.unknown++
+	default:
 		s.unknown++
 	}
 	if !a.byServer && slices.Contains(senderMistakes, a.reply.Code) && !s.isClient() {
@@ -414,11 +425,7 @@ func (tx *transaction) answer(asks []ask, i int) {
 // senderMistakes are the codes of our replies to a malformed RCPT.
 var senderMistakes = []int{500, 501, 553, 555}
 
-// isUnknown reports whether a refused recipient may not exist, by its server or its tenant's list.
-func (a *ask) isUnknown() bool { return a.byServer && isUnknown(a.reply) || a.d.Rule == ruleUnlisted }
-
-// isUnknown reports whether a server's reply to RCPT may mean that there is no such mailbox: any
-// 5xx except a refusal by policy (RFC 3463 section 3.8).
-func isUnknown(r wire.Reply) bool {
-	return r.Class() == 5 && !strings.HasPrefix(r.Enhanced, "5.7.")
+// isUnknown reports whether a refused recipient does not exist, by its server or its tenant's list.
+func (a *ask) isUnknown() bool {
+	return a.byServer && bounce.IsNoMailbox(a.reply, bounce.AtRCPT) || a.d.Rule == ruleUnlisted
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/mail/bounce"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -229,7 +230,7 @@ func (tx *transaction) prove(c *policy.RelayClient) {
 		tx.to[i].found = found
 	}
 	tx.run.Open(m.checked)
-	if stale {
+	if stale || o.putOff {
 		tx.askAgain()
 	}
 }
@@ -249,6 +250,7 @@ func (tx *transaction) askAgain() {
 	for i, r := range replies {
 		if r.Class() != 2 {
 			tx.message.outcomes[i] = tx.outcomeOf(&group{route: tx.route, dest: tx.dest}, r)
+			tx.asked[tx.to[i].asked].Unknown = bounce.IsNoMailbox(r, bounce.AtRCPT)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 
+	"sluice/internal/mail/bounce"
 	"sluice/stream/wire"
 )
 
@@ -57,8 +58,21 @@ func (tx *transaction) recordOutward(r *Record) {
 	r.OwnSender = tx.session.isClient() && tx.session.info.Provenance.Holds(tx.mail.From.Domain())
 	r.Signed = slices.ContainsFunc(tx.out.copies, func(c *Copy) bool { return c.Refusal.Class() < 4 && hasSignature(c.Fields) })
 	for i, o := range tx.message.outcomes {
-		tx.asked[tx.to[i].asked].Reply = spoken(o.reply)
+		one := &tx.asked[tx.to[i].asked]
+		one.Reply = spoken(o.reply)
+		one.Unknown = one.Unknown || o.verdict == RefusedByServer && bounce.IsNoMailbox(o.reply, bounce.AtEnd) && tx.isAloneInDomain(i)
 	}
+}
+
+// isAloneInDomain reports whether no other accepted recipient has the domain of the i-th. Otherwise their
+// server's one reply to the end of data may be about any of them.
+func (tx *transaction) isAloneInDomain(i int) bool {
+	for k := range tx.to {
+		if k != i && tx.to[k].To.Domain() == tx.to[i].To.Domain() {
+			return false
+		}
+	}
+	return true
 }
 
 // hasSignature reports whether header fields include a DKIM-Signature.

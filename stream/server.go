@@ -58,6 +58,7 @@ type Server struct {
 	tarpitted atomic.Int32 // sessions that wait in the tarpit
 	balancers balancers
 	guesses   guesses
+	misses    misses
 
 	ctx        context.Context // ends when the grace period of a shutdown is over
 	cancel     context.CancelFunc

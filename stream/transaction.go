@@ -2,6 +2,7 @@ package stream
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -114,6 +115,7 @@ func (tx *transaction) close() {
 	tx.transport().release(tx)
 	tx.closeOthers()
 	tx.closeDestination()
+	tx.countUnproven()
 	s.phase.Store(phaseIdle)
 	r := tx.makeRecord()
 	s.records = append(s.records, r)
@@ -125,6 +127,9 @@ func (tx *transaction) close() {
 		o := filter.Outcome{Verdict: string(r.Verdict)}
 		if tx.teaches(r) {
 			o = outcomeForModules(r)
+		}
+		if s.relay != nil { // reports count for no rate and no suspension
+			o.Recipients = slices.DeleteFunc(o.Recipients, func(one filter.RecipientOutcome) bool { return tx.isReport(one.To) })
 		}
 		tx.run.Ended(o)
 	}

@@ -14,8 +14,6 @@ import (
 type transport interface {
 	// open sets tx.dest. It reports whether there is memory for the message.
 	open(tx *transaction) bool
-	// isUnknown reports whether a recipient was refused because there is no such mailbox.
-	isUnknown(a *ask) bool
 	// endContent takes the end of the content, before the message is judged.
 	endContent(tx *transaction)
 	// prepareCopies makes what the recipients get of a held message that policy lets go. It returns
@@ -45,8 +43,6 @@ func (byRoute) open(tx *transaction) bool {
 	tx.dest = tx.destination(tx.route)
 	return true
 }
-
-func (byRoute) isUnknown(a *ask) bool { return a.isUnknown() }
 
 func (byRoute) endContent(*transaction) {}
 

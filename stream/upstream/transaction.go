@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"sluice/internal/mail/bounce"
 	"sluice/stream/conn"
 	"sluice/stream/wire"
 )
@@ -90,7 +91,7 @@ func (u *session) envelopeReplies(replies []wire.Reply, deadline time.Time) erro
 		return err
 	}
 	for i := range replies {
-		replies[i] = mail
+		replies[i] = bounce.ForRecipients(mail)
 	}
 	return nil
 }
