@@ -305,3 +305,25 @@ func FuzzFormats(f *testing.F) {
 		}
 	})
 }
+
+func TestRecipientsCountOnce(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		w := newWorld(t, 0, 0)
+		p, q := w.start(), w.start()
+		closed, grey := w.some(19, "gone"), w.some(30, "grey")
+		for range 5 {
+			for _, at := range []*pod{p, q} {
+				at.send(ann, slices.Concat(closed, grey), 49, "")
+			}
+			pass(time.Second)
+		}
+		p.send(ann, w.some(1, "gone"), 1, "") // 20 of 50, however often the others were tried
+		pass(time.Second)
+		q.send(ann, w.some(1, "p"), 0, byUnknown)
+
+		p.send(bea, slices.Concat(w.some(24, "gone"), w.some(376, "grey")), 400, "")
+		p.send(bea, w.some(1, "p"), 1, "")
+		p.begin(fred, false, slices.Concat(w.some(24, "gone"), w.some(76, "p"))...).end(filter.Outcome{Verdict: rejected}, false)
+		p.send(fred, w.some(1, "p"), 1, "")
+	})
+}

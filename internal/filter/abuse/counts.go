@@ -12,13 +12,16 @@ import (
 
 // A count is the sum of cells. Only the process that opened a cell adds to it, so a cell that arrives
 // twice, or by way of another pod, is merged by taking the greater number.
+//
+// A recipient who must count once, however often and at whichever pods he is named, has a cell of his own.
+// All pods give it the same origin and serial, so that it is merged like any other.
 
 // A measure is what a cell counts. Pods exchange these numbers.
 type measure uint8
 
 const (
 	sent     measure = iota // recipients who got a message, in the span of a rate
-	answered                // recipients with a final reply of their server, in suspendSpan
+	answered                // recipients about whom a server was asked, in suspendSpan
 	unknown                 // those of them who do not exist
 	refused                 // messages with spam or malware, in suspendSpan
 	owed                    // of a sender and a recipient: copies that the client will send again
@@ -35,6 +38,10 @@ const (
 	maxLoad = 1 << 18
 	// accountLoad is what an account weighs without its cells: as much as 7 cells.
 	accountLoad = 7
+	// maxCells is the size of an account from which recipients get no cells of their own: 1,024. Each RCPT reads them all.
+	maxCells = 1024
+	// anyOrigin is the origin of a recipient's own cell.
+	anyOrigin = 0
 )
 
 var evicted = metrics.NewCounter("sluice_outgoing_counts_evicted_total")
@@ -136,6 +143,30 @@ func (t *counts) add(k key, m measure, n int, span time.Duration) {
 	t.insert(k, cell{origin: t.origin, serial: t.version, changed: t.version, opened: now, span: span, n: uint32(n), measure: m})
 }
 
+// findOwn returns the cell that a recipient has for a measure, or nil. id is his hash.
+func (t *counts) findOwn(k key, m measure, id uint64) *cell {
+	if a := t.find(k); a != nil {
+		for i := range a.cells {
+			if c := &a.cells[i]; c.origin == anyOrigin && c.serial == id+uint64(m) {
+				return c
+			}
+		}
+	}
+	return nil
+}
+
+// addOnce counts a recipient for the time of span from now on, but not a second time.
+func (t *counts) addOnce(k key, m measure, id uint64, span time.Duration) {
+	t.version++
+	if c := t.findOwn(k, m, id); c != nil {
+		c.opened, c.changed = t.now(), t.version
+	} else if a := t.find(k); a != nil && len(a.cells) >= maxCells {
+		t.add(k, m, 1, span)
+	} else {
+		t.insert(k, cell{origin: anyOrigin, serial: id + uint64(m), changed: t.version, opened: t.now(), span: span, n: 1, measure: m})
+	}
+}
+
 // merge takes a cell from another pod, and reports whether a count has grown.
 func (t *counts) merge(k key, c cell) bool {
 	if at, ok := t.cleared[k]; ok && c.opened < at || c.origin == t.origin {
@@ -145,7 +176,9 @@ func (t *counts) merge(k key, c cell) bool {
 		for i := range a.cells {
 			if old := &a.cells[i]; old.origin == c.origin && old.serial == c.serial {
 				grows := c.n > old.n
-				old.n = max(old.n, c.n)
+				if old.n = max(old.n, c.n); c.origin == anyOrigin {
+					old.opened = max(old.opened, c.opened)
+				}
 				return grows
 			}
 		}

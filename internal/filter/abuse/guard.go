@@ -94,7 +94,7 @@ type Guard struct {
 // shares its own, and sends mail, only while Run runs.
 func New(c Config) *Guard {
 	g := &Guard{
-		Config: c, origin: rand.Uint64(), unsent: make(chan struct{}, 1), untold: make(chan struct{}, 1), counted: make(chan struct{}, 1),
+		Config: c, origin: max(rand.Uint64(), anyOrigin+1), unsent: make(chan struct{}, 1), untold: make(chan struct{}, 1), counted: make(chan struct{}, 1),
 		open: map[string]*transaction{}, suspended: map[who]*suspension{}, resumed: map[who]time.Time{},
 		unwritten: map[register]persist.Write{}, notices: map[[16]byte]*notice{}, ofTenant: map[share]int{},
 	}

@@ -2,6 +2,7 @@ package abuse
 
 import (
 	"context"
+	"encoding/binary"
 	"slices"
 	"strings"
 	"time"
@@ -208,9 +209,9 @@ func (g *Guard) ObserveOutcome(s *filter.Session, e *filter.Envelope, o filter.O
 		return
 	}
 	if !s.Provenance.Unproven {
-		n := g.countRecipients(tx, &o, limits)
+		g.countRecipients(tx, &o, limits)
 		if isAddress {
-			g.countFaults(tx, n, &o, scope)
+			g.countFaults(tx, &o, scope)
 		}
 		wake(g.counted)
 	}
@@ -223,16 +224,18 @@ func (g *Guard) ObserveOutcome(s *filter.Session, e *filter.Envelope, o filter.O
 
 // Verdicts in a filter.Outcome.
 const (
-	delivered       = "delivered"
-	rejected        = "rejected"
-	refusedByServer = "refused_by_server"
+	delivered        = "delivered"
+	rejected         = "rejected"
+	refusedByServer  = "refused_by_server"
+	deferredByServer = "deferred_by_server"
 )
 
-// countRecipients counts those who got the message now, and returns all numbers of recipients.
+// countRecipients counts those who got the message now.
 //
 // If some got it while the client was told 4xx, it sends to them again. That is not counted, but at
 // RCPT nobody knows it yet. So each of them is let in once more, however full the rates are.
-func (g *Guard) countRecipients(tx *transaction, o *filter.Outcome, l *policy.OutgoingLimits) (n [measures]int) {
+func (g *Guard) countRecipients(tx *transaction, o *filter.Outcome, l *policy.OutgoingLimits) {
+	n := 0
 	span := min(max(l.PerSender.Per, l.PerTenant.Per), longestSpan)
 	seen := make(map[string]bool, len(o.Recipients))
 	for _, r := range o.Recipients {
@@ -243,13 +246,7 @@ func (g *Guard) countRecipients(tx *transaction, o *filter.Outcome, l *policy.Ou
 		seen[to] = true
 		got := r.Verdict == delivered && !r.Earlier
 		if got {
-			n[sent]++
-		}
-		if !r.Earlier {
-			n[answered]++
-		}
-		if r.Unknown {
-			n[unknown]++
+			n++
 		}
 		switch credit := tx.let[to]; {
 		case span <= 0:
@@ -260,12 +257,38 @@ func (g *Guard) countRecipients(tx *transaction, o *filter.Outcome, l *policy.Ou
 		}
 	}
 	if isOn(l.PerSender) {
-		g.counts.add(tx.own, sent, n[sent], min(l.PerSender.Per, longestSpan))
+		g.counts.add(tx.own, sent, n, min(l.PerSender.Per, longestSpan))
 	}
 	if isOn(l.PerTenant) {
-		g.counts.add(tx.all, sent, n[sent], min(l.PerTenant.Per, longestSpan))
+		g.counts.add(tx.all, sent, n, min(l.PerTenant.Per, longestSpan))
 	}
-	return n
+}
+
+// countUnknown counts the recipients about whom servers were asked, and reports whether some are unknown. Those
+// who do not have the message may be named again and again, and count once.
+func (g *Guard) countUnknown(tx *transaction, o *filter.Outcome) (some bool) {
+	seen, got := make(map[string]bool, len(o.Recipients)), 0
+	for _, r := range o.Recipients {
+		to := recipientOf(r.To)
+		_, accepted := tx.let[to]
+		asked := accepted || r.Verdict == delivered || r.Verdict == refusedByServer || r.Verdict == deferredByServer
+		if seen[to] || r.Earlier || !asked {
+			continue
+		}
+		seen[to] = true
+		pair := tx.key(to)
+		id := binary.BigEndian.Uint64(pair.sender[:])
+		if r.Verdict == delivered && g.counts.findOwn(tx.own, answered, id) == nil {
+			got++
+			continue
+		}
+		if g.counts.addOnce(tx.own, answered, id, suspendSpan); r.Unknown {
+			g.counts.addOnce(tx.own, unknown, id, suspendSpan)
+			some = true
+		}
+	}
+	g.counts.add(tx.own, answered, got, suspendSpan)
+	return some
 }
 
 // A suspect is a sender with the settings by which he is judged.
@@ -276,18 +299,12 @@ type suspect struct {
 }
 
 // countFaults counts what speaks for a stolen account, and suspends the sender if it is enough.
-func (g *Guard) countFaults(tx *transaction, n [measures]int, o *filter.Outcome, scope *policy.Scope) {
+func (g *Guard) countFaults(tx *transaction, o *filter.Outcome, scope *policy.Scope) {
 	l := scope.Outgoing()
+	missed := l.SuspendUnknown > 0 && g.countUnknown(tx, o)
 	if l.SuspendRefused > 0 && g.isRefusedAsBad(o, scope) {
-		n[refused] = 1
-	}
-	if l.SuspendUnknown == 0 {
-		n[answered], n[unknown] = 0, 0
-	}
-	for _, m := range [...]measure{answered, unknown, refused} {
-		g.counts.add(tx.own, m, n[m], suspendSpan)
-	}
-	if n[unknown]+n[refused] == 0 {
+		g.counts.add(tx.own, refused, 1, suspendSpan)
+	} else if !missed {
 		return
 	}
 	if effect := g.Site.Effect(scope, new(Rules.Finding(RuleSuspended, ""))); effect != Off {
