@@ -81,6 +81,8 @@ type Envelope struct {
 	EnvID      string `json:"envid,omitempty"`
 	Notify     string `json:"notify,omitempty"`
 	ORcpt      string `json:"orcpt,omitempty"`
+	// Given is the recipient as the sender named it, if that is an alias of To.
+	Given string `json:"given,omitempty"`
 	// Counted is true if the message came by BDAT, so that it may contain bare CR and LF.
 	Counted bool `json:"counted,omitempty"`
 }

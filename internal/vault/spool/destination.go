@@ -179,6 +179,9 @@ func (d *destination) Commit(ctx context.Context, octets net.Buffers, deadline t
 	}
 	for i, r := range replies {
 		d.spool.recipients.noteEnd(d.parcel.Tenant, d.to[i].To, r)
+		if r.Class() == 2 {
+			d.spool.refusals.end(targetOf(d.parcel.Route, d.to[i].To))
+		}
 	}
 	return replies, err
 }

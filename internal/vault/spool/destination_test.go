@@ -158,6 +158,8 @@ func TestMailWaitsOnlyForKnownRecipients(t *testing.T) {
 		{"back", ".", "250 2.0.0 ok"},
 		{"picky", "RCPT", "553 5.1.8 Sender address rejected"},
 		{"picky", "RCPT", "550 5.7.1 not from you"},
+		{"picky", "MAIL", "550 go away"},
+		{"picky", "RCPT", "550 your address is listed"},
 		{"picky", ".", "550 spam"},
 		{"picky", ".", "452 4.3.1 disk full"},
 		{"picky", "RCPT", "451 4.4.1 Recipient's server not reachable"}, // its own words, not ours
@@ -168,13 +170,13 @@ func TestMailWaitsOnlyForKnownRecipients(t *testing.T) {
 		r.want(c[2][:4], c[0])
 	}
 	r.down.Store(true) // sessions are kept, and fail at their next command
-	for _, name := range []string{"ann", "Ann", "back", "picky", "listed"} {
+	for _, name := range []string{"ann", "Ann", "back", "picky", "listed", "ann+shop", "listed+shop"} {
 		r.want(spooled, name)
 	}
-	for _, name := range []string{"left", "exim", "exchange", "guess", "new"} {
+	for _, name := range []string{"left", "exim", "exchange", "guess", "new", "left+shop"} {
 		r.want(unreachable, name)
 	}
-	if got := r.waiting(letter); len(got) != 5 {
+	if got := r.waiting(letter); len(got) != 7 {
 		t.Errorf("mail waits for %q", got)
 	}
 	if known := r.spool.recipients.areKnown("other", []wire.Rcpt{{To: wire.PathOf("ann", "y.test")}}); known[0] {

@@ -8,6 +8,7 @@
 //	outages.go      which servers are down, since when, and whether they are back
 //	recipients.go   for whom mail is taken
 //	drain.go        one pass over the shelf; share.go: which pod serves a mailbox; pauses.go: waits after failures
+//	refusals.go     doubts a server that refuses everything
 //	failure.go      moves mail that has failed to the held shelf, and tells its sender; notice.go writes to him
 //	status.go       what operators see
 package spool

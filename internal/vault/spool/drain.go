@@ -226,7 +226,8 @@ func (p *pass) attempt(ctx context.Context, listed vault.Entry) bool {
 	}
 	switch {
 	case reply.Class() == 2:
-	case reply.Class() == 5:
+		p.refusals.end(plan.target)
+	case reply.Class() == 5 && (p.believes(plan.target, &e, reply) || !time.Now().Before(plan.expires)):
 		err = p.fail(ctx, e, &plan, failure{RuleRefused, reply})
 	case reply.Enhanced == wire.ReplyUnreachable.Enhanced && p.Reach(ctx, plan.route, plan.target.domain) != nil: // else it is the server's
 		p.outages.noteDown(plan.target)

@@ -92,6 +92,9 @@ func writePart(to *message.Writer, kind, content string) error {
 	return w.Close()
 }
 
+// givenIn returns the address to which the sender has written (RFC 3464 section 2.3.2).
+func givenIn(c *vault.Card) string { return cmp.Or(c.Envelope.Given, c.Envelope.To) }
+
 // explain returns the part of a notice that is for people.
 func explain(c *vault.Card, f failure) string {
 	why := "The recipient's mail server was down when your message came, and refused it later."
@@ -100,7 +103,7 @@ func explain(c *vault.Card, f failure) string {
 	}
 	lines := []string{
 		"Your message of " + c.Received.UTC().Format("2 January 2006, 15:04 MST") + " was not delivered to", "",
-		"    " + c.Envelope.To, "", why,
+		"    " + givenIn(c), "", why,
 	}
 	if f.reply.Code != 0 {
 		lines = append(lines, "The last reply was:", "", "    "+quoteReply(f.reply))
@@ -126,7 +129,7 @@ func describeStatus(host string, c *vault.Card, f failure) string {
 	var out bytes.Buffer
 	for _, fields := range [][][2]string{
 		{{"Original-Envelope-Id", decodeXtext(c.Envelope.EnvID)}, {"Reporting-MTA", "dns; " + host}, {"Arrival-Date", c.Received.Format(time.RFC1123Z)}},
-		{{"Original-Recipient", original}, {"Final-Recipient", typeAddress(c.Envelope.To)}, {"Action", "failed"}, {"Status", status}, {"Diagnostic-Code", diagnosis}},
+		{{"Original-Recipient", original}, {"Final-Recipient", typeAddress(givenIn(c))}, {"Action", "failed"}, {"Status", status}, {"Diagnostic-Code", diagnosis}},
 	} {
 		var h textproto.Header
 		for _, field := range slices.Backward(fields) { // the last that is added comes first

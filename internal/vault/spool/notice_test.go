@@ -63,6 +63,11 @@ func TestNotice(t *testing.T) {
 		t.Errorf("%q", parts)
 	}
 
+	c.Envelope = vault.Envelope{From: "a@x.test", To: "bea@y.test", Given: "head@y.test"}
+	if all := strings.Join(partsOf(t, c, failure{rule: RuleExpired}, "Subject: s\r\n"), ""); strings.Count(all, "head@y.test") != 2 || strings.Contains(all, "bea@") {
+		t.Errorf("for an alias: %q", all)
+	}
+
 	if _, err := writeNotice("mx.test", &vault.Entry{}, failure{}, iotest.ErrReader(vault.ErrDamaged)); !errors.Is(err, vault.ErrDamaged) {
 		t.Errorf("of a damaged message: %v", err)
 	}

@@ -1,10 +1,10 @@
 package spool
 
 import (
-	"slices"
 	"strings"
 	"time"
 
+	"sluice/internal/mail/bounce"
 	"sluice/stream/wire"
 )
 
@@ -33,24 +33,33 @@ func subjectOf(tenant string, to wire.Path) []byte {
 	return []byte(strings.ToLower("recipient 1 " + tenant + "\x00" + to.Local() + "@" + to.Domain()))
 }
 
-// areKnown reports for each recipient whether mail may wait for it. While Redis fails, only listed ones are known.
+// areKnown reports for each recipient whether mail may wait for it. ann+shop@ is known if ann@ is. While Redis fails, only
+// listed ones are known.
 func (r *Recipients) areKnown(tenant string, to []wire.Rcpt) []bool {
-	subjects := make([][]byte, len(to))
+	subjects := make([][]byte, 0, 2*len(to))
 	for i := range to {
-		subjects[i] = subjectOf(tenant, to[i].To)
+		subjects = append(subjects, subjectOf(tenant, to[i].To), subjectOf(tenant, withoutDetail(to[i].To)))
 	}
 	values, _ := r.Labels.Labels(subjects...)
 	known := make([]bool, len(to))
 	for i := range to {
-		known[i] = values[i] == confirmed || r.Listed != nil && r.Listed(tenant, to[i].To)
+		known[i] = values[2*i] == confirmed || values[2*i+1] == confirmed ||
+			r.Listed != nil && (r.Listed(tenant, to[i].To) || r.Listed(tenant, withoutDetail(to[i].To)))
 	}
 	return known
 }
 
+// withoutDetail returns ann@ for ann+shop@ (RFC 5233 section 1), and any other address as it is.
+func withoutDetail(to wire.Path) wire.Path {
+	if i := strings.IndexByte(to.Local(), '+'); i > 0 {
+		return wire.PathOf(to.Local()[:i], to.Domain())
+	}
+	return to
+}
+
 // noteRcpt learns from a server's reply to RCPT. A 2xx proves nothing: Exchange refuses only after the data.
 func (r *Recipients) noteRcpt(tenant string, to wire.Path, reply wire.Reply) {
-	plain := (reply.Enhanced == "" || reply.Enhanced == "5.0.0") && slices.Contains([]int{550, 551, 553}, reply.Code) // Exim
-	if plain || isUnknown(reply) {
+	if bounce.IsNoMailbox(reply, bounce.AtRCPT) {
 		r.Labels.RemoveLabel(subjectOf(tenant, to))
 	}
 }
@@ -59,15 +68,7 @@ func (r *Recipients) noteRcpt(tenant string, to wire.Path, reply wire.Reply) {
 func (r *Recipients) noteEnd(tenant string, to wire.Path, reply wire.Reply) {
 	if reply.Class() == 2 {
 		r.Labels.RenewLabel(subjectOf(tenant, to), confirmed)
-	} else if isUnknown(reply) {
+	} else if bounce.IsNoMailbox(reply, bounce.AtEnd) {
 		r.Labels.RemoveLabel(subjectOf(tenant, to))
 	}
-}
-
-// isUnknown reports whether a reply says that a mailbox does not exist (RFC 3463). Other refusals may be about the
-// sender or the message, and no stranger shall be able to have a recipient forgotten.
-//
-// QUIRK: Exchange says 5.1.10, and Exchange Online 5.4.1.
-func isUnknown(r wire.Reply) bool {
-	return r.Class() == 5 && slices.Contains([]string{"5.1.1", "5.1.2", "5.1.3", "5.1.6", "5.1.10", "5.2.1", "5.4.1"}, r.Enhanced)
 }

@@ -49,6 +49,7 @@ type Spool struct {
 	recipients Recipients
 	outages    outages
 	pauses     pauses
+	refusals   refusals
 	boxes      boxes
 	notices    chan notice // that are to be tried again
 

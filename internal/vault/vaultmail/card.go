@@ -44,6 +44,9 @@ func cardsOf(p *stream.Parcel, to []wire.Rcpt, counted bool) []vault.Card {
 		c, a := &cards[i], p.Addressee(to[i].To)
 		c.Mailbox, c.Route = personOf(p.Policy, a.Given), routeName(p, to[i].To)
 		c.Envelope.To, c.Envelope.Notify, c.Envelope.ORcpt = string(to[i].To.Bytes()), to[i].Notify, to[i].ORcpt
+		if !a.Given.Same(to[i].To) {
+			c.Envelope.Given = string(a.Given.Bytes())
+		}
 		c.Rule, c.Score, c.ByRule = a.Disposition.Rule, a.Disposition.Score, a.Weight.Least.Over(policy.Tag)
 		for _, f := range a.Findings {
 			c.Findings = append(c.Findings, vault.Finding{Module: f.Module, Rule: f.Rule, Score: f.Score, Detail: f.Detail, File: string(f.File)})
