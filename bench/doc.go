@@ -20,8 +20,9 @@
 // run proxy on folders of mail. detect.go replays such folders through pods (detectreplay.go) and
 // other filters (detectpeers.go): it takes a stored message apart (detectmail.go), reads where it
 // came from (detectorigin.go), and makes that true again in DNS (detectzone.go). detectusers.go has
-// those who report wrongly, and spammers who first send harmless mail.
+// those who report wrongly, and spammers who first send harmless mail. collect.go makes such folders from public
+// mail, and collectlists.go undoes what mailing lists did to it.
 //
-// Everything stays on loopback, except for network namespaces in podnet.go. Files go to the
+// Every measurement stays on loopback, except for network namespaces in podnet.go. Files go to the
 // folder given by --out and to one temporary folder; clamd's go to one in memory.
 package main

@@ -25,6 +25,7 @@ func commands() []command {
 		{"corpus", "CPU time a message over a folder of messages, beside rspamd", corpusCommand},
 		{"learned", "how well the learned score separates spam from ham, beside bogofilter", learnedCommand},
 		{"fingerprint", "how much spam is recognised when it comes back changed", fingerprintCommand},
+		{"collect", "clones public mail, and lays it out for detect", collectCommand},
 		{"detect", "spam stopped and good mail touched in stored mail, beside other filters", detectCommand},
 		{"weights", "proposes scores that fit your own good mail and spam", weightsCommand},
 		{"shapes", "peak memory with the most demanding messages, one and many", shapesCommand},

@@ -1,0 +1,223 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A source is a git repository with public mail.
+type source struct {
+	name, repository string
+	read             func(ctx context.Context, clone string) ([]publicMail, error)
+}
+
+// A publicMail is a message of a source, with lines that end in LF.
+type publicMail struct{ label, name, text string }
+
+// sources are those of README.md. Their commits are fixed, so that figures can be repeated.
+var sources = []source{
+	mailingList{"osst", "osst-users@lists.sourceforge.net", `sourceforge\.(com|net)`}.source(),
+	mailingList{"nvdimm", "linux-nvdimm@lists.01.org", `01\.org`}.source(),
+	mailingList{"ceph", "ceph-devel@vger.kernel.org", `(vger|subspace)\.kernel\.org|monkeyblade\.net`}.source(),
+	mailingList{"ntb", "linux-ntb@googlegroups.com", `gmr-mx\.google\.com`}.source(),
+	mailingList{"iscsi", "open-iscsi@googlegroups.com", `gmr-mx\.google\.com`}.source(),
+	mailingList{"nouveau", "nouveau@lists.freedesktop.org", `gabe\.freedesktop\.org`}.source(),
+	mailingList{"openbmc", "openbmc@lists.ozlabs.org", `lists\.ozlabs\.org`}.source(),
+	mailingList{"blinux", "blinux-list@redhat.com", `mimecast\.com|redhat\.com`}.source(),
+	{"campaigns", "the-markup/investigation-wheres-my-email", readCampaigns},
+	{"newsletters", "prototypefund/BBND-unspy.email-untrack-email-analyzer", mailFiles{commit: "cce3fc1c3ccc", label: labelGood}.read},
+	{"notices", "networktocode/circuit-maintenance-parser", mailFiles{commit: "99d5ade5adc4", label: labelGood}.read},
+	{"parcels", "moralmunky/Home-Assistant-Mail-And-Packages", mailFiles{commit: "f2a8ecfedb56", label: labelGood}.read},
+	{"receipts", "evanpurkhiser/email-to-lunchmoney", mailFiles{commit: "09513363d0f4", label: labelGood}.read},
+	{"family", "mwstowe/foff-milter", mailFiles{commit: "b88e9b249700", below: "tests/negative/", label: labelGood, mend: removeVerdict}.read},
+	{"family", "mwstowe/foff-milter", mailFiles{commit: "b88e9b249700", below: "tests/positive/", label: labelSpam, mend: removeVerdict}.read},
+	{"spammer", "cw-l/email-corpus", mailFiles{commit: "dba9ad1e050d", below: "submissions/cd73657", label: labelSpam, most: 300, mend: restoreLinks}.read},
+	{"mailbox", "cw-l/email-corpus", mailFiles{commit: "dba9ad1e050d", below: "submissions/b037056", label: labelSpam, mend: restoreLinks}.read},
+	{"scams", "GlitchyZorua/E-mail-SPAM-Archive", mailFiles{commit: "28f21168b606", label: labelSpam, mend: fillBlanks}.read},
+	{"phishing", "rf-peixoto/phishing_pot", mailFiles{commit: "8e207b5f465b", label: labelSpam, most: 1000}.read},
+}
+
+func collectCommand(ctx context.Context, args []string) error {
+	fs := newFlags("collect", "Clones public mail with git, and lays it out for the command detect. That takes about 1 GB, and some of it is malware.")
+	folder := fs.String("folder", "", "gets good/NAME/, spam/NAME/ and clones/; required")
+	from := fs.String("from", "https://github.com", "address or folder below which git finds OWNER/REPOSITORY")
+	only := fs.String("only", "", "take only the collections with these names, separated by commas")
+	if err := parse(fs, args, folder); err != nil {
+		return err
+	}
+	names := strings.FieldsFunc(*only, func(c rune) bool { return c == ',' })
+	for _, name := range names {
+		if !slices.ContainsFunc(sources, func(s source) bool { return s.name == name }) {
+			return fmt.Errorf("--only: there is no collection %q; bench/README.md lists them", name)
+		}
+	}
+	var failed []error // a repository that is gone does not cost the others
+	for _, s := range sources {
+		if len(names) > 0 && !slices.Contains(names, s.name) {
+			continue
+		}
+		if err := s.collect(ctx, *from, *folder); err != nil {
+			failed = append(failed, fmt.Errorf("%s, from %s: %w", s.name, s.repository, err))
+		}
+	}
+	return errors.Join(failed...)
+}
+
+// collect clones the repository, unless an earlier run has, and writes its messages.
+func (s source) collect(ctx context.Context, from, folder string) error {
+	clone := filepath.Join(folder, "clones", s.repository)
+	if _, err := os.Stat(clone); err != nil {
+		if _, err := runGit(ctx, "", "clone", "--bare", "--quiet", "--", from+"/"+s.repository, clone); err != nil {
+			return errors.Join(err, os.RemoveAll(clone))
+		}
+	}
+	samples, err := s.read(ctx, clone)
+	if err != nil {
+		return err
+	}
+	for _, m := range samples {
+		path := filepath.Join(folder, m.label, s.name, m.name+".eml")
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(m.text), 0o644)); err != nil {
+			return err
+		}
+	}
+	fmt.Printf("%-12s %d messages\n", s.name, len(samples))
+	return nil
+}
+
+func runGit(ctx context.Context, input string, args ...string) ([]byte, error) {
+	var complaint bytes.Buffer
+	git := exec.CommandContext(ctx, "git", args...)
+	git.Stdin, git.Stderr = strings.NewReader(input), &complaint
+	git.Env = append(os.Environ(), "GIT_TERMINAL_PROMPT=0") // it would ask for a password for a repository that is gone
+	out, err := git.Output()
+	if err != nil {
+		return nil, fmt.Errorf("git: %w: %s", err, bytes.TrimSpace(complaint.Bytes()))
+	}
+	return out, nil
+}
+
+// readObjects returns the content of files, which are named as git names them.
+func readObjects(ctx context.Context, clone string, names []string) ([]string, error) {
+	out, err := runGit(ctx, strings.Join(names, "\n")+"\n", "--git-dir", clone, "cat-file", "--batch=%(objectsize)")
+	if err != nil {
+		return nil, err
+	}
+	var contents []string
+	for _, name := range names {
+		line, rest, _ := bytes.Cut(out, []byte("\n"))
+		size, err := strconv.Atoi(string(line))
+		if err != nil || size >= len(rest) {
+			return nil, fmt.Errorf("%s has no %s", clone, name)
+		}
+		contents, out = append(contents, string(rest[:size])), rest[size+1:]
+	}
+	return contents, nil
+}
+
+func withLF(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
+
+// mailFiles are the files of a commit that end in .eml.
+type mailFiles struct {
+	commit, below, label string
+	most                 int                          // the first by their hashes, and so at random; 0: all
+	mend                 func(id, text string) string // undoes what was done to publish a message; may be nil
+}
+
+func (f mailFiles) read(ctx context.Context, clone string) (samples []publicMail, err error) {
+	tree, err := runGit(ctx, "", "--git-dir", clone, "ls-tree", "-r", "-z", f.commit)
+	if err != nil {
+		return nil, err
+	}
+	var ids []string
+	for entry := range strings.SplitSeq(string(tree), "\x00") {
+		if about, path, _ := strings.Cut(entry, "\t"); strings.HasPrefix(path, f.below) && strings.HasSuffix(path, ".eml") {
+			ids = append(ids, strings.Fields(about)[2])
+		}
+	}
+	slices.Sort(ids)
+	if ids = slices.Compact(ids); f.most > 0 {
+		ids = ids[:min(f.most, len(ids))]
+	}
+	texts, err := readObjects(ctx, clone, ids)
+	for i, text := range texts {
+		if text = withLF(text); f.mend != nil {
+			text = f.mend(ids[i], text)
+		}
+		samples = append(samples, publicMail{f.label, ids[i][:12], text})
+	}
+	return samples, err
+}
+
+var takeoutLine = regexp.MustCompile(`(?m)^From \d+@xxx .*\n`)
+
+// readCampaigns reads the mail of one day, which is in a compressed mbox file.
+func readCampaigns(ctx context.Context, clone string) (samples []publicMail, err error) {
+	files, err := readObjects(ctx, clone, []string{"1718dd4662bc:data/input/google_takeout_mboxes_gzipped/2019-10-28.mbox.gz"})
+	if err != nil {
+		return nil, err
+	}
+	r, err := gzip.NewReader(strings.NewReader(files[0]))
+	if err != nil {
+		return nil, err
+	}
+	mbox, err := io.ReadAll(r)
+	for i, text := range takeoutLine.Split(withLF(string(mbox)), -1)[1:] {
+		samples = append(samples, publicMail{labelGood, fmt.Sprintf("%04d", i), text})
+	}
+	return samples, err
+}
+
+var (
+	verdictField = regexp.MustCompile(`^x-(foff|spam|virus)`)
+	verdictMark  = regexp.MustCompile(`(?i)\[(spam|phishing|suspicious)[^\]]*\]:? ?|\*+spam\*+ ?|=5BSPAM=5D_?`)
+)
+
+// removeVerdict removes the fields and the subject mark of the owner's filter.
+func removeVerdict(_, text string) string {
+	h, body := splitEntity(text)
+	h = slices.DeleteFunc(h, func(f field) bool { return verdictField.MatchString(f.name()) })
+	h.change("subject", func(f string) string { return verdictMark.ReplaceAllString(f, "") })
+	return joinEntity(h, body)
+}
+
+func restoreLinks(_, text string) string {
+	return strings.NewReplacer("hxxp", "http", "[.]", ".").Replace(text)
+}
+
+// fillBlanks puts stand-ins into the fields that the owner has emptied.
+func fillBlanks(id, text string) string {
+	h, body := splitEntity(text)
+	for _, f := range []field{field("From: sender" + id[:6] + "@gmail.com"), "To: owner@example.org", field("Message-ID: <" + id + "@mail.gmail.com>")} {
+		if value := strings.ToLower(h.first(f.name())); !strings.Contains(value, "@") && !strings.Contains(value, "undisclosed") {
+			h = append(h.without(f.name()), f)
+		}
+	}
+	return joinEntity(h, body)
+}
+
+//go:embed collectlabels.txt
+var listLabels string
+
+// findLabelled returns the commits of a list that have a label, and the kind of each.
+func findLabelled(list string) (commits, kinds []string) {
+	for lines := bufio.NewScanner(strings.NewReader(listLabels)); lines.Scan(); {
+		if words := strings.Fields(lines.Text()); len(words) > 2 && words[0] == list {
+			commits, kinds = append(commits, words[2:]...), append(kinds, slices.Repeat(words[1:2], len(words)-2)...)
+		}
+	}
+	return commits, kinds
+}
