@@ -127,8 +127,6 @@ var explanations = []Explanation{
 	{rule: "headers.free_reply", Why: "replies would go to another free mail account", Told: "Replies to it would go to another address than yours.",
 		Helps: []Help{{"Remove the reply address", "Replies then go to the address that you write from."}}},
 	{rule: "headers.from_brand", Why: "it uses a company’s name, but does not come from there", Told: "It shows the name of a company, but does not come from there.", Helps: []Help{ownServer}},
-	{rule: "headers.from_title", Why: "the sender’s name begins with a form of address, as in many scams", Told: "The sender’s name begins with a form of address, as in many scams.",
-		Helps: []Help{{"Write under your own name", "Change the name that your mail program shows, and send the message again."}}},
 	{rule: "headers.from_numbered", Why: "the sender’s address looks made by a program", Told: "The sender’s address looks made by a program.", Helps: []Help{ownServer}},
 	{rule: "headers.date_language", Why: "its language does not fit its time zone", Told: "Its language does not fit its time zone.", Helps: []Help{plainText}},
 	{rule: "headers.mailer_", Why: "the program that wrote it is often used for spam", Told: "The program that wrote it is often used for spam.",

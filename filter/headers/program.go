@@ -30,15 +30,22 @@ func isStamped(left []byte) bool {
 	return len(stamp) == stampSize && len(digits) == 16 && consistsOf(stamp, decimal) && consistsOf(digits, upperHex)
 }
 
+// isPegasus reports whether left is three numbers, as Pegasus Mail writes it.
+// QUIRK: that program describes the body as one for spam does, and some servers remove its X-Mailer.
+func isPegasus(left []byte) bool {
+	return bytes.Count(left, []byte(".")) == 2 && consistsOf(left, upperHex+".")
+}
+
 // findBulkProgram returns the field that shows a program for unwanted mail. Such programs do not give their names.
 func findBulkProgram(m *message) (field string, hit bool) {
-	mailer := m.value[xMailer]
+	mailer, left := m.value[xMailer], m.leftOfID()
 	switch {
-	case isStamped(m.leftOfID()):
+	case isStamped(left):
 		return "Message-ID", true
-	case bytes.HasPrefix(mailer, []byte("mail.")) && bytes.EqualFold(mailer[len("mail."):], m.from.Domain): // a host in place of a program
+	case bytes.HasPrefix(mailer, []byte("mail.")) && bytes.EqualFold(mailer[len("mail."):], m.from.Domain) &&
+		bytes.IndexByte(left, '-') == stampSize: // a host in place of a program; scripts of shops write that too, but other ids
 		return "X-Mailer", true
-	case len(mailer) == 0 && string(m.value[contentDescription]) == "Mail message body": // QUIRK: Pegasus Mail writes that too, and its name
+	case len(mailer) == 0 && string(m.value[contentDescription]) == "Mail message body" && !isPegasus(left):
 		return "Content-Description", true
 	}
 	return "", false
@@ -58,16 +65,17 @@ var (
 const obsoleteSince = 2016
 
 // hasOddProgram reports whether the message names one of deskMailers or obsoleteMailers, or has the
-// message-id of a program without that program's field.
+// message-id of Foxmail without that program's field.
 func (m *message) hasOddProgram() bool {
 	mailer := m.value[xMailer]
 	switch left := m.leftOfID(); {
 	case forgedOutlook(m): // headers.mailer_forged has counted that
 		return false
-	case len(left) == 32 && consistsOf(left, upperHex) && m.count[xMimeOLE] == 0: // Windows Mail
-		return true
-	case len(mailer) == 0: // Foxmail
-		return len(left) >= 20 && len(left) <= 24 && consistsOf(left, decimal)
+	case len(mailer) == 0: // QUIRK: shops number their mail so too, but at a host with a full name, and mostly not in China
+		return len(left) >= 20 && len(left) <= 24 && consistsOf(left, decimal) &&
+			(bytes.Contains(m.value[date], []byte("+0800")) || bytes.IndexByte(m.value[messageID], '.') < 0)
+	case m.count[xMimeOLE] > 0 && (bytes.Count(left, []byte("$")) == 2 || len(left) == 32 && consistsOf(left, upperHex)) && bytes.HasPrefix(mailer, []byte("Microsoft")):
+		return false // somebody really has kept his old Outlook
 	}
 	begins := func(name string) bool {
 		return len(mailer) >= len(name) && mailer[0]|0x20 == name[0] && strings.EqualFold(string(mailer[:len(name)]), name)

@@ -114,7 +114,7 @@ var headerRules = []rule{
 		is(func(m *message) bool { return needlessWord(m.value[subject], m.subject) })},
 	{filter.Rule{Name: "headers.subject_gap", Score: 2, Text: "The subject continues after five or more spaces."},
 		is(func(m *message) bool { return gapped(m.value[subject]) })},
-	{filter.Rule{Name: "headers.subject_reply", Score: 1, Text: "The subject begins with Re:, but no field names the message that is answered."},
+	{filter.Rule{Name: "headers.subject_reply", Score: 0.3, Text: "The subject begins with Re:, but no field names the message that is answered."},
 		unless((*message).isPosted, func(m *message) bool { return isReply(m.subject) && m.count[inReplyTo]+m.count[references] == 0 })},
 
 	// The program that wrote the message.
@@ -140,7 +140,7 @@ var bodyRules = []rule{
 		is(func(m *message) bool { return m.blank && !m.file })},
 	{filter.Rule{Name: "headers.page_type", Score: 3, Text: "The message has only an HTML page, but is sent as multipart/digest, multipart/report or multipart/parallel."},
 		is(func(m *message) bool { return m.isPage() && m.oddType })},
-	{filter.Rule{Name: "headers.reply_only", Score: 2, Text: "The message has no link, and a person asks for replies at another domain, which is no freemail domain. Does not apply to lists, or beside headers.blind_reply."},
+	{filter.Rule{Name: "headers.reply_only", Score: 1.5, Text: "The message has no link, and a person asks for replies at another domain, which is no freemail domain. Does not apply to lists, or beside headers.blind_reply."},
 		unless((*message).isPosted, func(m *message) bool {
 			return !m.linked && !m.calendar && m.leadsAway() && !m.repliesToFreemail() && (!m.isBlind() || m.fromIs(sites.Mailbox))
 		})},

@@ -3,7 +3,6 @@ package headers
 import (
 	"bytes"
 	"regexp"
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -28,17 +27,15 @@ var traitRules = []rule{
 		single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Cheap) }))},
 	{filter.Rule{Name: "headers.from_random", Score: 1.5, Text: "The domain in From looks like random letters."},
 		single(aboutDomain, is(func(m *message) bool { return traits.IsRandom(m.domain) }))},
-	{filter.Rule{Name: "headers.from_numbered", Score: 2, Text: "The address in From has numbers both before the @ and in a subdomain."},
+	{filter.Rule{Name: "headers.from_numbered", Score: 2, Text: "The address in From has a word with a serial number before the @, and a number in a subdomain."},
 		single(aboutDomain, is(func(m *message) bool { return isNumbered(m.from.Local, m.domain) }))},
-	{filter.Rule{Name: "headers.from_title", Score: 1.5, Text: "The name in From begins with a form of address, such as Mr, Mrs or Barrister, and the address is a freemail address or replies go to another."},
-		is(func(m *message) bool { return hasTitle(m.author) && (m.fromIs(sites.Mailbox) || m.leadsAway()) })},
 	{filter.Rule{Name: "headers.mailer_bulk", Score: 4.5, Text: "The header has the marks of a program that is used almost only for unwanted mail. The detail names the field."},
 		single(aboutProgram, findBulkProgram)},
-	{filter.Rule{Name: "headers.mailer_odd", Score: 2.5, Text: "The header names a program for mass mail from a desk, or one that has been obsolete for ten years, or has the Message-ID of a program that it does not name."},
-		single(aboutProgram, is((*message).hasOddProgram))},
-	{filter.Rule{Name: "headers.date_language", Score: 2, Text: "The subject or the name in From is Japanese, but Date has the time zone of China."},
+	{filter.Rule{Name: "headers.mailer_odd", Score: 2.5, Text: "The header names a program for mass mail from a desk, or one that has been obsolete for ten years, or has the Message-ID of a program that it does not name. Does not apply to lists."},
+		single(aboutProgram, unless((*message).fromList, (*message).hasOddProgram))},
+	{filter.Rule{Name: "headers.date_language", Score: 2, Text: "The subject is Japanese, but Date has the time zone of China."},
 		is(func(m *message) bool {
-			return bytes.Contains(m.value[date], []byte("+0800")) && (hasKana(m.subject) || hasKana(m.author))
+			return bytes.Contains(m.value[date], []byte("+0800")) && hasKana(m.subject)
 		})},
 	{filter.Rule{Name: "headers.from_stray", Score: 3, Text: "The name in From ends with a comma, semicolon, underscore or vertical bar."},
 		single(aboutWriting, is(func(m *message) bool { return strays(m.value[from], m.author) }))},
@@ -105,19 +102,13 @@ func (m *message) leadsAway() bool {
 		(!sameOwner(m.replyTo.Domain, m.from.Domain) || m.repliesToFreemail())
 }
 
-// hasTitle reports whether a name begins with a form of address.
-func hasTitle(name []byte) bool {
-	name = bytes.TrimLeft(name, `"' `)
-	end := bytes.IndexAny(name, ". ")
-	return end > 0 && slices.ContainsFunc(titles, func(t string) bool { return len(t) == end && strings.EqualFold(t, string(name[:end])) })
-}
-
-var titles = []string{"mr", "mrs", "ms", "miss", "madam", "mme", "barr", "barrister", "sgt", "capt", "engr"}
-
-// isNumbered reports whether an address has a number both in its local part and in a name below its
-// registered domain, as when a program makes addresses by the hundred.
+// isNumbered reports whether an address has a word with a long serial number as its local part, and a number
+// in a name below its registered domain, as when a program makes addresses by the thousand.
+// QUIRK: providers and universities number their hosts too, and give out a few letters with a number.
 func isNumbered(local []byte, domain string) bool {
-	return bytes.ContainsAny(local, decimal) && strings.ContainsAny(domain, decimal) &&
+	const leastLetters, leastDigits = 5, 4
+	word := bytes.TrimRight(local, decimal)
+	return len(word) >= leastLetters && len(local)-len(word) >= leastDigits && !bytes.ContainsAny(word, "+-="+decimal) && // not a ticket's number
 		strings.ContainsAny(strings.TrimSuffix(domain, filter.RegisteredDomain(domain)), decimal)
 }
 

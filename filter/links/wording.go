@@ -12,7 +12,7 @@ import (
 
 // stockPhrases has the rule for each kind of phrases, the points that it needs, those that
 // text.stock needs, and when they apply. Real notices can be full of threats, so these are never many.
-var stockPhrases = [phrases.Kinds]struct {
+var stockPhrases = [phrases.Everyday]struct {
 	rule, least, many int
 	applies           func(*traits) bool
 }{
@@ -28,6 +28,9 @@ var stockPhrases = [phrases.Kinds]struct {
 // manyFromFreemail is the points for scams that text.stock needs at a freemail address, or with
 // concealed recipients or replies: 4. Banks and lawyers, who use such words honestly, do not write so.
 const manyFromFreemail = 4
+
+// mostForEveryday is the most that everyday phrases add to the points for scams: 2, too few for text.scam.
+const mostForEveryday = 2
 
 // shortLetter is the least text of a letter that says what it is about: 80 words.
 const shortLetter = 80
@@ -52,12 +55,24 @@ func (s *scanner) judgeWording() {
 	if t.answers && t.quote.found {
 		return
 	}
-	found := t.findWording()
+	t.wording.Break()
+	points := t.wording.Points
+	points[phrases.Scam] += min(points[phrases.Everyday], mostForEveryday)
+	found := t.findWording(points)
 	if found == 0 {
 		return
 	}
+	inBulk := found
+	if t.listed { // honest bulk mail makes offers, announces renewals and says how to leave
+		points[phrases.Sales], points[phrases.OptOut], points[phrases.Callback] = 0, 0, 0
+		inBulk = t.findWording(points) &^ (1<<pitch | 1<<opener)
+	}
 	ch, sum, answers := s.ch, t.sum, t.answers
 	sum.WhenChecked(func(p sums.Proof) {
+		found := found
+		if p.BelievesList() {
+			found = inBulk
+		}
 		switch {
 		case p.KnowsAuthor() && answers:
 		case p.KnowsAuthor():
@@ -76,10 +91,8 @@ func publishWording(ch *filter.Channel, sum *sums.Sum, found ruleSet) {
 	}
 }
 
-// findWording returns the rules that the words break.
-func (t *traits) findWording() (found ruleSet) {
-	t.wording.Break()
-	points := &t.wording.Points
+// findWording returns the rules that words with these points break.
+func (t *traits) findWording(points [phrases.Kinds]int) (found ruleSet) {
 	if t.wording.Millions && t.clickable <= 1 {
 		found |= 1 << fortune
 	}

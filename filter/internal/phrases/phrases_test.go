@@ -80,8 +80,8 @@ func TestSecondText(t *testing.T) {
 		r.Begin()
 		r.Write([]byte("kin. Dear friend, next of"))
 	}
-	if r.Break(); r.Points[Scam] != 1 {
-		t.Errorf("%d points, want 1", r.Points[Scam])
+	if r.Break(); r.Points[Everyday] != 1 || r.Points[Scam] != 0 {
+		t.Errorf("points are %v, want 1 for the greeting", r.Points)
 	}
 }
 

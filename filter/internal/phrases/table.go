@@ -18,6 +18,7 @@ const (
 	Lure                  // prizes, casinos, dates, cures, coins
 	Threat                // an account, a parcel or a payment is said to be in danger
 	Callback              // an invoice asks for a call
+	Everyday              // greetings and requests of scams, which honest letters have too
 	Kinds                 // their number
 
 	// Words of sums.
@@ -27,7 +28,7 @@ const (
 
 var kindByName = map[string]Kind{
 	"scam": Scam, "extortion": Extortion, "sales": Sales, "opt_out": OptOut, "lure": Lure, "threat": Threat, "callback": Callback,
-	"million": million, "currency": currency,
+	"everyday": Everyday, "million": million, "currency": currency,
 }
 
 // longestPhrase is the greatest number of words in a phrase: 10, as each character of Japanese is one.

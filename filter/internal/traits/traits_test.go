@@ -62,7 +62,10 @@ func score(t *testing.T, message string, domains []string) map[string]float64 {
 	run := visit.Begin(t.Context(), filter.Envelope{})
 	defer run.Close()
 	run.Open(nil)
-	run.Write([]byte(strings.ReplaceAll("Message-ID: <1@x.test>\nMIME-Version: 1.0\n"+message, "\n", "\r\n")))
+	if !strings.Contains(message, "\nMessage-ID:") {
+		message = "Message-ID: <1@x.test>\n" + message
+	}
+	run.Write([]byte(strings.ReplaceAll("MIME-Version: 1.0\n"+message, "\n", "\r\n")))
 	points := map[string]float64{}
 	for _, f := range run.Finish(t.Context()) {
 		if f.Rule != "headers.no_date" {
@@ -145,25 +148,29 @@ func TestWhoIsSpared(t *testing.T) {
 		list    = "List-Id: <all.list.test>\n"
 		page    = "Content-Type: text/html\n\n<a href=\"https://z.test/1\">Read on</a>\n"
 		heir    = "\nDear friend, the barrister says that you are next of kin to an unclaimed inheritance. Kindly reply.\n"
+		offer   = "\nWe offer free samples at the best price.\n"
 		invited = "To: bob@y.test\nSubject: Invitation: Lunch (bob@y.test)\nContent-Type: multipart/mixed; boundary=b\n\n" +
 			"--b\nContent-Type: text/html\n\n<a href=\"https://calendar.test/yes?bob@y.test\">Yes</a>\n--b\nContent-Type: text/"
 		event = "\n\nBEGIN:VEVENT\nSUMMARY:Lunch\nEND:VEVENT\n--b--\n"
 	)
 	for name, c := range map[string]struct{ from, rest, domains, want string }{
-		"a newsletter":           {"app@x.test", to + leave + page, "x.test", ""},
-		"nobody answers for it":  {"app@x.test", to + leave + page, "", "headers.html_only links.lone"},
-		"its subject":            {"app@x.test", "To: bob@y.test\nSubject: For bob@y.test\n" + leave + "\nText\n", "", "headers.subject_to"},
-		"a list":                 {"ann@gmail.com", "Subject: News\nBcc:\n" + list + "\nText\n", "gmail.com list.test", ""},
-		"freemail runs no list":  {"ann@gmail.com", "Subject: News\nBcc:\n" + list + "\nText\n", "gmail.com", "headers.free_blind"},
-		"a stranger's words":     {"app@x.test", to + heir, "x.test", "text.scam text.stock"},
-		"a known sender's words": {"app@known.test", to + heir, "known.test", "text.scam"},
-		"a stranger's reply":     {"app@x.test", to + "References: <1@y.test>\n" + heir, "x.test", "text.scam text.stock"},
-		"a known sender's reply": {"app@known.test", to + "References: <1@y.test>\n" + heir, "known.test", ""},
-		"an opener":              {"app@x.test", to + "Reply-To: cy@z.test\n\nI have news. Get back to me.\n", "x.test", "headers.reply_only headers.reply_other text.opener"},
-		"an everyday letter":     {"ann@gmail.com", "Subject: Party\n\nHow are you today? We meet at six. Get back to me.\n", "gmail.com", "headers.free_blind text.opener"},
-		"an invitation":          {"cy@x.test", invited + "calendar" + event, "calendar.test", ""},
-		"one that nobody signs":  {"cy@x.test", invited + "calendar" + event, "", "links.lone"},
-		"only the same subject":  {"cy@x.test", invited + "plain" + event, "calendar.test", "headers.subject_to links.lone links.recipient"},
+		"a newsletter":               {"app@x.test", to + leave + page, "x.test", ""},
+		"nobody answers for it":      {"app@x.test", to + leave + page, "", "headers.html_only links.lone"},
+		"its subject":                {"app@x.test", "To: bob@y.test\nSubject: For bob@y.test\n" + leave + "\nText\n", "", "headers.subject_to"},
+		"a list":                     {"ann@gmail.com", "Subject: News\nBcc:\n" + list + "\nText\n", "gmail.com list.test", ""},
+		"freemail runs no list":      {"ann@gmail.com", "Subject: News\nBcc:\n" + list + "\nText\n", "gmail.com", "headers.free_blind"},
+		"a stranger's words":         {"app@x.test", to + heir, "x.test", "text.scam text.stock"},
+		"a known sender's words":     {"app@known.test", to + heir, "known.test", "text.scam"},
+		"a stranger's reply":         {"app@x.test", to + "References: <1@y.test>\n" + heir, "x.test", "text.scam text.stock"},
+		"a known sender's reply":     {"app@known.test", to + "References: <1@y.test>\n" + heir, "known.test", ""},
+		"a newsletter's offer":       {"app@x.test", to + leave + offer, "x.test", ""},
+		"an offer that nobody signs": {"app@x.test", to + leave + offer, "", "text.sales"},
+		"a newsletter's inheritance": {"app@x.test", to + leave + heir, "x.test", "text.scam text.stock"},
+		"an opener":                  {"app@x.test", to + "Reply-To: cy@z.test\n\nI have news. Get back to me.\n", "x.test", "headers.reply_only headers.reply_other text.opener"},
+		"an everyday letter":         {"ann@gmail.com", "Subject: Party\n\nHow are you today? We meet at six. Get back to me.\n", "gmail.com", "headers.free_blind text.opener"},
+		"an invitation":              {"cy@x.test", invited + "calendar" + event, "calendar.test", ""},
+		"one that nobody signs":      {"cy@x.test", invited + "calendar" + event, "", "links.lone"},
+		"only the same subject":      {"cy@x.test", invited + "plain" + event, "calendar.test", "headers.subject_to links.lone links.recipient"},
 	} {
 		points := score(t, "From: "+c.from+"\n"+c.rest, append([]string{}, strings.Fields(c.domains)...))
 		if got := strings.Join(slices.Sorted(maps.Keys(points)), " "); got != c.want {
