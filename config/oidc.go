@@ -7,6 +7,7 @@ type OIDC struct {
 	ClientSecret Secret `key:"client_secret" doc:"Its secret, from a file."`
 	Claim        string `key:"claim" default:"email" doc:"Claim with the address of the person's mailbox. People must not be able to change it themselves."`
 	CA           string `key:"ca" doc:"PEM file with the certificate authorities to trust. Unset: the system's."`
+	Required     string `key:"required" default:"nobody" oneof:"nobody|staff|everybody" doc:"Who must sign in at the issuer. staff: a link by mail opens only the person's own mailbox. everybody: no link is sent."`
 }
 
 // HasOIDC reports whether any source has set the key oidc at path, or its issuer.

@@ -22,6 +22,7 @@ func (c *Console) recordAccess(q *call, mailbox, kind, name string) error {
 	name = cmp.Or(wire.OneLine(name, maxAccessed), "?") // the words may all be invisible
 	recorded := func(r settings.Record) bool { return r.Who == q.who.name && (r.Name == name || r.Value == name) }
 	if c.owns(q.who, mailbox) || slices.ContainsFunc(c.Book.Of(mailbox, kind), recorded) {
+		c.logAccess(q, mailbox, kind, name)
 		return nil
 	}
 	if err := c.save(q, []settings.Change{{Owner: mailbox, Kind: kind, Name: name, Value: "yes"}}); err != nil {
@@ -30,6 +31,7 @@ func (c *Console) recordAccess(q *call, mailbox, kind, name string) error {
 		}
 		return err
 	}
+	c.logAccess(q, mailbox, kind, name)
 	return nil
 }
 
@@ -66,7 +68,7 @@ func (c *Console) makeSignInLink(q *call) (any, error) {
 	if err := c.save(q, []settings.Change{record}); err != nil {
 		return nil, err
 	}
-	link := c.URL + "/login/" + c.seal(signInPurpose, pass{Mailbox: address}, signInLife)
+	link := c.URL + "/login/" + c.seal(signInPurpose, pass{Mailbox: address, Way: byPortal}, signInLife)
 	return signInLink{link, c.Now().Add(signInLife).Truncate(time.Second)}, nil
 }
 

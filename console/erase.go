@@ -82,5 +82,5 @@ func (c *Console) dropEntry(q *call) (any, error) {
 		return nil, err
 	}
 	q.allowTime(deliveryTime)
-	return struct{}{}, c.heldFor(q.who).drop(q.Context(), q.PathValue("id"))
+	return struct{}{}, c.heldFor(q.who).drop(q, q.PathValue("id"))
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/tenant/audit"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
@@ -77,7 +78,10 @@ func (m heldMail) carryOut(q *call, h quarantine.Held, act string, o quarantine.
 		return answer, save(changes)
 	}
 	if h.IsStray() { // an operator has it, and no mailbox has its records
-		save = func([]settings.Change) error { return nil }
+		save = func([]settings.Change) error {
+			m.c.logChanges(q, []audit.Change{{Owner: h.Rcpt, Kind: act, Name: h.ID, After: "yes"}})
+			return nil
+		}
 	} else if _, err := m.c.permitAll(q, changes, nil); err != nil {
 		return quarantine.Answer{}, err
 	}
@@ -202,6 +206,8 @@ func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restore
 		return done, errNotStored
 	case done.Restored > 0 && r.Next == "":
 		m.recordDeed(q, r.Mailbox, settings.Restore, what)
+	case done.Restored > 0:
+		m.c.logAccess(q, r.Mailbox, settings.Restore, what)
 	}
 	return done, vaultError(err)
 }
@@ -223,12 +229,14 @@ func (m heldMail) lacksKey() bool {
 // recordDeed records what has been done and cannot be taken back. So a failure is only logged.
 func (m heldMail) recordDeed(q *call, mailbox, kind, name string) {
 	if m.c.recordAccess(q, mailbox, kind, name) != nil {
+		m.c.logAccess(q, mailbox, kind, name)
 		m.c.Log.Warn("done, but missing from the list of changes", "kind", kind)
 	}
 }
 
 // drop removes an entry that no store has in a form that opens. Nothing else reaches it: it has no row.
-func (m heldMail) drop(ctx context.Context, id string) error {
+func (m heldMail) drop(q *call, id string) error {
+	ctx := q.Context()
 	shelves := vaultaccess.Unwrap(m.c.Desk.Vault).Shelves
 	e, err := shelves.Get(ctx, id)
 	if err == nil {
@@ -252,6 +260,7 @@ func (m heldMail) drop(ctx context.Context, id string) error {
 	if err := shelves.Remove(ctx, e); err != nil {
 		return vaultError(err)
 	}
+	m.c.logAccess(q, "", settings.Erase, id)
 	m.c.Log.Warn("an entry of the vault that cannot be opened was dropped", "entry", id)
 	return nil
 }

@@ -34,7 +34,7 @@ func (c *Console) linkMail(address string, l *language.Language) ([]byte, error)
 	}{
 		b.Palette(), logo.Image(), l.Code, cmp.Or(b.Name, "Sluice"), l.Text("Your sign-in link"),
 		l.Text("Open this link to see your held messages, and what happened to your mail:"),
-		c.URL + "/login/" + c.seal(signInPurpose, pass{Mailbox: address}, signInLife), l.Text("Sign in"),
+		c.URL + "/login/" + c.seal(signInPurpose, pass{Mailbox: address, Way: byMail}, signInLife), l.Text("Sign in"),
 		l.Text("It works for 15 minutes. If you did not ask for it, do nothing."),
 	}
 	var h mail.Header

@@ -81,6 +81,7 @@ type loginPage struct {
 	Action  string // where the form goes
 
 	SignOn  bool     // some domains have an issuer
+	NoMail  bool     // the domain, or each domain, gets no links
 	Refused *failure // why it has signed nobody in
 	Account string   // the address that it has named
 }
@@ -98,11 +99,19 @@ func (c *Console) sendLink(q *call) (any, error) {
 			return result, err
 		}
 	}
-	l := c.languageFor(q.Request, address)
+	if page := c.loginForm(q, typed, nil); page.NoMail {
+		c.logNoSignIn(q.RemoteAddr, address, byMail, false)
+		return page, nil
+	}
+	l, peer := c.languageFor(q.Request, address), q.RemoteAddr
 	select {
 	case c.links.sending <- struct{}{}:
 		c.links.running.Go(func() {
 			defer func() { <-c.links.sending }()
+			if c.barsMail(c.personAt(address)) {
+				c.logNoSignIn(peer, address, byMail, false)
+				return
+			}
 			c.mailLink(address, l)
 		})
 	default:
@@ -137,6 +146,12 @@ func (c *Console) signIn(q *call) (any, error) {
 	if !ok {
 		return nil, errOldLink
 	}
+	who := c.holder(p)
+	if who == nil {
+		c.logNoSignIn(q.RemoteAddr, cmp.Or(p.Mailbox, linkAuthor), p.way(), true)
+		return nil, errOldLink
+	}
+	c.logSignIn(q, who, p.way())
 	c.setCookie(q.w, "session", c.seal(sessionPurpose, p, sessionLife), sessionLife)
 	return redirect("/"), nil
 }

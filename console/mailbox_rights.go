@@ -46,7 +46,7 @@ func (c *Console) checkMailboxes(a *attempt) error {
 		moves := e.Before.Of != e.After.Of
 		switch {
 		case moves && e.After.Of != "" && reserved(e.Address):
-			return badInput(e.Address, "This address has rights beyond these domains, so it can only be a mailbox of its own.")
+			return lackOfRights(e.Address, "This address has rights beyond these domains, so it can only be a mailbox of its own.")
 		case appoints:
 		case e.Before.Role != e.After.Role, moves && c.holderAt(e.Address).tenants[plan.Tenant] != nobody:
 			return refuse(e.Address)

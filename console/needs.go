@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/internal/stats"
+	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/oidc"
@@ -46,6 +47,7 @@ func needsOf(c *Console) needs {
 			as[backend.Provisioned](c.Site, plain),
 			as[backend.Directories](c.Site, plain),
 			as[backend.SignOn](c.Site, plain),
+			as[backend.Audited](c.Site, plain),
 			as[backend.Counts](c.Site, plain),
 			as[backend.Partial](c.Site, plain),
 			as[backend.Relay](c.Site, plain),
@@ -75,6 +77,7 @@ type adaptedSite struct {
 	backend.Provisioned
 	backend.Directories
 	backend.SignOn
+	backend.Audited
 	backend.Counts
 	backend.Partial
 	backend.Relay
@@ -96,6 +99,7 @@ func (plainSite) Provided() (s provision.Store, ok bool)       { return s, false
 func (plainSite) FileRecipients(string) string                 { return "" }
 func (plainSite) LastReading(string) (directory.Outcome, bool) { return directory.Outcome{}, false }
 func (plainSite) Issuers() *oidc.Issuers                       { return nil }
+func (plainSite) Trail() *audit.Trail                          { return nil }
 func (plainSite) Counter() *stats.Counter                      { return nil }
 func (plainSite) Incomplete() bool                             { return false }
 func (plainSite) RelaysTo(string) bool                         { return false }

@@ -57,15 +57,24 @@ func (c *Console) loginForm(q *call, typed string, wrong *failure) loginPage {
 	page := loginPage{Address: typed, Wrong: wrong, Action: "/login", SignOn: c.site.Issuers().Any()}
 	if page.SignOn {
 		page.Action = loginPath(wantedPage(q.URL.Query().Get("to")))
-		// QUIRK: Chromium applies form-action to each redirect after a form. The issuer is not known before
-		// the address is typed, and may redirect to another.
-		schemes := " https:"
-		if !c.secure() {
-			schemes += " http:"
-		}
-		q.w.Header().Set("Content-Security-Policy", strings.Replace(contentPolicy, "form-action 'self'", "form-action 'self'"+schemes, 1))
+		address, err := mailaddr.Normal(typed)
+		tenants, _ := c.site.CountTenants()
+		page.NoMail = err == nil && c.barsMailTo(address) || typed == "" && tenants == 0 && c.site.Issuers().Required("").CoversUsers()
+		c.allowIssuers(q)
 	}
 	return page
+}
+
+// allowIssuers lets the forms of a page lead to an issuer.
+//
+// QUIRK: Chromium applies form-action to each redirect after a form. The issuer is not known before the address is
+// typed, and may redirect to another.
+func (c *Console) allowIssuers(q *call) {
+	schemes := " https:"
+	if !c.secure() {
+		schemes += " http:"
+	}
+	q.w.Header().Set("Content-Security-Policy", strings.Replace(contentPolicy, "form-action 'self'", "form-action 'self'"+schemes, 1))
 }
 
 // loginFor returns where to send a stranger who has asked for a page.
@@ -144,18 +153,26 @@ func (c *Console) finishSignOn(q *call) (any, error) {
 		return c.refuseSignOn(q, &s, "", errors.New("the attempt is too old, its issuer was changed, or the browser has not sent its cookie"))
 	}
 	if err := c.site.Issuers().CheckPath(s.Tenant, source, s.Back, oidc.PathOf(q.PathValue("tenant")), query); err != nil {
-		return c.refuseSignOn(q, &s, "", err)
+		return c.refuseAnswer(q, &s, "", err)
 	}
 	account, err := c.site.Issuers().Issuer(s.Tenant, source).Finish(q.Context(), c.URL+s.Back, s.Attempt, query)
 	if err != nil {
-		return c.refuseSignOn(q, &s, "", err)
+		return c.refuseAnswer(q, &s, "", err)
 	}
 	mailbox, err := c.admit(s.Tenant, account)
 	if err != nil {
-		return c.refuseSignOn(q, &s, account.Address, err)
+		return c.refuseAnswer(q, &s, account.Address, err)
 	}
 	c.setSealed(q, "session", vouchedPurpose, vouchedSession{c.vouchedBy(s.Tenant, source, sessionLife), mailbox}, sessionLife)
+	c.logSignIn(q, c.vouchedPerson(s.Tenant, mailbox), byIssuer)
 	return redirect(cmp.Or(s.Wanted, "/")), nil
+}
+
+// refuseAnswer is refuseSignOn for the answer of an issuer, which also gets a line in the trail.
+func (c *Console) refuseAnswer(q *call, s *signOn, account string, err error) (any, error) {
+	named, _ := mailaddr.Normal(account) // any other claim may be a name, or a secret
+	c.logNoSignIn(q.RemoteAddr, cmp.Or(named, s.Typed), byIssuer, named != "")
+	return c.refuseSignOn(q, s, account, err)
 }
 
 // refuseSignOn logs why nobody was signed in, and returns the page that says so and offers a link by mail.

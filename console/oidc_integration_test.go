@@ -3,6 +3,7 @@
 package console
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -18,6 +19,7 @@ import (
 	"github.com/chromedp/cdproto/security"
 	"github.com/chromedp/chromedp"
 
+	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/oidc/oidctest"
 	"sluice/internal/testkit/smtptest"
 )
@@ -55,19 +57,24 @@ func TestSignOnInChromium(t *testing.T) {
 		if page := see[string](t, ctx, "document.body.innerText"); !strings.Contains(page, words) {
 			t.Fatalf("%s: %s", name, page)
 		}
+		for _, width := range []int64{1280, 390} {
+			run(order(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: width, Height: 700, DeviceScaleFactor: 1}))
+			if wide := see[int64](t, ctx, "document.documentElement.scrollWidth"); wide > width {
+				t.Errorf("%s: it is %d pixels wide", name, wide)
+			}
+			if shots := os.Getenv("SLUICE_SHOTS"); shots != "" {
+				png, err := chromedp.Run(ctx, chromedp.FullScreenshot(100))
+				if err != nil || os.WriteFile(filepath.Join(shots, fmt.Sprint("sign-on-", name, "-", width, ".png")), png, 0o644) != nil {
+					t.Errorf("%s: no picture: %v", name, err)
+				}
+			}
+		}
 		for _, v := range violations(t, ctx, string(axe)) {
 			t.Errorf("%s: %s", name, v)
-		}
-		if shots := os.Getenv("SLUICE_SHOTS"); shots != "" {
-			png, err := chromedp.Run(ctx, chromedp.FullScreenshot(100))
-			if err != nil || os.WriteFile(filepath.Join(shots, "sign-on-"+name+".png"), png, 0o644) != nil {
-				t.Errorf("%s: no picture: %v", name, err)
-			}
 		}
 	}
 	wanted := w.URL + "/mail?q=" + url.QueryEscape("a@partner.test")
 	run(order(security.SetIgnoreCertificateErrors, security.SetIgnoreCertificateErrorsParams{Ignore: true}),
-		order(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: 375, Height: 700, DeviceScaleFactor: 1}),
 		chromedp.Navigate(wanted))
 	look("form", "Use your organisation’s account")
 	press(".go", "dr@clinic.test")
@@ -81,4 +88,20 @@ func TestSignOnInChromium(t *testing.T) {
 	if at, who := see[string](t, ctx, "location.href"), see[string](t, ctx, `document.querySelector(".who")?.innerText ?? ""`); at != wanted || !strings.Contains(who, ann) {
 		t.Errorf("%q is at %s", who, at)
 	}
+
+	const it = "it@school.test"
+	w.require("school", oidc.Staff)
+	run(order(network.ClearBrowserCookies, cdp.Empty{}), chromedp.Navigate(w.URL+"/login"))
+	press("[value=mail]", it)
+	run(chromedp.Navigate(w.URL + w.mailed(it)))
+	look("staff-by-mail", "To use your other rights")
+	run(chromedp.Navigate(w.URL + "/settings/tenant:school"))
+	look("staff-refused", "To use your other rights")
+	press(".offer button", it)
+	press("button", it) // at the issuer
+	look("staff", "Helpdesk")
+	w.require("school", oidc.Everybody)
+	run(order(network.ClearBrowserCookies, cdp.Empty{}), chromedp.Navigate(w.URL+"/login"))
+	press("[value=mail]", it)
+	look("no-links", "Links by mail are turned off")
 }

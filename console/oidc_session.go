@@ -90,14 +90,19 @@ func (c *Console) whoIsVouchedFor(r *http.Request) *person {
 	if _, err := c.admit(s.Tenant, oidc.Account{Address: s.Mailbox}); err != nil {
 		return nil
 	}
-	p := c.personAt(s.Mailbox)
-	if s.Tenant == "" {
+	return c.vouchedPerson(s.Tenant, s.Mailbox)
+}
+
+// vouchedPerson returns the person at a mailbox with the rights that a tenant's issuer can give.
+func (c *Console) vouchedPerson(tenant, mailbox string) *person {
+	p := c.personAt(mailbox)
+	if tenant == "" {
 		return p
 	}
 	// Whoever runs a tenant's issuer can name any of its addresses, also an operator's.
-	confined := &person{name: p.name, mailbox: p.mailbox, tenants: map[string]role{}, confinedTo: s.Tenant}
-	if r := p.tenants[s.Tenant]; r != nobody {
-		confined.tenants[s.Tenant] = r
+	confined := &person{name: p.name, mailbox: p.mailbox, tenants: map[string]role{}, confinedTo: tenant}
+	if r := p.tenants[tenant]; r != nobody {
+		confined.tenants[tenant] = r
 	}
 	confined.addresses = slices.DeleteFunc(slices.Clone(p.addresses), func(a string) bool { return c.isBeyond(confined, a) })
 	return confined

@@ -50,5 +50,5 @@ func (c *Console) changeOIDC(owner string, raw json.RawMessage) ([]settings.Chan
 	if wrong := s.Check(); len(wrong) > 0 {
 		return nil, refuse(wrong[0])
 	}
-	return settings.OIDCChanges(owner, s.Text()), nil
+	return settings.OIDCChanges(owner, s.Stored()), c.checkLockOut(strings.TrimPrefix(owner, policy.TenantOwner), s.Required)
 }

@@ -47,6 +47,8 @@ type person struct {
 	byLink     bool // he has only the link of a digest
 	// confinedTo is the tenant whose issuer has signed him in, or "". He has no rights outside it.
 	confinedTo string
+	// withheld has the tenants whose setting oidc.required has cost him a role; "" is the top level.
+	withheld []string
 }
 
 // in returns the role of p in a tenant, without regard to his own mailbox.

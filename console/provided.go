@@ -66,7 +66,7 @@ func (c *Console) changesAsked(q *call, owner string, in map[string]json.RawMess
 			names = append(names, name)
 		}
 	}
-	all, err := c.changesFor(q.who, owner, usual)
+	all, err := c.changesFor(q, owner, usual)
 	if err != nil || len(names) == 0 {
 		return all, err
 	}

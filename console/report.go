@@ -11,6 +11,8 @@ import (
 
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/mailfile"
+	"sluice/internal/tenant/audit"
+	"sluice/policy"
 )
 
 // A Report says that a message is spam, or that it is not.
@@ -20,6 +22,16 @@ type Report struct {
 	Ham     bool   // not spam
 	Undo    bool   // it withdraws an earlier report
 	By      string // the mailbox in whose name it is made; "": an operator decides for everybody
+}
+
+func (r Report) describeOpinion() string {
+	switch {
+	case r.Undo:
+		return "undone"
+	case r.Ham:
+		return "ham"
+	}
+	return "spam"
 }
 
 // Reported is the result of a Report.
@@ -149,6 +161,9 @@ func (c *Console) submitReport(q *call, r Report) (Reported, error) {
 	done, err := c.Report(q.Context(), r)
 	switch {
 	case err == nil:
+		if r.By == "" { // it decides for everybody
+			c.logChanges(q, []audit.Change{{Owner: policy.Everybody, Kind: "report", Name: done.Campaign, After: r.describeOpinion()}})
+		}
 		return done, nil
 	case errors.Is(err, ErrUnreadable):
 		return done, errNoMessage

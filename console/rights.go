@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/tenant/audit"
+	"sluice/internal/tenant/oidc"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
 	"sluice/settings"
@@ -115,7 +117,8 @@ func (c *Console) saveEdit(q *call, changes []settings.Change, list *listEdit) e
 	if err != nil {
 		return err
 	}
-	if ctx := settings.WithOperator(q.Context(), q.who.all); list != nil {
+	var saved []audit.Change
+	if ctx := audit.Collect(settings.WithOperator(q.Context(), q.who.all), &saved); list != nil {
 		err = c.lists.PutMailboxes(ctx, q.who.name, list.plan)
 	} else {
 		err = c.Book.Put(ctx, q.who.name, changes...)
@@ -134,6 +137,10 @@ func (c *Console) saveEdit(q *call, changes []settings.Change, list *listEdit) e
 		return errOursNotSaved
 	}
 	c.resolver.Refresh()
+	if list != nil {
+		saved = list.plan.ListChanges()
+	}
+	c.logChanges(q, saved)
 	return nil
 }
 
@@ -144,6 +151,7 @@ func (c *Console) permitAll(q *call, changes []settings.Change, list *listEdit) 
 		changes[i].Owner = c.recordOwner(changes[i].Owner)
 	}
 	if err := c.permitProvision(q, changes); err != nil {
+		c.logRefusal(q, changes[slices.IndexFunc(changes, provisions)], err)
 		return nil, err
 	}
 	planned := c.withPlan(changes)
@@ -152,6 +160,7 @@ func (c *Console) permitAll(q *call, changes []settings.Change, list *listEdit) 
 			continue
 		}
 		if err := planned.permit(&attempt{change, q.Context(), q.who, changes, list}); err != nil {
+			c.logRefusal(q, change, err)
 			return nil, err
 		}
 	}
@@ -244,6 +253,22 @@ func (c *Console) may(p *person, owner string, what right) bool {
 	return r == helpdesk && isMailbox(owner) && (what == listsRight || what == releaseRight)
 }
 
+// limitTo returns p with the rights that oidc.required leaves to a way in, or nil if it leaves none. It is asked at
+// each request, so the setting also holds for those who are signed in already.
+func (c *Console) limitTo(by way, p *person) *person {
+	switch {
+	case by == byHost:
+	case by != byPortal && c.barsMail(p):
+		return nil
+	default:
+		c.withhold(p, oidc.Required.CoversStaff)
+	}
+	if p.highest() == nobody {
+		return nil
+	}
+	return p
+}
+
 // over returns the role of p for an owner. If it is nobody, requests are answered as if the owner
 // did not exist.
 func (c *Console) over(p *person, owner string) role {
@@ -310,9 +335,9 @@ func (c *Console) checkAlias(a *attempt) error {
 	moved := c.holderOfAll(c.withoutForeign(append([]string{alias}, c.resolver.AliasesThrough(alias)...), alias))
 	switch {
 	case !a.who.covers(moved):
-		return badInput(field, "This address has more rights than you. Only an operator can change where its mail goes.")
+		return lackOfRights(field, "This address has more rights than you. Only an operator can change where its mail goes.")
 	case moved.highest() != nobody && !c.may(a.who, a.Owner, peopleRight):
-		return badInput(field, "This address belongs to an admin or the helpdesk. Only those who may appoint them can change where its mail goes.")
+		return lackOfRights(field, "This address belongs to an admin or the helpdesk. Only those who may appoint them can change where its mail goes.")
 	}
 	return nil
 }

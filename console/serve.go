@@ -116,6 +116,8 @@ type call struct {
 	who  *person          // nil: not signed in
 	json bool             // from a program
 	once provision.Result // what only this answer shows
+	// refused is true once the trail has a line about a change that the visitor may not make.
+	refused bool
 }
 
 // form returns a field of a form. Programs send JSON: see input.
@@ -151,12 +153,19 @@ type failure struct {
 	Field  string `json:"field,omitempty"` // the wrong field of the input
 	About  string `json:"-"`               // "link" or "message": the page adds advice about it
 	Proof  *proof `json:"proof,omitempty"` // the record that would prove a domain
+
+	forRights bool // the input is wrong only for this visitor
 }
 
 func (f *failure) Error() string { return f.Text }
 
 func badInput(field, text string) error {
 	return &failure{Status: http.StatusBadRequest, Text: text, Field: field}
+}
+
+// lackOfRights is badInput for what somebody with more rights could save.
+func lackOfRights(field, text string) error {
+	return &failure{Status: http.StatusBadRequest, Text: text, Field: field, forRights: true}
 }
 
 var (
@@ -240,6 +249,7 @@ func (c *Console) answer(e *endpoint, w http.ResponseWriter, r *http.Request, as
 	c.resolver.Refresh()
 	q := &call{Request: r, w: w, who: c.whoAsks(r), json: asJSON}
 	result, err := c.result(e, q)
+	c.logRefusedRequest(e, q, err)
 	to, redirects := result.(redirect)
 	file, downloads := result.(download)
 	switch {

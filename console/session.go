@@ -40,6 +40,7 @@ type pass struct {
 	Role    string `json:"r,omitempty"` // without a mailbox
 	Tenant  string `json:"t,omitempty"`
 	Home    string `json:"h,omitempty"` // see homeOf
+	Way     way    `json:"w,omitempty"` // "": an older pod has made it
 	Until   int64  `json:"u"`           // Unix seconds
 }
 
@@ -66,7 +67,7 @@ func (c *Console) open(purpose, sealed string) (p pass, ok bool) {
 // for 15 minutes. "sluice console" prints it, and so does a program that starts without a secret. of
 // is a mailbox for the role user, and a tenant for helpdesk and admin ("": domains without one).
 func (c *Console) SignInLink(as, of string) (string, error) {
-	p := pass{Role: as}
+	p := pass{Role: as, Way: byHost}
 	switch roleNamed(as) {
 	case nobody:
 		return "", badInput("role", "The roles are user, helpdesk, admin and operator.")
@@ -75,7 +76,7 @@ func (c *Console) SignInLink(as, of string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		p = pass{Mailbox: address}
+		p = pass{Mailbox: address, Way: byHost}
 	case helpdesk, admin:
 		p.Tenant = strings.TrimPrefix(of, policy.TenantOwner)
 		if _, ok := c.tenantOf(policy.TenantOwner + p.Tenant); !ok {
@@ -89,13 +90,15 @@ func (c *Console) SignInLink(as, of string) (string, error) {
 // have it and older pods compare it, so it keeps the former name of the program. Pages show view.Author.
 const linkAuthor = "proxy console"
 
-// holder returns the person to whom a pass belongs.
+// holder returns the person to whom a pass belongs, or nil if its way in is closed.
 func (c *Console) holder(p pass) *person {
 	if p.Mailbox != "" {
-		return c.personAt(p.Mailbox)
+		return c.limitTo(p.way(), c.personAt(p.Mailbox))
 	}
-	return c.appointed(linkAuthor, roleNamed(p.Role), p.Tenant)
+	return c.limitTo(p.way(), c.appointed(linkAuthor, roleNamed(p.Role), p.Tenant))
 }
+
+func (p pass) way() way { return cmp.Or(p.Way, byMail) }
 
 // appointed returns a person with a role but without a mailbox.
 func (c *Console) appointed(name string, r role, tenant string) *person {

@@ -232,15 +232,16 @@ func (c *Console) patch(q *call, owner string, in map[string]json.RawMessage) er
 	return c.save(q, all)
 }
 
-// changesFor returns the changes that p asks for with the JSON of some settings.
-func (c *Console) changesFor(p *person, owner string, in map[string]json.RawMessage) (all []settings.Change, _ error) {
-	allowed := c.mayChange(p, owner)
+// changesFor returns the changes that a request asks for with the JSON of some settings.
+func (c *Console) changesFor(q *call, owner string, in map[string]json.RawMessage) (all []settings.Change, _ error) {
+	allowed := c.mayChange(q.who, owner)
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		i := slices.IndexFunc(settable, func(s setting) bool { return s.name == name })
 		if i < 0 {
 			return nil, badInput(name, noSetting)
 		}
 		if !allowed[name] {
+			c.logRefusal(q, settings.Change{Owner: owner, Kind: settable[i].kind}, errForbidden)
 			return nil, errForbidden
 		}
 		s, raw := &settable[i], in[name]

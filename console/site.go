@@ -111,7 +111,7 @@ type Status struct {
 
 // A Layer is a defence that an operator turns on. All texts but Name are for people.
 type Layer struct {
-	Name    string `json:"name"` // lists, antivirus, greylisting, reports or learning
+	Name    string `json:"name"` // lists, antivirus, greylisting, reports, learning or second_factor
 	Title   string `json:"title"`
 	On      bool   `json:"on"`
 	How     string `json:"how"`     // what is missing while it is off, and what to do

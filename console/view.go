@@ -22,7 +22,8 @@ import (
 
 // A view is the data of a page's template. Its methods turn facts into text for people.
 type view struct {
-	Data any // from the handler
+	Data  any          // from the handler
+	Offer *issuerOffer // nil: the reader has all his rights
 
 	call    *call
 	console *Console
@@ -35,7 +36,7 @@ type view struct {
 }
 
 func (c *Console) newView(q *call, page string, data any) *view {
-	v := &view{Data: data, call: q, console: c, reader: c.readerOf(q, data)}
+	v := &view{Data: data, Offer: c.offerIssuer(q), call: q, console: c, reader: c.readerOf(q, data)}
 	v.speak(page)
 	v.now = c.Now().In(cmp.Or(v.tenant().Zone, time.UTC))
 	return v
@@ -56,7 +57,9 @@ func (v *view) Who() string {
 }
 
 // Author returns the name of a person as pages show it.
-func (v *view) Author(name string) string {
+func (v *view) Author(name string) string { return nameAuthor(name) }
+
+func nameAuthor(name string) string {
 	if name == linkAuthor {
 		return "sluice console"
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"sluice/internal/tenant/audit"
 )
 
 // An Invalid is the error for a change that cannot be made. Reason is for the person who wanted
@@ -34,6 +36,7 @@ func (b *Book) Put(ctx context.Context, who string, changes ...Change) error {
 		return err
 	}
 	cleared, wanted := b.clearBelow(all)
+	audit.Note(ctx, listForTrail(wanted)...)
 	if wanted, err = b.effective(wanted); err != nil || len(wanted) == 0 {
 		return err
 	}
@@ -67,9 +70,10 @@ func (b *Book) write(ctx context.Context, who string, first, second []checked) e
 type checked struct {
 	Change
 	kind     *kind
-	index    int   // among the arguments of Put
-	replaces int64 // the time of the record in force; 0: none
-	needless bool  // it would change nothing
+	index    int    // among the arguments of Put
+	replaces int64  // the time of the record in force; 0: none
+	before   string // the value in force
+	needless bool   // it would change nothing
 }
 
 // effective returns the changes that have an effect, or an *Invalid if there is no room for them.
@@ -127,7 +131,8 @@ func (b *Book) compareWithNow(changes []checked, now int64) {
 		}
 		old, ok := stands[string(rune(c.kind.number))+c.Name]
 		if holds := ok && old.holds(now); holds {
-			c.needless = string(old.value) == c.Value && c.Until.IsZero() && old.until == 0
+			c.before = string(old.value)
+			c.needless = c.before == c.Value && c.Until.IsZero() && old.until == 0
 		} else {
 			c.needless = c.Value == ""
 		}

@@ -29,12 +29,16 @@ func (g *together) followDirectory() {
 		g.api(0, "PATCH /settings/tenant:", fmt.Sprintf(`{"recipients": "listed", "ldap": {"url": %q, "ca": %q, "bind": %q, "password": %q, "base": %q, "every": "1s"}}`,
 			server.LDAP, smtptest.TheCA().PEM(), smtptest.SlapdBind, password, smtptest.SlapdBase), nil)
 	}
+	g.takeTrail()
 	set(smtptest.SlapdPassword)
 	for pod := range g.pods {
 		g.awaitReply("550 5.1.1", pod, "a@directory.test", "unlisted@y.test", "unknown")
 	}
 	g.wantReply("451 ", 1, "a@directory.test", "further@y.test", "our offer")
 	g.awaitHeld(2, "listed@y.test", 1)
+	if got := g.takeTrail(); !slices.Equal(got, []string{"change command ldap true", "change command recipients true", "change ldap mailboxes true"}) {
+		g.t.Errorf("the pods have written %q", got)
+	}
 
 	// Whichever pod reads, another goes on after it is killed, and puts back what was removed by hand.
 	hasAnn := func(pod int) bool {

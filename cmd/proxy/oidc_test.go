@@ -6,21 +6,30 @@ import (
 	"net/http/cookiejar"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"sluice/console"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/oidc/oidctest"
+	"sluice/internal/testkit/proxytest"
 	"sluice/internal/testkit/smtptest"
 )
+
+// newBrowser returns a client that keeps cookies, and follows no redirect.
+func newBrowser(t *testing.T) *http.Client {
+	jar, _ := cookiejar.New(nil)
+	browser := &http.Client{Jar: jar, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	t.Cleanup(browser.CloseIdleConnections)
+	return browser
+}
 
 // signOnByIssuer is a row of TestPodsTogether.
 func (g *together) signOnByIssuer() {
 	issuer := oidctest.Start(g.t)
 	source := oidc.Source{Issuer: issuer.URL, ClientID: oidctest.ClientID, ClientSecret: "wrong", CA: string(smtptest.TheCA().PEM())}
-	jar, _ := cookiejar.New(nil)
-	browser := http.Client{Jar: jar, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	defer browser.CloseIdleConnections()
+	browser := newBrowser(g.t)
 	done := func(answer *http.Response, err error) *http.Response {
 		if err != nil {
 			g.t.Fatal(err)
@@ -45,6 +54,12 @@ func (g *together) signOnByIssuer() {
 	g.api(0, "PATCH /settings/tenant:", `{"oidc": `+source.Text()+"}", nil)
 	g.await("a refusal of the secret", func() bool { return signOn() == http.StatusServiceUnavailable })
 	g.awaitProblem(2, issuer.URL+" signs nobody in")
+	source.Required = oidc.Staff
+	g.api(0, "PATCH /settings/tenant:", `{"oidc": `+source.Text()+"}", nil)
+	g.await("the way in on the status page", func() bool {
+		signOn()
+		return slices.ContainsFunc(g.status(2).Problems, func(p console.Problem) bool { return strings.Contains(p.Remedy, `"sluice console" on the host`) })
+	})
 	source.ClientSecret = oidctest.ClientSecret
 	g.api(0, "PATCH /settings/tenant:", `{"oidc": `+source.Text()+"}", nil)
 	g.await("a sign-in", func() bool { return signOn() == http.StatusSeeOther })
@@ -70,6 +85,9 @@ tenants:
     domains: [clinic.test]
     oidc: {issuer: %q, ca: %[4]q, client_id: sluice, client_secret: s3cret}
 `, smtptest.FreeAddr(t), smtptest.StartDNS(t).Addr, issuer.URL, ca, issuer.URL+"/"))
+	topFile := filepath.Join(folder, "top.yaml")
+	writeFile(t, topFile, proxytest.ReadFile(t, file)+`oidc: {issuer: "https://id.test", client_id: a, client_secret: s3cret, required: staff}`)
+	top := []string{"check-config", topFile}
 	for _, c := range []struct {
 		args []string
 		code int
@@ -79,6 +97,13 @@ tenants:
 		{[]string{"config", "dump", "--config", file}, 0, "client_secret"},
 		{[]string{"check-config", file, "--set", "oidc.issuer=https://id.test"}, 1, `"client_id": it is missing`},
 		{[]string{"check-config", file, "--set", "oidc.issuer=" + issuer.URL, "--set", "oidc.ca=" + file}, 1, "no certificate"},
+		{[]string{"check-config", file, "--set", "oidc.required=staff"}, 1, `"issuer": write https://HOST`},
+		{append(top, "--set", "console.operators=ops@school.test"), 1, "locks out the operator ops@school.test"},
+		{append(top, "--set", "console.operators=ops@abroad.test"), 0, ""},
+		{append(top, "--set", "helpdesk=desk@school.test"), 0, "desk@school.test cannot use his role"},
+		{[]string{"check-config", file, "--set", "tenants.0.oidc.required=staff", "--set", "console.operators=ops@school.test"}, 0, ""},
+		{[]string{"check-config", file, "--set", "tenants.0.oidc.required=everybody", "--set", "console.operators=ops@school.test"}, 1, "locks out"},
+		{[]string{"check-config", file, "--set", "tenants.0.oidc.required=staff", "--set", "tenants.0.admins=it@clinic.test"}, 0, "it@clinic.test cannot use his role"},
 		{[]string{"check-config", file, "--connect"}, 1, "issuer " + issuer.URL + " of school: answers"}, // the mail server is down
 		{[]string{"check-config", file, "--connect"}, 1, "of clinic: discovery: it calls itself"},
 	} {

@@ -33,6 +33,7 @@ var togetherRows = []togetherRow{
 	{"sender of a report", (*together).traceReport},
 	{"report from a story", (*together).reportStory},
 	{"single sign-on", (*together).signOnByIssuer},
+	{"trail", (*together).logChangesOnce},
 	{"greylisting", (*together).greylistSender},
 	{"known sender", (*together).knowSender},
 	{"forgery and allow by From", (*together).stopForgery},

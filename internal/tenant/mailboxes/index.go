@@ -50,6 +50,7 @@ func (x *Index) SetRules(r Rules) { x.rules.Store(&r) }
 type shelf struct {
 	sorted  *btree.BTreeG[string] // addresses
 	domains map[string][2]int     // the number of entries, by Source
+	roles   int                   // the number of entries with one
 	sum     uint64                // of the hashes of the directory's entries
 }
 
@@ -108,6 +109,9 @@ func (x *Index) count(c Change, n int) {
 	if s == nil {
 		s = &shelf{sorted: btree.NewWithFreeListG(16, btree.Less[string](), freeNodes), domains: map[string][2]int{}}
 		x.tenants[e.tenant] = s
+	}
+	if e.role != "" {
+		s.roles += n
 	}
 	domain := policy.DomainOf(c.Address)
 	counts := s.domains[domain]
@@ -283,4 +287,11 @@ func (x *Index) Decides(tenant, domain string, tenantOf func(domain string) stri
 	}
 	has, current := rules.Reading(tenant, sum)
 	return !has || current && counts[Directory] > 0
+}
+
+// HasRoles reports whether an entry of a tenant gives a role.
+func (x *Index) HasRoles(tenant string) bool {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return x.tenants[tenant] != nil && x.tenants[tenant].roles > 0
 }

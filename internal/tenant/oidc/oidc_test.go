@@ -1,6 +1,7 @@
 package oidc
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -292,5 +293,19 @@ func TestWrongCodesAreLimited(t *testing.T) {
 	s.clock = s.clock.Add(time.Minute)
 	if _, err := s.signIn(t, claims{"email": ann}, nil, nil); err != nil {
 		t.Errorf("a minute later: %v", err)
+	}
+}
+
+func TestOlderPodsReadAStoredSource(t *testing.T) {
+	s := Source{Issuer: "https://id.test", ClientID: "a", ClientSecret: "b", Required: Staff}
+	var older struct {
+		Issuer       string `json:"issuer"`
+		ClientID     string `json:"client_id"`
+		ClientSecret string `json:"client_secret"`
+	}
+	d := json.NewDecoder(strings.NewReader(s.Stored()))
+	d.DisallowUnknownFields()
+	if got, wrong := Parse(s.Stored()); got != s || wrong != nil || d.Decode(&older) != nil || older.ClientSecret != "b" {
+		t.Errorf("%s is %v here, and %v for older pods", s.Stored(), got, older)
 	}
 }

@@ -16,6 +16,8 @@ type Source struct {
 	ClientID     string `json:"client_id"`
 	ClientSecret string `json:"client_secret,omitempty"`
 	Claim        string `json:"claim,omitempty"` // "": email
+	// Required is not in the stored object: see Stored.
+	Required Required `json:"required,omitempty"`
 	// CA is PEM text; "": the system's authorities. It comes last, so that the issuer and its secret are in
 	// the same record if the text is split.
 	CA string `json:"ca,omitempty"`
@@ -40,7 +42,12 @@ func Parse(text string) (s Source, _ *SettingError) {
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return Source{}, &SettingError{wrong.Field, "this value has the wrong type"}
 	} else if err != nil {
-		return Source{}, &SettingError{"", "the keys are issuer, client_id, client_secret, claim and ca"}
+		return Source{}, &SettingError{"", "the keys are issuer, client_id, client_secret, claim, ca and required"}
+	}
+	if d.More() {
+		var more addition
+		_ = d.Decode(&more) // Stored has written it
+		s.Required = more.Required
 	}
 	return s, nil
 }
@@ -49,6 +56,22 @@ func Parse(text string) (s Source, _ *SettingError) {
 func (s Source) Text() string {
 	text, _ := json.Marshal(s) // only strings
 	return string(text)
+}
+
+// An addition has the keys that older pods do not know.
+type addition struct {
+	Required Required `json:"required"`
+}
+
+// Stored is Text for the stores. Older pods refuse an object with an unknown key, but read only the first of two.
+func (s Source) Stored() string {
+	if !s.Required.CoversStaff() {
+		s.Required = ""
+		return s.Text()
+	}
+	more, _ := json.Marshal(addition{s.Required}) // only a string
+	s.Required = ""
+	return s.Text() + string(more)
 }
 
 // Check returns all that is wrong with s.
@@ -71,6 +94,9 @@ func (s Source) Check() (all []SettingError) {
 	}
 	if s.isGoogle() && s.claim() != defaultClaim {
 		fail("claim", "Google verifies only email")
+	}
+	if !slices.Contains([]Required{"", Nobody, Staff, Everybody}, s.Required) {
+		fail("required", "write nobody, staff or everybody")
 	}
 	if len(s.CA) > maxCA {
 		fail("ca", "it has more than 12 KiB; give only the issuer's authority")

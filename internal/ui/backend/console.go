@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"sluice/internal/stats"
+	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/provision"
@@ -22,6 +23,7 @@ type Site[Tenant, DNSRecord any] interface {
 	Provisioned
 	Directories
 	SignOn
+	Audited
 	Counts
 	Partial
 	Relay
@@ -86,6 +88,12 @@ type Directories interface {
 type SignOn interface {
 	// Issuers returns nil if there is none.
 	Issuers() *oidc.Issuers
+}
+
+// Audited logs sign-ins, changes and access.
+type Audited interface {
+	// Trail returns nil if there is none.
+	Trail() *audit.Trail
 }
 
 // Counts counts mail.

@@ -8,7 +8,9 @@ import (
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
+	"sluice/internal/tenant/audit"
 	"sluice/policy"
+	"sluice/settings"
 )
 
 // openConsole sets p.console.
@@ -57,6 +59,7 @@ func (p *Proxy) serveSignIn(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusBadRequest, err.Error())
 		return
 	}
+	p.logCommand(r, audit.Change{Kind: settings.SignIn, Name: r.URL.Query().Get("for"), After: r.URL.Query().Get("as")})
 	answer(w, http.StatusOK, link)
 }
 

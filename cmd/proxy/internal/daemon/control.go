@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"sluice/config"
+	"sluice/internal/tenant/audit"
 )
 
 // controlHandler answers the requests of commands such as "sluice reload".
@@ -75,12 +76,14 @@ func answerJSON(w http.ResponseWriter, value any) {
 	_ = json.NewEncoder(w).Encode(value) // fails if the client has gone
 }
 
-func (p *Proxy) serveReload(w http.ResponseWriter, _ *http.Request) {
+func (p *Proxy) serveReload(w http.ResponseWriter, r *http.Request) {
+	before := p.site.Config().Hash
 	hash, err := p.reload()
 	if err != nil {
 		answer(w, http.StatusConflict, err.Error())
 		return
 	}
+	p.logCommand(r, audit.Change{Kind: "reload", Before: before, After: p.site.Config().Hash})
 	answer(w, http.StatusOK, hash)
 }
 
@@ -96,7 +99,9 @@ func (p *Proxy) serveListAdd(w http.ResponseWriter, r *http.Request) {
 	life, err := config.ParseDuration(cmp.Or(r.Form.Get("for"), defaultListTime))
 	warning := ""
 	if err == nil {
-		warning, err = p.lists.addTyped(r.Form.Get("list"), strings.TrimSpace(r.Form.Get("entry")), life)
+		var made []audit.Change
+		warning, err = p.lists.addTyped(audit.Collect(r.Context(), &made), r.Form.Get("list"), strings.TrimSpace(r.Form.Get("entry")), life)
+		p.logCommand(r, made...)
 	}
 	if err != nil {
 		answer(w, statusFor(err, http.StatusBadRequest), err.Error())
@@ -107,7 +112,9 @@ func (p *Proxy) serveListAdd(w http.ResponseWriter, r *http.Request) {
 }
 
 func (p *Proxy) serveListRemove(w http.ResponseWriter, r *http.Request) {
-	if err := p.lists.removeTyped(strings.TrimSpace(r.URL.Query().Get("entry"))); err != nil {
+	var made []audit.Change
+	err := p.lists.removeTyped(audit.Collect(r.Context(), &made), strings.TrimSpace(r.URL.Query().Get("entry")))
+	if p.logCommand(r, made...); err != nil {
 		answer(w, statusFor(err, http.StatusNotFound), err.Error())
 		return
 	}

@@ -103,13 +103,13 @@ func TestListsByCommand(t *testing.T) {
 	if listed("a@spam.test") != policy.Blocked {
 		t.Error("a reload forgets the lists")
 	}
-	if err := p.lists.removeFromList("spam.test"); err != nil || listed("a@spam.test") != policy.Unlisted {
+	if err := p.lists.removeFromList(t.Context(), "spam.test"); err != nil || listed("a@spam.test") != policy.Unlisted {
 		t.Errorf("removed: %v, %d", err, listed("a@spam.test"))
 	}
-	if _, err := p.lists.addTyped("block", "A <a@x.test>; @spam.test", time.Hour); err != nil || listed("a@x.test") != policy.Blocked || listed("a@spam.test") != policy.Blocked {
+	if _, err := p.lists.addTyped(t.Context(), "block", "A <a@x.test>; @spam.test", time.Hour); err != nil || listed("a@x.test") != policy.Blocked || listed("a@spam.test") != policy.Blocked {
 		t.Errorf("two entries at once: %v", err)
 	}
-	if err := p.lists.removeTyped("A <a@x.test>; @spam.test"); err != nil || listed("a@x.test") != policy.Unlisted || listed("a@spam.test") != policy.Unlisted {
+	if err := p.lists.removeTyped(t.Context(), "A <a@x.test>; @spam.test"); err != nil || listed("a@x.test") != policy.Unlisted || listed("a@spam.test") != policy.Unlisted {
 		t.Errorf("removed as they were added: %v", err)
 	}
 	if warning, _ := p.lists.addToList("allow", "y.test", time.Hour); warning == "" {

@@ -5,6 +5,7 @@ import (
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
+	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/mailboxes"
 )
@@ -23,7 +24,11 @@ func (p *Proxy) openDirectories(site.Config) (service, error) {
 			return mailboxes.List{Index: index, Tenant: tenant, Owns: owns}, p.console.ReservedIn(tenant)
 		},
 		Save: func(ctx context.Context, plan *mailboxes.Plan) error {
-			return p.site.Book().PutMailboxes(ctx, directoryAuthor, plan)
+			err := p.site.Book().PutMailboxes(ctx, directoryAuthor, plan)
+			if err == nil {
+				s.Trail().Changed(audit.Actor{Who: directoryAuthor}, plan.CountChanges()...)
+			}
+			return err
 		},
 		Ready: func() bool { return p.unready.Load() == nil && !s.Incomplete() },
 	})

@@ -15,6 +15,7 @@ import (
 	"sluice/filter/dnsbl"
 	"sluice/internal/filter/sender"
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/tenant/audit"
 )
 
 // SenderFacts are all facts about a sender.
@@ -120,5 +121,6 @@ func (p *Proxy) serveForget(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusServiceUnavailable, "not forgotten: "+err.Error())
 		return
 	}
+	p.logCommand(r, audit.Change{Kind: "forget", Name: r.URL.Query().Get("subject"), After: "yes"})
 	answer(w, http.StatusOK, "forgotten: "+sender)
 }

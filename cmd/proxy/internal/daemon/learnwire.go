@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"sluice/internal/filter/learning"
+	"sluice/internal/tenant/audit"
 )
 
 // A LessonFrame is a line of JSON in the body of
@@ -67,6 +68,7 @@ func (p *Proxy) serveLesson(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusConflict, "nothing was learned: "+err.Error())
 		return
 	}
+	p.logCommand(r, audit.Change{Tenant: o.Tenant, Kind: "learn", Name: fmt.Sprintf("%d good, %d spam", summary.Taken.Good, summary.Taken.Spam), After: describeDoing("yes", o.Undo)})
 	answerJSON(w, summary)
 }
 

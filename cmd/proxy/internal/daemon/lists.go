@@ -17,6 +17,7 @@ import (
 	"sluice/console"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/parse/addrlist"
+	"sluice/internal/tenant/audit"
 	"sluice/policy"
 )
 
@@ -158,7 +159,7 @@ func ReadEntries(list, text string) (entries, warnings []string, err error) {
 }
 
 // addTyped adds the entries in a text on all pods, or none if one of them is wrong.
-func (c *commandLists) addTyped(list, text string, life time.Duration) (warning string, err error) {
+func (c *commandLists) addTyped(ctx context.Context, list, text string, life time.Duration) (warning string, err error) {
 	entries, warnings, err := ReadEntries(list, text)
 	if err != nil {
 		return "", err
@@ -179,6 +180,7 @@ func (c *commandLists) addTyped(list, text string, life time.Duration) (warning 
 		if err != nil {
 			return "", err
 		}
+		audit.Note(ctx, audit.Change{Kind: list, Name: entry, After: config.FormatDuration(life)})
 		if warning != "" {
 			warnings = append(warnings, warning)
 		}
@@ -187,16 +189,16 @@ func (c *commandLists) addTyped(list, text string, life time.Duration) (warning 
 }
 
 // removeTyped removes the entry that is written so, or else the entries that addTyped finds in the text.
-func (c *commandLists) removeTyped(text string) error {
+func (c *commandLists) removeTyped(ctx context.Context, text string) error {
 	_, notExact := entryKey(text)
 	if notExact == nil {
-		if err := c.removeFromList(text); !errors.Is(err, errNotListed) {
+		if err := c.removeFromList(ctx, text); !errors.Is(err, errNotListed) {
 			return err
 		}
 	}
 	entries, _, err := ReadEntries("", text)
 	for _, entry := range entries {
-		if failed := c.removeFromList(entry); failed != nil && len(entries) > 1 {
+		if failed := c.removeFromList(ctx, entry); failed != nil && len(entries) > 1 {
 			err = errors.Join(err, fmt.Errorf("%s: %w", entry, failed))
 		} else if failed != nil {
 			err = failed
@@ -231,12 +233,12 @@ func (c *commandLists) addToList(list, entry string, life time.Duration) (warnin
 }
 
 // removeFromList removes an entry on all pods.
-func (c *commandLists) removeFromList(entry string) error {
+func (c *commandLists) removeFromList(ctx context.Context, entry string) error {
 	key, err := entryKey(entry)
 	if err != nil {
 		return err
 	}
-	_, listed, err := c.pod.Lookup(context.Background(), listRegister, key)
+	value, listed, err := c.pod.Lookup(context.Background(), listRegister, key)
 	switch {
 	case err != nil:
 		return fmt.Errorf("not removed: %w", err)
@@ -249,6 +251,8 @@ func (c *commandLists) removeFromList(entry string) error {
 	if err := c.pod.Save(context.Background(), listRegister, key, nil, 0); err != nil {
 		return c.keeper.explainDelay("not removed", err)
 	}
+	list, _, _ := strings.Cut(string(value), " ")
+	audit.Note(ctx, audit.Change{Kind: cmp.Or(list, "lists"), Name: entry, Before: "yes"})
 	c.renewLists()
 	return nil
 }

@@ -31,13 +31,40 @@ const maxIssuerProblems = 10
 
 // issuerProblems returns the lines about issuers for the status page.
 func (p *Proxy) issuerProblems() (all []console.Problem) {
-	const remedy = "People can sign in with a link by mail meanwhile. This line goes when signing in works again, or an hour after the last failure."
+	const goes = " This line goes when signing in works again, or an hour after the last failure."
 	failures := p.site.Issuers().Failures()
 	for _, f := range failures[:min(len(failures), maxIssuerProblems)] {
-		all = append(all, console.Problem{What: fmt.Sprintf("The issuer %s signs nobody in: %v", NameIssuer(f.Issuer, f.Tenant), f.Err), Remedy: remedy, Soon: true})
+		remedy := "People can sign in with a link by mail meanwhile."
+		if p.site.Issuers().Required(f.Tenant).CoversStaff() {
+			remedy = `Meanwhile "sluice console" on the host is the way in for all whom oidc.required names. Mail is not affected.`
+		}
+		all = append(all, console.Problem{What: fmt.Sprintf("The issuer %s signs nobody in: %v", NameIssuer(f.Issuer, f.Tenant), f.Err), Remedy: remedy + goes, Soon: true})
 	}
 	if more := len(failures) - len(all); more > 0 {
 		all = append(all, console.Problem{What: fmt.Sprintf("Further issuers that sign nobody in: %d", more), Remedy: "The log names them.", Soon: true})
 	}
+	for _, address := range p.site.ListLockedOut() {
+		all = append(all, console.Problem{
+			What: "Because of oidc.required, the operator " + address + " cannot sign in with his rights", Soon: true,
+			Remedy: `His mailbox is in a tenant, whose issuer gives no rights beyond it. Name him by an address outside of all tenants. Until then "sluice console" is his way in.`,
+		})
+	}
 	return all
+}
+
+// describeSecondFactor returns the layer that keeps a stolen mailbox password from opening the vault, if there is one.
+func (p *Proxy) describeSecondFactor() []console.Layer {
+	if p.site.Parts.Vault == nil {
+		return nil
+	}
+	tenant, found := p.site.FindStaffByMail()
+	whose := "Staff"
+	if tenant != "" {
+		whose = "Staff of " + tenant
+	}
+	return []console.Layer{{
+		Name: "second_factor", Title: "Second factor for staff", On: !found,
+		How:     whose + " can sign in with a link by mail, so one stolen mailbox password opens other people's mail in the vault. Require single sign-on of them.",
+		Setting: "oidc: {required: staff}", Page: "docs/howto/single-sign-on.md",
+	}}
 }

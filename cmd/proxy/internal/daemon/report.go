@@ -19,6 +19,7 @@ import (
 	"sluice/filter"
 	"sluice/fingerprint"
 	"sluice/internal/parse/mailfile"
+	"sluice/internal/tenant/audit"
 	"sluice/policy"
 	"sluice/reports"
 	"sluice/stream"
@@ -136,6 +137,9 @@ func (p *Proxy) serveReport(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		answer(w, http.StatusServiceUnavailable, err.Error())
 	default:
+		if by == "" { // it decides for everybody
+			p.logCommand(r, audit.Change{Kind: "report", Name: done.Campaign, After: describeDoing(as, report.Undo)})
+		}
 		answerJSON(w, Reported{Campaign: done.Campaign, State: done.State, Traced: traced})
 	}
 }

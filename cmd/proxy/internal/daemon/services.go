@@ -31,6 +31,7 @@ var table = []row{
 	{"sessions", (*Proxy).openSessions},
 	{"stores", (*Proxy).openStores},
 	{"settings", (*Proxy).openSettings},
+	{"trail", (*Proxy).openTrail},
 	{"signing", (*Proxy).openSigning},
 	{"encryption", (*Proxy).openEncryption},
 	{"fingerprints", (*Proxy).openCampaigns},

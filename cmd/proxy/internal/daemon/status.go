@@ -69,6 +69,7 @@ func (p *Proxy) gatherStatus(ctx context.Context) console.Status {
 	members := p.pod.Members()
 	all := console.Status{Problems: []console.Problem{}, Pods: []console.Pod{}, Servers: []console.Peer{}, Engines: []console.Peer{}, Stores: []console.Peer{}}
 	all.Restart, all.Layers = describeLoss(p.site.Config()), describeLayers(p.site.Config(), p.learner)
+	all.Layers = append(all.Layers, p.describeSecondFactor()...)
 	add := func(m cluster.Member, r *report) {
 		pod := console.Pod{Name: m.Name, Address: m.Address, OK: r != nil}
 		if r == nil {

@@ -21,6 +21,7 @@ import (
 	"sluice/dns"
 	"sluice/internal/filter/abuse"
 	"sluice/internal/stats"
+	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/ui/backend"
@@ -66,6 +67,7 @@ type Parts struct {
 	Counter     *stats.Counter
 	Issuers     *oidc.Issuers
 	Directories *directory.Follower
+	Trail       *audit.Trail
 
 	// Status asks all pods how they are.
 	Status func(context.Context) console.Status

@@ -1,0 +1,37 @@
+package site
+
+import (
+	"slices"
+
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/internal/tenant/audit"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// Trail implements backend.Audited.
+func (s *Site) Trail() *audit.Trail { return s.Parts.Trail }
+
+// FindStaffByMail returns the first tenant with staff who can sign in by mail. "" is the top level.
+func (s *Site) FindStaffByMail() (tenant string, found bool) {
+	for _, name := range slices.Concat([]string{""}, s.Policy().Tenants()) {
+		if s.hasStaff(name) && !s.Issuers().Required(name).CoversStaff() {
+			return name, true
+		}
+	}
+	return "", false
+}
+
+func (s *Site) hasStaff(tenant string) bool {
+	t, owner := s.tenantIndex().written(tenant), policy.TenantOwner+tenant
+	return t != nil && len(t.Admins)+len(t.Helpdesk) > 0 || tenant == "" && len(s.conf().Console.Operators) > 0 ||
+		len(s.book.Of(owner, settings.Admin))+len(s.book.Of(owner, settings.Helpdesk)) > 0 || s.book.MailboxIndex().HasRoles(tenant)
+}
+
+// ListLockedOut returns the operators who cannot sign in with their rights, because of oidc.required.
+func (s *Site) ListLockedOut() []string {
+	return slices.DeleteFunc(s.Operators(), func(address string) bool {
+		_, found := assemble.FindLockOut(s.Policy(), address, s.Issuers().Required)
+		return !found
+	})
+}

@@ -1,0 +1,100 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"sluice/internal/tenant/audit"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+func (q *call) actor() audit.Actor {
+	return audit.Actor{Who: nameAuthor(q.who.name), Peer: q.RemoteAddr}
+}
+
+// logSignIn writes the line for a session that begins.
+func (c *Console) logSignIn(q *call, p *person, by way) {
+	s := audit.SignIn{Role: p.highest().String(), Way: string(by), OK: true}
+	s.Tenant, _ = c.tenantOf(p.mailbox)
+	if p.mailbox == "" {
+		for tenant := range p.tenants { // he has one at most
+			s.Tenant = tenant
+		}
+	}
+	c.site.Trail().SignIn(audit.Actor{Who: nameAuthor(p.name), Peer: q.RemoteAddr}, s)
+}
+
+// logNoSignIn writes the line for a sign-in that is refused. proven says whether a link or an issuer names the address.
+func (c *Console) logNoSignIn(peer, address string, by way, proven bool) {
+	tenant, _ := c.tenantOf(address)
+	c.site.Trail().SignIn(audit.Actor{Who: nameAuthor(address), Peer: peer}, audit.SignIn{Tenant: tenant, Way: string(by), Claimed: !proven})
+}
+
+// isVisit reports whether records of a kind are about a visit to mail. These have lines of their own.
+func isVisit(kind string) bool {
+	return slices.Contains([]string{settings.Read, settings.Search, settings.Download, settings.Restore, settings.Erase}, kind)
+}
+
+// logAccess writes the line for a visit to a mailbox's mail, unless it is the visitor's own. name is that of its record.
+func (c *Console) logAccess(q *call, mailbox, kind, name string) {
+	if c.owns(q.who, mailbox) {
+		return
+	}
+	if kind == settings.Search || name == mailbox {
+		name = ""
+	}
+	tenant, _ := c.tenantOf(mailbox)
+	c.site.Trail().Access(q.actor(), audit.Access{Tenant: tenant, Owner: mailbox, Kind: kind, ID: name})
+}
+
+// logChanges writes the lines for changes that were saved.
+func (c *Console) logChanges(q *call, saved []audit.Change) {
+	saved = slices.DeleteFunc(saved, func(s audit.Change) bool { return isVisit(s.Kind) })
+	saved = audit.Summarise(c.withTenants(saved))
+	c.site.Trail().Changed(q.actor(), saved...)
+}
+
+func (c *Console) withTenants(changes []audit.Change) []audit.Change {
+	for i, change := range changes {
+		if change.Kind == settings.Domain {
+			changes[i].Tenant = cmp.Or(change.After, change.Before)
+		} else if i > 0 && change.Owner == changes[i-1].Owner {
+			changes[i].Tenant = changes[i-1].Tenant
+		} else {
+			changes[i].Tenant, _ = c.tenantOf(change.Owner)
+		}
+	}
+	return changes
+}
+
+// logRefusal writes the line for a change, if err says that the visitor lacks the rights. A request gets one at most.
+// The value is left out: it has not been checked, and may be anything.
+func (c *Console) logRefusal(q *call, change settings.Change, err error) {
+	f, _ := errors.AsType[*failure](err)
+	if q.who == nil || q.refused || f == nil || f != errNotFound && !f.forRights && f.Status != http.StatusForbidden {
+		return
+	}
+	q.refused = true
+	if isVisit(change.Kind) {
+		change.Name = ""
+	}
+	c.site.Trail().Refused(q.actor(), c.withTenants([]audit.Change{{Owner: change.Owner, Kind: change.Kind, Name: change.Name}})[0])
+}
+
+// logRefusedRequest is logRefusal for a request that was refused before its changes were known. Their kind is then the
+// first part of its path.
+func (c *Console) logRefusedRequest(e *endpoint, q *call, err error) {
+	if err == nil || e.method == http.MethodGet || e.path == "/mail" || e.path == "/what-if" || e.path == "/login" {
+		return
+	}
+	kind, _, _ := strings.Cut(e.path[1:], "/")
+	owner := cmp.Or(q.PathValue("owner"), q.PathValue("mailbox"), q.PathValue("domain"))
+	if name := q.PathValue("name"); name != "" {
+		owner = policy.TenantOwner + name
+	}
+	c.logRefusal(q, settings.Change{Owner: plain(owner), Kind: kind}, err)
+}
