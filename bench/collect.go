@@ -51,7 +51,7 @@ var sources = []source{
 }
 
 func collectCommand(ctx context.Context, args []string) error {
-	fs := newFlags("collect", "Clones public mail with git, and lays it out for the command detect. That takes about 1 GB, and some of it is malware.")
+	fs := newFlags("collect", "Clones public mail with git, and lays it out for the command detect. That takes about 700 MB, and some of it is malware.")
 	folder := fs.String("folder", "", "gets good/NAME/, spam/NAME/ and clones/; required")
 	from := fs.String("from", "https://github.com", "address or folder below which git finds OWNER/REPOSITORY")
 	only := fs.String("only", "", "take only the collections with these names, separated by commas")
