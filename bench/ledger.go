@@ -31,6 +31,7 @@ func scenarios() []scenario {
 		{"handover", "SIGUSR2: listeners go to a new process", nothing, handoverScenario},
 		{"vault", "kill -9 while mail is held, released and drained, and a store fails", missingVersitygw, vaultScenario},
 		{"outgoing", "kill -9 while mail for several domains is relayed", nothing, outgoingScenario},
+		{"forwarding", "the same for forwarded mail: with and without SRS, and another tenant's", nothing, forwardingScenario},
 	}
 }
 

@@ -1,13 +1,16 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/emersion/go-msgauth/dkim"
 	"github.com/miekg/dns"
 )
 
@@ -22,7 +25,12 @@ func nameForeignDomain(n int) string { return fmt.Sprintf("far%d.test", n%foreig
 
 // outgoingScenario kills relay pods while a client with a queue sends signed mail for several
 // domains through them.
-func outgoingScenario(ctx context.Context, l *ledgerRun) error {
+func outgoingScenario(ctx context.Context, l *ledgerRun) error { return l.relay(ctx, false) }
+
+// forwardingScenario is outgoingScenario for a client that has not written its mail.
+func forwardingScenario(ctx context.Context, l *ledgerRun) error { return l.relay(ctx, true) }
+
+func (l *ledgerRun) relay(ctx context.Context, forwards bool) error {
 	names, err := startNameServer(ctx, "127.0.0.1")
 	if err != nil {
 		return err
@@ -36,11 +44,17 @@ func outgoingScenario(ctx context.Context, l *ledgerRun) error {
 		return err
 	}
 	records = append(records, key.record())
-	names.zone.Store(&records)
-	pods, err := makePods(l.folder, crewSize, podConfig{
+	config := podConfig{
 		Server: nobody, DNS: names.address, Tenant: "x.test",
 		Extra: key.relayYAML(`private_networks: [127.0.1.0/24], ports: {smtp: ` + port + `}`),
-	})
+	}
+	if forwards {
+		records = append(records, &dns.TXT{Hdr: headRecord("bench._domainkey.firm.test", dns.TypeTXT), Txt: []string{key.text[:200], key.text[200:]}})
+		config.Extra = strings.Replace(config.Extra, "outgoing: {", "outgoing: {rules: {outgoing.sender: {off: true}}, ", 1) +
+			"tenants: [{name: firm, domains: [firm.test]}]\n"
+	}
+	names.zone.Store(&records)
+	pods, err := makePods(l.folder, crewSize, config)
 	if err != nil {
 		return err
 	}
@@ -64,7 +78,11 @@ func outgoingScenario(ctx context.Context, l *ledgerRun) error {
 		if stop.Load() {
 			return mail{}, false
 		}
-		return l.post(n, kindOutgoing), true
+		m := l.post(n, kindOutgoing)
+		if forwards {
+			m = forwardMail(m, key)
+		}
+		return m, true
 	})
 	for err == nil && c.killed < l.kills {
 		err = c.killNext(ctx, 1)
@@ -78,6 +96,27 @@ func outgoingScenario(ctx context.Context, l *ledgerRun) error {
 	l.extra = append(l.extra, fmt.Sprintf("%d attempts were killed after their end of data; %d times a server deferred the data",
 		b.countKilledAttempts(), len(b.Refusals)))
 	return err
+}
+
+// forwardMail returns m as a server forwards it. By its number it has a foreign reverse-path, one by SRS, or that
+// of another tenant with his signature. The books ignore the fields above X-Ledger.
+func forwardMail(m mail, key signingKey) mail {
+	local, _, _ := strings.Cut(m.from, "@")
+	passage := "(author=proven)"
+	switch m.Number % 3 {
+	case 0:
+		m.from, passage = local+"@stranger.test", "(author=unproven)"
+	case 1:
+		m.from = "SRS0=ab12=QX=stranger=" + local + "@x.test"
+	default:
+		var signed bytes.Buffer
+		options := &dkim.SignOptions{Domain: "firm.test", Selector: "bench", Signer: key.private}
+		_ = dkim.Sign(&signed, bytes.NewReader(m.content), options) // else the audit finds the message refused
+		m.from, m.content = local+"@firm.test", signed.Bytes()
+	}
+	m.content = append([]byte("Received: from a.test by mx.test (Sluice) with ESMTP id 1.1 "+passage+"; Thu, 01 Jan 2026 00:00:00 +0000\r\n"), m.content...)
+	m.data = stuff(m.content)
+	return m
 }
 
 // post makes message n for one to three recipients, and enters it in the book.
