@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"sluice/internal/mail/dnsname"
 )
 
 // Rules about who sends outgoing mail.
@@ -66,6 +68,10 @@ func (sc *Scope) Outgoing() *OutgoingLimits {
 // SenderScope returns the effective policy of a tenant's outgoing mail from a reverse-path: that of
 // its mailbox or domain if these are the tenant's, and else the tenant's. The result is never nil.
 func (s *Snapshot) SenderScope(tenant string, from Mailbox) *Scope {
+	from.Domain, _ = dnsname.FindNearest(from.Domain, func(name string) (string, bool) { // for root@mail.y.test, that of root@y.test
+		_, ours := s.HolderOf(name)
+		return name, ours
+	})
 	if holder, ours := s.HolderOf(from.Domain); ours && holder == tenant {
 		for _, sc := range [...]*Scope{s.Scope(from), s.ofAddress(from)} { // an alias may lead to another tenant
 			if sc.Tenant == tenant {

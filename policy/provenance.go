@@ -1,5 +1,7 @@
 package policy
 
+import "sluice/internal/mail/dnsname"
+
 // A Direction says which way the mail of a session goes.
 type Direction uint8
 
@@ -38,13 +40,13 @@ func (s *Snapshot) ProvenanceOf(c *RelayClient) Provenance {
 	return Provenance{Direction: Outgoing, Client: c.Name, Tenant: c.Tenant, policy: s}
 }
 
-// Holds reports whether a domain is one of the relay client's tenant. It is false without a client,
-// and while that is Unproven.
+// Holds reports whether a domain is one of the relay client's tenant, or below one without being another
+// tenant's. It is false without a client, and while that is Unproven.
 func (p Provenance) Holds(domain string) bool {
 	if p.policy == nil || p.Unproven {
 		return false
 	}
-	tenant, ours := p.policy.HolderOf(domain)
+	tenant, ours := dnsname.FindNearest(domain, p.policy.HolderOf)
 	return ours && tenant == p.Tenant
 }
 

@@ -1,7 +1,6 @@
 package stream
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
@@ -64,16 +63,7 @@ func (a *authorship) learn(s sender.Sender, from *sender.From) {
 
 // readFrom reads the From fields of a header.
 func readFrom(header []byte) *sender.From {
-	var values [][]byte
-	for _, field := range fields(header) {
-		if isEmptyLine(field) {
-			break
-		}
-		if name, value := splitField(field); bytes.EqualFold(name, []byte("From")) {
-			values = append(values, value)
-		}
-	}
-	return sender.ReadFrom(values)
+	return sender.ReadFrom(rawValues(header, "From"))
 }
 
 // mailboxesIn returns the whole addresses in From.

@@ -26,7 +26,7 @@ type Relay struct {
 	// as each Copy needs transactions of its own, and again later. It must not wait. Nil: all get "".
 	CopyFor func(tenant string, to policy.Mailbox) string
 	// Prepare may change the Copies of a message that policy lets go, before any server gets an octet.
-	// It is called for our own mail to foreign domains too. After an error nobody gets the message, and
+	// It is called for our own mail too, of which a route of incoming mail takes only Fields. After an error nobody gets the message, and
 	// the client gets wire.ReplyFor(err). Nil: mail leaves as it came.
 	Prepare func(ctx context.Context, d *Departure) error
 	// Sent is called before the reply to a client's message that at least one recipient has, also if the client has to
@@ -43,13 +43,14 @@ type Departure struct {
 	Scope  *policy.Scope // the sender's
 	From   wire.Path
 	// Author is the address in From, in lower case and with A-labels. It is zero unless there is
-	// exactly one and it is the tenant's, or the mail is our own: then nothing may be signed.
+	// exactly one and it is the tenant's, or the mail is our own: then nothing may be signed. So it is if the
+	// message is forwarded, and came in without proof of From.
 	Author policy.Mailbox
 	// Copies has one element for each Name. Recipients who got the message at an earlier attempt are
 	// left out. Prepare may change the elements' last four fields, but not the slice.
 	Copies []*Copy
 
-	tx *transaction
+	tx *transaction // nil: the content cannot be replaced
 }
 
 // A Copy is what some recipients of a Departure get: Received and X-Sluice-Id, then Fields, then Content.
@@ -74,7 +75,7 @@ type Copy struct {
 // Reserve counts n octets against the memory for outgoing mail until the transaction ends, for content
 // that replaces the client's. If there is no room, it returns an error with 452 4.3.1.
 func (d *Departure) Reserve(n int64) error {
-	if !d.tx.addRoom(max(n, 0)) {
+	if d.tx != nil && !d.tx.addRoom(max(n, 0)) {
 		return &wire.ReplyError{Reply: wire.ReplyMemory}
 	}
 	return nil

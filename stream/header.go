@@ -29,6 +29,7 @@ type headerFacts struct {
 	// forgedAuthres has the place of each Authentication-Results field in our name: the offsets
 	// of its first octet and of the octet after its last CRLF.
 	forgedAuthres [][2]int
+	released      [][2]int // the same for X-Sluice-Released (releaseword.go)
 }
 
 // isDated reports whether two equal messages with this header are one message that was sent
@@ -93,6 +94,8 @@ func readHeader(p []byte, hostname string) headerFacts {
 			if bytes.EqualFold(authservID(value), []byte(hostname)) {
 				h.forgedAuthres = append(h.forgedAuthres, [2]int{at, at + len(field)})
 			}
+		case isReleasedField(field):
+			h.released = append(h.released, [2]int{at, at + len(field)})
 		}
 	}
 	return h
@@ -143,12 +146,20 @@ func splitField(field []byte) (name, value []byte) {
 // HeaderValues returns the values of all fields with this name in a header block, in order,
 // unfolded and decoded to UTF-8. The case of the name does not matter.
 func HeaderValues(block []byte, name string) (values []string) {
+	for _, value := range rawValues(block, name) {
+		values = append(values, strings.TrimSpace(string(mime.AppendWords(nil, value))))
+	}
+	return values
+}
+
+// rawValues is HeaderValues for the values as they stand.
+func rawValues(block []byte, name string) (values [][]byte) {
 	for _, field := range fields(block) {
 		if isEmptyLine(field) {
 			break
 		}
 		if n, value := splitField(field); bytes.EqualFold(n, []byte(name)) {
-			values = append(values, strings.TrimSpace(string(mime.AppendWords(nil, value))))
+			values = append(values, value)
 		}
 	}
 	return values

@@ -42,13 +42,14 @@ func (tx *transaction) judgeHeader() bool {
 	block := m.headerBlock()
 	m.facts = readHeader(block, tx.setup.Hostname)
 	if !tx.session.isIncoming() { // fields in our name are ours, or none of our business
-		m.facts.forgedAuthres = nil
+		m.facts.forgedAuthres, m.facts.released = nil, nil
 	}
 	if tx.session.isClient() {
 		m.facts.identity = dedup.ReadRelayedHeader(block)
 	}
-	if m.whole {
-		tx.judgeAuthor(block)
+	m.watch.blind = tx.session.isIncoming() && !m.header.found && (!m.complete || m.window.size > maxHeader)
+	if tx.refuseHiddenWord() || m.whole && !tx.judgeAuthor(block) || !m.whole && !tx.signOwn(block) {
+		return false
 	}
 	if slices.ContainsFunc(m.checked, func(r filter.Recipient) bool { return r.Scope.UserRules() }) {
 		m.block = bytes.Clone(block) // user rules may need it after it has been sent
@@ -57,10 +58,13 @@ func (tx *transaction) judgeHeader() bool {
 		tx.refuse(wire.ReplyHops, Rejected, "data", "smtp.loop")
 		return false
 	}
+	cuts := tx.findWords(block, m.facts.released)
 	if tx.setup.AuthresForged == RemoveAuthres && !tx.allInShadow() {
-		for _, place := range slices.Backward(m.facts.forgedAuthres) {
-			m.window.cut(place[0], place[1])
-		}
+		cuts = append(cuts, m.facts.forgedAuthres...)
+	}
+	slices.SortFunc(cuts, func(a, b [2]int) int { return b[0] - a[0] })
+	for _, place := range cuts {
+		m.window.cut(place[0], place[1])
 	}
 	return true
 }

@@ -45,6 +45,7 @@ type message struct {
 
 	header     headerEnd // where in the octets for the server the header ends
 	headerRead bool
+	watch      headerWatch
 	facts      headerFacts    // once the header was read
 	authorship authorship     // once policy has been asked
 	block      []byte         // the header block, kept only for user rules
@@ -137,8 +138,9 @@ var hashers = sync.Pool{New: func() any { return blake3.New() }}
 func (m *message) hashContent(p []byte) {
 	if !m.split.found {
 		seen := m.split.size
-		if m.split.scan(p); m.split.found {
-			rest := m.split.size - seen
+		m.split.scan(p)
+		rest := m.split.size - seen
+		if m.watch.scan(p[:rest]); m.split.found {
 			_, _ = m.hash.Write(p[:rest]) // never fails
 			m.hash.Sum(m.head[:0])
 			m.hash.Reset()

@@ -98,19 +98,36 @@ func (tx *transaction) isReport(to wire.Path) bool {
 	return tx.setup.Local != nil && tx.setup.Local.Takes(target)
 }
 
-// judgeAuthor finds out whether From is exactly one address that may be signed for.
-func (tx *transaction) judgeAuthor(block []byte) {
+// judgeAuthor finds out whether From is exactly one address that may be signed for. It returns false if it has
+// refused the message.
+func (tx *transaction) judgeAuthor(block []byte) bool {
 	o, p := tx.out, tx.session.info.Provenance
+	author, plain := readAuthor(block)
+	plain = plain && (tx.message.header.found || tx.message.window.size <= maxHeader) // else another From may follow
+	if p.Direction == policy.OwnMail {
+		if plain {
+			o.author = author
+		}
+		return true
+	}
+	held, passage := p.Holds(author.Domain), readPassage(block)
+	if held && plain && passage == sender.Vouched {
+		o.author = author
+	} else {
+		tx.aboutSender = append(tx.aboutSender, foreignAuthor)
+	}
+	return tx.checkOtherTenant() && (!held || passage != sender.Unproven || tx.checkForged(author.Domain))
+}
+
+// readAuthor returns the address in From if there is exactly one. plain reports whether all mail programs show it.
+func readAuthor(block []byte) (author policy.Mailbox, plain bool) {
 	from := readFrom(block)
 	address := sender.Identify(sender.Facts{Read: from}).Author
 	at := strings.LastIndexByte(address, '@')
-	whole := tx.message.header.found || tx.message.window.size <= maxHeader // else another From may follow
-	switch {
-	case at > 0 && whole && !showsOther(from.Fields[0]) && (p.Direction == policy.OwnMail || p.Holds(address[at+1:])):
-		o.author = policy.Mailbox{Local: address[:at], Domain: address[at+1:]}
-	case p.Direction == policy.Outgoing:
-		tx.aboutSender = append(tx.aboutSender, foreignAuthor)
+	if at <= 0 {
+		return author, false
 	}
+	return policy.Mailbox{Local: address[:at], Domain: address[at+1:]}, !showsOther(from.Fields[0])
 }
 
 // showsOther reports whether some mail programs show another domain for a From with one address, as for

@@ -3,8 +3,10 @@ package stream
 import (
 	"bytes"
 	"context"
+	"net"
 	"unicode/utf8"
 
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -38,13 +40,47 @@ func (s *Server) Deliver(ctx context.Context, from, to policy.Mailbox, message [
 	}
 	m := Sending{
 		Mail: wire.Mail{From: mail, Size: -1, SMTPUTF8: mail.NeedsUTF8() || rcpt.NeedsUTF8()},
-		To:   []wire.Rcpt{{To: rcpt}}, Content: bytes.NewReader(message), Anywhere: true,
+		To:   []wire.Rcpt{{To: rcpt}}, Content: bytes.NewReader(message), Anywhere: true, Note: sender.OwnText(message),
 	}
 	if bytes.ContainsFunc(message, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		m.Mail.Body = wire.Body8BitMIME
 	}
 	replies, _ := s.Send(ctx, m) // a bytes.Reader does not fail
 	return replies[0]
+}
+
+// signOwn lets Relay.Prepare sign a message that we have written for a route of incoming mail, as its server may
+// forward it. It returns false if it has deferred the message.
+func (tx *transaction) signOwn(header []byte) bool {
+	s, prepare := tx.session, tx.setup.Relay.Prepare
+	m := s.listen.sending
+	if m == nil || prepare == nil {
+		return true
+	}
+	text, written := m.Note.(sender.OwnText)
+	if !written {
+		return true
+	}
+	author, plain := readAuthor(header)
+	if !plain {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(s.server.ctx, tx.setup.Timeouts.Scan)
+	defer cancel()
+	c := &Copy{Content: net.Buffers{text}}
+	for i := range tx.to {
+		c.To = append(c.To, tx.to[i].To)
+	}
+	err := prepare(ctx, &Departure{
+		ID: tx.id, Provenance: s.info.Provenance, Scope: &policy.Scope{}, From: tx.mail.From, Author: author, Copies: []*Copy{c},
+	})
+	if err != nil {
+		r := wire.ReplyFor(err)
+		tx.refuse(r, verdictOfOurs(r), "data", "")
+		return false
+	}
+	m.signatures = c.Fields
+	return true
 }
 
 // ownPath converts a mailbox to a path. It returns an error if the path would not be valid.

@@ -178,6 +178,7 @@ func (tx *transaction) scan(pieces [][]byte) {
 		}
 	}
 	tx.checkSize()
+	tx.refuseHiddenWord()
 }
 
 // checkSize refuses a message that has become too large.

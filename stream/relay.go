@@ -9,6 +9,7 @@ import (
 
 	"sluice/filter"
 	"sluice/internal/mail/bounce"
+	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -120,9 +121,14 @@ func (*relaySession) findClient(tx *transaction) {
 		o.refusal = wire.ReplyNoClient
 		return
 	}
-	if tenant, ours := tx.setup.Policy.HolderOf(tx.mail.From.Domain()); ours {
+	var forwarders []*policy.RelayClient // of other tenants: the message decides (checkOtherTenant)
+	if tenant, ours := dnsname.FindNearest(tx.mail.From.Domain(), tx.setup.Policy.HolderOf); ours {
+		forwarders = slices.DeleteFunc(slices.Clone(found), func(c *policy.RelayClient) bool { return c.Tenant == tenant || !tx.forwards(c) })
 		if found = slices.DeleteFunc(found, func(c *policy.RelayClient) bool { return c.Tenant != tenant }); len(found) == 0 {
-			o.refusal = wire.ReplyOtherTenant // SPF would pass, so no rule may lift this
+			found, forwarders = forwarders, nil
+		}
+		if len(found) == 0 {
+			o.refusal = wire.ReplyOtherTenant
 			s.errors, s.idle = 0, 0
 			return
 		}
@@ -131,7 +137,7 @@ func (*relaySession) findClient(tx *transaction) {
 		tx.takeClient(found[i], false)
 		return
 	}
-	o.awaited = found
+	o.awaited = slices.Concat(found, slices.DeleteFunc(forwarders, func(c *policy.RelayClient) bool { return c.FieldName == "" }))
 	if slices.ContainsFunc(found, func(c *policy.RelayClient) bool { return c.Tenant != found[0].Tenant }) {
 		// Whose settings apply is not known yet, so nothing is judged before the field has come.
 		o.tenant, o.scope = found[0].Tenant, &policy.Scope{}

@@ -267,7 +267,7 @@ func TestRelayField(t *testing.T) {
 		seen                       []string
 	}{
 		{"a@x.test", agenda, "454 4.7.1", "", refused},
-		{"a@x.test", "X-Key: firm-key\r\n" + agenda, "454 4.7.1", "", refused},
+		{"a@x.test", "X-Key: firm-key\r\n" + agenda, "550 5.7.1 The sender's domain", "firm-cloud", nil}, // forwarded, but not signed
 		{"a@x.test", "X-Key: school-key\r\nx-key : school-key\r\n" + agenda, "454 4.7.1", "", refused},
 		{"a@x.test", agenda + "X-Key: school-key\r\n", "454 4.7.1", "", refused},
 		{"a@x.test", "X-Key: school-key\r\n" + strings.Repeat("A: b\r\n", 50000) + agenda, "454 4.7.1", "", refused},

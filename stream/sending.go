@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 	"sluice/stream/upstream"
 	"sluice/stream/wire"
@@ -44,7 +45,8 @@ type Sending struct {
 	// Note is for Destinations, which get it in their Parcel.
 	Note any
 
-	ended chan []outcome // gets the recipients' outcomes before the reply to the end of data is sent
+	signatures []byte         // that go above a message on a route of incoming mail (signOwn)
+	ended      chan []outcome // gets the recipients' outcomes before the reply to the end of data is sent
 }
 
 // thisHost is the address of both ends of a session for our own mail.
@@ -120,7 +122,7 @@ func (m *Sending) place(tx *transaction, a *ask) {
 		return
 	}
 	if tx.out == nil {
-		tenant, _ := p.HolderOf(tx.mail.From.Domain())
+		tenant, _ := dnsname.FindNearest(tx.mail.From.Domain(), p.HolderOf)
 		tx.out = &outgoing{tenant: tenant, scope: &policy.Scope{Tenant: tenant}}
 	}
 	tx.placeOutward(a)

@@ -46,12 +46,15 @@ func appendField(b []byte, name, sep string, words ...string) []byte {
 // Received has no "for" unless the operator wants it, as it may reveal one recipient to another.
 func (tx *transaction) appendTrace(b []byte, g *group, judged bool) []byte {
 	s := tx.session
-	if s.direction() == policy.OwnMail { // our own message has all fields that it needs
-		return b
+	if s.direction() == policy.OwnMail { // our own message has all fields that it needs, but for its signatures
+		return append(b, s.listen.sending.signatures...)
 	}
-	words := append(make([]string, 0, 8),
+	words := append(make([]string, 0, 9),
 		"from "+cleanName(s.helo), "("+cleanName(s.info.PTR)+" ["+addressText(s.info.Peer.Addr())+"])",
 		string(ownMark(tx.setup.Hostname)), "with "+tx.protocol(), "id "+tx.id)
+	if comment := tx.passage().Comment(); comment != "" {
+		words = append(words, comment)
+	}
 	if tls := s.info.TLS; tls != "" {
 		words = append(words, "("+tls+")")
 	}

@@ -1,6 +1,9 @@
 package stream
 
-import "sluice/stream/wire"
+import (
+	"sluice/internal/filter/sender"
+	"sluice/stream/wire"
+)
 
 // ruleUnlisted is the rule that the log names for a recipient who is not in his tenant's list of mailboxes.
 const ruleUnlisted = "smtp.unlisted"
@@ -12,6 +15,7 @@ func (tx *transaction) refuseUnlisted(asks []ask) {
 	for i := range asks {
 		switch a := &asks[i]; {
 		case !a.open() || !p.LacksMailbox(mailbox(a.given)) || tx.setup.Local.takes(a.To) || p.Shadow(a.route, a.scope):
+		case tx.mail.From.IsNull() && sender.IsRewritten(a.given): // forwarded mail bounces, and only the server knows whose
 		case p.Soft(a.route, a.scope):
 			a.reply = wire.ReplyNoMailboxSoft
 		default:

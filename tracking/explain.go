@@ -162,6 +162,7 @@ var explanations = []Explanation{
 	{rule: "smtp.loop", Why: "it goes round in circles between mail servers", Told: "It has gone round in circles between mail servers.",
 		Helps: []Help{{"Tell the people who run your mail server", "A forwarding rule leads back to its beginning."}}},
 	{rule: "smtp.bare_newline", Why: "the program that sent it breaks the rules of mail", Told: "The program that sent it ends lines in a way that is not safe.", Helps: []Help{ownServer}},
+	{rule: "smtp.released_forged", Why: "the program that sent it breaks the rules of mail", Told: "The program that sent it breaks the rules of mail.", Helps: []Help{ownServer}},
 	{rule: "smtp.separate", Why: "its sender has to send it to each recipient separately", Told: "Its recipients get their mail in different ways, so it has to be sent to them one by one.", Helps: []Help{wait}},
 	{rule: "smtp.settings_missing", Why: "the mail filter could not read its settings just then", Told: "It could not be checked just then.", Helps: []Help{wait}},
 	{rule: "smtp.split", Why: "its sender has to send it to each recipient separately", Told: "Its recipients get their mail in different ways, so it has to be sent to them one by one.", Helps: []Help{wait}},

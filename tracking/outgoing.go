@@ -101,6 +101,7 @@ var outgoingExplanations = []Explanation{
 	{rule: "outgoing.sender", Why: "its sender’s address is not one of this organisation", Told: "The address that it comes from is not one of your organisation.",
 		Helps: []Help{{"Write from your own address", "If the message was forwarded by a rule, tell the people who run your mail server."}}},
 	{rule: "outgoing.author", Why: "it does not name exactly one author of this organisation", Told: "It does not name exactly one author of your organisation.", Helps: []Help{askAdmin}},
+	{rule: "outgoing.forged", Why: "it came from outside without proof of its author, and was to be forwarded", Told: "It came from outside without proof of its author, and was to be forwarded.", Helps: []Help{askAdmin}},
 	{rule: "outgoing.rate", Why: "its sender has written to too many people in a short time", Told: "You or your organisation have written to too many people in a short time.", Helps: []Help{wait}},
 	{rule: "outgoing.suspended", Why: "its sender’s account may be stolen, and is suspended", Told: "Your account has sent mail as stolen accounts do, so it is suspended.", Helps: []Help{askAdmin}},
 	{rule: "outgoing.key", Why: "it has to be encrypted, and the recipient’s key cannot be used", Told: "It has to be encrypted, and the recipient’s key cannot be used.", Helps: []Help{askAdmin}},

@@ -78,5 +78,15 @@ func checkSenderRecords(ctx context.Context, l *assemble.Loaded, resolver signin
 			senders = append(senders, signing.Sender{Domain: domain, Sources: l.FindSources(tenant)})
 		}
 	}
-	return l.Keyring.CheckRecords(ctx, resolver, senders)
+	var hosts []signing.Source
+	for _, s := range senders {
+		hosts = append(hosts, s.Sources...)
+	}
+	if l.SendsMail() || slices.ContainsFunc(l.Policy.Routes(), func(r *policy.Route) bool { return r.Spool != nil }) {
+		hosts = append(hosts, l.FindSources("")...) // of our own mail
+		if !slices.ContainsFunc(hosts, func(s signing.Source) bool { return s.Name == string(l.Hostname) }) {
+			hosts = append(hosts, signing.Source{Name: string(l.Hostname)})
+		}
+	}
+	return append(l.Keyring.CheckRecords(ctx, resolver, senders), signing.CheckHostNames(ctx, resolver, hosts)...)
 }

@@ -5,6 +5,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
+	"sluice/internal/filter/sender"
 )
 
 // Mail that a relay client sends to one of our own domains has passed no other server, so its address
@@ -23,7 +24,16 @@ func vouch(s *filter.Session, e *filter.Envelope) filter.Identity {
 // addTenant adds the proof for From if that is the tenant's. The reverse-path must not stand in for
 // it, as a related domain may be another tenant's.
 func (s *scanner) addTenant(e *evidence) {
-	if author := s.authors.only(); s.provenance.Holds(author) {
+	if author := s.authors.only(); s.provenance.Holds(author) && !s.forwarded {
 		e.proofs = append(e.proofs, proof{domain: author, worth: true})
+	}
+}
+
+// readForwarded notes whether the client only forwards a message in its tenant's name that came in without proof.
+// Then the client proves nothing, not even by its reverse-path.
+func (s *scanner) readForwarded() {
+	if s.provenance.IsHandedOver() && s.provenance.Holds(s.authors.only()) {
+		passage, _ := sender.ReadPassage(s.message.Values("received"))
+		s.forwarded = passage != sender.Vouched
 	}
 }

@@ -2,7 +2,6 @@ package auth
 
 import (
 	"slices"
-	"strings"
 
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
@@ -25,7 +24,7 @@ type signs struct {
 var passingFields = [...]string{"list-id", "list-post", "mailing-list", "resent-from", "x-forwarded-for", "x-forwarded-to"}
 
 func readSigns(m *dkim.Message, from wire.Path) signs {
-	s := signs{stated: isRewritten(from)}
+	s := signs{stated: sender.IsRewritten(from)}
 	for _, name := range passingFields {
 		s.stated = s.stated || len(m.Values(name)) > 0
 	}
@@ -55,26 +54,4 @@ func (s *signs) show(proofs []proof) bool {
 // areRelated reports whether two names are in one registered domain.
 func areRelated(a, b string) bool {
 	return a != "" && filter.RegisteredDomain(a) == filter.RegisteredDomain(b)
-}
-
-// isRewritten reports whether a forwarder has made a reverse-path: by SRS, or as Microsoft 365 and
-// Gmail do.
-func isRewritten(from wire.Path) bool {
-	local := strings.ToLower(from.Local())
-	if len(local) > 4 && (local[:4] == "srs0" || local[:4] == "srs1") && strings.Contains("=+-", local[4:5]) {
-		return true
-	}
-	return strings.Contains(local, "+srs=") || strings.Contains(local, "+caf_=")
-}
-
-// beforeSRS returns the reverse-path that a forwarder has replaced by SRS0=hash=time=domain=local,
-// or else from. The hash need not be checked: SPF only passes if that domain names the client.
-func beforeSRS(from wire.Path) (local, domain string) {
-	local = from.Local()
-	if len(local) > 5 && strings.EqualFold(local[:4], "srs0") {
-		if parts := strings.SplitN(local[5:], "=", 4); len(parts) == 4 && dkim.Domain(parts[2]) != "" {
-			return parts[3], parts[2]
-		}
-	}
-	return local, from.Domain()
 }

@@ -57,6 +57,7 @@ type scanner struct {
 	unsigned bool
 
 	rewritten bool // the relay has replaced the reverse-path
+	forwarded bool // see readForwarded
 	judged    bool // Preview has published all results
 	unproven  bool // ruleUnproven is published
 	vouched   bool // DMARC fails, but the author's SPF record names the client
@@ -88,6 +89,7 @@ func (s *scanner) begin() {
 	if s.unsigned = s.exempt && !some(names); !s.unsigned { // else it can neither pass nor fail
 		s.authors, s.signs = findAuthors(s.from), readSigns(s.message, s.envelope.From)
 	}
+	s.readForwarded()
 	s.lookups = s.module.lookUp(names, s.authors.domains, checkHop)
 }
 
@@ -133,6 +135,14 @@ func (s *scanner) presume(ctx context.Context) (p sender.Presumption) {
 
 // identify returns the sender that identities show.
 func (s *scanner) identify(identities []filter.Identity) sender.Sender {
+	if s.forwarded {
+		identities = slices.Clone(identities)
+		for i := range identities {
+			if identities[i].Method == methodSPF {
+				identities[i].Result, identities[i].Authenticates = "neutral", false
+			}
+		}
+	}
 	who := sender.Identify(sender.Facts{
 		Read: s.from, Envelope: s.envelope, Identities: identities, Sites: s.module.Sites, Client: s.client,
 	})

@@ -47,12 +47,12 @@ func (m Module) checkSPF(ctx context.Context, client netip.Addr, helo, local, do
 // checkHop returns the result of SPF for the client of the relay at peer. rewritten reports that the
 // relay has put a reverse-path of its own in place of that client's, about which nothing is known.
 func (m Module) checkHop(ctx context.Context, peer netip.Addr, hop sender.Hop, from wire.Path) (i filter.Identity, rewritten bool) {
-	local, domain := beforeSRS(from)
+	local, domain := sender.BeforeSRS(from)
 	i = m.checkSPF(ctx, hop.Addr, hop.Helo, local, domain)
 	if i.Result == string(spf.Pass) || domain == "" || domain != from.Domain() {
 		return i, false
 	}
-	return i, isRewritten(from) || m.checkSPF(ctx, peer, "", local, domain).Authenticates
+	return i, sender.IsRewritten(from) || m.checkSPF(ctx, peer, "", local, domain).Authenticates
 }
 
 // publishSPF publishes a result of SPF, with its findings.

@@ -17,7 +17,8 @@ type Rcpt struct {
 // NOTIFY=NEVER". offered are the extensions that this transaction may use.
 // Without DSN, its parameters are checked and dropped, as in ParseMail. Without
 // SMTPUTF8, a path in UTF-8 gives ErrUTF8; so leave SMTPUTF8 out if MAIL did
-// not have it as a parameter.
+// not have it as a parameter. With ErrRouting the Rcpt is complete, for clients
+// that may relay.
 func ParseRcpt(arg []byte, offered Extensions) (Rcpt, error) {
 	if !foldPrefix(arg, "TO:") {
 		return Rcpt{}, ErrSyntax
@@ -26,15 +27,15 @@ func ParseRcpt(arg []byte, offered Extensions) (Rcpt, error) {
 	if err != nil {
 		return Rcpt{}, err
 	}
-	if strings.ContainsAny(to.local, routingOctets) {
-		return Rcpt{}, ErrRouting
-	}
 	r := Rcpt{To: to}
 	if err := setParams(&r, rcptParams, params, offered); err != nil {
 		return Rcpt{}, err
 	}
 	if to.NeedsUTF8() && !offered.Has(SMTPUTF8) {
 		return Rcpt{}, ErrUTF8
+	}
+	if strings.ContainsAny(to.local, routingOctets) {
+		return r, ErrRouting
 	}
 	return r, nil
 }

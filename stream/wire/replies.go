@@ -54,12 +54,12 @@ var (
 		"the policy refuses the message by this rule ([all rules](rules.md)), or by the score, to which this rule added most. If a file is the reason, its name follows, in ASCII and at most 80 characters long, with what was found in it, such as a virus: `[antivirus.infected] invoice.pdf (Win.Test.EICAR): Refused`. `; see <url>` is added if `refusal_url` or `console.url` is set, `; contact <address>` if `contact` is set. A rule's own `text` replaces `Refused`. The enhanced code is `5.6.0` for content that mail programs read in different ways, with `ambiguity: reject`, and `5.7.20` to `5.7.26` for rules under `auth` (RFC 7372)",
 		"look up the id in [the log](log.md#what-became-of-a-message); `sluice scan` shows more. Allow the sender, or change the rule's action or score")
 	ReplyRelayDenied = own(550, "5.7.1", "Relay denied",
-		"no route is for the recipient's domain, or the part before the last `@` names another host (`ann%other.test@y.test`), to which your server might relay it",
+		"no route is for the recipient's domain, or the part before the last `@` names another host (`ann%other.test@y.test`), to which your server might relay it. Relay clients may use such an address in other domains",
 		"add a route, if the domain is yours")
 	ReplyNoMailbox = own(550, "5.1.1", "No such mailbox here",
 		"with `recipients: listed`: the address is not in its tenant's [list of mailboxes](../howto/directory.md)", "add the mailbox to the list, or to the directory")
 	ReplyOtherTenant = own(550, "5.7.1", "The sender's domain belongs to another tenant",
-		"a [relay client](../howto/outgoing.md) gave a reverse-path in one of your domains that is not its tenant's", "correct the client's `tenant`, or give that tenant a client with the same proofs")
+		"a [relay client](../howto/outgoing.md) gave a reverse-path in one of your domains that is not its tenant's. With `outgoing.sender` off, only a message without that tenant's valid signature gets this", "correct the client's `tenant`, or give that tenant a client with the same proofs; see also [forwarding](../howto/forwarding.md)")
 	ReplyBareNewline = own(550, "5.5.2", "Bare CR or LF: lines must end in CRLF",
 		"with `bare_newline: reject`: the message has a CR or LF that is not part of a CRLF, which could hide a second message in it",
 		"fix the sending program, or set `bare_newline` to its default")

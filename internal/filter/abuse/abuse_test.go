@@ -327,3 +327,16 @@ func TestRecipientsCountOnce(t *testing.T) {
 		p.send(fred, w.some(1, "p"), 1, "")
 	})
 }
+
+func TestSRSCountsAsTheFirstSender(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		w := newWorld(t, 0, 0)
+		p := w.start()
+		const forwarded = "SRS0=ab12=QX=far.test=pat@school.test"
+		p.send(forwarded, w.some(25, "gone"), 25, "")
+		p.send("SRS0=ab12=QX=school.test=ann@school.test", w.some(25, "gone"), 25, "")
+		pass(time.Second)
+		p.send(forwarded, w.some(1, "p"), 1, "")
+		p.send(ann, w.some(1, "p"), 0, byUnknown)
+	})
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/filter"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -62,13 +63,16 @@ func (*Guard) Name() string { return "outgoing" }
 // IsPrompt implements filter.Prompt.
 func (*Guard) IsPrompt(*filter.Session) bool { return true }
 
-// senderOf returns as whom a reverse-path counts. isAddress is false for null and foreign senders.
+// senderOf returns as whom a reverse-path counts. isAddress is false for null, foreign and SRS senders.
 func senderOf(p policy.Provenance, from wire.Path) (w who, isAddress bool) {
 	p.Unproven = false
 	if from.IsNull() || !p.Holds(from.Domain()) {
 		return who{p.Tenant, "client " + p.Client}, false
 	}
-	return who{p.Tenant, Normalise(mailboxOf(from))}, true
+	if local, domain := sender.BeforeSRS(from); p.Holds(domain) { // some servers rewrite their own senders too
+		from = wire.PathOf(local, domain)
+	}
+	return who{p.Tenant, Normalise(mailboxOf(from))}, !sender.IsSRS(from)
 }
 
 // Normalise returns the sender that an address is: in lower case, without +tag.

@@ -94,8 +94,9 @@ func (m outgoing) ObserveOutcome(s *filter.Session, e *filter.Envelope, o filter
 	id, ok := written.LastOfOutcome(o)
 	author := sender.Of(o).Author
 	at := strings.LastIndexByte(author, '@')
-	// With a foreign From the message is only forwarded, and its author knows the Message-ID.
-	if !ok || at < 0 || !s.Provenance.Holds(author[at+1:]) || o.Shadow != policy.Deliver {
+	// With a foreign or unproven From the message is only forwarded, and its author knows the Message-ID.
+	forwarded := slices.ContainsFunc(o.Findings, func(f policy.Finding) bool { return f.Rule == policy.RuleOutgoingAuthor })
+	if !ok || at < 0 || forwarded || !s.Provenance.Holds(author[at+1:]) || o.Shadow != policy.Deliver {
 		return
 	}
 	// Answers go to From, which need not be the reverse-path.

@@ -10,6 +10,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"sluice/filter/auth/dkim"
+	"sluice/internal/mail/dnsname"
 )
 
 var (
@@ -85,7 +86,7 @@ func (r *Keyring) Sign(ctx context.Context, domain string, message [][]byte) ([]
 // is nobody's is the author only of our own mail, which may use the keys of any parent. The set is nil
 // unless some of the keys were added.
 func (r *Keyring) findKeys(domain string) ([]*Key, *addedSet) {
-	tenant, ours := r.holderOf(domain)
+	tenant, ours := dnsname.FindNearest(domain, r.holderOf)
 	for name := domain; name != ""; _, name, _ = strings.Cut(name, ".") {
 		keys, added := r.byDomain[name], r.findAdded(name)
 		if added != nil {
@@ -96,7 +97,7 @@ func (r *Keyring) findKeys(domain string) ([]*Key, *addedSet) {
 		}
 		holder, held := r.holderOf(name)
 		if !held { // a tenant may have all below a domain, but not the domain itself
-			holder, held = r.holderOf("_domainkey." + name)
+			holder, held = dnsname.FindNearest("_domainkey."+name, r.holderOf)
 		}
 		if !ours || held && holder == tenant {
 			return keys, added

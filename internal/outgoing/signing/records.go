@@ -82,6 +82,33 @@ func (r *Keyring) CheckRecords(ctx context.Context, resolver Resolver, senders [
 	return slices.Concat(all, slices.Concat(found...), r.reportKeys())
 }
 
+// CheckHostNames returns a Report for the SPF record of each name in EHLO, which receivers ask about mail with the
+// null reverse-path (RFC 7208 section 2.4). A fault is a warning, as signed bounces do without.
+func CheckHostNames(ctx context.Context, resolver Resolver, sources []Source) (all []Report) {
+	c := &recordCheck{resolver: resolver, addresses: map[Source][]netip.Addr{}}
+	var names []Sender
+	for _, s := range sources {
+		if _, known := c.addresses[s]; known {
+			continue
+		}
+		c.checkSource(ctx, s)
+		i := slices.IndexFunc(names, func(n Sender) bool { return strings.EqualFold(n.Domain, s.Name) })
+		if i < 0 {
+			i, names = len(names), append(names, Sender{Domain: strings.ToLower(s.Name)})
+		}
+		names[i].Sources = append(names[i].Sources, s)
+	}
+	for _, name := range names {
+		for _, r := range c.checkSPF(ctx, name) {
+			if !r.Works {
+				r.Works, r.Problem = true, r.Problem+", so receivers may refuse bounces and notices"
+			}
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
 func (r *Keyring) reportKeys() (all []Report) {
 	faults := r.Faults()
 	for _, k := range r.keys {

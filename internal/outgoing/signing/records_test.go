@@ -71,3 +71,13 @@ func TestCheckRecords(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestCheckHostNames(t *testing.T) {
+	server := smtptest.StartDNS(t, "mx.test. IN A 192.0.2.1", "out.test. IN A 192.0.2.2", `out.test. IN TXT "v=spf1 a -all"`)
+	resolver := dns.New(dns.Settings{Servers: []string{server.Addr}})
+	defer resolver.Close()
+	got := CheckHostNames(t.Context(), resolver, []Source{{Name: "mx.test"}, {Name: "out.test"}, {"MX.test", netip.MustParseAddr("192.0.2.3")}, {Name: "mx.test"}})
+	if len(got) != 2 || !got[0].Works || !strings.Contains(got[0].Publish, "v=spf1 ip4:192.0.2.1 ip4:192.0.2.3 ") || got[1].String() != "SPF of out.test: fits" {
+		t.Errorf("%q", got)
+	}
+}

@@ -20,6 +20,8 @@ type EximOptions struct {
 	// Relay makes it a client with a queue: all mail goes to this host:port, except
 	// that for x.test, which is stored. It retries deferred mail after two seconds.
 	Relay string
+	// Main has further settings of the main section.
+	Main string
 	// Routers, Transports and Authenticators begin these sections of its configuration.
 	// They may use the list local_domains, which has x.test.
 	Routers, Transports, Authenticators string
@@ -120,7 +122,7 @@ func StartExim(t testing.TB, o EximOptions) *Exim {
 	config := filepath.Join(dir, "config")
 	text := fmt.Sprintf(eximConfig, port(e.Addr), dir,
 		cmp.Or(o.Mail, "accept"), cmp.Or(o.Recipient, "accept"), o.Routers+router, relayPort, program, o.Transports, o.Authenticators)
-	if err := os.WriteFile(config, []byte(text), 0o644); err != nil {
+	if err := os.WriteFile(config, []byte(o.Main+text), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	run(t, e.Addr, exec.Command(program, "-C", config, "-bdf", "-q1s"))

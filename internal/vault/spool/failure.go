@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/internal/cluster/pace"
+	"sluice/internal/filter/sender"
 	"sluice/internal/vault"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -117,7 +118,9 @@ func (s *Spool) sendNotice(ctx context.Context, e *vault.Entry, n *notice) (wire
 	if mail.SMTPUTF8 {
 		mail.Body = wire.Body8BitMIME
 	}
-	replies, err := s.Send(ctx, stream.Sending{Mail: mail, To: []wire.Rcpt{to}, Route: n.route, Anywhere: n.route == "", Content: bytes.NewReader(text)})
+	replies, err := s.Send(ctx, stream.Sending{
+		Mail: mail, To: []wire.Rcpt{to}, Route: n.route, Anywhere: n.route == "", Content: bytes.NewReader(text), Note: sender.OwnText(text),
+	})
 	if err != nil {
 		return wire.Reply{}, err
 	}

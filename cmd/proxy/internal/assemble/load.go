@@ -78,6 +78,7 @@ func (l *Loaded) check() {
 	l.checkStores()
 	l.checkVault()
 	l.checkSigning()
+	l.checkShadow()
 	l.checkEncryption()
 	l.checkIssuers()
 	l.checkDirectories()

@@ -32,10 +32,11 @@ var (
 	}
 )
 
-// outgoingRules are the rules that only outgoing mail has. Package stream finds the first two.
+// outgoingRules are the rules that only outgoing mail has. Package stream finds the first three.
 var outgoingRules = []filter.Rule{
-	{Name: policy.RuleOutgoingSender, Force: policy.Reject, Text: "The reverse-path is neither null nor in a domain of the client's tenant. Tenants that forward mail turn this rule off. Another tenant's domain is refused in any case."},
-	{Name: policy.RuleOutgoingAuthor, Text: "From is not exactly one address of the client's tenant, so the message is not signed."},
+	{Name: policy.RuleOutgoingSender, Force: policy.Reject, Text: "The reverse-path is neither null nor in a domain of the client's tenant. Tenants that forward mail turn this rule off. Another tenant's domain then needs that tenant's valid signature."},
+	{Name: policy.RuleOutgoingAuthor, Text: "From is not exactly one address of the client's tenant, or the message is forwarded and came in without proof of From. So it is not signed."},
+	{Name: "outgoing.forged", Force: policy.Reject, Text: "The message is forwarded. It came in with the tenant's From and without proof, and SPF would now prove that From."},
 	{Name: encryption.RuleKey, Force: policy.Defer, Text: "The recipient's key in `relay.encrypt` has expired or is revoked. No setting of this rule lets the mail leave in clear."},
 }
 
@@ -58,7 +59,8 @@ var FormRules = map[string]string{
 	"smtp.relay_client":         "The sender at a relay listener has not given every proof of any entry of `relay.clients`.",
 	"smtp.relay_field":          "The message does not have the `field` of its relay client exactly once.",
 	"smtp.relay_password":       "`AUTH` with a wrong name or password, or from outside the client's `networks`.",
-	"smtp.relay_tenant":         "A relay client gave a reverse-path in a domain of another tenant.",
+	"smtp.relay_tenant":         "A relay client gave a reverse-path in a domain of another tenant, and the message has no valid signature of that tenant or the client does not forward.",
+	"smtp.released_forged":      "The sender has written `X-Sluice-Released` into a header of more than 256 KiB, where it cannot be removed.",
 	"smtp.separate":             "The recipient cannot share a transaction with the others, because he has another route, tenant or turn, or there are too many. The sender is told to send him the message separately.",
 	"smtp.sessions":             "The connection was refused, as there are as many sessions as `limits.sessions` allows.",
 	"smtp.sessions_per_address": "The connection was refused, as its address has as many sessions as `limits.sessions_per_address` allows.",
