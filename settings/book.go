@@ -51,7 +51,7 @@ type Book struct {
 	saving   tasks
 	rounds   chan struct{} // one element for each round in progress
 
-	started time.Time
+	started time.Time     // by the monotonic clock, like completed: now may be corrected when a store answers
 	changed chan struct{} // receives when the result of Policy has changed
 	contest chan struct{} // receives when contested has grown
 
@@ -112,7 +112,7 @@ func Open(c Config) *Book {
 		b.journals, stores = append(b.journals, j), append(stores, savingStore{s, j})
 	}
 	b.stores = store.NewSet(stores...)
-	b.started, b.unread = b.now(), len(c.Stores)
+	b.started, b.unread = time.Now(), len(c.Stores)
 	if c.Pods != nil {
 		b.answerPods()
 	} else if len(c.Stores) == 0 {

@@ -21,7 +21,7 @@ const (
 	// maxDeletes is the largest number of objects of a kind that are deleted in one round: 1,000.
 	maxDeletes = 1000
 	// renewTime is the age at which a checkpoint is replaced: a day, as changes made since then
-	// must not be older than knownTime. So a secret that was replaced is needed for two more days.
+	// must not be older than knownTime.
 	renewTime = day
 	// pieceSize is about the size of a checkpoint's pieces: 1 MiB.
 	pieceSize = 1 << 20

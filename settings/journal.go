@@ -5,10 +5,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"sluice/internal/cluster/pace"
 	"sluice/internal/store/sealed"
+	"sluice/internal/store/storemark"
 	"sluice/store"
 )
 
@@ -50,8 +52,9 @@ const (
 
 // A journal reads and writes one store.
 type journal struct {
-	book  *Book
-	store store.Store
+	book   *Book
+	store  store.Store
+	opened atomic.Bool // all that the store had was read once
 
 	// Only follow uses these.
 	read    time.Time // when the store was last read; zero: never
@@ -161,7 +164,7 @@ func (j *journal) follow(ctx context.Context) {
 		}
 		j.note(err)
 		pause := followEvery
-		if j.read.IsZero() {
+		if j.read.IsZero() || storemark.IsNew(j.store) {
 			pause = retryEvery
 		}
 		if !pace.Sleep(ctx, pace.Jitter(pause)) {
@@ -173,11 +176,12 @@ func (j *journal) follow(ctx context.Context) {
 // keepUp reads changes that this pod lacks. It writes a checkpoint if the store lacks changes, or
 // has too many objects.
 func (j *journal) keepUp(ctx context.Context) error {
-	b, began := j.book, j.book.now()
 	checkpoints, err := j.listCheckpoints(ctx)
 	if err != nil {
 		return err
 	}
+	b, began := j.book, j.book.now()
+	b.noteCheckpoint(checkpoints.at(0))
 	all := j.readsAll(began, checkpoints.at(0))
 	if all {
 		if err = j.readCheckpoint(ctx, checkpoints); err != nil {
@@ -215,8 +219,25 @@ func (j *journal) keepUp(ctx context.Context) error {
 	if len(missed.Sealed) > 0 {
 		return nil // no new checkpoint, as it would replace what cannot be read
 	}
+	// A new store has only what was written since it was added. That is all only if no other store has more.
+	if j.opened.Store(true); len(checkpoints) == 0 && storemark.IsNew(j.store) && b.Incomplete() &&
+		slices.ContainsFunc(b.journals, func(other *journal) bool { return !other.opened.Load() }) {
+		return nil
+	}
 	b.complete()
-	return j.tidy(ctx, checkpoints, there)
+	if err := j.tidy(ctx, checkpoints, there); err != nil {
+		return err
+	}
+	storemark.NoteFilled(j.store, storemark.Settings)
+	return nil
+}
+
+// noteCheckpoint makes all further versions later than a checkpoint, whatever the clock says. Changes with earlier
+// names are neither read nor kept.
+func (b *Book) noteCheckpoint(v version) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.last = max(b.last, v.time)
 }
 
 // noteUnopened records which objects could not be opened, and logs if there are more than before.
@@ -237,7 +258,7 @@ func (j *journal) readsAll(now time.Time, latest version) bool {
 	if j.book.Incomplete() {
 		again = unopenedEvery
 	}
-	return now.Sub(j.read) > slack/2 || j.broken.Count() > 0 && (now.Sub(j.whole) >= again || latest != j.broken.version)
+	return now.Sub(j.read).Abs() > slack/2 || j.broken.Count() > 0 && (now.Sub(j.whole) >= again || latest != j.broken.version)
 }
 
 func parseNames(names []string) (all []version) {

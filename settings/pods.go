@@ -176,7 +176,7 @@ func (b *Book) compare(ctx context.Context) (complete bool) {
 		}
 		complete, taken = complete || answer[0] == 1, true
 	}
-	if b.config.TakesOver && taken && !complete && len(b.journals) > 0 && b.now().Sub(b.started) >= takeOverTime {
+	if b.config.TakesOver && taken && !complete && len(b.journals) > 0 && time.Since(b.started) >= takeOverTime {
 		b.tookOver.Store(true)
 	}
 	return complete || answered && len(b.journals) == 0 && ctx.Err() == nil

@@ -66,7 +66,7 @@ func (j *journal) problem() (p Problem, failing bool) {
 	if sealed := j.unopened.Sealed; len(sealed) > 0 {
 		return Problem{
 			fmt.Sprintf("%d objects in the store %s cannot be opened: they were sealed with a secret that is not listed, or are damaged. The first is %s.", len(sealed), name, sealed[0]),
-			"Add the old secret to console.secret, after the new one, and leave it there for two days. If there is no other secret, " +
+			"Add the old secret to console.secret, after the new one, and restart. If there is no other secret, " +
 				"put the objects back from a backup, or delete them to go on without the changes in them.",
 		}, j.err != nil
 	}

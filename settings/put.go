@@ -96,7 +96,7 @@ func (b *Book) compared(changes []Change) ([]checked, error) {
 		}
 		c.Owner = b.person(c.Owner)
 		if c.Until.IsZero() && k.life > 0 && c.Value != "" {
-			c.Until = now.Add(k.life)
+			c.Until = b.findLatest(now).Add(k.life)
 		}
 		if other := opposite[c.Kind]; other != "" && c.Value != "" {
 			back := Change{Owner: c.Owner, Kind: other, Name: c.Name}
@@ -113,6 +113,16 @@ func (b *Book) compared(changes []Change) ([]checked, error) {
 		}
 	}
 	return last, nil
+}
+
+// findLatest returns now, or the time of the latest version if the clock is behind that.
+func (b *Book) findLatest(now time.Time) time.Time {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if last := time.UnixMicro(b.last); last.Sub(now) > slack {
+		return last
+	}
+	return now
 }
 
 // opposite maps each of the two lists to the other. An entry on both would be blocked, so adding it

@@ -20,7 +20,7 @@ var errNoRecords = errors.New("people's changes have not arrived yet, neither fr
 
 // waited reports whether the time patience has passed since the start, or for the process
 // that this one replaces.
-func (b *Book) waited() bool { return b.tookOver.Load() || b.now().Sub(b.started) >= patience }
+func (b *Book) waited() bool { return b.tookOver.Load() || time.Since(b.started) >= patience }
 
 // Ready returns nil once this pod can serve: it has the records and Changed has put them in
 // force, or it has waited for 60 s. A pod that can ask nobody, because Redis is down, does not wait.
@@ -29,7 +29,7 @@ func (b *Book) Ready() error {
 	defer b.mu.Unlock()
 	switch {
 	case b.waited(), b.cutOff.Load():
-	case b.completed.IsZero(), b.told.Load() < b.needed.Load(), b.unread > 0 && b.now().Sub(b.completed) < secondTime:
+	case b.completed.IsZero(), b.told.Load() < b.needed.Load(), b.unread > 0 && time.Since(b.completed) < secondTime:
 		return errNoRecords
 	}
 	return nil
@@ -53,7 +53,7 @@ func (b *Book) complete() {
 		}
 		b.needed.Store(needed)
 		b.mu.Lock()
-		b.completed = b.now()
+		b.completed = time.Now()
 		b.mu.Unlock()
 	}
 	if b.softened.Swap(false) {

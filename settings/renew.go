@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"sluice/policy"
 )
@@ -45,7 +46,7 @@ func (b *Book) isLoading() bool {
 	b.mu.Lock()
 	many := len(b.index.dirty) >= manyOwners
 	b.mu.Unlock()
-	return many && b.view.incomplete && b.Incomplete() && b.now().Sub(b.started) < patience/2
+	return many && b.view.incomplete && b.Incomplete() && time.Since(b.started) < patience/2
 }
 
 // catchUp applies the records that have changed to b.view. b.applying is held.

@@ -77,6 +77,16 @@ func (d *disk) Delete(ctx context.Context, name string) error {
 	return err
 }
 
+// PutOriginal and IsCopy are those of folder.Folder, for package storemark.
+func (d *disk) PutOriginal(ctx context.Context, name string) error {
+	_, err := askDisk(ctx, d, func() (struct{}, error) { return struct{}{}, d.folder.PutOriginal(d.prefix + name) })
+	return err
+}
+
+func (d *disk) IsCopy(ctx context.Context, name string) (bool, error) {
+	return askDisk(ctx, d, func() (bool, error) { return d.folder.IsCopy(d.prefix + name) })
+}
+
 // askDisk calls request, but returns when ctx ends even if the disk hangs.
 func askDisk[T any](ctx context.Context, d *disk, request func() (T, error)) (none T, err error) {
 	if ctx.Err() != nil {

@@ -70,6 +70,7 @@ type commands struct {
 		Release heldReleaseCommand `cmd:"" help:"Have a message delivered when its sender tries again."`
 		Delete  heldDeleteCommand  `cmd:"" help:"Have a message refused for good."`
 	} `cmd:"" help:"Decide about held mail."`
+	Confirm   confirmCommand   `cmd:"" help:"Say that a clock which has jumped is right, or that stores are meant to be empty or restored."`
 	Vault     vaultCommands    `cmd:"" help:"Look after the sealed mail in the stores."`
 	Outgoing  outgoingCommands `cmd:"" help:"Look after senders whose accounts may be stolen."`
 	Directory directoryCommand `cmd:"" help:"Read an LDAP directory, and print its mailboxes as JSON for the API."`

@@ -51,6 +51,16 @@ func (c *reloadCommand) Run(a *app) error {
 	return nil
 }
 
+type confirmCommand struct {
+	What string `arg:"" enum:"clock,stores" help:"clock: what has expired by it is deleted. stores: mail that waits in a restored store is delivered."`
+	adminFlags
+}
+
+func (c *confirmCommand) Run(a *app) error {
+	c.wait = daemon.WebWriteWait // a store may hang
+	return c.print(a, http.MethodPost, "/-/confirm", url.Values{"what": {c.What}})
+}
+
 type statusCommand struct {
 	JSON bool `help:"Print a JSON object."`
 	adminFlags

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/url"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/internal/parse/textfile"
+	"sluice/internal/store/storemark"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/store"
@@ -187,13 +189,15 @@ func (c *vaultExportCommand) openVault(conf *assemble.Loaded) (*vault.Vault, err
 		}
 		settings.OwnerKeys = []string{string(text)}
 	}
+	clock := storemark.NewClock(nil)
+	marks := storemark.NewSet(storemark.Config{Clock: clock, Log: slog.New(slog.DiscardHandler), ReadOnly: true})
 	var stores []store.Store
 	for i := range conf.Stores {
 		s, err := assemble.OpenStore(&conf.Stores[i])
 		if err != nil {
 			return nil, fmt.Errorf("store %s: %w", conf.Stores[i].Name, err)
 		}
-		stores = append(stores, s)
+		stores = append(stores, marks.Add(s, s))
 	}
-	return vault.New(vault.Options{Stores: store.NewSet(stores...), Settings: settings})
+	return vault.New(vault.Options{Stores: store.NewSet(stores...), Settings: settings, Now: clock.Earliest})
 }

@@ -61,6 +61,28 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Store {{ $labels.store }} fails for {{ $labels.instance }}"}
+      - alert: SluiceStoreLost
+        expr: max by (store) (sluice_store_in_doubt{reason="lost"}) == 1
+        labels: {severity: critical}
+        annotations: {summary: "Store {{ $labels.store }} has lost its objects"}
+      - alert: SluiceStoreRestored
+        expr: max by (store) (sluice_store_in_doubt{reason="restored"}) == 1
+        labels: {severity: critical}
+        annotations: {summary: "Store {{ $labels.store }} was put back from a copy, and waits for an operator"}
+      - alert: SluiceStoreEmpty
+        expr: max by (store) (sluice_store_in_doubt{reason="empty"}) == 1
+        labels: {severity: warning}
+        annotations: {summary: "Store {{ $labels.store }} was empty at the start: is its disk mounted?"}
+      - alert: SluiceStoreNotFilled
+        expr: max by (store) (sluice_store_in_doubt{reason="new"}) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "Store {{ $labels.store }} is new, and has not been filled from the others"}
+      - alert: SluiceClockJumped
+        expr: sluice_clock_jump_seconds != 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The clock of {{ $labels.instance }} has jumped, and is not believed"}
       - alert: SluiceVaultRefuses
         expr: sum by (instance) (increase(sluice_vault_failures_total{shelf!="copy"}[10m])) > 0
         labels: {severity: warning}

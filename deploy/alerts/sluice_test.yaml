@@ -19,6 +19,11 @@ tests:
       - {series: 'sluice_dns_server_up{instance="a",server="192.0.2.53:53"}', values: 1x10 0x20}
       - {series: 'sluice_dnsbl_queries_total{list="l",result="blocked"}', values: 0x20 1x10}
       - {series: 'sluice_store_failing{instance="a",store="s"}', values: 1x30}
+      - {series: 'sluice_store_in_doubt{instance="a",store="s",reason="lost"}', values: 0x24 1x5}
+      - {series: 'sluice_store_in_doubt{instance="a",store="s",reason="restored"}', values: 0x24 1x5}
+      - {series: 'sluice_store_in_doubt{instance="a",store="s",reason="empty"}', values: 0x24 1x5}
+      - {series: 'sluice_store_in_doubt{instance="a",store="s",reason="new"}', values: 1x30}
+      - {series: 'sluice_clock_jump_seconds{instance="a"}', values: -7800x30}
       - {series: 'sluice_config_last_reload_success{instance="a"}', values: 0x30}
       - {series: 'sluice_config_info{instance="a",hash="1"}', values: 1x30}
       - {series: 'sluice_config_info{instance="b",hash="2"}', values: 1x30}
@@ -49,6 +54,11 @@ tests:
           - {labels: '{alertname="SluiceNameServerDown"}', value: 1}
           - {labels: '{alertname="SluiceDNSListBlocked"}', value: 1}
           - {labels: '{alertname="SluiceStoreFailing"}', value: 1}
+          - {labels: '{alertname="SluiceStoreLost"}', value: 1}
+          - {labels: '{alertname="SluiceStoreRestored"}', value: 1}
+          - {labels: '{alertname="SluiceStoreEmpty"}', value: 1}
+          - {labels: '{alertname="SluiceStoreNotFilled"}', value: 1}
+          - {labels: '{alertname="SluiceClockJumped"}', value: 1}
           - {labels: '{alertname="SluiceDNSListOff"}', value: 1}
           - {labels: '{alertname="SluiceReloadFailed"}', value: 1}
           - {labels: '{alertname="SluiceConfigurationsDiffer"}', value: 1}
@@ -79,6 +89,11 @@ tests:
       - {series: 'sluice_dnsbl_queries_total{list="l",result="blocked"}', values: 5x30}
       - {series: 'sluice_dnsbl_queries_total{list="l",result="error"}', values: 0+5x30}
       - {series: 'sluice_store_failing{instance="a",store="s"}', values: 0x22 1x3 0x5}
+      - {series: 'sluice_store_in_doubt{instance="a",store="s",reason="lost"}', values: 0x30}
+      - {series: 'sluice_store_in_doubt{instance="a",store="s",reason="restored"}', values: 0x30}
+      - {series: 'sluice_store_in_doubt{instance="a",store="s",reason="empty"}', values: 0x30}
+      - {series: 'sluice_store_in_doubt{instance="a",store="s",reason="new"}', values: 0x14 1x15}
+      - {series: 'sluice_clock_jump_seconds{instance="a"}', values: 0x22 3456000x3 0x5}
       - {series: 'sluice_config_last_reload_success{instance="a"}', values: 1x10 0x3 1x20}
       - {series: 'sluice_config_info{instance="a",hash="1"}', values: 1x30}
       - {series: 'sluice_config_info{instance="b",hash="1"}', values: 1x30}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"sluice/internal/store/storemark"
 	"sluice/store"
 )
 
@@ -42,6 +43,7 @@ func (v *Vault) Care(ctx context.Context) (CareReport, error) {
 	}
 	defer c.end()
 	v.noteCareBegun(ctx, c.now)
+	unfilled := v.findNew()
 	for _, shelf := range shelves {
 		if err = c.tendShelf(ctx, shelf); err != nil {
 			break
@@ -50,6 +52,11 @@ func (v *Vault) Care(ctx context.Context) (CareReport, error) {
 	problem := c.listFailures()
 	if err != nil {
 		problem = err
+	}
+	if problem == nil {
+		for _, s := range unfilled {
+			storemark.NoteFilled(s, storemark.Vault)
+		}
 	}
 	v.noteCareEnded(ctx, c.now, c.report, problem)
 	return c.report, err
@@ -103,6 +110,9 @@ func (c *care) listFailures() error {
 
 func (c *care) tendShelf(ctx context.Context, shelf Shelf) error {
 	days, err := c.lister.findAllDays(ctx, shelf)
+	if now := c.vault.now(); now.Before(c.now) { // a store's first answer may have put the clock in doubt
+		c.now = now
+	}
 	for _, day := range days {
 		if err == nil {
 			err = c.tendDay(ctx, shelf, day)

@@ -185,5 +185,5 @@ func (c *change) hasFailed() bool {
 
 // putMark writes a mark, and returns nil once it counts.
 func (v *Vault) putMark(ctx context.Context, n name, kind string) error {
-	return v.startPut(n.nameMark(kind, v.now()), nil).wait(ctx)
+	return v.startPut(n.nameMark(kind, v.latest()), nil).wait(ctx)
 }

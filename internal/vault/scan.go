@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/store/storemark"
 	"sluice/store"
 )
 
@@ -60,11 +61,13 @@ func (l *lister) askStores(ctx context.Context, prefix, after string, limit int)
 	}
 	pages, errs := make([][]string, len(v.stores)), make([]error, len(v.stores))
 	copy(errs, l.errs)
-	for ok := 0; ; {
+	for ok, proof := 0, 0; ; {
+		// A new store lacks what was written before it came, so it does not count towards those that must have answered.
+		isProven := proof >= min(v.need, len(v.stores)-len(v.findNew()))
 		switch {
-		case ok+left < v.need:
+		case ok+left < v.need, left == 0 && !isProven:
 			return nil, v.explainFailures(errs)
-		case left == 0 || ok == v.need && !l.thorough:
+		case left == 0 || ok >= v.need && isProven && !l.thorough:
 			return pages, nil
 		}
 		select {
@@ -74,12 +77,24 @@ func (l *lister) askStores(ctx context.Context, prefix, after string, limit int)
 			left--
 			if errs[a.store] = a.err; a.err == nil {
 				pages[a.store] = a.names
-				ok++
+				if ok++; !storemark.IsNew(v.stores[a.store].Store) {
+					proof++
+				}
 			} else if l.thorough {
 				l.lost, l.errs = l.lost|maskOf(a.store), errs
 			}
 		}
 	}
+}
+
+// findNew returns the stores that care has yet to fill.
+func (v *Vault) findNew() (all []store.Store) {
+	for _, s := range v.stores {
+		if storemark.IsNew(s.Store) {
+			all = append(all, s.Store)
+		}
+	}
+	return all
 }
 
 // endLists calls cancel once so many requests have answered, or after lateList.
@@ -267,8 +282,8 @@ func (g *group) describe(r *keyring, now time.Time) Entry {
 }
 
 // findDays returns the days from first to last for which a shelf may have objects, in order. Each costs a request,
-// until one is found that is not before dense: from there all are returned unseen.
-func (l *lister) findDays(ctx context.Context, shelf Shelf, first, dense, last string) ([]string, error) {
+// except those from dense to today: once one of them is found, the rest of them are returned unseen.
+func (l *lister) findDays(ctx context.Context, shelf Shelf, first, dense, today, last string) ([]string, error) {
 	var days []string
 	for after := shelf.prefix() + first; ; {
 		path, err := l.findNext(ctx, shelf.prefix(), after)
@@ -284,18 +299,21 @@ func (l *lister) findDays(ctx context.Context, shelf Shelf, first, dense, last s
 		case err != nil || !isFolder || slices.Contains(days, day):
 		case day > last:
 			return days, nil
-		case day < dense:
+		case day < dense, day > today:
 			days = append(days, day)
 		default:
-			for ; formatDay(at) <= last; at = at.Add(oneDay) {
+			for ; formatDay(at) <= min(today, last); at = at.Add(oneDay) {
 				days = append(days, formatDay(at))
 			}
-			return days, nil
+			if last <= today {
+				return days, nil
+			}
+			after = shelf.dayPrefix(today) + beyond // later days are from a clock that was ahead
 		}
 	}
 }
 
 // findAllDays returns each day for which a shelf has objects, whatever the clock says.
 func (l *lister) findAllDays(ctx context.Context, shelf Shelf) ([]string, error) {
-	return l.findDays(ctx, shelf, "", beyond, beyond)
+	return l.findDays(ctx, shelf, "", beyond, beyond, beyond)
 }

@@ -20,21 +20,30 @@ const (
 	tick = time.Minute
 )
 
-// Run calls Care daily and an hour after a failed write, unless another pod does. It also keeps the counts of
-// Status. It returns when ctx ends.
+// Run calls Care daily and an hour after a failed write, unless another pod does, and at once for a new store. It also
+// keeps the counts of Status. It returns when ctx ends.
 func (v *Vault) Run(ctx context.Context) {
 	started, delay := v.now(), tick+rand.N(careSpread-tick)
-	var surveyDue time.Time
+	var surveyDue, fillingDue time.Time
 	select {
 	case <-v.wake: // from New
 	default:
 	}
 	for {
+		if now := v.now(); now.Before(started) || surveyDue.Sub(now) > oneDay { // the clock was set back
+			started, surveyDue, fillingDue = now, now, now
+		}
 		if !v.now().Before(surveyDue) {
 			surveyDue = v.now().Add(v.survey(ctx))
 		}
 		isDue := func() bool { return !v.now().Before(v.findCareDue(started).Add(delay)) }
-		if isDue() && v.readCareMarks(ctx, v.newLister()) == nil && isDue() {
+		if len(v.findNew()) > 0 && !v.now().Before(fillingDue) {
+			pause := careAgain
+			if r, err := v.Care(ctx); err != nil || len(r.Failed) > 0 && r.Copied == 0 {
+				pause = careSpread // a store is down, and trying costs little
+			}
+			fillingDue = v.now().Add(pause)
+		} else if isDue() && v.readCareMarks(ctx, v.newLister()) == nil && isDue() {
 			_, _ = v.Care(ctx) // it logs its failure, and Status has it
 		}
 		if v.takeTidying() {

@@ -51,8 +51,11 @@ type Options struct {
 	SealTo func(tenant string) (publicKeys []string, isSet bool)
 	Stores store.Set // required
 	Settings
-	Now func() time.Time // nil: time.Now
-	Log *slog.Logger     // nil: no log
+	// Now is the time by which entries expire, and Latest the one by which they are dated. They differ while the
+	// clock is in doubt.
+	Now    func() time.Time // nil: time.Now
+	Latest func() time.Time // nil: Now
+	Log    *slog.Logger     // nil: no log
 }
 
 // Settings are the options that Reload replaces.
@@ -92,6 +95,7 @@ type Vault struct {
 	stores []*member
 	need   int // most of the stores
 	now    func() time.Time
+	latest func() time.Time
 	log    *slog.Logger
 	ring   atomic.Pointer[keyring]
 	count  counters
@@ -118,7 +122,7 @@ func New(o Options) (*Vault, error) {
 		return nil, fmt.Errorf("a vault needs 1 to %d stores", maxStores)
 	}
 	v := &Vault{
-		need: len(stores)/2 + 1, now: o.Now, log: o.Log, sealTo: o.SealTo,
+		need: len(stores)/2 + 1, now: o.Now, latest: o.Latest, log: o.Log, sealTo: o.SealTo,
 		caring: make(chan struct{}, 1), wake: make(chan struct{}, 1),
 	}
 	if err := v.Reload(o.Settings); err != nil {
@@ -129,6 +133,9 @@ func New(o Options) (*Vault, error) {
 	}
 	if v.now == nil {
 		v.now = time.Now
+	}
+	if v.latest == nil {
+		v.latest = func() time.Time { return v.now() }
 	}
 	if v.log == nil {
 		v.log = slog.New(slog.DiscardHandler)
@@ -148,6 +155,9 @@ func (v *Vault) Reload(s Settings) error {
 	v.askForSurvey()
 	return nil
 }
+
+// Now returns the time by which entries expire.
+func (v *Vault) Now() time.Time { return v.now() }
 
 // Keep returns how long entries stay on a shelf, or 0 for Waiting.
 func (v *Vault) Keep(s Shelf) time.Duration { return v.ring.Load().keep(s) }

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// clockAhead is how far another pod's clock may be ahead for its entries to be listed at once: 1 hour.
+	// clockAhead is how far another pod's clock may be ahead for its care to count: 1 hour.
 	clockAhead = time.Hour
 	// denseDays is how far back every day is taken to have entries: 31 days, or the shelf's time if that is less.
 	// Those days are listed side by side, whereas older ones are first looked for one after the other.
@@ -46,14 +46,14 @@ func (f *filter) findDays(ctx context.Context, l *lister) ([]string, error) {
 	if len(f.prefixes) == 0 {
 		return nil, nil
 	}
-	last, dense := f.now.Add(clockAhead), denseDays
-	if !f.Until.IsZero() && f.Until.Before(last) {
-		last = f.Until
+	last, dense := beyond, denseDays
+	if !f.Until.IsZero() {
+		last = formatDay(f.Until)
 	}
 	if keep := f.ring.keep(f.Shelf); keep > 0 {
 		dense = min(dense, keep)
 	}
-	return l.findDays(ctx, f.Shelf, formatDay(f.Since), formatDay(f.now.Add(-dense)), formatDay(last))
+	return l.findDays(ctx, f.Shelf, formatDay(f.Since), formatDay(f.now.Add(-dense)), formatDay(f.now), last)
 }
 
 // Walk yields entries without their cards, in constant memory: day by day, within a day box by box, and each

@@ -114,7 +114,7 @@ func (c *cutter) Write(p []byte) (int, error) {
 // sendPiece makes a piece of the rest, once the piece before it counts.
 func (w *Writer) sendPiece() error {
 	if len(w.pieces) == 0 {
-		w.began = w.vault.now()
+		w.began = w.vault.latest()
 		w.message = w.vault.newMessageID(w.began)
 	} else if err := w.awaitPiece(w.pieces[len(w.pieces)-1]); err != nil {
 		return err
@@ -224,7 +224,7 @@ func (w *Writer) sealEntries(cards []Card) ([]draft, error) {
 	if w.err != nil {
 		return nil, w.err
 	}
-	now := w.vault.now()
+	now := w.vault.latest()
 	at := now.UTC()
 	switch {
 	case len(w.pieces) == 0:

@@ -29,7 +29,7 @@ func (f *follower) compact(ctx context.Context) {
 	if !f.current {
 		return
 	}
-	now := time.Now()
+	now := f.registers.config.Now()
 	latest, previous := f.findCopies()
 	for _, name := range f.findNeedless(previous, now) {
 		if deleteObject(ctx, f.store, name) != nil {

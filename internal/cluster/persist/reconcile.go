@@ -57,7 +57,7 @@ func (r *Registers) round(ctx context.Context, hurry bool) bool {
 	began := time.Now()
 	registers, intact, err := r.readRegisters(ctx)
 	r.eachStore(func(f *follower) { f.keepUp(ctx) })
-	entries := r.current(time.Now())
+	entries := r.current(r.config.Now())
 	r.tellSeeds(entries, time.Now())
 	if !intact {
 		for _, e := range entries {

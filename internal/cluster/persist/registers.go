@@ -44,6 +44,7 @@ type Config struct {
 	Memory Memory
 	Kinds  []byte // of the registers to keep
 	Log    *slog.Logger
+	Now    func() time.Time // by which records are dropped; nil: time.Now
 
 	// Seed has the keys with which values are hashed. It is stored beside them, and never in a
 	// register, so that they are still of use when the secret has changed.
@@ -103,6 +104,9 @@ type entry struct {
 
 // NewRegisters returns Registers that know nothing until Run has read the stores.
 func NewRegisters(c Config) *Registers {
+	if c.Now == nil {
+		c.Now = time.Now
+	}
 	r := &Registers{
 		config: c, tried: make(chan struct{}), marks: newMarks(c.Memory),
 		entries: map[id]*entry{}, queued: map[id]struct{}{}, unsaved: map[string]bool{},
@@ -219,7 +223,7 @@ func (r *Registers) writeObject(ctx context.Context, name string, records []reco
 
 // merge puts those records in force that replace what this pod has.
 func (r *Registers) merge(records []record) {
-	now := time.Now()
+	now := r.config.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, one := range records {

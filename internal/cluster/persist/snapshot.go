@@ -108,7 +108,7 @@ func (t *Tables) merge(ctx context.Context, stores store.Set, s snapshot) (whole
 				refusal = sealed.ErrUnopened
 				return refusal
 			}
-			age = time.Since(time.UnixMicro(int64(binary.BigEndian.Uint64(plain))))
+			age = t.now().Sub(time.UnixMicro(int64(binary.BigEndian.Uint64(plain))))
 			refusal = t.Pod.Restore(plain[8:], age)
 			return refusal
 		})
@@ -141,7 +141,7 @@ func (t *Tables) findNew(ctx context.Context) bool {
 // write writes a snapshot to all stores, and returns when each piece is in one of them. If it fails,
 // it deletes the pieces, so that a store that is nearly full keeps its room for people's changes.
 func (t *Tables) write(ctx context.Context) (err error) {
-	changes, name := t.Pod.Changes(t.Except...), sealed.NewName(tablesPrefix, time.Now(), t.latest)
+	changes, name := t.Pod.Changes(t.Except...), sealed.NewName(tablesPrefix, t.now(), t.latest)
 	t.latest = name
 	var written []string
 	var plain []byte
@@ -150,7 +150,7 @@ func (t *Tables) write(ctx context.Context) (err error) {
 		written = append(written, object)
 		write, cancel := context.WithTimeout(ctx, moveTime)
 		defer cancel()
-		plain = append(binary.BigEndian.AppendUint64(nil, uint64(time.Now().UnixMicro())), plain...)
+		plain = append(binary.BigEndian.AppendUint64(nil, uint64(t.now().UnixMicro())), plain...)
 		err = t.Stores.Put(write, object, formatOf(t.Keys).Seal(object, plain), 1)
 		plain = plain[:0]
 	}
@@ -201,7 +201,7 @@ func (t *Tables) pruneStore(ctx context.Context, s store.Store) error {
 			_, err := formatOf(t.Keys).Read(ctx, s, one.objects[len(one.objects)-1])
 			made, _ := sealed.TimeOf(tablesPrefix, one.name)
 			switch sound, read := t.done[one.name]; {
-			case errors.Is(err, sealed.ErrUnopened) && time.Since(made) < longestLife:
+			case errors.Is(err, sealed.ErrUnopened) && t.now().Sub(made) < longestLife:
 				continue
 			case err != nil && !errors.Is(err, sealed.ErrUnopened):
 				return err

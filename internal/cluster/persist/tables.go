@@ -38,6 +38,8 @@ type Tables struct {
 	Except []byte
 	// Inherited says that the pod got entries from other pods, which no snapshot may have.
 	Inherited bool
+	// Now is the time by which snapshots age. Nil means time.Now.
+	Now func() time.Time
 
 	tried    atomic.Bool
 	restored atomic.Bool             // a store has answered, so a new snapshot has all that the last one had
@@ -99,6 +101,13 @@ func (t *Tables) Stop(ctx context.Context) error {
 	}
 	t.prune(ctx)
 	return nil
+}
+
+func (t *Tables) now() time.Time {
+	if t.Now == nil {
+		return time.Now()
+	}
+	return t.Now()
 }
 
 // Tried reports whether the stores have been asked for a snapshot, and that is merged if one has it.

@@ -182,7 +182,7 @@ func (l *Learner) saveShard(ctx context.Context, prefix string, part []*example,
 // noteListed notes the objects of other pods, whose examples come by calls, and deletes old ones that
 // this pod cannot use.
 func (l *Learner) noteListed(ctx context.Context, names []string) {
-	limit := time.Now().Add(-foreignLife).UTC().Format(keptTime)
+	limit := l.config.Now().Add(-foreignLife).UTC().Format(keptTime)
 	for name := range l.keeper.seen {
 		if _, listed := slices.BinarySearch(names, name); !listed && cutTime(name) < time.Now().Add(-keepWait).UTC().Format(keptTime) {
 			delete(l.keeper.seen, name)

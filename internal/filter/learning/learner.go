@@ -20,6 +20,7 @@ type Config struct {
 	// Stores keep the labelled examples, sealed with Seal. Without any, they last while some pod runs.
 	Stores store.Set
 	Seal   seal.Keys
+	Now    func() time.Time // by which objects of another key expire; nil: time.Now
 }
 
 // Settings are what may change while a Learner runs.
@@ -61,6 +62,9 @@ type Learner struct {
 
 // New returns a Learner without examples. It answers other pods at once.
 func New(c Config, s Settings) *Learner {
+	if c.Now == nil {
+		c.Now = time.Now
+	}
 	l := &Learner{
 		config: c, key: newKey(c.Key), opinions: make(chan Opinion, mostOpinions), reset: make(chan struct{}, 1),
 		offered: make(chan struct{}, 1), cursors: map[string]uint64{}, set: set{entries: map[uint64]entry{}},

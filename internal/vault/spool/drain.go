@@ -117,8 +117,11 @@ func (p *pass) goesOn(ctx context.Context) bool {
 }
 
 // isDue reports whether this pod is to deliver an entry now, or to let it expire.
-func (p *pass) isDue(e *vault.Entry, plan *plan, now time.Time) bool {
-	since := plan.expires
+func (p *pass) isDue(e *vault.Entry, plan *plan) bool {
+	if p.Withholds(e.Time) {
+		return false
+	}
+	since, now := plan.expires, p.Vault.Now()
 	if !plan.up.IsZero() {
 		if since = plan.up; e.Time.After(since) {
 			since = e.Time
@@ -147,8 +150,10 @@ func (p *pass) run(ctx, work context.Context) {
 		if known {
 			plan = p.planFor(&e, a)
 		}
-		found.count(&e, &plan)
-		if now := time.Now(); box != served && (!known || p.isDue(&e, &plan, now)) && !p.pauses.holds(&e, now) {
+		if found.count(&e, &plan); p.Withholds(e.Time) {
+			found.withheld++
+		}
+		if now := time.Now(); box != served && (!known || p.isDue(&e, &plan)) && !p.pauses.holds(&e, now) {
 			served = box
 			p.begin(ctx, work, e, known)
 		}
@@ -188,7 +193,7 @@ func (p *pass) isWorthServing(ctx context.Context, first vault.Entry) bool {
 	a := addresseeOf(&e.Card)
 	p.boxes.put(e.Box, a)
 	plan := p.planFor(&e, a)
-	return p.isDue(&e, &plan, time.Now())
+	return p.isDue(&e, &plan)
 }
 
 // serve delivers the mail of a mailbox from one entry on, the oldest first. It passes over entries that pause.
@@ -215,7 +220,7 @@ func (p *pass) attempt(ctx context.Context, listed vault.Entry) bool {
 	a := addresseeOf(&e.Card)
 	p.boxes.put(e.Box, a)
 	plan := p.planFor(&e, a)
-	if !p.isDue(&e, &plan, time.Now()) {
+	if !p.isDue(&e, &plan) {
 		return false
 	}
 	var reply wire.Reply
@@ -234,7 +239,7 @@ func (p *pass) attempt(ctx context.Context, listed vault.Entry) bool {
 		return false
 	case !p.goesOn(ctx):
 		return false // the reply may only say that we stop
-	case !time.Now().Before(plan.expires):
+	case !p.Vault.Now().Before(plan.expires):
 		err = p.fail(ctx, e, &plan, failure{RuleExpired, reply})
 	default:
 		err = errDeferred

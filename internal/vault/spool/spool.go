@@ -26,7 +26,7 @@ type Pods interface {
 	Get(kind byte, key [16]byte) (value []byte, ok bool)
 }
 
-// Config has what a Spool needs. All fields but Listed and Log are required.
+// Config has what a Spool needs. All fields but Listed, Withholds and Log are required.
 type Config struct {
 	Vault *vault.Vault
 	Pods  Pods
@@ -40,7 +40,9 @@ type Config struct {
 	Send  func(context.Context, stream.Sending) ([]wire.Reply, error)
 	// Listed is that of Recipients.
 	Listed func(tenant string, to wire.Path) bool
-	Log    *slog.Logger
+	// Withholds reports whether mail that came at a time must wait for an operator, as it may have been delivered.
+	Withholds func(came time.Time) bool
+	Log       *slog.Logger
 }
 
 // A Spool is one pod's part in waiting mail. Wrap takes it, and Run delivers it.
@@ -63,6 +65,9 @@ type Spool struct {
 func New(c Config) *Spool {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.Withholds == nil {
+		c.Withholds = func(time.Time) bool { return false }
 	}
 	s := &Spool{Config: c, recipients: Recipients{c.Pods, c.Listed}, notices: make(chan notice, maxNotices)}
 	s.outages.pods, s.outages.reach, s.outages.targets = c.Pods, c.Reach, map[target]*condition{}
@@ -128,7 +133,7 @@ func (s *Spool) isDue(rest time.Duration, epoch uint64) bool {
 		return true
 	case rest < shortestRest*pages:
 		return false
-	case last.err != nil, last.waiting > 0 && last.policy != s.Setup().Policy, !last.due.IsZero() && !time.Now().Before(last.due):
+	case last.err != nil, last.waiting > 0 && last.policy != s.Setup().Policy, !last.due.IsZero() && !s.Vault.Now().Before(last.due), last.withheld > 0:
 		return true
 	}
 	_, came := s.Pods.Get(numbering.SpoolRegister, [16]byte{})

@@ -28,6 +28,7 @@ var (
 // A survey is what a pass has found on the shelf.
 type survey struct {
 	waiting, stranded int
+	withheld          int
 	oldest            time.Time
 	due               time.Time        // from when there may be something to do, if no server returns; zero: never
 	policy            *policy.Snapshot // by which that was found
@@ -78,6 +79,7 @@ type Status struct {
 	// Waiting counts entries: a message counts once for each recipient. Stranded counts those of them whose recipient has
 	// no route, or belongs to another tenant by now.
 	Waiting, Stranded int
+	Withheld          int       // of Waiting; see Config.Withholds
 	Oldest            time.Time // when the oldest came; zero: none waits
 	Err               error     // why the shelf cannot be listed; nil: it can
 	Down              []Outage  // of routes with a spool, by name
@@ -93,7 +95,7 @@ type Outage struct {
 // Status returns the present state, from memory.
 func (s *Spool) Status() Status {
 	last := s.shelf.Load()
-	status := Status{Waiting: max(0, last.waiting-int(s.done.Load())), Stranded: last.stranded, Err: last.err}
+	status := Status{Waiting: max(0, last.waiting-int(s.done.Load())), Stranded: last.stranded, Withheld: last.withheld, Err: last.err}
 	if status.Waiting > 0 {
 		status.Oldest = last.oldest
 	}

@@ -83,6 +83,10 @@ func isMissing(err error) bool {
 
 // Put writes an object, and returns once it is on the disk.
 func (f *Folder) Put(name string, data []byte) error {
+	return f.put(name, func(*os.File) []byte { return data })
+}
+
+func (f *Folder) put(name string, content func(*os.File) []byte) error {
 	if !ValidName(name) {
 		return ErrName
 	}
@@ -91,7 +95,7 @@ func (f *Folder) Put(name string, data []byte) error {
 	}
 	f.sweep()
 	draft := f.locate(unfinished + rand.Text())
-	err := writeSynced(draft, data)
+	err := writeSynced(draft, content)
 	if err == nil {
 		err = f.move(draft, name)
 	}
@@ -101,12 +105,12 @@ func (f *Folder) Put(name string, data []byte) error {
 	return err
 }
 
-func writeSynced(path string, data []byte) error {
+func writeSynced(path string, content func(*os.File) []byte) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	if _, err = file.Write(data); err == nil {
+	if _, err = file.Write(content(file)); err == nil {
 		err = file.Sync()
 	}
 	if closed := file.Close(); err == nil {
@@ -188,8 +192,7 @@ func (f *Folder) sweep() {
 // Get returns an object, or ErrNone.
 func (f *Folder) Get(name string) ([]byte, error) { return f.GetFirst(name, math.MaxInt64) }
 
-// GetFirst is Get for the first n octets.
-func (f *Folder) GetFirst(name string, n int64) ([]byte, error) {
+func (f *Folder) open(name string) (*os.File, error) {
 	if !ValidName(name) {
 		return nil, ErrName
 	}
@@ -200,6 +203,12 @@ func (f *Folder) GetFirst(name string, n int64) ([]byte, error) {
 		}
 		return nil, ErrNone
 	}
+	return file, err
+}
+
+// GetFirst is Get for the first n octets.
+func (f *Folder) GetFirst(name string, n int64) ([]byte, error) {
+	file, err := f.open(name)
 	if err != nil {
 		return nil, err
 	}

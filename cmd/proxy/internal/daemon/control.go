@@ -35,6 +35,7 @@ func (p *Proxy) controlHandler() http.Handler {
 	mux.HandleFunc("/-/api/v1/", p.serveAPI)
 	mux.HandleFunc("POST /-/console", p.serveSignIn)
 	mux.HandleFunc("GET /-/settings", p.withRecords(p.serveSettings))
+	mux.HandleFunc("POST /-/confirm", p.serveConfirm)
 	mux.HandleFunc("POST /-/learn", p.serveLesson)
 	mux.HandleFunc("POST /-/forget", p.serveForget)
 	return mux

@@ -21,7 +21,7 @@ func (p *Proxy) openHistory(conf site.Config) (service, error) {
 	hash, hashed := p.pod.Key("tracking"), conf.Tracking.Addresses == "hashed"
 	ring := tracking.New(tracking.Config{
 		Memory: int(conf.Tracking.Memory), Keep: conf.Tracking.Keep, Hashed: hashed,
-		Key: hash[:], MoreKeys: moreAddressKeys(conf), Pod: p.pod.Name(),
+		Key: hash[:], MoreKeys: moreAddressKeys(conf), Pod: p.pod.Name(), Now: p.clock.Earliest,
 	})
 	p.recorder.outcomes = maillog.NewTracker(ring, hashed)
 	p.mail = tracking.NewLog(ring, p.pod, archive)

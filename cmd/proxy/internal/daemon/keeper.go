@@ -46,12 +46,12 @@ func (p *Proxy) openKeeper(conf site.Config) (service, error) {
 	seed, _ := binary.Append(nil, binary.BigEndian, own[0]) // the size is fixed
 	kinds := []byte{numbering.ListRegister, numbering.VoteRegister, numbering.SuspensionRegister, numbering.NoticeRegister}
 	k := &keeper{registers: persist.NewRegisters(persist.Config{
-		Stores: p.stores, Keys: p.keys, Memory: p.pod, Log: p.log, Kinds: kinds,
+		Stores: p.stores, Keys: p.keys, Memory: p.pod, Log: p.log, Now: p.clock.Earliest, Kinds: kinds,
 		Seed: seed, Seeds: func(stored [][]byte) { p.acceptSeeds(stored, own) },
 	})}
 	if conf.Cluster.Redis == "" {
 		k.tables = &persist.Tables{
-			Stores: p.stores, Keys: p.keys, Pod: p.pod, Log: p.log,
+			Stores: p.stores, Keys: p.keys, Pod: p.pod, Log: p.log, Now: p.clock.Earliest,
 			Except: append([]byte{numbering.KeptRegister}, kinds...),
 		}
 	}

@@ -44,7 +44,7 @@ func countLearningMemory(l site.Config) int64 {
 
 // openLearner sets p.learner.
 func (p *Proxy) openLearner(conf site.Config) (service, error) {
-	c := learning.Config{Key: p.pod.Key(featuresPurpose), Log: p.log, Pods: p.pod}
+	c := learning.Config{Key: p.pod.Key(featuresPurpose), Log: p.log, Pods: p.pod, Now: p.clock.Earliest}
 	if secrets := conf.TableSecrets(); len(secrets) > 0 { // not an inherited one, which ends with a restart
 		c.Key = cluster.New(cluster.Config{Secrets: secrets}).Key(featuresPurpose)
 	}

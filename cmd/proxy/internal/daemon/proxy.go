@@ -24,6 +24,7 @@ import (
 	"sluice/internal/filter/abuse"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/linklist"
+	"sluice/internal/store/storemark"
 	"sluice/maillog"
 	"sluice/quarantine"
 	"sluice/reports"
@@ -38,6 +39,9 @@ type Options struct {
 	Log     io.Writer
 	Version string
 	Signals chan os.Signal // from CatchSignals; nil: Serve catches them
+
+	// Now is the machine's clock, as far as stored data depends on it. Nil means time.Now.
+	Now func() time.Time
 
 	// These are for the demo.
 	OpenStore func(*config.Store) (store.Store, error) // nil: assemble.OpenStore
@@ -62,9 +66,11 @@ type Proxy struct {
 	pod          *pod
 	recorder     recorder
 	server       mailServer
-	keys         seal.Keys  // of links and stores
-	stores       store.Set  // has none unless the operator names some
-	campaigns    *campaigns // nil: fingerprint.memory is 0
+	keys         seal.Keys        // of links and stores
+	stores       store.Set        // has none unless the operator names some
+	marks        *storemark.Set   // of those
+	clock        *storemark.Clock // for all that expires
+	campaigns    *campaigns       // nil: fingerprint.memory is 0
 	linkLists    linklist.Set
 	mail         *tracking.Log    // finds the transactions of all pods
 	shelving     *shelving        // nil: there is no vault

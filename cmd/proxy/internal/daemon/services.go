@@ -30,6 +30,7 @@ var table = []row{
 	{"log", (*Proxy).openRecords},
 	{"sessions", (*Proxy).openSessions},
 	{"stores", (*Proxy).openStores},
+	{"resealing", (*Proxy).openResealing},
 	{"settings", (*Proxy).openSettings},
 	{"trail", (*Proxy).openTrail},
 	{"signing", (*Proxy).openSigning},

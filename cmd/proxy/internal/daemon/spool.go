@@ -24,8 +24,9 @@ func (p *Proxy) openSpool(site.Config) (service, error) {
 	}
 	s.spool = spool.New(spool.Config{
 		Vault: s.vault, Pods: p.pod, Log: p.log, Drain: s.courier.Drain, Send: s.courier.Send, Listed: p.site.IsListed,
-		Setup: func() *stream.Setup { return p.site.State().Setup },
-		Ready: func() bool { return p.unready.Load() == nil && !p.stopping.Load() },
+		Withholds: p.marks.HasComeBack,
+		Setup:     func() *stream.Setup { return p.site.State().Setup },
+		Ready:     func() bool { return p.unready.Load() == nil && !p.stopping.Load() },
 		Reach: func(ctx context.Context, rt *policy.Route, domain string) error {
 			return p.server.(*stream.Server).Reach(ctx, rt, domain)
 		},

@@ -13,7 +13,7 @@ import (
 
 // openCounting makes the counts for the overview and for billing.
 func (p *Proxy) openCounting(site.Config) (service, error) {
-	counter := stats.New(stats.Config{Stores: p.stores, Keys: p.keys, Pods: p.pod, Log: p.log})
+	counter := stats.New(stats.Config{Stores: p.stores, Keys: p.keys, Pods: p.pod, Now: p.clock.Earliest, Log: p.log})
 	p.site.Parts.Counter, p.recorder.stats = counter, mailcount.New(counter, p.pod)
 	return service{run: p.runCounting}, nil
 }

@@ -11,12 +11,13 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
+	"sluice/internal/store/storemark"
 	"sluice/internal/store/storewatch"
 	"sluice/store"
 	"sluice/store/seal"
 )
 
-// openStores sets p.stores, and the keys that seal what they get. All requests are watched.
+// openStores sets p.stores with their marks, the keys that seal what they get, and p.clock. All requests are watched.
 func (p *Proxy) openStores(conf site.Config) (service, error) {
 	key := p.pod.Key("console")
 	p.keys = seal.New(key[:])
@@ -27,6 +28,12 @@ func (p *Proxy) openStores(conf site.Config) (service, error) {
 	if open == nil {
 		open = assemble.OpenStore
 	}
+	p.clock = storemark.NewClock(p.options.Now)
+	marking := storemark.Config{Clock: p.clock, Log: p.log}
+	if conf.HasVault() {
+		marking.Parts = storemark.Vault
+	}
+	p.marks = storemark.NewSet(marking)
 	var watched []*storewatch.Store
 	var all []store.Store
 	for i, c := range conf.Stores {
@@ -35,7 +42,7 @@ func (p *Proxy) openStores(conf site.Config) (service, error) {
 			return service{}, fmt.Errorf("%s: %w", c.Name, err) // its ca has changed since the configuration was checked
 		}
 		watched = append(watched, storewatch.Watch(s, p.log))
-		all = append(all, watched[i])
+		all = append(all, p.marks.Add(watched[i], s))
 	}
 	p.stores = store.NewSet(all...)
 	return service{
@@ -44,10 +51,18 @@ func (p *Proxy) openStores(conf site.Config) (service, error) {
 			for _, s := range watched {
 				running.Go(func() { s.Run(ctx) })
 			}
+			p.marks.Run(ctx)
 			running.Wait()
 		},
-		report: func(_ context.Context, r *report) { p.reportStores(watched, r) },
-		gauges: func(w io.Writer) { p.writeStoreGauges(w, watched) },
+		stop: p.marks.Leave,
+		report: func(_ context.Context, r *report) {
+			p.reportStores(watched, r)
+			p.reportDoubts(r)
+		},
+		gauges: func(w io.Writer) {
+			p.writeStoreGauges(w, watched)
+			p.writeDoubtGauges(w)
+		},
 	}, nil
 }
 
@@ -72,6 +87,9 @@ func (p *Proxy) reportStores(watched []*storewatch.Store, r *report) {
 		peer := console.Peer{Name: c.Name, Detail: string(c.URL), State: "In use", OK: err == nil && works[c.Name]}
 		if c.Bucket != "" {
 			peer.Detail += ", " + c.Bucket
+		}
+		if !p.marks.Stores()[i].State().Empty.IsZero() {
+			peer.State = "In use; it was empty at the start"
 		}
 		if !peer.OK {
 			peer.State = "Does not work"

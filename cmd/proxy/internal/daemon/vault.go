@@ -30,7 +30,7 @@ func (p *Proxy) openVault(conf site.Config) (service, error) {
 	if !conf.HasVault() {
 		return service{}, nil
 	}
-	v, err := vault.New(vault.Options{Stores: p.stores, Settings: conf.VaultSettings(), SealTo: p.site.SealTo, Log: p.log})
+	v, err := vault.New(vault.Options{Stores: p.stores, Now: p.clock.Earliest, Latest: p.clock.Latest, Settings: conf.VaultSettings(), SealTo: p.site.SealTo, Log: p.log})
 	if err != nil {
 		return service{}, err
 	}
@@ -56,7 +56,7 @@ func (p *Proxy) openVault(conf site.Config) (service, error) {
 			defer cancel()
 			v.Close(ctx)
 		},
-		problems: func() []console.Problem { return vaultProblems(v.Status(), time.Now()) },
+		problems: func() []console.Problem { return vaultProblems(v.Status(), v.Now()) },
 		gauges:   v.WriteGauges,
 	}, nil
 }

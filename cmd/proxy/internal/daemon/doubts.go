@@ -1,0 +1,148 @@
+package daemon
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/internal/store/storemark"
+	"sluice/settings"
+)
+
+func formatMinute(t time.Time) string { return t.UTC().Format("2 January 15:04 UTC") }
+
+// reportDoubts adds what the pod does not believe of its clock and its stores.
+func (p *Proxy) reportDoubts(r *report) {
+	const (
+		confirmClock  = `If it is wrong, correct it: nothing else is needed. If it is right, run "sluice confirm clock".`
+		confirmStores = `run "sluice confirm stores". See docs/operate/backup.md.`
+	)
+	switch doubt := p.clock.Doubt(); {
+	case doubt > 0:
+		r.say(false, "Nothing expires by it, and mail flows. "+confirmClock, "The clock has jumped ahead by %s", describeSpan(doubt))
+	case doubt < 0:
+		r.say(false, "Changes and stored mail are dated by the later time, and mail flows. "+confirmClock, "The clock is behind by %s: it has been later before", describeSpan(-doubt))
+	}
+	for _, s := range p.marks.Stores() {
+		state := s.State()
+		if state.New {
+			r.say(true, `It does not count for lists until it has been filled from the others. That happens by itself once all stores answer.`,
+				"The store %s is new", s.Name())
+		}
+		if !state.Lost.IsZero() {
+			r.say(false, "It was emptied, or its disk is no longer mounted. Held mail, copies and waiting mail are missing unless another store has them. "+
+				"Stop Sluice, and mount the disk or restore a backup. To go on without, "+confirmStores,
+				"The store %s has lost its objects, as was noticed at %s", s.Name(), formatMinute(state.Lost))
+		}
+		if !state.Restored.IsZero() {
+			what := "The store " + s.Name() + " was put back from a copy"
+			if !state.Copied.IsZero() {
+				what += " of about " + formatMinute(state.Copied)
+			}
+			r.say(false, p.describeReturn()+" Then "+confirmStores, "%s", what)
+		}
+	}
+	if p.mayLackTenants() {
+		r.say(true, "At the first start that is as it should be. Otherwise stop Sluice and mount the disk: mail for tenants of the API is refused meanwhile.",
+			"The stores had nothing when Sluice started, so it knows no tenant of the API")
+	}
+}
+
+func describeSpan(d time.Duration) string {
+	switch {
+	case d >= 48*time.Hour:
+		return fmt.Sprintf("%.0f days", d.Hours()/24)
+	case d >= 2*time.Hour:
+		return fmt.Sprintf("%.0f hours", d.Hours())
+	}
+	return fmt.Sprintf("%.0f minutes", d.Minutes())
+}
+
+// mayLackTenants reports whether empty stores are the reason why no tenant is provisioned.
+func (p *Proxy) mayLackTenants() bool {
+	stores := p.marks.Stores()
+	if len(stores) == 0 || stores[0].State().Empty.IsZero() || !p.site.Provisions() {
+		return false
+	}
+	for range p.site.Book().All(settings.Tenant) {
+		return false
+	}
+	return true
+}
+
+// mostNamed is how many tokens, or relay clients, a line of the status page names: 10.
+const mostNamed = 10
+
+// describeReturn says what a restored store has brought back.
+func (p *Proxy) describeReturn() string {
+	text := "What was changed since then is undone: new tenants are gone, and erased mail and removed rights are back."
+	for _, kind := range []struct{ name, title string }{{settings.Token, "Tokens"}, {settings.Client, "Relay clients"}} {
+		var names []string
+		for r := range p.site.Book().All(kind.name) {
+			names = append(names, strings.TrimPrefix(r.Owner, "tenant:")+"/"+r.Name)
+		}
+		if slices.Sort(names); len(names) > mostNamed {
+			names = append(names[:mostNamed], fmt.Sprintf("and %d more", len(names)-mostNamed))
+		}
+		if len(names) > 0 {
+			text += " " + kind.title + " in force: " + strings.Join(names, ", ") + "."
+		}
+	}
+	if p.shelving != nil {
+		if n := p.shelving.spool.Status().Withheld; n > 0 {
+			text += fmt.Sprintf(" Waiting messages that have come back: %d. They may have been delivered already, so they wait for your word.", n)
+		}
+	}
+	return text + " Make those changes again."
+}
+
+func (p *Proxy) writeDoubtGauges(w io.Writer) {
+	metrics.WriteGaugeFloat64(w, "sluice_clock_jump_seconds", p.clock.Doubt().Round(time.Second).Seconds())
+	for _, s := range p.marks.Stores() {
+		state := s.State()
+		for _, doubt := range []struct {
+			reason string
+			holds  bool
+		}{{"empty", !state.Empty.IsZero()}, {"lost", !state.Lost.IsZero()}, {"new", state.New}, {"restored", !state.Restored.IsZero()}} {
+			value := uint64(0)
+			if doubt.holds {
+				value = 1
+			}
+			metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_store_in_doubt{store=%q,reason=%q}", s.Name(), doubt.reason), value)
+		}
+	}
+}
+
+// serveConfirm takes an operator's word that the clock is right, or that the stores are as they should be.
+func (p *Proxy) serveConfirm(w http.ResponseWriter, r *http.Request) {
+	confirm, said, doubted := p.marks.ConfirmClock, "The clock is believed: it is "+formatMinute(p.clock.Machine())+". What has expired by now is deleted.", p.clock.Doubt() != 0
+	what := r.URL.Query().Get("what")
+	switch what {
+	case "clock":
+	case "stores":
+		confirm, said = p.marks.ConfirmStores, "The stores are taken as they are. Mail that waits in them is delivered."
+		doubted = slices.ContainsFunc(p.marks.Stores(), func(s *storemark.Store) bool {
+			state := s.State()
+			return state != storemark.State{New: state.New}
+		})
+	default:
+		answer(w, http.StatusBadRequest, "want what=clock or what=stores")
+		return
+	}
+	if !doubted {
+		answer(w, http.StatusOK, "This pod has nothing of the "+what+" to confirm.")
+		return
+	}
+	err := confirm(r.Context())
+	p.log.Info("confirmed by command", "what", what)
+	if err != nil {
+		answer(w, http.StatusServiceUnavailable, "not all stores have taken it, so it may be asked again: "+err.Error())
+		return
+	}
+	answer(w, http.StatusOK, said)
+}

@@ -1,0 +1,72 @@
+package daemon
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"sluice/cmd/proxy/internal/site"
+	"sluice/console"
+	"sluice/internal/cluster/pace"
+	"sluice/internal/store/sealed"
+	"sluice/store/seal"
+)
+
+const (
+	// resealEvery is the pause between two rounds over a store: 30 s.
+	resealEvery = 30 * time.Second
+	// resealRounds is the number of complete rounds: 30, a quarter of an hour. Pods that are being replaced still
+	// write with the old secret, last of all when they stop.
+	resealRounds = 30
+)
+
+// openResealing seals what the stores have with the first secret, if there are several.
+func (p *Proxy) openResealing(conf site.Config) (service, error) {
+	secrets, stores := consoleSecrets(conf), p.stores.Stores()
+	if len(secrets) < 2 || len(stores) == 0 {
+		return service{}, nil
+	}
+	unfinished := make([]atomic.Bool, len(stores))
+	for i := range unfinished {
+		unfinished[i].Store(true)
+	}
+	return service{
+		run: func(ctx context.Context) {
+			var running sync.WaitGroup
+			for i, s := range stores {
+				running.Go(func() {
+					p.reseal(ctx, &sealed.Resealer{Store: s, First: seal.New(secrets[0]), All: p.keys}, &unfinished[i])
+				})
+			}
+			running.Wait()
+		},
+		problems: func() (all []console.Problem) {
+			for i, s := range stores {
+				if unfinished[i].Load() {
+					all = append(all, console.Problem{
+						What: "The store " + s.Name() + " is being sealed anew with the first console.secret", Soon: true,
+						Remedy: "Keep the other secrets until this line is gone. The store must answer, and have room.",
+					})
+				}
+			}
+			return all
+		},
+	}, nil
+}
+
+func (p *Proxy) reseal(ctx context.Context, r *sealed.Resealer, unfinished *atomic.Bool) {
+	for rounds, total := 0, 0; rounds < resealRounds; {
+		n, err := r.Reseal(ctx)
+		total += n
+		if was := unfinished.Swap(err != nil); err == nil { // else the store has a status line of its own
+			if rounds++; was || n > 0 {
+				p.log.Info("a store needs only the first secret", "store", r.Store.Name(), "sealed_anew", n)
+			}
+		}
+		// A pod that has found nothing may have the old secret first, and must not undo what the next ones write.
+		if err == nil && total == 0 || !pace.Sleep(ctx, resealEvery) {
+			return
+		}
+	}
+}

@@ -1,0 +1,156 @@
+package storemark
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"sluice/store"
+)
+
+const (
+	// lookTime bounds one look at a store, with its writes: 10 s.
+	lookTime = 10 * time.Second
+	// renewEvery is the age at which a mark is replaced: 10 minutes. It must be less than stepBack, or a mark would
+	// be no witness.
+	renewEvery = 10 * time.Minute
+)
+
+// usedPrefixes begin the names by which a store without a mark is known to have been in use.
+var usedPrefixes = []string{"checkpoint/", "state/", "tracking/", "vault/"}
+
+// look reads the marks, draws the conclusions, and writes them down. A write that fails is no error, as the store can
+// still be read; the next look tries again. The caller has the turn.
+func (s *Store) look(ctx context.Context) (listing, error) {
+	s.mu.Lock()
+	isFirst := s.looked.IsZero()
+	s.mu.Unlock()
+	l, isUsed, err := s.read(ctx, isFirst)
+	if last, _ := l.findLast(); err == nil && last.number < s.last {
+		l, isUsed, err = s.read(ctx, isFirst) // a list can miss both marks while another pod replaces one
+	}
+	isCopy := false
+	if err == nil {
+		isCopy, err = s.findCopy(ctx, l.marks)
+	}
+	if err != nil {
+		if ctx.Err() == nil { // else it may only be this caller who has no more time
+			s.mu.Lock()
+			s.failed, s.err = time.Now(), err
+			s.mu.Unlock()
+		}
+		return l, err
+	}
+	last, whole := l.findLast()
+	clock := s.set.config.Clock
+	if whole.whole && isFirst {
+		clock.learnLastUse(whole)
+	} else if whole.whole && whole.ahead.IsZero() && whole.number > s.last {
+		clock.learnWitness(whole.time)
+	}
+	isLost := s.last > 0 && last.number == 0
+	isRestored := l.isAnnounced || isCopy || !isLost && last.number < s.last
+	switch {
+	case len(s.pending) > 0:
+	case isLost:
+		s.pending = []string{nameLoss(clock.Latest())}
+	case isRestored:
+		s.pending = []string{nameRestore(clock.Latest(), whole.time)}
+	}
+	found := parseListing(slices.Sorted(slices.Values(slices.Concat(l.doubts, s.pending)))).State
+	s.conclude(found, last.number > 0 && !whole.whole || last.number == 0 && !isUsed, isFirst || isLost || last.number > 0)
+	s.last = max(s.last, last.number)
+	s.set.settleEmptiness(isFirst)
+	expected, ahead := clock.describe()
+	isStale := !whole.whole || expected.Sub(whole.time).Abs() >= renewEvery || ahead.IsZero() != whole.ahead.IsZero()
+	if len(s.pending) > 0 || last.number == 0 || isStale && !s.State().New {
+		_ = s.write(ctx, &l)
+	}
+	s.mu.Lock()
+	s.looked = time.Now() // only now, as no other write may come before the mark
+	s.mu.Unlock()
+	return l, nil
+}
+
+// read lists the marks. At the first look it also finds out whether a store without any is in use.
+func (s *Store) read(ctx context.Context, isFirst bool) (l listing, isUsed bool, err error) {
+	names, err := s.inner.List(ctx, listPrefix, "")
+	if l = parseListing(names); err != nil || len(l.marks) > 0 || !isFirst {
+		return l, false, err
+	}
+	for _, prefix := range usedPrefixes {
+		if names, err = store.ListPage(ctx, s.inner, prefix, "", 1); err != nil {
+			return l, false, err
+		} else if len(names) > 0 {
+			names, err = s.inner.List(ctx, listPrefix, "") // another pod may have just begun to fill it
+			return parseListing(names), true, err
+		}
+	}
+	return l, false, nil
+}
+
+func (s *Store) findCopy(ctx context.Context, marks []mark) (bool, error) {
+	if s.folder == nil {
+		return false, nil
+	}
+	for _, m := range marks {
+		if is, err := s.folder.IsCopy(ctx, m.name); is || err != nil && !errors.Is(err, store.ErrNone) {
+			return is, err
+		}
+	}
+	return false, nil
+}
+
+// conclude replaces the state, and logs what is new in it. seemsNew counts only if isKnown.
+func (s *Store) conclude(found State, seemsNew, isKnown bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	log, old := s.set.config.Log, s.state
+	if found.Lost.After(old.Lost) {
+		s.filled = 0
+		log.Warn("a store has lost its objects: it was emptied, or its disk is no longer mounted", "store", s.Name())
+	}
+	if found.Restored.After(old.Restored) {
+		log.Warn("a store was put back from a copy", "store", s.Name())
+	}
+	found.New, found.Empty = old.New, old.Empty
+	if isKnown {
+		found.New = seemsNew && !s.isFilled()
+	}
+	s.state = found
+}
+
+// write writes the pending doubts and a new mark, and deletes the marks of l. The doubts come first, as the old marks
+// are the evidence.
+func (s *Store) write(ctx context.Context, l *listing) error {
+	if s.set.config.ReadOnly {
+		return nil
+	}
+	for ; len(s.pending) > 0; s.pending = s.pending[1:] {
+		if err := s.inner.Put(ctx, s.pending[0], nil); err != nil {
+			return err
+		}
+		l.doubts = append(l.doubts, s.pending[0])
+	}
+	expected, ahead := s.set.config.Clock.describe()
+	next := newMark(s.last+1, expected, ahead, !s.State().New)
+	var err error
+	if s.folder != nil {
+		err = s.folder.PutOriginal(ctx, next.name)
+	} else {
+		err = s.inner.Put(ctx, next.name, nil)
+	}
+	if err != nil {
+		return err
+	}
+	s.last = next.number
+	if l.isAnnounced {
+		err = s.inner.Delete(ctx, announced)
+	}
+	for _, m := range l.marks {
+		err = errors.Join(err, s.inner.Delete(ctx, m.name))
+	}
+	l.marks, l.isAnnounced = []mark{next}, false
+	return err
+}
