@@ -42,6 +42,8 @@ type Config struct {
 	BannerDelay time.Duration `key:"banner_delay" default:"0" doc:"Wait before the greeting, to detect senders that do not wait for it. No effect with shadow: true at the top level."`
 	RefusalURL  PageURL       `key:"refusal_url" doc:"Page that explains a refusal; the message id is appended. Unset: the console's page, if console.url is set."`
 
+	EarlyDigests bool `key:"early_digests" default:"false" doc:"Announce mail that is held at its sender within the hour, as some senders give up after 8 hours. A mailbox gets at most 2 such digests in 8 hours, beside those of digest.at, and none if that is empty."`
+
 	Level
 	People
 	Directory

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"net/url"
@@ -226,7 +227,7 @@ func (c *Console) treatHeld(q *call) (any, error) {
 	if q.json {
 		return answer, nil
 	}
-	return &heldMessage{Held: held, Shelf: heldShelf, decided: decided{&answer, act, held.IsStored()}}, nil
+	return &heldMessage{Held: held, Shelf: heldShelf, decided: decided{&answer, act, held.IsStored(), held.Stopped}}, nil
 }
 
 // treat carries out the visitor's decision about a held message, which it returns. A person who may
@@ -276,6 +277,7 @@ func (c *Console) treatChosen(q *call) (any, error) {
 	}
 	done, delivered := 0, 0
 	var failed *failure
+	stopped := false
 	for _, chosen := range q.PostForm["id"] {
 		id, rcpt, _ := strings.Cut(chosen, " ")
 		mailbox, err := c.forWhom(q, rcpt)
@@ -291,6 +293,7 @@ func (c *Console) treatChosen(q *call) (any, error) {
 			if done++; held.IsStored() && act == settings.Release {
 				delivered++
 			}
+			stopped = stopped || held.Stopped && answer.State == quarantine.Released
 			continue
 		}
 		if failed = c.failureOf(err); failed.Status == http.StatusServiceUnavailable {
@@ -298,6 +301,9 @@ func (c *Console) treatChosen(q *call) (any, error) {
 		}
 	}
 	told := noteOfChosen(act, o.Block, done, delivered, failed)
+	if stopped {
+		told.Class, told.Text = cmp.Or(told.Class, "soon"), told.Text+" Some senders seem to have stopped trying, so their messages may never arrive."
+	}
 	page, err := c.listHeld(q)
 	if err != nil { // what was saved, and what not, is told even so
 		return nil, &failure{Status: c.failureOf(err).Status, Text: told.Head + ". " + strings.TrimSpace(told.Text+" The list cannot be shown now.")}

@@ -82,7 +82,7 @@ func (c *Console) doRelease(q *call) (any, error) {
 		link.Others = nil
 	}
 	link.Held, link.Others = held, slices.DeleteFunc(link.Others, func(h quarantine.Held) bool { return h.ID == held.ID })
-	return &releasePage{Link: link, decided: decided{&answer, act, held.IsStored()}}, nil
+	return &releasePage{Link: link, decided: decided{&answer, act, held.IsStored(), held.Stopped}}, nil
 }
 
 // unlist removes a message's sender from the mailbox's lists. A message that was deleted by blocking

@@ -149,3 +149,19 @@ func TestUndoAfterBlock(t *testing.T) {
 		t.Errorf("Undo for a message of no digest: %d", r.Code)
 	}
 }
+
+func TestPagesSayWhenASenderHasStopped(t *testing.T) {
+	const stopped = "seems to have stopped trying"
+	w := newWorld(t)
+	w.fill()
+	ann, old, fresh := w.as("user", "ann@school.test"), w.link("Offer for the spring fair"), w.link("Photos from the autumn concert")
+	for _, path := range []string{old, w.pathOf("HELD")} {
+		wantTexts(t, text(ann.get(path)), []string{stopped, "ask the sender", "last tried"})
+	}
+	wantTexts(t, text(ann.get("/quarantine?q=spring")), []string{stopped})
+	wantTexts(t, text(ann.get("/quarantine?q=autumn")), []string{"Photos"}, stopped)
+	wantTexts(t, text(w.stranger().press(old)), []string{"may never arrive", stopped}, "on its way", "half an hour")
+	wantTexts(t, text(w.stranger().get(old)), []string{stopped}, "half an hour")
+	wantTexts(t, text(ann.get("/quarantine?q=spring")), []string{"may never arrive"}, "on its way")
+	wantTexts(t, text(w.stranger().press(fresh)), []string{"on its way", "half an hour"}, "may never arrive")
+}

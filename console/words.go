@@ -249,9 +249,10 @@ func noteOfChosen(act string, block bool, done, delivered int, failed *failure) 
 
 // A decided is a decision about a held message, and its result.
 type decided struct {
-	Answer *quarantine.Answer `json:"-"` // nil: nothing yet
-	Act    string             `json:"-"`
-	stored bool               // the message is in the vault
+	Answer  *quarantine.Answer `json:"-"` // nil: nothing yet
+	Act     string             `json:"-"`
+	stored  bool               // the message is in the vault
+	stopped bool               // its sender seems to have given up
 }
 
 // IsRefused reports whether a message from the vault was to be delivered, and is still held.
@@ -272,6 +273,8 @@ func (d decided) Done() string {
 		return "You have asked for this message"
 	case a.State == quarantine.Released && d.stored:
 		return "The message is delivered"
+	case a.State == quarantine.Released && d.stopped:
+		return "Released, but it may never arrive"
 	case a.State == quarantine.Released:
 		return "The message is on its way"
 	}
@@ -285,7 +288,7 @@ func (d decided) Flow() tracking.Ending {
 		return tracking.Held
 	case d.Act == "delete":
 		return tracking.Refused
-	case a.State == quarantine.Released:
+	case a.State == quarantine.Released && !d.stopped:
 		return tracking.Delivered
 	}
 	return tracking.Waiting

@@ -88,6 +88,8 @@ type Desk struct {
 	Config
 	needs
 	rounds
+
+	opened time.Time
 }
 
 // New returns a Desk. Its Site, Records and Pods must not be replaced afterwards.
@@ -98,7 +100,7 @@ func New(c Config) *Desk {
 	if c.Log == nil {
 		c.Log = slog.Default()
 	}
-	d := &Desk{Config: c, needs: needsOf(c)}
+	d := &Desk{Config: c, needs: needsOf(c), opened: c.Now()}
 	d.pods.Handle(logbookCall, d.answerLogbook)
 	return d
 }

@@ -20,7 +20,7 @@
 //	stored.go   one message in the vault; storedlist.go lists them, storeddigests.go for digests
 //	storedrelease.go delivers or removes one; restore.go sends copies again
 //	link.go     links in digests, which release mail without signing in
-//	plan.go     when a mailbox gets a digest
+//	plan.go     when a mailbox gets a digest; early.go: sooner, if a sender may give up
 //	rounds.go   finds the digests that are due, each for one pod; send.go sends and records them
 //	readers.go  who gets a digest: the mailbox, another reader, or the members of a group
 //	logbook.go  what digests have listed; logbookpods.go and logbookstores.go pass it on

@@ -34,6 +34,10 @@ type Held struct {
 	Where   string    `json:"where"`
 	State   State     `json:"state"`
 	Expires time.Time `json:"expires,omitzero"` // when it is no longer held; zero: never
+	// LastAttempt is when the sender of a message that waits with him last tried. Stopped means that he seems to have
+	// given up, so that a release would deliver nothing.
+	LastAttempt time.Time `json:"last_attempt,omitzero"`
+	Stopped     bool      `json:"stopped,omitempty"`
 	// Delivered is when a message that a person has released was delivered; zero: not yet.
 	Delivered time.Time `json:"delivered,omitzero"`
 	// To is the recipient of a message that the mailbox has sent.
@@ -65,9 +69,15 @@ const (
 )
 
 const (
-	// senderKeeps is how long mail waits with its sender: 5 days, after which most servers give
-	// up (RFC 5321 section 4.5.4.1).
+	// senderKeeps is how long mail waits with its sender at most: 5 days (RFC 5321 section 4.5.4.1). Large
+	// senders give up after 8 to 48 hours.
 	senderKeeps = 5 * 24 * time.Hour
+	// A sender's pauses grow with the message's age. He seems to have stopped after one that is longer than he has
+	// tried, within these bounds: 3 and 8 hours. Exim pauses for up to 6.
+	shortestSilence = 3 * time.Hour
+	longestSilence  = 8 * time.Hour
+	// storedEvery is how often an attempt is stored, and so outlasts its pod (tracking.Query.Brief): once a day.
+	storedEvery = 24 * time.Hour
 	// listed is how long a message in a quarantine mailbox is listed: 15 days.
 	listed = 15 * 24 * time.Hour
 )
@@ -92,6 +102,7 @@ func heldFor(o *tracking.Outcome, to *tracking.Recipient) (h Held, ok bool) {
 	keeps := senderKeeps
 	switch cmp.Or(to.Verdict, o.Verdict) {
 	case "held":
+		h.LastAttempt = later(o.Time, o.Repeated)
 	case "quarantined": // it arrives only once, so each outcome is another message
 		h.ID, h.Where, keeps = policy.HoldKey(o.From, o.ID), "", listed
 	default:
@@ -99,6 +110,23 @@ func heldFor(o *tracking.Outcome, to *tracking.Recipient) (h Held, ok bool) {
 	}
 	h.Expires = o.Time.Add(keeps)
 	return h, o.Hold != "" && to.Code < 500
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// hasStopped reports whether the sender of a message seems to have given up. Attempts from before this pod's
+// start may have been forgotten.
+func (d *Desk) hasStopped(h *Held) bool {
+	if h.LastAttempt.IsZero() || !h.Delivered.IsZero() {
+		return false
+	}
+	now, silence := d.Now(), min(max(h.LastAttempt.Sub(h.Time), shortestSilence), longestSilence)
+	return now.Sub(later(h.LastAttempt, d.opened)) > silence || now.Sub(h.LastAttempt) > storedEvery+longestSilence
 }
 
 // key returns a short hash that identifies the message and its mailbox.

@@ -40,6 +40,7 @@ type letter struct {
 type row struct {
 	Name, Address, Subject, Link string
 	When                         string // and why it is held
+	Stopped                      string // "": its sender still tries
 }
 
 // Author returns the name and the address.
@@ -113,6 +114,7 @@ type digest struct {
 	plan    Plan
 	due     time.Time
 	held    []Held
+	early   bool // it is not at a planned time (early.go)
 }
 
 // letter returns the template data for a digest.
@@ -148,6 +150,12 @@ func (d *Desk) letter(g *digest) *letter {
 		if h.Where == AtSender {
 			l.AtSender++
 		}
+		if h.Stopped {
+			l.Rows[i].Stopped = l.Text(sayStopped)
+		}
+	}
+	if l.AtSender > 0 && d.site.EarlyDigests() {
+		l.Schedule = l.Join(l.Schedule, l.Text("Mail that waits on its sender’s server is also announced in between, at most six times a day."))
 	}
 	return l
 }

@@ -264,6 +264,7 @@ func (d *Desk) look(ctx context.Context, s search) (l look, err error) {
 			if h.State == Released {
 				h.Delivered = rows.delivered[h.key()]
 			}
+			h.Stopped = d.hasStopped(&h)
 			l.held = append(l.held, h)
 		} else {
 			l.hidden = append(l.hidden, h)
@@ -309,6 +310,7 @@ func (r *rows) add(o *tracking.Outcome, to *tracking.Recipient) {
 		r.delivered[h.key()] = o.Time
 	case again:
 		r.all[first].Time, r.all[first].Expires = h.Time, h.Expires
+		r.all[first].LastAttempt = later(r.all[first].LastAttempt, h.LastAttempt)
 	default:
 		if h.Where == "" {
 			h.Where = r.desk.mailboxOf(h.Rcpt)

@@ -505,7 +505,7 @@ func TestBesidePodWithoutLogbook(t *testing.T) {
 		var running sync.WaitGroup
 		running.Go(func() {
 			r := &round{Desk: New(c), now: time.Now(), pod: "pod-0", crew: shard.Pods{"pod-0"}, since: time.Now(), registers: true}
-			digests, _ := r.collect(t.Context())
+			digests, _, _ := r.collect(t.Context(), true)
 			for some := range slices.Chunk(digests, sendersAtOnce) { // it does not give way
 				for _, g := range some {
 					running.Go(func() { r.send(t.Context(), g) })

@@ -64,6 +64,11 @@ func (s plainSite) Tenure(owner string) *tracking.Tenure {
 	return nil
 }
 
+func (s plainSite) EarlyDigests() bool {
+	announcer, is := s.Site.(backend.Announcer)
+	return is && announcer.EarlyDigests()
+}
+
 type fullRecords interface {
 	partialRecords
 	listedRecords

@@ -19,6 +19,7 @@ type Options struct{ Allow, Block bool }
 // Replies to people who have decided.
 const (
 	sayReleased  = "It will arrive when the sender’s server tries again, mostly within half an hour."
+	sayStopped   = "Its sender seems to have stopped trying. If you want the message, ask the sender to send it again."
 	sayAsked     = "Your mail administrator has been asked, and will decide."
 	sayElsewhere = "It is in the mailbox for held mail. Whoever reads that mailbox can forward it."
 	sayDeleted   = "Its sender will be told in some days that it did not arrive."
@@ -81,6 +82,9 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 		a = Answer{State: Released, Reply: sayReleased}
 	default:
 		a = Answer{State: Asked, Reply: sayAsked}
+	}
+	if a.Reply == sayReleased && h.Stopped {
+		a.Reply = sayStopped
 	}
 	changes = []settings.Change{{Owner: h.Rcpt, Kind: what, Name: h.ID, Value: "yes"}}
 	if what == settings.Delete && h.State == Released && h.entry == nil { // it may not have passed yet

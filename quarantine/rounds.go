@@ -122,7 +122,11 @@ func (d *Desk) leave(ctx context.Context, last ending) {
 // due reports whether a round is due now. before is the time of the last one. If urgent, there is no
 // pause after it.
 func (d *Desk) due(before, now time.Time, urgent bool) bool {
+	early := d.lastEarly(now)
 	return d.Site.URL() != "" && slices.ContainsFunc(d.Site.Plans(), func(p Plan) bool {
+		if !early.IsZero() && len(p.At) > 0 && (urgent || early.After(before)) {
+			return true
+		}
 		due := p.last(now)
 		open := now.Sub(due) < patience || !due.IsZero() && (before.IsZero() || now.Before(d.lateUntil))
 		return open && (urgent || due.After(before) || now.Sub(before) >= again)
@@ -217,16 +221,20 @@ func (r *round) run(ctx context.Context) error {
 	if err := r.keep(ctx, r.logbook.all(), false); err != nil {
 		return err
 	}
-	var digests []*digest
-	if slices.ContainsFunc(r.Site.Plans(), func(p Plan) bool { return r.isOpen(p.last(r.now)) || r.isOpenForVault(p.last(r.now)) }) {
-		if digests, err = r.collect(ctx); err != nil {
+	var planned, early []*digest
+	isTime := slices.ContainsFunc(r.Site.Plans(), func(p Plan) bool { return r.isOpen(p.last(r.now)) || r.isOpenForVault(p.last(r.now)) })
+	if isTime || !r.lastEarly(r.now).IsZero() {
+		if planned, early, err = r.collect(ctx, isTime); err != nil {
 			return err
 		}
 	}
 	if !r.whole {
 		r.leaves(incomplete)
 	}
-	return r.sendAll(ctx, slices.DeleteFunc(r.dropListed(digests), r.mustWait))
+	if err := r.sendAll(ctx, slices.DeleteFunc(r.dropListed(planned), r.mustWait)); err != nil || len(early) == 0 {
+		return err
+	}
+	return r.sendAll(ctx, slices.DeleteFunc(r.dropNeedless(r.dropListed(early)), r.mustWait))
 }
 
 // isOpen reports whether digests of this time are still sent. One from before the logbook began is not
@@ -235,14 +243,15 @@ func (r *round) isOpen(due time.Time) bool {
 	return r.now.Sub(due) < patience || r.now.Before(r.lateUntil) && due.After(r.since)
 }
 
-// collect returns this pod's digests, with all mail that waits.
-func (r *round) collect(ctx context.Context) (all []*digest, err error) {
-	digests := map[string]*digest{} // by mailbox; nil: not due, or another pod's
+// collect returns this pod's digests, with all mail that waits. The vault is read only if some plan has its time.
+func (r *round) collect(ctx context.Context, isTime bool) (all, early []*digest, err error) {
+	sooner, chance := map[string]*digest{}, r.lastEarly(r.now) // the early ones, by mailbox
+	digests := map[string]*digest{}                            // by mailbox; nil: not due, or another pod's
 	s := search{owners: []string{policy.Everybody}, since: r.now.Add(-reach)}
 	if r.now.Before(r.lateUntil) {
 		s.since = r.now.Add(-lateReach)
 	}
-	if r.Vault != nil {
+	if r.Vault != nil && isTime {
 		s.stored, s.onlyNew = &vault.Query{Scope: vault.OfAll(), Since: r.now.Add(-r.storedReach())}, true
 	}
 	s.wants = func(mailbox string) bool {
@@ -254,20 +263,27 @@ func (r *round) collect(ctx context.Context) (all []*digest, err error) {
 				all = append(all, g)
 			}
 			digests[mailbox] = g
+			if !chance.IsZero() && len(plan.At) > 0 && assigns(r.crew, mailbox, r.pod) {
+				sooner[mailbox] = newEarly(mailbox, plan, chance)
+				early = append(early, sooner[mailbox])
+			}
 		}
-		return g != nil
+		return g != nil || sooner[mailbox] != nil
 	}
 	held, whole, err := r.find(ctx, s)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	r.whole, r.registers = r.whole && whole, r.hasRegistersFor(len(digests))
 	for _, h := range held {
-		if g := digests[h.Rcpt]; h.State == Waiting && !h.Time.After(g.due) && (h.entry != nil || r.isOpen(g.due)) {
+		if g := digests[h.Rcpt]; g != nil && h.State == Waiting && !h.Time.After(g.due) && (h.entry != nil || r.isOpen(g.due)) {
+			g.held = append(g.held, h)
+		}
+		if g := sooner[h.Rcpt]; g != nil && h.State == Waiting && !h.Time.After(chance) && h.entry == nil {
 			g.held = append(g.held, h)
 		}
 	}
-	return all, nil
+	return all, early, nil
 }
 
 // dropListed removes the messages that earlier digests have listed, and the digests that were sent or
@@ -295,7 +311,7 @@ func (r *round) mustWait(g *digest) bool {
 		r.leaves(deferred)
 		return true
 	}
-	return !r.whole && min(r.now.Sub(g.due), r.now.Sub(r.started)) < wholeWait
+	return !r.whole && min(r.now.Sub(g.wantedSince()), r.now.Sub(r.started)) < wholeWait
 }
 
 // SendNow sends a digest of the messages that no earlier digest has listed for this mailbox.

@@ -108,7 +108,7 @@ func (r *round) keep(ctx context.Context, pages []page, isNew bool) error {
 // send delivers a digest, unless registers say that all its messages have been listed.
 func (r *round) send(ctx context.Context, g *digest) (done result) {
 	known, unread := r.told(ctx, g, r.since)
-	if unread != nil && r.now.Sub(g.due) < wholeWait {
+	if unread != nil && r.now.Sub(g.wantedSince()) < wholeWait {
 		return result{deferred: true, unread: true} // the cluster reports the failure
 	}
 	g.held = slices.DeleteFunc(g.held, func(h Held) bool {

@@ -41,6 +41,7 @@ type world struct {
 	reply   func(to string) wire.Reply // nil: all mail is taken
 	slow    time.Duration              // how long a server takes to answer
 
+	early   bool
 	plan    func(mailbox string) Plan
 	listing map[string]policy.Listing // by sender
 }

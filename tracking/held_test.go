@@ -195,3 +195,14 @@ func TestHeldCacheKeepsTheNewest(t *testing.T) {
 		t.Errorf("the newest: %t, the oldest: %t, %d bytes", newest, oldest, c.size)
 	}
 }
+
+func TestLatestAttemptIsFoundFromAnyPod(t *testing.T) {
+	logs, _ := pods(atNoon(), "a", "b")
+	for n := range 3 {
+		logs[0].ring.Add(attemptOf(1, n, noon.Add(time.Duration(n-3)*time.Hour)))
+	}
+	r, err := logs[1].Search(t.Context(), heldOfAll)
+	if err != nil || len(r.Mail) != 1 || !r.Mail[0].Repeated.Equal(noon.Add(-time.Hour)) {
+		t.Errorf("%+v, %v", r.Mail, err)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"iter"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -179,6 +180,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	}
 	found := page{limit: m.limit, shadow: m.shadow}
 	var searched []int64
+	repeated := map[string]int64{}
 	remembered := int64(0) // since when all pods remember
 	for name, body := range l.ask(ctx, searchCall, q, l.answerSearch) {
 		var a answer
@@ -189,6 +191,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 		result.Pods = append(result.Pods, Pod{Name: name, OK: true, Since: time.UnixMilli(a.Since)})
 		searched, remembered = append(searched, a.Serials...), max(remembered, a.Since)
 		result.Shadowed += a.Shadowed
+		maps.Copy(repeated, a.Repeated)
 		for i, n := range a.Counts {
 			if q.Count {
 				result.Counts[Endings[i]] += n
@@ -205,6 +208,11 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 		result.Since = time.UnixMilli(max(found.floor.at, remembered))
 	}
 	result.Mail, result.Next = found.mail, found.next()
+	for i := range result.Mail {
+		if at, ok := repeated[result.Mail[i].ID]; ok {
+			result.Mail[i].Repeated = time.UnixMilli(at)
+		}
+	}
 	return result, ctx.Err()
 }
 

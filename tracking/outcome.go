@@ -47,6 +47,9 @@ type Outcome struct {
 	Hold       string
 	HeaderFrom string // name and address of the author, as mail programs show them
 	Subject    string
+	// Repeated is the time of the latest attempt that Query.Brief has left out in favour of this one, or zero. It is
+	// not stored, so it ends with the pod.
+	Repeated time.Time `json:"-"`
 }
 
 // A Recipient is one RCPT.

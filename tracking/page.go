@@ -39,6 +39,8 @@ type answer struct {
 	Shadowed int     `json:",omitempty"`
 	Serials  []int64 // of the segments that were searched
 	Found    []byte  // a sealed segment, the newest outcome first
+	// Repeated has Outcome.Repeated in milliseconds, by Outcome.ID.
+	Repeated map[string]int64 `json:",omitempty"`
 }
 
 // A page combines what all pods and stores have found.

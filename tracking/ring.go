@@ -58,8 +58,9 @@ type Ring struct {
 	size   int             // of older, in bytes
 	since  int64           // when the memory begins, in milliseconds
 
-	dropped  int      // outcomes in segments that were dropped before a store had them whole
-	attempts attempts // only in the Ring of held mail
+	dropped  int               // outcomes in segments that were dropped before a store had them whole
+	attempts attempts          // only in the Ring of held mail
+	repeats  map[uint64]repeat // likewise; by attempt.id
 }
 
 // A sealedSegment is a segment that is full, or whose day is over.
@@ -87,7 +88,7 @@ func New(c Config) *Ring {
 		}
 	}
 	c.Memory = max(c.Memory/heldShare, 2*segmentSize)
-	r.held = &Ring{config: c, sealed: make(chan struct{}, 1), series: heldMail, since: r.since, attempts: attempts{}}
+	r.held = &Ring{config: c, sealed: make(chan struct{}, 1), series: heldMail, since: r.since, attempts: attempts{}, repeats: map[uint64]repeat{}}
 	return r
 }
 
@@ -237,6 +238,8 @@ func (r *Ring) search(ctx context.Context, q *Query) (*answer, error) {
 		}
 	}
 	a := f.answer()
-	a.Since = since
+	if a.Since = since; m.series == heldMail {
+		a.Repeated = r.held.findRepeats(f.mail)
+	}
 	return a, nil
 }

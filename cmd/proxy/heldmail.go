@@ -127,6 +127,13 @@ func (c *heldShowCommand) Run(a *app) error {
 		}
 		fmt.Fprintf(out, "%s\t%s\nfor\t%s\nfrom\t%s\nsubject\t%s\nsince\t%s\nwhere\t%s, until %s\nwhy\t%s\n", h.ID, h.State, h.Rcpt,
 			cmp.Or(h.From, "<>"), h.Subject, h.Time.Local().Format(time.DateTime), h.Where, until, h.Reason)
+		if !h.LastAttempt.IsZero() {
+			tried := h.LastAttempt.Local().Format(time.DateTime)
+			if h.Stopped {
+				tried += "; its sender seems to have stopped"
+			}
+			fmt.Fprintf(out, "tried\t%s\n", tried)
+		}
 	}
 	return out.Flush()
 }

@@ -9,6 +9,12 @@ import (
 type DeskSite interface {
 	Origins
 	Tenures
+	Announcer
+}
+
+// An Announcer says whether mail that waits with its sender gets digests outside the planned times.
+type Announcer interface {
+	EarlyDigests() bool
 }
 
 // Origins compares lists with From as well. It is quarantine.OriginSite.

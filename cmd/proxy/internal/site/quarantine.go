@@ -88,6 +88,9 @@ func (s *Site) Plan(owner string) quarantine.Plan {
 	return p
 }
 
+// EarlyDigests implements backend.Announcer.
+func (s *Site) EarlyDigests() bool { return s.conf().EarlyDigests }
+
 // leavesTenant reports whether a mailbox's digest would reach another tenant through an alias that
 // people have made. Its links release mail, which such an alias must not grant.
 func (s *Site) leavesTenant(mailbox, to string) bool {
