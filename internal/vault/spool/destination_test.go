@@ -62,7 +62,7 @@ func startRig(t *testing.T, change func(*policy.Route)) *rig {
 		change(&routes[0])
 	}
 	setup := stream.Setup{
-		Hostname: "mx.test", Policy: must(policy.New(policy.Settings{Routes: routes})),
+		Hostname: "mx.test", Policy: must(policy.New(policy.Settings{Routes: routes, Aliases: map[string]string{"head@y.test": "listed@y.test"}})),
 		Wrap: func(p *stream.Parcel, server stream.Destination) stream.Destination { return r.spool.Wrap(p, server) },
 	}.WithDefaults()
 	pod := cluster.New(cluster.Config{})
@@ -187,6 +187,16 @@ func TestMailWaitsOnlyForKnownRecipients(t *testing.T) {
 	}
 	r.store.Set(storetest.Full)
 	r.want("451 4.3.0", "ann")
+}
+
+func TestCardHasTheAliasThatWasNamed(t *testing.T) {
+	r := startRig(t, nil)
+	r.down.Store(true)
+	r.want(spooled, "head")
+	all := must(r.spool.Vault.List(t.Context(), vault.Query{Shelf: vault.Waiting, Scope: vault.OfAll()})).Entries
+	if len(all) != 1 || all[0].Card.Envelope.To != "listed@y.test" || givenIn(&all[0].Card) != "head@y.test" {
+		t.Errorf("%+v", all)
+	}
 }
 
 func TestMailStaysWithItsSenderAtFirst(t *testing.T) {
