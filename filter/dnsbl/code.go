@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"sluice/internal/mail/dnsname"
 )
 
 // A code is an answer that a list can give, with its score.
@@ -70,10 +72,11 @@ type scores struct {
 	codes []code // the most exact first
 	bits  []bit
 	other *float64 // for all others; nil: they are ignored
+	dnswl bool     // the list is that of dnswl.org
 }
 
 func newScores(s *ListSettings) scores {
-	out := scores{other: s.Score}
+	out := scores{other: s.Score, dnswl: s.Name == "dnswl" || dnsname.Domain(dnsname.Fold(strings.TrimSuffix(s.Zone, "."))) == "dnswl.org"}
 	for _, text := range slices.Sorted(maps.Keys(s.Codes)) {
 		c, _ := parseCode(text)
 		c.score = s.Codes[text]
@@ -136,6 +139,10 @@ func (s *scores) read(answer netip.Addr) (meaning, float64) {
 	}
 	octets := answer.As4()
 	if octets[1] == 255 && octets[2] == 255 { // Spamhaus and others: too many queries, or a public resolver
+		return refused, 0
+	}
+	// QUIRK: DNSWL gives 127.0.10.3 for every address to name servers that it blocks. That would read as high trust.
+	if s.dnswl && octets[1] == 0 && octets[2] == 10 {
 		return refused, 0
 	}
 	if score, known := s.of(octets); known {

@@ -9,6 +9,7 @@ func TestRead(t *testing.T) {
 	all := &ListSettings{Score: score(1)}
 	codes := &ListSettings{Codes: map[string]float64{"127.0.0.2": 5, "127.0.*.2": 3, "127.0.1.*": 7, "127.0.0.0": 0}}
 	bits := &ListSettings{Bits: map[string]float64{"8": 3, "64": 7, "48": 20}}
+	trust := map[string]float64{"127.0.*.3": -6}
 	for _, tt := range []struct {
 		list   *ListSettings
 		answer string
@@ -33,6 +34,10 @@ func TestRead(t *testing.T) {
 		{codes, "127.0.1.255", clean, 0},
 		{codes, "127.0.0.1", refused, 0},
 		{&ListSettings{Codes: map[string]float64{"127.0.0.1": 2}}, "127.0.0.1", listed, 2},
+		{&ListSettings{Zone: "List.DNSWL.org.", Codes: trust}, "127.0.10.3", refused, 0},
+		{&ListSettings{Name: "dnswl", Zone: "mirror.test", Codes: trust}, "127.0.10.0", refused, 0},
+		{&ListSettings{Zone: "list.dnswl.org", Codes: trust}, "127.0.5.3", listed, -6},
+		{&ListSettings{Zone: "other.test", Codes: trust}, "127.0.10.3", listed, -6},
 		{bits, "127.0.0.8", listed, 3},
 		{bits, "127.0.0.72", listed, 7},
 		{bits, "127.0.0.16", clean, 0}, // one of the two bits
