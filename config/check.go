@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 )
 
@@ -185,13 +186,13 @@ func (l *File) Greylists() bool { return l.greylists }
 // eachAddress calls f for each address that receives reports: with its path, and in lower case.
 func (c *Reports) eachAddress(f func(path, address string)) {
 	if c.Spam != "" {
-		f("reports.spam", strings.ToLower(c.Spam))
+		f("reports.spam", mailaddr.Lower(c.Spam))
 	}
 	if c.Ham != "" {
-		f("reports.ham", strings.ToLower(c.Ham))
+		f("reports.ham", mailaddr.Lower(c.Ham))
 	}
 	for i, trap := range c.Traps {
-		f(fmt.Sprintf("reports.traps[%d]", i), strings.ToLower(trap))
+		f(fmt.Sprintf("reports.traps[%d]", i), mailaddr.Lower(trap))
 	}
 }
 

@@ -55,11 +55,11 @@ func (c *Console) issuerOf(address string) (tenant string, s oidc.Source, ok boo
 // admit returns the mailbox of an account at a tenant's issuer. The error says why it has none, for the log.
 func (c *Console) admit(tenant string, a oidc.Account) (mailbox string, err error) {
 	covers := func(text string) bool {
-		address, err := mailaddr.Normal(text)
+		address, err := mailaddr.Account(text)
 		owner, _, ok := c.issuerOf(address)
 		return err == nil && ok && owner == tenant
 	}
-	mailbox, err = mailaddr.Normal(a.Address)
+	mailbox, err = mailaddr.Account(a.Address)
 	_, ours := c.tenantOf(mailbox)
 	switch {
 	case err != nil || !isMailbox(mailbox):

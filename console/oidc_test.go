@@ -145,6 +145,7 @@ func TestSignOnRefuses(t *testing.T) {
 		{ann, "school", oidctest.Claims{"email": "root@abroad.test"}, errForeignAccount, "not in this issuer's domains"},
 		{ann, "school", oidctest.Claims{"email": "info@school.test"}, errForeignAccount, "alias"},
 		{ann, "school", oidctest.Claims{"email": "ann+x@school.test"}, errForeignAccount, "alias"},
+		{ann, "school", oidctest.Claims{"email": "ann@\u017fchool.test"}, errForeignAccount, "no mail address"},
 		{ann, "school", oidctest.Claims{"email": "<b>ann"}, errForeignAccount, "no mail address"},
 		{ann, "school", oidctest.Claims{"email": ann, "email_verified": false}, errUnverified, "email_verified"},
 		{ann, "school", oidctest.Claims{"email": ann, "iss": w.mocks["clinic"].URL}, errIssuerInvalid, "different provider"},

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/provision"
 	"sluice/policy"
 	"sluice/settings"
@@ -152,7 +153,7 @@ func (c *Console) changeAdvanced(q *call) (any, error) {
 
 // planForm adds to a plan what a form says about a setting.
 func planForm(q *call, plan *provision.Plan, setting string) error {
-	name, remove := strings.ToLower(q.form("name")), q.form("do") == "remove"
+	name, remove := mailaddr.Lower(q.form("name")), q.form("do") == "remove"
 	switch key, isKey := provision.FindKey(plan.Owner, setting); {
 	case isKey && (remove || q.form("value") == ""):
 		return plan.SetKey(key, []byte("null"))

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/provision"
 	"sluice/policy"
 	"sluice/settings"
@@ -142,7 +143,7 @@ func (c *Console) provision(q *call, name string, in map[string]json.RawMessage)
 
 // addTenant takes the form for a new tenant. Unlike putTenant it changes none that exists.
 func (c *Console) addTenant(q *call) (any, error) {
-	name, in := strings.ToLower(q.form("name")), map[string]json.RawMessage{}
+	name, in := mailaddr.Lower(q.form("name")), map[string]json.RawMessage{}
 	for _, key := range []string{"domains", "servers", "admins"} {
 		if list := words(q.form(key)); len(list) > 0 {
 			in[key], _ = json.Marshal(list) // texts always can be

@@ -13,8 +13,8 @@ import (
 // slog and encoders print a placeholder instead of a Mailbox (I6).
 //
 // Upper and lower case are equal, also in the local part: RFC 5321 section 2.4 leaves that to the
-// receiving host, and every operator expects "bob@y.test" to match "Bob@y.test". Domains compare as
-// in Snapshot.Route.
+// receiving host, and every operator expects "bob@y.test" to match "Bob@y.test". No letter beyond ASCII
+// in a local part equals one in ASCII. Domains compare as in Snapshot.Route.
 type Mailbox struct {
 	Local  string // without quotes and escapes
 	Domain string // in upper or lower case, with A-labels or U-labels
@@ -106,12 +106,19 @@ var needsQuotes = func() (set [256]bool) {
 	return set
 }()
 
-// appendFolded appends s in lower case.
+// appendFolded appends s in lower case. It keeps U+0130 and U+212A, whose lower case is i and k: with
+// them, one account could pass for another.
 func appendFolded(b []byte, s string) []byte {
-	if !isASCII(s) {
-		return append(b, strings.ToLower(s)...)
+	if isASCII(s) {
+		return appendLower(b, s)
 	}
-	return appendLower(b, s)
+	for _, r := range s {
+		if lower := unicode.ToLower(r); r < utf8.RuneSelf || lower >= utf8.RuneSelf {
+			r = lower
+		}
+		b = utf8.AppendRune(b, r)
+	}
+	return b
 }
 
 var (

@@ -4,7 +4,9 @@ import "strings"
 
 // isPostmaster reports whether m is the postmaster of a domain, or <Postmaster> without one. Upper
 // and lower case are equal (RFC 5321 section 2.3.11).
-func isPostmaster(m Mailbox) bool { return strings.EqualFold(m.Local, "postmaster") }
+func isPostmaster(m Mailbox) bool {
+	return strings.EqualFold(m.Local, "postmaster") && isASCII(m.Local) // EqualFold takes U+017F for an s
+}
 
 // PostmasterRoute returns the route for the bare <Postmaster> (RFC 5321 section 4.5.1), or nil: the
 // first that has domains and names its servers itself. If that is a provisioned tenant's, it returns

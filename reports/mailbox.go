@@ -30,7 +30,7 @@ func (a *Addresses) Takes(address string) bool {
 
 // isAmong reports whether one of all, which are as in Addresses, is an envelope's address.
 func isAmong(address string, all ...string) bool {
-	key, lower := mailaddr.Key(address), strings.ToLower(address)
+	key, lower := mailaddr.Key(address), mailaddr.Lower(address)
 	return slices.Contains(all, key) || lower != key && slices.Contains(all, lower)
 }
 

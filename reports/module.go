@@ -10,6 +10,7 @@ import (
 	"sluice/filter/sites"
 	"sluice/fingerprint"
 	"sluice/internal/filter/sender"
+	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 	"sluice/stream/mime"
 	"sluice/stream/wire"
@@ -101,7 +102,7 @@ func (s *scanner) Field(p *filter.Part, f mime.Field) { s.from.Take(p, f) }
 func (s *scanner) identify(identities []filter.Identity) sender.Sender {
 	from := sender.Identify(sender.Facts{Read: &s.from.From, Envelope: s.envelope, Identities: identities, Sites: s.module.Sites})
 	if name := from.Proven(); s.module.Shared != nil && name != "" && !strings.Contains(name, "@") && s.module.Shared(name) {
-		from.Name, from.Other = "", strings.ToLower(s.envelope.From.Local())+"@"+name
+		from.Name, from.Other = "", mailaddr.Lower(s.envelope.From.Local())+"@"+name
 	}
 	return from
 }
@@ -116,7 +117,7 @@ func (s *scanner) IsReady() bool                 { return true }
 func (s *scanner) Close()                        { s.module.open.Delete(s.envelope) }
 
 // addressOf returns a path as an address in lower case. Its domain may have U-labels.
-func addressOf(p wire.Path) string { return strings.ToLower(p.Local() + "@" + p.Domain()) }
+func addressOf(p wire.Path) string { return mailaddr.Lower(p.Local() + "@" + p.Domain()) }
 
 // reportable are the verdicts of messages that are remembered for a report. After the others the
 // message comes again, or was never for anybody here.

@@ -67,7 +67,7 @@ func formsOf(address string) (key, spelled string) {
 		local, _, _ := strings.Cut(address[:at], "+")
 		address = local + address[at:]
 	}
-	return mailaddr.Key(address), strings.ToLower(address)
+	return mailaddr.Key(address), mailaddr.Lower(address)
 }
 
 // A sealer writes and reads receipts.

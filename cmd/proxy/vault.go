@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/store/storemark"
 	"sluice/internal/vault"
@@ -104,7 +105,7 @@ func (c *vaultEraseCommand) Run(a *app) error {
 }
 
 func parseVaultAddress(address string) (policy.Mailbox, error) {
-	m, err := policy.ParseMailbox(strings.ToLower(address))
+	m, err := policy.ParseMailbox(mailaddr.Lower(address))
 	if err != nil || m.Local == "" || m.Domain == "" {
 		return m, fmt.Errorf("%q is not the address of a mailbox", address)
 	}

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"filippo.io/age"
+
+	"sluice/internal/mail/mailaddr"
 )
 
 const (
@@ -164,7 +166,7 @@ func (k *key) hashTenant(name string) string {
 }
 
 func (k *key) hashAddress(address string) string {
-	return k.hash("box", strings.ToLower(address), hashSize)
+	return k.hash("box", mailaddr.Lower(address), hashSize)
 }
 
 // find returns the key with an id, or nil.

@@ -8,6 +8,7 @@ import (
 	"sluice/filter/auth/dkim"
 	"sluice/filter/sites"
 	"sluice/internal/filter/sender"
+	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -74,12 +75,12 @@ func (b *Book) hasEach(fact string, n int, mailbox func(i int) string, name, mor
 
 // mailboxOf returns the mailbox behind one of our own addresses, which may be an alias or have a +detail.
 func (b *Book) mailboxOf(local, domain string) string {
-	m := b.Policy().Person(policy.Mailbox{Local: strings.ToLower(local), Domain: domain})
-	return strings.ToLower(m.Local) + "@" + dkim.Domain(m.Domain)
+	m := b.Policy().Person(policy.Mailbox{Local: mailaddr.Lower(local), Domain: domain})
+	return mailaddr.Lower(m.Local) + "@" + dkim.Domain(m.Domain)
 }
 
 // addressOf returns a correspondent's address as sender.Sender.Author has it.
-func addressOf(p wire.Path) string { return strings.ToLower(p.Local()) + "@" + dkim.Domain(p.Domain()) }
+func addressOf(p wire.Path) string { return mailaddr.Lower(p.Local()) + "@" + dkim.Domain(p.Domain()) }
 
 // withoutDetail returns pat@x.test for pat+shop@x.test: he answers from the former.
 func withoutDetail(address string) string {

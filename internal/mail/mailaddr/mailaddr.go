@@ -2,11 +2,15 @@
 // of policy.Mailbox, in lower case and with A-labels.
 //
 // Normal is for what people enter and what is stored, Fold for a search or a comparison, which cannot
-// fail, and Key for the addresses of an envelope.
+// fail, and Key for the addresses of an envelope. Account is for an address that another system vouches
+// for, and Lower takes the place of strings.ToLower for all names that have rights.
 package mailaddr
 
 import (
+	"errors"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"sluice/internal/mail/dnsname"
 	"sluice/policy"
@@ -31,6 +35,40 @@ func Normal(text string) (string, error) {
 	return string(normal), nil
 }
 
+var errDisguised = errors.New("it has a character beyond ASCII that would be read as ASCII, or be dropped")
+
+// Account is Normal for the address of an account at an issuer or in a directory. There "ann@ſchool.test"
+// is another account than "ann@school.test", so it refuses what Normal would make equal in that way.
+func Account(text string) (string, error) {
+	address, err := Normal(text)
+	if err != nil || address == text {
+		return address, err
+	}
+	at := strings.LastIndexByte(text, '@')
+	for i, r := range text {
+		if r >= utf8.RuneSelf && (unicode.IsSpace(r) || i > at && mapsToASCII(r)) {
+			return "", errDisguised
+		}
+	}
+	return address, nil
+}
+
+// mapsToASCII reports whether a character of a domain becomes ASCII, or nothing, without being encoded.
+func mapsToASCII(r rune) bool {
+	label, err := dnsname.ToASCII(string(r))
+	return err == nil && !strings.HasPrefix(label, "xn--")
+}
+
+// Lower returns text in lower case as policy.Mailbox has a local part: no letter beyond ASCII becomes ASCII.
+func Lower(text string) string {
+	if strings.ToLower(text) == text {
+		return text
+	}
+	var space [policy.AddressSpace]byte
+	key := policy.Mailbox{Local: text}.AppendTo(space[:0])
+	return string(key[:len(key)-len("@")])
+}
+
 // Fold returns an address or a domain in the form of Normal. Other text is returned in lower case.
 func Fold(text string) string {
 	if !strings.Contains(text, "@") {
@@ -39,7 +77,7 @@ func Fold(text string) string {
 	if address, err := Normal(text); err == nil {
 		return address
 	}
-	return strings.ToLower(text)
+	return Lower(text)
 }
 
 // Key returns an address whose local part has no quotes in the form of policy.Mailbox.AppendTo. Text
@@ -47,7 +85,7 @@ func Fold(text string) string {
 func Key(address string) string {
 	at := strings.LastIndexByte(address, '@')
 	if at <= 0 {
-		return strings.ToLower(address)
+		return Lower(address)
 	}
 	var space [policy.AddressSpace]byte
 	if key := (policy.Mailbox{Local: address[:at], Domain: address[at+1:]}).AppendTo(space[:0]); string(key) != address {

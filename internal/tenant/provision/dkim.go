@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/outgoing/signing"
 	"sluice/policy"
 	"sluice/settings"
@@ -126,7 +127,7 @@ func (p *Plan) ReplaceSigningKeys(domains []string, all []SigningKey) error {
 // checkPlace checks k's domain and selector, and makes them canonical. listed has the keys before it.
 func (p *Plan) checkPlace(field string, k *SigningKey, listed map[string][]saved[savedKey]) error {
 	k.Domain, _ = policy.NormalDomain(strings.TrimSuffix(k.Domain, "."))
-	k.Selector = strings.ToLower(k.Selector)
+	k.Selector = mailaddr.Lower(k.Selector)
 	switch {
 	case !slices.Contains(p.Gets, k.Domain):
 		return wrong(field+".domain", "this is not a domain of the tenant")

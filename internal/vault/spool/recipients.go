@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"sluice/internal/mail/bounce"
+	"sluice/internal/mail/mailaddr"
 	"sluice/stream/wire"
 )
 
@@ -30,7 +31,7 @@ const confirmed = 2
 // subjectOf returns the subject of a recipient's label. Pods of different versions share it: it must never change.
 // It has the tenant, as a domain's next owner has other mailboxes.
 func subjectOf(tenant string, to wire.Path) []byte {
-	return []byte(strings.ToLower("recipient 1 " + tenant + "\x00" + to.Local() + "@" + to.Domain()))
+	return []byte(mailaddr.Lower("recipient 1 " + tenant + "\x00" + to.Local() + "@" + to.Domain()))
 }
 
 // areKnown reports for each recipient whether mail may wait for it. ann+shop@ is known if ann@ is. While Redis fails, only

@@ -9,6 +9,7 @@ import (
 
 	"sluice/filter"
 	"sluice/internal/mail/dnsname"
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/stream"
@@ -99,7 +100,7 @@ func mailboxOf(p wire.Path) policy.Mailbox {
 
 // personOf returns the mailbox under which a recipient's mail is filed, in the form that the console uses.
 func personOf(p *policy.Snapshot, to wire.Path) string {
-	return string(p.Person(policy.Mailbox{Local: strings.ToLower(to.Local()), Domain: to.Domain()}).AppendAddress(nil))
+	return string(p.Person(policy.Mailbox{Local: mailaddr.Lower(to.Local()), Domain: to.Domain()}).AppendAddress(nil))
 }
 
 // splitFrom splits a decoded From field into the name and the address that mail programs show. Either may be empty.

@@ -3,10 +3,10 @@ package vaultmail
 import (
 	"context"
 	"net/netip"
-	"strings"
 	"sync"
 
 	"sluice/filter"
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/stream"
@@ -61,7 +61,7 @@ func wantsCopy(p *policy.Snapshot, client policy.Provenance, from wire.Path) boo
 	if from.IsNull() || !client.Holds(from.Domain()) {
 		return false
 	}
-	person := p.Person(policy.Mailbox{Local: strings.ToLower(from.Local()), Domain: from.Domain()})
+	person := p.Person(policy.Mailbox{Local: mailaddr.Lower(from.Local()), Domain: from.Domain()})
 	return client.Holds(person.Domain) && p.Scope(person).Copies()
 }
 

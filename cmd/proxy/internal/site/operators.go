@@ -2,7 +2,6 @@ package site
 
 import (
 	"slices"
-	"strings"
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
@@ -31,7 +30,7 @@ func (s *Site) operatorIn(conf *assemble.Loaded) func(who string) bool {
 // standsFor reports whether an address is a mailbox, or an alias of it. It does not ask the policy
 // in force, which may not have people's aliases yet.
 func (s *Site) standsFor(conf *assemble.Loaded, address, mailbox string) bool {
-	m, err := policy.ParseMailbox(strings.ToLower(address))
+	m, err := policy.ParseMailbox(mailaddr.Lower(address))
 	if err != nil {
 		return false
 	}

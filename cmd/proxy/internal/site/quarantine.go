@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"sluice/filter/sites"
+	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -26,9 +27,9 @@ func (s *Site) FileMailbox(address string) string { return mailboxIn(s.FilePolic
 
 // mailboxIn returns the mailbox of an address under a policy.
 func mailboxIn(in *policy.Snapshot, address string) string {
-	m, err := policy.ParseMailbox(strings.ToLower(address))
+	m, err := policy.ParseMailbox(mailaddr.Lower(address))
 	if err != nil {
-		return strings.ToLower(address)
+		return mailaddr.Lower(address)
 	}
 	return string(in.Person(m).AppendAddress(nil))
 }
