@@ -4,9 +4,11 @@ import (
 	"context"
 	cryptorand "crypto/rand"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -23,9 +25,14 @@ const (
 	firstPause, lastPause = 20 * time.Millisecond, 1300 * time.Millisecond
 	// settledClaim is the age at which another's claim is no collision, and not worth waiting for: 10 s.
 	settledClaim = 10 * time.Second
+	// longestLag is how long a claim may be missing from the lists: 2 minutes. lagPause bounds the pauses
+	// between those lists: 2 s.
+	longestLag, lagPause = 2 * time.Minute, 2 * time.Second
 	// retrySent is the pause between attempts to write the mark "sent": 5 s.
 	retrySent = 5 * time.Second
 )
+
+var errListsLag = fmt.Errorf("%w: their lists do not show what was written 2 minutes ago", ErrTooFew)
 
 // claims knows which claims this process has made, so that it is not kept waiting by one that it has withdrawn
 // and a store still shows.
@@ -55,7 +62,7 @@ func (c *claims) remove(path string) {
 }
 
 // findEnded returns a function that reports whether a claim is of this process, and had ended at this call. Call it
-// before a list: if a claim ends while the list is on its way, the list may lack its mark "sent" or "gone".
+// before writing a claim: a list that shows the new one may lack the mark "sent" or "gone" of one that ends later.
 func (c *claims) findEnded() func(path string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -74,6 +81,8 @@ type claim struct {
 	put   *change
 	made  time.Time // by the machine's clock, for deadlines
 	group group     // as it was listed when the claim was won
+
+	hasEnded func(path string) bool // the result of findEnded before its mark was written
 }
 
 // claimKey is the key of the claim in the context of a delivery.
@@ -97,7 +106,7 @@ func (v *Vault) acquire(ctx context.Context, e Entry) (won *claim, err error) {
 	}()
 	for pause, isFree := firstPause, true; ; {
 		if mine == nil && isFree {
-			mine = &claim{vault: v, path: v.claims.add(n, v.now()), made: time.Now()}
+			mine = &claim{vault: v, path: v.claims.add(n, v.now()), made: time.Now(), hasEnded: v.claims.findEnded()}
 			mine.put = v.startPut(mine.path, nil)
 			if err := mine.put.wait(ctx); err != nil {
 				return nil, err
@@ -117,7 +126,8 @@ func (v *Vault) acquire(ctx context.Context, e Entry) (won *claim, err error) {
 		if pause > lastPause || v.now().Sub(rival.time) > settledClaim {
 			return nil, ErrClaimed
 		}
-		if mine != nil && rival.path < mine.path {
+		// If the rival is of this process and has ended since, only a new claim shows whether it has left a mark.
+		if mine != nil && (rival.path < mine.path || v.claims.findEnded()(rival.path)) {
 			mine.withdraw(ctx)
 			mine = nil
 		}
@@ -131,7 +141,10 @@ func (v *Vault) acquire(ctx context.Context, e Entry) (won *claim, err error) {
 // findRival lists an entry, and returns the first claim that holds besides mine. Both may be nil.
 func (v *Vault) findRival(ctx context.Context, n name, mine *claim) (group, *mark, error) {
 	hasEnded := v.claims.findEnded()
-	g, err := v.lookUp(ctx, n)
+	if mine != nil {
+		hasEnded = mine.hasEnded
+	}
+	g, err := v.awaitClaim(ctx, n, mine)
 	now := v.now()
 	switch {
 	case err != nil:
@@ -147,6 +160,22 @@ func (v *Vault) findRival(ctx context.Context, n name, mine *claim) (group, *mar
 		}
 	}
 	return g, nil, nil
+}
+
+// awaitClaim lists an entry until the list shows mine, which may be nil, or shows that the entry is over. The lists
+// of some stores lag, and one that lacks this claim may also lack another's, or the mark "sent".
+func (v *Vault) awaitClaim(ctx context.Context, n name, mine *claim) (group, error) {
+	for pause := firstPause; ; pause = min(2*pause, lagPause) {
+		switch g, err := v.lookUp(ctx, n); {
+		case err != nil, mine == nil, g.hasMark(markSent, markGone), slices.ContainsFunc(g.marks, func(m mark) bool { return m.path == mine.path }):
+			return g, err
+		case time.Since(mine.made) > longestLag:
+			v.log.Warn("the lists of the stores lag by more than 2 minutes, so no mail leaves the vault", "entry", g.id())
+			return g, errListsLag
+		case !pace.Sleep(ctx, pause):
+			return g, ctx.Err()
+		}
+	}
 }
 
 // withdraw deletes the claim. In a store that misses that, it ends by itself.

@@ -101,6 +101,64 @@ func TestTapDuringADeliveryOfTheSamePod(t *testing.T) {
 	})
 }
 
+// laggingLists is a store whose lists show each change only after some time.
+type laggingLists struct {
+	*storetest.Faulty
+	shown *storetest.Faulty
+	lag   time.Duration
+}
+
+func (s laggingLists) Put(ctx context.Context, name string, data []byte) error {
+	time.AfterFunc(s.lag, func() { _ = s.shown.Put(context.Background(), name, nil) })
+	return s.Faulty.Put(ctx, name, data)
+}
+
+func (s laggingLists) Delete(ctx context.Context, name string) error {
+	time.AfterFunc(s.lag+time.Millisecond, func() { _ = s.shown.Delete(context.Background(), name) })
+	return s.Faulty.Delete(ctx, name)
+}
+
+func (s laggingLists) ListPage(ctx context.Context, prefix, after string, limit int) ([]string, error) {
+	return s.shown.ListPage(ctx, prefix, after, limit)
+}
+
+func TestListsThatLagCauseNoSecondDelivery(t *testing.T) {
+	for lag, want := range map[time.Duration]int32{time.Second: 1, 8 * time.Second: 1, 100 * time.Second: 1, longestLag + time.Minute: 0} {
+		inWorld(t, func(t *testing.T, w *world) {
+			w.set = store.NewSet(laggingLists{w.a, storetest.NewFaulty("shown"), lag})
+			w.Vault = w.addPod(Settings{})
+			e := w.put(Waiting, ann, "s")
+			time.Sleep(lag + time.Second)
+			var count atomic.Int32
+			var pods sync.WaitGroup
+			for i, v := range []*Vault{w.Vault, w.Vault, w.addPod(Settings{})} {
+				pods.Go(func() {
+					time.Sleep(time.Duration(i) * lag / 3)
+					for range 2 {
+						err := v.DeliverOnce(w.ctx, e, func(ctx context.Context, r io.Reader) error {
+							count.Add(1)
+							return discard(ctx, r)
+						})
+						if want == 0 {
+							w.wantError(err, ErrTooFew)
+						}
+					}
+				})
+			}
+			pods.Wait()
+			w.want("deliveries with a lag of "+lag.String(), count.Load(), want)
+			time.Sleep(2 * lag)
+		})
+	}
+}
+
+func TestLookalikeLettersOpenNoOtherMailbox(t *testing.T) {
+	w := newWorld(t)
+	w.put(Held, "kim@school.test", "s")
+	w.wantList(Held, OfMailbox("school", "KIM@school.test"), "s")
+	w.wantList(Held, OfMailbox("school", "k\u0130m@school.test", "\u212aim@school.test"))
+}
+
 func TestFailedDeliveryWithdrawsItsClaim(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		e := w.put(Held, ann, "s")
