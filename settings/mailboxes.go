@@ -129,6 +129,7 @@ func (b *Book) PutMailboxes(ctx context.Context, who string, plan *lists.Plan) e
 		k := kindNumbered(mailboxesNumber)
 		all = append(all, checked{Change: Change{Owner: owner, Name: what, Value: yes, Until: b.now().Add(k.life)}, kind: k})
 	}
+	all = append(all, b.carrySettings(plan)...)
 	for i := range all {
 		for _, r := range recordsOf(&b.memory, all[i].Owner).ofKind(all[i].kind.number) {
 			all[i].replaces = max(all[i].replaces, r.version.time)
