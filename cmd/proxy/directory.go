@@ -46,6 +46,9 @@ func (c *directoryCommand) Run(a *app) error {
 		lines[i] = string(line)
 	}
 	fmt.Fprintln(a.stderr, describeReading(reading))
+	for _, address := range reading.Shared {
+		fmt.Fprintln(a.stderr, "several entries have the address", address)
+	}
 	return a.print("{\"mailboxes\": [\n" + strings.Join(lines, ",\n") + "\n]}\n")
 }
 

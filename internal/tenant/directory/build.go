@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -9,46 +10,83 @@ import (
 
 // A claim says which entries have an address.
 type claim struct {
-	last   *entry
-	shared bool
-	role   string // the lowest of theirs
+	last      *entry
+	shared    bool
+	role      string // the lowest of theirs
+	primaries int    // how many have it as their primary address
 }
 
-// build returns the mailboxes of entries, sorted. named is the result of readGroups.
-//
-// Whoever gets the mail of a mailbox has the rights of all its addresses, and some people can edit their
-// own entry. So an address that two entries share, or that is reserved, never becomes a further address.
-func build(entries []*entry, named map[string]*entry, t Tenant) []mailboxes.Mailbox {
+// findClaims returns the claims to the addresses that several entries have. It removes repetitions from the
+// entries.
+func findClaims(entries []*entry) map[string]claim {
 	n := 0
 	for _, e := range entries {
 		n += len(e.addresses)
 	}
-	claims, anyShared := make(map[string]claim, n), false
+	claims, shared := make(map[string]claim, n), map[string]claim{}
 	for _, e := range entries {
+		primary := e.primaryAddress()
 		e.addresses = slices.DeleteFunc(e.addresses, func(address string) bool {
-			switch c, known := claims[address]; {
-			case !known:
-				claims[address] = claim{e, false, e.role}
-			case c.last == e:
+			c, known := claims[address]
+			if known && c.last.dn == e.dn { // an entry that changes may come on two pages
+				e.primary = e.primary && (c.last == e || address != primary)
 				return true
-			case c.last.dn == e.dn: // an entry that changes may come on two pages
-				return true
-			default:
-				claims[address], anyShared = claim{e, true, mailboxes.LowerRole(c.role, e.role)}, true
+			}
+			if !known {
+				c.role = e.role
+			}
+			c.last, c.shared, c.role = e, known, mailboxes.LowerRole(c.role, e.role)
+			if address == primary {
+				c.primaries++
+			}
+			if claims[address] = c; known {
+				shared[address] = c
 			}
 			return false
 		})
 	}
-	all := make([]mailboxes.Mailbox, 0, len(entries))
+	return shared
+}
+
+// primaryAddress returns the address that has the prefix "SMTP:", or "".
+func (e *entry) primaryAddress() string {
+	if !e.primary {
+		return ""
+	}
+	return e.addresses[0]
+}
+
+// settleClaims gives each shared address that is the primary one of a single entry to that entry, and removes its
+// claim. An entry that still shares its first address may be a second account of the same person, or a
+// stranger's, so it gets the lowest of their roles for all its addresses.
+func settleClaims(entries []*entry, claims map[string]claim) {
+	for _, e := range entries {
+		primary := e.primaryAddress()
+		e.addresses = slices.DeleteFunc(e.addresses, func(address string) bool { return claims[address].primaries == 1 && address != primary })
+	}
+	maps.DeleteFunc(claims, func(_ string, c claim) bool { return c.primaries == 1 })
+	for _, e := range entries {
+		if len(e.addresses) > 0 && claims[e.addresses[0]].shared {
+			e.role = claims[e.addresses[0]].role
+		}
+	}
+}
+
+// build returns the mailboxes of entries, and the addresses that several have, both sorted. named is the
+// result of readGroups.
+//
+// Whoever gets the mail of a mailbox has the rights of all its addresses, and some people can edit their
+// own entry. So an address that two entries share, or that is reserved, never becomes a further address.
+func build(entries []*entry, named map[string]*entry, t Tenant) (all []mailboxes.Mailbox, shared []string) {
+	claims := findClaims(entries)
+	shared = slices.Sorted(maps.Keys(claims))
+	settleClaims(entries, claims)
+	all = make([]mailboxes.Mailbox, 0, len(entries))
 	for _, e := range entries {
 		own := -1 // the index of the entry's mailbox
 		for _, address := range e.addresses {
 			m := mailboxes.Mailbox{Address: address, Addresses: []string{}}
-			var c claim
-			if anyShared {
-				c = claims[address]
-			}
-			switch {
+			switch c := claims[address]; {
 			case c.shared && c.last != e:
 				continue
 			case c.shared:
@@ -63,7 +101,7 @@ func build(entries []*entry, named map[string]*entry, t Tenant) []mailboxes.Mail
 		}
 	}
 	slices.SortFunc(all, func(a, b mailboxes.Mailbox) int { return strings.Compare(a.Address, b.Address) })
-	return all
+	return all, shared
 }
 
 // maxNested is the largest number of groups that are searched for the members of one: 100.

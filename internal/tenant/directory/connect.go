@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -119,7 +120,7 @@ func (s *Source) open(ctx context.Context, dial Dialer) (*session, error) {
 	}
 	c := &session{Source: s, ctx: ctx, meter: &meter{Conn: raw}, stop: context.AfterFunc(ctx, func() { raw.Close() })}
 	if err = c.startTLS(address, implicit); err != nil {
-		err = fmt.Errorf("start TLS with %s: %w", address, err)
+		err = fmt.Errorf("start TLS with %s: %w", address, explainCertificate(err))
 	} else if s.Bind != "" {
 		c.meter.expectAnswer()
 		if err = c.ldap.Bind(s.Bind, s.Password); err != nil {
@@ -162,6 +163,15 @@ func (c *session) startTLS(address string, implicit bool) error {
 	c.ldap = ldap.NewConn(secured, true)
 	c.ldap.Start()
 	return nil
+}
+
+// explainCertificate says what to do about a certificate without alternative names, such as the one that Samba
+// makes for itself. After STARTTLS the library passes on only the text of the error.
+func explainCertificate(err error) error {
+	if text := err.Error(); strings.Contains(text, "legacy Common Name") || strings.Contains(text, "not valid for any names") {
+		return errors.New("the server's certificate has no alternative names (subjectAltName), and a name in its subject does not count: give the server one that has the name in url")
+	}
+	return err
 }
 
 func (c *session) close() {

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
+	"time"
 
 	"github.com/go-ldap/ldap/v3"
 
@@ -42,12 +42,14 @@ type Reading struct {
 	Mailboxes []mailboxes.Mailbox // sorted by address
 	Entries   int                 // that the filter has found
 	Skipped   int                 // entries without a valid address in the tenant's domains
+	Shared    []string            // addresses that several entries have, sorted
 }
 
 // An entry is what is kept of one in the directory.
 type entry struct {
 	dn        string
 	addresses []string // the tenant's, in canonical form
+	primary   bool     // the first of them has the prefix "SMTP:"
 	role      string
 	members   []string // their names
 	group     bool
@@ -99,7 +101,7 @@ func (s *Source) Read(ctx context.Context, dial Dialer, t Tenant) (*Reading, err
 	if err != nil {
 		return nil, err
 	}
-	r.Mailboxes = build(entries, named, t)
+	r.Mailboxes, r.Shared = build(entries, named, t)
 	return r, nil
 }
 
@@ -154,14 +156,14 @@ func newEntry(found *ldap.Entry) *entry {
 				e.members = append(e.members, a.Values...)
 			}
 		case strings.EqualFold(name, controlAttribute):
-			bits, _ := strconv.ParseInt(a.Values[0], 10, 64)
-			e.disabled = bits&accountDisabled != 0
+			e.disabled = parseNumber(a.Values[0])&accountDisabled != 0
 		}
 	}
 	return e
 }
 
-// addAddresses adds the values of the named attributes that are addresses of the tenant.
+// addAddresses adds the values of the named attributes that are addresses of the tenant. The primary address
+// comes first: Exchange marks it by the prefix in upper case, and mail may be missing or old.
 func (e *entry) addAddresses(found *ldap.Entry, names []string, t Tenant) error {
 	for _, wanted := range names {
 		for _, a := range found.Attributes {
@@ -175,10 +177,15 @@ func (e *entry) addAddresses(found *ldap.Entry, names []string, t Tenant) error 
 			e.addresses = slices.Grow(e.addresses, len(a.Values))
 			for _, value := range a.Values {
 				const prefix = "smtp:" // with any other prefix it is no address, as that has no colon
+				primary := !e.primary && strings.HasPrefix(value, "SMTP:")
 				if len(value) > len(prefix) && strings.EqualFold(value[:len(prefix)], prefix) {
 					value = value[len(prefix):]
 				}
-				if address, err := mailaddr.Normal(value); err == nil && len(address) <= mailboxes.MaxAddress && t.Owns(address[strings.LastIndexByte(address, '@')+1:]) {
+				switch address, err := mailaddr.Account(value); {
+				case err != nil || len(address) > mailboxes.MaxAddress || !t.Owns(address[strings.LastIndexByte(address, '@')+1:]):
+				case primary:
+					e.addresses, e.primary = slices.Insert(e.addresses, 0, address), true
+				default:
 					e.addresses = append(e.addresses, address)
 				}
 			}
@@ -187,17 +194,18 @@ func (e *entry) addAddresses(found *ldap.Entry, names []string, t Tenant) error 
 	return nil
 }
 
-// readRoles sets the roles. A group gets none, as all its members would get its sign-in links. Nor does
-// a disabled account, which still gets mail: shared mailboxes and rooms are such accounts.
+// readRoles sets the roles of people whose accounts work. A group gets none, as all its members would get its
+// sign-in links. Nor does a disabled account, which still gets mail: shared mailboxes and rooms are such accounts.
 func (c *session) readRoles(entries []*entry, filter string) error {
-	roles := map[string]string{}
+	roles, now := map[string]string{}, time.Now()
 	for _, r := range []struct{ key, filter, role string }{{"helpdesk", c.Helpdesk, mailboxes.Helpdesk}, {"admins", c.Admins, mailboxes.Admin}} {
 		if r.filter == "" {
 			continue
 		}
-		const noAttributes = "1.1" // RFC 4511 section 4.5.1.8
-		err := c.search(r.key, "(&"+filter+r.filter+")", []string{noAttributes}, func(found *ldap.Entry) error {
-			roles[found.DN] = r.role
+		err := c.search(r.key, "(&"+filter+r.filter+")", accountAttributes, func(found *ldap.Entry) error {
+			if isPerson(found) && !hasEnded(found, now) {
+				roles[found.DN] = r.role
+			}
 			return nil
 		})
 		if err != nil {
@@ -244,5 +252,5 @@ func normalName(dn string) string {
 			dn = parsed.String()
 		}
 	}
-	return strings.ToLower(dn)
+	return mailaddr.Lower(dn)
 }

@@ -64,3 +64,58 @@ func TestDialTriesEachAddress(t *testing.T) {
 	}
 	c.Close()
 }
+
+func TestAddressesAndRoles(t *testing.T) {
+	const proxy, class = "proxyAddresses", "objectClass"
+	// Each entry has a name, which gives its mail, and further attributes. The filter for admins finds the first.
+	for _, c := range []struct {
+		want    string
+		entries [][]string
+	}{
+		{"new ann old admin", [][]string{{"ann", proxy, "smtp:old@school.test", proxy, "SMTP:new@school.test"}}},
+		{"ann admin", [][]string{{"ann", proxy, "SMTP:ann@private.test"}}},
+		// The primary address decides, whichever entry has the role.
+		{"ann more admin, bea", [][]string{{"ann", proxy, "SMTP:ann@school.test", proxy, "smtp:more@school.test"}, {"bea", "mail", "ann@school.test"}}},
+		{"ann admin, bea", [][]string{{"ann", "mail", "bea@school.test"}, {"bea", proxy, "SMTP:bea@school.test"}}},
+		// Otherwise all her addresses have the lower role, unless she shares only a further one.
+		{"ann, bea, more", [][]string{{"ann", proxy, "smtp:more@school.test"}, {"bea", proxy, "smtp:ann@school.test"}}},
+		{"ann, bea, both", [][]string{{"ann", proxy, "SMTP:both@school.test"}, {"bea", proxy, "SMTP:both@school.test"}}},
+		{"ann admin, bea, both", [][]string{{"ann", proxy, "smtp:both@school.test"}, {"bea", proxy, "smtp:both@school.test"}}},
+		// A second primary address takes nobody's mail.
+		{"ann, bea", [][]string{{"ann"}, {"bea", proxy, "SMTP:bea@school.test", proxy, "SMTP:ann@school.test"}}},
+		// An entry that comes twice.
+		{"ann admin", [][]string{{"ann", proxy, "SMTP:ann@school.test"}, {"ann", proxy, "SMTP:ann@school.test"}}},
+		{"kim admin, k\u0130m", [][]string{{"kim"}, {"k\u0130m", proxy, "SMTP:kim@\u017fchool.test"}}},
+		{"ann admin", [][]string{{"ann", class, "inetOrgPerson", "shadowExpire", "-1", "accountExpires", "9223372036854775807"}}},
+		{"ann", [][]string{{"ann", class, "msExchDynamicDistributionList"}}},
+		{"ann", [][]string{{"ann", class, "posixGroup"}}},
+		{"ann", [][]string{{"ann", class, "user", "accountexpires", "132000000000000000"}}},
+		{"ann", [][]string{{"ann", class, "posixAccount", "shadowExpire", "18000"}}},
+		{"ann", [][]string{{"ann", class, "person", "nsAccountLock", "TRUE"}}},
+	} {
+		s := sourceAt("ldaps://dc.test")
+		s.Admins = "(title=it)"
+		r, err := s.Read(t.Context(), scripted(func(a reply) {
+			for i, e := range c.entries {
+				if a.page == 0 || i == 0 {
+					a.entry(e[0], e[1:]...)
+				}
+			}
+			a.end("")
+		}), school)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := show(r.Mailboxes); got != c.want {
+			t.Errorf("%q: %s, want %s", c.entries, got, c.want)
+		}
+	}
+}
+
+func TestCheckSaysWhyACertificateIsUseless(t *testing.T) {
+	s := sourceAt("ldaps://dc.test")
+	s.CA = "-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n"
+	if wrong := s.Check(); len(wrong) != 1 || !strings.Contains(wrong[0].Problem, "cannot be used: x509: malformed") {
+		t.Error(wrong)
+	}
+}

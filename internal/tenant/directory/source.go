@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/x509"
 	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"net"
 	"net/url"
@@ -72,7 +73,7 @@ func (s *Source) Check() (all []*SettingError) {
 		fail("url", "write ldaps://HOST, or ldap://HOST for STARTTLS; a port may follow, but nothing else")
 	}
 	if s.CA != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(s.CA)) {
-		fail("ca", "it has no certificate in PEM form")
+		fail("ca", explainCA(s.CA))
 	}
 	switch {
 	case s.Bind != "" && s.Password == "": // a server may take that for anonymous, and show less (RFC 4513 section 5.1.2)
@@ -97,6 +98,16 @@ func (s *Source) Check() (all []*SettingError) {
 		fail("every", `write a duration of at least 1s, such as "5m"`)
 	}
 	return all
+}
+
+// explainCA says why a text has no certificate that can be used.
+func explainCA(text string) string {
+	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
+		if _, err := x509.ParseCertificate(block.Bytes); block.Type == "CERTIFICATE" && err != nil {
+			return "its certificate cannot be used: " + err.Error()
+		}
+	}
+	return "it has no certificate in PEM form"
 }
 
 // server returns host and port, and whether TLS begins at once.

@@ -49,7 +49,7 @@ func noPeer(t testing.TB, reason string) {
 // .ci/peers puts Exim, which Debian does not install beside Postfix, and the
 // programs it builds with Go.
 func findPeer(name string) (string, error) {
-	if (name == "postfix" || name == "exim4") && os.Geteuid() != 0 {
+	if (name == "postfix" || name == "exim4" || name == "samba") && os.Geteuid() != 0 {
 		return "", fmt.Errorf("%s starts only as root", name)
 	}
 	if path, err := exec.LookPath(name); err == nil {
