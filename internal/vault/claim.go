@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"sluice/internal/cluster/pace"
@@ -37,10 +38,12 @@ var errListsLag = fmt.Errorf("%w: their lists do not show what was written 2 min
 // claims knows which claims this process has made, so that it is not kept waiting by one that it has withdrawn
 // and a store still shows.
 type claims struct {
-	mu   sync.Mutex // guards all
+	mu   sync.Mutex // guards the next three
 	tag  string     // random; in the names of all its claims
 	made int
 	open map[string]bool
+
+	lagged atomic.Bool // lists took more than a second to show the last one; needs no lock
 }
 
 func (c *claims) add(n name, now time.Time) (path string) {
@@ -167,8 +170,11 @@ func (v *Vault) findRival(ctx context.Context, n name, mine *claim) (group, *mar
 func (v *Vault) awaitClaim(ctx context.Context, n name, mine *claim) (group, error) {
 	for pause := firstPause; ; pause = min(2*pause, lagPause) {
 		switch g, err := v.lookUp(ctx, n); {
-		case err != nil, mine == nil, g.hasMark(markSent, markGone), slices.ContainsFunc(g.marks, func(m mark) bool { return m.path == mine.path }):
+		case err != nil, mine == nil, g.hasMark(markSent, markGone):
 			return g, err
+		case slices.ContainsFunc(g.marks, func(m mark) bool { return m.path == mine.path }):
+			v.claims.lagged.Store(pause > time.Second) // the pauses so far add up to about as much
+			return g, nil
 		case time.Since(mine.made) > longestLag:
 			v.log.Warn("the lists of the stores lag by more than 2 minutes, so no mail leaves the vault", "entry", g.id())
 			return g, errListsLag
@@ -177,6 +183,9 @@ func (v *Vault) awaitClaim(ctx context.Context, n name, mine *claim) (group, err
 		}
 	}
 }
+
+// ListsLag reports whether the last claim had to wait for the lists of the stores, so that the next may too.
+func (v *Vault) ListsLag() bool { return v.claims.lagged.Load() }
 
 // withdraw deletes the claim. In a store that misses that, it ends by itself.
 func (c *claim) withdraw(ctx context.Context) {

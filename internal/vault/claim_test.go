@@ -101,34 +101,13 @@ func TestTapDuringADeliveryOfTheSamePod(t *testing.T) {
 	})
 }
 
-// laggingLists is a store whose lists show each change only after some time.
-type laggingLists struct {
-	*storetest.Faulty
-	shown *storetest.Faulty
-	lag   time.Duration
-}
-
-func (s laggingLists) Put(ctx context.Context, name string, data []byte) error {
-	time.AfterFunc(s.lag, func() { _ = s.shown.Put(context.Background(), name, nil) })
-	return s.Faulty.Put(ctx, name, data)
-}
-
-func (s laggingLists) Delete(ctx context.Context, name string) error {
-	time.AfterFunc(s.lag+time.Millisecond, func() { _ = s.shown.Delete(context.Background(), name) })
-	return s.Faulty.Delete(ctx, name)
-}
-
-func (s laggingLists) ListPage(ctx context.Context, prefix, after string, limit int) ([]string, error) {
-	return s.shown.ListPage(ctx, prefix, after, limit)
-}
-
 func TestListsThatLagCauseNoSecondDelivery(t *testing.T) {
 	for lag, want := range map[time.Duration]int32{time.Second: 1, 8 * time.Second: 1, 100 * time.Second: 1, longestLag + time.Minute: 0} {
 		inWorld(t, func(t *testing.T, w *world) {
-			w.set = store.NewSet(laggingLists{w.a, storetest.NewFaulty("shown"), lag})
-			w.Vault = w.addPod(Settings{})
 			e := w.put(Waiting, ann, "s")
-			time.Sleep(lag + time.Second)
+			for _, s := range w.all {
+				s.SetLag(lag)
+			}
 			var count atomic.Int32
 			var pods sync.WaitGroup
 			for i, v := range []*Vault{w.Vault, w.Vault, w.addPod(Settings{})} {

@@ -54,11 +54,34 @@ type Faulty struct {
 	mu       sync.Mutex // guards the rest
 	fault    Fault
 	requests map[string]int
+	lag      time.Duration
+	listed   *memstore.Store // what lists show
 }
 
 // NewFaulty returns an empty store that works.
 func NewFaulty(name string) *Faulty {
-	return &Faulty{Objects: memstore.New(name, math.MaxInt64), requests: map[string]int{}}
+	objects := memstore.New(name, math.MaxInt64)
+	return &Faulty{Objects: objects, requests: map[string]int{}, listed: objects}
+}
+
+// SetLag makes lists show each further change only after d. Call it once.
+func (f *Faulty) SetLag(d time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.lag, f.listed = d, memstore.New("", math.MaxInt64)
+	for _, name := range f.Names("") {
+		_ = f.listed.Put(context.Background(), name, nil) // it has room
+	}
+}
+
+// showLater passes a change on to lists that lag.
+func (f *Faulty) showLater(change func(listed *memstore.Store) error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if listed := f.listed; f.lag > 0 {
+		f.lag++ // changes of the same virtual instant keep their order
+		time.AfterFunc(f.lag, func() { _ = change(listed) })
+	}
 }
 
 // Set replaces the fault for requests that begin from now on. With nil they work.
@@ -106,6 +129,7 @@ func (f *Faulty) Put(ctx context.Context, name string, data []byte) error {
 	if err := f.admit(ctx, "put", name); err != nil {
 		return err
 	}
+	f.showLater(func(listed *memstore.Store) error { return listed.Put(context.Background(), name, nil) })
 	return f.Objects.Put(ctx, name, data)
 }
 
@@ -128,12 +152,16 @@ func (f *Faulty) ListPage(ctx context.Context, prefix, after string, limit int) 
 	if err := f.admit(ctx, "list", prefix); err != nil {
 		return nil, err
 	}
-	return f.Objects.ListPage(ctx, prefix, after, limit)
+	f.mu.Lock()
+	listed := f.listed
+	f.mu.Unlock()
+	return listed.ListPage(ctx, prefix, after, limit)
 }
 
 func (f *Faulty) Delete(ctx context.Context, name string) error {
 	if err := f.admit(ctx, "delete", name); err != nil {
 		return err
 	}
+	f.showLater(func(listed *memstore.Store) error { return listed.Delete(context.Background(), name) })
 	return f.Objects.Delete(ctx, name)
 }

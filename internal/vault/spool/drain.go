@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"sluice/internal/cluster/pace"
 	"sluice/internal/cluster/shard"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultmail"
@@ -19,6 +21,9 @@ import (
 const (
 	// atOnce is how many mailboxes a pod serves at a time: 8, so that new mail finds connections too.
 	atOnce = 8
+	// overlapAtOnce is how many attempts for one mailbox may overlap while the lists of the stores lag: 8. They
+	// begin overlapPause apart, 1 s, which mostly keeps their order.
+	overlapAtOnce, overlapPause = 8, time.Second
 	// defaultKeep is how long mail waits whose route has no spool any more, or is gone: 14 days.
 	defaultKeep = 14 * 24 * time.Hour
 	// maxBoxes is how many mailboxes' recipients are remembered: 20,000, in about 4 MB. Others cost one request in each pass.
@@ -170,18 +175,21 @@ func (p *pass) begin(ctx, work context.Context, first vault.Entry, known bool) {
 		return // from an earlier day on
 	}
 	p.serving.Go(func() error {
-		defer func() {
-			if fault := recover(); fault != nil {
-				p.Log.Error("panic while waiting mail was delivered", "type", fmt.Sprintf("%T", fault))
-				panics.Inc()
-			}
-			p.busy.Delete(first.Box)
-		}()
+		defer p.busy.Delete(first.Box)
+		defer p.recoverPanic()
 		if known || p.isWorthServing(ctx, first) {
 			p.serve(ctx, work, &first)
 		}
 		return nil
 	})
+}
+
+// recoverPanic must be deferred.
+func (p *pass) recoverPanic() {
+	if fault := recover(); fault != nil {
+		p.Log.Error("panic while waiting mail was delivered", "type", fmt.Sprintf("%T", fault))
+		panics.Inc()
+	}
 }
 
 // isWorthServing reads the card of a mailbox's oldest entry, and reports whether there may be something to do.
@@ -197,12 +205,27 @@ func (p *pass) isWorthServing(ctx context.Context, first vault.Entry) bool {
 }
 
 // serve delivers the mail of a mailbox from one entry on, the oldest first. It passes over entries that pause.
+// While the lists of the stores lag, attempts overlap, as each would wait that long for its claim.
 func (p *pass) serve(ctx, work context.Context, first *vault.Entry) {
+	var overlapping errgroup.Group
+	var ended atomic.Bool
+	overlapping.SetLimit(overlapAtOnce)
+	defer overlapping.Wait() // its functions return no error
 	for e, err := range p.Vault.Walk(ctx, vault.Query{Shelf: vault.Waiting, Scope: vault.OfBox(first.Box), Since: first.Time}) {
-		if err != nil || !p.goesOn(ctx) { // the pass meets the same error
+		switch {
+		case err != nil || !p.goesOn(ctx) || ended.Load(): // the pass meets the same error
 			return
-		}
-		if !p.pauses.holds(&e, time.Now()) && !p.attempt(work, e) {
+		case p.pauses.holds(&e, time.Now()):
+		case p.Vault.ListsLag():
+			overlapping.Go(func() error {
+				defer p.recoverPanic()
+				if !p.attempt(work, e) {
+					ended.Store(true)
+				}
+				return nil
+			})
+			pace.Sleep(ctx, overlapPause)
+		case !p.attempt(work, e):
 			return
 		}
 	}

@@ -380,3 +380,17 @@ func TestOutagesAreTimedTogether(t *testing.T) {
 		want("after a restart of all pods, as mail waits", third, 5*time.Minute, 6*time.Minute)
 	})
 }
+
+func TestListsThatLag(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.fill(30, 1)
+		w.start()
+		w.wait(10 * time.Minute)
+		for _, s := range w.stores {
+			s.SetLag(8 * time.Second)
+		}
+		w.up.Store(true)
+		w.wantOnce(w.wait(time.Minute), 30) // one after the other they would take 4 minutes
+		w.wantOnce(w.wait(time.Hour), 30)
+	})
+}
