@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/internal/mail/sessionid"
+	"sluice/internal/store/storemark"
 	"sluice/store"
 )
 
@@ -38,7 +39,8 @@ type storeSearch struct {
 	archive *Archive
 	series  series
 	config  *Config
-	now     time.Time      // when the search began
+	began   time.Time      // when the search began, by Config.Now
+	now     time.Time      // the same by the latest clock
 	loads   int            // in parallel
 	skip    map[int64]bool // families of segments that pods have searched in memory
 	hasMail bool           // pods have found something
@@ -61,8 +63,12 @@ func (a *Archive) search(ctx context.Context, m *matcher, found *page, searched 
 	ctx, cancel := context.WithTimeout(ctx, archiveTime)
 	defer cancel()
 	s := &storeSearch{
-		finder: finder{matcher: m}, archive: a, series: m.series, config: c, now: c.Now(), loads: loadsAtOnce, hasMail: len(found.mail) > 0,
+		finder: finder{matcher: m}, archive: a, series: m.series, config: c, began: c.Now(), loads: loadsAtOnce, hasMail: len(found.mail) > 0,
 		skip: map[int64]bool{}, read: map[string]bool{}, vanished: map[string]bool{},
+	}
+	s.now = s.began
+	for _, one := range a.Stores {
+		s.now = storemark.FindLatest(one, s.now) // while the clock is in doubt, outcomes are dated later than they expire by
 	}
 	select {
 	case a.searches[s.series] <- struct{}{}:
@@ -179,7 +185,7 @@ func (s *storeSearch) readBetween(ctx context.Context, since, until int64) (cut 
 
 // isTimeToAnswer reports whether a search that has got back from until to a time should stop there.
 func (s *storeSearch) isTimeToAnswer(reached, until int64) bool {
-	return s.mayStop && reached+1 < until && s.config.Now().Sub(s.now) >= answerTime &&
+	return s.mayStop && reached+1 < until && s.config.Now().Sub(s.began) >= answerTime &&
 		(s.hasMail || len(s.mail) > 0 || reached <= s.now.Add(-24*time.Hour).UnixMilli())
 }
 

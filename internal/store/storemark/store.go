@@ -59,6 +59,14 @@ func IsNew(s store.Store) bool {
 	return is && marked.State().New
 }
 
+// FindLatest returns Clock.Latest if s is a Store, and else now. Objects in s may have any time up to that.
+func FindLatest(s store.Store, now time.Time) time.Time {
+	if marked, is := s.(*Store); is {
+		return marked.set.config.Clock.Latest()
+	}
+	return now
+}
+
 // NoteFilled records that a store has all of a part that the others have. It does nothing unless s is a new Store.
 func NoteFilled(s store.Store, p Part) {
 	marked, is := s.(*Store)

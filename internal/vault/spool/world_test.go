@@ -41,6 +41,7 @@ type world struct {
 	vault  *vault.Vault // of the test itself
 	setup  atomic.Pointer[stream.Setup]
 	up     atomic.Bool
+	jump   atomic.Int64 // of the machine's clock, which the vaults do not believe
 
 	mu      sync.Mutex // guards the rest
 	answer  func(p *pod, m *stream.Sending, content string) wire.Reply
@@ -104,7 +105,8 @@ func (w *world) openVault(dead *atomic.Bool) *vault.Vault {
 	for _, s := range w.stores {
 		all = append(all, cutStore{s, dead})
 	}
-	v := must(vault.New(vault.Options{Stores: store.NewSet(all...), Settings: vault.Settings{Keys: []string{w.key}}}))
+	now := func() time.Time { return time.Now().Add(-time.Duration(w.jump.Load())) }
+	v := must(vault.New(vault.Options{Stores: store.NewSet(all...), Now: now, Settings: vault.Settings{Keys: []string{w.key}}}))
 	w.Cleanup(func() { v.Close(w.Context()) })
 	return v
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/internal/store/storemark"
+	"sluice/internal/tenant/audit"
 	"sluice/settings"
 )
 
@@ -24,7 +25,7 @@ func (p *Proxy) reportDoubts(r *report) {
 	)
 	switch doubt := p.clock.Doubt(); {
 	case doubt > 0:
-		r.say(false, "Nothing expires by it, and mail flows. "+confirmClock, "The clock has jumped ahead by %s", describeSpan(doubt))
+		r.say(false, "Or Sluice was off for that long. Nothing expires by this clock, and mail flows. "+confirmClock, "The clock has jumped ahead by %s", describeSpan(doubt))
 	case doubt < 0:
 		r.say(false, "Changes and stored mail are dated by the later time, and mail flows. "+confirmClock, "The clock is behind by %s: it has been later before", describeSpan(-doubt))
 	}
@@ -44,7 +45,7 @@ func (p *Proxy) reportDoubts(r *report) {
 			if !state.Copied.IsZero() {
 				what += " of about " + formatMinute(state.Copied)
 			}
-			r.say(false, p.describeReturn()+" Then "+confirmStores, "%s", what)
+			r.say(false, p.describeReturn()+" When you have seen to all this, "+confirmStores, "%s", what)
 		}
 	}
 	if p.mayLackTenants() {
@@ -80,7 +81,7 @@ const mostNamed = 10
 
 // describeReturn says what a restored store has brought back.
 func (p *Proxy) describeReturn() string {
-	text := "What was changed since then is undone: new tenants are gone, and erased mail and removed rights are back."
+	text := "What was changed since then is undone: new tenants are gone, and erased mail and removed rights are back. Make those changes again."
 	for _, kind := range []struct{ name, title string }{{settings.Token, "Tokens"}, {settings.Client, "Relay clients"}} {
 		var names []string
 		for r := range p.site.Book().All(kind.name) {
@@ -98,7 +99,7 @@ func (p *Proxy) describeReturn() string {
 			text += fmt.Sprintf(" Waiting messages that have come back: %d. They may have been delivered already, so they wait for your word.", n)
 		}
 	}
-	return text + " Make those changes again."
+	return text
 }
 
 func (p *Proxy) writeDoubtGauges(w io.Writer) {
@@ -139,7 +140,7 @@ func (p *Proxy) serveConfirm(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	err := confirm(r.Context())
-	p.log.Info("confirmed by command", "what", what)
+	p.logCommand(r, audit.Change{Kind: "confirm", Name: what})
 	if err != nil {
 		answer(w, http.StatusServiceUnavailable, "not all stores have taken it, so it may be asked again: "+err.Error())
 		return

@@ -149,6 +149,7 @@ func (s *storedSite) confirm(what string) {
 	if w := callAdmin(s.Proxy, "POST /-/confirm?what="+what, ""); w.Code != 200 || strings.Contains(w.Body.String(), "nothing") {
 		s.t.Errorf("confirm %s: %d %s", what, w.Code, w.Body)
 	}
+	s.await("line in the trail", func() bool { return strings.Contains(s.log.String(), `"kind":"confirm"`) })
 }
 
 func (s *storedSite) shelve(shelf vault.Shelf, tenant, subject string) {
@@ -275,7 +276,10 @@ func TestTenantMadeWhileTheClockWasAhead(t *testing.T) {
 		}
 		s.site.Renew()
 		s.shelve(vault.Held, "shop", "held afterwards")
-		s.ask("GET /quarantine?rcpt=ann@shop.test", "held afterwards")
+		_, link, _ := strings.Cut(s.ask(`POST /sign-in-links {"for": "ann@shop.test"}`, "/login/"), "/login/")
+		link, _, _ = strings.Cut(link, `"`)
+		cookie, _, _ := strings.Cut(callAdmin(s.Proxy, "GET /login/"+link, "").Header().Get("Set-Cookie"), ";")
+		s.wantIn("her held mail", callAdmin(s.Proxy, "GET /api/v1/quarantine", cookie).Body.String(), "held afterwards")
 		s.stop()
 	}
 }
@@ -363,7 +367,7 @@ func TestBackupAndRestore(t *testing.T) {
 		for range 2 {
 			s.start(0)
 			s.await("pass", func() bool { return s.shelving.spool.Status().Withheld == 3 })
-			s.wantIn("restored", s.shown(), "was put back from a copy of about", "Tokens in force: shop/portal.", "have come back: 3.", `reason="restored"} 1`)
+			s.wantIn("restored", s.shown(), "was put back from a copy of about", "Tokens in force: shop/portal.", "have come back: 3.", "!waiting for its server", `reason="restored"} 1`)
 		}
 		s.ask("GET /copies?rcpt=ann@shop.test", "erased later")
 		s.ask("GET /tenants", "shop.test", "!late.test")

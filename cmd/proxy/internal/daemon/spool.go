@@ -57,7 +57,7 @@ func spoolProblems(s spool.Status) (all []console.Problem) {
 			})
 		}
 	}
-	if s.Waiting > 0 {
+	if s.Waiting > s.Withheld { // those have the line of their store
 		all = append(all, console.Problem{
 			What: "Mail is waiting for its server", Soon: true,
 			Remedy: fmt.Sprintf("%d in all, the oldest since %s. It is delivered when its server takes it. Until then people can read it here.", s.Waiting, at(s.Oldest)),
