@@ -49,6 +49,8 @@ type Folder struct {
 
 	mu    sync.Mutex // guards swept, and is held while folders are made
 	swept time.Time
+
+	indexes indexes
 }
 
 // ValidName reports whether name consists of letters, digits and "/-._", and stays below the root.
@@ -235,7 +237,7 @@ func (f *Folder) ListPage(prefix, after string, limit int) ([]string, error) {
 	var names []string
 	var walk func(folder string) error
 	walk = func(folder string) error {
-		found, err := f.readNames(folder, prefix, after)
+		found, err := f.readNames(folder, prefix, after, limit-len(names))
 		for _, name := range found {
 			switch {
 			case err != nil || len(names) >= limit:
@@ -260,10 +262,19 @@ func (f *Folder) ListPage(prefix, after string, limit int) ([]string, error) {
 
 // readNames returns those objects and folders in one folder that matter to a list. Folders end with a slash, so
 // that they sort where their objects do.
-func (f *Folder) readNames(folder, prefix, after string) ([]string, error) {
+func (f *Folder) readNames(folder, prefix, after string, limit int) ([]string, error) {
+	if names, ok := f.indexes.list(f.locate(folder), below(folder, prefix), below(folder, after), limit); ok {
+		for i := range names {
+			names[i] = folder + names[i]
+		}
+		return names, nil
+	}
 	entries, err := os.ReadDir(f.locate(folder))
 	if isMissing(err) {
 		return nil, f.checkRoot()
+	}
+	if len(entries) >= leastIndexed && areFiles(entries) && below(folder, prefix) != "" { // a part of it, and others may follow
+		f.indexes.add(f.locate(folder), len(entries))
 	}
 	var names []string
 	for _, entry := range entries {
@@ -280,6 +291,16 @@ func (f *Folder) readNames(folder, prefix, after string) ([]string, error) {
 	}
 	slices.Sort(names)
 	return names, err
+}
+
+// below returns what a name in a folder is compared with, in place of a prefix or a bound for its whole path.
+func below(folder, bound string) string {
+	if rest, is := strings.CutPrefix(bound, folder); is {
+		return rest
+	} else if bound > folder {
+		return "\xff"
+	}
+	return ""
 }
 
 // linksToFolder reports whether an entry is a symbolic link to a folder, as after an operator has moved the
