@@ -53,6 +53,9 @@ func changeBrand(_ *Console, owner string, raw json.RawMessage) (all []settings.
 	}
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		all = append(all, settings.Change{Owner: owner, Kind: settings.Brand, Name: name, Value: in[name]})
+		if settings.Validate(settings.Change{Owner: owner, Kind: settings.Brand, Name: name}) != nil {
+			break // saving says what is wrong
+		}
 	}
 	return all, nil
 }

@@ -44,6 +44,7 @@ func (c *Console) listChanges(q *call) (any, error) {
 }
 
 func (c *Console) changesBefore(p *person, before time.Time) *changePage {
+	c = c.withMemo()
 	page := &changePage{Changes: []change{}}
 	for _, r := range c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.all, Within: c.reachOf(p)}) {
 		page.Next = r.Time.Format(time.RFC3339Nano)

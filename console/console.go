@@ -71,11 +71,13 @@ type Console struct {
 	Config
 	needs
 	plan        *plan // nil, but in the result of withPlan
+	memo        *memo // nil, but in the result of withMemo
 	handler     http.Handler
 	links       *links
 	senderPages chan struct{} // one element for each senderPage that is being made
 	reports     chan struct{} // one element for each report that is being read
 	uploads     chan struct{} // the same for uploads of stored mail
+	large       chan struct{} // see awaitTurn
 }
 
 // New returns a Console. Its Site, Mail and Book must not be replaced afterwards. Call Close when it is
@@ -90,6 +92,7 @@ func New(conf Config) *Console {
 	conf.Log = cmp.Or(conf.Log, slog.Default())
 	c := &Console{Config: conf, links: newLinks(), senderPages: make(chan struct{}, maxSenderPages), reports: make(chan struct{}, maxReports)}
 	c.uploads = make(chan struct{}, maxUploads)
+	c.large = make(chan struct{}, 1)
 	c.needs = needsOf(c)
 	c.handler = c.routes()
 	return c

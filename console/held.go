@@ -39,6 +39,9 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 		Text: strings.TrimSpace(fields.Get("q")), Rcpt: strings.TrimSpace(fields.Get("rcpt")), From: fields.Get("from"),
 		Asked: fields.Get("asked") != "", After: fields.Get("next"), Shelf: string(s.kind), Mail: fields.Get("mail"),
 	}
+	if len(query.Text)+len(query.From)+len(query.Rcpt)+len(query.Mail) > maxSearch || len(strings.Fields(query.Text)) > maxWords {
+		return query, "", errLongSearch
+	}
 	if query.Limit, err = limitOf(fields); err != nil {
 		return query, "", err
 	}
@@ -130,6 +133,8 @@ func limitOf(fields url.Values) (int, error) {
 
 // maxRows is the largest number of rows that a request can get with the field "limit": 1,000.
 const maxRows = 1000
+
+var errManyMessages = badInput("ids", "Name at most 1,000 messages.")
 
 // A heldMessage is one held message, copy or waiting message.
 type heldMessage struct {
@@ -274,6 +279,9 @@ func (c *Console) treatChosen(q *call) (any, error) {
 	}
 	if one := q.form("delete"); one != "" {
 		act, q.PostForm["id"] = "delete", []string{one}
+	}
+	if len(q.PostForm["id"]) > maxRows {
+		return nil, errManyMessages
 	}
 	done, delivered := 0, 0
 	var failed *failure

@@ -194,9 +194,9 @@ func (u *upload) readBody(ctx context.Context) error {
 
 // readForm reads the request part by part, as ParseMultipartForm would write the files to disk.
 func (u *upload) readForm(ctx context.Context) error {
-	const longestField = 1 << 10
+	const longestField, mostFields = 1 << 10, 16
 	parts, err := u.call.MultipartReader()
-	for err == nil {
+	for n := 0; err == nil; n++ {
 		part, end := parts.NextPart()
 		switch {
 		case end == io.EOF:
@@ -207,6 +207,8 @@ func (u *upload) readForm(ctx context.Context) error {
 			err = u.readFile(ctx, part.FileName(), part)
 		case u.sorter != nil:
 			return badInput("", "Nothing was learned, as the fields must come before the files.")
+		case n == mostFields:
+			return badInput("", "The fields are tenant, as, since and do.")
 		default:
 			value, _ := io.ReadAll(io.LimitReader(part, longestField)) // the next part has the same error
 			err = u.page.Form.set(part.FormName(), string(value))

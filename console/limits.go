@@ -1,18 +1,46 @@
 package console
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/policy"
+	"sluice/settings"
 )
 
 // maxURL is the longest query of a URL: 256 KiB. Load balancers often allow much less.
 const maxURL = 256 << 10
 
+const (
+	// maxServers is that of package settings. Here it keeps more from being tested.
+	maxServers = 20
+	// maxChain is the number of aliases that one may lead through: 32. Rights are checked along each alias's chain.
+	maxChain = 32
+	// maxWords and maxSearch bound a search in held mail and the vault, where each word is looked for in each message.
+	maxWords, maxSearch = 64, 4 << 10
+	// maxEntries is the number of entries that one request can add to lists or remove, and that people can have on an
+	// owner's two lists: 100,000. Each answer has them all.
+	maxEntries = 100_000
+	// largeBody is the size from which a request waits for its turn: 64 KiB. With 1 MiB of short entries it takes up to
+	// 150 MB, and a whole list of mailboxes twice as much.
+	largeBody = 64 << 10
+	// turnWait is how long a request waits for that, and turnTime how long it then has for the rest and for its answer.
+	turnWait, turnTime = 20 * time.Second, time.Minute
+)
+
 var (
-	errLongURL = &failure{Status: http.StatusRequestURITooLong, Text: "This URL is too long. The limit is 256 KiB. Send a long search with POST."}
-	errBadURL  = badInput("", "The parameters of this URL cannot be read. Encode each “;” and “%” in them, as %3B and %25.")
+	errManyLarge  = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as other large requests are being worked on. Try again in a minute."}
+	errLongSearch = badInput("q", "This search is too long. The limit is 64 words, or 4 KiB.")
+	errLongURL    = &failure{Status: http.StatusRequestURITooLong, Text: "This URL is too long. The limit is 256 KiB. Send a long search with POST."}
+	errBadURL     = badInput("", "The parameters of this URL cannot be read. Encode each “;” and “%” in them, as %3B and %25.")
 )
 
 // checkSize refuses a request whose URL cannot be read whole, or whose body is known to be too large.
@@ -25,6 +53,76 @@ func checkSize(r *http.Request) error {
 	}
 	if limit := bodyLimit(r); r.ContentLength > limit && limit != maxReportBody { // a report shows its form again
 		return tooLarge(limit)
+	}
+	return nil
+}
+
+// awaitTurn lets one large request for settings, lists or mailboxes run at a time. The first maxBody bytes are read
+// before, so that a slow client keeps nobody waiting for them. The caller must call done.
+func (c *Console) awaitTurn(e *endpoint, q *call) (done func(), err error) {
+	hasEntries := strings.Contains(e.path, "{owner}") && !strings.HasSuffix(e.path, "/sync") || strings.HasPrefix(e.path, tenantsPath)
+	if !hasEntries || q.ContentLength >= 0 && q.ContentLength <= largeBody {
+		return func() {}, nil
+	}
+	var first bytes.Buffer
+	if _, err := first.ReadFrom(io.LimitReader(q.Body, maxBody+1)); err != nil {
+		return nil, bodyError(err, "The request has not arrived whole.")
+	}
+	if q.Body = io.NopCloser(io.MultiReader(&first, q.Body)); first.Len() <= largeBody {
+		return func() {}, nil
+	}
+	select {
+	case c.large <- struct{}{}:
+	case <-time.After(turnWait):
+		return nil, errManyLarge
+	case <-q.Context().Done():
+		return nil, errManyLarge
+	}
+	if q.allowTime(turnTime); first.Len() > maxBody {
+		_ = http.NewResponseController(q.w).SetReadDeadline(time.Now().Add(turnTime)) // fails if there is no limit
+	}
+	return func() { <-c.large }, nil
+}
+
+// checkRoom refuses a request with too many entries, or after which an owner's lists would have too many.
+func (c *Console) checkRoom(owner string, in *listRequest) error {
+	add, remove := slices.Concat(in.Add.Allow, in.Add.Block), slices.Concat(in.Remove.Allow, in.Remove.Block)
+	if len(add)+len(remove) > maxEntries {
+		return badInput("", "This is too much at once. The limit is 100,000 entries for one request.")
+	}
+	had := slices.Concat(c.names(owner, settings.Allow), c.names(owner, settings.Block))
+	if len(had)+len(add) <= maxEntries {
+		return nil
+	}
+	after := map[string]bool{}
+	for _, e := range slices.Concat(had, add) {
+		after[e] = true
+	}
+	for _, e := range remove {
+		delete(after, e)
+	}
+	if len(after) > max(maxEntries, len(had)) {
+		return badInput("", "These lists can have 100,000 entries. An operator can name a longer one in the configuration file.")
+	}
+	return nil
+}
+
+// checkChains refuses aliases of which one leads through too many others. Short circles are left to package policy.
+func checkChains(aliases map[string]string) error {
+	for _, alias := range slices.Sorted(maps.Keys(aliases)) {
+		for at, n := aliases[alias], 0; at != "" && at != alias; n++ {
+			if n > maxChain {
+				return badInput("aliases."+alias, fmt.Sprintf("This leads through more than %d other aliases, or in a circle.", maxChain))
+			}
+			next, is := aliases[at]
+			if local, _, hasDetail := strings.Cut(at, "+"); !is && hasDetail && local+"@"+policy.DomainOf(at) != alias {
+				next = aliases[local+"@"+policy.DomainOf(at)]
+			}
+			if next == at {
+				break // a@ stands for a+shop@
+			}
+			at = next
+		}
 	}
 	return nil
 }

@@ -71,13 +71,15 @@ func (c *Console) listsOf(p *person, owner string) *listPage {
 
 // entries returns one list, the newest entry first and the configuration file's last.
 func (c *Console) entries(owner, kind string, file []string) []entry {
-	all := []entry{}
+	all, listed := []entry{}, map[string]bool{}
 	for _, r := range c.Book.Of(owner, kind) {
 		all = append(all, entry{Entry: r.Name, By: r.Who, Time: r.Time})
+		listed[r.Name] = true
 	}
 	slices.SortStableFunc(all, func(a, b entry) int { return b.Time.Compare(a.Time) })
 	for _, text := range file {
-		if !slices.ContainsFunc(all, func(e entry) bool { return e.Entry == text }) {
+		if !listed[text] {
+			listed[text] = true
 			all = append(all, entry{Entry: text})
 		}
 	}
@@ -97,6 +99,9 @@ func (c *Console) changeLists(q *call) (any, error) {
 		return nil, errForbidden
 	}
 	read, err := in.read(q)
+	if err == nil {
+		err = c.checkRoom(owner, &in)
+	}
 	if err == nil {
 		err = c.save(q, listChanges(owner, in.Add, in.Remove))
 	}

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 
-	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/settings"
@@ -64,15 +63,12 @@ func (c *Console) holderAt(address string) *person {
 }
 
 // ReservedIn returns a function that reports whether an address has rights beyond a tenant, itself or by an
-// alias that leads to it. Such an address must not become a further address of a mailbox.
+// alias that leads to it. Such an address must not become a further address of a mailbox. The function is for one
+// goroutine and one plan.
 func (c *Console) ReservedIn(tenant string) func(address string) bool {
-	top, wide := c.tenant(""), map[string]bool{}
-	for _, text := range slices.Concat(c.Operators(), top.Admins, top.Helpdesk) {
-		address, _ := mailaddr.Normal(text)
-		wide[address] = true
-	}
+	c = c.withMemo()
 	return func(address string) bool {
-		if wide[address] {
+		if c.memo.operators[address] || c.memo.wide[address] != nobody {
 			return true
 		}
 		if len(c.resolver.TenantsNaming(address)) == 0 && len(c.resolver.AliasesThrough(address)) == 0 {
@@ -102,13 +98,15 @@ func (c *Console) isDetached(address string) bool {
 // withoutDetached returns the addresses of a mailbox without detached ones, and without the aliases that
 // lead through those.
 func (c *Console) withoutDetached(addresses []string, mailbox string) []string {
-	var detached []string
+	detached := map[string]bool{}
 	for _, a := range addresses {
 		if a != mailbox && c.isDetached(a) {
-			detached = append(append(detached, a), c.resolver.AliasesThrough(a)...)
+			for _, one := range append(c.resolver.AliasesThrough(a), a) {
+				detached[one] = true
+			}
 		}
 	}
-	return slices.DeleteFunc(addresses, func(a string) bool { return slices.Contains(detached, a) })
+	return slices.DeleteFunc(addresses, func(a string) bool { return detached[a] })
 }
 
 // addListedRoles gives p the roles that his addresses have in lists of mailboxes.

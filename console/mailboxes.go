@@ -1,7 +1,6 @@
 package console
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -50,26 +49,6 @@ type listChange struct {
 	Added   int `json:"added"`
 	Changed int `json:"changed"`
 	Removed int `json:"removed"`
-}
-
-// A givenMailbox is a mailbox in a request. An address alone stands for a mailbox without more.
-type givenMailbox mailboxes.Mailbox
-
-func (m *givenMailbox) UnmarshalJSON(text []byte) error {
-	if text[0] == '"' {
-		return json.Unmarshal(text, &m.Address)
-	}
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.DisallowUnknownFields()
-	return d.Decode((*mailboxes.Mailbox)(m))
-}
-
-func mailboxesOf(given []givenMailbox) []mailboxes.Mailbox {
-	all := make([]mailboxes.Mailbox, len(given))
-	for i := range given {
-		all[i] = mailboxes.Mailbox(given[i])
-	}
-	return all
 }
 
 // listOf returns the list that a request is about. Whoever may see a tenant's settings may see it.
@@ -166,23 +145,20 @@ func (c *Console) changeMailboxes(q *call) (any, error) {
 	if !q.json {
 		return c.fillMailboxes(q, list, owner)
 	}
-	var in struct {
-		Add    []givenMailbox `json:"add"`
-		Remove []givenMailbox `json:"remove"`
-		Force  bool           `json:"force"`
-	}
-	if err := q.input(&in); err != nil {
+	add, force := givenMailboxes{check: list.Check}, false
+	remove := givenMailboxes{check: func(m mailboxes.Mailbox) error { return list.Check(mailboxes.Mailbox{Address: m.Address}) }}
+	if err := q.inputMailboxes(map[string]any{"add": &add, "remove": &remove, "force": &force}); err != nil {
 		return nil, err
 	}
-	var remove []string
-	for _, m := range in.Remove {
-		remove = append(remove, m.Address)
+	var removed []string
+	for _, m := range remove.all {
+		removed = append(removed, m.Address)
 	}
-	plan, err := list.Edit(mailboxesOf(in.Add), remove)
+	plan, err := list.Edit(add.all, removed)
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.applyPlan(q, plan, in.Force)
+	return c.applyPlan(q, plan, force)
 }
 
 // replaceMailboxes replaces a whole list.
@@ -191,25 +167,21 @@ func (c *Console) replaceMailboxes(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var in struct {
-		Mailboxes []givenMailbox  `json:"mailboxes"`
-		Force     bool            `json:"force"`
-		Next      string          `json:"next"` // these two are in the answer to GET
-		Directory json.RawMessage `json:"directory"`
-	}
-	switch err := q.input(&in); {
+	given, force := givenMailboxes{check: list.Check}, false
+	next, directory := "", json.RawMessage{} // these two are in the answer to GET
+	switch err := q.inputMailboxes(map[string]any{"mailboxes": &given, "force": &force, "next": &next, "directory": &directory}); {
 	case err != nil:
 		return nil, err
-	case in.Mailboxes == nil:
+	case given.all == nil:
 		return nil, badInput("mailboxes", "This is missing. To remove all mailboxes, give an empty list.")
-	case in.Next != "":
+	case next != "":
 		return nil, badInput("next", "This is only one page of the list. The other mailboxes would be removed.")
 	}
-	plan, err := list.Replace(mailboxesOf(in.Mailboxes))
+	plan, err := list.Replace(given.all)
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.applyPlan(q, plan, in.Force)
+	return c.applyPlan(q, plan, force)
 }
 
 func failureOfPlan(err error) error {

@@ -130,7 +130,8 @@ func (r intake) FirstTaken() string {
 	return strings.Join(r.Taken, ", ")
 }
 
-// spellOut returns entries to remove, with those that are not exact as adding them would have read them.
+// spellOut returns entries to remove, with those that are not exact as adding them would have read them. It
+// ends with the first that is wrong, which saving refuses.
 func spellOut(items []string) (entries []string) {
 	for _, item := range items {
 		if _, err := policy.NormalEntry(item); err != nil {
@@ -138,6 +139,7 @@ func spellOut(items []string) (entries []string) {
 				entries = append(entries, found.Texts()...)
 				continue
 			}
+			return append(entries, item)
 		}
 		entries = append(entries, item)
 	}
@@ -217,10 +219,10 @@ var arrows = strings.NewReplacer("-->", ",", "->", ",", "=>", ",", "→", ",", "
 
 // readAliases reads the field that has an alias and its mailbox on each line.
 func readAliases(text string) (map[string]string, error) {
-	all, swapped := map[string]string{}, false
+	all, swapped, hasAddress := map[string]string{}, false, strings.Contains(text, "@")
 	for _, line := range textfile.Lines(text) {
 		line = addrlist.Fold(line)
-		if heading := strings.ToLower(line); len(all) == 0 && !strings.Contains(line, "@") && strings.Contains(text, "@") && strings.ContainsAny(line, " \t,;") && line[0] != '#' {
+		if heading := strings.ToLower(line); len(all) == 0 && !strings.Contains(line, "@") && hasAddress && strings.ContainsAny(line, " \t,;") && line[0] != '#' {
 			first, _, _ := strings.Cut(strings.NewReplacer("\t", ",", ";", ",").Replace(heading), ",")
 			if first == heading {
 				first, _, _ = strings.Cut(heading, " ")

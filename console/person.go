@@ -8,9 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 // A role says what somebody may do with an owner's mail, lists and settings. Each role includes the
@@ -92,6 +90,7 @@ func (p *person) covers(other *person) bool {
 
 // personAt returns the person who gets the mail of a mailbox, with the rights that he has now.
 func (c *Console) personAt(mailbox string) *person {
+	c = c.withMemo()
 	p := c.holderOfAll(c.withoutDetached(c.withoutForeign(c.Site.Addresses(mailbox), mailbox), mailbox))
 	p.name, p.mailbox = mailbox, mailbox
 	return p
@@ -120,31 +119,12 @@ func (c *Console) withoutForeign(addresses []string, mailbox string) []string {
 
 // holderOfAll returns a person with the roles of all these addresses.
 func (c *Console) holderOfAll(addresses []string) *person {
+	c = c.withMemo()
 	p := &person{addresses: addresses, tenants: map[string]role{}}
-	among := func(people []string) bool {
-		return slices.ContainsFunc(people, func(one string) bool { return slices.Contains(addresses, one) })
-	}
-	roleAmong := func(admins, helpers []string) role {
-		switch {
-		case among(admins):
-			return admin
-		case among(helpers):
-			return helpdesk
-		}
-		return nobody
-	}
-	p.all = slices.ContainsFunc(c.Operators(), func(text string) bool {
-		address, err := mailaddr.Normal(text)
-		return err == nil && slices.Contains(addresses, address)
-	})
-	top := c.tenant("")
-	p.everywhere = roleAmong(top.Admins, top.Helpdesk)
 	for _, address := range addresses {
+		p.all, p.everywhere = p.all || c.memo.operators[address], max(p.everywhere, c.memo.wide[address])
 		for _, name := range c.resolver.TenantsNaming(address) {
-			t, known := c.resolver.Tenant(name)
-			owner := policy.TenantOwner + name
-			r := max(roleAmong(t.Admins, t.Helpdesk), roleAmong(c.names(owner, settings.Admin), c.names(owner, settings.Helpdesk)))
-			if known && r != nobody {
+			if r := c.staffOf(name)[address]; r > p.tenants[name] {
 				p.tenants[name] = r
 			}
 		}

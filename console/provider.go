@@ -34,7 +34,9 @@ func (c *Console) withPlan(changes []settings.Change) *Console {
 	if p.tenant == "" && len(p.domains) == 0 {
 		return c
 	}
-	return &Console{Config: c.Config, needs: c.needs, plan: p}
+	with := *c
+	with.plan = p
+	return &with
 }
 
 // tenantOf returns the tenant of an owner that p adds. p may be nil.

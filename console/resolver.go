@@ -76,5 +76,6 @@ func (c *Console) reachOf(p *person) (owners []string) {
 			owners = append(owners, policy.DomainOf(address))
 		}
 	}
-	return owners
+	slices.Sort(owners)
+	return slices.Compact(owners)
 }

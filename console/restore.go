@@ -70,7 +70,7 @@ func (c *Console) restorationOf(q *call, in restoreOrder) (r quarantine.Restorat
 	case !period && len(in.IDs) == 0:
 		return r, badInput("ids", "Choose the messages to restore, or a period.")
 	case len(in.IDs) > maxRows:
-		return r, badInput("ids", "Name at most 1,000 messages.")
+		return r, errManyMessages
 	}
 	r.Since, r.Until, err = c.periodOf(q.who, in.Since, in.Until)
 	return r, err

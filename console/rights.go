@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -146,7 +147,7 @@ func (c *Console) saveEdit(q *call, changes []settings.Change, list *listEdit) e
 
 // permitAll returns changes as they are saved, if the visitor may make all of them.
 func (c *Console) permitAll(q *call, changes []settings.Change, list *listEdit) ([]settings.Change, error) {
-	changes = slices.Clone(changes)
+	c, changes = c.withMemo(), slices.Clone(changes)
 	for i := range changes {
 		changes[i].Owner = c.recordOwner(changes[i].Owner)
 	}
@@ -329,7 +330,7 @@ func (c *Console) checkAlias(a *attempt) error {
 		return badInput(field, "This address is not in the domains of these settings.")
 	}
 	to, _ := mailaddr.Normal(a.Value)
-	if a.Value != "" && slices.ContainsFunc(c.Book.Of(a.Owner, settings.Alias), func(r settings.Record) bool { return r.Name == alias && r.Value == to }) {
+	if a.Value != "" && to != "" && c.aliasesOf(a.Owner)[alias] == to {
 		return nil // the form sends all aliases again
 	}
 	moved := c.holderOfAll(c.withoutForeign(append([]string{alias}, c.resolver.AliasesThrough(alias)...), alias))
@@ -349,6 +350,9 @@ func (c *Console) checkServers(a *attempt) error {
 
 // tryServers tests all servers except the known ones. Private addresses are for operators.
 func (c *Console) tryServers(ctx context.Context, p *person, owner string, servers, known []string) error {
+	if len(servers) > maxServers {
+		return badInput("servers", fmt.Sprintf("At most %d servers.", maxServers))
+	}
 	for _, s := range servers {
 		if slices.Contains(known, s) {
 			continue

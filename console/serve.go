@@ -281,6 +281,11 @@ func (c *Console) result(e *endpoint, q *call) (any, error) {
 	if err := checkSize(q.Request); err != nil {
 		return nil, err
 	}
+	done, err := c.awaitTurn(e, q)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
 	if !q.json {
 		if err := q.ParseForm(); err != nil { // not ParseMultipartForm, which writes large files to disk
 			return nil, bodyError(err, "This form cannot be read. Open the page again.")

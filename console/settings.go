@@ -192,6 +192,7 @@ func (c *Console) showSettings(q *call) (any, error) {
 }
 
 func (c *Console) settingsOf(p *person, owner string) *settingsPage {
+	c = c.withMemo()
 	page := &settingsPage{
 		Now: c.inForce(owner), File: c.Site.File(owner), Set: c.Changed(owner),
 		Owner: owner, Owners: c.choices(p, owner), May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
@@ -347,7 +348,7 @@ func (c *Console) changeAliases(owner string, raw json.RawMessage) ([]settings.C
 			return nil, err
 		}
 	}
-	return c.exactly(owner, settings.Alias, all), nil
+	return c.exactly(owner, settings.Alias, all), checkChains(all)
 }
 
 // changePeople returns setting.changes for a list of people. The new list replaces the old one.

@@ -247,7 +247,7 @@ func (b *Book) Of(owner, kind string) []Record {
 		return nil
 	}
 	owner = b.person(owner)
-	return recordsOf(&b.memory, owner).standing(owner, k.number, b.now().UnixMicro())
+	return recordsFrom(&b.memory, owner, k.number).standing(owner, k.number, b.now().UnixMicro())
 }
 
 func (p packed) standing(owner string, number byte, now int64) (all []Record) {
@@ -269,7 +269,7 @@ func (b *Book) All(kind string) iter.Seq[Record] {
 		now := b.now().UnixMicro()
 		if owners, ok := b.holdersOf(k); ok {
 			for _, owner := range owners {
-				for _, r := range recordsOf(&b.memory, owner).standing(owner, k.number, now) {
+				for _, r := range recordsFrom(&b.memory, owner, k.number).standing(owner, k.number, now) {
 					if !yield(r) {
 						return
 					}

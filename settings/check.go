@@ -44,7 +44,8 @@ func normal(c Change) (Change, *kind, error) {
 	if k == nil {
 		return c, nil, invalid("kind", "nothing of this kind can be changed")
 	}
-	for field, text := range map[string]string{"name": c.Name, "value": c.Value} {
+	for i, text := range [...]string{c.Name, c.Value} {
+		field := [...]string{"name", "value"}[i]
 		if (k.name == Brand || k.name == Key) && field == "value" {
 			continue // a logo or JSON is longer, and checkBrand makes one line of a name
 		}

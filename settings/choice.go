@@ -37,7 +37,7 @@ func (b *Book) addChoices(records batch, operator bool) (out batch) {
 	for owner, p := range records.all() {
 		for _, r := range p.ofKind(kindOf(Servers).number) {
 			var before, chosen []string
-			if old := recordsOf(&b.memory, owner).ofKind(r.kind); len(old) > 0 && old[0].holds(r.version.time) {
+			if old := recordsFrom(&b.memory, owner, r.kind).ofKind(r.kind); len(old) > 0 && old[0].holds(r.version.time) {
 				before, chosen = strings.Fields(string(old[0].value)), b.chosenByOperators(owner, old[0])
 			}
 			choice := Change{Owner: owner}

@@ -131,7 +131,7 @@ func (b *Book) PutMailboxes(ctx context.Context, who string, plan *lists.Plan) e
 	}
 	all = append(all, b.carrySettings(plan)...)
 	for i := range all {
-		for _, r := range recordsOf(&b.memory, all[i].Owner).ofKind(all[i].kind.number) {
+		for _, r := range recordsFrom(&b.memory, all[i].Owner, all[i].kind.number).ofKind(all[i].kind.number) {
 			all[i].replaces = max(all[i].replaces, r.version.time)
 		}
 	}

@@ -20,10 +20,11 @@ type memory [shardCount]shard
 type shard struct {
 	mu     sync.RWMutex // guards the rest
 	owners map[string]packed
-	digest uint64 // sum of the hashes of all owners' records
-	latest int64  // no record's time is later
-	newest string // the owner who got a record of that time
-	second int64  // no record of another owner is later
+	starts map[string]*[256]uint32 // for owners with many records: where those of each kind begin
+	digest uint64                  // sum of the hashes of all owners' records
+	latest int64                   // no record's time is later
+	newest string                  // the owner who got a record of that time
+	second int64                   // no record of another owner is later
 }
 
 func shardOf[T ~string | ~[]byte](owner T) int {
@@ -36,6 +37,41 @@ func recordsOf[T ~string | ~[]byte](m *memory, owner T) packed {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.owners[string(owner)]
+}
+
+// recordsFrom is recordsOf without most records of earlier kinds. A tenant may have 100,000 aliases before its one
+// record of another kind.
+func recordsFrom(m *memory, owner string, kind byte) packed {
+	s := &m[shardOf(owner)]
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if starts := s.starts[owner]; starts != nil {
+		return s.owners[owner][starts[kind]:]
+	}
+	return s.owners[owner]
+}
+
+// manyRecords is the size from which an owner's records get a table of their kinds, of 1 KiB: 16 KiB.
+const manyRecords = 16 << 10
+
+// noteStarts keeps s.starts in step with an owner's records. s.mu is held.
+func (s *shard) noteStarts(owner string, p packed) {
+	if len(p) < manyRecords {
+		delete(s.starts, owner)
+		return
+	}
+	starts, at := new([256]uint32), 0
+	r, rest := p.next()
+	for kind := range starts {
+		for ; r.raw != nil && int(r.kind) < kind; r, rest = rest.next() {
+			at += len(r.raw)
+		}
+		starts[kind] = uint32(at)
+	}
+	if s.starts == nil {
+		s.starts = map[string]*[256]uint32{}
+	}
+	s.starts[owner] = starts
 }
 
 // merge adds checked records of one owner, and reports whether that has changed anything.
@@ -59,6 +95,7 @@ func (m *memory) merge(owner string, p packed, horizon int64) (news bool) {
 		}
 	}
 	s.digest += hash(owner, merged) - hash(owner, old)
+	s.noteStarts(owner, merged)
 	if len(merged) == 0 {
 		delete(s.owners, owner)
 		return true

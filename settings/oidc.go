@@ -43,7 +43,7 @@ func OIDCChanges(owner, text string) (all []Change) {
 func (b *Book) OIDCOf(tenant string) string {
 	var text []byte
 	now := b.now().UnixMicro()
-	for _, r := range recordsOf(&b.memory, policy.TenantOwner+tenant).ofKind(oidcNumber) {
+	for _, r := range recordsFrom(&b.memory, policy.TenantOwner+tenant, oidcNumber).ofKind(oidcNumber) {
 		if r.holds(now) {
 			text = append(text, r.value...)
 		}

@@ -95,7 +95,7 @@ func (b *Book) Secrets(owner, kind string) (all []Change) {
 	if k == nil || err != nil {
 		return nil
 	}
-	for _, r := range recordsOf(&b.memory, owner).ofKind(k.number) {
+	for _, r := range recordsFrom(&b.memory, owner, k.number).ofKind(k.number) {
 		if r.holds(b.now().UnixMicro()) {
 			all = append(all, Change{Owner: owner, Kind: kind, Name: string(r.name), Value: string(r.value)})
 		}

@@ -49,7 +49,7 @@ func (e *Conflict) Error() string { return e.Reason }
 // single returns the latest record of a kind without names, and the one that it has replaced.
 // Missing ones are zero.
 func (b *Book) single(owner string, number byte) (latest, before record) {
-	for r, rest := recordsOf(&b.memory, owner).next(); r.raw != nil && r.kind <= number; r, rest = rest.next() {
+	for r, rest := recordsFrom(&b.memory, owner, number).next(); r.raw != nil && r.kind <= number; r, rest = rest.next() {
 		if r.kind == number {
 			if older, _ := rest.next(); older.kind == number {
 				before = older

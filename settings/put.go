@@ -203,8 +203,10 @@ func (p packed) count() (n int) {
 // contest for their domain, even if another pod's clock is fast.
 func (b *Book) newVersion(changes []checked) version {
 	var after int64
-	for _, c := range changes {
-		after = max(after, c.replaces, b.findContestEnd(c.Owner))
+	for i, c := range changes {
+		if after = max(after, c.replaces); i == 0 || c.Owner != changes[i-1].Owner {
+			after = max(after, b.findContestEnd(c.Owner))
+		}
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()

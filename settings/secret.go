@@ -25,7 +25,7 @@ func (b *Book) Secret(owner, kind, name string) string {
 	if k == nil || err != nil {
 		return ""
 	}
-	for _, r := range recordsOf(&b.memory, b.person(owner)).ofKind(k.number) {
+	for _, r := range recordsFrom(&b.memory, b.person(owner), k.number).ofKind(k.number) {
 		if string(r.name) == name && r.holds(b.now().UnixMicro()) {
 			return string(r.value)
 		}

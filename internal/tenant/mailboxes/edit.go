@@ -20,6 +20,9 @@ func invalid(field, reason string) error {
 	return &Invalid{strings.ToValidUTF8(field[:min(len(field), MaxAddress)], ""), reason}
 }
 
+// ErrTooLong is the *Invalid for too many addresses.
+var ErrTooLong = invalid("", fmt.Sprintf("A list can have %d addresses, further ones included.", MaxAddresses))
+
 // A Plan has the changes for one request or reading, and says what they do.
 type Plan struct {
 	Tenant  string
@@ -112,7 +115,7 @@ func (d draft) plan() (*Plan, error) {
 	}
 	slices.SortFunc(p.Effects, func(a, b Effect) int { return strings.Compare(a.Address, b.Address) })
 	if added, _, removed := p.Counts(); added > removed && d.size()+added-removed > MaxAddresses {
-		return nil, invalid("", fmt.Sprintf("A list can have %d addresses, further ones included.", MaxAddresses))
+		return nil, ErrTooLong
 	}
 	return p, nil
 }
@@ -186,6 +189,15 @@ func (l List) entries(all []Mailbox) (map[string]Entry, error) {
 		}
 	}
 	return wanted, nil
+}
+
+// Check returns the *Invalid that Edit and Replace have for a mailbox by itself, or nil.
+func (l List) Check(m Mailbox) error {
+	if len(m.Addresses)+len(m.Members)+len(m.Role) == 0 { // as nearly all are
+		return l.normalise([]string{m.Address})
+	}
+	_, err := l.entries([]Mailbox{m})
+	return err
 }
 
 // checkAddresses returns addresses in canonical form, if all are the tenant's.

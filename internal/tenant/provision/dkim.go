@@ -77,13 +77,12 @@ func (p *Plan) SetSigningKeys(text []byte) error {
 
 // ReplaceSigningKeys adds keys, and removes all others of some domains.
 func (p *Plan) ReplaceSigningKeys(domains []string, all []SigningKey) error {
+	if err := p.checkEntries(all); err != nil {
+		return err
+	}
 	after := map[string][]saved[savedKey]{} // by domain
-	made := 0
 	for i, k := range all {
 		field := fmt.Sprintf("dkim[%d]", i)
-		if err := p.checkPlace(field, &k, after); err != nil {
-			return err
-		}
 		var before []saved[savedKey]
 		if slices.Contains(p.Had, k.Domain) {
 			before = p.keysOf(p.tenant(), k.Domain)
@@ -95,8 +94,6 @@ func (p *Plan) ReplaceSigningKeys(domains []string, all []SigningKey) error {
 		old := slices.IndexFunc(before, func(other saved[savedKey]) bool { return other.name == k.Selector })
 		if old >= 0 {
 			value = before[old].value
-		} else if made++; made > mostNewKeys {
-			return wrong(field, "one request can add %d keys", mostNewKeys)
 		}
 		if old < 0 || k.Key != "" {
 			if err := p.readKey(field, k, &value); err != nil {
@@ -119,6 +116,26 @@ func (p *Plan) ReplaceSigningKeys(domains []string, all []SigningKey) error {
 			if !slices.ContainsFunc(after[domain], func(k saved[savedKey]) bool { return k.name == r.Name }) {
 				p.Changes = append(p.Changes, settings.Change{Owner: domain, Kind: settings.DKIM, Name: r.Name})
 			}
+		}
+	}
+	return nil
+}
+
+// checkEntries calls checkPlace for all keys, and counts the new ones, before any is made.
+func (p *Plan) checkEntries(all []SigningKey) error {
+	listed, made := map[string][]saved[savedKey]{}, 0
+	for i := range all {
+		field, k := fmt.Sprintf("dkim[%d]", i), &all[i]
+		if err := p.checkPlace(field, k, listed); err != nil {
+			return err
+		}
+		listed[k.Domain] = append(listed[k.Domain], saved[savedKey]{name: k.Selector})
+		isIt := func(other saved[savedKey]) bool { return other.name == k.Selector }
+		if slices.Contains(p.Had, k.Domain) && slices.ContainsFunc(p.keysOf(p.tenant(), k.Domain), isIt) {
+			continue
+		}
+		if made++; made > mostNewKeys {
+			return wrong(field, "one request can add %d keys", mostNewKeys)
 		}
 	}
 	return nil

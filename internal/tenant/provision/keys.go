@@ -62,6 +62,9 @@ func (s Store) CheckKey(name string, value []byte) (warnings []string, err error
 	return s.File.CheckKey(name, value)
 }
 
+// mostRules is the limit of package policy for user_rules. Here it keeps more from being compiled.
+const mostRules = 500
+
 // SetKey sets a key to some JSON. null removes what was set.
 func (p *Plan) SetKey(k Key, text []byte) error {
 	var value any
@@ -73,16 +76,23 @@ func (p *Plan) SetKey(k Key, text []byte) error {
 		p.Changes = append(p.Changes, k.Change(p.Owner, ""))
 		return nil
 	}
+	if rules, _ := value.([]any); k.Name == "user_rules" && len(rules) > mostRules {
+		return wrong(k.Name, "more than %d", mostRules)
+	}
 	var sorted bytes.Buffer // so that a repetition changes nothing
 	e := json.NewEncoder(&sorted)
 	e.SetEscapeHTML(false)
 	_ = e.Encode(value) // it was JSON
+	change := k.Change(p.Owner, strings.TrimSpace(sorted.String()))
+	if long, is := settings.Validate(change).(*settings.Invalid); is && long.Field == "value" {
+		return wrong(k.Name, "%s", long.Reason)
+	}
 	warnings, err := p.CheckKey(k.Name, sorted.Bytes())
 	if err != nil {
 		return err
 	}
 	p.Warnings = append(p.Warnings, warnings...)
-	p.Changes = append(p.Changes, k.Change(p.Owner, strings.TrimSpace(sorted.String())))
+	p.Changes = append(p.Changes, change)
 	return nil
 }
 

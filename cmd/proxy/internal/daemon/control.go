@@ -93,8 +93,9 @@ const defaultListTime = "24h"
 
 // serveListAdd adds an entry to a list. It reads list, entry and for from the URL or a form.
 func (p *Proxy) serveListAdd(w http.ResponseWriter, r *http.Request) {
+	r.Body = http.MaxBytesReader(w, r.Body, webHeader)
 	if err := r.ParseForm(); err != nil {
-		answer(w, http.StatusBadRequest, "the form cannot be read")
+		answer(w, http.StatusBadRequest, "the form cannot be read, or has more than 1 MiB")
 		return
 	}
 	life, err := config.ParseDuration(cmp.Or(r.Form.Get("for"), defaultListTime))

@@ -197,6 +197,9 @@ func (c *commandLists) removeTyped(ctx context.Context, text string) error {
 		}
 	}
 	entries, _, err := ReadEntries("", text)
+	if len(entries) > mostTyped {
+		return fmt.Errorf("%d entries, but a command takes at most %d", len(entries), mostTyped)
+	}
 	for _, entry := range entries {
 		if failed := c.removeFromList(ctx, entry); failed != nil && len(entries) > 1 {
 			err = errors.Join(err, fmt.Errorf("%s: %w", entry, failed))
