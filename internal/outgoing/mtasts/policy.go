@@ -9,6 +9,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,6 +38,11 @@ const (
 // and do not show other pods' memory whom people write to.
 type pattern [12]byte
 
+// validPattern matches a domain, perhaps after "*." (RFC 8461 section 3.2).
+//
+// QUIRK: a final dot and underscores are accepted, as they occur in MX records.
+var validPattern = regexp.MustCompile(`^(\*\.)?[\w-]+(\.[\w-]+)*\.?$`)
+
 func patternOf(text string) pattern {
 	sum := sha256.Sum256([]byte(strings.ToLower(strings.TrimSuffix(text, "."))))
 	return pattern(sum[:len(pattern{})])
@@ -64,8 +70,8 @@ func (p *Policy) expires() time.Time { return p.fetched.Add(p.maxAge) }
 // parse reads the text of a policy (RFC 8461 section 3.2). Unknown fields are ignored, and of a
 // repeated field other than mx the first counts. Errors quote nothing.
 //
-// QUIRK: blank lines, a byte order mark and lines that are no field are ignored, too. To refuse
-// them would mean to send without the policy.
+// QUIRK: blank lines, a byte order mark, lines that are no field and an invalid mx are ignored, too.
+// To refuse them would mean to send without the policy.
 func parse(text string) (*Policy, error) {
 	p, fields := new(Policy), map[string]string{}
 	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
@@ -75,7 +81,7 @@ func parse(text string) (*Policy, error) {
 		case !is, seen:
 		case name != "mx":
 			fields[name] = value
-		case value != "" && len(p.patterns) < maxPatterns:
+		case validPattern.MatchString(value) && len(p.patterns) < maxPatterns:
 			p.patterns = append(p.patterns, patternOf(value))
 		}
 	}

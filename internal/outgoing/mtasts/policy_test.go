@@ -23,6 +23,8 @@ func TestParse(t *testing.T) {
 		changed("STSv1", "STSv2").Replace(enforcing):                            "version is not STSv1",
 		changed("enforce", "strict").Replace(enforcing):                         "mode is not enforce, testing or none",
 		changed("86400", "-1").Replace(enforcing):                               "max_age is no number of seconds",
+		"version: STSv1\nmode: enforce\nmax_age: 1\nmx: .y.test\nmx: *.*.test\nmx: a.test, b.test\nmx: a.test b.test\nmx: *\nmx: m*.test": "mode enforce needs an mx",
+		"version: STSv1\nmode: enforce\nmax_age: 1\nmx: .y.test\nmx: *.y-1.test.":                                                         "2 1s",
 		"<html>": "version is not STSv1",
 	} {
 		p, err := parse(text)
