@@ -153,6 +153,9 @@ func (l *File) checkRoute(r *Route, path string) {
 	if r.MX && r.Identity != "none" {
 		l.Warnf(path+".identity", "servers found by MX hardly take identity: %s", r.Identity)
 	}
+	if !r.MX && l.isSet(path+".max_connections") && r.MaxConns != policy.DefaultMaxConnections {
+		l.Errorf(path+".max_connections", "only for mx: true; set max_connections of each server instead")
+	}
 	if r.MaxMessage > l.Limits.MaxMessage {
 		l.Errorf(path+".max_message", "%s is more than limits.max_message, %s", r.MaxMessage, l.Limits.MaxMessage)
 	}

@@ -256,6 +256,7 @@ type Route struct {
 	Recipient  string      `key:"recipient" doc:"The one mailbox that gets all mail of this route instead of the message's recipients: see howto/policy.md. Only for a route without domains."`
 	Servers    []Server    `key:"servers" doc:"The servers, tried by priority, then by weight."`
 	MX         bool        `key:"mx" default:"false" doc:"Find the servers by the MX records of the recipient's domain instead."`
+	MaxConns   int         `key:"max_connections" default:"50" min:"1" doc:"With mx: limit for simultaneous connections to each host, idle ones included."`
 	Protocol   string      `key:"protocol" default:"smtp" oneof:"smtp|lmtp" doc:"Protocol of the servers."`
 	TLS        string      `key:"tls" default:"verify" oneof:"none|may|verify|pin|dane|auto" doc:"TLS to the servers. none: never; may: if it works; verify: with a valid certificate; pin: with a key in pins; dane: as TLSA records say; auto, only in relay.routes: DANE, else MTA-STS, else may."`
 	Implicit   bool        `key:"implicit_tls" default:"false" doc:"Start TLS before the greeting, as on port 465, instead of by STARTTLS."`
@@ -451,8 +452,8 @@ type Timeouts struct {
 	SenderMessage   time.Duration `key:"sender_message" default:"60m" min:"1ms" doc:"A whole message from a sender."`
 	Scan            time.Duration `key:"scan" default:"30s" min:"1ms" doc:"All modules, after the end of data."`
 	Connect         time.Duration `key:"connect" default:"10s" min:"1ms" doc:"Connecting to one address of a server."`
-	ConnectAll      time.Duration `key:"connect_all" default:"60s" min:"1ms" doc:"All attempts to connect to a server."`
-	ServerGreeting  time.Duration `key:"server_greeting" default:"30s" min:"1ms" doc:"A server's greeting, its reply to EHLO, and the TLS handshake, each."`
+	ConnectAll      time.Duration `key:"connect_all" default:"60s" min:"1ms" doc:"All attempts to connect to a server, except for outgoing mail."`
+	ServerGreeting  time.Duration `key:"server_greeting" default:"30s" min:"1ms" doc:"A server's greeting, its reply to EHLO, and the TLS handshake, each. For outgoing mail, greeting and EHLO may take as long as server_recipient."`
 	ServerRecipient time.Duration `key:"server_recipient" default:"240s" min:"1ms" doc:"Everything up to a server's reply to the first RCPT."`
 	ServerData      time.Duration `key:"server_data" default:"100s" min:"1ms" doc:"A server's reply to DATA."`
 	ServerWrite     time.Duration `key:"server_write" default:"150s" min:"1ms" doc:"Wait for a server that accepts no more data."`
@@ -460,7 +461,7 @@ type Timeouts struct {
 	ServerLate      time.Duration `key:"server_late" default:"15m" min:"1ms" doc:"Further wait for the reply to the end of data, after the sender was told to try again."`
 	ServerReset     time.Duration `key:"server_reset" default:"20s" min:"1ms" doc:"A server's reply to RSET."`
 	PoolIdle        time.Duration `key:"pool_idle" default:"30s" min:"1ms" doc:"How long an unused server session is kept."`
-	PoolAge         time.Duration `key:"pool_age" default:"10m" min:"1ms" doc:"Age up to which a server session is used again."`
+	PoolAge         time.Duration `key:"pool_age" default:"4m" min:"1ms" doc:"Age up to which a server session is used again."`
 	PoolSlot        time.Duration `key:"pool_slot" default:"10s" min:"1ms" doc:"Wait for a free connection to a server."`
 }
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"fmt"
 	"reflect"
@@ -30,6 +31,8 @@ type printer struct {
 	// If all is set, most lines of each tenant and route are those of keys that it does not set.
 	// unset has these by the index of the field, or nil where they are not known yet. It may be nil.
 	unset map[reflect.Type][]*string
+	// instead has texts that are printed in the place of others, by path and text.
+	instead map[[2]string]string
 }
 
 // keys returns a line for each field of v, and the lines below it.
@@ -108,7 +111,7 @@ func (p printer) value(v reflect.Value, path string) string {
 		return "\n" + indented(out.String())
 	}
 	if text := p.scalarText(v, path); text != `""` || v.Kind() == reflect.Pointer {
-		return " " + text
+		return " " + cmp.Or(p.instead[[2]string{path, text}], text)
 	}
 	return ""
 }

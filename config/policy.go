@@ -80,6 +80,9 @@ func (l *File) route(r *Route, path string) policy.Route {
 		SourceAddress: r.Source, EHLOName: string(r.EHLOName), MaxMessage: int64(r.MaxMessage),
 		Shadow: r.Shadow, Soft: r.Soft, Contact: r.Contact, Spool: l.spool(r, path),
 	}
+	if r.MX {
+		out.MaxConnections = r.MaxConns
+	}
 	for _, s := range r.Servers {
 		out.Servers = append(out.Servers, policy.Server{
 			Address: string(s.Address), Priority: s.Priority, Weight: s.Weight, MaxConnections: s.MaxConnections,

@@ -48,6 +48,7 @@ func TestRelayMistakes(t *testing.T) {
 		route("mx: true"): "",
 		route(`servers: [{address: "h.test:25"}], tls: auto`):              "needs mx: true",
 		route("mx: true, tls: verify, auth: {username: u, password: p}"):   "would get the password",
+		route(`servers: [{address: "h.test:25"}], max_connections: 3`):     "only for mx: true",
 		route("mx: true, shadow: true"):                                    "only for the routes of incoming mail",
 		route(`mx: true}, {domains: ["*"], mx: true`):                      "the same domain for the same tenant",
 		route(`servers: [{address: "127.0.0.1:2525"}]`):                    "our own listener",
@@ -92,6 +93,9 @@ func TestRelayTrustsFewBalancers(t *testing.T) {
 func TestRelayRoutes(t *testing.T) {
 	if rt := mustLoad(t, relayConfig(t, "")).Policy.RelayRoute("firm", "far.test"); !rt.MX || rt.TLS != policy.TLSAuto {
 		t.Errorf("the default: %+v", rt)
+	}
+	if rt := mustLoad(t, relayConfig(t, `relay: {routes: [{domains: ["*"], mx: true, max_connections: 3}]}`)).Policy.RelayRoute("firm", "far.test"); rt.MaxConnections != 3 {
+		t.Errorf("max_connections: %+v", rt)
 	}
 	if rt := mustLoad(t, goodConfig(t, "")).Policy.RelayRoute("", "far.test"); rt != nil {
 		t.Errorf("without a relay listener: %+v", rt)

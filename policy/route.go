@@ -33,6 +33,8 @@ type Route struct {
 	SourceAddress netip.Addr
 	EHLOName      string // empty: the installation's host name
 	MaxMessage    int64  // octets; 0: the installation's limit
+	// MaxConnections is Server.MaxConnections for each host that MX finds.
+	MaxConnections int
 
 	// Typed has the addresses of the servers that people typed into the console, and that the
 	// configuration file does not name for this route. They get neither Password nor ClientCert.

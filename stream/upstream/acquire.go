@@ -16,6 +16,9 @@ type request struct {
 	client   *Client     // nil: ourselves
 	far      *farRequest // nil: incoming mail
 	probe    bool        // there is no mail; it does not wait for a slot
+	renew    bool        // no kept session will do
+	resumed  bool        // the client was told that recipients are accepted, so it waits for a slot until the deadline
+	refused  int         // connections that were turned away
 	deadline time.Time   // for all of it
 	dialling time.Time   // when the connection attempts must be over; zero: there was none yet
 }
@@ -95,9 +98,11 @@ func (p *Servers) tryGroup(ctx context.Context, pools []*pool, r *request) (u *s
 		}
 	}
 	switch {
-	case busy != nil && !r.probe && !r.client.mustNotWait(0) && !r.far.mustNotWait():
-		u, err = p.await(ctx, busy, r)
-		return u, true, err
+	case busy != nil && (r.resumed || !r.probe && !r.client.mustNotWait(0) && !r.far.mustNotWait()):
+		if u, err = p.await(ctx, busy, r); err == nil || err == errNoSlot || ctx.Err() != nil {
+			return u, true, err
+		}
+		why = worse(why, err) // it was not full, but down
 	case busy != nil:
 		why = worse(why, errNoSlot)
 	case why == nil: // no servers
@@ -108,6 +113,9 @@ func (p *Servers) tryGroup(ctx context.Context, pools []*pool, r *request) (u *s
 
 // try returns a session of pl. If there is no free slot, it does not wait, but returns errAllBusy.
 func (p *Servers) try(ctx context.Context, pl *pool, r *request) (*session, error) {
+	if !r.probe {
+		p.reclaim(pl.host)
+	}
 	for {
 		kept, evicted, err := pl.host.acquire(pl, r.client, p.now())
 		switch {
@@ -118,7 +126,7 @@ func (p *Servers) try(ctx context.Context, pl *pool, r *request) (*session, erro
 		case kept != nil && p.revive(ctx, kept, r):
 			return kept, nil
 		}
-		if kept == nil {
+		if kept == nil || r.renew {
 			return p.connect(ctx, pl, r)
 		}
 		pl.host.releaseSlot(r.client)
@@ -126,8 +134,12 @@ func (p *Servers) try(ctx context.Context, pl *pool, r *request) (*session, erro
 }
 
 // revive makes a kept session ready for another client. If it returns false, the session
-// was stale and is closed, but its slot is still taken.
+// was stale or not wanted and is closed, but its slot is still taken.
 func (p *Servers) revive(ctx context.Context, u *session, r *request) bool {
+	if r.renew {
+		u.closeAndWait()
+		return false
+	}
 	u.times, u.holder = &r.settings.Timeouts, r.client
 	if u.c.Quiet() && u.reintroduce(ctx, r) == nil {
 		reusedSessions.Inc()
@@ -174,7 +186,9 @@ func (p *Servers) connect(ctx context.Context, pl *pool, r *request) (*session, 
 	switch {
 	case kept != nil:
 		return kept, nil
-	case fault.blame == blameBusy && pl.host.isFull():
+	case fault.blame == blameBusy && pl.host.noteFull(r.refused == 0 && !r.probe, p.now()):
+		r.refused++
+		fault.blame = blameOther
 		if r.far != nil && isQuote(fault.Reply) {
 			r.far.refusal = &fault.ReplyError
 		}
@@ -188,44 +202,69 @@ var errPanicked = errors.New("panic")
 
 // await returns a session of pl when a connection is free, or errNoSlot if none is free in time.
 func (p *Servers) await(ctx context.Context, pl *pool, r *request) (*session, error) {
-	w := pl.host.wait(pl, r.client, p.now())
-	timer := time.NewTimer(min(r.settings.Timeouts.PoolSlot, time.Until(r.deadline)))
-	defer timer.Stop()
-	var u *session
-	ok, late := true, error(nil)
-	select {
-	case u, ok = <-w.Ready:
-	case <-timer.C:
-		late = errNoSlot
-	case <-ctx.Done():
-		late = &wire.ReplyError{Reply: wire.ReplyBusy, Err: ctx.Err()}
+	until := r.deadline
+	if !r.resumed {
+		until = earlier(until, time.Now().Add(r.settings.Timeouts.PoolSlot))
 	}
-	if late != nil {
-		if pl.host.cancelWait(w) {
+	for r.refused < turnedAwayMost {
+		u, err := p.awaitSlot(ctx, pl, r.client, until)
+		if err != nil {
+			return nil, err
+		}
+		if u != nil && p.revive(ctx, u, r) {
+			return u, nil
+		}
+		if r.far == nil {
+			r.dialling = time.Time{} // the wait does not count
+		}
+		if u, err = p.connect(ctx, pl, r); err != errAllBusy { // a stale session leaves its slot
+			return u, err
+		}
+	}
+	return nil, errNoSlot
+}
+
+// awaitSlot queues for a connection. It returns a kept session, or nil if the client may open one.
+func (p *Servers) awaitSlot(ctx context.Context, pl *pool, client *Client, until time.Time) (*session, error) {
+	w := pl.host.wait(pl, client, p.now())
+	timer, pauses := time.NewTimer(time.Until(until)), time.NewTicker(pl.host.grace()/2)
+	defer timer.Stop()
+	defer pauses.Stop()
+	for {
+		var late error
+		select {
+		case u, ok := <-w.Ready:
+			if !ok {
+				return nil, errNoSlot
+			}
+			if u != nil && !w.Fits(u) {
+				u.closeAndWait()
+				return nil, nil
+			}
+			return u, nil
+		case <-pauses.C:
+			p.reclaim(pl.host)
+		case <-timer.C:
+			late = errNoSlot
+		case <-ctx.Done():
+			late = &wire.ReplyError{Reply: wire.ReplyBusy, Err: ctx.Err()}
+		}
+		if late != nil && pl.host.cancelWait(w) {
 			return nil, late
 		}
-		u, ok = <-w.Ready
 	}
-	if !ok {
-		return nil, errNoSlot
-	}
-	if u != nil && p.revive(ctx, u, r) {
-		return u, nil
-	}
-	u, err := p.connect(ctx, pl, r) // a stale session leaves its slot
-	if err == errAllBusy {
-		err = errNoSlot
-	}
-	return u, err
 }
 
 // release takes a session back after a transaction, and keeps it if another transaction
 // may follow, else closes it.
 func (p *Servers) release(u *session) {
 	now := p.now()
-	reusable := u.unbind() && u.reusable(now) && (u.open == nil || u.open.Load() <= relayKept)
+	reusable := u.unbind() && u.reusable(now) && !u.isSpent() && (u.open == nil || u.open.Load() <= relayKept)
 	u.on(released)
 	switch {
+	case !reusable && u.state == used && u.pool.host.isCrowded():
+		u.closeAndWait()
+		u.pool.host.releaseSlot(u.holder)
 	case u.pool.host.release(u, reusable, now):
 	case u.state == used:
 		u.close()

@@ -158,7 +158,7 @@ func (f *Fanout) askPatiently(ctx context.Context, b *branch, to []wire.Rcpt) []
 		case r.Code == 0:
 			replies[i] = wire.ReplyLocal // ctx had ended
 		case r.Code == 530 && far.fellBack: // "issue STARTTLS first", which has failed
-			replies[i] = wire.ReplyInsecure
+			replies[i] = replyUnmet("the server demands TLS, but STARTTLS failed")
 		case r.Code == 530 && !b.route.MX: // a smart host wants a login or TLS that our route lacks
 			replies[i] = wire.Reply{Code: 451, Enhanced: "4.7.0", Text: r.Text}
 		}

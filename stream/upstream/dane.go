@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"errors"
+	"slices"
 	"strings"
 
 	"sluice/dns"
@@ -78,9 +79,36 @@ const (
 )
 
 // usable reports whether SMTP may use a record. Records with the PKIX usages 0 and 1 are excluded
-// (RFC 7672 section 3.1.3).
+// (RFC 7672 section 3.1.3), and so are malformed ones (RFC 6698 section 4.1).
 func usable(r dns.TLSA) bool {
-	return (r.Usage == daneTA || r.Usage == daneEE) && r.Selector <= daneKey && r.Matching <= daneSHA512 && r.Data != ""
+	if r.Usage != daneTA && r.Usage != daneEE || r.Selector > daneKey {
+		return false
+	}
+	switch r.Matching {
+	case daneSHA256:
+		return len(r.Data) == hex.EncodedLen(sha256.Size)
+	case daneSHA512:
+		return len(r.Data) == hex.EncodedLen(sha512.Size)
+	}
+	return parseFull(r) != nil
+}
+
+// parseFull returns the certificate in a record, or one with nothing but the record's key. It returns
+// nil if the record has neither.
+func parseFull(r dns.TLSA) *x509.Certificate {
+	octets, err := hex.DecodeString(r.Data)
+	if err != nil || r.Matching != daneFull {
+		return nil
+	}
+	if r.Selector == daneCert {
+		cert, _ := x509.ParseCertificate(octets)
+		return cert
+	}
+	key, err := x509.ParsePKIXPublicKey(octets)
+	if err != nil {
+		return nil
+	}
+	return &x509.Certificate{PublicKey: key}
 }
 
 // matches reports whether a record names cert or its key.
@@ -112,7 +140,7 @@ func (d *daneRecords) config(base *tls.Config) *tls.Config {
 
 // verify accepts the server if one record matches. For daneEE names and dates do not
 // count (RFC 7672 section 3.1.1). Under a trust anchor they do, and the server must have
-// sent the anchor in its chain.
+// sent the anchor in its chain, unless the record has all of it (section 3.1.2).
 func (d *daneRecords) verify(cs tls.ConnectionState) error {
 	chain := cs.PeerCertificates
 	if len(chain) == 0 {
@@ -130,23 +158,21 @@ func (d *daneRecords) verify(cs tls.ConnectionState) error {
 }
 
 func (d *daneRecords) verifyAnchor(r dns.TLSA, chain []*x509.Certificate) bool {
-	for i, anchor := range chain {
-		if i == 0 || !matches(r, anchor) {
-			continue
-		}
-		options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
-		options.Roots.AddCert(anchor)
-		for _, c := range chain[1:] {
-			options.Intermediates.AddCert(c)
-		}
-		if _, err := chain[0].Verify(options); err != nil {
-			continue
-		}
-		for _, name := range d.names {
-			if chain[0].VerifyHostname(name) == nil {
-				return true
-			}
+	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
+	full := parseFull(r)
+	for i, c := range chain {
+		options.Intermediates.AddCert(c)
+		// What the anchor has signed stands in for an anchor that only the record has.
+		if i > 0 && matches(r, c) || full != nil && full.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil {
+			options.Roots.AddCert(c)
 		}
 	}
-	return false
+	if _, err := chain[0].Verify(options); err != nil {
+		return false
+	}
+	named := chain[0]
+	if len(named.DNSNames) == 0 { // RFC 7672 section 3.2.3
+		named = &x509.Certificate{DNSNames: []string{named.Subject.CommonName}}
+	}
+	return slices.ContainsFunc(d.names, func(name string) bool { return named.VerifyHostname(name) == nil })
 }

@@ -5,7 +5,9 @@ import (
 	"crypto/sha512"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/hex"
+	"fmt"
 	"net"
 	"net/netip"
 	"strings"
@@ -43,6 +45,8 @@ func TestDANERecords(t *testing.T) {
 		{"2 1 1", tlsa(2, 1, 1, sum(ca.cert.RawSubjectPublicKeyInfo)), "h.test", true},
 		{"2 1 1, other name", tlsa(2, 1, 1, sum(ca.cert.RawSubjectPublicKeyInfo)), "z.test", false},
 		{"2 0 1 of another CA", tlsa(2, 0, 1, sum(other.cert.Raw)), "h.test", false},
+		{"2 0 0", tlsa(2, 0, 0, hex.EncodeToString(ca.cert.Raw)), "h.test", true},
+		{"2 1 0 of another CA", tlsa(2, 1, 0, hex.EncodeToString(other.cert.RawSubjectPublicKeyInfo)), "h.test", false},
 		{"2 0 1 of the leaf", tlsa(2, 0, 1, sum(leaf.Raw)), "h.test", false},
 	} {
 		d := &daneRecords{usable: []dns.TLSA{tt.record}, names: []string{tt.host}}
@@ -53,7 +57,11 @@ func TestDANERecords(t *testing.T) {
 			t.Errorf("%s: not usable", tt.name)
 		}
 	}
-	for _, r := range []dns.TLSA{tlsa(0, 1, 1, "aa"), tlsa(1, 1, 1, "aa"), tlsa(4, 1, 1, "aa"), tlsa(3, 2, 1, "aa"), tlsa(3, 1, 3, "aa"), tlsa(3, 1, 1, "")} {
+	for _, r := range []dns.TLSA{
+		tlsa(0, 1, 1, "aa"), tlsa(1, 1, 1, "aa"), tlsa(4, 1, 1, "aa"), tlsa(3, 2, 1, "aa"), tlsa(3, 1, 3, "aa"), tlsa(3, 1, 1, ""),
+		tlsa(3, 1, 1, strings.Repeat("aa", 20)), tlsa(3, 1, 2, sum(nil)), tlsa(3, 0, 0, "aa"), tlsa(2, 1, 0, "aa"),
+		tlsa(1, 1, 1, sum(nil)), tlsa(3, 2, 1, sum(nil)), tlsa(3, 1, 3, sum(nil)),
+	} {
 		if usable(r) {
 			t.Errorf("%v usable", r)
 		}
@@ -63,6 +71,38 @@ func TestDANERecords(t *testing.T) {
 	d := &daneRecords{usable: []dns.TLSA{tlsa(2, 0, 1, sum(other.cert.Raw))}, names: []string{"h.test"}}
 	if d.verify(tls.ConnectionState{PeerCertificates: sent}) == nil {
 		t.Error("anchor beside the chain accepted")
+	}
+}
+
+func TestAnchorAsOpenSSLReadsIt(t *testing.T) {
+	ca := newTestCA(t)
+	issue := func(subject string, names ...string) *x509.Certificate {
+		return signed(t, &x509.Certificate{
+			Subject: pkix.Name{CommonName: subject}, DNSNames: names, NotBefore: ca.cert.NotBefore, NotAfter: ca.cert.NotAfter,
+		}, ca.cert, newKey(t), ca.key)
+	}
+	digest := tlsa(2, 0, 1, fmt.Sprintf("%x", sha256.Sum256(ca.cert.Raw)))
+	whole, key := tlsa(2, 0, 0, hex.EncodeToString(ca.cert.Raw)), tlsa(2, 1, 0, hex.EncodeToString(ca.cert.RawSubjectPublicKeyInfo))
+	type chain = []*x509.Certificate
+	for name, c := range map[string]struct {
+		record dns.TLSA
+		chain  chain
+		want   bool
+	}{
+		"the name in the subject only":     {digest, chain{issue("mx.y.test"), ca.cert}, true},
+		"a wildcard there":                 {digest, chain{issue("*.y.test"), ca.cert}, true},
+		"another name there":               {digest, chain{issue("mx.z.test"), ca.cert}, false},
+		"alternative names come first":     {digest, chain{issue("mx.y.test", "mx.z.test"), ca.cert}, false},
+		"the anchor is only in the record": {whole, chain{issue("mx.y.test")}, true},
+		"so is its key":                    {key, chain{issue("mx.y.test")}, true},
+		"the name still counts":            {key, chain{issue("mx.z.test")}, false},
+		"a digest is not enough":           {digest, chain{issue("mx.y.test")}, false},
+		"a stranger's before a good one":   {key, chain{newTestCA(t).server(t, "mx.y.test").Certificates[0].Leaf, issue("mx.y.test")}, false},
+	} {
+		d := &daneRecords{usable: []dns.TLSA{c.record}, names: []string{"mx.y.test"}}
+		if err := d.verify(tls.ConnectionState{PeerCertificates: c.chain}); (err == nil) != c.want {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 // A Delivery sends messages to a server of a route, one after the other. If the session
 // ends before any octet of a message has left, it is replaced once: MAIL and the accepted
-// recipients are sent again. A Delivery belongs to one goroutine.
+// recipients are sent again. So they are after it has yielded its session (pause.go). A Delivery belongs to one goroutine.
 type Delivery struct {
 	servers  *Servers
 	settings *Settings
@@ -27,6 +27,12 @@ type Delivery struct {
 	address  string      // of the last session's server
 	to       []wire.Rcpt // accepted, in order
 	replayed bool        // no further replay: one was made, or no server could be reached
+	renewal  renewal
+
+	host    *host // of the last session
+	chunks  bool  // its server offers CHUNKING
+	paused  bool  // the session may belong to somebody else by now
+	yielded bool  // the session was taken, and no server has the recipients in to
 
 	framing framing
 	counted bool    // the content came by BDAT
@@ -53,7 +59,8 @@ func (d *Delivery) Address() string { return d.address }
 // each. The Delivery may have sent another message before, or the same message to other recipients.
 // An error means that there is no reply to any recipient.
 func (d *Delivery) Open(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, error) {
-	d.to = d.to[:0]
+	d.resume()
+	d.to, d.yielded, d.renewal = d.to[:0], false, renewal{}
 	if d.session != nil {
 		d.session.on(released)
 		if domain := to[0].To.Domain(); d.session.state == broken || d.route.MX && domain != d.domain {
@@ -64,13 +71,17 @@ func (d *Delivery) Open(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, erro
 	if len(d.to) == 0 {
 		d.Close()
 	}
+	d.pause()
 	return replies, err
 }
 
 // Add offers the message for further recipients and returns the server's reply to each.
 // After an error the recipients accepted before still count as accepted.
 func (d *Delivery) Add(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, error) {
-	return d.offer(ctx, to)
+	d.resume()
+	replies, err := d.offer(ctx, to)
+	d.pause()
+	return replies, err
 }
 
 // offer sends the recipients to the server, in a new transaction if none was accepted yet. Each reply
@@ -85,6 +96,8 @@ func (d *Delivery) offer(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, err
 	case len(d.to) == 0:
 		d.replayed = false
 		err = d.transact(ctx, to, replies, deadline)
+	case d.yielded && !d.host.learned.countsRecipients.Load():
+		err = d.offerApart(ctx, to, replies, deadline)
 	case d.session == nil:
 		err = errGoneBefore
 	default:
@@ -138,6 +151,7 @@ func (d *Delivery) transact(ctx context.Context, to []wire.Rcpt, replies []wire.
 			d.servers.answered(d.session, began, err)
 		}
 		if err == nil {
+			d.askAnew(func() error { return d.transact(ctx, to, replies, deadline) }, replies)
 			return nil
 		}
 		d.failed(err, replies)
@@ -145,6 +159,7 @@ func (d *Delivery) transact(ctx context.Context, to []wire.Rcpt, replies []wire.
 			return err
 		}
 		staleSessions.Inc()
+		d.renewal = renewal{}
 		if errors.Is(err, errLate) {
 			d.servers.expire(host, true) // a firewall that forgot one has forgotten all
 		}
@@ -166,8 +181,9 @@ func (d *Delivery) connect(ctx context.Context, domain string, deadline time.Tim
 		return nil
 	}
 	u, set, err := d.servers.acquire(ctx, d.route, domain, request{
-		settings: d.settings, client: d.client, far: d.far, deadline: deadline,
+		settings: d.settings, client: d.client, far: d.far, deadline: deadline, renew: d.renewal.due, resumed: len(d.to) > 0,
 	})
+	d.renewal.due = false
 	if err != nil {
 		d.replayed = true
 		if r, ok := errors.AsType[*refusal](err); ok {
@@ -176,6 +192,7 @@ func (d *Delivery) connect(ctx context.Context, domain string, deadline time.Tim
 		return err
 	}
 	d.session, d.targets, d.domain, d.address = u, set, domain, u.addr
+	d.host, d.chunks = u.pool.host, u.ehlo.Ext.Has(wire.Chunking)
 	return nil
 }
 
@@ -190,10 +207,11 @@ func (d *Delivery) checkRecipients(to []wire.Rcpt, replies []wire.Reply) {
 // cause. All recipients accepted before must be accepted again, as the client has got their
 // replies. The recipients in to are offered as well, except those refused according to replies.
 func (d *Delivery) replay(ctx context.Context, cause error, to []wire.Rcpt, replies []wire.Reply, deadline time.Time) error {
-	if d.replayed || ctx.Err() != nil {
+	if d.replayed && !d.yielded || ctx.Err() != nil {
 		return cause
 	}
-	d.replayed = true
+	yielded := d.yielded // that was no failure, so it does not count
+	d.replayed, d.yielded = !yielded, false
 	all, places := slices.Clone(d.to), make([]int, 0, len(to))
 	for i := range to {
 		if replies[i].Code == 0 || replies[i].Class() == 2 {
@@ -208,6 +226,9 @@ func (d *Delivery) replay(ctx context.Context, cause error, to []wire.Rcpt, repl
 	before, now := got[:len(d.to)], got[len(d.to):]
 	if slices.ContainsFunc(before, func(r wire.Reply) bool { return r.Class() != 2 }) {
 		d.Close()
+		if yielded && err == nil && isAccepted(before[0]) {
+			d.host.noteRecipientLimit(d.servers.now())
+		}
 		if err == nil || wire.ReplyFor(err).Class() == 5 {
 			err = errNotConfirmed
 		}
@@ -224,6 +245,7 @@ func (d *Delivery) replay(ctx context.Context, cause error, to []wire.Rcpt, repl
 // Close ends the delivery. A message that was not committed is not delivered: if the server has a
 // part of it, Close closes the connection without sending the end of data.
 func (d *Delivery) Close() {
+	d.resume()
 	if d.session != nil {
 		d.servers.release(d.session)
 		d.session = nil
@@ -232,7 +254,9 @@ func (d *Delivery) Close() {
 
 // abort closes the session's connection at once.
 func (d *Delivery) abort() {
+	d.resume()
 	if d.session != nil {
+		d.noteRenewal()
 		d.servers.abort(d.session)
 		d.session = nil
 	}

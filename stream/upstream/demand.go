@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"slices"
 
@@ -99,10 +100,59 @@ func (r *Relay) demand(ctx context.Context, pl *pool, req *request) (policy.TLSM
 }
 
 // unmet returns the error for a demand that cannot be met, with the reason for the client's log.
-func unmet(why string, err error) error {
+func unmet(why string, err error) error { return &wire.ReplyError{Reply: replyUnmet(why), Err: err} }
+
+func replyUnmet(why string) wire.Reply {
 	r := wire.ReplyInsecure
 	r.Text += ": " + why
-	return &wire.ReplyError{Reply: r, Err: err}
+	return r
+}
+
+// explain adds to the reply who demands TLS of pl's host, and why it has failed. Senders of incoming mail are
+// not told: they could do nothing about it.
+func (far *farRequest) explain(pl *pool, fault *dialError) *dialError {
+	brokeOff := fault.stage != outsideTLS && fault.Reply == wire.ReplyUnreachable
+	if far == nil || fault.Reply != wire.ReplyInsecure && !brokeOff {
+		return fault
+	}
+	who := "the route"
+	switch mode := pl.route.TLS; {
+	case mode == policy.TLSDANE, mode == tlsEncrypt:
+		who = "DANE"
+	case mode == policy.TLSVerify && far.route.TLS == policy.TLSAuto:
+		who = "MTA-STS"
+	case mode == policy.TLSMay && !pl.route.ImplicitTLS:
+		return fault // no time was left for clear text
+	}
+	fault.Reply = replyUnmet(who + " demands TLS, but " + describeTLSFault(fault))
+	return fault
+}
+
+// describeTLSFault returns words of our own for a fault, as those of errors may quote the server.
+func describeTLSFault(fault *dialError) string {
+	for _, known := range []error{errNoStartTLS, errDANE, errNoTLSA, errPin, errNeedsCert, errOurCert, errPlainAuth} {
+		if errors.Is(fault, known) {
+			return known.Error()
+		}
+	}
+	if _, is := errors.AsType[x509.HostnameError](fault); is {
+		return "server's certificate has the wrong name"
+	}
+	if e, is := errors.AsType[x509.CertificateInvalidError](fault); is && e.Reason == x509.Expired {
+		return "server's certificate has expired or is not valid yet"
+	}
+	if _, is := errors.AsType[*lookupError](fault); is {
+		return "TLSA records cannot be looked up"
+	}
+	switch {
+	case isAboutCertificates(fault):
+		return "server's certificate is not trusted"
+	case fault.stage == atStartTLS:
+		return "STARTTLS failed"
+	case errors.Is(fault, errHandshake):
+		return errHandshake.Error()
+	}
+	return "the session failed after the TLS handshake"
 }
 
 // offerOldTLS adds TLS 1.0, 1.1 and RSA key exchange to cfg, for a pool whose alternative is clear text.

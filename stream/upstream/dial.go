@@ -31,15 +31,12 @@ func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*ses
 	dane, fault := p.dane(limited, pl)
 	if fault != nil {
 		p.dialled(pl.route.Name, fault.result)
-		return nil, elsewhere(fault)
+		return nil, r.far.explain(pl, elsewhere(fault))
 	}
 	var why *dialError
 	for _, addr := range addrs {
-		u, fault := p.dialOne(limited, pl, r, addr, dane, false)
-		if fault != nil && fault.result == dialTLS && pl.mayGoPlain() && !errors.Is(fault, errInjected) && limited.Err() == nil {
-			p.dialled(pl.route.Name, fault.result)
-			u, fault = p.dialOne(limited, pl, r, addr, dane, true)
-		}
+		r.far.allotPatience(len(addrs), r.deadline)
+		u, fault := p.dialAddress(limited, pl, r, addr, dane)
 		if fault == nil {
 			p.dialled(pl.route.Name, dialOK)
 			pl.good.Store(&addr)
@@ -47,6 +44,7 @@ func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*ses
 			return u, nil
 		}
 		p.dialled(pl.route.Name, fault.result)
+		r.far.noteFault(fault)
 		if why == nil || moreTelling(&fault.ReplyError, &why.ReplyError) {
 			why = fault
 		}
@@ -54,7 +52,21 @@ func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*ses
 			break
 		}
 	}
-	return nil, why
+	return nil, r.far.explain(pl, why)
+}
+
+// dialAddress opens a session to one address. If TLS fails, it tries again with less.
+func (p *Servers) dialAddress(ctx context.Context, pl *pool, r *request, addr netip.Addr, dane *daneRecords) (*session, *dialError) {
+	for offer, again := fullTLS, true; ; {
+		u, fault := p.dialOne(ctx, pl, r, addr, dane, offer)
+		if fault == nil {
+			return u, nil
+		}
+		if offer, again = pl.nextOffer(offer, fault); !again || ctx.Err() != nil {
+			return nil, fault
+		}
+		p.dialled(pl.route.Name, dialTLS)
+	}
 }
 
 // reachable returns the addresses at which the pool's host is tried, in order.
@@ -117,8 +129,8 @@ func (p *Servers) addresses(ctx context.Context, pl *pool) ([]netip.Addr, error)
 // errFamily is the error if a host has no address of the family of source_address.
 var errFamily = &net.DNSError{Err: "none of the same family as the source address", IsNotFound: true}
 
-// dialOne opens a session to one address. If plain is set, it sends no STARTTLS.
-func (p *Servers) dialOne(ctx context.Context, pl *pool, r *request, addr netip.Addr, dane *daneRecords, plain bool) (_ *session, fault *dialError) {
+// dialOne opens a session on one connection.
+func (p *Servers) dialOne(ctx context.Context, pl *pool, r *request, addr netip.Addr, dane *daneRecords, offer tlsOffer) (_ *session, fault *dialError) {
 	remote := netip.AddrPortFrom(addr, pl.port)
 	defer func() {
 		if fault != nil {
@@ -158,9 +170,12 @@ func (p *Servers) dialOne(ctx context.Context, pl *pool, r *request, addr netip.
 		u.open = &p.relay.open
 		u.open.Add(1)
 	}
+	if r.far != nil {
+		u.patience = r.far.patience
+	}
 	u.callOff = func() { _ = u.c.Close() }
 	u.bind(ctx)
-	if fault := u.greet(ctx, r.settings, dane, plain); fault != nil {
+	if fault := u.greet(ctx, r.settings, dane, offer); fault != nil {
 		switch e, refused := errors.AsType[*refusal](fault); {
 		case refused && u.introduced != nil:
 			fault.blame = blameNobody // it was about the client
@@ -217,6 +232,7 @@ type dialError struct {
 	wire.ReplyError
 	result  dialResult
 	blame   blame
+	stage   tlsStage
 	address string // IP address and port; empty: none was tried
 }
 

@@ -116,7 +116,7 @@ func TestSTARTTLS(t *testing.T) {
 		{"no pins", policy.Route{TLS: policy.TLSPin}, [][]string{script(helloTLS, []string{"tls fails"})}, wire.ReplyInsecure, false},
 		{"may, 454", policy.Route{TLS: policy.TLSMay}, [][]string{script(helloTLS[:4], []string{"454 not now"}, wholeMail)}, wire.Reply{}, false},
 		{"may, missing", policy.Route{TLS: policy.TLSMay}, [][]string{script(hello, wholeMail)}, wire.Reply{}, false},
-		{"may, broken", policy.Route{TLS: policy.TLSMay}, [][]string{script(helloTLS, []string{"close"}), script(hello, wholeMail)}, wire.Reply{}, false},
+		{"may, broken", policy.Route{TLS: policy.TLSMay}, [][]string{script(helloTLS, []string{"close"}), script(helloTLS, []string{"close"}), script(hello, wholeMail)}, wire.Reply{}, false},
 		// Row h15 of protocol.md: octets after the 220.
 		{"injected", policy.Route{TLS: policy.TLSVerify, Roots: ca.pool()}, [][]string{script(helloTLS[:4], []string{"220 go|250 injected", "eof"})}, wire.ReplyInsecure, false},
 		{"injected, may", policy.Route{TLS: policy.TLSMay}, [][]string{script(helloTLS[:4], []string{"220 go|250 injected", "eof"})}, wire.ReplyInsecure, false},

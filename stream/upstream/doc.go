@@ -11,7 +11,8 @@
 // how many connections a server may have, and health.go whether it works. If no session
 // is kept, dial.go opens a connection, and greet.go, tls.go and client.go do all that
 // comes before MAIL. While that lasts, meanwhile.go also accepts a session that another
-// client gives back.
+// client gives back. limits.go learns how many connections and messages a server allows,
+// and pause.go takes sessions from slow clients while they are scarce.
 //
 // offer.go knows which extensions servers offer, and offers them to clients. fit.go
 // finds what a server cannot take, and check.go asks servers before there is mail.

@@ -278,6 +278,7 @@ func testClient() *Client {
 func openFor(p *Servers, settings *Settings, rt *policy.Route, client *Client, m wire.Mail, to []wire.Rcpt) (*session, []wire.Reply, error) {
 	d := p.Deliver(settings, rt, m, client)
 	replies, err := d.Open(context.Background(), to)
+	d.resume() // the caller has the session
 	return d.session, replies, err
 }
 

@@ -12,40 +12,56 @@ import (
 )
 
 // greet does everything that precedes MAIL on a new connection: PROXY, TLS, EHLO, XCLIENT and AUTH.
-func (u *session) greet(ctx context.Context, settings *Settings, dane *daneRecords, plain bool) *dialError {
+func (u *session) greet(ctx context.Context, settings *Settings, dane *daneRecords, offer tlsOffer) *dialError {
 	if err := u.proxy(settings); err != nil {
 		return dialFault(dialBanner, wire.ReplyUnreachable, err)
 	}
 	rt := u.pool.route
 	if rt.ImplicitTLS {
-		if fault := u.handshake(ctx, settings, dane); fault != nil {
-			return fault
+		if fault := u.handshake(ctx, settings, dane, offer); fault != nil {
+			return fault.at(inHandshake)
 		}
 	}
 	if fault := u.greeting(settings); fault != nil {
-		return fault
+		return u.orBusy(fault)
 	}
-	name := u.ehloName(settings)
-	if fault := u.hello(settings, name); fault != nil {
-		return fault
+	if fault := u.hello(settings, u.ehloName(settings)); fault != nil {
+		return u.orBusy(fault)
 	}
-	if !rt.ImplicitTLS && rt.TLS != policy.TLSNone && !plain {
-		if fault := u.startTLS(ctx, settings, dane); fault != nil {
+	if !rt.ImplicitTLS && rt.TLS != policy.TLSNone && offer != clearText {
+		if fault := u.secure(ctx, settings, dane, offer); fault != nil {
 			return fault
-		}
-		if u.tls != "" { // RFC 3207 section 4.2: the first EHLO does not count any more
-			if fault := u.hello(settings, name); fault != nil {
-				return fault
-			}
 		}
 	}
 	return u.introduce(settings)
 }
 
+// orBusy notes that a fault at the greeting or at EHLO may mean "too many connections".
+//
+// QUIRK: other people's servers also say that by a 554, to EHLO, or by hanging up.
+func (u *session) orBusy(fault *dialError) *dialError {
+	if _, refused := errors.AsType[*refusal](fault); u.pool.host.remote && (refused || errors.Is(fault, errGone)) {
+		fault.blame = blameBusy
+	}
+	return fault
+}
+
+// secure does everything from STARTTLS to the second EHLO.
+func (u *session) secure(ctx context.Context, settings *Settings, dane *daneRecords, offer tlsOffer) *dialError {
+	if agreed, fault := u.startTLS(settings); !agreed {
+		return fault.at(atStartTLS)
+	}
+	if fault := u.handshake(ctx, settings, dane, offer); fault != nil {
+		return fault.at(inHandshake)
+	}
+	// RFC 3207 section 4.2: the first EHLO does not count any more.
+	return u.hello(settings, u.ehloName(settings)).at(inHandshake)
+}
+
 // ask sends one command of the dialogue before MAIL and reads its reply. If line is
 // empty, it only reads.
 func (u *session) ask(settings *Settings, line string) (wire.Reply, *dialError) {
-	err := u.c.SetDeadline(time.Now().Add(settings.Timeouts.Greeting))
+	err := u.c.SetDeadline(time.Now().Add(max(settings.Timeouts.Greeting, u.patience)))
 	if err == nil && line != "" {
 		_, err = u.c.Write([]byte(line + "\r\n"))
 	}

@@ -27,6 +27,7 @@ const (
 type host struct {
 	address string  // host:port
 	voice   *health // see pool.voice
+	remote  bool    // it gets outgoing mail
 
 	// Guarded by Servers.mu.
 	configured bool // a route names it; else only an MX answer does
@@ -41,6 +42,9 @@ type host struct {
 	closed   bool           // Servers is closed
 	retired  bool           // forgotten: the address now has another host
 	used     time.Time
+	most     int // connections, by the configuration; sessions.Limit may be lower
+	learned  learnedLimits
+	paused   []pause // see pause.go; the oldest first
 
 	// The most sessions that were busy at once, in this span and the one before.
 	peak, peakBefore int
@@ -49,7 +53,7 @@ type host struct {
 
 func newHost(address string, now time.Time) *host {
 	return &host{
-		address: address, sessions: conn.Pool[*session]{Limit: policy.DefaultMaxConnections}, used: now,
+		address: address, sessions: conn.Pool[*session]{Limit: policy.DefaultMaxConnections}, most: policy.DefaultMaxConnections, used: now,
 		nets: make(map[string]int), pools: make(map[poolID]*pool), health: make(map[termsID]*health),
 	}
 }
@@ -84,6 +88,7 @@ func (h *host) acquire(pl *pool, client *Client, now time.Time) (kept, evicted *
 		return u, nil, nil
 	}
 	if h.sessions.Total >= h.sessions.Limit && len(h.sessions.Idle) == 0 {
+		h.learned.wanted = true
 		return nil, nil, errAllBusy
 	}
 	if !pl.health.breaker.Allow(now) {
@@ -109,8 +114,7 @@ func (h *host) mayHold(client *Client) bool {
 	if client == nil || client.Exempt || client.Net == "" {
 		return true
 	}
-	limit := h.sessions.Limit
-	return 2*h.busy() <= limit || h.nets[client.Net] < max(1, limit/netShare)
+	return 2*h.busy() <= h.most || h.nets[client.Net] < max(1, h.most/netShare)
 }
 
 func (h *host) busy() int { return h.sessions.Total - len(h.sessions.Idle) }
@@ -138,7 +142,8 @@ func (h *host) unreserve(client *Client) {
 }
 
 // wait queues for a connection after errAllBusy. A waiting client counts for its
-// network's share; if that is used up, the waiter's Ready is closed at once.
+// network's share; if that is used up, the waiter's Ready is closed at once. If a session
+// has become idle since, the waiter gets it even if it does not fit, for its slot.
 func (h *host) wait(pl *pool, client *Client, now time.Time) *waiter {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -148,7 +153,16 @@ func (h *host) wait(pl *pool, client *Client, now time.Time) *waiter {
 		return w
 	}
 	h.reserve(client, now)
+	u, idle := h.sessions.Take(w.Fits)
+	if !idle && h.sessions.Total >= h.sessions.Limit {
+		u, idle = h.sessions.Open()
+	}
+	if idle {
+		w.Ready <- u
+		return w
+	}
 	h.sessions.Wait(w.Waiter)
+	h.applyLimit() // a slot may have become free, too
 	return w
 }
 
@@ -199,12 +213,11 @@ func (h *host) begin() {
 // serves reports whether the host has open connections that can carry mail. h.mu is held.
 func (h *host) serves() bool { return h.sessions.Total > h.opening }
 
-// isFull reports whether a host that accepts no new connection is merely full, because
-// other connections to it work.
-func (h *host) isFull() bool {
+// isCrowded is isScarce for a caller without the lock.
+func (h *host) isCrowded() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.serves()
+	return h.isScarce()
 }
 
 // release takes back a session after use. It reports whether the session was kept or
@@ -297,5 +310,6 @@ func (h *host) retire(since time.Time) bool {
 func (h *host) limitTo(n int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.sessions.SetLimit(cmp.Or(n, policy.DefaultMaxConnections))
+	h.most = cmp.Or(n, policy.DefaultMaxConnections)
+	h.applyLimit()
 }

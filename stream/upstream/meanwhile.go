@@ -15,7 +15,7 @@ const dialPatience = 250 * time.Millisecond
 // client gives back a session first, meanwhile returns that: Postfix and tcpserver do not
 // greet new connections while all their processes are in use.
 func (p *Servers) meanwhile(ctx context.Context, dial *conn.Errand, pl *pool, r *request) *session {
-	if r.probe || r.client.mustNotWait(1) {
+	if r.probe || r.renew || r.client.mustNotWait(1) {
 		return nil
 	}
 	select {

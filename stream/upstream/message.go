@@ -25,7 +25,12 @@ const (
 func (d *Delivery) Begin(ctx context.Context, counted bool) error {
 	d.counted, d.begun = counted, false
 	deadline := time.Now().Add(d.settings.Timeouts.Data)
-	err := d.begin(ctx, deadline)
+	var err error
+	if d.resume(); d.yielded {
+		err = d.restart(ctx, errGoneBefore, deadline)
+	} else {
+		err = d.begin(ctx, deadline)
+	}
 	if errors.Is(err, errGone) {
 		err = d.restart(ctx, err, deadline)
 	}
@@ -35,7 +40,7 @@ func (d *Delivery) Begin(ctx context.Context, counted bool) error {
 // restart begins the message on another session, unless that was done before.
 func (d *Delivery) restart(ctx context.Context, cause error, deadline time.Time) error {
 	if err := d.replay(ctx, cause, nil, nil, deadline); err != nil {
-		return err
+		return preferSpent(cause, err)
 	}
 	return d.begin(ctx, deadline)
 }
@@ -64,6 +69,9 @@ func (d *Delivery) data(ctx context.Context, deadline time.Time) error {
 		d.abort()
 		return err
 	}
+	if d.session.maySpend(r) {
+		return d.renew(r)
+	}
 	if r.Code != 354 {
 		return &wire.ReplyError{Reply: r, Spoken: true} // the session can be used again
 	}
@@ -81,7 +89,7 @@ func (d *Delivery) dataIfNeeded(ctx context.Context) error {
 
 // Chunks reports whether the server takes BDAT, and so content with bare CR and LF.
 func (d *Delivery) Chunks() bool {
-	return d.session != nil && d.session.ehlo.Ext.Has(wire.Chunking)
+	return d.chunks && (d.session != nil || d.yielded)
 }
 
 // Write sends octets of the message, but never the end of data. An error that is Spoken is the
@@ -123,11 +131,16 @@ func (d *Delivery) write(ctx context.Context, octets net.Buffers) error {
 	if err := u.octets(octets, u.times.Write); err != nil {
 		return d.lost(ctx, err)
 	}
+	first := !d.begun
 	d.begun = true
 	if d.framing != byChunks {
 		return nil
 	}
 	r, err := u.reply(ctx, u.times.Data)
+	if err == nil && first && u.maySpend(r) { // the first chunk stands for DATA
+		d.begun = false
+		return d.renew(r)
+	}
 	if err == nil && r.Class() != 2 {
 		err = &wire.ReplyError{Reply: r, Spoken: true}
 	}
@@ -192,7 +205,12 @@ func (d *Delivery) commit(ctx context.Context, octets net.Buffers, deadline time
 	defer context.AfterFunc(ctx, u.callOff)()
 	replies, err := u.commit(final, len(d.to), deadline)
 	switch {
+	case err == nil && d.framing == byChunks && !d.begun && !u.lmtp() && replies[0].Code == 452 && u.maySpend(replies[0]):
+		// The only chunk stands for DATA. Any other 4xx is more likely about the content.
+		u.messages--
+		return nil, d.renew(replies[0])
 	case err == nil:
+		d.learnFromRenewal(replies[0])
 		return d.each(replies), nil
 	case u.state == doubtful:
 		d.begun = true

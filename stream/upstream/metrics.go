@@ -15,12 +15,13 @@ var (
 	rcptSeconds   = metrics.NewPrometheusHistogramExt(`sluice_upstream_reply_seconds{command="rcpt"}`, replyBuckets)
 	commitSeconds = metrics.NewPrometheusHistogramExt(`sluice_upstream_reply_seconds{command="commit"}`, replyBuckets)
 
-	staleSessions  = metrics.NewCounter("sluice_upstream_stale_sessions_total")
-	reusedSessions = metrics.NewCounter("sluice_upstream_reused_sessions_total")
-	garbledReplies = metrics.NewCounter("sluice_upstream_garbled_total")
-	injectedOctets = metrics.NewCounter("sluice_upstream_starttls_injection_total")
-	panics         = metrics.GetOrCreateCounter("sluice_panics_total") // of the whole program
-	breakersOpened = metrics.NewCounter("sluice_upstream_breaker_opened_total")
+	staleSessions   = metrics.NewCounter("sluice_upstream_stale_sessions_total")
+	reusedSessions  = metrics.NewCounter("sluice_upstream_reused_sessions_total")
+	yieldedSessions = metrics.NewCounter("sluice_upstream_yielded_sessions_total")
+	garbledReplies  = metrics.NewCounter("sluice_upstream_garbled_total")
+	injectedOctets  = metrics.NewCounter("sluice_upstream_starttls_injection_total")
+	panics          = metrics.GetOrCreateCounter("sluice_panics_total") // of the whole program
+	breakersOpened  = metrics.NewCounter("sluice_upstream_breaker_opened_total")
 )
 
 // A dialResult is the outcome of an attempt to open a session, as the label of a counter.

@@ -148,7 +148,7 @@ func (p *Servers) host(rt *policy.Route, server policy.Server) *host {
 		}
 		h = newHost(server.Address, p.now())
 		if p.relay != nil {
-			h.voice = new(health)
+			h.voice, h.remote = new(health), true
 		}
 		h.closed = p.ctx.Err() != nil
 		p.hosts[server.Address] = h
@@ -162,6 +162,8 @@ func (p *Servers) host(rt *policy.Route, server policy.Server) *host {
 			h.configured = true
 			p.met--
 		}
+	} else if !h.configured {
+		h.limitTo(rt.MaxConnections)
 	}
 	return h
 }

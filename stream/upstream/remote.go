@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"sluice/dns"
 	"sluice/internal/mail/dnsname"
@@ -46,10 +47,12 @@ type farRequest struct {
 	avoided string
 
 	// Of the last search for a session.
-	host      string // the preferred server
-	hosts     int    // how many servers there are
-	authentic bool   // the servers' names come from the configuration or from authentic DNS
-	refusal   error  // a greeting that refused us
+	host      string        // the preferred server
+	hosts     int           // how many servers there are
+	authentic bool          // the servers' names come from the configuration or from authentic DNS
+	refusal   error         // a greeting that refused us
+	sawLate   bool          // a server has not greeted in time
+	patience  time.Duration // see session.patience
 
 	// Of the last session.
 	used     string // its server
@@ -58,6 +61,28 @@ type farRequest struct {
 }
 
 func (far *farRequest) mustNotWait() bool { return far != nil && far.noWait }
+
+// allotPatience sets how long the next address may take to greet, if its host has so many. RFC 5321 section
+// 4.5.3.2.1 asks for minutes, but a mute server must leave time for the others. So the only address has all the
+// time. Several have Timeouts.Greeting each until one was late, and then half of what is left.
+func (far *farRequest) allotPatience(addresses int, deadline time.Time) {
+	switch {
+	case far == nil:
+	case far.hosts == 1 && addresses == 1:
+		far.patience = time.Until(deadline)
+	case far.sawLate:
+		far.patience = time.Until(deadline) / 2
+	default:
+		far.patience = 0
+	}
+}
+
+// noteFault notes whether a server might have greeted with more patience.
+func (far *farRequest) noteFault(fault *dialError) {
+	if far != nil && fault.stage == outsideTLS && errors.Is(fault, errLate) {
+		far.sawLate = true
+	}
+}
 
 // note records what is needed of a session after it has ended.
 func (far *farRequest) note(u *session, rt *policy.Route) {
@@ -78,6 +103,7 @@ func aLabels(domain string) string {
 // acquire is Servers.acquire for outgoing mail.
 func (r *Relay) acquire(ctx context.Context, rt *policy.Route, req request) (*session, *targetSet, error) {
 	p, far := r.servers, req.far
+	req.dialling, far.sawLate = req.deadline, false
 	for {
 		set, err := r.targets(ctx, req.settings, rt, far)
 		if err != nil {
@@ -86,6 +112,7 @@ func (r *Relay) acquire(ctx context.Context, rt *policy.Route, req request) (*se
 		if far.host, far.refusal = set.first(), nil; far.found != nil {
 			far.found(set)
 		}
+		hasty := !far.sawLate
 		u, err := p.acquireFrom(ctx, set, &req)
 		switch {
 		case err == nil:
@@ -93,6 +120,8 @@ func (r *Relay) acquire(ctx context.Context, rt *policy.Route, req request) (*se
 			return u, set, nil
 		case err == errRetired:
 			p.sets.Delete(rt)
+		case hasty && far.sawLate && ctx.Err() == nil && time.Until(req.deadline) > req.settings.Timeouts.Greeting:
+			// Once more, now with patience.
 		case err == errNoSlot && far.refusal != nil:
 			return nil, set, far.refusal
 		default:
@@ -104,7 +133,7 @@ func (r *Relay) acquire(ctx context.Context, rt *policy.Route, req request) (*se
 // targets returns the servers of a route, for a route by MX those of the domain (RFC 5321 section 5.1).
 func (r *Relay) targets(ctx context.Context, settings *Settings, rt *policy.Route, far *farRequest) (*targetSet, error) {
 	if !rt.MX {
-		far.authentic = true
+		far.authentic, far.hosts = true, len(rt.Servers)
 		return r.servers.targets(ctx, settings, rt, "")
 	}
 	if strings.HasPrefix(far.domain, "[") {

@@ -107,6 +107,7 @@ func (p *Servers) sweep() {
 		}
 		for _, h := range p.allHosts() {
 			p.expire(h, false)
+			h.reviewLimits(p.now())
 		}
 		p.forget(p.now())
 		p.lessons.expire(p.now())

@@ -49,19 +49,21 @@ type session struct {
 	certAsked  bool    // the server asked for a certificate of ours
 	introduced *Client // whom the server takes for its client; nil: ourselves
 
-	in      conn.Input
-	times   *Timeouts
-	holder  *Client         // the client for whom the connection is counted
-	ctx     context.Context // its end closes the connection; nil: nothing does
-	unwatch func() bool     // stops ctx from closing it
-	callOff func()          // closes the connection, from any goroutine
+	in       conn.Input
+	times    *Timeouts
+	patience time.Duration   // for each reply before MAIL, if that is more than Timeouts.Greeting
+	holder   *Client         // the client for whom the connection is counted
+	ctx      context.Context // its end closes the connection; nil: nothing does
+	unwatch  func() bool     // stops ctx from closing it
+	callOff  func()          // closes the connection, from any goroutine
 
 	born      time.Time
 	idleSince time.Time
-	messages  int // sent to their end and answered
-	refusals  int // since the last 2xx to the end of data
-	mails     int // MAIL commands, for the server's MAILMAX
-	rcpts     int // RCPT commands of this transaction, for its RCPTMAX
+	messages  int  // sent to their end and answered
+	refusals  int  // since the last 2xx to the end of data
+	mails     int  // MAIL commands, for the server's MAILMAX
+	spent     bool // see maySpend
+	rcpts     int  // RCPT commands of this transaction, for its RCPTMAX
 
 	unsent []byte // commands that wait, as the server does not pipeline
 	asked  bool   // not all replies to a group of commands have come
@@ -111,6 +113,17 @@ func (u *session) close() {
 	_ = u.c.SetWriteDeadline(time.Now().Add(quitWait))
 	if _, err := u.c.Write(quitLine); err == nil {
 		_ = u.c.CloseNotify()
+	}
+	u.abort()
+}
+
+// closeAndWait is close, but returns only when the server has closed too, or after quitWait. Until then the
+// server counts the connection, and may turn away the one that replaces it.
+func (u *session) closeAndWait() {
+	u.unbind()
+	_ = u.c.SetDeadline(time.Now().Add(quitWait))
+	for _, err := u.c.Write(quitLine); err == nil; err = u.c.Fill(&u.in) {
+		u.in.Drop()
 	}
 	u.abort()
 }

@@ -37,7 +37,8 @@ func TestServerWithoutPipelining(t *testing.T) {
 		[]string{">> MAIL FROM:<a@x.test>", "250 ok", ">> RCPT TO:<b@y.test>", "250 ok", ">> RCPT TO:<c@y.test>", "550 no"},
 		takesData,
 		[]string{">> RSET", "250 ok", ">> MAIL FROM:<a@x.test>", "451 not now"},
-		quits))
+		quits),
+		[]string{"220 x", "> EHLO", "250 x", ">> MAIL FROM:<a@x.test>", "451 not now", "> QUIT", "eof"})
 	rt, settings := testRoute(s.addr()), testSettings()
 	u, rc, err := openFor(p, settings, rt, nil, testMail(t), testRcpts(t, "b@y.test", "c@y.test"))
 	if err != nil || rc[0].Code != 250 || rc[1].Code != 550 || rc[1].Enhanced != "5.0.0" {

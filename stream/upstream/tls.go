@@ -22,9 +22,47 @@ const tlsSessions = 8
 
 var errPin = errors.New("server's key is not a pinned one")
 
-// mayGoPlain reports whether a connection in clear text may follow a failed STARTTLS.
-func (pl *pool) mayGoPlain() bool {
-	return pl.route.TLS == policy.TLSMay && !pl.route.ImplicitTLS
+// A tlsOffer is how much of TLS a connection tries. After a failure the next connection tries less.
+type tlsOffer uint8
+
+const (
+	fullTLS  tlsOffer = iota
+	plainTLS          // TLS 1.2 with a short ClientHello, and the same checks
+	clearText
+)
+
+// nextOffer returns what to try at the same address after a fault, and false if nothing is left.
+func (pl *pool) nextOffer(tried tlsOffer, fault *dialError) (tlsOffer, bool) {
+	switch {
+	case fault.stage == outsideTLS, errors.Is(fault, errInjected):
+		return tried, false
+	case tried == fullTLS && fault.stage == inHandshake && !isAboutCertificates(fault):
+		return plainTLS, true
+	}
+	return clearText, pl.route.TLS == policy.TLSMay && !pl.route.ImplicitTLS
+}
+
+// isAboutCertificates reports whether one side has refused the certificate of the other.
+func isAboutCertificates(err error) bool {
+	_, invalid := errors.AsType[*tls.CertificateVerificationError](err)
+	return invalid || slices.ContainsFunc([]error{errPin, errDANE, errNeedsCert, errOurCert}, func(e error) bool { return errors.Is(err, e) })
+}
+
+// A tlsStage says where an attempt to open a session has failed.
+type tlsStage uint8
+
+const (
+	outsideTLS  tlsStage = iota
+	atStartTLS           // at the command
+	inHandshake          // or at the EHLO that follows it
+)
+
+// at notes the stage of a fault, which may be nil.
+func (e *dialError) at(stage tlsStage) *dialError {
+	if e != nil {
+		e.stage = stage
+	}
+	return e
 }
 
 // clientTLS returns the configuration for a route's servers, without what DANE adds for
@@ -68,16 +106,22 @@ func verifyPin(cs tls.ConnectionState, pins [][32]byte) error {
 }
 
 // handshake starts TLS, and checks the server's certificate or key as the route demands.
-func (u *session) handshake(ctx context.Context, settings *Settings, dane *daneRecords) *dialError {
+func (u *session) handshake(ctx context.Context, settings *Settings, dane *daneRecords, offer tlsOffer) *dialError {
 	cfg := u.pool.tls
 	if dane != nil {
 		cfg = dane.config(cfg)
 	}
 	cfg = cfg.Clone()
 	cfg.GetClientCertificate = u.clientCertificate
-	ctx, cancel := context.WithTimeout(ctx, settings.Timeouts.Greeting)
+	wait := settings.Timeouts.Greeting
+	if offer == plainTLS {
+		// QUIRK: some firewalls and old servers fail on a ClientHello that needs two packets, as one with
+		// a post-quantum key does. Half the time leaves some of Timeouts.ConnectAll for clear text.
+		cfg.MaxVersion, cfg.ClientSessionCache, wait = tls.VersionTLS12, nil, wait/2
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	if err := u.c.SetDeadline(time.Now().Add(settings.Timeouts.Greeting)); err != nil {
+	if err := u.c.SetDeadline(time.Now().Add(wait)); err != nil {
 		return insecure(err)
 	}
 	if err := u.c.StartTLSClient(ctx, cfg); err != nil {
@@ -118,27 +162,27 @@ func (u *session) aboutOurs(err, fallback error) error {
 	return errOurCert
 }
 
-// startTLS sends STARTTLS and makes the handshake. If the server does not offer it or refuses
-// it, the session goes on in clear text if the route's mode is may, else startTLS fails.
-func (u *session) startTLS(ctx context.Context, settings *Settings, dane *daneRecords) *dialError {
+// startTLS sends STARTTLS, and reports whether the handshake follows. If the server does not offer it or
+// refuses it, the session goes on in clear text if the route's mode is may, else startTLS fails.
+func (u *session) startTLS(settings *Settings) (bool, *dialError) {
 	may := u.pool.route.TLS == policy.TLSMay
 	if !u.ehlo.Ext.Has(wire.StartTLS) {
 		if may {
-			return nil
+			return false, nil
 		}
-		return insecure(errNoStartTLS)
+		return false, insecure(errNoStartTLS)
 	}
 	r, fault := u.ask(settings, "STARTTLS")
 	switch {
 	case fault != nil && errors.Is(fault, errReplyGarbled) && u.in.Len() > 0:
 		injectedOctets.Inc()
-		return insecure(errInjected)
+		return false, insecure(errInjected)
 	case fault != nil:
-		return fault
+		return false, fault
 	case r.Code != 220 && may && r.Code != 421:
-		return nil
+		return false, nil
 	case r.Code != 220:
-		return insecure(&refusal{what: "STARTTLS", reply: r})
+		return false, insecure(&refusal{what: "STARTTLS", reply: r})
 	}
-	return u.handshake(ctx, settings, dane)
+	return true, nil
 }

@@ -41,7 +41,7 @@ var (
 	ReplySender        = own(250, "2.1.0", "OK", "`MAIL`. No server has been asked yet", "")
 	ReplyOK            = own(250, "2.0.0", "OK", "`RSET`, `NOOP`, or `BDAT` with a part of a message", "")
 	ReplyAccepted      = own(250, "2.0.0", "Accepted", "a quarantine, or another server that the policy chose, has confirmed the message; or the policy's action is `discard`", "")
-	ReplyMayWait       = own(250, "2.1.5", "OK", "`RCPT` for a known recipient whose server is down, on a route with a `spool`", "")
+	ReplyMayWait       = own(250, "2.1.5", "OK", "`RCPT` for a known recipient whose server is down, on a route with a `spool`; or for one who may have the message from an earlier attempt", "")
 	ReplySpooled       = own(250, "2.0.0", "Spooled: the recipient's server is down, and gets it when it is back", "the route has a `spool`, and none of its servers can be reached. Most stores have the sealed message", "")
 	ReplyVRFY          = own(252, "2.0.0", "Send it and see", "`VRFY`: only the recipient's server knows the mailboxes", "") // RFC 5321 section 3.5.3
 	ReplyAuthenticated = own(235, "2.7.0", "Logged in", "`AUTH` at a relay listener", "")
@@ -138,12 +138,12 @@ var (
 		"the server closed the connection, replied too late, or sent something that is not SMTP. If that was after the end of data, the server may have the message, and Sluice remembers its reply if it still comes. Or the server of a quarantine refused the message: its reply is only in the log",
 		"check the server")
 	ReplyBusy = own(451, "4.4.5", "Recipient's server busy",
-		"all connections that `max_connections` allows are in use; or more than half are, and the sender's network already has a fifth",
+		"all connections that `max_connections` or the server allows are in use; or more than half are, and the sender's network already has a fifth",
 		"raise `max_connections`, if the server can take it")
 	ReplyRoutingLoop = own(451, "4.4.6", "Routing error: this server would send to itself",
 		"the route leads back to this Sluice", "correct the route")
 	ReplyInsecure = own(451, "4.7.5", "Secure connection to the recipient's server not possible",
-		"the server's TLS is not as secure as the route's `tls` demands", "fix the server's certificate, or choose a less strict `tls`")
+		"the server's TLS is not as secure as the route's `tls` demands. For outgoing mail the reply goes on to say why", "fix the server's certificate, or choose a less strict `tls`")
 	ReplyUnchecked = own(451, "4.7.1", "Could not be checked, try again later",
 		"a filter failed, and is set to defer mail that it could not check", "check the filter")
 	ReplyHeld = own(451, "4.7.1", "[<rule>] Possible spam, held until its recipient releases it; please keep trying",
