@@ -92,6 +92,10 @@ func (tx *transaction) conclude(arrived time.Time) {
 		tx.confirm()
 		return
 	}
+	if tx.applyRefusals() {
+		tx.combineReplies()
+		return
+	}
 	switch m.state {
 	case withheld: // its first octets were dropped
 		tx.keepHeld(m.withheld, "end")

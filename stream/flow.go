@@ -27,7 +27,7 @@ func (tx *transaction) overflow() {
 		tx.withhold()
 		return
 	}
-	if tx.refusedByPolicy("data") {
+	if tx.refusedByPolicy("data") || tx.withholdRefused() {
 		return
 	}
 	switch d, agreed := m.agreed(policy.Disposition.Joins); {

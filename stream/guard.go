@@ -254,6 +254,7 @@ func (s *session) rememberClaim(c *claim) {
 	for _, one := range c.got {
 		note.Action = nameOfMark(one.action)
 		s.server.copies.rememberFor(s.server.subjectFor(c.identity.tenant, c.identity.sum, one.to), c.identity.net, note, note.life())
+		s.server.rememberServed(c.identity.sender, one.to, note.life())
 	}
 	s.server.replies.remember(c.subject, c.identity.net, note.reply)
 	remembered.Inc()

@@ -22,6 +22,7 @@ const (
 	turnNote   = numbering.TurnRegister   // split.go
 	exactNote  = numbering.CopyRegister   // exact.go
 	copyNote   = numbering.RetryRegister  // retry.go
+	servedNote = numbering.ServedRegister // served.go
 )
 
 // initNotes creates the server's memories.
@@ -36,6 +37,7 @@ func (s *Server) initNotes() {
 		notes: s.Notes, kind: exactNote, label: "exact", write: writeReply, read: readReply, mostOfNet: exactOfNet,
 	}
 	s.copies = memory[copied]{notes: s.Notes, kind: copyNote, label: "copy", write: writeCopied, read: readCopied, spare: true}
+	s.served = memory[struct{}]{notes: s.Notes, kind: servedNote, label: "served", write: writeServed, read: readServed}
 }
 
 // gossipedNotes are Notes that take a moment to reach the other pods.

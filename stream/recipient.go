@@ -24,6 +24,7 @@ type recipient struct {
 	found     []policy.Finding // by modules about this recipient alone
 	putOff    bool             // policy has put off a rejection at RCPT (author.go)
 	against   []policy.Finding // the findings then
+	refusal   wire.Reply       // of the server, if that was put off (served.go)
 	asked     int              // index of its RCPT in transaction.asked
 	wait      wait             // only recipients of the same turn share a transaction (split.go)
 }
@@ -363,6 +364,7 @@ func (tx *transaction) offerWith(first *ask, asks []ask) bool {
 	if err != nil {
 		replies = slices.Repeat([]wire.Reply{wire.ReplyFor(err)}, len(rcpts))
 	}
+	tx.putOffRefusals(together, replies)
 	if alone {
 		tx.putOffUnknown(replies)
 	}

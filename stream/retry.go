@@ -23,6 +23,7 @@ type identity struct {
 	net    string // for which the notes count
 	sum    dedup.Sum
 	origin origin
+	sender senderKey
 }
 
 // outgoingNotes keeps the notes about outgoing mail apart from those about incoming mail.
@@ -55,7 +56,7 @@ func (tx *transaction) identify() {
 	if m.whole { // a session that it is handed over to has notes of its own
 		tenant = outgoingNotes + tenant
 	}
-	tx.message.claim.identity = identity{tenant, tx.session.net, tx.sumMessage(), tx.findOrigin()}
+	tx.message.claim.identity = identity{tenant, tx.session.net, tx.sumMessage(), tx.findOrigin(), tx.senderKey()}
 	if tx.message.claim.known = m.facts.hasMessageID; tx.message.claim.known {
 		tx.message.claim.subject = tx.exactTransaction()
 	}
@@ -140,6 +141,7 @@ func (tx *transaction) rememberCopies() {
 			}
 			attempt.Action = nameOfMark(o.action)
 			s.server.rememberCopy(tx.copySubject(i), s.net, copied{attempt, tx.exactCopy(i), r})
+			s.server.rememberServed(tx.senderKey(), tx.to[i].To, retryLife)
 		}
 	}
 }
@@ -198,6 +200,7 @@ func (tx *transaction) findCopies(notes prefetched) bool {
 			} else {
 				s.server.copies.rememberFor(subject, s.net, c, c.life())
 			}
+			s.server.rememberServed(tx.senderKey(), tx.to[i].To, c.life())
 			tx.hasCopy(i, c.reply)
 			tx.message.claim.copies = append(tx.message.claim.copies, subject)
 		}
@@ -233,6 +236,7 @@ func (tx *transaction) readOn(g *group, places []int, err error) bool {
 	if tx.message.facts.isDated() {
 		for _, place := range places {
 			each, exact = append(each, tx.copySubject(place)), append(exact, tx.exactCopy(place))
+			server.rememberServed(c.identity.sender, tx.to[place].To, retryLife)
 		}
 	}
 	for i := range each {

@@ -51,6 +51,7 @@ type Server struct {
 	detours   memory[detour]     // servers that final decisions named (detour.go)
 	turns     memory[wait]       // recipients who come after others (split.go)
 	copies    memory[copied]     // who has a message that its sender may send again (retry.go)
+	served    memory[struct{}]   // the same by the envelope alone (served.go)
 	exact     memory[wire.Reply] // the same for pods that know only exact repetitions (exact.go)
 	budget    budget
 	count     counter

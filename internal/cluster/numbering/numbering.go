@@ -12,6 +12,7 @@ const (
 	TurnRegister   = 3 // stream: which recipients' turn it is
 	CopyRegister   = 4 // stream: a recipient who has these very octets already
 	RetryRegister  = 5 // stream: a recipient who has the message already, whatever its trace fields
+	ServedRegister = 6 // stream: a recipient who has some message that this sender may send again
 
 	ListRegister = 16 // cmd/proxy: an entry made by "sluice list"
 	VoteRegister = 17 // reports: a vote on a campaign
