@@ -35,10 +35,22 @@ const replyWait = 120 * time.Second
 // A dialer opens sessions.
 type dialer struct {
 	address  string
-	header   string      // PROXY header, sent first; empty: none
-	helo     string      // empty: generator.test
-	tls      *tls.Config // nil: no TLS
-	implicit bool        // TLS before the greeting instead of STARTTLS
+	header   string        // PROXY header, sent first; empty: none
+	helo     string        // empty: generator.test
+	tls      *tls.Config   // nil: no TLS
+	implicit bool          // TLS before the greeting instead of STARTTLS
+	lag      time.Duration // before each write
+}
+
+// A laggingConn is the connection of a slow sender.
+type laggingConn struct {
+	net.Conn
+	lag time.Duration
+}
+
+func (c laggingConn) Write(p []byte) (int, error) {
+	time.Sleep(c.lag)
+	return c.Conn.Write(p)
 }
 
 // A client is one SMTP session. It is not safe for concurrent use.
@@ -77,7 +89,9 @@ func (d *dialer) dial(ctx context.Context) (*client, error) {
 	}
 	defer context.AfterFunc(interruption, func() { conn.Close() })()
 	c := &client{conn: conn, helo: d.helo}
-	c.setConn(conn)
+	if c.setConn(conn); d.lag > 0 {
+		c.setConn(laggingConn{conn, d.lag})
+	}
 	if _, err = io.WriteString(conn, d.header); err == nil {
 		err = c.open(ctx, d)
 	}

@@ -43,7 +43,7 @@ type ledgerFlags struct {
 	seeds                  int
 	sizes                  mix
 	fail                   string
-	patience               time.Duration
+	patience, slow         time.Duration
 	workers                int
 	ordinary               bool
 	single                 bool // one recipient for each message
@@ -81,6 +81,7 @@ func ledger(ctx context.Context, args []string) error {
 	fs.StringVar(&f.fail, "fail", defaultFail, "failures of the server, in percent; see sink --help")
 	fs.DurationVar(&f.patience, "patience", 3*time.Minute, "how long clients retry after the disturbance")
 	fs.IntVar(&f.workers, "connections", 20, "parallel clients")
+	fs.DurationVar(&f.slow, "slow", 0, "pause of clients before each write; with 150ms and 100 connections they lose their server sessions")
 	fs.BoolVar(&f.ordinary, "ordinary", false, "send no messages that must be refused (for a proxy without filter)")
 	newRun := runFlags(fs)
 	err := parse(fs, args)
@@ -280,7 +281,7 @@ func manners(m mail) manner {
 
 // generator returns a generator that retries until each message has a final reply.
 func (l *ledgerRun) generator(address string) *generator {
-	return &generator{dialer: dialer{address: address}, how: manners, workers: l.workers, perConnection: 7, retry: true, book: &l.book}
+	return &generator{dialer: dialer{address: address, lag: l.slow}, how: manners, workers: l.workers, perConnection: 7, retry: true, book: &l.book}
 }
 
 // load runs g in the background. The channel closes when all messages have a final reply.
@@ -318,6 +319,9 @@ func (l *ledgerRun) remark() {
 	var codes []string
 	for _, c := range sortedInts(t.Codes) {
 		codes = append(codes, fmt.Sprintf("%d × %d", t.Codes[c], c))
+	}
+	if l.slow > 0 && l.sink != nil {
+		l.extra = append(l.extra, fmt.Sprintf("%d envelopes at the server for %d messages", l.sink.envelopes.Load(), l.sink.messages.Load()))
 	}
 	l.extra = append(l.extra, fmt.Sprintf("replies %s (0: none); %d connections refused", strings.Join(codes, ", "), t.NoConnect))
 }

@@ -20,6 +20,7 @@ func commands() []command {
 	return []command{
 		{"sidebyside", "rate and CPU time a message, beside other proxies", sideBySide},
 		{"latency", "added latency at a fixed arrival rate, on kept connections", latency},
+		{"slow", "senders that take seconds, beside HAProxy", slowCommand},
 		{"tls", "TLS on both sides, beside HAProxy", tlsBoth},
 		{"memory", "memory of a waiting session, and of one message of 1 GiB", memory},
 		{"corpus", "CPU time a message over a folder of messages, beside rspamd", corpusCommand},

@@ -17,6 +17,8 @@ const (
 	// kills take minutes; and long enough for mail to be under way.
 	killAfterLeast = 20 * time.Millisecond
 	killAfterMost  = 400 * time.Millisecond
+	// killAfterWrites is the number of a slow client's writes by which that time may be longer: two messages' worth.
+	killAfterWrites = 12
 	// rollPause is the time between two restarts.
 	rollPause = time.Second
 )
@@ -86,7 +88,7 @@ func (p *ledgerProxy) restart(ctx context.Context, l *ledgerRun) error {
 // killing kills and restarts the proxy l.kills times, at random times, and records each kill.
 func (l *ledgerRun) killing(ctx context.Context, p *ledgerProxy) error {
 	for n := range l.kills {
-		wait := killAfterLeast + time.Duration(l.random.Int64N(int64(killAfterMost-killAfterLeast)))
+		wait := killAfterLeast + time.Duration(l.random.Int64N(int64(killAfterMost-killAfterLeast+killAfterWrites*l.slow)))
 		if !pace.Sleep(ctx, wait) {
 			return ctx.Err()
 		}

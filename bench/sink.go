@@ -19,7 +19,7 @@ type sink struct {
 	plan     plan
 	book     *ledgerBook // nil: nothing is recorded or hashed
 
-	messages, resumed, handshakes atomic.Int64
+	messages, envelopes, resumed, handshakes atomic.Int64
 	// tap gets the content of messages while it is set. Only one may be under way then.
 	tap atomic.Pointer[bytes.Buffer]
 
@@ -27,6 +27,7 @@ type sink struct {
 	tries   map[string]int // transactions by message
 	greeted int            // connections so far
 	conns   map[net.Conn]struct{}
+	most    int // of conns at one time
 	closed  bool
 	running sync.WaitGroup
 }
@@ -84,6 +85,7 @@ func (s *sink) add(c net.Conn) bool {
 		s.conns, s.tries = map[net.Conn]struct{}{}, map[string]int{}
 	}
 	s.conns[c] = struct{}{}
+	s.most = max(s.most, len(s.conns))
 	return true
 }
 

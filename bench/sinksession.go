@@ -195,6 +195,7 @@ func pathIn(argument string) string {
 }
 
 func (c *sinkSession) mail(argument string) error {
+	c.sink.envelopes.Add(1)
 	c.forget()
 	c.from = pathIn(argument)
 	c.begin(idIn(c.from))

@@ -1,0 +1,138 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"sluice/internal/cluster/pace"
+)
+
+// slowWrites is the number of a slow session's writes: EHLO, MAIL, RCPT, DATA and the message.
+const slowWrites = 5
+
+// A slowRun is one run of the command "slow".
+type slowRun struct {
+	*env
+	rate            float64
+	session, length time.Duration
+}
+
+// A slowSample is the result of one peer.
+type slowSample struct {
+	Peer        string  `json:"peer"`
+	Sessions    int     `json:"sessions"`
+	Accepted    int     `json:"accepted"`
+	Seconds     float64 `json:"median_seconds"` // from connecting to the final reply
+	Connections int     `json:"connections"`    // to the server, at one time
+	Envelopes   int64   `json:"envelopes"`      // at the server
+}
+
+// slowCommand is the command "slow".
+func slowCommand(ctx context.Context, args []string) error {
+	var s slowRun
+	fs := newFlags("slow", "Opens sessions at a fixed rate that pause before each command, through Sluice and then through HAProxy.\nThe server takes 100 ms for a message on average.")
+	fs.Float64Var(&s.rate, "rate", 46, "sessions a second")
+	fs.DurationVar(&s.session, "session", 5*time.Second, "time for which a sender pauses in all")
+	fs.DurationVar(&s.length, "length", 30*time.Second, "time in which sessions begin")
+	newRun := runFlags(fs)
+	err := parse(fs, args)
+	if err != nil {
+		return err
+	}
+	if !(s.rate*s.length.Seconds() >= 1) {
+		return fmt.Errorf("--rate %g for %v makes no session", s.rate, s.length)
+	}
+	if s.env, err = newRun(); err != nil {
+		return err
+	}
+	defer s.close()
+	names, err := startNameServer(ctx, "127.0.0.1")
+	if err != nil {
+		return err
+	}
+	names.cached.Store(&cachedZone{"x.test.": zone{
+		&dns.A{Hdr: headRecord("x.test", dns.TypeA), A: net.IPv4(198, 18, 0, 1)},
+		&dns.TXT{Hdr: headRecord("x.test", dns.TypeTXT), Txt: []string{"v=spf1 ip4:198.18.0.0/16 -all"}},
+	}})
+	r := newResult(fmt.Sprintf("%g sessions a second of %v each, for %v", s.rate, s.session, s.length), "slow", args)
+	s.noteVersion(r, peerNamed(peerSluice))
+	ours, err := s.sample(ctx, "Sluice", func(to string) (*running, error) {
+		return s.startSluice(ctx, "sluice", sluiceConfig{Server: to, Proxied: true, DNS: names.address})
+	})
+	if err != nil {
+		return err
+	}
+	theirs, err := s.sample(ctx, "HAProxy", func(to string) (*running, error) { return s.startHAProxy(ctx, "haproxy", to, " accept-proxy", "") })
+	if err != nil {
+		return err
+	}
+	t := &table{head: []string{"", "sessions", "accepted", "median, s", "connections", "envelopes"}}
+	for _, p := range []slowSample{ours, theirs} {
+		t.add(p.Peer, fmt.Sprint(p.Sessions), fmt.Sprint(p.Accepted), fmt.Sprintf("%.2f", p.Seconds), fmt.Sprint(p.Connections), fmt.Sprint(p.Envelopes))
+	}
+	r.table("connections: the most at one time at the server; envelopes: its MAIL commands", t)
+	r.Figures = []slowSample{ours, theirs}
+	r.Targets = append(r.Targets, atMost("messages that Sluice does not accept", "%.0f", 0, float64(ours.Sessions-ours.Accepted)),
+		atMost("time of a session, of HAProxy's", "%.2f", 1.2, ours.Seconds/theirs.Seconds),
+		atMost("Sluice's connections to the server", "%.0f", 50, float64(ours.Connections)))
+	r.print(os.Stdout)
+	return r.save(s.out, "slow", nil)
+}
+
+// sample starts a server and a peer in front of it, and sends the load. Senders come from many networks, as at an MX.
+func (s *slowRun) sample(ctx context.Context, name string, start func(to string) (*running, error)) (slowSample, error) {
+	result := slowSample{Peer: name, Sessions: int(s.rate * s.length.Seconds())}
+	address, err := freeAddress()
+	if err != nil {
+		return result, err
+	}
+	server := &sink{name: "sink", plan: plan{delay: 200 * time.Millisecond, rates: []rate{{failDelay, 1}}}}
+	stop, err := serveSink(ctx, server, address)
+	if err != nil {
+		return result, err
+	}
+	defer stop()
+	peer, err := start(address)
+	if err != nil {
+		return result, err
+	}
+	took, accepted := make([]time.Duration, result.Sessions), make([]bool, result.Sessions)
+	var senders sync.WaitGroup
+	for i := range result.Sessions {
+		senders.Go(func() {
+			if pace.Sleep(ctx, time.Duration(float64(i)/s.rate*float64(time.Second))) {
+				took[i], accepted[i] = s.send(ctx, peer.address, i)
+			}
+		})
+	}
+	senders.Wait()
+	stop()
+	for _, ok := range accepted {
+		if ok {
+			result.Accepted++
+		}
+	}
+	server.mu.Lock()
+	defer server.mu.Unlock()
+	result.Seconds, result.Connections, result.Envelopes = quantile(took, 0.5).Seconds(), server.most, server.envelopes.Load()
+	return result, ctx.Err()
+}
+
+// send makes the i-th session, and returns its time and whether the message was accepted.
+func (s *slowRun) send(ctx context.Context, address string, i int) (time.Duration, bool) {
+	m, began := makeMail(1, i, 10<<10, kindOrdinary, 1), time.Now()
+	d := dialer{address: address, lag: s.session / slowWrites, header: fmt.Sprintf("PROXY TCP4 198.18.%d.%d 192.0.2.25 40000 25\r\n", i%250, 1+i/250%250)}
+	c, err := d.dial(ctx)
+	if err != nil {
+		return time.Since(began), false
+	}
+	defer c.conn.Close()
+	o := c.send(envelope{m.from, m.Recipients}, m.content, m.data, manner{})
+	return time.Since(began), o.ok()
+}
