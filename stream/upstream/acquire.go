@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"sluice/internal/cluster/pace"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/wire"
@@ -46,10 +47,14 @@ func (p *Servers) acquire(ctx context.Context, rt *policy.Route, domain string, 
 			return nil, nil, err
 		}
 		u, err := p.acquireFrom(ctx, set, &r)
-		if err != errRetired {
+		switch {
+		case err == errRetired:
+			p.sets.Delete(rt)
+		case err == errNetShare && r.resumed && time.Until(r.deadline) > pauseGrace && pace.Sleep(ctx, pauseGrace/2):
+			// The message is here already, so it waits until its network has room.
+		default:
 			return u, set, err
 		}
-		p.sets.Delete(rt)
 	}
 }
 
@@ -234,8 +239,8 @@ func (p *Servers) awaitSlot(ctx context.Context, pl *pool, client *Client, until
 		var late error
 		select {
 		case u, ok := <-w.Ready:
-			if !ok {
-				return nil, errNoSlot
+			if !ok { // or the host is closed
+				return nil, errNetShare
 			}
 			if u != nil && !w.Fits(u) {
 				u.closeAndWait()

@@ -186,6 +186,22 @@ func TestYieldingLeavesTheReplay(t *testing.T) {
 	n.want(d, "data", "", "commit x", "250")
 }
 
+func TestMessagesOfOneNetworkWaitForItsShare(t *testing.T) {
+	n := newNarrow(t, 2, nil)
+	var slow []*Delivery
+	for range 8 {
+		d := n.sender()
+		d.client.Net = "one"
+		n.want(d, "open b", "250")
+		slow = append(slow, d)
+	}
+	var clients sync.WaitGroup
+	for _, d := range slow {
+		clients.Go(func() { n.want(d, "data", "", "commit x", "250", "close", "") })
+	}
+	clients.Wait()
+}
+
 // Under the race detector this shows that a session has one owner at a time.
 func TestManySendersTakeEachOthersSessions(t *testing.T) {
 	n := newNarrow(t, 3, nil)
