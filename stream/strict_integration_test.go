@@ -4,12 +4,15 @@ package stream_test
 
 import (
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
@@ -21,6 +24,35 @@ func startRelayTo(t *testing.T, server string) *smartHost {
 		s.Relay.Clients[0].Networks = hostOnly("127.0.0.1")
 		s.Relay.Routes = []policy.Route{routeTo(server, "*")}
 	}))
+}
+
+// farAway returns an address at which a server's replies take 30 ms. On loopback alone, sessions would hardly overlap.
+func farAway(t *testing.T, server string) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	pass := func(near net.Conn) {
+		defer near.Close()
+		far, err := net.Dial("tcp", server)
+		if err != nil {
+			return
+		}
+		go func() { _, _ = io.Copy(far, near); far.Close() }()
+		for buf := make([]byte, 4096); err == nil; {
+			var n int
+			n, err = far.Read(buf)
+			time.Sleep(30 * time.Millisecond)
+			_, _ = near.Write(buf[:n])
+		}
+	}
+	go func() {
+		for near, err := l.Accept(); err == nil; near, err = l.Accept() {
+			go pass(near)
+		}
+	}()
+	return l.Addr().String()
 }
 
 // runQueue gives a Postfix 100 messages for next, and returns how many have left after each of three queue runs.
@@ -68,7 +100,7 @@ func TestPostfixDeliversNoLessToAStrictPostfix(t *testing.T) {
 		}})
 	}
 	first, second := start(), start()
-	alone, through := runQueue(t, first.Addr), runQueue(t, startRelayTo(t, second.Addr).addr)
+	alone, through := runQueue(t, farAway(t, first.Addr)), runQueue(t, startRelayTo(t, farAway(t, second.Addr)).addr)
 	const refusal = "Connection concurrency limit exceeded"
 	t.Logf("Postfix alone: %v, %d connections turned away; through Sluice: %v, %d",
 		alone, strings.Count(first.Log(), refusal), through, strings.Count(second.Log(), refusal))
