@@ -56,8 +56,8 @@ admins: [it@y.test]
 	}
 	ask(0, "stolen@y.test", false, "gone1")
 	ask(1, "stolen@y.test", false, "gone2")
+	g.awaitProblem(2, "A sender is suspended") // first, as isSuspended names a recipient, who would count
 	g.await("the suspension", func() bool { return isSuspended(2) })
-	g.awaitProblem(2, "A sender is suspended")
 	g.await("mail to the admin", func() bool {
 		return slices.ContainsFunc(g.delivered("it@y.test"), func(m smtptest.Message) bool { return strings.Contains(string(m.Content), "stolen@y.test") })
 	})
