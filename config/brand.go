@@ -13,7 +13,7 @@ import (
 // Brand is how the service looks to mailbox users and refused senders.
 type Brand struct {
 	Name   string `key:"name" check:"brand name" doc:"Name in the header and title of pages, and in From and Subject of our mail. At most 80 characters. Unset: the tenant or domain."`
-	Logo   Logo   `key:"logo" doc:"A PNG, JPEG, GIF or SVG of at most 64KiB: the name of a file, or a data: URL. An SVG may do nothing but draw. Gmail and Outlook show no SVG."`
+	Logo   Logo   `key:"logo" file:"name" doc:"A PNG, JPEG, GIF or SVG of at most 64KiB: the name of a file, or a data: URL. An SVG may do nothing but draw. Gmail and Outlook show no SVG."`
 	Colour string `key:"colour" check:"colour" doc:"Colour of the header, such as \"#7a1fa2\", in quotes. Links and buttons get a shade of it that can be read."`
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/internal/parse/pemfile"
 	"sluice/policy"
 )
 
@@ -21,7 +22,7 @@ func (l *File) certificate(f Certificate, path string) *tls.Certificate {
 		}
 		return nil
 	}
-	cert, err := loadKeyPair(f.Cert, f.Key)
+	cert, err := pemfile.ReadPair(f.Cert, f.Key)
 	if err != nil {
 		l.Errorf(path, "load certificate %s with key %s: %v", f.Cert, f.Key, err)
 		return nil

@@ -18,6 +18,7 @@ import (
 //	min      the least value
 //	check    a further check of the text, by its name in checks (scalar.go)
 //	folder   a URL may also be that of a folder
+//	file     the value may name a file, also as ${file:PATH} (filenames.go)
 //	needs    the setting is required
 //	restart  "yes": a change needs a restart; "on": only turning it on or off does
 //	alone    its value can be written in place of the map that contains it
@@ -54,7 +55,7 @@ type Config struct {
 	Mailboxes      map[string]Level  `key:"mailboxes" doc:"Settings of mailboxes, by address."`
 	Aliases        map[string]string `key:"aliases" doc:"Other addresses of mailboxes: recipients are rewritten before they are routed."`
 
-	Sites       []string       `key:"sites" doc:"Brands and hosting services that phishing uses, beside the built-in ones: \"brand example bank = examplebank.test\", \"hosting pages.test\"; file:PATH for a file with one entry a line. See operate/phishing.md."`
+	Sites       []string       `key:"sites" file:"sites" doc:"Brands and hosting services that phishing uses, beside the built-in ones: \"brand example bank = examplebank.test\", \"hosting pages.test\"; file:PATH for a file with one entry a line. See operate/phishing.md."`
 	Content     Content        `key:"content" doc:"Limits for taking messages apart. A message beyond a limit gets a finding: see docs/reference/rules.md."`
 	Antivirus   Antivirus      `key:"antivirus" doc:"Antivirus engines that scan each message."`
 	Modules     []Module       `key:"modules" doc:"Filters of your own or of other people, for incoming and outgoing mail. A reload replaces them. See howto/modules.md."`
@@ -95,7 +96,7 @@ type Level struct {
 	OverLimit   policy.OverLimitPolicy `key:"over_limit" oneof:"reject|tag|accept" doc:"Content larger than the limits for unpacking. Unset at all levels: reject."`
 	Unscannable policy.FailurePolicy   `key:"unscannable" oneof:"closed|tag|open" doc:"Content that not enough antivirus engines could scan: defer it, tag it, or let the score decide. Unset at all levels: closed."`
 	Allow       []AllowEntry           `key:"allow" doc:"Senders that are not judged by their score: address, domain, .domain, network, or a sender and its networks; file:PATH for a file with one entry a line. An entry can be limited to some rules: see allow[] below."`
-	Block       []string               `key:"block" doc:"Senders that are refused, written like allow without rules."`
+	Block       []string               `key:"block" file:"senders" doc:"Senders that are refused, written like allow without rules."`
 	Attachments Attachments            `key:"attachments" doc:"Files that are refused. If a level has attachments, those of the levels above do not count."`
 	Rules       map[string]Rule        `key:"rules" doc:"What happens to mail with a finding, by the name of the finding's rule."`
 	UserRules   []UserRule             `key:"user_rules" doc:"Your own rules. Those of all levels apply. If two have the same name, the more specific level counts."`
@@ -159,13 +160,13 @@ type Store struct {
 	SecretKey Secret  `key:"secret_key" doc:"The secret key, from a file."`
 
 	Credentials string `key:"credentials" oneof:"keys|role" doc:"role: take temporary keys from the role of this machine or pod at AWS, and renew them. Unset: access_key and secret_key; no other source is ever asked."`
-	CA          string `key:"ca" doc:"PEM file with the certificate authorities to trust. Unset: the system's."`
+	CA          string `key:"ca" file:"name" doc:"PEM file with the certificate authorities to trust. Unset: the system's."`
 	Addressing  string `key:"addressing" oneof:"path|host" doc:"Whether requests name the bucket in their path or in the host name. Unset: host at Amazon, Google and Alibaba, else path."`
 }
 
 // An AllowEntry is an entry of an allow list, for everything or for some rules.
 type AllowEntry struct {
-	Sender string   `key:"sender" needs:"yes" alone:"yes" doc:"The sender, written as in an entry without rules. Add its networks where you can: a sender's name is easily forged."`
+	Sender string   `key:"sender" needs:"yes" alone:"yes" file:"senders" doc:"The sender, written as in an entry without rules. Add its networks where you can: a sender's name is easily forged."`
 	Rules  []string `key:"rules" needs:"yes" doc:"Rules that do not apply to this sender: neither their score nor their action counts. All other rules apply."`
 }
 
@@ -234,15 +235,15 @@ type Listener struct {
 }
 
 type ListenerTLS struct {
-	Cert     string        `key:"cert" doc:"PEM file with the certificate and its chain."`
-	Key      string        `key:"key" doc:"PEM file with the private key."`
+	Cert     string        `key:"cert" file:"name" doc:"PEM file with the certificate and its chain."`
+	Key      string        `key:"key" file:"name" doc:"PEM file with the private key."`
 	Certs    []Certificate `key:"certs" doc:"Further certificates, chosen by the name that a sender asks for (SNI)."`
 	Implicit bool          `key:"implicit" default:"false" restart:"yes" doc:"Start TLS before the greeting, as on port 465."`
 }
 
 type Certificate struct {
-	Cert string `key:"cert" needs:"yes" doc:"PEM file with the certificate and its chain."`
-	Key  string `key:"key" needs:"yes" doc:"PEM file with the private key."`
+	Cert string `key:"cert" needs:"yes" file:"name" doc:"PEM file with the certificate and its chain."`
+	Key  string `key:"key" needs:"yes" file:"name" doc:"PEM file with the private key."`
 }
 
 type Admin struct {
@@ -261,7 +262,7 @@ type Route struct {
 	TLS        string      `key:"tls" default:"verify" oneof:"none|may|verify|pin|dane|auto" doc:"TLS to the servers. none: never; may: if it works; verify: with a valid certificate; pin: with a key in pins; dane: as TLSA records say; auto, only in relay.routes: DANE, else MTA-STS, else may."`
 	Implicit   bool        `key:"implicit_tls" default:"false" doc:"Start TLS before the greeting, as on port 465, instead of by STARTTLS."`
 	TLSName    string      `key:"tls_name" doc:"Name that the certificate must have. Unset: the server's host name."`
-	CA         string      `key:"ca" doc:"PEM file with the certificate authorities to trust. Unset: the system's."`
+	CA         string      `key:"ca" file:"name" doc:"PEM file with the certificate authorities to trust. Unset: the system's."`
 	Pins       []Pin       `key:"pins" doc:"SHA-256 of the servers' public keys (SubjectPublicKeyInfo), in hex or base64, for tls: pin."`
 	Identity   string      `key:"identity" default:"none" oneof:"none|xclient|xforward|proxy_v1|proxy_v2" doc:"How the servers learn the sender's IP address."`
 	Auth       Credentials `key:"auth" doc:"SASL login at the servers. It needs tls: verify, pin or dane."`
@@ -347,7 +348,7 @@ type Reports struct {
 }
 
 type Feed struct {
-	URL *url.URL            `key:"url" needs:"yes" doc:"file:/PATH or https://HOST/PATH."`
+	URL *url.URL            `key:"url" needs:"yes" file:"address" doc:"file:/PATH or https://HOST/PATH."`
 	Key []ed25519.PublicKey `key:"key" needs:"yes" single:"yes" doc:"Public key of the feed, as \"sluice feed key\" prints it. A list while the key changes."`
 }
 
@@ -370,11 +371,11 @@ type Rates struct {
 
 type Reputation struct {
 	Enabled bool   `key:"enabled" default:"true" doc:"Count good mail, bad mail and unknown recipients of each address and domain. Networks in auth.exempt are left out."`
-	ASN     string `key:"asn" doc:"File that tells which provider an address belongs to, so that providers have a reputation as well: GeoLite2 ASN or another .mmdb with autonomous_system_number. Read again at a reload."`
+	ASN     string `key:"asn" file:"name" doc:"File that tells which provider an address belongs to, so that providers have a reputation as well: GeoLite2 ASN or another .mmdb with autonomous_system_number. Read again at a reload."`
 }
 
 type Learned struct {
-	Model      string        `key:"model" doc:"File that \"sluice train\" has printed. Read again at a reload. If the file is damaged or missing, Sluice reports that and continues with the previous model."`
+	Model      string        `key:"model" file:"name" doc:"File that \"sluice train\" has printed. Read again at a reload. If the file is damaged or missing, Sluice reports that and continues with the previous model."`
 	KnownAfter time.Duration `key:"known_after" default:"3d" doc:"How long after his first clean message an authenticated sender is known. Only mail of known senders counts as good mail, for the model and for reputation.good, so this also applies without a model. 0s: from the second message."`
 	Online     bool          `key:"online" default:"true" doc:"Learn while running, from known senders, reports, releases, traps and stopped mail: see howto/learning.md. It is off where model is set."`
 	Every      time.Duration `key:"every" default:"1m" min:"100ms" doc:"How often a pod fetches the examples of the others and, if they have changed, fits its model."`
@@ -397,7 +398,7 @@ type Engine struct {
 	ScoreFactor *float64             `key:"score_factor" doc:"The score of rspamd, spamd or a milter is multiplied by this factor. 0: it is only logged. Unset: 1."`
 	AddScore    bool                 `key:"add_score" default:"false" doc:"Add the engine's score to that of Sluice's content rules. Otherwise the greater of the two counts, as both count the same facts."`
 	TLS         bool                 `key:"tls" default:"false" doc:"Use TLS to rspamd. Its certificate must have the name in address."`
-	CA          string               `key:"ca" doc:"PEM file with the certificate authorities to trust for rspamd. Unset: the system's."`
+	CA          string               `key:"ca" file:"name" doc:"PEM file with the certificate authorities to trust for rspamd. Unset: the system's."`
 	SettingsID  string               `key:"settings_id" doc:"Name of the rspamd settings to use (Settings-ID)."`
 	Password    Secret               `key:"password" doc:"Password, if address is that of rspamd's controller. rspamd takes a message with a password for an operator's test, and does not greylist it."`
 }
@@ -409,7 +410,7 @@ type Cluster struct {
 	Peers           []string      `key:"peers" single:"yes" doc:"Where other pods are: names or IP addresses, with :PORT if it is not that of address. A name may stand for many pods, this one included."`
 	Redis           Secret        `key:"redis" doc:"URL of a Redis or Valkey that stores what pods share, instead of their memory. Without peers, pods also find and call each other through it. Write redis://USER:PASSWORD@HOST:6379/0, rediss:// for TLS, unix:///PATH. It may be a Sentinel or a node of a Cluster: see operate/redis.md."`
 	RedisWait       time.Duration `key:"redis_wait" default:"20ms" min:"1ms" doc:"How long a session waits for each answer from Redis; then it goes on as if nothing were known. It should be more than twice the round trip, which check-config --connect prints."`
-	RedisCA         string        `key:"redis_ca" doc:"PEM file with the certificate authorities to trust for rediss://. Unset: the system's."`
+	RedisCA         string        `key:"redis_ca" file:"name" doc:"PEM file with the certificate authorities to trust for rediss://. Unset: the system's."`
 	RedisClientCert Certificate   `key:"redis_client_cert" doc:"Our certificate, for a Redis that asks for one. It is read again for each new connection."`
 	Memory          Size          `key:"memory" default:"128MiB" min:"1MiB" doc:"Memory limit for what is remembered. Memory is used only as needed."`
 }

@@ -368,12 +368,13 @@ func (d *decoder) scalar(n *node, v reflect.Value, tag reflect.StructTag, path s
 		d.reject(n, path, "want %s, got %s%s", s.kind, n.kind, hint)
 		return
 	}
-	text, ok := d.expand(n, path)
+	text, ok := d.expandSetting(n, tag, path)
 	if !ok {
 		return
 	}
 	if v.Type() == reflect.TypeFor[Secret]() {
 		d.hide(text, redacted, n.at, path)
+		d.warnOfPath(n, text, tag, path)
 	} else {
 		d.hidePasted(text, n.at, path)
 	}
@@ -395,7 +396,7 @@ func (d *decoder) scalar(n *node, v reflect.Value, tag reflect.StructTag, path s
 
 // plain decodes strings, numbers and booleans.
 func (d *decoder) plain(n *node, v reflect.Value, tag reflect.StructTag, path string) {
-	text, ok := d.expand(n, path)
+	text, ok := d.expandSetting(n, tag, path)
 	if !ok {
 		return
 	}

@@ -18,7 +18,8 @@
 //	check.go        settings that contradict each other; sockets.go: addresses used twice
 //	policy.go       the policy that the settings make; lists.go: lists of senders
 //	listfiles.go    files of senders and of brands, and the addresses of protected names
-//	textfiles.go    encodings of the configuration, of ${file:…} and of certificates
+//	textfiles.go    encodings of the configuration and of ${file:…}
+//	filenames.go    ${file:…} where a file is meant
 //	known.go        maps by which checks find one of many tenants and routes
 //	spool.go        a route's waiting mail
 //	presets.go      well-known DNS lists

@@ -12,7 +12,7 @@ import (
 // A Module is a filter of somebody else, which runs in processes of its own.
 type Module struct {
 	Name      string               `key:"name" needs:"yes" doc:"Name in logs and metrics, and the first part of its rules' names: a-z, 0-9, - and _."`
-	Wasm      string               `key:"wasm" doc:"File with the module as WebAssembly (a WASI preview 1 command). It gets no files, no network and no environment."`
+	Wasm      string               `key:"wasm" file:"name" doc:"File with the module as WebAssembly (a WASI preview 1 command). It gets no files, no network and no environment."`
 	Command   []string             `key:"command" single:"yes" doc:"Instead of wasm: a program and its arguments. It has the rights of Sluice, and an empty environment."`
 	Settings  map[string]string    `key:"settings" doc:"Texts that the module gets at its start."`
 	Deadline  time.Duration        `key:"deadline" default:"2s" min:"1ms" doc:"How long the module may take after the end of data, including the wait for a free worker."`

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/parse/textfile"
+	"sluice/internal/parse/pemfile"
 	"sluice/policy"
 )
 
@@ -95,7 +95,7 @@ func (l *File) route(r *Route, path string) policy.Route {
 		}
 	}
 	if out.Roots = l.index().authorities[r.CA]; r.CA != "" && out.Roots == nil {
-		pem, err := textfile.ReadKey(r.CA)
+		pem, err := pemfile.Read(r.CA)
 		out.Roots = x509.NewCertPool()
 		if err != nil {
 			l.Errorf(path+".ca", "%v", err)

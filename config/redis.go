@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"sluice/internal/parse/textfile"
+	"sluice/internal/parse/pemfile"
 )
 
 func (l *File) checkRedisTLS() {
@@ -27,7 +27,7 @@ func (c *Cluster) RedisRoots() (*x509.CertPool, error) {
 		return nil, nil
 	}
 	roots := x509.NewCertPool()
-	pem, err := textfile.ReadKey(c.RedisCA)
+	pem, err := pemfile.Read(c.RedisCA)
 	if err == nil && !roots.AppendCertsFromPEM(pem) {
 		err = fmt.Errorf("%s holds no certificate", c.RedisCA)
 	}
@@ -44,7 +44,7 @@ func (c *Cluster) RedisCertificate() func() *tls.Certificate {
 	var last atomic.Pointer[tls.Certificate]
 	last.Store(new(tls.Certificate))
 	read := func() *tls.Certificate {
-		if cert, err := loadKeyPair(files.Cert, files.Key); err == nil {
+		if cert, err := pemfile.ReadPair(files.Cert, files.Key); err == nil {
 			last.Store(&cert)
 		}
 		return last.Load()

@@ -22,7 +22,8 @@ or repeated key, a wrong type and a value without its unit are errors, all repor
   ` + "`tls`" + ` of the first route, which must be in the file. Only names with a double underscore count. Lists are written with commas.
 - **Secrets**: with the suffix ` + "`_FILE`" + ` a variable names a file that holds the value; in the file, ` + "`${file:/path}`" + ` inside any
   text stands for that file's content. The last line end is cut off. Both are read again at a reload. For the text
-  ` + "`${file:`" + ` itself, write ` + "`${file::`" + `.
+  ` + "`${file:`" + ` itself, write ` + "`${file::`" + `. A secret that looks like a path gets a warning.
+- **Files**: where a setting wants a key, a certificate, a list or another file, ` + "`${file:/path}`" + ` [names that file](text-files.md#naming-a-file).
 - **No error quotes a secret.** It has ` + "`[content of PATH]`" + ` for what a file holds, ` + "`[value of NAME]`" + ` for a variable other than a short word,
   a path or a host, and ` + "`[redacted]`" + ` for a key, for the value of a secret setting and for a word that looks random. A password in a URL
   becomes ` + "`xxxxx`" + `. A password made of words that is pasted into another setting looks like any wrong value, and is quoted.

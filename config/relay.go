@@ -45,18 +45,18 @@ type RelayPorts struct {
 type SigningKey struct {
 	Domain   string `key:"domain" needs:"yes" doc:"The domain that signs. Mail from its subdomains is signed too."`
 	Selector string `key:"selector" needs:"yes" doc:"Name of the key in the DNS, before ._domainkey."`
-	Key      string `key:"key" needs:"yes" doc:"PEM file with the private key."`
+	Key      string `key:"key" needs:"yes" file:"name" doc:"PEM file with the private key."`
 }
 
 type RecipientKey struct {
 	Tenant string `key:"tenant" doc:"The tenant whose mail is encrypted. Unset: senders without a tenant."`
 	To     string `key:"to" needs:"yes" doc:"An address, or a domain for all its addresses."`
-	Key    string `key:"key" needs:"yes" doc:"File with an OpenPGP public key or an S/MIME certificate."`
+	Key    string `key:"key" needs:"yes" file:"name" doc:"File with an OpenPGP public key or an S/MIME certificate."`
 }
 
 type TenantKey struct {
 	Tenant string `key:"tenant" doc:"The tenant whose mail is opened. Unset: recipients without a tenant."`
-	Key    string `key:"key" needs:"yes" doc:"File with an OpenPGP private key."`
+	Key    string `key:"key" needs:"yes" file:"name" doc:"File with an OpenPGP private key."`
 }
 
 // Outgoing has the fields of policy.OutgoingLevel.

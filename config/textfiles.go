@@ -2,7 +2,6 @@ package config
 
 import (
 	"bytes"
-	"crypto/tls"
 	"regexp"
 	"strings"
 	"unicode"
@@ -91,17 +90,4 @@ func describeExtra(content []byte, exact string) string {
 		return "has a blank or other white space around the secret"
 	}
 	return "has an invisible character"
-}
-
-// loadKeyPair is tls.LoadX509KeyPair for files as editors save them.
-func loadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, err := textfile.ReadKey(certFile)
-	if err != nil {
-		return tls.Certificate{}, err
-	}
-	key, err := textfile.ReadKey(keyFile)
-	if err != nil {
-		return tls.Certificate{}, err
-	}
-	return tls.X509KeyPair(cert, key)
 }

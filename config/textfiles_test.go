@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
+	"sluice/internal/parse/pemfile"
 	"sluice/policy"
 )
 
@@ -155,11 +156,11 @@ func TestSavedCertificates(t *testing.T) {
 	both := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert})) + string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))
 	for name, save := range savings {
 		file := tempFile(t, save(both))
-		if got, err := loadKeyPair(file, file); err != nil || !private.Equal(got.PrivateKey) {
+		if got, err := pemfile.ReadPair(file, file); err != nil || !private.Equal(got.PrivateKey) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := loadKeyPair(os.DevNull+"/none", os.DevNull); err == nil {
+	if _, err := pemfile.ReadPair(os.DevNull+"/none", os.DevNull); err == nil {
 		t.Error("no error for a missing file")
 	}
 }

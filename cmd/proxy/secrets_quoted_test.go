@@ -290,9 +290,14 @@ func TestNoMistakeQuotesAPassword(t *testing.T) {
 func TestErrorsWithoutSecretsSayWhatToWrite(t *testing.T) {
 	file, key := filepath.Join(t.TempDir(), "key.pem"), listPlanted()[0].text
 	writeFile(t, file, key)
+	oneLine := file + ".line" // could hold a path
+	writeFile(t, oneLine, listPlanted()[0].core)
 	const dkim, want = "relay: {dkim: [{domain: y.test, selector: s, key: %q}]}", "; want the name of a file here, not its content"
+	if code, stdout, _ := command(t, withoutSecrets+fmt.Sprintf(dkim, "${file:"+file+"}"), "check-config", "-"); code != exitDone {
+		t.Errorf("${file:…} does not name the key's file: %s", stdout)
+	}
 	for _, c := range []struct{ line, variable, value, begins, ends string }{
-		{line: fmt.Sprintf(dkim, "${file:"+file+"}"), begins: "-:4:51: open [content of " + file + "]", ends: fmt.Sprintf("%s: write %q without ${file:…}", want, file)},
+		{line: fmt.Sprintf(dkim, "${file:"+oneLine+"}"), begins: "-:4:51: open [content of " + oneLine + "]", ends: fmt.Sprintf("%s: write %q without ${file:…}", want, oneLine)},
 		{line: fmt.Sprintf(dkim, key), begins: "-:4:51: open [redacted]", ends: want},
 		{fmt.Sprintf(dkim, file), "SLUICE_RELAY__DKIM__0__KEY_FILE", file, "environment SLUICE_RELAY__DKIM__0__KEY_FILE: open", want + ": leave out _FILE"},
 		{"", "SLUICE_PRIVACY__KEY_FILE", "correct horse battery", "environment SLUICE_PRIVACY__KEY_FILE: open [value of", want},

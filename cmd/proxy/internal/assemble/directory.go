@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"sluice/config"
-	"sluice/internal/parse/textfile"
+	"sluice/internal/parse/pemfile"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/mailboxes"
 )
@@ -38,7 +38,7 @@ func (l *Loaded) addDirectory(tenant string, d *config.Directory, path string) {
 		Filter: c.Filter, Admins: c.Admins, Helpdesk: c.Helpdesk, Addresses: c.Addresses, Every: config.FormatDuration(c.Every),
 	}
 	if c.CA != "" {
-		pem, err := textfile.Read(c.CA, textfile.MaxKey)
+		pem, err := pemfile.ReadExact(c.CA)
 		if err != nil {
 			l.Errorf(path+".ca", "%v", err)
 		} else {

@@ -21,7 +21,7 @@ import (
 	"sluice/filter/reputation"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/sender"
-	"sluice/internal/parse/textfile"
+	"sluice/internal/parse/pemfile"
 	"sluice/policy"
 	"sluice/reports"
 	"sluice/stream/mime"
@@ -213,7 +213,7 @@ func (l *Loaded) antivirusSettings() antivirus.Settings {
 			e.Profile = c.Profile
 		}
 		if c.CA != "" {
-			pem, _ := textfile.ReadKey(c.CA) // checkAntivirus reports the error
+			pem, _ := pemfile.Read(c.CA) // checkAntivirus reports the error
 			e.CA = string(pem)
 		}
 		s.Engines = append(s.Engines, e)
@@ -231,7 +231,7 @@ func (l *Loaded) checkAntivirus() {
 				config.FormatDuration(e.Deadline), antivirus.Margin, config.FormatDuration(l.Timeouts.Scan))
 		}
 		if e.CA != "" {
-			if _, err := textfile.ReadKey(e.CA); err != nil {
+			if _, err := pemfile.Read(e.CA); err != nil {
 				l.Errorf(path+".ca", "%v", err)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"sluice/config"
-	"sluice/internal/parse/textfile"
+	"sluice/internal/parse/pemfile"
 	"sluice/internal/tenant/oidc"
 	"sluice/policy"
 )
@@ -82,7 +82,7 @@ func (l *Loaded) addIssuer(tenant string, c *config.OIDC, path string) {
 		s.Required = required
 	}
 	if c.CA != "" {
-		if pem, err := textfile.Read(c.CA, textfile.MaxKey); err != nil {
+		if pem, err := pemfile.ReadExact(c.CA); err != nil {
 			l.Errorf(path+".ca", "%v", err)
 		} else {
 			s.CA = cmp.Or(string(pem), "\n") // an empty file must not mean the system's

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"sluice/config"
-	"sluice/internal/parse/textfile"
+	"sluice/internal/parse/pemfile"
 	"sluice/store"
 )
 
@@ -17,7 +17,7 @@ func OpenStore(c *config.Store) (store.Store, error) {
 		AccessKey: string(c.AccessKey), SecretKey: string(c.SecretKey), Role: c.Credentials == "role", Addressing: c.Addressing,
 	}
 	if c.CA != "" {
-		pem, err := textfile.ReadKey(c.CA)
+		pem, err := pemfile.Read(c.CA)
 		if err != nil {
 			return nil, fmt.Errorf("ca: %w", err)
 		}
