@@ -14,7 +14,7 @@ import (
 // certificate loads certificate f. It returns nil if f is not set, or if it reported an error.
 func (l *File) certificate(f Certificate, path string) *tls.Certificate {
 	switch {
-	case f == Certificate{}:
+	case f == Certificate{}, f.ACME:
 		return nil
 	case f.Cert == "" || f.Key == "":
 		if !l.faulty[path] {
@@ -35,11 +35,11 @@ func (l *File) certificate(f Certificate, path string) *tls.Certificate {
 
 // files returns all certificates of a listener. The first may be empty.
 func (c *ListenerTLS) files() []Certificate {
-	return append([]Certificate{{c.Cert, c.Key}}, c.Certs...)
+	return append([]Certificate{{Cert: c.Cert, Key: c.Key, ACME: c.ACME}}, c.Certs...)
 }
 
 // Offered reports whether senders can use TLS.
-func (c *ListenerTLS) Offered() bool { return c.Cert != "" || len(c.Certs) > 0 }
+func (c *ListenerTLS) Offered() bool { return c.Cert != "" || len(c.Certs) > 0 || c.ACME }
 
 func (l *File) listenerCertificates(c *Listener, path string) (certs []tls.Certificate) {
 	if !c.TLS.Offered() && c.TLS.Key == "" && c.TLS.Implicit {

@@ -29,6 +29,7 @@ func (l *File) check() {
 	l.checkReports()
 	l.checkConsole()
 	l.checkStores()
+	l.checkACME()
 	l.checkVault()
 	l.checkModules()
 	l.checkProvision()

@@ -20,6 +20,8 @@ import (
 //	folder   a URL may also be that of a folder
 //	file     the value may name a file, also as ${file:PATH} (filenames.go)
 //	needs    the setting is required
+//	unless   but not if the section has this key
+//	only     the setting exists only in the section with this path
 //	restart  "yes": a change needs a restart; "on": only turning it on or off does
 //	alone    its value can be written in place of the map that contains it
 //	single   one item can be written without brackets
@@ -31,6 +33,8 @@ type Config struct {
 	Admin     Admin      `key:"admin" doc:"HTTP for probes, metrics and commands."`
 	Routes    []Route    `key:"routes" needs:"yes" doc:"Which servers take the mail of which recipient domains."`
 	Relay     Relay      `key:"relay" doc:"Outgoing mail: who may send it, and which way it takes. See howto/outgoing.md."`
+
+	ACME acmeSettings `key:"acme" doc:"A certificate that Sluice orders and renews by itself, for listeners and the console. It needs stores. See operate/certificates.md."`
 
 	Brand Brand `key:"brand" doc:"Name, logo and colour of pages and mails. See howto/brand.md."`
 	OIDC  OIDC  `key:"oidc" doc:"Single sign-on to the console, for domains without a tenant and for operators. See howto/single-sign-on.md."`
@@ -239,11 +243,13 @@ type ListenerTLS struct {
 	Key      string        `key:"key" file:"name" doc:"PEM file with the private key."`
 	Certs    []Certificate `key:"certs" doc:"Further certificates, chosen by the name that a sender asks for (SNI)."`
 	Implicit bool          `key:"implicit" default:"false" restart:"yes" doc:"Start TLS before the greeting, as on port 465."`
+	ACME     bool          `key:"acme" default:"false" doc:"Use the certificate of the section acme instead of cert and key."`
 }
 
 type Certificate struct {
-	Cert string `key:"cert" needs:"yes" file:"name" doc:"PEM file with the certificate and its chain."`
-	Key  string `key:"key" needs:"yes" file:"name" doc:"PEM file with the private key."`
+	Cert string `key:"cert" needs:"yes" unless:"acme" file:"name" doc:"PEM file with the certificate and its chain."`
+	Key  string `key:"key" needs:"yes" unless:"acme" file:"name" doc:"PEM file with the private key."`
+	ACME bool   `key:"acme" only:"console.tls" default:"false" doc:"Use the certificate of the section acme; then leave out cert and key."`
 }
 
 type Admin struct {

@@ -37,8 +37,12 @@ type field struct {
 	needed bool              // it has the tag needs
 	alone  bool              // it has the tag alone
 	hashed bool              // it is in hashedDefaults
+	only   string            // its tag only
 	brief  reflect.StructTag // Tag without doc, which makes each look-up slow
 }
+
+// isIn reports whether the section at path, whose type has the field, takes it.
+func (f *field) isIn(path string) bool { return f.only == "" || f.only == path }
 
 // perType returns f(t), which it computes once and keeps in results.
 func perType[T any](results *sync.Map, t reflect.Type, f func(reflect.Type) T) T {
@@ -70,7 +74,7 @@ func listFields(t reflect.Type) []field {
 		if !f.Anonymous {
 			key := f.Tag.Get("key")
 			fs = append(fs, field{
-				StructField: f, key: key, needed: f.Tag.Get("needs") != "", alone: f.Tag.Get("alone") != "",
+				StructField: f, key: key, needed: f.Tag.Get("needs") != "", alone: f.Tag.Get("alone") != "", only: f.Tag.Get("only"),
 				hashed: strings.Contains(hashedDefaults[t.Name()], " "+key+" "),
 				brief:  reflect.StructTag(strings.Replace(string(f.Tag), " doc:"+strconv.Quote(f.Tag.Get("doc")), "", 1)),
 			})
@@ -260,7 +264,8 @@ func (d *decoder) section(n *node, v reflect.Value, path string) {
 		if !f.needed {
 			continue
 		}
-		if _, ok := seen[f.key]; !ok && path != "" && !d.faulty[join(path, f.key)] {
+		_, waived := seen[f.brief.Get("unless")]
+		if _, ok := seen[f.key]; !ok && !waived && path != "" && !d.faulty[join(path, f.key)] {
 			d.problems.errorf(n.at, "key %q is missing", f.key)
 		}
 	}
@@ -270,9 +275,13 @@ func (d *decoder) section(n *node, v reflect.Value, path string) {
 func (d *decoder) find(t reflect.Type, path, key string) (f field, problem string) {
 	fields := fieldsOf(t)
 	for i := range fields {
-		if fields[i].key == key {
-			return fields[i], ""
+		if fields[i].key != key {
+			continue
 		}
+		if !fields[i].isIn(path) {
+			return f, fmt.Sprintf("key %q is not for this section", key)
+		}
+		return fields[i], ""
 	}
 	known := keysOf(t)
 	if meant := nearestOf(key, known); meant != "" {

@@ -19,6 +19,7 @@
 //	policy.go       the policy that the settings make; lists.go: lists of senders
 //	listfiles.go    files of senders and of brands, and the addresses of protected names
 //	textfiles.go    encodings of the configuration and of ${file:…}
+//	acme.go         the section acme
 //	filenames.go    ${file:…} where a file is meant
 //	known.go        maps by which checks find one of many tenants and routes
 //	spool.go        a route's waiting mail

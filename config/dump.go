@@ -59,7 +59,7 @@ func (p printer) keys(v reflect.Value, path string) string {
 		}
 		f := fields[i]
 		start := out.Len()
-		if at := join(path, f.key); p.omit == nil || !p.omit(v, f, at) {
+		if at := join(path, f.key); f.isIn(path) && (p.omit == nil || !p.omit(v, f, at)) {
 			p.key(&out, f.key, v.FieldByIndex(f.Index), at)
 		}
 		if usual {
@@ -86,7 +86,8 @@ func (p printer) value(v reflect.Value, path string) string {
 	switch {
 	case !set && (!p.all || whole), v.Kind() == reflect.Pointer && v.IsNil():
 		return ""
-	case v.Type() == reflect.TypeFor[OIDC]() && !p.HasOIDC(path), v.Type() == reflect.TypeFor[LDAP]() && !p.HasLDAP(path):
+	case v.Type() == reflect.TypeFor[OIDC]() && !p.HasOIDC(path), v.Type() == reflect.TypeFor[LDAP]() && !p.HasLDAP(path),
+		v.Type() == reflect.TypeFor[acmeSettings]() && !p.hasACME():
 		return "" // their defaults alone would turn them on
 	case isSection(v.Type()):
 		if keys := p.keys(v, path); keys != "" {

@@ -45,9 +45,9 @@ type File struct {
 	// Policy is made of Settings. It is nil if Settings have errors.
 	Policy   *policy.Snapshot
 	Settings policy.Settings
-	// Certificates has the certificates of each listener, in the order of Listeners.
+	// Certificates has the certificates of each listener, in the order of Listeners, without that of acme.
 	Certificates [][]tls.Certificate
-	// ConsoleCertificate is nil if console.tls is not set.
+	// ConsoleCertificate is nil if console.tls names no files.
 	ConsoleCertificate *tls.Certificate
 
 	name    string

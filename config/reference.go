@@ -28,7 +28,7 @@ or repeated key, a wrong type and a value without its unit are errors, all repor
   a path or a host, and ` + "`[redacted]`" + ` for a key, for the value of a secret setting and for a word that looks random. A password in a URL
   becomes ` + "`xxxxx`" + `. A password made of words that is pasted into another setting looks like any wrong value, and is quoted.
 - **Reload**: SIGHUP, ` + "`sluice reload`" + ` or POST /-/reload. A restart or a hand-over (SIGUSR2) is needed to turn a listener's or the console's
-  TLS on or off, to add or remove listeners, and for %s.
+  TLS or ` + "`acme`" + ` on or off, to add or remove listeners, and for %s.
 `
 
 // Reference returns the text of docs/reference/config.md.
@@ -77,6 +77,9 @@ func referenceTable(out *strings.Builder, t reflect.Type, path string) {
 	out.WriteString("| key | type | default | environment | meaning |\n|---|---|---|---|---|\n")
 	var shared []string
 	for _, f := range fieldsOf(t) {
+		if !f.isIn(path) {
+			continue
+		}
 		if f.shared && path != "" {
 			shared = append(shared, "`"+f.key+"`")
 			continue
@@ -155,7 +158,7 @@ func eachKey(visit func(section string, f field)) {
 	var walk func(t reflect.Type, path string)
 	walk = func(t reflect.Type, path string) {
 		for _, f := range fieldsOf(t) {
-			if f.shared && path != "" {
+			if f.shared && path != "" || !f.isIn(path) {
 				continue
 			}
 			visit(path, f)

@@ -30,6 +30,9 @@ func (l *File) checkSockets() {
 	}
 	check("admin", l.Admin.Address, "admin.address")
 	check("the console", l.Console.Address, "console.address")
+	if l.hasACME() {
+		check("acme", l.ACME.Address, "acme.address")
+	}
 	if len(l.Cluster.Peers) > 0 {
 		check("the cluster", l.Cluster.Address, "cluster.address")
 		check("the cluster", nextPort(l.Cluster.Address), "cluster.address")

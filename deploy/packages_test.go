@@ -82,7 +82,7 @@ func TestPackageScripts(t *testing.T) {
 			if err := main.Wait(); err == nil || err.Error() != "signal: user defined signal 2" {
 				t.Errorf("upgrade: the program got %v", err)
 			}
-			if told, want := run(c.remove), "disable sluice.socket sluice.service; stop sluice.socket sluice.service; "; told != want {
+			if told, want := run(c.remove), "disable sluice.socket sluice-acme.socket sluice-console.socket sluice.service; stop sluice.socket sluice.service; "; told != want {
 				t.Errorf("removal: %q, want %q", told, want)
 			}
 		})

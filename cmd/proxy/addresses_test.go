@@ -112,6 +112,13 @@ var addressKeys = map[string]func(*international){
 		s.wantInLast("<filter@xn--bcher-kva.test>")
 	},
 
+	"acmeSettings.Contact": func(s *international) {
+		file := acmeConfig(s.t, withACME, "", `agree: true, key: "`+makeTLSKey(s.t, "--ecdsa")+`", contact: `+s.spell("it@bücher.test"))
+		if got := mustLoad(s.t, config.Source{File: "-", Stdin: strings.NewReader(file)}).Order.Contact; !strings.HasSuffix(got, "@xn--bcher-kva.test") {
+			s.t.Errorf("the authority gets %s", got)
+		}
+	},
+
 	"SigningKey.Domain": func(s *international) { s.wantOutgoing("bob@grün.test", "d=xn--bcher-kva.test") },
 	"RecipientKey.To": func(s *international) {
 		s.wantOutgoing("pat@grün.test", "multipart/encrypted")

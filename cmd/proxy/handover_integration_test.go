@@ -17,7 +17,9 @@ func TestUnitFiles(t *testing.T) {
 	t.Parallel()
 	analyze := smtptest.NeedPeer(t, "systemd-analyze")
 	dir := t.TempDir()
-	for _, name := range []string{"sluice.socket", "sluice.service"} {
+	verify := []string{"verify", "--man=no"}
+	for _, name := range []string{"sluice.socket", "sluice-acme.socket", "sluice-console.socket", "sluice.service"} {
+		verify = append(verify, filepath.Join(dir, name))
 		text, err := os.ReadFile("../../deploy/systemd/" + name)
 		if err != nil {
 			t.Fatal(err)
@@ -30,7 +32,7 @@ func TestUnitFiles(t *testing.T) {
 	}
 	writeFile(t, filepath.Join(dir, "sluice.service.d", "state.conf"), page(t, "../../deploy/systemd/state.conf"))
 	writeFile(t, filepath.Join(dir, "sluice.service.d", "wasm.conf"), page(t, "../../deploy/systemd/wasm.conf"))
-	out, err := exec.Command(analyze, "verify", "--man=no", filepath.Join(dir, "sluice.socket"), filepath.Join(dir, "sluice.service")).CombinedOutput()
+	out, err := exec.Command(analyze, verify...).CombinedOutput()
 	if err != nil || len(out) > 0 {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -56,6 +56,7 @@ type commands struct {
 		Build feedBuildCommand `cmd:"" help:"Make a feed of messages in files."`
 	} `cmd:"" help:"Tell others which spam there is, by fingerprints."`
 	DKIM   dkimCommands  `cmd:"" name:"dkim" help:"Make keys that sign outgoing mail, and their DNS records."`
+	TLS    tlsCommands   `cmd:"" name:"tls" help:"Make the key of a certificate, and its DNS records."`
 	Reload reloadCommand `cmd:"" help:"Make the running process read its configuration again."`
 	List   struct {
 		Add    listAddCommand    `cmd:"" help:"Block or allow a sender for a while, on all pods."`

@@ -293,7 +293,7 @@ func TestErrorsWithoutSecretsSayWhatToWrite(t *testing.T) {
 	oneLine := file + ".line" // could hold a path
 	writeFile(t, oneLine, listPlanted()[0].core)
 	const dkim, want = "relay: {dkim: [{domain: y.test, selector: s, key: %q}]}", "; want the name of a file here, not its content"
-	if code, stdout, _ := command(t, withoutSecrets+fmt.Sprintf(dkim, "${file:"+file+"}"), "check-config", "-"); code != exitDone {
+	if code, stdout, _ := command(t, withoutSecrets+fmt.Sprintf(dkim, "${file:"+makeTLSKey(t)+"}"), "check-config", "-"); code != exitDone {
 		t.Errorf("${file:…} does not name the key's file: %s", stdout)
 	}
 	for _, c := range []struct{ line, variable, value, begins, ends string }{

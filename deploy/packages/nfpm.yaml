@@ -21,6 +21,8 @@ contents:
   - {src: packages/sluice.yaml, dst: /etc/sluice/sluice.yaml, type: config|noreplace}
   - {src: systemd/sluice.service, dst: /usr/lib/systemd/system/sluice.service}
   - {src: systemd/sluice.socket, dst: /usr/lib/systemd/system/sluice.socket}
+  - {src: systemd/sluice-acme.socket, dst: /usr/lib/systemd/system/sluice-acme.socket}
+  - {src: systemd/sluice-console.socket, dst: /usr/lib/systemd/system/sluice-console.socket}
   - {src: ../LICENSE, dst: /usr/share/doc/sluice/copyright}
   - {src: ../UPGRADING.md, dst: /usr/share/doc/sluice/UPGRADING.md}
   - {src: sluice.yaml, dst: /usr/share/doc/sluice/examples/sluice.yaml}

@@ -49,6 +49,8 @@ const (
 
 	StatusCall = 56 // cmd/proxy: a pod's part of the status page
 
+	CertificateCall = 60 // internal/cluster/acme: which certificate a pod wants, and whether it orders
+
 	CountsCall = 72 // internal/filter/abuse: counts of outgoing mail
 
 	TallyCall     = 88 // internal/stats: a pod's counts for the overview and for billing

@@ -19,6 +19,7 @@ var resealed = []struct{ prefix, purpose string }{
 	{"checkpoint/", "settings"},
 	{"state/", "settings"},
 	{"registers/1/", "kept"},
+	{"certificates/1/", "certificates"},
 	{"tables/1/", "kept"},
 	{"counts/", ""},
 	{"told/1/", "told"},

@@ -22,7 +22,7 @@ func (c *Loaded) ConsoleURL() string {
 		host = "localhost"
 	}
 	scheme := "http"
-	if c.Console.TLS.Cert != "" {
+	if c.Console.TLS.Cert != "" || c.Console.TLS.ACME {
 		scheme = "https"
 	}
 	return scheme + "://" + net.JoinHostPort(host, port)
@@ -38,7 +38,10 @@ func (c *Loaded) refusalURL() string {
 
 // ConsoleSender returns the From address of Sluice's own mail. It has A-labels, which every server takes.
 func (c *Loaded) ConsoleSender() string {
-	address := cmp.Or(c.Console.Sender, "filter@"+string(c.Hostname))
+	return withALabels(cmp.Or(c.Console.Sender, "filter@"+string(c.Hostname)))
+}
+
+func withALabels(address string) string {
 	at := strings.LastIndexByte(address, '@') + 1
 	return address[:at] + dnsname.Fold(address[at:])
 }

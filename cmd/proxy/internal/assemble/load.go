@@ -15,6 +15,7 @@ import (
 	"sluice/filter/reputation"
 	"sluice/filter/sites"
 	"sluice/fingerprint"
+	"sluice/internal/cluster/acme"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/linklist"
 	"sluice/internal/filter/plugin"
@@ -34,6 +35,7 @@ type Loaded struct {
 	// BuildWarnings are about what only running modules can tell. Build sets them, even if it fails.
 	BuildWarnings config.Problems
 
+	Order       *acme.Settings         // of the section acme; nil: there is none
 	Keyring     *signing.Keyring       // of relay.dkim
 	Issuers     map[string]oidc.Source // by tenant
 	Ciphers     *Ciphers
@@ -73,6 +75,7 @@ func (l *Loaded) check() {
 		l.ReadEntries(b.Add, l.Sites, "sites")
 		l.KnownSites = b.List()
 	}
+	l.checkACME()
 	l.checkSocketNames()
 	l.checkCluster()
 	l.checkStores()

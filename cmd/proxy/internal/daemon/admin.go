@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"sluice/cmd/proxy/internal/assemble"
 )
 
 // A webServer serves HTTP on all sockets with one name.
@@ -38,11 +40,14 @@ func (p *Proxy) serveWeb(name string, handler http.Handler, level slog.Level) *w
 		IdleTimeout: webIdle, MaxHeaderBytes: webHeader, ErrorLog: slog.NewLogLogger(p.log.Handler(), level),
 	}}
 	for _, socket := range p.sockets {
-		if socket.Name != name {
+		if socket.Name != name || !p.site.Config().IsWebSocket(name) {
 			continue
 		}
 		var l net.Listener = socket
 		if certificate := p.certificates.tls[name]; certificate != nil {
+			if p.site.Config().Console.TLS.ACME && name == assemble.ConsoleSocket {
+				l = heldListener{l, p.certificates.looked}
+			}
 			l = tls.NewListener(l, certificate.Get())
 		}
 		s.running.Go(func() { _ = s.http.Serve(l) })

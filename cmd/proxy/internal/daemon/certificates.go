@@ -16,6 +16,7 @@ import (
 	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/config"
+	"sluice/internal/cluster/acme"
 )
 
 var certificateFailures = metrics.NewCounter("sluice_tls_cert_reload_failures_total")
@@ -33,6 +34,9 @@ type certificates struct {
 	tls   map[string]*process.ListenerTLS // by socket's name
 	marks map[string]config.FileMark      // guarded by Proxy.reloading
 	bad   atomic.Pointer[string]          // why changed certificates are not in force; nil: they are
+
+	manager *acme.Manager // nil without the section acme
+	looked  chan struct{} // closed when it has asked the stores
 }
 
 func (p *Proxy) openCertificates(conf site.Config) (service, error) {
@@ -40,7 +44,7 @@ func (p *Proxy) openCertificates(conf site.Config) (service, error) {
 	for _, c := range conf.Listeners {
 		p.certificates.tls[c.Name] = process.NewListenerTLS()
 	}
-	if conf.Console.TLS.Cert != "" {
+	if conf.Console.TLS != (config.Certificate{}) {
 		p.certificates.tls[assemble.ConsoleSocket] = process.NewListenerTLS()
 	}
 	return service{
@@ -53,15 +57,31 @@ func (p *Proxy) openCertificates(conf site.Config) (service, error) {
 
 // replace replaces the certificates of all listeners.
 func (c *certificates) replace(next *site.State) {
-	conf := next.Config
+	c.offer(next.Config)
+	c.marks = next.Config.CertificateMarks()
+	c.bad.Store(nil)
+}
+
+// offer gives each socket its certificates. The caller holds Proxy.reloading, or nothing runs yet.
+func (c *certificates) offer(conf site.Config) {
+	ordered := c.ordered()
 	for i, l := range conf.Listeners {
-		c.tls[l.Name].Set(conf.Certificates[i])
+		c.tls[l.Name].Set(conf.ListCertificates(i, ordered))
 	}
-	if own := c.tls[assemble.ConsoleSocket]; own != nil && conf.ConsoleCertificate != nil {
+	switch own := c.tls[assemble.ConsoleSocket]; {
+	case conf.Console.TLS.ACME:
+		own.Set([]tls.Certificate{ordered})
+	case own != nil && conf.ConsoleCertificate != nil:
 		own.Set([]tls.Certificate{*conf.ConsoleCertificate})
 	}
-	c.marks = conf.CertificateMarks()
-	c.bad.Store(nil)
+}
+
+// ordered returns the certificate of the section acme, or a zero one.
+func (c *certificates) ordered() tls.Certificate {
+	if c.manager == nil {
+		return tls.Certificate{}
+	}
+	return c.manager.State().Certificate
 }
 
 // refreshCertificates loads all certificates again if a file has changed. On an error the old ones stay, and

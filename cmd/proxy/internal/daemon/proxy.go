@@ -132,7 +132,7 @@ func (p *Proxy) Console() *console.Console { return p.console }
 // Quarantine returns the desk for held mail.
 func (p *Proxy) Quarantine() *quarantine.Desk { return p.held }
 
-// listSockets returns the sockets that all listeners, admin and the console need.
+// listSockets returns the sockets that all listeners, admin, the console and acme need.
 func listSockets(l site.Config) []process.Socket {
 	wanted := make([]process.Socket, 0, len(l.Listeners)+1)
 	for _, c := range l.Listeners {
@@ -143,6 +143,9 @@ func listSockets(l site.Config) []process.Socket {
 	}
 	if l.Console.Address != "" {
 		wanted = append(wanted, process.Socket{Name: assemble.ConsoleSocket, Address: string(l.Console.Address)})
+	}
+	if l.Order != nil {
+		wanted = append(wanted, process.Socket{Name: assemble.ACMESocket, Address: string(l.ACME.Address)})
 	}
 	return wanted
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"os"
 	"os/signal"
 	"strings"
@@ -50,6 +51,7 @@ func (p *Proxy) Serve(ctx context.Context) error {
 	failed := make(chan error, len(listeners)+1) // one for each sender
 	admin := p.serveWeb(assemble.AdminSocket, p.adminHandler(), slog.LevelWarn)
 	people := p.serveWeb(assemble.ConsoleSocket, p.console, slog.LevelDebug)
+	challenges := p.serveWeb(assemble.ACMESocket, http.HandlerFunc(p.serveChallenge), slog.LevelDebug)
 	entered := make(chan struct{})
 	running.Go(func() {
 		defer close(entered)
@@ -70,6 +72,7 @@ func (p *Proxy) Serve(ctx context.Context) error {
 	}
 	admin.stop()
 	people.stop()
+	challenges.stop()
 	process.CloseSockets(p.sockets)
 	stopBackground()
 	running.Wait()
@@ -86,6 +89,10 @@ func (p *Proxy) announce() {
 		}
 		if s.Name == assemble.AdminSocket {
 			p.log.Info("admin: /livez /readyz /metrics", "address", s.Addr().String())
+			continue
+		}
+		if p.site.Config().IsWebSocket(s.Name) {
+			p.log.Info("answering the challenges of ACME", "address", s.Addr().String())
 			continue
 		}
 		p.log.Info("listening", "name", s.Name, "address", s.Addr().String(), "certificates", p.certificates.tls[s.Name].Count())
@@ -228,7 +235,7 @@ func (p *Proxy) cut() error {
 func (p *Proxy) mailSockets() []*process.Socket {
 	var out []*process.Socket
 	for _, s := range p.sockets {
-		if s.Name != assemble.AdminSocket && s.Name != assemble.ConsoleSocket {
+		if !p.site.Config().IsWebSocket(s.Name) {
 			out = append(out, s)
 		}
 	}

@@ -23,13 +23,14 @@ type row struct {
 // table has the services in the order in which they are opened, started, reloaded and shown. They stop backwards.
 var table = []row{
 	{"name servers", (*Proxy).openResolver},
-	{"certificates", (*Proxy).openCertificates},
 	{"modules", (*Proxy).openModules},
 	// Services below it can still reach the other pods while they stop.
 	{"cluster", (*Proxy).openPod},
 	{"log", (*Proxy).openRecords},
 	{"sessions", (*Proxy).openSessions},
 	{"stores", (*Proxy).openStores},
+	{"acme", (*Proxy).openACME},
+	{"certificates", (*Proxy).openCertificates},
 	{"resealing", (*Proxy).openResealing},
 	{"settings", (*Proxy).openSettings},
 	{"trail", (*Proxy).openTrail},

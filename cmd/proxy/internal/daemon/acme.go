@@ -1,0 +1,91 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/cmd/proxy/internal/site"
+	"sluice/internal/cluster/acme"
+)
+
+var errNoChainYet = errors.New("the certificate is read from the stores")
+
+// openACME sets the certificates' manager, if the section acme is there. The row of certificates must be below it.
+func (p *Proxy) openACME(conf site.Config) (service, error) {
+	if conf.Order == nil {
+		return service{}, nil
+	}
+	c := &p.certificates
+	c.looked = make(chan struct{})
+	c.manager = &acme.Manager{Stores: p.stores, Keys: p.keys, Pods: p.pod.Peer, Log: p.log, Now: p.clock.Machine, Changed: func() {
+		p.reloading.Lock()
+		defer p.reloading.Unlock()
+		c.offer(p.site.Config())
+	}}
+	return service{
+		apply: func(next *site.State) { c.manager.Configure(next.Config.Order) },
+		run:   func(ctx context.Context) { c.manager.Run(ctx, c.looked, p.serving) },
+		ready: func() error {
+			select {
+			case <-c.looked:
+				return nil
+			default:
+				return errNoChainYet
+			}
+		},
+		report: func(_ context.Context, r *report) { reportACME(c.manager.State(), p.clock.Machine(), r) },
+		gauges: func(w io.Writer) {
+			end := 0.0 // so that the alerts of an expiring certificate also tell of a missing one
+			if s := c.manager.State(); s.Issued {
+				end = float64(s.Certificate.Leaf.NotAfter.Unix())
+			}
+			metrics.WriteGaugeFloat64(w, `sluice_tls_cert_expiry_timestamp_seconds{name="acme"}`, end)
+		},
+	}, nil
+}
+
+func reportACME(s acme.State, now time.Time, r *report) {
+	end := s.Certificate.Leaf.NotAfter
+	switch {
+	case !s.Issued:
+		r.say(true, "Mail flows, but browsers and senders that follow MTA-STS refuse it. An order takes up to 2 minutes.",
+			"There is no certificate from the authority yet; a self-signed one is used")
+	case s.Due && end.Sub(now) < certificateWarning:
+		r.say(now.Before(end), "Sluice goes on trying to renew it.", "The certificate from the authority ends on %s", end.Format(time.DateOnly))
+	}
+	if s.Failure != nil {
+		r.say(true, "Port 80 of each name in the certificate must lead to acme.address. The next attempt is on "+
+			s.Retry.UTC().Format("2 January at 15:04 UTC")+"; \"sluice reload\" brings it forward, unless the authority has asked for the pause.",
+			"The order of a certificate has failed: %s", strings.TrimSuffix(s.Failure.Error(), "."))
+	}
+	if s.Due && s.Unread != nil {
+		r.say(true, "Mend the stores. They may have one already.", "No certificate is ordered, as no store answers")
+	}
+	if s.Unwritten != nil {
+		r.say(true, "Mend the stores before a restart, which would order again.", "The certificate is in use, but no store has taken it yet")
+	}
+}
+
+// serveChallenge answers at acme.address.
+func (p *Proxy) serveChallenge(w http.ResponseWriter, r *http.Request) {
+	conf := p.site.Config()
+	conf.Order.Challenges(strings.TrimSuffix(string(conf.Console.URL), "/")).ServeHTTP(w, r)
+}
+
+// A heldListener accepts nothing until open is closed. So no browser gets the self-signed certificate at a restart.
+type heldListener struct {
+	net.Listener
+	open <-chan struct{}
+}
+
+func (l heldListener) Accept() (net.Conn, error) {
+	<-l.open
+	return l.Listener.Accept()
+}
