@@ -21,7 +21,7 @@ const maxAccessed = 100
 func (c *Console) recordAccess(q *call, mailbox, kind, name string) error {
 	name = cmp.Or(wire.OneLine(name, maxAccessed), "?") // the words may all be invisible
 	recorded := func(r settings.Record) bool { return r.Who == q.who.name && (r.Name == name || r.Value == name) }
-	if c.owns(q.who, mailbox) || slices.ContainsFunc(c.Book.Of(mailbox, kind), recorded) {
+	if c.isOwn(q.who, mailbox) || slices.ContainsFunc(c.Book.Of(mailbox, kind), recorded) {
 		c.logAccess(q, mailbox, kind, name)
 		return nil
 	}
@@ -33,6 +33,11 @@ func (c *Console) recordAccess(q *call, mailbox, kind, name string) error {
 	}
 	c.logAccess(q, mailbox, kind, name)
 	return nil
+}
+
+// isOwn reports whether the mail that is filed under an address is that of p. Under an alias of his it is another's.
+func (c *Console) isOwn(p *person, address string) bool {
+	return c.owns(p, address) && c.Site.Mailbox(address) == address
 }
 
 var errNotRecorded = &failure{

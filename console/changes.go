@@ -61,7 +61,10 @@ func (c *Console) sees(p *person) func(owner string) bool {
 	if p.all && c.site.Provisions() {
 		return nil // also those of tenants and domains that were removed
 	}
-	return func(owner string) bool { return c.over(p, owner) != nobody }
+	return func(owner string) bool {
+		r := c.over(p, owner)
+		return r > user || r == user && (owner == p.mailbox || c.site.TenureOf(owner).Lent == 0) // the past of an alias is not his
+	}
 }
 
 // mayUndo reports whether to show p a button that undoes a change. save may still refuse its value.

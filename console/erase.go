@@ -1,21 +1,32 @@
 package console
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/vault"
+	"sluice/internal/vault/vaultaccess"
 )
 
-// An erasure is the page that erases a person's stored mail, and its result.
+// An erasure is the page that erases a person's stored mail or passes it on, and its result.
 type erasure struct {
 	vault.Erased
 	Remains string `json:"remains"` // what erasing does not reach
 
-	Mailbox string   `json:"-"`
-	Done    bool     `json:"-"`
-	Wrong   *failure `json:"-"`
+	Mailbox string              `json:"-"`
+	Shared  bool                `json:"-"` // several people have had it, so the visitor has to say whom he means
+	Former  bool                `json:"-"` // he means those before the present one
+	Lent    bool                `json:"-"` // the address leads to another mailbox
+	Done    bool                `json:"-"`
+	Passed  *vaultaccess.Passed `json:"-"`
+	To      string              `json:"-"`
+	Wrong   *failure            `json:"-"`
 }
+
+// Values of the parameter holder.
+const presentHolder, formerHolder = "present", "former"
 
 const sayRemains = "The record of each message, with its sender and recipients, stays for as long as tracking.keep says. " +
 	"A bucket with versioning keeps old objects until its own rules remove them. " +
@@ -24,41 +35,109 @@ const sayRemains = "The record of each message, with its sender and recipients, 
 // Entries are filed under hashes of their key, so without it nobody can tell whose they are.
 const sayKeyMissing = "A key is missing from vault.key, and mail that it has sealed is not erased. If the operator adds it again, erase once more. "
 
-// askErasure shows what erasing does. Only admins and operators may erase.
-func (c *Console) askErasure(q *call) (any, error) {
+// whose returns the person whose stored mail a request names, if the visitor is her admin. An alias or a further address
+// stands for the mail that is filed under it, and never for that of the mailbox to which it leads.
+func (c *Console) whose(q *call) (p vaultaccess.Person, err error) {
 	if err := c.needVault(); err != nil {
-		return nil, err
+		return p, err
 	}
-	mailbox, err := c.owner(q.who, q.PathValue("mailbox"))
+	address, err := mailaddr.Normal(q.PathValue("mailbox"))
+	if mailbox := c.recordOwner(address); !slices.Contains(c.Site.Addresses(mailbox), address) {
+		address = mailbox // a + form
+	}
+	_, ours := c.tenantOf(address)
+	holder := cmp.Or(q.form("holder"), q.URL.Query().Get("holder"))
 	switch {
-	case err != nil || !isMailbox(mailbox):
-		return nil, errNotFound
-	case c.over(q.who, mailbox) < admin:
-		return nil, errForbidden
+	case err != nil || !isMailbox(address) || c.over(q.who, address) == nobody && (!q.who.all || holder != formerHolder):
+		return p, errNotFound
+	case ours && c.over(q.who, address) < admin:
+		return p, errForbidden
+	case holder != "" && holder != presentHolder && holder != formerHolder:
+		return p, badInput("holder", "This must be present or former.")
 	}
-	page := &erasure{Mailbox: mailbox, Remains: sayRemains}
-	if c.heldFor(q.who).lacksKey() {
-		page.Remains = sayKeyMissing + page.Remains
+	p = vaultaccess.Person{Names: names{c}, Address: address, Present: holder != formerHolder, Former: holder != presentHolder}
+	if p.Strays = q.who.all && !p.Present; c.recordOwner(address) == address {
+		p.Addresses = c.Site.Addresses(address)
 	}
-	return page, nil
+	return p, nil
 }
 
-// erase removes all held mail and all copies of a mailbox. On the page its address has to be typed again.
-func (c *Console) erase(q *call) (any, error) {
-	asked, err := c.askErasure(q)
+var errWhichHolder = conflict("holder", "Another person has had this address before. Say whose mail you mean: holder is present or former.")
+
+// askErasure shows what erasing does. Only admins and operators may erase.
+func (c *Console) askErasure(q *call) (any, error) {
+	p, err := c.whose(q)
 	if err != nil {
 		return nil, err
 	}
-	page := asked.(*erasure)
-	if !q.json && mailaddr.Fold(q.form("address")) != page.Mailbox {
+	return c.erasureOf(q, p), nil
+}
+
+func (c *Console) erasureOf(q *call, p vaultaccess.Person) *erasure {
+	page := &erasure{Mailbox: p.Address, Remains: sayRemains, Former: !p.Present, Lent: p.Addresses == nil}
+	page.Shared = p.Present && p.Former && p.Addresses != nil && c.site.TenureOf(p.Address).Number > 0
+	if c.heldFor(q.who).lacksKey() {
+		page.Remains = sayKeyMissing + page.Remains
+	}
+	return page
+}
+
+// erase removes all held mail and all copies of a person. On the page her address has to be typed again.
+func (c *Console) erase(q *call) (any, error) {
+	p, err := c.whose(q)
+	if err != nil {
+		return nil, err
+	}
+	page := c.erasureOf(q, p)
+	switch {
+	case page.Shared:
+		page.Wrong = errWhichHolder
+	case !q.json && mailaddr.Fold(q.form("address")) != page.Mailbox:
 		page.Wrong = c.failureOf(badInput("address", "This is not the address above. Nothing was erased."))
+	}
+	if page.Wrong != nil {
 		return page, page.Wrong
 	}
 	q.allowTime(upkeepTime)
-	if page.Erased, err = c.heldFor(q.who).erase(q, page.Mailbox); err != nil {
+	if page.Erased, err = c.heldFor(q.who).erase(q, p); err != nil {
 		return nil, err
 	}
 	page.Done = true
+	return page, nil
+}
+
+// passOn gives the stored mail of somebody who has left to another mailbox.
+func (c *Console) passOn(q *call) (any, error) {
+	in := struct {
+		To string `json:"to"`
+	}{q.form("to")}
+	p, err := c.whose(q)
+	if err == nil {
+		err = q.input(&in)
+	}
+	if err != nil {
+		return nil, err
+	}
+	page := c.erasureOf(q, p)
+	page.To, err = c.mailbox(in.To)
+	theirs, _ := c.tenantOf(p.Address)
+	switch tenant, ours := c.tenantOf(page.To); {
+	case page.Shared:
+		page.Wrong = errWhichHolder
+	case err != nil || !ours || !q.who.all && tenant != theirs:
+		page.Wrong = c.failureOf(badInput("to", "Name a mailbox of the same organisation. Nothing was passed on."))
+	}
+	if page.Wrong != nil {
+		return page, page.Wrong
+	}
+	q.allowTime(upkeepTime)
+	passed, err := c.heldFor(q.who).pass(q, p, page.To)
+	if err != nil {
+		return nil, err
+	}
+	if page.Passed = &passed; q.json {
+		return passed, nil
+	}
 	return page, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/internal/mail/mailaddr"
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/tracking"
@@ -47,6 +48,15 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 	}
 	if query.Since, query.Until, err = c.periodOf(q.who, fields.Get("since"), fields.Get("until")); err != nil {
 		return query, "", err
+	}
+	if query.Strays = fields.Get("holder") == formerHolder; query.Strays {
+		if query.Rcpt, err = mailaddr.Normal(query.Rcpt); err != nil {
+			return query, "", badInput("rcpt", "Name one mailbox.")
+		}
+		if !c.heldFor(q.who).administers(query.Rcpt) {
+			return query, "", errNotFound
+		}
+		return query, query.Rcpt, nil
 	}
 	switch owner, unseen := c.owner(q.who, query.Rcpt); {
 	case query.Rcpt == "" && (s == copyShelf || q.who.highest() == user):

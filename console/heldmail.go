@@ -11,11 +11,13 @@ import (
 
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/audit"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
+	"sluice/stream/wire"
 )
 
 // A heldMail is the held mail that one person may see, with the vault's copies and waiting mail.
@@ -33,12 +35,17 @@ func (m heldMail) sees(mailbox string) bool {
 	return m.who.seesAll() || m.c.over(m.who, mailbox) != nobody
 }
 
+// administers reports whether the person is an admin for an address, wherever it leads, or an operator.
+func (m heldMail) administers(address string) bool {
+	return m.who.all || m.c.over(m.who, address) >= admin
+}
+
 // list returns what a query finds. Mail to an address that has since become an alias is held for
 // the alias's mailbox, which may be in another tenant; so a page can be short without being the last.
 func (m heldMail) list(ctx context.Context, q quarantine.Query) (quarantine.Page, error) {
-	q.Owners, q.Strays = m.c.ownersOf(m.who), m.who.all
+	q.Owners, q.Strays = m.c.ownersOf(m.who), m.who.highest() >= admin && (q.Strays || !strings.Contains(q.Rcpt, "@"))
 	page, err := m.c.Desk.ListPage(ctx, q)
-	page.Held = slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return !m.sees(h.Rcpt) })
+	page.Held = slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return !m.sees(h.Rcpt) || h.IsStray() && !m.administers(h.Rcpt) })
 	return page, vaultError(err)
 }
 
@@ -77,7 +84,12 @@ func (m heldMail) carryOut(q *call, h quarantine.Held, act string, o quarantine.
 	if !h.IsStored() || m.who.byLink && o.Block && answer.Entry != "" { // the entry stays until it expires, for Undo
 		return answer, save(changes)
 	}
-	if h.IsStray() { // an operator has it, and no mailbox has its records
+	if h.IsStray() { // no mailbox has its records
+		if act == settings.Release {
+			if err := m.recordUse(q, h, settings.Restore); err != nil {
+				return quarantine.Answer{}, err
+			}
+		}
 		save = func([]settings.Change) error {
 			m.c.logChanges(q, []audit.Change{{Owner: h.Rcpt, Kind: act, Name: h.ID, After: "yes"}})
 			return nil
@@ -98,7 +110,7 @@ func (m heldMail) reads(mailbox string) bool {
 	return m.who.all || m.c.owns(m.who, mailbox) || m.c.over(m.who, mailbox) >= admin
 }
 
-// getFrom is get for any shelf. Operators alone also get strays, for which no tenant answers any more.
+// getFrom is get for any shelf. Admins also get their tenant's strays, and operators all.
 func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (held quarantine.Held, err error) {
 	switch mailbox := m.c.recordOwner(address); {
 	case m.c.over(m.who, mailbox) == nobody:
@@ -108,8 +120,8 @@ func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (he
 	default:
 		held, err = m.c.Desk.GetStored(ctx, string(s.kind), mailbox, id)
 	}
-	if err != nil && m.who.all {
-		if stray, failed := m.c.Desk.GetStray(ctx, string(s.kind), address, id); !errors.Is(failed, quarantine.ErrGone) {
+	if err != nil && m.hasVault() && m.who.highest() >= admin {
+		if stray, failed := m.getStray(ctx, s, id); !errors.Is(failed, quarantine.ErrGone) {
 			held, err = stray, failed
 		}
 	}
@@ -118,6 +130,37 @@ func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (he
 	}
 	return held, heldError(err)
 }
+
+// getStray returns a stray that the person may have. The error may be quarantine.ErrGone.
+func (m heldMail) getStray(ctx context.Context, s *shelf, id string) (quarantine.Held, error) {
+	address, standing, err := m.place(ctx, id)
+	if err != nil && m.who.all && !errors.Is(err, vault.ErrNone) {
+		return quarantine.Held{}, err
+	}
+	if err != nil || !m.administers(address) || standing == tenure.Stray && !m.who.seesAll() {
+		return quarantine.Held{}, quarantine.ErrGone
+	}
+	return m.c.Desk.GetStray(ctx, string(s.kind), address, id)
+}
+
+// place is tenure.Place for the entry with an id.
+func (m heldMail) place(ctx context.Context, id string) (string, tenure.Standing, error) {
+	e, err := m.access().Shelves.Get(ctx, id)
+	if err != nil {
+		return "", tenure.Stray, err
+	}
+	mailbox, standing := tenure.Place(names{m.c}, e.Card.Mailbox, e.Card.Filing())
+	return mailbox, standing, nil
+}
+
+func (m heldMail) access() *vaultaccess.Access { return vaultaccess.Unwrap(m.c.Desk.Vault) }
+
+// names implements tenure.Names.
+type names struct{ c *Console }
+
+func (n names) TenantOf(domain string) (string, bool) { return n.c.Site.TenantOf(domain) }
+func (n names) Mailbox(address string) string         { return n.c.Site.Mailbox(address) }
+func (n names) TenureOf(owner string) tenure.Tenure   { return n.c.site.TenureOf(owner) }
 
 // search is list for a query that may have words. Those are looked for in the text only if the query is about
 // one mailbox, whose user then learns of it. Subjects of held mail are no secret from staff.
@@ -142,7 +185,7 @@ func (m heldMail) read(q *call, h quarantine.Held) (text string, attachments []s
 	if !h.IsStored() || !m.reads(h.Rcpt) {
 		return "", nil, nil
 	}
-	if err := m.c.recordAccess(q, recordedWith(h), settings.Read, h.ID); err != nil {
+	if err := m.recordUse(q, h, settings.Read); err != nil {
 		return "", nil, err
 	}
 	text, names := h.Text()
@@ -152,12 +195,30 @@ func (m heldMail) read(q *call, h quarantine.Held) (text string, attachments []s
 	return text, attachments, nil
 }
 
-// recordedWith returns the owner who is told of access to a message.
-func recordedWith(h quarantine.Held) string {
+// recordUse records access to a message. That is told to its mailbox, or, if somebody else has that now, to the tenant
+// or the operators.
+func (m heldMail) recordUse(q *call, h quarantine.Held, kind string) error {
+	owner := h.Rcpt
 	if h.IsStray() {
-		return policy.Everybody
+		switch _, standing, err := m.place(q.Context(), h.ID); {
+		case err != nil:
+			return heldError(err)
+		case standing == tenure.Stray && m.who.all:
+			owner = policy.Everybody
+		case standing != tenure.Lent, m.c.ownerFor(kind, owner) != owner:
+			owner = m.c.tenantFor(m.who, owner)
+		}
 	}
-	return h.Rcpt
+	return m.c.recordAccess(q, owner, kind, h.ID)
+}
+
+// tenantFor returns the owner who is told what p does with the mail of a mailbox's former holder.
+func (c *Console) tenantFor(p *person, mailbox string) string {
+	tenant, _ := c.tenantOf(mailbox)
+	if owner := policy.TenantOwner + tenant; c.over(p, owner) != nobody {
+		return owner
+	}
+	return mailbox // without a tenant, as admins do not see the top level
 }
 
 // mayDownload reports whether the person may have a message as a file, which is as good as its release.
@@ -173,7 +234,7 @@ func (m heldMail) download(q *call, h quarantine.Held) (io.Reader, error) {
 	case !m.mayDownload(h):
 		return nil, errNoReading
 	}
-	if err := m.c.recordAccess(q, recordedWith(h), settings.Download, h.ID); err != nil {
+	if err := m.recordUse(q, h, settings.Download); err != nil {
 		return nil, err
 	}
 	message, err := m.c.Desk.Message(q.Context(), h)
@@ -212,18 +273,44 @@ func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restore
 	return done, vaultError(err)
 }
 
-// erase removes a mailbox's held mail and copies. The caller has checked that the person is its admin.
-func (m heldMail) erase(q *call, mailbox string) (vault.Erased, error) {
-	held, copies, err := m.c.Desk.Erase(context.WithoutCancel(q.Context()), mailbox)
+// erase removes a person's held mail and copies. The caller has checked that the visitor is her admin.
+func (m heldMail) erase(q *call, whose vaultaccess.Person) (vault.Erased, error) {
+	erased, err := m.access().Erase(context.WithoutCancel(q.Context()), whose)
 	if err == nil {
-		m.recordDeed(q, mailbox, settings.Erase, mailbox)
+		owner, name := m.describe(whose)
+		m.recordDeed(q, owner, settings.Erase, name)
 	}
-	return vault.Erased{Held: held, Copies: copies}, vaultError(err)
+	return erased, vaultError(err)
+}
+
+// pass gives a person's stored mail to a mailbox, once both are told. The caller has checked that the visitor is an admin of both.
+func (m heldMail) pass(q *call, whose vaultaccess.Person, to string) (vaultaccess.Passed, error) {
+	owner, name := m.describe(whose)
+	name = wire.OneLine("from "+name+" to "+to, maxAccessed)
+	if err := m.c.save(q, []settings.Change{{Owner: owner, Kind: tenure.PassedOn, Name: name, Value: "yes"},
+		{Owner: to, Kind: tenure.PassedOn, Name: name, Value: "yes"}}); err != nil {
+		return vaultaccess.Passed{}, err
+	}
+	passed, err := m.access().Pass(context.WithoutCancel(q.Context()), whose, to)
+	return passed, vaultError(err)
+}
+
+// describe returns who is told of what is done to all of a person's mail, and the words for her.
+func (m heldMail) describe(whose vaultaccess.Person) (owner, name string) {
+	switch _, ours := m.c.tenantOf(whose.Address); {
+	case !ours:
+		return policy.Everybody, whose.Address
+	case !whose.Present:
+		return m.c.tenantFor(m.who, whose.Address), "the former " + whose.Address
+	case m.c.ownerFor(settings.Erase, whose.Address) != whose.Address:
+		return m.c.tenantFor(m.who, whose.Address), whose.Address
+	}
+	return whose.Address, whose.Address
 }
 
 // lacksKey reports whether the vault has entries whose key is missing.
 func (m heldMail) lacksKey() bool {
-	return vaultaccess.Unwrap(m.c.Desk.Vault).Shelves.Status().KeyMissing > 0
+	return m.access().Shelves.Status().KeyMissing > 0
 }
 
 // recordDeed records what has been done and cannot be taken back. So a failure is only logged.
@@ -237,7 +324,7 @@ func (m heldMail) recordDeed(q *call, mailbox, kind, name string) {
 // drop removes an entry that no store has in a form that opens. Nothing else reaches it: it has no row.
 func (m heldMail) drop(q *call, id string) error {
 	ctx := q.Context()
-	shelves := vaultaccess.Unwrap(m.c.Desk.Vault).Shelves
+	shelves := m.access().Shelves
 	e, err := shelves.Get(ctx, id)
 	if err == nil {
 		var message io.Reader
@@ -267,6 +354,6 @@ func (m heldMail) drop(q *call, id string) error {
 
 // care runs the vault's upkeep.
 func (m heldMail) care(ctx context.Context) (vault.CareReport, error) {
-	report, err := vaultaccess.Unwrap(m.c.Desk.Vault).Shelves.Care(ctx)
+	report, err := m.access().Shelves.Care(ctx)
 	return report, vaultError(err)
 }

@@ -14,6 +14,7 @@ import (
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/provision"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/lesson"
 	"sluice/quarantine"
@@ -55,6 +56,7 @@ func needsOf(c *Console) needs {
 			as[backend.Copies](c.Site, plain),
 			as[backend.Spool](c.Site, plain),
 			as[backend.Learner](c.Site, plain),
+			as[backend.Holders](c.Site, plain),
 			quarantine.SharedBy(c.Site),
 		}),
 		recent: as[recentFinder](c.Mail, plainMail{c.Mail}),
@@ -85,6 +87,7 @@ type adaptedSite struct {
 	backend.Copies
 	backend.Spool
 	backend.Learner
+	backend.Holders
 	isShared func(domain string) bool
 }
 
@@ -93,7 +96,7 @@ func (s adaptedSite) IsShared(domain string) bool { return s.isShared(domain) }
 func (plainSite) Provisions() bool                             { return false }
 func (plainSite) Barred(string) (time.Time, bool)              { return time.Time{}, false }
 func (plainSite) DomainsOf(string) []string                    { return nil }
-func (plainSite) Tenure(string) *tracking.Tenure               { return nil }
+func (plainSite) WasClaimed(string) bool                       { return false }
 func (plainSite) UnawarePods(context.Context) []string         { return nil }
 func (plainSite) Provided() (s provision.Store, ok bool)       { return s, false }
 func (plainSite) FileRecipients(string) string                 { return "" }
@@ -122,6 +125,11 @@ func (plainSite) LookUpTXT(context.Context, string) ([]string, error) {
 
 func (plainSite) SyncDirectory(context.Context, string, bool) (directory.Outcome, error) {
 	return directory.Outcome{}, directory.ErrNone
+}
+
+func (s plainSite) TenureOf(owner string) tenure.Tenure {
+	tenant, _ := s.tenantOf(owner)
+	return tenure.Whole(tenant)
 }
 
 func (s plainSite) InFile(name string) bool {

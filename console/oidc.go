@@ -163,7 +163,7 @@ func (c *Console) finishSignOn(q *call) (any, error) {
 	if err != nil {
 		return c.refuseAnswer(q, &s, account.Address, err)
 	}
-	c.setSealed(q, "session", vouchedPurpose, vouchedSession{c.vouchedBy(s.Tenant, source, sessionLife), mailbox}, sessionLife)
+	c.setSealed(q, "session", vouchedPurpose, vouchedSession{c.vouchedBy(s.Tenant, source, sessionLife), mailbox, c.markOf(mailbox, "")}, sessionLife)
 	c.logSignIn(q, c.vouchedPerson(s.Tenant, mailbox), byIssuer)
 	return redirect(cmp.Or(s.Wanted, "/")), nil
 }

@@ -26,6 +26,7 @@ type vouching struct {
 type vouchedSession struct {
 	vouching
 	Mailbox string `json:"m"`
+	Mark    string `json:"n,omitempty"` // see markOf
 }
 
 func (c *Console) vouchedBy(tenant string, s oidc.Source, life time.Duration) vouching {
@@ -84,7 +85,7 @@ func (c *Console) whoIsVouchedFor(r *http.Request) *person {
 	if !c.openSealed(r, "session", vouchedPurpose, &s) {
 		return nil
 	}
-	if _, ok := c.stands(s.vouching); !ok {
+	if _, ok := c.stands(s.vouching); !ok || s.Mark != c.markOf(s.Mailbox, "") {
 		return nil
 	}
 	if _, err := c.admit(s.Tenant, oidc.Account{Address: s.Mailbox}); err != nil {

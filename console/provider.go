@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -213,14 +214,20 @@ func (c *Console) findProof(ctx context.Context, p proof) (bool, error) {
 	return slices.ContainsFunc(texts, func(text string) bool { return strings.Trim(text, `" `) == p.Value }), err
 }
 
-// homeOf returns the tenant of a mailbox whose domain can pass to another, and otherwise "". A session
+// homeOf returns the tenant of a mailbox whose domain the API has given away, and otherwise "". A session
 // ends when that changes: the address is somebody else's then.
 func (c *Console) homeOf(mailbox string) string {
 	if mailbox == "" {
 		return ""
 	}
-	if t := c.site.Tenure(policy.DomainOf(mailbox)); t != nil {
-		return t.Tenant
+	if domain := policy.DomainOf(mailbox); c.site.WasClaimed(domain) {
+		tenant, _ := c.tenantOf(domain)
+		return tenant
 	}
 	return ""
+}
+
+// markOf returns the tenure.Tenure.Mark of a mailbox, or else of a tenant. A session ends when that changes, too.
+func (c *Console) markOf(mailbox, tenant string) string {
+	return c.site.TenureOf(cmp.Or(mailbox, policy.TenantOwner+tenant)).Mark
 }

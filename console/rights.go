@@ -11,6 +11,7 @@ import (
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/oidc"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
 	"sluice/settings"
@@ -92,6 +93,7 @@ var guards = map[string]guard{
 	settings.Restore:     accessGuard,
 	settings.Erase:       accessGuard,
 	settings.SignIn:      accessGuard,
+	tenure.PassedOn:      accessGuard,
 	lesson.Change:        {tenant: listsRight, final: true, access: true},
 	settings.Resume:      {tenant: everybodysRight, check: (*Console).checkResume, final: true, access: true},
 }
@@ -149,7 +151,7 @@ func (c *Console) saveEdit(q *call, changes []settings.Change, list *listEdit) e
 func (c *Console) permitAll(q *call, changes []settings.Change, list *listEdit) ([]settings.Change, error) {
 	c, changes = c.withMemo(), slices.Clone(changes)
 	for i := range changes {
-		changes[i].Owner = c.recordOwner(changes[i].Owner)
+		changes[i].Owner = c.ownerFor(changes[i].Kind, changes[i].Owner)
 	}
 	if err := c.permitProvision(q, changes); err != nil {
 		c.logRefusal(q, changes[slices.IndexFunc(changes, provisions)], err)
@@ -186,6 +188,15 @@ func (c *Console) recordOwner(owner string) string {
 		owner = mailbox // info+shop@ becomes info@, which may be an alias
 	}
 	return ""
+}
+
+// ownerFor is recordOwner for a kind of change. Access to stored mail is recorded for the mailbox under which it is
+// filed, also if that address leads to another by now.
+func (c *Console) ownerFor(kind, owner string) string {
+	if guards[kind].access && isMailbox(owner) && c.site.TenureOf(owner).Lent != 0 {
+		return owner
+	}
+	return c.recordOwner(owner)
 }
 
 // permit returns nil if somebody may make a change, and otherwise what to tell him.
@@ -235,7 +246,7 @@ func (c *Console) maySet(p *person, owner, kind string) bool {
 	} else if strings.HasPrefix(owner, policy.TenantOwner) {
 		needed = g.tenant
 	}
-	return needed != "" && c.may(p, c.recordOwner(owner), needed)
+	return needed != "" && c.may(p, c.ownerFor(kind, owner), needed)
 }
 
 // may reports whether p has a right for an owner.

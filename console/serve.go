@@ -67,6 +67,7 @@ var endpoints = []endpoint{
 	{"GET", "/vault/{mailbox}", (*Console).askErasure, admin, "erase", false},
 	{"POST", "/vault/{mailbox}", (*Console).erase, admin, "erase", false},
 	{"DELETE", "/vault/{mailbox}", (*Console).erase, admin, "", true},
+	{"POST", "/vault/{mailbox}/pass", (*Console).passOn, admin, "erase", true},
 	{"DELETE", "/vault/entries/{id}", (*Console).dropEntry, operator, "", true},
 	{"POST", "/vault/care", (*Console).careForVault, operator, "", true},
 	{"GET", "/lists", (*Console).ownLists, user, "none", false},

@@ -41,11 +41,12 @@ type pass struct {
 	Tenant  string `json:"t,omitempty"`
 	Home    string `json:"h,omitempty"` // see homeOf
 	Way     way    `json:"w,omitempty"` // "": an older pod has made it
+	Mark    string `json:"n,omitempty"` // see markOf
 	Until   int64  `json:"u"`           // Unix seconds
 }
 
 func (c *Console) seal(purpose string, p pass, life time.Duration) string {
-	p.Until, p.Home = c.Now().Add(life).Unix(), c.homeOf(p.Mailbox)
+	p.Until, p.Home, p.Mark = c.Now().Add(life).Unix(), c.homeOf(p.Mailbox), c.markOf(p.Mailbox, p.Tenant)
 	plain, err := json.Marshal(p)
 	if err != nil {
 		panic(err) // not reached: strings and a number can be encoded
@@ -57,7 +58,7 @@ func (c *Console) seal(purpose string, p pass, life time.Duration) string {
 // caller cannot tell which.
 func (c *Console) open(purpose, sealed string) (p pass, ok bool) {
 	plain, ok := c.Keys.OpenText(purpose, sealed)
-	if !ok || json.Unmarshal(plain, &p) != nil || c.Now().Unix() >= p.Until || p.Home != c.homeOf(p.Mailbox) {
+	if !ok || json.Unmarshal(plain, &p) != nil || c.Now().Unix() >= p.Until || p.Home != c.homeOf(p.Mailbox) || p.Mark != c.markOf(p.Mailbox, p.Tenant) {
 		return pass{}, false
 	}
 	return p, true

@@ -15,7 +15,6 @@ import (
 
 	"sluice/policy"
 	"sluice/settings"
-	"sluice/tracking"
 )
 
 // A fakeProvider adds the tenants and domains of a world's book to its configuration.
@@ -57,11 +56,8 @@ func (p *fakeProvider) TenantOf(domain string) (string, bool) {
 	return p.fakeSite.TenantOf(domain)
 }
 
-func (p *fakeProvider) Tenure(owner string) *tracking.Tenure {
-	if tenant, _, _ := p.w.book.Claim(policy.DomainOf(owner)); p.w.book.WasClaimed(policy.DomainOf(owner)) {
-		return &tracking.Tenure{Tenant: tenant}
-	}
-	return nil
+func (p *fakeProvider) WasClaimed(domain string) bool {
+	return p.w.book.WasClaimed(domain)
 }
 
 func (p *fakeProvider) Provisions() bool { return !p.off }

@@ -41,10 +41,10 @@ func isVisit(kind string) bool {
 
 // logAccess writes the line for a visit to a mailbox's mail, unless it is the visitor's own. name is that of its record.
 func (c *Console) logAccess(q *call, mailbox, kind, name string) {
-	if c.owns(q.who, mailbox) {
+	if c.isOwn(q.who, mailbox) {
 		return
 	}
-	if kind == settings.Search || name == mailbox {
+	if kind == settings.Search || strings.Contains(name, "@") {
 		name = ""
 	}
 	tenant, _ := c.tenantOf(mailbox)

@@ -146,6 +146,7 @@ var vaultQuestions = []question{
 	{"POST", "/copies/restore", `/copies/restore {"rcpt":"BOX","ids":["ID"]}`, "", [4]int{200, 200, 200, 200}},
 	{"POST", "/copies/restore", `/copies/restore {"rcpt":"BOX","since":"2d"}`, "", [4]int{200, 403, 200, 200}},
 	{"DELETE", "/vault/{mailbox}", "/vault/BOX", "", [4]int{404, 404, 200, 200}},
+	{"POST", "/vault/{mailbox}/pass", `/vault/BOX/pass {"to":"bea@school.test"}`, "", [4]int{404, 404, 200, 200}},
 	{"GET", "/waiting", "/waiting?rcpt=BOX", "", [4]int{200, 200, 200, 200}},
 	{"GET", "/waiting/{id}", "/waiting/ID?rcpt=BOX", "", [4]int{200, 200, 200, 200}},
 	{"GET", "/waiting/{id}/message", "/waiting/ID/message?rcpt=BOX", "", [4]int{200, 403, 200, 200}},

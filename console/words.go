@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/internal/mail/bounce"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/language"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
@@ -328,6 +329,7 @@ var kindWords = map[string]struct {
 	settings.Download:    {"A message downloaded", "", false},
 	settings.Restore:     {"Restored: %s", "", false},
 	settings.Erase:       {"All stored mail of %s erased", "", false},
+	tenure.PassedOn:      {"Stored mail passed on: %s", "", false},
 	settings.SignIn:      {"A sign-in link made for %s", "", false},
 	settings.Resume:      {"The suspension of %s ended", "", false},
 	lesson.Change:        {"Learning from stored mail: %s", "", false},

@@ -48,7 +48,7 @@ func (d *Desk) listed(h *Held) policy.Listing {
 // AllowEntry returns the list entry with which the sender's next message is not held, or "" if there
 // is none. An allow list has no effect on what a rule holds.
 func (d *Desk) AllowEntry(h Held) string {
-	if h.ByRule || h.IsUndelivered() || h.stray {
+	if h.ByRule || h.IsUndelivered() || h.IsStray() {
 		return ""
 	}
 	return validEntry(h.Rcpt, settings.Allow, h.origin().AllowEntry(d.site.IsShared))
@@ -57,7 +57,7 @@ func (d *Desk) AllowEntry(h Held) string {
 // BlockEntry returns the list entry that refuses the sender's next message and nobody else's, or ""
 // if there is none.
 func (d *Desk) BlockEntry(h Held) string {
-	if h.IsUndelivered() || h.stray {
+	if h.IsUndelivered() || h.IsStray() {
 		return ""
 	}
 	return validEntry(h.Rcpt, settings.Block, h.origin().BlockEntry(d.site.IsShared))

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/tracking"
@@ -49,10 +50,10 @@ type Held struct {
 	// for it.
 	ByRule bool `json:"-"`
 
-	peer   netip.Addr
-	author policy.Author
-	entry  *vault.Entry // nil: it is not in the vault
-	stray  bool
+	peer     netip.Addr
+	author   policy.Author
+	entry    *vault.Entry // nil: it is not in the vault
+	standing tenure.Standing
 }
 
 // AtSender is Held.Where for a message that waits with its sender.

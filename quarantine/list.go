@@ -35,7 +35,7 @@ type Query struct {
 	InText       bool
 	Mail         string    // the id of the transaction that brought the message
 	Since, Until time.Time // Since counts, Until does not. Zero: no limit
-	Strays       bool      // adds strays (Held.IsStray) to a list of everybody's mail
+	Strays       bool      // adds the owners' strays (Held.IsStray); with an address in Rcpt, lists only those filed under it
 }
 
 const (

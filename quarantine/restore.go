@@ -130,6 +130,7 @@ func (d *Desk) findPeriod(ctx context.Context, r *Restoration) (w workload, err 
 		q.Until = time.Unix(end, 0)
 	}
 	w.prefix = strconv.FormatInt(end, 10) + betweenPlaces
+	t := names{d}.TenureOf(r.Mailbox)
 	for e, err := range d.access().Shelves.Walk(ctx, q) {
 		if errors.Is(err, vault.ErrNext) {
 			return w, ErrAfter
@@ -137,11 +138,21 @@ func (d *Desk) findPeriod(ctx context.Context, r *Restoration) (w workload, err 
 		if err != nil {
 			return w, err
 		}
+		if !t.IsWhole() && d.isStray(ctx, e) {
+			continue
+		}
 		if w.count++; len(w.ids) < MaxRestore {
 			w.ids = append(w.ids, e.ID)
 		}
 	}
 	return w, nil
+}
+
+// isStray reports whether the card of an entry opens, and is that of a stray.
+func (d *Desk) isStray(ctx context.Context, e vault.Entry) bool {
+	e, err := d.access().Shelves.Load(ctx, e)
+	_, ok := d.stored(e)
+	return err == nil && !ok
 }
 
 // unrestorable says why a copy cannot be restored, however often it is tried.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
@@ -36,7 +37,7 @@ var proofs = map[string]policy.Proof{"proven": policy.Proven, "forged": policy.F
 func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 	c := &e.Card
 	h = Held{
-		ID: e.ID, Time: e.Time, Rcpt: d.Site.Mailbox(c.Mailbox), From: shown(cmp.Or(c.Author, c.From, c.Envelope.From), addressSize),
+		ID: e.ID, Time: e.Time, From: shown(cmp.Or(c.Author, c.From, c.Envelope.From), addressSize),
 		Name: shown(c.Name, nameSize), Subject: shown(c.Subject, subjectSize), Rule: c.Rule, Score: c.Score, Size: c.Size,
 		Where: InVault, State: Waiting, Expires: e.Expires, Sender: c.Envelope.From, ByRule: c.ByRule, peer: c.Client.Addr.Addr(), entry: &e,
 	}
@@ -52,16 +53,34 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 	default:
 		h.State = Copied
 	}
-	tenant, ours := d.access().TenantOf(policy.DomainOf(h.Rcpt))
-	if h.stray = !ours || tenant != c.Tenant || !d.isPresentOwners(h.Rcpt, c.Tenant, e.Time); h.stray {
-		h.Rcpt = c.Mailbox
-	}
-	return h, !h.stray
+	h.Rcpt, h.standing = tenure.Place(names{d}, c.Mailbox, c.Filing())
+	return h, !h.IsStray()
 }
 
-// IsStray reports whether the message's mailbox has left the tenant for which it was stored: its domain has moved or
-// has no route. Nothing that people have decided for the mailbox since applies to it, and it cannot be delivered.
-func (h Held) IsStray() bool { return h.stray }
+// names implements tenure.Names for a Desk with a vault.
+type names struct{ *Desk }
+
+func (n names) TenantOf(domain string) (string, bool) { return n.access().TenantOf(domain) }
+func (n names) Mailbox(address string) string         { return n.Site.Mailbox(address) }
+
+func (n names) TenureOf(owner string) tenure.Tenure {
+	if of := n.access().TenureOf; of != nil {
+		return of(owner)
+	}
+	tenant, is := strings.CutPrefix(owner, policy.TenantOwner)
+	if !is {
+		tenant, _ = n.TenantOf(policy.DomainOf(owner))
+	}
+	t := tenure.Whole(tenant)
+	if limit := n.site.Tenure(owner); limit != nil && !limit.Since.IsZero() {
+		t.Spans[0].Since = limit.Since.UnixMicro()
+	}
+	return t
+}
+
+// IsStray reports whether the message is no user's any more: its domain has moved or has no route, or its address is
+// somebody else's. Rcpt is that address then. Nothing that people have decided for it since applies to the message.
+func (h Held) IsStray() bool { return h.standing != tenure.Owned }
 
 // GetStray is GetStored for a stray.
 func (d *Desk) GetStray(ctx context.Context, shelf, address, id string) (Held, error) {
@@ -72,7 +91,7 @@ func (d *Desk) GetStray(ctx context.Context, shelf, address, id string) (Held, e
 	if err != nil {
 		return Held{}, goneOr(err)
 	}
-	if h, _ := d.stored(e); h.stray && string(e.Shelf) == shelf && d.isListed(&h) {
+	if h, _ := d.stored(e); h.IsStray() && string(e.Shelf) == shelf && d.isListed(&h) {
 		return h, nil
 	}
 	return Held{}, ErrGone
@@ -96,11 +115,7 @@ func (h Held) Text() (text string, attachments []string) {
 
 // scopeOf returns the entries of one mailbox.
 func (d *Desk) scopeOf(mailbox string) vault.Scope {
-	tenant, ours := d.access().TenantOf(policy.DomainOf(mailbox))
-	if !ours {
-		return vault.Scope{}
-	}
-	return vault.OfMailbox(tenant, d.Site.Addresses(mailbox)...)
+	return vaultaccess.ScopeOf(names{d}, mailbox, d.Site.Addresses(mailbox))
 }
 
 // isStoredFor reports whether an id has the form of one of a mailbox's entries. It asks no store.
@@ -127,7 +142,7 @@ func (d *Desk) GetStored(ctx context.Context, shelf, mailbox, id string) (Held, 
 
 // isListed is isHeld for a message on any shelf.
 func (d *Desk) isListed(h *Held) bool {
-	if h.entry.Shelf == vault.Held && !h.stray {
+	if h.entry.Shelf == vault.Held && !h.IsStray() {
 		return d.isHeld(h)
 	}
 	return h.entry.Shelf == vault.Copy || h.entry.Sent.IsZero()
@@ -152,6 +167,7 @@ func (d *Desk) Message(ctx context.Context, h Held) (io.Reader, error) {
 
 // Erase removes all held mail and all copies of a mailbox from the vault, and counts them. It fails while mail waits.
 func (d *Desk) Erase(ctx context.Context, mailbox string) (held, copies int, err error) {
-	erased, err := d.access().Shelves.Erase(ctx, d.scopeOf(d.Site.Mailbox(mailbox)))
+	mailbox = d.Site.Mailbox(mailbox)
+	erased, err := d.access().Erase(ctx, vaultaccess.Person{Names: names{d}, Address: mailbox, Addresses: d.Site.Addresses(mailbox), Present: true})
 	return erased.Held, erased.Copies, err
 }

@@ -110,7 +110,8 @@ func (r *cardReader) readOne(ctx context.Context, e vault.Entry) {
 	}
 	e.Card.Text, e.Card.Findings, e.Card.Attachments = "", nil, nil // a round may have many rows
 	switch h, ok := r.stored(e); {
-	case !ok || r.search.wants != nil && !r.search.wants(h.Rcpt):
+	case !ok: // the box may also have the mail of its present holder
+	case r.search.wants != nil && !r.search.wants(h.Rcpt):
 		r.unwanted[e.Box] = true
 	case r.isHeld(&h):
 		r.look.held = append(r.look.held, h)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/settings"
@@ -25,7 +26,7 @@ func (d *Desk) listWithVault(ctx context.Context, q Query) (p Page, err error) {
 		return Page{}, ErrAfter
 	}
 	var tracked Page
-	if q.Shelf, q.After = cmp.Or(q.Shelf, string(vault.Held)), inTracking; q.Shelf == string(vault.Held) && q.Mail == "" {
+	if q.Shelf, q.After = cmp.Or(q.Shelf, string(vault.Held)), inTracking; q.Shelf == string(vault.Held) && q.Mail == "" && !q.onlyStrays() {
 		if tracked, err = d.listTracked(ctx, q); err != nil {
 			return Page{}, err
 		}
@@ -82,8 +83,15 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 	ask := vault.Query{Shelf: vault.Shelf(q.Shelf), Since: q.Since, Until: q.Until, Next: next, Limit: size}
 	mailbox := d.onlyMailbox(&q)
 	if ask.Scope = d.scopeOfOwners(q.Owners); mailbox != "" {
-		if ask.Scope = d.scopeOf(mailbox); !d.isOwned(mailbox, q.Owners) {
+		switch {
+		case !d.isOwned(mailbox, q.Owners):
 			return Page{}, nil
+		case !q.onlyStrays():
+			ask.Scope = d.scopeOf(mailbox)
+		case slices.Contains(q.Owners, policy.Everybody):
+			ask.Scope = vault.OfAddresses(mailbox)
+		default:
+			ask.Scope = vault.OfMailboxes(names{d}.TenureOf(mailbox).Names, []string{mailbox})
 		}
 		ask.Words, ask.InText, q.Text = q.Text, q.InText, ""
 	}
@@ -94,8 +102,8 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 		ask.Skip = func(e vault.Entry) bool { return !asked[e.ID] }
 	}
 	ask.Match = func(e vault.Entry) bool {
-		h, ok := d.stored(e)
-		return (ok || q.Strays) && (q.Mail == "" || q.Mail == e.Card.Tracking) && (mailbox != "" || q.Rcpt == "" || isFrom(h.Rcpt, q.Rcpt)) &&
+		h, _ := d.stored(e)
+		return q.admits(&h, mailbox) && (q.Mail == "" || q.Mail == e.Card.Tracking) && (mailbox != "" || q.Rcpt == "" || isFrom(h.Rcpt, q.Rcpt)) &&
 			d.isOwned(h.Rcpt, q.Owners) && d.isListed(&h) && q.wants(&h)
 	}
 	found, err := d.access().Shelves.List(ctx, ask)
@@ -108,15 +116,31 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 	p := Page{Next: found.Next, Sealed: found.OtherKey, Unreadable: found.KeyMissing + found.Damaged}
 	p.Incomplete = p.Unreadable > 0
 	for _, e := range found.Entries {
-		if h, ok := d.stored(e); (ok || q.Strays) && d.isListed(&h) {
+		if h, _ := d.stored(e); q.admits(&h, mailbox) && d.isListed(&h) {
 			p.Held = append(p.Held, h)
 		}
 	}
 	return p, nil
 }
 
+func (q *Query) onlyStrays() bool { return q.Strays && strings.Contains(q.Rcpt, "@") }
+
+// admits reports whether a query wants a row with this standing. mailbox is the result of onlyMailbox.
+func (q *Query) admits(h *Held, mailbox string) bool {
+	switch {
+	case !h.IsStray():
+		return !q.onlyStrays()
+	case !q.Strays, mailbox != "" && !q.onlyStrays():
+		return false
+	}
+	return h.standing != tenure.Stray || slices.Contains(q.Owners, policy.Everybody)
+}
+
 // onlyMailbox returns the one mailbox whose mail a query can find, or "" if there may be several.
 func (d *Desk) onlyMailbox(q *Query) (mailbox string) {
+	if q.onlyStrays() {
+		return q.Rcpt
+	}
 	if strings.Contains(q.Rcpt, "@") {
 		return d.Site.Mailbox(q.Rcpt)
 	}
@@ -140,12 +164,8 @@ func (d *Desk) scopeOfOwners(owners []string) vault.Scope {
 		if owner == policy.Everybody {
 			return vault.OfAll()
 		}
-		tenant, ok := strings.CutPrefix(owner, policy.TenantOwner)
-		if !ok {
-			tenant, ok = d.access().TenantOf(policy.DomainOf(owner))
-		}
-		if ok && !slices.Contains(tenants, tenant) {
-			tenants = append(tenants, tenant)
+		if _, ours := d.access().TenantOf(policy.DomainOf(owner)); ours || strings.HasPrefix(owner, policy.TenantOwner) {
+			tenants = append(tenants, names{d}.TenureOf(owner).Names...)
 		}
 	}
 	return vault.OfTenants(tenants...)

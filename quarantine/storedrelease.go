@@ -68,10 +68,14 @@ func (d *Desk) releaseStored(ctx context.Context, h Held) (Answer, error) {
 	if h.State == Released {
 		return Answer{State: Released, Reply: sayBefore}, nil
 	}
-	reply, err := d.access().Release(ctx, *h.entry)
+	release := d.access().Release
+	if h.IsStray() && d.access().ReleaseStray != nil {
+		release = d.access().ReleaseStray
+	}
+	reply, err := release(ctx, *h.entry)
 	for began := time.Now(); errors.Is(err, vault.ErrClaimed) && time.Since(began) < claimWait; { // a second tap
 		time.Sleep(claimPause)
-		reply, err = d.access().Release(ctx, *h.entry)
+		reply, err = release(ctx, *h.entry)
 	}
 	switch {
 	case errors.Is(err, vault.ErrSent):
@@ -83,7 +87,7 @@ func (d *Desk) releaseStored(ctx context.Context, h Held) (Answer, error) {
 	case reply.Class() != 2:
 		return Answer{State: h.State, Reply: sayRefused + wordsOf(reply), Failed: true}, nil
 	}
-	if d.access().Learn != nil && !h.IsUndelivered() {
+	if d.access().Learn != nil && !h.IsUndelivered() && !h.IsStray() {
 		d.access().Learn(ctx, *h.entry)
 	}
 	return Answer{State: Released, Reply: sayDelivered + wordsOf(reply)}, nil

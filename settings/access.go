@@ -42,7 +42,16 @@ func checkAccess(_, name, value string) (string, string, error) {
 
 // isAccess reports whether records of a kind are records of access.
 func isAccess(number byte) bool {
-	return number >= readNumber && number <= resumeNumber || number == mailboxesNumber || number == learnNumber
+	return number >= readNumber && number <= resumeNumber || number == mailboxesNumber || number == learnNumber || number == passNumber
+}
+
+// ownerOf returns the owner under which records of a kind are stored. What is done to stored mail is told to the
+// mailbox under which it is filed, wherever its address leads by now.
+func (b *Book) ownerOf(owner string, k *kind) string {
+	if isAccess(k.number) && b.mailboxDeed(owner).Lent != 0 {
+		return owner
+	}
+	return b.person(owner)
 }
 
 // boundAccesses renames the records of access for which their owner has no more room.
@@ -53,7 +62,7 @@ func (b *Book) boundAccesses(changes []Change, who string) []Change {
 		if k := kindOf(c.Kind); k == nil || !isAccess(k.number) {
 			continue
 		}
-		if owner, _, err := normalOwner(c.Owner); err == nil && recordsOf(&b.memory, b.person(owner)).accesses() >= maxAccesses {
+		if owner, _, err := normalOwner(c.Owner); err == nil && recordsOf(&b.memory, b.ownerOf(owner, kindOf(c.Kind))).accesses() >= maxAccesses {
 			c.Name, c.Value = moreBy+strings.ToValidUTF8(cut(who), ""), c.Name
 		}
 	}

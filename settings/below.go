@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -14,8 +15,8 @@ import (
 // record must go too: the domain's next owner would get its mail or its rights.
 type reference struct {
 	addresses func(name, value string) []string
-	// without returns the value that stays when a domain is removed. Nil: nothing stays.
-	without func(name, value, domain string) string
+	// without returns the value that stays when the address goes. Nil: nothing stays.
+	without func(value string) string
 }
 
 // references has a row for each kind whose records mention addresses.
@@ -36,7 +37,7 @@ func digestReader(_, value string) []string {
 	return []string{d.To}
 }
 
-func digestWithoutReader(_, value, _ string) string {
+func digestWithoutReader(value string) string {
 	var d Digests
 	_ = json.Unmarshal([]byte(value), &d) // digestReader has read it
 	d.To = ""
@@ -44,14 +45,20 @@ func digestWithoutReader(_, value, _ string) string {
 	return string(rest)
 }
 
-// mentioned returns the domains of the addresses in a record.
-func (r record) mentioned() (domains []string) {
+// addresses returns those that a record mentions.
+func (r record) addresses() []string {
 	if k := kindNumbered(r.kind); k != nil && len(r.value) > 0 {
 		if find := references[k.name].addresses; find != nil {
-			for _, address := range find(string(r.name), string(r.value)) {
-				domains = append(domains, policy.DomainOf(address))
-			}
+			return find(string(r.name), string(r.value))
 		}
+	}
+	return nil
+}
+
+// mentioned returns the domains of the addresses in a record.
+func (r record) mentioned() (domains []string) {
+	for _, address := range r.addresses() {
+		domains = append(domains, policy.DomainOf(address))
 	}
 	return domains
 }
@@ -102,8 +109,8 @@ func (x *belowIndex) of(above string) []string {
 	return slices.Sorted(maps.Keys(x.owners[above]))
 }
 
-// clearBelow returns the further changes that follow if changes add or remove tenants and domains,
-// and those of the changes that are left. Both are sorted. What is added begins empty, as a removal
+// clearBelow returns the further changes that follow if changes add or remove tenants, domains and aliases,
+// and those of the changes that are left. What is added begins empty, as a removal
 // misses records that another pod saves at the same moment.
 func (b *Book) clearBelow(changes []checked) (cleared, left []checked) {
 	s := b.newClearing()
@@ -113,14 +120,19 @@ func (b *Book) clearBelow(changes []checked) (cleared, left []checked) {
 		case c.needless:
 		case c.kind.number == tenantNumber && (c.Value == "" || !b.HasTenant(name)):
 			s.clearTenant(c.Owner)
+			s.passTenant(name, c.Value != "")
 		case c.kind.number == domainNumber && c.Value == "":
 			s.removeDomain(c.Owner)
 		case c.kind.number == domainNumber:
 			s.clearDomain(c.Owner)
+		case c.kind.number == aliasNumber:
+			if to := cmp.Or(c.Value, b.fileAlias(c.Name)); to != "" {
+				s.lend(c.Name, to)
+			}
 		}
 	}
-	if len(s.changes) == 0 {
-		return nil, changes
+	if s.passDomains(changes); len(s.changes) == 0 {
+		return s.sorted(), changes
 	}
 	for _, c := range changes {
 		if c.kind.number == domainNumber && c.Value != "" { // a new tenant may take what an earlier one of its name has left
@@ -138,7 +150,7 @@ func (b *Book) clearBelow(changes []checked) (cleared, left []checked) {
 		delete(s.changes, key)
 		left = append(left, c)
 	}
-	return slices.SortedFunc(maps.Values(s.changes), checked.compare), left
+	return s.sorted(), left
 }
 
 // A recordKey names one setting.
@@ -154,7 +166,8 @@ type clearing struct {
 	now     int64
 	index   int // of the change that causes them
 	changes map[recordKey]checked
-	removed []string // domains
+	removed []string         // domains
+	deeds   map[string]*deed // by owner
 }
 
 func (b *Book) newClearing() *clearing {
@@ -164,7 +177,11 @@ func (b *Book) newClearing() *clearing {
 func (s *clearing) clearTenant(owner string) {
 	s.clearOwner(owner)
 	for _, domain := range s.book.below.of(owner) {
-		if r, _ := s.book.single(domain, domainNumber); policy.TenantOwner+string(r.value) == owner {
+		if r, _ := s.book.single(domain, domainNumber); policy.TenantOwner+string(r.value) != owner {
+			continue
+		} else if s.book.FileNames(domain) { // its records are those of whom the file has given it
+			s.replace(domain, r, "")
+		} else {
 			s.removeDomain(domain)
 		}
 	}
@@ -185,19 +202,24 @@ func (s *clearing) removeDomain(domain string) {
 	s.removed = append(s.removed, domain)
 	s.clearDomain(domain)
 	for _, owner := range s.book.below.of(domain) {
-		for r, rest := recordsOf(&s.book.memory, owner).next(); r.raw != nil; r, rest = rest.next() {
-			if !r.holds(s.now) || !slices.Contains(r.mentioned(), domain) {
-				continue
-			}
-			value := string(r.value)
-			if c, is := s.changes[recordKey{owner, r.kind, string(r.name)}]; is {
-				value = c.Value
-			}
-			if without := references[kindNumbered(r.kind).name].without; without != nil && value != "" {
-				s.replace(owner, r, without(string(r.name), value, domain))
-			} else {
-				s.replace(owner, r, "")
-			}
+		s.removeMentions(owner, func(_ record, address string) bool { return policy.DomainOf(address) == domain })
+	}
+}
+
+// removeMentions takes some addresses out of an owner's records.
+func (s *clearing) removeMentions(owner string, goes func(r record, address string) bool) {
+	for r, rest := recordsOf(&s.book.memory, owner).next(); r.raw != nil; r, rest = rest.next() {
+		if !r.holds(s.now) || !slices.ContainsFunc(r.addresses(), func(address string) bool { return goes(r, address) }) {
+			continue
+		}
+		value := string(r.value)
+		if c, is := s.changes[recordKey{owner, r.kind, string(r.name)}]; is {
+			value = c.Value
+		}
+		if without := references[kindNumbered(r.kind).name].without; without != nil && value != "" {
+			s.replace(owner, r, without(value))
+		} else {
+			s.replace(owner, r, "")
 		}
 	}
 }
@@ -209,21 +231,31 @@ func (s *clearing) mentionsRemoved(c checked) bool {
 	return cleared && slices.ContainsFunc(domains, func(d string) bool { return slices.Contains(s.removed, d) })
 }
 
-// clearOwner removes an owner's records, also of kinds that only newer versions know. Records of
-// access end by themselves, and a choice goes with its servers.
+// clearOwner removes an owner's settings.
 func (s *clearing) clearOwner(owner string) {
 	for r, rest := recordsOf(&s.book.memory, owner).next(); r.raw != nil; r, rest = rest.next() {
-		if r.holds(s.now) && !isAccess(r.kind) && r.kind != choiceNumber {
+		if r.isSetting(s.now) {
 			s.replace(owner, r, "")
 		}
 	}
 }
 
+// isSetting reports whether r is in force and goes with its owner, also if only newer versions know its kind. Records
+// of access end by themselves, a choice goes with its servers, and a deed stays.
+func (r record) isSetting(now int64) bool {
+	return r.holds(now) && !isAccess(r.kind) && r.kind != choiceNumber && r.kind != deedNumber
+}
+
 func (s *clearing) replace(owner string, r record, value string) {
+	s.changes[recordKey{owner, r.kind, string(r.name)}] = s.replacing(owner, r, value)
+}
+
+// replacing returns the change that gives a record another value.
+func (s *clearing) replacing(owner string, r record, value string) checked {
 	k := kindNumbered(r.kind)
 	if k == nil {
 		k = &kind{number: r.kind}
 	}
 	c := Change{Owner: owner, Kind: k.name, Name: string(r.name), Value: value}
-	s.changes[recordKey{owner, r.kind, c.Name}] = checked{Change: c, kind: k, index: s.index, replaces: r.version.time}
+	return checked{Change: c, kind: k, index: s.index, replaces: r.version.time}
 }

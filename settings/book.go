@@ -44,6 +44,7 @@ type Book struct {
 	memory   memory
 	lists    mailboxIndex
 	below    belowIndex
+	deeds    deedIndex
 	claims   claimLocks
 	roll     rollCall
 	journals []*journal
@@ -187,6 +188,7 @@ func (b *Book) take(records batch) {
 			continue
 		}
 		b.below.note(owner, p)
+		b.indexDeed(owner, p)
 		b.noteContest(owner, p)
 		if b.note(owner, p) {
 			news = true
@@ -246,7 +248,7 @@ func (b *Book) Of(owner, kind string) []Record {
 	if k == nil || err != nil {
 		return nil
 	}
-	owner = b.person(owner)
+	owner = b.ownerOf(owner, k)
 	return recordsFrom(&b.memory, owner, k.number).standing(owner, k.number, b.now().UnixMicro())
 }
 

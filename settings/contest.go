@@ -90,7 +90,8 @@ func (b *Book) queueContest(domain string) {
 // isContested reports whether a domain's record has replaced one of another tenant that still exists.
 func (b *Book) isContested(domain string) bool {
 	latest, before := b.single(domain, domainNumber)
-	if len(latest.value) == 0 || len(before.value) == 0 || string(latest.value) == string(before.value) || string(latest.who) == contestAuthor {
+	if len(latest.value) == 0 || len(before.value) == 0 || string(latest.value) == string(before.value) || string(latest.who) == contestAuthor ||
+		string(latest.who) == fileAuthor {
 		return false
 	}
 	_, deleted := b.Barred(string(before.value))

@@ -136,7 +136,12 @@ func (b *Book) PutMailboxes(ctx context.Context, who string, plan *lists.Plan) e
 		}
 	}
 	slices.SortFunc(all, checked.compare)
-	return b.write(context.WithoutCancel(ctx), who, nil, all)
+	if err := b.checkNotPassed(all); err != nil {
+		return errors.Join(ErrNotSaved, errors.New(err.Error()))
+	}
+	s := b.newClearing()
+	s.passMailboxes(plan)
+	return b.write(context.WithoutCancel(ctx), who, s.sorted(), all)
 }
 
 // maxDescribed is the largest number of addresses that the list of changes names for one plan: 20. Of a

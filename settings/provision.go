@@ -79,7 +79,10 @@ func (b *Book) WasClaimed(domain string) bool {
 }
 
 // heldSince returns the time from which an owner's records are those of its present holder, in microseconds.
-func (b *Book) heldSince(owner string) int64 {
+func (b *Book) heldSince(owner string) int64 { return max(b.cutOf(owner), b.claimedSince(owner)) }
+
+// claimedSince is heldSince for owners without a deed, of whom only the API's own records tell.
+func (b *Book) claimedSince(owner string) int64 {
 	if strings.HasPrefix(owner, policy.TenantOwner) {
 		if latest, before := b.single(owner, tenantNumber); before.raw != nil && len(before.value) == 0 {
 			return latest.version.time - slack.Microseconds() // records that were saved with it may be earlier
@@ -108,7 +111,9 @@ func (b *Book) Claim(domain string) (tenant string, since time.Time, ok bool) {
 	tenant = string(r.value)
 	// One pod may add a domain while another deletes its tenant.
 	if t, _ := b.single(policy.TenantOwner+tenant, tenantNumber); t.raw != nil && len(t.value) == 0 && r.version.time < t.version.time+slack.Microseconds() {
-		return "", time.Time{}, false
+		if d := b.deeds.of(policy.TenantOwner + tenant); d == nil || d.Left { // else the file has given the name away since
+			return "", time.Time{}, false
+		}
 	}
 	return tenant, time.UnixMicro(r.version.time).UTC(), true
 }

@@ -40,7 +40,7 @@ func (b *Book) Put(ctx context.Context, who string, changes ...Change) error {
 	if wanted, err = b.effective(wanted); err != nil || len(wanted) == 0 {
 		return err
 	}
-	if err := b.checkClaims(wanted); err != nil {
+	if err := cmp.Or(b.checkClaims(wanted), b.checkNotPassed(wanted)); err != nil {
 		return err
 	}
 	if err := b.agrees(slices.SortedFunc(slices.Values(slices.Concat(cleared, wanted)), checked.compare)); err != nil {
@@ -94,7 +94,7 @@ func (b *Book) compared(changes []Change) ([]checked, error) {
 		if err != nil {
 			return nil, at(i, err)
 		}
-		c.Owner = b.person(c.Owner)
+		c.Owner = b.ownerOf(c.Owner, k)
 		if c.Until.IsZero() && k.life > 0 && c.Value != "" {
 			c.Until = b.findLatest(now).Add(k.life)
 		}
@@ -200,12 +200,12 @@ func (p packed) count() (n int) {
 // newVersion returns the version of the first of these changes. Each of the others is a
 // microsecond later, so that lists of changes can be divided anywhere, and each can be undone
 // alone. The versions are new, and later than what the changes replace and than the end of a
-// contest for their domain, even if another pod's clock is fast.
+// contest for their domain or the beginning of their owner, even if another pod's clock is fast.
 func (b *Book) newVersion(changes []checked) version {
 	var after int64
 	for i, c := range changes {
 		if after = max(after, c.replaces); i == 0 || c.Owner != changes[i-1].Owner {
-			after = max(after, b.findContestEnd(c.Owner))
+			after = max(after, b.findContestEnd(c.Owner), b.heldSince(c.Owner))
 		}
 	}
 	b.mu.Lock()

@@ -1,6 +1,10 @@
 package settings
 
-import "time"
+import (
+	"time"
+
+	"sluice/internal/tenant/tenure"
+)
 
 // A Change is a new value for a setting, or its removal.
 type Change struct {
@@ -102,11 +106,12 @@ var kinds = []kind{
 	{14, Read, mailboxes | tenants, checkAccess, day, false},
 	{15, Search, mailboxes, checkAccess, day, false},
 	{16, Download, mailboxes | tenants, checkAccess, day, false},
-	{17, Restore, mailboxes, checkAccess, day, false},
-	{18, Erase, mailboxes, checkAccess, day, false},
+	{17, Restore, mailboxes | tenants, checkAccess, day, false},
+	{18, Erase, mailboxes | tenants, checkAccess, day, false},
 	{19, SignIn, mailboxes | tenants, checkAccess, day, false},
 	{20, Resume, tenants, checkAccess, day, false},
 	{learnNumber, "learn", tenants, checkAccess, day, false}, // Name: how much stored mail was uploaded for learning
+	{passNumber, tenure.PassedOn, mailboxes | tenants, checkAccess, day, false},
 	{21, Tenant, tenants, checkTenant, 0, true},
 	{22, Domain, domains, checkDomain, 0, true},
 	{40, Key, everybody, checkNamedJSON, 0, true},
@@ -132,6 +137,7 @@ const (
 	tenantNumber      = 21
 	domainNumber      = 22
 	learnNumber       = 26
+	passNumber        = 61
 )
 
 // Kinds returns the names of all kinds of changes.

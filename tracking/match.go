@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"sluice/internal/tenant/tenure"
 )
 
 // A matcher is a Query prepared for matching.
@@ -14,8 +16,8 @@ type matcher struct {
 	limit        int
 	before       *position // Query.Next; nil: begin with the newest
 	since, until int64
-	all          bool             // the owners include everybody
-	tenants      map[string]int64 // by name: since when, in milliseconds
+	all          bool                     // the owners include everybody
+	tenants      map[string][]tenure.Span // by name
 	owners       []ownerFilter
 	ids          []id
 	to, from     []addressFilter // all must match

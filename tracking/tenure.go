@@ -1,21 +1,39 @@
 package tracking
 
 import (
-	"math"
+	"slices"
 	"strings"
 	"time"
+
+	"sluice/internal/tenant/tenure"
 )
 
 // A Tenure limits an owner to the mail that came for one tenant since some time. A domain may have
 // had another tenant before, and a tenant's name may have been another's.
 type Tenure struct {
-	Tenant string
+	Tenant string    // within this module it may also list other names of the tenant, each with its period
 	Since  time.Time // zero: any time
 }
 
 // Covers reports whether mail that came for a tenant at a time is within t. A nil Tenure covers all.
 func (t *Tenure) Covers(tenant string, at time.Time) bool {
-	return t == nil || tenant == t.Tenant && !at.Before(t.Since)
+	return t == nil || anyHas(t.spans(), tenant, at)
+}
+
+// spans returns the periods of t, to the millisecond, as outcomes have their times.
+func (t *Tenure) spans() []tenure.Span {
+	all := tenure.Split(t.Tenant)
+	for i := range all {
+		if !t.Since.IsZero() {
+			all[i].Since = max(all[i].Since, t.Since.UnixMicro())
+		}
+		all[i].Since -= all[i].Since % 1000
+	}
+	return all
+}
+
+func anyHas(spans []tenure.Span, tenant string, at time.Time) bool {
+	return slices.ContainsFunc(spans, func(s tenure.Span) bool { return s.Has(tenure.Filing{Tenant: tenant, Time: at}) })
 }
 
 // SetTenures makes searches and WhatIf limit each owner for whom tenureOf returns a Tenure. Call it
@@ -41,19 +59,19 @@ func (l *Log) findTenures(owners ...string) (all map[string]*Tenure) {
 // An ownerFilter matches the mail of an address or a domain.
 type ownerFilter struct {
 	addressFilter
-	tenure *Tenure
+	limited bool
+	spans   []tenure.Span
 }
 
 // hasTenant reports whether the owners include a tenant, for mail of a time in milliseconds.
 func (m *matcher) hasTenant(name string, at int64) bool {
-	since, is := m.tenants[name]
-	return is && at >= since
+	return anyHas(m.tenants[name], name, time.UnixMilli(at))
 }
 
 // hasOwner reports whether the owners include an address, for mail that came for a tenant at a time.
 func (m *matcher) hasOwner(address, tenant string, at time.Time) bool {
 	for i := range m.owners {
-		if o := &m.owners[i]; o.matches(address) && o.tenure.Covers(tenant, at) {
+		if o := &m.owners[i]; o.matches(address) && (!o.limited || anyHas(o.spans, tenant, at)) {
 			return true
 		}
 	}
@@ -64,18 +82,22 @@ func (m *matcher) hasOwner(address, tenant string, at time.Time) bool {
 func (m *matcher) addOwners(q *Query, h []*hasher) {
 	for _, o := range q.Owners {
 		tenant, is := strings.CutPrefix(o, tenantOwner)
-		switch tenure := q.Tenures[o]; {
+		limit, spans := q.Tenures[o], []tenure.Span{{Name: tenant}}
+		if limit != nil {
+			spans = limit.spans()
+		}
+		switch {
 		case is && tenant == "":
 			m.all = true
-		case is: // not empty, so it never matches mail without a tenant
+		case is:
 			if m.tenants == nil {
-				m.tenants = map[string]int64{}
+				m.tenants = map[string][]tenure.Span{}
 			}
-			if m.tenants[tenant] = math.MinInt64; tenure != nil {
-				m.tenants[tenant] = tenure.Since.UnixMilli()
+			for _, s := range spans { // no name is empty, so it never matches mail without a tenant
+				m.tenants[s.Name] = append(m.tenants[s.Name], s)
 			}
 		case o != "":
-			m.owners = append(m.owners, ownerFilter{newAddressFilter(o, h), tenure})
+			m.owners = append(m.owners, ownerFilter{newAddressFilter(o, h), limit != nil, spans})
 		}
 	}
 }

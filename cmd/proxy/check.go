@@ -12,6 +12,7 @@ import (
 	"sluice/dns"
 	"sluice/filter/literal"
 	"sluice/internal/store/storewatch"
+	"sluice/store"
 	"sluice/stream/upstream"
 )
 
@@ -132,12 +133,18 @@ func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 	for _, r := range tryIssuers(a.ctx, l) {
 		show(r, r.Works)
 	}
+	var stores []store.Store
 	for i := range l.Stores {
 		s, err := assemble.OpenStore(&l.Stores[i])
 		if err != nil {
 			return err
 		}
 		r := storewatch.Report(a.ctx, s)
+		if show(r, r.Works); r.Works {
+			stores = append(stores, s)
+		}
+	}
+	for _, r := range rehearse(a.ctx, l, stores) {
 		show(r, r.Works)
 	}
 	for _, r := range tryDirectories(a.ctx, l, resolver) {

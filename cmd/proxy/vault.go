@@ -11,10 +11,14 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/store/storemark"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
+	"sluice/internal/vault/vaultaccess"
+	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
 	"sluice/store"
 )
@@ -25,6 +29,7 @@ type vaultCommands struct {
 	Care   vaultCareCommand   `cmd:"" help:"Bring the stores up to date with each other, and remove what has expired."`
 	Drop   vaultDropCommand   `cmd:"" help:"Delete a message that is damaged in all stores, or whose key is lost."`
 	Erase  vaultEraseCommand  `cmd:"" help:"Delete all held mail and all copies of a mailbox, for good."`
+	Pass   vaultPassCommand   `cmd:"" help:"Give the stored mail of somebody who has left, or whose domain has moved, to another mailbox."`
 	Export vaultExportCommand `cmd:"" help:"Print a mailbox's copies as an mbox. This needs no running process."`
 }
 
@@ -79,9 +84,45 @@ func (c *vaultDropCommand) Run(a *app) error {
 	return a.print("Dropped. Neither its sender nor its recipient is told.\n")
 }
 
-type vaultEraseCommand struct {
+// personFlags name somebody whose stored mail is meant.
+type personFlags struct {
 	Address string `arg:"" help:"The mailbox."`
-	JSON    bool   `help:"Print JSON."`
+	Holder  string `help:"If several have had the address: present, or former, which includes those of other tenants." enum:",present,former" default:"" placeholder:"WHO"`
+}
+
+func (f *personFlags) values() url.Values {
+	if f.Holder == "" {
+		return nil
+	}
+	return url.Values{"holder": {f.Holder}}
+}
+
+type vaultPassCommand struct {
+	personFlags
+	To   string `required:"" help:"The mailbox that gets the mail." placeholder:"ADDRESS"`
+	JSON bool   `help:"Print JSON."`
+	adminFlags
+}
+
+func (c *vaultPassCommand) Run(a *app) error {
+	if _, err := parseVaultAddress(c.Address); err != nil {
+		return err
+	}
+	c.wait = upkeepWait
+	var r vaultaccess.Passed
+	text, err := c.api(a, http.MethodPost, "/vault/"+url.PathEscape(c.Address)+"/pass", c.values(), map[string]string{"to": c.To}, &r)
+	if err != nil {
+		return err
+	}
+	if !c.JSON {
+		text = fmt.Sprintf("Passed on. Held messages: %d. Copies: %d. Waiting: %d. Left where they were: %d.", r.Held, r.Copies, r.Waiting, r.Left)
+	}
+	return a.print(text + "\n")
+}
+
+type vaultEraseCommand struct {
+	personFlags
+	JSON bool `help:"Print JSON."`
 	adminFlags
 }
 
@@ -94,7 +135,7 @@ func (c *vaultEraseCommand) Run(a *app) error {
 		vault.Erased
 		Remains string
 	}
-	text, err := c.api(a, http.MethodDelete, "/vault/"+url.PathEscape(c.Address), nil, nil, &r)
+	text, err := c.api(a, http.MethodDelete, "/vault/"+url.PathEscape(c.Address), c.values(), nil, &r)
 	if err != nil {
 		return err
 	}
@@ -117,7 +158,7 @@ type vaultExportCommand struct {
 	Rcpt   []string `required:"" help:"The mailbox. Repeat it for addresses that the file does not have as its aliases." placeholder:"ADDRESS" sep:"none"`
 	Key    string   `help:"File with the secret key for copies under seal_to." placeholder:"FILE"`
 	Shelf  string   `help:"What to export: copy, held or waiting." enum:"copy,held,waiting" default:"copy"`
-	Tenant *string  `help:"The tenant that had the mailbox. Without it: the one that has its domain in the file." placeholder:"NAME"`
+	Tenant *string  `help:"The tenant that had the mailbox: exports the mail of all who had the address there. Without it: only that of its present holder." placeholder:"NAME"`
 	configFlags
 }
 
@@ -130,7 +171,7 @@ func (c *vaultExportCommand) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	v, err := c.openVault(conf)
+	v, stores, err := c.openVault(conf)
 	if err != nil {
 		return err
 	}
@@ -138,7 +179,11 @@ func (c *vaultExportCommand) Run(a *app) error {
 	cancel() // an export writes nothing that is worth waiting for
 	defer v.Close(done)
 
-	n, err := v.Export(a.ctx, a.stdout, vault.Query{Shelf: vault.Shelf(c.Shelf), Scope: vault.OfMailbox(tenant, addresses...)})
+	q := vault.Query{Shelf: vault.Shelf(c.Shelf), Scope: vault.OfMailbox(tenant, addresses...)}
+	if c.Tenant == nil {
+		c.narrow(a, conf, v, stores, &q)
+	}
+	n, err := v.Export(a.ctx, a.stdout, q)
 	fmt.Fprintln(a.stderr, "Messages exported:", n)
 	switch {
 	case errors.Is(err, vault.ErrOtherKey):
@@ -175,9 +220,9 @@ func (c *vaultExportCommand) findMailbox(p *policy.Snapshot) (tenant string, add
 	return tenant, addresses, nil
 }
 
-func (c *vaultExportCommand) openVault(conf *assemble.Loaded) (*vault.Vault, error) {
+func (c *vaultExportCommand) openVault(conf *assemble.Loaded) (*vault.Vault, []store.Store, error) {
 	if !conf.HasVault() {
-		return nil, errors.New("this configuration has no vault.key")
+		return nil, nil, errors.New("this configuration has no vault.key")
 	}
 	settings := conf.VaultSettings()
 	if c.Key != "" {
@@ -186,7 +231,7 @@ func (c *vaultExportCommand) openVault(conf *assemble.Loaded) (*vault.Vault, err
 			err = vault.CheckKey(string(text))
 		}
 		if err != nil {
-			return nil, fmt.Errorf("--key: %w", err)
+			return nil, nil, fmt.Errorf("--key: %w", err)
 		}
 		settings.OwnerKeys = []string{string(text)}
 	}
@@ -196,9 +241,61 @@ func (c *vaultExportCommand) openVault(conf *assemble.Loaded) (*vault.Vault, err
 	for i := range conf.Stores {
 		s, err := assemble.OpenStore(&conf.Stores[i])
 		if err != nil {
-			return nil, fmt.Errorf("store %s: %w", conf.Stores[i].Name, err)
+			return nil, nil, fmt.Errorf("store %s: %w", conf.Stores[i].Name, err)
 		}
 		stores = append(stores, marks.Add(s, s))
 	}
-	return vault.New(vault.Options{Stores: store.NewSet(stores...), Settings: settings, Now: clock.Earliest})
+	v, err := vault.New(vault.Options{Stores: store.NewSet(stores...), Settings: settings, Now: clock.Earliest})
+	return v, stores, err
+}
+
+// narrow limits an export to the mail of those who have the addresses now, under all names that their tenant has had.
+// If the stores do not say who that is, the file alone decides.
+func (c *vaultExportCommand) narrow(a *app, conf *assemble.Loaded, v *vault.Vault, stores []store.Store, q *vault.Query) {
+	r, err := site.Rehearse(a.ctx, conf, stores)
+	if err != nil {
+		fmt.Fprintf(a.stderr, "All mail under these addresses is exported, whoever had them: %v.\n", err)
+		return
+	}
+	_, addresses, _ := c.findMailbox(conf.Policy) // it has worked before
+	asked := map[string]bool{}
+	var tenants []string
+	for _, address := range c.Rcpt {
+		asked[mailaddr.Fold(address)], asked[vaultmail.Names{Policy: conf.Policy}.Mailbox(address)] = true, true
+	}
+	for address := range asked {
+		tenants = append(tenants, r.Names.TenureOf(address).Names...)
+	}
+	q.Scope, q.Skip = vault.OfMailboxes(tenants, addresses), func(e vault.Entry) bool {
+		e, err := v.Load(a.ctx, e)
+		if err != nil {
+			return false // the export counts it
+		}
+		mailbox, standing := tenure.Place(r.Names, e.Card.Mailbox, e.Card.Filing())
+		_, ours := r.Names.TenantOf(policy.DomainOf(e.Card.Mailbox)) // the file may be just enough for an export
+		return ours && standing > tenure.Lent || !asked[mailbox] && !asked[e.Card.Mailbox]
+	}
+}
+
+// rehearse returns what a file would do to those who have names and mail in its stores.
+func rehearse(ctx context.Context, conf *assemble.Loaded, stores []store.Store) (all []site.Effect) {
+	if len(stores) == 0 || len(stores) < len(conf.Stores) {
+		return nil // one has failed
+	}
+	r, err := site.Rehearse(ctx, conf, stores)
+	if err != nil {
+		return []site.Effect{{Text: "What this file does to stored mail and settings is not known: " + err.Error(), Works: true}}
+	}
+	if !conf.HasVault() {
+		if waits, _ := vault.HasWaitingMail(ctx, stores); waits {
+			all = append(all, site.Effect{Text: "The stores still have mail that waits for its server, but this file has no vault to deliver it."})
+		}
+		return append(all, r.Effects(ctx, nil)...)
+	}
+	v, err := vault.New(vault.Options{Stores: store.NewSet(stores...), Settings: conf.VaultSettings()})
+	if err != nil {
+		return []site.Effect{{Text: "The vault cannot be opened: " + err.Error()}}
+	}
+	defer v.Close(ctx)
+	return r.Effects(ctx, v)
 }

@@ -36,7 +36,7 @@ func TestVaultExportCommand(t *testing.T) {
 vault: {key: "${file:`+keyFile+`}"}
 tenants: [{name: clinic, domains: [y.test], seal_to: [`+owner.Recipient().String()+`]}]
 `)
-	v, err := new(vaultExportCommand).openVault(mustLoad(t, source))
+	v, _, err := new(vaultExportCommand).openVault(mustLoad(t, source))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,6 +79,11 @@ func TestVaultCareAndEraseCommands(t *testing.T) {
 		}
 		io.WriteString(w, `{"held": 1, "copies": 2, "remains": "The history stays."}`)
 	})
+	mux.HandleFunc("POST "+consoleAPI+"/vault/{mailbox}/pass", func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); r.FormValue("holder") == "former" && string(body) == `{"to":"bea@y.test"}` {
+			io.WriteString(w, `{"held": 1, "copies": 2, "waiting": 3}`)
+		}
+	})
 	server := httptest.NewServer(mux)
 	defer server.Close()
 	admin := " --admin " + server.Listener.Addr().String()
@@ -91,6 +96,7 @@ func TestVaultCareAndEraseCommands(t *testing.T) {
 	wantCommand(t, "vault care"+admin, exitFailed, "damaged  1", "damaged in all stores")
 	wantCommand(t, "vault erase a/b@y.test"+admin, exitDone, "Held messages: 1. Copies: 2.\nThe history stays.", "")
 	wantCommand(t, "vault erase ann@y.test"+admin, exitFailed, "", "Mail is waiting.")
+	wantCommand(t, "vault pass ann@y.test --holder former --to bea@y.test"+admin, exitDone, "Held messages: 1. Copies: 2. Waiting: 3.", "")
 	wantCommand(t, "vault erase care"+admin, exitFailed, "", "not the address of a mailbox")
 }
 

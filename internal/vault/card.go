@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"filippo.io/age"
+
+	"sluice/internal/tenant/tenure"
 )
 
 const (
@@ -68,6 +70,13 @@ type Card struct {
 	NeverExpires bool `json:"never_expires,omitempty"`
 	// Outgoing is true for mail that Mailbox has sent.
 	Outgoing bool `json:"outgoing,omitempty"`
+	// Stamp tells the holders of Tenant and Mailbox from others of these names. Commit sets it.
+	Stamp *tenure.Stamp `json:"stamp,omitempty"`
+}
+
+// Filing returns what tells whose the message is.
+func (c *Card) Filing() tenure.Filing {
+	return tenure.Filing{Tenant: c.Tenant, Time: c.Received, Stamp: c.Stamp}
 }
 
 // An Envelope has the arguments of MAIL and of one RCPT. Paths are written as on the wire, without brackets.

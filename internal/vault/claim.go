@@ -262,6 +262,25 @@ func (v *Vault) Move(ctx context.Context, e Entry, change func(*Card)) (Entry, e
 	if n, err := parseID(e.ID); err == nil && n.shelf != Waiting {
 		return Entry{}, errors.New("only waiting mail can be moved")
 	}
+	w := v.Begin(Held)
+	w.keepsStamp = true
+	return v.move(ctx, e, w, change)
+}
+
+// Refile gives an entry to a tenant's mailbox, on the same shelf and as if it had just come. Otherwise it is like Move.
+func (v *Vault) Refile(ctx context.Context, e Entry, tenant, mailbox string) error {
+	_, err := v.move(ctx, e, v.Begin(e.Shelf), func(c *Card) {
+		c.Tenant, c.Mailbox, c.NeverExpires = tenant, mailbox, e.Expires.IsZero()
+		if !c.Outgoing {
+			c.Envelope.To, c.Envelope.Given = mailbox, ""
+		}
+	})
+	return err
+}
+
+// move gives the message of an entry to a Writer, and then removes the entry.
+func (v *Vault) move(ctx context.Context, e Entry, w *Writer, change func(*Card)) (Entry, error) {
+	defer w.Abort()
 	c, _ := ctx.Value(claimKey{}).(*claim)
 	if c == nil || c.group.id() != e.ID {
 		var err error
@@ -273,7 +292,7 @@ func (v *Vault) Move(ctx context.Context, e Entry, change func(*Card)) (Entry, e
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
 	e.has = c.group.has
-	held, err := v.holdAgain(ctx, e, change)
+	held, err := v.writeAgain(ctx, e, w, change)
 	if err != nil {
 		return Entry{}, err
 	}
@@ -285,8 +304,8 @@ func (v *Vault) Move(ctx context.Context, e Entry, change func(*Card)) (Entry, e
 	return held, nil
 }
 
-// holdAgain writes the message of an entry to Held, under a new key.
-func (v *Vault) holdAgain(ctx context.Context, e Entry, change func(*Card)) (Entry, error) {
+// writeAgain writes the message of an entry under a new key.
+func (v *Vault) writeAgain(ctx context.Context, e Entry, w *Writer, change func(*Card)) (Entry, error) {
 	m, err := v.openMessage(ctx, e)
 	if err != nil {
 		return Entry{}, err
@@ -295,8 +314,6 @@ func (v *Vault) holdAgain(ctx context.Context, e Entry, change func(*Card)) (Ent
 	if change != nil {
 		change(&card)
 	}
-	w := v.Begin(Held)
-	defer w.Abort()
 	if _, err := io.Copy(w, m); err != nil {
 		return Entry{}, err
 	}

@@ -17,6 +17,7 @@
 //	care.go      upkeep: repairing stores and removing what has expired
 //	schedule.go  when care runs, and on which pod
 //	status.go    what operators see
+//	orphans.go   waiting mail in the stores of a vault that is turned off
 //	export.go    entries as an mbox
 //
 // It knows nothing of SMTP sessions, policy or rights. docs/explain/vault.md describes the format.

@@ -56,6 +56,11 @@ func (v *Vault) AllowExpiry(ctx context.Context, e Entry) error {
 // Erase removes all entries for some addresses, also those that have expired and that care has not removed yet.
 // While mail waits for them it returns ErrMailWaits. After another error it can be called again.
 func (v *Vault) Erase(ctx context.Context, s Scope) (Erased, error) {
+	return v.EraseSome(ctx, s, func(context.Context, Entry) (bool, error) { return true, nil })
+}
+
+// EraseSome is Erase for the entries that wants selects. It gets them without their cards.
+func (v *Vault) EraseSome(ctx context.Context, s Scope, wants func(context.Context, Entry) (bool, error)) (Erased, error) {
 	if s.anyAddress {
 		return Erased{}, errors.New("only the mail of single addresses can be erased")
 	}
@@ -65,8 +70,11 @@ func (v *Vault) Erase(ctx context.Context, s Scope) (Erased, error) {
 		if err != nil {
 			return Erased{}, err
 		}
-		if g.isLive(ring, now) {
-			return Erased{}, ErrMailWaits
+		if !g.isLive(ring, now) {
+			continue
+		}
+		if is, err := wants(ctx, g.describe(ring, now)); is || err != nil {
+			return Erased{}, cmp.Or(err, ErrMailWaits)
 		}
 	}
 	counts := map[Shelf]int{}
@@ -79,6 +87,11 @@ func (v *Vault) Erase(ctx context.Context, s Scope) (Erased, error) {
 			}
 			live := g.isLive(ring, now)
 			if g.has == 0 || live && shelf == Waiting { // it has come just now, and had a 250
+				continue
+			}
+			if is, err := wants(ctx, g.describe(ring, now)); err != nil {
+				return Erased{}, cmp.Or(removals.Wait(), err)
+			} else if !is {
 				continue
 			}
 			if live {

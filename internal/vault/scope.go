@@ -21,6 +21,11 @@ func OfMailbox(tenant string, addresses ...string) Scope {
 	return Scope{tenants: []string{tenant}, addresses: addresses}
 }
 
+// OfMailboxes is OfMailbox for a tenant that has had several names.
+func OfMailboxes(tenants, addresses []string) Scope {
+	return Scope{tenants: tenants, addresses: addresses}
+}
+
 // OfAddresses means the entries for these addresses in any tenant. That takes as long as listing all.
 func OfAddresses(addresses ...string) Scope { return Scope{anyTenant: true, addresses: addresses} }
 

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sluice/internal/tenant/tenure"
 	"sluice/store"
 )
 
@@ -49,6 +50,8 @@ var (
 type Options struct {
 	// SealTo, if not nil, can replace a tenant's entry in Settings.SealTo. It is called for each copy.
 	SealTo func(tenant string) (publicKeys []string, isSet bool)
+	// Stamp, if not nil, returns Card.Stamp for a new entry.
+	Stamp  func(tenant, mailbox string) *tenure.Stamp
 	Stores store.Set // required
 	Settings
 	// Now is the time by which entries expire, and Latest the one by which they are dated. They differ while the
@@ -100,6 +103,7 @@ type Vault struct {
 	ring   atomic.Pointer[keyring]
 	count  counters
 	sealTo func(tenant string) ([]string, bool)
+	stamp  func(tenant, mailbox string) *tenure.Stamp
 
 	life   context.Context // of work that outlasts its caller
 	end    context.CancelFunc
@@ -122,7 +126,7 @@ func New(o Options) (*Vault, error) {
 		return nil, fmt.Errorf("a vault needs 1 to %d stores", maxStores)
 	}
 	v := &Vault{
-		need: len(stores)/2 + 1, now: o.Now, latest: o.Latest, log: o.Log, sealTo: o.SealTo,
+		need: len(stores)/2 + 1, now: o.Now, latest: o.Latest, log: o.Log, sealTo: o.SealTo, stamp: o.Stamp,
 		caring: make(chan struct{}, 1), wake: make(chan struct{}, 1),
 	}
 	if err := v.Reload(o.Settings); err != nil {

@@ -36,6 +36,8 @@ var (
 type Writer struct {
 	vault *Vault
 	shelf Shelf
+	// keepsStamp is set for a message that only changes its shelf.
+	keepsStamp bool
 
 	key    *age.X25519Identity // of this message alone
 	sealer io.WriteCloser      // nil before the first octet
@@ -240,6 +242,9 @@ func (w *Writer) sealEntries(cards []Card) ([]draft, error) {
 	for _, card := range cards {
 		if card.Mailbox == "" {
 			return nil, errors.New("a card names no mailbox")
+		}
+		if w.vault.stamp != nil && !w.keepsStamp {
+			card.Stamp = w.vault.stamp(card.Tenant, card.Mailbox)
 		}
 		rec.Card = card.clip()
 		rec.Size, rec.NeverExpires = w.size, card.NeverExpires && w.shelf == Held

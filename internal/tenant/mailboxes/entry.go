@@ -85,6 +85,15 @@ func ParseEntry(value string) Entry {
 	return Entry{true, f[1], f[2], higherRole(f[3], ""), f[4]}
 }
 
+// Retag returns e for a tenant's new name, or the zero Entry if it is not of the old one.
+func (e Entry) Retag(from, to string) Entry {
+	if !e.isIn(from) {
+		return Entry{}
+	}
+	e.tenant = to
+	return e
+}
+
 func (e Entry) isIn(tenant string) bool { return e.listed && e.tenant == tenant }
 
 func (e Entry) memberList() []string {

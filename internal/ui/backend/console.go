@@ -10,6 +10,7 @@ import (
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/provision"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/lesson"
 )
 
@@ -31,13 +32,13 @@ type Site[Tenant, DNSRecord any] interface {
 	Copies
 	Spool
 	Learner
+	Holders
 	// IsShared reports whether anybody can get an address at a domain.
 	IsShared(domain string) bool
 }
 
 // A Provider adds tenants and domains at run time. No method reads all tenants.
 type Provider[Tenant, DNSRecord any] interface {
-	Tenures
 	// Provisions reports whether the configuration has provision.route.
 	Provisions() bool
 	// TenantsAfter yields the tenants whose names sort after this one, in that order.
@@ -45,7 +46,8 @@ type Provider[Tenant, DNSRecord any] interface {
 	// InFile reports whether the configuration file has a tenant, FileNames whether it has a domain.
 	InFile(tenant string) bool
 	FileNames(domain string) bool
-	// Barred and DomainsOf are those of settings.Book.
+	// Barred, WasClaimed and DomainsOf are those of settings.Book.
+	WasClaimed(domain string) bool
 	Barred(tenant string) (until time.Time, is bool)
 	DomainsOf(tenant string) []string
 	// UnawarePods returns the pods whose version does not know provisioned tenants.
@@ -108,6 +110,12 @@ type Learner interface {
 	Learns() bool
 	// BeginLesson returns learning.ErrBusy while another Lesson is open.
 	BeginLesson(lesson.Options) (lesson.Lesson, error)
+}
+
+// Holders knows who has a name, and since when.
+type Holders interface {
+	// TenureOf is that of tenure.Names.
+	TenureOf(owner string) tenure.Tenure
 }
 
 // Partial may lack people's changes.

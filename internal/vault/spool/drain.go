@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -32,14 +33,29 @@ const (
 
 // An addressee is whom the entries of a mailbox are for. Names in the stores do not say that.
 type addressee struct {
-	tenant string
-	to     wire.Path
+	tenant, mailbox string
+	to              wire.Path
 }
 
 // addresseeOf reads a card. After a path that cannot be read, the entry has no route.
-func addresseeOf(c *vault.Card) addressee {
-	rcpt, _ := wire.ParseRcpt([]byte("TO:<"+c.Envelope.To+">"), wire.SMTPUTF8)
-	return addressee{c.Tenant, rcpt.To}
+func (s *Spool) addresseeOf(c *vault.Card) addressee {
+	rcpt, _ := wire.ParseRcpt([]byte("TO:<"+s.names().RecipientOf(c)+">"), wire.SMTPUTF8)
+	return addressee{c.Tenant, c.Mailbox, rcpt.To}
+}
+
+func (s *Spool) names() vaultmail.Names {
+	return vaultmail.Names{Policy: s.Setup().Policy, Ledger: s.Ledger}
+}
+
+// routeFor returns the route of an addressee, or nil if there is none, or the mailbox's tenant never had this name. The
+// Courier decides about each entry, as only its card tells the holders of one name apart.
+func (s *Spool) routeFor(a addressee) *policy.Route {
+	n := s.names()
+	if !slices.Contains(n.TenureOf(a.mailbox).Names, a.tenant) {
+		return routeOf(n.Policy, a.tenant, a.to) // the mailbox may have been renamed
+	}
+	m, _ := n.Policy.Alias(policy.Mailbox{Local: a.to.Local(), Domain: a.to.Domain()})
+	return n.Policy.Route(m.Domain)
 }
 
 // boxes remembers addressees, so that a pass reads no card while a server is down.
@@ -84,7 +100,7 @@ type plan struct {
 }
 
 func (s *Spool) planFor(e *vault.Entry, a addressee) plan {
-	p := plan{route: routeOf(s.Setup().Policy, a.tenant, a.to), expires: e.Time.Add(defaultKeep)}
+	p := plan{route: s.routeFor(a), expires: e.Time.Add(defaultKeep)}
 	if p.route == nil {
 		return p
 	}
@@ -158,6 +174,9 @@ func (p *pass) run(ctx, work context.Context) {
 		if found.count(&e, &plan); p.Withholds(e.Time) {
 			found.withheld++
 		}
+		if _, is := p.formers.Load(e.ID); is && !plan.up.IsZero() {
+			found.stranded++
+		}
 		if now := time.Now(); box != served && (!known || p.isDue(&e, &plan)) && !p.pauses.holds(&e, now) {
 			served = box
 			p.begin(ctx, work, e, known)
@@ -198,7 +217,7 @@ func (p *pass) isWorthServing(ctx context.Context, first vault.Entry) bool {
 	if err != nil {
 		return true // the others may be sound
 	}
-	a := addresseeOf(&e.Card)
+	a := p.addresseeOf(&e.Card)
 	p.boxes.put(e.Box, a)
 	plan := p.planFor(&e, a)
 	return p.isDue(&e, &plan)
@@ -240,7 +259,7 @@ func (p *pass) attempt(ctx context.Context, listed vault.Entry) bool {
 	if err != nil {
 		return p.settle(&listed, time.Time{}, err)
 	}
-	a := addresseeOf(&e.Card)
+	a := p.addresseeOf(&e.Card)
 	p.boxes.put(e.Box, a)
 	plan := p.planFor(&e, a)
 	if !p.isDue(&e, &plan) {
@@ -248,7 +267,11 @@ func (p *pass) attempt(ctx context.Context, listed vault.Entry) bool {
 	}
 	var reply wire.Reply
 	if !plan.up.IsZero() { // even after its time: all pods may have been down, and not the server
-		if reply, err = p.Drain(ctx, e); err != nil {
+		p.formers.Delete(e.ID)
+		if reply, err = p.Drain(ctx, e); errors.Is(err, vaultmail.ErrOtherTenant) {
+			p.formers.Store(e.ID, nil)
+			plan.route, plan.tells = nil, false // it stays held without an end
+		} else if err != nil {
 			return p.settle(&e, plan.expires, err)
 		}
 	}
@@ -283,7 +306,7 @@ func (p *pass) settle(e *vault.Entry, expires time.Time, err error) bool {
 	case errors.Is(err, vault.ErrClaimed):
 		// Another pod serves this mailbox. If the claim is still there next time, that pod may have died.
 		return !p.pauses.noteClaim(e, now)
-	case errors.Is(err, vault.ErrTooFew), errors.Is(err, vaultmail.ErrOtherTenant), errors.Is(err, context.Canceled):
+	case errors.Is(err, vault.ErrTooFew), errors.Is(err, context.Canceled):
 		return false
 	case errors.Is(err, vault.ErrDamaged), errors.Is(err, vault.ErrKeyMissing): // the vault's Status counts them
 		p.Log.Error(`waiting mail cannot be opened; if no backup helps, "sluice vault drop" removes it`, "entry", e.ID, "id", e.Card.Tracking, "error", err)

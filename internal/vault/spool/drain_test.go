@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
@@ -308,6 +309,32 @@ func TestMailOfADomainThatMovesStaysWithItsTenant(t *testing.T) {
 		w.configure(func(s *policy.Settings) { s.Routes[0].Spool = nil }) // back, and without a spool
 		if got := w.wait(15 * time.Second); len(got) != 2 || got[1].subject != "recent" {
 			w.Errorf("%v", got)
+		}
+	})
+}
+
+// A secondHolder says that the tenant was called college, and that each mailbox has its second person.
+type secondHolder struct{ tenure.Ledger }
+
+func (secondHolder) TenureOf(tenant, _ string) tenure.Tenure {
+	return tenure.Tenure{Spans: []tenure.Span{{Name: tenant}, {Name: "college"}}, Names: []string{tenant, "college"}, Number: 1}
+}
+
+func TestMailFollowsItsTenantAndNotItsAddress(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.put("leaver's", func(c *vault.Card) { c.Stamp = &tenure.Stamp{} }, "ann")
+		w.put("hers", func(c *vault.Card) { c.Stamp = &tenure.Stamp{Mailbox: 1} }, "ann")
+		w.put("renamed", func(c *vault.Card) { c.Tenant, c.Stamp = "college", &tenure.Stamp{Mailbox: 1} }, "bea")
+		w.ledger = secondHolder{}
+		w.up.Store(true)
+		p := w.start()
+		got := w.wait(3 * time.Minute)
+		if len(got) != 2 || got[0].subject == "leaver's" || got[1].subject == "leaver's" || p.Status().Stranded != 1 {
+			w.Errorf("%v; %+v", got, p.Status())
+		}
+		w.wait(3*day + time.Hour)
+		if e := w.list(vault.Held)["leaver's"]; e.Card.Rule != RuleExpired || !e.Expires.IsZero() || e.Card.Stamp == nil || e.Card.Stamp.Mailbox != 0 {
+			w.Errorf("%+v", e)
 		}
 	})
 }

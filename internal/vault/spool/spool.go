@@ -12,6 +12,7 @@ import (
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/cluster/shard"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/stream"
@@ -26,7 +27,7 @@ type Pods interface {
 	Get(kind byte, key [16]byte) (value []byte, ok bool)
 }
 
-// Config has what a Spool needs. All fields but Listed, Withholds and Log are required.
+// Config has what a Spool needs. All fields but Ledger, Listed, Withholds and Log are required.
 type Config struct {
 	Vault *vault.Vault
 	Pods  Pods
@@ -38,6 +39,8 @@ type Config struct {
 	Drain func(context.Context, vault.Entry) (wire.Reply, error)
 	Reach func(ctx context.Context, rt *policy.Route, domain string) error
 	Send  func(context.Context, stream.Sending) ([]wire.Reply, error)
+	// Ledger is that of the Courier.
+	Ledger tenure.Ledger
 	// Listed is that of Recipients.
 	Listed func(tenant string, to wire.Path) bool
 	// Withholds reports whether mail that came at a time must wait for an operator, as it may have been delivered.
@@ -53,6 +56,7 @@ type Spool struct {
 	pauses     pauses
 	refusals   refusals
 	boxes      boxes
+	formers    sync.Map    // by id: the entries whose mailbox another person has got
 	notices    chan notice // that are to be tried again
 
 	announced atomic.Int64  // when this pod last told the others that mail waits, in Unix seconds

@@ -67,6 +67,7 @@ func (p *pass) conclude(found *survey, before int64) {
 	}
 	if found.waiting == 0 {
 		p.boxes.forget()
+		p.formers.Clear()
 	}
 	// Of the entries that have left meanwhile, not all were counted. The next pass has the exact number.
 	found.waiting = max(0, found.waiting-int(p.done.Swap(0)-before))
@@ -77,7 +78,7 @@ func (p *pass) conclude(found *survey, before int64) {
 // A Status is what operators should know of waiting mail, as this pod last saw it.
 type Status struct {
 	// Waiting counts entries: a message counts once for each recipient. Stranded counts those of them whose recipient has
-	// no route, or belongs to another tenant by now.
+	// no route, or is another tenant's or another person by now.
 	Waiting, Stranded int
 	Withheld          int       // of Waiting; see Config.Withholds
 	Oldest            time.Time // when the oldest came; zero: none waits

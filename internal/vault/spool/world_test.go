@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
@@ -41,7 +42,8 @@ type world struct {
 	vault  *vault.Vault // of the test itself
 	setup  atomic.Pointer[stream.Setup]
 	up     atomic.Bool
-	jump   atomic.Int64 // of the machine's clock, which the vaults do not believe
+	jump   atomic.Int64  // of the machine's clock, which the vaults do not believe
+	ledger tenure.Ledger // of pods that start later
 
 	mu      sync.Mutex // guards the rest
 	answer  func(p *pod, m *stream.Sending, content string) wire.Reply
@@ -138,9 +140,10 @@ func (w *world) start() *pod {
 	defer w.mu.Unlock()
 	p := &pod{Peer: w.memory, world: w, name: fmt.Sprint("pod", len(w.pods))}
 	v := w.openVault(&p.dead)
-	courier := &vaultmail.Courier{Vault: v, Send: p.send, Policy: func() *policy.Snapshot { return w.setup.Load().Policy }}
+	courier := &vaultmail.Courier{Vault: v, Send: p.send, Ledger: w.ledger, Policy: func() *policy.Snapshot { return w.setup.Load().Policy }}
 	p.Spool = New(Config{
-		Vault: v, Pods: p, Setup: w.setup.Load, Ready: func() bool { return !p.dead.Load() },
+		Ledger: w.ledger,
+		Vault:  v, Pods: p, Setup: w.setup.Load, Ready: func() bool { return !p.dead.Load() },
 		Drain: courier.Drain, Send: p.send,
 		Reach: func(context.Context, *policy.Route, string) error {
 			if p.reaches() {

@@ -3,6 +3,7 @@ package vaultaccess
 import (
 	"context"
 
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/stream/wire"
 )
@@ -13,10 +14,14 @@ type Access struct {
 	Shelves *vault.Vault
 	// TenantOf returns the tenant of a domain. ok is false if no route takes its mail.
 	TenantOf func(domain string) (tenant string, ok bool)
+	// TenureOf is that of tenure.Names. Nil: no name has changed hands.
+	TenureOf func(owner string) tenure.Tenure
 	// Release delivers a held entry once, and Restore a copy, as it is or attached to a new message. The
 	// reply is that of the recipient's server, or our own refusal. Errors are those of the vault.
 	Release func(ctx context.Context, e vault.Entry) (wire.Reply, error)
 	Restore func(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error)
+	// ReleaseStray is Release for an entry that no user has. Nil: Release is.
+	ReleaseStray func(ctx context.Context, e vault.Entry) (wire.Reply, error)
 	// Learn is told of each message that was held as spam and has been released. Nil: nobody is.
 	Learn func(ctx context.Context, e vault.Entry)
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // attach returns a new message from sender that has a copy as its attachment, unaltered.
-func attach(message io.Reader, card *vault.Card, sender string) io.Reader {
+func attach(message io.Reader, card *vault.Card, sender, to string) io.Reader {
 	boundary := rand.Text() // no sender can know it, so it is not in the copy
 	subject := mime.QEncoding.Encode("utf-8", "Restored: "+cmp.Or(wire.OneLine(card.Subject, 200), "(no subject)"))
 	kind := "message/rfc822"
@@ -27,7 +27,7 @@ func attach(message io.Reader, card *vault.Card, sender string) io.Reader {
 	}
 	head := strings.Join([]string{
 		"From: <" + sender + ">",
-		"To: <" + recipientOf(card) + ">",
+		"To: <" + to + ">",
 		"Subject: " + strings.ReplaceAll(subject, "?= =?", "?=\r\n =?"),
 		"Date: " + time.Now().Format(time.RFC1123Z),
 		"Message-ID: <" + rand.Text() + "@" + policy.DomainOf(sender) + ">",

@@ -37,7 +37,7 @@ func cardsOf(p *stream.Parcel, to []wire.Rcpt, counted bool) []vault.Card {
 	first := firstCard(p)
 	if first != nil { // no module has read its text again
 		card := *first
-		card.Mailbox, card.Reason, card.NeverExpires = personOf(p.Policy, to[0].To), "", false
+		card.Tenant, card.Mailbox, card.Reason, card.NeverExpires = p.Tenant, personOf(p.Policy, to[0].To), "", false
 		return []vault.Card{card}
 	}
 	cards := slices.Repeat([]vault.Card{cardOf(p, counted)}, len(to))
@@ -122,11 +122,11 @@ func isProved(from wire.Path, identities []filter.Identity) bool {
 	})
 }
 
-// sendingOf returns the envelope with which the message of a card came. The error is vault.ErrDamaged.
-func sendingOf(c *vault.Card) (stream.Sending, error) {
+// sendingOf returns the envelope with which the message of a card came, for a recipient. The error is vault.ErrDamaged.
+func sendingOf(c *vault.Card, to string) (stream.Sending, error) {
 	e := &c.Envelope
 	mail, mailErr := wire.ParseMail([]byte("FROM:<"+e.From+"> SMTPUTF8"), wire.SMTPUTF8)
-	rcpt, rcptErr := wire.ParseRcpt([]byte("TO:<"+recipientOf(c)+">"), wire.SMTPUTF8)
+	rcpt, rcptErr := wire.ParseRcpt([]byte("TO:<"+to+">"), wire.SMTPUTF8)
 	if err := cmp.Or(mailErr, rcptErr); err != nil {
 		return stream.Sending{}, fmt.Errorf("%w: its envelope: %w", vault.ErrDamaged, err)
 	}

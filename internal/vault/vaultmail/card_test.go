@@ -57,12 +57,12 @@ func TestIsProved(t *testing.T) {
 
 func TestEnvelopeOfACard(t *testing.T) {
 	for _, e := range []vault.Envelope{{To: "postmaster"}, {From: "root", To: `"ann b"@y.test`}, {From: "a%b@x.test", To: "ann@[192.0.2.1]"}} {
-		m, err := sendingOf(&vault.Card{Envelope: e})
+		m, err := sendingOf(&vault.Card{Envelope: e}, e.To)
 		if err != nil || string(m.Mail.From.Bytes()) != e.From || !strings.EqualFold(string(m.To[0].To.Bytes()), e.To) {
 			t.Errorf("%+v: %v", e, err)
 		}
 	}
-	if _, err := sendingOf(&vault.Card{Envelope: vault.Envelope{To: "ann@y.test>\r\nRCPT TO:<bob@z.test"}}); err == nil {
+	if _, err := sendingOf(&vault.Card{}, "ann@y.test>\r\nRCPT TO:<bob@z.test"); err == nil {
 		t.Error("a command passes for an address")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/filter"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/stream"
@@ -19,11 +20,12 @@ import (
 	"sluice/stream/wire"
 )
 
-// ErrOtherTenant means that an entry was not delivered, as its recipient's domain has moved or has no route.
+// ErrOtherTenant means that an entry was not delivered, as its recipient's domain has moved or has no route, or
+// another person has the address.
 var ErrOtherTenant = errors.New("the recipient no longer belongs to the tenant that has the message")
 
 // A Courier delivers entries of the vault to their recipients' servers, after the antivirus engines have scanned them
-// again. All fields but Engines are required. Its methods take entries with or without their cards.
+// again. All fields but Engines and Ledger are required. Its methods take entries with or without their cards.
 //
 // Each method returns a reply or an error. A 2xx is the server's: it has the message. After any other reply, the
 // server's or ours, the entry is as it was. An error is ErrOtherTenant or one of package vault, and then no server has
@@ -34,6 +36,8 @@ type Courier struct {
 	Send func(context.Context, stream.Sending) ([]wire.Reply, error)
 	// Policy returns the policy in force.
 	Policy func() *policy.Snapshot
+	// Ledger is that of Names.
+	Ledger tenure.Ledger
 	// Engines returns filter.Content and the antivirus module as a chain, or nil if there are no engines.
 	Engines func() *filter.Chain
 	// Sender returns the address in From of a message that has a copy attached.
@@ -43,25 +47,33 @@ type Courier struct {
 // Release delivers a held entry once, with its own envelope and X-Sluice-Released. It goes on if ctx ends, so that a
 // person who closes the page leaves no doubt whether the message was delivered.
 func (c *Courier) Release(ctx context.Context, e vault.Entry) (wire.Reply, error) {
-	return c.deliver(context.WithoutCancel(ctx), vault.Held, e, c.sendOnce)
+	return c.deliver(context.WithoutCancel(ctx), vault.Held, e, Names.belongs, c.sendOnce)
+}
+
+// ReleaseStray is Release to whoever has the address now.
+func (c *Courier) ReleaseStray(ctx context.Context, e vault.Entry) (wire.Reply, error) {
+	return c.deliver(context.WithoutCancel(ctx), vault.Held, e, func(n Names, to wire.Path, _ *vault.Entry) bool {
+		m, _ := n.Policy.Alias(mailboxOf(to))
+		return to.IsPostmaster() || n.Policy.Route(m.Domain) != nil
+	}, c.sendOnce)
 }
 
 // Drain delivers a waiting entry once, with its own envelope, as it would have been delivered when it came.
 func (c *Courier) Drain(ctx context.Context, e vault.Entry) (wire.Reply, error) {
-	return c.deliver(ctx, vault.Waiting, e, c.sendOnce)
+	return c.deliver(ctx, vault.Waiting, e, Names.belongs, c.sendOnce)
 }
 
 // Restore delivers a copy, as often as it is called. The reverse-path is null, so that no absence notice goes out.
 // attached wraps the copy in a new message, for servers that drop a Message-ID which they have seen.
 func (c *Courier) Restore(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error) {
-	return c.deliver(ctx, vault.Copy, e, func(ctx context.Context, e vault.Entry, m stream.Sending) (r wire.Reply, err error) {
+	return c.deliver(ctx, vault.Copy, e, Names.belongs, func(ctx context.Context, e vault.Entry, m stream.Sending) (r wire.Reply, err error) {
 		if m.Content, err = c.Vault.Open(ctx, e); err != nil {
 			return r, err
 		}
 		m.Mail.From, m.Mail.Ret, m.Mail.EnvID = wire.Path{}, "", ""
 		m.To, m.Client = []wire.Rcpt{{To: m.To[0].To}}, nil
 		if attached {
-			m.Content = attach(m.Content, &e.Card, c.Sender())
+			m.Content = attach(m.Content, &e.Card, c.Sender(), string(m.To[0].To.Bytes()))
 		}
 		return c.send(ctx, m)
 	})
@@ -71,7 +83,7 @@ func (c *Courier) Restore(ctx context.Context, e vault.Entry, attached bool) (wi
 type sendFunc func(ctx context.Context, e vault.Entry, m stream.Sending) (wire.Reply, error)
 
 // deliver checks that an entry of a shelf may be delivered, calls send, and counts a failure.
-func (c *Courier) deliver(ctx context.Context, shelf vault.Shelf, e vault.Entry, send sendFunc) (r wire.Reply, err error) {
+func (c *Courier) deliver(ctx context.Context, shelf vault.Shelf, e vault.Entry, may func(Names, wire.Path, *vault.Entry) bool, send sendFunc) (r wire.Reply, err error) {
 	defer func() { countFailure(shelf, r, err) }()
 	if e.Shelf != shelf {
 		return r, vault.ErrNone
@@ -81,14 +93,15 @@ func (c *Courier) deliver(ctx context.Context, shelf vault.Shelf, e vault.Entry,
 			return r, err
 		}
 	}
-	m, err := sendingOf(&e.Card)
+	names := Names{c.Policy(), c.Ledger}
+	m, err := sendingOf(&e.Card, names.RecipientOf(&e.Card))
 	if err != nil {
 		return r, err
 	}
-	switch p := c.Policy(); {
-	case p.Incomplete(): // the domain may have another server or tenant by now
+	switch {
+	case names.Policy.Incomplete(): // the domain may have another server or tenant by now
 		return wire.ReplyIncomplete, nil
-	case !belongs(p, m.To[0].To, &e.Card):
+	case !may(names, m.To[0].To, &e):
 		return r, ErrOtherTenant
 	}
 	if c.Engines != nil {
@@ -107,7 +120,7 @@ func (c *Courier) sendOnce(ctx context.Context, e vault.Entry, m stream.Sending)
 		m.Waited = e.Card.Tracking
 	}
 	ours := ""
-	if word := c.Policy().ReleaseWord(e.Card.Tenant); m.Released && word != "" {
+	if word := c.Policy().ReleaseWord(cmp.Or(c.Policy().Scope(mailboxOf(m.To[0].To)).Tenant, e.Card.Tenant)); m.Released && word != "" {
 		ours = "X-Sluice-Released: " + word + "\r\n"
 	}
 	err = c.Vault.DeliverOnce(ctx, e, func(ctx context.Context, message io.Reader) (err error) {
@@ -136,16 +149,6 @@ func (c *Courier) send(ctx context.Context, m stream.Sending) (wire.Reply, error
 
 // ourID matches what our own session appends to a reply. People would take it for the server's words.
 var ourID = regexp.MustCompile(` ?\(id=[\w.]+\)$`)
-
-// belongs reports whether mail for a recipient still goes to the tenant of a card.
-func belongs(p *policy.Snapshot, to wire.Path, card *vault.Card) bool {
-	m, _ := p.Alias(mailboxOf(to))
-	route := p.Route(m.Domain)
-	if to.IsPostmaster() {
-		route = p.PostmasterRoute()
-	}
-	return route != nil && cmp.Or(p.Scope(mailboxOf(to)).Tenant, route.Tenant) == card.Tenant
-}
 
 // isNews reports whether a finding of the second scan counts: it is about malware, or says that the engines have not
 // seen everything. A finding that the card has was weighed when the message came, and may be why it was held.

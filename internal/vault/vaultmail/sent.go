@@ -80,11 +80,3 @@ func (m sentModule) Open(s *filter.Session, e *filter.Envelope, ch *filter.Chann
 	}
 	return newExcerpt(ch)
 }
-
-// recipientOf returns to whom an entry is delivered. A copy of sent mail goes to its sender, never to its recipient again.
-func recipientOf(c *vault.Card) string {
-	if c.Outgoing {
-		return c.Mailbox
-	}
-	return c.Envelope.To
-}

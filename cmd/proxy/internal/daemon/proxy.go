@@ -116,7 +116,7 @@ func New(ctx context.Context, loaded *assemble.Loaded, o Options) (*Proxy, error
 	if err := p.openServices(conf); err != nil {
 		return nil, err
 	}
-	if err := p.use(conf); err != nil {
+	if _, err := p.use(conf); err != nil {
 		return nil, err
 	}
 	p.reloadOK.Store(true)

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -23,9 +24,10 @@ func (p *Proxy) reload() (report string, err error) {
 	process.NotifyReloading()
 	defer process.Notify("READY=1")
 	old := p.site.Config()
+	var state *site.State
 	next, warnings, err := p.readAgain(old)
 	if err == nil {
-		err = p.use(next)
+		state, err = p.use(next)
 	}
 	if err != nil {
 		reloadFailures.Inc()
@@ -36,7 +38,12 @@ func (p *Proxy) reload() (report string, err error) {
 	p.server.Reloaded()
 	p.reloadOK.Store(true)
 	p.log.Info("reloaded", "config", next.Hash, "before", old.Hash)
-	report = fmt.Sprintf("configuration %s is in force", next.Hash)
+	for i, effect := range p.site.Effects(context.Background(), state.Passages) {
+		if report += effect.Text + "\n"; i >= len(state.Passages) { // the others are in the log already
+			p.log.Warn("the configuration file has stranded mail", "problem", effect.Text)
+		}
+	}
+	report += fmt.Sprintf("configuration %s is in force", next.Hash)
 	if warnings = append(warnings, next.BuildWarnings...); len(warnings) > 0 {
 		report = warnings.Error() + "\n" + report
 	}

@@ -88,10 +88,10 @@ func (p *Proxy) openServices(conf site.Config) error {
 }
 
 // use builds the modules of a valid configuration, and puts it in force. Running transactions keep the old one.
-func (p *Proxy) use(conf site.Config) error {
+func (p *Proxy) use(conf site.Config) (state *site.State, err error) {
 	chains, err := p.buildChains(conf)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	err = p.site.Use(conf, chains, func(next *site.State) {
 		for _, s := range p.services {
@@ -99,15 +99,16 @@ func (p *Proxy) use(conf site.Config) error {
 				s.apply(next)
 			}
 		}
+		state = next
 		p.limitMemory(next)
 		succeed(p.site.State(), next) // last, as it retires the modules in force
 	})
 	if err != nil {
 		chains.Stop()
-		return err
+		return nil, err
 	}
 	p.modules.host.Use(chains.Plugins)
-	return nil
+	return state, nil
 }
 
 // readyEvery is how often a starting process checks whether it has all data: every 10 ms.

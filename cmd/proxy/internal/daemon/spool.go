@@ -23,7 +23,7 @@ func (p *Proxy) openSpool(site.Config) (service, error) {
 		return service{}, nil
 	}
 	s.spool = spool.New(spool.Config{
-		Vault: s.vault, Pods: p.pod, Log: p.log, Drain: s.courier.Drain, Send: s.courier.Send, Listed: p.site.IsListed,
+		Vault: s.vault, Pods: p.pod, Log: p.log, Drain: s.courier.Drain, Send: s.courier.Send, Listed: p.site.IsListed, Ledger: s.courier.Ledger,
 		Withholds: p.marks.HasComeBack,
 		Setup:     func() *stream.Setup { return p.site.State().Setup },
 		Ready:     func() bool { return p.unready.Load() == nil && !p.stopping.Load() },
@@ -65,8 +65,8 @@ func spoolProblems(s spool.Status) (all []console.Problem) {
 	}
 	if s.Stranded > 0 {
 		all = append(all, console.Problem{
-			What:   "Mail is waiting for a domain that has no route, or has moved to another tenant",
-			Remedy: fmt.Sprintf("%d in all. Give the domain back to its tenant until this mail is delivered, or download the mail. After 14 days it is held.", s.Stranded),
+			What:   "Mail is waiting for an address that another person has got, or a domain that has no route or has moved to another tenant",
+			Remedy: fmt.Sprintf(`%d in all. Give the domain back to its tenant until this mail is delivered, pass the mail on with "sluice vault pass", or download it. After 14 days it is held.`, s.Stranded),
 		})
 	}
 	if s.Err != nil {

@@ -28,9 +28,9 @@ const lateWritesWait = 5 * time.Second
 // openVault sets p.shelving if there is a vault.
 func (p *Proxy) openVault(conf site.Config) (service, error) {
 	if !conf.HasVault() {
-		return service{}, nil
+		return p.watchMailLeft(), nil
 	}
-	v, err := vault.New(vault.Options{Stores: p.stores, Now: p.clock.Earliest, Latest: p.clock.Latest, Settings: conf.VaultSettings(), SealTo: p.site.SealTo, Log: p.log})
+	v, err := vault.New(vault.Options{Stores: p.stores, Now: p.clock.Earliest, Latest: p.clock.Latest, Settings: conf.VaultSettings(), SealTo: p.site.SealTo, Stamp: p.site.Stamp, Log: p.log})
 	if err != nil {
 		return service{}, err
 	}
@@ -41,6 +41,7 @@ func (p *Proxy) openVault(conf site.Config) (service, error) {
 			return p.server.(*stream.Server).Send(ctx, m) // tests that replace the server have no vault
 		},
 		Policy:  p.site.Policy,
+		Ledger:  p.site.Ledger(),
 		Engines: func() *filter.Chain { return p.site.State().Chains.SecondScan },
 		Sender:  p.site.Sender,
 	}}

@@ -20,9 +20,12 @@ func (p *Proxy) deskVault() *vaultaccess.Handle {
 	}
 	courier := p.shelving.courier
 	return vaultaccess.Wrap(&vaultaccess.Access{
-		Shelves: p.shelving.vault, TenantOf: p.site.TenantOf, Learn: p.learnFromRelease,
+		Shelves: p.shelving.vault, TenantOf: p.site.TenantOf, TenureOf: p.site.TenureOf, Learn: p.learnFromRelease,
 		Release: func(ctx context.Context, e vault.Entry) (wire.Reply, error) {
 			return replyToPerson(courier.Release(ctx, e))
+		},
+		ReleaseStray: func(ctx context.Context, e vault.Entry) (wire.Reply, error) {
+			return replyToPerson(courier.ReleaseStray(ctx, e))
 		},
 		Restore: func(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error) {
 			return replyToPerson(courier.Restore(ctx, e, attached))

@@ -13,6 +13,7 @@ import (
 
 	"sluice/config"
 	"sluice/console"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
 	"sluice/settings"
@@ -50,6 +51,7 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Language: (*exporter).addText, settings.Brand: (*exporter).addBrand,
 	settings.Release: nil, settings.Ask: nil, settings.Delete: nil, settings.OIDC: nil,
 	settings.Read: nil, settings.Search: nil, settings.Download: nil, settings.Restore: nil, settings.Erase: nil, settings.SignIn: nil,
+	tenure.PassedOn: nil,
 	settings.Resume: nil, lesson.Change: nil,
 	settings.Recipients: (*exporter).addText, settings.Mailboxes: nil, settings.LDAP: nil,
 	settings.Tenant: (*exporter).addTenant, settings.Domain: (*exporter).addDomain,

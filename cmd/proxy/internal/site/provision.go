@@ -4,16 +4,13 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"strings"
 	"time"
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/console"
 	"sluice/dns"
-	"sluice/internal/mail/dnsname"
 	"sluice/internal/vault"
 	"sluice/policy"
-	"sluice/tracking"
 )
 
 // The methods by which the console adds and removes tenants and domains. Its interface provider has
@@ -23,6 +20,7 @@ func (s *Site) Provisions() bool                         { return s.conf().Provi
 func (s *Site) InFile(tenant string) bool                { return s.inFile(tenant) }
 func (s *Site) FileNames(domain string) bool             { return s.book.FileNames(domain) }
 func (s *Site) Barred(tenant string) (time.Time, bool)   { return s.book.Barred(tenant) }
+func (s *Site) WasClaimed(domain string) bool            { return s.book.WasClaimed(domain) }
 func (s *Site) DomainsOf(tenant string) []string         { return s.book.DomainsOf(tenant) }
 func (s *Site) UnawarePods(ctx context.Context) []string { return s.book.UnawarePods(ctx) }
 
@@ -30,37 +28,15 @@ func (s *Site) TenantsAfter(name string) iter.Seq[console.Tenant] {
 	return s.TenantsFrom(name + "\x00")
 }
 
-// clockSlack is how much earlier than a tenant's record its first mail may seem to be, by the clock of
-// another pod: 1 hour.
-const clockSlack = time.Hour
-
-// Tenure returns which mail of an owner is the present owner's. It is nil unless the owner's tenant or
-// domain was provisioned.
-func (s *Site) Tenure(owner string) *tracking.Tenure {
-	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
-	if !isTenant {
-		if !s.book.WasClaimed(dnsname.Fold(policy.DomainOf(owner))) {
-			return nil
-		}
-		name = s.Policy().TenantOf(policy.DomainOf(s.Mailbox(owner))) // an alias's mail is that of its mailbox's tenant
-	}
-	t := &tracking.Tenure{Tenant: name}
-	if made, is := s.book.Provisioned(name); is && !s.inFile(name) {
-		t.Since = made.Add(-clockSlack)
-	} else if isTenant {
-		return nil
-	}
-	return t
-}
-
 // HasWaitingMail counts entries whose cards do not open, as they may be for the domain.
 func (s *Site) HasWaitingMail(ctx context.Context, tenant, domain string) (bool, error) {
 	if s.Parts.Vault == nil {
 		return false, nil
 	}
-	q := vault.Query{Shelf: vault.Waiting, Scope: vault.OfTenants(tenant), Limit: 1, Match: func(e vault.Entry) bool {
+	t := s.TenureOf(policy.TenantOwner + tenant)
+	q := vault.Query{Shelf: vault.Waiting, Scope: vault.OfTenants(t.Names...), Limit: 1, Match: func(e vault.Entry) bool {
 		theirs, _ := policy.NormalDomain(policy.DomainOf(e.Card.Mailbox))
-		return domain == "" || theirs == domain
+		return domain == "" && t.IsTenants(e.Card.Filing()) || theirs == domain
 	}}
 	for {
 		page, err := s.Parts.Vault.List(ctx, q)

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"sluice/filter/sites"
-	"sluice/internal/mail/mailaddr"
+	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -20,18 +20,13 @@ func (s *Site) URL() string { return s.conf().ConsoleURL() }
 func (s *Site) Sender() string { return s.conf().ConsoleSender() }
 
 // Mailbox implements quarantine.Site.
-func (s *Site) Mailbox(address string) string { return mailboxIn(s.Policy(), address) }
+func (s *Site) Mailbox(address string) string {
+	return vaultmail.Names{Policy: s.Policy()}.Mailbox(address)
+}
 
 // FileMailbox implements console.Resolver.
-func (s *Site) FileMailbox(address string) string { return mailboxIn(s.FilePolicy(), address) }
-
-// mailboxIn returns the mailbox of an address under a policy.
-func mailboxIn(in *policy.Snapshot, address string) string {
-	m, err := policy.ParseMailbox(mailaddr.Lower(address))
-	if err != nil {
-		return mailaddr.Lower(address)
-	}
-	return string(in.Person(m).AppendAddress(nil))
+func (s *Site) FileMailbox(address string) string {
+	return vaultmail.Names{Policy: s.FilePolicy()}.Mailbox(address)
 }
 
 // AliasesThrough implements console.Resolver.

@@ -54,6 +54,7 @@ type Site struct {
 	state    atomic.Pointer[State]
 	changing sync.Mutex   // held while state is replaced
 	applied  *config.File // what the book has; guarded by changing
+	followed atomic.Bool  // the book has compared it with the holders of names
 	index    siteIndex
 }
 

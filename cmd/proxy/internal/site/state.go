@@ -3,6 +3,7 @@ package site
 import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
+	"sluice/internal/tenant/tenure"
 	"sluice/policy"
 	"sluice/stream"
 )
@@ -12,6 +13,8 @@ type State struct {
 	Config Config
 	Chains *Chains
 	Setup  *stream.Setup
+	// Passages are what has changed hands with this very State.
+	Passages []tenure.Passage
 }
 
 func (s *State) filePolicy() *policy.Snapshot { return s.Config.Loaded.Policy }
@@ -67,13 +70,13 @@ func (s *Site) Renew() {
 
 // Refresh implements console.Resolver. Without it a change takes up to a second.
 func (s *Site) Refresh() {
-	if s.book.IsCurrent(s.Policy()) {
+	if s.book.IsCurrent(s.Policy()) && !s.mustFollow() {
 		return
 	}
 	s.index.refreshing.Lock()
 	defer s.index.refreshing.Unlock()
 	s.changing.Lock() // the book may be having the same done right now
-	current := s.book.IsCurrent(s.Policy())
+	current := s.book.IsCurrent(s.Policy()) && !s.mustFollow()
 	s.changing.Unlock()
 	if !current {
 		s.Renew()
@@ -86,9 +89,14 @@ func (s *Site) makeState(conf Config, chains *Chains) (*State, error) {
 	if err != nil {
 		return nil, err
 	}
+	var passages []tenure.Passage
+	if s.mustFollow() { // before the file is in force, so that no new holder meets the records of the last
+		passages = s.followFile()
+		snapshot = s.book.Renew()
+	}
 	setup := conf.NewSetup(snapshot, chains.Incoming.Chain)
 	setup.Local, setup.Relay, setup.Destinations, setup.Wrap = chains.Local, chains.Relay, chains.Destinations, chains.Wrap
-	return &State{Config: conf, Chains: chains, Setup: setup}, nil
+	return &State{Config: conf, Chains: chains, Setup: setup, Passages: passages}, nil
 }
 
 // makePolicy returns the policy of the file with people's changes. For the file that the book has already, that
@@ -102,6 +110,7 @@ func (s *Site) makePolicy(conf *assemble.Loaded) (*policy.Snapshot, error) {
 	s.book.SetOperators(s.operatorIn(conf))
 	snapshot, err := s.book.PolicyFrom(file, conf.Policy)
 	s.applied = conf.File
+	s.followed.Store(s.followed.Load() && err != nil)
 	if err != nil {
 		s.applied = nil // so that the file in force gets its operators back
 	}

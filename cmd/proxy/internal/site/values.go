@@ -14,6 +14,7 @@ import (
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/stats"
 	"sluice/internal/tenant/oidc"
+	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -25,11 +26,7 @@ func chosen(words []string) []string {
 
 // TenantOf implements console.Site.
 func (s *Site) TenantOf(domain string) (tenant string, ok bool) {
-	in := s.Policy()
-	if in.Route(domain) == nil {
-		return "", false
-	}
-	return in.TenantOf(domain), true
+	return vaultmail.Names{Policy: s.Policy()}.TenantOf(domain)
 }
 
 // written returns the section of the file that has an owner's own settings, and where it stands. It

@@ -1,0 +1,80 @@
+package site
+
+import (
+	"context"
+	"strings"
+
+	"sluice/internal/mail/dnsname"
+	"sluice/internal/mail/mailaddr"
+	"sluice/internal/tenant/tenure"
+	"sluice/internal/vault/vaultmail"
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+func ledgerOf(b *settings.Book) tenure.Ledger { return b.People().(tenure.Ledger) }
+
+// Ledger returns who has each name.
+func (s *Site) Ledger() tenure.Ledger { return ledgerOf(s.book) }
+
+// TenureOf implements tenure.Names.
+func (s *Site) TenureOf(owner string) tenure.Tenure {
+	return vaultmail.Names{Policy: s.Policy(), Ledger: s.Ledger()}.TenureOf(owner)
+}
+
+// Stamp is vault.Options.Stamp. Without the records it returns nil, and the time of the entry will decide.
+func (s *Site) Stamp(tenant, mailbox string) *tenure.Stamp {
+	if s.book.Incomplete() {
+		return nil
+	}
+	return new(s.Ledger().Stamp(tenant, mailbox))
+}
+
+// maxHops is how many aliases in a row Tenure follows: 8.
+const maxHops = 8
+
+// Tenure returns which history of an owner is the present owner's, or nil if it has had no other.
+func (s *Site) Tenure(owner string) *tracking.Tenure {
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+		return limitHistory(name, s.TenureOf(owner), 0, false)
+	}
+	if !strings.Contains(owner, "@") {
+		domain := dnsname.Fold(owner)
+		return limitHistory(s.Policy().TenantOf(domain), s.TenureOf(domain), 0, s.book.WasClaimed(domain))
+	}
+	address, mailbox := mailaddr.Fold(owner), s.Mailbox(owner)
+	t, own := s.TenureOf(mailbox), s.TenureOf(address) // an alias's mail is that of its mailbox's tenant
+	since, limited := max(t.Since, own.Since), own.Mark != "" || s.book.WasClaimed(policy.DomainOf(address))
+	for range maxHops {
+		if address == "" || address == mailbox {
+			break
+		}
+		hop := s.TenureOf(address)
+		since, address = max(since, hop.Lent), hop.To
+	}
+	return limitHistory(s.Policy().TenantOf(policy.DomainOf(mailbox)), t, since, limited)
+}
+
+func limitHistory(tenant string, t tenure.Tenure, since int64, limited bool) *tracking.Tenure {
+	if t.IsWhole() && since == 0 && !limited {
+		return nil
+	}
+	return &tracking.Tenure{Tenant: tenure.Join(tenant, t.Spans), Since: tenure.Time(since)}
+}
+
+// mustFollow reports whether the file has yet to be compared with the holders of names, and can be. That takes all
+// records: an empty Book would make every name begin anew.
+func (s *Site) mustFollow() bool {
+	return !s.followed.Load() && !s.book.Incomplete() && s.book.Ready() == nil
+}
+
+// followFile does that, and returns what has changed hands. The caller must hold changing.
+func (s *Site) followFile() []tenure.Passage {
+	passages := s.Ledger().FollowFile(context.Background())
+	s.followed.Store(true)
+	for _, p := range passages {
+		s.Parts.Log.Warn("the configuration file has changed who has a name", "change", p.String())
+	}
+	return passages
+}

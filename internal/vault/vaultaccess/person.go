@@ -1,0 +1,121 @@
+package vaultaccess
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"sluice/internal/tenant/tenure"
+	"sluice/internal/vault"
+)
+
+// ScopeOf returns the names under which a mailbox's entries may be. addresses are those that lead to it.
+func ScopeOf(n tenure.Names, mailbox string, addresses []string) vault.Scope {
+	if _, ours := n.TenantOf(domainOf(mailbox)); !ours {
+		return vault.Scope{}
+	}
+	own := slices.DeleteFunc(slices.Clone(addresses), func(a string) bool { return a != mailbox && n.TenureOf(a).Lent != 0 })
+	return vault.OfMailboxes(n.TenureOf(mailbox).Names, own)
+}
+
+func domainOf(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }
+
+// A Person is somebody whose stored mail is erased or passed on.
+type Person struct {
+	Names tenure.Names
+	// Address is that under which the mail is filed. Addresses are those that lead to it, if it is a mailbox.
+	Address   string
+	Addresses []string
+	// Present means who has the address, or had it last; Former those before her. Strays adds the mail that other
+	// tenants had under it.
+	Present, Former, Strays bool
+}
+
+func (p *Person) scope() vault.Scope {
+	if p.Strays {
+		return vault.OfAddresses(append(slices.Clone(p.Addresses), p.Address)...)
+	}
+	return ScopeOf(p.Names, p.Address, append(slices.Clone(p.Addresses), p.Address))
+}
+
+func (p *Person) has(address string, f tenure.Filing) bool {
+	mailbox, standing := tenure.Place(p.Names, address, f)
+	switch {
+	case address != p.Address && mailbox != p.Address:
+		return false
+	case standing == tenure.Stray:
+		return p.Strays
+	case standing == tenure.Former:
+		return p.Former
+	}
+	return p.Present
+}
+
+// Erase removes a person's entries, as vault.Vault.Erase does.
+func (a *Access) Erase(ctx context.Context, p Person) (vault.Erased, error) {
+	t := p.Names.TenureOf(p.Address)
+	if t.IsWhole() && p.Present && !p.Strays && len(p.Addresses) <= 1 { // the names say all
+		return a.Shelves.Erase(ctx, p.scope())
+	}
+	return a.Shelves.EraseSome(ctx, p.scope(), func(ctx context.Context, listed vault.Entry) (bool, error) {
+		e, err := a.Shelves.Load(ctx, listed)
+		switch {
+		case err == nil:
+			return p.has(e.Card.Mailbox, e.Card.Filing()), nil
+		case errors.Is(err, vault.ErrNone):
+			return false, nil
+		case !isUnreadable(err):
+			return false, err
+		}
+		for _, tenant := range t.Names { // without its card, its time has to tell
+			if a.Shelves.Covers(vault.OfTenants(tenant), listed.ID) {
+				return p.has(p.Address, tenure.Filing{Tenant: tenant, Time: listed.Time}), nil
+			}
+		}
+		return p.Strays, nil
+	})
+}
+
+func isUnreadable(err error) bool {
+	return errors.Is(err, vault.ErrOtherKey) || errors.Is(err, vault.ErrKeyMissing) || errors.Is(err, vault.ErrDamaged)
+}
+
+// Passed counts the entries that Pass has given to another mailbox, and those that stay as they do not open or are
+// being delivered.
+type Passed struct {
+	Held    int `json:"held"`
+	Copies  int `json:"copies"`
+	Waiting int `json:"waiting"`
+	Left    int `json:"left"`
+}
+
+// Pass files a person's entries under a mailbox, as if they had just come for it. Held mail that was released stays.
+// After an error it can be called again.
+func (a *Access) Pass(ctx context.Context, p Person, to string) (done Passed, _ error) {
+	tenant, _ := p.Names.TenantOf(domainOf(to))
+	counts := map[vault.Shelf]*int{vault.Waiting: &done.Waiting, vault.Held: &done.Held, vault.Copy: &done.Copies}
+	for _, shelf := range []vault.Shelf{vault.Waiting, vault.Held, vault.Copy} {
+		for e, err := range a.Shelves.Walk(ctx, vault.Query{Shelf: shelf, Scope: p.scope()}) {
+			if err == nil {
+				e, err = a.Shelves.Load(ctx, e)
+			}
+			if err == nil {
+				mailbox, standing := tenure.Place(p.Names, e.Card.Mailbox, e.Card.Filing())
+				if !e.Sent.IsZero() || !p.has(e.Card.Mailbox, e.Card.Filing()) || standing == tenure.Owned && mailbox == to {
+					continue
+				}
+				err = a.Shelves.Refile(ctx, e, tenant, to)
+			}
+			switch {
+			case err == nil:
+				*counts[shelf]++
+			case isUnreadable(err), errors.Is(err, vault.ErrClaimed):
+				done.Left++
+			case !errors.Is(err, vault.ErrNone) && !errors.Is(err, vault.ErrSent):
+				return done, err
+			}
+		}
+	}
+	return done, nil
+}

@@ -1,0 +1,76 @@
+package vaultmail
+
+import (
+	"strings"
+
+	"sluice/internal/mail/mailaddr"
+	"sluice/internal/tenant/tenure"
+	"sluice/internal/vault"
+	"sluice/policy"
+	"sluice/stream/wire"
+)
+
+// Names implements tenure.Names.
+type Names struct {
+	Policy *policy.Snapshot
+	Ledger tenure.Ledger // nil: no name has changed hands
+}
+
+func (n Names) TenantOf(domain string) (tenant string, ok bool) {
+	if n.Policy.Route(domain) == nil {
+		return "", false
+	}
+	return n.Policy.TenantOf(domain), true
+}
+
+func (n Names) Mailbox(address string) string {
+	m, err := policy.ParseMailbox(mailaddr.Lower(address))
+	if err != nil {
+		return mailaddr.Lower(address)
+	}
+	return string(n.Policy.Person(m).AppendAddress(nil))
+}
+
+func (n Names) TenureOf(owner string) tenure.Tenure {
+	tenant, is := strings.CutPrefix(owner, policy.TenantOwner)
+	if !is {
+		tenant = n.Policy.TenantOf(policy.DomainOf(owner))
+	}
+	if n.Ledger == nil {
+		return tenure.Whole(tenant)
+	}
+	return n.Ledger.TenureOf(tenant, owner)
+}
+
+// RecipientOf returns to whom an entry is delivered: to the address that its sender used, as long as that leads to
+// the mailbox under which it is filed. A copy of sent mail goes to its sender, never to its recipient again.
+func (n Names) RecipientOf(c *vault.Card) string {
+	rcpt, err := wire.ParseRcpt([]byte("TO:<"+c.Envelope.To+">"), wire.SMTPUTF8)
+	if c.Outgoing {
+		return c.Mailbox
+	}
+	if err != nil || rcpt.To.IsPostmaster() {
+		return c.Envelope.To
+	}
+	mailbox, _ := tenure.Place(n, c.Mailbox, c.Filing())
+	if personOf(n.Policy, rcpt.To) != mailbox {
+		return mailbox
+	}
+	return c.Envelope.To
+}
+
+// belongs reports whether an entry is delivered without the word of an admin: no other person or tenant has its address.
+// Waiting mail follows an alias, as it is only on its way.
+func (n Names) belongs(to wire.Path, e *vault.Entry) bool {
+	c := &e.Card
+	if to.IsPostmaster() {
+		route := n.Policy.PostmasterRoute()
+		if route == nil {
+			return false
+		}
+		t := n.TenureOf(policy.TenantOwner + route.Tenant)
+		return t.IsTenants(c.Filing())
+	}
+	_, standing := tenure.Place(n, c.Mailbox, c.Filing())
+	return standing == tenure.Owned || standing == tenure.Lent && e.Shelf == vault.Waiting
+}

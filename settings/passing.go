@@ -1,0 +1,192 @@
+package settings
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	lists "sluice/internal/tenant/mailboxes"
+	"sluice/policy"
+)
+
+// This file writes the deeds for what people and directories change. follow.go does so for the configuration file.
+
+// passTenant notes that a tenant is added or deleted.
+func (s *clearing) passTenant(name string, added bool) {
+	switch d, known := s.book.tenantDeed(name); {
+	case !added:
+		d = d.leave()
+		d.Bound = true
+		s.setDeed(policy.TenantOwner+name, d)
+	case known:
+		d = d.passTo(holderFor(name, d.now().Number+1))
+		d.Bound = false
+		s.setDeed(policy.TenantOwner+name, d)
+	}
+}
+
+// passDomains notes the domains that the changes add, and those that are removed, as far as the file has had them. The
+// claim says all about the others. Call it after passTenant.
+func (s *clearing) passDomains(changes []checked) {
+	for _, domain := range s.removed {
+		if d := s.book.deeds.of(domain); d != nil && !s.book.FileNames(domain) {
+			s.setDeed(domain, d.leave())
+		}
+	}
+	for _, c := range changes {
+		d := s.book.deeds.of(c.Owner)
+		if c.kind.number != domainNumber || c.Value == "" || c.needless || d == nil {
+			continue
+		}
+		holder := s.book.holderOf(c.Value)
+		if made := s.deeds[policy.TenantOwner+c.Value]; made != nil {
+			holder = made.now().Holder
+		}
+		if s.index = c.index; holder == d.now().Holder {
+			d = d.edit()
+			d.Left = false
+		} else {
+			s.removeDomain(c.Owner)
+			d = d.passTo(holder)
+		}
+		s.setDeed(c.Owner, d)
+	}
+}
+
+// lend notes that an address leads to another. That passes on new mail, and none of what is stored.
+func (s *clearing) lend(alias, to string) {
+	d := s.book.mailboxDeed(alias).edit()
+	d.Lent, d.To = atOnce, to
+	s.setDeed(alias, d)
+}
+
+func (b *Book) isAlias(address string) (is bool) {
+	if in := b.inForce.Load(); in != nil {
+		m, _ := policy.ParseMailbox(address)
+		_, is = in.Alias(m)
+	}
+	return is
+}
+
+// fileAlias returns where the file makes an address lead, or "".
+func (b *Book) fileAlias(address string) string {
+	m, _ := policy.ParseMailbox(address)
+	if f := b.file.Load(); f != nil && f.built != nil {
+		if to, is := f.built.Alias(m); is {
+			return string(to.AppendAddress(nil))
+		}
+	}
+	return ""
+}
+
+// checkNotPassed returns a *Conflict if a change is about a domain that another pod's file has given to somebody else.
+// It would be made in the name of the former holder, after his records were removed.
+func (b *Book) checkNotPassed(changes []checked) error {
+	in := b.inForce.Load()
+	if in == nil {
+		return nil
+	}
+	for _, c := range changes {
+		domains := record{kind: c.kind.number, name: []byte(c.Name), value: []byte(c.Value)}.mentioned()
+		if name, is := strings.CutPrefix(c.Owner, policy.TenantOwner); !is {
+			domains = append(domains, policy.DomainOf(c.Owner))
+		} else if own := in.DomainsOf(name); !slices.ContainsFunc(own, func(domain string) bool { return !b.hasPassed(in, domain) }) {
+			domains = append(domains, own...) // so has the tenant's name
+		}
+		if i := slices.IndexFunc(domains, func(domain string) bool { return b.hasPassed(in, domain) }); i >= 0 && !isAccess(c.kind.number) {
+			return &Conflict{Change: c.index, Reason: domains[i] + " belongs to another tenant in a newer configuration file, which this pod has yet to load"}
+		}
+	}
+	return nil
+}
+
+// hasPassed reports whether the deed of a domain in a policy names another holder.
+func (b *Book) hasPassed(in *policy.Snapshot, domain string) bool {
+	d := b.deeds.of(domain)
+	if d == nil {
+		return false
+	}
+	tenant := in.TenantOf(probeOf(domain))
+	claimant, _, claimed := b.Claim(domain)
+	return (b.FileNames(domain) || claimed && claimant == tenant) && d.now().Holder != b.holderOf(tenant)
+}
+
+// passMailboxes notes the addresses that a plan takes from one person, or gives to another, and removes what would be
+// inherited. A mailbox that becomes a further address of a new one, or of one of its own, is only renamed.
+func (s *clearing) passMailboxes(plan *lists.Plan) {
+	before, sources := make(map[string]lists.State, len(plan.Effects)), map[string]int{}
+	for _, e := range plan.Effects {
+		if before[e.Address] = e.Before; e.Before.Listed && e.Before.Of == "" && e.After.Of != "" {
+			sources[e.After.Of]++
+		}
+	}
+	holder := s.book.holderOf(plan.Tenant)
+	hasLeft := func(address string) bool {
+		d := s.book.deeds.of(address)
+		if d == nil || !d.Left {
+			return false
+		}
+		domain := s.book.domainDeed(policy.DomainOf(address)) // it may have had no tenant then
+		return d.now().Holder == holder || domain != nil && slices.ContainsFunc(domain.broughtAlong(), func(n formerName) bool { return n.Holder == d.now().Holder })
+	}
+	isFresh := func(mailbox string) bool {
+		was, changes := before[mailbox]
+		return changes && !was.Listed
+	}
+	renamed := map[string]string{} // the new name by the old one
+	for _, e := range plan.Effects {
+		if to := e.After.Of; e.Before.Listed && e.Before.Of == "" && sources[to] == 1 && (isFresh(to) || before[to].Of == e.Address) {
+			renamed[e.Address] = to
+		}
+	}
+	again, taken := map[string]bool{}, map[string]bool{}
+	for _, e := range plan.Effects {
+		was, is := e.Before.Of, e.After.Of
+		d := s.book.mailboxDeed(e.Address).edit()
+		switch {
+		case !e.After.Listed:
+			d.Left, d.Eras[len(d.Eras)-1].Holder = true, holder
+		case e.Before.Listed && (was == is || was != "" && renamed[was] != "" && (renamed[was] == is || renamed[was] == e.Address)):
+			continue
+		case renamed[e.Address] != "":
+			if d.Lent == 0 || s.book.isAlias(e.Address) {
+				continue
+			}
+			d.Lent, d.To = 0, ""
+		case !e.Before.Listed && !hasLeft(e.Address) && (is == "" || isFresh(is)): // the list only learns of it
+			continue
+		default:
+			if d = d.passTo(holder); is != "" {
+				d.Lent, d.To = atOnce, ""
+			}
+			d.Eras = d.Eras[len(d.Eras)-1:] // nobody returns to a mailbox
+			again[e.Address] = is == "" && !e.Before.Listed
+			if taken[e.Address] = e.Before.Listed || hasLeft(e.Address); taken[e.Address] {
+				s.clearOwner(e.Address)
+			}
+		}
+		s.setDeed(e.Address, d)
+	}
+	maps.DeleteFunc(s.changes, func(k recordKey, _ checked) bool { return slices.Contains(entryNumbers[:], k.kind) })
+	s.clearMentions(again, taken)
+}
+
+// clearMentions removes the records that mention the mailboxes which are made again, and the roles of the addresses
+// that are taken from somebody.
+func (s *clearing) clearMentions(again, taken map[string]bool) {
+	owners := map[string]bool{}
+	domains := map[string]bool{}
+	for address := range taken {
+		domains[policy.DomainOf(address)] = true
+	}
+	for domain := range domains {
+		for _, owner := range s.book.below.of(domain) {
+			owners[owner] = true
+		}
+	}
+	for owner := range owners {
+		s.removeMentions(owner, func(r record, address string) bool {
+			return again[address] || taken[address] && kindNumbered(r.kind).isStaff()
+		})
+	}
+}
