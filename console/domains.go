@@ -63,8 +63,8 @@ func (c *Console) changeDomains(owner string, raw json.RawMessage) (all []settin
 
 // A DNSRecord is a record that a domain needs, and whether the DNS has it.
 type DNSRecord struct {
-	Purpose string `json:"purpose"` // proof, MX, SPF, DKIM or DMARC
-	Type    string `json:"type"`    // TXT or MX
+	Purpose string `json:"purpose"` // proof, MX, SPF, DKIM, DMARC, MTA-STS, TLSA or STARTTLS
+	Type    string `json:"type"`    // TXT, MX or TLSA; "" for STARTTLS, which is no record
 	Name    string `json:"name"`
 	Value   string `json:"value"` // what to publish; "" if the present record is to stay, or nothing can be suggested
 	State   string `json:"state"` // found, missing, wrong, or unknown if the name servers fail
@@ -177,6 +177,10 @@ var recordWords = map[string]struct{ Title, Use string }{
 	"SPF":   {"SPF", "Tells receivers that the domain’s mail may leave from here."},
 	"DKIM":  {"DKIM", "Lets receivers check the signatures of the domain’s mail."},
 	"DMARC": {"DMARC", "Tells receivers what to do with forged mail."},
+
+	"MTA-STS":  {"MTA-STS", "Tells senders which hosts may take the domain’s mail, and only with TLS."},
+	"TLSA":     {"TLSA", "Tells senders which certificate this host has."},
+	"STARTTLS": {"STARTTLS", "Encrypts mail on its way here."},
 }
 
 // RecordWords returns the title of a record, and what it is for.

@@ -38,7 +38,7 @@ type checkConfigCommand struct {
 	File    string `arg:"" help:"Configuration file; - is standard input."`
 	Strict  bool   `help:"Exit with 2 if there are warnings."`
 	JSON    bool   `help:"Print a JSON object a problem."`
-	Connect bool   `help:"If it is good, try every server of every route, every engine, every DNS list, every link list, every store, every directory, every issuer, Redis and the DNS records of outgoing mail, and print what was found, a line each."`
+	Connect bool   `help:"If it is good, try every server of every route, every engine, every DNS list, every link list, every store, every directory, every issuer, Redis, MTA-STS and TLSA of your domains and the DNS records of outgoing mail, and print what was found, a line each."`
 	configFlags
 }
 
@@ -126,6 +126,9 @@ func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 	}
 	for _, w := range l.CheckExchangers(a.ctx, resolver) {
 		show(w, w.Works)
+	}
+	for _, r := range l.CheckTLSPolicies(a.ctx, resolver) {
+		show(r, r.Works)
 	}
 	for _, r := range checkSenderRecords(a.ctx, l, resolver) {
 		show(r, r.Works)

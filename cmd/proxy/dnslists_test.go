@@ -61,6 +61,7 @@ DNS list quota: refuses our questions with 127.255.255.254; ask by a name server
 DNS list dead: does not list 127.0.0.2, as every list should; look whether somebody still runs it
 DNS list broken: SERVFAIL; correct the zone; if it is right, look at the name servers; else the list may have been given up
 `
+	want += "STARTTLS of mx.test: note: the listener has no certificate, so mail arrives in clear text, and not at all from senders that demand TLS\n"
 	if _, got, _ := strings.Cut(out, "\nDNS"); "DNS"+got != want || code != exitFailed {
 		t.Errorf("code %d\n%s", code, out)
 	}

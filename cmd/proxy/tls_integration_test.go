@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -64,6 +65,13 @@ func TestThreePodsOrderOneCertificate(t *testing.T) {
 		})
 	}
 	verifyAll()
+	_, record, _ := command(t, "", "tls", "records", "--config", files[0])
+	_, data, _ := strings.Cut(strings.TrimSpace(record), " TLSA ")
+	sender := exec.Command(smtptest.NeedPeer(t, "openssl"), "s_client", "-brief", "-starttls", "smtp", "-connect", members[1].smtp,
+		"-verify_return_error", "-dane_tlsa_domain", "mx.test", "-dane_tlsa_rrdata", data)
+	if out, _ := sender.CombinedOutput(); !strings.Contains(string(out), "matched EE certificate") && !strings.Contains(string(out), "matched the EE certificate") {
+		t.Errorf("OpenSSL does not accept %s%s", record, out)
+	}
 	for _, p := range pods {
 		p.signal(syscall.SIGKILL)
 		p.gone()

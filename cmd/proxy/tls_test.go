@@ -4,12 +4,19 @@ import (
 	"crypto/ed25519"
 	"crypto/x509"
 	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"sluice/config"
+	"sluice/internal/testkit/smtptest"
 )
 
 // makeTLSKey returns the name of a file with what "sluice tls key" prints.
@@ -78,5 +85,82 @@ func TestACMESettings(t *testing.T) {
 	l := mustLoad(t, config.Source{File: "-", Stdin: strings.NewReader(whole + "provision: {mx: [mx2.bücher.test, mx.y.test]}\n")})
 	if want := []string{"mx.y.test", "mx2.xn--bcher-kva.test", "filter.y.test"}; !slices.Equal(l.Order.Names, want) {
 		t.Errorf("names %q, want %q", l.Order.Names, want)
+	}
+}
+
+// The program runs as a process, which alone can be given other authorities to trust.
+func TestPoliciesThatDoNotFit(t *testing.T) {
+	smtptest.Long(t)
+	t.Parallel()
+	web := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, "version: STSv1\nmode: enforce\nmx: old.y.test\nmax_age: 86400\n")
+	}))
+	web.TLS = smtptest.TheCA().ServerConfig("mta-sts.y.test")
+	web.StartTLS()
+	defer web.Close()
+	_, port, _ := net.SplitHostPort(web.Listener.Addr().String())
+	const host, token = "mx.test. 60 IN A 127.0.0.1", "operator-0123456789"
+	names := smtptest.StartDNS(t, host, "_25._tcp.mx.test. 60 IN TLSA 3 1 1 "+strings.Repeat("ab", 32),
+		`_mta-sts.y.test. 60 IN TXT "v=STSv1; id=1"`, "mta-sts.y.test. 60 IN A 127.0.0.1")
+	members, files := clusterConfigs(t, 1, startHeld(t).Addr(), fmt.Sprintf(`dns: {servers: [%q]}
+relay: {private_networks: [127.0.0.1/32], ports: {https: %s}}
+console: {tokens: [{name: root, token: %s, role: operator}]}
+shutdown: {delay: 0}
+`, names.Addr, port, token))
+	file, admin, roots := files[0], members[0].admin, filepath.Join(t.TempDir(), "roots.pem")
+	writeFile(t, roots, string(smtptest.TheCA().PEM()))
+	trust := func(c *exec.Cmd) { c.Env = append(c.Env, "SSL_CERT_FILE="+roots) }
+	has := func(what, text string, parts ...string) {
+		t.Helper()
+		if slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) }) {
+			t.Errorf("%s lacks one of %q:\n%s", what, parts, text)
+		}
+	}
+	check := func(code int, parts ...string) {
+		t.Helper()
+		var out strings.Builder
+		p := start(t, func(c *exec.Cmd) { trust(c); c.Stdout = &out }, "check-config", "--connect", file)
+		_ = p.cmd.Wait()
+		has("check-config", fmt.Sprintf("%sexit %d", &out, p.cmd.ProcessState.ExitCode()), append(parts, fmt.Sprint("exit ", code))...)
+	}
+	check(exitFailed, "STARTTLS of mx.test: note:", "TLSA of mx.test: senders that use DANE", `add "mx: mx.test"`)
+
+	pair := smtptest.KeyPairFile(t, smtptest.TheCA().Certificate("mx.test"))
+	writeFile(t, file, strings.Replace(page(t, file), `"}]`, fmt.Sprintf(`", tls: {cert: %q, key: %[1]q}}]`, pair), 1))
+	_, record, _ := command(t, "", "tls", "records", "--config", file)
+	pod := start(t, trust, "run", "--config", file)
+	defer stopPods([]*child{pod})
+	pod.await("ready")
+	get := func(path string) string {
+		request, _ := http.NewRequest("GET", "http://"+admin+path, nil)
+		request.Header.Set("Authorization", "Bearer "+token)
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer response.Body.Close()
+		text, _ := io.ReadAll(response.Body)
+		return string(text)
+	}
+	smtptest.Await(t, patience, "the metric", func() bool { return strings.Contains(get("/metrics"), "sluice_tls_records_wrong 1") })
+	has("the domain", get("/api/v1/domains/y.test"), `"name":"_mta-sts.y.test","value":"","state":"wrong"`,
+		`"name":"_25._tcp.mx.test","value":"`+strings.TrimSpace(strings.TrimPrefix(record, "_25._tcp.mx.test. IN TLSA "))+`","state":"wrong"`)
+	has("the status", get("/api/v1/status"), "Publish: "+strings.TrimSpace(record), "The MTA-STS policy of y.test does not fit")
+
+	names.Set(t, host, record)
+	check(exitDone, "TLSA of mx.test: fits")
+	askAdmin(t, admin, "POST", "/-/reload", "")
+	smtptest.Await(t, patience, "the end of it", func() bool { return strings.Contains(get("/metrics"), "sluice_tls_records_wrong 0") })
+	if status := get("/api/v1/status"); strings.Contains(status, "does not fit") {
+		t.Error(status)
+	}
+}
+
+func TestRecordsBeforeTheCertificate(t *testing.T) {
+	file := acmeConfig(t, withACME, "", fmt.Sprintf("agree: true, key: [%s, %s]", makeTLSKey(t, "--ecdsa"), makeTLSKey(t, "--ecdsa")))
+	_, stdout, stderr := command(t, file, "tls", "records", "--config", "-")
+	own := mustLoad(t, config.Source{File: "-", Stdin: strings.NewReader(file)}).Order.SelfSigned(time.Now())
+	if want := fmt.Sprintf("_25._tcp.mx.y.test. IN TLSA 3 1 1 %x\n", smtptest.Pin(own)); !strings.HasPrefix(stdout, want) || strings.Count(stdout, "\n") != 2 {
+		t.Errorf("got %s%swant two lines, the first %s", stdout, stderr, want)
 	}
 }

@@ -150,6 +150,10 @@ groups:
         expr: sluice_tls_cert_expiry_timestamp_seconds - time() < 3 * 86400
         labels: {severity: critical}
         annotations: {summary: "Certificate {{ $labels.name }} expires in {{ $value | humanizeDuration }}"}
+      - alert: SluiceTLSAWrong
+        expr: sluice_tls_records_wrong > 0
+        labels: {severity: critical}
+        annotations: {summary: "A TLSA record does not fit the certificate; senders that use DANE deliver nothing"}
       - alert: SluiceDefersMail
         expr: sum(rate(sluice_messages_total{verdict="deferred"}[10m])) / sum(rate(sluice_messages_total[10m])) > 0.05
         for: 10m

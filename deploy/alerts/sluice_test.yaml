@@ -30,6 +30,7 @@ tests:
       - {series: 'sluice_config_shared_info{instance="a",hash="3"}', values: 1x30}
       - {series: 'sluice_config_shared_info{instance="b",hash="4"}', values: 1x30}
       - {series: 'sluice_tls_cert_expiry_timestamp_seconds{name="mx"}', values: 200000x30}
+      - {series: sluice_tls_records_wrong, values: 1x30}
       - {series: 'sluice_messages_total{verdict="delivered",stage="end"}', values: 0+900x30}
       - {series: 'sluice_messages_total{verdict="deferred",stage="end"}', values: 0+100x30}
       - {series: 'sluice_added_latency_seconds_bucket{le="2.5"}', values: 0+90x30}
@@ -64,6 +65,7 @@ tests:
           - {labels: '{alertname="SluiceConfigurationsDiffer"}', value: 1}
           - {labels: '{alertname="SluiceCertificateExpires"}', value: 1}
           - {labels: '{alertname="SluiceCertificateExpiresSoon"}', value: 1}
+          - {labels: '{alertname="SluiceTLSAWrong"}', value: 1}
           - {labels: '{alertname="SluiceDefersMail"}', value: 1}
           - {labels: '{alertname="SluiceSlow"}', value: 1}
           - {labels: '{alertname="SluiceMemoryShort"}', value: 1}

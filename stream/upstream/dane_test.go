@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"sluice/dns"
+	"sluice/internal/mail/dane"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -53,7 +54,7 @@ func TestDANERecords(t *testing.T) {
 		if err := d.verify(tls.ConnectionState{PeerCertificates: chain}); (err == nil) != tt.want {
 			t.Errorf("%s: %v", tt.name, err)
 		}
-		if !usable(tt.record) {
+		if !dane.Usable(tt.record) {
 			t.Errorf("%s: not usable", tt.name)
 		}
 	}
@@ -62,7 +63,7 @@ func TestDANERecords(t *testing.T) {
 		tlsa(3, 1, 1, strings.Repeat("aa", 20)), tlsa(3, 1, 2, sum(nil)), tlsa(3, 0, 0, "aa"), tlsa(2, 1, 0, "aa"),
 		tlsa(1, 1, 1, sum(nil)), tlsa(3, 2, 1, sum(nil)), tlsa(3, 1, 3, sum(nil)),
 	} {
-		if usable(r) {
+		if dane.Usable(r) {
 			t.Errorf("%v usable", r)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"sluice/dns"
+	"sluice/internal/mail/dane"
 	"sluice/internal/outgoing/mtasts"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -53,7 +54,7 @@ func (r *Relay) hasAnchor(ctx context.Context, pl *pool) bool {
 		return false
 	}
 	records, _, _ := r.resolver.LookupDANE(ctx, pl.name, pl.port) // the dial reports a failure
-	return slices.ContainsFunc(records, func(r dns.TLSA) bool { return usable(r) && r.Usage == daneTA })
+	return slices.ContainsFunc(records, func(r dns.TLSA) bool { return dane.Usable(r) && r.Usage == dane.TA })
 }
 
 // poolFor returns the pool for pl's host with this mode and name for TLS.
@@ -73,7 +74,7 @@ func (r *Relay) demand(ctx context.Context, pl *pool, req *request) (policy.TLSM
 		switch {
 		case err != nil:
 			return 0, unmet("TLSA records cannot be looked up", &lookupError{"TLSA", err})
-		case slices.ContainsFunc(records, usable):
+		case slices.ContainsFunc(records, dane.Usable):
 			mode = policy.TLSDANE
 		case len(records) > 0:
 			mode = tlsEncrypt

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/internal/mail/dane"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
@@ -180,7 +181,7 @@ func TestAnchorAcceptsTheRecipientsDomain(t *testing.T) {
 	}
 	o.domain("named.test", serving(chain("named.test")))
 	o.domain("host.test", serving(chain("mx.host.test")))
-	o.publish(tlsaLine("mx.named.test", daneTA, anchor), tlsaLine("mx.host.test", daneTA, anchor), "neighbour.test. 60 IN MX 10 mx.named.test.")
+	o.publish(tlsaLine("mx.named.test", dane.TA, anchor), tlsaLine("mx.host.test", dane.TA, anchor), "neighbour.test. 60 IN MX 10 mx.named.test.")
 	forced := *o.route
 	forced.TLS = policy.TLSDANE
 	for _, o.route = range []*policy.Route{o.route, &forced} {

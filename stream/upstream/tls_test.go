@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/mail/dane"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
@@ -79,7 +80,7 @@ func TestTLSThatFailsOnce(t *testing.T) {
 			case "sts":
 				o.sts("y.test", "enforce", "mx.y.test")
 			case "dane":
-				o.publish(tlsaLine("mx.y.test", daneEE, own))
+				o.publish(tlsaLine("mx.y.test", dane.EE, own))
 			case "verify":
 				o.route.TLS = policy.TLSVerify
 			}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -35,11 +36,13 @@ type certificates struct {
 	marks map[string]config.FileMark      // guarded by Proxy.reloading
 	bad   atomic.Pointer[string]          // why changed certificates are not in force; nil: they are
 
+	changed chan struct{} // has a value when a listener has got certificates
 	manager *acme.Manager // nil without the section acme
 	looked  chan struct{} // closed when it has asked the stores
 }
 
 func (p *Proxy) openCertificates(conf site.Config) (service, error) {
+	p.certificates.changed = make(chan struct{}, 1)
 	p.certificates.tls = map[string]*process.ListenerTLS{}
 	for _, c := range conf.Listeners {
 		p.certificates.tls[c.Name] = process.NewListenerTLS()
@@ -73,6 +76,12 @@ func (c *certificates) offer(conf site.Config) {
 		own.Set([]tls.Certificate{ordered})
 	case own != nil && conf.ConsoleCertificate != nil:
 		own.Set([]tls.Certificate{*conf.ConsoleCertificate})
+	}
+	if slices.ContainsFunc(conf.Listeners, func(l config.Listener) bool { return l.TLS.Offered() }) {
+		select {
+		case c.changed <- struct{}{}:
+		default:
+		}
 	}
 }
 

@@ -33,6 +33,7 @@ var table = []row{
 	{"certificates", (*Proxy).openCertificates},
 	{"resealing", (*Proxy).openResealing},
 	{"settings", (*Proxy).openSettings},
+	{"TLSA records", (*Proxy).openTLSPolicy},
 	{"trail", (*Proxy).openTrail},
 	{"signing", (*Proxy).openSigning},
 	{"encryption", (*Proxy).openEncryption},

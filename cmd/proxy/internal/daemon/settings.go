@@ -16,7 +16,7 @@ import (
 // openSettings sets p.site, which has what people have changed.
 func (p *Proxy) openSettings(conf site.Config) (service, error) {
 	p.site = site.Open(settings.Config{Stores: p.stores.Stores(), Keys: p.keys, Pods: p.pod, Now: p.clock.Earliest, Log: p.log, TakesOver: p.from.TakesOver()}, conf.Settings.Live)
-	p.site.Parts = site.Parts{Log: p.log, Resolver: p.dns, Server: p.server, Status: p.gatherStatus, Renewed: p.followPeople}
+	p.site.Parts = site.Parts{Log: p.log, Resolver: p.dns, Server: p.server, Status: p.gatherStatus, Renewed: p.followPeople, Ordered: p.certificates.ordered}
 	book := p.site.Book()
 	return service{
 		run:   book.Run,

@@ -74,6 +74,7 @@ func (p *Proxy) gatherStatus(ctx context.Context) console.Status {
 	all := console.Status{Problems: []console.Problem{}, Pods: []console.Pod{}, Servers: []console.Peer{}, Engines: []console.Peer{}, Stores: []console.Peer{}}
 	all.Restart, all.Layers = describeLoss(p.site.Config()), describeLayers(p.site.Config(), p.learner)
 	all.Layers = append(all.Layers, p.describeSecondFactor()...)
+	all.Layers = append(all.Layers, describeSTARTTLS(p.site.Config())...)
 	add := func(m cluster.Member, r *report) {
 		pod := console.Pod{Name: m.Name, Address: m.Address, OK: r != nil}
 		if r == nil {

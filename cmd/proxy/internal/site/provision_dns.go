@@ -11,7 +11,6 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/console"
 	"sluice/dns"
-	"sluice/internal/mail/dnsname"
 	"sluice/internal/outgoing/signing"
 	"sluice/tracking"
 )
@@ -30,7 +29,7 @@ func (s *Site) CheckRecords(ctx context.Context, tenant, domain string) []consol
 			all = append(all, senderRecord(r))
 		}
 	}
-	return all
+	return append(all, s.checkTLS(ctx, resolver, domain)...)
 }
 
 // checkMX returns a record for each host that a domain's MX records should name. Another name for one of
@@ -45,7 +44,7 @@ func checkMX(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver, do
 		failed = failed || assemble.IsUnanswered(err)
 	}
 	ours := map[string]bool{}
-	for _, host := range exchangers(l) {
+	for _, host := range l.ListExchangers() {
 		r := console.DNSRecord{Purpose: "MX", Type: "MX", Name: domain, Value: "10 " + host + ".", State: "missing"}
 		if failed {
 			r.State = "unknown"
@@ -72,17 +71,6 @@ func checkMX(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver, do
 
 // maxExchangers is how many MX records of a domain are looked at: 10, as for SPF (RFC 7208 section 4.6.4).
 const maxExchangers = 10
-
-// exchangers returns the hosts that the MX records of our domains should name.
-func exchangers(l *assemble.Loaded) (hosts []string) {
-	for _, host := range l.Provision.MX {
-		hosts = append(hosts, dnsname.Fold(string(host)))
-	}
-	if len(hosts) == 0 {
-		return []string{dnsname.Fold(string(l.Hostname))}
-	}
-	return hosts
-}
 
 // senderRecord returns a report about an SPF, DKIM or DMARC record for the console.
 func senderRecord(r signing.Report) console.DNSRecord {

@@ -10,6 +10,7 @@ package site
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/hex"
 	"log/slog"
 	"sync"
@@ -56,6 +57,7 @@ type Site struct {
 	applied  *config.File // what the book has; guarded by changing
 	followed atomic.Bool  // the book has compared it with the holders of names
 	index    siteIndex
+	misfits  misfits
 }
 
 // Parts are what a Site needs of the running proxy.
@@ -72,6 +74,8 @@ type Parts struct {
 
 	// Status asks all pods how they are.
 	Status func(context.Context) console.Status
+	// Ordered returns the certificate of the section acme, or a zero one.
+	Ordered func() tls.Certificate
 	// Commanded returns the entries made by "sluice list".
 	Commanded func() []console.Commanded
 	// BeginLesson is that of backend.Learner.
