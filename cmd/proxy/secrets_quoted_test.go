@@ -357,8 +357,12 @@ fingerprint: {feeds: [{url: "%[5]s?token=%[4]s", key: [%[6]q]}]}
 		} {
 			writeFile(t, file, good+fmt.Sprintf(line, "${file:"+name+"}"))
 			_, stdout, stderr := command(t, "", "reload", "--admin", admin)
-			if !strings.Contains(stdout+stderr, "[content of "+name+"]") {
-				t.Fatalf("the answer does not name the file: %s", stdout+stderr)
+			want := "[content of " + name + "]"
+			if strings.Contains(secret.text, "\n") { // it is no path, so the file itself is meant
+				want = file + ":10:"
+			}
+			if !strings.Contains(stdout+stderr, want) {
+				t.Fatalf("the answer lacks %s: %s", want, stdout+stderr)
 			}
 			shown.WriteString(stdout + stderr)
 			readLog(logged)
