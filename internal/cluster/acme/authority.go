@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strconv"
 	"time"
 
@@ -110,6 +111,9 @@ func obtain(ctx context.Context, client *protocol.Client, s *Settings, replaces 
 
 // inItsWords reduces an error to what the authority has said, and of which name.
 func inItsWords(err error) error {
+	if failed, is := errors.AsType[*url.Error](err); is {
+		return fmt.Errorf("the authority cannot be reached at %s: %w", failed.URL, failed.Err)
+	}
 	problem, is := errors.AsType[protocol.Problem](err)
 	if !is || problem.Detail == "" {
 		return err

@@ -40,6 +40,10 @@ func TestWhatTheAuthoritySays(t *testing.T) {
 	if err != nil || start.Day() != 2 || end.Day() != 4 || again <= 0 {
 		t.Errorf("from %v to %v, again in %v: %v", start, end, again, err)
 	}
+	server.Close()
+	if _, _, err := (remote{}).order(t.Context(), s, nil); !strings.HasPrefix(fmt.Sprint(err), "the authority cannot be reached at "+server.URL) {
+		t.Errorf("without an authority: %v", err)
+	}
 }
 
 func TestChallenges(t *testing.T) {

@@ -61,7 +61,7 @@ func reportACME(s acme.State, now time.Time, r *report) {
 		r.say(now.Before(end), "Sluice goes on trying to renew it.", "The certificate from the authority ends on %s", end.Format(time.DateOnly))
 	}
 	if s.Failure != nil {
-		r.say(true, "Port 80 of each name in the certificate must lead to acme.address. The next attempt is on "+
+		r.say(true, "This host must reach the authority, and port 80 of each name must lead to acme.address. The next attempt is on "+
 			s.Retry.UTC().Format("2 January at 15:04 UTC")+"; \"sluice reload\" brings it forward, unless the authority has asked for the pause.",
 			"The order of a certificate has failed: %s", strings.TrimSuffix(s.Failure.Error(), "."))
 	}
