@@ -251,10 +251,10 @@ func TestPausesAfterFailures(t *testing.T) {
 	// A reload ends our own pause, but not the one that the authority asks for.
 	w.orders, w.retryAfter = nil, 2*day
 	w.reload(func(*Settings) {})
-	w.pass(time.Hour)
+	w.pass(13 * time.Hour)
 	w.refusal = nil
 	w.reload(func(*Settings) {})
-	if w.pass(2*day - 2*time.Hour); len(w.orders) != 1 {
+	if w.pass(2*day - 14*time.Hour); len(w.orders) != 1 {
 		t.Errorf("%d orders", len(w.orders))
 	}
 	w.pass(2 * time.Hour)

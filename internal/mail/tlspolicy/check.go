@@ -140,7 +140,7 @@ func (c *Checker) CheckPolicy(ctx context.Context, domain string, hosts []string
 		r.Problem = "not checked, as the DNS or the policy's host does not answer"
 		return []Report{r}
 	case err != nil:
-		r.Problem = fmt.Sprintf("not checked, as https://mta-sts.%s/.well-known/mta-sts.txt cannot be read: %v", domain, err)
+		r.Problem = fmt.Sprintf("not checked, as the policy at https://mta-sts.%s/.well-known/mta-sts.txt cannot be read: %v", domain, err)
 		return []Report{r}
 	case policy == nil, policy.Mode == mtasts.None:
 		return nil
