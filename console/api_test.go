@@ -99,7 +99,7 @@ func TestWrongInput(t *testing.T) {
 		{"GET", "/changes?next=x", "", 400, "next"},
 		{"POST", "/lists/school.test", `{"add":{"allow":["a!"]}}`, 400, "a!"},
 		{"POST", "/lists/school.test", `{"add":7}`, 400, "add"},
-		{"POST", "/lists/school.test", `{"ad":{}}`, 400, ""},
+		{"POST", "/lists/school.test", `{"ad":{}}`, 400, "ad"},
 		{"POST", "/lists/school.test", `{`, 400, ""},
 		{"PATCH", "/settings/tenant:school", `{"colour":"blue"}`, 400, "colour"},
 		{"PATCH", "/settings/tenant:school", `{"thresholds":{"quarantine":99}}`, 400, "thresholds.reject"},

@@ -19,6 +19,9 @@ func (c *Console) fillSettings(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if q.wantsPreview() {
+		return c.importAliases(q, owner)
+	}
 	if err := q.readUpload(); err != nil {
 		return nil, err
 	}
@@ -76,11 +79,11 @@ func (c *Console) filled(q *call, owner, name string) (json.RawMessage, error) {
 	case name == "brand":
 		v = c.filledBrand(q, owner)
 	case name == "aliases":
-		v, err = readAliases(text)
+		v, err = c.readAliases(q.PostForm.Get(name))
 	case name == "admins", name == "helpdesk":
 		v, err = readField(name, text)
 	case name == "servers":
-		v = words(text)
+		v = withPorts(words(text))
 	default:
 		v = text
 	}

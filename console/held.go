@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/parse/mailquery"
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/tracking"
@@ -43,6 +44,7 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 	if len(query.Text)+len(query.From)+len(query.Rcpt)+len(query.Mail) > maxSearch || len(strings.Fields(query.Text)) > maxWords {
 		return query, "", errLongSearch
 	}
+	query.Text = mailquery.Words(query.Text)
 	if query.Limit, err = limitOf(fields); err != nil {
 		return query, "", err
 	}

@@ -20,7 +20,8 @@ func TestSearchOfHeldMail(t *testing.T) {
 			if !strings.Contains(text(v.get("/quarantine")), `name="q"`) {
 				t.Errorf("%s: %s has no search field", kind, who)
 			}
-			for words, want := range map[string]bool{"SPRING fair": true, "info@partner.test": true, "Ann@school.test spring": true, "tom@school.test spring": false} {
+			for words, want := range map[string]bool{"SPRING fair": true, "info@partner.test": true, "Ann@school.test spring": true, "tom@school.test spring": false,
+				`"Offer for the spring"`: true, "AW: Re[2]: „Offer for“": true, "“WG:spring fair”": true, "Re: summer": false} {
 				path := "/quarantine?q=" + url.QueryEscape(words)
 				var found []string
 				for _, h := range answerOf[struct{ Held []struct{ Subject string } }](t, v, path).Held {

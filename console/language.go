@@ -66,6 +66,9 @@ func isTranslated(name string, data any) bool {
 	if page, is := data.(*settingsPage); is {
 		return isMailbox(page.Owner) && !page.May["thresholds"] // else it is an admin's
 	}
+	if page, is := data.(*importPage); is {
+		return page.IsList()
+	}
 	return usersPages[name]
 }
 

@@ -91,6 +91,9 @@ func (c *Console) changeLists(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if q.wantsPreview() {
+		return c.importSenders(q, owner)
+	}
 	var in listRequest
 	if err := q.input(&in); err != nil {
 		return nil, err

@@ -158,14 +158,15 @@ func postedFields(contentType string, body []byte) (url.Values, error) {
 	switch { // curl calls every body a form
 	case strings.HasPrefix(contentType, "text/plain"), strings.HasPrefix(contentType, "message/"):
 		return url.Values{"q": {textfile.Transcode(body)}}, nil
-	case !bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")):
+	case !strings.HasPrefix(textfile.Trim(textfile.Transcode(body)), "{"):
 		fields, err := url.ParseQuery(string(body))
 		if err != nil {
 			return nil, badInput("", "This is neither a JSON object nor a form. Send a bounce as it is with Content-Type: text/plain.")
 		}
 		return fields, nil
-	case json.Unmarshal(body, &object) != nil:
-		return nil, badInput("", notOurJSON)
+	}
+	if err := newDecoder(bytes.NewReader(body)).Decode(&object); err != nil {
+		return nil, jsonError(err, "")
 	}
 	fields := url.Values{}
 	for name, value := range object {

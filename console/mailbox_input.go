@@ -71,7 +71,7 @@ func (g *givenMailboxes) read(d *json.Decoder) error {
 
 // inputMailboxes is input for an object with these keys. The values are *givenMailboxes, or as for json.Unmarshal.
 func (q *call) inputMailboxes(fields map[string]any) error {
-	d := json.NewDecoder(q.Body)
+	d := newDecoder(q.Body)
 	begin, err := d.Token()
 	switch {
 	case err == io.EOF, err == nil && begin == nil: // an empty body means {}
@@ -94,14 +94,11 @@ func (q *call) inputMailboxes(fields map[string]any) error {
 		} else if known {
 			err = d.Decode(value)
 		} else if err == nil {
-			return badInput("", notOurJSON)
+			return unknownField(name)
 		}
-	}
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return badInput(strings.TrimSuffix(name+"."+wrong.Field, "."), wrongType)
 	}
 	if _, worded := errors.AsType[*failure](err); worded {
 		return err
 	}
-	return bodyError(err, notOurJSON)
+	return jsonError(err, name)
 }

@@ -13,7 +13,6 @@ import (
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/settings"
-	"sluice/tracking"
 )
 
 const (
@@ -30,15 +29,16 @@ type mailboxPage struct {
 	Next      string              `json:"next"`
 	Directory *directoryState     `json:"directory,omitempty"`
 
-	Owner      string   `json:"-"`
-	Owners     []choice `json:"-"`
-	Size       int      `json:"-"` // addresses in the whole list
-	Search     string   `json:"-"`
-	Listed     bool     `json:"-"` // "recipients: listed"
-	MayChange  bool     `json:"-"`
-	MayAppoint bool     `json:"-"`
-	Saved      *note    `json:"-"`
-	Wrong      *failure `json:"-"`
+	Owner      string       `json:"-"`
+	Owners     []choice     `json:"-"`
+	Size       int          `json:"-"` // addresses in the whole list
+	Search     string       `json:"-"`
+	Listed     bool         `json:"-"` // "recipients: listed"
+	MayChange  bool         `json:"-"`
+	MayAppoint bool         `json:"-"`
+	Saved      *note        `json:"-"`
+	Wrong      *failure     `json:"-"`
+	Remarks    remarkGroups `json:"-"` // about what was imported
 	// What the forms show.
 	Pasted string             `json:"-"`
 	Edited *mailboxes.Mailbox `json:"-"`
@@ -142,6 +142,9 @@ func (c *Console) changeMailboxes(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if q.wantsPreview() {
+		return c.importMailboxes(q, list, owner)
+	}
 	if !q.json {
 		return c.fillMailboxes(q, list, owner)
 	}
@@ -194,6 +197,7 @@ func failureOfPlan(err error) error {
 // fillMailboxes carries out a form of the page.
 func (c *Console) fillMailboxes(q *call, list mailboxes.List, owner string) (any, error) {
 	var done note
+	var remarks remarkGroups
 	var edited *mailboxes.Mailbox
 	var err error
 	switch do := q.form("do"); {
@@ -210,7 +214,7 @@ func (c *Console) fillMailboxes(q *call, list mailboxes.List, owner string) (any
 		_, err = c.editMailboxes(q, list, []mailboxes.Mailbox{*edited}, nil)
 		done = note{Head: "Saved", Text: plain(edited.Address)}
 	default:
-		done, err = c.addPasted(q, list)
+		done, remarks, err = c.addPasted(q, list)
 	}
 	wrong, mendable := errors.AsType[*failure](err)
 	if err != nil && !mendable {
@@ -224,7 +228,7 @@ func (c *Console) fillMailboxes(q *call, list mailboxes.List, owner string) (any
 		page.Wrong, page.Pasted, page.Edited = wrong, q.PostForm.Get("pasted"), edited
 		return page, err
 	}
-	page.Saved = c.saved(q, done)
+	page.Saved, page.Remarks = c.saved(q, done), remarks
 	return page, nil
 }
 
@@ -236,37 +240,30 @@ func (c *Console) editMailboxes(q *call, list mailboxes.List, add []mailboxes.Ma
 	return c.applyPlan(q, plan, true) // a form removes only what somebody has pointed at
 }
 
-// addPasted makes each pasted address a mailbox, unless the list has it. One fault refuses all: with
-// "recipients: listed", the mail for an address that was overlooked would be refused.
-func (c *Console) addPasted(q *call, list mailboxes.List) (note, error) {
-	found := addrlist.Read(q.PostForm.Get("pasted"), addrlist.Options{Want: addrlist.Address})
-	if fault, ok := errors.AsType[addrlist.Note](found.Err()); ok {
-		return note{}, badInput(fmt.Sprintf("Line %d, %s", fault.Line, plain(fault.Text)), tracking.Sentence(fault.Reason()))
-	}
-	texts := found.Texts()
-	if len(texts) == 0 {
-		return note{}, badInput("", "There is no address in this text.")
-	}
-	var add []mailboxes.Mailbox
-	for _, address := range texts {
-		if !list.Has(address) {
-			add = append(add, mailboxes.Mailbox{Address: address})
+// addPasted is importMailboxes for a form that saves at once. One fault refuses all: with "recipients: listed",
+// the mail for an address that was overlooked would be refused.
+func (c *Console) addPasted(q *call, list mailboxes.List) (done note, _ remarkGroups, _ error) {
+	o, counts := optionsFor(list), &importPage{}
+	found := addrlist.Read(q.PostForm.Get("pasted"), o)
+	found.Sift(func(e addrlist.Entry) (string, addrlist.Cause) {
+		if e.Of == "" && !o.Owns(e.Text) {
+			return e.Text, addrlist.Foreign
 		}
+		return "", ""
+	})
+	switch fault, has := errors.AsType[addrlist.Note](found.Err()); {
+	case has:
+		return done, remarkGroups{}, badInput(describeLine(fault))
+	case found.Unsure:
+		return done, remarkGroups{}, badInput("", unclearColumns)
+	case len(found.Taken) == 0:
+		return done, remarkGroups{}, badInput("", "There is no address in this text.")
 	}
-	if _, err := c.editMailboxes(q, list, add, nil); err != nil {
-		return note{}, err
+	_, err := c.editMailboxes(q, list, findMailboxes(found, list, counts), nil)
+	if done.Head = fmt.Sprintf("%d added", len(counts.New)); counts.Known > 0 {
+		done.Text = fmt.Sprintf("Already in the list: %d.", counts.Known)
 	}
-	done := note{Head: fmt.Sprintf("%d added", len(add))}
-	if known := len(texts) - len(add); known > 0 {
-		done.Text = fmt.Sprintf("Already in the list: %d. ", known)
-	}
-	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
-		if n.Cause != addrlist.Heading {
-			done.Class, done.Text = "soon", done.Text+"Please check "+plain(n.Error())+"."
-			break
-		}
-	}
-	return done, nil
+	return done, groupRemarks(found), err
 }
 
 func (l listChange) String() string {

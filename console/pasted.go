@@ -13,6 +13,7 @@ import (
 	"sluice/internal/parse/textfile"
 	"sluice/policy"
 	"sluice/settings"
+	"sluice/tracking"
 )
 
 // reasons are the sentences for the causes of package addrlist. They are keys of package language.
@@ -54,7 +55,7 @@ func (r remark) Sentence() string {
 	if errors.Is(r.Err, policy.ErrEntryNet) || errors.Is(r.Err, policy.ErrEntryBits) || errors.Is(r.Err, policy.ErrEntryMany) {
 		return notANetwork
 	}
-	return reasons[r.Cause]
+	return cmp.Or(reasons[r.Cause], tracking.Sentence(r.Note.Reason())) // only staff get other causes
 }
 
 func newRemark(n addrlist.Note) remark {
@@ -73,7 +74,7 @@ type intake struct {
 
 // readList returns the entries in a text for the list of that kind, and adds them and the remarks to r.
 func (r *intake) readList(kind, text string) []string {
-	found := addrlist.Read(text, addrlist.Options{List: kind})
+	found := addrlist.Read(text, addrlist.Options{For: addrlist.Senders, List: kind})
 	entries := found.Texts()
 	r.Taken, r.More = append(r.Taken, entries...), r.More+found.More
 	for _, n := range found.LeftOut {
@@ -214,36 +215,27 @@ func addAlias(all map[string]string, typed, to string) error {
 	return nil
 }
 
-// arrows are what people write between an alias and its mailbox.
-var arrows = strings.NewReplacer("-->", ",", "->", ",", "=>", ",", "→", ",", " - ", ",", " — ", ",")
-
-// readAliases reads the field that has an alias and its mailbox on each line.
-func readAliases(text string) (map[string]string, error) {
-	all, swapped, hasAddress := map[string]string{}, false, strings.Contains(text, "@")
-	for _, line := range textfile.Lines(text) {
-		line = addrlist.Fold(line)
-		if heading := strings.ToLower(line); len(all) == 0 && !strings.Contains(line, "@") && hasAddress && strings.ContainsAny(line, " \t,;") && line[0] != '#' {
-			first, _, _ := strings.Cut(strings.NewReplacer("\t", ",", ";", ",").Replace(heading), ",")
-			if first == heading {
-				first, _, _ = strings.Cut(heading, " ")
-			}
-			swapped = strings.Contains(heading, "alias") && !strings.Contains(first, "alias") && !strings.Contains(heading, "aliases")
-			continue
+// readAliases reads the field of aliases for a form that saves at once, so whatever is doubtful is an error.
+func (c *Console) readAliases(text string) (map[string]string, error) {
+	found, routed := addrlist.Read(text, addrlist.Options{For: addrlist.Aliases}), c.routed()
+	if found.Unsure {
+		return nil, badInput("aliases", unclearColumns)
+	}
+	found.Sift(func(e addrlist.Entry) (string, addrlist.Cause) {
+		if !routed(e.Of) {
+			return e.Of, addrlist.Unrouted
 		}
-		pair, err := readField("aliases", arrows.Replace(line))
-		switch {
-		case err != nil:
-			return nil, err
-		case len(pair) == 0:
-			continue
-		case len(pair) == 1:
-			return nil, badInput("aliases", pair[0]+": Write two addresses on each line: the alias, and the mailbox that gets its mail.")
-		case len(pair) > 2:
-			return nil, badInput("aliases", pair[0]+": "+oneMailbox)
-		case swapped:
-			slices.Reverse(pair)
+		return "", ""
+	})
+	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
+		if n.Cause.IsFault() || n.Cause == addrlist.Beside && found.ColumnsAt == 0 || slices.Contains([]addrlist.Cause{addrlist.NoDot, addrlist.Prefix, addrlist.CutOff}, n.Cause) {
+			place, reason := describeLine(n)
+			return nil, badInput("aliases", place+": "+reason)
 		}
-		if err := addAlias(all, pair[0], pair[1]); err != nil {
+	}
+	all := map[string]string{}
+	for _, e := range found.Taken {
+		if err := addAlias(all, e.Text, e.Of); err != nil {
 			return nil, err
 		}
 	}

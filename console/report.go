@@ -78,6 +78,9 @@ func bodyLimit(r *http.Request) int64 {
 	if isUpload(r) {
 		return maxUpload
 	}
+	if isImport(r) {
+		return maxImport
+	}
 	if strings.HasPrefix(path, apiPath+mailboxesPath+"/") {
 		return maxMailboxesBody
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"html/template"
-	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -124,28 +123,7 @@ type call struct {
 // form returns a field of a form. Programs send JSON: see input.
 func (q *call) form(name string) string { return strings.TrimSpace(q.PostForm.Get(name)) }
 
-// input parses the JSON of a program into v. For a page it does nothing, because the caller has
-// already set v from the form.
-func (q *call) input(v any) error {
-	if !q.json {
-		return nil
-	}
-	d := json.NewDecoder(q.Body)
-	d.DisallowUnknownFields()
-	err := d.Decode(v)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return badInput(wrong.Field, wrongType)
-	}
-	if err != nil && err != io.EOF { // an empty body means {}
-		return bodyError(err, notOurJSON)
-	}
-	return nil
-}
-
-const (
-	wrongType  = "This value has the wrong type."
-	notOurJSON = "This is not the JSON that is expected here. See /api/v1/openapi.json."
-)
+const brokenForm = "This form cannot be read. Open the page again."
 
 // A failure is an error to be shown to people and programs.
 type failure struct {
@@ -253,9 +231,13 @@ func (c *Console) answer(e *endpoint, w http.ResponseWriter, r *http.Request, as
 	c.logRefusedRequest(e, q, err)
 	to, redirects := result.(redirect)
 	file, downloads := result.(download)
+	page := e.page
+	if _, previews := result.(*importPage); previews {
+		page = "import"
+	}
 	switch {
 	case err != nil && result != nil && !redirects && !asJSON: // the page shows what was typed, to correct it
-		c.writePage(q, e.page, c.failureOf(err).Status, result)
+		c.writePage(q, page, c.failureOf(err).Status, result)
 	case err != nil:
 		c.fail(w, q, c.failureOf(err))
 	case redirects:
@@ -265,7 +247,7 @@ func (c *Console) answer(e *endpoint, w http.ResponseWriter, r *http.Request, as
 	case asJSON:
 		writeJSON(w, http.StatusOK, result)
 	default:
-		c.writePage(q, e.page, http.StatusOK, result)
+		c.writePage(q, page, http.StatusOK, result)
 	}
 }
 
@@ -289,7 +271,7 @@ func (c *Console) result(e *endpoint, q *call) (any, error) {
 	defer done()
 	if !q.json {
 		if err := q.ParseForm(); err != nil { // not ParseMultipartForm, which writes large files to disk
-			return nil, bodyError(err, "This form cannot be read. Open the page again.")
+			return nil, bodyError(err, brokenForm)
 		}
 	}
 	return e.serve(c, q)

@@ -1,10 +1,14 @@
 package console
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
+	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -265,8 +269,13 @@ const noSetting = "There is no such setting here."
 
 // read parses the JSON of one setting.
 func read(name string, raw json.RawMessage, v any) error {
-	if json.Unmarshal(raw, v) != nil {
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.DisallowUnknownFields()
+	err := d.Decode(v)
+	if _, is := errors.AsType[*json.UnmarshalTypeError](err); is {
 		return badInput(name, wrongType)
+	} else if err != nil {
+		return jsonError(err, name)
 	}
 	return nil
 }
@@ -387,5 +396,16 @@ func (c *Console) exactly(owner, kind string, wanted map[string]string) (all []s
 func changeServers(_ *Console, owner string, raw json.RawMessage) ([]settings.Change, error) {
 	var servers []string
 	err := read("servers", raw, &servers)
-	return []settings.Change{{Owner: owner, Kind: settings.Servers, Value: strings.Join(servers, " ")}}, err
+	return []settings.Change{{Owner: owner, Kind: settings.Servers, Value: strings.Join(withPorts(servers), " ")}}, err
+}
+
+// withPorts returns servers with port 25 for those that have none.
+func withPorts(servers []string) []string {
+	for i, server := range servers {
+		host := strings.TrimSuffix(strings.TrimPrefix(server, "["), "]")
+		if _, err := netip.ParseAddr(host); err == nil || host != "" && !strings.ContainsAny(host, ": ") {
+			servers[i] = net.JoinHostPort(host, "25")
+		}
+	}
+	return servers
 }

@@ -112,6 +112,14 @@ func (c *Console) putTenant(q *call) (any, error) {
 	if err := q.input(&in); err != nil {
 		return nil, err
 	}
+	if raw, has := in["name"]; has { // this and "provisioned" are in the answer to GET
+		var name string
+		if json.Unmarshal(raw, &name) != nil || name != q.PathValue("name") {
+			return nil, badInput("name", "This is not the name in the path. Leave it out, or write the same.")
+		}
+	}
+	delete(in, "name")
+	delete(in, "provisioned")
 	if err := c.provision(q, q.PathValue("name"), in); err != nil {
 		return nil, err
 	}

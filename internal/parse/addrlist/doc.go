@@ -3,6 +3,8 @@
 //	read.go     Read: a text, line by line
 //	note.go     what was left out or is doubtful, and why
 //	table.go    columns and their headings
+//	column.go   what each column means, as guessed or as somebody has chosen
+//	people.go   mailboxes with their further addresses, and aliases
 //	card.go     vCard and LDIF
 //	line.go     which words of a line are entries, and which are names or remarks
 //	action.go   words of other programs' lists, such as REJECT

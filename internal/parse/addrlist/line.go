@@ -36,7 +36,16 @@ func (r *reader) readLine(line string) {
 		}
 		return
 	}
-	r.keep(line, examine(line, r.List))
+	switch {
+	case r.For == Aliases:
+		r.readPair(line)
+	case r.For == Mailboxes && strings.Contains(line, "SMTP:") && strings.Contains(line, "smtp:"):
+		var p person
+		r.addCell(&p, cutComment(line), Main)
+		r.keepPerson(line, p)
+	default:
+		r.keep(line, examine(line, r.List))
+	}
 }
 
 // readExact takes a line that is one entry as policy writes it, whatever its comment or its networks make it look like.

@@ -39,14 +39,26 @@ const (
 	CutOff  Cause = "cut_off" // ann@partner.te…
 )
 
-// Causes has all causes.
+// Causes that only mailboxes and aliases have. The last four are for Result.Sift.
+const (
+	Unpaired     Cause = "unpaired"      // an alias without a mailbox
+	TwoMailboxes Cause = "two_mailboxes" // an alias with several
+	NoAlias      Cause = "no_alias"      // a mailbox without an alias; no fault
+	Itself       Cause = "itself"        // an alias that is its own mailbox; no fault
+	Foreign      Cause = "foreign"       // not in the owner's domains
+	Unrouted     Cause = "unrouted"      // a mailbox in none of the installation's
+	Twice        Cause = "twice"         // another line says otherwise
+	Listed       Cause = "listed"        // the list says otherwise
+)
+
+// Causes has all causes that senders can have.
 var Causes = []Cause{Word, Invalid, Encoding, Star, Split, Link, OtherList, TwoColumns, WithNetwork, NotAddress, NotDomain, TooLong,
 	Heading, Title, NoAddress, Beside, Several, NoDot, WWW, Scripts, Prefix, CutOff}
 
 // IsFault reports whether c means that an entry which the person wanted may be missing.
 func (c Cause) IsFault() bool {
 	switch c {
-	case Heading, Title, NoAddress, Beside, Several, NoDot, WWW, Scripts, Prefix, CutOff:
+	case Heading, Title, NoAddress, Beside, Several, NoDot, WWW, Scripts, Prefix, CutOff, NoAlias, Itself:
 		return false
 	}
 	return true
@@ -82,6 +94,15 @@ var reasons = map[Cause]string{
 	Scripts:     "the address mixes Latin and other letters; a name may have run into it",
 	Prefix:      "a bullet, a number, a label or a wildcard seems to have become a part of the address",
 	CutOff:      "an ellipsis follows, so the entry or the list may be cut off",
+
+	Unpaired:     "write two addresses on each line: the alias, and the mailbox that gets its mail",
+	TwoMailboxes: "an alias has one mailbox. For several, let your mail server have a list",
+	NoAlias:      "this mailbox has no alias",
+	Itself:       "this leads to itself, so no alias is needed",
+	Foreign:      "this address is not in the domains of these settings",
+	Unrouted:     "no route takes mail for this address. Let your mail server forward to other domains",
+	Twice:        "this address stands here twice, in different ways",
+	Listed:       "the list has this address in another way, or its mailbox comes from the directory. Change that first",
 }
 
 // Reason returns the cause in English, without the text.

@@ -29,17 +29,40 @@ type Options struct {
 	Want Kind
 	// List is "allow" or "block" if the entries are for such a list. Words such as REJECT must agree with it.
 	List string
+	// For says what people import the text for. Mailboxes and Aliases set Want and List.
+	For Purpose
+	// Owns reports whether an address is in the domains of the mailboxes, which helps to find their column. It may be nil.
+	Owns func(address string) bool
+	// Roles replaces the guess about the columns that an earlier Result has shown. RolesAt is its ColumnsAt.
+	Roles   []Role
+	RolesAt int
+	// Most ends the reading once more entries than this are taken. Zero means no limit.
+	Most int
 }
+
+// A Purpose is what a text is imported for. Zero stands for a file or a field.
+type Purpose uint8
+
+// The purposes.
+const (
+	Senders Purpose = iota + 1
+	Mailboxes
+	Aliases
+)
 
 // An Entry is something that was taken.
 type Entry struct {
 	Text string // in the form of policy.NormalEntry
 	Line int    // from 1
 	Kind Kind
+	Of   string // the mailbox of an alias or a further address
 }
 
 // MaxNotes is how many faults a Result keeps, and how many other notes: 1,000 each. The rest is counted.
 const MaxNotes = 1000
+
+// fewNotes is how many notes of each cause are kept even beyond MaxNotes, so that no cause hides another: 20.
+const fewNotes = 20
 
 // maxShown is the longest Note.Text, in bytes: enough for any address that people use.
 const maxShown = 200
@@ -48,8 +71,15 @@ const maxShown = 200
 type Result struct {
 	Taken   []Entry // an entry that stands on two lines is there twice
 	LeftOut []Note
-	Doubts  []Note // about entries that were taken
-	More    int    // notes beyond MaxNotes
+	Doubts  []Note        // about entries that were taken
+	More    int           // notes beyond MaxNotes
+	Counts  map[Cause]int // of all notes
+
+	Columns   []Column // of the first table; for aliases without one, the places in a line
+	ColumnsAt int      // the line of their heading; 0: there is none
+	Unsure    bool     // neither headings nor Options.Roles say which column is which
+
+	kept [2]int // notes: faults, others
 }
 
 // Texts returns the entries that were taken, each once.
@@ -99,19 +129,25 @@ type reader struct {
 	begun   bool   // a line with an entry or a fault has been read
 	titles  int
 	section string // a word such as "Blocked" that stood alone above
-	kept    [2]int // notes: faults, others
 	hasFrom bool   // a line such as "From: …" stood above
 	number  int    // with which the last entry began, as in "1.ann@y.test"
+
+	hasTable      bool   // Columns are those of a table
+	chosenHeading string // of the table that Roles are for
+	mailboxFirst  bool   // a heading has said so of aliases
 }
 
 // Read finds the entries in a text that was typed, pasted, or decoded by textfile.Decode. Its time is in
 // proportion to the length of the text.
 func Read(text string, o Options) *Result {
+	if o.For >= Mailboxes {
+		o.Want, o.List = Address, "allow" // Postfix's relay_recipient_maps have "OK"
+	}
 	r := &reader{Options: o, cursor: cursor{rest: textfile.Unify(text)}}
 	for {
 		before := r.cursor
 		raw, ok := r.next()
-		if !ok {
+		if !ok || o.Most > 0 && len(r.Taken) > o.Most {
 			return &r.Result
 		}
 		r.at = r.line
@@ -122,12 +158,12 @@ func Read(text string, o Options) *Result {
 		line := Fold(raw)
 		switch {
 		case isSkipped(line):
-		case (r.table == nil || r.table.heading == "" && r.table.isUsual()) && r.readExact(line):
-		case r.readCard(line):
+		case o.For != Aliases && (r.table == nil || r.table.heading == "" && r.table.isUsual()) && r.readExact(line):
+		case o.For != Aliases && r.readCard(line):
 		case r.readSeparator(line):
 		case r.readHeading(raw, line):
 		default:
-			if !r.begun && r.table == nil {
+			if !r.begun && r.table == nil && o.For != Aliases {
 				r.findTable(before)
 			}
 			if r.begun = true; r.table == nil || !r.readRow(cutRowComment(raw)) {
@@ -148,25 +184,44 @@ func isHeadingOfNumbers(line string) bool {
 	return len(line) > 2 && strings.ContainsAny(line[1:2], ",;") && !strings.ContainsAny(line, "@.") && hasKnownHeading(line)
 }
 
-func (r *reader) note(to *[]Note, n Note) {
+func (r *Result) note(to *[]Note, line int, n Note) {
 	kept := &r.kept[1]
 	if n.Cause.IsFault() {
 		kept = &r.kept[0]
 	}
-	if *kept == MaxNotes {
+	if r.Counts == nil {
+		r.Counts = map[Cause]int{}
+	}
+	if r.Counts[n.Cause]++; *kept >= MaxNotes && r.Counts[n.Cause] > fewNotes {
 		r.More++
 		return
 	}
 	*kept++
-	if len(n.Text) > maxShown {
-		n.Text = strings.ToValidUTF8(n.Text[:maxShown], "") + "…"
-	}
-	n.Line, n.Text = r.at, strings.ToValidUTF8(n.Text, "\ufffd")
+	n.Line, n.Text = line, shorten(n.Text)
 	*to = append(*to, n)
 }
 
-func (r *reader) leave(n Note) { r.note(&r.LeftOut, n) }
-func (r *reader) doubt(n Note) { r.note(&r.Doubts, n) }
+func shorten(text string) string {
+	if len(text) > maxShown {
+		text = strings.ToValidUTF8(text[:maxShown], "") + "…"
+	}
+	return strings.ToValidUTF8(text, "\ufffd")
+}
+
+func (r *reader) leave(n Note) { r.note(&r.LeftOut, r.at, n) }
+func (r *reader) doubt(n Note) { r.note(&r.Doubts, r.at, n) }
+
+// Sift leaves out the entries for which check returns a cause, with a note about the text that it returns.
+func (r *Result) Sift(check func(Entry) (string, Cause)) {
+	r.Taken = slices.DeleteFunc(r.Taken, func(e Entry) bool {
+		text, cause := check(e)
+		if cause != "" {
+			r.note(&r.LeftOut, e.Line, Note{Text: text, Cause: cause})
+		}
+		return cause != ""
+	})
+	slices.SortStableFunc(r.LeftOut, func(a, b Note) int { return a.Line - b.Line })
+}
 
 // take adds an entry if it is of a wanted kind.
 func (r *reader) take(t token) {

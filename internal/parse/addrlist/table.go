@@ -31,6 +31,13 @@ type table struct {
 	width     int
 	columns   []int // those with the entries; nil: not chosen yet
 	named     bool  // the heading says that they are the right ones
+
+	line    int // of the heading; 0 if there is none
+	roles   []Role
+	shown   []Column
+	chosen  bool // somebody has chosen other roles than the guessed ones
+	unsure  bool // see Result.Unsure
+	isLogin bool // the column of mailboxes has names to sign in with
 }
 
 // isUsual reports whether the separator also ends a word, as one that only "sep=" names does not.
@@ -39,28 +46,23 @@ func (t *table) isUsual() bool { return strings.IndexByte(separators, t.separato
 // Headings of a column with entries, in lower case and with only their letters, from the most telling to the least.
 // The first row is a heading in any language; these only choose between columns and spare a warning.
 var (
-	qualifiers = `(primary|secondary|second|alternate|alternative|additional|other|home|work|business|personal|contact|user|value|blocked|allowed|safe|` +
+	qualifiers = `(primary|secondary|second|alternate|alternative|additional|other|home|work|business|personal|contact|user|value|blocked|allowed|safe|required|` +
 		`address(es)?|addr|adress[en]*|adres[a-z]?|osoite|cím|dirección|direccion|indirizzo|endereço|de|di|primäre|sekundäre|zweite|principale?|secondaire|` +
 		`アドレス|地址|주소|адрес|адреса)*`
 	headings = []*regexp.Regexp{
 		regexp.MustCompile(`^` + qualifiers + `(senders?|from|absender|expéditeur|remitente|mittente|afzender|remetente|nadawca|差出人|送信者|发件人|отправитель)(e?mail)?` + qualifiers + `$`),
 		regexp.MustCompile(`^` + qualifiers + `(e?mails?|e?mailov[áa]|smtp|courriel|messagerie|électronique|correo(electr[óo]nico)?|correioeletrónico|postaelettronica|epost[a]?|sähköposti|` +
 			`(電子)?メール|eメール|(电子)?邮[件箱]|電子郵件|이메일|электронн(аяпочта|ойпочты)|элпочта|почта|البريدالإلكتروني)` + qualifiers + `$`),
-		regexp.MustCompile(`^` + qualifiers + `(address(es)?|adress[en]*|adres|domains?|domäne|domaine|dominio|domínio|domein|domena|ドメイン|域名|домен|адрес|entry|entries|ip|networks?|cidr)(name)?` + qualifiers + `$`),
+		regexp.MustCompile(`^` + qualifiers + `(address(es)?|adress[en]*|adres|domains?|domäne|domaine|dominio|domínio|domein|domena|ドメイン|域名|домен|адрес|entry|entries|value|wert|pattern|ip|networks?|cidr)(name)?` + qualifiers + `$`),
 	}
 )
 
 // rankHeading returns the index in headings of a cell, or -1.
 func rankHeading(cell string) int {
-	if len(cell) < 2 || len(cell) > 80 || strings.Contains(cell, "@") {
+	letters := lettersOf(cell)
+	if letters == "" {
 		return -1
 	}
-	letters := strings.Map(func(r rune) rune {
-		if !unicode.IsLetter(r) {
-			return -1
-		}
-		return unicode.ToLower(r)
-	}, cell)
 	return slices.IndexFunc(headings, func(h *regexp.Regexp) bool { return h.MatchString(letters) })
 }
 
@@ -99,7 +101,7 @@ func (r *reader) readHeading(raw, line string) bool {
 		return false
 	}
 	line = cutComment(line)
-	known := hasKnownHeading(line) || r.table != nil && line == r.table.heading
+	known := hasKnownHeading(line) || r.table != nil && line == r.table.heading || r.For >= Mailboxes && r.readOrder(line)
 	isSection := len(words) > 0 && len(words) <= 2 && actions[strings.ToLower(words[0].text)] != "" && (len(words) == 1 || words[1].cell == 0 && rankHeading(words[1].text) >= 0)
 	isTitle := !r.begun && r.titles < maxTitles && !isLowerWord(line) && strings.ContainsFunc(line, unicode.IsLetter) && !strings.Contains(line, "*") && (len(words) > 1 || !strings.Contains(line, "."))
 	if t := r.table; t != nil && line != t.heading && (r.begun || t.named) {
@@ -122,7 +124,7 @@ func (r *reader) readHeading(raw, line string) bool {
 	if r.table != nil {
 		candidates = string(r.table.separator) + candidates
 	}
-	best := &table{heading: line, width: 1}
+	best := &table{heading: line, line: r.at, width: 1}
 	for _, separator := range []byte(candidates) {
 		if n := len(splitCells(raw, separator)); n > best.width && n <= maxColumns {
 			best.separator, best.width = separator, n
@@ -256,7 +258,24 @@ func countEntries(rows [][]string, width int) (addresses, entries []int) {
 // chooseColumns finds the columns with entries, by their heading or else by what the rows from c on have.
 func (r *reader) chooseColumns(heading []string, c cursor) {
 	t := r.table
-	addresses, entries := countEntries(t.sample(c), t.width)
+	rows := t.sample(c)
+	roles := make([]Role, t.width)
+	if r.For >= Mailboxes {
+		roles = r.guessPeople(t, heading, rows)
+		t.columns, t.named = []int{max(0, slices.Index(roles, Main))}, slices.ContainsFunc(heading, func(h string) bool { return rankMailbox(h) > 0 })
+	} else {
+		r.guessColumns(heading, rows)
+		for _, i := range t.columns {
+			roles[i] = Main
+		}
+	}
+	r.describeColumns(t, heading, rows, roles)
+}
+
+// guessColumns is chooseColumns for a table of senders.
+func (r *reader) guessColumns(heading []string, rows [][]string) {
+	t := r.table
+	addresses, entries := countEntries(rows, t.width)
 	if r.Want != 0 && r.Want&Address == 0 {
 		for i := range entries {
 			entries[i], addresses[i] = entries[i]-addresses[i], 0
@@ -278,6 +297,16 @@ func (r *reader) chooseColumns(heading []string, c cursor) {
 				return
 			}
 		}
+	}
+	var left []int // the columns with entries that are no remarks
+	for i := range entries {
+		if entries[i] > 0 && !remarkHeading.MatchString(lettersOf(cellAt(heading, i))) {
+			left = append(left, i)
+		}
+	}
+	if len(left) == 1 && slices.Max(slices.Concat(entries[:left[0]], entries[left[0]+1:])) > 0 {
+		t.columns, t.named = left, true
+		return
 	}
 	if slices.Max(addresses) > 0 {
 		entries = addresses
@@ -316,6 +345,12 @@ func (r *reader) findTable(c cursor) {
 		case separator == ' ' && names > 0:
 		case separator != '\t' && names == 0 && filled > 1:
 			if separator != ' ' || slices.Max(addresses) > 0 {
+				t.columns = []int{0}
+				if r.describeColumns(t, nil, rows, slices.Repeat([]Role{Main}, t.width)); t.chosen {
+					r.table = t
+					return
+				}
+				r.showColumns(t)
 				r.doubtColumns(c)
 			}
 		case separator != ' ':
@@ -352,6 +387,18 @@ func (r *reader) readRow(raw string) bool {
 	if len(cells) != t.width && (len(cells) <= max(t.columns[0], 1) || len(cells) > t.width && t.isUsual()) {
 		r.cursor = before
 		return false
+	}
+	r.showColumns(t)
+	switch word := r.findOtherAction(cells); {
+	case word != "" && r.For != 0:
+		r.leave(Note{Text: line, Cause: OtherList, Word: word})
+		return true
+	case word != "" && t.width >= wideTable: // such a file has always loaded
+		r.doubt(Note{Text: line, Cause: OtherList, Word: word})
+	}
+	if t.chosen || r.For >= Mailboxes {
+		r.readByRoles(line, cells)
+		return true
 	}
 	var all findings
 	var others []token

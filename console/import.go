@@ -1,0 +1,183 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/zeebo/xxh3"
+
+	"sluice/internal/parse/addrlist"
+	"sluice/settings"
+)
+
+// Senders, mailboxes and aliases are imported in the same two steps. The form of their page leads to a preview, which
+// carries the text, so that no pod has to keep it. Its button Confirm saves if the result is still what was shown.
+
+// previewRows is the number of entries that a preview shows: 20.
+const previewRows = 20
+
+// An importPage is the preview of an import.
+type importPage struct {
+	Kind string // settings.Allow, Block, Mailboxes or Alias
+	Back string // the path of the page that has the form
+	Adds bool   // aliases that the text lacks stay
+
+	Columns   []importColumn
+	ColumnsAt int
+	Unsure    bool
+
+	New     []addrlist.Entry // what will be saved
+	Known   int              // entries that are there already
+	Removed []addrlist.Entry
+	Remarks remarkGroups
+
+	Text, Packed string // one of them has the text: see carry
+	Seen         string // a hash of New and Removed
+	Changed      bool   // Confirm was pressed for another result
+	Wrong        *failure
+}
+
+type importColumn struct {
+	addrlist.Column
+	Index int
+}
+
+// A planner leaves out what cannot be saved, and sets New, Known and Removed. save saves these, and returns the next page.
+type planner func(found *addrlist.Result, page *importPage) (save func() (any, error), err error)
+
+// runImport returns the preview of a text, or saves it if that was confirmed.
+func (c *Console) runImport(q *call, text string, page *importPage, o addrlist.Options, plan planner) (any, error) {
+	o.Most = maxImportEntries
+	o.RolesAt, _ = strconv.Atoi(q.form("columns"))
+	for i := 0; q.PostForm.Has("role" + strconv.Itoa(i)); i++ {
+		role := addrlist.Role(q.form("role" + strconv.Itoa(i)))
+		if !slices.ContainsFunc(page.Roles(), func(r roleChoice) bool { return r.Role == role }) {
+			role = addrlist.Unused
+		}
+		o.Roles = append(o.Roles, role)
+	}
+	found := addrlist.Read(text, o)
+	if len(found.Taken) > maxImportEntries {
+		return nil, errManyEntries
+	}
+	save, err := plan(found, page)
+	page.Back, page.Seen = q.URL.EscapedPath(), page.hash()
+	if err == nil && q.form("do") == "confirm" {
+		if page.Changed = q.form("seen") != page.Seen; len(page.New)+len(page.Removed) == 0 {
+			page.Changed = false // the page says that there is nothing to save
+		} else if !page.Changed {
+			var next any
+			if next, err = save(); err == nil {
+				return next, nil
+			}
+		}
+	}
+	wrong, mendable := errors.AsType[*failure](err)
+	if err != nil && !mendable {
+		return nil, err
+	}
+	for i, column := range found.Columns {
+		page.Columns = append(page.Columns, importColumn{column, i})
+	}
+	page.Wrong, page.ColumnsAt, page.Unsure, page.Remarks = wrong, found.ColumnsAt, found.Unsure, groupRemarks(found)
+	page.Text, page.Packed = carry(text)
+	return page, err
+}
+
+func (p *importPage) hash() string {
+	h := xxh3.New()
+	for _, entries := range [][]addrlist.Entry{p.New, p.Removed} {
+		for _, e := range entries {
+			_, _ = h.WriteString(e.Text + "\t" + e.Of + "\n") // a hash takes everything
+		}
+		_, _ = h.WriteString("\n")
+	}
+	return fmt.Sprintf("%s-%016x", p.Kind, h.Sum64())
+}
+
+// IsList reports whether the import is one of senders.
+func (p *importPage) IsList() bool { return p.Kind == settings.Allow || p.Kind == settings.Block }
+
+// A roleChoice is a meaning that a column can be given.
+type roleChoice struct {
+	Role addrlist.Role
+	Name string
+}
+
+// Roles returns the meanings that the columns can have.
+func (p *importPage) Roles() []roleChoice {
+	unused := roleChoice{addrlist.Unused, "Not used"}
+	switch p.Kind {
+	case settings.Mailboxes:
+		return []roleChoice{unused, {addrlist.Main, "Mailbox"}, {addrlist.Further, "Further addresses"}, {addrlist.Action, "OK or REJECT"}}
+	case settings.Alias:
+		return []roleChoice{unused, {addrlist.Further, "Alias"}, {addrlist.Main, "Mailbox that gets the mail"}, {addrlist.Action, "OK or REJECT"}}
+	}
+	return []roleChoice{unused, {addrlist.Main, "Senders"}, {addrlist.Action, "Allow or block"}}
+}
+
+// A columnSet is some of the columns of a preview.
+type columnSet struct {
+	Columns []importColumn
+	Roles   []roleChoice
+}
+
+// ColumnsWith returns the columns that have a meaning or entries, or else the others, which the page folds away.
+func (p *importPage) ColumnsWith(entries bool) columnSet {
+	return columnSet{slices.DeleteFunc(slices.Clone(p.Columns), func(c importColumn) bool { return (c.HasEntries || c.Role != addrlist.Unused) != entries }), p.Roles()}
+}
+
+// Number returns the place of a column, from 1.
+func (c importColumn) Number() int { return c.Index + 1 }
+
+// First returns the entries that the page shows, and Rest the number of the others.
+func (*importPage) First(all []addrlist.Entry) []addrlist.Entry {
+	return all[:min(len(all), previewRows)]
+}
+func (*importPage) Rest(all []addrlist.Entry) int { return max(0, len(all)-previewRows) }
+
+// remarkGroups has what was left out of a text, and what is doubtful, by reason.
+type remarkGroups struct{ LeftOut, Doubts []remarkGroup }
+
+type remarkGroup struct {
+	Remarks []remark // not empty
+	More    int      // those beyond addrlist.MaxNotes
+}
+
+// Size returns the number of remarks.
+func (g remarkGroup) Size() int { return len(g.Remarks) + g.More }
+
+// IsOpen reports whether the page shows the remarks without being asked.
+func (g remarkGroup) IsOpen() bool { return len(g.Remarks) <= 5 }
+
+func groupRemarks(found *addrlist.Result) remarkGroups {
+	group := func(notes []addrlist.Note) (all []remarkGroup) {
+		places, shown, first := map[string]int{}, map[addrlist.Cause]int{}, map[addrlist.Cause]int{}
+		for _, n := range notes {
+			r := newRemark(n)
+			key := string(n.Cause) + r.Reason
+			if _, is := places[key]; !is {
+				places[key], all = len(all), append(all, remarkGroup{})
+			}
+			if shown[n.Cause]++; shown[n.Cause] == 1 {
+				first[n.Cause] = places[key]
+			}
+			all[places[key]].Remarks = append(all[places[key]].Remarks, r)
+		}
+		for cause, i := range first {
+			all[i].More = found.Counts[cause] - shown[cause]
+		}
+		return all
+	}
+	return remarkGroups{group(found.LeftOut), group(found.Doubts)}
+}
+
+// unclearColumns is for forms that save at once.
+const unclearColumns = "The headings do not say which column is which. Name them “Mailbox” and “Alias”."
+
+// describeLine returns the place and the reason of a note, for a form that saves at once.
+func describeLine(n addrlist.Note) (place, reason string) {
+	return fmt.Sprintf("Line %d, %s", n.Line, plain(n.Text)), newRemark(n).Reason
+}

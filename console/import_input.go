@@ -1,0 +1,127 @@
+package console
+
+import (
+	"compress/flate"
+	"encoding/base64"
+	"errors"
+	"io"
+	"mime"
+	"mime/multipart"
+	"net/http"
+	"strings"
+	"unicode/utf8"
+
+	"sluice/internal/parse/textfile"
+	"sluice/internal/tenant/mailboxes"
+)
+
+const (
+	// maxImport is the largest import by staff: 64 MiB, or 260 bytes for each of maxImportRows. Others have maxBody.
+	maxImport = 64 << 20
+	// maxImportRows is the number of lines with an address or a domain: as many as a list of mailboxes can have.
+	maxImportRows = mailboxes.MaxAddresses
+	// maxImportLines and maxImportEntries bound the time and memory for a text of another shape: a million each.
+	maxImportLines, maxImportEntries = 1_000_000, 1_000_000
+	// maxImportFields is the number of fields of a form: more than a table has columns.
+	maxImportFields = 600
+	// maxEditable is the longest text that a preview offers to correct: 64 KiB.
+	maxEditable = 64 << 10
+)
+
+var (
+	errManyRows    = &failure{Status: http.StatusRequestEntityTooLarge, Text: "This is too much at once. The limit is 250,000 rows for one import."}
+	errManyEntries = &failure{Status: http.StatusRequestEntityTooLarge, Text: "This is too much at once. The limit is a million lines or addresses for one import."}
+	errNotText     = badInput("", "This file is not text: save it as CSV in UTF-8.")
+)
+
+// isImport reports whether a request is a form of an import that may have a file.
+func isImport(r *http.Request) bool {
+	page, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
+	if r.Method != http.MethodPost || page != "lists" && page != "mailboxes" && page != "settings" || strings.Contains(rest, "/") {
+		return false
+	}
+	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	return kind == "multipart/form-data" && r.URL.Query().Has("import")
+}
+
+// wantsPreview reports whether a request comes from the form of an import or from its preview, in either encoding.
+// Forms of older pages save at once.
+func (q *call) wantsPreview() bool {
+	return isImport(q.Request) || q.PostForm.Has("preview") && q.form("do") != "reset"
+}
+
+// readImport reads a form into PostForm, in memory. It returns the text of a field, and that of the file or the preview.
+func (q *call) readImport(field string) (typed, file string, err error) {
+	limit := int64(maxImport)
+	if q.who.highest() < helpdesk {
+		limit = maxBody
+	}
+	q.Body = http.MaxBytesReader(q.w, q.Body, limit)
+	parts, err := q.MultipartReader()
+	for n := 0; err == nil && n < maxImportFields; n++ {
+		var part *multipart.Part
+		if part, err = parts.NextPart(); err == nil {
+			var content strings.Builder
+			_, err = io.Copy(&content, part)
+			q.PostForm.Add(part.FormName(), content.String())
+		}
+	}
+	if err != io.EOF && err != http.ErrNotMultipart {
+		return "", "", bodyError(err, brokenForm)
+	}
+	file, err = textfile.Decode([]byte(q.PostForm.Get("file")))
+	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" { // a code page does no harm in names
+		return "", "", errNotText
+	}
+	if packed := q.form("packed"); packed != "" {
+		var text strings.Builder
+		unpacked := flate.NewReader(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(packed)))
+		if _, err := io.Copy(&text, http.MaxBytesReader(q.w, unpacked, limit)); err != nil {
+			return "", "", bodyError(err, brokenForm)
+		}
+		file = text.String()
+	}
+	typed = textfile.Unify(q.PostForm.Get(field) + q.PostForm.Get("text"))
+	q.PostForm.Del("file")
+	return typed, file, checkRows(file, typed)
+}
+
+// readJoined is readImport for a form that adds both texts.
+func (q *call) readJoined(field string) (string, error) {
+	typed, file, err := q.readImport(field)
+	if typed == "" || file == "" {
+		return file + typed, err
+	}
+	return file + "\n" + typed, err
+}
+
+// checkRows refuses texts with too many rows, without parsing them.
+func checkRows(texts ...string) error {
+	rows, lines := 0, 0
+	for _, text := range texts {
+		for line := range strings.Lines(text) {
+			if strings.Contains(line, "@") || line[0] != '#' && lines >= 5 && strings.ContainsAny(line, ".:") { // a title may have a date
+				rows++
+			}
+			if lines++; rows > maxImportRows {
+				return errManyRows
+			} else if lines > maxImportLines {
+				return errManyEntries
+			}
+		}
+	}
+	return nil
+}
+
+// carry returns a text as the preview has it: as it is, to be corrected, or else compressed in a hidden field.
+func carry(text string) (editable, packed string) {
+	if len(text) <= maxEditable && utf8.ValidString(text) && !strings.Contains(text, "\x00") {
+		return text, ""
+	}
+	var out strings.Builder // it takes everything, so there are no errors
+	encoder := base64.NewEncoder(base64.RawURLEncoding, &out)
+	packer, _ := flate.NewWriter(encoder, flate.BestSpeed)
+	_, _ = io.WriteString(packer, text)
+	_, _ = packer.Close(), encoder.Close()
+	return "", out.String()
+}
