@@ -125,7 +125,7 @@ func longEnough(least int) func(key, text string) string {
 		if len(text) >= least {
 			return ""
 		}
-		return fmt.Sprintf("%q has %d octets; it needs %d: %s", key, len(text), least, MakeSecret)
+		return fmt.Sprintf("%q is too short: it has %d bytes and needs %d; %s", key, len(text), least, MakeSecret)
 	}
 }
 

@@ -274,6 +274,7 @@ type story struct {
 	Report  *storyReport      `json:"-"` // nil: the visitor cannot report it
 
 	attempts []tracking.Outcome // to deliver it, if it was spooled
+	retry    string             // the id of the attempt that followed a greylisted one
 }
 
 // A finding is one fact about a message that gave it points or decided its outcome.
@@ -315,6 +316,7 @@ func (c *Console) story(q *call) (any, error) {
 	}
 	s.Report = c.offerReport(q.who, s)
 	var err error
+	s.retry = c.findRetry(q, o)
 	s.attempts, err = c.findAttempts(q, o)
 	return s, err
 }

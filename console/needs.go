@@ -32,10 +32,11 @@ var (
 
 // needs has the parts of a Config with the methods that their exported types lack.
 type needs struct {
-	resolver Resolver
-	site     backend.Site[Tenant, DNSRecord]
-	recent   recentFinder
-	lists    mailboxBook
+	resolver    Resolver
+	site        backend.Site[Tenant, DNSRecord]
+	recent      recentFinder
+	lists       mailboxBook
+	quarantines backend.Holder
 }
 
 func needsOf(c *Console) needs {
@@ -59,8 +60,9 @@ func needsOf(c *Console) needs {
 			as[backend.Holders](c.Site, plain),
 			quarantine.SharedBy(c.Site),
 		}),
-		recent: as[recentFinder](c.Mail, plainMail{c.Mail}),
-		lists:  as[mailboxBook](c.Book, plainBook{}),
+		recent:      as[recentFinder](c.Mail, plainMail{c.Mail}),
+		lists:       as[mailboxBook](c.Book, plainBook{}),
+		quarantines: as[backend.Holder](c.Site, plain),
 	}
 }
 
@@ -109,6 +111,7 @@ func (plainSite) RelaysTo(string) bool                         { return false }
 func (plainSite) Sender() string                               { return "" }
 func (plainSite) KeepsCopies(string) bool                      { return false }
 func (plainSite) Spools(string) bool                           { return false }
+func (plainSite) Holds(string) bool                            { return true }
 func (plainSite) Learns() bool                                 { return false }
 
 func (plainSite) BeginLesson(lesson.Options) (lesson.Lesson, error) {

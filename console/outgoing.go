@@ -143,7 +143,7 @@ func (s *story) SenderHelps() []tracking.Help {
 
 // tellOwnSender is tellSender for our own refusal of outgoing mail.
 func tellOwnSender(o *tracking.Outcome) (why string, helps []tracking.Help) {
-	e := tracking.Explain(o.Rule)
+	e := explainFor(o)
 	switch {
 	case o.Rule == "smtp.relay", o.Rule == "" && o.Ending() == tracking.Waiting:
 		return tracking.Sentence(becauseOutgoing(o)), nil

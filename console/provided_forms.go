@@ -33,6 +33,7 @@ type advancedPage struct {
 type keyForm struct {
 	Title, Hint, Example string
 	Choices              []string
+	IsText               bool // the value is a text, and typed without the quotes of JSON
 
 	Name, Value string
 	May, IsSet  bool
@@ -58,7 +59,7 @@ var keyForms = map[string]keyForm{
 	"protected_names": {Title: "Protected names", Hint: "Mail of anybody else with such a name in From is marked.", Example: `[{"name": "Ann Smith", "addresses": ["ann@example.org"]}]`},
 	"greylist":        {Title: "Greylisting", Hint: "Which mail of new senders is deferred until they try again.", Choices: choicesOf("off", "doubt", "all")},
 	"sensitivity":     {Title: "Sensitivity", Hint: "For mailboxes that have not chosen one.", Choices: choicesOf("relaxed", "normal", "strict")},
-	"contact":         {Title: "Contact", Hint: "A web page or a phone number for senders of refused mail.", Example: `"https://example.org/mail"`},
+	"contact":         {Title: "Contact", Hint: "A web page or a phone number for senders of refused mail.", Example: "https://example.org/mail", IsText: true},
 	"attachments":     {Title: "Attachments", Hint: "Files that are refused.", Example: `{"ban": {"extensions": ["iso"]}}`},
 	"rules":           {Title: "Rules", Hint: "What happens to mail with a finding.", Example: `{"literal.gtube": {"action": "tag"}}`},
 	"user_rules":      {Title: "Own rules", Hint: "They apply beside those of the levels above.", Example: `[{"name": "offer", "when": "header('subject') contains 'offer'", "score": 3}]`},
@@ -110,7 +111,9 @@ func (c *Console) showAdvanced(q *call) (any, error) {
 		f := keyForms[key.Name]
 		value, _ := values[key.Name].(json.RawMessage)
 		f.Name, f.Value, f.IsSet, f.May = key.Name, string(value), value != nil, c.mayProvide(q.who, owner, key.Name)
-		if f.IsSet && !slices.Contains(f.Choices, f.Value) { // such as a route for quarantine
+		if f.IsSet && f.IsText {
+			_ = json.Unmarshal(value, &f.Value) // it was checked
+		} else if f.IsSet && !slices.Contains(f.Choices, f.Value) { // such as a route for quarantine
 			var wide bytes.Buffer
 			_ = json.Indent(&wide, value, "", "  ") // it was checked
 			f.Choices, f.Value = nil, wide.String()
@@ -157,6 +160,9 @@ func planForm(q *call, plan *provision.Plan, setting string) error {
 	switch key, isKey := provision.FindKey(plan.Owner, setting); {
 	case isKey && (remove || q.form("value") == ""):
 		return plan.SetKey(key, []byte("null"))
+	case isKey && keyForms[setting].IsText && q.form("value")[0] != '"':
+		text, _ := json.Marshal(q.form("value")) // texts always can be
+		return plan.SetKey(key, text)
 	case isKey:
 		return plan.SetKey(key, []byte(q.form("value")))
 	case setting == "dkim":

@@ -132,6 +132,13 @@ func TestProvidedAnswers(t *testing.T) {
 	if page := text(ops.press("/settings/tenant:shop/advanced", "setting", "tokens", "name", "second")); !strings.Contains(page, "Copy the token second now") {
 		t.Error(page)
 	}
+	for _, typed := range []string{"https://shop.test/mail", "112", `"https://shop.test/help"`} {
+		r := ops.press("/settings/tenant:shop/advanced", "setting", "contact", "value", typed)
+		ops.want(200, "GET /settings/tenant:shop", `"contact":"`+strings.Trim(typed, `"`)+`"`)
+		if !strings.Contains(text(r), ">"+strings.Trim(typed, `"`)+"</textarea>") {
+			t.Errorf("the field does not show %s as it is typed", typed)
+		}
+	}
 	if page := text(ops.press("/settings/tenant:shop/advanced", "setting", "rules", "value", "{typed")); !strings.Contains(page, ">{typed</textarea>") {
 		t.Error(page)
 	}

@@ -23,7 +23,7 @@ type shelf struct {
 var (
 	heldShelf    = &shelf{"/quarantine", "Held", "All held mail", vault.Held}
 	copyShelf    = &shelf{"/copies", "Copies", "All copies", vault.Copy}
-	waitingShelf = &shelf{"/waiting", "Waiting", "All waiting mail", vault.Waiting}
+	waitingShelf = &shelf{"/waiting", "Queue", "All waiting mail", vault.Waiting}
 )
 
 func (s *shelf) IsHeld() bool   { return s == heldShelf }

@@ -35,6 +35,9 @@ func (v *view) Gates() []gate {
 	page := v.Data.(*settingsPage)
 	var all []gate
 	for _, g := range []gate{{Name: "tag", Word: "Mark"}, {Name: "quarantine", Word: "Hold"}, {Name: "reject", Word: "Refuse"}} {
+		if g.Name == "quarantine" && page.Set.Thresholds.Quarantine == nil && !v.console.quarantines.Holds(page.Owner) {
+			continue // any number would be refused
+		}
 		file, set := *page.File.Thresholds.Named(g.Name), *page.Set.Thresholds.Named(g.Name)
 		g.Value = v.Threshold(*page.Typed.Named(g.Name))
 		switch {
@@ -248,5 +251,8 @@ func (v *view) Peers(name, measure string, all []Peer) peerTable {
 	return peerTable{name, measure, all}
 }
 
-// Flows reports whether any pod accepts mail.
-func (s Status) Flows() bool { return slices.ContainsFunc(s.Pods, func(p Pod) bool { return p.OK }) }
+// Flows reports whether any pod accepts mail, and not all servers are down.
+func (s Status) Flows() bool {
+	return slices.ContainsFunc(s.Pods, func(p Pod) bool { return p.OK }) &&
+		(len(s.Servers) == 0 || slices.ContainsFunc(s.Servers, func(p Peer) bool { return p.OK }))
+}

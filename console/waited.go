@@ -35,6 +35,32 @@ func (c *Console) findAttempts(q *call, o *tracking.Outcome) (latest []tracking.
 	return latest, nil
 }
 
+// findRetry returns the id of the attempt that followed a greylisted one, or "". Greylisting knows a message by its
+// sender and recipient, so that is the next attempt with these which was not greylisted.
+func (c *Console) findRetry(q *call, o *tracking.Outcome) (id string) {
+	if o.Verdict != "greylisted" || q.json || o.From == "" || len(o.To) == 0 {
+		return ""
+	}
+	found, err := c.Mail.Search(q.Context(), tracking.Query{Owners: c.ownersOf(q.who), From: o.From, Rcpt: o.To[0].Address, Since: o.Time, Limit: 200})
+	if err != nil {
+		return "" // the story is true without it
+	}
+	for _, a := range found.Mail { // the newest first
+		if a.Verdict != "greylisted" && a.From == o.From && a.Time.After(o.Time) && (a.Subject == o.Subject || a.Subject == "" || o.Subject == "") {
+			id = a.ID
+		}
+	}
+	return id
+}
+
+// RetryPath returns the path of the attempt that followed a greylisted one, or "".
+func (s *story) RetryPath() string {
+	if s.retry == "" {
+		return ""
+	}
+	return message{ID: s.retry}.Path()
+}
+
 // isDrained reports whether a spooled message is known to have reached all its recipients.
 func (s *story) isDrained() bool {
 	left := 0
@@ -69,6 +95,8 @@ func (s *story) linkAttempts() (links []storedLink) {
 // thenAfterWaiting is Then for mail that was spooled, or "" where the usual words are true.
 func (s *story) thenAfterWaiting() string {
 	switch isAttempt := waitedAs(s.Outcome) != ""; {
+	case s.retry != "":
+		return "Its sender’s server has tried again since."
 	case s.isDrained():
 		return "It was stored here until the mail server was back, which has now confirmed it."
 	case isAttempt && s.Ending == tracking.Waiting:

@@ -33,3 +33,18 @@ func TestStoryOfSpooledMailLeadsToItsDelivery(t *testing.T) {
 	attempt(10*time.Minute, delivered, "delivered", came)
 	want(came, "Delivered later", "/mail/"+delivered)
 }
+
+func TestStoryOfGreylistedMailLeadsToItsRetry(t *testing.T) {
+	w := newWorld(t)
+	const first, foreign, retry, next = "4F4HGT0NQ0Y9A.1", "4F4HGT0NQ0Y9B.1", "4F4HGT0NQ0Y9C.1", "4F4HGT0NQ0Y9D.1"
+	w.ring.Add(outcome(time.Hour, first, "greylisted", "info@partner.test", ann))
+	w.ring.Add(outcome(55*time.Minute, foreign, "delivered", "other@partner.test", ann))
+	if page := text(w.as("user", ann).get("/mail/" + first)); !strings.Contains(page, "Not yet delivered") {
+		t.Errorf("before the retry:\n%s", page)
+	}
+	w.ring.Add(outcome(50*time.Minute, retry, "delivered", "info@partner.test", ann))
+	w.ring.Add(outcome(time.Minute, next, "delivered", "info@partner.test", ann))
+	if page := text(w.as("user", ann).get("/mail/" + first)); strings.Contains(page, "Not yet delivered") || !strings.Contains(page, "/mail/"+retry) {
+		t.Errorf("after the retry:\n%s", page)
+	}
+}

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -62,6 +63,8 @@ func (s *story) Headline() string {
 	switch why := because(o); {
 	case o.Verdict == "diverted":
 		return "Delivered to another server"
+	case s.retry != "":
+		return "Deferred at first"
 	case s.isDrained():
 		return "Delivered later: " + why
 	case o.Verdict == spooled:
@@ -164,11 +167,31 @@ func tellSender(o *tracking.Outcome) (why string, helps []tracking.Help) {
 	if o.IsOutgoing() {
 		return tellOwnSender(o)
 	}
-	e := tracking.Explain(o.Rule)
+	e := explainFor(o)
 	if o.Threshold > 0 {
 		return strings.TrimSpace("It looked too much like spam. " + e.Told), e.Helps
 	}
 	return cmp.Or(e.Told, "A rule of the recipient’s organisation does not accept it."), e.Helps
+}
+
+// documentName matches the names of files that Word or Excel can save as a PDF.
+var documentName = regexp.MustCompile(`(?i)\.(do[ct]|xl[st]|p[po][ts])[xmb]?$|\.(rtf|od[tsp]|csv|html?)$`)
+
+// explainFor is tracking.Explain without the advice to send a PDF, unless the file is known to be a document.
+func explainFor(o *tracking.Outcome) tracking.Explanation {
+	e, file := tracking.Explain(o.Rule), ""
+	if i := slices.IndexFunc(o.Findings, func(f tracking.Finding) bool { return f.Rule == o.Rule && f.File != "" }); i >= 0 {
+		file = o.Findings[i].File
+	}
+	if documentName.MatchString(file) || strings.HasPrefix(o.Rule, "office.") || file == "" && o.Rule != "attachment.banned" {
+		return e
+	}
+	helps := slices.DeleteFunc(slices.Clone(e.Helps), func(h tracking.Help) bool { return h.Do == "Send it as a PDF" })
+	if len(helps) == 0 && len(e.Helps) > 0 {
+		helps = []tracking.Help{tracking.SendLink}
+	}
+	e.Helps = helps
+	return e
 }
 
 // A note is shown at the top of a page and says what has just happened.

@@ -14,7 +14,7 @@ import (
 
 // Replies to people who have decided about a message in the vault.
 const (
-	sayDelivered  = "The mail server has accepted it: "
+	sayDelivered  = "The mail server has accepted it."
 	sayBefore     = "It had been delivered before, and does not come again."
 	sayRefused    = "It is still held. The reply was: "
 	sayUnderWay   = "Its delivery has begun, and has not ended yet. Look again in some minutes."
@@ -90,7 +90,7 @@ func (d *Desk) releaseStored(ctx context.Context, h Held) (Answer, error) {
 	if d.access().Learn != nil && !h.IsUndelivered() && !h.IsStray() {
 		d.access().Learn(ctx, *h.entry)
 	}
-	return Answer{State: Released, Reply: sayDelivered + wordsOf(reply)}, nil
+	return Answer{State: Released, Reply: sayDelivered}, nil
 }
 
 // wordsOf returns a reply in quotes, as one harmless line.

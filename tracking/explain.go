@@ -70,7 +70,7 @@ var explanations = []Explanation{
 	{rule: "name.", Why: "the name of a file in it hides what the file is", Told: "The name of a file in it hides what kind of file it is.",
 		Helps: []Help{{"Give the file a plain name", "Use letters, digits, one dot and its true ending, as in “plan.pdf”."}}},
 	{rule: "type.", Why: "a file in it is not what its name says", Told: "A file in it is of another kind than its name says.", Helps: []Help{asPDF}},
-	{rule: "shortcut.", Why: "a file in it starts a program", Told: "A file in it starts a program when it is opened.", Helps: []Help{asPDF}},
+	{rule: "shortcut.", Why: "a file in it starts a program", Told: "A file in it starts a program when it is opened.", Helps: []Help{shareFile}},
 	{rule: "zip.", Why: "an archive in it shows different files to different programs",
 		Told: "An archive in it shows different files to different programs.", Helps: []Help{oneByOne}},
 	{rule: "archive.", Why: "an archive in it could not be opened", Told: "An archive in it could not be opened, so it could not be checked.", Helps: []Help{oneByOne, shareFile}},

@@ -54,8 +54,8 @@ dns_lists:
   - {name: broken, zone: broken.test, score: 5}
 `, server.Addr))
 	code, out, _ := command(t, "", "check-config", "--connect", src.File)
-	want := `DNS list good: lists 127.0.0.2, and not 127.0.0.1
-DNS list names: lists the name "test", and not the name "invalid"
+	want := `DNS list good: works: it lists 127.0.0.2 as a test entry
+DNS list names: works: it lists the name "test" as a test entry
 DNS list all: lists whatever it is asked about; correct the zone; if it is right, look at the name servers; else the list may have been given up
 DNS list quota: refuses our questions with 127.255.255.254; ask by a name server of your own, or get a key from whoever runs the list
 DNS list dead: does not list 127.0.0.2, as every list should; look whether somebody still runs it

@@ -57,7 +57,7 @@ const (
 // Rules are all rules of the module. A heuristic match alone tags a message at most; malware that
 // only a minority of the engines finds weighs more.
 var Rules = filter.Rules{
-	{Name: RuleInfected, Force: policy.Reject, Text: "As many antivirus engines as `convict` demands have found malware."},
+	{Name: RuleInfected, Force: policy.Reject, Text: "Antivirus has found malware: one engine, or most of them with `convict: majority`."},
 	{Name: RuleMinority, Score: 5, Text: "An antivirus engine has found malware, but too few others agree."},
 	{Name: RuleHeuristic, Score: 3, Text: "An antivirus engine suspects malware by a heuristic, or has found a potentially unwanted program."},
 	{Name: RuleUnscannable, Force: policy.Defer, Class: policy.Unscannable, Text: "An antivirus engine could not scan all of the content (`unscannable` or the engine's `on_failure` decides what happens)."},

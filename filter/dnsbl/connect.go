@@ -57,7 +57,7 @@ func (m *Module) check(ctx context.Context, l *list) CheckResult {
 		{"2.0.0.127", "lists 127.0.0.2"}, {"test", `lists the name "test"`},
 	} {
 		if found, _ := m.settings.Resolver.LookupList(ctx, test.name+"."+l.Zone); len(found) > 0 {
-			r.Found = test.found + ", and not " + neverWords[l.asks(IP)]
+			r.Found = "works: it " + test.found + " as a test entry"
 			return r
 		}
 	}

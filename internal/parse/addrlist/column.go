@@ -1,6 +1,7 @@
 package addrlist
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -55,7 +56,8 @@ func cellAt(row []string, i int) string {
 
 // actionIn returns the first word of a cell, and its action.
 func actionIn(cell string) (word, action string) {
-	word, _, _ = strings.Cut(cell, " ")
+	word, _, _ = strings.Cut(strings.ReplaceAll(cell, "\t", " "), " ")
+	word = cmp.Or(strings.TrimFunc(word, unicode.IsPunct), word)
 	return word, actionOf(word)
 }
 

@@ -53,7 +53,7 @@ var imports = []struct {
 	{Mailboxes, "Personal email,Work email\nann@home.test,ann%", "ann 2:beside"},
 	{Mailboxes, "Forward to,Email\nbob%,ann%", "ann 2:beside"},
 	{Mailboxes, "Ann;ann%;it%\nBob;bob%;it%", "ann bob 1:beside 2:beside ?"},
-	{Senders, "Id,Sender,Action,A,B,C,D,E\n1,x%,Block,,,,,\n2,y%,Allow sender,,,,,\n3,z%,Hold it,,,,,", "x 3:other_list 4:other_list"},
+	{Senders, "Id,Sender,Action,A,B,C,D,E\n1,x%,Block.,,,,,\n2,y%,Allow sender,,,,,\n3,z%,Hold it,,,,,", "x 3:other_list 4:other_list"},
 	{Senders, "1,x%,Block,a,b,c,d,e\n2,y%,Allow,a,b,c,d,e", "x 2:other_list"},
 	{Senders, "Value,Action,Modified by\nspam.test,Block,it%\nx%,Block,it%", "spam.test x 2:beside 3:beside"},
 	{Senders, "Erstellt von;Was\nit%;spam.test", "spam.test 2:beside"},

@@ -148,3 +148,9 @@ type (
 		Spools(owner string) bool
 	}
 )
+
+// A Holder knows where mail can be held.
+type Holder interface {
+	// Holds reports whether an owner has a quarantine.
+	Holds(owner string) bool
+}

@@ -60,7 +60,7 @@ func TestMistakes(t *testing.T) {
 
 		// Pods.
 		{"", "cluster: {peers: [sluice.test]}", `12:10: "peers" and "redis" need a secret that all pods share; "openssl rand -hex 32" makes one, and secret: "${file:PATH}" reads it from a file`},
-		{"", "cluster: {secret: hunter2, peers: [sluice.test]}", `12:19: "secret" has 7 octets; it needs 32: "openssl rand -hex 32" makes one`},
+		{"", "cluster: {secret: hunter2, peers: [sluice.test]}", `12:19: "secret" is too short: it has 7 bytes and needs 32; "openssl rand -hex 32" makes one`},
 		{"", "cluster:\n  secret: " + secret + "\n  redis: 127.0.0.1:6379", `14:10: "redis": want an address such as redis://host:6379`},
 		{"", "cluster:\n  secret: " + secret + "\n  redis: http://127.0.0.1:6379", `14:10: "redis": invalid URL scheme: http`},
 		{"", "cluster:\n  secret: " + secret + "\n  peers: [\":7946\"]", `14:10: "peers": ":7946" is no host, and no host with a port`},
@@ -69,7 +69,7 @@ func TestMistakes(t *testing.T) {
 		{"", "cluster:\n  secret: " + secret + "\n  address: localhost:7946\n  peers: [sluice.test]", `14:12: "address": want an IP address and a port, got "localhost:7946"`},
 		{"", "cluster:\n  secret: " + secret + "\n  advertise: pod.test\n  peers: [sluice.test]", `14:14: "advertise": want the IP address that the other pods reach this one at`},
 		{`admin: {address: "127.0.0.1:0"}`, "admin: {address: \"127.0.0.1:8025\"}\ncluster:\n  secret: " + secret + "\n  address: 127.0.0.1:8024\n  peers: sluice.test", `7:12: admin listens on 127.0.0.1:8025 already`},
-		{"", "cluster:\n  secret: [" + secret + ", short]\n  peers: [sluice.test]", `13:46: "secret" has 5 octets; it needs 32: "openssl rand -hex 32" makes one`},
+		{"", "cluster:\n  secret: [" + secret + ", short]\n  peers: [sluice.test]", `13:46: "secret" is too short: it has 5 bytes and needs 32; "openssl rand -hex 32" makes one`},
 		{"", "cluster:\n  secret: " + secret + "\n  peers: [sluice.test]", ``},
 		{"", "cluster:\n  secret: [" + secret + ", " + secret + "x]\n  peers: [\"10.0.0.1:7946\", \"::1\"]", ``},
 
@@ -77,7 +77,7 @@ func TestMistakes(t *testing.T) {
 		{"", "console: {url: \"https://filter.test\"}", `12:16: people from elsewhere need an address of their own: set console.address`},
 		{"", "console: {address: \"127.0.0.1:8026\", url: \"https://filter.test/mail\"}", `12:43: the console needs a name of its own; write "https://filter.test"`},
 		{"", "console: {address: \"127.0.0.1:8026\", url: \"https://filter.test/\", operators: [ops]}", `12:79: "operators": not an address, which has a local part, an at sign and a domain`},
-		{"", "console: {tokens: [{name: a, token: short}]}", `12:37: "token" has 5 octets; it needs 16: "openssl rand -hex 32" makes one`},
+		{"", "console: {tokens: [{name: a, token: short}]}", `12:37: "token" is too short: it has 5 bytes and needs 16; "openssl rand -hex 32" makes one`},
 		{"", "digest: {at: [\"8am\"], zone: Europe/Berlin}", `12:15: want a time of day such as "08:00", got "8am"`},
 		{"", "stores: [{name: a, url: \"https://s3.test\", bucket: mail}]", `12:9: what is kept there is sealed with console.secret, which is missing; "openssl rand -hex 32" makes one`},
 

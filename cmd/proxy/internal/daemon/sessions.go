@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"time"
 
 	"github.com/VictoriaMetrics/metrics"
 
@@ -97,21 +98,31 @@ func (p *Proxy) openSessions(site.Config) (service, error) {
 	}, nil
 }
 
+// causeWait is how long a report asks servers that are down for the cause: 500 ms in all. One whose TLS is wrong answers at once.
+const causeWait = 500 * time.Millisecond
+
 // reportServers adds the recipients' servers, and what is wrong with them, to a pod's report.
-func (p *Proxy) reportServers(_ context.Context, r *report) {
+func (p *Proxy) reportServers(ctx context.Context, r *report) {
 	if p.server.SendersHidden() {
 		r.say(false, "Have the balancer pass on who connects: docs/howto/balancer.md.", "Nearly all mail comes from one private address, so nobody is judged by where he sends from")
 	}
+	ctx, cancel := context.WithTimeout(ctx, causeWait)
+	defer cancel()
 	for _, s := range p.server.Servers() {
-		peer := console.Peer{Name: s.Address, Detail: "route " + s.Route, State: "Answers", OK: true}
+		peer := console.Peer{Name: s.Address, Detail: "route " + s.Route, State: "Answers"}
 		if s.Connections > 0 {
 			peer.Value = strconv.Itoa(s.Connections)
 		}
 		if s.Private {
 			peer.State, peer.OK = "Private address", false
 			r.Problems = append(r.Problems, privateServer(s))
-		} else if !s.Since.IsZero() {
-			peer.State, peer.OK = "No answer", false
+		} else if s.Since.IsZero() {
+			peer.OK = true
+		} else if cause := p.site.FindTLSFault(ctx, p.site.Policy().RouteNamed(s.Route), s.Address); cause != "" {
+			peer.State, peer.OK = "No secure connection", false
+			r.say(false, "No mail is lost. Correct the server's TLS, or choose a less strict tls for the route "+s.Route+`: "may" needs no STARTTLS. `+
+				`"sluice check-config --connect" names the setting.`, "%s answers, but gets no mail: %s", s.Address, cause)
+		} else if peer.State, peer.OK = "No answer", false; !p.isSpooling(s.Route) { // else the spool's line says it
 			r.say(false, "No mail is lost: it goes to the other servers of the route "+s.Route+", or waits with its senders. Start the server again, or remove it from the route.",
 				"%s has not answered since %s", s.Address, s.Since.UTC().Format("15:04 UTC"))
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/VictoriaMetrics/metrics"
@@ -44,6 +45,12 @@ func (s *shelving) maySpool(to wire.Path) bool {
 	return rt != nil && rt.Spool != nil
 }
 
+// isSpooling reports whether the mail of a route is spooled now.
+func (p *Proxy) isSpooling(route string) bool {
+	return p.shelving != nil && p.shelving.spool != nil &&
+		slices.ContainsFunc(p.shelving.spool.Status().Down, func(o spool.Outage) bool { return o.Spooling && o.Route == route })
+}
+
 // spoolProblems returns the lines about waiting mail for the status page. Numbers that differ from pod to pod are in the
 // remedies, as the page joins equal lines.
 func spoolProblems(s spool.Status) (all []console.Problem) {
@@ -57,7 +64,9 @@ func spoolProblems(s spool.Status) (all []console.Problem) {
 			})
 		}
 	}
-	if s.Waiting > s.Withheld { // those have the line of their store
+	if s.Waiting > s.Withheld && len(all) > 0 { // one outage is one problem
+		all[0].Remedy += fmt.Sprintf(" Messages that wait here: %d, the oldest since %s.", s.Waiting, at(s.Oldest))
+	} else if s.Waiting > s.Withheld { // those have the line of their store
 		all = append(all, console.Problem{
 			What: "Mail is waiting for its server", Soon: true,
 			Remedy: fmt.Sprintf("%d in all, the oldest since %s. It is delivered when its server takes it. Until then people can read it here.", s.Waiting, at(s.Oldest)),

@@ -27,6 +27,7 @@ func TestSpoolProblems(t *testing.T) {
 		"is spooled. This began at 25 December 12:00 UTC":  {Down: []spool.Outage{{Route: "a", Since: at, Spooling: true}}},
 		"7 in all, the oldest since 25 December 12:00 UTC": {Waiting: 7, Oldest: at},
 		"another tenant. 2 in all":                         {Stranded: 2},
+		"else is needed. Messages that wait here: 7":       {Waiting: 7, Oldest: at, Down: []spool.Outage{{Route: "a", Since: at, Spooling: true}}},
 		"cannot be listed":                                 {Err: errors.New("no answer")},
 	} {
 		if got := spoolProblems(status); len(got) != min(len(want), 1) || want != "" && !strings.Contains(got[0].What+". "+got[0].Remedy, want) {

@@ -56,6 +56,9 @@ func (s *Site) Quarantine(mailbox string) string {
 	return name
 }
 
+// Holds implements backend.Holder.
+func (s *Site) Holds(owner string) bool { return s.Policy().InForce(owner).Quarantine != "" }
+
 // Listed implements quarantine.Site.
 func (s *Site) Listed(mailbox, sender string, peer netip.Addr) policy.Listing {
 	to, err := policy.ParseMailbox(mailbox)

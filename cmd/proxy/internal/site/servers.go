@@ -12,6 +12,7 @@ import (
 	"sluice/console"
 	"sluice/dns"
 	"sluice/policy"
+	"sluice/stream/wire"
 )
 
 // Test implements console.Site.
@@ -56,10 +57,40 @@ func (s *Site) testOn(ctx context.Context, route, file *policy.Route, domain, ad
 		to = policy.Mailbox{Local: "postmaster"} // every server takes that (RFC 5321 section 4.5.1)
 	}
 	if r := s.Parts.Server.Ask(ctx, &one, to); r.Class() != 2 {
+		if r.Enhanced == wire.ReplyInsecure.Enhanced {
+			if cause := s.FindTLSFault(ctx, &one, address); cause != "" {
+				return fmt.Errorf("it answers, but not with the TLS that is demanded here: %s", cause)
+			}
+		}
 		return fmt.Errorf("it says: %d %s", r.Code, r.Text)
 	}
 	return nil
 }
+
+// A reacher is a Server that can open a session without a message.
+type reacher interface {
+	Reach(ctx context.Context, rt *policy.Route, domain string) error
+}
+
+// FindTLSFault connects to one server of a route, and returns why its TLS is not what the route demands. It returns ""
+// if there is another fault, or none.
+func (s *Site) FindTLSFault(ctx context.Context, route *policy.Route, address string) string {
+	server, can := s.Parts.Server.(reacher)
+	if !can || route == nil || ctx.Err() != nil {
+		return ""
+	}
+	one := *route
+	if one.Servers = slices.DeleteFunc(slices.Clone(one.Servers), func(s policy.Server) bool { return s.Address != address }); len(one.Servers) == 0 {
+		return ""
+	}
+	if fault, is := errors.AsType[*wire.ReplyError](server.Reach(ctx, &one, "")); is && fault.Reply == wire.ReplyInsecure && fault.Err != nil && ctx.Err() == nil {
+		return wire.OneLine(fault.Err.Error(), maxCause)
+	}
+	return ""
+}
+
+// maxCause is the longest text of FindTLSFault, which may quote the server: 200 bytes.
+const maxCause = 200
 
 // anyLabel begins a made-up domain that stands for all domains of a pattern.
 const anyLabel = "any-domain-at-all."

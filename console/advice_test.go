@@ -1,0 +1,47 @@
+package console
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"sluice/tracking"
+)
+
+func TestAdviceFitsTheFile(t *testing.T) {
+	for _, c := range []struct {
+		rule, file string
+		asPDF      bool
+	}{
+		{"attachment.banned", "setup.exe", false}, {"attachment.banned", "", false}, {"attachment.banned", "Plan.DOCM", true},
+		{"type.mismatch", "photo.jpg", false}, {"shortcut.command", "a.lnk", false}, {"office.autorun", "", true},
+	} {
+		o := outcome(0, annsMail, "rejected", "info@partner.test", ann)
+		o.Rule, o.Findings = c.rule, []tracking.Finding{{Rule: c.rule, File: c.file}}
+		if _, helps := tellSender(o); len(helps) == 0 || strings.Contains(fmt.Sprint(helps), "PDF") != c.asPDF {
+			t.Errorf("%s for %q: %v", c.rule, c.file, helps)
+		}
+	}
+}
+
+type siteWithoutQuarantine struct{ *fakeSite }
+
+func (siteWithoutQuarantine) Holds(string) bool { return false }
+
+func TestNoFieldToHoldWithoutAQuarantine(t *testing.T) {
+	w := newWorld(t)
+	w.setSite(siteWithoutQuarantine{w.site})
+	if page := text(w.as("user", "it@school.test").get("/settings/tenant:school")); strings.Contains(page, "Hold from") || !strings.Contains(page, "Refuse from") {
+		t.Error(page)
+	}
+}
+
+func TestMailDoesNotFlowWithoutAServer(t *testing.T) {
+	s := Status{Pods: []Pod{{OK: true}}, Servers: []Peer{{}}}
+	if s.Flows() {
+		t.Error("it flows while the only server is down")
+	}
+	if s.Servers = append(s.Servers, Peer{OK: true}); !s.Flows() {
+		t.Error("it does not flow to the second server")
+	}
+}
