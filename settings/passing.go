@@ -34,12 +34,12 @@ func (s *clearing) passDomains(changes []checked) {
 		}
 	}
 	for _, c := range changes {
-		d := s.book.deeds.of(c.Owner)
-		if c.kind.number != domainNumber || c.Value == "" || c.needless || d == nil {
+		d, made := s.book.deeds.of(c.Owner), s.deeds[policy.TenantOwner+c.Value]
+		if c.kind.number != domainNumber || c.Value == "" || c.needless && made == nil || d == nil { // a new tenant may repeat its namesake's claim
 			continue
 		}
 		holder := s.book.holderOf(c.Value)
-		if made := s.deeds[policy.TenantOwner+c.Value]; made != nil {
+		if made != nil {
 			holder = made.now().Holder
 		}
 		if s.index = c.index; holder == d.now().Holder {

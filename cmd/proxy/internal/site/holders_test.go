@@ -198,6 +198,21 @@ func TestASlipInTheFileCanBeUndone(t *testing.T) {
 	})
 }
 
+func TestANamesakeFromTheAPIRepeatsAClaim(t *testing.T) {
+	inSchool(t, func(l *life, x *customer) {
+		x.written = x.written[:1]
+		l.loadFile()
+		l.must(operatorToken, `PATCH /settings/tenant:x {"domains": ["b.test"]}`, nil)
+		l.give(vault.Copy, "kim@b.test", "old")
+		kim := l.anyPod().signIn("kim@b.test")
+		x.present = false
+		l.loadFile()
+		l.must(operatorToken, `PUT /tenants/x {"domains": ["b.test"]}`, nil)
+		l.wantList(l.adminOf(x), "/copies?rcpt=kim@b.test", "")
+		l.want(401, kim, "GET /copies")
+	})
+}
+
 func TestADomainOfAPatternMoves(t *testing.T) {
 	inSchool(t, func(l *life, x *customer) {
 		x.written = []string{"a.test", ".sub.test"}
