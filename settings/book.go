@@ -249,7 +249,12 @@ func (b *Book) Of(owner, kind string) []Record {
 		return nil
 	}
 	owner = b.ownerOf(owner, k)
-	return recordsFrom(&b.memory, owner, k.number).standing(owner, k.number, b.now().UnixMicro())
+	all := recordsFrom(&b.memory, owner, k.number).standing(owner, k.number, b.now().UnixMicro())
+	if isAccess(k.number) { // they outlast a change of hands, after which Changes no longer shows them
+		since := b.heldSince(owner)
+		all = slices.DeleteFunc(all, func(r Record) bool { return r.Time.UnixMicro() < since })
+	}
+	return all
 }
 
 func (p packed) standing(owner string, number byte, now int64) (all []Record) {
