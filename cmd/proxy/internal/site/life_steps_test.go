@@ -488,9 +488,7 @@ func (l *life) releaseByUser() bool {
 		return false
 	}
 	l.must(p.signIn(m.filed), "POST /quarantine/"+e.ID+"/release", nil)
-	if to := l.taken[m.subject]; p.Mailbox(to) != m.filed {
-		l.fail("%s of %s has gone to %q", m.subject, m.filed, to)
-	}
+	l.checkRecipient(m, m.filed)
 	l.must(p.signIn(m.filed), "POST /quarantine/"+e.ID+"/delete", nil)
 	m.gone = true
 	return true

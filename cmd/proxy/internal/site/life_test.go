@@ -409,7 +409,9 @@ func (l *life) deliverAll() {
 		if refused := errors.Is(err, vaultmail.ErrOtherTenant); refused == isHers && !m.owner.renamed || err != nil && !refused {
 			l.fail("%s: its address is its owner's: %v; draining: %v", m.subject, isHers, err)
 		}
-		m.gone = err == nil
+		if m.gone = err == nil; m.gone {
+			l.checkRecipient(m, m.filed)
+		}
 	}
 	for _, m := range l.mail {
 		if m.gone || m.shelf == vault.Copy {
@@ -434,4 +436,12 @@ func (l *life) deliverAll() {
 func (l *life) releaseByOperator(m *message) {
 	e := l.findEntries()[m.subject]
 	l.must(operatorToken, fmt.Sprintf(`POST /quarantine/%s/release {"rcpt": %q}`, e.ID, e.Card.Mailbox), nil)
+	l.checkRecipient(m, e.Card.Mailbox)
+}
+
+// checkRecipient fails unless a message has gone to the mailbox under which it is filed.
+func (l *life) checkRecipient(m *message, filed string) {
+	if p, to := l.anyPod(), l.taken[m.subject]; p.Mailbox(to) != p.Mailbox(filed) {
+		l.fail("%s of %s has gone to %q", m.subject, filed, to)
+	}
 }
