@@ -168,10 +168,12 @@ type clearing struct {
 	changes map[recordKey]checked
 	removed []string         // domains
 	deeds   map[string]*deed // by owner
+
+	mentions map[string]map[string][]record // by owner, see findMentions
 }
 
 func (b *Book) newClearing() *clearing {
-	return &clearing{book: b, now: b.now().UnixMicro(), changes: map[recordKey]checked{}}
+	return &clearing{book: b, now: b.now().UnixMicro(), changes: map[recordKey]checked{}, mentions: map[string]map[string][]record{}}
 }
 
 func (s *clearing) clearTenant(owner string) {
@@ -202,25 +204,48 @@ func (s *clearing) removeDomain(domain string) {
 	s.removed = append(s.removed, domain)
 	s.clearDomain(domain)
 	for _, owner := range s.book.below.of(domain) {
-		s.removeMentions(owner, func(_ record, address string) bool { return policy.DomainOf(address) == domain })
+		for _, r := range s.findMentions(owner)[domain] {
+			s.removeMention(owner, r)
+		}
 	}
+}
+
+// findMentions returns an owner's records by the domains that they mention. It reads them once, as one request can
+// remove a thousand domains.
+func (s *clearing) findMentions(owner string) map[string][]record {
+	if s.mentions[owner] == nil {
+		s.mentions[owner] = map[string][]record{}
+		for r, rest := recordsOf(&s.book.memory, owner).next(); r.raw != nil; r, rest = rest.next() {
+			if !r.holds(s.now) {
+				continue
+			}
+			for _, domain := range slices.Compact(r.mentioned()) {
+				s.mentions[owner][domain] = append(s.mentions[owner][domain], r)
+			}
+		}
+	}
+	return s.mentions[owner]
 }
 
 // removeMentions takes some addresses out of an owner's records.
 func (s *clearing) removeMentions(owner string, goes func(r record, address string) bool) {
 	for r, rest := recordsOf(&s.book.memory, owner).next(); r.raw != nil; r, rest = rest.next() {
-		if !r.holds(s.now) || !slices.ContainsFunc(r.addresses(), func(address string) bool { return goes(r, address) }) {
-			continue
+		if r.holds(s.now) && slices.ContainsFunc(r.addresses(), func(address string) bool { return goes(r, address) }) {
+			s.removeMention(owner, r)
 		}
-		value := string(r.value)
-		if c, is := s.changes[recordKey{owner, r.kind, string(r.name)}]; is {
-			value = c.Value
-		}
-		if without := references[kindNumbered(r.kind).name].without; without != nil && value != "" {
-			s.replace(owner, r, without(value))
-		} else {
-			s.replace(owner, r, "")
-		}
+	}
+}
+
+// removeMention removes a record that mentions an address, or leaves what holds without it.
+func (s *clearing) removeMention(owner string, r record) {
+	value := string(r.value)
+	if c, is := s.changes[recordKey{owner, r.kind, string(r.name)}]; is {
+		value = c.Value
+	}
+	if without := references[kindNumbered(r.kind).name].without; without != nil && value != "" {
+		s.replace(owner, r, without(value))
+	} else {
+		s.replace(owner, r, "")
 	}
 }
 

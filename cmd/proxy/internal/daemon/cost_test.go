@@ -79,6 +79,21 @@ func TestCostsGrowInProportion(t *testing.T) {
 	}
 }
 
+func TestRemovingDomainsCostsInProportion(t *testing.T) {
+	smtptest.Long(t)
+	var costs []uint64
+	for _, n := range []int{50, 500} {
+		it := openShop(t)
+		operator := signIn(t, it.p, "operator", "")
+		operator.want(http.StatusOK, patchShop+`{"domains": ["s.test", `+joinEach(n, `"d#.test"`)+`]}`)
+		it.want(http.StatusOK, patchShop+`{"helpdesk": [`+joinEach(n, `"a@d#.test", "b@d#.test", "c@d#.test"`)+`]}`)
+		costs = append(costs, countAllocated(func() { operator.want(http.StatusOK, patchShop+`{"domains": ["s.test"]}`) }))
+	}
+	if costs[1] > 20*costs[0] {
+		t.Errorf("%d bytes for 50 domains, %d for 500", costs[0], costs[1])
+	}
+}
+
 // A countedBody knows how much of it was read.
 type countedBody struct {
 	io.Reader
