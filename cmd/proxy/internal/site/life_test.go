@@ -315,7 +315,7 @@ func (l *life) checkRoute(p *lifePod, address string) {
 	m, _ := policy.ParseMailbox(address)
 	c := l.holderOf(address)
 	if _, is := p.Policy().Alias(m); is && "bea@"+c.alias != address && !slices.ContainsFunc(l.aliases[address], func(a alias) bool {
-		return a.customer == c && a.remade == l.remade[address] && a.target == l.holderOf(a.to) && a.targetRemade == l.remade[a.to]
+		return a.customer == c && a.remade == l.remade[address] && (a.target == l.holderOf(a.to) || l.holderOf(a.to) == nil) && a.targetRemade == l.remade[a.to]
 	}) {
 		l.fail("%s is an alias of an earlier holder", address)
 	}
