@@ -61,6 +61,7 @@ var layers = []struct{ packages, never, reason string }{
 	{"console", "stream config", "its Site gives it the settings in force"},
 	{"cmd/proxy/internal/assemble", "cmd/proxy/internal/site console", "commands check a file without a running proxy"},
 	{"cmd/proxy/internal/site", "cmd/proxy/internal/daemon", "the site is handed what it needs"},
+	{"cmd/proxy/internal/daemon", "cmd/proxy/internal/setup", "the running proxy writes no file"},
 	{"cmd/proxy", "internal/testkit/...", "what tests share is no part of the program"},
 }
 
@@ -190,7 +191,8 @@ var writers = func() map[string]bool {
 }()
 
 // mayWrite are the folders with code that is not part of the running program, and the store that is a folder.
-var mayWrite = []string{"bench", "internal/testkit/proxytest", "internal/testkit/smtptest", "store/internal/folder"}
+// setup writes the configuration and its keys, and sees no mail; TestLayers keeps it out of the running proxy.
+var mayWrite = []string{"bench", "cmd/proxy/internal/setup", "internal/testkit/proxytest", "internal/testkit/smtptest", "store/internal/folder"}
 
 func TestNoCallCanWriteAFile(t *testing.T) {
 	const reason = "no content and no address of a message may reach a disk (I6), so the program opens no files for writing"

@@ -71,6 +71,11 @@ func TestPackageScripts(t *testing.T) {
 			if told := run(c.install, smallPackage(t, c.format, "1.0.0")); told != c.preset {
 				t.Errorf("installation: %q, want %q", told, c.preset)
 			}
+			for _, page := range append(must(filepath.Glob("../docs/*/*")), "../README.md", "../docs/README.md") {
+				if _, err := os.Stat(root + "/usr/share/doc/sluice" + strings.TrimPrefix(page, "..")); err != nil {
+					t.Errorf("the manual: %v", err)
+				}
+			}
 			main := exec.Command("sleep", "60")
 			if err := main.Start(); err != nil {
 				t.Fatal(err)

@@ -31,7 +31,7 @@ tracking: {memory: 64MiB, keep: 30d, addresses: full}   # hashed: no addresses a
 #   - {name: eu, url: "https://s3.example.test", bucket: mail, region: eu-1,
 #      access_key: "${file:/run/secrets/s3-key}", secret_key: "${file:/run/secrets/s3-secret}"}
 
-# For the first days: all mail is judged, counted and logged, but delivered unchanged.
+# For the first days: incoming mail is judged, counted and logged, but delivered unchanged. Outgoing mail has outgoing.shadow.
 shadow: true
 
 routes:
@@ -95,7 +95,7 @@ antivirus:
     # - {name: dkim, type: milter, address: "unix:/run/opendkim/opendkim.sock", in_memory: true}
 
 # Who may report spam, beside you with "sluice report": docs/howto/reports.md. If a single Sluice restarts, it forgets
-# all reports, unless cluster.redis is set.
+# all reports, unless it has a store or cluster.redis.
 # reports:
 #   spam: spam@report.example.test   # users forward spam to it as an attachment; the MX of report.example.test is Sluice
 #   ham: ham@report.example.test     # and good mail to this one
@@ -127,7 +127,7 @@ tenants:
     contact: it@school.test
     admins: [it@school.test]         # in the console: all mail of the school, its lists and settings
     helpdesk: [help@school.test]     # its mail, and the lists of single mailboxes
-    # may: {users: [release], admins: [lists]}   # what users and admins may do; unset: everything but choosing servers
+    # may: {users: [release], admins: [lists]}   # what users and admins may do; unset: all but servers, domains, mailboxes and outgoing
     quarantine: sender               # mail stays in its sender's queue until a person releases it
     thresholds: {reject: 12}         # the others as above
     attachments:

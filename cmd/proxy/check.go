@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -35,7 +36,7 @@ func load(s config.Source) (*assemble.Loaded, error) {
 }
 
 type checkConfigCommand struct {
-	File    string `arg:"" help:"Configuration file; - is standard input."`
+	File    string `arg:"" optional:"" help:"Configuration file; - is standard input. Default: /etc/sluice/sluice.yaml."`
 	Strict  bool   `help:"Exit with 2 if there are warnings."`
 	JSON    bool   `help:"Print a JSON object a problem."`
 	Connect bool   `help:"If it is good, try every server of every route, every engine, every DNS list, every link list, every store, every directory, every issuer, Redis, MTA-STS and TLSA of your domains and the DNS records of outgoing mail, and print what was found, a line each."`
@@ -43,6 +44,7 @@ type checkConfigCommand struct {
 }
 
 func (c *checkConfigCommand) Run(a *app) error {
+	c.File = cmp.Or(c.File, installedConfig)
 	l, found := assemble.Load(c.source(a, c.File))
 	if errs, _ := found.Split(); len(errs) == 0 {
 		// Only their workers can tell what is wrong with other people's modules.
@@ -182,7 +184,7 @@ func withSeverity(p config.Problem, severity string) any {
 }
 
 type dumpCommand struct {
-	Config    string `required:"" help:"Configuration file." placeholder:"FILE"`
+	Config    string `required:"" help:"Configuration file. Default: /etc/sluice/sluice.yaml." placeholder:"FILE"`
 	Effective bool   `help:"Print the defaults as well."`
 	configFlags
 }

@@ -20,7 +20,7 @@ import (
 )
 
 type directoryCommand struct {
-	Config string `required:"" help:"Configuration file." placeholder:"FILE"`
+	Config string `required:"" help:"Configuration file. Default: /etc/sluice/sluice.yaml." placeholder:"FILE"`
 	Tenant string `help:"Whose directory. Unset: that of the top level." placeholder:"NAME"`
 	configFlags
 }

@@ -34,7 +34,7 @@ func (c *dkimKeyCommand) Run(a *app) error {
 }
 
 type dkimRecordsCommand struct {
-	Config string `required:"" help:"Configuration file." placeholder:"FILE"`
+	Config string `required:"" help:"Configuration file. Default: /etc/sluice/sluice.yaml." placeholder:"FILE"`
 	configFlags
 }
 

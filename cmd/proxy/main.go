@@ -40,6 +40,9 @@ func (c exitCode) Error() string { return fmt.Sprintf("exit %d", int(c)) }
 
 // commands is the command line.
 type commands struct {
+	ShowVersion kong.VersionFlag `name:"version" help:"Print the version."`
+
+	Setup       setupCommand       `cmd:"" help:"Put Sluice in front of your mail server: print a plan, then --apply it."`
 	Run         runCommand         `cmd:"" help:"Serve."`
 	Demo        demoCommand        `cmd:"" help:"Show what Sluice does, with servers in memory and no file."`
 	Scan        scanCommand        `cmd:"" help:"Judge messages in files as they would be judged on their way."`
@@ -107,6 +110,8 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	parser, err := kong.New(&line,
 		kong.Name("sluice"),
 		kong.Description("Sluice: a stateless, zero-disk SMTP filtering proxy."),
+		kong.Vars{"version": build().String()},
+		kong.Resolvers(kong.ResolverFunc(findConfig)),
 		kong.Writers(stdout, stderr),
 		kong.Exit(func(code int) { left = code }))
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -20,6 +21,9 @@ const asProgram = "PROXY_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
 	plugin.ServeIfWorker()
+	if filepath.Base(os.Args[0]) != "sluice" { // only a test that installs the program may see an installation
+		installedConfig = "testdata/not-installed.yaml"
+	}
 	if os.Getenv(asProgram) != "" {
 		os.Exit(run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 	}

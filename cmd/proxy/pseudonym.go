@@ -12,7 +12,7 @@ import (
 // pseudonymCommand prints the pseudonyms that the log has instead of addresses.
 type pseudonymCommand struct {
 	Addresses []string `arg:"" name:"address" help:"Addresses as they stand in envelopes; <> is the null sender."`
-	Config    string   `required:"" help:"Configuration file of the Sluice that wrote the log." placeholder:"FILE"`
+	Config    string   `required:"" help:"Configuration file of the Sluice that wrote the log. Default: /etc/sluice/sluice.yaml." placeholder:"FILE"`
 	configFlags
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 type runCommand struct {
-	Config string `required:"" help:"Configuration file." placeholder:"FILE"`
+	Config string `required:"" help:"Configuration file. Default: /etc/sluice/sluice.yaml." placeholder:"FILE"`
 	configFlags
 }
 

@@ -154,7 +154,7 @@ func parseVaultAddress(address string) (policy.Mailbox, error) {
 }
 
 type vaultExportCommand struct {
-	Config string   `required:"" help:"Configuration file with the stores and vault.key; - is standard input." placeholder:"FILE"`
+	Config string   `required:"" help:"Configuration file with the stores and vault.key; - is standard input. Default: /etc/sluice/sluice.yaml." placeholder:"FILE"`
 	Rcpt   []string `required:"" help:"The mailbox. Repeat it for addresses that the file does not have as its aliases." placeholder:"ADDRESS" sep:"none"`
 	Key    string   `help:"File with the secret key for copies under seal_to." placeholder:"FILE"`
 	Shelf  string   `help:"What to export: copy, held or waiting." enum:"copy,held,waiting" default:"copy"`

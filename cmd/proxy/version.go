@@ -48,6 +48,9 @@ func (c *versionCommand) Run(a *app) error {
 	if c.JSON {
 		return json.NewEncoder(a.stdout).Encode(b)
 	}
-	_, err := fmt.Fprintf(a.stdout, "sluice %s %s %s\n", b.Version, b.Go, b.Platform)
-	return err
+	return a.print(b.String() + "\n")
+}
+
+func (b buildInfo) String() string {
+	return fmt.Sprintf("sluice %s %s %s", b.Version, b.Go, b.Platform)
 }

@@ -24,6 +24,17 @@ contents:
   - {src: systemd/sluice-acme.socket, dst: /usr/lib/systemd/system/sluice-acme.socket}
   - {src: systemd/sluice-console.socket, dst: /usr/lib/systemd/system/sluice-console.socket}
   - {src: ../LICENSE, dst: /usr/share/doc/sluice/copyright}
+  - {src: ../README.md, dst: /usr/share/doc/sluice/README.md}
+  - {src: ../CHANGELOG.md, dst: /usr/share/doc/sluice/CHANGELOG.md}
+  - {src: ../SECURITY.md, dst: /usr/share/doc/sluice/SECURITY.md}
+  # Folder by folder: a tree would take its times from the checkout.
+  - {src: "../docs/*.md", dst: /usr/share/doc/sluice/docs/}
+  - {src: "../docs/explain/*", dst: /usr/share/doc/sluice/docs/explain/}
+  - {src: "../docs/howto/*", dst: /usr/share/doc/sluice/docs/howto/}
+  - {src: "../docs/operate/*", dst: /usr/share/doc/sluice/docs/operate/}
+  - {src: "../docs/people/*", dst: /usr/share/doc/sluice/docs/people/}
+  - {src: "../docs/pictures/*", dst: /usr/share/doc/sluice/docs/pictures/}
+  - {src: "../docs/reference/*", dst: /usr/share/doc/sluice/docs/reference/}
   - {src: ../UPGRADING.md, dst: /usr/share/doc/sluice/UPGRADING.md}
   - {src: sluice.yaml, dst: /usr/share/doc/sluice/examples/sluice.yaml}
   - {src: systemd/state.conf, dst: /usr/share/doc/sluice/examples/state.conf}

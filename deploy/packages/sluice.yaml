@@ -1,5 +1,5 @@
-# Sluice stands between the Internet and your mail server. Edit the three lines with
-# an arrow, then:
+# Sluice stands between the Internet and your mail server. "sluice setup DOMAIN" writes
+# a configuration for you, and sets this one aside. Or edit the three lines with an arrow, then:
 #
 #	sluice check-config --connect /etc/sluice/sluice.yaml
 #	systemctl enable --now sluice
@@ -29,6 +29,6 @@ greylist: doubt
 # console: {secret: "${file:/etc/sluice/console.secret}"}
 # stores: [{name: disk, url: "file:///var/lib/sluice"}]
 
-# Judges all mail and refuses none: the log says what would have happened. Remove this
-# line after the first days.
+# No verdict refuses incoming mail: the log says what would have happened. Outgoing mail
+# has outgoing.shadow. Remove this line after the first days.
 shadow: true

@@ -1,0 +1,296 @@
+package setup
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"sluice/internal/mail/mailaddr"
+	"sluice/policy"
+)
+
+// Answers are what the administrator has said, by flags or when asked. An empty one is still open.
+type Answers struct {
+	Domains   []string `json:"domains"`
+	Operator  string   `json:"operator,omitempty"`
+	Store     string   `json:"store,omitempty"`
+	DNSLists  string   `json:"dns_lists,omitempty"`
+	LinkLists string   `json:"link_lists,omitempty"`
+	ACME      string   `json:"acme,omitempty"`
+	Spamd     string   `json:"spamd,omitempty"`
+	Learn     string   `json:"learn,omitempty"`
+	Hostname  string   `json:"hostname,omitempty"`
+	Server    string   `json:"server,omitempty"`
+	ClearText string   `json:"clear_text,omitempty"`
+	Clamd     string   `json:"clamd,omitempty"`
+	TLSCert   string   `json:"tls_cert,omitempty"`
+	TLSKey    string   `json:"tls_key,omitempty"`
+}
+
+const (
+	yes, no = "yes", "no"
+
+	storeMail, storeSettings, storeNothing = "mail", "settings", "nothing"
+)
+
+// A field is one answer with its flag.
+type field struct {
+	flag  string
+	value *string
+	parse func(string) (string, error) // returns the one form of an answer
+}
+
+func (a *Answers) listFields() []field {
+	return []field{
+		{"operator", &a.Operator, parseOperator},
+		{"store", &a.Store, parseStore},
+		{"dns-lists", &a.DNSLists, parseYesNo},
+		{"link-lists", &a.LinkLists, parseYesNo},
+		{"acme", &a.ACME, parseYesNo},
+		{"spamd", &a.Spamd, parseEngine},
+		{"learn", &a.Learn, parseFolder},
+		{"hostname", &a.Hostname, parseDomain},
+		{"server", &a.Server, parseServer},
+		{"clear-text", &a.ClearText, parseYesNo},
+		{"clamd", &a.Clamd, parseEngine},
+		{"tls-cert", &a.TLSCert, parseFile},
+		{"tls-key", &a.TLSKey, parseFile},
+	}
+}
+
+// Check reports the first answer that cannot be used, and brings the others into their one form.
+func (a *Answers) Check() (err error) {
+	var domains []string
+	for _, text := range a.Domains {
+		domain, err := parseDomain(text)
+		if err != nil {
+			return fmt.Errorf("%q: %w", text, err)
+		}
+		domains = appendNew(domains, domain)
+	}
+	a.Domains = domains
+	for _, f := range a.listFields() {
+		if *f.value == "" {
+			continue
+		}
+		if *f.value, err = f.parse(*f.value); err != nil {
+			return fmt.Errorf("--%s: %w", f.flag, err)
+		}
+	}
+	switch {
+	case (a.TLSCert == "") != (a.TLSKey == ""):
+		return errors.New("--tls-cert and --tls-key need each other")
+	case a.ACME == yes && a.TLSCert != "":
+		return errors.New("--acme=yes and --tls-cert both give the certificate; leave out one")
+	case a.ACME == yes && a.Store == storeNothing:
+		return errors.New("--acme=yes has to keep its certificate; choose --store=settings, which stores no mail, or --acme=no")
+	}
+	return nil
+}
+
+func appendNew[T comparable](list []T, more ...T) []T {
+	for _, v := range more {
+		if !slices.Contains(list, v) {
+			list = append(list, v)
+		}
+	}
+	return list
+}
+
+func parseYesNo(text string) (string, error) {
+	switch strings.ToLower(text) {
+	case "y", yes, "true":
+		return yes, nil
+	case "n", no, "false":
+		return no, nil
+	}
+	return "", errors.New("want yes or no")
+}
+
+func parseStore(text string) (string, error) {
+	word, _ := parseYesNo(text)
+	switch text = strings.ToLower(text); {
+	case word == yes:
+		return storeMail, nil
+	case word == no:
+		return storeNothing, nil
+	case text == storeMail || text == storeSettings || text == storeNothing:
+		return text, nil
+	}
+	return "", errors.New("want mail, settings or nothing")
+}
+
+var hostName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$`)
+
+func parseDomain(text string) (string, error) {
+	domain, err := policy.NormalDomain(strings.TrimSuffix(text, "."))
+	if err != nil || !hostName.MatchString(domain) {
+		return "", errors.New("want a name with a dot, such as example.test")
+	}
+	return domain, nil
+}
+
+// isPlain reports whether text means itself in the configuration, and on a terminal.
+func isPlain(text string) bool {
+	return !strings.Contains(text, "${") && strings.ToValidUTF8(text, "") == text && !strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) })
+}
+
+func parseOperator(text string) (string, error) {
+	address, err := mailaddr.Normal(text)
+	if err != nil || !isPlain(address) {
+		return "", errors.New("want a mail address, such as it@example.test")
+	}
+	return address, nil
+}
+
+func parseServer(text string) (string, error) {
+	host, port, err := net.SplitHostPort(text)
+	if err != nil {
+		host, port = strings.Trim(text, "[]"), "25"
+	}
+	if net.ParseIP(host) == nil {
+		host, err = policy.NormalDomain(strings.TrimSuffix(host, "."))
+	} else {
+		err = nil
+	}
+	if n, _ := strconv.Atoi(port); err != nil || n < 1 || n > 65535 {
+		return "", errors.New("want HOST or HOST:PORT")
+	}
+	return net.JoinHostPort(host, port), nil
+}
+
+func parseEngine(text string) (string, error) {
+	if word, err := parseYesNo(text); err == nil {
+		return word, nil
+	}
+	if path := strings.TrimPrefix(text, "unix:"); filepath.IsAbs(path) && isPlain(path) {
+		return "unix:" + path, nil
+	}
+	if _, _, err := net.SplitHostPort(text); err == nil {
+		return parseServer(text)
+	}
+	return "", errors.New("want yes, no, HOST:PORT or the path of a socket")
+}
+
+func parseFile(text string) (string, error) {
+	if !isPlain(text) {
+		return "", errors.New("want a path without control characters and without ${")
+	}
+	if _, err := os.Stat(text); err != nil {
+		return "", err
+	}
+	return filepath.Abs(text)
+}
+
+func parseFolder(text string) (string, error) {
+	if word, _ := parseYesNo(text); word == no {
+		return no, nil
+	}
+	return parseFile(text)
+}
+
+// formatCommand returns the command that gives these answers without a question.
+func (a *Answers) formatCommand() string {
+	words := append([]string{"sluice setup"}, a.Domains...)
+	for _, f := range a.listFields() {
+		if *f.value != "" {
+			words = append(words, "--"+f.flag+"="+quoteWord(*f.value))
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+var plainWord = regexp.MustCompile(`^[\w@./:+-]+$`)
+
+// quoteWord returns text as one word for the shell.
+func quoteWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// answersMark begins the line with the answers, in answersFile and in the configuration. The number is the format's version.
+const answersMark = "# sluice setup 1 "
+
+func (a *Answers) formatLine() string {
+	text, _ := json.Marshal(a) // it has only strings
+	return answersMark + string(text) + "\n"
+}
+
+// readAnswers returns the answers in a file, or nil if it has none.
+func readAnswers(file string) *Answers {
+	text, _ := os.ReadFile(file) // then it has none
+	for line := range strings.Lines(string(text)) {
+		var a Answers
+		if rest, found := strings.CutPrefix(line, answersMark); found && json.Unmarshal([]byte(rest), &a) == nil && len(a.Domains) > 0 {
+			return &a
+		}
+	}
+	return nil
+}
+
+// recall fills open answers with those of the first file that has some for the same domains.
+func (a *Answers) recall(h *Host, files ...string) {
+	for _, file := range files {
+		earlier := readAnswers(h.path(file))
+		if earlier == nil || len(a.Domains) > 0 && !slices.Equal(a.Domains, earlier.Domains) {
+			continue
+		}
+		a.Domains = earlier.Domains
+		old := earlier.listFields()
+		for i, f := range a.listFields() {
+			if *f.value == "" {
+				*f.value = *old[i].value
+			}
+		}
+		return
+	}
+}
+
+// A dialog asks the questions that no flag has answered.
+type dialog struct {
+	in      *bufio.Scanner
+	out     io.Writer
+	answers *Answers
+}
+
+// ask fills an open answer. An empty line and the end of input both choose usual, which therefore never agrees to any terms.
+func (d *dialog) ask(answer *string, question, usual string) error {
+	if *answer != "" {
+		return nil
+	}
+	fields := d.answers.listFields()
+	f := fields[slices.IndexFunc(fields, func(f field) bool { return f.value == answer })]
+	fmt.Fprintf(d.out, "\n%s\n", question)
+	for wrong := error(nil); ; {
+		fmt.Fprintf(d.out, "--%s [%s]: ", f.flag, usual)
+		more := d.in.Scan()
+		if !more {
+			fmt.Fprintln(d.out)
+		}
+		if err := d.in.Err(); err != nil {
+			return fmt.Errorf("read the answer for --%s: %w", f.flag, err)
+		}
+		if !more && wrong != nil {
+			return fmt.Errorf("--%s: %w", f.flag, wrong)
+		}
+		text := strings.TrimSpace(d.in.Text())
+		if text == "" {
+			text = usual
+		}
+		if *answer, wrong = f.parse(text); wrong == nil {
+			return nil
+		}
+		fmt.Fprintf(d.out, "That does not fit: %v.\n", wrong)
+	}
+}

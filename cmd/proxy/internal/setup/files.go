@@ -1,0 +1,168 @@
+package setup
+
+import (
+	"bytes"
+	"cmp"
+	"crypto"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	_ "embed"
+	"encoding/hex"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"text/template"
+	"time"
+
+	"sluice/internal/cluster/acme"
+	"sluice/internal/outgoing/signing"
+	"sluice/internal/vault"
+)
+
+const (
+	consoleSecret = configFolder + "/console.secret"
+	vaultKey      = configFolder + "/vault.key"
+	dkimKey       = configFolder + "/dkim.key"
+	tlsKey        = configFolder + "/tls.key"
+	tlsCert       = configFolder + "/tls.crt"
+	relayPassword = configFolder + "/relay.password"
+
+	adminAddress = "127.0.0.1:8025"
+	// largestMessage bounds a server's limit: 256 MiB, as an outgoing message has to fit into half of the default memory.
+	largestMessage = 256 << 20
+)
+
+// A file is one that Apply makes unless it exists.
+type file struct {
+	name     string
+	isSecret bool
+	make     func() ([]byte, error)
+}
+
+// listFiles returns the files in the order of writing. The configuration is the last, so that none names a missing file.
+func (p *Plan) listFiles() []file {
+	files := []file{{consoleSecret, true, makeSecret}, {dkimKey, true, makeDKIMKey}}
+	if p.answers.Store == storeMail {
+		files = append(files, file{vaultKey, true, func() ([]byte, error) {
+			key, err := vault.NewKey()
+			return []byte(key), err
+		}})
+	}
+	if !p.isBehind {
+		files = append(files, file{relayPassword, true, makeSecret})
+	}
+	if p.answers.TLSCert == "" {
+		files = append(files, file{tlsKey, true, acme.MakeRSAKey})
+	}
+	if p.isSelfSigned() {
+		files = append(files, file{tlsCert, false, p.makeCertificate})
+	}
+	return append(files,
+		file{dropInFile, false, func() ([]byte, error) { return []byte(p.formatDropIn()), nil }},
+		file{ConfigFile, false, p.formatConfig})
+}
+
+func (p *Plan) isSelfSigned() bool { return p.answers.TLSCert == "" && p.answers.ACME != yes }
+
+func makeSecret() ([]byte, error) {
+	secret := make([]byte, 32)
+	_, err := rand.Read(secret)
+	return []byte(hex.EncodeToString(secret) + "\n"), err
+}
+
+func makeDKIMKey() ([]byte, error) { return signing.MakeKey(signing.RSA) }
+
+// makeCertificate signs one with the key itself. Most senders take it, and it keeps their mail from going in clear text.
+func (p *Plan) makeCertificate() ([]byte, error) {
+	text, err := os.ReadFile(p.host.path(tlsKey))
+	if err != nil {
+		return nil, err
+	}
+	key, err := parseKey(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", tlsKey, err)
+	}
+	now := time.Now()
+	cert := &x509.Certificate{
+		Subject: pkix.Name{CommonName: p.hostname}, DNSNames: []string{p.hostname}, NotBefore: now.Add(-time.Hour), NotAfter: now.AddDate(10, 0, 0),
+		KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+	}
+	der, err := x509.CreateCertificate(rand.Reader, cert, cert, key.Public(), key)
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), err
+}
+
+func parseKey(text []byte) (crypto.Signer, error) {
+	if block, _ := pem.Decode(text); block != nil {
+		key, _ := x509.ParsePKCS8PrivateKey(block.Bytes) // nil is no Signer
+		if signer, is := key.(crypto.Signer); is {
+			return signer, nil
+		}
+	}
+	return nil, errors.New("no private key as setup makes it; move it away, or name it and its certificate with --tls-key and --tls-cert")
+}
+
+func (p *Plan) formatDropIn() string {
+	text := "# Written by \"sluice setup\".\n[Service]\nSupplementaryGroups=" + keyGroup
+	for _, group := range p.groups {
+		text += fmt.Sprint(" ", group)
+	}
+	if p.stores() {
+		text += "\nStateDirectory=sluice\nStateDirectoryMode=0700"
+	}
+	return text + "\n"
+}
+
+// consoleAddress has a port that needs no socket of systemd's, unless ACME has those anyway.
+func (p *Plan) consoleAddress() string {
+	if p.answers.ACME == yes {
+		return ":443"
+	}
+	return ":8443"
+}
+
+func (p *Plan) consoleURL() string {
+	return "https://" + p.hostname + strings.TrimSuffix(p.consoleAddress(), ":443")
+}
+
+var streamMaxLength = regexp.MustCompile(`(?mi)^StreamMaxLength\s+([1-9]\d*)M\s*$`)
+
+//go:embed sluice.yaml.tmpl
+var configTemplate string
+
+func (p *Plan) formatConfig() ([]byte, error) {
+	h, a := p.host, &p.answers
+	certificate := "{acme: true}"
+	if a.ACME != yes {
+		certificate = fmt.Sprintf("{cert: %q, key: %q}", cmp.Or(a.TLSCert, h.path(tlsCert)), cmp.Or(a.TLSKey, h.path(tlsKey)))
+	}
+	clamdSize := ""
+	text, _ := os.ReadFile(h.path("/etc/clamav/clamd.conf")) // else its default is ours
+	if m := streamMaxLength.FindSubmatch(text); m != nil {
+		clamdSize = string(m[1]) + "MiB"
+	}
+	t, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{"path": h.path}).Parse(configTemplate)
+	if err != nil {
+		return nil, err
+	}
+	var out bytes.Buffer
+	err = t.Execute(&out, map[string]any{
+		"A": a, "Line": a.formatLine(), "Manual": manual, "Hostname": p.hostname, "Domains": p.domains, "Server": p.server,
+		"Size": min(p.server.Size, largestMessage), "Certificate": certificate, "Relay": p.relay, "IsBehind": p.isBehind,
+		"Forwards": p.isBehind && p.postfix.forwarders > 0, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
+		"Clamd": p.clamd, "ClamdSize": clamdSize, "Spamd": p.spamd, "DNSLists": p.dnsLists, "Learns": p.FolderToLearn() != "",
+		"State": stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,
+	})
+	return out.Bytes(), err
+}
+
+// FolderToLearn returns the folder of mail that the running service is to learn from, or "".
+func (p *Plan) FolderToLearn() string {
+	if p.answers.Learn == no || p.isWritten {
+		return ""
+	}
+	return p.answers.Learn
+}

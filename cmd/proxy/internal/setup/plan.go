@@ -1,0 +1,417 @@
+package setup
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/config"
+	"sluice/dns"
+)
+
+// A Plan is what was found and answered, and so what Apply would do.
+type Plan struct {
+	host     *Host
+	resolver *dns.Resolver // while the plan is made
+	answers  Answers
+
+	hostname string
+	isMX     bool     // the first domain's MX leads here
+	domains  []string // those named, and the others that Postfix takes
+	server   server
+	postfix  *postfix // nil: this host has none
+	isBehind bool     // that Postfix is the server
+	relay    string   // where Sluice takes outgoing mail
+	clamd    string
+	spamd    string
+	dnsLists []string
+	groups   []uint32 // that the service needs for other programs' files
+
+	isWritten bool     // by an earlier run with the same answers
+	move      []string // commands that Postfix needs before Apply
+	notes     []string
+	problems  []string // each with its remedy; Apply does nothing while there is one
+}
+
+// NewPlan looks at the host and asks the open questions. It changes nothing. For Apply, the answers of the last plan count.
+func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader, out io.Writer) (*Plan, error) {
+	if err := a.Check(); err != nil { // so that the domains can be compared
+		return nil, err
+	}
+	switch {
+	case !toApply:
+		a.recall(h, ConfigFile)
+	case h.IsRoot:
+		a.recall(h, answersFile, ConfigFile)
+	default:
+		return nil, errors.New("--apply writes to /etc and starts a service, which only root may do. Run it with sudo. Nothing was changed")
+	}
+	if len(a.Domains) == 0 {
+		return nil, errors.New(`there is no plan yet. Name the domain that you receive mail for: "sluice setup example.test"`)
+	}
+	if err := a.Check(); err != nil {
+		return nil, err
+	}
+	p := &Plan{host: h, resolver: dns.New(h.DNS), answers: a, domains: slices.Clone(a.Domains)}
+	defer p.resolver.Close()
+	earlier := readAnswers(h.path(ConfigFile))
+	p.isWritten = earlier != nil && earlier.formatLine() == a.formatLine()
+	exchangers, err := p.resolver.LookupMX(ctx, a.Domains[0])
+	if assemble.IsUnanswered(err) {
+		return nil, fmt.Errorf("the DNS does not answer (%w), and no mail can be checked without it. Correct /etc/resolv.conf, or start the name server that it names. Nothing was changed", err)
+	}
+	p.postfix = readPostfix(ctx, h)
+	p.findServer(ctx, exchangers)
+	p.clamd = p.findEngine(ctx, "clamd", a.Clamd, h.Clamd)
+	p.spamd = p.findEngine(ctx, "spamd", a.Spamd, h.Spamd)
+	if err := p.askAll(&dialog{bufio.NewScanner(in), out, &p.answers}); err != nil {
+		return nil, err
+	}
+	if p.answers.Spamd == no {
+		p.spamd = ""
+	}
+	p.findLists(ctx)
+	p.checkPromises(ctx)
+	p.checkAccess()
+	p.checkFiles()
+	p.checkPorts(ctx)
+	return p, nil
+}
+
+func (p *Plan) notef(format string, args ...any) {
+	p.notes = append(p.notes, fmt.Sprintf(format, args...))
+}
+
+func (p *Plan) failf(format string, args ...any) {
+	p.problems = append(p.problems, fmt.Sprintf(format, args...))
+}
+
+func (p *Plan) askAll(d *dialog) error {
+	a := &p.answers
+	usualStore, folder := storeNothing, p.findMailFolder()
+	if a.ACME == yes {
+		usualStore = storeSettings
+	}
+	always := func() bool { return true }
+	for _, q := range []struct {
+		answer      *string
+		isDue       func() bool
+		usual, text string
+	}{
+		{&a.Operator, always, "postmaster@" + a.Domains[0], "Who is the administrator? This mailbox can sign in to the console, and change everything."},
+		{&a.Store, always, usualStore, "What may Sluice store in " + stateFolder + ", sealed?\n" +
+			"  mail      held mail, so that a release delivers it at once, and all of the next line\n" +
+			"  settings  people's lists, the history and what is known of senders, but no mail\n" +
+			"  nothing   held mail waits at its sender, and a restart forgets the rest"},
+		{&a.DNSLists, always, no, "The DNS lists of Spamhaus and DNSWL stop much of the spam. They are free only for low volumes and, at Spamhaus,\n" +
+			"non-commercial use (" + manual + "/operate/dns-lists.md). Do you meet their terms?"},
+		{&a.LinkLists, always, no, "Shall Sluice fetch the list of phishing links of Phishing.Database? It has the MIT licence."},
+		{&a.ACME, func() bool { return a.Store != storeNothing && a.TLSCert == "" }, no,
+			"Shall Sluice get its certificate from Let's Encrypt? It needs ports 80 and 443, and with yes you accept the\n" +
+				"terms at https://letsencrypt.org/repository/."},
+		{&a.Spamd, func() bool { return p.spamd != "" }, yes, "SpamAssassin answers at " + p.spamd + ". Shall it give a second opinion?"},
+		{&a.Learn, func() bool { return folder != "" }, no, "Sluice can learn from the mail that you have, which it only reads. Name its folder, such as " + folder + "."},
+	} {
+		if p.isWritten || !q.isDue() {
+			continue
+		}
+		if err := d.ask(q.answer, q.text, q.usual); err != nil {
+			return err
+		}
+	}
+	return a.Check()
+}
+
+func (p *Plan) findMailFolder() string {
+	folders := []string{p.host.path("/var/vmail"), p.host.path("/var/mail/vhosts")}
+	if p.isBehind {
+		folders = slices.Insert(folders, 0, p.postfix.settings["virtual_mailbox_base"])
+	}
+	for _, folder := range folders {
+		if info, err := os.Stat(folder); err == nil && info.IsDir() {
+			return folder
+		}
+	}
+	return ""
+}
+
+// findServer finds this host's name and the server behind it.
+func (p *Plan) findServer(ctx context.Context, exchangers []*net.MX) {
+	a := &p.answers
+	var own, others []string
+	for _, mx := range exchangers {
+		name, err := parseDomain(mx.Host)
+		if err != nil {
+			continue
+		}
+		addresses, _ := p.resolver.LookupHost(ctx, name) // the probe says what is wrong with it
+		isOwn := name == a.Hostname || p.postfix != nil && name == p.postfix.settings["myhostname"]
+		for _, address := range addresses {
+			isOwn = isOwn || slices.Contains(p.host.Addresses, address)
+		}
+		if isOwn {
+			own = append(own, name)
+		} else {
+			others = append(others, name)
+		}
+	}
+	p.isMX = len(own) > 0
+	p.isBehind = a.Server == "" && p.postfix != nil && (slices.Contains(p.postfix.domains, a.Domains[0]) || p.isMX && len(p.postfix.unlisted) > 0)
+	p.findHostname(ctx, own)
+	p.relay = ":2525"
+	switch {
+	case p.hostname == "":
+		p.failf("This host has no name with a domain, and no MX or PTR record gives it one. Name it with --hostname.")
+	case p.isBehind:
+		p.planPostfix(ctx)
+	case a.Server != "":
+		p.planServer(ctx, a.Server)
+	case !p.isMX && len(others) > 0:
+		a.Server = net.JoinHostPort(others[0], "25") // for the next run, when the MX leads here
+		p.planServer(ctx, a.Server)
+	default:
+		p.failf("No mail server was found: %s has no MX record that leads past this host, and no Postfix here takes its mail. Name the server with --server HOST:PORT.", a.Domains[0])
+	}
+}
+
+func (p *Plan) findHostname(ctx context.Context, own []string) {
+	names := append([]string{p.answers.Hostname}, own...)
+	if p.isBehind {
+		names = append(names, p.postfix.settings["myhostname"])
+	}
+	for _, address := range p.host.Addresses {
+		if cmp.Or(names...) == "" {
+			name, _ := p.resolver.HostName(ctx, address) // the next source may have one
+			names = append(names, name)
+		}
+	}
+	for _, name := range append(names, p.host.Name) {
+		if p.hostname, _ = parseDomain(name); p.hostname != "" {
+			return
+		}
+	}
+}
+
+func (p *Plan) planPostfix(ctx context.Context) {
+	port := p.postfix.choosePort(p.host)
+	p.relay = loopback(port + 1)
+	// Sluice takes port 25 for all of them, and refuses a domain that it does not know.
+	p.domains = appendNew(p.domains, p.postfix.domains...)
+	if len(p.postfix.unlisted) > 0 {
+		p.notef("Postfix has a table in %s that cannot be listed. Name each of its domains after \"sluice setup\": mail for others will be refused, in shadow mode too.",
+			strings.Join(p.postfix.unlisted, " and "))
+	}
+	p.notef("Programs that send to other domains through port 25 of this host have to use %s or port 587 instead.", loopback(port))
+	if p.postfix.findService(strconv.Itoa(port)) != nil {
+		p.planServer(ctx, loopback(port))
+		return
+	}
+	p.server = server{Address: loopback(port), TLS: "none", XClient: true}
+	p.server.Size, _ = strconv.ParseInt(p.postfix.settings["message_size_limit"], 10, 64)
+	p.move = p.postfix.listMove(p.server.Address)
+}
+
+func (p *Plan) planServer(ctx context.Context, address string) {
+	var err error
+	p.server, err = probeServer(ctx, p.resolver, address, p.hostname)
+	p.server.Address = address
+	switch {
+	case err != nil && p.isBehind:
+		p.failf("Postfix does not answer at %s (%v). Run \"systemctl restart postfix\".", address, err)
+	case err != nil:
+		p.failf("The mail server %s does not answer (%v). Start it and let this host reach it, or name another with --server.", address, err)
+	case p.server.TLS == "" && p.answers.ClearText != yes:
+		p.failf("The mail server %s offers no STARTTLS, so mail would cross the network unencrypted. Turn it on there, or accept that with --clear-text=yes.", address)
+	case p.server.TLS == "":
+		p.server.TLS = "may"
+	case p.server.TLS == "pin":
+		p.notef("No known authority vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you change pins.", address)
+	}
+	if err == nil && !p.server.XClient {
+		p.notef("%s will see all mail come from this host. Exempt this host from its SPF checks and its limits for one client.", address)
+	}
+}
+
+// loadDraft loads some settings, so that the probes of check-config can try them.
+func loadDraft(settings string) (*assemble.Loaded, error) {
+	const rest = "hostname: setup.invalid\nlisteners: [{address: \":25\"}]\nroutes: [{domains: [setup.invalid], mx: true}]\n"
+	l, found := assemble.Load(config.Source{File: "-", Stdin: strings.NewReader(rest + settings)})
+	if errs, _ := found.Split(); len(errs) > 0 {
+		return nil, errs
+	}
+	return l, nil
+}
+
+// findEngine returns the address at which an engine answers, or "". That is a problem only if it was asked for.
+func (p *Plan) findEngine(ctx context.Context, kind, answer string, addresses []string) string {
+	switch answer {
+	case no:
+		return ""
+	case "", yes:
+	default:
+		addresses = []string{answer}
+	}
+	var faults []string
+	for _, address := range addresses {
+		err := probeEngine(ctx, kind, address)
+		if err == nil {
+			return address
+		}
+		faults = append(faults, err.Error())
+	}
+	if answer != "" {
+		p.failf("%s does not answer (%s). Start it, name its address with --%[1]s, or do without: --%[1]s=no.", kind, strings.Join(faults, "; "))
+	}
+	return ""
+}
+
+func probeEngine(ctx context.Context, kind, address string) error {
+	l, err := loadDraft(fmt.Sprintf("antivirus: {engines: [{name: %s, type: %[1]s, address: %q}]}\n", kind, address))
+	if err != nil {
+		return err
+	}
+	engines, err := l.NewEngines()
+	if err != nil {
+		return err
+	}
+	defer engines.Retire()
+	for _, r := range engines.Check(ctx) {
+		if !r.Works {
+			return fmt.Errorf("%s: %s", address, r.Problem)
+		}
+	}
+	return nil
+}
+
+// findLists keeps the DNS lists that answer here. None is asked unless its terms are met.
+func (p *Plan) findLists(ctx context.Context) {
+	if p.answers.DNSLists != yes {
+		return
+	}
+	l, err := loadDraft("dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}, {preset: dnswl}]\n")
+	if err != nil {
+		p.failf("The DNS lists cannot be tried (%v). Do without them: --dns-lists=no.", err)
+		return
+	}
+	for _, r := range l.NewDNSLists(p.resolver, nil).Check(ctx) {
+		if r.Works {
+			p.dnsLists = append(p.dnsLists, r.List)
+		} else {
+			p.notef("Left out: %s.", r)
+		}
+	}
+}
+
+// checkPromises looks for records by which senders would refuse a new key. Apply checks these in full, but by then the
+// mail server has left its port, and a certificate from ACME is not there yet.
+func (p *Plan) checkPromises(ctx context.Context) {
+	if !p.isMX || p.isWritten || p.answers.TLSCert != "" {
+		return
+	}
+	const remedy = "Name the certificate that senders expect with --tls-cert FILE --tls-key FILE."
+	if records, authentic, _ := p.resolver.LookupTLSA(ctx, p.hostname, 25); authentic && len(records) > 0 && !p.host.has(tlsKey) {
+		p.failf("%s has a TLSA record, so senders that check it would refuse a new key. %s", p.hostname, remedy)
+	}
+	for _, domain := range p.answers.Domains {
+		texts, _ := p.resolver.LookupTXT(ctx, "_mta-sts."+domain) // Apply asks again
+		if p.isSelfSigned() && slices.ContainsFunc(texts, func(t string) bool { return strings.HasPrefix(t, "v=STSv1") }) {
+			p.failf("%s has an MTA-STS policy, so senders may refuse a self-signed certificate. %s Or use --acme=yes.", domain, remedy)
+		}
+	}
+}
+
+// checkAccess finds the groups with which the service can use other programs' sockets and files.
+func (p *Plan) checkAccess() {
+	check := func(file string, want os.FileMode) {
+		groups, err := p.host.findGroups(file, want)
+		if err != nil {
+			p.failf("The service has its own user, who cannot use %s: %v. Open it to a group other than root; setup adds the service to that group.", file, err)
+		}
+		p.groups = appendNew(p.groups, groups...)
+	}
+	for _, address := range []string{p.clamd, p.spamd} {
+		if socket, is := strings.CutPrefix(address, "unix:"); is {
+			check(socket, 0o6)
+		}
+	}
+	if p.answers.TLSCert != "" {
+		check(p.answers.TLSCert, 0o4)
+		check(p.answers.TLSKey, 0o4)
+	}
+}
+
+// sampleLines are the three lines of the packaged file that have to be edited before it is of any use.
+var sampleLines = regexp.MustCompile(`(?ms)^hostname: mx\.example\.test +# <-.*^  - domains: \[example\.test\] +# <-.*"mail\.example\.test:25"}\] +# <-`)
+
+// checkFiles looks for what is in the way of the files.
+func (p *Plan) checkFiles() {
+	h := p.host
+	if !h.has("/run/systemd/system") || !h.has("/usr/lib/systemd/system/sluice.service") && !h.has("/etc/systemd/system/sluice.service") {
+		p.failf("This host does not run systemd, or lacks sluice.service. Install the package, or the units as in %s/operate/running.md.", manual)
+	}
+	text, err := os.ReadFile(h.path(ConfigFile))
+	var inTheWay []string
+	if !p.isWritten && !errors.Is(err, os.ErrNotExist) && !sampleLines.Match(text) {
+		inTheWay = append(inTheWay, ConfigFile)
+	}
+	if text, err := os.ReadFile(h.path(dropInFile)); !p.isWritten && err == nil && string(text) != p.formatDropIn() {
+		inTheWay = append(inTheWay, dropInFile)
+	}
+	if len(inTheWay) > 0 {
+		p.failf("Setup overwrites no file, and other settings are in %s. Edit them there, or move that away to begin anew; secrets and stored mail stay.", strings.Join(inTheWay, " and "))
+	}
+	if stored, _ := os.ReadDir(h.path(stateFolder)); len(stored) > 0 && p.stores() && !h.has(consoleSecret) {
+		p.failf("%s has data, but %s, which sealed it, is missing. Put that file back, or empty the folder.", stateFolder, consoleSecret)
+	}
+}
+
+func (p *Plan) stores() bool { return p.answers.Store != storeNothing }
+
+var listeningProgram = regexp.MustCompile(`\(\("([^"]+)"`)
+
+// checkPorts looks for programs that have one of Sluice's ports.
+func (p *Plan) checkPorts(ctx context.Context) {
+	if _, err := p.host.Run(ctx, nil, "systemctl", "is-active", "--quiet", "sluice.socket"); err == nil {
+		return // they are its own
+	}
+	addresses := []string{":25", adminAddress, p.relay, p.consoleAddress()}
+	if p.answers.ACME == yes {
+		addresses = append(addresses, ":80")
+	}
+	for _, address := range addresses {
+		if !errors.Is(p.host.TryPort(address), syscall.EADDRINUSE) {
+			continue
+		}
+		_, port, _ := net.SplitHostPort(address)
+		program := "another program"
+		out, _ := p.host.Run(ctx, nil, "ss", "-Hltnp", "sport = :"+port) // only for the name
+		if m := listeningProgram.FindStringSubmatch(out); m != nil {
+			program = m[1]
+		}
+		isPostfix := port == "25" && p.postfix != nil && (program == "master" || program == "smtpd" || program == "postscreen" ||
+			program == "another program" && p.postfix.findService("smtp", "25") != nil)
+		switch {
+		case isPostfix && p.isBehind:
+			p.move = p.postfix.listMove(p.server.Address)
+		case isPostfix:
+			p.move = []string{p.postfix.formatLeave(), "systemctl restart postfix"}
+		case port == "80" || port == "443":
+			p.failf("Port %s is taken by %s, and ACME needs it. Stop that, or name a certificate with --acme=no --tls-cert FILE --tls-key FILE.", port, program)
+		case port == "25":
+			p.failf("Port 25 is taken by %s. Stop it; or, if it is your mail server, move it to %s and add --server %[2]s.", program, loopback(p.host.PostfixPort))
+		default:
+			p.failf("Port %s is taken by %s. Stop it, or give it another port.", port, program)
+		}
+	}
+}

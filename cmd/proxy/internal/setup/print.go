@@ -1,0 +1,145 @@
+package setup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"sluice/config"
+)
+
+func formatCommands(commands ...string) string {
+	return "    " + strings.Join(commands, "\n    ") + "\n"
+}
+
+// Propose prints the plan, and notes the answers below /run for Apply. It fails if the plan cannot be applied.
+func (p *Plan) Propose(out io.Writer) error {
+	if p.isWritten {
+		fmt.Fprintf(out, "This host is set up, in %s. \"sluice setup --apply\" checks that file, starts the service and prints the next steps.\n", ConfigFile)
+		return nil
+	}
+	p.printFindings(out)
+	if len(p.problems) > 0 {
+		_ = os.Remove(p.host.path(answersFile)) // else --apply would take an older plan for this one
+		return errors.New(strings.Join(p.problems, "\n") + "\nNothing was changed. Your answers were:\n" + strings.TrimRight(formatCommands(p.answers.formatCommand()), "\n"))
+	}
+	fmt.Fprint(out, "\nNothing was changed. --apply makes these files, and starts Sluice in shadow mode, where no verdict refuses mail:\n")
+	for _, f := range p.listFiles() {
+		switch {
+		case !p.host.has(f.name):
+			fmt.Fprint(out, formatCommands(f.name))
+		case f.name == ConfigFile:
+			fmt.Fprint(out, formatCommands(f.name+" (the packaged one is renamed)"))
+		default:
+			fmt.Fprint(out, formatCommands(f.name+" (exists, and stays as it is)"))
+		}
+	}
+	next := "sluice setup --apply"
+	if !p.host.IsRoot || placeFile(p.host.path(answersFile), []byte(p.answers.formatLine()), 0o600, -1, os.Rename) != nil {
+		next = p.answers.formatCommand() + " --apply"
+	}
+	if len(p.move) > 0 {
+		fmt.Fprintf(out, "\nPostfix has to leave port 25 first. Senders try again while it is closed. As root:\n%s", formatCommands(p.move...))
+	}
+	fmt.Fprintf(out, "\nTo go on, as root:\n%s", formatCommands(next))
+	return nil
+}
+
+func (p *Plan) printFindings(out io.Writer) {
+	a := &p.answers
+	behind := []string{p.server.Address}
+	if p.isBehind {
+		behind[0] = "Postfix on this host, at " + behind[0]
+	}
+	if p.server.TLS != "" {
+		behind = append(behind, "tls: "+p.server.TLS)
+	}
+	if p.server.XClient {
+		behind = append(behind, "XCLIENT")
+	}
+	if p.server.Size > 0 {
+		behind = append(behind, "messages up to "+config.Size(p.server.Size).String())
+	}
+	certificate := cmp.Or(a.TLSCert, "self-signed: senders take it, browsers warn")
+	if a.ACME == yes {
+		certificate = "from Let's Encrypt"
+	}
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(w, "\nhost name\t%s\ndomains\t%s\nmail server\t%s\n", cmp.Or(p.hostname, "none found"), strings.Join(p.domains, ", "), cmp.Or(strings.Join(behind, ", "), "none found"))
+	if p.isBehind {
+		fmt.Fprintf(w, "its files\t%d virtual mailboxes, %d aliases, %d of these to other domains; Postfix still says who exists\n", p.postfix.mailboxes, p.postfix.aliases, p.postfix.forwarders)
+	}
+	fmt.Fprintf(w, "clamd\t%s\nspamd\t%s\n", cmp.Or(p.clamd, "none: viruses are not looked for (Debian: apt install clamav-daemon)"), cmp.Or(p.spamd, "none"))
+	fmt.Fprintf(w, "DNS lists\t%s\nlink lists\t%s\n", cmp.Or(strings.Join(p.dnsLists, ", "), "none"), a.LinkLists)
+	fmt.Fprintf(w, "stored\t%s\nlearn from\t%s\ncertificate\t%s\n", a.Store, cmp.Or(p.FolderToLearn(), "passing mail"), certificate)
+	fmt.Fprintf(w, "console\t%s, for %s\n", p.consoleURL(), a.Operator)
+	_ = w.Flush() // nobody could be told
+	for _, note := range p.notes {
+		fmt.Fprintf(out, "Note: %s\n", note)
+	}
+}
+
+// listReturn returns the commands that give Postfix port 25 again.
+func (p *Plan) listReturn() []string {
+	open := "postconf -X master_service_disable"
+	if others, _ := p.postfix.listClosed(); len(others) > 0 {
+		open = formatClose(others)
+	}
+	return []string{open, "postconf -MX " + p.server.Address + "/inet", "systemctl restart postfix"}
+}
+
+func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, link string) {
+	if p.isWritten {
+		fmt.Fprintf(out, "Sluice runs. %s is from an earlier setup, and stays as it is.\n", ConfigFile)
+	} else {
+		p.printFindings(out)
+		fmt.Fprintf(out, "\nSluice runs in shadow mode. These files are new:\n%s", formatCommands(made...))
+	}
+	var records []string
+	for _, c := range found {
+		switch {
+		case c.isPromise() && !c.Works:
+			fmt.Fprintf(out, "Mend this before the MX moves: %s\n", &c)
+		case c.Publish != "":
+			records = append(records, c.Publish)
+		case c.Record+c.LinkList != "" && c.Problem != "":
+			fmt.Fprintf(out, "Note: %s\n", &c)
+		case c.Severity == "warning":
+			fmt.Fprintf(out, "Note: %s\n", c.Message)
+		}
+	}
+	if !p.isMX {
+		records = append(records, "; last, and in place of the present MX records:")
+		for _, domain := range p.answers.Domains {
+			records = append(records, fmt.Sprintf("%s. IN MX 10 %s.", domain, p.hostname))
+		}
+	}
+	if len(records) > 0 {
+		fmt.Fprintf(out, "\nPublish these DNS records; \"sluice check-config --connect\" tells when they fit:\n%s", formatCommands(records...))
+	}
+	back := []string{"systemctl disable --now " + strings.Join(p.listUnits(), " ")}
+	switch relayhost := "[127.0.0.1]" + strings.TrimPrefix(p.relay, "127.0.0.1"); {
+	case !p.isBehind:
+		fmt.Fprintf(out, "\nTo have outgoing mail signed, give your server the smart host %s%s, with STARTTLS, the user \"server\" and the password in %s.\n", p.hostname, p.relay, relayPassword)
+		back = slices.Insert(back, 0, "# first point the MX at your server again, and remove its smart host")
+	case p.postfix.settings["relayhost"] == "" || p.postfix.settings["relayhost"] == relayhost:
+		fmt.Fprintf(out, "\nThen let Postfix send through Sluice, which signs its mail:\n%s", formatCommands("postconf -e "+quoteWord("relayhost="+relayhost), "postfix reload"))
+		back = slices.Concat(back, []string{"postconf -X relayhost"}, p.listReturn())
+	default:
+		fmt.Fprintf(out, "\nPostfix has a relayhost, so its outgoing mail does not pass Sluice and is not signed by it: see %s/howto/outgoing.md.\n", manual)
+		back = append(back, p.listReturn()...)
+	}
+	backUp := configFolder
+	if p.stores() {
+		backUp += " and " + stateFolder + "/. Without the keys in the first, nobody can read the second"
+	}
+	fmt.Fprintf(out, "\nBack up %s.\n\nThe way back:\n%s", backUp, formatCommands(back...))
+	fmt.Fprintf(out, "\nWhen the verdicts in the console look right, switch protection on:\n%s",
+		formatCommands("sed -i 's/shadow: true/shadow: false/' "+ConfigFile, "systemctl reload sluice"))
+	fmt.Fprintf(out, "\nThis link signs you in to the console; \"sluice console\" prints another:\n%s", formatCommands(link))
+}

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/alecthomas/kong"
+
+	"sluice/cmd/proxy/internal/setup"
+)
+
+// setupFlags has the fields of setup.Answers.
+type setupFlags struct {
+	Domains   []string `arg:"" optional:"" name:"domain" help:"The domains that you receive mail for. With --apply and without one: those of the last plan."`
+	Operator  string   `help:"The administrator's mailbox. Default: postmaster at the first domain." placeholder:"ADDRESS"`
+	Store     string   `help:"What may be stored, sealed: mail, settings or nothing. Default: nothing." placeholder:"WHAT"`
+	DNSLists  string   `name:"dns-lists" help:"You meet the terms of Spamhaus and DNSWL, and want their lists." placeholder:"yes|no"`
+	LinkLists string   `help:"Fetch the phishing links of Phishing.Database." placeholder:"yes|no"`
+	ACME      string   `name:"acme" help:"Get the certificate from Let's Encrypt, whose terms you accept." placeholder:"yes|no"`
+	Spamd     string   `help:"Ask SpamAssassin: yes, no, or its address. Default: if it answers." placeholder:"WHERE"`
+	Learn     string   `help:"Learn from the mail in this folder after the start, or no." placeholder:"FOLDER"`
+	Hostname  string   `help:"This host's name. Default: from MX, Postfix or PTR." placeholder:"NAME"`
+	Server    string   `help:"Your mail server. Default: Postfix on this host, else the first MX." placeholder:"HOST:PORT"`
+	ClearText string   `help:"Accept a server that offers no STARTTLS." placeholder:"yes|no"`
+	Clamd     string   `help:"Ask clamd: yes, no, or its address. Default: if it answers." placeholder:"WHERE"`
+	TLSCert   string   `name:"tls-cert" help:"A certificate that you have. Without it and --acme, one is self-signed." placeholder:"FILE"`
+	TLSKey    string   `name:"tls-key" help:"Its key." placeholder:"FILE"`
+}
+
+type setupCommand struct {
+	Answers setupFlags `embed:""`
+	Apply   bool       `help:"Write the files and start the service, as root. No file is overwritten."`
+}
+
+// Help is printed below the flags.
+func (*setupCommand) Help() string {
+	return "Examples:\n\n  sluice setup example.test\n  sluice setup --apply\n\n" +
+		"The first prints a plan and changes nothing. It asks what no flag has answered; at the end of input the defaults count, which agree to no terms."
+}
+
+// Validate is called by the parser.
+func (c *setupCommand) Validate() error {
+	if len(c.Answers.Domains) == 0 && !c.Apply {
+		return errors.New("name the domain that you receive mail for, such as example.test")
+	}
+	return (*setup.Answers)(&c.Answers).Check()
+}
+
+func (c *setupCommand) Run(a *app) error {
+	plan, err := setup.NewPlan(a.ctx, setup.ThisHost(), setup.Answers(c.Answers), c.Apply, a.stdin, a.stdout)
+	if err != nil {
+		return err
+	}
+	if !c.Apply {
+		return plan.Propose(a.stdout)
+	}
+	ctx, stop := signal.NotifyContext(a.ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) // so that it can take back
+	err = plan.Apply(ctx, a.stdout)
+	stop()
+	folder := plan.FolderToLearn()
+	if err != nil || folder == "" {
+		return err
+	}
+	fmt.Fprintf(a.stdout, "\nLearning from %s. Sluice runs even if this fails or you end it; \"sluice learn\" does it again.\n", folder)
+	return (&learnCommand{Folders: []string{folder}, adminFlags: adminFlags{Config: setup.ConfigFile}}).Run(a)
+}
+
+// installedConfig is the file that commands use if they are given none. Tests name another.
+var installedConfig = setup.ConfigFile
+
+// findConfig gives --config the installed file, if there is one. Commands that work without a file do so if they may not
+// read it, and scan always does: its defaults ask no engine and need no secret.
+func findConfig(_ *kong.Context, parent *kong.Path, flag *kong.Flag) (any, error) {
+	if flag.Name != "config" || parent.Command != nil && parent.Command.Name == "scan" {
+		return nil, nil
+	}
+	f, err := os.Open(installedConfig)
+	if err == nil {
+		f.Close()
+	} else if !flag.Required || errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	return installedConfig, nil
+}

@@ -1,0 +1,45 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestVersionFlag(t *testing.T) {
+	_, want, _ := command(t, "", "version")
+	if code, got, errs := command(t, "", "--version"); code != exitDone || got != want {
+		t.Errorf("exit %d, %q, want %q\n%s", code, got, want, errs)
+	}
+}
+
+func TestSetupUsage(t *testing.T) {
+	for args, want := range map[string]string{
+		"setup":                    "name the domain",
+		"setup localhost":          "a name with a dot",
+		"setup y.test --store=all": "--store: want mail, settings or nothing",
+	} {
+		if code, _, errs := command(t, "", strings.Fields(args)...); code != exitUsage || !strings.Contains(errs, want) {
+			t.Errorf("%s: exit %d, %s", args, code, errs)
+		}
+	}
+}
+
+func TestCommandsFindTheInstalledFile(t *testing.T) {
+	defer func(old string) { installedConfig = old }(installedConfig)
+	installedConfig = filepath.Join(t.TempDir(), "sluice.yaml")
+	writeFile(t, installedConfig, "hostname: installed.test\nlisteners: [{address: \"127.0.0.1:0\"}]\nadmin: {address: \"127.0.0.1:1\"}\n"+
+		"routes: [{domains: [y.test], servers: [{address: \"127.0.0.1:9\"}], tls: none}]\nblock: [foe.test]\n")
+	for args, want := range map[string]string{
+		"check-config":                          installedConfig + ": good",
+		"config dump":                           "installed.test",
+		"config dump --config " + exampleConfig: "mx.example.test",
+		"healthcheck":                           "127.0.0.1:1/",
+		"scan --quiet --from a@foe.test -":      "deliver",
+	} {
+		message := "From: a@foe.test\r\nTo: b@y.test\r\nDate: Mon, 5 Jan 2026 10:00:00 +0000\r\nMessage-ID: <1@foe.test>\r\nSubject: Agenda\r\n\r\nUntil Monday.\r\n"
+		if _, out, errs := command(t, message, strings.Fields(args)...); !strings.Contains(out+errs, want) {
+			t.Errorf("%s: %q is not in\n%s%s", args, want, out, errs)
+		}
+	}
+}
