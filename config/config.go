@@ -56,6 +56,7 @@ type Config struct {
 	TenantFolders  []string          `key:"tenant_folders" doc:"Folders whose files *.yaml and *.yml have further tenants and routes: see operate/many-tenants.md. Only in the file."`
 	Provision      Provision         `key:"provision" doc:"Tenants and domains that are added by the API or in the console: see howto/tenants.md."`
 	DomainSettings map[string]Level  `key:"domain_settings" doc:"Settings of recipient domains. Write the domains as in routes. Only the most specific entry counts."`
+	Groups         []groupSection    `key:"groups" doc:"Settings of groups of mailboxes in domains without a tenant; at most 100. See howto/groups.md."`
 	Mailboxes      map[string]Level  `key:"mailboxes" doc:"Settings of mailboxes, by address."`
 	Aliases        map[string]string `key:"aliases" doc:"Other addresses of mailboxes: recipients are rewritten before they are routed."`
 
@@ -110,6 +111,7 @@ type Level struct {
 	Soft        bool                   `key:"soft" default:"false" doc:"Answer 4xx where policy would refuse with 5xx. Replies of the servers do not change. It is on if one level turns it on."`
 
 	ProtectedNames []ProtectedName `key:"protected_names" doc:"Names that only their owners may show in From. Mail of anybody else with such a name is tagged. Those of all levels apply."`
+	Banned         bannedSection   `key:"banned" doc:"Words and links that incoming mail must not have. Those of all levels apply. See howto/banned.md."`
 	Outgoing       Outgoing        `key:"outgoing" doc:"Settings for outgoing mail. Its sender chooses tenant, domain and mailbox. No setting for incoming mail applies to it."`
 }
 
@@ -208,6 +210,7 @@ type Tenant struct {
 	People
 	Directory
 	DomainSettings map[string]Level  `key:"domain_settings" doc:"Settings of the tenant's domains. Only the most specific entry counts."`
+	Groups         []groupSection    `key:"groups" doc:"Settings of groups of the tenant's mailboxes; at most 100. They count between those of the domain and of the mailbox. See howto/groups.md."`
 	Mailboxes      map[string]Level  `key:"mailboxes" doc:"Settings of mailboxes in the tenant's domains, by address."`
 	Aliases        map[string]string `key:"aliases" doc:"Other addresses of mailboxes in the tenant's domains."`
 }

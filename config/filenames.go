@@ -22,6 +22,7 @@ import (
 //	address  the value is a URL, which may be file:/PATH
 //	senders  the value is an entry of a list, or file:PATH
 //	sites    likewise
+//	lines    likewise, and a file always has entries
 //
 // A file that holds what the setting takes, such as a path, still stands for its content.
 
@@ -60,6 +61,9 @@ func (d *decoder) isFileMeant(name, kind string) bool {
 	if err != nil {
 		_, isLarge := errors.AsType[textfile.TooLarge](err)
 		return isLarge
+	}
+	if kind == "lines" {
+		return true
 	}
 	text, _ := textfile.Decode(content)
 	if text = textfile.Trim(text); text == "" {

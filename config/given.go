@@ -26,7 +26,7 @@ type Given struct {
 // lists, or may, seal_to, spool, or client for an entry of relay.clients. No file is read for it. The position of a
 // problem has the path in the JSON as its File. Whether the value fits the levels around it is up to package policy.
 func (l *File) ReadGiven(key string, value []byte) (Given, Problems) {
-	s := &File{decoder: newDecoder(), modules: l.modules}
+	s := &File{decoder: newDecoder(), modules: l.modules, isGiven: true}
 	s.Routes, s.Vault, s.Listeners, s.Relay.Routes, s.DNSLists, s.Level = l.Routes, l.Vault, l.Listeners, l.Relay.Routes, l.DNSLists, l.Level
 	s.Modules = l.Modules
 	s.read = func(string) ([]byte, error) { return nil, fs.ErrPermission }
@@ -97,7 +97,14 @@ func (l *File) givenKey(key string, n *node) func(*policy.Level) {
 		l.Errorf(key, "%q %s", key, needsVault)
 	}
 	l.UserRules, l.Outgoing.UserRules = slices.Concat(l.UserRules, t.UserRules), slices.Concat(l.Outgoing.UserRules, t.Outgoing.UserRules)
-	set := reflect.ValueOf(l.level(&t.Level, "", &listReader{File: l})).FieldByName(f.Name)
+	for i := range t.Groups {
+		l.UserRules = slices.Concat(l.UserRules, t.Groups[i].UserRules)
+		if strings.Contains(t.Groups[i].Contact, "@") {
+			l.Errorf(itemPath(key, i)+".contact", "an address here takes mail from everybody, so only the configuration file can set one")
+		}
+	}
+	lists := &listReader{File: l, known: map[string]*policy.List{}}
+	set := reflect.ValueOf(l.withGroups(l.level(&t.Level, "", lists), t.Groups, "", lists)).FieldByName(f.Name)
 	if !set.IsValid() {
 		return nil
 	}

@@ -34,6 +34,10 @@ type textFile struct {
 
 // openText reads and decodes the file that the setting at path names. It returns nil after an error.
 func (l *File) openText(name, path string) *textFile {
+	if l.isGiven {
+		l.Errorf(path, "only the configuration file can name files")
+		return nil
+	}
 	content, err := textfile.ReadList(name, maxListFile)
 	if err != nil {
 		l.Errorf(path, "%v", err)

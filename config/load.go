@@ -37,6 +37,7 @@ type Modules struct {
 // A File is a configuration, and where each of its settings was written.
 type File struct {
 	Config
+	isGiven bool // it has a value from the API, which cannot name files
 	*decoder
 	// Hash identifies the settings and the files they name, without secrets.
 	Hash string

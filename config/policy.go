@@ -16,7 +16,7 @@ import (
 func (l *File) buildPolicy() {
 	lists := &listReader{File: l, known: map[string]*policy.List{}}
 	l.Settings = policy.Settings{
-		Level:        l.withThresholds(l.level(&l.Level, "", lists)),
+		Level:        l.withGroups(l.withThresholds(l.level(&l.Level, "", lists)), l.Groups, "", lists),
 		DomainLevels: l.levels(l.DomainSettings, "domain_settings", lists),
 		Mailboxes:    l.levels(l.Mailboxes, "mailboxes", lists),
 		Aliases:      l.Aliases,
@@ -35,7 +35,7 @@ func (l *File) buildPolicy() {
 		t, path := &l.Tenants[i], itemPath("tenants", i)
 		l.Settings.Tenants = append(l.Settings.Tenants, policy.Tenant{
 			Name: t.Name, Domains: t.Domains,
-			Level:        l.level(&t.Level, path, lists),
+			Level:        l.withGroups(l.level(&t.Level, path, lists), t.Groups, path, lists),
 			DomainLevels: l.levels(t.DomainSettings, path+".domain_settings", lists),
 			Mailboxes:    l.levels(t.Mailboxes, path+".mailboxes", lists),
 			Aliases:      t.Aliases,
@@ -185,6 +185,7 @@ func (l *File) level(c *Level, path string, lists *listReader) policy.Level {
 		out.UserRules = append(out.UserRules, rule)
 	}
 	out.Outgoing = l.outgoing(&c.Outgoing, join(path, "outgoing"), lists)
+	out.Banned = l.banned(&c.Banned, path)
 	out.ProtectedNames = l.protectedNames(c.ProtectedNames, join(path, "protected_names"))
 	return out
 }

@@ -24,12 +24,18 @@ func (l *File) eachLevel(f func(path string, c *Level, domains []string)) {
 			f(fmt.Sprintf("%s[%s]", path, name), &c, []string{domainOf(name)})
 		}
 	}
-	f("", &l.Level, []string{"*"})
+	withGroups := func(path string, c *Level, groups []groupSection, domains []string) {
+		f(path, c, domains)
+		for i := range groups {
+			f(itemPath(join(path, "groups"), i), &groups[i].Level, domains)
+		}
+	}
+	withGroups("", &l.Level, l.Groups, []string{"*"})
 	below("domain_settings", l.DomainSettings)
 	below("mailboxes", l.Mailboxes)
 	for i := range l.Tenants {
 		t, path := &l.Tenants[i], itemPath("tenants", i)
-		f(path, &t.Level, slices.Concat(t.Domains, l.index().domainsOf[t.Name]))
+		withGroups(path, &t.Level, t.Groups, slices.Concat(t.Domains, l.index().domainsOf[t.Name]))
 		below(path+".domain_settings", t.DomainSettings)
 		below(path+".mailboxes", t.Mailboxes)
 	}
@@ -63,7 +69,11 @@ func (l *File) checkReach() {
 		}
 	})
 	l.checkAliases("aliases", l.Aliases)
+	l.checkMembers(l.Settings.Groups, "")
 	for i := range l.Tenants {
+		if groups := l.Settings.Tenants[i].Groups; len(groups) > 0 {
+			l.checkMembers(groups, itemPath("tenants", i))
+		}
 		if len(l.Tenants[i].Domains)+len(l.Tenants[i].Aliases) == 0 {
 			continue
 		}

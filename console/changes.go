@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"sluice/internal/parse/banlist"
 	"sluice/settings"
 )
 
@@ -48,7 +49,7 @@ func (c *Console) changesBefore(p *person, before time.Time) *changePage {
 	page := &changePage{Changes: []change{}}
 	for _, r := range c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.all, Within: c.reachOf(p)}) {
 		page.Next = r.Time.Format(time.RFC3339Nano)
-		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, r.Name, r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands && !guards[r.Kind].access})
+		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, c.nameOfBanned(p, r), r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands && !guards[r.Kind].access})
 	}
 	if len(page.Changes) < changeLimit {
 		page.Next = ""
@@ -93,6 +94,9 @@ func (c *Console) undo(q *call) (any, error) {
 		return nil, err
 	}
 	page := c.changesBefore(q.who, time.Time{})
+	if r.Kind == banlist.Setting { // the text of a note is translated, and a phrase must not be
+		r.Name, r.Kind = "", ""
+	}
 	page.Saved = c.saved(q, note{Head: "Undone", Text: cmp.Or(r.Name, r.Kind)})
 	return page, nil
 }

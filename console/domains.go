@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/tenant/group"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -200,7 +201,7 @@ func (v *view) DomainList() *domainList {
 	c, page := v.console, v.Data.(*settingsPage)
 	name, isTenant := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	switch {
-	case isMailbox(page.Owner), page.Owner == policy.Everybody, c.over(v.call.who, page.Owner) < admin:
+	case isMailbox(page.Owner), group.IsOwner(page.Owner), page.Owner == policy.Everybody, c.over(v.call.who, page.Owner) < admin:
 		return nil
 	case !isTenant:
 		return &domainList{Domains: []string{page.Owner}}

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/parse/banlist"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -49,6 +50,8 @@ var trials = []trial{
 	{"school.test", settings.Allow, "info@partner.test", "yes", "aAo", "o"},
 	{"tenant:school", settings.Block, "info@partner.test", "yes", "aAo", "o"},
 	{"tenant:", settings.Allow, "info@partner.test", "yes", "o", "o"},
+	{ann, banlist.Setting, "word:gift cards", "yes", "aAo", "o"},
+	{"tenant:", banlist.Setting, "word:gift cards", "yes", "o", "o"},
 	{ann, settings.Threshold, "reject", "99", "aAo", "o"},
 	{"school.test", settings.Threshold, "reject", "99", "aAo", "o"},
 	{"tenant:", settings.Threshold, "reject", "99", "o", "o"},
@@ -96,6 +99,8 @@ func (c trial) setting() (key string, value any, fields []string) {
 	switch c.kind {
 	case settings.Threshold:
 		return key, map[string]json.Number{c.name: json.Number(c.value)}, []string{c.name, c.value}
+	case banlist.Setting:
+		return key, banlist.Entries{Words: []string{"gift cards"}}, nil
 	case settings.Brand:
 		return key, map[string]string{c.name: c.value}, []string{key + "." + c.name, c.value}
 	case settings.Digest:
@@ -130,6 +135,8 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		switch {
 		case c.isEntry():
 			return v.press("/lists/"+c.owner, "entries", c.name, "to", c.kind)
+		case c.kind == banlist.Setting:
+			return v.press("/lists/"+c.owner, "banned", "words", "add", "gift cards")
 		case guards[c.kind].final:
 			return v.press("/quarantine/"+c.name+"/"+c.kind, "rcpt", c.owner)
 		}

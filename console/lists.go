@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/internal/parse/banlist"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -28,12 +29,13 @@ type listPage struct {
 	Block []entry `json:"block"`
 	intake
 
-	Owner     string   `json:"-"`
-	Owners    []choice `json:"-"`
-	MayChange bool     `json:"-"`
-	Saved     *note    `json:"-"`
-	Pasted    string   `json:"-"` // entries that were refused; Wrong says why
-	Wrong     *failure `json:"-"`
+	Banned    *bannedBoxes `json:"-"` // nil: not for this visitor
+	Owner     string       `json:"-"`
+	Owners    []choice     `json:"-"`
+	MayChange bool         `json:"-"`
+	Saved     *note        `json:"-"`
+	Pasted    string       `json:"-"` // entries that were refused; Wrong says why
+	Wrong     *failure     `json:"-"`
 }
 
 // A listing has entries for both lists.
@@ -53,8 +55,9 @@ func (c *Console) showLists(q *call) (any, error) {
 }
 
 func (c *Console) listsOf(p *person, owner string) *listPage {
-	page := &listPage{Owner: owner, Owners: c.choices(p, owner), MayChange: c.maySet(p, owner, settings.Allow)}
+	page := &listPage{Owner: owner, Owners: c.choicesWithGroups(p, owner), MayChange: c.maySet(p, owner, settings.Allow)}
 	file := c.Site.File(owner)
+	page.Banned = c.bannedBoxesOf(p, owner, file.Banned)
 	page.Allow = c.entries(owner, settings.Allow, file.Allow)
 	page.Block = c.entries(owner, settings.Block, file.Block)
 	if owner == policy.Everybody {
@@ -93,6 +96,9 @@ func (c *Console) changeLists(q *call) (any, error) {
 	}
 	if q.wantsPreview() {
 		return c.importSenders(q, owner)
+	}
+	if q.form("banned") != "" {
+		return c.changeBannedBox(q, owner)
 	}
 	var in listRequest
 	if err := q.input(&in); err != nil {
@@ -186,7 +192,7 @@ func fieldOf(change settings.Change) string {
 	switch {
 	case i < 0:
 		return cmp.Or(change.Name, change.Kind)
-	case change.Name == "":
+	case change.Name == "", change.Kind == banlist.Setting:
 		return settable[i].name
 	}
 	return settable[i].name + "." + change.Name

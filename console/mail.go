@@ -284,7 +284,8 @@ type finding struct {
 	Score   float64 `json:"score"`
 	Detail  string  `json:"detail"`
 	Meaning string  `json:"meaning"`
-	File    string  `json:"file,omitempty"` // the name of the file that it is about
+	File    string  `json:"file,omitempty"`  // the name of the file that it is about
+	Entry   string  `json:"entry,omitempty"` // the banned word or link; only for admins
 }
 
 // A remedy is a list entry with which the message would pass at the next attempt. POST
@@ -308,7 +309,7 @@ func (c *Console) story(q *call) (any, error) {
 		Findings: make([]finding, len(o.Findings)), Remedies: c.remedies(q.who, o),
 	}
 	for i, f := range o.Findings {
-		s.Findings[i] = finding{f.Module, f.Rule, f.Score, plain(f.Detail), c.meaning(f.Rule), plain(f.File)}
+		s.Findings[i] = finding{f.Module, f.Rule, f.Score, plain(f.Detail), c.meaning(f.Rule), plain(f.File), c.findBanned(q.who, o, f)}
 	}
 	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
 	if !o.IsOutgoing() {

@@ -65,7 +65,7 @@ func (c *Console) listOf(q *call) (list mailboxes.List, owner string, err error)
 		return list, "", errIncomplete
 	}
 	owns := func(domain string) bool { name, ok := c.Site.TenantOf(domain); return ok && name == tenant }
-	return mailboxes.List{Index: index, Tenant: tenant, Owns: owns}, owner, nil
+	return mailboxes.List{Index: index, Tenant: tenant, Owns: owns, Groups: c.site.GroupNames(tenant)}, owner, nil
 }
 
 // listChoices returns the lists that a page offers to p. here is the owner that it shows; "": none yet.
@@ -210,7 +210,7 @@ func (c *Console) fillMailboxes(q *call, list mailboxes.List, owner string) (any
 		_, err = c.editMailboxes(q, list, nil, q.PostForm["remove"])
 		done = note{Head: "Removed", Text: plain(q.form("remove"))}
 	case q.PostForm.Has("address"):
-		edited = &mailboxes.Mailbox{Address: q.form("address"), Addresses: words(q.form("addresses")), Role: q.form("role"), Members: words(q.form("members"))}
+		edited = &mailboxes.Mailbox{Address: q.form("address"), Addresses: words(q.form("addresses")), Role: q.form("role"), Group: q.form("group"), Members: words(q.form("members"))}
 		_, err = c.editMailboxes(q, list, []mailboxes.Mailbox{*edited}, nil)
 		done = note{Head: "Saved", Text: plain(edited.Address)}
 	default:

@@ -48,6 +48,7 @@ func needsOf(c *Console) needs {
 			as[backend.TenantCounter[Tenant]](c.Site, plain),
 			as[backend.Provisioned](c.Site, plain),
 			as[backend.Directories](c.Site, plain),
+			as[backend.OwnPolicy](c.Site, plain),
 			as[backend.SignOn](c.Site, plain),
 			as[backend.Audited](c.Site, plain),
 			as[backend.Counts](c.Site, plain),
@@ -80,6 +81,7 @@ type adaptedSite struct {
 	backend.TenantCounter[Tenant]
 	backend.Provisioned
 	backend.Directories
+	backend.OwnPolicy
 	backend.SignOn
 	backend.Audited
 	backend.Counts
@@ -113,6 +115,11 @@ func (plainSite) KeepsCopies(string) bool                      { return false }
 func (plainSite) Spools(string) bool                           { return false }
 func (plainSite) Holds(string) bool                            { return true }
 func (plainSite) Learns() bool                                 { return false }
+
+func (plainSite) GroupNames(string) []string               { return []string{} }
+func (plainSite) LevelsOf(string) []string                 { return nil }
+func (plainSite) FindBanned(_, _, _ string) (string, bool) { return "", false }
+func (plainSite) DoubtLink(_, _ string) string             { return "" }
 
 func (plainSite) BeginLesson(lesson.Options) (lesson.Lesson, error) {
 	return nil, errors.ErrUnsupported

@@ -22,7 +22,7 @@ func (c *Console) mailbox(text string) (string, error) {
 
 // ownerOf returns the owner that a request is about.
 func (c *Console) ownerOf(q *call) (string, error) {
-	return c.owner(q.who, q.PathValue("owner"))
+	return c.ownerOrGroup(q.who, q.PathValue("owner"))
 }
 
 // owner parses an owner. If p may not see it, the error is the same as if it did not exist.
@@ -94,7 +94,7 @@ func (c *Console) choices(p *person, here string) (all []choice) {
 // staff get the first owner other than their own mailbox.
 func (c *Console) ownPage(q *call, page string) (any, error) {
 	if named := strings.TrimSpace(q.URL.Query().Get("owner")); named != "" {
-		owner, err := c.owner(q.who, named)
+		owner, err := c.ownerOrGroup(q.who, named)
 		return redirect(ownerPath(page, owner)), err
 	}
 	all := c.choices(q.who, "")

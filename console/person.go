@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/tenant/group"
 	"sluice/policy"
 )
 
@@ -148,7 +149,7 @@ func (c *Console) tenantsOf(p *person) iter.Seq[Tenant] {
 }
 
 func isMailbox(owner string) bool {
-	return strings.Contains(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner)
+	return strings.Contains(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) && !group.IsOwner(owner)
 }
 
 // tenantOf returns the tenant of an owner. ok is false if there is no such owner here.
@@ -159,6 +160,9 @@ func (c *Console) tenantOf(owner string) (tenant string, ok bool) {
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		_, known := c.resolver.Tenant(name)
 		return name, known
+	}
+	if tenant, name, is := group.ParseOwner(owner); is {
+		return tenant, slices.Contains(c.site.GroupNames(tenant), name)
 	}
 	return c.Site.TenantOf(policy.DomainOf(owner))
 }

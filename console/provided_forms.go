@@ -56,6 +56,7 @@ var keyForms = map[string]keyForm{
 	"spool":           {Title: "Spool", Hint: "Take mail for added domains while their servers are down. false turns it off.", Example: `{"after": "5m", "keep": "14d"}`},
 	"outgoing":        {Title: "Limits for outgoing mail", Hint: "Rates, suspension and data that must not leave.", Example: `{"per_sender": "500/1h", "per_tenant": "10000/1h"}`},
 	"may":             {Title: "Rights", Hint: "What users and admins may change themselves.", Example: `{"admins": ["lists", "settings", "people", "outgoing"]}`},
+	"groups":          {Title: "Groups", Hint: "Mailboxes that share settings. They replace the groups of the configuration file.", Example: `[{"name": "finance", "members": ["ann@example.org"], "sensitivity": "strict"}]`},
 	"protected_names": {Title: "Protected names", Hint: "Mail of anybody else with such a name in From is marked.", Example: `[{"name": "Ann Smith", "addresses": ["ann@example.org"]}]`},
 	"greylist":        {Title: "Greylisting", Hint: "Which mail of new senders is deferred until they try again.", Choices: choicesOf("off", "doubt", "all")},
 	"sensitivity":     {Title: "Sensitivity", Hint: "For mailboxes that have not chosen one.", Choices: choicesOf("relaxed", "normal", "strict")},

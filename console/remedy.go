@@ -68,6 +68,8 @@ func outranksBlock(o *tracking.Outcome, entry string) (forMailbox, forDomain boo
 	switch o.Findings[i].Detail {
 	case "mailbox":
 		return names, false
+	case "group":
+		return true, false
 	case "domain":
 		return true, names
 	}

@@ -9,7 +9,9 @@ import (
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/audit"
+	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/lesson"
@@ -63,6 +65,7 @@ var accessGuard = guard{mailbox: everybodysRight, tenant: everybodysRight, final
 var guards = map[string]guard{
 	settings.Allow:       {mailbox: listsRight, domain: listsRight, tenant: listsRight},
 	settings.Block:       {mailbox: listsRight, domain: listsRight, tenant: listsRight},
+	banlist.Setting:      {mailbox: bannedRight, domain: bannedRight, tenant: bannedRight},
 	settings.Threshold:   {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight},
 	settings.SubjectMark: {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight},
 	settings.Sensitivity: {mailbox: sensitivityRight},
@@ -239,6 +242,9 @@ func (c *Console) maySet(p *person, owner, kind string) bool {
 	if kind == settings.Domain && owner == policy.Everybody { // a provisioned domain has a tenant
 		return false
 	}
+	if group.IsOwner(owner) && !group.CanHave(kind) {
+		return false
+	}
 	g := guards[kind]
 	needed := g.domain
 	if isMailbox(owner) {
@@ -259,6 +265,8 @@ func (c *Console) may(p *person, owner string, what right) bool {
 		return false
 	case r == operator, what == everybodysRight, users && c.owns(p, owner):
 		return true
+	case what == bannedRight:
+		return r == admin && slices.Contains(may.Admins, string(listsRight))
 	case r == admin:
 		return users || slices.Contains(may.Admins, string(what)) || isMailbox(owner) && what == releaseRight
 	}

@@ -201,7 +201,7 @@ func (c *Console) routes() http.Handler {
 	if err := crossing.AddTrustedOrigin(c.URL); err != nil {
 		panic(err) // the URL was checked with the configuration
 	}
-	return withHeaders(crossing.Handler(mux))
+	return withHeaders(crossing.Handler(withGroupPaths(mux)))
 }
 
 // contentPolicy lets pages load files only from the console itself, and forbids inline scripts.
@@ -324,7 +324,7 @@ var pages = func() map[*language.Language]func() map[string]*template.Template {
 }()
 
 func parsePages(l *language.Language) map[string]*template.Template {
-	frame := template.Must(template.New("").Funcs(funcsFor(l)).ParseFS(pageFiles, "pages/frame.html"))
+	frame := template.Must(template.New("").Funcs(funcsFor(l)).ParseFS(pageFiles, "pages/frame.html", "pages/banned.html"))
 	files, err := pageFiles.ReadDir("pages")
 	if err != nil {
 		panic(err) // they are embedded

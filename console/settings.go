@@ -13,17 +13,22 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/provision"
 	"sluice/policy"
 	"sluice/settings"
 )
 
-// Settings exist at levels: for the whole installation, a tenant, a domain and a mailbox
+// Settings exist at levels: for the whole installation, a tenant, a domain, a group and a mailbox
 // (policy.Levels). At each level, people's changes replace what the configuration file says.
 
 func (c *Console) levels(owner string) []string {
 	tenant, _ := c.tenantOf(owner)
-	return policy.Levels(owner, tenant)
+	levels := policy.Levels(owner, tenant)
+	if withGroup := c.site.LevelsOf(owner); len(withGroup) > len(levels) {
+		return withGroup
+	}
+	return levels
 }
 
 // Changed returns what people have set at an owner's own level, without allow and block lists.
@@ -167,6 +172,7 @@ var settable = []setting{
 	{"language", settings.Language, changeLanguage},
 	{"brand", settings.Brand, changeBrand},
 	{"oidc", settings.OIDC, (*Console).changeOIDC},
+	{"banned", banlist.Setting, (*Console).changeBanned},
 	{"aliases", settings.Alias, (*Console).changeAliases},
 	{"servers", settings.Servers, changeServers},
 	{"admins", settings.Admin, changePeople(settings.Admin)},
@@ -199,7 +205,7 @@ func (c *Console) settingsOf(p *person, owner string) *settingsPage {
 	c = c.withMemo()
 	page := &settingsPage{
 		Now: c.inForce(owner), File: c.Site.File(owner), Set: c.Changed(owner),
-		Owner: owner, Owners: c.choices(p, owner), May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
+		Owner: owner, Owners: c.choicesWithGroups(p, owner), May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
 	}
 	c.addIssuer(page, p)
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is && name != "" {
@@ -207,6 +213,7 @@ func (c *Console) settingsOf(p *person, owner string) *settingsPage {
 	}
 	page.Typed = page.Now.Thresholds
 	c.addListSettings(page, p)
+	c.addBanned(page, p)
 	return page
 }
 
@@ -225,6 +232,7 @@ func (c *Console) patchSettings(q *call) (any, error) {
 		return nil, err
 	}
 	page := c.settingsOf(q.who, owner)
+	q.once.Warnings = append(q.once.Warnings, page.Warnings...)
 	page.Result = q.once
 	return page, nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/internal/parse/banlist"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -83,6 +84,8 @@ type Values struct {
 	// Recipients (server or listed) and LDAP are for tenants. Only the console sets them.
 	Recipients string          `json:"recipients,omitempty"`
 	LDAP       json.RawMessage `json:"ldap,omitempty"`
+	// Banned has the words and links of the owner's own level. Only admins get them.
+	Banned banlist.Entries `json:"banned,omitzero"`
 	// Allow and Block are the entries of the lists, which have a page and a path of their own.
 	Allow []string `json:"-"`
 	Block []string `json:"-"`

@@ -3,6 +3,7 @@ package console
 import (
 	"time"
 
+	"sluice/internal/tenant/group"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -39,6 +40,9 @@ func (c *Console) whatIf(q *call) (any, error) {
 }
 
 func (c *Console) compare(q *call, owner string, t policy.Thresholds) (*comparison, error) {
+	if group.IsOwner(owner) {
+		return nil, badInput("thresholds", "Past mail is not recorded by group, so this cannot be tried out.")
+	}
 	t = overlay(c.inForce(owner).Thresholds, t)
 	if err := inOrder(t); err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/internal/mail/bounce"
+	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/language"
 	"sluice/internal/ui/lesson"
@@ -326,6 +327,7 @@ var kindWords = map[string]struct {
 }{
 	settings.Allow:       {"%s allowed", "%s no longer allowed", false},
 	settings.Block:       {"%s blocked", "%s no longer blocked", false},
+	banlist.Setting:      {"Banned", "No longer banned", false},
 	settings.Threshold:   {"Points for %s", "", true},
 	settings.Sensitivity: {"How strict", "", true},
 	settings.SubjectMark: {"Mark in front of subjects", "", true},

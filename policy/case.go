@@ -18,6 +18,7 @@ type Case struct {
 	Peer   netip.Addr
 	PTR    string // the confirmed host name of Peer, or ""
 	Helo   string
+	TLS    bool // the connection from Peer is encrypted
 	// Author is the address in From. If that has several, they are in Coauthors instead.
 	Author    Author
 	Coauthors []Mailbox

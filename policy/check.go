@@ -24,13 +24,15 @@ type builder struct {
 	aliasOrder  []*alias            // for a fixed order of errors
 	postmasters []Mailbox           // addresses that every sender can reach, see addPostmasters
 	newContact  bool
+	newGroups   []*groupSet
+	laidGroups  map[memberKey]*Scope
 	changeable  map[*resident]bool
 }
 
 func newBuilder(s *Snapshot, edits map[string]func(*Level)) *builder {
 	return &builder{
 		Snapshot: s, edits: edits, seen: map[string]string{}, interned: map[string]*Scope{},
-		programs: map[string]compiled{}, changeable: map[*resident]bool{},
+		programs: map[string]compiled{}, changeable: map[*resident]bool{}, laidGroups: map[memberKey]*Scope{},
 	}
 }
 

@@ -3,8 +3,8 @@
 //
 // The program fills Settings from its configuration. New checks them and returns a Snapshot, or
 // Errors that name each wrong setting (settings.go, check.go). Rules, thresholds and lists can be
-// set at four levels: global, tenant, domain, mailbox (level.go). New merges the levels once
-// (tenant.go, lay.go), so that at run time each recipient has one Scope, and recipients with the
+// set at five levels: global, tenant, domain, group (group.go), mailbox (level.go). New merges the
+// levels once (tenant.go, lay.go), so that at run time each recipient has one Scope, and recipients with the
 // same policy share it (scope.go).
 //
 // WithTenants replaces single tenants (replace.go). The result shares the rest with the old
@@ -30,7 +30,8 @@
 // clients and routes of outgoing mail, outgoing.go the settings that its sender chooses.
 // added.go has the clients that tenants get at run time.
 //
-// A Scope also has the names and domains that others must not imitate (protected.go).
+// A Scope also has the names and domains that others must not imitate (protected.go), and the banned
+// words and links (banned.go).
 //
 // The tenants' lists of mailboxes are outside the Snapshot, which asks them about further addresses and
 // unknown recipients (listed.go).

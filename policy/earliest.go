@@ -33,7 +33,7 @@ var uses = map[string]struct {
 }{
 	"from": {AtRCPT, steady}, "from_domain": {AtRCPT, steady},
 	"helo": {AtRCPT, steady}, "ptr": {AtRCPT, steady}, "peer": {AtRCPT, steady}, "peer_in": {AtRCPT, steady},
-	"listed":     {AtRCPT, steady},
+	"listed": {AtRCPT, steady}, "tls": {AtRCPT, steady},
 	"recipients": {AtWindow, steady},
 	"header":     {AtWindow, steady}, "headers": {AtWindow, steady},
 	"size": {AtRCPT, rises}, "score": {AtRCPT, rises}, "has": {AtRCPT, rises},

@@ -78,6 +78,7 @@ func (b *builder) lay(before *Scope, tenant string, level *Level, path string) *
 	b.layRules(&sc, level, path)
 	b.layUserRules(&sc, level, path)
 	b.layProtected(&sc, level, path)
+	b.layBanned(&sc, level, where, path)
 	b.layThresholds(&sc, level, path)
 	b.layGreylist(&sc, level.Greylist, path)
 	for _, l := range []lists{
@@ -109,6 +110,8 @@ func levelAt(path string) string {
 		return "tenant"
 	case strings.HasPrefix(path, "domain_settings["):
 		return "domain"
+	case strings.HasPrefix(path, "groups["):
+		return "group"
 	}
 	return "mailbox"
 }
@@ -291,6 +294,7 @@ func (b *builder) intern(sc *Scope) *Scope {
 	}
 	sc.digestForgiveness(h)
 	sc.digestProtected(h)
+	sc.digestBanned(h)
 	sc.digestOutgoing(h)
 	sc.id = digestHex(h)
 	if same := b.interned[sc.id]; same != nil {

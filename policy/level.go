@@ -1,8 +1,12 @@
 package policy
 
-import "errors"
+import (
+	"errors"
 
-// A Level has the settings of one level: the whole installation, a tenant, a domain or a mailbox.
+	"sluice/internal/parse/banlist"
+)
+
+// A Level has the settings of one level: the whole installation, a tenant, a domain, a group or a mailbox.
 // The levels of a recipient are merged in that order. If a field is not set at one level, the value
 // of the level before applies:
 //
@@ -15,6 +19,7 @@ import "errors"
 //	UserRules                    all together; of two with one name, the more specific level's, without earlier Rules
 //	Allow, Block                 not merged: the first level that matches counts, see List
 //	Forgive, ProtectedNames      all together
+//	Banned                       all together
 //	Shadow, Soft                 on if any level sets it; no other level can turn it off
 type Level struct {
 	// Thresholds turn a message's score into an action.
@@ -50,6 +55,10 @@ type Level struct {
 	Forgive []Forgiveness
 	// ProtectedNames are for the module that finds mail of impostors.
 	ProtectedNames []ProtectedName
+	// Banned is for the module that finds words and links in incoming mail.
+	Banned banlist.Entries
+	// Groups count only in the Level of a tenant, and in the global one for domains without a tenant.
+	Groups []Group
 	// Ambiguity and OverLimit decide about findings of the classes Ambiguous
 	// and OverLimit. "": as the level before; at the global level ScanAll and
 	// RejectOver.

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"sluice/internal/tenant/group"
 )
 
 // ErrShared is returned by WithTenants if a change may affect other tenants. Use New then.
@@ -123,6 +125,10 @@ func (c *change) isConfined(own *Settings) bool {
 	for _, owner := range owners {
 		if name, isTenant := strings.CutPrefix(owner, TenantOwner); isTenant {
 			if !c.names[name] {
+				return false
+			}
+		} else if tenant, _, isGroup := group.ParseOwner(owner); isGroup {
+			if !c.names[tenant] {
 				return false
 			}
 		} else if domain, _ := parsePattern(DomainOf(owner)); !c.kept[domain] {

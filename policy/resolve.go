@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"iter"
 	"strings"
+
+	"sluice/internal/tenant/group"
 )
 
 // Values are the settings that people can see and change, with all levels merged. They are made in
@@ -64,6 +66,9 @@ type place struct {
 // placeOf returns the place of an owner, and true. For an owner without one it returns the nearest
 // place above it, and false.
 func (s *Snapshot) placeOf(owner string) (p *place, own bool) {
+	if tenant, name, isGroup := group.ParseOwner(owner); isGroup {
+		return s.groupPlace(tenant, name)
+	}
 	name, isTenant := strings.CutPrefix(owner, TenantOwner)
 	domain := DomainOf(owner)
 	var z *zone
@@ -112,18 +117,26 @@ func (s *Snapshot) Own(owner string) (*Level, Source) {
 func (s *Snapshot) InForce(owner string) Values {
 	p, own := s.placeOf(owner)
 	v := p.values
+	m, err := ParseMailbox(owner)
+	member, above, isMember := Values{}, Values{}, false
+	if err == nil {
+		if member, above, isMember = s.memberValues(m); isMember {
+			v = member
+		}
+	}
 	if !own {
 		v.Digest.lay(nil)
 	}
-	if chooser, ok := s.people.(Chooser); ok && !strings.HasPrefix(owner, TenantOwner) {
-		if m, err := ParseMailbox(owner); err == nil {
-			sensitivity, digest := chooser.Chosen(m)
-			v.Sensitivity = cmp.Or(sensitivity, v.Sensitivity)
-			if digest != nil { // it replaces that of the mailbox's Level, like an edit
-				above, _ := s.placeOf(m.Domain)
-				v.Digest = above.values.Digest
-				v.Digest.lay(digest)
+	if chooser, ok := s.people.(Chooser); ok && err == nil && !strings.HasPrefix(owner, TenantOwner) {
+		sensitivity, digest := chooser.Chosen(m)
+		v.Sensitivity = cmp.Or(sensitivity, v.Sensitivity)
+		if digest != nil { // it replaces that of the mailbox's Level, like an edit
+			if !isMember {
+				domain, _ := s.placeOf(m.Domain)
+				above = domain.values
 			}
+			v.Digest = above.Digest
+			v.Digest.lay(digest)
 		}
 	}
 	if v.Digest.At == nil {
@@ -140,15 +153,25 @@ func (s *Snapshot) TenantOf(domain string) string {
 	return ""
 }
 
-// Owners yields, in any order, Everybody, each tenant, and each domain, pattern and mailbox for
+// Owners yields, in any order, Everybody, each tenant, and each group, domain, pattern and mailbox for
 // which InForce may differ from the level above. Mailboxes that only People knows are missing.
 func (s *Snapshot) Owners() iter.Seq[string] {
 	return func(yield func(string) bool) {
-		if s.topPlace != nil && !yield(Everybody) {
+		withGroups := func(tenant string) bool {
+			if set := s.groupsOf(tenant); set != nil {
+				for name := range set.byName {
+					if !yield(group.Owner(tenant, name)) {
+						return false
+					}
+				}
+			}
+			return yield(TenantOwner + tenant)
+		}
+		if s.topPlace != nil && !withGroups("") {
 			return
 		}
 		for _, name := range s.tenantNames {
-			if !yield(TenantOwner + name) {
+			if !withGroups(name) {
 				return
 			}
 		}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"sluice/internal/parse/banlist"
 )
 
 // intern lists the settings by hand. If it forgets one, mailboxes that differ only in it share a
@@ -35,6 +37,9 @@ func TestEachSettingChangesTheID(t *testing.T) {
 		"BlockFirst":            {BlockFirst: list},
 		"Forgive":               {Forgive: []Forgiveness{{list, []string{"a.b"}}}},
 		"ProtectedNames":        {ProtectedNames: []ProtectedName{{Name: "Ann"}}},
+		"Banned.Words":          {Banned: banlist.Entries{Words: []string{"ab"}}},
+		"Banned.Links":          {Banned: banlist.Entries{Links: []string{"a.test"}}},
+		"Groups":                {Groups: []Group{{Name: "a", Members: []string{"other@y.test"}, Level: Level{Soft: true}}}},
 		"Ambiguity":             {Ambiguity: RejectAmbiguous},
 		"OverLimit":             {OverLimit: TagOver},
 		"Unscannable":           {Unscannable: Open},
@@ -51,7 +56,7 @@ func TestEachSettingChangesTheID(t *testing.T) {
 		}
 		s := mustNew(t, Settings{
 			Routes:    []Route{relay("main", "y.test"), relay("q")},
-			Level:     Level{Thresholds: Thresholds{Tag: points(5), Reject: points(15)}, Greylist: Greylist{Mode: GreylistDoubt}, Quarantine: AtSender},
+			Level:     Level{Thresholds: Thresholds{Tag: points(5), Reject: points(15)}, Greylist: Greylist{Mode: GreylistDoubt}, Quarantine: AtSender, Groups: level.Groups},
 			Mailboxes: map[string]Level{"plain@y.test": {}, "other@y.test": level},
 		})
 		if s.Scope(Mailbox{"plain", "y.test"}).ID() == s.Scope(Mailbox{"other", "y.test"}).ID() {

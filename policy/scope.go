@@ -3,6 +3,8 @@ package policy
 import (
 	"math"
 	"net/netip"
+
+	"sluice/internal/parse/banlist"
 )
 
 // A Scope is the effective policy of some recipients: all levels merged. Recipients with the
@@ -29,7 +31,8 @@ type Scope struct {
 	unscannable FailurePolicy
 	attachments *Opaque
 	protected   []ProtectedName
-	domains     *[]string // of the tenant; filled after the tenants are laid
+	banned      []*banlist.List // most specific first
+	domains     *[]string       // of the tenant; filled after the tenants are laid
 	shadow      bool
 	soft        bool
 	copies      bool
@@ -106,7 +109,7 @@ func (sc *Scope) listed(o Origin) (found Listing, level string) {
 func (sc *Scope) UserRules() bool { return sc != nil && sc.user != nil }
 
 // Scope returns the effective policy of one recipient, as named in RCPT: that of its mailbox, else
-// of its domain, else of the domain's tenant, else the installation's. An alias has that of the
+// of its group or domain, else of the domain's tenant, else the installation's. An alias has that of the
 // mailbox it stands for, and ann+shop@ that of ann@ unless ann+shop@ has settings. The result is
 // never nil. For ASCII addresses nothing is allocated.
 //
@@ -117,9 +120,9 @@ func (sc *Scope) UserRules() bool { return sc != nil && sc.user != nil }
 // count. An alias can be a postmaster by its own name, so call Scope before Alias.
 func (s *Snapshot) Scope(m Mailbox) *Scope {
 	if a := find(s.aliases, m); a != nil {
-		return s.sharedScope(a.to, a.scope)
+		return s.withGroup(m, s.sharedScope(a.to, a.scope))
 	}
-	return s.sharedScope(m, s.ofAddress(m))
+	return s.withGroup(m, s.sharedScope(m, s.ofAddress(m)))
 }
 
 // ofAddress returns the Scope of an address that is no alias.

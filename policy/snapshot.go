@@ -24,6 +24,9 @@ type Snapshot struct {
 	zones       table[zone]        // with the keys of owners and of levels
 	opaques     map[string]*Opaque // by name
 
+	hasGroups bool      // some tenant has groups, or had them
+	topGroups *groupSet // for domains without a tenant; nil: none
+
 	mailboxes     table[Scope]    // by Mailbox.AppendTo
 	mailboxPlaces table[place]    // the same
 	aliases       table[alias]    // the same

@@ -42,7 +42,8 @@ type owner struct {
 	patterns []string
 	domains  []string // for Scope.TenantDomains
 	place    place
-	zone     zone // of its domains without settings
+	zone     zone      // of its domains without settings
+	groups   *groupSet // nil: none
 
 	// Most customers of a provider have no settings. Their Scopes, which take 2 kB and cannot have
 	// errors, are made when they are first needed.
@@ -80,6 +81,7 @@ type zone struct {
 	owner *owner // nil: they have no tenant
 	scope *Scope // nil: they have no settings, and the Scope is the owner's
 	place *place // the same
+	laid  *Scope // scope before it was interned; nil unless there are groups to lay over it
 }
 
 // source returns the Source of a key in the settings of o. A nil o stands for the top level.
@@ -103,6 +105,7 @@ func (b *builder) layTop(level *Level) {
 	b.global = b.lay(nil, "", level, "")
 	b.global.domains = new([]string)
 	b.top, b.topPlace = new(*b.global), &place{own: level, values: b.global.values}
+	b.topGroups = b.addGroups("", level, b.top, "")
 }
 
 // addScopes makes the Scopes of the levels below the top. Call it after layTop.
@@ -118,6 +121,7 @@ func (b *builder) addScopes(settings *Settings) {
 	}
 	b.editDomains()
 	b.joinDomains()
+	b.addMembers()
 	b.addMailboxes(settings.Mailboxes, nil, "")
 	b.addAliases(settings.Aliases, nil, "")
 	for i := range settings.Tenants {
@@ -157,7 +161,7 @@ func (b *builder) addTenant(name string, level *Level, path string) *owner {
 		o.place.values.lay(&Level{})
 	} else {
 		b.layTenant(o, level, path)
-		o.place.values = o.scope.values
+		o.place.values, o.groups = o.scope.values, b.addGroups(name, level, o.scope, path+".")
 	}
 	b.tenants.set(name, o)
 	b.newTenants = append(b.newTenants, o)
@@ -314,7 +318,11 @@ func (b *builder) joinDomains() {
 			sc = b.layOwner(o)
 		}
 		sc = b.lay(sc, sc.Tenant, d.Level, d.path)
-		b.zones.set(pattern, &zone{o, sc, &place{d.Level, d.source, sc.values}})
+		z := &zone{owner: o, scope: sc, place: &place{d.Level, d.source, sc.values}}
+		if b.groupsOf(sc.Tenant) != nil {
+			z.laid = new(*sc)
+		}
+		b.zones.set(pattern, z)
 	}
 }
 
@@ -349,7 +357,7 @@ func (b *builder) addMailboxes(levels map[string]Level, o *owner, path string) {
 // addMailbox adds the settings of a mailbox. level is nil if it has only an edit.
 func (b *builder) addMailbox(m Mailbox, level *Level, source Source, path string) {
 	level = cmp.Or(b.edited(string(m.AppendAddress(nil)), level), &Level{})
-	base, key := b.laidScope(m.Domain), string(m.AppendTo(nil))
+	base, key := b.withNamedGroup(b.laidScope(m.Domain), m), string(m.AppendTo(nil))
 	sc := b.lay(base, base.Tenant, level, path)
 	b.mailboxPlaces.set(key, &place{level, source, sc.values})
 	b.mailboxes.set(key, b.intern(sc))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -22,6 +23,7 @@ import (
 //
 //	from, from_domain   text      the envelope sender; "" for the null sender
 //	helo, ptr, peer     text      the sending host: its HELO, confirmed name, address
+//	tls                 boolean   its connection is encrypted
 //	recipients          texts     all of this transaction
 //	size                number    octets of content so far
 //	score               number    of the findings, without forgiven ones
@@ -100,6 +102,20 @@ type facts struct {
 	Header     func(string) string   `expr:"header"`
 	Headers    func(string) []string `expr:"headers"`
 	PeerIn     func(string) bool     `expr:"peer_in"`
+	TLS        bool                  `expr:"tls"` // the last, see factsFor
+}
+
+// ownTLS matches an expression with a variable named tls, which was allowed before there was such a fact.
+var ownTLS = regexp.MustCompile(`\blet\s+tls\b`)
+
+// factsFor returns the facts with which an expression is compiled. Programs find a fact by its index, so one that
+// was compiled without the last runs with all.
+func factsFor(when string) any {
+	if !ownTLS.MatchString(when) {
+		return facts{}
+	}
+	fields := slices.Collect(reflect.TypeFor[facts]().Fields())
+	return reflect.Zero(reflect.StructOf(fields[:len(fields)-1])).Interface()
 }
 
 // functions are those of the language that an expression may use. None returns a larger value than
@@ -108,8 +124,8 @@ var functions = strings.Fields("len lower upper trim trimPrefix trimSuffix hasPr
 	"first last int abs any all none one count")
 
 // options returns the options for compiling an expression.
-func options(more expr.Option) []expr.Option {
-	o := []expr.Option{expr.Env(facts{}), expr.AsBool(), expr.MaxNodes(maxNodes), expr.DisableAllBuiltins(), more}
+func options(when string, more expr.Option) []expr.Option {
+	o := []expr.Option{expr.Env(factsFor(when)), expr.AsBool(), expr.MaxNodes(maxNodes), expr.DisableAllBuiltins(), more}
 	for _, name := range functions {
 		o = append(o, expr.EnableBuiltin(name))
 	}
@@ -128,10 +144,10 @@ func compile(when string) (compiled, []string, error) {
 	// QUIRK: with a patch, expr misses an error in the argument of a function, such as
 	// header(subject), and the rule would fail on each message. So it is compiled without a
 	// patch first.
-	_, err := expr.Compile(when, options(expr.Optimize(false))...)
+	_, err := expr.Compile(when, options(when, expr.Optimize(false))...)
 	var p *vm.Program
 	if err == nil {
-		p, err = expr.Compile(when, options(expr.Patch(g))...)
+		p, err = expr.Compile(when, options(when, expr.Patch(g))...)
 	}
 	if err == nil {
 		err = g.err
@@ -385,7 +401,7 @@ func (j judge) facts(c Case) *facts {
 	f := &facts{
 		Helo: strings.ToLower(c.Helo), PTR: strings.ToLower(strings.TrimSuffix(c.PTR, ".")),
 		Size: int(c.Size), Score: float64(j.seen(c.Findings)+j.seen(c.Added)) / grainsPerPoint,
-		Headers: c.headers(),
+		Headers: c.headers(), TLS: c.TLS,
 	}
 	if !c.Sender.IsNull() {
 		key, at := c.Sender.appendKey(nil)

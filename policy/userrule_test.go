@@ -216,3 +216,14 @@ func FuzzUserRule(f *testing.F) {
 		checkStands(t, s, when, []Case{rcpt, window, *c})
 	})
 }
+
+func TestTLSIsKnownAtRCPT(t *testing.T) {
+	for when, want := range map[string][2]Action{"not tls": {Defer, Deliver}, `let tls = helo == "a"; tls`: {Defer, Defer}} {
+		s := mustNew(t, Settings{Level: Level{UserRules: []UserRule{{Name: "a", When: when, Action: new(Defer)}}}})
+		for i, tls := range []bool{false, true} {
+			if d := s.Decide(&Case{Stage: AtRCPT, Helo: "a", TLS: tls}); d.Action != want[i] {
+				t.Errorf("%s, with TLS %t: %v", when, tls, d.Action)
+			}
+		}
+	}
+}

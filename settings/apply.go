@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/parse/banlist"
+	groups "sluice/internal/tenant/group"
 	"sluice/policy"
 )
 
@@ -223,7 +225,7 @@ func routed(parts []part, s *policy.Snapshot) (left []part, refused []refusal) {
 
 // isGone reports whether p is about a domain that gets no mail any more.
 func (p part) isGone(s *policy.Snapshot) bool {
-	return p.kind != domainNumber && (p.whose != tenants || p.kind == aliasNumber) && s.Route(p.domain()) == nil
+	return p.kind != domainNumber && !groups.IsOwner(p.owner) && (p.whose != tenants || p.kind == aliasNumber) && s.Route(p.domain()) == nil
 }
 
 func (p part) same(q part) bool {
@@ -502,6 +504,8 @@ func set(level *policy.Level, kind string, records []record) {
 		level.AllowFirst = list(records)
 	case Block:
 		level.BlockFirst = list(records)
+	case banlist.Setting:
+		addBanned(level, records)
 	case SubjectMark:
 		mark := string(records[0].value)
 		if strings.TrimSpace(mark) == "" {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	groups "sluice/internal/tenant/group"
 	"sluice/policy"
 )
 
@@ -15,8 +16,8 @@ import (
 // record must go too: the domain's next owner would get its mail or its rights.
 type reference struct {
 	addresses func(name, value string) []string
-	// without returns the value that stays when the address goes. Nil: nothing stays.
-	without func(value string) string
+	// without returns the value that stays when some addresses go. Nil: nothing stays.
+	without func(value string, goes func(address string) bool) string
 }
 
 // references has a row for each kind whose records mention addresses.
@@ -24,6 +25,7 @@ var references = map[string]reference{
 	Alias:    {addresses: func(name, value string) []string { return []string{name, value} }},
 	Admin:    {addresses: inName},
 	Helpdesk: {addresses: inName},
+	Key:      {addresses: groupMembers, without: groupsWithoutMembers},
 	Digest:   {addresses: digestReader, without: digestWithoutReader},
 }
 
@@ -37,7 +39,7 @@ func digestReader(_, value string) []string {
 	return []string{d.To}
 }
 
-func digestWithoutReader(value string) string {
+func digestWithoutReader(value string, _ func(string) bool) string {
 	var d Digests
 	_ = json.Unmarshal([]byte(value), &d) // digestReader has read it
 	d.To = ""
@@ -74,7 +76,9 @@ type belowIndex struct {
 
 // note adds new records of an owner.
 func (x *belowIndex) note(owner string, p packed) {
-	if !strings.HasPrefix(owner, policy.TenantOwner) && strings.Contains(owner, "@") {
+	if tenant, _, isGroup := groups.ParseOwner(owner); isGroup {
+		x.add(groupsPrefix+tenant, owner)
+	} else if !strings.HasPrefix(owner, policy.TenantOwner) && strings.Contains(owner, "@") {
 		x.add(policy.DomainOf(owner), owner)
 	}
 	for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
@@ -178,6 +182,9 @@ func (b *Book) newClearing() *clearing {
 
 func (s *clearing) clearTenant(owner string) {
 	s.clearOwner(owner)
+	for _, g := range s.book.below.of(groupsPrefix + strings.TrimPrefix(owner, policy.TenantOwner)) {
+		s.clearOwner(g)
+	}
 	for _, domain := range s.book.below.of(owner) {
 		if r, _ := s.book.single(domain, domainNumber); policy.TenantOwner+string(r.value) != owner {
 			continue
@@ -205,7 +212,7 @@ func (s *clearing) removeDomain(domain string) {
 	s.clearDomain(domain)
 	for _, owner := range s.book.below.of(domain) {
 		for _, r := range s.findMentions(owner)[domain] {
-			s.removeMention(owner, r)
+			s.removeMention(owner, r, func(address string) bool { return policy.DomainOf(address) == domain })
 		}
 	}
 }
@@ -219,7 +226,7 @@ func (s *clearing) findMentions(owner string) map[string][]record {
 			if !r.holds(s.now) {
 				continue
 			}
-			for _, domain := range slices.Compact(r.mentioned()) {
+			for _, domain := range slices.Compact(slices.Sorted(slices.Values(r.mentioned()))) {
 				s.mentions[owner][domain] = append(s.mentions[owner][domain], r)
 			}
 		}
@@ -230,20 +237,20 @@ func (s *clearing) findMentions(owner string) map[string][]record {
 // removeMentions takes some addresses out of an owner's records.
 func (s *clearing) removeMentions(owner string, goes func(r record, address string) bool) {
 	for r, rest := recordsOf(&s.book.memory, owner).next(); r.raw != nil; r, rest = rest.next() {
-		if r.holds(s.now) && slices.ContainsFunc(r.addresses(), func(address string) bool { return goes(r, address) }) {
-			s.removeMention(owner, r)
+		if isGone := func(address string) bool { return goes(r, address) }; r.holds(s.now) && slices.ContainsFunc(r.addresses(), isGone) {
+			s.removeMention(owner, r, isGone)
 		}
 	}
 }
 
 // removeMention removes a record that mentions an address, or leaves what holds without it.
-func (s *clearing) removeMention(owner string, r record) {
+func (s *clearing) removeMention(owner string, r record, goes func(address string) bool) {
 	value := string(r.value)
 	if c, is := s.changes[recordKey{owner, r.kind, string(r.name)}]; is {
 		value = c.Value
 	}
 	if without := references[kindNumbered(r.kind).name].without; without != nil && value != "" {
-		s.replace(owner, r, without(value))
+		s.replace(owner, r, without(value, goes))
 	} else {
 		s.replace(owner, r, "")
 	}

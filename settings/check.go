@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/internal/mail/mailaddr"
+	groups "sluice/internal/tenant/group"
 	"sluice/policy"
 )
 
@@ -57,7 +58,7 @@ func normal(c Change) (Change, *kind, error) {
 	if err != nil {
 		return c, nil, err
 	}
-	if k.owners&whose == 0 {
+	if k.owners&whose == 0 || groups.IsOwner(owner) && !groups.CanHave(k.name) {
 		return c, nil, invalid("owner", "this owner cannot have such a setting")
 	}
 	c.Owner = owner
@@ -77,6 +78,10 @@ func normalOwner(text string) (owner string, whose owners, err error) {
 			return "", 0, invalid("owner", "not the name of a tenant")
 		}
 		return text, tenants, nil
+	case groups.IsOwner(text):
+		tenant, _, _ := groups.ParseOwner(text)
+		_, _, err = normalOwner(policy.TenantOwner + tenant)
+		return text, domains, err
 	case strings.Contains(text, "@"):
 		if owner, err = mailaddr.Normal(text); err != nil {
 			return "", 0, invalid("owner", err.Error())

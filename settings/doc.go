@@ -27,6 +27,7 @@
 //	personal.go  the lists of single mailboxes, which are read for each message
 //	mailboxes.go the tenants' lists of mailboxes, and their settings
 //	apply.go     lays all others over the configuration file's settings; servers.go: over routes
+//	banned.go    banned words and links; groups.go: groups as owners, and their members
 //	look.go      language and brand, which the console reads itself
 //	oidc.go      a tenant's issuer for single sign-on
 //	baseline.go  finds one tenant in those settings, and makes the routes of provisioned domains

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	groups "sluice/internal/tenant/group"
 	lists "sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/tenure"
 	"sluice/policy"
@@ -79,6 +80,7 @@ func (f *following) begin() {
 	f.setDeed(policy.Everybody, &deed{Eras: []era{began}})
 	for i := range f.book.memory {
 		for owner, p := range f.book.memory.shard(i) {
+			owner = tenantIfGroup(owner)
 			name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
 			switch domain := policy.DomainOf(owner); {
 			case !p.hasSetting(f.now) || f.before[owner] != nil:
@@ -177,7 +179,9 @@ func (f *following) identify(name string, domains []string) *deed {
 		return d
 	}
 	f.passages = append(f.passages, tenure.Passage{Event: tenure.Returned, To: name})
-	f.bringBack(owner, d.Eras[back:])
+	for _, one := range append(f.book.below.of(groupsPrefix+name), owner) {
+		f.bringBack(one, d.Eras[back:])
+	}
 	for _, domain := range f.book.below.of(owner) {
 		if _, _, claimed := f.book.Claim(domain); !claimed && f.wasClaimedBy(domain, name, d.Eras[back+1].Cut) {
 			f.bringBackDomain(domain, d.Eras[back:])
@@ -237,6 +241,14 @@ func (f *following) rename(name, holder string) *deed {
 			f.carry(old, owner, r, string(r.value))
 		}
 	}
+	for _, g := range f.book.below.of(groupsPrefix + from) {
+		_, own, _ := groups.ParseOwner(g)
+		for r, rest := recordsOf(&f.book.memory, g).next(); r.raw != nil; r, rest = rest.next() {
+			if r.isSetting(f.now) {
+				f.carry(g, groups.Owner(name, own), r, string(r.value))
+			}
+		}
+	}
 	for _, domain := range f.book.DomainsOf(from) {
 		r, _ := f.book.single(domain, domainNumber)
 		f.carry(domain, domain, r, name)
@@ -291,7 +303,7 @@ func (b *Book) findDomains() []string {
 	all := map[string]bool{}
 	for i := range b.memory {
 		for owner, p := range b.memory.shard(i) {
-			if !strings.HasPrefix(owner, policy.TenantOwner) {
+			if !strings.HasPrefix(tenantIfGroup(owner), policy.TenantOwner) {
 				all[policy.DomainOf(owner)] = true
 			}
 			for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {

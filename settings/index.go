@@ -105,6 +105,9 @@ func (b *Book) recordsWithin(owners []string) map[string]packed {
 		domains := []string{owner}
 		if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 			all[owner], domains = recordsOf(&b.memory, owner), in.DomainsOf(name)
+			for _, g := range b.below.of(groupsPrefix + name) {
+				all[g] = recordsOf(&b.memory, g)
+			}
 		}
 		for _, domain := range domains {
 			if policy.IsPattern(domain) {

@@ -75,7 +75,7 @@ func (b *Book) indexMailboxes(records batch) {
 	var owners []string
 	for owner, p := range records.all() {
 		for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
-			if r.kind == recipientsNumber || r.kind == ldapNumber || slices.Contains(entryNumbers[:], r.kind) {
+			if r.kind == recipientsNumber || r.kind == ldapNumber || slices.Contains(entryNumbers[:], r.kind) || slices.Contains(groupNumbers[:], r.kind) {
 				owners = append(owners, owner)
 				break
 			}
@@ -93,7 +93,8 @@ func (b *Book) indexMailboxes(records batch) {
 				continue
 			}
 			for source, number := range entryNumbers {
-				u.Set(lists.Change{Address: owner, Source: lists.Source(source), Entry: lists.ParseEntry(p.joined(number, now))})
+				entry := lists.ParseEntry(p.joined(number, now)).WithGroupValue(p.joined(groupNumbers[source], now))
+				u.Set(lists.Change{Address: owner, Source: lists.Source(source), Entry: entry})
 			}
 		}
 	})
@@ -125,6 +126,7 @@ func (b *Book) PutMailboxes(ctx context.Context, who string, plan *lists.Plan) e
 		k.number = entryNumbers[c.Source]
 		all = append(all, checked{Change: Change{Owner: c.Address, Value: c.Entry.Value()}, kind: k})
 	}
+	all = append(all, b.groupChanges(plan)...)
 	for owner, what := range describePlan(plan) {
 		k := kindNumbered(mailboxesNumber)
 		all = append(all, checked{Change: Change{Owner: owner, Name: what, Value: yes, Until: b.now().Add(k.life)}, kind: k})
@@ -173,6 +175,9 @@ func describePlan(plan *lists.Plan) map[string]string {
 			what += ", with the role " + e.After.Role
 		case e.Before.Role != "":
 			what += ", no longer " + e.Before.Role
+		}
+		if e.After.Group != "" {
+			what += ", in the group " + e.After.Group
 		}
 		all[e.Address] = e.Address + what
 	}

@@ -127,7 +127,7 @@ func TestRemovalsTakeMailboxes(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(Change{Owner: "annex.test", Kind: Domain})
-	if page, _ := schoolList(b).Page("", "", 10); fmt.Sprint(page) != "[{ann@school.test []  [] } {tom@school.test []  [] }]" {
+	if page, _ := schoolList(b).Page("", "", 10); fmt.Sprint(page) != "[{ann@school.test []  []  } {tom@school.test []  []  }]" {
 		t.Errorf("without a domain: %v", page)
 	}
 	if put(Change{Owner: "tenant:school", Kind: Tenant}); schoolList(b).Size() > 0 || b.MailboxIndex().Directory("school") != "" {

@@ -88,7 +88,7 @@ func (b *Book) checkNotPassed(changes []checked) error {
 	}
 	for _, c := range changes {
 		domains := record{kind: c.kind.number, name: []byte(c.Name), value: []byte(c.Value)}.mentioned()
-		if name, is := strings.CutPrefix(c.Owner, policy.TenantOwner); !is {
+		if name, is := strings.CutPrefix(tenantIfGroup(c.Owner), policy.TenantOwner); !is {
 			domains = append(domains, policy.DomainOf(c.Owner))
 		} else if own := in.DomainsOf(name); !slices.ContainsFunc(own, func(domain string) bool { return !b.hasPassed(in, domain) }) {
 			domains = append(domains, own...) // so has the tenant's name
@@ -167,7 +167,9 @@ func (s *clearing) passMailboxes(plan *lists.Plan) {
 		}
 		s.setDeed(e.Address, d)
 	}
-	maps.DeleteFunc(s.changes, func(k recordKey, _ checked) bool { return slices.Contains(entryNumbers[:], k.kind) })
+	maps.DeleteFunc(s.changes, func(k recordKey, _ checked) bool {
+		return slices.Contains(entryNumbers[:], k.kind) || slices.Contains(groupNumbers[:], k.kind)
+	})
 	s.clearMentions(again, taken)
 }
 
@@ -186,7 +188,8 @@ func (s *clearing) clearMentions(again, taken map[string]bool) {
 	}
 	for owner := range owners {
 		s.removeMentions(owner, func(r record, address string) bool {
-			return again[address] || taken[address] && kindNumbered(r.kind).isStaff()
+			// A group's members stay, as in the file: they get settings, and neither mail nor rights.
+			return again[address] && r.kind != keyNumber || taken[address] && kindNumbered(r.kind).isStaff()
 		})
 	}
 }

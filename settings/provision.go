@@ -79,7 +79,10 @@ func (b *Book) WasClaimed(domain string) bool {
 }
 
 // heldSince returns the time from which an owner's records are those of its present holder, in microseconds.
-func (b *Book) heldSince(owner string) int64 { return max(b.cutOf(owner), b.claimedSince(owner)) }
+func (b *Book) heldSince(owner string) int64 {
+	owner = tenantIfGroup(owner)
+	return max(b.cutOf(owner), b.claimedSince(owner))
+}
 
 // claimedSince is heldSince for owners without a deed, of whom only the API's own records tell.
 func (b *Book) claimedSince(owner string) int64 {

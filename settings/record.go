@@ -3,6 +3,7 @@ package settings
 import (
 	"time"
 
+	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/tenure"
 )
 
@@ -70,7 +71,7 @@ func (k *kind) appliesTo(whose owners) bool {
 
 // mayContradict reports whether policy can refuse a change that is valid by itself.
 func (k *kind) mayContradict() bool {
-	return k.name == Threshold || k.name == SubjectMark || k.name == Alias || k.name == Servers || k.name == Key
+	return k.name == Threshold || k.name == SubjectMark || k.name == Alias || k.name == Servers || k.name == Key || k.number == bannedNumber
 }
 
 // owners says who can have settings of a kind.
@@ -89,6 +90,7 @@ const day = 24 * time.Hour
 var kinds = []kind{
 	{1, Allow, everybody, checkEntry, 0, true},
 	{2, Block, everybody, checkEntry, 0, true},
+	{bannedNumber, banlist.Setting, everybody, checkBanned, 0, true},
 	{3, Sensitivity, mailboxes, checkSensitivity, 0, false},
 	{4, Release, mailboxes, checkHold, 5 * day, false},
 	{5, Threshold, everybody, checkThreshold, 0, true},

@@ -4,12 +4,13 @@ import (
 	"maps"
 	"slices"
 
+	"sluice/internal/parse/banlist"
 	lists "sluice/internal/tenant/mailboxes"
 )
 
 // carriedKinds are the lists and settings that follow a mailbox to its new address. Aliases and the marks on
 // held mail count for all its addresses anyway.
-var carriedKinds = []string{Allow, Block, Sensitivity, Threshold, SubjectMark, Digest, Language, Key}
+var carriedKinds = []string{Allow, Block, Sensitivity, Threshold, SubjectMark, Digest, Language, Key, banlist.Setting}
 
 // carrySettings returns the changes that give each mailbox which a plan renames the settings of its old address.
 // They stay there too, for a pod of an older version that reads the directory and renames it back.

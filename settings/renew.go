@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	groups "sluice/internal/tenant/group"
 	"sluice/policy"
 )
 
@@ -159,6 +160,10 @@ func (b *Book) regionOf(v *view, dirty map[string]bool, changes []checked) *regi
 			tenants[name] = tenants[name] || routes
 			continue
 		}
+		if name, _, isGroup := groups.ParseOwner(owner); isGroup {
+			tenants[name] = tenants[name] || routes
+			continue
+		}
 		domain := policy.DomainOf(owner)
 		holder := v.snapshot.TenantOf(domain)
 		claimant, _, _ := b.Claim(domain)
@@ -203,6 +208,9 @@ func (v *view) tenantOf(p part) string {
 	if name, is := strings.CutPrefix(p.owner, policy.TenantOwner); is && (name != "" || p.kind != aliasNumber) {
 		return name
 	}
+	if name, _, isGroup := groups.ParseOwner(p.owner); isGroup {
+		return name
+	}
 	return v.snapshot.TenantOf(p.domain())
 }
 
@@ -210,6 +218,9 @@ func (b *Book) newRegion(v *view, names []string, routes bool) *region {
 	r := &region{names: names, domains: map[string]string{}, owners: map[string]bool{}, routes: routes}
 	for _, name := range names {
 		r.owners[policy.TenantOwner+name] = true
+		for _, g := range b.below.of(groupsPrefix + name) {
+			r.owners[g] = true
+		}
 		for _, domain := range v.snapshot.DomainsOf(name) {
 			b.addDomain(r, domain, name)
 		}

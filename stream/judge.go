@@ -146,7 +146,7 @@ func (tx *transaction) caseFor(stage policy.Stage, scope *policy.Scope) policy.C
 	s := tx.session
 	c := policy.Case{
 		Stage: stage, Scope: scope, Provenance: s.info.Provenance,
-		Sender: mailbox(tx.mail.From), Peer: s.info.Peer.Addr(), PTR: s.info.PTR, Helo: s.helo,
+		Sender: mailbox(tx.mail.From), Peer: s.info.Peer.Addr(), PTR: s.info.PTR, Helo: s.helo, TLS: s.info.TLS != "",
 	}
 	tx.message.authorship.fill(&c)
 	return c

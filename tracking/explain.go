@@ -109,6 +109,8 @@ var explanations = []Explanation{
 	{rule: "links.", Why: "its links look like those in spam", Told: "Links in it hide where they lead, or lead to a site known for spam.",
 		Helps: []Help{{"Write out the links", "Put the full address into the text, not a shortened one."}}},
 
+	{rule: "banned.word", Why: "it has a word that is banned here", Told: "It has a word that the recipient’s organisation does not accept."},
+	{rule: "banned.link", Why: "it has a link to a site that is banned here", Told: "It has a link to a site that the recipient’s organisation does not accept."},
 	{rule: "protected.name", Why: "it shows the name of somebody you know, but does not come from that person", Told: "It shows a name that the recipient knows from another address.", Helps: []Help{ownServer}, AboutSender: true},
 	{rule: "protected.domain", Why: "its sender’s domain looks like yours, but is another", Told: "Your domain looks like the recipient’s own.", Helps: []Help{ownServer}, AboutSender: true},
 	{rule: "auth.own_domain", Why: "it claims to come from your own organisation, and does not", Told: "It claims to come from the recipient’s own organisation.", Helps: []Help{ownServer}, AboutSender: true},

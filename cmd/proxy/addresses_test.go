@@ -43,6 +43,7 @@ protected_names: [{name: Pat Miller, addresses: [pat@grün.test]}]
 domain_settings: {sub.bücher.test: {block: [domain.test]}}
 mailboxes: {box@bücher.test: {block: [mailbox.test], digest: {to: ann@bücher.test}}}
 aliases: {office@bücher.test: ann@bücher.test}
+groups: [{name: g, members: [member@bücher.test], block: [group.test], banned: {links: [böse.test]}}]
 admins: [admin@grün.test]
 helpdesk: [helper@grün.test]
 tenants:
@@ -79,8 +80,12 @@ var addressKeys = map[string]func(*international){
 	"Tenant.DomainSettings": func(s *international) { s.wantBlock("a@domain.test", "ann@shop.bücher.test") },
 	"Tenant.Mailboxes":      func(s *international) { s.wantBlock("a@mailbox.test", "box@shop.bücher.test") },
 	"Level.Block":           func(s *international) { s.wantBlock("bad@grün.test", "ann@bücher.test") },
-	"Level.Contact":         func(s *international) { s.want("250 ", "a@blocked.test", "help@bücher.test", "") },
-	"Route.Contact":         func(s *international) { s.want("250 ", "a@blocked.test", "desk@bücher.test", "") },
+	"groupSection.Members":  func(s *international) { s.wantBlock("a@group.test", "member@bücher.test") },
+	"bannedSection.Links": func(s *international) {
+		s.want("[banned.link]", "a@x.test", "member@bücher.test", "Content-Type: text/plain; charset=utf-8\r\n\r\nhttps://böse.test/\r\n")
+	},
+	"Level.Contact": func(s *international) { s.want("250 ", "a@blocked.test", "help@bücher.test", "") },
+	"Route.Contact": func(s *international) { s.want("250 ", "a@blocked.test", "desk@bücher.test", "") },
 	"AllowEntry.Sender": func(s *international) {
 		s.want("550 ", "other@grün.test", "ann@bücher.test", "Subject: odd\r\n")
 		s.want("250 ", "friend@grün.test", "ann@bücher.test", "Subject: odd\r\n")

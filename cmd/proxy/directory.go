@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/site"
 	"sluice/config"
 	"sluice/dns"
 	"sluice/internal/tenant/directory"
@@ -96,6 +97,7 @@ func readDirectory(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolv
 		reserve(t.Admins, t.Helpdesk)
 	}
 	reading, err := source.Read(ctx, directory.DialBy(resolver.LookupServer), directory.Tenant{
+		Groups:   site.GroupFilters(in, tenant),
 		Owns:     func(domain string) bool { return in.Route(domain) != nil && in.TenantOf(domain) == tenant },
 		Reserved: func(address string) bool { return reserved[address] },
 	})

@@ -28,6 +28,7 @@ type scanCommand struct {
 	Lists   bool     `name:"link-lists" help:"Fetch the link_lists of --config, and compare links with them. Otherwise they are not used."`
 	IP      string   `name:"ip" help:"Address that the message came from." placeholder:"ADDR"`
 	Helo    string   `help:"Name that the sender gave. Unset: its address in brackets." placeholder:"NAME"`
+	TLS     bool     `name:"tls" help:"The message came by an encrypted connection, for user rules."`
 	From    string   `help:"Reverse-path; <> is the null sender." placeholder:"MAILBOX"`
 	Rcpt    []string `help:"Recipient whose settings apply. Can be given several times: the severest disposition counts." placeholder:"MAILBOX"`
 	Config  string   `help:"Configuration file. Without it, all built-in modules run with their defaults." placeholder:"FILE"`
@@ -129,6 +130,9 @@ func (c *scanCommand) sender(s *scan.Scanner) error {
 		s.Session.Helo = "[" + c.IP + "]" // no rule objects to it
 	}
 	s.Session.Helo = cmp.Or(c.Helo, s.Session.Helo)
+	if c.TLS {
+		s.Session.TLS = "TLS"
+	}
 	if c.From != "" && c.From != "<>" {
 		from, err := wire.ParsePath(c.From)
 		if err != nil {

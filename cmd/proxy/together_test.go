@@ -26,6 +26,7 @@ var togetherRows = []togetherRow{
 	{"overview", (*together).countMail},
 	{"search", (*together).findMail},
 	{"list in the console", (*together).blockInConsole},
+	{"banned link", (*together).banInConsole},
 	{"list by command", (*together).blockByCommand},
 	{"list and search by From", (*together).blockAuthor},
 	{"release", (*together).releaseMail},

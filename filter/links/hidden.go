@@ -31,6 +31,7 @@ type hidden struct {
 	next    hiding // of the tag that is being read
 	last    hiding // of the tag before it
 	how     hiding // of the open element that hides; 0: there is none
+	before  hiding // how, before the last tag
 	tag     name   // of that element
 	depth   int    // open elements with this name, from that one on
 	letters int
@@ -39,7 +40,7 @@ type hidden struct {
 // addTag handles a complete tag.
 func (h *hidden) addTag(tag *name, end bool) {
 	next := h.next
-	h.next, h.last = 0, next
+	h.next, h.last, h.before = 0, next, h.how
 	if h.how == 0 && next&hides == 0 {
 		return
 	}

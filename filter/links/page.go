@@ -44,8 +44,9 @@ type page struct {
 	letters  int    // octets of visible text that are not blank, up to muchText
 	picture  bool   // there is one inside an anchor
 	hidden   hidden
-	calendar *calendarReader   // nil: the text is no calendar
-	seen     shown             // the visible text, for other modules
+	calendar *calendarReader // nil: the text is no calendar
+	seen     shown           // the visible text, for other modules
+	sight    sight
 	markup   *vocabulary.Pages // collects its names for another module; nil: none does
 	repeats  *repeats          // nil until a page is HTML
 	events   int               // counts links, scripts and inner markup: a tag with any is no repeat
@@ -102,6 +103,9 @@ func (p *page) close() {
 	p.asksPassword(p.file)
 	p.words.flush()
 	p.seen.close()
+	if p.sight.wanted {
+		p.publishSight(true)
+	}
 }
 
 // address receives an address that the finder found, and its tricks.
@@ -131,6 +135,9 @@ func (p *page) plainText(z *tokenizer, b []byte, ascii bool) {
 	p.betweenWords = false
 	if z.depth == 0 {
 		p.seen.html(b)
+		if p.sight.wanted {
+			p.see(b)
+		}
 		if p.letters < muchText {
 			p.count(b)
 		}
@@ -247,6 +254,9 @@ func (p *page) endWord(z *tokenizer) {
 	p.words.gap()
 	if z.depth == 0 {
 		p.seen.endWord()
+		if p.sight.wanted {
+			p.seeGap()
+		}
 		p.s.traits.wording.Break()
 		p.s.traits.quote.endLine()
 		p.betweenWords = true

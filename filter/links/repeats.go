@@ -107,6 +107,7 @@ func (z *tokenizer) readNewTag(b []byte, size int, slot *repeat) (read int) {
 func (p *page) repeatTag(z *tokenizer, tag []byte, e *effect) {
 	if z.depth == 0 {
 		p.markup.Repeat(int(e.names))
+		p.hidden.before = 0
 		if p.hidden.how|e.hiding&hides != 0 {
 			p.repeatHiding(tag, e)
 		}

@@ -63,6 +63,7 @@ func (s *scanner) OpenPart(p *filter.Part) {
 	pg := pages.Get().(*page)
 	pg.s, pg.part, pg.svg = s, p, isSVG(p)
 	pg.seen.open(s.ch, p)
+	pg.sight.open(s.ch, p)
 	if p.HTML {
 		if pg.repeats == nil {
 			pg.repeats = new(repeats)

@@ -8,6 +8,7 @@
 //	text.go     brings characters into one form, and takes links out
 //	numbers.go  where numbers begin and end; issuers.go: which are valid
 //	words.go    words and phrases
+//	incoming.go the same reader and matcher, for the banned words of incoming mail
 //
 // It is for mistakes. Whoever wants to hide data can, in a picture or an encrypted archive.
 package leak

@@ -70,6 +70,12 @@ func (m *markup) write(b []byte) {
 			b = m.readText(b)
 		case inCDATA:
 			b = m.readCDATA(b)
+		case inValue: // most of a page
+			end := bytes.IndexByte(b, m.last)
+			if end < 0 {
+				return
+			}
+			m.state, b = inTag, b[end+1:]
 		default:
 			if m.step(b[0]) {
 				b = b[1:]
@@ -79,7 +85,7 @@ func (m *markup) write(b []byte) {
 }
 
 func (m *markup) readText(b []byte) (rest []byte) {
-	i := bytes.IndexAny(b, "<&")
+	i := indexMarkup(b)
 	if i < 0 {
 		m.show(b)
 		return nil
@@ -89,6 +95,16 @@ func (m *markup) readText(b []byte) (rest []byte) {
 		m.state = inEntity
 	}
 	return b[i+1:]
+}
+
+// indexMarkup returns the index of the first "<" or "&", or -1.
+func indexMarkup(b []byte) int {
+	for i, c := range b {
+		if c == '<' || c == '&' {
+			return i
+		}
+	}
+	return -1
 }
 
 func (m *markup) readCDATA(b []byte) (rest []byte) {
@@ -131,10 +147,6 @@ func (m *markup) step(c byte) bool {
 			m.state, m.last = inValue, c
 		case !isBlank(c):
 			m.last = c
-		}
-	case inValue:
-		if c == m.last {
-			m.state = inTag
 		}
 	case inComment:
 		if c == '>' && m.run >= 2 {
@@ -183,6 +195,10 @@ func (m *markup) show(b []byte) {
 	if m.isAside {
 		out = m.aside
 	}
+	if out.incoming != nil && m.aside == nil && m.hidden == "" { // only numbers depend on the number of blanks
+		out.write(b)
+		return
+	}
 	for len(b) > 0 && m.hidden == "" {
 		n := 0
 		for n < len(b) && !isBlank(b[n]) {
@@ -208,7 +224,12 @@ func (m *markup) endTag() {
 	if m.aside != nil {
 		m.takeOfficeTag(name, opens, closes)
 	} else {
-		m.takeHTMLTag(bytes.ToLower(name), opens)
+		for i, c := range name {
+			if isLetter(c | 0x20) {
+				name[i] |= 0x20
+			}
+		}
+		m.takeHTMLTag(name, opens)
 	}
 	m.state, m.wrote = inText, false
 }

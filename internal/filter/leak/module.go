@@ -80,10 +80,11 @@ func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel)
 
 // A search has what all texts of a message have shown so far.
 type search struct {
-	phrases *phrases
-	missing [kinds]int // how many more it takes for a finding; 0: the kind is not looked for any more
-	reached [kinds]bool
-	seen    map[string]bool // numbers
+	phrases  *phrases
+	incoming *WordScanner // not nil: it has the phrases, and gets the matches
+	missing  [kinds]int   // how many more it takes for a finding; 0: the kind is not looked for any more
+	reached  [kinds]bool
+	seen     map[string]bool // numbers
 }
 
 // add counts a match, unless the message has had it before.

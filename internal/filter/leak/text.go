@@ -20,6 +20,10 @@ type text struct {
 
 // write takes UTF-8, in whole characters.
 func (t *text) write(b []byte) {
+	if t.incoming != nil {
+		t.writeWords(b)
+		return
+	}
 	for i := 0; i < len(b); {
 		if b[i] < utf8.RuneSelf {
 			t.addASCII(b[i])
@@ -36,7 +40,7 @@ func (t *text) addASCII(c byte) {
 	if 'A' <= c && c <= 'Z' {
 		c += 'a' - 'A'
 	}
-	t.numbers.add(t.search, c)
+	t.addToNumbers(c)
 	switch {
 	case t.missing[word] == 0:
 	case isAlnum(c):
@@ -78,6 +82,8 @@ func (t *text) addOther(r rune, encoded []byte) {
 	case r == '\u0307' || unicode.Is(unicode.Variation_Selector, r): // the dot of İ, which i has too
 	case r >= 0xE00 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai) || r == 'ー':
 		t.addSign(r) // no blanks show where their words end
+	case t.incoming != nil:
+		t.addFolded(r)
 	default:
 		t.numbers.add(t.search, otherLetter)
 		t.words.extend(r)
@@ -86,9 +92,15 @@ func (t *text) addOther(r rune, encoded []byte) {
 
 // addSign takes a character that is a word by itself.
 func (t *text) addSign(r rune) {
-	t.numbers.add(t.search, otherSign)
+	t.addToNumbers(otherSign)
 	if t.missing[word] > 0 {
 		t.words.separate(t.search, r)
+	}
+}
+
+func (t *text) addToNumbers(c byte) {
+	if t.incoming == nil {
+		t.numbers.add(t.search, c)
 	}
 }
 

@@ -9,18 +9,27 @@ import "unicode/utf8"
 type phrases struct {
 	next map[string]*phrases
 	ends bool // a phrase ends here
+	// These are only set in a WordList.
+	list  *WordList
+	entry int // the index of the phrase that ends here
+	depth int // its number of tokens
 }
 
 // newPhrases returns the tree of the operator's words. They pass the same steps as the text.
 func newPhrases(list []string) *phrases {
 	root := new(phrases)
 	for _, phrase := range list {
-		t := text{search: &search{missing: [kinds]int{word: 1}}, words: words{growing: root}}
-		t.write([]byte(phrase))
-		t.end()
-		t.words.growing.ends = true
+		root.add(phrase, nil).ends = true
 	}
 	return root
+}
+
+// add returns where a phrase ends in the tree, which it extends if need be. incoming is as in search.
+func (p *phrases) add(phrase string, incoming *WordScanner) *phrases {
+	t := text{search: &search{missing: [kinds]int{word: 1}, incoming: incoming}, words: words{growing: p}}
+	t.write([]byte(phrase))
+	t.end()
+	return t.words.growing
 }
 
 // maxToken is how much of a word is kept: 2 KiB, more than the longest entry can become.
@@ -32,6 +41,9 @@ type words struct {
 	begun   []*phrases // where the phrases stand that match up to here
 	newLine bool       // it has had only white space and quote marks
 	growing *phrases   // not nil: the text is a phrase, and this is where it has got to
+	// Tokens are counted from 1. lastHidden is the one in or before which text was hidden last.
+	count, lastHidden int
+	onlyHidden        bool // another reading finds the phrases that have no hidden text
 }
 
 // extend adds a character to the word.
@@ -65,6 +77,10 @@ func (w *words) endToken(s *search) {
 		w.growing = w.growing.grow(string(token))
 		return
 	}
+	if s.incoming != nil {
+		s.incoming.match(w, token)
+		return
+	}
 	all := append(w.begun, s.phrases)
 	w.begun = all[:0]
 	for _, p := range all {
@@ -83,7 +99,7 @@ func (p *phrases) grow(token string) *phrases {
 		p.next = map[string]*phrases{}
 	}
 	if p.next[token] == nil {
-		p.next[token] = new(phrases)
+		p.next[token] = &phrases{list: p.list, depth: p.depth + 1}
 	}
 	return p.next[token]
 }

@@ -81,10 +81,10 @@ func (s *scanner) check(link filter.Link) {
 // rarely match, and cost less than isShared.
 func (s *scanner) match(e *edition, a address, domain string) string {
 	// The front page of a shared host is that host, and there the query often says whose page it is.
-	if e.has(a.hash()) && (a.path != "/" || a.query != "" || !isShared(s.Sites, a.host, domain)) {
+	if e.has(a.hash()) && (a.path != "/" || a.query != "" || !IsShared(s.Sites, a.host, domain)) {
 		return "url"
 	}
-	if a.query != "" && e.has(address{host: a.host, port: a.port, path: a.path}.hash()) && !isShared(s.Sites, a.host, domain) {
+	if a.query != "" && e.has(address{host: a.host, port: a.port, path: a.path}.hash()) && !IsShared(s.Sites, a.host, domain) {
 		return "url"
 	}
 	for listed := range climb(a.host, domain) {
@@ -92,7 +92,7 @@ func (s *scanner) match(e *edition, a address, domain string) string {
 			continue
 		}
 		for name := range climb(a.host, listed) {
-			if isShared(s.Sites, name, domain) {
+			if IsShared(s.Sites, name, domain) {
 				return ""
 			}
 		}

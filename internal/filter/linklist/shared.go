@@ -23,9 +23,9 @@ var services = strings.Fields(`
 	urldefense.com proofpoint.com mimecast.com mimecastprotect.com cudasvc.com
 `)
 
-// isShared reports whether a host serves many customers. A name below a hosting service is one customer's, unless it is
+// IsShared reports whether a host serves many customers. A name below a hosting service is one customer's, unless it is
 // "www". domain is the host's registered domain.
-func isShared(known *sites.List, host, domain string) bool {
+func IsShared(known *sites.List, host, domain string) bool {
 	host = strings.TrimPrefix(host, "www.")
 	_, parent, _ := strings.Cut(host, ".")
 	_, ending, _ := strings.Cut(domain, ".") // googleapis.com is a public suffix

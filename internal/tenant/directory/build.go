@@ -92,7 +92,7 @@ func build(entries []*entry, named map[string]*entry, t Tenant) (all []mailboxes
 			case c.shared:
 				m.Role = c.role
 			case own < 0:
-				own, m.Role, m.Members = len(all), e.role, membersOf(e, named)
+				own, m.Role, m.Members, m.Group = len(all), e.role, membersOf(e, named), e.memberOf
 			case len(all[own].Addresses) < mailboxes.MaxFurther && !t.Reserved(address):
 				all[own].Addresses = append(all[own].Addresses, address)
 				continue

@@ -17,7 +17,7 @@ import (
 	"sluice/internal/tenant/mailboxes"
 )
 
-// Config has what a Follower needs. All fields are required.
+// Config has what a Follower needs. All fields but Groups are required.
 type Config struct {
 	// Sources yields each tenant that has a directory, with the Text of its Source.
 	Sources func() iter.Seq2[string, string]
@@ -25,6 +25,8 @@ type Config struct {
 	Source func(tenant string) string
 	// List returns a tenant's list, and the function for Tenant.Reserved.
 	List func(tenant string) (list mailboxes.List, reserved func(address string) bool)
+	// Groups returns the filters of a tenant's groups.
+	Groups func(tenant string) []GroupFilter
 	// Save stores a plan.
 	Save func(ctx context.Context, p *mailboxes.Plan) error
 	// Ready reports whether this pod has all records, and has put them in force.
@@ -53,7 +55,8 @@ type run struct {
 
 // An Outcome says how the last reading of a directory has ended. Pods send it to each other as JSON.
 type Outcome struct {
-	Source uint64    `json:"source"` // hash of the settings with which it was read
+	Source uint64    `json:"source"`           // hash of the settings with which it was read
+	Groups uint64    `json:"groups,omitempty"` // the same for the filters of groups
 	Time   time.Time `json:"time"`
 	Next   time.Time `json:"next"`
 	Since  time.Time `json:"since,omitzero"` // of the first in a row that did not succeed
@@ -91,6 +94,9 @@ var errNotReady = errors.New("this pod has not read the stored mailboxes yet")
 
 // NewFollower returns a Follower. It starts nothing.
 func NewFollower(c Config) *Follower {
+	if c.Groups == nil {
+		c.Groups = func(string) []GroupFilter { return nil }
+	}
 	f := &Follower{Config: c, outcomes: map[string]Outcome{}, unsent: map[string]Outcome{}, running: map[string]*run{}, dueSince: map[string]time.Time{}}
 	c.Pods.Handle(outcomesCall, f.answer)
 	return f
@@ -131,9 +137,9 @@ func (f *Follower) Run(ctx context.Context) {
 // findDue returns the tenants whose directories should be read, the working ones first. It forgets tenants
 // without a directory.
 func (f *Follower) findDue(now time.Time) (due []string) {
-	sources := map[string]uint64{}
+	sources, groups := map[string]uint64{}, map[string]uint64{}
 	for tenant, text := range f.Sources() {
-		sources[tenant] = xxh3.HashString(text)
+		sources[tenant], groups[tenant] = xxh3.HashString(text), sumOf(f.Groups(tenant))
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -144,7 +150,7 @@ func (f *Follower) findDue(now time.Time) (due []string) {
 	}
 	since := map[string]time.Time{}
 	for tenant, source := range sources {
-		if o := f.outcomes[tenant]; o.Source != source || !now.Before(o.Next) {
+		if o := f.outcomes[tenant]; o.Source != source || o.Groups != groups[tenant] || !now.Before(o.Next) {
 			due, since[tenant] = append(due, tenant), cmp.Or(f.dueSince[tenant], now)
 		}
 	}
@@ -207,7 +213,7 @@ func (f *Follower) Sync(ctx context.Context, tenant string, force bool) (Outcome
 // follow makes the reading of a tenant that is noted as running, and records its Outcome.
 func (f *Follower) follow(ctx context.Context, tenant string, force bool) Outcome {
 	text := f.Source(tenant)
-	o, pause := Outcome{Source: xxh3.HashString(text)}, retryEvery
+	o, pause := Outcome{Source: xxh3.HashString(text), Groups: sumOf(f.Groups(tenant))}, retryEvery
 	source, err := Parse(text)
 	if err == nil {
 		err, pause = f.readAndSave(ctx, source, tenant, force, &o), max(source.every(), leastEvery)
@@ -241,7 +247,9 @@ func (f *Follower) follow(ctx context.Context, tenant string, force bool) Outcom
 // readAndSave reads a directory, saves the difference, and fills in the numbers of o.
 func (f *Follower) readAndSave(ctx context.Context, source *Source, tenant string, force bool, o *Outcome) error {
 	list, reserved := f.List(tenant)
-	reading, err := source.Read(ctx, f.Dial, Tenant{list.Owns, reserved})
+	groups := f.Groups(tenant)
+	o.Groups = sumOf(groups)
+	reading, err := source.Read(ctx, f.Dial, Tenant{list.Owns, reserved, groups})
 	if err != nil {
 		return err
 	}

@@ -35,6 +35,8 @@ type Tenant struct {
 	Owns func(domain string) bool
 	// Reserved reports whether an address has rights beyond the tenant.
 	Reserved func(address string) bool
+	// Groups are in the tenant's order.
+	Groups []GroupFilter
 }
 
 // A Reading is what a directory has for a tenant.
@@ -51,6 +53,7 @@ type entry struct {
 	addresses []string // the tenant's, in canonical form
 	primary   bool     // the first of them has the prefix "SMTP:"
 	role      string
+	memberOf  string   // the name of a GroupFilter
 	members   []string // their names
 	group     bool
 	large     bool // a group whose members were not all sent or kept
@@ -93,6 +96,9 @@ func (s *Source) Read(ctx context.Context, dial Dialer, t Tenant) (*Reading, err
 	})
 	if err == nil {
 		err = c.readRoles(entries, filter)
+	}
+	if err == nil {
+		err = c.readMemberships(entries, filter, t.Groups)
 	}
 	var named map[string]*entry
 	if err == nil {

@@ -48,9 +48,10 @@ type State struct {
 	Listed bool
 	Of     string // the mailbox of a further address
 	Role   string
+	Group  string
 }
 
-func (e Entry) state() State { return State{e.listed, e.of, e.role} }
+func (e Entry) state() State { return State{e.listed, e.of, e.role, e.group} }
 
 // Counts returns how many addresses a Plan adds, changes and removes.
 func (p *Plan) Counts() (added, changed, removed int) {
@@ -159,7 +160,7 @@ func (l List) entries(all []Mailbox) (map[string]Entry, error) {
 	wanted := make(map[string]Entry, min(n, MaxAddresses))
 	var own []string
 	for _, m := range all {
-		e := Entry{listed: true, tenant: l.Tenant, role: m.Role}
+		e := Entry{listed: true, tenant: l.Tenant, role: m.Role, group: m.Group}
 		own = append(append(own[:0], m.Address), m.Addresses...)
 		if err := l.normalise(own); err != nil {
 			return nil, err
@@ -172,6 +173,8 @@ func (l List) entries(all []Mailbox) (map[string]Entry, error) {
 			return nil, err
 		case !slices.Contains(roles, m.Role):
 			return nil, invalid(own[0], "The role must be helpdesk, admin or empty.")
+		case m.Group != "" && !l.hasGroup(m.Group):
+			return nil, invalid(own[0], "The tenant has no group of this name.")
 		case len(m.Addresses) > MaxFurther:
 			return nil, invalid(own[0], fmt.Sprintf("A mailbox can have %d further addresses.", MaxFurther))
 		case len(members) > MaxMembers:
@@ -193,7 +196,7 @@ func (l List) entries(all []Mailbox) (map[string]Entry, error) {
 
 // Check returns the *Invalid that Edit and Replace have for a mailbox by itself, or nil.
 func (l List) Check(m Mailbox) error {
-	if len(m.Addresses)+len(m.Members)+len(m.Role) == 0 { // as nearly all are
+	if len(m.Addresses)+len(m.Members)+len(m.Role)+len(m.Group) == 0 { // as nearly all are
 		return l.normalise([]string{m.Address})
 	}
 	_, err := l.entries([]Mailbox{m})

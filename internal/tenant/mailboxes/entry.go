@@ -1,6 +1,7 @@
 package mailboxes
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -43,6 +44,7 @@ type Mailbox struct {
 	Addresses []string `json:"addresses"` // further ones
 	Role      string   `json:"role"`
 	Members   []string `json:"members,omitempty"` // of a group: they get its digest
+	Group     string   `json:"group,omitempty"`   // whose settings it has, see policy.Group
 	Source    string   `json:"source,omitempty"`  // "ldap" if the directory has it; ignored in input
 }
 
@@ -62,6 +64,7 @@ type Entry struct {
 	of      string // the mailbox of a further address; "": the address is a mailbox
 	role    string
 	members string // with tabs between
+	group   string
 }
 
 // entryFormat is the first field of a stored Entry. The others are tenant, of, role and the members,
@@ -82,7 +85,7 @@ func ParseEntry(value string) Entry {
 	if len(f) != 5 || f[0] != entryFormat {
 		return Entry{}
 	}
-	return Entry{true, f[1], f[2], higherRole(f[3], ""), f[4]}
+	return Entry{true, f[1], f[2], higherRole(f[3], ""), f[4], ""}
 }
 
 // Retag returns e for a tenant's new name, or the zero Entry if it is not of the old one.
@@ -117,6 +120,7 @@ func (p pair) in(tenant string) Entry {
 		return read
 	case read.isIn(tenant) && hand.of == "" && read.of == "":
 		hand.role = higherRole(hand.role, read.role)
+		hand.group = cmp.Or(hand.group, read.group)
 		if hand.members == "" {
 			hand.members = read.members
 		}

@@ -14,6 +14,8 @@ type List struct {
 	Tenant string // "": the domains without one
 	// Owns reports whether a domain is the tenant's. It is called with the Index locked.
 	Owns func(domain string) bool
+	// Groups are the names of the tenant's groups. Nil: any name is taken.
+	Groups []string
 }
 
 func (l List) owns(address string) bool { return l.Owns(policy.DomainOf(address)) }
@@ -50,7 +52,7 @@ func (l List) Has(address string) bool {
 
 // Page returns up to limit mailboxes in the order of their addresses, beginning with from, and the
 // address of the next one, or "". With search, it returns those that have this text in an address, or
-// as their role. The slice is never nil.
+// as their role or group. The slice is never nil.
 func (l List) Page(from, search string, limit int) (page []Mailbox, next string) {
 	x, page := l.Index, []Mailbox{}
 	search = strings.ToLower(search)
@@ -62,7 +64,7 @@ func (l List) Page(from, search string, limit int) (page []Mailbox, next string)
 	defer x.mu.RUnlock()
 	l.each(from, func(address string) bool {
 		e := x.entry(l.Tenant, address)
-		if e.of != "" && l.owns(e.of) || !matches(address) && e.role != search && !slices.ContainsFunc(x.further[address], matches) || !l.owns(address) {
+		if e.of != "" && l.owns(e.of) || !matches(address) && e.role != search && e.group != search && !slices.ContainsFunc(x.further[address], matches) || !l.owns(address) {
 			return true
 		}
 		if len(page) == limit {
@@ -72,6 +74,9 @@ func (l List) Page(from, search string, limit int) (page []Mailbox, next string)
 		isGone := func(a string) bool { return !l.owns(a) } // with its domain
 		further, members := slices.DeleteFunc(x.furtherOf(l.Tenant, address), isGone), slices.DeleteFunc(e.memberList(), isGone)
 		m := Mailbox{Address: address, Addresses: further, Role: e.role, Members: members}
+		if l.hasGroup(e.group) { // else the page could not be sent back
+			m.Group = e.group
+		}
 		if x.addresses[address][Directory].isIn(l.Tenant) {
 			m.Source = "ldap"
 		}

@@ -14,7 +14,7 @@ import (
 )
 
 func newList() List {
-	return List{new(Index), "school", func(domain string) bool { return domain == "school.test" || domain == "annex.test" }}
+	return List{Index: new(Index), Tenant: "school", Owns: func(domain string) bool { return domain == "school.test" || domain == "annex.test" }}
 }
 
 // box returns the Mailbox of "ann a.smith admin". Addresses without a domain are at school.test.

@@ -57,7 +57,7 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 	for _, address := range missing {
 		var e Entry
 		if old := x.addresses[address][Directory]; doubted {
-			e = Entry{listed: true, tenant: l.Tenant}
+			e = Entry{listed: true, tenant: l.Tenant, group: old.group}
 			if !wanted[old.of].listed { // else its mailbox is known to have lost it
 				e.of = old.of
 			}
@@ -83,5 +83,8 @@ func withoutGain(e, old Entry) Entry {
 	before := old.memberList()
 	e.members = strings.Join(slices.DeleteFunc(e.memberList(), func(m string) bool { return !slices.Contains(before, m) }), "\t")
 	e.role = LowerRole(e.role, old.role)
+	if old.listed && e.of == "" { // such a reading changes no membership
+		e.group = old.group
+	}
 	return e
 }

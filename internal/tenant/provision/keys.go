@@ -23,7 +23,7 @@ type Key struct {
 // Keys are all such keys.
 var Keys = []Key{
 	{Name: "quarantine"}, {Name: "copies"}, {Name: "seal_to", TenantsOnly: true}, {Name: settings.Spool, TenantsOnly: true},
-	{Name: "outgoing"}, {Name: "may", TenantsOnly: true},
+	{Name: "outgoing"}, {Name: "may", TenantsOnly: true}, {Name: "groups", TenantsOnly: true},
 	{Name: "protected_names", Admins: true}, {Name: "greylist", Admins: true}, {Name: "sensitivity", Admins: true}, {Name: "contact", Admins: true},
 	{Name: "attachments"}, {Name: "rules"}, {Name: "user_rules"},
 	{Name: "ambiguity"}, {Name: "over_limit"}, {Name: "unscannable"}, {Name: "shadow"}, {Name: "soft"},

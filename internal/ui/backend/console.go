@@ -23,6 +23,7 @@ type Site[Tenant, DNSRecord any] interface {
 	TenantCounter[Tenant]
 	Provisioned
 	Directories
+	OwnPolicy
 	SignOn
 	Audited
 	Counts
@@ -84,6 +85,18 @@ type Directories interface {
 	SyncDirectory(ctx context.Context, tenant string, force bool) (directory.Outcome, error)
 	// LastReading returns the zero Outcome if none is known.
 	LastReading(tenant string) (o directory.Outcome, hasDirectory bool)
+}
+
+// OwnPolicy has what the policy in force says about groups, and about banned words and links.
+type OwnPolicy interface {
+	// GroupNames returns those of a tenant, in their order. The slice is never nil.
+	GroupNames(tenant string) []string
+	// LevelsOf is that of policy.Snapshot, or nil if no mailbox is in a group.
+	LevelsOf(owner string) []string
+	// FindBanned returns the word or link that a finding about a recipient stands for, or "".
+	FindBanned(to, rule, detail string) (entry string, isTopLevel bool)
+	// DoubtLink returns why banning a host may refuse much good mail of a tenant, or "".
+	DoubtLink(tenant, host string) string
 }
 
 // SignOn has single sign-on.

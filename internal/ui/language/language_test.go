@@ -108,7 +108,7 @@ func TestNoTextIsMissing(t *testing.T) {
 // A text is in use if the code has all its words. Code puts some texts together, so they are looked for in parts.
 func TestNoTextIsUnused(t *testing.T) {
 	var code strings.Builder
-	for _, source := range readAll(t, "console/*.go", "console/pages/*", "quarantine/*", "tracking/*.go", "settings/check.go") {
+	for _, source := range readAll(t, "console/*.go", "console/pages/*", "quarantine/*", "tracking/*.go", "settings/check.go", "internal/parse/banlist/*.go") {
 		code.WriteString(strings.ToLower(source))
 	}
 	joints := regexp.MustCompile(`\{\w+\}( messages| senders| people)?|: |[“”]`)

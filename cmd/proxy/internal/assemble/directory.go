@@ -8,6 +8,7 @@ import (
 	"sluice/internal/parse/pemfile"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/mailboxes"
+	"sluice/policy"
 )
 
 // Directories has what the configuration file says about lists of mailboxes, by tenant.
@@ -20,8 +21,26 @@ type Directories struct {
 func (l *Loaded) checkDirectories() {
 	l.Directories = Directories{map[string]bool{}, map[string]string{}}
 	l.addDirectory("", &l.Directory, "ldap")
+	l.checkGroupFilters(l.Settings.Groups, "")
 	for i := range l.Tenants {
+		if len(l.Tenants[i].Groups) > 0 && l.Policy != nil {
+			l.checkGroupFilters(l.Settings.Tenants[i].Groups, fmt.Sprintf("tenants[%d].", i))
+		}
 		l.addDirectory(l.Tenants[i].Name, &l.Tenants[i].Directory, fmt.Sprintf("tenants[%d].ldap", i))
+	}
+}
+
+// checkGroupFilters checks the key ldap of the groups of a tenant, whose path ends with a dot, or of the top level.
+func (l *Loaded) checkGroupFilters(groups []policy.Group, path string) {
+	for i, g := range groups {
+		at := fmt.Sprintf("%sgroups[%d].ldap", path, i)
+		switch err := (directory.GroupFilter{Filter: g.LDAP}).Check(); {
+		case g.LDAP == "":
+		case err != nil:
+			l.Errorf(at, `"ldap": %v`, err)
+		case !l.HasLDAP(path + "ldap"):
+			l.Errorf(at, `"ldap" of a group needs a directory: set ldap.url and ldap.base beside "groups"`)
+		}
 	}
 }
 

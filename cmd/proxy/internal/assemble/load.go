@@ -76,6 +76,7 @@ func (l *Loaded) check() {
 		l.KnownSites = b.List()
 	}
 	l.checkACME()
+	l.checkBanned()
 	l.checkSocketNames()
 	l.checkCluster()
 	l.checkStores()

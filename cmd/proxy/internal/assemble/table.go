@@ -18,6 +18,7 @@ import (
 	"sluice/filter/literal"
 	"sluice/filter/reputation"
 	"sluice/internal/filter/abuse"
+	"sluice/internal/filter/banned"
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/filter/impersonation"
 	"sluice/internal/filter/leak"
@@ -25,6 +26,7 @@ import (
 	"sluice/internal/filter/sender"
 	"sluice/internal/outgoing/encryption"
 	"sluice/internal/vault/vaultmail"
+	"sluice/policy"
 	"sluice/reports"
 )
 
@@ -115,6 +117,13 @@ var table = []module{
 		name: "linklists", origins: incoming | outgoing, rules: linklist.Rules,
 		check: (*Loaded).checkLinkLists, build: (*builder).buildLinkLists,
 		text: "Lists of bad links under `link_lists`.",
+	},
+	{
+		name: "banned", origins: incoming, rules: banned.Rules,
+		build: always(func(b *builder) filter.Entry {
+			return filter.Entry{Module: banned.New(b.Policy.Scope(policy.Mailbox{}))}
+		}),
+		text: "Your own [words and links](../howto/banned.md) (`banned`).",
 	},
 	{
 		name: "protected", origins: incoming, rules: impersonation.Rules,

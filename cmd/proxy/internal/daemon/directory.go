@@ -18,6 +18,7 @@ func (p *Proxy) openDirectories(site.Config) (service, error) {
 	s, index := p.site, p.site.Book().MailboxIndex()
 	follower := directory.NewFollower(directory.Config{
 		Sources: s.DirectorySources, Source: s.DirectorySource, Dial: directory.DialBy(p.dns.LookupServer), Pods: p.pod, Log: p.log,
+		Groups: func(tenant string) []directory.GroupFilter { return site.GroupFilters(s.Policy(), tenant) },
 		List: func(tenant string) (mailboxes.List, func(string) bool) {
 			s.Refresh()
 			owns := func(domain string) bool { name, ok := s.TenantOf(domain); return ok && name == tenant }

@@ -14,6 +14,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/config"
+	"sluice/internal/parse/banlist"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -92,7 +93,7 @@ func TestExportRoundTrip(t *testing.T) {
 	file := twoTenants + `quarantine: sender
 aliases: {Old@school.test: ann@school.test}
 domain_settings:
-  BÜCHER.test: {thresholds: {reject: 10}, block: [a.test, "file:` + secret + `"], allow: [{sender: b.test, rules: [headers.no_date]}]}
+  BÜCHER.test: {thresholds: {reject: 10}, banned: {words: [old word]}, block: [a.test, "file:` + secret + `"], allow: [{sender: b.test, rules: [headers.no_date]}]}
   .sub.test: {thresholds: {reject: 20}, contact: "https://sub.test/help", block: ["${file:` + secret + `}"]}
 `
 	p := newTestProgram(t, goodConfig(t, file))
@@ -107,6 +108,8 @@ domain_settings:
 		{Owner: "school.test", Kind: settings.Alias, Name: `"a: b #${file:x}"@school.test`, Value: "ann@school.test"},
 		{Owner: "bücher.test", Kind: settings.Allow, Name: "a.test", Value: "yes"},
 		{Owner: "bücher.test", Kind: settings.Block, Name: `"file:x ${file:x}"@c.test`, Value: "yes"},
+		{Owner: "bücher.test", Kind: banlist.Setting, Name: "word:file:" + secret, Value: "yes"},
+		{Owner: "bücher.test", Kind: banlist.Setting, Name: "link:evil.test", Value: "yes"},
 		{Owner: "a.sub.test", Kind: settings.Threshold, Name: "tag", Value: "3"},
 		{Owner: "ann@school.test", Kind: settings.Sensitivity, Value: "strict"},
 		{Owner: "ann@school.test", Kind: settings.Digest, Value: `{"at":["07:00"],"to":"\"${file:x}\"@school.test"}`},
@@ -159,6 +162,9 @@ domain_settings:
 		out := fmt.Sprint(string(values), in.Personal(to, policy.Mailbox{}, netip.Addr{}), in.Contact(nil, in.Scope(to)), s.Addresses(owner), s.Mailbox("old@school.test"), tenant.Admins, tenant.Helpdesk)
 		for _, sender := range []string{"x@a.test", "x@spam.test", `"file:x ${file:x}"@c.test`} {
 			out += fmt.Sprint(" ", s.Listed(owner, sender, netip.Addr{}))
+		}
+		for _, l := range in.Scope(to).Banned() {
+			out += fmt.Sprintf(" %q", l.Entries)
 		}
 		return out
 	}

@@ -7,6 +7,7 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
+	"sluice/internal/parse/banlist"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -31,6 +32,7 @@ type scanOutcome struct {
 	atRCPT      bool // the recipient is refused
 	Findings    []policy.Finding
 	effects     []policy.Effect // of the findings
+	banned      []*banlist.List // of the class
 	thresholds  [3]float64      // tag, quarantine, reject
 }
 
@@ -138,7 +140,7 @@ func (s *Scanner) Visit(ctx context.Context) *filter.Visit {
 func (s *Scanner) decide(class *scanClass, stage policy.Stage, from policy.Origin, findings []policy.Finding, content []byte) scanOutcome {
 	c := policy.Case{
 		Stage: stage, Route: class.route, Scope: class.scope, Domain: class.domain,
-		Sender: mailboxOf(s.From), Peer: s.Session.Peer.Addr(), Helo: s.Session.Helo,
+		Sender: mailboxOf(s.From), Peer: s.Session.Peer.Addr(), Helo: s.Session.Helo, TLS: s.Session.TLS != "",
 		Size: int64(len(content)), Findings: findings, Author: from.Author, Coauthors: from.Coauthors,
 	}
 	var first policy.Mailbox // all of the class have one Scope, and so one sensitivity
@@ -152,7 +154,7 @@ func (s *Scanner) decide(class *scanClass, stage policy.Stage, from policy.Origi
 			c.Recipients = append(c.Recipients, mailboxOf(to))
 		}
 	}
-	o := scanOutcome{class: class, disposition: s.Policy.Decide(&c)}
+	o := scanOutcome{class: class, disposition: s.Policy.Decide(&c), banned: cmp.Or(class.scope, s.Policy.Scope(policy.Mailbox{})).Banned()}
 	o.Findings = slices.Concat(c.Findings, c.Added)
 	for i := range o.Findings {
 		o.effects = append(o.effects, s.Policy.Effect(&c, &o.Findings[i]))

@@ -11,6 +11,7 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
+	"sluice/internal/parse/banlist"
 	"sluice/policy"
 	"sluice/stream/mime"
 	"sluice/stream/wire"
@@ -116,6 +117,9 @@ func (r *Result) printFindings(out io.Writer, explain bool) {
 		i++
 		if text := r.explanation(rule); explain && !told[rule] && text != "" {
 			fmt.Fprintf(out, "    %s\n", text)
+		}
+		if entry, _ := banlist.FindEntry(r.banned, rule, r.Findings[i-1].Detail); explain && entry != "" {
+			fmt.Fprintf(out, "    The entry is: %s\n", onScreen(entry))
 		}
 		told[rule] = true
 	}

@@ -13,6 +13,8 @@ import (
 
 	"sluice/config"
 	"sluice/console"
+	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
@@ -44,6 +46,7 @@ type exporter struct {
 // exports has for each kind of change how it gets into the file. Nil: it is no setting.
 var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Allow: (*exporter).addEntries, settings.Block: (*exporter).addEntries,
+	banlist.Setting:    (*exporter).addBanned,
 	settings.Threshold: (*exporter).addThresholds, settings.Digest: (*exporter).addDigest,
 	settings.SubjectMark: (*exporter).addText, settings.Sensitivity: (*exporter).addText,
 	settings.Alias: (*exporter).addAliases, settings.Servers: (*exporter).addServers,
@@ -100,7 +103,9 @@ func (s *Site) Export(tenant string, at func(owner string) console.Values) (stri
 	depth := func(owner string) int { return len(policy.Levels(owner, "any")) } // as policy lays them
 	for _, owner := range slices.SortedFunc(maps.Keys(changed), func(a, b string) int { return cmp.Or(depth(a)-depth(b), cmp.Compare(a, b)) }) {
 		name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
-		if !isTenant {
+		if of, _, isGroup := group.ParseOwner(owner); isGroup {
+			name = of
+		} else if !isTenant {
 			name = s.Policy().TenantOf(policy.DomainOf(owner))
 		}
 		if tenant == "" || name == tenant {
@@ -141,16 +146,20 @@ func sectionOf(all map[string]section, tenant string) section {
 
 // addOwner adds an owner's changes, at the place where the file has his settings.
 func (e *exporter) addOwner(l *exportedLevel, records map[string][]settings.Record) {
-	group := "domain_settings"
+	if _, name, isGroup := group.ParseOwner(l.owner); isGroup {
+		e.addGroup(l, name, records)
+		return
+	}
+	key := "domain_settings"
 	if strings.Contains(l.owner, "@") {
-		group = "mailboxes"
+		key = "mailboxes"
 	}
 	_, at := e.FilePolicy().Own(l.owner)
 	isTenant := strings.HasPrefix(l.owner, policy.TenantOwner)
 	if isTenant {
 		l.file = sectionOf(e.file, l.tenant)
 	} else if at.Key != "" {
-		l.file = sectionOf(e.file, at.Tenant).below(group).below(at.Key)
+		l.file = sectionOf(e.file, at.Tenant).below(key).below(at.Key)
 	}
 	for _, kind := range slices.Sorted(maps.Keys(records)) {
 		exports[kind](e, l, records[kind])
@@ -160,9 +169,9 @@ func (e *exporter) addOwner(l *exportedLevel, records map[string][]settings.Reco
 	case isTenant:
 		maps.Copy(sectionOf(e.out, l.tenant), l.changed)
 	case at.Key != "" && !policy.IsPattern(at.Key):
-		maps.Copy(sectionOf(e.out, at.Tenant).below(group).below(at.Key), l.changed)
+		maps.Copy(sectionOf(e.out, at.Tenant).below(key).below(at.Key), l.changed)
 	default: // a new entry; a pattern will no longer count for the domain, so it gets a copy
-		to := sectionOf(e.out, l.tenant).below(group).below(l.owner)
+		to := sectionOf(e.out, l.tenant).below(key).below(l.owner)
 		maps.Copy(to, l.file)
 		maps.Copy(to, l.changed)
 	}

@@ -35,7 +35,7 @@ func (s *Site) fileLook(owner string) (code string, b console.Brand) {
 
 // look returns the language and the brand in force for an owner.
 func (s *Site) look(owner string) (code string, b console.Brand) {
-	for _, level := range policy.Levels(owner, s.Policy().TenantOf(policy.DomainOf(owner))) {
+	for _, level := range s.LevelsOf(owner) {
 		fileCode, fileBrand := s.fileLook(level)
 		setCode, setBrand := console.ChangedLook(s.book, level)
 		code, b = cmp.Or(setCode, fileCode, code), setBrand.Over(fileBrand).Over(b)

@@ -73,6 +73,9 @@ func (f providedFile) CheckKey(name string, value []byte) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if name == "groups" {
+		return warnings, checkGroupFilters(value)
+	}
 	if name == "seal_to" {
 		if err := vault.CheckSealTo(provision.ReadSealTo(value)); err != nil {
 			return nil, &provision.Wrong{Field: name, Text: err.Error()}

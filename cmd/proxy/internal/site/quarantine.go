@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"sluice/filter/sites"
+	"sluice/internal/tenant/group"
 	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
 	"sluice/quarantine"
@@ -107,6 +108,9 @@ func (s *Site) Plans() (all []quarantine.Plan) {
 	for _, owner := range owners { // a pattern of the top level may set the times, and a tenant the zone
 		if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 			owners = append(owners, in.DomainsOf(name)...)
+			for _, g := range s.GroupNames(name) {
+				owners = append(owners, group.Owner(name, g))
+			}
 		}
 	}
 	slices.Sort(owners)

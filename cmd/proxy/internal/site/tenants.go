@@ -74,7 +74,7 @@ func (s *Site) tenantIndex() *tenantIndex {
 
 func newTenantIndex(l *assemble.Loaded) *tenantIndex {
 	x := &tenantIndex{conf: l, byName: make(map[string]int, len(l.Tenants)), byStaff: map[string][]string{}, matched: map[string][]string{}, spooling: map[string]bool{}}
-	x.top = config.Tenant{Level: l.Level, People: l.People, DomainSettings: l.DomainSettings, Mailboxes: l.Mailboxes, Aliases: l.Aliases}
+	x.top = config.Tenant{Level: l.Level, People: l.People, DomainSettings: l.DomainSettings, Groups: l.Groups, Mailboxes: l.Mailboxes, Aliases: l.Aliases}
 	x.addStaff(&x.top)
 	for i := range l.Tenants {
 		x.byName[l.Tenants[i].Name] = i

@@ -13,6 +13,7 @@ import (
 	"sluice/console"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/stats"
+	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
@@ -43,6 +44,13 @@ func (s *Site) written(owner string) (*config.Level, policy.Source) {
 		return nil, source
 	case isTenant:
 		return &t.Level, source
+	case group.IsOwner(owner):
+		for i := range t.Groups {
+			if t.Groups[i].Name == source.Key {
+				return &t.Groups[i].Level, source
+			}
+		}
+		return nil, source
 	case strings.Contains(owner, "@"):
 		return new(t.Mailboxes[source.Key]), source
 	default:
@@ -54,12 +62,13 @@ func (s *Site) written(owner string) (*config.Level, policy.Source) {
 func (s *Site) File(owner string) console.Values {
 	file := s.FilePolicy()
 	v := console.Values{Aliases: map[string]string{}}
-	if !strings.ContainsAny(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) {
+	if !strings.ContainsAny(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) && !group.IsOwner(owner) {
 		v.Servers = serversOf(file.Route(owner))
 	}
 	if own, _ := file.Own(owner); own != nil {
 		v.Thresholds, v.SubjectMark, v.Sensitivity = own.Thresholds, own.SubjectMark, string(own.Sensitivity)
 		v.Digest = (*settings.Digests)(own.Digest)
+		v.Banned = own.Banned
 	}
 	v.Language, v.Brand = s.fileLook(owner)
 	if c, _ := s.written(owner); c != nil { // policy keeps no text of lists
@@ -87,7 +96,7 @@ func (s *Site) InForce(owner string) console.Values {
 		Thresholds: now.Thresholds, SubjectMark: now.SubjectMark, Sensitivity: string(now.Sensitivity), Digest: new(digestsOf(now.Digest)),
 	}
 	v.Language, v.Brand = s.look(owner)
-	if !strings.HasPrefix(owner, policy.TenantOwner) {
+	if !strings.HasPrefix(owner, policy.TenantOwner) && !group.IsOwner(owner) {
 		v.Servers = serversOf(in.Route(policy.DomainOf(owner)))
 	}
 	return v

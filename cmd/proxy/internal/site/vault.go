@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/tenant/group"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -28,6 +29,9 @@ func (s *Site) KeepsCopies(owner string) bool {
 	candidates, terms := []iter.Seq[string]{slices.Values([]string{owner}), slices.Values(s.tenantIndex().copying)}, []string{"copies"}
 	if name != "" {
 		terms = nil
+		for _, g := range s.GroupNames(name) {
+			candidates = append(candidates, slices.Values([]string{group.Owner(name, g)}))
+		}
 		for _, domain := range in.DomainsOf(name) {
 			terms = append(terms, "copies "+domain)
 		}
@@ -38,7 +42,7 @@ func (s *Site) KeepsCopies(owner string) bool {
 	for _, owners := range candidates {
 		for other := range owners {
 			if on := setting(other); on != nil && *on {
-				if name == "" || other == owner || !strings.HasPrefix(other, policy.TenantOwner) && in.TenantOf(policy.DomainOf(other)) == name {
+				if of, _, _ := group.ParseOwner(other); name == "" || other == owner || of == name || !strings.HasPrefix(other, policy.TenantOwner) && in.TenantOf(policy.DomainOf(other)) == name {
 					return true
 				}
 			}

@@ -1,0 +1,230 @@
+package console
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"sluice/internal/parse/banlist"
+	"sluice/internal/parse/textfile"
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+// bannedRight is no word of May: admins have it with listsRight, and nobody below them. Only admins see the entries.
+const bannedRight right = "ban"
+
+// bannedOf returns the entries that people have set for an owner.
+func (c *Console) bannedOf(owner string) (all banlist.Entries) {
+	for _, name := range c.names(owner, banlist.Setting) {
+		if k, entry, ok := banlist.ParseRecordName(name); ok {
+			*all.Of(k) = append(*all.Of(k), entry)
+		}
+	}
+	return all
+}
+
+// addBanned completes the banned entries of a page of settings, or removes them if p may not see them.
+func (c *Console) addBanned(page *settingsPage, p *person) {
+	file := page.File.Banned
+	if page.File.Banned = (banlist.Entries{}); c.over(p, page.Owner) < admin {
+		return
+	}
+	set := c.bannedOf(page.Owner)
+	if len(file.Words)+len(file.Links)+len(set.Words)+len(set.Links) > 0 {
+		none := banlist.Entries{} // With returns lists that are not nil
+		page.File.Banned, page.Set.Banned, page.Now.Banned = file.With(none), set.With(none), file.With(set)
+		page.Warnings = c.doubtLinks(page.Owner, set.Links)
+	}
+}
+
+// maxDoubts is the largest number of warnings about links that one answer has: 20.
+const maxDoubts = 20
+
+// doubtLinks returns a warning for each host that good mail has links to: the host, ": " and a sentence.
+func (c *Console) doubtLinks(owner string, hosts []string) (all []string) {
+	tenant, _ := c.tenantOf(owner)
+	for _, host := range hosts {
+		if doubt := c.site.DoubtLink(tenant, host); doubt != "" && len(all) < maxDoubts {
+			all = append(all, host+": "+doubt)
+		}
+	}
+	return all
+}
+
+// changeBanned is setting.changes. A list that the JSON names replaces people's entries of that kind.
+func (c *Console) changeBanned(owner string, raw json.RawMessage) ([]settings.Change, error) {
+	var in map[string][]string
+	if err := read(banlist.Setting, raw, &in); err != nil {
+		return nil, err
+	}
+	wanted, before := map[string]string{}, c.bannedOf(owner)
+	for i, kind := range banlist.Kinds {
+		k := banlist.Kind(i)
+		texts, named := in[kind.Key]
+		if !named {
+			for _, entry := range *before.Of(k) {
+				wanted[k.RecordName(entry)] = "yes"
+			}
+		}
+		for j, text := range texts {
+			entry, err := kind.Normal(text)
+			if err != nil {
+				return nil, badInput(fmt.Sprintf("banned.%s[%d]", kind.Key, j), tracking.Sentence(err.Error()))
+			}
+			wanted[k.RecordName(entry)] = "yes"
+		}
+		delete(in, kind.Key)
+	}
+	if len(in) > 0 {
+		return nil, badInput("banned."+slices.Min(slices.Collect(maps.Keys(in))), noSetting)
+	}
+	return c.exactly(owner, banlist.Setting, wanted), nil
+}
+
+// bannedBoxes are the two boxes on the page Lists.
+type bannedBoxes struct {
+	Boxes     [len(banlist.Kinds)]bannedBox
+	MayChange bool
+}
+
+// A bannedBox has an owner's own entries of one kind, and what became of its form.
+type bannedBox struct {
+	Key   string // "words" or "links"
+	All   []entry
+	Typed string // refused
+	Wrong *failure
+
+	Saved          *note
+	Added, Removed string // one on each line, for Undo
+	Doubts         [][]string
+}
+
+// openEntries is the largest number of entries that a box shows before it is opened: 20.
+const openEntries = 20
+
+// IsLong reports whether the entries are folded away.
+func (b bannedBox) IsLong() bool { return len(b.All) > openEntries }
+
+// bannedBoxesOf returns the boxes of an owner, or nil if p may not see them.
+func (c *Console) bannedBoxesOf(p *person, owner string, file banlist.Entries) *bannedBoxes {
+	if c.over(p, owner) < admin {
+		return nil
+	}
+	b, seen := &bannedBoxes{MayChange: c.maySet(p, owner, banlist.Setting)}, map[string]bool{}
+	for _, e := range c.entries(owner, banlist.Setting, nil) {
+		if k, text, ok := banlist.ParseRecordName(e.Entry); ok {
+			seen[e.Entry], e.Entry = true, text
+			b.Boxes[k].All = append(b.Boxes[k].All, e)
+		}
+	}
+	for i, kind := range banlist.Kinds {
+		k, box := banlist.Kind(i), &b.Boxes[i]
+		box.Key = kind.Key
+		for _, text := range *file.Of(k) {
+			if !seen[k.RecordName(text)] {
+				box.All = append(box.All, entry{Entry: text})
+			}
+		}
+	}
+	return b
+}
+
+// changeBannedBox takes a form of a box. Its fields add and remove have an entry on each line.
+func (c *Console) changeBannedBox(q *call, owner string) (any, error) {
+	k := banlist.Word
+	if q.form("banned") == banlist.Kinds[banlist.Link].Key {
+		k = banlist.Link
+	}
+	if !c.maySet(q.who, owner, banlist.Setting) {
+		return nil, errForbidden
+	}
+	add, remove, err := c.readBannedBox(q, owner, k)
+	if err == nil {
+		var changes []settings.Change
+		for value, entries := range map[string][]string{"yes": add, "": remove} {
+			for _, entry := range entries {
+				changes = append(changes, settings.Change{Owner: owner, Kind: banlist.Setting, Name: k.RecordName(entry), Value: value})
+			}
+		}
+		err = c.save(q, changes)
+	}
+	wrong, mendable := errors.AsType[*failure](err)
+	page := c.listsOf(q.who, owner)
+	if err != nil && !mendable || page.Banned == nil {
+		return nil, cmp.Or(err, error(errForbidden))
+	}
+	box := &page.Banned.Boxes[k]
+	if mendable {
+		box.Wrong, box.Typed = wrong, q.PostForm.Get("add")
+		return page, err
+	}
+	box.Saved, box.Added, box.Removed = c.saved(q, note{Head: "Saved"}), strings.Join(add, "\n"), strings.Join(remove, "\n")
+	if k == banlist.Link {
+		for _, doubt := range c.doubtLinks(owner, add) {
+			box.Doubts = append(box.Doubts, strings.SplitN(doubt, ": ", 2))
+		}
+	}
+	return page, nil
+}
+
+// readBannedBox returns the entries of a form that make a difference, so that Undo takes back no others.
+func (c *Console) readBannedBox(q *call, owner string, k banlist.Kind) (add, remove []string, err error) {
+	before, has := c.bannedOf(owner), map[string]bool{}
+	for _, entry := range *before.Of(k) {
+		has[entry] = true
+	}
+	for _, line := range textfile.Lines(q.PostForm.Get("remove")) {
+		if line = strings.TrimSpace(line); has[line] {
+			remove = append(remove, line)
+		}
+	}
+	for _, line := range textfile.Lines(textfile.Unify(q.PostForm.Get("add"))) {
+		if textfile.Clean(line) == "" {
+			continue
+		}
+		entry, err := banlist.Kinds[k].Normal(line)
+		if err != nil {
+			return nil, nil, badInput(plain(line), tracking.Sentence(err.Error()))
+		}
+		if !has[entry] {
+			add, has[entry] = append(add, entry), true
+		}
+	}
+	return add, remove, nil
+}
+
+// findBanned returns the word or link that a finding is about, if p is an admin of a level that has it.
+func (c *Console) findBanned(p *person, o *tracking.Outcome, f tracking.Finding) string {
+	if f.Module != banlist.Setting {
+		return ""
+	}
+	for _, to := range o.To {
+		entry, isTopLevel := c.site.FindBanned(to.Address, f.Rule, f.Detail)
+		if entry != "" && c.over(p, to.Address) >= admin && (!isTopLevel || c.over(p, policy.Everybody) >= admin) {
+			return entry
+		}
+	}
+	return ""
+}
+
+// nameOfBanned returns the name of a change of the kind banned as p may see it.
+func (c *Console) nameOfBanned(p *person, r settings.Record) string {
+	if k, entry, ok := banlist.ParseRecordName(r.Name); ok && r.Kind == banlist.Setting && c.over(p, r.Owner) < admin {
+		return k.RecordName(banlist.Tag(entry))
+	}
+	return r.Name
+}
+
+// Banned returns the word or link that a change is about, or "". Pages show it apart, so that it is not translated.
+func (c change) Banned() string {
+	if _, entry, ok := banlist.ParseRecordName(c.Name); ok && c.Kind == banlist.Setting {
+		return entry
+	}
+	return ""
+}

@@ -1,0 +1,225 @@
+package leak
+
+import (
+	"sync"
+	"unicode/utf8"
+
+	"sluice/filter"
+	"sluice/internal/filter/visible"
+	"sluice/internal/mail/lookalike"
+	"sluice/stream/mime"
+)
+
+// A WordList has phrases for a WordScanner. It never changes.
+type WordList struct {
+	root *phrases
+	// firsts has a bit for the first token of each phrase. Most tokens of a text then need no look-up.
+	firsts [1 << 16 / 64]uint64
+}
+
+// NewWordList returns the list of these phrases.
+func NewWordList(entries []string) *WordList {
+	l := &WordList{}
+	l.root = &phrases{list: l}
+	for i, phrase := range entries {
+		if end := l.root.add(phrase, &WordScanner{}); !end.ends {
+			end.ends, end.entry = true, i
+		}
+	}
+	for token := range l.root.next {
+		h := hashToken([]byte(token))
+		l.firsts[h/64] |= 1 << (h % 64)
+	}
+	return l
+}
+
+// mayBegin reports whether a phrase may begin with a token that has this hash.
+func (l *WordList) mayBegin(h uint16) bool { return l.firsts[h/64]&(1<<(h%64)) != 0 }
+
+// hashToken reads only the ends and the middle of a token, which is not empty. The case of ASCII does not count.
+func hashToken(t []byte) uint16 {
+	n := len(t)
+	x := uint64(t[0]) | uint64(t[n/4])<<8 | uint64(t[n/2])<<16 | uint64(t[n-1-n/4])<<24 | uint64(t[n-1])<<32 | uint64(n)<<40
+	return uint16((x | 0x2020202020) * 0x9e3779b97f4a7c15 >> 48)
+}
+
+// A WordScanner is a filter.Scanner that finds phrases in an incoming message. It reads what the module reads in
+// outgoing mail. Its senders hide words on purpose, so letters that look the same are equal, accents do not count, and
+// pages are read a second time without their hidden text.
+type WordScanner struct {
+	scanner
+	lists []*WordList
+	found func(l *WordList, entry int, p *filter.Part)
+	part  *filter.Part // that is being read
+	pages map[*filter.Part]*text
+}
+
+// NewWordScanner returns a scanner that calls found for each match, with the index of the phrase in its list.
+func NewWordScanner(ch *filter.Channel, lists []*WordList, found func(l *WordList, entry int, p *filter.Part)) *WordScanner {
+	s := &WordScanner{lists: lists, found: found}
+	s.incoming, s.missing[word] = s, 1
+	visible.Text.Subscribe(ch, s.readVisible)
+	return s
+}
+
+// Field implements filter.FieldScanner.
+func (s *WordScanner) Field(p *filter.Part, f mime.Field) {
+	s.part = p
+	s.scanner.Field(p, f)
+}
+
+// PartData implements filter.PartScanner.
+func (s *WordScanner) PartData(p *filter.Part, b []byte) {
+	s.part = p
+	s.scanner.PartData(p, b)
+}
+
+// ClosePart implements filter.PartScanner.
+func (s *WordScanner) ClosePart(p *filter.Part) {
+	s.part = p
+	s.scanner.ClosePart(p)
+}
+
+func (s *WordScanner) readVisible(piece visible.Piece) {
+	t := s.pages[piece.Part]
+	if t == nil {
+		if s.pages == nil {
+			s.pages = map[*filter.Part]*text{}
+		}
+		t = &text{search: &s.search, words: words{onlyHidden: true}}
+		s.pages[piece.Part] = t
+	}
+	s.part = piece.Part
+	if t.write(piece.Text); piece.Last {
+		t.end()
+		delete(s.pages, piece.Part)
+	}
+}
+
+// match takes the next token of a text.
+func (s *WordScanner) match(w *words, token []byte) {
+	w.count++
+	h := hashToken(token)
+	for _, l := range s.lists {
+		if l.mayBegin(h) {
+			w.begun = append(w.begun, l.root)
+		}
+	}
+	all := w.begun
+	w.begun = all[:0]
+	for _, p := range all {
+		if p = p.next[string(token)]; p == nil {
+			continue
+		}
+		if w.begun = append(w.begun, p); p.ends && (!w.onlyHidden || w.lastHidden > w.count-p.depth) {
+			s.found(p.list, p.entry, s.part)
+		}
+	}
+}
+
+// skip returns the length of the ASCII at the beginning of b in which no phrase begins. That is nearly all text, so it
+// is not copied.
+func (s *WordScanner) skip(w *words, b []byte) int {
+	for i := 0; i < len(b); {
+		c, end := b[i], i+1
+		switch {
+		case small[c] != 0:
+			for end < len(b) && small[b[end]] != 0 {
+				end++
+			}
+			if end == len(b) || b[end] >= utf8.RuneSelf || b[end] == visible.Hidden { // the word may go on
+				return i
+			}
+		case c >= utf8.RuneSelf || c == visible.Hidden:
+			return i
+		case c <= ' ':
+			i++
+			continue
+		}
+		h := hashToken(b[i:end])
+		for _, l := range s.lists {
+			if l.mayBegin(h) {
+				return i
+			}
+		}
+		i, w.count = end, w.count+1
+	}
+	return len(b)
+}
+
+// small has the small form of each letter and digit of ASCII, and 0 for all other octets.
+var small = func() (all [256]byte) {
+	for c := range byte(utf8.RuneSelf) {
+		if isLetter(c|0x20) || isDigit(c) {
+			all[c] = c | 0x20
+		}
+	}
+	return all
+}()
+
+// writeWords is write for a text in which no numbers are looked for.
+func (t *text) writeWords(b []byte) {
+	w := &t.words
+	for i := 0; i < len(b); {
+		if len(w.token)+len(w.begun) == 0 && w.growing == nil {
+			i += t.incoming.skip(w, b[i:])
+		}
+		token := w.token
+		for ; i < len(b) && small[b[i]] != 0; i++ {
+			if len(token) < maxToken {
+				token = append(token, small[b[i]])
+			}
+		}
+		if w.token = token; i == len(b) {
+			return
+		}
+		r, n := rune(b[i]), 1
+		switch {
+		case r == ' ':
+			w.endToken(t.search)
+		case r >= utf8.RuneSelf:
+			r, n = utf8.DecodeRune(b[i:])
+			t.addOther(r, b[i:i+n])
+		case r == visible.Hidden && w.onlyHidden:
+			w.lastHidden = w.count + 1
+		default:
+			w.separate(t.search, r)
+		}
+		i += n
+	}
+}
+
+// addFolded takes a small letter beyond ASCII, or a mark. Only accents are dropped: in other scripts, marks are vowels.
+func (t *text) addFolded(r rune) {
+	if '\u0300' <= r && r <= '\u036f' {
+		return
+	}
+	if alike := foldLetter(r); alike != 0 {
+		r = rune(alike)
+	}
+	t.words.extend(r)
+}
+
+// foldLetter returns the letter of ASCII that r looks like, or 0.
+func foldLetter(r rune) byte {
+	if known := commonLetters(); int(r) < len(known) {
+		return known[r]
+	}
+	return spellLetter(r)
+}
+
+func spellLetter(r rune) byte {
+	if spelt := lookalike.Spell(r); len(spelt) == 1 {
+		return small[spelt[0]]
+	}
+	return 0
+}
+
+// commonLetters has spellLetter for the alphabets of Europe, western Asia and India, as that is slow.
+var commonLetters = sync.OnceValue(func() *[0xE00]byte {
+	var all [0xE00]byte
+	for r := range all {
+		all[r] = spellLetter(rune(r))
+	}
+	return &all
+})

@@ -1,0 +1,18 @@
+// Package visible has the topic on which package links tells what is left of a page without the text that its
+// styles hide. filter.Shown includes that text, and fingerprints depend on it.
+package visible
+
+import "sluice/filter"
+
+// Hidden stands in a Piece where text was left out.
+const Hidden = '\x1e'
+
+// Text has the text of each HTML part, in order.
+var Text = filter.NewTopic[Piece]()
+
+// A Piece is some text of a part: UTF-8, with a line feed for each tag that separates words.
+type Piece struct {
+	Part *filter.Part
+	Text []byte
+	Last bool
+}

@@ -1,0 +1,44 @@
+package settings
+
+import (
+	"sluice/internal/parse/banlist"
+	"sluice/policy"
+)
+
+// bannedNumber is that of the kind banlist.Setting. Anybody can be the owner. Name is "word:" or "link:" and the
+// entry, Value is "yes".
+const bannedNumber = 50
+
+func checkBanned(_, name, value string) (string, string, error) {
+	k, entry, ok := banlist.ParseRecordName(name)
+	if !ok {
+		return "", "", invalid("name", `must begin with "word:" or "link:"`)
+	}
+	normal, err := banlist.Kinds[k].Normal(entry)
+	switch {
+	case err != nil && value == "": // its host may have become a public suffix since
+		return name, "", nil
+	case err != nil:
+		return "", "", invalid("name", err.Error())
+	}
+	return k.RecordName(normal), value, checkYes(value)
+}
+
+// addBanned adds people's entries to those of the file.
+func addBanned(level *policy.Level, records []record) {
+	var more banlist.Entries
+	for _, r := range records {
+		if k, entry, ok := banlist.ParseRecordName(string(r.name)); ok {
+			*more.Of(k) = append(*more.Of(k), entry)
+		}
+	}
+	level.Banned = level.Banned.With(more)
+}
+
+// hideWord returns the name of a change for the log, which never has a banned phrase.
+func hideWord(c Change) string {
+	if k, entry, ok := banlist.ParseRecordName(c.Name); ok && k == banlist.Word && c.Kind == banlist.Setting {
+		return k.RecordName(banlist.Tag(entry))
+	}
+	return c.Name
+}
