@@ -471,7 +471,7 @@ type Timeouts struct {
 	ServerLate      time.Duration `key:"server_late" default:"15m" min:"1ms" doc:"Further wait for the reply to the end of data, after the sender was told to try again."`
 	ServerReset     time.Duration `key:"server_reset" default:"20s" min:"1ms" doc:"A server's reply to RSET."`
 	PoolIdle        time.Duration `key:"pool_idle" default:"30s" min:"1ms" doc:"How long an unused server session is kept."`
-	PoolAge         time.Duration `key:"pool_age" default:"4m" min:"1ms" doc:"Age up to which a server session is used again."`
+	PoolAge         time.Duration `key:"pool_age" default:"10m" min:"1ms" doc:"Age up to which a server session is used again."`
 	PoolSlot        time.Duration `key:"pool_slot" default:"10s" min:"1ms" doc:"Wait for a free connection to a server."`
 }
 

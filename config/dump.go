@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"crypto/ed25519"
 	"fmt"
 	"reflect"
@@ -31,8 +30,6 @@ type printer struct {
 	// If all is set, most lines of each tenant and route are those of keys that it does not set.
 	// unset has these by the index of the field, or nil where they are not known yet. It may be nil.
 	unset map[reflect.Type][]*string
-	// instead has texts that are printed in the place of others, by path and text.
-	instead map[[2]string]string
 }
 
 // keys returns a line for each field of v, and the lines below it.
@@ -112,7 +109,7 @@ func (p printer) value(v reflect.Value, path string) string {
 		return "\n" + indented(out.String())
 	}
 	if text := p.scalarText(v, path); text != `""` || v.Kind() == reflect.Pointer {
-		return " " + cmp.Or(p.instead[[2]string{path, text}], text)
+		return " " + text
 	}
 	return ""
 }

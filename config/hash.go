@@ -94,7 +94,7 @@ func (l *File) namesOnePod(path string) bool {
 
 // hashPrinter returns the printer of a hash's input.
 func (l *File) hashPrinter(leftOut func(path string) bool) printer {
-	p := printer{File: l, all: true, unset: map[reflect.Type][]*string{}, instead: earlierDefaults}
+	p := printer{File: l, all: true, unset: map[reflect.Type][]*string{}}
 	p.omit = func(section reflect.Value, f field, path string) bool {
 		return leftOut(path) || !f.hashed && (!l.isSet(path) || hasDefault(section, f))
 	}
@@ -110,9 +110,6 @@ func hasDefault(section reflect.Value, f field) bool {
 	value, unset := section.FieldByIndex(f.Index), fresh.FieldByIndex(f.Index)
 	return reflect.DeepEqual(value.Interface(), unset.Interface()) || value.Kind() == reflect.Slice && value.Len()+unset.Len() == 0
 }
-
-// earlierDefaults has what counts in the place of a default that has changed, by path and present default.
-var earlierDefaults = map[[2]string]string{{"timeouts.pool_age", "4m"}: "10m"}
 
 // hashedDefaults has the keys that count even with their defaults, by the name of their struct. Never add
 // one: with the default of a new key, an unchanged file would get another hash than older pods give it.

@@ -36,7 +36,7 @@ type Timeouts struct {
 	Late       time.Duration // reading on for a late reply; 15 min
 	Reset      time.Duration // RSET, and replies that follow a refusal; 20 s
 	PoolIdle   time.Duration // a kept session unused; 30 s
-	PoolAge    time.Duration // a kept session's life; 4 min, as Exchange Edge cuts it after 5
+	PoolAge    time.Duration // a kept session's life; 10 min
 	PoolSlot   time.Duration // waiting for a free connection; 10 s
 }
 
@@ -48,7 +48,7 @@ var Defaults = Settings{
 		Greeting: 30 * time.Second, Recipient: 240 * time.Second,
 		Data: 100 * time.Second, Write: 150 * time.Second,
 		Commit: 585 * time.Second, Late: 15 * time.Minute, Reset: 20 * time.Second,
-		PoolIdle: 30 * time.Second, PoolAge: 4 * time.Minute, PoolSlot: 10 * time.Second,
+		PoolIdle: 30 * time.Second, PoolAge: 10 * time.Minute, PoolSlot: 10 * time.Second,
 	},
 }
 
