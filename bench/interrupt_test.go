@@ -22,13 +22,13 @@ import (
 // markVariable names a file that a stand-in creates when it is in use. It also marks all processes of one case.
 const markVariable = "BENCH_TEST_MARK"
 
-// TestMain lets the test binary act as bench, and as a Sluice that stops answering.
+// TestMain lets the test binary act as bench, and as a Sluice or a git that stops answering.
 func TestMain(m *testing.M) {
 	mark := os.Getenv(markVariable)
 	switch {
 	case mark == "":
 		os.Exit(m.Run())
-	case filepath.Base(os.Args[0]) == "sluice":
+	case filepath.Base(os.Args[0]) == "sluice", filepath.Base(os.Args[0]) == "git":
 		standIn(mark)
 	default:
 		interruptGrace = time.Hour // each command must return by itself
@@ -102,6 +102,7 @@ func interruptCommands(t *testing.T, chosen func(name string) bool) {
 		"fingerprint": "--spam MAIL/spam --ham MAIL/good", "detect": "--folder MAIL --peers none", "weights": "--spam MAIL/spam --ham MAIL/good",
 		"shapes": "--size 100k", "antivirus": "--sizes 50k", "allocs": "", "ledger": "--scenarios kill --kills 100000",
 		"pods": "--checks kill --pods 2", "load": "--to ADDRESS", "sink": "--listen ADDRESS",
+		"slow": "--rate 2 --length 1h", "collect": "--only osst --from MAIL --folder MAIL/collected",
 	}
 	for i, c := range commands() {
 		flags, ok := cases[c.name]
@@ -141,6 +142,11 @@ func interruptCommands(t *testing.T, chosen func(name string) bool) {
 					}
 					return err == nil
 				}
+			case "collect": // its git never ends
+				if err := os.Symlink(self, filepath.Join(dir, "git")); err != nil {
+					t.Fatal(err)
+				}
+				t.Setenv("PATH", dir)
 			default:
 				if err := os.Symlink(self, filepath.Join(dir, "sluice")); err != nil {
 					t.Fatal(err)
