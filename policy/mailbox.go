@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"sluice/internal/mail/lowercase"
 )
 
 // A Mailbox is an address as policy compares it. The zero Mailbox is the null sender, "<>". fmt,
@@ -106,17 +108,13 @@ var needsQuotes = func() (set [256]bool) {
 	return set
 }()
 
-// appendFolded appends s in lower case. It keeps U+0130 and U+212A, whose lower case is i and k: with
-// them, one account could pass for another.
+// appendFolded appends s in lower case.
 func appendFolded(b []byte, s string) []byte {
 	if isASCII(s) {
 		return appendLower(b, s)
 	}
 	for _, r := range s {
-		if lower := unicode.ToLower(r); r < utf8.RuneSelf || lower >= utf8.RuneSelf {
-			r = lower
-		}
-		b = utf8.AppendRune(b, r)
+		b = utf8.AppendRune(b, lowercase.Rune(r))
 	}
 	return b
 }

@@ -14,7 +14,7 @@ import (
 
 	"filippo.io/age"
 
-	"sluice/internal/mail/mailaddr"
+	"sluice/internal/mail/lowercase"
 )
 
 const (
@@ -166,7 +166,7 @@ func (k *key) hashTenant(name string) string {
 }
 
 func (k *key) hashAddress(address string) string {
-	return k.hash("box", mailaddr.Lower(address), hashSize)
+	return k.hash("box", lowercase.String(address), hashSize)
 }
 
 // find returns the key with an id, or nil.

@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/internal/mail/dnsname"
+	"sluice/internal/mail/lowercase"
 	"sluice/policy"
 )
 
@@ -60,14 +61,7 @@ func mapsToASCII(r rune) bool {
 }
 
 // Lower returns text in lower case as policy.Mailbox has a local part: no letter beyond ASCII becomes ASCII.
-func Lower(text string) string {
-	if strings.ToLower(text) == text {
-		return text
-	}
-	var space [policy.AddressSpace]byte
-	key := policy.Mailbox{Local: text}.AppendTo(space[:0])
-	return string(key[:len(key)-len("@")])
-}
+func Lower(text string) string { return lowercase.String(text) }
 
 // Fold returns an address or a domain in the form of Normal. Other text is returned in lower case.
 func Fold(text string) string {
