@@ -54,9 +54,9 @@ func TestTrackedOutcome(t *testing.T) {
 		!strings.HasPrefix(to.Reply, "250 2.1.5 ") || strings.Contains(to.Reply, "canary") {
 		t.Errorf("outgoing: %+v", s.outcome)
 	}
-	// Every field of the outcome is filled in, except the one that the ring sets.
+	// Every field of the outcome is filled in, except those that the ring and a search set.
 	for i, v := 0, reflect.ValueOf(s.outcome); i < v.NumField(); i++ {
-		if name := v.Type().Field(i).Name; v.Field(i).IsZero() != (name == "Pod") {
+		if name := v.Type().Field(i).Name; v.Field(i).IsZero() != (name == "Pod" || name == "Repeated") {
 			t.Errorf("%s is %v", name, v.Field(i))
 		}
 	}
