@@ -181,6 +181,12 @@ func (s *storedSite) awaitObjects(prefix string) {
 	})
 }
 
+// awaitHistory asks again, as a search leaves out what takes longer than a few seconds.
+func (s *storedSite) awaitHistory(text string) {
+	s.t.Helper()
+	s.await(text+" in the history", func() bool { return strings.Contains(s.ask("GET /mail"), text) })
+}
+
 const addShop = `PUT /tenants/shop {"domains": ["shop.test"], "tokens": [{"name": "portal", "role": "admin"}]}`
 
 func TestNothingExpiresByAClockThatIsAhead(t *testing.T) {
@@ -201,7 +207,7 @@ func TestNothingExpiresByAClockThatIsAhead(t *testing.T) {
 		s.shelve(vault.Held, "school", "held meanwhile")
 		s.ask("POST /vault/care", `"removed":0`)
 		s.wantIn("ahead", s.shown(), "The clock has jumped ahead by 100 days", "sluice confirm clock", "sluice_clock_jump_seconds 8")
-		s.ask("GET /mail", "ann@school.test")
+		s.awaitHistory("ann@school.test")
 		if restarts { // which begins with a pass over the waiting mail
 			s.await("pass", func() bool { return s.shelving.spool.Status().Waiting == 1 })
 		}
@@ -212,7 +218,7 @@ func TestNothingExpiresByAClockThatIsAhead(t *testing.T) {
 		s.ask("GET /quarantine?rcpt=ann@school.test", "held before", "held meanwhile")
 		s.ask("GET /copies?rcpt=ann@school.test", "copied before")
 		s.ask("GET /waiting", "waits")
-		s.ask("GET /mail", "ann@school.test")
+		s.awaitHistory("ann@school.test")
 		s.ask("GET /changes", "ads.test")
 		s.wantIn("lists", callAdmin(s.Proxy, "GET /-/lists", "").Body.String(), "command.test")
 
