@@ -78,6 +78,8 @@ type domainPage struct {
 	Tenant  string      `json:"tenant"`
 	Active  bool        `json:"active"` // the tenant has it
 	Records []DNSRecord `json:"records"`
+	// TLS is apart from Records, as programs publish those, and wait until all are found.
+	TLS []DNSRecord `json:"tls"`
 
 	MayRemove bool     `json:"-"`
 	Wrong     *failure `json:"-"`
@@ -126,7 +128,7 @@ func (c *Console) showDomain(q *call) (any, error) {
 
 // addRecords looks up the records of a page. The proof is needed only until the domain is added.
 func (c *Console) addRecords(q *call, page *domainPage) {
-	page.Records = []DNSRecord{}
+	page.Records, page.TLS = []DNSRecord{}, []DNSRecord{}
 	if !page.Active {
 		wanted := c.proofOf(page.Tenant, page.Domain)
 		r := DNSRecord{Purpose: "proof", Type: "TXT", Name: wanted.Name, Value: wanted.Value, State: "missing"}
@@ -138,8 +140,17 @@ func (c *Console) addRecords(q *call, page *domainPage) {
 		}
 		page.Records = append(page.Records, r)
 	}
-	page.Records = append(page.Records, c.site.CheckRecords(q.Context(), page.Tenant, page.Domain)...)
+	for _, r := range c.site.CheckRecords(q.Context(), page.Tenant, page.Domain) {
+		if r.Purpose == "MTA-STS" || r.Purpose == "TLSA" || r.Purpose == "STARTTLS" {
+			page.TLS = append(page.TLS, r)
+		} else {
+			page.Records = append(page.Records, r)
+		}
+	}
 }
+
+// Rows returns all that the page shows.
+func (p *domainPage) Rows() []DNSRecord { return slices.Concat(p.Records, p.TLS) }
 
 // changeDomain takes the forms that add and remove a domain.
 func (c *Console) changeDomain(q *call) (any, error) {

@@ -143,7 +143,7 @@ shutdown: {delay: 0}
 		return string(text)
 	}
 	smtptest.Await(t, patience, "the metric", func() bool { return strings.Contains(get("/metrics"), "sluice_tls_records_wrong 1") })
-	has("the domain", get("/api/v1/domains/y.test"), `"name":"_mta-sts.y.test","value":"","state":"wrong"`,
+	has("the domain", get("/api/v1/domains/y.test"), `"tls":[{"purpose":"MTA-STS","type":"TXT","name":"_mta-sts.y.test","value":"","state":"wrong"`,
 		`"name":"_25._tcp.mx.test","value":"`+strings.TrimSpace(strings.TrimPrefix(record, "_25._tcp.mx.test. IN TLSA "))+`","state":"wrong"`)
 	has("the status", get("/api/v1/status"), "Publish: "+strings.TrimSpace(record), "The MTA-STS policy of y.test does not fit")
 
