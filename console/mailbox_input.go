@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"sluice/internal/tenant/mailboxes"
@@ -62,6 +63,9 @@ func (g *givenMailboxes) read(d *json.Decoder) error {
 		}
 		if roles += min(1, len(m.Role)); roles > maxGivenRoles {
 			return badInput("role", fmt.Sprintf("One request can have %d mailboxes with a role.", maxGivenRoles))
+		}
+		if len(g.all) == cap(g.all) { // append adds only a quarter, and would copy a long list five times
+			g.all = slices.Grow(g.all, len(g.all))
 		}
 		g.all = append(g.all, m)
 	}
