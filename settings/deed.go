@@ -307,10 +307,16 @@ func (s *clearing) setDeed(owner string, d *deed) {
 // sorted returns the removals, and then the deeds.
 func (s *clearing) sorted() []checked {
 	all := slices.SortedFunc(maps.Values(s.changes), checked.compare)
+	all = slices.Grow(all, len(s.deeds))
+	var last *deed
+	var value string
 	for _, owner := range slices.Sorted(maps.Keys(s.deeds)) {
-		value, _ := json.Marshal(s.deeds[owner]) // texts and numbers always can be
+		if d := s.deeds[owner]; d != last {
+			text, _ := json.Marshal(d) // texts and numbers always can be
+			last, value = d, string(text)
+		}
 		r, _ := s.book.single(owner, deedNumber)
-		all = append(all, checked{Change: Change{Owner: owner, Value: string(value)}, kind: deedKind, replaces: r.version.time})
+		all = append(all, checked{Change: Change{Owner: owner, Value: value}, kind: deedKind, replaces: r.version.time})
 	}
 	return all
 }

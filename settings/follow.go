@@ -531,7 +531,7 @@ func (f *following) save(ctx context.Context) {
 	}
 	weak := slices.DeleteFunc(slices.Clone(first), func(c checked) bool { return !isWeak(c) })
 	first = slices.DeleteFunc(first, isWeak)
-	v := b.newVersion(slices.Concat(first, second))
+	v := b.newVersion(first, second)
 	records := append(encode(weak, fileAuthor, version{1, v.origin}), b.addChoices(encode(first, fileAuthor, v), false)...)
 	for owner, p := range encode(second, fileAuthor, version{v.time + int64(len(first)), v.origin}).all() {
 		records = append(records, b.addChoices(batch(nil).add(owner, p), f.chosen[owner])...)

@@ -114,8 +114,11 @@ func (b *Book) hasPassed(in *policy.Snapshot, domain string) bool {
 // passMailboxes notes the addresses that a plan takes from one person, or gives to another, and removes what would be
 // inherited. A mailbox that becomes a further address of a new one, or of one of its own, is only renamed.
 func (s *clearing) passMailboxes(plan *lists.Plan) {
-	before, sources := make(map[string]lists.State, len(plan.Effects)), map[string]int{}
+	before, sources := map[string]lists.State{}, map[string]int{}
 	for _, e := range plan.Effects {
+		if !e.After.Listed { // no further address leads to it
+			continue
+		}
 		if before[e.Address] = e.Before; e.Before.Listed && e.Before.Of == "" && e.After.Of != "" {
 			sources[e.After.Of]++
 		}
@@ -140,7 +143,12 @@ func (s *clearing) passMailboxes(plan *lists.Plan) {
 		}
 	}
 	again, taken := map[string]bool{}, map[string]bool{}
+	firstLeft := &deed{Eras: []era{{Holder: holder}}, Left: true} // one for all, as a plan can remove 250,000
 	for _, e := range plan.Effects {
+		if !e.After.Listed && s.book.deeds.of(e.Address) == nil {
+			s.setDeed(e.Address, firstLeft)
+			continue
+		}
 		was, is := e.Before.Of, e.After.Of
 		d := s.book.mailboxDeed(e.Address).edit()
 		switch {

@@ -55,7 +55,7 @@ func (b *Book) Put(ctx context.Context, who string, changes ...Change) error {
 // write saves two sorted lists of changes as one object, and gives them to all pods. Those of the
 // first get earlier versions.
 func (b *Book) write(ctx context.Context, who string, first, second []checked) error {
-	v := b.newVersion(slices.Concat(first, second))
+	v := b.newVersion(first, second)
 	later := version{v.time + int64(len(first)), v.origin}
 	records := b.addChoices(append(encode(first, cut(who), v), encode(second, cut(who), later)...), isOperator(ctx))
 	if err := b.save(ctx, v, records); err != nil {
@@ -201,18 +201,21 @@ func (p packed) count() (n int) {
 // microsecond later, so that lists of changes can be divided anywhere, and each can be undone
 // alone. The versions are new, and later than what the changes replace and than the end of a
 // contest for their domain or the beginning of their owner, even if another pod's clock is fast.
-func (b *Book) newVersion(changes []checked) version {
-	var after int64
-	for i, c := range changes {
-		if after = max(after, c.replaces); i == 0 || c.Owner != changes[i-1].Owner {
-			after = max(after, b.findContestEnd(c.Owner), b.heldSince(c.Owner))
+func (b *Book) newVersion(lists ...[]checked) version {
+	var after, n int64
+	for _, changes := range lists {
+		n += int64(len(changes))
+		for i, c := range changes {
+			if after = max(after, c.replaces); i == 0 || c.Owner != changes[i-1].Owner {
+				after = max(after, b.findContestEnd(c.Owner), b.heldSince(c.Owner))
+			}
 		}
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.last = max(b.now().UnixMicro(), b.last+1, after+1)
 	first := version{b.last, b.origin}
-	b.last += int64(len(changes) - 1)
+	b.last += n - 1
 	return first
 }
 
