@@ -30,6 +30,9 @@ func TestProgramListsNoInterfaces(t *testing.T) {
 		if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "bench/") {
 			return err
 		}
+		if strings.HasPrefix(name, "cmd/proxy/internal/setup/") { // it runs in the administrator's shell, never under the unit
+			return nil
+		}
 		text, err := fs.ReadFile(root, name)
 		if files++; needsNetlink.Match(text) {
 			t.Errorf("%s has %s, which fails under the systemd unit", name, needsNetlink.Find(text))
