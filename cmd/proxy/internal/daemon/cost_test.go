@@ -108,6 +108,7 @@ func (b *countedBody) Read(p []byte) (int, error) {
 
 func TestLargestRequestsAreRefusedEarly(t *testing.T) {
 	smtptest.Long(t)
+	smtptest.Unraced(t, "the detector changes what is allocated")
 	const mib = 1 << 20
 	fill := func(head, entry, tail string, size int) string {
 		return head + strings.Repeat(entry, (size-len(head)-len(tail))/len(entry)) + tail
