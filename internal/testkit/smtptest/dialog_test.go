@@ -217,7 +217,7 @@ func TestDialogFails(t *testing.T) {
 		{"S< 220 *\nS! closed\nU< 220 x\nU< 250 more\nU! close", "S: "},
 		{"S< 220 *\nU< 220 x\nU> QUIT\nU< 250 no", "QUIT at the end"},
 		{"S< 220 *\nS> MAIL\nU< 220 x", "after the last line"},
-		{"S< 220 *\nS! close\nS+\nS! close\nU< 220 x", "U2: a connection that the script does not know"},
+		{"S< 220 *\nS! close\nS+\nS< 220 *\nU< 220 x", "U2: a connection that the script does not know"},
 		{"S< 220 *\nS! close\nU< 220 x\nU2< 220 y", "nothing more happened"},
 		{"S< 220 *\nS< 250 *\nU< 220 x", "nothing more happened"},
 		{"S= l\nS< 220 *\nU< 220 x\nU= l", "nothing more happened"},
