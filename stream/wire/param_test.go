@@ -291,18 +291,19 @@ func FuzzParseRcpt(f *testing.F) {
 	f.Add([]byte(`TO:<a@b> NOTIFY=SUCCESS,DELAY ORCPT=utf-8;\x{E9}é+2B`), uint32(everything))
 	f.Add([]byte("TO:<Postmaster> ORCPT=rfc822;a+0D+0A"), uint32(DSN))
 	f.Add([]byte("TO:a@[192.0.2.1]"), uint32(0))
+	f.Add([]byte("TO:<a%c@b>"), uint32(0))
 	f.Fuzz(func(t *testing.T, arg []byte, offered uint32) {
 		r, err := ParseRcpt(arg, Extensions(offered))
-		if err != nil {
+		if err != nil && err != ErrRouting { // relay clients may use such a recipient, so it must be whole
 			if r != (Rcpt{}) || ReplyForParse(err).Class() != 5 {
 				t.Fatalf("%q: %v", arg, err)
 			}
 			return
 		}
 		out := checkCommand(t, r.AppendTo(nil, Extensions(offered)), VerbRCPT)
-		again, err := ParseRcpt(out, Extensions(offered))
-		if err != nil || again != r || r.To.IsNull() {
-			t.Fatalf("%q became %q: %v", arg, out, err)
+		again, errAgain := ParseRcpt(out, Extensions(offered))
+		if errAgain != err || again != r || r.To.IsNull() {
+			t.Fatalf("%q became %q: %v", arg, out, errAgain)
 		}
 		checkCommand(t, r.AppendTo(nil, 0), VerbRCPT)
 	})
