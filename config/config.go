@@ -60,7 +60,7 @@ type Config struct {
 	Mailboxes      map[string]Level  `key:"mailboxes" doc:"Settings of mailboxes, by address."`
 	Aliases        map[string]string `key:"aliases" doc:"Other addresses of mailboxes: recipients are rewritten before they are routed."`
 
-	Sites       []string       `key:"sites" file:"sites" doc:"Brands and hosting services that phishing uses, beside the built-in ones: \"brand example bank = examplebank.test\", \"hosting pages.test\"; file:PATH for a file with one entry a line. See operate/phishing.md."`
+	Sites       []string       `key:"sites" file:"sites" doc:"Brands and hosting services that phishing uses, beside the built-in ones: \"brand example bank = examplebank.test\", \"hosting pages.test\"; file:PATH for a file with one entry a line. See checks.md#add-your-own-brands."`
 	Content     Content        `key:"content" doc:"Limits for taking messages apart. A message beyond a limit gets a finding: see docs/reference/rules.md."`
 	Antivirus   Antivirus      `key:"antivirus" doc:"Antivirus engines that scan each message."`
 	Modules     []Module       `key:"modules" doc:"Filters of your own or of other people, for incoming and outgoing mail. A reload replaces them. See howto/modules.md."`
@@ -73,13 +73,13 @@ type Config struct {
 	Stores   []Store  `key:"stores" restart:"yes" doc:"S3 buckets or folders that keep, encrypted, what people changed and reported, what happened to messages and what is known of senders. All have the same content. Unset: no file is written, and all this is lost when all pods have stopped. See operate/stores.md."`
 	Vault    Vault    `key:"vault" doc:"Sealed mail in the stores: held mail, copies, and mail that waits for its server. Each is off until quarantine, copies or spool asks for it."`
 
-	Connection Connection `key:"connection" doc:"How often senders may connect, and how long they wait for a refusal: see docs/operate/connections.md."`
+	Connection Connection `key:"connection" doc:"How often senders may connect, and how long they wait for a refusal: see docs/checks.md#connections."`
 	Reputation Reputation `key:"reputation" doc:"Earlier mail of a sender counts for or against it."`
 	Learned    Learned    `key:"learned" doc:"A score that is learned from your own good mail and spam. See howto/learning.md and howto/train.md."`
 	Cluster    Cluster    `key:"cluster" restart:"yes" doc:"What several instances of Sluice (pods) share: greylisted and known senders, reputation, replies that got lost. A single instance needs no setting here. See operate/cluster.md."`
 	DNS        DNS        `key:"dns" doc:"Name servers for routes, senders' names and all modules."`
 	DNSLists   []DNSList  `key:"dns_lists" doc:"DNS lists that are asked about senders and about links in messages. Unset: none."`
-	LinkLists  []linkList `key:"link_lists" doc:"Lists of phishing and malware links, which are fetched by URL and held in memory; at most 16. See operate/link-lists.md. Unset: none."`
+	LinkLists  []linkList `key:"link_lists" doc:"Lists of phishing and malware links, which are fetched by URL and held in memory; at most 16. See checks.md#link-lists. Unset: none."`
 	Limits     Limits     `key:"limits" doc:"Limits for senders."`
 	Timeouts   Timeouts   `key:"timeouts" doc:"Limits for every wait."`
 	Shutdown   Shutdown   `key:"shutdown" doc:"How long a stop may take."`
@@ -92,7 +92,7 @@ type Config struct {
 type Level struct {
 	Thresholds  Thresholds             `key:"thresholds" doc:"The scores from which mail is tagged, quarantined or refused. If none of the three is set at the top level: tag 6, reject 15. If one is set, the others are off. greylist is 4 unless it is set."`
 	Sensitivity policy.Sensitivity     `key:"sensitivity" oneof:"relaxed|normal|strict" doc:"Multiplies the thresholds by 1.5, 1 or 0.7, for mailboxes that have not chosen for themselves in the console. Unset at all levels: normal."`
-	Greylist    Greylist               `key:"greylist" doc:"Defers mail of new senders until they try again. See operate/greylisting.md."`
+	Greylist    Greylist               `key:"greylist" doc:"Defers mail of new senders until they try again. See checks.md#greylisting."`
 	SubjectMark *string                `key:"subject_mark" doc:"Text put before the subject of tagged mail. This changes the message. Empty: no mark."`
 	Contact     string                 `key:"contact" doc:"Shown to senders of refused mail: your email address or a web page, in ASCII. Everybody can write to this address, as to postmaster."`
 	Quarantine  string                 `key:"quarantine" doc:"Name of the route for quarantined mail. Or sender: the mail stays with its sender, who tries again until a person releases it. Or vault: it is held in the vault, and a release delivers it at once. Unset: such mail is deferred."`
@@ -430,7 +430,7 @@ type DNS struct {
 }
 
 type DNSList struct {
-	Preset string             `key:"preset" doc:"A well-known list, such as spamhaus-zen, which sets all keys below except key. What you write beside it wins. See operate/dns-lists.md for the names and their terms of use."`
+	Preset string             `key:"preset" doc:"A well-known list, such as spamhaus-zen, which sets all keys below except key. What you write beside it wins. See checks.md#dns-lists for the names and their terms of use."`
 	Key    Secret             `key:"key" doc:"Your key for the list, which is put before the zone in each query and shown nowhere. It can come from a file: ${file:PATH}."`
 	Name   string             `key:"name" doc:"Name, made of a-z, 0-9, _ and -. The list's rule is dnsbl.NAME. Required without preset."`
 	Zone   HostName           `key:"zone" doc:"Domain of the list. Required without preset."`

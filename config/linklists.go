@@ -4,7 +4,7 @@ import "time"
 
 // A linkList is an entry of link_lists. Its URL is a Secret, since lists take their keys in the path or the query.
 type linkList struct {
-	Preset        string        `key:"preset" doc:"A well-known list, such as cert-pl, which sets name and url. See operate/link-lists.md for the names and their terms of use."`
+	Preset        string        `key:"preset" doc:"A well-known list, such as cert-pl, which sets name and url. See checks.md#link-lists for the names and their terms of use."`
 	URL           Secret        `key:"url" file:"address" doc:"https://HOST/PATH, http://HOST/PATH or file:/PATH of a list as plain lines, CSV or a hosts file. It is shown nowhere, so it may have your key in it, also as ${file:PATH}. Required without preset."`
 	Name          string        `key:"name" doc:"Name in findings, the log and metrics, made of a-z, 0-9, ., _ and -. Unset: the preset, or else the host of url, with a number from the second list of that host on."`
 	Every         time.Duration `key:"every" default:"10m" min:"1s" doc:"How often each pod asks whether the list has changed."`

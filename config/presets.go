@@ -9,7 +9,7 @@ import (
 )
 
 // A preset has the settings of a well-known DNS list. A test keeps the table in
-// docs/operate/dns-lists.md equal to presets.
+// docs/checks.md#dns-lists equal to presets.
 type preset struct {
 	name        string
 	zone, keyed string // without and with a key; empty: the list cannot be asked in this way

@@ -34,9 +34,9 @@ func TestPresetsPage(t *testing.T) {
 		}
 		fmt.Fprintf(&table, "| [`%s`](%s) | %s | %s | %s | %s |\n", p.name, p.page, strings.Join(zones, ", "), p.ask, strings.Join(scores, ", "), p.terms)
 	}
-	page, err := os.ReadFile("../docs/operate/dns-lists.md")
+	page, err := os.ReadFile("../docs/checks.md")
 	if err != nil || !strings.Contains(string(page), "---|\n"+table.String()+"\n") {
-		t.Errorf("docs/operate/dns-lists.md (%v) needs these rows:\n%s", err, &table)
+		t.Errorf("docs/checks.md#dns-lists (%v) needs these rows:\n%s", err, &table)
 	}
 }
 

@@ -119,7 +119,7 @@ type Layer struct {
 	On      bool   `json:"on"`
 	How     string `json:"how"`     // what is missing while it is off, and what to do
 	Setting string `json:"setting"` // a line of the configuration that turns it on
-	Page    string `json:"page"`    // of the documentation: "docs/operate/greylisting.md"
+	Page    string `json:"page"`    // of the documentation: "docs/checks.md#greylisting"
 	// State says how far a layer that is on has come, if it needs time: whether it counts, and what is missing.
 	State string `json:"state,omitempty"`
 }

@@ -72,8 +72,8 @@ func newSite() *fakeSite {
 			Stores:  []Peer{{"eu", "https://s3.example.test, mail", "", "In use", true}},
 			Layers: []Layer{
 				{"lists", "DNS lists", false, "Known sources of spam are not recognised. Choose lists whose terms of use you meet.",
-					"dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}]", "docs/operate/dns-lists.md", ""},
-				{"greylisting", "Greylisting", true, "Doubtful mail of new senders is accepted at once.", "greylist: doubt", "docs/operate/greylisting.md", ""},
+					"dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}]", "docs/checks.md#dns-lists", ""},
+				{"greylisting", "Greylisting", true, "Doubtful mail of new senders is accepted at once.", "greylist: doubt", "docs/checks.md#greylisting", ""},
 			},
 		},
 	}

@@ -53,7 +53,7 @@ routes:
 
 # For everybody, unless a tenant says otherwise.
 thresholds: {tag: 5, quarantine: 10, reject: 15}
-greylist: doubt                      # from 4 points on, mail of new senders has to be sent again: docs/operate/greylisting.md
+greylist: doubt                      # from 4 points on, mail of new senders has to be sent again: docs/checks.md#greylisting
 quarantine: aside                    # or sender: mail stays in its sender's queue until a person releases it
 digest: {at: ["08:00"], zone: Europe/Berlin}   # people get a list of their held mail: docs/howto/held-mail.md
 early_digests: true                  # and within the hour if it waits with its sender, who may give up after 8 hours
@@ -106,7 +106,7 @@ auth:                                # SPF, DKIM, DMARC
   # Mail from these networks is not judged by where it comes from: your own, and a second MX. Unset: private addresses.
   exempt: [10.0.0.0/8, 127.0.0.0/8, 203.0.113.25/32, 203.0.113.26/32]
 
-connection:                          # docs/operate/connections.md
+connection:                          # docs/checks.md#connections
   # How often a sender may come: 60/1m allows 60 at once, and then one a second. Unset: no limit.
   # per_address: {sessions: 60/1m, messages: 300/1m}
   # per_net: {messages: 2000/1m}
@@ -116,7 +116,7 @@ connection:                          # docs/operate/connections.md
 # learned: {model: /etc/sluice/learned.model}
 
 # reputation: {asn: /usr/share/GeoIP/GeoLite2-ASN.mmdb}   # with this file, earlier mail of a provider's other customers counts too
-# sites: ["brand example bank = examplebank.test", "file:/etc/sluice/sites.txt"]   # more names that phishing uses: docs/operate/phishing.md
+# sites: ["brand example bank = examplebank.test", "file:/etc/sluice/sites.txt"]   # more names that phishing uses: docs/checks.md#add-your-own-brands
 
 # Spam that others have seen, recognised even if it was changed: docs/howto/feeds.md.
 # fingerprint:
@@ -151,13 +151,13 @@ tenants:
     domain_settings:
       firm.test: {subject_mark: ""}
 
-# Lists of phishing and malware links. Sluice fetches only those that you name here; docs/operate/link-lists.md has their terms.
+# Lists of phishing and malware links. Sluice fetches only those that you name here; docs/checks.md#link-lists has their terms.
 # link_lists:
 #   - {preset: phishing-database}
 #   - {url: "https://lists.firm.test/bad-links.txt", every: 10m}
 
 # DNS lists. Sluice asks only those that you name here. Each has its own terms, which
-# docs/operate/dns-lists.md summarises. All want you to use your own name server, not a public one.
+# docs/checks.md#dns-lists summarises. All want you to use your own name server, not a public one.
 # Afterwards "sluice check-config --connect" reports whether they answer you.
 # dns_lists:
 #   - {preset: spamhaus-zen}           # with key: "${file:/etc/sluice/dqs.key}" it asks the Data Query Service

@@ -69,7 +69,7 @@ DNS list broken: SERVFAIL; correct the zone; if it is right, look at the name se
 
 // Modules accept every preset that the page names.
 func TestAllPresetsLoad(t *testing.T) {
-	rows := regexp.MustCompile("(?m)^\\| \\[`([a-z-]+)`\\]\\S+ \\| ([^|]+)").FindAllStringSubmatch(page(t, "../../docs/operate/dns-lists.md"), -1)
+	rows := regexp.MustCompile("(?m)^\\| \\[`([a-z-]+)`\\]\\S+ \\| ([^|]+)").FindAllStringSubmatch(page(t, "../../docs/checks.md"), -1)
 	text := "dns_lists:\n"
 	for _, row := range rows {
 		text += "- preset: " + row[1] + "\n"

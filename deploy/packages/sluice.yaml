@@ -20,7 +20,7 @@ admin: {address: 127.0.0.1:8025}             # probes, metrics, and commands suc
 # and from private networks never waits.
 greylist: doubt
 
-# DNS lists stop much of the spam. Read their terms of use first (docs/operate/dns-lists.md), then:
+# DNS lists stop much of the spam. Read their terms of use first (docs/checks.md#dns-lists), then:
 # dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}, {preset: dnswl}]
 
 # Nothing is written to the disk, so a restart forgets what people changed, the history

@@ -123,7 +123,7 @@ func TestEntriesAgreeWithLinks(t *testing.T) {
 }
 
 func TestPageHasPresetsAndCauses(t *testing.T) {
-	page := strings.Split(proxytest.ReadFile(t, "../../../docs/operate/link-lists.md"), "\n")
+	page := strings.Split(proxytest.ReadFile(t, "../../../docs/checks.md"), "\n")
 	var rows []string
 	for _, p := range Presets {
 		rows = append(rows, "| `"+p.Name+"` | `"+p.URL+"` |")

@@ -1,6 +1,6 @@
 package linklist
 
-// A Preset is a well-known list. A test keeps the table in docs/operate/link-lists.md equal to Presets; that page has
+// A Preset is a well-known list. A test keeps the table in docs/checks.md#link-lists equal to Presets; that page has
 // the terms and names the sources.
 type Preset struct{ Name, URL string }
 

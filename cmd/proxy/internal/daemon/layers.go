@@ -28,12 +28,12 @@ func describeLayers(l site.Config, learner *learning.Learner) []console.Layer {
 		{
 			Name: "lists", Title: "DNS lists", On: len(l.DNSLists) > 0,
 			How:     "Known sources of spam are not recognised. Choose lists whose terms of use you meet.",
-			Setting: "dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}]", Page: "docs/operate/dns-lists.md",
+			Setting: "dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}]", Page: "docs/checks.md#dns-lists",
 		},
 		{
 			Name: "link_lists", Title: "Link lists", On: len(l.LinkLists) > 0,
 			How:     "Links to known phishing and malware are not recognised. Choose lists whose terms of use you meet.",
-			Setting: "link_lists: [{preset: phishing-database}]", Page: "docs/operate/link-lists.md",
+			Setting: "link_lists: [{preset: phishing-database}]", Page: "docs/checks.md#link-lists",
 		},
 		{
 			Name: "antivirus", Title: "Antivirus", On: scans,
@@ -43,7 +43,7 @@ func describeLayers(l site.Config, learner *learning.Learner) []console.Layer {
 		{
 			Name: "greylisting", Title: "Greylisting", On: l.Greylists(),
 			How:     "Doubtful mail of new senders is accepted at once. Let it wait for a second attempt.",
-			Setting: "greylist: doubt", Page: "docs/operate/greylisting.md",
+			Setting: "greylist: doubt", Page: "docs/checks.md#greylisting",
 		},
 		reports,
 		describeLearning(l, learner),

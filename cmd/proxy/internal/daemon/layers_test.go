@@ -36,7 +36,11 @@ func TestEachLayerSaysHowToTurnItOn(t *testing.T) {
 		t.Fatalf("%+v", layers)
 	}
 	for _, l := range layers {
-		page(t, "../../../../"+l.Page)
+		file, section, _ := strings.Cut(l.Page, "#")
+		text := strings.ToLower(page(t, "../../../../"+file))
+		if section != "" && !strings.Contains(text, "# "+strings.ReplaceAll(section, "-", " ")+"\n") {
+			t.Errorf("%s has no section %s", file, section)
+		}
 		if got := listLayersOn(t, l.Setting); !slices.Equal(got, []string{l.Name}) {
 			t.Errorf("%s turns on %q", l.Setting, got)
 		}

@@ -115,7 +115,7 @@ func (p *Plan) askAll(d *dialog) error {
 			"  settings  people's lists, the history and what is known of senders, but no mail\n" +
 			"  nothing   held mail waits at its sender, and a restart forgets the rest"},
 		{&a.DNSLists, always, no, "The DNS lists of Spamhaus and DNSWL stop much of the spam. They are free only for low volumes and, at Spamhaus,\n" +
-			"non-commercial use (" + manual + "/operate/dns-lists.md). Do you meet their terms?"},
+			"non-commercial use (" + manual + "/checks.md#dns-lists). Do you meet their terms?"},
 		{&a.LinkLists, always, no, "Shall Sluice fetch the list of phishing links of Phishing.Database? It has the MIT licence."},
 		{&a.ACME, func() bool { return a.Store != storeNothing && a.TLSCert == "" }, no,
 			"Shall Sluice get its certificate from Let's Encrypt? It needs ports 80 and 443, and with yes you accept the\n" +
