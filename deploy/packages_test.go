@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -71,7 +72,7 @@ func TestPackageScripts(t *testing.T) {
 			if told := run(c.install, smallPackage(t, c.format, "1.0.0")); told != c.preset {
 				t.Errorf("installation: %q, want %q", told, c.preset)
 			}
-			for _, page := range append(must(filepath.Glob("../docs/*/*")), "../README.md", "../docs/README.md") {
+			for _, page := range slices.Concat(must(filepath.Glob("../docs/*")), must(filepath.Glob("../docs/*/*")), []string{"../README.md"}) {
 				if _, err := os.Stat(root + "/usr/share/doc/sluice" + strings.TrimPrefix(page, "..")); err != nil {
 					t.Errorf("the manual: %v", err)
 				}

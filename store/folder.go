@@ -114,7 +114,7 @@ func askDisk[T any](ctx context.Context, d *disk, request func() (T, error)) (no
 }
 
 // dropIn is the remedy for what the packaged unit forbids.
-const dropIn = "Under systemd, install the drop-in state.conf: docs/operate/stores.md."
+const dropIn = "Under systemd, install the drop-in state.conf: docs/install.md#add-a-store."
 
 // explainDisk turns an error of the file system into an *Error or ErrNone. nil stays nil.
 func explainDisk(err error) error {

@@ -22,7 +22,7 @@ import (
 // guideBlocks returns the blocks of code in a guide that follow a heading.
 func guideBlocks(t *testing.T, guide, heading string) (blocks []string) {
 	t.Helper()
-	_, text, found := strings.Cut(page(t, "../../docs/howto/"+guide), heading+"\n")
+	_, text, found := strings.Cut(page(t, "../../docs/"+guide), heading+"\n")
 	if !found {
 		t.Fatalf("%s has no %q", guide, heading)
 	}
@@ -52,7 +52,7 @@ type guidedQueue interface {
 type smartHostPlace struct{ port, authority, password string }
 
 func followPostfixGuide(t *testing.T, at smartHostPlace) (string, guidedQueue) {
-	blocks := guideBlocks(t, "postfix-dovecot.md", "## Outgoing mail")
+	blocks := guideBlocks(t, "howto/postfix-dovecot.md", "## Outgoing mail")
 	script := "apt() { :; }; postfix() { :; }\n" + blocks[0]
 	if at.password != "" {
 		script += blocks[1]
@@ -72,7 +72,7 @@ func followPostfixGuide(t *testing.T, at smartHostPlace) (string, guidedQueue) {
 }
 
 func followEximGuide(t *testing.T, at smartHostPlace) (string, guidedQueue) {
-	blocks, secret := guideBlocks(t, "exim.md", "# As the smart host of Exim"), writePublic(t, at.password+"\n")
+	blocks, secret := guideBlocks(t, "howto/exim.md", "# As the smart host of Exim"), writePublic(t, at.password+"\n")
 	here := strings.NewReplacer("out.example.test", "localhost", "= 25", "= "+at.port, "= system", "= "+at.authority, "/etc/exim4/sluice-password", secret)
 	o := smtptest.EximOptions{Routers: here.Replace(blocks[0]), Transports: here.Replace(blocks[1])}
 	if at.password != "" {
@@ -104,7 +104,7 @@ func TestSmartHostGuides(t *testing.T) {
 	pair, authority := smtptest.KeyPairFile(t, smtptest.TheCA().Certificate("localhost")), writePublic(t, string(smtptest.TheCA().PEM()))
 	runConfig(t, strings.NewReplacer("192.0.2.1:25", "127.0.0.1:0", "192.0.2.2:25", relay, "203.0.113.8", "127.0.0.1",
 		"/etc/sluice/cert.pem", pair, "/etc/sluice/key.pem", pair, "/etc/sluice/firm-password", writePublic(t, password+"\n"),
-	).Replace(guideBlocks(t, "outgoing.md", "## Set it up")[0])+fmt.Sprintf(`  routes: [{domains: ["*"], servers: [{address: %q}], tls: none}]
+	).Replace(guideBlocks(t, "howto/outgoing.md", "## Set it up")[0])+fmt.Sprintf(`  routes: [{domains: ["*"], servers: [{address: %q}], tls: none}]
 hostname: out.test
 admin: {address: "127.0.0.1:0"}
 dns: {servers: [%q]}
@@ -158,7 +158,7 @@ func TestMXGuide(t *testing.T) {
 	smtptest.NeedPeer(t, "pdns_server")
 	smtptest.Unraced(t, "it tries a document")
 	t.Parallel()
-	blocks, hosts := guideBlocks(t, "mx.md", "## Sluice"), []string{"127.0.9.1", "127.0.9.2"}
+	blocks, hosts := guideBlocks(t, "howto/mx.md", "## Sluice"), []string{"127.0.9.1", "127.0.9.2"}
 	_, port, _ := net.SplitHostPort(smtptest.FreeAddr(t))
 	var pods []*child
 	for _, host := range hosts {

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,7 +25,7 @@ import (
 // onOwnHost in the environment tells TestSetupGuide that testdata/setup/host.sh has started it.
 const onOwnHost = "PROXY_TEST_ON_OWN_HOST"
 
-// An administrator who types only what running.md says gets a protected domain.
+// An administrator who types only what install.md says gets a protected domain.
 func TestSetupGuide(t *testing.T) {
 	if _, err := os.Stat("/run/host"); err == nil && os.Getenv(onOwnHost) != "" && os.Getppid() == 1 {
 		followSetupGuide(t)
@@ -129,7 +130,8 @@ func servePort53(t *testing.T, to string) {
 }
 
 func followSetupGuide(t *testing.T) {
-	blocks := guideBlocks(t, "../operate/running.md", "## Set up one host")[:6]
+	blocks := slices.Concat(guideBlocks(t, "install.md", "## Set up one host")[:4],
+		guideBlocks(t, "install.md", "## End shadow mode")[:1], guideBlocks(t, "install.md", "## Remove Sluice")[:1])
 	plan, move, apply, relay, protect, back := blocks[0], blocks[1], blocks[2], blocks[3], blocks[4], blocks[5]
 	if all := strings.Join(blocks, ""); len(regexp.MustCompile(`(?m)^(sluice|apt) `).FindAllString(all, -1)) > 3 || regexp.MustCompile(`editor|openssl`).MatchString(all) {
 		t.Errorf("more than three commands for Sluice, an editor, or a secret by hand:\n%s", all)

@@ -68,7 +68,7 @@ networkPolicy:
   console: []   # your Ingress
   admin: []     # Prometheus
 
-# limits.memory is 1 GiB by default; running.md#sizing says what is needed besides.
+# limits.memory is 1 GiB by default; docs/install.md#sizing says what is needed besides.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 3Gi}

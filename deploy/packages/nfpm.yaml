@@ -27,14 +27,8 @@ contents:
   - {src: ../README.md, dst: /usr/share/doc/sluice/README.md}
   - {src: ../CHANGELOG.md, dst: /usr/share/doc/sluice/CHANGELOG.md}
   - {src: ../SECURITY.md, dst: /usr/share/doc/sluice/SECURITY.md}
-  # Folder by folder: a tree would take its times from the checkout.
-  - {src: "../docs/*.md", dst: /usr/share/doc/sluice/docs/}
-  - {src: "../docs/explain/*", dst: /usr/share/doc/sluice/docs/explain/}
-  - {src: "../docs/howto/*", dst: /usr/share/doc/sluice/docs/howto/}
-  - {src: "../docs/operate/*", dst: /usr/share/doc/sluice/docs/operate/}
-  - {src: "../docs/people/*", dst: /usr/share/doc/sluice/docs/people/}
-  - {src: "../docs/pictures/*", dst: /usr/share/doc/sluice/docs/pictures/}
-  - {src: "../docs/reference/*", dst: /usr/share/doc/sluice/docs/reference/}
+  # A pattern, as a tree would take its times from the checkout. A slash after dst would flatten the folders.
+  - {src: "../docs/**", dst: /usr/share/doc/sluice/docs}
   - {src: ../UPGRADING.md, dst: /usr/share/doc/sluice/UPGRADING.md}
   - {src: sluice.yaml, dst: /usr/share/doc/sluice/examples/sluice.yaml}
   - {src: systemd/state.conf, dst: /usr/share/doc/sluice/examples/state.conf}

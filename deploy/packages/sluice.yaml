@@ -25,7 +25,7 @@ greylist: doubt
 
 # Nothing is written to the disk, so a restart forgets what people changed, the history
 # and what is known of senders. To keep these, encrypted, make a secret and add
-# /usr/share/doc/sluice/examples/state.conf to the service (docs/operate/stores.md), then:
+# /usr/share/doc/sluice/examples/state.conf to the service (docs/install.md#add-a-store), then:
 # console: {secret: "${file:/etc/sluice/console.secret}"}
 # stores: [{name: disk, url: "file:///var/lib/sluice"}]
 

@@ -43,7 +43,7 @@ func (l *Loaded) checkVault() {
 	}
 	switch folder := slices.IndexFunc(l.Stores, isFolder); {
 	case len(l.Stores) == 0 && !l.Faulty("stores"):
-		l.Errorf("vault", "the vault needs stores: name a folder or buckets there, see docs/operate/stores.md")
+		l.Errorf("vault", "the vault needs stores: name a folder or buckets there, see docs/install.md#add-a-store")
 	case folder >= 0 && (len(l.Cluster.Peers) > 0 || l.Cluster.Redis != ""):
 		l.Errorf(fmt.Sprintf("stores[%d].url", folder), "pods do not share a folder, so each would have a vault of its own; give several pods buckets")
 	case len(l.Stores) == 2:

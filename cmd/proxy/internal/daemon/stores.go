@@ -111,7 +111,7 @@ func describeLoss(c site.Config) string {
 	case len(c.Cluster.Peers) > 0:
 		when = "Stopping all pods at once"
 	}
-	return when + " loses " + lost + ". No mail is lost. To keep them, name a folder or a bucket under stores: docs/operate/stores.md."
+	return when + " loses " + lost + ". No mail is lost. To keep them, name a folder or a bucket under stores: docs/install.md#add-a-store."
 }
 
 func (p *Proxy) writeStoreGauges(w io.Writer, watched []*storewatch.Store) {
