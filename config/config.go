@@ -34,7 +34,7 @@ type Config struct {
 	Routes    []Route    `key:"routes" needs:"yes" doc:"Which servers take the mail of which recipient domains."`
 	Relay     Relay      `key:"relay" doc:"Outgoing mail: who may send it, and which way it takes. See howto/outgoing.md."`
 
-	ACME acmeSettings `key:"acme" doc:"A certificate that Sluice orders and renews by itself, for listeners and the console. It needs stores. See operate/certificates.md."`
+	ACME acmeSettings `key:"acme" doc:"A certificate that Sluice orders and renews by itself, for listeners and the console. It needs stores. See certificates.md."`
 
 	Brand Brand `key:"brand" doc:"Name, logo and colour of pages and mails. See howto/brand.md."`
 	OIDC  OIDC  `key:"oidc" doc:"Single sign-on to the console, for domains without a tenant and for operators. See howto/single-sign-on.md."`

@@ -90,6 +90,6 @@ func describeSTARTTLS(conf site.Config) []console.Layer {
 	return []console.Layer{{
 		Name: "starttls", Title: "STARTTLS",
 		How:     "Mail arrives in clear text, and not at all from senders that demand TLS. Give the listener a certificate, and restart.",
-		Setting: `listeners: [{address: "0.0.0.0:25", tls: {acme: true}}]`, Page: "docs/operate/certificates.md",
+		Setting: `listeners: [{address: "0.0.0.0:25", tls: {acme: true}}]`, Page: "docs/certificates.md",
 	}}
 }

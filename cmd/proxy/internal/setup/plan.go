@@ -358,7 +358,7 @@ var sampleLines = regexp.MustCompile(`(?ms)^hostname: mx\.example\.test +# <-.*^
 func (p *Plan) checkFiles() {
 	h := p.host
 	if !h.has("/run/systemd/system") || !h.has("/usr/lib/systemd/system/sluice.service") && !h.has("/etc/systemd/system/sluice.service") {
-		p.failf("This host does not run systemd, or lacks sluice.service. Install the package, or the units as in %s/operate/running.md.", manual)
+		p.failf("This host does not run systemd, or lacks sluice.service. Install the package, or the units as in %s/install.md.", manual)
 	}
 	text, err := os.ReadFile(h.path(ConfigFile))
 	var inTheWay []string
