@@ -27,7 +27,7 @@ DisableCache yes
 
 // startClamd starts clamd with a single signature of ours: the real ones take minutes and a
 // gigabyte to load, and a download. Its temporary files are in memory, as
-// docs/operate/antivirus.md recommends.
+// docs/scanners.md recommends.
 func (e *env) startClamd(ctx context.Context) (*process, string, error) {
 	dir, err := e.folder("clamd")
 	if err != nil {

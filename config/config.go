@@ -63,7 +63,7 @@ type Config struct {
 	Sites       []string       `key:"sites" file:"sites" doc:"Brands and hosting services that phishing uses, beside the built-in ones: \"brand example bank = examplebank.test\", \"hosting pages.test\"; file:PATH for a file with one entry a line. See checks.md#add-your-own-brands."`
 	Content     Content        `key:"content" doc:"Limits for taking messages apart. A message beyond a limit gets a finding: see docs/reference/rules.md."`
 	Antivirus   Antivirus      `key:"antivirus" doc:"Antivirus engines that scan each message."`
-	Modules     []Module       `key:"modules" doc:"Filters of your own or of other people, for incoming and outgoing mail. A reload replaces them. See howto/modules.md."`
+	Modules     []Module       `key:"modules" doc:"Filters of your own or of other people, for incoming and outgoing mail. A reload replaces them. See scanners.md#modules-of-your-own."`
 	Fingerprint Fingerprint    `key:"fingerprint" doc:"Recognises mail that was reported before, even if it was changed: see explain/fingerprints.md."`
 	Reports     Reports        `key:"reports" doc:"Who may report mail, beside operators on this host: see howto/reports.md. Needs fingerprint.memory."`
 	Auth        Authentication `key:"auth" doc:"SPF, DKIM and DMARC."`
@@ -402,7 +402,7 @@ type Engine struct {
 	Deadline    time.Duration        `key:"deadline" default:"20s" min:"1ms" doc:"How long the engine may take after the end of data, and how long it may hold up a large message in all."`
 	MaxSize     Size                 `key:"max_size" default:"100MiB" min:"1KiB" doc:"Largest content that the engine takes: StreamMaxLength of clamd, max_message of rspamd."`
 	OnFailure   policy.FailurePolicy `key:"on_failure" oneof:"closed|tag|open" doc:"If the engine does not answer, and its answer is needed: defer the message, tag it, or do nothing. Unset: the recipient's unscannable decides."`
-	InMemory    bool                 `key:"in_memory" default:"false" doc:"You confirm that the engine writes nothing it scans to a disk (docs/operate/antivirus.md). Without it check-config warns."`
+	InMemory    bool                 `key:"in_memory" default:"false" doc:"You confirm that the engine writes nothing it scans to a disk (docs/scanners.md). Without it check-config warns."`
 	After       string               `key:"after" doc:"Name of a milter above this one in the list, which is asked first. This one then sees the header fields that it adds: OpenDMARC needs those of OpenDKIM."`
 	ScoreFactor *float64             `key:"score_factor" doc:"The score of rspamd, spamd or a milter is multiplied by this factor. 0: it is only logged. Unset: 1."`
 	AddScore    bool                 `key:"add_score" default:"false" doc:"Add the engine's score to that of Sluice's content rules. Otherwise the greater of the two counts, as both count the same facts."`

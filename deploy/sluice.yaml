@@ -83,14 +83,14 @@ antivirus:
   engines:
     - name: clamav
       address: "clamd-0.example.test:3310, clamd-1.example.test:3310"
-      in_memory: true                # it writes nothing to a disk either: docs/operate/antivirus.md
+      in_memory: true                # it writes nothing to a disk either: docs/scanners.md
     - name: second
       type: icap
       url: icap://icap.example.test:1344/avscan
       profile: c-icap
       on_failure: tag                # if it cannot scan a message: tag it, do not defer it
       in_memory: true
-    # You can keep the filters that you used with Postfix: docs/operate/filters.md.
+    # You can keep the filters that you used with Postfix: docs/scanners.md.
     # - {name: rspamd, type: rspamd, address: "rspamd.example.test:11333", in_memory: true}
     # - {name: dkim, type: milter, address: "unix:/run/opendkim/opendkim.sock", in_memory: true}
 

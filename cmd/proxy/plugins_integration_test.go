@@ -14,7 +14,7 @@ import (
 func TestModulesGuide(t *testing.T) {
 	smtptest.Long(t)
 	t.Parallel()
-	guide := page(t, "../../docs/howto/modules.md")
+	guide := page(t, "../../docs/scanners.md")
 	for _, name := range []string{"cards/main.go", "bulk/bulk.py"} {
 		if text := page(t, "../../examples/"+name); !strings.Contains(guide, text) || strings.Count(text, "\n") >= 50 {
 			t.Errorf("the guide does not show %s, or that has 50 lines", name)
@@ -24,7 +24,7 @@ func TestModulesGuide(t *testing.T) {
 	settings := strings.NewReplacer(
 		"wasm: /etc/sluice/cards.wasm", "command: "+buildCards(t), "/etc/sluice/bulk.py", "../../examples/bulk/bulk.py",
 		"/usr/bin/python3", smtptest.NeedPeer(t, "/usr/bin/python3"), "    settings:", "    deadline: 10s\n    settings:",
-	).Replace(guideBlocks(t, "howto/modules.md", "## Add modules")[0])
+	).Replace(guideBlocks(t, "scanners.md", "### Add modules")[0])
 	file := filepath.Join(t.TempDir(), "sluice.yaml")
 	writeFile(t, file, baseConfig+settings)
 	code, out, errs := command(t, "Subject: Order\r\n\r\nAct now with 4111 1111 1111 1111.\r\n",

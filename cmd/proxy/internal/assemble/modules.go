@@ -239,7 +239,7 @@ func (l *Loaded) checkAntivirus() {
 			l.Warnf(path+".max_size", "messages above %s cannot be scanned; limits.max_message is %s", e.MaxSize, l.Limits.MaxMessage)
 		}
 		if !e.InMemory {
-			l.Warnf(path, "engine %q may write what it scans to its disk; see docs/operate/antivirus.md, then set in_memory", e.Name)
+			l.Warnf(path, "engine %q may write what it scans to its disk; see docs/scanners.md, then set in_memory", e.Name)
 		}
 	}
 }
