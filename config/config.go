@@ -64,8 +64,8 @@ type Config struct {
 	Content     Content        `key:"content" doc:"Limits for taking messages apart. A message beyond a limit gets a finding: see docs/reference/rules.md."`
 	Antivirus   Antivirus      `key:"antivirus" doc:"Antivirus engines that scan each message."`
 	Modules     []Module       `key:"modules" doc:"Filters of your own or of other people, for incoming and outgoing mail. A reload replaces them. See scanners.md#modules-of-your-own."`
-	Fingerprint Fingerprint    `key:"fingerprint" doc:"Recognises mail that was reported before, even if it was changed: see explain/fingerprints.md."`
-	Reports     Reports        `key:"reports" doc:"Who may report mail, beside operators on this host: see howto/reports.md. Needs fingerprint.memory."`
+	Fingerprint Fingerprint    `key:"fingerprint" doc:"Recognises mail that was reported before, even if it was changed: see training.md#fingerprints."`
+	Reports     Reports        `key:"reports" doc:"Who may report mail, beside operators on this host: see training.md#report-spam. Needs fingerprint.memory."`
 	Auth        Authentication `key:"auth" doc:"SPF, DKIM and DMARC."`
 
 	Console  Console  `key:"console" doc:"Web pages for users, helpdesk and operators: where a message is, why it was refused, which mail is held. See operate/console.md."`
@@ -75,7 +75,7 @@ type Config struct {
 
 	Connection Connection `key:"connection" doc:"How often senders may connect, and how long they wait for a refusal: see docs/checks.md#connections."`
 	Reputation Reputation `key:"reputation" doc:"Earlier mail of a sender counts for or against it."`
-	Learned    Learned    `key:"learned" doc:"A score that is learned from your own good mail and spam. See howto/learning.md and howto/train.md."`
+	Learned    Learned    `key:"learned" doc:"A score that is learned from your own good mail and spam. See training.md."`
 	Cluster    Cluster    `key:"cluster" restart:"yes" doc:"What several instances of Sluice (pods) share: greylisted and known senders, reputation, replies that got lost. A single instance needs no setting here. See operate/cluster.md."`
 	DNS        DNS        `key:"dns" doc:"Name servers for routes, senders' names and all modules."`
 	DNSLists   []DNSList  `key:"dns_lists" doc:"DNS lists that are asked about senders and about links in messages. Unset: none."`
@@ -345,7 +345,7 @@ type Antivirus struct {
 
 type Fingerprint struct {
 	Memory  Size   `key:"memory" default:"64MiB" restart:"yes" doc:"Memory limit for campaigns, 400 bytes each, and for what good mail has in common. This memory is not part of limits.memory. 0 turns fingerprints off."`
-	Publish Secret `key:"publish" restart:"yes" doc:"Secret key from a file, as \"sluice feed key\" prints it. With it, campaigns reported to this or another pod are published as a feed, at /feed of admin.address: see howto/feeds.md."`
+	Publish Secret `key:"publish" restart:"yes" doc:"Secret key from a file, as \"sluice feed key\" prints it. With it, campaigns reported to this or another pod are published as a feed, at /feed of admin.address: see training.md#feeds."`
 	Feeds   []Feed `key:"feeds" doc:"Feeds with campaigns that others know, at most 4. Changes are read every 5 s."`
 }
 
@@ -386,7 +386,7 @@ type Reputation struct {
 type Learned struct {
 	Model      string        `key:"model" file:"name" doc:"File that \"sluice train\" has printed. Read again at a reload. If the file is damaged or missing, Sluice reports that and continues with the previous model."`
 	KnownAfter time.Duration `key:"known_after" default:"3d" doc:"How long after his first clean message an authenticated sender is known. Only mail of known senders counts as good mail, for the model and for reputation.good, so this also applies without a model. 0s: from the second message."`
-	Online     bool          `key:"online" default:"true" doc:"Learn while running, from known senders, reports, releases, traps and stopped mail: see howto/learning.md. It is off where model is set."`
+	Online     bool          `key:"online" default:"true" doc:"Learn while running, from known senders, reports, releases, traps and stopped mail: see training.md. It is off where model is set."`
 	Every      time.Duration `key:"every" default:"1m" min:"100ms" doc:"How often a pod fetches the examples of the others and, if they have changed, fits its model."`
 	Keep       bool          `key:"keep" default:"false" restart:"yes" doc:"Also keep labelled examples in stores, encrypted, so that they outlast a restart of all pods. An example has no text, but whoever has the secrets can test which words a message had."`
 	Memory     Size          `key:"memory" default:"64MiB" doc:"Memory limit for examples, about 4 KiB each, and the model; at least 4MiB. Examples without a label go first. This memory is not part of limits.memory."`

@@ -94,7 +94,7 @@ antivirus:
     # - {name: rspamd, type: rspamd, address: "rspamd.example.test:11333", in_memory: true}
     # - {name: dkim, type: milter, address: "unix:/run/opendkim/opendkim.sock", in_memory: true}
 
-# Who may report spam, beside you with "sluice report": docs/howto/reports.md. If a single Sluice restarts, it forgets
+# Who may report spam, beside you with "sluice report": docs/training.md#report-spam. If a single Sluice restarts, it forgets
 # all reports, unless it has a store or cluster.redis.
 # reports:
 #   spam: spam@report.example.test   # users forward spam to it as an attachment; the MX of report.example.test is Sluice
@@ -112,13 +112,13 @@ connection:                          # docs/checks.md#connections
   # per_net: {messages: 2000/1m}
   tarpit: 10s                        # how long a refused sender waits for the reply
 
-# Sluice learns from passing mail and from reports: docs/howto/learning.md. A model from "sluice train" replaces that.
+# Sluice learns from passing mail and from reports: docs/training.md. A model from "sluice train" replaces that.
 # learned: {model: /etc/sluice/learned.model}
 
 # reputation: {asn: /usr/share/GeoIP/GeoLite2-ASN.mmdb}   # with this file, earlier mail of a provider's other customers counts too
 # sites: ["brand example bank = examplebank.test", "file:/etc/sluice/sites.txt"]   # more names that phishing uses: docs/checks.md#add-your-own-brands
 
-# Spam that others have seen, recognised even if it was changed: docs/howto/feeds.md.
+# Spam that others have seen, recognised even if it was changed: docs/training.md#feeds.
 # fingerprint:
 #   feeds: [{url: "file:/etc/sluice/feed", key: PUBLIC}]     # "sluice feed key" makes the key, "sluice feed build" the feed
 

@@ -18,7 +18,7 @@ func describeLayers(l site.Config, learner *learning.Learner) []console.Layer {
 	reports := console.Layer{
 		Name: "reports", Title: "Reports", On: l.Reports.Spam != "" || l.Reports.Token != "" || len(l.Reports.Traps) > 0,
 		How:     "Users have no address to which they can forward spam. Name one in a domain of its own, whose MX is Sluice.",
-		Setting: "reports: {spam: spam@reports.example.test}", Page: "docs/howto/reports.md",
+		Setting: "reports: {spam: spam@reports.example.test}", Page: "docs/training.md#report-spam",
 	}
 	if l.Fingerprint.Memory == 0 {
 		reports.On, reports.Setting = false, "fingerprint: {memory: 64MiB}"

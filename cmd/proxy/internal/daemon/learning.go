@@ -159,7 +159,7 @@ func describeLearning(l site.Config, learner *learning.Learner) console.Layer {
 	layer := console.Layer{
 		Name: "learning", Title: "Learning", On: l.Learned.Model != "" || l.Learned.Online,
 		How:     "Nothing is learned from your own good mail and spam.",
-		Setting: "learned: {online: true}", Page: "docs/howto/learning.md",
+		Setting: "learned: {online: true}", Page: "docs/training.md",
 	}
 	if !l.LearnsOnline() || learner == nil {
 		return layer
