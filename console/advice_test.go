@@ -31,7 +31,7 @@ func (siteWithoutQuarantine) Holds(string) bool { return false }
 func TestNoFieldToHoldWithoutAQuarantine(t *testing.T) {
 	w := newWorld(t)
 	w.setSite(siteWithoutQuarantine{w.site})
-	if page := text(w.as("user", "it@school.test").get("/settings/tenant:school")); strings.Contains(page, "Hold from") || !strings.Contains(page, "Refuse from") {
+	if page := text(w.as("user", "it@school.test").get("/settings/tenant:school")); strings.Contains(page, "Quarantine from") || !strings.Contains(page, "Reject from") {
 		t.Error(page)
 	}
 }

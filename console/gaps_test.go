@@ -61,7 +61,7 @@ func TestHeldMailWithSilentPod(t *testing.T) {
 	w.desk.Mail = halfMail{tracking.NewLog(tracking.New(tracking.Config{Now: w.now}), nil, nil)} // only the silent pod knows
 	for _, who := range []string{"ann@school.test", "it@school.test"} {
 		v := w.as("user", who)
-		wantTexts(t, text(v.get("/quarantine")), []string{"pod-2 did not answer"}, "Nothing is held")
+		wantTexts(t, text(v.get("/quarantine")), []string{"pod-2 did not answer"}, "Nothing is held", "Nothing is quarantined")
 		wantTexts(t, text(v.get("/api/v1/quarantine")), []string{`"incomplete":true`, `"silent":["pod-2"]`})
 		if r := v.send("POST", "/quarantine/0123/release", `{"rcpt": "ann@school.test"}`); r.Code != http.StatusServiceUnavailable {
 			t.Errorf("a release by %s: %d %s", who, r.Code, text(r))

@@ -111,7 +111,7 @@ func (p *importPage) Roles() []roleChoice {
 	unused := roleChoice{addrlist.Unused, "Not used"}
 	switch p.Kind {
 	case settings.Mailboxes:
-		return []roleChoice{unused, {addrlist.Main, "Mailbox"}, {addrlist.Further, "Further addresses"}, {addrlist.Action, "OK or REJECT"}}
+		return []roleChoice{unused, {addrlist.Main, "Mailbox"}, {addrlist.Further, "Additional addresses"}, {addrlist.Action, "OK or REJECT"}}
 	case settings.Alias:
 		return []roleChoice{unused, {addrlist.Further, "Alias"}, {addrlist.Main, "Mailbox that gets the mail"}, {addrlist.Action, "OK or REJECT"}}
 	}

@@ -200,7 +200,7 @@ func (c *Console) importAliases(q *call, owner string) (any, error) {
 			}
 		}
 		if len(after) > max(maxEntries, len(before)) {
-			return nil, badInput("", "These settings can have 100,000 aliases. More can be further addresses on the page Mailboxes.")
+			return nil, badInput("", "These settings can have 100,000 aliases. More can be additional addresses on the page Mailboxes.")
 		}
 		return func() (any, error) {
 			value, _ := json.Marshal(after) // texts always can be

@@ -139,11 +139,27 @@ func (v *view) speak(page string) {
 	if v.lang = v.menu; !isTranslated(page, v.Data) {
 		v.lang = language.English
 	}
+	if v.Staff() && page != "release" && page != "sender" { // links are for users and senders, whoever is signed in
+		v.lang, v.menu = forStaff(v.lang), forStaff(v.menu)
+	}
 	if language.Named(q.URL.Query().Get("language")) != nil {
 		c.setCookie(q.w, "language", v.menu.Code, languageLife)
 	}
 	q.w.Header().Set("Content-Language", v.lang.Code)
 	q.w.Header().Set("Vary", "Accept-Language, Cookie")
+}
+
+// forStaff returns a language as operators, admins and the helpdesk get it.
+func forStaff(l *language.Language) *language.Language {
+	if l == language.English {
+		return language.Staff
+	}
+	return l
+}
+
+// nameEnding returns the word for an ending within a sentence for staff.
+func nameEnding(e tracking.Ending) string {
+	return strings.ToLower(language.Staff.Text(language.Capitalise(string(e))))
 }
 
 // Language returns the language of the page's content, and Menu that of its header and footer.
@@ -169,7 +185,7 @@ func (v *view) linkLanguages(parameter string, here *language.Language) (all []l
 	fields := v.call.URL.Query()
 	for _, l := range language.All {
 		fields.Set(parameter, l.Code)
-		all = append(all, languageLink{l, "?" + fields.Encode(), l == here})
+		all = append(all, languageLink{l, "?" + fields.Encode(), l.Code == here.Code})
 	}
 	return all
 }
@@ -179,7 +195,7 @@ func (v *view) ShowsTimes() bool { return v.hasTimes }
 
 // answerLanguage returns the language of the text that staff can send to a sender.
 func (v *view) answerLanguage() *language.Language {
-	return cmp.Or(language.Named(v.call.URL.Query().Get("answer")), v.lang)
+	return cmp.Or(language.Named(v.call.URL.Query().Get("answer")), language.Named(v.lang.Code)) // a sender gets no terms of staff
 }
 
 // An answerText is the text that staff can send to a sender.

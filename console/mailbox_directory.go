@@ -75,7 +75,7 @@ func (c *Console) readDirectory(q *call, tenant string, force bool) (*directoryS
 	case err != nil:
 		return nil, errIncomplete
 	case o.Doubted:
-		return nil, &failure{Status: http.StatusConflict, Text: "No mailbox was removed, as the reading may be wrong: " + o.Error + `. If it is right, repeat it with "force".`}
+		return nil, &failure{Status: http.StatusConflict, Text: "No mailbox was removed, as the sync may be wrong: " + o.Error + `. If it is right, repeat it with "force".`}
 	case o.Error != "":
 		return nil, &failure{Status: http.StatusServiceUnavailable, Text: "The directory cannot be read, and nothing was changed: " + o.Error + "."}
 	default:

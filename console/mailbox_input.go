@@ -27,7 +27,7 @@ type givenMailbox mailboxes.Mailbox
 
 func (m *givenMailbox) UnmarshalJSON(text []byte) error {
 	if len(text) > maxGivenMailbox {
-		return badInput("", fmt.Sprintf("An entry is too large. A mailbox can have %d further addresses and %d members.", mailboxes.MaxFurther, mailboxes.MaxMembers))
+		return badInput("", fmt.Sprintf("An entry is too large. A mailbox can have %d additional addresses and %d members.", mailboxes.MaxFurther, mailboxes.MaxMembers))
 	}
 	if text[0] == '"' {
 		return json.Unmarshal(text, &m.Address)

@@ -216,7 +216,7 @@ func (c *Console) showOverview(q *call) (any, error) {
 // verdictMeanings explain the verdicts that stand in place of a rule if none has decided.
 var verdictMeanings = map[string]string{
 	"refused_by_server": "Your mail server did not accept it, mostly as there is no such mailbox.",
-	"rejected":          "Refused without a rule, such as for a wrong command.",
+	"rejected":          "Rejected without a rule, such as for a wrong command.",
 }
 
 // rankRules returns the rules with the most messages.

@@ -84,7 +84,7 @@ func (o *overview) Chart() (c chart) {
 			}
 			height := max(1, float64(s.N*(chartBottom-chartTop)/top)) // one message must show
 			y -= height
-			title := fmt.Sprintf("%s: %s %s", d.Date(), o.Number(s.N), s.Ending)
+			title := fmt.Sprintf("%s: %s %s", d.Date(), o.Number(s.N), nameEnding(s.Ending))
 			c.Blocks = append(c.Blocks, block{s.Ending, percent((float64(i) + .12) * slot), percent(.76 * slot), y, height, title})
 		}
 	}

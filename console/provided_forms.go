@@ -50,25 +50,25 @@ var onOrOff = []string{"true", "false"}
 
 // keyForms has a row for each of provision.Keys.
 var keyForms = map[string]keyForm{
-	"quarantine":      {Title: "Where mail is held", Hint: "In the vault, or with its sender.", Choices: choicesOf("vault", "sender")},
+	"quarantine":      {Title: "Quarantine", Hint: "In the vault, or with its sender.", Choices: choicesOf("vault", "sender")},
 	"copies":          {Title: "Copies", Hint: "Keep a sealed copy of delivered mail in the vault.", Choices: onOrOff},
 	"seal_to":         {Title: "Own keys for copies", Hint: "Public age keys that alone open new copies. The console then cannot search or restore them.", Example: `["age1…"]`},
 	"spool":           {Title: "Spool", Hint: "Take mail for added domains while their servers are down. false turns it off.", Example: `{"after": "5m", "keep": "14d"}`},
-	"outgoing":        {Title: "Limits for outgoing mail", Hint: "Rates, suspension and data that must not leave.", Example: `{"per_sender": "500/1h", "per_tenant": "10000/1h"}`},
+	"outgoing":        {Title: "Limits for outgoing mail", Hint: "Rates, suspension and data loss prevention (DLP).", Example: `{"per_sender": "500/1h", "per_tenant": "10000/1h"}`},
 	"may":             {Title: "Rights", Hint: "What users and admins may change themselves.", Example: `{"admins": ["lists", "settings", "people", "outgoing"]}`},
 	"groups":          {Title: "Groups", Hint: "Mailboxes that share settings. They replace the groups of the configuration file.", Example: `[{"name": "finance", "members": ["ann@example.org"], "sensitivity": "strict"}]`},
-	"protected_names": {Title: "Protected names", Hint: "Mail of anybody else with such a name in From is marked.", Example: `[{"name": "Ann Smith", "addresses": ["ann@example.org"]}]`},
+	"protected_names": {Title: "Protected names", Hint: "Mail of anybody else with such a name in From is tagged.", Example: `[{"name": "Ann Smith", "addresses": ["ann@example.org"]}]`},
 	"greylist":        {Title: "Greylisting", Hint: "Which mail of new senders is deferred until they try again.", Choices: choicesOf("off", "doubt", "all")},
 	"sensitivity":     {Title: "Sensitivity", Hint: "For mailboxes that have not chosen one.", Choices: choicesOf("relaxed", "normal", "strict")},
-	"contact":         {Title: "Contact", Hint: "A web page or a phone number for senders of refused mail.", Example: "https://example.org/mail", IsText: true},
-	"attachments":     {Title: "Attachments", Hint: "Files that are refused.", Example: `{"ban": {"extensions": ["iso"]}}`},
+	"contact":         {Title: "Contact", Hint: "A web page or a phone number for senders of rejected mail.", Example: "https://example.org/mail", IsText: true},
+	"attachments":     {Title: "Attachments", Hint: "Files that are rejected.", Example: `{"ban": {"extensions": ["iso"]}}`},
 	"rules":           {Title: "Rules", Hint: "What happens to mail with a finding.", Example: `{"literal.gtube": {"action": "tag"}}`},
 	"user_rules":      {Title: "Own rules", Hint: "They apply beside those of the levels above.", Example: `[{"name": "offer", "when": "header('subject') contains 'offer'", "score": 3}]`},
-	"ambiguity":       {Title: "Ambiguous content", Hint: "Content that mail programs read in different ways.", Choices: choicesOf("scan", "reject")},
+	"ambiguity":       {Title: "Ambiguous content", Hint: "Content that mail clients read in different ways.", Choices: choicesOf("scan", "reject")},
 	"over_limit":      {Title: "Oversized content", Hint: "Content beyond the limits for unpacking.", Choices: choicesOf("reject", "tag", "accept")},
 	"unscannable":     {Title: "Unscanned content", Hint: "Content that too few antivirus engines could scan. closed defers it.", Choices: choicesOf("closed", "tag", "open")},
 	"shadow":          {Title: "Shadow mode", Hint: "Count every verdict, but deliver all mail unchanged.", Choices: onOrOff},
-	"soft":            {Title: "Soft mode", Hint: "Defer mail instead of refusing it.", Choices: onOrOff},
+	"soft":            {Title: "Soft mode", Hint: "Defer mail instead of rejecting it.", Choices: onOrOff},
 }
 
 // Word returns a choice without the quotes of JSON.

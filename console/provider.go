@@ -82,7 +82,7 @@ var (
 	errNoProvision  = conflict("", "Tenants and domains cannot be added, as the configuration file lacks provision.route.")
 	errUnsureClaims = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved: this pod does not know all tenants yet, as no store answers. Try again in a minute."}
 	errUnsureSpool  = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved: mail may be waiting, and too few stores answer to find out. Try again in a minute."}
-	errUnsureProof  = &failure{Status: http.StatusServiceUnavailable, Field: "domains", Text: "Not saved: the proof cannot be looked up, as the name servers fail. Try again in a minute."}
+	errUnsureProof  = &failure{Status: http.StatusServiceUnavailable, Field: "domains", Text: "Not saved: the proof cannot be looked up, as the resolvers fail. Try again in a minute."}
 )
 
 // checkProvider returns an error if the installation cannot take changes of tenants and domains now.
@@ -95,7 +95,7 @@ func (c *Console) checkProvider(ctx context.Context, changes []settings.Change) 
 		return errNoProvision
 	}
 	if old := c.site.UnawarePods(ctx); len(old) > 0 {
-		return conflict("", fmt.Sprintf("Not saved: %s would refuse this mail, as its version does not know provisioned tenants. Finish the upgrade first.", strings.Join(old, ", ")))
+		return conflict("", fmt.Sprintf("Not saved: %s would reject this mail, as its version does not know provisioned tenants. Finish the upgrade first.", strings.Join(old, ", ")))
 	}
 	return nil
 }

@@ -61,8 +61,8 @@ func (c *Console) checkLockOut(tenant string, value oidc.Required) error {
 	for _, operator := range c.Operators() {
 		home, _ := c.tenantOf(c.recordOwner(operator))
 		if _, found := oidc.FindLockOut(home, required); found {
-			return conflict("oidc.required", "This would lock out the operator "+operator+", as his mailbox is in the tenant "+home+
-				", whose issuer gives no operator’s rights. Name him by an address outside of all tenants.")
+			return conflict("oidc.required", "This would lock out the operator "+operator+", whose mailbox is in the tenant "+home+
+				". That tenant’s identity provider gives no operator’s rights. Name the operator by an address outside of all tenants.")
 		}
 	}
 	return nil

@@ -83,7 +83,7 @@ func TestSearchSaysHowItWasRead(t *testing.T) {
 	_, help := newSearchWorld(t)
 	for q, want := range map[string]string{
 		"eva@school.test 05/12/2026":                            "Searched for mail from or to eva@school.test dated 5 December 2026 or dated 12 May 2026 (Europe/Berlin).",
-		"ann@partner.test just cannot write to eva@school.test": "Searched for refused mail sent by ann@partner.test, addressed to eva@school.test. No message has the other words",
+		"ann@partner.test just cannot write to eva@school.test": "Searched for rejected mail sent by ann@partner.test, addressed to eva@school.test. No message has the other words",
 		"id=4F4HGT0NQ0ZZZ.1\neva@school.test":                   "No message has the number 4F4HGT0NQ0ZZZ.1.",
 		"ESTRANGEMENTS":                                         "No message has the number ESTRANGEMENTS.",
 		"Party on 3 May\neva@school.test":                       "No such mail is from the date in the text",
@@ -165,8 +165,8 @@ func TestShadowModeIsShown(t *testing.T) {
 	o := outcome(0, "4F4HGT0NQ0Y6E.1", "delivered", "win@prize.test", "eva@school.test")
 	o.Rule, o.Score, o.Threshold, o.To[0].Weight.Action = "links.mismatch", 20, 15, policy.Reject
 	w.ring.Add(o)
-	const reason = "Would have been refused: it looked too much like spam"
-	wantTexts(t, text(help.get("/mail")), []string{reason, "Would have been refused or held <b>1</b>"})
+	const reason = "Would have been rejected: it looked too much like spam"
+	wantTexts(t, text(help.get("/mail")), []string{reason, "Would have been rejected or quarantined <b>1</b>"})
 	wantTexts(t, text(help.get("/mail/"+o.ID)), []string{reason + ". Shadow mode let it through."})
 	answer := text(help.send("GET", "/mail?verdict=shadow", ""))
 	describedBy(t)(question{method: "GET", path: "/mail"}, "200", answer)

@@ -317,7 +317,7 @@ var pageFiles embed.FS
 // pages are the templates by language and name, each within the frame.
 var pages = func() map[*language.Language]func() map[string]*template.Template {
 	all := map[*language.Language]func() map[string]*template.Template{}
-	for _, l := range language.All {
+	for _, l := range append([]*language.Language{language.Staff}, language.All...) {
 		all[l] = sync.OnceValue(func() map[string]*template.Template { return parsePages(l) })
 	}
 	return all

@@ -63,7 +63,7 @@ func TestSettingsForms(t *testing.T) {
 		t.Errorf("only what is different is set: %+v", set)
 	}
 	r := it.press(page, "setting", "thresholds", "tag", "6", "quarantine", "5", "reject", "15")
-	if body := text(r); r.Code != http.StatusBadRequest || !strings.Contains(body, "Must be 6 or more, where marking begins.") || !strings.Contains(body, `value="5" aria-invalid`) {
+	if body := text(r); r.Code != http.StatusBadRequest || !strings.Contains(body, "Must be 6 or more, where tagging begins.") || !strings.Contains(body, `value="5" aria-invalid`) {
 		t.Errorf("holding before marking: %d\n%s", r.Code, body)
 	}
 	before := len(w.book.all())

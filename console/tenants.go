@@ -203,7 +203,7 @@ func (v *view) Deleted() *note {
 	if _, barred := v.console.site.Barred(name); !barred {
 		return nil
 	}
-	return &note{Head: name + " is deleted", Text: "Its mail is refused from now on. The name is barred for 90 days."}
+	return &note{Head: name + " is deleted", Text: "Its mail is rejected from now on. The name is barred for 90 days."}
 }
 
 // showsTenants reports whether the navigation has their page.

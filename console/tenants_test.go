@@ -231,7 +231,7 @@ func TestTenantIsSavedWholeOrNotAtAll(t *testing.T) {
 	ops.want(409, gone, "waiting")
 	p.waiting, p.fails = "", errors.New("no answer")
 	ops.want(503, gone, "Not saved")
-	w.as("user", "it@shop.test").want(503, `PATCH /settings/tenant:shop {"domains": ["shop.test", "new.test"]}`, "name servers")
+	w.as("user", "it@shop.test").want(503, `PATCH /settings/tenant:shop {"domains": ["shop.test", "new.test"]}`, "resolvers")
 	p.fails, w.book.fails = nil, settings.ErrNotSaved
 	ops.want(503, bar, "Not saved")
 	if w.book.fails = nil; len(w.book.all()) != saved {

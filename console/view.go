@@ -77,12 +77,16 @@ type navItem struct {
 
 // Places returns the pages that the reader can open.
 func (v *view) Places() (all []navItem) {
+	held := heldShelf.Name
+	if v.menu == language.Staff {
+		held = "Quarantine" // "Held" is also an outcome, which is "Quarantined"
+	}
 	for _, p := range []struct {
 		path, name string
 		least      role
 		on         bool
 	}{
-		{"/mail", "Mail", user, true}, {heldShelf.Path, heldShelf.Name, user, true},
+		{"/mail", "Mail", user, true}, {heldShelf.Path, held, user, true},
 		{waitingShelf.Path, waitingShelf.Name, user, v.uses(waitingShelf)}, {copyShelf.Path, copyShelf.Name, user, v.uses(copyShelf)},
 		{"/lists", "Lists", user, true}, {reportsPath, "Report", user, v.console.Report != nil}, {"/settings", "Settings", user, true},
 		{mailboxesPath, "Mailboxes", helpdesk, v.Staff() && v.showsMailboxes()},
@@ -320,7 +324,7 @@ func (v *view) ValueOf(kind, value string) string {
 	if l := language.Named(value); kind == settings.Language && l != nil {
 		return l.Name
 	}
-	if kind == settings.Sensitivity && v.lang != language.English {
+	if kind == settings.Sensitivity && v.lang.Code != language.English.Code {
 		return v.lang.Text(language.Capitalise(value))
 	}
 	return value

@@ -34,7 +34,7 @@ type gate struct {
 func (v *view) Gates() []gate {
 	page := v.Data.(*settingsPage)
 	var all []gate
-	for _, g := range []gate{{Name: "tag", Word: "Mark"}, {Name: "quarantine", Word: "Hold"}, {Name: "reject", Word: "Refuse"}} {
+	for _, g := range []gate{{Name: "tag", Word: "Tag"}, {Name: "quarantine", Word: "Quarantine"}, {Name: "reject", Word: "Reject"}} {
 		if g.Name == "quarantine" && page.Set.Thresholds.Quarantine == nil && !v.console.quarantines.Holds(page.Owner) {
 			continue // any number would be refused
 		}
@@ -107,7 +107,7 @@ func (v *view) Scale() *scale {
 		x := math.Round(*gate.points/most*75*10) / 10 // the highest is at three quarters
 		s.Water = append(s.Water, water{at, x - at, bed.Y, bed.Height})
 		s.Posts = append(s.Posts, post{gate.ending, x, v.Points(*gate.points)})
-		label = append(label, string(gate.ending)+" from "+v.Points(*gate.points))
+		label = append(label, nameEnding(gate.ending)+" from "+v.Points(*gate.points))
 		at, bed = x, gate.bed
 	}
 	if bed.Height > 0 {
@@ -145,8 +145,8 @@ func (w *comparison) Counts() (all []count) {
 }
 
 // Was and Becomes return a message's ending under the old thresholds and the new ones.
-func (d difference) Was() tracking.Ending     { return tracking.EndingOf(d.Before) }
-func (d difference) Becomes() tracking.Ending { return tracking.EndingOf(d.After) }
+func (d difference) Was() string     { return nameEnding(tracking.EndingOf(d.Before)) }
+func (d difference) Becomes() string { return nameEnding(tracking.EndingOf(d.After)) }
 
 // A field is the form field of a setting that is one text.
 type field struct{ Name, Word, Hint, Value, Wrong string }

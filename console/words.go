@@ -364,7 +364,7 @@ var kindWords = map[string]struct {
 }
 
 // thresholdWords say what each threshold is for.
-var thresholdWords = map[string]string{"tag": "marking", "quarantine": "holding", "reject": "refusing", "greylist": "greylisting"}
+var thresholdWords = map[string]string{"tag": "tagging", "quarantine": "quarantining", "reject": "rejecting", "greylist": "greylisting"}
 
 // Word describes the change.
 func (c change) Word() string {
@@ -402,10 +402,10 @@ func (w *comparison) Headline() string {
 	word, n := "", 0
 	for _, e := range tracking.Endings {
 		if more := w.sum(w.After, e) - w.sum(w.Before, e); more > n {
-			word, n = string(e), more
+			word, n = nameEnding(e), more
 		}
 	}
-	return strconv.Itoa(n) + " more would have been " + strings.Replace(word, string(tracking.Waiting), "deferred", 1)
+	return strconv.Itoa(n) + " more would have been " + word
 }
 
 // ToDo says how many problems there are.

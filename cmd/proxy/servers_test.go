@@ -190,9 +190,9 @@ func TestFailingNameServerIsReported(t *testing.T) {
 	if line := s.await("name server fails"); line["server"] != s.dns.Addr || line["reason"] != "SERVFAIL" {
 		t.Error(line)
 	}
-	s.awaitPage("/api/v1/status", "The name server "+s.dns.Addr+" has failed", true)
+	s.awaitPage("/api/v1/status", "The resolver "+s.dns.Addr+" has failed", true)
 	s.awaitPage("/metrics", `sluice_dns_server_up{server="`+s.dns.Addr+`"} 0`, true)
 	s.dns.Set(t)
 	s.choose("admin", "no host of this name", "none.test:25")
-	s.awaitPage("/api/v1/status", "The name server", false)
+	s.awaitPage("/api/v1/status", "The resolver", false)
 }

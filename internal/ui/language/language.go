@@ -2,6 +2,7 @@ package language
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -24,6 +25,14 @@ func newLanguage(code, name string) *Language {
 
 // English is the language of the code.
 var English = newLanguage("en", "English")
+
+// Staff is English in the terms of mail administrators: "rejected" and "quarantined" for "refused" and "held".
+// texts/staff.json has the sentences that differ. Nobody can choose it, so it is not in All.
+var Staff = &Language{English.Code, English.Name, English.locale, sync.OnceValue(func() map[string]forms {
+	texts := maps.Clone(English.texts())
+	maps.Copy(texts, readTexts("staff"))
+	return texts
+})}
 
 // All are the languages, in the order in which people are offered them.
 var All = []*Language{

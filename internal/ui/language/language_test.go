@@ -48,6 +48,24 @@ func TestFilesAreComplete(t *testing.T) {
 	}
 }
 
+func TestStaffWords(t *testing.T) {
+	for key, f := range readTexts("staff") {
+		if len(f) != len(English.texts()[key]) || placeholdersOf(f["other"]) != placeholdersOf(key) {
+			t.Errorf("staff.json: %q is not in en.json, or has other forms or placeholders", key)
+		}
+	}
+	for plain, want := range map[string]string{
+		"Refused: it is too large":                    "Rejected: it is too large",
+		"Would have been held: it looks like spam.":   "Would have been quarantined: it looks like spam.",
+		"Saved. Mail from held.test is now refused.":  "Saved. Mail from held.test is now rejected.",
+		"The reply was: “550 Held. Refused”. Unknown": "The reply was: “550 Held. Refused”. Unknown",
+	} {
+		if got := Staff.Text(plain); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
 // sources are the files that word what users read. All their sentences need a translation, but for forStaff.
 var sources = strings.Fields(`console/pages/*.html quarantine/letter.* tracking/explain.go tracking/*outgoing.go
 	quarantine/held.go quarantine/plan.go quarantine/release.go quarantine/storedrelease.go quarantine/restore.go
@@ -111,7 +129,7 @@ func TestNoTextIsUnused(t *testing.T) {
 	for _, source := range readAll(t, "console/*.go", "console/pages/*", "quarantine/*", "tracking/*.go", "settings/check.go", "internal/parse/banlist/*.go") {
 		code.WriteString(strings.ToLower(source))
 	}
-	joints := regexp.MustCompile(`\{\w+\}( messages| senders| people)?|: |[“”]`)
+	joints := regexp.MustCompile(`\{\w+\}( messages| senders| people)?|^would have been |: |[“”]`)
 	for key := range English.texts() {
 		parts := joints.Split(strings.ToLower(key), -1)
 		if strings.HasSuffix(key, "ent to {1}") { // sentWords, and " to {1}" in story.html

@@ -55,14 +55,14 @@ func reportACME(s acme.State, now time.Time, r *report) {
 	end := s.Certificate.Leaf.NotAfter
 	switch {
 	case !s.Issued:
-		r.say(true, "Mail flows, but browsers and senders that follow MTA-STS refuse it. An order takes up to 2 minutes.",
-			"There is no certificate from the authority yet; a self-signed one is used")
+		r.say(true, "Mail flows, but browsers and senders that follow MTA-STS reject it. An order takes up to 2 minutes.",
+			"There is no certificate from the CA yet; a self-signed one is used")
 	case s.Due && end.Sub(now) < certificateWarning:
-		r.say(now.Before(end), "Sluice goes on trying to renew it.", "The certificate from the authority ends on %s", end.Format(time.DateOnly))
+		r.say(now.Before(end), "Sluice goes on trying to renew it.", "The certificate from the CA ends on %s", end.Format(time.DateOnly))
 	}
 	if s.Failure != nil {
-		r.say(true, "This host must reach the authority, and port 80 of each name must lead to acme.address. The next attempt is on "+
-			s.Retry.UTC().Format("2 January at 15:04 UTC")+"; \"sluice reload\" brings it forward, unless the authority has asked for the pause.",
+		r.say(true, "This host must reach the CA, and port 80 of each name must lead to acme.address. The next attempt is on "+
+			s.Retry.UTC().Format("2 January at 15:04 UTC")+"; \"sluice reload\" brings it forward, unless the CA has asked for the pause.",
 			"The order of a certificate has failed: %s", strings.TrimSuffix(s.Failure.Error(), "."))
 	}
 	if s.Due && s.Unread != nil {

@@ -36,7 +36,7 @@ func (p *Proxy) reportDoubts(r *report) {
 				"The store %s is new", s.Name())
 		}
 		if !state.Lost.IsZero() {
-			r.say(false, "It was emptied, or its disk is no longer mounted. Held mail, copies and waiting mail are missing unless another store has them. "+
+			r.say(false, "It was emptied, or its disk is no longer mounted. Quarantined mail, copies and queued mail are missing unless another store has them. "+
 				"Stop Sluice, and mount the disk or restore a backup. To go on without, "+confirmStores,
 				"The store %s has lost its objects, as was noticed at %s", s.Name(), formatMinute(state.Lost))
 		}
@@ -49,7 +49,7 @@ func (p *Proxy) reportDoubts(r *report) {
 		}
 	}
 	if p.mayLackTenants() {
-		r.say(true, "At the first start that is as it should be. Otherwise stop Sluice and mount the disk: mail for tenants of the API is refused meanwhile.",
+		r.say(true, "At the first start that is as it should be. Otherwise stop Sluice and mount the disk: mail for tenants of the API is rejected meanwhile.",
 			"The stores had nothing when Sluice started, so it knows no tenant of the API")
 	}
 }

@@ -176,7 +176,7 @@ func describeLearning(l site.Config, learner *learning.Learner) console.Layer {
 	}
 	layer.State = "The learned score does not count yet. " + s.Lack
 	if l.Auth.Enabled {
-		layer.State += " Good examples come from known senders and releases, spam from reports and traps."
+		layer.State += " Good examples come from known senders and releases, spam from reports and spamtraps."
 	} else {
 		layer.State += " Without auth.enabled no sender is known, so good examples come only from releases and reports of ham."
 	}

@@ -29,13 +29,13 @@ func (p *Proxy) nameServerProblems() (all []console.Problem) {
 	others := slices.ContainsFunc(servers, func(s dns.ServerState) bool { return s.Since.IsZero() })
 	remedy := "Start it again, or correct dns.servers or /etc/resolv.conf. "
 	if others {
-		remedy += "The other name servers are asked meanwhile."
+		remedy += "The other resolvers are asked meanwhile."
 	} else {
 		remedy += "Without DNS, more spam and forged mail passes, and mail for servers with an unknown address waits with its senders."
 	}
 	for _, s := range servers {
 		if !s.Since.IsZero() {
-			what := fmt.Sprintf("The name server %s has failed since %s: %s", s.Address, s.Since.UTC().Format("15:04 UTC"), s.Reason)
+			what := fmt.Sprintf("The resolver %s has failed since %s: %s", s.Address, s.Since.UTC().Format("15:04 UTC"), s.Reason)
 			all = append(all, console.Problem{What: what, Remedy: remedy, Soon: others})
 		}
 	}

@@ -38,15 +38,15 @@ func (p *Proxy) issuerProblems() (all []console.Problem) {
 		if p.site.Issuers().Required(f.Tenant).CoversStaff() {
 			remedy = `Meanwhile "sluice console" on the host is the way in for all whom oidc.required names. Mail is not affected.`
 		}
-		all = append(all, console.Problem{What: fmt.Sprintf("The issuer %s signs nobody in: %v", NameIssuer(f.Issuer, f.Tenant), f.Err), Remedy: remedy + goes, Soon: true})
+		all = append(all, console.Problem{What: fmt.Sprintf("The identity provider %s signs nobody in: %v", NameIssuer(f.Issuer, f.Tenant), f.Err), Remedy: remedy + goes, Soon: true})
 	}
 	if more := len(failures) - len(all); more > 0 {
-		all = append(all, console.Problem{What: fmt.Sprintf("Further issuers that sign nobody in: %d", more), Remedy: "The log names them.", Soon: true})
+		all = append(all, console.Problem{What: fmt.Sprintf("More identity providers that sign nobody in: %d", more), Remedy: "The log names them.", Soon: true})
 	}
 	for _, address := range p.site.ListLockedOut() {
 		all = append(all, console.Problem{
-			What: "Because of oidc.required, the operator " + address + " cannot sign in with his rights", Soon: true,
-			Remedy: `His mailbox is in a tenant, whose issuer gives no rights beyond it. Name him by an address outside of all tenants. Until then "sluice console" is his way in.`,
+			What: "Because of oidc.required, the operator " + address + " cannot sign in with an operator’s rights", Soon: true,
+			Remedy: `The mailbox is in a tenant, whose identity provider gives no rights beyond it. Name the operator by an address outside of all tenants. Until then "sluice console" is the way in.`,
 		})
 	}
 	return all

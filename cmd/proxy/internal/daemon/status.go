@@ -34,14 +34,14 @@ func (p *Proxy) report(ctx context.Context) report {
 		r.say(false, "Its log says what it waits for.", "It is not ready: %s", *why)
 	}
 	if !p.reloadOK.Load() {
-		r.say(true, "Run \"sluice check-config\" on the file; the one before stays in force until it is mended.", "The configuration file has an error")
+		r.say(true, "Run \"sluice check-config\" on the file; the one before stays in force until it is fixed.", "The configuration file has an error")
 	}
 	if p.site.Config().Shadow {
-		r.say(true, "Take \"shadow: true\" out of the configuration when you have seen enough.", "Nothing is refused or marked: this is shadow mode")
+		r.say(true, "Take \"shadow: true\" out of the configuration when you have seen enough.", "Nothing is rejected or tagged: this is shadow mode")
 	}
 	if paths := p.site.Config().FindHalfShadows(); len(paths) > 0 {
 		r.say(true, "Set \"outgoing: {shadow: true}\" to watch outgoing mail too. \"sluice check-config\" names each place.",
-			"Outgoing mail can be refused: %s is on, but outgoing.shadow is not", paths[0])
+			"Outgoing mail can be rejected: %s is on, but outgoing.shadow is not", paths[0])
 	}
 	for _, s := range p.services {
 		if s.problems != nil {

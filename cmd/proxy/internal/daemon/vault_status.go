@@ -37,7 +37,7 @@ func vaultProblems(s vault.Status, now time.Time) (all []console.Problem) {
 			"%s delivered without a copy, the last at %s", count(s.Uncopied, "message was", "messages were"), at(s.LastUncopied))
 	}
 	if s.NeverExpire > 0 {
-		say(false, "It had a 250, and its sender was not told. Release, download or delete it under Held mail.",
+		say(false, "It had a 250, and its sender was not told. Release, download or delete it under Quarantine.",
 			"%s not be delivered after waiting for a server", count(s.NeverExpire, "message could", "messages could"))
 	}
 	if s.Damaged > 0 {
@@ -45,16 +45,16 @@ func vaultProblems(s vault.Status, now time.Time) (all []console.Problem) {
 			"%s damaged in a store", count(s.Damaged, "object of the vault is", "objects of the vault are"))
 	}
 	if s.FailedWrites > 0 {
-		say(true, "Care copies them within an hour of the store's return. To have that now, "+care+".",
+		say(true, "Maintenance copies them within an hour of the store's return. To have that now, "+care+".",
 			"A store has missed %s of the vault", count(s.FailedWrites, "write", "writes"))
 	}
 	switch {
 	case s.CareError != nil:
-		say(true, "Until care works, expired mail stays and stores are not brought up to date. When all stores answer, "+care+".",
-			"Care of the vault has failed: %v", s.CareError)
+		say(true, "Until maintenance works, expired mail stays and stores are not brought up to date. When all stores answer, "+care+".",
+			"Maintenance of the vault has failed: %v", s.CareError)
 	case !s.LastCare.IsZero() && now.Sub(s.LastCare) > careOverdue:
 		say(true, "Expired mail stays, and stores are not brought up to date. To see why, "+care+".",
-			"The vault has had no complete care since %s", at(s.LastCare))
+			"The vault has had no complete maintenance since %s", at(s.LastCare))
 	}
 	return all
 }

@@ -144,7 +144,7 @@ func (s *Site) checkAddresses(ctx context.Context, host string, publicOnly bool)
 	case dns.IsNotFound(err):
 		return errors.New("there is no host of this name")
 	case err != nil:
-		return errors.New("its address cannot be looked up at present, as the name servers fail; try again later")
+		return errors.New("its address cannot be looked up at present, as the resolvers fail; try again later")
 	case publicOnly && slices.ContainsFunc(addresses, func(a netip.Addr) bool { return !policy.IsPublic(a) }):
 		return errors.New("it is in the network of this installation, where only operators can choose servers")
 	}
