@@ -21,7 +21,7 @@ func formatMinute(t time.Time) string { return t.UTC().Format("2 January 15:04 U
 func (p *Proxy) reportDoubts(r *report) {
 	const (
 		confirmClock  = `If it is wrong, correct it: nothing else is needed. If it is right, run "sluice confirm clock".`
-		confirmStores = `run "sluice confirm stores". See docs/operate/backup.md.`
+		confirmStores = `run "sluice confirm stores". See docs/backup.md.`
 	)
 	switch doubt := p.clock.Doubt(); {
 	case doubt > 0:
