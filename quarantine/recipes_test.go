@@ -17,16 +17,16 @@ import (
 	"sluice/internal/testkit/smtptest"
 )
 
-// recipe returns the code block of a kind in the page about held mail, with releaseWord filled in.
+// recipe returns the code block of a kind in the page about Postfix, with releaseWord filled in.
 func recipe(t *testing.T, kind string) string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/howto/held-mail.md")
+	page, err := os.ReadFile("../docs/mail-servers/postfix.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	m := regexp.MustCompile("(?s)\n```" + kind + "\n(.*?)```").FindSubmatch(page)
 	if m == nil {
-		t.Fatalf("docs/howto/held-mail.md has no %s", kind)
+		t.Fatalf("docs/mail-servers/postfix.md has no %s", kind)
 	}
 	return strings.ReplaceAll(string(m[1]), "WORD", releaseWord)
 }

@@ -44,7 +44,7 @@ relay:
   routes: [{domains: ["*"], servers: [{address: %[4]q}], tls: none}]
   dkim: [{domain: school.test, selector: s, key: %[5]q}, {domain: firm.test, selector: s, key: %[5]q}]
 `, cmp.Or(at.relay, "127.0.0.2:0"), dns, cmp.Or(at.school, remote), remote, key, schoolServer, firmServer) +
-			guideBlock(t, "forwarding.md", "yaml") + "  - name: firm\n" + at.more
+			guideBlock(t, "howto/forwarding.md", "yaml") + "  - name: firm\n" + at.more
 	})
 	h.publishForwardingZone()
 	return h
@@ -53,7 +53,7 @@ relay:
 // guideBlock returns the first block of code of a kind in a guide.
 func guideBlock(t *testing.T, guide, kind string) string {
 	t.Helper()
-	m := regexp.MustCompile("(?s)\n\n```" + kind + "\n(.*?)```").FindStringSubmatch(proxytest.ReadFile(t, "../../../../docs/howto/"+guide))
+	m := regexp.MustCompile("(?s)\n\n```" + kind + "\n(.*?)```").FindStringSubmatch(proxytest.ReadFile(t, "../../../../docs/"+guide))
 	if m == nil {
 		t.Fatalf("%s has no block %q", guide, kind)
 	}
