@@ -104,7 +104,7 @@ func TestSmartHostGuides(t *testing.T) {
 	pair, authority := smtptest.KeyPairFile(t, smtptest.TheCA().Certificate("localhost")), writePublic(t, string(smtptest.TheCA().PEM()))
 	runConfig(t, strings.NewReplacer("192.0.2.1:25", "127.0.0.1:0", "192.0.2.2:25", relay, "203.0.113.8", "127.0.0.1",
 		"/etc/sluice/cert.pem", pair, "/etc/sluice/key.pem", pair, "/etc/sluice/firm-password", writePublic(t, password+"\n"),
-	).Replace(guideBlocks(t, "howto/outgoing.md", "## Set it up")[0])+fmt.Sprintf(`  routes: [{domains: ["*"], servers: [{address: %q}], tls: none}]
+	).Replace(guideBlocks(t, "outgoing.md", "### Add a relay listener by hand")[0])+fmt.Sprintf(`  routes: [{domains: ["*"], servers: [{address: %q}], tls: none}]
 hostname: out.test
 admin: {address: "127.0.0.1:0"}
 dns: {servers: [%q]}
