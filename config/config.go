@@ -32,7 +32,7 @@ type Config struct {
 	Listeners []Listener `key:"listeners" needs:"yes" doc:"Addresses that senders connect to."`
 	Admin     Admin      `key:"admin" doc:"HTTP for probes, metrics and commands."`
 	Routes    []Route    `key:"routes" needs:"yes" doc:"Which servers take the mail of which recipient domains."`
-	Relay     Relay      `key:"relay" doc:"Outgoing mail: who may send it, and which way it takes. See howto/outgoing.md."`
+	Relay     Relay      `key:"relay" doc:"Outgoing mail: who may send it, and which way it takes. See outgoing.md."`
 
 	ACME acmeSettings `key:"acme" doc:"A certificate that Sluice orders and renews by itself, for listeners and the console. It needs stores. See certificates.md."`
 

@@ -59,7 +59,7 @@ var (
 	ReplyNoMailbox = own(550, "5.1.1", "No such mailbox here",
 		"with `recipients: listed`: the address is not in its tenant's [list of mailboxes](../howto/directory.md)", "add the mailbox to the list, or to the directory")
 	ReplyOtherTenant = own(550, "5.7.1", "The sender's domain belongs to another tenant",
-		"a [relay client](../howto/outgoing.md) gave a reverse-path in one of your domains that is not its tenant's. With `outgoing.sender` off, only a message without that tenant's valid signature gets this", "correct the client's `tenant`, or give that tenant a client with the same proofs; see also [forwarding](../howto/forwarding.md)")
+		"a [relay client](../outgoing.md) gave a reverse-path in one of your domains that is not its tenant's. With `outgoing.sender` off, only a message without that tenant's valid signature gets this", "correct the client's `tenant`, or give that tenant a client with the same proofs; see also [forwarding](../howto/forwarding.md)")
 	ReplyBareNewline = own(550, "5.5.2", "Bare CR or LF: lines must end in CRLF",
 		"with `bare_newline: reject`: the message has a CR or LF that is not part of a CRLF, which could hide a second message in it",
 		"fix the sending program, or set `bare_newline` to its default")
@@ -155,7 +155,7 @@ var (
 	ReplyNobodyYet = own(451, "4.5.1", "No recipient accepted yet, try again later",
 		"`DATA` without an accepted recipient, after some were deferred", "none")
 	ReplyNoClient = own(454, "4.7.1", "Relay access denied: not a known client",
-		"to `RCPT` at a relay listener: the sender has not given every proof of any entry of `relay.clients`. It keeps its mail", "if it is your server, correct its entry: [who may send](../howto/outgoing.md#who-may-send)")
+		"to `RCPT` at a relay listener: the sender has not given every proof of any entry of `relay.clients`. It keeps its mail", "if it is your server, correct its entry: [who may send](../outgoing.md#who-may-send)")
 	ReplyNoField = own(454, "4.7.1", "Relay access denied: the client's header field is missing or wrong",
 		"the message does not have the `field` of its relay client exactly once", "correct the rule at the provider that adds the field")
 	ReplyAuthLater = own(454, "4.7.0", "Too many wrong passwords, try again later",

@@ -131,7 +131,7 @@ func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, lin
 		fmt.Fprintf(out, "\nThen let Postfix send through Sluice, which signs its mail:\n%s", formatCommands("postconf -e "+quoteWord("relayhost="+relayhost), "postfix reload"))
 		back = slices.Concat(back, []string{"postconf -X relayhost"}, p.listReturn())
 	default:
-		fmt.Fprintf(out, "\nPostfix has a relayhost, so its outgoing mail does not pass Sluice and is not signed by it: see %s/howto/outgoing.md.\n", manual)
+		fmt.Fprintf(out, "\nPostfix has a relayhost, so its outgoing mail does not pass Sluice and is not signed by it: see %s/outgoing.md.\n", manual)
 		back = append(back, p.listReturn()...)
 	}
 	backUp := configFolder
