@@ -59,8 +59,8 @@ func TestVaultProblems(t *testing.T) {
 		"3 messages could not be delivered after waiting for a server":                  {NeverExpire: 3},
 		"1 object of the vault is damaged in a store":                                   {Damaged: 1},
 		"A store has missed 5 writes of the vault":                                      {FailedWrites: 5},
-		"Maintenance of the vault has failed: no answer":                                       {CareError: errors.New("no answer")},
-		"The vault has had no complete maintenance since 22 December 12:00 UTC":                {LastCare: now.Add(-72 * time.Hour)},
+		"Maintenance of the vault has failed: no answer":                                {CareError: errors.New("no answer")},
+		"The vault has had no complete maintenance since 22 December 12:00 UTC":         {LastCare: now.Add(-72 * time.Hour)},
 	} {
 		got := ""
 		for _, p := range vaultProblems(status, now) {
