@@ -110,7 +110,7 @@ const (
 	clusterRemedy  = "This is a Redis Cluster: name its nodes in cluster.redis by redis:// or rediss://, without master_name."
 	shardRemedy    = "A shard of the Redis Cluster has no primary: wait for the fail-over, or start it. Mail flows meanwhile."
 	databaseRemedy = "Remove the number of the database from cluster.redis."
-	rightsRemedy   = "Give the user of cluster.redis the keys ~sluice:*, the channels &sluice:* and the commands in docs/operate/redis.md."
+	rightsRemedy   = "Give the user of cluster.redis the keys ~sluice:*, the channels &sluice:* and the commands in docs/cluster.md#what-redis-needs."
 )
 
 // remedies has the remedy for each word in an error. The first row that fits counts.

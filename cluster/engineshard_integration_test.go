@@ -60,7 +60,7 @@ func TestRedisKinds(t *testing.T) {
 				t.Errorf("without a certificate: %v", got)
 			}
 			r.Nodes[len(r.Nodes)-1].Do("ACL SETUSER pod -zremrangebyscore") // only a script needs it
-			if got := c.CheckRedis(t.Context()); got.Works || !strings.Contains(got.Problem, "redis.md") {
+			if got := c.CheckRedis(t.Context()); got.Works || !strings.Contains(got.Problem, "cluster.md#what-redis-needs") {
 				t.Errorf("without a right: %v", got)
 			}
 		})

@@ -179,7 +179,7 @@ func TestRelayReplay(t *testing.T) {
 	}
 }
 
-// documentedRights are those of docs/operate/redis.md, without the channels.
+// documentedRights are those of docs/cluster.md#what-redis-needs, without the channels.
 const documentedRights = "~sluice:* +@read +@write +@scripting +@pubsub +@connection +time -@dangerous +info"
 
 func TestRelayWithoutChannelRights(t *testing.T) {

@@ -136,12 +136,12 @@ func (h *host) get(path string) string {
 	return string(out)
 }
 
-// start runs the program with the unit's restriction, and with the settings of the manual's "Two hosts".
+// start runs the program with the unit's restriction, and with the settings of the manual's "Add a second host".
 // The folder etc stands for /etc/sluice.
 func (h *host) start(name, etc, routes string) {
 	h.t.Helper()
 	families := regexp.MustCompile(`(?m)^RestrictAddressFamilies=(.*)`).FindSubmatch(must(os.ReadFile("systemd/sluice.service")))
-	manual := regexp.MustCompile("(?s)## Two hosts.*?```yaml\n(.*?)```").FindSubmatch(must(os.ReadFile("../docs/operate/cluster.md")))
+	manual := regexp.MustCompile("(?s)## Add a second host.*?```yaml\n(.*?)```").FindSubmatch(must(os.ReadFile("../docs/operate/cluster.md")))
 	if etc == h.dir {
 		writeFile(h.t, etc+"/cluster.secret", strings.Repeat("5e", 32)+"\n")
 	}

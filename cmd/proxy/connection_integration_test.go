@@ -43,7 +43,7 @@ rules: {connection.helo_form: {action: reject}}
 
 	front := smtptest.StartHAProxy(t, s.addr, "")
 	smtptest.SMTPSource(t, front, "-m", "300", "-s", "5", "-M", "mail.x.test", "-f", "a@x.test", "-t", "b@y.test")
-	if log := s.log.String(); strings.Count(log, "level=ERROR") != 1 || !strings.Contains(log, "docs/howto/balancer.md") {
+	if log := s.log.String(); strings.Count(log, "level=ERROR") != 1 || !strings.Contains(log, "docs/cluster.md#load-balancer") {
 		t.Errorf("log: %s", log)
 	}
 	send := func(addr, from string) error {

@@ -27,7 +27,7 @@ func TestRsyslogForwardsTheTrail(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer receiver.Close()
-	_, recipe, _ := strings.Cut(proxytest.ReadFile(t, "../../docs/operate/monitoring.md"), "# /etc/rsyslog.d/sluice.conf\n")
+	_, recipe, _ := strings.Cut(proxytest.ReadFile(t, "../../docs/troubleshooting.md"), "# /etc/rsyslog.d/sluice.conf\n")
 	recipe, _, _ = strings.Cut(recipe, "```")
 	socket, ids, conf := filepath.Join(folder, "log"), filepath.Join(folder, "ids"), filepath.Join(folder, "rsyslog.conf")
 	recipe = strings.NewReplacer("siem.example.test", "127.0.0.1", `"514"`, fmt.Sprintf(`"%d"`, receiver.Addr().(*net.TCPAddr).Port),

@@ -52,7 +52,7 @@ var (
 var (
 	ReplyRefused = own(550, "5.7.1", "[<rule>] <file>: Refused",
 		"the policy refuses the message by this rule ([all rules](rules.md)), or by the score, to which this rule added most. If a file is the reason, its name follows, in ASCII and at most 80 characters long, with what was found in it, such as a virus: `[antivirus.infected] invoice.pdf (Win.Test.EICAR): Refused`. `; see <url>` is added if `refusal_url` or `console.url` is set, `; contact <address>` if `contact` is set. A rule's own `text` replaces `Refused`. The enhanced code is `5.6.0` for content that mail programs read in different ways, with `ambiguity: reject`, and `5.7.20` to `5.7.26` for rules under `auth` (RFC 7372)",
-		"look up the id in [the log](log.md#what-became-of-a-message); `sluice scan` shows more. Allow the sender, or change the rule's action or score")
+		"look up the id in [the log](../troubleshooting.md#what-became-of-a-message); `sluice scan` shows more. Allow the sender, or change the rule's action or score")
 	ReplyRelayDenied = own(550, "5.7.1", "Relay denied",
 		"no route is for the recipient's domain, or the part before the last `@` names another host (`ann%other.test@y.test`), to which your server might relay it. Relay clients may use such an address in other domains",
 		"add a route, if the domain is yours")
@@ -167,7 +167,7 @@ var (
 		"none: senders do that on their own")
 	ReplyParted = own(451, "4.5.3", "Recipients need separate transactions, try again later",
 		"to the end of data: some recipients should get the message and others not, but one reply counts for all; or a message larger than the window is tagged for only some. At the next attempts, Sluice [accepts one kind of recipient at a time](../explain/delivery-guarantee.md#several-recipients)",
-		"none. [The log](log.md#why-was-it-deferred) shows which recipients do not get it, and by which rule")
+		"none. [The log](../troubleshooting.md#why-was-it-deferred) shows which recipients do not get it, and by which rule")
 )
 
 // Replies before the connection is closed.

@@ -32,7 +32,7 @@ func (r *Redis) Another(t testing.TB) *Redis {
 	return r.another(t)
 }
 
-// The least rights that a user of Redis needs, as docs/operate/redis.md gives them.
+// The least rights that a user of Redis needs, as docs/cluster.md#what-redis-needs gives them.
 const (
 	RedisRights = "~sluice:* &sluice:* +get +mget +set +del +pttl +pexpire +hset +hmget +hgetall +hincrby " +
 		"+zadd +zrem +zrange +zremrangebyscore +eval +time +scan +select +publish +subscribe"
