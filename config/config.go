@@ -70,13 +70,13 @@ type Config struct {
 
 	Console  Console  `key:"console" doc:"Web pages for users, helpdesk and operators: where a message is, why it was refused, which mail is held. See operate/console.md."`
 	Tracking Tracking `key:"tracking" restart:"yes" doc:"What happened to each message, kept in memory for the console: see explain/privacy.md."`
-	Stores   []Store  `key:"stores" restart:"yes" doc:"S3 buckets or folders that keep, encrypted, what people changed and reported, what happened to messages and what is known of senders. All have the same content. Unset: no file is written, and all this is lost when all pods have stopped. See operate/stores.md."`
+	Stores   []Store  `key:"stores" restart:"yes" doc:"S3 buckets or folders that keep, encrypted, what people changed and reported, what happened to messages and what is known of senders. All have the same content. Unset: no file is written, and all this is lost when all pods have stopped. See cluster.md#stores."`
 	Vault    Vault    `key:"vault" doc:"Sealed mail in the stores: held mail, copies, and mail that waits for its server. Each is off until quarantine, copies or spool asks for it."`
 
 	Connection Connection `key:"connection" doc:"How often senders may connect, and how long they wait for a refusal: see docs/checks.md#connections."`
 	Reputation Reputation `key:"reputation" doc:"Earlier mail of a sender counts for or against it."`
 	Learned    Learned    `key:"learned" doc:"A score that is learned from your own good mail and spam. See training.md."`
-	Cluster    Cluster    `key:"cluster" restart:"yes" doc:"What several instances of Sluice (pods) share: greylisted and known senders, reputation, replies that got lost. A single instance needs no setting here. See operate/cluster.md."`
+	Cluster    Cluster    `key:"cluster" restart:"yes" doc:"What several instances of Sluice (pods) share: greylisted and known senders, reputation, replies that got lost. A single instance needs no setting here. See cluster.md."`
 	DNS        DNS        `key:"dns" doc:"Name servers for routes, senders' names and all modules."`
 	DNSLists   []DNSList  `key:"dns_lists" doc:"DNS lists that are asked about senders and about links in messages. Unset: none."`
 	LinkLists  []linkList `key:"link_lists" doc:"Lists of phishing and malware links, which are fetched by URL and held in memory; at most 16. See checks.md#link-lists. Unset: none."`
@@ -417,7 +417,7 @@ type Cluster struct {
 	Address         ListenAddress `key:"address" default:"0.0.0.0:7946" doc:"Where other pods reach this one, by TCP and UDP. They also use the next port, by TCP. Without peers neither port is opened."`
 	Advertise       string        `key:"advertise" doc:"IP address at which other pods reach this one, with :PORT if it is not that of address. Unset: the local address that leads to the peers."`
 	Peers           []string      `key:"peers" single:"yes" doc:"Where other pods are: names or IP addresses, with :PORT if it is not that of address. A name may stand for many pods, this one included."`
-	Redis           Secret        `key:"redis" doc:"URL of a Redis or Valkey that stores what pods share, instead of their memory. Without peers, pods also find and call each other through it. Write redis://USER:PASSWORD@HOST:6379/0, rediss:// for TLS, unix:///PATH. It may be a Sentinel or a node of a Cluster: see operate/redis.md."`
+	Redis           Secret        `key:"redis" doc:"URL of a Redis or Valkey that stores what pods share, instead of their memory. Without peers, pods also find and call each other through it. Write redis://USER:PASSWORD@HOST:6379/0, rediss:// for TLS, unix:///PATH. It may be a Sentinel or a node of a Cluster: see cluster.md#redis."`
 	RedisWait       time.Duration `key:"redis_wait" default:"20ms" min:"1ms" doc:"How long a session waits for each answer from Redis; then it goes on as if nothing were known. It should be more than twice the round trip, which check-config --connect prints."`
 	RedisCA         string        `key:"redis_ca" file:"name" doc:"PEM file with the certificate authorities to trust for rediss://. Unset: the system's."`
 	RedisClientCert Certificate   `key:"redis_client_cert" doc:"Our certificate, for a Redis that asks for one. It is read again for each new connection."`

@@ -141,7 +141,7 @@ func (h *host) get(path string) string {
 func (h *host) start(name, etc, routes string) {
 	h.t.Helper()
 	families := regexp.MustCompile(`(?m)^RestrictAddressFamilies=(.*)`).FindSubmatch(must(os.ReadFile("systemd/sluice.service")))
-	manual := regexp.MustCompile("(?s)## Add a second host.*?```yaml\n(.*?)```").FindSubmatch(must(os.ReadFile("../docs/operate/cluster.md")))
+	manual := regexp.MustCompile("(?s)## Add a second host.*?```yaml\n(.*?)```").FindSubmatch(must(os.ReadFile("../docs/cluster.md")))
 	if etc == h.dir {
 		writeFile(h.t, etc+"/cluster.secret", strings.Repeat("5e", 32)+"\n")
 	}

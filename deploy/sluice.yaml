@@ -25,7 +25,7 @@ console:
 tracking: {memory: 64MiB, keep: 30d, addresses: full}   # hashed: no addresses are shown
 
 # When all pods have stopped, what people changed, the history and what is known of senders are lost, unless a store keeps them,
-# sealed with console.secret: a folder for one host, a bucket for several. See docs/operate/stores.md.
+# sealed with console.secret: a folder for one host, a bucket for several. See docs/cluster.md#stores.
 # stores:
 #   - {name: disk, url: "file:///var/lib/sluice"}      # under systemd, with the drop-in state.conf
 #   - {name: eu, url: "https://s3.example.test", bucket: mail, region: eu-1,
@@ -174,7 +174,7 @@ dns:                                 # unset: the servers in /etc/resolv.conf
   # servers: [127.0.0.1]             # best is a name server on this host that validates DNSSEC
   timeout: 5s
 
-# With more than one instance: docs/operate/cluster.md.
+# With more than one instance: docs/cluster.md.
 # cluster:
 #   secret: "${file:/etc/sluice/cluster.secret}"   # "openssl rand -hex 32" makes one
 #   peers: [mx1.example.test, mx2.example.test]    # all hosts, including this one

@@ -92,7 +92,7 @@ func (b *balancers) judge(log *slog.Logger) {
 		if before == nil {
 			clientIPSuspect.Set(1)
 			log.Error("senders are hidden: nearly all mail comes from private addresses, as from a balancer that does not pass on who connects; "+
-				"nothing from there is limited, looked up or remembered by address (docs/howto/balancer.md)",
+				"nothing from there is limited, looked up or remembered by address (docs/cluster.md#load-balancer)",
 				"addresses", len(found), "sessions", b.all)
 		} else if !over {
 			maps.Copy(found, *before)

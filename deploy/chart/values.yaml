@@ -1,4 +1,4 @@
-# docs/operate/kubernetes.md explains these. Values without a default are required.
+# docs/kubernetes.md explains these. Values without a default are required.
 
 # The image in your registry, with its tag.
 image: ""

@@ -104,7 +104,7 @@ const causeWait = 500 * time.Millisecond
 // reportServers adds the recipients' servers, and what is wrong with them, to a pod's report.
 func (p *Proxy) reportServers(ctx context.Context, r *report) {
 	if p.server.SendersHidden() {
-		r.say(false, "Have the balancer pass on who connects: docs/howto/balancer.md.", "Nearly all mail comes from one private address, so no sender is judged by its IP address")
+		r.say(false, "Have the balancer pass on who connects: docs/cluster.md#load-balancer.", "Nearly all mail comes from one private address, so no sender is judged by its IP address")
 	}
 	ctx, cancel := context.WithTimeout(ctx, causeWait)
 	defer cancel()
