@@ -34,7 +34,7 @@ In these, the filter's own words stand in place of ` + "`Refused`" + ` or ` + "`
 | ` + "`550 5.7.26 [auth.forged] DMARC: …`" + ` | neither SPF nor DKIM passes for any domain, and the domain in From wants such mail refused. Other rules under ` + "`auth`" + ` refuse only if you set that action | the sender must use his domain's servers, or sign with DKIM. [If one of your servers passed the message on](../checks.md#behind-a-relay-or-backup-mx), add that server to ` + "`auth.exempt`" + ` |
 | ` + "`450 4.7.1 [<rule>] …`" + ` | soft mode: without it, this would be a 550 | |
 | ` + "`451 4.7.0 [connection.…] Too many messages from <net>, try again later`" + `, or sessions, or recipients | the sender exceeded a rate in [` + "`connection`" + `](../checks.md#connections) | none, or raise the rate |
-| ` + "`451 4.7.1 [greylist.new] Try again in <n> minutes`" + ` | greylisted: the sender is new, and has to send the message again | none: servers do that on their own. [If it does not arrive](../troubleshooting.md#alerts) |
+| ` + "`451 4.7.1 [greylist.new] Try again in <n> minutes`" + ` | greylisted: the sender is new, and has to send the message again | none: servers do that on their own. [If it does not arrive](../troubleshooting.md#mail-does-not-arrive) |
 | ` + "`451 4.7.1 [reputation.unknown] Too many unknown recipients from <net>, try again in 10 minutes`" + ` | most recipients to whom this network tried to send do not exist | none, or the sender removes old addresses from his list |
 `
 
