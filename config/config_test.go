@@ -251,7 +251,11 @@ func TestSettingsInPages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range append(paths, "../README.md") {
+	top, err := filepath.Glob("../docs/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range append(append(paths, top...), "../README.md") {
 		page, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

@@ -22,9 +22,9 @@ type preset struct {
 }
 
 const (
-	spamhausTerms  = "Free for low-volume, non-commercial use, not through public name servers. Others need a key of its Data Query Service (DQS)."
+	spamhausTerms  = "Free for low-volume, non-commercial use, not through public resolvers. Others need a key of its Data Query Service (DQS)."
 	spamhausPage   = "https://docs.spamhaus.com/datasets/docs/source/10-data-type-documentation/datasets/040-zones.html"
-	abusixTerms    = "Needs an account, and is charged by the number of queries. Refusals should have the list's own text, as they do here."
+	abusixTerms    = "Needs an account, and is charged by the number of queries. Rejections should have the list's own text, as they do here."
 	abusixPage     = "https://docs.abusix.com/docs/guardian-mail/production-zones"
 	mailspikeTerms = "Free up to 100,000 messages and 100,000 queries a day."
 	mailspikePage  = "https://mailspike.org/usage.html"
@@ -49,9 +49,9 @@ var presets = []preset{
 		codes: map[string]float64{"127.0.1.1": 6, "127.0.1.*": 3},
 		terms: abusixTerms, page: abusixPage},
 	{name: "spamcop", zone: "bl.spamcop.net", ask: "ip", score: 3,
-		terms: "Free. It calls itself aggressive, and advises to tag mail rather than refuse it.", page: "https://www.spamcop.net/bl.shtml"},
+		terms: "Free. It calls itself aggressive, and advises to tag mail rather than reject it.", page: "https://www.spamcop.net/bl.shtml"},
 	{name: "barracuda", zone: "b.barracudacentral.org", ask: "ip", score: 4,
-		terms: "Free once you have registered the addresses of your name servers.", page: "https://www.barracudacentral.org/rbl/how-to-use"},
+		terms: "Free once you have registered the addresses of your resolvers.", page: "https://www.barracudacentral.org/rbl/how-to-use"},
 	{name: "mailspike", zone: "bl.mailspike.net", ask: "ip",
 		// a wave of spam; reputation L5, L4, L3
 		codes: map[string]float64{"127.0.0.2": 4, "127.0.0.10": 4, "127.0.0.11": 3, "127.0.0.12": 2},
