@@ -18,6 +18,8 @@ import (
 const (
 	// careAtOnce is how many entries care works on at a time: 16, each with at most 1 MiB and a card in memory.
 	careAtOnce = 16
+	// lightAtOnce is the same for work that reads nothing, such as expiry: 64.
+	lightAtOnce = 64
 	// careFailures is after how many failed writes, or deletions, care stops trying them in a store: 16.
 	careFailures = 16
 	// settled is the age at which no write can still be on its way to an entry: 1 hour.
@@ -43,11 +45,15 @@ func (v *Vault) Care(ctx context.Context) (CareReport, error) {
 	}
 	defer c.end()
 	v.noteCareBegun(ctx, c.now)
+	defer v.showBusy(ctx)()
 	unfilled := v.findNew()
 	for _, shelf := range shelves {
 		if err = c.tendShelf(ctx, shelf); err != nil {
 			break
 		}
+	}
+	if err == nil {
+		err = c.tendTimeline(ctx)
 	}
 	problem := c.listFailures()
 	if err != nil {
@@ -121,6 +127,26 @@ func (c *care) tendShelf(ctx context.Context, shelf Shelf) error {
 	return err
 }
 
+// A crew runs the work of care, with a limit for each of its two kinds.
+type crew struct{ heavy, light errgroup.Group }
+
+func newCrew() *crew {
+	c := new(crew)
+	c.heavy.SetLimit(careAtOnce)
+	c.light.SetLimit(lightAtOnce)
+	return c
+}
+
+func (c *crew) start(isLight bool, work func()) {
+	group := &c.heavy
+	if isLight {
+		group = &c.light
+	}
+	group.Go(func() error { work(); return nil })
+}
+
+func (c *crew) wait() { _, _ = c.heavy.Wait(), c.light.Wait() } // no work returns an error
+
 // A pieceSet is the pieces of one message, and what the entries of its day say about them.
 type pieceSet struct {
 	pieces []listed
@@ -135,15 +161,13 @@ func (c *care) tendDay(ctx context.Context, shelf Shelf, day string) error {
 	if err != nil {
 		return err
 	}
-	var work errgroup.Group
-	work.SetLimit(careAtOnce)
-	defer work.Wait() // its functions return no error
-	start := func(f func()) { work.Go(func() error { f(); return nil }) }
+	work := newCrew()
+	defer work.wait()
 	midnight, _ := time.Parse(dayLayout, day) // findAllDays has parsed it
 	sinceEnd := c.now.Sub(midnight.Add(oneDay))
 	other := func(o listed) {
 		if shelf != Waiting && sinceEnd > c.ring.keep(shelf) && !strings.HasPrefix(o.path, prefix+pieceDir) {
-			start(func() { c.remove(ctx, o) })
+			work.start(true, func() { c.remove(ctx, o) })
 		}
 	}
 	for g, err := range c.lister.scanGroups(ctx, prefix, "", other) {
@@ -162,14 +186,14 @@ func (c *care) tendDay(ctx context.Context, shelf Shelf, day string) error {
 			c.count(&c.report.Entries)
 		}
 		if !live || len(g.marks) > 0 || len(pieces) > 0 || c.findLacking(listed{g.path, g.has}, present) != 0 {
-			start(func() { c.tendGroup(ctx, &g, pieces, present) })
+			work.start(!live, func() { c.tendGroup(ctx, &g, pieces, present) })
 		}
 	}
 	// A store that was not listed may have the only entry that needs a piece.
 	for _, set := range sets {
 		if c.lister.lost == 0 && !set.needed && (set.over || sinceEnd > 2*maxWriting) {
 			for _, piece := range set.pieces {
-				start(func() { c.remove(ctx, piece) })
+				work.start(true, func() { c.remove(ctx, piece) })
 			}
 		}
 	}
@@ -298,35 +322,47 @@ func (c *care) copy(ctx context.Context, o listed, to storeMask, check func([]by
 }
 
 func (c *care) put(ctx context.Context, path string, data []byte, to storeMask) bool {
-	return c.ask(ctx, to, c.puts, &c.report.Copied, func(ctx context.Context, s store.Store) error { return s.Put(ctx, path, data) })
+	return c.ask(ctx, to, c.puts, &c.report.Copied, putting(path, data))
 }
 
 func (c *care) remove(ctx context.Context, o listed) bool {
 	c.vault.forgetDamage(o.path)
-	return c.ask(ctx, o.has, c.deletes, &c.report.Removed, func(ctx context.Context, s store.Store) error { return s.Delete(ctx, o.path) })
+	return c.ask(ctx, o.has, c.deletes, &c.report.Removed, deleting(o.path))
 }
 
-// ask makes a request to some stores, and reports whether all have confirmed it. Failures are counted by kind of
+func putting(path string, data []byte) func(context.Context, store.Store) error {
+	return func(ctx context.Context, s store.Store) error { return s.Put(ctx, path, data) }
+}
+
+func deleting(path string) func(context.Context, store.Store) error {
+	return func(ctx context.Context, s store.Store) error { return s.Delete(ctx, path) }
+}
+
+// ask makes a request to some stores at once, and reports whether all have confirmed it. Failures are counted by kind of
 // request, as a store that is full must still get rid of what has expired.
 func (c *care) ask(ctx context.Context, to storeMask, failures []int, done *int, request func(context.Context, store.Store) error) bool {
 	hopeful := c.dropHopeless(to, failures)
 	ok := hopeful == to
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	var asking sync.WaitGroup
 	for i, s := range c.vault.stores {
 		if !hopeful.has(i) {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(ctx, requestTime)
-		err := request(ctx, s.Store)
-		cancel()
-		if err == nil {
-			c.count(done)
-			continue
-		}
-		c.mu.Lock()
-		failures[i]++
-		c.errs[i], ok = err, false
-		c.mu.Unlock()
+		asking.Go(func() {
+			err := request(ctx, s.Store)
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if err == nil {
+				*done++
+				return
+			}
+			failures[i]++
+			c.errs[i], ok = err, false
+		})
 	}
+	asking.Wait()
 	return ok
 }
 

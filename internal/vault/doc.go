@@ -1,4 +1,4 @@
-// Package vault keeps sealed messages in several stores, without a leader and without an index.
+// Package vault keeps sealed messages in several stores, without a leader and without an index that it depends on.
 //
 //	vault.go     shelves, entries, errors and options
 //	card.go      what is known about a message, as it is stored
@@ -12,6 +12,7 @@
 //	read.go      opening cards and messages
 //	walk.go      all names of a shelf, oldest first
 //	list.go      pages and searches, newest first
+//	timeline.go  held entries by time, a short cut for lists of many mailboxes
 //	claim.go     delivering or moving an entry once
 //	remove.go    deleting an entry, erasing a person
 //	care.go      upkeep: repairing stores and removing what has expired

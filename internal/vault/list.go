@@ -24,6 +24,9 @@ const (
 	// maxCandidates is how many of the newest names List keeps: 10,000, about 8 MB. If it gets through them all,
 	// it lists again.
 	maxCandidates = 10_000
+	// fewNames is the least that List tries in a day before it turns to the timeline: 200 names. They take one
+	// request and show their marks, whereas each entry from the timeline takes a request for these.
+	fewNames = 200
 
 	defaultLimit, maxLimit = 100, 1000
 )
@@ -34,7 +37,8 @@ type Query struct {
 	Scope Scope
 	// Since and Until limit Entry.Time: Since counts, Until does not. Zero: no limit.
 	Since, Until time.Time
-	// Skip leaves out entries before their cards are read. Nil: none.
+	// Skip leaves out entries before their cards are read. Nil: none. List may first ask it and Match about an entry
+	// as if that had no marks; what they leave out then, stays out.
 	Skip func(Entry) bool
 	// Next continues after an earlier answer: Page.Next for List, the last Entry.ID for Walk.
 	Next string
@@ -90,12 +94,19 @@ type search struct {
 
 	before string // all entries from this rank on are dealt with
 	page   Page
+	// turn is how many names are tried next, first of whole days and then of the timeline. Zero: it is not used.
+	turn     int
+	timeline time.Time // from when on that is complete
+
+	asking sync.Mutex // guards the calls of Skip and Match while cards are read
 }
 
 // A candidate is an entry whose card has not been read.
 type candidate struct {
 	rank  string
 	entry Entry
+	// unmarked is set for an entry from the timeline, whose marks are not known yet.
+	unmarked bool
 }
 
 func (s *search) fillPage(ctx context.Context) error {
@@ -108,6 +119,11 @@ func (s *search) fillPage(ctx context.Context) error {
 	if s.boxes != nil && !s.isWide() {
 		batch = 4
 	}
+	if s.Shelf == Held && s.boxes == nil {
+		if begins, ok := s.vault.findTimeline(ctx); ok {
+			s.turn, s.timeline = max(fewNames, 2*s.limit), begins
+		}
+	}
 	for ; ; batch = min(3*batch, listsAtOnce) {
 		if days = slices.DeleteFunc(days, func(day string) bool { return day >= s.before }); len(days) == 0 {
 			return nil
@@ -118,6 +134,12 @@ func (s *search) fillPage(ctx context.Context) error {
 		}
 		some, began := days[max(len(days)-batch, 0):], time.Now()
 		candidates, err := s.gather(ctx, some)
+		reached := some[0]
+		if errors.Is(err, errMore) {
+			candidates, reached, err = s.skim(ctx, some[len(some)-1])
+		} else if len(candidates) == maxCandidates {
+			reached = candidates[maxCandidates-1].rank
+		}
 		// The next call has to list these days again. So cards get at least as much time as their names took, or a
 		// slow store would be listed once for each card.
 		if fair := time.Now().Add(time.Since(began)); len(candidates) > 0 && fair.After(s.deadline) {
@@ -129,10 +151,42 @@ func (s *search) fillPage(ctx context.Context) error {
 		if err != nil || s.page.Next != "" {
 			return err
 		}
-		if len(candidates) < maxCandidates {
-			s.before = some[0]
+		s.before = reached
+	}
+}
+
+// skim returns the next candidates of a day from the timeline, and the rank that they reach.
+//
+// The timeline is the shorter way for a large scope, and whole days are for a small one. Which this is, is not known.
+// So they take turns that grow, and a page costs a few times the shorter way at most.
+func (s *search) skim(ctx context.Context, day string) (found []candidate, reached string, err error) {
+	l, before := &lister{vault: s.vault, most: min(s.turn, maxCandidates)}, s.before
+	if s.turn *= 4; !s.Until.IsZero() {
+		before = min(before, s.Until.Add(time.Second).UTC().Format(dayLayout+"_150405"))
+	}
+	reached = s.before
+	for n, err := range l.scanTimeline(ctx, day, before) {
+		switch {
+		case errors.Is(err, errMore):
+			return found, reached, nil
+		case err != nil:
+			return nil, "", err
+		case n.time.Before(s.timeline):
+			s.turn = 0
+			return found, reached, nil
+		case n.time.Before(s.Since):
+			return found, day, nil
+		}
+		reached = n.rank()
+		if e, ok := s.admit(&group{name: n, has: s.vault.maskAll()}); ok {
+			found = append(found, candidate{reached, e, true})
 		}
 	}
+	if day <= formatDay(s.timeline) { // older entries of this day may be missing
+		s.turn = 0
+		return found, reached, nil
+	}
+	return found, day, nil
 }
 
 // isLate reports whether the time is up. It is not before the first step, or the next call would get no further.
@@ -140,7 +194,7 @@ func (s *search) isLate() bool {
 	return s.before != cmp.Or(s.Next, beyond) && !time.Now().Before(s.deadline)
 }
 
-// gather returns the newest candidates of some days, the newest first.
+// gather returns the newest candidates of some days, the newest first, or errMore if that takes more than a turn.
 func (s *search) gather(ctx context.Context, days []string) ([]candidate, error) {
 	var mu sync.Mutex // guards found, and the calls of Skip
 	var found []candidate
@@ -153,7 +207,7 @@ func (s *search) gather(ctx context.Context, days []string) ([]candidate, error)
 		defer mu.Unlock()
 		if rank := g.rank(); rank < s.before {
 			if e, ok := s.admit(g); ok {
-				found = append(found, candidate{rank, e})
+				found = append(found, candidate{rank: rank, entry: e})
 			}
 		}
 		if len(found) >= maxCandidates*3/2 {
@@ -165,7 +219,7 @@ func (s *search) gather(ctx context.Context, days []string) ([]candidate, error)
 	for _, day := range days {
 		for _, prefix := range s.prefixes {
 			lists.Go(func() error {
-				for g, err := range s.vault.newLister().scanGroups(ctx, s.Shelf.dayPrefix(day)+prefix, "", nil) {
+				for g, err := range (&lister{vault: s.vault, most: s.turn}).scanGroups(ctx, s.Shelf.dayPrefix(day)+prefix, "", nil) {
 					if err != nil {
 						return err
 					}
@@ -185,15 +239,19 @@ func (s *search) gather(ctx context.Context, days []string) ([]candidate, error)
 
 // An examined is a candidate whose card has been read.
 type examined struct {
-	entry    Entry
-	hasWords bool
-	err      error
+	entry   Entry
+	matches bool
+	err     error
 }
 
 // examine adds candidates to the page, in order. It sets Next if it stops before the last.
 func (s *search) examine(ctx context.Context, candidates []candidate) error {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	defer func() {
+		s.asking.Lock() // no reader asks after this
+		defer s.asking.Unlock()
+		cancel()
+	}()
 	var reading []chan examined // of the candidates from i on
 	for i, c := range candidates {
 		if len(s.page.Entries) == s.limit || s.isLate() {
@@ -205,14 +263,11 @@ func (s *search) examine(ctx context.Context, candidates []candidate) error {
 			ahead = min(ahead, s.limit-len(s.page.Entries))
 		}
 		for len(reading) < ahead {
-			next, result := candidates[i+len(reading)].entry, make(chan examined, 1) // so that a late one can still exit
+			next, result := candidates[i+len(reading)], make(chan examined, 1) // so that a late one can still exit
 			reading = append(reading, result)
-			s.vault.spawn(func() {
-				e, err := s.vault.Load(ctx, next)
-				result <- examined{e, err == nil && s.hasWords(&e.Card), err}
-			})
+			s.vault.spawn(func() { result <- s.read(ctx, next) })
 		}
-		if err := s.add(<-reading[0]); err != nil {
+		if err := cmp.Or(s.add(ctx, <-reading[0]), ctx.Err()); err != nil {
 			return err
 		}
 		reading, s.before = reading[1:], c.rank
@@ -220,10 +275,41 @@ func (s *search) examine(ctx context.Context, candidates []candidate) error {
 	return nil
 }
 
-func (s *search) add(x examined) error {
+// read reads a candidate's card, and its marks if they are not known and may matter.
+func (s *search) read(ctx context.Context, c candidate) (x examined) {
+	x.entry, x.err = s.vault.Load(ctx, c.entry)
+	x.matches = x.err == nil && s.hasWords(&x.entry.Card)
+	if !c.unmarked {
+		return x
+	}
+	if x.err == nil && (!x.matches || !s.isMatch(ctx, x.entry)) {
+		return examined{}
+	}
+	n, _ := parseID(c.entry.ID) // it was made of a name
+	g, err := s.vault.lookUp(ctx, n)
+	s.asking.Lock()
+	defer s.asking.Unlock()
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return examined{err: err}
+	}
+	e, ok := s.admit(&g)
+	if !ok {
+		return examined{err: ErrNone}
+	}
+	e.Card = x.entry.Card
+	return examined{e, x.matches, x.err}
+}
+
+func (s *search) isMatch(ctx context.Context, e Entry) bool {
+	s.asking.Lock()
+	defer s.asking.Unlock()
+	return s.Match == nil || ctx.Err() == nil && s.Match(e)
+}
+
+func (s *search) add(ctx context.Context, x examined) error {
 	switch {
 	case x.err == nil:
-		if x.hasWords && (s.Match == nil || s.Match(x.entry)) {
+		if x.matches && s.isMatch(ctx, x.entry) {
 			s.page.Entries = append(s.page.Entries, x.entry)
 		}
 	case errors.Is(x.err, ErrOtherKey):

@@ -14,7 +14,8 @@ import (
 //	vault/1/SHELF/DAY/TENANT/BOX/HHMMSS-ID-N   an entry, which begins with a card of N octets
 //	ENTRY.KIND-TIME, ENTRY.claim-TIME-RANDOM   its marks, which are empty
 //	vault/1/SHELF/DAY/piece/ID.0, ID.1 …       the pieces of a large message
-//	vault/1/care/TIME.begun, TIME.done         marks of care
+//	vault/1/timeline/DAY/…                     the held entries again, empty and the newest first
+//	vault/1/care/TIME.begun, .busy, .done      marks of care
 //
 // A dot sorts before a digit, so in a list each entry is followed by its marks.
 const (

@@ -61,7 +61,7 @@ func exerciseStores(t *testing.T, set store.Set, fail, mend func()) {
 	w.want("entries, failed", []any{report.Entries, report.Failed}, []any{2, []string{}})
 	for _, s := range set.Stores() {
 		names := slices.DeleteFunc(must(s.List(w.ctx, root, "")), func(name string) bool { return name[:len(carePrefix)] == carePrefix })
-		w.want("the last copy, a mark of Bob's, the large entry and its piece", len(names), 4)
+		w.want("the last copy, a mark of Bob's, the large entry, its piece and its name in the timeline", len(names), 5)
 		w.set = store.NewSet(s)
 		w.want("it has the message", slices.Equal(must(read(w.ctx, w.addPod(Settings{}), large)), content), true)
 	}

@@ -1,8 +1,11 @@
 package vault
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"iter"
+	"math"
 	"math/bits"
 	"slices"
 	"strings"
@@ -35,7 +38,11 @@ type lister struct {
 	thorough bool
 	lost     storeMask
 	errs     []error // of the lost stores
+	// most is the number of names after which a scan ends with errMore. Zero: no limit.
+	most int
 }
+
+var errMore = errors.New("there are more names")
 
 func (v *Vault) newLister() *lister { return &lister{vault: v} }
 
@@ -157,8 +164,12 @@ func (l *lister) findNext(ctx context.Context, prefix, after string) (string, er
 // scanObjects yields all names in order, and holds one page of them.
 func (l *lister) scanObjects(ctx context.Context, prefix, after string) iter.Seq2[listed, error] {
 	return func(yield func(listed, error) bool) {
-		for {
-			objects, horizon, err := l.listPage(ctx, prefix, after, pageSize)
+		for left := cmp.Or(l.most, math.MaxInt); ; left -= pageSize {
+			if left <= 0 {
+				yield(listed{}, errMore)
+				return
+			}
+			objects, horizon, err := l.listPage(ctx, prefix, after, min(left, pageSize))
 			if err != nil {
 				yield(listed{}, err)
 				return

@@ -5,11 +5,13 @@ import (
 	"math/rand/v2"
 	"strings"
 	"time"
+
+	"sluice/internal/cluster/pace"
 )
 
 const (
-	carePrefix          = root + "care/"
-	careBegun, careDone = "begun", "done"
+	carePrefix                    = root + "care/"
+	careBegun, careBusy, careDone = "begun", "busy", "done"
 
 	// careAgain is how soon care follows a failed write, damage, or a care that was not complete: 1 hour.
 	careAgain = time.Hour
@@ -33,6 +35,7 @@ func (v *Vault) Run(ctx context.Context) {
 		if now := v.now(); now.Before(started) || surveyDue.Sub(now) > oneDay { // the clock was set back
 			started, surveyDue, fillingDue = now, now, now
 		}
+		v.findTimeline(ctx) // to notice pods of other versions that come and go while nobody asks for a list
 		if !v.now().Before(surveyDue) {
 			surveyDue = v.now().Add(v.survey(ctx))
 		}
@@ -79,6 +82,9 @@ func (v *Vault) findCareDue(started time.Time) time.Time {
 	}
 	if h.lastBegun.After(h.lastCare) { // it is still running, or was not complete
 		due = h.lastBegun.Add(careAgain)
+		if h.lastBusy.After(h.lastBegun) {
+			due = h.lastBusy.Add(careAgain)
+		}
 	}
 	if due.Before(started) {
 		return started
@@ -93,7 +99,13 @@ func (v *Vault) readCareMarks(ctx context.Context, l *lister) error {
 			return err
 		}
 		// The mark of a pod whose clock was far ahead must not put care off.
-		if at, kind, ok := parseCareMark(o.path); ok && at.Before(v.now().Add(clockAhead)) {
+		switch at, kind, ok := parseCareMark(o.path); {
+		case !ok || !at.Before(v.now().Add(clockAhead)):
+		case kind == careBusy:
+			v.health.mu.Lock()
+			v.health.lastBusy = at // the marks are in order
+			v.health.mu.Unlock()
+		default:
 			v.learnCare(at, kind == careDone)
 		}
 	}
@@ -140,6 +152,18 @@ func (v *Vault) noteCareBegun(ctx context.Context, began time.Time) {
 	_ = v.startPut(nameCareMark(began, careBegun), nil).wait(ctx) // full stores need care most
 }
 
+// showBusy writes a mark each half hour until stop is called. Otherwise all pods would take a long care for one
+// that has failed, and each would begin its own.
+func (v *Vault) showBusy(ctx context.Context) (stop func()) {
+	ctx, stop = context.WithCancel(ctx)
+	v.spawn(func() {
+		for pace.Sleep(ctx, careAgain/2) {
+			_ = v.startPut(nameCareMark(v.now(), careBusy), nil).wait(ctx) // without it, another pod joins in
+		}
+	})
+	return stop
+}
+
 // noteCareEnded records the result. problem is nil if all stores are up to date.
 func (v *Vault) noteCareEnded(ctx context.Context, began time.Time, r CareReport, problem error) {
 	if ctx.Err() != nil {
@@ -164,7 +188,7 @@ func (v *Vault) noteCareEnded(ctx context.Context, began time.Time, r CareReport
 		if err != nil {
 			return
 		}
-		if at, kind, ok := parseCareMark(o.path); ok && began.Sub(at) > settled && (problem == nil || kind == careBegun) {
+		if at, kind, ok := parseCareMark(o.path); ok && began.Sub(at) > settled && (problem == nil || kind != careDone) {
 			_ = v.startDelete(o.path, nil).wait(ctx) // else the next care does
 		}
 	}
@@ -203,14 +227,15 @@ func (v *Vault) tidy(ctx context.Context) {
 	v.count.removed.Add(c.report.Removed)
 }
 
-// survey counts the entries that Status reports, and returns the pause until the next time. After a failure the
-// old counts stay: the store has a status line of its own.
+// survey counts the entries that Status reports, checks the timeline, and returns the pause until the next time.
+// After a failure the old counts stay: the store has a status line of its own.
 func (v *Vault) survey(ctx context.Context) time.Duration {
 	s := surveyor{lister: v.newLister(), ring: v.ring.Load(), now: v.now()}
-	if v.readCareMarks(ctx, s.lister) != nil || s.countAll(ctx, Held.prefix()) != nil ||
+	if v.readCareMarks(ctx, s.lister) != nil || s.countAll(ctx, Held.prefix()) != nil || s.checkTimeline(ctx) != nil ||
 		s.countWithoutKey(ctx, Waiting) != nil || s.countWithoutKey(ctx, Copy) != nil {
 		return tick
 	}
+	v.timeline.noteSurvey(s.now, s.timeline.missing)
 	v.health.mu.Lock()
 	defer v.health.mu.Unlock()
 	v.health.keyMissing, v.health.kept = s.keyMissing, s.kept
@@ -224,6 +249,7 @@ type surveyor struct {
 
 	keyMissing, kept int
 	requests, names  int
+	timeline         timelineCheck
 }
 
 func (s *surveyor) countAll(ctx context.Context, prefix string) error {
@@ -239,8 +265,14 @@ func (s *surveyor) countAll(ctx context.Context, prefix string) error {
 		if s.ring.find(g.keyID()) == nil {
 			s.keyMissing++
 		}
-		if g.shelf == Held && g.findExpiry(s.ring).IsZero() {
+		if g.shelf != Held {
+			continue
+		}
+		if g.findExpiry(s.ring).IsZero() {
 			s.kept++
+		}
+		if err := s.expectInTimeline(ctx, g.name); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -50,6 +50,7 @@ type health struct {
 	firstMiss, lastMiss time.Time
 
 	lastCare, lastBegun time.Time // of any pod
+	lastBusy            time.Time // when one has last said that its care still runs
 	careError           error
 	careFailed          time.Time
 	tidyDue             time.Time

@@ -341,10 +341,17 @@ func (w *Writer) putEntries(ctx context.Context, drafts []draft) (puts []*change
 		if err := ctx.Err(); err != nil {
 			return puts, err
 		}
+		var inTimeline []*change
 		for _, d := range some {
 			puts = append(puts, v.startPut(d.name.path, d.data))
+			if w.shelf == Held {
+				inTimeline = append(inTimeline, v.startPut(nameInTimeline(d.name.rank()), nil))
+			}
 		}
 		if err := waitForEach(ctx, puts[len(puts)-len(some):]); err != nil {
+			return puts, err
+		}
+		if err := waitForEach(ctx, inTimeline); err != nil {
 			return puts, err
 		}
 	}

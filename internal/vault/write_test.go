@@ -31,7 +31,7 @@ func TestMessagesOfAnySizeComeBack(t *testing.T) {
 			w.wantContent(e, content)
 			w.want("size", must(w.Get(w.ctx, e.ID)).Card.Size, c.size)
 		}
-		w.want("PUTs", w.a.Requests("put"), c.cards+c.pieces)
+		w.want("PUTs, with those of the timeline", w.a.Requests("put"), 2*c.cards+c.pieces)
 	}
 }
 

@@ -51,6 +51,8 @@ const (
 
 	CertificateCall = 60 // internal/cluster/acme: which certificate a pod wants, and whether it orders
 
+	TimelineCall = 64 // cmd/proxy: whether a pod writes the vault's timeline
+
 	CountsCall = 72 // internal/filter/abuse: counts of outgoing mail
 
 	TallyCall     = 88 // internal/stats: a pod's counts for the overview and for billing

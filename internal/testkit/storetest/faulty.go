@@ -54,6 +54,7 @@ type Faulty struct {
 	mu       sync.Mutex // guards the rest
 	fault    Fault
 	requests map[string]int
+	names    int // that lists have returned
 	lag      time.Duration
 	listed   *memstore.Store // what lists show
 }
@@ -96,6 +97,13 @@ func (f *Faulty) Requests(op string) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.requests[op]
+}
+
+// Listed returns how many names all lists have returned.
+func (f *Faulty) Listed() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.names
 }
 
 // Names returns the names of all objects that begin with prefix.
@@ -153,9 +161,10 @@ func (f *Faulty) ListPage(ctx context.Context, prefix, after string, limit int) 
 		return nil, err
 	}
 	f.mu.Lock()
-	listed := f.listed
-	f.mu.Unlock()
-	return listed.ListPage(ctx, prefix, after, limit)
+	defer f.mu.Unlock()
+	names, err := f.listed.ListPage(ctx, prefix, after, limit)
+	f.names += len(names)
+	return names, err
 }
 
 func (f *Faulty) Delete(ctx context.Context, name string) error {

@@ -30,7 +30,10 @@ func (p *Proxy) openVault(conf site.Config) (service, error) {
 	if !conf.HasVault() {
 		return p.watchMailLeft(), nil
 	}
-	v, err := vault.New(vault.Options{Stores: p.stores, Now: p.clock.Earliest, Latest: p.clock.Latest, Settings: conf.VaultSettings(), SealTo: p.site.SealTo, Stamp: p.site.Stamp, Log: p.log})
+	v, err := vault.New(vault.Options{
+		Stores: p.stores, Now: p.clock.Earliest, Latest: p.clock.Latest, Settings: conf.VaultSettings(), SealTo: p.site.SealTo, Stamp: p.site.Stamp,
+		HasOlderPods: newTimelinePods(p.pod).hasOlder, Log: p.log,
+	})
 	if err != nil {
 		return service{}, err
 	}
