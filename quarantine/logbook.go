@@ -24,6 +24,8 @@ type logbook struct {
 	own   *page     // to which this pod appends; nil: none yet
 	size  int       // number of keys in all pages
 	since time.Time // from when on all digests are recorded, by any pod
+	// forgotten is the time up to which keys were dropped to make room. Older mail would be listed again.
+	forgotten time.Time
 }
 
 // A page is a part of the logbook, as pods exchange it and as stores keep it:
@@ -45,7 +47,7 @@ const (
 	pageKeys = 1024
 	// pageOpen is how long a pod appends to a page: 1 hour. All keys of a page expire together.
 	pageOpen = time.Hour
-	// maxKeys is the size at which the logbook is full: 4 million keys in 32 MiB, or 500,000 a day.
+	// maxKeys is the size that the logbook keeps to, as far as keptAtLeast allows: 4 million keys in 32 MiB.
 	maxKeys = 4 << 20
 	// keptAtLeast is the age below which no page is dropped to make room. It exceeds the reach of
 	// all searches for digests.
@@ -188,6 +190,12 @@ func (l *logbook) mark(asked map[uint64]bool) {
 	}
 }
 
+func (l *logbook) forgottenUntil() time.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.forgotten
+}
+
 // expire drops pages older than keep, and reports whether there is room for more keys. The newest page stays,
 // however old it is: it says since when digests are recorded.
 func (l *logbook) expire(now time.Time, keep time.Duration) (room bool) {
@@ -196,6 +204,9 @@ func (l *logbook) expire(now time.Time, keep time.Duration) (room bool) {
 	pages := slices.SortedFunc(maps.Values(l.pages), comparePages)
 	for _, p := range pages[:max(len(pages)-1, 0)] {
 		if age := now.Sub(p.begun); age > keep || age > keptAtLeast && l.size >= maxKeys*3/4 {
+			if age <= keep {
+				l.forgotten = later(l.forgotten, p.begun.Add(pageOpen))
+			}
 			delete(l.pages, p.id)
 			l.size -= len(p.keys)
 		}

@@ -24,7 +24,23 @@ type needs struct {
 	site    backend.DeskSite
 	records fullRecords
 	pods    fullPods
+	watcher roundWatcher
 }
+
+// A roundWatcher is a Site that shows operators why digests do not leave.
+type roundWatcher interface {
+	BeginRound()
+	// EndRound gets what has held digests up, or nil.
+	EndRound(obstacle error)
+	// NoteDigest gets whether a server has taken a digest.
+	NoteDigest(isTaken bool)
+}
+
+type noWatcher struct{}
+
+func (noWatcher) BeginRound()     {}
+func (noWatcher) EndRound(error)  {}
+func (noWatcher) NoteDigest(bool) {}
 
 func needsOf(c Config) (n needs) {
 	var full bool
@@ -36,6 +52,9 @@ func needsOf(c Config) (n needs) {
 	}
 	if n.pods, full = c.Pods.(fullPods); !full {
 		n.pods = plainPods{c.Pods}
+	}
+	if n.watcher, full = c.Site.(roundWatcher); !full {
+		n.watcher = noWatcher{}
 	}
 	return n
 }

@@ -89,14 +89,24 @@ func (d *Desk) Run(ctx context.Context) {
 		} else if end == yielded {
 			end = failed // digests are off: once a minute is enough
 		}
-		now = d.Now()
-		pause := now.Truncate(time.Minute).Add(time.Minute).Sub(now)
+		pause := min(d.nextMinute(now).Sub(d.Now()), time.Minute) // none if the round has lasted into that minute
 		if end == yielded {
 			pause = soon/2 + rand.N(soon) // two pods that gave way to each other must not meet again
 		}
 		pace.Sleep(ctx, pause)
 	}
 	d.leave(ctx, end)
+}
+
+// nextMinute returns when the next minute begins, in UTC or in the zone of a plan.
+func (d *Desk) nextMinute(now time.Time) time.Time {
+	wait := time.Minute - time.Duration(now.UTC().Second())*time.Second
+	for _, p := range d.Site.Plans() {
+		if p.Zone != nil {
+			wait = min(wait, time.Minute-time.Duration(now.In(p.Zone).Second())*time.Second)
+		}
+	}
+	return now.Truncate(time.Second).Add(wait)
 }
 
 // leave passes the logbook on: a pod that has just started may not have fetched it yet, and after a
@@ -159,7 +169,10 @@ type round struct {
 }
 
 // round sends all digests that are due and assigned to this pod.
-func (d *Desk) round(ctx context.Context, now time.Time) ending {
+func (d *Desk) round(ctx context.Context, now time.Time) (end ending) {
+	var err error
+	d.watcher.BeginRound()
+	defer func() { d.watcher.EndRound(d.explain(end, err)) }()
 	members := d.Pods.Members()
 	if members[0].State != cluster.Ready {
 		return yielded // it does not yet know which digests others have sent
@@ -173,7 +186,7 @@ func (d *Desk) round(ctx context.Context, now time.Time) ending {
 	d.contacts.setCrew(r.crew)
 	defer d.contacts.setCrew(nil)
 	defer r.deleting.Wait()
-	err := r.run(ctx)
+	err = r.run(ctx)
 	d.unread = r.waits
 	if err != nil && ctx.Err() == nil && !d.failing {
 		d.Log.Warn("no digests", "error", err)
@@ -184,11 +197,25 @@ func (d *Desk) round(ctx context.Context, now time.Time) ending {
 	return r.end
 }
 
+// explain returns what has held up the digests of a round, or nil.
+func (d *Desk) explain(end ending, err error) error {
+	switch {
+	case err != nil:
+		return err
+	case end == yielded:
+		return errYielded
+	case end == incomplete, d.unread:
+		return errSilent
+	}
+	return nil
+}
+
 // leaves records that the round leaves something to do.
 func (r *round) leaves(e ending) { r.end = max(r.end, e) }
 
 var (
-	errFull      = errors.New("too many messages were listed in the last days: no more can be recorded")
+	errYielded   = errors.New("this pod is not ready, or pods do not agree on who is there")
+	errSilent    = errors.New("a pod, a store or Redis does not answer")
 	errNoRecords = errors.New("people's settings and decisions have not been read yet")
 )
 
@@ -211,9 +238,7 @@ func (r *round) run(ctx context.Context) error {
 		}
 		return errNoRecords
 	}
-	if !r.logbook.expire(r.now, r.longestHold()) {
-		return errFull
-	}
+	r.logbook.expire(r.now, r.longestHold()) // without room it grows: that is better than no digests
 	// The first page tells later processes since when digests are recorded.
 	if len(r.logbook.lengths()) == 0 && len(r.Stores.Stores()) > 0 {
 		r.logbook.add(r.now, nil)
@@ -252,7 +277,8 @@ func (r *round) collect(ctx context.Context, isTime bool) (all, early []*digest,
 		s.since = r.now.Add(-lateReach)
 	}
 	if r.Vault != nil && isTime {
-		s.stored, s.onlyNew = &vault.Query{Scope: vault.OfAll(), Since: r.now.Add(-r.storedReach())}, true
+		since := later(r.now.Add(-r.storedReach()), r.logbook.forgottenUntil())
+		s.stored, s.onlyNew = &vault.Query{Scope: vault.OfAll(), Since: since}, true
 	}
 	s.wants = func(mailbox string) bool {
 		g, known := digests[mailbox]

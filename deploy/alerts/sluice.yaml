@@ -103,6 +103,11 @@ groups:
         expr: max(sluice_vault_never_expiring) > 0
         labels: {severity: critical}
         annotations: {summary: "{{ $value }} messages that had a 250 could not be delivered, and no sender was told"}
+      - alert: SluiceDigestsFailing
+        expr: sluice_digests_failing > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "The digests of {{ $labels.instance }} do not leave, so people are not told of held mail"}
       - alert: SluiceDirectoryFailing
         expr: max(sluice_directories_failing) > 0
         for: 30m

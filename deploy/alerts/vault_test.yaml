@@ -9,6 +9,7 @@ tests:
       - {series: 'sluice_vault_failures_total{shelf="copy",instance="a"}', values: 0x2995 1x105}
       - {series: 'sluice_vault_key_missing{instance="a"}', values: 1x3100}
       - {series: 'sluice_vault_damaged{instance="a"}', values: 1x3100}
+      - {series: 'sluice_digests_failing{instance="a"}', values: 1x3100}
       - {series: 'sluice_vault_never_expiring{instance="a"}', values: 1x3100}
       - {series: 'sluice_vault_care_timestamp_seconds{instance="a"}', values: 60x3100}
       - {series: 'sluice_vault_failures_total{shelf="held",instance="b"}', values: 5x2995 0x105}
@@ -25,5 +26,6 @@ tests:
           - {labels: '{alertname="SluiceMailWithoutCopy"}', value: 1}
           - {labels: '{alertname="SluiceVaultKeyMissing"}', value: 1}
           - {labels: '{alertname="SluiceVaultDamaged"}', value: 1}
+          - {labels: '{alertname="SluiceDigestsFailing"}', value: 1}
           - {labels: '{alertname="SluiceMailUndelivered"}', value: 1}
           - {labels: '{alertname="SluiceVaultCareOverdue"}', value: 1}

@@ -136,6 +136,7 @@ var metricDocs = []metricDoc{
 	{"sluice_detours_remembered_total", "counter", "", "The earlier name of sluice_notes_total for kind detour and result stored."},
 	{"sluice_detours_taken_total", "counter", "", "Messages sent to the server, or with the marks, that an earlier attempt chose."},
 	{"sluice_marks_missed_total", "counter", "", "Messages larger than the window that were delivered with other marks than their last judgement wanted."},
+	{"sluice_digests_failing", "gauge", "", "1 while this pod's digests are held up, or no server takes them. The status page says why."},
 	{"sluice_directories", "gauge", "", "Tenants with ldap. Every pod counts all of them."},
 	{"sluice_directories_failing", "gauge", "", "Those whose last reading has failed, has dropped too many mailboxes, or is overdue. The status page names them."},
 	{"sluice_directory_readings_total", "counter", "result", "Readings of directories by this pod: ok, doubted (no mailbox was removed), failed."},

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"math"
+	"time"
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/quarantine"
@@ -9,11 +10,12 @@ import (
 
 // openQuarantine sets p.held.
 func (p *Proxy) openQuarantine(conf site.Config) (service, error) {
+	watch := &digestWatch{now: time.Now}
 	p.held = quarantine.New(quarantine.Config{
-		Site: p.site, Mail: p.mail, Records: p.site.Book(), Pods: p.pod, Stores: p.stores, Vault: p.deskVault(),
+		Site: watchedSite{p.site, watch}, Mail: p.mail, Records: p.site.Book(), Pods: p.pod, Stores: p.stores, Vault: p.deskVault(),
 		Registers: digestRegisters(conf), Keys: p.keys, Log: p.log, Deliver: p.server.Deliver,
 	})
-	return service{run: p.held.Run}, nil
+	return service{run: p.held.Run, problems: watch.problems, gauges: watch.writeGauges}, nil
 }
 
 // memoryPerRegister is how much of cluster.memory allows one mailbox a register for its digests: 32 KiB.
