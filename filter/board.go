@@ -38,7 +38,7 @@ type note struct {
 }
 
 type subscription struct {
-	topic any // *Topic[T]
+	topic topicID
 	f     any // func(T)
 	ch    *Channel
 }
@@ -188,7 +188,7 @@ func (b *board) dropSubscriptions() {
 }
 
 // hasSubscriber reports whether there is a subscription to topic.
-func (b *board) hasSubscriber(topic any) bool {
+func (b *board) hasSubscriber(topic topicID) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.ContainsFunc(b.subs, func(s subscription) bool { return s.topic == topic })
@@ -197,7 +197,7 @@ func (b *board) hasSubscriber(topic any) bool {
 // enterNext begins a callback (Channel.enter) for the next subscription to topic, from index i on, that
 // may have one. It returns the subscription and its index. That is -1 if there is none, or if from may
 // not publish any more.
-func (b *board) enterNext(from *Channel, topic any, i int) (subscription, int) {
+func (b *board) enterNext(from *Channel, topic topicID, i int) (subscription, int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for ; from.open(); i++ {

@@ -104,7 +104,11 @@ func CanLeave(f mime.Field) bool {
 	if bytes.Contains(value, []byte("=?")) { // QUIRK: long ones come as encoded-words
 		value = mime.AppendWords(nil, value)
 	}
-	value = bytes.ToLower(value)
+	return hasWayOut(value) || hasWayOut(bytes.ToLower(value)) // nearly all are in lower case
+}
+
+// hasWayOut reports whether a field's value has a link or a mail address, with its scheme in lower case.
+func hasWayOut(value []byte) bool {
 	// QUIRK: some services leave out the angle brackets.
 	return bytes.Contains(value, []byte("<http")) || bytes.Contains(value, []byte("mailto:")) ||
 		bytes.Contains(value, []byte("http://")) || bytes.Contains(value, []byte("https://"))

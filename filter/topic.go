@@ -49,6 +49,12 @@ type Topic[T any] struct {
 	kept bool
 }
 
+// A topicID identifies a topic of any type. Each link and each piece of text is compared with all
+// subscriptions, and pointers are quicker to compare than interfaces.
+type topicID *bool
+
+func (t *Topic[T]) id() topicID { return &t.kept }
+
 // NewTopic returns a new topic.
 func NewTopic[T any]() *Topic[T] { return new(Topic[T]) }
 
@@ -88,11 +94,11 @@ func (t *Topic[T]) Subscribe(ch *Channel, f func(T)) {
 			f(event.(T))
 		}
 	}
-	ch.board.subscribe(subscription{topic: t, f: f, ch: ch})
+	ch.board.subscribe(subscription{topic: t.id(), f: f, ch: ch})
 }
 
 // Wanted reports whether anybody has subscribed. If not, the publisher need not prepare events.
-func (t *Topic[T]) Wanted(ch *Channel) bool { return ch != nil && ch.board.hasSubscriber(t) }
+func (t *Topic[T]) Wanted(ch *Channel) bool { return ch != nil && ch.board.hasSubscriber(t.id()) }
 
 // Publish passes event to all subscribers and returns when each has returned.
 func (t *Topic[T]) Publish(ch *Channel, event T) {
@@ -102,7 +108,7 @@ func (t *Topic[T]) Publish(ch *Channel, event T) {
 	if ch.board.keeps || t.kept {
 		ch.board.keep(ch, published{t, event})
 	}
-	for s, i := ch.board.enterNext(ch, t, 0); i >= 0; s, i = ch.board.enterNext(ch, t, i+1) {
+	for s, i := ch.board.enterNext(ch, t.id(), 0); i >= 0; s, i = ch.board.enterNext(ch, t.id(), i+1) {
 		deliver(s, event)
 	}
 }

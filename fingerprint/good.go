@@ -106,6 +106,7 @@ func (g *Good) addAll(s *Sketch, sender string, repeated uint32) {
 }
 
 func (g *Good) add(m *Marks, o Owner, repeated uint32) {
+	g.preload(m.Text)
 	isNew := g.markPassages(m)
 	for _, h := range m.Text {
 		g.note(h, o, repeated)
@@ -190,6 +191,18 @@ func (g *Good) find(h uint32) place {
 		}
 	}
 	return nil
+}
+
+// preload reads the windows of some hashes. They are scattered in memory: here they are loaded at the same
+// time, while calls of find would wait for one after the other.
+func (g *Good) preload(hashes []uint32) {
+	const line = 64 / 4 // numbers in a cache line
+	for _, h := range hashes {
+		w := g.window(h)
+		atomic.LoadUint32(&w[0])
+		atomic.LoadUint32(&w[line])
+		atomic.LoadUint32(&w[len(w)-placeSize])
+	}
 }
 
 // has reports whether any good mail has a hash.

@@ -50,6 +50,7 @@ func (m *Marks) pick(skip func(uint32) bool) (text []uint32) {
 			}
 		}
 	}
+	text = slices.Grow(text, min(len(m.order)+len(m.Text), rowText))
 	take(m.order, rowOpening)
 	take(m.Text, rowText)
 	slices.Sort(text)

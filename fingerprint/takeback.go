@@ -69,6 +69,7 @@ func (g *Good) forget(h uint32, loses func(Owner) bool) {
 func (c *Catalogue) Reported(s *Sketch) *Sketch {
 	g := c.Good
 	g.turn()
+	g.preload(s.Text[:min(len(s.Text), rowText)])
 	text := s.pick(func(h uint32) bool { return g.isPassage(h) && g.common(h) })
 	if len(text) < leastDistinct {
 		text = s.pick(nil)

@@ -61,9 +61,18 @@ var fieldTable = [fields]struct {
 	xMimeOLE:           {name: "X-MimeOLE"},
 }
 
+// fieldsByLength has the fields by the length of their names, modulo its size.
+var fieldsByLength = func() (t [32][]field) {
+	for f := other + 1; f < fields; f++ {
+		at := len(fieldTable[f].name) % len(t)
+		t[at] = append(t[at], f)
+	}
+	return t
+}()
+
 // fieldOf returns the field with this name, or other.
 func fieldOf(name []byte) field {
-	for f := other + 1; f < fields; f++ {
+	for _, f := range fieldsByLength[len(name)%len(fieldsByLength)] {
 		if n := fieldTable[f].name; len(n) == len(name) && n[0] == name[0]&^0x20 && strings.EqualFold(n, string(name)) {
 			return f
 		}

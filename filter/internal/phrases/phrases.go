@@ -404,6 +404,10 @@ func classify(c rune) (rune, class) {
 		return c, single
 	case c < utf8.RuneSelf:
 		return c, between
+	case c == 0xA0, c >= 0x2010 && c <= 0x2027: // the blanks, dashes and quotes of newsletters need no tables
+		return c, between
+	case c == 0x200C, c == 0x34F: // nor does their padding
+		return c, ignored
 	case c >= 0x3040 && c < 0xA000: // kana and Han
 		return c, single
 	case unicode.IsLetter(c):

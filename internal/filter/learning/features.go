@@ -133,20 +133,23 @@ func mix(x, mask, factor uint64) uint16 {
 type collector struct {
 	key    *key
 	groups [groups][]uint16
-	seen   [2][half / 64]uint64
+	// Each half is cleared just before its first use, which also brings it into the processor's cache.
+	seen [2][half / 64]uint64
 }
 
 func (c *collector) reset() {
 	for g := range c.groups {
 		c.groups[g] = c.groups[g][:0]
 	}
-	clear(c.seen[:])
 }
 
-// add adds a feature to a group, and reports whether it is new.
+// add adds a feature to a group other than that for text, and reports whether it is new.
 func (c *collector) add(group int, feature uint64) bool {
+	if len(c.groups[buildGroup])+len(c.groups[markupGroup]) == 0 {
+		clear(c.seen[1][:])
+	}
 	i := c.key.index(feature)
-	word, bit := &c.seen[min(group, 1)][i/64], uint64(1)<<(i%64)
+	word, bit := &c.seen[1][i/64], uint64(1)<<(i%64)
 	if *word&bit != 0 || len(c.groups[group]) == mostFeatures[group] {
 		return false
 	}
@@ -162,6 +165,7 @@ func (c *collector) addText(text []byte) {
 		c.groups[textGroup] = make([]uint16, mostText)
 	}
 	list, seen := (*[mostText]uint16)(c.groups[textGroup][:mostText]), &c.seen[0]
+	clear(seen[:])
 	mask, factor, n := c.key.mixers[0], c.key.mixers[1], uint64(0)
 	for at := 0; at < len(text)-3; at++ {
 		i := mix(uint64(binary.BigEndian.Uint32(text[at:at+4])), mask, factor)

@@ -27,6 +27,8 @@ const (
 type From struct {
 	Fields   []Field
 	elements int // of all fields, also those without an address; one more than were read if there are more
+
+	local, domain string // the result of author, for which several modules ask
 }
 
 // A Field is one From field.
@@ -74,6 +76,7 @@ func (f *From) add(value []byte) {
 		list = rest
 	}
 	f.Fields = append(f.Fields, field)
+	f.local, f.domain = f.author()
 }
 
 // firstAngled returns the domain in the first <> after an element's name.

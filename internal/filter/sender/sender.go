@@ -52,8 +52,7 @@ func Identify(f Facts) Sender {
 	if f.Read == nil {
 		f.Read = ReadFrom(f.From)
 	}
-	local, domain := f.Read.author()
-	return f.identify(local, domain)
+	return f.identify(f.Read.local, f.Read.domain)
 }
 
 // identify returns the sender of a message from local@domain. local is "" if it is not known.
@@ -116,13 +115,13 @@ func (f *Facts) findProof(domain string) string {
 			passed = i.Authenticates
 		}
 	}
-	registered, first := filter.RegisteredDomain(domain), ""
+	first := ""
 	for _, method := range methods {
 		for _, i := range f.Identities {
 			if i.Method != method || !i.Authenticates {
 				continue
 			}
-			if filter.RegisteredDomain(i.Domain) == registered {
+			if i.Domain == domain || filter.RegisteredDomain(i.Domain) == filter.RegisteredDomain(domain) {
 				return method
 			}
 			first = cmp.Or(first, method)

@@ -35,8 +35,10 @@ func NewDomain(domain string) Domain {
 		d.registered = registered
 	}
 	label, ending, _ := strings.Cut(d.registered, ".")
-	_, public := publicsuffix.PublicSuffix(d.registered)
-	d.ending, d.hosted = ending, !public && strings.Contains(ending, ".")
+	if d.ending = ending; strings.Contains(ending, ".") {
+		_, public := publicsuffix.PublicSuffix(d.registered)
+		d.hosted = !public
+	}
 	if decoded, err := idna.Punycode.ToUnicode(label); err == nil && decoded != label {
 		label, d.foreign = decoded, true
 	}
