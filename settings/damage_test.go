@@ -61,6 +61,26 @@ func TestSeveralEntriesNeedNoCheckpoint(t *testing.T) {
 	})
 }
 
+// A pod whose clock is ahead writes a checkpoint. Before the other pod has seen it, that one saves a change.
+func TestChangeWithAnEarlierNameThanTheCheckpoint(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		s := newFaulty("one")
+		w := newWorld(t, s)
+		p := w.grow(1)[0]
+		p.putEvery(time.Minute, 0, 1)
+		ahead := w.add(30 * time.Hour)
+		for len(s.names(checkpointPrefix)) < 2 {
+			time.Sleep(time.Millisecond)
+		}
+		p.putEvery(0, 1, 2)
+		ahead.kill()
+		p.kill()
+		if _, has := w.grow(1)[0].Get("ann@school.test", Allow, "a1@y.test"); !has {
+			t.Error("the confirmed change is lost")
+		}
+	})
+}
+
 // A checkpoint that is written during a change can have its first owner's records, and not the others'.
 func TestCheckpointWithPartOfChange(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {

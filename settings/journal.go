@@ -192,6 +192,10 @@ func (j *journal) keepUp(ctx context.Context) error {
 	from := checkpoints.at(0).before(slack)
 	if j.broken.Count() > 0 {
 		from = version{} // changes from before the checkpoint may still be there
+	} else if all && len(checkpoints) > 0 {
+		if err = j.readOvertaken(ctx, checkpoints.at(1).before(slack), from); err != nil {
+			return err
+		}
 	}
 	names, err := sealed.List(ctx, j.store, journalPrefix, journalPrefix+from.String(), listTime)
 	if err != nil {
@@ -232,8 +236,22 @@ func (j *journal) keepUp(ctx context.Context) error {
 	return nil
 }
 
+// readOvertaken reads the changes between two versions that the latest checkpoint should have, and lacks. Its writer's
+// clock may be ahead of the others', who give their changes earlier names until they have seen it. One that does not
+// open holds up nothing: it is as a rule in the checkpoint, and older than the secret.
+func (j *journal) readOvertaken(ctx context.Context, from, until version) error {
+	names, err := sealed.List(ctx, j.store, journalPrefix, journalPrefix+from.String(), listTime)
+	if err != nil {
+		return err
+	}
+	earlier := slices.DeleteFunc(parseNames(names), func(v version) bool { return v.time >= until.time })
+	unread, _ := j.book.sort(earlier, true, until)
+	_, err = j.fetch(ctx, unread)
+	return err
+}
+
 // noteCheckpoint makes all further versions later than a checkpoint, whatever the clock says. Changes with earlier
-// names are neither read nor kept.
+// names are not kept for long.
 func (b *Book) noteCheckpoint(v version) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
