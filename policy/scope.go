@@ -163,6 +163,14 @@ func (s *Snapshot) Alias(m Mailbox) (Mailbox, bool) {
 	return m, false
 }
 
+// NextHop is Alias for one step of a chain.
+func (s *Snapshot) NextHop(m Mailbox) (Mailbox, bool) {
+	if a := find(s.aliases, m); a != nil {
+		return a.next, true
+	}
+	return m, false
+}
+
 // find returns m's entry in a table with the keys of Mailbox.AppendTo, or nil.
 func find[T any](all table[T], m Mailbox) *T {
 	if len(all.shards) == 0 {

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -130,9 +129,7 @@ func (b *Book) clearBelow(changes []checked) (cleared, left []checked) {
 		case c.kind.number == domainNumber:
 			s.clearDomain(c.Owner)
 		case c.kind.number == aliasNumber:
-			if to := cmp.Or(c.Value, b.fileAlias(c.Name)); to != "" {
-				s.lend(c.Name, to)
-			}
+			s.followAlias(c.Name, c.Value)
 		}
 	}
 	if s.passDomains(changes); len(s.changes) == 0 {
@@ -171,6 +168,7 @@ type clearing struct {
 	index   int // of the change that causes them
 	changes map[recordKey]checked
 	removed []string         // domains
+	aliases []string         // that are removed along with something else
 	deeds   map[string]*deed // by owner
 
 	mentions map[string]map[string][]record // by owner, see findMentions
@@ -280,6 +278,9 @@ func (r record) isSetting(now int64) bool {
 
 func (s *clearing) replace(owner string, r record, value string) {
 	s.changes[recordKey{owner, r.kind, string(r.name)}] = s.replacing(owner, r, value)
+	if r.kind == aliasNumber {
+		s.aliases = append(s.aliases, string(r.name))
+	}
 }
 
 // replacing returns the change that gives a record another value.

@@ -306,6 +306,11 @@ func (s *clearing) setDeed(owner string, d *deed) {
 
 // sorted returns the removals, and then the deeds.
 func (s *clearing) sorted() []checked {
+	for _, alias := range s.aliases {
+		if d := s.deeds[alias]; d == nil || d.Lent != atOnce { // or the same change says where it leads
+			s.followAlias(alias, "")
+		}
+	}
 	all := slices.SortedFunc(maps.Values(s.changes), checked.compare)
 	all = slices.Grow(all, len(s.deeds))
 	var last *deed

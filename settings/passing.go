@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -53,9 +54,17 @@ func (s *clearing) passDomains(changes []checked) {
 	}
 }
 
+// followAlias notes where people make an address lead. If they remove the alias, that is where the file says, or
+// nowhere: a deed that still named the old mailbox would take a later alias to it for the same one.
+func (s *clearing) followAlias(alias, to string) {
+	if to = cmp.Or(to, s.book.fileAlias(alias)); to != "" || s.book.mailboxDeed(alias).Lent != 0 || s.book.mailboxDeed(alias).To != "" {
+		s.lend(alias, to)
+	}
+}
+
 // lend notes that an address leads to another. That passes on new mail, and none of what is stored.
 func (s *clearing) lend(alias, to string) {
-	d := s.book.mailboxDeed(alias).edit()
+	d := cmp.Or(s.deeds[alias], s.book.mailboxDeed(alias)).edit()
 	d.Lent, d.To = atOnce, to
 	s.setDeed(alias, d)
 }

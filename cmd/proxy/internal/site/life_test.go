@@ -41,8 +41,10 @@ const stepsOfALife = 20
 func TestLifeOfASite(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // or half of the time is the collector's
 	done := map[string]int{}
-	for seed := *firstLife; seed < *firstLife+*lives && !t.Failed(); seed++ {
-		smtptest.Bubble(t, func(t *testing.T) { newLife(t, seed).live(done) })
+	for seed, failed := *firstLife, 0; seed < *firstLife+*lives && failed < 5; seed++ {
+		if !t.Run(fmt.Sprint(seed), func(t *testing.T) { smtptest.Bubble(t, func(t *testing.T) { newLife(t, seed).live(done) }) }) {
+			failed++
+		}
 	}
 	for _, s := range lifeSteps {
 		if done[s.name] == 0 && *lives >= 100 && !t.Failed() {

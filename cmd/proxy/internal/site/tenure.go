@@ -2,6 +2,7 @@ package site
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"sluice/internal/mail/dnsname"
@@ -31,9 +32,6 @@ func (s *Site) Stamp(tenant, mailbox string) *tenure.Stamp {
 	return new(s.Ledger().Stamp(tenant, mailbox))
 }
 
-// maxHops is how many aliases in a row Tenure follows: 8.
-const maxHops = 8
-
 // Tenure returns which history of an owner is the present owner's, or nil if it has had no other.
 func (s *Site) Tenure(owner string) *tracking.Tenure {
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
@@ -46,12 +44,10 @@ func (s *Site) Tenure(owner string) *tracking.Tenure {
 	address, mailbox := mailaddr.Fold(owner), s.Mailbox(owner)
 	t, own := s.TenureOf(mailbox), s.TenureOf(address) // an alias's mail is that of its mailbox's tenant
 	since, limited := max(t.Since, own.Since), own.Mark != "" || s.book.WasClaimed(policy.DomainOf(address))
-	for range maxHops {
-		if address == "" || address == mailbox {
-			break
-		}
-		hop := s.TenureOf(address)
-		since, address = max(since, hop.Lent), hop.To
+	for seen := []string{mailbox}; !slices.Contains(seen, address); {
+		hop, _ := policy.ParseMailbox(address)
+		hop, _ = s.Policy().NextHop(hop)
+		since, seen, address = max(since, s.TenureOf(address).Lent), append(seen, address), mailaddr.Fold(string(hop.AppendAddress(nil)))
 	}
 	return limitHistory(s.Policy().TenantOf(policy.DomainOf(mailbox)), t, since, limited)
 }
