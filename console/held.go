@@ -51,7 +51,9 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 	if query.Since, query.Until, err = c.periodOf(q.who, fields.Get("since"), fields.Get("until")); err != nil {
 		return query, "", err
 	}
-	if query.Strays = fields.Get("holder") == formerHolder; query.Strays {
+	holder := fields.Get("holder")
+	if holder == formerHolder {
+		query.Strays, query.NoOthers = true, true
 		if query.Rcpt, err = mailaddr.Normal(query.Rcpt); err != nil {
 			return query, "", badInput("rcpt", "Name one mailbox.")
 		}
@@ -75,6 +77,8 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 	if mailbox != "" && (s == copyShelf || query.Rcpt != "") {
 		query.Rcpt = mailbox
 	}
+	// A list by address is the present person's, as a tenant's portal may show it to her. Operators search all that is stored.
+	query.Strays = holder != presentHolder && (q.who.all || !strings.Contains(query.Rcpt, "@"))
 	return query, mailbox, nil
 }
 

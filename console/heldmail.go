@@ -43,7 +43,7 @@ func (m heldMail) administers(address string) bool {
 // list returns what a query finds. Mail to an address that has since become an alias is held for
 // the alias's mailbox, which may be in another tenant; so a page can be short without being the last.
 func (m heldMail) list(ctx context.Context, q quarantine.Query) (quarantine.Page, error) {
-	q.Owners, q.Strays = m.c.ownersOf(m.who), m.who.highest() >= admin && (q.Strays || !strings.Contains(q.Rcpt, "@"))
+	q.Owners, q.Strays = m.c.ownersOf(m.who), q.Strays && m.who.highest() >= admin
 	page, err := m.c.Desk.ListPage(ctx, q)
 	page.Held = slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return !m.sees(h.Rcpt) || h.IsStray() && !m.administers(h.Rcpt) })
 	return page, vaultError(err)

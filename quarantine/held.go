@@ -43,6 +43,8 @@ type Held struct {
 	Delivered time.Time `json:"delivered,omitzero"`
 	// To is the recipient of a message that the mailbox has sent.
 	To string `json:"to,omitempty"`
+	// Holder is "former" for a stray (IsStray).
+	Holder string `json:"holder,omitempty"`
 
 	// Sender is the reverse-path; "" is the null sender.
 	Sender string `json:"-"`

@@ -35,7 +35,8 @@ type Query struct {
 	InText       bool
 	Mail         string    // the id of the transaction that brought the message
 	Since, Until time.Time // Since counts, Until does not. Zero: no limit
-	Strays       bool      // adds the owners' strays (Held.IsStray); with an address in Rcpt, lists only those filed under it
+	Strays       bool      // adds the owners' strays (Held.IsStray)
+	NoOthers     bool      // with Strays and an address in Rcpt, lists only the strays that are filed under it
 }
 
 const (

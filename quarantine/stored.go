@@ -53,7 +53,9 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 	default:
 		h.State = Copied
 	}
-	h.Rcpt, h.standing = tenure.Place(names{d}, c.Mailbox, c.Filing())
+	if h.Rcpt, h.standing = tenure.Place(names{d}, c.Mailbox, c.Filing()); h.IsStray() {
+		h.Holder = "former"
+	}
 	return h, !h.IsStray()
 }
 

@@ -103,7 +103,7 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 	}
 	ask.Match = func(e vault.Entry) bool {
 		h, _ := d.stored(e)
-		return q.admits(&h, mailbox) && (q.Mail == "" || q.Mail == e.Card.Tracking) && (mailbox != "" || q.Rcpt == "" || isFrom(h.Rcpt, q.Rcpt)) &&
+		return q.admits(&h) && (q.Mail == "" || q.Mail == e.Card.Tracking) && (mailbox != "" || q.Rcpt == "" || isFrom(h.Rcpt, q.Rcpt)) &&
 			d.isOwned(h.Rcpt, q.Owners) && d.isListed(&h) && q.wants(&h)
 	}
 	found, err := d.access().Shelves.List(ctx, ask)
@@ -116,21 +116,21 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 	p := Page{Next: found.Next, Sealed: found.OtherKey, Unreadable: found.KeyMissing + found.Damaged}
 	p.Incomplete = p.Unreadable > 0
 	for _, e := range found.Entries {
-		if h, _ := d.stored(e); q.admits(&h, mailbox) && d.isListed(&h) {
+		if h, _ := d.stored(e); q.admits(&h) && d.isListed(&h) {
 			p.Held = append(p.Held, h)
 		}
 	}
 	return p, nil
 }
 
-func (q *Query) onlyStrays() bool { return q.Strays && strings.Contains(q.Rcpt, "@") }
+func (q *Query) onlyStrays() bool { return q.Strays && q.NoOthers && strings.Contains(q.Rcpt, "@") }
 
-// admits reports whether a query wants a row with this standing. mailbox is the result of onlyMailbox.
-func (q *Query) admits(h *Held, mailbox string) bool {
+// admits reports whether a query wants a row with this standing.
+func (q *Query) admits(h *Held) bool {
 	switch {
 	case !h.IsStray():
 		return !q.onlyStrays()
-	case !q.Strays, mailbox != "" && !q.onlyStrays():
+	case !q.Strays:
 		return false
 	}
 	return h.standing != tenure.Stray || slices.Contains(q.Owners, policy.Everybody)

@@ -4,22 +4,20 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
+	"sluice/policy"
 )
 
 // ScopeOf returns the names under which a mailbox's entries may be. addresses are those that lead to it.
 func ScopeOf(n tenure.Names, mailbox string, addresses []string) vault.Scope {
-	if _, ours := n.TenantOf(domainOf(mailbox)); !ours {
+	if _, ours := n.TenantOf(policy.DomainOf(mailbox)); !ours {
 		return vault.Scope{}
 	}
 	own := slices.DeleteFunc(slices.Clone(addresses), func(a string) bool { return a != mailbox && n.TenureOf(a).Lent != 0 })
 	return vault.OfMailboxes(n.TenureOf(mailbox).Names, own)
 }
-
-func domainOf(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }
 
 // A Person is somebody whose stored mail is erased or passed on.
 type Person struct {
@@ -93,7 +91,7 @@ type Passed struct {
 // Pass files a person's entries under a mailbox, as if they had just come for it. Held mail that was released stays.
 // After an error it can be called again.
 func (a *Access) Pass(ctx context.Context, p Person, to string) (done Passed, _ error) {
-	tenant, _ := p.Names.TenantOf(domainOf(to))
+	tenant, _ := p.Names.TenantOf(policy.DomainOf(to))
 	counts := map[vault.Shelf]*int{vault.Waiting: &done.Waiting, vault.Held: &done.Held, vault.Copy: &done.Copies}
 	for _, shelf := range []vault.Shelf{vault.Waiting, vault.Held, vault.Copy} {
 		for e, err := range a.Shelves.Walk(ctx, vault.Query{Shelf: shelf, Scope: p.scope()}) {

@@ -92,6 +92,71 @@ func TestAnAliasPassesOnNoStoredMail(t *testing.T) {
 	})
 }
 
+func TestAnAliasThatComesBackPassesOnNoHistory(t *testing.T) {
+	for name, end := range map[string]func(*life, *customer){
+		"removed": func(l *life, _ *customer) {
+			l.must(operatorToken, `PATCH /settings/tenant:x {"aliases": {"bea@a.test": null}}`, nil)
+		},
+		"its mailbox is made again": func(l *life, x *customer) {
+			for _, list := range []map[string]string{{"bea@a.test": "bea@a.test"}, {"it@a.test": "it@a.test"}, {"bea@a.test": "bea@a.test"}} {
+				l.writeList(l.anyPod(), x, list)
+			}
+		},
+	} {
+		inSchool(t, func(l *life, x *customer) {
+			l.must(operatorToken, `PATCH /settings/tenant:x {"aliases": {"bea@a.test": "ann@a.test"}}`, nil)
+			end(l, x)
+			l.give(vault.Copy, "bea@a.test", "beas")
+			x.alias = "a.test"
+			l.loadFile()
+			l.give(vault.Copy, "bea@a.test", "anns")
+			var history struct{ Mail []struct{ ID string } }
+			if l.must(l.anyPod().signIn("ann@a.test"), "GET /mail", &history); len(history.Mail) != 1 || history.Mail[0].ID != "anns" {
+				t.Errorf("%s: Ann's history has %v", name, history.Mail)
+			}
+		})
+	}
+}
+
+func TestTheEndOfAChainOfAliasesPassesOnNoHistory(t *testing.T) {
+	inSchool(t, func(l *life, x *customer) {
+		l.must(operatorToken, `PATCH /settings/a.test {"aliases": {"info@a.test": "bea@a.test"}}`, nil)
+		l.give(vault.Copy, "info@a.test", "beas")
+		for _, x.present = range []bool{false, true} {
+			l.loadFile()
+		}
+		x.alias = "a.test"
+		l.loadFile()
+		l.give(vault.Copy, "info@a.test", "anns")
+		var history struct{ Mail []struct{ ID string } }
+		if l.must(l.anyPod().signIn("ann@a.test"), "GET /mail", &history); len(history.Mail) != 1 || history.Mail[0].ID != "anns" {
+			t.Errorf("Ann's history has %v", history.Mail)
+		}
+	})
+}
+
+// A tenant's token may be that of a portal, which shows the list to the person.
+func TestOnlyOperatorsFindEarlierHoldersByTheAddress(t *testing.T) {
+	inSchool(t, func(l *life, x *customer) {
+		listed := map[string]string{"ann@a.test": "ann@a.test"}
+		l.writeList(l.anyPod(), x, listed)
+		l.give(vault.Copy, "ann@a.test", "former")
+		l.writeList(l.anyPod(), x, nil)
+		l.writeList(l.anyPod(), x, listed)
+		l.give(vault.Copy, "ann@a.test", "present")
+		var page struct {
+			Copies []struct{ Subject, Holder string }
+		}
+		if l.must(operatorToken, "GET /copies?rcpt=ann@a.test", &page); fmt.Sprint(page.Copies) != "[{present } {former former}]" {
+			t.Errorf("an operator finds %v", page.Copies)
+		}
+		l.wantList(operatorToken, "/copies?rcpt=ann@a.test&holder=present", "present")
+		l.wantList(operatorToken, "/copies?rcpt=ann@a.test&holder=former", "former")
+		l.wantList(l.adminOf(x), "/copies?rcpt=ann@a.test", "present")
+		l.wantList(l.anyPod().signIn("ann@a.test"), "/copies?rcpt=ann@a.test", "present")
+	})
+}
+
 func TestAReleaseGoesToTheMailboxOfTheMessage(t *testing.T) {
 	inSchool(t, func(l *life, x *customer) {
 		p := l.anyPod()
