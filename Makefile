@@ -56,7 +56,7 @@ fuzz: ## every fuzz target for FUZZTIME (default 60s) each
 
 bench: ## figures beside other proxies, on this machine, in bench/out; CORPUS=DIR: over a folder of messages too
 	go run ./bench peers --install
-	for measurement in sidebyside 'sidebyside --mixed' latency tls memory allocs shapes antivirus; do go run ./bench $$measurement || exit; done
+	for measurement in mx sidebyside 'sidebyside --mixed' tls memory allocs shapes antivirus; do go run ./bench $$measurement || exit; done
 	$(if $(CORPUS),go run ./bench corpus --folder '$(CORPUS)')
 	go test ./filter -run '^$$' -bench 'Content|Chain'
 

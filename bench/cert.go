@@ -1,13 +1,16 @@
 package main
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"fmt"
 	"math/big"
 	"net"
 	"os"
@@ -25,9 +28,26 @@ type certificate struct {
 // tlsName is the host name in the certificate.
 const tlsName = "mx.test"
 
+// keyECDSA is the usual kind of key: P-256.
+const keyECDSA = "ecdsa"
+
+// makeKey returns a new key of a kind that --key names.
+func makeKey(kind string) (crypto.Signer, error) {
+	if kind == keyECDSA {
+		return ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	}
+	if bits := map[string]int{"rsa2048": 2048, "rsa4096": 4096}[kind]; bits > 0 {
+		return rsa.GenerateKey(rand.Reader, bits)
+	}
+	return nil, fmt.Errorf("--key %q: want ecdsa, rsa2048 or rsa4096", kind)
+}
+
 // makeCertificate writes a P-256 certificate, valid for a day, into dir.
-func makeCertificate(dir string) (certificate, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+func makeCertificate(dir string) (certificate, error) { return makeCertificateWith(dir, keyECDSA) }
+
+// makeCertificateWith is makeCertificate with a kind of key.
+func makeCertificateWith(dir, kind string) (certificate, error) {
+	key, err := makeKey(kind)
 	if err != nil {
 		return certificate{}, err
 	}
@@ -62,4 +82,10 @@ func strictTLS(c *tls.Config) *tls.Config {
 	c.MinVersion = tls.VersionTLS13
 	c.CurvePreferences = []tls.CurveID{tls.X25519}
 	return c
+}
+
+// clientTLS returns the generator's TLS configuration for comparisons.
+func clientTLS() *tls.Config {
+	return strictTLS(&tls.Config{ServerName: tlsName, InsecureSkipVerify: true, // the test measures speed, not trust
+		ClientSessionCache: tls.NewLRUClientSessionCache(64)})
 }

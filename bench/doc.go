@@ -5,7 +5,7 @@
 // through /proc and /metrics. A command starts a peer (peer.go, peer_*.go) in front of a sink
 // (sink.go, or smtp-sink), sends mail through it with a generator (generator.go, or
 // smtp-source), and turns the measurements into a result (result.go): tables, JSON and
-// perhaps a chart (chart.go). Each command has a file: sidebyside.go, latency.go, tls.go,
+// perhaps a chart (chart.go). Each command has a file: mx.go, sidebyside.go, tls.go,
 // memory.go, shapes.go, allocs.go, antivirus.go, ledger.go, pods.go.
 //
 // Each round runs every peer once, in rotating order, and comparisons are made within a
@@ -13,8 +13,8 @@
 // pure function (check.go) of the records (books.go) of the generator and the sinks. Its scenarios
 // are in scenarios.go and queue.go, and those with several pods (ledgerpods.go) in ledgeroutgoing.go and
 // ledgervault.go, whose stores are in ledgerstores.go. sideoutgoing.go is sidebyside for outgoing mail,
-// sidemail.go for stored and generated mail (mixed.go, newsletter.go), and sidemx.go adds TLS, signatures
-// and DNS to that. profile.go profiles Sluice under the same mail. interrupt.go ends a command at a signal.
+// and sidemail.go for stored and generated mail (mixed.go, newsletter.go). mxsite.go adds TLS, signatures and DNS to that
+// mail, for the clients of mxclients.go. profile.go profiles Sluice under them. interrupt.go ends a command at a signal.
 //
 // corpus.go, learned.go, fingerprint.go and weights.go need neither sink nor generator: they
 // run proxy on folders of mail. detect.go replays such folders through pods (detectreplay.go) and

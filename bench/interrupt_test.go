@@ -56,11 +56,7 @@ func standIn(mark string) {
 			stall()
 		}
 	}))
-	if strings.Contains(mark, "latency") { // it hung between two messages, after the two of its warm-up
-		s := &sink{}
-		go s.serve(l)
-		eventually(context.Background(), "mail", func() bool { return s.messages.Load() > 2 })
-	} else if conn, err := l.Accept(); err == nil {
+	if conn, err := l.Accept(); err == nil {
 		defer conn.Close()
 	}
 	stall()
@@ -97,7 +93,7 @@ func interruptCommands(t *testing.T, chosen func(name string) bool) {
 		os.WriteFile(filepath.Join(mail, name), bulkMessage("newsletter", 20e3, i), 0o644)
 	}
 	cases := map[string]string{
-		"sidebyside": "--folder MAIL --peers sluice", "latency": "--rate 2 --length 1h --peers sluice", "tls": "",
+		"sidebyside": "--folder MAIL --peers sluice", "mx": "--folder MAIL --peers sluice", "tls": "",
 		"memory": "--sessions 10", "corpus": "--folder MAIL --rspamd=false", "learned": "--folder MAIL/good",
 		"fingerprint": "--spam MAIL/spam --ham MAIL/good", "detect": "--folder MAIL --peers none", "weights": "--spam MAIL/spam --ham MAIL/good",
 		"shapes": "--size 100k", "antivirus": "--sizes 50k", "allocs": "", "ledger": "--scenarios kill --kills 100000",

@@ -18,8 +18,8 @@ type command struct {
 
 func commands() []command {
 	return []command{
+		{"mx", "an MX's day: refused clients and mail, beside Postfix with postscreen and rspamd", mxCommand},
 		{"sidebyside", "rate and CPU time a message, beside other proxies", sideBySide},
-		{"latency", "added latency at a fixed arrival rate, on kept connections", latency},
 		{"slow", "senders that take seconds, beside HAProxy", slowCommand},
 		{"tls", "TLS on both sides, beside HAProxy", tlsBoth},
 		{"memory", "memory of a waiting session, and of one message of 1 GiB", memory},
@@ -32,7 +32,7 @@ func commands() []command {
 		{"shapes", "peak memory with the most demanding messages, one and many", shapesCommand},
 		{"antivirus", "how much clamd delays the reply, beside clamd alone", antivirusCommand},
 		{"allocs", "heap allocations a message, by the running binary's own metric", allocs},
-		{"profile", "a CPU profile of Sluice under generated mail, or a folder's", profileCommand},
+		{"profile", "a CPU profile of Sluice under one kind of the connections of mx", profileCommand},
 		{"ledger", "kills, failures, restarts and hand-overs under load; then an audit", ledger},
 		{"pods", "several instances that share data: killed, separated, flooded", podsCommand},
 		{"check", "audits the books written by load and sink", checkCommand},

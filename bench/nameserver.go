@@ -24,15 +24,34 @@ type nameServer struct {
 
 // startNameServer runs a nameServer at host, an address of this machine, until ctx ends.
 func startNameServer(ctx context.Context, host string) (*nameServer, error) {
-	packets, err := net.ListenPacket("udp", net.JoinHostPort(host, "0"))
+	var err error
+	n := new(nameServer)
+	n.address, err = serveDNS(ctx, net.JoinHostPort(host, "0"), n.answer)
+	return n, err
+}
+
+// serveDNS answers queries at an address until ctx ends, and returns the address with its port.
+func serveDNS(ctx context.Context, address string, answer dns.HandlerFunc) (string, error) {
+	packets, err := net.ListenPacket("udp", address)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	n := &nameServer{address: packets.LocalAddr().String()}
-	s := &dns.Server{PacketConn: packets, Handler: dns.HandlerFunc(n.answer)}
+	packets.(*net.UDPConn).SetReadBuffer(4 << 20) //nolint:errcheck // the system's limit will do
+	s := &dns.Server{PacketConn: packets, Handler: answer}
 	go s.ActivateAndServe() //nolint:errcheck // ends with ctx
 	context.AfterFunc(ctx, func() { packets.Close() })
-	return n, nil
+	return packets.LocalAddr().String(), nil
+}
+
+// serveNames starts a name server without records, so that no name in a run's mail is asked of another.
+func (e *env) serveNames(ctx context.Context) error {
+	names, err := startNameServer(ctx, "127.0.0.1")
+	if err != nil {
+		return err
+	}
+	names.cached.Store(&cachedZone{})
+	e.names = names.address
+	return nil
 }
 
 func (n *nameServer) answer(w dns.ResponseWriter, query *dns.Msg) {

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -44,6 +45,19 @@ func (r *running) cpu() (time.Duration, error) {
 		sum += one
 	}
 	return sum, err
+}
+
+// sumMemory returns the memory of the peer's processes, in octets. A page that n processes share counts as 1/n for each.
+func (r *running) sumMemory() (sum int64) {
+	all, _ := processes() // then the sum is 0, and cpu reports why
+	for _, p := range append([]*process{r.process}, r.beside...) {
+		for _, s := range family(all, p.pid()) {
+			text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", s.pid)) // it may have ended
+			n, _ := parseStatus(string(text), "Pss")
+			sum += n
+		}
+	}
+	return sum
 }
 
 // awaitIdle waits until the peer takes less than a tenth of a core, but at most for startWait. After its
@@ -105,12 +119,18 @@ func peerNamed(name string) *peer {
 // choosePeers returns the peers in a value of --peers. It leaves out those that cannot run here,
 // and says so on standard error and in the notes of r.
 func choosePeers(list string, r *result, e *env) ([]*peer, error) {
+	return choosePeersOf(peers(), list, r, e)
+}
+
+// choosePeersOf is choosePeers for a command that has other peers.
+func choosePeersOf(all []*peer, list string, r *result, e *env) ([]*peer, error) {
 	var chosen []*peer
 	for name := range strings.SplitSeq(list, ",") {
-		p := peerNamed(strings.TrimSpace(name))
-		if p == nil {
+		i := slices.IndexFunc(all, func(p *peer) bool { return p.name == strings.TrimSpace(name) })
+		if i < 0 {
 			return nil, fmt.Errorf("unknown peer %q", name)
 		}
+		p := all[i]
 		if why := p.missing(); why != "" {
 			e.say("LEFT OUT: %s: %s (go run ./bench peers --install)", p.label, why)
 			r.note("left out: %s: %s", p.label, why)
@@ -123,9 +143,9 @@ func choosePeers(list string, r *result, e *env) ([]*peer, error) {
 
 // Defaults of --peers: peers that only forward mail, and peers that scan it.
 var (
-	forwarders = strings.Join([]string{peerDirect, peerSluice, peerHAProxy, peerNginx, peerPostfix, peerHaraka}, ",")
-	mxPeers    = strings.Join([]string{peerDirect, peerSluice, peerHAProxy, peerRspamd}, ",") // for a folder, and all that --mx can set up
-	scanners   = strings.Join([]string{peerDirect, peerSluice, peerHAProxy, peerRspamd, peerSpampd, peerAmavis}, ",")
+	forwarders  = strings.Join([]string{peerDirect, peerSluice, peerHAProxy, peerNginx, peerPostfix, peerHaraka}, ",")
+	folderPeers = strings.Join([]string{peerDirect, peerSluice, peerHAProxy, peerRspamd}, ",")
+	scanners    = strings.Join([]string{peerDirect, peerSluice, peerHAProxy, peerRspamd, peerSpampd, peerAmavis}, ",")
 )
 
 // launch starts a peer and adds its version to r.

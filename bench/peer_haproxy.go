@@ -44,9 +44,6 @@ listen smtp
 `
 
 func startHAProxy(ctx context.Context, e *env, to string) (*running, error) {
-	if e.mx != nil {
-		return e.startHAProxy(ctx, "haproxy", to, " accept-proxy", "")
-	}
 	return e.startHAProxy(ctx, "haproxy", to, "", "")
 }
 

@@ -53,9 +53,8 @@ mailbox_size_limit = 0
 notify_classes =
 `
 
-// postfixMaster is the master.cf of all instances. %[1]s: smtpd's address.
-const postfixMaster = `%[1]s inet n - n - - smtpd
-pickup     unix  n  -  n  60    1  pickup
+// postfixMaster is the master.cf of all instances, without the services that take mail.
+const postfixMaster = `pickup     unix  n  -  n  60    1  pickup
 cleanup    unix  n  -  n  -     0  cleanup
 qmgr       unix  n  -  n  300   1  qmgr
 rewrite    unix  -  -  n  -     -  trivial-rewrite
@@ -83,6 +82,11 @@ type postfix struct {
 
 // startPostfix starts an instance. extra is appended to its main.cf.
 func (e *env) startPostfix(ctx context.Context, name, extra string) (*postfix, error) {
+	return e.startPostfixWith(ctx, name, "%[1]s inet n - n - - smtpd\n", extra)
+}
+
+// startPostfixWith is startPostfix with the entries of master.cf that take mail. %[1]s in them is the address.
+func (e *env) startPostfixWith(ctx context.Context, name, services, extra string) (*postfix, error) {
 	dir, err := e.folder(name)
 	if err != nil {
 		return nil, err
@@ -91,11 +95,8 @@ func (e *env) startPostfix(ctx context.Context, name, extra string) (*postfix, e
 	if err != nil {
 		return nil, err
 	}
-	if e.mx != nil {
-		extra += e.mx.postfixSettings()
-	}
 	f := &postfix{dir: dir}
-	if err := f.prepare(address, extra); err != nil {
+	if err := f.prepare(fmt.Sprintf(services, address)+postfixMaster, extra); err != nil {
 		return nil, err
 	}
 	libexec, err := exec.Command("postconf", "-dh", "daemon_directory").Output()
@@ -115,7 +116,7 @@ func (f *postfix) config() string  { return filepath.Join(f.dir, "conf") }
 func (f *postfix) maillog() string { return filepath.Join(f.dir, "maillog") }
 
 // prepare writes the configuration, and runs "postfix check", which creates the queue.
-func (f *postfix) prepare(address, extra string) error {
+func (f *postfix) prepare(master, extra string) error {
 	for _, sub := range []string{"conf", "queue", "data"} {
 		if err := os.MkdirAll(filepath.Join(f.dir, sub), 0o755); err != nil {
 			return err
@@ -136,7 +137,6 @@ func (f *postfix) prepare(address, extra string) error {
 	if err := os.WriteFile(filepath.Join(f.config(), "main.cf"), []byte(main), 0o644); err != nil {
 		return err
 	}
-	master := fmt.Sprintf(postfixMaster, address)
 	if err := os.WriteFile(filepath.Join(f.config(), "master.cf"), []byte(master), 0o644); err != nil {
 		return err
 	}

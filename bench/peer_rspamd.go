@@ -30,9 +30,6 @@ var rspamdNetwork = []string{
 // startRspamd starts rspamd as a milter of a Postfix, which queues each message before it sends
 // it to the sink.
 func startRspamd(ctx context.Context, e *env, to string) (*running, error) {
-	if e.mx != nil {
-		return e.startRspamdBehindPostfix(ctx, to, e.mx.rspamdSettings(e.names))
-	}
 	return e.startRspamdBehindPostfix(ctx, to, nil)
 }
 
@@ -42,13 +39,17 @@ func (e *env) startRspamdBehindPostfix(ctx context.Context, to string, more map[
 	if err != nil {
 		return nil, err
 	}
-	f, err := e.startPostfix(ctx, "postfix-rspamd", "smtpd_milters = inet:"+milter+
-		"\nmilter_protocol = 6\nmilter_default_action = tempfail\nrelayhost = ["+strings.Replace(to, ":", "]:", 1)+"\n")
+	f, err := e.startPostfix(ctx, "postfix-rspamd", milterSettings(milter, to))
 	if err != nil {
 		return nil, err
 	}
 	f.beside = append(f.beside, scanner)
 	return f.running, nil
+}
+
+// milterSettings returns the lines of main.cf with which mail passes a milter and goes to the server at to.
+func milterSettings(milter, to string) string {
+	return "smtpd_milters = inet:" + milter + "\nmilter_protocol = 6\nmilter_default_action = tempfail\nrelayhost = [" + strings.Replace(to, ":", "]:", 1) + "\n"
 }
 
 // startRspamdAlone starts rspamd. It returns its addresses for milter and for HTTP.

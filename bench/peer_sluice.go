@@ -31,6 +31,7 @@ type sluiceConfig struct {
 	Memory         string // limits.memory
 	BareNewline    string // bare_newline
 	DNS            string // address of the name server
+	List           string // zone of a DNS list whose clients are refused
 	Proxied        bool   // clients send a PROXY header
 	Binary         string // empty: that of the run
 }
@@ -51,6 +52,9 @@ listeners:
 admin: {address: {{.Admin}}}
 {{- if .DNS}}
 dns: {servers: ["{{.DNS}}"]}
+{{- end}}
+{{- if .List}}
+dns_lists: [{name: list, zone: {{.List}}, score: 15}]
 {{- end}}
 routes:
   - domains: ["y.test"]
@@ -110,7 +114,7 @@ func startSluice(ctx context.Context, e *env, to string) (*running, error) {
 func (e *env) configurePeer(to string) sluiceConfig {
 	c := sluiceConfig{Server: to, DNS: e.names}
 	if e.mx != nil {
-		c.Cert, c.Key, c.Proxied = e.mx.cert.cert, e.mx.cert.key, true
+		c.Cert, c.Key, c.Proxied, c.List = e.mx.cert.cert, e.mx.cert.key, true, listZone
 	}
 	return c
 }

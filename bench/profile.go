@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -26,51 +27,48 @@ func init() { go http.ListenAndServe(%q, http.HandlerFunc(pprof.Profile)) }
 
 // profileCommand is the command "profile".
 func profileCommand(ctx context.Context, args []string) error {
-	s := &sideRun{running: map[string]*running{}, sessions: 20, sizes: []int{2e3, 50e3, 1e6}}
-	fs := newFlags("profile", "Builds Sluice with a profiler, sends it the mail of sidebyside --mixed, and writes a CPU profile,\n"+
+	m := newMXRun()
+	fs := newFlags("profile", "Builds Sluice with a profiler, makes one kind of the connections of mx, and writes a CPU profile,\n"+
 		"for go tool pprof.")
 	file := fs.String("file", "bench/out/cpu.pprof", "file for the profile")
 	seconds := fs.Int("seconds", 30, "length of the profile")
-	fs.StringVar(&s.mailFolder, "folder", "", "send the messages below this folder instead")
-	mx := fs.Bool("mx", true, "with STARTTLS, DKIM, SPF and DMARC, as in sidebyside")
+	fs.StringVar(&m.mailFolder, "folder", "", "send the messages below this folder instead of generated ones")
+	fs.IntVar(&m.messages, "messages", folderMessages, "the most messages that are taken from the folder")
+	kind := fs.String("kind", string(mxMail), "listed, unknown, tls, mail or day")
 	err := parse(fs, args)
 	if err != nil {
 		return err
 	}
-	if *seconds < 1 {
-		return errors.New("--seconds: want at least 1")
+	if m.kinds, err = parseKinds(*kind); err != nil || len(m.kinds) > 1 || *seconds < 1 {
+		return cmp.Or(err, errors.New("want one --kind, and at least 1 for --seconds"))
 	}
-	if s.env, err = newEnv("", "", false); err != nil {
+	if m.env, err = newEnv("", "", false); err != nil {
 		return err
 	}
-	defer s.close()
-	address, err := s.buildWithProfiler(ctx)
+	defer m.close()
+	address, err := m.buildWithProfiler(ctx)
 	if err != nil {
 		return err
 	}
-	if err := s.prepareMail(ctx, *mx, 0); err != nil {
+	if err := m.prepare(ctx); err != nil {
 		return err
 	}
 	p := peerNamed(peerSluice)
-	if s.running[p.name], err = p.start(ctx, s.env, s.sink); err != nil {
+	if m.running[p.name], err = p.start(ctx, m.env, m.server); err != nil {
 		return err
 	}
-	s.say("profiling for %d s", *seconds)
+	m.say("profiling for %d s", *seconds)
 	done := make(chan error, 1)
 	go func() { done <- fetchProfile(ctx, address, *seconds, *file) }()
 	for len(done) == 0 {
-		for _, size := range s.sizes {
-			passes := map[int]int{2e3: 4, 50e3: 12}[size] // large mail is rare
-			mails := s.mail.mails[size]
-			if _, _, err := s.sendMails(ctx, p, mails, max(1, passes)*len(mails)); err != nil {
-				return err
-			}
+		if _, err := m.sample(ctx, p, m.kinds[0], m.countOf(m.kinds[0])); err != nil {
+			return err
 		}
 	}
 	if err := <-done; err != nil {
 		return err
 	}
-	s.say("written: %s, of %d messages", *file, s.mail.sent)
+	m.say("written: %s", *file)
 	return nil
 }
 

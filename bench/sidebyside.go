@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -56,10 +55,9 @@ func sideBySide(ctx context.Context, args []string) error {
 	fs.BoolVar(&s.kept, "kept", false, "send many messages over each connection instead of one")
 	mixed := fs.Bool("mixed", false, "send newsletters, receipts, text and attachments instead of smtp-source's filler; by default through peers that scan")
 	fs.StringVar(&s.mailFolder, "folder", "", "send the messages below this folder, one in each file")
-	mx := fs.Bool("mx", false, "with --folder or --mixed: STARTTLS, public clients, and DKIM, SPF and DMARC from a local name server")
 	baseline := fs.String("baseline", "", "another binary of Sluice, which runs as a further peer")
 	outgoing := fs.Bool("outgoing", false, "sign and relay text, HTML and attachments, beside Postfix with rspamd; by default 600 each of 2k and 50k")
-	list := fs.String("peers", "", "peers to run (default "+forwarders+"; with --mixed "+scanners+"; with --folder or --mx "+mxPeers+")")
+	list := fs.String("peers", "", "peers to run (default "+forwarders+"; with --mixed "+scanners+"; with --folder "+folderPeers+")")
 	newRun := runFlags(fs)
 	if err := parse(fs, args); err != nil {
 		return err
@@ -69,10 +67,8 @@ func sideBySide(ctx context.Context, args []string) error {
 		return errors.New("--rounds, --sessions and --messages: want at least 1")
 	case s.mailFolder != "" && (*mixed || *outgoing || *sizes != fs.Lookup("sizes").DefValue):
 		return errors.New("--folder has its own mail: leave out --mixed, --outgoing and --sizes")
-	case *mx && (s.kept || *outgoing || s.mailFolder == "" && !*mixed):
-		return errors.New("--mx needs --folder or --mixed, and goes with neither --kept nor --outgoing")
-	case *mx || s.mailFolder != "":
-		*list = cmp.Or(*list, mxPeers)
+	case s.mailFolder != "":
+		*list = cmp.Or(*list, folderPeers)
 	case *mixed && !*outgoing:
 		*list = cmp.Or(*list, scanners)
 	}
@@ -103,11 +99,6 @@ func sideBySide(ctx context.Context, args []string) error {
 	if s.peers, err = choosePeers(cmp.Or(*list, forwarders), r, s.env); err != nil {
 		return err
 	}
-	for _, p := range s.peers {
-		if *mx && !slices.Contains(strings.Split(mxPeers, ","), p.name) {
-			return fmt.Errorf("%s: with --mx, the peers are %s", p.label, mxPeers)
-		}
-	}
 	if *baseline != "" {
 		after := slices.IndexFunc(s.peers, func(p *peer) bool { return p.name == peerSluice })
 		s.peers = slices.Insert(s.peers, after+1, baselinePeer(*baseline))
@@ -116,7 +107,7 @@ func sideBySide(ctx context.Context, args []string) error {
 	case *outgoing:
 		err = s.prepareOutgoing(ctx)
 	case *mixed || s.mailFolder != "":
-		err = s.prepareMail(ctx, *mx, *messages)
+		err = s.prepareMail(ctx, *messages)
 	default:
 		if err = s.serveNames(ctx); err == nil {
 			s.sink, err = s.startSMTPSink(ctx)
@@ -137,12 +128,7 @@ func sideBySide(ctx context.Context, args []string) error {
 }
 
 // prepareMail makes the mail of --folder or --mixed, and starts the name server and the sink.
-func (s *sideRun) prepareMail(ctx context.Context, mx bool, messages int) (err error) {
-	if mx {
-		if s.mx, err = s.makeMXSite(); err != nil {
-			return err
-		}
-	}
+func (s *sideRun) prepareMail(ctx context.Context, messages int) error {
 	if err := s.loadMail(ctx, messages); err != nil {
 		return err
 	}
@@ -167,9 +153,6 @@ func (s *sideRun) describe() (title, name string) {
 	case s.mail != nil:
 		title, name = "Generated mail", name+"-mixed"
 	}
-	if s.mx != nil {
-		title, name = title+" with STARTTLS and DKIM", name+"-mx"
-	}
 	return fmt.Sprintf("%s, %d %s, %d rounds", title, s.sessions, connections, s.rounds), name
 }
 
@@ -182,14 +165,6 @@ func (s *sideRun) countFor(p *peer, size int) int {
 	}
 	different := len(s.mail.mails[size])
 	return (count + different - 1) / different * different
-}
-
-// countWarmUp returns the number of messages that a peer gets before the rounds.
-func (s *sideRun) countWarmUp(p *peer, size int) int {
-	if s.mx != nil { // so that it has cached the records of all senders
-		return max(20, len(s.mail.mails[size]))
-	}
-	return max(20, s.messages[size]/10/p.share(size))
 }
 
 // messageCounts returns the number of messages in a run by size. fixed is --messages.
@@ -216,7 +191,7 @@ func (s *sideRun) measure(ctx context.Context, r *result) ([]sample, error) {
 			return nil, err
 		}
 		for _, size := range s.sizes {
-			if _, err := s.sample(ctx, p, size, s.countWarmUp(p, size)); err != nil {
+			if _, err := s.sample(ctx, p, size, max(20, s.messages[size]/10/p.share(size))); err != nil {
 				return nil, fmt.Errorf("warm up: %w", err)
 			}
 		}

@@ -27,7 +27,7 @@ const (
 type sideMail struct {
 	domain string // of its author and its reverse-path
 	data   []byte // with dot-stuffing and the end of data
-	client string // its address, with --mx
+	client string // its address, in the command "mx"
 }
 
 // A mailRun is what --folder and --mixed add to a run: smtp-source can send only one file, has no
@@ -110,7 +110,7 @@ func (s *sideRun) loadMail(ctx context.Context, fixed int) error {
 		if err != nil {
 			return err
 		}
-		mails, size, err := prepareMails(ctx, stored, s.mx)
+		mails, size, err := prepareMails(ctx, stored, nil)
 		s.sizes, s.mail.mails[size], s.messages = []int{size}, mails, map[int]int{size: cmp.Or(fixed, folderMessages)}
 		return err
 	}
@@ -119,7 +119,7 @@ func (s *sideRun) loadMail(ctx context.Context, fixed int) error {
 		if err != nil {
 			return err
 		}
-		if s.mail.mails[size], _, err = prepareMails(ctx, stored, s.mx); err != nil {
+		if s.mail.mails[size], _, err = prepareMails(ctx, stored, nil); err != nil {
 			return err
 		}
 	}
@@ -129,9 +129,6 @@ func (s *sideRun) loadMail(ctx context.Context, fixed int) error {
 // startMailSink starts the sink of a mailRun.
 func (s *sideRun) startMailSink(ctx context.Context) (err error) {
 	s.mail.sink = &sink{name: "sink"}
-	if s.mx != nil {
-		s.mail.sink.tls = s.mx.serverTLS // for clients that HAProxy passes through
-	}
 	if s.sink, err = freeAddress(); err != nil {
 		return err
 	}
@@ -141,6 +138,12 @@ func (s *sideRun) startMailSink(ctx context.Context) (err error) {
 
 // refusals counts the messages that a peer has not accepted, by the reply.
 type refusals map[string]int
+
+// add counts the reply of a refused message, without its id.
+func (r refusals) add(o outcome) {
+	text, _, _ := strings.Cut(repliedID.ReplaceAllString(o.text, ""), "\n")
+	r[fmt.Sprintf("%d %s", o.code, strings.TrimSpace(text))]++
+}
 
 func (r refusals) total() (n int) {
 	for _, count := range r {
@@ -174,16 +177,19 @@ func (s *sideRun) sendMails(ctx context.Context, p *peer, mails []sideMail, coun
 			var c *client
 			for n := int(next.Add(1)); n <= count && ctx.Err() == nil; n = int(next.Add(1)) {
 				var o outcome
-				c, o = s.sendMail(ctx, p, c, mails[(n-1)%len(mails)])
+				c, o = sendSideMail(ctx, dialer{address: s.running[p.name].address}, c, mails[(n-1)%len(mails)])
+				if c != nil && !(s.kept && o.ok()) {
+					c.quit()
+					c = nil
+				}
 				switch {
 				case o.ok():
 				case o.code >= 400:
-					text, _, _ := strings.Cut(repliedID.ReplaceAllString(o.text, ""), "\n")
 					mu.Lock()
-					refused[fmt.Sprintf("%d %s", o.code, strings.TrimSpace(text))]++
+					refused.add(o)
 					mu.Unlock()
 				default:
-					cancel(&stageError{stage: o.stage, code: o.code, text: o.text, err: o.err})
+					cancel(o.failure())
 				}
 			}
 			if c != nil {
@@ -199,17 +205,11 @@ func (s *sideRun) sendMails(ctx context.Context, p *peer, mails []sideMail, coun
 	return time.Since(began), refused, err
 }
 
-// sendMail sends one message over c, or over a new connection if c is nil. It returns the
-// connection if that stays open.
-func (s *sideRun) sendMail(ctx context.Context, p *peer, c *client, m sideMail) (*client, outcome) {
+// sendSideMail sends one message over c, or over a new connection if c is nil. It returns the
+// connection, which the caller must end, or nil if there is none.
+func sendSideMail(ctx context.Context, d dialer, c *client, m sideMail) (*client, outcome) {
 	if c == nil {
-		d := dialer{address: s.running[p.name].address, helo: "mail." + m.domain}
-		if s.mx != nil {
-			d.tls = s.mx.clientTLS
-			if p.name != peerDirect {
-				d.header = "PROXY TCP4 " + m.client + " 127.0.0.1 40000 25\r\n"
-			}
-		}
+		d.helo = "mail." + m.domain
 		var err error
 		if c, err = d.dial(ctx); err != nil {
 			if e, ok := errors.AsType[*stageError](err); ok {
@@ -218,10 +218,5 @@ func (s *sideRun) sendMail(ctx context.Context, p *peer, c *client, m sideMail) 
 			return nil, outcome{stage: stageConnect, err: err}
 		}
 	}
-	o := c.send(envelope{"bounces.bench@" + m.domain, []string{sideRecipient}}, nil, m.data, manner{pipelining: true})
-	if s.kept && o.ok() {
-		return c, o
-	}
-	c.quit()
-	return nil, o
+	return c, c.send(envelope{"bounces.bench@" + m.domain, []string{sideRecipient}}, nil, m.data, manner{pipelining: true})
 }

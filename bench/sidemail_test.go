@@ -53,7 +53,7 @@ func TestFolderIsSentWholeAndRefusalsDoNotCount(t *testing.T) {
 		os.WriteFile(filepath.Join(dir, "m"), fmt.Appendf(nil, "From: <a@d%d.test>\nX-Spam-Flag: YES\n\n.\nlast line", i), 0o644)
 	}
 	s := &sideRun{env: &env{}, mailFolder: folder, sessions: 3}
-	if err := s.prepareMail(t.Context(), false, 30); err != nil {
+	if err := s.prepareMail(t.Context(), 30); err != nil {
 		t.Fatal(err)
 	}
 	size := s.sizes[0]
@@ -96,7 +96,7 @@ func TestFolderIsSentWholeAndRefusalsDoNotCount(t *testing.T) {
 }
 
 func TestMXMailPassesByItsRecords(t *testing.T) {
-	x, err := (&env{scratch: t.TempDir()}).makeMXSite()
+	x, err := (&env{scratch: t.TempDir()}).makeMXSite(keyECDSA)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -89,7 +89,7 @@ func (s *sideRun) report(r *result, samples []sample) {
 		r.table(s.nameSize(size)+": median of the rounds; ratios are taken within each round", t)
 	}
 	r.Figures = figures
-	if !s.kept && s.mx == nil {
+	if !s.kept {
 		r.Targets = s.targets(figures.Summary)
 	}
 	r.noteRounds(s.rounds)

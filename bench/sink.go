@@ -17,6 +17,7 @@ type sink struct {
 	tls      *tls.Config // nil: STARTTLS is not offered
 	implicit bool        // TLS before the greeting
 	plan     plan
+	only     string      // the one recipient that exists; empty: all do
 	book     *ledgerBook // nil: nothing is recorded or hashed
 
 	messages, envelopes, resumed, handshakes atomic.Int64
@@ -61,6 +62,19 @@ func serveSink(ctx context.Context, s *sink, address string) (stop func(), err e
 	}
 	context.AfterFunc(ctx, stop)
 	return stop, nil
+}
+
+// startOwnSink starts our sink in a separate process and returns its address.
+func (e *env) startOwnSink(ctx context.Context, name string, flags ...string) (string, *process, error) {
+	address, err := freeAddress()
+	if err != nil {
+		return "", nil, err
+	}
+	p, err := e.self(name, append([]string{"sink", "--listen", address, "--quiet"}, flags...)...)
+	if err != nil {
+		return "", nil, err
+	}
+	return address, p, p.waitAccepting(ctx, address)
 }
 
 // close closes all sessions and waits for them. It does not close the listener.

@@ -224,6 +224,10 @@ func (c *sinkSession) rcpt(argument string) error {
 		return nil
 	}
 	to := pathIn(argument)
+	if c.only != "" && to != c.only {
+		c.say("550 5.1.1 no such mailbox")
+		return nil
+	}
 	c.begin(idIn(to))
 	switch c.fail {
 	case failRcpt4:

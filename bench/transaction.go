@@ -40,6 +40,11 @@ type outcome struct {
 // ok reports whether the message was accepted.
 func (o *outcome) ok() bool { return o.stage == stageEnd && o.code/100 == 2 }
 
+// failure returns where and why the transaction ended, as an error.
+func (o *outcome) failure() error {
+	return &stageError{stage: o.stage, code: o.code, text: o.text, err: o.err}
+}
+
 // accepted returns the recipients that got a 2xx.
 func (o *outcome) accepted(to []string) (list []string) {
 	for i, code := range o.rcpt {

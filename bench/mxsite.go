@@ -2,18 +2,22 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
+	"math/rand/v2"
+	"net"
 	"net/netip"
+	"slices"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/emersion/go-msgauth/dkim"
 	"github.com/miekg/dns"
 )
 
-// An mxSite is what "sidebyside --mx" puts around the peers: a certificate, and senders with
+// An mxSite is what the command "mx" puts around the peers: a certificate, a DNS list, and senders with
 // addresses, signatures and records.
 type mxSite struct {
 	cert                 certificate
@@ -21,12 +25,13 @@ type mxSite struct {
 	key                  signingKey
 	clients              map[string]string // by domain
 	records              cachedZone
+	questions            atomic.Int64 // that the name server has got
 }
 
-func (e *env) makeMXSite() (x *mxSite, err error) {
+func (e *env) makeMXSite(key string) (x *mxSite, err error) {
 	x = &mxSite{clients: map[string]string{}, records: cachedZone{}, clientTLS: clientTLS()}
 	x.clientTLS.ClientSessionCache = nil // strangers have no session to resume
-	if x.cert, err = makeCertificate(e.scratch); err != nil {
+	if x.cert, err = makeCertificateWith(e.scratch, key); err != nil {
 		return nil, err
 	}
 	pair, err := tls.LoadX509KeyPair(x.cert.cert, x.cert.key)
@@ -81,38 +86,45 @@ func (z cachedZone) reply(query *dns.Msg) *dns.Msg {
 	m := z[dns.CanonicalName(query.Question[0].Name)].reply(query)
 	for _, rr := range m.Ns {
 		if soa, ok := rr.(*dns.SOA); ok {
-			soa.Hdr.Ttl, soa.Minttl = 3600, 3600
+			soa.Hdr.Name, soa.Hdr.Ttl, soa.Minttl = "test.", 3600, 3600 // QUIRK: Postfix logs a warning for the root
 		}
 	}
 	m.RecursionAvailable = true
 	return m
 }
 
-// serveNames starts the name server of a run, so that no name in its mail is asked of another.
-func (e *env) serveNames(ctx context.Context) error {
-	names, err := startNameServer(ctx, "127.0.0.1")
-	if err != nil {
-		return err
+// listZone is the zone of the DNS list.
+const listZone = "list.test"
+
+// serveMXNames starts the name server of e.mx, whose list answers after delay. Postfix can only ask port 53, so
+// for it the server gets that port of a loopback address of its own.
+func (e *env) serveMXNames(ctx context.Context, delay time.Duration, forPostfix bool) (err error) {
+	address := "127.0.0.1:0"
+	if forPostfix {
+		address = fmt.Sprintf("127.53.%d.%d:53", rand.N(256), 1+rand.N(254))
 	}
-	names.cached.Store(&cmp.Or(e.mx, &mxSite{}).records)
-	e.names = names.address
-	return nil
+	e.names, err = serveDNS(ctx, address, func(w dns.ResponseWriter, query *dns.Msg) {
+		e.mx.questions.Add(1)
+		records := e.mx.records
+		name := dns.CanonicalName(query.Question[0].Name)
+		if reversed, ok := strings.CutSuffix(name, "."+listZone+"."); ok {
+			time.Sleep(delay)
+			records = cachedZone{name: findListing(reversed)}
+		}
+		w.WriteMsg(records.reply(query)) //nolint:errcheck // a client that has gone needs no response
+	})
+	return err
 }
 
-// postfixSettings returns what main.cf needs for STARTTLS and for clients in a PROXY header.
-func (x *mxSite) postfixSettings() string {
-	return fmt.Sprintf(`smtpd_tls_security_level = may
-smtpd_tls_cert_file = %s
-smtpd_tls_key_file = %s
-smtpd_upstream_proxy_protocol = haproxy
-relay_domains = y.test
-relay_transport = smtp
-smtpd_relay_restrictions = reject_unauth_destination
-`, x.cert.cert, x.cert.key)
-}
-
-// rspamdSettings returns the files of local.d with which rspamd checks SPF, DKIM and DMARC.
-func (x *mxSite) rspamdSettings(nameServer string) map[string]string {
-	return map[string]string{"spf.conf": "", "dkim.conf": "", "dmarc.conf": "",
-		"options.inc": fmt.Sprintf("dns { nameserver = [%q]; timeout = 5s; }\n", nameServer)}
+// findListing returns the list's records for an address, whose octets are reversed.
+func findListing(reversed string) zone {
+	octets := strings.Split(reversed, ".")
+	slices.Reverse(octets)
+	client, _ := netip.ParseAddr(strings.Join(octets, "."))
+	if !listedNet.Contains(client) && reversed != "2.0.0.127" { // RFC 5782 section 5
+		return nil
+	}
+	name := reversed + "." + listZone
+	return zone{&dns.A{Hdr: headRecord(name, dns.TypeA), A: net.IPv4(127, 0, 0, 2)},
+		&dns.TXT{Hdr: headRecord(name, dns.TypeTXT), Txt: []string{"See https://" + listZone + "/" + client.String()}}}
 }

@@ -1,0 +1,236 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// An mxRun is one run of the command "mx": its flags and what it started.
+type mxRun struct {
+	*env
+	arrivals
+	rounds, sessions, connections, messages int
+	rate                                    float64
+	length, delay                           time.Duration
+	mailFolder, key                         string
+	kinds                                   []mxKind
+
+	mails   []sideMail
+	direct  []time.Duration // how long each of mails takes without a peer
+	server  string          // the sink's address
+	peers   []*peer
+	running map[string]*running
+	visits  int // so far; each stranger has its own number
+}
+
+// An mxSample is the result of one peer with one kind of connections in one round.
+type mxSample struct {
+	Round       int      `json:"round"`
+	Peer        string   `json:"peer"`
+	Kind        mxKind   `json:"kind"`
+	Connections int      `json:"connections"`
+	Accepted    int      `json:"accepted"` // messages
+	Refused     refusals `json:"refused,omitempty"`
+	Seconds     float64  `json:"seconds"`
+	CPU         float64  `json:"cpu_ms_per_connection"`
+	Questions   float64  `json:"dns_questions_per_connection"`
+	Memory      int64    `json:"memory,omitempty"` // octets, when the day's last connection begins
+
+	added []time.Duration // to each accepted message of a fast sender
+}
+
+// newMXRun returns a run with the defaults of the flags.
+func newMXRun() *mxRun {
+	return &mxRun{rounds: 5, sessions: 40, connections: 2000, messages: 200, rate: 100, length: 5 * time.Second,
+		delay: 10 * time.Millisecond, key: keyECDSA, running: map[string]*running{}}
+}
+
+// mxCommand is the command "mx".
+func mxCommand(ctx context.Context, args []string) error {
+	m := newMXRun()
+	fs := newFlags("mx", "Plays the day of a public MX: four of five clients are on a DNS list or name an unknown recipient, and the\n"+
+		"others bring mail by STARTTLS with DKIM, some slowly. Each kind is also measured alone.")
+	fs.IntVar(&m.rounds, "rounds", m.rounds, "rounds; use at least 5 for published figures")
+	fs.StringVar(&m.mailFolder, "folder", "", "send the messages below this folder, one in each file; default: generated ones of 50 kB")
+	fs.IntVar(&m.messages, "messages", m.messages, "connections in a run of the kinds mail and tls, and the most messages that are taken from a folder")
+	fs.IntVar(&m.connections, "connections", m.connections, "connections in a run of the kinds listed and unknown")
+	fs.IntVar(&m.sessions, "sessions", m.sessions, "parallel clients while one kind runs alone")
+	fs.Float64Var(&m.rate, "rate", m.rate, "connections a second during the day")
+	fs.DurationVar(&m.length, "length", m.length, "time in which the day's connections begin")
+	fs.DurationVar(&m.delay, "delay", m.delay, "time that the DNS list takes for an answer")
+	fs.StringVar(&m.key, "key", m.key, "the certificate's key: ecdsa, rsa2048 or rsa4096")
+	kinds := fs.String("kinds", "listed,unknown,tls,mail,day", "what to measure")
+	list := fs.String("peers", "sluice,postscreen,smtpd", "peers to run; postscreen has rspamd behind it, and smtpd gets no mail")
+	baseline := fs.String("baseline", "", "another binary of Sluice, which runs as a further peer")
+	newRun := runFlags(fs)
+	err := parse(fs, args)
+	if err != nil {
+		return err
+	}
+	if min(m.rounds, m.messages, m.connections, m.sessions) < 1 || !(m.rate*m.length.Seconds() >= float64(len(dayOrder))) {
+		return fmt.Errorf("--rounds, --messages, --connections and --sessions: want at least 1; --rate and --length: want at least %d connections", len(dayOrder))
+	}
+	if m.kinds, err = parseKinds(*kinds); err != nil {
+		return err
+	}
+	if m.env, err = newRun(); err != nil {
+		return err
+	}
+	defer m.close()
+	r := newResult(fmt.Sprintf("An MX's day, certificate with %s, %d rounds", m.key, m.rounds), "mx", args)
+	if m.peers, err = choosePeersOf(mxPeers(), *list, r, m.env); err != nil {
+		return err
+	}
+	if *baseline != "" {
+		after := slices.IndexFunc(m.peers, func(p *peer) bool { return p.name == peerSluice })
+		m.peers = slices.Insert(m.peers, after+1, baselinePeer(*baseline))
+	}
+	if len(m.peers) == 0 {
+		return errors.New("none of --peers can run here")
+	}
+	if err := m.prepare(ctx); err != nil {
+		return err
+	}
+	samples, err := m.measure(ctx, r)
+	if err != nil {
+		return err
+	}
+	m.report(r, samples)
+	r.print(os.Stdout)
+	return r.save(m.out, "mx", nil)
+}
+
+// parseKinds parses a value of --kinds.
+func parseKinds(list string) (kinds []mxKind, err error) {
+	for name := range strings.SplitSeq(list, ",") {
+		if kindLabels[mxKind(name)] == "" {
+			return nil, fmt.Errorf("unknown kind %q: want listed, unknown, tls, mail or day", name)
+		}
+		kinds = append(kinds, mxKind(name))
+	}
+	return kinds, nil
+}
+
+// prepare makes the mail, starts the name server and the sink, and sends each message without a peer.
+func (m *mxRun) prepare(ctx context.Context) (err error) {
+	if m.mx, err = m.makeMXSite(m.key); err != nil {
+		return err
+	}
+	var stored [][]byte
+	if m.mailFolder != "" {
+		stored, err = readFolder(ctx, m.mailFolder, m.messages)
+	} else {
+		stored, err = makeMixed(50e3)
+	}
+	if err != nil {
+		return err
+	}
+	if m.mails, _, err = prepareMails(ctx, stored, m.mx); err != nil {
+		return err
+	}
+	forPostfix := slices.ContainsFunc(m.peers, func(p *peer) bool { return p.name == peerPostscreen || p.name == peerSMTPD })
+	if err := m.serveMXNames(ctx, m.delay, forPostfix); err != nil {
+		return err
+	}
+	m.sink = &sink{name: "sink", tls: m.mx.serverTLS, only: sideRecipient}
+	if m.server, err = freeAddress(); err != nil {
+		return err
+	}
+	if _, err := serveSink(ctx, m.sink, m.server); err != nil {
+		return err
+	}
+	for i := range m.mails {
+		took, o := m.bringMail(ctx, dialer{address: m.server}, i)
+		if !o.ok() {
+			return fmt.Errorf("without a peer: %w", o.failure())
+		}
+		m.direct = append(m.direct, took)
+	}
+	_, err = m.awaitMore(ctx, len(m.mails))
+	return err
+}
+
+// kindsFor returns what is measured of a peer.
+func (m *mxRun) kindsFor(p *peer) []mxKind {
+	return slices.DeleteFunc(slices.Clone(m.kinds), func(k mxKind) bool { return p.name == peerSMTPD && (k == mxMail || k == mxDay) })
+}
+
+// countOf returns the number of connections in a run of a kind.
+func (m *mxRun) countOf(kind mxKind) int {
+	switch kind {
+	case mxDay:
+		return int(m.rate * m.length.Seconds())
+	case mxMail, mxTLS:
+		return m.messages
+	}
+	return m.connections
+}
+
+// measure starts all peers, warms them up, and runs the rounds.
+func (m *mxRun) measure(ctx context.Context, r *result) (samples []mxSample, err error) {
+	for _, p := range m.peers {
+		if m.running[p.name], err = m.launch(ctx, r, p, m.server); err != nil {
+			return nil, err
+		}
+		if err := m.warmUp(ctx, p); err != nil {
+			return nil, fmt.Errorf("warm up: %w", err)
+		}
+	}
+	for round := range m.rounds {
+		for _, kind := range m.kinds {
+			for _, p := range rotate(m.peers, round) {
+				if !slices.Contains(m.kindsFor(p), kind) {
+					continue
+				}
+				one, err := m.sample(ctx, p, kind, m.countOf(kind))
+				if err != nil {
+					return nil, err
+				}
+				one.Round = round + 1
+				samples = append(samples, one)
+				m.say("round %d/%d  %-8s %-10s %7.2f ms of CPU", one.Round, m.rounds, kind, p.name, one.CPU)
+			}
+		}
+	}
+	return samples, nil
+}
+
+// warmUp lets a peer start its processes, and look up the senders of mail, who come every day.
+func (m *mxRun) warmUp(ctx context.Context, p *peer) error {
+	for _, kind := range m.kindsFor(p) {
+		count := 2 * m.sessions
+		if kind == mxMail || kind == mxDay {
+			kind, count = mxMail, len(m.mails)
+		}
+		if _, err := m.sample(ctx, p, kind, count); err != nil {
+			return err
+		}
+	}
+	return m.running[p.name].awaitIdle(ctx)
+}
+
+// sample makes count connections of a kind to a peer. It returns when the sink has all accepted mail.
+func (m *mxRun) sample(ctx context.Context, p *peer, kind mxKind, count int) (mxSample, error) {
+	run := m.running[p.name]
+	before, err := run.cpu()
+	if err != nil {
+		return mxSample{}, err
+	}
+	asked, began := m.mx.questions.Load(), time.Now()
+	one, err := m.play(ctx, run, kind, count)
+	if err == nil {
+		_, err = m.awaitMore(ctx, one.Accepted)
+	}
+	if err != nil {
+		return one, fmt.Errorf("%s, %s: %w", p.label, kindLabels[kind], err)
+	}
+	one.Peer, one.Seconds = p.name, time.Since(began).Seconds()
+	after, err := run.cpu()
+	one.CPU, one.Questions = ms(after-before)/float64(count), float64(m.mx.questions.Load()-asked)/float64(count)
+	return one, err
+}

@@ -1,0 +1,83 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+)
+
+// Names of the peers that only the command "mx" has.
+const (
+	peerPostscreen = "postscreen"
+	peerSMTPD      = "smtpd"
+)
+
+// mxPeers returns the peers of the command "mx".
+func mxPeers() []*peer {
+	both := func() string { return postfixVersion() + " and " + rspamdVersion() }
+	return []*peer{
+		peerNamed(peerSluice),
+		{name: peerPostscreen, label: "Postfix, postscreen, rspamd", missing: missingRspamd, version: both, start: startPostscreen},
+		{name: peerSMTPD, label: "Postfix, smtpd alone", missing: missingPostfix, version: postfixVersion, start: startSMTPD},
+	}
+}
+
+// The entries of master.cf that take mail at an MX. Those that look up names run in the queue's folder as their
+// root, where resolv.conf names our server. %[1]s: the address.
+const (
+	postscreenServices = "%[1]s inet n - n - 1 postscreen\ndnsblog unix - - y - 0 dnsblog\nsmtpd pass - - y - - " + publicSMTPD
+	smtpdServices      = "%[1]s inet n - y - - " + publicSMTPD
+	publicSMTPD        = "smtpd -o smtpd_peername_lookup=yes -o smtpd_relay_restrictions=reject_unauth_destination\n"
+)
+
+// postscreenMain has no banner, so that postscreen does not make each new client wait for 6 s.
+const postscreenMain = `postscreen_upstream_proxy_protocol = haproxy
+postscreen_greet_banner =
+postscreen_dnsbl_sites = ` + listZone + `
+postscreen_dnsbl_action = enforce
+`
+
+// startPostscreen starts Postfix with postscreen for the DNS list, and rspamd as its milter.
+func startPostscreen(ctx context.Context, e *env, to string) (*running, error) {
+	scanner, milter, _, err := e.startRspamdWith(ctx, e.names, map[string]string{"spf.conf": "", "dkim.conf": "", "dmarc.conf": "",
+		"options.inc": fmt.Sprintf("dns { nameserver = [%q]; timeout = 5s; }\n", e.names)})
+	if err != nil {
+		return nil, err
+	}
+	run, err := e.startPostfixMX(ctx, peerPostscreen, postscreenServices, postscreenMain+milterSettings(milter, to))
+	if err != nil {
+		return nil, err
+	}
+	run.beside = append(run.beside, scanner)
+	return run, nil
+}
+
+// startSMTPD starts Postfix with an smtpd that asks the DNS list itself.
+func startSMTPD(ctx context.Context, e *env, _ string) (*running, error) {
+	return e.startPostfixMX(ctx, peerSMTPD, smtpdServices, "smtpd_upstream_proxy_protocol = haproxy\nsmtpd_client_restrictions = reject_rbl_client "+listZone+"\n")
+}
+
+// startPostfixMX starts Postfix as the MX of y.test, with STARTTLS and a table of its one mailbox.
+func (e *env) startPostfixMX(ctx context.Context, name, services, extra string) (*running, error) {
+	etc, err := e.folder(filepath.Join(name, "queue", "etc"))
+	if err != nil {
+		return nil, err
+	}
+	host, _, _ := net.SplitHostPort(e.names) // a valid address
+	if err := os.WriteFile(filepath.Join(etc, "resolv.conf"), []byte("nameserver "+host+"\nsearch .\n"), 0o644); err != nil {
+		return nil, err
+	}
+	f, err := e.startPostfixWith(ctx, name, services, extra+fmt.Sprintf(`smtpd_tls_security_level = may
+smtpd_tls_cert_file = %s
+smtpd_tls_key_file = %s
+relay_domains = y.test
+relay_transport = smtp
+relay_recipient_maps = inline:{%s=ok}
+`, e.mx.cert.cert, e.mx.cert.key, sideRecipient))
+	if err != nil {
+		return nil, err
+	}
+	return f.running, nil
+}
