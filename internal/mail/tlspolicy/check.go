@@ -81,6 +81,19 @@ func (c *Checker) CheckSTARTTLS() []Report {
 		Problem: "the listener has no certificate, so mail arrives in clear text, and not at all from senders that demand TLS"}}
 }
 
+// ListAlternatives returns the n-th certificate, and the later ones that have all its names. A sender gets one
+// of them by the kinds of key that it knows.
+func ListAlternatives(certs []tls.Certificate, n int) []tls.Certificate {
+	all, leaf := []tls.Certificate{certs[n]}, certs[n].Leaf
+	for _, c := range certs[n+1:] {
+		lacks := func(name string) bool { return !slices.Contains(c.Leaf.DNSNames, name) }
+		if leaf != nil && c.Leaf != nil && len(leaf.DNSNames) > 0 && !slices.ContainsFunc(leaf.DNSNames, lacks) {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
 // listChains returns the chains that a sender may get if it asks for host. One is empty if it may get none.
 func (c *Checker) listChains(host string) (chains [][]*x509.Certificate) {
 	for _, certs := range c.Listeners {
@@ -88,7 +101,7 @@ func (c *Checker) listChains(host string) (chains [][]*x509.Certificate) {
 		if len(certs) == 0 {
 			chains = append(chains, nil)
 		} else if len(offered) == 0 {
-			offered = certs[:1]
+			offered = ListAlternatives(certs, 0)
 		}
 		for _, cert := range offered {
 			chain := []*x509.Certificate{cert.Leaf}

@@ -3,16 +3,20 @@ package process
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/activation"
+
+	"sluice/internal/mail/tlspolicy"
 )
 
 // A Socket is a listening socket. One from an old process is found by its name and address, one
@@ -185,15 +189,29 @@ func NewListenerTLS() *ListenerTLS {
 	return l
 }
 
-// choose returns the first certificate for the name that a sender asks for, else the first of all.
+// choose returns the first certificate for the name that a sender asks for, else the first of all. Among those
+// with the same names it prefers ECDSA, as a handshake with RSA costs several times as much.
 func (l *ListenerTLS) choose(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	certs := *l.certs.Load()
-	for i := range certs {
-		if len(certs) > 1 && hello.SupportsCertificate(&certs[i]) == nil {
-			return &certs[i], nil
-		}
+	if len(certs) == 1 {
+		return &certs[0], nil
 	}
-	return &certs[0], nil
+	asked := *hello
+	fits := func(c tls.Certificate) bool { return asked.SupportsCertificate(&c) == nil }
+	first := slices.IndexFunc(certs, fits)
+	if first < 0 {
+		first, asked.ServerName = 0, ""
+	}
+	usable := slices.DeleteFunc(tlspolicy.ListAlternatives(certs, first), func(c tls.Certificate) bool { return !fits(c) })
+	if len(usable) == 0 {
+		return &certs[first], nil
+	}
+	return &usable[max(0, slices.IndexFunc(usable, isCurrentECDSA))], nil
+}
+
+// isCurrentECDSA reports whether a certificate has an ECDSA key and has not expired.
+func isCurrentECDSA(c tls.Certificate) bool {
+	return c.Leaf != nil && c.Leaf.PublicKeyAlgorithm == x509.ECDSA && time.Now().Before(c.Leaf.NotAfter)
 }
 
 // Set replaces the certificates, of which there must be at least one.

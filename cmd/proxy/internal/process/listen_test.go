@@ -1,9 +1,14 @@
 package process
 
 import (
+	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
+	"crypto/x509"
 	"io"
+	"math/big"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -74,5 +79,58 @@ func TestListenerSendsNoTickets(t *testing.T) {
 				t.Errorf("%s, %s: read %q (%v) and %d tickets", name, tls.VersionName(version), got, err, tickets.n)
 			}
 		}
+	}
+}
+
+// ECDSA has precedence only among certificates for the same names, and senders that know only RSA still get that.
+func TestListenerPrefersECDSA(t *testing.T) {
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		t.Fatal(err)
+	}
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{"mx.test"}, NotAfter: time.Now().Add(time.Hour)}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	leaf, _ := x509.ParseCertificate(der)
+	all := map[string]tls.Certificate{"rsa": {Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, "ecdsa": smtptest.TheCA().Certificate("www.test", "mx.test"),
+		"other": smtptest.TheCA().Certificate("other.test"), "expired": smtptest.TheCA().Certificate("mx.test")}
+	all["expired"].Leaf.NotAfter = time.Unix(1, 0)
+	for _, c := range []struct {
+		certs, name string
+		onlyRSA     bool
+		want        string
+	}{
+		{"rsa ecdsa", "mx.test", false, "ecdsa"},
+		{"rsa other ecdsa", "", false, "ecdsa"},
+		{"rsa other ecdsa", "customer.test", false, "ecdsa"},
+		{"other rsa ecdsa", "mx.test", false, "ecdsa"},
+		{"rsa ecdsa", "mx.test", true, "rsa"},
+		{"expired rsa", "customer.test", true, "rsa"},
+		{"rsa other", "", false, "rsa"},
+		{"rsa other", "other.test", false, "other"},
+		{"rsa expired", "mx.test", false, "rsa"},
+	} {
+		var certs []tls.Certificate
+		for name := range strings.FieldsSeq(c.certs) {
+			certs = append(certs, all[name])
+		}
+		l := NewListenerTLS()
+		l.Set(certs)
+		config := &tls.Config{ServerName: c.name, InsecureSkipVerify: true}
+		if c.onlyRSA {
+			config.MaxVersion, config.CipherSuites = tls.VersionTLS12, []uint16{tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256}
+		}
+		near, far := net.Pipe()
+		go func() {
+			defer far.Close()
+			_ = tls.Server(far, l.Get()).Handshake()
+		}()
+		client := tls.Client(near, config)
+		if err := client.Handshake(); err != nil || !slices.Equal(client.ConnectionState().PeerCertificates[0].Raw, all[c.want].Certificate[0]) {
+			t.Errorf("%+v: got another certificate, or none: %v", c, err)
+		}
+		near.Close()
 	}
 }
