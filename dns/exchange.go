@@ -38,10 +38,11 @@ var questions = map[string]*metrics.Counter{
 }
 
 // resolve returns the servers' answer to q. If it ends with an alias, resolve asks for the target.
-func (r *Resolver) resolve(ctx context.Context, q question) *answer {
+func (r *Resolver) resolve(q question) *answer {
+	deadline := time.Now().Add(r.settings.Load().Timeout)
 	a := &answer{authentic: true, life: longestLife}
 	for hops := maxAliases; hops >= 0; {
-		m, err := r.exchange(ctx, q)
+		m, err := r.exchange(q, deadline)
 		if err != nil {
 			return failed(err, nil)
 		}
@@ -67,18 +68,50 @@ type reply struct {
 
 // exchange asks one server, after a pause the next one as well, and so on. It returns the first
 // answer, or an error if each server reported an error or was silent.
-func (r *Resolver) exchange(ctx context.Context, q question) (*dns.Msg, *net.DNSError) {
+//
+// Nearly always the first server answers in time, so the caller's goroutine asks it.
+func (r *Resolver) exchange(q question, deadline time.Time) (m *dns.Msg, err *net.DNSError) {
 	servers := r.servers()
 	first := r.first(len(servers))
+	ctx, cancel := context.WithDeadline(r.ctx, deadline)
+	defer cancel()
+	replies := make(chan reply, maxAttempts) // room for all
+	var others sync.WaitGroup
+	others.Add(1)
+	late := time.AfterFunc(lateAfter, func() {
+		defer others.Done()
+		defer cancel()
+		r.suspect(servers[first])
+		m, err = r.askOthers(ctx, q, servers, first, firstPause-lateAfter, replies)
+	})
+	got := r.try(ctx, servers, first, q)
+	inTime := late.Stop()
+	r.note(ctx, servers[first], got.err)
+	if inTime && got.err == nil {
+		questions["answered"].Inc()
+		return got.m, nil
+	}
+	if replies <- got; inTime {
+		return r.askOthers(ctx, q, servers, first, firstPause, replies)
+	}
+	others.Wait()
+	return m, err
+}
+
+// askOthers continues an exchange whose first attempt has failed or is late. That attempt's reply comes in
+// replies. Without it, the second attempt begins after wait.
+func (r *Resolver) askOthers(ctx context.Context, q question, servers []string, first int, wait time.Duration, replies chan reply) (*dns.Msg, *net.DNSError) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
-	replies := make(chan reply, maxAttempts) // room for all
-	next, pause := time.NewTimer(0), firstPause
+	next, pause := time.NewTimer(wait), firstPause
 	defer next.Stop()
+	if len(servers) == 1 {
+		pause *= 2
+	}
 	var refused *net.DNSError
-	for sent, failures, silent := 0, 0, true; ; {
+	for sent, failures, silent := 1, 0, true; ; {
 		select {
 		case <-next.C:
 			if refused != nil && sent >= len(servers) {
@@ -94,6 +127,9 @@ func (r *Resolver) exchange(ctx context.Context, q question) (*dns.Msg, *net.DNS
 				}
 			}
 		case got := <-replies:
+			if got.err != nil && ctx.Err() != nil {
+				continue // the time is over, which is no refusal
+			}
 			silent = silent && (got.server != first || got.m == nil)
 			if got.err == nil {
 				if silent {
@@ -146,10 +182,13 @@ var errPanic = &net.DNSError{Err: "panic", IsTemporary: true}
 
 // attempt asks one server once, and again by TCP if its answer was truncated. If there is an
 // error, the message may still be non-nil.
-func attempt(ctx context.Context, server string, q question) (*dns.Msg, *net.DNSError) {
-	m, err := send(ctx, "udp", server, q)
+func (p *sockets) attempt(ctx context.Context, server string, q question) (*dns.Msg, *net.DNSError) {
+	query := new(dns.Msg).SetQuestion(q.name, q.kind)
+	query.AuthenticatedData = true // the AD bit asks whether the answer is authentic (RFC 6840 section 5.7)
+	query.SetEdns0(udpSize, false)
+	m, err := p.send(ctx, server, query)
 	if err == nil && m.Truncated {
-		m, err = send(ctx, "tcp", server, q)
+		m, err = sendByTCP(ctx, server, query)
 	}
 	if problem := problemWith(m, err); problem != "" {
 		return m, &net.DNSError{Err: problem, Server: server, IsTemporary: true}
@@ -173,19 +212,15 @@ func problemWith(m *dns.Msg, err error) string {
 	return ""
 }
 
-// send sends a question to a server, from a new port, and waits for an answer with the same id,
-// name and type. Anything else may be forged, and is ignored.
-func send(ctx context.Context, network, address string, q question) (*dns.Msg, error) {
-	query := new(dns.Msg).SetQuestion(q.name, q.kind)
-	query.AuthenticatedData = true // the AD bit asks whether the answer is authentic (RFC 6840 section 5.7)
-	query.SetEdns0(udpSize, false)
-	socket, err := new(net.Dialer).DialContext(ctx, network, address)
+// sendByTCP sends a query to a server over a new connection, and waits for its answer.
+func sendByTCP(ctx context.Context, address string, query *dns.Msg) (*dns.Msg, error) {
+	socket, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
 	defer socket.Close()
 	defer context.AfterFunc(ctx, func() { _ = socket.SetDeadline(time.Unix(1, 0)) })()
-	c := dns.Conn{Conn: socket, UDPSize: udpSize}
+	c := dns.Conn{Conn: socket}
 	if err := c.WriteMsg(query); err != nil {
 		return nil, err
 	}
@@ -194,10 +229,16 @@ func send(ctx context.Context, network, address string, q question) (*dns.Msg, e
 		switch {
 		case m == nil && !errors.Is(err, dns.ErrShortRead):
 			return nil, err // a network error
-		case err == nil && m.Response && m.Id == query.Id && m.Opcode == dns.OpcodeQuery &&
-			len(m.Question) == 1 && strings.EqualFold(m.Question[0].Name, q.name) &&
-			m.Question[0].Qtype == q.kind && m.Question[0].Qclass == dns.ClassINET:
+		case err == nil && answers(m, query):
 			return m, nil
 		}
 	}
+}
+
+// answers reports whether m is a response with the id, name and type of query. Anything else may be forged.
+func answers(m, query *dns.Msg) bool {
+	q := query.Question[0]
+	return m.Response && m.Id == query.Id && m.Opcode == dns.OpcodeQuery &&
+		len(m.Question) == 1 && strings.EqualFold(m.Question[0].Name, q.Name) &&
+		m.Question[0].Qtype == q.Qtype && m.Question[0].Qclass == dns.ClassINET
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/internal/cluster/stack"
 )
 
 var panics = metrics.GetOrCreateCounter("sluice_panics_total") // of the whole program
@@ -25,12 +27,10 @@ func (r *Resolver) ask(ctx context.Context, q question, p purpose) *flight {
 	}
 	leave := func() {}
 	if p < forRoute {
-		select {
-		case r.room <- struct{}{}:
-			leave = func() { <-r.room }
-		case <-ctx.Done():
+		if !r.takeRoom(ctx) {
 			return nil
 		}
+		leave = func() { <-r.room }
 	}
 	f = &flight{done: make(chan struct{})}
 	r.mu.Lock()
@@ -50,10 +50,27 @@ func (r *Resolver) ask(ctx context.Context, q question, p purpose) *flight {
 	}
 	r.asked[q] = f
 	r.running.Go(func() {
+		stack.Grow[stack.KiB8]()
 		defer leave()
 		r.fly(f, q, p)
 	})
 	return f
+}
+
+// takeRoom counts a question of a module. If there is no room, it waits until ctx ends, and reports whether
+// it got some.
+func (r *Resolver) takeRoom(ctx context.Context) bool {
+	select {
+	case r.room <- struct{}{}:
+		return true
+	default:
+	}
+	select {
+	case r.room <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // fly asks the servers, and stores their answer in the flight and the cache.
@@ -68,9 +85,7 @@ func (r *Resolver) fly(f *flight, q question, p purpose) {
 		defer r.mu.Unlock()
 		delete(r.asked, q)
 	}()
-	ctx, cancel := context.WithTimeout(r.ctx, r.settings.Load().Timeout)
-	defer cancel()
-	f.answer = r.resolve(ctx, q)
+	f.answer = r.resolve(q)
 	now := r.now()
 	if f.answer.failed() {
 		var before *answer

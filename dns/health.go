@@ -85,11 +85,16 @@ func (h *health) change(server string, f func(*serverHealth)) {
 
 // tryAndNote is try, and records what the attempt shows about the server.
 func (r *Resolver) tryAndNote(ctx context.Context, servers []string, server int, q question) reply {
-	late := time.AfterFunc(lateAfter, func() { r.health.change(servers[server], func(s *serverHealth) { s.suspect = true }) })
+	late := time.AfterFunc(lateAfter, func() { r.suspect(servers[server]) })
 	got := r.try(ctx, servers, server, q)
 	late.Stop()
 	r.note(ctx, servers[server], got.err)
 	return got
+}
+
+// suspect records that a server is late.
+func (r *Resolver) suspect(server string) {
+	r.health.change(server, func(s *serverHealth) { s.suspect = true })
 }
 
 // note records the result of an attempt that ran under ctx.

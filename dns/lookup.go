@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/miekg/dns"
 )
@@ -89,11 +88,8 @@ func (r *Resolver) LookupIPAddr(ctx context.Context, host string) ([]net.IPAddr,
 // addresses returns the IPv4 and IPv6 addresses of a host, and an error if either look-up failed.
 // hidden is a failure in place of which an expired answer was used, or nil.
 func (r *Resolver) addresses(ctx context.Context, host string, p purpose) (all []netip.Addr, hidden *net.DNSError, err error) {
-	var four, six *answer
-	var asking sync.WaitGroup
-	asking.Go(func() { six = r.lookup(ctx, host, dns.TypeAAAA, p) })
-	four = r.lookup(ctx, host, dns.TypeA, p)
-	asking.Wait()
+	a, aaaa := r.begin(ctx, host, dns.TypeA, p), r.begin(ctx, host, dns.TypeAAAA, p)
+	four, six := a.await(ctx), aaaa.await(ctx)
 	all = append(four.addresses(), six.addresses()...)
 	switch {
 	case four.failed():

@@ -2,9 +2,9 @@
 // the host names of clients, and all modules.
 //
 // lookup.go has the look-ups, and delivery.go those for outgoing mail.
-// All go through Resolver.lookup (resolver.go), which answers from
+// All go through Resolver.begin (resolver.go), which answers from
 // the cache (cache.go) if it can. Otherwise it asks one server, and after a pause the next one
-// as well (exchange.go). Look-ups of the same name share one question (flight.go). answer.go
+// as well (exchange.go, socket.go). Look-ups of the same name share one question (flight.go). answer.go
 // reads the answers. system.go reads /etc/resolv.conf and /etc/hosts. health.go knows which
 // servers fail.
 //
@@ -53,6 +53,7 @@ type Resolver struct {
 	system   system
 	cache    cache
 	health   health
+	sockets  sockets
 	now      func() time.Time
 	attempt  func(ctx context.Context, server string, q question) (*dns.Msg, *net.DNSError)
 	room     chan struct{} // has an element for each question of a module
@@ -71,8 +72,9 @@ type Resolver struct {
 func New(s Settings) *Resolver {
 	r := &Resolver{
 		system: system{resolvConf: "/etc/resolv.conf", hosts: "/etc/hosts"},
-		now:    time.Now, attempt: attempt, room: make(chan struct{}, ModuleQuestions), asked: map[question]*flight{},
+		now:    time.Now, room: make(chan struct{}, ModuleQuestions), asked: map[question]*flight{},
 	}
+	r.attempt = r.sockets.attempt
 	r.cache.init()
 	r.health.news, r.health.servers = make(chan struct{}, 1), map[string]*serverHealth{}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
@@ -89,6 +91,7 @@ func (r *Resolver) Set(s Settings) {
 	before := r.settings.Swap(&s)
 	if before != nil && !slices.Equal(before.Servers, s.Servers) {
 		r.cache.clear()
+		r.sockets.closeKept()
 	}
 }
 
@@ -99,6 +102,7 @@ func (r *Resolver) Close() {
 	r.mu.Unlock()
 	r.cancel()
 	r.running.Wait()
+	r.sockets.closeKept()
 }
 
 // A purpose is the reason for a look-up. Limits and the use of expired answers depend on it.
@@ -132,39 +136,76 @@ func (p purpose) mayUse(old *answer) bool {
 
 // lookup returns the answer to a question from the cache, or asks the servers.
 func (r *Resolver) lookup(ctx context.Context, name string, kind uint16, p purpose) *answer {
+	return r.begin(ctx, name, kind, p).await(ctx)
+}
+
+// A pending is a look-up that has begun.
+type pending struct {
+	flight  *flight // nil: there is nothing to wait for
+	known   *answer // the result unless the flight has one in time
+	purpose purpose
+	until   time.Time // zero: until the flight ends, which has a time limit of its own
+}
+
+// begin begins a look-up. It waits only if there is no room for another question.
+func (r *Resolver) begin(ctx context.Context, name string, kind uint16, p purpose) pending {
 	q, ok := newQuestion(name, kind)
 	if !ok {
-		return notFound
+		return pending{known: notFound}
 	}
 	now := r.now()
 	known := r.cache.get(q)
 	if known.current(now) {
-		return known.serve(p)
+		return pending{known: known, purpose: p}
 	}
-	missed := failed(timedOut, known.old(now))
+	l := pending{known: failed(timedOut, known.old(now)), purpose: p}
 	if ctx.Err() != nil {
-		return missed.serve(p)
+		return l
 	}
-	ctx, cancel := context.WithTimeout(ctx, r.settings.Load().Timeout)
-	defer cancel()
-	f := r.ask(ctx, q, p)
-	if f == nil {
-		return missed.serve(p)
+	if l.flight = r.ask(ended, q, p); l.flight == nil {
+		l.until = time.Now().Add(r.settings.Load().Timeout)
+		ctx, cancel := context.WithDeadline(ctx, l.until)
+		defer cancel()
+		l.flight = r.ask(ctx, q, p)
+	}
+	if p.mayUse(l.known.before) {
+		if patience := time.Now().Add(stalePatience); l.until.IsZero() || patience.Before(l.until) {
+			l.until = patience
+		}
+	}
+	return l
+}
+
+// await returns the result of a look-up. An answer that has come counts even if the time is over.
+func (l pending) await(ctx context.Context) *answer {
+	if l.flight == nil {
+		return l.known.serve(l.purpose)
 	}
 	var patience <-chan time.Time
-	if p.mayUse(missed.before) {
-		timer := time.NewTimer(stalePatience)
+	if !l.until.IsZero() {
+		timer := time.NewTimer(time.Until(l.until))
 		defer timer.Stop()
 		patience = timer.C
 	}
 	select {
-	case <-f.done:
-		return f.answer.serve(p)
+	case <-l.flight.done:
 	case <-patience:
 	case <-ctx.Done():
 	}
-	return missed.serve(p)
+	select {
+	case <-l.flight.done:
+		return l.flight.answer.serve(l.purpose)
+	default:
+		return l.known.serve(l.purpose)
+	}
 }
+
+// ended is a context that has ended. With it, ask does not wait for room.
+var ended = func() context.Context {
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	return ctx
+}()
 
 // timedOut is the error for a question that no server answered in time.
 var timedOut = &net.DNSError{Err: "no answer in time", IsTimeout: true, IsTemporary: true}

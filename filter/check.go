@@ -3,13 +3,16 @@ package filter
 import (
 	"context"
 	"time"
+
+	"sluice/internal/cluster/stack"
+	"sluice/internal/filter/stage"
 )
 
 // check calls ask for every module of b, to start its check, and does not wait. A module that is
 // Prompt in this session is called at once; the others each get a goroutine and a deadline.
-func (b *board) check(ctx context.Context, s *Session, ask func(context.Context, *Channel)) {
+func (b *board) check(ctx context.Context, at stage.Stage, s *Session, ask func(context.Context, *Channel)) {
 	b.start(ctx, func(ch *Channel) task {
-		if ch.checkPromptly(ctx, s, ask) {
+		if ch.checkPromptly(ctx, at, s, ask) {
 			return nil
 		}
 		if ch.entry.left.Load() >= maxLeft {
@@ -23,14 +26,21 @@ func (b *board) check(ctx context.Context, s *Session, ask func(context.Context,
 	})
 }
 
+// promptAt is Prompt for built-in modules that wait at some stages only. ch has the events of earlier checks.
+type promptAt interface {
+	IsPromptAt(at stage.Stage, s *Session, ch *Channel) bool
+}
+
 // checkPromptly calls the module now if it is Prompt in this session, and reports whether it did.
-func (ch *Channel) checkPromptly(ctx context.Context, s *Session, ask func(context.Context, *Channel)) (prompt bool) {
-	p, ok := ch.entry.Module.(Prompt)
-	if !ok {
-		return false
-	}
+func (ch *Channel) checkPromptly(ctx context.Context, at stage.Stage, s *Session, ask func(context.Context, *Channel)) (prompt bool) {
 	defer ch.recovered()
-	if prompt = p.IsPrompt(s); prompt {
+	switch p := ch.entry.Module.(type) {
+	case promptAt:
+		prompt = p.IsPromptAt(at, s, ch)
+	case Prompt:
+		prompt = p.IsPrompt(s)
+	}
+	if prompt {
 		ask(ctx, ch)
 	}
 	return prompt
@@ -103,6 +113,7 @@ func (b *board) cancelChecks() {
 
 // perform runs one task. An overdue task is abandoned, but counts towards maxLeft until it returns.
 func (ch *Channel) perform(ctx context.Context, f task) {
+	stack.Grow[stack.KiB8]()
 	defer ch.entry.chain.running.Done()
 	defer func() {
 		ch.release() // before the wait ends: Run.Close must not find the scanner in use

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/internal/filter/stage"
 	"sluice/policy"
 )
 
@@ -43,7 +44,7 @@ func (v *Visit) Begin(ctx context.Context, e Envelope) *Run {
 	r.early = [...]*board{v.connect, v.helo, nil}
 	if len(v.chain.senderCheckers) > 0 {
 		b := newBoard(v.chain.senderCheckers)
-		b.check(ctx, &r.session, func(ctx context.Context, ch *Channel) {
+		b.check(ctx, stage.Mail, &r.session, func(ctx context.Context, ch *Channel) {
 			ch.entry.Module.(SenderChecker).CheckSender(ctx, &r.session, &r.given, ch)
 		})
 		r.early[2] = b.unlessEmpty()
@@ -79,7 +80,7 @@ func (r *Run) checkRecipients(ctx context.Context, to []Recipient, found [][]pol
 	for i, one := range to {
 		b := newBoard(r.chain.recipientCheckers)
 		b.oneRecipient, b.before = true, r.early[:]
-		b.check(ctx, &r.session, func(ctx context.Context, ch *Channel) {
+		b.check(ctx, stage.Rcpt, &r.session, func(ctx context.Context, ch *Channel) {
 			ch.entry.Module.(RecipientChecker).CheckRecipient(ctx, &r.session, &r.given, one, ch)
 		})
 		boards[i] = b
@@ -104,7 +105,7 @@ func (r *Run) Greylist(ctx context.Context, to []Waiting) [][]policy.Finding {
 	}
 	b := newBoard(r.chain.greylisters)
 	b.oneRecipient, b.before = true, append(r.early[:], r.content) // which has the signatures
-	b.check(ctx, &r.session, func(ctx context.Context, ch *Channel) {
+	b.check(ctx, stage.Greylist, &r.session, func(ctx context.Context, ch *Channel) {
 		ch.entry.Module.(Greylister).Greylist(ctx, &r.session, r.envelope, to, ch)
 	})
 	b.await(ctx)

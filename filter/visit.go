@@ -3,6 +3,7 @@ package filter
 import (
 	"context"
 
+	"sluice/internal/filter/stage"
 	"sluice/policy"
 )
 
@@ -30,7 +31,7 @@ func (c *Chain) Visit() *Visit {
 func (v *Visit) Connect(ctx context.Context, s Session) {
 	if v.chain != nil {
 		v.session = s
-		v.connect = v.check(ctx, v.connect)
+		v.connect = v.check(ctx, stage.Connect, v.connect)
 	}
 }
 
@@ -39,7 +40,7 @@ func (v *Visit) Connect(ctx context.Context, s Session) {
 func (v *Visit) Helo(ctx context.Context, s Session) {
 	if v.chain != nil {
 		v.session = s
-		v.helo = v.check(ctx, v.helo)
+		v.helo = v.check(ctx, stage.Helo, v.helo)
 	}
 }
 
@@ -52,14 +53,14 @@ func (v *Visit) SetProvenance(p policy.Provenance) {
 }
 
 // check cancels the checks of before and starts new ones. It returns their board, or nil if empty.
-func (v *Visit) check(ctx context.Context, before *board) *board {
+func (v *Visit) check(ctx context.Context, at stage.Stage, before *board) *board {
 	before.cancelChecks()
 	if len(v.chain.sessionCheckers) == 0 {
 		return nil
 	}
 	s := v.session
 	b := newBoard(v.chain.sessionCheckers)
-	b.check(ctx, &s, func(ctx context.Context, ch *Channel) {
+	b.check(ctx, at, &s, func(ctx context.Context, ch *Channel) {
 		ch.entry.Module.(SessionChecker).CheckSession(ctx, &s, ch)
 	})
 	return b.unlessEmpty()

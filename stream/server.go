@@ -20,6 +20,7 @@ import (
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/internal/cluster/hostaddr"
+	"sluice/internal/cluster/stack"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/upstream"
@@ -266,6 +267,7 @@ func (s *session) lookUpName(a netip.Addr) {
 	found := make(chan string, 1) // with a buffer, as perhaps nobody receives the name any more
 	s.naming = found
 	s.server.naming.Go(func() {
+		stack.Grow[stack.KiB8]()
 		defer close(found) // without a name if the look-up failed
 		defer contain()
 		ctx, cancel := context.WithTimeout(s.server.ctx, nameWait)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/cluster/stack"
 	"sluice/policy"
 	"sluice/stream/upstream"
 	"sluice/stream/wire"
@@ -62,7 +63,7 @@ func (s *session) mailFrom(arg []byte) {
 		s.hangUp(s.closeFor(cutShutdown))
 		return
 	}
-	growStack()
+	stack.Grow[stack.KiB16]() // enough for RCPT and an ordinary message
 	s.updateSetup()
 	m, err := wire.ParseMail(arg, s.offered)
 	if err != nil {

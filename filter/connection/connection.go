@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/filter/stage"
 	"sluice/policy"
 )
 
@@ -81,16 +82,23 @@ func (*Module) Name() string { return "connection" }
 // Entry returns the module's entry in a chain. Its failures do not hold up mail: otherwise anybody
 // could delay mail by disturbing DNS.
 func (m *Module) Entry() filter.Entry {
-	e := filter.Entry{Module: m, Deadline: m.settings.Timeout + margin, OnFailure: policy.Open}
+	e := filter.Entry{Module: staged{m}, Deadline: m.settings.Timeout + margin, OnFailure: policy.Open}
 	if m.settings.PerAddress[Recipients].Most+m.settings.PerNet[Recipients].Most > 0 {
-		e.Module = recipientCounter{m}
+		e.Module = recipientCounter{staged{m}}
 	}
 	return e
 }
 
+// A staged is a Module that tells the chain at which stages it only counts.
+type staged struct{ *Module }
+
+func (m staged) IsPromptAt(at stage.Stage, s *filter.Session, _ *filter.Channel) bool {
+	return at >= stage.Mail || m.IsPrompt(s)
+}
+
 // A recipientCounter is a Module with a rate for recipients. Modules without one are not called for
 // each recipient.
-type recipientCounter struct{ *Module }
+type recipientCounter struct{ staged }
 
 // CheckRecipient counts a recipient.
 func (c recipientCounter) CheckRecipient(_ context.Context, s *filter.Session, _ *filter.Envelope, _ filter.Recipient, ch *filter.Channel) {

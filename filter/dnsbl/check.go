@@ -6,12 +6,13 @@ import (
 	"sync"
 
 	"sluice/filter"
+	"sluice/internal/filter/stage"
 )
 
 // CheckSession queries lists about the sender's address and host name, and at HELO about the HELO
 // name.
 func (m *Module) CheckSession(ctx context.Context, s *filter.Session, ch *filter.Channel) {
-	if m.exempts(s) {
+	if m.exempts(s) || s.Helo != "" && !m.asks(Helo) {
 		return
 	}
 	ctx, cancel := m.limited(ctx)
@@ -36,9 +37,25 @@ func (m *Module) CheckSession(ctx context.Context, s *filter.Session, ch *filter
 
 // CheckSender queries lists about the reverse-path.
 func (m *Module) CheckSender(ctx context.Context, s *filter.Session, e *filter.Envelope, ch *filter.Channel) {
+	if !m.asks(From, Emails) {
+		return
+	}
 	ctx, cancel := m.limited(ctx)
 	defer cancel()
 	m.judge(ctx, ch, m.ask(ctx, m.lists, pathSubjects(e)), func() []subject { return m.session(ctx, s) })
+}
+
+// A staged is a Module that tells the chain at which stages no list is queried.
+type staged struct{ *Module }
+
+func (m staged) IsPromptAt(at stage.Stage, s *filter.Session, _ *filter.Channel) bool {
+	switch {
+	case at == stage.Mail:
+		return !m.asks(From, Emails)
+	case s.Helo != "":
+		return m.exempts(s) || !m.asks(Helo)
+	}
+	return m.exempts(s) || !m.asks(IP, PTR)
 }
 
 // limited returns a context for the queries of one stage. The caller must cancel it.

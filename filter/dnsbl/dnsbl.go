@@ -103,11 +103,14 @@ func (*Module) Name() string { return "dnsbl" }
 // verify signatures. Its deadline leaves time for these and then for its queries. Its failures do
 // not hold up mail: otherwise anybody could delay mail by disturbing DNS.
 func (m *Module) Entry() filter.Entry {
-	return filter.Entry{Module: m, Deadline: 2*m.settings.Timeout + margin, OnFailure: policy.Open}
+	return filter.Entry{Module: staged{m}, Deadline: 2*m.settings.Timeout + margin, OnFailure: policy.Open}
 }
 
 // Succeed retires the old module, takes over its lists with equal settings, and tests all others.
 func (m *Module) Succeed(before filter.Module) {
+	if b, is := before.(staged); is {
+		before = b.Module
+	}
 	if b, is := before.(*Module); is {
 		defer b.Retire()
 		m.takeOver(b.lists)

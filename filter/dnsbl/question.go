@@ -8,6 +8,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/filter"
+	"sluice/internal/cluster/stack"
 	"sluice/policy"
 )
 
@@ -43,12 +44,23 @@ func (m *Module) ask(ctx context.Context, lists []*list, about []subject) []ques
 		}
 	}
 	var asking sync.WaitGroup
+	var own *question // needs no further goroutine
 	for i := range all {
 		q := &all[i]
 		// Most answers are cached: senders come again, and newsletters have the same links.
 		if q.answer = q.list.ask(known, m.settings.Resolver, q.name); q.result == isTimeout || q.result == isListed {
-			asking.Go(func() { m.put(ctx, q) })
+			if own == nil {
+				own = q
+				continue
+			}
+			asking.Go(func() {
+				stack.Grow[stack.KiB8]()
+				m.put(ctx, q)
+			})
 		}
+	}
+	if own != nil {
+		m.put(ctx, own)
 	}
 	asking.Wait()
 	return all

@@ -20,6 +20,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/sites"
 	"sluice/internal/filter/sender"
+	"sluice/internal/filter/stage"
 	"sluice/policy"
 )
 
@@ -79,11 +80,31 @@ const deadline = 2 * time.Second
 
 // Entry returns the module's entry in a chain. Its failures do not hold up mail.
 func (m Module) Entry() filter.Entry {
-	return filter.Entry{Module: m, Deadline: deadline, OnFailure: policy.Open}
+	return filter.Entry{Module: staged{m}, Deadline: deadline, OnFailure: policy.Open}
 }
 
 // IsPrompt reports whether there is nothing to look up about a session.
 func (m Module) IsPrompt(s *filter.Session) bool { return m.exempts(s.Address()) }
+
+// A staged is a Module that tells the chain at which stages it asks nobody else.
+type staged struct{ Module }
+
+func (m staged) IsPromptAt(at stage.Stage, s *filter.Session, ch *filter.Channel) bool {
+	switch {
+	case m.IsPrompt(s):
+		return true
+	case at == stage.Rcpt:
+		return !isCollector(ch)
+	}
+	memory, known := m.Memory.(remoteMemory)
+	return s.Helo != "" || known && !memory.IsRemote()
+}
+
+// isCollector reports whether the check at connect has found that the client collects addresses.
+func isCollector(ch *filter.Channel) (collects bool) {
+	clients.Subscribe(ch, func(p past) { collects = p.collects })
+	return collects
+}
 
 // clients passes the past of a client to later checks, unless there is nothing to say.
 var clients = filter.NewTopic[past]()
@@ -127,9 +148,7 @@ const unknownDelay = 10 * time.Minute
 
 // CheckRecipient defers a recipient for unknownDelay if the client mostly names unknown ones.
 func (m Module) CheckRecipient(ctx context.Context, s *filter.Session, _ *filter.Envelope, to filter.Recipient, ch *filter.Channel) {
-	collects := false
-	clients.Subscribe(ch, func(p past) { collects = p.collects })
-	if !collects {
+	if !isCollector(ch) {
 		return
 	}
 	net := filter.CustomerNet(s.Address()).String()

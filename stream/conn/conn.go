@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"sluice/internal/cluster/stack"
 )
 
 // ErrPeerSpoke ends a watched write: the peer sent something, or closed,
@@ -99,7 +101,10 @@ const closeNotifyWait = time.Second
 
 // StartTLSServer makes the handshake as a server. The caller must have used all clear text.
 func (c *Conn) StartTLSServer(ctx context.Context, cfg *tls.Config) (err error) {
-	Aside(func() { err = c.startTLS(ctx, tls.Server(c.socket, cfg)) }).Wait()
+	Aside(func() {
+		stack.Grow[stack.KiB32]()
+		err = c.startTLS(ctx, tls.Server(c.socket, cfg))
+	}).Wait()
 	return err
 }
 

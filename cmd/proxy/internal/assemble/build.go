@@ -138,7 +138,7 @@ type contentReader struct{ filter.Module }
 // who would wait for that.
 func (r contentReader) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	scanner := r.Module.(filter.ContentModule).Open(s, e, ch)
-	if _, waits := r.Module.(*dnsbl.Module); waits {
+	if r.Name() == new(dnsbl.Module).Name() {
 		filter.SignaturesVerified.Publish(ch, struct{}{})
 	}
 	return scanner

@@ -1,4 +1,4 @@
-package stream
+package stack
 
 import (
 	"runtime/debug"
@@ -20,15 +20,17 @@ func descend(n int) byte {
 // A compiler that drops the unused frame would silently bring the copying back.
 func TestGrownStackDoesNotMove(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection shrinks stacks
-	moved := make(chan bool)
-	go func() {
-		var local byte
-		growStack()
-		before := uintptr(unsafe.Pointer(&local))
-		descend(9)
-		moved <- before != uintptr(unsafe.Pointer(&local))
-	}()
-	if <-moved {
-		t.Error("the stack was copied again")
+	for used, grow := range map[int]func(){4: Grow[KiB8], 9: Grow[KiB16], 24: Grow[KiB32]} {
+		moved := make(chan bool)
+		go func() {
+			var local byte
+			grow()
+			before := uintptr(unsafe.Pointer(&local))
+			descend(used)
+			moved <- before != uintptr(unsafe.Pointer(&local))
+		}()
+		if <-moved {
+			t.Errorf("%d KiB: the stack was copied again", used)
+		}
 	}
 }
