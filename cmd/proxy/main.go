@@ -71,7 +71,7 @@ type commands struct {
 	Quarantine struct {
 		List    heldListCommand    `cmd:"" help:"Print which mail is held."`
 		Show    heldShowCommand    `cmd:"" help:"Print one message's story: what is known of it, not its text."`
-		Release heldReleaseCommand `cmd:"" help:"Have a message delivered when its sender tries again."`
+		Release heldReleaseCommand `cmd:"" help:"Deliver a message: at once from the vault, or else when its sender tries again."`
 		Delete  heldDeleteCommand  `cmd:"" help:"Have a message refused for good."`
 	} `cmd:"" help:"Decide about held mail."`
 	Confirm   confirmCommand   `cmd:"" help:"Say that a clock which has jumped is right, or that stores are meant to be empty or restored."`
