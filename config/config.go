@@ -69,7 +69,7 @@ type Config struct {
 	Auth        Authentication `key:"auth" doc:"SPF, DKIM and DMARC."`
 
 	Console  Console  `key:"console" doc:"Web pages for users, helpdesk and operators: where a message is, why it was refused, which mail is held. See operate/console.md."`
-	Tracking Tracking `key:"tracking" restart:"yes" doc:"What happened to each message, kept in memory for the console: see explain/privacy.md."`
+	Tracking Tracking `key:"tracking" restart:"yes" doc:"What happened to each message, kept in memory for the console: see privacy.md."`
 	Stores   []Store  `key:"stores" restart:"yes" doc:"S3 buckets or folders that keep, encrypted, what people changed and reported, what happened to messages and what is known of senders. All have the same content. Unset: no file is written, and all this is lost when all pods have stopped. See cluster.md#stores."`
 	Vault    Vault    `key:"vault" doc:"Sealed mail in the stores: held mail, copies, and mail that waits for its server. Each is off until quarantine, copies or spool asks for it."`
 

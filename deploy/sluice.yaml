@@ -21,7 +21,7 @@ console:
   operators: [ops@firm.test]         # a mailbox at a domain of the routes: sign-in links come by mail
   # tokens: [{name: monitoring, token: "${file:/run/secrets/token}", role: helpdesk, tenant: school}]
 
-# What happened to each message, kept in memory: docs/explain/privacy.md.
+# What happened to each message, kept in memory: docs/privacy.md.
 tracking: {memory: 64MiB, keep: 30d, addresses: full}   # hashed: no addresses are shown
 
 # When all pods have stopped, what people changed, the history and what is known of senders are lost, unless a store keeps them,
@@ -180,7 +180,7 @@ dns:                                 # unset: the servers in /etc/resolv.conf
 #   peers: [mx1.example.test, mx2.example.test]    # all hosts, including this one
 #   redis: "${file:/etc/sluice/redis.url}"         # instead of peers, or for a single Sluice, to keep its memory over a restart
 
-privacy:                             # addresses in the log: docs/explain/privacy.md
+privacy:                             # addresses in the log: docs/privacy.md
   level: pseudonym
   # key: "${file:/etc/sluice/pseudonym.key}"   # "sluice pseudonym" then prints what to search for
 log: {format: json}                  # postfix: for programs that read Postfix logs

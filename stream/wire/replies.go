@@ -166,7 +166,7 @@ var (
 		"to `RCPT`: this recipient has another route or tenant than those before; the transaction has too many recipients, or too many unknown ones; or this recipient has to wait for others (next row)",
 		"none: senders do that on their own")
 	ReplyParted = own(451, "4.5.3", "Recipients need separate transactions, try again later",
-		"to the end of data: some recipients should get the message and others not, but one reply counts for all; or a message larger than the window is tagged for only some. At the next attempts, Sluice [accepts one kind of recipient at a time](../explain/delivery-guarantee.md#several-recipients)",
+		"to the end of data: some recipients should get the message and others not, but one reply counts for all; or a message larger than the window is tagged for only some. At the next attempts, Sluice [accepts one kind of recipient at a time](../delivery-guarantee.md#several-recipients)",
 		"none. [The log](../troubleshooting.md#why-was-it-deferred) shows which recipients do not get it, and by which rule")
 )
 
