@@ -27,7 +27,7 @@ func startPostfixAlias(t *testing.T, relay string, srs bool) string {
 		o.Settings["recipient_canonical_maps"] = `regexp:{ {/^SRS0=ab12=QX=([^=]*)=(.*)@school\.test$$/ $${2}@$${1}} }`
 	}
 	o.Prepare = func(folder string) {
-		shell := exec.Command("sh", "-ec", "postfix() { :; }\n"+guideBlock(t, "howto/forwarding.md", "sh"))
+		shell := exec.Command("sh", "-ec", "postfix() { :; }\n"+guideBlock(t, "mailboxes.md", "## Forwarding", "sh"))
 		shell.Env = []string{"MAIL_CONFIG=" + folder, "PATH=/usr/bin:/bin:" + filepath.Dir(smtptest.NeedPeer(t, "postconf"))}
 		if out, err := shell.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -39,7 +39,7 @@ func startPostfixAlias(t *testing.T, relay string, srs bool) string {
 // startEximAlias does the same with Exim, which has SRS of its own.
 func startEximAlias(t *testing.T, relay string, srs bool) string {
 	o := smtptest.EximOptions{
-		Relay: relay, Main: "qualify_domain = mail.school.test\n" + guideBlock(t, "howto/forwarding.md", ""),
+		Relay: relay, Main: "qualify_domain = mail.school.test\n" + guideBlock(t, "mailboxes.md", "## Forwarding", ""),
 		Routers: "alias:\n  driver = redirect\n  local_parts = parents\n  data = pat@outside.test\n",
 	}
 	if host, port, _ := strings.Cut(relay, ":"); srs {
@@ -131,7 +131,7 @@ func TestSieveBehindSluice(t *testing.T) {
 	}
 	field := "X-Sluice-Released: " + h.site.ReleaseWord("school") + "\r\n"
 	for name, text := range map[string]string{
-		"released.sieve": strings.Replace(guideBlock(t, "mail-servers/postfix.md", "sieve"), "WORD", h.site.ReleaseWord("school"), 1),
+		"released.sieve": strings.Replace(guideBlock(t, "mail-servers/postfix.md", "", "sieve"), "WORD", h.site.ReleaseWord("school"), 1),
 		"own.sieve":      "require \"vacation\";\nredirect \"pat@outside.test\";\nvacation :addresses \"parents@school.test\" \"I am away.\";\n",
 		"dovecot.conf": "mail_location = maildir:$DIR/mail\nfirst_valid_uid = 1\nlog_path = /dev/stderr\npostmaster_address = postmaster@school.test\n" +
 			"ssl = no\nsubmission_host = " + relay + "\nprotocol lda {\n  mail_plugins = sieve\n}\n" +

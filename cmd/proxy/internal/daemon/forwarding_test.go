@@ -24,7 +24,7 @@ type forwardingPlace struct {
 	more          string // further settings
 }
 
-// startForwarding starts a program with the settings of forwarding.md. Only school.test forwards.
+// startForwarding starts a program with the settings of "Forwarding" in mailboxes.md. Only school.test forwards.
 func startForwarding(t *testing.T, at forwardingPlace) *smartHost {
 	t.Helper()
 	key := makeSigningKey(t, signing.RSA)
@@ -44,16 +44,17 @@ relay:
   routes: [{domains: ["*"], servers: [{address: %[4]q}], tls: none}]
   dkim: [{domain: school.test, selector: s, key: %[5]q}, {domain: firm.test, selector: s, key: %[5]q}]
 `, cmp.Or(at.relay, "127.0.0.2:0"), dns, cmp.Or(at.school, remote), remote, key, schoolServer, firmServer) +
-			guideBlock(t, "howto/forwarding.md", "yaml") + "  - name: firm\n" + at.more
+			guideBlock(t, "mailboxes.md", "## Forwarding", "yaml") + "  - name: firm\n" + at.more
 	})
 	h.publishForwardingZone()
 	return h
 }
 
 // guideBlock returns the first block of code of a kind in a guide.
-func guideBlock(t *testing.T, guide, kind string) string {
+func guideBlock(t *testing.T, guide, heading, kind string) string {
 	t.Helper()
-	m := regexp.MustCompile("(?s)\n\n```" + kind + "\n(.*?)```").FindStringSubmatch(proxytest.ReadFile(t, "../../../../docs/"+guide))
+	_, text, _ := strings.Cut(proxytest.ReadFile(t, "../../../../docs/"+guide), heading+"\n")
+	m := regexp.MustCompile("(?s)\n\n```" + kind + "\n(.*?)```").FindStringSubmatch("\n" + text)
 	if m == nil {
 		t.Fatalf("%s has no block %q", guide, kind)
 	}
