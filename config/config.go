@@ -56,7 +56,7 @@ type Config struct {
 	TenantFolders  []string          `key:"tenant_folders" doc:"Folders whose files *.yaml and *.yml have further tenants and routes: see operate/many-tenants.md. Only in the file."`
 	Provision      Provision         `key:"provision" doc:"Tenants and domains that are added by the API or in the console: see howto/tenants.md."`
 	DomainSettings map[string]Level  `key:"domain_settings" doc:"Settings of recipient domains. Write the domains as in routes. Only the most specific entry counts."`
-	Groups         []groupSection    `key:"groups" doc:"Settings of groups of mailboxes in domains without a tenant; at most 100. See howto/groups.md."`
+	Groups         []groupSection    `key:"groups" doc:"Settings of groups of mailboxes in domains without a tenant; at most 100. See mailboxes.md#groups."`
 	Mailboxes      map[string]Level  `key:"mailboxes" doc:"Settings of mailboxes, by address."`
 	Aliases        map[string]string `key:"aliases" doc:"Other addresses of mailboxes: recipients are rewritten before they are routed."`
 
@@ -210,7 +210,7 @@ type Tenant struct {
 	People
 	Directory
 	DomainSettings map[string]Level  `key:"domain_settings" doc:"Settings of the tenant's domains. Only the most specific entry counts."`
-	Groups         []groupSection    `key:"groups" doc:"Settings of groups of the tenant's mailboxes; at most 100. They count between those of the domain and of the mailbox. See howto/groups.md."`
+	Groups         []groupSection    `key:"groups" doc:"Settings of groups of the tenant's mailboxes; at most 100. They count between those of the domain and of the mailbox. See mailboxes.md#groups."`
 	Mailboxes      map[string]Level  `key:"mailboxes" doc:"Settings of mailboxes in the tenant's domains, by address."`
 	Aliases        map[string]string `key:"aliases" doc:"Other addresses of mailboxes in the tenant's domains."`
 }

@@ -4,8 +4,8 @@ import "time"
 
 // A Directory has the settings for the list of mailboxes, of a tenant or of the domains without one.
 type Directory struct {
-	Recipients string `key:"recipients" default:"server" oneof:"server|listed" doc:"Who says which recipients exist: their server, or the list of mailboxes. While the list is empty or ldap cannot be read, it is the server. At the top level: only for domains without a tenant. See howto/directory.md."`
-	LDAP       LDAP   `key:"ldap" doc:"A directory from which mailboxes, their further addresses and their roles are read. At the top level: only for domains without a tenant. See howto/directory.md."`
+	Recipients string `key:"recipients" default:"server" oneof:"server|listed" doc:"Who says which recipients exist: their server, or the list of mailboxes. While the list is empty or ldap cannot be read, it is the server. At the top level: only for domains without a tenant. See mailboxes.md."`
+	LDAP       LDAP   `key:"ldap" doc:"A directory from which mailboxes, their further addresses and their roles are read. At the top level: only for domains without a tenant. See mailboxes.md."`
 }
 
 // LDAP says which directory is read, and how. The program checks it.

@@ -57,9 +57,9 @@ var (
 		"no route is for the recipient's domain, or the part before the last `@` names another host (`ann%other.test@y.test`), to which your server might relay it. Relay clients may use such an address in other domains",
 		"add a route, if the domain is yours")
 	ReplyNoMailbox = own(550, "5.1.1", "No such mailbox here",
-		"with `recipients: listed`: the address is not in its tenant's [list of mailboxes](../howto/directory.md)", "add the mailbox to the list, or to the directory")
+		"with `recipients: listed`: the address is not in its tenant's [list of mailboxes](../mailboxes.md)", "add the mailbox to the list, or to the directory")
 	ReplyOtherTenant = own(550, "5.7.1", "The sender's domain belongs to another tenant",
-		"a [relay client](../outgoing.md) gave a reverse-path in one of your domains that is not its tenant's. With `outgoing.sender` off, only a message without that tenant's valid signature gets this", "correct the client's `tenant`, or give that tenant a client with the same proofs; see also [forwarding](../howto/forwarding.md)")
+		"a [relay client](../outgoing.md) gave a reverse-path in one of your domains that is not its tenant's. With `outgoing.sender` off, only a message without that tenant's valid signature gets this", "correct the client's `tenant`, or give that tenant a client with the same proofs; see also [forwarding](../mailboxes.md#forwarding)")
 	ReplyBareNewline = own(550, "5.5.2", "Bare CR or LF: lines must end in CRLF",
 		"with `bare_newline: reject`: the message has a CR or LF that is not part of a CRLF, which could hide a second message in it",
 		"fix the sending program, or set `bare_newline` to its default")
@@ -127,7 +127,7 @@ var (
 	ReplyShrunkOffer = own(451, "4.3.5", "Recipient's server has lost an extension, try again",
 		"the sender used an extension that Sluice had offered, but this server does not support it. Sluice has already corrected its offer", "none")
 	ReplyNoMailboxSoft = own(450, "4.1.1", "No such mailbox here",
-		"with `recipients: listed` and `soft`: the address is not in its tenant's [list of mailboxes](../howto/directory.md)", "add the mailbox to the list, or to the directory")
+		"with `recipients: listed` and `soft`: the address is not in its tenant's [list of mailboxes](../mailboxes.md)", "add the mailbox to the list, or to the directory")
 	ReplyIncomplete = own(451, "4.3.5", "Settings are not complete yet, try again later",
 		"Sluice or the recipient's server would have refused or discarded the message, but this pod lacks the changes that people have made, such as aliases, servers and allow lists: no store and no other pod has answered since it started",
 		"the status page says what is wrong with the stores")
