@@ -63,10 +63,6 @@ func allocs(ctx context.Context, args []string) error {
 			}
 			samples = append(samples, s)
 			row = append(row, fmt.Sprintf("%.1f", s.Allocs))
-			if per > 1 {
-				what := fmt.Sprintf("allocations a message of %s, kept connection", formatSize(size))
-				r.Targets = append(r.Targets, atMost(what, "%.0f", 80, s.Allocs))
-			}
 		}
 		t.add(row...)
 	}

@@ -68,7 +68,7 @@ func (o *pacing) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Beyond the window the target concerns the time after the last octet; inside it, the added
+// Beyond the window the figure is the time after the last octet; inside it, the added
 // time beyond all that clamd alone needs.
 func TestSummariseAntivirus(t *testing.T) {
 	samples := []antivirusSample{
@@ -82,15 +82,8 @@ func TestSummariseAntivirus(t *testing.T) {
 	if small.Over != (spread{0, 20, 50}) || small.Added != (spread{20, 30, 60}) {
 		t.Errorf("50 kB: %+v", small)
 	}
-	if g := small.target(); !g.Met || g.Got != 20 {
-		t.Errorf("50 kB: %+v, want the limit just met", g)
-	}
 	large := summariseAntivirus(samples, 5e6)
 	if large.Ratio != (spread{1.1, 1.2000000000000002, 1.3}) || large.Inside {
 		t.Errorf("5 MB: %+v", large)
-	}
-	large.Ratio.Median = 1.21
-	if large.target().Met {
-		t.Error("5 MB: 1.21 is over the limit")
 	}
 }

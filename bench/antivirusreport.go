@@ -2,14 +2,6 @@ package main
 
 import "fmt"
 
-// What an engine may add. Beyond the window everything except the end has been scanned when
-// the end of data comes, so the reply may take 1.2 times as long as clamd alone then needs.
-// Inside the window the scan begins at the end of data and may take 20 ms longer than clamd alone.
-const (
-	antivirusRatio = 1.2
-	antivirusOver  = 20 // ms
-)
-
 // summariseAntivirus combines the samples of one size.
 func summariseAntivirus(samples []antivirusSample, size int) antivirusSummary {
 	m := antivirusSummary{Size: size, Inside: size < window}
@@ -30,7 +22,7 @@ func summariseAntivirus(samples []antivirusSample, size int) antivirusSummary {
 	return m
 }
 
-// report adds tables, figures and targets to r.
+// report adds tables and figures to r.
 func (a *antivirusRun) report(r *result, samples []antivirusSample) {
 	figures := antivirusFigures{Pace: a.pace, Samples: samples}
 	inside := &table{head: []string{"", "clamd, all", "Sluice, end", "added", "(spread)", "less clamd, all", "(spread)"}}
@@ -40,7 +32,6 @@ func (a *antivirusRun) report(r *result, samples []antivirusSample) {
 	for _, size := range a.sizes {
 		m := summariseAntivirus(samples, size)
 		figures.Summary = append(figures.Summary, m)
-		r.Targets = append(r.Targets, m.target())
 		if m.Inside {
 			inside.add(formatSize(size), one(m.Clamd.Median), one(m.End.Median), one(m.Added.Median), both(m.Added),
 				one(m.Over.Median), both(m.Over))
@@ -62,12 +53,4 @@ func (a *antivirusRun) report(r *result, samples []antivirusSample) {
 	}
 	r.note("messages with one zip attachment, each different; clients write %s, also to clamd; clamd caches no results and keeps its files in memory", pace)
 	r.noteRounds(a.rounds)
-}
-
-// target compares the summary with the target for its side of the window.
-func (m antivirusSummary) target() target {
-	if m.Inside {
-		return atMost(fmt.Sprintf("%s: ms added, less all that clamd alone needs", formatSize(m.Size)), "%.1f", antivirusOver, m.Over.Median)
-	}
-	return atMost(fmt.Sprintf("%s: from the end to the reply, to clamd's", formatSize(m.Size)), "%.2f", antivirusRatio, m.Ratio.Median)
 }

@@ -274,11 +274,7 @@ func summariseCorpus(samples []corpusSample, name string, c corpus) corpusSummar
 	return m
 }
 
-// corpusCPU is the CPU time that a message of about 5 kB may take: 0.33 ms, a tenth of
-// rspamd's.
-const corpusCPU = 0.33
-
-// report adds the table, the figures and the target to r.
+// report adds the table and the figures to r.
 func (c *corpusRun) report(r *result, samples []corpusSample) {
 	figures := corpusFigures{Corpus: c.corpus, Samples: samples}
 	t := &table{head: []string{"", "CPU ms", "(lowest to highest)", "CPU to Sluice", "(spread)", "messages/s", "MB/s"}}
@@ -295,7 +291,6 @@ func (c *corpusRun) report(r *result, samples []corpusSample) {
 	r.table(fmt.Sprintf("%d messages, mean %d, median %d, p99 %d octets; median of the rounds, CPU a message",
 		c.corpus.Count, c.corpus.Octets/int64(c.corpus.Count), c.corpus.Median, c.corpus.P99), t)
 	r.Figures = figures
-	r.Targets = append(r.Targets, atMost("Sluice's CPU a message, ms", "%.3f", corpusCPU, figures.Summary[0].CPU.Median))
 	r.note("sluice scan reads one message after the other; rspamd has two workers and gets two messages at once")
 	r.note("the figures of sluice scan include its start; rspamd was running before")
 	r.noteRounds(c.rounds)

@@ -94,14 +94,6 @@ func (c *fingerprintRun) measure(ctx context.Context, r *result) error {
 	t := &table{head: []string{"", "messages", "refused", "%", "found at all", "%"}}
 	for _, f := range figures {
 		t.add(f.What, fmt.Sprint(f.Messages), fmt.Sprint(f.Campaign), fmt.Sprintf("%.2f", f.share(f.Campaign)), fmt.Sprint(f.Found), fmt.Sprintf("%.2f", f.share(f.Found)))
-		for _, l := range levels {
-			if l.name == f.What {
-				r.Targets = append(r.Targets, atLeast("refused: "+l.name+", %", "%.1f", l.target, f.share(f.Campaign)))
-			}
-		}
-	}
-	for _, f := range good {
-		r.Targets = append(r.Targets, atMost(f.What+" refused", "%.0f", 0, float64(f.Campaign)))
 	}
 	r.table("One copy of each message is in the feed. Texts have no markup, and 40 words or more unless it says otherwise", t)
 	r.Figures = figures
@@ -109,10 +101,9 @@ func (c *fingerprintRun) measure(ctx context.Context, r *result) error {
 	return nil
 }
 
-// A level is one way to change a text, and the share of copies that must still be recognised.
+// A level is one way to change a text.
 type level struct {
 	name    string
-	target  float64 // share that must be rejected, in percent
 	words   float64 // share of the words that are replaced, dropped or added
 	foreign int     // length of foreign text appended, as a multiple of the text's own
 	change  func(c *fingerprintRun, words []string)
@@ -120,11 +111,11 @@ type level struct {
 }
 
 var levels = []level{
-	{name: "other encoding, charset, boundary", target: 100, write: encodedMail},
-	{name: "name, numbers, links changed", target: 99.5, change: (*fingerprintRun).personal, write: plainMail},
-	{name: "10 % of the words", target: 99.5, words: 0.1, write: plainMail},
-	{name: "20 % and as much foreign text", target: 98, words: 0.2, foreign: 1, write: plainMail},
-	{name: "30 % and 3 times foreign text", target: 80, words: 0.3, foreign: 3, write: plainMail},
+	{name: "other encoding, charset, boundary", write: encodedMail},
+	{name: "name, numbers, links changed", change: (*fingerprintRun).personal, write: plainMail},
+	{name: "10 % of the words", words: 0.1, write: plainMail},
+	{name: "20 % and as much foreign text", words: 0.2, foreign: 1, write: plainMail},
+	{name: "30 % and 3 times foreign text", words: 0.3, foreign: 3, write: plainMail},
 }
 
 // longText is the number of words from which on a text counts as long: 40. Changes leave too little

@@ -35,9 +35,6 @@ type learnedFigures struct {
 // lostShares are the shares of lost ham for which recall is given, as sluice eval writes them.
 var lostShares = []string{"0", "0.001", "0.005"}
 
-// mostMissed is the target for 1-AUC: at most 0.08 percent.
-const mostMissed = 0.08
-
 func learnedCommand(ctx context.Context, args []string) error {
 	c := &learnedRun{sorted: map[string]int{}}
 	fs := newFlags("learned", "Measures how well the learned score separates spam from ham, beside bogofilter. Both get only the header\n"+
@@ -70,9 +67,7 @@ func learnedCommand(ctx context.Context, args []string) error {
 		}
 		all = append(all, bogofilter)
 		r.Versions["bogofilter"] = versionIn(firstLine("bogofilter", "-V"))
-		r.Targets = append(r.Targets, atMost("the same, not above bogofilter's", "%.4f", missed(bogofilter), missed(sluice)))
 	}
-	r.Targets = slices.Insert(r.Targets, 0, atMost("1-AUC in %", "%.4f", mostMissed, missed(sluice)))
 	r.Figures = all
 	t := &table{head: []string{"", "1-AUC %", "spam found, no ham lost", "0.1 % lost", "0.5 % lost", "CPU ms"}}
 	for _, f := range all {

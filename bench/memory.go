@@ -96,7 +96,6 @@ func (m *memoryRun) measure(ctx context.Context, r *result) error {
 			return err
 		}
 		t.add(fmt.Sprintf("a clear-text session, of %d", m.sessions), fmt.Sprintf("%.1f KiB", f.PerClear/1024))
-		r.Targets = append(r.Targets, atMost("KiB a session waiting after RCPT", "%.1f", 12, f.PerClear/1024))
 	}
 	if m.tlsSessions > 0 {
 		c := sluiceConfig{Server: sink, MaxConnections: m.tlsSessions + 100, Sessions: m.tlsSessions + 1000,
@@ -111,8 +110,6 @@ func (m *memoryRun) measure(ctx context.Context, r *result) error {
 	}
 	t.add(fmt.Sprintf("rise during a message of %d MiB", m.big>>20), fmt.Sprintf("%.1f MiB", float64(f.Rise)/(1<<20)))
 	t.add("that message took", f.Took.Round(time.Millisecond).String())
-	const limit = float64(window+8<<20) / (1 << 20)
-	r.Targets = append(r.Targets, atMost("MiB rise during the large message", "%.2f", limit, float64(f.Rise)/(1<<20)))
 	r.table("resident memory (VmRSS) of the process, minus what it was before", t)
 	r.Figures = f
 	m.noteVersion(r, peerNamed(peerSluice))

@@ -122,10 +122,9 @@ func TestMXMailPassesByItsRecords(t *testing.T) {
 	}
 }
 
-func TestFolderTargets(t *testing.T) {
+func TestRatiosToPeers(t *testing.T) {
 	samples := []sample{{Peer: peerSluice, Size: 9, Rate: 70, CPU: 1}, {Peer: peerBaseline, Size: 9, Rate: 50, CPU: 2.5}, {Peer: peerHAProxy, Size: 9, Rate: 100}}
-	got := (&sideRun{mailFolder: "mail", sizes: []int{9}, mail: &mailRun{}}).targets([]sideSummary{summarise(samples, peerBaseline, 9), summarise(samples, peerHAProxy, 9)})
-	if len(got) != 2 || got[0].Got != 0.7 || got[0].Met || got[1].Got != 0.4 || !got[1].Met {
-		t.Errorf("%+v", got)
+	if rate, cpu := summarise(samples, peerHAProxy, 9).SluiceToThis, summarise(samples, peerBaseline, 9).SluiceCPU; rate.Median != 0.7 || cpu.Median != 0.4 {
+		t.Errorf("%+v, %+v", rate, cpu)
 	}
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"slices"
 )
 
 // sideFigures is what the command "sidebyside" writes as JSON.
@@ -70,7 +69,7 @@ func summarise(samples []sample, name string, size int) sideSummary {
 	}
 }
 
-// report adds tables, figures and targets to r.
+// report adds tables and figures to r.
 func (s *sideRun) report(r *result, samples []sample) {
 	figures := sideFigures{Sessions: s.sessions, Kept: s.kept, Samples: samples}
 	for _, size := range s.sizes {
@@ -89,9 +88,6 @@ func (s *sideRun) report(r *result, samples []sample) {
 		r.table(s.nameSize(size)+": median of the rounds; ratios are taken within each round", t)
 	}
 	r.Figures = figures
-	if !s.kept {
-		r.Targets = s.targets(figures.Summary)
-	}
 	r.noteRounds(s.rounds)
 }
 
@@ -122,61 +118,6 @@ func cpuCell(ms float64) string {
 		return "–"
 	}
 	return fmt.Sprintf("%.2f", ms)
-}
-
-// A ratioTarget is the least ratio of Sluice's rate to that of a peer, at one size.
-type ratioTarget struct {
-	peer  string
-	size  int
-	ratio float64
-}
-
-// The targets. Real mail has content to decode, unpack and inspect, so its target beside HAProxy is
-// lower than that of filler.
-var (
-	forwarderTargets = []ratioTarget{
-		{peerHAProxy, 2e3, 1}, {peerHAProxy, 50e3, 1}, {peerHAProxy, 1e6, 0.95},
-		{peerPostfix, 50e3, 1.8}, {peerHaraka, 50e3, 7},
-	}
-	mixedTargets    = []ratioTarget{{peerRspamd, 50e3, 10}}
-	outgoingTargets = []ratioTarget{{peerRspamd, 50e3, 3}}
-)
-
-// targets returns the targets for all peers and sizes that were measured.
-func (s *sideRun) targets(all []sideSummary) []target {
-	wanted := forwarderTargets
-	if s.mail != nil {
-		wanted = mixedTargets
-	}
-	if s.mailFolder != "" {
-		wanted = []ratioTarget{{peerHAProxy, s.sizes[0], 0.75}}
-	}
-	if s.outgoing != nil {
-		wanted = outgoingTargets
-	}
-	find := func(name string, size int) (sideSummary, bool) {
-		i := slices.IndexFunc(all, func(m sideSummary) bool { return m.Peer == name && m.Size == size })
-		if i < 0 {
-			return sideSummary{}, false
-		}
-		return all[i], true
-	}
-	var targets []target
-	for _, w := range wanted {
-		if m, ok := find(w.peer, w.size); ok && m.SluiceToThis.Median > 0 {
-			what := fmt.Sprintf("Sluice to %s at %s", peerNamed(w.peer).label, s.nameSize(w.size))
-			targets = append(targets, atLeast(what, "%.2f", w.ratio, m.SluiceToThis.Median))
-		}
-	}
-	if m, ok := find(peerSluice, 2e3); ok && s.outgoing != nil {
-		targets = append(targets, atMost("Sluice's CPU for a signed message of 2 kB, ms", "%.2f", 3, m.CPU.Median))
-	}
-	if s.mailFolder != "" {
-		if m, ok := find(peerBaseline, s.sizes[0]); ok && m.SluiceCPU.Median > 0 {
-			targets = append(targets, atMost("Sluice's CPU a message to the baseline's (for d1e4c584)", "%.2f", 0.5, m.SluiceCPU.Median))
-		}
-	}
-	return targets
 }
 
 // chart returns a chart with a panel for each size.

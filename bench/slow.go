@@ -78,9 +78,6 @@ func slowCommand(ctx context.Context, args []string) error {
 	}
 	r.table("connections: the most at one time at the server; envelopes: its MAIL commands", t)
 	r.Figures = []slowSample{ours, theirs}
-	r.Targets = append(r.Targets, atMost("messages that Sluice does not accept", "%.0f", 0, float64(ours.Sessions-ours.Accepted)),
-		atMost("time of a session, of HAProxy's", "%.2f", 1.2, ours.Seconds/theirs.Seconds),
-		atMost("Sluice's connections to the server", "%.0f", 50, float64(ours.Connections)))
 	r.print(os.Stdout)
 	return r.save(s.out, "slow", nil)
 }

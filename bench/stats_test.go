@@ -60,7 +60,7 @@ func TestPaired(t *testing.T) {
 	}
 }
 
-func TestSummariseAndTargets(t *testing.T) {
+func TestSummarise(t *testing.T) {
 	var samples []sample
 	for round, pair := range [][2]float64{{110, 100}, {60, 50}, {90, 100}} {
 		samples = append(samples, sample{Round: round, Peer: peerSluice, Size: 50e3, Rate: pair[0], CPU: 0.4},
@@ -69,13 +69,5 @@ func TestSummariseAndTargets(t *testing.T) {
 	m := summarise(samples, peerHAProxy, 50e3)
 	if m.SluiceToThis != (spread{0.9, 1.1, 1.2}) {
 		t.Errorf("ratio %v", m.SluiceToThis)
-	}
-	targets := (&sideRun{}).targets([]sideSummary{m, summarise(samples, peerSluice, 50e3)})
-	if len(targets) != 1 || !targets[0].Met {
-		t.Errorf("targets %+v: want the ratio met, and none for the CPU time", targets)
-	}
-	m.SluiceToThis.Median = 0.99
-	if targets := (&sideRun{}).targets([]sideSummary{m}); len(targets) != 1 || targets[0].Met {
-		t.Errorf("targets %+v: want the ratio missed", targets)
 	}
 }

@@ -244,9 +244,6 @@ func (t *tlsRun) report(r *result, samples []tlsSample) {
 			resumed := spreadOf(values(t.figure(samples, w.name, per, func(s tlsSample) float64 { return s.Resumed })))
 			tab.add(w.label, fmt.Sprintf("%.0f", m.Median), fmt.Sprintf("%.0f to %.0f", m.Min, m.Max), ratioCell(ratio), spreadCell(ratio),
 				cpuCell(cpu.Median), fmt.Sprintf("%.0f %%", 100*resumed.Median))
-			if w.name == "sluice" && ratio.Median > 0 {
-				r.Targets = append(r.Targets, atLeast(fmt.Sprintf("Sluice to HAProxy, %d a connection", per), "%.2f", 0.9, ratio.Median))
-			}
 		}
 		r.table(fmt.Sprintf("%d messages a connection; resumed: share of the generator's TLS sessions", per), tab)
 	}
