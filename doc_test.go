@@ -110,8 +110,8 @@ func findImport(p *packages.Package, patterns string, seen map[*packages.Package
 }
 
 func TestWalkNamesWhatIsThere(t *testing.T) {
-	const reason = "newcomers follow a message through the code by docs/architecture.md"
-	text, err := os.ReadFile("docs/architecture.md")
+	const reason = "newcomers follow a message through the code by docs/dev/architecture.md"
+	text, err := os.ReadFile("docs/dev/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 
 // The guide shows the example that is compiled here.
 func TestTheGuideShowsTheExample(t *testing.T) {
-	const guide = "../docs/howto/write-a-module.md"
+	const guide = "../docs/dev/write-a-module.md"
 	text, err := os.ReadFile(guide)
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 )
 
 func TestEachFormatHasAReleasedSample(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/formats.md")
+	page, err := os.ReadFile("../../../docs/dev/formats.md")
 	if err != nil {
 		t.Fatal(err)
 	}
