@@ -154,10 +154,9 @@ func TestActions(t *testing.T) {
 			t.Errorf("%s is missing in %q", row.name, ErrAction)
 		}
 	}
-	for _, page := range []string{"../docs/howto/policy.md", "../docs/explain/scoring.md"} {
-		if text, err := os.ReadFile(page); err != nil || !strings.Contains(string(text), strings.Join(order, " > ")) {
-			t.Errorf("%s lacks %q, %v", page, strings.Join(order, " > "), err)
-		}
+	const page = "../docs/policy.md"
+	if text, err := os.ReadFile(page); err != nil || !strings.Contains(string(text), strings.Join(order, " > ")) {
+		t.Errorf("%s lacks %q, %v", page, strings.Join(order, " > "), err)
 	}
 	if new(Action).UnmarshalText([]byte("Reject")) != ErrAction {
 		t.Error("an unknown word is taken")

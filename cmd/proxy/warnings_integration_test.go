@@ -19,12 +19,7 @@ import (
 func TestSieveRecipeForWarnings(t *testing.T) {
 	t.Parallel()
 	program := smtptest.NeedPeer(t, "sieve-test")
-	page, err := os.ReadFile("../../docs/howto/warnings.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, script, _ := strings.Cut(string(page), "```sieve\n")
-	script, _, _ = strings.Cut(script, "```")
+	script := guideBlocks(t, "policy.md", "### Flag and prefix in Dovecot")[0]
 	const first, unproven = "X-Sluice-Findings: sender.first, auth.author=-0.50\n", "X-Sluice-Findings: sender.unproven,\n\tauth.nobody=1.00\n"
 	for _, c := range []struct{ header, subject, flag string }{
 		{first + "Subject: Hello\n", "[new sender] Hello", "NewSender"},

@@ -168,12 +168,30 @@ func TestPolicyExamples(t *testing.T) {
 		n++
 		routes := "  - {name: aside, servers: [{address: \"127.0.0.1:10\"}]}\n"
 		file := filepath.Join(t.TempDir(), "sluice.yaml")
-		writeFile(t, file, baseConfig+routes+strings.TrimPrefix(example, "routes:\n"))
+		writeFile(t, file, baseConfig+routes+example)
 		if _, found := assemble.Load(config.Source{File: file}); len(found) > 0 {
 			t.Errorf("%s%v", example, found)
 		}
 	}
 	if n < 4 {
 		t.Errorf("%d examples", n)
+	}
+}
+
+// The quarantines that need no store load without a warning.
+func TestQuarantineExamples(t *testing.T) {
+	page, err := os.ReadFile("../../../../docs/quarantine.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for heading, base := range map[string]string{"# Quarantine, copies and spool\n": baseConfig, "### Quarantine in a mailbox\n": ""} {
+		_, section, _ := strings.Cut(string(page), heading)
+		_, example, _ := strings.Cut(section, "```yaml\n")
+		example, _, _ = strings.Cut(example, "```")
+		file := filepath.Join(t.TempDir(), "sluice.yaml")
+		writeFile(t, file, base+example)
+		if _, found := assemble.Load(config.Source{File: file}); len(found) > 0 || !strings.Contains(example, "\nquarantine: ") {
+			t.Errorf("%s%s%v", heading, example, found)
+		}
 	}
 }
