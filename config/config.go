@@ -111,7 +111,7 @@ type Level struct {
 	Soft        bool                   `key:"soft" default:"false" doc:"Answer 4xx where policy would refuse with 5xx. Replies of the servers do not change. It is on if one level turns it on."`
 
 	ProtectedNames []ProtectedName `key:"protected_names" doc:"Names that only their owners may show in From. Mail of anybody else with such a name is tagged. Those of all levels apply."`
-	Banned         bannedSection   `key:"banned" doc:"Words and links that incoming mail must not have. Those of all levels apply. See howto/banned.md."`
+	Banned         bannedSection   `key:"banned" doc:"Words and links that incoming mail must not have. Those of all levels apply. See policy.md#ban-words-and-links."`
 	Outgoing       Outgoing        `key:"outgoing" doc:"Settings for outgoing mail. Its sender chooses tenant, domain and mailbox. No setting for incoming mail applies to it."`
 }
 
@@ -224,7 +224,7 @@ type ProtectedName struct {
 // A UserRule has the fields of policy.UserRule.
 type UserRule struct {
 	Name   string         `key:"name" needs:"yes" doc:"Name, made of a-z, 0-9, _ and -. In findings and under rules it is user.NAME."`
-	When   string         `key:"when" needs:"yes" doc:"Expression that must be true: see howto/policy.md."`
+	When   string         `key:"when" needs:"yes" doc:"Expression that must be true: see policy.md#rules-of-your-own."`
 	Score  *float64       `key:"score" doc:"Added to the message's score."`
 	Action *policy.Action `key:"action" oneof:"reject|defer|tag|divert|quarantine|deliver|discard" doc:"What happens to the message. Unset: only the score counts."`
 	Route  string         `key:"route" doc:"Name of the route for divert. With quarantine, it replaces the level's quarantine."`
@@ -263,7 +263,7 @@ type Route struct {
 	Name       string      `key:"name" doc:"Name in logs, metrics and rules. Unset: the first domain."`
 	Tenant     string      `key:"tenant" doc:"The tenant that the route belongs to. Tenants never share a server session."`
 	Domains    []string    `key:"domains" doc:"Recipient domains: \"y.test\" is this domain, \".y.test\" its subdomains, \"*\" any domain. Unset: the route gets only mail that policy sends there."`
-	Recipient  string      `key:"recipient" doc:"The one mailbox that gets all mail of this route instead of the message's recipients: see howto/policy.md. Only for a route without domains."`
+	Recipient  string      `key:"recipient" doc:"The one mailbox that gets all mail of this route instead of the message's recipients: see quarantine.md#quarantine-in-a-mailbox. Only for a route without domains."`
 	Servers    []Server    `key:"servers" doc:"The servers, tried by priority, then by weight."`
 	MX         bool        `key:"mx" default:"false" doc:"Find the servers by the MX records of the recipient's domain instead."`
 	MaxConns   int         `key:"max_connections" default:"50" min:"1" doc:"With mx: limit for simultaneous connections to each host, idle ones included."`
@@ -282,7 +282,7 @@ type Route struct {
 	Shadow     bool        `key:"shadow" default:"false" doc:"Shadow mode for this route."`
 	Soft       bool        `key:"soft" default:"false" doc:"Soft mode for this route."`
 	ClientCert Certificate `key:"client_cert" doc:"Our certificate, for servers that ask for one. It is read again when its files change."`
-	Spool      Spool       `key:"spool" doc:"Take mail for known recipients while all servers are down, and deliver it when one is back: see howto/spool.md. {} is enough. It needs the vault."`
+	Spool      Spool       `key:"spool" doc:"Take mail for known recipients while all servers are down, and deliver it when one is back: see quarantine.md#spool-mail-while-your-server-is-down. {} is enough. It needs the vault."`
 }
 
 type Server struct {

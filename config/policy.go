@@ -109,7 +109,7 @@ func (l *File) route(r *Route, path string) policy.Route {
 }
 
 // Thresholds if none is set: 4, 6 and 15 points, as in other filters. Of the 4,150 good messages in
-// the SpamAssassin public corpus none reaches 5 (docs/explain/scoring.md).
+// the SpamAssassin public corpus none reaches 5 (docs/policy.md#how-a-message-is-scored).
 var (
 	defaultGreylist = 4.0
 	defaultTag      = 6.0

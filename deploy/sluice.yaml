@@ -1,6 +1,6 @@
 # An annotated configuration: two customers behind one Sluice, clamd, and a
 # mailbox as quarantine. "sluice check-config deploy/sluice.yaml" checks it.
-# docs/reference/config.md describes every key, docs/howto/policy.md explains
+# docs/reference/config.md describes every key, docs/policy.md explains
 # thresholds, lists and rules.
 
 hostname: mx.example.test            # in the greeting, in Received, in EHLO
@@ -55,7 +55,7 @@ routes:
 thresholds: {tag: 5, quarantine: 10, reject: 15}
 greylist: doubt                      # from 4 points on, mail of new senders has to be sent again: docs/checks.md#greylisting
 quarantine: aside                    # or sender: mail stays in its sender's queue until a person releases it
-digest: {at: ["08:00"], zone: Europe/Berlin}   # people get a list of their held mail: docs/howto/held-mail.md
+digest: {at: ["08:00"], zone: Europe/Berlin}   # people get a list of their held mail: docs/quarantine.md
 early_digests: true                  # and within the hour if it waits with its sender, who may give up after 8 hours
 subject_mark: "[spam]"               # the only setting here that changes a message
 ambiguity: scan                      # content that mail programs read in different ways: scan every reading

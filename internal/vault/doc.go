@@ -21,5 +21,5 @@
 //	orphans.go   waiting mail in the stores of a vault that is turned off
 //	export.go    entries as an mbox
 //
-// It knows nothing of SMTP sessions, policy or rights. docs/explain/vault.md describes the format.
+// It knows nothing of SMTP sessions, policy or rights. docs/dev/vault-objects.md describes the format.
 package vault

@@ -17,7 +17,7 @@ import (
 func TestAgeAloneOpensAMessage(t *testing.T) {
 	t.Parallel()
 	keygen := smtptest.NeedPeer(t, "age-keygen")
-	_, script, _ := strings.Cut(string(must(os.ReadFile("../../docs/explain/vault.md"))), "```bash\n")
+	_, script, _ := strings.Cut(string(must(os.ReadFile("../../docs/dev/vault-objects.md"))), "```bash\n")
 	script, _, _ = strings.Cut(script, "```")
 	w, folder := newWorld(t), t.TempDir()
 	w.key, w.set = string(must(exec.Command(keygen).Output())), openFolder(t, folder)

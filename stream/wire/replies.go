@@ -147,10 +147,10 @@ var (
 	ReplyUnchecked = own(451, "4.7.1", "Could not be checked, try again later",
 		"a filter failed, and is set to defer mail that it could not check", "check the filter")
 	ReplyHeld = own(451, "4.7.1", "[<rule>] Possible spam, held until its recipient releases it; please keep trying",
-		"the message is [quarantined at its sender](../howto/policy.md#mail-stays-with-its-sender). A page and a contact are added as in refusals",
+		"the message is [quarantined at its sender](../quarantine.md#quarantine-at-the-sender). A page and a contact are added as in refusals",
 		"the recipient releases it, or allows the sender")
 	ReplyDeferred = own(451, "4.7.1", "[<rule>] <file>: Try again later",
-		"a rule defers the message. Its own `text` replaces `Try again later`, and a file is named as in refusals. Reasons: an antivirus engine did not answer or could not scan everything (`antivirus.quorum`, `antivirus.unscannable`); unpacking took too much time or memory (`limit.time`, `limit.memory`); no quarantine is set; or the policy chose another server, or other marks, when [a message larger than the window](../explain/scoring.md#a-large-message) was already on its way. The next attempt follows that choice",
+		"a rule defers the message. Its own `text` replaces `Try again later`, and a file is named as in refusals. Reasons: an antivirus engine did not answer or could not scan everything (`antivirus.quorum`, `antivirus.unscannable`); unpacking took too much time or memory (`limit.time`, `limit.memory`); no quarantine is set; or the policy chose another server, or other marks, when [a message larger than the window](../delivery-guarantee.md#a-large-message) was already on its way. The next attempt follows that choice",
 		"check the engine. For time and memory, none: the next attempt may succeed")
 	ReplyNobodyYet = own(451, "4.5.1", "No recipient accepted yet, try again later",
 		"`DATA` without an accepted recipient, after some were deferred", "none")

@@ -158,7 +158,7 @@ func TestAttachmentSettings(t *testing.T) {
 
 // Every example of the page is a configuration without a warning.
 func TestPolicyExamples(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/howto/policy.md")
+	page, err := os.ReadFile("../../../../docs/policy.md")
 	if err != nil {
 		t.Fatal(err)
 	}

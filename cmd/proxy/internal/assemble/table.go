@@ -103,7 +103,7 @@ var table = []module{
 	// Before headers and links, whose traits must have the standing of a sender when he is authenticated.
 	{
 		name: "sender", origins: incoming | outgoing, rules: sender.Rules, build: (*builder).buildSender,
-		text: "Who sent a message, and [warnings](../howto/warnings.md) about him.",
+		text: "Who sent a message, and [warnings](../policy.md#warn-of-new-and-unproven-senders) about him.",
 	},
 	{
 		name: "headers", origins: incoming | outgoing, rules: headers.Rules, build: (*builder).buildHeaders,
@@ -123,7 +123,7 @@ var table = []module{
 		build: always(func(b *builder) filter.Entry {
 			return filter.Entry{Module: banned.New(b.Policy.Scope(policy.Mailbox{}))}
 		}),
-		text: "Your own [words and links](../howto/banned.md) (`banned`).",
+		text: "Your own [words and links](../policy.md#ban-words-and-links) (`banned`).",
 	},
 	{
 		name: "protected", origins: incoming, rules: impersonation.Rules,
