@@ -79,6 +79,7 @@ func (r *running) awaitIdle(ctx context.Context) error {
 const (
 	peerDirect   = "direct"
 	peerSluice   = "sluice"
+	peerCopies   = "copies"
 	peerBaseline = "baseline"
 	peerHAProxy  = "haproxy"
 	peerNginx    = "nginx"
@@ -95,6 +96,7 @@ func peers() []*peer {
 	return []*peer{
 		{peerDirect, "no proxy", everything, func() string { return "" }, func() string { return "" }, startDirect},
 		{peerSluice, "Sluice", everything, func() string { return "" }, sluiceVersion, startSluice},
+		{peerCopies, "Sluice, with copies", everything, func() string { return "" }, sluiceVersion, startWithCopies},
 		{peerHAProxy, "HAProxy, TCP mode", everything, missingProgram("haproxy"), haproxyVersion, startHAProxy},
 		{peerNginx, "nginx mail proxy", nginxShare, missingNginx, nginxVersion, startNginx},
 		{peerPostfix, "Postfix smtpd_proxy_filter", everything, missingPostfix, postfixVersion, startPostfixProxy},

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"text/template"
 	"time"
+
+	"filippo.io/age"
 )
 
 // A sluiceConfig has the settings of Sluice that measurements vary. Zero fields mean Sluice's
@@ -33,6 +35,7 @@ type sluiceConfig struct {
 	DNS            string // address of the name server
 	List           string // zone of a DNS list whose clients are refused
 	Proxied        bool   // clients send a PROXY header
+	Store, Vault   string // a folder for copies of all mail, and the vault's key
 	Binary         string // empty: that of the run
 }
 
@@ -86,6 +89,12 @@ limits:
 {{- if .Delay}}
 shutdown: {delay: {{.Delay}}}
 {{- end}}
+{{- if .Store}}
+copies: true
+console: {secret: "` + podSecret + `"}
+stores: [{name: disk, url: "file://{{.Store}}"}]
+vault: {key: [{{.Vault}}]}
+{{- end}}
 `))
 
 // yaml returns the configuration file's text.
@@ -108,6 +117,20 @@ func sluiceVersion() string {
 
 func startSluice(ctx context.Context, e *env, to string) (*running, error) {
 	return e.startSluice(ctx, "sluice", e.configurePeer(to))
+}
+
+// startWithCopies starts Sluice with a store in a folder, which gets the history and a copy of each message.
+func startWithCopies(ctx context.Context, e *env, to string) (*running, error) {
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		return nil, err
+	}
+	c := e.configurePeer(to)
+	c.Vault = key.String()
+	if c.Store, err = e.folder(peerCopies + "-store"); err != nil {
+		return nil, err
+	}
+	return e.startSluice(ctx, peerCopies, c)
 }
 
 // configurePeer returns the settings of Sluice as a peer in front of the server at to.
