@@ -20,6 +20,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
+	"sluice/internal/ui/language"
 	"sluice/settings"
 )
 
@@ -208,4 +210,60 @@ func TestOneTapInChromium(t *testing.T) {
 		t.Fatal(err)
 	}
 	smtptest.Await(t, smtptest.Patience, "second release", func() bool { return len(w.book.Of("ann@school.test", settings.Release)) == 2 })
+
+	block := url + linkTo(backend.Block, w.link("LAST CHANCE"))
+	await := func(heading string) {
+		t.Helper()
+		smtptest.Await(t, smtptest.Patience, heading, func() bool {
+			got, _ := chromedp.Run(ctx, chromedp.Evaluate[string](`document.readyState == "complete" ? document.querySelector("h1").innerText : ""`))
+			return got == heading // it fails between two pages
+		})
+	}
+	await("The message is on its way")
+	see[int](t, ctx, fmt.Sprintf("location = %q; 0", block))
+	await("Its sender is blocked")
+	see[int](t, ctx, `document.querySelector("[name=undo] + button").click(); 0`)
+	await("Undone")
+	// A browser that restores the tab asks for the link again. That is no tap.
+	see[int](t, ctx, `history.pushState(null, "", location.href); location.reload(); 0`)
+	await("Do you want to block this sender?")
+	see[bool](t, ctx, "new Promise(done => requestAnimationFrame(() => requestAnimationFrame(() => done(true))))")
+	if !see[bool](t, ctx, `!!document.querySelector("[data-press]")`) || len(w.book.Of(ann, settings.Block)) > 0 || len(w.book.Of(ann, settings.Release)) != 2 {
+		t.Errorf("after Block, Undo and a reload: %v", w.book.all())
+	}
+}
+
+// TestMenuInChromium compares the shortest and the longest menu on two pages of a phone, in all languages.
+func TestMenuInChromium(t *testing.T) {
+	smtptest.Unraced(t, "TestEveryRoleAndRoute asks for the same pages")
+	ctx := browse(t)
+	w := newWorld(t)
+	url := w.serve()
+	open := func(address string) (places string) {
+		t.Helper()
+		if err := chromedp.Do(ctx, order(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: 390, Height: 800, DeviceScaleFactor: 1, Mobile: true}),
+			chromedp.Navigate(address)); err != nil {
+			t.Fatal(err)
+		}
+		if !see[bool](t, ctx, `document.querySelector(".top nav").offsetHeight < 60 && document.documentElement.scrollWidth <= 390`) {
+			t.Errorf("%s: the menu has several rows, or the page is too wide", address)
+		}
+		return see[string](t, ctx, `[...document.querySelectorAll(".top nav a")].map(a => a.getBoundingClientRect().x).join()`)
+	}
+	for _, who := range [][2]string{{"user", ann}, {"operator", ""}} {
+		link, err := w.SignInLink(who[0], who[1])
+		if err != nil {
+			t.Fatal(err)
+		}
+		open(link)
+		for _, code := range language.Codes() {
+			if first, second := open(url+"/mail?language="+code), open(url+"/quarantine"); first != second {
+				t.Errorf("%s, in %s: the items move from %s to %s", who[0], code, first, second)
+			}
+		}
+	}
+	see[int](t, ctx, `document.querySelector(".top nav").scrollLeft = 100`)
+	if open(url + "/status"); see[int](t, ctx, `document.querySelector(".top nav").scrollLeft`) != 100 {
+		t.Error("the menu has scrolled back")
+	}
 }

@@ -19,6 +19,7 @@ var screens = []screen{
 	{"sender-forgotten", "", "", "/e/4F4HGT0NQ0ZZZ.1", ""},
 	{"release", "", "", "LINK", ""},
 	{"release-done", "", "", "LINK", ".go"},
+	{"release-block", "", "", "BLOCK", ""},
 	{"user-held", "user", "ann@school.test", "/quarantine", ""},
 	{"user-mail", "user", "ann@school.test", "/mail", ""},
 	{"user-story", "user", "ann@school.test", "/mail/4F4HGT0NQ0Y68.1", ""},

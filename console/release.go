@@ -1,37 +1,91 @@
 package console
 
 import (
+	"net/http"
 	"slices"
 
+	"sluice/internal/ui/backend"
 	"sluice/quarantine"
 	"sluice/settings"
 )
 
 // A link in a digest works without a sign-in, because whoever has it can read the mailbox anyway.
-// It shows and releases only the messages of that digest.
+// It shows and releases only the messages of that digest, and allows or blocks only their senders.
 
 // A releasePage is the page of /q/….
 type releasePage struct {
 	quarantine.Link
 	decided
-	// Press makes app.js press the button. It is set if a person has opened the link, on a device
-	// that has released a message for this mailbox before.
+	token string
+	// Chosen is the action of the link. Offered are those that are possible for Held, with Chosen first if it is one.
+	Chosen  backend.LinkAction
+	Offered []backend.LinkAction
+	// Press makes app.js press the first button. It is set if a person has opened the link, on a device
+	// that has used a link for this mailbox before.
 	Press  bool
 	Undone bool // the sender of Held was removed from the mailbox's lists again
 	// HeldAgain means that Held is no longer deleted either.
 	HeldAgain bool
 }
 
-// askRelease shows a held message and a button. It changes nothing, as programs that scan mail
+// linkActions are in the order of their buttons.
+var linkActions = []backend.LinkAction{backend.Deliver, backend.AllowAndDeliver, backend.Allow, backend.Block}
+
+var errUnlisted = &failure{Status: http.StatusConflict, Text: "Its sender could not be put on the list. Nothing was changed."}
+
+// PathTo returns the path to which the button of an action posts.
+func (p *releasePage) PathTo(a backend.LinkAction) string { return a.Path(p.token) }
+
+// IsPossible reports whether the page has a button for the action of its link.
+func (p *releasePage) IsPossible() bool { return slices.Contains(p.Offered, p.Chosen) }
+
+// Offers reports whether a link's page has a button for an action and a message.
+func (v *view) Offers(h quarantine.Held, a backend.LinkAction) bool {
+	return v.console.offers(v.Data.(*releasePage).Link, h, a)
+}
+
+func (c *Console) offers(link quarantine.Link, h quarantine.Held, a backend.LinkAction) bool {
+	switch {
+	case h.ID == "", h.State != quarantine.Waiting && (a == backend.Deliver || a == backend.AllowAndDeliver):
+		return false
+	case a == backend.Deliver:
+		return true
+	}
+	return c.senderEntry(h, a) != "" && c.may(holderOf(link), link.Mailbox, listsRight)
+}
+
+// senderEntry returns the list entry with which an action allows or blocks a message's sender. "": none would work.
+func (c *Console) senderEntry(h quarantine.Held, a backend.LinkAction) string {
+	allow, block := c.heldFor(nil).entries(h)
+	if a == backend.Block {
+		return block
+	}
+	return allow
+}
+
+// askRelease shows a held message and its buttons. It changes nothing, as programs that scan mail
 // open every link.
 func (c *Console) askRelease(q *call) (any, error) {
-	link, err := c.openLink(q)
+	page, err := c.openLink(q)
 	if err != nil {
 		return nil, err
 	}
-	page := &releasePage{Link: link}
-	page.Press = q.Method == "GET" && q.Header.Get("Sec-Purpose") == "" && !q.URL.Query().Has("language") && link.Held.State == quarantine.Waiting &&
-		!c.asks(holderOf(link), link.Held) && slices.Contains(c.knownDevice(q.Request), link.Mailbox)
+	if page.Chosen == backend.AllowAndDeliver && page.Held.State == quarantine.Released {
+		page.Chosen = backend.Allow
+	}
+	for _, a := range linkActions {
+		switch {
+		case !c.offers(page.Link, page.Held, a):
+		case a == page.Chosen:
+			page.Offered = slices.Insert(page.Offered, 0, a)
+		default:
+			page.Offered = append(page.Offered, a)
+		}
+	}
+	// Whoever can only ask for the message must read that first.
+	asks := (page.Chosen == backend.Deliver || page.Chosen == backend.AllowAndDeliver) && c.asks(holderOf(page.Link), page.Held)
+	page.Press = q.Method == "GET" && q.Header.Get("Sec-Purpose") == "" && !q.URL.Query().Has("language") &&
+		page.IsPossible() && !asks && slices.Contains(c.knownDevice(q.Request), page.Mailbox)
 	return page, nil
 }
 
@@ -41,53 +95,117 @@ func holderOf(l quarantine.Link) *person {
 	return &person{name: l.Mailbox, mailbox: l.Mailbox, byLink: true}
 }
 
-func (c *Console) openLink(q *call) (quarantine.Link, error) {
-	return c.heldFor(nil).open(q.Context(), q.PathValue("link"))
+func (c *Console) openLink(q *call) (page *releasePage, err error) {
+	page = &releasePage{token: q.PathValue("link"), Chosen: backend.LinkAction(q.PathValue("act"))}
+	if !slices.Contains(linkActions, page.Chosen) {
+		return nil, errOldLink
+	}
+	page.Link, err = c.heldFor(nil).open(q.Context(), page.token)
+	return page, err
+}
+
+// reopen reads a page's link again after a change, as that may concern other messages too. The change is saved
+// even if this fails. It returns the message as it is now, or as it was if it is no longer found.
+func (c *Console) reopen(q *call, page *releasePage, held quarantine.Held) (now quarantine.Held) {
+	if again, err := c.openLink(q); err == nil {
+		page.Link = again.Link
+	} else {
+		page.Link = quarantine.Link{Mailbox: page.Mailbox}
+	}
+	now, found := page.FindDecided(held.ID)
+	if !found {
+		now = held
+	}
+	page.Held, page.Others = held, slices.DeleteFunc(page.Others, func(h quarantine.Held) bool { return h.ID == held.ID })
+	return now
 }
 
 func (c *Console) doRelease(q *call) (any, error) {
-	link, err := c.openLink(q)
+	page, err := c.openLink(q)
 	if err != nil {
 		return nil, c.notSaved(err)
 	}
-	q.who = holderOf(link)
+	q.who = holderOf(page.Link)
 	if of := q.form("undo"); of != "" {
-		return c.unlist(q, link, of)
+		return c.unlist(q, page, of)
 	}
-	held, act := link.Held, "release"
-	o := quarantine.Options{Allow: q.form("allow") != ""}
-	if q.form("block") != "" {
-		act, o = "delete", quarantine.Options{Block: true}
+	switch { // pages of earlier versions have the action in a field
+	case q.form("block") != "":
+		page.Chosen = backend.Block
+	case q.form("allow") != "" && page.Chosen == backend.Deliver:
+		page.Chosen = backend.AllowAndDeliver
 	}
+	held := page.Held
 	if other := q.form("id"); other != "" { // another message of the same digest
-		held, _ = link.Find(other)
+		held, _ = page.Find(other)
 	}
-	if held.ID == "" && link.Unknown {
+	switch {
+	case held.ID == "" && page.Unknown:
 		return nil, c.notSaved(errMaybeHeld)
-	}
-	if held.ID == "" {
+	case held.ID == "":
 		return nil, errNotHeld
+	case page.Chosen == backend.Allow, page.Chosen == backend.Block && (!held.Delivered.IsZero() || c.senderEntry(held, backend.Block) == ""):
+		err = c.listSender(q, page, held)
+	default:
+		err = c.treatByLink(q, page, held)
 	}
-	_, answer, err := c.treat(q, link.Mailbox, held.ID, act, o)
 	if err != nil {
 		return nil, err
 	}
-	if !o.Block { // or a look at the link after Undo would release the message
-		c.rememberDevice(q.w, q.Request, link.Mailbox)
+	if q.form("block") == "" { // that page has the address of Deliver, so going back after Undo would release the message
+		c.rememberDevice(q.w, q.Request, page.Mailbox)
 	}
-	// Again, as other messages may have been released since. The decision is saved even if this fails.
-	if again, err := c.openLink(q); err == nil {
-		link = again
-	} else {
-		link.Others = nil
+	return page, nil
+}
+
+// treatByLink releases a message, or deletes it if the link blocks its sender.
+func (c *Console) treatByLink(q *call, page *releasePage, held quarantine.Held) error {
+	act, o := settings.Release, quarantine.Options{Allow: page.Chosen == backend.AllowAndDeliver, Block: page.Chosen == backend.Block}
+	if o.Block {
+		act = settings.Delete
 	}
-	link.Held, link.Others = held, slices.DeleteFunc(link.Others, func(h quarantine.Held) bool { return h.ID == held.ID })
-	return &releasePage{Link: link, decided: decided{&answer, act, held.IsStored(), held.Stopped}}, nil
+	_, answer, err := c.treat(q, page.Mailbox, held.ID, act, o)
+	if err != nil {
+		return err
+	}
+	c.reopen(q, page, held)
+	page.decided = decided{&answer, act, held.IsStored(), held.Stopped}
+	return nil
+}
+
+// listSender allows or blocks a message's sender, and decides nothing about the message.
+func (c *Console) listSender(q *call, page *releasePage, held quarantine.Held) error {
+	answer := quarantine.Answer{Entry: c.senderEntry(held, page.Chosen)}
+	if answer.Entry == "" {
+		return errUnlisted
+	}
+	act, add := settings.Allow, listing{Allow: []string{answer.Entry}}
+	if page.Chosen == backend.Block {
+		act, add = settings.Block, listing{Block: add.Allow}
+	}
+	if err := c.save(q, listChanges(page.Mailbox, add, listing{})); err != nil {
+		return err
+	}
+	if now := c.reopen(q, page, held); act == settings.Allow {
+		held = now // if it waits with its sender, it passes at the next attempt
+	}
+	switch answer.State = held.State; {
+	case !held.Delivered.IsZero():
+	case held.State != quarantine.Released:
+		answer.Reply = "It is still held."
+	case held.Stopped:
+		answer.Reply = "Its sender seems to have stopped trying. If you want the message, ask the sender to send it again."
+	default:
+		answer.Reply = "It will arrive when the sender’s server tries again, mostly within half an hour."
+	}
+	page.decided = decided{&answer, act, held.IsStored(), held.Stopped && held.Delivered.IsZero()}
+	return nil
 }
 
 // unlist removes a message's sender from the mailbox's lists. A message that was deleted by blocking
 // its sender is held again.
-func (c *Console) unlist(q *call, link quarantine.Link, id string) (any, error) {
+func (c *Console) unlist(q *call, page *releasePage, id string) (any, error) {
+	link := page.Link
 	held, ok := link.FindDecided(id)
 	if !ok && link.Unknown {
 		return nil, c.notSaved(errMaybeHeld)
@@ -104,6 +222,7 @@ func (c *Console) unlist(q *call, link quarantine.Link, id string) (any, error) 
 	if err := c.save(q, changes); err != nil {
 		return nil, err
 	}
-	link.Held = held
-	return &releasePage{Link: link, Undone: true, HeldAgain: blocked}, nil
+	now := c.reopen(q, page, held)
+	page.Undone, page.HeldAgain = true, blocked && now.State != quarantine.Released
+	return page, nil
 }

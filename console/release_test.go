@@ -2,11 +2,14 @@ package console
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"sluice/internal/ui/backend"
+	"sluice/internal/vault"
 	"sluice/settings"
 )
 
@@ -17,12 +20,12 @@ func TestLinksChangeNothing(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	link := w.link("Offer for the spring fair")
-	for range 2 {
+	for _, action := range slices.Concat(linkActions, linkActions) {
 		for _, method := range []string{"GET", "HEAD"} {
 			for _, purpose := range []string{"", "prefetch", "prefetch;prerender"} {
 				v := w.stranger()
 				v.headers["Sec-Purpose"] = purpose
-				r := v.do(method, link, "", "")
+				r := v.do(method, linkTo(action, link), "", "")
 				if r.Code != http.StatusOK || strings.Contains(text(r), "data-press") || len(v.cookies) > 0 {
 					t.Errorf("%s with the purpose %q: %d", method, purpose, r.Code)
 				}
@@ -164,4 +167,92 @@ func TestPagesSayWhenASenderHasStopped(t *testing.T) {
 	wantTexts(t, text(w.stranger().get(old)), []string{stopped}, "half an hour")
 	wantTexts(t, text(ann.get("/quarantine?q=spring")), []string{"may never arrive"}, "on its way")
 	wantTexts(t, text(w.stranger().press(fresh)), []string{"on its way", "half an hour"}, "may never arrive")
+}
+
+// pressed matches the form that app.js submits.
+var pressed = regexp.MustCompile(`action="([^"]+)" data-press`)
+
+// tap opens a link, and submits what app.js would.
+func (v *visitor) tap(link string) string {
+	v.w.t.Helper()
+	page := text(v.get(link))
+	form := pressed.FindStringSubmatch(page)
+	if form == nil {
+		v.w.t.Fatalf("a second tap is needed:\n%s", page)
+	}
+	return text(v.press(form[1]))
+}
+
+func TestEachActionTakesOneTap(t *testing.T) {
+	for action, want := range map[backend.LinkAction]struct {
+		heading                     string
+		delivered, allowed, blocked int
+	}{
+		backend.Deliver:         {"The message is delivered", 1, 0, 0},
+		backend.AllowAndDeliver: {"The message is delivered", 1, 1, 0},
+		backend.Allow:           {"Its sender is allowed", 0, 1, 0},
+		backend.Block:           {"Its sender is blocked", 0, 0, 1},
+	} {
+		for _, first := range linkActions { // each makes the device known
+			w := newStocked(t)
+			w.fill()
+			w.put(vault.Held, ann, "Trip")
+			phone := w.stranger()
+			phone.press(linkTo(first, w.link("Photos from the autumn concert")))
+			allowed, blocked := len(w.book.Of(ann, settings.Allow)), len(w.book.Of(ann, settings.Block))
+			wantTexts(t, phone.tap(linkTo(action, w.link("Trip"))), []string{want.heading})
+			allowed, blocked = len(w.book.Of(ann, settings.Allow))-allowed, len(w.book.Of(ann, settings.Block))-blocked
+			if len(w.got) != want.delivered || allowed != want.allowed || blocked != want.blocked {
+				t.Errorf("%q after %q: %d delivered, %d allowed, %d blocked, want %v", action, first, len(w.got), allowed, blocked, want)
+			}
+		}
+	}
+}
+
+func TestSenderOfADeliveredMessageIsListed(t *testing.T) {
+	w := newStocked(t)
+	id := w.put(vault.Held, ann, "Trip")
+	phone, link := w.stranger(), w.link("Trip")
+	phone.press(link)
+	wantTexts(t, phone.tap(linkTo(backend.AllowAndDeliver, link)), []string{"Its sender is allowed"}, "still held", "Deliver to my inbox")
+	wantTexts(t, phone.tap(linkTo(backend.Block, link)), []string{"Its sender is blocked"}, "no longer kept", "not be delivered")
+	if len(w.got) != 1 || len(w.book.Of(ann, settings.Allow)) != 0 || len(w.book.Of(ann, settings.Block)) != 1 {
+		t.Errorf("delivered %v, with the records %v", w.got, w.book.all())
+	}
+	wantTexts(t, text(phone.press(linkTo(backend.Block, link), "undo", id)), []string{"Undone"}, "held again")
+}
+
+// A link whose action is not possible does nothing else in its place.
+func TestImpossibleActionChangesNothing(t *testing.T) {
+	w := newWorld(t)
+	w.fill()
+	phone, link, byRule := w.stranger(), w.link("LAST CHANCE"), w.link("Room plan January")
+	phone.press(w.link("Photos from the autumn concert"))
+	want := func(path string, status int) {
+		t.Helper()
+		wantTexts(t, text(phone.get(path)), nil, "data-press", `action="`+path+`"`)
+		if r := phone.press(path); r.Code != status || len(w.book.all()) != 1 {
+			t.Errorf("%.16s: %d, with the records %v", path, r.Code, w.book.all())
+		}
+	}
+	want(linkTo(backend.Allow, byRule), http.StatusConflict)
+	want(linkTo("delete", link), http.StatusNotFound)
+	w.site.tenants[slices.IndexFunc(w.site.tenants, func(t Tenant) bool { return t.Name == "school" })].May = May{Users: []string{"release"}}
+	for _, action := range linkActions[1:] {
+		want(linkTo(action, link), http.StatusForbidden)
+	}
+}
+
+// Digests of earlier versions have only Deliver, so its page can block the other senders.
+func TestOtherMessageIsBlockedFromALink(t *testing.T) {
+	w := newWorld(t)
+	w.fill()
+	phone, link := w.stranger(), w.link("Photos from the autumn concert")
+	block := linkTo(backend.Block, link)
+	wantTexts(t, text(phone.press(link)), []string{`formaction="` + block + `" aria-label="Block: win@prize-centre.test"`})
+	page := text(phone.press(block, "id", w.heldID("chance", ann)))
+	wantTexts(t, page, []string{"win@prize-centre.test will be refused", `action="` + link + `" class="pair"`})
+	if len(w.book.Of(ann, settings.Release)) != 1 {
+		t.Errorf("blocking has released: %v", w.book.all())
+	}
 }

@@ -45,6 +45,8 @@ var endpoints = []endpoint{
 	{"GET", "/e/{id}", (*Console).explainRefusal, nobody, "sender", false},
 	{"GET", "/q/{link}", (*Console).askRelease, nobody, "release", false},
 	{"POST", "/q/{link}", (*Console).doRelease, nobody, "release", false},
+	{"GET", "/q/{act}/{link}", (*Console).askRelease, nobody, "release", false},
+	{"POST", "/q/{act}/{link}", (*Console).doRelease, nobody, "release", false},
 
 	{"GET", "/mail", (*Console).findMail, user, "mail", true},
 	{"POST", "/mail", (*Console).findPasted, user, "mail", true},

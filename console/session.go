@@ -28,7 +28,7 @@ const (
 	sessionLife = 12 * time.Hour
 	// signInLife is how long a sign-in link works: long enough for slow mail and slow readers.
 	signInLife = 15 * time.Minute
-	// deviceLife is how long a device that has released a message is remembered (see knownDevice).
+	// deviceLife is how long a device that has used a link of a digest is remembered (see knownDevice).
 	deviceLife = 180 * 24 * time.Hour
 	// maxDevice is the largest number of mailboxes that are remembered for one device: 8.
 	maxDevice = 8
@@ -151,7 +151,7 @@ func (c *Console) setCookie(w http.ResponseWriter, name, value string, life time
 	})
 }
 
-// knownDevice returns the mailboxes for which this device has released a message. That does not
+// knownDevice returns the mailboxes for which this device has used a link of a digest. That does not
 // sign its user in, but saves a second tap.
 func (c *Console) knownDevice(r *http.Request) []string {
 	cookie, err := r.Cookie(c.cookieName("device"))
@@ -165,7 +165,7 @@ func (c *Console) knownDevice(r *http.Request) []string {
 	return strings.Split(string(plain), "\n")
 }
 
-// rememberDevice notes that this device has released a message for a mailbox.
+// rememberDevice notes that this device has used a link of a digest for a mailbox.
 func (c *Console) rememberDevice(w http.ResponseWriter, r *http.Request, mailbox string) {
 	known := slices.DeleteFunc(c.knownDevice(r), func(m string) bool { return m == mailbox })
 	known = append([]string{mailbox}, known...)

@@ -288,8 +288,10 @@ func (d decided) IsRefused() bool {
 // Done returns the decision as a headline.
 func (d decided) Done() string {
 	switch a := d.Answer; {
-	case d.Act == "delete" && a.Entry != "":
+	case d.Act == "delete" && a.Entry != "", d.Act == settings.Block:
 		return "Its sender is blocked"
+	case d.Act == settings.Allow:
+		return "Its sender is allowed"
 	case d.Act == "delete":
 		return "The message is deleted"
 	case a.Failed:
@@ -309,7 +311,7 @@ func (d decided) Done() string {
 // Flow returns the ending that the picture on the page shows for the message.
 func (d decided) Flow() tracking.Ending {
 	switch a := d.Answer; {
-	case a == nil || a.Failed || a.State == quarantine.Asked:
+	case a == nil || a.Failed || a.State == quarantine.Asked, d.Act == settings.Allow && a.State == quarantine.Waiting:
 		return tracking.Held
 	case d.Act == "delete":
 		return tracking.Refused

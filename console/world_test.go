@@ -17,6 +17,7 @@ import (
 	"github.com/emersion/go-message/mail"
 
 	"sluice/cluster"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -296,6 +297,11 @@ func (w *world) link(subject string) string {
 	return strings.Fields(after)[0]
 }
 
+// linkTo returns the link for another action in the same row of a digest.
+func linkTo(a backend.LinkAction, deliver string) string {
+	return a.Path(strings.TrimPrefix(deliver, "/q/"))
+}
+
 // heldID returns the id of the one held message of an owner in which word occurs.
 func (w *world) heldID(word, owner string) string {
 	w.t.Helper()
@@ -312,6 +318,8 @@ func (w *world) pathOf(path string) string {
 	switch path {
 	case "LINK":
 		return w.link("Offer for the spring fair")
+	case "BLOCK":
+		return linkTo(backend.Block, w.pathOf("LINK"))
 	case "HELD":
 		return "/quarantine/" + w.heldID("spring", "ann@school.test") + "?rcpt=ann@school.test"
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/emersion/go-message/mail"
 
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/brand"
 	"sluice/internal/ui/language"
 	"sluice/policy"
@@ -41,10 +42,17 @@ type row struct {
 	Name, Address, Subject, Link string
 	When                         string // and why it is held
 	Stopped                      string // "": its sender still tries
+	// These links are "" if no list entry would work for the sender, or the user may not make one.
+	AllowAndDeliver, Allow, Block string
 }
 
 // Author returns the name and the address.
 func (r row) Author() string { return strings.TrimSpace(r.Name + " <" + r.Address + ">") }
+
+// Lists reports whether a row has a link that allows or blocks its sender.
+func (l *letter) Lists() bool {
+	return slices.ContainsFunc(l.Rows, func(r row) bool { return r.Allow+r.Block != "" })
+}
 
 // Lead returns the first paragraph, for HTML with its buttons or for text with its links.
 func (l *letter) Lead(buttons bool) string {
@@ -133,17 +141,24 @@ func (d *Desk) letter(g *digest) *letter {
 	}
 	rows := slices.Clone(g.held[:min(n, maxRows)])
 	slices.Reverse(rows) // the oldest first
-	reach := g.due.Sub(rows[0].Time)
+	reach, mayList := g.due.Sub(rows[0].Time), d.site.MayList(g.mailbox)
 	for i := range rows {
 		h := &rows[i]
-		sealed := token{due: g.due, reach: reach, key: h.key(), mailbox: g.mailbox}
+		t := token{due: g.due, reach: reach, key: h.key(), mailbox: g.mailbox}
+		sealed := d.Keys.SealText(linkPurpose, t.append(nil))
 		at := h.Time.In(zone)
 		when := l.Text("{1}, {2}", language.Capitalise(l.Weekday(at)), at.Format(atForm))
 		l.Rows = append(l.Rows, row{
 			Name: h.Name, Address: tail(h.From), Subject: cmp.Or(h.Subject, l.Text("(no subject)")),
 			When: l.Join(l.Text("{1}.", when), l.Text(h.Reason)),
-			Link: l.URL + "/q/" + d.Keys.SealText(linkPurpose, sealed.append(nil)),
+			Link: l.URL + backend.Deliver.Path(sealed),
 		})
+		if mayList && d.AllowEntry(*h) != "" {
+			l.Rows[i].AllowAndDeliver, l.Rows[i].Allow = l.URL+backend.AllowAndDeliver.Path(sealed), l.URL+backend.Allow.Path(sealed)
+		}
+		if mayList && d.BlockEntry(*h) != "" {
+			l.Rows[i].Block = l.URL + backend.Block.Path(sealed)
+		}
 		if h.IsUndelivered() {
 			l.Undelivered++
 		}

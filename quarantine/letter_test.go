@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/policy"
 	"sluice/tracking"
 )
 
@@ -60,7 +61,7 @@ func TestDigestAsMail(t *testing.T) {
 	w := newWorld(t, clockAt(at("15 08:00")))
 	w.hold(at("14 09:14"), ann, "Offer for the spring fair")
 	w.hold(at("14 14:05"), ann, "Photos", func(o *tracking.Outcome) { o.HeaderFrom, o.Rule = "photos@vogt.test", "links.mixed" })
-	token := regexp.MustCompile(`/q/[\w-]+`)
+	token := regexp.MustCompile(`(/q/(?:[a-z-]+/)?)[\w-]+`)
 	sendDigest(t, w)
 	message := w.sent[0].text
 	header, found := parts(t, message)
@@ -76,7 +77,7 @@ func TestDigestAsMail(t *testing.T) {
 	if id := header.Get("Message-Id"); !regexp.MustCompile(`^<[0-9a-f]{32}@filter\.example\.test>$`).MatchString(id) {
 		t.Errorf("Message-Id: %q", id)
 	}
-	if got := token.ReplaceAllString(found["text/plain"], "/q/TOKEN"); got != digestText {
+	if got := token.ReplaceAllString(found["text/plain"], "${1}TOKEN"); got != digestText {
 		t.Errorf("text:\n%s", got)
 	}
 	for line := range strings.SplitSeq(strings.TrimSuffix(message, "\r\n"), "\r\n") {
@@ -84,7 +85,7 @@ func TestDigestAsMail(t *testing.T) {
 			t.Errorf("a line of %d octets, or with a bare CR or LF: %.100q", len(line), line)
 		}
 	}
-	if links := token.FindAllString(found["text/html"], -1); len(links) != 2 || strings.Contains(found["text/html"], "ZgotmplZ") {
+	if links := token.FindAllString(found["text/html"], -1); len(links) != 6 || strings.Contains(found["text/html"], "ZgotmplZ") {
 		t.Errorf("HTML has %d links, or a value where html/template takes none", len(links))
 	}
 }
@@ -94,18 +95,23 @@ const digestText = `2 messages are held for you
 Mail is held if it looks like spam or could do harm. If you want one of these
 messages, open its link. The others will not be delivered. Their senders are
 told so after some days.
+Allow and Block apply to all future mail from the sender.
 
 
 Offer for the spring fair
 from Partner Ltd <info@partner.test>
 Monday, 09:14. It reads like advertising sent to many people.
 Deliver: https://filter.example.test/q/TOKEN
+Allow and deliver: https://filter.example.test/q/allow-deliver/TOKEN
+Allow: https://filter.example.test/q/allow/TOKEN
+Block: https://filter.example.test/q/block/TOKEN
 
 
 Photos
 from <photos@vogt.test>
 Monday, 14:05. Its links imitate the names of other sites.
 Deliver: https://filter.example.test/q/TOKEN
+Block: https://filter.example.test/q/block/TOKEN
 
 
 -- 
@@ -122,6 +128,7 @@ func TestDigestOfHostileMail(t *testing.T) {
 		w.hold(at("14 09:00").Add(time.Duration(i)*time.Minute), ann, fmt.Sprint(i), func(o *tracking.Outcome) {
 			o.Subject = "</td><script>x</script>{{.}}\r\nBcc: tom@school.test\r\n\r\n.\r\n\u202eevil\xff http://evil.test/login?a=b " + strings.Repeat("漢", 1<<10)
 			o.HeaderFrom = "\"><img src=x onerror=x>\n\u2067" + strings.Repeat("字", 20) + " <" + strings.Repeat("x", 60) + "@evil.test>"
+			o.From = strings.Repeat("x", 60) + "@evil.test" // so that it can be allowed
 		})
 	}
 	tokens := sendDigest(t, w)
@@ -145,6 +152,9 @@ func TestDigestOfHostileMail(t *testing.T) {
 			t.Errorf("%s: the domain of an address or the rest is not shown", kind)
 		}
 	}
+	if n := strings.Count(found["text/html"], "/q/"); n != 4*maxRows {
+		t.Errorf("%d links, want four in each row", n)
+	}
 	if n := len(found["text/html"]); n > 102<<10 {
 		t.Errorf("HTML of %d octets: Gmail shows 102 kB", n)
 	}
@@ -157,5 +167,37 @@ func TestDigestToQuotes(t *testing.T) {
 	sendDigest(t, w)
 	if header, _ := parts(t, w.sent[0].text); header.Get("To") != `<"ann smith"@school.test>` {
 		t.Errorf("To: %s", header.Get("To"))
+	}
+}
+
+// A listlessSite lets no user change a list.
+type listlessSite struct{ Site }
+
+func (listlessSite) MayList(string) bool { return false }
+
+func TestDigestHasOnlyLinksThatWork(t *testing.T) {
+	for want, c := range map[string]struct {
+		change   func(*tracking.Outcome)
+		listless bool
+	}{
+		"Deliver Block": {change: func(o *tracking.Outcome) { o.To[0].Weight.Least = policy.Quarantine }},
+		"Deliver":       {change: func(*tracking.Outcome) {}, listless: true},
+	} {
+		w := newWorld(t, clockAt(at("15 08:00")))
+		w.hold(at("14 09:14"), ann, "Offer", c.change)
+		conf := w.desk("pod-1").Config
+		if c.listless {
+			conf.Site = listlessSite{w}
+		}
+		if err := New(conf).SendNow(t.Context(), ann); err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, link := range regexp.MustCompile(`(.+): \S+/q/`).FindAllStringSubmatch(plainText(t, w.sent[0].text), -1) {
+			got = append(got, link[1])
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%q, want %s", got, want)
+		}
 	}
 }

@@ -88,6 +88,11 @@ func (s plainSite) EarlyDigests() bool {
 	return is && announcer.EarlyDigests()
 }
 
+func (s plainSite) MayList(mailbox string) bool {
+	rights, is := s.Site.(backend.ListRights)
+	return !is || rights.MayList(mailbox)
+}
+
 type fullRecords interface {
 	partialRecords
 	listedRecords

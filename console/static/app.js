@@ -1,10 +1,12 @@
 // All pages work without this. It spares a tap, a look and a copy.
 "use strict";
 
-// The button of a digest's link, where this device has pressed it before (see release.html). A
-// person sees the page: programs that load it ahead, or look at mail, do not.
+// The button of a digest's link, where this device has pressed one before (see release.html). A
+// person sees the page: programs that load it ahead, or look at mail, do not. Going back to the page, as
+// after Undo, is no new tap.
+const isOpened = (performance.getEntriesByType("navigation")[0]?.type ?? "navigate") === "navigate";
 const press = document.querySelector("form[data-press]");
-if (press) {
+if (press && isOpened) {
   const go = () => {
     if (document.prerendering || document.visibilityState !== "visible") return;
     document.removeEventListener("visibilitychange", go);
@@ -14,6 +16,15 @@ if (press) {
   document.addEventListener("visibilitychange", go);
   document.addEventListener("prerenderingchange", go);
   addEventListener("pageshow", go, { once: true });
+}
+
+// On a phone the menu scrolls sideways. It stays where it was on the page before.
+const menu = document.querySelector(".top nav");
+if (menu && menu.scrollWidth > menu.clientWidth) {
+  try {
+    menu.scrollLeft = Number(sessionStorage.getItem("menu"));
+    addEventListener("pagehide", () => sessionStorage.setItem("menu", menu.scrollLeft));
+  } catch {} // the browser allows no storage
 }
 
 // Buttons that copy a text. Browsers allow that only over TLS.

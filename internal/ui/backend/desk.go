@@ -10,6 +10,12 @@ type DeskSite interface {
 	Origins
 	Tenures
 	Announcer
+	ListRights
+}
+
+// ListRights says whether the user of a mailbox may allow and block senders.
+type ListRights interface {
+	MayList(mailbox string) bool
 }
 
 // An Announcer says whether mail that waits with its sender gets digests outside the planned times.

@@ -91,6 +91,13 @@ func (s *Site) Plan(owner string) quarantine.Plan {
 // EarlyDigests implements backend.Announcer.
 func (s *Site) EarlyDigests() bool { return s.conf().EarlyDigests }
 
+// MayList implements backend.ListRights.
+func (s *Site) MayList(mailbox string) bool {
+	tenant, _ := s.TenantOf(policy.DomainOf(mailbox))
+	t := s.section(tenant)
+	return t != nil && slices.Contains(s.withProvided(t).May.Users, "lists")
+}
+
 // leavesTenant reports whether a mailbox's digest would reach another tenant through an alias that
 // people have made. Its links release mail, which such an alias must not grant.
 func (s *Site) leavesTenant(mailbox, to string) bool {

@@ -1,0 +1,17 @@
+package backend
+
+import "path"
+
+// A LinkAction is what a link in a digest is for.
+type LinkAction string
+
+const (
+	Deliver         LinkAction = ""
+	AllowAndDeliver LinkAction = "allow-deliver"
+	Allow           LinkAction = "allow"
+	Block           LinkAction = "block"
+)
+
+// Path returns the path of the link with a token: /q/TOKEN, or /q/block/TOKEN. The action is neither a parameter nor
+// at the end: a pod of an earlier version ignores parameters, a mail client may cut a link, and both would deliver.
+func (a LinkAction) Path(token string) string { return path.Join("/q", string(a), token) }
