@@ -124,7 +124,7 @@ type People struct {
 
 type May struct {
 	Users  []string `key:"users" default:"release, lists, sensitivity, digest" oneof:"release|lists|sensitivity|digest|none" doc:"For their own mailbox: release held mail, allow and block senders, choose how strict the filter is, and when a digest comes."`
-	Admins []string `key:"admins" default:"lists, settings, aliases, people" oneof:"lists|settings|aliases|people|servers|domains|mailboxes|outgoing|none" doc:"For a domain or tenant: lists, thresholds and the like, aliases, who is admin or helpdesk, which servers get the mail, adding proven domains and removing them, the list of mailboxes, relay clients and DKIM keys."`
+	Admins []string `key:"admins" default:"lists, settings, aliases, people" oneof:"lists|settings|aliases|people|servers|domains|mailboxes|outgoing|rules|none" doc:"For a domain or tenant: lists, thresholds and the like, aliases, who is admin or helpdesk, which servers get the mail, adding proven domains and removing them, the list of mailboxes, relay clients and DKIM keys, and own rules with rejected file types and exceptions."`
 }
 
 type Digest struct {

@@ -4,7 +4,7 @@ import "slices"
 
 // Provision has the settings of tenants and domains that are added by the API or in the console.
 type Provision struct {
-	Route string     `key:"route" doc:"Name of a route without domains. Each tenant gets a copy of it for the domains that are added to it. It needs stores. Unset: tenants and domains come only from this file."`
+	Route string     `key:"route" doc:"Name of a route without domains. Each tenant gets a copy of it for the domains that are added to it. It needs stores. Unset: tenants come only from this file, and an added domain gets the first route of its tenant."`
 	MX    []HostName `key:"mx" single:"yes" doc:"The hosts that a domain's page in the console names for its MX records. Unset: hostname."`
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"sluice/internal/parse/banlist"
 	"sluice/internal/parse/textfile"
+	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -221,8 +222,12 @@ func (c *Console) nameOfBanned(p *person, r settings.Record) string {
 	return r.Name
 }
 
-// Banned returns the word or link that a change is about, or "". Pages show it apart, so that it is not translated.
-func (c change) Banned() string {
+// Entry returns the word, link, rule, name or sender that a change is about, or "". Pages show it apart, so that it is
+// not translated.
+func (c change) Entry() string {
+	if ruleset.IsKind(c.Kind) {
+		return c.Name
+	}
 	if _, entry, ok := banlist.ParseRecordName(c.Name); ok && c.Kind == banlist.Setting {
 		return entry
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/ruleset"
 	"sluice/settings"
 )
 
@@ -70,7 +71,7 @@ func (c *Console) sees(p *person) func(owner string) bool {
 
 // mayUndo reports whether to show p a button that undoes a change. save may still refuse its value.
 func (c *Console) mayUndo(p *person, r settings.Record) bool {
-	return !isFinal(r.Kind) && c.maySet(p, r.Owner, r.Kind)
+	return !isFinal(r.Kind) && c.maySet(p, r.Owner, guardedAs(r.Change))
 }
 
 // isFinal reports whether changes of a kind cannot be undone. The console never gets a secret's earlier value.
@@ -94,7 +95,7 @@ func (c *Console) undo(q *call) (any, error) {
 		return nil, err
 	}
 	page := c.changesBefore(q.who, time.Time{})
-	if r.Kind == banlist.Setting { // the text of a note is translated, and a phrase must not be
+	if r.Kind == banlist.Setting || ruleset.IsKind(r.Kind) { // the text of a note is translated, and a phrase must not be
 		r.Name, r.Kind = "", ""
 	}
 	page.Saved = c.saved(q, note{Head: "Undone", Text: cmp.Or(r.Name, r.Kind)})

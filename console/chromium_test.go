@@ -37,6 +37,7 @@ var screens = []screen{
 	{"aliases-preview", "user", "it@school.test", "/settings/tenant:school", `[action="?import"] button`},
 	{"settings", "user", "it@school.test", "/settings/tenant:school", ""},
 	{"settings-try", "user", "it@school.test", "/settings/tenant:school", "[value=try]"},
+	{"rules", "operator", "", "/rules/tenant:school", ""},
 	{"report", "operator", "", "/reports", ""},
 	{"learning", "user", "it@school.test", "/learning", ""},
 	{"overview", "user", "it@school.test", "/overview", ""},

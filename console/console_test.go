@@ -29,6 +29,7 @@ func TestPagesAnswer(t *testing.T) {
 		{"lists", "/lists/school.test", "cheap-diplomas.test", [4]int{303, 404, 200, 200}},
 		{"settings", "/settings/tenant:school", `name="reject" inputmode="decimal" value="14"`, [4]int{303, 404, 200, 200}},
 		{"settings", "/settings/ann@school.test", "Relaxed", [4]int{303, 200, 200, 200}},
+		{"rules", "/rules/tenant:school", "Protected names", [4]int{303, 404, 200, 200}},
 		{"mailboxes", "/mailboxes/tenant:school", "No mailbox is listed", [4]int{303, 404, 200, 200}},
 		{"changes", "/changes", "lena@parents.test allowed", [4]int{303, 200, 200, 200}},
 		{"suspensions", "/suspensions", "24 of 40 recipients did not exist", [4]int{303, 404, 200, 200}},

@@ -10,6 +10,9 @@
 // methods that templates call, and words.go the longer texts. language.go translates pages, brand.go gives them
 // a name, a logo and a colour, and linkmail.go writes the mail with a sign-in link.
 //
+// rules.go has the page for file types, exceptions, protected names and own rules, rules_forms.go reads its forms, and
+// rules_rights.go checks them. tls.go has the TLS mode of an owner's servers.
+//
 // mailboxes.go has a tenant's list of mailboxes, mailbox_rights.go who may change it and the roles in it, and
 // mailbox_directory.go its directory and settings.
 //

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"sluice/internal/tenant/group"
+	"sluice/internal/tenant/routing"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -81,8 +82,9 @@ type domainPage struct {
 	// TLS is apart from Records, as programs publish those, and wait until all are found.
 	TLS []DNSRecord `json:"tls"`
 
-	MayRemove bool     `json:"-"`
-	Wrong     *failure `json:"-"`
+	NeedsProof bool     `json:"-"`
+	MayRemove  bool     `json:"-"`
+	Wrong      *failure `json:"-"`
 }
 
 func domainPath(domain string) string { return "/domains/" + url.PathEscape(domain) }
@@ -106,15 +108,31 @@ func (c *Console) domainOf(q *call) (*domainPage, error) {
 		page.Tenant = holder
 	}
 	owner := policy.TenantOwner + page.Tenant
-	switch mayChange := c.maySet(q.who, owner, settings.Domain); {
+	switch mayChange := c.maySet(q.who, owner, page.change().Kind); {
 	case page.Active && c.over(q.who, domain) >= admin:
-		page.MayRemove = mayChange && slices.Contains(c.site.DomainsOf(page.Tenant), domain)
-	case page.Active, page.Tenant == "", c.over(q.who, owner) == nobody:
+		page.MayRemove = mayChange && slices.Contains(c.listAdded(page.Tenant), domain)
+	case page.Active, page.Tenant == "" && !c.site.TakesDomains(""), c.over(q.who, owner) == nobody:
 		return nil, errNotFound
 	case !mayChange:
 		return nil, errForbidden
 	}
 	return page, nil
+}
+
+// change returns the change that adds the page's domain.
+func (p *domainPage) change() settings.Change {
+	if p.Tenant == "" {
+		return settings.Change{Owner: policy.Everybody, Kind: routing.Domain, Name: p.Domain, Value: "yes"}
+	}
+	return settings.Change{Owner: p.Domain, Kind: settings.Domain, Value: p.Tenant}
+}
+
+// listAdded returns the domains that were added to a tenant, or without one.
+func (c *Console) listAdded(tenant string) []string {
+	if tenant == "" {
+		return slices.DeleteFunc(c.names(policy.Everybody, routing.Domain), c.site.FileNames)
+	}
+	return c.site.DomainsOf(tenant)
 }
 
 func (c *Console) showDomain(q *call) (any, error) {
@@ -129,7 +147,7 @@ func (c *Console) showDomain(q *call) (any, error) {
 // addRecords looks up the records of a page. The proof is needed only until the domain is added.
 func (c *Console) addRecords(q *call, page *domainPage) {
 	page.Records, page.TLS = []DNSRecord{}, []DNSRecord{}
-	if !page.Active {
+	if page.NeedsProof = page.Tenant != "" || !q.who.all; !page.Active && page.NeedsProof {
 		wanted := c.proofOf(page.Tenant, page.Domain)
 		r := DNSRecord{Purpose: "proof", Type: "TXT", Name: wanted.Name, Value: wanted.Value, State: "missing"}
 		switch found, err := c.findProof(q.Context(), wanted); {
@@ -158,11 +176,11 @@ func (c *Console) changeDomain(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	change, next := settings.Change{Owner: page.Domain, Kind: settings.Domain, Value: page.Tenant}, domainPath(page.Domain)
+	change, next := page.change(), domainPath(page.Domain)
 	confirmed, _ := parseDomain(q.form("domain"))
 	switch removes := q.form("do") == "remove"; {
 	case !removes && page.Active:
-	case !removes && len(c.site.DomainsOf(page.Tenant)) >= maxDomains:
+	case !removes && len(c.listAdded(page.Tenant)) >= maxDomains:
 		err = conflict("", fmt.Sprintf("A tenant can have %d domains.", maxDomains))
 	case !removes:
 		err = c.save(q, []settings.Change{change})
@@ -212,10 +230,14 @@ func (v *view) DomainList() *domainList {
 	c, page := v.console, v.Data.(*settingsPage)
 	name, isTenant := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	switch {
-	case isMailbox(page.Owner), group.IsOwner(page.Owner), page.Owner == policy.Everybody, c.over(v.call.who, page.Owner) < admin:
+	case isMailbox(page.Owner), group.IsOwner(page.Owner), c.over(v.call.who, page.Owner) < admin:
+		return nil
+	case c.site.TakesDomains("") && c.maySet(v.call.who, policy.Everybody, routing.Domain): // there are no tenants
+		return &domainList{Domains: c.tenant("").Domains, MayAdd: true}
+	case page.Owner == policy.Everybody:
 		return nil
 	case !isTenant:
 		return &domainList{Domains: []string{page.Owner}}
 	}
-	return &domainList{name, c.tenant(name).Domains, page.May["domains"] && c.site.Provisions(), v.call.who.all && !c.site.InFile(name)}
+	return &domainList{name, c.tenant(name).Domains, page.May["domains"] && (c.site.Provisions() || c.site.TakesDomains(name)), v.call.who.all && !c.site.InFile(name)}
 }

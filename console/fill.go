@@ -3,10 +3,12 @@ package console
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
 	"sluice/internal/parse/addrlist"
+	"sluice/internal/tenant/routing"
 	"sluice/policy"
 )
 
@@ -42,11 +44,15 @@ func (c *Console) fillSettings(q *call) (any, error) {
 	case try && name == "servers":
 		var servers []string
 		if err = read(name, value, &servers); err == nil {
-			err = c.tryServers(q.Context(), q.who, owner, servers, nil)
+			err = c.tryServers(routing.WithTLS(q.Context(), q.form("tls")), q.who, owner, servers, nil)
 		}
 		done = &note{Head: "All of them answer, and accept mail for postmaster"}
 	default:
-		err = c.patch(q, owner, map[string]json.RawMessage{name: value})
+		in := map[string]json.RawMessage{name: value}
+		if name == "servers" && q.PostForm.Has("tls") {
+			c.addFilledTLS(q, owner, in)
+		}
+		err = c.patch(q, owner, in)
 		done = c.saved(q, note{Head: "Saved"})
 	}
 	wrong, mendable := errors.AsType[*failure](err)
@@ -91,6 +97,21 @@ func (c *Console) filled(q *call, owner, name string) (json.RawMessage, error) {
 		return nil, err
 	}
 	return json.Marshal(v)
+}
+
+// addFilledTLS adds the mode in the form of the servers. If only the mode was changed, the servers go on following the
+// configuration file.
+func (c *Console) addFilledTLS(q *call, owner string, in map[string]json.RawMessage) {
+	in["tls"] = json.RawMessage("null")
+	if q.form("do") == "reset" {
+		return
+	}
+	if mode := q.form("tls"); mode != "" {
+		in["tls"], _ = json.Marshal(mode) // texts always can be
+	}
+	if q.form("tls") != c.Changed(owner).TLS && slices.Equal(withPorts(words(q.form("servers"))), c.inForce(owner).Servers) {
+		delete(in, "servers")
+	}
 }
 
 // thresholdNames are the thresholds on the page, in ascending order.

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/routing"
+	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -52,6 +54,12 @@ var trials = []trial{
 	{"tenant:", settings.Allow, "info@partner.test", "yes", "o", "o"},
 	{ann, banlist.Setting, "word:gift cards", "yes", "aAo", "o"},
 	{"tenant:", banlist.Setting, "word:gift cards", "yes", "o", "o"},
+	{ann, ruleset.Rule, "clear", ruleset.Entry{When: "not tls", Score: new(2.0)}.Encode(), "aAo", "o"},
+	{"tenant:", ruleset.Rule, "clear", ruleset.Entry{When: "not tls", Score: new(2.0)}.Encode(), "o", "o"},
+	{"school.test", ruleset.Exception, "partner.test", ruleset.Entry{Rules: []string{fileTypeRule}}.Encode(), "aAo", "o"},
+	{"tenant:school", ruleset.ProtectedName, "Ann Lee", ruleset.Entry{}.Encode(), "aAo", "o"},
+	{"school.test", routing.TLS, "", "may", "aAo", "o"},
+	{"tenant:", routing.Domain, "new.test", "yes", "", ""}, // there are tenants
 	{ann, settings.Threshold, "reject", "99", "aAo", "o"},
 	{"school.test", settings.Threshold, "reject", "99", "aAo", "o"},
 	{"tenant:", settings.Threshold, "reject", "99", "o", "o"},
@@ -127,6 +135,9 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		case guards[c.kind].final:
 			return v.send("POST", "/quarantine/"+c.name+"/"+c.kind, `{"rcpt":"`+c.owner+`"}`)
 		}
+		if ruleset.IsKind(c.kind) || c.kind == routing.Domain {
+			return nil // they have only forms
+		}
 		key, value, _ := c.setting()
 		body, _ := json.Marshal(map[string]any{key: value})
 		return v.send("PATCH", "/settings/"+c.owner, string(body))
@@ -135,6 +146,10 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		switch {
 		case c.isEntry():
 			return v.press("/lists/"+c.owner, "entries", c.name, "to", c.kind)
+		case ruleset.IsKind(c.kind):
+			return v.press("/rules/"+c.owner, "setting", c.kind, "name", c.name, "test", "no_tls", "value", "", "score", "2", "rules", fileTypeRule)
+		case c.kind == routing.Domain:
+			return v.press("/domains/" + c.name)
 		case c.kind == banlist.Setting:
 			return v.press("/lists/"+c.owner, "banned", "words", "add", "gift cards")
 		case guards[c.kind].final:
@@ -190,6 +205,9 @@ func newGateWorld(t *testing.T) (w *world, browsers map[rune]*visitor, link stri
 	w = newWorld(t)
 	w.fill()
 	w.site.tenants[0].Helpdesk, w.site.tenants[0].Admins = []string{visitors['H']}, []string{visitors['A']}
+	for i := range w.site.tenants {
+		w.site.tenants[i].May.Admins = append(slices.Clone(w.site.tenants[i].May.Admins), "rules")
+	}
 	w.site.aliases["doctor@school.test"], w.site.aliases["root@school.test"] = "dr@clinic.test", "boss@school.test"
 	w.Operators = func() []string { return []string{"ops@school.test", "Root@School.test"} }
 	browsers = map[rune]*visitor{'-': w.stranger()}

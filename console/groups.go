@@ -21,7 +21,7 @@ func (c *Console) ownerOrGroup(p *person, text string) (string, error) {
 }
 
 // groupPath matches a path in which the slash of a group's owner is not escaped.
-var groupPath = regexp.MustCompile(`^((?:` + apiPath + `)?/(?:lists|settings)/group(?::|%3[Aa])[^/]*)/([^/]+(?:/advanced)?)$`)
+var groupPath = regexp.MustCompile(`^((?:` + apiPath + `)?/(?:lists|settings|rules)/group(?::|%3[Aa])[^/]*)/([^/]+(?:/advanced)?)$`)
 
 // withGroupPaths lets people write /settings/group:school/finance, as they read it everywhere else.
 func withGroupPaths(next http.Handler) http.Handler {

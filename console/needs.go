@@ -14,9 +14,11 @@ import (
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/provision"
+	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/lesson"
+	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/tracking"
@@ -120,6 +122,10 @@ func (plainSite) GroupNames(string) []string               { return []string{} }
 func (plainSite) LevelsOf(string) []string                 { return nil }
 func (plainSite) FindBanned(_, _, _ string) (string, bool) { return "", false }
 func (plainSite) DoubtLink(_, _ string) string             { return "" }
+
+func (plainSite) OwnLevel(string) *policy.Level       { return &policy.Level{} }
+func (plainSite) WrittenRules(string) ruleset.Written { return ruleset.Written{} }
+func (plainSite) TakesDomains(string) bool            { return false }
 
 func (plainSite) BeginLesson(lesson.Options) (lesson.Lesson, error) {
 	return nil, errors.ErrUnsupported

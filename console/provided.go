@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"sluice/internal/tenant/provision"
+	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -53,8 +54,16 @@ func (c *Console) mayProvide(p *person, owner, name string) bool {
 		return strings.HasPrefix(owner, policy.TenantOwner) && c.maySet(p, owner, list.kind)
 	}
 	key, is := provision.FindKey(owner, name)
-	return is && (key.Admins || p.all) && c.maySet(p, owner, key.Change(owner, "").Kind)
+	return is && (key.Admins || p.all || name == ruleset.FileTypesKey) && c.maySet(p, owner, guardedAs(key.Change(owner, "")))
 }
+
+// storeFor is backend.Provisioned.Provided for some settings. File types need no provision.route.
+func (c *Console) storeFor(names ...string) (_ provision.Store, ok bool) {
+	store, ok := c.site.Provided()
+	return store, ok || store.Book != nil && areFileTypes(names)
+}
+
+func areFileTypes(names []string) bool { return slices.Equal(names, []string{ruleset.FileTypesKey}) }
 
 // changesAsked is changesFor with the settings of package provision. It notes in q what the answer shows once.
 func (c *Console) changesAsked(q *call, owner string, in map[string]json.RawMessage) ([]settings.Change, error) {
@@ -90,11 +99,11 @@ func (c *Console) changesAsked(q *call, owner string, in map[string]json.RawMess
 
 // beginPlan returns a plan for some settings, if p may change them. with are the other changes of the request.
 func (c *Console) beginPlan(p *person, owner string, names []string, with []settings.Change) (*provision.Plan, error) {
-	store, ok := c.site.Provided()
+	store, ok := c.storeFor(names...)
 	switch {
 	case slices.ContainsFunc(names, func(name string) bool { return !c.mayProvide(p, owner, name) }):
 		return nil, errForbidden
-	case owner == policy.Everybody:
+	case owner == policy.Everybody && !areFileTypes(names):
 		return nil, badInput(names[0], "Only the configuration file sets this for the whole installation.")
 	case !ok:
 		return nil, errNotProvided
@@ -131,6 +140,9 @@ func (c *Console) checkProvidedPods(ctx context.Context, changes []settings.Chan
 	if slices.ContainsFunc(changes, provisions) || !slices.ContainsFunc(changes, func(c settings.Change) bool { return isProvided(c) && c.Value != "" }) {
 		return nil // permitProvision has asked, or need not
 	}
+	if !c.site.Provisions() { // only file types get here, which all versions apply
+		return nil
+	}
 	return c.checkProvider(ctx, changes)
 }
 
@@ -138,9 +150,9 @@ func (c *Console) checkProvidedPods(ctx context.Context, changes []settings.Chan
 // no longer allows.
 func (c *Console) checkKey(a *attempt) error {
 	name := cmp.Or(a.Name, a.Kind)
-	store, ok := c.site.Provided()
+	store, ok := c.storeFor(name)
 	switch key, is := provision.FindKey(a.Owner, name); {
-	case !is || !key.Admins && !a.who.all:
+	case !is || !key.Admins && !a.who.all && name != ruleset.FileTypesKey:
 		return errForbidden
 	case a.Value == "":
 		return nil

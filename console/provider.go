@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/tenant/routing"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -90,8 +91,10 @@ func (c *Console) checkProvider(ctx context.Context, changes []settings.Change) 
 	if c.site.Incomplete() {
 		return errUnsureClaims
 	}
-	adds := slices.ContainsFunc(changes, func(c settings.Change) bool { return c.Value != "" })
-	if adds && !c.site.Provisions() {
+	needsRoute := func(change settings.Change) bool {
+		return change.Value != "" && change.Kind != routing.Domain && (change.Kind != settings.Domain || !c.site.TakesDomains(change.Value))
+	}
+	if !c.site.Provisions() && slices.ContainsFunc(changes, needsRoute) {
 		return errNoProvision
 	}
 	if old := c.site.UnawarePods(ctx); len(old) > 0 {
@@ -168,15 +171,38 @@ func (c *Console) checkDomain(a *attempt) error {
 			return conflict("domains", a.Owner+" belongs to another tenant.")
 		}
 	}
+	if slices.Contains(c.names(policy.Everybody, routing.Domain), a.Owner) {
+		return conflict("domains", a.Owner+" was added without a tenant. Remove it there first.")
+	}
+	return c.checkProof(a, a.Value, a.Owner)
+}
+
+// checkRouted is checkDomain for a domain without a tenant.
+func (c *Console) checkRouted(a *attempt) error {
+	switch {
+	case a.Value == "":
+		return c.checkNothingWaits(a.ctx, "", a.Name)
+	case a.Owner != policy.Everybody || !c.site.TakesDomains(""):
+		return errNoProvision
+	case c.site.FileNames(a.Name):
+		return conflict("domains", a.Name+" is in the configuration file.")
+	}
+	if err := c.checkProvider(a.ctx, []settings.Change{a.Change}); err != nil {
+		return err
+	}
+	return c.checkProof(a, "", a.Name)
+}
+
+func (c *Console) checkProof(a *attempt, tenant, domain string) error {
 	if a.who.all {
 		return nil
 	}
-	wanted := c.proofOf(a.Value, a.Owner)
+	wanted := c.proofOf(tenant, domain)
 	switch found, err := c.findProof(a.ctx, wanted); {
 	case err != nil:
 		return errUnsureProof
 	case !found:
-		f := conflict("domains", fmt.Sprintf("Prove that %s is yours: publish a TXT record at %s with the value “%s”, and try again.", a.Owner, wanted.Name, wanted.Value))
+		f := conflict("domains", fmt.Sprintf("Prove that %s is yours: publish a TXT record at %s with the value “%s”, and try again.", domain, wanted.Name, wanted.Value))
 		f.Proof = &wanted
 		return f
 	}

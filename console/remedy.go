@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -35,6 +36,27 @@ func (c *Console) remedies(p *person, o *tracking.Outcome) []remedy {
 	for _, owner := range owners {
 		r := remedy{owner, "allow", entry}
 		if !slices.Contains(all, r) && c.maySet(p, owner, settings.Allow) {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// FileRemedies returns the exceptions that would let the file pass that has stopped a message, and that the reader may
+// add: first those for its recipients, then those for their domains.
+func (v *view) FileRemedies(s *story) (all []remedy) {
+	o := s.Outcome
+	if o.IsOutgoing() || o.Rule != fileTypeRule || o.Ending() != tracking.Refused {
+		return nil
+	}
+	var mailboxes, domains []string
+	for _, to := range o.To {
+		mailboxes, domains = append(mailboxes, tracking.QuoteAddress(to.Address)), append(domains, policy.DomainOf(to.Address))
+	}
+	entry := v.console.entryFor(o)
+	for _, owner := range append(mailboxes, domains...) {
+		r := remedy{Owner: owner, Entry: entry}
+		if entry != "" && !slices.Contains(all, r) && v.console.maySet(v.call.who, owner, ruleset.Exception) {
 			all = append(all, r)
 		}
 	}

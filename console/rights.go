@@ -13,6 +13,8 @@ import (
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/oidc"
+	"sluice/internal/tenant/routing"
+	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
@@ -39,6 +41,7 @@ const (
 	serversRight     right = "servers"
 	domainsRight     right = "domains"
 	mailboxesRight   right = "mailboxes"
+	rulesRight       right = "rules"
 	// operatorsRight is no word of May: only operators have it.
 	operatorsRight right = "operate"
 	// everybodysRight is no word of May: whoever sees a mailbox has it.
@@ -63,42 +66,47 @@ var accessGuard = guard{mailbox: everybodysRight, tenant: everybodysRight, final
 
 // guards has a row for each kind of change. Other kinds are refused, even to operators.
 var guards = map[string]guard{
-	settings.Allow:       {mailbox: listsRight, domain: listsRight, tenant: listsRight},
-	settings.Block:       {mailbox: listsRight, domain: listsRight, tenant: listsRight},
-	banlist.Setting:      {mailbox: bannedRight, domain: bannedRight, tenant: bannedRight},
-	settings.Threshold:   {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight},
-	settings.SubjectMark: {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight},
-	settings.Sensitivity: {mailbox: sensitivityRight},
-	settings.Digest:      {mailbox: digestRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkDigest},
-	settings.Language:    {mailbox: digestRight, domain: settingsRight, tenant: settingsRight},
-	settings.Brand:       {tenant: settingsRight},
-	settings.OIDC:        {tenant: operatorsRight, final: true},
-	settings.Alias:       {domain: aliasesRight, tenant: aliasesRight, check: (*Console).checkAlias},
-	settings.Servers:     {domain: serversRight, tenant: serversRight, check: (*Console).checkServers},
-	settings.Admin:       {tenant: peopleRight},
-	settings.Helpdesk:    {tenant: peopleRight},
-	settings.Tenant:      {tenant: operatorsRight, check: (*Console).checkTenant, final: true},
-	settings.Domain:      {tenant: domainsRight, check: (*Console).checkDomain, final: true},
-	settings.Key:         {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkKey},
-	settings.Spool:       {tenant: operatorsRight, check: (*Console).checkKey},
-	settings.Token:       {tenant: peopleRight, final: true},
-	settings.Client:      {tenant: outgoingRight, check: (*Console).checkClient, final: true},
-	settings.DKIM:        {domain: outgoingRight, tenant: outgoingRight, final: true},
-	settings.Mailboxes:   {tenant: mailboxesRight, check: (*Console).checkMailboxes, final: true, access: true},
-	settings.Recipients:  {tenant: mailboxesRight},
-	settings.LDAP:        {tenant: operatorsRight, final: true},
-	settings.Ask:         {mailbox: everybodysRight, final: true},
-	settings.Release:     {mailbox: everybodysRight, final: true, check: (*Console).checkRelease},
-	settings.Delete:      {mailbox: everybodysRight, final: true, check: (*Console).checkDelete},
-	settings.Read:        accessGuard,
-	settings.Search:      accessGuard,
-	settings.Download:    accessGuard,
-	settings.Restore:     accessGuard,
-	settings.Erase:       accessGuard,
-	settings.SignIn:      accessGuard,
-	tenure.PassedOn:      accessGuard,
-	lesson.Change:        {tenant: listsRight, final: true, access: true},
-	settings.Resume:      {tenant: everybodysRight, check: (*Console).checkResume, final: true, access: true},
+	settings.Allow:        {mailbox: listsRight, domain: listsRight, tenant: listsRight},
+	settings.Block:        {mailbox: listsRight, domain: listsRight, tenant: listsRight},
+	banlist.Setting:       {mailbox: bannedRight, domain: bannedRight, tenant: bannedRight},
+	ruleset.Rule:          {mailbox: rulesRight, domain: rulesRight, tenant: rulesRight, check: (*Console).checkRule},
+	ruleset.Exception:     {mailbox: rulesRight, domain: rulesRight, tenant: rulesRight, check: (*Console).checkEntry},
+	ruleset.ProtectedName: {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkEntry},
+	settings.Threshold:    {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight},
+	settings.SubjectMark:  {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight},
+	settings.Sensitivity:  {mailbox: sensitivityRight},
+	settings.Digest:       {mailbox: digestRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkDigest},
+	settings.Language:     {mailbox: digestRight, domain: settingsRight, tenant: settingsRight},
+	settings.Brand:        {tenant: settingsRight},
+	settings.OIDC:         {tenant: operatorsRight, final: true},
+	settings.Alias:        {domain: aliasesRight, tenant: aliasesRight, check: (*Console).checkAlias},
+	settings.Servers:      {domain: serversRight, tenant: serversRight, check: (*Console).checkServers},
+	routing.TLS:           {domain: serversRight, tenant: serversRight, check: (*Console).checkTLS},
+	routing.Domain:        {tenant: domainsRight, check: (*Console).checkRouted},
+	settings.Admin:        {tenant: peopleRight},
+	settings.Helpdesk:     {tenant: peopleRight},
+	settings.Tenant:       {tenant: operatorsRight, check: (*Console).checkTenant, final: true},
+	settings.Domain:       {tenant: domainsRight, check: (*Console).checkDomain, final: true},
+	settings.Key:          {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkKey},
+	settings.Spool:        {tenant: operatorsRight, check: (*Console).checkKey},
+	settings.Token:        {tenant: peopleRight, final: true},
+	settings.Client:       {tenant: outgoingRight, check: (*Console).checkClient, final: true},
+	settings.DKIM:         {domain: outgoingRight, tenant: outgoingRight, final: true},
+	settings.Mailboxes:    {tenant: mailboxesRight, check: (*Console).checkMailboxes, final: true, access: true},
+	settings.Recipients:   {tenant: mailboxesRight},
+	settings.LDAP:         {tenant: operatorsRight, final: true},
+	settings.Ask:          {mailbox: everybodysRight, final: true},
+	settings.Release:      {mailbox: everybodysRight, final: true, check: (*Console).checkRelease},
+	settings.Delete:       {mailbox: everybodysRight, final: true, check: (*Console).checkDelete},
+	settings.Read:         accessGuard,
+	settings.Search:       accessGuard,
+	settings.Download:     accessGuard,
+	settings.Restore:      accessGuard,
+	settings.Erase:        accessGuard,
+	settings.SignIn:       accessGuard,
+	tenure.PassedOn:       accessGuard,
+	lesson.Change:         {tenant: listsRight, final: true, access: true},
+	settings.Resume:       {tenant: everybodysRight, check: (*Console).checkResume, final: true, access: true},
 }
 
 // An attempt is one change that somebody wants to save.
@@ -207,7 +215,7 @@ func (c *Console) permit(a *attempt) error {
 	switch {
 	case c.over(a.who, a.Owner) == nobody:
 		return errNotFound
-	case !c.maySet(a.who, a.Owner, a.Kind):
+	case !c.maySet(a.who, a.Owner, guardedAs(a.Change)):
 		return errForbidden
 	case guards[a.Kind].check == nil:
 		return nil
@@ -364,7 +372,7 @@ func (c *Console) checkAlias(a *attempt) error {
 
 // checkServers tests the servers that are not yet in use.
 func (c *Console) checkServers(a *attempt) error {
-	return c.tryServers(a.ctx, a.who, a.Owner, strings.Fields(a.Value), c.inForce(a.Owner).Servers)
+	return c.tryServers(c.withPlannedTLS(a), a.who, a.Owner, strings.Fields(a.Value), c.inForce(a.Owner).Servers)
 }
 
 // tryServers tests all servers except the known ones. Private addresses are for operators.

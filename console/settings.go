@@ -15,6 +15,7 @@ import (
 
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/provision"
+	"sluice/internal/tenant/routing"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -58,6 +59,9 @@ func (c *Console) Changed(owner string) (v Values) {
 	}
 	if servers := one(settings.Servers); servers != nil {
 		v.Servers = strings.Fields(*servers)
+	}
+	if mode := one(routing.TLS); mode != nil {
+		v.TLS = *mode
 	}
 	for _, r := range c.Book.Of(owner, settings.Alias) {
 		if v.Aliases == nil {
@@ -175,6 +179,7 @@ var settable = []setting{
 	{"banned", banlist.Setting, (*Console).changeBanned},
 	{"aliases", settings.Alias, (*Console).changeAliases},
 	{"servers", settings.Servers, changeServers},
+	{"tls", routing.TLS, changeText(routing.TLS)},
 	{"admins", settings.Admin, changePeople(settings.Admin)},
 	{"domains", settings.Domain, (*Console).changeDomains},
 	{"helpdesk", settings.Helpdesk, changePeople(settings.Helpdesk)},
@@ -211,6 +216,7 @@ func (c *Console) settingsOf(p *person, owner string) *settingsPage {
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is && name != "" {
 		page.Now.Domains = c.tenant(name).Domains
 	}
+	page.Now.TLS = c.findTLS(owner)
 	page.Typed = page.Now.Thresholds
 	c.addListSettings(page, p)
 	c.addBanned(page, p)

@@ -77,7 +77,8 @@ type Values struct {
 	Brand       Brand             `json:"brand,omitzero"`     // tenants only
 	OIDC        json.RawMessage   `json:"oidc,omitempty"`     // tenants only; only the console sets it
 	Aliases     map[string]string `json:"aliases"`
-	Servers     []string          `json:"servers"` // host:port; the first that answers gets the mail
+	Servers     []string          `json:"servers"`       // host:port; the first that answers gets the mail
+	TLS         string            `json:"tls,omitempty"` // to the servers: verify, may or none; only the console sets it
 	Admins      []string          `json:"admins"`
 	Helpdesk    []string          `json:"helpdesk"`
 	Domains     []string          `json:"domains,omitempty"` // tenants only

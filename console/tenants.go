@@ -157,6 +157,9 @@ func (c *Console) addTenant(q *call) (any, error) {
 			in[key], _ = json.Marshal(list) // texts always can be
 		}
 	}
+	if mode := q.form("tls"); mode != "" {
+		in["tls"], _ = json.Marshal(mode)
+	}
 	var err error = &failure{Status: http.StatusConflict, Field: "name", Text: "There is a tenant of this name already."}
 	if _, exists := c.resolver.Tenant(name); !exists || name == "" {
 		err = c.provision(q, name, in)

@@ -60,7 +60,8 @@ func (p *fakeProvider) WasClaimed(domain string) bool {
 	return p.w.book.WasClaimed(domain)
 }
 
-func (p *fakeProvider) Provisions() bool { return !p.off }
+func (p *fakeProvider) Provisions() bool                { return !p.off }
+func (p *fakeProvider) TakesDomains(tenant string) bool { return !p.off && tenant != "" }
 func (p *fakeProvider) TenantsAfter(name string) iter.Seq[Tenant] {
 	return plainOf(p).TenantsAfter(name)
 }

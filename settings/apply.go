@@ -12,6 +12,8 @@ import (
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/banlist"
 	groups "sluice/internal/tenant/group"
+	"sluice/internal/tenant/routing"
+	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 )
 
@@ -388,7 +390,7 @@ type layer struct {
 	policy.Settings
 	tenants map[string]int               // by name: the index in Tenants
 	aliases map[string]map[string]string // by alias: the map with its address
-	routing
+	layerRoutes
 }
 
 // lay returns s, which is the file's settings or an excerpt, with parts laid over it.
@@ -396,9 +398,9 @@ func (f *baseline) lay(s policy.Settings, parts []part) policy.Settings {
 	if len(parts) == 0 {
 		return s
 	}
-	s, made := f.provide(s, parts)
+	s, made := f.provide(f.addRouted(s, parts), parts)
 	l := &layer{Settings: s, tenants: make(map[string]int, len(s.Tenants)), aliases: map[string]map[string]string{}}
-	l.routing = routing{originals: s.Routes, fileNames: f.names}
+	l.layerRoutes = layerRoutes{originals: s.Routes, fileNames: f.names}
 	l.Edits = map[string]func(*policy.Level){}
 	l.Tenants = slices.Clip(l.Tenants)
 	for i := range l.Tenants {
@@ -431,11 +433,13 @@ func (f *baseline) lay(s policy.Settings, parts []part) policy.Settings {
 	}
 	for _, p := range parts {
 		switch kindNumbered(p.kind).name {
-		case Tenant, Domain, Spool: // see provide
+		case Tenant, Domain, Spool, routing.Domain: // see provide
 		case Alias:
 			l.setAlias(p)
 		case Servers:
 			l.setServers(p)
+		case routing.TLS:
+			l.setTLS(p)
 		default:
 			l.edit(p)
 		}
@@ -506,6 +510,8 @@ func set(level *policy.Level, kind string, records []record) {
 		level.BlockFirst = list(records)
 	case banlist.Setting:
 		addBanned(level, records)
+	case ruleset.Rule, ruleset.ProtectedName, ruleset.Exception:
+		addRuleset(level, kind, records)
 	case SubjectMark:
 		mark := string(records[0].value)
 		if strings.TrimSpace(mark) == "" {

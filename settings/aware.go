@@ -9,6 +9,17 @@ import (
 // provisionFormat is the answer of a pod that puts provisioned tenants in force.
 const provisionFormat = 1
 
+// homeFormat asks a pod whether it adds domains without provision.route, and is the answer if it does. Older pods
+// ignore the question, and answer provisionFormat.
+const homeFormat = 2
+
+func answerProvision(_ context.Context, body []byte) []byte {
+	if slices.Equal(body, []byte{homeFormat}) {
+		return []byte{homeFormat}
+	}
+	return []byte{provisionFormat}
+}
+
 // A rollCall lets all who want to know the unaware pods at one time share one round of calls: a pod
 // answers only a few calls at once.
 type rollCall struct {
@@ -59,10 +70,15 @@ func (b *Book) findUnaware(ctx context.Context) []string {
 	return unaware
 }
 
-// callPods sends a call without a body to the named pods, or to all others.
+// callPods sends a call to the named pods, or to all others. An answer that is too old for the file
+// counts as none.
 func (b *Book) callPods(ctx context.Context, kind byte, to ...string) (answered, silent []string) {
-	for pod, answer := range b.config.Pods.Call(ctx, kind, nil, to...) {
-		if answer == nil {
+	var question []byte
+	if f := b.file.Load(); kind == provisionCall && f != nil && f.template == nil {
+		question = []byte{homeFormat}
+	}
+	for pod, answer := range b.config.Pods.Call(ctx, kind, question, to...) {
+		if answer == nil || question != nil && !slices.Equal(answer, question) {
 			silent = append(silent, pod.Name)
 		} else {
 			answered = append(answered, pod.Name)

@@ -3,7 +3,9 @@ package settings
 import (
 	"slices"
 	"strings"
+	"sync"
 
+	"sluice/internal/tenant/routing"
 	"sluice/policy"
 )
 
@@ -11,12 +13,13 @@ import (
 // It never changes.
 type baseline struct {
 	policy.Settings
-	tenants   map[string]int      // by name: the index in Tenants, or implied
-	patterns  map[string]int      // canonical, of routes and tenants: the index in Routes, or unrouted
-	names     map[string]bool     // of all routes
-	addressed map[string]*topKeys // by canonical domain
-	template  *policy.Route       // provision.route; nil: there is none
-	built     *policy.Snapshot    // of Settings alone; nil: not known
+	tenants   map[string]int                  // by name: the index in Tenants, or implied
+	patterns  map[string]int                  // canonical, of routes and tenants: the index in Routes, or unrouted
+	names     map[string]bool                 // of all routes
+	addressed map[string]*topKeys             // by canonical domain
+	template  *policy.Route                   // provision.route; nil: there is none
+	homes     func() map[string]*policy.Route // see routing.FindHomes
+	built     *policy.Snapshot                // of Settings alone; nil: not known
 }
 
 const (
@@ -32,6 +35,7 @@ func newBaseline(s policy.Settings) *baseline {
 		Settings: s, tenants: make(map[string]int, len(s.Tenants)), patterns: make(map[string]int, len(s.Routes)),
 		names: make(map[string]bool, len(s.Routes)), addressed: map[string]*topKeys{},
 	}
+	f.homes = sync.OnceValue(func() map[string]*policy.Route { return routing.FindHomes(s.Routes, s.Tenants) })
 	for i := range s.Tenants {
 		f.tenants[s.Tenants[i].Name] = i
 		for _, domain := range s.Tenants[i].Domains {
@@ -102,12 +106,20 @@ const (
 	noTemplate    = "it has no provision.route, so no provisioned domain gets mail"
 )
 
-// refuses returns why a domain cannot be provisioned, or "".
-func (f *baseline) refuses(domain string) string {
+// templateFor returns the route of which a tenant gets a copy for its added domains, or nil.
+func (f *baseline) templateFor(tenant string) *policy.Route {
+	if f.template != nil {
+		return f.template
+	}
+	return f.homes()[tenant]
+}
+
+// refuses returns why a domain cannot be provisioned for a tenant, or "".
+func (f *baseline) refuses(domain, tenant string) string {
 	switch {
 	case f.has(domain):
 		return claimedByFile
-	case f.template == nil:
+	case f.templateFor(tenant) == nil:
 		return noTemplate
 	}
 	return ""
@@ -119,11 +131,42 @@ func (f *baseline) voidClaims(parts []part) (all []refusal) {
 		if p.kind != domainNumber {
 			continue
 		}
-		if reason := f.refuses(p.owner); reason != "" {
+		if reason := f.refuses(p.owner, string(p.records[0].value)); reason != "" {
 			all = append(all, refusal{p, reason})
 		}
 	}
 	return all
+}
+
+func checkRouted(owner, name, value string) (string, string, error) {
+	domain, err := policy.NormalDomain(name)
+	if err != nil || owner != policy.Everybody {
+		return "", "", invalid("name", "not a domain without a tenant")
+	}
+	return domain, value, checkYes(value)
+}
+
+// addRouted returns s with the domains that parts add without a tenant. Those that the file or a tenant has got since
+// are left out. Such parts come only with the whole file: see region.holds.
+func (f *baseline) addRouted(s policy.Settings, parts []part) policy.Settings {
+	i := slices.IndexFunc(parts, func(p part) bool { return p.kind == routedNumber })
+	if i < 0 {
+		return s
+	}
+	home := f.homes()[""]
+	for j := range s.Routes {
+		if &s.Routes[j] != home {
+			continue
+		}
+		s.Routes = slices.Clone(s.Routes)
+		for _, r := range parts[i].records {
+			domain := string(r.name)
+			if !f.has(domain) && !slices.ContainsFunc(parts, func(p part) bool { return p.kind == domainNumber && p.owner == domain }) {
+				s.Routes[j].Domains = append(slices.Clip(s.Routes[j].Domains), domain)
+			}
+		}
+	}
+	return s
 }
 
 // provide returns s with a route for each tenant that parts give domains to, and the tenants that
@@ -150,7 +193,7 @@ func (f *baseline) provide(s policy.Settings, parts []part) (_ policy.Settings, 
 			continue
 		}
 		tenant := string(p.records[0].value)
-		if _, inFile := f.tenants[tenant]; !inFile && !made[tenant] || f.refuses(p.owner) != "" {
+		if _, inFile := f.tenants[tenant]; !inFile && !made[tenant] || f.refuses(p.owner, tenant) != "" {
 			continue
 		}
 		if i, has := routes[tenant]; has {
@@ -160,8 +203,8 @@ func (f *baseline) provide(s policy.Settings, parts []part) (_ policy.Settings, 
 		if len(routes) == 0 {
 			s.Routes = slices.Grow(s.Routes, len(made)+1)
 		}
-		r := *f.template
-		r.Name, r.Template, r.Tenant, r.Domains = policy.TenantOwner+tenant, r.Name, tenant, []string{p.owner}
+		r := *f.templateFor(tenant)
+		r.Name, r.Template, r.Tenant, r.Domains = policy.TenantOwner+tenant, routeName(&r), tenant, []string{p.owner}
 		if spool, isSet := spools[policy.TenantOwner+tenant]; isSet {
 			r.Spool = spool
 		}

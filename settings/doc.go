@@ -28,6 +28,7 @@
 //	mailboxes.go the tenants' lists of mailboxes, and their settings
 //	apply.go     lays all others over the configuration file's settings; servers.go: over routes
 //	banned.go    banned words and links; groups.go: groups as owners, and their members
+//	ruleset.go   rules, protected names and exceptions from forms
 //	look.go      language and brand, which the console reads itself
 //	oidc.go      a tenant's issuer for single sign-on
 //	baseline.go  finds one tenant in those settings, and makes the routes of provisioned domains

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/tenant/routing"
 	"sluice/policy"
 )
 
@@ -50,7 +51,7 @@ func (x *index) note(owner string, whose owners, r record) {
 func (k *kind) isStaff() bool { return k.name == Admin || k.name == Helpdesk }
 
 func (k *kind) changesRoutes() bool {
-	return k.name == Servers || k.name == Tenant || k.name == Domain || k.name == Spool
+	return k.name == Servers || k.name == Tenant || k.name == Domain || k.name == Spool || k.name == routing.TLS || k.name == routing.Domain
 }
 
 // TenantsNaming returns the tenants whose records have, or had, a canonical address as admin or helpdesk.

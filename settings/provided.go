@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 
+	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 )
 
@@ -41,6 +42,9 @@ var plainName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,62}$`)
 func checkNamedJSON(owner, name, value string) (string, string, error) {
 	if !plainName.MatchString(name) {
 		return "", "", invalid("name", "a name has up to 63 small letters, digits, dots, hyphens and underscores, and begins with a letter or digit")
+	}
+	if owner == policy.Everybody && name == ruleset.FileTypesKey { // a site without tenants has no other level for all
+		owner = ""
 	}
 	return name, value, checkJSON(owner, value)
 }

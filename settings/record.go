@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/routing"
+	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
 )
 
@@ -71,7 +73,8 @@ func (k *kind) appliesTo(whose owners) bool {
 
 // mayContradict reports whether policy can refuse a change that is valid by itself.
 func (k *kind) mayContradict() bool {
-	return k.name == Threshold || k.name == SubjectMark || k.name == Alias || k.name == Servers || k.name == Key || k.number == bannedNumber
+	return k.name == Threshold || k.name == SubjectMark || k.name == Alias || k.name == Servers || k.name == Key || k.number == bannedNumber ||
+		ruleset.IsKind(k.name)
 }
 
 // owners says who can have settings of a kind.
@@ -91,6 +94,9 @@ var kinds = []kind{
 	{1, Allow, everybody, checkEntry, 0, true},
 	{2, Block, everybody, checkEntry, 0, true},
 	{bannedNumber, banlist.Setting, everybody, checkBanned, 0, true},
+	{53, ruleset.Rule, everybody, checkRuleset(ruleset.Rule), 0, true},
+	{54, ruleset.ProtectedName, everybody, checkRuleset(ruleset.ProtectedName), 0, true},
+	{55, ruleset.Exception, everybody, checkRuleset(ruleset.Exception), 0, true},
 	{3, Sensitivity, mailboxes, checkSensitivity, 0, false},
 	{4, Release, mailboxes, checkHold, 5 * day, false},
 	{5, Threshold, everybody, checkThreshold, 0, true},
@@ -101,6 +107,8 @@ var kinds = []kind{
 	{oidcNumber, OIDC, tenants, checkOIDC, 0, false},
 	{8, Alias, everybody, checkAlias, 0, true},
 	{9, Servers, domains | tenants, checkServers, 0, true},
+	{56, routing.TLS, domains | tenants, checkTLS, 0, true},
+	{routedNumber, routing.Domain, tenants, checkRouted, 0, true},
 	{10, Admin, tenants, checkPerson, 0, true},
 	{11, Helpdesk, tenants, checkPerson, 0, true},
 	{12, Ask, mailboxes, checkHold, 15 * day, false},
@@ -139,6 +147,7 @@ const (
 	tenantNumber      = 21
 	domainNumber      = 22
 	learnNumber       = 26
+	routedNumber      = 57
 	passNumber        = 61
 )
 

@@ -167,7 +167,7 @@ func (b *Book) regionOf(v *view, dirty map[string]bool, changes []checked) *regi
 		domain := policy.DomainOf(owner)
 		holder := v.snapshot.TenantOf(domain)
 		claimant, _, _ := b.Claim(domain)
-		if claimant = cmp.Or(claims[domain], claimant); claimant != "" && exists(claimant) && v.file.refuses(domain) == "" {
+		if claimant = cmp.Or(claims[domain], claimant); claimant != "" && exists(claimant) && v.file.refuses(domain, claimant) == "" {
 			tenants[claimant], gained[domain] = tenants[claimant] || routes, claimant
 			if !slices.Contains(v.snapshot.DomainsOf(holder), domain) {
 				continue // nobody had it, or only by "*"
@@ -228,7 +228,7 @@ func (b *Book) newRegion(v *view, names []string, routes bool) *region {
 			continue
 		}
 		for _, domain := range b.DomainsOf(name) {
-			if r.domains[domain] == "" && v.file.refuses(domain) == "" {
+			if r.domains[domain] == "" && v.file.refuses(domain, name) == "" {
 				b.addDomain(r, domain, name)
 			}
 		}

@@ -4,18 +4,19 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/tenant/routing"
 	"sluice/policy"
 )
 
-// routing is what a layer knows of its routes. The maps are made for the first change of servers.
-type routing struct {
+// layerRoutes is what a layer knows of its routes. The maps are made for the first change of servers.
+type layerRoutes struct {
 	originals []policy.Route  // before any such change
 	fileNames map[string]bool // of all routes in the file
 
-	origins  []int            // of the routes that setServers added: the index in originals
+	origins  []int            // of the routes that split added: the index in originals
 	byDomain map[string]share // by canonical pattern
 	byTenant map[string][]int // the indexes of the routes that name it
-	names    map[string]bool  // of the routes that setServers added
+	names    map[string]bool  // of the routes that split added
 }
 
 // indexRoutes prepares for changes of l.Routes.
@@ -53,14 +54,36 @@ func (l *layer) setServers(p part) {
 		}
 	}
 	for _, s := range shares {
-		r, origin := &l.Routes[s.route], l.origin(s.route)
-		if others := slices.DeleteFunc(slices.Clone(r.Domains), func(d string) bool { return slices.Contains(s.domains, d) }); len(others) > 0 {
-			r.Name, r.Domains = routeName(r), others
-			r = l.addRoute(*r, s.domains)
-			l.origins = append(l.origins, origin)
-		}
-		useServers(r, &l.originals[origin], addresses, chosen)
+		useServers(l.split(s), &l.originals[l.origin(s.route)], addresses, chosen)
 	}
+}
+
+// setTLS is setServers for the TLS mode.
+func (l *layer) setTLS(p part) {
+	if l.byDomain == nil {
+		l.indexRoutes()
+	}
+	for _, s := range l.sharesOf(p) {
+		routing.SetTLS(l.split(s), string(p.records[0].value))
+	}
+}
+
+func checkTLS(_, name, value string) (string, string, error) {
+	if _, ok := routing.Modes[value]; !ok && value != "" {
+		return "", "", invalid("value", "must be verify, may or none")
+	}
+	return "", value, checkNoName(name)
+}
+
+// split returns a route that has the domains of a share, and no others.
+func (l *layer) split(s share) *policy.Route {
+	r := &l.Routes[s.route]
+	if others := slices.DeleteFunc(slices.Clone(r.Domains), func(d string) bool { return slices.Contains(s.domains, d) }); len(others) > 0 {
+		r.Name, r.Domains = routeName(r), others
+		r = l.addRoute(*r, s.domains)
+		l.origins = append(l.origins, l.origin(s.route))
+	}
+	return r
 }
 
 // A share is the domains of a route that belong to one owner.

@@ -10,8 +10,10 @@ import (
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/provision"
+	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/lesson"
+	"sluice/policy"
 )
 
 // Site is what the console needs beyond console.Site and console.Resolver. The type parameters stand
@@ -42,6 +44,8 @@ type Site[Tenant, DNSRecord any] interface {
 type Provider[Tenant, DNSRecord any] interface {
 	// Provisions reports whether the configuration has provision.route.
 	Provisions() bool
+	// TakesDomains reports whether domains can be added to a tenant; "" stands for none.
+	TakesDomains(tenant string) bool
 	// TenantsAfter yields the tenants whose names sort after this one, in that order.
 	TenantsAfter(name string) iter.Seq[Tenant]
 	// InFile reports whether the configuration file has a tenant, FileNames whether it has a domain.
@@ -73,7 +77,8 @@ type TenantCounter[Tenant any] interface {
 
 // Provisioned gives tenants at run time what otherwise only the configuration file gives.
 type Provisioned interface {
-	// Provided returns the records for that. ok is false without provision.route.
+	// Provided returns the records for that. ok is false without provision.route: then s serves only for file
+	// types and to check rules, if it has a Book.
 	Provided() (s provision.Store, ok bool)
 }
 
@@ -93,6 +98,10 @@ type OwnPolicy interface {
 	GroupNames(tenant string) []string
 	// LevelsOf is that of policy.Snapshot, or nil if no mailbox is in a group.
 	LevelsOf(owner string) []string
+	// OwnLevel is policy.Snapshot.Own, but never nil.
+	OwnLevel(owner string) *policy.Level
+	// WrittenRules returns what the configuration file has at an owner's own level.
+	WrittenRules(owner string) ruleset.Written
 	// FindBanned returns the word or link that a finding about a recipient stands for, or "".
 	FindBanned(to, rule, detail string) (entry string, isTopLevel bool)
 	// DoubtLink returns why banning a host may refuse much good mail of a tenant, or "".

@@ -15,6 +15,8 @@ import (
 	"sluice/cmd/proxy/internal/site"
 	"sluice/config"
 	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/routing"
+	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -110,6 +112,11 @@ domain_settings:
 		{Owner: "bücher.test", Kind: settings.Block, Name: `"file:x ${file:x}"@c.test`, Value: "yes"},
 		{Owner: "bücher.test", Kind: banlist.Setting, Name: "word:file:" + secret, Value: "yes"},
 		{Owner: "bücher.test", Kind: banlist.Setting, Name: "link:evil.test", Value: "yes"},
+		{Owner: "tenant:school", Kind: ruleset.Rule, Name: "a", Value: ruleset.Entry{When: `helo == "${file:x}"`, Score: new(2.0)}.Encode()},
+		{Owner: "tenant:school", Kind: ruleset.ProtectedName, Name: "=A: #${file:x}", Value: ruleset.Entry{Addresses: []string{"a.test"}}.Encode()},
+		{Owner: "school.test", Kind: ruleset.Exception, Name: "d.test", Value: ruleset.Entry{Rules: []string{"attachment.banned"}}.Encode()},
+		{Owner: "firm.test", Kind: routing.TLS, Value: "may"},
+		{Owner: "tenant:", Kind: routing.Domain, Name: "added.test", Value: "yes"},
 		{Owner: "a.sub.test", Kind: settings.Threshold, Name: "tag", Value: "3"},
 		{Owner: "ann@school.test", Kind: settings.Sensitivity, Value: "strict"},
 		{Owner: "ann@school.test", Kind: settings.Digest, Value: `{"at":["07:00"],"to":"\"${file:x}\"@school.test"}`},
@@ -163,6 +170,7 @@ domain_settings:
 		for _, sender := range []string{"x@a.test", "x@spam.test", `"file:x ${file:x}"@c.test`} {
 			out += fmt.Sprint(" ", s.Listed(owner, sender, netip.Addr{}))
 		}
+		out += fmt.Sprint(in.Scope(to).ProtectedNames(), len(s.OwnLevel("tenant:school").UserRules), len(s.OwnLevel("school.test").Forgive))
 		for _, l := range in.Scope(to).Banned() {
 			out += fmt.Sprintf(" %q", l.Entries)
 		}

@@ -15,6 +15,8 @@ import (
 	"sluice/console"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/group"
+	"sluice/internal/tenant/routing"
+	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
@@ -46,7 +48,9 @@ type exporter struct {
 // exports has for each kind of change how it gets into the file. Nil: it is no setting.
 var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Allow: (*exporter).addEntries, settings.Block: (*exporter).addEntries,
-	banlist.Setting:    (*exporter).addBanned,
+	banlist.Setting: (*exporter).addBanned,
+	ruleset.Rule:    (*exporter).addRuleset, ruleset.ProtectedName: (*exporter).addRuleset, ruleset.Exception: (*exporter).addRuleset,
+	routing.TLS: (*exporter).addRouting, routing.Domain: (*exporter).addRouting,
 	settings.Threshold: (*exporter).addThresholds, settings.Digest: (*exporter).addDigest,
 	settings.SubjectMark: (*exporter).addText, settings.Sensitivity: (*exporter).addText,
 	settings.Alias: (*exporter).addAliases, settings.Servers: (*exporter).addServers,
@@ -266,6 +270,16 @@ func (e *exporter) addPeople(l *exportedLevel, records []settings.Record) {
 
 func (e *exporter) addServers(l *exportedLevel, records []settings.Record) {
 	e.remarks = append(e.remarks, fmt.Sprintf("Left out: the servers %q of %q. They belong under routes.", records[0].Value, l.owner))
+}
+
+func (e *exporter) addRouting(l *exportedLevel, records []settings.Record) {
+	for _, r := range records {
+		what := fmt.Sprintf("tls: %s of %q", r.Value, l.owner)
+		if r.Kind == routing.Domain {
+			what = fmt.Sprintf("the added domain %q", r.Name)
+		}
+		e.remarks = append(e.remarks, "Left out: "+what+". It belongs under routes.")
+	}
 }
 
 func (e *exporter) addTenant(l *exportedLevel, _ []settings.Record) { sectionOf(e.out, l.tenant) }

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
 	"time"
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/console"
 	"sluice/dns"
+	"sluice/internal/tenant/routing"
 	"sluice/internal/vault"
 	"sluice/policy"
 )
@@ -23,6 +25,15 @@ func (s *Site) Barred(tenant string) (time.Time, bool)   { return s.book.Barred(
 func (s *Site) WasClaimed(domain string) bool            { return s.book.WasClaimed(domain) }
 func (s *Site) DomainsOf(tenant string) []string         { return s.book.DomainsOf(tenant) }
 func (s *Site) UnawarePods(ctx context.Context) []string { return s.book.UnawarePods(ctx) }
+
+// TakesDomains needs stores also without provision.route: else a restart would reject the mail of added domains. Domains
+// without a tenant are for sites that have no tenants, as nothing records who has had them.
+func (s *Site) TakesDomains(tenant string) bool {
+	if s.Provisions() {
+		return tenant != ""
+	}
+	return s.Durable() && s.tenantIndex().homes()[tenant] != nil && (tenant != "" || len(s.Policy().Tenants()) == 0)
+}
 
 func (s *Site) TenantsAfter(name string) iter.Seq[console.Tenant] {
 	return s.TenantsFrom(name + "\x00")
@@ -84,6 +95,20 @@ func (s *Site) fileRoute(state *State, domain string) *policy.Route {
 		if template := provisionRoute(state.Config.Loaded); template != nil {
 			return template
 		}
+		return s.tenantIndex().homes()[tenant]
+	}
+	if slices.Contains(s.listRouted(), domain) {
+		return s.tenantIndex().homes()[""]
 	}
 	return state.filePolicy().Route(domain)
+}
+
+// listRouted returns the domains that were added without a tenant, and are in force.
+func (s *Site) listRouted() (all []string) {
+	for _, r := range s.book.Of(policy.Everybody, routing.Domain) {
+		if tenant, ok := s.TenantOf(r.Name); ok && tenant == "" && !s.book.FileNames(r.Name) {
+			all = append(all, r.Name)
+		}
+	}
+	return all
 }

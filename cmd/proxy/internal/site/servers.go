@@ -11,6 +11,7 @@ import (
 
 	"sluice/console"
 	"sluice/dns"
+	"sluice/internal/tenant/routing"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -41,6 +42,7 @@ func (s *Site) testOn(ctx context.Context, route, file *policy.Route, domain, ad
 	}
 	one := *route
 	one.Servers, one.MX, one.Typed, one.PublicOnly = []policy.Server{server}, false, nil, nil
+	routing.SetTLS(&one, routing.PlannedTLS(ctx))
 	if !named {
 		one.Typed = []string{address}
 		if !inside {

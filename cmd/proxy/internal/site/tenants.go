@@ -11,6 +11,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/console"
+	"sluice/internal/tenant/routing"
 	"sluice/policy"
 )
 
@@ -46,16 +47,17 @@ func (s *Site) CheckServers() []console.Problem {
 // but for zones.
 type tenantIndex struct {
 	conf      *assemble.Loaded
-	top       config.Tenant       // the top level of the file
-	byName    map[string]int      // the index in conf.Tenants
-	implied   []string            // those that only routes name, in their order
-	byStaff   map[string][]string // by the address of an admin or helpdesk: the names
-	matched   map[string][]string // by name: domains of routes that are the tenant's by a pattern; "": nobody's
-	digesting []string            // Everybody, and the owners that set a digest
-	copying   []string            // the owners that turn copies on
-	spooling  map[string]bool     // the tenants that have a route with a spool; "": any route has one
-	patterned []*policy.Route     // the routes that have a domain pattern
-	zones     sync.Map            // by name: *time.Location, each of which takes a file to be read
+	top       config.Tenant                   // the top level of the file
+	byName    map[string]int                  // the index in conf.Tenants
+	implied   []string                        // those that only routes name, in their order
+	byStaff   map[string][]string             // by the address of an admin or helpdesk: the names
+	matched   map[string][]string             // by name: domains of routes that are the tenant's by a pattern; "": nobody's
+	digesting []string                        // Everybody, and the owners that set a digest
+	copying   []string                        // the owners that turn copies on
+	spooling  map[string]bool                 // the tenants that have a route with a spool; "": any route has one
+	patterned []*policy.Route                 // the routes that have a domain pattern
+	homes     func() map[string]*policy.Route // see routing.FindHomes
+	zones     sync.Map                        // by name: *time.Location, each of which takes a file to be read
 }
 
 func (s *Site) tenantIndex() *tenantIndex {
@@ -75,6 +77,7 @@ func (s *Site) tenantIndex() *tenantIndex {
 func newTenantIndex(l *assemble.Loaded) *tenantIndex {
 	x := &tenantIndex{conf: l, byName: make(map[string]int, len(l.Tenants)), byStaff: map[string][]string{}, matched: map[string][]string{}, spooling: map[string]bool{}}
 	x.top = config.Tenant{Level: l.Level, People: l.People, DomainSettings: l.DomainSettings, Groups: l.Groups, Mailboxes: l.Mailboxes, Aliases: l.Aliases}
+	x.homes = sync.OnceValue(func() map[string]*policy.Route { return routing.FindHomes(l.Settings.Routes, l.Settings.Tenants) })
 	x.addStaff(&x.top)
 	for i := range l.Tenants {
 		x.byName[l.Tenants[i].Name] = i
@@ -170,7 +173,11 @@ func (s *Site) Tenant(name string) (console.Tenant, bool) {
 	}
 	t = s.withProvided(t)
 	domains := x.matched[name]
-	if own := exact(in.DomainsOf(name)); len(own) > 0 {
+	own := exact(in.DomainsOf(name))
+	if name == "" {
+		own = s.listRouted()
+	}
+	if len(own) > 0 {
 		domains = append(own, domains...)
 		slices.Sort(domains)
 	}

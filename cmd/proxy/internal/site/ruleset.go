@@ -1,0 +1,80 @@
+package site
+
+import (
+	"fmt"
+	"slices"
+
+	"sluice/config"
+	"sluice/internal/tenant/ruleset"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// OwnLevel implements backend.OwnPolicy.
+func (s *Site) OwnLevel(owner string) *policy.Level {
+	if own, _ := s.Policy().Own(owner); own != nil {
+		return own
+	}
+	return &policy.Level{}
+}
+
+// WrittenRules implements backend.OwnPolicy.
+func (s *Site) WrittenRules(owner string) (w ruleset.Written) {
+	c, _ := s.written(owner)
+	if c == nil {
+		return w
+	}
+	if own, _ := s.FilePolicy().Own(owner); own != nil && own.Attachments != nil {
+		a := c.Attachments
+		w.FileTypes = &ruleset.FileTypes{Default: a.Default, Ban: ruleset.FileChoice(a.Ban), Allow: ruleset.FileChoice(a.Allow)}
+	}
+	w.Exceptions = map[string][]string{}
+	for _, a := range c.Allow {
+		if len(a.Rules) > 0 {
+			w.Exceptions[a.Sender] = append(w.Exceptions[a.Sender], a.Rules...)
+		}
+	}
+	return w
+}
+
+// addRuleset exports the entries of one kind after those of the file.
+func (e *exporter) addRuleset(l *exportedLevel, records []settings.Record) {
+	for _, r := range records {
+		entry, ok := ruleset.Parse(r.Value)
+		name := config.Literal(r.Name)
+		switch {
+		case !ok:
+		case r.Kind == ruleset.Exception:
+			l.changed["allow"] = append(l.list("allow"), map[string]any{"sender": name, "rules": literals(entry.Rules)})
+		case r.Kind == ruleset.ProtectedName:
+			l.changed["protected_names"] = append(l.list("protected_names"), map[string]any{"name": name, "addresses": literals(entry.Addresses)})
+		default:
+			isReplaced := func(item any) bool { old, _ := item.(map[string]any); return fmt.Sprint(old["name"]) == name }
+			l.changed["user_rules"] = append(slices.DeleteFunc(l.list("user_rules"), isReplaced), exportRule(name, entry))
+		}
+	}
+}
+
+func exportRule(name string, entry ruleset.Entry) map[string]any {
+	rule := map[string]any{"name": name}
+	for key, text := range map[string]string{"when": entry.When, "route": entry.Route, "text": entry.Text} {
+		if text != "" {
+			rule[key] = config.Literal(text)
+		}
+	}
+	if entry.Action != nil {
+		rule["action"] = entry.Action.String()
+	}
+	if entry.Score != nil {
+		rule["score"] = withWholeNumbers(*entry.Score)
+	}
+	return rule
+}
+
+func literals(texts []string) []any {
+	all := []any{}
+	for _, text := range texts {
+		all = append(all, config.Literal(text))
+	}
+	return all
+}

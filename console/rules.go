@@ -1,0 +1,312 @@
+package console
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"sluice/internal/tenant/group"
+	"sluice/internal/tenant/ruleset"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+const rulesPath = "/rules"
+
+// A rulesPage has an owner's rejected file types, exceptions, protected names and own rules.
+type rulesPage struct {
+	Owner  string
+	Owners []choice
+	May    may // by the field setting of each form
+
+	Files                    fileForm
+	Exceptions, Names, Rules []ruleRow
+	Rule                     ruleForm
+
+	// The rest is about the form that was sent.
+	Sent     string // its field setting
+	Saved    *note
+	Warnings []string
+	UndoTime time.Time // of its record; zero: it has changed nothing
+	Wrong    *failure
+}
+
+// A ruleRow is an exception, a protected name or a rule.
+type ruleRow struct {
+	ruleset.Entry
+	Kind, Name         string
+	By                 string // "": the configuration file, or a key of the API
+	Time               time.Time
+	MayEdit, MayRemove bool
+}
+
+// A fileForm has the file types in force.
+type fileForm struct {
+	ruleset.FileTypes
+	Source string // a sentence
+	IsSet  bool   // by people, at this level
+}
+
+// A ruleForm is the form for a new rule, or for one that is being edited.
+type ruleForm struct {
+	Name, For           string
+	IsNew, IsExpression bool
+	When                string // if IsExpression
+	ruleset.Conditions
+	Action, Score, Route, Text string
+}
+
+// RulesPath returns the path of an owner's page of rules, or "" if the reader may not see it.
+func (v *view) RulesPath(owner string) string {
+	if v.console.over(v.call.who, owner) < admin {
+		return ""
+	}
+	return ownerPath(rulesPath, owner)
+}
+
+func (c *Console) ownRules(q *call) (any, error) { return c.ownPage(q, rulesPath) }
+
+// ruleOwner is Console.ownerOrGroup for admins. Staff of one tenant may have a mailbox in another.
+func (c *Console) ruleOwner(p *person, text string) (string, error) {
+	owner, err := c.ownerOrGroup(p, text)
+	if err != nil || c.over(p, owner) < admin {
+		return "", errNotFound
+	}
+	return owner, nil
+}
+
+func (c *Console) showRules(q *call) (any, error) {
+	owner, err := c.ruleOwner(q.who, q.PathValue("owner"))
+	if err != nil {
+		return nil, err
+	}
+	page, fields := c.rulesOf(q.who, owner), q.URL.Query()
+	if i := slices.IndexFunc(page.Rules, func(r ruleRow) bool { return r.MayEdit && r.Name == fields.Get("edit") }); i >= 0 {
+		page.Rule = formOf(page.Rules[i])
+	}
+	page.Rule.IsExpression = page.Rule.IsExpression || fields.Has("expression")
+	return page, nil
+}
+
+func (c *Console) rulesOf(p *person, owner string) *rulesPage {
+	c = c.withMemo()
+	page := &rulesPage{Owner: owner, Owners: c.choicesWithGroups(p, owner), May: may{}, Files: c.findFileTypes(owner), Rule: ruleForm{IsNew: true, Action: "tag"}}
+	page.Owners = slices.DeleteFunc(page.Owners, func(o choice) bool { return c.over(p, o.Owner) < admin })
+	for _, kind := range []string{ruleset.Rule, ruleset.Exception, ruleset.ProtectedName} {
+		page.May[kind] = c.maySet(p, owner, kind)
+	}
+	page.May[ruleset.FileTypesKey] = c.mayProvide(p, owner, ruleset.FileTypesKey)
+
+	own, rules, names, exceptions := c.site.OwnLevel(owner), map[string]ruleset.Entry{}, map[string]ruleset.Entry{}, map[string]ruleset.Entry{}
+	for _, r := range own.UserRules {
+		rules[r.Name] = ruleset.Entry{When: r.When, Score: r.Score, Action: r.Action, Route: r.Route, Text: r.Text}
+	}
+	for _, n := range own.ProtectedNames {
+		names[n.Name] = ruleset.Entry{Addresses: slices.Concat(names[n.Name].Addresses, n.Addresses)}
+	}
+	for sender, lifted := range c.site.WrittenRules(owner).Exceptions {
+		exceptions[sender] = ruleset.Entry{Rules: lifted}
+	}
+	page.Rules = c.listRows(p, owner, ruleset.Rule, rules)
+	page.Names = c.listRows(p, owner, ruleset.ProtectedName, names)
+	page.Exceptions = c.listRows(p, owner, ruleset.Exception, exceptions)
+	return page
+}
+
+// listRows returns an owner's records of a kind, and those of the other entries that no record names, sorted by name.
+func (c *Console) listRows(p *person, owner, kind string, others map[string]ruleset.Entry) []ruleRow {
+	rows, may := map[string]ruleRow{}, c.maySet(p, owner, kind)
+	for name, e := range others {
+		rows[name] = ruleRow{Entry: e, Kind: kind, Name: name, MayEdit: p.all && kind == ruleset.Rule}
+	}
+	for _, r := range c.Book.Of(owner, kind) {
+		e, _ := ruleset.Parse(r.Value) // one of another version can still be removed
+		rows[r.Name] = ruleRow{e, kind, r.Name, r.Who, r.Time, may && kind == ruleset.Rule && (p.all || e.Route == ""), may}
+	}
+	return slices.SortedFunc(maps.Values(rows), func(a, b ruleRow) int { return strings.Compare(a.Name, b.Name) })
+}
+
+// findFileTypes returns those of the most specific level that has any, as levels do not add up.
+func (c *Console) findFileTypes(owner string) fileForm {
+	f := fileForm{FileTypes: ruleset.FileTypes{Default: true}}
+	for _, level := range c.levels(owner) {
+		if written := c.site.WrittenRules(level).FileTypes; written != nil {
+			f = fileForm{FileTypes: *written, Source: "From the configuration file."}
+		}
+		for _, r := range c.Book.Of(level, settings.Key) {
+			if r.Name == ruleset.FileTypesKey {
+				f = fileForm{FileTypes: ruleset.FileTypes{Default: true}, Source: "Changed here. The levels above no longer count.", IsSet: level == owner}
+				_ = json.Unmarshal([]byte(r.Value), &f.FileTypes) // checked when it was saved
+				if !f.IsSet {
+					f.Source = "As at the level above."
+				}
+			}
+		}
+	}
+	return f
+}
+
+// formOf returns the form that saves a rule again as it is.
+func formOf(r ruleRow) ruleForm {
+	conditions, ok := ruleset.ParseConditions(r.When)
+	f := ruleForm{Name: r.Name, IsExpression: !ok, When: r.When, Conditions: conditions, Route: r.Route, Text: r.Text}
+	if r.Action != nil {
+		f.Action = r.Action.String()
+	}
+	if r.Score != nil {
+		f.Score = strconv.FormatFloat(*r.Score, 'f', -1, 64)
+	}
+	return f
+}
+
+// fileTypeRule is the rule that rejects a file for its type.
+const fileTypeRule = "attachment.banned"
+
+// liftable are the rules that an exception can lift in the console. Viruses and content that cannot be scanned are not
+// among them.
+var liftable = []menuItem{
+	{Value: fileTypeRule, Words: "Rejected file types"}, {Value: "office.autorun", Words: "Macros that run by themselves"},
+	{Value: "encrypted.archive", Words: "Encrypted archives"}, {Value: "encrypted.document", Words: "Encrypted documents"},
+	{Value: "banned.word", Words: "Banned words"}, {Value: "banned.link", Words: "Banned links"}, {Value: "protected.name", Words: "Protected names"},
+}
+
+// actionMenu has what a rule can do without a route.
+var actionMenu = []menuItem{
+	{Value: "tag", Words: "Tag"}, {Value: "quarantine", Words: "Quarantine"}, {Value: "defer", Words: "Defer"}, {Value: "reject", Words: "Reject"},
+	{Words: "Only add points"},
+}
+
+// wordsFor returns what a menu calls a value, or else the value.
+func wordsFor(menu []menuItem, value string) string {
+	if i := slices.IndexFunc(menu, func(m menuItem) bool { return m.Value == value }); i >= 0 {
+		return menu[i].Words
+	}
+	return value
+}
+
+var testMenu = func() []menuItem {
+	menu := []menuItem{{Words: "No condition"}}
+	for _, t := range ruleset.Tests {
+		menu = append(menu, menuItem{Value: t.Key, Words: t.Words})
+	}
+	return menu
+}()
+
+// Summary says what a row's entry means. A rule's expression is left out if no form can show it.
+func (r ruleRow) Summary() string {
+	var parts []string
+	switch r.Kind {
+	case ruleset.ProtectedName:
+		return cmp.Or(strings.Join(r.Addresses, ", "), "Nobody may use it")
+	case ruleset.Exception:
+		for _, rule := range r.Rules {
+			parts = append(parts, wordsFor(liftable, rule))
+		}
+		return strings.Join(parts, ", ")
+	}
+	f := formOf(r)
+	for _, row := range f.Rows {
+		if parts = append(parts, wordsFor(testMenu, row.Test)); row.Value != "" {
+			parts[len(parts)-1] += " “" + row.Value + "”"
+		}
+	}
+	then := strings.TrimSpace(wordsFor(actionMenu, f.Action) + " " + f.Route)
+	if f.Score != "" {
+		then += " (" + f.Score + ")"
+	}
+	return then + " if: " + strings.Join(parts, map[bool]string{false: " and ", true: " or "}[f.Any])
+}
+
+// Expression returns that of a rule which no form can show, or "".
+func (r ruleRow) Expression() string {
+	if _, ok := ruleset.ParseConditions(r.When); ok {
+		return ""
+	}
+	return r.When
+}
+
+// A conditionRow is a condition in the form.
+type conditionRow struct {
+	Number       int
+	Menu         []menuItem
+	Value, Wrong string
+}
+
+// leastConditions is the number of rows of an empty form: 3. A full one has room for one more.
+const leastConditions = 3
+
+func (p *rulesPage) ConditionRows() (all []conditionRow) {
+	rows := slices.Concat(p.Rule.Rows, make([]ruleset.Condition, max(1, leastConditions-len(p.Rule.Rows))))
+	for i, row := range rows {
+		all = append(all, conditionRow{i + 1, choose(testMenu, row.Test), row.Value, p.WrongAt(conditionField(i))})
+	}
+	return all
+}
+
+func conditionField(row int) string { return "condition " + strconv.Itoa(row+1) }
+
+// WrongAt returns the error in a field, or "".
+func (p *rulesPage) WrongAt(field string) string {
+	if p.Wrong == nil || p.Wrong.Field != field {
+		return ""
+	}
+	return p.Wrong.Text
+}
+
+// ActionMenu keeps the action of the rule that is being edited, also if new rules cannot have it.
+func (v *view) ActionMenu() []menuItem {
+	page := v.Data.(*rulesPage)
+	menu, action := slices.Clone(actionMenu), page.Rule.Action
+	if !v.console.quarantines.Holds(page.Owner) {
+		menu = slices.DeleteFunc(menu, func(m menuItem) bool { return m.Value == "quarantine" })
+	}
+	if !slices.ContainsFunc(menu, func(m menuItem) bool { return m.Value == action }) {
+		menu = append(menu, menuItem{Value: action, Words: action})
+	}
+	return choose(menu, action)
+}
+
+// GroupMenu returns whom a new rule can be for, or nil if the owner has no groups.
+func (v *view) GroupMenu() []menuItem {
+	page := v.Data.(*rulesPage)
+	tenant, _ := v.console.tenantOf(page.Owner)
+	menu := []menuItem{{Words: "Any of " + v.OwnerName(page.Owner)}}
+	for _, name := range v.console.site.GroupNames(tenant) {
+		menu = append(menu, menuItem{Value: group.Owner(tenant, name), Words: "A member of the group " + name})
+	}
+	if page.Owner == policy.Everybody {
+		menu[0].Words = "Anybody"
+	}
+	if len(menu) == 1 || !page.Rule.IsNew || isMailbox(page.Owner) || group.IsOwner(page.Owner) {
+		return nil
+	}
+	return choose(menu, page.Rule.For)
+}
+
+// LiftableMenu returns the rules of a new exception.
+func (v *view) LiftableMenu() []menuItem {
+	if page := v.Data.(*rulesPage); page.Sent == ruleset.Exception && page.Wrong != nil {
+		return choose(liftable, v.call.PostForm["rules"]...)
+	}
+	return choose(liftable, fileTypeRule)
+}
+
+// Retyped returns a field of a form that was not saved, or "".
+func (v *view) Retyped(setting, name string) string {
+	if page := v.Data.(*rulesPage); page.Sent != setting || page.Wrong == nil {
+		return ""
+	}
+	return v.call.PostForm.Get(name)
+}
+
+// RuleRows returns the data of the template for a list of entries.
+func (v *view) RuleRows(all []ruleRow) any {
+	return struct {
+		View *view
+		All  []ruleRow
+	}{v, all}
+}

@@ -1,0 +1,225 @@
+package console
+
+import (
+	"encoding/json"
+	"errors"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"sluice/internal/mail/mailaddr"
+	"sluice/internal/parse/addrlist"
+	"sluice/internal/parse/textfile"
+	"sluice/internal/tenant/ruleset"
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+// changeRules takes one of the forms of the page Rules. Each makes one change.
+func (c *Console) changeRules(q *call) (any, error) {
+	owner, err := c.ruleOwner(q.who, q.PathValue("owner"))
+	if err != nil {
+		return nil, err
+	}
+	change, err := c.readRulesForm(q, owner)
+	before := ""
+	if err == nil {
+		before = c.findValue(change)
+		err = c.save(q, []settings.Change{change})
+	}
+	wrong, mendable := errors.AsType[*failure](err)
+	if err != nil && (!mendable || wrong == errForbidden || wrong == errNotFound) {
+		return nil, err
+	}
+	if err == nil {
+		owner = change.Owner // a rule may be for a group
+	}
+	page := c.rulesOf(q.who, owner)
+	page.Sent, page.Wrong = q.form("setting"), wrong
+	switch {
+	case err == nil:
+		page.Saved, page.Warnings = c.saved(q, note{Head: map[bool]string{false: "Saved", true: "Removed"}[change.Value == ""]}), q.once.Warnings
+		latest := c.Book.Changes(settings.Filter{Owner: func(o string) bool { return o == owner }, Limit: 1})
+		if before != change.Value && len(latest) > 0 && latest[0].Kind == change.Kind && latest[0].Name == change.Name {
+			page.UndoTime = latest[0].Time
+		}
+	case q.form("remove") != "":
+	case page.Sent == ruleset.Rule:
+		page.Rule = readRuleForm(q)
+	case page.Sent == ruleset.FileTypesKey:
+		page.Files.FileTypes = readFileTypes(q)
+	}
+	return page, err
+}
+
+// findValue returns the value that a change would replace.
+func (c *Console) findValue(change settings.Change) string {
+	for _, r := range c.Book.Of(change.Owner, change.Kind) {
+		if r.Name == change.Name {
+			return r.Value
+		}
+	}
+	return ""
+}
+
+// readRulesForm returns the change that a form asks for.
+func (c *Console) readRulesForm(q *call, owner string) (settings.Change, error) {
+	change := settings.Change{Owner: owner, Kind: q.form("setting"), Name: q.PostForm.Get("remove")}
+	switch {
+	case change.Kind == ruleset.FileTypesKey:
+		return c.changeFileTypes(q, owner)
+	case !ruleset.IsKind(change.Kind):
+		return change, errNotFound
+	case !c.maySet(q.who, owner, change.Kind):
+		return change, errForbidden
+	case change.Name != "":
+		return change, nil
+	case change.Kind == ruleset.Rule:
+		return c.changeRule(q, change)
+	case change.Kind == ruleset.Exception:
+		return c.changeException(q, change)
+	}
+	return changeProtectedName(q, change)
+}
+
+func readFileTypes(q *call) ruleset.FileTypes {
+	list := func(name string) []string { return append([]string(nil), words(q.form(name))...) }
+	return ruleset.FileTypes{
+		Default: q.form("default") != "",
+		Ban:     ruleset.FileChoice{Extensions: list("ban.extensions"), Types: list("ban.types")},
+		Allow:   ruleset.FileChoice{Extensions: list("allow.extensions"), Types: list("allow.types")},
+	}
+}
+
+// fileTypePath matches how errors name one word of the form.
+var fileTypePath = regexp.MustCompile(`(?:attachments\.)?((?:ban|allow)\.(?:extensions|types))\[(\d+)]`)
+
+func (c *Console) changeFileTypes(q *call, owner string) (settings.Change, error) {
+	value := json.RawMessage("null")
+	if q.form("remove") == "" {
+		value, _ = json.Marshal(readFileTypes(q)) // texts always can be
+	}
+	all, err := c.changesAsked(q, owner, map[string]json.RawMessage{ruleset.FileTypesKey: value})
+	if wrong, is := errors.AsType[*failure](err); is && fileTypePath.MatchString(wrong.Field) {
+		err = badInput("", fileTypePath.ReplaceAllStringFunc(wrong.Field+": "+wrong.Text, func(path string) string {
+			m := fileTypePath.FindStringSubmatch(path)
+			if i, _ := strconv.Atoi(m[2]); i < len(words(q.form(m[1]))) {
+				return "“" + plain(words(q.form(m[1]))[i]) + "”"
+			}
+			return path
+		}))
+	}
+	if err != nil {
+		return settings.Change{}, err
+	}
+	return all[0], nil
+}
+
+// changeException adds to the rules that a sender's exception has already.
+func (c *Console) changeException(q *call, change settings.Change) (_ settings.Change, err error) {
+	if change.Name, err = policy.NormalEntry(q.form("name")); err != nil {
+		found := addrlist.Read(q.form("name"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
+		if len(found.Taken) != 1 || len(found.LeftOut) > 0 {
+			return change, badInput("", "Name one sender: an address such as ann@example.org, or a domain.")
+		}
+		change.Name = found.Texts()[0]
+	}
+	if len(q.PostForm["rules"]) == 0 {
+		return change, badInput("", "Choose what is accepted from this sender.")
+	}
+	before, _ := ruleset.Parse(c.findValue(change))
+	change.Value = ruleset.Entry{Rules: union(before.Rules, q.PostForm["rules"])}.Encode()
+	return change, nil
+}
+
+func changeProtectedName(q *call, change settings.Change) (settings.Change, error) {
+	change.Name = strings.Join(strings.Fields(textfile.Clean(strings.Join(strings.Fields(q.form("name")), " "))), " ")
+	if len(addrlist.Find(addrlist.Fold(change.Name))) > 0 && strings.ContainsAny(change.Name, " <") || strings.Contains(change.Name, ";") {
+		return change, badInput("", "Write one name, without an address or a semicolon. Addresses belong in the second field.")
+	}
+	found := addrlist.Read(q.form("addresses"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
+	if len(found.LeftOut) > 0 {
+		return change, badInput("", "“"+plain(found.LeftOut[0].Text)+"”: "+found.LeftOut[0].Reason())
+	}
+	change.Value = ruleset.Entry{Addresses: found.Texts()}.Encode()
+	return change, nil
+}
+
+// readRuleForm returns the form of a rule as it was typed, without its empty conditions.
+func readRuleForm(q *call) ruleForm {
+	f := ruleForm{
+		Name: q.form("name"), For: q.form("for"), IsNew: q.form("edit") == "", IsExpression: q.PostForm.Has("when"),
+		When:   strings.ReplaceAll(q.PostForm.Get("when"), "\r\n", "\n"), // browsers send all line ends so
+		Action: q.form("action"), Score: q.form("score"), Route: q.form("route"), Text: q.form("text"),
+	}
+	f.Any = q.form("join") == "any"
+	values := q.PostForm["value"]
+	for i, test := range q.PostForm["test"] {
+		if i < len(values) && test+strings.TrimSpace(values[i]) != "" {
+			f.Rows = append(f.Rows, ruleset.Condition{Test: test, Value: values[i]})
+		}
+	}
+	return f
+}
+
+func (c *Console) changeRule(q *call, change settings.Change) (_ settings.Change, err error) {
+	f := readRuleForm(q)
+	if f.For != "" {
+		if change.Owner, err = c.ruleOwner(q.who, f.For); err != nil {
+			return change, err
+		}
+	}
+	change.Name = strings.Join(strings.Fields(mailaddr.Lower(f.Name)), "-")
+	if change.Name == "" || strings.Trim(change.Name, "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" || len(change.Name) > maxRuleName {
+		return change, badInput("", "A rule’s name has up to 63 letters from a to z, digits and hyphens.")
+	}
+	if f.IsNew && (c.findValue(change) != "" || c.hasRule(change.Name, c.levels(change.Owner))) {
+		return change, errRuleName
+	}
+	e, err := f.entry()
+	if err == nil {
+		change.Value, q.once.Warnings = e.Encode(), c.doubtRule(change.Name, e)
+	}
+	return change, err
+}
+
+// maxRuleName is the longest name of a rule in the form: 63 characters, as replies and metrics have it.
+const maxRuleName = 63
+
+// hasRule reports whether one of some levels has a user rule of this name in force.
+func (c *Console) hasRule(name string, levels []string) bool {
+	return slices.ContainsFunc(levels, func(level string) bool {
+		return slices.ContainsFunc(c.site.OwnLevel(level).UserRules, func(r policy.UserRule) bool { return r.Name == name })
+	})
+}
+
+func (f ruleForm) entry() (e ruleset.Entry, err error) {
+	e = ruleset.Entry{When: f.When, Route: f.Route, Text: f.Text}
+	if !f.IsExpression {
+		e.When, err = f.Format()
+	}
+	if wrong, is := errors.AsType[*ruleset.RowError](err); is {
+		return e, badInput(conditionField(wrong.Row), tracking.Sentence(wrong.Error()))
+	}
+	if strings.TrimSpace(e.When) == "" {
+		return e, badInput("", "A rule needs a condition.")
+	}
+	if f.Score != "" {
+		points, err := strconv.ParseFloat(strings.Replace(f.Score, ",", ".", 1), 64)
+		if err != nil || math.IsNaN(points) || math.IsInf(points, 0) {
+			return e, badInput("", "The points are not a number.")
+		}
+		e.Score = &points
+	}
+	if f.Action != "" {
+		e.Action = new(policy.Action)
+		err = e.Action.UnmarshalText([]byte(f.Action))
+	}
+	if err != nil || f.IsNew && e.Action == nil && e.Score == nil {
+		return e, badInput("", "Choose an action, or enter points.")
+	}
+	return e, nil
+}

@@ -1,0 +1,76 @@
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"sluice/internal/tenant/ruleset"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+// guardedAs returns the kind whose rights a change takes. File types are a key, but go with rules.
+func guardedAs(change settings.Change) string {
+	if change.Kind == settings.Key && change.Name == ruleset.FileTypesKey {
+		return ruleset.Rule
+	}
+	return change.Kind
+}
+
+// maxRuleEntries is the number of exceptions, and of protected names, that forms can give one level: 500, as for rules.
+// Each message is compared with all of them.
+const maxRuleEntries = 500
+
+// checkEntry limits the entries of a level, and the rules that an exception lifts.
+func (c *Console) checkEntry(a *attempt) error {
+	e, _ := ruleset.Parse(a.Value) // the Book refuses what cannot be read
+	isOther := func(rule string) bool { return wordsFor(liftable, rule) == rule }
+	switch {
+	case slices.ContainsFunc(e.Rules, isOther):
+		return badInput("", "Only the configuration file can make an exception from this rule.")
+	case a.Value != "" && c.findValue(a.Change) == "" && len(c.Book.Of(a.Owner, a.Kind)) >= maxRuleEntries:
+		return badInput("", fmt.Sprintf("There can be %d of these at one level. Remove one first.", maxRuleEntries))
+	}
+	return nil
+}
+
+var errRuleName = conflict("", "Another rule has this name, here or at a level above. Choose another.")
+
+// checkRule keeps admins from naming a route, and from replacing a rule of the operator by taking its name.
+func (c *Console) checkRule(a *attempt) error {
+	e, ok := ruleset.Parse(a.Value)
+	levels := c.levels(a.Owner)
+	if c.findValue(a.Change) != "" {
+		levels = levels[:len(levels)-1]
+	}
+	switch {
+	case !ok: // a removal
+		return nil
+	case len(a.Value) > maxRule:
+		return badInput("", "A rule can have about 4,000 characters here. Put a longer one into the configuration file.")
+	case !a.who.all && e.Route != "":
+		return lackOfRights("", "Only an operator can send mail to another route.")
+	case !a.who.all && c.hasRule(a.Name, levels):
+		return errRuleName
+	}
+	return nil
+}
+
+// maxRule is the longest record of a rule, in bytes: 4,096, the limit of package settings.
+const maxRule = 4096
+
+// doubtRule returns the warnings that the configuration file would give for a rule, such as a misspelt finding.
+func (c *Console) doubtRule(name string, e ruleset.Entry) []string {
+	store, _ := c.site.Provided()
+	if store.Book == nil {
+		return nil
+	}
+	value, _ := json.Marshal([]map[string]any{{"name": name, "when": e.When, "score": 1}}) // texts always can be
+	warnings, _ := store.CheckKey("user_rules", value)                                     // the Book reports errors
+	for i := range warnings {
+		warnings[i] = tracking.Sentence(strings.TrimPrefix(warnings[i], "user_rules[0].when: "))
+	}
+	return warnings
+}
