@@ -38,7 +38,7 @@ func describeLayers(l site.Config, learner *learning.Learner) []console.Layer {
 		{
 			Name: "antivirus", Title: "Antivirus", On: scans,
 			How:     "No message is scanned for viruses. Run clamd or an ICAP service, and name it.",
-			Setting: `antivirus: {engines: [{name: clamav, address: "127.0.0.1:3310"}]}`, Page: "docs/scanners.md",
+			Setting: `antivirus: {engines: [{name: clamav, address: "unix:/run/clamav/clamd.ctl"}]}`, Page: "docs/scanners.md",
 		},
 		{
 			Name: "greylisting", Title: "Greylisting", On: l.Greylists(),
