@@ -39,7 +39,7 @@ type checkConfigCommand struct {
 	File    string `arg:"" optional:"" help:"Configuration file; - is standard input. Default: /etc/sluice/sluice.yaml."`
 	Strict  bool   `help:"Exit with 2 if there are warnings."`
 	JSON    bool   `help:"Print a JSON object a problem."`
-	Connect bool   `help:"If it is good, try every server of every route, every engine, every DNS list, every link list, every store, every directory, every issuer, Redis, MTA-STS and TLSA of your domains and the DNS records of outgoing mail, and print what was found, a line each."`
+	Connect bool   `help:"If it is good, try every server of every route, every scanner, every DNS list, every link list, every store, every directory, every identity provider, Redis, MTA-STS and TLSA of your domains and the DNS records of outgoing mail, and print what was found, a line each."`
 	configFlags
 }
 

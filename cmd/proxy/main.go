@@ -43,7 +43,7 @@ type commands struct {
 	ShowVersion kong.VersionFlag `name:"version" help:"Print the version."`
 
 	Setup       setupCommand       `cmd:"" help:"Put Sluice in front of your mail server: print a plan, then --apply it."`
-	Run         runCommand         `cmd:"" help:"Serve."`
+	Run         runCommand         `cmd:"" help:"Run the proxy in the foreground."`
 	Demo        demoCommand        `cmd:"" help:"Show what Sluice does, with servers in memory and no file."`
 	Scan        scanCommand        `cmd:"" help:"Judge messages in files as they would be judged on their way."`
 	Learn       learnCommand       `cmd:"" help:"Have the running process learn from the mail that you already have."`
@@ -69,11 +69,11 @@ type commands struct {
 	Console    consoleCommand `cmd:"" help:"Print a link that signs you in to the console, for 15 minutes."`
 	Trace      traceCommand   `cmd:"" help:"Find messages, and print what became of them."`
 	Quarantine struct {
-		List    heldListCommand    `cmd:"" help:"Print which mail is held."`
-		Show    heldShowCommand    `cmd:"" help:"Print one message's story: what is known of it, not its text."`
+		List    heldListCommand    `cmd:"" help:"Print the quarantined messages."`
+		Show    heldShowCommand    `cmd:"" help:"Print one message's details, without its text."`
 		Release heldReleaseCommand `cmd:"" help:"Deliver a message: at once from the vault, or else when its sender tries again."`
-		Delete  heldDeleteCommand  `cmd:"" help:"Have a message refused for good."`
-	} `cmd:"" help:"Decide about held mail."`
+		Delete  heldDeleteCommand  `cmd:"" help:"Have a message rejected for good."`
+	} `cmd:"" help:"Decide about quarantined mail."`
 	Confirm   confirmCommand   `cmd:"" help:"Say that a clock which has jumped is right, or that stores are meant to be empty or restored."`
 	Vault     vaultCommands    `cmd:"" help:"Look after the sealed mail in the stores."`
 	Outgoing  outgoingCommands `cmd:"" help:"Look after senders whose accounts may be stolen."`
@@ -89,6 +89,7 @@ type commands struct {
 	} `cmd:"" help:"Look at what several pods know together."`
 	Healthcheck healthcheckCommand `cmd:"" help:"Ask the running process whether it is ready."`
 	Pseudonym   pseudonymCommand   `cmd:"" help:"Print what the log has in the place of an address."`
+	Commands    commandsCommand    `cmd:"" help:"Print the reference of all commands as markdown."`
 	Metrics     metricsCommand     `cmd:"" help:"Print the reference of all metrics as markdown."`
 	Rules       rulesCommand       `cmd:"" help:"Print the reference of all rules as markdown."`
 	Version     versionCommand     `cmd:"" help:"Print the version."`
@@ -103,20 +104,19 @@ type app struct {
 	environ        []string
 }
 
-// run is main with its environment as parameters. It returns the exit code.
-func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	var line commands
-	left := -1
-	parser, err := kong.New(&line,
+// newParser returns a parser of the command line. It panics at a mistake in commands.
+func newParser(options ...kong.Option) *kong.Kong {
+	return kong.Must(&commands{}, append(options,
 		kong.Name("sluice"),
 		kong.Description("Sluice: a stateless, zero-disk SMTP filtering proxy."),
 		kong.Vars{"version": build().String()},
-		kong.Resolvers(kong.ResolverFunc(findConfig)),
-		kong.Writers(stdout, stderr),
-		kong.Exit(func(code int) { left = code }))
-	if err != nil {
-		panic(err) // a mistake in commands
-	}
+		kong.Resolvers(kong.ResolverFunc(findConfig)))...)
+}
+
+// run is main with its environment as parameters. It returns the exit code.
+func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	left := -1
+	parser := newParser(kong.Writers(stdout, stderr), kong.Exit(func(code int) { left = code }))
 	command, err := parser.Parse(args)
 	if left >= 0 {
 		return left // after --help

@@ -13,7 +13,7 @@ import (
 
 type outgoingCommands struct {
 	List   outgoingListCommand   `cmd:"" help:"Print the senders whose outgoing mail is suspended."`
-	Resume outgoingResumeCommand `cmd:"" help:"End a sender's suspension on all pods, and clear his counts."`
+	Resume outgoingResumeCommand `cmd:"" help:"End a sender's suspension on all pods, and clear its counts."`
 }
 
 type outgoingListCommand struct {

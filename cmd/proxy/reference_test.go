@@ -13,6 +13,7 @@ import (
 // The pages under docs/reference are what the program prints.
 func TestReferencePages(t *testing.T) {
 	for _, page := range []struct{ file, want, command string }{
+		{"../../docs/reference/commands.md", describeCommands(), "sluice commands"},
 		{"../../docs/reference/config.md", config.Reference(), "sluice config reference"},
 		{"../../docs/reference/metrics.md", daemon.MetricsReference(), "sluice metrics"},
 		{"../../docs/reference/rules.md", assemble.RulesReference(), "sluice rules"},
@@ -27,9 +28,9 @@ func TestReferencePages(t *testing.T) {
 	}
 }
 
-// Every setting and every metric has a sentence.
+// Every command, flag, setting and metric has a sentence.
 func TestSentences(t *testing.T) {
-	if strings.Contains(config.Reference()+daemon.MetricsReference()+assemble.RulesReference(), "|  |\n") {
-		t.Error("a setting or a metric has no sentence")
+	if strings.Contains(describeCommands()+config.Reference()+daemon.MetricsReference()+assemble.RulesReference(), "|  |\n") {
+		t.Error("a command, a flag, a setting or a metric has no sentence")
 	}
 }

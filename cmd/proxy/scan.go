@@ -29,7 +29,7 @@ type scanCommand struct {
 	IP      string   `name:"ip" help:"Address that the message came from." placeholder:"ADDR"`
 	Helo    string   `help:"Name that the sender gave. Unset: its address in brackets." placeholder:"NAME"`
 	TLS     bool     `name:"tls" help:"The message came by an encrypted connection, for user rules."`
-	From    string   `help:"Reverse-path; <> is the null sender." placeholder:"MAILBOX"`
+	From    string   `help:"Envelope sender; <> is the null sender." placeholder:"MAILBOX"`
 	Rcpt    []string `help:"Recipient whose settings apply. Can be given several times: the severest disposition counts." placeholder:"MAILBOX"`
 	Config  string   `help:"Configuration file. Without it, all built-in modules run with their defaults." placeholder:"FILE"`
 	configFlags

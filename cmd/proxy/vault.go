@@ -28,7 +28,7 @@ type vaultCommands struct {
 	Key    vaultKeyCommand    `cmd:"" help:"Print a new secret key for vault.key."`
 	Care   vaultCareCommand   `cmd:"" help:"Bring the stores up to date with each other, and remove what has expired."`
 	Drop   vaultDropCommand   `cmd:"" help:"Delete a message that is damaged in all stores, or whose key is lost."`
-	Erase  vaultEraseCommand  `cmd:"" help:"Delete all held mail and all copies of a mailbox, for good."`
+	Erase  vaultEraseCommand  `cmd:"" help:"Delete all quarantined mail and all copies of a mailbox, for good."`
 	Pass   vaultPassCommand   `cmd:"" help:"Give the stored mail of somebody who has left, or whose domain has moved, to another mailbox."`
 	Export vaultExportCommand `cmd:"" help:"Print a mailbox's copies as an mbox. This needs no running process."`
 }
