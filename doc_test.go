@@ -118,7 +118,7 @@ func TestWalkNamesWhatIsThere(t *testing.T) {
 	_, walk, _ := strings.Cut(string(text), "## A message's walk\n")
 	walk, _, _ = strings.Cut(walk, "\n## ")
 	var code strings.Builder
-	for _, m := range regexp.MustCompile(`\(\.\./([a-z/]+\.go)\)`).FindAllStringSubmatch(walk, -1) {
+	for _, m := range regexp.MustCompile(`\(\.\./\.\./([a-z/]+\.go)\)`).FindAllStringSubmatch(walk, -1) {
 		file, err := os.ReadFile(m[1])
 		if err != nil {
 			t.Errorf("%v; %s", err, reason)

@@ -19,10 +19,19 @@ func TestEachFormatHasAReleasedSample(t *testing.T) {
 			continue
 		}
 		rows++
-		if len(cells) != 5 {
-			t.Errorf("%s: the row has %d cells, want 5", cells[0], len(cells))
-		} else if cells[4] != "not released" && !strings.HasPrefix(cells[4], "none: ") {
-			for pattern := range strings.SplitSeq(cells[4], ", ") {
+		if len(cells) != 6 {
+			t.Errorf("%s: the row has %d cells, want 6, the second with the first release that knows the format", cells[0], len(cells))
+			continue
+		}
+		since, sample := cells[1], cells[5]
+		switch isReleased := since == "0.1.0" || since == "0.2.0"; {
+		case !isReleased && since != "0.3.0":
+			t.Errorf("%s: %q is no release", cells[0], since)
+		case strings.HasPrefix(sample, "none: "):
+		case isReleased == (sample == "not released"):
+			t.Errorf("%s: it exists since %s, but its sample is %s", cells[0], since, sample)
+		case isReleased:
+			for pattern := range strings.SplitSeq(sample, ", ") {
 				if found, _ := filepath.Glob(Second.Path(t, strings.Trim(pattern, "`"))); len(found) == 0 {
 					t.Errorf("%s: there is no sample %s", cells[0], pattern)
 				}
