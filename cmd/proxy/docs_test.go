@@ -83,7 +83,7 @@ func TestReasonsAreRules(t *testing.T) {
 // pages returns the path of every page about the program.
 func pages(t *testing.T) []string {
 	t.Helper()
-	found := []string{"../../README.md", "../../CONTRIBUTING.md", "../../UPGRADING.md"}
+	found := []string{"../../README.md", "../../CHANGELOG.md", "../../CONTRIBUTING.md", "../../UPGRADING.md"}
 	for _, pattern := range []string{"../../docs/*.md", "../../docs/*/*.md"} {
 		more, err := filepath.Glob(pattern)
 		if err != nil || len(more) == 0 {
