@@ -26,8 +26,8 @@ var pictures = []struct {
 	screen
 	width, height int64
 }{
-	{screen{"digest", "", "", "DIGEST", ""}, 390, 600},
-	{screen{"release", "", "", "LINK", ""}, 390, 600},
+	{screen{"digest", "", "", "DIGEST", ""}, 390, 660},
+	{screen{"release", "", "", "LINK", ""}, 390, 660},
 	{screen{"mail", "user", "help@school.test", "/mail", ""}, 1000, 560},
 	{screen{"story", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", ""}, 1000, 840},
 	{screen{"settings", "user", "it@school.test", "/settings/tenant:school", "[value=try]"}, 1000, 825},
