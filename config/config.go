@@ -36,8 +36,8 @@ type Config struct {
 
 	ACME acmeSettings `key:"acme" doc:"A certificate that Sluice orders and renews by itself, for listeners and the console. It needs stores. See certificates.md."`
 
-	Brand Brand `key:"brand" doc:"Name, logo and colour of pages and mails. See howto/brand.md."`
-	OIDC  OIDC  `key:"oidc" doc:"Single sign-on to the console, for domains without a tenant and for operators. See howto/single-sign-on.md."`
+	Brand Brand `key:"brand" doc:"Name, logo and colour of pages and mails. See console.md#name-logo-and-colour."`
+	OIDC  OIDC  `key:"oidc" doc:"Single sign-on to the console, for domains without a tenant and for operators. See console.md#single-sign-on."`
 
 	Lookahead   Size          `key:"lookahead" default:"256KiB" doc:"How much of a message is held back. A message up to this size reaches its server only after the verdict. 0: only the header is held back."`
 	BareNewline string        `key:"bare_newline" default:"normalise" oneof:"reject|normalise" doc:"A message with a CR or LF outside CRLF: refuse it with 550 5.5.2, or rewrite it as Postfix does (LF to CRLF, CR to a space)."`
@@ -53,8 +53,8 @@ type Config struct {
 	People
 	Directory
 	Tenants        []Tenant          `key:"tenants" doc:"Customers, each with domains and settings of its own."`
-	TenantFolders  []string          `key:"tenant_folders" doc:"Folders whose files *.yaml and *.yml have further tenants and routes: see operate/many-tenants.md. Only in the file."`
-	Provision      Provision         `key:"provision" doc:"Tenants and domains that are added by the API or in the console: see howto/tenants.md."`
+	TenantFolders  []string          `key:"tenant_folders" doc:"Folders whose files *.yaml and *.yml have further tenants and routes: see tenants.md#tenants-from-folders. Only in the file."`
+	Provision      Provision         `key:"provision" doc:"Tenants and domains that are added by the API or in the console: see tenants.md."`
 	DomainSettings map[string]Level  `key:"domain_settings" doc:"Settings of recipient domains. Write the domains as in routes. Only the most specific entry counts."`
 	Groups         []groupSection    `key:"groups" doc:"Settings of groups of mailboxes in domains without a tenant; at most 100. See mailboxes.md#groups."`
 	Mailboxes      map[string]Level  `key:"mailboxes" doc:"Settings of mailboxes, by address."`
@@ -68,7 +68,7 @@ type Config struct {
 	Reports     Reports        `key:"reports" doc:"Who may report mail, beside operators on this host: see training.md#report-spam. Needs fingerprint.memory."`
 	Auth        Authentication `key:"auth" doc:"SPF, DKIM and DMARC."`
 
-	Console  Console  `key:"console" doc:"Web pages for users, helpdesk and operators: where a message is, why it was refused, which mail is held. See operate/console.md."`
+	Console  Console  `key:"console" doc:"Web pages for users, helpdesk and operators: where a message is, why it was refused, which mail is held. See console.md."`
 	Tracking Tracking `key:"tracking" restart:"yes" doc:"What happened to each message, kept in memory for the console: see privacy.md."`
 	Stores   []Store  `key:"stores" restart:"yes" doc:"S3 buckets or folders that keep, encrypted, what people changed and reported, what happened to messages and what is known of senders. All have the same content. Unset: no file is written, and all this is lost when all pods have stopped. See cluster.md#stores."`
 	Vault    Vault    `key:"vault" doc:"Sealed mail in the stores: held mail, copies, and mail that waits for its server. Each is off until quarantine, copies or spool asks for it."`
@@ -105,7 +105,7 @@ type Level struct {
 	Attachments Attachments            `key:"attachments" doc:"Files that are refused. If a level has attachments, those of the levels above do not count."`
 	Rules       map[string]Rule        `key:"rules" doc:"What happens to mail with a finding, by the name of the finding's rule."`
 	UserRules   []UserRule             `key:"user_rules" doc:"Your own rules. Those of all levels apply. If two have the same name, the more specific level counts."`
-	Language    string                 `key:"language" check:"language" doc:"Language of pages and mails for mailbox users: en, de, es, fr, it, nl, pl, pt or ja. A person's own choice comes first. Unset at all levels: the browser's, and English for digests. See howto/languages.md."`
+	Language    string                 `key:"language" check:"language" doc:"Language of pages and mails for mailbox users: en, de, es, fr, it, nl, pl, pt or ja. A person's own choice comes first. Unset at all levels: the browser's, and English for digests. See console.md#languages."`
 	Digest      Digest                 `key:"digest" doc:"When people get a mail that lists what is held for them."`
 	Shadow      bool                   `key:"shadow" default:"false" doc:"Compute and count every verdict, but deliver all mail unchanged. It is on if one level turns it on."`
 	Soft        bool                   `key:"soft" default:"false" doc:"Answer 4xx where policy would refuse with 5xx. Replies of the servers do not change. It is on if one level turns it on."`
@@ -205,7 +205,7 @@ type Tenant struct {
 	Domains []string `key:"domains" doc:"Recipient domains, written as in routes. Domains of routes with this tenant belong to it as well."`
 	Brand   Brand    `key:"brand" doc:"The tenant's own name, logo and colour. What it does not set is as at the top level."`
 	SealTo  []string `key:"seal_to" single:"yes" doc:"Public age keys (age1…) that alone open the tenant's copies. The console then cannot search or restore them; their owner exports them. Unset: vault.key opens them."`
-	OIDC    OIDC     `key:"oidc" doc:"Single sign-on to the console for the tenant's addresses. It gives no rights outside the tenant. See howto/single-sign-on.md."`
+	OIDC    OIDC     `key:"oidc" doc:"Single sign-on to the console for the tenant's addresses. It gives no rights outside the tenant. See console.md#single-sign-on."`
 	Level
 	People
 	Directory

@@ -12,7 +12,7 @@ listeners:
     # tls: {cert: /etc/sluice/mx.pem, key: /etc/sluice/mx.key}
 admin: {address: 127.0.0.1:8025}     # /livez /readyz /metrics
 
-# What people see in a browser: docs/operate/console.md.
+# What people see in a browser: docs/console.md.
 console:
   address: 127.0.0.1:8026            # a reverse proxy with TLS stands in front
   url: "https://filter.example.test" # links in refusals, digests and sign-in mails begin with it

@@ -65,6 +65,6 @@ func (p *Proxy) describeSecondFactor() []console.Layer {
 	return []console.Layer{{
 		Name: "second_factor", Title: "Second factor for staff", On: !found,
 		How:     whose + " can sign in with a link by mail, so one stolen mailbox password opens other people's mail in the vault. Require single sign-on of them.",
-		Setting: "oidc: {required: staff}", Page: "docs/howto/single-sign-on.md",
+		Setting: "oidc: {required: staff}", Page: "docs/console.md#require-single-sign-on",
 	}}
 }
