@@ -97,8 +97,11 @@ func (d *deed) broughtAlong() []formerName {
 
 // A deedIndex has the deeds in force, parsed, as each row of a list needs some. They never change.
 type deedIndex struct {
-	mu      sync.RWMutex // guards byOwner
+	mu      sync.RWMutex // guards the rest
 	byOwner map[string]*deed
+	// last is the deed that was parsed from lastValue. One change can give 250,000 mailboxes the same.
+	last      *deed
+	lastValue string
 }
 
 func (x *deedIndex) of(owner string) *deed {
@@ -122,14 +125,19 @@ func (b *Book) indexDeed(owner string, p packed) {
 	x.mu.Lock() // memory is read under the lock, so the later call has the later record
 	defer x.mu.Unlock()
 	r, _ := b.single(owner, deedNumber)
+	if x.last != nil && string(r.value) == x.lastValue {
+		x.byOwner[owner] = x.last
+		return
+	}
 	d := new(deed)
 	if json.Unmarshal(r.value, d) != nil || d.Version != deedVersion || len(d.Eras) == 0 {
 		delete(x.byOwner, owner)
 		return
 	}
+	x.last, x.lastValue = d, string(r.value)
 	for _, at := range []*int64{&d.Eras[len(d.Eras)-1].Since, &d.Eras[len(d.Eras)-1].Cut, &d.Lent} {
 		if *at == atOnce {
-			*at = r.version.time
+			*at, x.last = r.version.time, nil // the time is this record's alone
 		}
 	}
 	if x.byOwner == nil {
