@@ -127,7 +127,7 @@ tenants:
     contact: it@school.test
     admins: [it@school.test]         # in the console: all mail of the school, its lists and settings
     helpdesk: [help@school.test]     # its mail, and the lists of single mailboxes
-    # may: {users: [release], admins: [lists]}   # what users and admins may do; unset: all but servers, domains, mailboxes and outgoing
+    # may: {users: [release], admins: [lists]}   # what users and admins may do; unset: all but servers, domains, mailboxes, outgoing and rules
     quarantine: sender               # mail stays in its sender's queue until a person releases it
     thresholds: {reject: 12}         # the others as above
     attachments:
