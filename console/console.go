@@ -74,6 +74,7 @@ type Console struct {
 	memo        *memo // nil, but in the result of withMemo
 	handler     http.Handler
 	links       *links
+	probes      *probes
 	senderPages chan struct{} // one element for each senderPage that is being made
 	reports     chan struct{} // one element for each report that is being read
 	uploads     chan struct{} // the same for uploads of stored mail
@@ -93,6 +94,7 @@ func New(conf Config) *Console {
 	c := &Console{Config: conf, links: newLinks(), senderPages: make(chan struct{}, maxSenderPages), reports: make(chan struct{}, maxReports)}
 	c.uploads = make(chan struct{}, maxUploads)
 	c.large = make(chan struct{}, 1)
+	c.probes = new(probes)
 	c.needs = needsOf(c)
 	c.handler = c.routes()
 	return c
@@ -100,5 +102,8 @@ func New(conf Config) *Console {
 
 func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) { c.handler.ServeHTTP(w, r) }
 
-// Close waits for sign-in links that are being sent, for a minute at most.
-func (c *Console) Close() { c.links.running.Wait() }
+// Close ends the tests of the checklist, and waits for sign-in links that are being sent, for a minute at most.
+func (c *Console) Close() {
+	c.probes.close()
+	c.links.running.Wait()
+}

@@ -19,6 +19,8 @@
 // held.go also serves the vault's copies and waiting mail (shelves.go, viewshelves.go). download.go,
 // restore.go and erase.go have the vault's other pages. suspensions.go has the senders whose outgoing mail is stopped.
 //
+// checklist.go has the page Status with its checklist, and ends shadow mode; checklist_probes.go has the tests that take time.
+//
 // overview.go has the counts of the last days, overviewchart.go their chart, usage.go those of a month.
 // tenants.go and domains.go add and remove tenants and domains; provider.go has the checks for that.
 // provided.go has their tokens, relay clients, DKIM keys and further settings, provided_forms.go the page for these.

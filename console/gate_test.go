@@ -17,6 +17,7 @@ import (
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -90,6 +91,8 @@ var trials = []trial{
 	{"tenant:school", settings.Helpdesk, "tom@school.test", "yes", "aAo", "o"},
 	{"tenant:school", settings.Recipients, "", "listed", "aAo", "o"},
 	{"tenant:", settings.Admin, "tom@school.test", "yes", "o", "o"},
+	{"tenant:", backend.ProtectionKind, "", "shadow", "o", "o"},
+	{"tenant:", backend.ChecklistKind, "dns", "skipped", "o", "o"},
 	{ann, settings.Release, springFair, "yes", "uhaHAo", "haHAo"},
 	{ann, settings.Ask, springFair, "yes", "uhaHAo", "uhaHAo"},
 	{ann, settings.Delete, springFair, "yes", "uaAo", "uaAo"},
@@ -132,6 +135,10 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		switch {
 		case c.isEntry():
 			return v.send("POST", "/lists/"+c.owner, `{"add":{"`+c.kind+`":["`+c.name+`"]}}`)
+		case c.kind == backend.ProtectionKind:
+			return v.send("POST", protectionPath, `{"on":true}`)
+		case c.kind == backend.ChecklistKind:
+			return v.send("POST", checklistPath, `{"do":"skip","step":"`+c.name+`"}`)
 		case guards[c.kind].final:
 			return v.send("POST", "/quarantine/"+c.name+"/"+c.kind, `{"rcpt":"`+c.owner+`"}`)
 		}
@@ -150,6 +157,10 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.press("/rules/"+c.owner, "setting", c.kind, "name", c.name, "test", "no_tls", "value", "", "score", "2", "rules", fileTypeRule)
 		case c.kind == routing.Domain:
 			return v.press("/domains/" + c.name)
+		case c.kind == backend.ProtectionKind:
+			return v.press(protectionPath, "on", "true")
+		case c.kind == backend.ChecklistKind:
+			return v.press(checklistPath, "do", "skip", "step", c.name)
 		case c.kind == banlist.Setting:
 			return v.press("/lists/"+c.owner, "banned", "words", "add", "gift cards")
 		case guards[c.kind].final:
@@ -204,6 +215,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 func newGateWorld(t *testing.T) (w *world, browsers map[rune]*visitor, link string) {
 	w = newWorld(t)
 	w.fill()
+	w.site.shadow = []string{"shadow"}
 	w.site.tenants[0].Helpdesk, w.site.tenants[0].Admins = []string{visitors['H']}, []string{visitors['A']}
 	for i := range w.site.tenants {
 		w.site.tenants[i].May.Admins = append(slices.Clone(w.site.tenants[i].May.Admins), "rules")

@@ -18,7 +18,7 @@ var errIncomplete = &failure{
 // missing. It would show empty lists and the file's settings, as if nobody had changed anything.
 func (c *Console) checkComplete(e *endpoint) error {
 	shows := e.method == http.MethodGet && (strings.HasSuffix(e.path, "/{owner}") || e.path == "/changes") ||
-		strings.HasPrefix(e.path, tenantsPath) || strings.HasPrefix(e.path, "/domains")
+		strings.HasPrefix(e.path, tenantsPath) || strings.HasPrefix(e.path, "/domains") || e.path == checklistPath || e.path == protectionPath
 	if shows && c.site.Incomplete() {
 		return errIncomplete
 	}

@@ -61,6 +61,7 @@ func needsOf(c *Console) needs {
 			as[backend.Spool](c.Site, plain),
 			as[backend.Learner](c.Site, plain),
 			as[backend.Holders](c.Site, plain),
+			as[backend.Readiness](c.Site, plain),
 			quarantine.SharedBy(c.Site),
 		}),
 		recent:      as[recentFinder](c.Mail, plainMail{c.Mail}),
@@ -94,6 +95,7 @@ type adaptedSite struct {
 	backend.Spool
 	backend.Learner
 	backend.Holders
+	backend.Readiness
 	isShared func(domain string) bool
 }
 
@@ -126,6 +128,15 @@ func (plainSite) DoubtLink(_, _ string) string             { return "" }
 func (plainSite) OwnLevel(string) *policy.Level       { return &policy.Level{} }
 func (plainSite) WrittenRules(string) ruleset.Written { return ruleset.Written{} }
 func (plainSite) TakesDomains(string) bool            { return false }
+
+func (plainSite) Installation() (none backend.Installation)      { return none }
+func (plainSite) TestScanners(context.Context) []backend.Check   { return nil }
+func (plainSite) ScanTestVirus(context.Context, string) error    { return errors.ErrUnsupported }
+func (plainSite) SendSampleDigest(context.Context, string) error { return errors.ErrUnsupported }
+
+func (plainSite) TestRecipients(_ context.Context, domain string) backend.Check {
+	return backend.Check{Text: "This program cannot test the server of " + domain + "."}
+}
 
 func (plainSite) BeginLesson(lesson.Options) (lesson.Lesson, error) {
 	return nil, errors.ErrUnsupported

@@ -16,6 +16,7 @@ import (
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
 	"sluice/settings"
@@ -107,6 +108,9 @@ var guards = map[string]guard{
 	tenure.PassedOn:       accessGuard,
 	lesson.Change:         {tenant: listsRight, final: true, access: true},
 	settings.Resume:       {tenant: everybodysRight, check: (*Console).checkResume, final: true, access: true},
+
+	backend.ProtectionKind: {tenant: operatorsRight},
+	backend.ChecklistKind:  {tenant: operatorsRight},
 }
 
 // An attempt is one change that somebody wants to save.

@@ -111,6 +111,9 @@ var endpoints = []endpoint{
 	{"POST", "/domains/{domain}", (*Console).changeDomain, admin, "domain", false},
 	{"POST", "/sign-in-links", (*Console).makeSignInLink, operator, "", true},
 	{"GET", "/status", (*Console).status, operator, "status", true},
+	{"GET", checklistPath, (*Console).showChecklist, operator, "status", true},
+	{"POST", checklistPath, (*Console).workChecklist, operator, "status", true},
+	{"POST", protectionPath, (*Console).switchProtection, operator, "status", true},
 	{"GET", "/openapi.json", (*Console).openAPI, nobody, "", true},
 }
 
@@ -305,9 +308,6 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 	w.WriteHeader(status)
 	_, _ = w.Write(text) // fails if the client has gone
 }
-
-// status shows what is wrong now, on all pods.
-func (c *Console) status(q *call) (any, error) { return c.Site.Status(q.Context()), nil }
 
 // description describes the API. It is written by hand; tests compare each answer with it.
 //

@@ -19,15 +19,18 @@ var noon = time.Date(2026, 12, 17, 14, 6, 30, 0, time.UTC)
 
 // A fakeSite is a configuration.
 type fakeSite struct {
-	tenants []Tenant
-	files   map[string]Values
-	aliases map[string]string
-	status  Status
-	durable bool
-	tested  []string
-	stores  bool // the school has copies and a spool
-	changed func(owner string) Values
-	lesson  fakeLesson // the last one
+	tenants     []Tenant
+	files       map[string]Values
+	aliases     map[string]string
+	status      Status
+	durable     bool
+	tested      []string
+	stores      bool // the school has copies and a spool
+	changed     func(owner string) Values
+	lesson      fakeLesson            // the last one
+	isProtected func() bool           // the console has ended shadow mode
+	shadow      []string              // its keys in the file
+	probe       func(context.Context) // nil, or what TestScanners does
 }
 
 func points(n float64) *float64 { return &n }

@@ -13,6 +13,7 @@ import (
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
@@ -370,6 +371,9 @@ var kindWords = map[string]struct {
 	settings.Mailboxes:    {"Mailboxes: %s", "", false},
 	settings.Recipients:   {"Who says which recipients exist", "", true},
 	settings.LDAP:         {"The settings of the directory changed", "", false},
+
+	backend.ProtectionKind: {"Protection switched on", "Shadow mode as in the configuration file", false},
+	backend.ChecklistKind:  {"Checklist: %s ticked off", "Checklist: %s open again", false},
 }
 
 // thresholdWords say what each threshold is for.

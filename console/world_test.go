@@ -84,6 +84,7 @@ func newWorld(t testing.TB) *world {
 		Suspensions: &fakeSuspensions{}, Now: w.now, Log: log,
 	})
 	w.site.changed = w.Changed
+	w.site.isProtected = func() bool { return len(w.book.Of(policy.Everybody, backend.ProtectionKind)) > 0 }
 	t.Cleanup(w.Close)
 	return w
 }
@@ -234,6 +235,9 @@ func (v *visitor) do(method, path, contentType, body string) *httptest.ResponseR
 	}
 	out := httptest.NewRecorder()
 	v.w.ServeHTTP(out, r)
+	if v.w.site.probe == nil { // the checklist's tests read what the caller may change next
+		v.w.probes.running.Wait()
+	}
 	for _, c := range out.Result().Cookies() {
 		v.cookies[c.Name] = c.Value
 		if c.MaxAge < 0 {

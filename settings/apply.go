@@ -512,6 +512,8 @@ func set(level *policy.Level, kind string, records []record) {
 		addBanned(level, records)
 	case ruleset.Rule, ruleset.ProtectedName, ruleset.Exception:
 		addRuleset(level, kind, records)
+	case protectionKind:
+		endShadow(level, records[0])
 	case SubjectMark:
 		mark := string(records[0].value)
 		if strings.TrimSpace(mark) == "" {

@@ -132,6 +132,8 @@ var kinds = []kind{
 	{23, Mailboxes, mailboxes | tenants, checkAccess, day, false},
 	{24, Recipients, tenants, checkRecipients, 0, false},
 	{25, LDAP, tenants, checkLDAP, 0, false},
+	{80, protectionKind, tenants, checkProtection, 0, true},
+	{81, checklistKind, tenants, checkStep, 0, false},
 }
 
 // Numbers that code refers to.

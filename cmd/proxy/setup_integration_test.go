@@ -178,8 +178,6 @@ func followSetupGuide(t *testing.T) {
 	const virus = "--body " + smtptest.VirusMark + "-bad"
 	h.want(h.send(virus), "250 2.0.0 Ok: queued")
 	h.want(h.await("/var/vmail/ann/new", smtptest.VirusMark), "(mx.far.test [192.0.2.2])")
-	h.must(protect, "")
-	h.want(h.send("--header 'Subject: Offer' --body 'See https://offers.test/today'"), "\n<-  250 2.0.0 ")
 
 	h.await("/var/log/sluice.log", "certificate from ACME in use")
 	jar, _ := cookiejar.New(nil) // it cannot fail
@@ -202,7 +200,12 @@ func followSetupGuide(t *testing.T) {
 		}
 		return body
 	}
-	open("GET", regexp.MustCompile(`https://mx.example.test/login/\S+`).FindString(out), "")
+	const button, protection = "Switch protection on", "https://mx.example.test/api/v1/protection"
+	h.want(out, button)
+	h.want(string(open("GET", regexp.MustCompile(`https://mx.example.test/login/\S+`).FindString(out), "")), button+"</button>")
+	open("POST", "https://mx.example.test/api/v1/checklist", `{"do":"virus"}`)
+	open("POST", protection, `{"on":true}`)
+	h.want(h.send("--header 'Subject: Offer' --body 'See https://offers.test/today'"), "\n<-  250 2.0.0 ")
 
 	// The session, the certificate, the held message, the key and the protection all outlast this.
 	h.must("systemctl reboot", "")
@@ -221,6 +224,12 @@ func followSetupGuide(t *testing.T) {
 	if files, _ := filepath.Glob("/var/vmail/ann/new/*"); len(files) != 2 || authority.Orders() != 1 {
 		t.Errorf("%d orders, mail: %v", authority.Orders(), files)
 	}
+
+	// Undo brings shadow mode back, and the page's commands end it without the console.
+	open("POST", protection, `{"on":false}`)
+	h.want(h.send(virus), "250 2.0.0 Ok: queued")
+	h.must(protect, "")
+	h.want(h.send(virus), "<** 550 5.7.1")
 
 	const sums = "sha256sum /etc/sluice/*"
 	before := h.must(sums, "")

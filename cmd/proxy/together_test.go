@@ -27,6 +27,7 @@ var togetherRows = []togetherRow{
 	{"search", (*together).findMail},
 	{"list in the console", (*together).blockInConsole},
 	{"banned link", (*together).banInConsole},
+	{"protection", (*together).switchProtection},
 	{"list by command", (*together).blockByCommand},
 	{"list and search by From", (*together).blockAuthor},
 	{"release", (*together).releaseMail},

@@ -36,6 +36,7 @@ type Site[Tenant, DNSRecord any] interface {
 	Spool
 	Learner
 	Holders
+	Readiness
 	// IsShared reports whether anybody can get an address at a domain.
 	IsShared(domain string) bool
 }

@@ -8,12 +8,13 @@ import (
 )
 
 // FindHalfShadows returns the path of each key "shadow" that is on while the same people's outgoing mail can be
-// refused. Whoever only wants to watch easily takes the key for both directions.
-func (l *Loaded) FindHalfShadows() (paths []string) {
-	if !l.Relays() || l.Outgoing.Shadow {
+// refused. Whoever only wants to watch easily takes the key for both directions. incoming and outgoing are the top
+// level's two keys, which the console can turn off.
+func (l *Loaded) FindHalfShadows(incoming, outgoing bool) (paths []string) {
+	if !l.Relays() || outgoing {
 		return nil
 	}
-	if l.Shadow {
+	if incoming {
 		return []string{"shadow"}
 	}
 	enforces := func(tenant string) bool {
@@ -34,7 +35,7 @@ func (l *Loaded) FindHalfShadows() (paths []string) {
 }
 
 func (l *Loaded) checkShadow() {
-	for _, path := range l.FindHalfShadows() {
+	for _, path := range l.FindHalfShadows(l.Shadow, l.Outgoing.Shadow) {
 		l.Warnf(path, "shadow is for incoming mail only: without outgoing.shadow, outgoing mail can be refused")
 	}
 }

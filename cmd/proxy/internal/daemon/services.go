@@ -45,6 +45,7 @@ var table = []row{
 	{"counts", (*Proxy).openCounting},
 	{"issuers", (*Proxy).openIssuers},
 	{"quarantine", (*Proxy).openQuarantine},
+	{"checklist", (*Proxy).openChecklist},
 	{"console", (*Proxy).openConsole},
 	{"directories", (*Proxy).openDirectories},
 	{"keeper", (*Proxy).openKeeper},

@@ -17,6 +17,7 @@ import (
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -101,6 +102,7 @@ domain_settings:
 	p := newTestProgram(t, goodConfig(t, file))
 	changes := []settings.Change{
 		{Owner: "tenant:", Kind: settings.Threshold, Name: "quarantine", Value: "8.5"},
+		{Owner: "tenant:", Kind: backend.ProtectionKind, Value: "shadow outgoing.shadow"},
 		{Owner: "tenant:routed", Kind: settings.Digest, Value: `{"zone":"Asia/Tokyo"}`},
 		{Owner: "tenant:school", Kind: settings.SubjectMark, Value: "${file:" + secret + "}"},
 		{Owner: "tenant:school", Kind: settings.Admin, Name: `"${file:x}"@school.test`, Value: "yes"},

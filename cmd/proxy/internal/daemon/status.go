@@ -36,13 +36,6 @@ func (p *Proxy) report(ctx context.Context) report {
 	if !p.reloadOK.Load() {
 		r.say(true, "Run \"sluice check-config\" on the file; the one before stays in force until it is fixed.", "The configuration file has an error")
 	}
-	if p.site.Config().Shadow {
-		r.say(true, "Take \"shadow: true\" out of the configuration when you have seen enough.", "Nothing is rejected or tagged: this is shadow mode")
-	}
-	if paths := p.site.Config().FindHalfShadows(); len(paths) > 0 {
-		r.say(true, "Set \"outgoing: {shadow: true}\" to watch outgoing mail too. \"sluice check-config\" names each place.",
-			"Outgoing mail can be rejected: %s is on, but outgoing.shadow is not", paths[0])
-	}
 	for _, s := range p.services {
 		if s.problems != nil {
 			r.Problems = append(r.Problems, s.problems()...)

@@ -48,6 +48,9 @@ func (o *scanOutcome) exitCode() int {
 	return 0
 }
 
+// Disposition returns the most severe decision of all classes.
+func (r *Result) Disposition() policy.Disposition { return r.disposition }
+
 // ExitCode returns the highest exit code of all classes.
 func (r *Result) ExitCode() int {
 	code := r.scanOutcome.exitCode()

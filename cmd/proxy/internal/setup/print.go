@@ -139,7 +139,11 @@ func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, lin
 		backUp += " and " + stateFolder + "/. Without the keys in the first, nobody can read the second"
 	}
 	fmt.Fprintf(out, "\nBack up %s.\n\nThe way back:\n%s", backUp, formatCommands(back...))
-	fmt.Fprintf(out, "\nWhen the verdicts in the console look right, switch protection on:\n%s",
+	protect := `press "Switch protection on" there. Without the console`
+	if !p.stores() { // a restart would undo the button
+		protect = "switch protection on in the file, as nothing is stored"
+	}
+	fmt.Fprintf(out, "\nThe console opens with a checklist. When the verdicts look right, %s:\n%s", protect,
 		formatCommands("sed -i 's/shadow: true/shadow: false/' "+ConfigFile, "systemctl reload sluice"))
 	fmt.Fprintf(out, "\nThis link signs you in to the console; \"sluice console\" prints another:\n%s", formatCommands(link))
 }

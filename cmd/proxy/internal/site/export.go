@@ -18,6 +18,7 @@ import (
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
 	"sluice/settings"
@@ -62,6 +63,7 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Resume: nil, lesson.Change: nil,
 	settings.Recipients: (*exporter).addText, settings.Mailboxes: nil, settings.LDAP: nil,
 	settings.Tenant: (*exporter).addTenant, settings.Domain: (*exporter).addDomain,
+	backend.ProtectionKind: (*exporter).addProtection, backend.ChecklistKind: nil,
 	settings.Key: (*exporter).addKeys, settings.Spool: (*exporter).addSpool,
 	settings.Token: (*exporter).addSecrets, settings.Client: (*exporter).addSecrets, settings.DKIM: (*exporter).addSecrets,
 }

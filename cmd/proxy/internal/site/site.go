@@ -71,6 +71,7 @@ type Parts struct {
 	Issuers     *oidc.Issuers
 	Directories *directory.Follower
 	Trail       *audit.Trail
+	ConfigFile  string // as in backend.Installation
 
 	// Status asks all pods how they are.
 	Status func(context.Context) console.Status
@@ -80,6 +81,8 @@ type Parts struct {
 	Commanded func() []console.Commanded
 	// BeginLesson is that of backend.Learner.
 	BeginLesson func(lesson.Options) (lesson.Lesson, error)
+	// SendSampleDigest is that of backend.Readiness.
+	SendSampleDigest func(ctx context.Context, mailbox string) error
 	// CheckRead returns an error while suspensions may be missing, as no store has answered.
 	CheckRead func() error
 	// Renewed is called when people's changes have replaced a State. It must not call Use, Renew or Refresh.

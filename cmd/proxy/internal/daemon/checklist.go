@@ -1,0 +1,140 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/cluster"
+	"sluice/cmd/proxy/internal/site"
+	"sluice/console"
+	"sluice/internal/tenant/audit"
+	"sluice/internal/ui/backend"
+	"sluice/policy"
+	"sluice/quarantine"
+	"sluice/settings"
+	"sluice/stream/wire"
+	"sluice/tracking"
+)
+
+// followEvery is how often followShadowKeys is tried without a reload, as pods and stores come later: 10 s.
+const followEvery = 10 * time.Second
+
+// openChecklist gives the site what the console's checklist needs, and looks after "Switch protection on".
+func (p *Proxy) openChecklist(site.Config) (service, error) {
+	p.site.Parts.SendSampleDigest = p.sendSampleDigest
+	if file := p.options.Source.File; file != "" && file != "-" {
+		p.site.Parts.ConfigFile, _ = filepath.Abs(file) // without it the checklist offers no command
+	}
+	loaded := make(chan []string, 1)
+	return service{
+		apply: func(next *site.State) {
+			if p.site.State() == nil { // the other pods are not known yet
+				return
+			}
+			select {
+			case loaded <- next.Config.ListShadowKeys():
+			default:
+			}
+		},
+		run: p.whileServing(func(ctx context.Context) {
+			tick := time.NewTicker(followEvery)
+			defer tick.Stop()
+			for inFile := p.site.Config().ListShadowKeys(); ctx.Err() == nil; {
+				p.followShadowKeys(ctx, inFile)
+				select {
+				case inFile = <-loaded:
+				case <-tick.C:
+					inFile = p.site.Config().ListShadowKeys()
+				case <-ctx.Done():
+				}
+			}
+		}),
+		problems: p.shadowProblems,
+	}, nil
+}
+
+// followShadowKeys takes the keys that the file no longer has out of the record that ends shadow mode. So whoever writes
+// "shadow: true" again gets shadow mode again. It waits until all pods have the file, as the others still need the record.
+func (p *Proxy) followShadowKeys(ctx context.Context, inFile []string) {
+	r, _ := p.site.Book().Get(policy.Everybody, backend.ProtectionKind, "")
+	left := strings.Join(slices.DeleteFunc(strings.Fields(r.Value), func(key string) bool { return !slices.Contains(inFile, key) }), " ")
+	if left == r.Value || p.site.Incomplete() {
+		return
+	}
+	members := p.pod.Members()
+	if len(members) < p.pod.Expected() || slices.ContainsFunc(members[1:], func(m cluster.Member) bool { return !m.SameConfig(members[0]) }) {
+		return
+	}
+	const author = "the configuration file"
+	var saved []audit.Change
+	change := settings.Change{Owner: policy.Everybody, Kind: backend.ProtectionKind, Value: left}
+	if p.site.Book().Put(audit.Collect(ctx, &saved), author, change) == nil { // else the stores are among the problems
+		p.site.Parts.Trail.Changed(audit.Actor{Who: author}, saved...)
+	}
+}
+
+// shadowProblems returns the lines about shadow mode for the status page.
+func (p *Proxy) shadowProblems() []console.Problem {
+	var r report
+	now := p.site.Installation()
+	incoming, outgoing := slices.Contains(now.ShadowInForce, "shadow"), slices.Contains(now.ShadowInForce, "outgoing.shadow")
+	if incoming {
+		r.say(true, `When you have seen enough, press "Switch protection on" in the checklist, or take "shadow: true" out of the configuration.`,
+			"Nothing is rejected or tagged: this is shadow mode")
+	}
+	if len(now.ShadowInForce) < len(now.ShadowInFile) && !p.site.Durable() {
+		r.say(true, `It was switched on in the console, and nothing is stored. Take "shadow: true" out of the configuration, and reload.`,
+			"Protection ends when all pods have stopped")
+	}
+	if paths := p.site.Config().FindHalfShadows(incoming, outgoing); len(paths) > 0 {
+		r.say(true, "Set \"outgoing: {shadow: true}\" to watch outgoing mail too. \"sluice check-config\" names each place.",
+			"Outgoing mail can be rejected: %s is on, but outgoing.shadow is not", paths[0])
+	}
+	return r.Problems
+}
+
+// A sampleMail is a history with one message.
+type sampleMail tracking.Outcome
+
+func (m sampleMail) Search(context.Context, tracking.Query) (tracking.Result, error) {
+	return tracking.Result{Mail: []tracking.Outcome{tracking.Outcome(m)}}, nil
+}
+
+// sendSampleDigest is that of backend.Readiness. A Desk of its own writes it as it writes any digest, and leaves no mark
+// in what the pods know of the real ones.
+func (p *Proxy) sendSampleDigest(ctx context.Context, mailbox string) error {
+	if p.site.URL() == "" {
+		return errors.New("no digests are sent, as the console has no address for their links: set console.url")
+	}
+	if len(p.site.Plan(mailbox).At) == 0 {
+		return errors.New("this mailbox gets no digests: choose a time under Settings")
+	}
+	sample := sampleMail{
+		ID: "sample", Time: time.Now().Add(-time.Millisecond), Tenant: p.site.Policy().TenantOf(policy.DomainOf(mailbox)), Verdict: "quarantined",
+		From: "sample@example.invalid", HeaderFrom: "Sample <sample@example.invalid>", Subject: "A sample: no such message exists",
+		Hold: policy.HoldKey("", "sample"), To: []tracking.Recipient{{Address: mailbox}},
+	}
+	if p.site.Quarantine(mailbox) == quarantine.AtSender {
+		sample.Verdict = "held"
+	}
+	result := errors.New("no digest was written: the lists of this mailbox may cover the sample’s sender")
+	desk := quarantine.New(quarantine.Config{
+		Site: p.site, Mail: sample, Records: p.site.Book(), Pods: cluster.New(cluster.Config{}), Keys: p.keys, Log: p.log,
+		Deliver: func(_ context.Context, from, to policy.Mailbox, message []byte) wire.Reply {
+			reply := p.server.Deliver(ctx, from, to, message)
+			if result = nil; reply.Class() != 2 {
+				result = fmt.Errorf("the mail server has not accepted the digest: %d %s", reply.Code, reply.Text)
+			}
+			return reply
+		},
+	})
+	if err := desk.SendNow(ctx, mailbox); err != nil {
+		return err
+	}
+	return result
+}

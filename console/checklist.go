@@ -1,0 +1,366 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/ui/backend"
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+const (
+	checklistPath  = "/checklist"
+	protectionPath = "/protection"
+)
+
+// States of a step. Records of the kind backend.ChecklistKind have done or skipped as their values.
+const (
+	stepDone    = "done"
+	stepOpen    = "open"
+	stepSkipped = "skipped"
+	stepTesting = "testing"
+)
+
+// allSteps names the record that takes the checklist off the status page: done when it was finished, skipped when
+// somebody has hidden it.
+const allSteps = "all"
+
+// A step is one row of the checklist.
+type step struct {
+	Name   string          `json:"name"`
+	Title  string          `json:"title"`
+	State  string          `json:"state"`
+	Checks []backend.Check `json:"checks"`
+}
+
+// A checklist says what is left to do between the installation and a protected domain.
+type checklist struct {
+	Steps []step `json:"steps"`
+	// Tested is when this pod's tests ended; zero: they are running.
+	Tested time.Time `json:"tested,omitzero"`
+	// Shadow has the keys that keep the installation in shadow mode.
+	Shadow []string    `json:"shadow"`
+	Seen   *shadowSeen `json:"seen,omitempty"`
+
+	MayUndo bool     `json:"-"` // the console has ended shadow mode
+	Mailbox string   `json:"-"` // for the test virus and the digest
+	Saved   *note    `json:"-"`
+	Wrong   *failure `json:"-"`
+}
+
+// Left returns the number of steps that are neither done nor skipped.
+func (l *checklist) Left() (n int) {
+	for _, s := range l.Steps {
+		if s.State == stepOpen || s.State == stepTesting {
+			n++
+		}
+	}
+	return n
+}
+
+// A statusPage is the page Status.
+type statusPage struct {
+	Status
+	Checklist *checklist // nil: it is not shown
+}
+
+// status shows what is wrong now, on all pods.
+func (c *Console) status(q *call) (any, error) {
+	switch {
+	case q.json:
+		return c.Site.Status(q.Context()), nil
+	case !c.showsChecklist():
+		return &statusPage{Status: c.Site.Status(q.Context())}, nil
+	}
+	return c.showChecklist(q)
+}
+
+// showsChecklist reports whether Status has the checklist: in shadow mode, and afterwards until it is finished, if it
+// was begun. So a site that has long been live never gets it.
+func (c *Console) showsChecklist() bool {
+	marks := c.readMarks()
+	switch {
+	case c.site.Incomplete(), marks[allSteps] == stepSkipped:
+		return false
+	case slices.Contains(c.site.Installation().ShadowInForce, "shadow"):
+		return true
+	}
+	return marks[allSteps] == "" && len(marks)+len(c.Book.Of(policy.Everybody, backend.ProtectionKind)) > 0
+}
+
+// readMarks returns what is recorded of the steps, by name.
+func (c *Console) readMarks() map[string]string {
+	marks := map[string]string{}
+	for _, r := range c.Book.Of(policy.Everybody, backend.ChecklistKind) {
+		marks[r.Name] = r.Value
+	}
+	return marks
+}
+
+func (c *Console) mark(q *call, name, state string) error {
+	return c.save(q, []settings.Change{{Owner: policy.Everybody, Kind: backend.ChecklistKind, Name: name, Value: state}})
+}
+
+func (c *Console) showChecklist(q *call) (any, error) { return c.answerChecklist(q, nil, nil) }
+
+// answerChecklist returns the checklist for a program, or the status page with it. saved or err is what a form has led to.
+func (c *Console) answerChecklist(q *call, saved *note, err error) (any, error) {
+	if err != nil && q.json {
+		return nil, err
+	}
+	status := c.Site.Status(q.Context())
+	l := c.makeChecklist(q, status.Layers)
+	if l.Left() == 0 && c.showsChecklist() {
+		_ = c.mark(q, allSteps, stepDone) // else the next view tries again
+	}
+	if q.json {
+		return l, nil
+	}
+	if l.Saved = saved; err != nil {
+		l.Wrong = c.failureOf(err)
+	}
+	if l.Tested.IsZero() && q.Method == http.MethodGet {
+		q.w.Header().Set("Refresh", "2; url="+q.URL.Path)
+	}
+	return &statusPage{status, l}, err
+}
+
+func (c *Console) makeChecklist(q *call, layers []Layer) *checklist {
+	now, marks := c.site.Installation(), c.readMarks()
+	domains, more := c.listTestedDomains()
+	found := c.probes.read(c, domains, q.Method != http.MethodGet)
+	l := &checklist{Tested: found.ended, Shadow: append([]string{}, now.ShadowInForce...), Mailbox: cmp.Or(q.form("to"), c.chooseMailbox(q.who, domains))}
+	if l.MayUndo = len(now.ShadowInForce) < len(now.ShadowInFile); len(l.Shadow) > 0 {
+		l.Seen = found.seen
+	}
+	add := func(name, title string, isProbed bool, checks ...backend.Check) {
+		s := step{name, title, stepDone, append([]backend.Check{}, checks...)}
+		if isProbed && l.Tested.IsZero() {
+			s.State = stepTesting
+		} else if slices.ContainsFunc(checks, func(c backend.Check) bool { return !c.OK }) {
+			s.State = stepOpen
+		}
+		if s.State != stepDone && marks[name] == stepSkipped {
+			s.State = stepSkipped
+		}
+		l.Steps = append(l.Steps, s)
+	}
+	marked := func(name, done string, open backend.Check) backend.Check {
+		if marks[name] == stepDone {
+			return backend.Check{OK: true, Text: done}
+		}
+		return open
+	}
+	scope := describeScope(len(domains), more)
+	add("server", "Your server answers, and rejects unknown recipients", true, slices.Concat(found.servers, scope)...)
+	add("mail", "A test message has arrived, and a test virus would be rejected", true, append(slices.Clip(found.arrival),
+		marked("mail", "The test virus would be rejected.", backend.Check{Text: "The test virus, EICAR, is harmless. It is scanned like incoming mail, and not delivered."}))...)
+	add("dns", "MX, SPF, DKIM and DMARC are published", true, slices.Concat(found.records, scope)...)
+	add("scanners", "DNS lists and antivirus answer", true, slices.Concat(found.scanners, findMissingScanners(layers))...)
+	add("mailboxes", "Mailboxes and their additional addresses are known", false, slices.Concat(c.countMailboxes(domains), scope)...)
+	add("digest", "You have seen a digest", false,
+		marked("digest", "A sample was sent.", backend.Check{Text: "A digest tells people which of their mail is in quarantine. This one lists a made-up message."}))
+	add("backup", "The keys are backed up", false, marked("backup", "An operator has said so.", describeBackup(now.ConfigFile)))
+	add("protection", "Switch protection on", false, describeProtection(now, c.Site.Durable()))
+	return l
+}
+
+// maxTestedDomains is the number of domains that the checklist tests: 5. Each costs sessions with its server.
+const maxTestedDomains = 5
+
+func (c *Console) listTestedDomains() (domains []string, more bool) {
+	for t := range c.site.EachTenant {
+		if domains = append(domains, t.Domains...); len(domains) > maxTestedDomains {
+			return domains[:maxTestedDomains], true
+		}
+	}
+	return domains, false
+}
+
+// describeScope returns a line if the tested domains are none, or not all.
+func describeScope(tested int, more bool) []backend.Check {
+	switch {
+	case tested == 0:
+		return []backend.Check{{Text: "There is no domain to test. Patterns are not tested."}}
+	case more:
+		return []backend.Check{{OK: true, Text: fmt.Sprintf("Only the first %d domains are tested.", tested)}}
+	}
+	return nil
+}
+
+// chooseMailbox returns the mailbox that tests are for unless another is named.
+func (c *Console) chooseMailbox(p *person, domains []string) string {
+	for _, address := range append([]string{p.mailbox}, c.Operators()...) {
+		if _, ours := c.Site.TenantOf(policy.DomainOf(address)); ours && address != "" {
+			return address
+		}
+	}
+	if len(domains) == 0 {
+		return ""
+	}
+	return "postmaster@" + domains[0]
+}
+
+func findMissingScanners(layers []Layer) (all []backend.Check) {
+	for _, l := range layers {
+		if !l.On && (l.Name == "lists" || l.Name == "antivirus") {
+			all = append(all, backend.Check{Text: l.How, Copy: l.Setting})
+		}
+	}
+	return all
+}
+
+func (c *Console) countMailboxes(domains []string) (all []backend.Check) {
+	counted := map[string]bool{}
+	for _, domain := range domains {
+		tenant, _ := c.Site.TenantOf(domain)
+		if counted[tenant] || c.lists.MailboxIndex() == nil {
+			continue
+		}
+		counted[tenant] = true
+		n := mailboxes.List{Index: c.lists.MailboxIndex(), Tenant: tenant}.Size()
+		check := backend.Check{OK: n > 0, Text: fmt.Sprintf("Addresses in the list for %s: %d.", domain, n), Link: ownerPath(mailboxesPath, policy.TenantOwner+tenant)}
+		if n == 0 {
+			check.Text = "The list for " + domain + " is empty. Import your server’s mailboxes, so that a person with several addresses has one quarantine."
+		}
+		all = append(all, check)
+	}
+	return all
+}
+
+var plainPath = regexp.MustCompile(`^[\w./-]+$`)
+
+// quotePath returns a path as one word of a shell.
+func quotePath(path string) string {
+	if plainPath.MatchString(path) {
+		return path
+	}
+	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+}
+
+func describeBackup(configFile string) backend.Check {
+	check := backend.Check{Text: "Keep the configuration, and each key file that it names, on another machine. Without them nobody can read what is stored. " +
+		"Sluice cannot test this."}
+	if folder := filepath.Dir(configFile); configFile != "" && folder != "/" && folder != "/etc" {
+		check.Copy = "(umask 077; tar -chzf sluice-keys.tar.gz " + quotePath(folder) + ")"
+	}
+	return check
+}
+
+func describeProtection(now backend.Installation, isDurable bool) backend.Check {
+	var check backend.Check
+	if !isDurable && now.ConfigFile != "" && len(now.ShadowInFile) > 0 {
+		check.Copy = "sed -i 's/shadow: true/shadow: false/' " + quotePath(now.ConfigFile) + "\nsluice reload --config " + quotePath(now.ConfigFile)
+	}
+	switch {
+	case len(now.ShadowInFile) == 0:
+		check.OK, check.Text = true, "Protection is on."
+	case len(now.ShadowInForce) > 0:
+		check.Text = "The button ends " + strings.Join(now.ShadowInForce, " and ") + " on all pods. Routes, tenants and rules with a shadow of their own keep it."
+		if !isDurable {
+			check.Text += " As nothing is stored, that lasts only until all pods have stopped. To end it for good, change the configuration file."
+		}
+	case isDurable:
+		check.OK, check.Text = true, "Protection is on, though the configuration file says “shadow: true”. Take that out when you next edit it: "+
+			"a pod that starts while no store and no other pod answers goes by the file."
+	default:
+		check.Text = "Protection is on until all pods have stopped, as nothing is stored. To keep it on, change the configuration file."
+	}
+	return check
+}
+
+// skippable are the steps that a site may do without.
+var skippable = []string{"server", "mail", "dns", "scanners", "mailboxes", "digest", "backup"}
+
+// workChecklist carries out what a button of the checklist asks for.
+func (c *Console) workChecklist(q *call) (any, error) {
+	in := struct {
+		Do   string `json:"do"`
+		Step string `json:"step"`
+		To   string `json:"to"`
+	}{q.form("do"), q.form("step"), q.form("to")}
+	if err := q.input(&in); err != nil {
+		return nil, err
+	}
+	var saved *note
+	var err error
+	switch in.Do {
+	case "test":
+		if c.probes.forget(); !q.json {
+			return redirect(checklistPath), nil
+		}
+	case "virus":
+		saved, err = &note{Head: "The test virus would be rejected"}, c.tryMailbox(q, "mail", in.To, c.site.ScanTestVirus)
+	case "digest":
+		saved, err = &note{Head: "The digest is sent"}, c.tryMailbox(q, "digest", in.To, c.site.SendSampleDigest)
+	case "backup":
+		err = c.mark(q, "backup", stepDone)
+	case "skip", "reopen":
+		if !slices.Contains(skippable, in.Step) {
+			return nil, badInput("step", "This must be one of "+strings.Join(skippable, ", ")+".")
+		}
+		err = c.mark(q, in.Step, map[string]string{"skip": stepSkipped}[in.Do])
+	case "hide":
+		if err = c.mark(q, allSteps, stepSkipped); err == nil && !q.json {
+			return redirect("/status"), nil
+		}
+	default:
+		return nil, badInput("do", "This must be test, virus, digest, backup, skip, reopen or hide.")
+	}
+	if err != nil {
+		saved = nil
+	}
+	return c.answerChecklist(q, saved, err)
+}
+
+// tryMailbox runs a test for one of our mailboxes, and marks a step as done if it passes. to may be empty.
+func (c *Console) tryMailbox(q *call, step, to string, test func(context.Context, string) error) error {
+	domains, _ := c.listTestedDomains()
+	mailbox, err := c.mailbox(cmp.Or(to, c.chooseMailbox(q.who, domains)))
+	if _, ours := c.Site.TenantOf(policy.DomainOf(mailbox)); err != nil || !ours {
+		return badInput("to", "Name a mailbox in one of your domains.")
+	}
+	ctx, cancel := context.WithTimeout(q.Context(), probeWait)
+	defer cancel()
+	if err := test(ctx, mailbox); err != nil {
+		return conflict("", tracking.Sentence(plain(err.Error())))
+	}
+	return c.mark(q, step, stepDone)
+}
+
+// switchProtection ends the shadow mode of the file's top level, or brings it back.
+func (c *Console) switchProtection(q *call) (any, error) {
+	var in struct {
+		On *bool `json:"on"`
+	}
+	if on := q.form("on"); on == "true" || on == "false" {
+		in.On = new(on == "true")
+	}
+	if err := q.input(&in); err != nil {
+		return nil, err
+	}
+	change := settings.Change{Owner: policy.Everybody, Kind: backend.ProtectionKind}
+	saved, inFile := &note{Head: "Shadow mode is back"}, c.site.Installation().ShadowInFile
+	switch {
+	case in.On == nil:
+		return nil, badInput("on", "This must be true or false.")
+	case *in.On:
+		saved.Head, change.Value = "Protection is on", strings.Join(inFile, " ")
+	case len(inFile) == 0:
+		return nil, conflict("on", "The configuration file has no shadow mode to go back to. Set “shadow: true” there.")
+	}
+	if err := c.save(q, []settings.Change{change}); err != nil {
+		return c.answerChecklist(q, nil, err)
+	}
+	return c.answerChecklist(q, saved, nil)
+}

@@ -1,0 +1,162 @@
+package console
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"sluice/internal/ui/backend"
+	"sluice/policy"
+)
+
+func (s *fakeSite) Installation() backend.Installation {
+	now := backend.Installation{ShadowInFile: s.shadow, ShadowInForce: s.shadow, ConfigFile: "/etc/it's/sluice.yaml"}
+	if len(s.shadow) > 0 && s.isProtected() {
+		now.ShadowInForce = nil
+	}
+	return now
+}
+
+func (*fakeSite) TestRecipients(_ context.Context, domain string) backend.Check {
+	return backend.Check{OK: true, Text: "<b>" + domain}
+}
+
+func (s *fakeSite) TestScanners(ctx context.Context) []backend.Check {
+	if s.probe != nil {
+		s.probe(ctx)
+	}
+	return nil
+}
+
+func (*fakeSite) ScanTestVirus(context.Context, string) error    { return nil }
+func (*fakeSite) SendSampleDigest(context.Context, string) error { return errors.New("no <b>way") }
+
+func (v *visitor) wantStatusPage(has bool, words string) {
+	v.w.t.Helper()
+	if page := text(v.get("/status")); strings.Contains(page, words) != has {
+		v.w.t.Errorf("%q must be there: %t\n%s", words, has, page)
+	}
+}
+
+const checklistHeading = "Checklist: "
+
+func TestLiveSiteGetsNoChecklistAndNoTests(t *testing.T) {
+	for _, shadow := range [][]string{nil, {"outgoing.shadow"}} {
+		w := newWorld(t)
+		w.site.shadow, w.site.probe = shadow, func(context.Context) { t.Error("a test has run") }
+		w.as("operator", "").wantStatusPage(false, checklistHeading)
+		w.probes.running.Wait()
+		if all := w.book.all(); len(all) > 0 {
+			t.Error(all)
+		}
+	}
+}
+
+func TestChecklistNeverWaitsForItsTests(t *testing.T) {
+	w := newWorld(t)
+	var rounds atomic.Int32
+	goOn := make(chan struct{})
+	w.site.shadow, w.site.probe = []string{"shadow"}, func(ctx context.Context) {
+		rounds.Add(1)
+		select {
+		case <-goOn:
+		case <-ctx.Done():
+		}
+	}
+	ops := w.as("operator", "")
+	look := func(times int, wantRounds int32) {
+		t.Helper()
+		for range times {
+			ops.get("/status")
+		}
+		if w.probes.running.Wait(); rounds.Load() != wantRounds {
+			t.Errorf("%d rounds, want %d", rounds.Load(), wantRounds)
+		}
+	}
+	for range 3 {
+		if r := ops.get("/status"); r.Header().Get("Refresh") == "" || !strings.Contains(text(r), "Testing…") {
+			t.Fatal("the page does not say that tests run, or does not come back for them")
+		}
+	}
+	close(goOn)
+	look(0, 1)
+	look(3, 1)
+	if r := ops.get("/status"); r.Header().Get("Refresh") != "" || !strings.Contains(text(r), "&lt;b&gt;school.test") {
+		t.Error("the page lacks the results as text, or still reloads")
+	}
+	w.mu.Lock()
+	w.clock = w.clock.Add(probeLife + time.Second)
+	w.mu.Unlock()
+	look(2, 2)
+	ops.press(checklistPath, "do", "test")
+	look(1, 3)
+}
+
+func TestChecklistStaysUntilAllIsDone(t *testing.T) {
+	w := newWorld(t)
+	w.fill()
+	w.site.shadow = []string{"shadow", "outgoing.shadow"}
+	ops := w.as("operator", "")
+	ops.wantStatusPage(true, "tar -chzf sluice-keys.tar.gz &#39;/etc/it&#39;\\&#39;&#39;s&#39;")
+	ops.press(protectionPath, "on", "true")
+	if r, _ := w.book.Get(policy.Everybody, backend.ProtectionKind, ""); r.Value != "shadow outgoing.shadow" {
+		t.Errorf("%+v", r)
+	}
+	for _, name := range skippable {
+		ops.wantStatusPage(true, checklistHeading)
+		ops.press(checklistPath, "do", "skip", "step", name)
+	}
+	ops.wantStatusPage(false, checklistHeading)
+	ops.press(checklistPath, "do", "reopen", "step", "backup")
+	ops.wantStatusPage(false, checklistHeading)
+	ops.press(protectionPath, "on", "false")
+	ops.wantStatusPage(true, checklistHeading+"2 of 8 steps left")
+	ops.press(checklistPath, "do", "hide")
+	ops.wantStatusPage(false, checklistHeading)
+	if page := text(ops.get(checklistPath)); !strings.Contains(page, "Switch protection on</button>") {
+		t.Error(page)
+	}
+}
+
+func TestProtectionWithoutStoreIsNotDone(t *testing.T) {
+	w := newWorld(t)
+	w.site.shadow, w.site.durable = []string{"shadow"}, false
+	var l checklist
+	if err := json.Unmarshal([]byte(text(w.as("operator", "").send("POST", protectionPath, `{"on":true}`))), &l); err != nil {
+		t.Fatal(err)
+	}
+	if last := l.Steps[7]; len(l.Shadow) > 0 || last.State != stepOpen || !strings.HasPrefix(last.Checks[0].Copy, "sed -i ") {
+		t.Errorf("%+v", l)
+	}
+}
+
+func TestChecklistSaysWhatIsWrong(t *testing.T) {
+	w := newWorld(t)
+	ops := w.as("operator", "")
+	for _, c := range []struct {
+		path, body string
+		status     int
+		words      string
+	}{
+		{protectionPath, `{}`, 400, `"field":"on"`},
+		{protectionPath, `{"on":false}`, 409, "no shadow mode to go back to"},
+		{checklistPath, `{"do":"dance"}`, 400, `"field":"do"`},
+		{checklistPath, `{"do":"skip","step":"protection"}`, 400, `"field":"step"`},
+		{checklistPath, `{"do":"digest","to":"pat@far.test"}`, 400, `"field":"to"`},
+		{checklistPath, `{"do":"digest"}`, 409, "way"},
+	} {
+		if r := ops.send("POST", c.path, c.body); r.Code != c.status || !strings.Contains(text(r), c.words) {
+			t.Errorf("%s %s: %d, want %d with %s", c.path, c.body, r.Code, c.status, c.words)
+		}
+	}
+	if r := ops.press(checklistPath, "do", "digest"); r.Code != 409 || !strings.Contains(text(r), "No &lt;b&gt;way.") {
+		t.Errorf("the page has the status %d, or lacks the cause", r.Code)
+	}
+	if all := w.book.all(); len(all) > 0 {
+		t.Error(all)
+	}
+}

@@ -1,0 +1,41 @@
+package backend
+
+import "context"
+
+// Kinds of changes that the checklist saves. Package settings says what their values are.
+const (
+	ProtectionKind = "protection"
+	ChecklistKind  = "checklist"
+)
+
+// Readiness has the tests of the checklist that need the running program. Errors are sentences for the page.
+type Readiness interface {
+	// Installation returns what is known without a test.
+	Installation() Installation
+	// TestRecipients asks a domain's server for a mailbox that does not exist, and for one that does.
+	TestRecipients(ctx context.Context, domain string) Check
+	// TestScanners asks each DNS list and each antivirus engine.
+	TestScanners(ctx context.Context) []Check
+	// ScanTestVirus returns nil if a message with EICAR for a mailbox is rejected, or would be without shadow mode.
+	// It delivers nothing.
+	ScanTestVirus(ctx context.Context, mailbox string) error
+	// SendSampleDigest sends a mailbox a digest of one made-up message, as shadow mode quarantines none.
+	SendSampleDigest(ctx context.Context, mailbox string) error
+}
+
+// An Installation has facts about the configuration in force.
+type Installation struct {
+	// ShadowInFile has those of the top level's keys shadow and outgoing.shadow that the file turns on, in this order.
+	// ShadowInForce has those of them that nobody has ended.
+	ShadowInFile, ShadowInForce []string
+	Sends                       bool   // outgoing mail passes it
+	ConfigFile                  string // its absolute path; "": standard input
+}
+
+// A Check is one result of a test. All texts are for people.
+type Check struct {
+	OK   bool   `json:"ok"`
+	Text string `json:"text"`
+	Copy string `json:"copy,omitempty"` // a record, a setting or a command that helps
+	Link string `json:"link,omitempty"` // the path of a page that says more
+}
