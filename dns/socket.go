@@ -100,13 +100,13 @@ func (s *socket) exchange(query *dns.Msg) (m *dns.Msg, err error) {
 	var errno syscall.Errno
 	err = s.raw.Read(func(fd uintptr) (done bool) {
 		if out != nil {
-			_, errno = transfer(unix.SYS_SENDTO, fd, out)
+			errno = sendNow(fd, out)
 			out = nil
 			return errno != 0
 		}
 		for {
 			var n int
-			if n, errno = transfer(unix.SYS_RECVFROM, fd, s.buffer[:]); errno != 0 {
+			if n, errno = receiveNow(fd, s.buffer[:]); errno != 0 {
 				return errno != unix.EAGAIN
 			}
 			if m = new(dns.Msg); m.Unpack(s.buffer[:n]) == nil && answers(m, query) {
@@ -123,8 +123,13 @@ func (s *socket) exchange(query *dns.Msg) (m *dns.Msg, err error) {
 	return m, nil
 }
 
-// transfer sends or receives one datagram, without waiting.
-func transfer(call, fd uintptr, p []byte) (int, syscall.Errno) {
-	n, _, errno := unix.RawSyscall6(call, fd, uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), 0, 0, 0)
+// sendNow and receiveNow move one datagram, without waiting.
+func sendNow(fd uintptr, p []byte) syscall.Errno {
+	_, _, errno := unix.RawSyscall6(unix.SYS_SENDTO, fd, uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), 0, 0, 0)
+	return errno
+}
+
+func receiveNow(fd uintptr, p []byte) (int, syscall.Errno) {
+	n, _, errno := unix.RawSyscall6(unix.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), 0, 0, 0)
 	return int(n), errno
 }
