@@ -30,6 +30,7 @@ func podChecks() []podCheck {
 		{"lists", "40 DNS lists, one of which does not answer", nothing, silentList},
 		{"folder", "kill -9 to one pod with a folder store, while people save, report and release", nothing, killWithFolder},
 		{"bucket", "the same with a real S3 server", missingVersitygw, killWithBucket},
+		{"soak", "ever new clients, senders and recipients: memory, goroutines and descriptors level off", missingVersitygw, soakPods},
 		{"cost", "all functions on, beside all off; needs an idle machine", nothing, costOfAll},
 	}
 }
@@ -37,7 +38,7 @@ func podChecks() []podCheck {
 // podFlags are the flags of the command "pods".
 type podFlags struct {
 	pods, kills, rate int
-	seconds           time.Duration
+	seconds, soak     time.Duration
 	sample            int
 	entries, flood    int
 	memory            int
@@ -84,6 +85,7 @@ func podsCommand(ctx context.Context, args []string) error {
 	fs.IntVar(&f.kills, "kills", 100, "number of kills")
 	fs.IntVar(&f.rate, "rate", 2000, "new senders a second, over all instances")
 	fs.DurationVar(&f.seconds, "time", time.Minute, "how long Postfix gets new mail")
+	fs.DurationVar(&f.soak, "soak", 30*time.Minute, "length of the check soak")
 	fs.IntVar(&f.sample, "sample", 20_000, "number of greylisted recipients that are retried at each instance in the end")
 	fs.IntVar(&f.entries, "entries", 1_000_000, "number of senders that a new instance has to learn")
 	fs.IntVar(&f.flood, "flood", 10_000_000, "number of new senders in the flood")
