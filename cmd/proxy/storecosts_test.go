@@ -38,7 +38,7 @@ func (g *together) sumMetric(pattern string) (sum float64) {
 	return sum
 }
 
-// TestStoreCosts prints the store requests and the memory in docs/figures.md, if SLUICE_STORE_COSTS
+// TestStoreCosts prints the store requests and the memory of pods, if SLUICE_STORE_COSTS
 // has a duration. Pods merge objects every 5 minutes, so it should be a multiple of that.
 func TestStoreCosts(t *testing.T) {
 	span, _ := time.ParseDuration(os.Getenv("SLUICE_STORE_COSTS"))
