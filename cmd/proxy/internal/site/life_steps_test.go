@@ -562,6 +562,9 @@ func (l *life) leadClockAstray() bool {
 
 // changeStores adds an empty store while the pods stand still, or replaces one of three, and has care fill it.
 func (l *life) changeStores() bool {
+	if len(l.stores) == 3 { // nobody takes a store away before the pods have filled the newest, at their second look
+		time.Sleep(10 * time.Second)
+	}
 	for _, p := range l.running() {
 		p.stop()
 	}
