@@ -52,12 +52,16 @@ func (v *Vault) Run(ctx context.Context) {
 		if v.takeTidying() {
 			v.tidy(ctx)
 		}
+		wait := tick
+		if left := v.findCareDue(started).Add(delay).Sub(v.now()); left > 0 {
+			wait = min(wait, left) // pods that started together tick together, and two would often begin at one tick
+		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-v.wake:
 			surveyDue = time.Time{}
-		case <-time.After(tick):
+		case <-time.After(wait):
 		}
 	}
 }
