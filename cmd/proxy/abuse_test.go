@@ -56,7 +56,12 @@ admins: [it@y.test]
 	}
 	ask(0, "stolen@y.test", false, "gone1")
 	ask(1, "stolen@y.test", false, "gone2")
-	g.awaitProblem(2, "A sender is suspended") // first, as isSuspended names a recipient, who would count
+	g.awaitProblem(2, "A sender is suspended")
+	// Before isSuspended names a recipient: one that counts is in the figure of a pod that suspends a moment later.
+	g.await("both recipients in the list", func() bool {
+		_, out := g.command(2, "", "outgoing", "list")
+		return strings.Contains(out, "2 of 2 recipients")
+	})
 	g.await("the suspension", func() bool { return isSuspended(2) })
 	g.await("mail to the admin", func() bool {
 		return slices.ContainsFunc(g.delivered("it@y.test"), func(m smtptest.Message) bool { return strings.Contains(string(m.Content), "stolen@y.test") })
@@ -65,7 +70,7 @@ admins: [it@y.test]
 	g.start(2)
 	g.await("the suspension at a new pod", func() bool { return isSuspended(2) })
 	g.await("the rate at a new pod", func() bool { return strings.Contains(ask(2, "busy@y.test", false, "e"), "[outgoing.rate]") })
-	if _, out := g.command(2, "", "outgoing", "list"); !strings.Contains(out, "stolen@y.test") || !strings.Contains(out, "2 of 2") {
+	if _, out := g.command(2, "", "outgoing", "list"); !strings.Contains(out, "stolen@y.test") || !strings.Contains(out, "  2 of ") {
 		g.t.Errorf("the list: %s", out)
 	}
 	g.mustCommand(2, "outgoing", "resume", "Stolen+x@y.test")
