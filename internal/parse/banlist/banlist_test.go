@@ -41,7 +41,7 @@ func checkNormal(t *testing.T, text string) {
 
 func TestNormalIsFinal(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 5))
-	pieces := strings.Split("a|B|test|.|[.]|:|/|//|@|*|1|ü|。| |\n|\x00|\u200d|\u00ad|क|[|]|-|xn--", "|")
+	pieces := strings.Split("a|B|test|.|[.]|:|/|//|@|*|1|ü|。| |\n|\x00|\u200d|\u00ad|\u061c|\xd8|\x80|क|[|]|-|xn--", "|")
 	for range 20_000 {
 		text := ""
 		for range random.IntN(9) {

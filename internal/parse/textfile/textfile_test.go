@@ -78,8 +78,10 @@ func TestClean(t *testing.T) {
 		"\ufeff\u00a0a\u200bb\u3000c\td\u202c\x1a": "ab c\td",
 		"می\u200cخواهم":                            "می\u200cخواهم",
 		"a\u200cb\xfc":                             "ab\xfc",
+		"vil\xd8\x00\x00\x80":                      "vil\xd8\ufffd\x80",
+		"a\u061c\u200db":                           "ab",
 	} {
-		if got := Clean(text); got != want {
+		if got := Clean(text); got != want || Clean(got) != got {
 			t.Errorf("%q: %q", text, got)
 		}
 	}

@@ -29,6 +29,7 @@ func Clean(s string) string {
 	}
 	var out strings.Builder
 	var before rune
+	broken := false // what was written last is not UTF-8
 	for len(s) > 0 {
 		r, size := utf8.DecodeRuneInString(s)
 		switch {
@@ -36,11 +37,13 @@ func Clean(s string) string {
 			out.WriteByte(' ')
 		case !IsInvisible(r), (r == '\u200c' || r == '\u200d') && joins(before):
 			out.WriteString(s[:size])
+		case broken: // or it might form a character with the bytes that follow
+			out.WriteRune(utf8.RuneError)
 		}
-		before, s = r, s[size:]
+		before, broken, s = r, r == utf8.RuneError && size == 1, s[size:]
 	}
 	return out.String()
 }
 
 // joins reports whether a joiner after r is part of the spelling: in Arabic and in the scripts of India.
-func joins(r rune) bool { return 0x600 <= r && r < 0xe00 }
+func joins(r rune) bool { return 0x600 <= r && r < 0xe00 && !IsInvisible(r) }
