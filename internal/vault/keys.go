@@ -76,7 +76,9 @@ func parseRecipients(publicKeys []string) ([]age.Recipient, error) {
 		if err != nil { // it would quote a secret key that was written here by mistake
 			return nil, fmt.Errorf(`key %d is not a public key of age ("age1…"); "age-keygen -y FILE" prints one`, i+1)
 		}
-		all = append(all, some...)
+		for _, r := range some {
+			all = append(all, convertRecipient(r))
+		}
 	}
 	if len(all) > 0 {
 		if _, err := age.Encrypt(io.Discard, all...); err != nil {
@@ -141,7 +143,7 @@ func newKey(identity age.Identity) (*key, error) {
 	var secret string
 	switch identity := identity.(type) {
 	case *age.X25519Identity:
-		secret, k.recipient = identity.String(), identity.Recipient()
+		secret, k.recipient = identity.String(), convertRecipient(identity.Recipient())
 	case *age.HybridIdentity:
 		secret, k.recipient = identity.String(), identity.Recipient()
 	default:
