@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"filippo.io/age"
 
@@ -140,6 +141,9 @@ func (c Card) clip() Card {
 
 // clipText returns at most size octets of s, as valid UTF-8.
 func clipText(s string, size int) string {
+	if len(s) <= size && utf8.ValidString(s) { // much faster
+		return s
+	}
 	s = strings.ToValidUTF8(s[:min(len(s), size+4)], "\uFFFD")
 	return strings.ToValidUTF8(s[:min(len(s), size)], "")
 }

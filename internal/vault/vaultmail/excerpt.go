@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/filter"
+	"sluice/internal/parse/byteset"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/stream/mime"
@@ -155,10 +156,13 @@ func (t *text) add(p []byte) {
 		switch {
 		case r == '\n':
 			t.breaks++
+		case r == ' ' || r == '\t':
+			t.blank, n = true, noIndent.Find(p)
 		case unicode.IsSpace(r):
 			t.blank = true
 		case unicode.IsControl(r):
 		default:
+			n += measurePlain(p[n:max(n, min(len(p), vault.MaxText-len(t.octets)))])
 			switch {
 			case len(t.octets) == 0:
 			case t.breaks > 0:
@@ -172,6 +176,29 @@ func (t *text) add(p []byte) {
 	}
 }
 
+var noIndent = byteset.Where(func(c byte) bool { return c != ' ' && c != '\t' })
+
+// measurePlain returns how many octets at the start of p stay as they are: printable ASCII with single spaces, up to
+// the end of a word.
+func measurePlain(p []byte) (n int) {
+	before := byte('x')
+	for _, c := range p {
+		if c < ' ' || c > '~' || c|before == ' ' { // the last: two spaces
+			break
+		}
+		before = c
+		n++
+	}
+	if before == ' ' {
+		n--
+	}
+	return n
+}
+
 func (t *text) String() string {
-	return strings.ToValidUTF8(string(t.octets[:min(len(t.octets), vault.MaxText)]), "")
+	s := string(t.octets[:min(len(t.octets), vault.MaxText)])
+	if utf8.ValidString(s) { // much faster
+		return s
+	}
+	return strings.ToValidUTF8(s, "")
 }
