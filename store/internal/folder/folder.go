@@ -6,6 +6,7 @@
 package folder
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -92,9 +93,6 @@ func (f *Folder) put(name string, content func(*os.File) []byte) error {
 	if !ValidName(name) {
 		return ErrName
 	}
-	if err := f.checkRoot(); err != nil {
-		return err
-	}
 	f.sweep()
 	draft := f.locate(unfinished + rand.Text())
 	err := writeSynced(draft, content)
@@ -103,8 +101,9 @@ func (f *Folder) put(name string, content func(*os.File) []byte) error {
 	}
 	if err != nil {
 		_ = os.Remove(draft) // else sweep does
+		return cmp.Or(f.checkRoot(), err)
 	}
-	return err
+	return nil
 }
 
 func writeSynced(path string, content func(*os.File) []byte) error {
@@ -125,19 +124,24 @@ func writeSynced(path string, content func(*os.File) []byte) error {
 const moveTries = 100
 
 // move gives a finished file its name.
-func (f *Folder) move(draft, name string) (err error) {
-	for range moveTries {
+func (f *Folder) move(draft, name string) error {
+	err := os.Rename(draft, f.locate(name))
+	for try := 0; try < moveTries && errors.Is(err, fs.ErrNotExist); try++ {
 		if err = f.makeFolders(path.Dir(name)); err == nil {
 			err = os.Rename(draft, f.locate(name))
-		}
-		if !errors.Is(err, fs.ErrNotExist) {
-			break
 		}
 	}
 	if err != nil {
 		return err
 	}
+	f.awaitFolders()
 	return syncFolder(f.locate(path.Dir(name)))
+}
+
+// awaitFolders returns once the folders that makeFolders has created so far are on the disk.
+func (f *Folder) awaitFolders() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 }
 
 // makeFolders creates a folder below the root, with those above it. The lock keeps another Put from confirming
