@@ -24,6 +24,15 @@ func (m slowMail) Search(ctx context.Context, q tracking.Query) (tracking.Result
 	return r, err
 }
 
+// A storedMail finds all mail in the stores, as after a restart: none of it is counted.
+type storedMail struct{ Mail }
+
+func (m storedMail) Search(ctx context.Context, q tracking.Query) (tracking.Result, error) {
+	r, err := m.Mail.Search(ctx, q)
+	clear(r.Counts)
+	return r, err
+}
+
 func wantTexts(t *testing.T, page string, want []string, unwanted ...string) {
 	t.Helper()
 	for _, w := range want {
@@ -87,4 +96,13 @@ func TestLinkAfterTheDecision(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantTexts(t, text(w.stranger().get(offer)), []string{"no longer held"}, "No subject", "Deliver to my inbox")
+}
+
+func TestTabsShowNoNumberThatTheListContradicts(t *testing.T) {
+	w := newWorld(t)
+	w.fill()
+	v := w.as("user", "help@school.test")
+	wantTexts(t, text(v.get("/mail")), []string{"data-id=", "All <b>"})
+	w.setMail(storedMail{w.Mail})
+	wantTexts(t, text(v.get("/mail")), []string{"data-id=", "All</a>"}, "<b>0</b>")
 }

@@ -42,6 +42,10 @@ func (v *view) Tabs(p *mailPage) []tab {
 	return all
 }
 
+// IsCounted reports whether the tabs' numbers can be shown. They count only what the pods have in memory,
+// so they are too small if the list has older mail from the stores, as after a restart.
+func (p *mailPage) IsCounted() bool { return p.All >= len(p.Mail) }
+
 // Older returns the URL of the next page.
 func (p *mailPage) Older() string {
 	fields := url.Values{}
