@@ -46,4 +46,11 @@ dns: {servers: [%q]}
 	if strings.Count(out, "MX of") != 1 || !strings.Contains(out, "MX of y.test: warning: second.test [192.0.2.3] is neither") {
 		t.Errorf("output:\n%s", out)
 	}
+	// Another pod delivers by itself, so its MX needs no exemption.
+	for _, peer := range []string{"second.test", "second.test:7000", "192.0.2.3"} {
+		pods := fmt.Sprintf("cluster: {secret: %s, peers: [%q]}\n", strings.Repeat("5e", 32), peer)
+		if _, out, _ := command(t, conf+pods, "check-config", "--connect", "-"); strings.Contains(out, "MX of") || !strings.Contains(out, "127.0.0.1:9") {
+			t.Errorf("with the peer %s:\n%s", peer, out)
+		}
+	}
 }

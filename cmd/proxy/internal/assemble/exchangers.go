@@ -30,8 +30,8 @@ type ExchangerWarning struct {
 
 func (w ExchangerWarning) String() string { return "MX of " + w.Domain + ": warning: " + w.Warning }
 
-// CheckExchangers warns of each MX of a routed domain that is neither this host nor in auth.exempt. If
-// it passes mail on to us, SPF and DNS lists judge it instead of the senders.
+// CheckExchangers warns of each MX of a routed domain that is neither this host, another pod, nor in auth.exempt.
+// If it passes mail on to us, SPF and DNS lists judge it instead of the senders.
 func (l *Loaded) CheckExchangers(ctx context.Context, resolver auth.Resolver) []ExchangerWarning {
 	var domains []string
 	for _, r := range l.Routes {
@@ -45,6 +45,17 @@ func (l *Loaded) CheckExchangers(ctx context.Context, resolver auth.Resolver) []
 	}
 	c := exchangerCheck{resolver: resolver, l: l}
 	c.own, _ = LookUpHost(ctx, c.resolver, string(l.Hostname)) // behind NAT these are not local
+	for _, peer := range l.Cluster.Peers {
+		if host, _, err := net.SplitHostPort(peer); err == nil {
+			peer = host
+		}
+		if a, err := netip.ParseAddr(strings.Trim(peer, "[]")); err == nil {
+			c.own = append(c.own, a.Unmap())
+			continue
+		}
+		addresses, _ := LookUpHost(ctx, c.resolver, peer) // without them the pod's MX gets a warning
+		c.own = append(c.own, addresses...)
+	}
 	found := make([][]ExchangerWarning, len(domains))
 	var running errgroup.Group
 	running.SetLimit(domainsAtOnce)
@@ -61,7 +72,7 @@ func (l *Loaded) CheckExchangers(ctx context.Context, resolver auth.Resolver) []
 type exchangerCheck struct {
 	resolver auth.Resolver
 	l        *Loaded
-	own      []netip.Addr // of our host name
+	own      []netip.Addr // of our host name, and of cluster.peers
 }
 
 func (c *exchangerCheck) checkDomain(ctx context.Context, domain string) (found []ExchangerWarning) {
@@ -80,7 +91,7 @@ func (c *exchangerCheck) checkDomain(ctx context.Context, domain string) (found 
 		}
 		addresses, err := LookUpHost(ctx, c.resolver, host)
 		if strangers := slices.DeleteFunc(addresses, c.isTrusted); len(strangers) > 0 {
-			warn("%s %v is neither this host nor in auth.exempt; if it passes mail on to this host, add the addresses from which it does, or honest mail is refused as forged", host, strangers)
+			warn("%s %v is neither this host nor in auth.exempt; if it passes mail on to this host, add the addresses from which it does, or honest mail is rejected as forged", host, strangers)
 		} else if IsUnanswered(err) {
 			warn("%s is not checked, as the DNS does not answer", host)
 		}
