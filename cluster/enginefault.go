@@ -137,7 +137,7 @@ var remedies = []struct{ word, remedy string }{
 	{"cluster support disabled", "This is no Redis Cluster: remove cluster= and addr= from cluster.redis."},
 	{"certificate required", "Redis asks for a client certificate: set cluster.redis_client_cert."},
 	{"remote error: tls:", "Redis refuses the connection: check that it trusts cluster.redis_client_cert."},
-	{"unknown authority", "Name the authority of Redis's certificate in cluster.redis_ca."},
+	{"unknown authority", "Name the CA of Redis's certificate in cluster.redis_ca."},
 	{"x509: ", "Give Redis a valid certificate for the host in cluster.redis."},
 }
 

@@ -87,7 +87,7 @@ func (c Config) Check() error {
 	}
 	for _, s := range c.Secrets {
 		if len(s) < minSecret {
-			return wrong("secrets", fmt.Errorf("one has %d octets, want at least %d", len(s), minSecret))
+			return wrong("secrets", fmt.Errorf("one has %d bytes, want at least %d", len(s), minSecret))
 		}
 	}
 	for _, peer := range c.Peers {

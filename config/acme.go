@@ -4,13 +4,13 @@ import "strings"
 
 // acmeSettings are checked further by the program, which reads their files.
 type acmeSettings struct {
-	Agree     bool          `key:"agree" needs:"yes" doc:"You accept the authority's terms."`
+	Agree     bool          `key:"agree" needs:"yes" doc:"You accept the CA's terms."`
 	Key       []string      `key:"key" needs:"yes" single:"yes" file:"name" restart:"on" doc:"PEM files with private keys, the same on all pods, as \"sluice tls key\" prints them. The first is the certificate's. Others are only printed as TLSA records."`
 	Names     []HostName    `key:"names" doc:"Names in the certificate, at most 20. Unset: hostname, provision.mx, and the console's host if it uses ACME."`
-	Directory PageURL       `key:"directory" default:"https://acme-v02.api.letsencrypt.org/directory" doc:"The authority."`
-	Address   ListenAddress `key:"address" default:"0.0.0.0:80" restart:"yes" doc:"Where challenges are answered. The authority asks at port 80 of each name."`
-	Contact   string        `key:"contact" check:"address" doc:"An address for the authority."`
-	CA        string        `key:"ca" file:"name" doc:"PEM file with the certificate authorities to trust for directory. Unset: the system's."`
+	Directory PageURL       `key:"directory" default:"https://acme-v02.api.letsencrypt.org/directory" doc:"The CA."`
+	Address   ListenAddress `key:"address" default:"0.0.0.0:80" restart:"yes" doc:"Where challenges are answered. The CA asks at port 80 of each name."`
+	Contact   string        `key:"contact" check:"address" doc:"An address for the CA."`
+	CA        string        `key:"ca" file:"name" doc:"PEM file with the CAs to trust for directory. Unset: the system's."`
 }
 
 // hasACME reports whether the section acme is there. Its defaults alone do not turn it on.
@@ -40,7 +40,7 @@ func (l *File) checkACME() {
 		return
 	}
 	if !l.ACME.Agree {
-		l.Errorf("acme.agree", "the authority issues certificates only if you accept its terms; read them, and write agree: true")
+		l.Errorf("acme.agree", "the CA issues certificates only if you accept its terms; read them, and write agree: true")
 	}
 	if len(l.ACME.Key) == 0 {
 		l.Errorf("acme.key", `acme needs a key; "sluice tls key" prints one`)
@@ -52,7 +52,7 @@ func (l *File) checkACME() {
 		l.Errorf("acme.directory", "want a URL that begins with https://")
 	}
 	if len(l.Stores) == 0 {
-		l.Errorf("acme", "acme needs stores, or each start would order again, which authorities allow only a few times a week")
+		l.Errorf("acme", "acme needs stores, or each start would order again, which CAs allow only a few times a week")
 	}
 	if users == 0 {
 		l.Warnf("acme", "the certificate is ordered, but not used; write tls: {acme: true} at a listener or the console")

@@ -128,7 +128,7 @@ func (l *File) checkRoutes() {
 			l.Errorf(path+".tls", "tls: auto is only for relay.routes")
 		}
 		if j := slices.Index(r.Domains, "*"); j >= 0 && !r.MX {
-			l.Warnf(fmt.Sprintf("%s.domains[%d]", path, j), "mail for every domain goes to these servers; they must refuse what is not theirs")
+			l.Warnf(fmt.Sprintf("%s.domains[%d]", path, j), "mail for every domain goes to these servers; they must reject what is not theirs")
 		}
 	}
 }
@@ -213,7 +213,7 @@ func (l *File) checkReports() {
 		l.Errorf("reports", "without memory (fingerprint.memory: 0) nothing can be learned from reports")
 	}
 	if token != "" && len(token) < leastKey {
-		l.Warnf("reports.token", "a token of %d octets can be guessed; %s", len(token), MakeSecret)
+		l.Warnf("reports.token", "a token of %d bytes can be guessed; %s", len(token), MakeSecret)
 	}
 }
 
@@ -282,13 +282,13 @@ func (l *File) checkRest() {
 		}
 	}
 	if n := l.Limits.Recipients; n > manyRecipients {
-		l.Warnf("limits.recipients", "%d is obeyed, but those beyond %d may not find the message in the console, be told that it is held, or report it", n, manyRecipients)
+		l.Warnf("limits.recipients", "%d is obeyed, but those beyond %d may not find the message in the console, be told that it is quarantined, or report it", n, manyRecipients)
 	}
 	if l.Lookahead > l.Limits.Memory {
 		l.Errorf("lookahead", "%s is more than limits.memory, %s", l.Lookahead, l.Limits.Memory)
 	}
 	if l.Hostname != "" && !strings.Contains(string(l.Hostname), ".") {
-		l.Warnf("hostname", "%q has no domain; mail servers refuse such a name (RFC 5321 section 4.1.1.1)", l.Hostname)
+		l.Warnf("hostname", "%q has no domain; mail servers reject such a name (RFC 5321 section 4.1.1.1)", l.Hostname)
 	}
 	if l.Soft && l.Shadow {
 		l.Warnf("soft", "soft has no effect in shadow mode")

@@ -40,14 +40,14 @@ type Config struct {
 	OIDC  OIDC  `key:"oidc" doc:"Single sign-on to the console, for domains without a tenant and for operators. See console.md#single-sign-on."`
 
 	Lookahead   Size          `key:"lookahead" default:"256KiB" doc:"How much of a message is held back. A message up to this size reaches its server only after the verdict. 0: only the header is held back."`
-	BareNewline string        `key:"bare_newline" default:"normalise" oneof:"reject|normalise" doc:"A message with a CR or LF outside CRLF: refuse it with 550 5.5.2, or rewrite it as Postfix does (LF to CRLF, CR to a space)."`
-	FinalCRLF   string        `key:"final_crlf" default:"refuse" oneof:"refuse|add" doc:"A BDAT message without a final CRLF for a server without CHUNKING: refuse it with 554 5.6.3, or add the CRLF."`
+	BareNewline string        `key:"bare_newline" default:"normalise" oneof:"reject|normalise" doc:"A message with a CR or LF outside CRLF: reject it with 550 5.5.2, or rewrite it as Postfix does (LF to CRLF, CR to a space)."`
+	FinalCRLF   string        `key:"final_crlf" default:"refuse" oneof:"refuse|add" doc:"A BDAT message without a final CRLF for a server without CHUNKING: reject it with 554 5.6.3, or add the CRLF."`
 	ReceivedFor bool          `key:"received_for" default:"false" doc:"Name the recipient in the Received field if there is only one. Off for privacy."`
-	AuthForged  string        `key:"authres_forged" default:"keep" oneof:"keep|reject|remove" doc:"An Authentication-Results field that a sender wrote in our name: keep it below ours, refuse the message, or remove the field, which changes the message."`
+	AuthForged  string        `key:"authres_forged" default:"keep" oneof:"keep|reject|remove" doc:"An Authentication-Results field that a sender wrote in our name: keep it below ours, reject the message, or remove the field, which changes the message."`
 	BannerDelay time.Duration `key:"banner_delay" default:"0" doc:"Wait before the greeting, to detect senders that do not wait for it. No effect with shadow: true at the top level."`
-	RefusalURL  PageURL       `key:"refusal_url" doc:"Page that explains a refusal; the message id is appended. Unset: the console's page, if console.url is set."`
+	RefusalURL  PageURL       `key:"refusal_url" doc:"Page that explains a rejection; the message id is appended. Unset: the console's page, if console.url is set."`
 
-	EarlyDigests bool `key:"early_digests" default:"false" doc:"Announce mail that is held at its sender within the hour, as some senders give up after 8 hours. A mailbox gets at most 2 such digests in 8 hours, beside those of digest.at, and none if that is empty."`
+	EarlyDigests bool `key:"early_digests" default:"false" doc:"Announce mail that is quarantined at its sender within the hour, as some senders give up after 8 hours. A mailbox gets at most 2 such digests in 8 hours, beside those of digest.at, and none if that is empty."`
 
 	Level
 	People
@@ -68,16 +68,16 @@ type Config struct {
 	Reports     Reports        `key:"reports" doc:"Who may report mail, beside operators on this host: see training.md#report-spam. Needs fingerprint.memory."`
 	Auth        Authentication `key:"auth" doc:"SPF, DKIM and DMARC."`
 
-	Console  Console  `key:"console" doc:"Web pages for users, helpdesk and operators: where a message is, why it was refused, which mail is held. See console.md."`
+	Console  Console  `key:"console" doc:"Web pages for users, helpdesk and operators: where a message is, why it was rejected, which mail is quarantined. See console.md."`
 	Tracking Tracking `key:"tracking" restart:"yes" doc:"What happened to each message, kept in memory for the console: see privacy.md."`
 	Stores   []Store  `key:"stores" restart:"yes" doc:"S3 buckets or folders that keep, encrypted, what people changed and reported, what happened to messages and what is known of senders. All have the same content. Unset: no file is written, and all this is lost when all pods have stopped. See cluster.md#stores."`
-	Vault    Vault    `key:"vault" doc:"Sealed mail in the stores: held mail, copies, and mail that waits for its server. Each is off until quarantine, copies or spool asks for it."`
+	Vault    Vault    `key:"vault" doc:"Encrypted mail in the stores: quarantined mail, copies, and mail that waits for its server. Each is off until quarantine, copies or spool asks for it."`
 
-	Connection Connection `key:"connection" doc:"How often senders may connect, and how long they wait for a refusal: see docs/checks.md#connections."`
+	Connection Connection `key:"connection" doc:"How often senders may connect, and how long they wait for a rejection: see docs/checks.md#connections."`
 	Reputation Reputation `key:"reputation" doc:"Earlier mail of a sender counts for or against it."`
 	Learned    Learned    `key:"learned" doc:"A score that is learned from your own good mail and spam. See training.md."`
 	Cluster    Cluster    `key:"cluster" restart:"yes" doc:"What several instances of Sluice (pods) share: greylisted and known senders, reputation, replies that got lost. A single instance needs no setting here. See cluster.md."`
-	DNS        DNS        `key:"dns" doc:"Name servers for routes, senders' names and all modules."`
+	DNS        DNS        `key:"dns" doc:"Resolvers for routes, senders' names and all modules."`
 	DNSLists   []DNSList  `key:"dns_lists" doc:"DNS lists that are asked about senders and about links in messages. Unset: none."`
 	LinkLists  []linkList `key:"link_lists" doc:"Lists of phishing and malware links, which are fetched by URL and held in memory; at most 16. See checks.md#link-lists. Unset: none."`
 	Limits     Limits     `key:"limits" doc:"Limits for senders."`
@@ -90,25 +90,25 @@ type Config struct {
 // A Level has the settings that exist for the whole installation, a tenant, a domain and a
 // mailbox. policy.Level says how levels are combined.
 type Level struct {
-	Thresholds  Thresholds             `key:"thresholds" doc:"The scores from which mail is tagged, quarantined or refused. If none of the three is set at the top level: tag 6, reject 15. If one is set, the others are off. greylist is 4 unless it is set."`
+	Thresholds  Thresholds             `key:"thresholds" doc:"The scores from which mail is tagged, quarantined or rejected. If none of the three is set at the top level: tag 6, reject 15. If one is set, the others are off. greylist is 4 unless it is set."`
 	Sensitivity policy.Sensitivity     `key:"sensitivity" oneof:"relaxed|normal|strict" doc:"Multiplies the thresholds by 1.5, 1 or 0.7, for mailboxes that have not chosen for themselves in the console. Unset at all levels: normal."`
 	Greylist    Greylist               `key:"greylist" doc:"Defers mail of new senders until they try again. See checks.md#greylisting."`
-	SubjectMark *string                `key:"subject_mark" doc:"Text put before the subject of tagged mail. This changes the message. Empty: no mark."`
-	Contact     string                 `key:"contact" doc:"Shown to senders of refused mail: your email address or a web page, in ASCII. Everybody can write to this address, as to postmaster."`
-	Quarantine  string                 `key:"quarantine" doc:"Name of the route for quarantined mail. Or sender: the mail stays with its sender, who tries again until a person releases it. Or vault: it is held in the vault, and a release delivers it at once. Unset: such mail is deferred."`
+	SubjectMark *string                `key:"subject_mark" doc:"Text put before the subject of tagged mail. This changes the message. Empty: no prefix."`
+	Contact     string                 `key:"contact" doc:"Shown to senders of rejected mail: your email address or a web page, in ASCII. Everybody can write to this address, as to postmaster."`
+	Quarantine  string                 `key:"quarantine" doc:"Name of the route for quarantined mail. Or sender: the mail stays with its sender, who tries again until a person releases it. Or vault: it is quarantined in the vault, and a release delivers it at once. Unset: such mail is deferred."`
 	Copies      *bool                  `key:"copies" doc:"Keep a sealed copy of delivered mail in the vault, to search and restore. Unset at all levels: false."`
-	Ambiguity   policy.AmbiguityPolicy `key:"ambiguity" oneof:"scan|reject" doc:"Content that mail programs read in different ways: scan every reading, or refuse it. Unset at all levels: scan."`
+	Ambiguity   policy.AmbiguityPolicy `key:"ambiguity" oneof:"scan|reject" doc:"Content that mail clients read in different ways: scan every reading, or reject it. Unset at all levels: scan."`
 	OverLimit   policy.OverLimitPolicy `key:"over_limit" oneof:"reject|tag|accept" doc:"Content larger than the limits for unpacking. Unset at all levels: reject."`
 	Unscannable policy.FailurePolicy   `key:"unscannable" oneof:"closed|tag|open" doc:"Content that not enough antivirus engines could scan: defer it, tag it, or let the score decide. Unset at all levels: closed."`
 	Allow       []AllowEntry           `key:"allow" doc:"Senders that are not judged by their score: address, domain, .domain, network, or a sender and its networks; file:PATH for a file with one entry a line. An entry can be limited to some rules: see allow[] below."`
-	Block       []string               `key:"block" file:"senders" doc:"Senders that are refused, written like allow without rules."`
-	Attachments Attachments            `key:"attachments" doc:"Files that are refused. If a level has attachments, those of the levels above do not count."`
+	Block       []string               `key:"block" file:"senders" doc:"Senders that are rejected, written like allow without rules."`
+	Attachments Attachments            `key:"attachments" doc:"Files that are rejected. If a level has attachments, those of the levels above do not count."`
 	Rules       map[string]Rule        `key:"rules" doc:"What happens to mail with a finding, by the name of the finding's rule."`
 	UserRules   []UserRule             `key:"user_rules" doc:"Your own rules. Those of all levels apply. If two have the same name, the more specific level counts."`
 	Language    string                 `key:"language" check:"language" doc:"Language of pages and mails for mailbox users: en, de, es, fr, it, nl, pl, pt or ja. A person's own choice comes first. Unset at all levels: the browser's, and English for digests. See console.md#languages."`
-	Digest      Digest                 `key:"digest" doc:"When people get a mail that lists what is held for them."`
+	Digest      Digest                 `key:"digest" doc:"When people get a mail that lists what is quarantined for them."`
 	Shadow      bool                   `key:"shadow" default:"false" doc:"Compute and count every verdict, but deliver all mail unchanged. It is on if one level turns it on."`
-	Soft        bool                   `key:"soft" default:"false" doc:"Answer 4xx where policy would refuse with 5xx. Replies of the servers do not change. It is on if one level turns it on."`
+	Soft        bool                   `key:"soft" default:"false" doc:"Answer 4xx where policy would reject with 5xx. Replies of the servers do not change. It is on if one level turns it on."`
 
 	ProtectedNames []ProtectedName `key:"protected_names" doc:"Names that only their owners may show in From. Mail of anybody else with such a name is tagged. Those of all levels apply."`
 	Banned         bannedSection   `key:"banned" doc:"Words and links that incoming mail must not have. Those of all levels apply. See policy.md#ban-words-and-links."`
@@ -118,24 +118,24 @@ type Level struct {
 // People are those who may see and change things in the console, for the installation or a tenant.
 type People struct {
 	Admins   []string `key:"admins" check:"address" doc:"Addresses of those who may change settings and see all mail in the console. At the top level: of all tenants."`
-	Helpdesk []string `key:"helpdesk" check:"address" doc:"Addresses of those who may see all mail in the console and release held mail. At the top level: of all tenants."`
+	Helpdesk []string `key:"helpdesk" check:"address" doc:"Addresses of those who may see all mail in the console and release quarantined mail. At the top level: of all tenants."`
 	May      May      `key:"may" doc:"What people may do in the console by themselves. What a tenant does not set is as at the top level."`
 }
 
 type May struct {
-	Users  []string `key:"users" default:"release, lists, sensitivity, digest" oneof:"release|lists|sensitivity|digest|none" doc:"For their own mailbox: release held mail, allow and block senders, choose how strict the filter is, and when a digest comes."`
+	Users  []string `key:"users" default:"release, lists, sensitivity, digest" oneof:"release|lists|sensitivity|digest|none" doc:"For their own mailbox: release quarantined mail, allow and block senders, choose how strict the filter is, and when a digest comes."`
 	Admins []string `key:"admins" default:"lists, settings, aliases, people" oneof:"lists|settings|aliases|people|servers|domains|mailboxes|outgoing|rules|none" doc:"For a domain or tenant: lists, thresholds and the like, aliases, who is admin or helpdesk, which servers get the mail, adding proven domains and removing them, the list of mailboxes, relay clients and DKIM keys, and own rules with rejected file types and exceptions."`
 }
 
 type Digest struct {
-	At   []string `key:"at" check:"time" doc:"Times of day, such as 08:00. Unset at all levels: 08:00 if mail is held. []: no digest."`
+	At   []string `key:"at" check:"time" doc:"Times of day, such as 08:00. Unset at all levels: 08:00 if mail is quarantined. []: no digest."`
 	Zone string   `key:"zone" check:"zone" doc:"Time zone of these times, such as Europe/Berlin. Unset at all levels: UTC."`
 	To   string   `key:"to" check:"address" doc:"Who gets the digest of a mailbox that several people share."`
 }
 
 type Console struct {
 	Address   ListenAddress `key:"address" restart:"yes" doc:"Where the console is served, by HTTP. Unset: at admin.address, for this host only."`
-	URL       PageURL       `key:"url" restart:"yes" doc:"How people reach the console, such as https://filter.example.test. Links in mail and refusals begin with it. Unset: address, for this host only."`
+	URL       PageURL       `key:"url" restart:"yes" doc:"How people reach the console, such as https://filter.example.test. Links in mail and rejections begin with it. Unset: address, for this host only."`
 	TLS       Certificate   `key:"tls" restart:"on" doc:"Certificate for address. Unset: HTTP without TLS, for a reverse proxy in front."`
 	Secret    []Secret      `key:"secret" check:"secret" single:"yes" restart:"yes" doc:"Secrets that all pods share, at least 32 bytes each, from files. The first encrypts links, sign-ins and stores; all can decrypt them. Unset: derived from cluster.secret. If that is unset too, links stop working at a restart. Required for stores."`
 	Sender    string        `key:"sender" check:"address" restart:"yes" doc:"Address that digests and sign-in links come from. Unset: filter@ followed by hostname."`
@@ -151,7 +151,7 @@ type Token struct {
 }
 
 type Tracking struct {
-	Memory    Size          `key:"memory" default:"64MiB" min:"2MiB" doc:"Memory limit. 64MiB are enough for about 300,000 messages. With stores, up to as much again is used for held mail that was read from them."`
+	Memory    Size          `key:"memory" default:"64MiB" min:"2MiB" doc:"Memory limit. 64MiB are enough for about 300,000 messages. With stores, up to as much again is used for quarantined mail that was read from them."`
 	Keep      time.Duration `key:"keep" default:"30d" min:"1h" doc:"How long a message is remembered."`
 	Addresses string        `key:"addresses" default:"full" oneof:"full|hashed" doc:"Keep addresses as they are, or as keyed hashes: then a search for an address finds its mail, but no address is shown."`
 }
@@ -166,7 +166,7 @@ type Store struct {
 	SecretKey Secret  `key:"secret_key" doc:"The secret key, from a file."`
 
 	Credentials string `key:"credentials" oneof:"keys|role" doc:"role: take temporary keys from the role of this machine or pod at AWS, and renew them. Unset: access_key and secret_key; no other source is ever asked."`
-	CA          string `key:"ca" file:"name" doc:"PEM file with the certificate authorities to trust. Unset: the system's."`
+	CA          string `key:"ca" file:"name" doc:"PEM file with the CAs to trust. Unset: the system's."`
 	Addressing  string `key:"addressing" oneof:"path|host" doc:"Whether requests name the bucket in their path or in the host name. Unset: host at Amazon, Google and Alibaba, else path."`
 }
 
@@ -178,7 +178,7 @@ type AllowEntry struct {
 
 type Attachments struct {
 	Default bool       `key:"default" default:"true" doc:"Begin with the built-in list."`
-	Ban     FileChoice `key:"ban" doc:"Refuse these as well."`
+	Ban     FileChoice `key:"ban" doc:"Reject these as well."`
 	Allow   FileChoice `key:"allow" doc:"Remove these from the list."`
 }
 
@@ -189,9 +189,9 @@ type FileChoice struct {
 
 // Thresholds has the fields of policy.Thresholds.
 type Thresholds struct {
-	Tag        *float64 `key:"tag" doc:"Add header fields and the subject mark. 0 or unset: never."`
+	Tag        *float64 `key:"tag" doc:"Add header fields and the subject prefix. 0 or unset: never."`
 	Quarantine *float64 `key:"quarantine" doc:"Quarantine. 0 or unset: never."`
-	Reject     *float64 `key:"reject" doc:"Refuse with 5xx. 0 or unset: never."`
+	Reject     *float64 `key:"reject" doc:"Reject with 5xx. 0 or unset: never."`
 	Greylist   *float64 `key:"greylist" doc:"With greylist: doubt, greylist mail of new senders. 0: never."`
 }
 
@@ -228,7 +228,7 @@ type UserRule struct {
 	Score  *float64       `key:"score" doc:"Added to the message's score."`
 	Action *policy.Action `key:"action" oneof:"reject|defer|tag|divert|quarantine|deliver|discard" doc:"What happens to the message. Unset: only the score counts."`
 	Route  string         `key:"route" doc:"Name of the route for divert. With quarantine, it replaces the level's quarantine."`
-	Text   string         `key:"text" doc:"What the sender of a refused or deferred message reads, in ASCII. Unset: a standard text."`
+	Text   string         `key:"text" doc:"What the sender of a rejected or deferred message reads, in ASCII. Unset: a standard text."`
 }
 
 type Listener struct {
@@ -271,7 +271,7 @@ type Route struct {
 	TLS        string      `key:"tls" default:"verify" oneof:"none|may|verify|pin|dane|auto" doc:"TLS to the servers. none: never; may: if it works; verify: with a valid certificate; pin: with a key in pins; dane: as TLSA records say; auto, only in relay.routes: DANE, else MTA-STS, else may."`
 	Implicit   bool        `key:"implicit_tls" default:"false" doc:"Start TLS before the greeting, as on port 465, instead of by STARTTLS."`
 	TLSName    string      `key:"tls_name" doc:"Name that the certificate must have. Unset: the server's host name."`
-	CA         string      `key:"ca" file:"name" doc:"PEM file with the certificate authorities to trust. Unset: the system's."`
+	CA         string      `key:"ca" file:"name" doc:"PEM file with the CAs to trust. Unset: the system's."`
 	Pins       []Pin       `key:"pins" doc:"SHA-256 of the servers' public keys (SubjectPublicKeyInfo), in hex or base64, for tls: pin."`
 	Identity   string      `key:"identity" default:"none" oneof:"none|xclient|xforward|proxy_v1|proxy_v2" doc:"How the servers learn the sender's IP address."`
 	Auth       Credentials `key:"auth" doc:"SASL login at the servers. It needs tls: verify, pin or dane."`
@@ -305,7 +305,7 @@ type Rule struct {
 	Route  string         `key:"route" doc:"Name of the route for divert. With quarantine, it replaces the level's quarantine."`
 	Soft   bool           `key:"soft" default:"false" doc:"Soft mode for this rule."`
 	Shadow bool           `key:"shadow" default:"false" doc:"Shadow mode for this rule."`
-	Text   string         `key:"text" doc:"What the sender of a refused or deferred message reads, in ASCII. Unset: a standard text."`
+	Text   string         `key:"text" doc:"What the sender of a rejected or deferred message reads, in ASCII. Unset: a standard text."`
 }
 
 type Content struct {
@@ -321,7 +321,7 @@ type MIME struct {
 	Parts      int  `key:"parts" default:"1000" min:"10" doc:"Parts in all readings of the message together."`
 	Depth      int  `key:"depth" default:"20" min:"2" doc:"How deep parts are nested, attached messages included."`
 	Params     int  `key:"params" default:"100" min:"10" doc:"Parameters of one field."`
-	Readings   int  `key:"readings" default:"8" min:"2" doc:"How many readings are followed at once, if mail programs read a message in different ways."`
+	Readings   int  `key:"readings" default:"8" min:"2" doc:"How many readings are followed at once, if mail clients read a message in different ways."`
 }
 
 type Unpack struct {
@@ -339,7 +339,7 @@ type Unpack struct {
 
 type Antivirus struct {
 	Engines []Engine `key:"engines" doc:"The engines. All scan each message at the same time. Without an engine nothing is scanned for viruses."`
-	Convict string   `key:"convict" default:"any" oneof:"any|majority" doc:"How many engines must find malware before a message is refused: one, or more than half of those that answered."`
+	Convict string   `key:"convict" default:"any" oneof:"any|majority" doc:"How many engines must find malware before a message is rejected: one, or more than half of those that answered."`
 	Quorum  int      `key:"quorum" default:"1" min:"1" doc:"How many engines must answer. If fewer do, unscannable or on_failure decides."`
 }
 
@@ -351,8 +351,8 @@ type Fingerprint struct {
 
 type Reports struct {
 	Spam  string   `key:"spam" check:"address" doc:"Address to which users forward unwanted mail as an attachment. It needs a domain of its own, whose MX is Sluice. Unset: users cannot report by mail."`
-	Ham   string   `key:"ham" check:"address" doc:"The same for good mail that was taken for spam."`
-	Traps []string `key:"traps" check:"address" single:"yes" doc:"Addresses that nobody writes to. Mail to them is refused, and counts as reported spam."`
+	Ham   string   `key:"ham" check:"address" doc:"The same for false positives."`
+	Traps []string `key:"traps" check:"address" single:"yes" doc:"Addresses that nobody writes to. Mail to them is rejected, and counts as reported spam."`
 	Token Secret   `key:"token" doc:"Token for reports by HTTP from other hosts, which send Authorization: Bearer TOKEN. Such a report counts as an operator's. Unset: only this host can report by HTTP."`
 }
 
@@ -369,7 +369,7 @@ type Authentication struct {
 type Connection struct {
 	PerAddress Rates         `key:"per_address" doc:"Limits for one address; an IPv6 /64 counts as one. Networks in limits.exempt have no such limits."`
 	PerNet     Rates         `key:"per_net" doc:"Limits for one network, an IPv4 /24 or an IPv6 /48. Networks in limits.exempt have no such limits."`
-	Tarpit     time.Duration `key:"tarpit" default:"0" doc:"How long a sender waits for the 5xx if policy refuses its recipients at RCPT. At most 1m. No more than a tenth of limits.sessions wait at the same time."`
+	Tarpit     time.Duration `key:"tarpit" default:"0" doc:"How long a sender waits for the 5xx if policy rejects its recipients at RCPT. At most 1m. No more than a tenth of limits.sessions wait at the same time."`
 }
 
 type Rates struct {
@@ -385,8 +385,8 @@ type Reputation struct {
 
 type Learned struct {
 	Model      string        `key:"model" file:"name" doc:"File that \"sluice train\" has printed. Read again at a reload. If the file is damaged or missing, Sluice reports that and continues with the previous model."`
-	KnownAfter time.Duration `key:"known_after" default:"3d" doc:"How long after his first clean message an authenticated sender is known. Only mail of known senders counts as good mail, for the model and for reputation.good, so this also applies without a model. 0s: from the second message."`
-	Online     bool          `key:"online" default:"true" doc:"Learn while running, from known senders, reports, releases, traps and stopped mail: see training.md. It is off where model is set."`
+	KnownAfter time.Duration `key:"known_after" default:"3d" doc:"How long after its first clean message an authenticated sender is known. Only mail of known senders counts as good mail, for the model and for reputation.good, so this also applies without a model. 0s: from the second message."`
+	Online     bool          `key:"online" default:"true" doc:"Learn while running, from known senders, reports, releases, spamtraps and stopped mail: see training.md. It is off where model is set."`
 	Every      time.Duration `key:"every" default:"1m" min:"100ms" doc:"How often a pod fetches the examples of the others and, if they have changed, fits its model."`
 	Keep       bool          `key:"keep" default:"false" restart:"yes" doc:"Also keep labelled examples in stores, encrypted, so that they outlast a restart of all pods. An example has no text, but whoever has the secrets can test which words a message had."`
 	Memory     Size          `key:"memory" default:"64MiB" doc:"Memory limit for examples, about 4 KiB each, and the model; at least 4MiB. Examples without a label go first. This memory is not part of limits.memory."`
@@ -407,7 +407,7 @@ type Engine struct {
 	ScoreFactor *float64             `key:"score_factor" doc:"The score of rspamd, spamd or a milter is multiplied by this factor. 0: it is only logged. Unset: 1."`
 	AddScore    bool                 `key:"add_score" default:"false" doc:"Add the engine's score to that of Sluice's content rules. Otherwise the greater of the two counts, as both count the same facts."`
 	TLS         bool                 `key:"tls" default:"false" doc:"Use TLS to rspamd. Its certificate must have the name in address."`
-	CA          string               `key:"ca" file:"name" doc:"PEM file with the certificate authorities to trust for rspamd. Unset: the system's."`
+	CA          string               `key:"ca" file:"name" doc:"PEM file with the CAs to trust for rspamd. Unset: the system's."`
 	SettingsID  string               `key:"settings_id" doc:"Name of the rspamd settings to use (Settings-ID)."`
 	Password    Secret               `key:"password" doc:"Password, if address is that of rspamd's controller. rspamd takes a message with a password for an operator's test, and does not greylist it."`
 }
@@ -419,13 +419,13 @@ type Cluster struct {
 	Peers           []string      `key:"peers" single:"yes" doc:"Where other pods are: names or IP addresses, with :PORT if it is not that of address. A name may stand for many pods, this one included."`
 	Redis           Secret        `key:"redis" doc:"URL of a Redis or Valkey that stores what pods share, instead of their memory. Without peers, pods also find and call each other through it. Write redis://USER:PASSWORD@HOST:6379/0, rediss:// for TLS, unix:///PATH. It may be a Sentinel or a node of a Cluster: see cluster.md#redis."`
 	RedisWait       time.Duration `key:"redis_wait" default:"20ms" min:"1ms" doc:"How long a session waits for each answer from Redis; then it goes on as if nothing were known. It should be more than twice the round trip, which check-config --connect prints."`
-	RedisCA         string        `key:"redis_ca" file:"name" doc:"PEM file with the certificate authorities to trust for rediss://. Unset: the system's."`
+	RedisCA         string        `key:"redis_ca" file:"name" doc:"PEM file with the CAs to trust for rediss://. Unset: the system's."`
 	RedisClientCert Certificate   `key:"redis_client_cert" doc:"Our certificate, for a Redis that asks for one. It is read again for each new connection."`
 	Memory          Size          `key:"memory" default:"128MiB" min:"1MiB" doc:"Memory limit for what is remembered. Memory is used only as needed."`
 }
 
 type DNS struct {
-	Servers []netip.AddrPort `key:"servers" doc:"IP addresses of recursive name servers, with :PORT if it is not 53. If one does not answer soon, the next is asked. Unset: those of /etc/resolv.conf, which is read again when it changes."`
+	Servers []netip.AddrPort `key:"servers" doc:"IP addresses of recursive resolvers, with :PORT if it is not 53. If one does not answer soon, the next is asked. Unset: those of /etc/resolv.conf, which is read again when it changes."`
 	Timeout time.Duration    `key:"timeout" default:"5s" min:"1ms" doc:"Time for one query. A sender does not wait longer than this for all queries about it."`
 }
 
@@ -449,7 +449,7 @@ type Limits struct {
 	SessionsPerAddress int            `key:"sessions_per_address" default:"50" min:"1" doc:"Simultaneous sessions of one address; an IPv6 /64 counts as one."`
 	Exempt             []netip.Prefix `key:"exempt" default:"127.0.0.0/8, ::1/128" doc:"Networks without limits per address."`
 	Recipients         int            `key:"recipients" default:"100" min:"1" doc:"Recipients of one transaction. RFC 5321 section 4.5.3.1.8 requires at least 100. Above 1,000 there is a warning: further recipients get the message, but the console and digests may not show it to them."`
-	Errors             int            `key:"errors" default:"10" min:"1" doc:"How many commands of a session are refused before it ends with 421."`
+	Errors             int            `key:"errors" default:"10" min:"1" doc:"How many commands of a session are rejected before it ends with 421."`
 	Unknown            int            `key:"unknown_recipients" default:"20" min:"1" doc:"How many unknown recipients a session may name, counted from its last delivery, before it ends with 421. From half of them on, each reply is delayed by a second. If the message has accepted recipients, further ones are deferred instead."`
 	IdleCommands       int            `key:"idle_commands" default:"100" min:"1" doc:"How many NOOP, RSET, VRFY, HELP and EHLO a session may send without a message before it ends with 421."`
 	DataRate           int            `key:"data_rate" default:"512" min:"1" doc:"Lowest speed at which a sender may send a message, in bytes a second."`
@@ -488,7 +488,7 @@ type Log struct {
 }
 
 type Privacy struct {
-	Level    string `key:"level" default:"pseudonym" oneof:"pseudonym|domain|full|none" doc:"Envelope addresses in the log: keyed pseudonyms, pseudonyms with the domain, whole addresses, or nothing. With full, the log has the names of refused files, otherwise only their extensions."`
+	Level    string `key:"level" default:"pseudonym" oneof:"pseudonym|domain|full|none" doc:"Envelope addresses in the log: keyed pseudonyms, pseudonyms with the domain, whole addresses, or nothing. With full, the log has the names of rejected files, otherwise only their extensions."`
 	ClientIP string `key:"client_ip" default:"full" oneof:"full|net|none" doc:"Senders' IP addresses in the log: whole, shortened to /24 and /48, or nothing."`
 	Key      Secret `key:"key" check:"key" doc:"Key for the pseudonyms, at least 16 bytes. With it, \"sluice pseudonym\" prints what to search for in the log. Unset: derived from cluster.secret, or else from console.secret. If both are unset, pseudonyms change at a restart."`
 }

@@ -149,7 +149,7 @@ func parentPath(path string) string {
 // those with the tag restart, and the number of listeners.
 func (l *File) NeedsRestart(old *File) (ps Problems) {
 	refuse := func(path string) {
-		ps.errorf(l.at(path), "%q has changed, which needs a restart or a hand-over (SIGUSR2)", path)
+		ps.errorf(l.at(path), "%q has changed, which needs a restart or a live upgrade (SIGUSR2)", path)
 	}
 	var compare func(now, before reflect.Value, path string)
 	compare = func(now, before reflect.Value, path string) {

@@ -108,8 +108,8 @@ func (l *File) route(r *Route, path string) policy.Route {
 	return out
 }
 
-// Thresholds if none is set: 4, 6 and 15 points, as in other filters. Of the 4,150 good messages in
-// the SpamAssassin public corpus none reaches 5 (docs/policy.md#how-a-message-is-scored).
+// Thresholds if none is set: 4, 6 and 15 points, as in other filters. docs/figures.md#spam-stopped has the
+// false positives at these values.
 var (
 	defaultGreylist = 4.0
 	defaultTag      = 6.0
@@ -124,7 +124,7 @@ func (l *File) withThresholds(level policy.Level) policy.Level {
 	case t.Tag == nil && t.Quarantine == nil && t.Reject == nil:
 		t.Tag, t.Reject = &defaultTag, &defaultReject
 	case !l.isSet("thresholds.reject"):
-		l.Warnf("thresholds", "without reject no mail is refused for its score; write reject: %g, or reject: 0 if you mean that", defaultReject)
+		l.Warnf("thresholds", "without reject no mail is rejected for its score; write reject: %g, or reject: 0 if you mean that", defaultReject)
 	case !l.isSet("thresholds.tag") && !l.isSet("thresholds.quarantine"):
 		l.Warnf("thresholds", "without tag no mail is tagged for its score; write a tag, or tag: 0 if you mean that")
 	}

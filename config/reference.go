@@ -27,7 +27,7 @@ or repeated key, a wrong type and a value without its unit are errors, all repor
 - **No error quotes a secret.** It has ` + "`[content of PATH]`" + ` for what a file holds, ` + "`[value of NAME]`" + ` for a variable other than a short word,
   a path or a host, and ` + "`[redacted]`" + ` for a key, for the value of a secret setting and for a word that looks random. A password in a URL
   becomes ` + "`xxxxx`" + `. A password made of words that is pasted into another setting looks like any wrong value, and is quoted.
-- **Reload**: SIGHUP, ` + "`sluice reload`" + ` or POST /-/reload. A restart or a hand-over (SIGUSR2) is needed to turn a listener's or the console's
+- **Reload**: SIGHUP, ` + "`sluice reload`" + ` or POST /-/reload. A restart or a live upgrade (SIGUSR2) is needed to turn a listener's or the console's
   TLS or ` + "`acme`" + ` on or off, to add or remove listeners, and for %s.
 `
 

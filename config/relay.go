@@ -64,28 +64,28 @@ type Outgoing struct {
 	PerSender   *Rate              `key:"per_sender" doc:"Recipients of one sender. 0: no limit. Unset at all levels: 500/1h."`
 	PerTenant   *Rate              `key:"per_tenant" doc:"Recipients of all senders of a tenant; not for domains and mailboxes. 0: no limit. Unset at all levels: 10000/1h."`
 	Suspend     Suspend            `key:"suspend" doc:"When a sender's account counts as stolen, and its mail is deferred."`
-	Leak        Leak               `key:"leak" doc:"Data that must not leave."`
-	Thresholds  OutgoingThresholds `key:"thresholds" doc:"The score from which outgoing mail is refused."`
+	Leak        Leak               `key:"leak" doc:"Data loss prevention (DLP)."`
+	Thresholds  OutgoingThresholds `key:"thresholds" doc:"The score from which outgoing mail is rejected."`
 	Rules       map[string]Rule    `key:"rules" doc:"As rules for incoming mail. The actions are deliver, defer and reject."`
 	UserRules   []UserRule         `key:"user_rules" doc:"As user_rules for incoming mail, with the same three actions."`
 	Attachments Attachments        `key:"attachments" doc:"Files that must not be sent. Unset at all levels: the built-in list."`
 	Shadow      bool               `key:"shadow" default:"false" doc:"Compute and log every verdict, but deliver all mail of clients. It lets nobody else send."`
-	Soft        bool               `key:"soft" default:"false" doc:"Answer 4xx where policy would refuse with 5xx."`
+	Soft        bool               `key:"soft" default:"false" doc:"Answer 4xx where policy would reject with 5xx."`
 }
 
 type Suspend struct {
 	Unknown *int `key:"unknown" min:"0" doc:"Unknown recipients within an hour, if they are 30 % of the sender's. 0: never. Unset at all levels: 20."`
-	Refused *int `key:"refused" min:"0" doc:"Messages within an hour that were refused as spam or malware. 0: never. Unset at all levels: 5."`
+	Refused *int `key:"refused" min:"0" doc:"Messages within an hour that were rejected as spam or malware. 0: never. Unset at all levels: 5."`
 }
 
 type Leak struct {
-	Cards *int     `key:"cards" min:"0" doc:"Refuse a message with so many different numbers of payment cards. 0 or unset at all levels: never."`
+	Cards *int     `key:"cards" min:"0" doc:"Reject a message with so many different numbers of payment cards. 0 or unset at all levels: never."`
 	IBANs *int     `key:"ibans" min:"0" doc:"The same for IBANs."`
-	Words []string `key:"words" doc:"Refuse a message with one of these words or phrases, in any case. Those of all levels apply."`
+	Words []string `key:"words" doc:"Reject a message with one of these words or phrases, in any case. Those of all levels apply."`
 }
 
 type OutgoingThresholds struct {
-	Reject *float64 `key:"reject" doc:"Refuse with 5xx. 0: never. Unset at all levels: 15."`
+	Reject *float64 `key:"reject" doc:"Reject with 5xx. 0: never. Unset at all levels: 15."`
 }
 
 // Relays reports whether a listener takes outgoing mail.
@@ -109,7 +109,7 @@ func (l *File) checkRelay() {
 		l.checkRelayRoute(&r.Routes[i], fmt.Sprintf("relay.routes[%d]", i))
 	}
 	if len(r.Routes) > 0 && !slices.ContainsFunc(r.Routes, func(rt Route) bool { return rt.Tenant == "" && slices.Contains(rt.Domains, "*") }) {
-		l.Warnf("relay.routes", `mail to domains without a route is refused; {domains: ["*"], mx: true} delivers it`)
+		l.Warnf("relay.routes", `mail to domains without a route is rejected; {domains: ["*"], mx: true} delivers it`)
 	}
 	for key, port := range map[string]int{"smtp": r.Ports.SMTP, "https": r.Ports.HTTPS} {
 		if port > 65535 {
@@ -129,7 +129,7 @@ func (l *File) checkRelayClient(c *RelayClient, path string) {
 		case secret == "": // an empty file must not remove a proof
 			l.Errorf(path+at, "%q is empty", lastKey(path+at))
 		case len(secret) < leastKey:
-			l.Warnf(path+at, "%d octets can be guessed; %s", len(secret), MakeSecret)
+			l.Warnf(path+at, "%d bytes can be guessed; %s", len(secret), MakeSecret)
 		}
 		if l.Relays() && !slices.ContainsFunc(l.Listeners, func(c Listener) bool { return c.Relay && c.TLS.Offered() }) {
 			l.Errorf(path+at, "%q needs TLS, but no listener with relay: true has a certificate", lastKey(path+at))

@@ -394,7 +394,7 @@ func parseNameServer(text string) (netip.AddrPort, error) {
 	}
 	server, err := netip.ParseAddrPort(text)
 	if err != nil {
-		return server, fmt.Errorf(`want the IP address of a name server, such as "127.0.0.1" or "[::1]:5300", got %q`, text)
+		return server, fmt.Errorf(`want the IP address of a resolver, such as "127.0.0.1" or "[::1]:5300", got %q`, text)
 	}
 	return server, nil
 }

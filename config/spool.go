@@ -10,8 +10,8 @@ import (
 // A Spool has the settings of a route's waiting mail. They are in force if the key is there, even without any of them.
 type Spool struct {
 	After  time.Duration `key:"after" default:"5m" doc:"How long all servers of the route must have been unreachable before mail is taken. Until then it stays with its senders."`
-	Keep   time.Duration `key:"keep" default:"14d" min:"1s" doc:"How long a message waits for the server. Then it is held, and its sender is told."`
-	Bounce string        `key:"bounce" doc:"Name of the route by which senders are told of mail that could not be delivered. Unset: by the relay routes. Without those nobody is told, and such mail is held until somebody decides."`
+	Keep   time.Duration `key:"keep" default:"14d" min:"1s" doc:"How long a message waits for the server. Then it is quarantined, and its sender is told."`
+	Bounce string        `key:"bounce" doc:"Name of the route by which senders are told of mail that could not be delivered. Unset: by the relay routes. Without those nobody is told, and such mail is quarantined until somebody decides."`
 }
 
 // hasSpool reports whether any source has set the spool at path, or one of its keys.
@@ -38,7 +38,7 @@ func (l *File) spool(r *Route, route string) *policy.Spool {
 	case l.faulty[path]:
 	case r.Spool.Bounce == "" && (l.Relays() || len(l.Relay.Routes) > 0):
 	case r.Spool.Bounce == "":
-		l.Warnf(path, "without bounce no sender is told of waiting mail that fails; it is held until somebody decides")
+		l.Warnf(path, "without bounce no sender is told of waiting mail that fails; it is quarantined until somebody decides")
 	case named && l.Routes[i].Recipient != "":
 		l.Errorf(path+".bounce", `"bounce": this route gives all mail to one recipient, so no sender would be told`)
 	case r.Spool.Bounce == r.Name || r.Name == "" && slices.Index(r.Domains, r.Spool.Bounce) == 0:

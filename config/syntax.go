@@ -37,7 +37,7 @@ func unreadable(file, text string, ps *Problems) (found bool) {
 		case i >= 0:
 			r, _ := utf8.DecodeRuneInString(t.Value[i:])
 			at.Column += utf8.RuneCountInString(t.Value[:i])
-			ps.errorf(at, "here is a %U from a web page or word processor; delete it, or type a blank instead", r)
+			ps.errorf(at, "here is a %U from a web page or word processor; delete it, or type a space instead", r)
 		case meant == "-" && !strings.HasPrefix(t.Value[utf8.RuneLen(first):], " "), meant == "":
 			continue
 		default:
@@ -77,7 +77,7 @@ func keyWithoutBlank(line string) string {
 
 var noBlank = regexp.MustCompile(`^\s*(?:- +)*("[^"]*"|'[^']*'|[^\s:#"'{\[]+):[^\s:]`)
 
-func needsBlank(key string) string { return fmt.Sprintf("%q: a blank has to follow the colon", key) }
+func needsBlank(key string) string { return fmt.Sprintf("%q: a space has to follow the colon", key) }
 
 // syntaxProblem reports why lines are not YAML. The parser notices many mistakes only after their
 // line, so the two lines before are checked as well.
@@ -119,13 +119,13 @@ var lineMistakes = []struct {
 	pattern *regexp.Regexp
 	message string
 }{
-	{regexp.MustCompile("^ *\t"), "a tab; indent with blanks"},
+	{regexp.MustCompile("^ *\t"), "a tab; indent with spaces"},
 	{regexp.MustCompile(`^\s*(?://|;|--[^-])`), "a comment begins with #"},
 	{regexp.MustCompile(`([\w.]+): +[^\s"',]*\[[^\s\]]*\]:`), `"%s": put its value into quotes, as it has brackets`},
 	{regexp.MustCompile(`([\w.]+): +"(?:[^"\\]|\\.)*$`), `"%s": the quote at its beginning is not closed`},
 	{regexp.MustCompile(`^\s*(?:- +)*([\w.]+): +'(?:[^']|'')*'[^'\s,}\]]`), `"%s": put it into double quotes, as it has an apostrophe`},
 	{regexp.MustCompile("([\\w.]+): *[@`%!][^\\s]"), `"%s": put its value into quotes, as it begins with a character that means something else`},
-	{regexp.MustCompile(`^\s*(?:- +)*([\w.]+): +[^\s"'{\[#][^#]*: `), `"%s": put its value into quotes, as it has a colon and a blank`},
+	{regexp.MustCompile(`^\s*(?:- +)*([\w.]+): +[^\s"'{\[#][^#]*: `), `"%s": put its value into quotes, as it has a colon and a space`},
 }
 
 // lineMistake returns what is wrong with a line, or "" if that is not known.

@@ -87,7 +87,7 @@ func describeExtra(content []byte, exact string) string {
 	case strings.ContainsAny(exact, "\r\u0085\u2028\u2029"):
 		return "has a line end other than LF"
 	case strings.TrimSpace(exact) != exact:
-		return "has a blank or other white space around the secret"
+		return "has a space or other white space around the secret"
 	}
 	return "has an invisible character"
 }

@@ -115,7 +115,7 @@ func TestSavedSecrets(t *testing.T) {
 		{"privacy.key", "\ufeff" + secret + "\r\n", "\ufeff" + secret, "byte order mark"},
 		{"console.secret[1]", secret + "\n\n", secret + "\n", "an empty line"},
 		{"cluster.secret", inUTF16(secret), inUTF16(secret), "UTF-16"},
-		{"cluster.secret.0", secret + " \n", secret + " ", "a blank"},
+		{"cluster.secret.0", secret + " \n", secret + " ", "a space"},
 		{"cluster.secret", "\x93\x00\xfe \x01\n\n", "\x93\x00\xfe \x01\n", ""},
 		{"console.tokens[0].token", "\ufeff" + secret, "\ufeff" + secret, "clients have to send it"},
 		{"reports.token", secret + "\n\n", secret, ""},

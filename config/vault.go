@@ -8,7 +8,7 @@ import (
 // Vault has the settings of the sealed mail in the stores.
 type Vault struct {
 	Key    []Secret      `key:"key" single:"yes" restart:"on" doc:"Keys from files, as age-keygen or \"sluice vault key\" writes them. The first seals, all open. Without the key no stored message can be read. Unset: there is no vault."`
-	Held   time.Duration `key:"held" default:"15d" min:"1h" doc:"How long mail stays held with quarantine: vault."`
+	Held   time.Duration `key:"held" default:"15d" min:"1h" doc:"How long mail stays quarantined with quarantine: vault."`
 	Copies time.Duration `key:"copies" default:"14d" min:"1h" doc:"How long the copies of delivered mail are kept."`
 }
 

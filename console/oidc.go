@@ -150,7 +150,7 @@ func (c *Console) finishSignOn(q *call) (any, error) {
 	case !found && q.who != nil: // the browser's Back button
 		return redirect("/"), nil
 	case !found || !stands:
-		return c.refuseSignOn(q, &s, "", errors.New("the attempt is too old, its issuer was changed, or the browser has not sent its cookie"))
+		return c.refuseSignOn(q, &s, "", errors.New("the attempt is too old, its identity provider was changed, or the browser has not sent its cookie"))
 	}
 	if err := c.site.Issuers().CheckPath(s.Tenant, source, s.Back, oidc.PathOf(q.PathValue("tenant")), query); err != nil {
 		return c.refuseAnswer(q, &s, "", err)

@@ -66,12 +66,12 @@ func (c *Console) admit(tenant string, a oidc.Account) (mailbox string, err erro
 	case err != nil || !isMailbox(mailbox):
 		return "", errors.New("the claim is no mail address")
 	case !covers(mailbox):
-		return "", errors.New("the address is not in this issuer's domains")
+		return "", errors.New("the address is not in this identity provider's domains")
 	case a.Domain != "" && !covers("x@"+a.Domain):
-		return "", errors.New("the account's organisation (hd) is not in this issuer's domains")
+		return "", errors.New("the account's organisation (hd) is not in this identity provider's domains")
 	case c.recordOwner(mailbox) != mailbox:
 		// Mail for somebody who has left often goes to his manager, while his account may live on.
-		return "", errors.New("the address is an alias, a further address or a + form, and not the mailbox itself")
+		return "", errors.New("the address is an alias, an additional address or a + form, and not the mailbox itself")
 	case !ours && c.personAt(mailbox).highest() <= user:
 		return "", errors.New("the address is at a foreign domain, and has no role")
 	}

@@ -141,8 +141,8 @@ func TestSignOnRefuses(t *testing.T) {
 		want          *failure
 		logged        string
 	}{
-		{ann, "school", oidctest.Claims{"email": "dr@clinic.test"}, errForeignAccount, "not in this issuer's domains"},
-		{ann, "school", oidctest.Claims{"email": "root@abroad.test"}, errForeignAccount, "not in this issuer's domains"},
+		{ann, "school", oidctest.Claims{"email": "dr@clinic.test"}, errForeignAccount, "not in this identity provider's domains"},
+		{ann, "school", oidctest.Claims{"email": "root@abroad.test"}, errForeignAccount, "not in this identity provider's domains"},
 		{ann, "school", oidctest.Claims{"email": "info@school.test"}, errForeignAccount, "alias"},
 		{ann, "school", oidctest.Claims{"email": "ann+x@school.test"}, errForeignAccount, "alias"},
 		{ann, "school", oidctest.Claims{"email": "ann@\u017fchool.test"}, errForeignAccount, "no mail address"},
@@ -150,7 +150,7 @@ func TestSignOnRefuses(t *testing.T) {
 		{ann, "school", oidctest.Claims{"email": ann, "email_verified": false}, errUnverified, "email_verified"},
 		{ann, "school", oidctest.Claims{"email": ann, "iss": w.mocks["clinic"].URL}, errIssuerInvalid, "different provider"},
 		{ann, "school", oidctest.Claims{"email": ann, "aud": "wiki"}, errIssuerInvalid, "audience"},
-		{"a@top.test", "", oidctest.Claims{"email": ann}, errForeignAccount, "not in this issuer's domains"},
+		{"a@top.test", "", oidctest.Claims{"email": ann}, errForeignAccount, "not in this identity provider's domains"},
 		{"a@abroad.test", "", oidctest.Claims{"email": "a@abroad.test"}, errForeignAccount, "no role"},
 	} {
 		w.log.Reset()

@@ -4,7 +4,7 @@
 # thresholds, lists and rules.
 
 hostname: mx.example.test            # in the greeting, in Received, in EHLO
-contact: postmaster@example.test     # shown in refusals; the tenants below have their own
+contact: postmaster@example.test     # shown in rejections; the tenants below have their own
 
 listeners:
   - address: 0.0.0.0:2525            # the MX record, or a load balancer, leads here
@@ -15,7 +15,7 @@ admin: {address: 127.0.0.1:8025}     # /livez /readyz /metrics
 # What people see in a browser: docs/console.md.
 console:
   address: 127.0.0.1:8026            # a reverse proxy with TLS stands in front
-  url: "https://filter.example.test" # links in refusals, digests and sign-in mails begin with it
+  url: "https://filter.example.test" # links in rejections, digests and sign-in mails begin with it
   # secret: ["${file:/run/secrets/console}"]     # without it, links and sign-ins stop working at a restart
   sender: filter@example.test
   operators: [ops@firm.test]         # a mailbox at a domain of the routes: sign-in links come by mail
@@ -55,10 +55,10 @@ routes:
 thresholds: {tag: 5, quarantine: 10, reject: 15}
 greylist: doubt                      # from 4 points on, mail of new senders has to be sent again: docs/checks.md#greylisting
 quarantine: aside                    # or sender: mail stays in its sender's queue until a person releases it
-digest: {at: ["08:00"], zone: Europe/Berlin}   # people get a list of their held mail: docs/quarantine.md
+digest: {at: ["08:00"], zone: Europe/Berlin}   # people get a list of their quarantined mail: docs/quarantine.md
 early_digests: true                  # and within the hour if it waits with its sender, who may give up after 8 hours
 subject_mark: "[spam]"               # the only setting here that changes a message
-ambiguity: scan                      # content that mail programs read in different ways: scan every reading
+ambiguity: scan                      # content that mail clients read in different ways: scan every reading
 over_limit: reject                   # content larger than the limits for unpacking
 unscannable: closed                  # content that not enough engines could scan: defer it
 
@@ -74,7 +74,7 @@ allow:
 
 rules:
   encrypted.archive: {action: quarantine}
-  office.macro: {action: quarantine} # macros that run by themselves are refused in any case
+  office.macro: {action: quarantine} # macros that run by themselves are rejected in any case
   pdf.script: {score: 4}
   links.address: {shadow: true}      # on trial: logged, without effect
   attachment.banned: {text: "Please put programs on a file server."}
@@ -110,7 +110,7 @@ connection:                          # docs/checks.md#connections
   # How often a sender may come: 60/1m allows 60 at once, and then one a second. Unset: no limit.
   # per_address: {sessions: 60/1m, messages: 300/1m}
   # per_net: {messages: 2000/1m}
-  tarpit: 10s                        # how long a refused sender waits for the reply
+  tarpit: 10s                        # how long a rejected sender waits for the reply
 
 # Sluice learns from passing mail and from reports: docs/training.md. A model from "sluice train" replaces that.
 # learned: {model: /etc/sluice/learned.model}
@@ -157,7 +157,7 @@ tenants:
 #   - {url: "https://lists.firm.test/bad-links.txt", every: 10m}
 
 # DNS lists. Sluice asks only those that you name here. Each has its own terms, which
-# docs/checks.md#dns-lists summarises. All want you to use your own name server, not a public one.
+# docs/checks.md#dns-lists summarises. All want you to use your own resolver, not a public one.
 # Afterwards "sluice check-config --connect" reports whether they answer you.
 # dns_lists:
 #   - {preset: spamhaus-zen}           # with key: "${file:/etc/sluice/dqs.key}" it asks the Data Query Service
@@ -171,7 +171,7 @@ tenants:
 #   - {name: psbl, zone: psbl.surriel.com, score: 2}   # a list without a preset
 
 dns:                                 # unset: the servers in /etc/resolv.conf
-  # servers: [127.0.0.1]             # best is a name server on this host that validates DNSSEC
+  # servers: [127.0.0.1]             # best is a resolver on this host that validates DNSSEC
   timeout: 5s
 
 # With more than one instance: docs/cluster.md.

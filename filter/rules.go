@@ -63,16 +63,16 @@ const maxToldAll = 500
 // mail often has score nothing.
 var ContentRules = Rules{
 	// Structure. Mail that programs read differently is scored, as good mail rarely is.
-	{Name: mime.RuleHeaderEnd, Score: 2, Class: policy.Ambiguous, Text: "Mail programs may disagree about where the header ends."},
-	{Name: mime.RuleField, Score: 0.5, Text: "A header line is not a field, or the name of a field contains blanks or control characters."},
+	{Name: mime.RuleHeaderEnd, Score: 2, Class: policy.Ambiguous, Text: "Mail clients may disagree about where the header ends."},
+	{Name: mime.RuleField, Score: 0.5, Text: "A header line is not a field, or the name of a field contains spaces or control characters."},
 	{Name: mime.RuleDuplicate, Score: 2, Class: policy.Ambiguous, Text: "Content-Type or another field that describes the content appears twice."},
 	{Name: mime.RuleParam, Score: 2, Class: policy.Ambiguous, Text: "A parameter of a header field is malformed or has several values."},
-	{Name: mime.RuleBoundary, Score: 1.5, Class: policy.Ambiguous, Text: "Mail programs may disagree about where a part begins or ends."},
+	{Name: mime.RuleBoundary, Score: 1.5, Class: policy.Ambiguous, Text: "Mail clients may disagree about where a part begins or ends."},
 	{Name: mime.RuleNoBoundary, Score: 1.5, Class: policy.Ambiguous, Text: "A multipart has no boundary, or its boundary never appears."},
 	{Name: mime.RuleOutside, Score: 1, Text: "A multipart has header fields before its first part or after its last."},
 	{Name: mime.RuleEncoding, Score: 2, Class: policy.Ambiguous, Text: "A transfer encoding is unknown, or not allowed for the type of the part."},
 	{Name: mime.RuleType, Score: 0.5, Text: "A media type is malformed."},
-	{Name: mime.RuleViews, Score: 4, Class: policy.OverLimit, Text: "Mail programs may read the message in so many ways that not all were checked."},
+	{Name: mime.RuleViews, Score: 4, Class: policy.OverLimit, Text: "Mail clients may read the message in so many ways that not all were checked."},
 	{Name: mime.RuleBase64, Score: 0.5, Class: policy.Ambiguous, Text: "Content in base64 has invalid characters or wrong padding."},
 	{Name: mime.RuleQP, Text: "Content in quoted-printable has invalid escapes."},
 	{Name: mime.RuleUU, Text: "The text contains a uuencoded file."},

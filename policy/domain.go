@@ -117,7 +117,7 @@ func parsePattern(text string) (pattern, problem string) {
 	case key == "" || key[0] == '.' || key[len(key)-1] == '.' || strings.Contains(key, ".."):
 		return "", "empty label"
 	case len(key) > maxDomain:
-		return "", "longer than 255 octets"
+		return "", "longer than 255 bytes"
 	}
 	if below {
 		key = "." + key

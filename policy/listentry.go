@@ -20,7 +20,7 @@ var (
 	ErrEntryMany   = errors.New("after a network nothing may follow; a sender stands first")
 	ErrEntryStar   = errors.New("never matches; write a domain without star and at sign for every sender there")
 	ErrEntryAll    = errors.New("matches every sender")
-	ErrEntryLength = errors.New("entry is longer than 4096 octets")
+	ErrEntryLength = errors.New("entry is longer than 4096 bytes")
 )
 
 // maxEntry is the longest entry, in octets: 4,096, enough for the longest address and about eighty

@@ -145,7 +145,7 @@ func (b *builder) checkOutgoing(o *OutgoingLevel, where, path string) {
 	}
 	for i, word := range o.LeakWords {
 		if len(word) > longestLeakWord || !strings.ContainsFunc(word, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }) {
-			b.fail(index(path+"leak.words", i), "needs a letter or a digit, and at most 200 octets")
+			b.fail(index(path+"leak.words", i), "needs a letter or a digit, and at most 200 bytes")
 		}
 	}
 	checkAction := func(path string, a *Action) {

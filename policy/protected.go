@@ -42,7 +42,7 @@ func (b *builder) layProtected(sc *Scope, level *Level, path string) {
 	for i, p := range level.ProtectedNames {
 		at := index(path+"protected_names", i)
 		if !strings.ContainsFunc(p.Name, unicode.IsLetter) || len(p.Name) > longestName {
-			b.fail(at+".name", "needs a letter, and at most 200 octets")
+			b.fail(at+".name", "needs a letter, and at most 200 bytes")
 		}
 		normal := ProtectedName{Name: p.Name}
 		for j, text := range p.Addresses {

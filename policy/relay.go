@@ -120,7 +120,7 @@ const (
 
 func (b *builder) checkClient(path string, c *RelayClient, nameTaken bool) {
 	if c.Name == "" || strings.ContainsFunc(c.Name, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		b.fail(path+".name", "needs a name in ASCII, without blanks")
+		b.fail(path+".name", "needs a name in ASCII, without spaces")
 	}
 	if nameTaken {
 		b.fail(path+".name", "another client has this name")
@@ -136,7 +136,7 @@ func (b *builder) checkClient(path string, c *RelayClient, nameTaken bool) {
 		b.fail(path+".field", "name and value belong together")
 	}
 	if strings.ContainsFunc(c.FieldValue, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		b.fail(path+".field.value", "must be ASCII without blanks, as servers may fold or encode anything else")
+		b.fail(path+".field.value", "must be ASCII without spaces, as servers may fold or encode anything else")
 	}
 	switch {
 	case c.Password != "":

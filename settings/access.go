@@ -35,7 +35,7 @@ const (
 
 func checkAccess(_, name, value string) (string, string, error) {
 	if name == "" || len(name) > maxAccessName {
-		return "", "", invalid("name", "must have between 1 and 500 octets")
+		return "", "", invalid("name", "must have between 1 and 500 bytes")
 	}
 	return name, value, nil
 }

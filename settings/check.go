@@ -51,7 +51,7 @@ func normal(c Change) (Change, *kind, error) {
 			continue // a logo or JSON is longer, and checkBrand makes one line of a name
 		}
 		if len(text) > maxText || !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl) {
-			return c, nil, invalid(field, "must be one line of text, of at most 4096 octets")
+			return c, nil, invalid(field, "must be one line of text, of at most 4096 bytes")
 		}
 	}
 	owner, whose, err := normalOwner(c.Owner)
@@ -72,7 +72,7 @@ func invalid(field, reason string) error { return &Invalid{Field: field, Reason:
 func normalOwner(text string) (owner string, whose owners, err error) {
 	switch {
 	case len(text) > maxOwner:
-		return "", 0, invalid("owner", "longer than 400 octets")
+		return "", 0, invalid("owner", "longer than 400 bytes")
 	case strings.HasPrefix(text, policy.TenantOwner):
 		if !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl) {
 			return "", 0, invalid("owner", "not the name of a tenant")
@@ -238,7 +238,7 @@ func checkServers(_, name, value string) (string, string, error) {
 
 func checkHold(_, name, value string) (string, string, error) {
 	if name == "" || len(name) > 100 {
-		return "", "", invalid("name", "not the key of held mail")
+		return "", "", invalid("name", "not the key of quarantined mail")
 	}
 	return name, value, nil
 }

@@ -170,7 +170,7 @@ func describePlan(plan *lists.Plan) map[string]string {
 		}
 		switch {
 		case e.After.Of != "":
-			what += ", as a further address of " + e.After.Of
+			what += ", as an additional address of " + e.After.Of
 		case e.After.Role != "":
 			what += ", with the role " + e.After.Role
 		case e.Before.Role != "":

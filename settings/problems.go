@@ -25,7 +25,7 @@ func (b *Book) Works() map[string]bool {
 func (b *Book) Problems() (all []Problem) {
 	if b.Incomplete() && b.waited() {
 		all = append(all, Problem{
-			"This pod does not know what people have changed: no store and no other pod has answered. Until one does, refused mail is only deferred.",
+			"This pod does not know what people have changed: no store and no other pod has answered. Until one does, rejected mail is only deferred.",
 			"See below what is wrong with the stores.",
 		})
 	}

@@ -271,7 +271,7 @@ func fault(err error) Error {
 	_, network := errors.AsType[net.Error](err) // including deadlines
 	switch {
 	case untrusted:
-		return Error{Problem: "the certificate of the store is not trusted", Remedy: "Name the authority that signed it as ca, or correct the address."}
+		return Error{Problem: "the certificate of the store is not trusted", Remedy: "Name the CA that signed it as ca, or correct the address."}
 	case network, errors.Is(err, context.Canceled), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return gone
 	}

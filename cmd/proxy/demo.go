@@ -160,7 +160,7 @@ const demoMore = `
 Open these in a browser:
 
   http://%s/demo/inbox
-    what the mail server has for Ann: a digest lists the message that is held for her, and she has it delivered
+    what the mail server has for Ann: a digest lists the message that is quarantined for her, and she has it delivered
   %s
     the console: what became of each message, and why; an overview of them; Ann's copies; Bob's suspension. You are the operator
 

@@ -56,10 +56,10 @@ dns_lists:
 	code, out, _ := command(t, "", "check-config", "--connect", src.File)
 	want := `DNS list good: works: it lists 127.0.0.2 as a test entry
 DNS list names: works: it lists the name "test" as a test entry
-DNS list all: lists whatever it is asked about; correct the zone; if it is right, look at the name servers; else the list may have been given up
-DNS list quota: refuses our questions with 127.255.255.254; ask by a name server of your own, or get a key from whoever runs the list
+DNS list all: lists whatever it is asked about; correct the zone; if it is right, look at the resolvers; else the list may have been given up
+DNS list quota: refuses our questions with 127.255.255.254; ask by a resolver of your own, or get a key from whoever runs the list
 DNS list dead: does not list 127.0.0.2, as every list should; look whether somebody still runs it
-DNS list broken: SERVFAIL; correct the zone; if it is right, look at the name servers; else the list may have been given up
+DNS list broken: SERVFAIL; correct the zone; if it is right, look at the resolvers; else the list may have been given up
 `
 	want += "STARTTLS of mx.test: note: the listener has no certificate, so mail arrives in clear text, and not at all from senders that demand TLS\n"
 	if _, got, _ := strings.Cut(out, "\nDNS"); "DNS"+got != want || code != exitFailed {

@@ -51,7 +51,7 @@ type feedBuildCommand struct {
 
 // Help is printed below the flags.
 func (*feedBuildCommand) Help() string {
-	return "Writes the feed to standard output. Good mail that belongs to a campaign all the same disputes it: it no longer refuses."
+	return "Writes the feed to standard output. Good mail that belongs to a campaign all the same disputes it: it no longer rejects."
 }
 
 func (c *feedBuildCommand) Run(a *app) error {

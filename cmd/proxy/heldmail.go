@@ -45,7 +45,7 @@ func (l *heldList) gap() string {
 		return `some in the vault are damaged, or their key is missing; see the console's page Status`
 	}
 	if len(l.Silent) == 0 {
-		return "too much is held to list it all; name the mailbox with --rcpt"
+		return "too much is quarantined to list it all; name the mailbox with --rcpt"
 	}
 	return strings.Join(l.Silent, ", ") + " did not answer"
 }
@@ -57,11 +57,11 @@ func (f *heldFlags) held(a *app, id string) ([]quarantine.Held, error) {
 	switch {
 	case err != nil:
 	case len(all) == 0 && found.Incomplete:
-		err = errors.New("the message was not found, but may be held all the same: " + found.gap())
+		err = errors.New("the message was not found, but may be quarantined all the same: " + found.gap())
 	case len(all) == 0:
-		err = errors.New("no such message is held")
+		err = errors.New("no such message is quarantined")
 	case found.Incomplete:
-		fmt.Fprintln(a.stderr, "It may be held for further mailboxes:", found.gap())
+		fmt.Fprintln(a.stderr, "It may be quarantined for further mailboxes:", found.gap())
 	}
 	return all, err
 }
@@ -97,7 +97,7 @@ func (c *heldListCommand) Run(a *app) error {
 		} else if found.Next != "" {
 			fmt.Fprintln(a.stderr, "Only the newest are listed; name the mailbox with --rcpt to see older ones.")
 		} else if len(found.Held) == 0 {
-			fmt.Fprintln(out, "Nothing is held.")
+			fmt.Fprintln(out, "Nothing is quarantined.")
 		}
 		if len(found.Held) == 0 {
 			return

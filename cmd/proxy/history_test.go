@@ -96,10 +96,10 @@ func TestCommandsSayWhatMayBeMissing(t *testing.T) {
 		"trace a@x.test":             "add --next abc-",
 		"trace a@x.test --next abc-": "eu did not answer",
 		"quarantine list":            "may be missing: eu did not answer",
-		"quarantine release 0123":    "may be held all the same: eu did not answer",
+		"quarantine release 0123":    "may be quarantined all the same: eu did not answer",
 	} {
 		_, out, errs := command(t, "", append(strings.Fields(args), "--admin", admin.Listener.Addr().String())...)
-		if !strings.Contains(errs, want) || strings.Contains(out, "Nothing is held") {
+		if !strings.Contains(errs, want) || strings.Contains(out, "Nothing is quarantined") {
 			t.Errorf("%s prints %q and %q", args, out, errs)
 		}
 	}

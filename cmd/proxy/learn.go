@@ -51,7 +51,7 @@ func (*learnCommand) Help() string {
 		"  sluice learn /var/vmail --spam /var/vmail/*/*/.Adverts\n" +
 		"  sluice learn --ham Inbox Archive --spam Junk --sent Sent\n\n" +
 		"--ham, --spam and --sent take all words up to the next flag, so other folders come first. " +
-		"Mail is neither changed nor refused because of this command. It exits with 1 if some files could not be read; the rest is learned."
+		"Mail is neither changed nor rejected because of this command. It exits with 1 if some files could not be read; the rest is learned."
 }
 
 // Validate is called by the parser.

@@ -100,10 +100,10 @@ tenants:
 		{[]string{"check-config", file, "--set", "oidc.required=staff"}, 1, `"issuer": write https://HOST`},
 		{append(top, "--set", "console.operators=ops@school.test"), 1, "locks out the operator ops@school.test"},
 		{append(top, "--set", "console.operators=ops@abroad.test"), 0, ""},
-		{append(top, "--set", "helpdesk=desk@school.test"), 0, "desk@school.test cannot use his role"},
+		{append(top, "--set", "helpdesk=desk@school.test"), 0, "desk@school.test cannot use the role"},
 		{[]string{"check-config", file, "--set", "tenants.0.oidc.required=staff", "--set", "console.operators=ops@school.test"}, 0, ""},
 		{[]string{"check-config", file, "--set", "tenants.0.oidc.required=everybody", "--set", "console.operators=ops@school.test"}, 1, "locks out"},
-		{[]string{"check-config", file, "--set", "tenants.0.oidc.required=staff", "--set", "tenants.0.admins=it@clinic.test"}, 0, "it@clinic.test cannot use his role"},
+		{[]string{"check-config", file, "--set", "tenants.0.oidc.required=staff", "--set", "tenants.0.admins=it@clinic.test"}, 0, "it@clinic.test cannot use the role"},
 		{[]string{"check-config", file, "--connect"}, 1, "issuer " + issuer.URL + " of school: answers"}, // the mail server is down
 		{[]string{"check-config", file, "--connect"}, 1, "of clinic: discovery: it calls itself"},
 	} {

@@ -83,7 +83,7 @@ func (c *statusCommand) Run(a *app) error {
 			fmt.Fprint(out, "\nThis pod is not ready: \"sluice healthcheck\" says why.\n")
 		}
 		if e := s.Entries; e != nil {
-			fmt.Fprintf(out, "\nRemembered: %d told to come again, %d known senders, %d reputations, %d other entries\n",
+			fmt.Fprintf(out, "\nRemembered: %d greylisted, %d known senders, %d reputations, %d other entries\n",
 				e.Greylist, e.Known, e.Reputation, e.Registers)
 		} else {
 			fmt.Fprint(out, "\nRedis does not answer, or has more than can be counted at once.\n")

@@ -27,7 +27,7 @@ var (
 	errNoAddresses = errors.New("the log says nothing of addresses, since privacy.level is none; " +
 		"look for the id at the end of the reply that the sender got, or for the client's address and the time")
 	errNoKey = errors.New("privacy.key is not set: each start of Sluice makes a key of its own, which nobody else knows. " +
-		"Set it to at least 16 octets, from \"openssl rand -hex 16\" say, and reload; what is logged from then on can be looked up. " +
+		"Set it to at least 16 bytes, from \"openssl rand -hex 16\" say, and reload; what is logged from then on can be looked up. " +
 		"For what is older look for the id at the end of the reply that the sender got, or for the client's address and the time")
 )
 

@@ -37,7 +37,7 @@ type scanCommand struct {
 
 // Help is printed below the flags.
 func (*scanCommand) Help() string {
-	return "Exit code: 0 delivered or tagged, 3 diverted or quarantined, 4 deferred, 5 refused or discarded;\n" +
+	return "Exit code: 0 delivered or tagged, 3 diverted or quarantined, 4 deferred, 5 rejected or discarded;\n" +
 		"of several messages or recipients the highest. 1: something could not be read. 64: wrong usage."
 }
 

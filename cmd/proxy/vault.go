@@ -115,7 +115,7 @@ func (c *vaultPassCommand) Run(a *app) error {
 		return err
 	}
 	if !c.JSON {
-		text = fmt.Sprintf("Passed on. Held messages: %d. Copies: %d. Waiting: %d. Left where they were: %d.", r.Held, r.Copies, r.Waiting, r.Left)
+		text = fmt.Sprintf("Passed on. Quarantined messages: %d. Copies: %d. Waiting: %d. Left where they were: %d.", r.Held, r.Copies, r.Waiting, r.Left)
 	}
 	return a.print(text + "\n")
 }
@@ -140,7 +140,7 @@ func (c *vaultEraseCommand) Run(a *app) error {
 		return err
 	}
 	if !c.JSON {
-		text = fmt.Sprintf("Erased. Held messages: %d. Copies: %d.\n%s", r.Held, r.Copies, r.Remains)
+		text = fmt.Sprintf("Erased. Quarantined messages: %d. Copies: %d.\n%s", r.Held, r.Copies, r.Remains)
 	}
 	return a.print(text + "\n")
 }

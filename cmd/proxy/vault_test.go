@@ -94,9 +94,9 @@ func TestVaultCareAndEraseCommands(t *testing.T) {
 	wantCommand(t, "vault care --json"+admin, exitFailed, `"entries": 7`, "not brought up to date: eu")
 	cares <- `{"damaged": 1}`
 	wantCommand(t, "vault care"+admin, exitFailed, "damaged  1", "damaged in all stores")
-	wantCommand(t, "vault erase a/b@y.test"+admin, exitDone, "Held messages: 1. Copies: 2.\nThe history stays.", "")
+	wantCommand(t, "vault erase a/b@y.test"+admin, exitDone, "Quarantined messages: 1. Copies: 2.\nThe history stays.", "")
 	wantCommand(t, "vault erase ann@y.test"+admin, exitFailed, "", "Mail is waiting.")
-	wantCommand(t, "vault pass ann@y.test --holder former --to bea@y.test"+admin, exitDone, "Held messages: 1. Copies: 2. Waiting: 3.", "")
+	wantCommand(t, "vault pass ann@y.test --holder former --to bea@y.test"+admin, exitDone, "Quarantined messages: 1. Copies: 2. Waiting: 3.", "")
 	wantCommand(t, "vault erase care"+admin, exitFailed, "", "not the address of a mailbox")
 }
 

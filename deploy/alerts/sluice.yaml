@@ -51,7 +51,7 @@ groups:
         expr: avg_over_time(sluice_dns_server_up[5m]) < 0.5
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "Name server {{ $labels.server }} fails for {{ $labels.instance }}"}
+        annotations: {summary: "Resolver {{ $labels.server }} fails for {{ $labels.instance }}"}
       - alert: SluiceDNSListBlocked
         expr: sum by (list) (increase(sluice_dnsbl_queries_total{result="blocked"}[10m])) > 0
         labels: {severity: warning}
@@ -107,7 +107,7 @@ groups:
         expr: sluice_digests_failing > 0
         for: 15m
         labels: {severity: warning}
-        annotations: {summary: "The digests of {{ $labels.instance }} do not leave, so people are not told of held mail"}
+        annotations: {summary: "The digests of {{ $labels.instance }} do not leave, so people are not told of quarantined mail"}
       - alert: SluiceDirectoryFailing
         expr: max(sluice_directories_failing) > 0
         for: 30m
@@ -128,7 +128,7 @@ groups:
       - alert: SluiceVaultCareOverdue
         expr: time() - max(sluice_vault_care_timestamp_seconds) > 48 * 3600
         labels: {severity: warning}
-        annotations: {summary: "The vault has had no complete care for {{ $value | humanizeDuration }}"}
+        annotations: {summary: "The vault has had no complete maintenance for {{ $value | humanizeDuration }}"}
       - alert: SluiceDNSListOff
         expr: max by (list) (sluice_dnsbl_off) == 1
         for: 15m
@@ -169,7 +169,7 @@ groups:
           sum(rate(sluice_messages_total{verdict="rejected"}[1h])) > 0.01
           and sum(rate(sluice_messages_total{verdict="rejected"}[1h])) > 3 * sum(rate(sluice_messages_total{verdict="rejected"}[1h] offset 1w))
         labels: {severity: warning}
-        annotations: {summary: More than three times as much mail is refused as at this hour a week ago}
+        annotations: {summary: More than three times as much mail is rejected as at this hour a week ago}
       - alert: SluiceSlow
         expr: histogram_quantile(0.99, sum by (le) (rate(sluice_added_latency_seconds_bucket[10m]))) > 2
         for: 10m

@@ -29,6 +29,6 @@ greylist: doubt
 # console: {secret: "${file:/etc/sluice/console.secret}"}
 # stores: [{name: disk, url: "file:///var/lib/sluice"}]
 
-# No verdict refuses incoming mail: the log says what would have happened. Outgoing mail
+# No verdict rejects incoming mail: the log says what would have happened. Outgoing mail
 # has outgoing.shadow. Remove this line after the first days.
 shadow: true

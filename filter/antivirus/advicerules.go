@@ -26,7 +26,7 @@ var RspamdRules = filter.Rules{
 	{Name: "rspamd.add_header", Force: policy.Tag, Text: "rspamd's action is add header."},
 	{Name: "rspamd.rewrite_subject", Force: policy.Tag, Text: "rspamd's action is rewrite subject. The subject gets your `subject_mark`."},
 	{Name: "rspamd.quarantine", Force: policy.Quarantine, Text: "rspamd wants to quarantine the message, perhaps instead of rejecting it. It is deferred if you have no `quarantine`."},
-	{Name: "rspamd.discard", Force: policy.Reject, Text: "rspamd wants to discard the message, perhaps instead of rejecting it. It is refused unless you set `action: discard`."},
+	{Name: "rspamd.discard", Force: policy.Reject, Text: "rspamd wants to discard the message, perhaps instead of rejecting it. Sluice rejects it unless you set `action: discard`."},
 	{Name: ruleRspamdAction, Text: "rspamd's action is one of your own, which the detail names. Has no effect unless you set an action here."},
 	{Name: "rspamd.change", Text: "rspamd asked for a change to the message, which was not made. The detail says which."},
 	{Name: "rspamd.failed", Force: policy.Defer, Class: policy.Unscannable, Text: "rspamd did not answer (`unscannable` or the engine's `on_failure` decides what happens)."},
@@ -43,11 +43,11 @@ var SpamdRules = filter.Rules{
 
 // MilterRules are the rules for milters.
 var MilterRules = filter.Rules{
-	{Name: "milter.reject", Force: policy.Reject, Text: "A milter refuses the message, or refuses it for one recipient."},
+	{Name: "milter.reject", Force: policy.Reject, Text: "A milter rejects the message, or rejects it for one recipient."},
 	{Name: "milter.tempfail", Force: policy.Defer, Text: "A milter defers the message, or defers it for one recipient."},
-	{Name: "milter.discard", Force: policy.Reject, Text: "A milter wants to discard the message. It is refused unless you set `action: discard`."},
+	{Name: "milter.discard", Force: policy.Reject, Text: "A milter wants to discard the message. It is rejected unless you set `action: discard`."},
 	{Name: ruleMilterQuarantine, Force: policy.Quarantine, Text: "A milter wants to quarantine the message. It is deferred if you have no `quarantine`."},
-	{Name: ruleMilterSpam, Force: policy.Tag, Text: "A milter marks the message as spam (X-Spam-Flag, X-Spam)."},
+	{Name: ruleMilterSpam, Force: policy.Tag, Text: "A milter tags the message as spam (X-Spam-Flag, X-Spam)."},
 	{Name: ruleMilterScore, Text: "The score that a milter writes into X-Spam-Status or X-Spam-Score, multiplied by `score_factor`. Only what it has beyond Sluice's content rules counts, unless `add_score` is set. The detail has SpamAssassin's tests."},
 	{Name: "milter.change", Text: "A milter asked for a change to the message, which was not made. The detail says which."},
 	{Name: "milter.failed", Force: policy.Defer, Class: policy.Unscannable, Text: "A milter did not answer (`unscannable` or the engine's `on_failure` decides what happens)."},

@@ -167,7 +167,7 @@ func badExtension(ext string) string {
 	case strings.ContainsAny(ext, `*?[`):
 		return "an extension has no wildcards"
 	case strings.ContainsAny(ext, "./\\: \t{}"):
-		return "an extension is what follows the last dot of a name: no dot, blank, slash or colon"
+		return "an extension is what follows the last dot of a name: no dot, space, slash or colon"
 	}
 	return ""
 }

@@ -15,7 +15,7 @@ func TestParseListSaysWhatIsWrong(t *testing.T) {
 		want     string
 	}{
 		{Settings{Ban: Choice{Extensions: []string{"exe", ""}}}, "ban.extensions[1]: an extension is missing"},
-		{Settings{Ban: Choice{Extensions: []string{"tar.gz"}}}, "ban.extensions[0]: an extension is what follows the last dot of a name: no dot, blank, slash or colon"},
+		{Settings{Ban: Choice{Extensions: []string{"tar.gz"}}}, "ban.extensions[0]: an extension is what follows the last dot of a name: no dot, space, slash or colon"},
 		{Settings{Ban: Choice{Extensions: []string{"ex*"}}}, "ban.extensions[0]: an extension has no wildcards"},
 		{Settings{Allow: Choice{Extensions: []string{"js", ".JS"}}}, "allow.extensions[1]: the same as allow.extensions[0]"},
 		{Settings{Ban: Choice{Extensions: []string{"js"}}, Allow: Choice{Extensions: []string{"js"}}}, "allow.extensions[0]: both banned and allowed: see ban.extensions[0]"},

@@ -25,9 +25,9 @@ func (r CheckResult) String() string {
 
 // remedies has the advice for each problem.
 var remedies = map[result]string{
-	isBlocked: "ask by a name server of your own, or get a key from whoever runs the list",
-	isTimeout: "correct the zone, or look at the name servers",
-	isError:   "correct the zone; if it is right, look at the name servers; else the list may have been given up",
+	isBlocked: "ask by a resolver of your own, or get a key from whoever runs the list",
+	isTimeout: "correct the zone, or look at the resolvers",
+	isError:   "correct the zone; if it is right, look at the resolvers; else the list may have been given up",
 }
 
 // Check queries every list about names that it must list and names that it must not (RFC 5782

@@ -32,8 +32,8 @@ const (
 // Rules of the module. README.md has the reasons for the scores.
 var Rules = filter.Rules{
 	{Name: ruleCampaign, Force: policy.Reject, Text: "The message belongs to a reported campaign, perhaps with changes. The detail is the campaign's id."},
-	{Name: ruleReported, Force: policy.Tag, Text: "Three users of the recipient's tenant have reported such mail, but it is not refused: it comes from the sender whom they reported, or too little good mail is known."},
-	{Name: ruleSimilar, Score: 5, Text: "The message resembles a campaign, or belongs to one whose mail is scored but not refused."},
+	{Name: ruleReported, Force: policy.Tag, Text: "Three users of the recipient's tenant have reported such mail, but it is not rejected: it comes from the sender whom they reported, or too little good mail is known."},
+	{Name: ruleSimilar, Score: 5, Text: "The message resembles a campaign, or belongs to one whose mail is scored but not rejected."},
 	{Name: rulePassage, Score: 2.5, Text: "The message shares a passage with a campaign, such as a footer, but otherwise says something else."},
 	{Name: ruleLink, Score: 3, Text: "The message has a link that is known from a campaign, but not from good mail."},
 	{Name: ruleFailed, Text: "The module failed. Has no effect unless you set a score or an action."},

@@ -136,7 +136,7 @@ var headerRules = []rule{
 // bodyRules are checked when the message has ended. Their scores count towards the limit for
 // traits.
 var bodyRules = []rule{
-	{filter.Rule{Name: "headers.empty", Score: 0.5, Text: "The message has no content, or only blanks."},
+	{filter.Rule{Name: "headers.empty", Score: 0.5, Text: "The message has no content, or only spaces."},
 		is(func(m *message) bool { return m.blank && !m.file })},
 	{filter.Rule{Name: "headers.page_type", Score: 3, Text: "The message has only an HTML page, but is sent as multipart/digest, multipart/report or multipart/parallel."},
 		is(func(m *message) bool { return m.isPage() && m.oddType })},

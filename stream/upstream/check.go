@@ -108,7 +108,7 @@ func (p *Servers) check(ctx context.Context, settings *Settings, pl *pool, r *Ch
 	case pl.route.ClientCert != nil && !u.certAsked:
 		r.Problem, r.Remedy = "the server does not ask for our client certificate", "let it ask (Postfix: smtpd_tls_ask_ccert = yes), or leave out client_cert"
 	case size > 0 && size < limit:
-		r.Problem = fmt.Sprintf("the server takes %d octets, we take %d", size, limit)
+		r.Problem = fmt.Sprintf("the server takes %d bytes, we take %d", size, limit)
 		r.Remedy = "raise the server's limit (Postfix: message_size_limit), or set max_message for the route"
 	}
 }
@@ -151,7 +151,7 @@ var remedies = []struct {
 	{errNoStartTLS, "let the server offer STARTTLS, or set tls: may or tls: none for the route"},
 	{errInjected, "look for who changes the connection on its way"},
 	{errNeedsCert, "set client_cert for the route, and let the server know that certificate"},
-	{errOurCert, "let the server know the certificate or its authority; it must be in force and made for clients"},
+	{errOurCert, "let the server know the certificate or its CA; it must be in force and made for clients"},
 	{errPin, "put the SHA-256 of the server's public key in pins"},
 	{errNoTLSA, "publish TLSA records under DNSSEC and use a resolver that validates, or set tls: verify"},
 	{errDANE, "publish the TLSA record of the server's certificate"},
@@ -174,7 +174,7 @@ func remedy(fault *dialError) string {
 		return "set tls_name to a name that the certificate has"
 	}
 	if _, is := errors.AsType[x509.UnknownAuthorityError](fault); is {
-		return "set ca to the file of the authority that signed the certificate, or tls: pin"
+		return "set ca to the file of the CA that signed the certificate, or tls: pin"
 	}
 	if e, is := errors.AsType[x509.CertificateInvalidError](fault); is && e.Reason == x509.Expired {
 		return "renew the server's certificate"

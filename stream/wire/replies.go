@@ -51,7 +51,7 @@ var (
 // Refusals: the sender gets the message back.
 var (
 	ReplyRefused = own(550, "5.7.1", "[<rule>] <file>: Refused",
-		"the policy refuses the message by this rule ([all rules](rules.md)), or by the score, to which this rule added most. If a file is the reason, its name follows, in ASCII and at most 80 characters long, with what was found in it, such as a virus: `[antivirus.infected] invoice.pdf (Win.Test.EICAR): Refused`. `; see <url>` is added if `refusal_url` or `console.url` is set, `; contact <address>` if `contact` is set. A rule's own `text` replaces `Refused`. The enhanced code is `5.6.0` for content that mail programs read in different ways, with `ambiguity: reject`, and `5.7.20` to `5.7.26` for rules under `auth` (RFC 7372)",
+		"the policy rejects the message by this rule ([all rules](rules.md)), or by the score, to which this rule added most. If a file is the reason, its name follows, in ASCII and at most 80 characters long, with what was found in it, such as a virus: `[antivirus.infected] invoice.pdf (Win.Test.EICAR): Refused`. `; see <url>` is added if `refusal_url` or `console.url` is set, `; contact <address>` if `contact` is set. A rule's own `text` replaces `Refused`. The enhanced code is `5.6.0` for content that mail clients read in different ways, with `ambiguity: reject`, and `5.7.20` to `5.7.26` for rules under `auth` (RFC 7372)",
 		"look up the id in [the log](../troubleshooting.md#what-became-of-a-message); `sluice scan` shows more. Allow the sender, or change the rule's action or score")
 	ReplyRelayDenied = own(550, "5.7.1", "Relay denied",
 		"no route is for the recipient's domain, or the part before the last `@` names another host (`ann%other.test@y.test`), to which your server might relay it. Relay clients may use such an address in other domains",
@@ -59,12 +59,12 @@ var (
 	ReplyNoMailbox = own(550, "5.1.1", "No such mailbox here",
 		"with `recipients: listed`: the address is not in its tenant's [list of mailboxes](../mailboxes.md)", "add the mailbox to the list, or to the directory")
 	ReplyOtherTenant = own(550, "5.7.1", "The sender's domain belongs to another tenant",
-		"a [relay client](../outgoing.md) gave a reverse-path in one of your domains that is not its tenant's. With `outgoing.sender` off, only a message without that tenant's valid signature gets this", "correct the client's `tenant`, or give that tenant a client with the same proofs; see also [forwarding](../mailboxes.md#forwarding)")
+		"a [relay client](../outgoing.md) gave an envelope sender in one of your domains that is not its tenant's. With `outgoing.sender` off, only a message without that tenant's valid signature gets this", "correct the client's `tenant`, or give that tenant a client with the same proofs; see also [forwarding](../mailboxes.md#forwarding)")
 	ReplyBareNewline = own(550, "5.5.2", "Bare CR or LF: lines must end in CRLF",
 		"with `bare_newline: reject`: the message has a CR or LF that is not part of a CRLF, which could hide a second message in it",
 		"fix the sending program, or set `bare_newline` to its default")
 	ReplyNULDot = own(550, "5.5.2", "NUL octets beside a lone dot",
-		"a line of the message consists of a dot and NUL octets. A server that drops NULs would take it for the end of the message, and the rest for a second one",
+		"a line of the message consists of a dot and NUL bytes. A server that drops NULs would take it for the end of the message, and the rest for a second one",
 		"none: no program sends that by accident")
 	replyTooBig = own(552, "5.3.4", "Message exceeds <n> bytes",
 		"larger than the route, its server or `limits.max_message` allows", "")
@@ -109,7 +109,7 @@ var parseReplies = []struct {
 }{
 	{errReversePath, own(501, "5.1.7", "Malformed sender address", "`MAIL` with a malformed address", "fix the sending program")},
 	{ErrPath, own(501, "5.1.3", "Malformed recipient address", "`RCPT` with a malformed address", "fix the sending program")},
-	{ErrPathLong, own(501, "5.5.4", "Address too long", "more than 128 octets before the `@`, or more than 254 in all", "fix the sending program")},
+	{ErrPathLong, own(501, "5.5.4", "Address too long", "more than 128 bytes before the `@`, or more than 254 in all", "fix the sending program")},
 	{ErrRouting, ReplyRelayDenied},
 	{ErrUTF8, own(553, "5.6.7", "Address needs SMTPUTF8", "a UTF-8 address without the `SMTPUTF8` parameter", "fix the sending program")},
 	{ErrParameter, own(555, "5.5.4", "Parameter not recognised", "an unknown parameter, or `REQUIRETLS` when it was not offered", "fix the sending program")},
@@ -123,19 +123,19 @@ var (
 	ReplyLocal = own(451, "4.3.0", "Local problem, try again later",
 		"something failed in Sluice; the log says what", "if it keeps happening, report it")
 	ReplyNotStored = own(451, "4.3.0", "Could not be stored, try again later",
-		"the message is to be held in the vault, or to wait there for its server, but too few stores have taken it", "the status page says what is wrong with the stores")
+		"the message is to be quarantined in the vault, or to wait there for its server, but too few stores have taken it", "the status page says what is wrong with the stores")
 	ReplyShrunkOffer = own(451, "4.3.5", "Recipient's server has lost an extension, try again",
 		"the sender used an extension that Sluice had offered, but this server does not support it. Sluice has already corrected its offer", "none")
 	ReplyNoMailboxSoft = own(450, "4.1.1", "No such mailbox here",
 		"with `recipients: listed` and `soft`: the address is not in its tenant's [list of mailboxes](../mailboxes.md)", "add the mailbox to the list, or to the directory")
 	ReplyIncomplete = own(451, "4.3.5", "Settings are not complete yet, try again later",
-		"Sluice or the recipient's server would have refused or discarded the message, but this pod lacks the changes that people have made, such as aliases, servers and allow lists: no store and no other pod has answered since it started",
+		"Sluice or the recipient's server would have rejected or discarded the message, but this pod lacks the changes that people have made, such as aliases, servers and allow lists: no store and no other pod has answered since it started",
 		"the status page says what is wrong with the stores")
 	ReplyUnreachable = own(451, "4.4.1", "Recipient's server not reachable",
 		"Sluice could not connect to any server of the route",
 		"the log says why (`server not reachable`); `sluice check-config --connect` tries all of them")
 	ReplyUnconfirmed = own(451, "4.4.2", "Recipient's server did not confirm",
-		"the server closed the connection, replied too late, or sent something that is not SMTP. If that was after the end of data, the server may have the message, and Sluice remembers its reply if it still comes. Or the server of a quarantine refused the message: its reply is only in the log",
+		"the server closed the connection, replied too late, or sent something that is not SMTP. If that was after the end of data, the server may have the message, and Sluice remembers its reply if it still comes. Or the server of a quarantine rejected the message: its reply is only in the log",
 		"check the server")
 	ReplyBusy = own(451, "4.4.5", "Recipient's server busy",
 		"all connections that `max_connections` or the server allows are in use; or more than half are, and the sender's network already has a fifth",
@@ -147,10 +147,10 @@ var (
 	ReplyUnchecked = own(451, "4.7.1", "Could not be checked, try again later",
 		"a filter failed, and is set to defer mail that it could not check", "check the filter")
 	ReplyHeld = own(451, "4.7.1", "[<rule>] Possible spam, held until its recipient releases it; please keep trying",
-		"the message is [quarantined at its sender](../quarantine.md#quarantine-at-the-sender). A page and a contact are added as in refusals",
+		"the message is [quarantined at its sender](../quarantine.md#quarantine-at-the-sender). A page and a contact are added as in rejections",
 		"the recipient releases it, or allows the sender")
 	ReplyDeferred = own(451, "4.7.1", "[<rule>] <file>: Try again later",
-		"a rule defers the message. Its own `text` replaces `Try again later`, and a file is named as in refusals. Reasons: an antivirus engine did not answer or could not scan everything (`antivirus.quorum`, `antivirus.unscannable`); unpacking took too much time or memory (`limit.time`, `limit.memory`); no quarantine is set; or the policy chose another server, or other marks, when [a message larger than the window](../delivery-guarantee.md#a-large-message) was already on its way. The next attempt follows that choice",
+		"a rule defers the message. Its own `text` replaces `Try again later`, and a file is named as in rejections. Reasons: an antivirus engine did not answer or could not scan everything (`antivirus.quorum`, `antivirus.unscannable`); unpacking took too much time or memory (`limit.time`, `limit.memory`); no quarantine is set; or the policy chose another server, or other tags, when [a message larger than the window](../delivery-guarantee.md#a-large-message) was already on its way. The next attempt follows that choice",
 		"check the engine. For time and memory, none: the next attempt may succeed")
 	ReplyNobodyYet = own(451, "4.5.1", "No recipient accepted yet, try again later",
 		"`DATA` without an accepted recipient, after some were deferred", "none")

@@ -31,11 +31,11 @@ In these, the filter's own words stand in place of ` + "`Refused`" + ` or ` + "`
 
 | reply | meaning | remedy |
 |---|---|---|
-| ` + "`550 5.7.26 [auth.forged] DMARC: …`" + ` | neither SPF nor DKIM passes for any domain, and the domain in From wants such mail refused. Other rules under ` + "`auth`" + ` refuse only if you set that action | the sender must use his domain's servers, or sign with DKIM. [If one of your servers passed the message on](../checks.md#behind-a-relay-or-backup-mx), add that server to ` + "`auth.exempt`" + ` |
+| ` + "`550 5.7.26 [auth.forged] DMARC: …`" + ` | neither SPF nor DKIM passes for any domain, and the domain in From wants such mail rejected. Other rules under ` + "`auth`" + ` reject only if you set that action | the sender must use its domain's servers, or sign with DKIM. [If one of your servers passed the message on](../checks.md#behind-a-relay-or-backup-mx), add that server to ` + "`auth.exempt`" + ` |
 | ` + "`450 4.7.1 [<rule>] …`" + ` | soft mode: without it, this would be a 550 | |
 | ` + "`451 4.7.0 [connection.…] Too many messages from <net>, try again later`" + `, or sessions, or recipients | the sender exceeded a rate in [` + "`connection`" + `](../checks.md#connections) | none, or raise the rate |
 | ` + "`451 4.7.1 [greylist.new] Try again in <n> minutes`" + ` | greylisted: the sender is new, and has to send the message again | none: servers do that on their own. [If it does not arrive](../troubleshooting.md#mail-does-not-arrive) |
-| ` + "`451 4.7.1 [reputation.unknown] Too many unknown recipients from <net>, try again in 10 minutes`" + ` | most recipients to whom this network tried to send do not exist | none, or the sender removes old addresses from his list |
+| ` + "`451 4.7.1 [reputation.unknown] Too many unknown recipients from <net>, try again in 10 minutes`" + ` | most recipients to whom this network tried to send do not exist | none, or the sender removes old addresses from its list |
 `
 
 // page returns the reference page that is generated from the table.
@@ -47,7 +47,7 @@ func page() string {
 		has   func(code int) bool
 	}{
 		{"Accepted", func(code int) bool { return code < 400 }},
-		{"Refused: the sender gets the message back", func(code int) bool { return code >= 500 }},
+		{"Rejected: the sender gets the message back", func(code int) bool { return code >= 500 }},
 		{"Deferred: the sender keeps the message and tries again", func(code int) bool { return code/100 == 4 && code != 421 }},
 		{"Deferred, and the connection is closed", func(code int) bool { return code == 421 }},
 	} {

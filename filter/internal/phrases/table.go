@@ -126,7 +126,7 @@ func (t *table) add(kind Kind, phrase string) error {
 			continue
 		}
 		if w.hash == tooLong {
-			return fmt.Errorf("%q has a word of more than %d octets", phrase, longestWord)
+			return fmt.Errorf("%q has a word of more than %d bytes", phrase, longestWord)
 		}
 		if words++; words == 1 {
 			h = w.hash

@@ -104,7 +104,7 @@ func obtain(ctx context.Context, client *protocol.Client, s *Settings, replaces 
 		return nil, err
 	}
 	if len(chains) == 0 {
-		return nil, errors.New("the authority has sent no certificate")
+		return nil, errors.New("the CA has sent no certificate")
 	}
 	return chains[0].ChainPEM, nil
 }
@@ -112,7 +112,7 @@ func obtain(ctx context.Context, client *protocol.Client, s *Settings, replaces 
 // inItsWords reduces an error to what the authority has said, and of which name.
 func inItsWords(err error) error {
 	if failed, is := errors.AsType[*url.Error](err); is {
-		return fmt.Errorf("the authority cannot be reached at %s: %w", failed.URL, failed.Err)
+		return fmt.Errorf("the CA cannot be reached at %s: %w", failed.URL, failed.Err)
 	}
 	problem, is := errors.AsType[protocol.Problem](err)
 	if !is || problem.Detail == "" {

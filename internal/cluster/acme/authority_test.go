@@ -41,7 +41,7 @@ func TestWhatTheAuthoritySays(t *testing.T) {
 		t.Errorf("from %v to %v, again in %v: %v", start, end, again, err)
 	}
 	server.Close()
-	if _, _, err := (remote{}).order(t.Context(), s, nil); !strings.HasPrefix(fmt.Sprint(err), "the authority cannot be reached at "+server.URL) {
+	if _, _, err := (remote{}).order(t.Context(), s, nil); !strings.HasPrefix(fmt.Sprint(err), "the CA cannot be reached at "+server.URL) {
 		t.Errorf("without an authority: %v", err)
 	}
 }

@@ -257,11 +257,11 @@ func (m *Manager) obtain(ctx context.Context, s *Settings, old *chain) (fresh *c
 	case err != nil:
 		return nil, 0, err
 	case fresh.findKey(s.Keys[:1]) == nil || slices.ContainsFunc(s.Names, func(name string) bool { return fresh.leaf.VerifyHostname(name) != nil }):
-		return nil, 0, errors.New("the authority has sent a certificate for another key or other names")
+		return nil, 0, errors.New("the CA has sent a certificate for another key or other names")
 	case fresh.leaf.NotAfter.Before(m.Now()):
 		return nil, longestPause, errors.New("the new certificate has expired by the clock of this host")
 	case fresh.name == fresh.Replaces:
-		return nil, 0, errors.New("the authority has sent the old certificate again")
+		return nil, 0, errors.New("the CA has sent the old certificate again")
 	}
 	return fresh, 0, nil
 }

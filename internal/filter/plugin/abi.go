@@ -85,7 +85,7 @@ func readHead(r *bufio.Reader, limit int) (kind string, n int, err error) {
 		return "", 0, fmt.Errorf("%w: want KIND LENGTH, got %.40q", errFrame, line)
 	}
 	if int(size) > limit {
-		return "", 0, fmt.Errorf("%w: %.40q has %d octets, more than %d", errFrame, kind, size, limit)
+		return "", 0, fmt.Errorf("%w: %.40q has %d bytes, more than %d", errFrame, kind, size, limit)
 	}
 	return kind, int(size), nil
 }
@@ -173,7 +173,7 @@ func parseHello(module string, content []byte) (*hello, error) {
 		case math.Abs(r.Score) > maxScore:
 			problem = fmt.Sprintf("want a score between -%d and %[1]d", maxScore)
 		case len(r.Text) > maxRuleText || strings.ContainsFunc(r.Text, unicode.IsControl):
-			problem = fmt.Sprintf("want a text of one line and at most %d octets", maxRuleText)
+			problem = fmt.Sprintf("want a text of one line and at most %d bytes", maxRuleText)
 		}
 		if problem != "" {
 			return nil, fmt.Errorf("rule %.70q: %s", r.Name, problem)

@@ -198,7 +198,7 @@ func (c *Checker) verify(host string) error {
 		}
 		_, err := chain[0].Verify(options)
 		if _, is := errors.AsType[x509.UnknownAuthorityError](err); is {
-			return errors.New("ours is self-signed, lacks its chain, or is of an authority that senders do not know")
+			return errors.New("ours is self-signed, lacks its chain, or is of a CA that senders do not know")
 		} else if err != nil {
 			return fmt.Errorf("ours is refused (%s)", strings.TrimPrefix(err.Error(), "x509: "))
 		}

@@ -54,7 +54,7 @@ func (c *Checker) CheckHost(ctx context.Context, host string) []Report {
 	if r.State = Wrong; !r.Works && authentic {
 		r.Problem = "senders that use DANE deliver nothing here, as " + r.Problem
 	} else if !r.Works {
-		r.Works, r.Problem = true, r.Problem+" (our name server does not confirm the record by DNSSEC; those of senders may)"
+		r.Works, r.Problem = true, r.Problem+" (our resolver does not confirm the record by DNSSEC; those of senders may)"
 	}
 	return []Report{r}
 }
@@ -78,5 +78,5 @@ func (c *Checker) lookUpUnconfirmed(ctx context.Context, host string) (records [
 		}
 		return records, nil
 	}
-	return nil, errors.New("no name server answers")
+	return nil, errors.New("no resolver answers")
 }

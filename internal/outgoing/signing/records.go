@@ -101,7 +101,7 @@ func CheckHostNames(ctx context.Context, resolver Resolver, sources []Source) (a
 	for _, name := range names {
 		for _, r := range c.checkSPF(ctx, name) {
 			if !r.Works {
-				r.Works, r.Problem = true, r.Problem+", so receivers may refuse bounces and notices"
+				r.Works, r.Problem = true, r.Problem+", so receivers may reject bounces and notices"
 			}
 			all = append(all, r)
 		}
@@ -170,7 +170,7 @@ func (c *recordCheck) findAddresses(ctx context.Context, host string) (all []net
 // checkPTR checks that an address has a name which leads back to it (RFC 8601 section 3).
 func (c *recordCheck) checkPTR(ctx context.Context, a netip.Addr, helo string) Report {
 	reverse, _ := dns.ReverseAddr(a.String())
-	r := Report{"PTR", a.String(), false, "no record, for which many receivers refuse mail", reverse + " IN PTR " + helo + "."}
+	r := Report{"PTR", a.String(), false, "no record, for which many receivers reject mail", reverse + " IN PTR " + helo + "."}
 	names, err := c.resolver.LookupAddr(ctx, a.String())
 	failed := isUnanswered(err)
 	for _, name := range names {

@@ -32,7 +32,7 @@ const (
 
 var (
 	errSilent  = errors.New("no answer within 30 s")
-	errSlow    = errors.New("the reading takes more than 2 minutes")
+	errSlow    = errors.New("the sync takes more than 2 minutes")
 	errClosed  = errors.New("the server has closed the connection")
 	errHuge    = errors.New("the server sends more than 32 MiB for a page, or 256 MiB in all")
 	errGarbled = errors.New("the answer is cut off, or is not LDAP")

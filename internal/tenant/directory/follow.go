@@ -254,15 +254,15 @@ func (f *Follower) readAndSave(ctx context.Context, source *Source, tenant strin
 		return err
 	}
 	if xxh3.HashString(f.Source(tenant)) != o.Source { // the tenant may have been removed
-		return errors.New("its settings were changed during the reading")
+		return errors.New("its settings were changed during the sync")
 	}
 	plan, err := list.Follow(reading.Mailboxes, force)
 	if err != nil {
-		return fmt.Errorf("use the reading: %w", err)
+		return fmt.Errorf("apply the sync: %w", err)
 	}
 	if len(plan.Changes) > 0 {
 		if err := f.Save(ctx, plan); err != nil {
-			return fmt.Errorf("save the reading: %w", err)
+			return fmt.Errorf("save the sync: %w", err)
 		}
 	}
 	o.Mailboxes, o.Sum = len(reading.Mailboxes), list.Index.Sum(tenant)

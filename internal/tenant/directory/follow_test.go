@@ -216,8 +216,8 @@ func TestFailuresEndTheTrust(t *testing.T) {
 		}{
 			{func() {}, "", 20},
 			{func() { w.down = true }, "The directory of school cannot be read: connect to dc.test:636: connection refused", 20},
-			{func() { w.down, w.pupils = false, 0 }, "doubted, so no mailbox is removed: the filter finds no entry", 20},
-			{func() { w.pupils, w.unsaved = 21, true }, "save the reading: no store answers", 20},
+			{func() { w.down, w.pupils = false, 0 }, "not applied, so no mailbox is removed: the filter finds no entry", 20},
+			{func() { w.pupils, w.unsaved = 21, true }, "save the sync: no store answers", 20},
 			{func() { w.unsaved = false }, "", 21},
 			{func() { w.pupils = 5 }, "it lacks 16", 21},
 		} {

@@ -39,7 +39,7 @@ type Problem struct{ What, Remedy string }
 
 // findProblems returns the number of directories, and a Problem for each that fails, sorted.
 func (f *Follower) findProblems() (directories int, all []Problem) {
-	const meanwhile = " No mail is refused for it: until then the mail server says who exists."
+	const meanwhile = " No mail is rejected for it: until then the mail server says who exists."
 	for tenant, source := range f.Sources() {
 		directories++
 		name := "The directory"
@@ -51,8 +51,8 @@ func (f *Follower) findProblems() (directories int, all []Problem) {
 		switch {
 		case !known:
 		case o.Doubted:
-			all = append(all, Problem{name + " is doubted, so no mailbox is removed: " + o.Error,
-				since + `Try the filter with "sluice directory". If the reading is right, confirm it on the page Mailboxes, or call sync with force.` + meanwhile})
+			all = append(all, Problem{name + " has a sync that is not applied, so no mailbox is removed: " + o.Error,
+				since + `Try the filter with "sluice directory". If the sync is right, confirm it on the page Mailboxes, or call sync with force.` + meanwhile})
 		case o.Error != "":
 			all = append(all, Problem{name + " cannot be read: " + o.Error,
 				since + "Mailboxes and roles stay as they were. It is tried again within a minute." + meanwhile})

@@ -176,7 +176,7 @@ func (l List) entries(all []Mailbox) (map[string]Entry, error) {
 		case m.Group != "" && !l.hasGroup(m.Group):
 			return nil, invalid(own[0], "The tenant has no group of this name.")
 		case len(m.Addresses) > MaxFurther:
-			return nil, invalid(own[0], fmt.Sprintf("A mailbox can have %d further addresses.", MaxFurther))
+			return nil, invalid(own[0], fmt.Sprintf("A mailbox can have %d additional addresses.", MaxFurther))
 		case len(members) > MaxMembers:
 			return nil, invalid(own[0], fmt.Sprintf("A group can have %d members. Without members, its digest goes to its own address.", MaxMembers))
 		}
@@ -252,9 +252,9 @@ func (l List) Edit(add []Mailbox, remove []string) (*Plan, error) {
 	for address, e := range wanted {
 		switch now := d.entry(address); {
 		case now.of != "" && now.of != e.of:
-			return nil, invalid(address, "This is a further address of "+now.of+". Remove it first.")
+			return nil, invalid(address, "This is an additional address of "+now.of+". Remove it first.")
 		case e.of != "" && slices.ContainsFunc(x.further[address], func(a string) bool { return d.entry(a).of == address }):
-			return nil, invalid(address, "This is a mailbox with further addresses. Remove it first.")
+			return nil, invalid(address, "This is a mailbox with additional addresses. Remove it first.")
 		}
 	}
 	for address, e := range wanted {

@@ -86,9 +86,9 @@ func TestEdit(t *testing.T) {
 		{"ann a.smith tom", "", "ann a.smith tom,it admin"},
 		{"ann,tom a.smith", "", "ann,it admin,tom a.smith"},
 		{"a.smith ann", "ann@school.test", "a.smith ann,it admin,tom"},
-		{"tom a.smith", "", "a.smith@school.test: This is a further address of ann@school.test"},
-		{"a.smith", "", "a.smith@school.test: This is a further address"},
-		{"tom ann", "", "ann@school.test: This is a mailbox with further addresses"},
+		{"tom a.smith", "", "a.smith@school.test: This is an additional address of ann@school.test"},
+		{"a.smith", "", "a.smith@school.test: This is an additional address"},
+		{"tom ann", "", "ann@school.test: This is a mailbox with additional addresses"},
 		{"bea x,tom x", "", "x@school.test: This address is given twice"},
 		{"bea dr@clinic.test", "", "dr@clinic.test: This address is not in the domains"},
 		{"", "dr@clinic.test", "dr@clinic.test: This address is not in the domains"},
@@ -114,11 +114,11 @@ func TestLimits(t *testing.T) {
 		many = append(many, m.Address)
 	}
 	for want, all := range map[string][]Mailbox{
-		"role must be":   {{Address: "a@school.test", Role: "operator"}},
-		"1000 further":   {{Address: "a@school.test", Addresses: many}},
-		"100 members":    {{Address: "a@school.test", Members: many[:MaxMembers+1]}},
-		"not in the":     {{Address: "a@school.test", Members: []string{"dr@clinic.test"}}},
-		"not a mail add": {box(strings.Repeat("a", MaxAddress))},
+		"role must be":    {{Address: "a@school.test", Role: "operator"}},
+		"1000 additional": {{Address: "a@school.test", Addresses: many}},
+		"100 members":     {{Address: "a@school.test", Members: many[:MaxMembers+1]}},
+		"not in the":      {{Address: "a@school.test", Members: []string{"dr@clinic.test"}}},
+		"not a mail add":  {box(strings.Repeat("a", MaxAddress))},
 	} {
 		if _, err := newList().Replace(all); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

@@ -73,13 +73,13 @@ func (i *Issuer) Finish(ctx context.Context, back string, a Attempt, query url.V
 	case query.Get("state") != a.State:
 		return Account{}, refuse(Invalid, "the state is that of another attempt")
 	case query.Has("error"):
-		return Account{}, refuse(Denied, "the issuer answers %s", errorCode(query.Get("error")))
+		return Account{}, refuse(Denied, "the identity provider answers %s", errorCode(query.Get("error")))
 	case (d.sendsIss || query.Has("iss")) && query.Get("iss") != i.source.Issuer: // its code must not reach this one
-		return Account{}, refuse(Invalid, "the browser comes back from another issuer")
+		return Account{}, refuse(Invalid, "the browser comes back from another identity provider")
 	case query.Get("code") == "":
 		return Account{}, refuse(Invalid, "the browser comes back without a code")
 	case !i.codes.take(i.now(), maxFailedCodes):
-		return Account{}, refuse(Unavailable, "%d codes have failed within a minute, so this one was not sent to the issuer", maxFailedCodes)
+		return Account{}, refuse(Unavailable, "%d codes have failed within a minute, so this one was not sent to the identity provider", maxFailedCodes)
 	}
 	ctx, cancel := context.WithTimeout(gooidc.ClientContext(context.WithoutCancel(ctx), i.client), answerTime)
 	defer cancel()

@@ -43,9 +43,9 @@ func (all *Issuers) ChoosePath(ctx context.Context, tenant string, s Source) (st
 func (all *Issuers) CheckPath(tenant string, s Source, chosen, arrived string, query url.Values) error {
 	switch {
 	case arrived != chosen:
-		return refuse(Invalid, "the browser comes back at the redirect URI of another issuer")
+		return refuse(Invalid, "the browser comes back at the redirect URI of another identity provider")
 	case arrived == SharedPath && query.Has("code") && !query.Has("iss") && !all.ownsShared(tenant, s):
-		return refuse(Invalid, "the browser comes back without iss, perhaps from another issuer")
+		return refuse(Invalid, "the browser comes back without iss, perhaps from another identity provider")
 	}
 	return nil
 }

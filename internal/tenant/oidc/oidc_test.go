@@ -111,8 +111,8 @@ func TestWayBack(t *testing.T) {
 		words  string
 	}{
 		{func(_ *Attempt, q url.Values) { q.Set("state", "other") }, Invalid, "state"},
-		{func(_ *Attempt, q url.Values) { q.Set("iss", "https://other.test") }, Invalid, "another issuer"},
-		{func(_ *Attempt, q url.Values) { q.Del("iss") }, Invalid, "another issuer"},
+		{func(_ *Attempt, q url.Values) { q.Set("iss", "https://other.test") }, Invalid, "another identity provider"},
+		{func(_ *Attempt, q url.Values) { q.Del("iss") }, Invalid, "another identity provider"},
 		{func(_ *Attempt, q url.Values) { q.Del("code") }, Invalid, "without a code"},
 		{func(_ *Attempt, q url.Values) { q.Set("code", "other") }, Denied, "invalid_grant"},
 		{func(a *Attempt, _ url.Values) { a.Verifier += "x" }, Denied, "invalid_grant"},

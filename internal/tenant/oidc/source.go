@@ -79,15 +79,15 @@ func (s Source) Check() (all []SettingError) {
 	fail := func(key, problem string) { all = append(all, SettingError{key, problem}) }
 	switch u, err := url.Parse(s.Issuer); {
 	case err != nil || !isProtected(u) || u.User != nil || strings.ContainsAny(s.Issuer, "?# "):
-		fail("issuer", "write https://HOST, with the issuer's path if it has one; http is only for loopback addresses")
+		fail("issuer", "write https://HOST, with the identity provider's path if it has one; http is only for loopback addresses")
 	case strings.Contains(u.Path, "/.well-known/"):
 		fail("issuer", "leave out /.well-known/ and what follows it")
 	case s.isEntra() && slices.Contains(sharedEntra, strings.ToLower(strings.Split(u.Path+"/", "/")[1])):
-		fail("issuer", "this issuer has accounts of other organisations, which can claim any address; write https://login.microsoftonline.com/DIRECTORY-ID/v2.0")
+		fail("issuer", "this identity provider has accounts of other organisations, which can claim any address; write https://login.microsoftonline.com/DIRECTORY-ID/v2.0")
 	}
 	for _, v := range [][2]string{{"issuer", s.Issuer}, {"client_id", s.ClientID}, {"client_secret", s.ClientSecret}, {"claim", s.Claim}} {
 		if v[1] == "" && strings.HasPrefix(v[0], "client_") {
-			fail(v[0], "it is missing; the issuer shows it where Sluice is registered")
+			fail(v[0], "it is missing; the identity provider shows it where Sluice is registered")
 		} else if len(v[1]) > maxValue || strings.ContainsFunc(v[1], func(r rune) bool { return r < ' ' || r > '~' }) {
 			fail(v[0], "write at most 512 printable ASCII characters")
 		}
@@ -99,7 +99,7 @@ func (s Source) Check() (all []SettingError) {
 		fail("required", "write nobody, staff or everybody")
 	}
 	if len(s.CA) > maxCA {
-		fail("ca", "it has more than 12 KiB; give only the issuer's authority")
+		fail("ca", "it has more than 12 KiB; give only the identity provider's CA")
 	} else if s.CA != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(s.CA)) {
 		fail("ca", "it has no certificate in PEM form")
 	}

@@ -142,7 +142,7 @@ func checkSecret(field, secret string) error {
 	case len(secret) < leastSecret || len(secret) > mostSecret:
 		return wrong(field, "needs %d to %d characters; leave it out to have one made", leastSecret, mostSecret)
 	case strings.ContainsFunc(secret, func(r rune) bool { return r <= ' ' || r > '~' }):
-		return wrong(field, "must be ASCII without blanks")
+		return wrong(field, "must be ASCII without spaces")
 	}
 	return nil
 }

@@ -125,7 +125,7 @@ func TestMistakes(t *testing.T) {
 		{"", "greylist: {mode: doubt, delay: 5}", `12:32: "delay": duration "5" has no unit; write "5s" or the like`},
 		{"", "greylist: {delay: 5m}", "12:19: warning: has no effect without greylist: doubt"},
 		{"", "thresholds: {greylist: 3, tag: 5, reject: 9}", "12:24: warning: has no effect without greylist: doubt"},
-		{"", "thresholds: {tag: 5}", "12:13: warning: without reject no mail is refused for its score; write reject: 15, or reject: 0 if you mean that"},
+		{"", "thresholds: {tag: 5}", "12:13: warning: without reject no mail is rejected for its score; write reject: 15, or reject: 0 if you mean that"},
 		{"", "thresholds: {reject: 9}", "12:13: warning: without tag no mail is tagged for its score; write a tag, or tag: 0 if you mean that"},
 		{"", "thresholds: {tag: 0, reject: 9}", ""},
 		{"", "dns: {servers: [127.0.0.1:53]}", `12:17: "servers[0]": want IP address, got a map; put it into quotes`},
@@ -144,14 +144,14 @@ func TestMistakes(t *testing.T) {
 		{"", `aliases: {"*@formerly.test": ann@school.test}`, "12:11: warning: a star in an address stands for itself; each alias needs a line"},
 
 		// A colon without a blank.
-		{"hostname: ", "hostname:", `1:1: "hostname": a blank has to follow the colon`},
-		{"domains: ", "domains:", `6:5: "domains": a blank has to follow the colon`},
-		{"    tls: none\n", "    tls:none\n", `9:5: "tls": a blank has to follow the colon`},
-		{`- address: "127.0.0.1:9"`, `- address:127.0.0.1:9`, `8:9: "address": a blank has to follow the colon`},
-		{"", "soft:true", `12:1: "soft": a blank has to follow the colon`},
-		{"", "limits:\n  errors:3", `13:3: "errors": a blank has to follow the colon`},
-		{"", "limits:\n  errors:3\n  sessions: 9", `13:3: "errors": a blank has to follow the colon`},
-		{"", "privacy:\n  key:hunter2hunter2hunter2", `13:3: "key": a blank has to follow the colon`},
+		{"hostname: ", "hostname:", `1:1: "hostname": a space has to follow the colon`},
+		{"domains: ", "domains:", `6:5: "domains": a space has to follow the colon`},
+		{"    tls: none\n", "    tls:none\n", `9:5: "tls": a space has to follow the colon`},
+		{`- address: "127.0.0.1:9"`, `- address:127.0.0.1:9`, `8:9: "address": a space has to follow the colon`},
+		{"", "soft:true", `12:1: "soft": a space has to follow the colon`},
+		{"", "limits:\n  errors:3", `13:3: "errors": a space has to follow the colon`},
+		{"", "limits:\n  errors:3\n  sessions: 9", `13:3: "errors": a space has to follow the colon`},
+		{"", "privacy:\n  key:hunter2hunter2hunter2", `13:3: "key": a space has to follow the colon`},
 
 		// A list without brackets, a server without its key.
 		{"[school.test]", "school.test", `6:14: "domains": want a list, got text; put it into brackets`},
@@ -183,7 +183,7 @@ func TestMistakes(t *testing.T) {
 		{"", "reports: {spam: spam}", `12:17: "spam": not an address, which has a local part, an at sign and a domain`},
 		{"", "reports: {spam: spam@school.test}", `12:17: warning: the servers of school.test deliver mail within their domain themselves, so that reports of its users do not come here; use a domain of its own, such as report.school.test`},
 		{"", "reports: {spam: a@report.school.test, traps: [A@report.school.test]}", `12:47: this address stands here twice`},
-		{"", "reports: {token: short}", `12:18: warning: a token of 5 octets can be guessed; "openssl rand -hex 32" makes one`},
+		{"", "reports: {token: short}", `12:18: warning: a token of 5 bytes can be guessed; "openssl rand -hex 32" makes one`},
 		{"", "reports: {traps: a@school.test}\nfingerprint: {memory: 0}", `12:10: without memory (fingerprint.memory: 0) nothing can be learned from reports`},
 		{"", "reports: {spam: spam@report.school.test, ham: ham@report.school.test, traps: [old@school.test]}", ""},
 
@@ -208,7 +208,7 @@ func TestMistakes(t *testing.T) {
 		{"mx.school.test", "mx.school.test.", `1:11: "hostname": "mx.school.test." is no host name; write "mx.school.test"`},
 		{"mx.school.test", "https://mx.school.test/", `1:11: "hostname": "https://mx.school.test/" is no host name; write "mx.school.test"`},
 		{"mx.school.test", "192.0.2.1", `1:11: "hostname": "192.0.2.1" is no host name`},
-		{"mx.school.test", "mx", `1:11: warning: "mx" has no domain; mail servers refuse such a name (RFC 5321 section 4.1.1.1)`},
+		{"mx.school.test", "mx", `1:11: warning: "mx" has no domain; mail servers reject such a name (RFC 5321 section 4.1.1.1)`},
 		{`address: "127.0.0.1:0"`, "address: 25", `3:14: "address": want host:port, got "25"; write ":25" for every address`},
 		{`"127.0.0.1:0"`, "::1:25", `3:14: "address": want host:port, got "::1:25"; write "[::1]:25" or the like`},
 		{`"127.0.0.1:9"`, "mail.school.test", `8:18: "address": want host:port, got "mail.school.test"; write "mail.school.test:25" or the like`},
@@ -232,7 +232,7 @@ func TestMistakes(t *testing.T) {
 		{"", "quarantine: asside", `12:13: "quarantine": no route has this name; nearest "aside"`},
 
 		// Invalid YAML.
-		{"    tls: none\n", "\ttls: none\n", "9:1: a tab; indent with blanks"},
+		{"    tls: none\n", "\ttls: none\n", "9:1: a tab; indent with spaces"},
 		{"    tls: none\n", "   tls: none\n", "9:4: does not fit what stands above; the keys of one map begin in the same column"},
 		{"hostname: ", "hostname = ", `1:1: "hostname": a colon has to follow`},
 		{"hostname: ", "// name\nhostname: ", "1:1: a comment begins with #"},
@@ -241,11 +241,11 @@ func TestMistakes(t *testing.T) {
 		{"[school.test]", "[school.test", "6:3: the brackets [ and ] do not match"},
 		{"", "subject_mark: #spam", `12:1: "subject_mark" has no value: # begins a comment; put the value into quotes`},
 		{"", "subject_mark: 'it's spam'", `12:19: "subject_mark": put it into double quotes, as it has an apostrophe`},
-		{"", "rules:\n  office.macro:\n    text: Sorry: no macros", `14:11: "text": put its value into quotes, as it has a colon and a blank`},
+		{"", "rules:\n  office.macro:\n    text: Sorry: no macros", `14:11: "text": put its value into quotes, as it has a colon and a space`},
 		{"", "privacy: {key: @hunter2hunter2hunter2}", `12:16: "key": put its value into quotes, as it begins with a character that means something else`},
 
 		// Characters that web pages and word processors insert.
-		{"hostname: ", "hostname:\u00a0", "1:10: here is a U+00A0 from a web page or word processor; delete it, or type a blank instead"},
+		{"hostname: ", "hostname:\u00a0", "1:10: here is a U+00A0 from a web page or word processor; delete it, or type a space instead"},
 		{"mx.school.test", "“mx.school.test”", `1:11: “ only looks like "; type that instead`},
 		{"  - domains", "  – domains", "6:3: – only looks like -; type that instead"},
 		{"", "subject_mark: \"“spam” – \u00a0\" # “so”", ""},

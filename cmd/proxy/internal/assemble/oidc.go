@@ -50,7 +50,7 @@ func (l *Loaded) checkRequired() {
 			l.warnOfStrangers(t, paths[t.Name])
 		}
 	}
-	const why = "his mailbox is in the tenant %q, whose issuer gives no rights beyond it; name him by an address outside of all tenants"
+	const why = "the mailbox is in the tenant %q, whose identity provider gives no rights beyond it; name this person by an address outside of all tenants"
 	for _, address := range l.Console.Operators {
 		if tenant, found := FindLockOut(l.Policy, address, required); found {
 			l.Errorf(paths[tenant], "this locks out the operator %s: "+why, address, findHome(l.Policy, address))
@@ -58,7 +58,7 @@ func (l *Loaded) checkRequired() {
 	}
 	for _, address := range slices.Concat(l.Admins, l.Helpdesk) {
 		if tenant, found := FindLockOut(l.Policy, address, required); found {
-			l.Warnf(paths[tenant], "%s cannot use his role in all tenants: "+why, address, findHome(l.Policy, address))
+			l.Warnf(paths[tenant], "%s cannot use the role in all tenants: "+why, address, findHome(l.Policy, address))
 		}
 	}
 }
@@ -68,7 +68,7 @@ func (l *Loaded) warnOfStrangers(t *config.Tenant, path string) {
 	_, hasTop := l.Issuers[""]
 	for _, address := range slices.Concat(t.Admins, t.Helpdesk) {
 		if home := findHome(l.Policy, address); home != t.Name && (home != "" || !hasTop) {
-			l.Warnf(path, "%s cannot use his role: the tenant's issuer signs in only addresses of its domains", address)
+			l.Warnf(path, "%s cannot use the role: the tenant's identity provider signs in only addresses of its domains", address)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func (l *Loaded) addIssuer(tenant string, c *config.OIDC, path string) {
 		l.Errorf(path+"."+wrong.Key, "%q: %s", wrong.Key, wrong.Problem)
 	}
 	if l.Console.URL == "" && len(l.Issuers) == 0 {
-		l.Warnf(path, "set console.url: the issuer sends people back to it")
+		l.Warnf(path, "set console.url: the identity provider sends people back to it")
 	}
 	l.Issuers[tenant] = s
 }

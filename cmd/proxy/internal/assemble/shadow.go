@@ -36,6 +36,6 @@ func (l *Loaded) FindHalfShadows(incoming, outgoing bool) (paths []string) {
 
 func (l *Loaded) checkShadow() {
 	for _, path := range l.FindHalfShadows(l.Shadow, l.Outgoing.Shadow) {
-		l.Warnf(path, "shadow is for incoming mail only: without outgoing.shadow, outgoing mail can be refused")
+		l.Warnf(path, "shadow is for incoming mail only: without outgoing.shadow, outgoing mail can be rejected")
 	}
 }

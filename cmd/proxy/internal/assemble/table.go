@@ -98,12 +98,12 @@ var table = []module{
 	{
 		name: "leak", origins: outgoing, rules: leak.Rules, listedBefore: "literal",
 		build: always(func(*builder) filter.Entry { return filter.Entry{Module: leak.New()} }),
-		text:  "Data that must not leave in outgoing mail (`outgoing.leak`). Set these rules under `outgoing.rules`.",
+		text:  "Data loss prevention (DLP) for outgoing mail (`outgoing.leak`). Set these rules under `outgoing.rules`.",
 	},
 	// Before headers and links, whose traits must have the standing of a sender when he is authenticated.
 	{
 		name: "sender", origins: incoming | outgoing, rules: sender.Rules, build: (*builder).buildSender,
-		text: "Who sent a message, and [warnings](../policy.md#warn-of-new-and-unproven-senders) about him.",
+		text: "Who sent a message, and [warnings](../policy.md#warn-of-new-and-unproven-senders) about the sender.",
 	},
 	{
 		name: "headers", origins: incoming | outgoing, rules: headers.Rules, build: (*builder).buildHeaders,
@@ -151,7 +151,7 @@ var table = []module{
 	// It is built with fuzzy, as each calls the other.
 	{
 		name: "reports", origins: incoming, rules: reports.Rules,
-		text: "What is learned from reports, traps and refusals (`reports`).",
+		text: "What is learned from reports, spamtraps and rejections (`reports`).",
 	},
 	// With learned.model, this one runs instead of the one that learns.
 	{

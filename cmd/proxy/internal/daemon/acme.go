@@ -66,10 +66,10 @@ func reportACME(s acme.State, now time.Time, r *report) {
 			"The order of a certificate has failed: %s", strings.TrimSuffix(s.Failure.Error(), "."))
 	}
 	if s.Due && s.Unread != nil {
-		r.say(true, "Mend the stores. They may have one already.", "No certificate is ordered, as no store answers")
+		r.say(true, "Fix the stores. They may have one already.", "No certificate is ordered, as no store answers")
 	}
 	if s.Unwritten != nil {
-		r.say(true, "Mend the stores before a restart, which would order again.", "The certificate is in use, but no store has taken it yet")
+		r.say(true, "Fix the stores before a restart, which would order again.", "The certificate is in use, but no store has taken it yet")
 	}
 }
 

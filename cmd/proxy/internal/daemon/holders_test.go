@@ -54,7 +54,7 @@ func TestStrandedMailIsNamed(t *testing.T) {
 	}
 	moved := file("school.test", "firm.test, club.test")
 	writeFile(t, source.File, baseConfig+moved+key)
-	const move, stranded = "club.test has moved from the tenant school to the tenant firm", "Mail for club.test is stranded in the vault: 1 waiting, 0 held"
+	const move, stranded = "club.test has moved from the tenant school to the tenant firm", "Mail for club.test is stranded in the vault: 1 waiting, 0 quarantined"
 	for range 2 { // it changes nothing
 		r, err := site.Rehearse(t.Context(), mustLoad(t, source), p.stores.Stores())
 		if err != nil {

@@ -95,7 +95,7 @@ func (p *Proxy) runKeeper(ctx context.Context) {
 			p.log.Warn("not saved at the stop", "what", what, "reason", err.Error())
 		}
 	}
-	running.Go(func() { keep("the latest reports by traps and refusals", k.registers.Run, k.registers.Stop) })
+	running.Go(func() { keep("the latest reports by spamtraps and rejections", k.registers.Run, k.registers.Stop) })
 	if k.tables != nil {
 		k.tables.Inherited = learned || p.from.TakesOver()
 		running.Go(func() { keep("what was learned of senders since the last snapshot", k.tables.Run, k.tables.Stop) })

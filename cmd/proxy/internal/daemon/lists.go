@@ -271,7 +271,7 @@ func entryKey(entry string) (key [16]byte, err error) {
 	case isAddress && strings.Contains(local, "*"):
 		return key, fmt.Errorf("%q: %s; write the domain for every sender there", entry, config.StarInAddress)
 	case len(entry) > mostListEntry:
-		return key, fmt.Errorf("the entry is longer than %d octets", mostListEntry)
+		return key, fmt.Errorf("the entry is longer than %d bytes", mostListEntry)
 	}
 	sum := sha256.Sum256([]byte(normal))
 	return [16]byte(sum[:]), nil

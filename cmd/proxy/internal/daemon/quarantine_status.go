@@ -74,7 +74,7 @@ func (w *digestWatch) problems() (all []console.Problem) {
 	now := w.now()
 	say := func(remedy, what string, at time.Time, args ...any) {
 		what = fmt.Sprintf(what, append([]any{at.UTC().Format("2 January 15:04 UTC")}, args...)...)
-		all = append(all, console.Problem{What: what, Remedy: "Held mail stays in the lists. " + remedy, Soon: true})
+		all = append(all, console.Problem{What: what, Remedy: "Quarantined mail stays in the lists. " + remedy, Soon: true})
 	}
 	if !w.began.IsZero() && now.Sub(w.began) > longestRound {
 		say("Look for a slow store or mail server.", "The round of digests that began at %s has not ended", w.began)

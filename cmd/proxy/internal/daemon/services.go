@@ -22,7 +22,7 @@ type row struct {
 
 // table has the services in the order in which they are opened, started, reloaded and shown. They stop backwards.
 var table = []row{
-	{"name servers", (*Proxy).openResolver},
+	{"resolvers", (*Proxy).openResolver},
 	{"modules", (*Proxy).openModules},
 	// Services below it can still reach the other pods while they stop.
 	{"cluster", (*Proxy).openPod},

@@ -75,7 +75,7 @@ func spoolProblems(s spool.Status) (all []console.Problem) {
 	if s.Stranded > 0 {
 		all = append(all, console.Problem{
 			What:   "Mail is waiting for an address that another person has got, or a domain that has no route or has moved to another tenant",
-			Remedy: fmt.Sprintf(`%d in all. Give the domain back to its tenant until this mail is delivered, pass the mail on with "sluice vault pass", or download it. After 14 days it is held.`, s.Stranded),
+			Remedy: fmt.Sprintf(`%d in all. Give the domain back to its tenant until this mail is delivered, pass the mail on with "sluice vault pass", or download it. After 14 days it is quarantined.`, s.Stranded),
 		})
 	}
 	if s.Err != nil {

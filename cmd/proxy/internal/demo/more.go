@@ -55,8 +55,8 @@ func (s *Stage) listSteps() []demoStep {
 		{"server stopped", s.sendInOutage, "250 2.0.0 Spooled", 0, "it waits, for a known recipient"},
 		{"server back", s.endOutage, "delivered", 1, "nobody had to do anything"},
 		{"Ann writes out", s.sendSigned, "250, dkim=pass", 1, "scanned and signed"},
-		{"a thief as Bob", s.guessAddresses, fmt.Sprint(demoGuesses, " times 550 5.1.1"), 0, "he guesses addresses"},
-		{"his next message", s.sendAsThief, "451 4.7.1 [outgoing.suspended]", 0, "stopped until an admin decides"},
+		{"a thief as Bob", s.guessAddresses, fmt.Sprint(demoGuesses, " times 550 5.1.1"), 0, "it guesses addresses"},
+		{"its next message", s.sendAsThief, "451 4.7.1 [outgoing.suspended]", 0, "stopped until an admin decides"},
 	}
 }
 
@@ -119,7 +119,7 @@ func (s *Stage) release() string {
 		return err.Error()
 	}
 	if len(list.Held) == 0 {
-		return "nothing is held"
+		return "nothing is quarantined"
 	}
 	var after struct{ State string }
 	if err := s.call("/quarantine/"+list.Held[0].ID+"/release", `{"rcpt": "`+Ann+`"}`, &after); err != nil {

@@ -68,7 +68,7 @@ func (p *progress) NewWriter(to io.Writer) *bufio.Writer {
 // ExplainLimit adds to an error of reading what the limit means if it is limits.max_message.
 func ExplainLimit(err error) error {
 	if errors.Is(err, mailfile.ErrTooLarge) {
-		return fmt.Errorf("%w\nwhat is larger than limits.max_message would be refused: 552 5.3.4", err)
+		return fmt.Errorf("%w\nwhat is larger than limits.max_message would be rejected: 552 5.3.4", err)
 	}
 	return err
 }

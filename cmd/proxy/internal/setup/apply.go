@@ -33,7 +33,7 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 	}
 	if err := p.start(ctx, len(w.made) > 0); err != nil {
 		return p.explain(fmt.Sprintf("The service does not start (%v). \"journalctl -u sluice\" has the reason.", err),
-			"Its files are complete, and stay. Mend the cause, and run \"sluice setup --apply\" again.")
+			"Its files are complete, and stay. Fix the cause, and run \"sluice setup --apply\" again.")
 	}
 	_ = os.Remove(p.host.path(answersFile)) // the configuration has the same
 	link, err := p.host.Run(ctx, nil, thisProgram, "console", "--config", p.host.path(ConfigFile))

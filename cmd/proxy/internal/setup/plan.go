@@ -69,7 +69,7 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	p.isWritten = earlier != nil && earlier.formatLine() == a.formatLine()
 	exchangers, err := p.resolver.LookupMX(ctx, a.Domains[0])
 	if assemble.IsUnanswered(err) {
-		return nil, fmt.Errorf("the DNS does not answer (%w), and no mail can be checked without it. Correct /etc/resolv.conf, or start the name server that it names. Nothing was changed", err)
+		return nil, fmt.Errorf("the DNS does not answer (%w), and no mail can be checked without it. Correct /etc/resolv.conf, or start the resolver that it names. Nothing was changed", err)
 	}
 	p.postfix = readPostfix(ctx, h)
 	p.findServer(ctx, exchangers)
@@ -110,10 +110,10 @@ func (p *Plan) askAll(d *dialog) error {
 		usual, text string
 	}{
 		{&a.Operator, always, "postmaster@" + a.Domains[0], "Who is the administrator? This mailbox can sign in to the console, and change everything."},
-		{&a.Store, always, usualStore, "What may Sluice store in " + stateFolder + ", sealed?\n" +
-			"  mail      held mail, so that a release delivers it at once, and all of the next line\n" +
+		{&a.Store, always, usualStore, "What may Sluice store in " + stateFolder + ", encrypted?\n" +
+			"  mail      quarantined mail, so that a release delivers it at once, and all of the next line\n" +
 			"  settings  people's lists, the history and what is known of senders, but no mail\n" +
-			"  nothing   held mail waits at its sender, and a restart forgets the rest"},
+			"  nothing   quarantined mail waits at its sender, and a restart forgets the rest"},
 		{&a.DNSLists, always, no, "The DNS lists of Spamhaus and DNSWL stop much of the spam. They are free only for low volumes and, at Spamhaus,\n" +
 			"non-commercial use (" + manual + "/checks.md#dns-lists). Do you meet their terms?"},
 		{&a.LinkLists, always, no, "Shall Sluice fetch the list of phishing links of Phishing.Database? It has the MIT licence."},
@@ -209,7 +209,7 @@ func (p *Plan) planPostfix(ctx context.Context) {
 	// Sluice takes port 25 for all of them, and refuses a domain that it does not know.
 	p.domains = appendNew(p.domains, p.postfix.domains...)
 	if len(p.postfix.unlisted) > 0 {
-		p.notef("Postfix has a table in %s that cannot be listed. Name each of its domains after \"sluice setup\": mail for others will be refused, in shadow mode too.",
+		p.notef("Postfix has a table in %s that cannot be listed. Name each of its domains after \"sluice setup\": mail for others will be rejected, in shadow mode too.",
 			strings.Join(p.postfix.unlisted, " and "))
 	}
 	p.notef("Programs that send to other domains through port 25 of this host have to use %s or port 587 instead.", loopback(port))
@@ -236,7 +236,7 @@ func (p *Plan) planServer(ctx context.Context, address string) {
 	case p.server.TLS == "":
 		p.server.TLS = "may"
 	case p.server.TLS == "pin":
-		p.notef("No known authority vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you change pins.", address)
+		p.notef("No known CA vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you change pins.", address)
 	}
 	if err == nil && !p.server.XClient {
 		p.notef("%s will see all mail come from this host. Exempt this host from its SPF checks and its limits for one client.", address)
@@ -321,12 +321,12 @@ func (p *Plan) checkPromises(ctx context.Context) {
 	}
 	const remedy = "Name the certificate that senders expect with --tls-cert FILE --tls-key FILE."
 	if records, authentic, _ := p.resolver.LookupTLSA(ctx, p.hostname, 25); authentic && len(records) > 0 && !p.host.has(tlsKey) {
-		p.failf("%s has a TLSA record, so senders that check it would refuse a new key. %s", p.hostname, remedy)
+		p.failf("%s has a TLSA record, so senders that check it would reject a new key. %s", p.hostname, remedy)
 	}
 	for _, domain := range p.answers.Domains {
 		texts, _ := p.resolver.LookupTXT(ctx, "_mta-sts."+domain) // Apply asks again
 		if p.isSelfSigned() && slices.ContainsFunc(texts, func(t string) bool { return strings.HasPrefix(t, "v=STSv1") }) {
-			p.failf("%s has an MTA-STS policy, so senders may refuse a self-signed certificate. %s Or use --acme=yes.", domain, remedy)
+			p.failf("%s has an MTA-STS policy, so senders may reject a self-signed certificate. %s Or use --acme=yes.", domain, remedy)
 		}
 	}
 }

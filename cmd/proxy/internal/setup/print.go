@@ -28,7 +28,7 @@ func (p *Plan) Propose(out io.Writer) error {
 		_ = os.Remove(p.host.path(answersFile)) // else --apply would take an older plan for this one
 		return errors.New(strings.Join(p.problems, "\n") + "\nNothing was changed. Your answers were:\n" + strings.TrimRight(formatCommands(p.answers.formatCommand()), "\n"))
 	}
-	fmt.Fprint(out, "\nNothing was changed. --apply makes these files, and starts Sluice in shadow mode, where no verdict refuses mail:\n")
+	fmt.Fprint(out, "\nNothing was changed. --apply makes these files, and starts Sluice in shadow mode, where no verdict rejects mail:\n")
 	for _, f := range p.listFiles() {
 		switch {
 		case !p.host.has(f.name):
@@ -104,7 +104,7 @@ func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, lin
 	for _, c := range found {
 		switch {
 		case c.isPromise() && !c.Works:
-			fmt.Fprintf(out, "Mend this before the MX moves: %s\n", &c)
+			fmt.Fprintf(out, "Fix this before the MX moves: %s\n", &c)
 		case c.Publish != "":
 			records = append(records, c.Publish)
 		case c.Record+c.LinkList != "" && c.Problem != "":

@@ -64,7 +64,7 @@ func describePassages(ctx context.Context, v *vault.Vault, names tenure.Names, p
 	})
 	for _, domain := range slices.Sorted(maps.Keys(counts)) {
 		n := counts[domain]
-		all = append(all, Effect{fmt.Sprintf("Mail for %s is stranded in the vault: %d waiting, %d held. Only operators see it, and nothing delivers it by itself. "+
+		all = append(all, Effect{fmt.Sprintf("Mail for %s is stranded in the vault: %d waiting, %d quarantined. Only operators see it, and nothing delivers it by itself. "+
 			`Give the domain back to its tenant, or use "sluice vault pass" or "sluice vault export".`, domain, n[vault.Waiting], n[vault.Held]), n[vault.Waiting] == 0})
 	}
 	if err != nil {
