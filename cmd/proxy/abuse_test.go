@@ -57,20 +57,24 @@ admins: [it@y.test]
 	ask(0, "stolen@y.test", false, "gone1")
 	ask(1, "stolen@y.test", false, "gone2")
 	g.awaitProblem(2, "A sender is suspended")
-	// Before isSuspended names a recipient: one that counts is in the figure of a pod that suspends a moment later.
-	g.await("both recipients in the list", func() bool {
-		_, out := g.command(2, "", "outgoing", "list")
-		return strings.Contains(out, "2 of 2 recipients")
+	// That page has the problems of all pods. Pod 2 itself may not know yet, and would accept a third recipient.
+	g.await("the suspension at pod 2", func() bool {
+		_, page := askAdmin(g.t, g.members[2].admin, "GET", "/metrics", "")
+		return strings.Contains(page, "\nsluice_outgoing_suspended 1\n")
 	})
-	g.await("the suspension", func() bool { return isSuspended(2) })
+	if !isSuspended(2) {
+		g.t.Fatal("a pod that knows of the suspension accepts his mail")
+	}
 	g.await("mail to the admin", func() bool {
 		return slices.ContainsFunc(g.delivered("it@y.test"), func(m smtptest.Message) bool { return strings.Contains(string(m.Content), "stolen@y.test") })
 	})
 	g.stop(2, syscall.SIGKILL)
 	g.start(2)
-	g.await("the suspension at a new pod", func() bool { return isSuspended(2) })
+	if !isSuspended(2) {
+		g.t.Error("a new pod accepts his mail in its first session")
+	}
 	g.await("the rate at a new pod", func() bool { return strings.Contains(ask(2, "busy@y.test", false, "e"), "[outgoing.rate]") })
-	if _, out := g.command(2, "", "outgoing", "list"); !strings.Contains(out, "stolen@y.test") || !strings.Contains(out, "  2 of ") {
+	if _, out := g.command(2, "", "outgoing", "list"); !strings.Contains(out, "stolen@y.test") || !strings.Contains(out, "  2 of 2 recipients") {
 		g.t.Errorf("the list: %s", out)
 	}
 	g.mustCommand(2, "outgoing", "resume", "Stolen+x@y.test")

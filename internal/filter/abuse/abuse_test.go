@@ -142,6 +142,37 @@ func TestUnknownRecipientsSuspend(t *testing.T) {
 	})
 }
 
+// A pod may get the counts before it reads the suspension, and suspend the sender a second time.
+func TestFirstSuspensionStays(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		w := newWorld(t, 0, 0)
+		p, q := w.start(), w.start()
+		q.send(ann, w.some(10, "gone"), 10, "")
+		pass(time.Second)
+		q.late.Store(true)
+		p.send(ann, w.some(10, "gone"), 10, "")
+		first := p.List()
+		q.send(ann, w.some(1, "p"), 1, "")
+		pass(time.Second)
+		if second := q.List(); len(first) != 1 || first[0].Of != 20 || len(second) != 1 || second[0].Of != 21 {
+			t.Fatalf("the pods have suspended %+v and %+v", first, second)
+		}
+		q.late.Store(false)
+		w.wantLetters(1, "20 of its 20")
+		fresh := w.start()
+		pass(time.Second)
+		for _, at := range []*pod{p, q, fresh} {
+			if got := at.List(); !slices.Equal(got, first) {
+				t.Errorf("%s has %+v, want %+v", at.name, got, first)
+			}
+		}
+		plain, _ := q.Keys.Open(sealPurpose, q.stored.Load().Value)
+		if got, _ := parseRecord(plain); got != first[0] {
+			t.Errorf("the stores have %+v, want %+v", got, first[0])
+		}
+	})
+}
+
 func TestWhatCountsAsRefused(t *testing.T) {
 	found := func(rules ...string) (all []policy.Finding) {
 		for _, r := range rules {

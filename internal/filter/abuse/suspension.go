@@ -141,7 +141,7 @@ func (g *Guard) writeQueued(ctx context.Context) (tried bool, err error) {
 	queued := maps.Clone(g.unwritten)
 	g.mu.Unlock()
 	for r, w := range queued {
-		switch err := g.Pods.Save(ctx, r.kind, r.key, w.Value, w.Life); {
+		switch err := g.writeRegister(ctx, r.kind, w); {
 		case errors.Is(err, cluster.ErrNoRoom) && r.kind == numbering.SuspensionRegister:
 			continue // it holds on this pod, and the status page says so
 		case err != nil && !errors.Is(err, cluster.ErrNoRoom):
@@ -154,6 +154,25 @@ func (g *Guard) writeQueued(ctx context.Context) (tried bool, err error) {
 		g.mu.Unlock()
 	}
 	return len(queued) > 0, nil
+}
+
+// writeRegister makes one queued write, unless it would replace a suspension. All pods that have counted against a
+// sender find out at about the same time, each with its own figures, and those of the first are told to the admins.
+func (g *Guard) writeRegister(ctx context.Context, kind byte, w persist.Write) error {
+	if kind == numbering.SuspensionRegister {
+		value, _, err := g.Pods.Lookup(ctx, kind, w.Key)
+		if err != nil {
+			return err
+		}
+		plain, _ := g.Keys.Open(sealPurpose, value)
+		if first, ok := parseRecord(plain); ok && first.Reason != ended && time.Now().Before(first.Until()) {
+			if g.Archive != nil { // it has ours, and would put the later one into the register
+				g.Archive.SaveLater(kind, persist.Write{Key: w.Key, Value: value, Life: time.Until(first.Until())})
+			}
+			return nil
+		}
+	}
+	return g.Pods.Save(ctx, kind, w.Key, w.Value, w.Life)
 }
 
 // followRegisters keeps the suspensions up to date until ctx ends.

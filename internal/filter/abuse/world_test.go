@@ -15,6 +15,8 @@ import (
 
 	"sluice/cluster"
 	"sluice/filter"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/persist"
 	"sluice/policy"
 	"sluice/store/seal"
 	"sluice/stream/wire"
@@ -42,6 +44,8 @@ type pod struct {
 	chain  *filter.Chain
 	handle func(context.Context, []byte) []byte // nil: an older version
 	got    atomic.Int64                         // octets of calls
+	late   atomic.Bool                          // it cannot read the suspensions yet
+	stored atomic.Pointer[persist.Write]        // the last suspension that it has given to the stores
 	stop   func()
 }
 
@@ -96,7 +100,7 @@ func pass(d time.Duration) {
 func (w *world) start() *pod {
 	w.serial++
 	p := &pod{w: w, name: fmt.Sprint("pod ", w.serial)}
-	p.Guard = New(Config{Pods: link{p}, Keys: seal.New([]byte("secret")), Site: w, Deliver: w.deliver, Log: slog.New(slog.DiscardHandler)})
+	p.Guard = New(Config{Pods: link{p}, Archive: archive{p}, Keys: seal.New([]byte("secret")), Site: w, Deliver: w.deliver, Log: slog.New(slog.DiscardHandler)})
 	p.chain, _ = filter.New(filter.Entry{Module: p.Guard})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -164,10 +168,22 @@ func (l link) Lookup(ctx context.Context, kind byte, key [16]byte) ([]byte, bool
 }
 
 func (l link) ReadAll(ctx context.Context, kind byte, f func([16]byte, []byte, time.Duration)) error {
-	if l.w.down.Load() {
+	if l.w.down.Load() || l.late.Load() {
 		return cluster.ErrRedis
 	}
 	return l.w.shared.ReadAll(ctx, kind, f)
+}
+
+// An archive implements Archive for one pod.
+type archive struct{ *pod }
+
+func (archive) Save(context.Context, byte, ...persist.Write) error { return nil }
+func (archive) Flush(context.Context) error                        { return nil }
+
+func (a archive) SaveLater(kind byte, writes ...persist.Write) {
+	if kind == numbering.SuspensionRegister {
+		a.stored.Store(&writes[0])
+	}
 }
 
 // An attempt is a transaction whose recipients have been checked.
