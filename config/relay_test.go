@@ -78,6 +78,19 @@ func TestLargePrivateNetworkIsWarnedOf(t *testing.T) {
 	}
 }
 
+func TestKeyOfADomainThatTheFileLacks(t *testing.T) {
+	const stores = "stores: [{name: a, url: \"file:///var/lib/sluice\"}]\nconsole: {secret: 0123456789abcdef0123456789abcdef}\n"
+	for _, c := range []struct {
+		domain, more string
+		warned       bool
+	}{{"school.test", "", false}, {"outlet.test", "", true}, {"outlet.test", stores, false}, {"schol.test", stores, true}} {
+		_, found := Load(relayConfig(t, "relay: {dkim: [{domain: "+c.domain+", selector: s1, key: FILE}]}\n"+c.more), noModules)
+		if errs, warnings := found.Split(); len(errs) > 0 || strings.Contains(warnings.Error(), c.domain) != c.warned {
+			t.Errorf("%+v: %v", c, found)
+		}
+	}
+}
+
 // Whoever may send a PROXY header can claim any client's address.
 func TestRelayTrustsFewBalancers(t *testing.T) {
 	s := relayConfig(t, "relay: {clients: [{name: a, tenant: school, networks: [10.0.0.1]}]}\n")

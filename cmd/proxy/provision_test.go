@@ -80,6 +80,21 @@ func (s *typedSite) countRows(address string) (counts [3]int) {
 	return counts
 }
 
+func TestRecordsHaveAllHosts(t *testing.T) {
+	smtptest.Long(t)
+	t.Parallel()
+	s := startProvider(t, startRecorder(t, nil).Addr())
+	text, err := os.ReadFile(s.file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, s.file, strings.Replace(string(text), "{route: customers}", "{route: customers, mx: [mx.test, mx2.test]}", 1))
+	s.signal(syscall.SIGHUP)
+	s.await("reloaded")
+	s.dns.Set(t, "mx.test. 600 IN A 192.0.2.1", "mx2.test. 600 IN A 192.0.2.2")
+	s.operate("GET /domains/school.test", `"10 mx2.test."`, `"value":"v=spf1 ip4:192.0.2.1 ip4:192.0.2.2 ~all"`)
+}
+
 func TestProvisionedTenant(t *testing.T) {
 	smtptest.Long(t)
 	t.Parallel()

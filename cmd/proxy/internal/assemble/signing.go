@@ -63,3 +63,18 @@ func (l *Loaded) FindSources(tenant string) (all []signing.Source) {
 	}
 	return all
 }
+
+// FindSourcesOfAllHosts adds the other hosts to FindSources, if provision.mx lists hosts by their own names. A name
+// that is not this host's may be a balancer's, from whose address no mail leaves.
+func (l *Loaded) FindSourcesOfAllHosts(tenant string) []signing.Source {
+	all, own, hosts := l.FindSources(tenant), foldHost(string(l.Hostname)), l.ListExchangers()
+	if !slices.Contains(hosts, own) || !slices.ContainsFunc(all, func(s signing.Source) bool { return foldHost(s.Name) == own }) {
+		return all
+	}
+	for _, host := range hosts {
+		if host != own {
+			all = append(all, signing.Source{Name: host})
+		}
+	}
+	return all
+}

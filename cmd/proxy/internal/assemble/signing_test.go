@@ -23,3 +23,23 @@ func TestSourcesOfATenant(t *testing.T) {
 		}
 	}
 }
+
+func TestSourcesOfAllHosts(t *testing.T) {
+	for _, c := range []struct{ route, mx, want string }{
+		{"mx: true", "[]", "mx.test "},
+		{"mx: true", "[mx2.test, MX.test]", "mx.test mx2.test "},
+		{"mx: true", "[balancer.test]", "mx.test "},
+		{"mx: true, ehlo_name: out.test", "[mx.test, mx2.test]", "out.test "},
+		{`servers: [{address: "smart.test:25"}]`, "[mx.test, mx2.test]", ""},
+	} {
+		text := strings.Replace(fmt.Sprintf(smartHostConfig, "127.0.0.1:53", "127.0.0.1:25", "\nprovision: {mx: "+c.mx+"}"),
+			`["*"], servers: [{address: "127.0.0.1:25"}], tls: none`, `["*"], `+c.route, 1)
+		got := ""
+		for _, s := range mustLoad(t, config.Source{File: "-", Stdin: strings.NewReader(text)}).FindSourcesOfAllHosts("x") {
+			got += s.Name + " "
+		}
+		if got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}

@@ -25,7 +25,7 @@ func (s *Site) CheckRecords(ctx context.Context, tenant, domain string) []consol
 	defer cancel()
 	all := checkMX(ctx, conf, resolver, domain)
 	if s.Policy().Sends(tenant) || len(s.AddedKeys(domain)) > 0 {
-		for _, r := range conf.Keyring.CheckDomain(ctx, resolver, signing.Sender{Domain: domain, Sources: conf.FindSources(tenant)}) {
+		for _, r := range conf.Keyring.CheckDomain(ctx, resolver, signing.Sender{Domain: domain, Sources: conf.FindSourcesOfAllHosts(tenant)}) {
 			all = append(all, senderRecord(r))
 		}
 	}
