@@ -107,20 +107,26 @@ func measureAllocs(ctx context.Context, run *running, size, per, count int) (all
 
 // scrape returns the value of a metric without labels from Sluice's /metrics.
 func scrape(ctx context.Context, admin, name string) (float64, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+admin+"/metrics", nil)
+	text, err := fetchMetrics(ctx, admin)
 	if err != nil {
 		return 0, err
+	}
+	return metricIn(text, name)
+}
+
+// fetchMetrics returns the text of Sluice's /metrics.
+func fetchMetrics(ctx context.Context, admin string) (string, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+admin+"/metrics", nil)
+	if err != nil {
+		return "", err
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return 0, err
+		return "", err
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return 0, err
-	}
-	return metricIn(string(text), name)
+	return string(text), err
 }
 
 // metricIn returns the value of a metric without labels in Prometheus's text format.

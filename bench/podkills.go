@@ -3,10 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -179,20 +177,11 @@ type histogram struct {
 
 // add adds the values in a pod's metrics.
 func (h *histogram) add(ctx context.Context, d *pod) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+d.admin+"/metrics", nil)
+	text, err := fetchMetrics(ctx, d.admin)
 	if err != nil {
 		return err
 	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return err
-	}
-	h.read(string(text), waitMetric)
+	h.read(text, waitMetric)
 	return nil
 }
 

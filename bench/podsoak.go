@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -141,21 +139,8 @@ func sendAsStranger(ctx context.Context, d *pod, n int) bool {
 
 // readGauges returns the values of soakGauges.
 func (d *pod) readGauges(ctx context.Context) ([]float64, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+d.admin+"/metrics", nil)
-	if err != nil {
-		return nil, err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err != nil {
-		return nil, err
-	}
 	memory, memoryErr := d.memory("RssAnon")
-	goroutines, metricErr := metricIn(string(text), "go_goroutines")
+	goroutines, metricErr := scrape(ctx, d.admin, "go_goroutines")
 	descriptors, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", d.pid()))
 	return []float64{float64(memory) / (1 << 20), goroutines, float64(len(descriptors))}, errors.Join(memoryErr, metricErr, err)
 }

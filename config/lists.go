@@ -118,7 +118,7 @@ func addVisible(l *policy.List, entry string) error {
 // EntryProblem returns an explanation of err, which policy.List.Add returned for the entry text.
 func EntryProblem(text string, err error) string {
 	if errors.Is(err, policy.ErrEntryStar) {
-		return matchesNobody(domainOf(text))
+		return matchesNobody(policy.DomainOf(text))
 	}
 	if network := prefixMeant(text); errors.Is(err, policy.ErrEntryNet) && network != "" {
 		return fmt.Sprintf("not a network; write %q", network)

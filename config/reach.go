@@ -21,7 +21,7 @@ func (l *File) eachLevel(f func(path string, c *Level, domains []string)) {
 		}
 		for _, name := range slices.Sorted(maps.Keys(levels)) {
 			c := levels[name]
-			f(fmt.Sprintf("%s[%s]", path, name), &c, []string{domainOf(name)})
+			f(fmt.Sprintf("%s[%s]", path, name), &c, []string{policy.DomainOf(name)})
 		}
 	}
 	withGroups := func(path string, c *Level, groups []groupSection, domains []string) {
@@ -41,13 +41,10 @@ func (l *File) eachLevel(f func(path string, c *Level, domains []string)) {
 	}
 }
 
-// domainOf returns what follows the last at sign, or all of a text without one.
-func domainOf(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }
-
 // checkReach warns of settings that apply to no recipient. It needs the policy.
 func (l *File) checkReach() {
 	l.Reports.eachAddress(func(path, address string) {
-		domain := domainOf(address)
+		domain := policy.DomainOf(address)
 		r := l.Policy.Route(domain)
 		if !strings.HasPrefix(path, "reports.traps") && r != nil && names(r, domain) {
 			l.Warnf(path, "the servers of %s deliver mail within their domain themselves, so that reports of its users do not come here; use a domain of its own, such as report.%s", domain, domain)
@@ -93,7 +90,7 @@ func names(r *policy.Route, domain string) bool {
 // Forgeable returns a warning if sender is in one of the recipients' own domains, or else "". To
 // allow such a sender from any network lets in everybody who claims to be a colleague.
 func (l *File) Forgeable(sender string) string {
-	domain := dnsname.Fold(domainOf(sender))
+	domain := dnsname.Fold(policy.DomainOf(sender))
 	if !l.index().routed[domain] {
 		return ""
 	}
@@ -111,7 +108,7 @@ func (l *File) checkDomain(path, domain string) {
 // route, since recipients are rewritten before they are routed.
 func (l *File) checkAliases(path string, aliases map[string]string) {
 	for _, from := range slices.Sorted(maps.Keys(aliases)) {
-		at, domain := fmt.Sprintf("%s[%s]", path, from), domainOf(from)
+		at, domain := fmt.Sprintf("%s[%s]", path, from), policy.DomainOf(from)
 		if strings.HasPrefix(from, "*@") {
 			l.Warnf(at, StarInAddress+"; each alias needs a line")
 		}
