@@ -190,18 +190,21 @@ func (j *journal) keepUp(ctx context.Context) error {
 		j.whole = began
 	}
 	from := checkpoints.at(0).before(slack)
+	listFrom := from
 	if j.broken.Count() > 0 {
-		from = version{} // changes from before the checkpoint may still be there
-	} else if all && len(checkpoints) > 0 {
-		if err = j.readOvertaken(ctx, checkpoints.at(1).before(slack), from); err != nil {
-			return err
-		}
+		from, listFrom = version{}, version{} // changes from before the checkpoint may still be there
+	} else if all {
+		listFrom = checkpoints.at(1).before(slack)
 	}
-	names, err := sealed.List(ctx, j.store, journalPrefix, journalPrefix+from.String(), listTime)
+	names, err := sealed.List(ctx, j.store, journalPrefix, journalPrefix+listFrom.String(), listTime)
 	if err != nil {
 		return err
 	}
 	there := parseNames(names)
+	if err = j.readOvertaken(ctx, there, from); err != nil {
+		return err
+	}
+	there = slices.DeleteFunc(there, func(v version) bool { return v.time < from.time })
 	unread, failed := b.sort(there, all, checkpoints.at(0).before(overlapTime))
 	for _, name := range failed {
 		if err := j.store.Delete(ctx, name); err != nil {
@@ -236,17 +239,13 @@ func (j *journal) keepUp(ctx context.Context) error {
 	return nil
 }
 
-// readOvertaken reads the changes between two versions that the latest checkpoint should have, and lacks. Its writer's
+// readOvertaken reads the listed changes before a version that the latest checkpoint should have, and lacks. Its writer's
 // clock may be ahead of the others', who give their changes earlier names until they have seen it. One that does not
 // open holds up nothing: it is as a rule in the checkpoint, and older than the secret.
-func (j *journal) readOvertaken(ctx context.Context, from, until version) error {
-	names, err := sealed.List(ctx, j.store, journalPrefix, journalPrefix+from.String(), listTime)
-	if err != nil {
-		return err
-	}
-	earlier := slices.DeleteFunc(parseNames(names), func(v version) bool { return v.time >= until.time })
+func (j *journal) readOvertaken(ctx context.Context, listed []version, until version) error {
+	earlier := slices.DeleteFunc(slices.Clone(listed), func(v version) bool { return v.time >= until.time })
 	unread, _ := j.book.sort(earlier, true, until)
-	_, err = j.fetch(ctx, unread)
+	_, err := j.fetch(ctx, unread)
 	return err
 }
 

@@ -57,9 +57,12 @@ func (s *clearing) passDomains(changes []checked) {
 // followAlias notes where people make an address lead. If they remove the alias, that is where the file says, or
 // nowhere: a deed that still named the old mailbox would take a later alias to it for the same one.
 func (s *clearing) followAlias(alias, to string) {
-	if to = cmp.Or(to, s.book.fileAlias(alias)); to != "" || s.book.mailboxDeed(alias).Lent != 0 || s.book.mailboxDeed(alias).To != "" {
-		s.lend(alias, to)
+	if to = cmp.Or(to, s.book.fileAlias(alias)); to == "" {
+		if d := s.book.mailboxDeed(alias); d.Lent == 0 && d.To == "" {
+			return
+		}
 	}
+	s.lend(alias, to)
 }
 
 // lend notes that an address leads to another. That passes on new mail, and none of what is stored.
