@@ -38,12 +38,16 @@ type CareReport struct {
 
 // Care brings the stores up to date with each other, and removes what has expired or is gone. It is an error if
 // most stores fail, but not if some do: see CareReport.Failed. Several pods may call it at once.
-func (v *Vault) Care(ctx context.Context) (CareReport, error) {
+func (v *Vault) Care(ctx context.Context) (CareReport, error) { return v.careSince(ctx, time.Time{}) }
+
+// careSince is Care, but leaves out the days that were in order at a time and in which nothing expires.
+func (v *Vault) careSince(ctx context.Context, since time.Time) (CareReport, error) {
 	c, err := v.beginCare(ctx)
 	if err != nil {
 		return CareReport{Failed: []string{}}, err
 	}
 	defer c.end()
+	c.since = since
 	v.noteCareBegun(ctx, c.now)
 	defer v.showBusy(ctx)()
 	unfilled := v.findNew()
@@ -53,18 +57,18 @@ func (v *Vault) Care(ctx context.Context) (CareReport, error) {
 		}
 	}
 	if err == nil {
-		err = c.tendTimeline(ctx)
+		err = c.tendDays(ctx, timelineShelf, c.ring.held, c.tendTimeline)
 	}
 	problem := c.listFailures()
 	if err != nil {
 		problem = err
 	}
-	if problem == nil {
+	if problem == nil && since.IsZero() {
 		for _, s := range unfilled {
 			storemark.NoteFilled(s, storemark.Vault)
 		}
 	}
-	v.noteCareEnded(ctx, c.now, c.report, problem)
+	v.noteCareEnded(ctx, c, problem)
 	return c.report, err
 }
 
@@ -73,6 +77,7 @@ type care struct {
 	vault  *Vault
 	ring   *keyring
 	now    time.Time
+	since  time.Time // of careSince; zero: all days are tended
 	lister *lister
 
 	mu            sync.Mutex // guards the rest
@@ -115,13 +120,19 @@ func (c *care) listFailures() error {
 }
 
 func (c *care) tendShelf(ctx context.Context, shelf Shelf) error {
+	return c.tendDays(ctx, shelf, c.ring.keep(shelf), func(ctx context.Context, day string) error { return c.tendDay(ctx, shelf, day) })
+}
+
+// tendDays calls tend for the days of a shelf whose objects stay for keep, or, if that is 0, until they are delivered.
+func (c *care) tendDays(ctx context.Context, shelf Shelf, keep time.Duration, tend func(context.Context, string) error) error {
 	days, err := c.lister.findAllDays(ctx, shelf)
 	if now := c.vault.now(); now.Before(c.now) { // a store's first answer may have put the clock in doubt
 		c.now = now
 	}
+	expiring, unsettled := formatDay(c.now.Add(-keep)), formatDay(c.since.Add(-2*maxWriting)) // see tendDay on pieces
 	for _, day := range days {
-		if err == nil {
-			err = c.tendDay(ctx, shelf, day)
+		if err == nil && (c.since.IsZero() || day <= expiring || day >= unsettled) {
+			err = tend(ctx, day)
 		}
 	}
 	return err

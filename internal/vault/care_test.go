@@ -223,3 +223,67 @@ func TestErase(t *testing.T) {
 		w.wantContent(shared[1], content)
 	})
 }
+
+// TestExpiryIsDoneOnceByAnyNumberOfPods has the pods.
+func TestDailyCareCostsWhatIsNewOrExpires(t *testing.T) {
+	measure := func(perDay, days int) (cost int) {
+		inWorld(t, func(t *testing.T, w *world) {
+			w.wantError(w.Reload(Settings{Keys: []string{w.key}, Held: time.Duration(days) * oneDay}), nil)
+			pass := func() {
+				time.Sleep(12 * time.Hour)
+				w.fill(perDay, "offer")
+				time.Sleep(time.Until(time.Now().Truncate(oneDay).Add(oneDay)))
+			}
+			for range days + 1 {
+				pass()
+			}
+			last := time.Now()
+			w.care()
+			pass()
+			cost = w.count(func() {
+				w.want("removed", must(w.careSince(w.ctx, last)).Removed, len(w.all)*perDay)
+			})
+			w.want("what stays", []int{len(w.a.Names(Held.prefix())), len(w.a.Names(timelinePrefix))}, []int{days * perDay, days * perDay})
+		})
+		t.Logf("%d entries a day for %d days: %d names and objects", perDay, days, cost)
+		return cost
+	}
+	base := measure(40, 4)
+	if cost := measure(40, 40); cost > base*3/2 {
+		t.Errorf("ten times the days cost %d, against %d", cost, base)
+	}
+	if cost := measure(400, 4); cost > 10*base {
+		t.Errorf("ten times the entries cost %d, against %d", cost, base)
+	}
+}
+
+func TestWhenCareTendsAllDays(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		time.Sleep(time.Until(time.Now().Truncate(careForAll).Add(careForAll)))
+		old := w.put(Held, ann, "old")
+		lose := func() { w.edit(pathOf(old), func([]byte) []byte { return nil }, w.a) }
+		isRepaired := func() bool { return len(w.a.Names(pathOf(old))) == 1 }
+		other := w.addPod(Settings{})
+		w.runPod(w.Vault)
+		w.runPod(other)
+		time.Sleep(3*oneDay + 12*time.Hour)
+		lose()
+		time.Sleep(2 * oneDay)
+		w.want("repaired by daily care", isRepaired(), false)
+		w.want("daily care counts", time.Since(other.Status().LastCare) < oneDay && time.Since(w.Status().LastCare) < oneDay, true)
+		time.Sleep(2 * oneDay)
+		w.want("repaired within a week", isRepaired(), true)
+
+		// Another pod's daily care must not be taken for the repair of a missed write.
+		lose()
+		w.noteMiss()
+		time.Sleep(time.Minute)
+		must(other.careSince(w.ctx, time.Now().Add(-oneDay)))
+		time.Sleep(2 * careAgain)
+		w.want("repaired after a missed write", isRepaired(), true)
+
+		restarted := w.addPod(Settings{})
+		restarted.survey(w.ctx)
+		w.want("all days are due after a start", restarted.findInOrder(time.Now()).IsZero(), true)
+	})
+}

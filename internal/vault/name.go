@@ -15,7 +15,7 @@ import (
 //	ENTRY.KIND-TIME, ENTRY.claim-TIME-RANDOM   its marks, which are empty
 //	vault/1/SHELF/DAY/piece/ID.0, ID.1 …       the pieces of a large message
 //	vault/1/timeline/DAY/…                     the held entries again, empty and the newest first
-//	vault/1/care/TIME.begun, .busy, .done      marks of care
+//	vault/1/care/TIME.KIND                     marks of care
 //
 // A dot sorts before a digit, so in a list each entry is followed by its marks.
 const (

@@ -40,6 +40,8 @@ type lister struct {
 	errs     []error // of the lost stores
 	// most is the number of names after which a scan ends with errMore. Zero: no limit.
 	most int
+	// first is the size of the first page, for a scan that may be left early. Pages then double. Zero: pageSize.
+	first int
 }
 
 var errMore = errors.New("there are more names")
@@ -164,12 +166,12 @@ func (l *lister) findNext(ctx context.Context, prefix, after string) (string, er
 // scanObjects yields all names in order, and holds one page of them.
 func (l *lister) scanObjects(ctx context.Context, prefix, after string) iter.Seq2[listed, error] {
 	return func(yield func(listed, error) bool) {
-		for left := cmp.Or(l.most, math.MaxInt); ; left -= pageSize {
+		for left, size := cmp.Or(l.most, math.MaxInt), cmp.Or(l.first, pageSize); ; left, size = left-size, min(2*size, pageSize) {
 			if left <= 0 {
 				yield(listed{}, errMore)
 				return
 			}
-			objects, horizon, err := l.listPage(ctx, prefix, after, min(left, pageSize))
+			objects, horizon, err := l.listPage(ctx, prefix, after, min(left, size))
 			if err != nil {
 				yield(listed{}, err)
 				return

@@ -12,9 +12,14 @@ import (
 const (
 	carePrefix                    = root + "care/"
 	careBegun, careBusy, careDone = "begun", "busy", "done"
+	// careBrief stands for careDone if days were left out. Older versions take it for a care that was not complete.
+	careBrief = "brief"
 
 	// careAgain is how soon care follows a failed write, damage, or a care that was not complete: 1 hour.
 	careAgain = time.Hour
+	// careForAll is how often care tends all days without a known reason: weekly. A store may have lost an object, or
+	// have missed a write of a pod that was then killed.
+	careForAll = 7 * oneDay
 	// careSpread is the most by which a pod begins late: 10 minutes. The first one's mark keeps the others away.
 	careSpread = 10 * time.Minute
 	// tick is how often Run looks at the clock: 1 minute. A survey is also followed by that long a pause for each
@@ -22,7 +27,7 @@ const (
 	tick = time.Minute
 )
 
-// Run calls Care daily and an hour after a failed write, unless another pod does, and at once for a new store. It also
+// Run begins care daily and an hour after a failed write, unless another pod does, and at once for a new store. It also
 // keeps the counts of Status. It returns when ctx ends.
 func (v *Vault) Run(ctx context.Context) {
 	started, delay := v.now(), tick+rand.N(careSpread-tick)
@@ -47,7 +52,7 @@ func (v *Vault) Run(ctx context.Context) {
 			}
 			fillingDue = v.now().Add(pause)
 		} else if isDue() && v.readCareMarks(ctx, v.newLister()) == nil && isDue() {
-			_, _ = v.Care(ctx) // it logs its failure, and Status has it
+			_, _ = v.careSince(ctx, v.findInOrder(started)) // it logs its failure, and Status has it
 		}
 		if v.takeTidying() {
 			v.tidy(ctx)
@@ -96,6 +101,18 @@ func (v *Vault) findCareDue(started time.Time) time.Time {
 	return due
 }
 
+// findInOrder returns when the last care began, or zero if the next one has to tend all days.
+func (v *Vault) findInOrder(started time.Time) time.Time {
+	h, now := &v.health, v.now()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	hasTrouble := !h.firstMiss.IsZero() || !h.firstDamage.IsZero() || h.lastBegun.After(h.lastCare)
+	if hasTrouble || h.lastCare.Before(started) || !h.lastCare.Truncate(careForAll).Equal(now.Truncate(careForAll)) {
+		return time.Time{}
+	}
+	return h.lastCare
+}
+
 // readCareMarks learns when any pod has begun and completed care.
 func (v *Vault) readCareMarks(ctx context.Context, l *lister) error {
 	for o, err := range l.scanObjects(ctx, carePrefix, "") {
@@ -110,7 +127,7 @@ func (v *Vault) readCareMarks(ctx context.Context, l *lister) error {
 			v.health.lastBusy = at // the marks are in order
 			v.health.mu.Unlock()
 		default:
-			v.learnCare(at, kind == careDone)
+			v.learnCare(at, kind)
 		}
 	}
 	return nil
@@ -126,20 +143,25 @@ func parseCareMark(path string) (began time.Time, kind string, ok bool) {
 	return began, kind, err == nil
 }
 
-// learnCare takes note of a care of any pod. A complete one has repaired the writes that had failed before it.
-func (v *Vault) learnCare(began time.Time, complete bool) {
+func isCareComplete(kind string) bool { return kind == careDone || kind == careBrief }
+
+// learnCare takes note of a care of any pod. A complete one of all days has repaired the writes that had failed before it.
+func (v *Vault) learnCare(began time.Time, kind string) {
 	h := &v.health
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if began.After(h.lastBegun) {
 		h.lastBegun = began
 	}
-	if !complete || began.Before(h.lastCare) {
+	if !isCareComplete(kind) || began.Before(h.lastCare) {
 		return
 	}
 	h.lastCare = began
 	if !began.Before(h.careFailed) {
 		h.careError = nil
+	}
+	if kind == careBrief {
+		return
 	}
 	if !began.Before(h.lastMiss) {
 		h.misses, h.firstMiss = 0, time.Time{}
@@ -149,7 +171,7 @@ func (v *Vault) learnCare(began time.Time, complete bool) {
 }
 
 func (v *Vault) noteCareBegun(ctx context.Context, began time.Time) {
-	v.learnCare(began, false)
+	v.learnCare(began, careBegun)
 	v.health.mu.Lock()
 	v.health.firstDamage = time.Time{}
 	v.health.mu.Unlock()
@@ -169,18 +191,23 @@ func (v *Vault) showBusy(ctx context.Context) (stop func()) {
 }
 
 // noteCareEnded records the result. problem is nil if all stores are up to date.
-func (v *Vault) noteCareEnded(ctx context.Context, began time.Time, r CareReport, problem error) {
+func (v *Vault) noteCareEnded(ctx context.Context, c *care, problem error) {
 	if ctx.Err() != nil {
 		return
+	}
+	began, r, end := c.now, c.report, careDone
+	if !c.since.IsZero() {
+		end = careBrief
 	}
 	defer v.askForSurvey()
 	v.count.copied.Add(r.Copied)
 	v.count.removed.Add(r.Removed)
 	if problem == nil {
 		v.count.cared.Inc()
-		v.learnCare(began, true)
-		_ = v.startPut(nameCareMark(began, careDone), nil).wait(ctx) // without it, another pod does the same again
-		v.log.Info("care of the vault is done", "entries", r.Entries, "copied", r.Copied, "removed", r.Removed, "damaged", r.Damaged)
+		v.learnCare(began, end)
+		_ = v.startPut(nameCareMark(began, end), nil).wait(ctx) // without it, another pod does the same again
+		v.log.Info("care of the vault is done", "entries", r.Entries, "copied", r.Copied, "removed", r.Removed, "damaged", r.Damaged,
+			"all_days", end == careDone)
 	} else {
 		v.count.careFailed.Inc()
 		v.health.mu.Lock()
@@ -192,7 +219,7 @@ func (v *Vault) noteCareEnded(ctx context.Context, began time.Time, r CareReport
 		if err != nil {
 			return
 		}
-		if at, kind, ok := parseCareMark(o.path); ok && began.Sub(at) > settled && (problem == nil || kind != careDone) {
+		if at, kind, ok := parseCareMark(o.path); ok && began.Sub(at) > settled && (problem == nil || !isCareComplete(kind)) {
 			_ = v.startDelete(o.path, nil).wait(ctx) // else the next care does
 		}
 	}
@@ -234,7 +261,8 @@ func (v *Vault) tidy(ctx context.Context) {
 // survey counts the entries that Status reports, checks the timeline, and returns the pause until the next time.
 // After a failure the old counts stay: the store has a status line of its own.
 func (v *Vault) survey(ctx context.Context) time.Duration {
-	s := surveyor{lister: v.newLister(), ring: v.ring.Load(), now: v.now()}
+	s := surveyor{lister: v.newLister(), ring: v.ring.Load(), now: v.now(), watcher: v.watcher.Load()}
+	defer s.showHeld()
 	if v.readCareMarks(ctx, s.lister) != nil || s.countAll(ctx, Held.prefix()) != nil || s.checkTimeline(ctx) != nil ||
 		s.countWithoutKey(ctx, Waiting) != nil || s.countWithoutKey(ctx, Copy) != nil {
 		return tick
@@ -254,6 +282,9 @@ type surveyor struct {
 	keyMissing, kept int
 	requests, names  int
 	timeline         timelineCheck
+
+	watcher *func([]Entry) // nil: none
+	held    []Entry        // that it has yet to get
 }
 
 func (s *surveyor) countAll(ctx context.Context, prefix string) error {
@@ -275,6 +306,7 @@ func (s *surveyor) countAll(ctx context.Context, prefix string) error {
 		if g.findExpiry(s.ring).IsZero() {
 			s.kept++
 		}
+		s.passToWatcher(&g)
 		if err := s.expectInTimeline(ctx, g.name); err != nil {
 			return err
 		}

@@ -116,6 +116,7 @@ type Vault struct {
 	health health
 
 	timeline timeline
+	watcher  atomic.Pointer[func([]Entry)] // of WatchHeld
 
 	mu      sync.Mutex // guards the rest
 	running int        // goroutines
