@@ -101,6 +101,7 @@ func New(c Config) *Desk {
 		c.Log = slog.Default()
 	}
 	d := &Desk{Config: c, needs: needsOf(c), opened: c.Now()}
+	d.backlog.looking, d.backlog.asked = make(chan struct{}, 1), make(chan time.Time, 1)
 	d.pods.Handle(logbookCall, d.answerLogbook)
 	return d
 }

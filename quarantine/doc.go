@@ -22,6 +22,7 @@
 //	link.go     links in digests, which release mail without signing in
 //	plan.go     when a mailbox gets a digest; early.go: sooner, if a sender may give up
 //	rounds.go   finds the digests that are due, each for one pod; send.go sends and records them
+//	backlog.go  where the vault has entries that no digest has listed; scout.go: one pod finds them for all
 //	readers.go  who gets a digest: the mailbox, another reader, or the members of a group
 //	logbook.go  what digests have listed; logbookpods.go and logbookstores.go pass it on
 //	told.go     the same in registers, for pods of versions without a logbook

@@ -103,7 +103,7 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 		return l, false, nil
 	}
 	l.Mailbox = t.mailbox
-	found, err := d.look(ctx, d.withVault(t.mailbox, t.due.Add(-t.reach-2*time.Minute), t.due.Add(2*time.Minute))) // the token has whole minutes
+	found, err := d.look(ctx, d.withVault(ctx, t.mailbox, t.due.Add(-t.reach-2*time.Minute), t.due.Add(2*time.Minute))) // the token has whole minutes
 	for _, h := range found.held {
 		switch {
 		case h.key() == t.key:

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -195,8 +196,7 @@ type search struct {
 	since  time.Time
 	most   int // largest number of attempts to read, the newest first; 0: all, however long it takes
 
-	stored  *vault.Query // the entries of the vault that are added; nil: none
-	onlyNew bool         // of these, only those that are not delivered, and that no digest has listed
+	stored iter.Seq2[vault.Entry, error] // the entries of the vault that are added, without cards; nil: none
 }
 
 // of returns the search for everything that is held for one mailbox.
@@ -208,10 +208,10 @@ func (d *Desk) of(mailbox string) search {
 }
 
 // withVault returns the search for one mailbox, extended to its entries of a period.
-func (d *Desk) withVault(mailbox string, since, until time.Time) search {
+func (d *Desk) withVault(ctx context.Context, mailbox string, since, until time.Time) search {
 	s := d.of(mailbox)
 	if d.Vault != nil {
-		s.stored = &vault.Query{Scope: d.scopeOf(mailbox), Since: since, Until: until}
+		s.stored = d.access().Shelves.Walk(ctx, vault.Query{Shelf: vault.Held, Scope: d.scopeOf(mailbox), Since: since, Until: until})
 	}
 	return s
 }

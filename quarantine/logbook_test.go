@@ -165,6 +165,13 @@ func (g gate) List(ctx context.Context, prefix, after string) ([]string, error) 
 	return g.Store.List(ctx, prefix, after)
 }
 
+func (g gate) ListPage(ctx context.Context, prefix, after string, limit int) ([]string, error) {
+	if err := g.check("List"); err != nil {
+		return nil, err
+	}
+	return store.ListPage(ctx, g.Store, prefix, after, limit)
+}
+
 func (g gate) Delete(ctx context.Context, name string) error {
 	if err := g.check("Delete"); err != nil {
 		return err
@@ -196,7 +203,10 @@ func (p *fleetPod) config() Config {
 
 func (w *fleet) start(name string) *fleetPod {
 	p := w.join(name)
-	d := New(p.config())
+	return w.run(p, New(p.config()))
+}
+
+func (w *fleet) run(p *fleetPod, d *Desk) *fleetPod {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { d.Run(ctx) })
@@ -646,6 +656,27 @@ func FuzzPage(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if p, err := readPage(b); err == nil && !slices.Equal(p.append(nil), b) {
 			t.Errorf("%x is written as %x", b, p.append(nil))
+		}
+	})
+}
+
+func TestRoundsListOnlyRecentPages(t *testing.T) {
+	inFleet(t, func(t *testing.T, w *fleet) {
+		s := storetest.NewFaulty("disk")
+		w.stores = []store.Store{s}
+		for i := range 3 {
+			w.start(fmt.Sprint("pod-", i))
+		}
+		var names []int
+		for day := 1; day <= 11; day++ {
+			before := s.Listed()
+			w.hold(fmt.Sprint("offer ", day), mailboxes(12)...)
+			until(t, fmt.Sprint(day, " 12:00"))
+			w.wantEach("that day", 12, 0)
+			names = append(names, s.Listed()-before)
+		}
+		if names[10] > names[1]*3/2 {
+			t.Errorf("names listed by day: %v", names)
 		}
 	})
 }

@@ -37,6 +37,9 @@ type exchange struct {
 	Crew shard.Pods `json:"crew,omitempty"`
 	// Started is, in an answer, when the pod began its rounds. Zero: not yet.
 	Started time.Time `json:"started,omitzero"`
+	// Request asks a scout for the caller's Share. A pod that cannot be one answers without.
+	Request *shareRequest `json:"request,omitempty"`
+	Share   *podShare     `json:"share,omitempty"`
 }
 
 // contacts is what a pod knows of the other pods that keep a logbook, and what it tells them.
@@ -129,6 +132,9 @@ func (d *Desk) answerLogbook(_ context.Context, body []byte) []byte {
 	d.contacts.mu.Lock()
 	answer := exchange{Crew: d.contacts.crew, Started: d.contacts.started}
 	d.contacts.mu.Unlock()
+	if call.Request != nil {
+		answer.Share = d.answerRequest(call.Pod, call.Request)
+	}
 	var lacking []page
 	if call.Fetch {
 		lacking = slices.DeleteFunc(d.logbook.all(), func(p page) bool {

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"sluice/internal/cluster/shard"
 	"sluice/store"
 )
 
@@ -37,12 +38,29 @@ type object struct {
 	length int
 }
 
+// A listing is the last time that a pod has had all pages from the stores and from its crew. The zero value: never.
+type listing struct {
+	time time.Time
+	crew shard.Pods
+}
+
+// narrowListing lets the round list only the pages that can have grown since the last listing. An older one that a pod
+// stores late also comes from that pod, unless it is silent or has left. Once a day the first pod lists all, to delete.
+func (r *round) narrowListing(pods survey) {
+	last, isFirst := r.listing, slices.Index(r.crew, r.pod) == 0
+	r.listing, r.pagesAfter = listing{}, ""
+	if slices.Equal(last.crew, r.crew) && !pods.silent && !r.now.Before(last.time) &&
+		(!isFirst || last.time.Truncate(oneDay).Equal(r.now.Truncate(oneDay))) {
+		r.pagesAfter = (&page{begun: last.time.Add(-pageOpen - again)}).name() // with a margin for clocks and slow stores
+	}
+}
+
 // listPages returns the longest copy of each page that is still needed, and the names of all other
 // copies. After an error it returns those of the stores that answered.
 func (d *Desk) listPages(ctx context.Context, now time.Time) (needed []object, stale []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	names, err := d.Stores.List(ctx, pagePrefix, "")
+	names, err := d.Stores.List(ctx, pagePrefix, d.pagesAfter)
 	for _, name := range slices.Backward(names) { // the newest page first, and its longest copy first
 		o := object{name: name}
 		if _, err := fmt.Sscanf(name, pageName, &o.begun, &o.id, &o.length); err != nil {

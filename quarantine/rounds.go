@@ -12,7 +12,6 @@ import (
 	"sluice/cluster"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/cluster/shard"
-	"sluice/internal/vault"
 	"sluice/policy"
 )
 
@@ -48,12 +47,16 @@ const (
 type rounds struct {
 	logbook  logbook
 	contacts contacts
+	backlog  backlog
 
 	// These belong to Run.
 	started   time.Time
 	lateUntil time.Time // until then, rounds also send digests that are older than patience
 	failing   bool      // the log has said why there are no digests
 	unread    bool      // the last round left digests because Redis failed, which is usually brief
+
+	listing    listing
+	pagesAfter string // the name after which pages are listed in the stores
 }
 
 // An ending says what a round has left to do.
@@ -72,6 +75,9 @@ func (d *Desk) Run(ctx context.Context) {
 	d.started = d.Now()
 	d.contacts.setStarted(d.started)
 	d.lateUntil = d.started.Add(patience)
+	var scouting sync.WaitGroup
+	defer scouting.Wait()
+	scouting.Go(func() { d.scout(ctx) })
 	var (
 		before time.Time  // of the last round
 		with   shard.Pods // of the last round
@@ -226,11 +232,15 @@ func (r *round) run(ctx context.Context) error {
 		r.leaves(yielded)
 		return nil
 	}
+	r.narrowListing(pods)
 	whole, err := r.fetchFromStores(ctx, r.now)
 	if err != nil {
 		return err
 	}
 	r.whole, r.others, r.since = whole && !pods.silent, pods, r.logbook.extend(r.now)
+	if r.whole {
+		r.listing = listing{r.now, r.crew}
+	}
 	if r.records.Incomplete() {
 		if r.now.Sub(r.started) < time.Minute {
 			r.leaves(yielded) // nothing to warn of: they are on their way
@@ -246,6 +256,7 @@ func (r *round) run(ctx context.Context) error {
 	if err := r.keep(ctx, r.logbook.all(), false); err != nil {
 		return err
 	}
+	r.backlog.isReady.Store(r.Vault != nil)
 	var planned, early []*digest
 	isTime := slices.ContainsFunc(r.Site.Plans(), func(p Plan) bool { return r.isOpen(p.last(r.now)) || r.isOpenForVault(p.last(r.now)) })
 	if isTime || !r.lastEarly(r.now).IsZero() {
@@ -276,9 +287,10 @@ func (r *round) collect(ctx context.Context, isTime bool) (all, early []*digest,
 	if r.now.Before(r.lateUntil) {
 		s.since = r.now.Add(-lateReach)
 	}
+	stored := new(podShare)
 	if r.Vault != nil && isTime {
-		since := later(r.now.Add(-r.storedReach()), r.logbook.forgottenUntil())
-		s.stored, s.onlyNew = &vault.Query{Scope: vault.OfAll(), Since: since}, true
+		stored = r.findShare(ctx)
+		s.stored = r.yieldShare(stored)
 	}
 	s.wants = func(mailbox string) bool {
 		g, known := digests[mailbox]
@@ -300,7 +312,7 @@ func (r *round) collect(ctx context.Context, isTime bool) (all, early []*digest,
 	if err != nil {
 		return nil, nil, err
 	}
-	r.whole, r.registers = r.whole && whole, r.hasRegistersFor(len(digests))
+	r.whole, r.registers = r.whole && whole && !stored.HasFailed, r.hasRegistersFor(max(len(digests), stored.Boxes))
 	for _, h := range held {
 		if g := digests[h.Rcpt]; g != nil && h.State == Waiting && !h.Time.After(g.due) && (h.entry != nil || r.isOpen(g.due)) {
 			g.held = append(g.held, h)
@@ -342,7 +354,7 @@ func (r *round) mustWait(g *digest) bool {
 
 // SendNow sends a digest of the messages that no earlier digest has listed for this mailbox.
 func (d *Desk) SendNow(ctx context.Context, mailbox string) error {
-	held, _, err := d.find(ctx, d.withVault(mailbox, d.Now().Add(-d.storedReach()), time.Time{}))
+	held, _, err := d.find(ctx, d.withVault(ctx, mailbox, d.Now().Add(-d.storedReach()), time.Time{}))
 	if err != nil {
 		return err
 	}

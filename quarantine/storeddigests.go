@@ -3,7 +3,6 @@ package quarantine
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 )
 
 const (
-	// batchSize is how many entries a round compares with the logbook at a time: 16,384, some 10 MB.
+	// batchSize is how many entries a round takes from a list at a time: 16,384, some 10 MB.
 	batchSize = 16 << 10
 	// readersAtOnce is the number of mailboxes whose cards a round reads at the same time: 32.
 	readersAtOnce = 32
@@ -30,13 +29,16 @@ func (d *Desk) longestHold() time.Duration {
 // storedReach returns how far back digests look in the vault: as far as the logbook knows what they have listed.
 func (d *Desk) storedReach() time.Duration { return d.longestHold() - pageOpen }
 
+// oldestStored returns the time of the oldest entry that a round may list.
+func (d *Desk) oldestStored(now time.Time) time.Time {
+	return later(now.Add(-d.storedReach()), d.logbook.forgottenUntil())
+}
+
 // lookInVault adds the held entries that a search asks for to a look. If stores fail, the look is not whole.
 func (d *Desk) lookInVault(ctx context.Context, s *search, l *look) {
-	q := *s.stored
-	q.Shelf = vault.Held
 	r := &cardReader{Desk: d, search: s, look: l, unwanted: map[string]bool{}}
 	var batch []vault.Entry
-	for e, err := range d.access().Shelves.Walk(ctx, q) {
+	for e, err := range s.stored {
 		if err != nil {
 			r.failed = true
 			break
@@ -64,14 +66,6 @@ type cardReader struct {
 
 // read adds the rows of a batch of entries.
 func (r *cardReader) read(ctx context.Context, batch []vault.Entry) {
-	if r.search.onlyNew {
-		known := make(map[uint64]bool, len(batch))
-		for i := range batch {
-			known[keyOfEntry(batch[i].ID)] = false
-		}
-		r.logbook.mark(known)
-		batch = slices.DeleteFunc(batch, func(e vault.Entry) bool { return known[keyOfEntry(e.ID)] || !e.Sent.IsZero() })
-	}
 	var running errgroup.Group
 	running.SetLimit(readersAtOnce)
 	boxes := map[string]chan struct{}{} // closed when the box's first card has told whose it is
@@ -104,8 +98,8 @@ func (r *cardReader) readOne(ctx context.Context, e vault.Entry) {
 	e, err := r.access().Shelves.Load(ctx, e)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err != nil { // /status reports entries that do not open; they must not delay all digests
-		r.failed = r.failed || !errors.Is(err, vault.ErrNone) && !errors.Is(err, vault.ErrDamaged) && !errors.Is(err, vault.ErrKeyMissing)
+	if err != nil {
+		r.failed = r.failed || !isUnreadable(err)
 		return
 	}
 	e.Card.Text, e.Card.Findings, e.Card.Attachments = "", nil, nil // a round may have many rows
@@ -118,6 +112,12 @@ func (r *cardReader) readOne(ctx context.Context, e vault.Entry) {
 	default:
 		r.look.hidden = append(r.look.hidden, h)
 	}
+}
+
+// isUnreadable reports whether an error concerns only some entries. /status reports those that do not open; they must
+// not delay all digests.
+func isUnreadable(err error) bool {
+	return errors.Is(err, vault.ErrNone) || errors.Is(err, vault.ErrDamaged) || errors.Is(err, vault.ErrKeyMissing)
 }
 
 // isOpenForVault reports whether a digest that is no longer open is sent even so, with mail in the vault alone.

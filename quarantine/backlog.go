@@ -1,0 +1,240 @@
+package quarantine
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"sluice/internal/vault"
+)
+
+const (
+	oneDay = 24 * time.Hour
+	// backlogLasts is how long after its last look a pod lets the vault's surveys add to its backlog: 2 days.
+	backlogLasts = 2 * oneDay
+)
+
+// A backlog says where the vault may have entries that no digest has listed, so that a round need not list all. A
+// place leaves it only when a list has shown that the logbook has all its entries. It is kept in memory alone: a pod's
+// first look walks the whole shelf.
+type backlog struct {
+	isReady atomic.Bool              // a round has fetched the logbook
+	asked   chan time.Time           // of another pod: findings are needed that are not older
+	found   atomic.Pointer[findings] // by the last look; nil: none
+
+	looking chan struct{} // has room for one look at a time, and guards looked
+	looked  time.Time     // up to when arrivals have been added
+
+	mu    sync.Mutex      // guards boxes
+	boxes map[string]*box // by vault.Entry.Box
+}
+
+// A box is the backlog of one address.
+type box struct {
+	address string      // "": no card has been read
+	days    []time.Time // for each day, the time of its oldest entry that may be unlisted
+}
+
+func (x *box) add(at time.Time) {
+	i := slices.IndexFunc(x.days, func(t time.Time) bool { return t.Truncate(oneDay).Equal(at.Truncate(oneDay)) })
+	if i < 0 {
+		x.days = append(x.days, at)
+	} else if at.Before(x.days[i]) {
+		x.days[i] = at
+	}
+}
+
+func (b *backlog) add(name, address string, at time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.boxes == nil {
+		b.boxes = map[string]*box{}
+	}
+	if b.boxes[name] == nil {
+		b.boxes[name] = new(box)
+	}
+	if b.boxes[name].add(at); address != "" {
+		b.boxes[name].address = address
+	}
+}
+
+// takeAll empties the backlog. So what a survey adds during a look is not removed by it.
+func (b *backlog) takeAll() (all map[string]*box) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	all, b.boxes = b.boxes, nil
+	return all
+}
+
+// An unlisted is a held entry that was not delivered when it was last seen.
+type unlisted struct {
+	ID      string    `json:"id"`
+	Box     string    `json:"box"`
+	Time    time.Time `json:"time"`
+	Expires time.Time `json:"expires,omitzero"`
+
+	mailbox string // only in findings
+}
+
+func appendUnsent(all []unlisted, e *vault.Entry) []unlisted {
+	if !e.Sent.IsZero() {
+		return all
+	}
+	return append(all, unlisted{ID: e.ID, Box: e.Box, Time: e.Time, Expires: e.Expires})
+}
+
+// dropKnown removes the entries that the logbook has, or that are older than it can tell.
+func (d *Desk) dropKnown(all []unlisted) []unlisted {
+	if len(all) == 0 {
+		return nil
+	}
+	known, oldest := make(map[uint64]bool, len(all)), d.oldestStored(d.Now())
+	for i := range all {
+		known[keyOfEntry(all[i].ID)] = false
+	}
+	d.logbook.mark(known)
+	return slices.DeleteFunc(all, func(u unlisted) bool { return known[keyOfEntry(u.ID)] || u.Time.Before(oldest) })
+}
+
+func (d *Desk) addToBacklog(all []unlisted) {
+	for _, u := range d.dropKnown(all) {
+		d.backlog.add(u.Box, "", u.Time)
+	}
+}
+
+// addSurveyed adds entries that a survey of the vault has met.
+func (d *Desk) addSurveyed(entries []vault.Entry) {
+	if f := d.backlog.found.Load(); f == nil || d.Now().Sub(f.time) > backlogLasts {
+		return // only looks remove anything
+	}
+	var all []unlisted
+	for i := range entries {
+		all = appendUnsent(all, &entries[i])
+	}
+	d.addToBacklog(all)
+}
+
+// addArrivals adds what was held since the last look.
+func (d *Desk) addArrivals(ctx context.Context, now time.Time) error {
+	b, shelves := &d.backlog, d.access().Shelves
+	entries := shelves.Walk(ctx, vault.Query{Shelf: vault.Held, Scope: vault.OfAll(), Since: d.oldestStored(now)})
+	if !b.looked.IsZero() && !now.Before(b.looked) {
+		entries = shelves.Arrivals(ctx, b.looked)
+	}
+	var batch []unlisted
+	for e, err := range entries {
+		if err != nil {
+			d.addToBacklog(batch)
+			return err
+		}
+		if batch = appendUnsent(batch, &e); len(batch) == batchSize {
+			d.addToBacklog(batch)
+			batch = batch[:0]
+		}
+	}
+	d.addToBacklog(batch)
+	b.looked = now
+	return nil
+}
+
+// findings are the unlisted entries whose digests were due at a look. They never change.
+type findings struct {
+	time      time.Time
+	hasFailed bool // entries may be missing
+	boxes     int  // of the backlog
+	entries   []unlisted
+}
+
+// searchBacklog returns findings that are not older than since. It looks anew unless the last ones will do.
+func (d *Desk) searchBacklog(ctx context.Context, since time.Time) *findings {
+	b := &d.backlog
+	b.looking <- struct{}{} // the other look ends with ctx, too
+	defer func() { <-b.looking }()
+	now := d.Now()
+	if f := b.found.Load(); f.areFresh(since, now) && !f.hasFailed {
+		return f
+	}
+	d.access().Shelves.WatchHeld(d.addSurveyed)
+	f := &findings{time: now, hasFailed: d.addArrivals(ctx, now) != nil}
+	boxes := b.takeAll()
+	listing, ctx := errgroup.WithContext(ctx)
+	listing.SetLimit(readersAtOnce)
+	var mu sync.Mutex // guards f.entries
+	for name, x := range boxes {
+		listing.Go(func() error {
+			found, err := d.listBox(ctx, name, x, now)
+			mu.Lock()
+			defer mu.Unlock()
+			f.entries = append(f.entries, found...)
+			return err
+		})
+	}
+	f.hasFailed, f.boxes = listing.Wait() != nil || f.hasFailed, len(boxes)
+	for name, x := range boxes {
+		for _, at := range x.days {
+			b.add(name, x.address, at)
+		}
+	}
+	f.entries = d.dropKnown(f.entries)
+	for _, u := range f.entries {
+		b.add(u.Box, boxes[u.Box].address, u.Time)
+	}
+	f.entries = slices.DeleteFunc(f.entries, func(u unlisted) bool { return u.mailbox == "" })
+	b.found.Store(f)
+	return f
+}
+
+// areFresh reports whether the findings are from between two times.
+func (f *findings) areFresh(since, now time.Time) bool {
+	return f != nil && !f.time.Before(since) && !f.time.After(now)
+}
+
+// listBox removes from a box the days whose digest is due or that are too old, and returns their entries. Only those
+// that are due have a mailbox. Until a card has told whose the box is, each day may be due.
+func (d *Desk) listBox(ctx context.Context, name string, x *box, now time.Time) (all []unlisted, err error) {
+	mailbox, due := "", now
+	setOwner := func() {
+		mailbox = d.Site.Mailbox(x.address)
+		plan := d.Site.Plan(mailbox)
+		due = plan.last(now)
+	}
+	if x.address != "" {
+		setOwner()
+	}
+	oldest := d.oldestStored(now).Truncate(oneDay)
+	x.days = slices.DeleteFunc(x.days, func(since time.Time) bool {
+		if err != nil || since.After(due) || since.Before(oldest) {
+			return since.Before(oldest)
+		}
+		var day []unlisted
+		for e, failure := range d.access().Shelves.WalkBox(ctx, name, since) {
+			if err = failure; err == nil && x.address == "" {
+				if opened, failure := d.access().Shelves.Load(ctx, e); failure == nil {
+					x.address = opened.Card.Mailbox
+					setOwner()
+				} else if !isUnreadable(failure) {
+					err = failure
+				}
+			}
+			if err != nil {
+				return false
+			}
+			day = appendUnsent(day, &e)
+		}
+		all = append(all, day...)
+		return true
+	})
+	for i := range all {
+		if !all[i].Time.After(due) {
+			all[i].mailbox = mailbox
+		}
+	}
+	if isUnreadable(err) {
+		err = nil
+	}
+	return all, err
+}
