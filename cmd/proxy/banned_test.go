@@ -142,7 +142,7 @@ func (g *together) banInConsole() {
 }
 
 // BenchmarkBanned scans the real mail in the folder SLUICE_SPAMASSASSIN with all modules, without entries and with the most
-// that a level can have. The second may take 25 % longer.
+// that a level can have.
 func BenchmarkBanned(b *testing.B) {
 	folder := os.Getenv("SLUICE_SPAMASSASSIN")
 	if folder == "" {
