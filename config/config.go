@@ -154,6 +154,7 @@ type Tracking struct {
 	Memory    Size          `key:"memory" default:"64MiB" min:"2MiB" doc:"Memory limit. 64MiB are enough for about 300,000 messages. With stores, up to as much again is used for quarantined mail that was read from them."`
 	Keep      time.Duration `key:"keep" default:"30d" min:"1h" doc:"How long a message is remembered."`
 	Addresses string        `key:"addresses" default:"full" oneof:"full|hashed" doc:"Keep addresses as they are, or as keyed hashes: then a search for an address finds its mail, but no address is shown."`
+	Subjects  bool          `key:"subjects" default:"false" doc:"Keep the subject of each message, to show and search it in the console. Without it only quarantined mail has one. Subjects never reach the log."`
 }
 
 type Store struct {

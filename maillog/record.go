@@ -157,6 +157,10 @@ func verdictFields(w *fieldWriter, rec *stream.Record, p *Privacy) {
 	if rec.Shadow != policy.Deliver {
 		text(w, "shadow", rec.Shadow.String())
 	}
+	if rec.Forecast != (policy.Forecast{}) {
+		text(w, "forecast", rec.Forecast.Action.String())
+		text(w, "forecast_rule", rec.Forecast.Rule)
+	}
 }
 
 // mostRules is the largest number of findings logged: 50. A hostile message can have a thousand.

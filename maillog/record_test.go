@@ -47,7 +47,7 @@ func testRecord(t testing.TB) *stream.Record {
 			{Module: "headers", Rule: "headers.no_date", Score: 1.5},
 			{Module: "literal", Rule: "literal.gtube", Detail: "x", Place: "2/1", File: "Canary.zip/Canary, 2.PDF"},
 		},
-		Shadow: policy.Reject, Rule: "literal.gtube", Code: 250, Enhanced: "2.0.0",
+		Shadow: policy.Reject, Forecast: policy.Forecast{Action: policy.Reject, Rule: "literal.gtube"}, Rule: "literal.gtube", Code: 250, Enhanced: "2.0.0",
 		Route: "y.test", Upstream: "192.0.2.7:25",
 		Reply:   "OK <canary.to@y.test> \"canary to\"@y.test CANARY.TO see http://x/?a=canary.to%40y.test queued as 4F5G \x1b[31m\x00\xff",
 		Connect: 1500 * time.Microsecond, Scan: time.Millisecond, Server: 20 * time.Millisecond, Own: 250 * time.Microsecond, Total: 23 * time.Millisecond,
@@ -78,7 +78,7 @@ func TestMessageLine(t *testing.T) {
 		`"id":"4F4HGT0NQ0Y68.1","session":"4F4HGT0NQ0Y68","pod":"pod-1","config":"bde1bac2ae74",` +
 		`"peer":"[2001:db8:1:2::3]:4567","helo":"[address]\\r\\n{\"x\":1}","tls":"TLS 1.3 TLS_AES_128_GCM_SHA256",` +
 		`"from":"HASH","rcpts":[{"to":"HASH","code":250},{"to":"HASH","code":550,"verdict":"refused_by_server"}],"size":12345,` +
-		`"verdict":"delivered","stage":"end","rule":"literal.gtube","score":1.5,"rules":[{"rule":"literal.gtube","file":"*.pdf","place":"2/1","detail":"x"},{"rule":"headers.no_date","score":1.5}],"shadow":"reject",` +
+		`"verdict":"delivered","stage":"end","rule":"literal.gtube","score":1.5,"rules":[{"rule":"literal.gtube","file":"*.pdf","place":"2/1","detail":"x"},{"rule":"headers.no_date","score":1.5}],"shadow":"reject","forecast":"reject","forecast_rule":"literal.gtube",` +
 		`"route":"y.test","upstream":"192.0.2.7:25",` +
 		`"upstream_reply":"OK <[address]> [address] [address] see [address] queued as 4F5G \\x1b[31m\\x00\\xff","upstream_id":"4F5G",` +
 		`"code":250,"enhanced":"2.0.0","delays":{"connect":1.500,"scan":1,"upstream":20,"own":0.250,"total":23}}` + "\n"
@@ -89,7 +89,7 @@ func TestMessageLine(t *testing.T) {
 	got = lineOf(t, "logfmt", key, testRecord(t))
 	want = `time=2026-11-21T20:01:02.345Z level=INFO msg=message id=4F4HGT0NQ0Y68.1 session=4F4HGT0NQ0Y68 pod=pod-1 config=bde1bac2ae74 ` +
 		`peer=[2001:db8:1:2::3]:4567 helo="[address]\\r\\n{\"x\":1}" tls="TLS 1.3 TLS_AES_128_GCM_SHA256" ` +
-		`from=HASH rcpts=HASH:250,HASH:550:refused_by_server size=12345 verdict=delivered stage=end rule=literal.gtube score=1.5 rules="literal.gtube *.pdf in 2/1 (x),headers.no_date +1.5" shadow=reject ` +
+		`from=HASH rcpts=HASH:250,HASH:550:refused_by_server size=12345 verdict=delivered stage=end rule=literal.gtube score=1.5 rules="literal.gtube *.pdf in 2/1 (x),headers.no_date +1.5" shadow=reject forecast=reject forecast_rule=literal.gtube ` +
 		`route=y.test upstream=192.0.2.7:25 ` +
 		`upstream_reply="OK <[address]> [address] [address] see [address] queued as 4F5G \\x1b[31m\\x00\\xff" upstream_id=4F5G ` +
 		`code=250 enhanced=2.0.0 delays.connect=1.500 delays.scan=1 delays.upstream=20 delays.own=0.250 delays.total=23` + "\n"

@@ -37,6 +37,8 @@ type Case struct {
 	// Weight is set by Decide. Its method Under returns the action that other thresholds would have
 	// led to.
 	Weight Weight
+	// Forecast is set by Decide. If shadow mode has spared the message a delay, Weight is that of the Forecast.
+	Forecast Forecast
 	// Header returns the values of the header fields with this name, whose case does not matter.
 	// They are in order, unfolded and decoded to UTF-8. Nil: there is no header yet. Only user
 	// rules call it.

@@ -195,9 +195,12 @@ func (j judge) concerns(f *Finding) bool {
 // deferred yet: the person who is to release it needs its header, and it may contain a virus and be
 // rejected for good. After a release only findings that ask for more than Quarantine count.
 //
-// Decide changes only c.Added and c.Weight, so one Case can be used for each Scope in turn.
+// Decide changes only c.Added, c.Weight and c.Forecast, so one Case can be used for each Scope in turn.
 func (s *Snapshot) Decide(c *Case) Disposition {
 	d := s.putOff(c, s.decide(c))
+	if d.Shadow && d.Would == Defer {
+		s.forecastRetry(c)
+	}
 	if d.Action == Quarantine && d.Route == atSender && c.Stage != AtRCPT {
 		d.Action, d.Route, d.Held = Defer, nil, true
 		d.Contact = s.Contact(c.Route, c.scope(s))
@@ -240,7 +243,7 @@ func (s *Snapshot) decide(c *Case) Disposition {
 	j.addMild(&would)
 	j.addMild(&real)
 	d := j.settle(&would, isNew, c)
-	c.Weight = j.weight(&would, c.Personal.Sensitivity)
+	c.Weight, c.Forecast = j.weight(&would, c.Personal.Sensitivity), Forecast{Action: d.Action, Rule: d.Rule, Threshold: d.Threshold}
 	if s.Shadow(j.route, j.scope) {
 		return d.lowered(Disposition{Score: d.Score})
 	}

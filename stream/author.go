@@ -139,9 +139,15 @@ func (tx *transaction) settlePutOff(r *recipient, j *judgement) {
 	if !r.putOff || j.d.Action == policy.Reject {
 		return
 	}
-	c := tx.caseFor(policy.AtRCPT, r.scope)
-	c.Route, c.Domain, c.Findings, c.Personal = tx.route, r.To.Domain(), r.against, r.personal
+	c := tx.caseAtRCPT(r)
 	if d := tx.decideCase(&c); d.Refuses() {
 		j.d, j.added, j.weight = d, c.Added, c.Weight
 	}
+}
+
+// caseAtRCPT returns the Case in which policy has judged a recipient at RCPT, with what is known of the author by now.
+func (tx *transaction) caseAtRCPT(r *recipient) policy.Case {
+	c := tx.caseFor(policy.AtRCPT, r.scope)
+	c.Route, c.Domain, c.Findings, c.Personal = tx.route, r.To.Domain(), r.against, r.personal
+	return c
 }

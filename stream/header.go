@@ -152,6 +152,14 @@ func HeaderValues(block []byte, name string) (values []string) {
 	return values
 }
 
+// firstValue returns the first of HeaderValues, or "".
+func firstValue(block []byte, name string) string {
+	if values := HeaderValues(block, name); len(values) > 0 {
+		return values[0]
+	}
+	return ""
+}
+
 // rawValues is HeaderValues for the values as they stand.
 func rawValues(block []byte, name string) (values [][]byte) {
 	for _, field := range fields(block) {

@@ -51,12 +51,7 @@ func (tx *transaction) readLabel() {
 		return
 	}
 	block := m.headerBlock()
-	first := func(name string) string {
-		if values := HeaderValues(block, name); len(values) > 0 {
-			return values[0]
-		}
-		return ""
-	}
+	first := func(name string) string { return firstValue(block, name) }
 	m.label = label{from: wire.OneLine(first("From"), maxLabel), subject: wire.OneLine(first("Subject"), maxLabel)}
 	// Devices may send no Message-ID. Then From and Subject take its place.
 	id := cmp.Or(first("Message-ID"), m.label.from+"\n"+m.label.subject)

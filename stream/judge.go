@@ -13,10 +13,11 @@ import (
 
 // A judgement is what policy decided for one recipient.
 type judgement struct {
-	d      policy.Disposition
-	added  []policy.Finding // by lists and user rules
-	weight policy.Weight
-	first  int // index of the first recipient about whom policy would be asked the same
+	d        policy.Disposition
+	added    []policy.Finding // by lists and user rules
+	weight   policy.Weight
+	forecast policy.Forecast // after settleForecasts, only what shadow mode has prevented
+	first    int             // index of the first recipient about whom policy would be asked the same
 }
 
 // openModules tells the modules that data begins, and who the recipients are.
@@ -41,6 +42,9 @@ func (tx *transaction) judgeHeader() bool {
 	m.headerRead = true
 	block := m.headerBlock()
 	m.facts = readHeader(block, tx.setup.Hostname)
+	if tx.setup.KeepSubjects {
+		m.subject = wire.OneLine(firstValue(block, "Subject"), maxLabel)
+	}
 	if !tx.session.isIncoming() { // fields in our name are ours, or none of our business
 		m.facts.forgedAuthres, m.facts.released = nil, nil
 	}
@@ -99,6 +103,7 @@ func (tx *transaction) decide(stage policy.Stage, findings []policy.Finding) {
 	if tx.greylist() {
 		tx.decideEach(stage)
 	}
+	tx.settleForecasts(stage)
 }
 
 // decideEach asks policy about each recipient, and stores its decisions in the judgements.
@@ -129,7 +134,7 @@ func (tx *transaction) decideEach(stage policy.Stage) {
 			tx.userFacts(&c)
 		}
 		j.d = tx.decideCase(&c)
-		j.added, j.weight, j.first = c.Added, c.Weight, i
+		j.added, j.weight, j.forecast, j.first = c.Added, c.Weight, c.Forecast, i
 		tx.settlePutOff(r, j)
 	}
 }

@@ -23,7 +23,9 @@ type recipient struct {
 	report    bool             // of outgoing mail: it is one of our addresses for reports, so no rule applies
 	found     []policy.Finding // by modules about this recipient alone
 	putOff    bool             // policy has put off a rejection at RCPT (author.go)
+	spared    bool             // shadow mode has prevented a refusal at RCPT (forecast.go)
 	against   []policy.Finding // the findings then
+	early     policy.Forecast  // of the stages before the end of data
 	refusal   wire.Reply       // of the server, if that was put off (served.go)
 	asked     int              // index of its RCPT in transaction.asked
 	wait      wait             // only recipients of the same turn share a transaction (split.go)
@@ -286,6 +288,9 @@ func (tx *transaction) decideFor(a *ask, early []policy.Finding) policy.Disposit
 	}
 	d := tx.decideCase(&c)
 	a.added = c.Added
+	if d.Shadow {
+		a.noteForecastAtRCPT(&c)
+	}
 	if d.Action == policy.Reject || d.Soft {
 		if later, ok := tx.putOff(a, c); ok {
 			return later

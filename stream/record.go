@@ -37,7 +37,8 @@ type Record struct {
 	Tagged    bool    // delivered with the marks of tagged mail
 	Findings  []policy.Finding
 	Engines   []filter.EngineVote // of engines outside the process
-	Shadow    policy.Action       // what would have happened, in shadow mode
+	Shadow    policy.Action       // what would have happened to this attempt, in shadow mode
+	Forecast  policy.Forecast     // the worst of the recipients'
 	Code      int                 // of our last reply
 	Enhanced  string
 
@@ -58,6 +59,7 @@ type Record struct {
 	// or was delivered because a person had released it.
 	// Hold is the key by which it can be released (policy.HoldKey). The others are fields as a
 	// mail program shows them: foreign text of at most 200 characters, for people, never for a log.
+	// With Setup.KeepSubjects all messages have Subject.
 	Hold       string
 	HeaderFrom string
 	Subject    string
@@ -82,9 +84,10 @@ type RecordRecipient struct {
 	Rule     string
 	Score    float64 // the message's for this recipient; 0 if it was not judged
 	Weight   policy.Weight
-	Unknown  bool // the server's reply means that there is no such mailbox
-	Released bool // a person has released the message to this recipient
-	Earlier  bool // the recipient got the message at an earlier attempt, and not again
+	Forecast policy.Forecast // what shadow mode has prevented; zero: nothing
+	Unknown  bool            // the server's reply means that there is no such mailbox
+	Released bool            // a person has released the message to this recipient
+	Earlier  bool            // the recipient got the message at an earlier attempt, and not again
 
 	// These are only set for outgoing mail.
 	Reply string // to RCPT if that was refused, and else to the data, code included; foreign text
@@ -134,7 +137,7 @@ func (tx *transaction) makeRecord() *Record {
 	r := &Record{
 		Session: s.info.ID, ID: tx.id, Config: tx.setup.ID, Time: now,
 		Peer: s.info.Peer, Helo: s.helo, TLS: s.info.TLS,
-		From: tx.mail.From, Author: tx.message.authorship.author, Size: tx.message.size,
+		From: tx.mail.From, Author: tx.message.authorship.author, Size: tx.message.size, Subject: tx.message.subject,
 		Verdict: e.verdict, Stage: e.stage, Rule: e.rule, Tagged: e.tagged,
 		Code: e.reply.Code, Enhanced: e.reply.Enhanced,
 		Reply:     spoken(e.server),
@@ -198,6 +201,7 @@ func (tx *transaction) recordJudgement(r *Record) {
 	if tx.setup.Local.has(tx.route) {
 		r.Shadow = policy.Deliver
 	}
+	tx.recordForecast(r)
 	r.Rule = cmp.Or(r.Rule, d.Rule)
 	r.Findings = slices.Clone(m.findings)
 	for i := range tx.to {

@@ -34,6 +34,7 @@ type Setup struct {
 	Lookahead     int64
 	BareNewline   BareNewline
 	ReceivedFor   bool // name the recipient in Received if there is only one
+	KeepSubjects  bool // the Record of every message has its Subject
 	AuthresForged AuthresForged
 	RefusalURL    string        // page that explains a refusal, to which the message's id is added; empty: none
 	BannerDelay   time.Duration // wait before the greeting, unless the installation is in shadow mode; 0: none

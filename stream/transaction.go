@@ -153,8 +153,8 @@ func (tx *transaction) closeDestination() {
 // outcomeForModules returns the part of a record that modules may get.
 func outcomeForModules(r *Record) filter.Outcome {
 	o := filter.Outcome{
-		Verdict: r.Verdict.forModules(), Rule: r.Rule, Score: r.Score, Threshold: r.Threshold, Tagged: r.Tagged, Shadow: r.Shadow,
-		Findings: r.Findings,
+		Verdict: r.Verdict.forModules(), Rule: r.Rule, Score: r.Score, Threshold: r.Threshold, Tagged: r.Tagged,
+		Shadow: cmp.Or(r.Forecast.Action, r.Shadow), Findings: r.Findings,
 	}
 	for _, to := range r.Recipients {
 		one := filter.RecipientOutcome{To: to.To, Verdict: to.Verdict.forModules(), Unknown: to.Unknown, Released: to.Released, Earlier: to.Earlier}

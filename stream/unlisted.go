@@ -2,6 +2,7 @@ package stream
 
 import (
 	"sluice/internal/filter/sender"
+	"sluice/policy"
 	"sluice/stream/wire"
 )
 
@@ -14,8 +15,13 @@ func (tx *transaction) refuseUnlisted(asks []ask) {
 	p := tx.setup.Policy
 	for i := range asks {
 		switch a := &asks[i]; {
-		case !a.open() || !p.LacksMailbox(mailbox(a.given)) || tx.setup.Local.takes(a.To) || p.Shadow(a.route, a.scope):
+		case !a.open() || !p.LacksMailbox(mailbox(a.given)) || tx.setup.Local.takes(a.To):
 		case tx.mail.From.IsNull() && sender.IsRewritten(a.given): // forwarded mail bounces, and only the server knows whose
+		case p.Shadow(a.route, a.scope):
+			a.early.Action, a.early.Rule = policy.Reject, ruleUnlisted
+			if p.Soft(a.route, a.scope) {
+				a.early.Action = policy.Defer
+			}
 		case p.Soft(a.route, a.scope):
 			a.reply = wire.ReplyNoMailboxSoft
 		default:

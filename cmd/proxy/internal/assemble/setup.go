@@ -19,6 +19,7 @@ func (c *Loaded) NewSetup(snapshot *policy.Snapshot, modules *filter.Chain) *str
 		Lookahead:     unlessZero(int64(c.Lookahead), -1),
 		BareNewline:   map[string]stream.BareNewline{"normalise": stream.NormaliseBareNewline}[c.BareNewline],
 		ReceivedFor:   c.ReceivedFor,
+		KeepSubjects:  c.Tracking.Subjects,
 		AuthresForged: map[string]stream.AuthresForged{"reject": stream.RejectAuthres, "remove": stream.RemoveAuthres}[c.AuthForged],
 		RefusalURL:    c.refusalURL(),
 		BannerDelay:   c.BannerDelay,
