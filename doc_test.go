@@ -210,6 +210,26 @@ func TestNoCallCanWriteAFile(t *testing.T) {
 	}
 }
 
+// maySeal are the folders with code that calls seal.Keys.Seal: package sealed, and those that seal what is no object in a
+// store, which are packets, the value of a register, receipts and links.
+var maySeal = []string{"internal/store/sealed", "cluster", "internal/filter/abuse", "reports", "store/seal"}
+
+func TestOnlySealedSealsObjects(t *testing.T) {
+	const reason = "an object that its table lacks is lost when the secret changes: add a row to kinds, and use sealed.Objects"
+	for _, p := range load(t, packages.LoadSyntax) {
+		seals := false
+		for _, object := range p.TypesInfo.Uses {
+			f, is := object.(*types.Func)
+			seals = seals || is && f.FullName() == "(sluice/store/seal.Keys).Seal"
+		}
+		if may := slices.Contains(maySeal, folder(p)); seals && !may {
+			t.Errorf("%s calls seal.Keys.Seal; %s", folder(p), reason)
+		} else if may && !seals {
+			t.Errorf("%s seals nothing, so maySeal need not have it", folder(p))
+		}
+	}
+}
+
 func TestNoSwitchOverActions(t *testing.T) {
 	const reason = "it would silently lack a new action: add a column to the table in policy/action.go instead"
 	for _, p := range load(t, packages.LoadSyntax) {

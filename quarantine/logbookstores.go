@@ -7,9 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"sluice/internal/cluster/shard"
+	"sluice/internal/store/sealed"
 	"sluice/store"
 )
 
@@ -20,13 +19,11 @@ const (
 	// pagePrefix begins the names of pages: told/1/BEGUN-ID-LENGTH.
 	pagePrefix = "told/1/"
 	pageName   = pagePrefix + "%08x-%016x-%04x"
-	// pagePurpose is the purpose for sealing pages (package seal).
-	pagePurpose = "told"
-	// storeTime bounds a request to the stores: 30 s.
-	storeTime = 30 * time.Second
-	// requestsAtOnce is the largest number of pages that are read, or deleted, in parallel: 8.
-	requestsAtOnce = 8
+	// maxDeletions is the largest number of replaced pages that are being deleted while a round goes on: 8.
+	maxDeletions = 8
 )
+
+func (d *Desk) objects() sealed.Objects { return sealed.Objects{Stores: d.Stores, Keys: d.Keys} }
 
 func (p *page) name() string { return fmt.Sprintf(pageName, p.begun.Unix(), p.id, len(p.keys)) }
 
@@ -58,9 +55,7 @@ func (r *round) narrowListing(pods survey) {
 // listPages returns the longest copy of each page that is still needed, and the names of all other
 // copies. After an error it returns those of the stores that answered.
 func (d *Desk) listPages(ctx context.Context, now time.Time) (needed []object, stale []string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, storeTime)
-	defer cancel()
-	names, err := d.Stores.List(ctx, pagePrefix, d.pagesAfter)
+	names, err := d.objects().List(ctx, pagePrefix, d.pagesAfter)
 	for _, name := range slices.Backward(names) { // the newest page first, and its longest copy first
 		o := object{name: name}
 		if _, err := fmt.Sscanf(name, pageName, &o.begun, &o.id, &o.length); err != nil {
@@ -83,64 +78,34 @@ func (d *Desk) fetchFromStores(ctx context.Context, now time.Time) (whole bool, 
 	if n := len(store.Failed(silent)); n > 0 && n == len(d.Stores.Stores()) && len(have) == 0 {
 		return false, fmt.Errorf("read what earlier digests have listed: %w", silent)
 	}
-	errs := make([]error, len(needed))
-	var reading errgroup.Group
-	reading.SetLimit(requestsAtOnce)
-	for i, o := range needed {
+	var unread []string
+	for _, o := range needed {
 		if n, has := have[o.id]; has && n >= o.length {
 			d.logbook.setStored(o.id, o.name)
-			continue
-		}
-		reading.Go(func() error {
-			errs[i] = d.fetchPage(ctx, o)
-			return nil
-		})
-	}
-	_ = reading.Wait() // errs has them all
-	whole = silent == nil
-	for _, err := range errs {
-		if errors.Is(err, store.ErrNone) {
-			whole = false // a pod that did not answer has stored a longer copy meanwhile
-		} else if err != nil {
-			return false, fmt.Errorf("read what earlier digests have listed: %w", err)
+		} else {
+			unread = append(unread, o.name)
 		}
 	}
-	for ; whole && len(stale) > 0; stale = stale[1:] {
-		if d.deletePage(ctx, stale[0]) != nil {
-			break // the next round tries again
-		}
-	}
-	return whole, nil
-}
-
-// fetchPage adds a stored page to the logbook. A page that no store has intact is skipped: waiting for it
-// would stop all digests until it expires.
-func (d *Desk) fetchPage(ctx context.Context, o object) error {
-	ctx, cancel := context.WithTimeout(ctx, storeTime)
-	defer cancel()
-	damaged := 0
-	err := d.Stores.Get(ctx, o.name, func(sealed []byte) error {
-		plain, _ := d.Keys.Open(pagePurpose, sealed) // nil is no page
-		p, err := readPage(plain)
-		if err != nil || p.name() != o.name {
-			damaged++
+	missed, err := d.objects().Fetch(ctx, unread, func(i int, content []byte) error {
+		p, err := readPage(content)
+		if err != nil || p.name() != unread[i] {
 			return errPage
 		}
 		d.logbook.merge(p)
-		d.logbook.setStored(p.id, o.name)
+		d.logbook.setStored(p.id, unread[i])
 		return nil
 	})
-	if err != nil && damaged > 0 && damaged >= len(store.Failed(err)) {
-		d.Log.Warn("a record of earlier digests is damaged, or no console.secret opens it: some messages may be listed again", "object", o.name)
-		return nil
+	for _, name := range missed.Names() { // waiting for it would stop all digests until it expires
+		d.Log.Warn("a record of earlier digests is damaged, or no console.secret opens it: some messages may be listed again", "object", name)
 	}
-	return err
-}
-
-func (d *Desk) deletePage(ctx context.Context, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, storeTime)
-	defer cancel()
-	return d.Stores.Delete(ctx, name)
+	if err != nil && !errors.Is(err, store.ErrNone) {
+		return false, fmt.Errorf("read what earlier digests have listed: %w", err)
+	}
+	// A page has vanished if a pod that did not answer has stored a longer copy meanwhile.
+	if whole = silent == nil && err == nil; whole {
+		_ = d.objects().Delete(ctx, stale...) // the next round tries again
+	}
+	return whole, nil
 }
 
 // sendToStores writes those of the pages that the stores lack. One store is enough.
@@ -153,19 +118,16 @@ func (r *round) sendToStores(ctx context.Context, pages []page) error {
 		if name <= p.stored {
 			continue
 		}
-		put, cancel := context.WithTimeout(ctx, storeTime)
-		err := r.Stores.Put(put, name, r.Keys.Seal(pagePurpose, p.append(nil)), 1)
-		cancel()
-		if err != nil {
+		if err := r.objects().Put(ctx, name, p.append(nil), 1); err != nil {
 			return fmt.Errorf("store what digests have listed: %w", err)
 		}
 		r.logbook.setStored(p.id, name)
 		// No digest waits for this. What stays behind is deleted before the next round.
-		if p.stored != "" && r.deletions.Load() < requestsAtOnce {
+		if p.stored != "" && r.deletions.Load() < maxDeletions {
 			r.deletions.Add(1)
 			r.deleting.Go(func() {
 				defer r.deletions.Add(-1)
-				_ = r.deletePage(ctx, p.stored)
+				_ = r.objects().Delete(ctx, p.stored)
 			})
 		}
 	}

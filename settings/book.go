@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"sluice/internal/cluster/pace"
+	"sluice/internal/store/sealed"
 	"sluice/policy"
 	"sluice/store"
 	"sluice/store/seal"
@@ -48,7 +49,7 @@ type Book struct {
 	claims   claimLocks
 	roll     rollCall
 	journals []*journal
-	stores   store.Set // those of the journals, for save
+	objects  sealed.Objects // those of the journals, for save
 	saving   tasks
 	rounds   chan struct{} // one element for each round in progress
 
@@ -109,10 +110,10 @@ func Open(c Config) *Book {
 	}
 	var stores []store.Store
 	for _, s := range c.Stores {
-		j := &journal{book: b, store: s}
+		j := &journal{book: b, store: s, objects: sealed.Objects{Stores: store.NewSet(s), Keys: c.Keys}}
 		b.journals, stores = append(b.journals, j), append(stores, savingStore{s, j})
 	}
-	b.stores = store.NewSet(stores...)
+	b.objects = sealed.Objects{Stores: store.NewSet(stores...), Keys: c.Keys}
 	b.started, b.unread = time.Now(), len(c.Stores)
 	if c.Pods != nil {
 		b.answerPods()

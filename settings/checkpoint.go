@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"sluice/internal/store/sealed"
 )
 
 const (
@@ -47,7 +45,7 @@ func (all checkpoints) at(i int) version {
 }
 
 func (j *journal) listCheckpoints(ctx context.Context) (all checkpoints, err error) {
-	names, err := sealed.List(ctx, j.store, checkpointPrefix, "", listTime)
+	names, err := j.objects.List(ctx, checkpointPrefix, "")
 	if err != nil {
 		return nil, err
 	}
@@ -151,11 +149,11 @@ func (j *journal) writeCheckpoint(ctx context.Context) error {
 	var piece batch
 	n := 0
 	put := func(last bool) error {
-		name := pieceName(v, n, last)
-		n++
-		err := j.put(ctx, name, b.format().Seal(name, piece))
-		piece = piece[:0]
-		return err
+		ctx, cancel := context.WithTimeout(ctx, saveTime)
+		defer cancel()
+		err := j.objects.Put(ctx, pieceName(v, n, last), piece, 1)
+		n, piece = n+1, piece[:0]
+		return j.noteWrite(err)
 	}
 	for i := range b.memory {
 		if len(piece) >= pieceSize {
@@ -175,20 +173,13 @@ func (j *journal) deleteOld(ctx context.Context, latest, previous version) error
 		journalPrefix + min(latest.before(keepTime).String(), previous.before(slack).String()),
 	} {
 		prefix := first[:strings.IndexByte(first, '/')+1]
-		names, err := sealed.List(ctx, j.store, prefix, "", listTime)
+		names, err := j.objects.List(ctx, prefix, "")
 		if err != nil {
 			return err
 		}
-		for i, name := range names {
-			if name >= first {
-				break
-			}
-			if i == maxDeletes {
-				return nil // the rest follows next time
-			}
-			if err := j.store.Delete(ctx, name); err != nil {
-				return err
-			}
+		old, _ := slices.BinarySearch(names, first)
+		if err := j.objects.Delete(ctx, names[:min(old, maxDeletes)]...); err != nil || old > maxDeletes {
+			return err // the rest follows next time
 		}
 	}
 	j.old = false

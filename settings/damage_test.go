@@ -91,7 +91,8 @@ func TestCheckpointWithPartOfChange(t *testing.T) {
 		p.kill()
 		name := slices.Max(s.names(journalPrefix))
 		writer := Open(p.config)
-		records, err := writer.format().Read(t.Context(), s.Memory, name)
+		var records []byte
+		err := writer.journals[0].objects.Get(t.Context(), name, func(content []byte) error { records = content; return nil })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -27,8 +27,6 @@ const (
 	// saveTime is how long a store may take to write an object: 10 s. If all stores fail, a
 	// person waits that long. The largest objects have 1 MiB.
 	saveTime = 10 * time.Second
-	// listTime bounds the reading of a list: 60 s. Nobody waits for it.
-	listTime = time.Minute
 	// followEvery is how often a store is checked for changes that no pod has sent: 30 s.
 	followEvery = 30 * time.Second
 	// unopenedEvery is how often we try again to read a checkpoint that none of our secrets
@@ -52,9 +50,10 @@ const (
 
 // A journal reads and writes one store.
 type journal struct {
-	book   *Book
-	store  store.Store
-	opened atomic.Bool // all that the store had was read once
+	book    *Book
+	store   store.Store
+	objects sealed.Objects // in store
+	opened  atomic.Bool    // all that the store had was read once
 
 	// Only follow uses these.
 	read    time.Time // when the store was last read; zero: never
@@ -86,7 +85,9 @@ type savingStore struct {
 
 func (s savingStore) Put(ctx context.Context, name string, object []byte) error {
 	defer s.journal.book.saving.add(-1)
-	err := s.journal.put(ctx, name, object)
+	ctx, cancel := context.WithTimeout(ctx, saveTime)
+	defer cancel()
+	err := s.journal.noteWrite(s.Store.Put(ctx, name, object))
 	s.journal.note(err)
 	return err
 }
@@ -98,7 +99,7 @@ func (b *Book) save(ctx context.Context, v version, records batch) error {
 	}
 	name := journalPrefix + v.String()
 	b.saving.add(len(b.journals))
-	if b.stores.Put(ctx, name, b.format().Seal(name, records), 1) == nil {
+	if b.objects.Put(ctx, name, records, 1) == nil {
 		b.noteSize(v, records)
 		return nil
 	}
@@ -121,21 +122,19 @@ func (b *Book) noteSize(first version, records batch) {
 	b.sizes[first] = last - first.time + 1
 }
 
-func (j *journal) put(ctx context.Context, name string, object []byte) error {
-	ctx, cancel := context.WithTimeout(ctx, saveTime)
-	defer cancel()
-	err := j.store.Put(ctx, name, object)
+// noteWrite records whether a write has failed, and returns its error.
+func (j *journal) noteWrite(err error) error {
 	j.mu.Lock()
+	defer j.mu.Unlock()
 	j.unsaved = err != nil
-	j.mu.Unlock()
 	return err
 }
 
-// format returns the format of the objects in stores.
-func (b *Book) format() sealed.Format { return sealed.Format{Keys: b.config.Keys, Purpose: "settings"} }
-
 // note records the result of an access to the store, and logs when the store fails or recovers.
 func (j *journal) note(err error) {
+	if failed := store.Failed(err); len(failed) > 0 {
+		err = failed[0].Err // log and Problems name the store themselves
+	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if (err == nil) != (j.err == nil) || j.since.IsZero() {
@@ -196,7 +195,7 @@ func (j *journal) keepUp(ctx context.Context) error {
 	} else if all {
 		listFrom = checkpoints.at(1).before(slack)
 	}
-	names, err := sealed.List(ctx, j.store, journalPrefix, journalPrefix+listFrom.String(), listTime)
+	names, err := j.objects.List(ctx, journalPrefix, journalPrefix+listFrom.String())
 	if err != nil {
 		return err
 	}
@@ -206,10 +205,8 @@ func (j *journal) keepUp(ctx context.Context) error {
 	}
 	there = slices.DeleteFunc(there, func(v version) bool { return v.time < from.time })
 	unread, failed := b.sort(there, all, checkpoints.at(0).before(overlapTime))
-	for _, name := range failed {
-		if err := j.store.Delete(ctx, name); err != nil {
-			return err
-		}
+	if err := j.objects.Delete(ctx, failed...); err != nil {
+		return err
 	}
 	missed, err := j.fetch(ctx, unread)
 	if err != nil {
@@ -220,7 +217,7 @@ func (j *journal) keepUp(ctx context.Context) error {
 	// unless its records came from elsewhere.
 	replaceable := j.broken.replaced || len(j.broken.Sealed) == 0 && !b.Incomplete()
 	if !replaceable {
-		missed.Sealed = slices.Concat(j.broken.Sealed, j.broken.Damaged, missed.Sealed)
+		missed.Sealed = append(j.broken.Names(), missed.Sealed...)
 	}
 	j.noteUnopened(missed)
 	if len(missed.Sealed) > 0 {
@@ -263,7 +260,7 @@ func (j *journal) noteUnopened(u sealed.Unopened) {
 	defer j.mu.Unlock()
 	if u.Count() > j.unopened.Count() {
 		j.book.log.Warn("objects with people's changes cannot be opened", "store", j.store.Name(),
-			"objects", u.Count(), "first", slices.Concat(u.Sealed, u.Damaged)[0])
+			"objects", u.Count(), "first", u.Names()[0])
 	}
 	j.unopened = u
 }
@@ -294,7 +291,7 @@ func (v version) before(d time.Duration) version {
 
 // fetch reads and merges objects. It returns those that cannot be opened.
 func (j *journal) fetch(ctx context.Context, names []string) (sealed.Unopened, error) {
-	return j.book.format().Fetch(ctx, j.store, names, func(i int, content []byte) error {
+	return j.objects.Fetch(ctx, names, func(i int, content []byte) error {
 		records := batch(content)
 		if err := records.check(); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/internal/store/sealed"
 	"sluice/store"
 	"sluice/store/seal"
 )
@@ -28,38 +29,26 @@ type Archive struct {
 	failed   map[string]time.Time // by store: when it last failed to list
 }
 
-const (
-	sealPurpose = "tracking"
-	// requestTime is how long a store may take for a request that no person waits for: 30 s.
-	requestTime = 30 * time.Second
-)
+// objects returns the objects in all stores.
+func (a *Archive) objects() sealed.Objects { return a.objectsIn(a.Stores...) }
 
-func (a *Archive) set() store.Set { return store.NewSet(a.Stores...) }
-
-// put writes a segment to the stores, and returns when need of them have it.
-func (a *Archive) put(ctx context.Context, to store.Set, name string, s *segment, need int) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTime)
-	defer cancel()
-	return to.Put(ctx, name, a.Keys.Seal(sealPurpose, s.octets), need)
+func (a *Archive) objectsIn(stores ...store.Store) sealed.Objects {
+	return sealed.Objects{Stores: store.NewSet(stores...), Keys: a.Keys}
 }
 
-var errSealed = errors.New("it was sealed with another secret, or is damaged")
-
-// get reads a segment from the first store that has it undamaged. The error is that of Set.Get.
-func (a *Archive) get(ctx context.Context, from store.Set, name string) (s segment, err error) {
-	err = from.Get(ctx, name, func(sealed []byte) (err error) {
-		plain, ok := a.Keys.Open(sealPurpose, sealed)
-		if !ok {
-			return errSealed
-		}
-		s, err = openHeader(plain) // the seal vouches for the entries
+// getSegment reads a segment from the first store that has it undamaged.
+func getSegment(ctx context.Context, from sealed.Objects, name string) (s segment, err error) {
+	err = from.Get(ctx, name, func(content []byte) (err error) {
+		s, err = openHeader(content) // the seal vouches for the entries
 		return err
 	})
 	return s, err
 }
 
-// isDamaged reports whether an error of get is about an object's content, so that it will come again.
-func isDamaged(err error) bool { return errors.Is(err, errSealed) || errors.Is(err, errSegment) }
+// isDamaged reports whether an error is about an object's content, so that it will come again.
+func isDamaged(err error) bool {
+	return errors.Is(err, sealed.ErrUnopened) || errors.Is(err, errSegment)
+}
 
 // warn logs a failure, unless it is only that ctx has ended.
 func (a *Archive) warn(ctx context.Context, message string, err error, more ...any) {

@@ -174,7 +174,7 @@ func segmentOf(all ...*Outcome) segment {
 // putAs stores a segment as an object of some class, and returns its name.
 func (d *depot) putAs(c class, s segment) string {
 	name := folder{allMail, dayOf(s.last)}.name(c, s.first, s.last, s.serial)
-	_ = d.Memory.Put(context.Background(), name, testKeys.Seal(sealPurpose, s.octets)) // fails only if its context ends
+	_ = d.Memory.Put(context.Background(), name, testKeys.Seal("tracking", s.octets)) // fails only if its context ends
 	return name
 }
 

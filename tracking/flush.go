@@ -73,7 +73,7 @@ func (f *flusher) flush(ctx context.Context) error {
 }
 
 func (f *flusher) put(ctx context.Context, in folder, name string, s *segment) error {
-	err := f.archive.put(ctx, f.archive.set(), name, s, 1)
+	err := f.archive.objects().Put(ctx, name, s.octets, 1)
 	if err == nil {
 		f.wrote(in)
 	}

@@ -89,7 +89,7 @@ func TestHangingStoreDelaysNoOther(t *testing.T) {
 			t.Errorf("%d outcomes in %d objects", len(got), len(works.names("")))
 		}
 		kill()
-		time.Sleep(requestTime) // for the writes that go on
+		time.Sleep(30 * time.Second) // for the writes that go on
 	})
 }
 

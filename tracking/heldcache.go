@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/store"
+	"sluice/internal/store/sealed"
 )
 
 // cachedSize is what an entry of the cache takes besides its segment, in bytes.
@@ -78,11 +78,11 @@ func (c *heldCache) drop(name string) {
 }
 
 // getHeld returns the held mail in an object. memory bounds the cache, in bytes.
-func (a *Archive) getHeld(ctx context.Context, from store.Set, o *object, memory int) (segment, error) {
+func (a *Archive) getHeld(ctx context.Context, from sealed.Objects, o *object, memory int) (segment, error) {
 	if s, ok := a.held.get(o.name); ok {
 		return s, nil
 	}
-	s, err := a.get(ctx, from, o.name)
+	s, err := getSegment(ctx, from, o.name)
 	if err != nil {
 		return s, err
 	}

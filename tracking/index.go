@@ -24,9 +24,7 @@ func (t *tidier) index(ctx context.Context, day int64) error {
 	in := folder{heldMail, day}
 	done := map[string]bool{} // so that this ends even if the store does not list what it has confirmed
 	for {
-		listCtx, cancel := context.WithTimeout(ctx, requestTime)
-		_, old, errs := listWithOld(listCtx, t.own, in)
-		cancel()
+		_, old, errs := listWithOld(ctx, t.own, in)
 		old = slices.DeleteFunc(old, func(o object) bool { return t.damaged[o.name] || done[o.name] })
 		if err := errors.Join(errs[:]...); err != nil || len(old) == 0 {
 			return err
@@ -52,9 +50,9 @@ func (t *tidier) indexObject(ctx context.Context, in folder, o *object) error {
 		return err
 	}
 	if s = extractHeld(&s, o.serial); s.count > 0 {
-		if err := t.archive.put(ctx, t.own, in.nameWhole(&s), &s, 1); err != nil {
+		if err := t.own.Put(ctx, in.nameWhole(&s), s.octets, 1); err != nil {
 			return err
 		}
 	}
-	return t.archive.put(ctx, t.own, in.name(classIndexed, o.first, o.last, o.serial), new(segment), 1)
+	return t.own.Put(ctx, in.name(classIndexed, o.first, o.last, o.serial), nil, 1)
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/internal/store/sealed"
 	"sluice/store"
 )
 
@@ -31,7 +32,7 @@ type listing struct {
 }
 
 // answering returns the stores that searches should ask, and the names of the others.
-func (a *Archive) answering(now time.Time) (_ store.Set, silent []string) {
+func (a *Archive) answering(now time.Time) (_ sealed.Objects, silent []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	var stores []store.Store
@@ -42,7 +43,7 @@ func (a *Archive) answering(now time.Time) (_ store.Set, silent []string) {
 			stores = append(stores, s)
 		}
 	}
-	return store.NewSet(stores...), silent
+	return a.objectsIn(stores...), silent
 }
 
 // isWithin reports whether less than d has passed since then. It is false if the clock was set back.
@@ -89,7 +90,7 @@ func (a *Archive) dropListing(f folder) {
 
 // listFolder returns the objects that have the outcomes of a folder, and the stores that failed. For
 // held mail these include objects of version 1 that no pod has indexed yet.
-func listFolder(ctx context.Context, set store.Set, f folder) (needed []object, failed []string) {
+func listFolder(ctx context.Context, set sealed.Objects, f folder) (needed []object, failed []string) {
 	ctx, cancel := context.WithTimeout(ctx, listTime)
 	defer cancel()
 	all, old, errs := listWithOld(ctx, set, f)
@@ -102,7 +103,7 @@ func listFolder(ctx context.Context, set store.Set, f folder) (needed []object, 
 
 // listWithOld returns the objects in a folder. If that is of held mail, old has the objects of version 1
 // for the same day that are not indexed.
-func listWithOld(ctx context.Context, set store.Set, f folder) (all, old []object, errs [2]error) {
+func listWithOld(ctx context.Context, set sealed.Objects, f folder) (all, old []object, errs [2]error) {
 	var listing sync.WaitGroup
 	if prefix := (folder{allMail, f.day}).prefix(); f.series == heldMail {
 		listing.Go(func() {
@@ -128,13 +129,13 @@ func failedStores(set store.Set, err error) (names []string) {
 		names = append(names, f.Store)
 	}
 	if errors.Is(err, store.ErrNone) || len(names) == 0 {
-		return namesOf(set)
+		return namesOf(set.Stores())
 	}
 	return names
 }
 
-func namesOf(set store.Set) (names []string) {
-	for _, s := range set.Stores() {
+func namesOf(stores []store.Store) (names []string) {
+	for _, s := range stores {
 		names = append(names, s.Name())
 	}
 	return names

@@ -255,7 +255,7 @@ func (l *Log) Get(ctx context.Context, id string, owners ...string) (*Outcome, [
 			return &found.Mail[0], found.Pods
 		}
 		if err != nil && l.archive != nil { // time is up before the last day
-			found.Pods = append(found.Pods, podsOf(namesOf(l.archive.set()))...)
+			found.Pods = append(found.Pods, podsOf(namesOf(l.archive.Stores))...)
 		}
 		pods = joinPods(pods, found.Pods)
 		if q.Next = found.Next; err != nil || q.Next == "" {

@@ -35,11 +35,11 @@ func (t *tidier) merge(ctx context.Context, f folder, small []object) error {
 			continue
 		}
 		for _, s := range mergeSegments(segments, f.series) {
-			if err := t.archive.put(ctx, t.own, f.nameWhole(&s), &s, 1); err != nil {
+			if err := t.own.Put(ctx, f.nameWhole(&s), s.octets, 1); err != nil {
 				return err
 			}
 		}
-		if err := t.delete(ctx, names...); err != nil {
+		if err := t.own.Delete(ctx, names...); err != nil {
 			return err
 		}
 		t.touch(f) // the last of the new objects may be small, and another pod may have written the same

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/internal/mail/sessionid"
+	"sluice/internal/store/sealed"
 	"sluice/internal/store/storemark"
 	"sluice/store"
 )
@@ -74,7 +75,7 @@ func (a *Archive) search(ctx context.Context, m *matcher, found *page, searched 
 	case a.searches[s.series] <- struct{}{}:
 		defer func() { <-a.searches[s.series] }()
 	case <-ctx.Done():
-		return podsOf(namesOf(a.set())), false
+		return podsOf(namesOf(a.Stores)), false
 	}
 	if m.broad && m.all && m.ending == "" && m.verdict == "" && !m.hold && !m.shadow || len(a.searches[s.series]) > maxSearches/2 {
 		s.loads = fewLoads
@@ -104,9 +105,9 @@ func (a *Archive) search(ctx context.Context, m *matcher, found *page, searched 
 	case cut == 0:
 		return podsOf(s.silent), false
 	case s.stuck, m.before != nil && cut+1 >= until: // the next page would get no further
-		return podsOf(namesOf(a.set())), false
+		return podsOf(namesOf(a.Stores)), false
 	case hinted > 0: // to end the page at cut would hide the mail that was found
-		return podsOf(namesOf(a.set())), false
+		return podsOf(namesOf(a.Stores)), false
 	}
 	found.raise(position{at: cut})
 	found.cut()
@@ -223,7 +224,7 @@ func (s *storeSearch) readObjects(ctx context.Context, objects []object, until i
 			return nil, true
 		case got.err != nil:
 			s.archive.warn(ctx, "history of messages not read", got.err, "object", o.name)
-			s.silent = append(s.silent, failedStores(set, got.err)...)
+			s.silent = append(s.silent, failedStores(set.Stores, got.err)...)
 		}
 		s.read[o.name] = true
 	}
@@ -238,7 +239,7 @@ type loaded struct {
 
 // load reads objects, some in parallel, and yields them in order. It reads none after the first for which
 // begins is false, and yields nil for that one.
-func (s *storeSearch) load(ctx context.Context, set store.Set, objects []object, begins func(*object) bool) iter.Seq2[*object, *loaded] {
+func (s *storeSearch) load(ctx context.Context, set sealed.Objects, objects []object, begins func(*object) bool) iter.Seq2[*object, *loaded] {
 	return func(yield func(*object, *loaded) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		var loading sync.WaitGroup
@@ -263,12 +264,12 @@ func (s *storeSearch) load(ctx context.Context, set store.Set, objects []object,
 	}
 }
 
-func (s *storeSearch) get(ctx context.Context, set store.Set, o *object) *loaded {
+func (s *storeSearch) get(ctx context.Context, set sealed.Objects, o *object) *loaded {
 	var l loaded
 	if s.series == heldMail {
 		l.segment, l.err = s.archive.getHeld(ctx, set, o, s.config.Memory)
 	} else {
-		l.segment, l.err = s.archive.get(ctx, set, o.name)
+		l.segment, l.err = getSegment(ctx, set, o.name)
 	}
 	return &l
 }

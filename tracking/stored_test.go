@@ -16,7 +16,7 @@ func TestUnreadableObject(t *testing.T) {
 		"refused": func(d *depot, _ string) { d.set(0, failing("GET")) },
 		"cut":     func(d *depot, object string) { _ = d.Put(t.Context(), object, []byte("half")) },
 		"not a segment": func(d *depot, object string) {
-			_ = d.Put(t.Context(), object, testKeys.Seal(sealPurpose, []byte("sluice9\n")))
+			_ = d.Put(t.Context(), object, testKeys.Seal("tracking", []byte("sluice9\n")))
 		},
 		"only listed": func(d *depot, _ string) {
 			d.set(0, func(method, _ string) error { return map[string]error{"GET": store.ErrNone}[method] })

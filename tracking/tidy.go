@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"sluice/internal/cluster/pace"
-	"sluice/store"
+	"sluice/internal/store/sealed"
 )
 
 const (
@@ -21,8 +21,6 @@ const (
 	// firstTidy is the pause before it does so first: 10 s and up to as much again. By then it knows the
 	// other pods, and pods that start together do not all do the same work.
 	firstTidy = 10 * time.Second
-	// surveyTime bounds a listing, which may be of all days: 5 minutes.
-	surveyTime = 5 * time.Minute
 )
 
 // A tidier keeps the objects in one store few: it deletes old days and replaced parts, merges small
@@ -32,7 +30,7 @@ const (
 type tidier struct {
 	log      *Log
 	archive  *Archive
-	own, any store.Set       // its store; all stores, its own first
+	own, any sealed.Objects  // its store; all stores, its own first
 	damaged  map[string]bool // names of objects that cannot be opened, and are left alone
 	waits    map[folder]turnWait
 
@@ -43,7 +41,7 @@ type tidier struct {
 func newTidier(l *Log, i int) *tidier {
 	all := l.archive.Stores
 	return &tidier{
-		log: l, archive: l.archive, own: store.NewSet(all[i]), any: store.NewSet(slices.Concat(all[i:], all[:i])...),
+		log: l, archive: l.archive, own: l.archive.objectsIn(all[i]), any: l.archive.objectsIn(slices.Concat(all[i:], all[:i])...),
 		damaged: map[string]bool{}, waits: map[folder]turnWait{}, touched: map[folder]bool{},
 	}
 }
@@ -83,12 +81,12 @@ func (t *tidier) survey(ctx context.Context) error {
 	c := &t.log.ring.config
 	oldDays := map[int64]bool{}
 	for _, in := range allSeries {
-		names, err := t.list(ctx, seriesPrefixes[in])
+		names, err := t.own.List(ctx, seriesPrefixes[in], "")
 		if err != nil {
 			return err
 		}
 		kept, _ := slices.BinarySearch(names, folder{in, dayOf(c.oldest())}.prefix())
-		if err := t.delete(ctx, names[:kept]...); err != nil {
+		if err := t.own.Delete(ctx, names[:kept]...); err != nil {
 			return err
 		}
 		small := map[folder]int{}
@@ -135,7 +133,7 @@ func (t *tidier) tidyTouched(ctx context.Context) (err error) {
 // has in memory are that pod's: it deletes their parts, and nobody merges them, as searches do not read
 // them and the pod may replace them. The others are orphans, for which pods take turns.
 func (t *tidier) tidy(ctx context.Context, f folder) error {
-	names, err := t.list(ctx, f.prefix())
+	names, err := t.own.List(ctx, f.prefix(), "")
 	if err != nil {
 		return err
 	}
@@ -153,7 +151,7 @@ func (t *tidier) tidy(ctx context.Context, f folder) error {
 			orphans = append(orphans, o.name)
 		}
 	}
-	if err := t.delete(ctx, own...); err != nil {
+	if err := t.own.Delete(ctx, own...); err != nil {
 		return err
 	}
 	small = slices.DeleteFunc(small, func(o object) bool { _, kept := k.families[familyOf(o.serial)]; return kept })
@@ -166,7 +164,7 @@ func (t *tidier) tidy(ctx context.Context, f folder) error {
 	if !t.takeTurn(f, first, k.rank) {
 		return nil
 	}
-	if err := t.delete(ctx, orphans...); err != nil || len(small) < 2 {
+	if err := t.own.Delete(ctx, orphans...); err != nil || len(small) < 2 {
 		return err
 	}
 	defer t.archive.dropListing(f)
@@ -195,29 +193,9 @@ func (t *tidier) takeTurn(f folder, orphan string, rank int) bool {
 	return false
 }
 
-func (t *tidier) list(ctx context.Context, prefix string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, surveyTime)
-	defer cancel()
-	return t.own.List(ctx, prefix, "")
-}
-
-func (t *tidier) delete(ctx context.Context, names ...string) error {
-	for _, name := range names {
-		ctx, cancel := context.WithTimeout(ctx, requestTime)
-		err := t.own.Delete(ctx, name)
-		cancel()
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // get reads an object, and notes it if it is damaged.
 func (t *tidier) get(ctx context.Context, o *object) (segment, error) {
-	limited, cancel := context.WithTimeout(ctx, requestTime)
-	defer cancel()
-	s, err := t.archive.get(limited, t.any, o.name)
+	s, err := getSegment(ctx, t.any, o.name)
 	if err == nil && !s.isSound() {
 		err = errSegment // it must not be replaced by what we can read of it
 	}

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"sluice/internal/store/sealed"
 )
 
 // Any pod compacts, and none is the leader. Of two sums of a period that were made at once, all readers
@@ -116,10 +118,10 @@ func (r *round) readCovers(ctx context.Context) {
 		sum, ok := r.latest[period]
 		if !ok {
 			r.covers[period] = map[string]int{}
-		} else if o, err := r.get(ctx, sum.shard(0)); err != nil {
+		} else if shards, err := r.fetch(ctx, sum.shard(0)); err != nil {
 			r.errs = append(r.errs, err)
 		} else {
-			r.covers[period] = o.Covers
+			r.covers[period] = shards[sum.shard(0)].Covers
 		}
 	}
 }
@@ -156,7 +158,7 @@ func (r *round) deleteReplaced(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, compactTime/2) // leaves time for writing
 	defer cancel()
-	r.errs = append(r.errs, forEach(names, func(name string) error { return r.config.Stores.Delete(ctx, name) })...)
+	r.errs = append(r.errs, r.objects.Delete(ctx, names...))
 	maps.DeleteFunc(r.latest, func(period string, _ sumName) bool { return r.isExpired(period) })
 }
 
@@ -182,8 +184,8 @@ func (r *round) writeSums(ctx context.Context) {
 			}
 		}
 	}
-	objects, errs := r.getAll(ctx, names)
-	r.errs = append(r.errs, errs...)
+	objects, err := r.fetch(ctx, names...)
+	r.errs = append(r.errs, err)
 	for period, batches := range news {
 		if err := r.writeSum(ctx, period, batches, objects); err != nil {
 			r.errs = append(r.errs, err)
@@ -200,7 +202,11 @@ func (r *round) writeSum(ctx context.Context, period string, batches []batchName
 		maps.Copy(head.Covers, o.Covers)
 		return t.addPacked(o.rows, everyRow)
 	}
-	shards, errs := r.getAll(ctx, old.shardsFor(everyRow))
+	shards, err := r.fetch(ctx, old.shardsFor(everyRow)...)
+	if err != nil {
+		return err
+	}
+	var errs []error
 	for _, o := range shards {
 		errs = append(errs, add(o))
 	}
@@ -218,20 +224,22 @@ func (r *round) writeSum(ctx context.Context, period string, batches []batchName
 		return err
 	}
 	sum := sumName{period, old.generation + 1, newID(), len(t)/shardRows + 1}
-	parts := map[string]Table{}
-	for i := range sum.shards {
-		parts[sum.shard(i)] = Table{}
+	parts := make([]Table, sum.shards)
+	for i := range parts {
+		parts[i] = Table{}
 	}
 	for name, row := range t {
 		if isMonth(period) {
 			row.Rules = nil
 		}
-		parts[sum.shard(sum.shardOf(name))][name] = row
+		parts[sum.shardOf(name)][name] = row
 	}
-	if errs := forEach(sum.shardsFor(everyRow), func(name string) error {
-		return r.put(ctx, name, &object{head, parts[name].pack()}, len(r.config.Stores.Stores()))
-	}); len(errs) > 0 {
-		return fmt.Errorf("write the sum of %s: %w", period, errs[0])
+	names := sum.shardsFor(everyRow)
+	if err := sealed.Each(ctx, names, func(ctx context.Context, i int) error {
+		shard := object{head, parts[i].pack()}
+		return r.objects.Put(ctx, names[i], shard.encode(), len(r.config.Stores.Stores()))
+	}); err != nil {
+		return fmt.Errorf("write the sum of %s: %w", period, err)
 	}
 	r.latest[period] = sum
 	return nil

@@ -18,6 +18,7 @@ import (
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
+	"sluice/internal/store/sealed"
 	"sluice/store"
 	"sluice/store/seal"
 )
@@ -50,10 +51,11 @@ type Config struct {
 
 // A Counter counts for one pod, and reads the counts of all.
 type Counter struct {
-	config Config
-	began  time.Time
-	cache  *lru.Cache[string, *object]
-	settle atomic.Pointer[func()] // see SetSettler
+	config  Config
+	objects sealed.Objects
+	began   time.Time
+	cache   *lru.Cache[string, *object]
+	settle  atomic.Pointer[func()] // see SetSettler
 
 	adding sync.Mutex // guards fresh. Nobody holds it for long, as messages wait for it
 	fresh  map[cell]*Row
@@ -93,7 +95,7 @@ func New(conf Config) *Counter {
 	}
 	conf.Log = cmp.Or(conf.Log, slog.Default())
 	c := &Counter{config: conf, began: conf.Now(), fresh: map[cell]*Row{}, series: map[string]*series{}}
-	c.since = c.began
+	c.objects, c.since = sealed.Objects{Stores: conf.Stores, Keys: conf.Keys}, c.began
 	c.cache, _ = lru.New[string, *object](maxCached) // fails only for a size of 0
 	if conf.Pods != nil {
 		conf.Pods.Handle(numbering.TallyCall, c.answerCall)
@@ -234,7 +236,8 @@ func (c *Counter) putBatches(ctx context.Context) error {
 		if rows == nil {
 			break
 		}
-		if err := c.put(ctx, name.String(), &object{header{Began: c.began.Unix()}, rows}, 1); err != nil {
+		batch := object{header{Began: c.began.Unix()}, rows}
+		if err := c.objects.Put(ctx, name.String(), batch.encode(), 1); err != nil {
 			return err
 		}
 		c.mu.Lock()

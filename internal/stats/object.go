@@ -3,9 +3,9 @@ package stats
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"hash/crc32"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -26,8 +26,6 @@ const (
 	// shardRows is the number of rows in one object of a sum, on average at most: 2,048. So the page of
 	// one tenant reads little, however many there are.
 	shardRows = 2048
-	// maxRequests is the number of requests that one reader or compactor makes at once: 16.
-	maxRequests = 16
 )
 
 // MonthLayout is the form of a month as a period. That of a day is time.DateOnly.
@@ -127,63 +125,39 @@ func parseListing(names []string) listing {
 	return l
 }
 
-func (c *Counter) put(ctx context.Context, name string, o *object, need int) error {
+// encode returns the content of an object in the stores.
+func (o *object) encode() []byte {
 	head, err := json.Marshal(o.header)
 	if err != nil {
 		panic(err) // it has only numbers and strings
 	}
-	plain := append(appendField([]byte{version}, head), o.rows...)
-	return c.config.Stores.Put(ctx, name, c.config.Keys.Seal(name, plain), need)
+	return append(appendField([]byte{version}, head), o.rows...)
 }
 
-func (c *Counter) get(ctx context.Context, name string) (*object, error) {
-	if o, ok := c.cache.Get(name); ok {
-		return o, nil
+// fetch returns objects by name, from the cache or the stores. The error says why some are missing.
+func (c *Counter) fetch(ctx context.Context, names ...string) (map[string]*object, error) {
+	all := map[string]*object{}
+	var unread []string
+	for _, name := range names {
+		if all[name], _ = c.cache.Get(name); all[name] == nil {
+			unread = append(unread, name)
+		}
 	}
-	o := new(object)
-	err := c.config.Stores.Get(ctx, name, func(sealed []byte) error {
-		plain, ok := c.config.Keys.Open(name, sealed)
-		r := reader{data: plain}
-		if !ok || r.number() != version || json.Unmarshal(r.field(), &o.header) != nil {
+	var mu sync.Mutex // guards all
+	missed, err := c.objects.Fetch(ctx, unread, func(i int, content []byte) error {
+		o, r := new(object), reader{data: content}
+		if r.number() != version || json.Unmarshal(r.field(), &o.header) != nil {
 			return errFormat
 		}
 		o.rows = r.data
+		c.cache.Add(unread[i], o)
+		mu.Lock()
+		defer mu.Unlock()
+		all[unread[i]] = o
 		return nil
 	})
-	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", name, err)
+	if missed.Count() > 0 {
+		err = errors.Join(err, fmt.Errorf("read %s: %w", missed.Names()[0], errFormat))
 	}
-	c.cache.Add(name, o)
-	return o, nil
-}
-
-// getAll returns objects by name, and the errors of those that it could not read.
-func (c *Counter) getAll(ctx context.Context, names []string) (map[string]*object, []error) {
-	all := map[string]*object{}
-	var mu sync.Mutex
-	errs := forEach(names, func(name string) error {
-		o, err := c.get(ctx, name)
-		if err == nil {
-			mu.Lock()
-			defer mu.Unlock()
-			all[name] = o
-		}
-		return err
-	})
-	return all, errs
-}
-
-// forEach calls f for each name, for maxRequests at once, and returns the errors that there were.
-func forEach(names []string, f func(name string) error) []error {
-	errs := make([]error, len(names))
-	var running sync.WaitGroup
-	for first := range min(maxRequests, len(names)) {
-		running.Go(func() {
-			for i := first; i < len(names); i += maxRequests {
-				errs[i] = f(names[i])
-			}
-		})
-	}
-	running.Wait()
-	return slices.DeleteFunc(errs, func(err error) bool { return err == nil })
+	return all, err
 }

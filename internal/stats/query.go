@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/store/sealed"
 	"sluice/store"
 )
 
@@ -89,14 +90,12 @@ func (q *question) periodOf(day string) (period string, ok bool) {
 	return monthOf(day), slices.Contains(q.Periods, monthOf(day))
 }
 
-// noteErrors adds errors of the stores to the result.
-func (r *reading) noteErrors(errs ...error) {
-	for _, err := range errs {
-		r.result.Lost = r.result.Lost || errors.Is(err, store.ErrNone) || errors.Is(err, errFormat)
-		for _, f := range store.Failed(err) {
-			if !errors.Is(f.Err, errFormat) {
-				r.result.Silent = append(r.result.Silent, f.Store)
-			}
+// noteError adds an error of the stores to the result.
+func (r *reading) noteError(err error) {
+	r.result.Lost = r.result.Lost || errors.Is(err, store.ErrNone) || errors.Is(err, errFormat)
+	for _, f := range store.Failed(err) {
+		if !errors.Is(f.Err, sealed.ErrUnopened) {
+			r.result.Silent = append(r.result.Silent, f.Store)
 		}
 	}
 }
@@ -104,13 +103,13 @@ func (r *reading) noteErrors(errs ...error) {
 func (r *reading) list(ctx context.Context) listing {
 	ctx, cancel := context.WithTimeout(ctx, listTime)
 	defer cancel()
-	names, err := r.config.Stores.List(ctx, folder, "")
-	r.noteErrors(err)
+	names, err := r.objects.List(ctx, folder, "")
+	r.noteError(err)
 	return parseListing(names)
 }
 
 func (r *reading) addObject(period string, o *object, rows Selection) {
-	r.noteErrors(r.result.Tables[period].addPacked(o.rows, rows))
+	r.noteError(r.result.Tables[period].addPacked(o.rows, rows))
 	r.first, r.result.Lost = min(r.first, o.Began), r.result.Lost || o.Lost
 }
 
@@ -121,8 +120,8 @@ func (r *reading) addSums(ctx context.Context, stored listing) {
 			names = append(names, sum.shardsFor(r.Rows)...)
 		}
 	}
-	objects, errs := r.getAll(ctx, names)
-	r.noteErrors(errs...)
+	objects, err := r.fetch(ctx, names...)
+	r.noteError(err)
 	for _, p := range r.Periods {
 		if sum, ok := stored.latest[p]; ok {
 			rows := r.Rows
@@ -137,8 +136,8 @@ func (r *reading) addSums(ctx context.Context, stored listing) {
 	}
 	if len(stored.latest) > 0 { // a month sorts before its days
 		oldest := stored.latest[slices.Min(slices.Collect(maps.Keys(stored.latest)))]
-		if o, err := r.get(ctx, oldest.shard(0)); err == nil {
-			r.first = min(r.first, o.Began)
+		if shards, err := r.fetch(ctx, oldest.shard(0)); err == nil {
+			r.first = min(r.first, shards[oldest.shard(0)].Began)
 		} else if month, err := time.Parse(MonthLayout, monthOf(oldest.period)); err == nil {
 			r.first = min(r.first, month.Unix()) // what an old secret has sealed is no loss for other months
 		}
@@ -171,7 +170,7 @@ func (r *reading) addAnswer(a answer) {
 		}
 	}
 	for period, t := range r.result.Tables {
-		r.noteErrors(t.addPacked(a.Rows[period], r.Rows))
+		r.noteError(t.addPacked(a.Rows[period], r.Rows))
 	}
 	maps.Copy(r.after, a.After)
 	r.first, r.lastPod = min(r.first, a.Began), max(r.lastPod, a.Since)
@@ -192,8 +191,8 @@ func (r *reading) addBatches(ctx context.Context, stored listing) {
 	for id, after := range r.after {
 		gap = gap || reached[id] < after
 	}
-	objects, errs := r.getAll(ctx, names)
-	r.noteErrors(errs...)
+	objects, err := r.fetch(ctx, names...)
+	r.noteError(err)
 	for i, name := range names {
 		if o := objects[name]; o != nil {
 			r.addObject(periods[i], o, r.Rows)

@@ -151,7 +151,7 @@ func TestNothingCountsTwice(t *testing.T) {
 			case 5: // the store has the batch, and its answer is lost
 				p.closeBatches()
 				if name, rows := p.nextUnstored(); rows != nil {
-					_ = p.put(t.Context(), name.String(), &object{rows: rows}, 1)
+					_ = p.objects.Put(t.Context(), name.String(), (&object{rows: rows}).encode(), 1)
 				}
 			case 6, 7, 8:
 				p.rounds(1)

@@ -26,9 +26,6 @@ const (
 	timeLayout = "20060102T150405"
 )
 
-// storeTime bounds a request to the stores: 5 s.
-const storeTime = 5 * time.Second
-
 // A chain is what an order has brought. A store has it as JSON. That is sealed, although it is public, so that nobody
 // who can only write to a store chooses what we offer.
 type chain struct {
@@ -75,25 +72,22 @@ func (c *chain) certificate(s *Settings) tls.Certificate {
 
 // An archive has the chains in the stores, and those that are still to be written. It serves one goroutine.
 type archive struct {
-	stores store.Set
-	format sealed.Format
-	known  map[string]*chain // by name; nil for an object that cannot be opened
-	listed []string          // the names that the stores had at the last look
+	objects sealed.Objects
+	known   map[string]*chain // by name; nil for an object that cannot be opened
+	listed  []string          // the names that the stores had at the last look
 }
 
 func newArchive(stores store.Set, keys seal.Keys) *archive {
-	return &archive{stores: stores, format: sealed.Format{Keys: keys, Purpose: "certificates"}, known: map[string]*chain{}}
+	return &archive{objects: sealed.Objects{Stores: stores, Keys: keys}, known: map[string]*chain{}}
 }
 
 // look reads the chains that are new and have not expired. An error means that the stores may have more. One store's
 // answer is enough, or a single broken one would let the certificate expire.
 func (a *archive) look(ctx context.Context, now time.Time) error {
-	listing, cancel := context.WithTimeout(ctx, storeTime)
-	defer cancel()
 	expired := prefix + now.UTC().Format(timeLayout)
 	maps.DeleteFunc(a.known, func(name string, _ *chain) bool { return name < expired })
-	names, err := a.stores.List(listing, prefix, expired)
-	if len(store.Failed(err)) == len(a.stores.Stores()) {
+	names, err := a.objects.List(ctx, prefix, expired)
+	if len(store.Failed(err)) == len(a.objects.Stores.Stores()) {
 		return err
 	}
 	a.listed, err = names, nil
@@ -106,11 +100,8 @@ func (a *archive) look(ctx context.Context, now time.Time) error {
 }
 
 func (a *archive) read(ctx context.Context, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, storeTime)
-	defer cancel()
-	err := a.stores.Get(ctx, name, func(object []byte) error {
-		content, err := a.format.Open(name, object)
-		if c := new(chain); err == nil && json.Unmarshal(content, c) == nil && c.parse() == nil {
+	err := a.objects.Get(ctx, name, func(content []byte) error {
+		if c := new(chain); json.Unmarshal(content, c) == nil && c.parse() == nil {
 			a.known[name] = c
 			return nil
 		}
@@ -127,10 +118,8 @@ func (a *archive) keep(ctx context.Context, c *chain) error {
 	if slices.Contains(a.listed, c.name) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, storeTime)
-	defer cancel()
 	content, _ := json.Marshal(c) // it has only texts
-	return a.stores.Put(ctx, c.name, a.format.Seal(c.name, content), 1)
+	return a.objects.Put(ctx, c.name, content, 1)
 }
 
 // choose returns the chain for s that ends last, or else that of earlier settings whose key is still there, or nil.

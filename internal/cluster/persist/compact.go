@@ -31,11 +31,7 @@ func (f *follower) compact(ctx context.Context) {
 	}
 	now := f.registers.config.Now()
 	latest, previous := f.findCopies()
-	for _, name := range f.findNeedless(previous, now) {
-		if deleteObject(ctx, f.store, name) != nil {
-			break
-		}
-	}
+	_ = f.stored.Delete(ctx, f.findNeedless(previous, now)...)
 	if entries := f.registers.current(now); len(entries) > 0 && (f.isDue(latest, now) || f.lacks(entries, now)) {
 		_ = f.writeCopy(ctx, entries, now)
 	}
@@ -116,11 +112,7 @@ func (f *follower) writeCopy(ctx context.Context, entries map[id]*entry, now tim
 		if left--; left > 0 && len(plain) < pieceSize {
 			continue
 		}
-		name := fmt.Sprintf("%s%04d", base, pieces)
-		write, cancel := context.WithTimeout(ctx, moveTime)
-		err := f.store.Put(write, name, formatOf(f.registers.config.Keys).Seal(name, plain))
-		cancel()
-		if err != nil {
+		if err := f.stored.Put(ctx, fmt.Sprintf("%s%04d", base, pieces), plain, 1); err != nil {
 			return err
 		}
 		plain, pieces = plain[:0], pieces+1

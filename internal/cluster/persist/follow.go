@@ -28,6 +28,7 @@ const (
 type follower struct {
 	registers *Registers
 	store     store.Store
+	stored    sealed.Objects           // in store
 	read      atomic.Bool              // the store has been read since the start
 	unopened  atomic.Pointer[[]string] // names of objects
 
@@ -67,10 +68,11 @@ func (f *follower) keepUp(ctx context.Context) {
 }
 
 func (f *follower) readNew(ctx context.Context) error {
-	names, err := listObjects(ctx, f.store, registersPrefix)
+	names, err := f.stored.List(ctx, registersPrefix, "")
 	if err != nil {
 		return err
 	}
+	names = slices.DeleteFunc(names, func(name string) bool { _, ours := sealed.TimeOf(registersPrefix, name); return !ours })
 	f.names = f.dropUnsaved(ctx, names)
 	maps.DeleteFunc(f.objects, func(name string, _ *object) bool {
 		_, there := slices.BinarySearch(f.names, name)
@@ -81,7 +83,7 @@ func (f *follower) readNew(ctx context.Context) error {
 		return o != nil && (o.failed.IsZero() || time.Since(o.failed) < unopenedEvery)
 	})
 	found := make([]*object, len(unread))
-	missed, err := formatOf(f.registers.config.Keys).Fetch(ctx, f.store, unread, func(i int, content []byte) (err error) {
+	missed, err := f.stored.Fetch(ctx, unread, func(i int, content []byte) (err error) {
 		found[i], err = f.merge(content)
 		return err
 	})
@@ -90,7 +92,7 @@ func (f *follower) readNew(ctx context.Context) error {
 			f.objects[unread[i]] = o
 		}
 	}
-	for _, name := range slices.Concat(missed.Sealed, missed.Damaged) {
+	for _, name := range missed.Names() {
 		f.objects[name] = &object{failed: time.Now()}
 	}
 	return err
@@ -103,7 +105,7 @@ func (f *follower) dropUnsaved(ctx context.Context, names []string) []string {
 	f.registers.mu.Unlock()
 	return slices.DeleteFunc(names, func(name string) bool {
 		if unsaved[name] {
-			_ = deleteObject(ctx, f.store, name) // the next round tries again
+			_ = f.stored.Delete(ctx, name) // the next round tries again
 		}
 		return unsaved[name]
 	})

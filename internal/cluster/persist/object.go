@@ -1,7 +1,6 @@
 package persist
 
 import (
-	"context"
 	"time"
 
 	"sluice/internal/store/sealed"
@@ -16,9 +15,9 @@ const (
 )
 
 const (
-	// askTime is how long a store may take to list, to delete, or to save a change: 10 s.
+	// askTime is how long a store may take to save a change: 10 s.
 	askTime = 10 * time.Second
-	// moveTime is how long it may take to read or write a piece: 60 s. No person waits for that.
+	// moveTime is how long it may take to write what was queued: 60 s. No person waits for that.
 	moveTime = time.Minute
 	// retryEvery is the pause after a store has failed to deliver what a new pod needs: 5 s.
 	retryEvery = 5 * time.Second
@@ -33,24 +32,9 @@ const (
 // A Problem is something that is wrong now, and its remedy, each in sentences for people.
 type Problem struct{ What, Remedy string }
 
-// formatOf returns the format of our objects.
-func formatOf(keys seal.Keys) sealed.Format { return sealed.Format{Keys: keys, Purpose: "kept"} }
-
-// listObjects returns the names of our objects in a store, the oldest first.
-func listObjects(ctx context.Context, s store.Store, prefix string) (ours []string, err error) {
-	names, err := sealed.List(ctx, s, prefix, "", askTime)
-	for _, name := range names {
-		if _, ok := sealed.TimeOf(prefix, name); ok {
-			ours = append(ours, name)
-		}
-	}
-	return ours, err
-}
-
-func deleteObject(ctx context.Context, s store.Store, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
-	defer cancel()
-	return s.Delete(ctx, name)
+// objectsIn returns the objects in some stores.
+func objectsIn(keys seal.Keys, stores ...store.Store) sealed.Objects {
+	return sealed.Objects{Stores: store.NewSet(stores...), Keys: keys}
 }
 
 // isClosed reports whether c is closed.

@@ -112,7 +112,7 @@ func NewRegisters(c Config) *Registers {
 		entries: map[id]*entry{}, queued: map[id]struct{}{}, unsaved: map[string]bool{},
 	}
 	for _, s := range c.Stores.Stores() {
-		r.follows = append(r.follows, &follower{registers: r, store: s, objects: map[string]*object{}})
+		r.follows = append(r.follows, &follower{registers: r, store: s, stored: objectsIn(r.config.Keys, s), objects: map[string]*object{}})
 	}
 	return r
 }
@@ -218,7 +218,7 @@ func (r *Registers) writeObject(ctx context.Context, name string, records []reco
 	for i := range records {
 		plain = records[i].append(plain)
 	}
-	return r.config.Stores.Put(ctx, name, formatOf(r.config.Keys).Seal(name, plain), 1)
+	return objectsIn(r.config.Keys, r.config.Stores.Stores()...).Put(ctx, name, plain, 1)
 }
 
 // merge puts those records in force that replace what this pod has.

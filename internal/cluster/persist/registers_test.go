@@ -278,7 +278,7 @@ func TestDamagedObject(t *testing.T) {
 		s.Put(t.Context(), registersPrefix+"notes.txt", nil)
 		for _, name := range s.names() {
 			data, _ := s.Get(t.Context(), name)
-			if plain, _ := formatOf(testKeys).Open(name, data); bytes.Contains(plain, []byte("half")) {
+			if plain, _ := testKeys.Open("kept", data); bytes.Contains(plain, []byte("half")) {
 				s.halve(name)
 			}
 		}

@@ -55,10 +55,8 @@ func groupSnapshots(names []string) (all []snapshot) {
 }
 
 // listSnapshots returns the snapshots in some stores, as far as they answer.
-func listSnapshots(ctx context.Context, stores ...store.Store) ([]snapshot, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
-	defer cancel()
-	names, err := store.NewSet(stores...).List(ctx, tablesPrefix, "")
+func (t *Tables) listSnapshots(ctx context.Context, stores ...store.Store) ([]snapshot, error) {
+	names, err := objectsIn(t.Keys, stores...).List(ctx, tablesPrefix, "")
 	return groupSnapshots(names), err
 }
 
@@ -70,14 +68,14 @@ func (t *Tables) restore(ctx context.Context) error {
 	if len(stores) == 0 {
 		return nil
 	}
-	all, silence := listSnapshots(ctx, stores...)
+	all, silence := t.listSnapshots(ctx, stores...)
 	for _, f := range store.Failed(silence) {
 		stores = slices.DeleteFunc(stores, func(s store.Store) bool { return s.Name() == f.Store })
 	}
 	for _, s := range all {
 		t.latest = max(t.latest, s.name)
 		if _, done := t.done[s.name]; !done && s.isWhole() {
-			whole, err := t.merge(ctx, store.NewSet(stores...), s)
+			whole, err := t.merge(ctx, objectsIn(t.Keys, stores...), s)
 			if err != nil {
 				return err
 			}
@@ -96,28 +94,21 @@ func (t *Tables) restore(ctx context.Context) error {
 }
 
 // merge merges the pieces of a snapshot, and reports whether none is damaged. An error is the stores'.
-func (t *Tables) merge(ctx context.Context, stores store.Set, s snapshot) (whole bool, err error) {
+func (t *Tables) merge(ctx context.Context, from sealed.Objects, s snapshot) (whole bool, err error) {
 	var damage error
 	var age time.Duration
 	for _, name := range s.objects[:len(s.objects)-1] {
-		var refusal error // of a copy that a store has returned
-		read, cancel := context.WithTimeout(ctx, moveTime)
-		err := stores.Get(read, name, func(object []byte) error {
-			plain, err := formatOf(t.Keys).Open(name, object)
-			if err != nil || len(plain) < 8 {
-				refusal = sealed.ErrUnopened
-				return refusal
+		err := from.Get(ctx, name, func(plain []byte) error {
+			if len(plain) < 8 {
+				return sealed.ErrUnopened
 			}
 			age = t.now().Sub(time.UnixMicro(int64(binary.BigEndian.Uint64(plain))))
-			refusal = t.Pod.Restore(plain[8:], age)
-			return refusal
+			return t.Pod.Restore(plain[8:], age)
 		})
-		cancel()
-		if err != nil && refusal == nil {
+		if errors.Is(err, sealed.ErrUnopened) {
+			damage = err
+		} else if err != nil {
 			return false, err
-		}
-		if err != nil {
-			damage = refusal
 		}
 	}
 	if damage != nil {
@@ -130,7 +121,7 @@ func (t *Tables) merge(ctx context.Context, stores store.Set, s snapshot) (whole
 
 // findNew reports whether another pod has begun a snapshot since the last call.
 func (t *Tables) findNew(ctx context.Context) bool {
-	all, _ := listSnapshots(ctx, t.Stores.Stores()...) // if all are silent, the write fails too
+	all, _ := t.listSnapshots(ctx, t.Stores.Stores()...) // if all are silent, the write fails too
 	if len(all) == 0 || all[0].name <= t.latest {
 		return false
 	}
@@ -143,15 +134,14 @@ func (t *Tables) findNew(ctx context.Context) bool {
 func (t *Tables) write(ctx context.Context) (err error) {
 	changes, name := t.Pod.Changes(t.Except...), sealed.NewName(tablesPrefix, t.now(), t.latest)
 	t.latest = name
+	stored := objectsIn(t.Keys, t.Stores.Stores()...)
 	var written []string
 	var plain []byte
 	put := func(mark string) {
 		object := pieceName(name, len(written)) + mark
 		written = append(written, object)
-		write, cancel := context.WithTimeout(ctx, moveTime)
-		defer cancel()
 		plain = append(binary.BigEndian.AppendUint64(nil, uint64(t.now().UnixMicro())), plain...)
-		err = t.Stores.Put(write, object, formatOf(t.Keys).Seal(object, plain), 1)
+		err = stored.Put(ctx, object, plain, 1)
 		plain = plain[:0]
 	}
 	for part := range t.Pod.Dump(t.Except...) {
@@ -168,11 +158,7 @@ func (t *Tables) write(ctx context.Context) (err error) {
 		}
 	}
 	if err != nil {
-		ctx, cancel := context.WithTimeout(ctx, askTime)
-		defer cancel()
-		for _, object := range written {
-			_ = t.Stores.Delete(ctx, object) // else prune does
-		}
+		_ = stored.Delete(ctx, written...) // else prune does
 		return err
 	}
 	t.saved, t.Inherited, t.done[name] = changes, false, true
@@ -194,11 +180,11 @@ func (t *Tables) prune(ctx context.Context) {
 // pruneStore keeps the latest whole snapshots, and unfinished ones that are later, as another pod may
 // be writing them. It also keeps those that a secret may open which is not listed at the moment.
 func (t *Tables) pruneStore(ctx context.Context, s store.Store) error {
-	all, err := listSnapshots(ctx, s)
-	kept := 0
+	all, err := t.listSnapshots(ctx, s)
+	stored, kept := objectsIn(t.Keys, s), 0
 	for _, one := range all {
 		if one.isWhole() {
-			_, err := formatOf(t.Keys).Read(ctx, s, one.objects[len(one.objects)-1])
+			err := stored.Get(ctx, one.objects[len(one.objects)-1], func([]byte) error { return nil })
 			made, _ := sealed.TimeOf(tablesPrefix, one.name)
 			switch sound, read := t.done[one.name]; {
 			case errors.Is(err, sealed.ErrUnopened) && t.now().Sub(made) < longestLife:
@@ -213,7 +199,7 @@ func (t *Tables) pruneStore(ctx context.Context, s store.Store) error {
 			continue
 		}
 		for _, object := range slices.Backward(one.objects) { // the end first: what is left is not whole
-			err = cmp.Or(err, deleteObject(ctx, s, object))
+			err = cmp.Or(err, stored.Delete(ctx, object))
 		}
 	}
 	return err

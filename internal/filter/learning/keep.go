@@ -15,6 +15,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"sluice/internal/cluster/pace"
+	"sluice/internal/store/sealed"
 	"sluice/store"
 )
 
@@ -22,9 +23,8 @@ import (
 // Its name is "learned/VERSION/KEY/SHARD-TIME-DIGEST". Objects never change: a new one replaces the
 // older ones of its shard.
 const (
-	keptPrefix  = "learned/"
-	keptPurpose = "learned examples"
-	keptTime    = "20060102T150405.000"
+	keptPrefix = "learned/"
+	keptTime   = "20060102T150405.000"
 	// shards is the number of objects: 16, of about 2 MiB each, so that none takes much memory.
 	shards = 16
 	// keepRounds is the number of rounds between two looks at the stores: 5.
@@ -42,6 +42,10 @@ type keeper struct {
 	mu       sync.Mutex      // held during a look; guards the rest
 	restored bool            // every store has been read
 	seen     map[string]bool // objects whose examples this pod has, from them or from their pod
+}
+
+func (l *Learner) objects() sealed.Objects {
+	return sealed.Objects{Stores: l.config.Stores, Keys: l.config.Seal}
 }
 
 func (l *Learner) makePrefix() string {
@@ -69,32 +73,32 @@ func (l *Learner) keepExamples(ctx context.Context) {
 
 // restore merges what the stores have, until that has worked once.
 func (l *Learner) restore(ctx context.Context) {
-	k, stores := &l.keeper, l.config.Stores
+	k := &l.keeper
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.restored || len(stores.Stores()) == 0 {
+	if k.restored || len(l.config.Stores.Stores()) == 0 {
 		return
 	}
 	if k.seen == nil {
 		k.seen = map[string]bool{}
 	}
-	names, failed := stores.List(ctx, l.makePrefix(), "")
-	for _, name := range names {
-		if k.seen[name] {
-			continue
-		}
-		damaged := false
-		err := stores.Get(ctx, name, func(sealed []byte) error {
-			err := l.mergeObject(sealed)
-			damaged = err != nil
-			return err
-		})
-		if damaged {
-			l.config.Log.Warn("kept examples cannot be read, and will be replaced", "object", name)
-		}
-		if k.seen[name] = err == nil || damaged; !k.seen[name] && !errors.Is(err, store.ErrNone) {
-			failed = cmp.Or(failed, err)
-		}
+	names, failed := l.objects().List(ctx, l.makePrefix(), "")
+	names = slices.DeleteFunc(names, func(name string) bool { return k.seen[name] })
+	merged := make([]bool, len(names))
+	missed, err := l.objects().Fetch(ctx, names, func(i int, content []byte) error {
+		err := l.mergeObject(content)
+		merged[i] = err == nil
+		return err
+	})
+	for i, name := range names {
+		k.seen[name] = merged[i]
+	}
+	for _, name := range missed.Names() {
+		l.config.Log.Warn("kept examples cannot be read, and will be replaced", "object", name)
+		k.seen[name] = true
+	}
+	if !errors.Is(err, store.ErrNone) {
+		failed = cmp.Or(failed, err)
 	}
 	k.restored = failed == nil
 	k.noteResult("read", failed)
@@ -108,9 +112,8 @@ func (k *keeper) noteResult(act string, err error) {
 	}
 }
 
-func (l *Learner) mergeObject(sealed []byte) error {
-	plain, _ := l.config.Seal.Open(keptPurpose, sealed)
-	plain, ok := bytes.CutPrefix(plain, []byte{formatVersion})
+func (l *Learner) mergeObject(content []byte) error {
+	plain, ok := bytes.CutPrefix(content, []byte{formatVersion})
 	if !ok {
 		return errExample
 	}
@@ -122,13 +125,13 @@ func (l *Learner) mergeObject(sealed []byte) error {
 // save writes the shards that differ from those in the stores. Unless it is the last time, it leaves
 // out those that another pod has just written. It deletes only objects that this pod has seen before.
 func (l *Learner) save(ctx context.Context, last bool) error {
-	k, stores := &l.keeper, l.config.Stores
+	k := &l.keeper
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if len(stores.Stores()) == 0 || k.seen == nil {
+	if len(l.config.Stores.Stores()) == 0 || k.seen == nil {
 		return nil
 	}
-	names, unlisted := stores.List(ctx, keptPrefix, "")
+	names, unlisted := l.objects().List(ctx, keptPrefix, "")
 	var parts [shards][]*example
 	for _, x := range l.listExamples() {
 		parts[x.ID%shards] = append(parts[x.ID%shards], x)
@@ -167,12 +170,12 @@ func (l *Learner) saveShard(ctx context.Context, prefix string, part []*example,
 		plain = x.appendWhole(plain)
 	}
 	name := prefix + time.Now().UTC().Format(keptTime) + digest
-	if err := l.config.Stores.Put(ctx, name, l.config.Seal.Seal(keptPurpose, plain), 1); err != nil {
+	if err := l.objects().Put(ctx, name, plain, 1); err != nil {
 		return err
 	}
 	l.keeper.seen[name] = true
 	for _, old := range older {
-		if l.keeper.seen[old] && l.config.Stores.Delete(ctx, old) == nil { // else the next time
+		if l.keeper.seen[old] && l.objects().Delete(ctx, old) == nil { // else the next time
 			delete(l.keeper.seen, old)
 		}
 	}
@@ -192,7 +195,7 @@ func (l *Learner) noteListed(ctx context.Context, names []string) {
 		if strings.HasPrefix(name, l.makePrefix()) {
 			l.keeper.seen[name] = true
 		} else if at := cutTime(name); len(at) == len(keptTime) && at < limit {
-			_ = l.config.Stores.Delete(ctx, name) // or the next time
+			_ = l.objects().Delete(ctx, name) // or the next time
 		}
 	}
 }

@@ -1,32 +1,15 @@
 package sealed
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"sluice/store"
 	"sluice/store/seal"
 )
-
-// resealed has the objects that outlast a change of the secret, the most important first, each with the purpose for which
-// it is sealed. An empty one stands for the object's name. These are released formats, which never change.
-var resealed = []struct{ prefix, purpose string }{
-	{"checkpoint/", "settings"},
-	{"state/", "settings"},
-	{"registers/1/", "kept"},
-	{"certificates/1/", "certificates"},
-	{"tables/1/", "kept"},
-	{"counts/", ""},
-	{"told/1/", "told"},
-	{"learned/1/", "learned examples"},
-	{"held/", "tracking"},
-	{"tracking/", "tracking"},
-}
 
 // listAllTime bounds a list, which may be of all days of the history: 5 minutes.
 const listAllTime = 5 * time.Minute
@@ -48,27 +31,22 @@ func (r *Resealer) Reseal(ctx context.Context) (int, error) {
 		r.done = map[string]bool{}
 	}
 	var count atomic.Int64
-	for _, kind := range resealed {
-		names, err := List(ctx, r.Store, kind.prefix, "", listAllTime)
+	for _, k := range kinds {
+		listing, cancel := context.WithTimeout(ctx, listAllTime)
+		names, err := r.Store.List(listing, k.prefix, "")
+		cancel()
 		if err != nil {
 			return int(count.Load()), err
 		}
-		work, untilError := errgroup.WithContext(ctx)
-		work.SetLimit(atOnce)
+		names = slices.DeleteFunc(names, func(name string) bool { return r.done[name] })
 		ended := make([]bool, len(names))
+		err = Each(ctx, names, func(ctx context.Context, i int) error {
+			err := r.resealObject(ctx, names[i], &count)
+			ended[i] = err == nil
+			return err
+		})
 		for i, name := range names {
-			if r.done[name] || untilError.Err() != nil {
-				continue
-			}
-			work.Go(func() error {
-				err := r.resealObject(untilError, name, cmp.Or(kind.purpose, name), &count)
-				ended[i] = err == nil
-				return err
-			})
-		}
-		err = cmp.Or(work.Wait(), ctx.Err())
-		for i, name := range names {
-			r.done[name] = r.done[name] || ended[i]
+			r.done[name] = ended[i]
 		}
 		if err != nil {
 			return int(count.Load()), err
@@ -77,8 +55,10 @@ func (r *Resealer) Reseal(ctx context.Context) (int, error) {
 	return int(count.Load()), nil
 }
 
-func (r *Resealer) resealObject(ctx context.Context, name, purpose string, count *atomic.Int64) error {
-	ctx, cancel := context.WithTimeout(ctx, readTime)
+func (r *Resealer) resealObject(ctx context.Context, name string, count *atomic.Int64) error {
+	k := findKind(name)
+	purpose, _ := k.frame(name)
+	ctx, cancel := context.WithTimeout(ctx, 2*k.move) // to read and to write
 	defer cancel()
 	object, err := r.Store.Get(ctx, name)
 	if errors.Is(err, store.ErrNone) {
