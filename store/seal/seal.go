@@ -12,18 +12,28 @@ import (
 	"encoding/base64"
 	"slices"
 	"sync"
+	"sync/atomic"
 )
 
 // Keys seal and open data. They are derived from secrets. The zero value cannot seal anything.
 type Keys struct {
 	secrets [][]byte
-	derived *sync.Map // purpose and number of the secret -> cipher.AEAD
+	derived *ciphers
+}
+
+// maxCiphers is the number of ciphers at which all are dropped: 1,024, about 1 MB. Some purposes are used only once.
+const maxCiphers = 1024
+
+// ciphers are those that were derived lately.
+type ciphers struct {
+	sync.Map // derivation -> cipher.AEAD
+	made     atomic.Int64
 }
 
 // New returns the keys of these secrets. The first one seals, and all of them open, so that links
 // in people's mail still work after the secret was changed.
 func New(secrets ...[]byte) Keys {
-	return Keys{secrets: slices.Clone(secrets), derived: new(sync.Map)}
+	return Keys{secrets: slices.Clone(secrets), derived: new(ciphers)}
 }
 
 type derivation struct {
@@ -44,6 +54,9 @@ func (k Keys) cipher(purpose string, secret int) cipher.AEAD {
 	made, err := cipher.NewGCMWithRandomNonce(block)
 	if err != nil {
 		panic(err) // AES has blocks of 16 octets
+	}
+	if k.derived.made.Add(1)%maxCiphers == 0 {
+		k.derived.Clear()
 	}
 	k.derived.Store(d, made)
 	return made

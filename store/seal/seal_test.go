@@ -2,6 +2,7 @@ package seal
 
 import (
 	"bytes"
+	"strconv"
 	"testing"
 )
 
@@ -24,6 +25,21 @@ func TestKeysOpenWhatTheySealed(t *testing.T) {
 	}
 	if bytes.Equal(old.Seal("link", []byte("a")), old.Seal("link", []byte("a"))) {
 		t.Error("sealed twice, the same octets: it can be seen that two links are for one mailbox")
+	}
+}
+
+// Each object of the counts has its name as its purpose.
+func TestManyPurposesTakeLimitedMemory(t *testing.T) {
+	keys, kept := New([]byte("one")), 0
+	first := keys.Seal("0", nil)
+	for i := range 3 * maxCiphers {
+		keys.Seal(strconv.Itoa(i), nil)
+	}
+	for range keys.derived.Range {
+		kept++
+	}
+	if _, ok := keys.Open("0", first); !ok || kept > maxCiphers {
+		t.Errorf("%d ciphers are kept; the first purpose still opens: %t", kept, ok)
 	}
 }
 
