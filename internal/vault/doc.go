@@ -3,7 +3,6 @@
 //	vault.go     shelves, entries, errors and options
 //	card.go      what is known about a message, as it is stored
 //	keys.go      the keys, and the hashes that stand for tenants and addresses
-//	x25519.go    sealing to a key of age, with less work than its own recipient
 //	name.go      names of entries, pieces and marks; ids
 //	scope.go     whose entries a caller means
 //	majority.go  writes that count when most stores have them

@@ -76,9 +76,7 @@ func parseRecipients(publicKeys []string) ([]age.Recipient, error) {
 		if err != nil { // it would quote a secret key that was written here by mistake
 			return nil, fmt.Errorf(`key %d is not a public key of age ("age1…"); "age-keygen -y FILE" prints one`, i+1)
 		}
-		for _, r := range some {
-			all = append(all, convertRecipient(r))
-		}
+		all = append(all, some...)
 	}
 	if len(all) > 0 {
 		if _, err := age.Encrypt(io.Discard, all...); err != nil {
@@ -143,7 +141,7 @@ func newKey(identity age.Identity) (*key, error) {
 	var secret string
 	switch identity := identity.(type) {
 	case *age.X25519Identity:
-		secret, k.recipient = identity.String(), convertRecipient(identity.Recipient())
+		secret, k.recipient = identity.String(), identity.Recipient()
 	case *age.HybridIdentity:
 		secret, k.recipient = identity.String(), identity.Recipient()
 	default:

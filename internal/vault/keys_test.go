@@ -31,7 +31,7 @@ func TestI6NothingIsReadable(t *testing.T) {
 		for _, name := range w.a.Names("") {
 			fmt.Fprintf(&seen, "%s\n%s\n", name, must(w.a.Objects.Get(w.ctx, name)))
 		}
-		for _, word := range []string{"school", "partner", "lighthouse", "morning", "offer.pdf", "192.0.2.1", "AGE-SECRET", w.ring.Load().keys[0].identity.(*age.X25519Identity).Recipient().String()} {
+		for _, word := range []string{"school", "partner", "lighthouse", "morning", "offer.pdf", "192.0.2.1", "AGE-SECRET", fmt.Sprint(w.ring.Load().keys[0].recipient)} {
 			w.want(word, bytes.Contains(seen.Bytes(), []byte(word)), false)
 		}
 		w.want("the log has the failure", bytes.Contains(seen.Bytes(), []byte("could not store")), true)

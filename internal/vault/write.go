@@ -39,8 +39,8 @@ type Writer struct {
 	// keepsStamp is set for a message that only changes its shelf.
 	keepsStamp bool
 
-	key    string         // the secret key of this message alone
-	sealer io.WriteCloser // nil before the first octet
+	key    *age.X25519Identity // of this message alone
+	sealer io.WriteCloser      // nil before the first octet
 	size   int64
 	rest   []byte // sealed, and not yet in a piece
 
@@ -85,9 +85,9 @@ func (w *Writer) startSealing() {
 	if w.sealer != nil || w.err != nil {
 		return
 	}
-	secret, public := generateKeyPair()
-	w.key = formatSecretKey(secret)
-	w.sealer, w.err = age.Encrypt((*cutter)(w), public)
+	if w.key, w.err = age.GenerateX25519Identity(); w.err == nil {
+		w.sealer, w.err = age.Encrypt((*cutter)(w), w.key.Recipient())
+	}
 }
 
 // A cutter takes the sealed message and cuts it into pieces.
@@ -237,7 +237,7 @@ func (w *Writer) sealEntries(cards []Card) ([]draft, error) {
 		at = w.began.UTC().Truncate(oneDay).Add(oneDay - time.Second)
 	}
 	ring, drafts := w.vault.ring.Load(), make([]draft, 0, len(cards))
-	rec := record{Format: 1, Key: w.key, Pieces: w.sums, Rest: digest(w.rest)}
+	rec := record{Format: 1, Key: w.key.String(), Pieces: w.sums, Rest: digest(w.rest)}
 	taken := map[string]bool{}
 	for _, card := range cards {
 		if card.Mailbox == "" {
