@@ -76,7 +76,9 @@ func (l *File) checkReach() {
 		}
 		path := itemPath("tenants", i)
 		for j, domain := range l.Tenants[i].Domains {
-			l.checkDomain(fmt.Sprintf("%s.domains[%d]", path, j), domain)
+			if !l.isRouted(domain) { // the console cannot add a domain that a tenant of the file has
+				l.Warnf(fmt.Sprintf("%s.domains[%d]", path, j), "no route takes mail for %s%s", domain, l.misspelt(domain))
+			}
 		}
 		l.checkAliases(path+".aliases", l.Tenants[i].Aliases)
 	}
@@ -97,10 +99,22 @@ func (l *File) Forgeable(sender string) string {
 	return fmt.Sprintf(`everybody can write in the name of %s; add where it sends from: "%s 192.0.2.0/24"`, domain, domain)
 }
 
+func (l *File) isRouted(domain string) bool {
+	return l.index().routed[dnsname.Fold(domain)] || len(l.routesFor(domain)) > 0
+}
+
 // checkDomain warns of a domain without a route.
 func (l *File) checkDomain(path, domain string) {
-	if !l.index().routed[dnsname.Fold(domain)] && len(l.routesFor(domain)) == 0 {
-		l.Warnf(path, "no route takes mail for %s%s", domain, l.misspelt(domain))
+	if !l.isRouted(domain) {
+		l.warnOfDomain(path, "no route takes mail for", domain)
+	}
+}
+
+// warnOfDomain warns of a domain that the file lacks. If there are stores, it may have been added in the console, so then
+// only one that looks misspelt gets a warning.
+func (l *File) warnOfDomain(path, problem, domain string) {
+	if near := l.misspelt(domain); near != "" || len(l.Stores) == 0 {
+		l.Warnf(path, "%s %s%s", problem, domain, near)
 	}
 }
 

@@ -225,9 +225,7 @@ func (l *File) checkRelayReach() {
 		case wrong != nil:
 			l.Errorf(path+".domain", `"domain": %v`, wrong)
 		case !ours && !below:
-			if near := l.misspelt(k.Domain); near != "" || len(l.Stores) == 0 { // stores may have it, added in the console
-				l.Warnf(path+".domain", "no tenant and no route of this file has %s%s", k.Domain, near)
-			}
+			l.warnOfDomain(path+".domain", "no tenant and no route of this file has", k.Domain)
 		}
 		if (!IsDomain(k.Selector) || strings.ContainsFunc(k.Selector, func(r rune) bool { return r > '~' })) && !l.Faulty(path+".selector") {
 			l.Errorf(path+".selector", `"selector": %q is no name in the DNS`, k.Selector)

@@ -78,16 +78,28 @@ func TestLargePrivateNetworkIsWarnedOf(t *testing.T) {
 	}
 }
 
-func TestKeyOfADomainThatTheFileLacks(t *testing.T) {
+func TestDomainThatTheFileLacks(t *testing.T) {
 	const stores = "stores: [{name: a, url: \"file:///var/lib/sluice\"}]\nconsole: {secret: 0123456789abcdef0123456789abcdef}\n"
 	for _, c := range []struct {
 		domain, more string
 		warned       bool
 	}{{"school.test", "", false}, {"outlet.test", "", true}, {"outlet.test", stores, false}, {"schol.test", stores, true}} {
-		_, found := Load(relayConfig(t, "relay: {dkim: [{domain: "+c.domain+", selector: s1, key: FILE}]}\n"+c.more), noModules)
-		if errs, warnings := found.Split(); len(errs) > 0 || strings.Contains(warnings.Error(), c.domain) != c.warned {
-			t.Errorf("%+v: %v", c, found)
+		for _, setting := range []string{
+			"relay: {dkim: [{domain: DOMAIN, selector: s1, key: FILE}]}", "domain_settings: {DOMAIN: {soft: true}}",
+			"mailboxes: {ann@DOMAIN: {soft: true}}", "groups: [{name: staff, members: [ann@DOMAIN]}]",
+		} {
+			if c.domain == "school.test" && strings.HasPrefix(setting, "groups") {
+				continue // its tenant has groups of its own
+			}
+			_, found := Load(relayConfig(t, strings.Replace(setting, "DOMAIN", c.domain, 1)+"\n"+c.more), noModules)
+			if errs, warnings := found.Split(); len(errs) > 0 || strings.Contains(warnings.Error(), c.domain) != c.warned {
+				t.Errorf("%s, %+v: %v", setting, c, found)
+			}
 		}
+	}
+	// The console cannot add this one.
+	if _, found := Load(relayConfig(t, "tenants: [{name: a, domains: [outlet.test]}]\n"+stores), noModules); !strings.Contains(found.Error(), "outlet.test") {
+		t.Errorf("a tenant's domain without a route: %v", found)
 	}
 }
 
