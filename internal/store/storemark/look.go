@@ -9,13 +9,8 @@ import (
 	"sluice/store"
 )
 
-const (
-	// lookTime bounds one look at a store, with its writes: 10 s.
-	lookTime = 10 * time.Second
-	// renewEvery is the age at which a mark is replaced: 10 minutes. It must be less than stepBack, or a mark would
-	// be no witness.
-	renewEvery = 10 * time.Minute
-)
+// lookTime bounds one look at a store, with its writes: 10 s.
+const lookTime = 10 * time.Second
 
 // usedPrefixes begin the names by which a store without a mark is known to have been in use.
 var usedPrefixes = []string{"checkpoint/", "state/", "tracking/", "vault/"}
@@ -42,29 +37,24 @@ func (s *Store) look(ctx context.Context) (listing, error) {
 		}
 		return l, err
 	}
+	v, clock := judge(evidence{listing: l, known: s.last, isFirst: isFirst, isUsed: isUsed, isCopy: isCopy}), s.set.config.Clock
 	last, whole := l.findLast()
-	clock := s.set.config.Clock
-	if whole.whole && isFirst {
+	if v.isLastUse {
 		clock.learnLastUse(whole)
-	} else if whole.whole && whole.ahead.IsZero() && whole.number > s.last {
+	} else if v.isWitness {
 		clock.learnWitness(whole.time)
 	}
-	isLost := s.last > 0 && last.number == 0
-	isRestored := l.isAnnounced || isCopy || !isLost && last.number < s.last
 	switch {
 	case len(s.pending) > 0:
-	case isLost:
+	case v.isLost:
 		s.pending = []string{nameLoss(clock.Latest())}
-	case isRestored:
+	case v.isRestored:
 		s.pending = []string{nameRestore(clock.Latest(), whole.time)}
 	}
-	found := parseListing(slices.Sorted(slices.Values(slices.Concat(l.doubts, s.pending)))).State
-	s.conclude(found, last.number > 0 && !whole.whole || last.number == 0 && !isUsed, isFirst || isLost || last.number > 0)
+	s.conclude(parseListing(slices.Sorted(slices.Values(slices.Concat(l.doubts, s.pending)))).State, v)
 	s.last = max(s.last, last.number)
 	s.set.settleEmptiness(isFirst)
-	expected, ahead := clock.describe()
-	isStale := !whole.whole || expected.Sub(whole.time).Abs() >= renewEvery || ahead.IsZero() != whole.ahead.IsZero()
-	if len(s.pending) > 0 || last.number == 0 || isStale && !s.State().New {
+	if expected, ahead := clock.describe(); len(s.pending) > 0 || needsMark(l, s.State().New, expected, ahead) {
 		_ = s.write(ctx, &l)
 	}
 	s.mu.Lock()
@@ -102,8 +92,8 @@ func (s *Store) findCopy(ctx context.Context, marks []mark) (bool, error) {
 	return false, nil
 }
 
-// conclude replaces the state, and logs what is new in it. seemsNew counts only if isKnown.
-func (s *Store) conclude(found State, seemsNew, isKnown bool) {
+// conclude replaces the state, and logs what is new in it.
+func (s *Store) conclude(found State, v verdict) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	log, old := s.set.config.Log, s.state
@@ -115,8 +105,8 @@ func (s *Store) conclude(found State, seemsNew, isKnown bool) {
 		log.Warn("a store was put back from a copy", "store", s.Name())
 	}
 	found.New, found.Empty = old.New, old.Empty
-	if isKnown {
-		found.New = seemsNew && !s.isFilled()
+	if v.isNew || v.isInUse {
+		found.New = v.isNew && !s.isFilled()
 	}
 	s.state = found
 }
