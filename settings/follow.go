@@ -121,7 +121,7 @@ func (f *following) followTenants() {
 			_, inFile := f.file.patterns[domain]
 			return !inFile
 		})
-		d := f.identify(name, domains)
+		d := f.followTenant(name, domains)
 		f.holders[name] = d.now().Holder
 		if bound := len(domains) > 0 && !d.Bound; bound || d != f.before[policy.TenantOwner+name] {
 			d = d.edit()
@@ -136,48 +136,57 @@ func (f *following) followTenants() {
 	}
 }
 
-// identify returns the deed of a name that the file has with these domains.
-func (f *following) identify(name string, domains []string) *deed {
-	owner := policy.TenantOwner + name
-	d, known := f.book.tenantDeed(name)
-	has, had := map[string]bool{}, map[string]bool{} // Holders of these domains
+// gatherEvidence returns what is known of a name that the file has with these domains.
+func (f *following) gatherEvidence(name string, domains []string) evidence {
+	e := evidence{isFirst: f.first && f.before[policy.TenantOwner+name] == nil, isProvided: f.book.HasTenant(name), hasDomains: len(domains) > 0}
+	e.deed, e.isKnown = f.book.tenantDeed(name)
+	e.predecessor, e.hasPredecessor = f.findPredecessor(domains)
 	for _, domain := range domains {
-		if deed := f.book.domainDeed(domain); deed != nil {
-			has[deed.now().Holder] = true
-			for _, e := range deed.Eras {
-				had[e.Holder] = true
-			}
+		if d := f.book.domainDeed(domain); d != nil {
+			e.domains = append(e.domains, d)
 		}
 	}
-	back := -1 // the latest era of the name whose holder had one of them, and is not here under another name
-	for i, e := range d.Eras {
-		if other, is := f.names[e.Holder]; known && had[e.Holder] && (!is || other == name || !f.exists(other)) && !f.renamed[e.Holder] {
-			back = i
+	for _, one := range e.deed.Eras {
+		if other, is := f.names[one.Holder]; is && other != name && f.exists(other) || f.renamed[one.Holder] {
+			e.elsewhere = append(e.elsewhere, one.Holder)
 		}
 	}
-	from, renamed := f.findPredecessor(domains)
-	switch {
-	case f.first && f.before[owner] == nil:
+	e.isHolderNamed = f.names[e.deed.now().Holder] != ""
+	return e
+}
+
+// followTenant returns the deed of a name that the file has with these domains, and moves its records.
+func (f *following) followTenant(name string, domains []string) *deed {
+	e, owner := f.gatherEvidence(name, domains), policy.TenantOwner+name
+	switch d := e.deed; identify(e) {
+	case firstHolder:
 		return &deed{Eras: []era{{Holder: name}}}
-	case f.book.HasTenant(name), known && !d.Left && (has[d.now().Holder] || !d.Bound || len(domains) == 0):
+	case sameHolder:
 		return d
-	case renamed && (back < 0 || d.Eras[back].Holder == from):
-		return f.rename(name, from)
-	case !known:
+	case renamedHolder:
+		return f.rename(name, e.predecessor)
+	case unusedName:
 		began, _ := f.book.deedsBegan()
 		return &deed{Eras: []era{{Holder: name, Since: began}}}
-	case back == len(d.Eras)-1, !d.Bound && f.names[d.now().Holder] == "":
+	case lastHolder:
 		d = d.edit()
 		d.Left = false
 		return d
-	}
-	f.clearTenant(owner)
-	if back < 0 {
+	case earlierHolder:
+		return f.giveBack(name, d, e.findEra())
+	default:
+		f.clearTenant(owner)
 		f.passages = append(f.passages, tenure.Passage{Event: tenure.Reused, To: name})
 		d = d.passTo(holderFor(name, d.now().Number+1))
 		d.Bound = false
 		return d
 	}
+}
+
+// giveBack gives a name to the holder of an earlier era, with his records, and returns its deed.
+func (f *following) giveBack(name string, d *deed, back int) *deed {
+	owner := policy.TenantOwner + name
+	f.clearTenant(owner)
 	f.passages = append(f.passages, tenure.Passage{Event: tenure.Returned, To: name})
 	for _, one := range append(f.book.below.of(groupsPrefix+name), owner) {
 		f.bringBack(one, d.Eras[back:])
