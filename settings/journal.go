@@ -200,8 +200,10 @@ func (j *journal) keepUp(ctx context.Context) error {
 		return err
 	}
 	there := parseNames(names)
-	if err = j.readOvertaken(ctx, there, from); err != nil {
-		return err
+	if listFrom != from {
+		if err = j.readOvertaken(ctx, there, from); err != nil {
+			return err
+		}
 	}
 	there = slices.DeleteFunc(there, func(v version) bool { return v.time < from.time })
 	unread, failed := b.sort(there, all, checkpoints.at(0).before(overlapTime))
