@@ -193,41 +193,46 @@ func (f *findings) areFresh(since, now time.Time) bool {
 	return f != nil && !f.time.Before(since) && !f.time.After(now)
 }
 
+// A dayStep is what a look does with a day in a box.
+type dayStep int
+
+const (
+	keepDay dayStep = iota // it stays for a later look
+	takeDay                // its entries are listed
+	dropDay                // the logbook can no longer tell whether they were in a digest
+)
+
+// chooseStep decides about a day, by the time of its oldest entry that may be unlisted. due is the time of the mailbox's
+// last digest. After a failure nothing more is asked of the stores.
+func chooseStep(since, oldest, due time.Time, hasFailed bool) dayStep {
+	switch {
+	case since.Before(oldest.Truncate(oneDay)):
+		return dropDay
+	case hasFailed || since.After(due):
+		return keepDay
+	}
+	return takeDay
+}
+
 // listBox removes from a box the days whose digest is due or that are too old, and returns their entries. Only those
-// that are due have a mailbox. Until a card has told whose the box is, each day may be due.
+// that are due have a mailbox.
 func (d *Desk) listBox(ctx context.Context, name string, x *box, now time.Time) (all []unlisted, err error) {
-	mailbox, due := "", now
-	setOwner := func() {
-		mailbox = d.Site.Mailbox(x.address)
-		plan := d.Site.Plan(mailbox)
-		due = plan.last(now)
-	}
-	if x.address != "" {
-		setOwner()
-	}
-	oldest := d.oldestStored(now).Truncate(oneDay)
-	x.days = slices.DeleteFunc(x.days, func(since time.Time) bool {
-		if err != nil || since.After(due) || since.Before(oldest) {
-			return since.Before(oldest)
-		}
-		var day []unlisted
-		for e, failure := range d.access().Shelves.WalkBox(ctx, name, since) {
-			if err = failure; err == nil && x.address == "" {
-				if opened, failure := d.access().Shelves.Load(ctx, e); failure == nil {
-					x.address = opened.Card.Mailbox
-					setOwner()
-				} else if !isUnreadable(failure) {
-					err = failure
-				}
+	var kept []time.Time
+	mailbox, due := d.findDue(x, now)
+	for _, since := range x.days {
+		switch chooseStep(since, d.oldestStored(now), due, err != nil) {
+		case keepDay:
+			kept = append(kept, since)
+		case takeDay:
+			var day []unlisted
+			if day, err = d.listDay(ctx, name, x, since); err != nil {
+				kept = append(kept, since)
 			}
-			if err != nil {
-				return false
-			}
-			day = appendUnsent(day, &e)
+			all = append(all, day...)
+			mailbox, due = d.findDue(x, now)
 		}
-		all = append(all, day...)
-		return true
-	})
+	}
+	x.days = kept
 	for i := range all {
 		if !all[i].Time.After(due) {
 			all[i].mailbox = mailbox
@@ -237,4 +242,33 @@ func (d *Desk) listBox(ctx context.Context, name string, x *box, now time.Time) 
 		err = nil
 	}
 	return all, err
+}
+
+// findDue returns the mailbox of a box, and the time of its last digest. Until a card has told whose the box is, each
+// day may be due.
+func (d *Desk) findDue(x *box, now time.Time) (mailbox string, due time.Time) {
+	if x.address == "" {
+		return "", now
+	}
+	mailbox = d.Site.Mailbox(x.address)
+	plan := d.Site.Plan(mailbox)
+	return mailbox, plan.last(now)
+}
+
+// listDay returns the entries of a box from a time to the end of its day. It reads cards until one tells the box's address.
+func (d *Desk) listDay(ctx context.Context, name string, x *box, since time.Time) (all []unlisted, _ error) {
+	for e, err := range d.access().Shelves.WalkBox(ctx, name, since) {
+		if err != nil {
+			return nil, err
+		}
+		if x.address == "" {
+			if opened, err := d.access().Shelves.Load(ctx, e); err == nil {
+				x.address = opened.Card.Mailbox
+			} else if !isUnreadable(err) {
+				return nil, err
+			}
+		}
+		all = appendUnsent(all, &e)
+	}
+	return all, nil
 }
