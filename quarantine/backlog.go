@@ -100,22 +100,22 @@ func (d *Desk) dropKnown(all []unlisted) []unlisted {
 	return slices.DeleteFunc(all, func(u unlisted) bool { return known[keyOfEntry(u.ID)] || u.Time.Before(oldest) })
 }
 
-func (d *Desk) addToBacklog(all []unlisted) {
+// addToBacklog adds the places of those entries that no digest has listed.
+func (d *Desk) addToBacklog(entries []vault.Entry) {
+	var all []unlisted
+	for i := range entries {
+		all = appendUnsent(all, &entries[i])
+	}
 	for _, u := range d.dropKnown(all) {
 		d.backlog.add(u.Box, "", u.Time)
 	}
 }
 
-// addSurveyed adds entries that a survey of the vault has met.
+// addSurveyed adds entries that a survey of the vault has met, if this pod makes looks. Only these remove anything.
 func (d *Desk) addSurveyed(entries []vault.Entry) {
-	if f := d.backlog.found.Load(); f == nil || d.Now().Sub(f.time) > backlogLasts {
-		return // only looks remove anything
+	if f := d.backlog.found.Load(); f != nil && d.Now().Sub(f.time) <= backlogLasts {
+		d.addToBacklog(entries)
 	}
-	var all []unlisted
-	for i := range entries {
-		all = appendUnsent(all, &entries[i])
-	}
-	d.addToBacklog(all)
 }
 
 // addArrivals adds what was held since the last look.
@@ -125,18 +125,9 @@ func (d *Desk) addArrivals(ctx context.Context, now time.Time) error {
 	if !b.looked.IsZero() && !now.Before(b.looked) {
 		entries = shelves.Arrivals(ctx, b.looked)
 	}
-	var batch []unlisted
-	for e, err := range entries {
-		if err != nil {
-			d.addToBacklog(batch)
-			return err
-		}
-		if batch = appendUnsent(batch, &e); len(batch) == batchSize {
-			d.addToBacklog(batch)
-			batch = batch[:0]
-		}
+	if err := vault.InBatches(entries, d.addToBacklog); err != nil {
+		return err
 	}
-	d.addToBacklog(batch)
 	b.looked = now
 	return nil
 }
@@ -150,15 +141,14 @@ type findings struct {
 }
 
 // searchBacklog returns findings that are not older than since. It looks anew unless the last ones will do.
-func (d *Desk) searchBacklog(ctx context.Context, since time.Time) *findings {
+func (d *Desk) searchBacklog(ctx context.Context, since time.Time) (_ *findings, isNew bool) {
 	b := &d.backlog
 	b.looking <- struct{}{} // the other look ends with ctx, too
 	defer func() { <-b.looking }()
 	now := d.Now()
 	if f := b.found.Load(); f.areFresh(since, now) && !f.hasFailed {
-		return f
+		return f, false
 	}
-	d.access().Shelves.WatchHeld(d.addSurveyed)
 	f := &findings{time: now, hasFailed: d.addArrivals(ctx, now) != nil}
 	boxes := b.takeAll()
 	listing, ctx := errgroup.WithContext(ctx)
@@ -185,7 +175,7 @@ func (d *Desk) searchBacklog(ctx context.Context, since time.Time) *findings {
 	}
 	f.entries = slices.DeleteFunc(f.entries, func(u unlisted) bool { return u.mailbox == "" })
 	b.found.Store(f)
-	return f
+	return f, true
 }
 
 // areFresh reports whether the findings are from between two times.

@@ -290,7 +290,7 @@ func (r *round) collect(ctx context.Context, isTime bool) (all, early []*digest,
 	stored := new(podShare)
 	if r.Vault != nil && isTime {
 		stored = r.findShare(ctx)
-		s.stored = r.yieldShare(stored)
+		s.stored = stored.all()
 	}
 	s.wants = func(mailbox string) bool {
 		g, known := digests[mailbox]

@@ -69,12 +69,17 @@ func (r *round) findShare(ctx context.Context) *podShare {
 			break
 		}
 		if s := r.fetchShare(ctx, pod, since); s != nil {
-			r.backlog.found.Store(nil) // this pod may have been the scout
+			r.backlog.found.Store(nil)         // this pod may have been the scout
+			s.Entries = r.dropKnown(s.Entries) // the scout's logbook may lack pages
 			return s
 		}
 	}
-	f := r.searchBacklog(ctx, since)
-	return f.shareOut(r.crew, r.pod, 0, len(f.entries))
+	f, isNew := r.searchBacklog(ctx, since)
+	s := f.shareOut(r.crew, r.pod, 0, len(f.entries))
+	if !isNew {
+		s.Entries = r.dropKnown(s.Entries) // digests may have been sent since
+	}
+	return s
 }
 
 // fetchShare returns this pod's whole share, or nil if that pod has none for it.
@@ -107,10 +112,10 @@ func (r *round) fetchShare(ctx context.Context, pod string, since time.Time) *po
 	return nil
 }
 
-// yieldShare yields the entries that no digest has listed. The scout's logbook may lack pages.
-func (r *round) yieldShare(s *podShare) iter.Seq2[vault.Entry, error] {
+// all yields the entries of a share.
+func (s *podShare) all() iter.Seq2[vault.Entry, error] {
 	return func(yield func(vault.Entry, error) bool) {
-		for _, u := range r.dropKnown(s.Entries) {
+		for _, u := range s.Entries {
 			if !yield(vault.Entry{ID: u.ID, Shelf: vault.Held, Box: u.Box, Time: u.Time, Expires: u.Expires}, nil) {
 				return
 			}
@@ -137,6 +142,9 @@ func (d *Desk) answerRequest(pod string, q *shareRequest) *podShare {
 
 // scout makes the looks that other pods ask for, until ctx ends.
 func (d *Desk) scout(ctx context.Context) {
+	if d.Vault != nil {
+		d.access().Shelves.WatchHeld(d.addSurveyed)
+	}
 	defer d.backlog.isReady.Store(false)
 	for {
 		select {

@@ -11,12 +11,8 @@ import (
 	"sluice/internal/vault"
 )
 
-const (
-	// batchSize is how many entries a round takes from a list at a time: 16,384, some 10 MB.
-	batchSize = 16 << 10
-	// readersAtOnce is the number of mailboxes whose cards a round reads at the same time: 32.
-	readersAtOnce = 32
-)
+// readersAtOnce is the number of mailboxes whose cards a round reads at the same time: 32.
+const readersAtOnce = 32
 
 // longestHold returns how long mail can be held. The logbook and the links of digests last as long.
 func (d *Desk) longestHold() time.Duration {
@@ -37,18 +33,7 @@ func (d *Desk) oldestStored(now time.Time) time.Time {
 // lookInVault adds the held entries that a search asks for to a look. If stores fail, the look is not whole.
 func (d *Desk) lookInVault(ctx context.Context, s *search, l *look) {
 	r := &cardReader{Desk: d, search: s, look: l, unwanted: map[string]bool{}}
-	var batch []vault.Entry
-	for e, err := range s.stored {
-		if err != nil {
-			r.failed = true
-			break
-		}
-		if batch = append(batch, e); len(batch) == batchSize {
-			r.read(ctx, batch)
-			batch = batch[:0]
-		}
-	}
-	if r.read(ctx, batch); r.failed {
+	if err := vault.InBatches(s.stored, func(batch []vault.Entry) { r.read(ctx, batch) }); err != nil || r.failed {
 		l.silent = append(l.silent, "the vault")
 	}
 }

@@ -13,8 +13,6 @@ const (
 	lateWrites = 5 * time.Minute
 	// firstArrivals is how many names are asked of the timeline at first: 16.
 	firstArrivals = 16
-	// watchedAtOnce is how many entries a watcher gets in one call: 16,384, some 10 MB.
-	watchedAtOnce = 16 << 10
 )
 
 // Arrivals yields the held entries that a list may have lacked at a time, and some older ones, without their cards. Where
@@ -49,22 +47,6 @@ func (v *Vault) Arrivals(ctx context.Context, since time.Time) iter.Seq2[Entry, 
 // WatchHeld has each further survey of Run pass all held entries to f, without their cards. That finds those that
 // Arrivals cannot, such as entries from a backup, within a day and with no further request. f must not keep the slice.
 func (v *Vault) WatchHeld(f func([]Entry)) { v.watcher.Store(&f) }
-
-func (s *surveyor) passToWatcher(g *group) {
-	if s.watcher == nil {
-		return
-	}
-	if s.held = append(s.held, g.describe(s.ring, s.now)); len(s.held) == watchedAtOnce {
-		s.showHeld()
-	}
-}
-
-func (s *surveyor) showHeld() {
-	if len(s.held) > 0 {
-		(*s.watcher)(s.held)
-		s.held = s.held[:0]
-	}
-}
 
 // WalkBox yields the held entries with an Entry.Box from a time to the end of its day, as Walk does, but mostly with
 // one request. If their key is missing, it yields ErrKeyMissing, and asks no store.

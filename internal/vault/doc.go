@@ -13,7 +13,7 @@
 //	walk.go      all names of a shelf, oldest first
 //	list.go      pages and searches, newest first
 //	timeline.go  held entries by time, a short cut for lists of many mailboxes
-//	arrivals.go  held entries that are new, for digests
+//	arrivals.go  held entries that are new, for digests; batch.go passes many on in parts
 //	claim.go     delivering or moving an entry once
 //	remove.go    deleting an entry, erasing a person
 //	care.go      upkeep: repairing stores and removing what has expired

@@ -261,8 +261,11 @@ func (v *Vault) tidy(ctx context.Context) {
 // survey counts the entries that Status reports, checks the timeline, and returns the pause until the next time.
 // After a failure the old counts stay: the store has a status line of its own.
 func (v *Vault) survey(ctx context.Context) time.Duration {
-	s := surveyor{lister: v.newLister(), ring: v.ring.Load(), now: v.now(), watcher: v.watcher.Load()}
-	defer s.showHeld()
+	s := surveyor{lister: v.newLister(), ring: v.ring.Load(), now: v.now()}
+	if f := v.watcher.Load(); f != nil {
+		s.watcher = &batcher{take: *f}
+		defer s.watcher.flush()
+	}
 	if v.readCareMarks(ctx, s.lister) != nil || s.countAll(ctx, Held.prefix()) != nil || s.checkTimeline(ctx) != nil ||
 		s.countWithoutKey(ctx, Waiting) != nil || s.countWithoutKey(ctx, Copy) != nil {
 		return tick
@@ -282,9 +285,7 @@ type surveyor struct {
 	keyMissing, kept int
 	requests, names  int
 	timeline         timelineCheck
-
-	watcher *func([]Entry) // nil: none
-	held    []Entry        // that it has yet to get
+	watcher          *batcher // nil: none
 }
 
 func (s *surveyor) countAll(ctx context.Context, prefix string) error {
@@ -306,7 +307,9 @@ func (s *surveyor) countAll(ctx context.Context, prefix string) error {
 		if g.findExpiry(s.ring).IsZero() {
 			s.kept++
 		}
-		s.passToWatcher(&g)
+		if s.watcher != nil {
+			s.watcher.add(g.describe(s.ring, s.now))
+		}
 		if err := s.expectInTimeline(ctx, g.name); err != nil {
 			return err
 		}
