@@ -5,7 +5,7 @@
 //	access.go    records that change nothing, but say who has been at a mailbox's mail
 //	provision.go records that make a tenant, or give it a domain; contest.go: two claims at once
 //	below.go     what is removed with a tenant or a domain
-//	deed.go      who has a name, and since when; passing.go and follow.go: how people and the file change that
+//	deed.go      who has a name, and since when; passing.go, follow.go and identify.go: how people and the file change that
 //	aware.go     which pods do not know these records
 //	secret.go    kinds whose values nobody may read back
 //	provided.go  records for a tenant's tokens, clients, DKIM keys, and further keys of the file
