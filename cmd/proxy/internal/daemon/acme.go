@@ -29,6 +29,9 @@ func (p *Proxy) openACME(conf site.Config) (service, error) {
 		defer p.reloading.Unlock()
 		c.offer(p.site.Config())
 	}}
+	c.manager.Notify = func(ctx context.Context, subject, text string) bool {
+		return mailOperators(ctx, p.site, p.server.Deliver, subject, text)
+	}
 	return service{
 		apply: func(next *site.State) { c.manager.Configure(next.Config.Order) },
 		run:   func(ctx context.Context) { c.manager.Run(ctx, c.looked, p.serving) },
