@@ -124,6 +124,9 @@ func (l *File) isSet(path string) bool {
 	return set
 }
 
+// HasLearnedKeep reports whether any source has set learned.keep, also to false.
+func (l *File) HasLearnedKeep() bool { return l.isSet("learned.keep") }
+
 // at returns where a setting was written, or else the nearest section around it.
 func (d *decoder) at(path string) Position {
 	for p := path; p != ""; {

@@ -36,6 +36,7 @@ func (p *Proxy) report(ctx context.Context) report {
 	if !p.reloadOK.Load() {
 		r.say(true, "Run \"sluice check-config\" on the file; the one before stays in force until it is fixed.", "The configuration file has an error")
 	}
+	reportGaps(p.site.Config().Loaded, p.site.Policy(), &r)
 	for _, s := range p.services {
 		if s.problems != nil {
 			r.Problems = append(r.Problems, s.problems()...)
