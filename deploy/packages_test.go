@@ -33,7 +33,7 @@ func TestPackageScripts(t *testing.T) {
 		install, upgrade, remove []string
 	}{
 		{"rpm", "preset sluice.socket sluice.service; ", []string{"rpm", "--nodeps", "-i"}, []string{"rpm", "--nodeps", "-U"}, []string{"rpm", "-e", "sluice"}},
-		{"deb", "", []string{"dpkg", "-i"}, []string{"dpkg", "-i"}, []string{"dpkg", "-r", "sluice"}},
+		{"deb", "", []string{"dpkg", "-i"}, []string{"dpkg", "-i"}, []string{"dpkg", "--purge", "sluice"}},
 	} {
 		t.Run(c.format, func(t *testing.T) {
 			if _, err := exec.LookPath(c.install[0]); err != nil {
@@ -55,11 +55,13 @@ func TestPackageScripts(t *testing.T) {
 			if err := os.Chmod(root+"/usr/bin/systemctl", 0o755); err != nil {
 				t.Fatal(err)
 			}
+			var said string
 			run := func(command []string, args ...string) string {
 				t.Helper()
 				os.Remove(root + "/told")
 				args = append(append([]string{"--root=" + root}, command[1:]...), args...)
-				if out, err := exec.Command(command[0], args...).CombinedOutput(); err != nil {
+				out, err := exec.Command(command[0], args...).CombinedOutput()
+				if said = string(out); err != nil {
 					t.Fatalf("%s: %v\n%s", args, err, out)
 				}
 				told, err := os.ReadFile(root + "/told")
@@ -88,8 +90,15 @@ func TestPackageScripts(t *testing.T) {
 			if err := main.Wait(); err == nil || err.Error() != "signal: user defined signal 2" {
 				t.Errorf("upgrade: the program got %v", err)
 			}
+			writeFile(t, root+"/usr/bin/sluice", "#!/bin/sh\necho \"asked for $*\"; exit 1\n") // even its failure stops no removal
+			writeFile(t, root+"/etc/sluice/vault.key", "")
+			writeFile(t, root+"/var/lib/sluice/held", "")
 			if told, want := run(c.remove), "disable sluice.socket sluice-acme.socket sluice-console.socket sluice.service; stop sluice.socket sluice.service; "; told != want {
 				t.Errorf("removal: %q, want %q", told, want)
+			}
+			_, err := os.Stat(root + "/etc/sluice/vault.key")
+			if err != nil || !strings.Contains(said, "asked for setup --way-back") || !strings.Contains(said, "rm -r /etc/sluice /var/lib/sluice\n") {
+				t.Errorf("removal: %v\n%s", err, said)
 			}
 		})
 	}

@@ -21,7 +21,8 @@ type setupFlags struct {
 	LinkLists string   `help:"Fetch the phishing links of Phishing.Database." placeholder:"yes|no"`
 	ACME      string   `name:"acme" help:"Get the certificate from Let's Encrypt, whose terms you accept." placeholder:"yes|no"`
 	Spamd     string   `help:"Ask SpamAssassin: yes, no, or its address. Default: if it answers." placeholder:"WHERE"`
-	Learn     string   `help:"Learn from the mail in this folder after the start, or no." placeholder:"FOLDER"`
+	Learn     string   `help:"Learn after the start from a folder, a quoted pattern, or with yes from the mail that setup finds." placeholder:"FOLDER"`
+	Subjects  string   `help:"Keep subjects in the history, where admins see and search them. Default: no." placeholder:"yes|no"`
 	Hostname  string   `help:"This host's name. Default: from MX, Postfix or PTR." placeholder:"NAME"`
 	Server    string   `help:"Your mail server. Default: Postfix on this host, else the first MX." placeholder:"HOST:PORT"`
 	ClearText string   `help:"Accept a server that offers no STARTTLS." placeholder:"yes|no"`
@@ -33,6 +34,7 @@ type setupFlags struct {
 type setupCommand struct {
 	Answers setupFlags `embed:""`
 	Apply   bool       `help:"Write the files and start the service, as root. No file is overwritten."`
+	WayBack bool       `help:"Only print the commands that take Sluice out of this host's mail flow."`
 }
 
 // Help is printed below the flags.
@@ -43,13 +45,19 @@ func (*setupCommand) Help() string {
 
 // Validate is called by the parser.
 func (c *setupCommand) Validate() error {
-	if len(c.Answers.Domains) == 0 && !c.Apply {
+	if c.WayBack && (c.Apply || len(c.Answers.Domains) > 0) {
+		return errors.New("--way-back only prints commands; leave out domains and --apply")
+	}
+	if len(c.Answers.Domains) == 0 && !c.Apply && !c.WayBack {
 		return errors.New("name the domain that you receive mail for, such as example.test")
 	}
 	return (*setup.Answers)(&c.Answers).Check()
 }
 
 func (c *setupCommand) Run(a *app) error {
+	if c.WayBack {
+		return setup.PrintWayBack(a.ctx, setup.ThisHost(), a.stdout)
+	}
 	plan, err := setup.NewPlan(a.ctx, setup.ThisHost(), setup.Answers(c.Answers), c.Apply, a.stdin, a.stdout)
 	if err != nil {
 		return err
@@ -60,12 +68,12 @@ func (c *setupCommand) Run(a *app) error {
 	ctx, stop := signal.NotifyContext(a.ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) // so that it can take back
 	err = plan.Apply(ctx, a.stdout)
 	stop()
-	folder := plan.FolderToLearn()
-	if err != nil || folder == "" {
+	pattern, folders := plan.FoldersToLearn()
+	if err != nil || len(folders) == 0 {
 		return err
 	}
-	fmt.Fprintf(a.stdout, "\nLearning from %s. Sluice runs even if this fails or you end it; \"sluice learn\" does it again.\n", folder)
-	return (&learnCommand{Folders: []string{folder}, adminFlags: adminFlags{Config: setup.ConfigFile}}).Run(a)
+	fmt.Fprintf(a.stdout, "\nLearning from %s. Sluice runs even if this fails or you end it; \"sluice learn\" does it again.\n", pattern)
+	return (&learnCommand{Folders: folders, adminFlags: adminFlags{Config: setup.ConfigFile}}).Run(a)
 }
 
 // installedConfig is the file that commands use if they are given none. Tests name another.

@@ -28,6 +28,7 @@ type Answers struct {
 	ACME      string   `json:"acme,omitempty"`
 	Spamd     string   `json:"spamd,omitempty"`
 	Learn     string   `json:"learn,omitempty"`
+	Subjects  string   `json:"subjects,omitempty"`
 	Hostname  string   `json:"hostname,omitempty"`
 	Server    string   `json:"server,omitempty"`
 	ClearText string   `json:"clear_text,omitempty"`
@@ -58,6 +59,7 @@ func (a *Answers) listFields() []field {
 		{"acme", &a.ACME, parseYesNo},
 		{"spamd", &a.Spamd, parseEngine},
 		{"learn", &a.Learn, parseFolder},
+		{"subjects", &a.Subjects, parseYesNo},
 		{"hostname", &a.Hostname, parseDomain},
 		{"server", &a.Server, parseServer},
 		{"clear-text", &a.ClearText, parseYesNo},
@@ -191,9 +193,13 @@ func parseFile(text string) (string, error) {
 	return filepath.Abs(text)
 }
 
+// parseFolder also takes a pattern such as /home/*/Maildir. Yes stands for the mail that setup finds.
 func parseFolder(text string) (string, error) {
-	if word, _ := parseYesNo(text); word == no {
-		return no, nil
+	if word, err := parseYesNo(text); err == nil {
+		return word, nil
+	}
+	if isPlain(text) && len(expandPattern(text)) > 0 {
+		return filepath.Abs(text)
 	}
 	return parseFile(text)
 }

@@ -47,7 +47,7 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 // explain returns the error of Apply. It has the way back if Postfix has left port 25, as nothing listens there.
 func (p *Plan) explain(cause, state string) error {
 	if p.isBehind && len(p.move) == 0 && p.host.TryPort(":25") == nil {
-		state += " Senders wait while port 25 is closed. To give it back to Postfix:\n" + formatCommands(p.listReturn()...)
+		state += " Senders wait while port 25 is closed. To give it back to Postfix:\n" + formatCommands(p.postfix.listReturn(p.server.Address)...)
 	}
 	return errors.New(strings.TrimSpace(cause) + "\n" + strings.TrimSpace(state))
 }

@@ -152,17 +152,9 @@ func (p *Plan) formatConfig() ([]byte, error) {
 	err = t.Execute(&out, map[string]any{
 		"A": a, "Line": a.formatLine(), "Manual": manual, "Hostname": p.hostname, "Domains": p.domains, "Server": p.server,
 		"Size": min(p.server.Size, largestMessage), "Certificate": certificate, "Relay": p.relay, "IsBehind": p.isBehind,
-		"Forwards": p.isBehind && p.postfix.forwarders > 0, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
-		"Clamd": p.clamd, "ClamdSize": clamdSize, "Spamd": p.spamd, "DNSLists": p.dnsLists, "Learns": p.FolderToLearn() != "",
+		"IsMicrosoft": p.server.isMicrosoft(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
+		"Clamd": p.clamd, "ClamdSize": clamdSize, "Spamd": p.spamd, "DNSLists": p.dnsLists,
 		"State": stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,
 	})
 	return out.Bytes(), err
-}
-
-// FolderToLearn returns the folder of mail that the running service is to learn from, or "".
-func (p *Plan) FolderToLearn() string {
-	if p.answers.Learn == no || p.isWritten {
-		return ""
-	}
-	return p.answers.Learn
 }

@@ -9,6 +9,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/x509"
 	"fmt"
 	"net"
 	"net/netip"
@@ -44,8 +45,10 @@ type Host struct {
 	Name         string // as the kernel has it
 	Addresses    []netip.Addr
 	DNS          dns.Settings
-	Clamd, Spamd []string // where these usually listen
-	PostfixPort  int      // the first choice for Postfix, once it has left port 25
+	OwnResolver  string         // where a resolver on this host listens, if there is one
+	Roots        *x509.CertPool // nil: the CAs of the system
+	Clamd, Spamd []string       // where these usually listen
+	PostfixPort  int            // the first choice for Postfix, once it has left port 25
 
 	// Run runs a program, as another user unless as is nil. It returns standard output, also with an error.
 	Run func(ctx context.Context, as *syscall.Credential, program string, args ...string) (string, error)
@@ -59,6 +62,7 @@ func ThisHost() *Host {
 		IsRoot:      os.Geteuid() == 0,
 		Clamd:       []string{"unix:/run/clamav/clamd.ctl", "unix:/run/clamd.scan/clamd.sock", "127.0.0.1:3310"},
 		Spamd:       []string{"127.0.0.1:783"},
+		OwnResolver: "127.0.0.1:53",
 		PostfixPort: 10025,
 		Run:         runProgram,
 		TryPort:     tryPort,

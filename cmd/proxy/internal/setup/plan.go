@@ -26,17 +26,19 @@ type Plan struct {
 	resolver *dns.Resolver // while the plan is made
 	answers  Answers
 
-	hostname string
-	isMX     bool     // the first domain's MX leads here
-	domains  []string // those named, and the others that Postfix takes
-	server   server
-	postfix  *postfix // nil: this host has none
-	isBehind bool     // that Postfix is the server
-	relay    string   // where Sluice takes outgoing mail
-	clamd    string
-	spamd    string
-	dnsLists []string
-	groups   []uint32 // that the service needs for other programs' files
+	hostname    string
+	isMX        bool     // the first domain's MX leads here
+	domains     []string // those named, and the others that Postfix takes
+	server      server
+	postfix     *postfix // nil: this host has none
+	isBehind    bool     // that Postfix is the server
+	relay       string   // where Sluice takes outgoing mail
+	clamd       string
+	spamd       string
+	dnsLists    []string
+	ownResolver string   // the lists answer only this one
+	mailFolder  string   // that was found; it may be a pattern
+	groups      []uint32 // that the service needs for other programs' files
 
 	isWritten bool     // by an earlier run with the same answers
 	move      []string // commands that Postfix needs before Apply
@@ -73,6 +75,7 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	}
 	p.postfix = readPostfix(ctx, h)
 	p.findServer(ctx, exchangers)
+	p.mailFolder = p.findMailFolder()
 	p.clamd = p.findEngine(ctx, "clamd", a.Clamd, h.Clamd)
 	p.spamd = p.findEngine(ctx, "spamd", a.Spamd, h.Spamd)
 	if err := p.askAll(&dialog{bufio.NewScanner(in), out, &p.answers}); err != nil {
@@ -82,6 +85,8 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 		p.spamd = ""
 	}
 	p.findLists(ctx)
+	p.checkLearning()
+	p.checkCertbot()
 	p.checkPromises(ctx)
 	p.checkAccess()
 	p.checkFiles()
@@ -99,7 +104,10 @@ func (p *Plan) failf(format string, args ...any) {
 
 func (p *Plan) askAll(d *dialog) error {
 	a := &p.answers
-	usualStore, folder := storeNothing, p.findMailFolder()
+	usualStore, certbot := storeNothing, ""
+	if len(findPort80Renewals(p.host)) > 0 {
+		certbot = " Not on this host: certbot needs port 80."
+	}
 	if a.ACME == yes {
 		usualStore = storeSettings
 	}
@@ -110,18 +118,21 @@ func (p *Plan) askAll(d *dialog) error {
 		usual, text string
 	}{
 		{&a.Operator, always, "postmaster@" + a.Domains[0], "Who is the administrator? This mailbox can sign in to the console, and change everything."},
-		{&a.Store, always, usualStore, "What may Sluice store in " + stateFolder + ", encrypted?\n" +
+		{&a.Store, always, usualStore, "What may Sluice store in " + stateFolder + ", encrypted? Recommended: mail.\n" +
 			"  mail      quarantined mail, so that a release delivers it at once, and all of the next line\n" +
-			"  settings  people's lists, the history and what is known of senders, but no mail\n" +
+			"  settings  people's lists, the history, what is learned and what is known of senders, but no mail\n" +
 			"  nothing   quarantined mail waits at its sender, and a restart forgets the rest"},
 		{&a.DNSLists, always, no, "The DNS lists of Spamhaus and DNSWL stop much of the spam. They are free only for low volumes and, at Spamhaus,\n" +
-			"non-commercial use (" + manual + "/checks.md#dns-lists). Do you meet their terms?"},
-		{&a.LinkLists, always, no, "Shall Sluice fetch the list of phishing links of Phishing.Database? It has the MIT licence."},
+			"non-commercial use (" + manual + "/checks.md#dns-lists). Recommended, if you meet these terms. Do you?"},
+		{&a.LinkLists, always, no, "Shall Sluice fetch the list of phishing links of Phishing.Database? It has the MIT licence.\n" +
+			"It has at times stood still for months, so do not rely on it alone."},
 		{&a.ACME, func() bool { return a.Store != storeNothing && a.TLSCert == "" }, no,
 			"Shall Sluice get its certificate from Let's Encrypt? It needs ports 80 and 443, and with yes you accept the\n" +
-				"terms at https://letsencrypt.org/repository/."},
+				"terms at https://letsencrypt.org/repository/." + certbot},
 		{&a.Spamd, func() bool { return p.spamd != "" }, yes, "SpamAssassin answers at " + p.spamd + ". Shall it give a second opinion?"},
-		{&a.Learn, func() bool { return folder != "" }, no, "Sluice can learn from the mail that you have, which it only reads. Name its folder, such as " + folder + "."},
+		{&a.Learn, func() bool { return p.mailFolder != "" }, no, "Shall Sluice learn from the mail in " + p.mailFolder + ", which it only reads? Recommended: yes. Or name another folder."},
+		{&a.Subjects, always, no, "Shall the history keep subjects? That makes verdicts much easier to review, but admins and the helpdesk\n" +
+			"then see the subjects of other people's mail (" + manual + "/privacy.md)."},
 	} {
 		if p.isWritten || !q.isDue() {
 			continue
@@ -131,19 +142,6 @@ func (p *Plan) askAll(d *dialog) error {
 		}
 	}
 	return a.Check()
-}
-
-func (p *Plan) findMailFolder() string {
-	folders := []string{p.host.path("/var/vmail"), p.host.path("/var/mail/vhosts")}
-	if p.isBehind {
-		folders = slices.Insert(folders, 0, p.postfix.settings["virtual_mailbox_base"])
-	}
-	for _, folder := range folders {
-		if info, err := os.Stat(folder); err == nil && info.IsDir() {
-			return folder
-		}
-	}
-	return ""
 }
 
 // findServer finds this host's name and the server behind it.
@@ -224,19 +222,24 @@ func (p *Plan) planPostfix(ctx context.Context) {
 
 func (p *Plan) planServer(ctx context.Context, address string) {
 	var err error
-	p.server, err = probeServer(ctx, p.resolver, address, p.hostname)
+	p.server, err = probeServer(ctx, p.resolver, p.host.Roots, address, p.hostname)
 	p.server.Address = address
 	switch {
 	case err != nil && p.isBehind:
 		p.failf("Postfix does not answer at %s (%v). Run \"systemctl restart postfix\".", address, err)
 	case err != nil:
 		p.failf("The mail server %s does not answer (%v). Start it and let this host reach it, or name another with --server.", address, err)
+	case p.server.fault != "":
+		p.failf("The certificate of %s %s. Its key is not pinned, as mail would stop at the next renewal.", address, p.server.fault)
 	case p.server.TLS == "" && p.answers.ClearText != yes:
 		p.failf("The mail server %s offers no STARTTLS, so mail would cross the network unencrypted. Turn it on there, or accept that with --clear-text=yes.", address)
 	case p.server.TLS == "":
 		p.server.TLS = "may"
 	case p.server.TLS == "pin":
-		p.notef("No known CA vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you change pins.", address)
+		p.notef("No known CA vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you change pins. "+
+			"If your own CA has signed it, add that to this host's CAs and run setup again.", address)
+	case p.server.TLSName != "":
+		p.notef("The certificate of %s is from a known CA, for %s. Sluice will require that name; make sure that it is your server's.", address, p.server.TLSName)
 	}
 	if err == nil && !p.server.XClient {
 		p.notef("%s will see all mail come from this host. Exempt this host from its SPF checks and its limits for one client.", address)
@@ -252,6 +255,8 @@ func loadDraft(settings string) (*assemble.Loaded, error) {
 	}
 	return l, nil
 }
+
+const clamdProgram = "/usr/sbin/clamd"
 
 // findEngine returns the address at which an engine answers, or "". That is a problem only if it was asked for.
 func (p *Plan) findEngine(ctx context.Context, kind, answer string, addresses []string) string {
@@ -269,6 +274,10 @@ func (p *Plan) findEngine(ctx context.Context, kind, answer string, addresses []
 			return address
 		}
 		faults = append(faults, err.Error())
+	}
+	if answer == "" && kind == "clamd" && p.host.has(clamdProgram) {
+		p.notef("clamd starts only once freshclam has fetched its signatures, and takes a minute to load them. To use it, run " +
+			"\"systemctl start clamav-daemon\" then, and setup again. Later: " + manual + "/scanners.md.")
 	}
 	if answer != "" {
 		p.failf("%s does not answer (%s). Start it, name its address with --%[1]s, or do without: --%[1]s=no.", kind, strings.Join(faults, "; "))
@@ -292,25 +301,6 @@ func probeEngine(ctx context.Context, kind, address string) error {
 		}
 	}
 	return nil
-}
-
-// findLists keeps the DNS lists that answer here. None is asked unless its terms are met.
-func (p *Plan) findLists(ctx context.Context) {
-	if p.answers.DNSLists != yes {
-		return
-	}
-	l, err := loadDraft("dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}, {preset: dnswl}]\n")
-	if err != nil {
-		p.failf("The DNS lists cannot be tried (%v). Do without them: --dns-lists=no.", err)
-		return
-	}
-	for _, r := range l.NewDNSLists(p.resolver, nil).Check(ctx) {
-		if r.Works {
-			p.dnsLists = append(p.dnsLists, r.List)
-		} else {
-			p.notef("Left out: %s.", r)
-		}
-	}
 }
 
 // checkPromises looks for records by which senders would refuse a new key. Apply checks these in full, but by then the

@@ -27,7 +27,7 @@ var domainSettings = []string{"mydestination", "virtual_mailbox_domains", "virtu
 
 // readPostfix returns nil if this host has no Postfix with a configuration.
 func readPostfix(ctx context.Context, h *Host) *postfix {
-	names := strings.Fields("-x myhostname message_size_limit relayhost virtual_mailbox_base virtual_mailbox_maps virtual_alias_maps alias_maps master_service_disable")
+	names := strings.Fields("-x myhostname message_size_limit relayhost home_mailbox virtual_mailbox_base virtual_mailbox_maps virtual_alias_maps alias_maps master_service_disable")
 	out, err := h.Run(ctx, nil, "postconf", append(names, domainSettings...)...)
 	if err != nil {
 		return nil
@@ -147,6 +147,10 @@ func (p *postfix) choosePort(h *Host) int {
 
 func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 
+func (p *postfix) listDisabled() []string {
+	return strings.Fields(strings.ReplaceAll(p.settings["master_service_disable"], ",", " "))
+}
+
 // listClosed returns the services that are off for other reasons, and those of port 25.
 func (p *postfix) listClosed() (others, port25 []string) {
 	port25 = []string{"smtp/inet"}
@@ -155,8 +159,7 @@ func (p *postfix) listClosed() (others, port25 []string) {
 			port25 = appendNew(port25, words[0]+"/inet")
 		}
 	}
-	others = strings.Fields(strings.ReplaceAll(p.settings["master_service_disable"], ",", " "))
-	return slices.DeleteFunc(others, func(s string) bool { return slices.Contains(port25, s) }), port25
+	return slices.DeleteFunc(p.listDisabled(), func(s string) bool { return slices.Contains(port25, s) }), port25
 }
 
 // formatClose returns the command that turns services off, and keeps their lines in master.cf.

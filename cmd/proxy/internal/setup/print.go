@@ -59,6 +59,9 @@ func (p *Plan) printFindings(out io.Writer) {
 	if p.server.TLS != "" {
 		behind = append(behind, "tls: "+p.server.TLS)
 	}
+	if p.server.TLSName != "" {
+		behind = append(behind, "tls_name: "+p.server.TLSName)
+	}
 	if p.server.XClient {
 		behind = append(behind, "XCLIENT")
 	}
@@ -69,14 +72,26 @@ func (p *Plan) printFindings(out io.Writer) {
 	if a.ACME == yes {
 		certificate = "from Let's Encrypt"
 	}
+	clamd := "none: viruses are not looked for (Debian: apt install clamav-daemon)"
+	if a.Clamd == no {
+		clamd = "none: viruses are not looked for"
+	} else if p.host.has(clamdProgram) {
+		clamd = "installed, not running yet: viruses are not looked for"
+	}
+	tagged := "has [SPAM] before its subject"
+	if p.server.isMicrosoft() {
+		tagged = "goes to Junk, by a rule that --apply prints"
+	}
+	learn, _ := p.FoldersToLearn()
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "\nhost name\t%s\ndomains\t%s\nmail server\t%s\n", cmp.Or(p.hostname, "none found"), strings.Join(p.domains, ", "), cmp.Or(strings.Join(behind, ", "), "none found"))
 	if p.isBehind {
 		fmt.Fprintf(w, "its files\t%d virtual mailboxes, %d aliases, %d of these to other domains; Postfix still says who exists\n", p.postfix.mailboxes, p.postfix.aliases, p.postfix.forwarders)
 	}
-	fmt.Fprintf(w, "clamd\t%s\nspamd\t%s\n", cmp.Or(p.clamd, "none: viruses are not looked for (Debian: apt install clamav-daemon)"), cmp.Or(p.spamd, "none"))
+	fmt.Fprintf(w, "clamd\t%s\nspamd\t%s\n", cmp.Or(p.clamd, clamd), cmp.Or(p.spamd, "none"))
 	fmt.Fprintf(w, "DNS lists\t%s\nlink lists\t%s\n", cmp.Or(strings.Join(p.dnsLists, ", "), "none"), a.LinkLists)
-	fmt.Fprintf(w, "stored\t%s\nlearn from\t%s\ncertificate\t%s\n", a.Store, cmp.Or(p.FolderToLearn(), "passing mail"), certificate)
+	fmt.Fprintf(w, "tagged spam\t%s\nstored\t%s\nsubjects in history\t%s\n", tagged, a.Store, a.Subjects)
+	fmt.Fprintf(w, "learn from\t%s\ncertificate\t%s\n", cmp.Or(learn, "passing mail"), certificate)
 	fmt.Fprintf(w, "console\t%s, for %s\n", p.consoleURL(), a.Operator)
 	_ = w.Flush() // nobody could be told
 	for _, note := range p.notes {
@@ -84,14 +99,8 @@ func (p *Plan) printFindings(out io.Writer) {
 	}
 }
 
-// listReturn returns the commands that give Postfix port 25 again.
-func (p *Plan) listReturn() []string {
-	open := "postconf -X master_service_disable"
-	if others, _ := p.postfix.listClosed(); len(others) > 0 {
-		open = formatClose(others)
-	}
-	return []string{open, "postconf -MX " + p.server.Address + "/inet", "systemctl restart postfix"}
-}
+// junkRule is that of mail-servers/microsoft-365.md.
+const junkRule = `New-TransportRule -Name "Tagged by Sluice" -HeaderContainsMessageHeader "X-Spam-Flag" -HeaderContainsWords "YES" -SetSCL 6`
 
 func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, link string) {
 	if p.isWritten {
@@ -122,17 +131,23 @@ func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, lin
 	if len(records) > 0 {
 		fmt.Fprintf(out, "\nPublish these DNS records; \"sluice check-config --connect\" tells when they fit:\n%s", formatCommands(records...))
 	}
+	if p.server.isMicrosoft() {
+		fmt.Fprintf(out, "\nTagged spam stays in the inbox, unmarked, until you run this in Exchange Online PowerShell:\n%s", formatCommands(junkRule))
+	} else {
+		fmt.Fprintf(out, "\nThe rule that moves tagged spam to Junk is in your server's guide, in %s/mail-servers.\n", manual)
+	}
 	back := []string{"systemctl disable --now " + strings.Join(p.listUnits(), " ")}
 	switch relayhost := "[127.0.0.1]" + strings.TrimPrefix(p.relay, "127.0.0.1"); {
 	case !p.isBehind:
 		fmt.Fprintf(out, "\nTo have outgoing mail signed, give your server the smart host %s%s, with STARTTLS, the user \"server\" and the password in %s.\n", p.hostname, p.relay, relayPassword)
-		back = slices.Insert(back, 0, "# first point the MX at your server again, and remove its smart host")
+		back = slices.Insert(back, 0, redirectFirst)
 	case p.postfix.settings["relayhost"] == "" || p.postfix.settings["relayhost"] == relayhost:
-		fmt.Fprintf(out, "\nThen let Postfix send through Sluice, which signs its mail:\n%s", formatCommands("postconf -e "+quoteWord("relayhost="+relayhost), "postfix reload"))
-		back = slices.Concat(back, []string{"postconf -X relayhost"}, p.listReturn())
+		fmt.Fprintf(out, "\nThen let Postfix send through Sluice, which signs its mail:\n%s", formatCommands(
+			`[ -n "$(postconf -h relayhost)" ] || postconf -e `+quoteWord("relayhost="+relayhost), "postfix reload"))
+		back = slices.Concat(back, []string{formatUnsetRelayhost(relayhost)}, p.postfix.listReturn(p.server.Address))
 	default:
-		fmt.Fprintf(out, "\nPostfix has a relayhost, so its outgoing mail does not pass Sluice and is not signed by it: see %s/outgoing.md.\n", manual)
-		back = append(back, p.listReturn()...)
+		fmt.Fprintf(out, "\nPostfix keeps its relayhost, so its outgoing mail does not pass Sluice and is not signed by it: see %s/outgoing.md.\n", manual)
+		back = append(back, p.postfix.listReturn(p.server.Address)...)
 	}
 	backUp := configFolder
 	if p.stores() {

@@ -10,7 +10,9 @@ import (
 	"net"
 	"net/netip"
 	"net/smtp"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"sluice/dns"
@@ -20,16 +22,25 @@ import (
 type server struct {
 	Address string
 	TLS     string // empty: it offers no STARTTLS
+	TLSName string // of its certificate, if that is not the one in Address
 	Pin     string
 	XClient bool
 	Size    int64 // 0: it names no limit
+
+	fault string // what is wrong with a CA's certificate, and the remedy
+}
+
+// isMicrosoft reports whether the server is Microsoft 365, which takes mail with a changed subject for forged.
+func (s *server) isMicrosoft() bool {
+	host, _, _ := net.SplitHostPort(s.Address)
+	return strings.HasSuffix(host, ".protection.outlook.com") || strings.HasSuffix(host, ".mx.microsoft")
 }
 
 // probeWait is how long one address of a server may take for the whole probe: 15 s, which outlasts usual delays of the greeting.
 const probeWait = 15 * time.Second
 
 // probeServer connects to a server to learn which settings a route to it needs.
-func probeServer(ctx context.Context, resolver *dns.Resolver, address, hostname string) (s server, err error) {
+func probeServer(ctx context.Context, resolver *dns.Resolver, roots *x509.CertPool, address, hostname string) (s server, err error) {
 	host, port, _ := net.SplitHostPort(address)
 	ip, err := netip.ParseAddr(host)
 	addresses := []netip.Addr{ip}
@@ -38,14 +49,14 @@ func probeServer(ctx context.Context, resolver *dns.Resolver, address, hostname 
 	}
 	for _, ip := range addresses {
 		s = server{Address: address}
-		if err = s.greet(ctx, ip, port, hostname); err == nil {
+		if err = s.greet(ctx, roots, ip, port, hostname); err == nil {
 			break
 		}
 	}
 	return s, err
 }
 
-func (s *server) greet(ctx context.Context, ip netip.Addr, port, hostname string) error {
+func (s *server) greet(ctx context.Context, roots *x509.CertPool, ip netip.Addr, port, hostname string) error {
 	ctx, cancel := context.WithTimeout(ctx, probeWait)
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(ip.String(), port))
@@ -70,7 +81,7 @@ func (s *server) greet(ctx context.Context, ip netip.Addr, port, hostname string
 			return fmt.Errorf("STARTTLS fails: %q", err.Error())
 		}
 		state, _ := c.TLSConnectionState()
-		s.chooseTLS(host, state.PeerCertificates)
+		s.chooseTLS(host, state.PeerCertificates, roots, time.Now())
 	}
 	s.XClient, _ = c.Extension("XCLIENT")
 	_, size := c.Extension("SIZE")
@@ -79,14 +90,45 @@ func (s *server) greet(ctx context.Context, ip netip.Addr, port, hostname string
 	return nil
 }
 
-func (s *server) chooseTLS(host string, chain []*x509.Certificate) {
-	between := x509.NewCertPool()
+// chooseTLS pins only a key that no known CA has signed: a CA's certificate is renewed, often with a new key.
+func (s *server) chooseTLS(host string, chain []*x509.Certificate, roots *x509.CertPool, now time.Time) {
+	leaf, o := chain[0], x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: now}
 	for _, c := range chain[1:] {
-		between.AddCert(c)
+		o.Intermediates.AddCert(c)
 	}
+	if now.After(leaf.NotAfter) {
+		o.CurrentTime = leaf.NotAfter
+	}
+	_, err := leaf.Verify(o)
 	s.TLS = "verify"
-	if _, err := chain[0].Verify(x509.VerifyOptions{DNSName: host, Intermediates: between}); err != nil {
-		sum := sha256.Sum256(chain[0].RawSubjectPublicKeyInfo)
+	switch {
+	case err != nil && !isFromPublicCA(leaf):
+		sum := sha256.Sum256(leaf.RawSubjectPublicKeyInfo)
 		s.TLS, s.Pin = "pin", hex.EncodeToString(sum[:])
+	case now.After(leaf.NotAfter):
+		s.fault = "expired on " + leaf.NotAfter.Format(time.DateOnly) + ". Renew it"
+	case err != nil:
+		s.fault = fmt.Sprintf("is from a public CA, but cannot be verified (%q). Let the server send its whole chain (fullchain.pem), and install ca-certificates here", err.Error())
+	case leaf.VerifyHostname(host) != nil:
+		if s.TLSName = chooseName(leaf); s.TLSName == "" {
+			s.fault = "has no host name. Get one with a name, or give --server an address that it has"
+		}
 	}
+}
+
+// isFromPublicCA reports whether a certificate names a policy of the CA/Browser Forum, as those of public CAs must.
+func isFromPublicCA(c *x509.Certificate) bool {
+	return slices.ContainsFunc(c.Policies, func(p x509.OID) bool { return strings.HasPrefix(p.String(), "2.23.140.1.") })
+}
+
+// chooseName returns a name for which a certificate is valid, or "".
+func chooseName(c *x509.Certificate) string {
+	for _, wildcard := range []string{"*", "mail"} { // first the names that need none
+		for _, name := range c.DNSNames {
+			if name, err := parseDomain(strings.Replace(name, "*", wildcard, 1)); err == nil {
+				return name
+			}
+		}
+	}
+	return ""
 }

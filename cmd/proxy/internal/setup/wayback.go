@@ -1,0 +1,94 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const redirectFirst = "# first point the MX at your server again, and remove its smart host"
+
+// PrintWayBack prints the commands that take Sluice out of the mail flow, as far as it is still in it. They follow from
+// what Postfix says now, so they also fit a host that was set up by hand. The configuration need not be valid.
+func PrintWayBack(ctx context.Context, h *Host, out io.Writer) error {
+	text, err := os.ReadFile(h.path(ConfigFile))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	if sampleLines.Match(text) {
+		text = nil
+	}
+	var commands []string
+	if _, err := h.Run(ctx, nil, "systemctl", "is-active", "--quiet", "sluice.socket"); err == nil {
+		commands = append(commands, "systemctl disable --now sluice.socket sluice.service sluice-acme.socket sluice-console.socket")
+	}
+	var undo []string
+	if p := readPostfix(ctx, h); p != nil {
+		undo = p.listUndo(string(text))
+	}
+	switch {
+	case len(undo) > 0:
+		fmt.Fprintf(out, "Postfix depends on Sluice: without it, mail waits, and bounces after some days. The way back, as root:\n%s", formatCommands(append(commands, undo...)...))
+	case len(commands) > 0:
+		fmt.Fprintf(out, "The way back, as root:\n%s", formatCommands(slices.Insert(commands, 0, redirectFirst)...))
+	default:
+		fmt.Fprintln(out, "No Postfix on this host depends on Sluice.")
+	}
+	if len(undo) == 0 && len(commands) == 0 && len(text) > 0 {
+		fmt.Fprintln(out, "If your mail server is on another host, point the MX at it again, remove its smart host, and let it accept mail from everybody.")
+	}
+	return nil
+}
+
+var loopbackPort = regexp.MustCompile(`^\[?(?:127\.0\.0\.1|localhost|::1)\]?(:\d+)$`)
+
+// listUndo returns the commands that end what Postfix does for a Sluice with this configuration.
+func (p *postfix) listUndo(configuration string) (commands []string) {
+	isNamed := func(address string) bool {
+		return regexp.MustCompile(`(?m)^[^#\n]*` + regexp.QuoteMeta(address) + `\b`).MatchString(configuration)
+	}
+	relayhost := p.settings["relayhost"]
+	if m := loopbackPort.FindStringSubmatch(relayhost); m != nil && isNamed(m[1]) {
+		commands = append(commands, formatUnsetRelayhost(relayhost))
+	}
+	at := slices.IndexFunc(p.services, func(words []string) bool {
+		return loopbackPort.MatchString(words[0]) && findPort(words) != "25" && (slices.Contains(words, trustSluice) || isNamed(words[0]))
+	})
+	others, _ := p.listClosed()
+	switch {
+	case at >= 0:
+		return append(commands, p.listReturn(p.services[at][0])...)
+	case configuration != "" && len(others) < len(p.listDisabled()):
+		return append(commands, p.formatOpen(), "systemctl restart postfix")
+	case len(commands) > 0:
+		return append(commands, "postfix reload")
+	}
+	return nil
+}
+
+// formatUnsetRelayhost returns a command that leaves any other smart host as it is.
+func formatUnsetRelayhost(ours string) string {
+	return `[ "$(postconf -h relayhost)" != ` + quoteWord(ours) + ` ] || postconf -X relayhost`
+}
+
+// formatOpen returns the command that turns the services of port 25 on again.
+func (p *postfix) formatOpen() string {
+	if others, _ := p.listClosed(); len(others) > 0 {
+		return formatClose(others)
+	}
+	return "postconf -X master_service_disable"
+}
+
+// listReturn returns the commands that move Postfix from address to port 25.
+func (p *postfix) listReturn(address string) []string {
+	commands := []string{p.formatOpen()}
+	if moved := p.findService(findPort([]string{address})); moved != nil && p.findService("smtp", "25") == nil { // its line was commented out
+		commands = append(commands, "postconf -Me "+quoteWord("smtp/inet=smtp "+strings.Join(moved[1:8], " ")))
+	}
+	return append(commands, "postconf -MX "+quoteWord(address+"/inet"), "systemctl restart postfix")
+}
