@@ -50,11 +50,12 @@ var errTwice = errors.New("named twice, as different kinds; it was read as the f
 
 // remedies has what to do about files that have mail in a form that cannot be read.
 var remedies = map[NotMessage]string{
-	aPST:       "run \"readpst -r FILE\" (package pst-utils) in a new folder, and give that folder",
-	aDBX:       "import it into Thunderbird, and give that profile",
-	aDbox:      adviseCopy("backup -u USER maildir:COPY:LAYOUT=fs"),
-	anLZ4:      adviseCopy("-o plugin/zlib_save= -o maildir_copy_with_hardlinks=no backup -u USER maildir:COPY"),
-	aMailCrypt: adviseCopy("-o plugin/mail_crypt_save_version=0 backup -u USER maildir:COPY"),
+	aPST:  "run \"readpst -r FILE\" (package pst-utils) in a new folder, and give that folder",
+	aDBX:  "import it into Thunderbird, and give that profile",
+	aDbox: adviseCopy("backup -u USER maildir:COPY:LAYOUT=fs", "backup -p mailbox_list_layout=fs -u USER maildir:COPY"),
+	anLZ4: adviseCopy("-o plugin/zlib_save= -o maildir_copy_with_hardlinks=no backup -u USER maildir:COPY",
+		"-o mail_compress_write_method= -o maildir_copy_with_hardlinks=no backup -u USER maildir:COPY"),
+	aMailCrypt: adviseCopy("-o plugin/mail_crypt_save_version=0 backup -u USER maildir:COPY", "-o crypt_write_algorithm= backup -u USER maildir:COPY"),
 	a7z:        "unpack it, or pack it as zip or tar",
 	aRAR:       "unpack it, or pack it as zip or tar",
 	anXZ:       "unpack it, or pack it with gzip",
@@ -62,8 +63,8 @@ var remedies = map[NotMessage]string{
 	anOpenPGP:  "decrypt it first",
 }
 
-func adviseCopy(arguments string) string {
-	return "copy it to a new folder with \"doveadm " + arguments + "\", and give that folder"
+func adviseCopy(dovecot23, dovecot24 string) string {
+	return "copy it to a new folder with \"doveadm " + dovecot23 + "\" (Dovecot 2.3; in 2.4: doveadm " + dovecot24 + "), and give that folder"
 }
 
 // A ledger collects a Sorting, in bounded memory.
