@@ -10,10 +10,10 @@ import (
 )
 
 // wantReleasedNotes checks what the notes of one kind say, and that they would be written as the release wrote them.
-func wantReleasedNotes[T any](t *testing.T, m *memory[T], describe func(T) string, want ...string) {
+func wantReleasedNotes[T any](t *testing.T, r released.Release, m *memory[T], describe func(T) string, want ...string) {
 	t.Helper()
 	var got []string
-	for _, text := range released.Second.Registers(t, m.kind) {
+	for _, text := range r.Registers(t, m.kind) {
 		note, err := m.read(string(text))
 		if err != nil || m.write(note) != string(text) {
 			t.Errorf("%s: %q becomes %q: %v", m.label, text, m.write(note), err)
@@ -25,18 +25,25 @@ func wantReleasedNotes[T any](t *testing.T, m *memory[T], describe func(T) strin
 	}
 }
 
+func TestReleasedNotesOfTheThirdReleaseOpen(t *testing.T) {
+	var s Server
+	s.initNotes()
+	wantReleasedNotes(t, released.Third, &s.detours, func(d detour) string { return fmt.Sprint(d.action, " by ", d.rule) }, "deliver by user.head")
+	wantReleasedNotes(t, released.Third, &s.served, func(struct{}) string { return "served" }, "served")
+}
+
 func TestReleasedNotesOpen(t *testing.T) {
 	var s Server
 	s.initNotes()
 	reply := func(r wire.Reply) string { return fmt.Sprint(r.Code, " ", r.Enhanced, " ", r.Text) }
-	wantReleasedNotes(t, &s.replies, reply, "250 2.0.0 stored")
-	wantReleasedNotes(t, &s.exact, reply, "250 2.0.0 stored")
-	wantReleasedNotes(t, &s.detours, func(d detour) string { return fmt.Sprintf("%s to %q by %s", d.action, d.route, d.rule) },
+	wantReleasedNotes(t, released.Second, &s.replies, reply, "250 2.0.0 stored")
+	wantReleasedNotes(t, released.Second, &s.exact, reply, "250 2.0.0 stored")
+	wantReleasedNotes(t, released.Second, &s.detours, func(d detour) string { return fmt.Sprintf("%s to %q by %s", d.action, d.route, d.rule) },
 		`divert to "junk" by attachment.banned`, `tag to "" by user.tag`)
-	wantReleasedNotes(t, &s.turns, func(w wait) string { return fmt.Sprint(w.turn, w.left, w.most) }, "1048577 1 1", "1048579 1 1")
+	wantReleasedNotes(t, released.Second, &s.turns, func(w wait) string { return fmt.Sprint(w.turn, w.left, w.most) }, "1048577 1 1", "1048579 1 1")
 
 	// A copy leads to the note that was written beside it.
-	wantReleasedNotes(t, &s.copies, func(c copied) string {
+	wantReleasedNotes(t, released.Second, &s.copies, func(c copied) string {
 		_, isReply := released.Second.Registers(t, replyNote)[c.exact]
 		_, isExact := released.Second.Registers(t, exactNote)[c.exact]
 		return fmt.Sprint(c.Deferred, isExact, isReply, " ", reply(c.reply))

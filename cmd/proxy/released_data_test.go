@@ -41,6 +41,7 @@ func judgeByFeedAndModel(t *testing.T, r released.Release) {
 		for _, want := range map[released.Release][]string{
 			released.First:  {"{fuzzy.campaign 9f00aae0a740a893}", "{learned.score 0 of 320 good"},
 			released.Second: {"{fuzzy.campaign 6a6d67bcda478e41}", "{learned.score 0 of 320 good"},
+			released.Third:  {"{fuzzy.campaign a8165697ea9c8a1d}", "{learned.score 0 of 320 good"},
 		}[r] {
 			if !strings.Contains(fmt.Sprint(got.Findings), want) {
 				t.Errorf("got %v, want %s", got.Findings, want)

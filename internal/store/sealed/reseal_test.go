@@ -12,7 +12,7 @@ import (
 	"sluice/store/seal"
 )
 
-// All that a release has stored outside the vault is sealed anew, also if the store fails in between.
+// All that a release has stored outside the vault and the marks is sealed anew, also if the store fails in between.
 func TestResealLeavesNothingOfTheOldSecret(t *testing.T) {
 	released.Each(t, func(t *testing.T, r released.Release) {
 		ctx, sample, s := t.Context(), r.Store(t), storetest.NewFaulty("a")
@@ -41,7 +41,7 @@ func TestResealLeavesNothingOfTheOldSecret(t *testing.T) {
 		}
 		for name, was := range before {
 			is, _ := s.Get(ctx, name)
-			if stays := strings.HasPrefix(name, "vault/") || !slices.Contains(names, name); bytes.Equal(is, was) != stays {
+			if stays := strings.HasPrefix(name, "vault/") || strings.HasPrefix(name, "mark/") || !slices.Contains(names, name); bytes.Equal(is, was) != stays {
 				t.Errorf("%s: want it unchanged: %t", name, stays)
 			}
 		}

@@ -25,6 +25,10 @@ type Release string
 const (
 	First  Release = "d1e4c584"
 	Second Release = "3b7d52a5"
+	Third  Release = "ad202946"
+
+	// Trial has the samples that Third wrote for an installation without tenants. It has no tokens of its own.
+	Trial = Third + "/trial"
 )
 
 // ClusterSecret is cluster.secret of the samples from Redis and of those in calls.
@@ -35,7 +39,7 @@ func Keys() seal.Keys { return seal.New([]byte("console-secret-of-the-released-s
 
 // Each runs f as a subtest for each release.
 func Each(t *testing.T, f func(t *testing.T, r Release)) {
-	for _, r := range []Release{First, Second} {
+	for _, r := range []Release{First, Second, Third} {
 		t.Run(string(r), func(t *testing.T) { f(t, r) })
 	}
 }
@@ -80,10 +84,14 @@ type Tokens struct {
 	Digest, SignIn, Cookie string    // of ann@school.test
 	Hashed                 string    // the id of the message in bucket-hashed
 
-	// The first release has none of these.
+	// The second release has these, and the third Token.
 	Device            string // the cookie of a device that has released mail for ann@school.test
 	SignedOn, Attempt string // the cookies of single sign-on by sue@shop.test
 	Token, Password   string // of the token "portal" and of the relay client "shop/mail"
+
+	// The third release has these cookies.
+	Former, Present     string // of the two people who have had tom@shop.test
+	ByPortal, ByCommand string // of admins of shop, by a link of the API and by one of "sluice console"
 }
 
 // Bubble runs f in virtual time, from the moment when the samples were made, so that none has expired.

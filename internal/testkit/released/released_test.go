@@ -24,15 +24,16 @@ func TestEachFormatHasAReleasedSample(t *testing.T) {
 			continue
 		}
 		since, sample := cells[1], cells[5]
-		switch isReleased := since == "0.1.0" || since == "0.2.0"; {
-		case !isReleased && since != "0.3.0":
+		writer, isReleased := map[string]Release{"0.1.0": Second, "0.2.0": Second, "0.3.0": Third}[since]
+		switch {
+		case !isReleased && since != "0.4.0":
 			t.Errorf("%s: %q is no release", cells[0], since)
 		case strings.HasPrefix(sample, "none: "):
 		case isReleased == (sample == "not released"):
 			t.Errorf("%s: it exists since %s, but its sample is %s", cells[0], since, sample)
 		case isReleased:
 			for pattern := range strings.SplitSeq(sample, ", ") {
-				if found, _ := filepath.Glob(Second.Path(t, strings.Trim(pattern, "`"))); len(found) == 0 {
+				if found, _ := filepath.Glob(writer.Path(t, strings.Trim(pattern, "`"))); len(found) == 0 {
 					t.Errorf("%s: there is no sample %s", cells[0], pattern)
 				}
 			}

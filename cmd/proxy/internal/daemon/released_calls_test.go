@@ -44,6 +44,12 @@ func startBesideRelease(t *testing.T) (*Proxy, *cluster.Peer) {
 			})
 		}
 	}
+	startBeside(t, p, old)
+	return p, old
+}
+
+// startBeside joins a program and a pod, and starts the program.
+func startBeside(t *testing.T, p *Proxy, old *cluster.Peer) {
 	ours, theirs := net.Pipe()
 	t.Cleanup(func() { ours.Close() })
 	var attaching sync.WaitGroup
@@ -57,7 +63,6 @@ func startBesideRelease(t *testing.T) (*Proxy, *cluster.Peer) {
 	attaching.Wait()
 	startServices(t, p)
 	time.Sleep(time.Minute)
-	return p, old
 }
 
 func TestReleasedAnswersAreUnderstood(t *testing.T) {
