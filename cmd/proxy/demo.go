@@ -44,6 +44,9 @@ dns: {servers: ["%s"]}
 dns_lists:
   - {name: demo, zone: listed.test, ask: [ip], codes: {"127.0.0.2": 15, "127.0.0.10": 4}}
 greylist: {mode: doubt, delay: 1s}
+subject_mark: ""
+learned: {keep: false}
+outgoing: {rules: {outgoing.sender: {action: reject}}}
 mailboxes:
   ann@example.test: {quarantine: vault, copies: true, thresholds: {tag: 3, quarantine: 4}, greylist: off}
 routes:

@@ -18,7 +18,6 @@ import (
 // Dovecot runs the manual's script, and stores the message in a Maildir.
 func TestSieveRecipeForWarnings(t *testing.T) {
 	t.Parallel()
-	program := smtptest.NeedPeer(t, "sieve-test")
 	script := guideBlocks(t, "policy.md", "### Flag and prefix in Dovecot")[0]
 	const first, unproven = "X-Sluice-Findings: sender.first, auth.author=-0.50\n", "X-Sluice-Findings: sender.unproven,\n\tauth.nobody=1.00\n"
 	for _, c := range []struct{ header, subject, flag string }{
@@ -32,32 +31,10 @@ func TestSieveRecipeForWarnings(t *testing.T) {
 		{first + "Subject: [new sender] Hello\n", "[new sender] Hello", "NewSender"},
 		{first, "[new sender]", "NewSender"},
 	} {
-		home, err := os.MkdirTemp("", "sieve") // another user must reach it
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer os.RemoveAll(home)
-		for name, text := range map[string]string{
-			"warnings.sieve": script, "message": c.header + "From: a@x.test\n\nText\n",
-			"dovecot.conf": "ssl = no\nplugin {\n  sieve_extensions = +editheader\n}\n",
-		} {
-			if err := os.WriteFile(filepath.Join(home, name), []byte(text), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-		run := exec.Command(program, "-c", home+"/dovecot.conf", "-e", "-l", "maildir:"+home+"/box", home+"/warnings.sieve", home+"/message")
-		run.Dir, run.Env = home, []string{"HOME=" + home, "USER=nobody"}
-		if os.Getuid() == 0 { // Dovecot stores no mail as root
-			const nobody = 65534
-			if err := os.Chown(home, nobody, nobody); err != nil {
-				t.Fatal(err)
-			}
-			run.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
-		}
-		out, err := run.CombinedOutput()
+		home := runSieve(t, script, c.header)
 		stored, _ := filepath.Glob(home + "/box/[cn][ue][rw]/*")
-		if err != nil || len(stored) != 1 {
-			t.Fatalf("%v, %d copies:\n%s", err, len(stored), out)
+		if len(stored) != 1 {
+			t.Fatalf("%q: %d copies", c.header, len(stored))
 		}
 		content, _ := os.ReadFile(stored[0])
 		m, err := mail.ReadMessage(strings.NewReader(string(content)))
@@ -70,4 +47,51 @@ func TestSieveRecipeForWarnings(t *testing.T) {
 			t.Errorf("%q: flag %q\n%s", c.header, flag, content)
 		}
 	}
+}
+
+func TestSieveRecipeForJunk(t *testing.T) {
+	t.Parallel()
+	script := guideBlocks(t, "mail-servers/postfix.md", "## Move tagged spam to Junk")[0]
+	for header, folder := range map[string]string{
+		"X-Spam-Flag: YES\n":                  ".Junk",
+		"X-Spam-Flag: YES\nX-Spam-Flag: NO\n": ".Junk", // the second is the sender's
+		"X-Spam-Flag: NO\n":                   ".",
+		"Subject: X-Spam-Flag: YES\n":         ".",
+	} {
+		if stored, _ := filepath.Glob(filepath.Join(runSieve(t, script, header), "box", folder, "[cn][ue][rw]/*")); len(stored) != 1 {
+			t.Errorf("%q: %d copies in %s", header, len(stored), folder)
+		}
+	}
+}
+
+// runSieve lets Dovecot run a script on a message, and returns the folder in which the Maildir "box" is.
+func runSieve(t *testing.T, script, header string) string {
+	t.Helper()
+	program := smtptest.NeedPeer(t, "sieve-test")
+	home, err := os.MkdirTemp("", "sieve") // another user must reach it
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(home) })
+	for name, text := range map[string]string{
+		"recipe.sieve": script, "message": header + "From: a@x.test\n\nText\n",
+		"dovecot.conf": "ssl = no\nplugin {\n  sieve_extensions = +editheader\n}\n",
+	} {
+		if err := os.WriteFile(filepath.Join(home, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	run := exec.Command(program, "-c", home+"/dovecot.conf", "-e", "-l", "maildir:"+home+"/box", home+"/recipe.sieve", home+"/message")
+	run.Dir, run.Env = home, []string{"HOME=" + home, "USER=nobody"}
+	if os.Getuid() == 0 { // Dovecot stores no mail as root
+		const nobody = 65534
+		if err := os.Chown(home, nobody, nobody); err != nil {
+			t.Fatal(err)
+		}
+		run.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+	}
+	if out, err := run.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return home
 }

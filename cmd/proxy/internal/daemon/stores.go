@@ -101,7 +101,7 @@ func (p *Proxy) reportStores(watched []*storewatch.Store, r *report) {
 // describeLoss says what is gone once all pods have stopped, or returns "" if there are stores.
 func describeLoss(c site.Config) string {
 	const people = "what people have changed, releases, the list of quarantined mail"
-	lost := people + ", the history, reports, lists made by command, and what is known of senders (greylisting, reputation)"
+	lost := people + ", the history, reports, what is learned, lists made by command, and what is known of senders (greylisting, reputation)"
 	when := "A restart"
 	switch {
 	case len(c.Stores) > 0:

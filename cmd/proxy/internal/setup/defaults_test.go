@@ -192,3 +192,15 @@ func TestWayBack(t *testing.T) {
 		})
 	}
 }
+
+func TestSubjectsAreKeptOnlyIfWanted(t *testing.T) {
+	for typed, want := range map[string]bool{"": false, "\n\n\n\nyes\n": true} {
+		t.Run(fmt.Sprint(want), func(t *testing.T) {
+			h := newHost(t)
+			wantWords(t, h.mustSetup(h.answers(), false, typed), "--subjects [no]", "privacy.md")
+			if h.mustSetup(Answers{}, true, ""); h.load().Tracking.Subjects != want {
+				t.Error(h.snapshot()[ConfigFile])
+			}
+		})
+	}
+}
