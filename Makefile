@@ -5,7 +5,7 @@ SHELL    := bash
 FUZZTIME ?= 60s
 PREFIX   ?= /usr/local
 
-.PHONY: build install uninstall packages quick test integration vet lint api bench fuzz ledger pods costs thunderbird pictures
+.PHONY: build install uninstall packages quick test peers integration vet lint api bench fuzz ledger pods costs thunderbird pictures
 
 build: ## the one binary, static
 	CGO_ENABLED=0 go build -trimpath -o proxy ./cmd/proxy
@@ -23,7 +23,7 @@ packages: ## Debian and RPM packages and a container image, for amd64 and arm64,
 
 # Compiling takes half of the checks' time. With the settings of "make build" they all share the release's
 # compiled packages, and the compiler is faster if it collects garbage less often.
-CHECKS := quick test integration vet lint api fuzz
+CHECKS := quick test peers integration vet lint api fuzz
 $(CHECKS): export CGO_ENABLED := 0
 $(CHECKS): export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -trimpath '-toolexec=env GOGC=500 GOMEMLIMIT=1200MiB'
 
@@ -32,6 +32,9 @@ quick: vet ## format, vet, and the tests that start no program and take no secon
 
 test: ## all tests that need only Go, and with the race detector if there is a C compiler: before a merge
 	@.ci/test
+
+peers: ## the programs that "make integration" and "make lint" need; as root on Debian it installs them
+	@.ci/peers
 
 integration: ## the tests with real peers, and those of the packages; as root on Debian it installs the peers
 	@.ci/test integration

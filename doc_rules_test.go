@@ -7,6 +7,7 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -85,23 +86,28 @@ func TestReportFailsOnHiddenSkips(t *testing.T) {
 		t.Fatalf("build: %v\n%s", err, out)
 	}
 	for name, c := range map[string]struct {
-		events, want string
-		fails        bool
+		events, want, outcomes string
+		fails                  bool
 	}{
-		"pass":          {ok, "ok  \tp\t0.1s\n", false},
-		"allowed skip":  {strings.Replace(skip, "REASON", "race: slow", 1) + ok, "--- LEFT OUT: TestX: race: slow\nok  \tp\t0.1s\n", false},
-		"another":       {strings.Replace(skip, "REASON", "corpora: not set", 1) + ok, "--- LEFT OUT: TestX: corpora: not set\nok  \tp\t0.1s\n", false},
-		"hidden skip":   {skip + ok, "--- FAIL: TestX skipped itself: REASON\nFAIL\tp\nFAIL\n", true},
-		"failure":       {bad, "    y_test.go:1: boo\nFAIL\tp\t0.1s\nFAIL\n", true},
-		"build failure": {`{"ImportPath":"p","Action":"build-output","Output":"p.go:1: no\n"}{"ImportPath":"p","Action":"build-fail"}`, "p.go:1: no\nFAIL\n", true},
-		"cut off":       {skip, "", true},
-		"not events":    {"go: no such thing", "", true},
+		"pass":          {`{"Action":"pass","Package":"p","Test":"TestZ"}` + ok, "ok  \tp\t0.1s\n", "pass\n", false},
+		"allowed skip":  {strings.Replace(skip, "REASON", "race: slow", 1) + ok, "ok  \tp\t0.1s\n", "skip race: slow\n", false},
+		"another":       {strings.Replace(skip, "REASON", "corpora: not set", 1) + ok, "ok  \tp\t0.1s\n", "skip corpora: not set\n", false},
+		"hidden skip":   {skip + ok, "--- FAIL: TestX skipped itself: REASON\nFAIL\tp\nFAIL\n", "fail\n", true},
+		"failure":       {bad, "    y_test.go:1: boo\nFAIL\tp\t0.1s\nFAIL\n", "fail\n", true},
+		"early end":     {`{"Action":"fail","Package":"p"}`, "FAIL\n", "fail\n", true},
+		"build failure": {`{"ImportPath":"p","Action":"build-output","Output":"p.go:1: no\n"}{"ImportPath":"p","Action":"build-fail"}`, "p.go:1: no\nFAIL\n", "", true},
+		"cut off":       {skip, "", "", true},
+		"not events":    {"go: no such thing", "", "", true},
 	} {
-		command := exec.Command(tool, "-allow", "corpora:,race:")
+		file := t.TempDir() + "/outcomes"
+		command := exec.Command(tool, "-allow", "corpora:,race:", "-outcomes", file)
 		command.Stdin = strings.NewReader(c.events)
 		out, err := command.Output()
 		if string(out) != c.want || (err != nil) != c.fails {
 			t.Errorf("%s: printed %q with %v, want %q, failing %v", name, out, err, c.want, c.fails)
+		}
+		if got, _ := os.ReadFile(file); string(got) != c.outcomes {
+			t.Errorf("%s: outcomes %q, want %q", name, got, c.outcomes)
 		}
 	}
 }

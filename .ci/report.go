@@ -10,8 +10,10 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -36,16 +38,23 @@ type result struct {
 
 // A report converts events to text.
 type report struct {
-	out     io.Writer
-	allowed []string // prefixes of allowed reasons
-	open    map[string]*result
-	failed  bool
+	out      io.Writer
+	outcomes io.Writer // gets a line for each test: "pass", "fail", or "skip" and the reason
+	allowed  []string  // prefixes of allowed reasons
+	open     map[string]*result
+	failed   bool
 }
 
 func main() {
 	allow := flag.String("allow", "", "prefixes of the reasons for which a test may be skipped, separated by commas")
+	file := flag.String("outcomes", os.DevNull, "a file to which a line is added for each test")
 	flag.Parse()
-	r := &report{out: os.Stdout, allowed: strings.Split(*allow, ","), open: map[string]*result{}}
+	outcomes, err := os.OpenFile(*file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "report:", err)
+		os.Exit(1)
+	}
+	r := &report{out: os.Stdout, outcomes: outcomes, allowed: strings.Split(*allow, ","), open: map[string]*result{}}
 	if err := r.read(os.Stdin); err != nil {
 		fmt.Fprintln(os.Stderr, "report:", err)
 		os.Exit(1)
@@ -107,7 +116,7 @@ func (r *report) add(e event) {
 }
 
 // end prints the result of a package: the output of tests that failed or never
-// ended, the skipped tests, and go test's own last line.
+// ended, the tests that were skipped without an allowed reason, and go test's own last line.
 func (r *report) end(name string, res *result, outcome string) {
 	var last string
 	for _, l := range res.lines {
@@ -123,9 +132,10 @@ func (r *report) end(name string, res *result, outcome string) {
 	for _, test := range res.skipped {
 		reason := res.reason(test)
 		if r.allows(reason) {
-			fmt.Fprintf(r.out, "--- LEFT OUT: %s: %s\n", test, reason)
+			fmt.Fprintln(r.outcomes, "skip", reason)
 			continue
 		}
+		res.outcome[test] = "fail"
 		fmt.Fprintf(r.out, "--- FAIL: %s skipped itself: %s\n", test, reason)
 		outcome = "fail"
 		last = "FAIL\t" + name + "\n"
@@ -133,6 +143,14 @@ func (r *report) end(name string, res *result, outcome string) {
 	fmt.Fprint(r.out, last)
 	if outcome == "fail" {
 		r.failed = true
+		if !slices.Contains(slices.Collect(maps.Values(res.outcome)), "fail") {
+			res.outcome[name] = "fail" // it did not compile, or ended early
+		}
+	}
+	for _, outcome := range res.outcome {
+		if outcome != "skip" {
+			fmt.Fprintln(r.outcomes, outcome)
+		}
 	}
 }
 
