@@ -99,10 +99,11 @@ var (
 
 // query sends commands for a session, and waits briefly for their answers. The caller may read the
 // answers only if query returns true.
-func (e *engine) query(ctx context.Context, queue func(pipe redis.Pipeliner)) bool {
+func (e *engine) query(ctx context.Context, k kind, queue func(pipe redis.Pipeliner)) bool {
 	if e.client.Load() == nil {
 		return false
 	}
+	engineLookups[k].Inc()
 	if sent := e.sent.Load(); sent != nil && time.Since(*sent) > e.wait {
 		engineLate.Inc()
 		return false

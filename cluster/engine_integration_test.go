@@ -18,7 +18,8 @@ import (
 func TestEnginesWithRedis(t *testing.T) {
 	smtptest.CheckLeaks(t)
 	r := smtptest.StartRedis(t)
-	suite(t, startRedisPod(t, r, Config{}), startRedisPod(t, r, Config{}))
+	c := Config{RedisWait: time.Minute}
+	suite(t, startRedisPod(t, r, c), startRedisPod(t, r, c))
 }
 
 // TestSentinel finds Redis through one of its Sentinels.

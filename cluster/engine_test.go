@@ -26,6 +26,7 @@ func TestEngines(t *testing.T) {
 	suite(t, a, b)
 }
 
+// suite needs a long Config.RedisWait: once that has passed, every triplet counts as known.
 func suite(t *testing.T, a, b *Peer) {
 	ctx := t.Context()
 	await := func(what string, done func() bool) {
@@ -33,8 +34,10 @@ func suite(t *testing.T, a, b *Peer) {
 		smtptest.Await(t, loopTime, what, done)
 	}
 
-	n := 0 // on a busy machine Redis may miss its deadline, and then every triplet counts as known
-	await("new triplet", func() bool { n++; _, known := a.FirstSeen(ctx, triplet(n)); return !known })
+	const n = 1
+	if _, known := a.FirstSeen(ctx, triplet(n)); known {
+		t.Fatal("a new triplet is known")
+	}
 	await("the same at the other pod", func() bool {
 		age, known := b.FirstSeen(ctx, triplet(n))
 		return known && age < loopTime
@@ -144,7 +147,7 @@ func domainOf(n int) string { return string(rune('b'+n)) + ".test" }
 func TestEngineTime(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		e := newEngine(nil, nil)
-		ask := func() { e.query(t.Context(), func(redis.Pipeliner) {}) }
+		ask := func() { e.query(t.Context(), registerKind, func(redis.Pipeliner) {}) }
 		within(t, "one that is known to be gone", took(ask), 0, 0)
 		e.client.Store(new(redis.UniversalClient))
 		within(t, "one that hangs", took(ask), engineTime, engineTime)

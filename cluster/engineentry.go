@@ -59,7 +59,7 @@ type sighting struct {
 func (e *engine) firstSeen(ctx context.Context, triplets ...[]string) []sighting {
 	set := make([]*redis.StatusCmd, len(triplets))
 	left := make([][]*redis.DurationCmd, len(triplets))
-	answered := len(triplets) > 0 && e.query(ctx, func(pipe redis.Pipeliner) {
+	answered := len(triplets) > 0 && e.query(ctx, greylistKind, func(pipe redis.Pipeliner) {
 		for i, keys := range triplets {
 			set[i] = pipe.SetArgs(ctx, keys[0], "", redis.SetArgs{Mode: "NX", TTL: greylistLife})
 			for _, key := range keys {
@@ -101,7 +101,7 @@ func (e *engine) known(subjects ...[]string) []recalled {
 	ctx, all := context.Background(), make([]recalled, len(subjects))
 	values := make([][]*redis.StringCmd, len(subjects))
 	left := make([][]*redis.DurationCmd, len(subjects))
-	if len(subjects) == 0 || !e.query(ctx, func(pipe redis.Pipeliner) {
+	if len(subjects) == 0 || !e.query(ctx, knownKind, func(pipe redis.Pipeliner) {
 		for i, keys := range subjects {
 			for _, key := range keys {
 				values[i], left[i] = append(values[i], pipe.Get(ctx, key)), append(left[i], pipe.PTTL(ctx, key))
@@ -149,7 +149,7 @@ func (e *engine) reputation(subjects ...[]string) [][3]float32 {
 	ctx, all := context.Background(), make([][3]float32, len(subjects))
 	values := make([][]*redis.SliceCmd, len(subjects))
 	left := make([][]*redis.DurationCmd, len(subjects))
-	if len(subjects) == 0 || !e.query(ctx, func(pipe redis.Pipeliner) {
+	if len(subjects) == 0 || !e.query(ctx, reputationKind, func(pipe redis.Pipeliner) {
 		for i, keys := range subjects {
 			for _, key := range keys {
 				values[i], left[i] = append(values[i], pipe.HMGet(ctx, key, "good", "bad", "unknown")), append(left[i], pipe.PTTL(ctx, key))
@@ -220,7 +220,7 @@ func (e *engine) lookup(ctx context.Context, k registerKey) (value []byte, ok bo
 
 func (e *engine) get(k registerKey) (value []byte, ok bool) {
 	var v *redis.StringCmd
-	if !e.query(context.Background(), func(pipe redis.Pipeliner) { v = pipe.Get(context.Background(), e.layout().name(k)) }) || v.Err() != nil {
+	if !e.query(context.Background(), registerKind, func(pipe redis.Pipeliner) { v = pipe.Get(context.Background(), e.layout().name(k)) }) || v.Err() != nil {
 		return nil, false
 	}
 	return []byte(v.Val()), true
@@ -232,7 +232,7 @@ func (e *engine) getEach(kinds []byte, keys [][16]byte) [][]byte {
 		wanted[i] = registerKey{kinds[i], key}
 	}
 	var stored func() []any
-	if len(keys) == 0 || !e.query(context.Background(), func(pipe redis.Pipeliner) { stored = e.layout().queueRegisters(pipe, wanted) }) {
+	if len(keys) == 0 || !e.query(context.Background(), registerKind, func(pipe redis.Pipeliner) { stored = e.layout().queueRegisters(pipe, wanted) }) {
 		return values
 	}
 	for i, v := range stored() {
@@ -254,7 +254,7 @@ func (l layout) queueRegisters(pipe redis.Pipeliner, keys []registerKey) (values
 
 func (e *engine) left(k registerKey) time.Duration {
 	var left *redis.DurationCmd
-	if !e.query(context.Background(), func(pipe redis.Pipeliner) { left = pipe.PTTL(context.Background(), e.layout().name(k)) }) {
+	if !e.query(context.Background(), registerKind, func(pipe redis.Pipeliner) { left = pipe.PTTL(context.Background(), e.layout().name(k)) }) {
 		return 0
 	}
 	return max(left.Val(), 0)

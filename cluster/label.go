@@ -266,7 +266,7 @@ func (e *engine) readLabels(keys []string, values []byte, ages []time.Duration) 
 	var read func() []any
 	var now *redis.TimeCmd
 	queue := func(pipe redis.Pipeliner) { read, now = e.layout().queueGets(pipe, keys), pipe.Time(ctx) }
-	if len(keys) == 0 || !e.query(ctx, queue) {
+	if len(keys) == 0 || !e.query(ctx, labelKind, queue) {
 		for i := range ages {
 			ages[i] = -1
 		}

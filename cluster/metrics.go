@@ -8,6 +8,14 @@ var (
 		greylistKind: metrics.NewCounter(`sluice_cluster_refused_total{kind="greylist"}`),
 		registerKind: metrics.NewCounter(`sluice_cluster_refused_total{kind="register"}`),
 	}
+	// engineLookups counts look-ups in Redis, late ones included.
+	engineLookups = map[kind]*metrics.Counter{
+		greylistKind:   metrics.NewCounter(`sluice_cluster_engine_lookups_total{kind="greylist"}`),
+		knownKind:      metrics.NewCounter(`sluice_cluster_engine_lookups_total{kind="known"}`),
+		reputationKind: metrics.NewCounter(`sluice_cluster_engine_lookups_total{kind="reputation"}`),
+		registerKind:   metrics.NewCounter(`sluice_cluster_engine_lookups_total{kind="register"}`),
+		labelKind:      metrics.NewCounter(`sluice_cluster_engine_lookups_total{kind="label"}`),
+	}
 	// confirmSeconds is how long new triplets and notes waited for all pods to confirm them.
 	confirmSeconds = metrics.NewPrometheusHistogramExt("sluice_cluster_confirm_seconds",
 		[]float64{.0005, .001, .002, .005, .01, .025, .05, .1, .25})

@@ -187,7 +187,7 @@ func TestRelayWithoutChannelRights(t *testing.T) {
 	smtptest.CheckLeaks(t)
 	r := smtptest.StartRedis(t)
 	r.Do("ACL SETUSER pod on >hunter2 resetchannels " + documentedRights)
-	c := Config{Redis: "redis://pod:hunter2@" + r.Addr + "/2"}
+	c := Config{Redis: "redis://pod:hunter2@" + r.Addr + "/2", RedisWait: time.Minute}
 	if got := c.CheckRedis(t.Context()); got.Works || !strings.Contains(got.Problem, "&sluice:*") {
 		t.Errorf("the check says: %v", got)
 	}

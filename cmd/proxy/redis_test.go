@@ -45,34 +45,32 @@ func sendToMany(t testing.TB, smtp, client, from, subject string, recipients int
 func TestRedisRoundTrips(t *testing.T) {
 	smtptest.Long(t)
 	t.Parallel()
-	redis := smtptest.StartRedis(t)
-	addr, trips := redis.Counted()
-	redis.URL = "redis://" + addr
-	g := startManyTogether(t, 2, redis, "relay: {clients: [{name: office, networks: [192.0.2.1]}]}\n"+
+	g := startManyTogether(t, 2, smtptest.StartRedis(t), "relay: {clients: [{name: office, networks: [192.0.2.1]}]}\n"+
 		strings.Replace(togetherSettings, `mode: "off", delay: 1s`, "mode: doubt", 1))
 	sent := 0
-	// Pods also read on their own account, and a long pipeline may come in pieces. Both only add to a count, and
-	// more often on a busy machine. So count returns the least of some messages, and stops when that is enough.
-	count := func(reply, subject string, recipients int, pipelined bool, tries, enough int) int {
-		least := int64(1 << 20)
-		for ; tries > 0 && least > int64(enough); tries-- {
-			sent++
-			before := trips.Load()
-			if got := sendToMany(t, g.members[0].smtp, "127.0.0.1", fmt.Sprintf("a@from%d.test", sent), fmt.Sprint(subject, sent), recipients, pipelined); !strings.HasPrefix(got, reply) {
-				t.Fatalf("%s, want %s", got, reply)
-			}
-			least = min(least, trips.Load()-before)
+	// The pod counts, since on the wire its look-ups mingle with its writes. Labels are left out here: the statistics
+	// read them later, for several messages at once.
+	count := func(reply, subject string, recipients int, pipelined bool) int {
+		const lookups = `sluice_cluster_engine_lookups_total{kind="(?:greylist|known|reputation|register)"`
+		sent++
+		before := g.sumMetric(lookups)
+		if got := sendToMany(t, g.members[0].smtp, "127.0.0.1", fmt.Sprintf("a@from%d.test", sent), fmt.Sprint(subject, sent), recipients, pipelined); !strings.HasPrefix(got, reply) {
+			t.Fatalf("%s, want %s", got, reply)
 		}
-		return int(least)
+		return int(g.sumMetric(lookups) - before)
 	}
-	for reply, subject := range map[string]string{"250 ": "plain", "451 4.7.1 [greylist.": "odd", "451 ": "offer"} {
-		one := count(reply, subject, 1, true, 5, 0)
-		pipelined, single := count(reply, subject, 50, true, 30, one+2), count(reply, subject, 50, false, 30, one+49)
-		t.Logf("%s: %d round trips for one recipient, %d for 50 pipelined ones, %d for 50 single ones", subject, one, pipelined, single)
+	for _, c := range []struct {
+		reply, subject string
+		one            int
+	}{{"250 ", "plain", 3}, {"451 4.7.1 [greylist.", "odd", 5}, {"451 ", "offer", 5}} {
+		got := [3]int{count(c.reply, c.subject, 1, true), count(c.reply, c.subject, 50, true), count(c.reply, c.subject, 50, false)}
 		// RCPTs are taken in groups of limits.unknown_recipients, so 50 make three.
-		if one == 0 || pipelined > one+2 || single > one+49 {
-			t.Error("too many round trips")
+		if want := [3]int{c.one, c.one + 2, c.one + 49}; got != want {
+			t.Errorf("%s: round trips for one recipient, 50 pipelined ones and 50 single ones: %v, want %v", c.subject, got, want)
 		}
+	}
+	if n := g.sumMetric(`sluice_cluster_engine_lookups_total{kind="label"`); n > float64(sent) {
+		t.Errorf("%v round trips for the labels of %d messages", n, sent)
 	}
 }
 

@@ -150,14 +150,19 @@ func (r *rig) awaitLog(text string) {
 	smtptest.Await(r.t, patience, text, func() bool { return strings.Contains(r.log.String(), text) })
 }
 
-// failUntil sends a message that must fail, until the log has the reason. On a busy machine, a brief deadline may
-// pass before the message has a worker.
-func (r *rig) failUntil(content, reason string) {
+// wantFault sends a message that module m must fail on, for a reason. It sets a worker aside first: otherwise a brief
+// deadline can pass before the pool has offered one, and the reason is "busy".
+func (r *rig) wantFault(content, reason string) {
 	r.t.Helper()
-	smtptest.Await(r.t, patience, reason, func() bool {
-		r.want(content, "m.failed")
-		return strings.Contains(r.log.String(), "reason="+reason)
-	})
+	p := r.set.find("m").pool
+	w := <-p.idle
+	p.idle = make(chan *worker, 1)
+	p.idle <- w
+	r.want(content, "m.failed")
+	r.awaitLog("reason=") // the worker's deadline ends after the message's
+	if log := r.log.String(); strings.Count(log, "reason=") != 1 || !strings.Contains(log, "reason="+reason) {
+		r.t.Errorf("want one fault for %s in the log: %s", reason, log)
+	}
 }
 
 // pids returns the process of a module m, and a child that it starts.
@@ -252,7 +257,7 @@ func TestCommandThatNeverReads(t *testing.T) {
 	s := command("m", "text")
 	s.Values["deaf"], s.Deadline = "yes", brief
 	r := newRig(t, s)
-	r.failUntil(mail("larger than a pipe")+strings.Repeat("Some words.\r\n", 20000), "deadline")
+	r.wantFault(mail("larger than a pipe")+strings.Repeat("Some words.\r\n", 20000), "deadline")
 }
 
 func TestFaultsOfWasm(t *testing.T) {
@@ -271,7 +276,7 @@ func TestFaultsOfWasm(t *testing.T) {
 				s.Deadline = brief
 			}
 			r := newRig(t, s)
-			r.failUntil(mail("one"), c.reason)
+			r.wantFault(mail("one"), c.reason)
 			r.want(mail("two"), "m.failed")
 		})
 	}

@@ -13,11 +13,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -107,42 +105,6 @@ func (r *Redis) Do(command string) string {
 // Far returns an address at which r answers a round trip later, until the test ends.
 func (r *Redis) Far(roundTrip time.Duration) string {
 	r.t.Helper()
-	return r.relay(roundTrip, func(client net.Conn) net.Conn { return client })
-}
-
-// Counted returns an address of r, and the number of round trips made through it that read entries.
-func (r *Redis) Counted() (addr string, trips *atomic.Int64) {
-	r.t.Helper()
-	trips = new(atomic.Int64)
-	return r.relay(0, func(client net.Conn) net.Conn { return &countedConn{Conn: client, trips: trips} }), trips
-}
-
-// readingCommand matches the commands for which sessions wait.
-var readingCommand = regexp.MustCompile(`\r\n(get|mget|hmget|set)\r\n`)
-
-// A countedConn counts the requests with a readingCommand that follow an answer.
-type countedConn struct {
-	net.Conn
-	trips *atomic.Int64
-	open  atomic.Bool // a request is counted, and not answered yet
-}
-
-func (c *countedConn) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
-	if readingCommand.Match(b[:n]) && !c.open.Swap(true) {
-		c.trips.Add(1)
-	}
-	return n, err
-}
-
-func (c *countedConn) Write(b []byte) (int, error) {
-	c.open.Store(false)
-	return c.Conn.Write(b)
-}
-
-// relay returns an address that leads to r with a delay. Each client's connection passes through wrap.
-func (r *Redis) relay(roundTrip time.Duration, wrap func(net.Conn) net.Conn) string {
-	r.t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		r.t.Fatal(err)
@@ -152,11 +114,10 @@ func (r *Redis) relay(roundTrip time.Duration, wrap func(net.Conn) net.Conn) str
 	r.t.Cleanup(func() { l.Close(); end(); running.Wait() })
 	running.Go(func() {
 		for {
-			accepted, err := l.Accept()
+			client, err := l.Accept()
 			if err != nil {
 				return
 			}
-			client := wrap(accepted)
 			server, err := net.Dial("tcp", r.Addr)
 			if err != nil {
 				client.Close()

@@ -3,8 +3,10 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -181,10 +183,20 @@ func (s *storedSite) awaitObjects(prefix string) {
 	})
 }
 
-// awaitHistory asks again, as a search leaves out what takes longer than a few seconds.
-func (s *storedSite) awaitHistory(text string) {
+// wantInHistory reads all pages of the history. A search ends its page after a second, and a clock that is ahead
+// puts a hundred empty days before the first mail.
+func (s *storedSite) wantInHistory(text string) {
 	s.t.Helper()
-	s.await(text+" in the history", func() bool { return strings.Contains(s.ask("GET /mail"), text) })
+	var pages, next string
+	for more := true; more; more = next != "" {
+		got := s.ask("GET /mail?next="+url.QueryEscape(next), "200 ", `!"ok":false`)
+		var page struct{ Next string }
+		if err := json.Unmarshal([]byte(got[len("200 "):]), &page); err != nil {
+			s.t.Fatal(err)
+		}
+		pages, next = pages+got, page.Next
+	}
+	s.wantIn("history", pages, text)
 }
 
 const addShop = `PUT /tenants/shop {"domains": ["shop.test"], "tokens": [{"name": "portal", "role": "admin"}]}`
@@ -207,7 +219,7 @@ func TestNothingExpiresByAClockThatIsAhead(t *testing.T) {
 		s.shelve(vault.Held, "school", "held meanwhile")
 		s.ask("POST /vault/care", `"removed":0`)
 		s.wantIn("ahead", s.shown(), "The clock has jumped ahead by 100 days", "sluice confirm clock", "sluice_clock_jump_seconds 8")
-		s.awaitHistory("ann@school.test")
+		s.wantInHistory("ann@school.test")
 		if restarts { // which begins with a pass over the waiting mail
 			s.await("pass", func() bool { return s.shelving.spool.Status().Waiting == 1 })
 		}
@@ -218,7 +230,7 @@ func TestNothingExpiresByAClockThatIsAhead(t *testing.T) {
 		s.ask("GET /quarantine?rcpt=ann@school.test", "held before", "held meanwhile")
 		s.ask("GET /copies?rcpt=ann@school.test", "copied before")
 		s.ask("GET /waiting", "waits")
-		s.awaitHistory("ann@school.test")
+		s.wantInHistory("ann@school.test")
 		s.ask("GET /changes", "ads.test")
 		s.wantIn("lists", callAdmin(s.Proxy, "GET /-/lists", "").Body.String(), "command.test")
 

@@ -122,6 +122,7 @@ var metricDocs = []metricDoc{
 	{"sluice_cluster_engine_failures_total", "counter", "", "Times that Redis stopped answering."},
 	{"sluice_cluster_engine_faults", "gauge", "", "Faults that Redis has now: it is down, answers with errors, is too slow for sessions, or carries no calls between pods. The status page names them."},
 	{"sluice_cluster_engine_late_total", "counter", "", "Look-ups in Redis that took longer than cluster.redis_wait, so that a session went on without them."},
+	{"sluice_cluster_engine_lookups_total", "counter", "kind", "Look-ups in Redis, late ones included. The kinds are greylist, known, reputation, register and label."},
 	{"sluice_cluster_engine_lost_total", "counter", "", "What could not be written to Redis."},
 	{"sluice_cluster_fill", "gauge", "kind", "How full the memory for each kind of entry is, from 0 to 1. With Redis there are no values."},
 	{"sluice_cluster_refused_total", "counter", "kind", "Entries for which there was no room."},
