@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 
 	"github.com/VictoriaMetrics/metrics"
 
@@ -15,35 +16,34 @@ import (
 	"sluice/stream/wire"
 )
 
-// openGuard sets p.guard. A pod without a relay listener has one too,
+// openGuard returns what counts outgoing mail. A pod without a relay listener has one too,
 // as its console shows the suspensions of the others.
-func (p *Proxy) openGuard(conf site.Config) (service, error) {
+func openGuard(conf site.Config, here *site.Site, pod *pod, keeper *keeper, server mailServer, phase *phase, log *slog.Logger) (*abuse.Guard, service) {
 	secrets := consoleSecrets(conf) // all that are accepted, so that a suspension outlasts a change of secrets
-	for _, key := range p.pod.Keys("suspensions") {
+	for _, key := range pod.Keys("suspensions") {
 		secrets = append(secrets, key[:])
 	}
 	c := abuse.Config{
-		Pods: p.pod, Keys: seal.New(secrets...), Site: site.GuardSite{Site: p.site}, Log: p.log,
+		Pods: pod, Keys: seal.New(secrets...), Site: site.GuardSite{Site: here}, Log: log,
 		Deliver: func(ctx context.Context, to policy.Mailbox, message []byte) wire.Reply {
-			return p.server.Deliver(ctx, policy.Mailbox{}, to, message)
+			return server.Deliver(ctx, policy.Mailbox{}, to, message)
 		},
 	}
-	if p.keeper != nil {
-		c.Archive = p.keeper.registers
+	if keeper != nil {
+		c.Archive = keeper.registers
 	}
-	p.guard = abuse.New(c)
-	p.site.Parts.Guard, p.site.Parts.CheckRead = p.guard, p.keeper.checkRead
-	return service{
-		start:    func(ctx context.Context) { _ = p.guard.Renew(ctx) }, // it is tried again
-		run:      p.whileServing(p.guard.Run),
-		problems: p.guardProblems,
-		gauges:   p.writeGuardGauges,
-	}, nil
+	guard := abuse.New(c)
+	return guard, service{
+		start:    func(ctx context.Context) { _ = guard.Renew(ctx) }, // it is tried again
+		run:      phase.whileServing(guard.Run),
+		problems: func() []console.Problem { return guardProblems(guard) },
+		gauges:   func(w io.Writer) { metrics.WriteGaugeUint64(w, "sluice_outgoing_suspended", uint64(len(guard.List()))) },
+	}
 }
 
 // guardProblems returns the status page's lines about suspended senders.
-func (p *Proxy) guardProblems() (all []console.Problem) {
-	if n := len(p.guard.List()); n > 0 {
+func guardProblems(guard *abuse.Guard) (all []console.Problem) {
+	if n := len(guard.List()); n > 0 {
 		what := fmt.Sprintf("%d senders are suspended, as their accounts may be stolen", n)
 		if n == 1 {
 			what = "A sender is suspended, as the account may be stolen"
@@ -52,15 +52,11 @@ func (p *Proxy) guardProblems() (all []console.Problem) {
 			What: what, Remedy: "The page Suspended and \"sluice outgoing list\" show who. The mail waits in the queue of the sender's server.", Soon: true,
 		})
 	}
-	if p.guard.Unshared() > 0 {
+	if guard.Unshared() > 0 {
 		all = append(all, console.Problem{
 			What:   "A suspension holds only on one pod",
 			Remedy: "The others get it when Redis works again, or when cluster.memory has room for it.",
 		})
 	}
 	return all
-}
-
-func (p *Proxy) writeGuardGauges(w io.Writer) {
-	metrics.WriteGaugeUint64(w, "sluice_outgoing_suspended", uint64(len(p.guard.List())))
 }

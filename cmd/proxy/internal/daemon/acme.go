@@ -17,24 +17,23 @@ import (
 
 var errNoChainYet = errors.New("the certificate is read from the stores")
 
-// openACME sets the certificates' manager, if the section acme is there. The row of certificates must be below it.
-func (p *Proxy) openACME(conf site.Config) (service, error) {
+// openACME sets the certificates' manager, if the section acme is there. Its service must be listed before theirs.
+func (c *certificates) openACME(conf site.Config, stores *storage, pod *pod, phase *phase) service {
 	if conf.Order == nil {
-		return service{}, nil
+		return service{}
 	}
-	c := &p.certificates
 	c.looked = make(chan struct{})
-	c.manager = &acme.Manager{Stores: p.stores, Keys: p.keys, Pods: p.pod.Peer, Log: p.log, Now: p.clock.Machine, Changed: func() {
-		p.reloading.Lock()
-		defer p.reloading.Unlock()
-		c.offer(p.site.Config())
+	c.manager = &acme.Manager{Stores: stores.Set, Keys: stores.keys, Pods: pod.Peer, Log: c.log, Now: stores.clock.Machine, Changed: func() {
+		c.reloading.Lock()
+		defer c.reloading.Unlock()
+		c.offer(c.site.Config())
 	}}
 	c.manager.Notify = func(ctx context.Context, subject, text string) bool {
-		return mailOperators(ctx, p.site, p.server.Deliver, subject, text)
+		return mailOperators(ctx, c.site, c.server.Deliver, subject, text)
 	}
 	return service{
 		apply: func(next *site.State) { c.manager.Configure(next.Config.Order) },
-		run:   func(ctx context.Context) { c.manager.Run(ctx, c.looked, p.serving) },
+		run:   func(ctx context.Context) { c.manager.Run(ctx, c.looked, phase.serving) },
 		ready: func() error {
 			select {
 			case <-c.looked:
@@ -43,7 +42,7 @@ func (p *Proxy) openACME(conf site.Config) (service, error) {
 				return errNoChainYet
 			}
 		},
-		report: func(_ context.Context, r *report) { reportACME(c.manager.State(), p.clock.Machine(), r) },
+		report: func(_ context.Context, r *report) { reportACME(c.manager.State(), stores.clock.Machine(), r) },
 		gauges: func(w io.Writer) {
 			end := 0.0 // so that the alerts of an expiring certificate also tell of a missing one
 			if s := c.manager.State(); s.Issued {
@@ -51,7 +50,7 @@ func (p *Proxy) openACME(conf site.Config) (service, error) {
 			}
 			metrics.WriteGaugeFloat64(w, `sluice_tls_cert_expiry_timestamp_seconds{name="acme"}`, end)
 		},
-	}, nil
+	}
 }
 
 func reportACME(s acme.State, now time.Time, r *report) {
@@ -77,8 +76,8 @@ func reportACME(s acme.State, now time.Time, r *report) {
 }
 
 // serveChallenge answers at acme.address.
-func (p *Proxy) serveChallenge(w http.ResponseWriter, r *http.Request) {
-	conf := p.site.Config()
+func (c *certificates) serveChallenge(w http.ResponseWriter, r *http.Request) {
+	conf := c.site.Config()
 	conf.Order.Challenges(strings.TrimSuffix(string(conf.Console.URL), "/")).ServeHTTP(w, r)
 }
 

@@ -70,9 +70,9 @@ func (p *Proxy) adminHandler() http.Handler {
 	mux.HandleFunc("GET /livez", p.serveLive)
 	mux.HandleFunc("GET /readyz", p.serveReady)
 	mux.HandleFunc("GET /metrics", p.serveMetrics)
-	mux.Handle("POST /-/reports", p.forReporters(oneByOne(p.serveReport)))
-	if p.campaigns != nil && p.campaigns.public != nil {
-		mux.HandleFunc("GET /feed", p.serveFeed)
+	mux.Handle("POST /-/reports", p.reports.forReporters(oneByOne(p.reports.serveReport)))
+	if c := p.reports.campaigns; c != nil && c.public != nil {
+		mux.HandleFunc("GET /feed", p.reports.serveFeed)
 	}
 	mux.Handle("/-/", forOperators(p.controlHandler()))
 	if p.options.Inbox != nil {
@@ -99,8 +99,8 @@ func (p *Proxy) serveLive(w http.ResponseWriter, _ *http.Request) {
 	answer(w, http.StatusOK, "ok")
 }
 
-func (p *Proxy) serveReady(w http.ResponseWriter, _ *http.Request) {
-	if why := p.unready.Load(); why != nil {
+func (ph *phase) serveReady(w http.ResponseWriter, _ *http.Request) {
+	if why := ph.unready.Load(); why != nil {
 		answer(w, http.StatusServiceUnavailable, *why)
 		return
 	}

@@ -6,8 +6,10 @@ import (
 	"crypto/x509"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,8 +34,13 @@ const (
 
 // certificates are those that the sockets offer.
 type certificates struct {
+	site      *site.Site
+	server    mailServer
+	reloading *sync.Mutex // held while the file or the certificates are read again
+	log       *slog.Logger
+
 	tls   map[string]*process.ListenerTLS // by socket's name
-	marks map[string]config.FileMark      // guarded by Proxy.reloading
+	marks map[string]config.FileMark      // guarded by reloading
 	bad   atomic.Pointer[string]          // why changed certificates are not in force; nil: they are
 
 	changed chan struct{} // has a value when a listener has got certificates
@@ -41,21 +48,21 @@ type certificates struct {
 	looked  chan struct{} // closed when it has asked the stores
 }
 
-func (p *Proxy) openCertificates(conf site.Config) (service, error) {
-	p.certificates.changed = make(chan struct{}, 1)
-	p.certificates.tls = map[string]*process.ListenerTLS{}
-	for _, c := range conf.Listeners {
-		p.certificates.tls[c.Name] = process.NewListenerTLS()
+func openCertificates(conf site.Config, here *site.Site, server mailServer, reloading *sync.Mutex, log *slog.Logger) (*certificates, service) {
+	c := &certificates{site: here, server: server, reloading: reloading, log: log, changed: make(chan struct{}, 1)}
+	c.tls = map[string]*process.ListenerTLS{}
+	for _, l := range conf.Listeners {
+		c.tls[l.Name] = process.NewListenerTLS()
 	}
 	if conf.Console.TLS != (config.Certificate{}) {
-		p.certificates.tls[assemble.ConsoleSocket] = process.NewListenerTLS()
+		c.tls[assemble.ConsoleSocket] = process.NewListenerTLS()
 	}
-	return service{
-		apply:  p.certificates.replace,
-		run:    func(ctx context.Context) { process.Every(ctx, certificateInterval, p.refreshCertificates) },
-		report: p.reportCertificates,
-		gauges: p.writeCertificateGauges,
-	}, nil
+	return c, service{
+		apply:  c.replace,
+		run:    func(ctx context.Context) { process.Every(ctx, certificateInterval, c.refreshCertificates) },
+		report: c.reportCertificates,
+		gauges: c.writeCertificateGauges,
+	}
 }
 
 // replace replaces the certificates of all listeners.
@@ -65,7 +72,7 @@ func (c *certificates) replace(next *site.State) {
 	c.bad.Store(nil)
 }
 
-// offer gives each socket its certificates. The caller holds Proxy.reloading, or nothing runs yet.
+// offer gives each socket its certificates. The caller holds reloading, or nothing runs yet.
 func (c *certificates) offer(conf site.Config) {
 	ordered := c.ordered()
 	for i, l := range conf.Listeners {
@@ -95,12 +102,12 @@ func (c *certificates) ordered() tls.Certificate {
 
 // refreshCertificates loads all certificates again if a file has changed. On an error the old ones stay, and
 // the next call tries again.
-func (p *Proxy) refreshCertificates() {
-	p.reloading.Lock()
-	defer p.reloading.Unlock()
-	old := p.site.State()
-	if maps.Equal(old.Config.CertificateMarks(), p.certificates.marks) {
-		p.certificates.bad.Store(nil) // the old files are back
+func (c *certificates) refreshCertificates() {
+	c.reloading.Lock()
+	defer c.reloading.Unlock()
+	old := c.site.State()
+	if maps.Equal(old.Config.CertificateMarks(), c.marks) {
+		c.bad.Store(nil) // the old files are back
 		return
 	}
 	conf := *old.Config.Loaded
@@ -109,46 +116,46 @@ func (p *Proxy) refreshCertificates() {
 	errs, warnings := found.Split()
 	if len(errs) > 0 {
 		certificateFailures.Inc()
-		p.certificates.bad.Store(&errs[0].Text)
-		p.log.Error("new certificate not usable; the old one stays", "problem", errs[0].Text)
+		c.bad.Store(&errs[0].Text)
+		c.log.Error("new certificate not usable; the old one stays", "problem", errs[0].Text)
 		return
 	}
 	for _, w := range warnings {
-		p.log.Warn("new certificate", "problem", w.Text)
+		c.log.Warn("new certificate", "problem", w.Text)
 	}
-	if p.site.Use(site.Config{Loaded: &conf}, old.Chains, p.certificates.replace) != nil {
+	if c.site.Use(site.Config{Loaded: &conf}, old.Chains, c.replace) != nil {
 		return // not reached: the file was checked when it was read
 	}
-	p.server.Reloaded()
-	p.log.Info("certificates replaced")
+	c.server.Reloaded()
+	c.log.Info("certificates replaced")
 }
 
-func (p *Proxy) reportCertificates(_ context.Context, r *report) {
-	if why := p.certificates.bad.Load(); why != nil {
+func (c *certificates) reportCertificates(_ context.Context, r *report) {
+	if why := c.bad.Load(); why != nil {
 		r.say(true, "Correct the files. All certificates stay as they were until then.", "A certificate's files have changed, and cannot be used: %s", *why)
 	}
-	conf := p.site.Config()
+	conf := c.site.Config()
 	for i, certs := range conf.Certificates {
-		for _, c := range certs {
-			if left := time.Until(c.Leaf.NotAfter); left < certificateWarning {
-				r.say(left > 0, "Renew it. The new files are loaded automatically.", "The certificate of listener %s ends on %s", conf.Listeners[i].Name, c.Leaf.NotAfter.Format(time.DateOnly))
+		for _, cert := range certs {
+			if left := time.Until(cert.Leaf.NotAfter); left < certificateWarning {
+				r.say(left > 0, "Renew it. The new files are loaded automatically.", "The certificate of listener %s ends on %s", conf.Listeners[i].Name, cert.Leaf.NotAfter.Format(time.DateOnly))
 			}
 		}
 	}
 }
 
-func (p *Proxy) writeCertificateGauges(w io.Writer) {
-	conf := p.site.Config()
-	expiry := func(name string, c *x509.Certificate) {
-		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_tls_cert_expiry_timestamp_seconds{name=%q}", name), float64(c.NotAfter.Unix()))
+func (c *certificates) writeCertificateGauges(w io.Writer) {
+	conf := c.site.Config()
+	expiry := func(name string, leaf *x509.Certificate) {
+		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_tls_cert_expiry_timestamp_seconds{name=%q}", name), float64(leaf.NotAfter.Unix()))
 	}
 	for i, certs := range conf.Certificates {
-		for j, c := range certs {
+		for j, cert := range certs {
 			name := conf.Listeners[i].Name
 			if j > 0 {
 				name = fmt.Sprintf("%s/%d", name, j)
 			}
-			expiry(name, c.Leaf)
+			expiry(name, cert.Leaf)
 		}
 	}
 	if read := conf.Cluster.RedisCertificate(); read != nil {
@@ -156,7 +163,7 @@ func (p *Proxy) writeCertificateGauges(w io.Writer) {
 			expiry("cluster/redis", leaf)
 		}
 	}
-	for _, r := range p.site.FilePolicy().Routes() { // provisioned routes only repeat these
+	for _, r := range c.site.FilePolicy().Routes() { // provisioned routes only repeat these
 		if r.ClientCert != nil {
 			expiry("route/"+r.Name, r.ClientCert.Leaf)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,12 +12,14 @@ import (
 
 	"sluice/cluster"
 	"sluice/cmd/proxy/internal/site"
+	"sluice/config"
 	"sluice/console"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
+	"sluice/store/seal"
 	"sluice/stream/wire"
 	"sluice/tracking"
 )
@@ -24,16 +27,29 @@ import (
 // followEvery is how often followShadowKeys is tried without a reload, as pods and stores come later: 10 s.
 const followEvery = 10 * time.Second
 
-// openChecklist gives the site what the console's checklist needs, and looks after "Switch protection on".
-func (p *Proxy) openChecklist(site.Config) (service, error) {
-	p.site.Parts.SendSampleDigest = p.sendSampleDigest
-	if file := p.options.Source.File; file != "" && file != "-" {
-		p.site.Parts.ConfigFile, _ = filepath.Abs(file) // without it the checklist offers no command
+// A checklist does what the console's checklist needs, and looks after "Switch protection on".
+type checklist struct {
+	site   *site.Site
+	pod    *pod
+	server mailServer
+	keys   seal.Keys
+	log    *slog.Logger
+}
+
+// locateFile returns the absolute path of the configuration. Without one the checklist offers no command.
+func locateFile(source config.Source) (path string) {
+	if source.File != "" && source.File != "-" {
+		path, _ = filepath.Abs(source.File)
 	}
+	return path
+}
+
+func openChecklist(here *site.Site, pod *pod, server mailServer, keys seal.Keys, phase *phase, log *slog.Logger) (*checklist, service) {
+	c := &checklist{here, pod, server, keys, log}
 	loaded := make(chan []string, 1)
-	return service{
+	return c, service{
 		apply: func(next *site.State) {
-			if p.site.State() == nil { // the other pods are not known yet
+			if here.State() == nil { // the other pods are not known yet
 				return
 			}
 			select {
@@ -41,57 +57,57 @@ func (p *Proxy) openChecklist(site.Config) (service, error) {
 			default:
 			}
 		},
-		run: p.whileServing(func(ctx context.Context) {
+		run: phase.whileServing(func(ctx context.Context) {
 			tick := time.NewTicker(followEvery)
 			defer tick.Stop()
-			for inFile := p.site.Config().ListShadowKeys(); ctx.Err() == nil; {
-				p.followShadowKeys(ctx, inFile)
+			for inFile := here.Config().ListShadowKeys(); ctx.Err() == nil; {
+				c.followShadowKeys(ctx, inFile)
 				select {
 				case inFile = <-loaded:
 				case <-tick.C:
-					inFile = p.site.Config().ListShadowKeys()
+					inFile = here.Config().ListShadowKeys()
 				case <-ctx.Done():
 				}
 			}
 		}),
-		problems: p.shadowProblems,
-	}, nil
+		problems: c.shadowProblems,
+	}
 }
 
 // followShadowKeys takes the keys that the file no longer has out of the record that ends shadow mode. So whoever writes
 // "shadow: true" again gets shadow mode again. It waits until all pods have the file, as the others still need the record.
-func (p *Proxy) followShadowKeys(ctx context.Context, inFile []string) {
-	r, _ := p.site.Book().Get(policy.Everybody, backend.ProtectionKind, "")
+func (c *checklist) followShadowKeys(ctx context.Context, inFile []string) {
+	r, _ := c.site.Book().Get(policy.Everybody, backend.ProtectionKind, "")
 	left := strings.Join(slices.DeleteFunc(strings.Fields(r.Value), func(key string) bool { return !slices.Contains(inFile, key) }), " ")
-	if left == r.Value || p.site.Incomplete() {
+	if left == r.Value || c.site.Incomplete() {
 		return
 	}
-	members := p.pod.Members()
-	if len(members) < p.pod.Expected() || slices.ContainsFunc(members[1:], func(m cluster.Member) bool { return !m.SameConfig(members[0]) }) {
+	members := c.pod.Members()
+	if len(members) < c.pod.Expected() || slices.ContainsFunc(members[1:], func(m cluster.Member) bool { return !m.SameConfig(members[0]) }) {
 		return
 	}
 	const author = "the configuration file"
 	var saved []audit.Change
 	change := settings.Change{Owner: policy.Everybody, Kind: backend.ProtectionKind, Value: left}
-	if p.site.Book().Put(audit.Collect(ctx, &saved), author, change) == nil { // else the stores are among the problems
-		p.site.Parts.Trail.Changed(audit.Actor{Who: author}, saved...)
+	if c.site.Book().Put(audit.Collect(ctx, &saved), author, change) == nil { // else the stores are among the problems
+		c.site.Parts.Trail.Changed(audit.Actor{Who: author}, saved...)
 	}
 }
 
 // shadowProblems returns the lines about shadow mode for the status page.
-func (p *Proxy) shadowProblems() []console.Problem {
+func (c *checklist) shadowProblems() []console.Problem {
 	var r report
-	now := p.site.Installation()
+	now := c.site.Installation()
 	incoming, outgoing := slices.Contains(now.ShadowInForce, "shadow"), slices.Contains(now.ShadowInForce, "outgoing.shadow")
 	if incoming {
 		r.say(true, `When you have seen enough, press "Switch protection on" in the checklist, or take "shadow: true" out of the configuration.`,
 			"Nothing is rejected or tagged: this is shadow mode")
 	}
-	if len(now.ShadowInForce) < len(now.ShadowInFile) && !p.site.Durable() {
+	if len(now.ShadowInForce) < len(now.ShadowInFile) && !c.site.Durable() {
 		r.say(true, `It was switched on in the console, and nothing is stored. Take "shadow: true" out of the configuration, and reload.`,
 			"Protection ends when all pods have stopped")
 	}
-	if paths := p.site.Config().FindHalfShadows(incoming, outgoing); len(paths) > 0 {
+	if paths := c.site.Config().FindHalfShadows(incoming, outgoing); len(paths) > 0 {
 		r.say(true, "Set \"outgoing: {shadow: true}\" to watch outgoing mail too. \"sluice check-config\" names each place.",
 			"Outgoing mail can be rejected: %s is on, but outgoing.shadow is not", paths[0])
 	}
@@ -107,26 +123,26 @@ func (m sampleMail) Search(context.Context, tracking.Query) (tracking.Result, er
 
 // sendSampleDigest is that of backend.Readiness. A Desk of its own writes it as it writes any digest, and leaves no mark
 // in what the pods know of the real ones.
-func (p *Proxy) sendSampleDigest(ctx context.Context, mailbox string) error {
-	if p.site.URL() == "" {
+func (c *checklist) sendSampleDigest(ctx context.Context, mailbox string) error {
+	if c.site.URL() == "" {
 		return errors.New("no digests are sent, as the console has no address for their links: set console.url")
 	}
-	if len(p.site.Plan(mailbox).At) == 0 {
+	if len(c.site.Plan(mailbox).At) == 0 {
 		return errors.New("this mailbox gets no digests: choose a time under Settings")
 	}
 	sample := sampleMail{
-		ID: "sample", Time: time.Now().Add(-time.Millisecond), Tenant: p.site.Policy().TenantOf(policy.DomainOf(mailbox)), Verdict: "quarantined",
+		ID: "sample", Time: time.Now().Add(-time.Millisecond), Tenant: c.site.Policy().TenantOf(policy.DomainOf(mailbox)), Verdict: "quarantined",
 		From: "sample@example.invalid", HeaderFrom: "Sample <sample@example.invalid>", Subject: "A sample: no such message exists",
 		Hold: policy.HoldKey("", "sample"), To: []tracking.Recipient{{Address: mailbox}},
 	}
-	if p.site.Quarantine(mailbox) == quarantine.AtSender {
+	if c.site.Quarantine(mailbox) == quarantine.AtSender {
 		sample.Verdict = "held"
 	}
 	result := errors.New("no digest was written: the lists of this mailbox may cover the sample’s sender")
 	desk := quarantine.New(quarantine.Config{
-		Site: p.site, Mail: sample, Records: p.site.Book(), Pods: cluster.New(cluster.Config{}), Keys: p.keys, Log: p.log,
+		Site: c.site, Mail: sample, Records: c.site.Book(), Pods: cluster.New(cluster.Config{}), Keys: c.keys, Log: c.log,
 		Deliver: func(_ context.Context, from, to policy.Mailbox, message []byte) wire.Reply {
-			reply := p.server.Deliver(ctx, from, to, message)
+			reply := c.server.Deliver(ctx, from, to, message)
 			if result = nil; reply.Class() != 2 {
 				result = fmt.Errorf("the mail server has not accepted the digest: %d %s", reply.Code, reply.Text)
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -24,25 +25,23 @@ type pod struct {
 	leave func()     // stops Run and waits for it; nil: it does not run
 }
 
-// openPod sets p.pod.
-func (p *Proxy) openPod(conf site.Config) (service, error) {
+func openPod(conf site.Config, inherited [][]byte, version string, inForce func() site.Config, log *slog.Logger) (*pod, service) {
 	s := conf.ClusterSettings()
-	s.Secrets = conf.PodSecrets(p.from.Secrets)
-	s.Log, s.Version = p.log, p.options.Version
-	s.ConfigHash = func() string { return p.site.Config().Hash }
-	s.SharedHash = func() string { return p.site.Config().SharedHash }
-	p.pod = &pod{Peer: cluster.New(s)}
-	p.pod.Handle(statusCall, p.answerStatus)
-	return service{
-		ready: p.pod.Ready,
+	s.Secrets = conf.PodSecrets(inherited)
+	s.Log, s.Version = log, version
+	s.ConfigHash = func() string { return inForce().Hash }
+	s.SharedHash = func() string { return inForce().SharedHash }
+	d := &pod{Peer: cluster.New(s)}
+	return d, service{
+		ready: d.Ready,
 		stop: func() {
-			p.pod.part()
-			p.pod.Flush() // to the new process after a hand-over
+			d.part()
+			d.Flush() // to the new process after a hand-over
 		},
-		problems: p.pod.redisProblems,
-		gauges:   p.pod.writeGauges,
+		problems: d.redisProblems,
+		gauges:   d.writeGauges,
 		memory:   func(c site.Config) int64 { return int64(c.Cluster.Memory) },
-	}, nil
+	}
 }
 
 // join connects the pod to the others, unless it is connected already. It calls failed on an error.

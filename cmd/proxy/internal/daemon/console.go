@@ -4,37 +4,48 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"log/slog"
 	"net/http"
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
 	"sluice/internal/tenant/audit"
 	"sluice/policy"
+	"sluice/quarantine"
 	"sluice/settings"
+	"sluice/store/seal"
+	"sluice/tracking"
 )
 
-// openConsole sets p.console.
-func (p *Proxy) openConsole(conf site.Config) (service, error) {
-	p.command = newCommandToken()
-	p.console = console.New(console.Config{
-		Site: p.site, Mail: p.mail, Book: p.site.Book(), Desk: p.held, Keys: p.keys, URL: cmp.Or(conf.ConsoleURL(), "http://localhost"), Log: p.log,
-		Deliver: func(ctx context.Context, to string, message []byte) bool {
-			m, err := policy.ParseMailbox(to)
-			return err == nil && p.server.Deliver(ctx, policy.Mailbox{}, m, message).Class() == 2
-		},
-		Operators:   p.site.Operators,
-		Tokens:      p.consoleTokens,
-		Report:      p.consoleReporter(),
-		Suspensions: site.GuardSite{Site: p.site},
-	})
-	return service{stop: p.console.Close}, nil
+// A webConsole is the console with the ways in that this host has.
+type webConsole struct {
+	*console.Console
+	site    *site.Site
+	command console.Token // of commands on this host
+	log     *slog.Logger
 }
 
-func (p *Proxy) consoleTokens() (all []console.Token) {
-	for _, t := range p.site.Config().Console.Tokens {
+func openConsole(conf site.Config, here *site.Site, mail *tracking.Log, held *quarantine.Desk, keys seal.Keys, server mailServer, report console.Reporter, log *slog.Logger) (*webConsole, service) {
+	c := &webConsole{site: here, command: newCommandToken(), log: log}
+	c.Console = console.New(console.Config{
+		Site: here, Mail: mail, Book: here.Book(), Desk: held, Keys: keys, URL: cmp.Or(conf.ConsoleURL(), "http://localhost"), Log: log,
+		Deliver: func(ctx context.Context, to string, message []byte) bool {
+			m, err := policy.ParseMailbox(to)
+			return err == nil && server.Deliver(ctx, policy.Mailbox{}, m, message).Class() == 2
+		},
+		Operators:   here.Operators,
+		Tokens:      c.consoleTokens,
+		Report:      report,
+		Suspensions: site.GuardSite{Site: here},
+	})
+	return c, service{stop: c.Close}
+}
+
+func (c *webConsole) consoleTokens() (all []console.Token) {
+	for _, t := range c.site.Config().Console.Tokens {
 		all = append(all, console.Token{Name: t.Name, Token: string(t.Token), Role: t.Role, Tenant: t.Tenant})
 	}
-	return append(all, p.command)
+	return append(all, c.command)
 }
 
 // newCommandToken returns the token that requests from this host get for the console's API.
@@ -43,38 +54,38 @@ func newCommandToken() console.Token {
 }
 
 // serveAPI passes /-/api/v1/… to the console as an operator's /api/v1/….
-func (p *Proxy) serveAPI(w http.ResponseWriter, r *http.Request) {
-	r.Header.Set("Authorization", "Bearer "+p.command.Token)
-	http.StripPrefix("/-", p.console).ServeHTTP(w, r)
+func (c *webConsole) serveAPI(w http.ResponseWriter, r *http.Request) {
+	r.Header.Set("Authorization", "Bearer "+c.command.Token)
+	http.StripPrefix("/-", c).ServeHTTP(w, r)
 }
 
 // serveSignIn returns a link that signs in to the console.
-func (p *Proxy) serveSignIn(w http.ResponseWriter, r *http.Request) {
-	if p.site.Config().ConsoleURL() == "" {
+func (c *webConsole) serveSignIn(w http.ResponseWriter, r *http.Request) {
+	if c.site.Config().ConsoleURL() == "" {
 		answer(w, http.StatusConflict, "the console is served nowhere: set console.address")
 		return
 	}
-	link, err := p.console.SignInLink(r.URL.Query().Get("as"), r.URL.Query().Get("for"))
+	link, err := c.SignInLink(r.URL.Query().Get("as"), r.URL.Query().Get("for"))
 	if err != nil {
 		answer(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	p.logCommand(r, audit.Change{Kind: settings.SignIn, Name: r.URL.Query().Get("for"), After: r.URL.Query().Get("as")})
+	logCommand(c.site, r, audit.Change{Kind: settings.SignIn, Name: r.URL.Query().Get("for"), After: r.URL.Query().Get("as")})
 	answer(w, http.StatusOK, link)
 }
 
 // announceConsole logs where the console is. Without a secret, links end with this process, so the log
 // has a new one at each start.
-func (p *Proxy) announceConsole() {
-	conf := p.site.Config()
+func (c *webConsole) announceConsole() {
+	conf := c.site.Config()
 	if conf.ConsoleURL() == "" {
 		return
 	}
 	if len(conf.Console.Secret)+len(conf.Cluster.Secret) > 0 || len(conf.Console.Operators) > 0 {
-		p.log.Info("console", "url", conf.ConsoleURL())
+		c.log.Info("console", "url", conf.ConsoleURL())
 		return
 	}
-	if link, err := p.console.SignInLink("operator", ""); err == nil {
-		p.log.Info("console; the link signs an operator in, for 15 minutes, and \"sluice console\" prints another", "url", link)
+	if link, err := c.SignInLink("operator", ""); err == nil {
+		c.log.Info("console; the link signs an operator in, for 15 minutes, and \"sluice console\" prints another", "url", link)
 	}
 }

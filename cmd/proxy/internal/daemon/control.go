@@ -17,27 +17,17 @@ import (
 func (p *Proxy) controlHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /-/reload", p.serveReload)
-	mux.HandleFunc("GET /-/cluster", func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, p.status()) })
-	mux.HandleFunc("GET /-/lists", func(w http.ResponseWriter, _ *http.Request) {
-		all, err := p.lists.readLists()
-		if err == nil && len(all) == 0 {
-			err = p.keeper.checkRead()
-		}
-		if err != nil {
-			answer(w, http.StatusServiceUnavailable, fmt.Sprintf("%v; %d entries that were read before stay in force", err, len(all)))
-			return
-		}
-		answerJSON(w, append([]ListEntry{}, all...)) // [] if there is none
-	})
-	mux.HandleFunc("POST /-/lists", p.serveListAdd)
-	mux.HandleFunc("DELETE /-/lists", p.serveListRemove)
-	mux.HandleFunc("GET /-/explain", p.serveExplain)
-	mux.HandleFunc("/-/api/v1/", p.serveAPI)
-	mux.HandleFunc("POST /-/console", p.serveSignIn)
-	mux.HandleFunc("GET /-/settings", p.withRecords(p.serveSettings))
-	mux.HandleFunc("POST /-/confirm", p.serveConfirm)
-	mux.HandleFunc("POST /-/learn", p.serveLesson)
-	mux.HandleFunc("POST /-/forget", p.serveForget)
+	mux.HandleFunc("GET /-/cluster", func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, p.pod.status(p.unready.Load() == nil)) })
+	mux.HandleFunc("GET /-/lists", p.lists.serveLists)
+	mux.HandleFunc("POST /-/lists", p.lists.serveListAdd)
+	mux.HandleFunc("DELETE /-/lists", p.lists.serveListRemove)
+	mux.HandleFunc("GET /-/explain", p.senders.serveExplain)
+	mux.HandleFunc("/-/api/v1/", p.console.serveAPI)
+	mux.HandleFunc("POST /-/console", p.console.serveSignIn)
+	mux.HandleFunc("GET /-/settings", withRecords(p.site, p.console.serveSettings))
+	mux.HandleFunc("POST /-/confirm", p.stores.serveConfirm)
+	mux.HandleFunc("POST /-/learn", p.teacher.serveLesson)
+	mux.HandleFunc("POST /-/forget", p.senders.serveForget)
 	return mux
 }
 
@@ -84,15 +74,27 @@ func (p *Proxy) serveReload(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusConflict, err.Error())
 		return
 	}
-	p.logCommand(r, audit.Change{Kind: "reload", Before: before, After: p.site.Config().Hash})
+	logCommand(p.site, r, audit.Change{Kind: "reload", Before: before, After: p.site.Config().Hash})
 	answer(w, http.StatusOK, hash)
+}
+
+func (c *commandLists) serveLists(w http.ResponseWriter, _ *http.Request) {
+	all, err := c.readLists()
+	if err == nil && len(all) == 0 {
+		err = c.keeper.checkRead()
+	}
+	if err != nil {
+		answer(w, http.StatusServiceUnavailable, fmt.Sprintf("%v; %d entries that were read before stay in force", err, len(all)))
+		return
+	}
+	answerJSON(w, append([]ListEntry{}, all...)) // [] if there is none
 }
 
 // defaultListTime is how long an entry of a list lasts by default.
 const defaultListTime = "24h"
 
 // serveListAdd adds an entry to a list. It reads list, entry and for from the URL or a form.
-func (p *Proxy) serveListAdd(w http.ResponseWriter, r *http.Request) {
+func (c *commandLists) serveListAdd(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, webHeader)
 	if err := r.ParseForm(); err != nil {
 		answer(w, http.StatusBadRequest, "the form cannot be read, or has more than 1 MiB")
@@ -102,25 +104,25 @@ func (p *Proxy) serveListAdd(w http.ResponseWriter, r *http.Request) {
 	warning := ""
 	if err == nil {
 		var made []audit.Change
-		warning, err = p.lists.addTyped(audit.Collect(r.Context(), &made), r.Form.Get("list"), strings.TrimSpace(r.Form.Get("entry")), life)
-		p.logCommand(r, made...)
+		warning, err = c.addTyped(audit.Collect(r.Context(), &made), r.Form.Get("list"), strings.TrimSpace(r.Form.Get("entry")), life)
+		logCommand(c.site, r, made...)
 	}
 	if err != nil {
 		answer(w, statusFor(err, http.StatusBadRequest), err.Error())
 		return
 	}
-	p.log.Info("added to a list by command", "list", r.Form.Get("list"), "for", config.FormatDuration(life))
+	c.log.Info("added to a list by command", "list", r.Form.Get("list"), "for", config.FormatDuration(life))
 	answer(w, http.StatusOK, warning)
 }
 
-func (p *Proxy) serveListRemove(w http.ResponseWriter, r *http.Request) {
+func (c *commandLists) serveListRemove(w http.ResponseWriter, r *http.Request) {
 	var made []audit.Change
-	err := p.lists.removeTyped(audit.Collect(r.Context(), &made), strings.TrimSpace(r.URL.Query().Get("entry")))
-	if p.logCommand(r, made...); err != nil {
+	err := c.removeTyped(audit.Collect(r.Context(), &made), strings.TrimSpace(r.URL.Query().Get("entry")))
+	if logCommand(c.site, r, made...); err != nil {
 		answer(w, statusFor(err, http.StatusNotFound), err.Error())
 		return
 	}
-	p.log.Info("removed from a list by command")
+	c.log.Info("removed from a list by command")
 	answer(w, http.StatusOK, "removed")
 }
 
@@ -148,13 +150,13 @@ type EntryCounts struct {
 	Registers  int `json:"registers"`
 }
 
-func (p *Proxy) status() ClusterStatus {
-	s := ClusterStatus{Ready: p.unready.Load() == nil}
-	for _, m := range p.pod.Members() {
+func (d *pod) status(ready bool) ClusterStatus {
+	s := ClusterStatus{Ready: ready}
+	for _, m := range d.Members() {
 		s.Members = append(s.Members, MemberStatus{m.Name, m.Address, m.State.String(), m.Version, m.Config, m.Shared})
 	}
 	s.Node = s.Members[0].Name
-	if n := p.pod.Entries(); n != nil {
+	if n := d.Entries(); n != nil {
 		s.Entries = &EntryCounts{n["greylist"], n["known"], n["reputation"], n["register"]}
 	}
 	return s

@@ -2,9 +2,11 @@ package daemon
 
 import (
 	"context"
+	"log/slog"
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
+	"sluice/dns"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/mailboxes"
@@ -14,28 +16,27 @@ import (
 const directoryAuthor = "ldap"
 
 // openDirectories makes the part that reads directories.
-func (p *Proxy) openDirectories(site.Config) (service, error) {
-	s, index := p.site, p.site.Book().MailboxIndex()
+func openDirectories(s *site.Site, pod *pod, resolver *dns.Resolver, pages *console.Console, phase *phase, log *slog.Logger) (*directory.Follower, service) {
+	index := s.Book().MailboxIndex()
 	follower := directory.NewFollower(directory.Config{
-		Sources: s.DirectorySources, Source: s.DirectorySource, Dial: directory.DialBy(p.dns.LookupServer), Pods: p.pod, Log: p.log,
+		Sources: s.DirectorySources, Source: s.DirectorySource, Dial: directory.DialBy(resolver.LookupServer), Pods: pod, Log: log,
 		Groups: func(tenant string) []directory.GroupFilter { return site.GroupFilters(s.Policy(), tenant) },
 		List: func(tenant string) (mailboxes.List, func(string) bool) {
 			s.Refresh()
 			owns := func(domain string) bool { name, ok := s.TenantOf(domain); return ok && name == tenant }
-			return mailboxes.List{Index: index, Tenant: tenant, Owns: owns}, p.console.ReservedIn(tenant)
+			return mailboxes.List{Index: index, Tenant: tenant, Owns: owns}, pages.ReservedIn(tenant)
 		},
 		Save: func(ctx context.Context, plan *mailboxes.Plan) error {
-			err := p.site.Book().PutMailboxes(ctx, directoryAuthor, plan)
+			err := s.Book().PutMailboxes(ctx, directoryAuthor, plan)
 			if err == nil {
 				s.Trail().Changed(audit.Actor{Who: directoryAuthor}, plan.CountChanges()...)
 			}
 			return err
 		},
-		Ready: func() bool { return p.unready.Load() == nil && !s.Incomplete() },
+		Ready: func() bool { return phase.unready.Load() == nil && !s.Incomplete() },
 	})
 	index.SetRules(mailboxes.Rules{Recipients: s.FileRecipients, Reading: follower.Reading})
-	s.Parts.Directories = follower
-	return service{run: follower.Run, problems: func() []console.Problem { return directoryProblems(follower) }, gauges: follower.WriteGauges}, nil
+	return follower, service{run: follower.Run, problems: func() []console.Problem { return directoryProblems(follower) }, gauges: follower.WriteGauges}
 }
 
 // directoryProblems returns the lines about directories for the status page.

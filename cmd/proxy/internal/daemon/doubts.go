@@ -18,18 +18,18 @@ import (
 func formatMinute(t time.Time) string { return t.UTC().Format("2 January 15:04 UTC") }
 
 // reportDoubts adds what the pod does not believe of its clock and its stores.
-func (p *Proxy) reportDoubts(r *report) {
+func (st *storeStatus) reportDoubts(r *report) {
 	const (
 		confirmClock  = `If it is wrong, correct it: nothing else is needed. If it is right, run "sluice confirm clock".`
 		confirmStores = `run "sluice confirm stores". See docs/backup.md.`
 	)
-	switch doubt := p.clock.Doubt(); {
+	switch doubt := st.clock.Doubt(); {
 	case doubt > 0:
 		r.say(false, "Or Sluice was off for that long. Nothing expires by this clock, and mail flows. "+confirmClock, "The clock has jumped ahead by %s", describeSpan(doubt))
 	case doubt < 0:
 		r.say(false, "Changes and stored mail are dated by the later time, and mail flows. "+confirmClock, "The clock is behind by %s: it has been later before", describeSpan(-doubt))
 	}
-	for _, s := range p.marks.Stores() {
+	for _, s := range st.marks.Stores() {
 		state := s.State()
 		if state.New {
 			r.say(true, `It does not count for lists until it has been filled from the others. That happens by itself once all stores answer.`,
@@ -45,10 +45,10 @@ func (p *Proxy) reportDoubts(r *report) {
 			if !state.Copied.IsZero() {
 				what += " of about " + formatMinute(state.Copied)
 			}
-			r.say(false, p.describeReturn()+" When you have seen to all this, "+confirmStores, "%s", what)
+			r.say(false, st.describeReturn()+" When you have seen to all this, "+confirmStores, "%s", what)
 		}
 	}
-	if p.mayLackTenants() {
+	if st.mayLackTenants() {
 		r.say(true, "At the first start that is as it should be. Otherwise stop Sluice and mount the disk: mail for tenants of the API is rejected meanwhile.",
 			"The stores had nothing when Sluice started, so it knows no tenant of the API")
 	}
@@ -65,12 +65,12 @@ func describeSpan(d time.Duration) string {
 }
 
 // mayLackTenants reports whether empty stores are the reason why no tenant is provisioned.
-func (p *Proxy) mayLackTenants() bool {
-	stores := p.marks.Stores()
-	if len(stores) == 0 || stores[0].State().Empty.IsZero() || !p.site.Provisions() {
+func (st *storeStatus) mayLackTenants() bool {
+	stores := st.marks.Stores()
+	if len(stores) == 0 || stores[0].State().Empty.IsZero() || !st.site.Provisions() {
 		return false
 	}
-	for range p.site.Book().All(settings.Tenant) {
+	for range st.site.Book().All(settings.Tenant) {
 		return false
 	}
 	return true
@@ -80,11 +80,11 @@ func (p *Proxy) mayLackTenants() bool {
 const mostNamed = 10
 
 // describeReturn says what a restored store has brought back.
-func (p *Proxy) describeReturn() string {
+func (st *storeStatus) describeReturn() string {
 	text := "What was changed since then is undone: new tenants are gone, and erased mail and removed rights are back. Make those changes again."
 	for _, kind := range []struct{ name, title string }{{settings.Token, "Tokens"}, {settings.Client, "Relay clients"}} {
 		var names []string
-		for r := range p.site.Book().All(kind.name) {
+		for r := range st.site.Book().All(kind.name) {
 			names = append(names, strings.TrimPrefix(r.Owner, "tenant:")+"/"+r.Name)
 		}
 		if slices.Sort(names); len(names) > mostNamed {
@@ -94,17 +94,17 @@ func (p *Proxy) describeReturn() string {
 			text += " " + kind.title + " in force: " + strings.Join(names, ", ") + "."
 		}
 	}
-	if p.shelving != nil {
-		if n := p.shelving.spool.Status().Withheld; n > 0 {
+	if st.shelving != nil {
+		if n := st.shelving.spool.Status().Withheld; n > 0 {
 			text += fmt.Sprintf(" Waiting messages that have come back: %d. They may have been delivered already, so they wait for your word.", n)
 		}
 	}
 	return text
 }
 
-func (p *Proxy) writeDoubtGauges(w io.Writer) {
-	metrics.WriteGaugeFloat64(w, "sluice_clock_jump_seconds", p.clock.Doubt().Round(time.Second).Seconds())
-	for _, s := range p.marks.Stores() {
+func (st *storeStatus) writeDoubtGauges(w io.Writer) {
+	metrics.WriteGaugeFloat64(w, "sluice_clock_jump_seconds", st.clock.Doubt().Round(time.Second).Seconds())
+	for _, s := range st.marks.Stores() {
 		state := s.State()
 		for _, doubt := range []struct {
 			reason string
@@ -120,14 +120,14 @@ func (p *Proxy) writeDoubtGauges(w io.Writer) {
 }
 
 // serveConfirm takes an operator's word that the clock is right, or that the stores are as they should be.
-func (p *Proxy) serveConfirm(w http.ResponseWriter, r *http.Request) {
-	confirm, said, doubted := p.marks.ConfirmClock, "The clock is believed: it is "+formatMinute(p.clock.Machine())+". What has expired by now is deleted.", p.clock.Doubt() != 0
+func (st *storeStatus) serveConfirm(w http.ResponseWriter, r *http.Request) {
+	confirm, said, doubted := st.marks.ConfirmClock, "The clock is believed: it is "+formatMinute(st.clock.Machine())+". What has expired by now is deleted.", st.clock.Doubt() != 0
 	what := r.URL.Query().Get("what")
 	switch what {
 	case "clock":
 	case "stores":
-		confirm, said = p.marks.ConfirmStores, "The stores are taken as they are. Mail that waits in them is delivered."
-		doubted = slices.ContainsFunc(p.marks.Stores(), func(s *storemark.Store) bool {
+		confirm, said = st.marks.ConfirmStores, "The stores are taken as they are. Mail that waits in them is delivered."
+		doubted = slices.ContainsFunc(st.marks.Stores(), func(s *storemark.Store) bool {
 			state := s.State()
 			return state != storemark.State{New: state.New}
 		})
@@ -140,7 +140,7 @@ func (p *Proxy) serveConfirm(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	err := confirm(r.Context())
-	p.logCommand(r, audit.Change{Kind: "confirm", Name: what})
+	logCommand(st.site, r, audit.Change{Kind: "confirm", Name: what})
 	if err != nil {
 		answer(w, http.StatusServiceUnavailable, "not all stores have taken it, so it may be asked again: "+err.Error())
 		return

@@ -142,7 +142,7 @@ func (s *storedSite) wantIn(what, got string, texts ...string) {
 // shown returns the problems of the status page, and the gauges of doubts.
 func (s *storedSite) shown() string {
 	var gauges strings.Builder
-	s.writeDoubtGauges(&gauges)
+	s.stores.writeDoubtGauges(&gauges)
 	return fmt.Sprint(s.report(s.t.Context()).Problems) + gauges.String()
 }
 

@@ -11,11 +11,11 @@ import (
 	"sluice/console"
 )
 
-func (p *Proxy) openEncryption(site.Config) (service, error) {
+func openEncryption(here *site.Site) service {
 	return service{
-		problems: func() []console.Problem { return encryptionProblems(p.site.Config().Ciphers, time.Now()) },
-		gauges:   func(w io.Writer) { writeEncryptionGauges(w, p.site.Config().Ciphers) },
-	}, nil
+		problems: func() []console.Problem { return encryptionProblems(here.Config().Ciphers, time.Now()) },
+		gauges:   func(w io.Writer) { writeEncryptionGauges(w, here.Config().Ciphers) },
+	}
 }
 
 // encryptionProblems returns the lines of the status page about the keys of recipients.

@@ -11,6 +11,7 @@ import (
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/config"
+	"sluice/dns"
 	"sluice/filter"
 	"sluice/filter/dnsbl"
 	"sluice/internal/filter/sender"
@@ -39,16 +40,23 @@ type standing struct {
 	Score   float64 `json:"score"` // added to its next message
 }
 
+// senders tells operators what is known of a sender, and forgets it for them.
+type senders struct {
+	site *site.Site
+	pod  *pod
+	dns  *dns.Resolver
+}
+
 var errNoSender = errors.New("want an IP address or a domain")
 
 // senderName returns the name under which the reputation of an address or domain is stored.
-func (p *Proxy) senderName(text string) (string, error) {
+func (s senders) senderName(text string) (string, error) {
 	if client, err := netip.ParseAddr(text); err == nil {
 		return client.Unmap().WithZone("").String(), nil
 	}
 	name := mailaddr.Fold(strings.TrimSuffix(text, "."))
 	if at := strings.LastIndexByte(name, '@'); at >= 0 && config.IsDomain(name[at+1:]) {
-		if own := sender.NameOf(name, p.site.Config().KnownSites); strings.Contains(own, "@") {
+		if own := sender.NameOf(name, s.site.Config().KnownSites); strings.Contains(own, "@") {
 			return own, nil
 		}
 		return "", fmt.Errorf("%w; write %s, as single addresses are remembered only at providers that give one to anybody", errNoSender, name[at+1:])
@@ -60,20 +68,20 @@ func (p *Proxy) senderName(text string) (string, error) {
 }
 
 // explain collects the facts about a sender.
-func (p *Proxy) explain(ctx context.Context, sender string) SenderFacts {
-	state := p.site.State()
+func (s senders) explain(ctx context.Context, sender string) SenderFacts {
+	state := s.site.State()
 	conf := state.Config
-	e := SenderFacts{Subject: sender, Lists: []dnsbl.Listing{}, Reputation: p.standing(sender)}
+	e := SenderFacts{Subject: sender, Lists: []dnsbl.Listing{}, Reputation: s.standing(sender)}
 	if client, err := netip.ParseAddr(sender); err == nil {
 		naming, cancel := context.WithTimeout(ctx, conf.DNS.Timeout)
 		defer cancel()
-		if e.PTR, err = p.dns.HostName(naming, client); err != nil {
+		if e.PTR, err = s.dns.HostName(naming, client); err != nil {
 			e.Unanswered = append(e.Unanswered, "host name")
 		}
 	} else {
-		e.Known = p.isKnown(conf, sender)
+		e.Known = s.isKnown(conf, sender)
 	}
-	if p.pod.pingRedis(ctx) != nil {
+	if s.pod.pingRedis(ctx) != nil {
 		e.Unanswered = append(e.Unanswered, "reputation")
 	}
 	if state.Chains.Lists != nil {
@@ -87,40 +95,40 @@ func (p *Proxy) explain(ctx context.Context, sender string) SenderFacts {
 }
 
 // isKnown reports whether a domain or an address is that of a known sender, whatever the tenant.
-func (p *Proxy) isKnown(conf site.Config, address string) bool {
-	return conf.NewKnownSenders(p.pod).Is("", sender.NameOf(address, conf.KnownSites))
+func (s senders) isKnown(conf site.Config, address string) bool {
+	return conf.NewKnownSenders(s.pod).Is("", sender.NameOf(address, conf.KnownSites))
 }
 
-func (p *Proxy) standing(sender string) standing {
-	s := p.site.Config().NewReputation(p.pod).Standing(sender)
+func (s senders) standing(sender string) standing {
+	has := s.site.Config().NewReputation(s.pod).Standing(sender)
 	short := func(n float32) float64 { return math.Round(float64(n)*100) / 100 }
-	return standing{short(s.Good), short(s.Bad), short(s.Unknown), s.Score}
+	return standing{short(has.Good), short(has.Bad), short(has.Unknown), has.Score}
 }
 
-func (p *Proxy) serveExplain(w http.ResponseWriter, r *http.Request) {
-	if rule, ok := p.site.State().Chains.Plugins.Rule(r.URL.Query().Get("subject")); ok {
+func (s senders) serveExplain(w http.ResponseWriter, r *http.Request) {
+	if rule, ok := s.site.State().Chains.Plugins.Rule(r.URL.Query().Get("subject")); ok {
 		answerJSON(w, storyAmong([]filter.Rule{rule}, rule.Name))
 		return
 	}
-	sender, err := p.senderName(r.URL.Query().Get("subject"))
+	sender, err := s.senderName(r.URL.Query().Get("subject"))
 	if err != nil {
 		answer(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	answerJSON(w, p.explain(r.Context(), sender))
+	answerJSON(w, s.explain(r.Context(), sender))
 }
 
-func (p *Proxy) serveForget(w http.ResponseWriter, r *http.Request) {
-	sender, err := p.senderName(r.URL.Query().Get("subject"))
+func (s senders) serveForget(w http.ResponseWriter, r *http.Request) {
+	sender, err := s.senderName(r.URL.Query().Get("subject"))
 	if err != nil {
 		answer(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	p.site.Config().NewReputation(p.pod).Forget(sender)
-	if err := p.pod.pingRedis(r.Context()); err != nil {
+	s.site.Config().NewReputation(s.pod).Forget(sender)
+	if err := s.pod.pingRedis(r.Context()); err != nil {
 		answer(w, http.StatusServiceUnavailable, "not forgotten: "+err.Error())
 		return
 	}
-	p.logCommand(r, audit.Change{Kind: "forget", Name: r.URL.Query().Get("subject"), After: "yes"})
+	logCommand(s.site, r, audit.Change{Kind: "forget", Name: r.URL.Query().Get("subject"), After: "yes"})
 	answer(w, http.StatusOK, "forgotten: "+sender)
 }

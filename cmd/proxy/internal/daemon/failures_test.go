@@ -35,14 +35,13 @@ func TestUnusableCertificateIsOnTheStatusPage(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := makeCertificate(t, dir, "client", "mx.test", time.Now().Add(900*time.Hour))
 	p := newTestProgram(t, goodConfig(t, fmt.Sprintf("    client_cert: {cert: %q, key: %q}\n", cert, key)))
-	p.server = &fakeServer{p: p}
 	for _, broken := range []bool{true, false} {
 		if broken {
 			writeFile(t, cert, "half")
 		} else {
 			makeCertificate(t, dir, "client", "mx.test", time.Now().Add(901*time.Hour))
 		}
-		p.refreshCertificates()
+		p.certificates.refreshCertificates()
 		if got := fmt.Sprint(p.report(t.Context()).Problems); strings.Contains(got, "cannot be used") != broken {
 			t.Errorf("broken: %v, but %s", broken, got)
 		}

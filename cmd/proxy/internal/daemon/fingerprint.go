@@ -47,17 +47,15 @@ func newCampaigns(l *assemble.Loaded, seed fingerprint.Seed, log *slog.Logger) (
 	return all, nil
 }
 
-// openCampaigns sets p.campaigns.
-func (p *Proxy) openCampaigns(conf site.Config) (service, error) {
-	seed := p.pod.Key(seedPurpose)
-	c, err := newCampaigns(conf.Loaded, fingerprint.Seed(seed[:]), p.log)
+func openCampaigns(conf site.Config, pod *pod, log *slog.Logger) (*campaigns, service, error) {
+	seed := pod.Key(seedPurpose)
+	c, err := newCampaigns(conf.Loaded, fingerprint.Seed(seed[:]), log)
 	if c == nil {
-		return service{}, err
+		return nil, service{}, err
 	}
-	p.campaigns = c
-	return service{
+	return c, service{
 		apply:  func(next *site.State) { _ = c.follow(context.Background(), next.Config.Loaded) }, // the log has the error
-		run:    func(ctx context.Context) { c.run(ctx, p.log) },
+		run:    func(ctx context.Context) { c.run(ctx, log) },
 		report: c.reportFeeds,
 		gauges: c.writeGauges,
 	}, nil
@@ -135,14 +133,14 @@ func (c *campaigns) writeGauges(w io.Writer) {
 
 // serveFeed serves the reported campaigns. It refuses until this process knows them, because
 // subscribers would delete theirs if they got an empty feed.
-func (p *Proxy) serveFeed(w http.ResponseWriter, r *http.Request) {
-	if why := p.unready.Load(); why != nil {
+func (rp *reporting) serveFeed(w http.ResponseWriter, r *http.Request) {
+	if why := rp.phase.unready.Load(); why != nil {
 		answer(w, http.StatusServiceUnavailable, *why)
 		return
 	}
-	if err := cmp.Or(p.keeper.checkRead(), p.pod.pingRedis(r.Context())); err != nil {
+	if err := cmp.Or(rp.keeper.checkRead(), rp.pod.pingRedis(r.Context())); err != nil {
 		answer(w, http.StatusServiceUnavailable, "reports may be missing: "+err.Error())
 		return
 	}
-	p.campaigns.public.ServeHTTP(w, r)
+	rp.campaigns.public.ServeHTTP(w, r)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/hkdf"
 	"crypto/sha256"
+	"log/slog"
 	"time"
 
 	"sluice/cmd/proxy/internal/site"
@@ -12,30 +13,29 @@ import (
 	"sluice/tracking"
 )
 
-// openHistory sets p.mail.
-func (p *Proxy) openHistory(conf site.Config) (service, error) {
+// openHistory returns what finds the transactions of all pods, and what adds those of this one.
+func openHistory(conf site.Config, here *site.Site, pod *pod, st *storage, log *slog.Logger) (*tracking.Log, *maillog.Tracker, service) {
 	var archive *tracking.Archive // nil without stores
-	if stores := p.stores.Stores(); len(stores) > 0 {
-		archive = &tracking.Archive{Stores: stores, Keys: p.keys, Log: p.log}
+	if stores := st.Stores(); len(stores) > 0 {
+		archive = &tracking.Archive{Stores: stores, Keys: st.keys, Log: log}
 	}
-	hash, hashed := p.pod.Key("tracking"), conf.Tracking.Addresses == "hashed"
+	hash, hashed := pod.Key("tracking"), conf.Tracking.Addresses == "hashed"
 	ring := tracking.New(tracking.Config{
 		Memory: int(conf.Tracking.Memory), Keep: conf.Tracking.Keep, Hashed: hashed,
-		Key: hash[:], MoreKeys: moreAddressKeys(conf), Pod: p.pod.Name(), Now: p.clock.Earliest,
+		Key: hash[:], MoreKeys: moreAddressKeys(conf), Pod: pod.Name(), Now: st.clock.Earliest,
 	})
-	p.recorder.outcomes = maillog.NewTracker(ring, hashed)
-	p.mail = tracking.NewLog(ring, p.pod, archive)
-	p.mail.SetTenures(p.site.Tenure)
-	return service{
-		run:  p.mail.Run,
-		stop: p.leaveOutcomes,
+	mail := tracking.NewLog(ring, pod, archive)
+	mail.SetTenures(here.Tenure)
+	return mail, maillog.NewTracker(ring, hashed), service{
+		run:  mail.Run,
+		stop: func() { leaveOutcomes(mail, log) },
 		memory: func(c site.Config) int64 {
 			if archive != nil {
 				return 2 * int64(c.Tracking.Memory) // as much again for held mail that was read from the stores
 			}
 			return int64(c.Tracking.Memory)
 		},
-	}, nil
+	}
 }
 
 // moreAddressKeys returns the keys with which the history hashes addresses, besides the pod's own. The first
@@ -61,10 +61,10 @@ func moreAddressKeys(conf site.Config) (keys [][]byte) {
 const leaveWait = 5 * time.Second
 
 // leaveOutcomes passes this pod's records of transactions to others.
-func (p *Proxy) leaveOutcomes() {
+func leaveOutcomes(mail *tracking.Log, log *slog.Logger) {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveWait)
 	defer cancel()
-	if lost := p.mail.HandOver(ctx); lost > 0 {
-		p.log.Info("forgotten with this process, as no other pod and no store has it", "messages", lost)
+	if lost := mail.HandOver(ctx); lost > 0 {
+		log.Info("forgotten with this process, as no other pod and no store has it", "messages", lost)
 	}
 }

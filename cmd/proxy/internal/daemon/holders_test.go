@@ -18,9 +18,9 @@ import (
 // runWithoutSpool starts the services of a program but its spool, which needs a real server.
 func runWithoutSpool(t *testing.T, source config.Source) (p *Proxy, stop func()) {
 	p = newTestProgram(t, source)
-	for i, r := range table {
+	for i, r := range p.services {
 		if r.name == "spool" {
-			p.services[i] = service{}
+			p.services[i].service = service{}
 		}
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -73,7 +73,7 @@ func TestStrandedMailIsNamed(t *testing.T) {
 
 	stop()
 	p, _ = runWithoutSpool(t, goodConfig(t, moved))
-	for i, r := range table {
+	for i, r := range p.services {
 		for began := time.Now(); r.name == "vault" && !strings.Contains(fmt.Sprint(p.services[i].problems()), sayMailLeft); time.Sleep(10 * time.Millisecond) {
 			if time.Since(began) > time.Minute {
 				t.Fatal("nobody is told of the waiting mail once the vault is turned off")

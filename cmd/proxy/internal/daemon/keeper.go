@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,32 +36,35 @@ type keeper struct {
 	registers *persist.Registers // reports, lists made by command, and suspensions
 	tables    *persist.Tables    // all else; nil: Redis has it
 	deadline  atomic.Pointer[time.Time]
+	accept    func([]reports.Keys) // gets the keys of stored reports; nil without fingerprints
+	pod       *pod
+	log       *slog.Logger
 }
 
-// openKeeper sets p.keeper if there are stores.
-func (p *Proxy) openKeeper(conf site.Config) (service, error) {
-	if len(p.stores.Stores()) == 0 {
-		return service{}, nil
+// openKeeper returns nil if there are no stores.
+func openKeeper(conf site.Config, stores *storage, pod *pod, began time.Time, takesOver bool, log *slog.Logger) (*keeper, service) {
+	if len(stores.Stores()) == 0 {
+		return nil, service{}
 	}
-	own := p.reportKeys()
+	own := pod.reportKeys()
 	seed, _ := binary.Append(nil, binary.BigEndian, own[0]) // the size is fixed
 	kinds := []byte{numbering.ListRegister, numbering.VoteRegister, numbering.SuspensionRegister, numbering.NoticeRegister}
-	k := &keeper{registers: persist.NewRegisters(persist.Config{
-		Stores: p.stores, Keys: p.keys, Memory: p.pod, Log: p.log, Now: p.clock.Earliest, Kinds: kinds,
-		Seed: seed, Seeds: func(stored [][]byte) { p.acceptSeeds(stored, own) },
-	})}
+	k := &keeper{pod: pod, log: log}
+	k.registers = persist.NewRegisters(persist.Config{
+		Stores: stores.Set, Keys: stores.keys, Memory: pod, Log: log, Now: stores.clock.Earliest, Kinds: kinds,
+		Seed: seed, Seeds: func(stored [][]byte) { k.acceptSeeds(stored, own) },
+	})
 	if conf.Cluster.Redis == "" {
 		k.tables = &persist.Tables{
-			Stores: p.stores, Keys: p.keys, Pod: p.pod, Log: p.log, Now: p.clock.Earliest,
+			Stores: stores.Set, Keys: stores.keys, Pod: pod, Log: log, Now: stores.clock.Earliest,
 			Except: append([]byte{numbering.KeptRegister}, kinds...),
 		}
 	}
-	p.keeper = k
-	return service{run: p.runKeeper, ready: k.ready, problems: k.problems}, nil
+	return k, service{run: func(ctx context.Context) { k.run(ctx, began, takesOver) }, ready: k.ready, problems: k.problems}
 }
 
 // acceptSeeds keeps reports in force that were made under other secrets.
-func (p *Proxy) acceptSeeds(stored [][]byte, own []reports.Keys) {
+func (k *keeper) acceptSeeds(stored [][]byte, own []reports.Keys) {
 	var all []reports.Keys
 	for _, seed := range stored {
 		var keys reports.Keys
@@ -68,20 +72,19 @@ func (p *Proxy) acceptSeeds(stored [][]byte, own []reports.Keys) {
 			all = append(all, keys)
 		}
 	}
-	if p.desk != nil {
-		p.desk.Accept(append(all, own...)...)
+	if k.accept != nil {
+		k.accept(append(all, own...))
 	}
 }
 
-// runKeeper restores what the stores have, keeps them up to date until ctx ends, and then a last time.
-func (p *Proxy) runKeeper(ctx context.Context) {
-	k := p.keeper
-	for p.pod.Ready() != nil { // what other pods know is newer than any store
+// run restores what the stores have, keeps them up to date until ctx ends, and then a last time.
+func (k *keeper) run(ctx context.Context, began time.Time, takesOver bool) {
+	for k.pod.Ready() != nil { // what other pods know is newer than any store
 		if !pace.Sleep(ctx, readyEvery) {
 			return
 		}
 	}
-	wait, learned := restoreWait, p.pod.Remembers() > time.Since(p.began)+time.Second
+	wait, learned := restoreWait, k.pod.Remembers() > time.Since(began)+time.Second
 	if learned {
 		wait = restoreGlance
 	}
@@ -92,12 +95,12 @@ func (p *Proxy) runKeeper(ctx context.Context) {
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), keepWait)
 		defer cancel()
 		if err := stop(last); err != nil {
-			p.log.Warn("not saved at the stop", "what", what, "reason", err.Error())
+			k.log.Warn("not saved at the stop", "what", what, "reason", err.Error())
 		}
 	}
 	running.Go(func() { keep("the latest reports by spamtraps and rejections", k.registers.Run, k.registers.Stop) })
 	if k.tables != nil {
-		k.tables.Inherited = learned || p.from.TakesOver()
+		k.tables.Inherited = learned || takesOver
 		running.Go(func() { keep("what was learned of senders since the last snapshot", k.tables.Run, k.tables.Stop) })
 	}
 	running.Wait()

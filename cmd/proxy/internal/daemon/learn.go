@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"sluice/internal/filter/learning"
@@ -35,7 +36,7 @@ type LessonSummary = learning.Summary
 // before Finish, so a Lesson that is given up loses and teaches nothing. The same Lesson again changes nothing.
 // Give all kinds to one Lesson if you can: it finds misfiled mail by comparing them. It is for one goroutine.
 type Lesson struct {
-	proxy  *Proxy
+	log    *slog.Logger
 	lesson *learning.Lesson
 }
 
@@ -44,24 +45,24 @@ var ErrNoTenant = errors.New("there is no such tenant")
 
 // BeginLesson begins a Lesson. The error is ErrNoTenant, learning.ErrOff, or learning.ErrBusy while another Lesson is
 // open in this process. Their texts are for people.
-func (p *Proxy) BeginLesson(o LessonOptions) (*Lesson, error) {
-	conf, in := p.site.Config(), p.site.Policy()
-	if _, is := p.site.Tenant(o.Tenant); o.Tenant != "" && !is {
+func (t *teacher) BeginLesson(o LessonOptions) (*Lesson, error) {
+	conf, in := t.site.Config(), t.site.Policy()
+	if _, is := t.site.Tenant(o.Tenant); o.Tenant != "" && !is {
 		return nil, fmt.Errorf("%w: %q", ErrNoTenant, o.Tenant)
 	}
 	c := learning.LessonConfig{
 		Tenant: o.Tenant, Since: o.Since, Undo: o.Undo, SubjectMark: in.Scope(policy.Mailbox{}).SubjectMark(),
-		Hostname: string(conf.Hostname), MostOctets: int(conf.Limits.MaxMessage), Sites: conf.KnownSites, Known: conf.NewKnownSenders(p.pod),
-		Pass: p.passToSampler,
+		Hostname: string(conf.Hostname), MostOctets: int(conf.Limits.MaxMessage), Sites: conf.KnownSites, Known: conf.NewKnownSenders(t.pod),
+		Pass: t.passToSampler,
 	}
 	if mark := in.InForce(policy.TenantOwner + o.Tenant).SubjectMark; o.Tenant != "" && mark != nil {
 		c.SubjectMark = *mark
 	}
-	lesson, err := p.learner.BeginLesson(c)
+	lesson, err := t.learner.BeginLesson(c)
 	if err != nil {
 		return nil, err
 	}
-	return &Lesson{p, lesson}, nil
+	return &Lesson{t.log, lesson}, nil
 }
 
 var errKind = errors.New("want the kind good, spam or sent")
@@ -91,7 +92,7 @@ func (l *Lesson) Finish(ctx context.Context) (LessonSummary, error) {
 	if err != nil {
 		return s, err
 	}
-	l.proxy.log.Info("learned from stored mail", "tenant", l.lesson.Tenant, "undo", l.lesson.Undo,
+	l.log.Info("learned from stored mail", "tenant", l.lesson.Tenant, "undo", l.lesson.Undo,
 		"good", s.Taken.Good, "spam", s.Taken.Spam, "changed", s.Changed, "senders", s.Senders)
 	return s, nil
 }

@@ -53,7 +53,7 @@ func TestLessonOverHTTP(t *testing.T) {
 		}
 		return s
 	}
-	isKnown := func(name string) bool { return p.isKnown(p.site.Config(), name) }
+	isKnown := func(name string) bool { return p.senders.isKnown(p.site.Config(), name) }
 
 	o := LessonOptions{Since: time.Now().AddDate(-1, 0, 0)}
 	s := learn(o)
@@ -100,16 +100,16 @@ func TestBrokenLessonTeachesNothing(t *testing.T) {
 		r.RemoteAddr = c.from
 		w := httptest.NewRecorder()
 		p.adminHandler().ServeHTTP(w, r)
-		if w.Code == http.StatusOK || !strings.Contains(w.Body.String(), c.want) || p.isKnown(p.site.Config(), "firm.test") {
+		if w.Code == http.StatusOK || !strings.Contains(w.Body.String(), c.want) || p.senders.isKnown(p.site.Config(), "firm.test") {
 			t.Errorf("%q: %d %s", c.rest, w.Code, w.Body)
 		}
 	}
-	open, err := p.BeginLesson(LessonOptions{})
+	open, err := p.teacher.BeginLesson(LessonOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer open.Close()
-	if _, err := p.BeginLesson(LessonOptions{}); !errors.Is(err, learning.ErrBusy) {
+	if _, err := p.teacher.BeginLesson(LessonOptions{}); !errors.Is(err, learning.ErrBusy) {
 		t.Errorf("a second lesson: %v", err)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"time"
 
 	"github.com/VictoriaMetrics/metrics"
@@ -42,32 +43,39 @@ func countLearningMemory(l site.Config) int64 {
 	return int64(l.Learned.Memory)
 }
 
-// openLearner sets p.learner.
-func (p *Proxy) openLearner(conf site.Config) (service, error) {
-	c := learning.Config{Key: p.pod.Key(featuresPurpose), Log: p.log, Pods: p.pod, Now: p.clock.Earliest}
+// A teacher gives the learned score its examples, from reports and from stored mail.
+type teacher struct {
+	learner *learning.Learner
+	modules *modules
+	site    *site.Site
+	pod     *pod
+	log     *slog.Logger
+}
+
+func openLearner(conf site.Config, here *site.Site, pod *pod, stores *storage, modules *modules, desk *reports.Desk, phase *phase, log *slog.Logger) (*teacher, service) {
+	c := learning.Config{Key: pod.Key(featuresPurpose), Log: log, Pods: pod, Now: stores.clock.Earliest}
 	if secrets := conf.TableSecrets(); len(secrets) > 0 { // not an inherited one, which ends with a restart
 		c.Key = cluster.New(cluster.Config{Secrets: secrets}).Key(featuresPurpose)
 	}
 	if conf.Learned.Keep {
-		c.Stores, c.Seal = p.stores, p.keys
+		c.Stores, c.Seal = stores.Set, stores.keys
 	}
-	p.learner = learning.New(c, learningSettings(conf))
-	p.site.Parts.BeginLesson = p.beginUploadedLesson
-	if p.desk != nil {
-		p.desk.Teach(p.teachLearner)
+	t := &teacher{learning.New(c, learningSettings(conf)), modules, here, pod, log}
+	if desk != nil {
+		desk.Teach(t.teachLearner)
 	}
-	return service{
-		apply:    func(next *site.State) { p.learner.Set(learningSettings(next.Config)) },
-		start:    p.startLearner,
-		run:      p.whileServing(p.runLearner),
-		problems: p.listLearningProblems,
-		gauges:   p.writeLearnedGauges,
+	return t, service{
+		apply:    func(next *site.State) { t.learner.Set(learningSettings(next.Config)) },
+		start:    t.startLearner,
+		run:      phase.whileServing(t.runLearner),
+		problems: t.listLearningProblems,
+		gauges:   t.writeLearnedGauges,
 		memory:   countLearningMemory,
-	}, nil
+	}
 }
 
-func (p *Proxy) beginUploadedLesson(o lesson.Options) (lesson.Lesson, error) {
-	l, err := p.BeginLesson(LessonOptions(o))
+func (t *teacher) beginUploadedLesson(o lesson.Options) (lesson.Lesson, error) {
+	l, err := t.BeginLesson(LessonOptions(o))
 	if err != nil {
 		return nil, err
 	}
@@ -75,64 +83,64 @@ func (p *Proxy) beginUploadedLesson(o lesson.Options) (lesson.Lesson, error) {
 }
 
 // startLearner gets the examples, so that the first message meets the model of the other pods.
-func (p *Proxy) startLearner(ctx context.Context) {
+func (t *teacher) startLearner(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, examplesWait)
 	defer cancel()
-	p.learner.Start(ctx)
+	t.learner.Start(ctx)
 }
 
 // runLearner learns until ctx ends, and then passes on what only this pod has.
-func (p *Proxy) runLearner(ctx context.Context) {
-	p.learner.Run(ctx)
+func (t *teacher) runLearner(ctx context.Context) {
+	t.learner.Run(ctx)
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), keepWait)
 	defer cancel()
-	if err := p.learner.Stop(last); err != nil {
-		p.log.Warn("not saved at the stop", "what", "the latest examples for learning", "reason", err.Error())
+	if err := t.learner.Stop(last); err != nil {
+		t.log.Warn("not saved at the stop", "what", "the latest examples for learning", "reason", err.Error())
 	}
 }
 
 // teachLearner passes a report, or evidence, to the learner.
-func (p *Proxy) teachLearner(ctx context.Context, l reports.Lesson) {
-	conf := p.site.Config()
+func (t *teacher) teachLearner(ctx context.Context, l reports.Lesson) {
+	conf := t.site.Config()
 	switch {
 	case !conf.LearnsOnline():
 	case l.Evidence:
-		p.learner.Convict(l.ID)
+		t.learner.Convict(l.ID)
 	default:
-		p.learner.Label(ctx, learning.Opinion{
-			ID: l.ID, Ham: l.Ham, Undo: l.Undo, User: l.User, Tenant: l.Tenant, Sender: l.Name, Sample: p.readSample(ctx, conf, l),
+		t.learner.Label(ctx, learning.Opinion{
+			ID: l.ID, Ham: l.Ham, Undo: l.Undo, User: l.User, Tenant: l.Tenant, Sender: l.Name, Sample: t.readSample(ctx, conf, l),
 		})
 	}
 }
 
 // readSample returns the features of a reported message, or nil if there is none.
-func (p *Proxy) readSample(ctx context.Context, conf site.Config, l reports.Lesson) *learning.Sample {
+func (t *teacher) readSample(ctx context.Context, conf site.Config, l reports.Lesson) *learning.Sample {
 	if l.Message == nil {
 		return nil
 	}
-	s := &learning.Sampler{Learner: p.learner, Sites: conf.KnownSites, Traced: l.Traced, Proven: l.Name, Other: l.Other}
-	p.passToSampler(ctx, s, l.Message, time.Now())
+	s := &learning.Sampler{Learner: t.learner, Sites: conf.KnownSites, Traced: l.Traced, Proven: l.Name, Other: l.Other}
+	t.passToSampler(ctx, s, l.Message, time.Now())
 	return s.Sample
 }
 
 // passToSampler passes a message through the modules whose findings are features, as if it arrived at the given time.
-func (p *Proxy) passToSampler(ctx context.Context, s *learning.Sampler, message []byte, at time.Time) {
-	conf := p.site.Config()
+func (t *teacher) passToSampler(ctx context.Context, s *learning.Sampler, message []byte, at time.Time) {
+	conf := t.site.Config()
 	modules, err := filter.New(
-		filter.Entry{Module: p.contentModule(conf)}, filter.Entry{Module: attachment.Module{}},
+		filter.Entry{Module: t.modules.contentModule(conf)}, filter.Entry{Module: attachment.Module{}},
 		filter.Entry{Module: headers.Module{Sites: conf.KnownSites, Now: func() time.Time { return at }}},
 		filter.Entry{Module: links.Module{Sites: conf.KnownSites}},
 		sender.Module{Alone: true}.Entry(), filter.Entry{Module: s},
 	)
 	if err != nil {
-		p.log.Error("a report is not learned from", "error", err)
+		t.log.Error("a report is not learned from", "error", err)
 		return
 	}
 	assemble.Send(ctx, modules, message)
 }
 
-func (p *Proxy) writeLearnedGauges(w io.Writer) {
-	s, active := p.learner.Status(), uint64(0)
+func (t *teacher) writeLearnedGauges(w io.Writer) {
+	s, active := t.learner.Status(), uint64(0)
 	if s.Counts {
 		active = 1
 	}
@@ -143,8 +151,8 @@ func (p *Proxy) writeLearnedGauges(w io.Writer) {
 }
 
 // listLearningProblems returns what keeps examples from the stores.
-func (p *Proxy) listLearningProblems() []console.Problem {
-	err := p.learner.Status().Unkept
+func (t *teacher) listLearningProblems() []console.Problem {
+	err := t.learner.Status().Unkept
 	if err == nil {
 		return nil
 	}

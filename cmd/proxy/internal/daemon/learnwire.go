@@ -40,14 +40,14 @@ const (
 )
 
 // serveLesson passes the messages of a request to a Lesson.
-func (p *Proxy) serveLesson(w http.ResponseWriter, r *http.Request) {
+func (t *teacher) serveLesson(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	o := LessonOptions{Tenant: q.Get("tenant"), Undo: q.Get("undo") == "true"}
 	if q.Has("since") && o.Since.UnmarshalText([]byte(q.Get("since"))) != nil {
 		answer(w, http.StatusBadRequest, "since: want a time such as 2026-01-31T00:00:00Z")
 		return
 	}
-	lesson, err := p.BeginLesson(o)
+	lesson, err := t.BeginLesson(o)
 	if err != nil {
 		answer(w, http.StatusConflict, err.Error())
 		return
@@ -68,7 +68,7 @@ func (p *Proxy) serveLesson(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusConflict, "nothing was learned: "+err.Error())
 		return
 	}
-	p.logCommand(r, audit.Change{Tenant: o.Tenant, Kind: "learn", Name: fmt.Sprintf("%d good, %d spam", summary.Taken.Good, summary.Taken.Spam), After: describeDoing("yes", o.Undo)})
+	logCommand(t.site, r, audit.Change{Tenant: o.Tenant, Kind: "learn", Name: fmt.Sprintf("%d good, %d spam", summary.Taken.Good, summary.Taken.Spam), After: describeDoing("yes", o.Undo)})
 	answerJSON(w, summary)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"math"
 	"slices"
@@ -19,28 +20,28 @@ import (
 // linkListWait is how long a start or a reload waits for new link lists: 2 s. Slower ones count when they are read.
 const linkListWait = 2 * time.Second
 
-func (p *Proxy) openLinkLists(site.Config) (service, error) {
-	p.linkLists.Log = p.log
-	return service{
+func openLinkLists(log *slog.Logger) (*linklist.Set, service) {
+	lists := &linklist.Set{Log: log}
+	return lists, service{
 		apply: func(next *site.State) {
 			ctx, cancel := context.WithTimeout(context.Background(), linkListWait)
 			defer cancel()
-			p.linkLists.Follow(ctx, next.Config.LinkListSettings)
+			lists.Follow(ctx, next.Config.LinkListSettings)
 		},
-		stop:     p.linkLists.Stop,
-		problems: p.linkListProblems,
-		gauges:   p.writeLinkListGauges,
+		stop:     lists.Stop,
+		problems: func() []console.Problem { return linkListProblems(lists) },
+		gauges:   func(w io.Writer) { writeLinkListGauges(w, lists) },
 		memory: func(c site.Config) (octets int64) {
 			for _, s := range c.LinkListSettings {
 				octets += int64(s.MostEntries) * linklist.EntryMemory
 			}
 			return octets
 		},
-	}, nil
+	}
 }
 
-func (p *Proxy) linkListProblems() (all []console.Problem) {
-	for _, s := range p.linkLists.Statuses() {
+func linkListProblems(lists *linklist.Set) (all []console.Problem) {
+	for _, s := range lists.Statuses() {
 		if s.Cause == "" {
 			continue
 		}
@@ -55,8 +56,8 @@ func (p *Proxy) linkListProblems() (all []console.Problem) {
 	return all
 }
 
-func (p *Proxy) writeLinkListGauges(w io.Writer) {
-	for _, s := range p.linkLists.Statuses() {
+func writeLinkListGauges(w io.Writer, lists *linklist.Set) {
+	for _, s := range lists.Statuses() {
 		age := math.Inf(1)
 		if !s.Confirmed.IsZero() {
 			age = time.Since(s.Confirmed).Seconds()

@@ -40,7 +40,7 @@ func TestLinkListProblems(t *testing.T) {
 		}
 		smtptest.Await(t, time.Minute, "the list", isDone)
 		var w strings.Builder
-		p.writeLinkListGauges(&w)
+		writeLinkListGauges(&w, p.linkLists)
 		return w.String()
 	}
 	works := func() bool { return p.linkLists.Statuses()[0].Works }
@@ -62,7 +62,7 @@ func TestLinkListProblems(t *testing.T) {
 	}
 
 	gauges = reload(", may_shrink: true", works)
-	if !strings.Contains(gauges, `cause="shrunk"} 0`) || len(p.linkListProblems()) > 0 || isListed(t, p, "https://b.test/") {
+	if !strings.Contains(gauges, `cause="shrunk"} 0`) || len(linkListProblems(p.linkLists)) > 0 || isListed(t, p, "https://b.test/") {
 		t.Errorf("not accepted:\n%s", gauges)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -46,23 +47,24 @@ type commandLists struct {
 	pod    *pod
 	keeper *keeper
 	site   *site.Site
+	log    *slog.Logger
 
 	live     *policy.LiveLists           // what every policy asks
 	renewing sync.Mutex                  // held while live is renewed
 	last     atomic.Pointer[[]ListEntry] // the last reading that has worked
 }
 
-// openLists sets p.lists.
-func (p *Proxy) openLists(conf site.Config) (service, error) {
-	c := &commandLists{pod: p.pod, keeper: p.keeper, site: p.site, live: conf.Settings.Live}
-	p.lists = c
-	p.site.Parts.Commanded = func() (all []console.Commanded) {
-		for _, e := range c.listEntries() {
-			all = append(all, console.Commanded{List: e.List, Entry: e.Entry, Until: e.Until})
-		}
-		return all
+func openLists(live *policy.LiveLists, pod *pod, keeper *keeper, here *site.Site, phase *phase, log *slog.Logger) (*commandLists, service) {
+	c := &commandLists{pod: pod, keeper: keeper, site: here, log: log, live: live}
+	return c, service{start: func(context.Context) { c.renewLists() }, run: phase.whileServing(c.watchLists)}
+}
+
+// listForConsole implements site.Parts.Commanded.
+func (c *commandLists) listForConsole() (all []console.Commanded) {
+	for _, e := range c.listEntries() {
+		all = append(all, console.Commanded{List: e.List, Entry: e.Entry, Until: e.Until})
 	}
-	return service{start: func(context.Context) { c.renewLists() }, run: p.whileServing(c.watchLists)}, nil
+	return all
 }
 
 // readLists returns all entries, sorted by the time at which they expire. If Redis fails, it returns the

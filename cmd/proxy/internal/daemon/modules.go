@@ -20,24 +20,24 @@ import (
 
 // modules is what the chains of all configurations share.
 type modules struct {
+	site      *site.Site
 	unpacking *unpack.Memory // for unpacking all messages
 	host      plugin.Host    // runs other people's modules
 	quota     correspondents.Quota
 }
 
-func (p *Proxy) openModules(conf site.Config) (service, error) {
-	m := &p.modules
-	m.unpacking = unpack.NewMemory(conf.UnpackMemory())
-	return service{
+func openModules(conf site.Config, here *site.Site) (*modules, service) {
+	m := &modules{site: here, unpacking: unpack.NewMemory(conf.UnpackMemory())}
+	return m, service{
 		apply: func(next *site.State) { m.unpacking.SetLimit(next.Config.UnpackMemory()) },
 		stop: func() {
-			chains := p.site.State().Chains
+			chains := here.State().Chains
 			chains.Incoming.Chain.Retire()
 			chains.Outgoing.Chain.Retire()
 			m.host.Close()
 		},
-		problems: p.moduleProblems,
-		report:   p.reportEngines,
+		problems: m.moduleProblems,
+		report:   m.reportEngines,
 		gauges: func(w io.Writer) {
 			metrics.WriteGaugeUint64(w, "sluice_unpack_memory_bytes_in_use", uint64(m.unpacking.Held()))
 			m.host.WriteGauges(w)
@@ -49,32 +49,32 @@ func (p *Proxy) openModules(conf site.Config) (service, error) {
 			}
 			return octets
 		},
-	}, nil
+	}
 }
 
 // buildChains builds the modules and destinations of a valid configuration. The caller must use or stop them.
 func (p *Proxy) buildChains(conf site.Config) (*site.Chains, error) {
 	shared := assemble.Shared{
-		Unpacking: p.modules.unpacking, Resolver: p.dns, Log: p.log, Memory: p.pod, Catalogue: p.campaigns.catalogue(),
-		Desk: p.desk, Learner: p.learner, Written: p.newBook(conf), Host: &p.modules.host, VaultIncoming: p.shelving.entries(),
-		ListedLinks: &p.linkLists, PolicyInForce: p.site.Policy,
+		Unpacking: p.modules.unpacking, Resolver: p.dns, Log: p.log, Memory: p.pod, Catalogue: p.reports.campaigns.catalogue(),
+		Desk: p.reports.desk, Learner: p.teacher.learner, Written: p.modules.newBook(conf, p.pod), Host: &p.modules.host, VaultIncoming: p.shelving.entries(),
+		ListedLinks: p.linkLists, PolicyInForce: p.site.Policy,
 	}
-	chains := &site.Chains{Local: p.reportMailbox(conf), Relay: p.prepareRelay(conf, &shared)}
+	chains := &site.Chains{Local: p.reports.reportMailbox(conf), Relay: p.prepareRelay(conf, &shared)}
 	var err error
 	if chains.Built, err = conf.Build(context.Background(), shared); err != nil {
 		return nil, err
 	}
-	p.logWarnings(conf.BuildWarnings)
+	logWarnings(p.log, conf.BuildWarnings)
 	chains.Relay.Chain = chains.Outgoing.Chain
-	if err := p.shelving.join(chains, p.contentModule(conf)); err != nil {
+	if err := p.shelving.join(chains, p.modules.contentModule(conf)); err != nil {
 		chains.Stop()
 		return nil, err
 	}
 	return chains, nil
 }
 
-func (p *Proxy) contentModule(conf site.Config) filter.Content {
-	return conf.NewContent(p.modules.unpacking)
+func (m *modules) contentModule(conf site.Config) filter.Content {
+	return conf.NewContent(m.unpacking)
 }
 
 // succeed makes the chains of next take over from those of old, which is nil at the start.
@@ -88,8 +88,8 @@ func succeed(old, next *site.State) {
 }
 
 // moduleProblems returns the DNS lists and other people's modules that fail, for the status page.
-func (p *Proxy) moduleProblems() (all []console.Problem) {
-	chains := p.site.State().Chains
+func (m *modules) moduleProblems() (all []console.Problem) {
+	chains := m.site.State().Chains
 	if chains.Lists != nil {
 		for _, name := range chains.Lists.Off() {
 			all = append(all, console.Problem{
@@ -111,8 +111,8 @@ func (p *Proxy) moduleProblems() (all []console.Problem) {
 const engineWait = time.Second
 
 // reportEngines adds the antivirus engines, and what is wrong with them, to a pod's report.
-func (p *Proxy) reportEngines(ctx context.Context, r *report) {
-	if engines := p.site.State().Chains.Engines; engines != nil {
+func (m *modules) reportEngines(ctx context.Context, r *report) {
+	if engines := m.site.State().Chains.Engines; engines != nil {
 		ctx, cancel := context.WithTimeout(ctx, engineWait)
 		defer cancel()
 		for _, e := range engines.Check(ctx) {

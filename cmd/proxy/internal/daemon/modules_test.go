@@ -19,7 +19,7 @@ import (
 // All configurations of a program share one unpack.Memory, whose limit follows the newest.
 func TestUnpackMemoryIsShared(t *testing.T) {
 	p := newTestProgram(t, goodConfig(t, "limits: {memory: 2GiB}\n"))
-	first := p.contentModule(p.site.Config())
+	first := p.modules.contentModule(p.site.Config())
 	next := site.Config{Loaded: mustLoad(t, goodConfig(t, "limits: {memory: 1MiB}\ncontent: {unpack: {memory: 16MiB, depth: 3}}\n"))}
 	chains, err := p.buildChains(next)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 
 	"github.com/VictoriaMetrics/metrics"
@@ -13,19 +14,18 @@ import (
 	"sluice/dns"
 )
 
-func (p *Proxy) openResolver(conf site.Config) (service, error) {
-	p.dns = dns.New(conf.DNSSettings())
-	return service{
-		apply:    func(next *site.State) { p.dns.Set(next.Config.DNSSettings()) },
-		run:      func(ctx context.Context) { p.dns.Watch(ctx, p.log) },
-		problems: p.nameServerProblems,
-		gauges:   p.writeNameServers,
-	}, nil
+func openResolver(conf site.Config, log *slog.Logger) (*dns.Resolver, service) {
+	resolver := dns.New(conf.DNSSettings())
+	return resolver, service{
+		apply:    func(next *site.State) { resolver.Set(next.Config.DNSSettings()) },
+		run:      func(ctx context.Context) { resolver.Watch(ctx, log) },
+		problems: func() []console.Problem { return nameServerProblems(resolver.Servers()) },
+		gauges:   func(w io.Writer) { writeNameServers(w, resolver.Servers()) },
+	}
 }
 
 // nameServerProblems returns a problem for each name server that is down.
-func (p *Proxy) nameServerProblems() (all []console.Problem) {
-	servers := p.dns.Servers()
+func nameServerProblems(servers []dns.ServerState) (all []console.Problem) {
 	others := slices.ContainsFunc(servers, func(s dns.ServerState) bool { return s.Since.IsZero() })
 	remedy := "Start it again, or correct dns.servers or /etc/resolv.conf. "
 	if others {
@@ -43,8 +43,7 @@ func (p *Proxy) nameServerProblems() (all []console.Problem) {
 }
 
 // writeNameServers writes the metrics of each name server.
-func (p *Proxy) writeNameServers(w io.Writer) {
-	servers := p.dns.Servers()
+func writeNameServers(w io.Writer, servers []dns.ServerState) {
 	for _, s := range servers {
 		metrics.WriteCounterUint64(w, fmt.Sprintf("sluice_dns_server_failures_total{server=%q}", s.Address), s.Failures)
 	}

@@ -10,12 +10,12 @@ import (
 )
 
 // openIssuers makes the part that knows the issuers for single sign-on.
-func (p *Proxy) openIssuers(site.Config) (service, error) {
-	p.site.Parts.Issuers = oidc.New(oidc.Config{
-		File:  func() map[string]oidc.Source { return p.site.Config().Issuers },
-		Saved: p.site.Book().OIDCOf, SavedTenants: p.site.Book().TenantsWithOIDC, Now: time.Now,
+func openIssuers(here *site.Site) (*oidc.Issuers, service) {
+	issuers := oidc.New(oidc.Config{
+		File:  func() map[string]oidc.Source { return here.Config().Issuers },
+		Saved: here.Book().OIDCOf, SavedTenants: here.Book().TenantsWithOIDC, Now: time.Now,
 	})
-	return service{problems: p.issuerProblems}, nil
+	return issuers, service{problems: func() []console.Problem { return issuerProblems(here) }}
 }
 
 // NameIssuer returns an issuer with its tenant, for people.
@@ -30,12 +30,12 @@ func NameIssuer(url, tenant string) string {
 const maxIssuerProblems = 10
 
 // issuerProblems returns the lines about issuers for the status page.
-func (p *Proxy) issuerProblems() (all []console.Problem) {
+func issuerProblems(here *site.Site) (all []console.Problem) {
 	const goes = " This line goes when signing in works again, or an hour after the last failure."
-	failures := p.site.Issuers().Failures()
+	failures := here.Issuers().Failures()
 	for _, f := range failures[:min(len(failures), maxIssuerProblems)] {
 		remedy := "People can sign in with a link by mail meanwhile."
-		if p.site.Issuers().Required(f.Tenant).CoversStaff() {
+		if here.Issuers().Required(f.Tenant).CoversStaff() {
 			remedy = `Meanwhile "sluice console" on the host is the way in for all whom oidc.required names. Mail is not affected.`
 		}
 		all = append(all, console.Problem{What: fmt.Sprintf("The identity provider %s signs nobody in: %v", NameIssuer(f.Issuer, f.Tenant), f.Err), Remedy: remedy + goes, Soon: true})
@@ -43,7 +43,7 @@ func (p *Proxy) issuerProblems() (all []console.Problem) {
 	if more := len(failures) - len(all); more > 0 {
 		all = append(all, console.Problem{What: fmt.Sprintf("More identity providers that sign nobody in: %d", more), Remedy: "The log names them.", Soon: true})
 	}
-	for _, address := range p.site.ListLockedOut() {
+	for _, address := range here.ListLockedOut() {
 		all = append(all, console.Problem{
 			What: "Because of oidc.required, the operator " + address + " cannot sign in with an operator’s rights", Soon: true,
 			Remedy: `The mailbox is in a tenant, whose identity provider gives no rights beyond it. Name the operator by an address outside of all tenants. Until then "sluice console" is the way in.`,
@@ -53,11 +53,11 @@ func (p *Proxy) issuerProblems() (all []console.Problem) {
 }
 
 // describeSecondFactor returns the layer that keeps a stolen mailbox password from opening the vault, if there is one.
-func (p *Proxy) describeSecondFactor() []console.Layer {
-	if p.site.Parts.Vault == nil {
+func describeSecondFactor(here *site.Site) []console.Layer {
+	if here.Parts.Vault == nil {
 		return nil
 	}
-	tenant, found := p.site.FindStaffByMail()
+	tenant, found := here.FindStaffByMail()
 	whose := "Staff"
 	if tenant != "" {
 		whose = "Staff of " + tenant

@@ -26,7 +26,7 @@ vault: {key: %s}
 		{"PATCH /settings/tenant:school " + required, ""},
 	} {
 		ops.want(http.StatusOK, step[0])
-		if l := p.describeSecondFactor()[0]; l.On != (step[1] == "") || !strings.HasPrefix(l.How, step[1]) {
+		if l := describeSecondFactor(p.site)[0]; l.On != (step[1] == "") || !strings.HasPrefix(l.How, step[1]) {
 			t.Errorf("after %s: %+v", step[0], l)
 		}
 	}

@@ -1,6 +1,6 @@
 // Package daemon is the running proxy: its services, its signals and the admin address.
 //
-// New opens the sockets and then each service of the table in services.go, and puts the configuration in force. Serve
+// New opens the sockets and then the services, in services.go, and puts the configuration in force. Serve
 // joins the other pods, waits until all services are ready, and takes mail until it is stopped. The configuration in
 // force is package site's: a service asks for it when it needs it, or follows it by its function apply.
 package daemon
@@ -22,15 +22,10 @@ import (
 	"sluice/console"
 	"sluice/dns"
 	"sluice/internal/filter/abuse"
-	"sluice/internal/filter/learning"
 	"sluice/internal/filter/linklist"
-	"sluice/internal/store/storemark"
 	"sluice/maillog"
 	"sluice/quarantine"
-	"sluice/reports"
 	"sluice/store"
-	"sluice/store/seal"
-	"sluice/tracking"
 )
 
 // Options are what a Proxy needs besides its configuration.
@@ -48,7 +43,7 @@ type Options struct {
 	Inbox     http.HandlerFunc                         // serves /demo/inbox
 }
 
-// A Proxy is one running proxy.
+// A Proxy is one running proxy. It opens, starts, reloads and stops the services; none of them knows it.
 type Proxy struct {
 	options  Options
 	log      *slog.Logger
@@ -56,44 +51,38 @@ type Proxy struct {
 	sockets  []*process.Socket
 	from     process.Inheritance
 	began    time.Time
-	services []service // as the table has opened them
+	services []row
+	phase
 
-	// Services set these for each other.
+	// These serve mail and people.
 	site         *site.Site
-	dns          *dns.Resolver
-	certificates certificates
-	modules      modules
 	pod          *pod
-	recorder     recorder
+	recorder     *recorder
 	server       mailServer
-	keys         seal.Keys        // of links and stores
-	stores       store.Set        // has none unless the operator names some
-	marks        *storemark.Set   // of those
-	clock        *storemark.Clock // for all that expires
-	campaigns    *campaigns       // nil: fingerprint.memory is 0
-	linkLists    linklist.Set
-	mail         *tracking.Log    // finds the transactions of all pods
-	shelving     *shelving        // nil: there is no vault
-	held         *quarantine.Desk // held mail
-	console      *console.Console
-	command      console.Token     // of commands on this host
-	keeper       *keeper           // of reports, lists and tables
-	desk         *reports.Desk     // takes reports; nil if campaigns is
-	lists        *commandLists     // entries made by "sluice list"
-	guard        *abuse.Guard      // counts outgoing mail
-	learner      *learning.Learner // of the learned score
+	certificates *certificates
+	console      *webConsole
+	held         *quarantine.Desk
+
+	// A reload builds its chains from these, and the admin address passes commands to them.
+	dns       *dns.Resolver
+	modules   *modules
+	linkLists *linklist.Set
+	shelving  *shelving // nil: there is no vault
+	guard     *abuse.Guard
+	reports   *reporting
+	teacher   *teacher
+	lists     *commandLists
+	stores    *storeStatus
+	senders   senders
 
 	reloading sync.Mutex // held while the file or the certificates are read again
 	reloadOK  atomic.Bool
-	serving   chan struct{}          // closed when the listeners accept
-	unready   atomic.Pointer[string] // why the process is not ready; nil: it is
-	stopping  atomic.Bool
 }
 
 // New makes a Proxy that can serve a valid configuration. The log comes first, as other parts need it.
 func New(ctx context.Context, loaded *assemble.Loaded, o Options) (*Proxy, error) {
 	conf := site.Config{Loaded: loaded}
-	p := &Proxy{options: o, began: time.Now(), lines: maillog.NewRing(o.Log), serving: make(chan struct{})}
+	p := &Proxy{options: o, began: time.Now(), lines: maillog.NewRing(o.Log), phase: phase{serving: make(chan struct{})}}
 	p.log = maillog.NewLogger(p.lines, conf.Log)
 	process.QuietLibraries(p.log)
 	p.notReady("starting")
@@ -127,7 +116,7 @@ func New(ctx context.Context, loaded *assemble.Loaded, o Options) (*Proxy, error
 func (p *Proxy) Close() { p.lines.Close(flushWait) }
 
 // Console returns the console.
-func (p *Proxy) Console() *console.Console { return p.console }
+func (p *Proxy) Console() *console.Console { return p.console.Console }
 
 // Quarantine returns the desk for held mail.
 func (p *Proxy) Quarantine() *quarantine.Desk { return p.held }

@@ -1,21 +1,24 @@
 package daemon
 
 import (
+	"log/slog"
 	"math"
 	"time"
 
 	"sluice/cmd/proxy/internal/site"
+	"sluice/internal/vault/vaultaccess"
 	"sluice/quarantine"
+	"sluice/tracking"
 )
 
-// openQuarantine sets p.held.
-func (p *Proxy) openQuarantine(conf site.Config) (service, error) {
+// openQuarantine returns the desk for held mail.
+func openQuarantine(conf site.Config, here *site.Site, mail *tracking.Log, pod *pod, stores *storage, vault *vaultaccess.Handle, server mailServer, log *slog.Logger) (*quarantine.Desk, service) {
 	watch := &digestWatch{now: time.Now}
-	p.held = quarantine.New(quarantine.Config{
-		Site: watchedSite{p.site, watch}, Mail: p.mail, Records: p.site.Book(), Pods: p.pod, Stores: p.stores, Vault: p.deskVault(),
-		Registers: digestRegisters(conf), Keys: p.keys, Log: p.log, Deliver: p.server.Deliver,
+	held := quarantine.New(quarantine.Config{
+		Site: watchedSite{here, watch}, Mail: mail, Records: here.Book(), Pods: pod, Stores: stores.Set, Vault: vault,
+		Registers: digestRegisters(conf), Keys: stores.keys, Log: log, Deliver: server.Deliver,
 	})
-	return service{run: p.held.Run, problems: watch.problems, gauges: watch.writeGauges}, nil
+	return held, service{run: held.Run, problems: watch.problems, gauges: watch.writeGauges}
 }
 
 // memoryPerRegister is how much of cluster.memory allows one mailbox a register for its digests: 32 KiB.

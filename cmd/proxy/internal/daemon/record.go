@@ -20,10 +20,10 @@ type recorder struct {
 }
 
 // openRecords opens the log of transactions.
-func (p *Proxy) openRecords(conf site.Config) (service, error) {
-	key := conf.KeyOfPseudonyms(p.pod.Peer)
-	p.recorder.log = maillog.New(p.lines, conf.Log, key[:])
-	return service{apply: func(next *site.State) { p.recorder.log.SetPrivacy(next.Config.Privacy) }}, nil
+func openRecords(conf site.Config, lines *maillog.Ring, pod *pod, stats *mailcount.Recorder, outcomes *maillog.Tracker) (*recorder, service) {
+	key := conf.KeyOfPseudonyms(pod.Peer)
+	c := &recorder{log: maillog.New(lines, conf.Log, key[:]), stats: stats, outcomes: outcomes}
+	return c, service{apply: func(next *site.State) { c.log.SetPrivacy(next.Config.Privacy) }}
 }
 
 // record implements stream.Server's Record.

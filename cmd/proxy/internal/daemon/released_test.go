@@ -140,7 +140,7 @@ func TestReleasedReceiptCounts(t *testing.T) {
 		report := "Content-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\nContent-Type: message/rfc822\r\n\r\n" +
 			r.Read(t, "receipt.eml") + "\r\n--b--\r\n"
 		for reporter, want := range map[string]int{"ann@school.test": 250, "bea@school.test": 550} {
-			m := p.desk.Mailbox(&reports.Addresses{Spam: "spam@report.test"}, reports.Reporter{From: path(t, reporter), Trusted: true})
+			m := p.reports.desk.Mailbox(&reports.Addresses{Spam: "spam@report.test"}, reports.Reporter{From: path(t, reporter), Trusted: true})
 			if _, err := m.Open(t.Context(), []wire.Rcpt{{To: path(t, "spam@report.test")}}); err != nil {
 				t.Fatal(err)
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 
 	"github.com/VictoriaMetrics/metrics"
@@ -71,15 +72,15 @@ func (p *Proxy) readAgain(old site.Config) (next site.Config, warnings config.Pr
 
 // LogRemarks logs the warnings about a configuration, and who has rights in tenants because of its top level.
 func (p *Proxy) LogRemarks(conf *assemble.Loaded, warnings config.Problems) {
-	p.logWarnings(warnings)
+	logWarnings(p.log, warnings)
 	for _, note := range Anonymous(conf.WideRights()) {
 		p.log.Info("configuration", "note", note.Text, "at", note.At.String())
 	}
 }
 
-func (p *Proxy) logWarnings(warnings config.Problems) {
+func logWarnings(log *slog.Logger, warnings config.Problems) {
 	for _, w := range Anonymous(warnings) {
-		p.log.Warn("configuration", "problem", w.Text, "at", w.At.String())
+		log.Warn("configuration", "problem", w.Text, "at", w.At.String())
 	}
 }
 

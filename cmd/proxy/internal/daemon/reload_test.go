@@ -161,7 +161,7 @@ func TestCertificatesSwap(t *testing.T) {
 	failures := certificateFailures.Get()
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		go process.Every(ctx, certificateInterval, p.refreshCertificates)
+		go process.Every(ctx, certificateInterval, p.certificates.refreshCertificates)
 		synctest.Wait()
 
 		makeCertificate(t, dir, "b", "b.test", day(20))
@@ -222,7 +222,7 @@ func TestClientCertificateRenewal(t *testing.T) {
 	}
 
 	writeFile(t, keyFile, "half a k")
-	p.refreshCertificates()
+	p.certificates.refreshCertificates()
 	if route() != first {
 		t.Error("a broken file replaced the certificate")
 	}
@@ -230,7 +230,7 @@ func TestClientCertificateRenewal(t *testing.T) {
 		t.Fatal(err)
 	}
 	makeCertificate(t, dir, "c", "mx.test", day(20))
-	p.refreshCertificates()
+	p.certificates.refreshCertificates()
 	s := p.site.State()
 	if _, _, reject := s.Setup.Policy.ThresholdsFor(&policy.Case{}); reject != 7 {
 		t.Errorf("what people had changed is gone: mail is refused from %v points on", reject)

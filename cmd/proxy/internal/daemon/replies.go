@@ -13,12 +13,12 @@ import (
 const stampPurpose = "sent stamps"
 
 // newBook returns what knows whom mailboxes have written to, or nil if nothing is relayed.
-func (p *Proxy) newBook(c site.Config) *correspondents.Book {
+func (m *modules) newBook(c site.Config, pod *pod) *correspondents.Book {
 	if !c.SendsMail() {
 		return nil
 	}
 	b := &correspondents.Book{
-		Memory: p.pod, Known: c.NewKnownSenders(p.pod), Quota: &p.modules.quota, Sites: c.KnownSites, Policy: p.site.Policy,
+		Memory: pod, Known: c.NewKnownSenders(pod), Quota: &m.quota, Sites: c.KnownSites, Policy: m.site.Policy,
 	}
 	// Not an inherited secret, which ends with a restart. Stamps from before cluster.secret was set stay good.
 	if secrets := append(c.ClusterSettings().Secrets, c.DerivedSecrets()...); len(secrets) > 0 {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"strings"
 	"time"
@@ -26,25 +27,38 @@ import (
 	"sluice/stream/wire"
 )
 
-// openReports sets p.desk if there are fingerprints.
-func (p *Proxy) openReports(site.Config) (service, error) {
-	if p.campaigns == nil {
-		return service{}, nil
+// reporting takes reports of spam and ham: from the admin address, the console, mail and releases.
+type reporting struct {
+	desk      *reports.Desk // nil if campaigns is
+	campaigns *campaigns
+	keeper    *keeper
+	modules   *modules
+	site      *site.Site
+	pod       *pod
+	phase     *phase
+	log       *slog.Logger
+}
+
+func openReports(campaigns *campaigns, keeper *keeper, modules *modules, here *site.Site, pod *pod, phase *phase, log *slog.Logger) (*reporting, service) {
+	rp := &reporting{nil, campaigns, keeper, modules, here, pod, phase, log}
+	if campaigns == nil {
+		return rp, service{}
 	}
-	own := p.reportKeys()
-	c := reports.Config{Memory: p.pod, Seed: own[0].Seed, Now: time.Now, Heard: p.countReport, Catalogue: p.campaigns.Catalogue}
-	if p.keeper != nil {
-		c.Archive = p.keeper.registers
+	own := pod.reportKeys()
+	c := reports.Config{Memory: pod, Seed: own[0].Seed, Now: time.Now, Heard: rp.countReport, Catalogue: campaigns.Catalogue}
+	if keeper != nil {
+		c.Archive = keeper.registers
+		keeper.accept = func(keys []reports.Keys) { rp.desk.Accept(keys...) }
 	}
-	p.desk = reports.New(c)
-	p.desk.Accept(own...)
-	return service{start: func(context.Context) { p.desk.Renew() }, run: p.whileServing(p.desk.Run)}, nil
+	rp.desk = reports.New(c)
+	rp.desk.Accept(own...)
+	return rp, service{start: func(context.Context) { rp.desk.Renew() }, run: phase.whileServing(rp.desk.Run)}
 }
 
 // reportKeys returns the keys of reports for each secret.
-func (p *Proxy) reportKeys() (own []reports.Keys) {
-	voters := p.pod.Keys(reports.VotersPurpose)
-	for i, key := range p.pod.Keys(seedPurpose) {
+func (d *pod) reportKeys() (own []reports.Keys) {
+	voters := d.Keys(reports.VotersPurpose)
+	for i, key := range d.Keys(seedPurpose) {
 		own = append(own, reports.Keys{Seed: fingerprint.Seed(key[:]), Voters: voters[i]})
 	}
 	return own
@@ -59,9 +73,9 @@ type Reported struct {
 }
 
 // forReporters allows requests from this host, and from others if they have the token.
-func (p *Proxy) forReporters(h http.Handler) http.Handler {
+func (rp *reporting) forReporters(h http.Handler) http.Handler {
 	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		token := string(p.site.Config().Reports.Token)
+		token := string(rp.site.Config().Reports.Token)
 		given, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 		switch {
 		case fromHere(r), token != "" && subtle.ConstantTimeCompare([]byte(given), []byte(token)) == 1:
@@ -105,11 +119,11 @@ func oneByOne(h http.HandlerFunc) http.HandlerFunc {
 
 // serveReport takes a report: a message, with as=spam or as=ham. undo=true takes it back.
 // by=ADDRESS is the user who reports; without it the report is an operator's.
-func (p *Proxy) serveReport(w http.ResponseWriter, r *http.Request) {
+func (rp *reporting) serveReport(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	as, by := q.Get("as"), q.Get("by")
 	switch {
-	case p.desk == nil:
+	case rp.desk == nil:
 		answer(w, http.StatusConflict, "fingerprint.memory is 0: nothing can be learned")
 		return
 	case as != "spam" && as != "ham":
@@ -117,59 +131,59 @@ func (p *Proxy) serveReport(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	report := reports.Report{Ham: as == "ham", Undo: q.Get("undo") == "true"}
-	if err := p.setReporter(&report, by); err != nil {
+	if err := rp.setReporter(&report, by); err != nil {
 		answer(w, http.StatusBadRequest, "by: "+err.Error())
 		return
 	}
-	most := int64(p.site.Config().Limits.MaxMessage)
-	traced, err := p.readReport(r.Context(), &report, http.MaxBytesReader(w, r.Body, 2*most)) // bounds reading beyond the limit
+	most := int64(rp.site.Config().Limits.MaxMessage)
+	traced, err := rp.readReport(r.Context(), &report, http.MaxBytesReader(w, r.Body, 2*most)) // bounds reading beyond the limit
 	if _, cut := errors.AsType[*http.MaxBytesError](err); cut || errors.Is(err, mailfile.ErrTooLarge) {
-		answer(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("the message is larger than limits.max_message, %s", p.site.Config().Limits.MaxMessage))
+		answer(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("the message is larger than limits.max_message, %s", rp.site.Config().Limits.MaxMessage))
 		return
 	}
 	if err != nil {
 		answer(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	switch done, err := p.submitReport(r.Context(), report); {
+	switch done, err := rp.submitReport(r.Context(), report); {
 	case errors.Is(err, errNoRoomForReport):
 		answer(w, http.StatusInsufficientStorage, err.Error())
 	case err != nil:
 		answer(w, http.StatusServiceUnavailable, err.Error())
 	default:
 		if by == "" { // it decides for everybody
-			p.logCommand(r, audit.Change{Kind: "report", Name: done.Campaign, After: describeDoing(as, report.Undo)})
+			logCommand(rp.site, r, audit.Change{Kind: "report", Name: done.Campaign, After: describeDoing(as, report.Undo)})
 		}
 		answerJSON(w, Reported{Campaign: done.Campaign, State: done.State, Traced: traced})
 	}
 }
 
 // consoleReporter returns what takes the console's reports, or nil if nothing can be learned.
-func (p *Proxy) consoleReporter() console.Reporter {
-	if p.campaigns == nil {
+func (rp *reporting) consoleReporter() console.Reporter {
+	if rp.campaigns == nil {
 		return nil
 	}
 	return func(ctx context.Context, r console.Report) (console.Reported, error) {
 		report := reports.Report{Ham: r.Ham, Undo: r.Undo}
-		if err := p.setReporter(&report, r.By); err != nil {
+		if err := rp.setReporter(&report, r.By); err != nil {
 			return console.Reported{}, err
 		}
-		if err := p.findReported(ctx, &report, r); err != nil {
+		if err := rp.findReported(ctx, &report, r); err != nil {
 			return console.Reported{}, err
 		}
-		return p.submitReport(ctx, report)
+		return rp.submitReport(ctx, report)
 	}
 }
 
 // findReported adds to a report the message that the console names by its id, or has as a file.
-func (p *Proxy) findReported(ctx context.Context, report *reports.Report, r console.Report) error {
+func (rp *reporting) findReported(ctx context.Context, report *reports.Report, r console.Report) error {
 	if r.ID == "" {
-		if _, err := p.readReport(ctx, report, bytes.NewReader(r.Message)); err != nil {
+		if _, err := rp.readReport(ctx, report, bytes.NewReader(r.Message)); err != nil {
 			return console.ErrUnreadable
 		}
 		return nil
 	}
-	switch err := p.desk.Recall(ctx, report, r.ID); {
+	switch err := rp.desk.Recall(ctx, report, r.ID); {
 	case errors.Is(err, reports.ErrSilent):
 		return console.ErrPodSilent
 	case err != nil:
@@ -179,7 +193,7 @@ func (p *Proxy) findReported(ctx context.Context, report *reports.Report, r cons
 }
 
 // setReporter makes a report that of a user. If by is empty, it stays an operator's.
-func (p *Proxy) setReporter(r *reports.Report, by string) error {
+func (rp *reporting) setReporter(r *reports.Report, by string) error {
 	if by == "" {
 		return nil
 	}
@@ -187,16 +201,16 @@ func (p *Proxy) setReporter(r *reports.Report, by string) error {
 	if err != nil {
 		return err
 	}
-	r.User, r.Tenant = m.Local+"@"+m.Domain, cmp.Or(p.site.TenantOfMailbox(m), strings.ToLower(m.Domain))
+	r.User, r.Tenant = m.Local+"@"+m.Domain, cmp.Or(rp.site.TenantOfMailbox(m), strings.ToLower(m.Domain))
 	return nil
 }
 
 var errNoRoomForReport = errors.New("there is no room for it")
 
 // submitReport enters a report and logs it. An error means that it is not saved.
-func (p *Proxy) submitReport(ctx context.Context, r reports.Report) (done console.Reported, err error) {
-	id, state, result, err := p.desk.Submit(ctx, r)
-	switch unread := p.keeper.checkRead(); {
+func (rp *reporting) submitReport(ctx context.Context, r reports.Report) (done console.Reported, err error) {
+	id, state, result, err := rp.desk.Submit(ctx, r)
+	switch unread := rp.keeper.checkRead(); {
 	case unread != nil && result == reports.Unknown:
 		return done, fmt.Errorf("not saved: %w, so the campaign may only be missing here", unread)
 	case err != nil:
@@ -204,13 +218,13 @@ func (p *Proxy) submitReport(ctx context.Context, r reports.Report) (done consol
 	case result == reports.Full:
 		return done, errNoRoomForReport
 	case result == reports.Failed:
-		return done, p.keeper.explainDelay("not saved", errors.New(p.pod.redisFailure()))
+		return done, rp.keeper.explainDelay("not saved", errors.New(rp.pod.redisFailure()))
 	}
 	as := "spam"
 	if r.Ham {
 		as = "ham"
 	}
-	p.log.Info("reported", "as", as, "undo", r.Undo, "campaign", id.String(), "state", state.String(), "result", string(result))
+	rp.log.Info("reported", "as", as, "undo", r.Undo, "campaign", id.String(), "state", state.String(), "result", string(result))
 	done = console.Reported{State: state.String(), Result: string(result)}
 	if id != 0 {
 		done.Campaign = id.String()
@@ -219,8 +233,8 @@ func (p *Proxy) submitReport(ctx context.Context, r reports.Report) (done consol
 }
 
 // sketch returns the sketch of a reported message.
-func (p *Proxy) sketch(ctx context.Context, message []byte) (*fingerprint.Sketch, error) {
-	s, err := assemble.NewSketcher(p.contentModule(p.site.Config()), p.campaigns.Catalogue)
+func (rp *reporting) sketch(ctx context.Context, message []byte) (*fingerprint.Sketch, error) {
+	s, err := assemble.NewSketcher(rp.modules.contentModule(rp.site.Config()), rp.campaigns.Catalogue)
 	if err != nil {
 		return nil, err
 	}
@@ -232,22 +246,22 @@ func (p *Proxy) sketch(ctx context.Context, message []byte) (*fingerprint.Sketch
 
 // readReport reads a message, and adds its sketch and its sender to a report. It is an error if
 // there are several messages. traced reports whether the sender is known.
-func (p *Proxy) readReport(ctx context.Context, r *reports.Report, from io.Reader) (traced bool, err error) {
-	conf := p.site.Config()
+func (rp *reporting) readReport(ctx context.Context, r *reports.Report, from io.Reader) (traced bool, err error) {
+	conf := rp.site.Config()
 	content, err := mailfile.ReadOne(from, int(conf.Limits.MaxMessage))
 	if err != nil {
 		return false, scan.ExplainLimit(err)
 	}
-	if r.Sketch, err = p.sketch(ctx, content); err != nil {
+	if r.Sketch, err = rp.sketch(ctx, content); err != nil {
 		return false, err
 	}
-	return p.desk.Trace(ctx, r, content, conf.KnownSites), nil
+	return rp.desk.Trace(ctx, r, content, conf.KnownSites), nil
 }
 
 // reportMailbox returns the destination of mail to report addresses and traps, or nil if none are set.
-func (p *Proxy) reportMailbox(l site.Config) *stream.Local {
+func (rp *reporting) reportMailbox(l site.Config) *stream.Local {
 	at := l.ReportAddresses()
-	if p.desk == nil || at.Spam+at.Ham == "" && len(at.Traps) == 0 {
+	if rp.desk == nil || at.Spam+at.Ham == "" && len(at.Traps) == 0 {
 		return nil
 	}
 	return &stream.Local{
@@ -256,7 +270,7 @@ func (p *Proxy) reportMailbox(l site.Config) *stream.Local {
 		Takes: func(to policy.Mailbox) bool { return at.Takes(to.Local + "@" + to.Domain) },
 		Open: func(s *filter.Session, from wire.Path, run *filter.Run) stream.Destination {
 			trusted := filter.Within(l.Auth.Exempt, s.Address())
-			return p.desk.Mailbox(at, reports.Reporter{From: from, Trusted: trusted, Identities: run.Identities})
+			return rp.desk.Mailbox(at, reports.Reporter{From: from, Trusted: trusted, Identities: run.Identities})
 		},
 	}
 }

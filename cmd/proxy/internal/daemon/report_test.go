@@ -85,7 +85,7 @@ func TestReportsOfOneUser(t *testing.T) {
 			t.Fatalf("by %s: %s", by, w.Body)
 		}
 		id, err := strconv.ParseUint(answer.Campaign, 16, 64)
-		return err == nil && p.desk.Refuses(fingerprint.ID(id), "y.test")
+		return err == nil && p.reports.desk.Refuses(fingerprint.ID(id), "y.test")
 	}
 	for _, by := range []string{"ann@y.test", "Ann@Y.test", "ann+shop@y.test", `"ann"@y.test`, `"a\nn"@y.test`, "bob@y.test"} {
 		if report(by) {
@@ -99,7 +99,7 @@ func TestReportsOfOneUser(t *testing.T) {
 
 // A saved file is the same message, whatever ends its lines.
 func TestReportWithOtherLineEnds(t *testing.T) {
-	report := newTestProgram(t, goodConfig(t, "")).consoleReporter()
+	report := newTestProgram(t, goodConfig(t, "")).reports.consoleReporter()
 	campaigns := map[string]bool{}
 	for _, end := range []string{"\r\n", "\n", "\r"} {
 		done, err := report(t.Context(), console.Report{Message: []byte(strings.ReplaceAll(mailOf("a@x.test", "1", lure), "\r\n", end))})
@@ -120,7 +120,7 @@ stores: [{name: a, url: "file://`+t.TempDir()+`"}]
 	signIn(t, p, "operator", "").want(200, `PUT /tenants/shop {"domains": ["shop.test"]}`)
 	for by, want := range map[string]string{"a@y.test": "school", "a@shop.test": "shop", "a@SHOP.test": "shop", "a@other.test": "other.test"} {
 		var r reports.Report
-		if err := p.setReporter(&r, by); err != nil || r.Tenant != want {
+		if err := p.reports.setReporter(&r, by); err != nil || r.Tenant != want {
 			t.Errorf("%s reports for %q, want %q: %v", by, r.Tenant, want, err)
 		}
 	}

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,10 +23,10 @@ const (
 )
 
 // openResealing seals what the stores have with the first secret, if there are several.
-func (p *Proxy) openResealing(conf site.Config) (service, error) {
-	secrets, stores := consoleSecrets(conf), p.stores.Stores()
+func openResealing(conf site.Config, storage *storage, log *slog.Logger) service {
+	secrets, stores := consoleSecrets(conf), storage.Stores()
 	if len(secrets) < 2 || len(stores) == 0 {
-		return service{}, nil
+		return service{}
 	}
 	unfinished := make([]atomic.Bool, len(stores))
 	for i := range unfinished {
@@ -36,7 +37,7 @@ func (p *Proxy) openResealing(conf site.Config) (service, error) {
 			var running sync.WaitGroup
 			for i, s := range stores {
 				running.Go(func() {
-					p.reseal(ctx, &sealed.Resealer{Store: s, First: seal.New(secrets[0]), All: p.keys}, &unfinished[i])
+					reseal(ctx, &sealed.Resealer{Store: s, First: seal.New(secrets[0]), All: storage.keys}, &unfinished[i], log)
 				})
 			}
 			running.Wait()
@@ -52,16 +53,16 @@ func (p *Proxy) openResealing(conf site.Config) (service, error) {
 			}
 			return all
 		},
-	}, nil
+	}
 }
 
-func (p *Proxy) reseal(ctx context.Context, r *sealed.Resealer, unfinished *atomic.Bool) {
+func reseal(ctx context.Context, r *sealed.Resealer, unfinished *atomic.Bool, log *slog.Logger) {
 	for rounds, total := 0, 0; rounds < resealRounds; {
 		n, err := r.Reseal(ctx)
 		total += n
 		if was := unfinished.Swap(err != nil); err == nil { // else the store has a status line of its own
 			if rounds++; was || n > 0 {
-				p.log.Info("a store needs only the first secret", "store", r.Store.Name(), "sealed_anew", n)
+				log.Info("a store needs only the first secret", "store", r.Store.Name(), "sealed_anew", n)
 			}
 		}
 		// A pod that has found nothing may have the old secret first, and must not undo what the next ones write.

@@ -51,7 +51,7 @@ func (p *Proxy) Serve(ctx context.Context) error {
 	failed := make(chan error, len(listeners)+1) // one for each sender
 	admin := p.serveWeb(assemble.AdminSocket, p.adminHandler(), slog.LevelWarn)
 	people := p.serveWeb(assemble.ConsoleSocket, p.console, slog.LevelDebug)
-	challenges := p.serveWeb(assemble.ACMESocket, http.HandlerFunc(p.serveChallenge), slog.LevelDebug)
+	challenges := p.serveWeb(assemble.ACMESocket, http.HandlerFunc(p.certificates.serveChallenge), slog.LevelDebug)
 	entered := make(chan struct{})
 	running.Go(func() {
 		defer close(entered)
@@ -100,7 +100,7 @@ func (p *Proxy) announce() {
 	}
 	p.log.Info("ready; "+p.shelving.promise(),
 		"version", p.options.Version, "config", p.site.Config().Hash)
-	p.announceConsole()
+	p.console.announceConsole()
 	p.unready.Store(nil)
 	if err := p.from.Confirm(); err != nil {
 		p.log.Warn("the older process did not hear that this one is ready", "error", err)
@@ -252,8 +252,6 @@ func (p *Proxy) alive() bool {
 	}
 	return true
 }
-
-func (p *Proxy) notReady(why string) { p.unready.Store(&why) }
 
 // executable is the program for a hand-over. Its path is read at the start, since the file may be replaced later.
 var executable, executableErr = os.Executable()

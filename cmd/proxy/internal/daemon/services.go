@@ -6,54 +6,13 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
 	"sluice/internal/cluster/pace"
 )
-
-// A row names a service and opens it. open may use what the rows above it have set in the Proxy, but no State is in
-// force yet. It starts nothing.
-type row struct {
-	name string
-	open func(*Proxy, site.Config) (service, error)
-}
-
-// table has the services in the order in which they are opened, started, reloaded and shown. They stop backwards.
-var table = []row{
-	{"resolvers", (*Proxy).openResolver},
-	{"modules", (*Proxy).openModules},
-	// Services below it can still reach the other pods while they stop.
-	{"cluster", (*Proxy).openPod},
-	{"log", (*Proxy).openRecords},
-	{"sessions", (*Proxy).openSessions},
-	{"stores", (*Proxy).openStores},
-	{"acme", (*Proxy).openACME},
-	{"certificates", (*Proxy).openCertificates},
-	{"resealing", (*Proxy).openResealing},
-	{"settings", (*Proxy).openSettings},
-	{"TLSA records", (*Proxy).openTLSPolicy},
-	{"trail", (*Proxy).openTrail},
-	{"signing", (*Proxy).openSigning},
-	{"encryption", (*Proxy).openEncryption},
-	{"fingerprints", (*Proxy).openCampaigns},
-	{"link lists", (*Proxy).openLinkLists},
-	{"history", (*Proxy).openHistory},
-	{"vault", (*Proxy).openVault},
-	{"spool", (*Proxy).openSpool},
-	{"counts", (*Proxy).openCounting},
-	{"issuers", (*Proxy).openIssuers},
-	{"quarantine", (*Proxy).openQuarantine},
-	{"checklist", (*Proxy).openChecklist},
-	{"console", (*Proxy).openConsole},
-	{"directories", (*Proxy).openDirectories},
-	{"keeper", (*Proxy).openKeeper},
-	{"reports", (*Proxy).openReports},
-	{"lists", (*Proxy).openLists},
-	{"suspensions", (*Proxy).openGuard},
-	{"learning", (*Proxy).openLearner},
-}
 
 // A service is a part of the running proxy. It has those of the functions that it needs.
 type service struct {
@@ -78,13 +37,97 @@ type service struct {
 	memory func(site.Config) int64
 }
 
+// A row is a service with its name.
+type row struct {
+	name string
+	service
+}
+
+// openServices opens each service after those that it needs, and lists them. No State is in force yet, and nothing starts.
 func (p *Proxy) openServices(conf site.Config) error {
-	for _, r := range table {
-		s, err := r.open(p, conf)
-		if err != nil {
-			return fmt.Errorf("%s: %w", r.name, err)
-		}
-		p.services = append(p.services, s)
+	log, phase := p.log, &p.phase
+	resolver, resolving := openResolver(conf, log)
+	pod, clustering := openPod(conf, p.from.Secrets, p.options.Version, func() site.Config { return p.site.Config() }, log)
+	stores, err := openStores(conf, p.options, pod, log)
+	if err != nil {
+		return fmt.Errorf("stores: %w", err)
+	}
+	here, settings := openSettings(conf, stores, pod, p.from.TakesOver(), log)
+	mail, outcomes, history := openHistory(conf, here, pod, stores, log)
+	counter, messages, counts := openCounting(stores, pod, log)
+	recorder, records := openRecords(conf, p.lines, pod, messages, outcomes)
+	p.site, p.dns, p.pod, p.recorder = here, resolver, pod, recorder
+	server := newServer(p)
+
+	campaigns, fingerprints, err := openCampaigns(conf, pod, log)
+	if err != nil {
+		return fmt.Errorf("fingerprints: %w", err)
+	}
+	shelving, vault, err := openVault(conf, here, pod, stores, server, log)
+	if err != nil {
+		return fmt.Errorf("vault: %w", err)
+	}
+	modules, chains := openModules(conf, here)
+	linkLists, links := openLinkLists(log)
+	storeStatus, storing := watchStores(stores, here, shelving)
+	certificates, renewing := openCertificates(conf, here, server, &p.reloading, log)
+	keeper, keeping := openKeeper(conf, stores, pod, p.began, p.from.TakesOver(), log)
+	reporting, reports := openReports(campaigns, keeper, modules, here, pod, phase, log)
+	lists, listing := openLists(conf.Settings.Live, pod, keeper, here, phase, log)
+	guard, suspensions := openGuard(conf, here, pod, keeper, server, phase, log)
+	teacher, learning := openLearner(conf, here, pod, stores, modules, reporting.desk, phase, log)
+	checklist, shadow := openChecklist(here, pod, server, stores.keys, phase, log)
+	issuers, signOn := openIssuers(here)
+	here.Parts = site.Parts{
+		Log: log, Resolver: resolver, Server: server, Guard: guard, Counter: counter, Issuers: issuers,
+		Trail: newTrail(conf, p.lines, here, recorder.log), ConfigFile: locateFile(p.options.Source),
+		Status: newStatusPage(p.report, here, pod, teacher.learner).gatherStatus, Ordered: certificates.ordered,
+		Commanded: lists.listForConsole, BeginLesson: teacher.beginUploadedLesson, SendSampleDigest: checklist.sendSampleDigest,
+		CheckRead: keeper.checkRead, Renewed: p.followPeople,
+	}
+	if shelving != nil {
+		here.Parts.Vault = shelving.vault
+	}
+	held, digests := openQuarantine(conf, here, mail, pod, stores, shelving.deskVault(here, reporting), server, log)
+	pages, console := openConsole(conf, here, mail, held, stores.keys, server, reporting.consoleReporter(), log)
+	follower, directories := openDirectories(here, pod, resolver, pages.Console, phase, log)
+	here.Parts.Directories = follower
+
+	p.server, p.certificates, p.held, p.console = server, certificates, held, pages
+	p.modules, p.linkLists, p.shelving, p.guard = modules, linkLists, shelving, guard
+	p.stores, p.reports, p.lists, p.teacher, p.senders = storeStatus, reporting, lists, teacher, senders{here, pod, resolver}
+
+	// They are started, reloaded and shown in this order, and stop backwards.
+	p.services = []row{
+		{"resolvers", resolving},
+		{"modules", chains},
+		{"cluster", clustering}, // services below it can still reach the other pods while they stop
+		{"log", records},
+		{"sessions", openSessions(server, here, shelving, log)},
+		{"stores", storing},
+		{"acme", certificates.openACME(conf, stores, pod, phase)},
+		{"certificates", renewing},
+		{"resealing", openResealing(conf, stores, log)},
+		{"settings", settings},
+		{"TLSA records", openTLSPolicy(here, certificates, phase)},
+		{"signing", openSigning(here, log)},
+		{"encryption", openEncryption(here)},
+		{"fingerprints", fingerprints},
+		{"link lists", links},
+		{"history", history},
+		{"vault", vault},
+		{"spool", shelving.openSpool(here, pod, stores, server, phase, log)},
+		{"counts", counts},
+		{"issuers", signOn},
+		{"quarantine", digests},
+		{"checklist", shadow},
+		{"console", console},
+		{"directories", directories},
+		{"keeper", keeping},
+		{"reports", reports},
+		{"lists", listing},
+		{"suspensions", suspensions},
+		{"learning", learning},
 	}
 	return nil
 }
@@ -156,15 +199,24 @@ func (p *Proxy) checkReady() error {
 	return nil
 }
 
+// A phase says how far the process has got with its start or its stop.
+type phase struct {
+	serving  chan struct{}          // closed when the listeners accept
+	unready  atomic.Pointer[string] // why the process is not ready; nil: it is
+	stopping atomic.Bool
+}
+
+func (ph *phase) notReady(why string) { ph.unready.Store(&why) }
+
 // whileServing returns a run that waits until the listeners accept.
-func (p *Proxy) whileServing(run func(context.Context)) func(context.Context) {
+func (ph *phase) whileServing(run func(context.Context)) func(context.Context) {
 	return func(ctx context.Context) {
 		select {
-		case <-p.serving:
+		case <-ph.serving:
 		case <-ctx.Done():
 		}
 		select {
-		case <-p.serving: // also if ctx has ended, as run may have to save what sessions have left
+		case <-ph.serving: // also if ctx has ended, as run may have to save what sessions have left
 			run(ctx)
 		default:
 		}

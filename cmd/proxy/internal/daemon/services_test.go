@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -19,24 +18,20 @@ func TestServicesAreDrivenByTheTable(t *testing.T) {
 	ran := make(chan string, 2)
 	fake := func(name string) row {
 		note := func(what string) { calls = append(calls, what+" "+name) }
-		return row{name, func(*Proxy, site.Config) (service, error) {
-			note("open")
-			return service{
-				apply:    func(*site.State) { note("apply") },
-				run:      func(context.Context) { ran <- name },
-				ready:    func() error { return nil },
-				start:    func(context.Context) { note("start") },
-				stop:     func() { note("stop") },
-				problems: func() []console.Problem { return []console.Problem{{What: "problem of " + name}} },
-				gauges:   func(w io.Writer) { fmt.Fprintln(w, "gauge_of_"+name) },
-				memory:   func(site.Config) int64 { return 1 << 40 },
-			}, nil
+		return row{name, service{
+			apply:    func(*site.State) { note("apply") },
+			run:      func(context.Context) { ran <- name },
+			ready:    func() error { return nil },
+			start:    func(context.Context) { note("start") },
+			stop:     func() { note("stop") },
+			problems: func() []console.Problem { return []console.Problem{{What: "problem of " + name}} },
+			gauges:   func(w io.Writer) { fmt.Fprintln(w, "gauge_of_"+name) },
+			memory:   func(site.Config) int64 { return 1 << 40 },
 		}}
 	}
-	defer func(own []row) { table = own }(table)
-	table = append(slices.Clone(table), fake("a"), fake("b"))
 	t.Setenv("GOMEMLIMIT", "off") // the limit of this process stays
 	p := newTestProgram(t, goodConfig(t, ""))
+	p.services = append(p.services, fake("a"), fake("b"))
 
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -56,7 +51,7 @@ func TestServicesAreDrivenByTheTable(t *testing.T) {
 	stop()
 	running.Wait()
 	p.stopServices()
-	const want = "open a, open b, apply a, apply b, start a, start b, apply a, apply b, stop b, stop a"
+	const want = "start a, start b, apply a, apply b, stop b, stop a"
 	if got := strings.Join(calls, ", "); got != want || len(ran) != 2 {
 		t.Errorf("%d have run; calls: %s", len(ran), got)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"strconv"
 	"time"
 
@@ -44,12 +45,12 @@ var newServer = func(p *Proxy) mailServer {
 
 // warnDescriptors warns if there are too few file descriptors for limits.sessions, once for each value. available
 // is 0 if it is not known.
-func (p *Proxy) warnDescriptors(sessions int, available uint64) {
-	if old := p.site.State(); old != nil && old.Config.Limits.Sessions == sessions {
+func (m *sessionStatus) warnDescriptors(sessions int, available uint64) {
+	if old := m.site.State(); old != nil && old.Config.Limits.Sessions == sessions {
 		return
 	}
 	if need := process.DescriptorsFor(sessions); available > 0 && need > available {
-		p.log.Warn("limits.sessions needs more file descriptors than there are",
+		m.log.Warn("limits.sessions needs more file descriptors than there are",
 			"sessions", sessions, "needed", need, "available", available)
 	}
 }
@@ -80,35 +81,42 @@ func (p *Proxy) mailListeners() []*stream.Listener {
 // sessionMemory is what a busy session needs for buffers and TLS, without its message: 64 KiB.
 const sessionMemory = 64 << 10
 
-// openSessions sets p.server.
-func (p *Proxy) openSessions(site.Config) (service, error) {
+// A sessionStatus tells of the mail server's sessions, and of the recipients' servers.
+type sessionStatus struct {
+	server   mailServer
+	site     *site.Site
+	shelving *shelving
+	log      *slog.Logger
+}
+
+func openSessions(server mailServer, here *site.Site, shelving *shelving, log *slog.Logger) service {
 	descriptors, err := process.RaiseDescriptors()
 	if err != nil {
-		p.log.Warn("descriptors not counted", "error", err)
+		log.Warn("descriptors not counted", "error", err)
 	}
-	p.server = newServer(p)
+	m := &sessionStatus{server, here, shelving, log}
 	return service{
-		apply:  func(next *site.State) { p.warnDescriptors(next.Config.Limits.Sessions, descriptors) },
-		report: p.reportServers,
+		apply:  func(next *site.State) { m.warnDescriptors(next.Config.Limits.Sessions, descriptors) },
+		report: m.reportServers,
 		gauges: func(w io.Writer) {
-			metrics.WriteGaugeUint64(w, "sluice_sessions_active", uint64(p.server.Sessions()))
-			metrics.WriteGaugeUint64(w, "sluice_sessions_max", uint64(p.site.Config().Limits.Sessions))
+			metrics.WriteGaugeUint64(w, "sluice_sessions_active", uint64(server.Sessions()))
+			metrics.WriteGaugeUint64(w, "sluice_sessions_max", uint64(here.Config().Limits.Sessions))
 		},
 		memory: func(c site.Config) int64 { return int64(c.Limits.Memory) + int64(c.Limits.Sessions)*sessionMemory },
-	}, nil
+	}
 }
 
 // causeWait is how long a report asks servers that are down for the cause: 500 ms in all. One whose TLS is wrong answers at once.
 const causeWait = 500 * time.Millisecond
 
 // reportServers adds the recipients' servers, and what is wrong with them, to a pod's report.
-func (p *Proxy) reportServers(ctx context.Context, r *report) {
-	if p.server.SendersHidden() {
+func (m *sessionStatus) reportServers(ctx context.Context, r *report) {
+	if m.server.SendersHidden() {
 		r.say(false, "Have the balancer pass on who connects: docs/cluster.md#load-balancer.", "Nearly all mail comes from one private address, so no sender is judged by its IP address")
 	}
 	ctx, cancel := context.WithTimeout(ctx, causeWait)
 	defer cancel()
-	for _, s := range p.server.Servers() {
+	for _, s := range m.server.Servers() {
 		peer := console.Peer{Name: s.Address, Detail: "route " + s.Route, State: "Answers"}
 		if s.Connections > 0 {
 			peer.Value = strconv.Itoa(s.Connections)
@@ -118,11 +126,11 @@ func (p *Proxy) reportServers(ctx context.Context, r *report) {
 			r.Problems = append(r.Problems, privateServer(s))
 		} else if s.Since.IsZero() {
 			peer.OK = true
-		} else if cause := p.site.FindTLSFault(ctx, p.site.Policy().RouteNamed(s.Route), s.Address); cause != "" {
+		} else if cause := m.site.FindTLSFault(ctx, m.site.Policy().RouteNamed(s.Route), s.Address); cause != "" {
 			peer.State, peer.OK = "No secure connection", false
 			r.say(false, "No mail is lost. Correct the server's TLS, or choose a less strict tls for the route "+s.Route+`: "may" needs no STARTTLS. `+
 				`"sluice check-config --connect" names the setting.`, "%s answers, but gets no mail: %s", s.Address, cause)
-		} else if peer.State, peer.OK = "No answer", false; !p.isSpooling(s.Route) { // else the spool's line says it
+		} else if peer.State, peer.OK = "No answer", false; !m.shelving.isSpooling(s.Route) { // else the spool's line says it
 			r.say(false, "No mail is lost: it goes to the other servers of the route "+s.Route+", or waits with its senders. Start the server again, or remove it from the route.",
 				"%s has not answered since %s", s.Address, s.Since.UTC().Format("15:04 UTC"))
 		}

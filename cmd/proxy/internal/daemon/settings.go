@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"log/slog"
 	"net/http"
 	"reflect"
 	"slices"
@@ -13,22 +14,21 @@ import (
 	"sluice/settings"
 )
 
-// openSettings sets p.site, which has what people have changed.
-func (p *Proxy) openSettings(conf site.Config) (service, error) {
-	p.site = site.Open(settings.Config{Stores: p.stores.Stores(), Keys: p.keys, Pods: p.pod, Now: p.clock.Earliest, Log: p.log, TakesOver: p.from.TakesOver()}, conf.Settings.Live)
-	p.site.Parts = site.Parts{Log: p.log, Resolver: p.dns, Server: p.server, Status: p.gatherStatus, Renewed: p.followPeople, Ordered: p.certificates.ordered}
-	book := p.site.Book()
-	return service{
+// openSettings returns the site, which has what people have changed.
+func openSettings(conf site.Config, stores *storage, pod *pod, takesOver bool, log *slog.Logger) (*site.Site, service) {
+	here := site.Open(settings.Config{Stores: stores.Stores(), Keys: stores.keys, Pods: pod, Now: stores.clock.Earliest, Log: log, TakesOver: takesOver}, conf.Settings.Live)
+	book := here.Book()
+	return here, service{
 		run:   book.Run,
 		ready: book.Ready,
-		start: func(context.Context) { p.site.Renew() },
+		start: func(context.Context) { here.Renew() },
 		problems: func() (all []console.Problem) {
 			for _, one := range book.Problems() {
 				all = append(all, console.Problem{What: one.What, Remedy: one.Remedy})
 			}
-			return append(all, p.site.CheckServers()...)
+			return append(all, here.CheckServers()...)
 		},
-	}, nil
+	}
 }
 
 // followPeople does what is needed when people have changed the policy.
@@ -44,9 +44,9 @@ func (p *Proxy) followPeople(old, next *site.State) {
 }
 
 // withRecords refuses requests while people's changes may be missing from the answer.
-func (p *Proxy) withRecords(h http.HandlerFunc) http.HandlerFunc {
+func withRecords(here *site.Site, h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if p.site.Incomplete() {
+		if here.Incomplete() {
 			answer(w, http.StatusServiceUnavailable, "what people have changed is not known yet: no store and no other pod has answered")
 			return
 		}
@@ -54,8 +54,8 @@ func (p *Proxy) withRecords(h http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-func (p *Proxy) serveSettings(w http.ResponseWriter, r *http.Request) {
-	text, err := p.site.Export(r.URL.Query().Get("tenant"), p.console.At)
+func (c *webConsole) serveSettings(w http.ResponseWriter, r *http.Request) {
+	text, err := c.site.Export(r.URL.Query().Get("tenant"), c.At)
 	if err != nil {
 		answer(w, http.StatusInternalServerError, "the settings cannot be written as YAML")
 		return

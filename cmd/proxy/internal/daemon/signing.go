@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -14,24 +15,24 @@ import (
 	"sluice/internal/outgoing/signing"
 )
 
-func (p *Proxy) openSigning(site.Config) (service, error) {
+func openSigning(here *site.Site, log *slog.Logger) service {
 	return service{
-		apply:    p.followKeys,
-		run:      func(ctx context.Context) { p.site.Config().Keyring.Watch(ctx, p.log) }, // it leads to all later ones
-		problems: p.signingProblems,
-		gauges:   p.writeSigningGauges,
-	}, nil
+		apply:    func(next *site.State) { followKeys(here, next) },
+		run:      func(ctx context.Context) { here.Config().Keyring.Watch(ctx, log) }, // it leads to all later ones
+		problems: func() []console.Problem { return signingProblems(here.Config().Keyring) },
+		gauges:   func(w io.Writer) { writeSigningGauges(w, here.Config().Keyring) },
+	}
 }
 
 // followKeys puts the keys of the next configuration in force.
-func (p *Proxy) followKeys(next *site.State) {
+func followKeys(here *site.Site, next *site.State) {
 	var old *signing.Keyring
-	if s := p.site.State(); s != nil {
+	if s := here.State(); s != nil {
 		old = s.Config.Keyring
 	}
 	keys := next.Config.Keyring
 	if next.Config.Provision.Route != "" {
-		keys.Follow(func(domain string) (string, bool) { return p.site.Policy().HolderOf(domain) }, p.site.AddedKeys)
+		keys.Follow(func(domain string) (string, bool) { return here.Policy().HolderOf(domain) }, here.AddedKeys)
 	}
 	keys.Succeed(old)
 }
@@ -40,9 +41,9 @@ func (p *Proxy) followKeys(next *site.State) {
 const namedKeys = 3
 
 // signingProblems returns the lines of the status page about keys that the DNS does not confirm.
-func (p *Proxy) signingProblems() (all []console.Problem) {
+func signingProblems(keys *signing.Keyring) (all []console.Problem) {
 	names := map[bool][]string{}
-	for _, f := range p.site.Config().Keyring.Faults() {
+	for _, f := range keys.Faults() {
 		names[f.Signs] = append(names[f.Signs], f.Key.Name()+" ("+f.Reason+")")
 	}
 	list := func(names []string) string {
@@ -61,7 +62,7 @@ func (p *Proxy) signingProblems() (all []console.Problem) {
 	return all
 }
 
-func (p *Proxy) writeSigningGauges(w io.Writer) {
-	unconfirmed := slices.DeleteFunc(p.site.Config().Keyring.Faults(), func(f signing.Fault) bool { return !f.Signs })
+func writeSigningGauges(w io.Writer, keys *signing.Keyring) {
+	unconfirmed := slices.DeleteFunc(keys.Faults(), func(f signing.Fault) bool { return !f.Signs })
 	metrics.WriteGaugeUint64(w, "sluice_dkim_keys_unconfirmed", uint64(len(unconfirmed)))
 }

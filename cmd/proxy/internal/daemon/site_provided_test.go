@@ -74,7 +74,7 @@ func (h *providedHost) as(token, request string, texts ...string) string {
 
 func (h *providedHost) operate(request string, texts ...string) string {
 	h.t.Helper()
-	return h.as(h.command.Token, request, texts...)
+	return h.as(h.console.command.Token, request, texts...)
 }
 
 func (h *providedHost) relayAddress() string {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -17,26 +18,25 @@ import (
 	"sluice/stream/wire"
 )
 
-// openSpool gives p.shelving its spool. Every vault has one, as mail may still wait for a route that has lost its own.
-func (p *Proxy) openSpool(site.Config) (service, error) {
-	s := p.shelving
+// openSpool gives the vault its spool. Every vault has one, as mail may still wait for a route that has lost its own.
+func (s *shelving) openSpool(here *site.Site, pod *pod, stores *storage, server mailServer, phase *phase, log *slog.Logger) service {
 	if s == nil {
-		return service{}, nil
+		return service{}
 	}
 	s.spool = spool.New(spool.Config{
-		Vault: s.vault, Pods: p.pod, Log: p.log, Drain: s.courier.Drain, Send: s.courier.Send, Listed: p.site.IsListed, Ledger: s.courier.Ledger,
-		Withholds: p.marks.HasComeBack,
-		Setup:     func() *stream.Setup { return p.site.State().Setup },
-		Ready:     func() bool { return p.unready.Load() == nil && !p.stopping.Load() },
+		Vault: s.vault, Pods: pod, Log: log, Drain: s.courier.Drain, Send: s.courier.Send, Listed: here.IsListed, Ledger: s.courier.Ledger,
+		Withholds: stores.marks.HasComeBack,
+		Setup:     func() *stream.Setup { return here.State().Setup },
+		Ready:     func() bool { return phase.unready.Load() == nil && !phase.stopping.Load() },
 		Reach: func(ctx context.Context, rt *policy.Route, domain string) error {
-			return p.server.(*stream.Server).Reach(ctx, rt, domain)
+			return server.(*stream.Server).Reach(ctx, rt, domain)
 		},
 	})
 	return service{
 		run:      s.spool.Run,
 		problems: func() []console.Problem { return spoolProblems(s.spool.Status()) },
 		gauges:   func(w io.Writer) { writeSpoolGauges(w, s.spool.Status()) },
-	}, nil
+	}
 }
 
 // maySpool reports whether a recipient's route has a spool.
@@ -46,9 +46,9 @@ func (s *shelving) maySpool(to wire.Path) bool {
 }
 
 // isSpooling reports whether the mail of a route is spooled now.
-func (p *Proxy) isSpooling(route string) bool {
-	return p.shelving != nil && p.shelving.spool != nil &&
-		slices.ContainsFunc(p.shelving.spool.Status().Down, func(o spool.Outage) bool { return o.Spooling && o.Route == route })
+func (s *shelving) isSpooling(route string) bool {
+	return s != nil && s.spool != nil &&
+		slices.ContainsFunc(s.spool.Status().Down, func(o spool.Outage) bool { return o.Spooling && o.Route == route })
 }
 
 // spoolProblems returns the lines about waiting mail for the status page. Numbers that differ from pod to pod are in the

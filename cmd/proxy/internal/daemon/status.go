@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/filter/learning"
 )
 
 // statusCall is the kind of the request for a pod's report.
@@ -53,9 +55,23 @@ func (r *report) say(soon bool, remedy, what string, args ...any) {
 	r.Problems = append(r.Problems, console.Problem{What: fmt.Sprintf(what, args...), Remedy: remedy, Soon: soon})
 }
 
+// A statusPage joins the reports of all pods.
+type statusPage struct {
+	report  func(context.Context) report // of this pod
+	site    *site.Site
+	pod     *pod
+	learner *learning.Learner
+}
+
+func newStatusPage(own func(context.Context) report, here *site.Site, pod *pod, learner *learning.Learner) *statusPage {
+	s := &statusPage{own, here, pod, learner}
+	pod.Handle(statusCall, s.answerStatus)
+	return s
+}
+
 // answerStatus returns the report of this pod to another.
-func (p *Proxy) answerStatus(ctx context.Context, _ []byte) []byte {
-	b, err := json.Marshal(p.report(ctx))
+func (s *statusPage) answerStatus(ctx context.Context, _ []byte) []byte {
+	b, err := json.Marshal(s.report(ctx))
 	if err != nil {
 		return nil // the other pod reports that there is no answer
 	}
@@ -63,12 +79,12 @@ func (p *Proxy) answerStatus(ctx context.Context, _ []byte) []byte {
 }
 
 // gatherStatus returns the reports of all pods as one.
-func (p *Proxy) gatherStatus(ctx context.Context) console.Status {
-	members := p.pod.Members()
+func (s *statusPage) gatherStatus(ctx context.Context) console.Status {
+	members := s.pod.Members()
 	all := console.Status{Problems: []console.Problem{}, Pods: []console.Pod{}, Servers: []console.Peer{}, Engines: []console.Peer{}, Stores: []console.Peer{}}
-	all.Restart, all.Layers = describeLoss(p.site.Config()), describeLayers(p.site.Config(), p.learner)
-	all.Layers = append(all.Layers, p.describeSecondFactor()...)
-	all.Layers = append(all.Layers, describeSTARTTLS(p.site.Config())...)
+	all.Restart, all.Layers = describeLoss(s.site.Config()), describeLayers(s.site.Config(), s.learner)
+	all.Layers = append(all.Layers, describeSecondFactor(s.site)...)
+	all.Layers = append(all.Layers, describeSTARTTLS(s.site.Config())...)
 	add := func(m cluster.Member, r *report) {
 		pod := console.Pod{Name: m.Name, Address: m.Address, OK: r != nil}
 		if r == nil {
@@ -93,9 +109,9 @@ func (p *Proxy) gatherStatus(ctx context.Context) console.Status {
 		}
 		all.Servers, all.Engines, all.Stores = merge(all.Servers, r.Servers), merge(all.Engines, r.Engines), merge(all.Stores, r.Stores)
 	}
-	own := p.report(ctx)
+	own := s.report(ctx)
 	add(members[0], &own)
-	for m, answer := range p.pod.Call(ctx, statusCall, nil) {
+	for m, answer := range s.pod.Call(ctx, statusCall, nil) {
 		if m.Name == cluster.Unknown {
 			continue // no pod: the fault of Redis is among the problems
 		}
@@ -106,9 +122,9 @@ func (p *Proxy) gatherStatus(ctx context.Context) console.Status {
 		}
 		add(m, &r)
 	}
-	if n := p.pod.Expected(); n > len(members) {
+	if n := s.pod.Expected(); n > len(members) {
 		all.Problems = append(all.Problems, console.Problem{
-			What: fmt.Sprintf("Only %d of %d pods are there", len(members), n), Remedy: missingPodsRemedy(p.site.Config()),
+			What: fmt.Sprintf("Only %d of %d pods are there", len(members), n), Remedy: missingPodsRemedy(s.site.Config()),
 		})
 	}
 	for _, m := range members[1:] {

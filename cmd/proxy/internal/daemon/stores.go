@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"sync"
 
 	"github.com/VictoriaMetrics/metrics"
@@ -17,53 +18,72 @@ import (
 	"sluice/store/seal"
 )
 
-// openStores sets p.stores with their marks, the keys that seal what they get, and p.clock. All requests are watched.
-func (p *Proxy) openStores(conf site.Config) (service, error) {
-	key := p.pod.Key("console")
-	p.keys = seal.New(key[:])
+// A storage has the stores with their marks, and the keys that seal what they get. All requests are watched.
+type storage struct {
+	store.Set           // has none unless the operator names some
+	keys      seal.Keys // of links and stores
+	marks     *storemark.Set
+	clock     *storemark.Clock // for all that expires
+	watched   []*storewatch.Store
+}
+
+func openStores(conf site.Config, o Options, pod *pod, log *slog.Logger) (*storage, error) {
+	key := pod.Key("console")
+	st := &storage{keys: seal.New(key[:])}
 	if len(conf.Console.Secret) > 0 {
-		p.keys = seal.New(consoleSecrets(conf)...)
+		st.keys = seal.New(consoleSecrets(conf)...)
 	}
-	open := p.options.OpenStore
+	open := o.OpenStore
 	if open == nil {
 		open = assemble.OpenStore
 	}
-	p.clock = storemark.NewClock(p.options.Now)
-	marking := storemark.Config{Clock: p.clock, Log: p.log}
+	st.clock = storemark.NewClock(o.Now)
+	marking := storemark.Config{Clock: st.clock, Log: log}
 	if conf.HasVault() {
 		marking.Parts = storemark.Vault
 	}
-	p.marks = storemark.NewSet(marking)
-	var watched []*storewatch.Store
+	st.marks = storemark.NewSet(marking)
 	var all []store.Store
 	for i, c := range conf.Stores {
 		s, err := open(&conf.Stores[i])
 		if err != nil {
-			return service{}, fmt.Errorf("%s: %w", c.Name, err) // its ca has changed since the configuration was checked
+			return nil, fmt.Errorf("%s: %w", c.Name, err) // its ca has changed since the configuration was checked
 		}
-		watched = append(watched, storewatch.Watch(s, p.log))
-		all = append(all, p.marks.Add(watched[i], s))
+		st.watched = append(st.watched, storewatch.Watch(s, log))
+		all = append(all, st.marks.Add(st.watched[i], s))
 	}
-	p.stores = store.NewSet(all...)
-	return service{
+	st.Set = store.NewSet(all...)
+	return st, nil
+}
+
+// A storeStatus says what is wrong with the stores and the clock, and takes an operator's word on them.
+type storeStatus struct {
+	*storage
+	site     *site.Site
+	shelving *shelving
+}
+
+func watchStores(stores *storage, here *site.Site, shelving *shelving) (*storeStatus, service) {
+	st := &storeStatus{stores, here, shelving}
+	return st, service{
 		run: func(ctx context.Context) {
 			var running sync.WaitGroup
-			for _, s := range watched {
+			for _, s := range st.watched {
 				running.Go(func() { s.Run(ctx) })
 			}
-			p.marks.Run(ctx)
+			st.marks.Run(ctx)
 			running.Wait()
 		},
-		stop: p.marks.Leave,
+		stop: st.marks.Leave,
 		report: func(_ context.Context, r *report) {
-			p.reportStores(watched, r)
-			p.reportDoubts(r)
+			st.reportStores(r)
+			st.reportDoubts(r)
 		},
 		gauges: func(w io.Writer) {
-			p.writeStoreGauges(w, watched)
-			p.writeDoubtGauges(w)
+			st.writeStoreGauges(w)
+			st.writeDoubtGauges(w)
 		},
-	}, nil
+	}
 }
 
 func consoleSecrets(conf site.Config) (secrets [][]byte) {
@@ -74,10 +94,10 @@ func consoleSecrets(conf site.Config) (secrets [][]byte) {
 }
 
 // reportStores adds the stores, and what is wrong with them, to a pod's report.
-func (p *Proxy) reportStores(watched []*storewatch.Store, r *report) {
-	works := p.site.Book().Works()
-	for i, c := range p.site.Config().Stores {
-		since, err := watched[i].Failure()
+func (st *storeStatus) reportStores(r *report) {
+	works := st.site.Book().Works()
+	for i, c := range st.site.Config().Stores {
+		since, err := st.watched[i].Failure()
 		if err != nil && works[c.Name] { // else the book has named the store
 			r.Problems = append(r.Problems, console.Problem{
 				What:   fmt.Sprintf("The store %s has failed since %s: %s.", c.Name, since.UTC().Format("2 January 15:04 UTC"), err),
@@ -88,7 +108,7 @@ func (p *Proxy) reportStores(watched []*storewatch.Store, r *report) {
 		if c.Bucket != "" {
 			peer.Detail += ", " + c.Bucket
 		}
-		if !p.marks.Stores()[i].State().Empty.IsZero() {
+		if !st.marks.Stores()[i].State().Empty.IsZero() {
 			peer.State = "In use; it was empty at the start"
 		}
 		if !peer.OK {
@@ -114,9 +134,9 @@ func describeLoss(c site.Config) string {
 	return when + " loses " + lost + ". No mail is lost. To keep them, name a folder or a bucket under stores: docs/install.md#add-a-store."
 }
 
-func (p *Proxy) writeStoreGauges(w io.Writer, watched []*storewatch.Store) {
-	works := p.site.Book().Works()
-	for _, s := range watched {
+func (st *storeStatus) writeStoreGauges(w io.Writer) {
+	works := st.site.Book().Works()
+	for _, s := range st.watched {
 		failing := uint64(0)
 		if _, err := s.Failure(); err != nil || !works[s.Name()] {
 			failing = 1

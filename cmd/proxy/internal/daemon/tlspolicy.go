@@ -25,19 +25,19 @@ const (
 )
 
 // openTLSPolicy watches the TLSA records of our hosts.
-func (p *Proxy) openTLSPolicy(site.Config) (service, error) {
+func openTLSPolicy(here *site.Site, certificates *certificates, phase *phase) service {
 	var wrong atomic.Pointer[[]tlspolicy.Report]
 	wrong.Store(new([]tlspolicy.Report))
 	return service{
-		run: p.whileServing(func(ctx context.Context) {
+		run: phase.whileServing(func(ctx context.Context) {
 			for timer := time.NewTimer(tlsaFirst); ; timer.Reset(tlsaInterval) {
 				select {
 				case <-timer.C:
-				case <-p.certificates.changed:
+				case <-certificates.changed:
 				case <-ctx.Done():
 					return
 				}
-				wrong.Store(new(p.checkTLSA(ctx, *wrong.Load())))
+				wrong.Store(new(certificates.checkTLSA(ctx, *wrong.Load())))
 			}
 		}),
 		report: func(_ context.Context, r *report) {
@@ -48,37 +48,37 @@ func (p *Proxy) openTLSPolicy(site.Config) (service, error) {
 				}
 				r.say(w.Works, remedy, "The TLSA record of %s does not fit: %s", w.Name, w.Problem)
 			}
-			for _, w := range p.site.ListMisfits() {
+			for _, w := range here.ListMisfits() {
 				r.say(true, tracking.Sentence(w.Problem), "The MTA-STS policy of %s does not fit", w.Name)
 			}
 		},
 		gauges: func(w io.Writer) { metrics.WriteGaugeUint64(w, "sluice_tls_records_wrong", uint64(len(*wrong.Load()))) },
-	}, nil
+	}
 }
 
 // checkTLSA returns the hosts whose records do not fit. One that cannot be checked stays as it was before.
-func (p *Proxy) checkTLSA(ctx context.Context, before []tlspolicy.Report) (wrong []tlspolicy.Report) {
-	p.reloading.Lock()                                 // a reload announces its certificates before it is in force
-	resolver := dns.New(p.site.Config().DNSSettings()) // without a cache, so that a mended record counts at once
-	c := p.site.NewTLSChecker(resolver)
-	p.reloading.Unlock()
+func (c *certificates) checkTLSA(ctx context.Context, before []tlspolicy.Report) (wrong []tlspolicy.Report) {
+	c.reloading.Lock()                                 // a reload announces its certificates before it is in force
+	resolver := dns.New(c.site.Config().DNSSettings()) // without a cache, so that a mended record counts at once
+	checker := c.site.NewTLSChecker(resolver)
+	c.reloading.Unlock()
 	defer resolver.Close()
-	if len(c.Listeners) == 0 {
+	if len(checker.Listeners) == 0 {
 		return nil
 	}
-	for _, host := range c.Hosts {
-		for _, r := range c.CheckHost(ctx, host) {
+	for _, host := range checker.Hosts {
+		for _, r := range checker.CheckHost(ctx, host) {
 			old := slices.IndexFunc(before, func(b tlspolicy.Report) bool { return b.Name == host })
 			switch {
 			case r.State == tlspolicy.Wrong:
 				wrong = append(wrong, r)
-				p.log.Warn("TLSA record does not fit", "host", host, "problem", r.Problem, "publish", r.Publish)
+				c.log.Warn("TLSA record does not fit", "host", host, "problem", r.Problem, "publish", r.Publish)
 			case r.State == tlspolicy.Unknown && old >= 0:
 				wrong = append(wrong, before[old])
 			}
 		}
 	}
-	p.site.RecheckMisfits(ctx, c)
+	c.site.RecheckMisfits(ctx, checker)
 	return wrong
 }
 

@@ -25,7 +25,7 @@ func TestCommandsDoNotTakeFailureForNothing(t *testing.T) {
 		for i, c := range []struct {
 			serve http.HandlerFunc
 			fails bool
-		}{{p.serveExplain, false}, {p.serveForget, extra != ""}, {p.serveFeed, extra != ""}} {
+		}{{p.senders.serveExplain, false}, {p.senders.serveForget, extra != ""}, {p.reports.serveFeed, extra != ""}} {
 			got := httptest.NewRecorder()
 			c.serve(got, httptest.NewRequest(http.MethodGet, "/?subject=x.test", nil))
 			if !strings.Contains(got.Body.String(), want[i]) || (got.Code == http.StatusServiceUnavailable) != c.fails {

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
 	"sluice/cmd/proxy/internal/site"
@@ -25,33 +26,32 @@ type shelving struct {
 // lateWritesWait is how long a stop waits for the vault's writes to slow stores: 5 s. Care makes up for the rest.
 const lateWritesWait = 5 * time.Second
 
-// openVault sets p.shelving if there is a vault.
-func (p *Proxy) openVault(conf site.Config) (service, error) {
+// openVault returns nil if there is no vault.
+func openVault(conf site.Config, here *site.Site, pod *pod, stores *storage, server mailServer, log *slog.Logger) (*shelving, service, error) {
 	if !conf.HasVault() {
-		return p.watchMailLeft(), nil
+		return nil, watchMailLeft(stores.Set, log), nil
 	}
 	v, err := vault.New(vault.Options{
-		Stores: p.stores, Now: p.clock.Earliest, Latest: p.clock.Latest, Settings: conf.VaultSettings(), SealTo: p.site.SealTo, Stamp: p.site.Stamp,
-		HasOlderPods: newTimelinePods(p.pod).hasOlder, Log: p.log,
+		Stores: stores.Set, Now: stores.clock.Earliest, Latest: stores.clock.Latest, Settings: conf.VaultSettings(), SealTo: here.SealTo, Stamp: here.Stamp,
+		HasOlderPods: newTimelinePods(pod).hasOlder, Log: log,
 	})
 	if err != nil {
-		return service{}, err
+		return nil, service{}, err
 	}
-	p.site.Parts.Vault = v
-	p.shelving = &shelving{vault: v, courier: &vaultmail.Courier{
+	s := &shelving{vault: v, courier: &vaultmail.Courier{
 		Vault: v,
 		Send: func(ctx context.Context, m stream.Sending) ([]wire.Reply, error) {
-			return p.server.(*stream.Server).Send(ctx, m) // tests that replace the server have no vault
+			return server.(*stream.Server).Send(ctx, m) // tests that replace the server have no vault
 		},
-		Policy:  p.site.Policy,
-		Ledger:  p.site.Ledger(),
-		Engines: func() *filter.Chain { return p.site.State().Chains.SecondScan },
-		Sender:  p.site.Sender,
+		Policy:  here.Policy,
+		Ledger:  here.Ledger(),
+		Engines: func() *filter.Chain { return here.State().Chains.SecondScan },
+		Sender:  here.Sender,
 	}}
-	return service{
+	return s, service{
 		apply: func(next *site.State) {
 			if err := v.Reload(next.Config.VaultSettings()); err != nil { // not reached: they were checked
-				p.log.Error("the vault keeps its old settings", "error", err)
+				log.Error("the vault keeps its old settings", "error", err)
 			}
 		},
 		run: v.Run,

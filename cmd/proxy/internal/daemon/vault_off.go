@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"io"
+	"log/slog"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"sluice/console"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/vault"
+	"sluice/store"
 )
 
 const (
@@ -20,14 +22,14 @@ const (
 )
 
 // watchMailLeft returns the service of a proxy without a vault, whose stores may be those of one that was turned off.
-func (p *Proxy) watchMailLeft() service {
+func watchMailLeft(stores store.Set, log *slog.Logger) service {
 	var left atomic.Bool
 	return service{
 		run: func(ctx context.Context) {
 			for {
-				waits, err := vault.HasWaitingMail(ctx, p.stores.Stores())
+				waits, err := vault.HasWaitingMail(ctx, stores.Stores())
 				if waits && !left.Load() {
-					p.log.Warn("the stores still have waiting mail, but there is no vault to deliver it")
+					log.Warn("the stores still have waiting mail, but there is no vault to deliver it")
 				}
 				if left.Store(waits || err != nil && left.Load()); !waits && err == nil || !pace.Sleep(ctx, leftEvery) {
 					return

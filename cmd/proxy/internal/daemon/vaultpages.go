@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/filter/sender"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
@@ -14,13 +15,14 @@ import (
 )
 
 // deskVault returns the vault as the quarantine and the console need it, or nil if there is none.
-func (p *Proxy) deskVault() *vaultaccess.Handle {
-	if p.shelving == nil {
+func (s *shelving) deskVault(here *site.Site, rp *reporting) *vaultaccess.Handle {
+	if s == nil {
 		return nil
 	}
-	courier := p.shelving.courier
+	courier := s.courier
 	return vaultaccess.Wrap(&vaultaccess.Access{
-		Shelves: p.shelving.vault, TenantOf: p.site.TenantOf, TenureOf: p.site.TenureOf, Learn: p.learnFromRelease,
+		Shelves: s.vault, TenantOf: here.TenantOf, TenureOf: here.TenureOf,
+		Learn: func(ctx context.Context, e vault.Entry) { rp.learnFromRelease(ctx, s.vault, e) },
 		Release: func(ctx context.Context, e vault.Entry) (wire.Reply, error) {
 			return replyToPerson(courier.Release(ctx, e))
 		},
@@ -46,41 +48,41 @@ const lessonTime = 5 * time.Second
 
 // learnFromRelease does for a message from the vault what modules do when released mail passes them: it vouches for
 // its sender, and enters its recipient's report of ham.
-func (p *Proxy) learnFromRelease(ctx context.Context, e vault.Entry) {
+func (rp *reporting) learnFromRelease(ctx context.Context, v *vault.Vault, e vault.Entry) {
 	ctx, cancel := context.WithTimeout(ctx, lessonTime)
 	defer cancel()
-	report, conf, name := reports.Report{Ham: true, Implied: true}, p.site.Config(), ""
-	if p.setReporter(&report, e.Card.Mailbox) != nil {
+	report, conf, name := reports.Report{Ham: true, Implied: true}, rp.site.Config(), ""
+	if rp.setReporter(&report, e.Card.Mailbox) != nil {
 		return // not reached: the mailbox was a recipient
 	}
 	if e.Card.Proof == "proven" {
 		name = sender.NameOf(e.Card.Author, conf.KnownSites)
 	}
 	if name != "" {
-		conf.NewKnownSenders(p.pod).Vouch(report.Tenant, name)
+		conf.NewKnownSenders(rp.pod).Vouch(report.Tenant, name)
 	}
-	if p.campaigns == nil {
+	if rp.campaigns == nil {
 		return
 	}
 	var err error
-	if p.desk.Recall(ctx, &report, e.Card.Tracking) != nil { // the pod that judged it has forgotten it
-		err = p.readStored(ctx, &report, e, name)
+	if rp.desk.Recall(ctx, &report, e.Card.Tracking) != nil { // the pod that judged it has forgotten it
+		err = rp.readStored(ctx, &report, v, e, name)
 	}
 	if err == nil {
-		_, _, _, err = p.desk.Submit(ctx, report)
+		_, _, _, err = rp.desk.Submit(ctx, report)
 	}
 	if err != nil {
-		p.log.Info("nothing learned from a release", "id", e.Card.Tracking)
+		rp.log.Info("nothing learned from a release", "id", e.Card.Tracking)
 	}
 }
 
 // readStored adds an entry's message to a report. name is that of its authenticated sender, or "".
-func (p *Proxy) readStored(ctx context.Context, report *reports.Report, e vault.Entry, name string) error {
-	message, err := p.shelving.vault.Open(ctx, e)
+func (rp *reporting) readStored(ctx context.Context, report *reports.Report, v *vault.Vault, e vault.Entry, name string) error {
+	message, err := v.Open(ctx, e)
 	if err != nil {
 		return err
 	}
-	traced, err := p.readReport(ctx, report, message)
+	traced, err := rp.readReport(ctx, report, message)
 	if !traced {
 		report.ID, report.Domain = e.Card.Tracking, name
 	}
