@@ -1,14 +1,17 @@
 package console
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math"
-	"regexp"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
+	"sluice/filter/attachment"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/parse/textfile"
@@ -94,23 +97,29 @@ func readFileTypes(q *call) ruleset.FileTypes {
 	}
 }
 
-// fileTypePath matches how errors name one word of the form.
-var fileTypePath = regexp.MustCompile(`(?:attachments\.)?((?:ban|allow)\.(?:extensions|types))\[(\d+)]`)
+// checkFileTypes names the first wrong entry by its word, where the API would name it by its place.
+func checkFileTypes(q *call, f ruleset.FileTypes) error {
+	_, err := attachment.ParseList(attachment.Settings{Ban: attachment.Choice(f.Ban), Allow: attachment.Choice(f.Allow)})
+	wrong, _ := errors.AsType[policy.Errors](err)
+	for _, list := range []string{"ban.extensions", "ban.types", "allow.extensions", "allow.types"} {
+		for i, word := range words(q.form(list)) {
+			if len(wrong) > 0 && wrong[0].Path == fmt.Sprintf("%s[%d]", list, i) {
+				return badInput("", "“"+plain(word)+"”: "+wrong[0].Problem+".")
+			}
+		}
+	}
+	return nil
+}
 
 func (c *Console) changeFileTypes(q *call, owner string) (settings.Change, error) {
-	value := json.RawMessage("null")
+	types, value := ruleset.FileTypes{}, json.RawMessage("null")
 	if q.form("remove") == "" {
-		value, _ = json.Marshal(readFileTypes(q)) // texts always can be
+		types = readFileTypes(q)
+		value, _ = json.Marshal(types) // texts always can be
 	}
 	all, err := c.changesAsked(q, owner, map[string]json.RawMessage{ruleset.FileTypesKey: value})
-	if wrong, is := errors.AsType[*failure](err); is && fileTypePath.MatchString(wrong.Field) {
-		err = badInput("", fileTypePath.ReplaceAllStringFunc(wrong.Field+": "+wrong.Text, func(path string) string {
-			m := fileTypePath.FindStringSubmatch(path)
-			if i, _ := strconv.Atoi(m[2]); i < len(words(q.form(m[1]))) {
-				return "“" + plain(words(q.form(m[1]))[i]) + "”"
-			}
-			return path
-		}))
+	if wrong, is := errors.AsType[*failure](err); is && wrong.Status == http.StatusBadRequest {
+		err = cmp.Or(checkFileTypes(q, types), err)
 	}
 	if err != nil {
 		return settings.Change{}, err

@@ -95,6 +95,7 @@ user_rules: [{name: old, when: 'header("subject") matches "^old"', action: rejec
 	const ann, all, phrase = "ann@school.test", "/rules/tenant:", `=1+1 <i>" or true or "\ ${file:x}`
 	s.awaitPage("/rules/school.test", `value="abc"`, true)
 	s.press("operator", all, 400, "“tar.gz”", "setting", "attachments", "ban.extensions", "abc, tar.gz")
+	s.press("operator", all, 400, "“ABC”: both banned and allowed.", "setting", "attachments", "ban.extensions", "abc", "allow.extensions", "xyz ABC")
 	page := s.press("operator", all, 200, "Saved", "setting", "attachments", "default", "on", "ban.extensions", "abc *.XYZ")
 	s.send("55", "a@x.test", ann, "files", "a.xyz")
 	s.undo("operator", page, 200)

@@ -147,9 +147,9 @@ func (p *parser) addSeveral(path string, several []string, extension func(string
 func (p *parser) usable(path, key, problem string) bool {
 	before := p.named[key]
 	if problem == "" && before != "" {
-		problem = "the same as " + before
+		problem = "it is in this list twice"
 		if list, _, _ := strings.Cut(path, "."); !strings.HasPrefix(before, list) {
-			problem = "both banned and allowed: see " + before
+			problem = "both banned and allowed"
 		}
 	}
 	if problem != "" {
