@@ -207,3 +207,28 @@ func TestTakesOverWithoutStore(t *testing.T) {
 		}
 	})
 }
+
+// A mute store keeps each change, and reports that it has failed.
+type mute struct{ *faulty }
+
+func (m mute) Put(ctx context.Context, name string, data []byte) error {
+	err := m.faulty.Put(ctx, name, data)
+	if strings.HasPrefix(name, journalPrefix) {
+		return errDown
+	}
+	return err
+}
+
+func TestChangeThatWasNotSavedStaysOut(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		s := mute{newFaulty("one")}
+		p := newWorld(t, s).grow(1)[0]
+		if err := p.Put(t.Context(), "ann", allow("ann@school.test", "a0@y.test")); err != ErrNotSaved {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * settled)
+		if p.has(1) > 0 || len(s.names(journalPrefix)) > 0 {
+			t.Errorf("%d changes are in force, and the store has %q", p.has(1), s.names(journalPrefix))
+		}
+	})
+}

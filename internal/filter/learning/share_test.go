@@ -2,6 +2,7 @@ package learning
 
 import (
 	"bytes"
+	"context"
 	"math/rand/v2"
 	"reflect"
 	"strings"
@@ -145,6 +146,33 @@ func TestKeep(t *testing.T) {
 	start("secret").want(40, 139)
 }
 
+func TestObjectThatWasListedButNotReadStays(t *testing.T) {
+	bucket := storetest.NewFaulty("one")
+	start := func() *pod {
+		p := newNetwork().add(t, keepIn(bucket, "secret"))
+		p.Start(t.Context())
+		return p
+	}
+	first := start()
+	teach(first)
+	if err := first.Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	bucket.Set(func(_ context.Context, op, _ string) error {
+		if op == "get" {
+			return storetest.ErrDown
+		}
+		return nil
+	})
+	blind := start()
+	blind.merge(makeExamples(0, 100, tagged, func(_ int, x *example) { x.Tenant = 0 }))
+	if err := blind.Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	bucket.Set(nil)
+	start().want(40, 140)
+}
+
 func TestKeepInTheBackground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		bucket, n := storetest.NewFaulty("one"), newNetwork()
@@ -157,12 +185,13 @@ func TestKeepInTheBackground(t *testing.T) {
 		}
 		bucket.Set(nil)
 		foreign := "learned/2/0/0-" + time.Now().Add(-foreignLife).UTC().Format(keptTime) + "-0"
-		_ = bucket.Put(t.Context(), foreign, nil)
+		recent := "learned/2/0/0-" + time.Now().UTC().Format(keptTime) + "-0" // for going back to that version
+		_, _ = bucket.Put(t.Context(), foreign, nil), bucket.Put(t.Context(), recent, nil)
 		for i := range 6 {
 			pods[i%2].merge(makeExamples(100*i, 100, label{Source: byOperator}, nil))
 			time.Sleep(2 * keepRounds * usual.Every)
 		}
-		if names := bucket.Names(""); len(names) != shards || pods[0].Status().Unkept != nil {
+		if names := bucket.Names(""); len(names) != shards+1 || names[shards] != recent || pods[0].Status().Unkept != nil {
 			t.Errorf("%q, %+v", names, pods[0].Status())
 		}
 		killed := newNetwork().add(t, keepIn(bucket, "secret"))

@@ -9,6 +9,7 @@ import (
 
 	"sluice/internal/testkit/released"
 	"sluice/internal/testkit/storetest"
+	"sluice/store"
 	"sluice/store/seal"
 )
 
@@ -50,4 +51,18 @@ func TestResealLeavesNothingOfTheOldSecret(t *testing.T) {
 			t.Errorf("a further round writes %d objects and reads %d: %v", n, s.Requests("get")-reads, err)
 		}
 	})
+}
+
+func TestResealLeavesWhatIsSealedWellOrGone(t *testing.T) {
+	s, _, names := fill(t)
+	s.Set(func(_ context.Context, op, name string) error {
+		if op == "get" && name == names[0] {
+			return store.ErrNone
+		}
+		return nil
+	})
+	resealer := &Resealer{Store: s, First: ourKeys, All: ourKeys}
+	if n, err := resealer.Reseal(t.Context()); n > 0 || err != nil {
+		t.Errorf("%d objects were written: %v", n, err)
+	}
 }

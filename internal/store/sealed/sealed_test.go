@@ -95,6 +95,16 @@ func TestFetch(t *testing.T) {
 	}
 }
 
+// Only a name in the plain text can prove that no secret will open an object.
+func TestOtherBindingsNeverShowDamage(t *testing.T) {
+	for _, name := range []string{"counts/x", "told/1/x"} {
+		k := findKind(name)
+		if _, err := k.open(ourKeys, name, k.seal(theirKeys, name, []byte("content"))); !errors.Is(err, ErrUnopened) || errors.Is(err, ErrDamaged) {
+			t.Errorf("%s: %v; damaged: %t", name, err, errors.Is(err, ErrDamaged))
+		}
+	}
+}
+
 // fill returns a store with 100 objects, and their names.
 func fill(t *testing.T) (s *storetest.Faulty, o Objects, names []string) {
 	s = storetest.NewFaulty("one")
@@ -163,7 +173,9 @@ func TestNamesSortAlthoughAClockIsWrong(t *testing.T) {
 	if made, ok := TimeOf("p/", first); !ok || !made.Equal(now) || first[:25] != "p/20260102T030405.000000-" {
 		t.Errorf("%s was made at %v", first, made)
 	}
-	if second := NewName("p/", now.Add(-time.Hour), first); second <= first {
-		t.Errorf("%s is not after %s", second, first)
+	for _, later := range []time.Duration{-time.Hour, 0, time.Nanosecond} {
+		if made, _ := TimeOf("p/", NewName("p/", now.Add(later), first)); !made.After(now) {
+			t.Errorf("a name of %v later has the time %v", later, made)
+		}
 	}
 }

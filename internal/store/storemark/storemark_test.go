@@ -228,6 +228,51 @@ func TestAnnouncedRestore(t *testing.T) {
 	})
 }
 
+func TestPodWithAnotherTimeIsNoWitness(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		s := storetest.NewFaulty("a")
+		p, other := startPod(t, 0, s), startPod(t, 0, s)
+		p.offset.Store(int64(3 * day))
+		if err := other.ConfirmClock(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * lookEvery)
+		p.wantClock(t, "after the other's mark", 0, 3*day)
+	})
+}
+
+// A blinking store answers one list as if it had nothing.
+type blinking struct {
+	*storetest.Memory
+	isShut bool
+}
+
+func (b *blinking) List(ctx context.Context, prefix, after string) ([]string, error) {
+	if b.isShut {
+		b.isShut = false
+		return nil, nil
+	}
+	return b.Memory.List(ctx, prefix, after)
+}
+
+func TestOneListWithoutMarksIsNoLoss(t *testing.T) {
+	inner := &blinking{Memory: storetest.NewMemory("a")}
+	s := NewSet(Config{Clock: NewClock(nil), Log: slog.New(slog.DiscardHandler)}).Add(inner, inner)
+	for _, inner.isShut = range []bool{false, true} {
+		if _, err := s.look(t.Context()); err != nil || !s.State().Lost.IsZero() {
+			t.Errorf("%+v, %v", s.State(), err)
+		}
+	}
+}
+
+func TestReadOnlyWritesNoMark(t *testing.T) {
+	inner := storetest.NewFaulty("a")
+	s := NewSet(Config{Clock: NewClock(nil), Log: slog.New(slog.DiscardHandler), ReadOnly: true}).Add(inner, inner)
+	if _, err := s.List(t.Context(), "", ""); err != nil || len(inner.Names("")) > 0 {
+		t.Errorf("%v; the store has %q", err, inner.Names(""))
+	}
+}
+
 func FuzzParseListing(f *testing.F) {
 	at := time.Date(2026, 12, 27, 4, 0, 0, 0, time.UTC)
 	for _, name := range []string{newMark(7, at, at, true).name, nameLoss(at), nameRestore(at, time.Time{}), "mark/2/1-20261227T040000.whole", "mark/1/-.", "marketing"} {

@@ -3,6 +3,7 @@ package tenure
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -80,6 +81,7 @@ func TestPlace(t *testing.T) {
 		{"since she has the address", bea, late, bea, Owned},
 		{"before that", bea, early, bea, Former},
 		{"with her number", bea, stamped("school", Stamp{Mailbox: 1}), bea, Owned},
+		{"with a number that records lack", bea, stamped("school", Stamp{Mailbox: 2}), bea, Owned},
 		{"with the number before hers", bea, stamped("school", Stamp{}), bea, Former},
 		{"under another name of hers", "a@school.test", early, ann, Owned},
 		{"the same, but of another tenant", "a@school.test", filed("shop", 99), "a@school.test", Stray},
@@ -125,5 +127,25 @@ func TestJoinAndSplit(t *testing.T) {
 	}
 	if spans := Split("a\x001" + `[{"name":"a","since":"5"}]`); spans != nil {
 		t.Errorf("a text that cannot be read gives the mail of %v", spans)
+	}
+}
+
+func TestNoLimitIsTheZeroTime(t *testing.T) {
+	if !Time(0).IsZero() || Time(5).UnixMicro() != 5 {
+		t.Errorf("%v, %v", Time(0), Time(5))
+	}
+}
+
+func TestPassagesNameWhoHasWhat(t *testing.T) {
+	for want, p := range map[string]Passage{
+		"The tenant a is called b now":                        {Event: Renamed, From: "a", To: "b"},
+		"The tenant b has none of the domains":                {Event: Reused, To: "b"},
+		"The tenant b has its earlier domains again":          {Event: Returned, To: "b"},
+		"x.test has moved from the tenant a to the top level": {Event: Moved, Domain: "x.test", From: "a"},
+		"x.test of the tenant a has no route":                 {Event: Dropped, Domain: "x.test", From: "a"},
+	} {
+		if !strings.Contains(p.String(), want) {
+			t.Errorf("%q lacks %q", p, want)
+		}
 	}
 }
