@@ -110,11 +110,7 @@ func (st *storeStatus) writeDoubtGauges(w io.Writer) {
 			reason string
 			holds  bool
 		}{{"empty", !state.Empty.IsZero()}, {"lost", !state.Lost.IsZero()}, {"new", state.New}, {"restored", !state.Restored.IsZero()}} {
-			value := uint64(0)
-			if doubt.holds {
-				value = 1
-			}
-			metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_store_in_doubt{store=%q,reason=%q}", s.Name(), doubt.reason), value)
+			writeFlag(w, fmt.Sprintf("sluice_store_in_doubt{store=%q,reason=%q}", s.Name(), doubt.reason), doubt.holds)
 		}
 	}
 }

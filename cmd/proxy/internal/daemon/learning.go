@@ -140,11 +140,8 @@ func (t *teacher) passToSampler(ctx context.Context, s *learning.Sampler, messag
 }
 
 func (t *teacher) writeLearnedGauges(w io.Writer) {
-	s, active := t.learner.Status(), uint64(0)
-	if s.Counts {
-		active = 1
-	}
-	metrics.WriteGaugeUint64(w, "sluice_learned_active", active)
+	s := t.learner.Status()
+	writeFlag(w, "sluice_learned_active", s.Counts)
 	metrics.WriteGaugeUint64(w, `sluice_learned_examples{label="good"}`, uint64(s.Good))
 	metrics.WriteGaugeUint64(w, `sluice_learned_examples{label="none"}`, uint64(s.Waiting))
 	metrics.WriteGaugeUint64(w, `sluice_learned_examples{label="spam"}`, uint64(s.Spam))

@@ -65,11 +65,7 @@ func writeLinkListGauges(w io.Writer, lists *linklist.Set) {
 		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_link_list_age_seconds{list=%q}", s.List), age)
 		metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_link_list_entries{list=%q}", s.List), uint64(s.Entries))
 		for _, cause := range slices.Sorted(maps.Keys(linklist.Remedies)) {
-			failing := uint64(0)
-			if cause == s.Cause {
-				failing = 1
-			}
-			metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_link_list_failing{list=%q,cause=%q}", s.List, cause), failing)
+			writeFlag(w, fmt.Sprintf("sluice_link_list_failing{list=%q,cause=%q}", s.List, cause), cause == s.Cause)
 		}
 	}
 }

@@ -304,11 +304,8 @@ func MetricsReference() string {
 
 // writeGauges writes the metrics for the state of this proxy.
 func (p *Proxy) writeGauges(w io.Writer) {
-	conf, ok := p.site.Config(), uint64(0)
-	if p.reloadOK.Load() {
-		ok = 1
-	}
-	metrics.WriteGaugeUint64(w, "sluice_config_last_reload_success", ok)
+	conf := p.site.Config()
+	writeFlag(w, "sluice_config_last_reload_success", p.reloadOK.Load())
 	metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_config_info{hash=%q}", conf.Hash), 1)
 	metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_config_shared_info{hash=%q}", conf.SharedHash), 1)
 	metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_build_info{version=%q}", p.options.Version), 1)
@@ -317,4 +314,13 @@ func (p *Proxy) writeGauges(w io.Writer) {
 			s.gauges(w)
 		}
 	}
+}
+
+// writeFlag writes a gauge that is 1 or 0.
+func writeFlag(w io.Writer, name string, is bool) {
+	value := uint64(0)
+	if is {
+		value = 1
+	}
+	metrics.WriteGaugeUint64(w, name, value)
 }

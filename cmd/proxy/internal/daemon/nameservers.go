@@ -48,10 +48,6 @@ func writeNameServers(w io.Writer, servers []dns.ServerState) {
 		metrics.WriteCounterUint64(w, fmt.Sprintf("sluice_dns_server_failures_total{server=%q}", s.Address), s.Failures)
 	}
 	for _, s := range servers {
-		up := uint64(0)
-		if s.Since.IsZero() {
-			up = 1
-		}
-		metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_dns_server_up{server=%q}", s.Address), up)
+		writeFlag(w, fmt.Sprintf("sluice_dns_server_up{server=%q}", s.Address), s.Since.IsZero())
 	}
 }

@@ -54,22 +54,21 @@ func (s *shelving) isSpooling(route string) bool {
 // spoolProblems returns the lines about waiting mail for the status page. Numbers that differ from pod to pod are in the
 // remedies, as the page joins equal lines.
 func spoolProblems(s spool.Status) (all []console.Problem) {
-	at := func(t time.Time) string { return t.UTC().Format("2 January 15:04 UTC") }
 	for _, o := range s.Down {
 		if o.Spooling {
 			all = append(all, console.Problem{
 				What: "No server of the route " + o.Route + " answers, so its mail is spooled",
-				Remedy: "This began at " + at(o.Since) + ". Mail for known recipients is stored here, and other mail waits with its senders. " +
+				Remedy: "This began at " + formatMinute(o.Since) + ". Mail for known recipients is stored here, and other mail waits with its senders. " +
 					"Start a server again: nothing else is needed.",
 			})
 		}
 	}
 	if s.Waiting > s.Withheld && len(all) > 0 { // one outage is one problem
-		all[0].Remedy += fmt.Sprintf(" Messages that wait here: %d, the oldest since %s.", s.Waiting, at(s.Oldest))
+		all[0].Remedy += fmt.Sprintf(" Messages that wait here: %d, the oldest since %s.", s.Waiting, formatMinute(s.Oldest))
 	} else if s.Waiting > s.Withheld { // those have the line of their store
 		all = append(all, console.Problem{
 			What: "Mail is waiting for its server", Soon: true,
-			Remedy: fmt.Sprintf("%d in all, the oldest since %s. It is delivered when its server takes it. Until then people can read it here.", s.Waiting, at(s.Oldest)),
+			Remedy: fmt.Sprintf("%d in all, the oldest since %s. It is delivered when its server takes it. Until then people can read it here.", s.Waiting, formatMinute(s.Oldest)),
 		})
 	}
 	if s.Stranded > 0 {

@@ -7,8 +7,6 @@ import (
 	"log/slog"
 	"sync"
 
-	"github.com/VictoriaMetrics/metrics"
-
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
@@ -137,10 +135,7 @@ func describeLoss(c site.Config) string {
 func (st *storeStatus) writeStoreGauges(w io.Writer) {
 	works := st.site.Book().Works()
 	for _, s := range st.watched {
-		failing := uint64(0)
-		if _, err := s.Failure(); err != nil || !works[s.Name()] {
-			failing = 1
-		}
-		metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_store_failing{store=%q}", s.Name()), failing)
+		_, err := s.Failure()
+		writeFlag(w, fmt.Sprintf("sluice_store_failing{store=%q}", s.Name()), err != nil || !works[s.Name()])
 	}
 }

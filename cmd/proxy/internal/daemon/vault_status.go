@@ -16,7 +16,6 @@ func vaultProblems(s vault.Status, now time.Time) (all []console.Problem) {
 	say := func(soon bool, remedy, what string, args ...any) {
 		all = append(all, console.Problem{What: fmt.Sprintf(what, args...), Remedy: remedy, Soon: soon})
 	}
-	at := func(t time.Time) string { return t.UTC().Format("2 January 15:04 UTC") }
 	count := func(n int, one, several string) string {
 		if n == 1 {
 			return "1 " + one
@@ -30,11 +29,11 @@ func vaultProblems(s vault.Status, now time.Time) (all []console.Problem) {
 	}
 	if s.Refused > 0 {
 		say(false, "No mail is lost: it waits with its senders. Most stores must answer, and have room.",
-			"%s not be stored in the vault, the last at %s", count(s.Refused, "message could", "messages could"), at(s.LastRefused))
+			"%s not be stored in the vault, the last at %s", count(s.Refused, "message could", "messages could"), formatMinute(s.LastRefused))
 	}
 	if s.Uncopied > 0 {
 		say(false, "This mail cannot be restored. Most stores must answer, and have room. The count ends after a day without a failure.",
-			"%s delivered without a copy, the last at %s", count(s.Uncopied, "message was", "messages were"), at(s.LastUncopied))
+			"%s delivered without a copy, the last at %s", count(s.Uncopied, "message was", "messages were"), formatMinute(s.LastUncopied))
 	}
 	if s.NeverExpire > 0 {
 		say(false, "It had a 250, and its sender was not told. Release, download or delete it under Quarantine.",
@@ -54,7 +53,7 @@ func vaultProblems(s vault.Status, now time.Time) (all []console.Problem) {
 			"Maintenance of the vault has failed: %v", s.CareError)
 	case !s.LastCare.IsZero() && now.Sub(s.LastCare) > careOverdue:
 		say(true, "Expired mail stays, and stores are not brought up to date. To see why, "+care+".",
-			"The vault has had no complete maintenance since %s", at(s.LastCare))
+			"The vault has had no complete maintenance since %s", formatMinute(s.LastCare))
 	}
 	return all
 }
