@@ -8,6 +8,7 @@ import (
 	"sync"
 	"unicode"
 
+	"golang.org/x/net/publicsuffix"
 	utf16 "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/unicode/norm"
 )
@@ -48,7 +49,11 @@ var folderNames = map[role]string{
 		垃圾邮件, 垃圾郵件, 垃圾電郵, 스팸, 스팸함, 스팸편지함, 스팸메일함, 정크 메일,
 		спам, нежелательная почта, небажана пошта,
 		skräppost, søppelpost, uønsket post, uønsket mail, roskaposti, nevyžádaná pošta, levélszemét,
-		gereksiz e-posta, önemsiz e-posta, istenmeyen, ανεπιθύμητα, thư rác, الرسائل غير المرغوب فيها, البريد العشوائي, דואר זבל, ספאם`,
+		gereksiz e-posta, önemsiz e-posta, istenmeyen, ανεπιθύμητα, thư rác, الرسائل غير المرغوب فيها, البريد العشوائي, דואר זבל, ספאם,
+		垃圾, nevyžiadaná pošta, infikované položky, correu brossa, correu no desitjat, correo lixo, zabor-posta, unerwünschte e-mail, uønsket e-post, roskapostit,
+		neželena pošta, vsiljena pošta, neželjena pošta, bezvrijedna e-pošta, нежељена пошта, непожељно, нежелана поща, e-mail nedorit, mesaje nedorite,
+		šlamštas, nepageidaujamas paštas, nevēlamais e-pasts, mēstules, rämpspost, rämpsmeil, ruslpóstur, ανεπιθύμητη αλληλογραφία,
+		email sampah, e-mel remeh, จดหมายขยะ, อีเมลขยะ, สแปม, स्पैम, هرزنامه`,
 	sentRole: `sent, sent items, sent mail, sent messages,
 		gesendet, gesendete elemente, gesendete objekte, gesendete nachrichten,
 		envoyés, envoyé, éléments envoyés, messages envoyés,
@@ -61,7 +66,11 @@ var folderNames = map[role]string{
 		已发送, 已发送邮件, 已发邮件, 寄件備份, 보낸 편지함, 보낸 메일함,
 		отправленные, надіслані,
 		skickat, skickade, sendt, sendte elementer, sendt post, lähetetyt, odeslané, odesláno, odeslaná pošta, elküldött, elküldött elemek,
-		gönderilmiş öğeler, gönderilenler, gönderildi, απεσταλμένα, terkirim, đã gửi, المرسلة, العناصر المرسلة, البريد المرسل, פריטים שנשלחו`,
+		gönderilmiş öğeler, gönderilenler, gönderildi, απεσταλμένα, terkirim, đã gửi, المرسلة, العناصر المرسلة, البريد المرسل, פריטים שנשלחו,
+		已发送消息, 已傳送郵件, отправленные элементы, надіслані елементи, odoslané, odoslaná pošta, sendte mails, sendte beskeder, sendte meldinger,
+		skickade meddelanden, skickade objekt, lähetetyt viestit, enviats, elements enviats, bidalitakoak, poslano, poslana pošta, poslane stavke,
+		послато, послате, изпратени, изпратени елементи, trimise, mesaje trimise, elemente trimise, išsiųsti, išsiųsta, nosūtītie, nosūtītās,
+		saadetud, saadetud kirjad, elküldött levelek, απεσταλμένα μηνύματα, item terkirim, dihantar, thư đã gửi, ส่งแล้ว, भेजे गए, ارسال شده, נשלח, דואר יוצא`,
 	trashRole: `trash, bin, deleted, deleted items, deleted messages, expunged, recoverable items,
 		papierkorb, gelöscht, gelöschte elemente, gelöschte objekte,
 		corbeille, éléments supprimés,
@@ -74,7 +83,12 @@ var folderNames = map[role]string{
 		已删除, 已删除邮件, 垃圾箱, 垃圾桶, 刪除的郵件, 휴지통, 지운 편지함,
 		корзина, удаленные, кошик, видалені,
 		papperskorg, papperskorgen, borttaget, papirkurv, slettede elementer, slettet post, roskakori, poistetut, koš, odstraněná pošta, kuka, törölt elemek,
-		çöp kutusu, silinmiş öğeler, κάδος απορριμμάτων, sampah, thùng rác, المهملات, العناصر المحذوفة, אשפה, פריטים שנמחקו`,
+		çöp kutusu, silinmiş öğeler, κάδος απορριμμάτων, sampah, thùng rác, المهملات, العناصر المحذوفة, אשפה, פריטים שנמחקו,
+		rubbish, wastebasket, recycle bin, gelöschte nachrichten, messages supprimés, eliminados, 废件箱, 已删除消息, 已刪除的郵件,
+		удаленные элементы, видалені елементи, odstránené položky, odstraněné položky, skräp, borttagna meddelanden, borttagna objekt,
+		skraldespand, slettet, slettet mails, κάδος απορριμάτων, κάδος, διαγραμμένα, paperera, elements suprimits, papeleira, zakarrontzia,
+		smeti, smeće, otpad, izbrisano, izbrisane stavke, отпад, кошче, изтрити елементи, coș de gunoi, elemente șterse, šiukšliadėžė, šiukšlinė,
+		miskaste, prügikast, ruslafata, item terhapus, tong sampah, ถังขยะ, ट्रैश, سطل زباله, حذف شده, سلة المهملات`,
 	draftsRole: `drafts, draft, outbox, templates, unsent messages, scheduled,
 		entwürfe, entwurf, postausgang, vorlagen,
 		brouillons, brouillon, boîte d'envoi, modèles,
@@ -86,7 +100,9 @@ var folderNames = map[role]string{
 		下書き, 送信トレイ, テンプレート,
 		草稿, 草稿箱, 发件箱, 寄件匣, 임시 보관함, 보낼 편지함,
 		черновики, исходящие, шаблоны, чернетки,
-		utkast, utkorg, kladder, luonnokset, koncepty, piszkozatok, taslaklar, πρόχειρα, draf, المسودات, טיוטות`,
+		utkast, utkorg, kladder, luonnokset, koncepty, piszkozatok, taslaklar, πρόχειρα, draf, المسودات, טיוטות,
+		udkast, kladde, esborranys, zirriborroak, osnutki, skice, nacrti, недовршене, чернови, ciorne, schițe, juodraščiai, melnraksti, mustandid,
+		thư nháp, ร่างจดหมาย, ड्राफ़्ट, پیش نویس ها`,
 	noMailRole: `notes, notizen, chat, chats, feeds, rss feeds, sync issues, conversation history`,
 }
 
@@ -149,11 +165,7 @@ func (r role) below(name string) role {
 		return r
 	}
 	own, special := rolesByName()[foldName(name)]
-	if at := strings.LastIndexAny(name, ".@"); at >= 0 { // mostly a domain or a person: "spamfighters.test", "li.bin"
-		if last := rolesByName()[foldName(name[at:])]; !special && (last == junkRole || last == sentRole) {
-			own, special = unclearRole, true
-		}
-	} else if !special && doubtful.MatchString(name) && r.kind != Spam {
+	if !special && isDoubtful(name) && r.kind != Spam {
 		own, special = unclearRole, true
 	}
 	switch {
@@ -163,6 +175,44 @@ func (r role) below(name string) role {
 		return unclearRole
 	}
 	return own
+}
+
+// isDoubtful reports whether a name may or may not be that of a special folder: "Learn spam", "Papierkorb alt", "Sent.old".
+func isDoubtful(name string) bool {
+	if isDomain(name) { // "spamfighters.test"
+		last := rolesByName()[foldName(name[strings.LastIndexAny(name, ".@"):])]
+		return last == junkRole || last == sentRole
+	}
+	return doubtful.MatchString(name) || slices.ContainsFunc(strings.FieldsFunc(name, isNoPartOfWord), func(word string) bool {
+		word = foldName(word)
+		r := rolesByName()[word]
+		return (r == junkRole || r == sentRole || r == trashRole) && word != "bin" && word != "bulk" // "li.bin", "Bulk orders"
+	})
+}
+
+func isNoPartOfWord(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsMark(c) }
+
+// isDomain reports whether a name is an address, or ends like a domain and not like a copy of a file.
+func isDomain(name string) bool {
+	dot := strings.LastIndexByte(name, '.')
+	last := strings.ToLower(name[dot+1:])
+	_, isPublic := publicsuffix.PublicSuffix("x." + last)
+	return strings.Contains(name, "@") || dot > 0 && (isPublic || slices.Contains(innerEndings, last)) && last != "new" && last != "save"
+}
+
+// innerEndings are top-level domains that only single sites have.
+var innerEndings = strings.Fields("test example invalid local localdomain localhost internal lan home corp")
+
+// asMailbox returns the role of a directory whose name, with the role r, turns out to be a person's. It lies in a folder
+// of the role outer. A mailbox that may collect spam is not read.
+func (r role) asMailbox(outer role) (_ role, isRead bool) {
+	switch {
+	case r == outer || r.kind == Good:
+		return r, true
+	case r == junkRole || r == unclearRole:
+		return unclearRole, false
+	}
+	return outer, true
 }
 
 // isClosed reports whether nothing in such a folder is read. One with an unclear name may have mail with labels.

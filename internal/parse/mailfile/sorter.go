@@ -211,14 +211,13 @@ func (p place) enter(name string, directory bool) place {
 
 // readDirectory reads what is below a directory, which lies in a folder of the role outer. It follows no link.
 func (s *Sorter) readDirectory(at place, real string, outer role) {
-	if at.role != outer && at.role.kind != Good && isMailbox(at.path) { // its name is a person's
-		if at.role == junkRole || at.role == unclearRole {
-			s.addFolder(at.folder, unclearRole, 0)
-			return
-		}
-		at.role = outer
+	own, isRead := at.role.asMailbox(outer)
+	if (own != at.role || !isRead) && isMailbox(at.path) {
+		at.role = own
+	} else {
+		isRead = true
 	}
-	if at.role.isClosed() {
+	if !isRead || at.role.isClosed() {
 		s.addFolder(at.folder, at.role, 0)
 		return
 	}
@@ -302,17 +301,29 @@ func (s *Sorter) enterArchive(archive place, levels []string) bool {
 	if last >= mostLevels || ownFile.MatchString(levels[last]) || last > 0 && levels[last-1] == "tmp" && deliveryTime.MatchString(levels[last]) {
 		return false
 	}
-	for _, level := range levels[:last] {
+	for i, level := range levels[:last] {
+		outer, isRead := at.role, true
 		if level != "." && level != ".." {
 			at = at.enter(level, true)
 		}
-		if at.role.isClosed() {
+		if i+1 < last && levels[i+1] == "Maildir" {
+			at.role, isRead = at.role.asMailbox(outer)
+		} else if at.role != outer && (at.role == junkRole || at.role == sentRole) && mayBeMailbox(levels[:i+1]) {
+			at.role, isRead = unclearRole, false
+		}
+		if !isRead || at.role.isClosed() {
 			s.addFolder(at.folder, at.role, 0)
 			return false
 		}
 	}
 	s.at = at.enter(levels[last], false)
 	return s.admit(s.at)
+}
+
+// mayBeMailbox is isMailbox for a directory in an archive, in which one cannot look ahead: servers store "DOMAIN/user".
+func mayBeMailbox(levels []string) bool {
+	n := len(levels)
+	return n > 1 && isDomain(levels[n-2]) && !strings.Contains(levels[n-2], "@") && levels[n-1] == strings.ToLower(levels[n-1]) && levels[n-1][0] != '.'
 }
 
 // admit reports whether a file has to be opened, and otherwise notes why not.

@@ -84,6 +84,11 @@ var layouts = map[string]Kind{
 	// a directory for each level, in UTF-8, also decomposed; copies by mbsync
 	"fs/Courrier indésirable/cur/1": Spam, "fs/E\u0301le\u0301ments envoye\u0301s/cur/1": Sent, "fs/Kosz/Faktury/cur/1": "",
 	"fs/Wiadomości-śmieci/Old/cur/1": Spam, "fs/[Gmail].Spam/cur/1": Spam, "fs/Archive.Junk/cur/1": "", "fs/Отправленные/new/1": Sent,
+	"fs/Nevyžiadaná pošta/cur/1": Spam, "fs/Skraldespand/cur/1": "", "fs/Enviats/cur/1": Sent, "fs/Papierkorb alt/cur/1": "", "fs/Bulk orders/cur/1": Good,
+	// copies of files, and people with the names of folders
+	"mail/spam.old#": "", "mail/Junk.bak#": "", "mail/Sent.old#": "", "mail/Trash.1.new#": "", "mail/Gesendet.ann#": "", "mail/bills.old#": Good, "mail/bin.zhang#": Good,
+	"junk.test/ann/Maildir/cur/1": Good, "spam.co.uk/ann/Maildir/cur/1": Good, "y.test/spam/Maildir/cur/1": "", "y.test/spam/Maildir/.Sent/cur/1": "",
+	"y.test/bin/Maildir/cur/1": Good, "y.test/bin/Maildir/.Junk/cur/1": Spam, "y.test/sent/Maildir/cur/1": Good,
 	// Thunderbird
 	"tb/ImapMail/imap.x.test/INBOX#": Good, "tb/ImapMail/imap.x.test/INBOX.sbd/Junk-1#": Spam, "tb/ImapMail/imap.x.test/INBOX.msf": "",
 	"tb/ImapMail/imap.x.test/[Gmail].sbd/Sent Mail#": Sent, "tb/Mail/Local Folders/Trash.sbd/Bills#": "",
@@ -132,6 +137,14 @@ func TestLayouts(t *testing.T) {
 		must(0, s.ReadUpload(t.Context(), Source{Path: name}, strings.NewReader(archive)))
 		s.want(t, want)
 	}
+}
+
+// Only a file of Dovecot shows that such a directory is a mailbox, and in an archive that may come last.
+func TestArchiveLeavesOutWhatMayBeAMailbox(t *testing.T) {
+	s := newSorted(t)
+	archive := tarred("y.test/spam/cur/1", letter("", "user"), "y.test/Junk/cur/1", letter("", "folder"), "y.test/ann/spam/cur/1", letter("", "inner"))
+	must(0, s.ReadUpload(t.Context(), Source{Path: "a.tar"}, strings.NewReader(archive)))
+	s.want(t, map[string]Kind{"folder": Spam, "inner": Spam})
 }
 
 func TestNamesHaveOneRole(t *testing.T) {
