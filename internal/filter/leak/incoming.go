@@ -22,8 +22,10 @@ func NewWordList(entries []string) *WordList {
 	l := &WordList{}
 	l.root = &phrases{list: l}
 	for i, phrase := range entries {
-		if end := l.root.add(phrase, &WordScanner{}); !end.ends {
-			end.ends, end.entry = true, i
+		for _, spelling := range listSpellings(phrase) {
+			if end := l.root.add(spelling, &WordScanner{}); !end.ends {
+				end.ends, end.entry = true, i
+			}
 		}
 	}
 	for token := range l.root.next {
@@ -177,6 +179,7 @@ func (t *text) writeWords(b []byte) {
 		switch {
 		case r == ' ':
 			w.endToken(t.search)
+			w.afterBlank = true
 		case r >= utf8.RuneSelf:
 			r, n = utf8.DecodeRune(b[i:])
 			t.addOther(r, b[i:i+n])

@@ -42,3 +42,18 @@ func TestIncomingWordsAreOutgoingWords(t *testing.T) {
 		t.Errorf("only %d texts had a phrase", matches)
 	}
 }
+
+func TestKoreanWordsEndAtBlanks(t *testing.T) {
+	list := NewWordList([]string{"도박", "불법 대출"})
+	for content, want := range map[string]bool{
+		"온라인 도박을 소개": true, "온라인도박": true, "불법\r\n대출": true, "불법대출이": true, "교수도 박사 도박": true,
+		"교수도 박사": false, "교수도\r\n> 박사": false, "교수도\u00a0박사": false, "불법 대 출": false,
+	} {
+		found := false
+		in := &text{search: &NewWordScanner(nil, []*WordList{list}, func(*WordList, int, *filter.Part) { found = true }).search}
+		in.write([]byte(content))
+		if in.end(); found != want {
+			t.Errorf("%q: found: %t", content, found)
+		}
+	}
+}

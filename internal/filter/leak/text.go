@@ -80,7 +80,9 @@ func (t *text) addOther(r rune, encoded []byte) {
 	case r < utf8.RuneSelf:
 		t.addASCII(byte(r))
 	case r == '\u0307' || unicode.Is(unicode.Variation_Selector, r): // the dot of İ, which i has too
-	case r >= 0xE00 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai) || r == 'ー':
+	case isHangul(r):
+		t.addHangul(r)
+	case r >= 0xE00 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Thai) || r == 'ー':
 		t.addSign(r) // no blanks show where their words end
 	case t.incoming != nil:
 		t.addFolded(r)
@@ -97,6 +99,19 @@ func (t *text) addSign(r rune) {
 		t.words.separate(t.search, r)
 	}
 }
+
+// addHangul takes a Korean syllable. It is a token, as endings and compounds are joined to a word. But Korean has blanks
+// between words, so one between syllables is a token too.
+func (t *text) addHangul(r rune) {
+	w := &t.words
+	if w.afterHangul && w.afterBlank && len(w.token) == 0 {
+		w.extend(' ')
+	}
+	t.addSign(r)
+	w.afterHangul = t.missing[word] > 0
+}
+
+func isHangul(r rune) bool { return r >= 0x1100 && unicode.Is(unicode.Hangul, r) }
 
 func (t *text) addToNumbers(c byte) {
 	if t.incoming == nil {

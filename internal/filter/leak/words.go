@@ -1,6 +1,9 @@
 package leak
 
-import "unicode/utf8"
+import (
+	"regexp"
+	"unicode/utf8"
+)
 
 // A phrase is a row of tokens. A token is a whole word, or one character that is no part of words.
 // White space only separates them, so a phrase is found even if a line ends in it.
@@ -19,9 +22,21 @@ type phrases struct {
 func newPhrases(list []string) *phrases {
 	root := new(phrases)
 	for _, phrase := range list {
-		root.add(phrase, nil).ends = true
+		for _, spelling := range listSpellings(phrase) {
+			root.add(spelling, nil).ends = true
+		}
 	}
 	return root
+}
+
+var hangulBlank = regexp.MustCompile(`(\p{Hangul})\s+`)
+
+// listSpellings returns a phrase, and if it is Korean also without its blanks, which writers often leave out.
+func listSpellings(phrase string) []string {
+	if joined := hangulBlank.ReplaceAllString(phrase, "$1"); joined != phrase {
+		return []string{phrase, joined}
+	}
+	return []string{phrase}
 }
 
 // add returns where a phrase ends in the tree, which it extends if need be. incoming is as in search.
@@ -41,6 +56,8 @@ type words struct {
 	begun   []*phrases // where the phrases stand that match up to here
 	newLine bool       // it has had only white space and quote marks
 	growing *phrases   // not nil: the text is a phrase, and this is where it has got to
+	// afterHangul: the last token was a Korean syllable. afterBlank: white space has followed that token.
+	afterHangul, afterBlank bool
 	// Tokens are counted from 1. lastHidden is the one in or before which text was hidden last.
 	count, lastHidden int
 	onlyHidden        bool // another reading finds the phrases that have no hidden text
@@ -56,6 +73,7 @@ func (w *words) extend(r rune) {
 // separate takes a character that ends a word.
 func (w *words) separate(s *search, r rune) {
 	w.endToken(s)
+	w.afterBlank = true // unless r is a token
 	switch {
 	case r == cut:
 		w.begun = w.begun[:0]
@@ -72,7 +90,7 @@ func (w *words) endToken(s *search) {
 	if len(token) == 0 {
 		return
 	}
-	w.token, w.newLine = token[:0], false
+	w.token, w.newLine, w.afterHangul, w.afterBlank = token[:0], false, false, false
 	if w.growing != nil {
 		w.growing = w.growing.grow(string(token))
 		return
