@@ -212,6 +212,8 @@ func TestLayers(t *testing.T) {
 		{"http://r.example/?u=http%253A%252F%252Fevil.test%252Fa", "http://evil.test/a"},
 		{"http://r.example/#https://evil.test/", "https://evil.test/"},
 		{"http://r.example/?u=" + base64.RawURLEncoding.EncodeToString([]byte("https://evil.test/a")), "https://evil.test/a"},
+		{"https://urldefense.com/v3/__http://evil.test__;!!x!y_z$", "http://evil.test/"},
+		{"https://urldefense.us/v3/__http://evil.test/a*b?c=d**Ae__;Kysr!!x!y$", "http://evil.test/a+b?c=d++e"},
 		{"https://urldefense.proofpoint.com/v2/url?u=http-3A__evil.test_a-3Fb&d=x", "http://evil.test/a?b"},
 		{"https://www.google.com/url?q=evil.com/a&sa=x", "http://evil.com/a"},
 		{"https://www.google.com/amp/s/evil.test/a", "https://evil.test/a"},

@@ -3,6 +3,7 @@ package links
 import (
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"sluice/internal/parse/byteset"
 )
@@ -41,9 +42,12 @@ func inner(rest string, f func(string) bool) {
 		if end := strings.IndexByte(value, '&'); end >= 0 && strings.LastIndexByte(rest[:i], '?') >= 0 {
 			value = value[:end]
 		}
-		i += len(value)
+		isDefended := strings.HasSuffix(rest[:i], "/v3/__")
+		if i += len(value); isDefended {
+			value = proofpoint3(value)
+		}
 		// The first escape is that of the colon, or of the slash after it.
-		if escape := strings.TrimPrefix(value[colon:], ":"); escape[0] == '%' {
+		if escape := strings.TrimPrefix(value[colon:], ":"); strings.HasPrefix(escape, "%") {
 			if strings.HasPrefix(escape, "%25") {
 				value = unescapeAll(value) // escaped more than once
 			} else {
@@ -170,6 +174,31 @@ func parameter(rest, name string) string {
 // proofpoint returns the target in a query such as "u=https-3A__host_path", or "".
 func proofpoint(rest string) string {
 	return unescape(strings.NewReplacer("-", "%", "_", "/").Replace(parameter(rest, "u")))
+}
+
+// proofpoint3 returns the target in "TARGET__;CHARACTERS!!…$". Each star in it stands for the next of the characters, which
+// are in base64. Two stars and a digit of base64 stand for as many octets as the digit says, and two more.
+func proofpoint3(value string) string {
+	end := strings.LastIndex(value, "__;")
+	if end < 0 {
+		return value
+	}
+	target, tail := value[:end], value[end+len("__;"):]
+	characters := fromBase64(tail[:codeLen(tail)])
+	var out strings.Builder
+	for {
+		before, after, found := strings.Cut(target, "*")
+		if !found || len(characters) == 0 {
+			return out.String() + target
+		}
+		_, n := utf8.DecodeRune(characters)
+		if len(after) > 1 && after[0] == '*' && sextet[after[1]] > 0 {
+			n, after = min(int(sextet[after[1]])+1, len(characters)), after[2:]
+		}
+		out.WriteString(before)
+		out.Write(characters[:n])
+		target, characters = after, characters[n:]
+	}
 }
 
 // bareTarget returns the target of a query such as "q=host/path", which lacks the scheme, or "".
