@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"sluice/internal/parse/textfile"
@@ -113,8 +114,35 @@ func ReadPair(certFile, keyFile string) (tls.Certificate, error) {
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil && isLocked(key) {
 		err = errLocked
+	} else if err != nil {
+		if sorted, found := findPair(cert, key); found {
+			return sorted, nil
+		}
 	}
 	return pair, err
+}
+
+// findPair is tls.X509KeyPair for a chain in any order. It puts the key's certificate first, and each issuer after its subject.
+func findPair(chain, key []byte) (pair tls.Certificate, found bool) {
+	var rest []*x509.Certificate
+	for block, text := pem.Decode(chain); block != nil; block, text = pem.Decode(text) {
+		c, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			continue // a key, or parameters
+		}
+		if own, err := tls.X509KeyPair(pem.EncodeToMemory(block), key); err == nil && !found {
+			pair, found = own, true
+			pair.Leaf = c
+		} else {
+			rest = append(rest, c)
+		}
+	}
+	for last := pair.Leaf; found && len(rest) > 0; {
+		next := max(0, slices.IndexFunc(rest, func(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, last.RawIssuer) }))
+		last = rest[next]
+		pair.Certificate, rest = append(pair.Certificate, last.Raw), slices.Delete(rest, next, next+1)
+	}
+	return pair, found
 }
 
 // ReadKey returns the first private key in a file.

@@ -42,6 +42,22 @@ func TestDER(t *testing.T) {
 	}
 }
 
+func TestChainInAnyOrder(t *testing.T) {
+	pair, other := smtptest.TheCA().Certificate("mx.y.test"), smtptest.TheCA().Certificate("other.y.test")
+	der, _ := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
+	encode := func(c *x509.Certificate) []byte {
+		return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})
+	}
+	ca, _ := pem.Decode(smtptest.TheCA().PEM())
+	got, err := ReadPair(save(t, slices.Concat(encode(other.Leaf), smtptest.TheCA().PEM(), encode(pair.Leaf))), save(t, der))
+	if err != nil || !slices.EqualFunc(got.Certificate, [][]byte{pair.Leaf.Raw, ca.Bytes, other.Leaf.Raw}, slices.Equal) || !got.Leaf.Equal(pair.Leaf) {
+		t.Errorf("%d certificates, %v", len(got.Certificate), err)
+	}
+	if _, err := ReadPair(save(t, slices.Concat(smtptest.TheCA().PEM(), encode(other.Leaf))), save(t, der)); err == nil {
+		t.Error("a chain without the key's certificate is taken")
+	}
+}
+
 // The binary ones begin as OpenSSL and Windows write them.
 var refused = []struct{ content, want string }{
 	{"\x30\x82\x09\xc7\x02\x01\x03\x30\x82\x09\x7d" + pkcs7Types + "\x01\xa0\x82", "openssl pkcs12"},
