@@ -82,6 +82,7 @@ var notFound = &answer{err: errNotFound}
 
 var (
 	errNotFound = &net.DNSError{Err: "no such name or record", IsNotFound: true}
+	errNoData   = &net.DNSError{Err: errNotFound.Err, IsNotFound: true, UnwrapErr: dnsname.ErrNoData}
 	errAliases  = &net.DNSError{Err: "too many aliases", IsTemporary: true}
 )
 
@@ -163,7 +164,9 @@ func (a *answer) read(m *dns.Msg, q question, hops *int) (alias string) {
 	if *hops < 0 || soa == nil && name != q.name && m.Rcode == dns.RcodeSuccess {
 		return name
 	}
-	a.err = errNotFound
+	if a.err = errNotFound; m.Rcode == dns.RcodeSuccess {
+		a.err = errNoData
+	}
 	if soa == nil {
 		a.life = min(a.life, failureLife)
 	} else { // RFC 2308 section 5

@@ -51,6 +51,7 @@ func world() *zone {
 		open.test TXT v=spf1 +all
 		_dmarc.open.test TXT v=DMARC1; p=reject
 		mail.far.test A 192.0.2.5
+		empty.far.test NODATA it has only names below it
 		k._domainkey.silent.test TXT ?
 		slow.reject.test TXT ?
 		k._domainkey.slow.reject.test TXT ?
@@ -103,6 +104,7 @@ func TestVerdicts(t *testing.T) {
 		{"strict", from, "strict.test", "mail.strict.test", []string{"strict.test"}, "auth.relayed auth.unproven", "fail reject"},
 
 		{"a subdomain that exists", own, "nowhere.test", "mail.far.test", nil, "auth.suspect auth.nobody", "fail quarantine"},
+		{"one without records", own, "nowhere.test", "empty.far.test", nil, "auth.suspect auth.nobody", "fail quarantine"},
 		{"one that does not", own, "nowhere.test", "no.far.test", nil, "auth.forged auth.nobody", "fail reject"},
 		{"another", own, "nowhere.test", "no.none.test", nil, "auth.forged auth.nobody", "fail reject"},
 

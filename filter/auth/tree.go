@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"sluice/internal/mail/dnsname"
 )
 
 // mostNames is the largest number of names queried for a policy: 8 (RFC 9989 section 4.10).
@@ -96,18 +98,18 @@ func (t *tree) policy() *published {
 	return suffix
 }
 
-// isMissing reports whether a domain does not exist: it has no MX, address or TXT records. A single
-// answer could show that (RFC 8020), but resolvers return the same error for a name without records
-// of one type.
+// isMissing reports whether a domain does not exist: the answer is NXDOMAIN (RFC 8020). It asks for three
+// types, as other resolvers than ours return the same error for a name without records of one type.
 func (m Module) isMissing(ctx context.Context, domain string) bool {
+	isNoName := func(err error) bool { return isNotFound(err) && !errors.Is(err, dnsname.ErrNoData) }
 	_, err := m.Resolver.LookupMX(ctx, domain)
-	if isNotFound(err) {
+	if isNoName(err) {
 		_, err = m.Resolver.LookupIPAddr(ctx, domain)
 	}
-	if isNotFound(err) {
+	if isNoName(err) {
 		_, err = m.Resolver.LookupTXT(ctx, domain)
 	}
-	return isNotFound(err)
+	return isNoName(err)
 }
 
 // isNotFound reports whether DNS answered that there is nothing.

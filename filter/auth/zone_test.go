@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"sluice/internal/mail/dnsname"
 )
 
 // A zone answers like DNS. Each line of its text has one record: "x.test TXT v=spf1 -all". The
@@ -42,6 +44,8 @@ func (z *zone) ask(ctx context.Context, name, kind string) ([]string, error) {
 	case slices.Contains(found, "?"):
 		<-ctx.Done()
 		return nil, &net.DNSError{Err: "timeout", IsTimeout: true, IsTemporary: true}
+	case found == nil && z.records[name+" NODATA"] != nil:
+		return nil, &net.DNSError{Err: "no such record", IsNotFound: true, UnwrapErr: dnsname.ErrNoData}
 	case found == nil:
 		return nil, &net.DNSError{Err: "no such host", IsNotFound: true}
 	}

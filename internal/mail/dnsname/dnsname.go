@@ -3,7 +3,14 @@
 // policy, which cannot import filter.RegisteredDomain.
 package dnsname
 
-import "golang.org/x/net/publicsuffix"
+import (
+	"errors"
+
+	"golang.org/x/net/publicsuffix"
+)
+
+// ErrNoData is wrapped by the error of a look-up if the name exists, but has no record of that type (RFC 2308 section 2.2).
+var ErrNoData = errors.New("no such record")
 
 // Domain returns the registered domain of a name in lower case, or the name itself if it has none.
 func Domain(name string) string {
