@@ -38,7 +38,7 @@ type heldPage struct {
 func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox string, err error) {
 	fields := q.URL.Query()
 	query = quarantine.Query{
-		Text: strings.TrimSpace(fields.Get("q")), Rcpt: strings.TrimSpace(fields.Get("rcpt")), From: fields.Get("from"),
+		Text: mailquery.TrimQuestion(fields.Get("q")), Rcpt: strings.TrimSpace(fields.Get("rcpt")), From: fields.Get("from"),
 		Asked: fields.Get("asked") != "", After: fields.Get("next"), Shelf: string(s.kind), Mail: fields.Get("mail"),
 	}
 	if len(query.Text)+len(query.From)+len(query.Rcpt)+len(query.Mail) > maxSearch || len(strings.Fields(query.Text)) > maxWords {

@@ -35,6 +35,19 @@ func (q *call) input(v any) error {
 	if err := d.Decode(v); err != nil && err != io.EOF { // an empty body means {}
 		return jsonError(err, "")
 	}
+	return checkEnd(d)
+}
+
+// checkEnd returns an error unless a request ends after its value. What follows would not be saved.
+func checkEnd(d *json.Decoder) error {
+	end := d.InputOffset()
+	_, err := d.Token()
+	if _, isSyntax := errors.AsType[*json.SyntaxError](err); err == nil || isSyntax {
+		return badInput("", fmt.Sprintf("%s More follows the object that ends at byte %d; send one in each request.", notOurJSON, end))
+	}
+	if err != io.EOF {
+		return jsonError(err, "")
+	}
 	return nil
 }
 

@@ -165,8 +165,12 @@ func postedFields(contentType string, body []byte) (url.Values, error) {
 		}
 		return fields, nil
 	}
-	if err := newDecoder(bytes.NewReader(body)).Decode(&object); err != nil {
+	d := newDecoder(bytes.NewReader(body))
+	if err := d.Decode(&object); err != nil {
 		return nil, jsonError(err, "")
+	}
+	if err := checkEnd(d); err != nil {
+		return nil, err
 	}
 	fields := url.Values{}
 	for name, value := range object {

@@ -79,7 +79,7 @@ func (q *call) inputMailboxes(fields map[string]any) error {
 	begin, err := d.Token()
 	switch {
 	case err == io.EOF, err == nil && begin == nil: // an empty body means {}
-		return nil
+		return checkEnd(d)
 	case err == nil && begin != json.Delim('{'):
 		return badInput("", wrongType)
 	}
@@ -87,7 +87,7 @@ func (q *call) inputMailboxes(fields map[string]any) error {
 	for err == nil {
 		var key json.Token
 		if key, err = d.Token(); key == json.Delim('}') {
-			return nil
+			return checkEnd(d)
 		}
 		name, _ = key.(string)
 		name = strings.ToLower(name) // as package json has it

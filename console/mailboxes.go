@@ -10,6 +10,7 @@ import (
 
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/addrlist"
+	"sluice/internal/parse/mailquery"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/settings"
@@ -111,7 +112,7 @@ func (c *Console) pageOfMailboxes(q *call, list mailboxes.List, owner string) (*
 		return nil, errNext
 	}
 	page := &mailboxPage{
-		Owner: owner, Size: list.Size(), Search: strings.TrimSpace(query.Get("q")), Directory: c.lastReading(list.Tenant),
+		Owner: owner, Size: list.Size(), Search: mailquery.TrimQuestion(query.Get("q")), Directory: c.lastReading(list.Tenant),
 		MayChange: c.maySet(q.who, owner, settings.Mailboxes), MayAppoint: c.may(q.who, owner, peopleRight),
 	}
 	page.Mailboxes, page.Next = list.Page(query.Get("next"), page.Search, limit)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/parse/mailquery"
 	"sluice/internal/tenant/provision"
 	"sluice/policy"
 	"sluice/settings"
@@ -66,7 +67,7 @@ func (c *Console) listTenants(q *call) (any, error) {
 			return nil, badInput("limit", "Write a number from 1 to 1000.")
 		}
 	}
-	return c.findTenants(strings.TrimSpace(fields.Get("q")), fields.Get("next"), limit), nil
+	return c.findTenants(mailquery.TrimQuestion(fields.Get("q")), fields.Get("next"), limit), nil
 }
 
 // findTenants returns the tenants after a name whose names begin with a text. The first page also has

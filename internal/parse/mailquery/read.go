@@ -1,6 +1,7 @@
 package mailquery
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -58,7 +59,7 @@ func isTyped(text string) bool { return len(text) <= maxTyped && !strings.Contai
 // Read reads a text. now gives the current day, and the zone of times without one.
 func Read(text string, now time.Time) Text {
 	t := Text{Cut: len(text) > MaxText}
-	text = strings.TrimSpace(strings.ToValidUTF8(text[:min(len(text), MaxText)], " "))
+	text = TrimQuestion(strings.ToValidUTF8(text[:min(len(text), MaxText)], " "))
 	folded := strings.TrimSpace(fold(text))
 	plain := strings.TrimSpace(decode(folded))
 	t.IDs = findIDs(folded, plain)
@@ -78,6 +79,13 @@ func Read(text string, now time.Time) Text {
 	}
 	t.Times = t.Times[:min(len(t.Times), maxTimes)]
 	return t
+}
+
+// TrimQuestion returns a text to search for without white space, and without the marks of a question or an exclamation
+// around it, unless it has nothing else.
+func TrimQuestion(text string) string {
+	const marks = "?!？！¿¡؟"
+	return cmp.Or(strings.TrimFunc(text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(marks, r) }), strings.TrimSpace(text))
 }
 
 // named matches an address in brackets with the name before it.
@@ -140,7 +148,7 @@ func isUnspacedSentence(word string) bool {
 
 func splitWords(text string) (words []string) {
 	for word := range strings.FieldsSeq(text) {
-		if word = strings.Trim(word, "*<>()[]\"',;„“”«»「」、。"); word != "" {
+		if word = strings.Trim(word, "?!？！*<>()[]\"',;„“”«»「」、。"); word != "" {
 			words = append(words, word)
 		}
 	}

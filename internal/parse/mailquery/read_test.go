@@ -195,3 +195,17 @@ func BenchmarkReadLongBounce(b *testing.B) {
 		Read(text, now)
 	}
 }
+
+func TestQuestionIsReadWithoutItsMark(t *testing.T) {
+	now := time.Date(2026, 12, 28, 12, 0, 0, 0, time.UTC)
+	for _, text := range []string{"invoice", "partner.test", "where is the mail from ann@y.test", "ann@y.test since yesterday", "ann@", "請求書"} {
+		for _, asked := range []string{text + "?", text + " ?!", "¿" + text + "？"} {
+			if got, want := fmt.Sprint(Read(asked, now)), fmt.Sprint(Read(text, now)); got != want {
+				t.Errorf("%q: %s, want %s", asked, got, want)
+			}
+		}
+	}
+	if got := Read("???", now).Words; len(got) != 1 {
+		t.Errorf("marks alone: %q", got)
+	}
+}
