@@ -16,9 +16,12 @@ func (l *File) banned(c *bannedSection, path string) (all banlist.Entries) {
 		}
 		kind, entries := &banlist.Kinds[k], all.Of(banlist.Kind(k))
 		l.ReadEntries(func(text string) error {
-			entry, err := kind.Normal(text)
+			entry, doubt, err := kind.Read(text)
 			if err == nil {
 				*entries = append(*entries, entry)
+			}
+			if doubt != "" {
+				return entryDoubt(doubt)
 			}
 			return err
 		}, list, join(path, "banned."+kind.Key))

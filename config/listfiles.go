@@ -160,6 +160,8 @@ func (l *File) readLines(add func(entry string) error, name, path string) {
 			continue
 		}
 		switch err := add(line); {
+		case isDoubt(err):
+			f.warn(n, err.Error())
 		case !utf8.ValidString(line) && err == nil:
 			f.warn(n, notUTF8)
 		case !utf8.ValidString(line):

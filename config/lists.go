@@ -136,8 +136,17 @@ func (l *File) ReadEntries(add func(entry string) error, list []string, path str
 	for _, item := range itemsOf(list, path) {
 		if name, ok := strings.CutPrefix(item.text, listFile); ok {
 			l.readLines(add, name, item.at)
-		} else if err := add(item.text); err != nil && !l.faulty[item.at] {
+		} else if err := add(item.text); isDoubt(err) {
+			l.Warnf(item.at, "%q: %v", lastKey(path), err)
+		} else if err != nil && !l.faulty[item.at] {
 			l.Errorf(item.at, "%q: %v", lastKey(path), err)
 		}
 	}
 }
+
+// An entryDoubt is returned for an entry that was taken, and becomes a warning.
+type entryDoubt string
+
+func (d entryDoubt) Error() string { return string(d) }
+
+func isDoubt(err error) bool { return errors.As(err, new(entryDoubt)) }

@@ -41,10 +41,15 @@ func (c *Console) addBanned(page *settingsPage, p *person) {
 		none := banlist.Entries{} // With returns lists that are not nil
 		page.File.Banned, page.Set.Banned, page.Now.Banned = file.With(none), set.With(none), file.With(set)
 		page.Warnings = c.doubtLinks(page.Owner, set.Links)
+		for _, word := range set.Words {
+			if _, doubt, _ := banlist.ReadWord(word); doubt != "" && len(page.Warnings) < maxDoubts {
+				page.Warnings = append(page.Warnings, word+": "+doubt)
+			}
+		}
 	}
 }
 
-// maxDoubts is the largest number of warnings about links that one answer has: 20.
+// maxDoubts is the largest number of warnings about entries that one answer has: 20.
 const maxDoubts = 20
 
 // doubtLinks returns a warning for each host that good mail has links to: the host, ": " and a sentence.
@@ -74,7 +79,7 @@ func (c *Console) changeBanned(owner string, raw json.RawMessage) ([]settings.Ch
 			}
 		}
 		for j, text := range texts {
-			entry, err := kind.Normal(text)
+			entry, _, err := kind.Read(text) // addBanned has the doubts
 			if err != nil {
 				return nil, badInput(fmt.Sprintf("banned.%s[%d]", kind.Key, j), tracking.Sentence(err.Error()))
 			}
@@ -145,7 +150,7 @@ func (c *Console) changeBannedBox(q *call, owner string) (any, error) {
 	if !c.maySet(q.who, owner, banlist.Setting) {
 		return nil, errForbidden
 	}
-	add, remove, err := c.readBannedBox(q, owner, k)
+	add, remove, doubts, err := c.readBannedBox(q, owner, k)
 	if err == nil {
 		var changes []settings.Change
 		for value, entries := range map[string][]string{"yes": add, "": remove} {
@@ -166,7 +171,7 @@ func (c *Console) changeBannedBox(q *call, owner string) (any, error) {
 		return page, err
 	}
 	box.Saved, box.Added, box.Removed = c.saved(q, note{Head: "Saved"}), strings.Join(add, "\n"), strings.Join(remove, "\n")
-	if k == banlist.Link {
+	if box.Doubts = doubts; k == banlist.Link {
 		for _, doubt := range c.doubtLinks(owner, add) {
 			box.Doubts = append(box.Doubts, strings.SplitN(doubt, ": ", 2))
 		}
@@ -174,8 +179,9 @@ func (c *Console) changeBannedBox(q *call, owner string) (any, error) {
 	return page, nil
 }
 
-// readBannedBox returns the entries of a form that make a difference, so that Undo takes back no others.
-func (c *Console) readBannedBox(q *call, owner string, k banlist.Kind) (add, remove []string, err error) {
+// readBannedBox returns the entries of a form that make a difference, so that Undo takes back no others. A doubt is
+// a line and a sentence.
+func (c *Console) readBannedBox(q *call, owner string, k banlist.Kind) (add, remove []string, doubts [][]string, err error) {
 	before, has := c.bannedOf(owner), map[string]bool{}
 	for _, entry := range *before.Of(k) {
 		has[entry] = true
@@ -189,15 +195,21 @@ func (c *Console) readBannedBox(q *call, owner string, k banlist.Kind) (add, rem
 		if textfile.Clean(line) == "" {
 			continue
 		}
-		entry, err := banlist.Kinds[k].Normal(line)
+		entry, doubt, err := banlist.Kinds[k].Read(line)
+		if q.PostForm.Has("remove") { // Undo brings entries back as they were
+			entry, err = banlist.Kinds[k].Normal(line)
+		}
 		if err != nil {
-			return nil, nil, badInput(plain(line), tracking.Sentence(err.Error()))
+			return nil, nil, nil, badInput(plain(line), tracking.Sentence(err.Error()))
+		}
+		if doubt != "" && len(doubts) < maxDoubts {
+			doubts = append(doubts, []string{plain(line), doubt})
 		}
 		if !has[entry] {
 			add, has[entry] = append(add, entry), true
 		}
 	}
-	return add, remove, nil
+	return add, remove, doubts, nil
 }
 
 // findBanned returns the word or link that a finding is about, if p is an admin of a level that has it.

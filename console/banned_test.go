@@ -52,6 +52,36 @@ func TestBannedBoxes(t *testing.T) {
 	want("", "")
 }
 
+func TestDoubtfulWordsAreNamed(t *testing.T) {
+	w := newWorld(t)
+	w.reset()
+	it := w.as("user", "it@school.test")
+	page := text(it.press("/lists/tenant:school", "banned", "words", "add", "\"gift cards\",\nviagr*\ncasino\t5"))
+	if got := strings.Join(w.bannedOf("tenant:school").Words, "|"); got != "casino 5|gift cards|viagr*" || strings.Count(page, banlist.Pattern) != 1 || strings.Count(page, banlist.Several) != 1 {
+		t.Errorf("%s are banned: %s", got, page)
+	}
+	if r := it.send("PATCH", "/settings/tenant:school", `{"banned": {"words": ["casino, lottery"]}}`); r.Code != 200 || !strings.Contains(r.Body.String(), "casino, lottery: "+banlist.Several) {
+		t.Errorf("%d %s", r.Code, text(r))
+	}
+}
+
+func TestRequestWithTwoObjectsSavesNothing(t *testing.T) {
+	w := newWorld(t)
+	w.reset()
+	it, before := w.as("user", "it@school.test"), len(w.book.all())
+	for request, object := range map[string]string{
+		"PATCH /settings/tenant:school": `{"banned": {"words": ["casino"]}}`, "POST /lists/tenant:school": `{"add": {"block": ["x.test"]}}`,
+		"POST /mailboxes/tenant:school": `{"add": ["new@school.test"]}`, "POST /mail": `{"q": "x"}`,
+	} {
+		method, path, _ := strings.Cut(request, " ")
+		for _, more := range []string{"\n" + object, ",", "}"} {
+			if r := it.send(method, path, object+more); r.Code != 400 || !strings.Contains(r.Body.String(), "More follows") || len(w.book.all()) != before {
+				t.Errorf("%s with %q: %d %s", request, more, r.Code, text(r))
+			}
+		}
+	}
+}
+
 func TestOnlyAdminsBanAndSeeBans(t *testing.T) {
 	w := newWorld(t)
 	w.reset()

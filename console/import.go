@@ -58,6 +58,9 @@ func (c *Console) runImport(q *call, text string, page *importPage, o addrlist.O
 		}
 		o.Roles = append(o.Roles, role)
 	}
+	if o.For >= addrlist.Mailboxes {
+		text = addrlist.HidePasswords(text) // the preview carries the text
+	}
 	found := addrlist.Read(text, o)
 	if len(found.Taken) > maxImportEntries {
 		return nil, errManyEntries

@@ -34,6 +34,7 @@ var reasons = map[addrlist.Cause]string{
 	addrlist.Title:       "This seems to be a heading.",
 	addrlist.NoAddress:   "This has no address.",
 	addrlist.Beside:      "This stands in a name, a remark or another column.",
+	addrlist.Off:         "Its row seems to be switched off.",
 	addrlist.Several:     "Every entry of this line was taken: remove those that are only names or remarks.",
 	addrlist.NoDot:       "The domain has no dot, so no mail from the internet matches.",
 	addrlist.WWW:         "Mail seldom comes from “www”: you may mean the domain without it.",

@@ -30,7 +30,10 @@ func loadOwnPolicy(settings string) (*assemble.Loaded, config.Problems) {
 
 func TestProblemsOfBansAndGroups(t *testing.T) {
 	words := filepath.Join(files(t, map[string]string{"words": "gift cards\r\n*\r\n"}), "words")
+	patterns := filepath.Join(files(t, map[string]string{"patterns": "\"gift cards\",\nviagr*\n"}), "patterns")
 	for settings, want := range map[string]string{
+		`banned: {words: ["file:` + patterns + `"]}`:            "^[^\n]*patterns:2:1: warning: This is no pattern",
+		`banned: {words: ["casino, lottery"]}`:                  "5:.*warning.*counts as one entry",
 		`banned: {words: ["file:` + words + `"]}`:               "words:2:1.*2 to 200 characters",
 		`banned: {words: ["${file:` + words + `}"]}`:            "words:2:1.*2 to 200 characters",
 		`banned: {links: [co.uk]}`:                              "5:.*write a whole domain",
@@ -87,8 +90,8 @@ func TestBansAndGroupsByAPI(t *testing.T) {
 	}
 	s.operate(`PUT /tenants/shop {"domains": ["shop.test", "old.test"], "rules": {"banned.word": {"action": "reject"}},
 		"groups": [{"name": "finance", "members": ["sue@shop.test", "al@old.test"]}]}`, "200 ")
-	phrases := []string{"${file:/etc/passwd}", "=1+1: <b>#a", "file:/etc/passwd", "gift cards"}
-	s.operate(`PATCH /settings/group:shop/finance {"banned": {"words": ["`+strings.Join(phrases, `", "`)+`"], "links": ["bit.ly"]}}`, "200 ", "Many people share")
+	phrases := []string{"${file:/etc/passwd}", "- act now", "=1+1: <b>#a", "file:/etc/passwd", "gift cards"}
+	s.operate(`PATCH /settings/group:shop/finance {"banned": {"words": ["'`+strings.Join(phrases, `'", "'`)+`'"], "links": ["bit.ly"]}}`, "200 ", "Many people share")
 	s.operate(`POST /lists/group:shop%2Ffinance {"add": {"block": ["spam.test"]}}`, "200 ")
 	send("sue@shop.test", "Buy gift cards", "550 ")
 	send("tom@shop.test", "Buy gift cards", "250 ")

@@ -1,21 +1,23 @@
 package addrlist
 
 import (
+	"encoding/base64"
 	"regexp"
 	"strings"
 )
 
 // mailProperty matches the beginning of a line with an address in a vCard (RFC 6350 section 6.4.2) or in LDIF (RFC 2849).
-var mailProperty = regexp.MustCompile(`(?i)^(([a-z0-9-]+\.)?email(;[^:]*)?|mail|mozillaSecondEmail|proxyAddresses|mailAlternateAddress):`)
+var mailProperty = regexp.MustCompile(`(?i)^(([a-z0-9-]+\.)?email(;[^:]*)?|mail|mozillaSecondEmail|proxyAddresses|mailAlternateAddress|mailAlias|zimbraMailAlias):`)
 
 // readCard reads the contact that begins with line, if one does. Only its properties for mail count.
 func (r *reader) readCard(line string) bool {
 	isCard := strings.EqualFold(line, "BEGIN:VCARD")
-	if !isCard && !strings.HasPrefix(line, "dn:") {
+	if !isCard && !strings.HasPrefix(line, "dn:") || isCard && r.For == Aliases {
 		return line == "version: 1"
 	}
 	r.begun = true
 	first, name, found := r.at, line, false
+	var entry person // of a directory
 	for {
 		property, ok := r.next()
 		if r.at = r.line; !ok || !isCard && property == "" || isCard && strings.EqualFold(Fold(property), "END:VCARD") {
@@ -33,7 +35,14 @@ func (r *reader) readCard(line string) bool {
 		}
 		if key := mailProperty.FindString(property); key != "" && len(key) < len(property) {
 			value := strings.TrimSpace(property[len(key):])
-			if f := examine(value, r.List); len(f.entries) > 0 || !strings.EqualFold(key, "proxyAddresses:") {
+			if code, is := strings.CutPrefix(value, ":"); is && !isCard {
+				if plain, err := base64.StdEncoding.DecodeString(strings.TrimSpace(code)); err == nil {
+					value = Fold(strings.ReplaceAll(string(plain), "\n", " "))
+				}
+			}
+			if !isCard && r.For >= Mailboxes {
+				r.addAttribute(&entry, strings.ToLower(key), value)
+			} else if f := examine(value, r.List); len(f.entries) > 0 || !strings.EqualFold(key, "proxyAddresses:") {
 				r.keep(value, f)
 				found = true
 			}
@@ -41,9 +50,23 @@ func (r *reader) readCard(line string) bool {
 	}
 	if !found {
 		r.at = first
-		r.leave(Note{Text: name, Cause: NoAddress})
+		r.keepPerson(name, entry)
 	}
 	return true
+}
+
+// addAttribute adds an address of a directory's entry. Its mailbox is the one marked "SMTP:", or else the first "mail".
+func (r *reader) addAttribute(p *person, key, value string) {
+	switch {
+	case key == "proxyaddresses:" && strings.HasPrefix(value, "SMTP:"):
+		p.main, p.further = nil, append(p.further, p.main...)
+		r.addCell(p, value, Main)
+	case key == "proxyaddresses:" && !strings.HasPrefix(value, "smtp:"):
+	case key == "mail:" && len(p.main) == 0:
+		r.addCell(p, value, Main)
+	default:
+		r.addCell(p, value, Further)
+	}
 }
 
 // isContinued reports whether the next line belongs to the last.

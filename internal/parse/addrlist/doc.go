@@ -5,7 +5,9 @@
 //	table.go    columns and their headings
 //	column.go   what each column means, as guessed or as somebody has chosen
 //	people.go   mailboxes with their further addresses, and aliases
+//	switch.go   columns that switch a row off
 //	card.go     vCard and LDIF
+//	password.go files of accounts, and their passwords
 //	line.go     which words of a line are entries, and which are names or remarks
 //	action.go   words of other programs' lists, such as REJECT
 //	token.go    the words of a line

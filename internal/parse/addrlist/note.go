@@ -27,6 +27,7 @@ const (
 	Title     Cause = "title"      // other words above the first entry
 	NoAddress Cause = "no_address" // a contact without an address
 	Beside    Cause = "beside"     // it stands in a name, a remark or another column
+	Off       Cause = "off"        // a column such as "Active" switches its row off. It can also be a doubt
 )
 
 // Causes for which an entry is taken, but doubtful.
@@ -53,12 +54,12 @@ const (
 
 // Causes has all causes that senders can have.
 var Causes = []Cause{Word, Invalid, Encoding, Star, Split, Link, OtherList, TwoColumns, WithNetwork, NotAddress, NotDomain, TooLong,
-	Heading, Title, NoAddress, Beside, Several, NoDot, WWW, Scripts, Prefix, CutOff}
+	Heading, Title, NoAddress, Beside, Off, Several, NoDot, WWW, Scripts, Prefix, CutOff}
 
 // IsFault reports whether c means that an entry which the person wanted may be missing.
 func (c Cause) IsFault() bool {
 	switch c {
-	case Heading, Title, NoAddress, Beside, Several, NoDot, WWW, Scripts, Prefix, CutOff, NoAlias, Itself:
+	case Heading, Title, NoAddress, Beside, Off, Several, NoDot, WWW, Scripts, Prefix, CutOff, NoAlias, Itself:
 		return false
 	}
 	return true
@@ -88,6 +89,7 @@ var reasons = map[Cause]string{
 	Title:       "left out as a heading",
 	NoAddress:   "left out, as it has no address",
 	Beside:      "left out, as it stands in a name, a remark or another column",
+	Off:         `a column seems to switch this row off; it is left out if a heading such as "Active" says so`,
 	Several:     "every entry of this line was taken; if one is a name or a remark, remove it",
 	NoDot:       "the domain has no dot, so no mail from the internet matches",
 	WWW:         `mail seldom comes from "www."; the domain without it is another entry`,

@@ -13,6 +13,10 @@ var (
 	mailboxHeading = regexp.MustCompile(`^(mailbox(es)?|postf[aä]ch(er)?|postvak|boîte[a-zà]*|buzón|casella|skrzynka|メールボックス|` +
 		`primary(smtp|e?mail)?|primäre(smtp|e?mail)?|haupt|target|destination|goto|(forwards?|delivers?|redirects?|goes)?to|forward(ing)?(smtp)?|ziel|an|nach|weiterleitung(an)?|` +
 		`recipients?|empfänger|owner|user|benutzer|account|konto)(e?mail)?(address|adresse)?$`)
+	// targetHeading matches those that mention an alias, but stand above its mailbox.
+	targetHeading = regexp.MustCompile(`^(is|ist|isan)?alias(ed|es)?(for|of|to|target|destination|goto|mailbox|owner|recipients?|für|von|ziel|de|pour|para|di|per|voor|van|dla)(e?mail|mailbox|user)?(address|adresse)?$`)
+	// aliasHeading matches those of furtherHeading with "alias" that leave no doubt.
+	aliasHeading = regexp.MustCompile(`^(e?mail|smtp|user)?alias(es|s?e)?(e?mail)?(address(es)?|adressen?|names?)?$`)
 	loginHeading = regexp.MustCompile(`^(userprincipalname|upn|benutzerprinzipalname|username|benutzername|login(name)?)$`)
 	// ownHeading matches those of mailboxHeading that cannot mean another mailbox than the row's.
 	ownHeading = regexp.MustCompile(`^(mailbox|postf|prim|haupt)`)
@@ -23,7 +27,7 @@ var (
 // rankMailbox returns how surely a heading is that of mailboxes, from 0 for not at all to 3.
 func rankMailbox(cell string) int {
 	switch letters := lettersOf(cell); {
-	case mailboxHeading.MatchString(letters):
+	case mailboxHeading.MatchString(letters), targetHeading.MatchString(letters):
 		return 3
 	case rankHeading(cell) >= 0:
 		return 2
@@ -33,7 +37,16 @@ func rankMailbox(cell string) int {
 	return 0
 }
 
-func isFurtherHeading(cell string) bool { return furtherHeading.MatchString(lettersOf(cell)) }
+func isFurtherHeading(cell string) bool {
+	letters := lettersOf(cell)
+	return furtherHeading.MatchString(letters) && !targetHeading.MatchString(letters)
+}
+
+// isVagueHeading reports whether a heading has other words around "alias", which may turn its meaning round.
+func isVagueHeading(cell string) bool {
+	letters := lettersOf(cell)
+	return strings.Contains(letters, "alias") && !aliasHeading.MatchString(letters)
+}
 
 // guessPeople returns the roles of the columns of mailboxes and their further addresses, and "" for the others.
 func (r *reader) guessPeople(t *table, heading []string, rows [][]string) []Role {
@@ -86,6 +99,8 @@ func (r *reader) guessPeople(t *table, heading []string, rows [][]string) []Role
 		roles[alias], t.unsure = Further, rank(main) < 3 || rank(alias) == 3 || len(open) > 2 || alias > main && rank(alias) == 0
 	} else if rank(main) == 0 {
 		t.unsure = len(open) > 1 || r.For == Aliases && main < slices.Index(roles, Further)
+	} else if i := slices.Index(roles, Further); r.For == Aliases && rank(main) < 3 && i >= 0 {
+		t.unsure = isVagueHeading(cellAt(heading, i))
 	}
 	roles[main], t.isLogin = Main, rank(main) == 1
 	for _, i := range open {
@@ -222,9 +237,19 @@ func (r *reader) readOrder(line string) bool {
 // maxPlaces is how many addresses of a line are shown as columns: 10. Further ones have the role of the last.
 const maxPlaces = 10
 
+// typedRow matches Modoboa's row of an alias up to its mailboxes: the type, the alias, and whether it is enabled.
+var typedRow = regexp.MustCompile(`(?i)^"?(?:alias|dlist|forward)[" ]*[;,\t]([^;,\t]+)[;,\t][" ]*(true|false)[" ]*[;,\t]`)
+
 // readPair takes the aliases of a line that is no row of a table. The places of its addresses count as columns.
 func (r *reader) readPair(line string) {
-	f := examine(arrows.Replace(line), "")
+	pair := line
+	if m := typedRow.FindStringSubmatch(line); m != nil && strings.EqualFold(m[2], "false") {
+		r.leave(Note{Text: line, Cause: Off})
+		return
+	} else if m != nil {
+		pair = m[1] + "," + line[len(m[0]):]
+	}
+	f := examine(arrows.Replace(pair), "")
 	roles := []Role{Further, Main}
 	if r.mailboxFirst {
 		slices.Reverse(roles)

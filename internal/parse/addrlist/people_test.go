@@ -18,6 +18,11 @@ func describePeople(r *Result) string {
 			all = append(all, fmt.Sprintf("%d:%s", n.Line, n.Cause))
 		}
 	}
+	for _, n := range r.Doubts {
+		if n.Cause == Off {
+			all = append(all, n.Text+"?")
+		}
+	}
 	if r.Unsure {
 		all = append(all, "?")
 	}
@@ -53,6 +58,22 @@ var imports = []struct {
 	{Mailboxes, "Personal email,Work email\nann@home.test,ann%", "ann 2:beside"},
 	{Mailboxes, "Forward to,Email\nbob%,ann%", "ann 2:beside"},
 	{Mailboxes, "Ann;ann%;it%\nBob;bob%;it%", "ann bob 1:beside 2:beside ?"},
+	{Aliases, "Address,Alias for\ninfo%,ann%", "info>ann"},
+	{Aliases, "Is alias of;E-mail\nann%;info%", "info>ann"},
+	{Aliases, "Address,Alias points at\ninfo%,ann%", "ann>info ?"},
+	// rows that are switched off
+	{Aliases, "address,goto,domain,active\ninfo%,ann%,s.test,1\nold%,bob%,s.test,0.00\nx%,bob%,s.test,f", "info>ann 3:off 4:off"},
+	{Aliases, "alias;info%;True;ann%\nalias;old%;False;bob%", "info>ann 2:off"},
+	{Aliases, "Export;;;\nalias ; old% ; False ; bob%\nalias;info%;True;ann%", "info>ann 2:off"},
+	{Senders, "1,x%,True\n2,y%,False", "x y y?"},
+	{Senders, "Sender,Action,Enabled\nx%,Block,True\ny%,Block,FALSCH\nz%,Block,", "x z 3:off"},
+	{Senders, "Sender;Disabled;Hits\nx%;no;0\ny%;yes;0", "x 3:off"},
+	{Senders, "Sender;Status\nx%;0\ny%;Inactive", "x 3:off"},
+	{Mailboxes, "Email,Enabled,AccountDisabled\nann%,True,True\ninfo%,False,True", "ann info info?"},
+	// LDIF and Dovecot's passwd-file
+	{Mailboxes, "dn: cn=a\nmail: a%\nproxyAddresses: SMTP:ann%\nproxyAddresses: smtp:b%\nproxyAddresses: SIP:c%\n\ndn: cn=b\nmail: bob%\nmail:: ckBzLnRlc3Q=\n\ndn: cn=c", "ann a>ann b>ann bob r>bob 11:no_address"},
+	{Aliases, "dn: cn=a\nmail: ann%\nmailAlternateAddress: info%", "info>ann"},
+	{Mailboxes, "ann%:{SHA512-CRYPT}$6$a/b$c.d:1000:1000::/home/ann::\nbob%:{PLAIN}p@ss.test\neva%::1:1\nkim%:$2y$05$abc\ntom:{PLAIN}x::", "ann bob eva kim 5:word"},
 	{Senders, "Id,Sender,Action,A,B,C,D,E\n1,x%,Block.,,,,,\n2,y%,Allow sender,,,,,\n3,z%,Hold it,,,,,", "x 3:other_list 4:other_list"},
 	{Senders, "1,x%,Block,a,b,c,d,e\n2,y%,Allow,a,b,c,d,e", "x 2:other_list"},
 	{Senders, "Value,Action,Modified by\nspam.test,Block,it%\nx%,Block,it%", "spam.test x 2:beside 3:beside"},
@@ -68,6 +89,20 @@ func TestImports(t *testing.T) {
 	for _, c := range imports {
 		if got := describePeople(readImport(c.text, Options{For: c.purpose})); got != c.want {
 			t.Errorf("%q: %s, want %s", c.text, got, c.want)
+		}
+	}
+}
+
+func TestPasswordsAreHidden(t *testing.T) {
+	for _, text := range []string{
+		"ann%:{PLAIN}a canary:1000", "ann%:canary:1000:1000::", "ann%|{SHA512-CRYPT}$6$canary$x", "bob:$1$canary$x:1\nann%", "dn: cn=a\nuserPassword:: x\n canary\nmail: ann%",
+		"username,password\nann%,{ARGON2ID}$argon2id$v=19$m=65536,t=3,p=1$canary$x\nbob,$2y$10$canary",
+	} {
+		hidden := HidePasswords(strings.ReplaceAll(text, "%", "@s.test"))
+		for _, r := range []*Result{readImport(text, Options{For: Mailboxes}), readImport(hidden, Options{For: Mailboxes})} {
+			if got := fmt.Sprint(r.Texts(), r.LeftOut, r.Doubts, hidden); strings.Contains(got, "canary") || !strings.HasPrefix(got, "[ann@s.test]") {
+				t.Errorf("%q: %s", text, got)
+			}
 		}
 	}
 }

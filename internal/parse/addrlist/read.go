@@ -159,15 +159,23 @@ func Read(text string, o Options) *Result {
 		switch {
 		case isSkipped(line):
 		case o.For != Aliases && (r.table == nil || r.table.heading == "" && r.table.isUsual()) && r.readExact(line):
-		case o.For != Aliases && r.readCard(line):
+		case r.readCard(line):
+		case o.For == Mailboxes && r.readAccount(line):
+		case o.For == Aliases && typedRow.MatchString(line):
+			r.begun = true
+			r.readPair(line)
 		case r.readSeparator(line):
 		case r.readHeading(raw, line):
 		default:
 			if !r.begun && r.table == nil && o.For != Aliases {
 				r.findTable(before)
 			}
+			taken := len(r.Taken)
 			if r.begun = true; r.table == nil || !r.readRow(cutRowComment(raw)) {
 				r.readLine(line)
+			}
+			if (r.table == nil || !r.table.named) && saysFalse(line) {
+				r.doubtSwitch(taken)
 			}
 		}
 	}
@@ -197,7 +205,7 @@ func (r *Result) note(to *[]Note, line int, n Note) {
 		return
 	}
 	*kept++
-	n.Line, n.Text = line, shorten(n.Text)
+	n.Line, n.Text = line, shorten(HidePasswords(n.Text[:min(len(n.Text), 2*maxShown)]))
 	*to = append(*to, n)
 }
 

@@ -38,6 +38,8 @@ type table struct {
 	chosen  bool // somebody has chosen other roles than the guessed ones
 	unsure  bool // see Result.Unsure
 	isLogin bool // the column of mailboxes has names to sign in with
+
+	switches Switches
 }
 
 // isUsual reports whether the separator also ends a word, as one that only "sep=" names does not.
@@ -259,6 +261,7 @@ func countEntries(rows [][]string, width int) (addresses, entries []int) {
 func (r *reader) chooseColumns(heading []string, c cursor) {
 	t := r.table
 	rows := t.sample(c)
+	t.switches = FindSwitches(heading)
 	roles := make([]Role, t.width)
 	if r.For >= Mailboxes {
 		roles = r.guessPeople(t, heading, rows)
@@ -389,6 +392,12 @@ func (r *reader) readRow(raw string) bool {
 		return false
 	}
 	r.showColumns(t)
+	if isOff := t.switches.IsOff(cells); isOff && r.For == Mailboxes { // it may still get mail, which an omission would reject
+		defer r.doubtSwitch(len(r.Taken))
+	} else if isOff {
+		r.leave(Note{Text: line, Cause: Off})
+		return true
+	}
 	switch word := r.findOtherAction(cells); {
 	case word != "" && r.For != 0:
 		r.leave(Note{Text: line, Cause: OtherList, Word: word})

@@ -28,10 +28,12 @@ var Kinds = [...]struct {
 	Rule   string
 	Most   int // entries at one level
 	Normal func(text string) (string, error)
+	// Read is Normal for what people write. With a doubt the entry is taken all the same.
+	Read   func(line string) (entry, doubt string, err error)
 	prefix string // of the names of records
 }{
-	Word: {"words", "banned.word", 1000, NormalWord, "word:"},
-	Link: {"links", "banned.link", 10_000, NormalLink, "link:"},
+	Word: {"words", "banned.word", 1000, NormalWord, ReadWord, "word:"},
+	Link: {"links", "banned.link", 10_000, NormalLink, ReadLink, "link:"},
 }
 
 // RecordName returns the name of the record for an entry.

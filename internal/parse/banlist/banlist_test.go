@@ -29,10 +29,42 @@ func TestNormal(t *testing.T) {
 	}
 }
 
+func TestLinesAsPeopleWriteThem(t *testing.T) {
+	for line, want := range map[string]string{
+		`"gift cards"`: "gift cards", "gift cards,": "gift cards", "„gift cards“;;": "gift cards", "• 'gift cards'": "gift cards", "\tgift cards\t": "gift cards",
+		`"act now, ""friend""",`: `act now, "friend"`, "1,000,000 dollars": "1,000,000 dollars", "[SPAM] 100%": "[SPAM] 100%", "don't wait?": "don't wait?",
+		"and/or 24/7": "and/or 24/7", `"word"`: "word", "$$$ win": "$$$ win", `"a"`: `"a"`,
+	} {
+		if got, doubt, err := ReadWord(line); got != want || doubt != "" || err != nil {
+			t.Errorf("%q: %q, %q, %v; want %q", line, got, doubt, err, want)
+		}
+	}
+	for want, lines := range map[string][]string{
+		Pattern: {"viagr*", `"*casino*"`, `/\sroulette\s/i`, "/casino/ REJECT", "body CASINO /casino/i", `\bcasino\b`, "^casino", "v[i1]agra", "(gift|bank) card", "%casino%", "v?agra"},
+		Several: {"gift cards,2026-12-01", "100,2026-12-01", "casino, lottery", `"a b","c d"`, "casino\t5", "casino|lottery", "casino # by Ann", "casino REJECT", "casino BAD_WORD:5.0", "2. casino", "赌场、彩票"},
+		Heading: {"Keyword", "Banned words", "sep=;"},
+	} {
+		for _, line := range lines {
+			if entry, doubt, err := ReadWord(line); entry == "" || doubt != want || err != nil {
+				t.Errorf("%q: %q, %q, %v; want %q", line, entry, doubt, err, want)
+			}
+		}
+	}
+	for line, want := range map[string]string{"https://evil.test/a,b;c": "", "evil.test/a,": "", "https://evil.test/a,hxxps://b[.]test": Several, "evil.test/a;b.test": Several} {
+		if entry, doubt, err := ReadLink(line); entry != "evil.test" || doubt != want || err != nil {
+			t.Errorf("%q: %q, %q, %v; want %q", line, entry, doubt, err, want)
+		}
+	}
+}
+
 // checkNormal checks that an entry is one line, and its own normal form: records are removed by it.
 func checkNormal(t *testing.T, text string) {
 	for _, kind := range Kinds {
 		entry, err := kind.Normal(text)
+		read, _, readErr := kind.Read(text)
+		if again, _ := kind.Normal(read); again != read || err == nil && readErr != nil {
+			t.Errorf("%s: %q is read as %q, which becomes %q: %v", kind.Key, text, read, again, readErr)
+		}
 		if again, _ := kind.Normal(entry); err == nil && (again != entry || strings.ContainsFunc(entry, unicode.IsControl)) {
 			t.Errorf("%s: %q became %q, and then %q", kind.Key, text, entry, again)
 		}

@@ -44,6 +44,9 @@ func (e *exporter) addBanned(l *exportedLevel, records []settings.Record) {
 	for k, kind := range banlist.Kinds {
 		items := to.list(kind.Key)
 		for _, entry := range (*all.Of(banlist.Kind(k)))[len(*file.Of(banlist.Kind(k))):] {
+			if read, _, _ := kind.Read(entry); read != entry && banlist.Kind(k) == banlist.Word { // it begins with a bullet, say
+				entry = `"` + strings.ReplaceAll(entry, `"`, `""`) + `"`
+			}
 			if strings.HasPrefix(entry, "file:") { // with a blank before it, it names no file
 				entry = " " + entry
 			}
