@@ -47,6 +47,11 @@ groups:
         for: 20m
         labels: {severity: warning}
         annotations: {summary: "Link list {{ $labels.list }} cannot be updated on {{ $labels.instance }}"}
+      - alert: SluiceLinkListStale
+        expr: max by (list) (sluice_link_list_stale) == 1
+        for: 20m
+        labels: {severity: warning}
+        annotations: {summary: "Link list {{ $labels.list }} has stopped changing"}
       - alert: SluiceNameServerDown
         expr: avg_over_time(sluice_dns_server_up[5m]) < 0.5
         for: 2m

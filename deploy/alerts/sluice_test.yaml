@@ -15,6 +15,7 @@ tests:
       - {series: 'sluice_signature_age_seconds{engine="clamav"}', values: 180000x30}
       - {series: 'sluice_feed_age_seconds{feed="f"}', values: 130x30}
       - {series: 'sluice_link_list_failing{instance="a",list="l",cause="html"}', values: 1x30}
+      - {series: 'sluice_link_list_stale{instance="a",list="l"}', values: 1x30}
       - {series: 'sluice_dnsbl_off{instance="a",list="l"}', values: 1x30}
       - {series: 'sluice_dns_server_up{instance="a",server="192.0.2.53:53"}', values: 1x10 0x20}
       - {series: 'sluice_dnsbl_queries_total{list="l",result="blocked"}', values: 0x20 1x10}
@@ -52,6 +53,7 @@ tests:
           - {labels: '{alertname="SluiceSignaturesOld"}', value: 1}
           - {labels: '{alertname="SluiceFeedOld"}', value: 1}
           - {labels: '{alertname="SluiceLinkListFailing"}', value: 1}
+          - {labels: '{alertname="SluiceLinkListStale"}', value: 1}
           - {labels: '{alertname="SluiceNameServerDown"}', value: 1}
           - {labels: '{alertname="SluiceDNSListBlocked"}', value: 1}
           - {labels: '{alertname="SluiceStoreFailing"}', value: 1}

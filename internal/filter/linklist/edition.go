@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -34,6 +35,7 @@ type edition struct {
 	skipped      int      // lines that are neither entries nor comments
 	firstSkipped int      // the number of the first of them
 	version      version
+	changed      time.Time // when its entries last changed, or a later time
 }
 
 func (e *edition) has(hash uint64) bool {

@@ -28,6 +28,8 @@ const (
 	fetchTime = 3 * time.Minute
 	// mostRedirects is how many redirections are followed: 5.
 	mostRedirects = 5
+	// firstYear is the earliest in which a list can have changed: 2000. Copies that have lost their times have 1970 or 1980.
+	firstYear = 2000
 )
 
 // transport keeps no connection, as minutes pass between two requests.
@@ -62,7 +64,13 @@ func (s *Settings) fetch(ctx context.Context, via http.RoundTripper, last *editi
 	case last != nil && !s.MayShrink && len(e.hashes) <= len(last.hashes)/2:
 		return nil, newProblem(Shrunk, "it has shrunk from %d to %d entries", len(last.hashes), len(e.hashes))
 	}
-	e.version = current
+	e.version, e.changed = current, time.Now()
+	if last != nil && slices.Equal(e.hashes, last.hashes) { // servers write a frozen list anew
+		e.changed = last.changed
+	}
+	if at, err := http.ParseTime(current.modified); err == nil && at.Before(e.changed) && at.Year() >= firstYear {
+		e.changed = at
+	}
 	return e, nil
 }
 
@@ -120,7 +128,7 @@ func openFile(name string, known version) (io.ReadCloser, version, error) {
 	if !info.Mode().IsRegular() {
 		return nil, known, newProblem(Unreachable, "it is no regular file")
 	}
-	current := version{tag: fmt.Sprint(info.ModTime().UnixNano(), info.Size())}
+	current := version{fmt.Sprint(info.ModTime().UnixNano(), info.Size()), info.ModTime().UTC().Format(http.TimeFormat)}
 	if current == known {
 		return nil, known, nil
 	}

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"sluice/internal/parse/addrlist"
 )
 
 // A format reads the lines of one list: plain entries, those of a hosts file, or the rows of a table. The first line
@@ -16,6 +18,7 @@ type format struct {
 	separator rune     // 0: it is no table
 	column    int      // of the entries
 	removed   int      // the column with the day on which an entry was taken off the list; -1: none
+	switches  addrlist.Switches
 
 	entries []address     // of the last line
 	row     *bufio.Reader // package csv would make one for each row
@@ -60,6 +63,9 @@ const separators = "\t,;|"
 
 // findTable sets the separator and the columns if line is the first row of a table.
 func (f *format) findTable(line string) {
+	if strings.HasPrefix(strings.TrimPrefix(line, "@@"), "||") { // the options of a filter have commas and bars
+		return
+	}
 	plain, isPlain := parseEntry(cutRemark(line))
 	if _, isHosts := cutHostsAddress(line); isHosts {
 		isPlain = true
@@ -81,6 +87,7 @@ func (f *format) findTable(line string) {
 		}
 		if column >= 0 {
 			f.decided, f.separator, f.column, f.removed = true, separator, column, findName(header, removedName)
+			f.switches = addrlist.FindSwitches(header)
 			return
 		}
 	}
@@ -138,7 +145,7 @@ func (f *format) split(line string, separator rune) []string {
 
 func (f *format) readRow(line string) bool {
 	row := f.split(line, f.separator)
-	if f.removed >= 0 && f.removed < len(row) && row[f.removed] != "" {
+	if f.removed >= 0 && f.removed < len(row) && row[f.removed] != "" || f.switches.IsOff(row) {
 		return true
 	}
 	return f.column < len(row) && f.add(row[f.column])
@@ -187,14 +194,34 @@ func cutRemark(line string) string {
 }
 
 // parseEntry is parseAddress for the ways in which lists write an entry: in quotes, with "[.]" so that nobody clicks
-// it, as "*.host", and as Adblock's "||host^".
+// it, as "*.host", and as a filter of Adblock.
 func parseEntry(text string) (address, bool) {
 	if len(text) > 1 && (text[0] == '"' || text[0] == '\'') && strings.IndexByte(text[1:], text[0]) == len(text)-2 {
 		text = text[1 : len(text)-1]
 	}
-	if host, ok := strings.CutPrefix(text, "||"); ok {
-		text = strings.TrimSuffix(host, "^")
+	if strings.HasPrefix(text, "|") {
+		text = cutFilter(text)
 	}
 	text = strings.ReplaceAll(strings.ReplaceAll(text, "[.]", "."), "[:]", ":")
 	return parseAddress(strings.TrimPrefix(strings.TrimPrefix(text, "*"), "."))
+}
+
+// wholeOptions are the options with which a filter of Adblock blocks a page itself. Others, such as "script" and
+// "third-party", narrow it to what a harmless site may have too.
+var wholeOptions = []string{"all", "doc", "document", "important", "popup"}
+
+// cutFilter returns the host or URL in a filter such as "||host/path^$all", or "" if that lists no page.
+func cutFilter(filter string) string {
+	if at := strings.LastIndexByte(filter, '$'); at >= 0 && !strings.ContainsAny(filter[at:], "^/") {
+		for option := range strings.SplitSeq(filter[at+1:], ",") {
+			if !slices.Contains(wholeOptions, option) {
+				return ""
+			}
+		}
+		filter = filter[:at]
+	}
+	if filter = strings.TrimRight(strings.TrimLeft(filter, "|"), "^|*"); strings.ContainsAny(strings.TrimPrefix(filter, "*."), "^*") {
+		return ""
+	}
+	return filter
 }

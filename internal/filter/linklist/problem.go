@@ -27,7 +27,7 @@ var Remedies = map[Cause]string{
 	NoList:      "Name the URL of its form as plain lines, CSV or a hosts file.",
 	TooLarge:    "Raise the list's max_entries if that is the limit, or name a shorter form of it.",
 	Empty:       "If it stays empty, take it out of link_lists.",
-	Shrunk:      "If it has really shrunk, give the list may_shrink: true and reload.",
+	Shrunk:      "If it stays so for 6 hours, it is taken. To take it now, give the list may_shrink: true and reload.",
 }
 
 // A Problem says why an edition was not taken. It quotes neither the URL nor the content: both may have a key.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"reflect"
 	"slices"
@@ -17,15 +18,21 @@ type Settings struct {
 	Name          string   // stands for the list wherever it is shown
 	URL           *url.URL // may have a key
 	Every         time.Duration
+	StaleAfter    time.Duration // without a change, unless the list is a file; 0: never
 	MostEntries   int
 	MayShrink     bool     // an edition may have half of the last one's entries, or fewer
 	RedirectHosts []string // besides that of URL; as dnsname.Fold returns them
 	Except        []string // domains at and below which no entry counts; likewise
 }
 
-// retryTime is how soon a server that could not be reached is tried again, unless Every is shorter: 1 minute. One that
-// has answered is never asked more often than the operator says.
-const retryTime = time.Minute
+const (
+	// retryTime is how soon a server that could not be reached is tried again, unless Every is shorter: 1 minute. One
+	// that has got the request may count it, and is never asked more often than the operator says.
+	retryTime = time.Minute
+	// shrinkTime is how long a list has to stay shrunk to be believed: 6 hours. A pod that starts takes it at once, so
+	// pods differ for that long.
+	shrinkTime = 6 * time.Hour
+)
 
 // A Set keeps lists up to date, across reloads. The zero Set has none.
 type Set struct {
@@ -49,6 +56,7 @@ type state struct {
 	edition   *edition  // the last good one; nil: none yet
 	confirmed time.Time // when it was last found to be current
 	problem   *Problem  // of the last attempt
+	shrunk    time.Time // when it was first found Shrunk since confirmed; zero: never
 }
 
 func (s *Set) all() []*list {
@@ -129,7 +137,11 @@ func (s *Set) update(ctx context.Context, l *list) (pause time.Duration) {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	e, problem := l.fetch(ctx, via, before.edition)
+	settings := l.Settings
+	settings.MayShrink = l.MayShrink || !before.shrunk.IsZero() && time.Since(before.shrunk) >= shrinkTime
+	var isAsked atomic.Bool
+	trace := &httptrace.ClientTrace{WroteHeaders: func() { isAsked.Store(true) }}
+	e, problem := settings.fetch(httptrace.WithClientTrace(ctx, trace), via, before.edition)
 	switch {
 	case ctx.Err() != nil:
 	case problem == nil:
@@ -138,11 +150,15 @@ func (s *Set) update(ctx context.Context, l *list) (pause time.Duration) {
 			log.Info("link list read", "list", l.Name, "entries", len(e.hashes), "skipped", e.skipped)
 		}
 	default:
-		l.state.Store(&state{before.edition, before.confirmed, problem})
+		next := *before
+		if next.problem = problem; problem.Cause == Shrunk && next.shrunk.IsZero() {
+			next.shrunk = time.Now()
+		}
+		l.state.Store(&next)
 		if before.problem == nil || *before.problem != *problem {
 			log.Warn("link list not read; its last edition stays", "list", l.Name, "cause", string(problem.Cause), "problem", problem.Text)
 		}
-		if problem.Cause == Unreachable {
+		if problem.Cause == Unreachable && !isAsked.Load() {
 			return min(l.Every, retryTime)
 		}
 	}

@@ -221,3 +221,89 @@ func TestSchedule(t *testing.T) {
 		}
 	})
 }
+
+// A served is a server without a network.
+type served struct{ answer atomic.Pointer[[2]string] }
+
+func (s *served) set(modified, text string) { s.answer.Store(&[2]string{modified, text}) }
+
+func (s *served) RoundTrip(*http.Request) (*http.Response, error) {
+	a := s.answer.Load()
+	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Last-Modified": {a[0]}}, Body: io.NopCloser(strings.NewReader(a[1]))}, nil
+}
+
+// followServed returns a function that lets time pass, and returns the status then.
+func followServed(t *testing.T, server *served) func(time.Duration) Status {
+	s, settings := &Set{transport: server}, settingsFor(t, "https://list.test/")
+	t.Cleanup(s.Stop)
+	settings.StaleAfter = 48 * time.Hour
+	s.Follow(t.Context(), []Settings{settings})
+	return func(d time.Duration) Status {
+		time.Sleep(d)
+		synctest.Wait()
+		return s.Statuses()[0]
+	}
+}
+
+func TestFrozenListIsStale(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		time.Sleep(1000 * time.Hour)
+		server, before := new(served), time.Now().Add(-49*time.Hour)
+		server.set(before.UTC().Format(http.TimeFormat), four)
+		after := followServed(t, server)
+		if got := after(0); !got.Stale || !got.Works || !got.Changed.Equal(before) || !strings.Contains(got.String(), "frozen") {
+			t.Errorf("by its server's word: %v", got)
+		}
+		server.set(time.Now().UTC().Format(http.TimeFormat), "# written anew\n"+four)
+		if got := after(time.Hour); !got.Stale {
+			t.Errorf("with the same entries: %v", got)
+		}
+		server.set("Thu, 01 Jan 1970 00:00:00 GMT", four+"e.test\n")
+		if got := after(48 * time.Hour); got.Stale || strings.Contains(got.String(), "frozen") {
+			t.Errorf("after a change: %v", got)
+		}
+		if got := after(2 * time.Hour); !got.Stale {
+			t.Errorf("by what it has seen: %v", got)
+		}
+	})
+}
+
+func TestShorterEditionIsTakenOnceItLasts(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		server := new(served)
+		server.set("", four)
+		after := followServed(t, server)
+		for i, step := range []struct {
+			text    string
+			lasts   time.Duration
+			entries int
+		}{{"a.test", shrinkTime, 4}, {four, time.Hour, 4}, {"a.test", shrinkTime, 4}, {"a.test", time.Hour, 1}} {
+			if server.set("", step.text); after(step.lasts).Entries != step.entries {
+				t.Errorf("step %d: %v", i, after(0))
+			}
+		}
+	})
+}
+
+func TestBrokenDownloadIsNotAskedForSooner(t *testing.T) {
+	s, _, _ := follow(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Length", "999")
+		_, _ = io.WriteString(w, four)
+	})
+	if pause := s.update(t.Context(), s.all()[0]); pause != time.Hour || s.Statuses()[0].Cause != Unreachable {
+		t.Errorf("the pause is %s: %v", pause, s.Statuses())
+	}
+}
+
+func TestFiltersAndRowsThatAreOff(t *testing.T) {
+	for text, want := range map[string]string{
+		"||x.test^$domain=b.test|c.test\n@@||d.test^\n||e.test^$script\n||f.test/*/a^\n||a.test/p.php^$all": "a.test/p.php",
+		"||a.test^$all,important": "a.test", "||a.test/p$doc": "a.test/p", "|https://a.test/p|": "a.test/p", "||a.test/$/p^": "a.test/$/p",
+		"url,enabled\nhttps://b.test/p,FALSE\nhttps://a.test/p,TRUE": "a.test/p",
+	} {
+		a, _ := parseAddress(want)
+		if e, err := readEdition(strings.NewReader(text), 100); err != nil || len(e.hashes) != 1 || !e.has(a.hash()) {
+			t.Errorf("%q: %+v, %v; want only %s", text, e, err, want)
+		}
+	}
+}

@@ -38,7 +38,7 @@ func (l *Loaded) checkLinkLists() {
 			continue
 		}
 		s := linklist.Settings{
-			Name: cmp.Or(c.Name, l.nameLinkList(cmp.Or(c.Preset, dnsname.Fold(u.Hostname()), "file"))), URL: u, Every: c.Every,
+			Name: cmp.Or(c.Name, l.nameLinkList(cmp.Or(c.Preset, dnsname.Fold(u.Hostname()), "file"))), URL: u, Every: c.Every, StaleAfter: c.StaleAfter,
 			MostEntries: c.MaxEntries, MayShrink: c.MayShrink, RedirectHosts: foldHosts(c.RedirectHosts), Except: foldHosts(c.Except),
 		}
 		switch {

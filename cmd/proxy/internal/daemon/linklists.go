@@ -42,12 +42,17 @@ func openLinkLists(log *slog.Logger) (*linklist.Set, service) {
 
 func linkListProblems(lists *linklist.Set) (all []console.Problem) {
 	for _, s := range lists.Statuses() {
+		if s.Stale {
+			all = append(all, console.Problem{
+				What: fmt.Sprintf("The link list %s has not changed since %s", s.List, s.Changed.Format(linklist.TimeLayout)), Remedy: linklist.StaleRemedy, Soon: true,
+			})
+		}
 		if s.Cause == "" {
 			continue
 		}
 		meanwhile := "Mail is judged without it."
 		if s.Entries > 0 {
-			meanwhile = fmt.Sprintf("Its edition of %s, with %d entries, is still in use.", s.Confirmed.UTC().Format("2006-01-02 15:04 UTC"), s.Entries)
+			meanwhile = fmt.Sprintf("Its edition of %s, with %d entries, is still in use.", s.Confirmed.UTC().Format(linklist.TimeLayout), s.Entries)
 		}
 		all = append(all, console.Problem{
 			What: fmt.Sprintf("The link list %s could not be updated: %s", s.List, s.Problem), Remedy: s.Remedy + " " + meanwhile, Soon: true,
@@ -58,10 +63,12 @@ func linkListProblems(lists *linklist.Set) (all []console.Problem) {
 
 func writeLinkListGauges(w io.Writer, lists *linklist.Set) {
 	for _, s := range lists.Statuses() {
-		age := math.Inf(1)
+		age, unchanged := math.Inf(1), math.Inf(1)
 		if !s.Confirmed.IsZero() {
-			age = time.Since(s.Confirmed).Seconds()
+			age, unchanged = time.Since(s.Confirmed).Seconds(), time.Since(s.Changed).Seconds()
 		}
+		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_link_list_unchanged_seconds{list=%q}", s.List), unchanged)
+		writeFlag(w, fmt.Sprintf("sluice_link_list_stale{list=%q}", s.List), s.Stale)
 		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_link_list_age_seconds{list=%q}", s.List), age)
 		metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_link_list_entries{list=%q}", s.List), uint64(s.Entries))
 		for _, cause := range slices.Sorted(maps.Keys(linklist.Remedies)) {

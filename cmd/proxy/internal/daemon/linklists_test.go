@@ -2,6 +2,8 @@ package daemon
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -64,6 +66,30 @@ func TestLinkListProblems(t *testing.T) {
 	gauges = reload(", may_shrink: true", works)
 	if !strings.Contains(gauges, `cause="shrunk"} 0`) || len(linkListProblems(p.linkLists)) > 0 || isListed(t, p, "https://b.test/") {
 		t.Errorf("not accepted:\n%s", gauges)
+	}
+}
+
+func TestFrozenLinkListIsShown(t *testing.T) {
+	changed := time.Now().AddDate(0, 0, -8)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.ServeContent(w, r, "", changed, strings.NewReader("a.test\n"))
+	}))
+	defer server.Close()
+	src := goodConfig(t, "auth: {enabled: false}\n")
+	p := newTestProgram(t, src)
+	defer p.linkLists.Stop()
+	writeFile(t, src.File, baseConfig+fmt.Sprintf("auth: {enabled: false}\nlink_lists: [{name: old, url: %q}, {name: slow, url: \"%[1]s/2\", stale_after: 0s}]\n", server.URL))
+	if _, err := p.reload(); err != nil {
+		t.Fatal(err)
+	}
+	smtptest.Await(t, time.Minute, "the lists", func() bool { all := p.linkLists.Statuses(); return all[0].Works && all[1].Works })
+	var w strings.Builder
+	writeLinkListGauges(&w, p.linkLists)
+	shown := fmt.Sprint(w.String(), p.report(t.Context()).Problems)
+	for _, want := range []string{`_stale{list="old"} 1`, `_stale{list="slow"} 0`, `_unchanged_seconds{list="old"} 6`, "old has not changed since " + changed.UTC().Format(time.DateOnly)} {
+		if !strings.Contains(shown, want) {
+			t.Errorf("no %s in\n%s", want, shown)
+		}
 	}
 }
 

@@ -167,6 +167,8 @@ var metricDocs = []metricDoc{
 	{"sluice_link_list_age_seconds", "gauge", "list", "Time since a link list's edition in force was last found to be current; +Inf if there is none."},
 	{"sluice_link_list_entries", "gauge", "list", "Entries in a link list's edition in force."},
 	{"sluice_link_list_failing", "gauge", "list, cause", "1 while a link list cannot be updated for this cause: unreachable, timeout, refused, redirected, html, no_list, too_large, empty, shrunk."},
+	{"sluice_link_list_stale", "gauge", "list", "1 while a link list has not changed for longer than its stale_after."},
+	{"sluice_link_list_unchanged_seconds", "gauge", "list", "Time since a link list last changed, as far as this pod knows; +Inf if it was never read."},
 	{"sluice_log_dropped_total", "counter", "", "Log lines lost because the log's reader was too slow."},
 	{"sluice_messages_total", "counter", "verdict, stage", "Transactions by outcome and stage."},
 	{"sluice_messages_unscanned_total", "counter", "engine, policy", "Messages that a module, an antivirus engine or a user rule (user) could not check completely."},

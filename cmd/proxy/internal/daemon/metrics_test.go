@@ -103,8 +103,8 @@ func TestMetricDocs(t *testing.T) {
 		"sluice_spool_oldest_seconds", "sluice_spool_route_down", "sluice_spool_stranded", "sluice_spool_waiting", // see TestSpoolGauges
 		"sluice_module_failures_total", "sluice_module_memory_bytes_in_use", "sluice_module_seconds", "sluice_module_workers", // see TestPluginsInProgram
 		"sluice_directories", "sluice_directories_failing",
-		"sluice_store_in_doubt",                                                                // see TestEmptyAndEmptiedFolder
-		"sluice_link_list_age_seconds", "sluice_link_list_entries", "sluice_link_list_failing", // see TestLinkListProblems
+		"sluice_store_in_doubt",                                                                                                                                // see TestEmptyAndEmptiedFolder
+		"sluice_link_list_age_seconds", "sluice_link_list_entries", "sluice_link_list_failing", "sluice_link_list_stale", "sluice_link_list_unchanged_seconds", // see TestLinkListProblems
 	}
 	for _, name := range slices.Sorted(maps.Keys(described)) {
 		if !found[name] && !slices.Contains(later, name) && !strings.HasPrefix(name, "sluice_vault_") { // see TestVaultFollowsReloads
