@@ -31,10 +31,13 @@ func (tx *transaction) settleForecasts(stage policy.Stage) {
 			}
 		}
 		delay := cmp.Or(early.Delay, j.forecast.Delay)
-		if early.Action.Reply() != 2 && early.Action != j.forecast.Action {
-			// Without a threshold: the score that has reached it is not the one that is recorded.
-			j.forecast = policy.Forecast{Action: early.Action, Rule: early.Rule}
-			j.weight.Action, j.weight.Least = early.Action, early.Action
+		if early.Action.Reply() != 2 {
+			delay = early.Delay
+			if early.Action != j.forecast.Action {
+				// Without a threshold: the score that has reached it is not the one that is recorded.
+				j.forecast = policy.Forecast{Action: early.Action, Rule: early.Rule}
+				j.weight.Action, j.weight.Least = early.Action, early.Action
+			}
 		}
 		if !j.forecast.Action.Over(j.d.Action) {
 			j.forecast = policy.Forecast{}
