@@ -68,6 +68,7 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 		Code: rec.Code, Enhanced: rec.Enhanced, Server: rec.Upstream, Reply: rec.Reply,
 		Hold: rec.Hold, HeaderFrom: rec.HeaderFrom, Subject: rec.Subject,
 	}
+	addForecast(&s.outcome, rec)
 	if rec.Route == policy.OutgoingRoute { // a recipient's tenant does not learn the name of another's client
 		s.outcome.Relay = tracking.Relay{Client: rec.Relay, OwnSender: rec.OwnSender, Signed: rec.Signed}
 		for i := range to {
@@ -79,6 +80,29 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 	if hashed {
 		s.outcome.Helo = s.keep(appendForeign(s.text, rec.Helo, rec))
 		s.outcome.Reply = s.keep(appendForeign(s.text, rec.Reply, rec))
+	}
+}
+
+// addForecast makes the outcome of a message that shadow mode has let through name the rules of its forecast. The record
+// has those of this attempt, which may only have been greylisted.
+func addForecast(o *tracking.Outcome, rec *stream.Record) {
+	f := rec.Forecast
+	if f == (policy.Forecast{}) || rec.Verdict != stream.Delivered {
+		return
+	}
+	o.Delayed, o.Stalled = f.Delay != "", f.Action == policy.Defer
+	if rec.Tagged { // its rule is the one that has acted
+		return
+	}
+	o.Rule, o.Threshold = cmp.Or(f.Rule, f.Delay), f.Threshold
+	for i := range o.To {
+		to, own := &o.To[i], rec.Recipients[i].Forecast
+		if to.Verdict != "" && to.Verdict != o.Verdict {
+			continue
+		}
+		if to.Verdict, to.Rule = o.Verdict, cmp.Or(own.Rule, own.Delay); to.Rule == o.Rule {
+			to.Verdict, to.Rule = "", ""
+		}
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 
 func TestTrackedOutcome(t *testing.T) {
 	rec := testRecord(t)
-	rec.Tenant, rec.Threshold, rec.Tagged = "school", 1, true
+	rec.Tenant, rec.Threshold, rec.Tagged, rec.Forecast = "school", 1, true, policy.Forecast{}
 	rec.Recipients[0].Score, rec.Recipients[0].Weight = 1.5, policy.Weight{Action: policy.Tag}
 	rec.Recipients[0].Tenant, rec.Recipients[1].Tenant = "school", "club"
 	rec.Hold, rec.HeaderFrom, rec.Subject = "k", "Jo <jo@sender.test>", "Offer"
@@ -49,6 +49,7 @@ func TestTrackedOutcome(t *testing.T) {
 	// Outgoing mail has more, and its replies lose their addresses.
 	rec.Route, rec.Relay, rec.Signed = policy.OutgoingRoute, "office", true
 	rec.Recipients[0].Reply, rec.Recipients[0].TLS = "250 2.1.5 <canary.to@y.test> ok", "dane"
+	rec.Forecast = policy.Forecast{Action: policy.Defer, Rule: "a.x", Delay: "greylist.new"}
 	s.fill(rec, false)
 	if to := s.outcome.To[0]; s.outcome.Relay != (tracking.Relay{Client: "office", Signed: true}) || to.TLS != "dane" ||
 		!strings.HasPrefix(to.Reply, "250 2.1.5 ") || strings.Contains(to.Reply, "canary") {
@@ -59,6 +60,20 @@ func TestTrackedOutcome(t *testing.T) {
 		if name := v.Type().Field(i).Name; v.Field(i).IsZero() != (name == "Pod" || name == "Repeated") {
 			t.Errorf("%s is %v", name, v.Field(i))
 		}
+	}
+}
+
+// The history names the rule of each recipient's forecast, and not that of greylisting.
+func TestTrackedForecast(t *testing.T) {
+	rec := testRecord(t)
+	held := policy.Forecast{Action: policy.Quarantine, Rule: "a.x", Threshold: 10, Delay: "greylist.new"}
+	rec.Rule, rec.Forecast = "greylist.new", held
+	rec.Recipients = []stream.RecordRecipient{{Forecast: policy.Forecast{Delay: "greylist.new"}}, {Forecast: held, Weight: policy.Weight{Action: policy.Quarantine}}}
+	var s trackingSpace
+	s.fill(rec, false)
+	o := &s.outcome
+	if would, rule := o.Would(); would != tracking.Held || rule != "a.x" || o.Threshold != 10 || !o.Delayed || o.To[0].Rule != "greylist.new" {
+		t.Errorf("would be %s by %s: %+v", would, rule, o)
 	}
 }
 

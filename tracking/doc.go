@@ -9,6 +9,8 @@
 //	log.go       searches all pods; page.go merges their answers
 //	union.go     joins the results of several searches
 //	shadow.go    what would have happened without shadow mode
+//	reason.go    the gravest reason for a score
+//	erase.go     erases the subjects of a person's mail
 //	whatif.go    what other thresholds would have done
 //
 // In each pod:

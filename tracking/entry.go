@@ -20,13 +20,16 @@ import (
 //	peer (length, bytes), HELO, reverse-path, size, score, threshold, code
 //	number of recipients; of each: address, tenant, code, verdict, rule, score, weight
 //	reply
-//	number of findings; of each: module, rule, score, detail, file; the last may stand for more (outgoing.go, author.go)
+//	number of findings; of each: module, rule, score, detail, file; the last may stand for more (subject.go, outgoing.go, author.go)
 //	with entryHeld: hold, author, subject
 const (
 	entryNamed = 1 << iota // the id does not have our format
 	entryTagged
 	entryHeld
 	entryShared // a recipient has another tenant than the transaction
+	// Versions before 0.4.0 ignore these two, and drop them when they rewrite an entry.
+	entryDelayed
+	entryStalled
 )
 
 const (
@@ -76,6 +79,12 @@ func (p *encoder) write(o *Outcome) {
 	if held {
 		flags |= entryHeld
 	}
+	if o.Delayed {
+		flags |= entryDelayed
+	}
+	if o.Stalled {
+		flags |= entryStalled
+	}
 	if slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Tenant != "" }) {
 		flags |= entryShared
 	}
@@ -107,6 +116,9 @@ func (p *encoder) write(o *Outcome) {
 	if hasAuthor(o) {
 		n++
 	}
+	if needsSubject(o) {
+		n++
+	}
 	p.number(uint64(n))
 	for i := range findings {
 		f := &findings[i]
@@ -115,6 +127,9 @@ func (p *encoder) write(o *Outcome) {
 		p.score(f.Score)
 		p.text(f.Detail)
 		p.text(f.File)
+	}
+	if needsSubject(o) {
+		p.subject(o)
 	}
 	p.relay(o, to)
 	if hasAuthor(o) {
@@ -208,7 +223,7 @@ func (r *decoder) head() bool {
 	} else if b := r.take(8); len(b) == 8 {
 		r.id.session, r.id.serial = binary.LittleEndian.Uint64(b), uint32(r.number())
 	}
-	o.Tagged = r.flags&entryTagged != 0
+	o.Tagged, o.Delayed, o.Stalled = r.flags&entryTagged != 0, r.flags&entryDelayed != 0, r.flags&entryStalled != 0
 	for _, w := range [...]*string{&o.Pod, &o.Tenant, &o.Route, &o.Verdict, &o.Rule, &o.TLS, &o.Enhanced, &o.Server} {
 		*w = r.word()
 	}
@@ -233,10 +248,12 @@ func (r *decoder) body() bool {
 	o.Time = time.UnixMilli(r.at)
 	o.takeAuthor()
 	o.takeRelay()
-	o.Hold, o.HeaderFrom, o.Subject = "", "", ""
+	o.takeSubject()
+	o.Hold, o.HeaderFrom = "", ""
 	if r.flags&entryHeld != 0 {
 		o.Hold, o.HeaderFrom, o.Subject = r.text(), r.text(), r.text()
 	}
+	o.Subject = strings.TrimLeft(o.Subject, erased)
 	return !r.bad && len(r.rest) == 0
 }
 

@@ -12,7 +12,7 @@ import (
 const cachedSize = 256
 
 // A heldCache has stored segments of held mail for the next search, by the names of their objects, which
-// never change.
+// change only when subjects are erased.
 type heldCache struct {
 	mu       sync.Mutex // guards the rest
 	segments map[string]cachedSegment
@@ -69,6 +69,12 @@ func (c *heldCache) dropUnused() {
 			c.drop(name)
 		}
 	}
+}
+
+func (c *heldCache) dropAll() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.segments, c.size = nil, 0
 }
 
 // drop removes a segment. Call it with mu held.

@@ -28,6 +28,7 @@ const (
 	whatIfCall = numbering.WhatIfCall
 	roomCall   = numbering.RoomCall
 	takeCall   = numbering.TakeCall
+	eraseCall  = numbering.EraseCall
 )
 
 // A Log searches the memory of all pods, and the stores.
@@ -43,13 +44,18 @@ type Log struct {
 // A Result is one page of search results.
 type Result struct {
 	Mail []Outcome // the newest first
-	// Counts is the number of outcomes in the pods' memory by Ending, regardless of
-	// Query.Verdict. Each pod counts the attempts of a held message once. Nil unless Query.Count
+	// Counts is the number of outcomes by Ending, regardless of Query.Verdict, Shadow and Would. Each
+	// pod counts the attempts of a held message once, and so do the stores. Nil unless Query.Count
 	// was set.
 	Counts map[Ending]int
 	// Shadowed is how many of those Query.Shadow finds. Pods of earlier versions do not count them.
 	Shadowed int
-	Pods     []Pod // this one first
+	// Forecasts is how many of them Query.Would finds, for each Ending.
+	Forecasts map[Ending]int
+	// Uncounted means that the counts may be too low: the stores have more than can be read for one page, or a pod
+	// or a store has not counted.
+	Uncounted bool
+	Pods      []Pod // this one first
 	// Next is for Query.Next, or "" on the last page. Even a page without outcomes can have a
 	// next one: reading older days from the stores can take too long for one page.
 	Next string
@@ -76,6 +82,7 @@ func NewLog(ring *Ring, pods Pods, archive *Archive) *Log {
 		pods.Handle(whatIfCall, l.answerWhatIf)
 		pods.Handle(roomCall, l.answerRoom)
 		pods.Handle(takeCall, l.answerTake)
+		pods.Handle(eraseCall, l.answerErase)
 	}
 	return l
 }
@@ -176,31 +183,33 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	}
 	var result Result
 	if q.Count {
-		result.Counts = map[Ending]int{}
+		result.Counts, result.Forecasts = map[Ending]int{}, map[Ending]int{}
 	}
-	found := page{limit: m.limit, shadow: m.shadow}
+	found := page{limit: m.limit, asked: m}
 	var searched []int64
 	repeated := map[string]int64{}
 	remembered := int64(0) // since when all pods remember
 	for name, body := range l.ask(ctx, searchCall, q, l.answerSearch) {
 		var a answer
 		if json.Unmarshal(body, &a) != nil || found.add(&a) != nil {
-			result.Pods = append(result.Pods, Pod{Name: name})
+			result.Pods, result.Uncounted = append(result.Pods, Pod{Name: name}), q.Count
 			continue
 		}
 		result.Pods = append(result.Pods, Pod{Name: name, OK: true, Since: time.UnixMilli(a.Since)})
 		searched, remembered = append(searched, a.Serials...), max(remembered, a.Since)
-		result.Shadowed += a.Shadowed
 		maps.Copy(repeated, a.Repeated)
-		for i, n := range a.Counts {
-			if q.Count {
-				result.Counts[Endings[i]] += n
-			}
+		if q.Count && (a.Forecasts != nil || q.MinScore == nil && q.MaxScore == nil) { // earlier versions count all scores
+			result.addCounts(&a)
 		}
+		result.Uncounted = result.Uncounted || q.Count && a.Forecasts == nil
 	}
 	sortPods(result.Pods)
 	if l.archive != nil {
-		m.count = false // the stores are not counted
+		if q.Count {
+			stored, whole := l.archive.count(ctx, m, searched, &l.ring.config)
+			result.addCounts(stored)
+			result.Uncounted, m.count = result.Uncounted || !whole, false
+		}
 		silent, unfinished := l.archive.search(ctx, m, &found, searched, &l.ring.config)
 		result.Pods, result.Unfinished, remembered = append(result.Pods, silent...), unfinished, l.ring.config.oldest()
 	}

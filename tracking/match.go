@@ -27,7 +27,9 @@ type matcher struct {
 	ending       Ending
 	verdict      string
 	hold, shadow bool
-	series       series // where to search
+	would        Ending
+	least, most  *float64 // scores
+	series       series   // where to search
 	count        bool
 	broad        bool // only the owners, and perhaps a verdict, are given
 	// needles make it unnecessary to decode most entries: an entry can match only if it contains
@@ -39,6 +41,7 @@ const tenantOwner = "tenant:"
 
 func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 	m := &matcher{limit: min(cmp.Or(max(q.Limit, 0), defaultLimit), maxLimit), until: 1<<63 - 1, hold: q.Hold, shadow: q.Shadow, count: q.Count}
+	m.would, m.least, m.most = q.Would, q.MinScore, q.MaxScore
 	if q.Hold && q.Brief {
 		m.series = heldMail
 	}
@@ -86,7 +89,7 @@ func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 			m.addNeedles(nil, parties[i:i+1])
 		}
 	}
-	m.broad = len(m.ids)+len(m.to)+len(m.from)+len(m.any)+len(m.words)+len(m.peers) == 0
+	m.broad = len(m.ids)+len(m.to)+len(m.from)+len(m.any)+len(m.words)+len(m.peers) == 0 && m.least == nil && m.most == nil
 	switch e := Ending(q.Verdict); e {
 	case Delivered, Marked, Held, Waiting, Refused:
 		m.ending = e
@@ -169,11 +172,15 @@ func (o *Outcome) trim() {
 	o.Tenant, o.Route, o.Server, o.Reply = o.To[0].Tenant, "", "", ""
 	o.Hold, o.HeaderFrom, o.Subject, o.Author, o.Proof = "", "", "", "", 0
 	o.Code, o.Enhanced, o.Size = o.To[0].Code, "", 0
+	o.Delayed, o.Stalled = false, false
 	o.Score, o.Threshold, o.Tagged, o.Findings = 0, 0, false, o.Findings[:0]
 }
 
 // match reports whether an outcome matches, apart from its verdict.
 func (m *matcher) match(o *Outcome) bool {
+	if !m.hasScore(o) {
+		return false
+	}
 	for i := range m.from {
 		if !m.from[i].hasSender(o) {
 			return false
@@ -207,7 +214,15 @@ func (p *addressFilter) hasRecipient(o *Outcome) bool {
 }
 
 func (m *matcher) wanted(o *Outcome) bool {
-	return (m.ending == "" || o.Ending() == m.ending) && (m.verdict == "" || o.Verdict == m.verdict) && (!m.shadow || o.isShadowed())
+	return (m.ending == "" || o.Ending() == m.ending) && (m.verdict == "" || o.Verdict == m.verdict) && m.hasForecast(o)
+}
+
+func (m *matcher) hasForecast(o *Outcome) bool {
+	return (!m.shadow || o.isShadowed()) && (m.would == "" || o.forecast() == m.would)
+}
+
+func (m *matcher) hasScore(o *Outcome) bool {
+	return (m.least == nil || o.Score >= *m.least) && (m.most == nil || o.Score <= *m.most)
 }
 
 // mentions reports whether an outcome contains a word, which must be in lower case.

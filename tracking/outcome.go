@@ -33,6 +33,9 @@ type Outcome struct {
 	Threshold float64 // the one that Score has reached, if that decided; otherwise 0
 	Tagged    bool    // delivered with the marks of tagged mail
 	Findings  []Finding
+	// What shadow mode has prevented, besides Would. Delayed: a deferral that waiting ends, such as greylisting.
+	// Stalled: one that it does not end, as in soft mode, which Recipient.Weight does not show.
+	Delayed, Stalled bool
 
 	Code     int    // of our reply
 	Enhanced string // "5.7.1"
@@ -43,7 +46,7 @@ type Outcome struct {
 
 	// Hold identifies a message that a person can release. It is the same at each attempt
 	// (policy.HoldKey). Only held mail has these three fields, also when it is delivered after its
-	// release. Its addresses are always kept in clear.
+	// release. Its addresses are always kept in clear. Other mail has Subject if the operator keeps subjects.
 	Hold       string
 	HeaderFrom string // name and address of the author, as mail programs show them
 	Subject    string

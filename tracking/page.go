@@ -36,9 +36,11 @@ type answer struct {
 	Since    int64 // when the pod's memory begins
 	More     bool  // there are older outcomes
 	Counts   [len(Endings)]int
-	Shadowed int     `json:",omitempty"`
-	Serials  []int64 // of the segments that were searched
-	Found    []byte  // a sealed segment, the newest outcome first
+	Shadowed int `json:",omitempty"`
+	// Forecasts is Result.Forecasts; nil from a pod of an earlier version.
+	Forecasts *[len(Endings)]int `json:",omitempty"`
+	Serials   []int64            // of the segments that were searched
+	Found     []byte             // a sealed segment, the newest outcome first
 	// Repeated has Outcome.Repeated in milliseconds, by Outcome.ID.
 	Repeated map[string]int64 `json:",omitempty"`
 }
@@ -46,9 +48,9 @@ type answer struct {
 // A page combines what all pods and stores have found.
 type page struct {
 	resultList
-	limit  int
-	shadow bool      // Query.Shadow, which pods of earlier versions ignore
-	floor  *position // older outcomes may be missing; nil: none are
+	limit int
+	asked *matcher  // for the conditions that pods of earlier versions ignore
+	floor *position // older outcomes may be missing; nil: none are
 }
 
 // add adds an answer to the page. It returns an error if the answer is damaged.
@@ -63,7 +65,7 @@ func (p *page) add(a *answer) error {
 		d.read(e) // openSegment has checked it
 		at := position{d.at, d.id}
 		last = &at
-		if !p.shadow || d.isShadowed() {
+		if p.asked.hasForecast(&d.Outcome) && p.asked.hasScore(&d.Outcome) {
 			p.insert(at, d)
 		}
 	}

@@ -2,9 +2,12 @@ package tracking
 
 import (
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"sluice/internal/parse/mailquery"
 )
 
 // A Query describes the mail to search for. All fields that are set must match.
@@ -37,6 +40,10 @@ type Query struct {
 	// Shadow restricts the search to delivered mail that would have been refused, held or deferred
 	// without shadow mode (Outcome.Would).
 	Shadow bool `json:",omitempty"`
+	// Would restricts the search to mail with this Outcome.Would. Delivered finds delivered mail that has none.
+	Would Ending `json:",omitempty"`
+	// MinScore and MaxScore bound Outcome.Score; both count. Nil: no bound.
+	MinScore, MaxScore *float64 `json:",omitempty"`
 	// Since and Until bound Outcome.Time; Until is exclusive. Zero: no bound.
 	Since, Until time.Time
 
@@ -44,7 +51,7 @@ type Query struct {
 	Limit int
 	// Next is Result.Next of the previous page.
 	Next string
-	// Count requests Result.Counts, for which the whole memory is read.
+	// Count requests Result.Counts, for which the whole memory is read, and what only the stores have.
 	Count bool
 }
 
@@ -58,8 +65,8 @@ type FieldError struct{ Field, Problem string }
 
 func (e *FieldError) Error() string { return e.Field + ": " + e.Problem }
 
-// ReadQuery parses the fields of a form or URL: q (see ParseQuery), rcpt, from, verdict, since,
-// until, limit and next. A time is a date, an age such as "24h" or "7d", or as in RFC 3339; a
+// ReadQuery parses the fields of a form or URL: q (see ParseQuery), rcpt, from, verdict, would, min_score,
+// max_score, since, until, limit and next. A time is a date, an age such as "24h" or "7d", or as in RFC 3339; a
 // date in until includes that day. verdict may also be "all", or "shadow" for Query.Shadow.
 // The caller sets Query.Owners. The error is a *FieldError.
 func ReadQuery(form url.Values, now time.Time) (Query, error) {
@@ -76,6 +83,18 @@ func ReadQuery(form url.Values, now time.Time) (Query, error) {
 		q.Verdict = ""
 	case "shadow":
 		q.Verdict, q.Shadow = "", true
+	}
+	if q.Would = Ending(form.Get("would")); q.Would != "" && !slices.Contains(Endings[:], q.Would) {
+		return Query{}, &FieldError{"would", "write delivered, marked, held, waiting or refused"}
+	}
+	for name, to := range map[string]**float64{"min_score": &q.MinScore, "max_score": &q.MaxScore} {
+		if text := strings.TrimSpace(form.Get(name)); text != "" {
+			score, ok := mailquery.ReadScore(text)
+			if !ok {
+				return Query{}, &FieldError{name, "write a number, such as 5 or 7.5"}
+			}
+			*to = &score
+		}
 	}
 	for _, f := range [...]struct {
 		name string

@@ -39,6 +39,7 @@ type finder struct {
 	*matcher
 	resultList // one more than the limit at most
 	counts     [len(Endings)]int
+	forecasts  [len(Endings)]int
 	shadowed   int
 	serials    []int64         // of the segments that were searched
 	held       map[string]bool // keys of the held messages that were counted
@@ -88,13 +89,14 @@ func (f *finder) inspect(r *decoder) {
 		return
 	}
 	if f.broad && r.flags&entryShared == 0 {
+		o.To = o.To[:0] // they are those of the entry before
 		theirs := f.all || f.hasTenant(o.Tenant, r.at)
 		if !theirs && len(f.owners) == 0 {
 			return
 		}
-		mayBeShadowed := o.Verdict == "delivered" && (f.shadow || f.count && o.Rule != "")                 // the recipients show it
-		if theirs && r.flags&entryHeld == 0 && !mayBeShadowed && (!f.wanted(o) || !f.onPage(r.at, r.at)) { // most entries are only counted
-			f.counts[slices.Index(Endings[:], o.Ending())]++
+		mayBeShadowed := o.Verdict == "delivered" && (f.shadow || f.would != "" || f.count && o.Rule != "") // the recipients show it
+		if theirs && r.flags&entryHeld == 0 && !mayBeShadowed && (!f.wanted(o) || !f.onPage(r.at, r.at)) {  // most entries are only counted
+			f.add(o)
 			return
 		}
 	}
@@ -103,15 +105,26 @@ func (f *finder) inspect(r *decoder) {
 		return
 	}
 	if f.first(o) {
-		f.counts[slices.Index(Endings[:], o.Ending())]++
-	}
-	if f.count && o.isShadowed() {
-		f.shadowed++
+		f.add(o)
 	}
 	if p := (position{r.at, r.id}); f.wanted(o) && f.fits(p) {
 		p.id.text = strings.Clone(p.id.text)
 		f.insert(p, r)
 		f.truncate(f.limit + 1)
+	}
+}
+
+// add counts an outcome.
+func (f *finder) add(o *Outcome) {
+	f.counts[slices.Index(Endings[:], o.Ending())]++
+	if !f.count {
+		return
+	}
+	if e := o.forecast(); e != "" {
+		f.forecasts[slices.Index(Endings[:], e)]++
+	}
+	if o.isShadowed() {
+		f.shadowed++
 	}
 }
 
@@ -141,7 +154,7 @@ func (f *finder) fits(p position) bool {
 
 // answer returns the outcomes that were found, packed for the pod that asked.
 func (f *finder) answer() *answer {
-	a := &answer{Counts: f.counts, Shadowed: f.shadowed, Serials: f.serials, More: len(f.mail) > f.limit}
+	a := &answer{Counts: f.counts, Shadowed: f.shadowed, Forecasts: &f.forecasts, Serials: f.serials, More: len(f.mail) > f.limit}
 	var e encoder
 	e.begin(segmentSize, 0)
 	for i := range f.mail[:min(len(f.mail), f.limit)] {

@@ -19,7 +19,8 @@ const segmentSize = 1 << 20
 //
 //	header, entries …, free, … words
 //
-// Written bytes never change, so a copy of this struct can be read while outcomes are added.
+// Written bytes never change, so a copy of this struct can be read while outcomes are added. Erasing
+// replaces the whole slice (erase.go).
 type segment struct {
 	octets []byte
 	count  int   // number of entries

@@ -6,6 +6,7 @@ import "sluice/policy"
 // its recipients, and by which rule. It returns "" if the message would have ended as it did.
 //
 // It follows from Recipient.Weight, which ignores shadow mode, so the outcomes of all versions have it.
+// It is the end after any delay (Delayed). Versions before 0.4.0 have recorded the delay instead.
 func (o *Outcome) Would() (e Ending, rule string) {
 	worst := policy.Deliver
 	if o.Tagged {
@@ -23,7 +24,19 @@ func (o *Outcome) Would() (e Ending, rule string) {
 	if o.Verdict != "delivered" {
 		return "", ""
 	}
+	if e != "" && o.Stalled {
+		e = Waiting
+	}
 	return e, rule
+}
+
+// forecast returns how a delivered message would have ended without shadow mode, also if that is no different.
+// It returns "" for other mail.
+func (o *Outcome) forecast() Ending {
+	if e, _ := o.Would(); e != "" || o.Ending() != Delivered {
+		return e
+	}
+	return Delivered
 }
 
 // isShadowed reports whether Query.Shadow finds an outcome.

@@ -77,7 +77,7 @@ func (a *Archive) search(ctx context.Context, m *matcher, found *page, searched 
 	case <-ctx.Done():
 		return podsOf(namesOf(a.Stores)), false
 	}
-	if m.broad && m.all && m.ending == "" && m.verdict == "" && !m.hold && !m.shadow || len(a.searches[s.series]) > maxSearches/2 {
+	if m.broad && m.all && m.ending == "" && m.verdict == "" && !m.hold && !m.shadow && m.would == "" || len(a.searches[s.series]) > maxSearches/2 {
 		s.loads = fewLoads
 	}
 	for _, serial := range searched {

@@ -22,12 +22,15 @@ func Union(limit int, results ...Result) (all Result) {
 			all.Since = r.Since
 		}
 		if all.Counts == nil && r.Counts != nil {
-			all.Counts = map[Ending]int{}
+			all.Counts, all.Forecasts = map[Ending]int{}, map[Ending]int{}
 		}
 		for e, count := range r.Counts {
 			all.Counts[e] += count
 		}
-		all.Shadowed += r.Shadowed
+		for e, count := range r.Forecasts {
+			all.Forecasts[e] += count
+		}
+		all.Shadowed, all.Uncounted = all.Shadowed+r.Shadowed, all.Uncounted || r.Uncounted
 		all.Pods = joinPods(all.Pods, r.Pods)
 	}
 	if p.cut(); len(p.positions) > p.limit {

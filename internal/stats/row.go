@@ -33,6 +33,7 @@ const (
 	SentRefused
 	FromNew      // of Delivered, Marked and Held, those with sender.first
 	FromUnproven // and with sender.unproven
+	WouldDelay   // before the end that the other Would kinds count, or before a delivery
 	kinds
 )
 
@@ -41,7 +42,7 @@ const placed = SentRefused + 1
 
 // ruleOfKind has the names under which a stored row has the other kinds, as the Would of a rule. Pods that do not know
 // them keep them in the sums of days, and show them among the rules in shadow mode, so the names explain themselves.
-var ruleOfKind = [kinds - placed]string{"sender.first (only a warning)", "sender.unproven (only a warning)"}
+var ruleOfKind = [kinds - placed]string{"sender.first (only a warning)", "sender.unproven (only a warning)", "greylist.new (only a delay)"}
 
 // Counts has a number for each Kind.
 type Counts [kinds]int64

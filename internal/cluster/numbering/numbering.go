@@ -34,6 +34,7 @@ const (
 	WhatIfCall = 33 // tracking: what other thresholds would have done
 	RoomCall   = 34 // tracking: how much a pod can take over
 	TakeCall   = 35 // tracking: take over a segment
+	EraseCall  = 36 // tracking: erase the subjects of a person's mail
 
 	RecordsCall = 40 // settings: new records
 	DigestsCall = 41 // settings: which records a pod has

@@ -174,16 +174,19 @@ func addWarning(e *stats.Event, rec *stream.Record) {
 	}
 }
 
-// addShadow adds what would have happened without shadow mode.
+// addShadow adds what would have happened without shadow mode, if the sender had retried.
 func addShadow(e *stats.Event, rec *stream.Record) {
-	if rec.Shadow == policy.Deliver {
+	if rec.Forecast.Delay != "" {
+		e.Counts[stats.WouldDelay] = 1
+	}
+	if rec.Forecast.Action == policy.Deliver {
 		return
 	}
-	would := wouldKinds[rec.Shadow]
+	would := wouldKinds[rec.Forecast.Action]
 	e.Counts[would] = 1
 	// The record of any other message names the rule that has acted.
 	if e.Counts[stats.Delivered] == 1 && rec.Verdict != stream.Diverted && (would == stats.WouldHold || would == stats.WouldRefuse) {
-		e.Stops.Would = 1
+		e.Rule, e.Stops.Would = rec.Forecast.Rule, 1
 	}
 }
 

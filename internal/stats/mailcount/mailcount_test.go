@@ -93,7 +93,11 @@ func TestWhatCounts(t *testing.T) {
 		"sender left":        {record(stream.Aborted, 0, ""), counts{}, nil},
 		"for another tenant": {record(stream.Delivered, 250, "", to{Tenant: "club", Code: 550}, ann), one, nil},
 		"our own":            {with(record(stream.Delivered, 250, ""), func(r *stream.Record) { r.Direction = policy.OwnMail }), counts{}, nil},
-		"in shadow mode": {with(record(stream.Delivered, 250, "r"), func(r *stream.Record) { r.Shadow = policy.Reject }),
+		"greylisted in shadow mode": {with(record(stream.Delivered, 250, "greylist.new"), func(r *stream.Record) {
+			r.Shadow, r.Forecast = policy.Defer, policy.Forecast{Action: policy.Quarantine, Rule: "r", Delay: "greylist.new"}
+		}),
+			counts{stats.Delivered: 1, stats.Recipients: 1, stats.Bytes: 100, stats.WouldHold: 1, stats.WouldDelay: 1}, rules{"r": {Would: 1}}},
+		"in shadow mode": {with(record(stream.Delivered, 250, "r"), func(r *stream.Record) { r.Forecast = policy.Forecast{Action: policy.Reject, Rule: "r"} }),
 			counts{stats.Delivered: 1, stats.Recipients: 1, stats.Bytes: 100, stats.WouldRefuse: 1}, rules{"r": {Would: 1}}},
 		"outgoing": {with(record(stream.Delivered, 250, "", to{Code: 250}, to{Code: 250}), outgoing),
 			counts{stats.Sent: 1, stats.SentRecipients: 2, stats.SentBytes: 100}, nil},
