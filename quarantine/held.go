@@ -24,13 +24,15 @@ type Held struct {
 	Rcpt string    `json:"rcpt"` // the mailbox
 	// From and Name are the author's address and name as a mail program shows them, so the author
 	// chose both. If the header has no address, From is the reverse-path.
-	From    string  `json:"from"`
-	Name    string  `json:"name"`
-	Subject string  `json:"subject"`
-	Rule    string  `json:"rule"`
-	Reason  string  `json:"reason"` // why it is held, in a sentence
-	Score   float64 `json:"score"`
-	Size    int64   `json:"size"`
+	From    string `json:"from"`
+	Name    string `json:"name"`
+	Subject string `json:"subject"`
+	Rule    string `json:"rule"`
+	Reason  string `json:"reason"` // why it is held, in a sentence
+	// Phishing means that Reason ends with a warning of it.
+	Phishing bool    `json:"phishing,omitempty"`
+	Score    float64 `json:"score"`
+	Size     int64   `json:"size"`
 	// Where is AtSender, InVault, or the mailbox to which a route sent the message.
 	Where   string    `json:"where"`
 	State   State     `json:"state"`
@@ -45,6 +47,9 @@ type Held struct {
 	To string `json:"to,omitempty"`
 	// Holder is "former" for a stray (IsStray).
 	Holder string `json:"holder,omitempty"`
+
+	// Mail is the id of the transaction that brought the message.
+	Mail string `json:"mail,omitempty"`
 
 	// Sender is the reverse-path; "" is the null sender.
 	Sender string `json:"-"`
@@ -94,14 +99,14 @@ func heldFor(o *tracking.Outcome, to *tracking.Recipient) (h Held, ok bool) {
 	h = Held{
 		ID: o.Hold, Time: o.Time, Rcpt: tracking.QuoteAddress(to.Address), Subject: shown(o.Subject, subjectSize), Sender: tracking.QuoteAddress(o.From),
 		Rule: cmp.Or(to.Rule, o.Rule), Score: cmp.Or(to.Score, o.Score), Size: o.Size, peer: o.Peer, author: authorOf(o),
-		ByRule: to.Weight.Least.Over(policy.Tag), State: Waiting, Where: AtSender,
+		ByRule: to.Weight.Least.Over(policy.Tag), State: Waiting, Where: AtSender, Mail: o.ID,
 	}
 	h.Name, h.From = author(o.HeaderFrom)
 	if o.Author != "" && !strings.EqualFold(h.From, o.Author) { // what lists are compared with
 		h.From = shown(tracking.QuoteAddress(o.Author), addressSize)
 	}
 	h.From = cmp.Or(h.From, shown(o.From, addressSize))
-	h.Reason = cmp.Or(tracking.Sentence(tracking.Explain(h.Rule).Why), sayLooksLikeSpam)
+	h.explain(o.Findings)
 	keeps := senderKeeps
 	switch cmp.Or(to.Verdict, o.Verdict) {
 	case "held":
@@ -113,6 +118,18 @@ func heldFor(o *tracking.Outcome, to *tracking.Recipient) (h Held, ok bool) {
 	}
 	h.Expires = o.Time.Add(keeps)
 	return h, o.Hold != "" && to.Code < 500
+}
+
+// explain sets Reason and Phishing.
+func (h *Held) explain(findings []tracking.Finding) {
+	rule, isPhishing := tracking.Gravest(h.Rule, findings)
+	if h.ByRule {
+		rule = h.Rule
+	}
+	h.Reason = cmp.Or(tracking.Sentence(tracking.Explain(rule).Why), sayLooksLikeSpam)
+	if h.Phishing = isPhishing; isPhishing {
+		h.Reason += " " + tracking.PhishingWarning
+	}
 }
 
 func later(a, b time.Time) time.Time {

@@ -100,7 +100,7 @@ Allow and Block apply to all future mail from the sender.
 
 Offer for the spring fair
 from Partner Ltd <info@partner.test>
-Monday, 09:14. It reads like advertising sent to many people.
+Monday, 09:14. It resembles known spam.
 Deliver: https://filter.example.test/q/TOKEN
 Allow and deliver: https://filter.example.test/q/allow-deliver/TOKEN
 Allow: https://filter.example.test/q/allow/TOKEN
@@ -109,7 +109,7 @@ Block: https://filter.example.test/q/block/TOKEN
 
 Photos
 from <photos@vogt.test>
-Monday, 14:05. Its links imitate the names of other sites.
+Monday, 14:05. Its links imitate the names of other sites. This may be phishing.
 Deliver: https://filter.example.test/q/TOKEN
 Block: https://filter.example.test/q/block/TOKEN
 

@@ -28,6 +28,8 @@ type Query struct {
 	Asked  bool   // only messages that somebody asks for
 	Limit  int    // 0: 50
 	After  string // where the previous page ended; "": begin with the newest
+	// MinScore and MaxScore bound Held.Score; both count. Nil: no bound.
+	MinScore, MaxScore *float64
 
 	// The other fields are for the vault.
 
@@ -144,6 +146,9 @@ func (q *Query) wants(h *Held) bool {
 		return false
 	}
 	if h.Time.Before(q.Since) || !q.Until.IsZero() && !h.Time.Before(q.Until) {
+		return false
+	}
+	if q.MinScore != nil && h.Score < *q.MinScore || q.MaxScore != nil && h.Score > *q.MaxScore {
 		return false
 	}
 	if q.From != "" && !isFrom(h.From, q.From) && !isFrom(h.Sender, q.From) {

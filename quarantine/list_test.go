@@ -26,7 +26,7 @@ func TestAttemptsAreOneRow(t *testing.T) {
 	}
 	h := held[1]
 	if !h.Time.Equal(at("15 09:14")) || !h.Expires.Equal(at("20 09:14")) || h.Rcpt != ann || h.Where != AtSender || h.State != Waiting ||
-		h.Name != "Partner Ltd" || h.From != "info@partner.test" || h.Reason != "It reads like advertising sent to many people." || h.Score != 11 {
+		h.Name != "Partner Ltd" || h.From != "info@partner.test" || h.Reason != "It resembles known spam." || h.Score != 11 {
 		t.Errorf("%+v", h)
 	}
 	if held[0].ID != h.ID || held[0].Rcpt != tom {

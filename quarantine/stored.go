@@ -40,12 +40,15 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 		ID: e.ID, Time: e.Time, From: shown(cmp.Or(c.Author, c.From, c.Envelope.From), addressSize),
 		Name: shown(c.Name, nameSize), Subject: shown(c.Subject, subjectSize), Rule: c.Rule, Score: c.Score, Size: c.Size,
 		Where: InVault, State: Waiting, Expires: e.Expires, Sender: c.Envelope.From, ByRule: c.ByRule, peer: c.Client.Addr.Addr(), entry: &e,
+		Mail: c.Tracking,
 	}
 	h.author.Address, _ = policy.ParseMailbox(cmp.Or(c.Author, c.From)) // an error means that there is none
 	h.author.Proof = proofs[c.Proof]
 	switch {
 	case e.Shelf == vault.Held:
-		h.Reason = cmp.Or(shown(c.Reason, reasonSize), tracking.Sentence(tracking.Explain(c.Rule).Why), sayLooksLikeSpam)
+		if h.Reason = shown(c.Reason, reasonSize); h.Reason == "" {
+			h.explain(findingsOf(c))
+		}
 	case e.Shelf == vault.Waiting:
 		h.State = Spooled
 	case c.Outgoing:
@@ -57,6 +60,14 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 		h.Holder = "former"
 	}
 	return h, !h.IsStray()
+}
+
+func findingsOf(c *vault.Card) []tracking.Finding {
+	all := make([]tracking.Finding, len(c.Findings))
+	for i, f := range c.Findings {
+		all[i] = tracking.Finding{Rule: f.Rule, Score: f.Score}
+	}
+	return all
 }
 
 // names implements tenure.Names for a Desk with a vault.
