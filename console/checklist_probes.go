@@ -45,6 +45,8 @@ type shadowSeen struct {
 	Quarantined int64 `json:"quarantined"`
 	Tagged      int64 `json:"tagged"`
 	Deferred    int64 `json:"deferred"`
+	// Delayed is how many would first have been greylisted or rate-limited. The others count how they would have ended.
+	Delayed int64 `json:"delayed"`
 	// Correspondents has the newest of those rejected or quarantined that came from people whom the recipient writes to.
 	Correspondents []message `json:"correspondents"`
 	// Outgoing has the newest outgoing mail that would have been stopped, such as that of forwarders.
@@ -163,7 +165,7 @@ func (c *Console) readShadow(ctx context.Context) *shadowSeen {
 			}
 		}
 		n := countsOf(&total)
-		s.Rejected, s.Quarantined, s.Tagged, s.Deferred = n.WouldRefuse, n.WouldHold, n.WouldMark, n.WouldDefer
+		s.Rejected, s.Quarantined, s.Tagged, s.Deferred, s.Delayed = n.WouldRefuse, n.WouldHold, n.WouldMark, n.WouldDefer, n.WouldDelay
 		s.IsCounted, s.Incomplete = true, found.Lost || len(found.Silent) > 0
 	}
 	s.Outgoing = c.findShadowed(ctx, s, policy.OutgoingRoute, (*tracking.Outcome).IsOutgoing)

@@ -2,7 +2,9 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"sluice/internal/mail/mailaddr"
@@ -14,6 +16,8 @@ import (
 type erasure struct {
 	vault.Erased
 	Remains string `json:"remains"` // what erasing does not reach
+	// Silent has the pods and stores whose history may still have her subjects.
+	Silent []string `json:"silent,omitempty"`
 
 	Mailbox string              `json:"-"`
 	Shared  bool                `json:"-"` // several people have had it, so the visitor has to say whom he means
@@ -28,7 +32,7 @@ type erasure struct {
 // Values of the parameter holder.
 const presentHolder, formerHolder = "present", "former"
 
-const sayRemains = "The record of each message, with its sender and recipients, stays for as long as tracking.keep says. " +
+const sayRemains = "The record of each message, with its sender and recipients but without its subject, stays for as long as tracking.keep says. " +
 	"A bucket with versioning keeps old objects until its own rules remove them. " +
 	"Mail that was stored while the domain belonged to another tenant stays with that tenant."
 
@@ -38,9 +42,6 @@ const sayKeyMissing = "A key is missing from vault.key, and mail that it has sea
 // whose returns the person whose stored mail a request names, if the visitor is her admin. An alias or a further address
 // stands for the mail that is filed under it, and never for that of the mailbox to which it leads.
 func (c *Console) whose(q *call) (p vaultaccess.Person, err error) {
-	if err := c.needVault(); err != nil {
-		return p, err
-	}
 	address, err := mailaddr.Normal(q.PathValue("mailbox"))
 	if mailbox := c.recordOwner(address); !slices.Contains(c.Site.Addresses(mailbox), address) {
 		address = mailbox // a + form
@@ -76,13 +77,13 @@ func (c *Console) askErasure(q *call) (any, error) {
 func (c *Console) erasureOf(q *call, p vaultaccess.Person) *erasure {
 	page := &erasure{Mailbox: p.Address, Remains: sayRemains, Former: !p.Present, Lent: p.Addresses == nil}
 	page.Shared = p.Present && p.Former && p.Addresses != nil && c.site.TenureOf(p.Address).Number > 0
-	if c.heldFor(q.who).lacksKey() {
+	if m := c.heldFor(q.who); m.hasVault() && m.lacksKey() {
 		page.Remains = sayKeyMissing + page.Remains
 	}
 	return page
 }
 
-// erase removes all held mail and all copies of a person. On the page her address has to be typed again.
+// erase removes all held mail and all copies of a person, and her subjects in the history. On the page her address has to be typed again.
 func (c *Console) erase(q *call) (any, error) {
 	p, err := c.whose(q)
 	if err != nil {
@@ -102,8 +103,23 @@ func (c *Console) erase(q *call) (any, error) {
 	if page.Erased, err = c.heldFor(q.who).erase(q, p); err != nil {
 		return nil, err
 	}
+	if page.Silent = c.eraseSubjects(q, p); page.Silent != nil {
+		page.Remains = strings.Join(page.Silent, ", ") + " did not answer, and may still have subjects of this mail. Erase once more later. " + page.Remains
+	}
 	page.Done = true
 	return page, nil
+}
+
+// eraseSubjects erases a person's subjects in the history, and returns the pods and stores that may still have some.
+func (c *Console) eraseSubjects(q *call, p vaultaccess.Person) (silent []string) {
+	ctx := context.WithoutCancel(q.Context())
+	if p.Present && p.Addresses != nil {
+		return c.subjects.EraseSubjects(ctx, p.Addresses, false)
+	}
+	if p.Former {
+		return c.subjects.EraseSubjects(ctx, []string{p.Address}, true)
+	}
+	return nil
 }
 
 // passOn gives the stored mail of somebody who has left to another mailbox.
@@ -111,6 +127,9 @@ func (c *Console) passOn(q *call) (any, error) {
 	in := struct {
 		To string `json:"to"`
 	}{q.form("to")}
+	if err := c.needVault(); err != nil {
+		return nil, err
+	}
 	p, err := c.whose(q)
 	if err == nil {
 		err = q.input(&in)

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"errors"
 	"net/http"
 	"net/url"
@@ -44,7 +43,11 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 	if len(query.Text)+len(query.From)+len(query.Rcpt)+len(query.Mail) > maxSearch || len(strings.Fields(query.Text)) > maxWords {
 		return query, "", errLongSearch
 	}
-	query.Text = mailquery.Words(query.Text)
+	scores, text, err := readSearch(url.Values{"q": {query.Text}, "min_score": fields["min_score"], "max_score": fields["max_score"]}, c.Now())
+	if err != nil {
+		return query, "", err
+	}
+	query.Text, query.MinScore, query.MaxScore = mailquery.Words(text), scores.MinScore, scores.MaxScore
 	if query.Limit, err = limitOf(fields); err != nil {
 		return query, "", err
 	}
@@ -282,59 +285,4 @@ func (c *Console) notSaved(err error) error {
 // asks reports whether p can only ask for a held message, not release it.
 func (c *Console) asks(p *person, h quarantine.Held) bool {
 	return !p.all && c.over(p, h.Rcpt) < helpdesk && (h.ByRule || h.Where != quarantine.AtSender && !h.IsStored() || !c.may(p, h.Rcpt, releaseRight))
-}
-
-// treatChosen carries out the decision of a button for all messages selected on the page.
-func (c *Console) treatChosen(q *call) (any, error) {
-	act, o := q.form("do"), quarantine.Options{}
-	if act == "block" {
-		act, o.Block = "delete", true
-	}
-	if one := q.form("release"); one != "" { // the button beside a message that somebody asks for
-		act, q.PostForm["id"] = "release", []string{one}
-	}
-	if one := q.form("delete"); one != "" {
-		act, q.PostForm["id"] = "delete", []string{one}
-	}
-	if len(q.PostForm["id"]) > maxRows {
-		return nil, errManyMessages
-	}
-	done, delivered := 0, 0
-	var failed *failure
-	stopped := false
-	for _, chosen := range q.PostForm["id"] {
-		id, rcpt, _ := strings.Cut(chosen, " ")
-		mailbox, err := c.forWhom(q, rcpt)
-		var held quarantine.Held
-		var answer quarantine.Answer
-		if err == nil {
-			held, answer, err = c.treat(q, mailbox, id, act, o)
-		}
-		if err == nil && held.IsStored() && act == settings.Release && answer.State != quarantine.Released {
-			err = &failure{Status: http.StatusConflict, Text: answer.Reply}
-		}
-		if err == nil {
-			if done++; held.IsStored() && act == settings.Release {
-				delivered++
-			}
-			stopped = stopped || held.Stopped && answer.State == quarantine.Released
-			continue
-		}
-		if failed = c.failureOf(err); failed.Status == http.StatusServiceUnavailable {
-			break // each of the others would wait as long, for the same answer
-		}
-	}
-	told := noteOfChosen(act, o.Block, done, delivered, failed)
-	if stopped {
-		told.Class, told.Text = cmp.Or(told.Class, "soon"), told.Text+" Some senders seem to have stopped trying, so their messages may never arrive."
-	}
-	page, err := c.listHeld(q)
-	if err != nil { // what was saved, and what not, is told even so
-		return nil, &failure{Status: c.failureOf(err).Status, Text: told.Head + ". " + strings.TrimSpace(told.Text+" The list cannot be shown now.")}
-	}
-	page.(*heldPage).Saved = told
-	if failed != nil && failed.Status == http.StatusServiceUnavailable {
-		return page, failed
-	}
-	return page, nil
 }

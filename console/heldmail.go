@@ -274,8 +274,10 @@ func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restore
 }
 
 // erase removes a person's held mail and copies. The caller has checked that the visitor is her admin.
-func (m heldMail) erase(q *call, whose vaultaccess.Person) (vault.Erased, error) {
-	erased, err := m.access().Erase(context.WithoutCancel(q.Context()), whose)
+func (m heldMail) erase(q *call, whose vaultaccess.Person) (erased vault.Erased, err error) {
+	if m.hasVault() {
+		erased, err = m.access().Erase(context.WithoutCancel(q.Context()), whose)
+	}
 	if err == nil {
 		owner, name := m.describe(whose)
 		m.recordDeed(q, owner, settings.Erase, name)

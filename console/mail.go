@@ -39,6 +39,14 @@ type message struct {
 
 	// Would is how a delivered message would have ended without shadow mode; "": no differently.
 	Would tracking.Ending `json:"would,omitempty"`
+	// WouldDelay means that its sender would first have had to try again.
+	WouldDelay bool `json:"would_delay,omitempty"`
+
+	Subject string `json:"subject,omitempty"` // of held mail, and with tracking.subjects of all
+	// Doubt is what speaks most against a message that has no Reason, if it has some points.
+	Doubt string `json:"doubt,omitempty"`
+	// Phishing means that Reason or Doubt ends with a warning of it.
+	Phishing bool `json:"phishing,omitempty"`
 
 	Outgoing *departure `json:"outgoing,omitempty"` // nil: incoming mail
 
@@ -59,17 +67,16 @@ type recipient struct {
 func (c *Console) messageOf(o *tracking.Outcome) message {
 	m := message{
 		ID: o.ID, Time: o.Time, Tenant: o.Tenant, From: plain(tracking.QuoteAddress(o.From)), Author: plain(tracking.QuoteAddress(o.Author)),
-		Verdict: o.Verdict, Rule: o.Rule,
+		Verdict: o.Verdict, Rule: o.Rule, Subject: plain(o.Subject),
 		Reason: strings.TrimSuffix(tracking.Sentence(because(o)), "."), Score: o.Score, Size: o.Size, Peer: o.Peer, Held: o.Ending() == tracking.Held, Ending: o.Ending(),
 		To: make([]recipient, len(o.To)),
 	}
 	for i, to := range o.To {
 		m.To[i] = recipient{Address: plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule}
 	}
-	if would, rule := o.Would(); would != "" {
-		m.Would, m.Reason = would, wouldHave(would, rule, o)
-	}
 	m.addDeparture(o)
+	m.addForecast(o)
+	m.addWarnings(o)
 	return m
 }
 
@@ -84,13 +91,15 @@ type mailPage struct {
 	// Read says in sentences how the search was understood; "": all mail is listed.
 	Read string `json:"read"`
 
-	reading  reading
-	base     tracking.Query          // from the other fields
-	Verdict  string                  `json:"-"` // of the tab that is shown; "": all mail
-	Shadowed int                     `json:"-"`
-	Query    url.Values              `json:"-"` // the search
-	Counts   map[tracking.Ending]int `json:"-"`
-	All      int                     `json:"-"`
+	// Threshold is the score whose closest calls are listed, the lowest score first; nil: this is no such list.
+	Threshold *float64 `json:"threshold,omitempty"`
+
+	reading reading
+	base    tracking.Query  // from the other fields
+	counted tracking.Result // has the numbers of the tabs
+	Verdict string          `json:"-"` // of the tab that is shown; "": all mail
+	Query   url.Values      `json:"-"` // the search
+	Review  *review         `json:"-"` // what was just done to ticked rows; nil: nothing
 }
 
 func (c *Console) findMail(q *call) (any, error) {
@@ -107,6 +116,9 @@ func (c *Console) findMail(q *call) (any, error) {
 func (c *Console) findPasted(q *call) (any, error) {
 	if q.json {
 		return c.findPosted(q)
+	}
+	if q.form("do") != "" {
+		return c.reviewTicked(q)
 	}
 	fields := url.Values{"q": {q.form("q")}}
 	found, err := c.search(q, fields)
@@ -151,7 +163,10 @@ func (c *Console) findPosted(q *call) (any, error) {
 	return found, nil
 }
 
-var searchFields = []string{"q", "rcpt", "from", "verdict", "since", "until", "limit", "next"}
+var searchFields = []string{"q", "rcpt", "from", "verdict", "would", "min_score", "max_score", "near", "since", "until", "limit", "next"}
+
+// numberFields are those of searchFields that may be numbers in JSON.
+var numberFields = []string{"min_score", "max_score", "near", "limit"}
 
 func postedFields(contentType string, body []byte) (url.Values, error) {
 	var object map[string]json.RawMessage
@@ -175,7 +190,7 @@ func postedFields(contentType string, body []byte) (url.Values, error) {
 	fields := url.Values{}
 	for name, value := range object {
 		text := string(value)
-		if _, err := strconv.Atoi(text); (err != nil || name != "limit") && json.Unmarshal(value, &text) != nil {
+		if _, err := strconv.ParseFloat(text, 64); (err != nil || !slices.Contains(numberFields, name)) && json.Unmarshal(value, &text) != nil {
 			return nil, badInput(plain(name), wrongType)
 		}
 		if string(value) != "null" {
@@ -194,17 +209,19 @@ const (
 )
 
 func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
-	now, others := c.nowFor(q.who), maps.Clone(fields)
-	others.Del("q")
-	query, err := tracking.ReadQuery(others, now)
-	if wrong, ok := errors.AsType[*tracking.FieldError](err); ok {
-		return nil, badInput(wrong.Field, tracking.Sentence(wrong.Problem))
+	now := c.nowFor(q.who)
+	query, text, err := readSearch(fields, now)
+	if err != nil {
+		return nil, err
 	}
 	query.Owners = c.ownersOf(q.who)
-	query.Count = !q.json
-	s := search{mail: c.Mail, base: query, text: mailquery.Read(fields.Get("q"), now)}
+	query.Count = !q.json && q.Header.Get(refreshField) == ""
+	s := search{mail: c.Mail, base: query, text: mailquery.Read(text, now)}
+	if fields.Get("near") != "" {
+		return c.findCloseCalls(q, &s, fields)
+	}
 	read, verdict := s.choose(q.Context()), fields.Get("verdict")
-	if read.refused = read.refused && verdict == ""; read.refused {
+	if read.refused = read.refused && verdict == "" && query.Would == ""; read.refused {
 		query.Verdict, verdict = string(tracking.Refused), string(tracking.Refused)
 	}
 	found, err := s.run(q.Context(), read, query)
@@ -212,7 +229,7 @@ func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
 		return nil, err
 	}
 	page := &mailPage{
-		Mail: make([]message, 0, len(found.Mail)), Pods: found.Pods, Query: fields, Counts: found.Counts, Shadowed: found.Shadowed,
+		Mail: make([]message, 0, len(found.Mail)), Pods: found.Pods, Query: fields, counted: found,
 		Read: read.describe(language.English, query, now.Location()), reading: read, base: query, Verdict: strings.TrimPrefix(verdict, "all"),
 	}
 	found.Pods = slices.Concat(found.Pods, read.pods)
@@ -242,10 +259,23 @@ func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
 			return nil, err
 		}
 	}
-	for _, n := range page.Counts {
-		page.All += n
-	}
 	return page, nil
+}
+
+// refreshField is in the header of the requests with which a page fetches new rows. They need no numbers for the tabs.
+const refreshField = "Sluice-Refresh"
+
+// readSearch returns the query of a request's fields, and the typed text that is still to be understood.
+func readSearch(fields url.Values, now time.Time) (query tracking.Query, text string, err error) {
+	others := maps.Clone(fields)
+	others.Del("q")
+	query, err = tracking.ReadQuery(others, now)
+	if wrong, ok := errors.AsType[*tracking.FieldError](err); ok {
+		return query, "", badInput(wrong.Field, tracking.Sentence(wrong.Problem))
+	}
+	text, least, most := mailquery.CutScores(fields.Get("q"))
+	query.MinScore, query.MaxScore = cmp.Or(query.MinScore, least), cmp.Or(query.MaxScore, most)
+	return query, text, nil
 }
 
 // ownersOf returns the owners whose mail p may see.
@@ -300,13 +330,21 @@ type remedy struct {
 	Entry string `json:"entry"`
 }
 
+// findOutcome returns the outcome of a message that the visitor may see.
+func (c *Console) findOutcome(q *call, id string) (*tracking.Outcome, error) {
+	switch o, pods := c.Mail.Get(q.Context(), id, c.ownersOf(q.who)...); {
+	case o != nil:
+		return o, nil
+	case slices.ContainsFunc(pods, func(p tracking.Pod) bool { return !p.OK }):
+		return nil, errMaybeThere
+	}
+	return nil, errNotFound
+}
+
 func (c *Console) story(q *call) (any, error) {
-	o, pods := c.Mail.Get(q.Context(), q.PathValue("id"), c.ownersOf(q.who)...)
-	if o == nil {
-		if slices.ContainsFunc(pods, func(p tracking.Pod) bool { return !p.OK }) {
-			return nil, errMaybeThere
-		}
-		return nil, errNotFound
+	o, err := c.findOutcome(q, q.PathValue("id"))
+	if err != nil {
+		return nil, err
 	}
 	s := &story{
 		message: c.messageOf(o), Code: o.Code, Reply: plain(o.Reply), Outcome: o,
@@ -320,7 +358,6 @@ func (c *Console) story(q *call) (any, error) {
 		s.Answer = c.answerFor(o, len(s.Remedies) > 0)
 	}
 	s.Report = c.offerReport(q.who, s)
-	var err error
 	s.retry = c.findRetry(q, o)
 	s.attempts, err = c.findAttempts(q, o)
 	return s, err

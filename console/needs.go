@@ -28,8 +28,9 @@ import (
 // interfaces, and has the defaults for what they lack.
 
 var (
-	_ recentFinder = (*tracking.Log)(nil)
-	_ mailboxBook  = (*settings.Book)(nil)
+	_ recentFinder  = (*tracking.Log)(nil)
+	_ subjectEraser = (*tracking.Log)(nil)
+	_ mailboxBook   = (*settings.Book)(nil)
 )
 
 // needs has the parts of a Config with the methods that their exported types lack.
@@ -37,6 +38,7 @@ type needs struct {
 	resolver    Resolver
 	site        backend.Site[Tenant, DNSRecord]
 	recent      recentFinder
+	subjects    subjectEraser
 	lists       mailboxBook
 	quarantines backend.Holder
 }
@@ -65,6 +67,7 @@ func needsOf(c *Console) needs {
 			quarantine.SharedBy(c.Site),
 		}),
 		recent:      as[recentFinder](c.Mail, plainMail{c.Mail}),
+		subjects:    as[subjectEraser](c.Mail, plainMail{c.Mail}),
 		lists:       as[mailboxBook](c.Book, plainBook{}),
 		quarantines: as[backend.Holder](c.Site, plain),
 	}
@@ -192,7 +195,16 @@ type recentFinder interface {
 	FindRecent(ctx context.Context, id string) (*tracking.Outcome, []tracking.Pod)
 }
 
+// A subjectEraser is a Mail that can erase subjects.
+type subjectEraser interface {
+	EraseSubjects(ctx context.Context, addresses []string, former bool) (silent []string)
+}
+
 type plainMail struct{ Mail }
+
+func (plainMail) EraseSubjects(context.Context, []string, bool) []string {
+	return []string{"The history"}
+}
 
 func (m plainMail) FindRecent(ctx context.Context, id string) (*tracking.Outcome, []tracking.Pod) {
 	return m.Recent(ctx, id), nil

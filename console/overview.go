@@ -41,6 +41,7 @@ type counts struct {
 	WouldHold          int64 `json:"would_hold"`
 	WouldDefer         int64 `json:"would_defer"`
 	WouldRefuse        int64 `json:"would_refuse"`
+	WouldDelay         int64 `json:"would_delay"`
 	Outgoing           int64 `json:"outgoing"`
 	OutgoingRecipients int64 `json:"outgoing_recipients"`
 	OutgoingBytes      int64 `json:"outgoing_bytes"`
@@ -59,7 +60,7 @@ func countsOf(row *stats.Row) counts {
 		Recipients: n[stats.Recipients], Bytes: n[stats.Bytes], Deferred: n[stats.Deferred],
 		Released: n[stats.Released], ReportedSpam: n[stats.ReportedSpam], ReportedHam: n[stats.ReportedHam],
 		WouldMark: n[stats.WouldMark], WouldDivert: n[stats.WouldDivert], WouldHold: n[stats.WouldHold],
-		WouldDefer: n[stats.WouldDefer], WouldRefuse: n[stats.WouldRefuse],
+		WouldDefer: n[stats.WouldDefer], WouldRefuse: n[stats.WouldRefuse], WouldDelay: n[stats.WouldDelay],
 		Outgoing: n[stats.Sent], OutgoingRecipients: n[stats.SentRecipients], OutgoingBytes: n[stats.SentBytes], OutgoingRefused: n[stats.SentRefused],
 	}
 }

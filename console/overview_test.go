@@ -65,7 +65,7 @@ func TestOverview(t *testing.T) {
 		t.Errorf("%+v", all)
 	}
 	page := text(it.get("/overview"))
-	for _, want := range []string{"no stores", "Would have been rejected", "400 delivered</title>", "verdict=refused", "verdict=shadow", "q=list.block", "UTC", "sender.first: 22"} {
+	for _, want := range []string{"no stores", "Would have been rejected", "400 delivered</title>", "verdict=refused", "would=refused", "would=held", "q=list.block", "UTC", "sender.first: 22"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q", want)
 		}

@@ -51,9 +51,9 @@ func (c counts) Shares() []share {
 // Messages returns the number of incoming messages, whatever their ending.
 func (c counts) Messages() int64 { return c.Incoming + c.Refused }
 
-// Would returns the number of messages that shadow mode has spared.
-func (c counts) Would() int64 {
-	return c.WouldMark + c.WouldDivert + c.WouldHold + c.WouldDefer + c.WouldRefuse
+// Would reports whether shadow mode has spared any message.
+func (c counts) Would() bool {
+	return c.WouldMark+c.WouldDivert+c.WouldHold+c.WouldDefer+c.WouldRefuse+c.WouldDelay > 0
 }
 
 // roundUp returns the least round number that is not below n, and whose half is whole.
@@ -136,9 +136,12 @@ func (o *overview) mailPath(since, until time.Time, verdict, word string) string
 	return "/mail?" + fields.Encode()
 }
 
-// MailWith, MailOn and MailBy return the paths of the messages with an ending, of a day, and of a rule.
+// These return the paths of the messages with an ending, with a forecast, of a day, and of a rule.
 func (o *overview) MailWith(e tracking.Ending) string {
 	return o.mailPath(o.Days[0].Time, time.Time{}, string(e), "")
+}
+func (o *overview) MailThatWould(e tracking.Ending) string {
+	return o.MailWith("") + "&would=" + string(e)
 }
 func (o *overview) MailOn(d dayCounts) string { return o.mailPath(d.Time, d.Time, "", "") }
 func (o *overview) MailBy(rule string) string {

@@ -13,12 +13,16 @@ import (
 // remedies returns the entries that would let this sender's next message pass and that p may add:
 // first those for its recipients, then those for their domains.
 func (c *Console) remedies(p *person, o *tracking.Outcome) []remedy {
-	all := []remedy{}
-	if o.IsOutgoing() || !helpsToAllow(o) { // no list applies to outgoing mail
-		return all
+	if !helpsToAllow(o) {
+		return []remedy{}
 	}
-	entry := c.entryFor(o)
-	if entry == "" {
+	return c.listAllowances(p, o)
+}
+
+// listAllowances is remedies, also for a message that needs none.
+func (c *Console) listAllowances(p *person, o *tracking.Outcome) []remedy {
+	all, entry := []remedy{}, c.entryFor(o)
+	if entry == "" || o.IsOutgoing() { // no list applies to outgoing mail
 		return all
 	}
 	var owners []string
@@ -46,7 +50,7 @@ func (c *Console) remedies(p *person, o *tracking.Outcome) []remedy {
 // add: first those for its recipients, then those for their domains.
 func (v *view) FileRemedies(s *story) (all []remedy) {
 	o := s.Outcome
-	if o.IsOutgoing() || o.Rule != fileTypeRule || o.Ending() != tracking.Refused {
+	if o.IsOutgoing() || o.Rule != fileTypeRule || s.Shown() != tracking.Refused {
 		return nil
 	}
 	var mailboxes, domains []string
@@ -98,14 +102,16 @@ func outranksBlock(o *tracking.Outcome, entry string) (forMailbox, forDomain boo
 	return true, true
 }
 
-// helpsToAllow reports whether the outcome depended on the sender or the score: only then does
-// it help to allow the sender.
+// helpsToAllow reports whether the outcome, or the forecast, depended on the sender or the score: only
+// then does it help to allow the sender.
 func helpsToAllow(o *tracking.Outcome) bool {
-	switch o.Ending() {
-	case tracking.Refused, tracking.Held, tracking.Waiting, tracking.Marked:
-		return o.Rule != "" && (o.Threshold > 0 || tracking.Explain(o.Rule).AboutSender)
-	}
-	return false
+	return !hasPassed(o) && o.Rule != "" && (o.Threshold > 0 || tracking.Explain(o.Rule).AboutSender)
+}
+
+// hasPassed reports whether a message was delivered as it came, and would have been without shadow mode.
+func hasPassed(o *tracking.Outcome) bool {
+	would, _ := o.Would()
+	return o.Ending() == tracking.Delivered && would == ""
 }
 
 // Sender returns the address that people know the sender by: that in From, or else the reverse-path.

@@ -22,15 +22,15 @@ type storyReport struct {
 
 // offerReport returns what a story shows about reports, or nil if p cannot report its message.
 func (c *Console) offerReport(p *person, s *story) *storyReport {
-	if _, err := c.permitReport(p, ""); err != nil || c.Report == nil || !hasContent(s) {
+	if _, err := c.permitReport(p, ""); err != nil || c.Report == nil || !hasContent(s.Outcome) {
 		return nil
 	}
 	return &storyReport{Operator: p.all}
 }
 
-// hasContent reports whether a story is that of a whole incoming message which will not come again by itself.
-func hasContent(s *story) bool {
-	return s.Outgoing == nil && s.Size > 0 && s.Ending != tracking.Waiting && s.Verdict != "refused_by_server" && s.Verdict != "taken"
+// hasContent reports whether an outcome is that of a whole incoming message which will not come again by itself.
+func hasContent(o *tracking.Outcome) bool {
+	return !o.IsOutgoing() && o.Size > 0 && o.Ending() != tracking.Waiting && o.Verdict != "refused_by_server" && o.Verdict != "taken"
 }
 
 var errNoContent = &failure{Status: http.StatusConflict, Text: "This attempt cannot be reported, as no incoming message was judged for good."}
@@ -59,7 +59,7 @@ func (c *Console) reportStory(q *call) (any, error) {
 	case err != nil:
 	case in.As != "spam" && in.As != "ham":
 		err = errNoOpinion
-	case !hasContent(s):
+	case !hasContent(s.Outcome):
 		err = errNoContent
 	default:
 		done, err = c.submitReport(q, Report{ID: s.ID, Ham: in.As == "ham", Undo: in.Undo, By: by})

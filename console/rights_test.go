@@ -28,6 +28,8 @@ func questions(w *world) []question {
 		{"POST", "/mail", ` {"rcpt":"ann@school.test"}`, "", all},
 		{"GET", "/mail/{id}", annsMail, clinicsID, all},
 		{"POST", "/mail/{id}/report", annsMail + `/report {"as":"ham","mailbox":"ann@school.test"}`, clinicsID + `/report {"as":"ham"}`, [4]int{200, 403, 403, 200}},
+		{"POST", "/mail/review", ` {"do":"allow","ids":["` + annsMail + `","` + clinicsID + `"]}`, "", all},
+		{"POST", "/quarantine", ` {"do":"release","messages":[{"id":"` + anns + `","rcpt":"ann@school.test"}]}`, "", all},
 		{"GET", "/quarantine", "?rcpt=ann@school.test", "", all},
 		{"GET", "/quarantine/{id}", anns + "?rcpt=ann@school.test", theirs + "?rcpt=dr@clinic.test", all},
 		{"POST", "/quarantine/{id}/{act}", anns + `/release {"rcpt":"ann@school.test"}`, theirs + `/release {"rcpt":"dr@clinic.test"}`, all},

@@ -165,8 +165,8 @@ func TestShadowModeIsShown(t *testing.T) {
 	o := outcome(0, "4F4HGT0NQ0Y6E.1", "delivered", "win@prize.test", "eva@school.test")
 	o.Rule, o.Score, o.Threshold, o.To[0].Weight.Action = "links.mismatch", 20, 15, policy.Reject
 	w.ring.Add(o)
-	const reason = "Would have been rejected: it looked too much like spam"
-	wantTexts(t, text(help.get("/mail")), []string{reason, "Would have been rejected or quarantined <b>1</b>"})
+	const reason = "Would have been rejected: its links lead elsewhere than they say"
+	wantTexts(t, text(help.get("/mail")), []string{reason, "Without shadow mode", `would=refused">`})
 	wantTexts(t, text(help.get("/mail/"+o.ID)), []string{reason + ". Shadow mode let it through."})
 	answer := text(help.send("GET", "/mail?verdict=shadow", ""))
 	describedBy(t)(question{method: "GET", path: "/mail"}, "200", answer)

@@ -26,7 +26,7 @@ func (r *reading) describe(l *language.Language, base tracking.Query, zone *time
 	if times != "" {
 		times += " (" + zone.String() + ")"
 	}
-	what := strings.TrimSpace(whose + " " + times)
+	what := strings.Join(strings.Fields(whose+" "+describeScores(l, base)+" "+times), " ")
 	if what == "" {
 		return ""
 	}
@@ -58,6 +58,18 @@ func describeParties(l *language.Language, q tracking.Query) string {
 		parts = append(parts, l.Text("with “{1}”", plain(strings.Join(q.Words, " "))))
 	}
 	return strings.Join(parts, ", ")
+}
+
+func describeScores(l *language.Language, q tracking.Query) string {
+	switch least, most := formatBound(q.MinScore), formatBound(q.MaxScore); {
+	case least != "" && most != "":
+		return l.Text("with {1} to {2} points", least, most)
+	case least != "":
+		return l.Text("with at least {1} points", least)
+	case most != "":
+		return l.Text("with at most {1} points", most)
+	}
+	return ""
 }
 
 func describePeriod(l *language.Language, since, until time.Time) string {

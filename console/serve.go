@@ -50,11 +50,12 @@ var endpoints = []endpoint{
 
 	{"GET", "/mail", (*Console).findMail, user, "mail", true},
 	{"POST", "/mail", (*Console).findPasted, user, "mail", true},
+	{"POST", "/mail/review", (*Console).reviewMail, user, "", true},
 	{"GET", "/mail/{id}", (*Console).story, user, "story", true},
 	{"POST", "/mail/{id}", (*Console).letThrough, user, "story", false},
 	{"POST", "/mail/{id}/report", (*Console).reportStory, user, "story", true},
 	{"GET", "/quarantine", (*Console).listHeld, user, "quarantine", true},
-	{"POST", "/quarantine", (*Console).treatChosen, user, "quarantine", false},
+	{"POST", "/quarantine", (*Console).treatChosen, user, "quarantine", true},
 	{"GET", "/quarantine/{id}", (*Console).showHeld, user, "held", true},
 	{"POST", "/quarantine/{id}/{act}", (*Console).treatHeld, user, "held", true},
 	{"GET", "/quarantine/{id}/message", (*Console).downloadMessage, user, "none", true},

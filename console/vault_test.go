@@ -222,10 +222,15 @@ func TestWithoutVault(t *testing.T) {
 	ops := w.as("operator", "")
 	for _, q := range vaultQuestions {
 		path, body, _ := strings.Cut(strings.ReplaceAll(q.own, "BOX", ann), " ")
-		if r := ops.send(q.method, path, body); r.Code != http.StatusNotFound {
+		want := http.StatusNotFound
+		if path == "/vault/"+ann { // the history has subjects to erase
+			want = http.StatusOK
+		}
+		if r := ops.send(q.method, path, body); r.Code != want {
 			t.Errorf("%s %s: %d", q.method, path, r.Code)
 		}
 	}
+	wantTexts(t, text(ops.get("/vault/"+ann)), []string{"This removes the subjects of its mail"}, "Pass on", "/copies")
 }
 
 func TestMenuHasShelvesThatAreOn(t *testing.T) {

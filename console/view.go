@@ -159,10 +159,7 @@ func byDay[T any](v *view, rows []T, at func(T) time.Time) (days []day[T]) {
 	return days
 }
 
-// MailDays, HeldDays and ChangeDays divide lists by day.
-func (v *view) MailDays(m []message) []day[message] {
-	return byDay(v, m, func(m message) time.Time { return m.Time })
-}
+// HeldDays and ChangeDays divide lists by day.
 func (v *view) HeldDays(h []quarantine.Held) []day[quarantine.Held] {
 	return byDay(v, h, func(h quarantine.Held) time.Time { return h.Time })
 }

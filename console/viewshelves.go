@@ -25,7 +25,7 @@ func (v *view) Asked(name string) string { return plain(v.call.URL.Query().Get(n
 
 // Narrowed reports whether the list is the result of a search.
 func (v *view) Narrowed() bool {
-	return v.Asked("q")+v.Asked("from")+v.Asked("mail")+v.Asked("since")+v.Asked("until")+v.Asked("next") != ""
+	return v.Asked("q")+v.Asked("from")+v.Asked("mail")+v.Asked("since")+v.Asked("until")+v.Asked("next")+v.Asked("min_score")+v.Asked("max_score") != ""
 }
 
 // Reads reports whether the reader gets the text of a mailbox's messages.
@@ -125,4 +125,9 @@ func countMessages(n int) string {
 		return "1 message"
 	}
 	return strconv.Itoa(n) + " messages"
+}
+
+// Scores returns the bounds for the score that the request has, as they were typed.
+func (v *view) Scores() any {
+	return struct{ MinScore, MaxScore string }{v.Asked("min_score"), v.Asked("max_score")}
 }

@@ -23,15 +23,6 @@ import (
 	"sluice/tracking"
 )
 
-// inBrackets matches notes for operators in the documentation of rules: " (`banner_delay`)".
-var inBrackets = regexp.MustCompile(" \\(`[^)]*\\)")
-
-// meaning returns a sentence that says what a rule has found.
-func (c *Console) meaning(rule string) string {
-	text := strings.ReplaceAll(inBrackets.ReplaceAllString(c.Site.Rule(rule), ""), "`", "")
-	return cmp.Or(text, tracking.Sentence(tracking.Explain(rule).Why))
-}
-
 // because returns the reason for an outcome, worded to follow "because", or "" if there is none.
 func because(o *tracking.Outcome) string {
 	switch o.Verdict {
@@ -50,11 +41,7 @@ func because(o *tracking.Outcome) string {
 	case "taken", "diverted":
 		return ""
 	}
-	why := tracking.Explain(o.Rule).Why
-	if why == "" && o.Threshold > 0 {
-		why = "it looked too much like spam"
-	}
-	return cmp.Or(why, "a rule here does not allow it")
+	return explainVerdict(o, o.Rule)
 }
 
 // Headline says what happened to the message.
@@ -75,7 +62,7 @@ func (s *story) Headline() string {
 		return "Kept for later: " + why
 	case o.Verdict == "discarded":
 		return "Deleted: " + why
-	case o.Threshold > 0 && s.Ending == tracking.Refused:
+	case o.Threshold > 0 && s.Ending == tracking.Refused && !s.Phishing:
 		return "Refused: it looked too much like spam"
 	case why != "":
 		return word + ": " + why
@@ -247,15 +234,17 @@ func noteOfLists(owner string, add, remove listing) note {
 
 // noteOfChosen describes what happened to held messages that somebody has selected.
 // Of those that are done, delivered came from the vault.
-func noteOfChosen(act string, block bool, done, delivered int, failed *failure) *note {
+func noteOfChosen(act string, done, delivered int, failed *failure) *note {
 	n, messages := &note{}, countMessages(done)
 	switch {
 	case done == 0 && failed == nil:
 		n.Head, n.Text = "Nothing is selected", "Tick the messages first."
 	case done == 0:
 		n.Class, n.Head = "bad", "That did not work"
-	case block:
+	case act == "block":
 		n.Head = messages + " deleted, and the senders blocked"
+	case act == "spam":
+		n.Head = messages + " reported as spam, and deleted"
 	case act == "delete":
 		n.Head = messages + " deleted"
 	case delivered == done:

@@ -25,6 +25,7 @@ var togetherRows = []togetherRow{
 	{"status", (*together).showStatus},
 	{"overview", (*together).countMail},
 	{"search", (*together).findMail},
+	{"erase subjects", (*together).eraseSubjects},
 	{"list in the console", (*together).blockInConsole},
 	{"banned link", (*together).banInConsole},
 	{"protection", (*together).switchProtection},
@@ -88,6 +89,18 @@ func (g *together) findMail() {
 	for pod := range g.pods {
 		g.await("the mail of all pods", func() bool { n, silent := g.search(pod, "a@search.test"); return n == 3 && silent == nil })
 	}
+}
+
+// eraseSubjects: one pod erases the subjects that another has.
+func (g *together) eraseSubjects() {
+	g.wantReply("451 ", 1, "a@erase.test", "erase@y.test", "a private offer")
+	subjects := func() string {
+		var found struct{ Mail []struct{ Subject string } }
+		g.api(2, "GET /mail?rcpt=erase@y.test", "", &found)
+		return fmt.Sprint(found.Mail)
+	}
+	g.await("the subject", func() bool { return subjects() == "[{a private offer}]" })
+	g.await("its erasure", func() bool { return g.tryAPI(0, "DELETE /vault/erase@y.test", "", nil) && subjects() == "[{}]" })
 }
 
 func (g *together) blockInConsole() {

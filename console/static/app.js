@@ -45,15 +45,24 @@ for (const field of document.querySelectorAll("[data-enter]")) {
   });
 }
 
-// New rows appear by themselves while somebody looks.
+// "Select all" ticks the rows of its section, or none if all are ticked.
+document.addEventListener("click", (e) => {
+  const boxes = [...(e.target.closest("[data-all]")?.closest("section").querySelectorAll("[type=checkbox]:enabled") ?? [])];
+  const ticks = boxes.some((box) => !box.checked);
+  for (const box of boxes) box.checked = ticks;
+});
+
+// New rows appear by themselves while somebody looks, and has ticked none.
 const live = document.querySelector("[data-live]");
 const ids = (part) => new Set([...part.querySelectorAll("[data-id]")].map((row) => row.dataset.id));
 if (live) {
   setInterval(async () => {
-    if (document.hidden || live.contains(document.activeElement)) return;
-    const answer = await fetch(location.href).catch(() => null);
+    const isInUse = () => live.contains(document.activeElement) || live.querySelector(":checked");
+    if (document.hidden || isInUse()) return;
+    const answer = await fetch(location.href, { headers: { "Sluice-Refresh": "1" } }).catch(() => null);
     if (!answer?.ok || answer.redirected) return;
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+    if (isInUse()) return;
     const next = page.querySelector("[data-live]"), known = ids(live);
     for (const row of next.querySelectorAll("[data-id]")) row.classList.toggle("new", !known.has(row.dataset.id));
     live.replaceChildren(...next.childNodes);

@@ -1,0 +1,170 @@
+package console
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+
+	"sluice/quarantine"
+	"sluice/settings"
+)
+
+// A selection is a decision about many held messages.
+type selection struct {
+	Messages []selected `json:"messages"`
+	Do       string     `json:"do"` // a key of heldActs
+}
+
+type selected struct {
+	ID   string `json:"id"`
+	Rcpt string `json:"rcpt"`
+}
+
+// heldActs has what each value of selection.Do does to a message. With spam it is reported first.
+var heldActs = map[string]struct {
+	act string
+	quarantine.Options
+}{
+	"release": {act: settings.Release}, "allow": {settings.Release, quarantine.Options{Allow: true}}, "ask": {act: settings.Ask},
+	"delete": {act: settings.Delete}, "block": {settings.Delete, quarantine.Options{Block: true}}, "spam": {act: settings.Delete},
+}
+
+// A treated is the result for one message of a selection: Error, or else Answer.
+type treated struct {
+	selected
+	Answer *quarantine.Answer `json:"answer,omitempty"`
+	Error  string             `json:"error,omitempty"`
+
+	held   quarantine.Held
+	failed *failure
+}
+
+// readSelection returns the selection of a form or a program.
+func readSelection(q *call) (in selection, err error) {
+	ticked := q.PostForm["id"]
+	in.Do = q.form("do")
+	for _, act := range [...]string{"release", "delete"} { // the buttons beside a message that somebody asks for
+		if one := q.form(act); one != "" {
+			in.Do, ticked = act, []string{one}
+		}
+	}
+	for _, one := range ticked {
+		id, rcpt, _ := strings.Cut(one, " ")
+		in.Messages = append(in.Messages, selected{id, rcpt})
+	}
+	switch err := q.input(&in); {
+	case err != nil:
+		return in, err
+	case len(in.Messages) > maxRows:
+		return in, errManyMessages
+	case q.json && heldActs[in.Do].act == "":
+		return in, badInput("do", "This must be release, allow, ask, delete, block or spam.")
+	}
+	return in, nil
+}
+
+// treatChosen carries out one decision for all messages of a selection.
+func (c *Console) treatChosen(q *call) (any, error) {
+	in, err := readSelection(q)
+	if err != nil {
+		return nil, err
+	}
+	results := make([]treated, len(in.Messages))
+	var down *failure
+	for i, one := range in.Messages {
+		t := &results[i]
+		if t.selected, t.failed = (selected{plain(one.ID), plain(one.Rcpt)}), down; down == nil {
+			if t.held, t.Answer, err = c.treatSelected(q, one, in.Do); err != nil {
+				t.failed = c.failureOf(err)
+			}
+		}
+		if t.failed != nil {
+			if t.Error = t.failed.Text; t.failed.Status == http.StatusServiceUnavailable {
+				down = t.failed // each of the others would wait as long, for the same answer
+			}
+		}
+	}
+	if q.json {
+		return map[string]any{"results": results}, nil
+	}
+	told := describeSelection(in.Do, results)
+	page, err := c.listHeld(q)
+	if err != nil { // what was saved, and what not, is told even so
+		return nil, &failure{Status: c.failureOf(err).Status, Text: told.Head + ". " + strings.TrimSpace(told.Text+" The list cannot be shown now.")}
+	}
+	page.(*heldPage).Saved = told
+	if down != nil {
+		return page, down
+	}
+	return page, nil
+}
+
+func (c *Console) treatSelected(q *call, one selected, do string) (held quarantine.Held, _ *quarantine.Answer, err error) {
+	mailbox, err := c.forWhom(q, one.Rcpt)
+	if err == nil && do == "spam" {
+		err = c.reportHeld(q, mailbox, one.ID)
+	}
+	if err != nil {
+		return held, nil, err
+	}
+	how := heldActs[do]
+	held, answer, err := c.treat(q, mailbox, one.ID, how.act, how.Options)
+	switch {
+	case err != nil:
+		return held, nil, err
+	case held.IsStored() && how.act == settings.Release && answer.State != quarantine.Released:
+		return held, nil, &failure{Status: http.StatusConflict, Text: answer.Reply}
+	}
+	return held, &answer, nil
+}
+
+// reportHeld reports a held message as spam, if the visitor may also delete it.
+func (c *Console) reportHeld(q *call, mailbox, id string) error {
+	if c.Report == nil {
+		return errNoReports
+	}
+	held, err := c.heldFor(q.who).get(q.Context(), mailbox, id)
+	if err != nil {
+		return c.notSaved(err)
+	}
+	by, err := c.permitReport(q.who, "")
+	switch {
+	case err != nil:
+		return err
+	case !q.who.all && !c.mayDelete(q.who, held.Rcpt):
+		return errForbidden
+	case held.Mail == "":
+		return errTooOld
+	}
+	_, err = c.submitReport(q, Report{ID: held.Mail, By: by})
+	return err
+}
+
+// describeSelection tells a person what has happened to the messages of a selection.
+func describeSelection(do string, results []treated) *note {
+	done, delivered, stopped, unlisted := 0, 0, false, false
+	var failed *failure
+	for _, t := range results {
+		if t.failed != nil {
+			failed = t.failed
+			continue
+		}
+		if done++; t.held.IsStored() && heldActs[do].act == settings.Release {
+			delivered++
+		}
+		stopped = stopped || t.held.Stopped && t.Answer.State == quarantine.Released
+		unlisted = unlisted || t.Answer.Entry == ""
+	}
+	told := noteOfChosen(do, done, delivered, failed)
+	switch {
+	case do != "allow" || done == 0:
+	case unlisted:
+		told.Class, told.Text = cmp.Or(told.Class, "soon"), strings.TrimSpace(told.Text+" Not all senders could be allowed.")
+	default:
+		told.Text = strings.TrimSpace("Their senders are now allowed for their recipients. " + told.Text)
+	}
+	if stopped {
+		told.Class, told.Text = cmp.Or(told.Class, "soon"), told.Text+" Some senders seem to have stopped trying, so their messages may never arrive."
+	}
+	return told
+}
