@@ -24,6 +24,7 @@ dns: {servers: [%q]}
 shutdown: {delay: 0s}
 auth: {enabled: false, exempt: []}
 reputation: {enabled: false}
+quarantine: sender
 console: {secret: 0123456789abcdef0123456789abcdef, address: "127.0.0.3:0", url: "https://mx.school.test"}
 routes: [{domains: [school.test, clinic.test], servers: [{address: %q}], tls: none}]
 user_rules:
@@ -31,6 +32,7 @@ user_rules:
   - {name: early16, when: 'from_domain startsWith "e16"', score: 16}
   - {name: late3, when: 'header("x-points") contains "a"', score: 3}
   - {name: late6, when: 'header("x-points") contains "b"', score: 6}
+  - {name: late12, when: 'header("x-points") contains "e"', score: 12}
   - {name: good, when: 'header("x-points") contains "c"', score: -7}
   - {name: hold, when: 'header("x-points") contains "d"', action: quarantine}
 `
@@ -58,7 +60,7 @@ func (u consoleUser) listMail(query string) []listedMail {
 // randomSettings returns settings that bear on verdicts.
 func randomSettings(r *rand.Rand) string {
 	one := func(choices ...string) string { return choices[r.IntN(len(choices))] }
-	return fmt.Sprintf("thresholds: {greylist: %s, tag: %s, quarantine: %s, reject: %s}\ngreylist: {mode: %s, delay: 1s}\nquarantine: sender\n",
+	return fmt.Sprintf("thresholds: {greylist: %s, tag: %s, quarantine: %s, reject: %s}\ngreylist: {mode: %s, delay: 1s}\n",
 		one("2", "4"), one("5", "6", "0"), one("8", "10", "0"), one("12", "15", "19"), one("doubt", "doubt", "doubt", "all", "off")) +
 		one("", "", "", "soft: true\n") + one("", "", "lookahead: 0\n") +
 		one("", "mailboxes: {tom@school.test: {thresholds: {tag: 3}, greylist: off}}\n") +
@@ -121,7 +123,7 @@ func sendToBoth(t *testing.T, r *rand.Rand, messages int, once, again shadowHost
 	var waiting []func(shadowHost) string
 	for n := range messages {
 		from := fmt.Sprintf("x@e%d-%d.test", []int{0, 0, 0, 4, 4, 16}[r.IntN(6)], n)
-		to, points := []string{"ann@school.test", "tom@school.test"}[r.IntN(2)], []string{"-", "a", "b", "b", "ab", "ab", "c", "ac", "d"}[r.IntN(9)]
+		to, points := []string{"ann@school.test", "tom@school.test"}[r.IntN(2)], []string{"-", "a", "b", "b", "ab", "ab", "c", "ac", "d", "ae"}[r.IntN(10)]
 		message := fmt.Sprintf("From: <%s>\r\nTo: <%s>\r\nDate: %s\r\nMessage-ID: <%d@any.test>\r\nSubject: Minutes\r\nX-Points: %s\r\n\r\nSee you on Monday.\r\n",
 			from, to, time.Now().Format(time.RFC1123Z), n, points)
 		send := func(h shadowHost) string { return h.sendFrom(fmt.Sprintf("127.1.%d.1", n), "in", from, to, message) }
