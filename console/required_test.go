@@ -56,6 +56,7 @@ func (v *visitor) tryAllRoutes() (all []string) {
 func TestEachRouteByEachWayIn(t *testing.T) {
 	for tenant, address := range map[string]string{"": "boss@top.test", "school": "it@school.test"} {
 		w := newSignOnWorld(t)
+		w.subjects = plainMail{} // it erases none: the digest below is found by one
 		w.Operators = func() []string { return nil }
 		admins := w.site.tenants[2].Admins
 		w.site.tenants[2].Admins = nil
