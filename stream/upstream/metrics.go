@@ -56,15 +56,19 @@ func counters[V ~string](name, label string, values ...V) map[V]*metrics.Counter
 // labelEscape escapes a route's name for the value of a label.
 var labelEscape = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-// routeLabels has the routes that have counters of their own: the first 1,000 that are used.
+// routeLabels has the routes that have counters of their own: the first 1,000 that are used, and
+// 1,000 more that fail. Among the other routes' successes, a server that is down would raise no alert.
 type routeLabels struct {
 	mu    sync.Mutex // guards names
 	names map[string]bool
 }
 
 // of returns the value of the label route: its name, or "(other)".
-func (l *routeLabels) of(route string) string {
-	const most = 1000
+func (l *routeLabels) of(route string, result dialResult) string {
+	most := 1000
+	if result != dialOK {
+		most = 2000
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.names == nil {
@@ -83,5 +87,5 @@ func (p *Servers) dialled(route string, result dialResult) {
 		relayDials[result].Inc()
 		return
 	}
-	metrics.GetOrCreateCounter(`sluice_upstream_dial_total{route="` + p.labels.of(route) + `",result="` + string(result) + `"}`).Inc()
+	metrics.GetOrCreateCounter(`sluice_upstream_dial_total{route="` + p.labels.of(route, result) + `",result="` + string(result) + `"}`).Inc()
 }

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"fmt"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -65,6 +66,41 @@ func TestUserRuleFailureCounted(t *testing.T) {
 	new(counts).add(rec)
 	if userErrors.Get() != errors+1 || userUnscanned.Get() != unscanned+1 || tagged.Get() != tags+1 {
 		t.Errorf("errors %d, unscanned %d, tagged %d; want one more each than %d, %d, %d", userErrors.Get(), userUnscanned.Get(), tagged.Get(), errors, unscanned, tags)
+	}
+}
+
+// However many tenants and user rules there are, verdicts and Sluice's own rules are counted by name.
+func TestTenantsDoNotDisplaceSeries(t *testing.T) {
+	var c counts
+	t.Cleanup(func() {
+		for _, name := range metrics.ListMetricNames() {
+			if strings.Contains(name, "crowd") {
+				metrics.UnregisterMetric(name)
+			}
+		}
+	})
+	want := map[string]uint64{
+		`sluice_messages_total{verdict="deferred",stage="crowd"}`:          1,
+		`sluice_reject_total{rule="a.b",stage="crowd"}`:                    1,
+		`sluice_reject_total{rule="user.crowd0",stage="crowd"}`:            2,
+		`sluice_reject_total{rule="other",stage="crowd"}`:                  100,
+		`sluice_tenant_messages_total{tenant="crowd0",verdict="rejected"}`: 2,
+		`sluice_tenant_messages_total{tenant="other",verdict="rejected"}`:  100,
+		`sluice_tenant_messages_total{tenant="other",verdict="deferred"}`:  1,
+	}
+	before := map[string]uint64{}
+	for name := range want {
+		before[name] = metrics.GetOrCreateCounter(name).Get()
+	}
+	for i := range maxSeries + 101 {
+		name := fmt.Sprint("crowd", i%(maxSeries+100))
+		c.add(&stream.Record{ID: "S.1", Verdict: stream.Rejected, Stage: "crowd", Tenant: name, Rule: "user." + name})
+	}
+	c.add(&stream.Record{ID: "S.2", Verdict: stream.Deferred, Stage: "crowd", Tenant: "crowd", Rule: "a.b"})
+	for name, n := range want {
+		if got := metrics.GetOrCreateCounter(name).Get() - before[name]; got != n {
+			t.Errorf("%s is %d, want %d", name, got, n)
+		}
 	}
 }
 
