@@ -116,15 +116,23 @@ func checkRestricted(t *testing.T, d *appsv1.Deployment) {
 }
 
 // rendered returns the chart's object of this type and name.
-func rendered[T metav1.Object](t *testing.T, name, values string, live ...kruntime.Object) (none T) {
+func rendered[T metav1.Object](t *testing.T, name, values string, live ...kruntime.Object) T {
 	t.Helper()
 	objects, err := render(values, live...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return findObject[T](t, name, objects)
+}
+
+func findObject[T metav1.Object](t *testing.T, name string, objects []kruntime.Object) (none T) {
+	t.Helper()
 	for _, object := range objects {
 		if found, ok := object.(T); ok && found.GetName() == name {
 			return found
 		}
 	}
-	t.Fatalf("no %T %s: %v", none, name, err)
+	t.Fatalf("no %T %s", none, name)
 	return none
 }
 

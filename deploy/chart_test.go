@@ -8,11 +8,13 @@ import (
 	"strings"
 	"testing"
 
+	"helm.sh/helm/v3/pkg/chart"
 	"helm.sh/helm/v3/pkg/chart/loader"
 	"helm.sh/helm/v3/pkg/chartutil"
 	"helm.sh/helm/v3/pkg/engine"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	kruntime "k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/client-go/kubernetes/scheme"
@@ -56,6 +58,7 @@ func TestChart(t *testing.T) {
 		"one": {one, 5, "10s"}, "several": {several, 5, "10s"}, "all": {all, 11, "30s"}, "provider": {provider, 14, "10s"},
 		"one with a secret": {"{secret: s, " + one[1:], 5, "10s"},
 		"only folders":      {`{image: i, replicas: 1, tenantConfigMaps: [a], config: {hostname: mx.test}}`, 5, "10s"},
+		"platform":          {platform, 16, "10s"},
 		"two secrets":       {twoSecrets, 5, "10s"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -150,6 +153,12 @@ func TestChartExplainsWrongValues(t *testing.T) {
 		{one, "replicas: 1=replicas: 1, redis: {secret: r}", "secret is missing"},
 		{one, "replicas: 1=replicas: 1, vault: {secret: v}", "stores is missing"},
 		{one, "mx.test=" + strings.Repeat("x", 1<<20), "put tenants and routes into tenantConfigMaps"},
+		{all, "secret: s=secret: s, replicas: 36", "autoscaling.maxReplicas is 10, and must be at least replicas, 36"},
+		{all, "autoscaling: {=autoscaling: {cpu: 0, sessions: 0, ", "autoscaling has no target"},
+		{all, "secret: s=secret: s, maxSurge: 0", "at '/maxSurge'"},
+		{all, "secret: s=secret: s, podDisruptionBudget: {maxUnavailable: half}", "at '/podDisruptionBudget/maxUnavailable'"},
+		{all, "secret: s=secret: s, topologySpreadConstraints: [{maxSkew: 2}]", "missing property 'topologyKey'"},
+		{provider, "secret: s,=secret: s, podMonitor: {enabled: true},", "networkPolicy.admin is missing"},
 		{all, "type: NodePort=type: Nodeport", "at '/service/type': value must be one of 'LoadBalancer', 'NodePort', 'ClusterIP'"},
 	} {
 		old, new, _ := strings.Cut(c.change, "=")
@@ -166,11 +175,16 @@ func render(values string, live ...kruntime.Object) ([]kruntime.Object, error) {
 	if err != nil {
 		return nil, err
 	}
+	return renderChart(chart, nil, values, live...)
+}
+
+// renderChart is render for a loaded chart, and a cluster with these capabilities.
+func renderChart(chart *chart.Chart, cluster *chartutil.Capabilities, values string, live ...kruntime.Object) ([]kruntime.Object, error) {
 	own, err := chartutil.ReadValues([]byte(values))
 	if err != nil {
 		return nil, err
 	}
-	merged, err := chartutil.ToRenderValues(chart, own, chartutil.ReleaseOptions{Name: "mail", Namespace: "default"}, nil)
+	merged, err := chartutil.ToRenderValues(chart, own, chartutil.ReleaseOptions{Name: "mail", Namespace: "default"}, cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -185,7 +199,11 @@ func render(values string, live ...kruntime.Object) ([]kruntime.Object, error) {
 			if strings.TrimSpace(document) == "" {
 				continue
 			}
-			object, _, err := strict.Decode([]byte(document), nil, nil)
+			var into kruntime.Object
+			if strings.Contains(document, "apiVersion: monitoring.coreos.com/v1\n") {
+				into = &unstructured.Unstructured{}
+			}
+			object, _, err := strict.Decode([]byte(document), nil, into)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w\n%s", name, err, document)
 			}

@@ -9,6 +9,15 @@ config: {}
 
 replicas: 2
 
+# How many pods an upgrade adds at a time, and how many a drain of nodes may stop: a number, or a
+# percentage, which is rounded up. Without Redis, some pod has to stay, as it has the state.
+maxSurge: 10%
+podDisruptionBudget:
+  maxUnavailable: 10%
+
+# For all objects and pods.
+commonLabels: {}
+
 # A Secret. Each of its keys becomes a file in /run/secrets/sluice. "cluster" is the secret
 # that all pods share, "console" the one that encrypts the stores.
 # Use your own keys in config as ${file:/run/secrets/sluice/KEY}.
@@ -42,6 +51,12 @@ vault:
 service:
   type: LoadBalancer
   annotations: {}
+  ipFamilyPolicy: ""      # PreferDualStack also takes mail by IPv6
+  ipFamilies: []
+  loadBalancerClass: ""   # Kubernetes refuses to change it later
+  loadBalancerIP: ""
+  loadBalancerSourceRanges: []
+  nodePort: 0             # 0: Kubernetes chooses
 
 # For a load balancer that replaces the senders' addresses: the networks it connects from.
 proxyProtocol:
@@ -52,7 +67,7 @@ proxyProtocol:
 relay:
   enabled: false
   tlsSecret: ""   # unset: tlsSecret above
-  service:
+  service:   # also takes the other keys of service above
     type: ClusterIP
     port: 25
     annotations: {}
@@ -69,16 +84,28 @@ networkPolicy:
   admin: []     # Prometheus
 
 # limits.memory is 1 GiB by default; docs/install.md#sizing says what is needed besides.
+# Go's soft memory limit is at most 90 % of the limit here.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 3Gi}
 
-# Adds pods when there are more sessions. This needs an adapter that passes the metrics
-# of Prometheus to Kubernetes.
+# Keeps between replicas and maxReplicas pods. A target of 0 is off.
 autoscaling:
   enabled: false
   maxReplicas: 10
-  sessions: 10000   # for each pod, on average; limits.sessions is 20000 by default
+  cpu: 80   # percent of resources.requests.cpu
+  # Sessions of each pod, on average. This needs an adapter that passes sluice_sessions_active from
+  # Prometheus to Kubernetes. Unset: 10000 if the cluster has the custom metrics API, or cpu is off.
+  # sessions: 10000
+
+# For the Prometheus Operator. labels are those by which your Prometheus selects, such as "release".
+podMonitor:
+  enabled: false
+  labels: {}
+  interval: ""   # unset: that of Prometheus
+prometheusRule:   # the alerts; with podMonitor, they look only at this release's pods
+  enabled: false
+  labels: {}
 
 # An antivirus engine in the same namespace.
 clamd:
@@ -87,6 +114,7 @@ clamd:
   replicas: 2
   user: 100                       # of clamav in the image; 1000 in clamav/clamav-debian
   command: [/init-unprivileged]   # starts freshclam and clamd without root
+  resources: {requests: {memory: 2Gi}, limits: {memory: 4Gi}}   # signatures are there twice while new ones are read
   nodeSelector: {}
   tolerations: []
   affinity: {}
@@ -97,9 +125,12 @@ serviceAccount:
   create: false
   annotations: {}
 
-# As in a pod's spec. The first two also apply to clamd.
+# As in a pod's spec. The first three also apply to clamd.
 imagePullSecrets: []
 priorityClassName: ""
+# Unset: by host and by zone, where possible. An item needs only its topologyKey; the chart adds
+# maxSkew: 1, whenUnsatisfiable: ScheduleAnyway and the selector.
+topologySpreadConstraints: []
 nodeSelector: {}
 tolerations: []
 affinity: {}

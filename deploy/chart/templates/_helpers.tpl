@@ -66,11 +66,74 @@
 {{- toYaml $config }}
 {{- end }}
 
-{{- /* Of the values given, those that a pod's spec takes as they are; or nothing. */}}
+{{- /* The labels of a pod, from the chart's context, a component and further labels. Selectors use only "app", as they cannot be changed. */}}
+{{- define "sluice.podLabels" }}
+{{- $root := index . 0 }}
+{{- $labels := dict "app.kubernetes.io/name" "sluice" "app.kubernetes.io/instance" $root.Release.Name "app.kubernetes.io/component" (index . 1) }}
+{{- $tag := regexFind `:[\w.-]+$` ($root.Values.image | default "" | splitList "@" | first) | trunc 64 | trimAll ":_.-" }}
+{{- if and $tag (eq (index . 1) "proxy") }}{{ $_ := set $labels "app.kubernetes.io/version" $tag }}{{ end }}
+{{- range prepend (slice . 2) $root.Values.commonLabels }}{{ range $key, $value := . }}{{ $_ := set $labels $key $value }}{{ end }}{{ end }}
+{{- toJson $labels }}
+{{- end }}
+
+{{- /* The labels of any other object, from the same arguments. */}}
+{{- define "sluice.labels" }}
+{{- $root := index . 0 }}
+{{- $chart := printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace "+" "_" | trunc 63 | trimAll "_.-" }}
+{{- merge (dict "app.kubernetes.io/managed-by" $root.Release.Service "helm.sh/chart" $chart) (include "sluice.podLabels" . | fromJson) | toJson }}
+{{- end }}
+
+{{- /* Where pods run, from the chart's context, their label "app", and the values that have their nodeSelector, tolerations and affinity. */}}
 {{- define "sluice.placement" }}
-{{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
-{{- with index $ $key }}
-      {{ $key }}: {{ toJson . }}
+{{- $root := index . 0 }}
+{{- $spec := merge (pick (index . 2) "nodeSelector" "tolerations" "affinity") (pick $root.Values "imagePullSecrets" "priorityClassName") | deepCopy }}
+{{- /* Count only pods of the same version. Otherwise an upgrade puts all new pods on the nodes without old ones. */}}
+{{- $own := dict "labelSelector" (dict "matchLabels" (dict "app" (index . 1))) "matchLabelKeys" (list "pod-template-hash") }}
+{{- $constraints := $root.Values.topologySpreadConstraints }}
+{{- if not $constraints }}
+{{- $constraints = list (dict "topologyKey" "kubernetes.io/hostname") (dict "topologyKey" "topology.kubernetes.io/zone") }}
+{{- /* The scheduler applies neither constraint to nodes without a zone. Anti-affinity keeps pods apart there. */}}
+{{- $term := merge (dict "topologyKey" "kubernetes.io/hostname") $own }}
+{{- if semverCompare "<1.31.0-0" $root.Capabilities.KubeVersion.Version }}{{ $term = omit $term "matchLabelKeys" }}{{ end }}
+{{- $affinity := $spec.affinity | default dict }}
+{{- $apart := $affinity.podAntiAffinity | default dict }}
+{{- $terms := append ($apart.preferredDuringSchedulingIgnoredDuringExecution | default list) (dict "weight" 1 "podAffinityTerm" $term) }}
+{{- $_ := set $spec "affinity" (set $affinity "podAntiAffinity" (set $apart "preferredDuringSchedulingIgnoredDuringExecution" $terms)) }}
+{{- end }}
+{{- range $key, $value := $spec }}
+{{- if $value }}
+      {{ $key }}: {{ toJson $value }}
 {{- end }}
 {{- end }}
+      topologySpreadConstraints:
+{{- range $constraints }}
+        - {{ merge (deepCopy .) (dict "maxSkew" 1 "whenUnsatisfiable" "ScheduleAnyway") (ternary dict $own (hasKey . "labelSelector")) | toJson }}
+{{- end }}
+{{- end }}
+
+{{- /* The type and addresses of a Service for mail, from the value service or relay.service. Fields that its type may not have are left out. */}}
+{{- define "sluice.service" }}
+{{- $type := .type | default "ClusterIP" }}
+  type: {{ $type }}
+  {{- if ne $type "ClusterIP" }}
+  externalTrafficPolicy: Local   # otherwise strangers appear with a node's address
+  {{- end }}
+  {{- $keys := list "ipFamilyPolicy" "ipFamilies" }}
+  {{- if eq $type "LoadBalancer" }}{{ $keys = concat $keys (list "loadBalancerClass" "loadBalancerIP") }}{{ end }}
+  {{- /* Not left out, as that would open what was meant to be closed. The API server rejects it on other types. */}}
+  {{- range $key := append $keys "loadBalancerSourceRanges" }}
+  {{- with index $ $key }}
+  {{ $key }}: {{ toJson . }}
+  {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- /* The nodePort of such a Service's port. */}}
+{{- define "sluice.nodePort" }}
+{{- if and .nodePort (ne (.type | default "ClusterIP") "ClusterIP") }}, nodePort: {{ int .nodePort }}{{ end }}
+{{- end }}
+
+{{- /* The host on which the listener behind such a Service listens. 0.0.0.0 is IPv4 alone; no host is both families. */}}
+{{- define "sluice.listenHost" }}
+{{- if not (or (hasSuffix "DualStack" (.ipFamilyPolicy | default "")) (has "IPv6" (.ipFamilies | default list))) }}0.0.0.0{{ end }}
 {{- end }}

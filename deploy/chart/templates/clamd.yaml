@@ -1,26 +1,24 @@
 {{- if .Values.clamd.enabled }}
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: {{ .Release.Name }}-clamd}
+metadata: {name: {{ .Release.Name }}-clamd, labels: {{ include "sluice.labels" (list . "clamd") }}}
 data:
   clamd.conf: |
     {{- .Files.Get "clamd.conf" | replace "TCPAddr 127.0.0.1" "TCPAddr 0.0.0.0" | replace "/run/clamav/clamd.ctl" "/tmp/clamd.sock" | nindent 4 }}
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: {{ .Release.Name }}-clamd}
+metadata: {name: {{ .Release.Name }}-clamd, labels: {{ include "sluice.labels" (list . "clamd") }}}
 spec:
   replicas: {{ .Values.clamd.replicas | default 2 }}   # mail is deferred while none answers
   strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: 1}}
   selector: {matchLabels: {app: {{ .Release.Name }}-clamd}}
   template:
-    metadata: {labels: {app: {{ .Release.Name }}-clamd}}
+    metadata: {labels: {{ include "sluice.podLabels" (list . "clamd" (dict "app" (print .Release.Name "-clamd"))) }}}
     spec:
-      {{- include "sluice.placement" (merge (pick .Values.clamd "nodeSelector" "tolerations" "affinity") (pick .Values "imagePullSecrets" "priorityClassName")) }}
+      {{- include "sluice.placement" (list . (print .Release.Name "-clamd") .Values.clamd) }}
       enableServiceLinks: false
       automountServiceAccountToken: false
-      topologySpreadConstraints:
-        - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: {{ .Release.Name }}-clamd}}, matchLabelKeys: [pod-template-hash]}
       securityContext: {runAsNonRoot: true, runAsUser: {{ .Values.clamd.user | default 100 | int }}, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: clamd
@@ -29,7 +27,7 @@ spec:
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           ports: [{name: clamd, containerPort: 3310}]
           readinessProbe: {tcpSocket: {port: clamd}}
-          resources: {requests: {memory: 2Gi}, limits: {memory: 4Gi}}   # signatures are there twice while new ones are read
+          resources: {{ .Values.clamd.resources | default (dict "requests" (dict "memory" "2Gi") "limits" (dict "memory" "4Gi")) | toJson }}
           volumeMounts:
             - {name: config, mountPath: /etc/clamav/clamd.conf, subPath: clamd.conf}
             - {name: signatures, mountPath: /var/lib/clamav}
@@ -43,14 +41,14 @@ spec:
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: {name: {{ .Release.Name }}-clamd}
+metadata: {name: {{ .Release.Name }}-clamd, labels: {{ include "sluice.labels" (list . "clamd") }}}
 spec:
   maxUnavailable: 1
   selector: {matchLabels: {app: {{ .Release.Name }}-clamd}}
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: {{ .Release.Name }}-clamd}
+metadata: {name: {{ .Release.Name }}-clamd, labels: {{ include "sluice.labels" (list . "clamd") }}}
 spec:
   selector: {app: {{ .Release.Name }}-clamd}
   ports: [{name: clamd, port: 3310}]

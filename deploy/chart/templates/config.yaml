@@ -17,11 +17,11 @@
 {{- end }}
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: {{ .Release.Name }}}
+metadata: {name: {{ .Release.Name }}, labels: {{ include "sluice.labels" (list . "proxy") }}}
 data:
   sluice.yaml: |
     listeners:
-      - address: 0.0.0.0:2525
+      - address: "{{ include "sluice.listenHost" .Values.service }}:2525"
         {{- if .Values.proxyProtocol.enabled }}
         proxy_protocol: {trusted: {{ toJson .Values.proxyProtocol.trustedCIDRs }}}
         {{- end }}
@@ -29,7 +29,7 @@ data:
         tls: {cert: /run/secrets/tls/tls.crt, key: /run/secrets/tls/tls.key}
         {{- end }}
       {{- if $relay.enabled }}
-      - address: 0.0.0.0:2526
+      - address: "{{ include "sluice.listenHost" ($relay.service | default dict) }}:2526"
         name: relay
         relay: true
         {{- if ($relay.proxyProtocol).enabled }}

@@ -21,7 +21,7 @@
 {{- $account := .Values.serviceAccount | default dict }}
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: {{ .Release.Name }}{{ if $live }}, annotations: {sluice/replicas: live}{{ end }}}
+metadata: {name: {{ .Release.Name }}, labels: {{ include "sluice.labels" (list . "proxy") }}{{ if $live }}, annotations: {sluice/replicas: live}{{ end }}}
 spec:
   {{- if not .Values.autoscaling.enabled }}
   replicas: {{ .Values.replicas }}
@@ -29,26 +29,26 @@ spec:
   replicas: {{ $live.spec.replicas }}
   {{- end }}
   selector: {matchLabels: {app: {{ .Release.Name }}}}
-  strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: 1}}
+  strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: {{ .Values.maxSurge | default "10%" }}}}
   template:
     metadata:
-      labels: {app: {{ .Release.Name }}{{ range $key, $value := omit (.Values.podLabels | default dict) "app" }}, {{ quote $key }}: {{ quote $value }}{{ end }}}
+      labels: {{ include "sluice.podLabels" (list . "proxy" .Values.podLabels (dict "app" .Release.Name)) }}
       annotations:
         checksum/config: {{ include (print $.Template.BasePath "/config.yaml") . | sha256sum }}   # a change replaces the pods
-        {{- range $key, $value := mergeOverwrite (dict "prometheus.io/scrape" "true" "prometheus.io/port" "8025") (.Values.podAnnotations | default dict) }}
+        {{- /* Pods that are scraped twice count twice. */}}
+        {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8025" }}
+        {{- if (.Values.podMonitor).enabled }}{{ $scrape = dict }}{{ end }}
+        {{- range $key, $value := mergeOverwrite $scrape (.Values.podAnnotations | default dict) }}
         {{ $key }}: {{ quote $value }}
         {{- end }}
     spec:
-      {{- include "sluice.placement" .Values }}
+      {{- include "sluice.placement" (list . .Release.Name .Values) }}
       {{- if or $account.name $account.create }}
       serviceAccountName: {{ $account.name | default .Release.Name | quote }}
       {{- end }}
       enableServiceLinks: false
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 90   # shutdown.delay, grace and commit: up to 30 s, 30 s, 25 s
-      topologySpreadConstraints:
-        # Count only pods of the same version. Otherwise an upgrade puts all new pods on the nodes without old ones.
-        - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: {{ .Release.Name }}}}, matchLabelKeys: [pod-template-hash]}
       securityContext: {runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: sluice
@@ -117,25 +117,12 @@ spec:
 ---
 apiVersion: v1
 kind: ServiceAccount
-metadata: {name: {{ $account.name | default .Release.Name | quote }}, annotations: {{ toJson ($account.annotations | default dict) }}}
+metadata: {name: {{ $account.name | default .Release.Name | quote }}, labels: {{ include "sluice.labels" (list . "proxy") }}, annotations: {{ toJson ($account.annotations | default dict) }}}
 {{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: {name: {{ .Release.Name }}}
+metadata: {name: {{ .Release.Name }}, labels: {{ include "sluice.labels" (list . "proxy") }}}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ (.Values.podDisruptionBudget).maxUnavailable | default "10%" }}
   selector: {matchLabels: {app: {{ .Release.Name }}}}
-{{- if .Values.autoscaling.enabled }}
----
-apiVersion: autoscaling/v2
-kind: HorizontalPodAutoscaler
-metadata: {name: {{ .Release.Name }}}
-spec:
-  scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: {{ .Release.Name }}}
-  minReplicas: {{ .Values.replicas }}
-  maxReplicas: {{ .Values.autoscaling.maxReplicas }}
-  metrics:
-    - type: Pods
-      pods: {metric: {name: sluice_sessions_active}, target: {type: AverageValue, averageValue: "{{ .Values.autoscaling.sessions }}"}}
-{{- end }}

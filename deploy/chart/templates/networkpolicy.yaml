@@ -2,9 +2,10 @@
 {{- $from := .Values.networkPolicy }}
 {{- if and (.Values.relay).enabled (not $from.relay) }}{{ fail "networkPolicy.relay is missing: where your mail servers connect from" }}{{ end }}
 {{- if and (.Values.config.console).url (not $from.console) }}{{ fail "networkPolicy.console is missing: the pods of your Ingress" }}{{ end }}
+{{- if and (.Values.podMonitor).enabled (not $from.admin) }}{{ fail "networkPolicy.admin is missing: the pods of Prometheus" }}{{ end }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-metadata: {name: {{ .Release.Name }}}
+metadata: {name: {{ .Release.Name }}, labels: {{ include "sluice.labels" (list . "proxy") }}}
 spec:
   podSelector: {matchLabels: {app: {{ .Release.Name }}}}
   policyTypes: [Ingress]
@@ -24,7 +25,7 @@ spec:
 # clamd has no password.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-metadata: {name: {{ .Release.Name }}-clamd}
+metadata: {name: {{ .Release.Name }}-clamd, labels: {{ include "sluice.labels" (list . "clamd") }}}
 spec:
   podSelector: {matchLabels: {app: {{ .Release.Name }}-clamd}}
   policyTypes: [Ingress]
