@@ -36,12 +36,8 @@ func TestPackageScripts(t *testing.T) {
 		{"deb", "", []string{"dpkg", "-i"}, []string{"dpkg", "-i"}, []string{"dpkg", "--purge", "sluice"}},
 	} {
 		t.Run(c.format, func(t *testing.T) {
-			if _, err := exec.LookPath(c.install[0]); err != nil {
-				if os.Getenv("SLUICE_PEERS") == "require" {
-					t.Fatal("peer: ", err)
-				}
-				t.Skip("peer: ", err)
-			}
+			_, err := exec.LookPath(c.install[0])
+			needPeer(t, err)
 			root := t.TempDir()
 			copyShell(t, root)
 			for _, folder := range []string{"/run/systemd/system", "/var/lib/dpkg/info", "/var/lib/dpkg/updates"} {
@@ -96,7 +92,7 @@ func TestPackageScripts(t *testing.T) {
 			if told, want := run(c.remove), "disable sluice.socket sluice-acme.socket sluice-console.socket sluice.service; stop sluice.socket sluice.service; "; told != want {
 				t.Errorf("removal: %q, want %q", told, want)
 			}
-			_, err := os.Stat(root + "/etc/sluice/vault.key")
+			_, err = os.Stat(root + "/etc/sluice/vault.key")
 			if err != nil || !strings.Contains(said, "asked for setup --way-back") || !strings.Contains(said, "rm -r /etc/sluice /var/lib/sluice\n") {
 				t.Errorf("removal: %v\n%s", err, said)
 			}

@@ -30,36 +30,50 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 )
 
+// scratch is the folder of what is built once for all tests.
+var scratch = filepath.Join(os.TempDir(), fmt.Sprintf("sluice-%d", os.Getpid()))
+
 // program is the program for this machine, built once for all tests.
 var program = sync.OnceValues(func() (binary, error) {
 	head, err := checkedOut()
 	if err != nil {
 		return binary{}, err
 	}
-	b := binary{filepath.Join(os.TempDir(), fmt.Sprintf("sluice-%d", os.Getpid())), runtime.GOARCH, head}
+	b := binary{scratch + "/sluice", runtime.GOARCH, head}
 	return b, b.build()
+})
+
+// packed is the folder with the packages and the image of that program, made once for all tests.
+var packed = sync.OnceValues(func() (string, error) {
+	b, err := program()
+	if err != nil {
+		return "", err
+	}
+	dist := scratch + "/dist"
+	if err := os.MkdirAll(dist, 0o755); err != nil {
+		return "", err
+	}
+	return dist, packAll(dist, []binary{b})
 })
 
 func TestMain(m *testing.M) {
 	log.SetOutput(io.Discard) // Helm says that the chart has a symbolic link
 	code := m.Run()
-	if b, _ := program(); b.path != "" {
-		os.Remove(b.path)
+	if !isIsolated() {
+		os.RemoveAll(scratch)
 	}
 	os.Exit(code)
 }
 
 // The same commit gives the same bytes, and an image that runs.
 func TestRelease(t *testing.T) {
-	b, err := program()
+	first, err := packed()
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, second := t.TempDir(), t.TempDir()
-	for _, dist := range []string{first, second} {
-		if err := packAll(dist, []binary{b}); err != nil {
-			t.Fatal(err)
-		}
+	second := t.TempDir()
+	if err := packAll(second, []binary{must(program())}); err != nil {
+		t.Fatal(err)
 	}
 	files, err := filepath.Glob(first + "/*")
 	if err != nil || len(files) != 3 {
