@@ -18,6 +18,8 @@ import (
 	"slices"
 	"sync"
 
+	"golang.org/x/net/publicsuffix"
+
 	"sluice/filter"
 	"sluice/policy"
 	"sluice/stream/mime"
@@ -122,6 +124,9 @@ var pageTypes = map[unpack.Type]bool{unpack.TypeWasm: true, unpack.TypeCompact: 
 func (s *scanner) judgeName(p *filter.Part, name string) {
 	t := readings(name, func(text string) {
 		rest, ext := extension(text)
+		if isNamedBySubject(p, ext) {
+			return
+		}
 		refuses := func(l *List) (string, bool) { return l.Extension(ext) }
 		if p.MIME != nil {
 			refuses = func(l *List) (string, bool) { return l.AttachedExtension(ext) }
@@ -147,6 +152,16 @@ func (s *scanner) judgeName(p *filter.Part, name string) {
 			s.publish(trick, p, name, one.word)
 		}
 	}
+}
+
+// isNamedBySubject reports whether p is an attached message whose name ends in a domain, and not in an extension.
+// QUIRK: mail programs name such a message by its subject, and not all add ".eml". They open it by its type.
+func isNamedBySubject(p *filter.Part, ext string) bool {
+	if p.MIME == nil || p.Kind != mime.Message || !slices.Equal(p.Declared, []string{"message/rfc822"}) {
+		return false
+	}
+	_, isDomain := publicsuffix.PublicSuffix(ext)
+	return isDomain
 }
 
 var trickWords = [...]struct {

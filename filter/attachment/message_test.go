@@ -162,3 +162,26 @@ func TestRefusedFileIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestMessageNamedBySubject(t *testing.T) {
+	letter := []byte("From: shop@x.test\r\nSubject: Your order\r\n\r\nThank you.\r\n")
+	for _, c := range []struct {
+		media, name string
+		content     []byte
+		banned      bool
+	}{
+		{"message/rfc822", "Your order at shop.com", letter, false},
+		{"message/rfc822", "Welcome to EXAMPLE.COM.", letter, false},
+		{"message/rfc822", "Zamowienie w sklep.pl", letter, false},
+		{"message/rfc822", "run.exe", letter, true},
+		{"message/rfc822", "Your order.js", letter, true},
+		{"message/rfc822", "Your order at shop.com", program(), true},
+		{"application/octet-stream", "Your order at shop.com", letter, true},
+	} {
+		content := fmt.Appendf(nil, "Content-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\nContent-Type: %s; name=%q\r\n\r\n%s\r\n--b--\r\n", c.media, c.name, c.content)
+		rules := filtertest.Rules(filtertest.Run(t, Module{}, filtertest.Message{Content: content}).Findings)
+		if slices.Contains(rules, "attachment.banned") != c.banned {
+			t.Errorf("%s as %s: %v", c.name, c.media, rules)
+		}
+	}
+}
