@@ -87,7 +87,7 @@ func commonEnding(label []byte) bool {
 var machines = func() map[string]bool {
 	m := map[string]bool{}
 	for name := range strings.FieldsSeq(`
-		apache contact contact-form contactform do-not-reply donotreply form forms formular info kontakt mailer
+		apache contact contact-form contactform do-not-reply donotreply email form forms formular info kontakt mailer
 		no-reply no.reply nobody noreply web webform webmaster website wordpress www www-data wwwrun`) {
 		m[name] = true
 	}

@@ -70,6 +70,8 @@ type scanner struct {
 	message  message
 	judged   bool // the header was checked
 	traits   *traits.Sum
+	named    string           // see findNamedAuthor
+	held     []policy.Finding // see holdBack
 }
 
 func (s *scanner) Write([]byte) {}
@@ -111,10 +113,11 @@ func (s *scanner) judgeHeader() {
 		now = s.now
 	}
 	s.message.read(now())
+	s.named = s.message.findNamedAuthor()
 	for i := range headerRules {
 		if f, hit := headerRules[i].judge(&s.message); hit && s.message.excused {
 			s.putOff(f)
-		} else if hit {
+		} else if hit && !s.holdBack(f) {
 			s.channel.Publish(f)
 		}
 	}
@@ -141,7 +144,7 @@ func (s *scanner) judgeTraits(rules []rule) {
 	for i := range rules {
 		if f, hit := rules[i].judge(&s.message); hit && s.message.excused {
 			s.putOff(f)
-		} else if hit {
+		} else if hit && !s.holdBack(f) {
 			s.traits.Publish(s.channel, f)
 		}
 	}
@@ -193,6 +196,7 @@ func (s *scanner) Finish(context.Context) error {
 	if m := &s.message; m.mayInvite() && !m.calendar {
 		s.judgeRecipients()
 	}
+	s.judgeForwarding()
 	s.judgeTraits(bodyRules)
 	s.judgeTemplate()
 	return nil
@@ -200,6 +204,7 @@ func (s *scanner) Finish(context.Context) error {
 
 func (s *scanner) Close() {
 	s.channel, s.now, s.judged, s.traits = nil, nil, false, nil
+	s.named, s.held = "", nil
 	s.message.reset()
 	scanners.Put(s)
 }

@@ -43,7 +43,7 @@ const (
 )
 
 // headerRules are checked in this order when the header has ended. The scores follow from the
-// matches of each rule in a public corpus, which README.md lists and TestCorpus checks.
+// matches of each rule in public mail. README.md lists those in one corpus, which TestCorpus checks.
 var headerRules = []rule{
 	// Required fields.
 	{filter.Rule{Name: "headers.no_from", Score: 2, Text: "There is no From field."}, missing(from)},
@@ -59,20 +59,20 @@ var headerRules = []rule{
 	{filter.Rule{Name: "headers.duplicate", Score: 0.5, Text: "A field that is allowed only once appears several times. The detail names it."}, duplicate},
 
 	// The sender.
-	{filter.Rule{Name: "headers.from_malformed", Score: 1.5, Text: "The address in From is not valid."},
+	{filter.Rule{Name: "headers.from_malformed", Score: 2, Text: "The address in From is not valid."},
 		is(func(m *message) bool { return len(m.from.Domain) > 0 && !m.from.wellFormed() })},
 	{filter.Rule{Name: "headers.from_address", Score: 2, Text: "The name in From contains a mail address of another domain."},
 		unless((*message).isPosted, func(m *message) bool { return m.showsOther(true) && !m.namesReplyAddress() })},
 	{filter.Rule{Name: "headers.from_domain", Score: 0.7, Text: "The name in From contains the name of another domain."},
 		unless((*message).isPosted, func(m *message) bool { return m.showsOther(false) })},
-	{filter.Rule{Name: "headers.from_disguise", Score: 2.5, Text: "The name or address in From has invisible characters, reversed text, mixed alphabets or styled letters. The detail says which."},
+	{filter.Rule{Name: "headers.from_disguise", Score: 3, Text: "The name or address in From has invisible characters, reversed text, mixed alphabets or styled letters. The detail says which."},
 		func(m *message) (string, bool) {
 			d := max(disguiseOf(m.author), disguiseOf(m.from.Local), disguiseOf(m.from.Domain))
 			return disguiseWords[d], d != plainText
 		}},
 	{filter.Rule{Name: "headers.from_base64", Score: 1, Text: "The name in From is encoded in base64, although it is ASCII."},
 		is(func(m *message) bool { return needlessWord(m.from.Name, m.author) })},
-	{filter.Rule{Name: "headers.reply_freemail", Score: 2, Text: "Replies go to a freemail address, but the message is not from one."},
+	{filter.Rule{Name: "headers.reply_freemail", Score: 2.3, Text: "Replies go to a freemail address, but the message is not from one."},
 		unless((*message).isPosted, (*message).divertsToFreemail)},
 	{filter.Rule{Name: "headers.reply_other", Score: 0, Text: "Replies go to another domain than the one in From."},
 		is(func(m *message) bool {
@@ -82,7 +82,7 @@ var headerRules = []rule{
 		is(func(m *message) bool { return len(m.value[replyTo]) > 0 && !m.replyTo.wellFormed() })},
 
 	// The recipients.
-	{filter.Rule{Name: "headers.to_undisclosed", Score: 1.5, Text: "To and Cc contain no address (undisclosed recipients). Does not apply beside headers.free_blind."},
+	{filter.Rule{Name: "headers.to_undisclosed", Score: 1.8, Text: "To and Cc contain no address (undisclosed recipients). Does not apply beside headers.free_blind."},
 		is(func(m *message) bool { return m.count[to]+m.count[cc] > 0 && m.isBlind() && !m.isFreeBlind() })},
 	{filter.Rule{Name: "headers.to_is_from", Score: 0.7, Text: "To and From have the same address."},
 		unless((*message).isPosted, func(m *message) bool { return sameAddress(&m.to, &m.from) && m.to.wellFormed() && !m.isForm() })},
@@ -103,16 +103,16 @@ var headerRules = []rule{
 		is(func(m *message) bool { return m.dated && m.now.Sub(m.date.time) > behindMost })},
 
 	// The subject.
-	{filter.Rule{Name: "headers.subject_capitals", Score: 1.5, Text: "The subject is in capitals."},
+	{filter.Rule{Name: "headers.subject_capitals", Score: 1.2, Text: "The subject is in capitals."},
 		is(func(m *message) bool { return capitals(m.subject) })},
-	{filter.Rule{Name: "headers.subject_disguise", Score: 2, Text: "The subject has invisible characters, reversed text, mixed alphabets or styled letters. The detail says which."},
+	{filter.Rule{Name: "headers.subject_disguise", Score: 2.5, Text: "The subject has invisible characters, reversed text, mixed alphabets or styled letters. The detail says which."},
 		func(m *message) (string, bool) {
 			d := disguiseOf(m.subject)
 			return disguiseWords[d], d != plainText
 		}},
 	{filter.Rule{Name: "headers.subject_base64", Score: 0.5, Text: "The subject is encoded in base64, although it is ASCII."},
 		is(func(m *message) bool { return needlessWord(m.value[subject], m.subject) })},
-	{filter.Rule{Name: "headers.subject_gap", Score: 2, Text: "The subject continues after five or more spaces."},
+	{filter.Rule{Name: "headers.subject_gap", Score: 1.6, Text: "The subject continues after five or more spaces."},
 		is(func(m *message) bool { return gapped(m.value[subject]) })},
 	{filter.Rule{Name: "headers.subject_reply", Score: 0.3, Text: "The subject begins with Re:, but no field names the message that is answered."},
 		unless((*message).isPosted, func(m *message) bool { return isReply(m.subject) && m.count[inReplyTo]+m.count[references] == 0 })},
@@ -122,7 +122,7 @@ var headerRules = []rule{
 		is(func(m *message) bool { return m.count[messageID] > 0 && !messageIDForm(m.value[messageID]) })},
 	{filter.Rule{Name: "headers.tight", Score: 0.5, Text: "A field has no space after its colon."},
 		is(func(m *message) bool { return m.tight })},
-	{filter.Rule{Name: "headers.mailer_forged", Score: 2.5, Text: "X-Mailer names Outlook Express, but other fields contradict it."}, is(forgedOutlook)},
+	{filter.Rule{Name: "headers.mailer_forged", Score: 3.5, Text: "X-Mailer names Outlook Express, but other fields contradict it."}, is(forgedOutlook)},
 	{filter.Rule{Name: "headers.php_eval", Score: 3, Text: "The message was sent by PHP code inside eval(), which is typical of hacked web sites."},
 		is(func(m *message) bool { return bytes.Contains(m.value[originatingScript], []byte("eval()'d code")) })},
 
@@ -140,7 +140,7 @@ var bodyRules = []rule{
 		is(func(m *message) bool { return m.blank && !m.file })},
 	{filter.Rule{Name: "headers.page_type", Score: 3, Text: "The message has only an HTML page, but is sent as multipart/digest, multipart/report or multipart/parallel."},
 		is(func(m *message) bool { return m.isPage() && m.oddType })},
-	{filter.Rule{Name: "headers.reply_only", Score: 1.5, Text: "The message has no link, and a person asks for replies at another domain, which is no freemail domain. Does not apply to lists, or beside headers.blind_reply."},
+	{filter.Rule{Name: "headers.reply_only", Score: 1.6, Text: "The message has no link, and a person asks for replies at another domain, which is no freemail domain. Does not apply to lists, or beside headers.blind_reply."},
 		unless((*message).isPosted, func(m *message) bool {
 			return !m.linked && !m.calendar && m.leadsAway() && !m.repliesToFreemail() && (!m.isBlind() || m.fromIs(sites.Mailbox))
 		})},
@@ -150,9 +150,9 @@ var bodyRules = []rule{
 
 // templateRules are the traits that ordinary templates have. They are checked last.
 var templateRules = []rule{
-	{filter.Rule{Name: "headers.html_only", Score: 1.5, Text: "The message is an HTML page with links and has no plain text version. Does not apply if the reader can unsubscribe."},
+	{filter.Rule{Name: "headers.html_only", Score: 1.2, Text: "The message is an HTML page with links and has no plain text version. Does not apply if the reader can unsubscribe."},
 		unless((*message).canLeave, func(m *message) bool { return m.isPage() && m.linked })},
-	{filter.Rule{Name: "headers.lone_page", Score: 1.5, Text: "The message is a multipart, but has only an HTML page and no plain text version."},
+	{filter.Rule{Name: "headers.lone_page", Score: 1, Text: "The message is a multipart, but has only an HTML page and no plain text version."},
 		is(func(m *message) bool { return m.isPage() && m.multipart })},
 }
 

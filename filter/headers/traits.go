@@ -23,17 +23,17 @@ var traitRules = []rule{
 		(*message).claims},
 	{filter.Rule{Name: "headers.from_hosting", Score: 2.5, Text: "The domain in From belongs to a service where anybody can get a subdomain."},
 		single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Hosting) }))},
-	{filter.Rule{Name: "headers.from_cheap", Score: 2, Text: "The domain in From has a top-level domain that is often abused."},
+	{filter.Rule{Name: "headers.from_cheap", Score: 2.6, Text: "The domain in From has a top-level domain that is often abused."},
 		single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Cheap) }))},
 	{filter.Rule{Name: "headers.from_random", Score: 1.5, Text: "The domain in From looks like random letters."},
 		single(aboutDomain, is(func(m *message) bool { return traits.IsRandom(m.domain) }))},
-	{filter.Rule{Name: "headers.from_numbered", Score: 2, Text: "The address in From has a word with a serial number before the @, and a number in a subdomain."},
+	{filter.Rule{Name: "headers.from_numbered", Score: 2.6, Text: "The address in From has a word with a serial number before the @, and a number in a subdomain."},
 		single(aboutDomain, is(func(m *message) bool { return isNumbered(m.from.Local, m.domain) }))},
-	{filter.Rule{Name: "headers.mailer_bulk", Score: 4.5, Text: "The header has the marks of a program that is used almost only for unwanted mail. The detail names the field."},
+	{filter.Rule{Name: "headers.mailer_bulk", Score: 5.5, Text: "The header has the marks of a program that is used almost only for unwanted mail. The detail names the field."},
 		single(aboutProgram, findBulkProgram)},
-	{filter.Rule{Name: "headers.mailer_odd", Score: 2.5, Text: "The header names a program for mass mail from a desk, or one that has been obsolete for ten years, or has the Message-ID of a program that it does not name. Does not apply to lists."},
+	{filter.Rule{Name: "headers.mailer_odd", Score: 3.2, Text: "The header names a program for mass mail from a desk, or one that has been obsolete for ten years, or has the Message-ID of a program that it does not name. Does not apply to lists."},
 		single(aboutProgram, unless((*message).fromList, (*message).hasOddProgram))},
-	{filter.Rule{Name: "headers.date_language", Score: 2, Text: "The subject is Japanese, but Date has the time zone of China."},
+	{filter.Rule{Name: "headers.date_language", Score: 2.5, Text: "The subject is Japanese, but Date has the time zone of China."},
 		is(func(m *message) bool {
 			return bytes.Contains(m.value[date], []byte("+0800")) && hasKana(m.subject)
 		})},
@@ -43,21 +43,21 @@ var traitRules = []rule{
 		single(aboutWriting, is(func(m *message) bool { return hasSymbols(m.author) }))},
 	{filter.Rule{Name: "headers.8bit", Score: 2.5, Text: "From or Subject contains 8-bit text that is not UTF-8."},
 		single(aboutWriting, is(func(m *message) bool { return foreign8bit(m.value[from]) || foreign8bit(m.value[subject]) }))},
-	{filter.Rule{Name: "headers.unencoded", Score: 2.5, Text: "From or Subject contains non-ASCII letters that are not encoded."},
+	{filter.Rule{Name: "headers.unencoded", Score: 2, Text: "From or Subject contains non-ASCII letters that are not encoded."},
 		single(aboutWriting, is(func(m *message) bool { return !ascii(m.value[from]) || !ascii(m.value[subject]) }))},
 	{filter.Rule{Name: "headers.subject_symbols", Score: 1, Text: "The subject contains emoji or other symbols. Does not apply if the reader can unsubscribe."},
 		single(aboutWriting, unless((*message).canLeave, func(m *message) bool { return hasSymbols(m.subject) }))},
-	{filter.Rule{Name: "headers.no_message_id", Score: 2, Text: "The message has From and Date but no Message-ID, or only one that a server on the way added."},
+	{filter.Rule{Name: "headers.no_message_id", Score: 1.2, Text: "The message has From and Date but no Message-ID, or only one that a server on the way added."},
 		is(func(m *message) bool {
 			return m.count[from] > 0 && m.count[date] > 0 && (m.count[messageID] == 0 || addedID(m.value[messageID]))
 		})},
 	{filter.Rule{Name: "headers.unsubscribe", Score: 3, Text: "List-Unsubscribe contains neither a mail address nor a link."},
 		is(func(m *message) bool { return m.count[unsubscribe] > 0 && !m.listed })},
-	{filter.Rule{Name: "headers.free_blind", Score: 2, Text: "The message is from a freemail address and shows no recipient. Does not apply to lists."},
+	{filter.Rule{Name: "headers.free_blind", Score: 2.8, Text: "The message is from a freemail address and shows no recipient. Does not apply to lists."},
 		unless((*message).fromList, func(m *message) bool { return m.isBlind() && m.fromIs(sites.Mailbox) })},
 	{filter.Rule{Name: "headers.free_reply", Score: 2.5, Text: "The message is from a freemail address, and replies go to another one. Does not apply to lists."},
 		unless((*message).fromList, func(m *message) bool { return m.repliesElsewhere() && m.repliesToFreemail() && m.fromIs(sites.Mailbox) })},
-	{filter.Rule{Name: "headers.blind_reply", Score: 1.5, Text: "The message shows no recipient, and replies go to another domain than the one in From, which is no freemail domain. Does not apply to lists."},
+	{filter.Rule{Name: "headers.blind_reply", Score: 2.2, Text: "The message shows no recipient, and replies go to another domain than the one in From, which is no freemail domain. Does not apply to lists."},
 		unless((*message).fromList, func(m *message) bool {
 			return m.isBlind() && m.repliesElsewhere() && !m.fromIs(sites.Mailbox) && !sameOwner(m.replyTo.Domain, m.from.Domain)
 		})},
@@ -118,7 +118,7 @@ func hasKana(text []byte) bool {
 }
 
 // calledByAddress is the only trait that is about single recipients.
-var calledByAddress = filter.Rule{Name: "headers.subject_to", Score: 2.5, Text: "The subject or the name in From contains the recipient's address. Does not apply if the reader can unsubscribe, or to the guest's address at the end of an invitation's subject."}
+var calledByAddress = filter.Rule{Name: "headers.subject_to", Score: 3, Text: "The subject or the name in From contains the recipient's address. Does not apply if the reader can unsubscribe, or to the guest's address at the end of an invitation's subject."}
 
 // mayInvite reports whether the subject ends with an address in parentheses.
 // QUIRK: Google Calendar names the guest so.

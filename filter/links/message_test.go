@@ -267,8 +267,8 @@ func TestLimit(t *testing.T) {
 }
 
 func TestLink(t *testing.T) {
-	links, findings := drive{links: []string{"http://10.0.0.1/x", "mailto:a@example.com", `\\server\share`}}.run(t, "")
-	if got := urls(links); !slices.Equal(got, []string{"http://10.0.0.1/x", "file://server/share"}) {
+	links, findings := drive{links: []string{"http://192.0.2.1/x", "mailto:a@example.com", `\\server.test\share`}}.run(t, "")
+	if got := urls(links); !slices.Equal(got, []string{"http://192.0.2.1/x", "file://server.test/share"}) {
 		t.Errorf("links %v", got)
 	}
 	if got := filtertest.Rules(findings); !slices.Equal(got, []string{RuleAddress, RuleFile}) {

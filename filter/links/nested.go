@@ -243,7 +243,7 @@ func (s *scanner) look(at place, h *knownHost, rest, fragment string, depth int)
 	if !at.passive {
 		s.site(at, h, depth)
 	}
-	if at.part.HTML {
+	if at.part.HTML && !s.isOwn(domain) {
 		s.traits.calls(rest)
 		s.traits.calls(fragment)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"sluice/filter"
 	vocabulary "sluice/internal/filter/markup"
+	"sluice/internal/filter/visible"
 	"sluice/internal/parse/byteset"
 )
 
@@ -288,8 +289,12 @@ func (p *page) endAnchor() {
 	} else {
 		domain = p.s.compare(p.place(p.base), a.href, shown)
 	}
-	if domain != "" && p.isMail() {
-		p.s.traits.countAnchor(a.href, p.base)
+	switch t := &p.s.traits; {
+	case domain == "" || !p.isMail():
+	case p.s.isOwn(domain):
+		t.inward, t.home = true, t.home || domain == t.from
+	default:
+		t.countAnchor(a.href, p.base)
 		if shown == nil || p.s.notes[mismatch].state != 0 {
 			p.s.anchor(a.href, domain)
 		}
@@ -430,8 +435,11 @@ func trimSpace(b []byte) []byte {
 	return bytes.TrimSpace(b)
 }
 
-// followsHiding reports whether hidden text can still count. With more than fewLinks anchors it does not.
-func (p *page) followsHiding() bool { return p.s.traits.anchors <= fewLinks }
+// followsHiding reports whether hidden text can still count. With more than fewLinks anchors it is no trait, and
+// matters only at the beginning of the visible text.
+func (p *page) followsHiding() bool {
+	return p.s.traits.anchors <= fewLinks || p.sight.wanted && p.sight.octets < visible.Exact
+}
 
 // reference handles an href. The href of an anchor is kept until the anchor's text is known.
 func (p *page) reference(z *tokenizer, v []byte) {

@@ -146,7 +146,7 @@ func (s *scanner) add(at place, depth int) string {
 	if name && confusing(host.name) {
 		s.note(mixed, at, "")
 	}
-	if strings.HasPrefix(url, "file:") {
+	if strings.HasPrefix(url, "file:") && !s.isOwn(domain) {
 		s.note(fileLink, at, "")
 	}
 	s.look(at, host, rest, fragment, depth)
@@ -173,6 +173,9 @@ func (s *scanner) judge(at place, t tricks) {
 	if t == 0 {
 		return
 	}
+	if t&byAddress != 0 && isInner(s.findHost().name) {
+		t &^= byAddress
+	}
 	for _, d := range disguises {
 		if t&d.trick != 0 {
 			s.note(d.rule, at, d.detail)
@@ -188,7 +191,7 @@ func (s *scanner) compare(at place, href, shown []byte) string {
 	}
 	said := s.findHost().domain
 	target := s.take(at, href, 0)
-	if target == "" || target == said {
+	if target == "" || target == said || s.isOwn(target) {
 		return target
 	}
 	if s.leadsTo(said, string(href)) { // a redirector to the site that the text shows is fine

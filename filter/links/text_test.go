@@ -86,7 +86,7 @@ func TestTextBorders(t *testing.T) {
 }
 
 func TestTextCuts(t *testing.T) {
-	text := "see http://exam\u200bple.com/a, hxxp://example[.]net, www.example.org and ｅｘａｍｐｌｅ。com http://a@167772161/ "
+	text := "see http://exam\u200bple.com/a, hxxp://example[.]net, www.example.org and ｅｘａｍｐｌｅ。com http://a@3221225985/ "
 	text += strings.Repeat("lorem ipsum, dolor. ", 1000) + "http://late.example/"
 	want, _ := drive{}.run(t, text)
 	if len(want) != 6 {

@@ -19,11 +19,13 @@ import (
 type traits struct {
 	sites     *sites.List
 	sum       *sums.Sum
-	from      string // registered domain in From
-	to        string // first address in To
-	listed    bool   // it comes from a mailing list, or the reader can unsubscribe (RFC 2369)
-	answers   bool   // it says that it answers another message
-	invites   bool   // it has a calendar
+	from      string   // registered domain in From
+	to        string   // first address in To
+	own       []string // see isOwn; nil: not known yet
+	ownSpace  [2]string
+	listed    bool // it comes from a mailing list, or the reader can unsubscribe (RFC 2369)
+	answers   bool // it says that it answers another message
+	invites   bool // it has a calendar
 	quote     quoteFinder
 	clickable int // different links that readers can click, without those inside them
 	wording   phrases.Reader
@@ -35,6 +37,7 @@ type traits struct {
 	secure  bool                 // one uses https
 	targets [fewLinks]string     // the first registered domains of anchors that do not show their address
 	home    bool                 // one leads to the sender's site
+	inward  bool                 // one leads to the reader's own, and is not among the others
 
 	inPDF    string // the registered domain to which the links in PDF files lead
 	mixedPDF bool   // they lead to several
@@ -144,13 +147,18 @@ func (s *scanner) site(at place, h *knownHost, depth int) {
 	if depth == 1 {
 		s.traits.clickable++
 	}
+	if s.isOwn(h.domain) {
+		return
+	}
 	if h.domain == s.traits.from {
+		s.traits.sum.AddTarget(h.domain, false)
 		return
 	}
 	if !h.hasKind {
 		h.kind, h.hasKind = s.traits.sites.Of(h.name), true
 	}
 	k := h.kind
+	s.traits.sum.AddTarget(h.domain, k&(sites.Short|sites.Hosting) != 0)
 	if k&sites.Short != 0 {
 		s.note(shortened, at, "")
 	}
@@ -211,7 +219,7 @@ var alternatives = [][]int{
 // judgeTraits publishes the findings that only the whole message shows.
 func (s *scanner) judgeTraits() {
 	t := &s.traits
-	if t.home {
+	if t.home = t.home || t.sum.Forwarded; t.home || t.inward && t.anchors == 0 {
 		s.notes[pictureOnly] = note{}
 	}
 	if t.anchors > fewLinks {
@@ -220,7 +228,7 @@ func (s *scanner) judgeTraits() {
 	if t.clickable > fewLinks {
 		s.notes[madeUp] = note{}
 	}
-	if t.inPDF != "" && !t.mixedPDF && t.inPDF != t.from && t.anchors == 0 && t.wording.Length() < fewWords {
+	if t.inPDF != "" && !t.mixedPDF && t.inPDF != t.from && !s.isOwn(t.inPDF) && t.anchors == 0 && t.wording.Length() < fewWords {
 		s.note(onlyInPDF, place{}, "")
 	}
 	s.judgeWording()

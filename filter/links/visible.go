@@ -10,11 +10,12 @@ import (
 // A sight collects the text that no style hides, for visible.Text.
 type sight struct {
 	wanted bool // by another module
+	octets int  // of text so far, without the blanks around it, up to visible.Exact
 	buf    []byte
 }
 
 func (s *sight) open(ch *filter.Channel, p *filter.Part) {
-	s.wanted, s.buf = p.HTML && visible.Text.Wanted(ch), emptied(s.buf)
+	s.wanted, s.octets, s.buf = p.HTML && visible.Text.Wanted(ch), 0, emptied(s.buf)
 }
 
 // see adds text between tags.
@@ -22,6 +23,9 @@ func (p *page) see(text []byte) {
 	s := &p.sight
 	switch {
 	case p.hidden.how == 0:
+		if s.octets < visible.Exact {
+			s.octets += len(bytes.TrimSpace(text))
+		}
 		if s.buf = append(s.buf, text...); len(s.buf) >= shownSize {
 			p.publishSight(false)
 		}

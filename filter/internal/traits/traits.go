@@ -8,6 +8,7 @@
 package traits
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -22,8 +23,8 @@ const (
 	// is refused.
 	Most = 13.0
 	// MostForTemplate is the most that the traits of an ordinary template add together, unless From
-	// is known not to be authenticated: 2 points. Receipts and bookings have all of them.
-	MostForTemplate = 2.0
+	// is known not to be authenticated: 1.6 points. Receipts and bookings have all of them.
+	MostForTemplate = 1.6
 )
 
 // A Sum counts the points for the traits of one message. It may be used by any goroutine.
@@ -31,6 +32,12 @@ type Sum struct {
 	// Concealed reports that the message shows no recipient, or that a person asks for replies at
 	// another address. Package headers sets it when the header has ended; only scanners may use it.
 	Concealed bool
+	// Forwarded reports that From is a forwarder's, and that all links lead to the author whom it names. Package headers
+	// sets it when the message has ended; only scanners may use it.
+	Forwarded bool
+
+	target  string // the registered domain to which links lead that readers can click
+	several bool   // they lead to others too
 
 	mu       sync.Mutex // guards what follows
 	all      float64
@@ -59,6 +66,16 @@ func Of(ch *filter.Channel, authenticates bool) *Sum {
 	}
 	return s
 }
+
+// AddTarget notes the registered domain of a link that readers can click. shared reports that anybody can get a page there.
+// Only scanners may call it.
+func (s *Sum) AddTarget(domain string, shared bool) {
+	s.several = s.several || shared || s.target != "" && s.target != domain
+	s.target = domain
+}
+
+// LeadsOnlyTo reports whether there are links, and all lead to the owner of a registered domain.
+func (s *Sum) LeadsOnlyTo(domain string) bool { return s.target == domain && !s.several }
 
 func (s *Sum) addIdentity(i filter.Identity) {
 	if i.Authenticates && i.Domain != "" {
@@ -135,10 +152,13 @@ func (s *Sum) WhenChecked(f func(Proof)) {
 	}
 }
 
+// limit returns as many points as are left, in tenths: differences of floats are inexact.
+func limit(points, left float64) float64 { return min(points, math.Round(10*left)/10) }
+
 // Publish publishes a trait, with as many of its points as are left.
 func (s *Sum) Publish(ch *filter.Channel, f policy.Finding) {
 	s.mu.Lock()
-	f.Score = min(f.Score, Most-s.all)
+	f.Score = limit(f.Score, Most-s.all)
 	s.all += f.Score
 	s.mu.Unlock()
 	ch.Publish(f)
@@ -148,7 +168,7 @@ func (s *Sum) Publish(ch *filter.Channel, f policy.Finding) {
 func (s *Sum) PublishTemplate(ch *filter.Channel, f policy.Finding, p Proof) {
 	if p.BelievesAuthor() {
 		s.mu.Lock()
-		f.Score = min(f.Score, MostForTemplate-s.template)
+		f.Score = limit(f.Score, MostForTemplate-s.template)
 		s.template += f.Score
 		s.mu.Unlock()
 	}
@@ -159,7 +179,7 @@ func (s *Sum) PublishTemplate(ch *filter.Channel, f policy.Finding, p Proof) {
 func (s *Sum) PublishFor(ch *filter.Channel, e *filter.Envelope, to string, f policy.Finding, fits func(address string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f.Score = min(f.Score, Most-s.all)
+	f.Score = limit(f.Score, Most-s.all)
 	if ch.PublishFor(e, to, f, fits) {
 		s.all += f.Score
 	}

@@ -87,8 +87,8 @@ Content-Type: text/html
 <a href="https://click.service.test/1">Your order</a> <a href="https://social.test/">Follow us</a>
 --b--
 `
-	limited := map[string]float64{"headers.html_only": 1.5, "headers.lone_page": 0.5, "links.elsewhere": 0}
-	full := map[string]float64{"headers.html_only": 1.5, "headers.lone_page": 1.5, "links.elsewhere": 2}
+	limited := map[string]float64{"headers.html_only": 1.2, "headers.lone_page": 0.4, "links.elsewhere": 0}
+	full := map[string]float64{"headers.html_only": 1.2, "headers.lone_page": 1, "links.elsewhere": 1.6}
 	for name, c := range map[string]struct {
 		domains []string
 		want    map[string]float64
@@ -97,7 +97,7 @@ Content-Type: text/html
 		"author":                 {[]string{"mail.x.test"}, limited},
 		"nobody":                 {[]string{}, full},
 		"only the service":       {[]string{"service.test"}, full},
-		"author and the service": {[]string{"x.test", "bounce.service.test"}, map[string]float64{"headers.html_only": 1.5, "headers.lone_page": 0.5}},
+		"author and the service": {[]string{"x.test", "bounce.service.test"}, map[string]float64{"headers.html_only": 1.2, "headers.lone_page": 0.4}},
 	} {
 		if got := score(t, message, c.domains); !maps.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
@@ -111,7 +111,7 @@ func TestPlainLinkElsewhere(t *testing.T) {
 	if got := score(t, message, []string{"x.test"}); got["links.plain"] != 0 {
 		t.Errorf("authenticated: %v", got)
 	}
-	if got := score(t, message, []string{}); got["links.plain"] != 2.5 {
+	if got := score(t, message, []string{}); got["links.plain"] != 2.2 {
 		t.Errorf("not authenticated: %v", got)
 	}
 }

@@ -7,6 +7,10 @@ import "sluice/filter"
 // Hidden stands in a Piece where text was left out.
 const Hidden = '\x1e'
 
+// Exact is the number of visible octets up to which hidden text is left out of every page: 2,000. Beyond them, a page
+// with many links may have it.
+const Exact = 2000
+
 // Text has the text of each HTML part, in order.
 var Text = filter.NewTopic[Piece]()
 
