@@ -35,7 +35,7 @@ type Finding struct {
 	// The greater of the two counts, not their sum.
 	Overlaps bool
 	// Mild: Score is a guess. It never lifts the score to the threshold for rejection, nor alone to any
-	// other, but to that for a tag if it is 7 or more. A message has at most one such finding.
+	// other, but to that for a tag if it is 7 or more. Of the site's own model and one other, the greater counts.
 	Mild bool
 }
 
@@ -144,7 +144,7 @@ type verdict struct {
 	topped *Finding
 
 	overlap overlap
-	mild    *Finding // its points are not in score until addMild
+	guesses guesses // their points are not in score until addMild
 }
 
 // A judge decides one Case.
@@ -311,10 +311,7 @@ func (d Disposition) lowered(to Disposition) Disposition {
 
 // weigh adds one finding to v. r has the operator's settings for its rule.
 func (j judge) weigh(v *verdict, f *Finding, r *rule) {
-	n := f.grains(r)
-	if f.Mild {
-		v.mild, n = f, 0
-	}
+	n := v.guesses.add(f, f.grains(r), r.scored)
 	v.score += v.overlap.add(f, n)
 	if n > v.top {
 		v.top, v.topped = n, f

@@ -1,5 +1,7 @@
 package policy
 
+import "slices"
+
 // An Effect is what one finding contributes to a disposition, to explain it.
 type Effect struct {
 	Off bool // it does nothing: the rule is off, or it is not about these recipients
@@ -27,7 +29,9 @@ func (s *Snapshot) Effect(c *Case, f *Finding) Effect {
 		v.score = j.surplusOf(f, c.Findings)
 	}
 	if f.Mild {
-		v.score = j.countMild(f, c.Findings, c.Added)
+		if rule, n := j.countMild(c.Findings, c.Added); rule == f.Rule {
+			v.score = n
+		}
 	}
 	return Effect{Shadow: r.shadow, Score: float64(v.score) / grainsPerPoint, Action: v.action}
 }
@@ -36,17 +40,18 @@ func (s *Snapshot) Effect(c *Case, f *Finding) Effect {
 // does not count. It ignores Finding.Domain.
 func (s *Snapshot) CountFor(c *Case, findings []Finding) {
 	j := s.judge(c)
-	for i := range findings { // first, as it depends on the scores that the others had
-		if f := &findings[i]; f.Mild && j.count(f) != 0 {
-			f.Score = float64(j.countMild(f, findings)) / grainsPerPoint
-		}
+	mild, mildGrains := "", int64(0)
+	if slices.ContainsFunc(findings, func(f Finding) bool { return f.Mild }) {
+		mild, mildGrains = j.countMild(findings)
 	}
 	o := j.overlapOf(findings)
 	for i := range findings {
 		f := &findings[i]
 		n := j.count(f)
-		if f.Mild && n != 0 {
-			continue
+		if f.Rule == mild {
+			n = mildGrains
+		} else if f.Mild {
+			n = 0
 		}
 		if f.Overlaps {
 			n, f.Overlaps = o.add(f, n), false // what is left is an ordinary score

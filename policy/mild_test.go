@@ -49,3 +49,44 @@ func TestMildFinding(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyOneGuessCounts(t *testing.T) {
+	starter := Finding{Module: "starter", Rule: "learned.starter", Score: 4, Mild: true}
+	site := func(rule string, score float64, mild bool) Finding {
+		return Finding{Module: "learned", Rule: rule, Score: score, Mild: mild}
+	}
+	for name, c := range map[string]struct {
+		site  Finding
+		off   string
+		score float64
+	}{
+		"the site's is greater":       {site("learned.score", 5, true), "", 5},
+		"the starter's is greater":    {site("learned.score", 3, true), "", 4},
+		"the site's is off":           {site("learned.score", 5, true), "learned.score", 4},
+		"the starter's is off":        {site("learned.score", 3, true), "learned.starter", 3},
+		"good mail silences it":       {site("learned.good", -2, true), "", -2},
+		"unless that is off":          {site("learned.good", -2, true), "learned.good", 4},
+		"beside a model from a file":  {site("learned.score", 3, false), "", 4},
+		"which has more":              {site("learned.score", 5, false), "", 5},
+		"or finds the message a good": {site("learned.good", -2, false), "", -2},
+	} {
+		level := Level{Thresholds: Thresholds{Tag: new(6.0)}}
+		if c.off != "" {
+			level.Rules = map[string]RuleSetting{c.off: {Off: new(true)}}
+		}
+		s, err := New(Settings{Level: level})
+		if err != nil {
+			t.Fatal(err)
+		}
+		findings := []Finding{starter, c.site}
+		for range 2 {
+			slices.Reverse(findings)
+			one, counted := Case{Findings: findings}, slices.Clone(findings)
+			s.CountFor(&one, counted)
+			effects := s.Effect(&one, &findings[0]).Score + s.Effect(&one, &findings[1]).Score
+			if d := s.Decide(&one); d.Score != c.score || counted[0].Score+counted[1].Score != c.score || effects != c.score {
+				t.Errorf("%s: score %v, counted as %v, with effects of %v", name, d.Score, counted, effects)
+			}
+		}
+	}
+}
