@@ -9,8 +9,8 @@
 // score with those of the last good messages, which determines the points. So a model that does not
 // fit the mail has no effect.
 //
-// The module alone never refuses or tags a message. The program has no model of its own, as a model
-// from other people's mail takes a third of good mail for spam, or more.
+// The module alone never refuses or tags a message. It has no model of its own: the one that ships with the
+// program reads only text, and is in internal/filter/starter.
 package learned
 
 import (
@@ -32,7 +32,7 @@ const (
 
 // Rules of the module.
 var Rules = filter.Rules{
-	{Name: ruleScore, Text: "The message looks more like spam than nearly all of your good mail. Scores 5, or 2 for a known sender; once the model has proven itself, 3 if it only leans that way and 7 if it is sure. Never up to `reject`. With `learned.model`, 3 or 5."},
+	{Name: ruleScore, Text: "The message looks more like spam than nearly all of your good mail. Scores 5, or 2 for a known sender; once the model has proven itself, 3 if it only leans that way and 7 if it is sure. Less if `learned.starter` finds its words harmless. Never up to `reject`. With `learned.model`, 3 or 5."},
 	{Name: ruleGood, Text: "The message looks less like spam than most of your good mail. Scores -2."},
 	{Name: module + ".failed", Text: "The module failed. Has no effect unless you set a score or an action."},
 }
@@ -121,7 +121,7 @@ func (m *Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.
 func isGood(o *filter.Outcome) bool {
 	others := o.Score
 	for _, f := range o.Findings {
-		if f.Module == module {
+		if f.Module == module || f.Mild {
 			others -= f.Score
 		}
 	}

@@ -11,18 +11,5 @@
 //
 // A Lesson brings examples from folders of stored mail, without what their receiver added and without what is misfiled.
 //
-//	features.go  the three groups of features; scanner.go reads them from a message
-//	module.go    the module of the chain: findings, and labels that follow from an outcome
-//	example.go   an example, and its binary form
-//	waiting.go   the latest messages of this pod
-//	label.go     reports, traps and refusals
-//	set.go       the labelled examples, and how many are kept
-//	lessons.go   which of them teach what
-//	fit.go       the model, and whether it counts
-//	points.go    the points for a sum, and when they may tag alone
-//	folders.go   a Lesson; stored.go and marks.go undo the receiver's work
-//	dissent.go   tenants whose reports would turn it off for all
-//	accused.go   what only one tenant has reported
-//	learner.go   the rounds in the background
-//	share.go     calls between pods; keep.go: copies in stores
+// Package starter has a second opinion on the text, without which the model's points are tempered.
 package learning

@@ -65,9 +65,8 @@ type Lesson struct {
 
 // A note is what a Lesson knows of an example besides.
 type note struct {
-	name       string
-	points     float64  // of the rules for content
-	plain      bool     // see isPlain
+	name string
+	circumstances
 	extensions []uint16 // see listExtensions
 }
 
@@ -193,7 +192,7 @@ func (n *Lesson) addReceived(ctx context.Context, kind Kind, name string, m *sto
 		return
 	}
 	name = strings.ToValidUTF8(strings.Clone(name[max(0, len(name)-longestName):]), "\uFFFD")
-	n.notes[x.ID] = note{name, s.Sample.points, s.Sample.plain, m.listExtensions(n.learner.key)}
+	n.notes[x.ID] = note{name, s.Sample.circumstances, m.listExtensions(n.learner.key)}
 	if n.pending = append(n.pending, x); len(n.pending) == mostPending {
 		n.stage()
 	}
@@ -248,6 +247,7 @@ func (n *Lesson) Finish(ctx context.Context) (Summary, error) {
 	}
 	if s.TagsAlone = s.Counts && m.tagsAlone(); s.Counts && !n.Undo {
 		s.Trial = n.try(m, tests)
+		n.tryEveryday(ctx, m, s.Trial)
 	}
 	n.changeKnown(ctx, m, tests, misfiled)
 	n.keep(ctx)

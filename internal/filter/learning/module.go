@@ -45,8 +45,9 @@ type judging struct {
 	tenant  uint64          // set with model
 	sites   *sites.List     // likewise
 	placing *sender.Placing // nil: not known yet
-	reading *reading        // nil: the features are not complete yet
-	take    func(*scanner)  // if set, it gets the finished scanner, and nothing is scored
+	circumstances
+	reading *reading       // nil: the features are not complete yet
+	take    func(*scanner) // if set, it gets the finished scanner, and nothing is scored
 }
 
 // A reading is what was read of a message, for its outcome.
@@ -70,7 +71,8 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 		}
 	}
 	sender.Vetting.Subscribe(ch, func(v *sender.Vet) { v.Doubted = s.model != nil && s.finished && s.read(&v.Sender).sum >= 0 })
-	sender.Placed.Subscribe(ch, func(p sender.Placing) { s.placing = &p; s.judge() })
+	sender.Placed.Subscribe(ch, func(p sender.Placing) { s.placing = &p; s.place() })
+	sender.Found.Subscribe(ch, func(sender.Sender) { s.judge() }) // after Placed, and after the rules that waited for it
 	return s
 }
 
@@ -85,21 +87,30 @@ func (s *scanner) read(from *sender.Sender) *reading {
 	return s.reading
 }
 
+// place reads the message, if its content and its sender are known. That is before the rules that wait for the sender,
+// which are no features.
+func (s *scanner) place() {
+	if s.finished && s.placing != nil {
+		readings.Publish(s.channel, s.read(&s.placing.Sender))
+		s.plain = s.model != nil && s.reading.sum >= s.model.edge && s.isPlain()
+	}
+}
+
 // judge publishes the message's finding, if its content and its sender are known. They come in either
 // order, but not at the same time: a scanner that is Ready finishes before those that wait.
 func (s *scanner) judge() {
 	if s.take != nil {
 		s.take(s)
 	}
-	if !s.finished || s.placing == nil {
+	if !s.finished || s.placing == nil || s.model == nil {
 		return
 	}
-	r := s.read(&s.placing.Sender)
-	readings.Publish(s.channel, r)
-	if s.model == nil {
-		return
+	r := s.reading
+	f := policy.Finding{Rule: ruleScore, Score: s.model.countPoints(&r.features, r.sum, s.plain), Mild: true}
+	if f.Score > 0 && s.placing.Standing != sender.Familiar {
+		s.addFindings(s.channel)
+		f.Score = s.model.temper(f.Score, &r.features, &s.circumstances)
 	}
-	f := policy.Finding{Rule: ruleScore, Score: s.model.countPoints(&r.features, r.sum, r.sum >= s.model.edge && s.isPlain()), Mild: true}
 	switch stranger := s.placing.Standing != sender.Familiar && !s.placing.Doubted; {
 	case f.Score < 0:
 		f.Rule = ruleGood
@@ -129,7 +140,9 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	x.Arrived, x.Known = time.Now().UnixNano(), placing.Standing == sender.Familiar
 	x.Tenant = k.hashTenant(e)
 	x.ID = x.makeID()
-	suspect := sumOthers(r.channel) >= tagScore
+	var others circumstances
+	others.addFindings(r.channel)
+	suspect := others.points >= tagScore
 	_, disliked := sender.Disliked.LastOfOutcome(o) // one tenant's reports must not count twice, and beyond their share
 	released := slices.IndexFunc(o.Recipients, func(to filter.RecipientOutcome) bool { return to.Released && to.Verdict == "delivered" })
 	switch {
@@ -169,29 +182,19 @@ func (k *key) hashSender(s *sender.Sender, shared *sites.List) uint64 {
 // thresholds.tag. All tenants share the model, so the stricter settings of one must not teach it.
 const tagScore = 6
 
-// sumOthers returns the points that other modules gave, before anybody's settings changed them.
-func sumOthers(ch *filter.Channel) (sum float64) {
-	ch.EachFinding(func(f policy.Finding) {
-		if f.Module != moduleName {
-			sum += f.Score
-		}
-	})
-	return sum
-}
-
 func isStopped(o *filter.Outcome) bool {
 	return o.Tagged || o.Verdict == "rejected" || o.Verdict == "quarantined" || o.Verdict == "held" || o.Verdict == "discarded" ||
 		o.Shadow != policy.Deliver && o.Shadow != policy.Defer
 }
 
-// reachesTag reports whether a message would have been tagged, or worse, without this module.
+// reachesTag reports whether a message would have been tagged, or worse, without any model.
 func reachesTag(o *filter.Outcome, stopped bool) bool {
 	own := 0.0
 	for _, f := range o.Findings {
 		if f.Rule == policy.RuleAllow {
 			return false
 		}
-		if f.Module == moduleName {
+		if f.Mild {
 			own += f.Score
 		}
 	}
@@ -201,12 +204,11 @@ func reachesTag(o *filter.Outcome, stopped bool) bool {
 // A Sample is a message that was read from a file, for a report.
 type Sample struct {
 	features
-	text    uint64
-	atOnce  uint64 // see hashTextAtOnce
-	sender  uint64
-	claimed uint64  // the sender that it would have if From were proven
-	points  float64 // of the modules for content
-	plain   bool    // see isPlain
+	text          uint64
+	atOnce        uint64 // see hashTextAtOnce
+	sender        uint64
+	claimed       uint64 // the sender that it would have if From were proven
+	circumstances        // by the modules for content
 }
 
 // A Sampler is a module that reads a reported message as Module would have. The chain needs the
@@ -232,7 +234,9 @@ func (m *Sampler) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel
 	s.take = func(s *scanner) {
 		from.Name, from.Other = m.Proven, m.Other
 		m.Sample = &Sample{features: s.complete(&from, m.Traced), text: s.text, atOnce: s.atOnce, sender: k.hashSender(&from, m.Sites)}
-		m.Sample.points, m.Sample.plain = sumOthers(ch), s.isPlain()
+		s.addFindings(ch)
+		s.plain = s.isPlain()
+		m.Sample.circumstances = s.circumstances
 		if !m.Traced {
 			m.Sample.claimed = k.hash(ofSender, sender.NameOf(from.Author, m.Sites))
 		}

@@ -88,6 +88,6 @@ func (m *model) convictsLetter(f *features, sum float64) bool {
 func (s *scanner) isPlain() bool { return s.links <= mostPlainLinks && !hasPoints(s.channel) }
 
 func hasPoints(ch *filter.Channel) (has bool) {
-	ch.EachFinding(func(f policy.Finding) { has = has || f.Module != moduleName && f.Score >= 1 })
+	ch.EachFinding(func(f policy.Finding) { has = has || !f.Mild && f.Score >= 1 })
 	return has
 }

@@ -68,6 +68,7 @@ func openScanner(k *key, ch *filter.Channel) *scanner {
 	s.key, s.channel = k, ch
 	s.excerpt = learned.Reader{Take: s.takeExcerpt}.Open(nil, nil, ch).(filter.FieldScanner)
 	filter.Links.Subscribe(ch, s.addLink)
+	SecondOpinion.Subscribe(ch, func(second Second) { s.second, s.asked = second, true })
 	markup.Collect(ch, &s.pages)
 	return s
 }
@@ -197,6 +198,7 @@ func (s *scanner) Finish(ctx context.Context) error {
 		s.add(markupGroup, name)
 	}
 	s.finished = true
+	s.place()
 	s.judge()
 	return nil
 }

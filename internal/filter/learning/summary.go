@@ -1,6 +1,13 @@
 package learning
 
-import "slices"
+import (
+	"context"
+	"slices"
+	"time"
+
+	"sluice/internal/filter/learning/everyday"
+	"sluice/internal/filter/sender"
+)
 
 // A Summary is the result of a Lesson. Its numbers are messages, but for Senders.
 type Summary struct {
@@ -71,7 +78,7 @@ type LeftOut struct {
 
 // A Trial says what the examples of a Lesson would have met, each as a stranger's mail and with a model that has not
 // seen its sender: "would have stopped SpamStopped of Spam junk messages, and GoodStopped of Good good ones". It counts
-// the learned score and the rules for content, with their default scores and thresholds.
+// the learned scores and the rules for content, with their default scores and thresholds.
 type Trial struct {
 	Spam        int `json:"spam"`
 	SpamStopped int `json:"spam_stopped"`
@@ -79,6 +86,12 @@ type Trial struct {
 	GoodStopped int `json:"good_stopped"`
 	// Stopped has the names of up to 100 of the good ones that would have been stopped, sorted.
 	Stopped []string `json:"stopped,omitempty"`
+
+	// Everyday counts the messages of package everyday, which stand for kinds of good mail that the folders may lack.
+	// EverydayKinds has the kinds of those that would have been stopped, in words.
+	Everyday        int      `json:"everyday"`
+	EverydayStopped int      `json:"everyday_stopped"`
+	EverydayKinds   []string `json:"everyday_kinds,omitempty"`
 }
 
 // mostNames is the number of names in each list of a Summary: 100.
@@ -92,7 +105,7 @@ func (n *Lesson) try(m *model, tests []test) *Trial {
 		if !is {
 			continue
 		}
-		stopped := note.points+m.countPoints(&one.features, one.sum, note.plain) >= tagScore
+		stopped := m.wouldStop(&one.features, one.sum, &note.circumstances)
 		if one.Spam {
 			t.Spam, t.SpamStopped = t.Spam+1, t.SpamStopped+btoi(stopped)
 		} else if t.Good++; stopped {
@@ -102,4 +115,23 @@ func (n *Lesson) try(m *model, tests []test) *Trial {
 	slices.Sort(t.Stopped)
 	t.GoodStopped, t.Stopped = len(t.Stopped), t.Stopped[:min(len(t.Stopped), mostNames)]
 	return t
+}
+
+// tryEveryday adds to a trial how everyday mail would fare.
+func (n *Lesson) tryEveryday(ctx context.Context, m *model, t *Trial) {
+	now := time.Now()
+	for _, one := range everyday.List(now) {
+		s := &Sampler{Learner: n.learner, Sites: n.Sites, Traced: true}
+		if one.Proof == everyday.Signed || one.Proof == everyday.BySPF {
+			s.Proven = sender.NameOf(one.Sender, n.Sites)
+		}
+		if n.Pass(ctx, s, []byte(one.Content), now); s.Sample == nil {
+			continue
+		}
+		t.Everyday++
+		if f := &s.Sample.features; m.wouldStop(f, m.weights.sum(f), &s.Sample.circumstances) {
+			t.EverydayStopped++
+			t.EverydayKinds = slices.Compact(append(t.EverydayKinds, one.Kind))
+		}
+	}
 }

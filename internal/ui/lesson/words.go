@@ -105,6 +105,9 @@ func (r *Result) DescribeOutcome() (all []Paragraph) {
 		add(nil, strings.TrimSpace("The learned score does not count yet. "+s.Lack))
 	} else if t := s.Trial; t != nil {
 		add(listSome(t.Stopped, t.GoodStopped), describeTrial(t))
+		if t.Everyday > 0 {
+			add(nil, describeEveryday(t))
+		}
 	}
 	if s.TagsAlone {
 		add(nil, "It has proven enough to tag a stranger’s mail without another rule.")
@@ -179,6 +182,14 @@ func describeTrial(t *learning.Trial) string {
 		return text + ":"
 	}
 	return text + "."
+}
+
+func describeEveryday(t *learning.Trial) string {
+	text := "Of " + count(t.Everyday, "sample") + " of everyday mail that your folders may lack, such as alerts, one-time codes and invoices, it would tag "
+	if t.EverydayStopped == 0 {
+		return text + "none."
+	}
+	return text + number(t.EverydayStopped) + ", among the " + strings.Join(t.EverydayKinds, "; ") + ". If such mail is tagged, report it as ham."
 }
 
 func listCounts(n learning.Counts) string {
