@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	_ "embed"
@@ -18,7 +19,7 @@ import (
 	"strings"
 )
 
-// A source is a git repository with public mail.
+// A source is a git repository with public mail. Without one, read fetches the mail itself.
 type source struct {
 	name, repository string
 	read             func(ctx context.Context, clone string) ([]publicMail, error)
@@ -48,6 +49,7 @@ var sources = []source{
 	{"mailbox", "cw-l/email-corpus", mailFiles{commit: "dba9ad1e050d", below: "submissions/b037056", label: labelSpam, mend: restoreLinks}.read},
 	{"scams", "GlitchyZorua/E-mail-SPAM-Archive", mailFiles{commit: "28f21168b606", label: labelSpam, mend: fillBlanks}.read},
 	{"phishing", "rf-peixoto/phishing_pot", mailFiles{commit: "8e207b5f465b", label: labelSpam, most: 1000}.read},
+	{"spamassassin", "", readSpamAssassin},
 }
 
 func collectCommand(ctx context.Context, args []string) error {
@@ -70,7 +72,7 @@ func collectCommand(ctx context.Context, args []string) error {
 			continue
 		}
 		if err := s.collect(ctx, *from, *folder); err != nil {
-			failed = append(failed, fmt.Errorf("%s, from %s: %w", s.name, s.repository, err))
+			failed = append(failed, fmt.Errorf("%s, from %s: %w", s.name, cmp.Or(s.repository, "npm"), err))
 		}
 	}
 	return errors.Join(failed...)
@@ -79,7 +81,7 @@ func collectCommand(ctx context.Context, args []string) error {
 // collect clones the repository, unless an earlier run has, and writes its messages.
 func (s source) collect(ctx context.Context, from, folder string) error {
 	clone := filepath.Join(folder, "clones", s.repository)
-	if _, err := os.Stat(clone); err != nil {
+	if _, err := os.Stat(clone); err != nil && s.repository != "" {
 		if _, err := runGit(ctx, "", "clone", "--bare", "--quiet", "--", from+"/"+s.repository, clone); err != nil {
 			return errors.Join(err, os.RemoveAll(clone))
 		}

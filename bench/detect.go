@@ -48,6 +48,7 @@ type detectRow struct {
 	Messages   int                        `json:"messages"`
 	Noted      int                        `json:"authentication_noted"`
 	Reported   int                        `json:"reported"`
+	Doubted    int                        `json:"doubted"`  // with doubtedScore or more
 	Verdicts   map[string]map[verdict]int `json:"verdicts"` // by filter
 }
 
@@ -137,6 +138,13 @@ func (d *detectRun) checkFlags(others, settings string) error {
 
 // measure has all filters judge the messages, and returns the names of those that ran.
 func (d *detectRun) measure(ctx context.Context, r *result, trials []*trial) ([]string, error) {
+	note, err := d.forgetReplayed(ctx, trials)
+	if err != nil {
+		return nil, err
+	}
+	if note != "" {
+		r.note("%s", note)
+	}
 	if err := d.replay(ctx, trials); err != nil {
 		return nil, err
 	}
@@ -165,6 +173,9 @@ func (d *detectRun) measure(ctx context.Context, r *result, trials []*trial) ([]
 	}
 	return filters, nil
 }
+
+// doubtedScore is the score from which "greylist: doubt" delays a new sender's mail.
+const doubtedScore = 4
 
 // allCollections is the name of the row that sums up a label.
 const allCollections = "all"
@@ -227,6 +238,7 @@ func (row *detectRow) add(t *trial) {
 	}
 	row.Noted += btoi(t.origin.noted)
 	row.Reported += btoi(t.Reported)
+	row.Doubted += btoi(t.Score >= doubtedScore)
 	for filter, v := range t.Verdicts {
 		if row.Verdicts[filter] == nil {
 			row.Verdicts[filter] = map[verdict]int{}
@@ -263,7 +275,7 @@ func (d *detectRun) report(r *result, trials []*trial, filters []string) {
 }
 
 func verdictTable(rows, parts []*detectRow, filters []string) *table {
-	t := &table{head: []string{"collection", "messages", "noted", "reported", "deferred"}}
+	t := &table{head: []string{"collection", "messages", "noted", "reported", "deferred", "4+ points"}}
 	for _, name := range filters {
 		t.head = append(t.head, cmp.Or(rivals[name].label, "Sluice"))
 	}
@@ -272,7 +284,7 @@ func verdictTable(rows, parts []*detectRow, filters []string) *table {
 			t.rule()
 		}
 		cells := []string{row.Collection}
-		for _, n := range []int{row.Messages, row.Noted, row.Reported, row.Verdicts[peerSluice][verdictDeferred]} {
+		for _, n := range []int{row.Messages, row.Noted, row.Reported, row.Verdicts[peerSluice][verdictDeferred], row.Doubted} {
 			cells = append(cells, strconv.Itoa(n))
 		}
 		for _, name := range filters {

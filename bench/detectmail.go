@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	stdmail "net/mail"
 	"os"
@@ -102,6 +103,11 @@ func splitMessage(content []byte) (h header, body []byte) {
 	return h, nil
 }
 
+// damagedMark follows the name of a collection for its damaged messages.
+const damagedMark = ", damaged"
+
+var errNoMessages = errors.New("no messages in good/NAME/ or spam/NAME/")
+
 // readCollections reads every nth message of the folders good/NAME and spam/NAME, and returns
 // them in the order of their arrival. Messages without a date come first. If only has names, other
 // folders are left out.
@@ -132,14 +138,14 @@ func readCollections(folder string, nth int, assume bool, only ...string) ([]*st
 				m := parseStored(content, assume)
 				m.file, m.label, m.collection = c.Files[i], label, entry.Name()
 				if m.header.isDamaged() {
-					m.collection += ", damaged"
+					m.collection += damagedMark
 				}
 				all = append(all, m)
 			}
 		}
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("%s has no messages in good/NAME/ or spam/NAME/", folder)
+		return nil, fmt.Errorf("%s has %w", folder, errNoMessages)
 	}
 	slices.SortStableFunc(all, func(a, b *storedMail) int { return a.arrived.Compare(b.arrived) })
 	return all, nil

@@ -34,8 +34,10 @@ const (
 // A trial is one message of a replay, and what became of it.
 type trial struct {
 	File     string              `json:"file"`
-	Verdicts map[string]verdict  `json:"verdicts"` // by filter
-	Rules    map[string][]string `json:"rules"`    // by filter
+	Verdicts map[string]verdict  `json:"verdicts"`         // by filter
+	Rules    map[string][]string `json:"rules"`            // by filter
+	Score    float64             `json:"score"`            // Sluice's
+	Points   map[string]float64  `json:"points,omitempty"` // that score, by rule
 	Reported bool                `json:"reported,omitempty"`
 
 	*storedMail
@@ -266,17 +268,24 @@ func readFindings(log string, trials []*trial) error {
 	for line := range bytes.Lines(text) {
 		var entry struct {
 			Msg, ID, Rule string
-			Rules         []struct{ Rule string }
+			Score         float64
+			Rules         []struct {
+				Rule  string
+				Score float64
+			}
 		}
 		if json.Unmarshal(line, &entry) != nil || entry.Msg != "message" || byID[entry.ID] == nil {
 			continue // another kind of line
 		}
-		found := map[string]bool{entry.Rule: true}
+		t, found := byID[entry.ID], map[string]bool{entry.Rule: true}
+		t.Score, t.Points = entry.Score, map[string]float64{}
 		for _, r := range entry.Rules {
-			found[r.Rule] = true
+			if found[r.Rule] = true; r.Score != 0 {
+				t.Points[r.Rule] += r.Score
+			}
 		}
 		delete(found, "")
-		byID[entry.ID].Rules[peerSluice] = sortedKeys(found)
+		t.Rules[peerSluice] = sortedKeys(found)
 	}
 	return nil
 }

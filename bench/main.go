@@ -28,6 +28,7 @@ func commands() []command {
 		{"fingerprint", "how much spam is recognised when it comes back changed", fingerprintCommand},
 		{"collect", "clones public mail, and lays it out for detect", collectCommand},
 		{"detect", "spam stopped and good mail touched in stored mail, beside other filters", detectCommand},
+		{"starter", "makes the starter model anew, from public mail and the written examples", starterCommand},
 		{"weights", "proposes scores that fit your own good mail and spam", weightsCommand},
 		{"shapes", "peak memory with the most demanding messages, one and many", shapesCommand},
 		{"antivirus", "how much clamd delays the reply, beside clamd alone", antivirusCommand},

@@ -127,7 +127,7 @@ auth: {enabled: false}
 	h, sent := startHost(t, src), 0
 	judged := func() string {
 		sent++
-		return regexp.MustCompile(`learned\.\w+`).FindString(h.logOf(example(5000+sent, true)))
+		return regexp.MustCompile(`learned\.(score|good|failed)`).FindString(h.logOf(example(5000+sent, true)))
 	}
 	hash := func() string { return regexp.MustCompile(`sluice_config_info{.*`).FindString(h.ask("GET /metrics")) }
 	ham, spam := examples(t, 0, 300)

@@ -296,8 +296,13 @@ func (b *builder) buildLearning() []filter.Entry {
 	if b.Learner == nil || !b.LearnsOnline() {
 		return nil
 	}
+	return []filter.Entry{learning.Module{Learner: b.Learner, Sites: b.KnownSites, Skips: b.skipLearning()}.Entry()}
+}
+
+// skipLearning returns the function that tells which mail no model scores or learns from.
+func (b *builder) skipLearning() func(*filter.Session, *filter.Envelope) bool {
 	at := b.ReportAddresses()
-	skips := func(s *filter.Session, e *filter.Envelope) bool {
+	return func(s *filter.Session, e *filter.Envelope) bool {
 		if s.Provenance.Direction != policy.Incoming || s.Provenance.IsHandedOver() {
 			return true
 		}
@@ -311,7 +316,6 @@ func (b *builder) buildLearning() []filter.Entry {
 		}
 		return false
 	}
-	return []filter.Entry{learning.Module{Learner: b.Learner, Sites: b.KnownSites, Skips: skips}.Entry()}
 }
 
 func (b *builder) buildVault() []filter.Entry {

@@ -24,6 +24,7 @@ import (
 	"sluice/internal/filter/leak"
 	"sluice/internal/filter/linklist"
 	"sluice/internal/filter/sender"
+	"sluice/internal/filter/starter"
 	"sluice/internal/outgoing/encryption"
 	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
@@ -138,8 +139,13 @@ var table = []module{
 	{
 		name: "replies", origins: outgoing, build: (*builder).buildReplies,
 	},
-	// The next ones read the text that links has found. This one learns while running, and has a
-	// message's example before reports labels it.
+	// The next ones read the text that links has found. This one gives the next a second opinion.
+	{
+		name: "starter", origins: incoming, rules: starter.Rules,
+		build: always(func(b *builder) filter.Entry { return starter.Module{Skips: b.skipLearning()}.Entry() }),
+		text:  "Points from [the text model that ships](../training.md#the-starter-model).",
+	},
+	// It learns while running, and has a message's example before reports labels it.
 	{
 		name: "learned", origins: incoming, rules: learned.Rules, check: (*Loaded).checkLearning, build: (*builder).buildLearning,
 		text: "Points learned from your own good mail and spam (`learned`).",

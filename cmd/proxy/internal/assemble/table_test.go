@@ -80,15 +80,15 @@ antivirus: {engines: [{name: clamav, address: "127.0.0.1:9"}]}
 		shared             Shared
 		incoming, outgoing string
 	}{
-		{"", Shared{}, "content literal attachment sender headers links banned protected", ""},
+		{"", Shared{}, "content literal attachment sender headers links banned protected starter", ""},
 		{
 			settings, all,
-			"content literal attachment sender headers links banned protected learned fuzzy reports connection auth dnsbl reputation replies greylist antivirus vault",
+			"content literal attachment sender headers links banned protected starter learned fuzzy reports connection auth dnsbl reputation replies greylist antivirus vault",
 			"outgoing content literal attachment leak sender headers links replies fuzzy* dnsbl* antivirus*",
 		},
 		{
 			settings + "learned: {model: " + filepath.Join(t.TempDir(), "none") + "}\n", all,
-			"content literal attachment sender headers links banned protected fuzzy reports learned connection auth dnsbl reputation replies greylist antivirus vault",
+			"content literal attachment sender headers links banned protected starter fuzzy reports learned connection auth dnsbl reputation replies greylist antivirus vault",
 			"outgoing content literal attachment leak sender headers links replies fuzzy* learned* dnsbl* antivirus*",
 		},
 	} {

@@ -19,6 +19,7 @@ import (
 	"sluice/filter/links"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/sender"
+	"sluice/internal/filter/starter"
 	"sluice/internal/ui/lesson"
 	"sluice/reports"
 )
@@ -130,7 +131,7 @@ func (t *teacher) passToSampler(ctx context.Context, s *learning.Sampler, messag
 		filter.Entry{Module: t.modules.contentModule(conf)}, filter.Entry{Module: attachment.Module{}},
 		filter.Entry{Module: headers.Module{Sites: conf.KnownSites, Now: func() time.Time { return at }}},
 		filter.Entry{Module: links.Module{Sites: conf.KnownSites}},
-		sender.Module{Alone: true}.Entry(), filter.Entry{Module: s},
+		sender.Module{Alone: true}.Entry(), starter.Module{}.Entry(), filter.Entry{Module: s},
 	)
 	if err != nil {
 		t.log.Error("a report is not learned from", "error", err)

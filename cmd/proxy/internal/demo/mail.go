@@ -30,6 +30,7 @@ type demoMail struct {
 	after   time.Duration // pause before it
 	sender  string        // beginning of the reply to the sender
 	commits int           // how many servers accept it
+	tag     string        // a rule by which it must arrive tagged
 	note    string
 }
 
@@ -57,8 +58,8 @@ func demoMails() []demoMail {
 			note: "an .exe that some programs see"},
 		{name: "GTUBE behind 1 MB", to: "demo@example.test", body: "\r\n" + large + literal.GTUBE() + "\r\n", sender: "550",
 			note: "the server never saw its end"},
-		{name: "an offer", to: "demo@example.test", body: "\r\n" + demoOffer + "\r\n", report: true, sender: "250", commits: 1,
-			note: "nobody knows it; now it is reported"},
+		{name: "an offer", to: "demo@example.test", body: "Reply-To: <offers@gmail.com>\r\n\r\n" + demoOffer + "\r\n", report: true, sender: "250", commits: 1,
+			tag: "learned.starter", note: "reads like spam: tagged; reported"},
 		{name: "a variant of it", from: "deals@other.test", to: "demo@example.test", body: "\r\n" + demoVariant.Replace(demoOffer) + "\r\n",
 			sender: "550 5.7.1 [fuzzy.campaign]", note: "reported once, known reworded"},
 		{name: "listed sender", by: demoListed, to: "demo@example.test", body: "\r\nHello.\r\n", sender: "550 5.7.1 [dnsbl.demo]",
@@ -83,9 +84,9 @@ func demoMails() []demoMail {
 }
 
 // demoOffer is spam that no rule recognises. demoVariant changes its wording.
-const demoOffer = "Dear friend, our house has set aside a few places for people who want to earn from home. No experience is needed,\r\n" +
-	"and the first payment arrives within a week. Answer today, since only 40 places are left and the list closes on Friday.\r\n" +
-	"Tell us your name and where we may call you, and one of our partners will explain how it works."
+const demoOffer = "Dear friend, I have a business proposal of great profit for a few people who want to earn from home. No experience is needed,\r\n" +
+	"and your first payment arrives within a week. Reply today, since only 40 places are left and the offer closes on Friday.\r\n" +
+	"Send us your name and your phone number, and one of our partners will give you more details."
 
 var demoVariant = strings.NewReplacer("Dear friend", "Good morning Ann", "few", "handful of", "40", "15", "Friday", "Sunday", "partners", "advisers")
 
@@ -104,6 +105,10 @@ func Play(out io.Writer, proxy, far, admin string, servers ...*Server) (surprise
 		if !strings.HasPrefix(got, m.sender) || commits != m.commits {
 			surprises++
 			mark = "NOT AS IT SHOULD BE: want " + m.sender + ", " + fmt.Sprint(m.commits) + " taken"
+		}
+		if last := servers[0].lastMessage(); m.tag != "" && !(strings.Contains(last, "X-Spam-Flag: YES") && strings.Contains(last, m.tag)) {
+			surprises++
+			mark = "NOT AS IT SHOULD BE: want a tag by " + m.tag
 		}
 		if m.report {
 			if err := m.reportTo(admin); err != nil {

@@ -1,0 +1,248 @@
+package starter
+
+import (
+	"bytes"
+	"context"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
+
+	"sluice/filter"
+	"sluice/internal/filter/visible"
+	"sluice/internal/parse/byteset"
+	"sluice/stream/mime"
+)
+
+const (
+	// excerptSize is the most text that counts: 1,200 octets. More adds footers and quotations, and no accuracy.
+	excerptSize = 1200
+	// subjectSize is the most of that which the subject may take: 200 octets.
+	subjectSize = 200
+	// longestWord is the longest run of ASCII that is a word, and no code or path: 30 octets.
+	longestWord = 30
+)
+
+// An excerpt is the text of a message that counts: its subject and the beginning of what a reader sees. It has
+// no header fields, which would tell the model from which collection a message is.
+type excerpt struct {
+	subject, page, plain words
+
+	alternative bool // plain is only shown by programs that show no HTML
+	answers     bool // the header says that it is a reply
+	quotes      bool
+	listed      bool // the header says that the reader can unsubscribe
+}
+
+var (
+	_ filter.FieldScanner = (*scanner)(nil)
+	_ filter.Ready        = (*scanner)(nil)
+)
+
+func (x *excerpt) open(ch *filter.Channel) {
+	filter.Shown.Subscribe(ch, x.addShown)
+	visible.Text.Subscribe(ch, x.addVisible)
+}
+
+func (x *excerpt) Field(p *filter.Part, f mime.Field) {
+	is := func(name string) bool { return len(f.Name) == len(name) && bytes.EqualFold(f.Name, []byte(name)) }
+	switch {
+	case p.Parent != nil:
+	case is("Subject"):
+		var space [2 * subjectSize]byte
+		x.addSubject(mime.AppendWords(space[:0], f.Value[:min(len(f.Value), 4*subjectSize)]))
+	case is("In-Reply-To"), is("References"):
+		x.answers = true
+	case is("List-Unsubscribe"), is("List-Post"):
+		x.listed = x.listed || filter.CanLeave(f)
+	}
+}
+
+// addSubject leaves out what programs put before a subject: "Re:", "Fwd:", "[list]".
+func (x *excerpt) addSubject(subject []byte) {
+	for {
+		subject = bytes.TrimSpace(subject)
+		end := bytes.IndexAny(subject, ":] ")
+		if end < 0 || !(subject[end] == ':' && end <= len("Fwd") || subject[end] == ']' && subject[0] == '[') {
+			break
+		}
+		subject = subject[end+1:]
+	}
+	x.subject.write(subject)
+	x.subject.endWord()
+}
+
+// isShown reports whether a part is text of the message itself, and not of a file or an attached message.
+func isShown(p *filter.Part) bool {
+	if p.MIME == nil || !strings.HasPrefix(p.MIME.Type, "text/") || p.MIME.Type == "text/calendar" || p.Reading != 0 || p.Made {
+		return false
+	}
+	if place := p.Path[strings.LastIndexByte(p.Path, '.')+1:]; place == "0" || place == "end" { // before or after all parts
+		return false
+	}
+	for ; p.Parent != nil; p = p.Parent {
+		if p.Kind == mime.Message || p.MIME == nil || p.MIME.View != 0 || p.MIME.Attached {
+			return false
+		}
+	}
+	return true
+}
+
+func (x *excerpt) addShown(t filter.ShownText) {
+	x.quotes = x.quotes || t.Quoted
+	if t.Part.HTML || x.plain.isFull() || !isShown(t.Part) {
+		return
+	}
+	x.plain.write(t.Text)
+	parent := t.Part.Parent
+	x.alternative = x.alternative || parent != nil && parent.MIME != nil && parent.MIME.Type == "multipart/alternative"
+}
+
+func (x *excerpt) addVisible(piece visible.Piece) {
+	if x.page.isFull() || !isShown(piece.Part) {
+		return
+	}
+	if x.page.write(piece.Text); piece.Last {
+		x.page.endWord()
+	}
+}
+
+// text returns the excerpt. Call it once; the result is valid until reset.
+func (x *excerpt) text() []byte {
+	x.plain.endWord()
+	text := x.subject.text[:min(len(x.subject.text), subjectSize)]
+	if !x.alternative || len(x.page.text) == 0 {
+		text = append(text, x.plain.text...)
+	}
+	x.subject.text = append(text, x.page.text...)
+	return x.subject.text[:min(len(x.subject.text), excerptSize)]
+}
+
+func (x *excerpt) reset() {
+	*x = excerpt{subject: words{text: x.subject.text[:0]}, page: words{text: x.page.text[:0]}, plain: words{text: x.plain.text[:0]}}
+}
+
+func (*excerpt) IsReady() bool                 { return true }
+func (*excerpt) Write([]byte)                  {}
+func (*excerpt) OpenPart(*filter.Part)         {}
+func (*excerpt) PartData(*filter.Part, []byte) {}
+func (*excerpt) ClosePart(*filter.Part)        {}
+
+// A Reader is a module that passes the excerpt of each message to Take, for training. The text is valid during the call.
+type Reader struct{ Take func(text []byte) }
+
+func (Reader) Name() string { return moduleName }
+
+func (r Reader) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel) filter.Scanner {
+	s := &reading{Reader: r}
+	s.open(ch)
+	return s
+}
+
+type reading struct {
+	excerpt
+	Reader Reader
+}
+
+func (r *reading) Finish(context.Context) error { r.Reader.Take(r.text()); return nil }
+func (*reading) Close()                         {}
+
+// words collects text in lower case, with 0 for each digit and single blanks, and without links, addresses and
+// invisible characters. It does not matter how the text is cut.
+type words struct {
+	text    []byte
+	run     int  // length of the run of ASCII at the end of text
+	skipped bool // that run is no word, and is left out up to its end
+	cut     [utf8.UTFMax]byte
+	cutLen  int // of a character that the last piece ended in
+}
+
+// isFull leaves room for a run that may yet be taken back.
+func (w *words) isFull() bool { return len(w.text) > excerptSize+longestWord }
+
+var notBlank = byteset.Where(func(c byte) bool { return c > ' ' })
+
+// folded has the form in which each visible ASCII character counts, and 0 for other octets.
+var folded = func() (table [256]byte) {
+	for c := byte('!'); c <= '~'; c++ {
+		table[c] = byte(unicode.ToLower(rune(c)))
+	}
+	copy(table['0':], "0000000000")
+	return table
+}()
+
+func (w *words) write(b []byte) {
+	for w.cutLen > 0 && len(b) > 0 && !utf8.RuneStart(b[0]) {
+		w.cut[w.cutLen], b = b[0], b[1:]
+		if w.cutLen++; utf8.FullRune(w.cut[:w.cutLen]) {
+			r, _ := utf8.DecodeRune(w.cut[:w.cutLen])
+			w.cutLen = 0
+			w.addRune(r)
+		}
+	}
+	for len(b) > 0 && !w.isFull() {
+		w.cutLen = 0
+		switch c := b[0]; {
+		case folded[c] != 0:
+			b = b[w.addASCII(b):]
+		case c == visible.Hidden, c == 0x7f: // hidden text splits no word
+			b = b[1:]
+		case c <= ' ':
+			if w.endWord(); len(b) > 1 && b[1] <= ' ' {
+				b = b[notBlank.Find(b):]
+			} else {
+				b = b[1:]
+			}
+		case !utf8.FullRune(b):
+			w.cutLen, b = copy(w.cut[:], b), nil
+		default:
+			r, n := utf8.DecodeRune(b)
+			w.addRune(r)
+			b = b[n:]
+		}
+	}
+}
+
+// addASCII adds the visible ASCII characters that b begins with, and returns their number.
+func (w *words) addASCII(b []byte) (n int) {
+	text, start := w.text, len(w.text)-w.run
+	for ; n < len(b) && !w.skipped; n++ {
+		c := folded[b[n]]
+		if c == 0 {
+			break
+		}
+		text = append(text, c)
+		if run := text[start:]; c == '@' || len(run) > longestWord || c <= '/' && (bytes.HasSuffix(run, []byte(":/")) || bytes.HasSuffix(run, []byte("www."))) {
+			text, w.skipped = text[:start], true
+		}
+	}
+	for n < len(b) && folded[b[n]] != 0 {
+		n++
+	}
+	w.text, w.run = text, len(text)-start
+	return n
+}
+
+func (w *words) addRune(r rune) {
+	switch {
+	case r >= 0xff01 && r <= 0xff5e, r >= 0x1d400 && r <= 0x1d7ff: // wide and styled letters read like plain ones
+		if plain := norm.NFKC.AppendString(nil, string(r)); len(plain) == 1 {
+			w.addASCII(plain)
+			return
+		}
+	case r == utf8.RuneError, r == 0x34f, r >= 0xfe00 && r <= 0xfe0f, unicode.Is(unicode.Cf, r):
+		return
+	case unicode.IsSpace(r):
+		w.endWord()
+		return
+	}
+	w.text, w.run, w.skipped = utf8.AppendRune(w.text, unicode.ToLower(r)), 0, false
+}
+
+func (w *words) endWord() {
+	if n := len(w.text); n > 0 && w.text[n-1] != ' ' {
+		w.text = append(w.text, ' ')
+	}
+	w.run, w.skipped = 0, false
+}

@@ -1,0 +1,133 @@
+package starter
+
+import (
+	"encoding/binary"
+	"iter"
+	"maps"
+	"math/bits"
+	"slices"
+	"unicode"
+	"unicode/utf8"
+)
+
+// A language is known by its usual words. Pieces would not do: related languages share most of theirs.
+
+// wordHashes is the number of different hashes of words.
+const wordHashes = 1 << 16
+
+// hashWords returns a hash of each word in an excerpt. In scripts without blanks each letter is a word.
+func hashWords(text []byte) iter.Seq[uint16] {
+	return func(yield func(uint16) bool) {
+		word := uint32(0) // 0: none has begun; even: it is a letter by itself
+		for _, r := range string(text) + " " {
+			letter := r >= 'a' && r <= 'z' || r >= utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsMark(r))
+			alone := r >= 0x2e80 || r >= 0xe00 && r < 0xf00 // CJK; Thai and Lao
+			if word != 0 && (!letter || alone || word&1 == 0) {
+				if !yield(uint16(word >> 16)) {
+					return
+				}
+				word = 0
+			}
+			if letter {
+				if word = (bits.RotateLeft32(word, 5)^uint32(r))*2654435761 | 1; alone { // Knuth's multiplicative hash
+					word--
+				}
+			}
+		}
+	}
+}
+
+// Knows reports whether an excerpt is in a language for which the model has enough good examples.
+func (m *Model) Knows(text []byte) bool { return m.findLanguage(text) >= 0 }
+
+// leastUsual is the least number of words that show a language.
+const leastUsual = 3
+
+// findLanguage returns the index of the language that an excerpt is most clearly in, or -1.
+func (m *Model) findLanguage(text []byte) int {
+	var usual [mostLanguages]int
+	words := 0
+	for i := range hashWords(text) {
+		words++
+		for set := m.spoken[i]; set != 0; set &= set - 1 {
+			usual[bits.TrailingZeros32(set)]++
+		}
+	}
+	best, margin := -1, -1
+	for language, least := range m.least {
+		if beyond := 256*usual[language] - least*words; beyond > margin && usual[language] >= leastUsual {
+			best, margin = language, beyond
+		}
+	}
+	return best
+}
+
+const (
+	// leastOfLanguage is the number of written good examples with which a model knows a language.
+	leastOfLanguage = 40
+	// mostUsual is the number of its most frequent words that stand for a language.
+	mostUsual = 2500
+	// A text is in a language if its share of usual words is at least ownPart of that in the language's own examples, and
+	// has come gapPart of the way from that in the nearest other language.
+	ownPart = 0.62
+	gapPart = 0.35
+)
+
+// appendLanguages appends the languages of the written examples to a model's file.
+func appendLanguages(file []byte, examples []Example) []byte {
+	texts, good := map[string][][]uint16{}, map[string]int{}
+	for _, x := range examples {
+		if x.Language == "" {
+			continue
+		}
+		if texts[x.Language] = append(texts[x.Language], slices.Collect(hashWords(x.Text))); !x.Spam {
+			good[x.Language]++
+		}
+	}
+	maps.DeleteFunc(good, func(_ string, n int) bool { return n < leastOfLanguage })
+	for _, name := range slices.Sorted(maps.Keys(good))[:min(len(good), mostLanguages)] {
+		counts, least := countWords(texts[name])
+		own, nearest := findShare(texts[name], counts, least+1), 0.0 // as if each text were not among them
+		for other := range texts {
+			if other != name {
+				nearest = max(nearest, findShare(texts[other], counts, least))
+			}
+		}
+		var usual []byte
+		for i, n := range counts {
+			if n >= least {
+				usual = binary.BigEndian.AppendUint16(usual, uint16(i))
+			}
+		}
+		file = append(file, byte(256*max(ownPart*own, nearest+gapPart*(own-nearest))))
+		file = append(binary.BigEndian.AppendUint16(file, uint16(len(usual)/2)), usual...)
+	}
+	return file
+}
+
+// countWords returns in how many texts each word is, and the least count of a usual one.
+func countWords(texts [][]uint16) (counts []int, least int) {
+	counts = make([]int, wordHashes)
+	for _, text := range texts {
+		for _, i := range slices.Compact(slices.Sorted(slices.Values(text))) {
+			counts[i]++
+		}
+	}
+	return counts, max(2, slices.Sorted(slices.Values(counts))[len(counts)-1-mostUsual]+1)
+}
+
+// findShare returns the share of words with at least a count, in the median text.
+func findShare(texts [][]uint16, counts []int, least int) float64 {
+	var shares []float64
+	for _, text := range texts {
+		n := 0
+		for _, i := range text {
+			if counts[i] >= least {
+				n++
+			}
+		}
+		shares = append(shares, float64(n)/float64(max(1, len(text))))
+	}
+	slices.Sort(shares)
+	return shares[len(shares)/2]
+}

@@ -1,0 +1,184 @@
+// Package starter scores the text of strangers' mail by a model that ships with the program, so that a new site stops
+// spam before it has learned anything.
+//
+//	subject, visible text --> excerpt --> pieces --> sum --> points, if the model knows the language
+//
+// The pieces and the trainer are those of package learning. The model never changes while the program runs, and
+// its points teach nothing: they are mild, and policy counts only the greater of them and of the site's own model.
+// README.md says what it was made from.
+package starter
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+
+	"sluice/filter"
+	"sluice/internal/filter/learning"
+	"sluice/internal/filter/sender"
+	"sluice/policy"
+)
+
+const moduleName = "starter"
+
+// Rules of the Module.
+var Rules = filter.Rules{
+	{Name: "learned.starter", Text: "A stranger's text reads like spam to the model that ships with Sluice. Scores up to 5, and half of that for a reply, bulk mail, mail from a private network or the recipient's domain, and mail that links to its authenticated sender or to more than two sites. Never tags alone, and never counts up to `reject`. Only the greater of it and `learned.score` counts; `learned.good` silences it."},
+	{Name: moduleName + ".failed", Text: "The module failed. Has no effect unless you set a score or an action."},
+}
+
+const (
+	// Points begin at the sum leastSum, where a tenth of good mail is left, and grow by one for each unit, from leastPoints
+	// to mostPoints. They are a nudge for mail against which other rules have much.
+	leastSum    = -0.5
+	leastPoints = 1
+	mostPoints  = 5
+	// fullLength is the length of an excerpt from which it gets all its points: 80 octets. A few words prove little.
+	fullLength = 80
+	// clearSum is the sum from which people are told without reserve that a text reads like spam.
+	clearSum = 1.5
+	// fewSites is the most sites that the links of a letter lead to. Receipts and newsletters have more.
+	fewSites = 2
+)
+
+// A Module scores messages by the model that ships. It needs filter/links and sender.Module before it in the chain.
+type Module struct {
+	// Skips reports whether a message is not scored. It may be nil.
+	Skips func(*filter.Session, *filter.Envelope) bool
+}
+
+var _ filter.ContentModule = Module{}
+
+func (Module) Name() string { return moduleName }
+
+// Entry returns the module's entry in a chain. Its failures do not hold up mail.
+func (m Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure: policy.Open} }
+
+func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
+	if m.Skips != nil && m.Skips(session, e) {
+		return nil
+	}
+	s := scanners.Get().(*scanner)
+	s.channel, s.envelope = ch, e
+	s.excerpt.open(ch)
+	filter.Links.Subscribe(ch, s.addLink)
+	sender.Placed.Subscribe(ch, s.place)
+	return s
+}
+
+// A scanner reads one message.
+type scanner struct {
+	excerpt
+	judging
+}
+
+type judging struct {
+	channel  *filter.Channel
+	envelope *filter.Envelope
+	sites    [fewSites]string
+	spread   bool // links lead to more sites than those
+	opinion
+	finished bool
+	placed   bool
+	placing  sender.Placing
+}
+
+var scanners = sync.Pool{New: func() any { return new(scanner) }}
+
+func (s *scanner) addLink(l filter.Link) {
+	for i, site := range s.sites {
+		if site == "" || site == l.Domain {
+			s.sites[i] = l.Domain
+			return
+		}
+	}
+	s.spread = true
+}
+
+func (s *scanner) place(p sender.Placing) {
+	s.placing, s.placed = p, true
+	s.judge()
+}
+
+// Finish sums up the text. The message is judged once its sender is known too.
+func (s *scanner) Finish(context.Context) error {
+	s.opinion, s.finished = shipped().read(s.text()), true
+	s.judge()
+	return nil
+}
+
+// judge publishes the message's finding, if its text and its sender are known. They come in either order, but not at
+// the same time: a scanner that is Ready finishes before those that wait.
+func (s *scanner) judge() {
+	if !s.finished || !s.placed {
+		return
+	}
+	excuse := s.findExcuse()
+	second := s.weigh(excuse != "")
+	learning.SecondOpinion.Publish(s.channel, second)
+	if second.Points == 0 || s.placing.Standing == sender.Familiar || s.placing.Doubted {
+		return
+	}
+	f := Rules[0].Finding(nil)
+	if f.Score, f.Mild, f.Detail = second.Points, true, "its text reads like spam"; s.sum < clearSum {
+		f.Detail = "its text reads a little like spam"
+	}
+	if excuse != "" {
+		f.Detail += "; half the points, as " + excuse
+	}
+	s.channel.Publish(f)
+}
+
+// findExcuse returns why the message is of a kind in which good mail and spam read much alike, or "". Anybody can write
+// the fields of a reply or a list, so a reply must quote, and somebody must answer for a list.
+func (s *scanner) findExcuse() string {
+	switch from := &s.placing; {
+	case s.answers && s.quotes:
+		return "it is a reply"
+	case s.listed && (from.Proven() != "" || !from.Outside):
+		return "its reader can unsubscribe"
+	case s.spread:
+		return "it links to many sites"
+	case from.Name != "" && slices.Contains(s.sites[:], from.Name):
+		return "it links to its authenticated sender"
+	case from.Client.IsPrivate():
+		return "it comes from a private network"
+	case slices.ContainsFunc(s.envelope.Recipients, func(r filter.Recipient) bool {
+		return strings.HasSuffix(from.Author, "@"+strings.ToLower(r.To.Domain()))
+	}):
+		return "it is from the recipient's own domain" // a forgery has the points of auth.own_domain for that
+	}
+	return ""
+}
+
+// An opinion is what a model makes of a text alone.
+type opinion struct{ sum, points float64 }
+
+// read returns the opinion on an excerpt. A model takes for spam what is unlike its good examples, so it has nothing
+// against a text in a language that it does not know.
+func (m *Model) read(text []byte) opinion {
+	sum := m.Sum(text)
+	if sum < leastSum || !m.Knows(text) {
+		return opinion{sum: min(sum, 0)}
+	}
+	return opinion{sum, min(leastPoints+sum-leastSum, mostPoints) * min(float64(len(text))/fullLength, 1)}
+}
+
+// weigh returns what counts of an opinion, with its points in tenths.
+func (o opinion) weigh(excused bool) learning.Second {
+	if excused {
+		o = opinion{min(o.sum, 0), o.points / 2}
+	}
+	if o.points < leastPoints {
+		o.points = 0
+	}
+	return learning.Second{Sum: o.sum, Points: math.Round(10*o.points) / 10}
+}
+
+func (s *scanner) Close() {
+	s.excerpt.reset()
+	s.judging = judging{}
+	scanners.Put(s)
+}

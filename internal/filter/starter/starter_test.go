@@ -1,0 +1,185 @@
+package starter
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"runtime"
+	"strings"
+	"testing"
+
+	"sluice/filter"
+	"sluice/filter/links"
+	"sluice/internal/filter/sender"
+	"sluice/policy"
+	"sluice/stream/wire"
+)
+
+// No example has these texts.
+const (
+	scam = "Dear beloved, I am the widow of a late gold merchant, and I wish to transfer my fund of six million dollars to you for charity. " +
+		"Kindly get back to me with your full name and address, so that my bank can release the money to your account."
+	letter = "Hi Tom, the minutes of Tuesday's meeting are in the usual folder. I moved the review to next week, since half of the team is away. " +
+		"Could you bring the drawings, and ask Mia whether the room on the second floor is free? "
+)
+
+// A placer stands for the modules that find out who sent a message.
+type placer struct {
+	sender.Placing
+	channel *filter.Channel
+}
+
+func (placer) Name() string { return "sender" }
+func (placer) Write([]byte) {}
+func (placer) Close()       {}
+
+func (p placer) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel) filter.Scanner {
+	p.channel = ch
+	return p
+}
+
+func (p placer) Finish(context.Context) error {
+	sender.Placed.Publish(p.channel, p.Placing)
+	return nil
+}
+
+// pass passes the pieces of a message through a chain with these modules, and returns the findings.
+func pass(t testing.TB, modules []filter.Module, pieces ...string) []policy.Finding {
+	entries := []filter.Entry{{Module: filter.Content{}}, {Module: links.Module{}}}
+	for _, m := range modules {
+		entries = append(entries, filter.Entry{Module: m})
+	}
+	chain, err := filter.New(entries...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	to, err := wire.ParsePath("bob@y.test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	visit := chain.Visit()
+	defer visit.Close()
+	run := visit.Begin(t.Context(), filter.Envelope{})
+	defer run.Close()
+	run.Open([]filter.Recipient{{To: to}})
+	for _, piece := range pieces {
+		run.Write([]byte(strings.ReplaceAll(piece, "\n", "\r\n")))
+	}
+	return run.Finish(t.Context())
+}
+
+func score(t testing.TB, from sender.Placing, pieces ...string) (points float64) {
+	for _, f := range pass(t, []filter.Module{Module{}, placer{Placing: from}}, pieces...) {
+		if f.Module == moduleName {
+			if points += f.Score; f.Rule != "learned.starter" || !f.Mild {
+				t.Errorf("%+v", f)
+			}
+		}
+	}
+	return points
+}
+
+var stranger = sender.Placing{Sender: sender.Sender{Outside: true}}
+
+func TestPoints(t *testing.T) {
+	const leave = "List-Unsubscribe: <mailto:leave@x.test>\n"
+	proven := sender.Placing{Sender: sender.Sender{Outside: true, Name: "x.test"}}
+	for name, c := range map[string]struct {
+		from         sender.Placing
+		header, text string
+		want         float64
+	}{
+		"a scam":                        {stranger, "", scam, 5},
+		"a letter":                      {stranger, "", letter, 0},
+		"a known sender":                {sender.Placing{Standing: sender.Familiar}, "", scam, 0},
+		"one whom the site doubts":      {sender.Placing{Doubted: true}, "", scam, 0},
+		"a reply":                       {stranger, "In-Reply-To: <1@y.test>\n", scam + "\n> Yes?", 2.5},
+		"a reply that quotes nothing":   {stranger, "In-Reply-To: <1@y.test>\n", scam, 5},
+		"bulk mail":                     {proven, leave, scam, 2.5},
+		"for which nobody answers":      {stranger, leave, scam, 5},
+		"two sites":                     {stranger, "", scam + " https://a.test/ https://www.a.test/ https://b.test/", 5},
+		"three sites":                   {stranger, "", scam + " https://a.test/ https://b.test/ https://c.test/", 2.5},
+		"a link to the sender":          {proven, "", scam + " https://www.x.test/", 2.5},
+		"to one who may be forged":      {stranger, "From: a@x.test\n", scam + " https://www.x.test/", 5},
+		"from the site's own network":   {sender.Placing{Sender: sender.Sender{Client: netip.MustParseAddr("10.0.0.8")}}, "", scam, 2.5},
+		"from the recipient's domain":   {sender.Placing{Sender: sender.Sender{Outside: true, Author: "web@y.test"}}, "", scam, 2.5},
+		"a few words":                   {stranger, "", "See the file.", 0},
+		"no text":                       {stranger, "", "", 0},
+		"one word":                      {stranger, "", "beneficiary", 0},
+		"a language that it never read": {stranger, "", "Kaixo, zure kontuan dirua sartu dugu gaur. Mesedez, bidali zure izena eta helbidea bankura, transferentzia egiteko.", 0},
+	} {
+		if got := score(t, c.from, c.header+"Subject: Hello\n\n"+c.text+"\n"); got != c.want {
+			t.Errorf("%s: %v points, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyVisibleTextCounts(t *testing.T) {
+	const page = "Content-Type: text/html\n\n"
+	padding, anchors := strings.Repeat(letter+"\n", 10), ""
+	for i := range 8 {
+		anchors += fmt.Sprintf(`<a href="https://a.test/%d"></a>`, i)
+	}
+	if got := score(t, stranger, page+padding+scam); got != 0 {
+		t.Fatalf("with visible padding: %v points", got)
+	}
+	for name, message := range map[string]string{
+		"not displayed":      page + `<div style="display:none">` + padding + "</div>" + scam,
+		"tiny":               page + `<span style="font-size:0">` + padding + "</span>" + scam,
+		"after many links":   page + anchors + `<div style="display:none">` + padding + "</div>" + scam,
+		"a comment":          page + "<!--" + padding + "-->" + scam,
+		"the title":          page + "<title>" + padding + "</title>" + scam,
+		"inside of words":    page + strings.ReplaceAll(scam, "e", `e<i style="display:none">xx</i>&#8203;`),
+		"blanks":             page + strings.Repeat("&nbsp;&zwnj; \n", 3000) + scam,
+		"the plain version":  "Content-Type: multipart/alternative; boundary=b\n\n--b\n\n" + padding + "\n--b\n" + page + scam + "\n--b--",
+		"a preamble":         "Content-Type: multipart/mixed; boundary=b\n\n" + padding + "\n--b\n\n" + scam + "\n--b--",
+		"a file":             "Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Disposition: attachment\n\n" + padding + "\n--b\n\n" + scam + "\n--b--",
+		"an enclosed letter": "Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: message/rfc822\n\nSubject: a\n\n" + padding + "\n--b\n\n" + scam + "\n--b--",
+	} {
+		if got := score(t, stranger, message+"\n"); got != mostPoints {
+			t.Errorf("%s: %v points", name, got)
+		}
+	}
+}
+
+func TestAnyContentTakesConstantMemory(t *testing.T) {
+	random := make([]byte, 1<<16)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(random)
+	for name, piece := range map[string]string{"random": string(random), "text": strings.Repeat(letter, 300), "one word": strings.Repeat("a", 1<<16),
+		"addresses": strings.Repeat("a@x.test ", 1<<13), "no blanks": strings.Repeat("語", 1<<14)} {
+		var w words
+		for range 50 {
+			w.write([]byte(piece))
+		}
+		if cap(w.text) > 3*excerptSize {
+			t.Errorf("%s: %d octets are kept", name, cap(w.text))
+		}
+		if got := score(t, stranger, "Subject: a\n\n", piece, piece); got != 0 {
+			t.Errorf("%s: %v points", name, got)
+		}
+	}
+}
+
+func TestShippedModelIsSmall(t *testing.T) {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	m, err := Parse(File)
+	runtime.ReadMemStats(&after)
+	if taken := int(after.TotalAlloc-before.TotalAlloc) + len(File); err != nil || len(File) > 256<<10 || taken > 1<<20 {
+		t.Fatalf("%v; the file has %d octets, and takes %d in all", err, len(File), taken)
+	}
+	if len(m.least) < 15 {
+		t.Errorf("it knows %d languages", len(m.least))
+	}
+}
+
+func BenchmarkExcerptAndSum(b *testing.B) {
+	text := []byte(strings.Repeat(letter, 10))
+	var x excerpt
+	for b.Loop() {
+		x.plain.write(text)
+		shipped().Sum(x.text())
+		x.reset()
+	}
+}
