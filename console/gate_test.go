@@ -92,6 +92,7 @@ var trials = []trial{
 	{"tenant:school", settings.Recipients, "", "listed", "aAo", "o"},
 	{"tenant:", settings.Admin, "tom@school.test", "yes", "o", "o"},
 	{"tenant:", backend.ProtectionKind, "", "shadow", "o", "o"},
+	{"tenant:", backend.ForwardingKind, "", "yes", "o", "o"},
 	{"tenant:", backend.ChecklistKind, "dns", "skipped", "o", "o"},
 	{ann, settings.Release, springFair, "yes", "uhaHAo", "haHAo"},
 	{ann, settings.Ask, springFair, "yes", "uhaHAo", "uhaHAo"},
@@ -137,6 +138,8 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.send("POST", "/lists/"+c.owner, `{"add":{"`+c.kind+`":["`+c.name+`"]}}`)
 		case c.kind == backend.ProtectionKind:
 			return v.send("POST", protectionPath, `{"on":true}`)
+		case c.kind == backend.ForwardingKind:
+			return v.send("POST", forwardingPath, `{"on":true}`)
 		case c.kind == backend.ChecklistKind:
 			return v.send("POST", checklistPath, `{"do":"skip","step":"`+c.name+`"}`)
 		case guards[c.kind].final:
@@ -159,6 +162,8 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.press("/domains/" + c.name)
 		case c.kind == backend.ProtectionKind:
 			return v.press(protectionPath, "on", "true")
+		case c.kind == backend.ForwardingKind:
+			return v.press(forwardingPath, "on", "true", "id", annsMail)
 		case c.kind == backend.ChecklistKind:
 			return v.press(checklistPath, "do", "skip", "step", c.name)
 		case c.kind == banlist.Setting:

@@ -141,9 +141,6 @@ func (s *story) SenderHelps() []tracking.Help {
 	return helps
 }
 
-// MayBeForwarded reports whether the rule against foreign senders has stopped outgoing mail, or would have.
-func (s *story) MayBeForwarded() bool { return s.Rule == "outgoing.sender" }
-
 // tellOwnSender is tellSender for our own refusal of outgoing mail.
 func tellOwnSender(o *tracking.Outcome) (why string, helps []tracking.Help) {
 	e := explainFor(o)

@@ -238,13 +238,14 @@ func TestRemediesInShadowMode(t *testing.T) {
 	const reason = "Would have been rejected: its sender’s address is not one of this organisation"
 	for o, wants := range map[*tracking.Outcome][]string{
 		file:      {"Accept such files from this sender"},
-		forwarded: {reason + ". Shadow mode", "rules: {outgoing.sender: {off: true}}"},
+		forwarded: {reason + ". Shadow mode", ">Allow forwarding</button>"},
 		scored(2, "law@partner.test", "", tracking.Finding{Rule: "links.lone", Score: 12}): {"Allow law@partner.test", "had 12 points; the limit is 10"},
 	} {
 		w.ring.Add(o)
 		wantTexts(t, text(w.as("operator", "").get("/mail/"+o.ID)), wants, "tell the sender", ". .")
 	}
 	wantTexts(t, text(w.as("operator", "").get("/mail")), []string{"Outgoing. " + reason})
+	wantTexts(t, text(w.as("operator", "").press(forwardingPath, "on", "true", "id", forwarded.ID)), []string{"Saved", "That is allowed by now"}, "Allow forwarding")
 }
 
 // What the details say of a finding names no other rule, no key and no case in which the rule does not apply.

@@ -110,6 +110,7 @@ var guards = map[string]guard{
 	settings.Resume:       {tenant: everybodysRight, check: (*Console).checkResume, final: true, access: true},
 
 	backend.ProtectionKind: {tenant: operatorsRight},
+	backend.ForwardingKind: {tenant: operatorsRight},
 	backend.ChecklistKind:  {tenant: operatorsRight},
 }
 

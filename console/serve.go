@@ -115,6 +115,7 @@ var endpoints = []endpoint{
 	{"GET", checklistPath, (*Console).showChecklist, operator, "status", true},
 	{"POST", checklistPath, (*Console).workChecklist, operator, "status", true},
 	{"POST", protectionPath, (*Console).switchProtection, operator, "status", true},
+	{"POST", forwardingPath, (*Console).allowForwarding, operator, "story", true},
 	{"GET", "/openapi.json", (*Console).openAPI, nobody, "", true},
 }
 

@@ -362,6 +362,7 @@ var kindWords = map[string]struct {
 	settings.LDAP:         {"The settings of the directory changed", "", false},
 
 	backend.ProtectionKind: {"Protection switched on", "Shadow mode as in the configuration file", false},
+	backend.ForwardingKind: {"Forwarding allowed", "Forwarding as in the configuration file", false},
 	backend.ChecklistKind:  {"Checklist: %s ticked off", "Checklist: %s open again", false},
 }
 

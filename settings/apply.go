@@ -514,6 +514,8 @@ func set(level *policy.Level, kind string, records []record) {
 		addRuleset(level, kind, records)
 	case protectionKind:
 		endShadow(level, records[0])
+	case forwardingKind:
+		allowForwarding(level)
 	case SubjectMark:
 		mark := string(records[0].value)
 		if strings.TrimSpace(mark) == "" {

@@ -1,6 +1,8 @@
 package settings
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,6 +13,7 @@ import (
 const (
 	protectionKind = "protection" // Value: the keys of the file that it turns off, shadow and outgoing.shadow, with a space between
 	checklistKind  = "checklist"  // Name: a step, or "all"; Value: a word for what became of it
+	forwardingKind = "forwarding" // Value: "yes" turns the top level's rule outgoing.sender off
 )
 
 func checkProtection(owner, name, value string) (string, string, error) {
@@ -19,6 +22,16 @@ func checkProtection(owner, name, value string) (string, string, error) {
 		return "", "", invalid("owner", "this is for the whole installation only")
 	case !slices.Contains([]string{"", "shadow", "outgoing.shadow", "shadow outgoing.shadow"}, value):
 		return "", "", invalid("value", "must be shadow, outgoing.shadow, or both")
+	}
+	return "", value, checkNoName(name)
+}
+
+func checkForwarding(owner, name, value string) (string, string, error) {
+	switch {
+	case owner != policy.Everybody:
+		return "", "", invalid("owner", "this is for the whole installation only")
+	case value != "" && value != "yes":
+		return "", "", invalid("value", "must be yes")
 	}
 	return "", value, checkNoName(name)
 }
@@ -43,4 +56,12 @@ func endShadow(level *policy.Level, r record) {
 		level.Outgoing = new(*level.Outgoing) // the file's must not change
 		level.Outgoing.Shadow = false
 	}
+}
+
+// allowForwarding applies a record of the kind forwarding to the top level.
+func allowForwarding(level *policy.Level) {
+	level.Outgoing = new(*cmp.Or(level.Outgoing, &policy.OutgoingLevel{})) // the file's must not change
+	rules := map[string]policy.RuleSetting{}
+	maps.Copy(rules, level.Outgoing.Rules)
+	rules[policy.RuleOutgoingSender], level.Outgoing.Rules = policy.RuleSetting{Off: new(true)}, rules
 }

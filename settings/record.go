@@ -134,6 +134,7 @@ var kinds = []kind{
 	{25, LDAP, tenants, checkLDAP, 0, false},
 	{80, protectionKind, tenants, checkProtection, 0, true},
 	{81, checklistKind, tenants, checkStep, 0, false},
+	{82, forwardingKind, tenants, checkForwarding, 0, true},
 }
 
 // Numbers that code refers to.

@@ -6,6 +6,7 @@ import "context"
 const (
 	ProtectionKind = "protection"
 	ChecklistKind  = "checklist"
+	ForwardingKind = "forwarding"
 )
 
 // Readiness has the tests of the checklist that need the running program. Errors are sentences for the page.

@@ -196,3 +196,17 @@ func (h shadowHost) wantTextOnly(path, escaped string) {
 		h.t.Errorf("%s:\n%s", path, out.Body)
 	}
 }
+
+func TestForwardingIsAllowedInTheConsole(t *testing.T) {
+	h := startShadowHost(t, "")
+	h.ops.want(http.StatusOK, `POST /protection {"on":true}`)
+	h.wantVerdicts('5', '5')
+	h.ops.want(http.StatusOK, `POST /forwarding {"on":true}`)
+	h.wantVerdicts('5', '2')
+	text, err := h.site.Export("", h.console.At)
+	if err != nil || !strings.Contains(text, "outgoing.sender") || strings.Count(text, "shadow: false") != 2 || h.hasProblem("Forwarded mail is rejected") {
+		t.Error(text, err, h.report(t.Context()).Problems)
+	}
+	h.ops.want(http.StatusOK, `POST /forwarding {"on":false}`)
+	h.wantVerdicts('5', '5')
+}

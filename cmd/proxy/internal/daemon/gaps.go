@@ -10,7 +10,7 @@ import (
 
 // reportGaps adds the defaults that harm most sites. Each line ends once its key is written, with whatever value.
 func reportGaps(l *assemble.Loaded, inForce *policy.Snapshot, r *report) {
-	if tenant, found := findUnsetForwarding(l); found {
+	if tenant, found := findUnsetForwarding(l); found && !setsForwarding(inForce) {
 		place := ""
 		if tenant != "" {
 			place = " for the tenant " + tenant + ", or at the top level"
@@ -29,6 +29,12 @@ func reportGaps(l *assemble.Loaded, inForce *policy.Snapshot, r *report) {
 		r.say(true, `Write "learned: {keep: true}", restart, and run "sluice learn" again. If examples are not to be kept, write "keep: false". See docs/training.md.`,
 			"What is learned is forgotten when all pods have stopped")
 	}
+}
+
+// setsForwarding reports whether the top level in force has the rule outgoing.sender, as after "Allow forwarding".
+func setsForwarding(inForce *policy.Snapshot) bool {
+	top, _ := inForce.Own(policy.Everybody)
+	return top.Outgoing != nil && top.Outgoing.Rules[policy.RuleOutgoingSender].Off != nil
 }
 
 // findUnsetForwarding returns the tenant of a relay client for which the file does not mention outgoing.sender.

@@ -141,7 +141,19 @@ func (e *exporter) addProtection(l *exportedLevel, records []settings.Record) {
 			l.changed[key] = false
 			continue
 		}
-		l.changed["outgoing"] = l.file["outgoing"] // the file's other keys stay
-		l.changed.below("outgoing")["shadow"] = false
+		l.changeOutgoing()["shadow"] = false
 	}
+}
+
+// addForwarding exports that forwarding is allowed.
+func (e *exporter) addForwarding(l *exportedLevel, _ []settings.Record) {
+	l.changeOutgoing().below("rules")[policy.RuleOutgoingSender] = map[string]any{"off": true}
+}
+
+// changeOutgoing returns the section outgoing of the export. The file's keys stay in it.
+func (l *exportedLevel) changeOutgoing() section {
+	if l.changed["outgoing"] == nil {
+		l.changed["outgoing"] = l.file["outgoing"]
+	}
+	return l.changed.below("outgoing")
 }
