@@ -72,7 +72,7 @@ var headerRules = []rule{
 		}},
 	{filter.Rule{Name: "headers.from_base64", Score: 1, Text: "The name in From is encoded in base64, although it is ASCII."},
 		is(func(m *message) bool { return needlessWord(m.from.Name, m.author) })},
-	{filter.Rule{Name: "headers.reply_freemail", Score: 2.3, Text: "Replies go to a freemail address, but the message is not from one."},
+	{filter.Rule{Name: "headers.reply_freemail", Score: 2, Text: "Replies go to a freemail address, but the message is not from one."},
 		unless((*message).isPosted, (*message).divertsToFreemail)},
 	{filter.Rule{Name: "headers.reply_other", Score: 0, Text: "Replies go to another domain than the one in From."},
 		is(func(m *message) bool {

@@ -18,6 +18,7 @@ import (
 	"sluice/filter"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/sender"
+	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 )
 
@@ -25,7 +26,7 @@ const moduleName = "starter"
 
 // Rules of the Module.
 var Rules = filter.Rules{
-	{Name: "learned.starter", Text: "A stranger's text reads like spam to the model that ships with Sluice. Scores up to 5, and half of that for a reply, bulk mail, mail from a private network or the recipient's domain, and mail that links to its authenticated sender or to more than two sites. Never tags alone, and never counts up to `reject`. Only the greater of it and `learned.score` counts; `learned.good` silences it."},
+	{Name: "learned.starter", Text: "A stranger's text reads like spam to the model that ships with Sluice. Scores up to 5, and half of that for a reply, bulk mail, mail from a private network or the recipient's domain, and mail that links to its authenticated sender, only to the recipient, or to more than two sites. Never tags alone, and never counts up to `reject`. Only the greater of it and `learned.score` counts; `learned.good` silences it."},
 	{Name: moduleName + ".failed", Text: "The module failed. Has no effect unless you set a score or an action."},
 }
 
@@ -115,7 +116,10 @@ func (s *scanner) judge() {
 	if !s.finished || !s.placed {
 		return
 	}
-	excuse := s.findExcuse()
+	excuse := ""
+	if s.points > 0 {
+		excuse = s.findExcuse()
+	}
 	second := s.weigh(excuse != "")
 	learning.SecondOpinion.Publish(s.channel, second)
 	if second.Points == 0 || s.placing.Standing == sender.Familiar || s.placing.Doubted {
@@ -143,14 +147,21 @@ func (s *scanner) findExcuse() string {
 		return "it links to many sites"
 	case from.Name != "" && slices.Contains(s.sites[:], from.Name):
 		return "it links to its authenticated sender"
+	case from.Name != "" && !strings.Contains(from.Name, "@") && s.sites[1] == "" && s.isRecipients(s.sites[0]):
+		return "it links only to the recipient's site, as a form does"
 	case from.Client.IsPrivate():
 		return "it comes from a private network"
-	case slices.ContainsFunc(s.envelope.Recipients, func(r filter.Recipient) bool {
-		return strings.HasSuffix(from.Author, "@"+strings.ToLower(r.To.Domain()))
-	}):
+	case s.isRecipients(filter.RegisteredDomain(from.Author[strings.LastIndexByte(from.Author, '@')+1:])):
 		return "it is from the recipient's own domain" // a forgery has the points of auth.own_domain for that
 	}
 	return ""
+}
+
+// isRecipients reports whether a registered domain is that of a recipient.
+func (s *scanner) isRecipients(site string) bool {
+	return site != "" && slices.ContainsFunc(s.envelope.Recipients, func(r filter.Recipient) bool {
+		return filter.RegisteredDomain(dnsname.Fold(r.To.Domain())) == site
+	})
 }
 
 // An opinion is what a model makes of a text alone.

@@ -105,6 +105,8 @@ func TestPoints(t *testing.T) {
 		"from the site's own network":   {sender.Placing{Sender: sender.Sender{Client: netip.MustParseAddr("10.0.0.8")}}, "", scam, 2.5},
 		"from the recipient's domain":   {sender.Placing{Sender: sender.Sender{Outside: true, Author: "web@y.test"}}, "", scam, 2.5},
 		"a few words":                   {stranger, "", "See the file.", 0},
+		"a form service":                {proven, "", scam + " https://www.y.test/contact", 2.5},
+		"which nothing proves":          {stranger, "", scam + " https://www.y.test/contact", 5},
 		"no text":                       {stranger, "", "", 0},
 		"one word":                      {stranger, "", "beneficiary", 0},
 		"a language that it never read": {stranger, "", "Kaixo, zure kontuan dirua sartu dugu gaur. Mesedez, bidali zure izena eta helbidea bankura, transferentzia egiteko.", 0},
