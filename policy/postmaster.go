@@ -12,7 +12,7 @@ func isPostmaster(m Mailbox) bool {
 // first that has domains and names its servers itself. If that is a provisioned tenant's, it returns
 // the route of which it is a copy, because this mail is for the operator.
 func (s *Snapshot) PostmasterRoute() *Route {
-	for _, rt := range s.routes {
+	for _, rt := range s.Routes() {
 		if rt.Template != "" {
 			return s.RouteNamed(rt.Template)
 		}

@@ -221,7 +221,7 @@ func (c *change) replaceRoutes(routes []Route) bool {
 			return false
 		}
 	}
-	c.Snapshot.routes = spliced(c.before.routes, old, added)
+	c.Snapshot.routes = c.before.routes.splice(old, added)
 	return true
 }
 
@@ -234,44 +234,11 @@ func (c *change) restoreRoute(rt *Route) {
 	}
 }
 
-// spliced returns routes with successors in the place of some, without those whose successor is
-// nil, and with added at the end. Without a change it returns routes itself.
-func spliced(routes []*Route, successors map[*Route]*Route, added []*Route) []*Route {
-	if len(successors)+len(added) == 0 {
-		return routes
-	}
-	all := make([]*Route, 0, len(routes)+len(added))
-	for _, rt := range routes {
-		if next, replaced := successors[rt]; !replaced {
-			all = append(all, rt)
-		} else if next != nil {
-			all = append(all, next)
-		}
-	}
-	return append(all, added...)
-}
-
 // replaceNames updates what Tenants returns.
 func (c *change) replaceNames() {
-	var changed []string // the tenants that come or go
 	for name := range c.names {
-		if (c.tenants.get(name) == nil) != (c.before.tenants.get(name) == nil) {
-			changed = append(changed, name)
+		if is := c.HasTenant(name); is != c.before.HasTenant(name) {
+			c.tenantNames = c.tenantNames.toggle(name, is)
 		}
 	}
-	if len(changed) == 0 {
-		return
-	}
-	slices.Sort(changed)
-	rest := c.before.tenantNames
-	all := make([]string, 0, len(rest)+len(changed))
-	for _, name := range changed {
-		i, goes := slices.BinarySearch(rest, name)
-		if all, rest = append(all, rest[:i]...), rest[i:]; goes {
-			rest = rest[1:]
-		} else {
-			all = append(all, name)
-		}
-	}
-	c.tenantNames = append(all, rest...)
 }

@@ -170,7 +170,7 @@ func (s *Snapshot) Owners() iter.Seq[string] {
 		if s.topPlace != nil && !withGroups("") {
 			return
 		}
-		for _, name := range s.tenantNames {
+		for _, name := range s.Tenants() {
 			if !withGroups(name) {
 				return
 			}

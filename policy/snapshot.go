@@ -3,7 +3,7 @@ package policy
 // A Snapshot holds an operator's whole policy. It never changes. The zero Snapshot has no routes
 // and no rules.
 type Snapshot struct {
-	routes  []*Route
+	routes  *routeList
 	byName  table[Route]
 	domains table[Route]
 	targets table[Route] // by name: the routes that Scopes point to
@@ -18,7 +18,7 @@ type Snapshot struct {
 	top         *Scope // the same before it was interned, for laying tenants over it
 	topPlace    *place
 	tenants     table[owner] // by name
-	tenantNames []string     // sorted
+	tenantNames *nameList
 	owners      table[owner] // by domain pattern
 	levels      table[domainLevel]
 	zones       table[zone]        // with the keys of owners and of levels
@@ -44,7 +44,7 @@ func (s *Snapshot) Route(domain string) *Route { return s.domains.find(domain) }
 
 // Routes returns every route, in configuration order; those that WithTenants has added come last.
 // The slice must not be changed.
-func (s *Snapshot) Routes() []*Route { return s.routes }
+func (s *Snapshot) Routes() []*Route { return s.routes.all() }
 
 // RouteNamed returns the route of that name, or nil. That of the vault is not among Routes.
 func (s *Snapshot) RouteNamed(name string) *Route { return s.byName.get(name) }
@@ -100,7 +100,7 @@ func New(settings Settings) (*Snapshot, error) {
 	for i := range settings.Routes {
 		b.addRoute(index("routes", i), settings.Routes[i])
 	}
-	b.Snapshot.routes = b.routes
+	b.Snapshot.routes = newRouteList(b.routes)
 	b.layTop(&settings.Level)
 	b.addScopes(&settings)
 	b.addPostmasters()

@@ -24,8 +24,15 @@ type Tenant struct {
 	Aliases map[string]string
 }
 
-// Tenants returns the names of all tenants, sorted. The slice must not be changed.
-func (s *Snapshot) Tenants() []string { return s.tenantNames }
+// Tenants returns the names of all tenants, sorted. The slice must not be changed. After WithTenants, the first
+// call may take time for all tenants.
+func (s *Snapshot) Tenants() []string { return s.tenantNames.all() }
+
+// HasTenant reports whether Tenants has a name.
+func (s *Snapshot) HasTenant(name string) bool { return s.tenants.get(name) != nil }
+
+// CountTenants returns the length of Tenants.
+func (s *Snapshot) CountTenants() int { return s.tenantNames.len() }
 
 // DomainsOf returns the domains and patterns that belong to a tenant, canonical and sorted. The slice
 // must not be changed.
@@ -169,10 +176,12 @@ func (b *builder) addTenant(name string, level *Level, path string) *owner {
 }
 
 func (b *builder) sortTenants() {
+	var names []string
 	for _, o := range b.newTenants {
-		b.tenantNames = append(b.tenantNames, o.name)
+		names = append(names, o.name)
 	}
-	slices.Sort(b.tenantNames)
+	slices.Sort(names)
+	b.tenantNames = &nameList{count: len(names), sorted: names}
 }
 
 // editDomains applies the edits of domains. A domain whose settings were those of a pattern begins

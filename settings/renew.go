@@ -284,7 +284,7 @@ func (v *view) withoutRoutes(r *region, own policy.Settings) policy.Settings {
 	}
 	own.Routes, own.Tenants = nil, nil
 	for _, name := range r.names {
-		if _, exists := slices.BinarySearch(v.snapshot.Tenants(), name); exists {
+		if v.snapshot.HasTenant(name) {
 			t := written[name]
 			t.Name, t.Domains = name, v.snapshot.DomainsOf(name)
 			own.Tenants = append(own.Tenants, t)

@@ -86,6 +86,9 @@ func (n *namedServers) asked(key namedKey) {
 
 // differ returns the routes that only before has, and those that only now has.
 func differ(before, now []*policy.Route) (removed, added []*policy.Route) {
+	if n := min(len(before), len(now)); n > 0 && &before[0] == &now[0] { // one continues the other
+		before, now = before[n:], now[n:]
+	}
 	for len(before) > 0 && len(now) > 0 && before[0] == now[0] {
 		before, now = before[1:], now[1:]
 	}

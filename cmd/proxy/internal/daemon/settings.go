@@ -34,7 +34,7 @@ func openSettings(conf site.Config, stores *storage, pod *pod, takesOver bool, l
 // followPeople does what is needed when people have changed the policy.
 func (p *Proxy) followPeople(old, next *site.State) {
 	before, now := old.Setup.Policy, next.Setup.Policy
-	if len(now.Tenants())/tenantStep != len(before.Tenants())/tenantStep {
+	if now.CountTenants()/tenantStep != before.CountTenants()/tenantStep {
 		p.limitMemory(next)
 	}
 	same := func(a, b *policy.Route) bool { return a == b || reflect.DeepEqual(a, b) }

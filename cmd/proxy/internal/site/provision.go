@@ -32,7 +32,7 @@ func (s *Site) TakesDomains(tenant string) bool {
 	if s.Provisions() {
 		return tenant != ""
 	}
-	return s.Durable() && s.tenantIndex().homes()[tenant] != nil && (tenant != "" || len(s.Policy().Tenants()) == 0)
+	return s.Durable() && s.tenantIndex().homes()[tenant] != nil && (tenant != "" || s.Policy().CountTenants() == 0)
 }
 
 func (s *Site) TenantsAfter(name string) iter.Seq[console.Tenant] {

@@ -153,7 +153,7 @@ func (s *Site) section(name string) *config.Tenant {
 	if t := x.written(name); t != nil {
 		return t
 	}
-	if _, exists := slices.BinarySearch(s.Policy().Tenants(), name); !exists {
+	if !s.Policy().HasTenant(name) {
 		return nil
 	}
 	return &config.Tenant{Name: name, People: config.People{May: x.top.May}}
@@ -233,7 +233,7 @@ func (s *Site) tenantsNamed(names []string) iter.Seq[console.Tenant] {
 
 // CountTenants returns the number of tenants with a name, and how many of them only routes name.
 func (s *Site) CountTenants() (all, implied int) {
-	return len(s.Policy().Tenants()), len(s.tenantIndex().implied)
+	return s.Policy().CountTenants(), len(s.tenantIndex().implied)
 }
 
 // TenantsNaming implements console.Resolver.
