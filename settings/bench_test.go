@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -62,6 +63,52 @@ func BenchmarkStart(b *testing.B) {
 	}
 }
 
+// BenchmarkStartAfterImport starts a pod just after 70,000 tenants were added one by one, and again from the
+// checkpoint alone. The store is in memory.
+func BenchmarkStartAfterImport(b *testing.B) {
+	s := &metered{faulty: newFaulty("one")}
+	config := Config{Stores: []store.Store{s.Memory}, Keys: seal.New([]byte("a secret")), Log: slog.New(slog.DiscardHandler)}
+	first := Open(config)
+	for i := range 70_000 {
+		name := fmt.Sprint("t", i)
+		if err := first.Put(b.Context(), "portal", newTenant(name, name+".test")...); err != nil {
+			b.Fatal(err)
+		}
+	}
+	if err := first.journals[0].keepUp(b.Context()); err != nil {
+		b.Fatal(err)
+	}
+	first, config.Stores = nil, []store.Store{s}
+	start := func(b *testing.B) {
+		began := usedCPU()
+		for b.Loop() {
+			book := Open(config)
+			if err := book.journals[0].keepUp(b.Context()); err != nil {
+				b.Fatal(err)
+			}
+			if in, err := book.Policy(provider); err != nil || in.Route("t69999.test") == nil {
+				b.Fatal("a tenant is missing: ", err)
+			}
+		}
+		b.ReportMetric((usedCPU()-began).Seconds()/float64(b.N), "cpu-s/op")
+		b.ReportMetric(float64(s.gets.Swap(0))/float64(b.N), "changes/op")
+	}
+	b.Run("with changes", start)
+	for _, name := range s.names(journalPrefix) {
+		s.Memory.Delete(b.Context(), name)
+	}
+	b.Run("checkpoint alone", start)
+}
+
+var provider = policy.Settings{Provision: "customers", Routes: []policy.Route{{Name: "customers", Servers: []policy.Server{{Address: "mx.test:25"}}}}}
+
+// usedCPU returns the CPU time of this process, the collector's included.
+func usedCPU() time.Duration {
+	var u syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // fails only for a wrong argument
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+}
+
 // BenchmarkLookUp asks the 20 entries of one of 100,000 mailboxes.
 func BenchmarkLookUp(b *testing.B) {
 	book := Open(Config{})
@@ -102,7 +149,7 @@ func BenchmarkTenants(b *testing.B) {
 		name := fmt.Sprint("t", i)
 		receive(append(newTenant(name, name+".test"), Change{Owner: "tenant:" + name, Kind: Admin, Name: "it@" + name + ".test", Value: yes})...)
 	}
-	_, err := book.Policy(policy.Settings{Provision: "customers", Routes: []policy.Route{{Name: "customers", Servers: []policy.Server{{Address: "mx.test:25"}}}}})
+	_, err := book.Policy(provider)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -78,7 +78,7 @@ type Book struct {
 	completed time.Time            // when one source had delivered all records; zero: some may be missing
 	unread    int                  // stores that have not been tried yet
 	last      int64                // time of the latest version made here
-	known     map[version]struct{} // recent changes that are in memory
+	known     map[version]bool     // recent changes that are in memory; true: with all their records
 	failed    map[version]struct{} // changes that Put has reported as not saved
 	sizes     map[version]int64    // of recent changes in stores; see noteSize
 	laid      map[string]struct{}  // owners with changes for Policy
@@ -99,7 +99,7 @@ func Open(c Config) *Book {
 		rounds:  make(chan struct{}, maxRounds),
 		changed: make(chan struct{}, 1),
 		contest: make(chan struct{}, 1),
-		known:   map[version]struct{}{},
+		known:   map[version]bool{},
 		failed:  map[version]struct{}{},
 		sizes:   map[version]int64{},
 		laid:    map[string]struct{}{},
@@ -218,8 +218,8 @@ func (b *Book) note(owner string, p packed) (applies bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
-		if len(b.journals) > 0 && r.version.time > recent {
-			b.known[r.version] = struct{}{}
+		if len(b.journals) > 0 && r.version.time > recent && !b.known[r.version] {
+			b.known[r.version] = false
 		}
 		k := kindNumbered(r.kind)
 		applies = applies || k != nil && k.appliesTo(whose)

@@ -6,12 +6,18 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 )
 
 const (
 	// maxObjects is the largest number of changes after a store's latest checkpoint: 500, which take a
 	// second or two to read. If there are more, a new checkpoint is written.
 	maxObjects = 500
+	// While more than 10 changes arrive in 2 s, a checkpoint waits for the end of that, or for burstObjects changes for
+	// each piece of the last one: 3,000, about half as many as a piece has. So an import writes its records only a few times.
+	burstChanges = 10
+	burstTime    = 2 * time.Second
+	burstObjects = 3000
 	// A change is deleted if it is older than the latest checkpoint by more than keepTime: a day. For
 	// checkpoints the limit is an hour (slack), as another pod may be reading an older one. The
 	// checkpoint before the latest stays with all later changes, as the latest may be damaged.
@@ -31,6 +37,7 @@ const (
 type listedCheckpoint struct {
 	version version
 	pieces  []string
+	covered bool // it has a list of its recent changes
 }
 
 // checkpoints are those of a store, the latest first.
@@ -44,10 +51,11 @@ func (all checkpoints) at(i int) version {
 	return all[i].version
 }
 
-func (j *journal) listCheckpoints(ctx context.Context) (all checkpoints, err error) {
+// listCheckpoints also returns the version of the latest one that has been begun.
+func (j *journal) listCheckpoints(ctx context.Context) (all checkpoints, begun version, err error) {
 	names, err := j.objects.List(ctx, checkpointPrefix, "")
 	if err != nil {
-		return nil, err
+		return nil, begun, err
 	}
 	for len(names) > 0 {
 		last := names[len(names)-1]
@@ -56,11 +64,14 @@ func (j *journal) listCheckpoints(ctx context.Context) (all checkpoints, err err
 		pieces := names[first:]
 		names = names[:first]
 		v, ok := parseVersion(strings.TrimSuffix(strings.TrimPrefix(folder, checkpointPrefix), "/"))
+		if ok && begun == (version{}) {
+			begun = v
+		}
 		if ok && last == pieceName(v, len(pieces)-1, true) {
-			all = append(all, listedCheckpoint{v, pieces})
+			all = append(all, listedCheckpoint{v, pieces, slices.Contains(names, coveredName(v))})
 		}
 	}
-	return all, nil
+	return all, begun, nil
 }
 
 // readCheckpoint merges the latest checkpoint. If that cannot be opened, it merges an earlier one.
@@ -72,7 +83,11 @@ func (j *journal) readCheckpoint(ctx context.Context, all checkpoints) error {
 			return err
 		}
 		if missed.Count() == 0 {
-			broken.replaced = i > 0
+			if broken.replaced = i > 0; c.covered {
+				if err := j.readCovered(ctx, c.version); err != nil {
+					return err
+				}
+			}
 			break
 		}
 		if i == 0 {
@@ -99,61 +114,94 @@ func pieceName(v version, i int, last bool) string {
 }
 
 // tidy writes a checkpoint if the store needs one, and otherwise deletes old objects. there lists
-// the changes in the store, from an hour before its latest checkpoint.
+// the changes in the store after its latest checkpoint, and perhaps those of the hour before.
 func (j *journal) tidy(ctx context.Context, all checkpoints, there []version) error {
 	b, now, checkpoint := j.book, j.book.now(), all.at(0)
-	has := make(map[version]bool, len(there))
-	since := 0
-	lacks := false
-	b.mu.Lock()
-	for _, v := range there {
-		for i := range max(b.sizes[v], 1) {
-			has[version{v.time + i, v.origin}] = true
-		}
-		if v.time > checkpoint.time {
-			since++
-		}
-	}
-	maps.DeleteFunc(b.sizes, func(v version, _ int64) bool { return v.time < now.Add(-knownTime).UnixMicro() })
-	for v := range b.known {
-		if v.time < now.Add(-knownTime).UnixMicro() {
-			delete(b.known, v)
-			delete(b.failed, v)
-		} else if v.time > checkpoint.time && v.time < j.read.Add(-settled).UnixMicro() && !has[v] {
-			lacks = true // the store was down, or has lost the change
-		}
-	}
-	b.mu.Unlock()
+	lacks := j.lacksChanges(checkpoint, there)
 	j.mu.Lock()
 	unsaved := j.unsaved // only another write shows whether the store accepts data again
 	j.mu.Unlock()
 	switch {
 	case checkpoint == version{} && b.memory.empty() && !unsaved:
-	case checkpoint == version{}, lacks, unsaved, j.broken.Count() > 0, since > maxObjects, checkpoint.time < now.Add(-renewTime).UnixMicro():
-		if err := j.writeCheckpoint(ctx); err != nil {
+	case checkpoint == version{}, lacks, unsaved, j.broken.Count() > 0:
+		return j.writeCheckpoint(ctx, there...)
+	case all[0].isOutdated(there, now, j.read):
+		if busy, err := j.isBeingReplaced(ctx, checkpoint, len(all[0].pieces)); err != nil || busy {
 			return err
 		}
-		j.old = true
-	default:
-		if j.old {
-			sound := slices.DeleteFunc(all, func(c listedCheckpoint) bool { return slices.Contains(j.unsound, c.version) })
-			return j.deleteOld(ctx, checkpoint, sound.at(1))
-		}
+		return j.writeCheckpoint(ctx, there...)
+	case j.old:
+		sound := slices.DeleteFunc(all, func(c listedCheckpoint) bool { return slices.Contains(j.unsound, c.version) })
+		return j.deleteOld(ctx, checkpoint, sound.at(1))
 	}
 	return nil
 }
 
-func (j *journal) writeCheckpoint(ctx context.Context) error {
+// isOutdated reports whether the latest checkpoint is too old, or has too many changes around it. there has these as
+// they were at the time listed.
+func (c listedCheckpoint) isOutdated(there []version, now, listed time.Time) bool {
+	since, age := countAfter(there, c.version), now.Sub(time.UnixMicro(c.version.time))
+	if countAfter(there, version{time: listed.Add(-burstTime).UnixMicro()}) > burstChanges && age <= slack {
+		return since > burstObjects*len(c.pieces)
+	}
+	// Changes are listed until a checkpoint is later by slack.
+	return since > maxObjects || age > renewTime || age > slack && len(there)-since > maxObjects
+}
+
+// isBeingReplaced reports whether another pod has begun a later checkpoint, during this round or shortly before. A single
+// piece is not worth a request.
+func (j *journal) isBeingReplaced(ctx context.Context, latest version, pieces int) (bool, error) {
+	if pieces == 1 {
+		return false, nil
+	}
+	_, begun, err := j.listCheckpoints(ctx)
+	return begun.compare(latest) > 0 && j.book.now().Sub(time.UnixMicro(begun.time)).Abs() < settled, err
+}
+
+// lacksChanges reports whether the store was down, or has lost a change after its checkpoint. It also forgets which old
+// changes were read.
+func (j *journal) lacksChanges(checkpoint version, there []version) (lacks bool) {
+	b, since := j.book, countAfter(there, checkpoint)
+	forgotten, late := b.now().Add(-knownTime).UnixMicro(), j.read.Add(-settled).UnixMicro()
+	has := make(map[version]bool, since)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, v := range there {
+		for at := max(v.time, checkpoint.time); at < v.time+max(b.sizes[v], 1); at++ {
+			has[version{at, v.origin}] = true
+		}
+	}
+	maps.DeleteFunc(b.sizes, func(v version, _ int64) bool { return v.time < forgotten })
+	for v := range b.known {
+		if v.time < forgotten {
+			delete(b.known, v)
+			delete(b.failed, v)
+		} else if v.time > checkpoint.time && v.time < late && !has[v] && (since <= maxObjects || v.origin == b.origin) { // see findUnsized
+			lacks = true
+		}
+	}
+	return lacks
+}
+
+func (j *journal) putPiece(ctx context.Context, name string, content []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, saveTime)
+	defer cancel()
+	return j.noteWrite(j.objects.Put(ctx, name, content, 1))
+}
+
+// writeCheckpoint writes all records. there has recent changes in the store.
+func (j *journal) writeCheckpoint(ctx context.Context, there ...version) error {
 	b := j.book
 	v := b.newVersion(nil)
+	if err := j.writeCovered(ctx, v, there); err != nil {
+		return err
+	}
 	var piece batch
 	n := 0
 	put := func(last bool) error {
-		ctx, cancel := context.WithTimeout(ctx, saveTime)
-		defer cancel()
-		err := j.objects.Put(ctx, pieceName(v, n, last), piece, 1)
-		n, piece = n+1, piece[:0]
-		return j.noteWrite(err)
+		err := j.putPiece(ctx, pieceName(v, n, last), piece)
+		n, piece, j.old = n+1, piece[:0], j.old || last && err == nil
+		return err
 	}
 	for i := range b.memory {
 		if len(piece) >= pieceSize {
@@ -172,17 +220,23 @@ func (j *journal) deleteOld(ctx context.Context, latest, previous version) error
 		checkpointPrefix + min(latest.before(slack).String(), previous.String()),
 		journalPrefix + min(latest.before(keepTime).String(), previous.before(slack).String()),
 	} {
-		prefix := first[:strings.IndexByte(first, '/')+1]
-		names, err := j.objects.List(ctx, prefix, "")
-		if err != nil {
-			return err
+		prefix, names := first[:strings.IndexByte(first, '/')+1], j.doomed
+		if len(names) == 0 || !strings.HasPrefix(names[0], prefix) {
+			var err error
+			if names, err = j.objects.List(ctx, prefix, ""); err != nil {
+				return err
+			}
 		}
 		old, _ := slices.BinarySearch(names, first)
-		if err := j.objects.Delete(ctx, names[:min(old, maxDeletes)]...); err != nil || old > maxDeletes {
-			return err // the rest follows next time
+		if err := j.objects.Delete(ctx, names[:min(old, maxDeletes)]...); err != nil {
+			return err
+		}
+		if old > maxDeletes {
+			j.doomed = names[maxDeletes:old] // the rest follows next time
+			return nil
 		}
 	}
-	j.old = false
+	j.old, j.doomed = false, nil
 	return nil
 }
 

@@ -546,6 +546,6 @@ func (f *following) save(ctx context.Context) {
 		records = append(records, b.addChoices(batch(nil).add(owner, p), f.chosen[owner])...)
 	}
 	_ = b.save(ctx, v, records) // Problems names the stores
-	b.take(records)
+	b.takeWhole(records)
 	b.tellPods(records)
 }

@@ -14,7 +14,7 @@ import (
 	"sluice/store"
 )
 
-// A store has two kinds of objects, sealed with console.secret. Neither ever changes.
+// A store has these objects, and those of covered.go. They are sealed with console.secret, and never change.
 //
 //	state/TIME-ORIGIN                one change, as Put made it
 //	checkpoint/TIME-ORIGIN/0000 …    all records of that time, in pieces; the last ends in "-end"
@@ -29,6 +29,9 @@ const (
 	saveTime = 10 * time.Second
 	// followEvery is how often a store is checked for changes that no pod has sent: 30 s.
 	followEvery = 30 * time.Second
+	// relistEvery is how often the changes before the latest checkpoint are listed if they are many: every
+	// 10 minutes. A new one among them comes from a pod whose clock is behind, and which has not sent it.
+	relistEvery = 10 * time.Minute
 	// unopenedEvery is how often we try again to read a checkpoint that none of our secrets
 	// opens: every 5 minutes until another pod has sent its records, then once an hour.
 	unopenedEvery = 5 * time.Minute
@@ -61,6 +64,8 @@ type journal struct {
 	broken  brokenCheckpoint
 	unsound []version // checkpoints that could not be opened
 	old     bool      // there may be objects to delete
+	doomed  []string  // those that are left to delete
+	passed  passedChanges
 
 	mu       sync.Mutex // guards the rest
 	tried    bool
@@ -68,6 +73,13 @@ type journal struct {
 	since    time.Time       // of err, or of the first success after one
 	unopened sealed.Unopened // objects that hold up the pod, or whose content is lost
 	unsaved  bool            // the last write has failed
+}
+
+// passedChanges describes the last listing of the changes before a checkpoint, if they were many and none was left to
+// read. Otherwise it is zero.
+type passedChanges struct {
+	checkpoint version
+	listed     time.Time
 }
 
 // A brokenCheckpoint is a store's latest checkpoint, if some of its pieces could not be opened.
@@ -175,7 +187,7 @@ func (j *journal) follow(ctx context.Context) {
 // keepUp reads changes that this pod lacks. It writes a checkpoint if the store lacks changes, or
 // has too many objects.
 func (j *journal) keepUp(ctx context.Context) error {
-	checkpoints, err := j.listCheckpoints(ctx)
+	checkpoints, _, err := j.listCheckpoints(ctx)
 	if err != nil {
 		return err
 	}
@@ -189,6 +201,12 @@ func (j *journal) keepUp(ctx context.Context) error {
 		j.whole = began
 	}
 	from := checkpoints.at(0).before(slack)
+	short := !all && j.passed.checkpoint == checkpoints.at(0) && began.Sub(j.passed.listed).Abs() < relistEvery
+	if short {
+		from = version{time: checkpoints.at(0).time}
+	} else {
+		j.passed = passedChanges{}
+	}
 	listFrom := from
 	if j.broken.Count() > 0 {
 		from, listFrom = version{}, version{} // changes from before the checkpoint may still be there
@@ -210,11 +228,14 @@ func (j *journal) keepUp(ctx context.Context) error {
 	if err := j.objects.Delete(ctx, failed...); err != nil {
 		return err
 	}
-	missed, err := j.fetch(ctx, unread)
+	missed, err := j.fetch(ctx, append(unread, b.findUnsized(there, checkpoints.at(0), unread)...))
 	if err != nil {
 		return err
 	}
 	j.read = began
+	if passed := there[:len(there)-countAfter(there, checkpoints.at(0))]; len(passed) > maxObjects && j.broken.Count()+missed.Count() == 0 && b.knowsAll(passed) {
+		j.passed = passedChanges{checkpoints.at(0), began}
+	}
 	// A damaged change holds up nothing: waiting would not bring it back. A damaged checkpoint does,
 	// unless its records came from elsewhere.
 	replaceable := j.broken.replaced || len(j.broken.Sealed) == 0 && !b.Incomplete()
@@ -298,9 +319,11 @@ func (j *journal) fetch(ctx context.Context, names []string) (sealed.Unopened, e
 		if err := records.check(); err != nil {
 			return err
 		}
-		j.book.take(records)
 		if v, ok := parseVersion(strings.TrimPrefix(names[i], journalPrefix)); ok {
+			j.book.takeWhole(records)
 			j.book.noteSize(v, records)
+		} else {
+			j.book.take(records)
 		}
 		return nil
 	})
@@ -309,21 +332,17 @@ func (j *journal) fetch(ctx context.Context, names []string) (sealed.Unopened, e
 // sort returns the names of the objects to read, and of those to delete: changes that Put has
 // reported as not saved. Unless all is set, changes younger than settled are not read yet.
 //
-// A change that a pod has sent is read only to learn its size, if the next version is known too.
-// If all is set, changes after overlap are read even if their first record is known: a checkpoint is
+// If all is set, changes after overlap are read unless they are known to be whole: a checkpoint is
 // written while changes arrive, so it may have only some records of one.
 func (b *Book) sort(there []version, all bool, overlap version) (unread, failed []string) {
 	late := b.now().Add(-settled).UnixMicro()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, v := range there {
-		_, known := b.known[v]
+		whole, known := b.known[v]
 		_, refused := b.failed[v]
-		if _, next := b.known[version{v.time + 1, v.origin}]; next && b.sizes[v] == 0 && v.time < late {
-			known = false
-		}
-		if all && b.sizes[v] == 0 && v.time > overlap.time {
-			known = false
+		if all && v.time > overlap.time {
+			known = whole
 		}
 		switch {
 		case refused:
@@ -333,4 +352,38 @@ func (b *Book) sort(there []version, all bool, overlap version) (unread, failed 
 		}
 	}
 	return unread, failed
+}
+
+// findUnsized returns the names of the changes that are read only to learn their size, besides the sorted ones in unread:
+// those that a pod has sent, if the next version is known too. The size shows whether the store lacks that version. That
+// does not matter before the checkpoint, nor while another one is due.
+func (b *Book) findUnsized(there []version, checkpoint version, unread []string) (names []string) {
+	since, late := countAfter(there, checkpoint), b.now().Add(-settled).UnixMicro()
+	if since > maxObjects {
+		return nil
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, v := range there[len(there)-since:] {
+		_, refused := b.failed[v]
+		if _, next := b.known[version{v.time + 1, v.origin}]; next && !refused && b.sizes[v] == 0 && v.time < late {
+			name := journalPrefix + v.String()
+			if _, has := slices.BinarySearch(unread, name); !has {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
+// countAfter returns how many of some sorted versions have a later time than v.
+func countAfter(sorted []version, v version) int {
+	i, _ := slices.BinarySearchFunc(sorted, version{time: v.time + 1}, version.compare)
+	return len(sorted) - i
+}
+
+func (b *Book) knowsAll(changes []version) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return !slices.ContainsFunc(changes, func(v version) bool { _, known := b.known[v]; return !known })
 }

@@ -114,7 +114,7 @@ func (b *Book) answerPods() {
 		if batch(body).check() != nil {
 			return nil
 		}
-		b.take(body)
+		b.takeWhole(body)
 		return []byte{}
 	})
 	b.config.Pods.Handle(digestsCall, func(context.Context, []byte) []byte {

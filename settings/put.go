@@ -61,7 +61,7 @@ func (b *Book) write(ctx context.Context, who string, first, second []checked) e
 	if err := b.save(ctx, v, records); err != nil {
 		return err
 	}
-	b.take(records)
+	b.takeWhole(records)
 	b.tellPods(records)
 	return nil
 }
