@@ -20,6 +20,9 @@ type Archive struct {
 	Keys   seal.Keys // seal the segments
 	Log    *slog.Logger
 
+	countTenants func() int // see Log.SetTenants
+	tenantsOf    func(owner string) []string
+
 	once     sync.Once
 	searches [len(allSeries)]chan struct{} // has a value for each search in progress
 	held     heldCache

@@ -8,11 +8,18 @@ import (
 )
 
 // The stores are counted for up to countTime, 2 s, and only if at most maxCounted objects have to be read: 100. That is
-// a month of a small site's mail, of which a restart has left nothing in memory.
+// a month of a small site's mail, of which a restart has left nothing in memory. Small groups count for less.
 const (
 	countTime  = 2 * time.Second
 	maxCounted = 100
 )
+
+func weigh(objects []object) (sum float64) {
+	for i := range objects {
+		sum += objects[i].weight()
+	}
+	return sum
+}
 
 // addCounts adds the counts of an answer.
 func (r *Result) addCounts(a *answer) {
@@ -41,7 +48,7 @@ func (a *Archive) count(ctx context.Context, asked *matcher, searched []int64, c
 		return &answer{}, false
 	}
 	objects, whole := s.listUncounted(ctx, searched)
-	if len(objects) > maxCounted {
+	if weigh(objects) > maxCounted {
 		return &answer{}, false
 	}
 	set, _ := a.answering(s.now)
@@ -73,13 +80,13 @@ func (s *storeSearch) listUncounted(ctx context.Context, searched []int64) (all 
 	}
 	// A segment is in the folder of its last outcome, which may be of the next day.
 	top := min(dayOf(s.until)+1, dayOf(s.now.Add(time.Hour).UnixMilli()))
-	for ; top >= dayOf(s.since) && len(all) <= maxCounted; top -= daysAtOnce {
+	for ; top >= dayOf(s.since) && weigh(all) <= maxCounted; top -= daysAtOnce {
 		listed, err := s.listDays(ctx, max(top-daysAtOnce+1, dayOf(s.since)), top)
 		if err != nil {
 			return nil, false
 		}
 		all = append(all, slices.DeleteFunc(listed, func(o object) bool {
-			return o.first >= s.until || o.last < s.since || inMemory[familyOf(o.serial)]
+			return o.first >= s.until || o.last < s.since || inMemory[familyOf(o.serial)] || !s.mayBeIn(&o)
 		})...)
 	}
 	slices.SortFunc(all, func(a, b object) int { return cmp.Compare(b.last, a.last) })

@@ -26,6 +26,7 @@
 //	flush.go     writes new outcomes every few seconds
 //	stored.go    searches, the newest day first; listing.go lists a day, heldcache.go keeps held mail
 //	tidy.go      deletes what is old or replaced; merge.go joins small objects
+//	regroup.go   sorts stored mail by tenant
 //	index.go     finds the held mail in the objects of earlier versions
 //
 // segment.go packs outcomes into segments of 1 MiB without pointers. Pods exchange segments, and

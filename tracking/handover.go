@@ -94,7 +94,7 @@ func (l *Log) storeLast(ctx context.Context, in folder, s *segment) bool {
 	if l.archive == nil || len(l.archive.Stores) == 0 {
 		return false
 	}
-	err := l.archive.objects().Put(ctx, in.nameWhole(s), s.octets, len(l.archive.Stores))
+	err := l.archive.objects().Put(ctx, l.archive.nameWhole(in, s), s.octets, len(l.archive.Stores))
 	if err != nil {
 		l.archive.log().Warn("history of messages not stored", "reason", err)
 	}

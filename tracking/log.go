@@ -205,7 +205,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	}
 	sortPods(result.Pods)
 	if l.archive != nil {
-		if q.Count {
+		if m.keys = l.archive.findKeys(m); q.Count {
 			stored, whole := l.archive.count(ctx, m, searched, &l.ring.config)
 			result.addCounts(stored)
 			result.Uncounted, m.count = result.Uncounted || !whole, false

@@ -19,6 +19,7 @@ type matcher struct {
 	all          bool                     // the owners include everybody
 	tenants      map[string][]tenure.Span // by name
 	owners       []ownerFilter
+	keys         []tenantKey // of the groups to read in the stores; nil: all
 	ids          []id
 	to, from     []addressFilter // all must match
 	any          []addressFilter

@@ -37,14 +37,16 @@ var (
 type class int
 
 const (
-	classIndexed class = iota // no segment: heldMail has the held mail of the classOld object with this name
-	classPart                 // some entries of a segment that was still being filled
-	classSmall                // a whole segment, to be merged with others
-	classFull                 // a whole segment that stays
-	classOld                  // a whole segment that a pod of version 1 has stored
+	classIndexed   class = iota // no segment: heldMail has the held mail of the classOld object with this name
+	classPart                   // some entries of a segment that was still being filled
+	classSmall                  // a whole segment, to be merged with others
+	classUngrouped              // a whole segment of a site with several tenants, to be regrouped
+	classFull                   // a whole segment that stays
+	classGroup                  // the mail of some tenants, which stays; see regroup.go
+	classOld                    // a whole segment that a pod of version 1 has stored
 )
 
-var classFolders = [...]string{"2.0indexed/", "2.1part/", "2.2small/", "2.3full/", ""}
+var classFolders = [...]string{"2.0indexed/", "2.1part/", "2.2small/", "2.2ungrouped/", "2.3full/", "2.4group/", ""}
 
 // afterClasses sorts after all classFolders, and before the names of version 1.
 const afterClasses = "2.9"

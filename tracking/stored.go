@@ -169,7 +169,7 @@ func (s *storeSearch) readBetween(ctx context.Context, since, until int64) (cut 
 				return startOfDay(top + 1)
 			}
 			low, wanted = next, append(wanted, slices.DeleteFunc(listed, func(o object) bool {
-				return o.first >= until || o.last < since || s.skip[familyOf(o.serial)] || s.read[o.name]
+				return o.first >= until || o.last < since || s.skip[familyOf(o.serial)] || s.read[o.name] || !s.mayBeIn(&o)
 			})...)
 		}
 		slices.SortFunc(wanted, func(a, b object) int { return cmp.Compare(b.last, a.last) })

@@ -59,6 +59,7 @@ func (l *Log) findTenures(owners ...string) (all map[string]*Tenure) {
 // An ownerFilter matches the mail of an address or a domain.
 type ownerFilter struct {
 	addressFilter
+	name    string
 	limited bool
 	spans   []tenure.Span
 }
@@ -97,7 +98,7 @@ func (m *matcher) addOwners(q *Query, h []*hasher) {
 				m.tenants[s.Name] = append(m.tenants[s.Name], s)
 			}
 		case o != "":
-			m.owners = append(m.owners, ownerFilter{newAddressFilter(o, h), limit != nil, spans})
+			m.owners = append(m.owners, ownerFilter{newAddressFilter(o, h), o, limit != nil, spans})
 		}
 	}
 }

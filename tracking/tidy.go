@@ -24,7 +24,7 @@ const (
 )
 
 // A tidier keeps the objects in one store few: it deletes old days and replaced parts, merges small
-// objects (merge.go) and indexes old ones (index.go). It deletes an outcome from its store only after that
+// objects (merge.go), regroups by tenant (regroup.go) and indexes old ones (index.go). It deletes an outcome from its store only after that
 // store has confirmed another object with it. So several pods may do this at once, and may be killed at
 // any moment. They avoid it all the same, or requests would grow with the square of their number.
 type tidier struct {
@@ -94,6 +94,8 @@ func (t *tidier) survey(ctx context.Context) error {
 			switch o.class {
 			case classOld:
 				oldDays[o.folder.day] = true
+			case classUngrouped:
+				t.touch(o.folder)
 			case classPart, classSmall:
 				if small[o.folder]++; small[o.folder] > 1 || o.class == classPart {
 					t.touch(o.folder)
@@ -129,7 +131,7 @@ func (t *tidier) tidyTouched(ctx context.Context) (err error) {
 	return err
 }
 
-// tidy deletes the replaced parts in a folder, and merges its small objects. Objects whose segment a pod
+// tidy deletes the replaced parts in a folder, merges its small objects and regroups others. Objects whose segment a pod
 // has in memory are that pod's: it deletes their parts, and nobody merges them, as searches do not read
 // them and the pod may replace them. The others are orphans, for which pods take turns.
 func (t *tidier) tidy(ctx context.Context, f folder) error {
@@ -138,9 +140,10 @@ func (t *tidier) tidy(ctx context.Context, f folder) error {
 		return err
 	}
 	needed, replaced := splitReplaced(parseObjects(names))
+	ungrouped := slices.DeleteFunc(slices.Clone(needed), func(o object) bool { return o.class != classUngrouped || t.damaged[o.name] })
 	small := slices.DeleteFunc(needed, func(o object) bool { return o.class > classSmall || t.damaged[o.name] })
 	var k keepers
-	if len(small) > 1 || len(replaced) > 0 {
+	if len(small) > 1 || len(replaced)+len(ungrouped) > 0 {
 		k = t.log.findKeepers(ctx, f.series)
 	}
 	var own, orphans []string
@@ -154,20 +157,36 @@ func (t *tidier) tidy(ctx context.Context, f folder) error {
 	if err := t.own.Delete(ctx, own...); err != nil {
 		return err
 	}
-	small = slices.DeleteFunc(small, func(o object) bool { _, kept := k.families[familyOf(o.serial)]; return kept })
+	isKept := func(o object) bool { _, kept := k.families[familyOf(o.serial)]; return kept }
+	moreFollow := slices.ContainsFunc(ungrouped, isKept)
+	small, ungrouped = slices.DeleteFunc(small, isKept), slices.DeleteFunc(ungrouped, isKept)
+	chosen := chooseRegrouped(ungrouped, small, moreFollow)
 	var first string
 	if len(orphans) > 0 {
 		first = orphans[0]
+	} else if len(chosen) > 0 {
+		first = chosen[0].name
 	} else if len(small) > 1 {
 		first = small[0].name
 	}
 	if !t.takeTurn(f, first, k.rank) {
 		return nil
 	}
-	if err := t.own.Delete(ctx, orphans...); err != nil || len(small) < 2 {
+	if err := t.own.Delete(ctx, orphans...); err != nil || len(small) < 2 && len(chosen) == 0 {
 		return err
 	}
 	defer t.archive.dropListing(f)
+	for ; len(chosen) > 0; chosen = chooseRegrouped(ungrouped, small, moreFollow) {
+		done, err := t.regroup(ctx, f, chosen)
+		if !done || err != nil || len(ungrouped) < regroupAtOnce { // the last ones have taken small objects along
+			t.touch(f)
+			return err
+		}
+		ungrouped = ungrouped[regroupAtOnce:]
+	}
+	if len(small) < 2 {
+		return nil
+	}
 	return t.merge(ctx, f, small)
 }
 

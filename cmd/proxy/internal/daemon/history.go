@@ -26,6 +26,7 @@ func openHistory(conf site.Config, here *site.Site, pod *pod, st *storage, log *
 	})
 	mail := tracking.NewLog(ring, pod, archive)
 	mail.SetTenures(here.Tenure)
+	mail.SetTenants(func() int { return here.Policy().CountTenants() }, here.FindFilingTenants)
 	return mail, maillog.NewTracker(ring, hashed), service{
 		run:  mail.Run,
 		stop: func() { leaveOutcomes(mail, log) },

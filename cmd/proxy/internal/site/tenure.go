@@ -52,6 +52,24 @@ func (s *Site) Tenure(owner string) *tracking.Tenure {
 	return limitHistory(s.Policy().TenantOf(policy.DomainOf(mailbox)), t, since, limited)
 }
 
+// FindFilingTenants returns the tenants under which the history has the mail of an address or a domain that has had no
+// other owner. It returns none if that may be any: a recipient without a tenant is filed under that of the message.
+func (s *Site) FindFilingTenants(owner string) []string {
+	domains := []string{dnsname.Fold(owner)}
+	if strings.Contains(owner, "@") { // an alias's mail is that of its mailbox's tenant
+		domains = []string{policy.DomainOf(mailaddr.Fold(owner)), policy.DomainOf(s.Mailbox(owner))}
+	}
+	var tenants []string
+	for _, domain := range domains {
+		tenant := s.Policy().TenantOf(domain)
+		if tenant == "" && s.Policy().Route(domain) != nil {
+			return nil
+		}
+		tenants = append(tenants, tenant) // mail for a domain without a route is refused without a tenant
+	}
+	return tenants
+}
+
 func limitHistory(tenant string, t tenure.Tenure, since int64, limited bool) *tracking.Tenure {
 	if t.IsWhole() && since == 0 && !limited {
 		return nil
