@@ -68,6 +68,6 @@ func TestReviewPagesInChromium(t *testing.T) {
 	long.Time = noon
 	w.ring.Add(long)
 	const it = "it@school.test"
-	w.lookAt(t, []screen{{"review-shadow", "user", it, "/mail?limit=12", ""}, {"review-close", "user", it, "/mail?near=tag&limit=6", ""}},
+	w.lookAt(t, []screen{{"review-shadow", "user", it, "/mail?limit=25", ""}, {"review-close", "user", it, "/mail?near=tag&limit=6", ""}},
 		func(scheme string, width int64) bool { return scheme == "light" || width == 320 })
 }
