@@ -25,7 +25,12 @@ func (p *Peer) GetEach(kinds []byte, keys [][16]byte) [][]byte {
 }
 
 // KnownEach is Known for each subject.
-func (p *Peer) KnownEach(subjects [][]byte) []bool {
+func (p *Peer) KnownEach(subjects [][]byte) []bool { return p.knownEach(subjects, false) }
+
+// MaybeKnownEach is KnownEach, but also true for a subject about which Redis does not answer.
+func (p *Peer) MaybeKnownEach(subjects [][]byte) []bool { return p.knownEach(subjects, true) }
+
+func (p *Peer) knownEach(subjects [][]byte, ifUnread bool) []bool {
 	known := make([]bool, len(subjects))
 	if p.engine == nil {
 		for i, s := range subjects {
@@ -34,7 +39,7 @@ func (p *Peer) KnownEach(subjects [][]byte) []bool {
 		return known
 	}
 	for i, r := range engineOf(p).known(p.secrets.redisKeysOfEach(knownKind, subjects)...) {
-		known[i] = p.use(subjects[i], r)
+		known[i] = p.use(subjects[i], r) || r.isUnread && ifUnread
 	}
 	return known
 }

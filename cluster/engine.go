@@ -20,8 +20,8 @@ import (
 // One goroutine talks to it (enginerun.go). Requests that arrive while it waits for an answer are
 // sent together in the next pipeline, in order, so a pod reads what it wrote. A session that gives
 // up does not disturb the connection. While Redis is down or an answer is overdue, sessions do not
-// wait at all: nothing is known of senders, nobody is greylisted, and writes are queued. A Cluster
-// counts as down while one of its shards is.
+// wait at all: nothing is known of senders, nobody is greylisted, and writes are queued. In a Cluster
+// all this holds for each shard by itself (enginerouter.go).
 type engine struct {
 	connector *connector // nil: the address is wrong
 	log       *slog.Logger
@@ -35,7 +35,7 @@ type engine struct {
 
 	since atomic.Pointer[time.Time] // when Redis began to remember; nil: not known yet
 
-	down, refusing, slow, noCalls alarm
+	down, partly, refusing, slow, noCalls alarm
 
 	watch  watch
 	unread [256]atomic.Bool // kinds of registers that could not be read
@@ -44,6 +44,8 @@ type engine struct {
 	changes      map[string]string // how often each kind of registers has changed
 	probeRefused bool              // the last poll got an error reply
 	slowPolls    int               // in a row
+	router       *router           // nil unless a Cluster is connected
+	unsent       []*fragment       // writes that the last router has left
 
 	mu    sync.Mutex // guards the rest
 	users int
@@ -65,6 +67,22 @@ type request struct {
 	then      func()                     // is called by run if all commands have succeeded; may be nil
 	done      chan error                 // receives the first failure, or nil; nil: nobody waits
 	abandoned atomic.Bool                // its caller has given up
+	isBrief   bool                       // a session waits: commands for a shard that is down or slow get errSkipped
+
+	// Used by a router alone.
+	pending int   // fragments without a result
+	failure error // the first of them
+}
+
+// end passes on the result of a request.
+func (r *request) end(err error) {
+	if r.done != nil {
+		r.done <- err
+	} else if err != nil {
+		engineLost.Inc()
+	} else if r.then != nil {
+		r.then()
+	}
 }
 
 const (
@@ -83,6 +101,7 @@ func newEngine(c *connector, log *slog.Logger) *engine {
 	return &engine{
 		connector: c, log: log, wait: engineTime, requests: make(chan *request, maxRequests), answered: make(chan struct{}, 1),
 		down:     alarm{log: log, what: "Redis does not answer: until it does, nothing is known of any sender", mended: "Redis answers again"},
+		partly:   alarm{log: log, what: "A shard of Redis does not answer in time: nothing is known of the senders that it has", mended: "All shards of Redis answer again"},
 		refusing: alarm{log: log, what: "Redis answers with errors: what pods learn is not saved", mended: "Redis accepts requests again"},
 		noCalls:  alarm{log: log, what: "Redis carries no calls between pods: changes in the console, releases and searches stay on one pod", mended: "Redis carries calls between pods again"},
 		slow:     alarm{log: log, what: "Redis is too slow for sessions: nobody is greylisted, and a retry may be delivered twice", mended: "Redis is quick enough again"},
@@ -98,7 +117,7 @@ var (
 )
 
 // query sends commands for a session, and waits briefly for their answers. The caller may read the
-// answers only if query returns true.
+// answers only if query returns true. Some may be errSkipped even then.
 func (e *engine) query(ctx context.Context, k kind, queue func(pipe redis.Pipeliner)) bool {
 	if e.client.Load() == nil {
 		return false
@@ -110,7 +129,7 @@ func (e *engine) query(ctx context.Context, k kind, queue func(pipe redis.Pipeli
 	}
 	limited, cancel := context.WithTimeout(ctx, e.wait)
 	defer cancel()
-	err := e.submit(limited, queue)
+	err := e.submit(limited, &request{queue: queue, isBrief: true})
 	if err == errQueueFull || err == context.DeadlineExceeded && ctx.Err() == nil {
 		engineLate.Inc()
 	}
@@ -126,7 +145,7 @@ func (e *engine) do(ctx context.Context, queue func(pipe redis.Pipeliner)) error
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTime) // the open pipeline, and then this one
 	defer cancel()
-	return asRedisError(e.submit(ctx, queue))
+	return asRedisError(e.submit(ctx, &request{queue: queue}))
 }
 
 func asRedisError(err error) error {
@@ -137,8 +156,8 @@ func asRedisError(err error) error {
 }
 
 // submit queues a request and waits for its result, or until ctx ends.
-func (e *engine) submit(ctx context.Context, queue func(pipe redis.Pipeliner)) error {
-	r := &request{queue: queue, done: make(chan error, 1)}
+func (e *engine) submit(ctx context.Context, r *request) error {
+	r.done = make(chan error, 1)
 	select {
 	case e.requests <- r:
 	default:
@@ -171,8 +190,11 @@ func (e *engine) flush() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
-	_ = e.do(ctx, func(redis.Pipeliner) {}) // lost writes are counted where they fail
+	_ = e.awaitWrites(ctx) // lost writes are counted where they fail
 }
+
+// awaitWrites waits until Redis has answered the earlier requests. It fails if any shard is down.
+func (e *engine) awaitWrites(ctx context.Context) error { return e.do(ctx, func(redis.Pipeliner) {}) }
 
 // await returns when Redis has answered, after limit, or when ctx ends.
 func (e *engine) await(ctx context.Context, limit time.Duration) {

@@ -55,20 +55,23 @@ type sighting struct {
 }
 
 // firstSeen implements Peer.FirstSeen for the keys of each triplet. Without an answer from Redis,
-// all are known for 36 h.
+// all are known for 36 h. While a triplet's shard is down or slow, another one records it.
 func (e *engine) firstSeen(ctx context.Context, triplets ...[]string) []sighting {
 	set := make([]*redis.StatusCmd, len(triplets))
 	left := make([][]*redis.DurationCmd, len(triplets))
+	own := make([]string, len(triplets))
 	answered := len(triplets) > 0 && e.query(ctx, greylistKind, func(pipe redis.Pipeliner) {
 		for i, keys := range triplets {
-			set[i] = pipe.SetArgs(ctx, keys[0], "", redis.SetArgs{Mode: "NX", TTL: greylistLife})
-			for _, key := range keys {
+			own[i] = e.router.chooseKey(keys[0])
+			set[i] = pipe.SetArgs(ctx, own[i], "", redis.SetArgs{Mode: "NX", TTL: greylistLife})
+			left[i] = append(left[i], pipe.PTTL(ctx, own[i]))
+			for _, key := range keys[1:] {
 				left[i] = append(left[i], pipe.PTTL(ctx, key))
 			}
 		}
 	})
 	all := make([]sighting, len(triplets))
-	for i, keys := range triplets {
+	for i := range triplets {
 		if !answered || left[i][0].Val() <= 0 {
 			all[i] = sighting{greylistLife, true}
 			continue
@@ -77,7 +80,7 @@ func (e *engine) firstSeen(ctx context.Context, triplets ...[]string) []sighting
 		for _, l := range left[i][1:] {
 			if ttl := l.Val(); !s.known && ttl > 0 && greylistLife-ttl > s.age {
 				s = sighting{greylistLife - ttl, true}
-				e.write(func(pipe redis.Pipeliner) { pipe.PExpire(context.Background(), keys[0], ttl) })
+				e.write(func(pipe redis.Pipeliner) { pipe.PExpire(context.Background(), own[i], ttl) })
 			}
 		}
 		all[i] = s
@@ -96,7 +99,7 @@ func (e *engine) learn(key string, what seen) {
 	})
 }
 
-// known returns the known entry for the keys of each subject. It finds none if Redis does not answer.
+// known returns the known entry for the keys of each subject. Those for which Redis does not answer are unread.
 func (e *engine) known(subjects ...[]string) []recalled {
 	ctx, all := context.Background(), make([]recalled, len(subjects))
 	values := make([][]*redis.StringCmd, len(subjects))
@@ -108,15 +111,16 @@ func (e *engine) known(subjects ...[]string) []recalled {
 			}
 		}
 	}) {
-		return all
+		return slices.Repeat([]recalled{{isUnread: true}}, len(subjects))
 	}
 	for i, keys := range subjects {
 		for j, v := range values[i] {
+			all[i].isUnread = all[i].isUnread || v.Err() == errSkipped
 			if n, err := strconv.ParseInt(v.Val(), 10, 64); err == nil {
 				if j > 0 {
 					e.learn(keys[0], seen(n))
 				}
-				all[i] = recalled{seen(n), knownLife - left[i][j].Val(), true}
+				all[i] = recalled{what: seen(n), age: knownLife - left[i][j].Val(), ok: true}
 				break
 			}
 		}
@@ -319,12 +323,13 @@ func (e *engine) readAll(ctx context.Context, kind byte) (all []storedRegister, 
 			e.unread[kind].Store(true)
 		}
 	}()
-	var now *redis.TimeCmd // asked in line, after this pod's earlier writes
-	if err := e.do(ctx, func(pipe redis.Pipeliner) { now = pipe.Time(ctx) }); err != nil {
+	if err := e.awaitWrites(ctx); err != nil {
 		return nil, err
 	}
+	var now *redis.TimeCmd
 	var partitions []*redis.ZSliceCmd
 	if err := e.readAside(ctx, func(l layout, pipe redis.Pipeliner) {
+		now = l.queueTime(pipe, indexKey(l.tags()[0], kind))
 		for _, tag := range l.tags() {
 			partitions = append(partitions, pipe.ZRangeWithScores(ctx, indexKey(tag, kind), 0, -1))
 		}

@@ -26,7 +26,7 @@ func (p *Peer) RedisFaults() (all []Fault) {
 	if f, is := engineOf(p).down.current(); is {
 		return []Fault{f} // the others follow from it
 	}
-	for _, a := range []*alarm{&engineOf(p).refusing, &engineOf(p).noCalls, &engineOf(p).slow} {
+	for _, a := range []*alarm{&engineOf(p).partly, &engineOf(p).refusing, &engineOf(p).noCalls, &engineOf(p).slow} {
 		if f, is := a.current(); is {
 			all = append(all, f)
 		}

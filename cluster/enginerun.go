@@ -85,15 +85,30 @@ func (e *engine) connect(ctx context.Context) (served bool, err error) {
 	defer client.Close()
 	defer closeLate(ctx, client)()
 	e.sharded.Store(layoutOf(client).sharded)
-	if err := e.poll(client, connectTime); err != nil {
-		return false, err
+	if cluster, is := client.(*redis.ClusterClient); is {
+		return e.serveCluster(ctx, cluster)
 	}
-	defer e.followNodes(client)()
+	return e.serveServer(ctx, client)
+}
+
+// publish lets callers use a client that has answered.
+func (e *engine) publish(client redis.UniversalClient) {
 	e.client.Store(&client)
-	defer e.client.Store(nil)
 	e.down.clear(0)
 	notify(e.answered)
 	e.watch.notifyAll() // registers may have changed meanwhile
+}
+
+// serveServer sends requests and polls to a single server. Its results are those of connect.
+func (e *engine) serveServer(ctx context.Context, client redis.UniversalClient) (served bool, err error) {
+	if err := e.poll(client, connectTime); err != nil {
+		return false, err
+	}
+	engineLost.Add(len(e.unsent)) // the address has led to a Cluster before, which names its keys otherwise
+	e.unsent = nil
+	e.partly.clear(0)
+	e.publish(client)
+	defer e.client.Store(nil)
 	look := time.NewTicker(pollEvery)
 	defer look.Stop()
 	for err == nil && (ctx.Err() == nil || len(e.requests) > 0) { // the last writes, too
@@ -110,9 +125,6 @@ func (e *engine) connect(ctx context.Context) (served bool, err error) {
 
 // followNodes keeps the list of a Cluster's nodes up to date, until stop is called.
 func (e *engine) followNodes(client redis.UniversalClient) (stop func()) {
-	if !layoutOf(client).sharded {
-		return func() {}
-	}
 	ctx, cancel := context.WithCancel(context.Background())
 	var following sync.WaitGroup
 	following.Go(func() {
@@ -174,22 +186,24 @@ func (e *engine) send(client redis.UniversalClient, limit time.Duration, batch [
 	broken := connectionError(commands, err)
 	begin := 0
 	for i, r := range batch {
-		err := broken
-		if err == nil {
-			if err = firstRefusal(commands[begin:ends[i]]); err != nil {
-				engineErrors.Inc()
-				e.refusing.raiseError(err)
-			}
-		}
-		if begin = ends[i]; r.done != nil {
-			r.done <- err
-		} else if err != nil {
-			engineLost.Inc()
-		} else if r.then != nil {
-			r.then()
-		}
+		r.end(e.judgeReplies(commands[begin:ends[i]], broken))
+		begin = ends[i]
 	}
 	return broken
+}
+
+// judgeReplies returns the result of some commands of a pipeline, and reports an error reply. broken is the
+// connectionError of that pipeline.
+func (e *engine) judgeReplies(commands []redis.Cmder, broken error) error {
+	if broken != nil {
+		return broken
+	}
+	err := firstRefusal(commands)
+	if err != nil {
+		engineErrors.Inc()
+		e.refusing.raiseError(err)
+	}
+	return err
 }
 
 // connectionError returns the error that kept Redis from answering a pipeline, or nil. err is the
@@ -223,12 +237,7 @@ func (e *engine) poll(client redis.UniversalClient, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	pipe := client.Pipeline()
-	pipe.Eval(ctx, beganScript, []string{beganKey}, beganLife.Milliseconds())
-	left := pipe.PTTL(ctx, beganKey)
-	var changes []*redis.MapStringStringCmd
-	for _, tag := range layoutOf(client).tags() {
-		changes = append(changes, pipe.HGetAll(ctx, changesKey+tag))
-	}
+	left, changes := queuePoll(ctx, pipe, serverTags)
 	sent := time.Now()
 	e.sent.Store(&sent)
 	commands, err := pipe.Exec(ctx)
@@ -245,6 +254,16 @@ func (e *engine) poll(client redis.UniversalClient, limit time.Duration) error {
 		e.noteChanges(joinChanges(changes))
 	}
 	return nil
+}
+
+// queuePoll adds the commands of a poll.
+func queuePoll(ctx context.Context, pipe redis.Pipeliner, tags []string) (left *redis.DurationCmd, changes []*redis.MapStringStringCmd) {
+	pipe.Eval(ctx, beganScript, []string{beganKey}, beganLife.Milliseconds())
+	left = pipe.PTTL(ctx, beganKey)
+	for _, tag := range tags {
+		changes = append(changes, pipe.HGetAll(ctx, changesKey+tag))
+	}
+	return left, changes
 }
 
 // joinChanges returns for each kind of registers a text with its counts of changes in all partitions.

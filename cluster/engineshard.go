@@ -77,7 +77,7 @@ func (p *Peer) Spread(key [16]byte) [][16]byte {
 }
 
 // queueGets adds the commands that read keys. Once they are answered, values returns a string for each
-// key, or nil if it has none.
+// key, nil if it has none, or errSkipped.
 func (l layout) queueGets(pipe redis.Pipeliner, keys []string) (values func() []any) {
 	ctx := context.Background()
 	if !l.sharded {
@@ -93,10 +93,23 @@ func (l layout) queueGets(pipe redis.Pipeliner, keys []string) (values func() []
 		for i, c := range each {
 			if c.Err() == nil {
 				all[i] = c.Val()
+			} else if c.Err() == errSkipped {
+				all[i] = errSkipped
 			}
 		}
 		return all
 	}
+}
+
+// queueTime adds a command that reads the clock of the server that has key.
+func (l layout) queueTime(pipe redis.Pipeliner, key string) *redis.TimeCmd {
+	ctx := context.Background()
+	if !l.sharded {
+		return pipe.Time(ctx)
+	}
+	now := redis.NewTimeCmd(ctx, "eval", "return redis.call('TIME')", 1, key) // TIME itself would go to any node
+	_ = pipe.Process(ctx, now)                                                // it only queues
+	return now
 }
 
 // remove deletes keys, which may be in different slots.

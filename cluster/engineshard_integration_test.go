@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -178,4 +179,132 @@ func TestRedisClusterPrimaryHangs(t *testing.T) {
 		n := 0
 		return b.ReadAll(t.Context(), 7, func([16]byte, []byte, time.Duration) { n++ }) == nil && n == 50
 	})
+}
+
+// One shard of three hangs, is killed, or refuses everything. Only its keys are affected, and its writes wait for it.
+func TestRedisClusterShardFails(t *testing.T) {
+	smtptest.Long(t)
+	t.Parallel()
+	signal := func(s syscall.Signal) func(*smtptest.Redis) { return func(r *smtptest.Redis) { r.Signal(s) } }
+	do := func(command string) func(*smtptest.Redis) { return func(r *smtptest.Redis) { r.Do(command) } }
+	for name, c := range map[string]struct{ begin, end func(*smtptest.Redis) }{
+		"hangs":   {signal(syscall.SIGSTOP), signal(syscall.SIGCONT)},
+		"killed":  {signal(syscall.SIGKILL), (*smtptest.Redis).Start},
+		"refuses": {do("ACL SETUSER pod resetkeys"), do("ACL SETUSER pod ~sluice:*")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r, ctx := smtptest.StartRedisWith(t, smtptest.RedisSetup{Shards: 3}), t.Context()
+			faulty, config := r.Nodes[2], Config{Redis: r.URL, RedisWait: time.Minute}
+			p := startRedisPod(t, r, config)
+			var friends, strangers [][]byte
+			for n := range 60 {
+				friends, strangers = append(friends, triplet(n)), append(strangers, triplet(1000+n))
+				p.Passed(triplet(n), netOf(n), "")
+			}
+			smtptest.Await(t, loopTime, "known senders", func() bool { return !slices.Contains(p.KnownEach(friends), false) })
+			c.begin(faulty)
+			defer faulty.Signal(syscall.SIGKILL)
+			awaitFault(t, p, "A shard of Redis")
+			started := startRedisPod(t, r, config)
+			awaitFault(t, started, "A shard of Redis")
+			for _, p := range []*Peer{p, started} {
+				wantOnlyItsKeysAffected(t, p, strangers, isOnLastThird(t, r))
+				if slices.Contains(p.MaybeKnownEach(friends), false) {
+					t.Error("a known sender would be greylisted")
+				}
+			}
+			for _, s := range strangers {
+				_, atFirst := p.FirstSeen(ctx, s)
+				if age, again := started.FirstSeen(ctx, s); atFirst || !again || age >= greylistLife {
+					t.Fatalf("a new triplet is known at first: %t, and then: %t, for %v", atFirst, again, age)
+				}
+			}
+			for n, k := range p.Spread(key(1)) {
+				err := p.Save(ctx, 7, k, []byte("saved"), time.Hour)
+				if name := engineOf(p).layout().name(registerKey{7, k}); errors.Is(err, ErrRedis) != isOnLastThird(t, r)(name) {
+					t.Errorf("Save %d: %v", n, err)
+				}
+				p.Put(7, k, []byte("old"), time.Hour)
+				p.Put(7, k, []byte("new"), time.Hour)
+			}
+			if err := p.ReadAll(ctx, 7, func([16]byte, []byte, time.Duration) {}); !errors.Is(err, ErrRedis) {
+				t.Errorf("a part of the registers passes for all: %v", err)
+			}
+			c.end(faulty)
+			smtptest.Await(t, loopTime, "what was written meanwhile", func() bool {
+				n := 0
+				err := started.ReadAll(ctx, 7, func(_ [16]byte, value []byte, _ time.Duration) { n += strings.Count(string(value), "new") })
+				return err == nil && n == len(clusterTags) && len(p.RedisFaults()) == 0
+			})
+		})
+	}
+}
+
+// isOnLastThird returns what tells whether the last of three shards has a key.
+func isOnLastThird(t *testing.T, r *smtptest.Redis) func(key string) bool {
+	return func(key string) bool {
+		operator := redis.NewClient(&redis.Options{Addr: r.Addr, Protocol: 2})
+		defer operator.Close()
+		slot, err := operator.ClusterKeySlot(t.Context(), key).Result()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return slot >= 2*16384/3
+	}
+}
+
+// wantOnlyItsKeysAffected waits until just those strangers may be known whose entry would be on the faulty shard.
+func wantOnlyItsKeysAffected(t *testing.T, p *Peer, strangers [][]byte, isFaulty func(key string) bool) {
+	t.Helper()
+	var want []bool
+	for _, s := range strangers {
+		want = append(want, isFaulty(p.secrets.redisKeys(knownKind, s)[0]))
+	}
+	smtptest.Await(t, loopTime, "answers of the other shards", func() bool { return slices.Equal(p.MaybeKnownEach(strangers), want) })
+}
+
+// A shard that is too slow for sessions is left out of them, and still takes writes.
+func TestRedisClusterShardIsSlow(t *testing.T) {
+	smtptest.Long(t)
+	t.Parallel()
+	r := smtptest.StartRedisWith(t, smtptest.RedisSetup{Shards: 3, RoundTrip: 400 * time.Millisecond, OnlyLastIsFar: true})
+	p := startRedisPod(t, r, Config{Redis: r.URL, RedisWait: 300 * time.Millisecond})
+	awaitFault(t, p, "A shard of Redis", "an answer of "+r.Nodes[2].Public)
+	var strangers [][]byte
+	for n := range 60 {
+		strangers = append(strangers, triplet(n))
+	}
+	wantOnlyItsKeysAffected(t, p, strangers, isOnLastThird(t, r))
+	smtptest.Await(t, loopTime, "writes at all shards", func() bool {
+		for _, k := range p.Spread(key(1)) {
+			p.Put(7, k, []byte("x"), time.Hour)
+		}
+		n := 0
+		return p.ReadAll(t.Context(), 7, func([16]byte, []byte, time.Duration) { n++ }) == nil && n == len(clusterTags)
+	})
+}
+
+// The Cluster has declared a primary failed that has no replica, and goes on without its slots.
+func TestRedisClusterWithoutFullCoverage(t *testing.T) {
+	smtptest.Long(t)
+	t.Parallel()
+	r := smtptest.StartRedisWith(t, smtptest.RedisSetup{Shards: 3})
+	r.Nodes[2].Signal(syscall.SIGKILL)
+	for _, node := range r.Nodes[:2] {
+		node.Do("CONFIG SET cluster-require-full-coverage no cluster-node-timeout 1000")
+	}
+	for _, node := range r.Nodes[:2] {
+		smtptest.Await(t, loopTime, "failed primary", func() bool { return strings.Contains(node.Do("CLUSTER NODES"), "master,fail ") })
+	}
+	for _, node := range r.Nodes[:2] {
+		node.Do("CONFIG SET cluster-node-timeout 60000")
+	}
+	p := startRedisPod(t, r, Config{Redis: r.URL, RedisWait: time.Minute})
+	awaitFault(t, p, "A shard of Redis", "has no primary")
+	var strangers [][]byte
+	for n := range 60 {
+		strangers = append(strangers, triplet(n))
+	}
+	wantOnlyItsKeysAffected(t, p, strangers, isOnLastThird(t, r))
 }

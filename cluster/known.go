@@ -54,6 +54,8 @@ type recalled struct {
 	what seen
 	age  time.Duration
 	ok   bool
+
+	isUnread bool // Redis has not answered, so there may be one
 }
 
 func (p *Peer) recall(subject []byte) recalled {
@@ -66,7 +68,7 @@ func (p *Peer) recall(subject []byte) recalled {
 			if i > 0 {
 				p.learn(subject, k.seen) // store it under the first secret
 			}
-			return recalled{k.seen, now.since(k.last), true}
+			return recalled{what: k.seen, age: now.since(k.last), ok: true}
 		}
 	}
 	return recalled{}

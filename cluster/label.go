@@ -265,8 +265,11 @@ func (e *engine) readLabels(keys []string, values []byte, ages []time.Duration) 
 	ctx := context.Background()
 	var read func() []any
 	var now *redis.TimeCmd
-	queue := func(pipe redis.Pipeliner) { read, now = e.layout().queueGets(pipe, keys), pipe.Time(ctx) }
-	if len(keys) == 0 || !e.query(ctx, labelKind, queue) {
+	queue := func(pipe redis.Pipeliner) {
+		read, now = e.layout().queueGets(pipe, keys), e.layout().queueTime(pipe, keys[0])
+	}
+	// Callers judge by all labels together, so one that could not be read must not look like none.
+	if len(keys) == 0 || !e.query(ctx, labelKind, queue) || now.Err() != nil || slices.Contains(read(), any(errSkipped)) {
 		for i := range ages {
 			ages[i] = -1
 		}

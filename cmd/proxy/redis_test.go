@@ -130,7 +130,7 @@ func TestPodsOnFarRedisCluster(t *testing.T) {
 		g.wantReply("250 ", pod, "a@flow.test", "flow@y.test", fmt.Sprint("at once ", pod))
 	}
 	for pod := range g.pods {
-		g.awaitProblem(pod, "Redis does not answer")
+		g.awaitProblem(pod, "nothing is known of any sender") // at first only one shard fails, and then the Cluster stops all
 		g.wantReply("250 ", pod, "a@flow.test", "grey@y.test", fmt.Sprint("odd ", pod))
 		g.wantReply("5", pod, "a@command-before.test", "b@y.test", "still blocked")
 	}

@@ -256,6 +256,31 @@ func TestYoungMemory(t *testing.T) {
 	}
 }
 
+// A halfDown memory is a Redis that records triplets, but does not answer about one network.
+type halfDown struct {
+	memory
+	unread string
+}
+
+func (halfDown) IsRemote() bool { return true }
+
+func (m halfDown) MaybeKnownEach(subjects [][]byte) (known []bool) {
+	for _, s := range subjects {
+		known = append(known, m.Known(s) || string(s) == m.unread)
+	}
+	return known
+}
+
+func TestSenderWhoMayBeKnownDoesNotWait(t *testing.T) {
+	w := newWorld(t)
+	w.module.Memory = halfDown{w.module.Memory.(memory), "192.0.2.0/24"}
+	for client, want := range map[string]string{"192.0.2.1": "", "198.51.100.1": five} {
+		if got := w.try(attempt{client: client, from: "joe@x.test", to: "ann@y.test"}, policy.GreylistAll, false); got != want {
+			t.Errorf("%s: %q, want %q", client, got, want)
+		}
+	}
+}
+
 // If a balancer hides the clients, only senders whose domain is confirmed are greylisted.
 func TestHiddenAddresses(t *testing.T) {
 	w := newWorld(t)

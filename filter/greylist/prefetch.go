@@ -12,7 +12,8 @@ import (
 // A remoteMemory is a Memory whose look-ups may take a round trip, and that can make many in one.
 type remoteMemory interface {
 	IsRemote() bool
-	KnownEach(subjects [][]byte) []bool
+	// MaybeKnownEach takes a subject that it cannot look up for known, so that a fault makes no known sender wait.
+	MaybeKnownEach(subjects [][]byte) []bool
 	FirstSeenEach(ctx context.Context, triplets [][]byte) []time.Duration
 }
 
@@ -51,7 +52,7 @@ func (m Module) prefetchKnown(from sender, to []filter.Waiting) Memory {
 		subjects = append(subjects, from.triplets(one.To)...)
 	}
 	p := &prefetched{Memory: m.Memory, remote: remote, known: map[string]bool{}}
-	for i, known := range remote.KnownEach(subjects) {
+	for i, known := range remote.MaybeKnownEach(subjects) {
 		p.known[string(subjects[i])] = known
 	}
 	return p

@@ -19,8 +19,9 @@ type RedisSetup struct {
 	Shards   int  // the number of primaries of a Cluster; 0: none
 
 	// Of a Cluster.
-	Replicas  bool          // each primary has a replica, which takes over after 3 s
-	RoundTrip time.Duration // clients reach each node through a delay
+	Replicas      bool          // each primary has a replica, which takes over after 3 s
+	RoundTrip     time.Duration // clients reach each node through a delay
+	OnlyLastIsFar bool          // only the last node has that delay
 
 	// TLS, if not nil, signs the certificates of the servers, and must have signed those of clients.
 	TLS *CA
@@ -34,8 +35,12 @@ func StartRedisWith(t testing.TB, s RedisSetup) *Redis {
 		count *= 2
 	}
 	var nodes []*Redis
-	for range count {
-		nodes = append(nodes, startRedisNode(t, s))
+	for i := range count {
+		own := s
+		if s.OnlyLastIsFar && i < count-1 {
+			own.RoundTrip = 0
+		}
+		nodes = append(nodes, startRedisNode(t, own))
 	}
 	r, scheme := nodes[0], "redis"
 	if s.TLS != nil {
