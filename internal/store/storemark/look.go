@@ -22,8 +22,8 @@ func (s *Store) look(ctx context.Context) (listing, error) {
 	isFirst := s.looked.IsZero()
 	s.mu.Unlock()
 	l, isUsed, err := s.read(ctx, isFirst)
-	if last, _ := l.findLast(); err == nil && last.number < s.last {
-		l, isUsed, err = s.read(ctx, isFirst) // a list can miss both marks while another pod replaces one
+	if err == nil {
+		l, err = s.correctLag(ctx, l)
 	}
 	isCopy := false
 	if err == nil {
@@ -37,7 +37,7 @@ func (s *Store) look(ctx context.Context) (listing, error) {
 		}
 		return l, err
 	}
-	v, clock := judge(evidence{listing: l, known: s.last, isFirst: isFirst, isUsed: isUsed, isCopy: isCopy}), s.set.config.Clock
+	v, clock := judge(evidence{listing: l, known: s.last.number, isFirst: isFirst, isUsed: isUsed, isCopy: isCopy}), s.set.config.Clock
 	last, whole := l.findLast()
 	if v.isLastUse {
 		clock.learnLastUse(whole)
@@ -52,7 +52,9 @@ func (s *Store) look(ctx context.Context) (listing, error) {
 		s.pending = []string{nameRestore(clock.Latest(), whole.time)}
 	}
 	s.conclude(parseListing(slices.Sorted(slices.Values(slices.Concat(l.doubts, s.pending)))).State, v)
-	s.last = max(s.last, last.number)
+	if last.number >= s.last.number {
+		s.last = last
+	}
 	s.set.settleEmptiness(isFirst)
 	if expected, ahead := clock.describe(); len(s.pending) > 0 || needsMark(l, s.State().New, expected, ahead) {
 		_ = s.write(ctx, &l)
@@ -78,6 +80,40 @@ func (s *Store) read(ctx context.Context, isFirst bool) (l listing, isUsed bool,
 		}
 	}
 	return l, false, nil
+}
+
+// correctLag returns l as a list without lag would have it, as far as that decides about a loss or a restore. It asks
+// for objects by their names, which stores answer correctly even while their lists lag.
+func (s *Store) correctLag(ctx context.Context, l listing) (_ listing, err error) {
+	if last, _ := l.findLast(); last.number < s.last.number {
+		lags, err := s.has(ctx, s.last.name)
+		if err == nil && !lags {
+			// Another pod may have replaced our mark. A list can miss both marks then, or show one that is long gone.
+			l, _, err = s.read(ctx, false)
+			if last, _ = l.findLast(); err == nil && last.number > 0 && last.number < s.last.number {
+				lags, err = s.has(ctx, last.name)
+				lags = !lags
+			}
+		}
+		if err != nil {
+			return l, err
+		}
+		if lags {
+			l.marks = append(l.marks, s.last)
+		}
+	}
+	if l.isAnnounced {
+		l.isAnnounced, err = s.has(ctx, announced)
+	}
+	return l, err
+}
+
+func (s *Store) has(ctx context.Context, name string) (bool, error) {
+	_, err := s.inner.Get(ctx, name)
+	if errors.Is(err, store.ErrNone) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 func (s *Store) findCopy(ctx context.Context, marks []mark) (bool, error) {
@@ -124,7 +160,7 @@ func (s *Store) write(ctx context.Context, l *listing) error {
 		l.doubts = append(l.doubts, s.pending[0])
 	}
 	expected, ahead := s.set.config.Clock.describe()
-	next := newMark(s.last+1, expected, ahead, !s.State().New)
+	next := newMark(s.last.number+1, expected, ahead, !s.State().New)
 	var err error
 	if s.folder != nil {
 		err = s.folder.PutOriginal(ctx, next.name)
@@ -134,7 +170,7 @@ func (s *Store) write(ctx context.Context, l *listing) error {
 	if err != nil {
 		return err
 	}
-	s.last = next.number
+	s.last = next
 	if l.isAnnounced {
 		err = s.inner.Delete(ctx, announced)
 	}

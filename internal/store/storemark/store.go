@@ -36,7 +36,7 @@ type Store struct {
 	wake   chan struct{}
 
 	looking chan struct{} // has room for one look at a time, and guards the next two
-	last    int64         // the highest number of a mark that this process has read or written
+	last    mark          // the one with the highest number that this process has read or written
 	pending []string      // names of doubts that the store has not taken yet
 
 	mu     sync.Mutex // guards the rest

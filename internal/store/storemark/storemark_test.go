@@ -265,6 +265,26 @@ func TestOneListWithoutMarksIsNoLoss(t *testing.T) {
 	}
 }
 
+func TestListsThatLagRaiseNoDoubt(t *testing.T) {
+	for _, lag := range []time.Duration{2 * time.Second, 50 * time.Second, renewEvery + 5*time.Minute} {
+		for _, isFirstStart := range []bool{true, false} {
+			smtptest.Bubble(t, func(t *testing.T) {
+				s := storetest.NewFaulty("a")
+				if !isFirstStart {
+					startPod(t, 0, s).stop()
+					time.Sleep(time.Hour)
+				}
+				s.SetLag(lag)
+				pods := []*pod{startPod(t, 0, s), startPod(t, 0, s), startPod(t, 0, s)}
+				time.Sleep(3 * time.Hour)
+				for _, p := range pods {
+					p.wantStates(t, "with a lag of "+lag.String(), "")
+				}
+			})
+		}
+	}
+}
+
 func TestReadOnlyWritesNoMark(t *testing.T) {
 	inner := storetest.NewFaulty("a")
 	s := NewSet(Config{Clock: NewClock(nil), Log: slog.New(slog.DiscardHandler), ReadOnly: true}).Add(inner, inner)
