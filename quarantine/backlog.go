@@ -210,7 +210,7 @@ func (d *Desk) listBox(ctx context.Context, name string, x *box, now time.Time) 
 	var kept []time.Time
 	mailbox, due := d.findDue(x, now)
 	for _, since := range x.days {
-		switch chooseStep(since, d.oldestStored(now), due, err != nil) {
+		switch chooseStep(correctDate(since, due, d.Now()), d.oldestStored(now), due, err != nil) {
 		case keepDay:
 			kept = append(kept, since)
 		case takeDay:
@@ -224,7 +224,7 @@ func (d *Desk) listBox(ctx context.Context, name string, x *box, now time.Time) 
 	}
 	x.days = kept
 	for i := range all {
-		if !all[i].Time.After(due) {
+		if !correctDate(all[i].Time, due, d.Now()).After(due) {
 			all[i].mailbox = mailbox
 		}
 	}

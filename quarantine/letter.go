@@ -141,7 +141,7 @@ func (d *Desk) letter(g *digest) *letter {
 	}
 	rows := slices.Clone(g.held[:min(n, maxRows)])
 	slices.Reverse(rows) // the oldest first
-	reach, mayList := g.due.Sub(rows[0].Time), d.site.MayList(g.mailbox)
+	reach, mayList := max(g.due.Sub(rows[0].Time), 0), d.site.MayList(g.mailbox)
 	for i := range rows {
 		h := &rows[i]
 		t := token{due: g.due, reach: reach, key: h.key(), mailbox: g.mailbox}

@@ -103,7 +103,12 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 		return l, false, nil
 	}
 	l.Mailbox = t.mailbox
-	found, err := d.look(ctx, d.withVault(ctx, t.mailbox, t.due.Add(-t.reach-2*time.Minute), t.due.Add(2*time.Minute))) // the token has whole minutes
+	since := t.due.Add(-t.reach - 2*time.Minute) // the token has whole minutes
+	found, err := d.look(ctx, d.withVault(ctx, t.mailbox, since, t.due.Add(2*time.Minute)))
+	isLinked := func(h Held) bool { return h.key() == t.key }
+	if err == nil && d.Vault != nil && found.whole() && !slices.ContainsFunc(found.held, isLinked) && !slices.ContainsFunc(found.hidden, isLinked) {
+		found, err = d.look(ctx, d.withVault(ctx, t.mailbox, since, time.Time{})) // it may be dated later: see correctDate
+	}
 	for _, h := range found.held {
 		switch {
 		case h.key() == t.key:

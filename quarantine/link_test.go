@@ -33,10 +33,6 @@ func TestLinkShowsWhatItsDigestListed(t *testing.T) {
 	now := at("15 09:00")
 	w := newWorld(t, func() time.Time { return now })
 	w.hold(at("13 09:00"), ann, "old")
-	w.hold(at("14 09:00"), ann, "photos")
-	w.hold(at("14 10:00"), tom, "Tom's")
-	w.hold(at("14 11:00"), ann, "offer")
-	w.hold(at("15 08:30"), ann, "new") // came since
 	w.plan = func(mailbox string) Plan {
 		if mailbox == tom {
 			return Plan{}
@@ -47,7 +43,11 @@ func TestLinkShowsWhatItsDigestListed(t *testing.T) {
 	yesterday.Now = clockAt(at("14 08:00"))
 	yesterday.round(t.Context(), at("14 08:00"))
 	w.sent = nil
+	w.hold(at("14 09:00"), ann, "photos")
+	w.hold(at("14 10:00"), tom, "Tom's")
+	w.hold(at("14 11:00"), ann, "offer")
 	tokens := sendDigest(t, w)
+	w.hold(at("15 08:30"), ann, "new") // came since
 	if len(tokens) != 2 {
 		t.Fatalf("%d links", len(tokens))
 	}

@@ -493,7 +493,7 @@ func TestMailThatASearchMissedIsListedLater(t *testing.T) {
 			w.hidden = ""
 			w.mu.Unlock()
 			until(t, "1 12:00")
-			w.want("one each", "1 08:30 ann, 1 08:30 jo, 1 08:40 tom")
+			w.want("one each", "1 08:30 ann, 1 08:30 jo, 1 08:36 tom")
 			until(t, "2 12:00")
 			if len(w.sent) != 1 || !strings.Contains(w.sent[0].text, "photos") || strings.Contains(w.sent[0].text, "offer") {
 				t.Errorf("%d digests, or one with the wrong messages", len(w.sent))

@@ -20,7 +20,7 @@ import (
 // time, and sends only what is missing, for example after a server was down or a pod has died.
 
 const (
-	// again is the pause before a round is repeated: 10 minutes.
+	// again is the pause before a round is repeated that all pods and stores have answered: 10 minutes.
 	again = 10 * time.Minute
 	// soon is the mean pause before a round that had to give way is tried again: 4 s.
 	soon = 4 * time.Second
@@ -39,6 +39,8 @@ const (
 	reach = 2*24*time.Hour + patience
 	// lateReach replaces reach after a start or a failure, when days may have passed without digests.
 	lateReach = senderKeeps
+	// clockSlack is how far the clock of another pod may be ahead: 5 minutes.
+	clockSlack = 5 * time.Minute
 	// leaveTime bounds each thing that a pod does for digests when it stops: 5 s.
 	leaveTime = 5 * time.Second
 )
@@ -85,7 +87,9 @@ func (d *Desk) Run(ctx context.Context) {
 	)
 	for ctx.Err() == nil {
 		now, all := d.Now(), shard.Alive(d.Pods.Members())
-		if d.due(before, now, end >= failed || d.unread || !slices.Equal(all, with)) {
+		// Without Round, times are compared by the monotonic clock, which a correction of the machine's does not show.
+		isUrgent := end >= incomplete || d.unread || !slices.Equal(all, with) || now.Round(0).Before(before)
+		if d.due(before, now, isUrgent) {
 			end, before, with = d.round(ctx, now), now, all
 			if end == finished {
 				d.lateUntil = time.Time{}
@@ -313,15 +317,25 @@ func (r *round) collect(ctx context.Context, isTime bool) (all, early []*digest,
 		return nil, nil, err
 	}
 	r.whole, r.registers = r.whole && whole && !stored.HasFailed, r.hasRegistersFor(max(len(digests), stored.Boxes))
+	now := r.Now()
 	for _, h := range held {
-		if g := digests[h.Rcpt]; g != nil && h.State == Waiting && !h.Time.After(g.due) && (h.entry != nil || r.isOpen(g.due)) {
+		if g := digests[h.Rcpt]; g != nil && h.State == Waiting && !correctDate(h.Time, g.due, now).After(g.due) && (h.entry != nil || r.isOpen(g.due)) {
 			g.held = append(g.held, h)
 		}
-		if g := sooner[h.Rcpt]; g != nil && h.State == Waiting && !h.Time.After(chance) && h.entry == nil {
+		if g := sooner[h.Rcpt]; g != nil && h.State == Waiting && !correctDate(h.Time, chance, now).After(chance) && h.entry == nil {
 			g.held = append(g.held, h)
 		}
 	}
 	return all, early, nil
+}
+
+// correctDate returns the time by which a message counts for a digest that is due. One that is dated in the future is
+// from a clock that was ahead, or that is not believed. It is here now, so it does not wait for its date.
+func correctDate(at, due, now time.Time) time.Time {
+	if !due.IsZero() && at.After(now.Add(clockSlack)) {
+		return due
+	}
+	return at
 }
 
 // dropListed removes the messages that earlier digests have listed, and the digests that were sent or
@@ -361,6 +375,6 @@ func (d *Desk) SendNow(ctx context.Context, mailbox string) error {
 	now := d.Now()
 	r := &round{Desk: d, now: now, crew: shard.Alive(d.Pods.Members()), since: d.logbook.extend(now), registers: true}
 	g := &digest{mailbox: mailbox, plan: d.Site.Plan(mailbox), due: now}
-	g.held = slices.DeleteFunc(held, func(h Held) bool { return h.State != Waiting || h.Time.After(now) })
+	g.held = slices.DeleteFunc(held, func(h Held) bool { return h.State != Waiting || correctDate(h.Time, now, now).After(now) })
 	return r.sendAll(ctx, r.dropListed([]*digest{g}))
 }

@@ -155,11 +155,30 @@ func TestDigestWaitsForAllPods(t *testing.T) {
 		until(t, "1 08:05")
 		w.silent.Store(false)
 		until(t, "1 12:00")
-		w.want("it answers later", "1 08:10 ann")
+		w.want("it answers later", "1 08:06 ann")
 		w.hold(time.Now(), ann, "photos")
 		w.silent.Store(true)
 		until(t, "2 12:00")
 		w.want("it never does", "2 08:30 ann")
+	})
+}
+
+func TestDigestAfterTheClockIsSetBack(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		corrected := time.Now().Add(12 * time.Hour)
+		w := newWorld(t, func() time.Time {
+			if time.Now().Before(corrected) {
+				return time.Now().Add(5 * oneDay)
+			}
+			return time.Now()
+		})
+		w.start("pod-1")
+		until(t, "1 11:00")
+		w.hold(w.now(), ann, "dated ahead")
+		until(t, "1 13:00")
+		w.hold(w.now(), tom, "dated rightly")
+		until(t, "2 12:00")
+		w.want("the next morning", "2 08:00 ann, 2 08:00 tom")
 	})
 }
 

@@ -28,6 +28,7 @@ type vaultFleet struct {
 	store  *storetest.Faulty
 	key    string
 	writer *vault.Vault
+	ahead  time.Duration // by how much vaults that are opened from now on date their entries later
 
 	// world.mu guards these.
 	hasOlder  bool           // a pod runs that writes no timeline
@@ -47,8 +48,10 @@ func inVaultFleet(t *testing.T, f func(t *testing.T, w *vaultFleet)) {
 
 // open returns a vault whose clock is behind by so much.
 func (w *vaultFleet) open(s store.Store, behind time.Duration) *vault.Vault {
+	ahead := w.ahead
 	v, err := vault.New(vault.Options{
 		Stores: store.NewSet(s), Settings: vault.Settings{Keys: []string{w.key}}, Now: func() time.Time { return time.Now().Add(-behind) },
+		Latest: func() time.Time { return time.Now().Add(ahead - behind) },
 		HasOlderPods: func(context.Context) bool {
 			w.mu.Lock()
 			defer w.mu.Unlock()
@@ -217,6 +220,15 @@ func TestEachEntryIsAnnouncedOnce(t *testing.T) {
 			until(t, "3 07:00")
 			w.store.Set(nil)
 		},
+		"the store is down around the digest's time": func(t *testing.T, w *vaultFleet, _ pod) {
+			w.keep(w.writer, some...)
+			until(t, "2 07:59")
+			w.store.Set(storetest.Down)
+			time.Sleep(65 * time.Second)
+			w.store.Set(nil)
+			time.Sleep(time.Minute)
+			w.wantAnnounced("a minute after its return", 0)
+		},
 		"the store fails for single boxes": func(t *testing.T, w *vaultFleet, _ pod) {
 			w.keep(w.writer, some...)
 			w.store.Set(func(_ context.Context, _, name string) error {
@@ -270,6 +282,27 @@ func TestEachEntryIsAnnouncedOnce(t *testing.T) {
 			})
 		})
 	}
+}
+
+// After a clock that was ahead has been corrected, the vault goes on dating entries by the later time.
+func TestEntriesDatedAheadAreInTheNextDigest(t *testing.T) {
+	inVaultFleet(t, func(t *testing.T, w *vaultFleet) {
+		w.ahead = 5 * oneDay
+		w.start("pod-1", w.store)
+		w.start("pod-2", w.store)
+		until(t, "2 07:00")
+		entries := w.keep(w.open(w.store, 0), ann, tom)
+		until(t, "2 08:05")
+		w.wantAnnounced("in time", 0)
+		d := w.desk("pod-3")
+		d.Vault = vaultaccess.Wrap(&vaultaccess.Access{Shelves: w.open(w.store, 0), TenantOf: func(string) (string, bool) { return "school", true }})
+		link := token{due: time.Now().Add(-5 * time.Minute), key: keyOfEntry(entries[0].ID), mailbox: ann}
+		if l, _, err := d.Open(t.Context(), d.Keys.SealText(linkPurpose, link.append(nil))); err != nil || l.Held.ID != entries[0].ID {
+			t.Errorf("its link shows %+v, %v", l, err)
+		}
+		until(t, "9 12:00")
+		w.wantAnnounced("after their date", 0)
+	})
 }
 
 func TestEntriesWaitForTheirMailboxesPlan(t *testing.T) {
