@@ -118,7 +118,6 @@ func (m *Module) LookUp(ctx context.Context, name string) (found []Listing, unan
 // Off returns the names of the lists that a probe has found not to work.
 func (m *Module) Off() (names []string) {
 	for _, l := range m.lists {
-		m.works(l) // so that it is probed again even if there is no mail
 		l.trust.mu.Lock()
 		if l.trust.told {
 			names = append(names, l.Name)

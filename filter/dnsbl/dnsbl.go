@@ -70,10 +70,11 @@ type Module struct {
 	lists    []*list
 	now      func() time.Time
 
-	mu      sync.Mutex      // guards the end of ctx: no probe begins after it
+	mu      sync.Mutex      // guards timer, and the end of ctx: no probe begins after it
 	ctx     context.Context // ends when the module retires
 	stop    context.CancelFunc
 	running sync.WaitGroup // probes
+	timer   *time.Timer    // of the next review; nil: none
 }
 
 var (
@@ -119,6 +120,8 @@ func (m *Module) Succeed(before filter.Module) {
 		l.trust.mu.Lock()
 		if l.trust.probed.IsZero() {
 			m.probe(l)
+		} else if l.trust.off {
+			m.scheduleReview()
 		}
 		l.trust.mu.Unlock()
 	}
@@ -139,7 +142,9 @@ func (m *Module) takeOver(before []*list) {
 // Retire ends the background work and waits for its end.
 func (m *Module) Retire() {
 	m.mu.Lock()
-	m.stop()
+	if m.stop(); m.timer != nil {
+		m.timer.Stop()
+	}
 	m.mu.Unlock()
 	m.running.Wait()
 }

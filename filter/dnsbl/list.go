@@ -61,6 +61,8 @@ type answer struct {
 	result result
 	score  float64
 	code   string // for isListed the address; else the problem, or ""
+
+	isUnanswered bool // of a probe: the look-up itself has failed
 }
 
 // ask queries the list about a name.
@@ -102,7 +104,7 @@ func (l *list) readAll(found []netip.Addr) answer {
 		case meaning == refused:
 			return answer{result: isBlocked, code: "refuses our questions with " + a.String()}
 		case meaning == listed && (all.result != isListed || stronger(all.score, score) != all.score):
-			all = answer{isListed, score, a.String()}
+			all = answer{result: isListed, score: score, code: a.String()}
 		}
 	}
 	return all

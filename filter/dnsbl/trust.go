@@ -4,11 +4,14 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/dns"
 )
 
 const (
@@ -32,6 +35,9 @@ type trust struct {
 	probed  time.Time     // start of the last probe
 	pause   time.Duration // until the next one, while the list does not work
 	cleared time.Time     // when a probe last succeeded after missing answers
+
+	isUnanswered bool // the last probe got no answer of the list, which may be the resolver's fault
+	isCutOff     bool // the resolver has been seen down since the list is off
 }
 
 // never returns a name that no list may have (RFC 5782 section 5).
@@ -45,15 +51,55 @@ func (l *list) never() string {
 // neverWords describes the result of never, by whether the list is queried about addresses.
 var neverWords = map[bool]string{true: "127.0.0.1", false: `the name "invalid"`}
 
-// works reports whether a list may be used. If not, it starts the next probe when that is due.
+// works reports whether a list may be used. If not, and it gave no answer, it is probed as often as
+// at first: the longer pauses only spare a list that answers wrongly, or that no mail needs.
 func (m *Module) works(l *list) bool {
 	t := &l.trust
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.off && m.now().Sub(t.probed) >= t.pause {
+	if waited := m.now().Sub(t.probed); t.off && (waited >= t.pause || t.isUnanswered && waited >= firstPause) {
 		m.probe(l)
 	}
 	return !t.off
+}
+
+// scheduleReview has review called after leastPause, unless that is planned already.
+func (m *Module) scheduleReview() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.timer == nil && m.ctx.Err() == nil {
+		m.timer = time.AfterFunc(leastPause, m.review)
+	}
+}
+
+// review probes each list that is off and whose pause is over, also without mail. The pause ends
+// early when the resolver is back. review is repeated while a list is off.
+func (m *Module) review() {
+	m.mu.Lock()
+	m.timer = nil
+	m.mu.Unlock()
+	isDown := m.isResolverDown()
+	for _, l := range m.lists {
+		t := &l.trust
+		t.mu.Lock()
+		if t.off {
+			if t.isCutOff && !isDown && !t.probing {
+				t.pause, t.isCutOff = 0, false
+			}
+			if m.now().Sub(t.probed) >= t.pause {
+				m.probe(l)
+			}
+			m.scheduleReview()
+		}
+		t.isCutOff = t.off && (isDown || t.isCutOff)
+		t.mu.Unlock()
+	}
+}
+
+// isResolverDown reports whether the resolver knows that none of its servers works.
+func (m *Module) isResolverDown() bool {
+	r, is := m.settings.Resolver.(interface{ Servers() []dns.ServerState })
+	return is && !slices.ContainsFunc(r.Servers(), func(s dns.ServerState) bool { return s.Since.IsZero() })
 }
 
 // doubt starts a probe of a list. A silent list is not used until the probe succeeds, so that only
@@ -114,7 +160,7 @@ func (m *Module) problem(ctx context.Context, l *list) (p answer) {
 	} {
 		found, err := m.settings.Resolver.LookupList(ctx, test.name+"."+l.Zone)
 		p := failed(err)
-		if err == nil {
+		if p.isUnanswered = err != nil; err == nil {
 			if p = l.readAll(found); p.result == isListed || p.result == isClean {
 				p = answer{result: isError, code: test.says}
 			}
@@ -141,7 +187,8 @@ func (m *Module) tell(l *list, problem answer) {
 	}
 	if t.off = !works; t.off {
 		l.counts[problem.result].Inc()
-		t.pause = min(max(2*t.pause, firstPause), longestPause)
+		t.pause, t.isUnanswered = min(max(2*t.pause, firstPause), longestPause), problem.isUnanswered
+		m.scheduleReview()
 	} else {
 		t.pause = 0
 	}

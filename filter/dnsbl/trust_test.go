@@ -15,6 +15,7 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
+	"sluice/dns"
 	"sluice/filter"
 	"sluice/internal/testkit/smtptest"
 )
@@ -24,6 +25,19 @@ type fake struct {
 	mu    sync.Mutex
 	zones map[string]string // "silent", "SERVFAIL", "panic", or the answer; " to NAME": only to that
 	asked int
+	since time.Time // when the resolver has found its server down
+}
+
+func (f *fake) Servers() []dns.ServerState {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return []dns.ServerState{{Since: f.since}}
+}
+
+func (f *fake) setDown(since time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.since = since
 }
 
 func (f *fake) set(zone, habit string) {
@@ -152,6 +166,52 @@ func TestSilentList(t *testing.T) {
 	})
 }
 
+// However long a list has been silent, it soon counts again.
+func TestListAfterAnOutage(t *testing.T) {
+	for name, c := range map[string]struct {
+		hasMail, isResolver, reloads bool
+		within                       time.Duration
+	}{
+		"mail comes":           {hasMail: true, within: firstPause + leastPause},
+		"the resolver is back": {isResolver: true, within: 4 * leastPause},
+		"also after a reload":  {isResolver: true, reloads: true, within: 4 * leastPause},
+		"no sign of its end":   {within: longestPause + leastPause},
+	} {
+		for _, outage := range []time.Duration{45 * time.Second, 85 * time.Second, 335 * time.Second} {
+			smtptest.Bubble(t, func(t *testing.T) {
+				b := newBench(t)
+				defer func() { b.module.Retire() }()
+				pass := func(d time.Duration) {
+					for range d / time.Second {
+						if time.Sleep(time.Second); c.hasMail {
+							b.session("", 0)
+						}
+					}
+					synctest.Wait()
+				}
+				b.set("l7", "silent")
+				b.session("", 2*time.Second)
+				if c.isResolver {
+					b.setDown(time.Now())
+				}
+				if pass(outage); c.reloads {
+					next := New(b.module.settings)
+					next.Succeed(b.module)
+					b.module = next
+				}
+				if len(b.module.Off()) != 1 {
+					t.Errorf("%s: the list is not off", name)
+				}
+				b.set("l7", "")
+				b.setDown(time.Time{})
+				if pass(c.within); len(b.module.Off()) > 0 {
+					t.Errorf("%s: the list is still off %v after an outage of %v", name, c.within, outage)
+				}
+			})
+		}
+	}
+}
+
 // A sender who knows a name about which a list is silent cannot use it to switch the list off again
 // and again.
 func TestSilenceAboutOneName(t *testing.T) {
@@ -199,9 +259,10 @@ func TestBrokenLists(t *testing.T) {
 				b.set("l7", "127.0.0.3 to 2.2.0.192")
 				time.Sleep(firstPause)
 				b.session("", 0)
-				b.logged("", "1") // not yet
-				time.Sleep(firstPause)
-				b.session("", 0)
+				if habit != "SERVFAIL" { // which is probed again sooner
+					b.logged("", "1") // not yet
+					time.Sleep(firstPause + leastPause)
+				}
 				b.logged(onLine, "0")
 				b.session("dnsbl.l7 5 (ip 127.0.0.3)", 0)
 			})
