@@ -68,6 +68,7 @@ type Manager struct {
 	mu        sync.Mutex // guards the rest
 	settings  *Settings
 	state     State
+	used      *chain // that of state; nil: none
 	ordering  bool
 	failures  int       // in a row
 	forbidden time.Time // until when not even a reload brings an order for these settings
@@ -162,15 +163,20 @@ func (m *Manager) step(ctx context.Context) time.Duration {
 	return min(lookLater, m.renewal.at.Sub(m.Now()))
 }
 
-// follow puts the best chain of the stores in force, and returns it. If there is none, the certificate stays.
+// follow puts the best chain of the stores in force, and returns it. While they fail, other pods may have one. If there
+// is none, the certificate stays.
 func (m *Manager) follow(ctx context.Context, s *Settings) *chain {
 	err := m.archive.look(ctx, m.Now())
 	best := m.archive.choose(s)
+	if err != nil && (best == nil || best.For != s.id() || m.State().Due) {
+		m.fetchChains(ctx)
+		best = m.archive.choose(s)
+	}
 	m.mu.Lock()
 	m.state.Unread = err
 	isNew := best != nil && !best.leaf.Equal(m.state.Certificate.Leaf)
 	if isNew {
-		m.state.Certificate, m.state.Issued = best.certificate(s), true
+		m.state.Certificate, m.state.Issued, m.used = best.certificate(s), true, best
 	}
 	m.mu.Unlock()
 	if isNew {

@@ -286,6 +286,16 @@ func TestStoresThatFail(t *testing.T) {
 	w.expect(1)
 }
 
+func TestPodThatStartsWithoutStoresGetsTheChainOfAnother(t *testing.T) {
+	w := newWorld(t)
+	w.start(1)
+	w.pass(day)
+	w.store.unread, w.store.unwritten = errors.New("down"), errors.New("down")
+	w.start(1)
+	w.pass(0)
+	w.expect(1)
+}
+
 func TestOldChainServesUntilTheNewOne(t *testing.T) {
 	for name, change := range map[string]func(*Settings){
 		"names":     func(s *Settings) { s.Names = []string{"mx.y.test", "filter.y.test"} },

@@ -2,6 +2,7 @@ package acme
 
 import (
 	"context"
+	"encoding/json"
 	"iter"
 	"slices"
 
@@ -20,11 +21,30 @@ type Pods interface {
 // The answer to the call is its version, a byte that is 1 if the pod has begun to order, and the id of its Settings.
 const callVersion = 1
 
-func (m *Manager) answer(context.Context, []byte) []byte {
+// A call whose body is chainVersion asks for the chain in use. The answer is that byte, and the chain as JSON. Earlier
+// releases give their usual answer.
+const chainVersion = 2
+
+// fetchChains adds the chains that other pods use to the archive.
+func (m *Manager) fetchChains(ctx context.Context) {
+	for _, answer := range m.Pods.Call(ctx, numbering.CertificateCall, []byte{chainVersion}) {
+		c := new(chain)
+		if len(answer) > 0 && answer[0] == chainVersion && json.Unmarshal(answer[1:], c) == nil && c.parse() == nil && m.Now().Before(c.leaf.NotAfter) {
+			m.archive.known[c.name] = c
+			m.archive.listed = append(m.archive.listed, c.name) // until a store can say otherwise
+		}
+	}
+}
+
+func (m *Manager) answer(_ context.Context, body []byte) []byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.settings == nil {
 		return nil
+	}
+	if len(body) > 0 && body[0] == chainVersion && m.used != nil {
+		content, _ := json.Marshal(m.used) // it has only texts
+		return append([]byte{chainVersion}, content...)
 	}
 	answer := []byte{callVersion, 0}
 	if m.hasBegun() {
