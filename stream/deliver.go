@@ -342,6 +342,8 @@ func (tx *transaction) outcomeOfError(g *group, err error) outcome {
 		r = tx.fromServer(g, e.Reply)
 	} else if r.Class() == 5 { // ours: the content cannot go by DATA
 		return outcome{reply: r, verdict: Rejected, rule: ruleOfRefusal[r]}
+	} else if r == wire.ReplyNotStored {
+		return outcome{reply: r, verdict: Deferred, rule: "smtp.not_stored"}
 	}
 	return outcome{reply: r, verdict: verdictOf(r)}
 }

@@ -171,6 +171,7 @@ var explanations = []Explanation{
 		Helps: []Help{{"Tell the people who run your mail server", "A forwarding rule leads back to its beginning."}}},
 	{rule: "smtp.bare_newline", Why: "the program that sent it breaks the rules of mail", Told: "The program that sent it ends lines in a way that is not safe.", Helps: []Help{ownServer}},
 	{rule: "smtp.released_forged", Why: "the program that sent it breaks the rules of mail", Told: "The program that sent it breaks the rules of mail.", Helps: []Help{ownServer}},
+	{rule: "smtp.not_stored", Why: "the mail filter could not write to its store just then", Told: "It could not be handled here just then.", Helps: []Help{wait}},
 	{rule: "smtp.separate", Why: "its sender has to send it to each recipient separately", Told: "Its recipients get their mail in different ways, so it has to be sent to them one by one.", Helps: []Help{wait}},
 	{rule: "smtp.settings_missing", Why: "the mail filter could not read its settings just then", Told: "It could not be checked just then.", Helps: []Help{wait}},
 	{rule: "smtp.split", Why: "its sender has to send it to each recipient separately", Told: "Its recipients get their mail in different ways, so it has to be sent to them one by one.", Helps: []Help{wait}},

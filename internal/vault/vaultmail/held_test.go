@@ -152,6 +152,11 @@ func TestI1No250WithoutMostStores(t *testing.T) {
 	r.disks[1].Set(storetest.Full)
 	r.send("451 4.3.0 Could not be stored", letter("offer 2", 0), "ann@y.test", "bea@y.test")
 	r.send("451 4.3.0 Could not be stored", letter("offer 3", 1_500_000), "ann@y.test")
+	for range 3 {
+		if got := <-r.records; got.Verdict != stream.Quarantined && (got.Verdict != stream.Deferred || got.Rule != "smtp.not_stored") {
+			t.Errorf("logged as %s, by %q", got.Verdict, got.Rule)
+		}
+	}
 	r.send("250 ", letter("minutes", 0), "ann@y.test")
 	r.send("250 ", letter("large minutes", 1_500_000), "ann@y.test")
 	r.arrived(2)

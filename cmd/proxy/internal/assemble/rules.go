@@ -54,6 +54,7 @@ var FormRules = map[string]string{
 	"smtp.loop":                 "The message has passed too many servers, or this one too often, so it runs in a loop.",
 	"smtp.mark_missed":          "A message larger than the window was delivered with the tags of its first judgement, although its last one wanted others.",
 	"smtp.memory":               "Memory is short (`limits.memory`).",
+	"smtp.not_stored":           "The message was to be kept in the vault, but too few stores have taken it. The sender is told to try again.",
 	"smtp.nul_dot":              "A line has only a dot and NUL bytes. Servers that drop the NULs would see the end of the message there.",
 	"smtp.relay":                "No route takes mail for the recipient's domain.",
 	"smtp.relay_client":         "The sender at a relay listener has not given every proof of any entry of `relay.clients`.",
