@@ -276,6 +276,9 @@ func TestRedisClusterShardIsSlow(t *testing.T) {
 		strangers = append(strangers, triplet(n))
 	}
 	wantOnlyItsKeysAffected(t, p, strangers, isOnLastThird(t, r))
+	smtptest.Await(t, loopTime, "record of all new triplets", func() bool {
+		return !slices.Contains(p.FirstSeenEach(t.Context(), strangers), greylistLife)
+	})
 	smtptest.Await(t, loopTime, "writes at all shards", func() bool {
 		for _, k := range p.Spread(key(1)) {
 			p.Put(7, k, []byte("x"), time.Hour)
