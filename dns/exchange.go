@@ -38,11 +38,11 @@ var questions = map[string]*metrics.Counter{
 }
 
 // resolve returns the servers' answer to q. If it ends with an alias, resolve asks for the target.
-func (r *Resolver) resolve(q question) *answer {
+func (r *Resolver) resolve(q question, p purpose) *answer {
 	deadline := time.Now().Add(r.settings.Load().Timeout)
 	a := &answer{authentic: true, life: longestLife}
 	for hops := maxAliases; hops >= 0; {
-		m, err := r.exchange(q, deadline)
+		m, err := r.exchange(q, p, deadline)
 		if err != nil {
 			return failed(err, nil)
 		}
@@ -70,7 +70,7 @@ type reply struct {
 // answer, or an error if each server reported an error or was silent.
 //
 // Nearly always the first server answers in time, so the caller's goroutine asks it.
-func (r *Resolver) exchange(q question, deadline time.Time) (m *dns.Msg, err *net.DNSError) {
+func (r *Resolver) exchange(q question, p purpose, deadline time.Time) (m *dns.Msg, err *net.DNSError) {
 	servers := r.servers()
 	first := r.first(len(servers))
 	ctx, cancel := context.WithDeadline(r.ctx, deadline)
@@ -82,17 +82,17 @@ func (r *Resolver) exchange(q question, deadline time.Time) (m *dns.Msg, err *ne
 		defer others.Done()
 		defer cancel()
 		r.suspect(servers[first])
-		m, err = r.askOthers(ctx, q, servers, first, firstPause-lateAfter, replies)
+		m, err = r.askOthers(ctx, q, p, servers, first, firstPause-lateAfter, replies)
 	})
 	got := r.try(ctx, servers, first, q)
 	inTime := late.Stop()
-	r.note(ctx, servers[first], got.err)
+	r.note(ctx, servers[first], p, got.err)
 	if inTime && got.err == nil {
 		questions["answered"].Inc()
 		return got.m, nil
 	}
 	if replies <- got; inTime {
-		return r.askOthers(ctx, q, servers, first, firstPause, replies)
+		return r.askOthers(ctx, q, p, servers, first, firstPause, replies)
 	}
 	others.Wait()
 	return m, err
@@ -100,7 +100,7 @@ func (r *Resolver) exchange(q question, deadline time.Time) (m *dns.Msg, err *ne
 
 // askOthers continues an exchange whose first attempt has failed or is late. That attempt's reply comes in
 // replies. Without it, the second attempt begins after wait.
-func (r *Resolver) askOthers(ctx context.Context, q question, servers []string, first int, wait time.Duration, replies chan reply) (*dns.Msg, *net.DNSError) {
+func (r *Resolver) askOthers(ctx context.Context, q question, p purpose, servers []string, first int, wait time.Duration, replies chan reply) (*dns.Msg, *net.DNSError) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -120,7 +120,7 @@ func (r *Resolver) askOthers(ctx context.Context, q question, servers []string, 
 			}
 			if sent < maxAttempts {
 				server := (first + sent) % len(servers)
-				running.Go(func() { replies <- r.tryAndNote(ctx, servers, server, q) })
+				running.Go(func() { replies <- r.tryAndNote(ctx, servers, server, q, p) })
 				next.Reset(pause)
 				if sent++; sent >= len(servers) {
 					pause *= 2

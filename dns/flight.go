@@ -85,7 +85,7 @@ func (r *Resolver) fly(f *flight, q question, p purpose) {
 		defer r.mu.Unlock()
 		delete(r.asked, q)
 	}()
-	f.answer = r.resolve(q)
+	f.answer = r.resolve(q, p)
 	now := r.now()
 	if f.answer.failed() {
 		var before *answer

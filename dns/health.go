@@ -51,8 +51,8 @@ type ServerState struct {
 type serverHealth struct {
 	ServerState
 	suspect bool      // it failed or was late since its last answer or probe
-	streak  int       // failures since its last answer
-	last    time.Time // of the last failure
+	streak  int       // failures since its last answer, except of DNS lists
+	last    time.Time // of the last of those
 
 	toldDown       bool   // the last line said that it is down
 	toldFailures   uint64 // Failures at the last line
@@ -84,11 +84,11 @@ func (h *health) change(server string, f func(*serverHealth)) {
 }
 
 // tryAndNote is try, and records what the attempt shows about the server.
-func (r *Resolver) tryAndNote(ctx context.Context, servers []string, server int, q question) reply {
+func (r *Resolver) tryAndNote(ctx context.Context, servers []string, server int, q question, p purpose) reply {
 	late := time.AfterFunc(lateAfter, func() { r.suspect(servers[server]) })
 	got := r.try(ctx, servers, server, q)
 	late.Stop()
-	r.note(ctx, servers[server], got.err)
+	r.note(ctx, servers[server], p, got.err)
 	return got
 }
 
@@ -98,7 +98,7 @@ func (r *Resolver) suspect(server string) {
 }
 
 // note records the result of an attempt that ran under ctx.
-func (r *Resolver) note(ctx context.Context, server string, err *net.DNSError) {
+func (r *Resolver) note(ctx context.Context, server string, p purpose, err *net.DNSError) {
 	if err != nil && ctx.Err() == context.Canceled {
 		return // another attempt was faster
 	}
@@ -107,12 +107,15 @@ func (r *Resolver) note(ctx context.Context, server string, err *net.DNSError) {
 			s.Since, s.suspect, s.streak = time.Time{}, false, 0
 			return
 		}
+		s.Failures++
+		if s.Reason, s.suspect = reasonOf(ctx, err), true; p == forList {
+			return // a dead list is probed again and again, also while nothing else is asked
+		}
 		now := r.now()
 		if now.Sub(s.last) >= streakLife {
 			s.streak = 0
 		}
-		s.Failures++
-		s.Reason, s.last, s.suspect = reasonOf(ctx, err), now, true
+		s.last = now
 		if s.streak++; s.streak >= longestStreak && s.Since.IsZero() {
 			s.Since = now
 		}

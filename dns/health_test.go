@@ -144,6 +144,9 @@ func TestServerHealth(t *testing.T) {
 			for n := range step.questions {
 				r.LookupTXT(t.Context(), fmt.Sprintf("secret%d-%d.test", i, n))
 			}
+			for n := 0; i == 1 && n < 2*longestStreak; n++ { // and a dead list
+				r.LookupList(t.Context(), fmt.Sprintf("secret%d.list.test", n))
+			}
 			time.Sleep(downPause + probeEvery)
 			got := ""
 			for _, s := range r.Servers() {
