@@ -104,6 +104,38 @@ func TestShortListingsMissNothing(t *testing.T) {
 	})
 }
 
+func TestStartListsFewChangesOfALargeImport(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		const changes = 1000
+		s := &metered{faulty: newFaulty("one")}
+		w := newWorld(t, s)
+		p := w.grow(1)[0]
+		for i := range changes {
+			saveAll(t, p.Book, Change{Owner: fmt.Sprint("tenant:t", i), Kind: Key, Name: "filler", Value: `"` + strings.Repeat("x", 2000) + `"`})
+			time.Sleep(120 * time.Millisecond)
+		}
+		time.Sleep(45 * time.Second)
+		p.kill()
+		late := Open(Config{Stores: w.stores, Keys: w.keys, Log: p.log, Now: func() time.Time { return time.Now().Add(-20 * time.Minute) }})
+		saveAll(t, late, allow("ann@school.test", "a0@y.test"))
+		writer := Open(p.config) // its checkpoint has all but that change
+		for i := range p.memory {
+			writer.takeWhole(p.memory.encode(i))
+		}
+		if err := writer.journals[0].writeCheckpoint(t.Context(), parseNames(s.names(journalPrefix))...); err != nil {
+			t.Fatal(err)
+		}
+		s.listed.Store(0)
+		p = w.grow(1)[0]
+		if n := len(p.Changes(Filter{Limit: 2 * changes})); n != changes || s.listed.Load() > changes/4 {
+			t.Errorf("%d changes are known, and %d were listed", n, s.listed.Load())
+		}
+		if time.Sleep(relistEvery + time.Minute); p.has(1) != 1 {
+			t.Error("the change with an early name is missing")
+		}
+	})
+}
+
 func TestDamagedListOfCoveredChangesLosesNothing(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		s := &metered{faulty: newFaulty("one")}

@@ -66,6 +66,7 @@ type journal struct {
 	old     bool      // there may be objects to delete
 	doomed  []string  // those that are left to delete
 	passed  passedChanges
+	skipped *version // from where the start has left changes to a later listing
 
 	mu       sync.Mutex // guards the rest
 	tried    bool
@@ -200,19 +201,7 @@ func (j *journal) keepUp(ctx context.Context) error {
 		}
 		j.whole = began
 	}
-	from := checkpoints.at(0).before(slack)
-	short := !all && j.passed.checkpoint == checkpoints.at(0) && began.Sub(j.passed.listed).Abs() < relistEvery
-	if short {
-		from = version{time: checkpoints.at(0).time}
-	} else {
-		j.passed = passedChanges{}
-	}
-	listFrom := from
-	if j.broken.Count() > 0 {
-		from, listFrom = version{}, version{} // changes from before the checkpoint may still be there
-	} else if all {
-		listFrom = checkpoints.at(1).before(slack)
-	}
+	from, listFrom, thorough := j.planListing(checkpoints, all, began)
 	names, err := j.objects.List(ctx, journalPrefix, journalPrefix+listFrom.String())
 	if err != nil {
 		return err
@@ -224,7 +213,7 @@ func (j *journal) keepUp(ctx context.Context) error {
 		}
 	}
 	there = slices.DeleteFunc(there, func(v version) bool { return v.time < from.time })
-	unread, failed := b.sort(there, all, checkpoints.at(0).before(overlapTime))
+	unread, failed := b.sort(there, thorough, checkpoints.at(0).before(overlapTime))
 	if err := j.objects.Delete(ctx, failed...); err != nil {
 		return err
 	}
@@ -232,8 +221,12 @@ func (j *journal) keepUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	j.read = began
-	if passed := there[:len(there)-countAfter(there, checkpoints.at(0))]; len(passed) > maxObjects && j.broken.Count()+missed.Count() == 0 && b.knowsAll(passed) {
+	if j.read = began; j.passed == (passedChanges{}) {
+		j.skipped = nil
+	}
+	if passed := there[:len(there)-countAfter(there, checkpoints.at(0))]; j.broken.Count()+missed.Count() > 0 || !b.knowsAll(passed) {
+		j.passed = passedChanges{}
+	} else if len(passed) > maxObjects {
 		j.passed = passedChanges{checkpoints.at(0), began}
 	}
 	// A damaged change holds up nothing: waiting would not bring it back. A damaged checkpoint does,
@@ -257,6 +250,32 @@ func (j *journal) keepUp(ctx context.Context) error {
 	}
 	storemark.NoteFilled(j.store, storemark.Settings)
 	return nil
+}
+
+// planListing returns from which version on a round follows changes, and from which it lists them. thorough is for
+// Book.sort. While many changes precede the checkpoint, they are listed only every relistEvery.
+func (j *journal) planListing(list checkpoints, all bool, now time.Time) (from, listFrom version, thorough bool) {
+	latest, earliest := list.at(0), list.at(1).before(slack)
+	switch {
+	case !all && j.passed.checkpoint == latest && now.Sub(j.passed.listed).Abs() < relistEvery:
+		from = version{time: latest.time}
+		return from, from, false
+	case j.read.IsZero() && j.broken.Count() == 0 && len(list) > 0 && list[0].covered && len(list[0].pieces) > 1:
+		// A start after an import. The checkpoint's writer had read all that was settled.
+		j.passed, j.skipped = passedChanges{latest, now}, &earliest
+		from = latest.before(settled + saveTime)
+		return from, from, true
+	}
+	j.passed, from = passedChanges{}, latest.before(slack)
+	switch {
+	case j.broken.Count() > 0:
+		return version{}, version{}, all // changes from before the checkpoint may still be there
+	case j.skipped != nil:
+		return from, version{time: min(j.skipped.time, earliest.time)}, true
+	case all:
+		return from, earliest, true
+	}
+	return from, from, false
 }
 
 // readOvertaken reads the listed changes before a version that the latest checkpoint should have, and lacks. Its writer's
