@@ -16,6 +16,7 @@ type Rule struct {
 	Force policy.Action // the least that happens to the message; Deliver: nothing
 	Class policy.Class  // selects further settings that apply
 	Text  string        // what it means, for operators: a sentence
+	Local bool          // it follows from the recipients' own settings: see policy.Finding
 
 	// Enhanced and Reply are the status code (RFC 3463) and the text of a refusal. Empty: the
 	// usual ones.
@@ -40,7 +41,7 @@ func (all Rules) Finding(name, detail string) policy.Finding {
 
 // Finding returns a finding of the rule about a part, or about the whole message if p is nil.
 func (r *Rule) Finding(p *Part) policy.Finding {
-	f := policy.Finding{Rule: r.Name, Score: r.Score, Force: r.Force, Class: r.Class, Enhanced: r.Enhanced, Text: r.Reply}
+	f := policy.Finding{Rule: r.Name, Score: r.Score, Force: r.Force, Class: r.Class, Enhanced: r.Enhanced, Text: r.Reply, Local: r.Local}
 	if p != nil {
 		f.Place, f.File = p.Path, p.File()
 	}

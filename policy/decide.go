@@ -37,6 +37,9 @@ type Finding struct {
 	// Mild: Score is a guess. It never lifts the score to the threshold for rejection, nor alone to any
 	// other, but to that for a tag if it is 7 or more. Of the site's own model and one other, the greater counts.
 	Mild bool
+	// Local: the finding follows from the recipients' own settings, such as a word that they have banned. It says
+	// nothing about the message or its sender to other tenants.
+	Local bool
 }
 
 // A Class names the setting that decides about a finding if the operator has set no action for its

@@ -40,6 +40,9 @@ const (
 // convicts reports whether a message was refused, or would have been without shadow mode, for
 // reasons that do not depend on reports. Reports would otherwise confirm themselves.
 func convicts(o *filter.Outcome) bool {
+	if o.Common != nil && !convicts(o.Common) { // only its tenant refuses it
+		return false
+	}
 	if o.Verdict != "rejected" && o.Shadow != policy.Reject || strings.HasPrefix(o.Rule, "fuzzy.") || strings.HasPrefix(o.Rule, "learned.") {
 		return false
 	}

@@ -128,6 +128,7 @@ func (tx *transaction) close() {
 		o := filter.Outcome{Verdict: string(r.Verdict)}
 		if tx.teaches(r) {
 			o = outcomeForModules(r)
+			o.Common = tx.findCommonOutcome(r)
 		}
 		if s.relay != nil { // reports count for no rate and no suspension
 			o.Recipients = slices.DeleteFunc(o.Recipients, func(one filter.RecipientOutcome) bool { return tx.isReport(one.To) })

@@ -51,14 +51,15 @@ func (s *scanner) publishIf(rule int, p *filter.Part, name string, refuses func(
 		any = any || one.gets
 	}
 	if any {
-		s.publishForSome(&Rules[rule], p, name)
+		_, usual := refuses(DefaultList)
+		s.publishForSome(&Rules[rule], p, name, !usual)
 	}
 	return any
 }
 
 // publishForSome publishes a finding for the shares that get it: a single one for all recipients
-// if every share gets it, or else one for each share.
-func (s *scanner) publishForSome(r *filter.Rule, p *filter.Part, name string) {
+// if every share gets it, or else one for each share. local is set if DefaultList would not refuse the part.
+func (s *scanner) publishForSome(r *filter.Rule, p *filter.Part, name string, local bool) {
 	n := 0
 	for i := range s.shares {
 		one := &s.shares[i]
@@ -71,6 +72,7 @@ func (s *scanner) publishForSome(r *filter.Rule, p *filter.Part, name string) {
 		return
 	}
 	f := r.Finding(p)
+	f.Local = local
 	if name != "" {
 		f.File = p.FileCalled(name)
 	}

@@ -16,6 +16,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/sites"
 	"sluice/fingerprint"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
 
@@ -106,7 +107,7 @@ func (m *Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.
 		m.Catalogue.Delivered(e.ID, sketch)
 	}
 	from := s.identify(o.Identities)
-	if from.Proven() == "" || o.Tagged || o.Shadow != policy.Deliver || s.isCopy(from.Proven()) {
+	if from.Proven() == "" || o.Tagged || o.Shadow != policy.Deliver || sender.IsSpared(&o) || s.isCopy(from.Proven()) {
 		return
 	}
 	if !isNew || s.local {

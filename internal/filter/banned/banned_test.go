@@ -3,6 +3,7 @@ package banned
 import (
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -127,18 +128,20 @@ func TestNoEntriesCostNothing(t *testing.T) {
 	}
 }
 
-func TestCacheIsBoundedAndKeepsEqualLists(t *testing.T) {
-	c := newCache(100)
-	get := func(n int) *matcher {
-		return c.get(banlist.NewList(banlist.Link, "tenant", []string{fmt.Sprint(n, ".test")}))
+func TestPhrasesOfManyTokensTakeLittleMemory(t *testing.T) {
+	var phrases []string
+	for i := range 1000 {
+		phrases = append(phrases, fmt.Sprint(i, strings.Repeat(".a-b", 48)))
 	}
-	first, second := get(0), get(1)
-	for n := range 50 {
-		if get(2 + n); get(0) != first {
-			t.Fatal("another list has made one that is in use be built again")
-		}
+	list := banlist.NewList(banlist.Word, "tenant", phrases)
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	m, octets := buildMatcher(list)
+	runtime.GC()
+	runtime.ReadMemStats(&after)
+	if kept := int(after.HeapAlloc) - int(before.HeapAlloc); octets > 500_000 || kept > 2*octets {
+		t.Errorf("the matcher takes %d octets, and counts as %d", kept, octets)
 	}
-	if get(1) == second || c.room < 0 {
-		t.Errorf("nothing was dropped; the room is %d", c.room)
-	}
+	runtime.KeepAlive(m)
 }

@@ -13,6 +13,7 @@ import (
 
 	"sluice/filter"
 	"sluice/internal/filter/leak"
+	"sluice/internal/filter/prepared"
 	"sluice/internal/mail/dnsname"
 	"sluice/internal/parse/banlist"
 	"sluice/policy"
@@ -22,11 +23,11 @@ import (
 // them: partners' accounts get stolen.
 var Rules = filter.Rules{
 	banlist.Word: {
-		Name: banlist.Kinds[banlist.Word].Rule, Force: policy.Tag, Reply: "The message contains a word that the recipient does not accept",
+		Name: banlist.Kinds[banlist.Word].Rule, Force: policy.Tag, Local: true, Reply: "The message contains a word that the recipient does not accept",
 		Text: "The message has one of `banned.words`. The detail names the level and the entry's number.",
 	},
 	banlist.Link: {
-		Name: banlist.Kinds[banlist.Link].Rule, Force: policy.Reject, Reply: "The message has a link to a site that the recipient does not accept",
+		Name: banlist.Kinds[banlist.Link].Rule, Force: policy.Reject, Local: true, Reply: "The message has a link to a site that the recipient does not accept",
 		Text: "A link leads to one of `banned.links`. The detail names the level and the entry's number.",
 	},
 	{Name: "banned.failed", Force: policy.Defer, Text: "The module failed."},
@@ -35,12 +36,14 @@ var Rules = filter.Rules{
 // A Module is the filter module "banned". It needs filter.Content and package links in the chain.
 type Module struct {
 	top      *policy.Scope
-	matchers *cache
+	matchers *prepared.Cache[[sha256.Size]byte, *matcher]
 }
 
 // New returns a Module. Its settings are those in each recipient's Scope. top is for a message from a file, which may
 // have no recipients.
-func New(top *policy.Scope) *Module { return &Module{top, newCache(keptEntries)} }
+func New(top *policy.Scope) *Module {
+	return &Module{top, prepared.NewCache[[sha256.Size]byte, *matcher](keptOctets)}
+}
 
 // Name implements filter.Module.
 func (*Module) Name() string { return "banned" }
@@ -63,7 +66,7 @@ func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel)
 				continue
 			}
 			seen[l.Sum] = true
-			one := sought{matcher: m.matchers.get(l), list: l}
+			one := sought{matcher: m.matchers.Get(r.Tenant(), l.Sum, func() (*matcher, int) { return buildMatcher(l) }), list: l}
 			if s.lists = append(s.lists, one); one.words != nil {
 				words = append(words, one.words)
 			}
@@ -128,7 +131,7 @@ func (s *scanner) publish(l *sought, entry int, place string) {
 		}
 	}
 	f := Rules[kind].Finding(nil)
-	f.Place = place
+	f.Place, f.Local = place, l.list.Level != "top level" // the operator bans for all
 	forAll := !slices.ContainsFunc(details, func(d string) bool { return d != details[0] })
 	for i, detail := range details {
 		switch f.Detail = detail; {

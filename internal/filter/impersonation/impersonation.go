@@ -28,10 +28,10 @@ const (
 
 // Rules of the module.
 var Rules = filter.Rules{
-	{Name: ruleName, Score: 4, Force: policy.Tag, Class: policy.Sender,
+	{Name: ruleName, Score: 4, Force: policy.Tag, Class: policy.Sender, Local: true,
 		Text:  "From shows one of the recipient's `protected_names`, but its address is not one of that name's, or is forged. The detail says which.",
 		Reply: "The name in From is reserved for somebody else"},
-	{Name: ruleDomain, Score: 3, Class: policy.Sender,
+	{Name: ruleDomain, Score: 3, Class: policy.Sender, Local: true,
 		Text:  "The domain in From looks like one of the tenant's own, but is not. The detail says how.",
 		Reply: "The domain in From looks like the recipient's"},
 	{Name: "protected.failed", Text: "The module failed. Has no effect unless you set a score or an action."},
@@ -68,7 +68,9 @@ var (
 )
 
 // New returns a module. Its settings are those in each recipient's Scope.
-func New() *Module { return &Module{names: newCache(newName), domains: newCache(lookalike.NewDomain)} }
+func New() *Module {
+	return &Module{names: newCache(newName, countNameOctets), domains: newCache(lookalike.NewDomain, countDomainOctets)}
+}
 
 func (*Module) Name() string { return "protected" }
 
@@ -128,7 +130,7 @@ func (s *scanner) judgeNames(from *from) {
 	var use usage
 	s.publish(ruleName, func(i int) string {
 		if sc := s.to[i].Scope; i == 0 || sc != last {
-			last, use = sc, findUsage(s.module.names.get(sc.ProtectedNames()), words, from.addresses)
+			last, use = sc, findUsage(s.module.names.get(s.to[i].Tenant(), sc.ProtectedNames()), words, from.addresses)
 		}
 		f := &s.found[i]
 		if f.owner = f.owner || use == byOwner; use != byOther || f.name {
@@ -174,7 +176,7 @@ func (s *scanner) judgeDomain(author lookalike.Domain) {
 	s.publish(ruleDomain, func(i int) string {
 		r := &s.to[i]
 		if i == 0 || r.Scope != s.to[i-1].Scope || r.To.Domain() != s.to[i-1].To.Domain() {
-			how = findImitation(&author, s.module.domains.get(r.Scope.TenantDomains()), s.module.prepareRecipient(r.To.Domain()))
+			how = findImitation(&author, s.module.domains.get(r.Tenant(), r.Scope.TenantDomains()), s.module.prepareRecipient(r.To.Domain()))
 		}
 		if how == "" || s.found[i].domain {
 			return ""

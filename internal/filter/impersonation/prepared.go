@@ -4,21 +4,20 @@ import (
 	"slices"
 	"strings"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
+	"sluice/internal/filter/prepared"
 	"sluice/internal/mail/lookalike"
 	"sluice/policy"
 )
 
-// cached is the number of lists of names, and of domains, that stay prepared: 1,024. Others are
-// prepared again for their next message.
-const cached = 1024
+// keptOctets is the memory for the lists of names that stay prepared, and for those of domains: 16 MiB.
+const keptOctets = 16 << 20
 
 // A cache has the prepared form of a policy's lists. These never change, so a list is known by its
 // place in memory.
 type cache[T, P any] struct {
-	lists   *lru.Cache[listKey[T], []P]
-	prepare func(T) P
+	lists       *prepared.Cache[listKey[T], []P]
+	prepare     func(T) P
+	countOctets func(T) int
 }
 
 type listKey[T any] struct {
@@ -26,25 +25,25 @@ type listKey[T any] struct {
 	n     int
 }
 
-func newCache[T, P any](prepare func(T) P) cache[T, P] {
-	lists, _ := lru.New[listKey[T], []P](cached) // fails only for a size below 1
-	return cache[T, P]{lists, prepare}
+func newCache[T, P any](prepare func(T) P, countOctets func(T) int) cache[T, P] {
+	return cache[T, P]{prepared.NewCache[listKey[T], []P](keptOctets), prepare, countOctets}
 }
 
-func (c cache[T, P]) get(list []T) []P {
+func (c cache[T, P]) get(tenant string, list []T) []P {
 	if len(list) == 0 {
 		return nil
 	}
-	key := listKey[T]{&list[0], len(list)}
-	prepared, ok := c.lists.Get(key)
-	if !ok {
+	return c.lists.Get(tenant, listKey[T]{&list[0], len(list)}, func() (all []P, octets int) {
 		for _, one := range list {
-			prepared = append(prepared, c.prepare(one))
+			all, octets = append(all, c.prepare(one)), octets+c.countOctets(one)
 		}
-		c.lists.Add(key, prepared)
-	}
-	return prepared
+		return all, octets
+	})
 }
+
+// countNameOctets and countDomainOctets estimate the memory of what is prepared. A name has up to four spellings.
+func countNameOctets(p policy.ProtectedName) int { return 160 + 16*len(p.Name) }
+func countDomainOctets(domain string) int        { return 160 + 6*len(domain) }
 
 // A name is a protected name, prepared for comparing.
 type name struct {

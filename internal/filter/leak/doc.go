@@ -7,7 +7,7 @@
 //	markup.go   takes tags out, so that runs are joined and cells kept apart
 //	text.go     brings characters into one form, and takes links out
 //	numbers.go  where numbers begin and end; issuers.go: which are valid
-//	words.go    words and phrases
+//	words.go    words and phrases; wordlist.go: those to look for
 //	incoming.go the same reader and matcher, for the banned words of incoming mail
 //
 // It is for mistakes. Whoever wants to hide data can, in a picture or an encrypted archive.

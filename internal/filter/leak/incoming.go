@@ -10,41 +10,6 @@ import (
 	"sluice/stream/mime"
 )
 
-// A WordList has phrases for a WordScanner. It never changes.
-type WordList struct {
-	root *phrases
-	// firsts has a bit for the first token of each phrase. Most tokens of a text then need no look-up.
-	firsts [1 << 16 / 64]uint64
-}
-
-// NewWordList returns the list of these phrases.
-func NewWordList(entries []string) *WordList {
-	l := &WordList{}
-	l.root = &phrases{list: l}
-	for i, phrase := range entries {
-		for _, spelling := range listSpellings(phrase) {
-			if end := l.root.add(spelling, &WordScanner{}); !end.ends {
-				end.ends, end.entry = true, i
-			}
-		}
-	}
-	for token := range l.root.next {
-		h := hashToken([]byte(token))
-		l.firsts[h/64] |= 1 << (h % 64)
-	}
-	return l
-}
-
-// mayBegin reports whether a phrase may begin with a token that has this hash.
-func (l *WordList) mayBegin(h uint16) bool { return l.firsts[h/64]&(1<<(h%64)) != 0 }
-
-// hashToken reads only the ends and the middle of a token, which is not empty. The case of ASCII does not count.
-func hashToken(t []byte) uint16 {
-	n := len(t)
-	x := uint64(t[0]) | uint64(t[n/4])<<8 | uint64(t[n/2])<<16 | uint64(t[n-1-n/4])<<24 | uint64(t[n-1])<<32 | uint64(n)<<40
-	return uint16((x | 0x2020202020) * 0x9e3779b97f4a7c15 >> 48)
-}
-
 // A WordScanner is a filter.Scanner that finds phrases in an incoming message. It reads what the module reads in
 // outgoing mail. Its senders hide words on purpose, so letters that look the same are equal, accents do not count, and
 // pages are read a second time without their hidden text.
@@ -98,25 +63,17 @@ func (s *WordScanner) readVisible(piece visible.Piece) {
 	}
 }
 
-// match takes the next token of a text.
-func (s *WordScanner) match(w *words, token []byte) {
+// match takes the next token of a text, with its hash and its blank.
+func (s *WordScanner) match(w *words, h uint16, token []byte) {
 	w.count++
-	h := hashToken(token)
 	for _, l := range s.lists {
-		if l.mayBegin(h) {
-			w.begun = append(w.begun, l.root)
-		}
+		w.begin(l, h)
 	}
-	all := w.begun
-	w.begun = all[:0]
-	for _, p := range all {
-		if p = p.next[string(token)]; p == nil {
-			continue
+	w.advance(token, func(c *cursor) {
+		if !w.onlyHidden || w.lastHidden > w.count-c.depth {
+			s.found(c.list, c.phrases[0].entry, s.part)
 		}
-		if w.begun = append(w.begun, p); p.ends && (!w.onlyHidden || w.lastHidden > w.count-p.depth) {
-			s.found(p.list, p.entry, s.part)
-		}
-	}
+	})
 }
 
 // skip returns the length of the ASCII at the beginning of b in which no phrase begins. That is nearly all text, so it

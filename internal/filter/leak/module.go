@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
 	"sluice/filter"
+	"sluice/internal/filter/prepared"
 	"sluice/policy"
 	"sluice/stream/mime"
 	"sluice/stream/unpack"
@@ -40,18 +39,17 @@ const (
 	kinds
 )
 
-// keptLists is how many lists of words stay ready for use: 1,024. Others are prepared again.
-const keptLists = 1024
+// keptOctets is the memory for the lists of words that stay ready for use: 16 MiB.
+const keptOctets = 16 << 20
 
 // A Module is the filter module "leak".
 type Module struct {
-	lists *lru.Cache[*policy.OutgoingLimits, *phrases]
+	lists *prepared.Cache[*policy.OutgoingLimits, *WordList]
 }
 
 // New returns a Module. Its settings are those of each sender's policy.Scope.
 func New() *Module {
-	lists, _ := lru.New[*policy.OutgoingLimits, *phrases](keptLists) // the size is positive
-	return &Module{lists}
+	return &Module{prepared.NewCache[*policy.OutgoingLimits, *WordList](keptOctets)}
 }
 
 // Name implements filter.Module.
@@ -68,19 +66,18 @@ func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel)
 	}
 	s := &scanner{ch: ch, search: search{missing: [kinds]int{card: l.LeakCards, iban: l.LeakIBANs}}}
 	if len(l.LeakWords) > 0 {
-		list, ok := m.lists.Get(l)
-		if !ok {
-			list = newPhrases(l.LeakWords)
-			m.lists.Add(l, list)
-		}
-		s.phrases, s.missing[word] = list, 1
+		s.missing[word] = 1
+		s.phrases = m.lists.Get(e.Recipients[0].Scope.Tenant, l, func() (*WordList, int) {
+			list := newPhrases(l.LeakWords)
+			return list, list.CountOctets()
+		})
 	}
 	return s
 }
 
 // A search has what all texts of a message have shown so far.
 type search struct {
-	phrases  *phrases
+	phrases  *WordList
 	incoming *WordScanner // not nil: it has the phrases, and gets the matches
 	missing  [kinds]int   // how many more it takes for a finding; 0: the kind is not looked for any more
 	reached  [kinds]bool

@@ -1,51 +1,9 @@
 package leak
 
-import (
-	"regexp"
-	"unicode/utf8"
-)
+import "unicode/utf8"
 
 // A phrase is a row of tokens. A token is a whole word, or one character that is no part of words.
 // White space only separates them, so a phrase is found even if a line ends in it.
-
-// phrases is a tree of tokens.
-type phrases struct {
-	next map[string]*phrases
-	ends bool // a phrase ends here
-	// These are only set in a WordList.
-	list  *WordList
-	entry int // the index of the phrase that ends here
-	depth int // its number of tokens
-}
-
-// newPhrases returns the tree of the operator's words. They pass the same steps as the text.
-func newPhrases(list []string) *phrases {
-	root := new(phrases)
-	for _, phrase := range list {
-		for _, spelling := range listSpellings(phrase) {
-			root.add(spelling, nil).ends = true
-		}
-	}
-	return root
-}
-
-var hangulBlank = regexp.MustCompile(`(\p{Hangul})\s+`)
-
-// listSpellings returns a phrase, and if it is Korean also without its blanks, which writers often leave out.
-func listSpellings(phrase string) []string {
-	if joined := hangulBlank.ReplaceAllString(phrase, "$1"); joined != phrase {
-		return []string{phrase, joined}
-	}
-	return []string{phrase}
-}
-
-// add returns where a phrase ends in the tree, which it extends if need be. incoming is as in search.
-func (p *phrases) add(phrase string, incoming *WordScanner) *phrases {
-	t := text{search: &search{missing: [kinds]int{word: 1}, incoming: incoming}, words: words{growing: p}}
-	t.write([]byte(phrase))
-	t.end()
-	return t.words.growing
-}
 
 // maxToken is how much of a word is kept: 2 KiB, more than the longest entry can become.
 const maxToken = 2 << 10
@@ -53,9 +11,9 @@ const maxToken = 2 << 10
 // words finds phrases in text that comes character by character.
 type words struct {
 	token   []byte
-	begun   []*phrases // where the phrases stand that match up to here
-	newLine bool       // it has had only white space and quote marks
-	growing *phrases   // not nil: the text is a phrase, and this is where it has got to
+	begun   []cursor // where the phrases stand that match up to here
+	newLine bool     // it has had only white space and quote marks
+	growing *[]byte  // not nil: the text is a phrase, and these are its tokens so far
 	// afterHangul: the last token was a Korean syllable. afterBlank: white space has followed that token.
 	afterHangul, afterBlank bool
 	// Tokens are counted from 1. lastHidden is the one in or before which text was hidden last.
@@ -86,38 +44,42 @@ func (w *words) separate(s *search, r rune) {
 }
 
 func (w *words) endToken(s *search) {
-	token := w.token
-	if len(token) == 0 {
+	if len(w.token) == 0 {
 		return
 	}
+	h, token := hashToken(w.token), append(w.token, ' ')
 	w.token, w.newLine, w.afterHangul, w.afterBlank = token[:0], false, false, false
-	if w.growing != nil {
-		w.growing = w.growing.grow(string(token))
-		return
-	}
-	if s.incoming != nil {
-		s.incoming.match(w, token)
-		return
-	}
-	all := append(w.begun, s.phrases)
-	w.begun = all[:0]
-	for _, p := range all {
-		if p = p.next[string(token)]; p == nil {
-			continue
-		}
-		if w.begun = append(w.begun, p); p.ends {
-			s.add(word, nil)
-		}
+	switch {
+	case w.growing != nil:
+		*w.growing = append(*w.growing, token...)
+	case s.incoming != nil:
+		s.incoming.match(w, h, token)
+	default:
+		w.begin(s.phrases, h)
+		w.advance(token, func(*cursor) { s.add(word, nil) })
 	}
 }
 
-// grow returns the branch for a token, and makes it if need be.
-func (p *phrases) grow(token string) *phrases {
-	if p.next == nil {
-		p.next = map[string]*phrases{}
+// begin has a list's phrases looked for from the next token on, which has the hash h.
+func (w *words) begin(l *WordList, h uint16) {
+	if l.mayBegin(h) {
+		w.begun = append(w.begun, l.begin())
 	}
-	if p.next[token] == nil {
-		p.next[token] = &phrases{list: p.list, depth: p.depth + 1}
+}
+
+// advance takes a token and its blank, and calls found for each phrase that ends with it.
+func (w *words) advance(token []byte, found func(*cursor)) {
+	kept := 0
+	for i := range w.begun {
+		c := &w.begun[i]
+		if !c.advance(token) {
+			continue
+		}
+		if c.isAtEnd() {
+			found(c)
+		}
+		w.begun[kept] = *c
+		kept++
 	}
-	return p.next[token]
+	w.begun = w.begun[:kept]
 }

@@ -25,8 +25,8 @@ type Module struct {
 	Lists *Set
 	// Sites are the known shared hosts. Nil: sites.Default.
 	Sites *sites.List
-	// IsOwn reports whether a domain is one of this installation's now.
-	IsOwn func(domain string) bool
+	// IsOwn reports whether a domain is one of a tenant's now, or the installation's own name.
+	IsOwn func(tenant, domain string) bool
 }
 
 func (Module) Name() string { return "linklists" }
@@ -37,6 +37,9 @@ func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 	if s.Provenance.Direction == policy.Incoming {
 		sc.recipients = e.Recipients
 	}
+	if len(e.Recipients) > 0 && e.Recipients[0].Scope != nil {
+		sc.tenant = e.Recipients[0].Scope.Tenant
+	}
 	filter.Links.Subscribe(ch, sc.check)
 	return sc
 }
@@ -46,6 +49,7 @@ type scanner struct {
 	Module
 	channel    *filter.Channel
 	recipients []filter.Recipient // ours: a route for "*" does not name their domains
+	tenant     string             // of the recipients or, for outgoing mail, of the sender
 	found      bool
 }
 
@@ -101,7 +105,7 @@ func (s *scanner) match(e *edition, a address, domain string) string {
 	return ""
 }
 
-// isSpared reports whether a host is in one of our domains, or in one that the operator has excepted from a list.
+// isSpared reports whether a host is in one of the tenant's domains, or in one that the operator has excepted from a list.
 func (s *scanner) isSpared(l *list, host, domain string) bool {
 	for name := range climb(host, "") {
 		if slices.Contains(l.Except, name) {
@@ -109,7 +113,7 @@ func (s *scanner) isSpared(l *list, host, domain string) bool {
 		}
 	}
 	for name := range climb(host, domain) {
-		if s.IsOwn(name) || slices.ContainsFunc(s.recipients, func(r filter.Recipient) bool { return dnsname.Fold(r.To.Domain()) == name }) {
+		if s.IsOwn(s.tenant, name) || slices.ContainsFunc(s.recipients, func(r filter.Recipient) bool { return dnsname.Fold(r.To.Domain()) == name }) {
 			return true
 		}
 	}

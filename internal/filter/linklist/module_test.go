@@ -25,7 +25,7 @@ func judge(t *testing.T, entries string, direction policy.Direction, hrefs ...st
 	unread := new(list)
 	unread.state.Store(new(state))
 	set.lists.Store(&[]*list{unread, l})
-	m := Module{Lists: set, IsOwn: func(domain string) bool { return domain == "own.test" }}
+	m := Module{Lists: set, IsOwn: func(_, domain string) bool { return domain == "own.test" }}
 	chain, err := filter.New(filter.Entry{Module: filter.Content{}}, filter.Entry{Module: links.Module{}}, filter.Entry{Module: m})
 	if err != nil {
 		t.Fatal(err)

@@ -55,3 +55,38 @@ func TestFileLosesNobody(t *testing.T) {
 		}
 	})
 }
+
+func TestFoldersOfOneTenantPushOutNothing(t *testing.T) {
+	k := &Known{Memory: cluster.New(cluster.Config{Memory: 128 << 20})}
+	listNames := func(prefix string, n int) (names []string) {
+		for i := range n {
+			names = append(names, fmt.Sprint(prefix, i, ".test"))
+		}
+		return names
+	}
+	old := listNames("met", 1000)
+	for _, name := range old {
+		k.keep(name, metBy("school"), met)
+	}
+	filed := 0
+	for folder := range 30 {
+		n, err := k.File(t.Context(), "firm", listNames(fmt.Sprint(folder, "-"), 15_050))
+		if filed += n; (err == ErrShare) != (folder > 0) {
+			t.Errorf("folder %d: %d, %v", folder, n, err)
+		}
+	}
+	if filed != shareLabels*sendersOfLabel {
+		t.Errorf("%d were filed", filed)
+	}
+	if n, err := k.File(t.Context(), "firm", listNames("0-", 15_050)); n != 15_050 || err != nil {
+		t.Errorf("the first folder again: %d, %v", n, err)
+	}
+	if n, err := k.File(t.Context(), "school", listNames("0-", 10)); n != 10 || err != nil {
+		t.Errorf("another tenant: %d, %v", n, err)
+	}
+	for _, name := range old {
+		if _, isNew := k.lookUp("school", name); isNew {
+			t.Fatalf("%s is new again", name)
+		}
+	}
+}

@@ -66,16 +66,21 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	}
 	clean, bad := Judge(&o)
 	// A tag by the tenant's own settings does not count: a rule that tags new senders would keep them new.
-	if s.Outside && o.Verdict == "delivered" && !bad && ownScore(&o) < doubtful {
+	if s.Outside && o.Verdict == "delivered" && !bad && !isMarkedLocally(&o) && ownScore(&o) < doubtful {
 		m.meet(s.Name, e)
 	}
 	switch {
 	case released: // that counts for its tenant only
 	case clean:
 		m.Known.Seen(s.Name)
-	case bad, o.Verdict == "held" && !bySettings(&o):
+	case bad, o.Verdict == "held" && !bySettings(viewInCommon(&o)) && (o.Common == nil || IsSpared(&o)):
 		m.Known.Stopped(s.Name)
 	}
+}
+
+// isMarkedLocally reports whether the recipients' own settings object to a message, as to a protected name in it.
+func isMarkedLocally(o *filter.Outcome) bool {
+	return isStopped(o) && slices.ContainsFunc(o.Findings, func(f policy.Finding) bool { return f.Local })
 }
 
 // meet records a sender's clean message for the tenants of its recipients.
@@ -95,21 +100,57 @@ const doubtful = 4
 // Judge reports whether a message was clean, or bad. It can be neither, for instance if somebody's
 // settings decided. The effect of the sender's reputation is ignored, or nobody could recover from
 // a bad one.
+//
+// What follows counts in all tenants. So where a tenant's settings have changed the outcome, the message is judged as
+// if there were none. But it is not bad if they have let it pass, or the sender's reputation would undo them; and not
+// clean while it is held at its sender, as it comes again and again.
 func Judge(o *filter.Outcome) (clean, bad bool) {
+	clean, bad = judgeOutcome(viewInCommon(o))
+	return clean && o.Verdict != "held", bad && isStopped(o)
+}
+
+// viewInCommon returns o.Common with the events of o, or else o.
+func viewInCommon(o *filter.Outcome) *filter.Outcome {
+	c := o.Common
+	if c == nil {
+		return o
+	}
+	view := *o
+	view.Verdict, view.Rule, view.Score, view.Threshold = c.Verdict, c.Rule, c.Score, c.Threshold
+	view.Tagged, view.Shadow, view.Findings = c.Tagged, c.Shadow, c.Findings
+	return &view
+}
+
+// IsSpared reports whether a message would not have been delivered unmarked if its tenant had set nothing.
+func IsSpared(o *filter.Outcome) bool {
+	return o.Common != nil && (o.Common.Verdict != "delivered" || isStopped(o.Common))
+}
+
+// isStopped reports whether a message was tagged or worse, or would have been without shadow mode.
+func isStopped(o *filter.Outcome) bool {
+	return o.Verdict == "rejected" || o.Verdict == "quarantined" || o.Verdict == "discarded" || o.Tagged ||
+		o.Shadow == policy.Reject || o.Shadow == policy.Quarantine || o.Shadow == policy.Discard || o.Shadow == policy.Tag
+}
+
+func judgeOutcome(o *filter.Outcome) (clean, bad bool) {
 	switch {
 	case bySettings(o):
 		return false, false
-	case o.Verdict == "rejected", o.Verdict == "quarantined", o.Verdict == "discarded", o.Tagged,
-		o.Shadow == policy.Reject, o.Shadow == policy.Quarantine, o.Shadow == policy.Discard, o.Shadow == policy.Tag:
+	case isStopped(o):
 		return false, true
 	}
 	return o.Verdict == "delivered" && o.Shadow == policy.Deliver && ownScore(o) < doubtful, false
 }
 
-// bySettings reports whether an outcome says nothing about the message: a list, an operator's rule,
-// a rule of SMTP, a warning, the sender's reputation, or a tenant's own reports or low threshold have decided. What
-// follows from an outcome counts in all tenants.
+// bySettings reports whether an outcome says nothing about the message: a local finding, a list, an operator's rule,
+// a rule of SMTP, a warning, the sender's reputation, or a tenant's own reports or low threshold have decided.
 func bySettings(o *filter.Outcome) bool {
+	decides := func(local bool) bool {
+		return slices.ContainsFunc(o.Findings, func(f policy.Finding) bool { return f.Rule == o.Rule && f.Local == local })
+	}
+	if o.Threshold == 0 && decides(true) && !decides(false) {
+		return true
+	}
 	for _, other := range []string{"reputation.", "list.", "user.", "smtp.", RuleFirst, RuleUnproven} {
 		if strings.HasPrefix(o.Rule, other) {
 			return true
@@ -126,11 +167,11 @@ const leastBad = 6
 
 // ownScore returns the score of a message without the points for its sender's reputation, and those
 // that were learned while running: either would confirm itself. Points for a correspondent are for one mailbox only,
-// and those for a warning for one tenant.
+// and those for a warning or a local finding for one tenant.
 func ownScore(o *filter.Outcome) float64 {
 	score := o.Score
 	for _, f := range o.Findings {
-		if f.Module == "reputation" || f.Module == "replies" || f.Mild || IsWarning(f) {
+		if f.Module == "reputation" || f.Module == "replies" || f.Mild || f.Local || IsWarning(f) {
 			score -= f.Score
 		}
 	}

@@ -124,9 +124,9 @@ func (b *builder) buildLinkLists() []filter.Entry {
 	if inForce == nil {
 		inForce = func() *policy.Snapshot { return b.Policy }
 	}
-	isOwn := func(domain string) bool {
-		_, ours := inForce().HolderOf(domain)
-		return ours || domain == ownHost
+	isOwn := func(tenant, domain string) bool {
+		holder, ours := inForce().HolderOf(domain)
+		return ours && holder == tenant || domain == ownHost
 	}
 	return []filter.Entry{{Module: linklist.Module{Lists: b.ListedLinks, Sites: b.KnownSites, IsOwn: isOwn}}}
 }
