@@ -79,6 +79,7 @@ type Console struct {
 	reports     chan struct{} // one element for each report that is being read
 	uploads     chan struct{} // the same for uploads of stored mail
 	large       chan struct{} // see awaitTurn
+	shares      shares
 }
 
 // New returns a Console. Its Site, Mail and Book must not be replaced afterwards. Call Close when it is

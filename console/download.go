@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strconv"
 	"time"
+
+	"sluice/settings"
 )
 
 // A download is an answer that is a stored message or a table, for a page and a program alike.
@@ -18,7 +20,7 @@ type download struct {
 
 // downloadMessage returns a stored message as a file.
 func (c *Console) downloadMessage(q *call) (any, error) {
-	_, held, err := c.namedMessage(q)
+	_, held, err := c.namedMessage(q, settings.Download)
 	if err != nil {
 		return nil, err
 	}

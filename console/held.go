@@ -166,7 +166,7 @@ type heldMessage struct {
 }
 
 func (c *Console) showHeld(q *call) (any, error) {
-	s, held, err := c.namedMessage(q)
+	s, held, err := c.namedMessage(q, settings.Read)
 	if err != nil {
 		return nil, err
 	}
@@ -177,14 +177,17 @@ func (c *Console) showHeld(q *call) (any, error) {
 	return m, nil
 }
 
-// namedMessage returns the message that a request's path and its parameter rcpt name.
-func (c *Console) namedMessage(q *call) (s *shelf, held quarantine.Held, err error) {
+// namedMessage returns the message that a request's path and its parameter rcpt name. kind says what for.
+func (c *Console) namedMessage(q *call, kind string) (s *shelf, held quarantine.Held, err error) {
 	if s, err = c.shelfOf(q); err != nil {
 		return nil, held, err
 	}
 	rcpt, err := c.forWhom(q, q.URL.Query().Get("rcpt"))
 	if err == nil {
 		held, err = c.heldFor(q.who).getFrom(q.Context(), s, rcpt, q.PathValue("id"))
+	}
+	if err == errNotFound {
+		c.logRefusedAccess(q, rcpt, kind)
 	}
 	return s, held, err
 }

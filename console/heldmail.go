@@ -232,6 +232,7 @@ func (m heldMail) download(q *call, h quarantine.Held) (io.Reader, error) {
 	case !h.IsStored():
 		return nil, errNotFound
 	case !m.mayDownload(h):
+		m.c.logRefusedAccess(q, h.Rcpt, settings.Download)
 		return nil, errNoReading
 	}
 	if err := m.recordUse(q, h, settings.Download); err != nil {

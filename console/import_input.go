@@ -76,7 +76,15 @@ func (q *call) readImport(field string) (typed, file string, err error) {
 	if packed := q.form("packed"); packed != "" {
 		var text strings.Builder
 		unpacked := flate.NewReader(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(packed)))
-		if _, err := io.Copy(&text, http.MaxBytesReader(q.w, unpacked, limit)); err != nil {
+		limited := http.MaxBytesReader(q.w, unpacked, limit)
+		_, err := io.CopyN(&text, limited, largeBody+1)
+		if err == nil {
+			if err := q.takeTurn(); err != nil {
+				return "", "", err
+			}
+			_, err = io.Copy(&text, limited)
+		}
+		if err != nil && err != io.EOF {
 			return "", "", bodyError(err, brokenForm)
 		}
 		file = text.String()

@@ -23,9 +23,9 @@ const (
 	learningPath = "/learning"
 	// maxUpload is the largest request with stored mail: 4 GiB. It is read as it arrives.
 	maxUpload = 4 << 30
-	// uploadTime is how long such a request may take, as no other can teach this pod meanwhile: an hour. uploadIdle is
-	// how long it may stall, and finishTime how long the result may then take.
-	uploadTime, uploadIdle, finishTime = time.Hour, time.Minute, 5 * time.Minute
+	// uploadTime is how long such a request may take, as no other can teach this pod meanwhile: an hour. uploadLag is
+	// how far it may fall behind leastRate, and finishTime how long the result may then take.
+	uploadTime, uploadLag, finishTime = time.Hour, 30 * time.Second, 5 * time.Minute
 	// maxUploads is the largest number of them that are read at once. Each holds a message and a window for unpacking.
 	maxUploads = 2
 	// maxFolderRows is the number of folders up to which each gets a row on the page.
@@ -36,6 +36,7 @@ var (
 	errNoLearning  = &failure{Status: http.StatusNotFound, Text: "Learning while running is turned off here."}
 	errLearning    = &failure{Status: http.StatusServiceUnavailable, Text: "Nothing was learned, as Sluice is learning from other mail. Try again when that has ended."}
 	errSlowUpload  = &failure{Status: http.StatusRequestTimeout, Text: "Nothing was learned, as this has taken more than an hour. Send fewer folders at a time."}
+	errStalled     = &failure{Status: http.StatusRequestTimeout, Text: "Nothing was learned, as the file came too slowly. It must come at 16 KiB a second or more."}
 	errLargeUpload = &failure{Status: http.StatusRequestEntityTooLarge, Field: "file", Text: "This is too much at once. The limit is 4 GiB. Send fewer folders at a time."}
 	errCutUpload   = badInput("file", "Nothing was learned, as the file has not arrived whole. Try again.")
 	errNoMail      = badInput("file", "Nothing was learned, as no mail to learn from was found.")
@@ -99,29 +100,14 @@ func (c *Console) takeUpload(q *call) (any, error) {
 	}
 	ctx, cancel := context.WithTimeout(q.Context(), uploadTime)
 	defer cancel()
-	u := &upload{console: c, call: q, page: c.newLearningPage(q.who), body: &patientBody{ReadCloser: q.Body, control: http.NewResponseController(q.w)}}
+	u := &upload{console: c, call: q, page: c.newLearningPage(q.who)}
+	u.body = &patientBody{ReadCloser: q.Body, control: http.NewResponseController(q.w), patience: uploadLag}
 	q.Body = u.body
 	if err := u.run(ctx); err != nil {
 		u.page.Wrong = c.failureOf(err)
 		return u.page, u.page.Wrong
 	}
 	return u.page, nil
-}
-
-// A patientBody lets a request take longer than others, while it goes on. It keeps the first error, which readers of
-// archives take for damage.
-type patientBody struct {
-	io.ReadCloser
-	control *http.ResponseController
-	err     error
-}
-
-func (b *patientBody) Read(p []byte) (n int, _ error) {
-	if b.err == nil {
-		_ = b.control.SetReadDeadline(time.Now().Add(uploadIdle)) // a test's recorder has none
-		n, b.err = b.ReadCloser.Read(p)
-	}
-	return n, b.err
 }
 
 // An upload is one request with stored mail.
@@ -137,12 +123,11 @@ type upload struct {
 }
 
 func (u *upload) run(ctx context.Context) error {
-	select {
-	case u.console.uploads <- struct{}{}:
-		defer func() { <-u.console.uploads }()
-	default:
+	done, ok := u.console.takePlace(u.call, u.console.uploads, 0)
+	if !ok {
 		return errLearning
 	}
+	defer done()
 	defer func() {
 		if u.lesson != nil {
 			u.lesson.Close()
@@ -166,12 +151,13 @@ func (u *upload) run(ctx context.Context) error {
 		return err
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return errSlowUpload
+	case u.body.isTooSlow():
+		return errStalled
 	case err != nil:
 		return errCutUpload
 	case u.sorter == nil:
 		return errNoMail
 	}
-	_ = u.body.control.SetReadDeadline(time.Time{}) // its end would cancel the request
 	return u.finish()
 }
 

@@ -58,30 +58,40 @@ func checkSize(r *http.Request) error {
 }
 
 // awaitTurn lets one large request for settings, lists or mailboxes run at a time. The first maxBody bytes are read
-// before, so that a slow client keeps nobody waiting for them. The caller must call done.
+// before, so that a slow client keeps nobody waiting for them. A small request that unpacks to a large one calls
+// q.takeTurn then. The caller must call done, also after an error.
 func (c *Console) awaitTurn(e *endpoint, q *call) (done func(), err error) {
+	var leave func()
+	done = func() {
+		if leave != nil {
+			leave()
+		}
+	}
+	q.takeTurn = func() error {
+		if leave == nil {
+			if leave, _ = c.takePlace(q, c.large, turnWait); leave == nil {
+				return errManyLarge
+			}
+			q.allowTime(turnTime)
+		}
+		return nil
+	}
 	hasEntries := strings.Contains(e.path, "{owner}") && !strings.HasSuffix(e.path, "/sync") || strings.HasPrefix(e.path, tenantsPath)
 	if !hasEntries || q.ContentLength >= 0 && q.ContentLength <= largeBody {
-		return func() {}, nil
+		return done, nil
 	}
 	var first bytes.Buffer
 	if _, err := first.ReadFrom(io.LimitReader(q.Body, maxBody+1)); err != nil {
-		return nil, bodyError(err, "The request has not arrived whole.")
+		return done, bodyError(err, "The request has not arrived whole.")
 	}
-	if q.Body = io.NopCloser(io.MultiReader(&first, q.Body)); first.Len() <= largeBody {
-		return func() {}, nil
+	if first.Len() > largeBody {
+		err = q.takeTurn()
 	}
-	select {
-	case c.large <- struct{}{}:
-	case <-time.After(turnWait):
-		return nil, errManyLarge
-	case <-q.Context().Done():
-		return nil, errManyLarge
+	if first.Len() > maxBody {
+		q.Body = &patientBody{ReadCloser: q.Body, control: http.NewResponseController(q.w), patience: turnWait / 2, until: time.Now().Add(turnTime)}
 	}
-	if q.allowTime(turnTime); first.Len() > maxBody {
-		_ = http.NewResponseController(q.w).SetReadDeadline(time.Now().Add(turnTime)) // fails if there is no limit
-	}
-	return func() { <-c.large }, nil
+	q.Body = io.NopCloser(io.MultiReader(&first, q.Body))
+	return done, err
 }
 
 // checkRoom refuses a request with too many entries, or after which an owner's lists would have too many.

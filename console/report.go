@@ -129,12 +129,11 @@ func (c *Console) takeReport(q *call) (any, error) {
 
 // fillReport reads and makes the report, and puts its result into page.
 func (c *Console) fillReport(q *call, page *reportPage) error {
-	select {
-	case c.reports <- struct{}{}:
-		defer func() { <-c.reports }()
-	default:
+	done, ok := c.takePlace(q, c.reports, 0)
+	if !ok {
 		return errManyAtOnce
 	}
+	defer done()
 	var in reportInput
 	if err := in.read(q); err != nil {
 		return err

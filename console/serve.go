@@ -128,6 +128,8 @@ type call struct {
 	once provision.Result // what only this answer shows
 	// refused is true once the trail has a line about a change that the visitor may not make.
 	refused bool
+	// takeTurn waits until the request may be a large one, unless it has done so before. See awaitTurn.
+	takeTurn func() error
 }
 
 // form returns a field of a form. Programs send JSON: see input.
@@ -275,10 +277,10 @@ func (c *Console) result(e *endpoint, q *call) (any, error) {
 		return nil, err
 	}
 	done, err := c.awaitTurn(e, q)
+	defer done()
 	if err != nil {
 		return nil, err
 	}
-	defer done()
 	if !q.json {
 		if err := q.ParseForm(); err != nil { // not ParseMultipartForm, which writes large files to disk
 			return nil, bodyError(err, brokenForm)

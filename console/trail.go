@@ -51,6 +51,15 @@ func (c *Console) logAccess(q *call, mailbox, kind, name string) {
 	c.site.Trail().Access(q.actor(), audit.Access{Tenant: tenant, Owner: mailbox, Kind: kind, ID: name})
 }
 
+// logRefusedAccess writes the line for a message that the visitor may not have. Its id is left out: it has not been
+// checked, and may be anything.
+func (c *Console) logRefusedAccess(q *call, mailbox, kind string) {
+	if !c.isOwn(q.who, mailbox) {
+		tenant, _ := c.tenantOf(mailbox)
+		c.site.Trail().RefusedAccess(q.actor(), audit.Access{Tenant: tenant, Owner: mailbox, Kind: kind})
+	}
+}
+
 // logChanges writes the lines for changes that were saved.
 func (c *Console) logChanges(q *call, saved []audit.Change) {
 	saved = slices.DeleteFunc(saved, func(s audit.Change) bool { return isVisit(s.Kind) })

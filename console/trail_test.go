@@ -168,3 +168,15 @@ func TestTrailOfAccess(t *testing.T) {
 	const by = "access|#it|school|#ann|"
 	trail.want(by+"read|"+id, by+"read|"+id, by+"download|"+id, by+"search|", by+"restore|"+id, by+"erase|")
 }
+
+func TestTrailOfRefusedAccess(t *testing.T) {
+	w := newWorld(t)
+	it := w.as("user", "it@school.test")
+	trail := w.followTrail()
+	for path, kind := range map[string]string{"": "read", "/message": "download"} {
+		if r := it.send("GET", "/quarantine/1"+path+"?rcpt=bob@clinic.test", ""); r.Code != 404 {
+			t.Errorf("%s: %d", kind, r.Code)
+		}
+		trail.want("access|#it|clinic|#bob|" + kind + "||false")
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/bits"
 	"strings"
 	"unicode"
 
@@ -24,6 +25,8 @@ const (
 	freeUnpacked, maxRatio = 64 << 20, 200
 	// maxWindow is the most memory that a compressed file may ask for: 64 MiB, as "xz -9" does.
 	maxWindow = 64 << 20
+	// maxInnerWindow is that for a file inside such a one, whose memory is in use meanwhile: 8 MiB, as "xz -6" asks for.
+	maxInnerWindow = 8 << 20
 	// maxHeldZip is the largest zip archive in a pipe or another archive, which has to be held in memory.
 	maxHeldZip = 256 << 20
 )
@@ -31,7 +34,7 @@ const (
 var (
 	errDeep      = fmt.Errorf("packed more often than the limit, %d times", maxDepth)
 	errBomb      = fmt.Errorf("unpacks to more than the limit, %d MiB and %d times its size", freeUnpacked>>20, maxRatio)
-	errWindow    = fmt.Errorf("compressed with a window above the limit, %d MiB; unpack it first", maxWindow>>20)
+	errWindow    = fmt.Errorf("compressed with a window above the limit, %d MiB (%d MiB inside xz or zstd); unpack it first", maxWindow>>20, maxInnerWindow>>20)
 	errEncrypted = errors.New("encrypted with a password; unpack it first")
 )
 
@@ -39,6 +42,7 @@ var (
 type budget struct {
 	packed, unpacked int64
 	most             int64 // a further bound of unpacked; 0: none
+	windows          int   // layers of xz and zstd that are open
 }
 
 func (b *budget) check() error {
@@ -77,6 +81,13 @@ func (r *Reader) unpack(s source, packing string, head []byte) (err error) {
 		return errDeep
 	}
 	var in io.Reader
+	window := uint64(maxWindow)
+	if packing == "xz" || packing == "zstd" {
+		if r.budget.windows++; r.budget.windows > 1 {
+			window = maxInnerWindow
+		}
+		defer func() { r.budget.windows-- }()
+	}
 	switch packing {
 	case "zip", "tar":
 		return r.readArchive(s, packing)
@@ -89,13 +100,13 @@ func (r *Reader) unpack(s source, packing string, head []byte) (err error) {
 		if r.single || r.foreign {
 			return anXZ
 		}
-		if asksLargeWindow(head) {
+		if asksLargeWindow(head, window) {
 			return errWindow
 		}
 		in, err = xz.NewReader(s.in)
 	case "zstd":
 		var z *zstd.Decoder
-		if z, err = zstd.NewReader(s.in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow), zstd.WithDecoderMaxMemory(maxWindow)); err == nil {
+		if z, err = zstd.NewReader(s.in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(window), zstd.WithDecoderMaxMemory(window)); err == nil {
 			defer z.Close()
 			in = z
 		}
@@ -116,15 +127,15 @@ func explainUnpacking(packing string, err error) error {
 	return err
 }
 
-// asksLargeWindow reads the property of the LZMA2 filter in the first block of an xz file, where 28 means 64 MiB.
-func asksLargeWindow(head []byte) bool {
+// asksLargeWindow reads the property of the LZMA2 filter in the first block of an xz file, where 22 means 8 MiB and 28 means 64 MiB.
+func asksLargeWindow(head []byte, most uint64) bool {
 	const streamHeader = 12
 	if len(head) <= streamHeader {
 		return false
 	}
 	block := head[streamHeader:min(len(head), streamHeader+4*int(head[streamHeader]))]
 	at := bytes.LastIndex(block, []byte{0x21, 1})
-	return at >= 0 && at+2 < len(block) && block[at+2] > 28
+	return at >= 0 && at+2 < len(block) && int(block[at+2]) > 2*(bits.Len64(most)-13)
 }
 
 // inside returns the source for what comes out of s.

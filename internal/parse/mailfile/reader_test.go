@@ -145,6 +145,13 @@ func TestRefusals(t *testing.T) {
 	locked[bytes.Index(locked, []byte("PK\x01\x02"))+8] |= 1
 	greedy := []byte(xzipped(plain))
 	greedy[bytes.Index(greedy, []byte{0x21, 1})+2] = 40
+	// widen returns a zstd frame with one raw block, which asks for a window of 64 MiB.
+	widen := func(s string) string {
+		return "\x28\xb5\x2f\xfd\x00\x80" + string([]byte{byte(len(s)<<3 | 1), byte(len(s) >> 5), byte(len(s) >> 13)}) + s
+	}
+	if got, err := readAll(strings.NewReader(widen(xzipped(plain)))); len(got) != 1 || err != nil {
+		t.Errorf("one large window: %d messages, %v", len(got), err)
+	}
 	bomb := gzipped(separator+plain) + strings.Repeat(gzipped(strings.Repeat("\x00", 1<<20)), 1000)
 	for _, c := range [][2]string{
 		{"", "empty, not a message"}, {byteOrderMark + "\r\n", "empty"}, {gzipped(""), "empty"}, {separator, "empty"},
@@ -157,6 +164,7 @@ func TestRefusals(t *testing.T) {
 		{plain + strings.Repeat("x", testLimit), "limit for a message, 1048576 bytes"},
 		{gzipped(gzipped(gzipped(gzipped(gzipped(plain))))), "limit, 4 times"},
 		{gzipped(bomb), "limit, 64 MiB and 200 times"}, {string(greedy), "window above the limit"},
+		{widen(widen(plain)), "8 MiB inside"},
 	} {
 		if got, err := readAll(strings.NewReader(c[0])); len(got) > 0 || err == nil || !strings.Contains(err.Error(), c[1]) {
 			t.Errorf("%.40q: %d messages, %v; want %q", c[0], len(got), err, c[1])

@@ -81,6 +81,13 @@ func (t *Trail) Access(by Actor, a Access) {
 	}
 }
 
+// RefusedAccess writes a line access for mail that the actor may not read.
+func (t *Trail) RefusedAccess(by Actor, a Access) {
+	if t != nil {
+		t.writeRefusal("access", "", by.Who+" "+a.Kind, by, []any{"tenant", a.Tenant, "owner", a.Owner, "kind", a.Kind, "id", a.ID, "ok", false})
+	}
+}
+
 // Changed writes a line change for each of the changes that were saved together.
 func (t *Trail) Changed(by Actor, changes ...Change) {
 	if t == nil || len(changes) == 0 {

@@ -1,0 +1,78 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestTenantTakesHalfOfThePlaces(t *testing.T) {
+	w, places := newWorld(t), make(chan struct{}, 4)
+	var leave []func()
+	for i, c := range []struct {
+		tenant string
+		want   bool
+	}{{"a", true}, {"a", true}, {"a", false}, {"b", true}, {"c", true}, {"d", false}} {
+		q := &call{Request: httptest.NewRequest("POST", "/", nil), who: &person{tenants: map[string]role{c.tenant: admin}}}
+		done, ok := w.takePlace(q, places, 0)
+		if ok != c.want {
+			t.Errorf("request %d gets a place: %t", i, ok)
+		}
+		if ok {
+			leave = append(leave, done)
+		}
+	}
+	for _, done := range leave {
+		done()
+	}
+	if len(places)+len(w.shares.inUse) > 0 {
+		t.Errorf("%d places and %d shares are left", len(places), len(w.shares.inUse))
+	}
+}
+
+func TestPackedImportWaitsForItsTurn(t *testing.T) {
+	w := newWorld(t)
+	gone, cancel := context.WithCancel(t.Context())
+	cancel()
+	w.large <- struct{}{}
+	for size, want := range map[int]error{largeBody: nil, largeBody + 1: errManyLarge} {
+		_, packed := carry(strings.Repeat("\x00", size))
+		q := &call{Request: httptest.NewRequestWithContext(gone, "POST", "/", nil), w: httptest.NewRecorder(), who: &person{all: true}}
+		done, _ := w.awaitTurn(&endpoint{path: "/lists/{owner}"}, q)
+		q.PostForm = url.Values{"packed": {packed}}
+		if _, _, err := q.readImport("add"); !errors.Is(err, want) {
+			t.Errorf("%d bytes: %v", size, err)
+		}
+		done()
+	}
+}
+
+func TestTricklingBodyIsCutOff(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body := &patientBody{ReadCloser: r.Body, control: http.NewResponseController(w), patience: 100 * time.Millisecond}
+		if _, err := io.Copy(io.Discard, body); !body.isTooSlow() {
+			t.Errorf("the body has ended with %v", err)
+		}
+	}))
+	defer server.Close()
+	in, out := io.Pipe()
+	defer in.Close()
+	go func() {
+		defer out.Close()
+		for range 3000 {
+			if _, err := out.Write([]byte("x")); err != nil {
+				return
+			}
+			time.Sleep(10 * time.Millisecond)
+		}
+	}()
+	if answer, err := server.Client().Post(server.URL, "", in); err == nil {
+		answer.Body.Close()
+	}
+}
