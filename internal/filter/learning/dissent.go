@@ -32,10 +32,7 @@ func fitSet(ctx context.Context, all []*example) *model {
 	if !first.counts() {
 		first.weights = nil
 	}
-	// Reports also decide whom a tenant knows, and so which of his other mail is taken for good.
-	isDissenting := func(x *example) bool {
-		return (x.Source == byUser || x.Source == byStanding) && slices.Contains(first.dissenters, x.Tenant)
-	}
+	isDissenting := func(x *example) bool { return x.dissents(first.dissenters) }
 	good, spam = chooseLessons(slices.DeleteFunc(slices.Clone(all), isDissenting))
 	second := fit(ctx, good, spam)
 	switch {
@@ -46,6 +43,12 @@ func fitSet(ctx context.Context, all []*example) *model {
 	}
 	second.leftOut = first.dissenters
 	return second
+}
+
+// dissents reports whether an example's label is from one of the tenants. Reports also decide whom a tenant knows, and
+// so which of his other mail is taken for good.
+func (x *example) dissents(tenants []uint64) bool {
+	return (x.Source == byUser || x.Source == byStanding) && slices.Contains(tenants, x.Tenant)
 }
 
 // A test is an example with its sum by a model that has not seen its sender.

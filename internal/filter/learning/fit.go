@@ -48,6 +48,11 @@ type model struct {
 	sole     uint64            // see findSoleTeacher; 0: none
 	accusers map[uint64]uint64 // see listAccusers
 	tests    []test            // of all examples; the model in force has none
+
+	// Only the shared model has these: see fitAll.
+	own     map[uint64]*model // by tenant; all count
+	onlyOwn Counts            // examples that only they have
+	limited map[uint64]bool   // the other tenants of whose examples it lacks some
 }
 
 // counts reports whether the model has shown that it tells spam from good mail.

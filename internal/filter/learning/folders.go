@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -241,7 +242,10 @@ func (n *Lesson) Finish(ctx context.Context) (Summary, error) {
 		n.enter(misfiled)
 	}
 	l.offerToAll(ctx)
-	m, tests := l.fitAnew(ctx)
+	m, tests := l.fitAnew(ctx, n.tenant)
+	if m.limited[n.tenant] && !n.Undo {
+		s.Limits = append(s.Limits, n.describeShare(tests))
+	}
 	if s.Counts, s.Lack = m.counts(), m.describeLack(); s.Counts && n.tenant != 0 && !m.scores(n.tenant) {
 		s.Counts, s.Lack = false, "The model rests on other tenants' examples, which contradict these or are nearly all from one."
 	}
@@ -254,6 +258,18 @@ func (n *Lesson) Finish(ctx context.Context) (Summary, error) {
 	out := &s.LeftOut
 	out.Surplus = s.Read.sum() - s.Taken.sum() - out.Old - out.TooLarge - out.Unreadable - out.Impersonal - out.Misfiled - out.Reported
 	return *s, nil
+}
+
+// describeShare says how many of the tenant's examples count in the shared model, which has these tests.
+func (n *Lesson) describeShare(tests []test) string {
+	var counted Counts
+	for _, t := range tests {
+		if t.Source == byUser && t.Tenant == n.tenant {
+			counted.add(t.kind())
+		}
+	}
+	return fmt.Sprintf("Only %d junk messages and %d good ones of this tenant count, as the shared model serves it. "+
+		"A model of its own has failed its test, or has no room in learned.memory.", counted.Spam, counted.Good)
 }
 
 // enter adds the examples to the Learner's, but for the misfiled ones.
@@ -328,7 +344,9 @@ func (n *Lesson) changeKnown(ctx context.Context, m *model, tests []test, misfil
 	} else {
 		s.Senders, err = n.makeKnown(ctx, m, tests, misfiled)
 	}
-	if err != nil {
+	if errors.Is(err, sender.ErrShare) {
+		s.Limits = append(s.Limits, "Not all senders were made known: "+err.Error()+".")
+	} else if err != nil {
 		s.Warnings = append(s.Warnings, "Not all known senders were changed, so run this again later: "+err.Error()+".")
 	}
 	if len(n.named) == mostNamed {

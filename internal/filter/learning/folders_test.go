@@ -242,7 +242,7 @@ func TestLessonKeepsTheLimits(t *testing.T) {
 		t.Errorf("one sender: %+v, from %d", s, oldest.Arrived)
 	}
 	s = p.learn(LessonConfig{Tenant: "y.test"}, folders(500))
-	if most := mostOfLabel / oneShare; s.Taken != (Counts{Good: most, Spam: most}) {
+	if s.Taken != (Counts{Good: 500, Spam: 500}) || s.Trial.Good != 500 || len(s.Limits) > 0 {
 		t.Errorf("one of two tenants: %+v", s)
 	}
 	if k := p.known(); !k.Is("y.test", "firm1.test") || k.Is("z.test", "firm1.test") {

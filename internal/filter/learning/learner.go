@@ -110,7 +110,8 @@ func (l *Learner) countLabelRoom() int64 { return l.countRoom() * 5 / 16 }
 func (l *Learner) mergeLocked(all []*example) {
 	l.set.merge(all)
 	room := l.countRoom()
-	l.waiting.setRoom(room-room/8-l.set.octets, room/8)
+	ownModels := 2 * modelOctets * int64(len(l.model.Load().own))
+	l.waiting.setRoom(max(0, room-room/8-l.set.octets-ownModels), room/8)
 }
 
 func (l *Learner) merge(all []*example) {
@@ -209,16 +210,17 @@ func (l *Learner) refit(ctx context.Context) {
 	l.fitting.Lock()
 	defer l.fitting.Unlock()
 	if l.countChanges() != l.fitted {
-		l.fitLocked(ctx)
+		l.fitLocked(ctx, 0)
 	}
 }
 
-// fitAnew replaces the model, and returns it with its tests. If ctx ends first, it returns the old one without any.
-func (l *Learner) fitAnew(ctx context.Context) (*model, []test) {
+// fitAnew replaces the model, and returns that for a tenant with its tests. If ctx ends first, it returns the
+// old one without any.
+func (l *Learner) fitAnew(ctx context.Context, tenant uint64) (*model, []test) {
 	l.fitting.Lock()
 	defer l.fitting.Unlock()
-	tests := l.fitLocked(ctx)
-	return l.model.Load(), tests
+	tests := l.fitLocked(ctx, tenant)
+	return l.model.Load().choose(tenant), tests
 }
 
 func (l *Learner) countChanges() uint64 {
@@ -227,14 +229,17 @@ func (l *Learner) countChanges() uint64 {
 	return l.set.changes
 }
 
-// fitLocked replaces the model, and returns its tests. The caller must hold fitting.
-func (l *Learner) fitLocked(ctx context.Context) (tests []test) {
+// fitLocked replaces the model, and returns the tests of that for a tenant. The caller must hold fitting.
+func (l *Learner) fitLocked(ctx context.Context, tenant uint64) (tests []test) {
 	changes := l.countChanges()
-	next := fitSet(ctx, l.listExamples())
+	next := fitAll(ctx, l.listExamples(), int(l.settings.Load().Memory/memoryOfOwnModel))
 	if next == nil {
 		return nil
 	}
-	l.fitted, tests, next.tests = changes, next.tests, nil
+	l.fitted, tests, next.tests = changes, next.choose(tenant).tests, nil
+	for _, own := range next.own {
+		own.tests = nil
+	}
 	if before := l.model.Swap(next); next.counts() && (!before.counts() || len(next.leftOut) != len(before.leftOut)) {
 		l.config.Log.Info("the learned score counts", "good", next.good, "spam", next.spam, "tenants_left_out", len(next.leftOut))
 	} else if before.counts() && !next.counts() {
@@ -258,7 +263,7 @@ func (l *Learner) Stop(ctx context.Context) error {
 
 // A Status describes the model in force.
 type Status struct {
-	Good, Spam int    // examples that it was fitted to
+	Good, Spam int    // examples that it, or a tenant's own, was fitted to
 	Waiting    int    // messages of this pod that a report can still label
 	Counts     bool   // it gives points
 	TagsAlone  bool   // it may give a stranger's mail enough for a tag
@@ -269,7 +274,7 @@ type Status struct {
 // Status returns the present state. It does not wait.
 func (l *Learner) Status() Status {
 	m := l.model.Load()
-	s := Status{Good: m.good, Spam: m.spam, Counts: m.counts(), TagsAlone: m.tagsAlone(), Lack: m.describeLack()}
+	s := Status{Good: m.good + m.onlyOwn.Good, Spam: m.spam + m.onlyOwn.Spam, Counts: m.counts(), TagsAlone: m.tagsAlone(), Lack: m.describeLack()}
 	if err := l.keeper.failure.Load(); err != nil {
 		s.Unkept = *err
 	}

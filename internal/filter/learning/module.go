@@ -65,8 +65,9 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 		return nil
 	}
 	s := openScanner(m.Learner.key, ch)
-	if current := m.Learner.model.Load(); current.counts() {
-		if tenant := m.Learner.key.hashTenant(e); current.scores(tenant) {
+	if shared := m.Learner.model.Load(); shared.counts() || len(shared.own) > 0 {
+		tenant := m.Learner.key.hashTenant(e)
+		if current := shared.choose(tenant); current.counts() && current.scores(tenant) {
 			s.model, s.tenant, s.sites = current, tenant, m.Sites
 		}
 	}
@@ -151,7 +152,7 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 		x.label = label{Source: byUser, Reporter: k.hash(ofUser, strings.ToLower(to.Local()+"@"+to.Domain()))}
 	case x.Known && !suspect && o.Verdict == "delivered":
 		x.label = label{Source: byStanding}
-	case !x.Known && suspect && !disliked && reachesTag(&o, stopped):
+	case !x.Known && suspect && !disliked && reachesTag(&o, stopped) && (o.Common == nil || reachesTag(o.Common, isStopped(o.Common))):
 		x.label = label{Source: byScore, Spam: true}
 	}
 	x.Labelled = x.Arrived

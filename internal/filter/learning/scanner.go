@@ -218,7 +218,7 @@ func (s *scanner) complete(from *sender.Sender, checked bool) features {
 		addFact(c, authentication, "none")
 	}
 	s.channel.EachFinding(func(f policy.Finding) {
-		if f.Module == "content" || f.Module == "attachment" || f.Module == "headers" || f.Module == "links" {
+		if !f.Local && (f.Module == "content" || f.Module == "attachment" || f.Module == "headers" || f.Module == "links") {
 			addFact(c, findingName, f.Rule)
 		}
 	})

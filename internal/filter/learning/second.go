@@ -33,10 +33,10 @@ type circumstances struct {
 	second   Second
 }
 
-// addFindings notes the points that are no model's, before anybody's settings change them.
+// addFindings notes the points that are no model's and no tenant's own, before anybody's settings change them.
 func (c *circumstances) addFindings(ch *filter.Channel) {
 	ch.EachFinding(func(f policy.Finding) {
-		if f.Mild {
+		if f.Mild || f.Local {
 			return
 		}
 		if c.points += f.Score; f.Score > 0 && isEveryday(f.Rule) {

@@ -144,16 +144,56 @@ func splitSurplus(all []*example, room int64) (kept, surplus []*example) {
 		return senders[key] > mostOfSender
 	})
 	sortNewestFirst(all)
-	several := hasSeveralTenants(all)
+	s := newShelving(room)
+	if hasSeveralTenants(all) {
+		// What tenants have taught keeps half of the room, however much mail passes, and gets what that leaves.
+		taught := listTaught(all)
+		s.takeTaught(taught, room/2)
+		s.takeShared(all, true)
+		s.takeTaught(taught, 0)
+	} else {
+		s.takeShared(all, false)
+	}
+	for _, x := range all {
+		if s.taken[x] {
+			kept = append(kept, x)
+		} else {
+			surplus = append(surplus, x)
+		}
+	}
+	return kept, surplus
+}
+
+// A shelving has the examples that fit.
+type shelving struct {
+	taken map[*example]bool
+	left  [shelves]int64 // octets
+}
+
+func newShelving(room int64) *shelving {
+	return &shelving{map[*example]bool{}, [shelves]int64{room, room, room / 8, room / 8, room / 8}}
+}
+
+// take takes an example if that leaves so many octets of its shelf, and reports whether it is taken.
+func (s *shelving) take(x *example, spare int64) bool {
+	if left := &s.left[x.chooseShelf()]; !s.taken[x] && *left-x.countOctets() >= spare {
+		*left -= x.countOctets()
+		s.taken[x] = true
+	}
+	return s.taken[x]
+}
+
+// takeShared takes the first examples that are within the shares of their users and, if there are several, tenants.
+func (s *shelving) takeShared(all []*example, several bool) {
 	users, tenants := quota{}, quota{}
 	var count [shelves]int
-	left := [shelves]int64{room, room, room / 8, room / 8, room / 8}
 	for _, x := range all {
 		shelf := x.chooseShelf()
 		user, tenant := quotaKey{shelf, x.Reporter}, quotaKey{shelf, x.Tenant}
-		if count[shelf] == mostOfLabel || left[shelf] < x.countOctets() ||
-			x.Source == byUser && (users[user] == mostOfLabel/oneShare || several && tenants[tenant] == mostOfLabel/oneShare) {
-			surplus = append(surplus, x)
+		// A tenant must be able to take out all that it has taught, or other pods would keep some.
+		hasShare := several && shelf < unfiledGoodShelf
+		if count[shelf] == mostOfLabel ||
+			x.Source == byUser && (users[user] == mostOfLabel/oneShare || hasShare && tenants[tenant] == mostOfLabel/oneShare) || !s.take(x, 0) {
 			continue
 		}
 		if x.Source == byUser {
@@ -161,10 +201,35 @@ func splitSurplus(all []*example, room int64) (kept, surplus []*example) {
 			tenants[tenant]++
 		}
 		count[shelf]++
-		left[shelf] -= x.countOctets()
-		kept = append(kept, x)
 	}
-	return kept, surplus
+}
+
+func (s *shelving) takeTaught(taught []*example, spare int64) {
+	for _, x := range taught {
+		s.take(x, spare)
+	}
+}
+
+// listTaught returns the examples that tenants' people have labelled: the first of each tenant, then the second of
+// each, and so on. So those who have most lose theirs first.
+func listTaught(all []*example) []*example {
+	var byRank [][]*example
+	users, tenants := quota{}, quota{}
+	for _, x := range all {
+		shelf := x.chooseShelf()
+		user, tenant := quotaKey{shelf, x.Reporter}, quotaKey{shelf, x.Tenant}
+		rank := tenants[tenant]
+		if x.Source != byUser || shelf > spamShelf || rank == mostOfLabel || users[user] == mostOfLabel/oneShare {
+			continue
+		}
+		if rank == len(byRank) {
+			byRank = append(byRank, nil)
+		}
+		byRank[rank] = append(byRank[rank], x)
+		users[user]++
+		tenants[tenant]++
+	}
+	return slices.Concat(byRank...)
 }
 
 func hasSeveralTenants(all []*example) bool {

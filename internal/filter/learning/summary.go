@@ -39,6 +39,8 @@ type Summary struct {
 	// in a sentence.
 	Kept   bool   `json:"kept"`
 	Unkept string `json:"unkept,omitempty"`
+	// Limits are sentences about limits of the tenant that were reached. Show them all.
+	Limits []string `json:"limits,omitempty"`
 	// Warnings are sentences about what else did not work. Show them all.
 	Warnings []string `json:"warnings,omitempty"`
 }

@@ -112,7 +112,7 @@ func (r *Result) DescribeOutcome() (all []Paragraph) {
 	if s.TagsAlone {
 		add(nil, "It has proven enough to tag a stranger’s mail without another rule.")
 	}
-	for _, w := range s.Warnings {
+	for _, w := range slices.Concat(s.Limits, s.Warnings) {
 		add(nil, w)
 	}
 	switch {
