@@ -25,6 +25,9 @@ func (tx *transaction) findCommonOutcome(r *Record) *filter.Outcome {
 	if len(to.found) > 0 || slices.ContainsFunc(m.findings, isOwn) {
 		c.Findings = slices.DeleteFunc(slices.Concat(m.findings, to.found), isOwn)
 	}
+	if tag, quarantine, reject := tx.setup.Policy.ThresholdsFor(&c); own.Threshold > 0 && tag+quarantine+reject == 0 {
+		return nil // only tenants say what score is too much
+	}
 	if top.UserRules() {
 		tx.userFacts(&c)
 	}
