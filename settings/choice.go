@@ -19,7 +19,7 @@ const (
 type operatorKey struct{}
 
 // WithOperator returns a context that tells Put whether the author is an operator. Only the
-// servers that an operator adds may be at private addresses.
+// servers that an operator adds may be at private addresses, and only he can exceed a tenant's budget.
 func WithOperator(ctx context.Context, is bool) context.Context {
 	return context.WithValue(ctx, operatorKey{}, is)
 }

@@ -18,6 +18,8 @@ type memory [shardCount]shard
 
 // A shard has the records of some owners.
 type shard struct {
+	sizes sizeIndex
+
 	mu     sync.RWMutex // guards the rest
 	owners map[string]packed
 	starts map[string]*[256]uint32 // for owners with many records: where those of each kind begin
@@ -96,6 +98,7 @@ func (m *memory) merge(owner string, p packed, horizon int64) (news bool) {
 	}
 	s.digest += hash(owner, merged) - hash(owner, old)
 	s.noteStarts(owner, merged)
+	m.addSize(holderOf(owner), len(merged)-len(old))
 	if len(merged) == 0 {
 		delete(s.owners, owner)
 		return true

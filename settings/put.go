@@ -40,6 +40,11 @@ func (b *Book) Put(ctx context.Context, who string, changes ...Change) error {
 	if wanted, err = b.effective(wanted); err != nil || len(wanted) == 0 {
 		return err
 	}
+	if !isOperator(ctx) {
+		if err := b.checkBudgets(wanted, maxTenantOctets); err != nil {
+			return err
+		}
+	}
 	if err := cmp.Or(b.checkClaims(wanted), b.checkNotPassed(wanted)); err != nil {
 		return err
 	}
