@@ -86,7 +86,7 @@ func (k *Known) chargeShare(subjects [][]byte, counts, values []byte) (fitting i
 // readConfirmed returns the values of labels, once Redis answers.
 func (k *Known) readConfirmed(ctx context.Context, subjects [][]byte) ([]byte, error) {
 	for range fileTries {
-		if values, ages := k.Memory.Labels(subjects...); ages[0] >= 0 {
+		if values, ages := k.Memory.Labels(subjects...); slices.Min(ages) >= 0 {
 			return values, nil
 		}
 		if !pace.Sleep(ctx, filePause) {
@@ -126,7 +126,7 @@ func (k *Known) setFiled(ctx context.Context, tenant string, names []string, val
 func (k *Known) setConfirmed(ctx context.Context, subjects [][]byte, value byte) (n int, err error) {
 	written := false
 	for range fileTries {
-		if values, ages := k.Memory.Labels(subjects...); ages[0] >= 0 {
+		if values, ages := k.Memory.Labels(subjects...); slices.Min(ages) >= 0 {
 			missing := 0
 			for i, subject := range subjects {
 				if values[i] != value || !written && value != withdrawn {
