@@ -109,6 +109,7 @@ func newParser(options ...kong.Option) *kong.Kong {
 	return kong.Must(&commands{}, append(options,
 		kong.Name("sluice"),
 		kong.Description("Sluice: a stateless, zero-disk SMTP filtering proxy."),
+		kong.Help(printHelp),
 		kong.Vars{"version": build().String()},
 		kong.Resolvers(kong.ResolverFunc(findConfig)))...)
 }

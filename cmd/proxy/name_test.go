@@ -17,8 +17,8 @@ func TestProgramHasOneName(t *testing.T) {
 		t.Errorf("the help begins with %.30q", help)
 	}
 	words := []string{"--help", "COMMAND"}
-	for _, m := range regexp.MustCompile(`(?m)^  ([a-z][a-z-]+)\b`).FindAllStringSubmatch(help, -1) {
-		words = append(words, m[1])
+	for _, c := range newParser().Model.Children {
+		words = append(words, c.Name)
 	}
 	if !slices.Contains(words, "check-config") {
 		t.Fatalf("found only the commands %v", words)
