@@ -28,6 +28,7 @@ const (
 type circumstances struct {
 	points   float64 // of all rules
 	everyday float64 // of those for which isEveryday holds
+	against  bool    // another rule has a point
 	plain    bool    // see isPlain
 	asked    bool    // there is a second opinion
 	second   Second
@@ -41,6 +42,8 @@ func (c *circumstances) addFindings(ch *filter.Channel) {
 		}
 		if c.points += f.Score; f.Score > 0 && isEveryday(f.Rule) {
 			c.everyday += f.Score
+		} else if f.Score >= 1 {
+			c.against = true
 		}
 	})
 }
@@ -49,17 +52,16 @@ func (c *circumstances) addFindings(ch *filter.Channel) {
 // The model has seen that already.
 func isEveryday(rule string) bool {
 	switch rule {
-	case "headers.html_only", "headers.lone_page", "headers.unencoded", "headers.subject_gap", "headers.tight", "headers.subject_capitals",
-		"headers.no_message_id", "headers.no_date", "headers.no_to", "headers.no_subject", "headers.to_is_from", "headers.reply_freemail",
-		"links.mismatch", "links.elsewhere", "links.lone", "links.plain", "links.short", "links.redirector", "links.userinfo",
-		"links.hosting", "links.file", "mime.duplicate", "mime.encoding", "auth.nobody", "auth.own_domain":
+	case "headers.html_only", "headers.lone_page", "headers.unencoded", "headers.subject_capitals", "headers.no_message_id",
+		"headers.no_date", "headers.no_to", "headers.no_subject", "headers.to_is_from", "headers.reply_freemail",
+		"links.mismatch", "links.elsewhere", "links.lone", "links.redirector", "mime.duplicate", "mime.encoding", "auth.nobody", "auth.own_domain":
 		return true
 	}
 	return false
 }
 
-// temper returns what is left of a stranger's points if neither the words of the site's own spam nor the second opinion
-// bear them out. They then tag nothing alone, and count only beyond those of everyday rules.
+// temper returns what is left of a stranger's points if neither the words of the site's own spam, nor the second opinion,
+// nor a rule bear them out. They then tag nothing alone, and count only beyond those of everyday rules.
 func (m *model) temper(points float64, f *features, c *circumstances) float64 {
 	switch {
 	case points <= 0, !c.asked, c.second.Sum >= agreeing, m.weights.sumText(f) >= leastSure:
@@ -68,6 +70,8 @@ func (m *model) temper(points float64, f *features, c *circumstances) float64 {
 		return 0
 	case f.isDesigned() && m.designed < leastDesigned:
 		points = min(points, leaningPoints)
+	case c.against:
+		return points
 	}
 	return max(0, min(points, strangerPoints)-c.everyday)
 }

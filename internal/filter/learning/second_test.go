@@ -19,6 +19,7 @@ func TestTemper(t *testing.T) {
 		"nobody was asked":          {harmless, circumstances{everyday: 2}, 7, 7},
 		"the second opinion agrees": {harmless, asked(2, 2), 7, 7},
 		"the words of its own spam": {reported, asked(-4, 2), 7, 7},
+		"a rule is against it":      {harmless, circumstances{asked: true, against: true, everyday: 2}, 7, 7},
 		"it cannot tell":            {harmless, asked(0, 0), 7, 5},
 		"a program wrote it":        {harmless, asked(0, 2), 7, 3},
 		"those rules have more":     {harmless, asked(0, 4), 3, 0},
