@@ -16,12 +16,12 @@ import (
 )
 
 // isListed reports whether the chain in force finds a link on a list.
-func isListed(t *testing.T, p *Proxy, link string) bool {
+func isListed(t *testing.T, p *Proxy, link string, to ...filter.Recipient) bool {
 	visit := p.site.State().Setup.Chain.Visit()
 	defer visit.Close()
 	run := visit.Begin(t.Context(), filter.Envelope{})
 	defer run.Close()
-	run.Open(nil)
+	run.Open(to)
 	run.Write([]byte("Subject: a\r\n\r\nSee " + link + "\r\n"))
 	return slices.ContainsFunc(run.Finish(t.Context()), func(f policy.Finding) bool { return f.Rule == "links.listed" })
 }
@@ -113,7 +113,10 @@ link_lists: [{url: "file:%s"}]
 	})}
 	smtptest.Await(t, time.Minute, "the finding", func() bool { return isListed(t, h.Proxy, "https://www.shop.test/") })
 	h.operate(`PUT /tenants/shop {"domains": ["shop.test"]}`, "200 ")
-	if isListed(t, h.Proxy, "https://www.shop.test/") {
-		t.Error("a tenant's domain is listed")
+	for domain, want := range map[string]bool{"shop.test": false, "y.test": true} {
+		to := filter.Recipient{Scope: h.Proxy.site.Policy().Scope(policy.Mailbox{Local: "ann", Domain: domain})}
+		if got := isListed(t, h.Proxy, "https://www.shop.test/", to); got != want {
+			t.Errorf("a tenant's domain is listed in mail to %s: %t", domain, got)
+		}
 	}
 }
