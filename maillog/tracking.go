@@ -96,7 +96,7 @@ func addForecast(o *tracking.Outcome, rec *stream.Record) {
 	}
 	o.Rule, o.Threshold = cmp.Or(f.Rule, f.Delay), f.Threshold
 	for i := range o.To {
-		to, own := &o.To[i], rec.Recipients[i].Forecast
+		to, own := &o.To[i], cmp.Or(rec.Recipients[i].Forecast, &policy.Forecast{})
 		if to.Verdict != "" && to.Verdict != o.Verdict {
 			continue
 		}

@@ -68,7 +68,7 @@ func TestTrackedForecast(t *testing.T) {
 	rec := testRecord(t)
 	held := policy.Forecast{Action: policy.Quarantine, Rule: "a.x", Threshold: 10, Delay: "greylist.new"}
 	rec.Rule, rec.Forecast = "greylist.new", held
-	rec.Recipients = []stream.RecordRecipient{{Forecast: policy.Forecast{Delay: "greylist.new"}}, {Forecast: held, Weight: policy.Weight{Action: policy.Quarantine}}}
+	rec.Recipients = []stream.RecordRecipient{{Forecast: &policy.Forecast{Delay: "greylist.new"}}, {Forecast: &held, Weight: policy.Weight{Action: policy.Quarantine}}, {}}
 	var s trackingSpace
 	s.fill(rec, false)
 	o := &s.outcome

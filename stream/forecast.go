@@ -57,7 +57,9 @@ func (tx *transaction) recordForecast(r *Record) {
 	delay := ""
 	for i := range tx.to {
 		f := tx.message.judgements[i].forecast
-		tx.asked[tx.to[i].asked].Forecast, delay = f, cmp.Or(delay, f.Delay)
+		if f != (policy.Forecast{}) {
+			tx.asked[tx.to[i].asked].Forecast, delay = new(f), cmp.Or(delay, f.Delay)
+		}
 		if f.Action.Over(r.Forecast.Action) {
 			r.Forecast = f
 		}

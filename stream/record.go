@@ -84,10 +84,10 @@ type RecordRecipient struct {
 	Rule     string
 	Score    float64 // the message's for this recipient; 0 if it was not judged
 	Weight   policy.Weight
-	Forecast policy.Forecast // what shadow mode has prevented; zero: nothing
-	Unknown  bool            // the server's reply means that there is no such mailbox
-	Released bool            // a person has released the message to this recipient
-	Earlier  bool            // the recipient got the message at an earlier attempt, and not again
+	Forecast *policy.Forecast // what shadow mode has prevented; nil: nothing
+	Unknown  bool             // the server's reply means that there is no such mailbox
+	Released bool             // a person has released the message to this recipient
+	Earlier  bool             // the recipient got the message at an earlier attempt, and not again
 
 	// These are only set for outgoing mail.
 	Reply string // to RCPT if that was refused, and else to the data, code included; foreign text
