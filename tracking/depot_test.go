@@ -18,6 +18,8 @@ import (
 type depot struct {
 	*storetest.Memory
 
+	faulting sync.Mutex // held while a fault runs, so that it can count requests that come at once
+
 	mu      sync.Mutex // guards the rest
 	latency time.Duration
 	fault   func(method, name string) error // nil: none
@@ -39,9 +41,15 @@ func (d *depot) ask(ctx context.Context, method, name string) error {
 			return ctx.Err()
 		}
 	}
+	return d.runFault(fault, method, name)
+}
+
+func (d *depot) runFault(fault func(method, name string) error, method, name string) error {
 	if fault == nil {
 		return nil
 	}
+	d.faulting.Lock()
+	defer d.faulting.Unlock()
 	return fault(method, name)
 }
 
@@ -55,10 +63,7 @@ func (d *depot) Put(ctx context.Context, name string, data []byte) error {
 	d.mu.Lock()
 	fault := d.fault
 	d.mu.Unlock()
-	if fault == nil {
-		return nil
-	}
-	return fault("CONFIRM", name) // the store has it, but the answer is lost
+	return d.runFault(fault, "CONFIRM", name) // the store has it, but the answer is lost
 }
 
 func (d *depot) Get(ctx context.Context, name string) ([]byte, error) {
