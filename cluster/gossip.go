@@ -24,6 +24,8 @@ const (
 	gossipTimeout = 3 * time.Second
 	// announceTime is how long an announcement may take to reach another pod: 1 s.
 	announceTime = time.Second
+	// portTries is how many ports are tried if any will do: 10, as in memberlist.
+	portTries = 10
 )
 
 // A gossip uses memberlist to learn which pods are alive. Entries are sent only through streams.
@@ -135,9 +137,12 @@ type transport struct {
 }
 
 func newTransport(ctx context.Context, where netip.AddrPort, log *log.Logger) (*transport, error) {
-	t, err := memberlist.NewNetTransport(&memberlist.NetTransportConfig{
-		BindAddrs: []string{where.Addr().String()}, BindPort: int(where.Port()), Logger: log,
-	})
+	conf := &memberlist.NetTransportConfig{BindAddrs: []string{where.Addr().String()}, BindPort: int(where.Port()), Logger: log}
+	t, err := memberlist.NewNetTransport(conf)
+	// The port that the system chooses for TCP may be taken for UDP. memberlist's errors do not wrap their cause.
+	for try := 1; err != nil && where.Port() == 0 && try < portTries; try++ {
+		t, err = memberlist.NewNetTransport(conf)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("listen on %s: %w", where, err)
 	}

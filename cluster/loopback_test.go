@@ -6,9 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"log"
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"runtime"
 	"sync"
 	"testing"
@@ -220,5 +223,23 @@ func TestPortTaken(t *testing.T) {
 		if err := p.Run(t.Context()); err == nil {
 			t.Errorf("port %d is taken, and there was no error", port)
 		}
+	}
+}
+
+// About one in 60 of the ports that are free for TCP is taken for UDP here.
+func TestAnyPortIsFreeForBothProtocols(t *testing.T) {
+	for range 500 {
+		taken, err := net.ListenPacket("udp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer taken.Close()
+	}
+	for range 500 {
+		both, err := newTransport(t.Context(), netip.MustParseAddrPort("127.0.0.1:0"), log.New(io.Discard, "", 0))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = both.Shutdown() // it never fails
 	}
 }
