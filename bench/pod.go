@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"text/template"
@@ -261,10 +262,12 @@ var nextPort = 12_000 + os.Getpid()%10_000
 // claims are held until the program ends.
 var claims []net.Listener
 
+var portsMu sync.Mutex // guards nextPort and claims
+
 // claimPort listens on a loopback port, unless another run has claimed it. A pod does not hold its ports
 // before it starts, so runs claim them by sockets with abstract names, which end with their process.
 func claimPort(port int) (net.Listener, error) {
-	claim, err := net.Listen("unix", fmt.Sprintf("@sluice-bench-port-%d", port))
+	claim, err := net.Listen("unix", fmt.Sprintf("@sluice-test-port-%d", port)) // as smtptest.FreeAddrs does
 	if err != nil {
 		return nil, err
 	}
@@ -274,6 +277,10 @@ func claimPort(port int) (net.Listener, error) {
 
 // lastingPorts returns n loopback addresses with consecutive free ports.
 func lastingPorts(n int) ([]string, error) {
+	portsMu.Lock()
+	defer portsMu.Unlock()
+	syscall.ForkLock.RLock() // a child that is forked meanwhile would keep the port open until its exec
+	defer syscall.ForkLock.RUnlock()
 	for range 1000 {
 		var free []string
 		for range n {

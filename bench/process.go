@@ -236,12 +236,11 @@ func parseStatus(status, field string) (int64, error) {
 	return 0, fmt.Errorf("status without %s", field)
 }
 
-// freeAddress returns a loopback address on which nothing listens at the moment.
+// freeAddress returns a loopback address on which nothing listens, and which no connection takes before its program starts.
 func freeAddress() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	free, err := lastingPorts(1)
 	if err != nil {
 		return "", err
 	}
-	defer l.Close()
-	return l.Addr().String(), nil
+	return free[0], nil
 }
