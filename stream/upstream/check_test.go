@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 
@@ -36,22 +37,21 @@ func TestCheck(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p := testServers(t)
-			l, err := net.Listen("tcp", "127.0.0.1:0")
-			if err != nil {
-				t.Fatal(err)
-			}
-			if tt.script == nil {
-				l.Close()
-			} else {
+			address := smtptest.FreeAddr(t)
+			if tt.script != nil {
+				l, err := net.Listen("tcp", address)
+				if err != nil {
+					t.Fatal(err)
+				}
 				startScriptedOn(t, l, certificate, tt.script)
 			}
 			rt := tt.route
-			rt.Name, rt.Servers = "y.test", []policy.Server{{Address: l.Addr().String(), MaxConnections: 1}}
+			rt.Name, rt.Servers = "y.test", []policy.Server{{Address: address, MaxConnections: 1}}
 			results := p.Check(t.Context(), testSettings(), []*policy.Route{&rt})
 			if len(results) != 1 {
 				t.Fatal(results)
 			}
-			got := strings.TrimPrefix(results[0].String(), "y.test: "+l.Addr().String()+": ")
+			got := strings.TrimPrefix(results[0].String(), "y.test: "+address+": ")
 			before, after, _ := strings.Cut(tt.want, "*")
 			if !strings.HasPrefix(got, before) || !strings.HasSuffix(got, after) {
 				t.Errorf("%s\nwant %s", got, tt.want)

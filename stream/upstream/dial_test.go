@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -197,11 +198,11 @@ func TestTLSResumption(t *testing.T) {
 // Row f01 of protocol.md: if a host does not work, the next one is tried. If there is none, the
 // reply is 451.
 func TestFailover(t *testing.T) {
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
+	closed, err := smtptest.ListenDeaf()
 	if err != nil {
 		t.Fatal(err)
 	}
-	closed.Close()
+	defer closed.Close()
 	for name, first := range map[string][]string{
 		"greets 421":   {"421 busy", "eof"},
 		"greets 554":   {"554 no", "eof"},
