@@ -79,7 +79,7 @@ type Console struct {
 	reports     chan struct{} // one element for each report that is being read
 	uploads     chan struct{} // the same for uploads of stored mail
 	large       chan struct{} // see awaitTurn
-	shares      shares
+	shares      *shares
 }
 
 // New returns a Console. Its Site, Mail and Book must not be replaced afterwards. Call Close when it is
@@ -95,7 +95,7 @@ func New(conf Config) *Console {
 	c := &Console{Config: conf, links: newLinks(), senderPages: make(chan struct{}, maxSenderPages), reports: make(chan struct{}, maxReports)}
 	c.uploads = make(chan struct{}, maxUploads)
 	c.large = make(chan struct{}, 1)
-	c.probes = new(probes)
+	c.probes, c.shares = new(probes), new(shares)
 	c.needs = needsOf(c)
 	c.handler = c.routes()
 	return c

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"sluice/settings"
 )
 
 func TestTenantTakesHalfOfThePlaces(t *testing.T) {
@@ -33,6 +35,20 @@ func TestTenantTakesHalfOfThePlaces(t *testing.T) {
 	}
 	if len(places)+len(w.shares.inUse) > 0 {
 		t.Errorf("%d places and %d shares are left", len(places), len(w.shares.inUse))
+	}
+}
+
+func TestCopiesOfAConsoleCountOnTheSameShare(t *testing.T) {
+	w, places := newWorld(t), make(chan struct{}, 2)
+	copies := []*Console{w.withMemo(), w.withPlan([]settings.Change{{Owner: "new.test", Kind: settings.Domain, Value: "a"}})}
+	q := &call{Request: httptest.NewRequest("POST", "/", nil), who: &person{tenants: map[string]role{"a": admin}}}
+	done, _ := w.takePlace(q, places, 0)
+	defer done()
+	for i, c := range copies {
+		if leave, ok := c.takePlace(q, places, 0); ok {
+			leave()
+			t.Errorf("copy %d gives the tenant a second place", i)
+		}
 	}
 }
 
