@@ -18,13 +18,14 @@ func (r *Keyring) CheckDomain(ctx context.Context, resolver Resolver, s Sender) 
 	keys, _ := r.findKeys(s.Domain)
 	for _, k := range keys {
 		report := Report{Record: "DKIM", Name: k.Name(), Works: true, Publish: k.ZoneLine()}
-		switch seen := k.Confirm(resolver.LookupTXT(ctx, k.Name())); {
+		texts, err := resolver.LookupTXT(ctx, k.Name())
+		switch seen := k.Confirm(texts, err); {
 		case seen.Status == dkim.TempError:
 			report.Works, report.Problem = false, unanswered
 		case seen.Testing:
 			report.Problem = "with t=y receivers ignore the signatures"
 		case seen.Status != dkim.Pass:
-			report.Works, report.Problem = false, seen.Reason
+			report.Works, report.Problem, report.Missing = false, seen.Reason, len(texts) == 0
 		}
 		all = append(all, report)
 	}

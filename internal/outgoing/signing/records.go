@@ -36,6 +36,7 @@ type Report struct {
 	Works   bool   `json:"works"`
 	Problem string `json:"problem,omitempty"` // with Works: a warning
 	Publish string `json:"publish,omitempty"` // a line for a zone file
+	Missing bool   `json:"-"`                 // no such record is published; set by CheckDomain
 }
 
 func (r Report) String() string {
@@ -72,7 +73,7 @@ func (r *Keyring) CheckRecords(ctx context.Context, resolver Resolver, senders [
 		running.Go(func() error {
 			found[i] = append(c.checkSPF(ctx, s), c.checkDMARC(ctx, s.Domain))
 			if keys, _ := r.findKeys(s.Domain); len(keys) == 0 {
-				found[i] = append(found[i], Report{"DKIM", s.Domain, true, "relay.dkim has no key for it, so its mail is not signed", ""})
+				found[i] = append(found[i], Report{Record: "DKIM", Name: s.Domain, Works: true, Problem: "relay.dkim has no key for it, so its mail is not signed"})
 			}
 			return nil
 		})
@@ -147,9 +148,9 @@ func (c *recordCheck) checkSource(ctx context.Context, s Source) (all []Report) 
 	c.addresses[s] = addresses
 	switch {
 	case isUnanswered(err):
-		all = append(all, Report{"PTR", s.Name, false, unanswered, ""})
+		all = append(all, Report{Record: "PTR", Name: s.Name, Problem: unanswered})
 	case len(addresses) == 0:
-		all = append(all, Report{"PTR", s.Name, false, "this name has no address, so neither PTR nor SPF records are checked; give it the address from which mail leaves", ""})
+		all = append(all, Report{Record: "PTR", Name: s.Name, Problem: "this name has no address, so neither PTR nor SPF records are checked; give it the address from which mail leaves"})
 	}
 	for _, a := range addresses {
 		all = append(all, c.checkPTR(ctx, a, strings.ToLower(s.Name)))
@@ -170,7 +171,7 @@ func (c *recordCheck) findAddresses(ctx context.Context, host string) (all []net
 // checkPTR checks that an address has a name which leads back to it (RFC 8601 section 3).
 func (c *recordCheck) checkPTR(ctx context.Context, a netip.Addr, helo string) Report {
 	reverse, _ := dns.ReverseAddr(a.String())
-	r := Report{"PTR", a.String(), false, "no record, for which many receivers reject mail", reverse + " IN PTR " + helo + "."}
+	r := Report{Record: "PTR", Name: a.String(), Problem: "no record, for which many receivers reject mail", Publish: reverse + " IN PTR " + helo + "."}
 	names, err := c.resolver.LookupAddr(ctx, a.String())
 	failed := isUnanswered(err)
 	for _, name := range names {
@@ -200,7 +201,7 @@ func (c *recordCheck) checkPTR(ctx context.Context, a netip.Addr, helo string) R
 // none is known.
 func (c *recordCheck) checkSPF(ctx context.Context, s Sender) []Report {
 	report := func(problem, publish string) []Report {
-		return []Report{{"SPF", s.Domain, problem == "", problem, publish}}
+		return []Report{{Record: "SPF", Name: s.Domain, Works: problem == "", Problem: problem, Publish: publish}}
 	}
 	if !slices.ContainsFunc(s.Sources, func(source Source) bool { return len(c.addresses[source]) > 0 }) {
 		return nil
@@ -231,7 +232,9 @@ func (c *recordCheck) checkSPF(ctx context.Context, s Sender) []Report {
 	if i := slices.IndexFunc(texts, spfVersion.MatchString); i >= 0 {
 		return report("the record lacks "+terms, formatTXT(s.Domain, "v=spf1 "+terms+texts[i][len("v=spf1"):]))
 	}
-	return report("no record (add all others who send for the domain)", formatTXT(s.Domain, "v=spf1 "+terms+" ~all"))
+	none := report("no record (add all others who send for the domain)", formatTXT(s.Domain, "v=spf1 "+terms+" ~all"))
+	none[0].Missing = true
+	return none
 }
 
 var (
@@ -247,16 +250,16 @@ func (c *recordCheck) checkDMARC(ctx context.Context, domain string) Report {
 		texts = slices.DeleteFunc(texts, func(text string) bool { return !dmarcVersion.MatchString(text) })
 		switch {
 		case isUnanswered(err):
-			return Report{"DMARC", domain, false, unanswered, ""}
+			return Report{Record: "DMARC", Name: domain, Problem: unanswered}
 		case len(texts) > 1:
-			return Report{"DMARC", domain, false, "_dmarc." + name + " has several records, so receivers use none", ""}
+			return Report{Record: "DMARC", Name: domain, Problem: "_dmarc." + name + " has several records, so receivers use none"}
 		case len(texts) == 1 && !dmarcPolicy.MatchString(texts[0]):
-			return Report{"DMARC", domain, false, "_dmarc." + name + " needs p=none, p=quarantine or p=reject", ""}
+			return Report{Record: "DMARC", Name: domain, Problem: "_dmarc." + name + " needs p=none, p=quarantine or p=reject"}
 		case len(texts) == 1:
 			return Report{Record: "DMARC", Name: domain, Works: true}
 		}
 	}
-	return Report{"DMARC", domain, true, "no record, which large providers demand of bulk senders", formatTXT("_dmarc."+domain, "v=DMARC1; p=none")}
+	return Report{Record: "DMARC", Name: domain, Works: true, Problem: "no record, which large providers demand of bulk senders", Publish: formatTXT("_dmarc."+domain, "v=DMARC1; p=none"), Missing: true}
 }
 
 // isUnanswered reports whether a look-up has failed, rather than found nothing.

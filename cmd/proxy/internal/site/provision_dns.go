@@ -88,9 +88,9 @@ func senderRecord(r signing.Report) console.DNSRecord {
 		out.State = "found"
 	case r.IsUnanswered():
 		out.State = "unknown"
-	case r.Problem == "no key":
+	case r.Missing && r.Record == "DKIM": // its Problem says no more than that
 		out.State = "missing"
-	case strings.HasPrefix(r.Problem, "no record"):
+	case r.Missing:
 		out.State, out.Note = "missing", tracking.Sentence(r.Problem)
 	default:
 		out.Note = tracking.Sentence(r.Problem)
