@@ -10,11 +10,11 @@ import (
 	"sluice/internal/testkit/smtptest"
 )
 
-// The guide shows the examples as they are, and its configuration does what it says.
+// The reference shows the examples as they are, and the guide's configuration does what it says.
 func TestModulesGuide(t *testing.T) {
 	smtptest.Long(t)
 	t.Parallel()
-	guide := page(t, "../../docs/scanners.md")
+	guide := page(t, "../../docs/reference/module-abi.md")
 	for _, name := range []string{"cards/main.go", "bulk/bulk.py"} {
 		if text := page(t, "../../examples/"+name); !strings.Contains(guide, text) || strings.Count(text, "\n") >= 50 {
 			t.Errorf("the guide does not show %s, or that has 50 lines", name)
