@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -145,7 +146,7 @@ func (g *together) banInConsole() {
 }
 
 // BenchmarkBanned scans the real mail in the folder SLUICE_SPAMASSASSIN with all modules, without entries and with the most
-// that a level can have.
+// that a level can have. The two take turns and count CPU time, so that other work on the machine hits both alike.
 func BenchmarkBanned(b *testing.B) {
 	folder := os.Getenv("SLUICE_SPAMASSASSIN")
 	if folder == "" {
@@ -164,20 +165,33 @@ func BenchmarkBanned(b *testing.B) {
 	for i := range 10_000 {
 		links = append(links, fmt.Sprintf("site%d.test", i))
 	}
-	for _, c := range [][2]string{{"none", ""}, {"most", fmt.Sprintf("banned: {words: [%s], links: [%s]}\n", strings.Join(words, ", "), strings.Join(links, ", "))}} {
-		b.Run(c[0], func(b *testing.B) {
-			conf, found := loadOwnPolicy(c[1])
-			s := &scan.Scanner{Ctx: context.Background(), Policy: conf.Policy}
-			if _, err := buildScanner(s, conf, assemble.Shared{}); err != nil {
-				b.Fatal(err, found)
-			}
-			defer s.Close()
-			for b.Loop() {
-				for _, content := range mail {
-					scanInPieces(s, content, nil)
-				}
-			}
-			b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N*len(mail)), "µs/message")
-		})
+	var scanners [2]*scan.Scanner
+	for i, settings := range []string{"", fmt.Sprintf("banned: {words: [%s], links: [%s]}\n", strings.Join(words, ", "), strings.Join(links, ", "))} {
+		conf, found := loadOwnPolicy(settings)
+		scanners[i] = &scan.Scanner{Ctx: context.Background(), Policy: conf.Policy}
+		if _, err := buildScanner(scanners[i], conf, assemble.Shared{}); err != nil {
+			b.Fatal(err, found)
+		}
+		defer scanners[i].Close()
 	}
+	var spent [2]time.Duration
+	for b.Loop() {
+		for at := range mail {
+			for i, s := range scanners {
+				before := readCPUTime(b)
+				scanInPieces(s, mail[(at+i*len(mail)/2)%len(mail)], nil) // not the message that is in the caches
+				spent[i] += readCPUTime(b) - before
+			}
+		}
+	}
+	b.ReportMetric(float64(spent[0].Microseconds())/float64(b.N*len(mail)), "µs/message")
+	b.ReportMetric(100*float64(spent[1]-spent[0])/float64(spent[0]), "%-added")
+}
+
+func readCPUTime(b *testing.B) time.Duration {
+	var used syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

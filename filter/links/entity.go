@@ -5,6 +5,8 @@ import (
 	"html"
 	"strings"
 	"unicode/utf8"
+
+	"sluice/internal/parse/charref"
 )
 
 // entitySize is the longest character reference that is decoded, in octets after the "&": 34, two
@@ -20,7 +22,7 @@ func appendText(dst, text []byte, attribute bool) []byte {
 			return append(dst, text...)
 		}
 		n := at + entityLen(text[at:])
-		if r := decodeUsual(text[at:n]); r != 0 {
+		if r := charref.DecodeUsual(text[at:n]); r != 0 {
 			dst, text = utf8.AppendRune(append(dst, text[:at]...), r), text[n:]
 			continue
 		}
@@ -36,43 +38,6 @@ func appendText(dst, text []byte, attribute bool) []byte {
 		dst = append(append(dst, text[:at]...), decoded...)
 		text = text[n:]
 	}
-}
-
-// decodeUsual returns the character for one of the references that mail has most, or else 0.
-func decodeUsual(e []byte) (r rune) {
-	switch string(e) {
-	case "&amp;":
-		return '&'
-	case "&nbsp;":
-		return 0xA0
-	case "&zwnj;":
-		return 0x200C
-	case "&quot;":
-		return '"'
-	case "&lt;":
-		return '<'
-	case "&gt;":
-		return '>'
-	case "&shy;":
-		return 0xAD
-	case "&rsquo;":
-		return '’'
-	case "&#x27;":
-		return '\''
-	}
-	if len(e) < len("&#32;") || len(e) > len("&#65535;") || e[1] != '#' || e[len(e)-1] != ';' {
-		return 0
-	}
-	for _, c := range e[2 : len(e)-1] {
-		if !isDigit(c) {
-			return 0
-		}
-		r = r*10 + rune(c-'0')
-	}
-	if r >= 0x80 && r < 0xA0 { // these stand for characters of windows-1252
-		return 0
-	}
-	return r
 }
 
 // isFieldName reports whether e is clearly the name of a field in a query, which isWhole would refuse.

@@ -1,12 +1,14 @@
 package leak
 
 import (
+	"math/bits"
 	"sync"
 	"unicode/utf8"
 
 	"sluice/filter"
 	"sluice/internal/filter/visible"
 	"sluice/internal/mail/lookalike"
+	"sluice/internal/parse/byteset"
 	"sluice/stream/mime"
 )
 
@@ -76,34 +78,37 @@ func (s *WordScanner) match(w *words, h uint16, token []byte) {
 	})
 }
 
+// textKinds marks the octets of words, the signs, what skip cannot read, and what begins a quoted line.
+var textKinds = byteset.KindsOf(
+	byteset.Where(func(c byte) bool { return small[c] != 0 }),
+	byteset.Where(func(c byte) bool { return small[c] == 0 && ' ' < c && c < utf8.RuneSelf }),
+	byteset.Where(func(c byte) bool { return c >= utf8.RuneSelf || c == visible.Hidden }),
+	byteset.Of("\n>"),
+)
+
 // skip returns the length of the ASCII at the beginning of b in which no phrase begins. That is nearly all text, so it
 // is not copied.
-func (s *WordScanner) skip(w *words, b []byte) int {
-	for i := 0; i < len(b); {
-		c, end := b[i], i+1
-		switch {
-		case small[c] != 0:
-			for end < len(b) && small[b[end]] != 0 {
-				end++
-			}
-			if end == len(b) || b[end] >= utf8.RuneSelf || b[end] == visible.Hidden { // the word may go on
-				return i
-			}
-		case c >= utf8.RuneSelf || c == visible.Hidden:
-			return i
-		case c <= ' ':
-			i++
-			continue
-		}
-		h := hashToken(b[i:end])
+func (s *WordScanner) skip(w *words, b []byte) (n int) {
+	var block byteset.Block
+	for {
+		textKinds.Read(&block, b[n:])
+		letters, signs, others, quoting := block.Marks[0], block.Marks[1], block.Marks[2], block.Marks[3]
+		size := min(len(b)-n, bits.TrailingZeros64(others))
+		more := size == byteset.BlockSize
+		size = bits.Len64(^letters & (1<<size - 1)) // a word at the end may go on
+		firsts, lasts := (letters&^(letters<<1)|signs)&(1<<size-1), letters&^(letters>>1)|signs
 		for _, l := range s.lists {
-			if l.mayBegin(h) {
-				return i
-			}
+			size = min(size, l.findStart(&block, firsts, lasts))
 		}
-		i, w.count = end, w.count+1
+		skipped := uint64(1)<<size - 1
+		w.count += bits.OnesCount64(firsts & skipped)
+		if feeds, tokens := quoting&^signs&skipped, firsts&^quoting&skipped; feeds|tokens != 0 {
+			w.newLine = feeds > tokens
+		}
+		if n += size; size == 0 || !more {
+			return n
+		}
 	}
-	return len(b)
 }
 
 // small has the small form of each letter and digit of ASCII, and 0 for all other octets.
@@ -120,7 +125,7 @@ var small = func() (all [256]byte) {
 func (t *text) writeWords(b []byte) {
 	w := &t.words
 	for i := 0; i < len(b); {
-		if len(w.token)+len(w.begun) == 0 && w.growing == nil {
+		if len(w.token)+len(w.begun) == 0 && w.growing == nil && b[i] < utf8.RuneSelf {
 			i += t.incoming.skip(w, b[i:])
 		}
 		token := w.token

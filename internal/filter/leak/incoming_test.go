@@ -1,7 +1,10 @@
 package leak
 
 import (
+	"maps"
 	"math/rand/v2"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -55,5 +58,79 @@ func TestKoreanWordsEndAtBlanks(t *testing.T) {
 		if in.end(); found != want {
 			t.Errorf("%q: found: %t", content, found)
 		}
+	}
+}
+
+var (
+	plainToken = regexp.MustCompile(`[a-z0-9]+|[^ \t\r\n]`)
+	quoteMarks = regexp.MustCompile(`\n[\s>\x1f]*`)
+)
+
+// findPlainly returns each place of each phrase in a text of ASCII, by comparing all with all.
+func findPlainly(phrases []string, text string) (found []string) {
+	text = quoteMarks.ReplaceAllStringFunc(text, func(s string) string { return strings.ReplaceAll(s, ">", " ") })
+	tokens := plainToken.FindAllString(strings.ToLower(text), -1)
+	for _, phrase := range phrases {
+		want := plainToken.FindAllString(phrase, -1)
+		for at := range len(tokens) - len(want) + 1 {
+			if slices.Equal(tokens[at:at+len(want)], want) {
+				found = append(found, phrase)
+			}
+		}
+	}
+	return found
+}
+
+func TestMatchesAreThoseOfAPlainSearch(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 5))
+	tokens := []string{"a", "the", "gift", "account", "accounts", "accountsx", "accountsy", "9", strings.Repeat("long", 17), ".", ">", "'"}
+	blanks := []string{"", " ", " ", " ", " ", "\r\n", "\n> ", "\t", strings.Repeat(" ", 60)}
+	markups := [][2]string{ // and the text of each
+		{"<b>", ""}, {`<i a = "x>'" b='>' c=d"e>`, ""}, {"<!-- -> - -><p>--->", ""}, {"<!-->", ""}, {"<style>a<b>the</STYLE>", ""},
+		{"<TD\r\nx>", "\x1f"}, {"</p>", "\x1f"}, {"<br/>", "\n"}, {"&nbsp;", " "}, {"&zwnj;", ""}, {"&#97;", "a"}, {"&period;", "."}, {"&gt ", "> "}, {"< ", "< "},
+	}
+	pick := func(from []string) string { return from[random.IntN(len(from))] }
+	matches := 0
+	for range 2000 {
+		var phrases, got []string
+		for range 2 + random.IntN(6) {
+			phrases = append(phrases, strings.Join([]string{pick(tokens), pick(tokens), pick(tokens)}[:1+random.IntN(3)], " "))
+		}
+		slices.Sort(phrases)
+		phrases = slices.Compact(phrases)
+		half, isHTML := len(phrases)/2, random.IntN(2) == 0
+		entries := map[*WordList][]string{NewWordList(phrases[:half]): phrases[:half], NewWordList(phrases[half:]): phrases[half:]}
+		note := func(l *WordList, entry int, _ *filter.Part) { got = append(got, entries[l][entry]) }
+		in := &text{search: &NewWordScanner(nil, slices.Collect(maps.Keys(entries)), note).search}
+		write, end := in.write, in.end
+		if isHTML {
+			m := newMarkup(in, false)
+			write, end = m.write, m.end
+		}
+		var content, shown string
+		for range random.IntN(80) {
+			next := pick(tokens) + pick(blanks)
+			if random.IntN(4) == 0 {
+				next = strings.ToUpper(next)
+			}
+			content, shown = content+next, shown+next
+			if isHTML && random.IntN(4) == 0 {
+				m := markups[random.IntN(len(markups))]
+				content, shown = content+m[0], shown+m[1]
+			}
+		}
+		size := 1 + random.IntN(1<<random.IntN(11))
+		for piece := range slices.Chunk([]byte(content), size) {
+			write(piece)
+		}
+		end()
+		slices.Sort(got)
+		if want := findPlainly(phrases, shown); !slices.Equal(got, want) {
+			t.Fatalf("%q in pieces of %d:\n got %q\nwant %q", content, size, got, want)
+		}
+		matches += len(got)
+	}
+	if matches < 2000 {
+		t.Errorf("only %d matches", matches)
 	}
 }

@@ -3,7 +3,11 @@ package leak
 import (
 	"bytes"
 	"html"
-	"strings"
+	"slices"
+	"unicode/utf8"
+
+	"sluice/internal/parse/byteset"
+	"sluice/internal/parse/charref"
 )
 
 // markup takes the tags out of HTML or office XML that comes in pieces. The tokenizers of encoding/xml and
@@ -28,7 +32,7 @@ type markup struct {
 // A markupState is what begins anew with each text.
 type markupState struct {
 	state   state
-	name    []byte // of the tag or the entity
+	name    []byte // of the tag; or the entity, from its & on
 	last    byte   // in a tag the last character that is no white space; in a value its quote
 	run     int    // of - or ] so far
 	hidden  string // the HTML element whose content is not shown
@@ -68,43 +72,44 @@ func (m *markup) write(b []byte) {
 		switch m.state {
 		case inText:
 			b = m.readText(b)
-		case inCDATA:
-			b = m.readCDATA(b)
+		case inEntity:
+			b = m.readEntity(b)
+		case inName:
+			b = m.readName(b)
+		case inTag:
+			b = m.readTag(b)
 		case inValue: // most of a page
 			end := bytes.IndexByte(b, m.last)
 			if end < 0 {
 				return
 			}
 			m.state, b = inTag, b[end+1:]
-		default:
-			if m.step(b[0]) {
-				b = b[1:]
-			}
+		case inComment:
+			b = m.readComment(b)
+		case inCDATA:
+			b = m.readCDATA(b)
 		}
 	}
 }
+
+var (
+	textEnds = byteset.Of("<&")
+	nameEnds = byteset.Of("> \t\r\n/")
+	tagStops = byteset.Of(`>"'`)
+)
 
 func (m *markup) readText(b []byte) (rest []byte) {
-	i := indexMarkup(b)
-	if i < 0 {
-		m.show(b)
-		return nil
-	}
-	m.show(b[:i])
-	if m.state, m.name = inName, m.name[:0]; b[i] == '&' {
-		m.state = inEntity
-	}
-	return b[i+1:]
-}
-
-// indexMarkup returns the index of the first "<" or "&", or -1.
-func indexMarkup(b []byte) int {
-	for i, c := range b {
-		if c == '<' || c == '&' {
-			return i
+	i := 0
+	if !textEnds.Has(b[0]) {
+		i = textEnds.Find(b)
+		if m.show(b[:i]); i == len(b) {
+			return nil
 		}
 	}
-	return -1
+	if m.state, m.name = inName, m.name[:0]; b[i] == '&' {
+		m.state, m.name = inEntity, append(m.name, '&')
+	}
+	return b[i+1:]
 }
 
 func (m *markup) readCDATA(b []byte) (rest []byte) {
@@ -127,65 +132,98 @@ func (m *markup) readCDATA(b []byte) (rest []byte) {
 	return b[i:]
 }
 
-// step takes a character of markup, and reports whether it was one.
-func (m *markup) step(c byte) bool {
-	switch m.state {
-	case inEntity:
-		if len(m.name) < maxName && (isLetter(c|0x20) || isDigit(c) || c == '#') {
-			m.name = append(m.name, c)
-			break
-		}
-		m.endEntity(c == ';')
-		return c == ';'
-	case inName:
-		return m.stepName(c)
-	case inTag:
+func (m *markup) readEntity(b []byte) (rest []byte) {
+	for i, c := range b {
 		switch {
-		case c == '>':
-			m.endTag()
-		case m.last == '=' && (c == '"' || c == '\''):
-			m.state, m.last = inValue, c
-		case !isBlank(c):
-			m.last = c
+		case c == ';':
+			m.name = append(m.name, c)
+			m.endEntity()
+			return b[i+1:]
+		case len(m.name) > maxName || small[c] == 0 && c != '#':
+			m.endEntity()
+			return b[i:]
 		}
-	case inComment:
-		if c == '>' && m.run >= 2 {
-			m.state = inText
-		}
-		if m.run++; c != '-' {
-			m.run = 0
-		}
-	}
-	return true
-}
-
-func (m *markup) endEntity(semicolon bool) {
-	entity := "&" + string(m.name)
-	if m.state = inText; semicolon {
-		entity += ";"
-	}
-	m.show([]byte(html.UnescapeString(entity)))
-}
-
-func (m *markup) stepName(c byte) bool {
-	switch first := len(m.name) == 0; {
-	case first && c != '/' && (m.hidden != "" || !isLetter(c|0x20) && c != '!' && c != '?'): // as in "a < b"
-		m.state = inText
-		m.show([]byte("<"))
-		return false
-	case c == '>' || isBlank(c) || c == '/' && !first:
-		m.state, m.last = inTag, 0
-		return false
-	case len(m.name) < maxName:
 		m.name = append(m.name, c)
 	}
-	switch string(m.name) {
-	case "!--":
-		m.state, m.run = inComment, 2
-	case "![CDATA[":
-		m.state, m.run = inCDATA, 0
+	return nil
+}
+
+func (m *markup) endEntity() {
+	if r := charref.DecodeUsual(m.name); r != 0 {
+		m.name = utf8.AppendRune(m.name[:0], r)
+	} else {
+		m.name = append(m.name[:0], html.UnescapeString(string(m.name))...)
 	}
-	return true
+	m.state = inText
+	m.show(m.name)
+}
+
+func (m *markup) readName(b []byte) (rest []byte) {
+	if c := b[0]; len(m.name) == 0 {
+		if c != '/' && (m.hidden != "" || !isLetter(c|0x20) && c != '!' && c != '?') { // as in "a < b"
+			m.state = inText
+			m.show([]byte("<"))
+			return b
+		}
+		m.name, b = append(m.name, c), b[1:]
+	}
+	for i, c := range b {
+		if nameEnds.Has(c) {
+			m.state, m.last = inTag, 0
+			return b[i:]
+		}
+		if len(m.name) < maxName {
+			m.name = append(m.name, c)
+		}
+		switch string(m.name) {
+		case "!--":
+			m.state, m.run = inComment, 2
+			return b[i+1:]
+		case "![CDATA[":
+			m.state, m.run = inCDATA, 0
+			return b[i+1:]
+		}
+	}
+	return nil
+}
+
+func (m *markup) readTag(b []byte) (rest []byte) {
+	i := 0
+	if b[0] != '>' {
+		i = tagStops.Find(b)
+	}
+	for _, c := range slices.Backward(b[:i]) {
+		if !isBlank(c) {
+			m.last = c
+			break
+		}
+	}
+	switch {
+	case i == len(b):
+		return nil
+	case b[i] == '>':
+		m.endTag()
+	case m.last == '=':
+		m.state, m.last = inValue, b[i]
+	default:
+		m.last = b[i]
+	}
+	return b[i+1:]
+}
+
+func (m *markup) readComment(b []byte) (rest []byte) {
+	text, rest, closed := bytes.Cut(b, []byte(">"))
+	dashes := len(text) - len(bytes.TrimRight(text, "-"))
+	if dashes < len(text) {
+		m.run = 0
+	}
+	if m.run += dashes; closed {
+		if m.run >= 2 {
+			m.state = inText
+		}
+		m.run = 0
+	}
+	return rest
 }
 
 // show passes on text. In HTML a row of white space is one blank. In office XML, white space between
@@ -234,32 +272,38 @@ func (m *markup) endTag() {
 	m.state, m.wrote = inText, false
 }
 
-// gaps returns a table of the character that each of some elements stands for.
-func gaps(byGap map[byte]string) map[string]byte {
-	all := map[string]byte{}
-	for gap, names := range byGap {
-		for _, name := range strings.Fields(names) {
-			all[name] = gap
-		}
+// findHTMLGap returns the character that an element stands for, or 0 if it joins what is around it.
+func findHTMLGap(name []byte) byte {
+	switch string(name) {
+	case "br":
+		return '\n'
+	case "address", "article", "aside", "blockquote", "body", "button", "caption", "center", "dd", "details", "div", "dl", "dt",
+		"fieldset", "figcaption", "figure", "footer", "form", "h1", "h2", "h3", "h4", "h5", "h6", "header", "hr", "img", "input",
+		"legend", "li", "main", "nav", "ol", "option", "p", "pre", "section", "select", "summary", "table", "td", "text", "textarea", "th", "title", "tr", "ul":
+		return cut
 	}
-	return all
+	return 0
 }
 
-// Elements that are not in these tables join what is around them.
-var (
-	htmlGaps = gaps(map[byte]string{
-		'\n': "br",
-		cut: "address article aside blockquote body button caption center dd details div dl dt fieldset figcaption figure footer form " +
-			"h1 h2 h3 h4 h5 h6 header hr img input legend li main nav ol option p pre section select summary table td text textarea th title tr ul",
-	})
-	officeGaps = gaps(map[byte]string{ // without their prefixes
-		'\n': "br cr line-break", '\t': "tab ptab", ' ': "s", '-': "noBreakHyphen",
-		cut: "p h tc c si row rPh comment table-cell note-citation footnoteReference endnoteReference Cell",
-	})
-)
+// findOfficeGap is findHTMLGap for office XML. The name has no prefix.
+func findOfficeGap(name []byte) byte {
+	switch string(name) {
+	case "br", "cr", "line-break":
+		return '\n'
+	case "tab", "ptab":
+		return '\t'
+	case "s":
+		return ' '
+	case "noBreakHyphen":
+		return '-'
+	case "p", "h", "tc", "c", "si", "row", "rPh", "comment", "table-cell", "note-citation", "footnoteReference", "endnoteReference", "Cell":
+		return cut
+	}
+	return 0
+}
 
 func (m *markup) takeHTMLTag(name []byte, opens bool) {
-	switch gap := htmlGaps[string(name)]; {
+	switch gap := findHTMLGap(name); {
 	case m.hidden != "":
 		if string(name) == m.hidden {
 			m.hidden = ""
@@ -285,7 +329,7 @@ func (m *markup) takeOfficeTag(name []byte, opens, closes bool) {
 		m.blanks = opens
 		return
 	}
-	switch gap := officeGaps[string(local)]; {
+	switch gap := findOfficeGap(local); {
 	case gap == cut:
 		m.main.addASCII(cut)
 		m.aside.addASCII(cut)
@@ -299,7 +343,7 @@ func (m *markup) takeOfficeTag(name []byte, opens, closes bool) {
 // end ends the text. Another may follow.
 func (m *markup) end() {
 	if m.state == inEntity {
-		m.endEntity(false)
+		m.endEntity()
 	}
 	if m.main.end(); m.aside != nil {
 		m.aside.end()

@@ -1,19 +1,26 @@
 package leak
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/binary"
+	"math"
+	"math/bits"
 	"regexp"
 	"slices"
 	"sort"
 	"strings"
+
+	"sluice/internal/parse/byteset"
 )
 
 // A WordList has phrases to look for. It never changes. They are a sorted list, not a tree, so that it takes little
 // more memory than their text, however many tokens that has.
 type WordList struct {
 	phrases []phrase
-	// firsts has a bit for the first token of each phrase. Most tokens of a text then need no look-up.
-	firsts [1 << 16 / 64]uint64
+	// starts has two bits for each phrase: for its first token, and for that with the second or with noToken. Most
+	// tokens of a text then need no look-up, even if phrases begin with "the".
+	starts [1 << 16 / 64]uint64
 }
 
 type phrase struct {
@@ -37,8 +44,7 @@ func newWordList(entries []string, incoming *WordScanner) *WordList {
 			t := text{search: &search{missing: [kinds]int{word: 1}, incoming: incoming}, words: words{growing: &tokens}}
 			t.write([]byte(spelling))
 			if t.end(); len(tokens) > 0 {
-				h := hashToken(tokens[:slices.Index(tokens, ' ')])
-				l.firsts[h/64] |= 1 << (h % 64)
+				l.addStart(tokens)
 				l.phrases = append(l.phrases, phrase{string(tokens), i})
 			}
 		}
@@ -60,22 +66,68 @@ func listSpellings(phrase string) []string {
 // CountOctets returns about the memory that the list takes.
 func (l *WordList) CountOctets() int {
 	const phraseOverhead = 48
-	n := 8 * len(l.firsts)
+	n := 8 * len(l.starts)
 	for _, p := range l.phrases {
 		n += phraseOverhead + len(p.tokens)
 	}
 	return n
 }
 
-// mayBegin reports whether a phrase may begin with a token that has this hash.
-func (l *WordList) mayBegin(h uint16) bool { return l.firsts[h/64]&(1<<(h%64)) != 0 }
-
-// hashToken reads only the ends and the middle of a token, which is not empty. The case of ASCII does not count.
-func hashToken(t []byte) uint16 {
-	n := len(t)
-	x := uint64(t[0]) | uint64(t[n/4])<<8 | uint64(t[n/2])<<16 | uint64(t[n-1-n/4])<<24 | uint64(t[n-1])<<32 | uint64(n)<<40
-	return uint16((x | 0x2020202020) * 0x9e3779b97f4a7c15 >> 48)
+// addStart sets the bits for a phrase.
+func (l *WordList) addStart(tokens []byte) {
+	first, rest, _ := bytes.Cut(tokens, []byte(" "))
+	second, _, _ := bytes.Cut(rest, []byte(" "))
+	for _, h := range []uint16{hashToken(first), hashPair(hashToken(first), hashToken(second))} {
+		l.starts[h/64] |= 1 << (h % 64)
+	}
 }
+
+// mayBegin reports whether a phrase may begin with a token, or a pair of them, that has this hash.
+func (l *WordList) mayBegin(h uint16) bool { return l.starts[h/64]&(1<<(h%64)) != 0 }
+
+// findStart returns the place of the first token in a block with which a phrase may begin, or byteset.BlockSize. firsts
+// and lasts mark the first and the last octet of each token.
+func (l *WordList) findStart(block *byteset.Block, firsts, lasts uint64) int {
+	for firsts != 0 {
+		at, h := bits.TrailingZeros64(firsts), hashMarked(block, firsts, lasts)
+		firsts, lasts = firsts&(firsts-1), lasts&(lasts-1)
+		if !l.mayBegin(h) {
+			continue
+		}
+		if firsts == 0 || block.Folded[bits.TrailingZeros64(firsts)] == '>' || // the next token is not known
+			l.mayBegin(hashPair(h, noToken)) || l.mayBegin(hashPair(h, hashMarked(block, firsts, lasts))) {
+			return at
+		}
+	}
+	return byteset.BlockSize
+}
+
+// noToken is the hash of an empty token.
+const noToken = 0
+
+func hashToken(t []byte) uint16 {
+	var head [8]byte
+	copy(head[:], t)
+	return hashHead(binary.LittleEndian.Uint64(head[:]), len(t))
+}
+
+// hashMarked is hashToken for the first of the marked tokens in a block.
+func hashMarked(block *byteset.Block, firsts, lasts uint64) uint16 {
+	at := bits.TrailingZeros64(firsts)
+	return hashHead(binary.LittleEndian.Uint64(block.Folded[at:]), bits.TrailingZeros64(lasts)+1-at)
+}
+
+// hashHead hashes the length of a token and its first eight octets. What head has beyond the token does not count.
+func hashHead(head uint64, length int) uint16 {
+	return uint16((head&^(math.MaxUint64<<uint(8*length)) + uint64(length)<<40) * spread >> 48)
+}
+
+func hashPair(first, second uint16) uint16 {
+	return uint16((uint64(first)<<16 | uint64(second)) * spread >> 48)
+}
+
+// spread mixes the bits of a number into its highest ones.
+const spread = 0x9e3779b97f4a7c15
 
 // A cursor has those phrases of a list that begin with the last tokens of a text.
 type cursor struct {
