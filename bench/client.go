@@ -11,6 +11,7 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -40,6 +41,7 @@ type dialer struct {
 	tls      *tls.Config   // nil: no TLS
 	implicit bool          // TLS before the greeting instead of STARTTLS
 	lag      time.Duration // before each write
+	quickACK bool          // delay no ACK
 }
 
 // A laggingConn is the connection of a slow sender.
@@ -51,6 +53,18 @@ type laggingConn struct {
 func (c laggingConn) Write(p []byte) (int, error) {
 	time.Sleep(c.lag)
 	return c.Conn.Write(p)
+}
+
+// An ackingConn delays no ACK. Postfix writes its TLS session ticket and then its reply to EHLO, and by Nagle's algorithm
+// holds the second until the first has its ACK. That wait of 40 ms is no work of the server's.
+type ackingConn struct{ *net.TCPConn }
+
+func (c ackingConn) Write(p []byte) (int, error) {
+	n, err := c.TCPConn.Write(p)
+	if raw, closed := c.SyscallConn(); closed == nil { // each write turns the option off
+		raw.Control(func(fd uintptr) { syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_QUICKACK, 1) }) //nolint:errcheck // the next read fails as well
+	}
+	return n, err
 }
 
 // A client is one SMTP session. It is not safe for concurrent use.
@@ -88,9 +102,14 @@ func (d *dialer) dial(ctx context.Context) (*client, error) {
 		return nil, &stageError{stage: stageConnect, err: err}
 	}
 	defer context.AfterFunc(interruption, func() { conn.Close() })()
-	c := &client{conn: conn, helo: d.helo}
-	if c.setConn(conn); d.lag > 0 {
+	c := &client{helo: d.helo}
+	switch {
+	case d.lag > 0:
 		c.setConn(laggingConn{conn, d.lag})
+	case d.quickACK:
+		c.setConn(ackingConn{conn.(*net.TCPConn)})
+	default:
+		c.setConn(conn)
 	}
 	if _, err = io.WriteString(conn, d.header); err == nil {
 		err = c.open(ctx, d)

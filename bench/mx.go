@@ -36,6 +36,7 @@ type mxSample struct {
 	Connections int      `json:"connections"`
 	Accepted    int      `json:"accepted"` // messages
 	Refused     refusals `json:"refused,omitempty"`
+	Listed      refusals `json:"listed,omitempty"` // what became of listed clients, with setup's configuration
 	Seconds     float64  `json:"seconds"`
 	CPU         float64  `json:"cpu_ms_per_connection"`
 	Questions   float64  `json:"dns_questions_per_connection"`
@@ -62,11 +63,17 @@ func mxCommand(ctx context.Context, args []string) error {
 	fs.IntVar(&m.sessions, "sessions", m.sessions, "parallel clients while one kind runs alone")
 	fs.Float64Var(&m.rate, "rate", m.rate, "connections a second during the day")
 	fs.DurationVar(&m.length, "length", m.length, "time in which the day's connections begin")
-	fs.DurationVar(&m.delay, "delay", m.delay, "time that the DNS list takes for an answer")
+	fs.DurationVar(&m.delay, "delay", m.delay, "time that the name server takes for a new question")
 	fs.StringVar(&m.key, "key", m.key, "the certificate's key: ecdsa, rsa2048 or rsa4096")
 	kinds := fs.String("kinds", "listed,unknown,tls,mail,day", "what to measure")
-	list := fs.String("peers", "sluice,postscreen,smtpd", "peers to run; postscreen has rspamd behind it, and smtpd gets no mail")
-	baseline := fs.String("baseline", "", "another binary of Sluice, which runs as a further peer")
+	list := fs.String("peers", "sluice,setup,postscreen,smtpd", "peers to run; setup is Sluice as sluice setup configures it, postscreen has rspamd behind it, and smtpd gets no mail")
+	var baselines []string
+	fs.Func("baseline", "another `binary` of Sluice, which runs beside the peers sluice and setup with their configurations; may be repeated", func(binary string) error {
+		if binary != "" {
+			baselines = append(baselines, binary)
+		}
+		return nil
+	})
 	newRun := runFlags(fs)
 	err := parse(fs, args)
 	if err != nil {
@@ -86,10 +93,7 @@ func mxCommand(ctx context.Context, args []string) error {
 	if m.peers, err = choosePeersOf(mxPeers(), *list, r, m.env); err != nil {
 		return err
 	}
-	if *baseline != "" {
-		after := slices.IndexFunc(m.peers, func(p *peer) bool { return p.name == peerSluice })
-		m.peers = slices.Insert(m.peers, after+1, baselinePeer(*baseline))
-	}
+	m.peers = addBaselines(m.peers, baselines)
 	if len(m.peers) == 0 {
 		return errors.New("none of --peers can run here")
 	}
@@ -103,6 +107,29 @@ func mxCommand(ctx context.Context, args []string) error {
 	m.report(r, samples)
 	r.print(os.Stdout)
 	return r.save(m.out, "mx", nil)
+}
+
+// addBaselines returns peers with each of the binaries after the peer sluice, and again after the peer setup. If
+// there is neither, they come first, configured as sluice.
+func addBaselines(peers []*peer, binaries []string) []*peer {
+	ours := slices.IndexFunc(peers, func(p *peer) bool { return p.name == peerSluice })
+	hasSetup := slices.ContainsFunc(peers, (*peer).isSetUp)
+	insert := func(at int, name, label string) {
+		for i, binary := range binaries {
+			name, label := name, label
+			if i > 0 {
+				name, label = fmt.Sprint(name, i+1), fmt.Sprint(label, " ", i+1)
+			}
+			peers = slices.Insert(peers, at+i, baselinePeer(name, label, binary))
+		}
+	}
+	if ours >= 0 || !hasSetup {
+		insert(ours+1, peerBaseline, "Sluice, baseline")
+	}
+	if hasSetup {
+		insert(slices.IndexFunc(peers, (*peer).isSetUp)+1, peerSetup+"-"+peerBaseline, "Sluice as set up, baseline")
+	}
+	return peers
 }
 
 // parseKinds parses a value of --kinds.
@@ -144,8 +171,8 @@ func (m *mxRun) prepare(ctx context.Context) (err error) {
 	if _, err := serveSink(ctx, m.sink, m.server); err != nil {
 		return err
 	}
-	for i := range m.mails {
-		took, o := m.bringMail(ctx, dialer{address: m.server}, i)
+	for _, mail := range m.mails {
+		took, o := m.bringMail(ctx, dialer{address: m.server}, mail)
 		if !o.ok() {
 			return fmt.Errorf("without a peer: %w", o.failure())
 		}
@@ -171,18 +198,35 @@ func (m *mxRun) countOf(kind mxKind) int {
 	return m.connections
 }
 
-// measure starts all peers, warms them up, and runs the rounds.
+// measure starts all peers, and runs the rounds. Those of the day come first: the processes and the memory
+// that a peer needs for a burst stay for minutes, and would count as the day's.
 func (m *mxRun) measure(ctx context.Context, r *result) (samples []mxSample, err error) {
 	for _, p := range m.peers {
 		if m.running[p.name], err = m.launch(ctx, r, p, m.server); err != nil {
 			return nil, err
 		}
-		if err := m.warmUp(ctx, p); err != nil {
+		if err := m.running[p.name].awaitIdle(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if slices.Contains(m.kinds, mxDay) {
+		if samples, err = m.runRounds(ctx, []mxKind{mxDay}); err != nil {
+			return nil, err
+		}
+	}
+	bursts, err := m.runRounds(ctx, slices.DeleteFunc(slices.Clone(m.kinds), func(k mxKind) bool { return k == mxDay }))
+	return append(samples, bursts...), err
+}
+
+// runRounds warms all peers up for some kinds, and measures these.
+func (m *mxRun) runRounds(ctx context.Context, kinds []mxKind) (samples []mxSample, err error) {
+	for _, p := range m.peers {
+		if err := m.warmUp(ctx, p, kinds); err != nil {
 			return nil, fmt.Errorf("warm up: %w", err)
 		}
 	}
 	for round := range m.rounds {
-		for _, kind := range m.kinds {
+		for _, kind := range kinds {
 			for _, p := range rotate(m.peers, round) {
 				if !slices.Contains(m.kindsFor(p), kind) {
 					continue
@@ -193,19 +237,25 @@ func (m *mxRun) measure(ctx context.Context, r *result) (samples []mxSample, err
 				}
 				one.Round = round + 1
 				samples = append(samples, one)
-				m.say("round %d/%d  %-8s %-10s %7.2f ms of CPU", one.Round, m.rounds, kind, p.name, one.CPU)
+				m.say("round %d/%d  %-8s %-15s %7.2f ms of CPU", one.Round, m.rounds, kind, p.name, one.CPU)
 			}
 		}
 	}
 	return samples, nil
 }
 
-// warmUp lets a peer start its processes, and look up the senders of mail, who come every day.
-func (m *mxRun) warmUp(ctx context.Context, p *peer) error {
-	for _, kind := range m.kindsFor(p) {
+// warmUp lets a peer start the processes that it needs for some kinds.
+func (m *mxRun) warmUp(ctx context.Context, p *peer, kinds []mxKind) error {
+	for _, kind := range kinds {
+		if !slices.Contains(m.kindsFor(p), kind) {
+			continue
+		}
 		count := 2 * m.sessions
-		if kind == mxMail || kind == mxDay {
-			kind, count = mxMail, len(m.mails)
+		switch kind {
+		case mxDay:
+			count = min(m.countOf(kind), max(int(2*m.rate), len(dayOrder)))
+		case mxTLS:
+			count = max(count, len(m.mails)) // each of its clients
 		}
 		if _, err := m.sample(ctx, p, kind, count); err != nil {
 			return err
@@ -222,7 +272,7 @@ func (m *mxRun) sample(ctx context.Context, p *peer, kind mxKind, count int) (mx
 		return mxSample{}, err
 	}
 	asked, began := m.mx.questions.Load(), time.Now()
-	one, err := m.play(ctx, run, kind, count)
+	one, err := m.play(ctx, p, kind, count)
 	if err == nil {
 		_, err = m.awaitMore(ctx, one.Accepted)
 	}

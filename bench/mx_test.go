@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -8,30 +9,61 @@ import (
 	"github.com/miekg/dns"
 )
 
-func TestMXListHasOnlyListedClients(t *testing.T) {
-	e := &env{mx: &mxSite{}}
+func TestMXListsHaveOnlyListedClients(t *testing.T) {
+	e := &env{mx: &mxSite{resolved: map[dns.Question]time.Time{}}}
 	if err := e.serveMXNames(t.Context(), 0, false); err != nil {
 		t.Fatal(err)
 	}
-	for reversed, want := range map[string]int{"1.9.0.240": 1, "1.0.0.243": 1, "2.0.0.127": 1, "1.0.0.127": 0, "1.9.0.244": 0, "1.0.18.198": 0, "word": 0} {
-		m, err := dns.Exchange(new(dns.Msg).SetQuestion(reversed+"."+listZone+".", dns.TypeA), e.names)
-		if err != nil || len(m.Answer) != want {
-			t.Errorf("%s: %v, %v", reversed, m, err)
+	cases := map[string]string{
+		"1.9.0.240." + listZone: "127.0.0.2", "1.0.0.243." + listZone: "127.0.0.2", "2.0.0.127." + listZone: "127.0.0.2",
+		"1.0.0.127." + listZone: "", "1.9.0.244." + listZone: "", "1.0.18.198." + listZone: "", "word." + listZone: "",
+		"1.8.0.240." + zenZone: "127.0.0.4", "1.9.0.240." + zenZone: "127.0.0.11", "2.0.0.127." + zenZone: "127.0.0.2", "1.9.0.244." + zenZone: "",
+		"test." + dblZone: "127.0.1.2", "stranger1.test." + dblZone: "", "2.0.0.127." + dnswlZone: "127.0.10.0", "1.9.0.240." + dnswlZone: "",
+	}
+	for name, want := range cases {
+		m, err := dns.Exchange(new(dns.Msg).SetQuestion(name+".", dns.TypeA), e.names)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		for _, rr := range m.Answer {
+			got += rr.(*dns.A).A.String()
+		}
+		if got != want {
+			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
-	if n := e.mx.questions.Load(); n != 7 {
-		t.Errorf("counted %d questions of 7", n)
+	if n := e.mx.questions.Load(); n != int64(len(cases)) {
+		t.Errorf("counted %d questions of %d", n, len(cases))
+	}
+}
+
+func TestMXBaselinesRunWithEachConfiguration(t *testing.T) {
+	for list, want := range map[string]string{
+		"sluice,setup,smtpd": "sluice baseline baseline2 setup setup-baseline setup-baseline2 smtpd",
+		"setup":              "setup setup-baseline setup-baseline2",
+		"smtpd":              "baseline baseline2 smtpd",
+	} {
+		chosen := slices.DeleteFunc(mxPeers(), func(p *peer) bool { return !strings.Contains(list, p.name) })
+		var names []string
+		for _, p := range addBaselines(chosen, []string{"a", "b"}) {
+			names = append(names, p.name)
+		}
+		if got := strings.Join(names, " "); got != want {
+			t.Errorf("%s: %s", list, got)
+		}
 	}
 }
 
 func TestMXSummary(t *testing.T) {
 	samples := []mxSample{
 		{Round: 1, Peer: peerSluice, Kind: mxDay, CPU: 1}, {Round: 2, Peer: peerSluice, Kind: mxDay, CPU: 3}, {Round: 1, Peer: peerSluice, Kind: mxListed, CPU: 9},
+		{Round: 1, Peer: peerSetup, Kind: mxDay, CPU: 5}, {Round: 2, Peer: peerSetup, Kind: mxDay, CPU: 5},
 		{Round: 1, Peer: peerPostscreen, Kind: mxDay, CPU: 10, Connections: 50, Accepted: 10, Seconds: 2, added: []time.Duration{1e6, 9e6}},
 		{Round: 2, Peer: peerPostscreen, Kind: mxDay, CPU: 10, Connections: 50, Accepted: 8, Seconds: 2, added: []time.Duration{2e6}, Refused: refusals{"554 no": 2}},
 	}
 	s := summariseMX(samples, peerPostscreen, mxDay)
-	if s.SluiceCPU != (spread{0.1, 0.2, 0.3}) || s.Rate != (spread{4, 4.5, 5}) || s.AddedP50 != 2 || s.AddedP99 != 9 || s.Refused.total() != 2 {
+	if s.SluiceCPU != (spread{0.1, 0.2, 0.3}) || s.SetupCPU.Median != 0.5 || s.Rate != (spread{4, 4.5, 5}) || s.AddedP50 != 2 || s.AddedP99 != 9 || s.Refused.total() != 2 {
 		t.Errorf("%+v", s)
 	}
 }
@@ -58,5 +90,9 @@ func TestMXDemandsRefusals(t *testing.T) {
 	c.reset(new(outcome))
 	if err := askRefusal(c, "x.test", sideRecipient, listZone); err == nil || !strings.Contains(err.Error(), "rcpt: 250") {
 		t.Errorf("an accepted recipient gives %v", err)
+	}
+	c.reset(new(outcome))
+	if o := offerSpam(c, "x.test", 1); !o.ok() {
+		t.Errorf("a listed client that is let in: %v", o.failure())
 	}
 }

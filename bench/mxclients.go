@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -38,13 +39,16 @@ const slowLag = 200 * time.Millisecond
 
 // play makes count connections. Those of a day begin at a fixed rate, whatever the peer does; others as
 // soon as one of the parallel clients is free.
-func (m *mxRun) play(ctx context.Context, run *running, kind mxKind, count int) (mxSample, error) {
+func (m *mxRun) play(ctx context.Context, p *peer, kind mxKind, count int) (mxSample, error) {
+	run := m.running[p.name]
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var mu sync.Mutex // guards one
-	one := mxSample{Kind: kind, Connections: count, Refused: refusals{}}
-	sendMail := func(n int, lag time.Duration) {
-		took, o := m.bringMail(ctx, dialer{address: run.address, header: proxyHeader(m.mails[n].client), lag: lag}, n)
+	one := mxSample{Kind: kind, Connections: count, Refused: refusals{}, Listed: refusals{}}
+	sendMail := func(n, visit int, lag time.Duration) {
+		mail := m.mails[n]
+		mail.domain = fmt.Sprintf("out%d.%s", visit, mail.domain) // a server and a reverse-path that no peer has seen
+		took, o := m.bringMail(ctx, dialer{address: run.address, header: proxyHeader(m.mx.addSender(mail.domain)), lag: lag}, mail)
 		mu.Lock()
 		defer mu.Unlock()
 		switch {
@@ -54,6 +58,19 @@ func (m *mxRun) play(ctx context.Context, run *running, kind mxKind, count int) 
 			}
 		case o.code >= 400:
 			one.Refused.add(o)
+		default:
+			cancel(o.failure())
+		}
+	}
+	sendSpam := func(visit int) {
+		o := m.bringSpam(ctx, run.address, visit)
+		mu.Lock()
+		defer mu.Unlock()
+		switch {
+		case o.ok():
+			one.Listed["accepted"]++
+		case o.code >= 400:
+			one.Listed[fmt.Sprintf("%d at %s %s", o.code, o.stage, repliedRule.FindString(o.text))]++
 		default:
 			cancel(o.failure())
 		}
@@ -75,11 +92,13 @@ func (m *mxRun) play(ctx context.Context, run *running, kind mxKind, count int) 
 		}
 		clients.Go(func() {
 			defer release()
-			switch this {
-			case mxMail:
-				sendMail(mail, 0)
-			case mxSlow:
-				sendMail(mail, slowLag)
+			switch {
+			case this == mxMail:
+				sendMail(mail, stranger, 0)
+			case this == mxSlow:
+				sendMail(mail, stranger, slowLag)
+			case this == mxListed && p.isSetUp():
+				sendSpam(stranger)
 			default:
 				if err := m.visit(ctx, run.address, this, stranger); err != nil {
 					cancel(err)
@@ -98,11 +117,11 @@ func (m *mxRun) play(ctx context.Context, run *running, kind mxKind, count int) 
 
 func proxyHeader(client string) string { return "PROXY TCP4 " + client + " 127.0.0.1 40000 25\r\n" }
 
-// bringMail sends the n-th message by STARTTLS. It returns the time from connecting to the final reply.
-func (m *mxRun) bringMail(ctx context.Context, d dialer, n int) (time.Duration, outcome) {
+// bringMail sends a message by STARTTLS. It returns the time from connecting to the final reply.
+func (m *mxRun) bringMail(ctx context.Context, d dialer, mail sideMail) (time.Duration, outcome) {
 	began := time.Now()
-	d.tls = m.mx.clientTLS
-	c, o := sendSideMail(ctx, d, nil, m.mails[n])
+	d.tls, d.quickACK = m.mx.clientTLS, true
+	c, o := sendSideMail(ctx, d, nil, mail)
 	took := time.Since(began)
 	if c != nil {
 		c.quit()
@@ -113,19 +132,52 @@ func (m *mxRun) bringMail(ctx context.Context, d dialer, n int) (time.Duration, 
 // listedNet has the clients that are on the DNS list.
 var listedNet = netip.MustParsePrefix("240.0.0.0/6")
 
-// visit makes the connection of the n-th stranger, who has an address, a network and a domain that no peer has seen.
-// It returns an error unless he is refused for the reason that his kind stands for.
-func (m *mxRun) visit(ctx context.Context, address string, kind mxKind, n int) error {
+// repliedRule finds the rule in a reply of Sluice.
+var repliedRule = regexp.MustCompile(`\[[a-z][\w.-]*\]`)
+
+// makeStranger returns the dialer and the domain of the n-th stranger, who has an address, a network and a domain that no peer has seen.
+func makeStranger(address string, kind mxKind, n int) (d dialer, domain string) {
 	client := [4]byte{244 + byte(n>>16&3), byte(n >> 8), byte(n), 1 + byte(n>>18)} // reserved addresses, only for PROXY headers
-	domain, to, reason := fmt.Sprintf("stranger%d.test", n), fmt.Sprintf("nobody%d@y.test", n), "5.1.1"
 	if kind == mxListed {
 		client[0] -= 4
+	}
+	domain = fmt.Sprintf("stranger%d.test", n)
+	return dialer{address: address, header: proxyHeader(netip.AddrFrom4(client).String()), helo: "pc." + domain}, domain
+}
+
+// bringSpam makes the connection of the n-th stranger, who is listed and goes as far as the peer lets him.
+func (m *mxRun) bringSpam(ctx context.Context, address string, n int) outcome {
+	d, domain := makeStranger(address, mxListed, n)
+	c, err := d.dial(ctx)
+	if err != nil {
+		return outcome{stage: stageConnect, err: err}
+	}
+	defer context.AfterFunc(ctx, func() { c.conn.Close() })()
+	defer c.quit()
+	return offerSpam(c, domain, n)
+}
+
+// offerSpam sends the n-th stranger's message of 4 kB, unless a command before it is refused.
+func offerSpam(c *client, domain string, n int) (o outcome) {
+	if !c.step(&o, stageMail, "MAIL FROM:<offer@"+domain+">") || o.code != 250 ||
+		!c.step(&o, stageRcpt, "RCPT TO:<"+sideRecipient+">") || o.code != 250 || !c.step(&o, stageData, "DATA") || o.code != 354 {
+		return o
+	}
+	c.step(&o, stageEnd, fmt.Sprintf("From: offer@%s\r\nTo: %s\r\nSubject: Offer %d\r\nDate: %s\r\nMessage-ID: <%[3]d@%[1]s>\r\n\r\n%[5]shttps://%[1]s/\r\n.",
+		domain, sideRecipient, n, time.Now().Format(time.RFC1123Z), strings.Repeat("Order today, and get the best watches at half of their price.\r\n", 60)))
+	return o
+}
+
+// visit makes the connection of the n-th stranger. It returns an error unless he is refused for the reason that his kind stands for.
+func (m *mxRun) visit(ctx context.Context, address string, kind mxKind, n int) error {
+	d, domain := makeStranger(address, kind, n)
+	to, reason := fmt.Sprintf("nobody%d@y.test", n), "5.1.1"
+	if kind == mxListed {
 		to, reason = sideRecipient, listZone
 	}
-	d := dialer{address: address, header: proxyHeader(netip.AddrFrom4(client).String()), helo: "pc." + domain}
 	if kind == mxTLS { // by a known sender, so that it is the cost of TLS and not of look-ups
 		mail := m.mails[n%len(m.mails)]
-		d.header, d.helo, d.tls = proxyHeader(mail.client), "mail."+mail.domain, m.mx.clientTLS
+		d.header, d.helo, d.tls, d.quickACK = proxyHeader(mail.client), "mail."+mail.domain, m.mx.clientTLS, true
 	}
 	c, err := d.dial(ctx)
 	if err != nil {

@@ -18,23 +18,28 @@ type mxSummary struct {
 	Kind      mxKind   `json:"kind"`
 	CPU       spread   `json:"cpu_ms_per_connection"`
 	SluiceCPU spread   `json:"cpu_ratio_of_sluice_to_it"` // in the same round
-	Rate      spread   `json:"per_second"`                // accepted messages for the kinds mail and day, else connections
+	SetupCPU  spread   `json:"cpu_ratio_of_setup_to_it"`
+	Rate      spread   `json:"per_second"` // accepted messages for the kinds mail and day, else connections
 	Questions spread   `json:"dns_questions_per_connection"`
 	Memory    spread   `json:"memory_mib"`
 	AddedP50  float64  `json:"added_p50_ms"` // of the messages of all rounds
 	AddedP99  float64  `json:"added_p99_ms"`
 	Refused   refusals `json:"refused,omitempty"`
+	Listed    refusals `json:"listed,omitempty"`
 }
 
 // summariseMX combines the samples of one peer and kind.
 func summariseMX(samples []mxSample, name string, kind mxKind) mxSummary {
-	sum := mxSummary{Peer: name, Kind: kind, Refused: refusals{}}
-	ours, theirs := map[int]float64{}, map[int]float64{}
+	sum := mxSummary{Peer: name, Kind: kind, Refused: refusals{}, Listed: refusals{}}
+	ours, setUp, theirs := map[int]float64{}, map[int]float64{}, map[int]float64{}
 	var rates, questions, memory []float64
 	var added []time.Duration
 	for _, s := range samples {
 		if s.Kind == kind && s.Peer == peerSluice {
 			ours[s.Round] = s.CPU
+		}
+		if s.Kind == kind && s.Peer == peerSetup {
+			setUp[s.Round] = s.CPU
 		}
 		if s.Kind != kind || s.Peer != name {
 			continue
@@ -49,8 +54,11 @@ func summariseMX(samples []mxSample, name string, kind mxKind) mxSummary {
 		for reply, n := range s.Refused {
 			sum.Refused[reply] += n
 		}
+		for reply, n := range s.Listed {
+			sum.Listed[reply] += n
+		}
 	}
-	sum.CPU, sum.SluiceCPU = spreadOf(values(theirs)), spreadOf(paired(ours, theirs))
+	sum.CPU, sum.SluiceCPU, sum.SetupCPU = spreadOf(values(theirs)), spreadOf(paired(ours, theirs)), spreadOf(paired(setUp, theirs))
 	sum.Rate, sum.Questions, sum.Memory = spreadOf(rates), spreadOf(questions), spreadOf(memory)
 	sum.AddedP50, sum.AddedP99 = ms(quantile(added, 0.5)), ms(quantile(added, 0.99))
 	return sum
@@ -60,7 +68,7 @@ func summariseMX(samples []mxSample, name string, kind mxKind) mxSummary {
 func (m *mxRun) report(r *result, samples []mxSample) {
 	figures := mxFigures{Samples: samples}
 	for _, kind := range m.kinds {
-		t := &table{head: []string{"", "CPU ms a connection", "Sluice's to it", "DNS questions"}}
+		t := &table{head: []string{"", "CPU ms a connection", "Sluice's to it", "as set up, to it", "DNS questions"}}
 		caption := fmt.Sprintf("%s, %d clients at a time", kindLabels[kind], m.sessions)
 		switch kind {
 		case mxDay:
@@ -77,14 +85,20 @@ func (m *mxRun) report(r *result, samples []mxSample) {
 			}
 			s := summariseMX(samples, p.name, kind)
 			figures.Summary = append(figures.Summary, s)
-			row := []string{p.label, formatSpread(s.CPU, "%.2f"), formatSpread(s.SluiceCPU, "%.2f"), fmt.Sprintf("%.1f", s.Questions.Median)}
-			if p.name == peerSluice {
-				row[2] = ""
+			ratio := func(of string, s spread) string {
+				if p.name == of || m.running[of] == nil {
+					return ""
+				}
+				return formatSpread(s, "%.2f")
 			}
+			row := []string{p.label, formatSpread(s.CPU, "%.2f"), ratio(peerSluice, s.SluiceCPU), ratio(peerSetup, s.SetupCPU), fmt.Sprintf("%.1f", s.Questions.Median)}
 			if kind == mxDay {
 				t.add(append(row, fmt.Sprintf("%.1f", s.AddedP50), fmt.Sprintf("%.1f", s.AddedP99), fmt.Sprintf("%.0f", s.Memory.Median))...)
 			} else {
 				t.add(append(row, fmt.Sprintf("%.0f", s.Rate.Median))...)
+			}
+			for _, fate := range sortedKeys(s.Listed) {
+				r.note("%s, %s: %d of %d listed clients: %s", p.label, kindLabels[kind], s.Listed[fate], s.Listed.total(), fate)
 			}
 			if reply := s.Refused.commonest(); reply != "" {
 				r.note("%s, %s: %d messages were refused, %d of them with %q", p.label, kindLabels[kind], s.Refused.total(), s.Refused[reply], reply)

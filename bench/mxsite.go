@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,19 +18,23 @@ import (
 	"github.com/miekg/dns"
 )
 
-// An mxSite is what the command "mx" puts around the peers: a certificate, a DNS list, and senders with
+// An mxSite is what the command "mx" puts around the peers: a certificate, DNS lists, and senders with
 // addresses, signatures and records.
 type mxSite struct {
 	cert                 certificate
 	serverTLS, clientTLS *tls.Config
 	key                  signingKey
-	clients              map[string]string // by domain
-	records              cachedZone
-	questions            atomic.Int64 // that the name server has got
+	delay                time.Duration // of the first answer to a question
+	questions            atomic.Int64  // that the name server has got
+
+	mu       sync.Mutex        // guards the rest
+	clients  map[string]string // by domain
+	records  cachedZone
+	resolved map[dns.Question]time.Time // when the first answer is due
 }
 
 func (e *env) makeMXSite(key string) (x *mxSite, err error) {
-	x = &mxSite{clients: map[string]string{}, records: cachedZone{}, clientTLS: clientTLS()}
+	x = &mxSite{clients: map[string]string{}, records: cachedZone{}, resolved: map[dns.Question]time.Time{}, clientTLS: clientTLS()}
 	x.clientTLS.ClientSessionCache = nil // strangers have no session to resume
 	if x.cert, err = makeCertificateWith(e.scratch, key); err != nil {
 		return nil, err
@@ -44,8 +49,10 @@ func (e *env) makeMXSite(key string) (x *mxSite, err error) {
 }
 
 // addSender publishes the records with which a domain's mail passes all checks, and returns the
-// address of its server.
+// address of its server. The DMARC record and the key may not be cached, since the same authors come again and again.
 func (x *mxSite) addSender(domain string) string {
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	if client := x.clients[domain]; client != "" {
 		return client
 	}
@@ -62,6 +69,9 @@ func (x *mxSite) addSender(domain string) string {
 		&dns.TXT{Hdr: headRecord("_dmarc."+domain, dns.TypeTXT), Txt: []string{"v=DMARC1; p=reject"}},
 		&dns.TXT{Hdr: headRecord("bench._domainkey."+domain, dns.TypeTXT), Txt: []string{x.key.text[:200], x.key.text[200:]}},
 	} {
+		if strings.Contains(rr.Header().Name, "_") {
+			rr.Header().Ttl = 0
+		}
 		x.records[rr.Header().Name] = append(x.records[rr.Header().Name], rr)
 	}
 	return client.String()
@@ -93,38 +103,74 @@ func (z cachedZone) reply(query *dns.Msg) *dns.Msg {
 	return m
 }
 
-// listZone is the zone of the DNS list.
-const listZone = "list.test"
+// Zones of the DNS lists: the one by which all peers refuse, and those of setupLists.
+const (
+	listZone  = "list.test"
+	zenZone   = "zen.spamhaus.org"
+	dblZone   = "dbl.spamhaus.org"
+	dnswlZone = "list.dnswl.org"
+)
 
-// serveMXNames starts the name server of e.mx, whose list answers after delay. Postfix can only ask port 53, so
+// setupLists are the presets that "sluice setup" recommends.
+var setupLists = []string{"spamhaus-zen", "spamhaus-dbl", "dnswl"}
+
+// serveMXNames starts the name server of e.mx. Postfix can only ask port 53, so
 // for it the server gets that port of a loopback address of its own.
 func (e *env) serveMXNames(ctx context.Context, delay time.Duration, forPostfix bool) (err error) {
 	address := "127.0.0.1:0"
 	if forPostfix {
 		address = fmt.Sprintf("127.53.%d.%d:53", rand.N(256), 1+rand.N(254))
 	}
-	e.names, err = serveDNS(ctx, address, func(w dns.ResponseWriter, query *dns.Msg) {
-		e.mx.questions.Add(1)
-		records := e.mx.records
-		name := dns.CanonicalName(query.Question[0].Name)
-		if reversed, ok := strings.CutSuffix(name, "."+listZone+"."); ok {
-			time.Sleep(delay)
-			records = cachedZone{name: findListing(reversed)}
-		}
-		w.WriteMsg(records.reply(query)) //nolint:errcheck // a client that has gone needs no response
-	})
+	e.mx.delay = delay
+	e.names, err = serveDNS(ctx, address, e.mx.answer)
 	return err
 }
 
-// findListing returns the list's records for an address, whose octets are reversed.
-func findListing(reversed string) zone {
-	octets := strings.Split(reversed, ".")
-	slices.Reverse(octets)
-	client, _ := netip.ParseAddr(strings.Join(octets, "."))
-	if !listedNet.Contains(client) && reversed != "2.0.0.127" { // RFC 5782 section 5
+// answer acts as a resolver on the same host: a new question takes x.delay, and a repeated one no time.
+func (x *mxSite) answer(w dns.ResponseWriter, query *dns.Msg) {
+	x.questions.Add(1)
+	q := query.Question[0]
+	q.Name = dns.CanonicalName(q.Name)
+	x.mu.Lock()
+	due, isKnown := x.resolved[q]
+	if !isKnown {
+		due = time.Now().Add(x.delay)
+		x.resolved[q] = due
+	}
+	records := slices.Concat(x.records[q.Name], findListing(q.Name))
+	x.mu.Unlock()
+	time.Sleep(time.Until(due))
+	m := cachedZone{q.Name: records}.reply(query)
+	if len(m.Ns) > 0 && strings.HasSuffix(q.Name, dblZone+".") {
+		m.Ns[0].Header().Ttl = 1 // the same links come again and again
+	}
+	w.WriteMsg(m) //nolint:errcheck // a client that has gone needs no response
+}
+
+// findListing returns the records that a list has at a name. Each has its entry for tests (RFC 5782 section 5).
+// listZone and ZEN also have listedNet; ZEN every other client as infected, and the rest as dial-up addresses.
+func findListing(name string) zone {
+	name = strings.TrimSuffix(name, ".")
+	labels := strings.Split(name, ".")
+	var client netip.Addr
+	list := ""
+	if len(labels) > 4 {
+		client, _ = netip.ParseAddr(strings.Join([]string{labels[3], labels[2], labels[1], labels[0]}, ".")) // else it is in no list
+		list = strings.Join(labels[4:], ".")
+	}
+	var code net.IP
+	switch isTest := client == netip.AddrFrom4([4]byte{127, 0, 0, 2}); {
+	case name == "test."+dblZone:
+		code = net.IPv4(127, 0, 1, 2)
+	case isTest && list == dnswlZone:
+		code = net.IPv4(127, 0, 10, 0)
+	case isTest && list == zenZone, list == listZone && (isTest || listedNet.Contains(client)):
+		code = net.IPv4(127, 0, 0, 2)
+	case list == zenZone && listedNet.Contains(client):
+		code = net.IPv4(127, 0, 0, []byte{4, 11}[client.As4()[2]%2])
+	default:
 		return nil
 	}
-	name := reversed + "." + listZone
-	return zone{&dns.A{Hdr: headRecord(name, dns.TypeA), A: net.IPv4(127, 0, 0, 2)},
-		&dns.TXT{Hdr: headRecord(name, dns.TypeTXT), Txt: []string{"See https://" + listZone + "/" + client.String()}}}
+	return zone{&dns.A{Hdr: headRecord(name, dns.TypeA), A: code},
+		&dns.TXT{Hdr: headRecord(name, dns.TypeTXT), Txt: []string{"See https://" + listZone + "/" + labels[0]}}}
 }

@@ -163,7 +163,7 @@ func (e *env) launch(ctx context.Context, r *result, p *peer, to string) (*runni
 // noteVersion adds a peer's version to r.
 func (e *env) noteVersion(r *result, p *peer) {
 	v := p.version()
-	if p.name == peerSluice && e.foreign {
+	if (p.name == peerSluice || p.name == peerSetup) && e.foreign {
 		v = "binary given by --sluice"
 	}
 	if v != "" {

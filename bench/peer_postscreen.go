@@ -19,6 +19,7 @@ func mxPeers() []*peer {
 	both := func() string { return postfixVersion() + " and " + rspamdVersion() }
 	return []*peer{
 		peerNamed(peerSluice),
+		setupPeer(),
 		{name: peerPostscreen, label: "Postfix, postscreen, rspamd", missing: missingRspamd, version: both, start: startPostscreen},
 		{name: peerSMTPD, label: "Postfix, smtpd alone", missing: missingPostfix, version: postfixVersion, start: startSMTPD},
 	}
@@ -41,12 +42,22 @@ postscreen_dnsbl_action = enforce
 
 // startPostscreen starts Postfix with postscreen for the DNS list, and rspamd as its milter.
 func startPostscreen(ctx context.Context, e *env, to string) (*running, error) {
-	scanner, milter, _, err := e.startRspamdWith(ctx, e.names, map[string]string{"spf.conf": "", "dkim.conf": "", "dmarc.conf": "",
-		"options.inc": fmt.Sprintf("dns { nameserver = [%q]; timeout = 5s; }\n", e.names)})
+	// The proxy workers scan by themselves, so normal ones would only take memory. Over TCP, each message waits
+	// 40 ms for a delayed ACK, so the milter has a Unix socket: in the queue's folder, which is smtpd's root.
+	queue, err := e.folder(filepath.Join(peerPostscreen, "queue"))
 	if err != nil {
 		return nil, err
 	}
-	run, err := e.startPostfixMX(ctx, peerPostscreen, postscreenServices, postscreenMain+milterSettings(milter, to))
+	socket := filepath.Join(queue, "milter")
+	scanner, _, _, err := e.startRspamdWith(ctx, e.names, map[string]string{"spf.conf": "", "dkim.conf": "", "dmarc.conf": "",
+		"options.inc":       fmt.Sprintf("dns { nameserver = [%q]; timeout = 5s; }\n", e.names),
+		"worker-normal.inc": "enabled = false;\n",
+		"phishing.conf":     "phishtank_enabled = false;\n", // a DNS list of links
+	}, socket+" mode=0666")
+	if err != nil {
+		return nil, err
+	}
+	run, err := e.startPostfixMX(ctx, peerPostscreen, postscreenServices, postscreenMain+milterSettings("unix:/milter", to))
 	if err != nil {
 		return nil, err
 	}

@@ -35,11 +35,11 @@ func startRspamd(ctx context.Context, e *env, to string) (*running, error) {
 
 // startRspamdBehindPostfix is startRspamd with further files for rspamd's local.d.
 func (e *env) startRspamdBehindPostfix(ctx context.Context, to string, more map[string]string) (*running, error) {
-	scanner, milter, _, err := e.startRspamdWith(ctx, "127.0.0.1:1", more)
+	scanner, milter, _, err := e.startRspamdWith(ctx, "127.0.0.1:1", more, "")
 	if err != nil {
 		return nil, err
 	}
-	f, err := e.startPostfix(ctx, "postfix-rspamd", milterSettings(milter, to))
+	f, err := e.startPostfix(ctx, "postfix-rspamd", milterSettings("inet:"+milter, to))
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (e *env) startRspamdBehindPostfix(ctx context.Context, to string, more map[
 
 // milterSettings returns the lines of main.cf with which mail passes a milter and goes to the server at to.
 func milterSettings(milter, to string) string {
-	return "smtpd_milters = inet:" + milter + "\nmilter_protocol = 6\nmilter_default_action = tempfail\nrelayhost = [" + strings.Replace(to, ":", "]:", 1) + "\n"
+	return "smtpd_milters = " + milter + "\nmilter_protocol = 6\nmilter_default_action = tempfail\nrelayhost = [" + strings.Replace(to, ":", "]:", 1) + "\n"
 }
 
 // startRspamdAlone starts rspamd. It returns its addresses for milter and for HTTP.
@@ -59,11 +59,12 @@ func (e *env) startRspamdAlone(ctx context.Context) (p *process, milter, http st
 
 // startRspamdAsking is startRspamdAlone with the address of a name server.
 func (e *env) startRspamdAsking(ctx context.Context, nameServer string) (p *process, milter, http string, err error) {
-	return e.startRspamdWith(ctx, nameServer, nil)
+	return e.startRspamdWith(ctx, nameServer, nil, "")
 }
 
-// startRspamdWith is startRspamdAsking with further files for local.d, which replace ours.
-func (e *env) startRspamdWith(ctx context.Context, nameServer string, more map[string]string) (p *process, milter, http string, err error) {
+// startRspamdWith is startRspamdAsking with further files for local.d, which replace ours. Unless socket is
+// empty, the milter also listens there.
+func (e *env) startRspamdWith(ctx context.Context, nameServer string, more map[string]string, socket string) (p *process, milter, http string, err error) {
 	dir, err := e.folder("rspamd")
 	if err != nil {
 		return nil, "", "", err
@@ -93,6 +94,9 @@ func (e *env) startRspamdWith(ctx context.Context, nameServer string, more map[s
 		// Deliver everything, like all other peers.
 		"actions.conf": "reject = null; add_header = null; greylist = null;\n",
 	}
+	if socket != "" {
+		files["worker-proxy.inc"] += fmt.Sprintf("bind_socket = %q;\n", socket)
+	}
 	for _, module := range rspamdNetwork {
 		files[module+".conf"] = "enabled = false;\n"
 	}
@@ -107,8 +111,10 @@ func (e *env) startRspamdWith(ctx context.Context, nameServer string, more map[s
 	if err != nil {
 		return nil, "", "", err
 	}
-	if err := p.waitAccepting(ctx, http); err != nil {
-		return nil, "", "", err
+	if _, isReplaced := more["worker-normal.inc"]; !isReplaced {
+		if err := p.waitAccepting(ctx, http); err != nil {
+			return nil, "", "", err
+		}
 	}
 	return p, milter, http, p.waitAccepting(ctx, milter)
 }

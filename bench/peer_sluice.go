@@ -143,20 +143,29 @@ func (e *env) configurePeer(to string) sluiceConfig {
 }
 
 // baselinePeer returns another binary of Sluice as a peer.
-func baselinePeer(binary string) *peer {
-	return &peer{name: peerBaseline, label: "Sluice, baseline", share: rarely(1), version: func() string { return filepath.Base(binary) },
-		start: func(ctx context.Context, e *env, to string) (run *running, err error) {
-			c := e.configurePeer(to)
-			if c.Binary, err = filepath.Abs(binary); err != nil {
-				return nil, err
-			}
-			return e.startSluice(ctx, peerBaseline, c)
-		}}
+func baselinePeer(name, label, binary string) *peer {
+	p := &peer{name: name, label: label, share: rarely(1), version: func() string { return filepath.Base(binary) }}
+	p.start = func(ctx context.Context, e *env, to string) (run *running, err error) {
+		c := e.configurePeer(to)
+		if c.Binary, err = filepath.Abs(binary); err != nil {
+			return nil, err
+		}
+		if p.isSetUp() {
+			return e.startAsSetUp(ctx, name, c.Binary, to)
+		}
+		return e.startSluice(ctx, name, c)
+	}
+	return p
 }
 
 // startSluice starts Sluice and returns when it is ready. It chooses the addresses that c lacks.
 // The configuration is in the folder name under scratch.
 func (e *env) startSluice(ctx context.Context, name string, c sluiceConfig) (*running, error) {
+	return e.startSluiceWith(ctx, name, c, func(c sluiceConfig) (string, error) { return c.yaml(), nil })
+}
+
+// startSluiceWith is startSluice with the function that turns the completed c into the configuration's text.
+func (e *env) startSluiceWith(ctx context.Context, name string, c sluiceConfig, format func(sluiceConfig) (string, error)) (*running, error) {
 	binary, err := e.sluice(ctx)
 	if err != nil {
 		return nil, err
@@ -176,8 +185,12 @@ func (e *env) startSluice(ctx context.Context, name string, c sluiceConfig) (*ru
 		c.RouteTLS = "none"
 	}
 	c.MaxConnections = max(c.MaxConnections, 50) // 50 is Sluice's default
+	text, err := format(c)
+	if err != nil {
+		return nil, err
+	}
 	file := filepath.Join(dir, "sluice.yaml")
-	if err := os.WriteFile(file, []byte(c.yaml()), 0o644); err != nil {
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 		return nil, err
 	}
 	p, err := e.start(dir, name, cmp.Or(c.Binary, binary), "run", "--config", file)

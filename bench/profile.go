@@ -35,12 +35,21 @@ func profileCommand(ctx context.Context, args []string) error {
 	fs.StringVar(&m.mailFolder, "folder", "", "send the messages below this folder instead of generated ones")
 	fs.IntVar(&m.messages, "messages", folderMessages, "the most messages that are taken from the folder")
 	kind := fs.String("kind", string(mxMail), "listed, unknown, tls, mail or day")
+	name := fs.String("peer", peerSluice, "the configuration: sluice or setup, as in mx")
+	fs.DurationVar(&m.delay, "delay", m.delay, "time that the name server takes for a new question")
 	err := parse(fs, args)
 	if err != nil {
 		return err
 	}
 	if m.kinds, err = parseKinds(*kind); err != nil || len(m.kinds) > 1 || *seconds < 1 {
 		return cmp.Or(err, errors.New("want one --kind, and at least 1 for --seconds"))
+	}
+	p := map[string]*peer{peerSluice: peerNamed(peerSluice), peerSetup: setupPeer()}[*name]
+	if p == nil {
+		return fmt.Errorf("--peer: want sluice or setup, got %q", *name)
+	}
+	if why := p.missing(); why != "" {
+		return errors.New(why)
 	}
 	if m.env, err = newEnv("", "", false); err != nil {
 		return err
@@ -53,7 +62,6 @@ func profileCommand(ctx context.Context, args []string) error {
 	if err := m.prepare(ctx); err != nil {
 		return err
 	}
-	p := peerNamed(peerSluice)
 	if m.running[p.name], err = p.start(ctx, m.env, m.server); err != nil {
 		return err
 	}

@@ -101,7 +101,7 @@ func sideBySide(ctx context.Context, args []string) error {
 	}
 	if *baseline != "" {
 		after := slices.IndexFunc(s.peers, func(p *peer) bool { return p.name == peerSluice })
-		s.peers = slices.Insert(s.peers, after+1, baselinePeer(*baseline))
+		s.peers = slices.Insert(s.peers, after+1, baselinePeer(peerBaseline, "Sluice, baseline", *baseline))
 	}
 	switch {
 	case *outgoing:
