@@ -255,7 +255,7 @@ func benchmark(b *testing.B, html bool, text string) {
 	b.SetBytes(int64(len(text)))
 	b.ReportAllocs()
 	for b.Loop() {
-		s.seen.reset()
+		clear(s.seen)
 		s.full = false
 		s.OpenPart(part)
 		s.Text(part, piece)

@@ -14,9 +14,9 @@
 // unclosed quotes), both readings are followed. Files that scripts and data: addresses contain are
 // decoded and passed to filter.Content as further leaves.
 //
-// The tokenizer (html.go) has fast ways for the usual form of tags (usual.go), for tags and styles
-// that the page had before (repeats.go), for runs of those with their indentation (layout.go), and
-// for the padding of preview lines (padding.go). known.go has a message's links and hosts.
+// The tokenizer (html.go) has fast ways for the usual form of tags (usual.go), for tags that the
+// page had before (repeats.go), for runs of those with their indentation (layout.go), and for the
+// padding of preview lines (padding.go).
 //
 // The traits of all links together, of hidden text and of the wording are published at the end.
 //
@@ -64,4 +64,4 @@ var (
 	_ filter.Ready         = (*scanner)(nil)
 )
 
-var scanners = sync.Pool{New: func() any { return &scanner{seen: new(knownLinks)} }}
+var scanners = sync.Pool{New: func() any { return &scanner{seen: map[string]bool{}, hosts: map[string]*knownHost{}} }}

@@ -8,9 +8,6 @@ import (
 	"sluice/internal/mail/dnsname"
 )
 
-// innerDomains are used only inside networks: by RFC 6762 and its appendix G, by RFC 8375, or by habit.
-var innerDomains = []string{"local", "localhost", "localdomain", "internal", "intranet", "intern", "private", "corp", "home", "lan", "svc"}
-
 // sharedSpace is the address space of RFC 6598, which VPNs use.
 var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
 
@@ -52,5 +49,11 @@ func isInner(host string) bool {
 		a = a.Unmap()
 		return err == nil && (a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() || sharedSpace.Contains(a))
 	}
-	return dot < 0 || slices.Contains(innerDomains, host[dot+1:]) || strings.HasSuffix("."+host, ".home.arpa")
+	switch host[dot+1:] { // by RFC 6762 and its appendix G, by RFC 8375, or by habit
+	case "local", "localhost", "localdomain", "internal", "intranet", "intern", "private", "corp", "home", "lan", "svc":
+		return true
+	case "arpa":
+		return dot < 0 || strings.HasSuffix("."+host, ".home.arpa")
+	}
+	return dot < 0
 }

@@ -383,18 +383,7 @@ func (p *page) style(z *tokenizer, v []byte) {
 	if z.depth > 0 || !p.followsHiding() && !p.markup.WantsNames() {
 		return
 	}
-	var how hiding
-	if len(v) < wordLen || len(v) > longestRepeat {
-		how = p.readStyle(v)
-	} else if slot := p.repeats.slot(v, len(v), styleValue); p.repeats.has(slot, v, styleValue) {
-		p.markup.Repeat(int(slot.names))
-		how = slot.hiding
-	} else {
-		names := p.markup.Count()
-		how = p.readStyle(v)
-		p.repeats.add(slot, v, styleValue, effect{names: uint16(p.markup.Count() - names), hiding: how})
-	}
-	if p.followsHiding() {
+	if how := p.readStyle(v); p.followsHiding() {
 		p.hidden.next = how
 	}
 }

@@ -2,13 +2,16 @@ package links
 
 import "encoding/binary"
 
-// Templates write the same few tags and styles again and again. A page remembers what each one did, and
-// does that again without reading its names and declarations. Nothing is kept from one page to the next.
+// Templates write the same few tags again and again. A page remembers what each one did, and does that
+// again without reading its names and declarations. Nothing is kept from one page to the next.
+//
+// Without this file and layout.go, which builds on it, all modules together take 4 % more CPU for a mix of
+// newsletters, notices and receipts, and 1 % more for the mail of political campaigns.
 
 const (
 	// longestRepeat is the longest markup that is remembered: 1 KiB, more than a cell with a long style.
 	longestRepeat = 1 << 10
-	// repeatsSize is the room for a page's different tags and styles: 16 KiB. When it is full, all are
+	// repeatsSize is the room for a page's different tags: 16 KiB. When it is full, all are
 	// forgotten.
 	repeatsSize = 16 << 10
 	// repeatBits sizes the table: 512 slots for some 100 entries.
@@ -23,14 +26,13 @@ type role uint8
 const (
 	outerTag role = iota // by the tokenizer of depth 0
 	innerTag
-	styleValue
 )
 
-// An effect is all that a tag or a style does to its page.
+// An effect is all that a tag does to its page.
 type effect struct {
 	names   uint16 // how many it adds to page.markup
 	hiding  hiding
-	nameLen uint8 // of a tag
+	nameLen uint8
 	inline  bool
 }
 

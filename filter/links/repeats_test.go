@@ -65,7 +65,7 @@ func TestRepeatedTags(t *testing.T) {
 // A style does the same the first time and when it is repeated: what its declarations do one by one.
 func TestRepeatedStyles(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	p := &page{s: new(scanner), repeats: new(repeats), markup: new(vocabulary.Pages)}
+	p := &page{s: new(scanner), markup: new(vocabulary.Pages)}
 	for range 2000 {
 		style := []byte(compose(r, r.IntN(12), "display:none|COLOR|font-size|margin|:|:|;|;|0|9px| |\t|\u00a0|transparent"))
 		var names vocabulary.Pages
@@ -74,7 +74,6 @@ func TestRepeatedStyles(t *testing.T) {
 			property, value, _ := bytes.Cut(declaration, []byte(":"))
 			want |= hidingOf(bytes.TrimSpace(property), bytes.TrimSpace(value))
 		}
-		p.repeats.reset()
 		p.markup.Reset()
 		for range 2 {
 			p.hidden.next = ^want

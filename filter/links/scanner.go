@@ -17,9 +17,9 @@ type scanner struct {
 	envelope *filter.Envelope
 
 	canon      canon
-	pages      []*page // open
-	seen       *knownLinks
-	hosts      knownHosts
+	pages      []*page               // open
+	seen       map[string]bool       // each canonical address, and whether it was passive at all its places
+	hosts      map[string]*knownHost // by name
 	notes      [ruleCount]note
 	pending    bool // there are notes to publish
 	leaves     []leaf
@@ -177,9 +177,10 @@ func (s *scanner) Close() {
 		pg.free()
 	}
 	clear(s.pages)
-	s.seen.reset()
+	clear(s.seen)
+	clear(s.hosts)
 	clear(s.leaves)
-	*s = scanner{canon: s.canon, pages: s.pages[:0], seen: s.seen, leaves: s.leaves[:0], code: s.code, traits: traits{called: s.traits.called[:0]}, series: series{code: s.series.code}}
+	*s = scanner{canon: s.canon, pages: s.pages[:0], seen: s.seen, hosts: s.hosts, leaves: s.leaves[:0], code: s.code, traits: traits{called: s.traits.called[:0]}, series: series{code: s.series.code}}
 	scanners.Put(s)
 }
 

@@ -5,7 +5,15 @@ import (
 	"strings"
 
 	"sluice/filter"
+	"sluice/filter/sites"
 )
+
+// A knownHost is a host of the message's links, with what was looked up about it.
+type knownHost struct {
+	name, domain string
+	kind         sites.Kind
+	hasKind      bool
+}
 
 // take makes an address that was found canonical, notes its tricks, and publishes it if it is
 // new. It returns the registered domain that the address leads to, or "".
@@ -27,16 +35,17 @@ func (s *scanner) take(at place, raw []byte, t tricks) string {
 // before. If readers can click it now and could not before, it is examined again.
 func (s *scanner) recall(at place, depth int) (domain string, ok bool) {
 	c := &s.canon
-	l := s.seen.find(c.out)
-	if l == nil {
+	passive, ok := s.seen[string(c.out)]
+	if !ok {
 		return "", false
 	}
-	domain = l.domain
-	if l.passive && !at.passive {
-		l.passive = false
-		s.look(at, s.findHost(), l.url[c.hostEnd:], string(c.fragment), depth)
+	host := s.findHost()
+	if passive && !at.passive {
+		url := string(c.out)
+		s.seen[url] = false
+		s.look(at, host, url[c.hostEnd:], string(c.fragment), depth)
 	}
-	return domain, true
+	return host.domain, true
 }
 
 // resolve writes the canonical form of raw to s.canon; at.base completes a relative address. It
@@ -132,7 +141,7 @@ func join(base, raw []byte) []byte {
 // add publishes the address in s.canon, which recall did not find, and the addresses inside it.
 // It returns the registered domain, or "" if the message has too many links.
 func (s *scanner) add(at place, depth int) string {
-	if len(s.seen.all) >= mostLinks {
+	if len(s.seen) >= mostLinks {
 		s.full = true
 		s.note(overLimit, at, "links")
 		return ""
@@ -140,7 +149,8 @@ func (s *scanner) add(at place, depth int) string {
 	c := &s.canon
 	host := s.findHost()
 	domain := host.domain
-	url := s.seen.add(c.out, domain, at.passive)
+	url := string(c.out)
+	s.seen[url] = at.passive
 	rest, fragment, name := url[c.hostEnd:], string(c.fragment), c.tricks&inUnicode != 0
 	filter.Links.Publish(s.ch, filter.Link{URL: url, Host: host.name, Domain: domain})
 	if name && confusing(host.name) {
@@ -153,9 +163,18 @@ func (s *scanner) add(at place, depth int) string {
 	return domain
 }
 
-// findHost returns the host of the address in s.canon. The result is valid until the next call.
+// findHost returns the host of the address in s.canon.
 func (s *scanner) findHost() *knownHost {
-	return s.hosts.find(s.canon.out[s.canon.host:s.canon.hostEnd])
+	host := s.canon.out[s.canon.host:s.canon.hostEnd]
+	h := s.hosts[string(host)]
+	if h == nil {
+		name := string(host)
+		h = &knownHost{name: name, domain: registered(name)}
+		if len(s.hosts) < mostLinks { // hosts that are only shown or compared count as no links
+			s.hosts[name] = h
+		}
+	}
+	return h
 }
 
 // disguises has the rule for each trick. Among tricks with the same rule, only the first is noted.

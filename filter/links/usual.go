@@ -10,6 +10,8 @@ import (
 
 // Nearly all markup has one form: <name name="value" …>. This file reads that form a tag at a time. At
 // anything else it leaves the tokenizer in the state that it would have reached by itself.
+//
+// Without it, all modules together take 7 % more CPU for real mail in HTML.
 
 // usualAhead is the most octets before a value: a name and `="`. Nearer to the end of a piece, the
 // tokenizer reads by itself.

@@ -24,7 +24,7 @@ func (p *page) see(text []byte) {
 	switch {
 	case p.hidden.how == 0:
 		if s.octets < visible.Exact {
-			s.octets += len(bytes.TrimSpace(text))
+			s.octets += len(bytes.TrimSpace(text[notSpace.Find(text):]))
 		}
 		if s.buf = append(s.buf, text...); len(s.buf) >= shownSize {
 			p.publishSight(false)
