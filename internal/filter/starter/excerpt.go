@@ -3,6 +3,7 @@ package starter
 import (
 	"bytes"
 	"context"
+	"math/bits"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -161,7 +162,16 @@ type words struct {
 // isFull leaves room for a run that may yet be taken back.
 func (w *words) isFull() bool { return len(w.text) > excerptSize+longestWord }
 
-var notBlank = byteset.Where(func(c byte) bool { return c > ' ' })
+var (
+	notVisible = byteset.Where(func(c byte) bool { return folded[c] == 0 })
+	// textKinds marks blanks, digits, what needs a closer look, and the octets of "www.".
+	textKinds = byteset.KindsOf(
+		byteset.Where(func(c byte) bool { return c <= ' ' && c != visible.Hidden }),
+		byteset.Of("0123456789"),
+		byteset.Where(func(c byte) bool { return c == '@' || c == '/' || c == visible.Hidden || c >= 0x7f }),
+		byteset.Of("wW."),
+	)
+)
 
 // folded has the form in which each visible ASCII character counts, and 0 for other octets.
 var folded = func() (table [256]byte) {
@@ -189,11 +199,8 @@ func (w *words) write(b []byte) {
 		case c == visible.Hidden, c == 0x7f: // hidden text splits no word
 			b = b[1:]
 		case c <= ' ':
-			if w.endWord(); len(b) > 1 && b[1] <= ' ' {
-				b = b[notBlank.Find(b):]
-			} else {
-				b = b[1:]
-			}
+			w.endWord()
+			b = b[w.addPlainWords(b[:min(len(b), excerptSize+2*longestWord-len(w.text))]):]
 		case !utf8.FullRune(b):
 			w.cutLen, b = copy(w.cut[:], b), nil
 		default:
@@ -202,6 +209,32 @@ func (w *words) write(b []byte) {
 			b = b[n:]
 		}
 	}
+}
+
+// addPlainWords adds the short words of ASCII with which a block of b begins, and returns the number of
+// octets that it read. b begins with a blank, and the last word has ended.
+//
+// Without it, all modules together take 3 % more CPU for real mail.
+func (w *words) addPlainWords(b []byte) int {
+	var block byteset.Block
+	textKinds.Read(&block, b)
+	blanks, digits, odd, www := block.Marks[0], block.Marks[1], block.Marks[2], block.Marks[3]
+	long := ^blanks
+	for n := 1; n < 16; n *= 2 {
+		long &= long >> n
+	}
+	stop := odd | long | www&(www>>1)&(www>>2)&(www>>3)
+	size := bits.Len64(blanks & (stop&-stop - 1))
+	for ; digits != 0; digits &= digits - 1 {
+		block.Folded[bits.TrailingZeros64(digits)] = '0'
+	}
+	for kept := ^(blanks & (blanks<<1 | 1)) & (1<<size - 1); kept != 0; {
+		from := bits.TrailingZeros64(kept)
+		end := from + bits.TrailingZeros64(^(kept >> from))
+		w.text = append(w.text, block.Folded[from:end]...)
+		kept &^= 1<<end - 1
+	}
+	return max(1, size-1) // the last blank begins the next block
 }
 
 // addASCII adds the visible ASCII characters that b begins with, and returns their number.
@@ -217,8 +250,8 @@ func (w *words) addASCII(b []byte) (n int) {
 			text, w.skipped = text[:start], true
 		}
 	}
-	for n < len(b) && folded[b[n]] != 0 {
-		n++
+	if w.skipped {
+		n += notVisible.Find(b[n:])
 	}
 	w.text, w.run = text, len(text)-start
 	return n

@@ -39,7 +39,8 @@ func checkCuts(t *testing.T, text []byte, step int) {
 }
 
 func TestCutsDoNotMatter(t *testing.T) {
-	parts := []string{"Word", " ", "\r\n", "   ", "www.", "http://", "@", "é", "語", "𝐜", "\u200b", "\u00a0", "\x1e", "7", "/", ":"}
+	parts := []string{"Word", " ", "\r\n", "   ", "www.", "http://", "@", "é", "語", "𝐜", "\u200b", "\u00a0", "\x1e", "7", "/", ":",
+		" of ", " a 10 ", "wWw", ".", "\x7f", "\x00", "fifteen-letters"}
 	random := rand.New(rand.NewPCG(1, 0))
 	for range 300 {
 		var text []byte
