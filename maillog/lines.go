@@ -16,20 +16,22 @@ const (
 	batchSize = 64 << 10
 	// keepLine is the largest buffer that is used again: 16 KiB, more than a line of 100 recipients.
 	keepLine = 16 << 10
-	// gatherLines is the pause after a write, for each of its lines: 5 ms. Without it every line costs a system call.
-	gatherLines = 5 * time.Millisecond
-	// gatherMost is the longest pause: 20 ms, as a write costs as much as ten lines.
-	gatherMost = 20 * time.Millisecond
+	// gatherLines is the pause after a write, for each of its lines: 20 ms. Without it every line costs a system call.
+	gatherLines = 20 * time.Millisecond
+	// gatherMost is the longest pause: 100 ms, which nobody who follows the log notices.
+	gatherMost = 100 * time.Millisecond
+	// hurryLines is the number of waiting lines that end a pause: 256, so that a burst finds room.
+	hurryLines = 256
 )
 
 var linesDropped = metrics.NewCounter("sluice_log_dropped_total")
 
 // A Ring writes log lines in the background, and drops them if the reader is too slow.
 type Ring struct {
-	out    io.Writer
-	queue  chan *line
-	ended  chan struct{} // closed when everything is written
-	ending chan struct{} // closed when the pauses have to end
+	out   io.Writer
+	queue chan *line
+	ended chan struct{} // closed when everything is written
+	hurry chan struct{} // ends a pause; closed when all pauses have to end
 
 	mu     sync.RWMutex // guards closed, and keeps queue open while put uses it
 	closed bool
@@ -42,7 +44,7 @@ var linePool = sync.Pool{New: func() any { return new(line) }}
 
 // NewRing returns a Ring that writes to out until Close.
 func NewRing(out io.Writer) *Ring {
-	r := &Ring{out: out, queue: make(chan *line, ringLines), ended: make(chan struct{}), ending: make(chan struct{})}
+	r := &Ring{out: out, queue: make(chan *line, ringLines), ended: make(chan struct{}), hurry: make(chan struct{}, 1)}
 	go r.write()
 	return r
 }
@@ -67,12 +69,22 @@ func (r *Ring) put(l *line) {
 	if !r.closed {
 		select {
 		case r.queue <- l:
+			if len(r.queue) >= hurryLines {
+				r.endPause()
+			}
 			return
 		default:
 		}
 	}
 	linesDropped.Inc()
 	release(l)
+}
+
+func (r *Ring) endPause() {
+	select {
+	case r.hurry <- struct{}{}:
+	default:
+	}
 }
 
 // Write queues one line, for slog's handlers.
@@ -112,7 +124,7 @@ func (r *Ring) write() {
 		pause.Reset(min(time.Duration(lines)*gatherLines, gatherMost))
 		select {
 		case <-pause.C:
-		case <-r.ending:
+		case <-r.hurry:
 		}
 	}
 }
@@ -123,7 +135,7 @@ func (r *Ring) Close(wait time.Duration) {
 	if !r.closed {
 		r.closed = true
 		close(r.queue)
-		close(r.ending)
+		close(r.hurry)
 	}
 	r.mu.Unlock()
 	timer := time.NewTimer(wait)

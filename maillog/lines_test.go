@@ -125,3 +125,20 @@ func TestPauses(t *testing.T) {
 		}
 	})
 }
+
+// Neither a burst during a pause nor a stop loses a line.
+func TestPauseLosesNoLine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out bytes.Buffer
+		r := NewRing(&out)
+		for range 2*ringLines + 1 {
+			fmt.Fprintln(r, "x")
+			synctest.Wait() // no time passes
+		}
+		fmt.Fprintln(r, "x")
+		r.Close(time.Nanosecond)
+		if n := strings.Count(out.String(), "\n"); n != 2*ringLines+2 {
+			t.Errorf("%d of %d lines", n, 2*ringLines+2)
+		}
+	})
+}
