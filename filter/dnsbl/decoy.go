@@ -5,38 +5,77 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"time"
 )
 
 // A list that is given up, or whose domain has a new owner, may begin to list everybody. Our cache
 // and the name server's still say for a while that it does not list 127.0.0.1. So a new entry
-// counts only after the list has denied a decoy: a name that no list has, and no cache.
+// counts only after the list has denied a decoy: a name that no list has, and no cache. The decoy must
+// be newer than the entry. Entries that come while one is under way share the next.
 
-// mostConfirmed is the number of entries of a list that need no further decoy: 4,096, about 300 KiB.
-// Then all are forgotten, which costs one query for each that comes again.
-const mostConfirmed = 4096
+const (
+	// mostEntries is the size of an entrySet: 4,096, about 400 KiB. Then all are forgotten, which costs one
+	// query for each that comes again.
+	mostEntries = 4096
+	// confirmedSpan is how long an entry needs no further decoy: a day.
+	confirmedSpan = 24 * time.Hour
+	// refutedSpan is how long an entry does not count that came while its list listed everybody: an hour.
+	// Caches still have it when the list works again.
+	refutedSpan = time.Hour
+)
 
-// confirmed holds the entries that a list had while it did not list everybody.
-type confirmed struct {
-	mu      sync.Mutex // guards entries
-	entries map[entry]bool
+// An entrySet holds entries of a list, each until some time.
+type entrySet struct {
+	mu    sync.Mutex // guards until
+	until map[entry]time.Time
 }
 
 // An entry is a name in a list, with the list's answer.
 type entry struct{ name, code string }
 
-func (c *confirmed) has(e entry) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.entries[e]
+func (s *entrySet) has(e entry, now time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return now.Before(s.until[e])
 }
 
-func (c *confirmed) add(e entry) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.entries == nil || len(c.entries) >= mostConfirmed {
-		c.entries = map[entry]bool{}
+func (s *entrySet) add(e entry, until time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.until == nil || len(s.until) >= mostEntries {
+		s.until = map[entry]time.Time{}
 	}
-	c.entries[e] = true
+	s.until[e] = until
+}
+
+// A decoy is the latest name with which a list was tested.
+type decoy struct {
+	mu       sync.Mutex // guards the rest
+	name     string
+	underWay bool
+}
+
+func (d *decoy) read() (name string, underWay bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.name, d.underWay
+}
+
+// replace returns a name that was made after the name before: another caller's, or a new one.
+func (d *decoy) replace(before string, makeName func() string) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.name == before {
+		d.name, d.underWay = makeName(), true
+	}
+	return d.name
+}
+
+// settle notes that the query for a name has ended.
+func (d *decoy) settle(name string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.underWay = d.underWay && d.name != name
 }
 
 // makeDecoy returns a new name in the form of the list's real queries. Addresses are in
@@ -48,14 +87,20 @@ func (l *list) makeDecoy() string {
 	return hashes[l.Hash](fmt.Sprintf("n%x.invalid", rand.Uint64()))
 }
 
-// confirmEntry reports whether the list has e without listing everybody.
-func (m *Module) confirmEntry(ctx context.Context, l *list, e entry) bool {
-	if l.confirmed.has(e) {
-		return true
+// confirmEntry returns what the list says about a decoy that is newer than e.
+func (m *Module) confirmEntry(ctx context.Context, l *list, e entry) result {
+	if l.confirmed.has(e, m.now()) {
+		return isClean
 	}
-	if !m.denies(ctx, l, l.makeDecoy()) {
-		return false
+	before, underWay := l.decoy.read()
+	if underWay {
+		m.askControl(ctx, l, before)
 	}
-	l.confirmed.add(e)
-	return true
+	name := l.decoy.replace(before, l.makeDecoy)
+	defer l.decoy.settle(name)
+	r := m.askControl(ctx, l, name) // the resolver asks once for all
+	if r == isClean {
+		l.confirmed.add(e, m.now().Add(confirmedSpan))
+	}
+	return r
 }

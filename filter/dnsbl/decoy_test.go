@@ -1,9 +1,18 @@
 package dnsbl
 
 import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // The answer for 127.0.0.1 is cached for a minute, but the very first sender is spared.
@@ -37,6 +46,11 @@ func TestListBeginsToListEverybody(t *testing.T) {
 			if m.running.Wait(); !slices.Equal(m.Off(), []string{"l"}) {
 				t.Error("the list is still in use")
 			}
+			server.Set(t, record(tt.real))
+			m.tell(m.lists[0], answer{})
+			if found := (message{ip: "192.0.2.3", helo: "good.test"}).run(t, m); len(found) > 0 {
+				t.Errorf("when the list works again, the bystander has %s from the cache", shown(found))
+			}
 		})
 	}
 }
@@ -53,4 +67,50 @@ func TestKeyIsOnlyInQueries(t *testing.T) {
 	if err := s.Validate(); err == nil || strings.Contains(err.Error(), "s3cr3t") {
 		t.Errorf("a key with its zone: %v", err)
 	}
+}
+
+// A distantList denies each decoy that was first asked before it broke. The answer takes a second.
+type distantList struct {
+	Resolver
+	mu     sync.Mutex
+	first  map[string]time.Time
+	broken time.Time
+}
+
+func (d *distantList) LookupList(_ context.Context, name string) ([]netip.Addr, error) {
+	d.mu.Lock()
+	if d.first[name].IsZero() {
+		d.first[name] = time.Now()
+	}
+	asked := d.first[name]
+	d.mu.Unlock()
+	time.Sleep(time.Until(asked.Add(time.Second)))
+	if asked.Before(d.broken) {
+		return nil, &net.DNSError{IsNotFound: true}
+	}
+	return []netip.Addr{netip.MustParseAddr("127.0.0.2")}, nil
+}
+
+// Entries share decoys, but none that was asked before they came.
+func TestEntriesShareOnlyNewerDecoys(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		list := &distantList{first: map[string]time.Time{}, broken: time.Now().Add(2500 * time.Millisecond)}
+		m := New(Settings{Lists: []ListSettings{{Name: "l", Zone: "list.test", Ask: []string{IP}, Score: score(15)}}, Resolver: list})
+		m.Retire() // no probes
+		var entries sync.WaitGroup
+		for i := range 40 {
+			entries.Go(func() {
+				came := time.Now()
+				r := m.confirmEntry(t.Context(), m.lists[0], entry{name: fmt.Sprint(i)})
+				if i < 15 && r != isClean || !came.Before(list.broken) && r != isListed {
+					t.Errorf("entry %d: the decoy is %s", i, r)
+				}
+			})
+			time.Sleep(101 * time.Millisecond)
+			synctest.Wait()
+		}
+		if entries.Wait(); len(list.first) != 5 {
+			t.Errorf("%d decoys, want one for each second", len(list.first))
+		}
+	})
 }

@@ -27,7 +27,9 @@ type list struct {
 	trust   trust
 	counts  map[result]*metrics.Counter
 
-	confirmed confirmed
+	confirmed entrySet // entries that it had while it did not list everybody
+	refuted   entrySet // those that it had while it did
+	decoy     decoy
 	key       *regexp.Regexp // finds Key in the list's texts; nil: there is none
 }
 

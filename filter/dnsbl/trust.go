@@ -120,16 +120,31 @@ func (m *Module) doubt(l *list, silent bool) {
 // believes reports whether a list's answer about a name can be believed. It cannot if the list has
 // everything. Only an answer that can harm is worth the query for a decoy.
 func (m *Module) believes(ctx context.Context, l *list, name string, a answer) bool {
-	return m.denies(ctx, l, l.never()) && (a.score < 0 || m.confirmEntry(ctx, l, entry{name, a.code}))
+	e := entry{name, a.code}
+	if l.refuted.has(e, m.now()) {
+		return false
+	}
+	r := m.askControl(ctx, l, l.never())
+	if r == isClean && a.score >= 0 {
+		r = m.confirmEntry(ctx, l, e)
+	}
+	if r == isListed {
+		l.refuted.add(e, m.now().Add(refutedSpan))
+	}
+	return r == isClean
 }
 
-// denies reports whether a list says that it does not have a name, which no list may have.
-func (m *Module) denies(ctx context.Context, l *list, name string) bool {
-	found, err := m.settings.Resolver.LookupList(ctx, name+"."+l.Zone)
-	if len(found) > 0 {
+// askControl returns what a list says about a name which no list may have.
+func (m *Module) askControl(ctx context.Context, l *list, name string) result {
+	switch found, err := m.settings.Resolver.LookupList(ctx, name+"."+l.Zone); {
+	case len(found) > 0:
 		m.doubt(l, false)
+		return isListed
+	case err == nil:
+		return isError
+	default:
+		return failed(err).result
 	}
-	return err != nil && failed(err).result == isClean
 }
 
 // probe starts a probe of a list, unless one is running. The caller must hold l.trust.mu.
