@@ -18,8 +18,11 @@ type board struct {
 	keeps        bool      // events are kept for modules that are called later
 
 	// For the tasks that start has started; nil if there are none.
+	ctx     context.Context
 	cancel  context.CancelFunc
 	settled chan struct{} // closed when awaited falls to 0
+
+	postponed func(*Channel) task // the argument of start for look-ups that wait for the lists; nil: none
 
 	mu      sync.Mutex // guards what follows, and the channels; never held while a module runs
 	awaited int        // tasks that have neither ended nor been abandoned
@@ -97,7 +100,7 @@ func (b *board) join(modules []*entry, room []Channel) {
 // unlessEmpty returns b, or nil if no task was started and nothing was published. That saves
 // memory, as idle sessions keep their boards.
 func (b *board) unlessEmpty() *board {
-	if b.cancel != nil || len(b.events) > 0 {
+	if b.cancel != nil || b.postponed != nil || len(b.events) > 0 {
 		return b
 	}
 	for i := range b.channels {

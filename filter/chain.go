@@ -38,6 +38,8 @@ type Chain struct {
 
 	// The entries whose modules implement each interface.
 	sessionCheckers, senderCheckers, recipientCheckers, greylisters, observers, counters []*entry
+
+	lister *entry // nil: no look-up is postponed
 }
 
 // An entry is an Entry with its state while the chain runs.
@@ -68,6 +70,7 @@ func New(entries ...Entry) (*Chain, error) {
 	c.greylisters = implementing[Greylister](c.entries)
 	c.observers = implementing[OutcomeObserver](c.entries)
 	c.counters = implementing[TransactionCounter](c.entries)
+	c.lister = c.findLister()
 	return c, nil
 }
 

@@ -15,15 +15,20 @@ func (b *board) check(ctx context.Context, at stage.Stage, s *Session, ask func(
 		if ch.checkPromptly(ctx, at, s, ask) {
 			return nil
 		}
-		if ch.entry.left.Load() >= maxLeft {
-			ch.fail(busy)
-			return nil
-		}
-		return func(ctx context.Context) error {
-			ask(ctx, ch)
-			return ctx.Err() // if ctx has ended, the check is probably incomplete
-		}
+		return ch.makeTask(ask)
 	})
+}
+
+// makeTask returns the task for a check, or nil if the module has too many that are overdue.
+func (ch *Channel) makeTask(ask func(context.Context, *Channel)) task {
+	if ch.entry.left.Load() >= maxLeft {
+		ch.fail(busy)
+		return nil
+	}
+	return func(ctx context.Context) error {
+		ask(ctx, ch)
+		return ctx.Err() // if ctx has ended, the check is probably incomplete
+	}
 }
 
 // promptAt is Prompt for built-in modules that wait at some stages only. ch has the events of earlier checks.
@@ -50,9 +55,14 @@ func (ch *Channel) checkPromptly(ctx context.Context, at stage.Stage, s *Session
 type task func(context.Context) error
 
 // start starts each module's task on its own goroutine. taskOf returns nil for a module that
-// has no task.
+// has no task. A further call adds tasks, also after the first ones have ended.
 func (b *board) start(ctx context.Context, taskOf func(*Channel) task) {
-	b.awaited = 1 // until all have begun
+	b.mu.Lock()
+	if b.awaited == 0 {
+		b.sealed, b.cancel = false, nil
+	}
+	b.awaited++ // until all have begun
+	b.mu.Unlock()
 	for i := range b.channels {
 		ch := &b.channels[i]
 		f := taskOf(ch)
@@ -60,7 +70,7 @@ func (b *board) start(ctx context.Context, taskOf func(*Channel) task) {
 			continue
 		}
 		if b.cancel == nil {
-			ctx, b.cancel = context.WithCancel(ctx)
+			b.ctx, b.cancel = context.WithCancel(ctx)
 			b.settled = make(chan struct{})
 		}
 		b.mu.Lock()
@@ -68,7 +78,7 @@ func (b *board) start(ctx context.Context, taskOf func(*Channel) task) {
 		ch.awaited, ch.users = true, ch.users+1
 		b.mu.Unlock()
 		ch.entry.chain.running.Add(1)
-		go ch.perform(ctx, f)
+		go ch.perform(b.ctx, f)
 	}
 	b.settle()
 }
@@ -79,10 +89,11 @@ func (b *board) settle() {
 	b.awaited--
 	last := b.awaited == 0
 	b.sealed = b.sealed || last
+	cancel, settled := b.cancel, b.settled
 	b.mu.Unlock()
-	if last && b.cancel != nil {
-		b.cancel()
-		close(b.settled)
+	if last && cancel != nil {
+		cancel()
+		close(settled)
 	}
 }
 
@@ -101,11 +112,36 @@ func (b *board) await(ctx context.Context) {
 	}
 }
 
+// awaitUntil reports whether all tasks have ended by a time. It abandons none.
+func (b *board) awaitUntil(ctx context.Context, until time.Time) bool {
+	if b == nil || b.cancel == nil {
+		return true
+	}
+	select {
+	case <-b.settled:
+		return true
+	default:
+	}
+	wait := time.Until(until)
+	if wait <= 0 {
+		return false
+	}
+	timer := time.NewTimer(wait)
+	defer timer.Stop()
+	select {
+	case <-b.settled:
+		return true
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return false
+}
+
 // cancelChecks cancels the checks that still run, and ignores what they find. b may be nil.
 func (b *board) cancelChecks() {
 	if b != nil {
 		b.seal()
-		if b.cancel != nil {
+		if b.postponed = nil; b.cancel != nil {
 			b.cancel()
 		}
 	}

@@ -27,7 +27,8 @@
 // Checks of the session and the sender start as soon as possible, each on its own goroutine, while
 // stream continues the dialog. The first RCPT waits for them. Then the recipients of a pipelined
 // group are checked at the same time. So a session waits for its slowest look-up, not for the sum
-// of all. Modules without a look-up run on the session's goroutine (Prompt).
+// of all. Modules without a look-up run on the session's goroutine (Prompt). Only the look-ups of
+// two built-in modules wait for the DNS lists (Visit.ConnectListsFirst).
 //
 // Findings about the session apply to each of its transactions. A new HELO replaces the findings of
 // the last one, and cancels its checks. Findings about one recipient apply to that recipient only.

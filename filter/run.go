@@ -17,6 +17,7 @@ const recipientsAtOnce = 50
 // reused, as an overdue module may still refer to it.
 type Run struct {
 	chain    *Chain // nil: no modules
+	visit    *Visit
 	session  Session
 	given    Envelope
 	envelope *Envelope // given; from Open on, a copy with the recipients
@@ -36,7 +37,8 @@ func (v *Visit) Begin(ctx context.Context, e Envelope) *Run {
 	if v.chain == nil {
 		return noRun
 	}
-	r := &Run{chain: v.chain, session: v.session, given: e}
+	v.resumeIfDue(ctx)
+	r := &Run{chain: v.chain, visit: v, session: v.session, given: e}
 	r.envelope = &r.given
 	for _, e := range v.chain.counters {
 		e.contain(e.Module.(TransactionCounter).BeginTransaction)
@@ -44,7 +46,7 @@ func (v *Visit) Begin(ctx context.Context, e Envelope) *Run {
 	r.early = [...]*board{v.connect, v.helo, nil}
 	if len(v.chain.senderCheckers) > 0 {
 		b := newBoard(v.chain.senderCheckers)
-		b.check(ctx, stage.Mail, &r.session, func(ctx context.Context, ch *Channel) {
+		v.startChecks(ctx, b, stage.Mail, &r.session, &r.given, func(ctx context.Context, ch *Channel) {
 			ch.entry.Module.(SenderChecker).CheckSender(ctx, &r.session, &r.given, ch)
 		})
 		r.early[2] = b.unlessEmpty()
@@ -56,6 +58,7 @@ func (v *Visit) Begin(ctx context.Context, e Envelope) *Run {
 // RecipientCheckers for a group of recipients. It returns the findings about each recipient, in the
 // order of to; these are not part of Findings. The outer slice is valid until the next call.
 func (r *Run) Recipients(ctx context.Context, to []Recipient) [][]policy.Finding {
+	r.awaitLists(ctx)
 	r.awaitEarly(ctx)
 	var found [][]policy.Finding
 	if r.chain != nil && len(to) == 1 {

@@ -14,6 +14,8 @@ type Visit struct {
 	session Session
 	connect *board // findings made at connect; nil: there are none
 	helo    *board // findings made at the last HELO; nil: there are none
+
+	postponed *postponement // nil: look-ups begin at once
 }
 
 // noVisit serves all sessions without modules. It never changes.
@@ -31,7 +33,8 @@ func (c *Chain) Visit() *Visit {
 func (v *Visit) Connect(ctx context.Context, s Session) {
 	if v.chain != nil {
 		v.session = s
-		v.connect = v.check(ctx, stage.Connect, v.connect)
+		v.connect.cancelChecks()
+		v.connect = v.check(ctx, stage.Connect)
 	}
 }
 
@@ -40,7 +43,9 @@ func (v *Visit) Connect(ctx context.Context, s Session) {
 func (v *Visit) Helo(ctx context.Context, s Session) {
 	if v.chain != nil {
 		v.session = s
-		v.helo = v.check(ctx, stage.Helo, v.helo)
+		v.helo.cancelChecks()
+		v.resumeIfDue(ctx)
+		v.helo = v.check(ctx, stage.Helo)
 	}
 }
 
@@ -52,15 +57,14 @@ func (v *Visit) SetProvenance(p policy.Provenance) {
 	}
 }
 
-// check cancels the checks of before and starts new ones. It returns their board, or nil if empty.
-func (v *Visit) check(ctx context.Context, at stage.Stage, before *board) *board {
-	before.cancelChecks()
+// check starts the SessionCheckers. It returns their board, or nil if empty.
+func (v *Visit) check(ctx context.Context, at stage.Stage) *board {
 	if len(v.chain.sessionCheckers) == 0 {
 		return nil
 	}
 	s := v.session
 	b := newBoard(v.chain.sessionCheckers)
-	b.check(ctx, at, &s, func(ctx context.Context, ch *Channel) {
+	v.startChecks(ctx, b, at, &s, nil, func(ctx context.Context, ch *Channel) {
 		ch.entry.Module.(SessionChecker).CheckSession(ctx, &s, ch)
 	})
 	return b.unlessEmpty()

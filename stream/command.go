@@ -181,7 +181,7 @@ func (s *session) updateSetup() {
 		s.visit.Close()
 		s.visit = chain.Visit()
 		s.info.Helo = "" // new modules get the same calls as the old ones, in the same order
-		s.visit.Connect(s.server.ctx, s.info)
+		s.connectModules()
 		if s.helo != "" {
 			s.info.Helo = s.helo
 			s.visit.Helo(s.server.ctx, s.info)

@@ -113,6 +113,6 @@ func (s *session) client() *upstream.Client {
 	}
 	return &upstream.Client{
 		Addr: s.info.Peer, Local: s.local, PTR: s.info.PTR, Helo: s.helo,
-		Proto: proto, Net: s.net, Exempt: s.exempt, PTRUnknown: s.nameFailed || s.naming != nil,
+		Proto: proto, Net: s.net, Exempt: s.exempt, PTRUnknown: s.nameFailed || s.nameUnknown,
 	}
 }

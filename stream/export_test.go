@@ -3,6 +3,8 @@ package stream
 import (
 	"encoding/binary"
 	"net/netip"
+	"testing"
+	"time"
 
 	"sluice/filter"
 	"sluice/policy"
@@ -21,4 +23,11 @@ func (s *Server) FillNotes(kind byte, client string) {
 			s.turns.remember(subject, net, wait{turn: 1})
 		}
 	}
+}
+
+// SetListPatience sets how long look-ups wait for DNS lists, until a test ends. The test must not be parallel.
+func SetListPatience(t testing.TB, d time.Duration) {
+	before := listPatience
+	listPatience = d
+	t.Cleanup(func() { listPatience = before })
 }

@@ -248,13 +248,18 @@ func (tx *transaction) judgeRecipients(asks []ask, checked []filter.Recipient) [
 	if len(checked) == 0 {
 		return checked
 	}
+	unknown := len(tx.asked) == 0 || s.postponed // no server knows the client yet
 	found := tx.run.Recipients(s.server.ctx, checked)
 	early := s.findings(tx.run.Early())
+	if s.postponed && !tx.rejectsAnyway(asks, early, found) {
+		tx.run.Resume(s.server.ctx)
+		early = s.findings(tx.run.Early())
+	}
 	if s.naming != nil {
 		s.learnName(slices.ContainsFunc(checked, func(r filter.Recipient) bool { return r.Scope.UserRules() }))
-		if len(tx.asked) == 0 { // no server knows the client yet
-			tx.client = s.client()
-		}
+	}
+	if unknown && tx.client.PTRUnknown {
+		tx.client = s.client()
 	}
 	n, greylists := 0, false
 	for i := range asks {

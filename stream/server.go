@@ -20,7 +20,6 @@ import (
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/internal/cluster/hostaddr"
-	"sluice/internal/cluster/stack"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/upstream"
@@ -247,44 +246,9 @@ func (s *session) admit() bool {
 		s.turnAway(refusal)
 		return false
 	}
-	if peer.IsValid() && !isPrivate(peer) { // others have no public name
-		s.lookUpName(peer)
-	}
+	s.nameUnknown = peer.IsValid() && !isPrivate(peer) // others have no public name
+	s.recallName()
 	return true
-}
-
-// nameWait bounds the look-up of a client's host name: 5 s.
-const nameWait = 5 * time.Second
-
-// lookUpName takes the client's host name from the DNS cache, or begins to look it up.
-func (s *session) lookUpName(a netip.Addr) {
-	ended, end := context.WithCancel(s.server.ctx)
-	end() // so that only the cache is asked
-	if name, err := s.server.DNS.HostName(ended, a); err == nil {
-		s.info.PTR = name
-		return
-	}
-	found := make(chan string, 1) // with a buffer, as perhaps nobody receives the name any more
-	s.naming = found
-	s.server.naming.Go(func() {
-		stack.Grow[stack.KiB8]()
-		defer close(found) // without a name if the look-up failed
-		defer contain()
-		ctx, cancel := context.WithTimeout(s.server.ctx, nameWait)
-		defer cancel()
-		if name, err := s.server.DNS.HostName(ctx, a); err == nil {
-			found <- name
-		}
-	})
-}
-
-// learnName stores the client's host name if the look-up has ended. If needed is set, it waits
-// for that.
-func (s *session) learnName(needed bool) {
-	if needed || len(s.naming) > 0 {
-		name, found := <-s.naming
-		s.info.PTR, s.nameFailed, s.naming = name, !found, nil
-	}
 }
 
 // proxyHeaderWait bounds the wait for the header of a trusted proxy: 3 s.

@@ -30,7 +30,11 @@ type session struct {
 	net    string        // the client's network as text, for limits that count by network
 	exempt bool          // from per-address limits
 	visit  *filter.Visit // the modules' part of the session
-	naming <-chan string // gets the client's host name; nil: it is in info
+	naming <-chan string // gets the client's host name; nil: it is not being looked up
+	// nameUnknown is set until it is known whether the client has a host name, which is in info then.
+	nameUnknown bool
+	// postponed is set while look-ups wait for the DNS lists (listsfirst.go).
+	postponed bool
 	// nameFailed is set if the DNS did not say whether the client has a host name.
 	nameFailed bool
 
@@ -93,7 +97,7 @@ func (s *session) greet() bool {
 	if s.listen.Implicit && !s.startTLS() {
 		return false
 	}
-	s.visit.Connect(s.server.ctx, s.info) // look-ups begin; RCPT waits for them
+	s.connectModules() // look-ups begin; RCPT waits for them
 	s.early = s.talksEarly()
 	if s.server.stopping.Load() {
 		s.reply(s.closeFor(cutShutdown))

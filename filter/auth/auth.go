@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/filter/auth/dkim"
 	"sluice/filter/sites"
 	"sluice/policy"
 )
@@ -65,7 +66,23 @@ func (Module) Name() string { return "auth" }
 // Entry returns the module's entry in a chain. Its deadline has room for the look-ups that begin at
 // the header and for those that follow from them, and 2 s more. If the module fails, mail passes.
 func (m Module) Entry() filter.Entry {
-	return filter.Entry{Module: m, Deadline: 2*m.deadline() + 2*time.Second, OnFailure: policy.Open}
+	return filter.Entry{Module: staged{m}, Deadline: 2*m.deadline() + 2*time.Second, OnFailure: policy.Open}
+}
+
+// A staged is a Module whose check of SPF can wait for the DNS lists.
+type staged struct{ Module }
+
+// Postpone returns CheckSender, except for mail in the name of a shared provider. Only SPF shows that the client is
+// the provider's server, whose reputation one customer must not spoil.
+func (m staged) Postpone(s *filter.Session, e *filter.Envelope, ch *filter.Channel) func(context.Context) {
+	known := m.Sites
+	if known == nil {
+		known = sites.Default()
+	}
+	if known.Of(dkim.Domain(cmp.Or(e.From.Domain(), s.Helo)))&sites.Mailbox != 0 {
+		return nil
+	}
+	return func(ctx context.Context) { m.CheckSender(ctx, s, e, ch) }
 }
 
 func (m Module) deadline() time.Duration { return cmp.Or(m.Deadline, DefaultDeadline) }

@@ -96,6 +96,12 @@ func (m staged) IsPromptAt(at stage.Stage, s *filter.Session, _ *filter.Channel)
 	return at >= stage.Mail || m.IsPrompt(s)
 }
 
+// Postpone counts a session at once, and returns the look-ups of CheckSession.
+func (m staged) Postpone(s *filter.Session, _ *filter.Envelope, ch *filter.Channel) func(context.Context) {
+	m.countSession(s, ch)
+	return func(ctx context.Context) { m.checkNames(ctx, s, ch) }
+}
+
 // A recipientCounter is a Module with a rate for recipients. Modules without one are not called for
 // each recipient.
 type recipientCounter struct{ staged }
@@ -119,9 +125,17 @@ func (*Module) Retire() {}
 
 // CheckSession counts a session and checks the sender's host name, or at HELO the HELO name.
 func (m *Module) CheckSession(ctx context.Context, s *filter.Session, ch *filter.Channel) {
+	m.countSession(s, ch)
+	m.checkNames(ctx, s, ch)
+}
+
+func (m *Module) countSession(s *filter.Session, ch *filter.Channel) {
 	if s.Helo == "" {
 		m.count(Sessions, s, ch)
 	}
+}
+
+func (m *Module) checkNames(ctx context.Context, s *filter.Session, ch *filter.Channel) {
 	if !m.judges(s) {
 		return
 	}

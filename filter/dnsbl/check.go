@@ -58,6 +58,11 @@ func (m staged) IsPromptAt(at stage.Stage, s *filter.Session, _ *filter.Channel)
 	return m.exempts(s) || !m.asks(IP, PTR)
 }
 
+// MayList reports whether a list is queried about the client's address.
+func (m staged) MayList(s *filter.Session) bool {
+	return s.Address().IsValid() && !m.exempts(s) && m.asks(IP)
+}
+
 // limited returns a context for the queries of one stage. The caller must cancel it.
 func (m *Module) limited(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, m.settings.Timeout)
