@@ -10,21 +10,6 @@
 //	vault: entries     - List: Held, a row each - CarryOut, Restore -> mailboxes
 //	settings: records  /                       \ Release, Ask, Delete -> settings
 //
-// # Files
-//
-//	desk.go     what the package needs from others
-//	held.go     one held message; list.go finds them, with people's decisions
-//	tenure.go   keeps a domain's earlier mail from its next tenant
-//	versions.go one row for a message that pods of two versions have held
-//	release.go  carries out decisions; entry.go chooses the list entry for a sender
-//	stored.go   one message in the vault; storedlist.go lists them, storeddigests.go for digests
-//	storedrelease.go delivers or removes one; restore.go sends copies again
-//	link.go     links in digests, which release mail without signing in
-//	plan.go     when a mailbox gets a digest; early.go: sooner, if a sender may give up
-//	rounds.go   finds the digests that are due, each for one pod; send.go sends and records them
-//	backlog.go  where the vault has entries that no digest has listed; scout.go: one pod finds them for all
-//	readers.go  who gets a digest: the mailbox, another reader, or the members of a group
-//	logbook.go  what digests have listed; logbookpods.go and logbookstores.go pass it on
-//	told.go     the same in registers, for pods of versions without a logbook
-//	letter.go   the text of a digest, from letter.txt and letter.html; text.go: foreign text in it
+// One pod sends each digest. A logbook, which pods and stores share, records what digests have listed, and
+// a message that it lacks is in the next one. The links in a digest release mail without a sign-in.
 package quarantine

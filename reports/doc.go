@@ -15,15 +15,5 @@
 // refused, for whom, or only scores. Wrong reports must do little harm: one user alone never gets
 // mail refused, and a campaign never affects other mail of the sender who wrote its text.
 //
-// # Files
-//
-//	desk.go       receives reports
-//	cast.go       enters a vote; vote.go: its format; book.go: all votes; standing.go: their result
-//	checked.go    reads and writes votes so that a failure of the memory is noticed
-//	archive.go    keeps votes when all pods stop; keys.go: and when the secret changes
-//	receipt.go    a header field by which recipients prove that they got a message
-//	forwarded.go  finds receipts in a report; mailbox.go: receives reports by mail
-//	origin.go     what pods remember of their last messages, for reports without a receipt or a file
-//	lesson.go     passes reports and evidence on, for the learned score
-//	module.go     the module of the chain; evidence.go: which messages are evidence
+// Stores keep the votes when all pods stop. Reports and evidence are also passed on, for the learned score.
 package reports

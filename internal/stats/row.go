@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// A Kind is one thing that is counted. docs/tenants.md#counts defines each.
+// A Kind is one thing that is counted. docs/reference/api.md#counts defines each.
 type Kind int
 
 // Their order is that of stored rows. The format has a place for those up to SentRefused; others are in ruleOfKind.
