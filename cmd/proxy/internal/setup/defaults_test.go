@@ -30,6 +30,14 @@ func TestDefaultsProtect(t *testing.T) {
 	}
 }
 
+// The host's name may also be a domain of Postfix. The check then asks twice for its SPF record.
+func TestEachRecordIsPrintedOnce(t *testing.T) {
+	h := newHost(t)
+	if out := h.mustSetup(h.answers(), true, ""); strings.Count(out, "    the record\n") != 1 {
+		t.Error(out)
+	}
+}
+
 func TestMicrosoftGetsTheJunkRuleAndNoSubjectTag(t *testing.T) {
 	h := newHost(t)
 	const name = "y-test.mail.protection.outlook.com"

@@ -115,7 +115,9 @@ func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, lin
 		case c.isPromise() && !c.Works:
 			fmt.Fprintf(out, "Fix this before the MX moves: %s\n", &c)
 		case c.Publish != "":
-			records = append(records, c.Publish)
+			if !slices.Contains(records, c.Publish) { // two SPF records for one name make SPF fail
+				records = append(records, c.Publish)
+			}
 		case c.Record+c.LinkList != "" && c.Problem != "":
 			fmt.Fprintf(out, "Note: %s\n", &c)
 		case c.Severity == "warning":

@@ -101,7 +101,7 @@ func (h *fakeHost) run(_ context.Context, as *syscall.Credential, program string
 			h.t.Error("checked as root")
 		}
 		h.load()
-		return `{"route":"y.test","works":true}` + "\n" + `{"record":"DKIM","works":false,"publish":"the record"}` + "\n", errors.New("exit 1")
+		return `{"route":"y.test","works":true}` + "\n" + strings.Repeat(`{"record":"SPF","works":false,"publish":"the record"}`+"\n", 2), errors.New("exit 1")
 	}
 	return "", nil
 }
