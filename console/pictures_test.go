@@ -26,13 +26,13 @@ var pictures = []struct {
 	screen
 	width, height int64
 }{
-	{screen{"digest", "", "", "DIGEST", ""}, 390, 660},
-	{screen{"release", "", "", "LINK", ""}, 390, 660},
-	{screen{"mail", "user", "help@school.test", "/mail", ""}, 1000, 560},
-	{screen{"story", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", ""}, 1000, 840},
-	{screen{"settings", "user", "it@school.test", "/settings/tenant:school", "[value=try]"}, 1000, 825},
-	{screen{"asked", "user", "it@school.test", "/quarantine", ""}, 1000, 600},
-	{screen{"status", "operator", "", "/status", ""}, 1000, 800},
+	{screen{"digest", "", "", "DIGEST", ""}, 390, 594},
+	{screen{"release", "", "", "LINK", ""}, 390, 680},
+	{screen{"mail", "user", "help@school.test", "/mail", ""}, 1000, 683},
+	{screen{"story", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", ""}, 1000, 876},
+	{screen{"settings", "user", "it@school.test", "/settings/tenant:school", "[value=try]"}, 1000, 736},
+	{screen{"asked", "user", "it@school.test", "/quarantine", ""}, 1000, 632},
+	{screen{"status", "operator", "", "/status", ""}, 1100, 790},
 }
 
 // TestPictures makes the pictures of the documentation anew, in the folder that SLUICE_PICTURES names.
