@@ -112,31 +112,6 @@ func (b *board) await(ctx context.Context) {
 	}
 }
 
-// awaitUntil reports whether all tasks have ended by a time. It abandons none.
-func (b *board) awaitUntil(ctx context.Context, until time.Time) bool {
-	if b == nil || b.cancel == nil {
-		return true
-	}
-	select {
-	case <-b.settled:
-		return true
-	default:
-	}
-	wait := time.Until(until)
-	if wait <= 0 {
-		return false
-	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-b.settled:
-		return true
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-	return false
-}
-
 // cancelChecks cancels the checks that still run, and ignores what they find. b may be nil.
 func (b *board) cancelChecks() {
 	if b != nil {

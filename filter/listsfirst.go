@@ -14,6 +14,9 @@ import (
 // A lister is the built-in module that asks DNS lists about a client's address at connect.
 type lister interface {
 	MayList(s *Session) bool
+	// CheckClient is CheckSession at connect. It calls answered once the lists of addresses have
+	// answered, with whether one that is no allow list has the client.
+	CheckClient(ctx context.Context, s *Session, ch *Channel, answered func(listed bool))
 }
 
 // A postponer is a built-in module whose look-ups add no negative score. Postpone does that part of
@@ -28,6 +31,14 @@ type postponement struct {
 	patience time.Duration
 	until    time.Time // the end of the patience with the lists that were asked at connect
 	resumed  func()
+
+	answered chan struct{} // closed when listed is set
+	listed   bool
+}
+
+func (p *postponement) answer(listed bool) {
+	p.listed = listed
+	close(p.answered)
 }
 
 // findLister returns the chain's lister, or nil if look-ups must not be postponed: other people's
@@ -46,7 +57,7 @@ func (c *Chain) findLister() *entry {
 // returns, call Run.Resume, unless all recipients are rejected whatever the look-ups find.
 func (v *Visit) ConnectListsFirst(ctx context.Context, s Session, patience time.Duration, resumed func()) {
 	if v.chain != nil && v.chain.lister != nil && v.chain.lister.Module.(lister).MayList(&s) {
-		v.postponed = &postponement{patience, time.Now().Add(patience), resumed}
+		v.postponed = &postponement{patience: patience, until: time.Now().Add(patience), resumed: resumed, answered: make(chan struct{})}
 	} else {
 		resumed()
 	}
@@ -91,33 +102,49 @@ func (ch *Channel) postpone(s *Session, e *Envelope) bool {
 
 // resumeIfDue resumes the look-ups if the lists have answered without points, or are slow.
 func (v *Visit) resumeIfDue(ctx context.Context) {
-	if v.postponed == nil {
-		return
-	}
-	if answered := v.connect.awaitUntil(ctx, time.Time{}); answered && !v.isListed() || !answered && time.Now().After(v.postponed.until) {
-		v.resume(ctx, nil)
+	if p := v.postponed; p != nil {
+		if answered := awaitClose(ctx, p.answered, time.Time{}); answered && !p.listed || !answered && time.Now().After(p.until) {
+			v.resume(ctx, nil)
+		}
 	}
 }
 
 // awaitLists waits for the lists, and resumes the look-ups unless they list the client in good time.
 func (r *Run) awaitLists(ctx context.Context) {
-	v := r.visit
-	if v == nil || v.postponed == nil {
+	if r.visit == nil || r.visit.postponed == nil {
 		return
 	}
-	listed := v.connect.awaitUntil(ctx, v.postponed.until) && v.isListed()
-	until := time.Now().Add(v.postponed.patience) // for lists of names
-	if !listed || !r.early[1].awaitUntil(ctx, until) || !r.early[2].awaitUntil(ctx, until) {
-		v.resume(ctx, r.early[2])
+	p := r.visit.postponed
+	waits := awaitClose(ctx, p.answered, p.until) && p.listed
+	until := time.Now().Add(p.patience) // for the lists of names
+	for _, b := range r.early {
+		waits = waits && (b == nil || b.cancel == nil || awaitClose(ctx, b.settled, until))
+	}
+	if !waits {
+		r.visit.resume(ctx, r.early[2])
 	}
 }
 
-// isListed reports whether a list that is no allow list has the client.
-func (v *Visit) isListed() (listed bool) {
-	v.connect.eachNote(func(n note) {
-		listed = listed || n.Module == v.chain.lister.name && n.Score >= 0
-	})
-	return listed
+// awaitClose reports whether c is closed by a time, or before ctx ends.
+func awaitClose(ctx context.Context, c chan struct{}, until time.Time) bool {
+	select {
+	case <-c:
+		return true
+	default:
+	}
+	wait := time.Until(until)
+	if wait <= 0 {
+		return false
+	}
+	timer := time.NewTimer(wait)
+	defer timer.Stop()
+	select {
+	case <-c:
+		return true
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return false
 }
 
 // resume begins the postponed look-ups of the session, and those on the board of a sender, which may be nil.

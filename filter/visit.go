@@ -62,9 +62,13 @@ func (v *Visit) check(ctx context.Context, at stage.Stage) *board {
 	if len(v.chain.sessionCheckers) == 0 {
 		return nil
 	}
-	s := v.session
+	s, p := v.session, v.postponed
 	b := newBoard(v.chain.sessionCheckers)
 	v.startChecks(ctx, b, at, &s, nil, func(ctx context.Context, ch *Channel) {
+		if p != nil && at == stage.Connect && ch.entry == v.chain.lister {
+			ch.entry.Module.(lister).CheckClient(ctx, &s, ch, p.answer)
+			return
+		}
 		ch.entry.Module.(SessionChecker).CheckSession(ctx, &s, ch)
 	})
 	return b.unlessEmpty()

@@ -15,13 +15,20 @@ func (m *Module) CheckSession(ctx context.Context, s *filter.Session, ch *filter
 	if m.exempts(s) || s.Helo != "" && !m.asks(Helo) {
 		return
 	}
-	ctx, cancel := m.limited(ctx)
-	defer cancel()
-	if s.Helo != "" {
-		asked := m.ask(ctx, m.lists, []subject{{Helo, s.Helo}})
-		m.judge(ctx, ch, asked, func() []subject { return m.client(ctx, s) })
+	if s.Helo == "" {
+		staged{m}.CheckClient(ctx, s, ch, func(bool) {})
 		return
 	}
+	ctx, cancel := m.limited(ctx)
+	defer cancel()
+	asked := m.ask(ctx, m.lists, []subject{{Helo, s.Helo}})
+	m.judge(ctx, ch, asked, func() []subject { return m.client(ctx, s) })
+}
+
+// CheckClient queries lists about the sender's address and host name. It does not wait for the name to call answered.
+func (m staged) CheckClient(ctx context.Context, s *filter.Session, ch *filter.Channel, answered func(listed bool)) {
+	ctx, cancel := m.limited(ctx)
+	defer cancel()
 	var named []question // sent while the others wait for their answers
 	var naming sync.WaitGroup
 	if m.asks(PTR) {
@@ -31,6 +38,7 @@ func (m *Module) CheckSession(ctx context.Context, s *filter.Session, ch *filter
 		})
 	}
 	asked := m.ask(ctx, m.lists, address(s))
+	answered(slices.ContainsFunc(asked, func(q question) bool { return q.result == isListed && q.score >= 0 }))
 	naming.Wait()
 	m.judge(ctx, ch, append(asked, named...), func() []subject { return nil })
 }
