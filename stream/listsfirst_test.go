@@ -201,7 +201,8 @@ func makeListSite(t *testing.T, r *rand.Rand) listSite {
 	if seldom() {
 		level.Forgive = []policy.Forgiveness{{Senders: listOf(t, pick("x.test", "author.test")), Rules: []string{"dnsbl.l"}}}
 	}
-	level.Soft, level.Shadow = seldom() && seldom(), seldom() && seldom()
+	rarely := func() bool { first := seldom(); return first && seldom() }
+	level.Soft, level.Shadow = rarely(), rarely()
 	site.more = func(p *policy.Settings) { p.Level = level }
 	return site
 }
