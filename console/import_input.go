@@ -74,24 +74,37 @@ func (q *call) readImport(field string) (typed, file string, err error) {
 		return "", "", errNotText
 	}
 	if packed := q.form("packed"); packed != "" {
-		var text strings.Builder
-		unpacked := flate.NewReader(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(packed)))
-		limited := http.MaxBytesReader(q.w, unpacked, limit)
-		_, err := io.CopyN(&text, limited, largeBody+1)
-		if err == nil {
-			if err := q.takeTurn(); err != nil {
-				return "", "", err
-			}
-			_, err = io.Copy(&text, limited)
+		if file, err = q.unpackImport(packed, limit); err != nil {
+			return "", "", err
 		}
-		if err != nil && err != io.EOF {
-			return "", "", bodyError(err, brokenForm)
-		}
-		file = text.String()
 	}
 	typed = textfile.Unify(q.PostForm.Get(field) + q.PostForm.Get("text"))
 	q.PostForm.Del("file")
 	return typed, file, checkRows(file, typed)
+}
+
+// unpackImport returns the text that carry has packed. It measures the text first, as a buffer that grows leaves several
+// times its size to the garbage collector, which falls behind on a busy machine.
+func (q *call) unpackImport(packed string, limit int64) (string, error) {
+	open := func() io.ReadCloser {
+		return flate.NewReader(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(packed)))
+	}
+	limited := http.MaxBytesReader(q.w, open(), limit)
+	size, err := io.CopyN(io.Discard, limited, largeBody+1)
+	if err == nil {
+		if err := q.takeTurn(); err != nil {
+			return "", err
+		}
+		size, err = io.Copy(io.Discard, limited)
+		size += largeBody + 1
+	}
+	if err != nil && err != io.EOF {
+		return "", bodyError(err, brokenForm)
+	}
+	var text strings.Builder
+	text.Grow(int(size))
+	_, err = io.Copy(&text, open())
+	return text.String(), err
 }
 
 // readJoined is readImport for a form that adds both texts.

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -66,6 +67,20 @@ func TestPackedImportWaitsForItsTurn(t *testing.T) {
 			t.Errorf("%d bytes: %v", size, err)
 		}
 		done()
+	}
+}
+
+func TestPackedImportIsAllocatedOnce(t *testing.T) {
+	text := strings.Repeat("a", 16<<20)
+	_, packed := carry(text)
+	q := &call{Request: httptest.NewRequest("POST", "/", nil), w: httptest.NewRecorder(), who: &person{all: true}}
+	q.PostForm, q.takeTurn = url.Values{"packed": {packed}}, func() error { return nil }
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, file, err := q.readImport("add")
+	runtime.ReadMemStats(&after)
+	if used := after.TotalAlloc - before.TotalAlloc; err != nil || file != text || used > 2*uint64(len(text)) {
+		t.Errorf("%d of %d bytes have taken %d: %v", len(file), len(text), used, err)
 	}
 }
 
