@@ -85,6 +85,15 @@ func (r *Resolver) LookupIPAddr(ctx context.Context, host string) ([]net.IPAddr,
 	return all, err
 }
 
+// FindHost returns nil if a name has an address. It asks for IPv6 only if the name exists and has no IPv4 address.
+func (r *Resolver) FindHost(ctx context.Context, name string) error {
+	a := r.lookup(ctx, name, dns.TypeA, forModule)
+	if a.err == errNoData {
+		a = r.lookup(ctx, name, dns.TypeAAAA, forModule)
+	}
+	return a.error()
+}
+
 // addresses returns the IPv4 and IPv6 addresses of a host, and an error if either look-up failed.
 // hidden is a failure in place of which an expired answer was used, or nil.
 func (r *Resolver) addresses(ctx context.Context, host string, p purpose) (all []netip.Addr, hidden *net.DNSError, err error) {

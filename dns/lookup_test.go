@@ -231,3 +231,14 @@ func TestDeadline(t *testing.T) {
 		}
 	}
 }
+
+func TestFindHost(t *testing.T) {
+	r, server := resolverFor(t, "four.test. 60 IN A 192.0.2.1", "six.test. 60 IN AAAA 2001:db8::1", `text.test. 60 IN TXT "x"`, "broken.test. SERVFAIL")
+	for name, want := range map[string]string{"four.test": "A", "six.test": "A AAAA", "text.test": "A AAAA!none", "nobody.test": "A!none", "broken.test": "A!failed"} {
+		err := r.FindHost(t.Context(), name)
+		kinds := strings.ReplaceAll(strings.Join(slices.Compact(server.Asked()), " "), name+". ", "")
+		if got := shown(kinds, err); got != want {
+			t.Errorf("%s: %s, want %s", name, got, want)
+		}
+	}
+}

@@ -33,10 +33,21 @@ func (m *Module) checkHelo(ctx context.Context, name string, client netip.Addr, 
 	case !strings.Contains(name, ".") || strings.ContainsAny(name, " []"):
 		ch.Publish(Rules.Finding(ruleHeloForm, ""))
 	default:
-		if _, err := m.settings.Resolver.LookupIPAddr(ctx, name); isNotFound(err) {
+		if isNotFound(m.findHost(ctx, name)) {
 			ch.Publish(Rules.Finding(ruleHeloUnknown, ""))
 		}
 	}
+}
+
+// findHost returns nil if a name has an address. The program's resolver finds that out with one question.
+func (m *Module) findHost(ctx context.Context, name string) error {
+	if r, is := m.settings.Resolver.(interface {
+		FindHost(context.Context, string) error
+	}); is {
+		return r.FindHost(ctx, name)
+	}
+	_, err := m.settings.Resolver.LookupIPAddr(ctx, name)
+	return err
 }
 
 // addressOf returns the IP address in a HELO name, or an invalid one, and whether it has brackets.
