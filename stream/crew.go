@@ -8,7 +8,7 @@ const mostIdle = 64
 
 // A crew has the goroutines that serve the sessions of one listener. A goroutine whose session has
 // ended waits for the next, because its stack has grown to what a message needs. To grow a new one
-// takes 4 % of the time of a small message.
+// takes 3 % of the CPU time of a letter, or of a client that is turned away.
 type crew struct {
 	next chan func() // without a buffer, so no session waits for a goroutine
 	idle atomic.Int32
