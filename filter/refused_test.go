@@ -66,8 +66,8 @@ func TestCostOfListedClient(t *testing.T) {
 		asked := len(server.Asked()) // the server has a goroutine for each
 		goroutines, questions = min(goroutines, countGoroutines()-before-asked), min(questions, asked)
 	}
-	// The address, a decoy and the reason at the list; the host name; the HELO name twice; SPF.
-	if questions != 7 || goroutines > 4+questions {
-		t.Errorf("%d questions and %d goroutines, want 7 and 11", questions, goroutines)
+	// The address, a decoy and the reason at the list; the host name; the HELO name; SPF.
+	if questions != 6 || goroutines > 4+questions {
+		t.Errorf("%d questions and %d goroutines, want 6 and 10", questions, goroutines)
 	}
 }
