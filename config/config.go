@@ -351,10 +351,11 @@ type Fingerprint struct {
 }
 
 type Reports struct {
-	Spam  string   `key:"spam" check:"address" doc:"Address to which users forward unwanted mail as an attachment. It needs a domain of its own, whose MX is Sluice. Unset: users cannot report by mail."`
-	Ham   string   `key:"ham" check:"address" doc:"The same for false positives."`
-	Traps []string `key:"traps" check:"address" single:"yes" doc:"Addresses that nobody writes to. Mail to them is rejected, and counts as reported spam."`
-	Token Secret   `key:"token" doc:"Token for reports by HTTP from other hosts, which send Authorization: Bearer TOKEN. Such a report counts as an operator's. Unset: only this host can report by HTTP."`
+	Spam  string        `key:"spam" check:"address" doc:"Address to which users forward unwanted mail as an attachment. It needs a domain of its own, whose MX is Sluice. Unset: users cannot report by mail."`
+	Ham   string        `key:"ham" check:"address" doc:"The same for false positives."`
+	Traps []string      `key:"traps" check:"address" single:"yes" doc:"Addresses that nobody writes to. Mail to them is rejected, and counts as reported spam."`
+	Token Secret        `key:"token" doc:"Token for reports by HTTP from other hosts, which send Authorization: Bearer TOKEN. Such a report counts as an operator's. Unset: only this host can report by HTTP."`
+	Keep  time.Duration `key:"keep" default:"0s" restart:"yes" doc:"How long the stores keep each message's fingerprint and authenticated sender, so that it can be reported after a restart. Some 400 bytes a message. 0: they are never stored."`
 }
 
 type Feed struct {

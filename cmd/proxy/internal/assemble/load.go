@@ -150,6 +150,9 @@ func (l *Loaded) checkLearning() {
 	if l.Learned.Memory < learning.LeastMemory {
 		l.Errorf("learned.memory", "less than %s; learned.online: false turns learning off", config.Size(learning.LeastMemory))
 	}
+	if l.Reports.Keep > 0 && len(l.Stores) == 0 {
+		l.Errorf("reports.keep", "there are no stores to keep fingerprints in; name one under stores")
+	}
 	switch {
 	case !l.Learned.Keep:
 	case len(l.Stores) == 0:
