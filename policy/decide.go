@@ -40,6 +40,9 @@ type Finding struct {
 	// Local: the finding follows from the recipients' own settings, such as a word that they have banned. It says
 	// nothing about the message or its sender to other tenants.
 	Local bool
+	// Leeway is how many of the message's points rest on the word of single persons, who may be wrong. These points can
+	// get it tagged or quarantined, but never lift its score to the threshold for rejection.
+	Leeway float64
 }
 
 // A Class names the setting that decides about a finding if the operator has set no action for its
@@ -143,6 +146,7 @@ type verdict struct {
 	least   Action // the most severe action that findings asked for, without soft mode
 
 	score  int64 // grains
+	leeway int64 // likewise
 	top    int64 // the largest single score
 	topped *Finding
 
@@ -243,6 +247,8 @@ func (s *Snapshot) decide(c *Case) Disposition {
 			j.weigh(&real, f, &r)
 		}
 	}
+	j.grantLeeway(&would)
+	j.grantLeeway(&real)
 	j.addMild(&would)
 	j.addMild(&real)
 	d := j.settle(&would, isNew, c)
@@ -316,6 +322,9 @@ func (d Disposition) lowered(to Disposition) Disposition {
 func (j judge) weigh(v *verdict, f *Finding, r *rule) {
 	n := v.guesses.add(f, f.grains(r), r.scored)
 	v.score += v.overlap.add(f, n)
+	if !r.scored { // the operator may mean it to reject
+		v.leeway += grains(f.Leeway)
+	}
 	if n > v.top {
 		v.top, v.topped = n, f
 	}

@@ -73,6 +73,13 @@ func (j judge) limitMild(g guess, others int64) int64 {
 	return n
 }
 
+// grantLeeway keeps a verdict's score below the threshold for rejection, if it needs points of Finding.Leeway to get there.
+func (j judge) grantLeeway(v *verdict) {
+	if reject := thresholdGrains(j.thresholds.reject); reject > 0 && v.score >= reject && v.score-v.leeway < reject {
+		v.score = max(v.score-v.leeway, reject-mildMargin)
+	}
+}
+
 // addMild adds the points of a verdict's mild finding. Call it when all others are weighed.
 func (j judge) addMild(v *verdict) {
 	g := v.guesses.choose()
