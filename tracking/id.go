@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
+
+	"sluice/internal/mail/sessionid"
 )
 
 // An id is an Outcome.ID in a form that can be compared without making a string: the 64 bits of
@@ -15,8 +17,7 @@ type id struct {
 }
 
 const (
-	// idDigits are Crockford's: no I, L, O or U.
-	idDigits = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+	idDigits = sessionid.Digits
 	// sessionLength is the number of digits of a session.
 	sessionLength = 13
 )

@@ -15,7 +15,7 @@ const (
 	ServedRegister = 6 // stream: a recipient who has some message that this sender may send again
 
 	ListRegister = 16 // cmd/proxy: an entry made by "sluice list"
-	VoteRegister = 17 // reports: a vote on a campaign
+	VoteRegister = 17 // reports: a vote on a campaign, or the record of a report
 	KeptRegister = 18 // internal/cluster/persist: the latest stamp, and marks that show whether Redis was emptied
 
 	PolicyRegister = 40 // internal/outgoing/mtasts: a domain's MTA-STS policy
@@ -44,7 +44,8 @@ const (
 
 	LogbookCall = 48 // quarantine: pages of the record of what digests have listed
 
-	OriginCall = 52 // reports: who sent a delivered message
+	OriginCall  = 52 // internal/filter/origin: who sent a message
+	OriginsCall = 53 // internal/filter/origin: which messages a pod has forgotten; take over those of the older process
 
 	LearnCall = 54 // internal/filter/learning: examples
 

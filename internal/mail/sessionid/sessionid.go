@@ -9,6 +9,7 @@ package sessionid
 import (
 	"iter"
 	"math/rand/v2"
+	"strings"
 	"time"
 )
 
@@ -27,4 +28,20 @@ func Times(session uint64, since, until time.Time) iter.Seq[time.Time] {
 			}
 		}
 	}
+}
+
+// Digits are those in which the bits are written. They are Crockford's: no I, L, O or U.
+const Digits = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+
+// Parse returns the bits of the session in a message's id, such as "4F4HGT0NQ0Y68.1".
+func Parse(id string) (session uint64, ok bool) {
+	text, _, _ := strings.Cut(id, ".")
+	for _, c := range text {
+		digit := strings.IndexRune(Digits, c)
+		if digit < 0 {
+			return 0, false
+		}
+		session = session<<5 | uint64(digit)
+	}
+	return session, text != ""
 }
