@@ -176,7 +176,7 @@ type registers struct {
 const registerRecord = 1 + 16 + 4 + 4
 
 func newRegisters(size int) *registers {
-	r := &registers{table: newTable[registerKey, register](size), deletions: newTable[registerKey, deletion](size / 8)}
+	r := &registers{table: newTable[registerKey, register](size), deletions: newTable[registerKey, deletion](size / 16)}
 	r.refuse = func(key registerKey, b *bucket[registerKey, register], now moment) bool {
 		n := 0
 		for i := range b {

@@ -6,6 +6,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
 	"hash/maphash"
 	"slices"
 	"sync"
@@ -15,17 +16,19 @@ import (
 	"sluice/fingerprint"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
+	"sluice/internal/filter/reported"
+	"sluice/store/seal"
 )
 
 const (
 	// register is the kind of registers that hold votes.
 	register = numbering.VoteRegister
 	// voteLife is how long a vote counts: 30 days.
-	voteLife = 30 * 24 * time.Hour
+	voteLife = reported.Life
 	// evidenceLife is how long evidence counts: 7 days. There is much of it, and it is renewed as
 	// long as the campaign lasts.
 	evidenceLife = 7 * 24 * time.Hour
-	// mostEvidence is the largest number of votes that are evidence: 10,000, a third of all registers.
+	// mostEvidence is the largest number of votes that are evidence: 10,000, a third of the room.
 	// The rest stays free for people's reports, even during a flood of spam to traps.
 	mostEvidence = 10_000
 	// mostWrong is the largest number of wrong votes with which a user is still heard: 1.
@@ -45,23 +48,29 @@ type book struct {
 	registers checkedMemory
 	catalogue *fingerprint.Catalogue
 	archive   Archive
-	keys      atomic.Pointer[[]Keys] // its own, then those of Accept
-	tenants   sync.Map               // fingerprint.ID -> standing, if it differs between tenants
+	keys      atomic.Pointer[[]Keys]    // its own, then those of Accept
+	seals     atomic.Pointer[seal.Keys] // of records, from keys
+	records   *reported.Index           // nil: none are kept
+	tenants   sync.Map                  // fingerprint.ID -> standing, if it differs between tenants
 
 	mu        sync.Mutex // guards the rest
 	all       map[voteKey]*entry
 	votes     map[fingerprint.ID]map[voteKey]*entry // the same, by campaign
 	standings map[fingerprint.ID]standing
 	voters    map[subject]tally
-	evidence  int // votes that are evidence
-	reading   int // counts readings of all registers
+	listed    map[string]voteKey // the registers of what records has
+	evidence  int                // votes that are evidence
+	reading   int                // counts readings of all registers
 }
 
-// An entry is a vote, with what Renew needs to notice that it has changed or is gone.
+// An entry is a vote or a record, with what Renew needs to notice that it has changed or is gone.
 type entry struct {
+	key voteKey
 	vote
-	sum     uint64 // hash of its octets
-	reading int    // number of the last reading that found it
+	record  *reported.Record // nil: it is a vote
+	made    time.Time        // roughly
+	sum     uint64           // hash of its octets
+	reading int              // number of the last reading that found it
 }
 
 // A voteKey identifies a vote by voter, campaign and opinion.
@@ -78,9 +87,9 @@ func newBook(c Config, registers checkedMemory) *book {
 	b := &book{
 		registers: registers, catalogue: c.Catalogue, archive: cmp.Or[Archive](c.Archive, noArchive{}),
 		all: map[voteKey]*entry{}, votes: map[fingerprint.ID]map[voteKey]*entry{},
-		standings: map[fingerprint.ID]standing{}, voters: map[subject]tally{},
+		standings: map[fingerprint.ID]standing{}, voters: map[subject]tally{}, records: c.Records, listed: map[string]voteKey{},
 	}
-	b.keys.Store(&[]Keys{{c.Seed, c.Memory.Key(VotersPurpose)}})
+	b.setKeys([]Keys{{c.Seed, c.Memory.Key(VotersPurpose)}})
 	return b
 }
 
@@ -109,49 +118,73 @@ func (b *book) Renew() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.reading++
-	changed := map[fingerprint.ID]bool{}
-	err := b.registers.ReadAll(context.Background(), register, func(key voteKey, value []byte, _ time.Duration) {
-		if e := b.all[key]; e != nil && e.sum == maphash.Bytes(sums, value) {
+	var fresh []*entry
+	now := time.Now()
+	err := b.registers.ReadAll(context.Background(), register, func(key voteKey, value []byte, left time.Duration) {
+		sum := maphash.Bytes(sums, value)
+		if e := b.all[key]; e != nil && e.sum == sum {
 			e.reading = b.reading
+		} else if r := b.openRecord(key, value); r != nil {
+			fresh = append(fresh, &entry{key: key, record: r, made: r.Time, sum: sum})
 		} else if v, err := parseVote(value); err == nil { // else a newer version wrote it
-			b.enter(key, v, value)
-			changed[v.Campaign] = true
+			fresh = append(fresh, &entry{key: key, vote: v, made: now.Add(min(0, left-voteLife)), sum: sum})
 		}
 	})
 	if err != nil {
 		return // the memory reports it, and signals a change when it works again
 	}
+	var changed []fingerprint.ID
+	slices.SortFunc(fresh, func(x, y *entry) int { return x.made.Compare(y.made) }) // as the index has them
+	for _, e := range fresh {
+		b.enter(e)
+		changed = append(changed, e.campaigns()...)
+	}
 	for key, e := range b.all {
 		if e.reading != b.reading {
 			b.remove(key)
-			changed[e.Campaign] = true
+			changed = append(changed, e.campaigns()...)
 		}
 	}
-	for id := range changed {
+	slices.Sort(changed)
+	for _, id := range slices.Compact(changed) {
 		b.settle(id)
 	}
 }
 
 var sums = maphash.MakeSeed()
 
-// enter adds a vote, in place of an earlier one with this key. octets is its binary form.
-func (b *book) enter(key voteKey, v vote, octets []byte) {
-	b.remove(key)
-	e := &entry{v, maphash.Bytes(sums, octets), b.reading}
-	if b.votes[v.Campaign] == nil {
-		b.votes[v.Campaign] = map[voteKey]*entry{}
+func (e *entry) campaigns() []fingerprint.ID {
+	if e.record != nil {
+		return e.record.Campaigns
 	}
-	b.all[key], b.votes[v.Campaign][key] = e, e
+	return []fingerprint.ID{e.Campaign}
+}
+
+// enter adds an entry, in place of an earlier one with its key.
+func (b *book) enter(e *entry) {
+	if e.reading = b.reading; e.record != nil {
+		b.all[e.key] = e
+		b.list(e.key, e.record)
+		return
+	}
+	b.remove(e.key)
+	if b.votes[e.Campaign] == nil {
+		b.votes[e.Campaign] = map[voteKey]*entry{}
+	}
+	b.all[e.key], b.votes[e.Campaign][e.key] = e, e
 	b.count(e, 1)
 }
 
-// remove removes a vote, if there is one.
+// remove removes an entry, if there is one.
 func (b *book) remove(key voteKey) {
 	e := b.all[key]
 	if e == nil {
 		return
 	}
 	delete(b.all, key)
+	if b.unlist(key); e.record != nil {
+		return
+	}
 	delete(b.votes[e.Campaign], key)
 	if len(b.votes[e.Campaign]) == 0 {
 		delete(b.votes, e.Campaign)
@@ -162,6 +195,9 @@ func (b *book) remove(key voteKey) {
 // count adds a vote to its voter's tally if n is 1, and removes it if n is -1. If this changes
 // whether a user is heard, the campaigns of that user's other votes are updated.
 func (b *book) count(e *entry, n int) {
+	if e.Source == byGentle { // records have their own limit
+		return
+	}
 	if e.Source.isEvidence() {
 		b.evidence += n
 	}
@@ -189,11 +225,14 @@ func (b *book) count(e *entry, n int) {
 
 // settle updates one campaign in the catalogue from its votes.
 func (b *book) settle(id fingerprint.ID) {
+	b.listBareVotes(id)
 	var votes []vote
 	for _, e := range b.votes[id] {
-		if e.Source != byUser || b.voters[e.Voter].heard() {
-			votes = append(votes, e.vote)
+		v := e.vote
+		if v.Source == byUser && !b.voters[v.Voter].heard() {
+			v.Source = byGentle
 		}
+		votes = append(votes, v)
 	}
 	before, known := b.standings[id]
 	if len(votes) == 0 {
@@ -257,7 +296,7 @@ func (b *book) Objects(id fingerprint.ID, tenant, sender string) bool {
 // takeBack makes this pod forget what it has learned from a campaign that people have reported.
 // Only an operator's report takes a text from its owner; any report of him takes his links.
 func (b *book) takeBack(s standing, votes []vote) {
-	if s.state != fingerprint.Score && s.state != fingerprint.Refuse {
+	if s.state == fingerprint.Disputed || !slices.ContainsFunc(votes, vote.accuses) {
 		return
 	}
 	reported := map[fingerprint.Owner]bool{} // true: by an operator; zero: the sender is not known
@@ -282,6 +321,7 @@ const (
 	ofTenant  = 't'
 	ofUser    = 'u'
 	ofNetwork = 'n'
+	ofRecord  = 'r'
 )
 
 // mac returns a keyed hash of text. The same text has a different hash for each kind.
@@ -304,5 +344,16 @@ func (b *book) keyOf(v *vote, place byte) voteKey {
 		of[2] = 1
 	}
 	sum := (*b.keys.Load())[0].mac(ofVote, append(of, v.Voter[:]...))
+	return voteKey(sum[:])
+}
+
+// keyOfStep is keyOf, also for a record. A removed register keeps its room, so a report that is made again gets the
+// same one.
+func (b *book) keyOfStep(s *step, place byte) voteKey {
+	r := s.record
+	if r == nil {
+		return b.keyOf(&s.vote, place)
+	}
+	sum := (*b.keys.Load())[0].mac(ofRecord, fmt.Appendf(nil, "%d %d %t %q %q %d", place, r.Role, r.Ham, r.Reporter(), r.Message, r.Text))
 	return voteKey(sum[:])
 }

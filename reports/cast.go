@@ -3,10 +3,13 @@ package reports
 import (
 	"context"
 	"errors"
+	"hash/maphash"
+	"slices"
 	"time"
 
 	"sluice/cluster"
 	"sluice/fingerprint"
+	"sluice/internal/filter/reported"
 )
 
 // A Result is the result of a report. It is a label of the metric as well.
@@ -31,12 +34,16 @@ type plan struct {
 	campaign fingerprint.ID // of the message
 	result   Result         // Counted, or why the vote has no effect
 	steps    []step
+	record   *reported.Record   // of the report; nil: it gets none
+	dropped  []*reported.Record // of the earlier reports that it ends
 }
 
-// A step writes one vote to its register, or removes it.
+// A step writes one vote or record to its register, or removes it.
 type step struct {
 	key     voteKey
 	vote    vote
+	record  *reported.Record // nil: it is about the vote
+	sealed  []byte           // the record
 	removes bool
 	adds    bool // the register is new, so another may be taken if there is no room
 }
@@ -45,6 +52,8 @@ func (s *step) write() Write {
 	switch {
 	case s.removes:
 		return Write{Key: s.key}
+	case s.record != nil:
+		return Write{s.key, s.sealed, voteLife}
 	case s.vote.Source.isEvidence():
 		return Write{s.key, s.vote.append(nil), evidenceLife}
 	}
@@ -66,51 +75,67 @@ func (b *book) cast(v ballot, undo bool) (id fingerprint.ID, state fingerprint.S
 	return p.campaign, b.catalogue.State(p.campaign), p.result
 }
 
-// castSaved is cast for a person who waits. Nothing changes before the archive has it all. If the
-// memory fails after that, the result is Failed without an error, and the archive makes up for it.
-func (b *book) castSaved(ctx context.Context, v ballot, undo bool) (id fingerprint.ID, state fingerprint.State, result Result, err error) {
+// carryOut makes a plan and carries it out, for a person who waits. Nothing changes before the archive has it all. If
+// the memory fails after that, the result is Failed without an error, and the archive makes up for it.
+func (b *book) carryOut(ctx context.Context, makePlan func() plan) (plan, error) {
 	b.mu.Lock()
-	p := b.makePlan(v, undo)
+	p := makePlan()
 	b.mu.Unlock() // messages need it, and must not wait for a store
 	var writes []Write
 	for i := range p.steps {
 		writes = append(writes, p.steps[i].write())
 	}
 	if len(writes) > 0 {
-		err = b.archive.Save(ctx, register, writes...)
-	}
-	if err != nil {
-		return p.campaign, b.catalogue.State(p.campaign), Failed, err
+		if err := b.archive.Save(ctx, register, writes...); err != nil {
+			return plan{campaign: p.campaign, result: Failed}, err
+		}
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for i := 0; i < len(p.steps) && p.result != Failed; i++ {
-		s := &p.steps[i]
-		switch result := b.apply(s); {
+		s, result := &p.steps[i], Full
+		if s.record == nil || !s.adds || p.result != Full { // no record without its vote
+			result = b.apply(s)
+		}
+		switch {
 		case result == Full && s.adds:
 			b.archive.SaveLater(register, Write{Key: writes[i].Key})
-			p.result = Full
+			if p.record = nil; s.record == nil || s.record.Gentle { // other votes count without a record
+				p.result = Full
+			}
 		case result != Counted:
-			p.result = result
+			p.result, p.record = result, nil
 		case s.key != writes[i].Key:
 			b.archive.SaveLater(register, Write{Key: writes[i].Key}, s.write())
 		}
 	}
-	return p.campaign, b.catalogue.State(p.campaign), p.result, nil
+	return p, nil
 }
 
-// makePlan returns what follows from a vote, or from withdrawing it.
-//
-// A vote replaces the same voter's opposite vote. A vote of an operator also marks all opposite
-// votes as wrong. If an operator wants the mail, the vote applies to every campaign that the
-// message belongs to, as each of them could refuse it.
-func (b *book) makePlan(by ballot, undo bool) (p plan) {
+// makePlan returns what follows from a report or from evidence, or from withdrawing it.
+func (b *book) makePlan(by ballot, undo bool) plan {
 	found := b.catalogue.Find(by.Sketch)
+	if by.Campaign != 0 {
+		found = slices.Insert(slices.DeleteFunc(found, func(id fingerprint.ID) bool { return id == by.Campaign }), 0, by.Campaign)
+	}
 	known := len(found) > 0
 	if !known {
 		found = []fingerprint.ID{by.Sketch.ID()}
 		known = len(b.votes[found[0]]) > 0
 	}
+	p := b.planVotes(by, undo, found, known)
+	if by.draft != nil {
+		b.planRecords(&p, by, undo, found)
+	}
+	return p
+}
+
+// planVotes returns the plan for the votes on the campaigns of a message.
+//
+// A vote replaces the same voter's opposite vote. A vote of an operator also marks all opposite
+// votes as wrong. If an operator wants the mail, the vote applies to every campaign that the
+// message belongs to, as each of them could refuse it.
+func (b *book) planVotes(by ballot, undo bool, found []fingerprint.ID, known bool) (p plan) {
 	if !known && !by.Ham && !undo && !canConvict(by.Sketch) && len(by.Sketch.Links) == 0 {
 		return plan{result: Empty}
 	}
@@ -128,14 +153,19 @@ func (b *book) makePlan(by ballot, undo bool) (p plan) {
 		}
 		steps, alone := b.revise(&v, v.Ham != undo)
 		if p.steps = append(p.steps, steps...); !undo && !(alone && v.Ham && v.Source == byUser) {
-			key, before := b.find(&v)
-			if !before {
-				key = b.keyOf(&v, 0)
-			}
-			p.steps = append(p.steps, step{key: key, vote: v, adds: !before})
+			p.steps = append(p.steps, b.makeVoteStep(v))
 		}
 	}
 	return p
+}
+
+// makeVoteStep returns the step that writes a vote, in place of the voter's earlier one.
+func (b *book) makeVoteStep(v vote) step {
+	key, before := b.find(&v)
+	if !before {
+		key = b.keyOf(&v, 0)
+	}
+	return step{key: key, vote: v, adds: !before}
 }
 
 // canConvict reports whether a sketch has enough to recognise a copy: a few words are too few, and a
@@ -151,9 +181,10 @@ func (b *book) mayVote(v *vote, known, undo bool) Result {
 		return Empty
 	case !known && (v.Ham || undo):
 		return Unknown
+	case v.Source == byGentle:
 	case v.Source != byOperator && before && !undo:
 		return Repeated // a wrong vote stays wrong
-	case v.Source != byOperator && t.votes >= mostVotes, v.Source == byUser && !t.heard():
+	case v.Source != byOperator && t.votes >= mostVotes && !undo, v.Source == byUser && !t.heard():
 		return Unheard
 	case v.Source.isEvidence() && b.evidence >= mostEvidence:
 		return Full
@@ -173,7 +204,7 @@ func (b *book) revise(by *vote, ham bool) (steps []step, alone bool) {
 		switch wrong := v.Ham != ham; {
 		case own && wrong:
 			steps = append(steps, step{key: key, vote: v, removes: true})
-		case !own && by.Source == byOperator && v.Wrong != wrong:
+		case !own && by.Source == byOperator && v.Source != byGentle && v.Wrong != wrong:
 			v.Wrong = wrong
 			steps = append(steps, step{key: key, vote: v})
 		}
@@ -200,18 +231,24 @@ func (b *book) apply(s *step) Result {
 	w := s.write()
 	result := b.save(s.key, w.Value, w.Life)
 	for place := byte(1); result == Full && s.adds && place < mostPlaces; place++ {
-		s.key = b.keyOf(&s.vote, place)
+		s.key = b.keyOfStep(s, place)
 		result = b.save(s.key, w.Value, w.Life)
 	}
+	e := &entry{key: s.key, vote: s.vote, record: s.record, made: time.Now(), sum: maphash.Bytes(sums, w.Value)}
 	switch {
 	case result != Counted:
 		return result
 	case s.removes:
 		b.remove(s.key)
 	default:
-		b.enter(s.key, s.vote, w.Value)
+		if s.record != nil {
+			s.record.ID = idOf(s.key)
+		}
+		b.enter(e)
 	}
-	b.settle(s.vote.Campaign)
+	for _, id := range e.campaigns() {
+		b.settle(id)
+	}
 	return Counted
 }
 

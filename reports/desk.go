@@ -9,11 +9,13 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/fingerprint"
+	"sluice/internal/filter/origin"
+	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
 	"sluice/store/seal"
 )
 
-// A Config is the configuration of a Desk. All fields are required, except Archive and Heard.
+// A Config is the configuration of a Desk. All fields are required, except Archive and those after it.
 type Config struct {
 	Memory    Memory
 	Catalogue *fingerprint.Catalogue
@@ -23,6 +25,10 @@ type Config struct {
 	// Heard is called for each report that is saved, unless it is implied, or repeats or withdraws one.
 	// It must not wait.
 	Heard func(Report)
+	// Records gets the record of each report, and Origins has recent messages. Only the program itself can set them.
+	// Without Records, what a report says of a sender is added to the Memory for good.
+	Records *reported.Index
+	Origins *origin.Memory
 }
 
 // A Memory is the memory that all pods share. *cluster.Peer implements it.
@@ -44,8 +50,7 @@ type Desk struct {
 	config   Config
 	receipts *sealer
 	queue    chan *evidence
-	origins  origins
-	pods     caller
+	origins  *origin.Memory
 	senders  *sender.Known // nil: the Memory has no labels
 
 	teach func(context.Context, Lesson) // nil: nobody else learns
@@ -66,13 +71,15 @@ func New(c Config) *Desk {
 		secrets = append(secrets, other[:])
 	}
 	d := &Desk{
-		book: newBook(c, n.registers), config: c, pods: n.pods,
+		book: newBook(c, n.registers), config: c, origins: c.Origins,
 		receipts: &sealer{seal.New(secrets...), c.Now}, queue: make(chan *evidence, mostQueued),
 	}
 	if n.labels != nil {
 		d.senders = &sender.Known{Memory: n.labels}
 	}
-	d.pods.Handle(originCall, d.origins.answer)
+	if d.origins == nil {
+		d.origins = origin.New(n.pods, nil)
+	}
 	return d
 }
 
@@ -117,10 +124,15 @@ type Report struct {
 
 	// Implied means that nobody has reported the message: it was released.
 	Implied bool
+	// Submission is for a Desk with Config.Records. It may be nil.
+	Submission *reported.Submission
 
 	traced  bool   // Domain is certain, even if it is empty
 	relayed bool   // Domain is not that of From, but of a list or a service
 	author  string // the name in From, which nothing proves
+	address string // in From, if Domain proves it and it is no mailing list
+
+	campaign fingerprint.ID // from whose votes Sketch is; 0: it is the message's own
 
 	message *[]byte // that Trace was given; a pointer keeps a Report comparable
 }
@@ -128,18 +140,35 @@ type Report struct {
 // Take enters a report. It returns the message's campaign, that campaign's new state, and a Result.
 // The Archive gets the report later: use Submit if it is confirmed to somebody.
 func (d *Desk) Take(r Report) (id fingerprint.ID, state fingerprint.State, result Result) {
-	id, state, result = d.cast(r.ballot(), r.Undo)
+	v := r.ballot()
+	v.draft, v.implied = d.draftRecord(&r), true
+	id, state, result = d.cast(v, r.Undo)
 	d.noteResult(r, result)
+	d.noteSender(r, result)
 	return id, limitState(state, r.Sketch), result
 }
 
 // Submit is Take, but waits until the Archive has the report. An error is the Archive's. Then the
 // result is Failed, and nothing has changed.
 func (d *Desk) Submit(ctx context.Context, r Report) (id fingerprint.ID, state fingerprint.State, result Result, err error) {
-	id, state, result, err = d.castSaved(ctx, r.ballot(), r.Undo)
-	d.noteResult(r, result)
-	d.teachReport(ctx, r, result)
-	return id, limitState(state, r.Sketch), result, err
+	s := cmp.Or(r.Submission, &reported.Submission{})
+	if s.Gentle && r.Undo {
+		return d.undoOwn(ctx, &r)
+	}
+	v := r.ballot()
+	v.draft, v.implied = d.draftRecord(&r), r.Implied
+	if s.Gentle && !r.Ham && v.draft.Role != reported.User {
+		v.Source = byGentle
+	}
+	p, err := d.carryOut(ctx, func() plan { return d.makePlan(v, r.Undo) })
+	s.Record = p.record
+	d.noteResult(r, p.result)
+	// What a record says of its sender comes and goes with it. An operator's undo pardons him for all else too.
+	if isRecorded := p.record != nil || r.Undo && r.User != "" && len(p.dropped) > 0; !isRecorded && v.Source != byGentle {
+		d.noteSender(r, p.result)
+	}
+	d.teachReport(ctx, r, &p)
+	return p.campaign, limitState(d.catalogue.State(p.campaign), r.Sketch), p.result, err
 }
 
 // limitState returns what a campaign's state means for a copy of the reported message.
@@ -154,7 +183,7 @@ func limitState(state fingerprint.State, s *fingerprint.Sketch) fingerprint.Stat
 const nobody = "-"
 
 func (r *Report) ballot() ballot {
-	v := ballot{vote: vote{Source: byOperator, Ham: r.Ham, Sketch: r.Sketch}, domain: r.Domain}
+	v := ballot{vote: vote{Campaign: r.campaign, Source: byOperator, Ham: r.Ham, Sketch: r.Sketch}, domain: r.Domain}
 	if r.User != "" {
 		key, spelled := formsOf(r.User)
 		v.Source, v.kind, v.voter, v.tenant = byUser, ofUser, key, foldTenant(r.Tenant)
@@ -169,12 +198,16 @@ func (r *Report) ballot() ballot {
 	return v
 }
 
-// noteResult counts a report in the metrics, and spam against its sender: a user's for his tenant only.
+// noteResult counts a report in the metrics.
 func (d *Desk) noteResult(r Report, result Result) {
 	count(r.Ham, result)
 	if d.config.Heard != nil && !r.Undo && !r.Implied && (result == Counted || result == Unknown || result == Empty) {
 		d.config.Heard(r)
 	}
+}
+
+// noteSender counts a report without a record against its sender: a user's for his tenant only.
+func (d *Desk) noteSender(r Report, result Result) {
 	switch {
 	case result != Counted || r.Ham || r.Undo || r.Domain == "":
 	case r.User == "":

@@ -15,5 +15,7 @@
 // refused, for whom, or only scores. Wrong reports must do little harm: one user alone never gets
 // mail refused, and a campaign never affects other mail of the sender who wrote its text.
 //
-// Stores keep the votes when all pods stop. Reports and evidence are also passed on, for the learned score.
+// A person's report also gets a record (package reported), by which it is listed, protects its reporter, and is undone.
+//
+// Stores keep both when all pods stop. Reports and evidence are also passed on, for the learned score.
 package reports

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/filter/sites"
+	"sluice/internal/filter/sender"
 	"sluice/stream"
 	"sluice/stream/mime"
 )
@@ -22,6 +24,27 @@ const (
 type forwarded struct {
 	id      string // of X-Sluice-Id
 	receipt string // of ReceiptField
+
+	from   [][]byte // the first two From fields
+	isList bool
+}
+
+// listFields show that a message came through a mailing list. Spam has List-Unsubscribe too.
+var listFields = []string{"List-Id", "List-Post", "Mailing-List"}
+
+func isListField(name []byte) bool {
+	return slices.ContainsFunc(listFields, func(f string) bool { return len(name) == len(f) && bytes.EqualFold(name, []byte(f)) })
+}
+
+func (f *forwarded) readAuthor() string { return sender.Identify(sender.Facts{From: f.from}).Author }
+
+// findAddress returns the address in From if it is that of a proven sender, and not of a list. A reporter who changes it
+// only tags other mail for himself.
+func (f *forwarded) findAddress(proven string, shared *sites.List) string {
+	if author := f.readAuthor(); proven != "" && !f.isList && sender.NameOf(author, shared) == proven {
+		return author
+	}
+	return ""
 }
 
 // note stores a field of the message's header.
@@ -31,6 +54,10 @@ func (f *forwarded) note(field mime.Field) {
 		f.id = value
 	case f.receipt == "" && bytes.EqualFold(field.Name, []byte(ReceiptField)):
 		f.receipt = value
+	case len(f.from) < 2 && bytes.EqualFold(field.Name, []byte("From")):
+		f.from = append(f.from, []byte(value))
+	case isListField(field.Name):
+		f.isList = true
 	}
 }
 
@@ -104,8 +131,11 @@ func (l *letter) Defect(*mime.Part, mime.Defect) {}
 
 // readForwarded reads the header of a message.
 func readForwarded(message []byte) *forwarded {
-	first := func(name string) string {
-		return append(stream.HeaderValues(message, name), "")[0]
+	f := new(forwarded)
+	for _, name := range append([]string{"X-Sluice-Id", ReceiptField, "From"}, listFields...) {
+		for _, value := range stream.HeaderValues(message, name) {
+			f.note(mime.Field{Name: []byte(name), Value: []byte(value)})
+		}
 	}
-	return &forwarded{first("X-Sluice-Id"), first(ReceiptField)}
+	return f
 }

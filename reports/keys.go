@@ -6,7 +6,9 @@ import (
 	"unicode"
 
 	"sluice/fingerprint"
+	"sluice/internal/filter/reported"
 	"sluice/internal/mail/dnsname"
+	"sluice/store/seal"
 )
 
 // Keys are what the hashes in votes depend on. They follow from the pods' first secret.
@@ -31,8 +33,17 @@ func (d *Desk) Accept(others ...Keys) {
 			all, seeds = append(all, k), append(seeds, k.Seed)
 		}
 	}
-	d.keys.Store(&all)
+	d.setKeys(all)
 	d.catalogue.AcceptSeeds(seeds...)
+}
+
+func (b *book) setKeys(all []Keys) {
+	var secrets [][]byte
+	for _, k := range all {
+		secrets = append(secrets, k.Voters[:])
+	}
+	b.keys.Store(&all)
+	b.seals.Store(new(seal.New(secrets...)))
 }
 
 // A ballot is a vote before its campaign is known, with the texts that it has hashes of.
@@ -41,6 +52,9 @@ type ballot struct {
 	kind          byte // of the voter's hash; 0: an operator
 	voter, tenant string
 	domain        string // that authenticated the message; empty: none
+
+	draft   *reported.Record // of the report; nil: it is evidence, or no records are kept
+	implied bool             // it ends the records that it contradicts, but gets none
 
 	earlier *ballot // with U-labels, as earlier versions have hashed it; nil: it has none
 }

@@ -1,6 +1,12 @@
 package reports
 
-import "context"
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"sluice/internal/filter/reported"
+)
 
 // A Lesson is a report or a piece of evidence, for those who learn more from it than a fingerprint.
 type Lesson struct {
@@ -21,8 +27,9 @@ type Lesson struct {
 func (d *Desk) Teach(f func(context.Context, Lesson)) { d.teach = f }
 
 // teachReport passes on a report. A message that has no campaign, or no new one, still teaches.
-func (d *Desk) teachReport(ctx context.Context, r Report, result Result) {
-	if d.teach == nil || result == Unheard || result == Full || result == Failed {
+func (d *Desk) teachReport(ctx context.Context, r Report, p *plan) {
+	if d.teach == nil || p.result == Unheard || p.result == Full || p.result == Failed {
+		d.unteach(ctx, p.dropped)
 		return
 	}
 	l := Lesson{ID: r.ID, Ham: r.Ham, Undo: r.Undo, User: r.User, Tenant: r.Tenant, Traced: r.traced, Name: r.Domain}
@@ -32,7 +39,34 @@ func (d *Desk) teachReport(ctx context.Context, r Report, result Result) {
 	if r.message != nil {
 		l.Message = *r.message
 	}
+	if p.record != nil {
+		l.ID = exampleOf(p.record)
+	}
+	d.unteach(ctx, slices.DeleteFunc(p.dropped, func(old *reported.Record) bool { return exampleOf(old) == l.ID }))
 	d.teach(ctx, l)
+}
+
+// exampleOf returns the id under which a report is taught. A file from elsewhere gets one, so that an undo finds it.
+func exampleOf(r *reported.Record) string { return cmp.Or(r.Message, "text "+r.Text.String()) }
+
+// unteach takes back what some reports have taught. Where an equal has reported the same message, that report counts again.
+func (d *Desk) unteach(ctx context.Context, dropped []*reported.Record) {
+	for _, gone := range dropped {
+		if d.teach == nil || gone.Bare {
+			continue
+		}
+		r := gone
+		for _, other := range d.records.OfMessage(gone.Message) {
+			if other.TenantOrDomain() == gone.TenantOrDomain() {
+				r = other
+			}
+		}
+		l := Lesson{ID: exampleOf(r), Ham: r.Ham, Undo: r == gone, Tenant: r.TenantOrDomain()}
+		if r.Role != reported.Operator {
+			l.User = r.Who
+		}
+		d.teach(ctx, l)
+	}
 }
 
 func (d *Desk) teachEvidence(id string) {

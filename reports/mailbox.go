@@ -193,7 +193,7 @@ func (d *Desk) admit(f *forwarded, user string) (*Report, Result) {
 	if err != nil {
 		return nil, Forged // made by another version
 	}
-	return &Report{ID: f.id, Sketch: sketch, User: user, Tenant: r.Tenant, Domain: r.Domain, traced: true}, Counted
+	return &Report{ID: f.id, Sketch: sketch, User: user, Tenant: r.Tenant, Domain: r.Domain, address: f.findAddress(r.Domain, nil), traced: true}, Counted
 }
 
 // SenderOf returns the domain that authenticated a delivered message, as its receipt says, or "".

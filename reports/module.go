@@ -9,6 +9,8 @@ import (
 	"sluice/filter"
 	"sluice/filter/sites"
 	"sluice/fingerprint"
+	"sluice/internal/filter/origin"
+	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
 	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
@@ -16,8 +18,8 @@ import (
 	"sluice/stream/wire"
 )
 
-// A Module adds a receipt to each message, and learns from the outcomes of messages. The module
-// that makes their sketches calls Sketched.
+// A Module tags mail for those who have reported its like, adds a receipt to each message, and learns from the
+// outcomes of messages. The module that makes their sketches calls Sketched.
 type Module struct {
 	Desk *Desk // required
 	// Receipts enables receipts, for reports by mail.
@@ -39,8 +41,16 @@ var (
 	_ filter.OutcomeObserver = (*Module)(nil)
 )
 
-// Rules has only the module's failure, as it publishes no findings.
-var Rules = filter.Rules{{Name: "reports.failed", Text: "The module failed, so the message has no receipt. Has no other effect unless you set a score or an action."}}
+const ruleDemoted = "reports.demoted"
+
+// Rules of the module.
+var Rules = filter.Rules{
+	{Name: reported.RuleSender, Force: policy.Tag, Class: policy.Sender, Local: true, Text: "The recipient has reported mail from this authenticated address as spam. The detail is the report's id."},
+	{Name: reported.RuleCopy, Force: policy.Tag, Class: policy.Sender, Local: true, Text: "The recipient has reported a copy of this message as spam. The detail is the report's id."},
+	{Name: reported.RuleStaff, Force: policy.Tag, Class: policy.Sender, Local: true, Text: "Staff have reported a copy of this message as spam. The detail is the report's id."},
+	{Name: ruleDemoted, Local: true, Text: "The sender would be a known one, but its mail was reported. What it loses by that does not get the message rejected."},
+	{Name: "reports.failed", Text: "The module failed, so the message has no receipt, and no report tags it. Has no other effect unless you set a score or an action."},
+}
 
 func (*Module) Name() string { return "reports" }
 
@@ -53,7 +63,9 @@ func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel)
 	m.open.Store(e, s)
 	s.from.Follow(ch)
 	filter.Identities.Subscribe(ch, func(i filter.Identity) { s.identities = append(s.identities, i) })
-	filter.SignaturesVerified.Subscribe(ch, func(struct{}) { s.identified = true; s.seal() })
+	filter.SignaturesVerified.Subscribe(ch, func(struct{}) { s.identified = true; s.conclude() })
+	reported.Matched.Subscribe(ch, func(all []fingerprint.Match) { s.matches = all })
+	sender.Placed.Subscribe(ch, s.noteDemotion)
 	return s
 }
 
@@ -62,9 +74,13 @@ func (m *Module) Sketched(_ *filter.Session, e *filter.Envelope, sketch *fingerp
 	if s, ok := m.open.Load(e); ok {
 		s := s.(*scanner)
 		s.sketch = sketch
-		s.seal()
+		sketched.Publish(s.channel, s)
+		s.conclude()
 	}
 }
+
+// sketched has the scanner of a complete message. That of a refused one is closed before its outcome is known.
+var sketched = filter.NewKeptTopic[*scanner]()
 
 // A scanner collects the data about one message.
 type scanner struct {
@@ -74,15 +90,26 @@ type scanner struct {
 	identities []filter.Identity
 	identified bool // identities is complete
 	from       sender.Reader
+	isList     bool
 	sketch     *fingerprint.Sketch
+	matches    []fingerprint.Match
 }
 
-// seal adds the receipt to the message as soon as all data for the receipt is known.
-func (s *scanner) seal() {
-	if s.sketch == nil || !s.identified || !s.module.Receipts || s.sketch.ID() == 0 {
+// conclude applies reports and adds the receipt, as soon as both the sketch and the sender are known.
+func (s *scanner) conclude() {
+	if s.sketch == nil || !s.identified {
 		return
 	}
-	r := receipt{Domain: s.identify(s.identities).Proven()}
+	from := s.identify(s.identities)
+	s.applyReports(from)
+	if s.module.Receipts && s.sketch.ID() != 0 {
+		s.seal(from)
+	}
+}
+
+// seal adds the receipt to the message.
+func (s *scanner) seal(from sender.Sender) {
+	r := receipt{Domain: from.Proven()}
 	r.Sketch, _ = s.sketch.AppendBinary(nil) // never fails
 	var to []string
 	for _, one := range s.envelope.Recipients {
@@ -97,7 +124,10 @@ var (
 	_ filter.Ready        = (*scanner)(nil)
 )
 
-func (s *scanner) Field(p *filter.Part, f mime.Field) { s.from.Take(p, f) }
+func (s *scanner) Field(p *filter.Part, f mime.Field) {
+	s.from.Take(p, f)
+	s.isList = s.isList || p.Parent == nil && isListField(f.Name)
+}
 
 func (s *scanner) identify(identities []filter.Identity) sender.Sender {
 	from := sender.Identify(sender.Facts{Read: &s.from.From, Envelope: s.envelope, Identities: identities, Sites: s.module.Sites})
@@ -126,19 +156,17 @@ var reportable = []string{"delivered", "diverted", "quarantined", "held", "rejec
 // ObserveOutcome learns from messages to traps, from messages refused on strong evidence, and from
 // messages that people released.
 func (m *Module) ObserveOutcome(session *filter.Session, e *filter.Envelope, o filter.Outcome) {
-	open, ok := m.open.Load(e)
+	s, ok := sketched.LastOfOutcome(o)
 	if !ok {
-		return
-	}
-	s := open.(*scanner)
-	if s.sketch == nil {
 		return
 	}
 	from := s.identify(o.Identities)
 	if slices.Contains(reportable, o.Verdict) {
-		m.Desk.origins.add(e.ID, from, m.Desk.catalogue.Reported(s.sketch))
+		m.Desk.origins.Add(origin.Origin{ID: e.ID, Name: from.Name, Other: from.Other, Author: s.findAddress(from)}, m.Desk.catalogue.Reported(s.sketch))
+		s.countHits(&o)
 	}
-	if s.sketch.ID() == 0 {
+	// Mail that the session has given up is no evidence: its fingerprint would be stored, though nobody has reported it.
+	if _, isOpen := m.open.Load(e); !isOpen || s.sketch.ID() == 0 {
 		return
 	}
 	m.released(s, &o, from)
@@ -166,7 +194,7 @@ func (m *Module) released(s *scanner, o *filter.Outcome, from sender.Sender) {
 		if !r.Released || r.Verdict != "delivered" {
 			continue
 		}
-		report := Report{ID: s.envelope.ID, Ham: true, Sketch: s.sketch, User: addressOf(r.To), Domain: from.Proven(), relayed: from.Name == ""}
+		report := Report{ID: s.envelope.ID, Ham: true, Sketch: s.sketch, User: addressOf(r.To), Domain: from.Proven(), address: s.findAddress(from), relayed: from.Name == ""}
 		for i := range s.envelope.Recipients { // all have one tenant
 			report.Tenant = s.envelope.Recipients[i].Tenant()
 		}

@@ -370,11 +370,6 @@ func TestTrace(t *testing.T) {
 			t.Errorf("%s: %q, want %q", c.name, r.Domain, c.want)
 		}
 	}
-	for _, call := range []string{"", "\x01", "\x02" + strings.Repeat("k", 16), "\x01" + strings.Repeat("k", 16)} {
-		if got := s.origins.answer(t.Context(), []byte(call)); string(got) != "\x01" {
-			t.Errorf("the answer to %q: %q", call, got)
-		}
-	}
 }
 
 // TestOpinions: a report changes what the reporter's tenant knows of the sender, an operator's what all do.

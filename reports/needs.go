@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/filter/origin"
 	"sluice/internal/filter/sender"
 )
 
@@ -15,7 +16,7 @@ import (
 var (
 	_ checkedMemory = (*cluster.Peer)(nil)
 	_ keyRing       = (*cluster.Peer)(nil)
-	_ caller        = (*cluster.Peer)(nil)
+	_ origin.Pods   = (*cluster.Peer)(nil)
 	_ sender.Memory = (*cluster.Peer)(nil)
 )
 
@@ -32,23 +33,17 @@ type keyRing interface {
 	Keys(purpose string) [][32]byte
 }
 
-// A caller is a Memory that can ask other pods.
-type caller interface {
-	Handle(kind byte, f func(ctx context.Context, body []byte) []byte)
-	Call(ctx context.Context, kind byte, body []byte, to ...string) iter.Seq2[cluster.Member, []byte]
-}
-
 // needs has what a Desk calls: each part is the Memory itself, or a default.
 type needs struct {
 	registers checkedMemory
 	secrets   keyRing
-	pods      caller
+	pods      origin.Pods
 	labels    sender.Memory // nil: it has none
 }
 
 func needsOf(m Memory) needs {
 	plain := plainMemory{m}
-	return needs{as[checkedMemory](m, plain), as[keyRing](m, plain), as[caller](m, plain), as[sender.Memory](m, nil)}
+	return needs{as[checkedMemory](m, plain), as[keyRing](m, plain), as[origin.Pods](m, plain), as[sender.Memory](m, nil)}
 }
 
 // as returns m if it implements I, or else the fallback.

@@ -3,28 +3,25 @@ package reports
 import (
 	"context"
 	"errors"
-	"fmt"
 	"iter"
 	"strings"
 	"testing"
 
 	"sluice/cluster"
 	"sluice/filter"
-	"sluice/fingerprint"
-	"sluice/internal/filter/sender"
+	"sluice/internal/filter/origin"
 )
 
-// A neighbour is a memory with one other pod, which is silent if it is nil.
-type neighbour struct {
-	*cluster.Peer
-	other *Desk
-}
+// A neighbour is another pod, which is silent until it has handlers.
+type neighbour map[byte]func(context.Context, []byte) []byte
 
-func (n neighbour) Call(ctx context.Context, _ byte, body []byte, _ ...string) iter.Seq2[cluster.Member, []byte] {
+func (n neighbour) Handle(kind byte, f func(context.Context, []byte) []byte) { n[kind] = f }
+
+func (n neighbour) Call(ctx context.Context, kind byte, body []byte, _ ...string) iter.Seq2[cluster.Member, []byte] {
 	return func(yield func(cluster.Member, []byte) bool) {
 		var answer []byte
-		if n.other != nil {
-			answer = n.other.origins.answer(ctx, body)
+		if f := n[kind]; f != nil {
+			answer = f(ctx, body)
 		}
 		yield(cluster.Member{}, answer)
 	}
@@ -34,7 +31,9 @@ func (n neighbour) Call(ctx context.Context, _ byte, body []byte, _ ...string) i
 func TestRecall(t *testing.T) {
 	memory := cluster.New(cluster.Config{})
 	saw, asks := site{newDesk(t, memory, noon()), t}, site{newDesk(t, memory, noon()), t}
-	asks.pods = neighbour{memory, saw.Desk}
+	pods := neighbour{}
+	asks.origins = origin.New(pods, nil)
+	saw.origins = origin.New(pods, nil) // the later one answers
 	saw.send("shop.test", textOf(1))
 	var r Report
 	if err := asks.Recall(t.Context(), &r, "abc.1"); err != nil || r.Domain != "shop.test" || r.ID != "abc.1" {
@@ -51,7 +50,7 @@ func TestRecall(t *testing.T) {
 	if err := asks.Recall(t.Context(), &r, "abc.2"); !errors.Is(err, ErrForgotten) {
 		t.Errorf("an unknown id: %v", err)
 	}
-	asks.pods = neighbour{memory, nil}
+	clear(pods)
 	if err := asks.Recall(t.Context(), &r, "abc.2"); !errors.Is(err, ErrSilent) {
 		t.Errorf("a silent pod: %v", err)
 	}
@@ -69,20 +68,5 @@ func TestRecallRefusedAndEmpty(t *testing.T) {
 		if _, _, result := d.Take(r); result != want {
 			t.Errorf("%.10q: %s, want %s", text, result, want)
 		}
-	}
-}
-
-// The place of an old sketch has another message's, which must not be reported in its stead.
-func TestSketchesAreBounded(t *testing.T) {
-	var o origins
-	for i := range mostSketches + 1 {
-		o.add(fmt.Sprint(i), sender.Sender{Name: "shop.test"}, &fingerprint.Sketch{Marks: fingerprint.Marks{Links: []uint64{uint64(i)}}})
-	}
-	if first, ok := o.get("0"); !ok || first.Name != "shop.test" || first.Sketch != nil || len(o.sketches) != mostSketches {
-		t.Errorf("the oldest: %+v, %t", first, ok)
-	}
-	second, _ := o.get("1")
-	if s, err := fingerprint.ParseSketch(second.Sketch); err != nil || s.ID() != 1 {
-		t.Errorf("the next: %+v, %v", s, err)
 	}
 }

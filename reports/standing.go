@@ -62,7 +62,7 @@ func judge(votes []vote) (s standing) {
 			model, s.sketch = &v, v.Sketch
 		}
 		switch {
-		case v.Wrong:
+		case v.Wrong, v.Source == byGentle:
 		case v.Ham && v.Source == byOperator:
 			operatorHam = true
 		case v.Ham:
@@ -83,6 +83,11 @@ func judge(votes []vote) (s standing) {
 	case len(spam) > 0:
 		s.weigh(spam)
 	}
+	if s.state == fingerprint.Disputed { // "not spam" must not give points that the mail did not have
+		if s.facts.Owner = ownerOf(spam); len(spam) == 0 {
+			s.audience = []subject{}
+		}
+	}
 	return s
 }
 
@@ -93,11 +98,20 @@ func (v *vote) precedes(other *vote) bool {
 	if v.isFirm() != other.isFirm() {
 		return v.isFirm()
 	}
+	if v.isForAll() != other.isForAll() {
+		return v.isForAll()
+	}
 	return other.Sketch.ID() != v.Campaign && (v.Sketch.ID() == v.Campaign || v.Sketch.ID() < other.Sketch.ID())
 }
 
-// isFirm reports whether a vote says spam, and is not a user's.
-func (v *vote) isFirm() bool { return v.Source != byUser && !v.Ham }
+// isFirm reports whether a vote says spam, and is neither a user's nor gentle.
+func (v *vote) isFirm() bool { return v.Source != byUser && v.Source != byGentle && !v.Ham }
+
+// isForAll reports whether a vote is an operator's gentle one.
+func (v *vote) isForAll() bool { return v.Source == byGentle && v.Voter == subject{} }
+
+// accuses reports whether a vote says spam, and is not overruled.
+func (v vote) accuses() bool { return !v.Ham && !v.Wrong }
 
 // audienceOf returns the tenants that a campaign is confined to, or nil. It is confined while only
 // users of a few tenants have spoken against it: they may be wrong, or mean harm.

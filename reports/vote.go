@@ -15,6 +15,9 @@ const (
 	byUser            // a recipient of the message
 	byTrap            // the message was sent to a trap
 	byRefusal         // the message was refused on strong evidence
+	// byGentle only makes the campaign known, so that the records of reports can tag its copies. Releases up to 0.4.0
+	// skip such a vote.
+	byGentle
 )
 
 // isEvidence reports whether the vote comes from a message, not from a person.
@@ -73,7 +76,7 @@ var errVote = errors.New("malformed vote")
 func parseVote(b []byte) (v vote, err error) {
 	var h voteHead
 	n, err := binary.Decode(b, binary.BigEndian, &h)
-	if err != nil || h.Version != voteVersion || h.Source < byOperator || h.Source > byRefusal || h.Flags > flagHam|flagWrong {
+	if err != nil || h.Version != voteVersion || h.Source < byOperator || h.Source > byGentle || h.Flags > flagHam|flagWrong {
 		return v, errVote
 	}
 	v = vote{h.Campaign, h.Source, h.Flags&flagHam != 0, h.Flags&flagWrong != 0, h.Voter, h.Tenant, h.Owner, nil}

@@ -8,6 +8,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/sites"
 	"sluice/fingerprint"
+	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
 	"sluice/stream/mime"
@@ -138,10 +139,12 @@ func (s *scanner) identity(i filter.Identity) {
 func (s *scanner) IsReady() bool {
 	m := s.module
 	sketch := s.builder.Finish()
+	if s.sketch, s.matches = sketch, m.Catalogue.Lookup(sketch, nil); len(s.matches) > 0 {
+		reported.Matched.Publish(s.channel, s.matches)
+	}
 	if m.Sketched != nil {
 		m.Sketched(s.session, s.envelope, sketch)
 	}
-	s.sketch, s.matches = sketch, m.Catalogue.Lookup(sketch, nil)
 	m.sketches.Store(s.envelope, s)
 	return !m.Authenticates || !s.needsSender()
 }
@@ -198,7 +201,11 @@ func (s *scanner) publishMatches(tenant, from string, publish func(policy.Findin
 			sender.Disliked.Publish(s.channel, struct{}{})
 		}
 		told[rule] = true
-		publish(Rules.Finding(rule, m.ID.String()))
+		f := Rules.Finding(rule, m.ID.String())
+		if s.module.IsLocal != nil && s.module.IsLocal(m.ID) { // one user may be wrong
+			f.Leeway = f.Score
+		}
+		publish(f)
 	}
 	return told[ruleCampaign]
 }
@@ -251,7 +258,7 @@ func ruleFor(m *fingerprint.Match, from string) string {
 // isCopy reports whether the message belongs to an undisputed campaign whose text from did not write.
 func (s *scanner) isCopy(from string) bool {
 	return slices.ContainsFunc(s.matches, func(m fingerprint.Match) bool {
-		return m.Kind == fingerprint.Campaign && (m.State == fingerprint.Score || m.State == fingerprint.Refuse) && !m.WrittenBy(from)
+		return m.Kind == fingerprint.Campaign && m.State != fingerprint.Disputed && !m.WrittenBy(from)
 	})
 }
 

@@ -115,7 +115,7 @@ func (m Module) CheckSession(_ context.Context, s *filter.Session, ch *filter.Ch
 		return // published at connect
 	}
 	past := m.pastOf(m.clientSubjects(s.Address()))
-	m.publish(ch, m.early(past.Score), "address")
+	m.publish(ch, m.early(past.Score), 0, "address")
 	if past.Score != 0 || past.collects {
 		clients.Publish(ch, past)
 	}
@@ -130,12 +130,12 @@ func (m Module) early(score float64) float64 {
 }
 
 // publish publishes a score, unless it is 0.
-func (m Module) publish(ch *filter.Channel, score float64, detail string) {
+func (m Module) publish(ch *filter.Channel, score, leeway float64, detail string) {
 	if score == 0 {
 		return
 	}
 	f := Rules.Finding(ruleBad, detail)
-	if f.Score = score; score < 0 {
+	if f.Score, f.Leeway = score, leeway; score < 0 {
 		f.Rule = ruleGood
 	}
 	ch.Publish(f)
@@ -169,7 +169,7 @@ func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 	judge := func(from sender.Placing) {
 		if m.exempts(s.Address()) { // nothing was published at connect
 			ofClient = m.pastOf(m.clientSubjects(from.Client)).Score
-			m.publish(ch, m.early(ofClient), "address")
+			m.publish(ch, m.early(ofClient), 0, "address")
 		}
 		m.publishRest(ch, e, from, ofClient, identities)
 	}
@@ -184,27 +184,26 @@ func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 // publishRest publishes the scores of the sender and the client, less the early part. Both have
 // counted the same messages. So if they agree, only the stronger one has an effect.
 func (m Module) publishRest(ch *filter.Channel, e *filter.Envelope, from sender.Placing, ofClient float64, identities []filter.Identity) {
-	var ofSender float64
+	unreported := m.scoreOfSender(m.senderSubjects(from.Sender, identities))
+	ofSender := unreported
 	if from.Standing == sender.Reported {
 		ofSender = m.scoreOfReported(from.Name, m.countReports(e, from.Name))
-	} else {
-		ofSender = m.scoreOfSender(m.senderSubjects(from.Sender, identities))
-		if from.Name == "" || !m.OnlyKnown { // no standing says whether he was reported
-			ofSender = m.addReports(ofSender, from.Proven(), m.countReports(e, from.Proven()))
-		}
+	} else if from.Name == "" || !m.OnlyKnown { // no standing says whether he was reported
+		ofSender = m.addReports(ofSender, from.Proven(), m.countReports(e, from.Proven()))
 	}
+	byReports := max(0, ofSender-max(0, unreported))
 	if m.OnlyKnown && from.Standing != sender.Familiar {
 		ofClient, ofSender = max(ofClient, 0), max(ofSender, 0)
 	}
 	published := m.early(ofClient)
 	switch {
 	case ofClient*ofSender <= 0:
-		m.publish(ch, ofClient-published, "address")
-		m.publish(ch, ofSender, "domain")
+		m.publish(ch, ofClient-published, 0, "address")
+		m.publish(ch, ofSender, byReports, "domain")
 	case math.Abs(ofSender) > math.Abs(ofClient):
-		m.publish(ch, rounded(ofSender-published), "domain")
+		m.publish(ch, rounded(ofSender-published), byReports, "domain")
 	default:
-		m.publish(ch, ofClient-published, "address")
+		m.publish(ch, ofClient-published, 0, "address")
 	}
 }
 

@@ -84,7 +84,7 @@ func (m Module) scoreOfReported(name string, reports float32) float64 {
 	return rounded(score(0, bad, min(good+neutral, mostExcuses*bad), 0))
 }
 
-// countReports returns how often users of the recipients' tenant have reported a sender. Of several
+// countReports returns how often operators, and users of the recipients' tenant, have reported a sender. Of several
 // tenants the most lenient counts.
 func (m Module) countReports(e *filter.Envelope, name string) (least float32) {
 	for i := range e.Recipients {
@@ -92,11 +92,19 @@ func (m Module) countReports(e *filter.Envelope, name string) (least float32) {
 		if name == "" || i > 0 && tenant == e.Recipients[i-1].Tenant() {
 			continue
 		}
-		if _, n, _ := m.Memory.Reputation(sender.ReportsOf(tenant, name)); i == 0 || n < least {
+		_, n, _ := m.Memory.Reputation(sender.ReportsOf(tenant, name))
+		if n += m.countRecorded(tenant, name); i == 0 || n < least {
 			least = n
 		}
 	}
-	return least
+	return least + m.countRecorded("", name)
+}
+
+func (m Module) countRecorded(tenant, name string) float32 {
+	if reports, has := m.Memory.(sender.Reports); has {
+		return reports.CountReports(tenant, name)
+	}
+	return 0
 }
 
 // addReports returns the worse of a score and that of a sender whose reports count as bad messages.
@@ -125,7 +133,15 @@ type Standing struct {
 }
 
 // Standing returns the reputation of an IP address, a domain, or an address at a shared provider.
-func (m Module) Standing(of string) Standing { return m.pastOf(m.subjectsOf(of)).Standing }
+func (m Module) Standing(of string) Standing {
+	subjects := m.subjectsOf(of)
+	s := m.pastOf(subjects).Standing
+	for _, name := range subjects {
+		reports := m.countRecorded("", name)
+		s.Bad, s.Score = s.Bad+reports, m.addReports(s.Score, name, reports)
+	}
+	return s
+}
 
 // Forget removes the counts of a sender, or of an IP address and its network.
 func (m Module) Forget(whom string) {

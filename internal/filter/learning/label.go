@@ -1,6 +1,7 @@
 package learning
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"math"
@@ -152,6 +153,7 @@ func (l *Learner) makeExample(q query, found *example, o Opinion) *example {
 	switch {
 	case found != nil:
 		*x = *found
+		x.Message = cmp.Or(q.message, x.Message) // an undo has only the id
 	case o.Sample != nil:
 		if o.User != "" && !o.Ham && !o.Undo && findStandings(l.listExamples()).known[o.Sample.claimed] {
 			return nil // it may be a known sender's, and nothing proves that it is

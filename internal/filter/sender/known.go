@@ -13,6 +13,14 @@ type Memory interface {
 	Labels(subjects ...[]byte) (values []byte, ages []time.Duration)
 }
 
+// Reports is a Memory that also has the records of people's reports. The tenant "" stands for operators.
+type Reports interface {
+	// LastReport returns what a tenant's people have last said of a sender, and how long ago.
+	LastReport(tenant, name string) (ham bool, age time.Duration, found bool)
+	// CountReports returns what their reports of spam add to the count of ReportsOf.
+	CountReports(tenant, name string) float32
+}
+
 // Known decides which senders are known, by their Name. Only their mail counts as good mail: most
 // spam is authenticated too, and some is delivered.
 //
@@ -58,7 +66,7 @@ func (k *Known) Is(tenant, name string) bool { return k.Standing(tenant, name) =
 // Standing returns a sender's standing with a tenant, named as by filter.Recipient.Tenant. While
 // Redis does not answer, everybody is a Stranger.
 func (k *Known) Standing(tenant, name string) Standing {
-	standing, _ := k.lookUp(tenant, name)
+	standing, _, _ := k.lookUp(tenant, name)
 	return standing
 }
 
@@ -67,10 +75,10 @@ const ofTenant, ofOperator, first, stop, pardon, filed, filedForAll, firstHere, 
 
 // lookUp returns a sender's standing, and whether he is new to the tenant. He is until After has passed since his
 // first clean message to it, or somebody of it has written to him, vouched for him or filed his mail. While Redis
-// does not answer, nobody is new.
-func (k *Known) lookUp(tenant, name string) (_ Standing, isNew bool) {
+// does not answer, nobody is new. forfeited is as in a Placing.
+func (k *Known) lookUp(tenant, name string) (standing Standing, isNew bool, forfeited float64) {
 	if k == nil || name == "" {
-		return Stranger, false
+		return Stranger, false, 0
 	}
 	subjects := [...][]byte{
 		opinionOf(tenant, name), opinionOf("", name), subjectOf("seen", name), subjectOf("stopped", name), subjectOf("pardoned", name),
@@ -81,9 +89,39 @@ func (k *Known) lookUp(tenant, name string) (_ Standing, isNew bool) {
 		asked = append(asked, subjectOf(writtenBy(tenant), name))
 	}
 	values, ages := k.Memory.Labels(asked...)
+	unreported := k.standingBy(values, ages)
+	k.addReports(tenant, name, values, ages)
 	acquainted := values[firstHere] == met && ages[firstHere] >= k.After || values[ofTenant] == vouched ||
 		values[filed] == seen || k.Relays && values[written] == seen
-	return k.standingBy(values, ages), !acquainted && ages[firstHere] >= 0
+	if standing = k.standingBy(values, ages); standing == Reported && unreported == Familiar {
+		forfeited = knownAdvantage
+	}
+	if standing == Reported && unreported != Reported && k.Relays && values[written] == seen {
+		forfeited += replyAdvantage
+	}
+	return standing, !acquainted && ages[firstHere] >= 0, forfeited
+}
+
+const (
+	// knownAdvantage is what a known sender can gain: 10 points, by a good reputation, a good learned score and excuses
+	// for the wording of his mail. A correspondent's answer gains replyAdvantage.
+	knownAdvantage = 10
+	replyAdvantage = 4
+)
+
+// addReports replaces the labels of opinions where a report is newer.
+func (k *Known) addReports(tenant, name string, values []byte, ages []time.Duration) {
+	reports, has := k.Memory.(Reports)
+	if !has {
+		return
+	}
+	for i, by := range [...]string{ofTenant: tenant, ofOperator: ""} {
+		if ham, age, found := reports.LastReport(by, name); found && (values[i] == withdrawn || age <= ages[i]) {
+			if values[i], ages[i] = doubted, age; ham {
+				values[i] = vouched
+			}
+		}
+	}
 }
 
 func (k *Known) standingBy(values []byte, ages []time.Duration) Standing {

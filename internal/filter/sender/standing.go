@@ -13,14 +13,16 @@ type Placing struct {
 	Sender
 	Standing Standing // with the recipients' tenant
 	Doubted  bool     // he is a Stranger only because of Vetting
+	// Forfeited is how many points the message may have because reports have ended his standing.
+	Forfeited float64
 }
 
 // Placed has an event right after each one of Found. The Module looks the standing up once, so that
 // all modules have the same answer, and none is swayed by the message's own outcome.
 var Placed = filter.NewKeptTopic[Placing]()
 
-// Disliked has an event if a message has findings that follow only from the reports of its own
-// recipients' tenant.
+// Disliked has an event if a message has findings that follow from people's reports. These may be one tenant's
+// alone, and may be undone, so nothing is learned from what they stop.
 var Disliked = filter.NewKeptTopic[struct{}]()
 
 // IsKnown reports whether the sender of a message that has ended was known when it arrived.
@@ -39,7 +41,8 @@ func (m Module) place(s Sender, e *filter.Envelope, newTo tenants) (Placing, ten
 		if slices.Contains(asked, tenant) {
 			continue
 		}
-		standing, isNew := m.Known.lookUp(tenant, s.Name)
+		standing, isNew, forfeited := m.Known.lookUp(tenant, s.Name)
+		p.Forfeited = max(p.Forfeited, forfeited)
 		if isNew {
 			newTo = append(newTo, tenant)
 		}
@@ -151,7 +154,7 @@ func bySettings(o *filter.Outcome) bool {
 	if o.Threshold == 0 && decides(true) && !decides(false) {
 		return true
 	}
-	for _, other := range []string{"reputation.", "list.", "user.", "smtp.", RuleFirst, RuleUnproven} {
+	for _, other := range []string{"reputation.", "reports.", "list.", "user.", "smtp.", RuleFirst, RuleUnproven} {
 		if strings.HasPrefix(o.Rule, other) {
 			return true
 		}
@@ -159,7 +162,8 @@ func bySettings(o *filter.Outcome) bool {
 	if _, is := Disliked.LastOfOutcome(*o); is && (o.Threshold > 0 || strings.HasPrefix(o.Rule, "fuzzy.")) {
 		return true
 	}
-	return o.Threshold > 0 && ownScore(o) < max(o.Threshold, leastBad)
+	p, _ := Placed.LastOfOutcome(*o)
+	return o.Threshold > 0 && ownScore(o)-p.Forfeited < max(o.Threshold, leastBad)
 }
 
 // leastBad is the least score of a bad message, whatever the thresholds: 6, at which mail is tagged by default.

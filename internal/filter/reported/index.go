@@ -1,0 +1,192 @@
+package reported
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"sluice/fingerprint"
+	"sluice/internal/tenant/tenure"
+)
+
+// An Index has the records of all pods in memory. Only its methods for hits wait for anything.
+type Index struct {
+	Names  tenure.Names     // required
+	Counts Counts           // required
+	Now    func() time.Time // required
+	Hashed bool             // new records have no local parts
+
+	mu    sync.RWMutex // guards the maps
+	byID  map[string]*Record
+	lists map[key][]*Record // each with the oldest first
+}
+
+// A key names one of the lists in which a record is found.
+type key struct {
+	kind      keyKind
+	campaign  fingerprint.ID
+	who, what string
+}
+
+type keyKind uint8
+
+const (
+	ofAll      keyKind = iota
+	ofTenant           // who
+	ofSpam             // who
+	ofHam              // likewise
+	ofMessage          // what
+	ofCampaign         // campaign
+	ofCopies           // campaign, and a user as who; without one, those of staff and operators
+	ofAuthor           // what, and a user as who; without one, those of all users
+	ofSender           // what, and a tenant as who; without one, those of operators
+)
+
+func (r *Record) quotaKey() key {
+	if r.Ham {
+		return key{kind: ofHam, who: r.Reporter()}
+	}
+	return key{kind: ofSpam, who: r.Reporter()}
+}
+
+func (r *Record) listKeys() []key {
+	keys, user := []key{{kind: ofAll}}, ""
+	if r.Role == User {
+		user = cmp.Or(r.Reporter(), "unknown")
+	}
+	for _, id := range r.Campaigns {
+		keys = append(keys, key{kind: ofCampaign, campaign: id}, key{kind: ofCopies, campaign: id, who: user})
+	}
+	if r.Bare {
+		return keys
+	}
+	if r.Role != Operator {
+		keys = append(keys, key{kind: ofTenant, who: r.Tenant})
+	}
+	if r.Message != "" {
+		keys = append(keys, key{kind: ofMessage, what: r.Message})
+	}
+	if r.TagsAuthor() {
+		keys = append(keys, key{kind: ofAuthor, what: Hide(r.Author)}, key{kind: ofAuthor, who: user, what: Hide(r.Author)})
+	}
+	if r.Weighs {
+		keys = append(keys, senderKey(r.TenantOrDomain(), r.Sender))
+	}
+	return append(keys, r.quotaKey())
+}
+
+func senderKey(tenant, name string) key {
+	return key{kind: ofSender, who: strings.ToLower(tenant), what: Hide(name)}
+}
+
+// Compare orders records by time, the same on all pods.
+func Compare(a, b *Record) int { return cmp.Or(a.Time.Compare(b.Time), strings.Compare(a.ID, b.ID)) }
+
+// Put adds a record, in place of one with its ID. It is fastest with the oldest first.
+func (x *Index) Put(r *Record) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.byID == nil {
+		x.byID, x.lists = map[string]*Record{}, map[key][]*Record{}
+	}
+	x.remove(r.ID)
+	x.byID[r.ID] = r
+	for _, k := range r.listKeys() {
+		at, _ := slices.BinarySearchFunc(x.lists[k], r, Compare)
+		x.lists[k] = slices.Insert(x.lists[k], at, r)
+	}
+}
+
+// Remove removes a record, if there is one.
+func (x *Index) Remove(id string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.remove(id)
+}
+
+func (x *Index) remove(id string) {
+	r := x.byID[id]
+	if r == nil {
+		return
+	}
+	delete(x.byID, id)
+	for _, k := range r.listKeys() {
+		at, _ := slices.BinarySearchFunc(x.lists[k], r, Compare)
+		if x.lists[k] = slices.Delete(x.lists[k], at, at+1); len(x.lists[k]) == 0 {
+			delete(x.lists, k)
+		}
+	}
+}
+
+// Get returns the record with an ID, or nil.
+func (x *Index) Get(id string) *Record {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return x.byID[id]
+}
+
+func (x *Index) count(k key) int {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return len(x.lists[k])
+}
+
+// walk yields the records of a list that are older than one, which may be nil, the newest first. It holds no lock
+// while it yields.
+func (x *Index) walk(k key, before *Record) iter.Seq[*Record] {
+	return func(yield func(*Record) bool) {
+		for r := x.findOlder(k, before); r != nil && yield(r); {
+			r = x.findOlder(k, r)
+		}
+	}
+}
+
+func (x *Index) findOlder(k key, than *Record) *Record {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	list := x.lists[k]
+	at := len(list)
+	if than != nil {
+		at, _ = slices.BinarySearchFunc(list, than, Compare)
+	}
+	if at == 0 {
+		return nil
+	}
+	return list[at-1]
+}
+
+func (x *Index) copyList(k key) []*Record {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return slices.Clone(x.lists[k])
+}
+
+// OfCampaign returns the reports of a campaign, the oldest first.
+func (x *Index) OfCampaign(id fingerprint.ID) []*Record {
+	return x.copyList(key{kind: ofCampaign, campaign: id})
+}
+
+// OfMessage returns the reports of the message with an id, the oldest first.
+func (x *Index) OfMessage(id string) []*Record { return x.copyList(key{kind: ofMessage, what: id}) }
+
+// OfAuthor returns the reports for which an author's mail is tagged for a mailbox.
+func (x *Index) OfAuthor(mailbox, author string) []*Record {
+	return x.copyList(key{kind: ofAuthor, who: Hide(mailbox), what: Hide(author)})
+}
+
+// OfMailbox returns the reports of all who have had a mailbox.
+func (x *Index) OfMailbox(mailbox string) []*Record {
+	keys := mailboxKeys(mailbox)
+	return append(x.copyList(keys[0]), x.copyList(keys[1])...)
+}
+
+func mailboxKeys(mailbox string) [2]key {
+	who := Hide(cmp.Or(mailbox, "nobody@")) // "" would be the operators
+	return [2]key{{kind: ofSpam, who: who}, {kind: ofHam, who: who}}
+}
+
+// HasRoom reports whether the reporter of r may have one more such report.
+func (x *Index) HasRoom(r *Record) bool { return x.count(r.quotaKey()) < r.Role.Limit() }

@@ -1,0 +1,142 @@
+package reported
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"sluice/fingerprint"
+	"sluice/internal/tenant/tenure"
+)
+
+// Life is how long a report counts: 30 days.
+const Life = 30 * 24 * time.Hour
+
+// A Role says for whom a reporter speaks. The numbers are stored.
+type Role uint8
+
+const (
+	User     Role = iota // for a mailbox
+	Staff                // for a tenant
+	Operator             // for everybody
+)
+
+func (r Role) String() string { return [...]string{"user", "staff", "operator"}[r] }
+
+// Limit returns how many reports of spam one reporter can have in force, and as many of ham. All operators are one
+// reporter. Together with their votes, an operator's fill two thirds of the room that a pod has by default.
+func (r Role) Limit() int { return [...]int{200, 1000, 10_000}[r] }
+
+// A Record is one report. It never changes once an Index has it. Who, Sender and Author may be hidden: see Hide.
+type Record struct {
+	ID   string // 16 hexadecimal digits, from the key of its register
+	Time time.Time
+	Ham  bool
+
+	Role       Role
+	Who        string // a user's mailbox, or the name of a member of staff
+	Tenant     string // empty: an operator's report, or the domain has no tenant
+	Domain     string // that stands in for an empty Tenant, as in filter.Recipient.Tenant
+	Everywhere bool   // the reporter looks after all tenants
+
+	Message string         // its id; empty: not known
+	Text    fingerprint.ID // of its sketch
+	Copies  bool           // it has enough by which to recognise a copy
+	Sender  string         // as sender.Sender.Proven
+	Claimed bool           // nothing proves Sender
+	Relayed bool           // Sender is a list or a service, not the domain in From
+	Author  string         // the authenticated address in From; empty: none, a list, or one of the reporter's colleagues
+
+	Campaigns []fingerprint.ID
+	Voter     [8]byte // in its votes on them
+	Gentle    bool    // these only let copies be recognised, and give no points
+	Weighs    bool    // it counts for or against Sender
+
+	// Bare means that only a vote is known, as of an earlier release. Such a Record is not stored.
+	Bare bool
+}
+
+// Rejects reports whether the report alone gets mail rejected.
+func (r *Record) Rejects() bool { return r.Role == Operator && !r.Ham && !r.Gentle && r.Copies }
+
+// TagsAuthor reports whether further mail from Author is tagged for the reporter.
+func (r *Record) TagsAuthor() bool { return r.Role == User && !r.Ham && r.Author != "" }
+
+// TenantOrDomain returns the reporter's tenant as modules name it, or "" for an operator.
+func (r *Record) TenantOrDomain() string { return cmp.Or(r.Tenant, r.Domain) }
+
+// Filing returns what tells whether the report is that of the present holder of a name.
+func (r *Record) Filing() tenure.Filing { return tenure.Filing{Tenant: r.Tenant, Time: r.Time} }
+
+// Reporter returns a text that is the same for all reports of a person in one role, and for those of all operators.
+func (r *Record) Reporter() string {
+	switch r.Role {
+	case Operator:
+		return ""
+	case Staff: // tokens of two tenants may have the same name
+		return Hide(r.Who) + "\x00" + r.Tenant
+	}
+	return Hide(r.Who)
+}
+
+// A recordHead begins the binary form of a Record, big-endian. The campaigns follow, and then the texts, each after its
+// length as a uvarint. A later version may append more.
+type recordHead struct {
+	Time      int64 // microseconds since 1970
+	Role      Role
+	Flags     uint8
+	Campaigns uint8
+	Text      fingerprint.ID
+	Voter     [8]byte
+}
+
+func (r *Record) flags() []*bool {
+	return []*bool{&r.Ham, &r.Everywhere, &r.Copies, &r.Claimed, &r.Relayed, &r.Gentle, &r.Weighs}
+}
+
+func (r *Record) texts() []*string {
+	return []*string{&r.Who, &r.Tenant, &r.Domain, &r.Message, &r.Sender, &r.Author}
+}
+
+// Encode returns the binary form of r, without ID.
+func (r *Record) Encode() []byte {
+	head := recordHead{r.Time.UnixMicro(), r.Role, 0, uint8(len(r.Campaigns)), r.Text, r.Voter}
+	for i, set := range r.flags() {
+		if *set {
+			head.Flags |= 1 << i
+		}
+	}
+	b, _ := binary.Append(nil, binary.BigEndian, head) // the sizes are fixed
+	b, _ = binary.Append(b, binary.BigEndian, r.Campaigns)
+	for _, text := range r.texts() {
+		b = append(binary.AppendUvarint(b, uint64(len(*text))), *text...)
+	}
+	return b
+}
+
+var errRecord = errors.New("malformed record of a report")
+
+// Parse reads what Encode has returned.
+func Parse(b []byte) (*Record, error) {
+	var head recordHead
+	n, err := binary.Decode(b, binary.BigEndian, &head)
+	if b = b[n:]; err != nil || head.Role > Operator || len(b) < 8*int(head.Campaigns) {
+		return nil, errRecord
+	}
+	r := &Record{Time: time.UnixMicro(head.Time), Role: head.Role, Text: head.Text, Voter: head.Voter}
+	for i, set := range r.flags() {
+		*set = head.Flags&(1<<i) != 0
+	}
+	for range head.Campaigns {
+		r.Campaigns, b = append(r.Campaigns, fingerprint.ID(binary.BigEndian.Uint64(b))), b[8:]
+	}
+	for _, text := range r.texts() {
+		length, n := binary.Uvarint(b)
+		if n <= 0 || length > uint64(len(b)-n) {
+			return nil, errRecord
+		}
+		*text, b = string(b[n:n+int(length)]), b[n+int(length):]
+	}
+	return r, nil
+}
