@@ -355,7 +355,7 @@ type Reports struct {
 	Ham   string        `key:"ham" check:"address" doc:"The same for false positives."`
 	Traps []string      `key:"traps" check:"address" single:"yes" doc:"Addresses that nobody writes to. Mail to them is rejected, and counts as reported spam."`
 	Token Secret        `key:"token" doc:"Token for reports by HTTP from other hosts, which send Authorization: Bearer TOKEN. Such a report counts as an operator's. Unset: only this host can report by HTTP."`
-	Keep  time.Duration `key:"keep" default:"0s" restart:"yes" doc:"How long the stores keep each message's fingerprint and authenticated sender, so that it can be reported after a restart. Some 400 bytes a message. 0: they are never stored."`
+	Keep  time.Duration `key:"keep" default:"0s" restart:"yes" doc:"How long the stores keep each message's fingerprint and authenticated sender, so that it can be reported after a restart. Some 500 bytes a message; at most 90d. 0: they are never stored."`
 }
 
 type Feed struct {
@@ -423,7 +423,7 @@ type Cluster struct {
 	RedisWait       time.Duration `key:"redis_wait" default:"20ms" min:"1ms" doc:"How long a session waits for each answer from Redis; then it goes on as if nothing were known. It should be more than twice the round trip, which check-config --connect prints."`
 	RedisCA         string        `key:"redis_ca" file:"name" doc:"PEM file with the CAs to trust for rediss://. Unset: the system's."`
 	RedisClientCert Certificate   `key:"redis_client_cert" doc:"Our certificate, for a Redis that asks for one. It is read again for each new connection."`
-	Memory          Size          `key:"memory" default:"128MiB" min:"1MiB" doc:"Memory limit for what is remembered. Memory is used only as needed."`
+	Memory          Size          `key:"memory" default:"128MiB" min:"1MiB" doc:"Memory limit for what is remembered. Memory is used only as needed. Reports may take an eighth on top."`
 }
 
 type DNS struct {

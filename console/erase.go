@@ -83,7 +83,7 @@ func (c *Console) erasureOf(q *call, p vaultaccess.Person) *erasure {
 	return page
 }
 
-// erase removes all held mail and all copies of a person, and her subjects in the history. On the page her address has to be typed again.
+// erase removes all held mail and all copies of a person, her reports, and her subjects in the history. On the page her address has to be typed again.
 func (c *Console) erase(q *call) (any, error) {
 	p, err := c.whose(q)
 	if err != nil {
@@ -105,6 +105,11 @@ func (c *Console) erase(q *call) (any, error) {
 	}
 	if page.Silent = c.eraseSubjects(q, p); page.Silent != nil {
 		page.Remains = strings.Join(page.Silent, ", ") + " did not answer, and may still have subjects of this mail. Erase once more later. " + page.Remains
+	}
+	present, former := c.listOwnReports(q.who, p.Address)
+	if p.Present && c.undoReports(q, present...) != nil || p.Former && c.undoReports(q, former...) != nil {
+		page.Silent = append(page.Silent, "The reports")
+		page.Remains = "The reports of this mailbox could not be removed. Erase once more later. " + page.Remains
 	}
 	page.Done = true
 	return page, nil

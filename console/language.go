@@ -58,7 +58,7 @@ var linkWords = regexp.MustCompile(`\[[^]]*]`)
 // usersPages are the pages that mailbox users and senders can open. All others are English below the menu.
 var usersPages = map[string]bool{
 	"login": true, "sender": true, "release": true, "failure": true, "quarantine": true, "held": true, "restore": true,
-	"lists": true, "settings": true, "mail": true, "story": true, "changes": true, "report": true,
+	"lists": true, "settings": true, "mail": true, "story": true, "changes": true, "report": true, "reportdetails": true,
 }
 
 // isTranslated reports whether a page has translations.

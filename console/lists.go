@@ -30,6 +30,7 @@ type listPage struct {
 	intake
 
 	Banned    *bannedBoxes `json:"-"` // nil: not for this visitor
+	Reported  []reportRow  `json:"-"` // senders whose mail is tagged for a mailbox
 	Owner     string       `json:"-"`
 	Owners    []choice     `json:"-"`
 	MayChange bool         `json:"-"`
@@ -60,6 +61,7 @@ func (c *Console) listsOf(p *person, owner string) *listPage {
 	page.Banned = c.bannedBoxesOf(p, owner, file.Banned)
 	page.Allow = c.entries(owner, settings.Allow, file.Allow)
 	page.Block = c.entries(owner, settings.Block, file.Block)
+	page.Reported = c.listReportedSenders(p, owner)
 	if owner == policy.Everybody {
 		for _, e := range c.Site.Commanded() {
 			list := &page.Allow
@@ -99,6 +101,9 @@ func (c *Console) changeLists(q *call) (any, error) {
 	}
 	if q.form("banned") != "" {
 		return c.changeBannedBox(q, owner)
+	}
+	if id := q.form("remove_reported"); id != "" {
+		return c.removeReportedSender(q, owner, id)
 	}
 	var in listRequest
 	if err := q.input(&in); err != nil {

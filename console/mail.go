@@ -51,6 +51,8 @@ type message struct {
 	Outgoing *departure `json:"outgoing,omitempty"` // nil: incoming mail
 
 	Ending tracking.Ending `json:"-"`
+
+	outcome *tracking.Outcome
 }
 
 // A recipient is one mailbox that the message was for. Verdict and Rule are set if they differ
@@ -69,7 +71,7 @@ func (c *Console) messageOf(o *tracking.Outcome) message {
 		ID: o.ID, Time: o.Time, Tenant: o.Tenant, From: plain(tracking.QuoteAddress(o.From)), Author: plain(tracking.QuoteAddress(o.Author)),
 		Verdict: o.Verdict, Rule: o.Rule, Subject: plain(o.Subject),
 		Reason: strings.TrimSuffix(tracking.Sentence(because(o)), "."), Score: o.Score, Size: o.Size, Peer: o.Peer, Held: o.Ending() == tracking.Held, Ending: o.Ending(),
-		To: make([]recipient, len(o.To)),
+		To: make([]recipient, len(o.To)), outcome: o,
 	}
 	for i, to := range o.To {
 		m.To[i] = recipient{Address: plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule}
@@ -302,6 +304,8 @@ type story struct {
 	Findings []finding `json:"findings"`
 	Remedies []remedy  `json:"remedies"`
 	Answer   string    `json:"answer"` // a text that staff can send to its sender
+	// Causes are the reports on which its findings rest.
+	Causes []reportRow `json:"reports,omitempty"`
 
 	Outcome *tracking.Outcome `json:"-"`
 	Saved   *note             `json:"-"`
@@ -346,7 +350,11 @@ func (c *Console) story(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &story{
+	return c.tellStory(q, o)
+}
+
+func (c *Console) tellStory(q *call, o *tracking.Outcome) (s *story, err error) {
+	s = &story{
 		message: c.messageOf(o), Code: o.Code, Reply: plain(o.Reply), Outcome: o,
 		Findings: make([]finding, len(o.Findings)), Remedies: c.remedies(q.who, o),
 	}
@@ -357,7 +365,7 @@ func (c *Console) story(q *call) (any, error) {
 	if !o.IsOutgoing() {
 		s.Answer = c.answerFor(o, len(s.Remedies) > 0)
 	}
-	s.Report = c.offerReport(q.who, s)
+	s.Causes, s.Report = c.showCauses(q.who, o), c.offerReport(q, o)
 	s.retry = c.findRetry(q, o)
 	s.attempts, err = c.findAttempts(q, o)
 	return s, err

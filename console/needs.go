@@ -64,6 +64,7 @@ func needsOf(c *Console) needs {
 			as[backend.Learner](c.Site, plain),
 			as[backend.Holders](c.Site, plain),
 			as[backend.Readiness](c.Site, plain),
+			as[backend.Reports](c.Site, plain),
 			quarantine.SharedBy(c.Site),
 		}),
 		recent:      as[recentFinder](c.Mail, plainMail{c.Mail}),
@@ -99,6 +100,7 @@ type adaptedSite struct {
 	backend.Learner
 	backend.Holders
 	backend.Readiness
+	backend.Reports
 	isShared func(domain string) bool
 }
 
@@ -121,6 +123,7 @@ func (plainSite) Sender() string                               { return "" }
 func (plainSite) KeepsCopies(string) bool                      { return false }
 func (plainSite) Spools(string) bool                           { return false }
 func (plainSite) Holds(string) bool                            { return true }
+func (plainSite) ReportDesk() *backend.ReportDesk              { return nil }
 func (plainSite) Learns() bool                                 { return false }
 
 func (plainSite) GroupNames(string) []string               { return []string{} }

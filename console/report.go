@@ -2,6 +2,7 @@ package console
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,7 @@ import (
 	"net/http"
 	"strings"
 
-	"sluice/internal/mail/mailaddr"
+	"sluice/internal/filter/reported"
 	"sluice/internal/parse/mailfile"
 	"sluice/internal/tenant/audit"
 	"sluice/policy"
@@ -22,6 +23,9 @@ type Report struct {
 	Ham     bool   // not spam
 	Undo    bool   // it withdraws an earlier report
 	By      string // the mailbox in whose name it is made; "": an operator decides for everybody
+
+	// Submission is set only for the program's own Site, which keeps records of reports.
+	Submission *reported.Submission
 }
 
 func (r Report) describeOpinion() string {
@@ -36,9 +40,13 @@ func (r Report) describeOpinion() string {
 
 // Reported is the result of a Report.
 type Reported struct {
-	Campaign string `json:"campaign"` // empty: the message has too little text to be recognised
-	State    string `json:"state"`    // none, score, disputed or refuse
-	Result   string `json:"result"`   // counted, repeated, unknown, empty or unheard
+	Campaign string `json:"campaign"`     // empty: the message has too little text to be recognised
+	State    string `json:"state"`        // none, score, disputed or refuse
+	Result   string `json:"result"`       // counted, repeated, unknown, empty or unheard
+	ID       string `json:"id,omitempty"` // of the report in the list of reports
+
+	ham    bool
+	record *reported.Record // nil: it has none
 }
 
 // A Reporter takes reports. Its error is one of those below, or means that the report is not saved.
@@ -90,28 +98,21 @@ func bodyLimit(r *http.Request) int64 {
 	return maxBody
 }
 
-// A reportPage has the form for a report, and the result of the last one.
+// A reportPage has the list of reports, the form for another, and the result of the last one.
 type reportPage struct {
 	Reported
-	Operator bool     `json:"-"`
-	Mailbox  string   `json:"-"`
-	Saved    *note    `json:"-"`
-	Wrong    *failure `json:"-"`
+	List     *reportList `json:"-"` // nil: the form has to be corrected
+	Operator bool        `json:"-"`
+	Mailbox  string      `json:"-"`
+	Saved    *note       `json:"-"`
+	Wrong    *failure    `json:"-"`
 }
 
 // A reportInput is the form, and the JSON of a program.
 type reportInput struct {
 	As      string `json:"as"`
 	Message []byte `json:"message"`
-	Mailbox string `json:"mailbox"`
-	Undo    bool   `json:"undo"`
-}
-
-func (c *Console) showReport(q *call) (any, error) {
-	if c.Report == nil {
-		return nil, errNoReports
-	}
-	return &reportPage{Operator: q.who.all}, nil
+	reporting
 }
 
 // takeReport reports an uploaded message.
@@ -123,6 +124,9 @@ func (c *Console) takeReport(q *call) (any, error) {
 	if err := c.fillReport(q, page); err != nil {
 		page.Wrong = c.failureOf(err)
 		return page, page.Wrong
+	}
+	if !q.json {
+		page.List = c.reportsBefore(q, nil)
 	}
 	return page, nil
 }
@@ -139,32 +143,31 @@ func (c *Console) fillReport(q *call, page *reportPage) error {
 		return err
 	}
 	page.Mailbox = in.Mailbox
-	by, err := c.permitReport(q.who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)))
+	r, err := c.beginReport(q, in.reporting, in.As, q.who.mailbox)
 	switch {
 	case err != nil:
 		return err
-	case in.As != "spam" && in.As != "ham":
-		return errNoOpinion
 	case len(in.Message) > maxReported:
 		return errLargeFile
 	}
-	if in.Message, err = mailfile.ReadOne(bytes.NewReader(in.Message), maxReported); err != nil {
+	if r.Message, err = mailfile.ReadOne(bytes.NewReader(in.Message), maxReported); err != nil {
 		return explainUpload(err)
 	}
-	if page.Reported, err = c.submitReport(q, Report{Message: in.Message, Ham: in.As == "ham", Undo: in.Undo, By: by}); err != nil {
+	if page.Reported, err = c.submitReport(q, r); err != nil {
 		return err
 	}
 	page.Saved = page.describe(in.Undo)
 	return nil
 }
 
-// submitReport makes a report that permitReport has allowed. Its error is a *failure.
+// submitReport makes a report that beginReport has allowed. Its error is a *failure.
 func (c *Console) submitReport(q *call, r Report) (Reported, error) {
 	done, err := c.Report(q.Context(), r)
 	switch {
 	case err == nil:
-		if r.By == "" { // it decides for everybody
-			c.logChanges(q, []audit.Change{{Owner: policy.Everybody, Kind: "report", Name: done.Campaign, After: r.describeOpinion()}})
+		s := cmp.Or(r.Submission, &reported.Submission{})
+		if done.ham, done.record = r.Ham, s.Record; r.By == "" || s.Staff != "" { // it decides for others
+			c.logChanges(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: r.describeOpinion()}})
 		}
 		return done, nil
 	case errors.Is(err, ErrUnreadable):
@@ -174,8 +177,19 @@ func (c *Console) submitReport(q *call, r Report) (Reported, error) {
 	case errors.Is(err, ErrPodSilent):
 		return done, errPodSilent
 	}
+	return done, c.explainUnsaved(err)
+}
+
+// explainUnsaved returns the *failure for a report or an undo that is not in force.
+func (c *Console) explainUnsaved(err error) error {
+	switch {
+	case errors.Is(err, reported.ErrNoRoom):
+		return &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as there is no room for more reports. The operator can raise cluster.memory."}
+	case errors.Is(err, reported.ErrDelayed):
+		return &failure{Status: http.StatusServiceUnavailable, Text: "This is saved, but takes effect only when a fault here has ended."}
+	}
 	c.Log.Error("console request failed", "class", classOf(err))
-	return done, errOursNotSaved
+	return errOursNotSaved
 }
 
 // explainUpload tells a person why his file cannot be reported.
@@ -231,8 +245,22 @@ func (in *reportInput) read(q *call) error {
 	return nil
 }
 
+const sayStillRefused = "Such mail is still refused, because of another report."
+
+// isIdle reports whether a report does nothing about further mail.
+func (r *Reported) isIdle() bool {
+	return (r.Result == "empty" || r.Result == "unheard") && (r.record == nil || !r.record.Copies && !r.record.TagsAuthor())
+}
+
 // describe tells a person what his report has done.
 func (r *Reported) describe(undone bool) *note {
+	switch {
+	case r.State == "refuse" && r.ham != undone:
+		return &note{Class: "soon", Head: "Noted", Text: sayStillRefused}
+	case r.record != nil && !r.isIdle():
+		_, does := effectOf(r.record)
+		return &note{Head: "Reported", Text: does}
+	}
 	switch r.Result {
 	case "empty":
 		return &note{Class: "soon", Head: "Not counted", Text: "This message has too little in it to be recognised again. You can block its sender."}

@@ -4,28 +4,47 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
-	"strings"
 
-	"sluice/internal/mail/mailaddr"
 	"sluice/tracking"
 )
 
 // A storyReport is the part of a story with which its message is reported.
 type storyReport struct {
-	Operator bool
-	Mailbox  string // in whose name an operator has reported
-	Undoable string // "spam" or "ham" after a report that Undo takes back
+	offer
+	Made     []reportRow // the reports of this message that the visitor sees
+	Mailbox  string      // in whose name an operator has reported
+	Undoable string      // "spam" or "ham" after a report that Undo takes back
 	Saved    *note
 	Wrong    *failure
 	NeedFile bool
 }
 
-// offerReport returns what a story shows about reports, or nil if p cannot report its message.
-func (c *Console) offerReport(p *person, s *story) *storyReport {
-	if _, err := c.permitReport(p, ""); err != nil || c.Report == nil || !hasContent(s.Outcome) {
+// offerReport returns what a story shows about reports, or nil if the visitor cannot report its message.
+func (c *Console) offerReport(q *call, o *tracking.Outcome) *storyReport {
+	if q.json || !c.mayReport(q.who) || !hasContent(o) {
 		return nil
 	}
-	return &storyReport{Operator: p.all}
+	r := &storyReport{offer: c.makeOffers(q, o)[o.ID]}
+	if desk := c.site.ReportDesk(); desk != nil {
+		for _, made := range desk.OfMessage(o.ID) {
+			if desk.IsIn(reportScopeOf(q.who), made) {
+				r.Made = append(r.Made, c.reportRowOf(q.who, made))
+			}
+		}
+	}
+	return r
+}
+
+// showCauses returns the reports on which a verdict rests. Of one beyond the scope of p it tells only the role and the time.
+func (c *Console) showCauses(p *person, o *tracking.Outcome) (rows []reportRow) {
+	for _, r := range c.listCauses(p, o) {
+		row := reportRow{Time: r.Time, As: "spam", Role: r.Role.String()}
+		if c.site.ReportDesk().IsIn(reportScopeOf(p), r) {
+			row = c.reportRowOf(p, r)
+		}
+		rows = append(rows, row)
+	}
+	return rows
 }
 
 // hasContent reports whether an outcome is that of a whole incoming message which will not come again by itself.
@@ -41,34 +60,23 @@ func (c *Console) reportStory(q *call) (any, error) {
 		return nil, errNoReports
 	}
 	in := struct {
-		As      string `json:"as"`
-		Mailbox string `json:"mailbox"`
-		Undo    bool   `json:"undo"`
-	}{q.form("as"), q.form("mailbox"), q.form("undo") != ""}
+		As string `json:"as"`
+		reporting
+	}{q.form("as"), reporting{Mailbox: q.form("mailbox"), Undo: q.form("undo") != ""}}
 	if err := q.input(&in); err != nil {
 		return nil, err
 	}
-	page, err := c.story(q)
+	o, err := c.findOutcome(q, q.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}
-	s := page.(*story)
-	var done Reported
-	by, err := c.permitReport(q.who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)))
-	switch {
-	case err != nil:
-	case in.As != "spam" && in.As != "ham":
-		err = errNoOpinion
-	case !hasContent(s.Outcome):
-		err = errNoContent
-	default:
-		done, err = c.submitReport(q, Report{ID: s.ID, Ham: in.As == "ham", Undo: in.Undo, By: by})
-	}
-	switch {
-	case q.json:
+	done, err := c.reportMail(q, in.reporting, in.As, o)
+	if q.json {
 		return done, err
-	case s.Report == nil:
-		return nil, cmp.Or[error](err, errForbidden)
+	}
+	s, untold := c.tellStory(q, o)
+	if untold != nil || s.Report == nil {
+		return nil, cmp.Or[error](err, untold, errForbidden)
 	}
 	s.Report.Mailbox = in.Mailbox
 	if err != nil {
@@ -76,7 +84,7 @@ func (c *Console) reportStory(q *call) (any, error) {
 		return s, s.Report.Wrong
 	}
 	s.Report.Saved = done.describe(in.Undo)
-	if !in.Undo && (done.Result == "counted" || done.Result == "repeated") {
+	if !in.Undo && (done.ID != "" || done.Result == "counted" || done.Result == "repeated") {
 		s.Report.Undoable = in.As
 	}
 	return s, nil

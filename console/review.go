@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/mail/mailaddr"
 	"sluice/settings"
 	"sluice/tracking"
 )
@@ -20,10 +19,9 @@ type review struct {
 }
 
 type reviewRequest struct {
-	IDs     []string `json:"ids"`
-	Do      string   `json:"do"`      // spam, ham or allow
-	Mailbox string   `json:"mailbox"` // in whose name an operator reports
-	Undo    bool     `json:"undo"`    // it withdraws reports
+	IDs []string `json:"ids"`
+	Do  string   `json:"do"` // spam, ham or allow
+	reporting
 }
 
 // A reviewed is the result for one message: Error, or else Report or Allowed.
@@ -53,7 +51,7 @@ func (c *Console) reviewMail(q *call) (any, error) {
 
 // reviewTicked reviews the ticked rows of a list, and shows the list again.
 func (c *Console) reviewTicked(q *call) (any, error) {
-	done, err := c.review(q, reviewRequest{IDs: q.PostForm["id"], Do: q.form("do"), Undo: q.form("undo") != ""})
+	done, err := c.review(q, reviewRequest{IDs: q.PostForm["id"], Do: q.form("do"), reporting: reporting{Undo: q.form("undo") != ""}})
 	if err != nil {
 		return nil, err
 	}
@@ -113,12 +111,12 @@ func (c *Console) chooseReview(q *call, in reviewRequest) (func(*tracking.Outcom
 	case c.Report == nil:
 		return nil, errNoReports
 	}
-	by, err := c.permitReport(q.who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)))
+	_, err := c.beginReport(q, in.reporting, in.Do, "")
+	if (in.Gentle || !q.json) && in.Mailbox == "" && c.mayReport(q.who) {
+		err = nil // staff report for the tenant of each message
+	}
 	return func(o *tracking.Outcome, to *reviewed) error {
-		if !hasContent(o) {
-			return errNoContent
-		}
-		done, err := c.submitReport(q, Report{ID: o.ID, Ham: in.Do == "ham", Undo: in.Undo, By: by})
+		done, err := c.reportMail(q, in.reporting, in.Do, o)
 		if err == nil {
 			to.Report = &done
 		}
@@ -149,7 +147,7 @@ func (c *Console) allowSender(q *call, o *tracking.Outcome) ([]remedy, error) {
 
 // problem returns why nothing was done with the message, or "".
 func (r reviewed) problem() string {
-	if r.Report != nil && (r.Report.Result == "empty" || r.Report.Result == "unheard") {
+	if r.Report != nil && (r.Report.isIdle() || r.Report.record != nil && r.Report.ham && r.Report.State == "refuse") {
 		return r.Report.describe(false).Text
 	}
 	return r.Error
@@ -181,6 +179,11 @@ func (r *review) Note() *note {
 		n.Head = "Undone"
 	case r.Do == "spam":
 		n.Head = messages + " reported as spam"
+		if slices.ContainsFunc(r.Results, func(one reviewed) bool {
+			return one.Report != nil && one.Report.record != nil && one.Report.record.Gentle
+		}) {
+			n.Text = "Copies are marked as spam from now on. Nothing is refused."
+		}
 	case r.Do == "ham":
 		n.Head = messages + " reported as not spam"
 	default:
@@ -214,7 +217,10 @@ func (r *review) Of(id string) string {
 }
 
 // MayReport reports whether the reader can report messages.
-func (v *view) MayReport() bool {
-	_, err := v.console.permitReport(v.call.who, "")
-	return err == nil && v.console.Report != nil
+func (v *view) MayReport() bool { return v.console.mayReport(v.call.who) }
+
+// MayReportFile reports whether the reader can report a file, which belongs to no tenant but that of his own mailbox.
+func (v *view) MayReportFile() bool {
+	_, err := v.console.beginReport(v.call, reporting{}, "spam", v.call.who.mailbox)
+	return err == nil
 }

@@ -88,7 +88,7 @@ func (v *view) Places() (all []navItem) {
 	}{
 		{"/mail", "Mail", user, true}, {heldShelf.Path, held, user, true},
 		{waitingShelf.Path, waitingShelf.Name, user, v.uses(waitingShelf)}, {copyShelf.Path, copyShelf.Name, user, v.uses(copyShelf)},
-		{"/lists", "Lists", user, true}, {reportsPath, "Report", user, v.console.Report != nil}, {"/settings", "Settings", user, true},
+		{"/lists", "Lists", user, true}, {reportsPath, "Reports", user, v.console.Report != nil}, {"/settings", "Settings", user, true},
 		{mailboxesPath, "Mailboxes", helpdesk, v.Staff() && v.showsMailboxes()},
 		{"/changes", "Changes", user, v.Staff() || v.HasVault()}, // users see there who has read their mail
 		{overviewPath, "Overview", admin, v.console.site.Counter() != nil},

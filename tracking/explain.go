@@ -19,6 +19,9 @@ type Explanation struct {
 // A Help is one thing that a sender can do.
 type Help struct{ Do, How string }
 
+// toldReported does not tell a sender who has reported him.
+const toldReported = "It resembles mail that was reported as spam."
+
 // Helps for several rules.
 var (
 	asPDF     = Help{"Send it as a PDF", "In Word or Excel, choose File, Save as, PDF. Then send your message again."}
@@ -87,7 +90,11 @@ var explanations = []Explanation{
 	{rule: "mime.", Why: "different mail programs would show it differently", Told: "Different mail programs would show it differently.",
 		Helps: []Help{{"Write it again", "Begin with an empty message, not with a forwarded or copied one."}}},
 
-	{rule: "fuzzy.", Why: "it resembles mail that others reported as spam", Told: "It resembles mail that many people have reported as spam.", Helps: []Help{plainText}},
+	{rule: "reports.sender", Why: "the recipient has reported mail from this address as spam", Told: toldReported, AboutSender: true},
+	{rule: "reports.copy", Why: "the recipient has reported such mail as spam", Told: toldReported, AboutSender: true},
+	{rule: "reports.staff", Why: "staff have reported such mail as spam", Told: toldReported, AboutSender: true},
+	{rule: "reports.demoted", Why: "mail from its sender was reported as spam", Told: toldReported},
+	{rule: "fuzzy.", Why: "it resembles mail that was reported as spam", Told: toldReported, Helps: []Help{plainText}},
 	{rule: "learned.", Why: "it resembles known spam", Told: "It reads like advertising sent to many people.", Helps: []Help{plainText}},
 	{rule: "rspamd.", Why: "it looks like spam", Told: "It looks like advertising sent to many people.", Helps: []Help{plainText}, AboutSender: true},
 	{rule: "spamd.", Why: "it looks like spam", Told: "It looks like advertising sent to many people.", Helps: []Help{plainText}, AboutSender: true},

@@ -12,16 +12,17 @@ import (
 )
 
 type reportCommand struct {
-	Files []string `arg:"" name:"file" help:"Messages (.eml, .msg, .emlx), mbox files, or folders and archives of them; - is standard input."`
-	As    string   `required:"" enum:"spam,ham" help:"spam or ham."`
-	Undo  bool     `help:"Take back what was reported, whoever has reported it."`
-	By    string   `help:"User who says so: for what people move to their Junk folder. Without it an operator does, and that decides for everybody." placeholder:"ADDRESS"`
+	Files  []string `arg:"" name:"file" help:"Messages (.eml, .msg, .emlx), mbox files, or folders and archives of them; - is standard input."`
+	As     string   `required:"" enum:"spam,ham" help:"spam or ham."`
+	Undo   bool     `help:"Take back what was reported, whoever has reported it."`
+	Gentle bool     `help:"Tag the copies of spam instead of rejecting them, as the console's button does. With --undo, leave the reports of others alone."`
+	By     string   `help:"User who says so: for what people move to their Junk folder. A system user's login gets the domain to which the message came. Without it an operator does, and that decides for everybody." placeholder:"ADDRESS"`
 	adminFlags
 }
 
 // Help is printed below the flags.
 func (*reportCommand) Help() string {
-	return "Prints a JSON object a message: its file, the id of its campaign, and the state that has now:\n" +
+	return "Prints a JSON object a message: its file, the ids of the report and of its campaign, and the state that has now:\n" +
 		"refuse, score (it adds to the score), disputed (the same: somebody wants it) or none."
 }
 
@@ -45,6 +46,9 @@ func (c *reportCommand) report(a *app, name string, content []byte) error {
 	values := url.Values{"as": {c.As}}
 	if c.Undo {
 		values.Set("undo", "true")
+	}
+	if c.Gentle {
+		values.Set("gentle", "true")
 	}
 	if c.By != "" {
 		values.Set("by", c.By)

@@ -37,6 +37,7 @@ type Site[Tenant, DNSRecord any] interface {
 	Learner
 	Holders
 	Readiness
+	Reports
 	// IsShared reports whether anybody can get an address at a domain.
 	IsShared(domain string) bool
 }

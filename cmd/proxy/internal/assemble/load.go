@@ -18,6 +18,7 @@ import (
 	"sluice/internal/cluster/acme"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/linklist"
+	"sluice/internal/filter/origin"
 	"sluice/internal/filter/plugin"
 	"sluice/internal/outgoing/encryption"
 	"sluice/internal/outgoing/signing"
@@ -150,7 +151,9 @@ func (l *Loaded) checkLearning() {
 	if l.Learned.Memory < learning.LeastMemory {
 		l.Errorf("learned.memory", "less than %s; learned.online: false turns learning off", config.Size(learning.LeastMemory))
 	}
-	if l.Reports.Keep > 0 && len(l.Stores) == 0 {
+	if l.Reports.Keep > origin.LongestKeep {
+		l.Errorf("reports.keep", "more than 90d")
+	} else if l.Reports.Keep > 0 && len(l.Stores) == 0 {
 		l.Errorf("reports.keep", "there are no stores to keep fingerprints in; name one under stores")
 	}
 	switch {

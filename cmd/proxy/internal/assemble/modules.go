@@ -97,6 +97,9 @@ func (b *builder) buildFuzzy() []filter.Entry {
 		return nil
 	}
 	m := &fuzzy.Module{Catalogue: b.Catalogue, Sites: b.KnownSites, Authenticates: b.authenticates()}
+	if b.Desk != nil {
+		m.IsLocal = b.Desk.IsLocal
+	}
 	if b.outgoing {
 		return []filter.Entry{onlyContent(m.Entry())}
 	}
@@ -108,7 +111,7 @@ func (b *builder) buildFuzzy() []filter.Entry {
 		Desk: b.Desk, Receipts: at.Spam+at.Ham != "", Authenticates: m.Authenticates, Traps: at.Traps, Sites: b.KnownSites,
 	}
 	m.Sketched, m.Refuses, m.Objects = learning.Sketched, b.Desk.Refuses, b.Desk.Objects
-	m.IsLocal, m.Spares = b.Desk.IsLocal, b.Desk.Spares
+	m.Spares = b.Desk.Spares
 	return []filter.Entry{m.Entry(), learning.Entry()}
 }
 

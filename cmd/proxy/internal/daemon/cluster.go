@@ -15,15 +15,26 @@ import (
 	"sluice/cluster"
 	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
+	"sluice/internal/filter/reported"
+	"sluice/internal/filter/sender"
 )
 
 // A pod is this process as a member of the cluster.
 type pod struct {
 	*cluster.Peer
+	reports *reported.Index // modules ask it along with the labels and counts of a sender
 
 	mu    sync.Mutex // guards leave
 	leave func()     // stops Run and waits for it; nil: it does not run
 }
+
+var _ sender.Reports = (*pod)(nil)
+
+func (d *pod) LastReport(tenant, name string) (ham bool, age time.Duration, found bool) {
+	return d.reports.LastReport(tenant, name)
+}
+
+func (d *pod) CountReports(tenant, name string) float32 { return d.reports.CountReports(tenant, name) }
 
 func openPod(conf site.Config, inherited [][]byte, version string, inForce func() site.Config, log *slog.Logger) (*pod, service) {
 	s := conf.ClusterSettings()
@@ -40,7 +51,7 @@ func openPod(conf site.Config, inherited [][]byte, version string, inForce func(
 		},
 		problems: d.redisProblems,
 		gauges:   d.writeGauges,
-		memory:   func(c site.Config) int64 { return int64(c.Cluster.Memory) },
+		memory:   func(c site.Config) int64 { return int64(c.Cluster.Memory + c.Cluster.Memory/8) },
 	}
 }
 

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -138,7 +137,7 @@ func (rp *reporting) serveFeed(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusServiceUnavailable, *why)
 		return
 	}
-	if err := cmp.Or(rp.keeper.checkRead(), rp.pod.pingRedis(r.Context())); err != nil {
+	if err := rp.checkRead(r.Context()); err != nil {
 		answer(w, http.StatusServiceUnavailable, "reports may be missing: "+err.Error())
 		return
 	}

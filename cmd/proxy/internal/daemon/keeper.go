@@ -15,6 +15,7 @@ import (
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/cluster/persist"
+	"sluice/internal/filter/reported"
 	"sluice/reports"
 )
 
@@ -152,7 +153,7 @@ func (k *keeper) explainDelay(otherwise string, err error) error {
 	if k == nil {
 		return fmt.Errorf("%s: %w", otherwise, err)
 	}
-	return fmt.Errorf("saved in a store, but not in force yet: %w", err)
+	return fmt.Errorf("%w: %w", reported.ErrDelayed, err)
 }
 
 func (k *keeper) problems() (all []console.Problem) {

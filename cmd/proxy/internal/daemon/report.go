@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/subtle"
@@ -19,6 +18,8 @@ import (
 	"sluice/console"
 	"sluice/filter"
 	"sluice/fingerprint"
+	"sluice/internal/filter/origin"
+	"sluice/internal/filter/reported"
 	"sluice/internal/parse/mailfile"
 	"sluice/internal/tenant/audit"
 	"sluice/policy"
@@ -39,13 +40,13 @@ type reporting struct {
 	log       *slog.Logger
 }
 
-func openReports(campaigns *campaigns, keeper *keeper, modules *modules, here *site.Site, pod *pod, phase *phase, log *slog.Logger) (*reporting, service) {
+func openReports(campaigns *campaigns, origins *origin.Memory, keeper *keeper, modules *modules, here *site.Site, pod *pod, phase *phase, log *slog.Logger) (*reporting, service) {
 	rp := &reporting{nil, campaigns, keeper, modules, here, pod, phase, log}
 	if campaigns == nil {
 		return rp, service{}
 	}
 	own := pod.reportKeys()
-	c := reports.Config{Memory: pod, Seed: own[0].Seed, Now: time.Now, Heard: rp.countReport, Catalogue: campaigns.Catalogue}
+	c := reports.Config{Memory: pod, Seed: own[0].Seed, Now: time.Now, Heard: rp.countReport, Catalogue: campaigns.Catalogue, Records: pod.reports, Origins: origins}
 	if keeper != nil {
 		c.Archive = keeper.registers
 		keeper.accept = func(keys []reports.Keys) { rp.desk.Accept(keys...) }
@@ -70,6 +71,8 @@ type Reported struct {
 	Campaign string `json:"campaign"` // empty: the message has too little text to be recognised
 	State    string `json:"state"`
 	Traced   bool   `json:"traced,omitempty"` // it is known who sent the message
+	ID       string `json:"id,omitempty"`     // of the report
+	Result   string `json:"result"`           // as in console.Reported
 }
 
 // forReporters allows requests from this host, and from others if they have the token.
@@ -118,7 +121,8 @@ func oneByOne(h http.HandlerFunc) http.HandlerFunc {
 }
 
 // serveReport takes a report: a message, with as=spam or as=ham. undo=true takes it back.
-// by=ADDRESS is the user who reports; without it the report is an operator's.
+// by=ADDRESS is the user who reports; without it the report is an operator's. gentle=true is
+// reported.Submission.Gentle.
 func (rp *reporting) serveReport(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	as, by := q.Get("as"), q.Get("by")
@@ -129,14 +133,13 @@ func (rp *reporting) serveReport(w http.ResponseWriter, r *http.Request) {
 	case as != "spam" && as != "ham":
 		answer(w, http.StatusBadRequest, "want as=spam or as=ham")
 		return
-	}
-	report := reports.Report{Ham: as == "ham", Undo: q.Get("undo") == "true"}
-	if err := rp.setReporter(&report, by); err != nil {
-		answer(w, http.StatusBadRequest, "by: "+err.Error())
+	case q.Has("gentle") && q.Get("gentle") != "true" && q.Get("gentle") != "false": // a slip must not reject mail
+		answer(w, http.StatusBadRequest, "want gentle=true or gentle=false")
 		return
 	}
+	report := reports.Report{Ham: as == "ham", Undo: q.Get("undo") == "true", Submission: &reported.Submission{Gentle: q.Get("gentle") == "true"}}
 	most := int64(rp.site.Config().Limits.MaxMessage)
-	traced, err := rp.readReport(r.Context(), &report, http.MaxBytesReader(w, r.Body, 2*most)) // bounds reading beyond the limit
+	message, traced, err := rp.readReport(r.Context(), &report, http.MaxBytesReader(w, r.Body, 2*most)) // bounds reading beyond the limit
 	if _, cut := errors.AsType[*http.MaxBytesError](err); cut || errors.Is(err, mailfile.ErrTooLarge) {
 		answer(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("the message is larger than limits.max_message, %s", rp.site.Config().Limits.MaxMessage))
 		return
@@ -145,51 +148,28 @@ func (rp *reporting) serveReport(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusBadRequest, err.Error())
 		return
 	}
+	if by == "" {
+		report.Submission.Staff = site.CommandName
+	} else if !strings.Contains(by, "@") {
+		by = completeLogin(rp.site, by, message)
+	}
+	if err := rp.setReporter(&report, by); err != nil {
+		answer(w, http.StatusBadRequest, "by: "+err.Error())
+		return
+	}
 	switch done, err := rp.submitReport(r.Context(), report); {
-	case errors.Is(err, errNoRoomForReport):
-		answer(w, http.StatusInsufficientStorage, err.Error())
+	case errors.Is(err, reported.ErrNoRoom):
+		answer(w, http.StatusInsufficientStorage, err.Error()+"; raise cluster.memory")
 	case err != nil:
 		answer(w, http.StatusServiceUnavailable, err.Error())
 	default:
 		if by == "" { // it decides for everybody
 			logCommand(rp.site, r, audit.Change{Kind: "report", Name: done.Campaign, After: describeDoing(as, report.Undo)})
+		} else {
+			noteMove(rp.pod)
 		}
-		answerJSON(w, Reported{Campaign: done.Campaign, State: done.State, Traced: traced})
+		answerJSON(w, Reported{Campaign: done.Campaign, State: done.State, Traced: traced, ID: done.ID, Result: done.Result})
 	}
-}
-
-// consoleReporter returns what takes the console's reports, or nil if nothing can be learned.
-func (rp *reporting) consoleReporter() console.Reporter {
-	if rp.campaigns == nil {
-		return nil
-	}
-	return func(ctx context.Context, r console.Report) (console.Reported, error) {
-		report := reports.Report{Ham: r.Ham, Undo: r.Undo}
-		if err := rp.setReporter(&report, r.By); err != nil {
-			return console.Reported{}, err
-		}
-		if err := rp.findReported(ctx, &report, r); err != nil {
-			return console.Reported{}, err
-		}
-		return rp.submitReport(ctx, report)
-	}
-}
-
-// findReported adds to a report the message that the console names by its id, or has as a file.
-func (rp *reporting) findReported(ctx context.Context, report *reports.Report, r console.Report) error {
-	if r.ID == "" {
-		if _, err := rp.readReport(ctx, report, bytes.NewReader(r.Message)); err != nil {
-			return console.ErrUnreadable
-		}
-		return nil
-	}
-	switch err := rp.desk.Recall(ctx, report, r.ID); {
-	case errors.Is(err, reports.ErrSilent):
-		return console.ErrPodSilent
-	case err != nil:
-		return console.ErrTooOld
-	}
-	return nil
 }
 
 // setReporter makes a report that of a user. If by is empty, it stays an operator's.
@@ -205,27 +185,41 @@ func (rp *reporting) setReporter(r *reports.Report, by string) error {
 	return nil
 }
 
-var errNoRoomForReport = errors.New("there is no room for it")
+// explainResult returns the error for a result that is not in force, or nil.
+func (rp *reporting) explainResult(result reports.Result) error {
+	switch result {
+	case reports.Full:
+		return reported.ErrNoRoom
+	case reports.Failed:
+		return rp.keeper.explainDelay("not saved", errors.New(rp.pod.redisFailure()))
+	}
+	return nil
+}
+
+// checkRead returns an error while reports may be missing.
+func (rp *reporting) checkRead(ctx context.Context) error {
+	return cmp.Or(rp.keeper.checkRead(), rp.pod.pingRedis(ctx))
+}
 
 // submitReport enters a report and logs it. An error means that it is not saved.
 func (rp *reporting) submitReport(ctx context.Context, r reports.Report) (done console.Reported, err error) {
 	id, state, result, err := rp.desk.Submit(ctx, r)
+	err = cmp.Or(err, rp.explainResult(result))
 	switch unread := rp.keeper.checkRead(); {
-	case unread != nil && result == reports.Unknown:
+	case unread != nil && result == reports.Unknown && r.Submission.Record == nil:
 		return done, fmt.Errorf("not saved: %w, so the campaign may only be missing here", unread)
 	case err != nil:
 		return done, err
-	case result == reports.Full:
-		return done, errNoRoomForReport
-	case result == reports.Failed:
-		return done, rp.keeper.explainDelay("not saved", errors.New(rp.pod.redisFailure()))
 	}
 	as := "spam"
 	if r.Ham {
 		as = "ham"
 	}
-	rp.log.Info("reported", "as", as, "undo", r.Undo, "campaign", id.String(), "state", state.String(), "result", string(result))
 	done = console.Reported{State: state.String(), Result: string(result)}
+	if record := r.Submission.Record; record != nil {
+		done.ID = record.ID
+	}
+	rp.log.Info("reported", "as", as, "undo", r.Undo, "campaign", id.String(), "state", done.State, "result", done.Result, "report", done.ID)
 	if id != 0 {
 		done.Campaign = id.String()
 	}
@@ -246,16 +240,16 @@ func (rp *reporting) sketch(ctx context.Context, message []byte) (*fingerprint.S
 
 // readReport reads a message, and adds its sketch and its sender to a report. It is an error if
 // there are several messages. traced reports whether the sender is known.
-func (rp *reporting) readReport(ctx context.Context, r *reports.Report, from io.Reader) (traced bool, err error) {
+func (rp *reporting) readReport(ctx context.Context, r *reports.Report, from io.Reader) (content []byte, traced bool, err error) {
 	conf := rp.site.Config()
-	content, err := mailfile.ReadOne(from, int(conf.Limits.MaxMessage))
+	content, err = mailfile.ReadOne(from, int(conf.Limits.MaxMessage))
 	if err != nil {
-		return false, scan.ExplainLimit(err)
+		return nil, false, scan.ExplainLimit(err)
 	}
 	if r.Sketch, err = rp.sketch(ctx, content); err != nil {
-		return false, err
+		return nil, false, err
 	}
-	return rp.desk.Trace(ctx, r, content, conf.KnownSites), nil
+	return content, rp.desk.Trace(ctx, r, content, conf.KnownSites), nil
 }
 
 // reportMailbox returns the destination of mail to report addresses and traps, or nil if none are set.

@@ -12,6 +12,7 @@ import (
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
 	"sluice/internal/cluster/pace"
+	"sluice/internal/filter/reported"
 )
 
 // A service is a part of the running proxy. It has those of the functions that it needs.
@@ -72,7 +73,9 @@ func (p *Proxy) openServices(conf site.Config) error {
 	storeStatus, storing := watchStores(stores, here, shelving)
 	certificates, renewing := openCertificates(conf, here, server, &p.reloading, log)
 	keeper, keeping := openKeeper(conf, stores, pod, p.began, p.from.TakesOver(), log)
-	reporting, reports := openReports(campaigns, keeper, modules, here, pod, phase, log)
+	pod.reports = &reported.Index{Names: here, Counts: pod, Now: time.Now, Hashed: conf.Tracking.Addresses == "hashed"}
+	origins, recalling := openOrigins(conf, stores, pod, log)
+	reporting, reports := openReports(campaigns, origins, keeper, modules, here, pod, phase, log)
 	lists, listing := openLists(conf.Settings.Live, pod, keeper, here, phase, log)
 	guard, suspensions := openGuard(conf, here, pod, keeper, server, phase, log)
 	teacher, learning := openLearner(conf, here, pod, stores, modules, reporting.desk, phase, log)
@@ -83,7 +86,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		Trail: newTrail(conf, p.lines, here, recorder.log), ConfigFile: locateFile(p.options.Source),
 		Status: newStatusPage(p.report, here, pod, teacher.learner).gatherStatus, Ordered: certificates.ordered,
 		Commanded: lists.listForConsole, BeginLesson: teacher.beginUploadedLesson, SendSampleDigest: checklist.sendSampleDigest,
-		CheckRead: keeper.checkRead, Renewed: p.followPeople,
+		CheckRead: keeper.checkRead, Renewed: p.followPeople, Reports: reporting.consoleDesk(origins),
 	}
 	if shelving != nil {
 		here.Parts.Vault = shelving.vault
@@ -124,6 +127,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"console", console},
 		{"directories", directories},
 		{"keeper", keeping},
+		{"origins", recalling},
 		{"reports", reports},
 		{"lists", listing},
 		{"suspensions", suspensions},

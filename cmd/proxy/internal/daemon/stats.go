@@ -34,7 +34,9 @@ func runCounting(ctx context.Context, counter *stats.Counter, messages *mailcoun
 // countReport counts a report for the tenant of its user. An operator's belongs to no tenant.
 func (rp *reporting) countReport(r reports.Report) {
 	tenant, kind := stats.All, stats.ReportedSpam
-	if r.User != "" {
+	if s := r.Submission; s != nil && s.Domain != "" {
+		tenant = rp.site.Policy().TenantOf(s.Domain)
+	} else if r.User != "" {
 		tenant = rp.site.Policy().TenantOf(policy.DomainOf(r.User))
 	}
 	if r.Ham {

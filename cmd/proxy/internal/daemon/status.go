@@ -83,6 +83,7 @@ func (s *statusPage) gatherStatus(ctx context.Context) console.Status {
 	members := s.pod.Members()
 	all := console.Status{Problems: []console.Problem{}, Pods: []console.Pod{}, Servers: []console.Peer{}, Engines: []console.Peer{}, Stores: []console.Peer{}}
 	all.Restart, all.Layers = describeLoss(s.site.Config()), describeLayers(s.site.Config(), s.learner)
+	all.Layers = append(all.Layers, describeMoves(s.pod))
 	all.Layers = append(all.Layers, describeSecondFactor(s.site)...)
 	all.Layers = append(all.Layers, describeSTARTTLS(s.site.Config())...)
 	add := func(m cluster.Member, r *report) {

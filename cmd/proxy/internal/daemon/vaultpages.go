@@ -51,22 +51,17 @@ const lessonTime = 5 * time.Second
 func (rp *reporting) learnFromRelease(ctx context.Context, v *vault.Vault, e vault.Entry) {
 	ctx, cancel := context.WithTimeout(ctx, lessonTime)
 	defer cancel()
-	report, conf, name := reports.Report{Ham: true, Implied: true}, rp.site.Config(), ""
+	report := reports.Report{Ham: true, Implied: true}
 	if rp.setReporter(&report, e.Card.Mailbox) != nil {
 		return // not reached: the mailbox was a recipient
 	}
-	if e.Card.Proof == "proven" {
-		name = sender.NameOf(e.Card.Author, conf.KnownSites)
-	}
-	if name != "" {
-		conf.NewKnownSenders(rp.pod).Vouch(report.Tenant, name)
-	}
+	rp.site.Config().NewKnownSenders(rp.pod).Vouch(report.Tenant, rp.findProvenName(e))
 	if rp.campaigns == nil {
 		return
 	}
 	var err error
 	if rp.desk.Recall(ctx, &report, e.Card.Tracking) != nil { // the pod that judged it has forgotten it
-		err = rp.readStored(ctx, &report, v, e, name)
+		err = rp.readStored(ctx, &report, v, e)
 	}
 	if err == nil {
 		_, _, _, err = rp.desk.Submit(ctx, report)
@@ -76,15 +71,21 @@ func (rp *reporting) learnFromRelease(ctx context.Context, v *vault.Vault, e vau
 	}
 }
 
-// readStored adds an entry's message to a report. name is that of its authenticated sender, or "".
-func (rp *reporting) readStored(ctx context.Context, report *reports.Report, v *vault.Vault, e vault.Entry, name string) error {
+// findProvenName returns the name of an entry's authenticated sender, or "".
+func (rp *reporting) findProvenName(e vault.Entry) string {
+	if e.Card.Proof != "proven" {
+		return ""
+	}
+	return sender.NameOf(e.Card.Author, rp.site.Config().KnownSites)
+}
+
+// readStored adds an entry's message to a report.
+func (rp *reporting) readStored(ctx context.Context, report *reports.Report, v *vault.Vault, e vault.Entry) error {
 	message, err := v.Open(ctx, e)
 	if err != nil {
 		return err
 	}
-	traced, err := rp.readReport(ctx, report, message)
-	if !traced {
-		report.ID, report.Domain = e.Card.Tracking, name
-	}
+	report.ID, report.Domain = e.Card.Tracking, rp.findProvenName(e) // unless the message is traced
+	_, _, err = rp.readReport(ctx, report, message)
 	return err
 }

@@ -71,7 +71,8 @@ type Parts struct {
 	Issuers     *oidc.Issuers
 	Directories *directory.Follower
 	Trail       *audit.Trail
-	ConfigFile  string // as in backend.Installation
+	Reports     *backend.ReportDesk // nil: fingerprints are off
+	ConfigFile  string              // as in backend.Installation
 
 	// Status asks all pods how they are.
 	Status func(context.Context) console.Status
@@ -133,3 +134,6 @@ func (s *Site) ReleaseWord(tenant string) string {
 	sum := s.keys.Hash("released", tenant)
 	return hex.EncodeToString(sum[:8])
 }
+
+// ReportDesk implements backend.Reports.
+func (s *Site) ReportDesk() *backend.ReportDesk { return s.Parts.Reports }

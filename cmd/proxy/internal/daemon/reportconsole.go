@@ -1,0 +1,105 @@
+package daemon
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"sluice/console"
+	"sluice/internal/filter/origin"
+	"sluice/internal/ui/backend"
+	"sluice/internal/vault"
+	"sluice/reports"
+)
+
+// consoleReporter returns what takes the console's reports, or nil if nothing can be learned.
+func (rp *reporting) consoleReporter() console.Reporter {
+	if rp.campaigns == nil {
+		return nil
+	}
+	return func(ctx context.Context, r console.Report) (console.Reported, error) {
+		report := reports.Report{Ham: r.Ham, Undo: r.Undo, Submission: r.Submission}
+		if domain := r.Submission.Domain; domain != "" { // staff need not have a mailbox
+			report.User, report.Tenant = r.By, cmp.Or(rp.site.Policy().TenantOf(domain), domain)
+		} else if err := rp.setReporter(&report, r.By); err != nil {
+			return console.Reported{}, err
+		}
+		if err := rp.findReported(ctx, &report, r); err != nil {
+			return console.Reported{}, err
+		}
+		return rp.submitReport(ctx, report)
+	}
+}
+
+// findReported adds to a report the message that the console names by its id, or has as a file.
+func (rp *reporting) findReported(ctx context.Context, report *reports.Report, r console.Report) error {
+	switch {
+	case r.ID == "" && r.Submission.Like == "":
+		if _, _, err := rp.readReport(ctx, report, bytes.NewReader(r.Message)); err != nil {
+			return console.ErrUnreadable
+		}
+		return nil
+	case r.Undo && r.Submission.Gentle: // its record has all that is needed
+		report.ID = r.ID
+		return nil
+	}
+	err := rp.desk.Recall(ctx, report, r.ID)
+	if err == nil {
+		return nil
+	}
+	switch found, failed := rp.readFromVault(ctx, report, r.ID); {
+	case found || failed != nil:
+		return failed
+	case errors.Is(err, reports.ErrSilent):
+		return console.ErrPodSilent
+	}
+	return console.ErrTooOld
+}
+
+// vaultReach is how far the time of a stored message may be from that in the history: 1 hour.
+const vaultReach = time.Hour
+
+// readFromVault adds to a report the message with an id, if the vault has it in quarantine or as a copy.
+func (rp *reporting) readFromVault(ctx context.Context, report *reports.Report, id string) (found bool, _ error) {
+	v, s := rp.site.Parts.Vault, report.Submission
+	if v == nil || s.Arrived.IsZero() {
+		return false, nil
+	}
+	for _, reach := range [...]time.Duration{5 * time.Second, vaultReach} { // each entry in reach costs a request
+		for _, shelf := range [...]vault.Shelf{vault.Held, vault.Copy} {
+			page, err := v.List(ctx, vault.Query{
+				Shelf: shelf, Scope: vault.OfTenants(s.Tenant), Since: s.Arrived.Add(-reach), Until: s.Arrived.Add(reach), Limit: 1,
+				Match: func(e vault.Entry) bool { return e.Card.Tracking == id },
+			})
+			if err != nil {
+				return false, err
+			}
+			if len(page.Entries) > 0 {
+				return true, rp.readStored(ctx, report, v, page.Entries[0])
+			}
+		}
+	}
+	return false, nil
+}
+
+// consoleDesk returns what lists and undoes reports, or nil if nothing can be learned.
+func (rp *reporting) consoleDesk(origins *origin.Memory) *backend.ReportDesk {
+	if rp.campaigns == nil {
+		return nil
+	}
+	return &backend.ReportDesk{
+		Index: rp.pod.reports, Undo: rp.undoReports, ListForgotten: origins.ListForgotten, CheckRead: rp.checkRead,
+		// The Peer has no reports, so this is the sender's standing before them.
+		IsKnown: func(sender string) bool { return rp.site.Config().NewKnownSenders(rp.pod.Peer).Is("", sender) },
+	}
+}
+
+func (rp *reporting) undoReports(ctx context.Context, ids ...string) error {
+	result, err := rp.desk.Undo(ctx, ids...)
+	if err = cmp.Or(err, rp.explainResult(result)); err == nil && result == reports.Counted {
+		rp.log.Info("reports undone", "reports", ids)
+	}
+	return err
+}

@@ -1,0 +1,288 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"sluice/internal/filter/reported"
+	"sluice/internal/tenant/audit"
+	"sluice/policy"
+)
+
+// A reportRow is a report that is in force. Texts that are not known are empty.
+type reportRow struct {
+	ID       string    `json:"id"`
+	Time     time.Time `json:"time"`
+	Until    time.Time `json:"until,omitzero"`
+	As       string    `json:"as"`
+	Who      string    `json:"who"`
+	Role     string    `json:"role"`
+	Tenant   string    `json:"tenant"`
+	Message  string    `json:"message"`
+	Sender   string    `json:"sender"`
+	Campaign string    `json:"campaign"`
+	Effect   string    `json:"effect"` // see effectOf
+	Hits     int       `json:"hits"`
+	MayUndo  bool      `json:"may_undo"`
+
+	Does      string `json:"-"` // Effect as a sentence
+	MayReject bool   `json:"-"`
+}
+
+// effectOf returns the gravest thing that a report does, as a word and for people.
+func effectOf(r *reported.Record) (word, sentence string) {
+	switch who := plain(reported.Show(r.Who)); {
+	case r.Ham:
+		return "learn", "The filter learns that such mail is wanted."
+	case r.Rejects():
+		return "reject", "Its copies are refused for everybody."
+	case r.TagsAuthor():
+		return "tag_sender", "Its copies and further mail from this address are marked as spam for " + who + "."
+	case r.Bare || !r.Copies && !r.Gentle && len(r.Campaigns) > 0:
+		return "score", "Such mail now counts as more doubtful."
+	case !r.Copies:
+		return "learn", "This message has too little in it to be recognised again."
+	case r.Everywhere:
+		return "tag", "Its copies are marked as spam for everybody. Nothing is refused."
+	case r.Role == reported.Staff:
+		return "tag", "Its copies are marked as spam in the whole organisation. Nothing is refused."
+	default:
+		return "tag", "Its copies are marked as spam for " + who + "."
+	}
+}
+
+// reportRowOf returns a report that p may see.
+func (c *Console) reportRowOf(p *person, r *reported.Record) reportRow {
+	row := reportRow{
+		ID: r.ID, Time: r.Time, Until: r.Time.Add(reported.Life), As: Report{Ham: r.Ham}.describeOpinion(),
+		Who: plain(reported.Show(r.Who)), Role: r.Role.String(), Tenant: r.Tenant, Message: r.Message, Sender: plain(reported.Show(cmp.Or(r.Author, r.Sender))),
+		MayUndo: c.mayUndoReport(p, r), MayReject: p.all && !r.Ham && r.Copies && !r.Rejects(),
+	}
+	if row.Effect, row.Does = effectOf(r); len(r.Campaigns) > 0 {
+		row.Campaign = r.Campaigns[0].String()
+	}
+	if !r.Ham {
+		row.Hits = c.site.ReportDesk().CountHits(r)
+	}
+	return row
+}
+
+// Path returns the path of a report's page.
+func (r reportRow) Path() string { return reportsPath + "/" + r.ID }
+
+// Reporter returns who has made a report, as far as that is known.
+func (v *view) Reporter(r reportRow) string {
+	return cmp.Or(nameAuthor(r.Who), v.lang.Text(map[string]string{"user": "a user", "staff": "the helpdesk", "operator": "an operator"}[r.Role]))
+}
+
+func reportScopeOf(p *person) reported.Scope {
+	return reported.Scope{All: p.seesAll(), Tenants: slices.Collect(maps.Keys(p.tenants)), Mailbox: p.mailbox}
+}
+
+// mayUndoReport reports whether p sees a report, and all the mail for which it counts.
+func (c *Console) mayUndoReport(p *person, r *reported.Record) bool {
+	return p.all || r.Role != reported.Operator && (p.seesAll() || !r.Everywhere) && c.site.ReportDesk().IsIn(reportScopeOf(p), r)
+}
+
+// A reportList is one page of reports.
+type reportList struct {
+	Reports []reportRow `json:"reports"`
+	Next    string      `json:"next"`
+	// Incomplete means that some may be missing, as Redis or the stores do not answer.
+	Incomplete bool `json:"incomplete"`
+}
+
+// reportLimit is the number of reports on a page.
+const reportLimit = 50
+
+func (c *Console) listReports(q *call) (any, error) {
+	if c.Report == nil {
+		return nil, errNoReports
+	}
+	var before *reported.Record
+	if next := q.URL.Query().Get("next"); next != "" {
+		var micro int64
+		before = new(reported.Record)
+		if _, err := fmt.Sscanf(next, "%d-%s", &micro, &before.ID); err != nil {
+			return nil, errNext
+		}
+		before.Time = time.UnixMicro(micro)
+	}
+	list := c.reportsBefore(q, before)
+	if q.json {
+		return list, nil
+	}
+	return &reportPage{List: list, Operator: q.who.all}, nil
+}
+
+func (c *Console) reportsBefore(q *call, before *reported.Record) *reportList {
+	list, desk := &reportList{Reports: []reportRow{}}, c.site.ReportDesk()
+	if desk == nil {
+		return list
+	}
+	list.Incomplete = desk.CheckRead(q.Context()) != nil
+	found := desk.List(reportScopeOf(q.who), before, reportLimit+1)
+	if len(found) > reportLimit {
+		last := found[reportLimit-1]
+		found, list.Next = found[:reportLimit], fmt.Sprintf("%d-%s", last.Time.UnixMicro(), last.ID)
+	}
+	for _, r := range found {
+		list.Reports = append(list.Reports, c.reportRowOf(q.who, r))
+	}
+	return list
+}
+
+// OlderReports is Older, also on the page that answers an undo.
+func (l *reportList) OlderReports() string { return reportsPath + "?next=" + l.Next }
+
+var (
+	errNoSuchReport  = &failure{Status: http.StatusNotFound, Text: "There is no such report. It may have been undone, or be older than 30 days."}
+	errNotRejectable = &failure{Status: http.StatusConflict, Text: "Only a report of spam can reject copies, and only if its message has enough text or a file."}
+)
+
+// findReport returns the report that a request names, if the visitor may see it.
+func (c *Console) findReport(q *call) (*reported.Record, error) {
+	desk := c.site.ReportDesk()
+	if desk == nil {
+		return nil, errNoReports
+	}
+	if r := desk.Get(q.PathValue("id")); r != nil && desk.IsIn(reportScopeOf(q.who), r) {
+		return r, nil
+	}
+	return nil, cmp.Or[error](desk.CheckRead(q.Context()), errNoSuchReport)
+}
+
+// A reportDetails is the page of one report. An operator decides there whether it rejects.
+type reportDetails struct {
+	reportRow
+	Proven, Known bool      `json:"-"` // its sender is
+	RejectsUntil  time.Time `json:"-"`
+}
+
+func (c *Console) showOneReport(q *call) (any, error) {
+	r, err := c.findReport(q)
+	if err != nil {
+		return nil, err
+	}
+	page := &reportDetails{reportRow: c.reportRowOf(q.who, r), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.Now().Add(reported.Life)}
+	page.Known = page.MayReject && c.site.ReportDesk().IsKnown(r.Sender)
+	return page, nil
+}
+
+// rejectCopies makes an operator's rejecting report of the message of another report.
+func (c *Console) rejectCopies(q *call) (any, error) {
+	r, err := c.findReport(q)
+	if err != nil {
+		return nil, err
+	}
+	if r.Ham || !r.Copies {
+		return nil, errNotRejectable
+	}
+	done, err := c.submitReport(q, Report{ID: r.Message, Submission: &reported.Submission{Staff: q.who.name, Like: r.ID}})
+	switch {
+	case err != nil:
+		return nil, err
+	case q.json:
+		return done, nil
+	}
+	return &reportPage{List: c.reportsBefore(q, nil), Operator: true, Saved: done.describe(false)}, nil
+}
+
+func (c *Console) undoReport(q *call) (any, error) {
+	r, err := c.findReport(q)
+	if err != nil {
+		return nil, err
+	}
+	if !c.mayUndoReport(q.who, r) {
+		return nil, errForbidden
+	}
+	row := c.reportRowOf(q.who, r)
+	if err := c.undoReports(q, r); err != nil {
+		return nil, err
+	}
+	if q.json {
+		return row, nil
+	}
+	told := &note{Head: "Undone", Text: "This report no longer has any effect."}
+	if others := c.site.ReportDesk().OfCampaign(cmp.Or(r.Campaigns...)); slices.ContainsFunc(others, (*reported.Record).Rejects) {
+		told.Class, told.Text = "soon", sayStillRefused
+	}
+	return &reportPage{List: c.reportsBefore(q, nil), Operator: q.who.all, Saved: told}, nil
+}
+
+// undoReports undoes reports for which the visitor has the rights.
+func (c *Console) undoReports(q *call, all ...*reported.Record) error {
+	if len(all) == 0 {
+		return nil
+	}
+	var ids []string
+	var changes []audit.Change
+	for _, r := range all {
+		if ids = append(ids, r.ID); q.who.highest() > user {
+			changes = append(changes, audit.Change{Owner: policy.TenantOwner + r.Tenant, Kind: "report", Name: cmp.Or(r.Campaigns...).String(), After: "undone"})
+		}
+	}
+	if err := c.site.ReportDesk().Undo(q.Context(), ids...); err != nil {
+		return c.explainUnsaved(err)
+	}
+	c.logChanges(q, changes)
+	return nil
+}
+
+// listOwnReports returns the reports of a mailbox's present holder, and those of the earlier ones that p may see.
+func (c *Console) listOwnReports(p *person, mailbox string) (present, former []*reported.Record) {
+	desk := c.site.ReportDesk()
+	if desk == nil {
+		return nil, nil
+	}
+	for _, r := range desk.OfMailbox(mailbox) {
+		if desk.IsIn(reported.Scope{Mailbox: mailbox}, r) {
+			present = append(present, r)
+		} else if desk.IsIn(reportScopeOf(p), r) {
+			former = append(former, r)
+		}
+	}
+	return present, former
+}
+
+// listReportedSenders returns the latest report of each address whose mail is tagged for a mailbox, the newest first.
+func (c *Console) listReportedSenders(p *person, mailbox string) (rows []reportRow) {
+	own, _ := c.listOwnReports(p, mailbox)
+	listed := map[string]bool{}
+	for _, r := range slices.Backward(own) {
+		if author := reported.Hide(r.Author); r.TagsAuthor() && !listed[author] {
+			listed[author], rows = true, append(rows, reportRow{ID: r.ID, Sender: plain(reported.Show(r.Author)), Until: r.Time.Add(reported.Life)})
+		}
+	}
+	return rows
+}
+
+// removeReportedSender undoes all of a mailbox's reports of the address that one of them has.
+func (c *Console) removeReportedSender(q *call, mailbox, id string) (any, error) {
+	own, _ := c.listOwnReports(q.who, mailbox)
+	at := slices.IndexFunc(own, func(r *reported.Record) bool { return r.ID == id })
+	if at < 0 {
+		return nil, errNoSuchReport
+	}
+	if err := c.undoReports(q, c.site.ReportDesk().OfAuthor(mailbox, own[at].Author)...); err != nil {
+		return nil, err
+	}
+	page := c.listsOf(q.who, mailbox)
+	page.Saved = &note{Head: "Undone", Text: "This report no longer has any effect."}
+	return page, nil
+}
+
+// Row returns the part that lists show.
+func (d *reportDetails) Row() reportRow { return d.reportRow }
+
+// Reports returns the data of the template that lists reports.
+func (v *view) Reports(rows []reportRow) any {
+	return struct {
+		View *view
+		Rows []reportRow
+	}{v, rows}
+}

@@ -1,0 +1,185 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"sluice/internal/filter/reported"
+	"sluice/internal/mail/mailaddr"
+	"sluice/policy"
+	"sluice/tracking"
+)
+
+// A reporting is what all requests for a report have.
+type reporting struct {
+	Mailbox string `json:"mailbox"` // in whose name an operator reports
+	Undo    bool   `json:"undo"`    // it withdraws a report
+	Gentle  bool   `json:"gentle"`  // as with the buttons of pages
+}
+
+// beginReport returns the report that a request asks for, without its message, if the visitor may make it. recipient is
+// one of the message's.
+func (c *Console) beginReport(q *call, in reporting, as, recipient string) (r Report, err error) {
+	p, mailbox, domain := q.who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)), policy.DomainOf(mailaddr.Fold(recipient))
+	r = Report{Ham: as == "ham", Undo: in.Undo}
+	if c.site.ReportDesk() != nil {
+		r.Submission = &reported.Submission{Gentle: in.Gentle || !q.json}
+	}
+	switch s := r.Submission; {
+	case s != nil && mailbox == "" && p.all:
+		s.Staff = p.name
+	case s != nil && mailbox == "" && s.Gentle && c.over(p, domain) >= helpdesk:
+		r.By, s.Staff, s.Domain, s.Everywhere = p.name, p.name, domain, p.seesAll()
+	default:
+		r.By, err = c.permitReport(p, mailbox)
+	}
+	if err == nil && as != "spam" && as != "ham" {
+		err = errNoOpinion
+	}
+	return r, err
+}
+
+// mayReport reports whether pages let p report any message.
+func (c *Console) mayReport(p *person) bool {
+	_, err := c.permitReport(p, "")
+	return c.Report != nil && (err == nil || p.highest() >= helpdesk && c.site.ReportDesk() != nil)
+}
+
+// reportMail reports a message of the history. "Not spam" also ends the reports that have tagged it, as far as the
+// visitor may undo them.
+func (c *Console) reportMail(q *call, in reporting, as string, o *tracking.Outcome) (Reported, error) {
+	r, err := c.beginReport(q, in, as, c.chooseRecipient(o))
+	if err != nil {
+		return Reported{}, err
+	}
+	if !hasContent(o) {
+		return Reported{}, errNoContent
+	}
+	var ended []*reported.Record
+	if r.ID = o.ID; r.Submission != nil {
+		if c.mayBeInVault(q.who, o) {
+			r.Submission.Tenant, r.Submission.Arrived = o.Tenant, o.Time
+		}
+		if r.Ham && !r.Undo {
+			ended = c.prepareHam(q.who, &r, o)
+		}
+	}
+	done, err := c.submitReport(q, r)
+	if errors.Is(err, errTooOld) && len(ended) > 0 {
+		done, err = Reported{State: "none", Result: "counted"}, nil
+	}
+	if err != nil {
+		return done, err
+	}
+	return done, c.undoReports(q, ended...)
+}
+
+// chooseRecipient returns the mailbox of a recipient who is in the message's tenant, or "".
+func (c *Console) chooseRecipient(o *tracking.Outcome) string {
+	for _, to := range o.To {
+		mailbox := c.Site.Mailbox(to.Address)
+		if _, ours := c.tenantOf(mailbox); ours && to.Tenant == "" {
+			return mailbox
+		}
+	}
+	return ""
+}
+
+// prepareHam gives a report the campaign that has stopped its message, and returns the reports that it ends.
+func (c *Console) prepareHam(p *person, r *Report, o *tracking.Outcome) (ended []*reported.Record) {
+	desk, s := c.site.ReportDesk(), r.Submission
+	if s.Staff == "" {
+		p = &person{mailbox: r.By}
+	}
+	for _, f := range o.Findings {
+		if campaign := reported.CampaignOf(f.Rule, f.Detail); campaign != 0 {
+			if f.Rule == o.Rule {
+				s.Campaign = campaign
+			}
+			continue
+		}
+		for _, cause := range desk.ListCauses(f.Rule, f.Detail, o.Tenant) {
+			if f.Rule == reported.RuleSender {
+				ended = append(ended, desk.OfAuthor(cause.Who, cause.Author)...)
+				continue
+			}
+			s.Campaign = cmp.Or(s.Campaign, cause.Campaigns[0])
+			if cause.Role == reported.User { // among staff the latest word counts anyway
+				others := func(r *reported.Record) bool { return r.Ham || r.Reporter() != cause.Reporter() }
+				ended = append(ended, slices.DeleteFunc(desk.OfCampaign(cause.Campaigns[0]), others)...)
+			}
+		}
+	}
+	return slices.DeleteFunc(ended, func(r *reported.Record) bool { return !c.mayUndoReport(p, r) })
+}
+
+func (c *Console) mayBeInVault(p *person, o *tracking.Outcome) bool {
+	switch o.Ending() {
+	case tracking.Held:
+		return o.Hold == "" && c.heldFor(p).hasVault()
+	case tracking.Delivered, tracking.Marked:
+		return slices.ContainsFunc(o.To, func(to tracking.Recipient) bool { return c.site.KeepsCopies(to.Address) })
+	}
+	return false
+}
+
+// listCauses returns the reports on which a message's findings rest, if they are still in force. It leaves out those
+// that other recipients have made only for themselves.
+func (c *Console) listCauses(p *person, o *tracking.Outcome) (all []*reported.Record) {
+	desk := c.site.ReportDesk()
+	for i := 0; desk != nil && i < len(o.Findings); i++ {
+		f := &o.Findings[i]
+		for _, r := range desk.ListCauses(f.Rule, f.Detail, o.Tenant) {
+			isPersonal := f.Rule == reported.RuleCopy || f.Rule == reported.RuleSender
+			if !slices.Contains(all, r) && (!isPersonal || desk.IsIn(reportScopeOf(p), r)) {
+				all = append(all, r)
+			}
+		}
+	}
+	return all
+}
+
+// An offer says which reports of a message can work.
+type offer struct {
+	Spam, Ham bool
+	Reported  bool // by somebody whose reports the reader sees
+}
+
+// makeOffers returns the offers for some messages, by their ids.
+func (c *Console) makeOffers(q *call, mail ...*tracking.Outcome) map[string]offer {
+	desk, offers := c.site.ReportDesk(), map[string]offer{}
+	mail = slices.DeleteFunc(mail, func(o *tracking.Outcome) bool { return !hasContent(o) })
+	var forgotten []string
+	for _, o := range mail {
+		if offers[o.ID] = (offer{Spam: true, Ham: true}); !c.mayBeInVault(q.who, o) {
+			forgotten = append(forgotten, o.ID)
+		}
+	}
+	if desk == nil {
+		return offers
+	}
+	forgotten = desk.ListForgotten(q.Context(), forgotten)
+	for _, o := range mail {
+		old, causes := slices.Contains(forgotten, o.ID), c.listCauses(q.who, o)
+		decided := len(causes) > 0 && (strings.HasPrefix(o.Rule, "fuzzy.") || strings.HasPrefix(o.Rule, "reports."))
+		offers[o.ID] = offer{
+			Spam: !old, Ham: (!old || decided) && (q.who.all || !slices.ContainsFunc(causes, (*reported.Record).Rejects)),
+			Reported: slices.ContainsFunc(desk.OfMessage(o.ID), func(r *reported.Record) bool { return desk.IsIn(reportScopeOf(q.who), r) }),
+		}
+	}
+	return offers
+}
+
+// ReportOffers is makeOffers for a list. It is nil if the reader cannot report from there.
+func (v *view) ReportOffers(rows []message) map[string]offer {
+	if !v.Staff() || !v.MayReport() {
+		return nil
+	}
+	var mail []*tracking.Outcome
+	for _, m := range rows {
+		mail = append(mail, m.outcome)
+	}
+	return v.console.makeOffers(v.call, mail...)
+}

@@ -1,0 +1,26 @@
+package backend
+
+import (
+	"context"
+
+	"sluice/internal/filter/reported"
+)
+
+// Reports has the reports of spam and ham that are in force.
+type Reports interface {
+	// ReportDesk returns nil if no records of reports are kept.
+	ReportDesk() *ReportDesk
+}
+
+// A ReportDesk lists reports and undoes them. It checks no rights.
+type ReportDesk struct {
+	*reported.Index
+	// Undo takes back all that some reports did. An error means that this is not in force.
+	Undo func(ctx context.Context, ids ...string) error
+	// ListForgotten returns those of some messages that cannot be reported by their id, unless the vault has them.
+	ListForgotten func(ctx context.Context, ids []string) []string
+	// IsKnown reports whether a sender is a known one.
+	IsKnown func(sender string) bool
+	// CheckRead returns an error while reports may be missing.
+	CheckRead func(context.Context) error
+}
