@@ -151,6 +151,9 @@ func (e *env) sluice(ctx context.Context) (string, error) {
 	return e.build(ctx)
 }
 
+// The settings with which Sluice is released. Tests go without them, and so reuse the packages that "go test" has compiled.
+var releaseFlags, releaseEnviron = []string{"-trimpath"}, []string{"CGO_ENABLED=0"}
+
 // build builds the checkout with further flags, and makes the result the binary of the run.
 func (e *env) build(ctx context.Context, flags ...string) (string, error) {
 	root, err := moduleRoot()
@@ -159,11 +162,11 @@ func (e *env) build(ctx context.Context, flags ...string) (string, error) {
 	}
 	e.say("building Sluice from %s", root)
 	path := filepath.Join(e.scratch, "sluice.bin")
-	build := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-trimpath", "-o", path}, flags, []string{"./cmd/proxy"})...)
+	build := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-o", path}, releaseFlags, flags, []string{"./cmd/proxy"})...)
 	build.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that its compilers end with it
 	build.Cancel = func() error { return syscall.Kill(-build.Process.Pid, syscall.SIGKILL) }
 	build.Dir = root
-	build.Env = append(os.Environ(), "GOTMPDIR="+e.scratch, "CGO_ENABLED=0") // as it is released
+	build.Env = slices.Concat(os.Environ(), releaseEnviron, []string{"GOTMPDIR=" + e.scratch})
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build ./cmd/proxy: %w\n%s", err, out)
 	}

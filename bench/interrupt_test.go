@@ -24,6 +24,7 @@ const markVariable = "BENCH_TEST_MARK"
 
 // TestMain lets the test binary act as bench, and as a Sluice or a git that stops answering.
 func TestMain(m *testing.M) {
+	releaseFlags, releaseEnviron = nil, nil
 	mark := os.Getenv(markVariable)
 	switch {
 	case mark == "":
