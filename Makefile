@@ -5,7 +5,7 @@ SHELL    := bash
 FUZZTIME ?= 60s
 PREFIX   ?= /usr/local
 
-.PHONY: build install uninstall packages quick test peers integration vet lint api bench fuzz ledger pods costs thunderbird pictures
+.PHONY: build install uninstall packages quick test race race-compile peers integration vet lint api bench fuzz ledger pods costs thunderbird pictures
 
 build: ## the one binary, static
 	CGO_ENABLED=0 go build -trimpath -o proxy ./cmd/proxy
@@ -21,17 +21,26 @@ packages: ## Debian and RPM packages and a container image, for amd64 and arm64,
 	rm -rf dist
 	go run -C deploy .
 
-# Compiling takes half of the checks' time. With the settings of "make build" they all share the release's
-# compiled packages, and the compiler is faster if it collects garbage less often.
-CHECKS := quick test peers integration vet lint api fuzz
-$(CHECKS): export CGO_ENABLED := 0
-$(CHECKS): export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -trimpath '-toolexec=env GOGC=500 GOMEMLIMIT=1200MiB'
+# Compiling takes half of the checks' time. They set nothing that changes compiled code, and so share the packages of
+# "go run" and "go test". The compiler is faster if it collects garbage less often.
+CHECKS := quick test race race-compile peers integration vet lint api fuzz
+$(CHECKS): export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) '-toolexec=env GOGC=500 GOMEMLIMIT=1200MiB'
+
+# The tests of the packages build the release, so their layer has the settings of "make build".
+peers integration: export CGO_ENABLED := 0
+peers integration: export GOFLAGS += -trimpath
 
 quick: vet ## format, vet, and the tests that start no program and take no seconds: before each commit
 	go test -short -vet=off ./...
 
-test: ## all tests that need only Go, and with the race detector if there is a C compiler: before a merge
+test: ## all tests that need only Go: before a merge
 	@.ci/test
+
+race: ## the same with the race detector, in the packages that start goroutines; needs a C compiler
+	@.ci/test race
+
+race-compile: ## only compile for "make race"
+	@.ci/test race-compile
 
 peers: ## the programs that "make integration" and "make lint" need; as root on Debian it installs them
 	@.ci/peers
