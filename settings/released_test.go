@@ -53,3 +53,17 @@ func TestReleasedRecordsOpen(t *testing.T) {
 		}
 	})
 }
+
+// The list is read alone, as the Book would do without one that it cannot read.
+func TestReleasedCoveredChangesAreKnown(t *testing.T) {
+	released.Fourth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		b := Open(Config{Stores: []store.Store{released.Fourth.Store(t)}, Keys: released.Keys(), Pods: cluster.New(cluster.Config{}), Now: time.Now})
+		all, _, err := b.journals[0].listCheckpoints(t.Context())
+		if err != nil || len(all) != 1 || !all[0].covered {
+			t.Fatalf("got the checkpoints %+v, %v", all, err)
+		}
+		if err := b.journals[0].readCovered(t.Context(), all[0].version); err != nil || len(b.known) != 103 {
+			t.Errorf("%d changes are known, want 103: %v", len(b.known), err)
+		}
+	})
+}

@@ -1,11 +1,13 @@
 package acme
 
 import (
+	"context"
 	"crypto"
 	"crypto/x509"
 	"encoding/pem"
 	"slices"
 	"testing"
+	"time"
 
 	"sluice/internal/testkit/released"
 	"sluice/store"
@@ -30,4 +32,24 @@ func TestReleasedCertificateIsOffered(t *testing.T) {
 	if got, want := string(m.answer(t.Context(), nil)), released.Third.Read(t, "calls/60-answer"); got != want {
 		t.Errorf("pods are told %q, want %q", got, want)
 	}
+}
+
+func TestReleasedChainIsFetchedAndPassedOn(t *testing.T) {
+	released.Fourth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		call, answer := released.Fourth.Read(t, "calls/60-call"), released.Fourth.Read(t, "calls/60-answer")
+		old := &pod{handle: func(_ context.Context, body []byte) []byte {
+			if string(body) != call {
+				t.Fatalf("the release is asked %q, want %q", body, call)
+			}
+			return []byte(answer)
+		}}
+		m := &Manager{Pods: &pod{world: &world{pods: []*pod{old}}}, Now: time.Now, settings: &Settings{}, archive: newArchive(store.NewSet(), released.Keys())}
+		if m.fetchChains(t.Context()); len(m.archive.listed) != 1 {
+			t.Fatalf("got the chains %q", m.archive.listed)
+		}
+		m.used = m.archive.known[m.archive.listed[0]]
+		if got := m.answer(t.Context(), []byte(call)); string(got) != answer {
+			t.Errorf("pods are told %q, want %q", got, answer)
+		}
+	})
 }

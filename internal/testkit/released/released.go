@@ -26,6 +26,7 @@ const (
 	First  Release = "d1e4c584"
 	Second Release = "3b7d52a5"
 	Third  Release = "ad202946"
+	Fourth Release = "f0e5c3d8"
 
 	// Trial has the samples that Third wrote for an installation without tenants. It has no tokens of its own.
 	Trial = Third + "/trial"
@@ -39,7 +40,7 @@ func Keys() seal.Keys { return seal.New([]byte("console-secret-of-the-released-s
 
 // Each runs f as a subtest for each release.
 func Each(t *testing.T, f func(t *testing.T, r Release)) {
-	for _, r := range []Release{First, Second, Third} {
+	for _, r := range []Release{First, Second, Third, Fourth} {
 		t.Run(string(r), func(t *testing.T) { f(t, r) })
 	}
 }
