@@ -66,9 +66,10 @@ type Match struct {
 	// things. Kind is then Similar.
 	Passage bool
 
-	byFile bool  // a file matched
-	seed   *Seed // of Facts.Owner and known
-	known  Owner // the sender of good mail who has a claim to this text, or else its only one
+	excerpt bool  // the campaign leaves out a template
+	byFile  bool  // a file matched
+	seed    *Seed // of Facts.Owner and known
+	known   Owner // the sender of good mail who has a claim to this text, or else its only one
 }
 
 // Owned reports whether the text belongs to a single sender, and OwnedBy whether to a given one.
@@ -83,6 +84,12 @@ func (m Match) OwnedBy(sender string) bool {
 	}
 	o := m.seed.Owner(sender)
 	return o == m.Facts.Owner || o == m.known
+}
+
+// CameThrough reports whether the message is a copy of what was reported inside sender's template.
+// That may be a customer's text, even if OwnedBy is true.
+func (m Match) CameThrough(sender string) bool {
+	return m.excerpt && m.Kind == Campaign && m.seed.Owner(sender) == m.Facts.Owner
 }
 
 // WrittenBy reports whether good mail shows that the text is sender's own. Unlike OwnedBy it does not

@@ -46,6 +46,7 @@ type Catalogue struct {
 	rows    []uint64 // rowWords each
 	slots   slots
 	keys    keys
+	anchors anchorFilter
 	counts  [4]atomic.Int64 // campaigns by State
 	sources atomic.Pointer[sources]
 	late    delivered
@@ -199,6 +200,9 @@ func (c *Catalogue) set(id ID, m *Marks, state State, f Facts, from origin) {
 	c.slots.add(idHash(id), at)
 	for _, h := range m.Text[:min(n.n, rowAnchors)] {
 		c.slots.add(h, at)
+		if isExcerpt(m.Text) {
+			c.anchors.add(h)
+		}
 	}
 	for _, f := range m.Files {
 		c.keys.add(fileKey(f), at, id, c.worth)

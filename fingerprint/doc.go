@@ -12,7 +12,8 @@
 //
 // Good mail has much in common with bad: footers of lists, legal notices, texts that phishing
 // copies. Good records what the mail of several senders contains, which is then ignored, and which
-// texts belong to a single sender.
+// texts belong to a single sender. It also learns each sender's templates, which reports of his mail
+// leave out.
 //
 // All hashes depend on a secret Seed. Without it nobody can forge a message that matches another,
 // or guess the text behind a sketch.

@@ -9,13 +9,14 @@ import (
 // goodShare is the share of the memory that is used for good mail: a quarter, and at most mostGood.
 const (
 	goodShare = 4
-	mostGood  = 16 << 20 // octets: 838,000 hashes, of some 10,000 messages that differ
+	mostGood  = 16 << 20 // octets: templates, and 629,000 hashes of some 7,500 messages that differ
 )
 
 // Good records the hashes of good mail, each with its senders. A hash that occurs in the mail
 // of several senders says nothing about a message.
 type Good struct {
 	places   []uint32 // placeSize numbers for each hash
+	usages   []uint32 // a usage each
 	now      func() time.Time
 	today    atomic.Uint32 // in days from 1970
 	messages atomic.Int64
@@ -66,7 +67,8 @@ const (
 )
 
 func newGood(memory []byte, now func() time.Time) *Good {
-	return &Good{places: as[uint32](memory), now: now}
+	n := len(memory) / templateShare &^ 63
+	return &Good{usages: as[uint32](memory[:n]), places: as[uint32](memory[n:]), now: now}
 }
 
 // Enough reports whether enough good mail is known to refuse mail because of its text alone.
@@ -88,18 +90,24 @@ func (g *Good) Messages() int64 { return g.messages.Load() }
 // Add adds a good message. Sender is the domain that authenticates it, or the address if many
 // people share the domain. By sending a text again he gets a claim to it that outlasts reports of
 // copies from others.
-func (g *Good) Add(s *Sketch, sender string) { g.addAll(s, sender, isClaimed) }
+func (g *Good) Add(s *Sketch, sender string) { g.addAll(s, sender, isClaimed, false) }
+
+// AddKnown is Add for a sender with a history of good mail. What he repeats above different texts is
+// his template (see Catalogue.ReportedFrom). From others it is taken for one letter with padding.
+func (g *Good) AddKnown(s *Sketch, sender string) { g.addAll(s, sender, isClaimed, true) }
 
 // AddUnclaimed is Add for a sender who is not the message's author, such as a list. He gets no claim.
-func (g *Good) AddUnclaimed(s *Sketch, sender string) { g.addAll(s, sender, 0) }
+func (g *Good) AddUnclaimed(s *Sketch, sender string) { g.addAll(s, sender, 0, false) }
 
 // addAll adds a message under all seeds. Hashes that only this sender has had get the flag repeated.
-func (g *Good) addAll(s *Sketch, sender string, repeated uint32) {
+func (g *Good) addAll(s *Sketch, sender string, repeated uint32, known bool) {
 	g.messages.Add(1)
 	g.turn()
 	g.writing.Lock()
 	defer g.writing.Unlock()
-	g.add(&s.Marks, s.own.Owner(sender), repeated)
+	o := s.own.Owner(sender)
+	g.learnTemplate(&s.Marks, o, known)
+	g.add(&s.Marks, o, repeated)
 	for i := range s.feeds {
 		g.add(&s.feeds[i].Marks, s.feeds[i].seed.Owner(sender), repeated)
 	}

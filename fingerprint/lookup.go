@@ -118,6 +118,7 @@ func (s *search) match(dst []Match, at uint32, one *copied, m Match) []Match {
 		return dst
 	}
 	m.ID, m.State, m.Facts, m.seed = one.id, one.life.state(), one.life.facts(one.owner), s.seed
+	m.excerpt = isExcerpt(one.text[:one.n])
 	if m.State == Refuse && !m.byFile && !one.life.operator() && one.life.feed() == 0 && !s.Good.Enough() {
 		m.State = Score
 	}
@@ -169,6 +170,11 @@ func (s *search) texts(dst []Match) []Match {
 	for _, h := range s.Text {
 		rows = s.slots.appendRows(rows, h)
 	}
+	for _, h := range s.order {
+		if s.anchors.mayHave(h) && h > s.limit && len(rows)+mostAlike <= len(space) {
+			rows = s.slots.appendRows(rows, h)
+		}
+	}
 	slices.Sort(rows)
 	// Each candidate has the number of its hits in the upper half, and the row in the lower.
 	var counted [len(space) / leastAnchors]uint64
@@ -192,7 +198,13 @@ func (s *search) texts(dst []Match) []Match {
 		if !s.row(at).read(&one) {
 			continue
 		}
-		if m := s.compare(&one); m.Kind != 0 {
+		var m Match
+		if isExcerpt(one.text[:one.n]) {
+			m = s.compareExcerpt(one)
+		} else {
+			m = s.compare(&one, s.Text)
+		}
+		if m.Kind != 0 {
 			dst = s.match(dst, at, &one, m)
 		}
 	}
@@ -201,7 +213,8 @@ func (s *search) texts(dst []Match) []Match {
 
 // compare returns how much the message's text resembles a campaign's. Kind is 0 if it does not.
 // Only the smallest hashes of a long message are known, so the campaign's larger ones are ignored.
-func (s *search) compare(one *copied) (m Match) {
+// text has the known ones, or those of them that the campaign has, ascending.
+func (s *search) compare(one *copied, text []uint32) (m Match) {
 	var common, footer, own tally
 	var fair tally // without common hashes, and without those that may be there for being the first
 	at := 0
@@ -209,7 +222,7 @@ func (s *search) compare(one *copied) (m Match) {
 		if h > s.limit {
 			break
 		}
-		for at < len(s.Text) && s.Text[at] < h {
+		for at < len(text) && text[at] < h {
 			at++
 		}
 		p, t := s.Good.find(h), &own
@@ -218,7 +231,7 @@ func (s *search) compare(one *copied) (m Match) {
 		} else if p.is(isFooter) {
 			t = &footer
 		}
-		found := at < len(s.Text) && s.Text[at] == h
+		found := at < len(text) && text[at] == h
 		t.add(found, p.owner(one.life.operator()))
 		if t != &common && (one.n < rowText || i < rowText-rowOpening || fair.hashes < leastDistinct) {
 			fair.add(found, 0)

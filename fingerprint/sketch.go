@@ -52,6 +52,9 @@ func (m *Marks) pick(skip func(uint32) bool) (text []uint32) {
 	}
 	text = slices.Grow(text, min(len(m.order)+len(m.Text), rowText))
 	take(m.order, rowOpening)
+	if isExcerpt(m.Text) {
+		text = append(text, excerptMark)
+	}
 	take(m.Text, rowText)
 	slices.Sort(text)
 	return text

@@ -19,7 +19,11 @@ func (g *Good) TakeBack(s *Sketch, loses func(Owner) bool) {
 			known++
 		}
 	}
-	if 2*known < len(own) {
+	switch {
+	case 2*known >= len(own):
+	case isExcerpt(s.Text): // of a long message only a few hashes were learned
+		own = slices.DeleteFunc(own, g.common)
+	default:
 		own = nil // no copy was learned: these are phrases that many use
 	}
 	if id := half(s.Exact, 8); id != 0 {
@@ -76,4 +80,21 @@ func (c *Catalogue) Reported(s *Sketch) *Sketch {
 	}
 	files, links := s.Files[:min(len(s.Files), rowFiles)], s.Links[:min(len(s.Links), rowLinks)]
 	return &Sketch{Marks: Marks{Text: text, Exact: s.Exact, Files: files, Links: links}, own: s.own}
+}
+
+// ReportedFrom is Reported for a message from a sender, named as for Good.Add, or "" if there is none.
+// It also leaves out his template: the text, files and links that he has put around different texts
+// in good mail. For that, s must come from a Builder.
+func (c *Catalogue) ReportedFrom(s *Sketch, sender string) *Sketch {
+	var part *Marks
+	if c.Good.turn(); sender != "" {
+		part = c.Good.withoutTemplate(&s.Marks, c.config.Seed.Owner(sender))
+	}
+	if part == nil {
+		part = c.sharedExcerpt(s)
+	}
+	if part == nil {
+		return c.Reported(s)
+	}
+	return c.Reported(&Sketch{Marks: *part, own: s.own})
 }
