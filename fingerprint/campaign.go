@@ -86,12 +86,6 @@ func (m Match) OwnedBy(sender string) bool {
 	return o == m.Facts.Owner || o == m.known
 }
 
-// CameThrough reports whether the message is a copy of what was reported inside sender's template.
-// That may be a customer's text, even if OwnedBy is true.
-func (m Match) CameThrough(sender string) bool {
-	return m.excerpt && m.Kind == Campaign && m.seed.Owner(sender) == m.Facts.Owner
-}
-
 // WrittenBy reports whether good mail shows that the text is sender's own. Unlike OwnedBy it does not
 // count that the reported messages came from him.
 func (m Match) WrittenBy(sender string) bool {

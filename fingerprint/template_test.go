@@ -27,10 +27,11 @@ func reportFrom(t *testing.T, s *Sketch, sender string, f Facts, pods ...*Catalo
 	}
 }
 
-// isCaught reports whether a message belongs to a campaign that counts against its sender.
+// isCaught reports whether a message belongs to a campaign that counts against its sender. For the reporter,
+// one that came through the reported sender does.
 func isCaught(c *Catalogue, s *Sketch, sender string) bool {
 	return slices.ContainsFunc(c.Lookup(s, nil), func(m Match) bool {
-		return m.Kind == Campaign && (!m.WrittenBy(sender) || m.CameThrough(sender))
+		return m.Kind == Campaign && (!m.WrittenBy(sender) || m.excerpt && m.seed.Owner(sender) == m.Facts.Owner)
 	})
 }
 

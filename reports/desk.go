@@ -130,6 +130,7 @@ type Report struct {
 	traced  bool   // Domain is certain, even if it is empty
 	relayed bool   // Domain is not that of From, but of a list or a service
 	author  string // the name in From, which nothing proves
+	judged  string // the binary sketch from the pod that judged the message, if Trace has found it
 	address string // in From, if Domain proves it and it is no mailing list
 
 	campaign fingerprint.ID // from whose votes Sketch is; 0: it is the message's own
@@ -183,7 +184,7 @@ func limitState(state fingerprint.State, s *fingerprint.Sketch) fingerprint.Stat
 const nobody = "-"
 
 func (r *Report) ballot() ballot {
-	v := ballot{vote: vote{Campaign: r.campaign, Source: byOperator, Ham: r.Ham, Sketch: r.Sketch}, domain: r.Domain}
+	v := ballot{vote: vote{Campaign: r.campaign, Source: byOperator, Ham: r.Ham, Sketch: r.Sketch}, domain: r.Domain, judged: r.judged}
 	if r.User != "" {
 		key, spelled := formsOf(r.User)
 		v.Source, v.kind, v.voter, v.tenant = byUser, ofUser, key, foldTenant(r.Tenant)

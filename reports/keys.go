@@ -52,6 +52,7 @@ type ballot struct {
 	kind          byte // of the voter's hash; 0: an operator
 	voter, tenant string
 	domain        string // that authenticated the message; empty: none
+	judged        string // as in Report
 
 	draft   *reported.Record // of the report; nil: it is evidence, or no records are kept
 	implied bool             // it ends the records that it contradicts, but gets none
@@ -100,7 +101,14 @@ func (b *book) voteOn(id fingerprint.ID, by ballot) vote {
 		}
 	}
 	v := by.vote
-	v.Campaign, v.Sketch = id, b.catalogue.Reported(v.Sketch)
+	from := by.domain
+	if by.Source == byRefusal {
+		from = "" // it may be forged
+	}
+	v.Campaign, v.Sketch = id, b.catalogue.ReportedFrom(v.Sketch, from)
+	if judged, err := fingerprint.ParseSketch([]byte(by.judged)); err == nil && judged.ID() == v.Sketch.ID() {
+		v.Sketch = b.catalogue.Reported(judged) // this pod may not know the sender's template
+	}
 	v.Voter, v.Tenant, v.Owner = all[0].Voter, all[0].Tenant, all[0].Owner
 	for _, under := range all[1:] {
 		if !b.voters[under.Voter].heard() {

@@ -110,7 +110,7 @@ func (s *scanner) conclude() {
 // seal adds the receipt to the message.
 func (s *scanner) seal(from sender.Sender) {
 	r := receipt{Domain: from.Proven()}
-	r.Sketch, _ = s.sketch.AppendBinary(nil) // never fails
+	r.Sketch, _ = s.module.Desk.catalogue.ReportedFrom(s.sketch, r.Domain).AppendBinary(nil) // never fails
 	var to []string
 	for _, one := range s.envelope.Recipients {
 		to = append(to, addressOf(one.To))
@@ -162,7 +162,7 @@ func (m *Module) ObserveOutcome(session *filter.Session, e *filter.Envelope, o f
 	}
 	from := s.identify(o.Identities)
 	if slices.Contains(reportable, o.Verdict) {
-		m.Desk.origins.Add(origin.Origin{ID: e.ID, Name: from.Name, Other: from.Other, Author: s.findAddress(from)}, m.Desk.catalogue.Reported(s.sketch))
+		m.Desk.origins.Add(origin.Origin{ID: e.ID, Name: from.Name, Other: from.Other, Author: s.findAddress(from)}, m.Desk.catalogue.ReportedFrom(s.sketch, from.Proven()))
 		s.countHits(&o)
 	}
 	// Mail that the session has given up is no evidence: its fingerprint would be stored, though nobody has reported it.

@@ -50,9 +50,11 @@ func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sit
 	}
 	if receipt, err := d.receipts.open(f.id, f.receipt); err == nil {
 		r.ID, r.Domain, r.relayed, r.traced = f.id, receipt.Domain, receipt.Domain != r.author, true
+		r.judged = string(receipt.Sketch)
 	} else if f.id != "" {
 		if o, err := d.origins.Find(ctx, f.id); err == nil && o.Text == r.Sketch.ID() { // an id can be copied into another text
 			r.setOrigin(o)
+			r.judged = string(o.Sketch)
 		}
 	}
 	if !r.relayed {

@@ -114,7 +114,9 @@ func (m *Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.
 		// Its text may be common, but the campaign's links must not count as good.
 		sketch = sketch.WithoutLinks()
 	}
-	if from.Name != "" {
+	if placing, _ := sender.Placed.LastOfOutcome(o); from.Name != "" && placing.Standing == sender.Familiar {
+		m.Catalogue.Good.AddKnown(sketch, from.Name)
+	} else if from.Name != "" {
 		m.Catalogue.Good.Add(sketch, from.Name)
 	} else {
 		m.Catalogue.Good.AddUnclaimed(sketch, from.Other)
