@@ -39,6 +39,7 @@ var screens = []screen{
 	{"settings-try", "user", "it@school.test", "/settings/tenant:school", "[value=try]"},
 	{"rules", "operator", "", "/rules/tenant:school", ""},
 	{"report", "operator", "", "/reports", ""},
+	{"reportdetails", "operator", "", "/reports/anns", ""},
 	{"learning", "user", "it@school.test", "/learning", ""},
 	{"overview", "user", "it@school.test", "/overview", ""},
 	{"usage", "operator", "", "/usage", ""},

@@ -73,7 +73,7 @@ func TestNoEnglishIsLeftOnUsersPages(t *testing.T) {
 	link, held := w.link("Offer for the spring fair"), w.heldID("autumn", ann)
 	for _, step := range [][]string{
 		{"/e/4F4HGT0NQ0Y5A.1"}, {"/e/4F4HGT0NQ0Y6B.1"}, {"/e/" + notSent}, {"/e/4F4HGT0NQ0ZZZ.1"}, {"/q/forged"}, {"/nothing"},
-		{"/quarantine"}, {"/quarantine?q=zzz"}, {"/quarantine/" + held}, {"/mail"}, {"/mail?q=zzz"}, {"/reports"}, {"/settings/" + ann},
+		{"/quarantine"}, {"/quarantine?q=zzz"}, {"/quarantine/" + held}, {"/mail"}, {"/mail?q=zzz"}, {"/reports"}, {"/reports/anns"}, {"/reports/none"}, {"/settings/" + ann},
 		{"/mail/4F4HGT0NQ0Y68.1"}, {"/mail/4F4HGT0NQ0Y6G.1"}, {"/mail/4F4HGT0NQ0Y6H.1"}, {"/mail/" + partlySent}, {"/mail/" + notSent},
 		{"/mail/4F4HGT0NQ0Y68.1/report", "as", "spam"}, {"/mail/4F4HGT0NQ0Y68.1", "owner", ann},
 		{linkTo("block", link)}, {linkTo("allow", link), "none", ""}, {link}, {link, "allow", "on"}, {link}, {"/login", "address", "x"}, {"/login", "address", ann},

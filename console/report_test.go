@@ -30,7 +30,7 @@ func TestReportFile(t *testing.T) {
 	var fault error
 	w.Report = func(_ context.Context, r Report) (Reported, error) {
 		got = &r
-		return Reported{"20fd69a0d7a4b311", "score", "counted"}, fault
+		return Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, fault
 	}
 	const small = "Subject: x\r\n\r\nBuy now"
 	large := small + strings.Repeat("x", 2*maxBody)
@@ -87,7 +87,7 @@ func TestReportFromStory(t *testing.T) {
 	var fault error
 	w.Report = func(_ context.Context, r Report) (Reported, error) {
 		got = &r
-		return Reported{"20fd69a0d7a4b311", "score", "counted"}, fault
+		return Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, fault
 	}
 	const by, path = "ann@school.test", "/mail/" + annsMail
 	ann, ops := w.as("user", by), w.as("operator", "")

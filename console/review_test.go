@@ -76,7 +76,7 @@ func (w *world) takeReports() func() string {
 		mu.Lock()
 		defer mu.Unlock()
 		all = append(all, r.ID+" "+r.describeOpinion())
-		return Reported{"20fd69a0d7a4b311", "score", "counted"}, nil
+		return Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, nil
 	}
 	return func() string {
 		mu.Lock()

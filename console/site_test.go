@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -31,6 +32,7 @@ type fakeSite struct {
 	isProtected func() bool           // the console has ended shadow mode
 	shadow      []string              // its keys in the file
 	probe       func(context.Context) // nil, or what TestScanners does
+	reports     *backend.ReportDesk   // see addReports
 }
 
 func points(n float64) *float64 { return &n }
@@ -177,6 +179,7 @@ func (b *testBook) all() []settings.Record { return b.Changes(settings.Filter{})
 // reset begins with a new book that has some changes in it.
 func (w *world) reset() {
 	w.t.Helper()
+	w.addReports()
 	w.book.Book = settings.Open(settings.Config{Now: w.now})
 	for _, c := range []struct{ who, owner, kind, name, value string }{
 		{"it@school.test", "tenant:school", settings.Threshold, "reject", "14"},

@@ -79,7 +79,7 @@ func newWorld(t testing.TB) *world {
 		},
 		Deliver: func(_ context.Context, to string, message []byte) bool { w.deliver(to, message); return true },
 		Report: func(context.Context, Report) (Reported, error) {
-			return Reported{"20fd69a0d7a4b311", "score", "counted"}, nil
+			return Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, nil
 		},
 		Suspensions: &fakeSuspensions{}, Now: w.now, Log: log,
 	})

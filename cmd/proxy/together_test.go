@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -35,6 +36,7 @@ var togetherRows = []togetherRow{
 	{"report", (*together).reportSpam},
 	{"sender of a report", (*together).traceReport},
 	{"report from a story", (*together).reportStory},
+	{"gentle report", (*together).reportGently},
 	{"single sign-on", (*together).signOnByIssuer},
 	{"trail", (*together).logChangesOnce},
 	{"greylisting", (*together).greylistSender},
@@ -153,6 +155,27 @@ func (g *together) reportSpam() {
 	g.await("delivery", func() bool { return !refused(0) })
 }
 
+// reportGently: a report at one pod tags a copy at the second, and the third lists it and undoes it.
+func (g *together) reportGently() {
+	const from, to = "a@own.test", "own@y.test"
+	text, n := strings.NewReplacer("e", "y", "a", "o", "r", "b").Replace(lure), 0 // other words
+	tagged := func() bool {
+		n++
+		sendBy(g.t, g.members[1].smtp, from, to, mailOf(from, fmt.Sprint("own", n), text))
+		return strings.Contains(g.lastFor(to), "reports.staff")
+	}
+	reportBy(g.t, g.members[0].admin, mailOf(from, "own", text), "--as", "spam", "--gentle")
+	g.await("a tag", tagged)
+	var row []string
+	g.await("its hit", func() bool {
+		_, out, _ := command(g.t, "", "reports", "--admin", g.members[2].admin)
+		row = regexp.MustCompile(`(\w+) .* spam +tag +1 `).FindStringSubmatch(out)
+		return row != nil
+	})
+	g.mustCommand(2, "reports", "undo", row[1])
+	g.await("no tag", func() bool { return !tagged() })
+}
+
 func (g *together) greylistSender() {
 	const deferred = "451 4.7.1 [greylist."
 	g.wantReply(deferred, 0, "a@grey.test", "grey@y.test", "odd")
@@ -239,6 +262,8 @@ func (g *together) upgradePod() {
 	g.pods[2].await("stopped")
 	g.awaitAll()
 	g.await("its mail", func() bool { n, silent := g.search(0, "a@upgrade.test"); return n == 1 && silent == nil })
+	report := "POST /mail/" + regexp.MustCompile(`X-Sluice-Id: (\S+)`).FindStringSubmatch(g.lastFor("upgrade@y.test"))[1] + "/report"
+	g.await("a report of it", func() bool { return g.tryAPI(0, report, `{"as": "ham"}`, nil) })
 	g.api(0, "POST /lists/upgrade@y.test", `{"add": {"block": ["upgrade.test"]}}`, nil)
 	g.awaitReply("5", 2, "a@upgrade.test", "upgrade@y.test", "after")
 }

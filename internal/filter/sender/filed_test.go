@@ -85,7 +85,7 @@ func TestFoldersOfOneTenantPushOutNothing(t *testing.T) {
 		t.Errorf("another tenant: %d, %v", n, err)
 	}
 	for _, name := range old {
-		if _, isNew := k.lookUp("school", name); isNew {
+		if _, isNew, _ := k.lookUp("school", name); isNew {
 			t.Fatalf("%s is new again", name)
 		}
 	}
