@@ -83,6 +83,7 @@ func TestReportFromStory(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	w.reset()
+	w.site.reports = nil // as with another program's Site
 	var got *Report
 	var fault error
 	w.Report = func(_ context.Context, r Report) (Reported, error) {

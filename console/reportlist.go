@@ -169,7 +169,15 @@ func (c *Console) showOneReport(q *call) (any, error) {
 		return nil, err
 	}
 	page := &reportDetails{reportRow: c.reportRowOf(q.who, r), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.Now().Add(reported.Life)}
-	page.Known = page.MayReject && c.site.ReportDesk().IsKnown(r.Sender)
+	if page.MayReject && !q.json {
+		domain := ""
+		if r.Message != "" {
+			if o, err := c.findOutcome(q, r.Message); err == nil {
+				domain = policy.DomainOf(c.chooseRecipient(o))
+			}
+		}
+		page.Known = c.site.ReportDesk().IsKnown(domain, r.Sender)
+	}
 	return page, nil
 }
 

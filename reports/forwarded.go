@@ -2,6 +2,7 @@ package reports
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -137,5 +138,12 @@ func readForwarded(message []byte) *forwarded {
 			f.note(mime.Field{Name: []byte(name), Value: []byte(value)})
 		}
 	}
+	for _, value := range stream.HeaderValues(message, "Received") { // in shadow mode it is our only field
+		if found := ownReceived.FindStringSubmatch(value); f.id == "" && found != nil {
+			f.id = found[1]
+		}
+	}
 	return f
 }
+
+var ownReceived = regexp.MustCompile(`\(Sluice\)\s+with\s+\S+\s+id\s+([\w.]+)`)

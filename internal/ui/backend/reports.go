@@ -19,8 +19,8 @@ type ReportDesk struct {
 	Undo func(ctx context.Context, ids ...string) error
 	// ListForgotten returns those of some messages that cannot be reported by their id, unless the vault has them.
 	ListForgotten func(ctx context.Context, ids []string) []string
-	// IsKnown reports whether a sender is a known one.
-	IsKnown func(sender string) bool
+	// IsKnown reports whether a sender is a known one for the tenant of a domain, or for all if that is "".
+	IsKnown func(domain, sender string) bool
 	// CheckRead returns an error while reports may be missing.
 	CheckRead func(context.Context) error
 }

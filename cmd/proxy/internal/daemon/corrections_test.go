@@ -223,3 +223,12 @@ func TestMailInTheVaultCanBeReported(t *testing.T) {
 		s.want("reports.copy", "b@far.test", annAtSchool, uint64(i))
 	}
 }
+
+// Setup begins with shadow mode, in which mail gets no X-Sluice-Id.
+func TestMoveInShadowModeCountsAfterwards(t *testing.T) {
+	s := startCorrectedSite(t, "shadow: true\n")
+	s.move(s.want("", farNews, annAtSchool, 1), "spam", "ann")
+	s.file = strings.Replace(s.file, "shadow: true", "", 1)
+	s.restart()
+	s.want("reports.sender", farNews, annAtSchool, 2)
+}

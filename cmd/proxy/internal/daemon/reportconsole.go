@@ -92,7 +92,9 @@ func (rp *reporting) consoleDesk(origins *origin.Memory) *backend.ReportDesk {
 	return &backend.ReportDesk{
 		Index: rp.pod.reports, Undo: rp.undoReports, ListForgotten: origins.ListForgotten, CheckRead: rp.checkRead,
 		// The Peer has no reports, so this is the sender's standing before them.
-		IsKnown: func(sender string) bool { return rp.site.Config().NewKnownSenders(rp.pod.Peer).Is("", sender) },
+		IsKnown: func(domain, sender string) bool {
+			return rp.site.Config().NewKnownSenders(rp.pod.Peer).Is(cmp.Or(rp.site.Policy().TenantOf(domain), domain), sender)
+		},
 	}
 }
 
