@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sluice/internal/cluster/pace"
 	"sluice/internal/mail/sessionid"
 	"sluice/internal/store/sealed"
 	"sluice/store"
@@ -24,6 +25,11 @@ const (
 	// minute, so it is found without an index. The name is the prefix, the minute in UTC, and a random number.
 	prefix     = "origins/1/"
 	minuteForm = "20060102/15/04-"
+
+	// flushEvery is how soon a quiet pod stores a message: 5 s, like the history. Objects are never merged, so after
+	// flushBurst of them a busy pod writes only once a minute.
+	flushEvery = 5 * time.Second
+	flushBurst = 30
 
 	// findWait is how long a report waits for the stores: 5 s. A page waits for listWait.
 	findWait = 5 * time.Second
@@ -64,6 +70,19 @@ func prefixOf(minute time.Time) string { return prefix + minute.UTC().Format(min
 func (m *Memory) queue(ids ...string) {
 	m.unstored = append(m.unstored, ids...)
 	m.unstored = m.unstored[max(0, len(m.unstored)-mostSketches):]
+}
+
+// Run stores new origins until ctx ends, if any are kept. Call Flush afterwards.
+func (m *Memory) Run(ctx context.Context) {
+	for credit := flushBurst * time.Minute; m.archive != nil && pace.Sleep(ctx, flushEvery); {
+		m.mu.Lock()
+		isDue := len(m.unstored) > 0
+		m.mu.Unlock()
+		if credit = min(credit+flushEvery, flushBurst*time.Minute); isDue && credit >= time.Minute {
+			credit -= time.Minute
+			_ = m.Flush(ctx) // the next one tries again; stores report their own failures
+		}
+	}
 }
 
 // Flush stores the origins that no store has yet, 20,000 at most. After an error, the next call tries again.

@@ -133,3 +133,18 @@ func TestArchive(t *testing.T) {
 		}
 	})
 }
+
+func TestQuietPodsStoreAtOnceAndBusyOnesRarely(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := memstore.New("disk", 1<<20)
+		m := New(beside{}, &Archive{Objects: sealed.Objects{Stores: store.NewSet(disk), Keys: seal.New([]byte("secret"))}, Keep: time.Hour, Conceal: strings.ToUpper})
+		go m.Run(t.Context())
+		for i := range 600 {
+			m.addNumbered(newID(), i)
+			time.Sleep(6 * time.Second)
+			if names, _ := disk.List(t.Context(), "", ""); len(names) == 0 || len(names) > flushBurst+2*60 {
+				t.Fatalf("%d objects for %d messages", len(names), i+1)
+			}
+		}
+	})
+}

@@ -23,10 +23,7 @@ func openOrigins(conf site.Config, stores *storage, pod *pod, log *slog.Logger) 
 			var running sync.WaitGroup
 			defer running.Wait()
 			running.Go(func() { expireOrigins(ctx, archive, stores, pod) })
-			// Just after each full minute, so that a minute mostly needs one object.
-			for archive.Keep > 0 && pace.Sleep(ctx, time.Until(time.Now().Truncate(time.Minute).Add(time.Minute))) {
-				_ = m.Flush(ctx) // the next one tries again; stores report their own failures
-			}
+			m.Run(ctx)
 		}
 	}
 	return m, s
