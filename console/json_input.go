@@ -55,7 +55,7 @@ func checkEnd(d *json.Decoder) error {
 func jsonError(err error, field string) error {
 	within := func(name string) string { return strings.Trim(field+"."+name, ".") }
 	if wrong, is := errors.AsType[*json.UnmarshalTypeError](err); is {
-		return badInput(within(wrong.Field), wrongType)
+		return badInput(within(strings.TrimPrefix(wrong.Field, "reporting.")), wrongType) // the path has embedded types too
 	}
 	if wrong, is := errors.AsType[*json.SyntaxError](err); is && field == "" {
 		return badInput("", fmt.Sprintf("%s Its syntax is wrong at byte %d.", notOurJSON, wrong.Offset))

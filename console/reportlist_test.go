@@ -79,3 +79,9 @@ func TestPagesOfReports(t *testing.T) {
 		t.Errorf("%d reports, then %q", len(seen), list.Next)
 	}
 }
+
+func TestWrongFieldOfAReportIsNamed(t *testing.T) {
+	if got := text(newWorld(t).as("operator", "").send("POST", "/reports", `{"undo": 1}`)); !strings.Contains(got, `"field":"undo"`) {
+		t.Error(got)
+	}
+}

@@ -57,7 +57,9 @@ func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sit
 			r.judged = string(o.Sketch)
 		}
 	}
-	if !r.relayed {
+	if r.Ham { // ending the tags for an address needs no proof
+		r.address = cmp.Or(r.address, f.readAuthor())
+	} else if !r.relayed {
 		r.address = cmp.Or(r.address, f.findAddress(r.Domain, shared))
 	}
 	return r.traced

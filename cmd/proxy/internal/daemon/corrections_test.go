@@ -230,5 +230,8 @@ func TestMoveInShadowModeCountsAfterwards(t *testing.T) {
 	s.move(s.want("", farNews, annAtSchool, 1), "spam", "ann")
 	s.file = strings.Replace(s.file, "shadow: true", "", 1)
 	s.restart()
-	s.want("reports.sender", farNews, annAtSchool, 2)
+	tagged := s.want("reports.sender", farNews, annAtSchool, 2)
+	s.restart() // now nothing proves its sender
+	s.move(tagged, "ham", "ann")
+	s.want("", farNews, annAtSchool, 3)
 }
