@@ -58,9 +58,13 @@ func newTable[K comparable, V entry](size int) *table[K, V] {
 	for 2*most*each <= min(shardSize, size/minShards) {
 		most *= 2
 	}
+	taken := most * each
+	if taken > 32<<10 { // Go allocates whole pages then
+		taken = (taken + 8<<10 - 1) &^ (8<<10 - 1)
+	}
 	return &table[K, V]{
 		seed:   maphash.MakeSeed(),
-		shards: make([]shard[K, V], max(1, size/(most*each))),
+		shards: make([]shard[K, V], max(1, size/taken)),
 		most:   most,
 	}
 }

@@ -27,14 +27,14 @@ type replicated interface {
 }
 
 // newTables returns empty tables that grow to 57/64 of memory, in bytes. The rest is for
-// the ring and for buffers. The registers may take an eighth on top, as a report needs two of them.
+// the ring and for buffers.
 func newTables(memory int) *tables {
 	part := memory / 16
 	t := &tables{
-		greylist:   greylist{newTable[subject, firstSeen](6 * part)},
+		greylist:   greylist{newTable[subject, firstSeen](4 * part)},
 		known:      knownTable{newTable[subject, known](2 * part)},
 		reputation: reputation{newTable[subject, counts](3 * part)},
-		registers:  newRegisters(4 * part),
+		registers:  newRegisters(4 * part), // a report needs two
 		labels:     labels{newTable[subject, label](part)},
 	}
 	t.byKind = map[kind]replicated{

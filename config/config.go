@@ -423,7 +423,7 @@ type Cluster struct {
 	RedisWait       time.Duration `key:"redis_wait" default:"20ms" min:"1ms" doc:"How long a session waits for each answer from Redis; then it goes on as if nothing were known. It should be more than twice the round trip, which check-config --connect prints."`
 	RedisCA         string        `key:"redis_ca" file:"name" doc:"PEM file with the CAs to trust for rediss://. Unset: the system's."`
 	RedisClientCert Certificate   `key:"redis_client_cert" doc:"Our certificate, for a Redis that asks for one. It is read again for each new connection."`
-	Memory          Size          `key:"memory" default:"128MiB" min:"1MiB" doc:"Memory limit for what is remembered. Memory is used only as needed. Reports may take an eighth on top."`
+	Memory          Size          `key:"memory" default:"128MiB" min:"1MiB" doc:"Memory limit for what is remembered. Memory is used only as needed."`
 }
 
 type DNS struct {

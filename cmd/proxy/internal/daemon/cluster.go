@@ -51,7 +51,7 @@ func openPod(conf site.Config, inherited [][]byte, version string, inForce func(
 		},
 		problems: d.redisProblems,
 		gauges:   d.writeGauges,
-		memory:   func(c site.Config) int64 { return int64(c.Cluster.Memory + c.Cluster.Memory/8) },
+		memory:   func(c site.Config) int64 { return int64(c.Cluster.Memory) },
 	}
 }
 
