@@ -138,7 +138,8 @@ func (b *book) planRecords(p *plan, by ballot, undo bool, found []fingerprint.ID
 			same = old
 		}
 	}
-	isRepeated := same != nil && (r.Role == reported.User || by.Source == byGentle && !same.Gentle)
+	// A user's "not spam" gets a vote only once there is a campaign. A gentle report never weakens one that rejects.
+	isRepeated := same != nil && (r.Role == reported.User && p.result != Counted || by.Source == byGentle && !same.Gentle)
 	switch {
 	case undo || by.implied:
 	case isRepeated && b.isCurrent(same, by):

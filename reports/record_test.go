@@ -286,3 +286,13 @@ func TestVotesOfEarlierReleases(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedHamDisputesANewCampaign(t *testing.T) {
+	p := newRecordingPods(t, cluster.New(cluster.Config{}), 1)[0]
+	for _, to := range []string{"a@y.test", "b@y.test", "a@y.test"} {
+		p.report(probe{"one.test", to, 1, 0}, asRecipient, to == "a@y.test")
+	}
+	if state := p.stateOf(p.sketch([]string{textOf(1)})); state != fingerprint.Disputed || len(p.listAll()) != 2 {
+		t.Errorf("%s, with %d reports", state, len(p.listAll()))
+	}
+}

@@ -25,7 +25,7 @@ var commandGroups = [][2]string{
 	{"try", "demo, scan, explain, gtube"},
 	{"operate", "run, healthcheck, cluster, vault, outgoing, confirm, forget"},
 	{"configure", "config, settings, directory, dkim, tls"},
-	{"train", "train, eval, feed"},
+	{"train", "reports, train, eval, feed"},
 	{"look up", "commands, rules, metrics, pseudonym, version"},
 }
 

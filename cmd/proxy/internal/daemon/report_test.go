@@ -28,7 +28,7 @@ func TestReportsNeedTheToken(t *testing.T) {
 		{"POST", "/-/reports?as=spam", "192.0.2.1:9", "", http.StatusUnauthorized},
 		{"POST", "/-/reports?as=spam", "192.0.2.1:9", token[1:], http.StatusUnauthorized},
 		{"POST", "/-/reports?as=other", "127.0.0.1:9", "", http.StatusBadRequest},
-		{"POST", "/-/reports?as=spam&by=nobody", "127.0.0.1:9", "", http.StatusBadRequest},
+		{"POST", "/-/reports?as=spam&by=no+body", "127.0.0.1:9", "", http.StatusBadRequest},
 		{"POST", "/-/reload", "192.0.2.1:9", token, http.StatusForbidden},
 	} {
 		r := httptest.NewRequest(c.method, "http://127.0.0.1:8025"+c.path, strings.NewReader(mailOf("a@x.test", "1", lure)))

@@ -9,6 +9,7 @@ import (
 
 	"sluice/console"
 	"sluice/internal/filter/origin"
+	"sluice/internal/filter/reported"
 	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
 	"sluice/reports"
@@ -20,6 +21,7 @@ func (rp *reporting) consoleReporter() console.Reporter {
 		return nil
 	}
 	return func(ctx context.Context, r console.Report) (console.Reported, error) {
+		r.Submission = cmp.Or(r.Submission, &reported.Submission{})
 		report := reports.Report{Ham: r.Ham, Undo: r.Undo, Submission: r.Submission}
 		if domain := r.Submission.Domain; domain != "" { // staff need not have a mailbox
 			report.User, report.Tenant = r.By, cmp.Or(rp.site.Policy().TenantOf(domain), domain)
