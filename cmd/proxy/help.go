@@ -24,7 +24,7 @@ var everydayCommands = [][2]string{
 var commandGroups = [][2]string{
 	{"try", "demo, scan, explain, gtube"},
 	{"operate", "run, healthcheck, cluster, vault, outgoing, confirm, forget"},
-	{"configure", "config, settings, directory, dkim, tls"},
+	{"configure", "config, settings, directory, dkim, tls, dovecot"},
 	{"train", "reports, train, eval, feed"},
 	{"look up", "commands, rules, metrics, pseudonym, version"},
 }

@@ -43,6 +43,7 @@ type commands struct {
 	ShowVersion kong.VersionFlag `name:"version" help:"Print the version."`
 
 	Setup       setupCommand       `cmd:"" help:"Put Sluice in front of your mail server: print a plan, then --apply it."`
+	Dovecot     dovecotCommands    `cmd:"" help:"Add Junk filing and Junk learning to the Dovecot of this host, or remove them."`
 	Run         runCommand         `cmd:"" help:"Run the proxy in the foreground."`
 	Demo        demoCommand        `cmd:"" help:"Show what Sluice does, with servers in memory and no file."`
 	Scan        scanCommand        `cmd:"" help:"Judge messages in files as they would be judged on their way."`

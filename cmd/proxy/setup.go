@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -23,6 +24,7 @@ type setupFlags struct {
 	Spamd     string   `help:"Ask SpamAssassin: yes, no, or its address. Default: if it answers." placeholder:"WHERE"`
 	Learn     string   `help:"Learn after the start from a folder, a quoted pattern, or with yes from the mail that setup finds." placeholder:"FOLDER"`
 	Subjects  string   `help:"Keep subjects in the history, where admins see and search them. Default: no." placeholder:"yes|no"`
+	Dovecot   string   `help:"Install Junk filing and Junk learning in this host's Dovecot. Default: no." placeholder:"yes|no"`
 	Hostname  string   `help:"This host's name. Default: from MX, Postfix or PTR." placeholder:"NAME"`
 	Server    string   `help:"Your mail server. Default: Postfix on this host, else the first MX." placeholder:"HOST:PORT"`
 	ClearText string   `help:"Accept a server that offers no STARTTLS." placeholder:"yes|no"`
@@ -65,7 +67,7 @@ func (c *setupCommand) Run(a *app) error {
 	if !c.Apply {
 		return plan.Propose(a.stdout)
 	}
-	ctx, stop := signal.NotifyContext(a.ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) // so that it can take back
+	ctx, stop := catchInterrupt(a.ctx)
 	err = plan.Apply(ctx, a.stdout)
 	stop()
 	pattern, folders := plan.FoldersToLearn()
@@ -74,6 +76,11 @@ func (c *setupCommand) Run(a *app) error {
 	}
 	fmt.Fprintf(a.stdout, "\nLearning from %s. Sluice runs even if this fails or you end it; \"sluice learn\" does it again.\n", pattern)
 	return (&learnCommand{Folders: folders, adminFlags: adminFlags{Config: setup.ConfigFile}}).Run(a)
+}
+
+// catchInterrupt lets a signal end the context in place of the program, which can then take back what it has written.
+func catchInterrupt(ctx context.Context) (context.Context, context.CancelFunc) {
+	return signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 }
 
 // installedConfig is the file that commands use if they are given none. Tests name another.

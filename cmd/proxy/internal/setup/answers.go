@@ -29,6 +29,7 @@ type Answers struct {
 	Spamd     string   `json:"spamd,omitempty"`
 	Learn     string   `json:"learn,omitempty"`
 	Subjects  string   `json:"subjects,omitempty"`
+	Dovecot   string   `json:"dovecot,omitempty"`
 	Hostname  string   `json:"hostname,omitempty"`
 	Server    string   `json:"server,omitempty"`
 	ClearText string   `json:"clear_text,omitempty"`
@@ -60,6 +61,7 @@ func (a *Answers) listFields() []field {
 		{"spamd", &a.Spamd, parseEngine},
 		{"learn", &a.Learn, parseFolder},
 		{"subjects", &a.Subjects, parseYesNo},
+		{"dovecot", &a.Dovecot, parseYesNo},
 		{"hostname", &a.Hostname, parseDomain},
 		{"server", &a.Server, parseServer},
 		{"clear-text", &a.ClearText, parseYesNo},
@@ -233,6 +235,13 @@ func (a *Answers) formatLine() string {
 	return answersMark + string(text) + "\n"
 }
 
+// formatConfigLine leaves out the answer about Dovecot, whose files come and go apart from the configuration.
+func (a *Answers) formatConfigLine() string {
+	rest := *a
+	rest.Dovecot = ""
+	return rest.formatLine()
+}
+
 // readAnswers returns the answers in a file, or nil if it has none.
 func readAnswers(file string) *Answers {
 	text, _ := os.ReadFile(file) // then it has none
@@ -268,6 +277,8 @@ type dialog struct {
 	in      *bufio.Scanner
 	out     io.Writer
 	answers *Answers
+
+	hasAsked bool
 }
 
 // ask fills an open answer. An empty line and the end of input both choose usual, which therefore never agrees to any terms.
@@ -275,6 +286,7 @@ func (d *dialog) ask(answer *string, question, usual string) error {
 	if *answer != "" {
 		return nil
 	}
+	d.hasAsked = true
 	fields := d.answers.listFields()
 	f := fields[slices.IndexFunc(fields, func(f field) bool { return f.value == answer })]
 	fmt.Fprintf(d.out, "\n%s\n", question)

@@ -40,7 +40,14 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		link = fmt.Sprintf("none, as the service does not answer (%v)", err)
 	}
+	var junk error
+	if p.dovecot != nil {
+		junk = AddDovecot(ctx, p.host, out)
+	}
 	p.printNextSteps(out, w.made, found, strings.TrimSpace(link))
+	if junk != nil {
+		return fmt.Errorf("the service runs, but without Junk filing. Fix this, and run \"sluice dovecot add\": %w", junk)
+	}
 	return nil
 }
 

@@ -150,7 +150,7 @@ func (p *Plan) formatConfig() ([]byte, error) {
 	}
 	var out bytes.Buffer
 	err = t.Execute(&out, map[string]any{
-		"A": a, "Line": a.formatLine(), "Manual": manual, "Hostname": p.hostname, "Domains": p.domains, "Server": p.server,
+		"A": a, "Line": a.formatConfigLine(), "Manual": manual, "Hostname": p.hostname, "Domains": p.domains, "Server": p.server,
 		"Size": min(p.server.Size, largestMessage), "Certificate": certificate, "Relay": p.relay, "IsBehind": p.isBehind,
 		"IsMicrosoft": p.server.isMicrosoft(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
 		"Clamd": p.clamd, "ClamdSize": clamdSize, "Spamd": p.spamd, "DNSLists": p.dnsLists,

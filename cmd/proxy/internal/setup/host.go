@@ -1,8 +1,9 @@
 // Package setup takes one host from nothing to a running Sluice in shadow mode.
 //
 // It looks at the host, the DNS and the mail server, asks what it cannot find out, and makes a plan. Applying the plan
-// writes new files only, checks them as the service's user, and starts the service. Other programs are only asked: what
-// Postfix needs is printed. No mail passes this package, and the running proxy does not import it.
+// writes new files only, checks them as the service's user, and starts the service. What Postfix needs to leave its port
+// is only printed. On request, Dovecot gets files for Junk, and Postfix a table by which Dovecot delivers.
+// No mail passes this package, and the running proxy does not import it.
 package setup
 
 import (
@@ -18,6 +19,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/mattn/go-isatty"
 
 	"sluice/dns"
 )
@@ -42,6 +45,7 @@ const (
 type Host struct {
 	Root         string // is put before each path
 	IsRoot       bool   // the command runs as root
+	HasTerminal  bool   // the answers come from a terminal
 	Name         string // as the kernel has it
 	Addresses    []netip.Addr
 	DNS          dns.Settings
@@ -60,6 +64,7 @@ type Host struct {
 func ThisHost() *Host {
 	h := &Host{
 		IsRoot:      os.Geteuid() == 0,
+		HasTerminal: isatty.IsTerminal(os.Stdin.Fd()),
 		Clamd:       []string{"unix:/run/clamav/clamd.ctl", "unix:/run/clamd.scan/clamd.sock", "127.0.0.1:3310"},
 		Spamd:       []string{"127.0.0.1:783"},
 		OwnResolver: "127.0.0.1:53",

@@ -32,6 +32,7 @@ type Plan struct {
 	server      server
 	postfix     *postfix // nil: this host has none
 	isBehind    bool     // that Postfix is the server
+	dovecot     *dovecot // nil: nothing is added to it
 	relay       string   // where Sluice takes outgoing mail
 	clamd       string
 	spamd       string
@@ -68,7 +69,7 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	p := &Plan{host: h, resolver: dns.New(h.DNS), answers: a, domains: slices.Clone(a.Domains)}
 	defer p.resolver.Close()
 	earlier := readAnswers(h.path(ConfigFile))
-	p.isWritten = earlier != nil && earlier.formatLine() == a.formatLine()
+	p.isWritten = earlier != nil && earlier.formatLine() == a.formatConfigLine()
 	exchangers, err := p.resolver.LookupMX(ctx, a.Domains[0])
 	if assemble.IsUnanswered(err) {
 		return nil, fmt.Errorf("the DNS does not answer (%w), and no mail can be checked without it. Correct /etc/resolv.conf, or start the resolver that it names. Nothing was changed", err)
@@ -78,7 +79,7 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	p.mailFolder = p.findMailFolder()
 	p.clamd = p.findEngine(ctx, "clamd", a.Clamd, h.Clamd)
 	p.spamd = p.findEngine(ctx, "spamd", a.Spamd, h.Spamd)
-	if err := p.askAll(&dialog{bufio.NewScanner(in), out, &p.answers}); err != nil {
+	if err := p.askAll(&dialog{in: bufio.NewScanner(in), out: out, answers: &p.answers}); err != nil {
 		return nil, err
 	}
 	if p.answers.Spamd == no {
@@ -86,6 +87,7 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	}
 	p.findLists(ctx)
 	p.checkLearning()
+	p.checkDovecot(ctx)
 	p.checkCertbot()
 	p.checkPromises(ctx)
 	p.checkAccess()
@@ -133,6 +135,9 @@ func (p *Plan) askAll(d *dialog) error {
 		{&a.Learn, func() bool { return p.mailFolder != "" }, no, "Shall Sluice learn from the mail in " + p.mailFolder + ", which it only reads? Recommended: yes. Or name another folder."},
 		{&a.Subjects, always, no, "Shall the history keep subjects? That makes verdicts much easier to review, but admins and the helpdesk\n" +
 			"then see the subjects of other people's mail (" + manual + "/privacy.md)."},
+		// A script that answers all the questions above, by flags or by its input, must not meet a further one.
+		{&a.Dovecot, func() bool { return p.host.HasTerminal && d.hasAsked && p.host.mayAddDovecot() }, no,
+			"Shall Dovecot put tagged spam into Junk, and report to Sluice what users move there or back? Recommended: yes."},
 	} {
 		if p.isWritten || !q.isDue() {
 			continue

@@ -27,7 +27,8 @@ var domainSettings = []string{"mydestination", "virtual_mailbox_domains", "virtu
 
 // readPostfix returns nil if this host has no Postfix with a configuration.
 func readPostfix(ctx context.Context, h *Host) *postfix {
-	names := strings.Fields("-x myhostname message_size_limit relayhost home_mailbox virtual_mailbox_base virtual_mailbox_maps virtual_alias_maps alias_maps master_service_disable")
+	names := strings.Fields("-x myhostname message_size_limit relayhost home_mailbox virtual_mailbox_base virtual_mailbox_maps virtual_alias_maps alias_maps master_service_disable " +
+		"local_transport virtual_transport mailbox_transport mailbox_command mailbox_command_maps")
 	out, err := h.Run(ctx, nil, "postconf", append(names, domainSettings...)...)
 	if err != nil {
 		return nil

@@ -21,6 +21,9 @@ func formatCommands(commands ...string) string {
 func (p *Plan) Propose(out io.Writer) error {
 	if p.isWritten {
 		fmt.Fprintf(out, "This host is set up, in %s. \"sluice setup --apply\" checks that file, starts the service and prints the next steps.\n", ConfigFile)
+		if p.host.mayAddDovecot() {
+			fmt.Fprintln(out, `"sluice dovecot add" installs Junk filing and Junk learning.`)
+		}
 		return nil
 	}
 	p.printFindings(out)
@@ -38,6 +41,10 @@ func (p *Plan) Propose(out io.Writer) error {
 		default:
 			fmt.Fprint(out, formatCommands(f.name+" (exists, and stays as it is)"))
 		}
+	}
+	if p.dovecot != nil {
+		p.dovecot.print(out)
+		fmt.Fprintln(out, `"sluice dovecot add --dry-run" prints their content.`)
 	}
 	next := "sluice setup --apply"
 	if !p.host.IsRoot || placeFile(p.host.path(answersFile), []byte(p.answers.formatLine()), 0o600, -1, os.Rename) != nil {
@@ -135,7 +142,7 @@ func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, lin
 	}
 	if p.server.isMicrosoft() {
 		fmt.Fprintf(out, "\nTagged spam stays in the inbox, unmarked, until you run this in Exchange Online PowerShell:\n%s", formatCommands(junkRule))
-	} else {
+	} else if !p.host.has(dovecotFolder) {
 		fmt.Fprintf(out, "\nThe rule that moves tagged spam to Junk is in your server's guide, in %s/mail-servers.\n", manual)
 	}
 	back := []string{"systemctl disable --now " + strings.Join(p.listUnits(), " ")}
@@ -150,6 +157,9 @@ func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, lin
 	default:
 		fmt.Fprintf(out, "\nPostfix keeps its relayhost, so its outgoing mail does not pass Sluice and is not signed by it: see %s/outgoing.md.\n", manual)
 		back = append(back, p.postfix.listReturn(p.server.Address)...)
+	}
+	if p.host.has(dovecotFolder) {
+		back = append(back, removeDovecot)
 	}
 	backUp := configFolder
 	if p.stores() {

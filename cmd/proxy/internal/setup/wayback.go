@@ -31,11 +31,17 @@ func PrintWayBack(ctx context.Context, h *Host, out io.Writer) error {
 	if p := readPostfix(ctx, h); p != nil {
 		undo = p.listUndo(string(text))
 	}
+	var junk []string
+	if h.has(dovecotFolder) {
+		junk = []string{removeDovecot}
+	}
 	switch {
 	case len(undo) > 0:
-		fmt.Fprintf(out, "Postfix depends on Sluice: without it, mail waits, and bounces after some days. The way back, as root:\n%s", formatCommands(append(commands, undo...)...))
+		fmt.Fprintf(out, "Postfix depends on Sluice: without it, mail waits, and bounces after some days. The way back, as root:\n%s", formatCommands(slices.Concat(commands, undo, junk)...))
 	case len(commands) > 0:
-		fmt.Fprintf(out, "The way back, as root:\n%s", formatCommands(slices.Insert(commands, 0, redirectFirst)...))
+		fmt.Fprintf(out, "The way back, as root:\n%s", formatCommands(slices.Concat([]string{redirectFirst}, commands, junk)...))
+	case len(junk) > 0:
+		fmt.Fprintf(out, "Dovecot still reports to Sluice. The way back, as root:\n%s", formatCommands(junk...))
 	default:
 		fmt.Fprintln(out, "No Postfix on this host depends on Sluice.")
 	}

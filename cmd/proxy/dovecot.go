@@ -1,0 +1,27 @@
+package main
+
+import "sluice/cmd/proxy/internal/setup"
+
+type dovecotCommands struct {
+	Add    dovecotAddCommand    `cmd:"" help:"Have this host's Dovecot file tagged spam into Junk, and report what users move there or back."`
+	Remove dovecotRemoveCommand `cmd:"" help:"Take out all that \"sluice dovecot add\" or setup has added for Dovecot."`
+}
+
+type dovecotAddCommand struct {
+	DryRun bool `help:"Only print the files, with their content, and the commands."`
+}
+
+func (c *dovecotAddCommand) Run(a *app) error {
+	if c.DryRun {
+		return setup.ShowDovecot(a.ctx, setup.ThisHost(), a.stdout)
+	}
+	ctx, stop := catchInterrupt(a.ctx)
+	defer stop()
+	return setup.AddDovecot(ctx, setup.ThisHost(), a.stdout)
+}
+
+type dovecotRemoveCommand struct{}
+
+func (*dovecotRemoveCommand) Run(a *app) error {
+	return setup.RemoveDovecot(a.ctx, setup.ThisHost(), a.stdout)
+}

@@ -1,0 +1,107 @@
+package setup
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// installDovecot gives the host a 2.3 with these settings. TestDovecot in deploy has a real one.
+func (h *fakeHost) installDovecot(settings string) {
+	for _, name := range []string{dovecotMain, "/etc/dovecot/conf.d/10-mail.conf", "/usr/bin/sievec"} {
+		h.write(name, "")
+	}
+	h.outputs["dovecot --version"], h.outputs["doveconf"] = "2.3.19.1 (9b53102964)\n", settings
+	h.Run = func(ctx context.Context, as *syscall.Credential, program string, args ...string) (string, error) {
+		ours, err := os.ReadFile(h.path(dovecotFolder + "/dovecot.conf"))
+		if program != "doveconf" || err != nil {
+			return h.run(ctx, as, program, args...)
+		}
+		later, err := h.run(ctx, as, "then doveconf")
+		return settings + string(ours) + "mail_plugins = sieve imap_sieve\nsieve_pipe_socket_dir = .\n" + later, err
+	}
+}
+
+func TestDovecotIsAddedOnlyIfWanted(t *testing.T) {
+	const typed = "\nnothing\nno\nno\nno\nyes\n"
+	for name, c := range map[string]struct {
+		answers           Answers
+		hasTerminal, want bool
+	}{
+		"a person":               {Answers{}, true, true},
+		"the flag":               {Answers{Dovecot: yes}, false, true},
+		"a script's input":       {Answers{}, false, false},
+		"a script at a terminal": {Answers{Operator: "it@y.test", Store: no, DNSLists: no, LinkLists: no, Subjects: no}, true, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHost(t)
+			h.installDovecot("")
+			h.HasTerminal, c.answers.Domains, c.answers.Server = c.hasTerminal, []string{"y.test"}, h.server
+			plan := h.mustSetup(c.answers, false, typed)
+			if strings.Contains(plan, dovecotInclude) != c.want || strings.Contains(plan, "--dovecot=yes") == c.want || h.has(dovecotFolder) {
+				t.Error(plan)
+			}
+			if out := h.mustSetup(Answers{}, true, ""); h.has(dovecotInclude) != c.want || strings.Contains(out, formatCommands(removeDovecot)) != c.want {
+				t.Error(out)
+			}
+			if err := RemoveDovecot(t.Context(), &h.Host, io.Discard); err != nil {
+				t.Fatal(err)
+			}
+			for _, answer := range []string{"", yes} { // on a host that is set up
+				if out := h.mustSetup(Answers{Dovecot: answer}, true, ""); h.has(dovecotFolder) != (answer == yes) {
+					t.Error(out)
+				}
+			}
+		})
+	}
+}
+
+func TestFailuresLeaveDovecotAsItWas(t *testing.T) {
+	for want, spoil := range map[string]func(*fakeHost){
+		"apt install dovecot-sieve": func(h *fakeHost) { _ = os.Remove(h.path("/usr/bin/sievec")) },
+		"has no Dovecot":            func(h *fakeHost) { h.outputs["dovecot --version"] = "!not found" },
+		"2.3 and 2.4":               func(h *fakeHost) { h.outputs["dovecot --version"] = "2.2.36" },
+		"only root":                 func(h *fakeHost) { h.IsRoot = false },
+		"reported twice":            func(h *fakeHost) { h.write(pastedReports, "") },
+		"Unknown setting":           func(h *fakeHost) { h.outputs["then doveconf"] = "!Unknown setting" },
+		"would lack sieve_imap":     func(h *fakeHost) { h.outputs["then doveconf"] = "sieve_plugins = other\n" },
+		"validation failed":         func(h *fakeHost) { h.outputs["sievec"] = "!validation failed" },
+	} {
+		t.Run(want, func(t *testing.T) {
+			h := newHost(t)
+			h.installDovecot("")
+			spoil(h)
+			before := h.snapshot()
+			wantWords(t, fmt.Sprint(AddDovecot(t.Context(), &h.Host, io.Discard)), want)
+			h.wantUnchanged(before)
+		})
+	}
+}
+
+func TestDovecotDeliversOnlyToTheSameMaildirs(t *testing.T) {
+	const maildir, of24 = "mail_location = maildir:~/Maildir\n", "mail_driver = maildir\nmail_path = %{home}/Maildir\n"
+	const takes, leaves = "postconf -e", "system users without Dovecot"
+	for name, c := range map[string]struct{ dovecot, postfix, want string }{
+		"2.3":            {maildir, "", takes},
+		"2.4":            {of24, "", takes},
+		"another inbox":  {of24 + "mail_inbox_path = \n", "", leaves},
+		"another folder": {maildir, "home_mailbox = Mail/", leaves},
+		"mbox":           {maildir, "home_mailbox = Maildir", leaves},
+		"quota":          {maildir + "mail_plugins = quota\n", "", leaves},
+		"procmail":       {maildir, "mailbox_command = procmail", leaves},
+		"virtual":        {"", "virtual_transport = virtual\nvirtual_mailbox_maps = hash:/m", "virtual mailboxes without Dovecot"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHost(t)
+			h.installDovecot(c.dovecot)
+			h.outputs["postconf -x"] = "local_transport = local:mx.y.test\nhome_mailbox = Maildir/\n" + c.postfix
+			var out strings.Builder
+			err := ShowDovecot(t.Context(), &h.Host, &out)
+			wantWords(t, fmt.Sprint(&out, err), c.want)
+		})
+	}
+}
