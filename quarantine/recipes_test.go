@@ -17,16 +17,16 @@ import (
 	"sluice/internal/testkit/smtptest"
 )
 
-// recipe returns the code block of a kind in the page about Postfix, with releaseWord filled in.
-func recipe(t *testing.T, kind string) string {
+// recipe returns the code block of a kind in the page about a server, with releaseWord filled in.
+func recipe(t *testing.T, server, kind string) string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/mail-servers/postfix.md")
+	page, err := os.ReadFile("../docs/mail-servers/" + server + ".md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	m := regexp.MustCompile("(?s)\n```" + kind + "\n(.*?)```").FindSubmatch(page)
 	if m == nil {
-		t.Fatalf("docs/mail-servers/postfix.md has no %s", kind)
+		t.Fatalf("docs/mail-servers/%s.md has no %s", server, kind)
 	}
 	return strings.ReplaceAll(string(m[1]), "WORD", releaseWord)
 }
@@ -53,11 +53,11 @@ func TestRecipeForDovecot(t *testing.T) {
 		}
 	}
 	for name, text := range map[string]string{
-		"released.sieve": recipe(t, "sieve"),
+		"released.sieve": recipe(t, "dovecot", "sieve"),
 		"personal.sieve": "require \"fileinto\";\nif header :is \"X-Spam\" \"Yes\" { fileinto \"Junk\"; }\n",
 		"dovecot.conf": "mail_location = maildir:$DIR/mail\nfirst_valid_uid = 1\nlog_path = /dev/stderr\npostmaster_address = x@y.test\n" +
 			"lda_mailbox_autocreate = yes\nprotocol lda {\n  mail_plugins = sieve\n}\n" +
-			"plugin {\n  sieve = file:$DIR/personal.sieve\n}\n" + strings.ReplaceAll(recipe(t, "dovecot"), "/etc/dovecot/sieve", "$DIR"),
+			"plugin {\n  sieve = file:$DIR/personal.sieve\n}\n" + strings.ReplaceAll(recipe(t, "dovecot", "dovecot"), "/etc/dovecot/sieve", "$DIR"),
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.ReplaceAll(text, "$DIR", dir)), 0o644); err != nil {
 			t.Fatal(err)
@@ -91,7 +91,7 @@ func TestRecipeForRspamd(t *testing.T) {
 	if err := os.WriteFile(module, []byte("require 'global_functions' ()\ndofile('/usr/share/rspamd/plugins/settings.lua')\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	addr := smtptest.StartRspamd(t, "modules { path = \""+module+"\"; }\nsettings {\n"+recipe(t, "ucl")+"}\n")
+	addr := smtptest.StartRspamd(t, "modules { path = \""+module+"\"; }\nsettings {\n"+recipe(t, "postfix", "ucl")+"}\n")
 	action := func(field, mark string) string {
 		answer, err := http.Post("http://"+addr+"/checkv2", "", strings.NewReader(field+"X: y\n\n"+smtptest.SpamMark+mark+"\n"))
 		if err != nil {

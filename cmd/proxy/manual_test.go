@@ -25,8 +25,8 @@ var (
 
 // foreignNames are flags and settings of other programs, and of modules, that the manual names.
 var foreignNames = strings.Fields(`
-	--force-conflicts --header --max-children --reuse-key
-	dns_sd_configs milter_headers reject_sender_login_mismatch relay_clientcerts remove_headers rules.name sieve_before sieve_before2
+	--force-conflicts --max-children --reuse-key
+	dns_sd_configs milter_headers reject_sender_login_mismatch relay_clientcerts remove_headers rules.name
 	smtp_rcpt_timeout soft_bounce whitelist_from_rcvd
 `)
 

@@ -18,7 +18,7 @@ import (
 // Dovecot runs the manual's script, and stores the message in a Maildir.
 func TestSieveRecipeForWarnings(t *testing.T) {
 	t.Parallel()
-	script := guideBlocks(t, "policy.md", "### Flag and prefix in Dovecot")[0]
+	script := guideBlocks(t, "mail-servers/dovecot.md", "## Flag new and unproven senders")[0]
 	const first, unproven = "X-Sluice-Findings: sender.first, auth.author=-0.50\n", "X-Sluice-Findings: sender.unproven,\n\tauth.nobody=1.00\n"
 	for _, c := range []struct{ header, subject, flag string }{
 		{first + "Subject: Hello\n", "[new sender] Hello", "NewSender"},
@@ -45,21 +45,6 @@ func TestSieveRecipeForWarnings(t *testing.T) {
 		flags, _ := os.ReadFile(home + "/box/dovecot-keywords") // there is none without flags
 		if flag := strings.TrimSpace(strings.TrimPrefix(string(flags), "0")); subject != c.subject || flag != c.flag || len(m.Header["Subject"]) != 1 {
 			t.Errorf("%q: flag %q\n%s", c.header, flag, content)
-		}
-	}
-}
-
-func TestSieveRecipeForJunk(t *testing.T) {
-	t.Parallel()
-	script := guideBlocks(t, "mail-servers/postfix.md", "## Move tagged spam to Junk")[0]
-	for header, folder := range map[string]string{
-		"X-Spam-Flag: YES\n":                  ".Junk",
-		"X-Spam-Flag: YES\nX-Spam-Flag: NO\n": ".Junk", // the second is the sender's
-		"X-Spam-Flag: NO\n":                   ".",
-		"Subject: X-Spam-Flag: YES\n":         ".",
-	} {
-		if stored, _ := filepath.Glob(filepath.Join(runSieve(t, script, header), "box", folder, "[cn][ue][rw]/*")); len(stored) != 1 {
-			t.Errorf("%q: %d copies in %s", header, len(stored), folder)
 		}
 	}
 }

@@ -118,7 +118,7 @@ func TestAliasToAnOutsideAddress(t *testing.T) {
 	}
 }
 
-// Dovecot runs the script of mail-servers/postfix.md, and then a person's own, which forwards and answers through the relay.
+// Dovecot runs the script of mail-servers/dovecot.md, and then a person's own, which forwards and answers through the relay.
 func TestSieveBehindSluice(t *testing.T) {
 	program, dir, relay := smtptest.NeedPeer(t, "/usr/lib/dovecot/dovecot-lda"), t.TempDir(), smtptest.FreeAddr(t)
 	h := startForwarding(t, forwardingPlace{relay: relay})
@@ -131,7 +131,7 @@ func TestSieveBehindSluice(t *testing.T) {
 	}
 	field := "X-Sluice-Released: " + h.site.ReleaseWord("school") + "\r\n"
 	for name, text := range map[string]string{
-		"released.sieve": strings.Replace(guideBlock(t, "mail-servers/postfix.md", "", "sieve"), "WORD", h.site.ReleaseWord("school"), 1),
+		"released.sieve": strings.Replace(guideBlock(t, "mail-servers/dovecot.md", "", "sieve"), "WORD", h.site.ReleaseWord("school"), 1),
 		"own.sieve":      "require \"vacation\";\nredirect \"pat@outside.test\";\nvacation :addresses \"parents@school.test\" \"I am away.\";\n",
 		"dovecot.conf": "mail_location = maildir:$DIR/mail\nfirst_valid_uid = 1\nlog_path = /dev/stderr\npostmaster_address = postmaster@school.test\n" +
 			"ssl = no\nsubmission_host = " + relay + "\nprotocol lda {\n  mail_plugins = sieve\n}\n" +
