@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -25,8 +26,10 @@ const hostRoot = "/run/host"
 // isIsolated reports whether runIsolated has started this process.
 func isIsolated() bool { return os.Getpid() == 1 && os.Getenv(packageVariable) != "" }
 
-// findDebian returns the files of Debian that .ci/peers has made.
-func findDebian() string { return must(os.UserCacheDir()) + "/sluice-peers/debian-12.1" }
+// findDebian returns the files of Debian that .ci/peers has made, unless the environment names others.
+func findDebian() string {
+	return cmp.Or(os.Getenv("SLUICE_DEBIAN"), must(os.UserCacheDir())+"/sluice-peers/debian-12.1")
+}
 
 func needPeer(t *testing.T, err error) {
 	t.Helper()
@@ -135,7 +138,7 @@ func newDebian(t *testing.T, environ ...string) *debian {
 	d.write("/root/dist/sluice_0_amd64.deb", string(must(os.ReadFile(os.Getenv(packageVariable))))) // as the manual calls it
 	t.Cleanup(func() {
 		if t.Failed() {
-			journal, _ := d.try("systemctl --failed; postqueue -p; journalctl --no-pager -o cat -n 80 -u sluice -u postfix@-", "")
+			journal, _ := d.try("systemctl --failed; postqueue -p; journalctl --no-pager -o cat -n 80 -u sluice -u dovecot -u 'postfix*'", "")
 			console, _ := os.ReadFile("/run/console")
 			t.Logf("%s\n%s", console, journal)
 		}
@@ -169,7 +172,7 @@ func (d *debian) boot() {
 		state, _ := d.try("systemctl is-system-running", "")
 		return state == "running\n" || state == "degraded\n"
 	})
-	d.run("for unit in postfix@- dovecot; do systemctl is-active $unit; done")
+	d.run("postfix status; systemctl is-active dovecot")
 }
 
 func (d *debian) reboot() {

@@ -29,6 +29,7 @@ func liveWithDefaults(t *testing.T) {
 	w.run(w.manual.move)
 	w.takeOver(w.run(w.manual.apply), newBrowser(t, nil))
 	w.learn()
+	w.run("test ! -e /etc/dovecot/sluice\n" + readBlocks(t, "mail-servers/dovecot.md", "## Junk filing and Junk learning")[0])
 
 	batch := w.makeBatch()
 	forecast := w.forecast(batch)
@@ -54,7 +55,7 @@ func liveWithDefaults(t *testing.T) {
 	w.deleteRest(out)
 }
 
-// liveWithRecommendations has a store, DNS lists, clamd, a certificate by ACME, and Dovecot's rule for Junk.
+// liveWithRecommendations has a store, DNS lists, clamd, a certificate by ACME, and Junk filing and learning in Dovecot.
 func liveWithRecommendations(t *testing.T) {
 	d := newDebian(t, reachFar, "SLUICE_ACME__DIRECTORY="+authorityURL, "SLUICE_ACME__CA="+authorityFile)
 	// clamd's unit wants these two names, and would take minutes to load the real ones.
@@ -68,8 +69,9 @@ func liveWithRecommendations(t *testing.T) {
 	roots := startAuthority(t)
 	await(t, "clamd", func() bool { return strings.Contains(w.run("cat /var/log/clamav/clamav.log || :"), "Self checking") })
 
-	out := w.answer(w.manual.plan, "ann@example.test\nmail\nyes\nno\nyes\nyes\nyes\n")
+	out := w.answer("script -qec '"+w.manual.plan+"' /dev/null", "ann@example.test\nmail\nyes\nno\nyes\nyes\nyes\nyes\n") // at a terminal
 	t.Log(out)
+	w.want(out, "/etc/dovecot/sluice/junk.sieve")
 	w.want(strings.ReplaceAll(out, "'", ""), strings.Split(strings.ReplaceAll(w.manual.move, "'", ""), "\n")...)
 	w.wantRefusal(w.manual.apply, "Port 25 still belongs to Postfix", "postconf -Me")
 	w.run(w.manual.move)
@@ -84,7 +86,6 @@ func liveWithRecommendations(t *testing.T) {
 	w.awaitLog("certificate from ACME in use", 1)
 	w.want(w.takeOver(out, newBrowser(t, roots)), button+"</button>")
 	w.awaitExamples()
-	w.sortIntoJunk()
 
 	virus := letter{to: "ann", text: virusMark}
 	listed := letter{to: "ann", header: "X-Test: bad\n", text: "See https://offers.test/today"} // without the DNS list it is quarantined
@@ -176,7 +177,7 @@ func readManual(t *testing.T) manual {
 	}
 	m.install, m.plan, _ = strings.Cut(first[0], "\n")
 	m.install += "\n"
-	all := m.install + m.plan + m.move + m.apply + m.relay + m.protect + m.back
+	all := m.install + m.plan + m.move + m.apply + m.relay + m.protect + strings.TrimSuffix(m.back, "sluice dovecot remove\n")
 	if len(regexp.MustCompile(`(?m)^(sluice|apt) `).FindAllString(all, -1)) > 3 || regexp.MustCompile(`editor|openssl`).MatchString(all) {
 		t.Errorf("more than three commands for Sluice, an editor, or a secret by hand:\n%s", all)
 	}
@@ -270,16 +271,6 @@ func (w *week) awaitExamples() (good, spam int) {
 		return min(good, spam) >= examples
 	})
 	return good, spam
-}
-
-// sortIntoJunk follows the guide for Dovecot 2.3.
-func (w *week) sortIntoJunk() {
-	w.t.Helper()
-	blocks := readBlocks(w.t, "mail-servers/postfix.md", "## Move tagged spam to Junk")
-	w.write("/etc/dovecot/sieve/junk.sieve", blocks[0])
-	w.write("/etc/dovecot/conf.d/95-sluice-junk.conf", blocks[1])
-	w.run(blocks[3] + blocks[4])
-	w.postfix = regexp.MustCompile(`(?m)^mailbox_command =.*\n`).ReplaceAllLiteralString(w.postfix, w.run("postconf mailbox_command"))
 }
 
 // An ending is what becomes of a message, in the words of the API.
@@ -614,7 +605,7 @@ func (w *week) checkPostfixIsBack() {
 func (w *week) deleteRest(printed string) {
 	w.t.Helper()
 	w.run(findCommands(w.t, printed, "To delete them"))
-	if left := w.run("grep sluice /etc/group || :; find /etc /usr/bin /usr/lib/systemd /usr/share/doc /var/lib -iname '*sluice*' ! -path '/etc/dovecot/*'"); left != "" {
+	if left := w.run("grep sluice /etc/group || :; find /etc /usr/bin /usr/lib/systemd /usr/share/doc /var/lib /var/cache -iname '*sluice*'"); left != "" {
 		w.t.Error("left after the purge:\n", left)
 	}
 }

@@ -33,7 +33,10 @@ ln -s /dev/null etc/systemd/system/console-getty.service
 # Postfix and Dovecot are as Debian installs them, for system users with Maildirs. Bob has his mail forwarded.
 chroot . sh -eu <<'END'
 postconf -e myhostname=mx.example.test home_mailbox=Maildir/
-echo 'mail_location = maildir:~/Maildir' > /etc/dovecot/conf.d/99-maildir.conf
-for user in ann bob cleo someone; do useradd --create-home $user; done
+case $(dovecot --version) in
+2.3.*) echo 'mail_location = maildir:~/Maildir' ;;
+*) printf 'mail_driver = maildir\nmail_path = ~/Maildir\nmail_inbox_path = .\n' ;;
+esac > /etc/dovecot/conf.d/99-maildir.conf
+for user in ann bob cleo someone; do useradd --create-home $user; echo $user:secret | chpasswd; done
 echo bob@far.test > /home/bob/.forward
 END

@@ -1,0 +1,252 @@
+package main
+
+import (
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/textproto"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// "sluice dovecot add" works with the settings that sites have, and no trouble of Sluice stops a move.
+func TestDovecot(t *testing.T) {
+	t.Parallel()
+	t.Run("system_users", func(t *testing.T) { runIsolated(t, moveAsSystemUser) })
+	t.Run("own_settings", func(t *testing.T) { runIsolated(t, moveAsVirtualUser) })
+}
+
+const showDovecot = "doveconf -n; postconf -n; find /etc/dovecot /var/cache -iname '*sluice*'"
+
+func moveAsSystemUser(t *testing.T) {
+	d, admin := bootForMoves(t)
+	before := d.run(showDovecot)
+	d.want(d.run("sluice dovecot add --dry-run"), "fileinto :create \"Junk\"", "postconf -e mailbox_command_maps")
+	d.wantDovecot(before)
+	d.run("sluice dovecot add; sluice dovecot add; useradd --system --uid 300 --create-home robot")
+
+	d.answer("sendmail ann robot root", "X-Spam-Flag: YES\nX-Spam-Flag: NO\n\ntagged\n") // the second is the sender's
+	d.answer("sendmail -f '<>' ann", "Subject: X-Spam-Flag: YES\n\n"+strings.Repeat("more than a pipe holds\n", 50_000))
+	awaitFile(t, hostRoot+"/home/ann/Maildir/.Junk", "tagged")
+	awaitFile(t, hostRoot+"/home/robot/Maildir/.Junk", "tagged")
+	awaitFile(t, hostRoot+"/root/Maildir/new", "tagged")
+	awaitFile(t, hostRoot+"/home/ann/Maildir/new", "pipe holds")
+	d.imap("ann", "CREATE Trash", "CREATE Papierkorb", "CREATE Junkers", "SELECT Junk", "COPY 1 Junkers", "COPY 1 Papierkorb", "MOVE 1 Trash")
+	admin.want("")
+	thereAndBack := []string{"SELECT INBOX", "MOVE 1 Junk", "SELECT Junk", "MOVE 1 inbox"}
+	d.imap("ann", thereAndBack...)
+	admin.want("spam by ann; ham by ann; ")
+	const upload = "From: a@x.test\r\nSubject: Pills\r\n\r\nCheap.\r\n"
+	d.imap("cleo", "CREATE Junk", fmt.Sprintf("APPEND Junk {%d+}\r\n%s", len(upload), upload))
+	admin.want("spam by cleo; ")
+
+	const many = 300
+	for i := range many {
+		d.write(fmt.Sprint("/home/someone/Maildir/cur/", i), upload)
+	}
+	d.run("mkdir /home/someone/Maildir/{new,tmp}; chown -R someone: /home/someone")
+	d.imap("someone", "CREATE Junk", "SELECT INBOX", "MOVE 1:* Junk")
+	d.imap("cleo", "SELECT Junk", "MOVE 1 INBOX", "SELECT INBOX", "MOVE 1 Junk")
+	if got := admin.take(); !strings.HasPrefix(got, "spam by someone") || strings.Count(got, "someone") > 100 || !strings.HasSuffix(got, "spam by cleo; ") {
+		t.Errorf("of %d moves, and then a colleague's: %s", many, got)
+	}
+	d.run("mv /usr/bin/sluice /root")
+	d.imap("ann", thereAndBack...)
+	d.run("mv /root/sluice /usr/bin")
+	d.wantQuietDovecot()
+
+	admin.hang.Lock()
+	d.want(d.imap("someone", "SELECT Junk", "MOVE 1:* INBOX", "SELECT INBOX"), fmt.Sprint(many, " EXISTS"))
+	admin.want("ham by someone; ")
+	admin.hang.Unlock()
+	admin.server.Close()
+	d.imap("ann", thereAndBack...)
+	d.want(d.run("journalctl --sync; journalctl -u dovecot -o cat"), "has not answered in time", "does not answer")
+
+	d.want(d.run("sluice setup --way-back"), "sluice dovecot remove")
+	d.run("apt purge sluice")
+	d.wantDovecot(before)
+	d.imap("ann", thereAndBack...)
+}
+
+// ownSettings are those of a site with virtual users, a prefix, a second folder for spam, and Sieve scripts of its own.
+var ownSettings = map[string]string{"2.3": `
+passdb {
+  driver = static
+  args = password=secret
+}
+userdb {
+  driver = static
+  args = uid=someone gid=someone home=/home/someone/%u allow_all_users=yes
+}
+mail_plugins = quota
+protocol imap {
+  mail_plugins = $mail_plugins imap_quota
+}
+plugin {
+  sieve_plugins = sieve_extprograms sieve_imapsieve
+  sieve_extensions = +vnd.dovecot.pipe
+  sieve_global_extensions = +editheader
+  sieve_pipe_bin_dir = /srv
+  sieve_before = /srv/before.sieve
+  imapsieve_mailbox1_name = INBOX.Spam Mail
+  imapsieve_mailbox1_causes = COPY
+  imapsieve_mailbox1_before = file:/srv/moved.sieve
+}`, "2.4": `
+passdb static {
+  password = secret
+}
+userdb static {
+  allow_all_users = yes
+  fields {
+    uid = someone
+    gid = someone
+    home = /home/someone/%{user}
+  }
+}
+mail_plugins = quota
+protocol imap {
+  mail_plugins {
+    imap_quota = yes
+  }
+}
+sieve_plugins = sieve_extprograms
+sieve_extensions {
+  vnd.dovecot.pipe = yes
+}
+sieve_global_extensions = editheader
+sieve_pipe_bin_dir = /srv
+sieve_script own {
+  type = before
+  path = /srv/before.sieve
+}
+mailbox "Spam Mail" {
+  sieve_script moved {
+    type = before
+    cause = copy
+    path = /srv/moved.sieve
+  }
+}`}
+
+func moveAsVirtualUser(t *testing.T) {
+	d, admin := bootForMoves(t)
+	d.write("/etc/dovecot/local.conf", ownSettings[d.run("dovecot --version")[:3]]+`
+namespace inbox {
+  prefix = INBOX.
+  mailbox "Spam Mail" {
+    special_use = \Junk
+    auto = subscribe
+  }
+}
+`)
+	const login, home = "dora@example.test", "/home/someone/dora@example.test"
+	d.write("/srv/before.sieve", `require "editheader"; addheader "X-Own" "script";`)
+	d.write("/srv/moved.sieve", `require ["vnd.dovecot.pipe", "copy"]; pipe :copy "own" ["moved"];`)
+	d.write(home+"/.dovecot.sieve", `require ["vnd.dovecot.pipe", "copy"]; pipe :copy "own" ["personal"];`)
+	d.write("/srv/own", "#!/bin/sh\n/bin/cat > /srv/$1\n")
+	d.run("chmod 755 /srv/own; chown -R someone: /srv /home/someone; : > /etc/dovecot/conf.d/auth-system.conf.ext")
+
+	before := d.run(showDovecot)
+	out := d.run("! sluice dovecot add") // local.conf is read after conf.d
+	d.wantDovecot(before)
+	d.answer("cat >> /etc/dovecot/dovecot.conf", strings.TrimLeft(findCommands(t, out, "the last line"), " "))
+	d.run("sluice dovecot add")
+	d.reboot()
+	d.want(d.imap(login, "CAPABILITY"), " QUOTA")
+
+	for _, flag := range []string{"YES", "NO"} {
+		d.answer("/usr/lib/dovecot/dovecot-lda -d "+login, "From: a@x.test\nX-Spam-Flag: "+flag+"\n\nText\n")
+	}
+	awaitFile(t, hostRoot+home+"/Maildir/.Spam Mail", "X-Own: script", "YES")
+	d.imap(login, "SELECT INBOX", `MOVE 1 "INBOX.Spam Mail"`, `SELECT "INBOX.Spam Mail"`, "MOVE 1 INBOX", "CREATE INBOX.Junk", "SELECT INBOX", "COPY 1 INBOX.Junk")
+	admin.want("spam by " + login + "; ham by " + login + "; spam by " + login + "; ")
+	d.run("ls /srv/moved /srv/personal")
+	d.wantQuietDovecot()
+	d.run("sluice dovecot remove")
+	d.wantDovecot(before)
+}
+
+// A fakeAdmin stands for the admin address of the running Sluice, and notes the reports.
+type fakeAdmin struct {
+	t      *testing.T
+	server http.Server
+	hang   sync.Mutex // no report is answered while the test holds it
+
+	mu      sync.Mutex
+	reports string
+}
+
+func bootForMoves(t *testing.T) (*debian, *fakeAdmin) {
+	d, a := newDebian(t), &fakeAdmin{t: t}
+	a.server.Handler = a
+	go a.server.Serve(must(net.Listen("tcp", "192.0.2.2:8025")))
+	d.boot()
+	d.run(readManual(t).install + `echo 'admin: {address: "192.0.2.2:8025"}' > /etc/sluice/sluice.yaml`)
+	return d, a
+}
+
+func (a *fakeAdmin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	_, _ = io.Copy(io.Discard, r.Body) // TestFirstWeek shows that it is the message
+	a.mu.Lock()
+	a.reports += r.FormValue("as") + " by " + r.FormValue("by") + "; "
+	a.mu.Unlock()
+	a.hang.Lock()
+	defer a.hang.Unlock()
+	fmt.Fprint(w, "{}")
+}
+
+func (a *fakeAdmin) take() (reports string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	reports, a.reports = a.reports, ""
+	return reports
+}
+
+func (a *fakeAdmin) want(reports string) {
+	a.t.Helper()
+	if got := a.take(); got != reports {
+		a.t.Errorf("reported: %q, want %q", got, reports)
+	}
+}
+
+func (d *debian) wantDovecot(before string) {
+	d.t.Helper()
+	d.answer("diff - <(exec 2>&1; "+showDovecot+")", before)
+}
+
+func (d *debian) wantQuietDovecot() {
+	d.t.Helper()
+	if lines := d.run("journalctl --sync; journalctl -t dovecot -o cat | grep -E 'Error|Fatal|Panic' || :"); lines != "" {
+		d.t.Error("Dovecot has logged:\n", lines)
+	}
+}
+
+// imap gives commands that must succeed, as a user's mail client. It returns the response to the last.
+func (d *debian) imap(login string, commands ...string) (response string) {
+	d.t.Helper()
+	var c *textproto.Conn
+	await(d.t, "Dovecot's greeting", func() bool { // a reload ends connections
+		conn, err := tls.Dial("tcp", "192.0.2.1:993", &tls.Config{InsecureSkipVerify: true})
+		if err == nil {
+			_ = conn.SetDeadline(time.Now().Add(5 * time.Minute)) // it only ends a test that hangs
+			c = textproto.NewConn(conn)
+			_, err = c.ReadLine()
+		}
+		return err == nil
+	})
+	defer c.Close()
+	for _, command := range append([]string{"LOGIN " + login + " secret"}, commands...) {
+		_ = c.PrintfLine("a %s", command) // reading fails then
+		for response = "\n"; !strings.Contains(response, "\na OK"); {
+			line, err := c.ReadLine()
+			if response += line + "\n"; err != nil || strings.HasPrefix(line, "a ") && !strings.HasPrefix(line, "a OK") {
+				d.t.Fatalf("%s: %v%s", command, err, response)
+			}
+		}
+	}
+	return response
+}
