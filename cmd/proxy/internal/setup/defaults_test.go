@@ -23,6 +23,9 @@ func TestDefaultsProtect(t *testing.T) {
 			out := h.mustSetup(a, true, "")
 			wantWords(t, out, append(resolverCommands, "Recommended, if you meet", "moves tagged spam to Junk")...)
 			l := h.load()
+			if keeps := store != storeNothing; (l.Reports.Keep == 7*24*time.Hour) != keeps || strings.Contains(out, "reports.keep") != keeps {
+				t.Error(l.Reports.Keep, out)
+			}
 			if *l.SubjectMark != "[SPAM]" || l.Learned.Keep != (store != storeNothing) || strings.Contains(out, "--store=mail") != (store == storeNothing) {
 				t.Error(out, h.snapshot()[ConfigFile])
 			}

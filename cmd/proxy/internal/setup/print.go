@@ -98,6 +98,9 @@ func (p *Plan) printFindings(out io.Writer) {
 	fmt.Fprintf(w, "clamd\t%s\nspamd\t%s\n", cmp.Or(p.clamd, clamd), cmp.Or(p.spamd, "none"))
 	fmt.Fprintf(w, "DNS lists\t%s\nlink lists\t%s\n", cmp.Or(strings.Join(p.dnsLists, ", "), "none"), a.LinkLists)
 	fmt.Fprintf(w, "tagged spam\t%s\nstored\t%s\nsubjects in history\t%s\n", tagged, a.Store, a.Subjects)
+	if p.stores() {
+		fmt.Fprint(w, "fingerprints\tof all mail are stored for 7 days, so that it can be reported after a restart (reports.keep)\n")
+	}
 	fmt.Fprintf(w, "learn from\t%s\ncertificate\t%s\n", cmp.Or(learn, "passing mail"), certificate)
 	fmt.Fprintf(w, "console\t%s, for %s\n", p.consoleURL(), a.Operator)
 	_ = w.Flush() // nobody could be told
