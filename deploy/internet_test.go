@@ -106,6 +106,7 @@ type letter struct {
 	author string // "": the sender
 	header string // further fields
 	text   string // after some harmless words
+	id     string // of its Message-ID; "": the usual one
 
 	// These are set by address.
 	sender  int
@@ -133,7 +134,9 @@ func (n *internet) address(l letter) letter {
 
 func (l letter) from() string { return fmt.Sprintf("pat@sender%d.test", l.sender) }
 
-func (l letter) messageID() string { return fmt.Sprintf("<minutes@sender%d.test>", l.sender) }
+func (l letter) messageID() string {
+	return fmt.Sprintf("<%s@sender%d.test>", cmp.Or(l.id, "minutes"), l.sender)
+}
 
 // send makes one attempt, and returns the greeting and the reply that ends it.
 func (n *internet) send(l letter) (greeting, reply string) {

@@ -108,7 +108,9 @@ func liveWithRecommendations(t *testing.T) {
 
 	w.open("POST", w.api+"/lists/ann@example.test", `{"add":{"block":["pest.test"]}}`)
 	w.want(w.sendNew(batch[good].letter), "250 2.0.0 Ok: queued")
+	spam := w.moveToJunk()
 	w.checkRebootLosesNothing()
+	w.moveBack(spam)
 	w.want(w.sendNew(virus), "550 5.7.1")
 	w.releaseByAPI(sent[quarantined])
 	w.awaitMail(sent[quarantined])
@@ -271,6 +273,50 @@ func (w *week) awaitExamples() (good, spam int) {
 		return min(good, spam) >= examples
 	})
 	return good, spam
+}
+
+// moveToJunk lets Ann get spam that Sluice has missed, and move it to Junk. It returns the letter.
+func (w *week) moveToJunk() letter {
+	w.t.Helper()
+	const lastMove = "The last move"
+	status := strings.TrimSuffix(w.api, "/api/v1") + "/status"
+	l := w.address(letter{to: "ann"})
+	w.sendCopy(l, "ann", "first", "INBOX")
+	if strings.Contains(w.open("GET", status, ""), lastMove) {
+		w.t.Error("Status shows a move before the first")
+	}
+	w.moveFirstCopy("INBOX", "Junk")
+	w.sendCopy(l, "ann", "again", "Junk")
+	w.sendCopy(l, "cleo", "colleague", "INBOX")
+	await(w.t, "the move on Status", func() bool { return strings.Contains(w.open("GET", status, ""), lastMove) })
+	return l
+}
+
+// moveBack sees that Ann's move still counts, and lets her take it back.
+func (w *week) moveBack(l letter) {
+	w.t.Helper()
+	w.sendCopy(l, "ann", "later", "Junk")
+	w.sendCopy(l, "cleo", "colleague.later", "INBOX")
+	w.moveFirstCopy("Junk", "INBOX")
+	w.sendCopy(l, "ann", "wanted", "INBOX")
+}
+
+func (w *week) moveFirstCopy(from, to string) {
+	w.t.Helper()
+	w.imap("ann", "SELECT "+from, `SEARCH RETURN (SAVE) HEADER Message-ID "<first@"`, "MOVE $ "+to)
+	w.wantQuietDovecot()
+}
+
+// sendCopy sends a letter under another Message-ID, and looks in which folder it arrives.
+func (w *week) sendCopy(l letter, to, id, folder string) {
+	w.t.Helper()
+	c := l
+	c.to, c.id = to, id
+	c.content = strings.NewReplacer(l.messageID(), c.messageID(), "To: "+l.to, "To: "+to).Replace(l.content)
+	w.want(w.sendPatiently(c), "250 2.0.0 Ok: queued")
+	if content, got := w.awaitMail(c), w.fetch(c).Mailbox; got != folder {
+		w.t.Errorf("the copy %q is in %s, want %s:\n%s", id, got, folder, content)
+	}
 }
 
 // An ending is what becomes of a message, in the words of the API.
