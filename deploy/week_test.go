@@ -136,14 +136,15 @@ func liveWithRecommendations(t *testing.T) {
 	w.deleteRest(w.run("apt purge sluice"))
 }
 
-// liveWithSmartHost sets up in one command, with a store, and learns only afterwards.
+// liveWithSmartHost sets up in one command, with a store, learns only afterwards, and needs its backup.
 func liveWithSmartHost(t *testing.T) {
 	w := beginWeek(t, newDebian(t), startInternet(t), "postconf -e 'relayhost=[smtp.provider.test]:587'")
 	startSink(t, "192.0.2.2:587")
 	w.run(w.manual.install + w.manual.move)
-	w.run("sluice setup example.test --store=mail --apply </dev/null\n" + w.manual.relay + w.manual.protect)
+	out := w.run("sluice setup example.test --store=mail --apply </dev/null\n" + w.manual.relay + w.manual.protect)
 	w.learn()
-	w.run("systemctl restart sluice")
+	w.run("systemctl stop sluice.socket sluice\n" + findCommands(t, out, "Back up") + "rm -r /etc/sluice /var/lib/private/sluice")
+	w.run(strings.Join(readBlocks(t, "backup.md", "## Restore")[:2], ""))
 	w.awaitExamples()
 
 	l := w.address(letter{to: "bob"})
@@ -193,7 +194,7 @@ func readBlocks(t *testing.T, page, heading string) (blocks []string) {
 	if !found {
 		t.Fatalf("%s has no %q", page, heading)
 	}
-	for _, m := range regexp.MustCompile("(?ms)^```\\w*\n(.*?)^```").FindAllStringSubmatch(text, -1) {
+	for _, m := range regexp.MustCompile("(?ms)^ *```\\w*\n(.*?)^ *```").FindAllStringSubmatch(text, -1) {
 		blocks = append(blocks, m[1])
 	}
 	return blocks

@@ -164,11 +164,11 @@ func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, lin
 	if p.host.has(dovecotFolder) {
 		back = append(back, removeDovecot)
 	}
-	backUp := configFolder
-	if p.stores() {
-		backUp += " and " + stateFolder + "/. Without the keys in the first, nobody can read the second"
+	backUp := "the keys and settings:\n" + formatCommands("(umask 077; tar -C /etc -czf sluice-config.tar.gz sluice)")
+	if p.stores() { // systemd makes stateFolder a link, of which tar would save no data
+		backUp = "the store, /var/lib/private/sluice. Nobody can read it without " + backUp + formatCommands("tar -C /var/lib/private -czf sluice.tar.gz sluice")
 	}
-	fmt.Fprintf(out, "\nBack up %s.\n\nThe way back:\n%s", backUp, formatCommands(back...))
+	fmt.Fprintf(out, "\nBack up %s\nThe way back:\n%s", backUp, formatCommands(back...))
 	protect := `press "Switch protection on" there. Without the console`
 	if !p.stores() { // a restart would undo the button
 		protect = "switch protection on in the file, as nothing is stored"
