@@ -282,7 +282,8 @@ type dialog struct {
 }
 
 // ask fills an open answer. An empty line and the end of input both choose usual, which therefore never agrees to any terms.
-func (d *dialog) ask(answer *string, question, usual string) error {
+// If mustType is set, an empty line repeats the prompt.
+func (d *dialog) ask(answer *string, question, usual string, mustType bool) error {
 	if *answer != "" {
 		return nil
 	}
@@ -290,8 +291,12 @@ func (d *dialog) ask(answer *string, question, usual string) error {
 	fields := d.answers.listFields()
 	f := fields[slices.IndexFunc(fields, func(f field) bool { return f.value == answer })]
 	fmt.Fprintf(d.out, "\n%s\n", question)
+	prompt := fmt.Sprintf("--%s [%s]: ", f.flag, usual)
+	if mustType {
+		prompt = fmt.Sprintf("--%s (type an answer): ", f.flag)
+	}
 	for wrong := error(nil); ; {
-		fmt.Fprintf(d.out, "--%s [%s]: ", f.flag, usual)
+		fmt.Fprint(d.out, prompt)
 		more := d.in.Scan()
 		if !more {
 			fmt.Fprintln(d.out)
@@ -303,6 +308,9 @@ func (d *dialog) ask(answer *string, question, usual string) error {
 			return fmt.Errorf("--%s: %w", f.flag, wrong)
 		}
 		text := strings.TrimSpace(d.in.Text())
+		if text == "" && more && mustType {
+			continue
+		}
 		if text == "" {
 			text = usual
 		}

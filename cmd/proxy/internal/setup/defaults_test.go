@@ -215,3 +215,20 @@ func TestSubjectsAreKeptOnlyIfWanted(t *testing.T) {
 		})
 	}
 }
+
+func TestEnterDoesNotOverruleTheAdvice(t *testing.T) {
+	h := newHost(t)
+	h.HasTerminal = true
+	h.installDovecot("")
+	h.write("/home/ann/Maildir/cur/1", "")
+	out := h.mustSetup(h.answers(), false, "\n\n\nmail\n")
+	if a := readAnswers(h.path(answersFile)); a.Store != storeMail || a.DNSLists != no {
+		t.Errorf("%+v", a)
+	}
+	questions, _, _ := strings.Cut(out, "\nhost name")
+	for question := range strings.SplitSeq(questions, "\n\n") {
+		if strings.Contains(question, "Recommended") != strings.Contains(question, "(type an answer)") {
+			t.Error(question)
+		}
+	}
+}

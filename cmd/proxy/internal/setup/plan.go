@@ -142,7 +142,9 @@ func (p *Plan) askAll(d *dialog) error {
 		if p.isWritten || !q.isDue() {
 			continue
 		}
-		if err := d.ask(q.answer, q.text, q.usual); err != nil {
+		// What is recommended needs consent, so it is never the default. A person's Enter must not choose the opposite.
+		mustType := p.host.HasTerminal && slices.Contains([]*string{&a.Store, &a.DNSLists, &a.Learn, &a.Dovecot}, q.answer)
+		if err := d.ask(q.answer, q.text, q.usual, mustType); err != nil {
 			return err
 		}
 	}
