@@ -232,3 +232,18 @@ func TestEnterDoesNotOverruleTheAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeZoneIsTheHosts(t *testing.T) {
+	for zone, want := range map[string]string{"Europe/Berlin": "Europe/Berlin", "Etc/UTC": "", "No/Where": ""} {
+		t.Run(zone, func(t *testing.T) {
+			h := newHost(t)
+			if err := os.Symlink("../usr/share/zoneinfo/"+zone, h.path("/etc/localtime")); err != nil {
+				t.Fatal(err)
+			}
+			wantWords(t, h.mustSetup(h.answers(), true, ""), want)
+			if got := h.load().Digest.Zone; got != want {
+				t.Errorf("got %q", got)
+			}
+		})
+	}
+}

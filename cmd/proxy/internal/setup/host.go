@@ -19,6 +19,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/mattn/go-isatty"
 
@@ -87,6 +88,16 @@ func (h *Host) path(name string) string { return h.Root + name }
 func (h *Host) has(name string) bool {
 	_, err := os.Lstat(h.path(name))
 	return err == nil
+}
+
+// findZone returns the name of the host's time zone, or "" if it is UTC or not known.
+func (h *Host) findZone() string {
+	link, _ := os.Readlink(h.path("/etc/localtime")) // systemd requires a link
+	_, zone, _ := strings.Cut(link, "zoneinfo/")
+	if _, err := time.LoadLocation(zone); err != nil || filepath.Base(zone) == "UTC" {
+		return ""
+	}
+	return zone
 }
 
 func runProgram(ctx context.Context, as *syscall.Credential, program string, args ...string) (string, error) {

@@ -103,6 +103,7 @@ func (p *Plan) printFindings(out io.Writer) {
 	}
 	fmt.Fprintf(w, "learn from\t%s\ncertificate\t%s\n", cmp.Or(learn, "passing mail"), certificate)
 	fmt.Fprintf(w, "console\t%s, for %s\n", p.consoleURL(), a.Operator)
+	fmt.Fprintf(w, "time zone\t%s\n", cmp.Or(p.host.findZone(), "UTC"))
 	_ = w.Flush() // nobody could be told
 	for _, note := range p.notes {
 		fmt.Fprintf(out, "Note: %s\n", note)
