@@ -70,6 +70,10 @@ func TestPackageScripts(t *testing.T) {
 			if told := run(c.install, smallPackage(t, c.format, "1.0.0")); told != c.preset {
 				t.Errorf("installation: %q, want %q", told, c.preset)
 			}
+			const nextStep = "sluice setup example.test"
+			if !strings.Contains(said, nextStep) {
+				t.Errorf("installation names no next step:\n%s", said)
+			}
 			for _, page := range slices.Concat(must(filepath.Glob("../docs/*")), must(filepath.Glob("../docs/*/*")), []string{"../README.md"}) {
 				if _, err := os.Stat(root + "/usr/share/doc/sluice" + strings.TrimPrefix(page, "..")); err != nil {
 					t.Errorf("the manual: %v", err)
@@ -80,8 +84,8 @@ func TestPackageScripts(t *testing.T) {
 				t.Fatal(err)
 			}
 			writeFile(t, root+"/main", strconv.Itoa(main.Process.Pid)+"\n")
-			if told := run(c.upgrade, smallPackage(t, c.format, "1.1.0")); told != "" {
-				t.Errorf("upgrade: %q", told)
+			if told := run(c.upgrade, smallPackage(t, c.format, "1.1.0")); told != "" || strings.Contains(said, nextStep) {
+				t.Errorf("upgrade: %q\n%s", told, said)
 			}
 			if err := main.Wait(); err == nil || err.Error() != "signal: user defined signal 2" {
 				t.Errorf("upgrade: the program got %v", err)
