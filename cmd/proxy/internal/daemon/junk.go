@@ -55,7 +55,7 @@ func noteMove(pod *pod) { pod.SetLabel(lastMove, 255) }
 // describeMoves returns whether moves to Junk arrive. Nothing else shows that a mail server has stopped sending them.
 func describeMoves(pod *pod) console.Layer {
 	layer := console.Layer{
-		Name: "junk", Title: "Junk learning", Setting: "sluice setup dovecot", Page: "docs/mail-servers/dovecot.md",
+		Name: "junk", Title: "Junk learning", Setting: "sluice dovecot add", Page: "docs/mail-servers/dovecot.md",
 		How: "No move to or from a Junk folder has arrived in the last 36 days. If Dovecot is set up for it, move a message to test it.",
 	}
 	if values, ages := pod.Labels(lastMove); values[0] != 0 {
