@@ -255,14 +255,17 @@ func TestOneUserFillsOnlyHerShare(t *testing.T) {
 
 func TestDistrustedUserIsStillProtected(t *testing.T) {
 	p := newRecordingPods(t, cluster.New(cluster.Config{}), 1)[0]
-	for text := range 3 {
+	for text := range 4 {
 		m := probe{"one.test", "a@y.test", text, 0}
-		if p.report(m, asRecipient, false); text < 2 {
+		if p.report(m, asRecipient, false); text == 1 || text == 2 {
 			p.report(m, asOperator, true)
 		}
 	}
-	if hers, his := p.judge(probe{"two.test", "a@y.test", 2, 0}, nil), p.judge(probe{"two.test", "b@y.test", 2, 0}, nil); hers.Rule != reported.RuleCopy || his.Score != 0 {
-		t.Errorf("for her %+v, for a colleague %+v", hers, his)
+	for _, text := range []int{0, 3} { // before and after she was overruled twice
+		hers, his := p.judge(probe{"two.test", "a@y.test", text, 0}, nil), p.judge(probe{"two.test", "b@y.test", text, 0}, nil)
+		if hers.Rule != reported.RuleCopy || his.Score != 0 {
+			t.Errorf("text %d: for her %+v, for a colleague %+v", text, hers, his)
+		}
 	}
 }
 
