@@ -339,16 +339,18 @@ const (
 	quarantined
 	toCleo
 	gtube
+	notForwarded
 )
 
 func (w *week) makeBatch() []trial {
 	return []trial{
-		good:        {letter{to: "ann"}, delivered},
-		forwarded:   {letter{to: "bob"}, delivered},
-		tagged:      {letter{to: "ann", header: "X-Test: doubtful\n"}, marked},
-		quarantined: {letter{to: "ann", header: "X-Test: bad\n"}, held},
-		toCleo:      {letter{to: "cleo", header: "X-Test: bad\n"}, held},
-		gtube:       {letter{to: "ann", text: strings.TrimSpace(w.run("sluice gtube"))}, refused},
+		good:         {letter{to: "ann"}, delivered},
+		forwarded:    {letter{to: "bob"}, delivered},
+		tagged:       {letter{to: "ann", header: "X-Test: doubtful\n"}, marked},
+		quarantined:  {letter{to: "ann", header: "X-Test: bad\n"}, held},
+		toCleo:       {letter{to: "cleo", header: "X-Test: bad\n"}, held},
+		gtube:        {letter{to: "ann", text: strings.TrimSpace(w.run("sluice gtube"))}, refused},
+		notForwarded: {letter{to: "bob", header: "X-Test: doubtful\n"}, held},
 	}
 }
 

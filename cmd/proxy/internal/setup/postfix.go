@@ -18,9 +18,11 @@ type postfix struct {
 	services [][]string // the lines of master.cf, in words
 
 	domains  []string // for which it takes mail
+	local    []string // those of the domains that system users have
 	unlisted []string // settings with a table of domains that cannot be listed, such as one in SQL
 
-	mailboxes, aliases, forwarders int
+	mailboxes, aliases int
+	forwarders         []string // aliases and system users whose mail goes on to other domains
 }
 
 var domainSettings = []string{"mydestination", "virtual_mailbox_domains", "virtual_alias_domains", "relay_domains"}
@@ -55,6 +57,17 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 				p.domains, seen[domain] = append(p.domains, domain), true
 			}
 		}
+		if name == "mydestination" { // the first
+			p.local = slices.Clone(p.domains)
+		}
+	}
+	leaves := func(targets string) bool {
+		return slices.ContainsFunc(targetDomain.FindAllStringSubmatch(targets, -1), func(m []string) bool { return !seen[dnsname.Fold(m[1])] })
+	}
+	for user, targets := range h.readForwardFiles() {
+		if leaves(targets) {
+			p.forwarders = append(p.forwarders, user)
+		}
 	}
 	rows, _ := p.listTables(ctx, h, "virtual_mailbox_maps")
 	p.mailboxes = len(rows)
@@ -65,8 +78,8 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 				continue
 			}
 			p.aliases++
-			if slices.ContainsFunc(targetDomain.FindAllStringSubmatch(r.value, -1), func(m []string) bool { return !seen[dnsname.Fold(m[1])] }) {
-				p.forwarders++
+			if leaves(r.value) {
+				p.forwarders = append(p.forwarders, r.key)
 			}
 		}
 	}

@@ -93,7 +93,8 @@ func (p *Plan) printFindings(out io.Writer) {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "\nhost name\t%s\ndomains\t%s\nmail server\t%s\n", cmp.Or(p.hostname, "none found"), strings.Join(p.domains, ", "), cmp.Or(strings.Join(behind, ", "), "none found"))
 	if p.isBehind {
-		fmt.Fprintf(w, "its files\t%d virtual mailboxes, %d aliases, %d of these to other domains; Postfix still says who exists\n", p.postfix.mailboxes, p.postfix.aliases, p.postfix.forwarders)
+		fmt.Fprintf(w, "its files\t%d virtual mailboxes, %d aliases; Postfix still says who exists\n", p.postfix.mailboxes, p.postfix.aliases)
+		fmt.Fprintf(w, "forwarding\tto other domains: %d of the addresses; their spam is quarantined instead of tagged\n", len(p.listForwarders()))
 	}
 	fmt.Fprintf(w, "clamd\t%s\nspamd\t%s\n", cmp.Or(p.clamd, clamd), cmp.Or(p.spamd, "none"))
 	fmt.Fprintf(w, "DNS lists\t%s\nlink lists\t%s\n", cmp.Or(strings.Join(p.dnsLists, ", "), "none"), a.LinkLists)

@@ -245,7 +245,7 @@ func (h *fakeHost) installPostfix(more string) {
 func TestPlanForPostfix(t *testing.T) {
 	h := newHost(t)
 	h.installPostfix("127.0.0.1:10025 inet n - n - - smtpd -o content_filter=\n")
-	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "y.test, mx.y.test, other.test\n", "2 aliases, 1 of these", "virtual_mailbox_domains that cannot be listed",
+	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "y.test, mx.y.test, other.test\n", "2 aliases", "other domains: 1 of", "virtual_mailbox_domains that cannot be listed",
 		"postconf -Me '127.0.0.1:10035/inet=127.0.0.1:10035 inet n - y - - smtpd -o content_filter=scan -o "+trustSluice+"'\n")
 
 	if _, err := fmt.Sscanf(h.server, "127.0.0.1:%d", &h.PostfixPort); err != nil {
@@ -253,7 +253,13 @@ func TestPlanForPostfix(t *testing.T) {
 	}
 	h.installPostfix(h.server + " inet n - y - - smtpd -o " + trustSluice + "\n")
 	h.taken = nil
+	h.write("/home/bob/.forward", "\\bob, bob@far.test\n")
+	h.write("/home/ann/.forward", "# ann@far.test\ninfo@y.test\n")
 	wantWords(t, h.mustSetup(Answers{}, true, ""), fmt.Sprintf("relayhost=[127.0.0.1]:%d", h.PostfixPort+1))
+	if held := h.load().Mailboxes; len(held) != 2 {
+		t.Errorf("forwarders: %v", held)
+	}
+	wantWords(t, h.snapshot()[ConfigFile], `"bob@mx.y.test": {thresholds: {quarantine: 6}}`, `"pat@y.test"`)
 	wantWords(t, h.snapshot()[ConfigFile], "\n  rules: {outgoing.sender: {off: true}}", "- other.test\n")
 	for _, line := range h.ran {
 		if strings.HasPrefix(line, "postconf") && line != "postconf -M" && !strings.HasPrefix(line, "postconf -x ") {
