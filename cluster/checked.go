@@ -45,6 +45,27 @@ func (p *Peer) Lookup(ctx context.Context, kind byte, key [16]byte) (value []byt
 	return value, ok, nil
 }
 
+// ReadAvailable is ReadAll, but also calls f if it returns an error: with the values
+// of the shards that work.
+//
+// revision tells a value that was removed from one that is lost. isRead is false if the key's shard has not answered,
+// or has evicted it. changes counts the writes to the key and to some others. born is the time of the first, or the
+// present if there is none, in milliseconds by the clock of Redis. Both are 0 without an answer.
+func (p *Peer) ReadAvailable(ctx context.Context, kind byte, f func(key [16]byte, value []byte, left time.Duration)) (revision func(key [16]byte) (born, changes int64, isRead bool), err error) {
+	if p.engine == nil {
+		return func([16]byte) (int64, int64, bool) { return 0, 0, true }, p.ReadAll(ctx, kind, f)
+	}
+	r, err := engineOf(p).readAvailable(ctx, kind)
+	for _, one := range r.registers {
+		f(one.key, one.value, one.left)
+	}
+	r.registers = nil // the caller may keep revision
+	return func(key [16]byte) (int64, int64, bool) {
+		found, ok := r.revisions[r.layout.tagOf(registerKey{kind, key})]
+		return found[0], found[1], ok && !r.evicted[key]
+	}, err
+}
+
 // ReadAll calls f with each key of a kind, its value and its remaining life, in any order. f may
 // keep the value. If not all values can be read, ReadAll returns an error and has not called f.
 // The channel from Changed is then closed as soon as another attempt is worthwhile.
@@ -60,4 +81,14 @@ func (p *Peer) ReadAll(ctx context.Context, kind byte, f func(key [16]byte, valu
 		f(r.key, r.value, r.left)
 	}
 	return err
+}
+
+// MissedSince reports whether Redis has left a look-up of known entries, labels or reputation unanswered since t.
+// Its caller has then taken somebody for a stranger who may be none.
+func (p *Peer) MissedSince(t time.Time) bool {
+	if p.engine == nil {
+		return false
+	}
+	last := engineOf(p).missed.Load()
+	return last != nil && !last.Before(t)
 }

@@ -40,6 +40,9 @@ type engine struct {
 	watch  watch
 	unread [256]atomic.Bool // kinds of registers that could not be read
 
+	missed         atomic.Pointer[time.Time] // see Peer.MissedSince; nil: never
+	downPartitions atomic.Uint32             // a bit for each of clusterTags whose shard is down
+
 	// Used by run alone.
 	changes      map[string]string // how often each kind of registers has changed
 	probeRefused bool              // the last poll got an error reply
@@ -70,8 +73,9 @@ type request struct {
 	isBrief   bool                       // a session waits: commands for a shard that is down or slow get errSkipped
 
 	// Used by a router alone.
-	pending int   // fragments without a result
-	failure error // the first of them
+	pending   int   // fragments without a result
+	failure   error // the first of them
+	isSkipped bool  // some commands have got errSkipped
 }
 
 // end passes on the result of a request.
@@ -119,6 +123,15 @@ var (
 // query sends commands for a session, and waits briefly for their answers. The caller may read the
 // answers only if query returns true. Some may be errSkipped even then.
 func (e *engine) query(ctx context.Context, k kind, queue func(pipe redis.Pipeliner)) bool {
+	r := &request{queue: queue, isBrief: true}
+	answered := e.submitBrief(ctx, k, r)
+	if (!answered || r.isSkipped) && k != greylistKind && k != registerKind {
+		e.missed.Store(new(time.Now()))
+	}
+	return answered
+}
+
+func (e *engine) submitBrief(ctx context.Context, k kind, r *request) bool {
 	if e.client.Load() == nil {
 		return false
 	}
@@ -129,7 +142,7 @@ func (e *engine) query(ctx context.Context, k kind, queue func(pipe redis.Pipeli
 	}
 	limited, cancel := context.WithTimeout(ctx, e.wait)
 	defer cancel()
-	err := e.submit(limited, &request{queue: queue, isBrief: true})
+	err := e.submit(limited, r)
 	if err == errQueueFull || err == context.DeadlineExceeded && ctx.Err() == nil {
 		engineLate.Inc()
 	}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"math"
 	"slices"
@@ -176,7 +177,7 @@ func (e *engine) reputation(subjects ...[]string) [][3]float32 {
 }
 
 // putScript writes a register, or deletes it if the value is empty. It also keeps the set that
-// lists the kind, and counts the kind's changes.
+// lists the kind, and counts the kind's changes. The time of the first tells one count from the next after a loss.
 const putScript = `
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
@@ -188,7 +189,9 @@ else
   redis.call('ZADD', KEYS[2], now + ARGV[2], ARGV[3])
 end
 redis.call('ZREMRANGEBYSCORE', KEYS[2], '-inf', now)
-redis.call('HINCRBY', KEYS[3], ARGV[4], 1)`
+if redis.call('HINCRBY', KEYS[3], ARGV[4], 1) == 1 then
+  redis.call('HSET', KEYS[3], 'born' .. ARGV[4], now)
+end`
 
 func (e *engine) queuePut(k registerKey, value []byte, life time.Duration) func(redis.Pipeliner) {
 	value = slices.Clone(value) // the caller may reuse it before it is sent
@@ -315,26 +318,65 @@ func (e *engine) all(kind byte) iter.Seq2[[16]byte, []byte] {
 	}
 }
 
-// readAll implements Peer.ReadAll. The long answers use a second connection, so that they do not
-// delay sessions.
-func (e *engine) readAll(ctx context.Context, kind byte) (all []storedRegister, err error) {
-	defer func() {
-		if err != nil {
-			e.unread[kind].Store(true)
-		}
-	}()
-	if err := e.awaitWrites(ctx); err != nil {
+// readAll implements Peer.ReadAll.
+func (e *engine) readAll(ctx context.Context, kind byte) ([]storedRegister, error) {
+	r, err := e.readAvailable(ctx, kind)
+	if err != nil {
 		return nil, err
 	}
+	return r.registers, nil
+}
+
+// A kindReading has the registers of a kind, as far as Redis has answered.
+type kindReading struct {
+	layout    layout
+	registers []storedRegister
+	revisions map[string][2]int64 // by the tag of each partition that was read: born and changes, see putScript
+	evicted   map[[16]byte]bool   // their set lists them, which it does not after a removal
+}
+
+var errShardDown = errors.New("a shard does not answer")
+
+// readAvailable implements Peer.ReadAvailable.
+func (e *engine) readAvailable(ctx context.Context, kind byte) (r kindReading, err error) {
+	err = e.awaitWrites(ctx)
+	if down := e.downPartitions.Load(); err == nil || down != 0 && e.client.Load() != nil {
+		r, failure := e.readPartitions(ctx, kind, down)
+		if err = cmp.Or(err, failure); failure == nil {
+			if down != 0 { // the router tells when that ends
+				err = cmp.Or(err, asRedisError(errShardDown))
+			}
+			return r, err
+		}
+	}
+	e.unread[kind].Store(true)
+	return r, err
+}
+
+// readPartitions reads the partitions that have no bit in skip. The long answers use a second connection, so that
+// they do not delay sessions.
+func (e *engine) readPartitions(ctx context.Context, kind byte, skip uint32) (kindReading, error) {
+	r := kindReading{revisions: map[string][2]int64{}, evicted: map[[16]byte]bool{}}
 	var now *redis.TimeCmd
 	var partitions []*redis.ZSliceCmd
+	counts, field := map[string]*redis.SliceCmd{}, string([]byte{kind})
 	if err := e.readAside(ctx, func(l layout, pipe redis.Pipeliner) {
-		now = l.queueTime(pipe, indexKey(l.tags()[0], kind))
-		for _, tag := range l.tags() {
+		r.layout = l
+		for i, tag := range l.tags() {
+			if skip&(1<<i) != 0 {
+				continue
+			}
+			if now == nil {
+				now = l.queueTime(pipe, indexKey(tag, kind))
+			}
 			partitions = append(partitions, pipe.ZRangeWithScores(ctx, indexKey(tag, kind), 0, -1))
+			counts[tag] = pipe.HMGet(ctx, changesKey+tag, "born"+field, field) // after the set, so it counts each removal from that
 		}
 	}); err != nil {
-		return nil, err
+		return r, err
+	}
+	for tag, c := range counts {
+		r.revisions[tag] = parseRevision(c.Val(), now.Val())
 	}
 	var index []redis.Z
 	for _, some := range partitions {
@@ -348,15 +390,29 @@ func (e *engine) readAll(ctx context.Context, kind byte) (all []storedRegister, 
 		}
 		var values func() []any
 		if err := e.readAside(ctx, func(l layout, pipe redis.Pipeliner) { values = l.queueRegisters(pipe, keys) }); err != nil {
-			return nil, err
+			return r, err
 		}
 		for i, v := range values() {
+			left := max(time.UnixMilli(int64(some[i].Score)).Sub(now.Val()), 0)
 			if text, there := v.(string); there {
-				all = append(all, storedRegister{keys[i].key, []byte(text), max(time.UnixMilli(int64(some[i].Score)).Sub(now.Val()), 0)})
+				r.registers = append(r.registers, storedRegister{keys[i].key, []byte(text), left})
+			} else if left > 0 {
+				r.evicted[keys[i].key] = true
 			}
 		}
 	}
-	return all, nil
+	return r, nil
+}
+
+func parseRevision(fields []any, now time.Time) (r [2]int64) {
+	for i, v := range fields[:min(len(fields), len(r))] {
+		text, _ := v.(string)
+		r[i], _ = strconv.ParseInt(text, 10, 64) // 0 if there is none
+	}
+	if r[1] == 0 {
+		r[0] = now.UnixMilli()
+	}
+	return r
 }
 
 // readAside sends one pipeline outside the line of requests.

@@ -123,6 +123,7 @@ func (r *router) loadSlots() error {
 // stop ends the open pipelines, and keeps the writes that were not sent for the next connection.
 func (r *router) stop(cancel func()) {
 	r.client.Store(nil)
+	r.downPartitions.Store(0)
 	cancel()
 	_ = r.cluster.Close() // it interrupts open requests
 	for ; r.open > 0; r.open-- {
@@ -236,6 +237,7 @@ func (r *router) admit(s *redisShard, f *fragment) {
 		for _, c := range f.commands {
 			c.SetErr(errSkipped)
 		}
+		f.isSkipped = true
 		f.settle(nil)
 	case f.done != nil && s.failure != nil:
 		f.settle(s.failure)
@@ -414,6 +416,7 @@ func (r *router) concludePoll() {
 	if quickest == 0 {
 		return
 	}
+	r.notePartitions()
 	if r.client.Load() != nil {
 		r.noteRoundTrip(quickest)
 	} else { // the time includes connecting
@@ -424,6 +427,19 @@ func (r *router) concludePoll() {
 	r.noteProbe(refusal)
 	r.noteChanges(joinChanges(r.counts))
 	r.noteShards()
+}
+
+// notePartitions notes which partitions cannot be read, and has registers read anew if that changes.
+func (r *router) notePartitions() {
+	var down uint32
+	for i, tag := range clusterTags {
+		if s := r.shards[r.findPrimary(changesKey+tag)]; s != nil && s.failure != nil {
+			down |= 1 << i
+		}
+	}
+	if r.downPartitions.Swap(down) != down {
+		r.watch.notifyAll()
+	}
 }
 
 // noteShards raises or clears the alarm for single shards.

@@ -231,6 +231,16 @@ func TestRedisClusterShardFails(t *testing.T) {
 			if err := p.ReadAll(ctx, 7, func([16]byte, []byte, time.Duration) {}); !errors.Is(err, ErrRedis) {
 				t.Errorf("a part of the registers passes for all: %v", err)
 			}
+			asked := time.Now()
+			if p.MissedSince(asked) {
+				t.Error("a look-up is missed before it is made")
+			}
+			for n := range 100 {
+				p.Reputation(triplet(n))
+			}
+			if !p.MissedSince(asked) {
+				t.Error("look-ups at the faulty shard pass for answered")
+			}
 			c.end(faulty)
 			smtptest.Await(t, loopTime, "what was written meanwhile", func() bool {
 				n := 0

@@ -113,6 +113,15 @@ func (p *Peer) Changed(kind byte) <-chan struct{} {
 	return p.tables.registers.watch.next(kind)
 }
 
+// Notify closes the channel from Changed, on this pod only.
+func (p *Peer) Notify(kind byte) {
+	if p.engine != nil {
+		engineOf(p).watch.notify(kind)
+	} else {
+		p.tables.registers.watch.notify(kind)
+	}
+}
+
 // A registerKey identifies a register.
 type registerKey struct {
 	kind byte
