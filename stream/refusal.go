@@ -52,7 +52,7 @@ func (tx *transaction) refusalOf(d policy.Disposition) (wire.Reply, Verdict) {
 	switch {
 	case d.Held:
 		return tx.explained(wire.ReplyHeld.With(d.Rule), d), Held
-	case d.Soft && tx.setup.Policy.Incomplete():
+	case d.Soft && tx.setup.Policy.Incomplete(), d.Rule == ruleIncomplete:
 		return wire.ReplyIncomplete, Deferred
 	case d.Action.Reply() == 5 || d.Soft:
 		r := tx.explained(worded(wire.ReplyRefused, d), d)

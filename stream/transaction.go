@@ -129,6 +129,7 @@ func (tx *transaction) close() {
 		if tx.teaches(r) {
 			o = outcomeForModules(r)
 			o.Common = tx.findCommonOutcome(r)
+			tx.excuse(&o)
 		}
 		if s.relay != nil { // reports count for no rate and no suspension
 			o.Recipients = slices.DeleteFunc(o.Recipients, func(one filter.RecipientOutcome) bool { return tx.isReport(one.To) })

@@ -1,8 +1,13 @@
 package stream
 
 import (
+	"slices"
 	"strings"
+	"time"
 
+	"sluice/filter"
+	"sluice/internal/filter/correspondents"
+	"sluice/internal/filter/sender"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -11,6 +16,8 @@ import (
 // changes (policy.Snapshot.Incomplete) may not know an alias, an allow list, a release or a domain's
 // new server. So it defers what it would refuse or discard, and also what the recipient's server
 // refuses. Commands and messages that break the protocol are refused as always.
+//
+// If other shared state is unread, only those rejections are deferred that it could have prevented.
 
 // ruleIncomplete is the rule that the log names for wire.ReplyIncomplete.
 const ruleIncomplete = "smtp.settings_missing"
@@ -41,7 +48,7 @@ func (tx *transaction) deferDoubtfulOutcomes() {
 }
 
 // decideCase returns what policy decides, but defers instead of a final decision that may be due to
-// something we could not find out: people's changes, or the client's host name.
+// something we could not find out: people's changes, the client's host name, or shared state.
 func (tx *transaction) decideCase(c *policy.Case) policy.Disposition {
 	own := tx.session.listen.sending
 	c.Findings = own.heeded(c.Findings)
@@ -55,8 +62,43 @@ func (tx *transaction) decideCase(c *policy.Case) policy.Disposition {
 	byUserRules := strings.HasPrefix(d.Rule, "user.") || d.Threshold > 0
 	if tx.setup.Policy.Incomplete() || tx.session.nameFailed && byUserRules && c.Scope.UsesHostName() {
 		d.Action, d.Soft, d.Text = policy.Defer, tx.setup.Policy.Incomplete(), ""
+	} else if tx.restsOnUnread(c) {
+		d.Action, d.Soft, d.Text, d.Rule = policy.Defer, true, "", ruleIncomplete
 	}
 	return d
+}
+
+// restsOnUnread reports whether a rejected message would not be, if all unread state were in its favour.
+func (tx *transaction) restsOnUnread(c *policy.Case) bool {
+	mayAllow, missed := tx.setup.Policy.MayAllow(c), tx.missedFindings()
+	if !mayAllow && missed == nil {
+		return false
+	}
+	best := *c
+	best.Findings = slices.Concat(c.Findings, missed)
+	if mayAllow { // reports are kept with the lists, and one may dispute a campaign
+		best.Personal.Listing = policy.Allowed
+		best.Findings = slices.DeleteFunc(best.Findings, func(f policy.Finding) bool { return f.Module == "fuzzy" })
+	}
+	action := tx.setup.Policy.Decide(&best).Action
+	return action != policy.Reject && action != policy.Discard
+}
+
+// missedFindings returns the best that the sender's past could have added, if a look-up has failed during this
+// session. Only an authenticated sender gains by its past.
+func (tx *transaction) missedFindings() []policy.Finding {
+	notes, is := tx.session.server.Notes.(interface{ MissedSince(time.Time) bool })
+	if !is || !notes.MissedSince(tx.session.began) || !tx.session.isIncoming() || sender.OfRun(tx.run).Name == "" {
+		return nil
+	}
+	return append(correspondents.BestFindings(), sender.BestFinding())
+}
+
+// excuse keeps an outcome from counting against its sender, if unread state may have led to it.
+func (tx *transaction) excuse(o *filter.Outcome) {
+	if o.Threshold > 0 && tx.missedFindings() != nil || o.Rule != "" && tx.session.isIncoming() && tx.setup.Policy.MayAllow(&policy.Case{}) {
+		o.Rule, o.Common = ruleIncomplete, nil
+	}
 }
 
 // teaches reports whether modules may learn from a transaction. Without people's changes they learn

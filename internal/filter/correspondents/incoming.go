@@ -27,6 +27,11 @@ var Rules = filter.Rules{
 	{Name: "replies.failed", Text: "The module failed. Has no effect unless you set a score or an action."},
 }
 
+// BestFindings returns the findings of a correspondent's answer.
+func BestFindings() []policy.Finding {
+	return []policy.Finding{Rules.Finding(ruleKnown, ""), Rules.Finding(ruleAnswer, "")}
+}
+
 // Incoming returns the module that has the Rules. It needs filter.Content and sender.Module in the chain.
 func (b *Book) Incoming() filter.Entry {
 	return filter.Entry{Module: incoming{b}, OnFailure: policy.Open}

@@ -25,6 +25,9 @@ var Placed = filter.NewKeptTopic[Placing]()
 // alone, and may be undone, so nothing is learned from what they stop.
 var Disliked = filter.NewKeptTopic[struct{}]()
 
+// BestFinding stands for the most that a message gains if its sender is known. No module publishes it.
+func BestFinding() policy.Finding { return policy.Finding{Score: -knownAdvantage} }
+
 // IsKnown reports whether the sender of a message that has ended was known when it arrived.
 func IsKnown(o filter.Outcome) bool {
 	p, _ := Placed.LastOfOutcome(o)

@@ -66,7 +66,7 @@ var FormRules = map[string]string{
 	"smtp.sessions":             "The connection was refused, as there are as many sessions as `limits.sessions` allows.",
 	"smtp.sessions_per_address": "The connection was refused, as its address has as many sessions as `limits.sessions_per_address` allows.",
 	"smtp.unlisted":             "With `recipients: listed`, the recipient is not in its tenant's list of mailboxes.",
-	"smtp.settings_missing":     "The message would have been rejected, but this pod lacks the changes that people have made, as no store and no other pod has answered. The sender is told to try again.",
+	"smtp.settings_missing":     "The message would have been rejected, but this pod could not read what might have prevented that: people's changes, lists, reports, or what Redis knows of the sender. The sender is told to try again.",
 	"smtp.size":                 "The message is larger than `limits.max_message`, or the route's `max_message`.",
 	"smtp.slow":                 "The sender was too slow (`limits.data_rate`, `timeouts.sender_message`).",
 	"smtp.split":                "The recipients need different replies, but there can be only one. The sender is told to try again, and then each group of recipients is handled separately.",
