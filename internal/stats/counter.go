@@ -56,6 +56,7 @@ type Counter struct {
 	began   time.Time
 	cache   *lru.Cache[string, *object]
 	settle  atomic.Pointer[func()] // see SetSettler
+	stopped atomic.Bool            // Run has returned
 
 	adding sync.Mutex // guards fresh. Nobody holds it for long, as messages wait for it
 	fresh  map[cell]*Row
@@ -64,6 +65,7 @@ type Counter struct {
 	series map[string]*series // by day
 	size   int                // of all batches
 	since  time.Time          // from when on nothing was dropped
+	handed map[string][]byte  // batches of pods that have stopped, by name
 }
 
 // A cell is a tenant on a day, which is counted from 1970.
@@ -94,11 +96,12 @@ func New(conf Config) *Counter {
 		conf.Now = time.Now
 	}
 	conf.Log = cmp.Or(conf.Log, slog.Default())
-	c := &Counter{config: conf, began: conf.Now(), fresh: map[cell]*Row{}, series: map[string]*series{}}
+	c := &Counter{config: conf, began: conf.Now(), fresh: map[cell]*Row{}, series: map[string]*series{}, handed: map[string][]byte{}}
 	c.objects, c.since = sealed.Objects{Stores: conf.Stores, Keys: conf.Keys}, c.began
 	c.cache, _ = lru.New[string, *object](maxCached) // fails only for a size of 0
 	if conf.Pods != nil {
 		conf.Pods.Handle(numbering.TallyCall, c.answerCall)
+		conf.Pods.Handle(numbering.BatchesCall, c.takeBatches)
 	}
 	return c
 }
@@ -177,9 +180,8 @@ func (c *Counter) closeBatches() {
 	c.collect()
 	today, days := DayOf(c.config.Now()), slices.Sorted(maps.Keys(c.series))
 	for _, day := range days {
-		if s := c.series[day]; len(s.open) > 0 && (day < today || c.Durable() && s.stored == s.last()) {
-			p := s.open.pack()
-			s.batches, s.open, c.size = append(s.batches, p), Table{}, c.size+len(p)
+		if s := c.series[day]; day < today || c.Durable() && s.stored == s.last() {
+			c.closeBatch(s)
 		}
 	}
 	for _, day := range days {
@@ -192,6 +194,18 @@ func (c *Counter) closeBatches() {
 			c.drop(s, s.dropped+1)
 		}
 	}
+}
+
+// closeBatch packs the open batch of a series, unless it is empty. Call it with mu held.
+func (c *Counter) closeBatch(s *series) {
+	if len(s.open) > 0 {
+		p := s.open.pack()
+		s.batches, s.open, c.size = append(s.batches, p), Table{}, c.size+len(p)
+	}
+}
+
+func (c *Counter) encodeBatch(rows packed) []byte {
+	return (&object{header{Began: c.began.Unix()}, rows}).encode()
 }
 
 // drop forgets the batches of a series up to a number. Call it with mu held.
@@ -236,8 +250,7 @@ func (c *Counter) putBatches(ctx context.Context) error {
 		if rows == nil {
 			break
 		}
-		batch := object{header{Began: c.began.Unix()}, rows}
-		if err := c.objects.Put(ctx, name.String(), batch.encode(), 1); err != nil {
+		if err := c.objects.Put(ctx, name.String(), c.encodeBatch(rows), 1); err != nil {
 			return err
 		}
 		c.mu.Lock()
@@ -245,13 +258,14 @@ func (c *Counter) putBatches(ctx context.Context) error {
 		s.stored = max(s.stored, name.number)
 		c.mu.Unlock()
 	}
-	return nil
+	return c.putHanded(ctx)
 }
 
 // Run writes and compacts counts until ctx ends. Call Flush after it.
 func (c *Counter) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
+	defer c.stopped.Store(true)
 	if c.Durable() {
 		running.Go(func() {
 			c.repeat(ctx, compactEvery/2+mathrand.N(compactEvery), compactEvery, "counts not compacted; none is lost", (&compactor{Counter: c}).compact)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/cluster/numbering"
 	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/store"
@@ -65,14 +66,19 @@ func (p *testPod) kill() {
 
 func (p *testPod) Handle(byte, func(context.Context, []byte) []byte) {}
 
-func (p *testPod) Call(ctx context.Context, _ byte, body []byte, _ ...string) iter.Seq2[cluster.Member, []byte] {
+func (p *testPod) Call(ctx context.Context, kind byte, body []byte, to ...string) iter.Seq2[cluster.Member, []byte] {
 	return func(yield func(cluster.Member, []byte) bool) {
 		for _, other := range p.w.pods {
 			var answer []byte
-			if !other.silent {
+			if other == p || len(to) > 0 && !slices.Contains(to, other.name) {
+				continue
+			}
+			if !other.silent && kind == numbering.BatchesCall {
+				answer = other.takeBatches(ctx, body)
+			} else if !other.silent {
 				answer = other.answerCall(ctx, body)
 			}
-			if other != p && !yield(cluster.Member{Name: other.name}, answer) {
+			if !yield(cluster.Member{Name: other.name}, answer) {
 				return
 			}
 		}
@@ -455,4 +461,33 @@ func BenchmarkTenants(b *testing.B) {
 			p.Add(&e)
 		}
 	})
+}
+
+func TestCountsOutlastStopsWithoutAStore(t *testing.T) {
+	w := newWorld(t, 1)
+	a, b, c := w.start(), w.start(), w.start()
+	a.save("school")
+	w.stores[0].Set(storetest.Down)
+	for _, p := range []*testPod{a, b} {
+		for range 2 { // a closed batch and an open one
+			p.AddOne("school", Delivered)
+			p.Flush(t.Context())
+		}
+		for range 2 { // as after a lost answer
+			if !p.HandOver(t.Context()) {
+				t.Fatal("no pod takes the counts")
+			}
+		}
+		p.kill()
+	}
+	if c.HandOver(t.Context()) {
+		t.Error("the last pod has handed its counts over")
+	}
+	if c.takeBatches(t.Context(), appendField(appendField([]byte{version}, []byte("journal/x")), []byte{1})) != nil {
+		t.Error("a pod takes an object that is no batch")
+	}
+	w.stores[0].Set(nil)
+	c.save("school")
+	c.kill()
+	w.start().want("school", 6)
 }

@@ -58,5 +58,6 @@ const (
 	CountsCall = 72 // internal/filter/abuse: counts of outgoing mail
 
 	TallyCall     = 88 // internal/stats: a pod's counts for the overview and for billing
+	BatchesCall   = 89 // internal/stats: take over counts that no store has
 	DirectoryCall = 96 // internal/tenant/directory: how the last readings have ended
 )

@@ -26,8 +26,8 @@ func runCounting(ctx context.Context, counter *stats.Counter, messages *mailcoun
 	running.Wait()
 	ctx, cancel := context.WithTimeout(context.Background(), leaveWait)
 	defer cancel()
-	if err := counter.Flush(ctx); err != nil {
-		log.Warn("the latest counts end with this process, as no store has taken them", "error", err)
+	if err := counter.Flush(ctx); err != nil && !counter.HandOver(context.Background()) { // calls have their own limit
+		log.Warn("the latest counts end with this process, as no store and no other pod has taken them", "error", err)
 	}
 }
 
