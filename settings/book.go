@@ -62,7 +62,7 @@ type Book struct {
 	changes, told, needed atomic.Int64
 	softened              atomic.Bool // see soften
 	tookOver              atomic.Bool // see Config.TakesOver
-	cutOff                atomic.Bool // without stores, it has started while Redis, the only way to other pods, was down
+	cutOff                atomic.Bool // without a store that works, it has started while Redis, the only way to other pods, was down
 
 	file     atomic.Pointer[baseline]        // from the last call of Policy
 	inForce  atomic.Pointer[policy.Snapshot] // the last result of Policy

@@ -11,7 +11,10 @@ import (
 
 	"sluice/cluster"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/testkit/storetest"
 	"sluice/policy"
+	"sluice/store"
+	"sluice/store/seal"
 )
 
 // redisPods are no other pods, behind a Redis that may be down.
@@ -60,6 +63,25 @@ func TestStartWithoutRedis(t *testing.T) {
 		}
 		if time.Sleep(time.Second); pods.calls.Load() != before+1 {
 			t.Error("records are not compared after a pod has rejoined")
+		}
+	})
+}
+
+func TestStartWithoutRedisAndStores(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		pods, s := new(redisPods), storetest.NewFaulty("one")
+		pods.down.Store(true)
+		s.Set(storetest.Down)
+		b := Open(Config{Pods: pods, Stores: []store.Store{s}, Keys: seal.New([]byte("secret")), Log: slog.New(slog.DiscardHandler)})
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer cancel()
+		running.Go(func() { b.Run(ctx) })
+		time.Sleep(patience / 4)
+		var settings policy.Settings
+		if b.soften(&settings); b.Ready() != nil || !settings.Incomplete {
+			t.Errorf("ready: %v, incomplete: %t", b.Ready(), settings.Incomplete)
 		}
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"iter"
+	"maps"
+	"slices"
 	"time"
 
 	"sluice/cluster"
@@ -169,7 +171,7 @@ func (b *Book) compare(ctx context.Context) (complete bool) {
 	for pod, answer := range b.config.Pods.Call(ctx, digestsCall, nil) {
 		if len(answer) != 1+8*shardCount || !b.takeShards(ctx, pod.Name, answer[1:]) {
 			answered = false
-			if pod.Name == cluster.Unknown && len(b.journals) == 0 {
+			if pod.Name == cluster.Unknown && !slices.Contains(slices.Collect(maps.Values(b.Works())), true) {
 				b.cutOff.Store(true)
 			}
 			continue

@@ -23,7 +23,7 @@ var errNoRecords = errors.New("people's changes have not arrived yet, neither fr
 func (b *Book) waited() bool { return b.tookOver.Load() || time.Since(b.started) >= patience }
 
 // Ready returns nil once this pod can serve: it has the records and Changed has put them in
-// force, or it has waited for 60 s. A pod that can ask nobody, because Redis is down, does not wait.
+// force, or it has waited for 60 s. A pod that can ask nobody, because Redis and all stores are down, does not wait.
 func (b *Book) Ready() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -164,7 +164,7 @@ func (p *Proxy) use(conf site.Config) (state *site.State, err error) {
 const readyEvery = 10 * time.Millisecond
 
 // enter gets the data of the old process, if there is one, and of the other pods, and starts the services. It returns
-// when it has all data, after about 30 s at the latest, or when ctx ends.
+// when it has all data, after about a minute at the latest, or when ctx ends.
 func (p *Proxy) enter(ctx context.Context, running *sync.WaitGroup, failed func(error)) {
 	if err := p.from.Learn(p.pod.Peer); err != nil {
 		p.log.Warn("what the older process remembers is not known here", "reason", err)
@@ -176,7 +176,7 @@ func (p *Proxy) enter(ctx context.Context, running *sync.WaitGroup, failed func(
 		}
 	}
 	if p.pod.Ready() != nil {
-		p.log.Info("first learns what the other pods know; connections wait until then, 15 s at the most")
+		p.log.Info("first learns what the other pods know; connections wait until then: up to 15 s, or a minute if no store answers either")
 	}
 	for err := p.checkReady(); err != nil; err = p.checkReady() {
 		p.notReady("starting: " + err.Error())
