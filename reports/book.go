@@ -16,6 +16,7 @@ import (
 	"sluice/fingerprint"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
+	"sluice/internal/cluster/persist"
 	"sluice/internal/filter/reported"
 	"sluice/store/seal"
 )
@@ -130,7 +131,7 @@ func (b *book) Renew() {
 			fresh = append(fresh, &entry{key: key, vote: v, made: now.Add(min(0, left-voteLife)), sum: sum})
 		}
 	})
-	if err != nil {
+	if err != nil && !persist.IsStale(err) {
 		return // the memory reports it, and signals a change when it works again
 	}
 	var changed []fingerprint.ID

@@ -9,6 +9,9 @@
 //	follow.go     reads a store's objects; compact.go: replaces many by a copy of all records
 //	reconcile.go  gives the pods what they lack, and stores what only they have
 //
+// A View is what a pod reads in place of Redis, with or without stores. It keeps values in force that Redis
+// cannot deliver or has lost.
+//
 // Tables are for everything else. A kill loses the last few minutes.
 //
 //	tables.go     when snapshots are written and read

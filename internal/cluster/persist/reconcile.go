@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -41,6 +42,14 @@ type held struct {
 	until time.Time
 }
 
+// valueAt returns the value, or nil if it has expired.
+func (h held) valueAt(now time.Time) []byte {
+	if h.until.Before(now) {
+		return nil
+	}
+	return h.value
+}
+
 // A stray is a register's value that the stores lack, and since when that is so.
 type stray struct {
 	value []byte
@@ -55,26 +64,45 @@ func (r *Registers) round(ctx context.Context, hurry bool) bool {
 	r.rounding.Lock()
 	defer r.rounding.Unlock()
 	began := time.Now()
-	registers, intact, err := r.readRegisters(ctx)
-	r.eachStore(func(f *follower) { f.keepUp(ctx) })
+	registers, inForce, intact, err := r.readRegisters(ctx)
+	answered := r.readStores(ctx, began)
 	entries := r.current(r.config.Now())
 	r.tellSeeds(entries, time.Now())
-	if !intact {
-		for _, e := range entries {
+	for id, e := range entries {
+		if !intact || !bytes.Equal(registers[id].value, inForce[id].value) { // lost, and not removed
 			e.agreed, e.applied = false, false
 		}
 	}
-	if err != nil {
-		return false
+	done := false
+	if err == nil {
+		behind, ahead := compare(entries, registers, began)
+		r.adopt(ahead, entries, began, hurry)
+		// Pods with a View can wait for a store, which may have newer records.
+		done = (answered || r.config.View == nil || len(behind) == 0) && r.restore(ctx, behind, registers) == nil && !r.Unread()
 	}
-	behind, ahead := compare(entries, registers, began)
-	r.adopt(ahead, entries, began, hurry)
-	return r.restore(ctx, behind, registers) == nil && !r.Unread()
+	if !done || !r.restored.Swap(true) || !maps.EqualFunc(registers, inForce, func(a, b held) bool { return bytes.Equal(a.value, b.value) }) {
+		for _, kind := range r.config.Kinds {
+			r.config.Memory.Notify(kind) // readers depend on the stores, whose changes nothing else announces
+		}
+	}
+	return done
 }
 
-// readRegisters returns the registers of all kinds. intact reports whether they are the same
-// registers as in the last round, so that a missing value was removed and not lost.
-func (r *Registers) readRegisters(ctx context.Context) (all map[id]held, intact bool, err error) {
+// readStores merges what is new in the stores, and reports whether one has answered.
+func (r *Registers) readStores(ctx context.Context, began time.Time) bool {
+	r.eachStore(func(f *follower) { f.keepUp(ctx) })
+	if !slices.ContainsFunc(r.follows, func(f *follower) bool { return f.current }) {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.listed = began
+	return true
+}
+
+// readRegisters returns the registers of all kinds, and the values in force on this pod. intact reports whether they
+// are the same registers as in the last round.
+func (r *Registers) readRegisters(ctx context.Context) (all, inForce map[id]held, intact bool, err error) {
 	before := r.marks
 	r.mu.Lock()
 	used := len(r.entries) > 0 || !isClosed(r.tried)
@@ -82,13 +110,27 @@ func (r *Registers) readRegisters(ctx context.Context) (all map[id]held, intact 
 	if r.marks.last = 0; used {
 		r.marks.leave()
 	}
-	all, now := map[id]held{}, time.Now()
+	all, inForce = map[id]held{}, map[id]held{}
 	for _, kind := range r.config.Kinds {
-		err = cmp.Or(err, r.config.Memory.ReadAll(ctx, kind, func(key [16]byte, value []byte, left time.Duration) {
-			all[id{kind, key}] = held{value, now.Add(left)}
-		}))
+		found, viewed, failure := r.readKind(ctx, kind)
+		for key, h := range found {
+			all[id{kind, key}] = h
+		}
+		for key, h := range viewed {
+			inForce[id{kind, key}] = h
+		}
+		err = cmp.Or(err, failure)
 	}
-	return all, before.intact(ctx), err
+	return all, inForce, before.intact(ctx), err
+}
+
+func (r *Registers) readKind(ctx context.Context, kind byte) (found, inForce map[[16]byte]held, err error) {
+	if r.config.View != nil {
+		return r.config.View.read(ctx, kind)
+	}
+	found, now := map[[16]byte]held{}, time.Now()
+	err = r.config.Memory.ReadAll(ctx, kind, func(key [16]byte, value []byte, left time.Duration) { found[key] = held{value, now.Add(left)} })
+	return found, found, err
 }
 
 // compare returns the entries that registers lack, and the registers that the stores lack.
@@ -181,8 +223,7 @@ func (r *Registers) restoreOne(ctx context.Context, e *entry, read held) error {
 	return err
 }
 
-// markLife is how long a mark lasts: 3 minutes, some rounds. Redis that is full drops the values
-// with the shortest life first, so a mark goes before what it stands for.
+// markLife is how long a mark lasts: 3 minutes, some rounds.
 const markLife = 3 * time.Minute
 
 // marks show whether registers have lost values. Each round leaves a register of its own before it

@@ -40,9 +40,9 @@ func (r *record) replaces(other *record) bool {
 	return bytes.Compare(r.value, other.value) > 0
 }
 
-// valueAt returns the value, or nil if it has expired.
+// valueAt returns the value, or nil if it has expired. r may be nil.
 func (r *record) valueAt(now time.Time) []byte {
-	if r.until <= now.UnixMicro() {
+	if r == nil || r.until <= now.UnixMicro() {
 		return nil
 	}
 	return r.value

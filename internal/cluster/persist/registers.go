@@ -11,6 +11,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"sluice/internal/cluster/numbering"
@@ -28,6 +29,7 @@ type Memory interface {
 	Save(ctx context.Context, kind byte, key [16]byte, value []byte, life time.Duration) error
 	Lookup(ctx context.Context, kind byte, key [16]byte) (value []byte, ok bool, err error)
 	ReadAll(ctx context.Context, kind byte, f func(key [16]byte, value []byte, left time.Duration)) error
+	Notify(kind byte)
 }
 
 // A Write is a new value for a register, of at most 512 bytes. An empty value removes the old one.
@@ -37,11 +39,12 @@ type Write = struct {
 	Life  time.Duration
 }
 
-// A Config is what Registers need. All fields but the last two are required.
+// A Config is what Registers need. All fields but View, Now and the last two are required.
 type Config struct {
 	Stores store.Set // at least one
 	Keys   seal.Keys
 	Memory Memory
+	View   *View  // of Memory, which gets the stores' records; nil without Redis
 	Kinds  []byte // of the registers to keep
 	Log    *slog.Logger
 	Now    func() time.Time // by which records are dropped; nil: time.Now
@@ -70,9 +73,10 @@ var ErrNotSaved = errors.New("not saved")
 
 // Registers keeps the registers of some kinds in stores.
 type Registers struct {
-	config  Config
-	follows []*follower
-	tried   chan struct{} // closed after the first round
+	config   Config
+	follows  []*follower
+	tried    chan struct{} // closed after the first round
+	restored atomic.Bool   // see Restored
 
 	// Only rounds use these.
 	rounding sync.Mutex
@@ -86,6 +90,7 @@ type Registers struct {
 
 	mu      sync.Mutex // guards the rest
 	entries map[id]*entry
+	listed  time.Time       // when the last round began in which a store has answered
 	last    int64           // the latest stamp that was made here
 	queued  map[id]struct{} // by SaveLater
 	unsaved map[string]bool // objects that were reported as not saved, but may be in a store
@@ -114,6 +119,9 @@ func NewRegisters(c Config) *Registers {
 	for _, s := range c.Stores.Stores() {
 		r.follows = append(r.follows, &follower{registers: r, store: s, stored: objectsIn(r.config.Keys, s), objects: map[string]*object{}})
 	}
+	if c.View != nil {
+		c.View.stored = r
+	}
 	return r
 }
 
@@ -129,7 +137,7 @@ func (r *Registers) Save(ctx context.Context, kind byte, writes ...Write) error 
 	if b, _ := memory.Get(numbering.KeptRegister, stampKey); len(b) == 8 {
 		after = int64(binary.BigEndian.Uint64(b))
 	}
-	complete := r.Complete()
+	complete := r.Complete() && r.config.View == nil // Redis may hide a value now, and have it again later
 	var records []record
 	for _, w := range writes {
 		replaced := longestLife
@@ -318,6 +326,9 @@ func (r *Registers) eachStore(do func(f *follower)) {
 
 // Tried returns a channel that is closed once the registers have what the stores that work have.
 func (r *Registers) Tried() <-chan struct{} { return r.tried }
+
+// Restored reports whether the registers have got the values of a store since the start.
+func (r *Registers) Restored() bool { return r.restored.Load() }
 
 // Complete reports whether every store has been read since the start.
 func (r *Registers) Complete() bool {

@@ -89,6 +89,8 @@ func newMemory() *sharedMemory {
 
 func (m *sharedMemory) empty() { m.peer.Store(newPeer()) }
 
+func (m *sharedMemory) Notify(byte) {}
+
 func (m *sharedMemory) Put(kind byte, key [16]byte, value []byte, life time.Duration) {
 	m.peer.Load().Put(kind, key, value, life)
 }

@@ -186,7 +186,7 @@ func (g *Guard) followRegisters(ctx context.Context) {
 	}
 }
 
-// Renew reads the suspensions of all pods. After an error those of the last reading stay in force.
+// Renew reads the suspensions of all pods. After an error those of the last reading, or of the stores, are in force.
 func (g *Guard) Renew(ctx context.Context) error {
 	g.writing.Lock()
 	defer g.writing.Unlock()
@@ -204,14 +204,14 @@ func (g *Guard) Renew(ctx context.Context) error {
 			found[w].keys = append(found[w].keys, key)
 		}
 	})
-	if err != nil {
+	if err != nil && !persist.IsStale(err) {
 		return err
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.replaceSuspensions(found)
 	g.clearEnded(ends)
-	return nil
+	return err
 }
 
 // replaceSuspensions puts those in force that were read, and those that are not written yet.

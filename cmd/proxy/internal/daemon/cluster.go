@@ -15,6 +15,7 @@ import (
 	"sluice/cluster"
 	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
+	"sluice/internal/cluster/persist"
 	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
 )
@@ -23,6 +24,7 @@ import (
 type pod struct {
 	*cluster.Peer
 	reports *reported.Index // modules ask it along with the labels and counts of a sender
+	view    *persist.View   // nil without Redis
 
 	mu    sync.Mutex // guards leave
 	leave func()     // stops Run and waits for it; nil: it does not run
@@ -36,6 +38,21 @@ func (d *pod) LastReport(tenant, name string) (ham bool, age time.Duration, foun
 
 func (d *pod) CountReports(tenant, name string) float32 { return d.reports.CountReports(tenant, name) }
 
+// ReadAll is that of the Peer, but bridges the faults of Redis: see persist.IsStale.
+func (d *pod) ReadAll(ctx context.Context, kind byte, f func(key [16]byte, value []byte, left time.Duration)) error {
+	if d.view == nil {
+		return d.Peer.ReadAll(ctx, kind, f)
+	}
+	return d.view.ReadAll(ctx, kind, f)
+}
+
+func (d *pod) Save(ctx context.Context, kind byte, key [16]byte, value []byte, life time.Duration) error {
+	if d.view == nil {
+		return d.Peer.Save(ctx, kind, key, value, life)
+	}
+	return d.view.Save(ctx, kind, key, value, life)
+}
+
 func openPod(conf site.Config, inherited [][]byte, version string, inForce func() site.Config, log *slog.Logger) (*pod, service) {
 	s := conf.ClusterSettings()
 	s.Secrets = conf.PodSecrets(inherited)
@@ -43,6 +60,9 @@ func openPod(conf site.Config, inherited [][]byte, version string, inForce func(
 	s.ConfigHash = func() string { return inForce().Hash }
 	s.SharedHash = func() string { return inForce().SharedHash }
 	d := &pod{Peer: cluster.New(s)}
+	if d.IsRemote() {
+		d.view = &persist.View{Remote: d.Peer}
+	}
 	return d, service{
 		ready: d.Ready,
 		stop: func() {

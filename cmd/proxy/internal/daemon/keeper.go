@@ -37,6 +37,7 @@ type keeper struct {
 	registers *persist.Registers // reports, lists made by command, and suspensions
 	tables    *persist.Tables    // all else; nil: Redis has it
 	deadline  atomic.Pointer[time.Time]
+	inherited atomic.Bool          // other pods, Redis or the older process have remembered for this one
 	accept    func([]reports.Keys) // gets the keys of stored reports; nil without fingerprints
 	pod       *pod
 	log       *slog.Logger
@@ -52,7 +53,7 @@ func openKeeper(conf site.Config, stores *storage, pod *pod, began time.Time, ta
 	kinds := []byte{numbering.ListRegister, numbering.VoteRegister, numbering.SuspensionRegister, numbering.NoticeRegister}
 	k := &keeper{pod: pod, log: log}
 	k.registers = persist.NewRegisters(persist.Config{
-		Stores: stores.Set, Keys: stores.keys, Memory: pod, Log: log, Now: stores.clock.Earliest, Kinds: kinds,
+		Stores: stores.Set, Keys: stores.keys, Memory: pod.Peer, View: pod.view, Log: log, Now: stores.clock.Earliest, Kinds: kinds,
 		Seed: seed, Seeds: func(stored [][]byte) { k.acceptSeeds(stored, own) },
 	})
 	if conf.Cluster.Redis == "" {
@@ -89,6 +90,7 @@ func (k *keeper) run(ctx context.Context, began time.Time, takesOver bool) {
 	if learned {
 		wait = restoreGlance
 	}
+	k.inherited.Store(learned || takesOver)
 	k.deadline.Store(new(time.Now().Add(wait)))
 	var running sync.WaitGroup
 	keep := func(what string, run func(context.Context), stop func(context.Context) error) {

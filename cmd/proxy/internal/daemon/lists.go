@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"sluice/cmd/proxy/internal/site"
@@ -49,9 +48,8 @@ type commandLists struct {
 	site   *site.Site
 	log    *slog.Logger
 
-	live     *policy.LiveLists           // what every policy asks
-	renewing sync.Mutex                  // held while live is renewed
-	last     atomic.Pointer[[]ListEntry] // the last reading that has worked
+	live     *policy.LiveLists // what every policy asks
+	renewing sync.Mutex        // held while live is renewed
 }
 
 func openLists(live *policy.LiveLists, pod *pod, keeper *keeper, here *site.Site, phase *phase, log *slog.Logger) (*commandLists, service) {
@@ -68,7 +66,7 @@ func (c *commandLists) listForConsole() (all []console.Commanded) {
 }
 
 // readLists returns all entries, sorted by the time at which they expire. If Redis fails, it returns the
-// error, and those of the last reading that have not expired since.
+// error, and those that are in force meanwhile.
 func (c *commandLists) readLists() (all []ListEntry, err error) {
 	now := time.Now()
 	err = c.pod.ReadAll(context.Background(), listRegister, func(_ [16]byte, value []byte, left time.Duration) {
@@ -76,17 +74,10 @@ func (c *commandLists) readLists() (all []ListEntry, err error) {
 			all = append(all, ListEntry{list, entry, now.Add(left).Truncate(time.Second)})
 		}
 	})
-	if err != nil {
-		if last := c.last.Load(); last != nil {
-			all = slices.DeleteFunc(slices.Clone(*last), func(e ListEntry) bool { return !now.Before(e.Until.Add(time.Second)) })
-		}
-		return all, err
-	}
 	slices.SortFunc(all, func(a, b ListEntry) int {
 		return cmp.Or(a.Until.Compare(b.Until), strings.Compare(a.Entry, b.Entry))
 	})
-	c.last.Store(&all)
-	return all, nil
+	return all, err
 }
 
 // listEntries is readLists for callers that can do with the last reading.
@@ -99,7 +90,11 @@ func (c *commandLists) listEntries() []ListEntry {
 func (c *commandLists) renewLists() []ListEntry {
 	c.renewing.Lock()
 	defer c.renewing.Unlock()
+	incomplete := c.isIncomplete() // first, as a store may answer after the reading
 	all := c.listEntries()
+	if incomplete && !c.isIncomplete() {
+		incomplete, all = false, c.listEntries()
+	}
 	var allow, block policy.List
 	for _, e := range all {
 		b := &block
@@ -109,7 +104,22 @@ func (c *commandLists) renewLists() []ListEntry {
 		_ = b.Add(e.Entry) // an error means that a newer version made the entry
 	}
 	c.live.Set(&allow, &block)
+	c.live.SetIncomplete(incomplete)
 	return all
+}
+
+// isIncomplete reports whether there may be entries that this pod has never read.
+func (c *commandLists) isIncomplete() bool {
+	if c.pod.view != nil {
+		return c.pod.view.Incomplete(listRegister)
+	}
+	return c.keeper != nil && !c.keeper.registers.Restored() && !c.keeper.inherited.Load() && len(c.pod.Members()) == 1
+}
+
+// isInForce reports whether this pod applies an entry. Redis may have lost it.
+func (c *commandLists) isInForce(key [16]byte) (found bool) {
+	_ = c.pod.ReadAll(context.Background(), listRegister, func(k [16]byte, _ []byte, _ time.Duration) { found = found || k == key })
+	return found
 }
 
 // watchLists keeps the lists up to date until ctx ends.
@@ -247,7 +257,7 @@ func (c *commandLists) removeFromList(ctx context.Context, entry string) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("not removed: %w", err)
-	case !listed && !c.keeper.mayHaveEntry(key):
+	case !listed && !c.keeper.mayHaveEntry(key) && !c.isInForce(key):
 		return errNotListed
 	}
 	if err := c.keeper.saveEntry(key, nil, 0); err != nil {

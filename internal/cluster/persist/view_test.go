@@ -1,0 +1,259 @@
+package persist
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"sync"
+	"testing"
+	"time"
+
+	"sluice/internal/testkit/smtptest"
+)
+
+// A fakeRedis has two shards, which fail and lose values as those of Redis do.
+type fakeRedis struct {
+	Memory // nil: with a View nobody calls ReadAll
+
+	mu     sync.Mutex
+	shards [2]fakeShard
+	down   [2]bool
+}
+
+type fakeShard struct {
+	values        map[id]held // an evicted one has only its expiry
+	born, changes int64       // of testKind
+}
+
+func (s fakeShard) clone() fakeShard {
+	s.values = maps.Clone(s.values)
+	return s
+}
+
+func shardOf(key [16]byte) byte { return (key[0] + key[8]) % 2 }
+
+func (r *fakeRedis) change(f func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f()
+}
+
+func (r *fakeRedis) evict(name string) {
+	r.change(func() {
+		if all, at := r.shards[shardOf(keyOf(name))].values, (id{testKind, keyOf(name)}); all[at].value != nil {
+			all[at] = held{until: all[at].until}
+		}
+	})
+}
+
+func (*fakeRedis) Notify(byte)                    {}
+func (*fakeRedis) Spread(key [16]byte) [][16]byte { return twoShards{}.Spread(key) }
+
+func (r *fakeRedis) Put(kind byte, key [16]byte, value []byte, life time.Duration) {
+	r.Save(context.Background(), kind, key, value, life)
+}
+
+func (r *fakeRedis) Get(kind byte, key [16]byte) ([]byte, bool) {
+	value, ok, _ := r.Lookup(context.Background(), kind, key)
+	return value, ok
+}
+
+func (r *fakeRedis) Left(kind byte, key [16]byte) time.Duration {
+	h, _ := r.find(kind, key)
+	return max(time.Until(h.until), 0)
+}
+
+func (r *fakeRedis) Lookup(_ context.Context, kind byte, key [16]byte) ([]byte, bool, error) {
+	h, err := r.find(kind, key)
+	return h.value, h.value != nil, err
+}
+
+func (r *fakeRedis) find(kind byte, key [16]byte) (held, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.down[shardOf(key)] {
+		return held{}, errDown
+	}
+	return r.shards[shardOf(key)].values[id{kind, key}], nil
+}
+
+func (r *fakeRedis) Save(_ context.Context, kind byte, key [16]byte, value []byte, life time.Duration) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := &r.shards[shardOf(key)]
+	if r.down[shardOf(key)] {
+		return errDown
+	}
+	if s.values == nil {
+		s.values = map[id]held{}
+	}
+	s.values[id{kind, key}] = held{value, time.Now().Add(life)}
+	maps.DeleteFunc(s.values, func(_ id, h held) bool { return !h.until.After(time.Now()) })
+	if kind == testKind {
+		if s.changes++; s.changes == 1 {
+			s.born = time.Now().UnixMilli()
+		}
+	}
+	return nil
+}
+
+func (r *fakeRedis) ReadAvailable(_ context.Context, kind byte, f func([16]byte, []byte, time.Duration)) (_ revisions, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	shards, down, evicted := r.shards, r.down, map[[16]byte]bool{}
+	for i, s := range shards {
+		if down[i] {
+			shards[i], err = fakeShard{}, errDown
+			continue
+		}
+		if s.changes == 0 {
+			shards[i].born = time.Now().UnixMilli()
+		}
+		for at, h := range s.values {
+			if evicted[at.key] = h.value == nil; at.kind == kind && h.value != nil {
+				f(at.key, h.value, time.Until(h.until))
+			}
+		}
+	}
+	return func(key [16]byte) (int64, int64, bool) {
+		i := shardOf(key)
+		return shards[i].born, shards[i].changes, !down[i] && !evicted[key]
+	}, err
+}
+
+// A viewer is a pod with a View. Its keys are single letters.
+type viewer struct {
+	*View
+	kill  func()
+	knows map[string]bool // it has had the latest value in force
+}
+
+func startViewer(t *testing.T, redis *fakeRedis, s *shaky) *viewer {
+	v := &viewer{View: &View{Remote: redis}, knows: map[string]bool{}}
+	r := NewRegisters(Config{Stores: setOf([]*shaky{s}), Keys: testKeys, Memory: redis, View: v.View, Kinds: []byte{testKind}, Log: noLog})
+	v.kill = runUntilKilled(t, r.Run)
+	<-r.Tried()
+	return v
+}
+
+func inForce(v *View) map[string]string {
+	all := map[string]string{}
+	v.ReadAll(context.Background(), testKind, func(key [16]byte, value []byte, _ time.Duration) { all[string(key[:1])] = string(value) })
+	return all
+}
+
+// Whatever fails, a pod that rejects mail never goes back on a change, gets each as soon as it can, and the store loses none.
+func TestI4RandomFaults(t *testing.T) {
+	smtptest.Long(t)
+	seeds := []uint64{45, 67, 155, 172, 306, 359, 426, 436, 480, 516} // these have found faults
+	for seed := range uint64(40) {
+		seeds = append(seeds, seed)
+	}
+	for _, seed := range seeds {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			smtptest.Bubble(t, func(t *testing.T) { playFaults(t, rand.New(rand.NewPCG(seed, 0))) })
+		})
+	}
+}
+
+func playFaults(t *testing.T, random *rand.Rand) {
+	names, want := []string{"a", "b", "c", "d"}, map[string]string{}
+	redis, s := new(fakeRedis), newShaky("one")
+	pods := []*viewer{startViewer(t, redis, s), startViewer(t, redis, s), startViewer(t, redis, s)}
+	var backups [2]fakeShard
+	for step := range 150 {
+		name, shard, n := names[random.IntN(len(names))], random.IntN(2), random.IntN(len(pods))
+		pause := time.Duration(1+random.IntN(3000)) * time.Millisecond
+		act := []string{"set", "set", "remove", "shard", "store", "empty", "evict", "back up", "set back", "restart", "wait"}[random.IntN(11)]
+		switch act {
+		case "set", "remove":
+			w := Write{Key: keyOf(name)}
+			if act == "set" {
+				w.Value, w.Life = fmt.Append(nil, step), time.Duration(1+random.IntN(30))*day
+			}
+			if pods[n].stored.Save(t.Context(), testKind, w) != nil {
+				break
+			}
+			err := pods[n].Save(t.Context(), testKind, w.Key, w.Value, w.Life)
+			for i, p := range pods {
+				p.knows[name] = err == nil && (i == n || act == "set")
+			}
+			want[name] = string(w.Value)
+		case "shard":
+			redis.change(func() { redis.down[shard] = random.IntN(3) == 0 })
+		case "store":
+			s.down.Store(random.IntN(3) == 0)
+		case "empty":
+			redis.change(func() { redis.shards[shard] = fakeShard{} })
+		case "evict":
+			redis.evict(name)
+		case "back up":
+			redis.change(func() { backups[shard] = redis.shards[shard].clone() })
+		case "set back":
+			redis.change(func() { redis.shards[shard] = backups[shard].clone() })
+		case "restart":
+			pods[n].kill()
+			pods[n] = startViewer(t, redis, s)
+		case "wait":
+			time.Sleep(2 * strayTime)
+		}
+		t.Logf("%d: %s; name %s, shard %d, pod %d; down: shards %v, store %t", step, act, name, shard, n, redis.down, s.down.Load())
+		for i, p := range pods {
+			isIncomplete, got := p.Incomplete(testKind), inForce(p.View)
+			hasReadStore := !s.down.Load() && (act == "wait" || act == "restart" && i == n)
+			for _, name := range names {
+				if isRight := !isIncomplete && got[name] == want[name]; !isRight && (hasReadStore || p.knows[name] && !isIncomplete) {
+					t.Fatalf("pod %d has %s=%q, want %q; incomplete: %t", i, name, got[name], want[name], isIncomplete)
+				}
+				p.knows[name] = !isIncomplete && p.knows[name] || hasReadStore
+			}
+		}
+		time.Sleep(pause)
+	}
+	s.down.Store(false)
+	time.Sleep(2 * strayTime)
+	maps.DeleteFunc(want, func(_, value string) bool { return value == "" })
+	if got := inForce(startViewer(t, new(fakeRedis), s).View); !maps.Equal(got, want) {
+		t.Errorf("the store has %v, want %v", got, want)
+	}
+}
+
+// A pod without stores removes a value only from Redis. That reaches the store, and an eviction does not.
+func TestOnlyRemovalsLeaveTheStore(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		redis, s := new(fakeRedis), newShaky("one")
+		redis.Put(testKind, keyOf("a"), []byte("1"), day)
+		redis.Put(testKind, keyOf("c"), []byte("1"), day)
+		p := startViewer(t, redis, s)
+		time.Sleep(strayTime)
+		redis.evict("a")
+		redis.Put(testKind, keyOf("c"), nil, 0)
+		atOnce := inForce(p.View)
+		time.Sleep(2 * strayTime)
+		got := fmt.Sprint(atOnce, inForce(&View{Remote: redis}), inForce(startViewer(t, new(fakeRedis), s).View))
+		if got != "map[a:1] map[a:1] map[a:1]" {
+			t.Errorf("the pod, Redis and the store have %s", got)
+		}
+	})
+}
+
+func TestViewWithoutStores(t *testing.T) {
+	redis := &fakeRedis{down: [2]bool{true, false}}
+	v := &View{Remote: redis}
+	want := func(when, want string) {
+		t.Helper()
+		if got := fmt.Sprint(inForce(v), v.Incomplete(testKind)); got != want {
+			t.Errorf("%s: %s, want %s", when, got, want)
+		}
+	}
+	redis.Put(testKind, keyOf("a"), []byte("1"), day)
+	want("without a shard", "map[a:1] true")
+	redis.down[0] = false
+	redis.evict("a")
+	want("after an eviction", "map[a:1] false")
+	v.Save(t.Context(), testKind, keyOf("b"), []byte("2"), day)
+	redis.down[0] = true
+	redis.Put(testKind, keyOf("a"), nil, 0)
+	want("after a write that was never read, and a removal", "map[b:2] false")
+}
