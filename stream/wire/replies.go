@@ -123,14 +123,14 @@ var (
 	ReplyLocal = own(451, "4.3.0", "Local problem, try again later",
 		"something failed in Sluice; the log says what", "if it keeps happening, report it")
 	ReplyNotStored = own(451, "4.3.0", "Could not be stored, try again later",
-		"the message is to be quarantined in the vault, or to wait there for its server, but too few stores have taken it", "the status page says what is wrong with the stores or Redis")
+		"the message is to be quarantined in the vault, or to wait there for its server, but too few stores have taken it", "the status page says what is wrong with the stores")
 	ReplyShrunkOffer = own(451, "4.3.5", "Recipient's server has lost an extension, try again",
 		"the sender used an extension that Sluice had offered, but this server does not support it. Sluice has already corrected its offer", "none")
 	ReplyNoMailboxSoft = own(450, "4.1.1", "No such mailbox here",
 		"with `recipients: listed` and `soft`: the address is not in its tenant's [list of mailboxes](../mailboxes.md)", "add the mailbox to the list, or to the directory")
 	ReplyIncomplete = own(451, "4.3.5", "Settings are not complete yet, try again later",
 		"Sluice or the recipient's server would have rejected or discarded the message, but this pod lacks the changes that people have made, such as aliases, servers and allow lists: no store and no other pod has answered since it started. Or it could not read a list, a report or the sender's past that might have prevented the rejection",
-		"the status page says what is wrong with the stores")
+		"the status page says what is wrong with the stores or Redis")
 	ReplyUnreachable = own(451, "4.4.1", "Recipient's server not reachable",
 		"Sluice could not connect to any server of the route",
 		"the log says why (`server not reachable`); `sluice check-config --connect` tries all of them")
