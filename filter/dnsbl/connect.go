@@ -53,17 +53,54 @@ func (m *Module) check(ctx context.Context, l *list) CheckResult {
 		r.Found = "answers"
 		return r
 	}
-	for _, test := range []struct{ name, found string }{
-		{"2.0.0.127", "lists 127.0.0.2"}, {"test", `lists the name "test"`},
-	} {
-		if found, _ := m.settings.Resolver.LookupList(ctx, test.name+"."+l.Zone); len(found) > 0 {
-			r.Found = "works: it " + test.found + " as a test entry"
-			return r
+	switch entry, err := m.findTestEntry(ctx, l); {
+	case entry != "":
+		r.Found = "works: it lists " + entry + " as a test entry"
+	case err != nil:
+		r.Works, r.Problem, r.Remedy = false, failed(err).code, remedies[failed(err).result]
+	default:
+		r.Works, r.Problem, r.Remedy = false, "does not list "+l.testEntries()[0].words+", as every list should", "look whether somebody still runs it"
+	}
+	return r
+}
+
+type testEntry struct{ name, words string }
+
+// testEntries returns the entry that a list must have (RFC 5782 section 5), and then the one that some have instead.
+func (l *list) testEntries() [2]testEntry {
+	address, name := testEntry{"2.0.0.127", "127.0.0.2"}, testEntry{"test", `the name "test"`}
+	if l.asks(IP) {
+		return [2]testEntry{address, name}
+	}
+	return [2]testEntry{name, address}
+}
+
+// findTestEntry returns the test entry that a list has, in words. Without one, an error means that it may have one.
+func (m *Module) findTestEntry(ctx context.Context, l *list) (words string, unanswered error) {
+	ctx, cancel := m.limited(ctx)
+	defer cancel()
+	for _, e := range l.testEntries() {
+		if found, err := m.settings.Resolver.LookupList(ctx, e.name+"."+l.Zone); len(found) > 0 {
+			return e.words, nil
+		} else if err != nil && failed(err).result != isClean {
+			unanswered = err
 		}
 	}
-	r.Works = !l.asks(IP)
-	r.Problem, r.Remedy = "does not list 127.0.0.2, as every list should", "look whether somebody still runs it"
-	return r
+	return "", unanswered
+}
+
+// FindEmpty returns the names of the lists in use that answer, but lack their test entry. Lists of hashes have none.
+func (m *Module) FindEmpty(ctx context.Context) (names []string) {
+	off := m.Off()
+	for _, l := range m.lists {
+		if l.Hash != "" || slices.Contains(off, l.Name) {
+			continue
+		}
+		if entry, err := m.findTestEntry(ctx, l); entry == "" && err == nil {
+			names = append(names, l.Name)
+		}
+	}
+	return names
 }
 
 // A Listing is the entry of one list for an address or a domain.
