@@ -3,6 +3,7 @@ package signing
 import (
 	"context"
 	"net/netip"
+	"slices"
 
 	"sluice/filter/auth/dkim"
 )
@@ -19,7 +20,11 @@ func (r *Keyring) CheckDomain(ctx context.Context, resolver Resolver, s Sender) 
 	for _, k := range keys {
 		report := Report{Record: "DKIM", Name: k.Name(), Works: true, Publish: k.ZoneLine()}
 		texts, err := resolver.LookupTXT(ctx, k.Name())
-		switch seen := k.Confirm(texts, err); {
+		seen := k.Confirm(texts, err)
+		if seen.Status == dkim.Pass && slices.Contains(choose(keys), k) { // a change of keys is left to Watch, which logs it
+			k.seen.Store(&seen)
+		}
+		switch {
 		case seen.Status == dkim.TempError:
 			report.Works, report.Problem = false, unanswered
 		case seen.Testing:

@@ -53,6 +53,8 @@ func (r *Keyring) Watch(ctx context.Context, log *slog.Logger) {
 		wait := lookInterval
 		if !r.lookAfresh(ctx) {
 			wait = retryInterval
+		} else if slices.ContainsFunc(r.Faults(), func(f Fault) bool { return f.Signs }) {
+			wait = waitingInterval
 		}
 		r.logChoice(log, before, first)
 		if first {
