@@ -37,6 +37,9 @@ func (s *Site) CheckRecords(ctx context.Context, tenant, domain string) []consol
 func checkMX(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver, domain string) (all []console.DNSRecord) {
 	published, err := resolver.LookupMX(ctx, domain)
 	failed := assemble.IsUnanswered(err)
+	if len(published) == 0 && !failed && slices.Contains(l.ListExchangers(), domain) {
+		return nil // mail for a host's own name goes to its address (RFC 5321 section 5.1)
+	}
 	addresses := map[string][]netip.Addr{} // by the hosts that are published
 	for _, mx := range published[:min(len(published), maxExchangers)] {
 		host := strings.ToLower(strings.TrimSuffix(mx.Host, "."))
