@@ -1,0 +1,141 @@
+package problem
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// A Code names a kind of problem. Programs rely on it, so it never changes. docs/monitoring.md explains each.
+type Code string
+
+const (
+	MailDeferred       Code = "mail_deferred"
+	EngineDown         Code = "engine_down"
+	ModuleDown         Code = "module_down"
+	ModuleFailing      Code = "module_failing"
+	ServerDown         Code = "server_down"
+	Spooling           Code = "spooling"
+	SpoolWaiting       Code = "spool_waiting"
+	SpoolStranded      Code = "spool_stranded"
+	SpoolUnread        Code = "spool_unread"
+	ClientsHidden      Code = "clients_hidden"
+	ResolverDown       Code = "resolver_down"
+	DNSListOff         Code = "dns_list_off"
+	DNSListEmpty       Code = "dns_list_empty"
+	LinkListFailing    Code = "link_list_failing"
+	LinkListStale      Code = "link_list_stale"
+	FeedOld            Code = "feed_old"
+	RedisFailing       Code = "redis_failing"
+	RedisEvicting      Code = "redis_evicting"
+	PodMissing         Code = "pod_missing"
+	PodNotReady        Code = "pod_not_ready"
+	ConfigInvalid      Code = "config_invalid"
+	ConfigDiffers      Code = "config_differs"
+	ChangeRefused      Code = "change_refused"
+	StateUnread        Code = "state_unread"
+	StateUnsaved       Code = "state_unsaved"
+	StoreFailing       Code = "store_failing"
+	StoreDamaged       Code = "store_damaged"
+	StoreLost          Code = "store_lost"
+	StoreRestored      Code = "store_restored"
+	StoreNew           Code = "store_new"
+	ClockJumped        Code = "clock_jumped"
+	VaultRefusing      Code = "vault_refusing"
+	VaultUncopied      Code = "vault_uncopied"
+	VaultKeyMissing    Code = "vault_key_missing"
+	VaultDamaged       Code = "vault_damaged"
+	VaultUndelivered   Code = "vault_undelivered"
+	VaultMaintenance   Code = "vault_maintenance"
+	CertificateExpires Code = "certificate_expires"
+	CertificateInvalid Code = "certificate_invalid"
+	ACMEFailing        Code = "acme_failing"
+	TLSAWrong          Code = "tlsa_wrong"
+	MTASTSWrong        Code = "mta_sts_wrong"
+	DKIMUnconfirmed    Code = "dkim_unconfirmed"
+	EncryptionKey      Code = "encryption_key"
+	DigestsFailing     Code = "digests_failing"
+	DirectoryFailing   Code = "directory_failing"
+	SignOnFailing      Code = "sign_on_failing"
+	SenderSuspended    Code = "sender_suspended"
+	StoreEmpty         Code = "store_empty"
+	Other              Code = "other"
+	NoticeFailed       Code = "notice_failed"
+	ShadowMode         Code = "shadow_mode"
+	ConfigAdvice       Code = "config_advice"
+	DKIMPending        Code = "dkim_pending"
+	StoreResealing     Code = "store_resealing"
+)
+
+var kinds = map[Code]struct {
+	severity Severity      // unless the problem has its own
+	wait     time.Duration // before operators get a mail; 0: they get none
+	alert    string        // in deploy/alerts; if it has a "for", wait is the same
+}{
+	MailDeferred:       {Waiting, time.Minute, ""},
+	EngineDown:         {Warning, 5 * time.Minute, "SluiceEngineFailing"},
+	ModuleDown:         {Critical, 2 * time.Minute, "SluiceModuleDown"},
+	ModuleFailing:      {Warning, 15 * time.Minute, "SluiceModuleFailing"},
+	ServerDown:         {Warning, 5 * time.Minute, "SluiceServerDown"},
+	Spooling:           {Waiting, time.Minute, "SluiceSpooling"},
+	SpoolWaiting:       {Warning, 24 * time.Hour, ""},
+	SpoolStranded:      {Critical, 5 * time.Minute, "SluiceMailStranded"},
+	SpoolUnread:        {Critical, 5 * time.Minute, ""},
+	ClientsHidden:      {Critical, 5 * time.Minute, "SluiceClientAddressesHidden"},
+	ResolverDown:       {Warning, 2 * time.Minute, "SluiceNameServerDown"},
+	DNSListOff:         {Warning, 15 * time.Minute, "SluiceDNSListOff"},
+	DNSListEmpty:       {Warning, 15 * time.Minute, ""},
+	LinkListFailing:    {Warning, 20 * time.Minute, "SluiceLinkListFailing"},
+	LinkListStale:      {Warning, 20 * time.Minute, "SluiceLinkListStale"},
+	FeedOld:            {Warning, 5 * time.Minute, "SluiceFeedOld"},
+	RedisFailing:       {Critical, 2 * time.Minute, "SluiceRedisFailing"},
+	RedisEvicting:      {Warning, 5 * time.Minute, ""},
+	PodMissing:         {Warning, 5 * time.Minute, "SluicePodMissing"},
+	PodNotReady:        {Critical, 5 * time.Minute, ""},
+	ConfigInvalid:      {Warning, 5 * time.Minute, "SluiceReloadFailed"},
+	ConfigDiffers:      {Warning, 10 * time.Minute, "SluiceConfigurationsDiffer"},
+	ChangeRefused:      {Critical, 5 * time.Minute, ""},
+	StateUnread:        {Critical, 5 * time.Minute, ""},
+	StateUnsaved:       {Critical, 5 * time.Minute, ""},
+	StoreFailing:       {Critical, 5 * time.Minute, "SluiceStoreFailing"},
+	StoreDamaged:       {Critical, 5 * time.Minute, ""},
+	StoreLost:          {Critical, 5 * time.Minute, "SluiceStoreLost"},
+	StoreRestored:      {Critical, 5 * time.Minute, "SluiceStoreRestored"},
+	StoreNew:           {Warning, 15 * time.Minute, "SluiceStoreNotFilled"},
+	ClockJumped:        {Critical, 5 * time.Minute, "SluiceClockJumped"},
+	VaultRefusing:      {Critical, time.Minute, "SluiceVaultRefuses"},
+	VaultUncopied:      {Critical, 5 * time.Minute, "SluiceMailWithoutCopy"},
+	VaultKeyMissing:    {Critical, 5 * time.Minute, "SluiceVaultKeyMissing"},
+	VaultDamaged:       {Critical, 5 * time.Minute, "SluiceVaultDamaged"},
+	VaultUndelivered:   {Critical, 5 * time.Minute, "SluiceMailUndelivered"},
+	VaultMaintenance:   {Warning, 2 * time.Hour, ""},
+	CertificateExpires: {Warning, 5 * time.Minute, "SluiceCertificateExpires"},
+	CertificateInvalid: {Warning, 5 * time.Minute, ""},
+	ACMEFailing:        {Warning, 24 * time.Hour, ""},
+	TLSAWrong:          {Warning, 5 * time.Minute, "SluiceTLSAWrong"},
+	MTASTSWrong:        {Warning, 5 * time.Minute, ""},
+	DKIMUnconfirmed:    {Critical, 2 * time.Hour, ""},
+	EncryptionKey:      {Warning, 5 * time.Minute, ""},
+	DigestsFailing:     {Warning, 15 * time.Minute, "SluiceDigestsFailing"},
+	DirectoryFailing:   {Warning, 30 * time.Minute, "SluiceDirectoryFailing"},
+	SignOnFailing:      {Warning, 2 * time.Hour, ""},
+	SenderSuspended:    {Warning, 0, ""},
+	StoreEmpty:         {Warning, 0, ""},
+	Other:              {Warning, 0, ""},
+	NoticeFailed:       {Advice, 0, ""},
+	ShadowMode:         {Advice, 0, ""},
+	ConfigAdvice:       {Advice, 0, ""},
+	DKIMPending:        {Advice, 0, ""},
+	StoreResealing:     {Advice, 0, ""},
+}
+
+// Codes returns all codes, sorted.
+func Codes() []Code { return slices.Sorted(maps.Keys(kinds)) }
+
+// Wait returns how long a problem must last before operators get a mail, or 0 if they get none.
+func (p Problem) Wait() time.Duration {
+	if p.Severity == Waiting {
+		return time.Minute // longer than the restart of a scanner or a mail server
+	}
+	return kinds[p.Code].wait
+}

@@ -1,0 +1,148 @@
+// Package problem has the one form in which the running proxy says what is wrong, and the table of codes.
+//
+// The status page, the API, "sluice status", the gauge sluice_problem and the mail to operators all show one list of
+// Problems. The packages below this one write the mail.
+package problem
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+)
+
+// A Severity says what a problem does to mail.
+type Severity string
+
+const (
+	Advice   Severity = "advice"   // nothing fails now
+	Warning  Severity = "warning"  // mail is not affected yet
+	Critical Severity = "critical" // mail is judged or kept worse than it should be
+	Waiting  Severity = "waiting"  // mail is held up
+)
+
+// Rank is higher for a graver severity, and 0 for none.
+func (s Severity) Rank() int {
+	return slices.Index([]Severity{Advice, Warning, Critical, Waiting}, s) + 1
+}
+
+// CriticalIf returns Critical or Warning.
+func CriticalIf(affectsMail bool) Severity {
+	if affectsMail {
+		return Critical
+	}
+	return Warning
+}
+
+// A Problem is something that is wrong now. Whoever finds it sets at least Code, What and Remedy.
+type Problem struct {
+	What   string `json:"what"`   // "mx2.school.test has not answered since 13:42"
+	Remedy string `json:"remedy"` // what senders get, and what to do
+	Pod    string `json:"pod"`    // the only one of several that reports it, or ""
+	Soon   bool   `json:"soon"`   // Severity is below Critical
+
+	Code     Code      `json:"code,omitempty"`
+	Subject  string    `json:"subject,omitempty"`  // tells those of one code apart; it has no time and no count
+	Severity Severity  `json:"severity,omitempty"` // unset: that of the code
+	Since    time.Time `json:"since,omitzero"`     // unset: when it is first collected
+	Tenant   string    `json:"tenant,omitempty"`   // whose server or directory it is
+}
+
+// Key is equal for the same problem on all pods, for as long as it lasts.
+func (p Problem) Key() string { return string(p.Code) + " " + p.Subject }
+
+// complete fills in what follows from the code. Pods up to 0.4.0 send none.
+func (p Problem) complete() Problem {
+	if p.Code == "" {
+		p.Code, p.Subject, p.Severity = Other, p.What, CriticalIf(!p.Soon)
+	}
+	p.Severity = cmp.Or(p.Severity, kinds[p.Code].severity)
+	p.Soon = p.Severity.Rank() < Critical.Rank()
+	p.What, p.Remedy = oneLine(p.What), oneLine(p.Remedy)
+	return p
+}
+
+// oneLine replaces control characters, since a text may quote a server, and goes to terminals and header fields.
+func oneLine(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
+			return ' '
+		}
+		return r
+	}, text)
+}
+
+// Merge returns each problem once and complete, the worst first.
+func Merge(found []Problem) []Problem {
+	all, byKey, byText := []Problem{}, map[string]int{}, map[string]int{}
+	for _, p := range found {
+		p = p.complete()
+		i, known := byKey[p.Key()]
+		if j, same := byText[p.What]; !known && same && (p.Code == Other || all[j].Code == Other) {
+			i, known = j, true
+		}
+		if !known {
+			byKey[p.Key()], byText[p.What] = len(all), len(all)
+			all = append(all, p)
+			continue
+		}
+		old := all[i]
+		if p.Code != Other && (old.Code == Other || p.Severity.Rank() > old.Severity.Rank()) {
+			all[i], byKey[p.Key()] = p, i
+		}
+		if all[i].Since = earliest(old.Since, p.Since); old.Pod != p.Pod {
+			all[i].Pod = ""
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Problem) int { return b.Severity.Rank() - a.Severity.Rank() })
+	return all
+}
+
+// Date sets Since in found. A problem that is in before with the same severity keeps its time.
+func Date(found, before []Problem, now time.Time) {
+	old := map[string]Problem{}
+	for _, p := range before {
+		old[p.Key()] = p
+	}
+	for i, p := range found {
+		found[i].Since = earliest(p.Since, now)
+		if o := old[p.Key()]; o.Severity == p.Severity {
+			found[i].Since = o.Since
+		}
+	}
+}
+
+// WaitingSince returns since when mail is held up, or the zero time.
+func WaitingSince(all []Problem) (since time.Time) {
+	for _, p := range all {
+		if p.Severity == Waiting {
+			since = earliest(since, p.Since)
+		}
+	}
+	return since
+}
+
+// earliest returns the earlier of two times, unless that is zero.
+func earliest(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}
+
+// Clock returns t in the zone of now, with its date if that is another.
+func Clock(t, now time.Time) string {
+	if t = t.In(now.Location()); t.Format(time.DateOnly) != now.Format(time.DateOnly) {
+		return t.Format("2 January 15:04 MST")
+	}
+	return t.Format("15:04 MST")
+}
+
+// Headline says in one sentence what happens to mail.
+func Headline(all []Problem, now time.Time) string {
+	if since := WaitingSince(all); !since.IsZero() {
+		return "Mail is waiting, since " + Clock(since, now) + "."
+	}
+	return "Mail is flowing."
+}
