@@ -22,6 +22,9 @@ const (
 
 	ToldRegister = 48 // quarantine: what earlier digests have listed
 
+	ProblemRegister = 56 // internal/problem/notice: a problem that operators were told of
+	SummaryRegister = 57 // internal/problem/summary: that somebody has had a week's summary
+
 	SpoolRegister = 64 // internal/vault/spool: that mail waits, and since when a route is down
 
 	SuspensionRegister = 72 // internal/filter/abuse: a sender's suspension, or its end
@@ -49,7 +52,8 @@ const (
 
 	LearnCall = 54 // internal/filter/learning: examples
 
-	StatusCall = 56 // cmd/proxy: a pod's part of the status page
+	StatusCall   = 56 // cmd/proxy: a pod's part of the status page
+	ProblemsCall = 57 // internal/problem/notice: problems, and what operators know of them
 
 	CertificateCall = 60 // internal/cluster/acme: which certificate a pod wants, and whether it orders
 

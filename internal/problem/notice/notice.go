@@ -1,0 +1,194 @@
+// Package notice tells operators by mail when a problem begins, lasts and ends.
+//
+// The pods are ranked. One that has problems passes them to the first that answers, and that one writes the mail. Healthy
+// pods exchange nothing. No mail depends on Redis or a store; registers only save a restart from telling the same again.
+package notice
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+	"slices"
+	"sync"
+	"time"
+
+	"sluice/cluster"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/shard"
+	"sluice/internal/problem"
+	"sluice/store/seal"
+)
+
+const (
+	// leadWait is how long a pod must be the first before it writes: two rounds, in which the others tell it what they know.
+	leadWait = 3 * Interval / 2
+	// cutOffWait is that wait while Redis fails, for each silent pod before it: an hour. They are probably alive, and write.
+	cutOffWait = time.Hour
+	// The pause after a mail that nobody got doubles up to 5 minutes.
+	longestPause = 5 * time.Minute
+)
+
+// Pods is what a Notifier needs of a *cluster.Peer.
+type Pods interface {
+	Members() []cluster.Member
+	RedisFaults() []cluster.Fault
+	Call(ctx context.Context, kind byte, body []byte, to ...string) iter.Seq2[cluster.Member, []byte]
+	Get(kind byte, key [16]byte) ([]byte, bool)
+	Put(kind byte, key [16]byte, value []byte, life time.Duration)
+}
+
+// A Notifier is one pod's part. Its owner calls Round every Interval, and Answer for numbering.ProblemsCall.
+type Notifier struct {
+	Pods Pods
+	Keys seal.Keys // for registers, as a problem may name a mailbox
+	// Send mails a text to the operators, and reports whether it need not be sent again.
+	Send func(ctx context.Context, subject, text string) bool
+
+	// These belong to Round.
+	isLoaded bool
+	before   []string      // the pods that rank before this one, in order
+	leads    time.Time     // since when none of them answers; zero: one does
+	wait     time.Duration // from then until it may write
+	retry    time.Time
+	pause    time.Duration
+
+	mu    sync.Mutex // guards state
+	state state
+}
+
+// Round takes this pod's problems, and sends a mail if one is due. Its times are in the zone of now.
+func (n *Notifier) Round(ctx context.Context, found []problem.Problem, now time.Time) {
+	isCutOff := len(n.Pods.RedisFaults()) > 0
+	if before := listBefore(n.Pods.Members()); !isCutOff || len(before) > len(n.before) {
+		n.before = before
+	}
+	if !n.isLoaded {
+		n.load(now)
+		n.isLoaded = !isCutOff
+	}
+	n.mu.Lock()
+	n.state.observe(found, now)
+	isIdle := n.state.isIdle(now)
+	n.mu.Unlock()
+	if isIdle || len(n.before) > 0 && n.exchange(ctx, n.before[0]) || len(n.before) > 1 && n.exchange(ctx, n.before[1:]...) {
+		n.leads = time.Time{}
+		return
+	}
+	wait := leadWait
+	if isCutOff {
+		wait += time.Duration(len(n.before)) * cutOffWait
+	}
+	if n.leads.IsZero() || wait != n.wait {
+		n.leads, n.wait = now, wait
+	}
+	if now.Sub(n.leads) >= wait && !now.Before(n.retry) {
+		n.write(ctx, now)
+	}
+}
+
+func (n *Notifier) write(ctx context.Context, now time.Time) {
+	n.mu.Lock()
+	m, isDue := n.state.decide(now)
+	n.mu.Unlock()
+	if !isDue {
+		n.pause = 0
+		return
+	}
+	if !n.Send(ctx, m.subject(), m.text(now)) {
+		n.pause = min(max(2*n.pause, Interval), longestPause)
+		n.retry = now.Add(n.pause)
+		return
+	}
+	n.mu.Lock()
+	n.state.noteSent(m, now)
+	all := n.state.sorted()
+	n.mu.Unlock()
+	n.exchange(ctx)
+	n.save(all)
+}
+
+// listBefore returns the pods that rank before the first of members, in their order.
+func listBefore(members []cluster.Member) []string {
+	pods := shard.Alive(members)
+	before := make([]string, pods.Rank(members[0].Name, "problems", shard.XXH3))
+	for _, name := range pods {
+		if rank := pods.Rank(name, "problems", shard.XXH3); rank < len(before) {
+			before[rank] = name
+		}
+	}
+	return before
+}
+
+// exchange merges the state with those of the named pods, or of all. It reports whether one has answered, which a pod of
+// 0.4.0 never does.
+func (n *Notifier) exchange(ctx context.Context, with ...string) (answered bool) {
+	for _, answer := range n.Pods.Call(ctx, numbering.ProblemsCall, n.encode(), with...) {
+		answered = n.merge(answer) || answered
+	}
+	return answered
+}
+
+// Answer takes another pod's state, and returns this one's.
+func (n *Notifier) Answer(body []byte) []byte {
+	n.merge(body)
+	return n.encode()
+}
+
+func (n *Notifier) merge(body []byte) bool {
+	var other state
+	if json.Unmarshal(body, &other) != nil {
+		return false
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.state.merge(other)
+	return true
+}
+
+func (n *Notifier) encode() []byte {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	body, _ := json.Marshal(n.state) // texts and times
+	return body
+}
+
+// purpose is that for which registers are sealed. It has the version of their format.
+const purpose = "problem 1"
+
+// maxRegister is the size of a register: 512 bytes.
+const maxRegister = 512
+
+// save puts the problems that operators know of into the registers 0, 1 and so on. An empty one ends them.
+func (n *Notifier) save(all []entry) {
+	all = slices.DeleteFunc(all, func(e entry) bool { return e.Told.IsZero() })
+	var key [16]byte
+	for _, e := range all[:min(len(all), maxListed)] {
+		e.Problem = problem.Problem{Code: e.Problem.Code, Subject: e.Problem.Subject, What: shorten(e.Problem.What)}
+		e.First, e.Seen = e.First.Truncate(time.Second), time.Time{}
+		text, _ := json.Marshal(e)
+		if value := n.Keys.Seal(purpose, text); len(value) <= maxRegister {
+			n.Pods.Put(numbering.ProblemRegister, key, value, 2*day)
+			key[0]++
+		}
+	}
+	n.Pods.Put(numbering.ProblemRegister, key, nil, 2*day)
+}
+
+// load reads what save has written. An open problem gets the time to be found again before it counts as ended.
+func (n *Notifier) load(now time.Time) {
+	var saved state
+	for i := range byte(maxListed) {
+		var e entry
+		value, _ := n.Pods.Get(numbering.ProblemRegister, [16]byte{i})
+		if text, _ := n.Keys.Open(purpose, value); json.Unmarshal(text, &e) != nil {
+			break
+		}
+		if e.Seen = e.Told.Add(-quiet[0]); e.ToldAs != "" {
+			e.Seen = now.Add(-Interval)
+		}
+		saved.set(e)
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.state.merge(saved)
+}

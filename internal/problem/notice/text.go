@@ -1,0 +1,65 @@
+package notice
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/internal/problem"
+)
+
+const (
+	// maxListed is how many open problems a mail names, and how many ended ones: 20.
+	maxListed = 20
+	// maxSubject is how much of a problem's text is in the subject: 100 bytes.
+	maxSubject = 100
+)
+
+// shorten cuts a text for a subject, before its details if it has some.
+func shorten(what string) string {
+	if what, _, _ = strings.Cut(what, ": "); len(what) > maxSubject {
+		return strings.ToValidUTF8(what[:maxSubject], "") + "..."
+	}
+	return strings.TrimSuffix(what, ".")
+}
+
+func (m message) subject() string {
+	word, about := "Still open", m.open
+	if m.isNew {
+		word, about = "Problem", slices.DeleteFunc(slices.Clone(m.open), func(e entry) bool { return e.ToldAs != "" && e.ToldAs == e.Due })
+		if about[0].Due == problem.Waiting {
+			word = "Mail is waiting"
+		}
+	} else if len(m.ended) > 0 {
+		word, about = "Resolved", m.ended
+	}
+	subject := word + ": " + shorten(about[0].Problem.What)
+	if len(about) > 1 {
+		subject += fmt.Sprintf(" (and %d more)", len(about)-1)
+	}
+	return subject
+}
+
+func (m message) text(now time.Time) string {
+	var open []problem.Problem
+	for _, e := range m.open {
+		e.Problem.Since = e.First
+		open = append(open, e.Problem)
+	}
+	var b strings.Builder
+	fmt.Fprintln(&b, problem.Headline(open, now))
+	for _, e := range m.ended[:min(len(m.ended), maxListed)] {
+		fmt.Fprintf(&b, "\nResolved: %s\n(%s, from %s to %s)\n", e.Problem.What, e.Problem.Code, problem.Clock(e.First, now), problem.Clock(e.Seen, now))
+	}
+	for _, p := range open[:min(len(open), maxListed)] {
+		fmt.Fprintf(&b, "\nOpen: %s\n%s\n(%s, since %s)\n", p.What, p.Remedy, p.Code, problem.Clock(p.Since, now))
+	}
+	if more := max(len(open)-maxListed, 0) + max(len(m.ended)-maxListed, 0); more > 0 {
+		fmt.Fprintf(&b, "\nAnd %d more.\n", more)
+	}
+	if len(open) > 0 {
+		b.WriteString("\nSluice reminds you once a day, and writes when a problem has ended.\n")
+	}
+	return b.String()
+}
