@@ -1,0 +1,160 @@
+// Package summary writes the weekly mail for operators and tenants' admins: counts, open problems and links.
+//
+// It reads nothing about single messages, so it cannot show a subject or a sender.
+package summary
+
+import (
+	"bytes"
+	_ "embed"
+	"fmt"
+	"html/template"
+	"slices"
+	"strconv"
+	"time"
+
+	"sluice/internal/problem"
+	"sluice/internal/stats"
+)
+
+// A Count is one line of a table of counts.
+type Count struct {
+	Key, Title string
+	N          int64
+}
+
+// Number returns N with commas.
+func (c Count) Number() string {
+	text := strconv.FormatInt(c.N, 10)
+	for i := len(text) - 3; i > 0; i -= 3 {
+		text = text[:i] + "," + text[i:]
+	}
+	return text
+}
+
+// Outcomes is how many of the first lines of ListCounts add up to the incoming messages: 4. They are shown even if 0.
+const Outcomes = 4
+
+// ListCounts returns the lines for one row of the tables, added up.
+func ListCounts(row string, tables ...stats.Table) []Count {
+	var sum stats.Row
+	for _, t := range tables {
+		if r := t[row]; r != nil {
+			sum.Add(r)
+		}
+	}
+	n := sum.Counts
+	return []Count{
+		{"delivered", "Delivered", n[stats.Delivered]},
+		{"tagged", "Tagged", n[stats.Marked]},
+		{"quarantined", "Quarantined", n[stats.Held]},
+		{"rejected", "Rejected", n[stats.Refused]},
+		{"would_tag", "Would have been tagged", n[stats.WouldMark]},
+		{"would_quarantine", "Would have been quarantined", n[stats.WouldHold]},
+		{"would_reject", "Would have been rejected", n[stats.WouldRefuse]},
+		{"deferred", "Deferred attempts", n[stats.Deferred]},
+		{"released", "Released from quarantine", n[stats.Released]},
+		{"reported_spam", "Reported as spam", n[stats.ReportedSpam]},
+		{"reported_ham", "Reported as not spam", n[stats.ReportedHam]},
+		{"outgoing", "Outgoing", n[stats.Sent]},
+	}
+}
+
+// A Summary is the content of one mail.
+type Summary struct {
+	Reader
+	Monday     time.Time // after the week
+	Counts     []Count
+	Incomplete bool // the counts may be too low
+	Problems   []problem.Problem
+	More       int // problems that are not listed
+}
+
+// maxListed is how many problems a summary names: 10.
+const maxListed = 10
+
+// forAdmins has what a tenant's admins read of its problems. The operators' texts name hosts and commands.
+var forAdmins = map[problem.Code]problem.Problem{
+	problem.ServerDown:       {What: "One of your mail servers cannot be reached", Remedy: "Mail goes to your other servers, or waits with its senders."},
+	problem.DirectoryFailing: {What: "Your directory is not followed", Remedy: "The page Mailboxes says why."},
+}
+
+// setProblems takes those of all that the reader may see.
+func (s *Summary) setProblems(all []problem.Problem) {
+	for _, p := range all {
+		if s.Tenant == stats.All {
+			s.Problems = append(s.Problems, p)
+		} else if own, ok := forAdmins[p.Code]; ok && p.Tenant == s.Tenant && !slices.Contains(s.Problems, own) {
+			s.Problems = append(s.Problems, own)
+		}
+	}
+	s.Problems, s.More = s.Problems[:min(len(s.Problems), maxListed)], max(len(s.Problems)-maxListed, 0)
+}
+
+// Subject returns the subject of the mail.
+func (s *Summary) Subject() string { return "Weekly summary for " + s.Title + ": " + s.Headline() }
+
+// Headline returns the number of incoming messages, in words.
+func (s *Summary) Headline() string {
+	var all Count
+	for _, c := range s.Counts[:Outcomes] {
+		all.N += c.N
+	}
+	if all.N == 1 {
+		return "1 incoming message"
+	}
+	return all.Number() + " incoming messages"
+}
+
+// Period returns the days that are counted.
+func (s *Summary) Period() string {
+	return s.Monday.AddDate(0, 0, -7).Format("2 January") + " to " + s.Monday.AddDate(0, 0, -1).Format("2 January 2006")
+}
+
+// Shown returns the outcomes, and the other counts that are not 0.
+func (s *Summary) Shown() (all []Count) {
+	for i, c := range s.Counts {
+		if i < Outcomes || c.N > 0 {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// Footer says how to stop the mail.
+func (s *Summary) Footer() string {
+	if s.Tenant == stats.All {
+		return "You get this as an operator. To stop it, set console.summary to false."
+	}
+	return "You get this as an admin. You can stop it in the console, under Overview."
+}
+
+// Text returns the mail as plain text.
+func (s *Summary) Text() []byte {
+	b := fmt.Appendf(nil, "%s\n%s, %s\n\n", s.Headline(), s.Title, s.Period())
+	for _, c := range s.Shown() {
+		b = fmt.Appendf(b, "%s: %s\n", c.Title, c.Number())
+	}
+	if s.Incomplete {
+		b = append(b, "These numbers may be too low: a part of the week is missing.\n"...)
+	}
+	if s.URL != "" {
+		b = fmt.Appendf(b, "\nReview the closest calls: %s/mail?near=first\nQuarantine: %[1]s/quarantine\nOverview: %[1]s/overview\n", s.URL)
+	}
+	b = fmt.Appendf(b, "\nOpen problems: %d\n", len(s.Problems)+s.More)
+	for _, p := range s.Problems {
+		b = fmt.Appendf(b, "\n%s\n%s\n", p.What, p.Remedy)
+	}
+	return fmt.Appendf(b, "\n%s\n", s.Footer())
+}
+
+//go:embed summary.html
+var page string
+
+// HTML returns the mail as a page.
+func (s *Summary) HTML() []byte {
+	var b bytes.Buffer
+	if template.Must(template.New("").Parse(page)).Execute(&b, s) != nil {
+		return nil // the text is enough
+	}
+	return b.Bytes()
+}

@@ -1,0 +1,72 @@
+package summary
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"sluice/cluster"
+	"sluice/internal/problem"
+	"sluice/internal/stats"
+)
+
+func TestSummaries(t *testing.T) {
+	monday := time.Date(2026, 6, 8, 0, 0, 0, 0, time.UTC)
+	var got []string
+	isDown, since := false, time.Time{}
+	s := &Sender{
+		Pods: cluster.New(cluster.Config{}),
+		Readers: func() []Reader {
+			return []Reader{
+				{Tenant: stats.All, To: func() []string { return []string{"ops"} }, Zone: time.UTC, URL: "https://filter.test"},
+				{Tenant: "school", To: func() []string { return []string{"it"} }, Zone: time.FixedZone("", -5*3600)},
+			}
+		},
+		Count: func(_ context.Context, days []string, _ stats.Selection) stats.Result {
+			found := stats.Result{Since: since, Tables: map[string]stats.Table{}}
+			for _, day := range days {
+				if day >= "2026-06-01" && day <= "2026-06-07" {
+					found.Tables[day] = stats.Table{stats.All: {Counts: stats.Counts{stats.Delivered: 200}}, "school": {Counts: stats.Counts{stats.Held: 1}}}
+				}
+			}
+			return found
+		},
+		Problems: func(context.Context) []problem.Problem {
+			return []problem.Problem{{Code: problem.ServerDown, Tenant: "school", What: "<i>inner.test"}, {Code: problem.DirectoryFailing, Tenant: "firm"}}
+		},
+		Send: func(_ context.Context, to string, s *Summary) bool {
+			if !isDown {
+				got = append(got, fmt.Sprintf("to %s %s %s", to, s.Text(), s.HTML()))
+			}
+			return !isDown
+		},
+	}
+	at := func(hour time.Duration, mails int, has ...string) {
+		t.Helper()
+		got = nil
+		if s.Round(t.Context(), monday.Add(hour*time.Hour)); len(got) != mails {
+			t.Fatalf("at %d: %q", hour, got)
+		}
+		for _, words := range has {
+			if words, lacks := strings.CutPrefix(words, "!"); strings.Contains(got[0], words) == lacks {
+				t.Errorf("%q is wrong in %s", words, got[0])
+			}
+		}
+	}
+	at(7, 0)
+	at(8, 1, "to ops 1,400 incoming", "1 June to 7 June", "&lt;i&gt;inner.test", "https://filter.test/mail?near=first", "!too low")
+	at(9, 0)
+	isDown = true
+	at(13, 0)
+	isDown = false
+	at(14, 1, "to it 7 incoming", "One of your mail servers", "!inner.test", "!directory", "!href")
+	at(15, 0)
+	since = monday.Add(day)
+	at(7*24+14, 2, "0 incoming", "too low")
+	since = monday.Add(14*day + time.Hour) // a restart without stores
+	at(14*24+14, 0)
+}
+
+const day = 24 * time.Hour
