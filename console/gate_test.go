@@ -93,6 +93,7 @@ var trials = []trial{
 	{"tenant:", settings.Admin, "tom@school.test", "yes", "o", "o"},
 	{"tenant:", backend.ProtectionKind, "", "shadow", "o", "o"},
 	{"tenant:", backend.ForwardingKind, "", "yes", "o", "o"},
+	{"tenant:school", backend.SummaryKind, "", "yes", "aAo", "aAo"},
 	{"tenant:", backend.ChecklistKind, "dns", "skipped", "o", "o"},
 	{ann, settings.Release, springFair, "yes", "uhaHAo", "haHAo"},
 	{ann, settings.Ask, springFair, "yes", "uhaHAo", "uhaHAo"},
@@ -140,6 +141,8 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.send("POST", protectionPath, `{"on":true}`)
 		case c.kind == backend.ForwardingKind:
 			return v.send("POST", forwardingPath, `{"on":true}`)
+		case c.kind == backend.SummaryKind:
+			return v.send("POST", "/summary/"+c.owner, `{"on":true}`)
 		case c.kind == backend.ChecklistKind:
 			return v.send("POST", checklistPath, `{"do":"skip","step":"`+c.name+`"}`)
 		case guards[c.kind].final:
@@ -164,6 +167,8 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.press(protectionPath, "on", "true")
 		case c.kind == backend.ForwardingKind:
 			return v.press(forwardingPath, "on", "true", "id", annsMail)
+		case c.kind == backend.SummaryKind:
+			return v.press("/summary/"+c.owner, "on", "true")
 		case c.kind == backend.ChecklistKind:
 			return v.press(checklistPath, "do", "skip", "step", c.name)
 		case c.kind == banlist.Setting:

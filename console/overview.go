@@ -159,6 +159,8 @@ type overview struct {
 	coverage
 
 	narrow string // a word that leads a search in Mail to the tenant
+
+	Saved *note `json:"-"`
 }
 
 // Percent returns n as a share of the incoming messages, of which there must be some.

@@ -111,6 +111,7 @@ var guards = map[string]guard{
 
 	backend.ProtectionKind: {tenant: operatorsRight},
 	backend.ForwardingKind: {tenant: operatorsRight},
+	backend.SummaryKind:    {tenant: everybodysRight, check: (*Console).checkSummary},
 	backend.ChecklistKind:  {tenant: operatorsRight},
 }
 

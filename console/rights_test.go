@@ -68,6 +68,7 @@ func questions(w *world) []question {
 		{"GET", "/checklist", "", "", [4]int{404, 404, 404, 200}},
 		{"POST", "/checklist", ` {"do":"backup"}`, "", [4]int{404, 404, 404, 200}},
 		{"POST", "/protection", ` {"on":true}`, "", [4]int{404, 404, 404, 200}},
+		{"POST", "/summary/{owner}", `tenant:school {"on":true}`, `tenant:firm {"on":true}`, [4]int{404, 404, 200, 200}},
 		{"POST", "/forwarding", ` {"on":true}`, "", [4]int{404, 404, 404, 200}},
 		{"GET", "/openapi.json", "", "", all},
 	}

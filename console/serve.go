@@ -99,6 +99,7 @@ var endpoints = []endpoint{
 	{"GET", learningPath, (*Console).showLearning, admin, "learning", false},
 	{"POST", learningPath, (*Console).takeUpload, admin, "learning", true},
 	{"GET", overviewPath, (*Console).showOverview, admin, "overview", true},
+	{"POST", "/summary/{owner}", (*Console).switchSummary, admin, "overview", true},
 	{"GET", usagePath, (*Console).showUsage, admin, "overview", true},
 	{"GET", "/changes", (*Console).listChanges, user, "changes", true},
 	{"POST", "/changes", (*Console).undo, user, "changes", false},

@@ -363,6 +363,7 @@ var kindWords = map[string]struct {
 
 	backend.ProtectionKind: {"Protection switched on", "Shadow mode as in the configuration file", false},
 	backend.ForwardingKind: {"Forwarding allowed", "Forwarding as in the configuration file", false},
+	backend.SummaryKind:    {"Weekly summary on", "Weekly summary off", false},
 	backend.ChecklistKind:  {"Checklist: %s ticked off", "Checklist: %s open again", false},
 }
 

@@ -135,6 +135,7 @@ var kinds = []kind{
 	{80, protectionKind, tenants, checkProtection, 0, true},
 	{81, checklistKind, tenants, checkStep, 0, false},
 	{82, forwardingKind, tenants, checkForwarding, 0, true},
+	{83, summaryKind, tenants, checkSummary, 0, false},
 }
 
 // Numbers that code refers to.

@@ -40,3 +40,6 @@ type Check struct {
 	Copy string `json:"copy,omitempty"` // a record, a setting or a command that helps
 	Link string `json:"link,omitempty"` // the path of a page that says more
 }
+
+// SummaryKind is the kind of the record that sends a tenant's admins the weekly summary.
+const SummaryKind = "summary"

@@ -64,7 +64,8 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Recipients: (*exporter).addText, settings.Mailboxes: nil, settings.LDAP: nil,
 	settings.Tenant: (*exporter).addTenant, settings.Domain: (*exporter).addDomain,
 	backend.ProtectionKind: (*exporter).addProtection, backend.ChecklistKind: nil, backend.ForwardingKind: (*exporter).addForwarding,
-	settings.Key: (*exporter).addKeys, settings.Spool: (*exporter).addSpool,
+	backend.SummaryKind: nil,
+	settings.Key:        (*exporter).addKeys, settings.Spool: (*exporter).addSpool,
 	settings.Token: (*exporter).addSecrets, settings.Client: (*exporter).addSecrets, settings.DKIM: (*exporter).addSecrets,
 }
 

@@ -1,0 +1,63 @@
+package console
+
+import (
+	"net/url"
+
+	"sluice/internal/ui/backend"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// switchSummary turns the weekly summary for a tenant's admins on or off.
+func (c *Console) switchSummary(q *call) (any, error) {
+	var in struct {
+		On *bool `json:"on"`
+	}
+	if on := q.form("on"); on == "true" || on == "false" {
+		in.On = new(on == "true")
+	}
+	if err := q.input(&in); err != nil {
+		return nil, err
+	}
+	if in.On == nil {
+		return nil, badInput("on", "This must be true or false.")
+	}
+	change := settings.Change{Owner: q.PathValue("owner"), Kind: backend.SummaryKind}
+	if *in.On {
+		change.Value = "yes"
+	}
+	if err := c.save(q, []settings.Change{change}); err != nil {
+		return nil, err
+	}
+	if q.json {
+		return in, nil
+	}
+	q.URL.RawQuery = "tenant=" + url.QueryEscape(change.Owner)
+	page, err := c.showOverview(q)
+	if err == nil {
+		page.(*overview).Saved = c.saved(q, note{Head: "Saved"})
+	}
+	return page, err
+}
+
+func (c *Console) checkSummary(a *attempt) error {
+	if c.over(a.who, a.Owner) < admin {
+		return errForbidden
+	}
+	return nil
+}
+
+// A summarySwitch is the form that turns a tenant's summary on or off.
+type summarySwitch struct {
+	Path string
+	IsOn bool
+}
+
+// SummarySwitch returns nil if the reader may not use it.
+func (v *view) SummarySwitch(tenant string) *summarySwitch {
+	owner := policy.TenantOwner + tenant
+	if v.console.over(v.call.who, owner) < admin {
+		return nil
+	}
+	return &summarySwitch{"/summary/" + url.PathEscape(owner), len(v.console.Book.Of(owner, backend.SummaryKind)) > 0}
+}
