@@ -140,6 +140,8 @@ type Console struct {
 	Secret    []Secret      `key:"secret" check:"secret" single:"yes" restart:"yes" doc:"Secrets that all pods share, at least 32 bytes each, from files. The first encrypts links, sign-ins and stores; all can decrypt them. Unset: derived from cluster.secret. If that is unset too, links stop working at a restart. Required for stores."`
 	Sender    string        `key:"sender" check:"address" restart:"yes" doc:"Address that digests and sign-in links come from. Unset: filter@ followed by hostname."`
 	Operators []string      `key:"operators" check:"address" doc:"Addresses of those who may see and change everything."`
+	Notify    bool          `key:"notify" default:"true" doc:"Mail the operators when a problem begins, once a day while it lasts, and when it ends. See monitoring.md."`
+	Summary   bool          `key:"summary" default:"false" doc:"Mail the operators a summary of the week, on Monday at 08:00 in digest.zone."`
 	Tokens    []Token       `key:"tokens" doc:"Tokens for programs that use the API. They send Authorization: Bearer TOKEN."`
 }
 

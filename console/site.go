@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sluice/internal/parse/banlist"
+	"sluice/internal/problem"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -131,12 +132,7 @@ func (s Status) LayersOff() []Layer {
 }
 
 // A Problem is something that is wrong now. Both texts are for people.
-type Problem struct {
-	What   string `json:"what"`   // "mx2.school.test has not answered since 13:42"
-	Remedy string `json:"remedy"` // "Its mail goes to mx1.school.test meanwhile. Start it again."
-	Pod    string `json:"pod"`    // the only one of several that reports it, or ""
-	Soon   bool   `json:"soon"`   // mail is not affected yet
-}
+type Problem problem.Problem
 
 // A Pod is one process of the installation.
 type Pod struct {

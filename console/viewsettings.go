@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/problem"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -251,8 +252,23 @@ func (v *view) Peers(name, measure string, all []Peer) peerTable {
 	return peerTable{name, measure, all}
 }
 
-// Flows reports whether any pod accepts mail, and not all servers are down.
+// Flows reports whether any pod accepts mail, not all servers are down, and no problem holds mail up.
 func (s Status) Flows() bool {
-	return slices.ContainsFunc(s.Pods, func(p Pod) bool { return p.OK }) &&
+	return problem.WaitingSince(s.listProblems()).IsZero() && slices.ContainsFunc(s.Pods, func(p Pod) bool { return p.OK }) &&
 		(len(s.Servers) == 0 || slices.ContainsFunc(s.Servers, func(p Peer) bool { return p.OK }))
+}
+
+// Headline says what happens to mail.
+func (v *view) Headline(s Status) string {
+	if !s.Flows() && problem.WaitingSince(s.listProblems()).IsZero() {
+		return "Mail is not flowing."
+	}
+	return problem.Headline(s.listProblems(), v.now)
+}
+
+func (s Status) listProblems() (all []problem.Problem) {
+	for _, p := range s.Problems {
+		all = append(all, problem.Problem(p))
+	}
+	return all
 }

@@ -4,11 +4,12 @@ import (
 	"errors"
 	"fmt"
 
+	"sluice/internal/problem"
 	"sluice/store"
 )
 
 // A Problem is something that is wrong now, and its remedy, each in sentences for people.
-type Problem struct{ What, Remedy string }
+type Problem problem.Problem
 
 // Works reports whether each store works, by the store's name.
 func (b *Book) Works() map[string]bool {
@@ -25,8 +26,9 @@ func (b *Book) Works() map[string]bool {
 func (b *Book) Problems() (all []Problem) {
 	if b.Incomplete() && b.waited() {
 		all = append(all, Problem{
-			"This pod does not know what people have changed: no store and no other pod has answered. Until one does, rejected mail is only deferred.",
-			"See below what is wrong with the stores.",
+			Code: problem.StateUnread, Subject: "settings",
+			What:   "This pod does not know what people have changed: no store and no other pod has answered. Until one does, rejected mail is only deferred.",
+			Remedy: "See below what is wrong with the stores.",
 		})
 	}
 	failed := 0
@@ -40,7 +42,11 @@ func (b *Book) Problems() (all []Problem) {
 		}
 	}
 	if failed > 0 && failed == len(b.journals) {
-		all = append(all, Problem{"Nobody can change settings or release mail, as no store can save it.", "One working store is enough."})
+		all = append(all, Problem{
+			Code: problem.StateUnsaved, Subject: "settings",
+			What:   "Nobody can change settings or release mail, as no store can save it.",
+			Remedy: "One working store is enough.",
+		})
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -50,8 +56,9 @@ func (b *Book) Problems() (all []Problem) {
 		}
 		name := kindNumbered(r.kind).name
 		all = append(all, Problem{
-			fmt.Sprintf("A change for %s (%s) is not in force, as the configuration file does not allow it: %s.", r.owner, name, r.reason),
-			"Correct it in the console, or change the file.",
+			Code: problem.ChangeRefused, Subject: r.owner + " " + name + ": " + r.reason,
+			What:   fmt.Sprintf("A change for %s (%s) is not in force, as the configuration file does not allow it: %s.", r.owner, name, r.reason),
+			Remedy: "Correct it in the console, or change the file.",
 		})
 	}
 	return all
@@ -65,21 +72,27 @@ func (j *journal) problem() (p Problem, failing bool) {
 	name := j.store.Name()
 	if sealed := j.unopened.Sealed; len(sealed) > 0 {
 		return Problem{
-			fmt.Sprintf("%d objects in the store %s cannot be opened: they were sealed with a secret that is not listed, or are damaged. The first is %s.", len(sealed), name, sealed[0]),
-			"Add the old secret to console.secret, after the new one, and restart. If there is no other secret, " +
+			Code: problem.StoreDamaged, Subject: name + " settings",
+			What: fmt.Sprintf("%d objects in the store %s cannot be opened: they were sealed with a secret that is not listed, or are damaged. The first is %s.", len(sealed), name, sealed[0]),
+			Remedy: "Add the old secret to console.secret, after the new one, and restart. If there is no other secret, " +
 				"put the objects back from a backup, or delete them to go on without the changes in them.",
 		}, j.err != nil
 	}
 	if damaged := j.unopened.Damaged; len(damaged) > 0 && j.err == nil {
 		return Problem{
-			fmt.Sprintf("%d changes in the store %s are damaged and not in force. The first is %s. All other changes are in force.", len(damaged), name, damaged[0]),
-			"The name has the time of the change. If it was confirmed, make it again. Then delete the object, or wait a day or two.",
+			Code: problem.StoreDamaged, Subject: name + " settings",
+			What:   fmt.Sprintf("%d changes in the store %s are damaged and not in force. The first is %s. All other changes are in force.", len(damaged), name, damaged[0]),
+			Remedy: "The name has the time of the change. If it was confirmed, make it again. Then delete the object, or wait a day or two.",
 		}, false
 	}
 	if j.err == nil {
 		return p, false
 	}
-	p = Problem{fmt.Sprintf("The store %s has failed since %s: %s.", name, j.since.UTC().Format("2 January 15:04 UTC"), j.err), "Look at the store's own log."}
+	p = Problem{
+		Code: problem.StoreFailing, Subject: name, Since: j.since,
+		What:   fmt.Sprintf("The store %s has failed since %s: %s.", name, j.since.UTC().Format("2 January 15:04 UTC"), j.err),
+		Remedy: "Look at the store's own log.",
+	}
 	if e, ok := errors.AsType[*store.Error](j.err); ok {
 		p.Remedy = e.Remedy
 	}

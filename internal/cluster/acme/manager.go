@@ -54,16 +54,13 @@ type Manager struct {
 	Now    func() time.Time
 	// Changed is called by Run when State has another certificate.
 	Changed func()
-	// Notify sends a text to the operators, and reports whether one of them has it. It may be nil.
-	Notify func(ctx context.Context, subject, text string) bool
 
 	authority authority // nil: remote
 	wake      chan struct{}
 
 	// These belong to Run.
-	archive                *archive
-	renewal                renewal
-	failingSince, notifyAt time.Time
+	archive *archive
+	renewal renewal
 
 	mu        sync.Mutex // guards the rest
 	settings  *Settings
@@ -153,7 +150,6 @@ func (m *Manager) step(ctx context.Context) time.Duration {
 	if used != nil {
 		m.write(ctx, used)
 	}
-	m.notifyOperators(ctx, s)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.ordering = false

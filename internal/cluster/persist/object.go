@@ -29,9 +29,6 @@ const (
 	day = 24 * time.Hour
 )
 
-// A Problem is something that is wrong now, and its remedy, each in sentences for people.
-type Problem struct{ What, Remedy string }
-
 // objectsIn returns the objects in some stores.
 func objectsIn(keys seal.Keys, stores ...store.Store) sealed.Objects {
 	return sealed.Objects{Stores: store.NewSet(stores...), Keys: keys}

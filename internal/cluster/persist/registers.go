@@ -16,6 +16,7 @@ import (
 
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
+	"sluice/internal/problem"
 	"sluice/internal/store/sealed"
 	"sluice/store"
 	"sluice/store/seal"
@@ -341,18 +342,20 @@ func (r *Registers) Unread() bool {
 }
 
 // Problems returns what an operator has to know. That a store fails is not among it.
-func (r *Registers) Problems() (all []Problem) {
+func (r *Registers) Problems() (all []problem.Problem) {
 	if isClosed(r.tried) && r.Unread() {
-		all = append(all, Problem{
-			"Reports and lists made by command from before this pod started may be missing: no store has answered yet.",
-			"They come back by themselves when a store works again.",
+		all = append(all, problem.Problem{
+			Code: problem.StateUnread, Subject: "lists",
+			What:   "Reports and lists made by command from before this pod started may be missing: no store has answered yet.",
+			Remedy: "They come back by themselves when a store works again.",
 		})
 	}
 	for _, f := range r.follows {
 		if names := f.unopened.Load(); names != nil && len(*names) > 0 {
-			all = append(all, Problem{
-				fmt.Sprintf("%d objects with reports or lists in the store %s cannot be opened, the first is %s. All others are in use.", len(*names), f.store.Name(), (*names)[0]),
-				"If you have changed console.secret, list the old secret after the new one. Otherwise they are damaged: delete them, or wait 36 days.",
+			all = append(all, problem.Problem{
+				Code: problem.StoreDamaged, Subject: f.store.Name() + " lists",
+				What:   fmt.Sprintf("%d objects with reports or lists in the store %s cannot be opened, the first is %s. All others are in use.", len(*names), f.store.Name(), (*names)[0]),
+				Remedy: "If you have changed console.secret, list the old secret after the new one. Otherwise they are damaged: delete them, or wait 36 days.",
 			})
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/internal/cluster/pace"
+	"sluice/internal/problem"
 	"sluice/store"
 	"sluice/store/seal"
 )
@@ -42,8 +43,8 @@ type Tables struct {
 	Now func() time.Time
 
 	tried    atomic.Bool
-	restored atomic.Bool             // a store has answered, so a new snapshot has all that the last one had
-	damage   atomic.Pointer[Problem] // found at the start
+	restored atomic.Bool                     // a store has answered, so a new snapshot has all that the last one had
+	damage   atomic.Pointer[problem.Problem] // found at the start
 
 	// Only Run uses these, and Stop after it.
 	merged map[string]bool // by store: its latest snapshot was merged
@@ -114,11 +115,12 @@ func (t *Tables) now() time.Time {
 func (t *Tables) Tried() bool { return t.tried.Load() }
 
 // Problems returns what an operator has to know. That a store fails is not among it.
-func (t *Tables) Problems() (all []Problem) {
+func (t *Tables) Problems() (all []problem.Problem) {
 	if t.tried.Load() && !t.restored.Load() {
-		all = append(all, Problem{
-			"What was known of senders before this pod started may be missing (greylisting, reputation): no store has answered yet.",
-			"It comes back by itself when a store works again.",
+		all = append(all, problem.Problem{
+			Code: problem.StateUnread, Subject: "senders",
+			What:   "What was known of senders before this pod started may be missing (greylisting, reputation): no store has answered yet.",
+			Remedy: "It comes back by itself when a store works again.",
 		})
 	}
 	if p := t.damage.Load(); p != nil {
@@ -129,8 +131,9 @@ func (t *Tables) Problems() (all []Problem) {
 
 func (t *Tables) reportDamage(name string, err error) {
 	t.Log.Warn("a snapshot of the tables cannot be read; the one before it is used", "object", name, "reason", err.Error())
-	t.damage.CompareAndSwap(nil, &Problem{
-		fmt.Sprintf("The snapshot %s could not be read at the start, so senders may be greylisted once more: %s.", name, err),
-		"If you have changed console.secret, list the old secret after the new one and restart. Otherwise the next snapshot replaces it.",
+	t.damage.CompareAndSwap(nil, &problem.Problem{
+		Code: problem.StoreDamaged, Subject: "snapshot",
+		What:   fmt.Sprintf("The snapshot %s could not be read at the start, so senders may be greylisted once more: %s.", name, err),
+		Remedy: "If you have changed console.secret, list the old secret after the new one and restart. Otherwise the next snapshot replaces it.",
 	})
 }

@@ -1,12 +1,16 @@
 package plugin
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"sync/atomic"
 	"time"
 
 	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/internal/problem"
+	"sluice/policy"
 )
 
 // failureShown is how long the status page shows that a module has failed: 10 min.
@@ -86,22 +90,26 @@ func (p *pool) noteStart(err error) {
 	}
 }
 
-// A Problem is a module that needs an operator's attention.
-type Problem struct {
-	What string
-	Down bool // no worker runs
-}
-
 // Problems returns the modules that lack workers or have failed lately. s may be nil.
-func (s *Set) Problems(now time.Time) (all []Problem) {
+func (s *Set) Problems(now time.Time) (all []problem.Problem) {
 	for _, m := range s.all() {
 		h := &m.pool.health
 		ready, failed := int(h.ready.Load()), h.failed.Load()
+		effect := "Mail that it could not check passes, as its on_failure says."
+		if cmp.Or(m.onFailure, policy.Closed) == policy.Closed {
+			effect = "For mail that it could not check, senders get 451 and try again."
+		}
+		p := problem.Problem{Code: problem.ModuleFailing, Subject: m.name, Remedy: effect + ` "sluice scan --config" with such a message shows the module's own errors.`}
 		if why := h.startErr.Load(); why != nil && ready < h.wanted {
-			all = append(all, Problem{fmt.Sprintf("The module %s has %d of %d workers: %s", m.name, ready, h.wanted, *why), ready == 0})
+			p.What = fmt.Sprintf("The module %s has %d of %d workers: %s", m.name, ready, h.wanted, *why)
+			if ready == 0 {
+				p.Code = problem.ModuleDown
+			}
+			all = append(all, p)
 		} else if failed != nil && now.Sub(failed.at) < failureShown {
 			when := failed.at.UTC().Format("15:04 UTC")
-			all = append(all, Problem{fmt.Sprintf("The module %s failed at %s: %s", m.name, when, faultTexts[failed.reason]), false})
+			p.What = fmt.Sprintf("The module %s failed at %s: %s", m.name, when, faultTexts[failed.reason])
+			all = append(all, p)
 		}
 	}
 	return all

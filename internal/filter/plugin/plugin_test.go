@@ -25,6 +25,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/links"
 	"sluice/internal/filter/sender"
+	"sluice/internal/problem"
 	"sluice/internal/testkit/smtptest"
 	"sluice/stream/wire"
 )
@@ -426,7 +427,7 @@ func TestReplacementThatDoesNotStart(t *testing.T) {
 	r.awaitLog("module does not start")
 	var gauges strings.Builder
 	r.host.WriteGauges(&gauges)
-	if p := r.set.Problems(time.Now()); len(p) != 1 || !p[0].Down || !strings.Contains(p[0].What, "exit status 3") ||
+	if p := r.set.Problems(time.Now()); len(p) != 1 || p[0].Code != problem.ModuleDown || !strings.Contains(p[0].What, "exit status 3") ||
 		!strings.Contains(gauges.String(), `sluice_module_workers{module="m"} 0`) {
 		t.Errorf("%v\n%s", p, &gauges)
 	}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/internal/problem"
 )
 
 var (
@@ -34,11 +36,8 @@ func (f *Follower) report(tenant string, before, o Outcome) {
 	}
 }
 
-// A Problem is a directory that is not followed, in sentences for people.
-type Problem struct{ What, Remedy string }
-
 // findProblems returns the number of directories, and a Problem for each that fails, sorted.
-func (f *Follower) findProblems() (directories int, all []Problem) {
+func (f *Follower) findProblems() (directories int, all []problem.Problem) {
 	const meanwhile = " No mail is rejected for it: until then the mail server says who exists."
 	for tenant, source := range f.Sources() {
 		directories++
@@ -48,19 +47,22 @@ func (f *Follower) findProblems() (directories int, all []Problem) {
 		}
 		o, known := f.last(tenant, source)
 		since := "This began at " + o.Since.UTC().Format("2 January 15:04 UTC") + ". "
+		say := func(what, remedy string) {
+			all = append(all, problem.Problem{Code: problem.DirectoryFailing, Subject: "tenant:" + tenant, Tenant: tenant, What: name + what, Remedy: remedy + meanwhile})
+		}
 		switch {
 		case !known:
 		case o.Doubted:
-			all = append(all, Problem{name + " has a sync that is not applied, so no mailbox is removed: " + o.Error,
-				since + `Try the filter with "sluice directory". If the sync is right, confirm it on the page Mailboxes, or call sync with force.` + meanwhile})
+			say(" has a sync that is not applied, so no mailbox is removed: "+o.Error,
+				since+`Try the filter with "sluice directory". If the sync is right, confirm it on the page Mailboxes, or call sync with force.`)
 		case o.Error != "":
-			all = append(all, Problem{name + " cannot be read: " + o.Error,
-				since + "Mailboxes and roles stay as they were. It is tried again within a minute." + meanwhile})
+			say(" cannot be read: "+o.Error,
+				since+"Mailboxes and roles stay as they were. It is tried again within a minute.")
 		case time.Since(o.Next) >= overdue:
-			all = append(all, Problem{name + " has not been read in time", "See whether all pods are ready." + meanwhile})
+			say(" has not been read in time", "See whether all pods are ready.")
 		}
 	}
-	slices.SortFunc(all, func(a, b Problem) int { return strings.Compare(a.What, b.What) })
+	slices.SortFunc(all, func(a, b problem.Problem) int { return strings.Compare(a.What, b.What) })
 	return directories, all
 }
 
@@ -68,10 +70,12 @@ func (f *Follower) findProblems() (directories int, all []Problem) {
 const maxProblems = 20
 
 // Problems returns what is wrong with the directories.
-func (f *Follower) Problems() []Problem {
+func (f *Follower) Problems() []problem.Problem {
 	_, all := f.findProblems()
 	if more := len(all) - maxProblems; more > 0 {
-		return append(all[:maxProblems], Problem{"More directories are not followed", fmt.Sprintf("%d more. The log names each tenant.", more)})
+		return append(all[:maxProblems], problem.Problem{
+			Code: problem.DirectoryFailing, What: "More directories are not followed", Remedy: fmt.Sprintf("%d more. The log names each tenant.", more),
+		})
 	}
 	return all
 }

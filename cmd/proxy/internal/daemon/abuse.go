@@ -9,8 +9,8 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/internal/filter/abuse"
+	"sluice/internal/problem"
 	"sluice/policy"
 	"sluice/store/seal"
 	"sluice/stream/wire"
@@ -36,24 +36,26 @@ func openGuard(conf site.Config, here *site.Site, pod *pod, keeper *keeper, serv
 	return guard, service{
 		start:    func(ctx context.Context) { _ = guard.Renew(ctx) }, // it is tried again
 		run:      phase.whileServing(guard.Run),
-		problems: func() []console.Problem { return guardProblems(guard) },
+		problems: func() []problem.Problem { return guardProblems(guard) },
 		gauges:   func(w io.Writer) { metrics.WriteGaugeUint64(w, "sluice_outgoing_suspended", uint64(len(guard.List()))) },
 	}
 }
 
 // guardProblems returns the status page's lines about suspended senders.
-func guardProblems(guard *abuse.Guard) (all []console.Problem) {
+func guardProblems(guard *abuse.Guard) (all []problem.Problem) {
 	if n := len(guard.List()); n > 0 {
 		what := fmt.Sprintf("%d senders are suspended, as their accounts may be stolen", n)
 		if n == 1 {
 			what = "A sender is suspended, as the account may be stolen"
 		}
-		all = append(all, console.Problem{
-			What: what, Remedy: "The page Suspended and \"sluice outgoing list\" show who. The mail waits in the queue of the sender's server.", Soon: true,
+		all = append(all, problem.Problem{
+			Code: problem.SenderSuspended,
+			What: what, Remedy: "The page Suspended and \"sluice outgoing list\" show who. The mail waits in the queue of the sender's server.",
 		})
 	}
 	if guard.Unshared() > 0 {
-		all = append(all, console.Problem{
+		all = append(all, problem.Problem{
+			Code: problem.StateUnsaved, Subject: "suspensions",
 			What:   "A suspension holds only on one pod",
 			Remedy: "The others get it when Redis works again, or when cluster.memory has room for it.",
 		})

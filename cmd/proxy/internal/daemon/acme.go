@@ -13,6 +13,7 @@ import (
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/cluster/acme"
+	"sluice/internal/problem"
 )
 
 var errNoChainYet = errors.New("the certificate is read from the stores")
@@ -28,9 +29,6 @@ func (c *certificates) openACME(conf site.Config, stores *storage, pod *pod, pha
 		defer c.reloading.Unlock()
 		c.offer(c.site.Config())
 	}}
-	c.manager.Notify = func(ctx context.Context, subject, text string) bool {
-		return mailOperators(ctx, c.site, c.server.Deliver, subject, text)
-	}
 	return service{
 		apply: func(next *site.State) { c.manager.Configure(next.Config.Order) },
 		run:   func(ctx context.Context) { c.manager.Run(ctx, c.looked, phase.serving) },
@@ -57,21 +55,22 @@ func reportACME(s acme.State, now time.Time, r *report) {
 	end := s.Certificate.Leaf.NotAfter
 	switch {
 	case !s.Issued:
-		r.say(true, "Mail flows, but browsers and senders that follow MTA-STS reject it. An order takes up to 2 minutes.",
+		r.say(problem.ACMEFailing, "self-signed", "Mail flows, but browsers and senders that follow MTA-STS reject it. An order takes up to 2 minutes.",
 			"There is no certificate from the CA yet; a self-signed one is used")
 	case s.Due && end.Sub(now) < certificateWarning:
-		r.say(now.Before(end), "Sluice goes on trying to renew it.", "The certificate from the CA ends on %s", end.Format(time.DateOnly))
+		r.add(problem.Problem{Code: problem.CertificateExpires, Subject: "acme", Severity: problem.CriticalIf(!now.Before(end))},
+			"Sluice goes on trying to renew it.", "The certificate from the CA ends on %s", end.Format(time.DateOnly))
 	}
 	if s.Failure != nil {
-		r.say(true, "This host must reach the CA, and port 80 of each name must lead to acme.address. The next attempt is on "+
+		r.say(problem.ACMEFailing, "order", "This host must reach the CA, and port 80 of each name must lead to acme.address. The next attempt is on "+
 			s.Retry.UTC().Format("2 January at 15:04 UTC")+"; \"sluice reload\" brings it forward, unless the CA has asked for the pause.",
 			"The order of a certificate has failed: %s", strings.TrimSuffix(s.Failure.Error(), "."))
 	}
 	if s.Due && s.Unread != nil {
-		r.say(true, "Fix the stores. They may have one already.", "No certificate is ordered, as no store answers")
+		r.say(problem.ACMEFailing, "unread", "Fix the stores. They may have one already.", "No certificate is ordered, as no store answers")
 	}
 	if s.Unwritten != nil {
-		r.say(true, "Fix the stores before a restart, which would order again.", "The certificate is in use, but no store has taken it yet")
+		r.say(problem.ACMEFailing, "unsaved", "Fix the stores before a restart, which would order again.", "The certificate is in use, but no store has taken it yet")
 	}
 }
 

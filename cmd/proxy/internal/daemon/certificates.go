@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"sluice/cmd/proxy/internal/site"
 	"sluice/config"
 	"sluice/internal/cluster/acme"
+	"sluice/internal/problem"
 )
 
 var certificateFailures = metrics.NewCounter("sluice_tls_cert_reload_failures_total")
@@ -132,23 +134,30 @@ func (c *certificates) refreshCertificates() {
 
 func (c *certificates) reportCertificates(_ context.Context, r *report) {
 	if why := c.bad.Load(); why != nil {
-		r.say(true, "Correct the files. All certificates stay as they were until then.", "A certificate's files have changed, and cannot be used: %s", *why)
+		r.say(problem.CertificateInvalid, "", "Correct the files. All certificates stay as they were until then.", "A certificate's files have changed, and cannot be used: %s", *why)
 	}
-	conf := c.site.Config()
-	for i, certs := range conf.Certificates {
-		for _, cert := range certs {
-			if left := time.Until(cert.Leaf.NotAfter); left < certificateWarning {
-				r.say(left > 0, "Renew it. The new files are loaded automatically.", "The certificate of listener %s ends on %s", conf.Listeners[i].Name, cert.Leaf.NotAfter.Format(time.DateOnly))
+	c.eachCertificate(func(name string, leaf *x509.Certificate) {
+		if left := time.Until(leaf.NotAfter); left < certificateWarning {
+			whose := "listener " + name
+			if strings.HasPrefix(name, "route/") || name == "cluster/redis" {
+				whose = name
 			}
+			r.add(problem.Problem{Code: problem.CertificateExpires, Subject: name, Severity: problem.CriticalIf(left <= 0)},
+				"Whoever verifies it refuses the connection after that day. Renew it. The new files are loaded automatically.",
+				"The certificate of %s ends on %s", whose, leaf.NotAfter.Format(time.DateOnly))
 		}
-	}
+	})
 }
 
 func (c *certificates) writeCertificateGauges(w io.Writer) {
-	conf := c.site.Config()
-	expiry := func(name string, leaf *x509.Certificate) {
+	c.eachCertificate(func(name string, leaf *x509.Certificate) {
 		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_tls_cert_expiry_timestamp_seconds{name=%q}", name), float64(leaf.NotAfter.Unix()))
-	}
+	})
+}
+
+// eachCertificate calls expiry for the certificates of listeners, routes and Redis.
+func (c *certificates) eachCertificate(expiry func(name string, leaf *x509.Certificate)) {
+	conf := c.site.Config()
 	for i, certs := range conf.Certificates {
 		for j, cert := range certs {
 			name := conf.Listeners[i].Name

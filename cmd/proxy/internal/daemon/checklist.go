@@ -13,7 +13,7 @@ import (
 	"sluice/cluster"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/config"
-	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
@@ -95,20 +95,20 @@ func (c *checklist) followShadowKeys(ctx context.Context, inFile []string) {
 }
 
 // shadowProblems returns the lines about shadow mode for the status page.
-func (c *checklist) shadowProblems() []console.Problem {
+func (c *checklist) shadowProblems() []problem.Problem {
 	var r report
 	now := c.site.Installation()
 	incoming, outgoing := slices.Contains(now.ShadowInForce, "shadow"), slices.Contains(now.ShadowInForce, "outgoing.shadow")
 	if incoming {
-		r.say(true, `When you have seen enough, press "Switch protection on" in the checklist, or take "shadow: true" out of the configuration.`,
+		r.say(problem.ShadowMode, "incoming", `When you have seen enough, press "Switch protection on" in the checklist, or take "shadow: true" out of the configuration.`,
 			"Nothing is rejected or tagged: this is shadow mode")
 	}
 	if len(now.ShadowInForce) < len(now.ShadowInFile) && !c.site.Durable() {
-		r.say(true, `It was switched on in the console, and nothing is stored. Take "shadow: true" out of the configuration, and reload.`,
+		r.say(problem.ShadowMode, "unsaved", `It was switched on in the console, and nothing is stored. Take "shadow: true" out of the configuration, and reload.`,
 			"Protection ends when all pods have stopped")
 	}
 	if paths := c.site.Config().FindHalfShadows(incoming, outgoing); len(paths) > 0 {
-		r.say(true, "Set \"outgoing: {shadow: true}\" to watch outgoing mail too. \"sluice check-config\" names each place.",
+		r.say(problem.ShadowMode, "outgoing", "Set \"outgoing: {shadow: true}\" to watch outgoing mail too. \"sluice check-config\" names each place.",
 			"Outgoing mail can be rejected: %s is on, but outgoing.shadow is not", paths[0])
 	}
 	return r.Problems

@@ -136,7 +136,7 @@ func TestChecklistTestsLive(t *testing.T) {
 		t.Error(l, err)
 	}
 	if !h.hasProblem("answers, but gets no mail") {
-		t.Error(h.report(t.Context()).Problems)
+		t.Error(h.status.report(t.Context()).Problems)
 	}
 }
 
@@ -146,7 +146,7 @@ func TestSwitchProtection(t *testing.T) {
 	h.ops.want(http.StatusOK, `POST /protection {"on":true}`)
 	h.wantVerdicts('5', '5')
 	if h.hasProblem("this is shadow mode") || h.hasProblem("outgoing.shadow is not") || !h.hasProblem("Protection ends when all pods have stopped") {
-		t.Error(h.report(t.Context()).Problems)
+		t.Error(h.status.report(t.Context()).Problems)
 	}
 	smtptest.Await(t, smtptest.Patience, "the line in the trail", func() bool { return strings.Contains(h.output.String(), `"kind":"protection"`) })
 	if text, err := h.site.Export("", h.console.At); err != nil || strings.Count(text, "shadow: false") != 2 || !strings.Contains(text, "reject: 14") {
@@ -155,7 +155,7 @@ func TestSwitchProtection(t *testing.T) {
 	h.ops.want(http.StatusOK, `POST /protection {"on":false}`)
 	h.wantVerdicts('2', '2')
 	if !h.hasProblem("this is shadow mode") {
-		t.Error(h.report(t.Context()).Problems)
+		t.Error(h.status.report(t.Context()).Problems)
 	}
 
 	// The switch outlasts other changes of the file. A key that was taken out counts when it is put back.

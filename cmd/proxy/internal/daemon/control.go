@@ -18,6 +18,7 @@ func (p *Proxy) controlHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /-/reload", p.serveReload)
 	mux.HandleFunc("GET /-/cluster", func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, p.pod.status(p.unready.Load() == nil)) })
+	mux.HandleFunc("GET /-/status", p.status.serveStatus)
 	mux.HandleFunc("GET /-/lists", p.lists.serveLists)
 	mux.HandleFunc("POST /-/lists", p.lists.serveListAdd)
 	mux.HandleFunc("DELETE /-/lists", p.lists.serveListRemove)

@@ -36,13 +36,5 @@ func openDirectories(s *site.Site, pod *pod, resolver *dns.Resolver, pages *cons
 		Ready: func() bool { return phase.unready.Load() == nil && !s.Incomplete() },
 	})
 	index.SetRules(mailboxes.Rules{Recipients: s.FileRecipients, Reading: follower.Reading})
-	return follower, service{run: follower.Run, problems: func() []console.Problem { return directoryProblems(follower) }, gauges: follower.WriteGauges}
-}
-
-// directoryProblems returns the lines about directories for the status page.
-func directoryProblems(f *directory.Follower) (all []console.Problem) {
-	for _, one := range f.Problems() {
-		all = append(all, console.Problem{What: one.What, Remedy: one.Remedy, Soon: true})
-	}
-	return all
+	return follower, service{run: follower.Run, problems: follower.Problems, gauges: follower.WriteGauges}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
+	"sluice/internal/problem"
 	"sluice/internal/store/storemark"
 	"sluice/internal/tenant/audit"
 	"sluice/settings"
@@ -25,18 +26,18 @@ func (st *storeStatus) reportDoubts(r *report) {
 	)
 	switch doubt := st.clock.Doubt(); {
 	case doubt > 0:
-		r.say(false, "Or Sluice was off for that long. Nothing expires by this clock, and mail flows. "+confirmClock, "The clock has jumped ahead by %s", describeSpan(doubt))
+		r.say(problem.ClockJumped, "", "Or Sluice was off for that long. Nothing expires by this clock, and mail flows. "+confirmClock, "The clock has jumped ahead by %s", describeSpan(doubt))
 	case doubt < 0:
-		r.say(false, "Changes and stored mail are dated by the later time, and mail flows. "+confirmClock, "The clock is behind by %s: it has been later before", describeSpan(-doubt))
+		r.say(problem.ClockJumped, "", "Changes and stored mail are dated by the later time, and mail flows. "+confirmClock, "The clock is behind by %s: it has been later before", describeSpan(-doubt))
 	}
 	for _, s := range st.marks.Stores() {
 		state := s.State()
 		if state.New {
-			r.say(true, `It does not count for lists until it has been filled from the others. That happens by itself once all stores answer.`,
+			r.say(problem.StoreNew, s.Name(), `It does not count for lists until it has been filled from the others. That happens by itself once all stores answer.`,
 				"The store %s is new", s.Name())
 		}
 		if !state.Lost.IsZero() {
-			r.say(false, "It was emptied, or its disk is no longer mounted. Quarantined mail, copies and queued mail are missing unless another store has them. "+
+			r.say(problem.StoreLost, s.Name(), "It was emptied, or its disk is no longer mounted. Quarantined mail, copies and queued mail are missing unless another store has them. "+
 				"Stop Sluice, and mount the disk or restore a backup. To go on without, "+confirmStores,
 				"The store %s has lost its objects, as was noticed at %s", s.Name(), formatMinute(state.Lost))
 		}
@@ -45,11 +46,11 @@ func (st *storeStatus) reportDoubts(r *report) {
 			if !state.Copied.IsZero() {
 				what += " of about " + formatMinute(state.Copied)
 			}
-			r.say(false, st.describeReturn()+" When you have seen to all this, "+confirmStores, "%s", what)
+			r.say(problem.StoreRestored, s.Name(), st.describeReturn()+" When you have seen to all this, "+confirmStores, "%s", what)
 		}
 	}
 	if st.mayLackTenants() {
-		r.say(true, "At the first start that is as it should be. Otherwise stop Sluice and mount the disk: mail for tenants of the API is rejected meanwhile.",
+		r.say(problem.StoreEmpty, "", "At the first start that is as it should be. Otherwise stop Sluice and mount the disk: mail for tenants of the API is rejected meanwhile.",
 			"The stores had nothing when Sluice started, so it knows no tenant of the API")
 	}
 }

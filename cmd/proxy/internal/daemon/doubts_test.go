@@ -143,7 +143,7 @@ func (s *storedSite) wantIn(what, got string, texts ...string) {
 func (s *storedSite) shown() string {
 	var gauges strings.Builder
 	s.stores.writeDoubtGauges(&gauges)
-	return fmt.Sprint(s.report(s.t.Context()).Problems) + gauges.String()
+	return fmt.Sprint(s.status.report(s.t.Context()).Problems) + gauges.String()
 }
 
 func (s *storedSite) confirm(what string) {

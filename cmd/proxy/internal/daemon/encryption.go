@@ -8,22 +8,23 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
+	"sluice/internal/problem"
 )
 
 func openEncryption(here *site.Site) service {
 	return service{
-		problems: func() []console.Problem { return encryptionProblems(here.Config().Ciphers, time.Now()) },
+		problems: func() []problem.Problem { return encryptionProblems(here.Config().Ciphers, time.Now()) },
 		gauges:   func(w io.Writer) { writeEncryptionGauges(w, here.Config().Ciphers) },
 	}
 }
 
 // encryptionProblems returns the lines of the status page about the keys of recipients.
-func encryptionProblems(c *assemble.Ciphers, now time.Time) (all []console.Problem) {
+func encryptionProblems(c *assemble.Ciphers, now time.Time) (all []problem.Problem) {
 	for _, f := range c.Files {
 		if text, usable := f.Key.Warning(now); text != "" {
-			all = append(all, console.Problem{
-				What: "The encryption key " + f.Name + " " + text, Soon: usable,
+			all = append(all, problem.Problem{
+				Code: problem.EncryptionKey, Subject: f.Name, Severity: problem.CriticalIf(!usable),
+				What:   "The encryption key " + f.Name + " " + text,
 				Remedy: "Ask its owner for a new one, replace the file and reload. Without a valid key, mail for its recipients waits in your server's queue.",
 			})
 		}
@@ -34,7 +35,7 @@ func encryptionProblems(c *assemble.Ciphers, now time.Time) (all []console.Probl
 func writeEncryptionGauges(w io.Writer, c *assemble.Ciphers) {
 	var expiring, unusable uint64
 	for _, p := range encryptionProblems(c, time.Now()) {
-		if p.Soon {
+		if p.Severity == problem.Warning {
 			expiring++
 		} else {
 			unusable++

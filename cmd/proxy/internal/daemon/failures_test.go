@@ -42,7 +42,7 @@ func TestUnusableCertificateIsOnTheStatusPage(t *testing.T) {
 			makeCertificate(t, dir, "client", "mx.test", time.Now().Add(901*time.Hour))
 		}
 		p.certificates.refreshCertificates()
-		if got := fmt.Sprint(p.report(t.Context()).Problems); strings.Contains(got, "cannot be used") != broken {
+		if got := fmt.Sprint(p.status.report(t.Context()).Problems); strings.Contains(got, "cannot be used") != broken {
 			t.Errorf("broken: %v, but %s", broken, got)
 		}
 	}

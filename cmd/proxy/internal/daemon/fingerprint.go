@@ -16,6 +16,7 @@ import (
 	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/fingerprint"
+	"sluice/internal/problem"
 )
 
 // campaigns are the known campaigns and the feeds that add to them. They stay when the
@@ -110,13 +111,13 @@ func (c *campaigns) run(ctx context.Context, log *slog.Logger) {
 	})
 }
 
-// staleFeed is the age at which a feed is reported: one hour.
-const staleFeed = time.Hour
+// staleFeed is the age at which a feed is reported: 2 minutes, as by the alert SluiceFeedOld.
+const staleFeed = 2 * time.Minute
 
 func (c *campaigns) reportFeeds(_ context.Context, r *report) {
 	c.feeds.Ages(func(feed string, seconds float64) {
 		if math.IsInf(seconds, 1) || seconds > staleFeed.Seconds() {
-			r.say(true, "The log says why it cannot be read. Its earlier content is still in use.", "The feed %s could not be updated", feed)
+			r.say(problem.FeedOld, feed, "The log says why it cannot be read. Its earlier content is still in use.", "The feed %s could not be updated", feed)
 		}
 	})
 }

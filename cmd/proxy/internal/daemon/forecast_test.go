@@ -205,7 +205,7 @@ func TestForwardingIsAllowedInTheConsole(t *testing.T) {
 	h.wantVerdicts('5', '2')
 	text, err := h.site.Export("", h.console.At)
 	if err != nil || !strings.Contains(text, "outgoing.sender") || strings.Count(text, "shadow: false") != 2 || h.hasProblem("Forwarded mail is rejected") {
-		t.Error(text, err, h.report(t.Context()).Problems)
+		t.Error(text, err, h.status.report(t.Context()).Problems)
 	}
 	h.ops.want(http.StatusOK, `POST /forwarding {"on":false}`)
 	h.wantVerdicts('5', '5')

@@ -56,6 +56,6 @@ func TestSetupsFileForwardsButSignsNoForgery(t *testing.T) {
 	h.wantForward("a forgery by SRS", srs, forgery, "550 5.7.1 [outgoing.forged]")
 	h.wantForward("a forgery by procmail", "ann@school.test", forgery, "550 5.7.1 [outgoing.forged]")
 	if !strings.Contains(forgery, "Subject: [SPAM] Fees") || h.hasProblem("Forwarded mail") || h.hasProblem("Tagged spam") {
-		t.Error(forgery, h.report(t.Context()).Problems)
+		t.Error(forgery, h.status.report(t.Context()).Problems)
 	}
 }

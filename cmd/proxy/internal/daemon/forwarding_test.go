@@ -225,7 +225,7 @@ func TestShadowForIncomingMailAloneIsNamed(t *testing.T) {
 		}
 		warned := strings.Contains(said, "without outgoing.shadow")
 		if h.hasProblem("outgoing.shadow is not") != want || warned != want {
-			t.Errorf("%q: warning %t, status %v", more, warned, h.report(t.Context()).Problems)
+			t.Errorf("%q: warning %t, status %v", more, warned, h.status.report(t.Context()).Problems)
 		}
 	}
 }

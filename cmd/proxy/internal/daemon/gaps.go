@@ -5,6 +5,7 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
+	"sluice/internal/problem"
 	"sluice/policy"
 )
 
@@ -15,18 +16,18 @@ func reportGaps(l *assemble.Loaded, inForce *policy.Snapshot, r *report) {
 		if tenant != "" {
 			place = " for the tenant " + tenant + ", or at the top level"
 		}
-		r.say(true, `Your server bounces what an alias, a .forward file or a Sieve rule sends to another domain, unless outgoing mail is in shadow mode. `+
+		r.say(problem.ConfigAdvice, "outgoing.sender", `Your server bounces what an alias, a .forward file or a Sieve rule sends to another domain, unless outgoing mail is in shadow mode. `+
 			`Write "rules: {outgoing.sender: {off: true}}" under "outgoing"`+place+`, and reload; a forged From still gets no signature. `+
 			`If nobody may forward, write "action: reject" in place of "off: true". See docs/mailboxes.md#forwarding.`,
 			"Forwarded mail is rejected")
 	}
 	if domain, found := findUnmarkedDomain(l, inForce); found {
-		r.say(true, `Mail for `+domain+` is tagged only in a header field. Write 'subject_mark: "[SPAM]"' and reload, or set "Subject tag" under Settings. `+
+		r.say(problem.ConfigAdvice, "subject_mark", `Mail for `+domain+` is tagged only in a header field. Write 'subject_mark: "[SPAM]"' and reload, or set "Subject tag" under Settings. `+
 			`If your server moves it to Junk (docs/mail-servers), write 'subject_mark: ""'.`,
 			"Tagged spam may look like good mail")
 	}
 	if len(l.Stores) > 0 && l.LearnsOnline() && !l.HasLearnedKeep() {
-		r.say(true, `Write "learned: {keep: true}", restart, and run "sluice learn" again. If examples are not to be kept, write "keep: false". See docs/training.md.`,
+		r.say(problem.ConfigAdvice, "learned.keep", `Write "learned: {keep: true}", restart, and run "sluice learn" again. If examples are not to be kept, write "keep: false". See docs/training.md.`,
 			"What is learned is forgotten when all pods have stopped")
 	}
 }

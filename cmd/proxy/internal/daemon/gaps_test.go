@@ -41,21 +41,21 @@ func TestStatusNamesGapsUntilTheirKeysAreWritten(t *testing.T) {
 		}
 	}
 	if h := startForwarding(t, forwardingPlace{}); !h.hasProblem("for the tenant firm") {
-		t.Error(h.report(t.Context()).Problems)
+		t.Error(h.status.report(t.Context()).Problems)
 	}
 }
 
 func TestMailToOperators(t *testing.T) {
 	h := startForwarding(t, forwardingPlace{more: "console: {operators: [it@school.test]}\n"})
-	if !mailOperators(t.Context(), h.site, h.server.Deliver, "Renewal fails", "Port 80\r\n.\nis closed.\n") {
+	if !h.mailer().sendNotice(t.Context(), "Renewal fails", "Port 80\r\n.\nis closed.\n") {
 		t.Fatal("not delivered")
 	}
-	for _, want := range []string{"To: <it@school.test>", "Subject: Renewal fails", "Auto-Submitted: auto-generated", "\r\nis closed."} {
+	for _, want := range []string{"To: <it@school.test>", "Subject: [" + h.site.State().Setup.Hostname + "] Renewal fails", "Auto-Submitted: auto-generated", "\r\nis closed."} {
 		if !bytes.Contains(h.last(), []byte(want)) {
 			t.Errorf("no %q in:\n%s", want, h.last())
 		}
 	}
-	if h = startForwarding(t, forwardingPlace{}); mailOperators(t.Context(), h.site, h.server.Deliver, "Renewal fails", "") {
+	if h = startForwarding(t, forwardingPlace{}); h.mailer().sendNotice(t.Context(), "Renewal fails", "") {
 		t.Error("delivered without operators")
 	}
 }

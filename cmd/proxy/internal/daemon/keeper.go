@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/cluster/persist"
 	"sluice/internal/filter/reported"
+	"sluice/internal/problem"
 	"sluice/reports"
 )
 
@@ -158,13 +158,10 @@ func (k *keeper) explainDelay(otherwise string, err error) error {
 	return fmt.Errorf("%w: %w", reported.ErrDelayed, err)
 }
 
-func (k *keeper) problems() (all []console.Problem) {
+func (k *keeper) problems() []problem.Problem {
 	found := k.registers.Problems()
 	if k.tables != nil {
 		found = append(found, k.tables.Problems()...)
 	}
-	for _, one := range found {
-		all = append(all, console.Problem{What: one.What, Remedy: one.Remedy})
-	}
-	return all
+	return found
 }

@@ -20,6 +20,7 @@ import (
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/sender"
 	"sluice/internal/filter/starter"
+	"sluice/internal/problem"
 	"sluice/internal/ui/lesson"
 	"sluice/reports"
 )
@@ -149,12 +150,13 @@ func (t *teacher) writeLearnedGauges(w io.Writer) {
 }
 
 // listLearningProblems returns what keeps examples from the stores.
-func (t *teacher) listLearningProblems() []console.Problem {
+func (t *teacher) listLearningProblems() []problem.Problem {
 	err := t.learner.Status().Unkept
 	if err == nil {
 		return nil
 	}
-	return []console.Problem{{
+	return []problem.Problem{{
+		Code: problem.StateUnsaved, Subject: "learning",
 		What:   fmt.Sprintf("What was learned may not outlast a restart of all pods: %s.", err),
 		Remedy: "Learning goes on in memory, and catches up when the store works again.",
 	}}

@@ -13,8 +13,8 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/internal/filter/linklist"
+	"sluice/internal/problem"
 )
 
 // linkListWait is how long a start or a reload waits for new link lists: 2 s. Slower ones count when they are read.
@@ -29,7 +29,7 @@ func openLinkLists(log *slog.Logger) (*linklist.Set, service) {
 			lists.Follow(ctx, next.Config.LinkListSettings)
 		},
 		stop:     lists.Stop,
-		problems: func() []console.Problem { return linkListProblems(lists) },
+		problems: func() []problem.Problem { return linkListProblems(lists) },
 		gauges:   func(w io.Writer) { writeLinkListGauges(w, lists) },
 		memory: func(c site.Config) (octets int64) {
 			for _, s := range c.LinkListSettings {
@@ -40,11 +40,12 @@ func openLinkLists(log *slog.Logger) (*linklist.Set, service) {
 	}
 }
 
-func linkListProblems(lists *linklist.Set) (all []console.Problem) {
+func linkListProblems(lists *linklist.Set) (all []problem.Problem) {
 	for _, s := range lists.Statuses() {
 		if s.Stale {
-			all = append(all, console.Problem{
-				What: fmt.Sprintf("The link list %s has not changed since %s", s.List, s.Changed.Format(linklist.TimeLayout)), Remedy: linklist.StaleRemedy, Soon: true,
+			all = append(all, problem.Problem{
+				Code: problem.LinkListStale, Subject: s.List,
+				What: fmt.Sprintf("The link list %s has not changed since %s", s.List, s.Changed.Format(linklist.TimeLayout)), Remedy: linklist.StaleRemedy,
 			})
 		}
 		if s.Cause == "" {
@@ -54,8 +55,9 @@ func linkListProblems(lists *linklist.Set) (all []console.Problem) {
 		if s.Entries > 0 {
 			meanwhile = fmt.Sprintf("Its edition of %s, with %d entries, is still in use.", s.Confirmed.UTC().Format(linklist.TimeLayout), s.Entries)
 		}
-		all = append(all, console.Problem{
-			What: fmt.Sprintf("The link list %s could not be updated: %s", s.List, s.Problem), Remedy: s.Remedy + " " + meanwhile, Soon: true,
+		all = append(all, problem.Problem{
+			Code: problem.LinkListFailing, Subject: s.List,
+			What: fmt.Sprintf("The link list %s could not be updated: %s", s.List, s.Problem), Remedy: s.Remedy + " " + meanwhile,
 		})
 	}
 	return all

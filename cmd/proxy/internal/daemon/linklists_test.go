@@ -53,7 +53,7 @@ func TestLinkListProblems(t *testing.T) {
 
 	writeFile(t, file, "a.test\n")
 	gauges := reload(", every: 1h", func() bool { return !works() })
-	shown := fmt.Sprint(p.report(t.Context()).Problems)
+	shown := fmt.Sprint(p.status.report(t.Context()).Problems)
 	for _, want := range []string{`_failing{list="file",cause="shrunk"} 1`, `_entries{list="file"} 2`, "from 2 to 1 entries", "may_shrink: true", "still in use"} {
 		if !strings.Contains(gauges+shown, want) {
 			t.Errorf("no %s in\n%s%s", want, gauges, shown)
@@ -85,7 +85,7 @@ func TestFrozenLinkListIsShown(t *testing.T) {
 	smtptest.Await(t, time.Minute, "the lists", func() bool { all := p.linkLists.Statuses(); return all[0].Works && all[1].Works })
 	var w strings.Builder
 	writeLinkListGauges(&w, p.linkLists)
-	shown := fmt.Sprint(w.String(), p.report(t.Context()).Problems)
+	shown := fmt.Sprint(w.String(), p.status.report(t.Context()).Problems)
 	for _, want := range []string{`_stale{list="old"} 1`, `_stale{list="slow"} 0`, `_unchanged_seconds{list="old"} 6`, "old has not changed since " + changed.UTC().Format(time.DateOnly)} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("no %s in\n%s", want, shown)

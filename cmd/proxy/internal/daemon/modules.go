@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -11,10 +10,10 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/filter"
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/filter/plugin"
+	"sluice/internal/problem"
 	"sluice/stream/unpack"
 )
 
@@ -37,7 +36,6 @@ func openModules(conf site.Config, here *site.Site) (*modules, service) {
 			m.host.Close()
 		},
 		problems: m.moduleProblems,
-		report:   m.reportEngines,
 		gauges: func(w io.Writer) {
 			metrics.WriteGaugeUint64(w, "sluice_unpack_memory_bytes_in_use", uint64(m.unpacking.Held()))
 			m.host.WriteGauges(w)
@@ -88,40 +86,16 @@ func succeed(old, next *site.State) {
 }
 
 // moduleProblems returns the DNS lists and other people's modules that fail, for the status page.
-func (m *modules) moduleProblems() (all []console.Problem) {
+func (m *modules) moduleProblems() (all []problem.Problem) {
 	chains := m.site.State().Chains
 	if chains.Lists != nil {
 		for _, name := range chains.Lists.Off() {
-			all = append(all, console.Problem{
+			all = append(all, problem.Problem{
+				Code: problem.DNSListOff, Subject: name,
 				What:   fmt.Sprintf("The DNS list %s does not work, and is not asked for now", name),
-				Remedy: "Mail is judged without it. The log and \"sluice check-config --connect\" say why.", Soon: true,
+				Remedy: "Mail is judged without it. The log and \"sluice check-config --connect\" say why.",
 			})
 		}
 	}
-	for _, one := range chains.Plugins.Problems(time.Now()) {
-		all = append(all, console.Problem{
-			What: one.What, Soon: !one.Down,
-			Remedy: "Mail that it could not check is treated as its on_failure says. \"sluice scan --config\" with such a message shows the module's own errors.",
-		})
-	}
-	return all
-}
-
-// engineWait is how long an antivirus engine may take for its status: 1 s, since another pod may wait for it.
-const engineWait = time.Second
-
-// reportEngines adds the antivirus engines, and what is wrong with them, to a pod's report.
-func (m *modules) reportEngines(ctx context.Context, r *report) {
-	if engines := m.site.State().Chains.Engines; engines != nil {
-		ctx, cancel := context.WithTimeout(ctx, engineWait)
-		defer cancel()
-		for _, e := range engines.Check(ctx) {
-			peer := console.Peer{Name: e.Engine, Detail: e.Address, State: cmp.Or(e.Found, "Answers"), OK: e.Works}
-			if !e.Works {
-				peer.State = "No answer"
-				r.say(false, "Start it again. Until then, mail is treated as on_failure says.", "The antivirus engine %s does not work: %s", e.Engine, e.Problem)
-			}
-			r.Engines = append(r.Engines, peer)
-		}
-	}
+	return append(all, chains.Plugins.Problems(time.Now())...)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/dns"
+	"sluice/internal/problem"
 )
 
 func openResolver(conf site.Config, log *slog.Logger) (*dns.Resolver, service) {
@@ -19,13 +19,13 @@ func openResolver(conf site.Config, log *slog.Logger) (*dns.Resolver, service) {
 	return resolver, service{
 		apply:    func(next *site.State) { resolver.Set(next.Config.DNSSettings()) },
 		run:      func(ctx context.Context) { resolver.Watch(ctx, log) },
-		problems: func() []console.Problem { return nameServerProblems(resolver.Servers()) },
+		problems: func() []problem.Problem { return nameServerProblems(resolver.Servers()) },
 		gauges:   func(w io.Writer) { writeNameServers(w, resolver.Servers()) },
 	}
 }
 
 // nameServerProblems returns a problem for each name server that is down.
-func nameServerProblems(servers []dns.ServerState) (all []console.Problem) {
+func nameServerProblems(servers []dns.ServerState) (all []problem.Problem) {
 	others := slices.ContainsFunc(servers, func(s dns.ServerState) bool { return s.Since.IsZero() })
 	remedy := "Start it again, or correct dns.servers or /etc/resolv.conf. "
 	if others {
@@ -36,7 +36,10 @@ func nameServerProblems(servers []dns.ServerState) (all []console.Problem) {
 	for _, s := range servers {
 		if !s.Since.IsZero() {
 			what := fmt.Sprintf("The resolver %s has failed since %s: %s", s.Address, s.Since.UTC().Format("15:04 UTC"), s.Reason)
-			all = append(all, console.Problem{What: what, Remedy: remedy, Soon: others})
+			all = append(all, problem.Problem{
+				Code: problem.ResolverDown, Subject: fmt.Sprint(s.Address), Since: s.Since, Severity: problem.CriticalIf(!others),
+				What: what, Remedy: remedy,
+			})
 		}
 	}
 	return all

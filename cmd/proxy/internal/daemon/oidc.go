@@ -6,6 +6,7 @@ import (
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/internal/tenant/oidc"
 )
 
@@ -15,7 +16,7 @@ func openIssuers(here *site.Site) (*oidc.Issuers, service) {
 		File:  func() map[string]oidc.Source { return here.Config().Issuers },
 		Saved: here.Book().OIDCOf, SavedTenants: here.Book().TenantsWithOIDC, Now: time.Now,
 	})
-	return issuers, service{problems: func() []console.Problem { return issuerProblems(here) }}
+	return issuers, service{problems: func() []problem.Problem { return issuerProblems(here) }}
 }
 
 // NameIssuer returns an issuer with its tenant, for people.
@@ -30,7 +31,7 @@ func NameIssuer(url, tenant string) string {
 const maxIssuerProblems = 10
 
 // issuerProblems returns the lines about issuers for the status page.
-func issuerProblems(here *site.Site) (all []console.Problem) {
+func issuerProblems(here *site.Site) (all []problem.Problem) {
 	const goes = " This line goes when signing in works again, or an hour after the last failure."
 	failures := here.Issuers().Failures()
 	for _, f := range failures[:min(len(failures), maxIssuerProblems)] {
@@ -38,14 +39,21 @@ func issuerProblems(here *site.Site) (all []console.Problem) {
 		if here.Issuers().Required(f.Tenant).CoversStaff() {
 			remedy = `Meanwhile "sluice console" on the host is the way in for all whom oidc.required names. Mail is not affected.`
 		}
-		all = append(all, console.Problem{What: fmt.Sprintf("The identity provider %s signs nobody in: %v", NameIssuer(f.Issuer, f.Tenant), f.Err), Remedy: remedy + goes, Soon: true})
+		all = append(all, problem.Problem{
+			Code: problem.SignOnFailing, Subject: NameIssuer(f.Issuer, f.Tenant),
+			What: fmt.Sprintf("The identity provider %s signs nobody in: %v", NameIssuer(f.Issuer, f.Tenant), f.Err), Remedy: remedy + goes,
+		})
 	}
 	if more := len(failures) - len(all); more > 0 {
-		all = append(all, console.Problem{What: fmt.Sprintf("More identity providers that sign nobody in: %d", more), Remedy: "The log names them.", Soon: true})
+		all = append(all, problem.Problem{
+			Code: problem.SignOnFailing,
+			What: fmt.Sprintf("More identity providers that sign nobody in: %d", more), Remedy: "The log names them.",
+		})
 	}
 	for _, address := range here.ListLockedOut() {
-		all = append(all, console.Problem{
-			What: "Because of oidc.required, the operator " + address + " cannot sign in with an operator’s rights", Soon: true,
+		all = append(all, problem.Problem{
+			Code: problem.ConfigAdvice, Subject: "oidc.required " + address,
+			What:   "Because of oidc.required, the operator " + address + " cannot sign in with an operator’s rights",
 			Remedy: `The mailbox is in a tenant, whose identity provider gives no rights beyond it. Name the operator by an address outside of all tenants. Until then "sluice console" is the way in.`,
 		})
 	}

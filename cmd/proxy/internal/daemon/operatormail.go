@@ -3,37 +3,118 @@ package daemon
 import (
 	"context"
 	"crypto/rand"
+	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/emersion/go-message/mail"
 
+	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/problem"
+	"sluice/internal/problem/notice"
+	"sluice/internal/problem/summary"
 	"sluice/internal/ui/brand"
 	"sluice/policy"
+	"sluice/store/seal"
 	"sluice/stream/wire"
 )
 
-// operatorMailWait bounds the delivery to one operator: a minute.
-const operatorMailWait = time.Minute
+// staffMailWait bounds the delivery to one person: 30 s.
+const staffMailWait = 30 * time.Second
 
-// mailOperators sends a text to each address of console.operators, and reports whether one of them has it.
-func mailOperators(ctx context.Context, s *site.Site, deliver func(context.Context, policy.Mailbox, policy.Mailbox, []byte) wire.Reply, subject, text string) (arrived bool) {
-	for _, address := range s.Operators() {
-		to, err := policy.ParseMailbox(address)
-		if err != nil {
-			continue
-		}
-		var h mail.Header
-		h.SetDate(time.Now())
-		h.SetAddressList("From", []*mail.Address{{Address: s.Sender()}})
-		h.SetAddressList("To", []*mail.Address{{Address: address}})
-		h.SetSubject(subject)
-		h.SetMessageID(rand.Text() + "@" + policy.DomainOf(s.Sender()))
-		h.Set("Auto-Submitted", "auto-generated") // no automatic replies (RFC 3834)
-		message, err := brand.WriteMail(h, []byte(text), nil, nil)
-		ctx, cancel := context.WithTimeout(ctx, operatorMailWait)
-		arrived = err == nil && deliver(ctx, policy.Mailbox{}, to, message).Class() == 2 || arrived
-		cancel()
+// A staffMailer sends notices and summaries. No scanner sees them.
+type staffMailer struct {
+	site   *site.Site
+	server mailServer
+	log    *slog.Logger
+
+	refusal atomic.Pointer[wire.Reply] // of the last notice, if no operator got it
+}
+
+// openNotices collects this pod's problems on a timer, and has operators told of them.
+func openNotices(m *staffMailer, status *statusPage, pod *pod, keys seal.Keys, phase *phase) service {
+	n := &notice.Notifier{Pods: pod, Keys: keys, Send: m.sendNotice}
+	isOn := func() bool {
+		c := m.site.Config().Console
+		return c.Notify && len(c.Operators) > 0 && !phase.stopping.Load()
 	}
-	return arrived
+	pod.Handle(numbering.ProblemsCall, func(_ context.Context, body []byte) []byte {
+		if !isOn() {
+			return nil // so the next pod writes
+		}
+		return n.Answer(body)
+	})
+	return service{
+		apply: func(*site.State) { m.refusal.Store(nil) },
+		run: phase.whileServing(func(ctx context.Context) {
+			process.Every(ctx, notice.Interval, func() {
+				if found := status.collect(ctx, report{isTimed: true}).Problems; isOn() && ctx.Err() == nil {
+					n.Round(ctx, found, time.Now().In(m.site.Zone("")))
+				}
+			})
+		}),
+		report: func(_ context.Context, r *report) {
+			if reply := m.refusal.Load(); reply != nil {
+				r.say(problem.NoticeFailed, "", "Put an address into console.operators that one of your servers accepts from the null sender, and reload.",
+					"The last mail about problems reached no operator: %d %s", reply.Code, reply.Enhanced)
+			}
+		},
+		gauges: status.writeGauges,
+	}
+}
+
+func openSummaries(m *staffMailer, status *statusPage, pod *pod, phase *phase) service {
+	s := &summary.Sender{
+		Pods: pod.Peer, Readers: m.site.SummaryReaders, Count: m.site.Counter().Read,
+		Problems: status.gatherProblems,
+		Send: func(ctx context.Context, to string, s *summary.Summary) bool {
+			return m.send(ctx, to, s.Subject(), s.Text(), s.HTML()).Class() != 4
+		},
+	}
+	return service{run: phase.whileServing(func(ctx context.Context) {
+		process.Every(ctx, time.Minute, func() { s.Round(ctx, time.Now()) })
+	})}
+}
+
+// sendNotice sends a text to each operator. It reports whether one of them has it, or all servers reject it for good.
+func (m *staffMailer) sendNotice(ctx context.Context, subject, text string) bool {
+	text += "\n\"sluice status\" shows the present state.\n"
+	if url := m.site.URL(); url != "" {
+		text += "So does " + url + "/status\n"
+	}
+	text += "To stop these mails, set console.notify to false.\n"
+	var best *wire.Reply
+	for _, to := range m.site.Operators() {
+		if reply := m.send(ctx, to, "["+m.site.State().Setup.Hostname+"] "+subject, []byte(text), nil); best == nil || reply.Code < best.Code {
+			best = &reply
+		}
+	}
+	if m.refusal.Store(nil); best != nil && best.Class() == 5 {
+		m.refusal.Store(best)
+	}
+	return best != nil && best.Class() != 4
+}
+
+func (m *staffMailer) send(ctx context.Context, address, subject string, text, html []byte) wire.Reply {
+	var h mail.Header
+	h.SetDate(time.Now())
+	h.SetAddressList("From", []*mail.Address{{Address: m.site.Sender()}})
+	h.SetAddressList("To", []*mail.Address{{Address: address}})
+	h.SetSubject(subject)
+	h.SetMessageID(rand.Text() + "@" + policy.DomainOf(m.site.Sender()))
+	h.Set("Auto-Submitted", "auto-generated") // no automatic replies (RFC 3834)
+	message, err := brand.WriteMail(h, text, html, nil)
+	to, toErr := policy.ParseMailbox(address)
+	if err != nil || toErr != nil {
+		return wire.ReplyArgument
+	}
+	ctx, cancel := context.WithTimeout(ctx, staffMailWait)
+	defer cancel()
+	reply := m.server.Deliver(ctx, policy.Mailbox{}, to, message)
+	if reply.Class() != 2 {
+		m.log.Warn("mail to an operator or admin not delivered", "code", reply.Code, "enhanced", reply.Enhanced)
+	}
+	return reply
 }

@@ -74,6 +74,7 @@ type Proxy struct {
 	lists     *commandLists
 	stores    *storeStatus
 	senders   senders
+	status    *statusPage
 
 	reloading sync.Mutex // held while the file or the certificates are read again
 	reloadOK  atomic.Bool

@@ -9,7 +9,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
+	"sluice/internal/problem"
 )
 
 const (
@@ -68,22 +68,25 @@ func (w *digestWatch) NoteDigest(isTaken bool) {
 	w.rejected = now
 }
 
-func (w *digestWatch) problems() (all []console.Problem) {
+func (w *digestWatch) problems() (all []problem.Problem) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := w.now()
-	say := func(remedy, what string, at time.Time, args ...any) {
+	say := func(subject, remedy, what string, at time.Time, args ...any) {
 		what = fmt.Sprintf(what, append([]any{at.UTC().Format("2 January 15:04 UTC")}, args...)...)
-		all = append(all, console.Problem{What: what, Remedy: "Quarantined mail stays in the lists. " + remedy, Soon: true})
+		all = append(all, problem.Problem{
+			Code: problem.DigestsFailing, Subject: subject,
+			What: what, Remedy: "Quarantined mail stays in the lists. " + remedy,
+		})
 	}
 	if !w.began.IsZero() && now.Sub(w.began) > longestRound {
-		say("Look for a slow store or mail server.", "The round of digests that began at %s has not ended", w.began)
+		say("stuck", "Look for a slow store or mail server.", "The round of digests that began at %s has not ended", w.began)
 	}
 	if w.obstacle != nil && w.ended.Sub(w.since) >= digestGrace && now.Sub(w.ended) < digestMemory {
-		say("Digests follow by themselves once all pods and stores answer.", "Digests are held up since %s: %v", w.since, w.obstacle)
+		say("held up", "Digests follow by themselves once all pods and stores answer.", "Digests are held up since %s: %v", w.since, w.obstacle)
 	}
 	if w.isRejecting && now.Sub(w.rejected) < digestMemory {
-		say(`The log has the code, under "digest deferred" or "digest refused". The server must take mail from the null sender.`,
+		say("rejected", `The log has the code, under "digest deferred" or "digest refused". The server must take mail from the null sender.`,
 			"No mail server takes the digests; the last attempt was at %s", w.rejected)
 	}
 	return all

@@ -17,12 +17,13 @@ type recorder struct {
 	traffic  traffic
 	stats    *mailcount.Recorder
 	outcomes *maillog.Tracker
+	scans    *scanWatch
 }
 
 // openRecords opens the log of transactions.
-func openRecords(conf site.Config, lines *maillog.Ring, pod *pod, stats *mailcount.Recorder, outcomes *maillog.Tracker) (*recorder, service) {
+func openRecords(conf site.Config, lines *maillog.Ring, pod *pod, stats *mailcount.Recorder, outcomes *maillog.Tracker, scans *scanWatch) (*recorder, service) {
 	key := conf.KeyOfPseudonyms(pod.Peer)
-	c := &recorder{log: maillog.New(lines, conf.Log, key[:]), stats: stats, outcomes: outcomes}
+	c := &recorder{log: maillog.New(lines, conf.Log, key[:]), stats: stats, outcomes: outcomes, scans: scans}
 	return c, service{apply: func(next *site.State) { c.log.SetPrivacy(next.Config.Privacy) }}
 }
 
@@ -32,6 +33,7 @@ func (c *recorder) record(r *stream.Record) {
 	c.log.Record(r)
 	if r.ID != "" {
 		c.traffic.add(r.Time)
+		c.scans.note(r)
 		c.stats.Record(r)
 		c.outcomes.Record(r)
 	}

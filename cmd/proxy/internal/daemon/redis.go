@@ -8,15 +8,17 @@ import (
 
 	"sluice/cluster"
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/internal/cluster/persist"
+	"sluice/internal/problem"
 )
 
 // redisProblems returns the faults of Redis for the status page.
-func (d *pod) redisProblems() (all []console.Problem) {
+func (d *pod) redisProblems() (all []problem.Problem) {
 	for _, f := range d.RedisFaults() {
-		// Reason and time differ from pod to pod, while the page merges problems with the same What.
-		all = append(all, console.Problem{What: f.What, Remedy: fmt.Sprintf("%s Since %s: %s", f.Remedy, f.Since.UTC().Format("15:04 UTC"), f.Reason)})
+		all = append(all, problem.Problem{
+			Code: problem.RedisFailing, Subject: f.What, Since: f.Since,
+			What: f.What, Remedy: fmt.Sprintf("%s Since %s: %s", f.Remedy, f.Since.UTC().Format("15:04 UTC"), f.Reason),
+		})
 	}
 	return all
 }

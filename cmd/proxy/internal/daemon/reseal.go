@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/internal/cluster/pace"
+	"sluice/internal/problem"
 	"sluice/internal/store/sealed"
 	"sluice/store/seal"
 )
@@ -42,11 +42,12 @@ func openResealing(conf site.Config, storage *storage, log *slog.Logger) service
 			}
 			running.Wait()
 		},
-		problems: func() (all []console.Problem) {
+		problems: func() (all []problem.Problem) {
 			for i, s := range stores {
 				if unfinished[i].Load() {
-					all = append(all, console.Problem{
-						What: "The store " + s.Name() + " is being sealed anew with the first console.secret", Soon: true,
+					all = append(all, problem.Problem{
+						Code: problem.StoreResealing, Subject: s.Name(),
+						What:   "The store " + s.Name() + " is being sealed anew with the first console.secret",
 						Remedy: "Keep the other secrets until this line is gone. The store must answer, and have room.",
 					})
 				}

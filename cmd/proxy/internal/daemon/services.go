@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/filter/reported"
+	"sluice/internal/problem"
 )
 
 // A service is a part of the running proxy. It has those of the functions that it needs.
@@ -28,9 +28,9 @@ type service struct {
 	// stop is called when every run has returned.
 	stop func()
 
-	// problems returns lines for the status page.
-	problems func() []console.Problem
-	// report adds servers, engines or stores to that page, with their problems.
+	// problems returns what is wrong now. A timer calls it, so it asks no other machine.
+	problems func() []problem.Problem
+	// report adds servers, engines or stores to the status page, with their problems.
 	report func(context.Context, *report)
 	// gauges writes to /metrics. Each name needs a line in metricDocs.
 	gauges func(io.Writer)
@@ -56,7 +56,8 @@ func (p *Proxy) openServices(conf site.Config) error {
 	here, settings := openSettings(conf, stores, pod, p.from.TakesOver(), log)
 	mail, outcomes, history := openHistory(conf, here, pod, stores, log)
 	counter, messages, counts := openCounting(stores, pod, log)
-	recorder, records := openRecords(conf, p.lines, pod, messages, outcomes)
+	scans, scanners := watchScanners(here)
+	recorder, records := openRecords(conf, p.lines, pod, messages, outcomes, scans)
 	p.site, p.dns, p.pod, p.recorder = here, resolver, pod, recorder
 	server := newServer(p)
 
@@ -81,10 +82,12 @@ func (p *Proxy) openServices(conf site.Config) error {
 	teacher, learning := openLearner(conf, here, pod, stores, modules, reporting.desk, phase, log)
 	checklist, shadow := openChecklist(here, pod, server, stores.keys, phase, log)
 	issuers, signOn := openIssuers(here)
+	p.status = newStatusPage(p.report, here, pod, teacher.learner)
+	mailer := &staffMailer{site: here, server: server, log: log}
 	here.Parts = site.Parts{
 		Log: log, Resolver: resolver, Server: server, Guard: guard, Counter: counter, Issuers: issuers,
 		Trail: newTrail(conf, p.lines, here, recorder.log), ConfigFile: locateFile(p.options.Source),
-		Status: newStatusPage(p.report, here, pod, teacher.learner).gatherStatus, Ordered: certificates.ordered,
+		Status: p.status.gatherStatus, Ordered: certificates.ordered,
 		Commanded: lists.listForConsole, BeginLesson: teacher.beginUploadedLesson, SendSampleDigest: checklist.sendSampleDigest,
 		CheckRead: keeper.checkRead, Renewed: p.followPeople, Reports: reporting.consoleDesk(origins),
 	}
@@ -104,6 +107,8 @@ func (p *Proxy) openServices(conf site.Config) error {
 	p.services = []row{
 		{"resolvers", resolving},
 		{"modules", chains},
+		{"scanners", scanners},
+		{"DNS lists", watchTestEntries(here, phase)},
 		{"cluster", clustering}, // services below it can still reach the other pods while they stop
 		{"log", records},
 		{"sessions", openSessions(server, here, shelving, log)},
@@ -132,6 +137,9 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"lists", listing},
 		{"suspensions", suspensions},
 		{"learning", learning},
+		{"evictions", watchEvictions(pod, phase)},
+		{"notices", openNotices(mailer, p.status, pod, stores.keys, phase)},
+		{"summaries", openSummaries(mailer, p.status, pod, phase)},
 	}
 	return nil
 }

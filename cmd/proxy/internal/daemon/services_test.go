@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
+	"sluice/internal/problem"
 )
 
 // Each function of a service is called, in the table's order, and the stops backwards.
@@ -24,7 +24,7 @@ func TestServicesAreDrivenByTheTable(t *testing.T) {
 			ready:    func() error { return nil },
 			start:    func(context.Context) { note("start") },
 			stop:     func() { note("stop") },
-			problems: func() []console.Problem { return []console.Problem{{What: "problem of " + name}} },
+			problems: func() []problem.Problem { return []problem.Problem{{What: "problem of " + name}} },
 			gauges:   func(w io.Writer) { fmt.Fprintln(w, "gauge_of_"+name) },
 			memory:   func(site.Config) int64 { return 1 << 40 },
 		}}
@@ -39,7 +39,7 @@ func TestServicesAreDrivenByTheTable(t *testing.T) {
 	if _, err := p.reload(); err != nil {
 		t.Error(err)
 	}
-	shown := fmt.Sprint(p.report(ctx).Problems) + callAdmin(p, "GET /metrics", "").Body.String()
+	shown := fmt.Sprint(p.status.report(ctx).Problems) + callAdmin(p, "GET /metrics", "").Body.String()
 	for _, want := range []string{"problem of a", "problem of b", "gauge_of_a", "gauge_of_b"} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("%q is not shown", want)

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"log/slog"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/upstream"
@@ -112,37 +112,38 @@ const causeWait = 500 * time.Millisecond
 // reportServers adds the recipients' servers, and what is wrong with them, to a pod's report.
 func (m *sessionStatus) reportServers(ctx context.Context, r *report) {
 	if m.server.SendersHidden() {
-		r.say(false, "Have the balancer pass on who connects: docs/cluster.md#load-balancer.", "Nearly all mail comes from one private address, so no sender is judged by its IP address")
+		r.say(problem.ClientsHidden, "", "Have the balancer pass on who connects: docs/cluster.md#load-balancer.", "Nearly all mail comes from one private address, so no sender is judged by its IP address")
 	}
-	ctx, cancel := context.WithTimeout(ctx, causeWait)
+	ctx, cancel := context.WithTimeout(ctx, r.waitFor(causeWait))
 	defer cancel()
-	for _, s := range m.server.Servers() {
+	servers, isServed := m.server.Servers(), map[string]bool{}
+	for _, s := range servers {
+		isServed[s.Route] = isServed[s.Route] || s.Since.IsZero()
+	}
+	for _, s := range servers {
+		down := problem.Problem{Code: problem.ServerDown, Subject: s.Route + " " + s.Address, Since: s.Since, Tenant: s.Tenant}
+		effect := "No mail is lost: it goes to the other servers of the route " + s.Route + ". "
+		if !isServed[s.Route] {
+			down.Severity, effect = problem.Waiting, "No mail is lost: for the route "+s.Route+", senders get 451 and try again. "
+		}
 		peer := console.Peer{Name: s.Address, Detail: "route " + s.Route, State: "Answers"}
 		if s.Connections > 0 {
 			peer.Value = strconv.Itoa(s.Connections)
 		}
 		if s.Private {
 			peer.State, peer.OK = "Private address", false
-			r.Problems = append(r.Problems, privateServer(s))
+			r.add(down, effect+"If the server is right, name it in the route in the configuration file. If not, choose another under Settings.",
+				"%s gets no mail: an admin chose it for the route %s, and its address is a private one", s.Address, s.Route)
 		} else if s.Since.IsZero() {
 			peer.OK = true
 		} else if cause := m.site.FindTLSFault(ctx, m.site.Policy().RouteNamed(s.Route), s.Address); cause != "" {
 			peer.State, peer.OK = "No secure connection", false
-			r.say(false, "No mail is lost. Correct the server's TLS, or choose a less strict tls for the route "+s.Route+`: "may" needs no STARTTLS. `+
+			r.add(down, effect+"Correct the server's TLS, or choose a less strict tls for the route "+s.Route+`: "may" needs no STARTTLS. `+
 				`"sluice check-config --connect" names the setting.`, "%s answers, but gets no mail: %s", s.Address, cause)
 		} else if peer.State, peer.OK = "No answer", false; !m.shelving.isSpooling(s.Route) { // else the spool's line says it
-			r.say(false, "No mail is lost: it goes to the other servers of the route "+s.Route+", or waits with its senders. Start the server again, or remove it from the route.",
+			r.add(down, effect+"Start the server again, or remove it from the route.",
 				"%s has not answered since %s", s.Address, s.Since.UTC().Format("15:04 UTC"))
 		}
 		r.Servers = append(r.Servers, peer)
-	}
-}
-
-// privateServer returns the problem of an admin's server that is not dialled.
-func privateServer(s upstream.ServerState) console.Problem {
-	return console.Problem{
-		What: fmt.Sprintf("%s gets no mail: an admin chose it for the route %s, and its address is a private one", s.Address, s.Route),
-		Remedy: "No mail is lost: it goes to the other servers of the route, or waits with its senders. " +
-			"If the server is right, name it in the route in the configuration file. If not, choose another under Settings.",
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -22,9 +22,9 @@ func openSettings(conf site.Config, stores *storage, pod *pod, takesOver bool, l
 		run:   book.Run,
 		ready: book.Ready,
 		start: func(context.Context) { here.Renew() },
-		problems: func() (all []console.Problem) {
+		problems: func() (all []problem.Problem) {
 			for _, one := range book.Problems() {
-				all = append(all, console.Problem{What: one.What, Remedy: one.Remedy})
+				all = append(all, problem.Problem(one))
 			}
 			return append(all, here.CheckServers()...)
 		},

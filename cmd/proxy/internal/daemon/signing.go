@@ -11,15 +11,15 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/internal/outgoing/signing"
+	"sluice/internal/problem"
 )
 
 func openSigning(here *site.Site, log *slog.Logger) service {
 	return service{
 		apply:    func(next *site.State) { followKeys(here, next) },
 		run:      func(ctx context.Context) { here.Config().Keyring.Watch(ctx, log) }, // it leads to all later ones
-		problems: func() []console.Problem { return signingProblems(here.Config().Keyring) },
+		problems: func() []problem.Problem { return signingProblems(here.Config().Keyring) },
 		gauges:   func(w io.Writer) { writeSigningGauges(w, here.Config().Keyring) },
 	}
 }
@@ -41,7 +41,7 @@ func followKeys(here *site.Site, next *site.State) {
 const namedKeys = 3
 
 // signingProblems returns the lines of the status page about keys that the DNS does not confirm.
-func signingProblems(keys *signing.Keyring) (all []console.Problem) {
+func signingProblems(keys *signing.Keyring) (all []problem.Problem) {
 	names := map[bool][]string{}
 	for _, f := range keys.Faults() {
 		names[f.Signs] = append(names[f.Signs], f.Key.Name()+" ("+f.Reason+")")
@@ -54,10 +54,16 @@ func signingProblems(keys *signing.Keyring) (all []console.Problem) {
 	}
 	const remedy = `Publish what "sluice dkim records" prints. Sluice looks again within an hour, and at a reload.`
 	if len(names[true]) > 0 {
-		all = append(all, console.Problem{What: "Signatures may fail, as the DNS does not confirm " + list(names[true]), Remedy: remedy})
+		all = append(all, problem.Problem{
+			Code: problem.DKIMUnconfirmed,
+			What: "Signatures may fail, as the DNS does not confirm " + list(names[true]), Remedy: remedy,
+		})
 	}
 	if len(names[false]) > 0 {
-		all = append(all, console.Problem{What: "Not in use until the DNS confirms it: " + list(names[false]), Remedy: remedy, Soon: true})
+		all = append(all, problem.Problem{
+			Code: problem.DKIMPending,
+			What: "Not in use until the DNS confirms it: " + list(names[false]), Remedy: remedy,
+		})
 	}
 	return all
 }

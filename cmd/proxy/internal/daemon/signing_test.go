@@ -122,7 +122,7 @@ func makeSigningKey(t *testing.T, algorithm string) string {
 }
 
 func (h *smartHost) hasProblem(words string) bool {
-	return strings.Contains(fmt.Sprint(h.report(h.t.Context()).Problems), words)
+	return strings.Contains(fmt.Sprint(h.status.report(h.t.Context()).Problems), words)
 }
 
 func TestSigning(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/internal/vault/spool"
 	"sluice/policy"
 	"sluice/stream"
@@ -34,7 +34,7 @@ func (s *shelving) openSpool(here *site.Site, pod *pod, stores *storage, server 
 	})
 	return service{
 		run:      s.spool.Run,
-		problems: func() []console.Problem { return spoolProblems(s.spool.Status()) },
+		problems: func() []problem.Problem { return spoolProblems(s.spool.Status()) },
 		gauges:   func(w io.Writer) { writeSpoolGauges(w, s.spool.Status()) },
 	}
 }
@@ -51,12 +51,12 @@ func (s *shelving) isSpooling(route string) bool {
 		slices.ContainsFunc(s.spool.Status().Down, func(o spool.Outage) bool { return o.Spooling && o.Route == route })
 }
 
-// spoolProblems returns the lines about waiting mail for the status page. Numbers that differ from pod to pod are in the
-// remedies, as the page joins equal lines.
-func spoolProblems(s spool.Status) (all []console.Problem) {
+// spoolProblems returns the lines about waiting mail for the status page.
+func spoolProblems(s spool.Status) (all []problem.Problem) {
 	for _, o := range s.Down {
 		if o.Spooling {
-			all = append(all, console.Problem{
+			all = append(all, problem.Problem{
+				Code: problem.Spooling, Subject: o.Route, Since: o.Since,
 				What: "No server of the route " + o.Route + " answers, so its mail is spooled",
 				Remedy: "This began at " + formatMinute(o.Since) + ". Mail for known recipients is stored here, and other mail waits with its senders. " +
 					"Start a server again: nothing else is needed.",
@@ -66,19 +66,24 @@ func spoolProblems(s spool.Status) (all []console.Problem) {
 	if s.Waiting > s.Withheld && len(all) > 0 { // one outage is one problem
 		all[0].Remedy += fmt.Sprintf(" Messages that wait here: %d, the oldest since %s.", s.Waiting, formatMinute(s.Oldest))
 	} else if s.Waiting > s.Withheld { // those have the line of their store
-		all = append(all, console.Problem{
-			What: "Mail is waiting for its server", Soon: true,
+		all = append(all, problem.Problem{
+			Code: problem.SpoolWaiting, Since: s.Oldest,
+			What:   "Mail is waiting for its server",
 			Remedy: fmt.Sprintf("%d in all, the oldest since %s. It is delivered when its server takes it. Until then people can read it here.", s.Waiting, formatMinute(s.Oldest)),
 		})
 	}
 	if s.Stranded > 0 {
-		all = append(all, console.Problem{
+		all = append(all, problem.Problem{
+			Code:   problem.SpoolStranded,
 			What:   "Mail is waiting for an address that another person has got, or a domain that has no route or has moved to another tenant",
 			Remedy: fmt.Sprintf(`%d in all. Give the domain back to its tenant until this mail is delivered, pass the mail on with "sluice vault pass", or download it. After 14 days it is quarantined.`, s.Stranded),
 		})
 	}
 	if s.Err != nil {
-		all = append(all, console.Problem{What: "Waiting mail cannot be listed, so none is delivered", Remedy: "No mail is lost. Most stores must answer."})
+		all = append(all, problem.Problem{
+			Code: problem.SpoolUnread,
+			What: "Waiting mail cannot be listed, so none is delivered", Remedy: "No mail is lost. Most stores must answer.",
+		})
 	}
 	return all
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"sluice/cluster"
@@ -12,6 +14,7 @@ import (
 	"sluice/console"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/filter/learning"
+	"sluice/internal/problem"
 )
 
 // statusCall is the kind of the request for a pod's report.
@@ -19,54 +22,106 @@ const statusCall = numbering.StatusCall
 
 // A report is the state of a pod and of the servers, engines and stores that it uses.
 type report struct {
-	Problems []console.Problem
+	Problems []problem.Problem
 	Servers  []console.Peer
 	Engines  []console.Peer
 	Stores   []console.Peer
 	Began    time.Time
 	LastHour int // messages
 	Minute   int // messages of the last whole minute
+
+	isTimed bool // the timer has asked, so nobody waits for it, and what works is not tested
 }
 
-// report returns the report of this pod.
-func (p *Proxy) report(ctx context.Context) report {
-	r := report{Began: p.began}
+// timedWait is how long the timer waits for engines or servers that have failed: 5 s, so that a slow one is not taken for dead.
+const timedWait = 5 * time.Second
+
+// waitFor returns how long a test may take, given how long a person would wait.
+func (r *report) waitFor(person time.Duration) time.Duration {
+	if r.isTimed {
+		return timedWait
+	}
+	return person
+}
+
+// report fills in the report of this pod.
+func (p *Proxy) report(ctx context.Context, r *report) {
+	r.Began = p.began
 	r.LastHour, r.Minute = p.recorder.traffic.last(time.Now())
 	if why := p.unready.Load(); why != nil {
-		r.say(false, "Its log says what it waits for.", "It is not ready: %s", *why)
+		r.say(problem.PodNotReady, "", "Its log says what it waits for.", "It is not ready: %s", *why)
 	}
 	if !p.reloadOK.Load() {
-		r.say(true, "Run \"sluice check-config\" on the file; the one before stays in force until it is fixed.", "The configuration file has an error")
+		r.say(problem.ConfigInvalid, "", "Run \"sluice check-config\" on the file; the one before stays in force until it is fixed.", "The configuration file has an error")
 	}
-	reportGaps(p.site.Config().Loaded, p.site.Policy(), &r)
+	reportGaps(p.site.Config().Loaded, p.site.Policy(), r)
 	for _, s := range p.services {
 		if s.problems != nil {
 			r.Problems = append(r.Problems, s.problems()...)
 		}
 		if s.report != nil {
-			s.report(ctx, &r)
+			s.report(ctx, r)
 		}
 	}
-	return r
 }
 
-// say adds a problem.
-func (r *report) say(soon bool, remedy, what string, args ...any) {
-	r.Problems = append(r.Problems, console.Problem{What: fmt.Sprintf(what, args...), Remedy: remedy, Soon: soon})
+// say adds a problem with the severity of its code.
+func (r *report) say(code problem.Code, subject, remedy, what string, args ...any) {
+	r.add(problem.Problem{Code: code, Subject: subject}, remedy, what, args...)
 }
 
-// A statusPage joins the reports of all pods.
+// add adds p with these texts.
+func (r *report) add(p problem.Problem, remedy, what string, args ...any) {
+	p.What, p.Remedy = fmt.Sprintf(what, args...), remedy
+	r.Problems = append(r.Problems, p)
+}
+
+// A statusPage has this pod's list of problems, and joins the reports of all pods.
 type statusPage struct {
-	report  func(context.Context) report // of this pod
+	fill    func(context.Context, *report) // asks this pod's services
 	site    *site.Site
 	pod     *pod
 	learner *learning.Learner
+
+	mu   sync.Mutex        // guards last
+	last []problem.Problem // never changed, only replaced
 }
 
-func newStatusPage(own func(context.Context) report, here *site.Site, pod *pod, learner *learning.Learner) *statusPage {
-	s := &statusPage{own, here, pod, learner}
+func newStatusPage(fill func(context.Context, *report), here *site.Site, pod *pod, learner *learning.Learner) *statusPage {
+	s := &statusPage{fill: fill, site: here, pod: pod, learner: learner}
 	pod.Handle(statusCall, s.answerStatus)
 	return s
+}
+
+// report returns the report of this pod for somebody who waits. If they leave, no engine is blamed for it.
+func (s *statusPage) report(ctx context.Context) report {
+	return s.collect(context.WithoutCancel(ctx), report{})
+}
+
+// collect fills in r, and keeps its problems for the gauge.
+func (s *statusPage) collect(ctx context.Context, r report) report {
+	s.fill(ctx, &r)
+	members := s.pod.Members()
+	if n := s.pod.Expected(); n > len(members) {
+		r.say(problem.PodMissing, "", missingPodsRemedy(s.site.Config()), "Only %d of %d pods are there", len(members), n)
+	}
+	if slices.ContainsFunc(members[1:], func(m cluster.Member) bool { return !m.SameConfig(members[0]) }) {
+		r.say(problem.ConfigDiffers, "", `"sluice cluster status" shows which differ. Give them the same file and reload.`, "Not all pods have the same configuration")
+	}
+	r.Problems = problem.Merge(r.Problems)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	problem.Date(r.Problems, s.last, time.Now())
+	s.last = r.Problems
+	return r
+}
+
+func (s *statusPage) writeGauges(w io.Writer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, code := range problem.Codes() {
+		writeFlag(w, fmt.Sprintf("sluice_problem{code=%q}", code), slices.ContainsFunc(s.last, func(p problem.Problem) bool { return p.Code == code }))
+	}
 }
 
 // answerStatus returns the report of this pod to another.
@@ -86,10 +141,16 @@ func (s *statusPage) gatherStatus(ctx context.Context) console.Status {
 	all.Layers = append(all.Layers, describeMoves(s.pod))
 	all.Layers = append(all.Layers, describeSecondFactor(s.site)...)
 	all.Layers = append(all.Layers, describeSTARTTLS(s.site.Config())...)
+	var found []problem.Problem
 	add := func(m cluster.Member, r *report) {
 		pod := console.Pod{Name: m.Name, Address: m.Address, OK: r != nil}
 		if r == nil {
-			all.Problems = append(all.Problems, console.Problem{
+			code := problem.PodMissing
+			if len(s.pod.RedisFaults()) > 0 { // calls go through it
+				code = problem.RedisFailing
+			}
+			found = append(found, problem.Problem{
+				Code: code, Subject: m.Name,
 				What: m.Name + " does not answer the other pods", Remedy: "The other pods handle its mail. Its log may say why. Until it answers, messages that it handled may be missing under Mail.",
 			})
 			all.Pods = append(all.Pods, pod)
@@ -99,14 +160,10 @@ func (s *statusPage) gatherStatus(ctx context.Context) console.Status {
 		all.Pods = append(all.Pods, pod)
 		all.LastHour += r.LastHour
 		for _, p := range r.Problems {
-			if same := slices.IndexFunc(all.Problems, func(q console.Problem) bool { return q.What == p.What }); same >= 0 {
-				all.Problems[same].Pod = "" // of several pods
-				continue
-			}
 			if len(members) > 1 {
 				p.Pod = m.Name
 			}
-			all.Problems = append(all.Problems, p)
+			found = append(found, p)
 		}
 		all.Servers, all.Engines, all.Stores = merge(all.Servers, r.Servers), merge(all.Engines, r.Engines), merge(all.Stores, r.Stores)
 	}
@@ -123,28 +180,18 @@ func (s *statusPage) gatherStatus(ctx context.Context) console.Status {
 		}
 		add(m, &r)
 	}
-	if n := s.pod.Expected(); n > len(members) {
-		all.Problems = append(all.Problems, console.Problem{
-			What: fmt.Sprintf("Only %d of %d pods are there", len(members), n), Remedy: missingPodsRemedy(s.site.Config()),
-		})
+	for _, p := range problem.Merge(found) {
+		all.Problems = append(all.Problems, console.Problem(p))
 	}
-	for _, m := range members[1:] {
-		if !m.SameConfig(members[0]) {
-			all.Problems = append(all.Problems, console.Problem{
-				What: "Not all pods have the same configuration", Remedy: "\"sluice cluster status\" shows which differ. Give them the same file and reload.", Soon: true,
-			})
-			break
-		}
+	return all
+}
+
+// gatherProblems returns the problems of all pods, the worst first.
+func (s *statusPage) gatherProblems(ctx context.Context) []problem.Problem {
+	all := []problem.Problem{}
+	for _, p := range s.gatherStatus(ctx).Problems {
+		all = append(all, problem.Problem(p))
 	}
-	slices.SortStableFunc(all.Problems, func(a, b console.Problem) int {
-		switch {
-		case a.Soon == b.Soon:
-			return 0
-		case a.Soon:
-			return 1
-		}
-		return -1
-	})
 	return all
 }
 

@@ -10,6 +10,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/internal/store/storemark"
 	"sluice/internal/store/storewatch"
 	"sluice/store"
@@ -97,7 +98,8 @@ func (st *storeStatus) reportStores(r *report) {
 	for i, c := range st.site.Config().Stores {
 		since, err := st.watched[i].Failure()
 		if err != nil && works[c.Name] { // else the book has named the store
-			r.Problems = append(r.Problems, console.Problem{
+			r.Problems = append(r.Problems, problem.Problem{
+				Code: problem.StoreFailing, Subject: c.Name, Since: since,
 				What:   fmt.Sprintf("The store %s has failed since %s: %s.", c.Name, since.UTC().Format("2 January 15:04 UTC"), err),
 				Remedy: storewatch.Remedy(err),
 			})

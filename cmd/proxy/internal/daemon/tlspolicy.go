@@ -14,6 +14,7 @@ import (
 	"sluice/console"
 	"sluice/dns"
 	"sluice/internal/mail/tlspolicy"
+	"sluice/internal/problem"
 	"sluice/tracking"
 )
 
@@ -46,10 +47,11 @@ func openTLSPolicy(here *site.Site, certificates *certificates, phase *phase) se
 				if w.Publish != "" {
 					remedy = "Publish: " + w.Publish
 				}
-				r.say(w.Works, remedy, "The TLSA record of %s does not fit: %s", w.Name, w.Problem)
+				r.add(problem.Problem{Code: problem.TLSAWrong, Subject: w.Name, Severity: problem.CriticalIf(!w.Works)},
+					remedy, "The TLSA record of %s does not fit: %s", w.Name, w.Problem)
 			}
 			for _, w := range here.ListMisfits() {
-				r.say(true, tracking.Sentence(w.Problem), "The MTA-STS policy of %s does not fit", w.Name)
+				r.say(problem.MTASTSWrong, w.Name, tracking.Sentence(w.Problem), "The MTA-STS policy of %s does not fit", w.Name)
 			}
 		},
 		gauges: func(w io.Writer) { metrics.WriteGaugeUint64(w, "sluice_tls_records_wrong", uint64(len(*wrong.Load()))) },

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/filter"
+	"sluice/internal/problem"
 	"sluice/internal/vault"
 	"sluice/internal/vault/spool"
 	"sluice/internal/vault/vaultmail"
@@ -60,7 +60,7 @@ func openVault(conf site.Config, here *site.Site, pod *pod, stores *storage, ser
 			defer cancel()
 			v.Close(ctx)
 		},
-		problems: func() []console.Problem { return vaultProblems(v.Status(), v.Now()) },
+		problems: func() []problem.Problem { return vaultProblems(v.Status(), v.Now()) },
 		gauges:   v.WriteGauges,
 	}, nil
 }

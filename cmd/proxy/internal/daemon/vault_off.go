@@ -9,8 +9,8 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/console"
 	"sluice/internal/cluster/pace"
+	"sluice/internal/problem"
 	"sluice/internal/vault"
 	"sluice/store"
 )
@@ -36,11 +36,14 @@ func watchMailLeft(stores store.Set, log *slog.Logger) service {
 				}
 			}
 		},
-		problems: func() []console.Problem {
+		problems: func() []problem.Problem {
 			if !left.Load() {
 				return nil
 			}
-			return []console.Problem{{What: sayMailLeft, Remedy: "Its senders have had a 250. Put vault.key back and restart, until no mail waits. The routes need no spool for that."}}
+			return []problem.Problem{{
+				Code: problem.SpoolStranded, Subject: "vault.key",
+				What: sayMailLeft, Remedy: "Its senders have had a 250. Put vault.key back and restart, until no mail waits. The routes need no spool for that.",
+			}}
 		},
 		gauges: func(w io.Writer) {
 			if left.Load() { // it is not counted, but raises the alert

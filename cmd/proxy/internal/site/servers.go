@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/console"
 	"sluice/dns"
+	"sluice/internal/problem"
 	"sluice/internal/tenant/routing"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -158,11 +158,12 @@ const shownServers = 5
 
 // serversNotInFile returns a problem if people have changed servers, and the file does not agree.
 // A pod that lacks their changes sends mail to the file's servers.
-func serversNotInFile(state *State) []console.Problem {
+func serversNotInFile(state *State) []problem.Problem {
 	if state.Setup.Policy.Incomplete() {
-		return []console.Problem{{
+		return []problem.Problem{{
+			Code: problem.StateUnread, Subject: "servers", Severity: problem.Warning,
 			What:   "Servers that were changed in the console are not known yet, so mail goes to those in the configuration file",
-			Remedy: "If a domain has moved, put its new servers into the file, under routes, and reload.", Soon: true,
+			Remedy: "If a domain has moved, put its new servers into the file, under routes, and reload.",
 		}}
 	}
 	var changed []string
@@ -181,11 +182,11 @@ func serversNotInFile(state *State) []console.Problem {
 	if more := len(changed) - shownServers; more > 0 {
 		changed = append(changed[:shownServers], fmt.Sprintf("and %d more", more))
 	}
-	return []console.Problem{{
+	return []problem.Problem{{
+		Code: problem.ConfigAdvice, Subject: "routes",
 		What: "Servers were changed in the console, and the configuration file has others: " + strings.Join(changed, ", "),
 		Remedy: "Put these servers into the file, under routes. A pod that starts while no store and no other pod answers " +
 			"sends mail to the servers of the file.",
-		Soon: true,
 	}}
 }
 

@@ -11,6 +11,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/internal/tenant/routing"
 	"sluice/policy"
 )
@@ -29,11 +30,11 @@ type siteIndex struct {
 // A serverCheck is the result of serversNotInFile for a policy, which it does not keep in memory.
 type serverCheck struct {
 	policy   weak.Pointer[policy.Snapshot]
-	problems []console.Problem
+	problems []problem.Problem
 }
 
 // CheckServers is serversNotInFile, which compares all routes, once for each policy.
-func (s *Site) CheckServers() []console.Problem {
+func (s *Site) CheckServers() []problem.Problem {
 	x, state := &s.index, s.State()
 	check, in := x.servers.Load(), weak.Make(state.Setup.Policy)
 	if check == nil || check.policy != in {

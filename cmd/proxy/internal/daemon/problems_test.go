@@ -1,0 +1,158 @@
+package daemon
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"sluice/config"
+	"sluice/console"
+	"sluice/internal/outgoing/signing"
+	"sluice/internal/problem"
+	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/stream"
+)
+
+func (h *smartHost) mailer() *staffMailer {
+	return &staffMailer{site: h.site, server: h.server, log: h.log}
+}
+
+func TestStatusCommandAndGaugeAgree(t *testing.T) {
+	const dead = "antivirus: {engines: [{name: clamav, address: 'unix:/no/such/socket'}]}\n"
+	for _, c := range []struct{ more, code, reply, state, headline string }{
+		{"shadow: true\n", "shadow_mode", "250", "ok", "Mail is flowing."},
+		{dead, "engine_down", "451", "critical", "Mail is waiting, since "},
+		{dead + "shadow: true\n", "engine_down", "250", "critical", "Mail is flowing."},
+		{dead + "unscannable: tag\n", "engine_down", "250", "critical", "Mail is flowing."},
+		{"", "server_down", "451", "critical", "Mail is waiting, since "},
+	} {
+		h := startHostWith(t, func(dns, remote string) string {
+			if c.code == "server_down" {
+				closed := httptest.NewUnstartedServer(nil)
+				remote = closed.Listener.Addr().String()
+				closed.Close()
+			}
+			return fmt.Sprintf("hostname: mx.test\nadmin: {address: '127.0.0.1:0'}\nlisteners: [{name: in, address: '127.0.0.1:0'}]\ngreylist: off\n"+
+				"thresholds: {reject: 1000}\ndns: {servers: [%q]}\nroutes: [{domains: [y.test], servers: [{address: %q}], tls: none}]\n", dns, remote) + c.more
+		})
+		if reply := h.sendFrom("127.0.0.1", "in", "a@x.test", "b@y.test", "Subject: Hello\r\n\r\nHello\r\n"); !strings.Contains(reply, c.reply+" ") {
+			t.Errorf("%+v: %s", c, reply)
+		}
+		h.status.collect(t.Context(), report{isTimed: true})
+		if !strings.Contains(callAdmin(h.Proxy, "GET /metrics", "").Body.String(), fmt.Sprintf("sluice_problem{code=%q} 1", c.code)) {
+			t.Errorf("%+v: the gauge is not 1", c)
+		}
+		var s SiteStatus
+		err := json.Unmarshal(callAdmin(h.Proxy, "GET /-/status", "").Body.Bytes(), &s)
+		if err != nil || s.State != c.state || !strings.HasPrefix(s.Headline, c.headline) || h.site.Status(t.Context()).Flows() != (c.reply == "250") {
+			t.Errorf("%+v: %+v, %v", c, s, err)
+		}
+	}
+}
+
+func TestEngineWithOthers(t *testing.T) {
+	engines := []config.Engine{{Name: "a", Type: "clamd"}, {Name: "b", Type: "icap"}, {Name: "r", Type: "rspamd"}}
+	for _, c := range []struct {
+		down, works string
+		quorum      int
+		want        problem.Severity
+	}{{"a", "b", 1, problem.Warning}, {"a", "b", 2, problem.Waiting}, {"a", "r", 1, problem.Waiting}, {"r", "a", 1, problem.Waiting}, {"r", "r", 1, problem.Warning}} {
+		if got, _ := judgeEngine(config.Antivirus{Engines: engines, Quorum: c.quorum}, &policy.Level{}, c.down, map[string]bool{c.works: true}); got != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestDeferralsWithoutAFailedCheck(t *testing.T) {
+	var w scanWatch
+	now, failed := time.Now(), stream.Record{Code: 451, Rule: "mine.failed"}
+	for i, step := range []struct {
+		stream.Record
+		problems int
+	}{
+		{failed, 0}, {failed, 0}, {stream.Record{Code: 451, Rule: "greylist.new"}, 0}, {failed, 1},
+		{stream.Record{Code: 250, Stage: "end", Direction: policy.OwnMail}, 1}, {stream.Record{Code: 250, Stage: "end"}, 0},
+	} {
+		var r report
+		step.Time = now.Add(time.Duration(i) * time.Minute)
+		w.note(&step.Record)
+		if w.reportDeferrals(&r, step.Time); len(r.Problems) != step.problems {
+			t.Errorf("step %d: %v", i, r.Problems)
+		}
+	}
+}
+
+func TestEvictions(t *testing.T) {
+	var w evictionWatch
+	now := time.Now()
+	for i, counts := range []map[string]int64{{"a": 7}, {"a": 7}, {"promoted": 9}, nil, {"promoted": 10}, {"promoted": 10}} {
+		now = now.Add(2 * evictionShown)
+		if w.note(counts, now); (w.problems(now) != nil) != (i == 4) {
+			t.Errorf("step %d: %v", i, w.problems(now))
+		}
+	}
+}
+
+func TestListWithoutTestEntry(t *testing.T) {
+	h := startForwarding(t, forwardingPlace{more: "dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}]\n"})
+	lists := h.site.State().Chains.Lists
+	smtptest.Await(t, smtptest.Patience, "two problems", func() bool { return len(emptyListProblems(t.Context(), lists)) == 2 })
+	if r := lists.Check(t.Context())[1]; r.Works || !strings.Contains(r.Problem, `"test"`) {
+		t.Error(r)
+	}
+}
+
+func TestRejectedNoticeIsShown(t *testing.T) {
+	h := startHostWith(t, func(dns, remote string) string {
+		return fmt.Sprintf("hostname: mx.test\nadmin: {address: '127.0.0.1:0'}\nlisteners: [{address: '127.0.0.1:0'}]\nconsole: {operators: [ops@far.test]}\n"+
+			"dns: {servers: [%q]}\nroutes: [{domains: [y.test], servers: [{address: %q}], tls: none}]\n", dns, remote)
+	})
+	if m := h.mailer(); !m.sendNotice(t.Context(), "Problem", "") || m.refusal.Load() == nil {
+		t.Error("it is tried again, or not shown")
+	}
+}
+
+func TestWhoGetsSummaries(t *testing.T) {
+	h := startForwarding(t, forwardingPlace{more: "    admins: [it@firm.test]\nconsole: {operators: [ops@school.test], summary: true}\n"})
+	if err := h.site.Book().Put(t.Context(), "ops",
+		settings.Change{Owner: "tenant:firm", Kind: backend.SummaryKind, Value: "yes"},
+		settings.Change{Owner: "tenant:firm", Kind: settings.Admin, Name: "tom@firm.test", Value: "yes"},
+		settings.Change{Owner: "tenant:school", Kind: settings.Admin, Name: "it@school.test", Value: "yes"},
+	); err != nil {
+		t.Fatal(err)
+	}
+	list := mailboxes.List{Index: h.site.Book().MailboxIndex(), Tenant: "firm", Owns: func(string) bool { return true }}
+	plan, err := list.Edit([]mailboxes.Mailbox{{Address: "eve@firm.test", Role: "admin"}, {Address: "hal@firm.test", Role: "helpdesk"}}, nil)
+	if err != nil || h.site.Book().PutMailboxes(t.Context(), "ops", plan) != nil {
+		t.Fatal("no list:", err)
+	}
+	if all := h.site.SummaryReaders(); len(all) != 2 || fmt.Sprint(all[0].To(), all[1].Tenant, all[1].To()) != "[ops@school.test]firm[eve@firm.test it@firm.test tom@firm.test]" {
+		t.Error(all)
+	}
+}
+
+func TestChecklistClearsDKIM(t *testing.T) {
+	h := startSmartHost(t, fmt.Sprintf("dkim: [{domain: x.test, selector: e, key: %q}]", makeSigningKey(t, signing.RSA)))
+	smtptest.Await(t, smtptest.Patience, "the status line", func() bool { return h.hasProblem("does not confirm") })
+	h.publishKeys()
+	if h.site.CheckRecords(t.Context(), h.site.Policy().TenantOf("x.test"), "x.test"); h.hasProblem("does not confirm") {
+		t.Error("the line stays")
+	}
+}
+
+func TestHostNeedsNoMX(t *testing.T) {
+	h := startForwarding(t, forwardingPlace{})
+	for domain, want := range map[string]bool{"school.test": true, "mx.school.test": false} {
+		if all := h.site.CheckRecords(t.Context(), "school", domain); slices.ContainsFunc(all, func(r console.DNSRecord) bool { return r.Purpose == "MX" }) != want {
+			t.Errorf("%s: %v", domain, all)
+		}
+	}
+}
