@@ -10,6 +10,7 @@ import (
 // everydayCommands have a line each in "sluice --help".
 var everydayCommands = [][2]string{
 	{"setup", "put Sluice in front of your mail server"},
+	{"status", "print whether mail flows, and what is wrong"},
 	{"console", "print a link that signs you in to the console"},
 	{"trace", "find messages, and print what became of them"},
 	{"quarantine", "list, show, release or delete quarantined mail"},

@@ -89,6 +89,7 @@ type commands struct {
 	Cluster struct {
 		Status statusCommand `cmd:"" help:"Print which pods there are, as the running process sees them."`
 	} `cmd:"" help:"Look at what several pods know together."`
+	Status      siteStatusCommand  `cmd:"" help:"Print the problems and counts of all pods. Exits with 0 if all is well, 1 for a warning, and 2 if mail is affected or Sluice does not answer."`
 	Healthcheck healthcheckCommand `cmd:"" help:"Ask the running process whether it is ready."`
 	Pseudonym   pseudonymCommand   `cmd:"" help:"Print what the log has in the place of an address."`
 	Commands    commandsCommand    `cmd:"" help:"Print the reference of all commands as markdown."`

@@ -81,6 +81,10 @@ func (g *together) showStatus() {
 			pods := g.status(pod).Pods
 			return len(pods) == 3 && !slices.ContainsFunc(pods, func(p console.Pod) bool { return !p.OK })
 		})
+		g.await("a status without a fault", func() bool {
+			_, out := g.command(pod, "", "status")
+			return strings.Contains(out, "Mail is flowing.") && !strings.Contains(out, "pod_missing")
+		})
 	}
 }
 

@@ -1,0 +1,38 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+func TestStatusExitsAsAPlugin(t *testing.T) {
+	for _, c := range []struct {
+		answer, prints string
+		code           int
+	}{
+		{`{"state": "ok", "today": {"delivered": 17}}`, "17", 0},
+		{`{"state": "warning", "problems": [{"code": "feed_old", "what": "Old", "remedy": "Look"}]}`, "[feed_old] Old\n  Look", 1},
+		{`{"state": "critical", "headline": "Mail is waiting"}`, "CRITICAL: Mail is waiting", 2},
+		{`{}`, "not that of Sluice", 2},
+		{"", "does not answer", 2},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if c.answer == "" {
+				panic(http.ErrAbortHandler)
+			}
+			fmt.Fprint(w, c.answer)
+		}))
+		t.Cleanup(server.Close)
+		admin := "--admin=" + server.Listener.Addr().String()
+		if code, out, _ := command(t, "", "status", admin); code != c.code || !strings.Contains(out, c.prints) {
+			t.Errorf("%+v: %d, %s", c, code, out)
+		}
+		if code, out, _ := command(t, "", "status", admin, "--json"); code != c.code || !json.Valid([]byte(out)) {
+			t.Errorf("%+v as JSON: %d, %s", c, code, out)
+		}
+	}
+}
