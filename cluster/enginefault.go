@@ -108,7 +108,7 @@ func reasonOf(err error) string {
 const (
 	passwordRemedy = "Correct the user and the password in cluster.redis. With Sentinel, USER:PASSWORD@ is for the Sentinel, and username= and password= are for Redis."
 	clusterRemedy  = "This is a Redis Cluster: name its nodes in cluster.redis by redis:// or rediss://, without master_name."
-	shardRemedy    = "A shard of the Redis Cluster has no primary: wait for the fail-over, or start it. Mail flows meanwhile."
+	shardRemedy    = "A shard of the Redis Cluster has no primary: wait for the fail-over, or start it. Mail flows meanwhile. Some rejections become 451."
 	databaseRemedy = "Remove the number of the database from cluster.redis."
 	rightsRemedy   = "Give the user of cluster.redis the keys ~sluice:*, the channels &sluice:* and the commands in docs/cluster.md#what-redis-needs."
 )
@@ -150,5 +150,5 @@ func remedyFor(err error) string {
 	if isRefusal(err) {
 		return "The log of Redis may say more."
 	}
-	return "Start Redis, or correct its address in cluster.redis. Mail flows meanwhile."
+	return "Start Redis, or correct its address in cluster.redis. Mail flows meanwhile. Some rejections become 451."
 }

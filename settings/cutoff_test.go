@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/problem"
 	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/policy"
@@ -54,6 +55,9 @@ func TestStartWithoutRedis(t *testing.T) {
 			var settings policy.Settings
 			if b.soften(&settings); b.Ready() != nil || b.Incomplete() != down || settings.Soft != down {
 				t.Errorf("Redis is down: %t; ready: %v, incomplete: %t, soft: %t", down, b.Ready(), b.Incomplete(), settings.Soft)
+			}
+			if all := b.Problems(); (len(all) == 1 && all[0].Code == problem.StateUnread) != down {
+				t.Errorf("Redis is down: %t; problems: %v", down, all)
 			}
 		}
 		before := pods.calls.Load()

@@ -24,11 +24,11 @@ func (b *Book) Works() map[string]bool {
 
 // Problems returns what is wrong with the stores, and then which changes are not in force.
 func (b *Book) Problems() (all []Problem) {
-	if b.Incomplete() && b.waited() {
+	if b.Incomplete() && (b.waited() || b.cutOff.Load()) {
 		all = append(all, Problem{
 			Code: problem.StateUnread, Subject: "settings",
 			What:   "This pod does not know what people have changed: no store and no other pod has answered. Until one does, rejected mail is only deferred.",
-			Remedy: "See below what is wrong with the stores.",
+			Remedy: "Mend what the other lines say of the stores or of Redis.",
 		})
 	}
 	failed := 0

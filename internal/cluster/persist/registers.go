@@ -346,7 +346,7 @@ func (r *Registers) Problems() (all []problem.Problem) {
 	if isClosed(r.tried) && r.Unread() {
 		all = append(all, problem.Problem{
 			Code: problem.StateUnread, Subject: "lists",
-			What:   "Reports and lists made by command from before this pod started may be missing: no store has answered yet.",
+			What:   "Reports and lists made by command from before this pod started may be missing: no store has answered yet. Senders may get 451 in place of a rejection.",
 			Remedy: "They come back by themselves when a store works again.",
 		})
 	}
