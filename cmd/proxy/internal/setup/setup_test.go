@@ -184,7 +184,7 @@ func TestPlanThenApplyThenAgain(t *testing.T) {
 	if !l.Shadow || !l.Outgoing.Shadow || l.Quarantine != "vault" || len(l.Stores) != 1 || len(l.LinkLists) != 1 || l.Limits.MaxMessage != 10240000 || len(l.Keyring.Keys()) != 1 {
 		t.Error(files[ConfigFile])
 	}
-	wantWords(t, files[ConfigFile], "identity: xclient", "preset: spamhaus-zen", `operators: ["it@y.test"]`, "acme: {agree: true")
+	wantWords(t, files[ConfigFile], "identity: xclient", "preset: spamhaus-zen", `operators: ["it@y.test"]`, "summary: true", "acme: {agree: true")
 	wantWords(t, files[dropInFile], "SupplementaryGroups=sluice-keys\n", "StateDirectory=sluice\n")
 	wantWords(t, strings.Join(h.ran, "\n"), "systemctl enable sluice.socket sluice.service sluice-acme.socket sluice-console.socket\nsystemctl stop")
 	for _, name := range []string{vaultKey, dkimKey, tlsKey, relayPassword} {
