@@ -39,6 +39,7 @@ func podChecks() []podCheck {
 type podFlags struct {
 	pods, kills, rate int
 	seconds, soak     time.Duration
+	soakRate          int
 	sample            int
 	entries, flood    int
 	memory            int
@@ -86,6 +87,7 @@ func podsCommand(ctx context.Context, args []string) error {
 	fs.IntVar(&f.rate, "rate", 2000, "new senders a second, over all instances")
 	fs.DurationVar(&f.seconds, "time", time.Minute, "how long Postfix gets new mail")
 	fs.DurationVar(&f.soak, "soak", 30*time.Minute, "length of the check soak")
+	fs.IntVar(&f.soakRate, "soak-rate", 50, "connections a second in the check soak")
 	fs.IntVar(&f.sample, "sample", 20_000, "number of greylisted recipients that are retried at each instance in the end")
 	fs.IntVar(&f.entries, "entries", 1_000_000, "number of senders that a new instance has to learn")
 	fs.IntVar(&f.flood, "flood", 10_000_000, "number of new senders in the flood")
@@ -95,6 +97,9 @@ func podsCommand(ctx context.Context, args []string) error {
 	newRun := runFlags(fs)
 	if err := parse(fs, args); err != nil {
 		return err
+	}
+	if f.soakRate < 1 || f.soakRate > 10_000 {
+		return fmt.Errorf("--soak-rate %d: want 1 to 10000", f.soakRate)
 	}
 	wanted := strings.Split(*names, ",")
 	for _, name := range wanted {

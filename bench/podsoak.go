@@ -27,7 +27,6 @@ learned: {memory: 4MiB}
 `
 
 const (
-	soakRate    = 50 // connections a second
 	soakSenders = 20 // at a time, at most
 	// soakReadings is how often each pod is read. The last third is compared with the one before it.
 	soakReadings = 60
@@ -52,7 +51,7 @@ func soakPods(ctx context.Context, p *podRun) error {
 	defer senders.Wait()
 	defer stop()
 	var sent, failed atomic.Int64
-	turns := time.NewTicker(time.Second / soakRate)
+	turns := time.NewTicker(time.Second / time.Duration(p.soakRate))
 	defer turns.Stop()
 	for range soakSenders {
 		senders.Go(func() {
