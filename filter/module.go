@@ -146,8 +146,9 @@ type Outcome struct {
 	Findings   []policy.Finding
 	Recipients []RecipientOutcome
 	Identities []Identity // everything found out about the sender; set by Run.Ended
-	// Common is how the message would have ended if its tenant had set nothing. It is nil if that is the same or
-	// unknown, and has no Recipients, Identities or events. Go by it in what you learn for all tenants.
+	// Common is how the message would have ended if its tenant had set nothing. It is nil if that is the same. Its
+	// Verdict is "aborted" if that is unknown, as after a tenant's rejection at RCPT. It has no Recipients, Identities or
+	// events. Go by it in what you learn for all tenants.
 	Common *Outcome
 
 	content *board // has the events of kept topics; set by Run.Ended

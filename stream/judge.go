@@ -93,7 +93,7 @@ func (tx *transaction) decide(stage policy.Stage, findings []policy.Finding) {
 	if len(m.facts.forgedAuthres) > 0 && tx.setup.AuthresForged == RejectAuthres {
 		findings = append(findings, forgedAuthres)
 	}
-	m.findings, m.decided = findings, true
+	m.findings, m.decided, m.decidedAt = findings, true, stage
 	tx.findAuthor(stage)
 	tx.decideEach(stage)
 	// Both look up something only if the decisions so far depend on it.

@@ -25,6 +25,7 @@ type message struct {
 
 	checked    []filter.Recipient // the recipients as modules get them
 	decided    bool               // policy has been asked
+	decidedAt  policy.Stage       // of the last decision
 	complete   bool               // its last octet has come
 	findings   []policy.Finding   // about the message
 	judgements []judgement        // by recipient

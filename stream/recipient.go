@@ -67,7 +67,8 @@ type refusal struct {
 	reply    wire.Reply
 	byServer bool
 	d        policy.Disposition
-	scope    *policy.Scope
+	to       recipient
+	route    *policy.Route
 }
 
 // verdict returns the verdict for the log.
@@ -419,7 +420,7 @@ func (tx *transaction) answer(asks []ask, i int) {
 	} else if !a.byServer {
 		a.d.Rule = reasonOf(a.reply)
 	}
-	tx.refused = &refusal{a.reply, a.byServer, a.d, a.scope}
+	tx.refused = &refusal{a.reply, a.byServer, a.d, a.recipient, a.route}
 	one := &tx.asked[len(tx.asked)-1]
 	one.Verdict, one.Rule = tx.refused.verdict(), a.d.Rule
 	one.Unknown = a.isUnknown()

@@ -301,7 +301,7 @@ func (tx *transaction) recordRefusal(r *Record) {
 	}
 	r.Rule, r.Score, r.Threshold = last.d.Rule, last.d.Score, last.d.Threshold
 	r.Findings = appendNew(tx.session.findings(tx.run.Early()), tx.against)
-	tx.ended.scope = last.scope
+	tx.ended.scope = last.to.scope
 }
 
 // sessionRecord returns the record of a session that ends before MAIL, or with a failed handshake.

@@ -128,7 +128,7 @@ func (tx *transaction) close() {
 		o := filter.Outcome{Verdict: string(r.Verdict)}
 		if tx.teaches(r) {
 			o = outcomeForModules(r)
-			o.Common = tx.findCommonOutcome(r)
+			o.Common = tx.findCommonOutcome(r.Verdict, &o)
 			tx.excuse(&o)
 		}
 		if s.relay != nil { // reports count for no rate and no suspension

@@ -148,11 +148,11 @@ func judgeOutcome(o *filter.Outcome) (clean, bad bool) {
 	return o.Verdict == "delivered" && o.Shadow == policy.Deliver && ownScore(o) < doubtful, false
 }
 
-// bySettings reports whether an outcome says nothing about the message: a local finding, a list, an operator's rule,
+// bySettings reports whether an outcome says nothing about the message: a local or learned finding, a list, an operator's rule,
 // a rule of SMTP, a warning, the sender's reputation, or a tenant's own reports or low threshold have decided.
 func bySettings(o *filter.Outcome) bool {
 	decides := func(local bool) bool {
-		return slices.ContainsFunc(o.Findings, func(f policy.Finding) bool { return f.Rule == o.Rule && f.Local == local })
+		return slices.ContainsFunc(o.Findings, func(f policy.Finding) bool { return f.Rule == o.Rule && (f.Local || f.Mild) == local })
 	}
 	if o.Threshold == 0 && decides(true) && !decides(false) {
 		return true
