@@ -9,6 +9,7 @@
 // that it has not seen, and gives no points unless it passes. So wrong labels turn it off, rather
 // than against good mail. No text is kept, and mail never waits for another pod or for a fit.
 //
+// A tenant's mail is scored by a panel of models, so that no other tenant's word alone gives it points.
 // A tenant who has taught more than its share has a model of its own besides, while the memory allows it.
 //
 // A Lesson brings examples from folders of stored mail, without what their receiver added and without what is misfiled.

@@ -45,14 +45,14 @@ type model struct {
 	dissenters []uint64 // tenants whose reports it contradicts far more than other examples
 	leftOut    []uint64 // tenants who have not taught it, and whose mail it must not score
 
-	sole     uint64            // see findSoleTeacher; 0: none
-	accusers map[uint64]uint64 // see listAccusers
-	tests    []test            // of all examples; the model in force has none
+	tests []test // of all examples; the model in force has none
 
 	// Only the shared model has these: see fitAll.
-	own     map[uint64]*model // by tenant; all count
-	onlyOwn Counts            // examples that only they have
-	limited map[uint64]bool   // the other tenants of whose examples it lacks some
+	partial panel            // for the tenants that have none in panels
+	panels  map[uint64]panel // by tenant
+	own     []*model         // of single tenants; all count
+	onlyOwn Counts           // examples that only they have
+	limited map[uint64]bool  // the other tenants whose panels lack some of their examples
 }
 
 // counts reports whether the model has shown that it tells spam from good mail.
@@ -84,9 +84,9 @@ func fit(ctx context.Context, good, spam []*example) *model {
 	}
 	all := slices.Concat(good, spam)
 	slices.SortFunc(all, func(a, b *example) int { return cmp.Compare(a.ID, b.ID) })
-	m.weights, m.sole = new(weights), findSoleTeacher(spam)
+	m.weights = new(weights)
 	var sums [2][]float64 // of good mail and of spam
-	w, heard, accused := new(weights), hearing{reports: map[uint64]tally{}}, accusations{}
+	w, heard := new(weights), hearing{reports: map[uint64]tally{}}
 	for fold := range uint64(folds) {
 		clear(w[:])
 		w.train(ctx, slices.DeleteFunc(slices.Clone(all), func(x *example) bool { return x.Sender%folds == fold }))
@@ -99,7 +99,6 @@ func fit(ctx context.Context, good, spam []*example) *model {
 				sums[btoi(x.Spam)] = append(sums[btoi(x.Spam)], sum)
 				m.designed += btoi(!x.Spam && x.isDesigned())
 				heard.add(x, sum)
-				accused.add(x, sum)
 				m.tests = append(m.tests, test{x, sum})
 			}
 		}
@@ -110,7 +109,7 @@ func fit(ctx context.Context, good, spam []*example) *model {
 		}
 	}
 	m.setEdge(sums[0], sums[1])
-	m.dissenters, m.accusers = heard.listDissenters(), accused.listAccusers(m.edge)
+	m.dissenters = heard.listDissenters()
 	return m
 }
 

@@ -243,11 +243,12 @@ func (n *Lesson) Finish(ctx context.Context) (Summary, error) {
 	}
 	l.offerToAll(ctx)
 	m, tests := l.fitAnew(ctx, n.tenant)
-	if m.limited[n.tenant] && !n.Undo {
+	shared := l.model.Load()
+	if shared.limited[n.tenant] && !n.Undo {
 		s.Limits = append(s.Limits, n.describeShare(tests))
 	}
-	if s.Counts, s.Lack = m.counts(), m.describeLack(); s.Counts && n.tenant != 0 && !m.scores(n.tenant) {
-		s.Counts, s.Lack = false, "The model rests on other tenants' examples, which contradict these or are nearly all from one."
+	if s.Counts, s.Lack = m.counts(), m.describeLack(); s.Counts && slices.Contains(m.leftOut, n.tenant) {
+		s.Counts, s.Lack = false, "The model rests on other tenants' examples, which contradict these."
 	}
 	if s.TagsAlone = s.Counts && m.tagsAlone(); s.Counts && !n.Undo {
 		s.Trial = n.try(m, tests)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,7 +28,7 @@ type Config struct {
 type Settings struct {
 	On     bool          // false: all examples are dropped
 	Every  time.Duration // between two rounds; above 0
-	Memory int64         // octets for examples and weights; at least LeastMemory
+	Memory int64         // octets for examples and weights, but for those of partial models; at least LeastMemory
 }
 
 // LeastMemory is the least Settings.Memory: 4 MiB, for some 150 examples of each label.
@@ -237,8 +238,8 @@ func (l *Learner) fitLocked(ctx context.Context, tenant uint64) (tests []test) {
 		return nil
 	}
 	l.fitted, tests, next.tests = changes, next.choose(tenant).tests, nil
-	for _, own := range next.own {
-		own.tests = nil
+	for _, one := range slices.Concat(next.own, next.partial) {
+		one.tests = nil
 	}
 	if before := l.model.Swap(next); next.counts() && (!before.counts() || len(next.leftOut) != len(before.leftOut)) {
 		l.config.Log.Info("the learned score counts", "good", next.good, "spam", next.spam, "tenants_left_out", len(next.leftOut))

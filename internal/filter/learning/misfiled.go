@@ -18,11 +18,12 @@ const (
 )
 
 // findMisfiled returns the filed examples of the Lesson's tenant that a model is sure are in the wrong folder, the
-// good ones first. The model is fitted to the Lesson and to what was known before, without the example's sender.
+// good ones first. The model is fitted to the Lesson and to what was known before, without the example's sender
+// and other tenants' word.
 func (n *Lesson) findMisfiled(ctx context.Context) (misfiled []*example) {
 	var labelled [2][]*example // good mail and spam
 	labelled[0], labelled[1] = chooseLessons(slices.DeleteFunc(n.learner.listExamples(), func(x *example) bool {
-		return n.staged.entries[x.ID].example != nil
+		return n.staged.entries[x.ID].example != nil || x.isForeign(n.tenant)
 	}))
 	for _, x := range n.staged.list() {
 		labelled[btoi(x.Spam)] = append(labelled[btoi(x.Spam)], x)

@@ -41,9 +41,7 @@ func (m Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure:
 
 // judging is the part of a scanner that scores its message.
 type judging struct {
-	model   *model          // nil: none counts
-	tenant  uint64          // set with model
-	sites   *sites.List     // likewise
+	panel   panel           // nil: none counts
 	placing *sender.Placing // nil: not known yet
 	circumstances
 	reading *reading       // nil: the features are not complete yet
@@ -54,7 +52,7 @@ type judging struct {
 type reading struct {
 	features
 	text    uint64
-	sum     float64 // by the model, if one counts
+	sum     float64 // by the first model of the panel
 	channel *filter.Channel
 }
 
@@ -65,24 +63,46 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 		return nil
 	}
 	s := openScanner(m.Learner.key, ch)
-	if shared := m.Learner.model.Load(); shared.counts() || len(shared.own) > 0 {
-		tenant := m.Learner.key.hashTenant(e)
-		if current := shared.choose(tenant); current.counts() && current.scores(tenant) {
-			s.model, s.tenant, s.sites = current, tenant, m.Sites
-		}
-	}
-	sender.Vetting.Subscribe(ch, func(v *sender.Vet) { v.Doubted = s.model != nil && s.finished && s.read(&v.Sender).sum >= 0 })
+	s.panel = m.Learner.choosePanel(e)
+	sender.Vetting.Subscribe(ch, func(v *sender.Vet) {
+		v.Doubted = s.panel != nil && s.finished && s.read(&v.Sender).sum >= 0 && s.panel[1:].findLeastSum(&s.reading.features) >= 0
+	})
 	sender.Placed.Subscribe(ch, func(p sender.Placing) { s.placing = &p; s.place() })
 	sender.Found.Subscribe(ch, func(sender.Sender) { s.judge() }) // after Placed, and after the rules that waited for it
 	return s
+}
+
+// choosePanel returns the panel for a message, or nil if it does not count. Domains without a tenant can share a
+// message, which then has the models of all.
+func (l *Learner) choosePanel(e *filter.Envelope) (all panel) {
+	shared := l.model.Load()
+	for i := range e.Recipients {
+		name := e.Recipients[i].Tenant()
+		if i > 0 && name == e.Recipients[i-1].Tenant() {
+			continue
+		}
+		p := shared.choosePanel(l.key.hash(ofTenant, strings.ToLower(name)))
+		if !p.counts() {
+			return nil
+		}
+		if i == 0 {
+			all = slices.Clip(p)
+		}
+		for _, m := range p {
+			if !slices.Contains(all, m) {
+				all = append(all, m)
+			}
+		}
+	}
+	return all
 }
 
 // read completes the features and sums them up, once.
 func (s *scanner) read(from *sender.Sender) *reading {
 	if s.reading == nil {
 		s.reading = &reading{features: s.complete(from, true), text: s.text, channel: s.channel}
-		if s.model != nil {
-			s.reading.sum = s.model.weights.sum(&s.reading.features)
+		if s.panel != nil {
+			s.reading.sum = s.panel[0].weights.sum(&s.reading.features)
 		}
 	}
 	return s.reading
@@ -93,7 +113,7 @@ func (s *scanner) read(from *sender.Sender) *reading {
 func (s *scanner) place() {
 	if s.finished && s.placing != nil {
 		readings.Publish(s.channel, s.read(&s.placing.Sender))
-		s.plain = s.model != nil && s.reading.sum >= s.model.edge && s.isPlain()
+		s.plain = s.panel != nil && s.isPlain()
 	}
 }
 
@@ -103,27 +123,43 @@ func (s *scanner) judge() {
 	if s.take != nil {
 		s.take(s)
 	}
-	if !s.finished || s.placing == nil || s.model == nil {
+	if !s.finished || s.placing == nil || s.panel == nil {
 		return
 	}
-	r := s.reading
-	f := policy.Finding{Rule: ruleScore, Score: s.model.countPoints(&r.features, r.sum, s.plain), Mild: true}
-	if f.Score > 0 && s.placing.Standing != sender.Familiar {
-		s.addFindings(s.channel)
-		f.Score = s.model.temper(f.Score, &r.features, &s.circumstances)
+	s.addFindings(s.channel)
+	by, sum := s.panel[0], s.reading.sum
+	f := policy.Finding{Rule: ruleScore, Score: s.countPoints(by, sum), Mild: true}
+	for i := 1; i < len(s.panel) && f.Score > goodPoints; i++ {
+		other := s.panel[i].weights.sum(&s.reading.features)
+		if points := s.countPoints(s.panel[i], other); points < f.Score {
+			by, sum, f.Score = s.panel[i], other, points
+		}
 	}
-	switch stranger := s.placing.Standing != sender.Familiar && !s.placing.Doubted; {
-	case f.Score < 0:
+	if f.Score == 0 {
+		return
+	}
+	if f.Score < 0 {
 		f.Rule = ruleGood
-	case f.Score == 0, !stranger && r.sum < s.model.edge, s.model.spares(s.key.hashSender(&s.placing.Sender, s.sites), s.tenant):
-		return
-	case s.placing.Standing == sender.Familiar:
-		f.Score = knownPoints
-	case s.placing.Doubted:
-		f.Score = min(f.Score, doubtedPoints)
 	}
-	f.Detail = fmt.Sprintf("sum %.1f; good mail has %.1f, spam begins at %.1f", r.sum, s.model.median, s.model.edge)
+	f.Detail = fmt.Sprintf("sum %.1f; good mail has %.1f, spam begins at %.1f", sum, by.median, by.edge)
 	s.channel.Publish(f)
+}
+
+// countPoints returns one model's points for the message, by its sender's standing.
+func (s *scanner) countPoints(m *model, sum float64) float64 {
+	f, known := &s.reading.features, s.placing.Standing == sender.Familiar
+	points := m.countPoints(f, sum, s.plain)
+	switch {
+	case points <= 0:
+		return points
+	case (known || s.placing.Doubted) && sum < m.edge:
+		return 0
+	case known:
+		return knownPoints
+	case s.placing.Doubted:
+		return min(m.temper(points, f, &s.circumstances), doubtedPoints)
+	}
+	return m.temper(points, f, &s.circumstances)
 }
 
 // ObserveOutcome makes an example of a message that was judged, with the label that follows.

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// A tenant's share limits what its examples count for others. If that leaves some out, the tenant gets a model of its
-// own, in which all of them count.
+// A tenant's share limits what its examples count for others. If that leaves some out, or its panel does not serve
+// it, the tenant gets a model of its own, in which all of them count, and no other tenant's word.
 
 const (
 	// modelOctets is the size of a model's weights: 512 KiB.
@@ -18,15 +18,12 @@ const (
 	memoryOfOwnModel = 16 * modelOctets
 )
 
-// fitAll returns the shared model of a set with at most so many models of tenants, or nil if ctx ends first. Those
-// tenants come first of whose examples the shared model lacks most.
+// fitAll returns the shared model of a set with its panels and at most so many models of tenants, or nil if ctx ends
+// first.
 func fitAll(ctx context.Context, all []*example, most int) *model {
 	sortNewestFirst(all)
-	if !hasSeveralTenants(all) {
-		return fitSet(ctx, all)
-	}
-	room := newShelving(math.MaxInt64)
-	room.takeShared(all, true)
+	room, several := newShelving(math.MaxInt64), hasSeveralTenants(all)
+	room.takeShared(all, several)
 	shared := slices.DeleteFunc(slices.Clone(all), func(x *example) bool { return !room.taken[x] })
 	m := fitSet(ctx, shared)
 	if m == nil {
@@ -34,70 +31,82 @@ func fitAll(ctx context.Context, all []*example, most int) *model {
 	}
 	good, spam := chooseLessons(slices.DeleteFunc(shared, func(x *example) bool { return x.dissents(m.leftOut) }))
 	sharedLessons := slices.Concat(good, spam)
-	pupils := listPupils(all, sharedLessons)
-	m.own, m.limited = map[uint64]*model{}, map[uint64]bool{}
-	for i, p := range pupils {
-		if m.limited[p.tenant] = true; i >= most {
-			continue
-		}
-		own := fitLessons(ctx, p.lessons)
-		// Few examples do better with those of the others. A dissenter has shown that these do not fit its mail.
-		if own != nil && !own.tagsAlone() && !slices.Contains(m.leftOut, p.tenant) {
-			others := slices.DeleteFunc(slices.Clone(sharedLessons), func(x *example) bool { return x.Tenant == p.tenant || x.Tenant == 0 })
-			if joint := fitLessons(ctx, slices.Concat(p.lessons, others)); joint != nil && joint.counts() {
-				own = joint
-			}
-		}
-		if ctx.Err() != nil {
-			return nil
-		}
-		if own.counts() {
-			own.sole, m.own[p.tenant] = p.tenant, own
-			m.onlyOwn.Good, m.onlyOwn.Spam = m.onlyOwn.Good+p.unshared.Good, m.onlyOwn.Spam+p.unshared.Spam
-			delete(m.limited, p.tenant)
-		}
+	if m.fitPanels(ctx, sharedLessons); several && ctx.Err() == nil {
+		m.fitOwn(ctx, m.listPupils(all, sharedLessons), sharedLessons, most)
+	}
+	if ctx.Err() != nil {
+		return nil
 	}
 	return m
 }
 
-// A pupil is a tenant who has taught more than counts in the shared model.
+// fitOwn gives at most so many pupils their own model.
+func (m *model) fitOwn(ctx context.Context, pupils []pupil, sharedLessons []*example, most int) {
+	m.limited = map[uint64]bool{}
+	for i, p := range pupils {
+		if m.limited[p.tenant] = p.unshared.sum() > 0 || m.panels[p.tenant] == nil; i >= most {
+			continue
+		}
+		own := fitLessons(ctx, p.lessons)
+		// Few examples do better with the others' passing mail. A dissenter has shown that this does not fit its own.
+		if own != nil && !own.tagsAlone() && !slices.Contains(m.leftOut, p.tenant) {
+			others := slices.DeleteFunc(slices.Clone(sharedLessons), func(x *example) bool {
+				return x.Tenant == p.tenant || x.Tenant == 0 || x.isForeign(p.tenant)
+			})
+			if joint := fitLessons(ctx, slices.Concat(p.lessons, others)); joint != nil && joint.counts() {
+				own = joint
+			}
+		}
+		if own != nil && own.counts() {
+			m.own, m.panels[p.tenant] = append(m.own, own), panel{own}
+			m.onlyOwn.Good, m.onlyOwn.Spam = m.onlyOwn.Good+p.unshared.Good, m.onlyOwn.Spam+p.unshared.Spam
+			delete(m.limited, p.tenant)
+		}
+	}
+}
+
+// A pupil is a tenant who has taught more than counts in its panel.
 type pupil struct {
 	tenant   uint64
 	lessons  []*example // what it would learn from if it were alone
 	unshared Counts     // its reports among them that the shared model lacks
+	lost     int        // those that count for nothing in its panel
 }
 
-func listPupils(all, sharedLessons []*example) (pupils []pupil) {
-	isShared, byTenant, teachers := map[*example]bool{}, map[uint64][]*example{}, map[uint64]bool{}
+// listPupils returns the pupils, those first who lose most.
+func (m *model) listPupils(all, sharedLessons []*example) (pupils []pupil) {
+	isShared, byTenant, teachers := map[*example]bool{}, map[uint64][]*example{}, map[uint64]int{}
 	for _, x := range sharedLessons {
 		isShared[x] = true
 	}
 	for _, x := range all {
 		byTenant[x.Tenant] = append(byTenant[x.Tenant], x)
-		if x.Source == byUser && x.Tenant != 0 && !isShared[x] {
-			teachers[x.Tenant] = true
+		if x.Source == byUser && x.Tenant != 0 {
+			teachers[x.Tenant]++
 		}
 	}
 	standings := findStandings(all)
-	for tenant := range teachers {
+	for tenant, taught := range teachers {
 		p := pupil{tenant: tenant}
-		if !slices.ContainsFunc(byTenant[tenant], func(x *example) bool { return x.Source == byUser && !isShared[x] && standings.teaches(x) }) {
+		unserved := taught >= leastExamples && !m.panels[tenant].counts()
+		isLost := func(x *example) bool { return x.Source == byUser && (unserved || !isShared[x]) }
+		if !slices.ContainsFunc(byTenant[tenant], func(x *example) bool { return isLost(x) && standings.teaches(x) }) {
 			continue
 		}
 		good, spam := chooseLessons(slices.Concat(byTenant[tenant], byTenant[0]))
 		// What an operator has said of a sender in another tenant's mail holds here too.
-		p.lessons = slices.DeleteFunc(slices.Concat(good, spam), func(x *example) bool { return !standings.teaches(x) })
+		p.lessons = slices.DeleteFunc(slices.Concat(good, spam), func(x *example) bool { return !standings.teaches(x) || x.isForeign(tenant) })
 		for _, x := range p.lessons {
-			if x.Source == byUser && !isShared[x] {
+			if p.lost += btoi(isLost(x)); x.Source == byUser && !isShared[x] {
 				p.unshared.add(x.kind())
 			}
 		}
-		if p.unshared.sum() > 0 {
+		if p.lost > 0 {
 			pupils = append(pupils, p)
 		}
 	}
 	slices.SortFunc(pupils, func(a, b pupil) int {
-		return cmp.Or(b.unshared.sum()-a.unshared.sum(), cmp.Compare(a.tenant, b.tenant))
+		return cmp.Or(b.lost-a.lost, cmp.Compare(a.tenant, b.tenant))
 	})
 	return pupils
 }
@@ -110,5 +119,10 @@ func fitLessons(ctx context.Context, lessons []*example) *model {
 	return fit(ctx, byLabel[0], byLabel[1])
 }
 
-// choose returns the model for a tenant's mail: its own, or m.
-func (m *model) choose(tenant uint64) *model { return cmp.Or(m.own[tenant], m) }
+// choose returns the model that stands for a tenant's panel in a Summary, or m for an operator and a dissenter.
+func (m *model) choose(tenant uint64) *model {
+	if p := m.choosePanel(tenant); tenant != 0 && len(p) > 0 {
+		return p.findWeakest()
+	}
+	return m
+}
