@@ -233,9 +233,12 @@ func (d *decoder) section(n *node, v reflect.Value, path string) {
 		return
 	}
 	seen, secretLine := map[string]Position{}, -1
-	for _, p := range n.pairs {
+	for i, p := range n.pairs {
 		if p.at.Line == secretLine && p.value.kind == nothing && !slices.Contains(keysOf(v.Type()), p.key) {
 			d.problems.errorf(p.at, "this is no key; put a secret that has a comma into quotes")
+			continue
+		}
+		if d.reportDecimalComma(n.pairs, i) {
 			continue
 		}
 		if truthWords[p.key] != nil {
@@ -341,9 +344,11 @@ func (d *decoder) mapping(n *node, v reflect.Value, path string) {
 		return
 	}
 	out := reflect.MakeMap(v.Type())
-	for _, p := range n.pairs {
+	for i, p := range n.pairs {
 		key, e := reflect.ValueOf(p.key), reflect.New(v.Type().Elem()).Elem()
 		switch {
+		case d.reportDecimalComma(n.pairs, i):
+			continue
 		case out.MapIndex(key).IsValid():
 			d.problems.errorf(p.at, "key %q again", p.key)
 			continue

@@ -120,6 +120,9 @@ func EntryProblem(text string, err error) string {
 	if errors.Is(err, policy.ErrEntryStar) {
 		return matchesNobody(policy.DomainOf(text))
 	}
+	if strings.HasPrefix(text, "*.") && !strings.Contains(text, "@") {
+		return matchesNobody(text)
+	}
 	if network := prefixMeant(text); errors.Is(err, policy.ErrEntryNet) && network != "" {
 		return fmt.Sprintf("not a network; write %q", network)
 	}
@@ -128,6 +131,12 @@ func EntryProblem(text string, err error) string {
 
 // matchesNobody returns what is wrong with an entry that consists of "*@" and domain.
 func matchesNobody(domain string) string {
+	if parent, below := strings.CutPrefix(domain, "*."); below && checkEntry("."+parent) == nil {
+		return fmt.Sprintf("never matches; write %q for the domains below %s", "."+parent, parent)
+	}
+	if checkEntry(domain) != nil {
+		return `never matches, as a star is no pattern here; write a whole domain, or ".y.test" for those below it`
+	}
 	return fmt.Sprintf("never matches; write %q for every sender there", domain)
 }
 

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"net/url"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -130,6 +131,27 @@ func numberMeant(text string) string {
 		return ""
 	}
 	return text
+}
+
+// splitNumber matches a number with a decimal comma, and perhaps a unit.
+var splitNumber = regexp.MustCompile(`^[-+]?[0-9]+,[0-9]+ ?[A-Za-z]{0,3}$`)
+
+// reportDecimalComma reports the i-th pair if its key is the rest of the number before it, as in {tag: 5,5}.
+func (d *decoder) reportDecimalComma(pairs []pair, i int) bool {
+	if i == 0 || pairs[i].value.kind != nothing || pairs[i].at.Line != pairs[i-1].at.Line || secretName.MatchString(pairs[i-1].key) {
+		return false
+	}
+	before := pairs[i-1]
+	number := before.value.text + "," + pairs[i].key
+	if !splitNumber.MatchString(number) {
+		return false
+	}
+	meant := before.value.text + "." + pairs[i].key
+	if len(pairs[i].key)-len(strings.TrimLeft(pairs[i].key, "0123456789")) == 3 { // it may separate thousands
+		meant = before.value.text + pairs[i].key + " or " + meant
+	}
+	d.problems.errorf(before.value.at, "%q: between braces a comma ends the value; write %s", before.key, meant)
+	return true
 }
 
 // prefixMeant returns the network meant by text, or "". It accepts a netmask, Postfix's brackets,

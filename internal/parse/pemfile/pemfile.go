@@ -33,7 +33,7 @@ func Read(name string) ([]byte, error) {
 	return textfile.CleanKey(content), err
 }
 
-// ReadExact is Read that leaves a text as it is, for settings whose bytes pods compare.
+// ReadExact is Read that leaves usable PEM as it is, for settings whose bytes pods compare.
 func ReadExact(name string) ([]byte, error) {
 	content, err := textfile.Read(name, textfile.MaxKey)
 	if err != nil {
@@ -41,6 +41,9 @@ func ReadExact(name string) ([]byte, error) {
 	}
 	if content, err = convert(content); err != nil {
 		return nil, &fs.PathError{Op: "read", Path: name, Err: err}
+	}
+	if block, _ := pem.Decode(content); block == nil {
+		content = textfile.CleanKey(content)
 	}
 	return content, nil
 }

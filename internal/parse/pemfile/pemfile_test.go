@@ -113,3 +113,13 @@ func FuzzConvert(f *testing.F) {
 	}
 	f.Fuzz(checkConvert)
 }
+
+func TestReadExactMendsOnlyWhatIsUnusable(t *testing.T) {
+	ca := string(smtptest.TheCA().PEM())
+	crlf := strings.ReplaceAll(ca, "\n", "\r\n")
+	for content, want := range map[string]string{crlf: crlf, "\ufeff" + ca: ca, "\xff\xfe" + strings.Join(strings.Split(crlf, ""), "\x00") + "\x00": ca} {
+		if got, err := ReadExact(save(t, []byte(content))); err != nil || string(got) != want {
+			t.Errorf("%.20q: %.40q, %v", content, got, err)
+		}
+	}
+}
