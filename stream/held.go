@@ -52,11 +52,12 @@ func (tx *transaction) readLabel() {
 	}
 	block := m.headerBlock()
 	first := func(name string) string { return firstValue(block, name) }
-	m.label = label{from: wire.OneLine(first("From"), maxLabel), subject: wire.OneLine(first("Subject"), maxLabel)}
+	m.label = label{from: wire.OneLine(first("From"), maxLabel), subject: m.readSubject(block)}
+	subject := wire.OneLine(first("Subject"), maxLabel) // whatever the charset, so that pods of all versions agree
 	// Devices may send no Message-ID. Then From and Subject take its place.
-	id := cmp.Or(first("Message-ID"), m.label.from+"\n"+m.label.subject)
+	id := cmp.Or(first("Message-ID"), m.label.from+"\n"+subject)
 	// The last two decide how the body is shown.
-	seen := []string{id, m.label.from, m.label.subject, first("Content-Type"), first("Content-Transfer-Encoding")}
+	seen := []string{id, m.label.from, subject, first("Content-Type"), first("Content-Transfer-Encoding")}
 	fields := strings.Join(seen, "\n")
 	m.label.hold = policy.HoldKey(string(dedup.Sender(tx.mail.From).Bytes()), fields)
 	m.label.holdV1 = policy.HoldKey(string(tx.mail.From.Bytes()), fields)

@@ -43,7 +43,7 @@ func (tx *transaction) judgeHeader() bool {
 	block := m.headerBlock()
 	m.facts = readHeader(block, tx.setup.Hostname)
 	if tx.setup.KeepSubjects {
-		m.subject = wire.OneLine(firstValue(block, "Subject"), maxLabel)
+		m.subject = m.readSubject(block)
 	}
 	if !tx.session.isIncoming() { // fields in our name are ours, or none of our business
 		m.facts.forgedAuthres, m.facts.released = nil, nil

@@ -1,0 +1,41 @@
+package stream
+
+import (
+	"encoding/base64"
+	"fmt"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"sluice/stream/mime"
+	"sluice/stream/wire"
+)
+
+// charsetReach is how far below the header the charset of the first part is sought: 4 KiB.
+const charsetReach = 4 << 10
+
+var charsetParameter = regexp.MustCompile(`(?im)^content-type:(?:.|\n[ \t])*?\bcharset\s*=\s*["']?([\w.:-]+)`)
+
+// readSubject returns the subject as people are shown it. block is the headerBlock.
+//
+// QUIRK: old programs write it unencoded, in the charset of the text.
+func (m *message) readSubject(block []byte) string {
+	values := rawValues(block, "Subject")
+	if len(values) == 0 {
+		return ""
+	}
+	value := values[0]
+	if !utf8.Valid(value) {
+		value = decodeLikeText(value, m.window.prefix(len(block)+charsetReach))
+	}
+	return wire.OneLine(strings.TrimSpace(string(mime.AppendWords(nil, value))), maxLabel)
+}
+
+// decodeLikeText decodes value by the first charset that a message names, unless that is one of Unicode.
+func decodeLikeText(value, message []byte) []byte {
+	m := charsetParameter.FindSubmatch(message)
+	if m == nil || m[1][0]|0x20 == 'u' { // utf-8, ucs-2, unicode; nor does us-ascii help
+		return value
+	}
+	return mime.AppendWords(nil, fmt.Appendf(nil, "=?%s?B?%s?=", m[1], base64.StdEncoding.EncodeToString(value)))
+}
