@@ -414,6 +414,8 @@ type Engine struct {
 	CA          string               `key:"ca" file:"name" doc:"PEM file with the CAs to trust for rspamd. Unset: the system's."`
 	SettingsID  string               `key:"settings_id" doc:"Name of the rspamd settings to use (Settings-ID)."`
 	Password    Secret               `key:"password" doc:"Password, if address is that of rspamd's controller. rspamd takes a message with a password for an operator's test, and does not greylist it."`
+
+	MalwareSymbols []string `key:"malware_symbols" doc:"All symbols of rspamd or tests of SpamAssassin that mean malware, whatever their score. Unset: the usual ones, such as CLAM_VIRUS and CLAMAV, and any with the name of a ClamAV signature."`
 }
 
 type Cluster struct {

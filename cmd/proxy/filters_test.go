@@ -34,7 +34,7 @@ func TestI3RealFilters(t *testing.T) {
 			[]string{"X-Sluice-Verdict: tag; rule=rspamd.add_header; score=7.00", "X-Spam-Flag: YES", "X-Spam: Yes", "X-Spam-Status: Yes,"}},
 		{"much of it", scanned("\r\n" + mark + "-heavy\r\n"), "550 5.7.1 [rspamd.reject] Refused", nil},
 		{"later", scanned("\r\n" + mark + "-soft\r\n"), "451 4.7.1 [rspamd.soft_reject] Come back later", nil},
-		{"a virus", scanned("\r\n" + mark + "-virus\r\n"), "550 5.7.1 [rspamd.reject] Virus found", nil},
+		{"a virus", scanned("\r\n" + mark + "-virus\r\n"), "550 5.7.1 [antivirus.infected] ", nil},
 		{"a broken signature", signature + scanned(plain), "550 5.7.0 [milter.reject] bad DKIM signature data", nil},
 	} {
 		before := len(f.server.Messages())

@@ -7,16 +7,16 @@ import (
 	"sluice/policy"
 )
 
-// advice is the judgement of an adviser: an engine that does not look for malware but
-// judges the message as a whole.
+// advice is the judgement of an adviser: an engine that judges the message as a whole.
 type advice struct {
 	word     string // for the log: "reject", "no action"
 	detail   string // for the log; may be empty
-	virus    bool   // the adviser has clearly named one
 	findings []policy.Finding
 	about    map[int]policy.Finding // about one recipient each, by the recipient's index in the envelope
 	fields   []headerField          // to be added to the message
 	changes  []string               // other changes that the adviser asks for, such as "body"; they are not made
+	symbols  []symbol
+	words    []string // its replies and reasons
 }
 
 type headerField struct{ name, value string }
@@ -41,8 +41,12 @@ func (s *scanner) publishAdvice(b *ballot) {
 		s.channel.Publish(f)
 		return
 	}
+	if malware := v.advice.findMalware(b.engine.malwareSymbols); malware != "" { // first, so that a refusal names it
+		f := Rules.Finding(RuleInfected, malware+name)
+		f.Found = malware
+		s.channel.Publish(f)
+	}
 	for _, f := range v.advice.findings {
-		v.advice.markVirus(&f)
 		f.Detail = strings.TrimSpace(f.Detail + name)
 		f.Overlaps = f.Rule == string(kind)+".score" && !b.engine.addScore
 		s.channel.Publish(f)

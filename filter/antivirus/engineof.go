@@ -22,6 +22,8 @@ type engine struct {
 	onFailure policy.FailurePolicy // empty: as the recipient's policy says
 	counts    engineCounts
 	votes     *lru.Cache[voteKey, memo]
+
+	malwareSymbols []string
 }
 
 // newEngine returns the engine that s describes. s must be valid.
@@ -29,7 +31,7 @@ func newEngine(s *EngineSettings) *engine {
 	e := &engine{
 		name: s.Name, after: s.After, addScore: s.AddScore, feed: s.Feed,
 		deadline: cmp.Or(s.Deadline, DefaultDeadline), maxSize: cmp.Or(s.MaxSize, DefaultMaxSize), onFailure: s.OnFailure,
-		counts: newEngineCounts(s.Name, s.OnFailure),
+		counts: newEngineCounts(s.Name, s.OnFailure), malwareSymbols: s.MalwareSymbols,
 	}
 	e.votes, _ = lru.New[voteKey, memo](maxRemembered) // fails only for a size below one
 	var feed Feed

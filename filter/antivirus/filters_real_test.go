@@ -25,7 +25,7 @@ func TestRealRspamd(t *testing.T) {
 		{"heavy", mark + "-heavy " + mark + "-light\r\n", "rspamd.score HEAVY=20.00 LIGHT=7.00 (spam); rspamd.reject (spam)"},
 		{"large and heavy", filler + mark + "-heavy\r\n", "rspamd.score HEAVY=20.00 (spam); rspamd.reject (spam)"},
 		{"later", mark + "-soft\r\n", "rspamd.score (spam); rspamd.soft_reject (spam)"},
-		{"virus", mark + "-virus\r\n", "rspamd.score (spam); rspamd.reject virus (spam)"},
+		{"virus", mark + "-virus\r\n", "antivirus.infected unnamed (spam); rspamd.score (spam); rspamd.reject (spam)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for _, flows := range []bool{false, true, false} {
@@ -35,9 +35,6 @@ func TestRealRspamd(t *testing.T) {
 				}
 				want := []string{fmt.Sprintf("X-Told: ip=192.0.2.7 host=mail.x.test helo=helo.x.test from=a@x.test to=b@y.test,c,d@y.test"+
 					" id=S.1 size=%d\r\n", len(letter+c.content))}
-				if strings.Contains(c.name, "heavy") {
-					want = nil // rspamd stops at the first rule that decides
-				}
 				if !slices.Equal(got.fields, want) {
 					t.Errorf("flows %v: fields %q, want %q", flows, got.fields, want)
 				}

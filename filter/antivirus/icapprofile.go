@@ -21,7 +21,7 @@ type Profile struct {
 
 // threatFields are the header fields in which services name a threat: the first is used by c-icap
 // and many products, the others by older ones (draft-stecher-icap-subid, and products' manuals).
-var threatFields = []string{"x-infection-found", "x-virus-id", "x-violations-found", "x-blocked-reason"}
+var threatFields = []string{"x-infection-found", "x-virus-id", "x-violations-found", "x-virus-name", "x-fsecure-infection-name", "x-blocked-reason"}
 
 // Profiles maps names to profiles. "generic" is for services without a profile of their own.
 var Profiles = map[string]Profile{

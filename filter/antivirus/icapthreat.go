@@ -21,7 +21,7 @@ type report struct {
 
 // readThreats returns the vote that follows from these header fields of an answer. named is false if they
 // report nothing. An obstacle is no malware, even if other fields repeat its name; but it does not hide
-// malware that is reported beside it.
+// malware that is reported beside it. Nor does a guess.
 func (a *answer) readThreats(fields []string) (vote Vote, named bool) {
 	var all []report
 	for _, field := range fields {
@@ -35,14 +35,17 @@ func (a *answer) readThreats(fields []string) (vote Vote, named bool) {
 		}
 	}
 	hindered := slices.ContainsFunc(all, func(r report) bool { return r.obstacle })
+	vote = unscannable(Limit)
 	for _, r := range all {
-		if r.malware || !hindered {
-			if vote = infected([]byte(strings.TrimSpace(r.name))); vote.Result == Infected {
-				return vote, true
-			}
+		switch v := infected([]byte(strings.TrimSpace(r.name))); {
+		case hindered && !r.malware, v.Result != Infected:
+		case !heuristic(v.Name):
+			return v, true
+		case vote.Result != Infected:
+			vote = v
 		}
 	}
-	return unscannable(Limit), len(all) > 0
+	return vote, len(all) > 0
 }
 
 // readReports parses the value of a field (draft-stecher-icap-subid, sections 4.5 and 4.6).

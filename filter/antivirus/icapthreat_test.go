@@ -31,6 +31,8 @@ func TestICAPThreats(t *testing.T) {
 		{"500", virus, "infected X.Test"},
 		{"200", "X-Infection-Found: threat = X.Test\n", "infected X.Test"},
 		{"200", "X-Infection-Found: Type=0; Threat=X.Test; Type=2\n", "infected X.Test"},
+		{"200", "X-FSecure-Infection-Name: \"X.Test\"\n", "infected X.Test"},
+		{"200", "X-Virus-Name: X.Test\n", "infected X.Test"},
 		{"201", "", "unscannable modified"},
 
 		{"200", container, "unscannable limit"},
@@ -44,6 +46,8 @@ func TestICAPThreats(t *testing.T) {
 		{"200", container + virus, "infected X.Test"},
 		{"200", container + "X-Violations-Found: 2\n" + tooLarge + "\ta.exe\n\tX.Test 7\n\t11101\n\t2\n", "infected X.Test_7"},
 		{"200", "X-Virus-ID: Heuristics.Limits.Exceeded.MaxFiles\nX-Virus-ID: X.Test\n", "infected X.Test"},
+		// Nor does a guess.
+		{"200", "X-Infection-Found: Type=0; Threat=PUA.X;\nX-Violations-Found: 2\n\ta\n\tPUA.X\n\t0\n\t0\n\tb\n\tX.Test\n\t0\n\t0\n", "infected X.Test"},
 
 		// These fields name no threat.
 		{"204", "X-Virus-ID: no threats\n", "clean"},

@@ -26,7 +26,7 @@ func (t *milterTalk) judged(a *protocol.Action, when string) {
 	}
 	t.advice.word, t.advice.detail = word, "at "+when
 	f.Detail = t.advice.detail
-	t.advice.noteWords(f.Text)
+	t.advice.words = append(t.advice.words, f.Text)
 	t.advice.findings = append(t.advice.findings, f)
 }
 
@@ -112,8 +112,8 @@ func (t *milterTalk) change(c *protocol.ModifyAction) {
 	o := t.advice
 	switch c.Type {
 	case protocol.ActionAddHeader, protocol.ActionInsertHeader, protocol.ActionChangeHeader:
-		if strings.EqualFold(c.HeaderName, "X-Virus-Status") {
-			o.noteWords(c.HeaderValue)
+		if strings.EqualFold(c.HeaderName, "X-Spamd-Result") {
+			o.symbols = append(o.symbols, readSymbols(c.HeaderValue)...)
 		}
 		marks := slices.Contains(markFields, strings.ToLower(c.HeaderName))
 		switch {
@@ -127,7 +127,7 @@ func (t *milterTalk) change(c *protocol.ModifyAction) {
 		}
 	case protocol.ActionQuarantine:
 		o.word = "quarantine"
-		o.noteWords(c.Reason)
+		o.words = append(o.words, c.Reason)
 		o.findings = append(o.findings, MilterRules.Finding(ruleMilterQuarantine, ""))
 	case protocol.ActionChangeFrom:
 		o.changes = append(o.changes, changeSender)
@@ -168,6 +168,7 @@ func (t *milterTalk) score(factor float64) {
 	}
 	names := strings.FieldsFunc(tests, func(c rune) bool { return c == ',' || c <= ' ' })
 	names = slices.DeleteFunc(names, func(name string) bool { return name == "none" })
+	t.advice.noteTests(names)
 	f := MilterRules.Finding(ruleMilterScore, listed(names))
 	f.Score = n * factor
 	t.advice.findings = append(t.advice.findings, f)

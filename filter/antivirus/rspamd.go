@@ -38,6 +38,8 @@ func newRspamd(s *EngineSettings) *rspamd {
 		"User-Agent": {"Sluice"},
 		// Requests the header fields that rspamd's milter would add.
 		"Flags": {"milter"},
+		// Otherwise rspamd skips its virus scanners once the message is spam, which an allowed sender may send.
+		"Pass": {"all"},
 	}}
 	for name, value := range map[string]string{"MTA-Name": s.Hostname, "Settings-ID": s.SettingsID, "Password": s.Password} {
 		if value != "" {

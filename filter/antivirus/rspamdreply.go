@@ -21,7 +21,8 @@ type rspamdAnswer struct {
 	Score    float64 `json:"score"`
 	Required float64 `json:"required_score"` // the score at which rspamd would reject
 	Symbols  map[string]struct {
-		Score float64 `json:"score"`
+		Score   float64  `json:"score"`
+		Options []string `json:"options"` // may quote the message
 	} `json:"symbols"`
 	Messages struct {
 		SMTP texts `json:"smtp_message"` // for the sender, unless the score decided
@@ -93,9 +94,10 @@ func (a *rspamdAnswer) advice(factor float64) *advice {
 	if action == "reject" && a.Milter.Reject != "" {
 		action = a.Milter.Reject
 	}
-	o := &advice{word: sanitise([]byte(strings.ReplaceAll(action, " ", "-")))}
-	o.virus = slices.ContainsFunc(slices.Collect(maps.Keys(a.Symbols)), virusSymbol.MatchString)
-	o.noteWords(strings.Join(a.Messages.SMTP, " "))
+	o := &advice{word: sanitise([]byte(strings.ReplaceAll(action, " ", "-"))), words: a.Messages.SMTP}
+	for _, name := range slices.Sorted(maps.Keys(a.Symbols)) {
+		o.symbols = append(o.symbols, symbol{name, a.Symbols[name].Options})
+	}
 	scoring, rest := a.named()
 	o.detail = listed(append([]string{points(a.Score)}, scoring...))
 	found := RspamdRules.Finding(ruleRspamdScore, listed(append(scoring, rest...)))
@@ -112,13 +114,27 @@ func (a *rspamdAnswer) advice(factor float64) *advice {
 		if a.Milter.NoAction {
 			f.Force = policy.Deliver
 		}
-		if action == "reject" && a.Score < a.Required {
-			f.Class = policy.Plain // a virus, or a rule that forces the action, whatever the score
+		if a.isForced(action) {
+			f.Class = policy.Plain
 		}
 		o.findings = append(o.findings, f)
 	}
 	a.changes(o)
 	return o
+}
+
+// isForced reports whether a rule has stopped the message, whatever its score. rspamd may then not have scanned it for
+// viruses, so no allow list must let it pass.
+func (a *rspamdAnswer) isForced(action string) bool {
+	sum, unscanned := 0.0, strings.HasPrefix(strings.Join(a.Messages.SMTP, " "), "Ratelimit")
+	for name, s := range a.Symbols {
+		sum, unscanned = sum+s.Score, unscanned || obstacleSymbol.MatchString(name) && strings.HasSuffix(name, "_FAIL")
+	}
+	if action == "soft reject" {
+		return unscanned
+	}
+	// QUIRK: a rule that rejects, such as that for GTUBE, may also set the score to the required one.
+	return a.Action == "reject" && (a.Score < a.Required || a.Score == a.Required && a.Symbols != nil && points(sum) != points(a.Score))
 }
 
 // changes adds the changes that rspamd asks for to o.

@@ -60,6 +60,8 @@ type EngineSettings struct {
 	ScoreFactor *float64
 	// AddScore adds an adviser's score to that of our content rules. Otherwise the greater counts.
 	AddScore bool
+	// MalwareSymbols are all symbols of rspamd or tests of SpamAssassin that mean malware. Empty: the usual ones.
+	MalwareSymbols []string
 	// TLS is used with rspamd, whose certificate must be for the host in Addresses. CA are the
 	// authorities to trust, in PEM; empty: the system's.
 	TLS bool
@@ -234,6 +236,14 @@ func (e *EngineSettings) validateAdviser(wrong func(key, format string, args ...
 	}
 	if e.AddScore && !isAdviser {
 		wrong("add_score", "only engines of type rspamd, spamd and milter have scores")
+	}
+	if len(e.MalwareSymbols) > 0 && !isAdviser {
+		wrong("malware_symbols", "only engines of type rspamd, spamd and milter have symbols")
+	}
+	for _, name := range e.MalwareSymbols {
+		if name == "" || strings.ContainsAny(name, " ,;*?^$|/") {
+			wrong("malware_symbols", "want the whole name of one symbol, such as CLAM_VIRUS, got %q", name)
+		}
 	}
 	if isAdviser && e.Feed != FeedDefault && e.Feed != FeedRaw && e.Feed != FeedMessage {
 		wrong("feed", "%s is given the message as it came, and nothing else", e.Type)

@@ -98,6 +98,7 @@ func (a *spamdAnswer) advice(factor float64) *advice {
 	score := SpamdRules.Finding(ruleSpamdScore, listed(a.rules))
 	score.Score = a.score * factor
 	o := &advice{word: "ham", detail: listed(append([]string{points(a.score)}, a.rules...)), findings: []policy.Finding{score}}
+	o.noteTests(a.rules)
 	if a.spam {
 		f := SpamdRules.Finding(ruleSpamdSpam, "")
 		f.Class = policy.Sender // an allow list overrides spamd's judgement

@@ -54,6 +54,8 @@ func StartClamd(t testing.TB, eicar, extra string) Clamd {
 	signatures := map[string]string{
 		"test.hdb": fmt.Sprintf("%x:%d:Sluice.Test.EICAR\n", md5.Sum([]byte(eicar)), len(eicar)),
 		"test.ndb": fmt.Sprintf("PUA.Sluice.Test:0:*:%x\nSluice.Test.Mark:0:*:%x\n", VirusMark+"-pua", VirusMark+"-bad"),
+		"obstacles.ndb": fmt.Sprintf("Heuristics.Encrypted.Zip:0:*:%x\nHeuristics.OLE2.ContainsMacros:0:*:%x\nHeuristics.Limits.Exceeded:0:*:%x\n",
+			VirusMark+"-encrypted", VirusMark+"-macro", VirusMark+"-limit"),
 	}
 	for name, text := range signatures {
 		if err := os.WriteFile(filepath.Join(database, name), []byte(text), 0o644); err != nil {

@@ -55,7 +55,7 @@ lua = "$DIR/rules.lua";
 `
 
 // rspamdRules find SpamMark with "-light", "-grey" (5 points) and "-heavy". With "-soft"
-// rspamd defers a message, with "-virus" it rejects it whatever its score. The header
+// rspamd defers a message, with "-virus" it rejects it whatever its score, with "-early" before all filters. The header
 // field X-Told lists what rspamd got to know of the client and the envelope.
 const rspamdRules = `
 local mark = '` + SpamMark + `'
@@ -67,6 +67,9 @@ end
 rule('LIGHT', '-light', 7)
 rule('GREY', '-grey', 5)
 rule('HEAVY', '-heavy', 20)
+rspamd_config:register_symbol({name = 'EARLY', type = 'prefilter', callback = function(task)
+  if has(task, '-early') then task:set_pre_result('reject', 'Listed') end
+end})
 rspamd_config:register_symbol({name = 'TOLD', type = 'postfilter', callback = function(task)
   local to = {}
   for _, a in ipairs(task:get_recipients('smtp') or {}) do to[#to + 1] = a.addr end
@@ -91,6 +94,33 @@ func StartRspamd(t testing.TB, extra string) string {
 	})
 	// It may run as root, since only tests send it mail.
 	run(t, addr, exec.Command(program, "--no-fork", "--insecure", "--config", filepath.Join(dir, "rspamd.conf")))
+	return addr
+}
+
+// rspamdAntivirus loads rspamd's own modules for virus scanners and header fields, and starts its milter.
+const rspamdAntivirus = `
+modules { path = "${PLUGINSDIR}/antivirus.lua"; path = "${PLUGINSDIR}/milter_headers.lua"; }
+milter_headers { use = []; extended_spam_headers = true; }
+antivirus { clamav { servers = %q; scan_mime_parts = false; timeout = 20; %s } }
+worker "rspamd_proxy" { bind_socket = %q; count = 1; milter = true; upstream "local" { default = true; self_scan = true; } }
+`
+
+// StartRspamdWithClamd is StartRspamd with the antivirus module, to whose settings rule is added. It also returns the
+// address of rspamd's milter.
+func StartRspamdWithClamd(t testing.TB, clamd Clamd, rule string) (worker, milter string) {
+	t.Helper()
+	milter = FreeAddr(t)
+	return StartRspamd(t, fmt.Sprintf(rspamdAntivirus, clamd.Addr, rule, milter)), milter
+}
+
+// StartClamAVMilter runs a real clamav-milter with these further settings until the test ends, and returns its address.
+func StartClamAVMilter(t testing.TB, clamd Clamd, settings string) string {
+	t.Helper()
+	program, addr := NeedPeer(t, "clamav-milter"), FreeAddr(t)
+	dir := writeFiles(t, map[string]string{
+		"conf": fmt.Sprintf("Foreground yes\nTemporaryDirectory $DIR\nMilterSocket %s\nClamdSocket tcp:%s\n%s\n", milterSocket(addr), clamd.Addr, settings),
+	})
+	run(t, addr, exec.Command(program, "--config-file", filepath.Join(dir, "conf")))
 	return addr
 }
 
@@ -152,6 +182,9 @@ body SLUICE_LIGHT /` + SpamMark + `-light/
 score SLUICE_LIGHT 7
 body SLUICE_HEAVY /` + SpamMark + `-heavy/
 score SLUICE_HEAVY 20
+# In place of the plugin for ClamAV, which is no part of SpamAssassin.
+full CLAMAV /` + VirusMark + `-bad/
+score CLAMAV 0.001
 `
 
 // StartSpamAssassin runs a real spamass-milter with SpamAssassin until the test ends, and returns

@@ -154,20 +154,11 @@ var ourID = regexp.MustCompile(` ?\(id=[\w.]+\)$`)
 // seen everything. A finding that the card has was weighed when the message came, and may be why it was held.
 func isNews(f policy.Finding, card *vault.Card) bool {
 	switch {
-	case namesVirus(f.Rule, f.Detail): // the same rule may have held it as spam
-		return !slices.ContainsFunc(card.Findings, func(old vault.Finding) bool { return namesVirus(old.Rule, old.Detail) })
 	case f.Rule == "content.failed", f.Rule == unpack.RuleTime, f.Rule == unpack.RuleMemory:
 	case !strings.HasPrefix(f.Rule, "antivirus."):
 		return false
 	}
 	return !slices.ContainsFunc(card.Findings, func(old vault.Finding) bool { return old.Rule == f.Rule })
-}
-
-// namesVirus reports whether rspamd or a milter stops a message for a virus. Package antivirus says so in the detail.
-func namesVirus(rule, detail string) bool {
-	engine, action, _ := strings.Cut(rule, ".")
-	return (engine == "rspamd" || engine == "milter") && slices.Contains([]string{"reject", "discard", "quarantine"}, action) &&
-		strings.HasPrefix(detail, "virus ")
 }
 
 // countFailure counts an attempt to deliver an entry, unless it has worked or somebody else was faster.

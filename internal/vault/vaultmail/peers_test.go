@@ -19,9 +19,9 @@ func TestWhatTheSecondScanHeeds(t *testing.T) {
 			t.Errorf("%s: want %t", rule, want)
 		}
 	}
-	virus := policy.Finding{Rule: "milter.quarantine", Detail: "virus (clamav)"}
-	for before, want := range map[string]bool{"(clamav)": true, virus.Detail: false} {
-		if isNews(virus, &vault.Card{Findings: []vault.Finding{{Rule: virus.Rule, Detail: before}}}) != want {
+	virus := policy.Finding{Rule: antivirus.RuleInfected, Detail: "unnamed (milter)"}
+	for before, want := range map[string]bool{"milter.quarantine": true, virus.Rule: false} {
+		if isNews(virus, &vault.Card{Findings: []vault.Finding{{Rule: before}}}) != want {
 			t.Errorf("a milter's virus after %q: want %t", before, want)
 		}
 	}

@@ -211,6 +211,7 @@ func (l *Loaded) antivirusSettings() antivirus.Settings {
 			Name: c.Name, Type: antivirus.Type(c.Type), Addresses: c.Address, URL: c.URL, Hostname: string(l.Hostname),
 			Deadline: c.Deadline, MaxSize: int64(c.MaxSize), Feed: antivirus.Feed(c.Feed), OnFailure: c.OnFailure,
 			After: c.After, ScoreFactor: c.ScoreFactor, AddScore: c.AddScore, TLS: c.TLS, SettingsID: c.SettingsID, Password: string(c.Password),
+			MalwareSymbols: c.MalwareSymbols,
 		}
 		if e.Type == antivirus.TypeICAP {
 			e.Profile = c.Profile
