@@ -30,6 +30,16 @@ func TestHiddenText(t *testing.T) {
 		`<p style="display:none">Preview<p>` + text:                               false,
 		`<td style="font-size:0"><p style="font-size:14px">` + text + `</p></td>`: false,
 		`<td style="display:none"><p style="font-size:14px">` + text:              true,
+		`<div hidden>` + text:                                                     true,
+		`<td style="font-size:0"><div style="font:14px/20px Arial">` + text:       false,
+		hide("color:#fff;background:#fff"):                                        true,
+		hide("color:#fff"):                                                        false, // pasted from a dark window
+		// A copy for phones, and one with more.
+		"<p>" + text + hide("display:none"):                                        false,
+		"<p>" + text + "<p hidden>" + text + strings.Repeat("salt ", muchHidden/4): true,
+		// Doubt is no excuse.
+		`<style>:hover{display:block!important}</style>` + hide("display:none"): true,
+		strings.Repeat("<div>", 1000) + hide("display:none"):                    true,
 		// The padding of a preview line.
 		`<div style="display:none">` + strings.Repeat("&zwnj;&nbsp;", muchHidden) + `</div>`: false,
 	}
@@ -57,7 +67,7 @@ func TestHiddenText(t *testing.T) {
 func TestStylesDoNotAllocate(t *testing.T) {
 	p := &page{s: new(scanner)}
 	style := []byte("height:auto; font-size:14px; margin-top:-2.5px; color:#333")
-	if n := testing.AllocsPerRun(10, func() { p.readStyle(style) }); n > 0 {
+	if n := testing.AllocsPerRun(10, func() { p.style(&p.html, style) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

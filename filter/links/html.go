@@ -246,11 +246,14 @@ func (z *tokenizer) name(b []byte) int {
 		}
 	}
 	if into == &z.tag {
+		z.page.beginTag(z)
 		z.kind = tagKind(into.get())
 		z.state = inTag
 		return n
 	}
-	z.want = wanted(into.get())
+	if z.want = wanted(into.get()); z.want >= styles {
+		z.page.beginAttribute(z)
+	}
 	z.state = afterName
 	return n
 }

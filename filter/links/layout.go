@@ -1,10 +1,6 @@
 package links
 
-import (
-	"bytes"
-
-	"sluice/internal/parse/byteset"
-)
+import "sluice/internal/parse/byteset"
 
 // Between two texts or links, a page has its layout: indentation, and tags of tables that it had before.
 // This file reads a whole run of those in one loop. They have no letters and no addresses, so the blanks
@@ -13,17 +9,14 @@ import (
 // longestIndent is the most blanks before a tag of the layout: 64.
 const longestIndent = 64
 
-var (
-	notBlank = byteset.Where(func(c byte) bool { return c != ' ' && c != '\t' && c != '\r' && c != '\n' })
-	spaces   = bytes.Repeat([]byte(" "), shownSize)
-)
+var notBlank = byteset.Where(func(c byte) bool { return c != ' ' && c != '\t' && c != '\r' && c != '\n' })
 
 // endsLine is 1 for the blanks after which a tag adds a line end to the shown text.
 var endsLine = [256]uint8{' ': 1, '\t': 1, '\r': 1}
 
-// inLayout reports whether a tag has just ended a word, outside anchors and hidden text. Then further tags
+// inLayout reports whether a tag has just ended a word, outside anchors. Then further tags
 // end no word.
-func (p *page) inLayout() bool { return p.betweenWords && !p.anchor.open && p.hidden.how == 0 }
+func (p *page) inLayout() bool { return p.betweenWords && !p.anchor.open }
 
 // readLayout does what plainText and repeatTag do for the layout that b begins with, and returns its length.
 // It also reads the blanks before the first other tag: then next is the length of that tag up to its first
@@ -37,7 +30,7 @@ func (p *page) readLayout(b []byte) (read, next int) {
 	if f.strict { // after a comment: the first text ends that mode
 		longest = 0
 	}
-	var blanks, added, tags, names int
+	var blanks, added, names int
 	for added < room && len(b)-read >= longestIndent+wordLen {
 		rest := b[read:]
 		indent, end := notBlank.FindUpTo(rest[:min(len(rest), longestRepeat)], '>')
@@ -46,30 +39,27 @@ func (p *page) readLayout(b []byte) (read, next int) {
 		}
 		lineEnd := 0
 		if indent > 0 {
+			p.view.AddIndent()
 			copyIndent(found[blanks:], shown[added:], rest)
 			blanks, added, lineEnd = blanks+indent, added+indent, int(endsLine[rest[indent-1]])
 		}
 		slot := t.slot(rest[indent:], end+1-indent, outerTag)
-		if slot.hiding&hides != 0 || slot.inline || !t.has(slot, rest[indent:end+1], outerTag) {
+		if slot.inline || !t.has(slot, rest[indent:end+1], outerTag) {
 			read, next = read+indent, end+1-indent
 			s.inWord, p.betweenWords = s.wanted && lineEnd > 0, indent == 0
 			break
 		}
+		if !p.view.IsStopped() {
+			p.repeatStyle(&slot.effect)
+		}
 		shown[added] = '\n'
-		read, added, tags, names = read+end+1, added+lineEnd, tags+1, names+int(slot.names)
+		read, added, names = read+end+1, added+lineEnd, names+int(slot.names)
 	}
 	f.n += blanks
 	if s.wanted {
 		s.buf = s.buf[:len(s.buf)+added]
 	}
 	p.markup.Repeat(names)
-	// Between words, the reader of phrases only counts blanks and tags, so their order does not matter.
-	if blanks > 0 && p.isRead() {
-		p.s.traits.wording.Write(spaces[:blanks])
-	}
-	for range tags {
-		p.s.traits.wording.Break()
-	}
 	return read, next
 }
 

@@ -48,12 +48,21 @@ const (
 	unwanted  attrKind = iota
 	urlValue           // an address
 	urlSet             // several, with descriptors
-	styles             // CSS
 	content            // of meta: perhaps an address after "url="
 	perhaps            // an address if it has a scheme
 	program            // a script
 	markup             // HTML
 	reference          // href: the target of an anchor
+	styles             // CSS; this kind and the next decide whether text is seen
+	classes
+	identifier
+	hiddenFlag
+	fontColor
+	fontSize
+	bodyColor
+	backColor
+	media
+	language
 	attrKinds
 )
 
@@ -78,6 +87,9 @@ var attributes = [attrKinds]string{
 	content: "content",
 	perhaps: "value cite originalsrc data-saferedirecturl to values from",
 	markup:  "srcdoc",
+
+	classes: "class", identifier: "id", hiddenFlag: "hidden", fontColor: "color", fontSize: "size", bodyColor: "text",
+	backColor: "bgcolor", media: "media", language: "type",
 }
 
 // A knownAttribute is an entry of attributesByShape.

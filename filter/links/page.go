@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	vocabulary "sluice/internal/filter/markup"
 	"sluice/internal/filter/visible"
 	"sluice/internal/parse/byteset"
+	"sluice/internal/parse/css"
 )
 
 // anchorText is the longest anchor text that is examined: 512 octets. Longer text is no address.
@@ -42,9 +42,12 @@ type page struct {
 		long bool // text is cut
 	}
 	file     []byte // the whole markup, if people open the page as a file
-	letters  int    // octets of visible text that are not blank, up to muchText
+	letters  int    // octets of visible text that are not blank, up to visible.Exact
 	picture  bool   // there is one inside an anchor
 	hidden   hidden
+	view     visible.Page
+	styled   styledTag       // that is being read
+	cleaned  []byte          // for css.Clean
 	calendar *calendarReader // nil: the text is no calendar
 	seen     shown           // the visible text, for other modules
 	sight    sight
@@ -77,7 +80,8 @@ func (p *page) free() {
 	p.base, p.href = p.base[:0], p.href[:0]
 	p.anchor.open, p.anchor.text, p.anchor.long = false, p.anchor.text[:0], false
 	p.shown.on, p.letters, p.picture = false, 0, false
-	p.hidden, p.markup, p.betweenWords, p.calendar = hidden{}, nil, false, nil
+	p.hidden, p.cleaned = hidden{p.hidden.letters[:0], p.hidden.shown[:0]}, emptied(p.cleaned)
+	p.markup, p.betweenWords, p.calendar = nil, false, nil
 	pages.Put(p)
 }
 
@@ -95,6 +99,7 @@ func (p *page) close() {
 		p.html.close()
 		p.endAnchor()
 		p.unused()
+		p.view.Release()
 		if p.isMail() {
 			p.end()
 		}
@@ -136,13 +141,7 @@ func (p *page) plainText(z *tokenizer, b []byte, ascii bool) {
 	p.betweenWords = false
 	if z.depth == 0 {
 		p.seen.html(b)
-		if p.sight.wanted {
-			p.see(b)
-		}
-		if p.letters < muchText {
-			p.count(b)
-		}
-		p.read(b)
+		p.view.AddText(b)
 	}
 	if p.anchor.open && z.depth == 0 && !p.anchor.long {
 		n := min(len(b), anchorText-len(p.anchor.text))
@@ -159,10 +158,10 @@ func (p *page) plainText(z *tokenizer, b []byte, ascii bool) {
 // above a linked logo has more: a greeting, a sentence and a name.
 const fewLetters = 100
 
-// count adds the number of octets in text that are not blank to p.letters, up to muchText.
+// count adds the number of octets in text that are not blank to p.letters, up to visible.Exact.
 func (p *page) count(text []byte) {
 	letters := p.letters
-	for len(text) > 0 && letters < muchText {
+	for len(text) > 0 && letters < visible.Exact {
 		if len(text) >= wordLen {
 			if x := binary.LittleEndian.Uint64(text); x&highBits == 0 {
 				text, letters = text[wordLen:], letters+wordLen-countBlanks(x)
@@ -197,8 +196,6 @@ func countBlanks(x uint64) int {
 	return bits.OnesCount64((from('\t')&^from('\r'+1) | from(' ')&^from(' '+1)) & highBits)
 }
 
-var notSpace = byteset.Where(func(c byte) bool { return c >= 0x80 || !unicode.IsSpace(rune(c)) })
-
 // isMail reports whether mail programs show the page with the message, not as a file.
 func (p *page) isMail() bool {
 	return p.part.MIME != nil && !p.part.MIME.Attached && len(p.part.Names) == 0
@@ -208,21 +205,11 @@ func (p *page) isMail() bool {
 // be in several charsets counts once.
 func (p *page) isRead() bool { return p.part.Reading == 0 && p.isMail() }
 
-// read counts text between tags as hidden, or reads its words.
-func (p *page) read(text []byte) {
-	switch {
-	case !p.isRead():
-	case p.hidden.how != 0:
-		p.hidden.count(text)
-	default:
-		p.s.traits.read(text)
-	}
-}
-
 // tag handles a complete tag.
 func (p *page) tag(z *tokenizer) {
 	if z.depth == 0 {
-		p.hidden.addTag(&z.tag, z.end)
+		p.styled.SetName(z.tag.get(), z.end, z.kind&inline == 0)
+		p.view.AddTag(&p.styled.Tag, p.styled.keys)
 	}
 	if z.kind&inline != 0 {
 		return
@@ -255,11 +242,6 @@ func (p *page) endWord(z *tokenizer) {
 	p.words.gap()
 	if z.depth == 0 {
 		p.seen.endWord()
-		if p.sight.wanted {
-			p.seeGap()
-		}
-		p.s.traits.wording.Break()
-		p.s.traits.quote.endLine()
 		p.betweenWords = true
 	}
 }
@@ -294,7 +276,9 @@ func (p *page) endAnchor() {
 	case p.s.isOwn(domain):
 		t.inward, t.home = true, t.home || domain == t.from
 	default:
-		t.countAnchor(a.href, p.base)
+		if t.countAnchor(a.href, p.base); t.anchors > fewLinks {
+			p.view.Release()
+		}
 		if shown == nil || p.s.notes[mismatch].state != 0 {
 			p.s.anchor(a.href, domain)
 		}
@@ -343,13 +327,16 @@ func (p *page) attribute(z *tokenizer, v []byte) {
 
 // decodedAttribute handles a value without character references.
 func (p *page) decodedAttribute(z *tokenizer, v []byte) {
-	if z.want != styles {
+	if z.want < styles {
 		p.events++
 	}
 	switch z.want {
 	case reference:
 		p.reference(z, v)
 	case urlValue:
+		if z.depth == 0 && string(z.attr.get()) == "background" {
+			p.styled.Hints.Doubted |= css.Picture
+		}
 		p.linkOrLoad(z, v)
 	case urlSet:
 		p.set(v)
@@ -375,38 +362,9 @@ func (p *page) decodedAttribute(z *tokenizer, v []byte) {
 			z.inner.write(bytes.Clone(v)) // v may be in buf
 			z.inner.close()
 		}
+	default:
+		p.styled.addHint(z, v)
 	}
-}
-
-// style handles the declarations in a style attribute, except for their addresses.
-func (p *page) style(z *tokenizer, v []byte) {
-	if z.depth > 0 || !p.followsHiding() && !p.markup.WantsNames() {
-		return
-	}
-	if how := p.readStyle(v); p.followsHiding() {
-		p.hidden.next = how
-	}
-}
-
-// readStyle collects the properties in a style attribute, and returns what they hide.
-func (p *page) readStyle(v []byte) (h hiding) {
-	v = slices.Clip(v) // markup looks at octets after a name
-	names, follows := p.markup.WantsNames(), p.followsHiding()
-	for len(v) > 0 {
-		colon, end := colons.FindUpTo(v, ';')
-		property := trimSpace(v[:colon])
-		if names && colon < end {
-			p.markup.AddProperty(property)
-		} else if names { // for AddStyle, a property goes on to the next colon
-			p.markup.AddStyle(v)
-			names = false
-		}
-		if follows && mayHide(property) {
-			h |= hidingOf(property, v[min(colon+1, end):end])
-		}
-		v = v[min(end+1, len(v)):]
-	}
-	return h
 }
 
 // trimSpace is bytes.TrimSpace, and quicker for a word after at most one blank.
@@ -422,12 +380,6 @@ func trimSpace(b []byte) []byte {
 		return b[first:]
 	}
 	return bytes.TrimSpace(b)
-}
-
-// followsHiding reports whether hidden text can still count. With more than fewLinks anchors it is no trait, and
-// matters only at the beginning of the visible text.
-func (p *page) followsHiding() bool {
-	return p.s.traits.anchors <= fewLinks || p.sight.wanted && p.sight.octets < visible.Exact
 }
 
 // reference handles an href. The href of an anchor is kept until the anchor's text is known.
@@ -510,6 +462,7 @@ func (p *page) endKept(k kind) {
 		p.pictureScript(p.kept)
 		p.script(p.kept, true)
 	} else {
+		p.addSheet(p.kept)
 		p.css(p.kept)
 	}
 	p.kept = p.kept[:0]

@@ -1,6 +1,11 @@
 package links
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"sluice/internal/filter/visible"
+	"sluice/internal/parse/css"
+)
 
 // Templates write the same few tags again and again. A page remembers what each one did, and does that
 // again without reading its names and declarations. Nothing is kept from one page to the next.
@@ -30,10 +35,10 @@ const (
 
 // An effect is all that a tag does to its page.
 type effect struct {
-	names   uint16 // how many it adds to page.markup
-	hiding  hiding
-	nameLen uint8
-	inline  bool
+	names            uint16 // how many it adds to page.markup
+	tag              uint16 // index in repeats.tags
+	keysFrom, keysTo uint16 // in repeats.keys
+	inline           bool
 }
 
 // A repeat is a slot of repeats.
@@ -48,6 +53,8 @@ type repeats struct {
 	slots [1 << repeatBits]repeat
 	used  int // octets of text
 	text  [repeatsSize]byte
+	tags  []visible.Tag
+	keys  []css.Key
 }
 
 // slot returns the slot for b[:size]. b must have wordLen octets, and size must not be 0.
@@ -67,9 +74,13 @@ func (t *repeats) has(slot *repeat, b []byte, as role) bool {
 }
 
 // add puts b into its slot.
-func (t *repeats) add(slot *repeat, b []byte, as role, e effect) {
+func (t *repeats) add(slot *repeat, b []byte, as role, e effect, tag *styledTag) {
 	if len(b) > len(t.text)-t.used {
 		t.reset()
+	}
+	if as == outerTag {
+		e.tag, e.keysFrom, e.keysTo = uint16(len(t.tags)), uint16(len(t.keys)), uint16(len(t.keys)+len(tag.keys))
+		t.tags, t.keys = append(t.tags, tag.Tag), append(t.keys, tag.keys...)
 	}
 	*slot = repeat{at: uint16(t.used), size: uint16(len(b)), role: as, effect: e}
 	t.used += copy(t.text[t.used:], b)
@@ -79,7 +90,7 @@ func (t *repeats) add(slot *repeat, b []byte, as role, e effect) {
 func (t *repeats) reset() {
 	if t.used > 0 {
 		clear(t.slots[:])
-		t.used = 0
+		t.used, t.tags, t.keys = 0, t.tags[:0], t.keys[:0]
 	}
 }
 
@@ -98,37 +109,25 @@ func (z *tokenizer) readNewTag(b []byte, size int, slot *repeat) (read int) {
 		return read
 	}
 	if name := z.tag.get(); string(name) != "img" && string(name) != "blockquote" {
-		e := effect{names: uint16(p.markup.Count() - names), hiding: p.hidden.last, nameLen: uint8(z.tag.n), inline: z.kind == inline}
-		p.repeats.add(slot, b[:size], role(z.depth), e)
+		e := effect{names: uint16(p.markup.Count() - names), inline: z.kind == inline}
+		p.repeats.add(slot, b[:size], role(z.depth), e, &p.styled)
 	}
 	return read
 }
 
 // repeatTag has the effect of a tag that the page had before. Its names are known by then, so they are only
 // counted. What was left out the first time is left out now too, since counts and anchors only grow.
-func (p *page) repeatTag(z *tokenizer, tag []byte, e *effect) {
+func (p *page) repeatTag(z *tokenizer, e *effect) {
 	if z.depth == 0 {
 		p.markup.Repeat(int(e.names))
-		p.hidden.before = 0
-		if p.hidden.how|e.hiding&hides != 0 {
-			p.repeatHiding(tag, e)
-		}
+		p.repeatStyle(e)
 	}
 	if !e.inline {
 		p.endWord(z)
 	}
 }
 
-// repeatHiding is the part of repeatTag for tags that begin, end or lie in hidden text.
-func (p *page) repeatHiding(tag []byte, e *effect) {
-	written, end := tag[1:], tag[1] == '/'
-	if end {
-		written = tag[2:]
-	}
-	var n name
-	n.add(written[:e.nameLen])
-	if p.followsHiding() {
-		p.hidden.next = e.hiding
-	}
-	p.hidden.addTag(&n, end)
+// repeatStyle passes a remembered tag to the view.
+func (p *page) repeatStyle(e *effect) {
+	p.view.AddTag(&p.repeats.tags[e.tag], p.repeats.keys[e.keysFrom:e.keysTo])
 }

@@ -15,6 +15,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/filtertest"
 	vocabulary "sluice/internal/filter/markup"
+	"sluice/internal/parse/css"
 )
 
 // compose joins n random items of a list, in which "|" separates and N is a number.
@@ -30,9 +31,10 @@ func compose(r *rand.Rand, n int, list string) string {
 // readMail returns all that other modules learn from a page.
 func readMail(t *testing.T, page string, sizes ...int) string {
 	var pages vocabulary.Pages
-	var shown, links []byte
+	var shown, seen, links []byte
 	m := filtertest.Message{Content: []byte(page), Subscribe: func(ch *filter.Channel) {
 		vocabulary.Collect(ch, &pages)
+		collectVisible(ch, &seen)
 		filter.Links.Subscribe(ch, func(l filter.Link) { links = fmt.Appendln(links, l) })
 		filter.Shown.Subscribe(ch, func(s filter.ShownText) { shown = fmt.Appendf(shown, "%v %q\n", s.Quoted, s.Text) })
 	}}
@@ -40,14 +42,15 @@ func readMail(t *testing.T, page string, sizes ...int) string {
 	if pages.Count() == 0 || len(shown) == 0 {
 		t.Fatalf("%q has no names or no text", page)
 	}
-	return fmt.Sprintln(findings, pages.Names, pages.Count(), pages.Pictures, pages.Shown, pages.Hidden, string(links), string(shown))
+	return fmt.Sprintln(findings, pages.Names, pages.Count(), pages.Pictures, pages.Shown, pages.Hidden, string(links), string(shown), string(seen))
 }
 
 // Single octets never reach repeatTag and readLayout, so they show what those must do.
 func TestRepeatedTags(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	layout := "<tr>|</tr>|</td>|<TD align=\"left\" style=\"color:red;margin:0\">|<td title='a>b'>|<o:p>|</div>|</div>|</span>|<br/>| |\r\n|\n    |\t|"
-	others := `<b>|</b>|<span style="font-size:0">|<p style="font-size:9px">|<div style="display:none">|<img>|<blockquote>|</blockquote>|` +
+	others := `<style>.a,#b p{display:none}</style>|<p class="c a">|<div id=b>|<i hidden>|</i>|<table bgcolor="black">|</table>|` +
+		`<b>|</b>|<span style="font-size:0">|<p style="font-size:9px">|<div style="display:none">|<img>|<blockquote>|</blockquote>|` +
 		`<a href="http://a.test/N">|</a>|<td background="http://b.test/">|<td style="a:url(//c.test)">|<td title="<a href=//dN.test>">|` +
 		`<!--[if mso]><tr> <td style="top:0"><![endif]-->|<!--|-->|word|$1|,000|million|www.|example.com| [dot] |&nbsp;|é|< |` +
 		`<td style="widthN:0;` + strings.Repeat("top:0;", 100) + `">|` + strings.Repeat(" ", longestIndent)
@@ -69,18 +72,15 @@ func TestRepeatedStyles(t *testing.T) {
 	for range 2000 {
 		style := []byte(compose(r, r.IntN(12), "display:none|COLOR|font-size|margin|:|:|;|;|0|9px| |\t|\u00a0|transparent"))
 		var names vocabulary.Pages
-		var want hiding
-		for declaration := range bytes.SplitSeq(style, []byte(";")) {
-			property, value, _ := bytes.Cut(declaration, []byte(":"))
-			want |= hidingOf(bytes.TrimSpace(property), bytes.TrimSpace(value))
-		}
+		var want css.Style
+		want.DeclareAll(style)
 		p.markup.Reset()
 		for range 2 {
-			p.hidden.next = ^want
+			p.beginTag(&p.html)
 			p.style(&p.html, style)
 			names.AddStyle(style)
-			if p.hidden.next != want || !slices.Equal(p.markup.Names, names.Names) || p.markup.Count() != names.Count() {
-				t.Fatalf("%q: %b %v, want %b %v", style, p.hidden.next, p.markup.Names, want, names.Names)
+			if p.styled.Style != want || !slices.Equal(p.markup.Names, names.Names) || p.markup.Count() != names.Count() {
+				t.Fatalf("%q: %v %v, want %v %v", style, p.styled.Style, p.markup.Names, want, names.Names)
 			}
 		}
 	}
@@ -127,10 +127,10 @@ func TestPadding(t *testing.T) {
 		}
 		p := new(page)
 		p.count(text)
-		p.hidden.count(text)
+		p.hidden.addHidden(text)
 		p.words.add(text)
-		if got := p.words.buf[:p.words.n]; p.letters != visible || p.hidden.letters != letters || !bytes.Equal(got, want) {
-			t.Fatalf("%q: %d %d %q, want %d %d %q", text, p.letters, p.hidden.letters, got, visible, letters, want)
+		if got := p.words.buf[:p.words.n]; p.letters != visible || len(p.hidden.letters) != letters || !bytes.Equal(got, want) {
+			t.Fatalf("%q: %d %d %q, want %d %d %q", text, p.letters, len(p.hidden.letters), got, visible, letters, want)
 		}
 	}
 	const written, want = "&nbsp;&zwnj; &#847;&shy;&#8199;&rsquo;&#x27;&shy;", "\u00a0\u200c \u034f\u00ad\u2007’'\u00ad"

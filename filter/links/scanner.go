@@ -69,6 +69,7 @@ func (s *scanner) OpenPart(p *filter.Part) {
 			pg.repeats = new(repeats)
 		}
 		pg.repeats.reset()
+		pg.view.Reset(pg)
 	}
 	s.pages = append(s.pages, pg)
 	if slices.Contains(p.Declared, "text/calendar") {

@@ -31,7 +31,7 @@ type traits struct {
 	wording   phrases.Reader
 
 	// Of the pages that are shown, not of files.
-	letters int                  // octets of text that are not blank, up to muchText, of the page with most
+	letters int                  // octets of text that are not blank, up to visible.Exact, of the page with most
 	anchors int                  // with different addresses, up to one more than fewLinks
 	hrefs   [fewLinks + 1]uint64 // their hashes
 	secure  bool                 // one uses https
@@ -200,9 +200,9 @@ func (p *page) end() {
 	t := &p.s.traits
 	t.letters = max(t.letters, p.letters)
 	if m := p.markup; m != nil {
-		m.Shown, m.Hidden = min(t.letters, muchText), max(m.Hidden, p.hidden.letters)
+		m.Shown, m.Hidden = min(t.letters, muchText), max(m.Hidden, min(len(p.hidden.letters), muchHidden))
 	}
-	if p.hidden.letters >= muchHidden {
+	if t.anchors <= fewLinks && p.hidden.isMuch() {
 		p.s.note(hiddenText, p.place(nil), "")
 	}
 	if p.picture && (p.letters < fewLetters || p.letters < littleText && !t.listed) {

@@ -60,7 +60,7 @@ func (z *tokenizer) readUsual(b []byte) (read int) {
 			z.state = opened
 			read += 1 + z.readUsualTag(rest[1:])
 		} else if slot := p.repeats.slot(rest, size, role(z.depth)); p.repeats.has(slot, rest[:size], role(z.depth)) {
-			p.repeatTag(z, rest, &slot.effect)
+			p.repeatTag(z, &slot.effect)
 			read += size
 		} else {
 			read += z.readNewTag(rest, size, slot)
@@ -104,6 +104,7 @@ func (z *tokenizer) readUsualTag(b []byte) (i int) {
 	}
 	i += n
 	z.end, z.kind, z.state = end, tagKind(z.tag.b[:n]), inTag
+	z.page.beginTag(z)
 	names := z.page.markup
 	if z.depth > 0 || end {
 		names = nil
@@ -138,6 +139,9 @@ func (z *tokenizer) readUsualTag(b []byte) (i int) {
 		}
 		if names != nil {
 			names.AddAttribute(z.attr.b[:n])
+		}
+		if z.want >= styles {
+			z.page.beginAttribute(z)
 		}
 		i += n + len(`="`)
 		odd, size := valueStops[z.want].FindUpTo(b[i:], '"')

@@ -10,41 +10,52 @@ import (
 // A sight collects the text that no style hides, for visible.Text.
 type sight struct {
 	wanted bool // by another module
-	octets int  // of text so far, without the blanks around it, up to visible.Exact
 	buf    []byte
 }
 
 func (s *sight) open(ch *filter.Channel, p *filter.Part) {
-	s.wanted, s.octets, s.buf = p.HTML && visible.Text.Wanted(ch), 0, emptied(s.buf)
+	s.wanted, s.buf = p.HTML && visible.Text.Wanted(ch), emptied(s.buf)
 }
 
-// see adds text between tags.
-func (p *page) see(text []byte) {
-	s := &p.sight
-	switch {
-	case p.hidden.how == 0:
-		if s.octets < visible.Exact {
-			s.octets += len(bytes.TrimSpace(text[notSpace.Find(text):]))
-		}
+// ReadText implements visible.Reader. Doubtful text is read, but also counts as hidden: so doubt gains a sender nothing.
+func (p *page) ReadText(text []byte, how visible.Sight) {
+	if how == visible.Shown {
+		p.countShown(text)
+	} else if how != visible.Faint && p.isRead() {
+		p.hidden.addHidden(text)
+	}
+	if how < visible.Faint && p.isRead() {
+		p.s.traits.read(text)
+	}
+	switch s := &p.sight; {
+	case !s.wanted:
+	case how < visible.Faint:
 		if s.buf = append(s.buf, text...); len(s.buf) >= shownSize {
 			p.publishSight(false)
 		}
-	case len(bytes.TrimSpace(text)) > 0:
-		s.addOnce(visible.Hidden)
+	case len(bytes.TrimSpace(text)) > 0 && !bytes.HasSuffix(s.buf, []byte{visible.Hidden}):
+		s.buf = append(s.buf, visible.Hidden)
 	}
 }
 
-// seeGap handles a tag that ends a word, unless it belongs to an element that is not there for readers.
-func (p *page) seeGap() {
-	if (p.hidden.how|p.hidden.before)&gone == 0 {
-		p.sight.addOnce('\n')
+// countShown counts text that readers see. With more than fewLinks anchors, hidden text is no trait, and matters only at
+// the beginning of the page.
+func (p *page) countShown(text []byte) {
+	if p.count(text); p.s.traits.anchors <= fewLinks {
+		p.hidden.addShown(text)
+	} else if p.letters >= visible.Exact {
+		p.view.Stop()
 	}
 }
 
-// addOnce keeps the buffer from growing while there is no text.
-func (s *sight) addOnce(c byte) {
-	if n := len(s.buf); n == 0 || s.buf[n-1] != c && (n == 1 || s.buf[n-2] != c || s.buf[n-1] > ' ') {
-		s.buf = append(s.buf, c)
+// ReadBreak implements visible.Reader.
+func (p *page) ReadBreak() {
+	if p.sight.wanted {
+		p.sight.buf = append(p.sight.buf, '\n')
+	}
+	if p.isRead() {
+		p.s.traits.wording.Break()
+		p.s.traits.quote.endLine()
 	}
 }
 

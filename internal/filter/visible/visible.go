@@ -1,5 +1,5 @@
-// Package visible has the topic on which package links tells what is left of a page without the text that its
-// styles hide. filter.Shown includes that text, and fingerprints depend on it.
+// Package visible finds what is left of a page without the text that it hides, and has the topic on which package
+// links tells that. filter.Shown includes the hidden text, and fingerprints depend on it.
 package visible
 
 import "sluice/filter"

@@ -1,0 +1,200 @@
+package css
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"slices"
+)
+
+// A Key is the hash of an element's name, id or class. Its upper half does not depend on the case of letters, which
+// counts only in some pages. It differs from process to process, so senders cannot choose names that collide.
+type Key uint64
+
+var keyFactor = rand.Uint64() | 1
+
+// NewKey returns the key of a name. sign is '.' for a class, '#' for an id, and 0 for an element.
+func NewKey(sign byte, name []byte) Key {
+	h, capitals := uint64(sign)<<8, uint32(0)
+	for _, c := range name {
+		small := inName[c]
+		if small == 0 {
+			small = '_' // as Clean writes it
+		}
+		h = (h ^ h>>32 ^ uint64(small)) * keyFactor
+		capitals = capitals*31 + uint32(c^small)
+	}
+	if sign == 0 {
+		capitals = 0
+	}
+	return Key(h>>32<<32 | uint64(capitals))
+}
+
+// mostKeys limits the name, id and classes of one element: 64.
+const mostKeys = 64
+
+// AppendClasses appends the keys for the value of a class attribute, and reports whether all had room.
+func AppendClasses(keys []Key, value []byte) (_ []Key, all bool) {
+	for class, rest := cutWord(value); len(class) > 0; class, rest = cutWord(rest) {
+		if len(keys) >= mostKeys {
+			return keys, false
+		}
+		keys = append(keys, NewKey('.', class))
+	}
+	return keys, true
+}
+
+// A Path has the keys of the open elements, from the outermost on.
+type Path struct {
+	keys   []Key
+	levels []level
+}
+
+type level struct {
+	start int     // in Path.keys
+	bits  keyBits // of the element and its ancestors
+}
+
+// keyBits has a bit for each of some keys. Most selectors need one that a path lacks.
+type keyBits [2]uint64
+
+func (b *keyBits) add(k Key) { b[k>>54&1] |= 1 << (k >> 48 & 63) }
+
+// Push adds an element.
+func (p *Path) Push(name Key, others []Key) {
+	l := level{start: len(p.keys)}
+	if n := len(p.levels); n > 0 {
+		l.bits = p.levels[n-1].bits
+	}
+	l.bits.add(name)
+	p.keys = append(p.keys, name)
+	for _, k := range others {
+		l.bits.add(k)
+		p.keys = append(p.keys, k)
+	}
+	p.levels = append(p.levels, l)
+}
+
+// Cut removes the elements from a depth on.
+func (p *Path) Cut(depth int) {
+	if depth < len(p.levels) {
+		p.keys, p.levels = p.keys[:p.levels[depth].start], p.levels[:depth]
+	}
+}
+
+// Clear takes away the keys of the element at a depth.
+func (p *Path) Clear(depth int) { clear(p.get(depth)) }
+
+func (p *Path) get(depth int) []Key {
+	if depth+1 < len(p.levels) {
+		return p.keys[p.levels[depth].start:p.levels[depth+1].start]
+	}
+	return p.keys[p.levels[depth].start:]
+}
+
+// A selector has the keys that an element and its ancestors need, from left to right, with combinators between them.
+type selector struct {
+	keys        [7]Key
+	size        uint8
+	unsure      bool // it has further conditions, which are not understood
+	specificity uint16
+}
+
+// Combinators in selector.keys.
+const (
+	descendant Key = iota + 1
+	child
+)
+
+func (s *selector) add(k Key) {
+	if int(s.size) == len(s.keys) {
+		s.size, s.unsure = 0, true
+	}
+	s.keys[s.size] = k
+	s.size++
+}
+
+// last returns a key that the element itself needs, or 0.
+func (s *selector) last() Key {
+	if s.size == 0 || s.keys[s.size-1] <= child {
+		return 0
+	}
+	return s.keys[s.size-1]
+}
+
+// cutSelector reads the first selector of a list.
+func cutSelector(list []byte) (s selector, rest []byte) {
+	var pending Key
+	list = trim(list)
+	whole := len(list)
+	for len(list) > 0 && list[0] != ',' {
+		c, n := list[0], 1
+		switch {
+		case isBlank(c):
+			pending = max(pending, descendant)
+		case c == '>':
+			pending = child
+		case c == '+', c == '~':
+			s.size, s.unsure = 0, true
+		default:
+			if pending != 0 && s.size > 0 {
+				s.add(pending)
+			} else if pending != 0 {
+				s.unsure = true
+			}
+			pending, n = 0, s.readCondition(list)
+		}
+		list = list[n:]
+	}
+	s.unsure = s.unsure || pending == child || len(list) == whole
+	return s, list[min(1, len(list)):]
+}
+
+// readCondition reads what b begins with, which is no combinator, and returns its length.
+func (s *selector) readCondition(b []byte) (n int) {
+	for n = 1; n < len(b) && inName[b[n]] != 0; {
+		n++
+	}
+	switch c := b[0]; {
+	case c == '.' || c == '#':
+		s.add(NewKey(c, b[1:n]))
+		s.unsure = s.unsure || n == 1 || isDigit(b[1])
+		if s.specificity += 1 << 4; c == '#' {
+			s.specificity += 1 << 8
+		}
+	case inName[c] != 0:
+		s.add(NewKey(0, b[:n]))
+		s.specificity++
+	case c == '[', c == '(':
+		s.unsure = true
+		if n = bytes.IndexAny(b, "])") + 1; n == 0 {
+			n = len(b)
+		}
+	case c != '*' || n > 1:
+		s.unsure = true
+	}
+	return n
+}
+
+// match reports whether keys of a selector fit the element at a depth. It sets s.otherCase if a name may not.
+func (s *Sheet) match(keys []Key, path *Path, depth int) bool {
+	has := path.get(depth)
+	s.steps += 1 + len(has)
+	for i := len(keys) - 1; i >= 0; i-- {
+		k := keys[i]
+		if k <= child {
+			for depth--; depth >= 0 && s.steps <= mostSteps; depth-- {
+				if found := s.match(keys[:i], path, depth); found || k == child {
+					return found
+				}
+			}
+			return false
+		}
+		if !slices.Contains(has, k) {
+			if !slices.ContainsFunc(has, func(other Key) bool { return other>>32 == k>>32 }) {
+				return false
+			}
+			s.otherCase = true
+		}
+	}
+	return true
+}
