@@ -14,7 +14,7 @@ func TestAdviceFitsTheFile(t *testing.T) {
 		asPDF      bool
 	}{
 		{"attachment.banned", "setup.exe", false}, {"attachment.banned", "", false}, {"attachment.banned", "Plan.DOCM", true},
-		{"type.mismatch", "photo.jpg", false}, {"shortcut.command", "a.lnk", false}, {"office.autorun", "", true},
+		{"type.mismatch", "photo.jpg", false}, {"shortcut.target", "a.lnk", false}, {"office.autorun", "", true},
 	} {
 		o := outcome(0, annsMail, "rejected", "info@partner.test", ann)
 		o.Rule, o.Findings = c.rule, []tracking.Finding{{Rule: c.rule, File: c.file}}

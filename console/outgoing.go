@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/internal/filter/catalog"
 	"sluice/tracking"
 )
 
@@ -147,7 +148,7 @@ func tellOwnSender(o *tracking.Outcome) (why string, helps []tracking.Help) {
 	switch {
 	case o.Rule == "smtp.relay", o.Rule == "" && o.Ending() == tracking.Waiting:
 		return tracking.Sentence(becauseOutgoing(o)), nil
-	case strings.HasPrefix(o.Rule, "user."):
+	case catalog.Find(o.Rule).IsIn(catalog.User):
 		e.Told = ""
 	}
 	if o.Threshold > 0 {

@@ -2,9 +2,9 @@ package console
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
+	"sluice/internal/filter/catalog"
 	"sluice/tracking"
 )
 
@@ -76,29 +76,7 @@ func (m *message) addWarnings(o *tracking.Outcome) {
 // Shown returns the ending that a row shows for a message: the forecast, if there is one.
 func (m message) Shown() tracking.Ending { return cmp.Or(m.Would, m.Ending) }
 
-// plainMeanings replace the definitions of rules that only make sense beside others, or to those who know DMARC.
-var plainMeanings = map[string]string{
-	"auth.forged":       "The domain in From asks to reject mail that it has not confirmed (DMARC), and nothing shows who sent this.",
-	"auth.suspect":      "The domain in From asks to distrust mail that it has not confirmed (DMARC), and nothing shows who sent this.",
-	"auth.unproven":     "The domain in From asks to distrust mail that it has not confirmed (DMARC), and it has not confirmed this.",
-	"auth.relayed":      "The domain in From has not confirmed the message (DMARC). Another has sent it: a mailing list, a forwarder or a forger.",
-	"auth.no_domain":    "Nothing shows who sent the message, and the sender’s domain does not exist or takes no mail.",
-	"auth.no_origin":    "The server that sent the message has no host name either.",
-	"auth.own_by_other": "From is in the recipient’s own domain, but another domain has sent the message.",
-	"learned.score":     "The message resembles the spam that the filter has learned from.",
-	"text.stock":        "The text is full of the stock phrases of scams or unwanted offers.",
-	"text.pitch":        "The text has two phrases of scams or of strangers’ offers.",
-}
-
-var (
-	// inBrackets matches notes for operators in the definitions of rules: " (`banner_delay`)".
-	inBrackets = regexp.MustCompile(" \\(`[^)]*\\)")
-	// generalities matches the sentences at the end of a definition that are about the rule, and not about a message.
-	generalities = regexp.MustCompile(`\. (Does not apply|The detail|Scores |Has no |If this rule|No setting|To tell|Only what|Your mail server|Tenants that|With ` + "`).*")
-)
-
-// meaning returns a sentence that says what a rule has found in a message.
+// meaning returns a sentence that says what a rule has found in a message. Only the site knows a module's own rules.
 func (c *Console) meaning(rule string) string {
-	defined := generalities.ReplaceAllString(inBrackets.ReplaceAllString(c.Site.Rule(rule), ""), ".")
-	return cmp.Or(plainMeanings[rule], strings.ReplaceAll(defined, "`", ""), tracking.Sentence(tracking.Explain(rule).Why))
+	return strings.ReplaceAll(cmp.Or(catalog.Find(rule).Text, c.Site.Rule(rule)), "`", "")
 }

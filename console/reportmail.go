@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/reported"
 	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
@@ -163,7 +164,7 @@ func (c *Console) makeOffers(q *call, mail ...*tracking.Outcome) map[string]offe
 	forgotten = desk.ListForgotten(q.Context(), forgotten)
 	for _, o := range mail {
 		old, causes := slices.Contains(forgotten, o.ID), c.listCauses(q.who, o)
-		decided := len(causes) > 0 && (strings.HasPrefix(o.Rule, "fuzzy.") || strings.HasPrefix(o.Rule, "reports."))
+		decided := len(causes) > 0 && catalog.Find(o.Rule).IsIn(catalog.Fuzzy, catalog.Reports)
 		offers[o.ID] = offer{
 			Spam: !old, Ham: (!old || decided) && (q.who.all || !slices.ContainsFunc(causes, (*reported.Record).Rejects)),
 			Reported: slices.ContainsFunc(desk.OfMessage(o.ID), func(r *reported.Record) bool { return desk.IsIn(reportScopeOf(q.who), r) }),

@@ -167,11 +167,23 @@ func TestShadowModeIsShown(t *testing.T) {
 	w.ring.Add(o)
 	const reason = "Would have been rejected: its links lead elsewhere than they say"
 	wantTexts(t, text(help.get("/mail")), []string{reason, "Without shadow mode", `would=refused">`})
-	wantTexts(t, text(help.get("/mail/"+o.ID)), []string{reason + ". Shadow mode let it through."})
+	wantTexts(t, text(help.get("/mail/"+o.ID)), []string{reason + ". Shadow mode let it through.", `class="flow through"`})
 	answer := text(help.send("GET", "/mail?verdict=shadow", ""))
 	describedBy(t)(question{method: "GET", path: "/mail"}, "200", answer)
 	if lettersIn(answer) != "E" || !strings.Contains(answer, `"would":"refused"`) {
 		t.Error(answer)
+	}
+}
+
+func TestStoryQuotesOnlyServers(t *testing.T) {
+	for server, quoted := range map[string]bool{"vault": false, "192.0.2.7:25": true} {
+		w, help := newSearchWorld(t)
+		o := outcome(0, "4F4HGT0NQ0Y6E.1", "quarantined", "win@prize.test", "eva@school.test")
+		o.Server, o.Reply = server, "250 2.0.0 Accepted"
+		w.ring.Add(o)
+		if page := text(help.get("/mail/" + o.ID)); strings.Contains(page, "The server said") != quoted || !strings.Contains(page, `class="flow held"`) {
+			t.Errorf("quarantined at %s: %s", server, page)
+		}
 	}
 }
 

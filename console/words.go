@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/bounce"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/routing"
@@ -68,6 +69,22 @@ func (s *story) Headline() string {
 		return word + ": " + why
 	}
 	return word
+}
+
+// Flow returns the class of the page's picture, which has a gate only if one has stopped the message.
+func (s *story) Flow() string {
+	if s.Ending == tracking.Delivered || s.Ending == tracking.Marked {
+		return "through"
+	}
+	return string(s.Ending)
+}
+
+// ServerReply returns the reply of a mail server, or "" if Sluice's vault or its mailbox for reports stood in for one.
+func (s *story) ServerReply() string {
+	if server := s.Outcome.Server; server == "vault" || server == "reports" {
+		return ""
+	}
+	return s.Reply
 }
 
 // Then says what the outcome means for the recipients.
@@ -174,10 +191,10 @@ func explainFor(o *tracking.Outcome) tracking.Explanation {
 	if i := slices.IndexFunc(o.Findings, func(f tracking.Finding) bool { return f.Rule == o.Rule && f.File != "" }); i >= 0 {
 		file = o.Findings[i].File
 	}
-	if documentName.MatchString(file) || strings.HasPrefix(o.Rule, "office.") || file == "" && o.Rule != "attachment.banned" {
+	if documentName.MatchString(file) || catalog.Find(o.Rule).Has(catalog.AboutDocument) || file == "" && o.Rule != fileTypeRule {
 		return e
 	}
-	helps := slices.DeleteFunc(slices.Clone(e.Helps), func(h tracking.Help) bool { return h.Do == "Send it as a PDF" })
+	helps := slices.DeleteFunc(slices.Clone(e.Helps), func(h tracking.Help) bool { return h == tracking.Help(catalog.AsPDF) })
 	if len(helps) == 0 && len(e.Helps) > 0 {
 		helps = []tracking.Help{tracking.SendLink}
 	}

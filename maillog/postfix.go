@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/filter/catalog"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -26,7 +27,7 @@ func (r *Recorder) appendPostfix(b []byte, rec *stream.Record, p *Privacy) []byt
 	var space [textSpace]byte
 	client := append(p.appendIP(append(space[:0], "unknown["...), rec.Peer.Addr()), ']')
 	if rec.ID == "" {
-		if strings.HasPrefix(rec.Rule, "smtp.tls_") {
+		if catalog.Find(rec.Rule).IsIn(catalog.Handshake) {
 			b = add(r.postfixHead(b, rec, "smtpd", rec.Session), "SSL_accept error from ")
 			b = add(append(b, client...), ": ", rec.Rule, "\n")
 		}

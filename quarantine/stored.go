@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"sluice/internal/filter/catalog"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
@@ -115,7 +116,7 @@ func (h Held) IsStored() bool { return h.entry != nil }
 
 // IsUndelivered reports whether the message is held because the spool could not deliver it. It is no spam,
 // and its sender has had a 250.
-func (h Held) IsUndelivered() bool { return h.IsStored() && strings.HasPrefix(h.Rule, "spool.") }
+func (h Held) IsUndelivered() bool { return h.IsStored() && catalog.Find(h.Rule).IsIn(catalog.Spool) }
 
 // Text returns the first 16 KiB of what a reader sees of a stored message, and the names of its attachments.
 // Both are as their author wrote them.

@@ -2,10 +2,10 @@ package reports
 
 import (
 	"slices"
-	"strings"
 
 	"sluice/filter"
 	"sluice/fingerprint"
+	"sluice/internal/filter/catalog"
 	"sluice/policy"
 )
 
@@ -32,7 +32,6 @@ func (d *Desk) learn(e *evidence) {
 const (
 	infected = "antivirus.infected"
 	forged   = "auth.forged"
-	listed   = "dnsbl."
 	// leastLists is the number of DNS lists whose findings together are evidence: 2.
 	leastLists = 2
 )
@@ -43,7 +42,7 @@ func convicts(o *filter.Outcome) bool {
 	if o.Common != nil && !convicts(o.Common) { // only its tenant refuses it
 		return false
 	}
-	if o.Verdict != "rejected" && o.Shadow != policy.Reject || strings.HasPrefix(o.Rule, "fuzzy.") || strings.HasPrefix(o.Rule, "learned.") {
+	if o.Verdict != "rejected" && o.Shadow != policy.Reject || catalog.Find(o.Rule).IsIn(catalog.Fuzzy, catalog.Learned, catalog.Starter) {
 		return false
 	}
 	lists := map[string]bool{}
@@ -51,7 +50,7 @@ func convicts(o *filter.Outcome) bool {
 		switch {
 		case f.Rule == infected, f.Rule == forged:
 			return true
-		case strings.HasPrefix(f.Rule, listed) && f.Score > 0:
+		case catalog.Find(f.Rule).IsIn(catalog.DNSLists) && f.Score > 0:
 			lists[f.Rule] = true
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/sites"
 	"sluice/fingerprint"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/origin"
 	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
@@ -44,13 +45,7 @@ var (
 const ruleDemoted = "reports.demoted"
 
 // Rules of the module.
-var Rules = filter.Rules{
-	{Name: reported.RuleSender, Force: policy.Tag, Class: policy.Sender, Local: true, Text: "The recipient has reported mail from this authenticated address as spam. The detail is the report's id."},
-	{Name: reported.RuleCopy, Force: policy.Tag, Class: policy.Sender, Local: true, Text: "The recipient has reported a copy of this message as spam. The detail is the report's id."},
-	{Name: reported.RuleStaff, Force: policy.Tag, Class: policy.Sender, Local: true, Text: "Staff have reported a copy of this message as spam. The detail is the report's id."},
-	{Name: ruleDemoted, Local: true, Text: "The sender would be a known one, but its mail was reported. What it loses by that does not get the message rejected."},
-	{Name: "reports.failed", Text: "The module failed, so the message has no receipt, and no report tags it. Has no other effect unless you set a score or an action."},
-}
+var Rules = catalog.Export[filter.Rules](catalog.Reports)
 
 func (*Module) Name() string { return "reports" }
 

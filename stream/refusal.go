@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"sluice/internal/filter/catalog"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -65,7 +66,7 @@ func (tx *transaction) refusalOf(d policy.Disposition) (wire.Reply, Verdict) {
 		}
 		r.Code, r.Enhanced = r.Code-100, "4"+r.Enhanced[1:]
 		return r, Deferred
-	case d.Text == "" && strings.HasSuffix(d.Rule, failedSuffix):
+	case d.Text == "" && catalog.Find(d.Rule).Has(catalog.Failure):
 		return wire.ReplyUnchecked, Deferred
 	}
 	r := worded(wire.ReplyDeferred, d)
@@ -77,9 +78,6 @@ func (tx *transaction) refusalOf(d policy.Disposition) (wire.Reply, Verdict) {
 	}
 	return r, Deferred
 }
-
-// failedSuffix ends the rule name of a module that could not vote.
-const failedSuffix = ".failed"
 
 // worded returns r with the rule and the file in its text, and with the operator's words,
 // if there are any, in place of ours.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/sessionid"
 	"sluice/policy"
 	"sluice/stream/conn"
@@ -344,7 +345,7 @@ func (s *session) findings(found []policy.Finding) []policy.Finding {
 
 // EarlyTalkerScore is the score of a client that sends something before the greeting: 2. Mail
 // servers never do so, but some devices may, so the score is low.
-const EarlyTalkerScore = 2
+const EarlyTalkerScore = catalog.EarlyTalkerScore
 
 // newID returns the 64 bits of a new session in Crockford's base 32: 13 characters.
 func newID() string {

@@ -2,10 +2,10 @@ package stream
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
@@ -59,7 +59,7 @@ func (tx *transaction) decideCase(c *policy.Case) policy.Disposition {
 	if d.Action != policy.Reject && d.Action != policy.Discard {
 		return d
 	}
-	byUserRules := strings.HasPrefix(d.Rule, "user.") || d.Threshold > 0
+	byUserRules := catalog.Find(d.Rule).IsIn(catalog.User) || d.Threshold > 0
 	if tx.setup.Policy.Incomplete() || tx.session.nameFailed && byUserRules && c.Scope.UsesHostName() {
 		d.Action, d.Soft, d.Text = policy.Defer, tx.setup.Policy.Incomplete(), ""
 	} else if tx.restsOnUnread(c) {

@@ -1,29 +1,35 @@
 package tracking
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
+// Rules with similar names find different things, or the opposite.
 func TestExplain(t *testing.T) {
 	for rule, want := range map[string]string{
-		"":                    "",
-		"learned.score":       "learned.",
-		"links.mixed":         "links.mixed",
-		"links.redirector":    "links.",
-		"headers.from_brand":  "headers.from_brand",
-		"headers.from_stray":  "headers.from_",
-		"headers.no_date":     "headers.",
-		"antivirus.heuristic": "antivirus.heuristic",
-		"antivirus.other":     "antivirus.",
-		"list.allowed":        "", // a whole name is no beginning of others
-		"cards.size":          "limit.",
-		"smtp.size":           "smtp.size",
-		"_":                   "",
-		"..":                  "",
+		"headers.from_address": "hides the real address",
+		"headers.from_cheap":   "domain",
+		"headers.from_symbols": "unusual characters",
+		"reputation.bad":       "sent spam",
+		"reputation.good":      "sent good mail",
+		"learned.good":         "good mail",
+		"auth.author":          "has confirmed",
+		"smtp.tls_version":     "encrypted connection",
+		"dnsbl.surbl":          "a link in it",
+		"links.failed":         "could not be checked",
+		"cards.size":           "more in it than can be checked",
 	} {
-		if got := Explain(rule); got.rule != want || (got.Why == "") != (want == "") {
-			t.Errorf("%s: %+v, want that of %q", rule, got, want)
+		if got := Explain(rule); !strings.Contains(got.Why, want) || got.Told == "" {
+			t.Errorf("%s: %+v, want %q", rule, got, want)
 		}
 	}
-	if got := Explain("links.failed"); got.Why != unchecked.Why {
-		t.Errorf("a module that failed: %+v", got)
+	if got := Explain("cards.number"); got.Why != "" || got.Told != "" {
+		t.Errorf("a module's own rule: %+v", got)
+	}
+	for rule, want := range map[string]bool{"connection.helo_ours": true, "greylist.new": true, "spamd.spam": true, "spamd.size": false, "banned.word": false} {
+		if Explain(rule).AboutSender != want {
+			t.Errorf("%s: AboutSender is not %t", rule, want)
+		}
 	}
 }

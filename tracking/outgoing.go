@@ -89,23 +89,3 @@ func (o *Outcome) takeRelay() {
 	}
 	o.Findings = o.Findings[:first]
 }
-
-var askAdmin = Help{"Ask the people who run your mail server", "With the number of this message they can see what has to change."}
-
-// outgoingExplanations are those of rules that only outgoing mail has. They are tried first.
-var outgoingExplanations = []Explanation{
-	{rule: "smtp.relay_client", Why: "the server that sent it is not allowed to send mail through here", Told: "Your mail server is not allowed to send mail through here.", Helps: []Help{askAdmin}},
-	{rule: "smtp.relay_field", Why: "it lacks the secret header field of its sender’s mail service", Told: "Your mail service has not marked it as your organisation’s.", Helps: []Help{askAdmin}},
-	{rule: "smtp.relay_password", Why: "the server that sent it gave a wrong password", Told: "Your mail server gave a wrong password.", Helps: []Help{askAdmin}},
-	{rule: "smtp.relay_tenant", Why: "its sender’s address belongs to another organisation", Told: "The address that it comes from belongs to another organisation.", Helps: []Help{askAdmin}},
-	{rule: "outgoing.sender", Why: "its sender’s address is not one of this organisation", Told: "The address that it comes from is not one of your organisation.",
-		Helps: []Help{{"Write from your own address", "If the message was forwarded by a rule, tell the people who run your mail server."}}},
-	{rule: "outgoing.author", Why: "it does not name exactly one author of this organisation", Told: "It does not name exactly one author of your organisation.", Helps: []Help{askAdmin}},
-	{rule: "outgoing.forged", Why: "it came from outside without proof of its author, and was to be forwarded", Told: "It came from outside without proof of its author, and was to be forwarded.", Helps: []Help{askAdmin}},
-	{rule: "outgoing.rate", Why: "its sender has written to too many people in a short time", Told: "You or your organisation have written to too many people in a short time.", Helps: []Help{wait}},
-	{rule: "outgoing.suspended", Why: "its sender’s account may be stolen, and is suspended", Told: "Your account has sent mail as stolen accounts do, so it is suspended.", Helps: []Help{askAdmin}},
-	{rule: "outgoing.key", Why: "it has to be encrypted, and the recipient’s key cannot be used", Told: "It has to be encrypted, and the recipient’s key cannot be used.", Helps: []Help{askAdmin}},
-	{rule: "leak.", Why: "it contains data that must not leave by mail", Told: "It contains data that must not leave your organisation by mail, such as numbers of cards or accounts.",
-		Helps: []Help{{"Leave out the data", "Look in the attachments too. If it has to be sent, ask your organisation for a safe way."}}},
-	{rule: "smtp.memory", Why: "there was no memory left for it", Told: "There was no room for it just then.", Helps: []Help{wait}},
-}

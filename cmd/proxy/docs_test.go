@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/correspondents"
 	"sluice/reports"
 )
@@ -70,12 +71,12 @@ func TestReasonsAreRules(t *testing.T) {
 			continue
 		}
 		for _, m := range regexp.MustCompile(`"((?:smtp|spool)\.[a-z_]+)"`).FindAllStringSubmatch(page(t, file), -1) {
-			if found++; assemble.FormRules[m[1]] == "" && assemble.ListRules().FindText(m[1]) == "" {
+			if found++; !catalog.Find(m[1]).IsFixed() && assemble.ListRules().FindText(m[1]) == "" {
 				t.Errorf("%s of %s is not described", m[1], file)
 			}
 		}
 	}
-	if found < len(assemble.FormRules) {
+	if found < len(catalog.ListFixed()) {
 		t.Errorf("found only %d", found)
 	}
 }

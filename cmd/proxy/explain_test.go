@@ -7,6 +7,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/daemon"
 	"sluice/config"
+	"sluice/internal/filter/catalog"
 	"sluice/policy"
 )
 
@@ -53,7 +54,8 @@ func TestAdviceWorksForEveryRule(t *testing.T) {
 			}
 		}
 	}
-	for name := range assemble.FormRules {
+	for _, r := range catalog.ListFixed() {
+		name := r.Name
 		if _, out, _ := command(t, "", "explain", name); !strings.Contains(out, "cannot be changed under rules") {
 			t.Errorf("%s: %s", name, out)
 		}

@@ -40,6 +40,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/policy"
 )
 
@@ -54,17 +55,8 @@ const (
 	RuleFailed      = "antivirus.failed" // published by the chain
 )
 
-// Rules are all rules of the module. A heuristic match alone tags a message at most; malware that
-// only a minority of the engines finds weighs more.
-var Rules = filter.Rules{
-	{Name: RuleInfected, Force: policy.Reject, Text: "Antivirus has found malware: one engine, or most of them with `convict: majority`."},
-	{Name: RuleMinority, Score: 5, Text: "An antivirus engine has found malware, but too few others agree."},
-	{Name: RuleHeuristic, Score: 3, Text: "An antivirus engine suspects malware by a heuristic, or has found a potentially unwanted program."},
-	{Name: RuleUnscannable, Force: policy.Defer, Class: policy.Unscannable, Text: "An antivirus engine could not scan all of the content (`unscannable` or the engine's `on_failure` decides what happens)."},
-	{Name: RuleEngine, Text: "An antivirus engine did not answer, but enough others did."},
-	{Name: RuleQuorum, Force: policy.Defer, Class: policy.Unscannable, Text: "Fewer antivirus engines answered than `quorum` demands (`unscannable` or the engine's `on_failure` decides what happens)."},
-	{Name: RuleFailed, Force: policy.Defer, Text: "The antivirus module failed. The strictest `on_failure` of all engines decides what happens."},
-}
+// Rules are all rules of the module.
+var Rules = catalog.Export[filter.Rules](catalog.Antivirus)
 
 // A Module scans messages. It serves all sessions at once.
 type Module struct {

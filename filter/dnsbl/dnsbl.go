@@ -29,6 +29,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/policy"
 )
 
@@ -57,9 +58,7 @@ type Settings struct {
 const DefaultTimeout = 5 * time.Second
 
 // Rules of the module. In addition each list has a rule, named "dnsbl." and the name of the list.
-var Rules = filter.Rules{
-	{Name: "dnsbl.failed", Text: "The lists could not be queried. Has no effect unless you set a score or an action."},
-}
+var Rules = catalog.Export[filter.Rules](catalog.DNSLists)
 
 // margin is the time that a check has beyond the timeout of its queries: 1 s, for a busy machine.
 const margin = time.Second

@@ -16,6 +16,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/sites"
 	"sluice/fingerprint"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
@@ -30,15 +31,8 @@ const (
 	ruleFailed   = module + ".failed" // published by the chain
 )
 
-// Rules of the module. README.md has the reasons for the scores.
-var Rules = filter.Rules{
-	{Name: ruleCampaign, Force: policy.Reject, Text: "The message belongs to a reported campaign, perhaps with changes. The detail is the campaign's id."},
-	{Name: ruleReported, Force: policy.Tag, Text: "Three users of the recipient's tenant have reported such mail, but it is not rejected: it comes from the sender whom they reported, or too little good mail is known."},
-	{Name: ruleSimilar, Score: 5, Text: "The message resembles a campaign, or belongs to one whose mail is scored but not rejected."},
-	{Name: rulePassage, Score: 2.5, Text: "The message shares a passage with a campaign, such as a footer, but otherwise says something else."},
-	{Name: ruleLink, Score: 3, Text: "The message has a link that is known from a campaign, but not from good mail."},
-	{Name: ruleFailed, Text: "The module failed. Has no effect unless you set a score or an action."},
-}
+// Rules of the module.
+var Rules = catalog.Export[filter.Rules](catalog.Fuzzy)
 
 // A Module looks messages up in a catalogue of campaigns. It serves all sessions at once.
 type Module struct {

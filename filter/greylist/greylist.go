@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	identify "sluice/internal/filter/sender"
 	"sluice/policy"
 )
@@ -42,12 +43,8 @@ const (
 	ruleFailed = "greylist.failed" // published by the chain
 )
 
-// Rules of the module. They have no effect unless policy greylists the mail.
-var Rules = filter.Rules{
-	{Name: ruleNew, Force: policy.Defer, Class: policy.NewSender, Text: "The sender is new, so the mail is greylisted (`greylist`)."},
-	{Name: rulePassed, Class: policy.NewSender, Text: "The mail was greylisted and has been sent again."},
-	{Name: ruleFailed, Text: "It could not be determined whether the sender is new. Has no effect unless you set a score or an action."},
-}
+// Rules of the module.
+var Rules = catalog.Export[filter.Rules](catalog.Greylist)
 
 // A Module recognises new senders. It serves all sessions at once.
 type Module struct {

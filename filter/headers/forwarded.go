@@ -1,19 +1,15 @@
 package headers
 
 import (
-	"slices"
-
 	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 )
 
 // QUIRK: a forwarder sends from its own address, and moves the author's into the name and into Reply-To. Phishing does
 // that too, but has to lead its readers elsewhere. So the findings about such a name wait for the links.
-
-// aboutName are the rules that a forwarder's name for the author breaks.
-var aboutName = []string{"headers.from_brand", "headers.from_address", "headers.from_domain"}
 
 // findNamedAuthor returns the registered domain that both the name in From and Reply-To have, or "". It is "" too if the
 // name has a company whose domain that is not.
@@ -34,7 +30,7 @@ func (m *message) findNamedAuthor() string {
 
 // holdBack reports whether a finding must wait for the message's links, and then keeps it.
 func (s *scanner) holdBack(f policy.Finding) bool {
-	waits := s.named != "" && slices.Contains(aboutName, f.Rule)
+	waits := s.named != "" && catalog.Find(f.Rule).Has(catalog.AboutName)
 	if waits {
 		s.held = append(s.held, f)
 	}

@@ -19,45 +19,32 @@ import (
 // often than good mail, and less for rules that often match together. README.md has the rates. Of
 // several rules with the same cause only the first counts.
 var traitRules = []rule{
-	{filter.Rule{Name: "headers.from_brand", Score: 3.5, Text: "From shows the name of a company that phishing often imitates, but not the company's address. The detail names the company."},
-		(*message).claims},
-	{filter.Rule{Name: "headers.from_hosting", Score: 2.5, Text: "The domain in From belongs to a service where anybody can get a subdomain."},
-		single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Hosting) }))},
-	{filter.Rule{Name: "headers.from_cheap", Score: 2.6, Text: "The domain in From has a top-level domain that is often abused."},
-		single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Cheap) }))},
-	{filter.Rule{Name: "headers.from_random", Score: 1.5, Text: "The domain in From looks like random letters."},
-		single(aboutDomain, is(func(m *message) bool { return traits.IsRandom(m.domain) }))},
-	{filter.Rule{Name: "headers.from_numbered", Score: 2.6, Text: "The address in From has a word with a serial number before the @, and a number in a subdomain."},
-		single(aboutDomain, is(func(m *message) bool { return isNumbered(m.from.Local, m.domain) }))},
-	{filter.Rule{Name: "headers.mailer_bulk", Score: 5.5, Text: "The header has the marks of a program that is used almost only for unwanted mail. The detail names the field."},
-		single(aboutProgram, findBulkProgram)},
-	{filter.Rule{Name: "headers.mailer_odd", Score: 3.2, Text: "The header names a program for mass mail from a desk, or one that has been obsolete for ten years, or has the Message-ID of a program that it does not name. Does not apply to lists."},
-		single(aboutProgram, unless((*message).fromList, (*message).hasOddProgram))},
-	{filter.Rule{Name: "headers.date_language", Score: 2.5, Text: "The subject is Japanese, but Date has the time zone of China."},
+	{named("headers.from_brand"), (*message).claims},
+	{named("headers.from_hosting"), single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Hosting) }))},
+	{named("headers.from_cheap"), single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Cheap) }))},
+	{named("headers.from_random"), single(aboutDomain, is(func(m *message) bool { return traits.IsRandom(m.domain) }))},
+	{named("headers.from_numbered"), single(aboutDomain, is(func(m *message) bool { return isNumbered(m.from.Local, m.domain) }))},
+	{named("headers.mailer_bulk"), single(aboutProgram, findBulkProgram)},
+	{named("headers.mailer_odd"), single(aboutProgram, unless((*message).fromList, (*message).hasOddProgram))},
+	{named("headers.date_language"),
 		is(func(m *message) bool {
 			return bytes.Contains(m.value[date], []byte("+0800")) && hasKana(m.subject)
 		})},
-	{filter.Rule{Name: "headers.from_stray", Score: 3, Text: "The name in From ends with a comma, semicolon, underscore or vertical bar."},
-		single(aboutWriting, is(func(m *message) bool { return strays(m.value[from], m.author) }))},
-	{filter.Rule{Name: "headers.from_symbols", Score: 3, Text: "The name in From contains emoji or other symbols."},
-		single(aboutWriting, is(func(m *message) bool { return hasSymbols(m.author) }))},
-	{filter.Rule{Name: "headers.8bit", Score: 2.5, Text: "From or Subject contains 8-bit text that is not UTF-8."},
+	{named("headers.from_stray"), single(aboutWriting, is(func(m *message) bool { return strays(m.value[from], m.author) }))},
+	{named("headers.from_symbols"), single(aboutWriting, is(func(m *message) bool { return hasSymbols(m.author) }))},
+	{named("headers.8bit"),
 		single(aboutWriting, is(func(m *message) bool { return foreign8bit(m.value[from]) || foreign8bit(m.value[subject]) }))},
-	{filter.Rule{Name: "headers.unencoded", Score: 2, Text: "From or Subject contains non-ASCII letters that are not encoded."},
-		single(aboutWriting, is(func(m *message) bool { return !ascii(m.value[from]) || !ascii(m.value[subject]) }))},
-	{filter.Rule{Name: "headers.subject_symbols", Score: 1, Text: "The subject contains emoji or other symbols. Does not apply if the reader can unsubscribe."},
-		single(aboutWriting, unless((*message).canLeave, func(m *message) bool { return hasSymbols(m.subject) }))},
-	{filter.Rule{Name: "headers.no_message_id", Score: 1.2, Text: "The message has From and Date but no Message-ID, or only one that a server on the way added."},
+	{named("headers.unencoded"), single(aboutWriting, is(func(m *message) bool { return !ascii(m.value[from]) || !ascii(m.value[subject]) }))},
+	{named("headers.subject_symbols"), single(aboutWriting, unless((*message).canLeave, func(m *message) bool { return hasSymbols(m.subject) }))},
+	{named("headers.no_message_id"),
 		is(func(m *message) bool {
 			return m.count[from] > 0 && m.count[date] > 0 && (m.count[messageID] == 0 || addedID(m.value[messageID]))
 		})},
-	{filter.Rule{Name: "headers.unsubscribe", Score: 3, Text: "List-Unsubscribe contains neither a mail address nor a link."},
-		is(func(m *message) bool { return m.count[unsubscribe] > 0 && !m.listed })},
-	{filter.Rule{Name: "headers.free_blind", Score: 2.8, Text: "The message is from a freemail address and shows no recipient. Does not apply to lists."},
-		unless((*message).fromList, func(m *message) bool { return m.isBlind() && m.fromIs(sites.Mailbox) })},
-	{filter.Rule{Name: "headers.free_reply", Score: 2.5, Text: "The message is from a freemail address, and replies go to another one. Does not apply to lists."},
+	{named("headers.unsubscribe"), is(func(m *message) bool { return m.count[unsubscribe] > 0 && !m.listed })},
+	{named("headers.free_blind"), unless((*message).fromList, func(m *message) bool { return m.isBlind() && m.fromIs(sites.Mailbox) })},
+	{named("headers.free_reply"),
 		unless((*message).fromList, func(m *message) bool { return m.repliesElsewhere() && m.repliesToFreemail() && m.fromIs(sites.Mailbox) })},
-	{filter.Rule{Name: "headers.blind_reply", Score: 2.2, Text: "The message shows no recipient, and replies go to another domain than the one in From, which is no freemail domain. Does not apply to lists."},
+	{named("headers.blind_reply"),
 		unless((*message).fromList, func(m *message) bool {
 			return m.isBlind() && m.repliesElsewhere() && !m.fromIs(sites.Mailbox) && !sameOwner(m.replyTo.Domain, m.from.Domain)
 		})},
@@ -118,7 +105,7 @@ func hasKana(text []byte) bool {
 }
 
 // calledByAddress is the only trait that is about single recipients.
-var calledByAddress = filter.Rule{Name: "headers.subject_to", Score: 3, Text: "The subject or the name in From contains the recipient's address. Does not apply if the reader can unsubscribe, or to the guest's address at the end of an invitation's subject."}
+var calledByAddress = named("headers.subject_to")
 
 // mayInvite reports whether the subject ends with an address in parentheses.
 // QUIRK: Google Calendar names the guest so.

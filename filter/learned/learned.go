@@ -20,6 +20,7 @@ import (
 	"sync"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
@@ -31,11 +32,7 @@ const (
 )
 
 // Rules of the module.
-var Rules = filter.Rules{
-	{Name: ruleScore, Text: "The message looks more like spam than nearly all of your good mail. Scores 5, or 2 for a known sender; once the model has proven itself, 3 if it only leans that way and 7 if it is sure. Less if `learned.starter` finds its words harmless. Never up to `reject`. With `learned.model`, 3 or 5."},
-	{Name: ruleGood, Text: "The message looks less like spam than most of your good mail. Scores -2."},
-	{Name: module + ".failed", Text: "The module failed. Has no effect unless you set a score or an action."},
-}
+var Rules = catalog.Export[filter.Rules](catalog.Learned)
 
 // A Module scores messages by a model. It serves all sessions at once.
 type Module struct {

@@ -13,8 +13,8 @@ import (
 	"sync"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/parse/byteset"
-	"sluice/policy"
 )
 
 // Names of the rules.
@@ -24,10 +24,7 @@ const (
 )
 
 // Rules of the module, in the order of needles.
-var Rules = filter.Rules{
-	{Name: RuleGTUBE, Force: policy.Reject, Text: "The message contains GTUBE, the test string for spam filters."},
-	{Name: RuleEICAR, Force: policy.Reject, Text: "The message contains EICAR, the test string for virus scanners."},
-}
+var Rules = catalog.Select[filter.Rules]([]string{RuleGTUBE, RuleEICAR})
 
 // size is the length of each string: 68 octets, by their definitions.
 const size = 68

@@ -19,6 +19,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
 	"sluice/internal/filter/stage"
 	"sluice/policy"
@@ -45,12 +46,7 @@ const (
 )
 
 // Rules of the module.
-var Rules = filter.Rules{
-	{Name: ruleGood, Class: policy.Sender, Text: "The sender is known (`learned.known_after`), and good mail has come from it or its IP address before. Scores -0.1 to -1."},
-	{Name: ruleBad, Class: policy.Sender, Text: "Bad mail has come from this sender or IP address before. Scores 0.1 to 2.5 for both together."},
-	{Name: ruleUnknown, Class: policy.Sender, Force: policy.Defer, Text: "The client's network mostly names recipients that do not exist, so each of its recipients is first deferred for 10 minutes."},
-	{Name: ruleFailed, Text: "The module failed. Has no effect unless you set a score or an action."},
-}
+var Rules = catalog.Export[filter.Rules](catalog.Reputation)
 
 // A Module scores senders by their earlier mail. It serves all sessions at once.
 type Module struct {

@@ -10,6 +10,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -22,16 +23,7 @@ const (
 )
 
 // Rules are published at RCPT.
-var Rules = filter.Rules{
-	{
-		Name: RuleRate, Force: policy.Defer, Reply: "Too many recipients in a short time, try again later",
-		Text: "The sender has reached `outgoing.per_sender`, or the tenant `outgoing.per_tenant`. The detail says which.",
-	},
-	{
-		Name: RuleSuspended, Force: policy.Defer, Reply: "This sender is suspended, as the account may be stolen; ask your administrator",
-		Text: "The sender wrote to many unknown recipients, or sent spam or malware (`outgoing.suspend`). `sluice outgoing resume` ends it.",
-	},
-}
+var Rules = catalog.Select[filter.Rules]([]string{RuleRate, RuleSuspended})
 
 const (
 	// suspendSpan is the time in which the numbers under outgoing.suspend count: one hour.
@@ -333,12 +325,6 @@ func (g *Guard) judge(k key, s *suspect) {
 	g.suspend(one)
 }
 
-// convictions are the rules that say by themselves that a message is spam or malware.
-var convictions = []string{
-	"literal.gtube", "literal.eicar", "antivirus.infected", "fuzzy.campaign",
-	"rspamd.reject", "rspamd.discard", "milter.reject", "milter.discard",
-}
-
 // isRefusedAsBad reports whether a message of the sender's own was refused as spam or malware, or
 // would have been without shadow mode. A deferred one is not: it would count at each attempt.
 func (g *Guard) isRefusedAsBad(o *filter.Outcome, scope *policy.Scope) bool {
@@ -346,16 +332,13 @@ func (g *Guard) isRefusedAsBad(o *filter.Outcome, scope *policy.Scope) bool {
 	if o.Verdict != rejected && o.Shadow != policy.Reject || has(func(f policy.Finding) bool { return f.Rule == policy.RuleOutgoingAuthor }) {
 		return false
 	}
-	switch module, _, _ := strings.Cut(o.Rule, "."); module {
-	case "dnsbl", "learned", "spamd": // the operator has given them an action, or their score decided
+	switch r := catalog.Find(o.Rule); {
+	case r.IsIn(catalog.DNSLists, catalog.Learned, catalog.Starter, catalog.Spamd): // the operator has given them an action, or their score decided
 		return true
-	case "attachment", "leak":
-	default:
-		if o.Threshold > 0 {
-			return true
-		}
+	case o.Threshold > 0 && !r.Has(catalog.Forbids):
+		return true
 	}
 	return has(func(f policy.Finding) bool {
-		return slices.Contains(convictions, f.Rule) && g.Site.Effect(scope, &f) != Off
+		return catalog.Find(f.Rule).Has(catalog.Convicts) && g.Site.Effect(scope, &f) != Off
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/leak"
 	"sluice/internal/filter/prepared"
 	"sluice/internal/mail/dnsname"
@@ -19,19 +20,12 @@ import (
 	"sluice/policy"
 )
 
-// Rules has the rules at the index of their kind. They are not of the class Sender, so an allow entry does not lift
-// them: partners' accounts get stolen.
-var Rules = filter.Rules{
-	banlist.Word: {
-		Name: banlist.Kinds[banlist.Word].Rule, Force: policy.Tag, Local: true, Reply: "The message contains a word that the recipient does not accept",
-		Text: "The message has one of `banned.words`. The detail names the level and the entry's number.",
-	},
-	banlist.Link: {
-		Name: banlist.Kinds[banlist.Link].Rule, Force: policy.Reject, Local: true, Reply: "The message has a link to a site that the recipient does not accept",
-		Text: "A link leads to one of `banned.links`. The detail names the level and the entry's number.",
-	},
-	{Name: "banned.failed", Force: policy.Defer, Text: "The module failed."},
-}
+// Rules has the rules at the index of their kind.
+var Rules = catalog.Select[filter.Rules]([]string{
+	banlist.Word: banlist.Kinds[banlist.Word].Rule,
+	banlist.Link: banlist.Kinds[banlist.Link].Rule,
+	"banned.failed",
+})
 
 // A Module is the filter module "banned". It needs filter.Content and package links in the chain.
 type Module struct {

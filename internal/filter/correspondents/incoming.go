@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
 	"sluice/stream/mime"
@@ -19,13 +20,7 @@ const (
 )
 
 // Rules of the module for incoming mail.
-var Rules = filter.Rules{
-	{Name: ruleKnown, Score: -2, Text: "The recipient has written to the address in From, which is authenticated. The mail is not greylisted."},
-	{Name: ruleAnswer, Score: -2, Text: "The message answers one that the recipient sent to the domain in From, which is authenticated. The mail is not greylisted."},
-	{Name: ruleBackscatter, Reply: "The recipient did not send the returned message",
-		Text: "A delivery report returns a header that the recipient has not sent through the relay in the last 30 days. Has no effect unless you set a score or an action."},
-	{Name: "replies.failed", Text: "The module failed. Has no effect unless you set a score or an action."},
-}
+var Rules = catalog.Export[filter.Rules](catalog.Replies)
 
 // BestFindings returns the findings of a correspondent's answer.
 func BestFindings() []policy.Finding {

@@ -15,6 +15,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
 	"sluice/internal/mail/lookalike"
 	"sluice/policy"
@@ -27,15 +28,7 @@ const (
 )
 
 // Rules of the module.
-var Rules = filter.Rules{
-	{Name: ruleName, Score: 4, Force: policy.Tag, Class: policy.Sender, Local: true,
-		Text:  "From shows one of the recipient's `protected_names`, but its address is not one of that name's, or is forged. The detail says which.",
-		Reply: "The name in From is reserved for somebody else"},
-	{Name: ruleDomain, Score: 3, Class: policy.Sender, Local: true,
-		Text:  "The domain in From looks like one of the tenant's own, but is not. The detail says how.",
-		Reply: "The domain in From looks like the recipient's"},
-	{Name: "protected.failed", Text: "The module failed. Has no effect unless you set a score or an action."},
-}
+var Rules = catalog.Export[filter.Rules](catalog.Protected)
 
 // A Module compares From with the recipients' names and domains. It serves all sessions at once, and
 // needs filter.Content in the chain.

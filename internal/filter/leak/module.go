@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/prepared"
 	"sluice/policy"
 	"sluice/stream/mime"
@@ -14,20 +15,11 @@ import (
 )
 
 // Rules has the rules at the index of their kind.
-var Rules = filter.Rules{
-	card: {
-		Name: "leak.card", Force: policy.Reject, Reply: "The message contains numbers of payment cards, which must not be sent",
-		Text: "The message has as many different numbers of payment cards as `outgoing.leak.cards` says.",
-	},
-	iban: {
-		Name: "leak.iban", Force: policy.Reject, Reply: "The message contains more bank accounts (IBAN) than may be sent",
-		Text: "The message has as many different IBANs as `outgoing.leak.ibans` says.",
-	},
-	word: {
-		Name: "leak.word", Force: policy.Reject, Reply: "The message contains a word that must not be sent",
-		Text: "The message has one of `outgoing.leak.words`.",
-	},
-}
+var Rules = catalog.Select[filter.Rules]([]string{
+	card: "leak.card",
+	iban: "leak.iban",
+	word: "leak.word",
+})
 
 // A kind is what is looked for.
 type kind int

@@ -2,6 +2,7 @@ package learning
 
 import (
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/policy"
 )
 
@@ -27,7 +28,7 @@ const (
 // circumstances are what other modules say about a message.
 type circumstances struct {
 	points   float64 // of all rules
-	everyday float64 // of those for which isEveryday holds
+	everyday float64 // of those with catalog.Everyday, whose facts the model has seen already
 	against  bool    // another rule has a point
 	plain    bool    // see isPlain
 	asked    bool    // there is a second opinion
@@ -40,24 +41,12 @@ func (c *circumstances) addFindings(ch *filter.Channel) {
 		if f.Mild || f.Local {
 			return
 		}
-		if c.points += f.Score; f.Score > 0 && isEveryday(f.Rule) {
+		if c.points += f.Score; f.Score > 0 && catalog.Find(f.Rule).Has(catalog.Everyday) {
 			c.everyday += f.Score
 		} else if f.Score >= 1 {
 			c.against = true
 		}
 	})
-}
-
-// isEveryday reports whether a rule tells little more than that a program wrote the message, or a small site sent it.
-// The model has seen that already.
-func isEveryday(rule string) bool {
-	switch rule {
-	case "headers.html_only", "headers.lone_page", "headers.unencoded", "headers.subject_capitals", "headers.no_message_id",
-		"headers.no_date", "headers.no_to", "headers.no_subject", "headers.to_is_from", "headers.reply_freemail",
-		"links.mismatch", "links.elsewhere", "links.lone", "links.redirector", "mime.duplicate", "mime.encoding", "auth.nobody", "auth.own_domain":
-		return true
-	}
-	return false
 }
 
 // temper returns what is left of a stranger's points if neither the words of the site's own spam, nor the second opinion,

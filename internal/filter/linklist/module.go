@@ -9,16 +9,15 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 )
 
 const ruleListed = "links.listed"
 
-// Rules are the module's rules. Like a DNS list, a link list alone tags a message and does not refuse it.
-var Rules = filter.Rules{
-	{Name: ruleListed, Score: 8, Text: "A link is on a list of phishing or malware. The detail names the list, and says whether it has the `url` or the `host`."},
-}
+// Rules are the module's rules.
+var Rules = catalog.Export[filter.Rules](catalog.LinkLists)
 
 // A Module compares the links that package links finds with the lists.
 type Module struct {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/policy"
 )
 
@@ -100,5 +101,5 @@ func (m *module) failedRule() filter.Rule {
 }
 
 func (m *module) sizeRule() filter.Rule {
-	return filter.Rule{Name: m.name + "." + ruleSize, Class: policy.OverLimit, Text: "The message is too large for the module to see all of it (`max_size`)."}
+	return catalog.Get[filter.Rule](m.name + "." + ruleSize)
 }

@@ -3,11 +3,11 @@ package reported
 import (
 	"math"
 	"strconv"
-	"strings"
 	"time"
 
 	"sluice/filter"
 	"sluice/fingerprint"
+	"sluice/internal/filter/catalog"
 )
 
 // Rules whose findings have the ID of a report as their detail.
@@ -70,7 +70,7 @@ func (x *Index) IsReported(id fingerprint.ID) bool {
 
 // CampaignOf returns the campaign that a finding names, or 0.
 func CampaignOf(rule, detail string) fingerprint.ID {
-	if !strings.HasPrefix(rule, "fuzzy.") {
+	if !catalog.Find(rule).IsIn(catalog.Fuzzy) {
 		return 0
 	}
 	id, _ := strconv.ParseUint(detail, 16, 64) // 0 for the module's failure

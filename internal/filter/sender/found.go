@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/policy"
 	"sluice/stream/mime"
 )
@@ -48,11 +49,7 @@ func Of(o filter.Outcome) Sender {
 }
 
 // Rules of the Module.
-var Rules = filter.Rules{
-	{Name: RuleFirst, Text: "From is authenticated, and this sender is new to the recipient's tenant. Your mail server can warn people of it."},
-	{Name: RuleUnproven, Text: "From is not authenticated, so nothing says who wrote the message. Your mail server can warn people of it."},
-	{Name: "sender.failed", Text: "The module failed. Has no effect unless you set a score or an action."},
-}
+var Rules = catalog.Export[filter.Rules](catalog.Sender)
 
 // A Module reads a message's author and client from its header, so that they are known even if
 // nothing authenticates it. It needs filter.Content in the chain. It also publishes on Placed and the

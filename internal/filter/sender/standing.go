@@ -2,9 +2,9 @@ package sender
 
 import (
 	"slices"
-	"strings"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/policy"
 )
 
@@ -157,12 +157,11 @@ func bySettings(o *filter.Outcome) bool {
 	if o.Threshold == 0 && decides(true) && !decides(false) {
 		return true
 	}
-	for _, other := range []string{"reputation.", "reports.", "list.", "user.", "smtp.", RuleFirst, RuleUnproven} {
-		if strings.HasPrefix(o.Rule, other) {
-			return true
-		}
+	r := catalog.Find(o.Rule)
+	if r.IsIn(catalog.Reputation, catalog.Reports, catalog.Lists, catalog.User, catalog.Wire) || r.IsFixed() || r.Has(catalog.Warns) {
+		return true
 	}
-	if _, is := Disliked.LastOfOutcome(*o); is && (o.Threshold > 0 || strings.HasPrefix(o.Rule, "fuzzy.")) {
+	if _, is := Disliked.LastOfOutcome(*o); is && (o.Threshold > 0 || r.IsIn(catalog.Fuzzy)) {
 		return true
 	}
 	p, _ := Placed.LastOfOutcome(*o)

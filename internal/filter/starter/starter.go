@@ -16,6 +16,7 @@ import (
 	"sync"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/sender"
 	"sluice/internal/mail/dnsname"
@@ -25,10 +26,7 @@ import (
 const moduleName = "starter"
 
 // Rules of the Module.
-var Rules = filter.Rules{
-	{Name: "learned.starter", Text: "A stranger's text reads like spam to the model that ships with Sluice. Scores up to 5, and half of that for a reply, bulk mail, mail from a private network or the recipient's domain, and mail that links to its authenticated sender, only to the recipient, or to more than two sites. Never tags alone, and never counts up to `reject`. Only the greater of it and `learned.score` counts; `learned.good` silences it."},
-	{Name: moduleName + ".failed", Text: "The module failed. Has no effect unless you set a score or an action."},
-}
+var Rules = catalog.Export[filter.Rules](catalog.Starter)
 
 const (
 	// Points begin at the sum leastSum, where a tenth of good mail is left, and grow by one for each unit, from leastPoints

@@ -10,6 +10,7 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/stream/mime"
 	"sluice/stream/unpack"
 )
@@ -20,10 +21,7 @@ const (
 )
 
 // Rules are those of Module.
-var Rules = filter.Rules{
-	{Name: ruleOpened, Text: "PGP/MIME content was decrypted and scanned. The recipient gets the message as it came."},
-	{Name: ruleClosed, Text: "The tenant has keys, but PGP/MIME content was not scanned: it is for another key, damaged, too large, or the message has more than 4 such parts."},
-}
+var Rules = catalog.Export[filter.Rules](catalog.Decrypt)
 
 // mostParts is the number of encrypted parts that are tried in one message: 4. Mail has one, and a few
 // more if encrypted mail is forwarded.

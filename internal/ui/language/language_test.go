@@ -67,7 +67,7 @@ func TestStaffWords(t *testing.T) {
 }
 
 // sources are the files that word what users read. All their sentences need a translation, but for forStaff.
-var sources = strings.Fields(`console/pages/*.html quarantine/letter.* tracking/explain.go tracking/*outgoing.go
+var sources = strings.Fields(`console/pages/*.html quarantine/letter.* internal/filter/catalog/reasons.go
 	quarantine/held.go quarantine/plan.go quarantine/release.go quarantine/storedrelease.go quarantine/restore.go
 	console/language.go console/linkmail.go console/view.go console/viewshelves.go console/words.go console/serve.go console/missing.go
 	console/held.go console/restore.go console/report.go console/reportstory.go console/outgoing.go console/waited.go console/shelves.go
@@ -126,7 +126,7 @@ func TestNoTextIsMissing(t *testing.T) {
 // A text is in use if the code has all its words. Code puts some texts together, so they are looked for in parts.
 func TestNoTextIsUnused(t *testing.T) {
 	var code strings.Builder
-	for _, source := range readAll(t, "console/*.go", "console/pages/*", "quarantine/*", "tracking/*.go", "settings/check.go", "internal/parse/banlist/*.go") {
+	for _, source := range readAll(t, "console/*.go", "console/pages/*", "quarantine/*", "tracking/*.go", "internal/filter/catalog/reasons.go", "settings/check.go", "internal/parse/banlist/*.go") {
 		code.WriteString(strings.ToLower(source))
 	}
 	joints := regexp.MustCompile(`\{\w+\}( messages| senders| people)?|^would have been |: |[“”]`)

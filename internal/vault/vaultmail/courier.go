@@ -12,6 +12,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/policy"
@@ -155,7 +156,7 @@ var ourID = regexp.MustCompile(` ?\(id=[\w.]+\)$`)
 func isNews(f policy.Finding, card *vault.Card) bool {
 	switch {
 	case f.Rule == "content.failed", f.Rule == unpack.RuleTime, f.Rule == unpack.RuleMemory:
-	case !strings.HasPrefix(f.Rule, "antivirus."):
+	case !catalog.Find(f.Rule).IsIn(catalog.Antivirus):
 		return false
 	}
 	return !slices.ContainsFunc(card.Findings, func(old vault.Finding) bool { return old.Rule == f.Rule })

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/parse/byteset"
 	"sluice/internal/vault"
 	"sluice/policy"
@@ -17,9 +18,7 @@ import (
 )
 
 // Rules of the Module.
-var Rules = filter.Rules{
-	{Name: "vault.failed", Text: "The text of the message could not be read for the vault, so no search finds it by its words. Has no effect unless you set a score or an action."},
-}
+var Rules = catalog.Export[filter.Rules](catalog.Vault)
 
 // A Module collects for the cards what a reader sees of a message. It needs filter.Content and the module links in the
 // chain. It reads only mail that may be held or copied.

@@ -2,7 +2,6 @@ package assemble
 
 import (
 	"context"
-	"slices"
 
 	"sluice/filter"
 	"sluice/filter/antivirus"
@@ -17,8 +16,8 @@ import (
 	"sluice/filter/links"
 	"sluice/filter/literal"
 	"sluice/filter/reputation"
-	"sluice/internal/filter/abuse"
 	"sluice/internal/filter/banned"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/filter/impersonation"
 	"sluice/internal/filter/leak"
@@ -62,19 +61,19 @@ const (
 // table has the modules in the order in which a message passes them.
 var table = []module{
 	{
-		name: "smtp", rules: wireRules,
+		name: "smtp", rules: catalog.Export[Rules](catalog.Wire),
 		text: "What a sender does on the wire.",
 	},
 	{
-		name: "list", rules: listRules,
+		name: "list", rules: catalog.Export[Rules](catalog.Lists),
 		text: "The allow and block lists.",
 	},
 	{
-		name: "user", rules: userRules,
+		name: "user", rules: catalog.Export[Rules](catalog.User),
 		text: "Rules under `user_rules`: `user.` and the name.",
 	},
 	{
-		name: "outgoing", origins: outgoing, rules: slices.Concat(outgoingRules, abuse.Rules),
+		name: "outgoing", origins: outgoing, rules: catalog.Export[Rules](catalog.Outgoing),
 		build: always(func(b *builder) filter.Entry { return filter.Entry{Module: b.Guard} }),
 		text:  "Who sends outgoing mail, and how much. Set these rules under `outgoing.rules`.",
 	},

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"sluice/console"
 	"sluice/filter"
 	"sluice/filter/antivirus"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/problem"
 	"sluice/policy"
 	"sluice/stream"
@@ -55,7 +55,7 @@ func (w *scanWatch) note(r *stream.Record) {
 		w.areSound.Store(false)
 	}
 	switch {
-	case r.Code/100 == 4 && (r.Rule == antivirus.RuleQuorum || strings.HasSuffix(r.Rule, ".failed")):
+	case r.Code/100 == 4 && (r.Rule == antivirus.RuleQuorum || catalog.Find(r.Rule).Has(catalog.Failure)):
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if w.failures.Add(1) == 1 || r.Time.Sub(w.last) > failureShown {

@@ -8,6 +8,7 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/outgoing/encryption"
 	"sluice/policy"
 	"sluice/tracking"
@@ -33,14 +34,14 @@ type advice struct {
 // adviseOn returns what an operator can do about a rule of a module.
 func adviseOn(r filter.Rule) (all []advice) {
 	set := func(to, setting string) advice { return advice{to, fmt.Sprintf("rules: {%s: {%s}}", r.Name, setting)} }
-	switch module, _, _ := strings.Cut(r.Name, "."); {
+	switch {
 	case r.Name == encryption.RuleKey:
 		return []advice{{To: "Renew or remove the recipient's key in relay.encrypt."}}
 	case r.Name == policy.RuleAllow || r.Name == policy.RuleForgiven:
 		return []advice{set("To ignore all such entries", "off: true")}
 	case r.Name == policy.RuleBlock:
 		all = []advice{{To: "To let one sender through, remove the entry from its block list."}}
-	case module == "outgoing" || module == "leak": // no list applies to outgoing mail
+	case catalog.Find(r.Name).IsIn(catalog.Outgoing, catalog.Leak): // no list applies to outgoing mail
 		off := set("To turn it off", "off: true")
 		return []advice{{off.To, "outgoing: {" + off.Write + "}"}}
 	default:
@@ -61,16 +62,17 @@ func StoryOf(name string) (s RuleStory, ok bool) {
 	return s, s.Meaning != ""
 }
 
-// storyAmong returns the story of one of these rules or of assemble.FormRules. Without such a rule it has no Meaning.
+// storyAmong returns the story of one of these rules or of a fixed one. Without such a rule it has no Meaning.
 func storyAmong(rules []filter.Rule, name string) (s RuleStory) {
 	s.Rule, s.Action = name, "deliver"
 	if at := slices.IndexFunc(rules, func(r filter.Rule) bool { return r.Name == name }); at >= 0 {
 		r := rules[at]
 		s.Meaning, s.Score, s.Action = strings.ReplaceAll(r.Text, "`", ""), r.Score, r.Force.String()
 		s.Advice = adviseOn(r)
-	} else if s.Meaning = strings.ReplaceAll(assemble.FormRules[name], "`", ""); s.Meaning == "" {
+	} else if r := catalog.Find(name); !r.IsFixed() {
 		return s
 	} else {
+		s.Meaning = strings.ReplaceAll(r.Definition(), "`", "")
 		s.Advice = []advice{{To: "It cannot be changed under rules or allow. If a setting is named above, change that."}}
 	}
 	e := tracking.Explain(name)

@@ -9,8 +9,8 @@ import (
 	"text/tabwriter"
 	"unicode"
 
-	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/parse/banlist"
 	"sluice/policy"
 	"sluice/stream/mime"
@@ -123,23 +123,14 @@ func (r *Result) printFindings(out io.Writer, explain bool) {
 		}
 		told[rule] = true
 	}
-	if rule := r.disposition.Rule; explain && assemble.FormRules[rule] != "" {
-		fmt.Fprintf(out, "  %s\n    %s\n", rule, assemble.FormRules[rule])
+	if rule := catalog.Find(r.disposition.Rule); explain && rule.IsFixed() {
+		fmt.Fprintf(out, "  %s\n    %s\n", rule.Name, rule.Definition())
 	}
 }
 
 // explanation returns the meaning of a rule, or "".
 func (r *Result) explanation(rule string) string {
-	if text := r.rules.FindText(rule); text != "" {
-		return text
-	}
-	switch module, _, _ := strings.Cut(rule, "."); module {
-	case "user":
-		return "A rule of your own."
-	case "dnsbl":
-		return "A DNS list has the sender, or something that the message refers to."
-	}
-	return ""
+	return cmp.Or(r.rules.FindText(rule), catalog.Find(rule).Definition())
 }
 
 // effectWords returns the effect of a finding in words.

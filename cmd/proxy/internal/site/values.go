@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/console"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/stats"
 	"sluice/internal/tenant/group"
@@ -130,7 +130,7 @@ func (s *Site) Commanded() []console.Commanded { return s.Parts.Commanded() }
 
 // Rule implements console.Site.
 func (s *Site) Rule(name string) string {
-	return cmp.Or(s.conf().KnownRules.FindText(name), assemble.FormRules[name])
+	return cmp.Or(s.conf().KnownRules.FindText(name), catalog.Find(name).Definition())
 }
 
 // askWait is how long a mail server may take to answer for a page: 20 s.

@@ -1,0 +1,69 @@
+package catalog
+
+import "sluice/policy"
+
+// Reputation has the rules of the module reputation.
+var Reputation = Table{
+	{Name: "reputation.good", Class: policy.Sender, Reason: goodBefore,
+		Text: "The sender is known, and good mail has come from it or its IP address before.", Setting: "`learned.known_after`", Note: "Scores -0.1 to -1."},
+	{Name: "reputation.bad", Class: policy.Sender, Reason: spamBefore, Text: "Bad mail has come from this sender or IP address before.",
+		Note: "Scores 0.1 to 2.5 for both together."},
+	{Name: "reputation.unknown", Force: policy.Defer, Class: policy.Sender, Reason: guessesAddresses,
+		Text: "The client's network mostly names recipients that do not exist, so each of its recipients is first deferred for 10 minutes."},
+	ignoredFailure("reputation.failed"),
+}
+
+// Replies has the rules of the module replies.
+var Replies = Table{
+	{Name: "replies.known", Score: -2, Reason: correspondent,
+		Text: "The recipient has written to the address in From, which is authenticated. The mail is not greylisted."},
+	{Name: "replies.answer", Score: -2, Reason: correspondent,
+		Text: "The message answers one that the recipient sent to the domain in From, which is authenticated. The mail is not greylisted."},
+	{Name: "replies.backscatter", Reason: backscatter,
+		Text:  "A delivery report returns a header that the recipient has not sent through the relay in the last 30 days.",
+		Note:  "Has no effect unless you set a score or an action.",
+		Reply: "The recipient did not send the returned message"},
+	ignoredFailure("replies.failed"),
+}
+
+// Starter has the rules of the module starter.
+var Starter = Table{
+	{Name: "learned.starter", Reason: likeKnownSpam, Text: "A stranger's text reads like spam to the model that ships with Sluice.",
+		Note: "Scores up to 5, and half of that for a reply, bulk mail, mail from a private network or the recipient's domain, and mail that links to its authenticated sender, only to the recipient, or to more than two sites. Never tags alone, and never counts up to `reject`. Only the greater of it and `learned.score` counts; `learned.good` silences it."},
+	ignoredFailure("starter.failed"),
+}
+
+// Learned has the rules of the module learned.
+var Learned = Table{
+	{Name: "learned.score", Reason: likeKnownSpam, Text: "The message resembles the spam that the filter has learned from.",
+		Note: "It looks more like spam than nearly all of your good mail. Scores 5, or 2 for a known sender; once the model has proven itself, 3 if it only leans that way and 7 if it is sure. Less if `learned.starter` finds its words harmless. Never up to `reject`. With `learned.model`, 3 or 5."},
+	{Name: "learned.good", Reason: likeGoodMail, Text: "The message looks less like spam than most of your good mail.", Note: "Scores -2."},
+	ignoredFailure("learned.failed"),
+}
+
+// Fuzzy has the rules of the module fuzzy. filter/fuzzy/README.md has the reasons for the scores.
+var Fuzzy = Table{
+	{Name: "fuzzy.campaign", Force: policy.Reject, Reason: likeReported, Flags: Convicts,
+		Text: "The message belongs to a reported campaign, perhaps with changes.", Note: "The detail is the campaign's id."},
+	{Name: "fuzzy.reported", Force: policy.Tag, Reason: likeReported,
+		Text: "Three users of the recipient's tenant have reported such mail, but it is not rejected: it comes from the sender whom they reported, or too little good mail is known."},
+	{Name: "fuzzy.similar", Score: 5, Reason: likeReported, Text: "The message resembles a campaign, or belongs to one whose mail is scored but not rejected."},
+	{Name: "fuzzy.passage", Score: 2.5, Reason: likeReported,
+		Text: "The message shares a passage with a campaign, such as a footer, but otherwise says something else."},
+	{Name: "fuzzy.link", Score: 3, Reason: likeReported, Text: "The message has a link that is known from a campaign, but not from good mail."},
+	ignoredFailure("fuzzy.failed"),
+}
+
+// Reports has the rules of the module reports.
+var Reports = Table{
+	{Name: "reports.sender", Force: policy.Tag, Class: policy.Sender, Local: true, Reason: senderReported,
+		Text: "The recipient has reported mail from this authenticated address as spam.", Note: "The detail is the report's id."},
+	{Name: "reports.copy", Force: policy.Tag, Class: policy.Sender, Local: true, Reason: copyReported,
+		Text: "The recipient has reported a copy of this message as spam.", Note: "The detail is the report's id."},
+	{Name: "reports.staff", Force: policy.Tag, Class: policy.Sender, Local: true, Reason: staffReported,
+		Text: "Staff have reported a copy of this message as spam.", Note: "The detail is the report's id."},
+	{Name: "reports.demoted", Local: true, Reason: demoted,
+		Text: "The sender would be a known one, but its mail was reported. What it loses by that does not get the message rejected."},
+	{Name: "reports.failed", Reason: unchecked, Flags: Failure, Text: "The module failed, so the message has no receipt, and no report tags it.",
+		Note: "Has no other effect unless you set a score or an action."},
+}
