@@ -21,7 +21,7 @@ const maxAccessed = 100
 func (c *Console) recordAccess(q *call, mailbox, kind, name string) error {
 	name = cmp.Or(wire.OneLine(name, maxAccessed), "?") // the words may all be invisible
 	recorded := func(r settings.Record) bool { return r.Who == q.who.name && (r.Name == name || r.Value == name) }
-	if c.isOwn(q.who, mailbox) || slices.ContainsFunc(c.Book.Of(mailbox, kind), recorded) {
+	if slices.ContainsFunc(c.Book.Of(mailbox, kind), recorded) {
 		c.logAccess(q, mailbox, kind, name)
 		return nil
 	}

@@ -2,10 +2,13 @@ package console
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/ruleset"
+	"sluice/internal/tenant/tenure"
+	"sluice/policy"
 	"sluice/settings"
 )
 
@@ -48,7 +51,7 @@ func (c *Console) listChanges(q *call) (any, error) {
 func (c *Console) changesBefore(p *person, before time.Time) *changePage {
 	c = c.withMemo()
 	page := &changePage{Changes: []change{}}
-	for _, r := range c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.all, Within: c.reachOf(p)}) {
+	for _, r := range c.findChanges(p, before) {
 		page.Next = r.Time.Format(time.RFC3339Nano)
 		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, c.nameOfBanned(p, r), r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands && !guards[r.Kind].access})
 	}
@@ -56,6 +59,27 @@ func (c *Console) changesBefore(p *person, before time.Time) *changePage {
 		page.Next = ""
 	}
 	return page
+}
+
+// findChanges returns the records for a page. They include the time in which p had an address that she has given up.
+func (c *Console) findChanges(p *person, before time.Time) []settings.Record {
+	found := c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.all, Within: c.reachOf(p)})
+	if p.all {
+		return found
+	}
+	for old, rename := range tenure.ListGivenUp(names{c}, tenure.ListOwn(names{c}, p.mailbox, p.addresses)) {
+		f := settings.Filter{Owner: func(owner string) bool { return owner == old }, Before: before, Limit: changeLimit, Within: []string{policy.DomainOf(old)}}
+		if end := tenure.Time(rename.End.Since); before.IsZero() || end.Before(before) {
+			f.Before = end
+		}
+		for _, r := range c.Book.Changes(f) {
+			if r.Stands = false; r.Time.UnixMicro() >= rename.Start.Since {
+				found = append(found, r)
+			}
+		}
+		slices.SortStableFunc(found, func(a, b settings.Record) int { return b.Time.Compare(a.Time) })
+	}
+	return found[:min(len(found), changeLimit)]
 }
 
 // sees returns a function that reports whether p may see the changes of an owner. Nil means all.

@@ -85,17 +85,17 @@ func (m heldMail) carryOut(q *call, h quarantine.Held, act string, o quarantine.
 		return answer, save(changes)
 	}
 	if h.IsStray() { // no mailbox has its records
-		if act == settings.Release {
-			if err := m.recordUse(q, h, settings.Restore); err != nil {
-				return quarantine.Answer{}, err
-			}
-		}
 		save = func([]settings.Change) error {
 			m.c.logChanges(q, []audit.Change{{Owner: h.Rcpt, Kind: act, Name: h.ID, After: "yes"}})
 			return nil
 		}
 	} else if _, err := m.c.permitAll(q, changes, nil); err != nil {
 		return quarantine.Answer{}, err
+	}
+	if act == settings.Release && answer.State == quarantine.Released && !m.isFiledUnderRcpt(h) { // else the release is its record
+		if err := m.recordUse(q, h, settings.Restore); err != nil {
+			return quarantine.Answer{}, err
+		}
 	}
 	q.allowTime(deliveryTime)
 	answer, err := m.c.Desk.CarryOut(q.Context(), h, answer, changes, save)
@@ -171,7 +171,7 @@ func (m heldMail) search(q *call, mailbox string, query quarantine.Query) (quara
 	words := strings.TrimSpace(query.Text + " " + query.From)
 	if m.hasVault() && mailbox != "" && words != "" && m.c.over(m.who, mailbox) != nobody {
 		if query.InText = query.Text != "" && m.reads(mailbox); query.InText || query.Shelf != string(vault.Held) {
-			if err := m.c.recordAccess(q, mailbox, settings.Search, words); err != nil {
+			if err := m.recordSearch(q, mailbox, query, words); err != nil {
 				return quarantine.Page{}, err
 			}
 		}
@@ -193,32 +193,6 @@ func (m heldMail) read(q *call, h quarantine.Held) (text string, attachments []s
 		attachments = append(attachments, plain(name))
 	}
 	return text, attachments, nil
-}
-
-// recordUse records access to a message. That is told to its mailbox, or, if somebody else has that now, to the tenant
-// or the operators.
-func (m heldMail) recordUse(q *call, h quarantine.Held, kind string) error {
-	owner := h.Rcpt
-	if h.IsStray() {
-		switch _, standing, err := m.place(q.Context(), h.ID); {
-		case err != nil:
-			return heldError(err)
-		case standing == tenure.Stray && m.who.all:
-			owner = policy.Everybody
-		case standing != tenure.Lent, m.c.ownerFor(kind, owner) != owner:
-			owner = m.c.tenantFor(m.who, owner)
-		}
-	}
-	return m.c.recordAccess(q, owner, kind, h.ID)
-}
-
-// tenantFor returns the owner who is told what p does with the mail of a mailbox's former holder.
-func (c *Console) tenantFor(p *person, mailbox string) string {
-	tenant, _ := c.tenantOf(mailbox)
-	if owner := policy.TenantOwner + tenant; c.over(p, owner) != nobody {
-		return owner
-	}
-	return mailbox // without a tenant, as admins do not see the top level
 }
 
 // mayDownload reports whether the person may have a message as a file, which is as good as its release.
@@ -257,6 +231,10 @@ func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restore
 	case len(r.IDs) == 1:
 		what = r.IDs[0]
 	}
+	chosen := vault.Query{Shelf: vault.Copy, Since: r.Since, Until: r.Until, Skip: func(e vault.Entry) bool { return len(r.IDs) > 0 && !slices.Contains(r.IDs, e.ID) }}
+	if err := m.recordForOthers(q, r.Mailbox, chosen, settings.Restore, what); err != nil {
+		return quarantine.Restored{}, err
+	}
 	done, err := m.c.Desk.Restore(q.Context(), r)
 	if deferred, is := errors.AsType[*quarantine.DeferredError](err); is {
 		return done, &failure{Status: http.StatusServiceUnavailable, Text: "The mail server does not take the next copy at present. " + deferred.Reply}
@@ -266,10 +244,8 @@ func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restore
 		return done, errNext
 	case errors.Is(err, quarantine.ErrGone):
 		return done, errNotStored
-	case done.Restored > 0 && r.Next == "":
-		m.recordDeed(q, r.Mailbox, settings.Restore, what)
 	case done.Restored > 0:
-		m.c.logAccess(q, r.Mailbox, settings.Restore, what)
+		m.recordDeed(q, r.Mailbox, settings.Restore, what)
 	}
 	return done, vaultError(err)
 }
@@ -305,8 +281,6 @@ func (m heldMail) describe(whose vaultaccess.Person) (owner, name string) {
 		return policy.Everybody, whose.Address
 	case !whose.Present:
 		return m.c.tenantFor(m.who, whose.Address), "the former " + whose.Address
-	case m.c.ownerFor(settings.Erase, whose.Address) != whose.Address:
-		return m.c.tenantFor(m.who, whose.Address), whose.Address
 	}
 	return whose.Address, whose.Address
 }
@@ -318,7 +292,7 @@ func (m heldMail) lacksKey() bool {
 
 // recordDeed records what has been done and cannot be taken back. So a failure is only logged.
 func (m heldMail) recordDeed(q *call, mailbox, kind, name string) {
-	if m.c.recordAccess(q, mailbox, kind, name) != nil {
+	if !m.c.isOwn(m.who, mailbox) && m.c.recordAccess(q, mailbox, kind, name) != nil {
 		m.c.logAccess(q, mailbox, kind, name)
 		m.c.Log.Warn("done, but missing from the list of changes", "kind", kind)
 	}

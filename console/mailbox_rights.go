@@ -19,6 +19,8 @@ type listEdit struct {
 // applyPlan saves a plan, and returns what it has changed.
 func (c *Console) applyPlan(q *call, plan *mailboxes.Plan, force bool) (*listChange, error) {
 	change := settings.Change{Owner: policy.TenantOwner + plan.Tenant, Kind: settings.Mailboxes}
+	known := c.withMemo()
+	plan.IsStaff = func(address string) bool { return known.holderAt(address).highest() != nobody }
 	if err := c.saveEdit(q, []settings.Change{change}, &listEdit{plan, force}); err != nil {
 		return nil, err
 	}

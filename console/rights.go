@@ -210,7 +210,7 @@ func (c *Console) recordOwner(owner string) string {
 // ownerFor is recordOwner for a kind of change. Access to stored mail is recorded for the mailbox under which it is
 // filed, also if that address leads to another by now.
 func (c *Console) ownerFor(kind, owner string) string {
-	if guards[kind].access && isMailbox(owner) && c.site.TenureOf(owner).Lent != 0 {
+	if guards[kind].access {
 		return owner
 	}
 	return c.recordOwner(owner)

@@ -39,11 +39,8 @@ func isVisit(kind string) bool {
 	return slices.Contains([]string{settings.Read, settings.Search, settings.Download, settings.Restore, settings.Erase}, kind)
 }
 
-// logAccess writes the line for a visit to a mailbox's mail, unless it is the visitor's own. name is that of its record.
+// logAccess writes the line for a visit to a mailbox's mail. name is that of its record.
 func (c *Console) logAccess(q *call, mailbox, kind, name string) {
-	if c.isOwn(q.who, mailbox) {
-		return
-	}
 	if kind == settings.Search || strings.Contains(name, "@") {
 		name = ""
 	}

@@ -138,7 +138,7 @@ func (d *Desk) findPeriod(ctx context.Context, r *Restoration) (w workload, err 
 		if err != nil {
 			return w, err
 		}
-		if !t.IsWhole() && d.isStray(ctx, e) {
+		if (!t.IsWhole() || !d.access().Shelves.Covers(vault.OfAddresses(r.Mailbox), e.ID)) && d.isOthers(ctx, e, r.Mailbox) {
 			continue
 		}
 		if w.count++; len(w.ids) < MaxRestore {
@@ -148,11 +148,11 @@ func (d *Desk) findPeriod(ctx context.Context, r *Restoration) (w workload, err 
 	return w, nil
 }
 
-// isStray reports whether the card of an entry opens, and is that of a stray.
-func (d *Desk) isStray(ctx context.Context, e vault.Entry) bool {
+// isOthers reports whether the card of an entry opens, and is not that of a mailbox's mail.
+func (d *Desk) isOthers(ctx context.Context, e vault.Entry, mailbox string) bool {
 	e, err := d.access().Shelves.Load(ctx, e)
-	_, ok := d.stored(e)
-	return err == nil && !ok
+	h, _ := d.stored(e)
+	return err == nil && (h.IsStray() || h.Rcpt != mailbox)
 }
 
 // unrestorable says why a copy cannot be restored, however often it is tried.

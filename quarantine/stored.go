@@ -34,7 +34,8 @@ const reasonSize = 300
 // proofs are the values of vault.Card.Proof.
 var proofs = map[string]policy.Proof{"proven": policy.Proven, "forged": policy.Forged}
 
-// stored returns the row of an entry. ok is false if it is a stray.
+// stored returns the row of an entry. ok is false if it is not for the mailbox to which its box leads: it is a stray, or
+// its recipient has given up that address.
 func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 	c := &e.Card
 	h = Held{
@@ -60,7 +61,7 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 	if h.Rcpt, h.standing = tenure.Place(names{d}, c.Mailbox, c.Filing()); h.IsStray() {
 		h.Holder = "former"
 	}
-	return h, !h.IsStray()
+	return h, !h.IsStray() && (h.Rcpt == c.Mailbox || h.Rcpt == d.Site.Mailbox(c.Mailbox))
 }
 
 func findingsOf(c *vault.Card) []tracking.Finding {
@@ -147,8 +148,8 @@ func (d *Desk) GetStored(ctx context.Context, shelf, mailbox, id string) (Held, 
 	if err != nil {
 		return Held{}, goneOr(err)
 	}
-	h, ok := d.stored(e)
-	if !ok || string(e.Shelf) != shelf || h.Rcpt != mailbox || !d.isListed(&h) {
+	h, _ := d.stored(e)
+	if h.IsStray() || string(e.Shelf) != shelf || h.Rcpt != mailbox || !d.isListed(&h) {
 		return Held{}, ErrGone
 	}
 	return h, nil

@@ -103,6 +103,9 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 	}
 	ask.Match = func(e vault.Entry) bool {
 		h, _ := d.stored(e)
+		if mailbox != "" && h.Rcpt != mailbox && (!h.IsStray() || d.Site.Mailbox(h.Rcpt) != mailbox) { // they share an old name
+			return false
+		}
 		return q.admits(&h) && (q.Mail == "" || q.Mail == e.Card.Tracking) && (mailbox != "" || q.Rcpt == "" || isFrom(h.Rcpt, q.Rcpt)) &&
 			d.isOwned(h.Rcpt, q.Owners) && d.isListed(&h) && q.wants(&h)
 	}

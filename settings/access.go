@@ -3,6 +3,8 @@ package settings
 import (
 	"slices"
 	"strings"
+
+	"sluice/policy"
 )
 
 // Records of access change no setting. They tell a mailbox's user who has been at his mail. Each
@@ -48,10 +50,18 @@ func isAccess(number byte) bool {
 // ownerOf returns the owner under which records of a kind are stored. What is done to stored mail is told to the
 // mailbox under which it is filed, wherever its address leads by now.
 func (b *Book) ownerOf(owner string, k *kind) string {
-	if isAccess(k.number) && b.mailboxDeed(owner).Lent != 0 {
+	if isAccess(k.number) {
 		return owner
 	}
 	return b.person(owner)
+}
+
+// accessedSince is heldSince for records of access, which stay with the stored mail that they are about.
+func (b *Book) accessedSince(owner string) int64 {
+	if d := b.deeds.of(owner); d != nil && d.Kept != nil {
+		return max(d.Kept.Since, b.heldSince(policy.DomainOf(owner)))
+	}
+	return b.heldSince(owner)
 }
 
 // boundAccesses renames the records of access for which their owner has no more room.
@@ -62,7 +72,7 @@ func (b *Book) boundAccesses(changes []Change, who string) []Change {
 		if k := kindOf(c.Kind); k == nil || !isAccess(k.number) {
 			continue
 		}
-		if owner, _, err := normalOwner(c.Owner); err == nil && recordsOf(&b.memory, b.ownerOf(owner, kindOf(c.Kind))).accesses() >= maxAccesses {
+		if owner, _, err := normalOwner(c.Owner); err == nil && recordsOf(&b.memory, owner).accesses() >= maxAccesses {
 			c.Name, c.Value = moreBy+strings.ToValidUTF8(cut(who), ""), c.Name
 		}
 	}

@@ -252,7 +252,7 @@ func (b *Book) Of(owner, kind string) []Record {
 	owner = b.ownerOf(owner, k)
 	all := recordsFrom(&b.memory, owner, k.number).standing(owner, k.number, b.now().UnixMicro())
 	if isAccess(k.number) { // they outlast a change of hands, after which Changes no longer shows them
-		since := b.heldSince(owner)
+		since := b.accessedSince(owner)
 		all = slices.DeleteFunc(all, func(r Record) bool { return r.Time.UnixMicro() < since })
 	}
 	return all
@@ -326,11 +326,15 @@ func (b *Book) Changes(f Filter) []Record {
 			if f.Owner != nil && !f.Owner(owner) {
 				continue
 			}
-			held := int64(0)
+			var ofSettings, ofAccess int64
 			if f.Present {
-				held = b.heldSince(owner)
+				ofSettings, ofAccess = b.heldSince(owner), b.accessedSince(owner)
 			}
 			for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
+				held := ofSettings
+				if isAccess(r.kind) {
+					held = ofAccess
+				}
 				if r.version.time >= max(since, held) && r.version.time < before && kindNumbered(r.kind) != nil {
 					older := rest
 					if next, _ := rest.next(); next.version.time < held {

@@ -25,9 +25,22 @@ type deed struct {
 	Left bool `json:"left,omitempty"`
 	// Bound is true for a tenant that is known by its domains: with none of them, it is another.
 	Bound bool `json:"bound,omitempty"`
-	// Lent and To are those of a tenure.Tenure.
-	Lent int64  `json:"lent,omitempty"`
-	To   string `json:"to,omitempty"`
+	// Further is true if the address has Left as a further one, which says nothing about its recipient.
+	Further bool `json:"further,omitempty"`
+	// Renamed is for a further address that was a mailbox. Versions up to 0.4.0 did not note it.
+	Renamed *newName `json:"renamed,omitempty"`
+	// The rest are those of a tenure.Tenure.
+	Lent     int64           `json:"lent,omitempty"`
+	To       string          `json:"to,omitempty"`
+	Kept     *tenure.Start   `json:"kept,omitempty"`
+	Renames  []tenure.Rename `json:"renames,omitempty"`
+	Formerly []string        `json:"formerly,omitempty"`
+}
+
+// A newName is the mailbox to which one was renamed, with the number of its holder then. Zero: it was no rename.
+type newName struct {
+	To     string `json:"to,omitempty"`
+	Number int    `json:"number,omitempty"`
 }
 
 // An era is the time of one holder of a name. Times are in microseconds.
@@ -83,6 +96,11 @@ func (d *deed) passTo(holder string) *deed {
 	return c
 }
 
+// findStart is tenure.Tenure.FindStart.
+func (d *deed) findStart() tenure.Start {
+	return tenure.Tenure{Number: d.now().Number, Since: d.now().Since, Kept: d.Kept}.FindStart()
+}
+
 // leave returns d without a holder.
 func (d *deed) leave() *deed {
 	c := d.edit()
@@ -135,7 +153,11 @@ func (b *Book) indexDeed(owner string, p packed) {
 		return
 	}
 	x.last, x.lastValue = d, string(r.value)
-	for _, at := range []*int64{&d.Eras[len(d.Eras)-1].Since, &d.Eras[len(d.Eras)-1].Cut, &d.Lent} {
+	times := []*int64{&d.Eras[len(d.Eras)-1].Since, &d.Eras[len(d.Eras)-1].Cut, &d.Lent}
+	for i := range d.Renames {
+		times = append(times, &d.Renames[i].End.Since)
+	}
+	for _, at := range times {
 		if *at == atOnce {
 			*at, x.last = r.version.time, nil // the time is this record's alone
 		}
@@ -283,6 +305,7 @@ func (p people) TenureOf(tenant, owner string) (t tenure.Tenure) {
 	}
 	if d := p.deeds.of(owner); d != nil && strings.Contains(owner, "@") {
 		t.Number, t.Since, t.Lent, t.To = d.now().Number, d.now().Since, d.Lent, d.To
+		t.Kept, t.Renames, t.Formerly = d.Kept, d.Renames, d.Formerly
 	}
 	if number > 0 || t.Number > 0 || disputed {
 		t.Mark = fmt.Sprint(number, t.Number, disputed)

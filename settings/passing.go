@@ -124,17 +124,9 @@ func (b *Book) hasPassed(in *policy.Snapshot, domain string) bool {
 }
 
 // passMailboxes notes the addresses that a plan takes from one person, or gives to another, and removes what would be
-// inherited. A mailbox that becomes a further address of a new one, or of one of its own, is only renamed.
+// inherited.
 func (s *clearing) passMailboxes(plan *lists.Plan) {
-	before, sources := map[string]lists.State{}, map[string]int{}
-	for _, e := range plan.Effects {
-		if !e.After.Listed { // no further address leads to it
-			continue
-		}
-		if before[e.Address] = e.Before; e.Before.Listed && e.Before.Of == "" && e.After.Of != "" {
-			sources[e.After.Of]++
-		}
-	}
+	renamed, isFresh := findRenamed(plan)
 	holder := s.book.holderOf(plan.Tenant)
 	hasLeft := func(address string) bool {
 		d := s.book.deeds.of(address)
@@ -144,53 +136,69 @@ func (s *clearing) passMailboxes(plan *lists.Plan) {
 		domain := s.book.domainDeed(policy.DomainOf(address)) // it may have had no tenant then
 		return d.now().Holder == holder || domain != nil && slices.ContainsFunc(domain.broughtAlong(), func(n formerName) bool { return n.Holder == d.now().Holder })
 	}
-	isFresh := func(mailbox string) bool {
-		was, changes := before[mailbox]
-		return changes && !was.Listed
-	}
-	renamed := map[string]string{} // the new name by the old one
-	for _, e := range plan.Effects {
-		if to := e.After.Of; e.Before.Listed && e.Before.Of == "" && sources[to] == 1 && (isFresh(to) || before[to].Of == e.Address) {
-			renamed[e.Address] = to
-		}
-	}
 	again, taken := map[string]bool{}, map[string]bool{}
-	firstLeft := &deed{Eras: []era{{Holder: holder}}, Left: true} // one for all, as a plan can remove 250,000
+	firstLeft := map[bool]*deed{} // by Further; one for all, as a plan can remove 250,000
+	for _, further := range []bool{false, true} {
+		firstLeft[further] = &deed{Eras: []era{{Holder: holder}}, Left: true, Further: further}
+	}
+	var givenUp []lists.Effect
 	for _, e := range plan.Effects {
-		if !e.After.Listed && s.book.deeds.of(e.Address) == nil {
-			s.setDeed(e.Address, firstLeft)
+		was, is := e.Before.Of, e.After.Of
+		isOldName := s.book.findNewName(e).To != ""
+		if !e.After.Listed && !isOldName && s.book.deeds.of(e.Address) == nil {
+			s.setDeed(e.Address, firstLeft[was != ""])
 			continue
 		}
-		was, is := e.Before.Of, e.After.Of
 		d := s.book.mailboxDeed(e.Address).edit()
 		switch {
 		case !e.After.Listed:
-			d.Left, d.Eras[len(d.Eras)-1].Holder = true, holder
+			if isOldName {
+				d, taken[e.Address] = d.passMailbox(holder, false), true
+				s.clearOwner(e.Address)
+			}
+			d.Left, d.Further, d.Renamed, d.Eras[len(d.Eras)-1].Holder = true, was != "", nil, holder
 		case e.Before.Listed && (was == is || was != "" && renamed[was] != "" && (renamed[was] == is || renamed[was] == e.Address)):
 			continue
 		case renamed[e.Address] != "":
-			if d.Lent == 0 || s.book.isAlias(e.Address) {
-				continue
+			if d.Renamed = new(newName); !s.book.isAlias(e.Address) {
+				d.Lent, d.To = 0, ""
 			}
-			d.Lent, d.To = 0, ""
 		case !e.Before.Listed && !hasLeft(e.Address) && (is == "" || isFresh(is)): // the list only learns of it
 			continue
 		default:
-			if d = d.passTo(holder); is != "" {
+			if d = d.passMailbox(holder, !isOldName && (d.Further || !hasLeft(e.Address))); is != "" {
 				d.Lent, d.To = atOnce, ""
 			}
-			d.Eras = d.Eras[len(d.Eras)-1:] // nobody returns to a mailbox
 			again[e.Address] = is == "" && !e.Before.Listed
 			if taken[e.Address] = e.Before.Listed || hasLeft(e.Address); taken[e.Address] {
 				s.clearOwner(e.Address)
 			}
 		}
-		s.setDeed(e.Address, d)
+		if s.setDeed(e.Address, d); isOldName {
+			givenUp = append(givenUp, e)
+		}
+	}
+	for old, to := range renamed {
+		if !isFresh(to) || plan.IsStaff == nil || !plan.IsStaff(to) {
+			s.deeds[old].Renamed = &newName{to, cmp.Or(s.deeds[to], s.book.mailboxDeed(to)).now().Number}
+		}
+	}
+	for _, e := range givenUp {
+		s.noteRename(plan.Tenant, e.Address, s.book.findNewName(e))
 	}
 	maps.DeleteFunc(s.changes, func(k recordKey, _ checked) bool {
 		return slices.Contains(entryNumbers[:], k.kind) || slices.Contains(groupNumbers[:], k.kind)
 	})
 	s.clearMentions(again, taken)
+}
+
+// passMailbox is passTo for an address. keepsMail says that its stored mail has the same recipient as before.
+func (d *deed) passMailbox(holder string, keepsMail bool) *deed {
+	c := d.passTo(holder)
+	if c.Eras, c.Further, c.Renamed, c.Kept = c.Eras[len(c.Eras)-1:], false, nil, nil; keepsMail {
+		c.Kept = new(d.findStart())
+	}
+	return c
 }
 
 // clearMentions removes the records that mention the mailboxes which are made again, and the roles of the addresses

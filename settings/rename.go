@@ -1,11 +1,13 @@
 package settings
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
 	"sluice/internal/parse/banlist"
 	lists "sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/tenure"
 )
 
 // carriedKinds are the lists and settings that follow a mailbox to its new address. Aliases and the marks on
@@ -54,4 +56,65 @@ func (b *Book) copySettings(changes map[recordKey]checked, from, to string, with
 			changes[recordKey{to, k.number, r.Name}] = checked{Change: c, kind: k}
 		}
 	}
+}
+
+// findRenamed returns the new names of mailboxes by their old ones: those that become a further address of a new mailbox,
+// or of one of their own. isFresh reports whether the plan adds an address to the list.
+func findRenamed(plan *lists.Plan) (renamed map[string]string, isFresh func(string) bool) {
+	before, sources := map[string]lists.State{}, map[string]int{}
+	for _, e := range plan.Effects {
+		if !e.After.Listed { // no further address leads to it
+			continue
+		}
+		if before[e.Address] = e.Before; e.Before.Listed && e.Before.Of == "" && e.After.Of != "" {
+			sources[e.After.Of]++
+		}
+	}
+	isFresh = func(mailbox string) bool {
+		was, changes := before[mailbox]
+		return changes && !was.Listed
+	}
+	renamed = map[string]string{}
+	for _, e := range plan.Effects {
+		if to := e.After.Of; e.Before.Listed && e.Before.Of == "" && sources[to] == 1 && (isFresh(to) || before[to].Of == e.Address) {
+			renamed[e.Address] = to
+		}
+	}
+	return renamed, isFresh
+}
+
+// findNewName returns where the recipient of a further address went, if that became one by a rename. If an earlier
+// version has made it one, its entry before that tells, for 90 days.
+func (b *Book) findNewName(e lists.Effect) newName {
+	wasMailbox := func(number byte) bool {
+		_, before := b.single(e.Address, number)
+		return len(before.value) > 0 && lists.ParseEntry(string(before.value)).IsMailbox()
+	}
+	switch d := b.mailboxDeed(e.Address); {
+	case e.Before.Of == "":
+	case d.Renamed != nil:
+		return *d.Renamed
+	case d.Lent == 0 && slices.ContainsFunc(entryNumbers[:], wasMailbox):
+		return newName{e.Before.Of, b.mailboxDeed(e.Before.Of).now().Number}
+	}
+	return newName{}
+}
+
+// noteRename lets the mail under an old name stay with its mailbox. The name has just got its next holder.
+func (s *clearing) noteRename(tenant, old string, n newName) {
+	d := s.deeds[old]
+	d.Renames = appendLatest(d.Renames, tenure.Rename{
+		Start:  tenure.Start{Number: s.book.mailboxDeed(old).findStart().Number, Since: s.book.accessedSince(old)},
+		End:    d.findStart(),
+		Tenant: tenant, To: n.To, Number: n.Number,
+	})
+	if hers := cmp.Or(s.deeds[n.To], s.book.mailboxDeed(n.To)).edit(); !slices.Contains(hers.Formerly, old) {
+		hers.Formerly = appendLatest(hers.Formerly, old)
+		s.setDeed(n.To, hers)
+	}
+}
+
+// appendLatest returns a new slice of at most tenure.MaxRenames elements, of which one is the last.
+func appendLatest[T any](all []T, one T) []T {
+	return append(slices.Clone(all[max(0, len(all)+1-tenure.MaxRenames):]), one)
 }

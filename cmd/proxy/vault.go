@@ -266,6 +266,9 @@ func (c *vaultExportCommand) narrow(a *app, conf *assemble.Loaded, v *vault.Vaul
 	for address := range asked {
 		tenants = append(tenants, r.Names.TenureOf(address).Names...)
 	}
+	for old := range tenure.ListGivenUp(r.Names, addresses) {
+		addresses = append(addresses, old)
+	}
 	q.Scope, q.Skip = vault.OfMailboxes(tenants, addresses), func(e vault.Entry) bool {
 		e, err := v.Load(a.ctx, e)
 		if err != nil {
@@ -273,7 +276,7 @@ func (c *vaultExportCommand) narrow(a *app, conf *assemble.Loaded, v *vault.Vaul
 		}
 		mailbox, standing := tenure.Place(r.Names, e.Card.Mailbox, e.Card.Filing())
 		_, ours := r.Names.TenantOf(policy.DomainOf(e.Card.Mailbox)) // the file may be just enough for an export
-		return ours && standing > tenure.Lent || !asked[mailbox] && !asked[e.Card.Mailbox]
+		return ours && standing > tenure.Lent || !asked[mailbox] && !asked[tenure.FindRecipient(r.Names, e.Card.Mailbox, e.Card.Filing())]
 	}
 }
 

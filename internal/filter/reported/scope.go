@@ -30,8 +30,8 @@ func (x *Index) speaksFor(r *Record, mailbox string) bool {
 	if r.Everywhere {
 		return true
 	}
-	_, standing := tenure.Place(x.Names, mailbox, r.Filing())
-	return standing == tenure.Owned || r.Role == Staff && standing != tenure.Stray
+	whose, standing := tenure.Place(x.Names, mailbox, r.Filing())
+	return standing == tenure.Owned && (whose == mailbox || whose == x.Names.Mailbox(mailbox)) || r.Role == Staff && standing != tenure.Stray
 }
 
 // List returns the newest records of a scope, at most so many. With before, of which Time and ID count, it returns

@@ -35,6 +35,9 @@ type Plan struct {
 	Dropped int
 	// TooMany is true if so much is dropped that it may be a mistake.
 	TooMany bool
+	// IsStaff reports whether an address has a role before the Plan. Then it is somebody's already, and no mailbox's new
+	// name. It may be nil.
+	IsStaff func(address string) bool
 }
 
 // An Effect is what a Plan does to one address.

@@ -97,6 +97,9 @@ func (e Entry) Retag(from, to string) Entry {
 	return e
 }
 
+// IsMailbox reports whether e lists its address as a mailbox of its own.
+func (e Entry) IsMailbox() bool { return e.listed && e.of == "" }
+
 func (e Entry) isIn(tenant string) bool { return e.listed && e.tenant == tenant }
 
 func (e Entry) memberList() []string {

@@ -28,20 +28,29 @@ func Place(n Names, address string, f Filing) (mailbox string, s Standing) {
 		_, ok := n.TenantOf(address[strings.LastIndexByte(address, '@')+1:])
 		return ok
 	}
-	t, mailbox := n.TenureOf(address), n.Mailbox(address)
-	if mailbox != address && t.Lent == 0 && t.isPerson(f) && isOurs(mailbox) {
-		// An alias of the file outlasts the person to whom it led.
-		if theirs := n.TenureOf(mailbox); theirs.IsTenants(f) && (t.To == "" || f.Time.UnixMicro() >= theirs.Since) {
+	t := n.TenureOf(address)
+	recipient, hers := address, t
+	if !t.FindStart().precedes(f) {
+		if recipient = FindRecipient(n, address, f); recipient != "" {
+			hers = n.TenureOf(recipient)
+		}
+	}
+	if recipient != "" {
+		theirs, isHers := hers, true
+		if mailbox = n.Mailbox(recipient); mailbox != recipient {
+			theirs = n.TenureOf(mailbox)
+			// An alias of the file outlasts the person to whom it led.
+			isHers = hers.Lent == 0 && (hers.To == "" || f.Time.UnixMicro() >= theirs.FindStart().Since)
+		}
+		if isHers && isOurs(mailbox) && theirs.IsTenants(f) {
 			return mailbox, Owned
 		}
 	}
 	switch {
 	case !isOurs(address) || !t.IsTenants(f):
 		return address, Stray
-	case !t.isPerson(f):
+	case recipient != address:
 		return address, Former
-	case mailbox != address:
-		return address, Lent
 	}
-	return address, Owned
+	return address, Lent
 }

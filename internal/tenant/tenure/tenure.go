@@ -76,11 +76,16 @@ type Tenure struct {
 
 	// The other fields are for an address.
 
-	// Number is that of the person who has the mailbox, and Since is when she got it, as in a Span.
+	// Number is that of the present holder, and Since is when she got the address, as in a Span.
 	Number int
 	Since  int64
+	// Kept is where her stored mail begins, if the address has led elsewhere since.
+	Kept *Start
+	// Renames are those who have given up this address. Formerly has the addresses with a Rename to it.
+	Renames  []Rename
+	Formerly []string
 	// Lent is when the address was last made to lead to somebody else's mailbox, and To is that, for an alias. If Lent is 0, an
-	// alias or a further address is another name of the same person, and its earlier mail is hers.
+	// alias or a further address may be another name of the same person, who is shown its earlier mail.
 	Lent int64
 	To   string
 }
@@ -95,17 +100,9 @@ func (t *Tenure) IsTenants(f Filing) bool {
 	return slices.ContainsFunc(t.Spans, func(s Span) bool { return s.Has(f) })
 }
 
-// isPerson reports whether mail was stored for the present person, if it is the present tenant's.
-func (t *Tenure) isPerson(f Filing) bool {
-	if f.Stamp != nil {
-		return f.Stamp.Mailbox >= t.Number
-	}
-	return t.Since == 0 || f.Time.UnixMicro() >= t.Since
-}
-
 // IsWhole reports whether all mail under the name and its tenant's name is the present holder's, and no other.
 func (t *Tenure) IsWhole() bool {
-	return t.Mark == "" && len(t.Spans) == 1 && t.Spans[0].Since == 0 && t.Spans[0].Number == 0
+	return t.Mark == "" && len(t.Formerly) == 0 && len(t.Spans) == 1 && t.Spans[0].Since == 0 && t.Spans[0].Number == 0
 }
 
 // Time returns the time of a Span or a Tenure, which is zero for 0.

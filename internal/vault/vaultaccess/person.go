@@ -15,7 +15,10 @@ func ScopeOf(n tenure.Names, mailbox string, addresses []string) vault.Scope {
 	if _, ours := n.TenantOf(policy.DomainOf(mailbox)); !ours {
 		return vault.Scope{}
 	}
-	own := slices.DeleteFunc(slices.Clone(addresses), func(a string) bool { return a != mailbox && n.TenureOf(a).Lent != 0 })
+	own := tenure.ListOwn(n, mailbox, addresses)
+	for old := range tenure.ListGivenUp(n, own) {
+		own = append(own, old)
+	}
 	return vault.OfMailboxes(n.TenureOf(mailbox).Names, own)
 }
 
@@ -39,7 +42,9 @@ func (p *Person) scope() vault.Scope {
 
 func (p *Person) has(address string, f tenure.Filing) bool {
 	mailbox, standing := tenure.Place(p.Names, address, f)
-	switch {
+	switch recipient := tenure.FindRecipient(p.Names, address, f); {
+	case recipient != "" && recipient != address && standing != tenure.Stray: // she has another address now
+		return p.Present && (recipient == p.Address || standing == tenure.Owned && mailbox == p.Address)
 	case address != p.Address && mailbox != p.Address:
 		return false
 	case standing == tenure.Stray:
@@ -68,7 +73,13 @@ func (a *Access) Erase(ctx context.Context, p Person) (vault.Erased, error) {
 		}
 		for _, tenant := range t.Names { // without its card, its time has to tell
 			if a.Shelves.Covers(vault.OfTenants(tenant), listed.ID) {
-				return p.has(p.Address, tenure.Filing{Tenant: tenant, Time: listed.Time}), nil
+				address := p.Address
+				for old := range tenure.ListGivenUp(p.Names, append(slices.Clone(p.Addresses), p.Address)) {
+					if a.Shelves.Covers(vault.OfAddresses(old), listed.ID) {
+						address = old
+					}
+				}
+				return p.has(address, tenure.Filing{Tenant: tenant, Time: listed.Time}), nil
 			}
 		}
 		return p.Strays, nil

@@ -1,6 +1,7 @@
 package vaultmail
 
 import (
+	"cmp"
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
@@ -47,7 +48,7 @@ func (n Names) TenureOf(owner string) tenure.Tenure {
 func (n Names) RecipientOf(c *vault.Card) string {
 	rcpt, err := wire.ParseRcpt([]byte("TO:<"+c.Envelope.To+">"), wire.SMTPUTF8)
 	if c.Outgoing {
-		return c.Mailbox
+		return cmp.Or(tenure.FindRecipient(n, c.Mailbox, c.Filing()), c.Mailbox)
 	}
 	if err != nil || rcpt.To.IsPostmaster() {
 		return c.Envelope.To

@@ -193,7 +193,7 @@ func (p *lifePod) file(shelf vault.Shelf, address, subject string) {
 	in, given := p.Policy(), policy.Mailbox{Local: address[:strings.IndexByte(address, '@')], Domain: policy.DomainOf(address)}
 	to, _ := in.Alias(given)
 	card := vault.Card{
-		Tenant: in.TenantOf(to.Domain), Mailbox: p.Mailbox(address), Subject: subject,
+		Tenant: in.TenantOf(to.Domain), Mailbox: p.Mailbox(address), Subject: subject, Text: "body" + subject,
 		Envelope: vault.Envelope{From: "pat@partner.test", To: string(to.AppendAddress(nil))},
 	}
 	w := p.vault.Begin(shelf)

@@ -337,20 +337,27 @@ func (l *life) changeList() bool {
 		maps.DeleteFunc(after, func(a, mailbox string) bool { return a == address || mailbox == address })
 	}
 	l.writeList(p, c, after)
-	for a := range before {
+	for a, mailbox := range before {
+		if after[a] != mailbox && a != mailbox && l.personAt(a) == l.personAt(mailbox) { // she gives up her old name
+			l.generation[a]++
+			for _, m := range l.mail {
+				if m.filed == a && m.owner == l.personAt(mailbox) {
+					m.filed = mailbox
+				}
+			}
+		}
 		if after[a] == "" {
-			l.left[a] = c
+			l.left[a], l.wasFurther[a] = c, a != mailbox
 		}
 	}
 	switch {
 	case renamed:
 		l.persons[personKey{c, married, 0}], l.personAt(address).renamed = l.personAt(address), true
 		l.used = append(l.used, married)
-	case after[address] == "" || after[address] == before[address]:
-	case before[address] != "":
-		l.generation[address]++
-	case l.left[address] == c:
-		l.generation[address]++
+	case before[address] == "" && l.left[address] == c:
+		if !l.wasFurther[address] {
+			l.generation[address]++
+		}
 		l.remade[address]++
 		delete(l.left, address)
 	}
@@ -426,8 +433,9 @@ func (l *life) readByAdmin() bool {
 // nameOwner returns the parameter that says which of an address's holders a message is for, and all mail that this means.
 func (l *life) nameOwner(m *message) (query string, meant []*message) {
 	isPresent := func(m *message) bool { return l.personAt(m.filed) == m.owner }
+	meansAll := !isPresent(m) && l.pods[0].Mailbox(m.filed) != m.filed // none of the mail under a colleague's address is a user's
 	for _, other := range l.mail {
-		if other.filed == m.filed && other.owner.customer == m.owner.customer && isPresent(other) == isPresent(m) || other.owner == m.owner {
+		if other.filed == m.filed && other.owner.customer == m.owner.customer && (meansAll || isPresent(other) == isPresent(m)) || other.owner == m.owner {
 			meant = append(meant, other)
 		}
 	}

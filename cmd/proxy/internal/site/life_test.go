@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
@@ -123,7 +124,7 @@ type life struct {
 	persons                    map[personKey]*person
 	generation, remade         map[string]int       // by address: its holders, and those of them who came after a removal
 	left                       map[string]*customer // by address: who has removed it from his list
-	wasNamed                   map[string]bool
+	wasNamed, wasFurther       map[string]bool
 	aliases                    map[string][]alias
 	entries                    map[string]*person // of block lists
 	mail                       []*message
@@ -136,7 +137,8 @@ func newLife(t *testing.T, seed int) *life {
 	l := &life{
 		t: t, seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 0)), stores: []store.Store{storetest.NewMemory("store0")},
 		taken: map[string]string{}, lastHolders: map[string]*customer{}, persons: map[personKey]*person{}, generation: map[string]int{}, remade: map[string]int{},
-		left: map[string]*customer{}, wasNamed: map[string]bool{}, aliases: map[string][]alias{}, entries: map[string]*person{}, cards: map[string]vault.Card{},
+		left: map[string]*customer{}, wasNamed: map[string]bool{}, wasFurther: map[string]bool{},
+		aliases: map[string][]alias{}, entries: map[string]*person{}, cards: map[string]vault.Card{},
 	}
 	l.history = tracking.New(tracking.Config{Memory: 2 << 20, Pod: "pod", Now: l.now})
 	l.pods, l.byDirectory = make([]*lifePod, 1+l.random.IntN(2)), l.random.IntN(2) == 0
@@ -438,8 +440,12 @@ func (l *life) deliverAll() {
 
 func (l *life) releaseByOperator(m *message) {
 	e := l.findEntries()[m.subject]
-	l.must(operatorToken, fmt.Sprintf(`POST /quarantine/%s/release {"rcpt": %q}`, e.ID, e.Card.Mailbox), nil)
-	l.checkRecipient(m, e.Card.Mailbox)
+	rcpt, _ := tenure.Place(l.anyPod(), e.Card.Mailbox, e.Card.Filing()) // as his list has it
+	if !m.owner.renamed {
+		rcpt = e.Card.Mailbox
+	}
+	l.must(operatorToken, fmt.Sprintf(`POST /quarantine/%s/release {"rcpt": %q}`, e.ID, rcpt), nil)
+	l.checkRecipient(m, rcpt)
 }
 
 // checkRecipient fails unless a message has gone to the mailbox under which it is filed.
