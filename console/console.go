@@ -80,6 +80,7 @@ type Console struct {
 	uploads     chan struct{} // the same for uploads of stored mail
 	large       chan struct{} // see awaitTurn
 	shares      *shares
+	erasures    chan struct{} // one element for each erasure in progress
 }
 
 // New returns a Console. Its Site, Mail and Book must not be replaced afterwards. Call Close when it is
@@ -96,6 +97,7 @@ func New(conf Config) *Console {
 	c.uploads = make(chan struct{}, maxUploads)
 	c.large = make(chan struct{}, 1)
 	c.probes, c.shares = new(probes), new(shares)
+	c.erasures = make(chan struct{}, maxErasures)
 	c.needs = needsOf(c)
 	c.handler = c.routes()
 	return c

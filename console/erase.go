@@ -2,7 +2,7 @@ package console
 
 import (
 	"cmp"
-	"context"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -33,6 +33,7 @@ type erasure struct {
 const presentHolder, formerHolder = "present", "former"
 
 const sayRemains = "The record of each message, with its sender and recipients but without its subject, stays for as long as tracking.keep says. " +
+	"Other recipients of the same message keep the subject. " +
 	"A bucket with versioning keeps old objects until its own rules remove them. " +
 	"Mail that was stored while the domain belonged to another tenant stays with that tenant."
 
@@ -102,6 +103,11 @@ func (c *Console) erase(q *call) (any, error) {
 		return page, page.Wrong
 	}
 	q.allowTime(upkeepTime)
+	done, ok := c.takePlace(q, c.erasures, turnWait)
+	if !ok {
+		return nil, errManyErasures
+	}
+	defer done()
 	if page.Erased, err = c.heldFor(q.who).erase(q, p); err != nil {
 		return nil, err
 	}
@@ -117,17 +123,11 @@ func (c *Console) erase(q *call) (any, error) {
 	return page, nil
 }
 
-// eraseSubjects erases a person's subjects in the history, and returns the pods and stores that may still have some.
-func (c *Console) eraseSubjects(q *call, p vaultaccess.Person) (silent []string) {
-	ctx := context.WithoutCancel(q.Context())
-	if p.Present && p.Addresses != nil {
-		return c.subjects.EraseSubjects(ctx, p.Addresses, false)
-	}
-	if p.Former {
-		return c.subjects.EraseSubjects(ctx, []string{p.Address}, true)
-	}
-	return nil
-}
+// maxErasures is how many erasures a pod runs at once: 2, and one for a tenant. They have places of their own, as one can
+// take minutes, for which no import should wait.
+const maxErasures = 2
+
+var errManyErasures = &failure{Status: http.StatusServiceUnavailable, Text: "Nothing was erased, as other mail is being erased at present. Try again in a minute."}
 
 // passOn gives the stored mail of somebody who has left to another mailbox.
 func (c *Console) passOn(q *call) (any, error) {

@@ -200,12 +200,12 @@ type recentFinder interface {
 
 // A subjectEraser is a Mail that can erase subjects.
 type subjectEraser interface {
-	EraseSubjects(ctx context.Context, addresses []string, former bool) (silent []string)
+	EraseTenures(ctx context.Context, tenures map[string]*tracking.Tenure, outside bool) (silent []string)
 }
 
 type plainMail struct{ Mail }
 
-func (plainMail) EraseSubjects(context.Context, []string, bool) []string {
+func (plainMail) EraseTenures(context.Context, map[string]*tracking.Tenure, bool) []string {
 	return []string{"The history"}
 }
 

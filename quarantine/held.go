@@ -101,6 +101,9 @@ func heldFor(o *tracking.Outcome, to *tracking.Recipient) (h Held, ok bool) {
 		Rule: cmp.Or(to.Rule, o.Rule), Score: cmp.Or(to.Score, o.Score), Size: o.Size, peer: o.Peer, author: authorOf(o),
 		ByRule: to.Weight.Least.Over(policy.Tag), State: Waiting, Where: AtSender, Mail: o.ID,
 	}
+	if to.Erased {
+		h.Subject = ""
+	}
 	h.Name, h.From = author(o.HeaderFrom)
 	if o.Author != "" && !strings.EqualFold(h.From, o.Author) { // what lists are compared with
 		h.From = shown(tracking.QuoteAddress(o.Author), addressSize)

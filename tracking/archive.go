@@ -19,6 +19,8 @@ type Archive struct {
 	Stores []store.Store
 	Keys   seal.Keys // seal the segments
 	Log    *slog.Logger
+	// Edits has the recent erasures. Whoever else rewrites these objects must do so through it.
+	Edits sealed.Edits
 
 	countTenants func() int // see Log.SetTenants
 	tenantsOf    func(owner string) []string
@@ -36,7 +38,11 @@ type Archive struct {
 func (a *Archive) objects() sealed.Objects { return a.objectsIn(a.Stores...) }
 
 func (a *Archive) objectsIn(stores ...store.Store) sealed.Objects {
-	return sealed.Objects{Stores: store.NewSet(stores...), Keys: a.Keys}
+	guarded := make([]store.Store, len(stores))
+	for i, s := range stores {
+		guarded[i] = a.Edits.Guard(s, a.Keys)
+	}
+	return sealed.Objects{Stores: store.NewSet(guarded...), Keys: a.Keys}
 }
 
 // getSegment reads a segment from the first store that has it undamaged.

@@ -169,7 +169,11 @@ const (
 func (p *encoder) recipient(r *Recipient, held bool) {
 	p.address(r.Address, held)
 	p.number(p.word(r.Tenant))
-	p.number(uint64(max(0, r.Code)))
+	if r.Erased {
+		p.number(uint64(markErased(max(0, r.Code))))
+	} else {
+		p.number(uint64(max(0, r.Code)))
+	}
 	p.number(p.word(r.Verdict))
 	p.number(p.word(r.Rule))
 	p.score(r.Score)
@@ -239,6 +243,7 @@ func (r *decoder) body() bool {
 	o.To = o.To[:0]
 	for n := r.number(); n > 0 && !r.bad; n-- {
 		o.To = append(o.To, Recipient{Address: r.text(), Tenant: r.word(), Code: int(r.number()), Verdict: r.word(), Rule: r.word(), Score: r.score(), Weight: r.weight()})
+		o.To[len(o.To)-1].takeErased()
 	}
 	o.Reply = r.text()
 	o.Findings = o.Findings[:0]

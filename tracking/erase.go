@@ -1,20 +1,19 @@
 package tracking
 
 import (
-	"bytes"
-	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
-	"errors"
+	"maps"
 	"slices"
-	"unsafe"
+	"sync"
 
+	"sluice/internal/cluster/pace"
 	"sluice/internal/store/sealed"
-	"sluice/store"
 )
 
-// A subject is erased by overwriting it in a copy of its segment. Sizes, offsets and serials stay, so the copy takes the
-// place of the segment in memory, and of its object in a store.
+// An erasure first tells all pods. Each erases in its memory, and from then on in all that it writes (sealed.Edits). Once
+// their earlier writes have ended, the stores have all that is left to erase.
 
 // An eraseQuestion is the call to other pods.
 type eraseQuestion struct {
@@ -22,156 +21,146 @@ type eraseQuestion struct {
 	Addresses []string
 	Tenures   map[string]*Tenure `json:",omitempty"`
 	Former    bool               `json:",omitempty"`
+	ID        string             `json:",omitempty"` // the same in all calls of one erasure
 }
 
+// The answer is one octet with these flags. Version 0.4.0 has only the first.
+const (
+	eraseDone = 1 << iota // in memory
+	eraseNews             // the pod had not heard of this erasure
+	eraseBusy             // a write that began before is still under way
+)
+
+const (
+	// A pod waits writeWait for its writes, 1 s, and is asked up to busyCalls times, 40: longer than a write may take.
+	writeWait = podTime / 2
+	busyCalls = 40
+	// eraseRounds is how often a step is repeated at most while pods start or write: 5.
+	eraseRounds = 5
+)
+
 // EraseSubjects erases the subjects of all mail to a person's addresses, and of the outgoing mail from them, in all pods
-// and stores. A message that is held for somebody else too keeps its subject. With former, the person is whoever had the
-// addresses before their present holder (SetTenures).
+// and stores. The other recipients of a message keep its subject, until they are erased too. With former, the person is
+// whoever had the addresses before their present holder (SetTenures).
 //
 // It returns the pods and stores that may still have some. To call it again does no harm.
 func (l *Log) EraseSubjects(ctx context.Context, addresses []string, former bool) (silent []string) {
-	q := eraseQuestion{1, addresses, l.findTenures(addresses...), former}
-	askPods := func() (silent []string) {
-		for name, answer := range l.ask(ctx, eraseCall, q, l.answerErase) {
-			if len(answer) == 0 {
-				silent = append(silent, name)
-			}
-		}
-		return silent
+	tenures := map[string]*Tenure{}
+	for _, address := range addresses {
+		tenures[address] = nil
 	}
-	if silent = askPods(); l.archive != nil { // pods first, so that they store no subject afterwards
-		var failed []string
-		for _, one := range l.archive.Stores {
-			if err := l.newEraser(&q).eraseStored(ctx, l.archive.objectsIn(one)); err != nil {
-				l.archive.warn(ctx, "subjects in the history not erased", err)
-				failed = append(failed, one.Name())
-			}
-		}
-		silent = append(askPods(), failed...) // their caches may have what was stored
-	}
-	slices.Sort(silent)
-	return silent
+	return l.EraseTenures(ctx, tenures, former)
 }
 
-func (l *Log) answerErase(_ context.Context, body []byte) []byte {
+// EraseTenures is EraseSubjects for the mail within a Tenure of each address, or for that outside. Nil is the Tenure of
+// the present holder.
+func (l *Log) EraseTenures(ctx context.Context, tenures map[string]*Tenure, outside bool) (silent []string) {
+	q := &eraseQuestion{1, slices.Sorted(maps.Keys(tenures)), maps.Clone(tenures), outside, rand.Text()}
+	for address, present := range l.findTenures(q.Addresses...) {
+		if q.Tenures[address] == nil {
+			q.Tenures[address] = present
+		}
+	}
+	silent, late := l.tellErasure(ctx, q)
+	if l.archive == nil {
+		return silent
+	}
+	for round := 0; round == 0 || len(late) > 0 && round < eraseRounds; round++ {
+		unsure := silent
+		failed, started := l.eraseInStores(ctx, q)
+		silent, late = l.tellErasure(ctx, q)
+		// These pods may have written behind us.
+		late = slices.DeleteFunc(slices.Concat(late, started, unsure), func(pod string) bool { return slices.Contains(silent, pod) })
+		if len(failed) > 0 {
+			late = append(late, failed...)
+			break
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(append(silent, late...))))
+}
+
+// tellErasure calls all pods until none is busy. late are those to which the erasure was news.
+func (l *Log) tellErasure(ctx context.Context, q *eraseQuestion) (silent, late []string) {
+	for n, busy := 0, true; busy && n < busyCalls; n++ {
+		silent, busy = nil, false
+		for name, answer := range l.ask(ctx, eraseCall, q, l.answerErase) {
+			if len(answer) == 0 || answer[0]&eraseBusy != 0 {
+				silent, busy = append(silent, name), busy || len(answer) > 0
+			}
+			if len(answer) > 0 && answer[0]&eraseNews != 0 {
+				late = append(late, name)
+			}
+		}
+	}
+	slices.Sort(silent)
+	return silent, late
+}
+
+// eraseInStores returns the stores that have failed. It reminds the pods meanwhile; late is as for tellErasure.
+func (l *Log) eraseInStores(ctx context.Context, q *eraseQuestion) (failed, late []string) {
+	working, stop := context.WithCancel(ctx)
+	var reminding sync.WaitGroup
+	reminding.Go(func() {
+		for pace.Sleep(working, sealed.EditLife/3) {
+			_, more := l.tellErasure(ctx, q)
+			late = append(late, more...)
+		}
+	})
+	for _, one := range l.archive.Stores {
+		e := l.newEraser(q)
+		if !q.Former {
+			e.keys = l.archive.findKeys(e.present)
+		}
+		if err := e.eraseStored(ctx, l.archive.objectsIn(one)); err != nil {
+			l.archive.warn(ctx, "subjects in the history not erased", err)
+			failed = append(failed, one.Name())
+		}
+	}
+	stop()
+	reminding.Wait()
+	return failed, late
+}
+
+func (l *Log) answerErase(ctx context.Context, body []byte) []byte {
 	var q eraseQuestion
 	if json.Unmarshal(body, &q) != nil || q.Version != 1 {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, writeWait)
+	defer cancel()
+	lasting := l.newEraser(&q)
+	lasting.until = max(l.ring.config.Now().UnixMilli(), l.ring.activeSegment().last) + 1 // later mail keeps its subject
+	isNew, err := l.edits().Add(ctx, string(body), lasting.eraseObject)
 	for _, in := range allSeries {
 		l.newEraser(&q).eraseRemembered(l.ring.of(in))
 	}
 	if l.archive != nil {
 		l.archive.held.dropAll()
 	}
-	return []byte{1}
+	answer := []byte{eraseDone}
+	if isNew && q.ID != "" {
+		answer[0] |= eraseNews
+	}
+	if err != nil {
+		answer[0] |= eraseBusy
+	}
+	return answer
 }
 
-// An eraser erases the subjects that a question names. One goroutine at a time may use it.
-type eraser struct {
-	finder           // of the addresses, whoever had them
-	present *matcher // of their present holder
-	former  bool
+func (l *Log) edits() *sealed.Edits {
+	if l.archive != nil {
+		return &l.archive.Edits
+	}
+	return &l.ring.edits
 }
 
-func (l *Log) newEraser(q *eraseQuestion) *eraser {
-	// Only Query.Next can be invalid.
-	ever, _ := newMatcher(&Query{Owners: q.Addresses}, l.ring.config.hashers())
-	present, _ := newMatcher(&Query{Owners: q.Addresses, Tenures: q.Tenures}, l.ring.config.hashers())
-	return &eraser{finder{matcher: ever}, present, q.Former}
-}
-
-// covers reports whether an outcome's subject is to be erased.
-func (e *eraser) covers(o *Outcome) bool {
-	isHers := func(address, tenant string) bool {
-		return e.hasOwner(address, tenant, o.Time) && e.present.hasOwner(address, tenant, o.Time) != e.former
-	}
-	if o.IsOutgoing() {
-		return isHers(o.From, o.Tenant)
-	}
-	hers := false
-	for _, to := range o.To {
-		switch {
-		case isHers(to.Address, cmp.Or(to.Tenant, o.Tenant)):
-			hers = true
-		case o.Hold != "" && endingOf(cmp.Or(to.Verdict, o.Verdict), false) == Held:
-			return false
+// beginKeeping applies the recent erasures to a segment that comes into memory. Call end once it is there.
+func beginKeeping(edits *sealed.Edits, s *segment) (end func()) {
+	change, end := edits.Begin()
+	if change != nil {
+		if octets := change(s.octets); octets != nil {
+			s.octets = octets
 		}
 	}
-	return hers
-}
-
-// erase gives s a copy of its octets without the subjects, if it has any. It reports whether it had.
-func (e *eraser) erase(s *segment) (changed bool) {
-	var octets []byte
-	d := newDecoder(s)
-	for entry := range s.entries() {
-		if !e.possible(entry, nil) || !d.read(entry) || d.Subject == "" || !e.covers(&d.Outcome) {
-			continue
-		}
-		if octets == nil {
-			octets = bytes.Clone(s.octets)
-		}
-		// Texts of a decoder point into the segment.
-		at := int(uintptr(unsafe.Pointer(unsafe.StringData(d.Subject))) - uintptr(unsafe.Pointer(unsafe.SliceData(s.octets))))
-		clear(octets[at : at+len(d.Subject)])
-	}
-	if octets != nil {
-		s.octets = octets
-	}
-	return octets != nil
-}
-
-// eraseRemembered erases in a Ring. It locks that for one segment at a time, as new mail waits for it.
-func (e *eraser) eraseRemembered(r *Ring) {
-	all, _ := r.segments()
-	for _, s := range all {
-		r.mu.Lock()
-		if r.active.count > 0 && r.active.serial == s.serial {
-			e.erase(&r.active.segment)
-		} else if i := slices.IndexFunc(r.older, func(k sealedSegment) bool { return k.serial == s.serial }); i >= 0 {
-			e.erase(&r.older[i].segment)
-		}
-		r.mu.Unlock()
-	}
-}
-
-// eraseRounds is how often the objects of a store are listed at most: 5. A pod may merge or store some meanwhile.
-const eraseRounds = 5
-
-var errStillChanging = errors.New("objects with such subjects are still being written")
-
-// eraseStored erases in one store. It lists again until it finds no new object with such subjects.
-func (e *eraser) eraseStored(ctx context.Context, objects sealed.Objects) error {
-	done := map[string]bool{}
-	for range eraseRounds {
-		again := false
-		for _, prefix := range seriesPrefixes {
-			names, err := objects.List(ctx, prefix, "")
-			if err != nil {
-				return err
-			}
-			for _, o := range parseObjects(names) {
-				if done[o.name] || o.class == classIndexed {
-					continue
-				}
-				s, err := getSegment(ctx, objects, o.name)
-				switch done[o.name] = true; {
-				case errors.Is(err, store.ErrNone): // it was merged into a new one
-					again, err = true, nil
-				case isDamaged(err): // no search reads it
-					err = nil
-				case err == nil && e.erase(&s):
-					again, err = true, objects.Put(ctx, o.name, s.octets, 1)
-				}
-				if err != nil {
-					return err
-				}
-			}
-		}
-		if !again {
-			return nil
-		}
-	}
-	return errStillChanging
+	return end
 }

@@ -62,7 +62,7 @@ func TestEraseSubjects(t *testing.T) {
 		sent.Route, sent.From = policy.OutgoingRoute, ann
 		held, both := withSubject(from+4, "secret held", ann), withSubject(from+5, "held for Tom too", ann, tom)
 		held.Verdict, held.Hold, both.Verdict, both.Hold = "held", fmt.Sprint("a", from), "held", fmt.Sprint("b", from)
-		return []*Outcome{withSubject(from, "secret", "Ann+shop@school.test"), withSubject(from+1, "Tom's", tom), withSubject(from+2, "secret too", tom, ann), sent, held, both}
+		return []*Outcome{withSubject(from, "secret", "Ann+shop@school.test"), withSubject(from+1, "Tom's", tom), withSubject(from+2, "for both", tom, ann), sent, held, both}
 	}
 	for _, hashed := range []bool{false, true} {
 		c := atNoon()
@@ -92,7 +92,7 @@ func TestEraseSubjects(t *testing.T) {
 			t.Errorf("silent: %q", silent)
 		}
 		logs[1].ring.Add(withSubject(20, "new", ann))
-		const each = "|Tom's||||held for Tom too|"
+		const each = "|Tom's|for both|||held for Tom too|"
 		if got := strings.Join(subjectsIn(t, l, Query{Owners: everybody}), "|"); got != each+each+"new" {
 			t.Errorf("hashed %t: %s", hashed, got)
 		}
@@ -118,5 +118,39 @@ func TestEraseSubjectsOfOneHolder(t *testing.T) {
 		if got := strings.Join(subjectsIn(t, NewLog(l.ring, nil, nil), Query{Owners: everybody}), "|"); got != want {
 			t.Errorf("former %t: %s", former, got)
 		}
+	}
+}
+
+func TestColleaguesKeepTheirSubjects(t *testing.T) {
+	const ann, tom = "ann@school.test", "tom@school.test"
+	for _, hashed := range []bool{false, true} {
+		c, d := atNoon(), newDepot("eu")
+		c.Hashed, c.Key = hashed, []byte("key")
+		for n := range 2 {
+			o := withSubject(n+1, "secret", ann, tom, "typo@school.test")
+			o.To[2].Code = 550
+			gone := podOn(c, d)
+			gone.ring.Add(o)
+			gone.HandOver(t.Context())
+		}
+		podOn(c, d).EraseSubjects(t.Context(), []string{ann}, false)
+		l := podOn(c, d)
+		tidyAll(t, l)
+		for want, queries := range map[string][]Query{
+			"secret|secret": {{Owners: []string{tom}}, {Owners: everybody}, {Owners: everybody, Rcpt: "school.test"}},
+			"|":             {{Owners: []string{ann}}, {Owners: everybody, Rcpt: ann}, {Owners: []string{"tenant:school"}, Addresses: []string{ann}}},
+			"":              {{Owners: []string{ann}, Words: []string{"secret"}}},
+		} {
+			for _, q := range queries {
+				if got := strings.Join(subjectsIn(t, l, q), "|"); got != want {
+					t.Errorf("%+v: %q, want %q", q, got, want)
+				}
+			}
+		}
+		if o, _ := l.Get(t.Context(), withSubject(1, "").ID, ann); o.To[0].Code != 250 || !o.To[0].Erased {
+			t.Errorf("%+v", o.To)
+		}
+		l.EraseSubjects(t.Context(), []string{tom}, false)
+		wantErased(t, l, d)
 	}
 }

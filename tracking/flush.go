@@ -1,6 +1,7 @@
 package tracking
 
 import (
+	"cmp"
 	"context"
 	"time"
 )
@@ -17,10 +18,9 @@ type flusher struct {
 
 	serial int64 // of the active segment
 	ends   []int // where its header ends, and then each part that a store has
-	// next is the part that no store has confirmed yet. It is repeated unchanged, since a store may
-	// have it all the same.
-	next *segment
-	end  int // where next ends in the active segment
+	// end is where the part ends that no store has confirmed yet, or 0. It is repeated with the same entries, since a
+	// store may have it all the same. They are read anew, as subjects may have been erased.
+	end int
 }
 
 // run flushes until ctx ends.
@@ -56,18 +56,18 @@ func (f *flusher) flush(ctx context.Context) error {
 	}
 	active := f.ring.activeSegment()
 	if active.serial != f.serial || f.ends == nil {
-		f.serial, f.ends, f.next = active.serial, []int{headerSize}, nil
+		f.serial, f.ends, f.end = active.serial, []int{headerSize}, 0
 	}
 	for active.count > 0 && f.ends[len(f.ends)-1] < active.used {
-		if number := len(f.ends); f.next == nil {
-			part := active.tail(f.ends[number-reachOf(number)], active.serial+int64(number))
-			f.next, f.end = &part, active.used
-		}
+		f.end = cmp.Or(f.end, active.used)
+		number, part := len(f.ends), active
+		part.used = f.end
+		part = part.tail(f.ends[number-reachOf(number)], active.serial+int64(number))
 		in := f.ring.folderOf(&active)
-		if err := f.put(ctx, in, in.name(classPart, f.next.first, f.next.last, f.next.serial), f.next); err != nil {
+		if err := f.put(ctx, in, in.name(classPart, part.first, part.last, part.serial), &part); err != nil {
 			return err
 		}
-		f.ends, f.next = append(f.ends, f.end), nil
+		f.ends, f.end = append(f.ends, f.end), 0
 	}
 	return nil
 }

@@ -177,6 +177,7 @@ func (l *Log) answerTake(_ context.Context, body []byte) []byte {
 		in, stored, body = series(body[1]), body[2] == 1, body[3:]
 	}
 	s, err := openSegment(slices.Clone(body)) // body may be part of a larger buffer
+	defer beginKeeping(l.edits(), &s)()
 	if err != nil || l.leaving.Load() || !l.ring.of(in).adopt(sealedSegment{s, stored}) {
 		return nil
 	}

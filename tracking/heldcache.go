@@ -95,6 +95,7 @@ func (a *Archive) getHeld(ctx context.Context, from sealed.Objects, o *object, m
 	if o.folder.series != heldMail {
 		s = extractHeld(&s, o.serial)
 	}
+	defer beginKeeping(&a.Edits, &s)()
 	a.held.put(o.name, s, memory)
 	return s, nil
 }

@@ -69,6 +69,8 @@ type Recipient struct {
 	// Only outgoing mail has the reply for each recipient, with its code and without addresses, and how safely the
 	// message went to his server: dane, mta-sts, verified, encrypted, none, or "" if it did not.
 	Reply, TLS string
+	// Erased means that Outcome.Subject is kept only for other recipients, and must not be shown for this one.
+	Erased bool `json:"-"`
 }
 
 // A Finding is one fact that a module has reported.

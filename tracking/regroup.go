@@ -61,8 +61,12 @@ func (o *object) weight() float64 {
 
 // mayBeIn reports whether an object may have mail that the owners may see.
 func (m *matcher) mayBeIn(o *object) bool {
-	first, last := tenantKey(o.serial>>firstKeyShift), tenantKey(o.serial>>lastKeyShift)
-	return o.class != classGroup || m.keys == nil || slices.ContainsFunc(m.keys, func(k tenantKey) bool { return first <= k && k <= last })
+	return o.class != classGroup || m.keys == nil || slices.ContainsFunc(m.keys, o.hasKey)
+}
+
+// hasKey reports whether a key is in the range of a group.
+func (o *object) hasKey(k tenantKey) bool {
+	return tenantKey(o.serial>>firstKeyShift) <= k && k <= tenantKey(o.serial>>lastKeyShift)
 }
 
 // SetTenants makes the Log keep stored mail by tenant, while count returns more than one. A search for an address or a

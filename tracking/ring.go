@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"sluice/internal/store/sealed"
 )
 
 // A Config is the configuration of a Ring. The zero value has sensible defaults.
@@ -50,7 +52,8 @@ type Ring struct {
 	config Config
 	sealed chan struct{} // receives when a segment was sealed
 	series series
-	held   *Ring // has held mail once more (held.go); nil in that Ring itself
+	held   *Ring        // has held mail once more (held.go); nil in that Ring itself
+	edits  sealed.Edits // see Log.edits
 
 	mu     sync.Mutex // guards the rest
 	active encoder

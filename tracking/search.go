@@ -101,7 +101,10 @@ func (f *finder) inspect(r *decoder) {
 		}
 	}
 	if len(f.ids) > 0 && !slices.ContainsFunc(f.ids, func(i id) bool { return i.has(r.id) }) ||
-		!r.body() || !f.admit(o) || !f.match(o) || f.hold && o.Hold == "" {
+		!r.body() || !f.admit(o) {
+		return
+	}
+	if f.hideErased(o); !f.match(o) || f.hold && o.Hold == "" {
 		return
 	}
 	if f.first(o) {

@@ -1,5 +1,7 @@
 package tracking
 
+import "slices"
+
 // Only an entry of held mail has a field for the subject. Like the author (author.go), that of other mail is stored as
 // a finding without a score. It follows the real ones, and its detail is the subject.
 const (
@@ -25,5 +27,43 @@ func (o *Outcome) takeSubject() {
 	o.Subject = ""
 	if last := len(o.Findings) - 1; last >= 0 && o.Findings[last].Module == subjectModule {
 		o.Subject, o.Findings = o.Findings[last].Detail, o.Findings[:last]
+	}
+}
+
+// An entry has no room to grow. So a recipient who is erased while others keep the subject is marked in her reply code:
+// 250 is stored as 290, as no reply has 9 in the middle (RFC 5321 section 4.2.1). Earlier versions keep that.
+const erasedStep = 40
+
+// markErased returns the code to store for an erased recipient. One without 5 in the middle gets one.
+func markErased(code int) int {
+	if code < 200 || code > 599 {
+		return code
+	}
+	return code/100*100 + 50 + erasedStep + code%10
+}
+
+// takeErased moves that mark from the code of a decoded recipient to its field.
+func (r *Recipient) takeErased() {
+	if r.Code >= 200 && r.Code <= 599 && r.Code/10%10 == 9 {
+		r.Code, r.Erased = r.Code-erasedStep, true
+	}
+}
+
+// hasSubject reports whether a message keeps its subject for a recipient's sake.
+func (r Recipient) hasSubject() bool { return !r.Erased && r.Tenant == "" && r.Code < 500 }
+
+// hideErased removes the subject from an outcome that is seen, or looked for, only as the mail of erased recipients.
+func (m *matcher) hideErased(o *Outcome) {
+	if o.Subject == "" || !slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Erased }) {
+		return
+	}
+	isShown := slices.ContainsFunc(o.To, Recipient.hasSubject)
+	for _, f := range slices.Concat(m.to, m.any) {
+		if f.hasRecipient(o) && !slices.ContainsFunc(o.To, func(r Recipient) bool { return !r.Erased && f.matches(r.Address) }) {
+			isShown = false
+		}
+	}
+	if !isShown {
+		o.Subject = ""
 	}
 }

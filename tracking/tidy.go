@@ -135,6 +135,8 @@ func (t *tidier) tidyTouched(ctx context.Context) (err error) {
 // has in memory are that pod's: it deletes their parts, and nobody merges them, as searches do not read
 // them and the pod may replace them. The others are orphans, for which pods take turns.
 func (t *tidier) tidy(ctx context.Context, f folder) error {
+	ctx, cancel := context.WithTimeout(ctx, sealed.EditLife) // or it could write what has been erased since
+	defer cancel()
 	names, err := t.own.List(ctx, f.prefix(), "")
 	if err != nil {
 		return err

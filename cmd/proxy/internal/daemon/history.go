@@ -13,12 +13,16 @@ import (
 	"sluice/tracking"
 )
 
-// openHistory returns what finds the transactions of all pods, and what adds those of this one.
-func openHistory(conf site.Config, here *site.Site, pod *pod, st *storage, log *slog.Logger) (*tracking.Log, *maillog.Tracker, service) {
-	var archive *tracking.Archive // nil without stores
-	if stores := st.Stores(); len(stores) > 0 {
-		archive = &tracking.Archive{Stores: stores, Keys: st.keys, Log: log}
+// newArchive returns the history in the stores, or nil without stores.
+func newArchive(st *storage, log *slog.Logger) *tracking.Archive {
+	if len(st.Stores()) == 0 {
+		return nil
 	}
+	return &tracking.Archive{Stores: st.Stores(), Keys: st.keys, Log: log}
+}
+
+// openHistory returns what finds the transactions of all pods, and what adds those of this one.
+func openHistory(conf site.Config, here *site.Site, pod *pod, st *storage, archive *tracking.Archive, log *slog.Logger) (*tracking.Log, *maillog.Tracker, service) {
 	hash, hashed := pod.Key("tracking"), conf.Tracking.Addresses == "hashed"
 	ring := tracking.New(tracking.Config{
 		Memory: int(conf.Tracking.Memory), Keep: conf.Tracking.Keep, Hashed: hashed,

@@ -12,6 +12,7 @@ import (
 	"sluice/internal/problem"
 	"sluice/internal/store/sealed"
 	"sluice/store/seal"
+	"sluice/tracking"
 )
 
 const (
@@ -23,7 +24,7 @@ const (
 )
 
 // openResealing seals what the stores have with the first secret, if there are several.
-func openResealing(conf site.Config, storage *storage, log *slog.Logger) service {
+func openResealing(conf site.Config, storage *storage, archive *tracking.Archive, log *slog.Logger) service {
 	secrets, stores := consoleSecrets(conf), storage.Stores()
 	if len(secrets) < 2 || len(stores) == 0 {
 		return service{}
@@ -37,7 +38,7 @@ func openResealing(conf site.Config, storage *storage, log *slog.Logger) service
 			var running sync.WaitGroup
 			for i, s := range stores {
 				running.Go(func() {
-					reseal(ctx, &sealed.Resealer{Store: s, First: seal.New(secrets[0]), All: storage.keys}, &unfinished[i], log)
+					reseal(ctx, &sealed.Resealer{Store: archive.Edits.Guard(s, storage.keys), First: seal.New(secrets[0]), All: storage.keys}, &unfinished[i], log)
 				})
 			}
 			running.Wait()

@@ -54,7 +54,8 @@ func (p *Proxy) openServices(conf site.Config) error {
 		return fmt.Errorf("stores: %w", err)
 	}
 	here, settings := openSettings(conf, stores, pod, p.from.TakesOver(), log)
-	mail, outcomes, history := openHistory(conf, here, pod, stores, log)
+	archive := newArchive(stores, log)
+	mail, outcomes, history := openHistory(conf, here, pod, stores, archive, log)
 	counter, messages, counts := openCounting(stores, pod, log)
 	scans, scanners := watchScanners(here)
 	recorder, records := openRecords(conf, p.lines, pod, messages, outcomes, scans)
@@ -115,7 +116,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"stores", storing},
 		{"acme", certificates.openACME(conf, stores, pod, phase)},
 		{"certificates", renewing},
-		{"resealing", openResealing(conf, stores, log)},
+		{"resealing", openResealing(conf, stores, archive, log)},
 		{"settings", settings},
 		{"TLSA records", openTLSPolicy(here, certificates, phase)},
 		{"signing", openSigning(here, log)},

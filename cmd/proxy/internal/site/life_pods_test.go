@@ -202,7 +202,7 @@ func (p *lifePod) file(shelf vault.Shelf, address, subject string) {
 		p.life.fail("%v", err)
 	}
 	p.life.history.Add(&tracking.Outcome{
-		ID: subject, Time: p.life.now(), Tenant: card.Tenant, Verdict: "delivered", Code: 250, To: []tracking.Recipient{{Address: address, Code: 250}},
+		ID: subject, Subject: subject, Time: p.life.now(), Tenant: card.Tenant, Verdict: "delivered", Code: 250, To: []tracking.Recipient{{Address: address, Code: 250}},
 	})
 }
 

@@ -362,6 +362,47 @@ func TestAnOldNameThatIsGivenUpHasTwoRecipients(t *testing.T) {
 			if all := l.findEntries(); len(all) != 1 || all[left].ID == "" {
 				t.Errorf("after erasing %s: %v", erased, slices.Collect(maps.Keys(all)))
 			}
+			l.wantSubjects(left)
 		})
 	}
+}
+
+// wantSubjects checks the subjects that are left in the history, the newest first.
+func (l *life) wantSubjects(want ...string) {
+	l.t.Helper()
+	var page struct{ Mail []struct{ Subject string } }
+	l.must(operatorToken, "GET /mail", &page)
+	var got []string
+	for _, m := range page.Mail {
+		if m.Subject != "" {
+			got = append(got, m.Subject)
+		}
+	}
+	if !slices.Equal(got, want) {
+		l.t.Errorf("the history has %q, want %q", got, want)
+	}
+}
+
+func TestErasingTakesTheSubjectsOfOneRecipient(t *testing.T) {
+	const ann, bea = "ann@b.test", "bea@b.test"
+	inSchool(t, func(l *life, x *customer) {
+		l.give(vault.Copy, ann, "other tenant")
+		y := l.addCustomer("y", false)
+		x.written = x.written[:1]
+		y.write("b.test")
+		l.loadFile()
+		for _, subject := range []string{"former", "hers"} {
+			l.writeList(l.anyPod(), y, map[string]string{bea: bea})
+			l.writeList(l.anyPod(), y, map[string]string{ann: ann, bea: bea})
+			l.give(vault.Copy, ann, subject)
+		}
+		l.writeList(l.anyPod(), y, map[string]string{ann: bea, bea: bea})
+		l.give(vault.Copy, ann, "beas")
+		l.want(200, l.adminOf(y), "DELETE /vault/"+ann+"?holder=present")
+		l.wantSubjects("beas", "former", "other tenant")
+		l.want(200, l.adminOf(y), "DELETE /vault/"+ann+"?holder=former")
+		l.wantSubjects("beas", "other tenant")
+		l.want(200, operatorToken, "DELETE /vault/"+ann+"?holder=former")
+		l.wantSubjects("beas")
+	})
 }
