@@ -270,6 +270,13 @@ func (m heldMail) pass(q *call, whose vaultaccess.Person, to string) (vaultacces
 		{Owner: to, Kind: tenure.PassedOn, Name: name, Value: "yes"}}); err != nil {
 		return vaultaccess.Passed{}, err
 	}
+	if whose.Present && whose.Addresses != nil { // afterwards nothing shows for whom it came
+		for _, shelf := range []vault.Shelf{vault.Waiting, vault.Held, vault.Copy} {
+			if err := m.recordForOthers(q, whose.Address, vault.Query{Shelf: shelf}, tenure.PassedOn, name); err != nil {
+				return vaultaccess.Passed{}, err
+			}
+		}
+	}
 	passed, err := m.access().Pass(context.WithoutCancel(q.Context()), whose, to)
 	return passed, vaultError(err)
 }

@@ -406,3 +406,14 @@ func TestErasingTakesTheSubjectsOfOneRecipient(t *testing.T) {
 		l.wantSubjects("beas")
 	})
 }
+
+func TestPassingOnIsToldToEachRecipient(t *testing.T) {
+	const ida, it = "ida@a.test", "it@a.test"
+	inSchool(t, func(l *life, x *customer) {
+		l.give(vault.Copy, ida, "hers")
+		l.writeList(l.anyPod(), x, map[string]string{ida: it, it: it})
+		l.want(200, l.adminOf(x), `POST /vault/it@a.test/pass {"to": "bob@a.test"}`)
+		l.writeList(l.anyPod(), x, map[string]string{ida: ida, it: it})
+		l.wantChange(l.anyPod().signIn(ida), "pass from it@a.test to bob@a.test")
+	})
+}
