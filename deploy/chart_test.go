@@ -212,3 +212,26 @@ func renderChart(chart *chart.Chart, cluster *chartutil.Capabilities, values str
 	}
 	return objects, nil
 }
+
+func TestGracePeriodFollowsShutdown(t *testing.T) {
+	for more, want := range map[string]int64{
+		`}`:                      90,
+		`shutdown: {delay: 0}}`:  80,
+		`shutdown: {grace: 5m}}`: 360,
+		`shutdown: {grace: 1h2m3s, commit: 0.5m}}`:                                      3788,
+		`shutdown: {delay: 1500ms, grace: 1d}}`:                                         86452,
+		`shutdown: {grace: "${env:GRACE}"}}`:                                            90,
+		`shutdown: {grace: 1s}}, extraEnv: [{name: SLUICE_SHUTDOWN__GRACE, value: 2m}]`: 180,
+	} {
+		objects, err := render(`{image: i, replicas: 1, config: {hostname: mx.test, routes: [{domains: [a.test], mx: true}], ` + more + `}`)
+		got := int64(0)
+		for _, object := range objects {
+			if d, ok := object.(*appsv1.Deployment); ok {
+				got = *d.Spec.Template.Spec.TerminationGracePeriodSeconds
+			}
+		}
+		if got != want {
+			t.Errorf("%s: %d s, want %d: %v", more, got, want, err)
+		}
+	}
+}

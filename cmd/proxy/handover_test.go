@@ -347,6 +347,7 @@ func TestSystemd(t *testing.T) {
 		t.Fatal(err)
 	}
 	next("STOPPING=1")
+	next("EXTEND_TIMEOUT_USEC=80000000")
 	p.gone()
 	_ = p.cmd.Wait()
 }

@@ -137,3 +137,19 @@
 {{- define "sluice.listenHost" }}
 {{- if not (or (hasSuffix "DualStack" (.ipFamilyPolicy | default "")) (has "IPv6" (.ipFamilies | default list))) }}0.0.0.0{{ end }}
 {{- end }}
+
+{{- /* The seconds that a stop may take: the three times of shutdown, and 25 for handing over what the pod knows. */}}
+{{- define "sluice.stopSeconds" }}
+{{- $units := dict "ms" 0.001 "s" 1 "m" 60 "h" 3600 "d" 86400 }}
+{{- $seconds := 25 }}
+{{- range $key, $default := dict "delay" "10s" "grace" "30s" "commit" "25s" }}
+{{- $time := dig "shutdown" $key $default $.Values.config | toString }}
+{{- range $.Values.extraEnv }}{{ if and .value (eq .name (print "SLUICE_SHUTDOWN__" (upper $key))) }}{{ $time = toString .value }}{{ end }}{{ end }}
+{{- /* Only the pod can resolve a reference such as ${env:NAME}. */}}
+{{- if not (regexMatch "^[+0-9.]" $time) }}{{ $time = $default }}{{ end }}
+{{- range regexFindAll "[0-9.]+(ms|[smhd])" $time -1 }}
+{{- $seconds = addf $seconds (mulf (regexFind "[0-9.]+" .) (get $units (regexFind "[a-z]+" .))) }}
+{{- end }}
+{{- end }}
+{{- ceil $seconds | int }}
+{{- end }}

@@ -48,7 +48,7 @@ spec:
       {{- end }}
       enableServiceLinks: false
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 90   # shutdown.delay, grace and commit: up to 30 s, 30 s, 25 s
+      terminationGracePeriodSeconds: {{ include "sluice.stopSeconds" . }}
       securityContext: {runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: sluice

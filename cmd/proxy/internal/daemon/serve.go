@@ -175,6 +175,8 @@ func (p *Proxy) stop(signals <-chan os.Signal, delay time.Duration) error {
 	p.log.Info("stopping", "sessions", p.server.Sessions(), "delay", delay.String())
 	p.notReady("stopping")
 	process.Notify("STOPPING=1")
+	bounds := p.site.State().Setup.Shutdown
+	process.Notify(fmt.Sprint("EXTEND_TIMEOUT_USEC=", (delay + bounds.Grace + bounds.Commit + closeTime).Microseconds()))
 	if delay > 0 {
 		timer := time.NewTimer(delay)
 		defer timer.Stop()
@@ -184,6 +186,9 @@ func (p *Proxy) stop(signals <-chan os.Signal, delay time.Duration) error {
 	}
 	return p.drain(signals)
 }
+
+// closeTime is what a stop asks of systemd besides the times of shutdown, to hand over what the pod knows: 25 s, as in the chart.
+const closeTime = 25 * time.Second
 
 // waitForStop waits for done, and reports whether a stop was requested before that.
 func waitForStop[T any](signals <-chan os.Signal, done <-chan T) (again bool) {
