@@ -5,10 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"golang.org/x/net/publicsuffix"
 	"golang.org/x/text/unicode/norm"
-
-	"sluice/internal/mail/dnsname"
 )
 
 // Of returns all kinds of a host and of the domains above it. host must be in lower case.
@@ -29,36 +26,12 @@ func (l *List) Claimed(text, domain string) string {
 	words := splitName(text)
 	for i, word := range words {
 		for _, brand := range l.brands[word] {
-			if len(brand) <= len(words)-i && slices.Equal(brand, words[i:i+len(brand)]) && !l.isOwner(domain) {
+			if len(brand) <= len(words)-i && slices.Equal(brand, words[i:i+len(brand)]) && !l.isOwner(domain, joinName(brand)) {
 				return joinName(brand)
 			}
 		}
 	}
 	return ""
-}
-
-// isOwner reports whether a domain belongs to a brand. A domain at which anybody can get an address
-// or a page belongs to none.
-func (l *List) isOwner(domain string) bool {
-	domain = dnsname.Fold(domain)
-	if l.Of(domain)&(Mailbox|Hosting) != 0 {
-		return false
-	}
-	ending, _ := publicsuffix.PublicSuffix(domain)
-	name, _ := strings.CutSuffix(domain, "."+ending)
-	if l.owners[name[strings.LastIndexByte(name, '.')+1:]] {
-		return true
-	}
-	for {
-		if l.owners[domain] && strings.Contains(domain, ".") {
-			return true
-		}
-		dot := strings.IndexByte(domain, '.')
-		if dot < 0 {
-			return false
-		}
-		domain = domain[dot+1:]
-	}
 }
 
 // splitName is Words for scripts that are written without blanks too: each of their characters is a word.

@@ -55,7 +55,9 @@ func (b *Builder) addBrand(entry string) error {
 		if rest, ok := strings.CutPrefix(domain, "www."); ok && !isSuffix(rest) {
 			domain = rest // copied from the browser; mail comes from the domain itself
 		}
-		b.list.owners[domain] = true
+		if has := b.list.owners[domain]; !slices.Contains(has, joinName(words)) {
+			b.list.owners[domain] = append(slices.Clip(has), joinName(words))
+		}
 	}
 	known := b.list.brands[words[0]]
 	if !slices.ContainsFunc(known, func(w []string) bool { return slices.Equal(w, words) }) {

@@ -32,7 +32,7 @@ var kinds = map[string]Kind{"mailbox": Mailbox, "hosting": Hosting, "short": Sho
 type List struct {
 	kinds  map[string]Kind
 	brands map[string][][]string // by the first word of a name: all words of each
-	owners map[string]bool       // domains of brands; without a dot: under any ending
+	owners map[string][]string   // the brands of each domain; without a dot: under any ending
 }
 
 //go:embed sites.txt
@@ -40,7 +40,7 @@ var builtIn string
 
 // Default returns the built-in list.
 var Default = sync.OnceValue(func() *List {
-	b := Builder{list: List{kinds: map[string]Kind{}, brands: map[string][][]string{}, owners: map[string]bool{}}}
+	b := Builder{list: List{kinds: map[string]Kind{}, brands: map[string][][]string{}, owners: map[string][]string{}}}
 	if err := policy.ReadEntries(strings.NewReader(builtIn), b.Add); err != nil {
 		panic(err) // cannot happen: a test reads the file
 	}

@@ -28,6 +28,18 @@ func TestClaimed(t *testing.T) {
 		// A company may name another one, and its users themselves.
 		{"Google is hiring", "linkedin.com", ""},
 		{"microsoft-policy-service[bot]", "github.com", ""},
+		// Endings.
+		{"Microsoft Teams", "teams.mail.microsoft", ""},
+		{"Amazon Web Services", "signin.aws", ""},
+		{"ING Bank", "bank.ing", "ing bank"},
+		{"OVH", "client.ovh", "ovh"},
+		{"PayPal", "paypal.top", "paypal"},
+		{"PayPal", "paypal.github.io", "paypal"},
+		{"Microsoft", "nhk.lol", "microsoft"},
+		{"Microsoft", "nhk.info", "microsoft"},
+		{"Amazon", "amazon.jobs", ""},
+		{"マネックス証券", "monex.test", "マネックス証券"},
+		{"ＳＭＢＣ日興証券", "mail.smbcnikko.co.jp", ""},
 		// Names of people.
 		{"Fiona Apple", "x.test", ""},
 		{"Wells and Fargo", "x.test", ""},
@@ -118,7 +130,7 @@ func FuzzAdd(f *testing.F) {
 				name, _, _ = strings.Cut(rest, "＝")
 			}
 			name = norm.NFC.String(name)
-			if l.Claimed(name, "example.com") == "" && !l.isOwner("example.com") {
+			if l.Claimed(name, "example.com") == "" && !l.IsBrand("example.com") {
 				t.Errorf("%q is never found", name)
 			}
 			return
