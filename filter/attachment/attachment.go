@@ -18,8 +18,6 @@ import (
 	"slices"
 	"sync"
 
-	"golang.org/x/net/publicsuffix"
-
 	"sluice/filter"
 	"sluice/policy"
 	"sluice/stream/mime"
@@ -74,6 +72,9 @@ func (s *scanner) OpenPart(p *filter.Part) {
 		if p.Carried {
 			break // pages contain their own scripts as data: URLs
 		}
+		if isMisdeclared(p, media) {
+			continue
+		}
 		s.publishIf(banned, p, "", func(l *List) (string, bool) { return l.Declared(media) })
 	}
 	s.judgeTypes(p)
@@ -124,7 +125,7 @@ var pageTypes = map[unpack.Type]bool{unpack.TypeWasm: true, unpack.TypeCompact: 
 func (s *scanner) judgeName(p *filter.Part, name string) {
 	t := readings(name, func(text string) {
 		rest, ext := extension(text)
-		if isNamedBySubject(p, ext) {
+		if hasNoExtension(p, text, ext) {
 			return
 		}
 		refuses := func(l *List) (string, bool) { return l.Extension(ext) }
@@ -152,16 +153,6 @@ func (s *scanner) judgeName(p *filter.Part, name string) {
 			s.publish(trick, p, name, one.word)
 		}
 	}
-}
-
-// isNamedBySubject reports whether p is an attached message whose name ends in a domain, and not in an extension.
-// QUIRK: mail programs name such a message by its subject, and not all add ".eml". They open it by its type.
-func isNamedBySubject(p *filter.Part, ext string) bool {
-	if p.MIME == nil || p.Kind != mime.Message || !slices.Equal(p.Declared, []string{"message/rfc822"}) {
-		return false
-	}
-	_, isDomain := publicsuffix.PublicSuffix(ext)
-	return isDomain
 }
 
 var trickWords = [...]struct {

@@ -397,3 +397,37 @@ func BenchmarkNames(b *testing.B) {
 		})
 	}
 }
+
+func TestHarmlessFiles(t *testing.T) {
+	const download, double = "application/x-msdownload", "\x00\x05\x16\x07\x00\x02\x00\x00"
+	for _, c := range []struct {
+		name, declared string // not declared: in an archive
+		is             unpack.Type
+		head           string
+		banned         bool
+	}{
+		{"divider@shop.com", "image/png", unpack.TypePNG, "", false},
+		{"a.jpg@shop.app", "application/octet-stream", unpack.TypeJPEG, "", false},
+		{"divider@shop.com", "image/png", unpack.TypeText, "", true},
+		{"divider@shop.com", "image/png", unpack.TypeSVG, "", true},
+		{"divider@shop.hta", "image/png", unpack.TypePNG, "", true},
+		{"invoice.pdf", download, unpack.TypePDF, "", false},
+		{"list.csv", download, unpack.TypeText, "", false},
+		{"invoice.pdf", download, unpack.TypeText, "", true},
+		{"invoice", download, unpack.TypePDF, "", true},
+		{"invoice.pdf", "application/hta", unpack.TypePDF, "", true},
+		{"__MACOSX/._firm.com", "", unpack.TypeApple, double, false},
+		{"site/._chart.js", "", unpack.TypeApple, double, false},
+		{"__MACOSX/._firm.com", "", unpack.TypeText, "run", true},
+		{"__MACOSX/firm.com", "", unpack.TypeApple, double, true},
+		{"__MACOSX/._run.bat", "", unpack.TypeApple, double, true},
+	} {
+		p := &filter.Part{Names: []string{c.name}, Types: []unpack.Type{c.is}, Head: []byte(c.head)}
+		if c.declared != "" {
+			p.MIME, p.Declared = new(mime.Part), []string{c.declared}
+		}
+		if got := rules(judge(t, Module{}, p)); strings.Contains(got, "attachment.banned") != c.banned {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
