@@ -3,6 +3,7 @@ package sender
 import (
 	"cmp"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"sluice/filter"
@@ -26,9 +27,9 @@ type Hop struct {
 
 // FirstHop returns the first client that is not trusted, for a message whose session has the address
 // peer. received has the values of its Received fields, from the top. A field is believed only if a
-// server in exempt has written it.
+// server in exempt has written it, or one inside that relay.
 //
-// ok is false if peer is not exempt, if a relay's field does not name its client, or if the message
+// ok is false if peer is not exempt, if a relay's field is unclear about its client, or if the message
 // began with the relay: there, in a private network, or with a user who has signed in.
 func FirstHop(peer netip.Addr, exempt []netip.Prefix, received [][]byte) (h Hop, ok bool) {
 	if !filter.Within(exempt, peer) {
@@ -40,17 +41,54 @@ func FirstHop(peer netip.Addr, exempt []netip.Prefix, received [][]byte) (h Hop,
 			continue // a step inside the relay
 		}
 		h = parseHop(words[1:])
-		switch {
-		case !h.Addr.IsValid() || hasSignedIn(words):
+		switch protocol := findProtocol(words); {
+		case strings.HasSuffix(protocol, "smtpa"), strings.HasSuffix(protocol, "smtpsa"): // RFC 3848, RFC 6531
 			return Hop{}, false
-		case filter.Within(exempt, h.Addr) || h.Addr == localhost || h.Addr == netip.IPv6Loopback():
-		case h.Addr.IsPrivate() || h.Addr.IsLinkLocalUnicast() || h.Addr.IsUnspecified():
-			return Hop{}, false
-		default:
+		case isTrusted(h.Addr, exempt):
+		case len(value) <= longestReceived && isDelivery(protocol, words):
+		case isOutside(h.Addr, exempt):
 			return h, true
+		case len(value) > longestReceived, namesOutsider(words, exempt): // a HELO may have misled parseHop
+			return Hop{}, false
+		case strings.HasPrefix(protocol, "local"), strings.HasPrefix(protocol, "http"): // the author wrote the fields below
+			return Hop{}, false
 		}
 	}
 	return Hop{}, false
+}
+
+func isTrusted(a netip.Addr, exempt []netip.Prefix) bool {
+	return filter.Within(exempt, a) || a == localhost || a == netip.IPv6Loopback()
+}
+
+// sharedSpace has the addresses that providers and clusters use inside (RFC 6598).
+var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
+
+// isOutside reports whether a is an address, and can be no step inside a relay.
+func isOutside(a netip.Addr, exempt []netip.Prefix) bool {
+	return a.IsValid() && !isTrusted(a, exempt) && !a.IsPrivate() && !a.IsLinkLocalUnicast() && !a.IsUnspecified() && !sharedSpace.Contains(a)
+}
+
+// namesOutsider reports whether a field has an outside address anywhere.
+func namesOutsider(words []word, exempt []netip.Prefix) bool {
+	for i, w := range words[1:] {
+		isVersion := words[i].is("id") && !w.comment // QUIRK: Exchange writes "id 15.1.225.42".
+		if !isVersion && isOutside(parseAddr(w.text), exempt) {
+			return true
+		}
+	}
+	return false
+}
+
+// isDelivery reports whether a field records the way into or out of a mailbox, as fetchmail's does. Strangers cannot send so.
+// A field with a second "by" may have these words from a HELO.
+func isDelivery(protocol string, words []word) bool {
+	if !strings.HasPrefix(protocol, "imap") && !strings.HasPrefix(protocol, "pop3") && !strings.HasPrefix(protocol, "lmtp") {
+		return false
+	}
+	isBy := func(w word) bool { return w.text == "by" }
+	by := slices.IndexFunc(words, isBy)
+	return by > 0 && findProtocol(words[:by]) == "" && !slices.ContainsFunc(words[by+1:], isBy)
 }
 
 // localhost is where a relay gets mail back from its own content filter.
@@ -163,13 +201,12 @@ func parseAddr(text string) netip.Addr {
 	return a.Unmap().WithZone("")
 }
 
-// hasSignedIn reports whether a field says that its client has used AUTH (RFC 3848, RFC 6531).
-func hasSignedIn(words []word) bool {
+// findProtocol returns the word after "with", or "".
+func findProtocol(words []word) string {
 	for i := 2; i+1 < len(words); i++ { // after "from" and the HELO
 		if words[i].is("with") {
-			protocol := strings.TrimSuffix(words[i+1].text, ";")
-			return strings.HasSuffix(protocol, "smtpa") || strings.HasSuffix(protocol, "smtpsa")
+			return strings.TrimSuffix(words[i+1].text, ";")
 		}
 	}
-	return false
+	return ""
 }

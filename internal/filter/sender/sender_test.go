@@ -57,6 +57,7 @@ func TestIdentify(t *testing.T) {
 var relays = []netip.Prefix{netip.MustParsePrefix("198.51.100.0/24")}
 
 func TestFirstHop(t *testing.T) {
+	const outer = " from x.test (x.test [192.0.2.1]) by in"
 	const forged = " from good.test (good.test [203.0.113.9]) by x"
 	for _, c := range []struct {
 		fields     []string
@@ -78,7 +79,18 @@ func TestFirstHop(t *testing.T) {
 		// Steps inside and between relays.
 		{[]string{" by mx2 id 1", " from localhost (localhost [127.0.0.1]) by mx2", " from mx3 (mx3 [198.51.100.3]) by mx2", forged}, "203.0.113.9", "good.test"},
 		{[]string{" from somewhere by mx2 ([192.0.2.1])", forged}, "", ""},
-		{[]string{" from pc (pc [10.1.2.3]) by mx2", forged}, "", ""},
+		{[]string{" from pc (pc [10.1.2.3]) by mx2"}, "", ""},
+		{[]string{" from in (in [172.20.1.5]) by mx2", outer, forged}, "192.0.2.1", "x.test"},
+		{[]string{" from in (100.64.0.9) by mx2 with Microsoft SMTP Server id 15.1.225.42 via Frontend", outer, forged}, "192.0.2.1", "x.test"},
+		{[]string{" from scan1 by mx2 with ESMTP id 1", outer, forged}, "192.0.2.1", "x.test"},
+		{[]string{" from imap.test [192.0.2.33] by mx2 with IMAP (fetchmail-6.4.37)", outer, forged}, "192.0.2.1", "x.test"},
+		{[]string{" from pop.test (192.0.2.33) by mx2 with POP3-SSL;", outer, forged}, "192.0.2.1", "x.test"},
+		{[]string{" from in ([192.0.2.34]) by store with LMTP id 1", outer, forged}, "192.0.2.1", "x.test"},
+		// A client poses as such a step.
+		{[]string{" from x.test with imap (x.test [192.0.2.1]) by mx2", forged}, "192.0.2.1", "x.test"},
+		{[]string{" from x by y with imap (x.test [192.0.2.1]) by mx2", forged}, "", ""},
+		{[]string{" from x (10.0.0.1) (x.test [192.0.2.1]) by mx2", forged}, "", ""},
+		{[]string{" from www by mx2 with local (Exim 4.96)", forged}, "", ""},
 		{[]string{" from pc (home [192.0.2.1]) by mx2 (Postfix) with ESMTPSA id 1"}, "", ""},
 		{nil, "", ""},
 	} {
