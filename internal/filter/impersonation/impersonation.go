@@ -15,6 +15,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
+	"sluice/filter/sites"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
 	"sluice/internal/mail/lookalike"
@@ -33,6 +34,8 @@ var Rules = catalog.Export[filter.Rules](catalog.Protected)
 // A Module compares From with the recipients' names and domains. It serves all sessions at once, and
 // needs filter.Content in the chain.
 type Module struct {
+	Sites *sites.List // has the brands; nil: sites.Default
+
 	names   cache[policy.ProtectedName, name]
 	domains cache[string, lookalike.Domain]
 	last    atomic.Pointer[recipientDomain]
@@ -93,6 +96,7 @@ type scanner struct {
 	found    []found // for each of to
 	hasNames bool
 	from     sender.Reader
+	service  service
 	denying  string // the domain whose SPF record denies the client
 }
 
@@ -100,32 +104,44 @@ type scanner struct {
 type found struct {
 	name, domain bool // the finding is published
 	owner        bool // From has a protected name with its own address
+	served       bool // or with a service's, and its own in Reply-To
 }
 
 // Field publishes findings at once, so that a message larger than its window can still be tagged.
 func (s *scanner) Field(p *filter.Part, f mime.Field) {
+	if s.hasNames && p.Parent == nil {
+		s.service.addField(f)
+	}
 	field := s.from.Take(p, f)
 	if field == nil {
 		return
 	}
 	from := newFrom(field, s.from.IsLong())
-	if s.hasNames {
-		s.judgeNames(&from)
+	switch {
+	case !s.hasNames:
+	case s.service.addresses == nil && s.module.isService(&from):
+		s.service.words, s.service.addresses = from.readWords(), from.addresses
+	default:
+		s.judgeNames(from.readWords(), from.addresses, nil)
 	}
 	for _, domain := range from.domains {
 		s.judgeDomain(lookalike.NewDomain(domain))
 	}
 }
 
-func (s *scanner) judgeNames(from *from) {
-	words := from.readWords()
+func (s *scanner) judgeNames(words, addresses, replyTo []string) {
 	var last *policy.Scope
 	var use usage
 	s.publish(ruleName, func(i int) string {
 		if sc := s.to[i].Scope; i == 0 || sc != last {
-			last, use = sc, findUsage(s.module.names.get(s.to[i].Tenant(), sc.ProtectedNames()), words, from.addresses)
+			names := s.module.names.get(s.to[i].Tenant(), sc.ProtectedNames())
+			last, use = sc, findUsage(names, words, addresses)
+			if use == byOther && replyTo != nil && findUsage(names, words, replyTo) == byOwner {
+				use = byService
+			}
 		}
 		f := &s.found[i]
+		f.served = f.served || use == byService
 		if f.owner = f.owner || use == byOwner; use != byOther || f.name {
 			return ""
 		}
@@ -147,6 +163,15 @@ func (s *scanner) noteIdentity(i filter.Identity) {
 
 // judgeOwner judges the owner's address when all is known.
 func (s *scanner) judgeOwner(who sender.Sender) {
+	s.endHeader()
+	s.publish(ruleName, func(i int) string {
+		f := &s.found[i]
+		if !f.served || f.name || who.Name != "" {
+			return ""
+		}
+		f.name = true
+		return "another address"
+	})
 	if who.Forged || who.Name == "" && s.denying != "" && strings.HasSuffix(who.Author, "@"+s.denying) {
 		s.publishForged()
 	}
@@ -201,10 +226,10 @@ func (s *scanner) publish(rule string, detail func(recipient int) string) {
 	}
 }
 
-func (*scanner) IsReady() bool                 { return true }
-func (*scanner) Finish(context.Context) error  { return nil }
-func (*scanner) Write([]byte)                  {}
-func (*scanner) OpenPart(*filter.Part)         {}
-func (*scanner) PartData(*filter.Part, []byte) {}
-func (*scanner) ClosePart(*filter.Part)        {}
-func (*scanner) Close()                        {}
+func (*scanner) IsReady() bool                  { return true }
+func (s *scanner) Finish(context.Context) error { s.endHeader(); return nil }
+func (*scanner) Write([]byte)                   {}
+func (s *scanner) OpenPart(*filter.Part)        { s.endHeader() }
+func (*scanner) PartData(*filter.Part, []byte)  {}
+func (*scanner) ClosePart(*filter.Part)         {}
+func (*scanner) Close()                         {}

@@ -149,3 +149,20 @@ func FuzzFrom(f *testing.F) {
 		}
 	})
 }
+
+func TestServices(t *testing.T) {
+	const docs, own = `"Ann Lee (via Docs)" <shares@google.com>`, "\r\nReply-To: Ann Lee <Ann@millbrook.test>"
+	for _, c := range []struct{ from, proven, want string }{
+		{docs + own, "google.com", ""},
+		{docs + own, "", "name"},
+		{docs, "google.com", "name"},
+		{docs + own + ", ann@x.test", "google.com", "name"},
+		{docs + "\r\nReply-To: ann@x.test" + own, "google.com", "name"},
+		{"Ann Lee <a@gmail.com>" + own, "a@gmail.com", "name"},
+		{"Ann Lee <a@google.top>" + own, "google.top", "name"},
+	} {
+		if got := scan(t, c.from, bo, func(ch *filter.Channel) { sender.Found.Publish(ch, sender.Sender{Name: c.proven}) }); got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}

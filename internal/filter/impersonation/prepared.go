@@ -41,7 +41,7 @@ func (c cache[T, P]) get(tenant string, list []T) []P {
 	})
 }
 
-// countNameOctets and countDomainOctets estimate the memory of what is prepared. A name has up to four spellings.
+// countNameOctets and countDomainOctets estimate the memory of what is prepared. A name has a few spellings.
 func countNameOctets(p policy.ProtectedName) int { return 160 + 16*len(p.Name) }
 func countDomainOctets(domain string) int        { return 160 + 6*len(domain) }
 
@@ -72,6 +72,7 @@ const (
 	byNobody usage = iota
 	byOwner
 	byOther
+	byService // for its owner
 )
 
 // findUsage returns who shows one of the names in words. A name may be listed several times, and may

@@ -90,3 +90,27 @@ func FuzzText(f *testing.F) {
 	f.Add("xn--bcher-kva.test")
 	f.Fuzz(checkText)
 }
+
+func TestNamesFromDirectories(t *testing.T) {
+	for _, c := range []struct {
+		entry, shown string
+		want         bool
+	}{
+		{"Prof. Dr. Jürgen Müller", "Juergen Mueller", true},
+		{"Omar Reyes | Acme", "Omar Reyes", true},
+		{"Omar Reyes (Sales) - Acme", "Reyes, Omar", true},
+		{"Omar Reyes, Head of Sales", "Omar Reyes", true},
+		{"Omar J. Reyes Jr., PhD", "Omar Reyes", true},
+		{"Mary Ann Kowalski", "Mary Kowalski", true},
+		{"Kowalski, Mary Ann", "Mary Kowalski", true},
+		{"Mary Ann Kowalski", "Mary Ann Roe", false},
+		{"van der Berg, Jan", "Eva van der Berg", false},
+		{"Dr. Müller", "Eva Müller", false},
+		{"Customer Service | Acme", "Shop Customer Service", false},
+		{"The Acme Team", "The Shop Team", false},
+	} {
+		if NewName(c.entry).IsIn(Words(c.shown)) != c.want {
+			t.Errorf("%+v", c)
+		}
+	}
+}

@@ -47,8 +47,15 @@ type Name [][]string
 // written has the letters that are written out where a keyboard lacks them.
 var written = strings.NewReplacer("ä", "ae", "ö", "oe", "ü", "ue", "ø", "oe", "å", "aa")
 
-// NewName returns the Name for a text.
+// NewName returns the Name for a text, which may have titles and remarks as in a directory.
 func NewName(text string) (n Name) {
+	for _, form := range slices.Compact(append([]string{text}, findPlainNames(text)...)) {
+		n = n.addSpellings(form)
+	}
+	return n
+}
+
+func (n Name) addSpellings(text string) Name {
 	lower := strings.ToLower(text)
 	for _, spelling := range [...]string{text, lower, strings.ToUpper(text), written.Replace(lower)} {
 		words := Words(spelling)

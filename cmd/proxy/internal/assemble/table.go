@@ -127,8 +127,12 @@ var table = []module{
 	},
 	{
 		name: "protected", origins: incoming, rules: impersonation.Rules,
-		build: always(func(*builder) filter.Entry { return impersonation.New().Entry() }),
-		text:  "Mail that poses as the recipient's own people (`protected_names`).",
+		build: always(func(b *builder) filter.Entry {
+			m := impersonation.New()
+			m.Sites = b.KnownSites
+			return m.Entry()
+		}),
+		text: "Mail that poses as the recipient's own people (`protected_names`).",
 	},
 	{
 		name: "decrypt", origins: incoming, rules: encryption.Rules, check: (*Loaded).checkDecrypt, build: (*builder).buildDecrypt,
