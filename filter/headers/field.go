@@ -42,7 +42,7 @@ var fieldTable = [fields]struct {
 	cc:                 {name: "Cc", once: true, kept: true},
 	contentDescription: {name: "Content-Description", kept: true},
 	contentEncoding:    {name: "Content-Transfer-Encoding"},
-	contentType:        {name: "Content-Type"},
+	contentType:        {name: "Content-Type", kept: true},
 	date:               {name: "Date", once: true, kept: true},
 	from:               {name: "From", kept: true},
 	inReplyTo:          {name: "In-Reply-To", once: true},

@@ -1,6 +1,9 @@
 package headers
 
 import (
+	"bytes"
+	"strings"
+
 	"sluice/filter"
 	"sluice/filter/sites"
 	"sluice/internal/filter/catalog"
@@ -22,15 +25,53 @@ func (m *message) findNamedAuthor() string {
 		return ""
 	}
 	named = dnsname.Fold(named)
-	if m.sites.Of(named)&(sites.Mailbox|sites.Hosting) != 0 || m.sites.Claimed(string(withoutEmployer(m.author)), named) != "" {
+	if !m.mayBeAuthor(named) {
 		return ""
 	}
 	return filter.RegisteredDomain(named)
 }
 
+// mayBeAuthor reports whether a domain has one owner, and the name in From has no other company.
+func (m *message) mayBeAuthor(domain string) bool {
+	return m.sites.Of(domain)&(sites.Mailbox|sites.Hosting) == 0 && m.sites.Claimed(string(withoutEmployer(m.author)), domain) == ""
+}
+
+// findAlias returns what follows the sign for "@" in a From that spells out another address, as joinWords does, or "".
+// QUIRK: alias services write "info at shop.com" or info_at_shop_com_x7@alias.test, and take the replies themselves.
+func (m *message) findAlias() (words string) {
+	for _, text := range [...][]byte{m.author, m.from.Local} {
+		for _, sign := range [...]string{" at ", "_at_", "-at-", ".at.", "(a)", "(at)", "=", "@"} {
+			if _, rest, ok := bytes.Cut(text, []byte(sign)); ok && (sign != "@" || bytes.Contains(rest, []byte("via "))) {
+				words += joinWords(string(rest))
+			}
+		}
+	}
+	if words != "" && m.repliesElsewhere() && !sameOwner(m.replyTo.Domain, m.from.Domain) && !hasDomain(words, string(m.replyTo.Domain)) {
+		return ""
+	}
+	return words
+}
+
+// joinWords returns the words of a text with a blank on each side.
+func joinWords(text string) string { return " " + strings.Join(sites.Words(text), " ") + " " }
+
+func hasDomain(words, domain string) bool {
+	return words != "" && strings.Contains(words, joinWords(filter.RegisteredDomain(dnsname.Fold(domain))))
+}
+
+// showsReplyAddress reports whether the name in From contains the address that replies go to.
+func (m *message) showsReplyAddress() bool {
+	return len(m.replyTo.Local) > 0 && len(m.replyTo.Domain) > 0 && bytes.Contains(bytes.ToLower(m.author), []byte(strings.ToLower(m.replyTo.address())))
+}
+
+// isCertified reports whether From has the form that the law prescribes for Italy's certified mail (RFC 6109).
+func (m *message) isCertified() bool {
+	return bytes.EqualFold(m.from.Local, []byte("posta-certificata")) && bytes.EqualFold(bytes.Trim(m.author, `"`), []byte("Per conto di: "+m.replyTo.address()))
+}
+
 // holdBack reports whether a finding must wait for the message's links, and then keeps it.
 func (s *scanner) holdBack(f policy.Finding) bool {
-	waits := s.named != "" && catalog.Find(f.Rule).Has(catalog.AboutName)
+	waits := (s.named != "" || s.alias != "") && catalog.Find(f.Rule).Has(catalog.AboutName)
 	if waits {
 		s.held = append(s.held, f)
 	}
@@ -39,7 +80,9 @@ func (s *scanner) holdBack(f policy.Finding) bool {
 
 // judgeForwarding publishes the findings that were held back, unless there are links and all lead to the named author.
 func (s *scanner) judgeForwarding() {
-	if s.traits.Forwarded = s.named != "" && s.traits.LeadsOnlyTo(s.named); s.traits.Forwarded {
+	target := s.traits.OnlyTarget()
+	s.traits.Forwarded = target != "" && (target == s.named || hasDomain(s.alias, target) && s.message.mayBeAuthor(target))
+	if s.traits.Forwarded {
 		return
 	}
 	for _, f := range s.held {

@@ -71,6 +71,7 @@ type scanner struct {
 	judged   bool // the header was checked
 	traits   *traits.Sum
 	named    string           // see findNamedAuthor
+	alias    string           // see findAlias
 	held     []policy.Finding // see holdBack
 }
 
@@ -113,7 +114,7 @@ func (s *scanner) judgeHeader() {
 		now = s.now
 	}
 	s.message.read(now())
-	s.named = s.message.findNamedAuthor()
+	s.named, s.alias = s.message.findNamedAuthor(), s.message.findAlias()
 	for i := range headerRules {
 		if f, hit := headerRules[i].judge(&s.message); hit && s.message.excused {
 			s.putOff(f)
@@ -204,7 +205,7 @@ func (s *scanner) Finish(context.Context) error {
 
 func (s *scanner) Close() {
 	s.channel, s.now, s.judged, s.traits = nil, nil, false, nil
-	s.named, s.held = "", nil
+	s.named, s.alias, s.held = "", "", nil
 	s.message.reset()
 	scanners.Put(s)
 }

@@ -3,7 +3,6 @@ package headers
 import (
 	"bytes"
 	"slices"
-	"strings"
 	"time"
 
 	"sluice/filter"
@@ -172,7 +171,7 @@ func duplicate(m *message) (string, bool) {
 // address if wantAddress is true, or else alone.
 // QUIRK: mailing lists put the author's address into the name before their own.
 func (m *message) showsOther(wantAddress bool) bool {
-	if len(m.from.Domain) == 0 {
+	if len(m.from.Domain) == 0 || m.isCertified() {
 		return false
 	}
 	domain, address := claimedDomain(m.author)
@@ -193,7 +192,7 @@ func (m *message) divertsToFreemail() bool {
 // to. That is one fact, which headers.reply_freemail counts.
 // QUIRK: calendars and shared documents write so for a user who has not given a name.
 func (m *message) namesReplyAddress() bool {
-	return m.divertsToFreemail() && bytes.Contains(bytes.ToLower(m.author), []byte(strings.ToLower(m.replyTo.address())))
+	return m.divertsToFreemail() && m.showsReplyAddress()
 }
 
 // isForm reports whether a program of the recipient's own site sent the message for the person in Reply-To.

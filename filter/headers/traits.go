@@ -31,7 +31,7 @@ var traitRules = []rule{
 			return bytes.Contains(m.value[date], []byte("+0800")) && hasKana(m.subject)
 		})},
 	{named("headers.from_stray"), single(aboutWriting, is(func(m *message) bool { return strays(m.value[from], m.author) }))},
-	{named("headers.from_symbols"), single(aboutWriting, is(func(m *message) bool { return hasSymbols(m.author) }))},
+	{named("headers.from_symbols"), single(aboutWriting, is(func(m *message) bool { return hasSymbols(withoutRating(m.author)) }))},
 	{named("headers.8bit"),
 		single(aboutWriting, is(func(m *message) bool { return foreign8bit(m.value[from]) || foreign8bit(m.value[subject]) }))},
 	{named("headers.unencoded"), single(aboutWriting, is(func(m *message) bool { return !ascii(m.value[from]) || !ascii(m.value[subject]) }))},
@@ -83,10 +83,11 @@ func (m *message) repliesElsewhere() bool {
 }
 
 // leadsAway reports whether a person asks for replies at another domain, or at another freemail address.
+// Another domain that the name in From shows is left to headers.from_address.
 // QUIRK: lists without List-Id ask for replies at their own address, which is in To.
 func (m *message) leadsAway() bool {
 	return m.repliesElsewhere() && !isMachine(m.from.Local) && !m.isForm() && !sameAddress(&m.replyTo, &m.to) &&
-		(!sameOwner(m.replyTo.Domain, m.from.Domain) || m.repliesToFreemail())
+		(!sameOwner(m.replyTo.Domain, m.from.Domain) && !m.showsReplyAddress() || m.repliesToFreemail())
 }
 
 // isNumbered reports whether an address has a word with a long serial number as its local part, and a number
@@ -161,7 +162,16 @@ func (m *message) readAuthor() {
 // claims returns the brand in the author's name, if any, unless the domain in From is a brand's.
 func (m *message) claims() (brand string, hit bool) {
 	brand = m.sites.Claimed(string(withoutEmployer(m.author)), m.domain)
-	return brand, brand != ""
+	return brand, brand != "" && !m.isBounce()
+}
+
+// isBounce reports whether From is a provider's mail server, whose address no customer gets, or Exchange with a report.
+// QUIRK: at every domain, Exchange calls itself Microsoft Outlook.
+func (m *message) isBounce() bool {
+	local := strings.ToLower(string(m.from.Local))
+	isServer := local == "postmaster" || local == "mailer-daemon"
+	return isServer && m.fromIs(sites.Mailbox) || (isServer || strings.HasPrefix(local, "microsoftexchange")) &&
+		string(bytes.Trim(m.author, `"`)) == "Microsoft Outlook" && bytes.Contains(m.value[contentType], []byte("multipart/report"))
 }
 
 // fromIs reports whether the domain in From is of one of the kinds.
@@ -196,9 +206,25 @@ func hasSymbols(text []byte) bool {
 	for len(text) > 0 {
 		r, n := utf8.DecodeRune(text)
 		text = text[n:]
-		if r >= firstSymbol && r != utf8.RuneError && unicode.In(r, unicode.So, unicode.Sk, unicode.Co) {
+		if r >= firstSymbol && r != utf8.RuneError && unicode.In(r, unicode.So, unicode.Sk, unicode.Co) && !isAbbreviation(r) {
 			return true
 		}
 	}
 	return false
+}
+
+// isAbbreviation reports whether a symbol stands for a word in East Asian business, as ㈱ and ㈜ do for "Ltd.". Two of those are emoji.
+func isAbbreviation(r rune) bool {
+	return r >= '㈀' && r <= '㏿' && r != '㊗' && r != '㊙' || r == '〒'
+}
+
+// rating matches the stars of a hotel.
+var rating = regexp.MustCompile(`(?:[★☆⭐✩✭✯]\x{FE0F}? ?){2,5}`)
+
+// withoutRating removes one row of stars. Advertisers put one on each side.
+func withoutRating(name []byte) []byte {
+	if ascii(name) {
+		return name
+	}
+	return bytes.Replace(name, rating.Find(name), nil, 1)
 }

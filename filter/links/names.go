@@ -63,6 +63,7 @@ const (
 	backColor
 	media
 	language
+	dimension
 	attrKinds
 )
 
@@ -89,7 +90,7 @@ var attributes = [attrKinds]string{
 	markup:  "srcdoc",
 
 	classes: "class", identifier: "id", hiddenFlag: "hidden", fontColor: "color", fontSize: "size", bodyColor: "text",
-	backColor: "bgcolor", media: "media", language: "type",
+	backColor: "bgcolor", media: "media", language: "type", dimension: "width height",
 }
 
 // A knownAttribute is an entry of attributesByShape.

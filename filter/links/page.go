@@ -40,10 +40,11 @@ type page struct {
 		href []byte
 		text []byte
 		long bool // text is cut
+		logo bool // it has a picture that may be one
 	}
-	file     []byte // the whole markup, if people open the page as a file
-	letters  int    // octets of visible text that are not blank, up to visible.Exact
-	picture  bool   // there is one inside an anchor
+	file     []byte      // the whole markup, if people open the page as a file
+	letters  int         // octets of visible text that are not blank, up to visible.Exact
+	picture  pictureSize // of the largest inside an anchor
 	hidden   hidden
 	view     visible.Page
 	styled   styledTag       // that is being read
@@ -55,6 +56,8 @@ type page struct {
 	repeats  *repeats          // nil until a page is HTML
 	events   int               // counts links, scripts and inner markup: a tag with any is no repeat
 
+	hasText      bool // outside anchors
+	pictureFirst bool // a linked picture came before that
 	betweenWords bool // the last thing in this piece was a tag of depth 0 that ends a word
 
 	shown struct {
@@ -79,7 +82,7 @@ func (p *page) free() {
 	p.s, p.part, p.seen.part, p.seen.ch = nil, nil, nil, nil
 	p.base, p.href = p.base[:0], p.href[:0]
 	p.anchor.open, p.anchor.text, p.anchor.long = false, p.anchor.text[:0], false
-	p.shown.on, p.letters, p.picture = false, 0, false
+	p.shown.on, p.letters, p.picture, p.hasText, p.pictureFirst = false, 0, noPicture, false, false
 	p.hidden, p.cleaned = hidden{p.hidden.letters[:0], p.hidden.shown[:0]}, emptied(p.cleaned)
 	p.markup, p.betweenWords, p.calendar = nil, false, nil
 	pages.Put(p)
@@ -142,6 +145,7 @@ func (p *page) plainText(z *tokenizer, b []byte, ascii bool) {
 	if z.depth == 0 {
 		p.seen.html(b)
 		p.view.AddText(b)
+		p.hasText = p.hasText || !p.anchor.open && notBlank.Find(b) < len(b)
 	}
 	if p.anchor.open && z.depth == 0 && !p.anchor.long {
 		n := min(len(b), anchorText-len(p.anchor.text))
@@ -160,8 +164,8 @@ const fewLetters = 100
 
 // count adds the number of octets in text that are not blank to p.letters, up to visible.Exact.
 func (p *page) count(text []byte) {
-	letters := p.letters
-	for len(text) > 0 && letters < visible.Exact {
+	letters, most := p.letters, p.sight.countExact()
+	for len(text) > 0 && letters < most {
 		if len(text) >= wordLen {
 			if x := binary.LittleEndian.Uint64(text); x&highBits == 0 {
 				text, letters = text[wordLen:], letters+wordLen-countBlanks(x)
@@ -223,7 +227,8 @@ func (p *page) tag(z *tokenizer) {
 		p.s.traits.quote.found = true
 	}
 	if p.anchor.open && z.depth == 0 && string(z.tag.get()) == "img" {
-		p.picture = true
+		p.picture, p.pictureFirst = max(p.picture, p.styled.extent.classify()), p.pictureFirst || !p.hasText
+		p.anchor.logo = p.picture < large
 	}
 	if z.kind&anchorKind == 0 || z.depth > 0 {
 		return
@@ -232,7 +237,7 @@ func (p *page) tag(z *tokenizer) {
 	if z.end {
 		p.unused()
 	} else if len(p.href) > 0 {
-		p.anchor.open = true
+		p.anchor.open, p.anchor.logo = true, false
 		p.anchor.href, p.href = p.href, p.anchor.href[:0]
 	}
 }
@@ -275,6 +280,7 @@ func (p *page) endAnchor() {
 	case domain == "" || !p.isMail():
 	case p.s.isOwn(domain):
 		t.inward, t.home = true, t.home || domain == t.from
+	case domain != t.from && p.isSignature():
 	default:
 		if t.countAnchor(a.href, p.base); t.anchors > fewLinks {
 			p.view.Release()
@@ -354,6 +360,9 @@ func (p *page) decodedAttribute(z *tokenizer, v []byte) {
 	case program:
 		if z.depth == 0 {
 			p.pictureScript(v)
+			if !bytes.HasSuffix(z.attr.get(), []byte("click")) {
+				p.startScript(v)
+			}
 		}
 		p.script(v, z.depth == 0)
 	case markup:
@@ -447,6 +456,9 @@ func (p *page) refresh(v []byte) {
 		return // as for most meta elements
 	}
 	if begin := refreshing.Find(v); begin != nil {
+		if p.svg {
+			p.s.note(leavingPicture, p.place(nil), "")
+		}
 		p.link(bytes.Trim(v[len(begin):], " \t\r\n\f\"'"))
 	}
 }
@@ -460,6 +472,7 @@ func (p *page) keep(b []byte) {
 func (p *page) endKept(k kind) {
 	if k&scriptKind != 0 {
 		p.pictureScript(p.kept)
+		p.startScript(p.kept)
 		p.script(p.kept, true)
 	} else {
 		p.addSheet(p.kept)

@@ -28,6 +28,8 @@ type scanner struct {
 	given      int // leaves found so far
 	submitting bool
 	traits     traits
+	pdfPart    *filter.Part // see PartData
+	pdf        []byte
 	full       bool // there are more than mostLinks
 }
 
@@ -52,8 +54,7 @@ type place struct {
 	passive bool
 }
 
-func (s *scanner) Write([]byte)                  {}
-func (s *scanner) PartData(*filter.Part, []byte) {}
+func (s *scanner) Write([]byte) {}
 
 // OpenPart prepares for the part's text.
 func (s *scanner) OpenPart(p *filter.Part) {
@@ -102,6 +103,7 @@ func (s *scanner) Text(p *filter.Part, b []byte) {
 			pg.calendar.write(b, &s.traits.wording)
 		} else if pg.isRead() {
 			s.traits.read(b)
+			s.traits.plain += len(b)
 		}
 	}
 	s.submit()
@@ -181,7 +183,7 @@ func (s *scanner) Close() {
 	clear(s.seen)
 	clear(s.hosts)
 	clear(s.leaves)
-	*s = scanner{canon: s.canon, pages: s.pages[:0], seen: s.seen, hosts: s.hosts, leaves: s.leaves[:0], code: s.code, traits: traits{called: s.traits.called[:0]}, series: series{code: s.series.code}}
+	*s = scanner{canon: s.canon, pages: s.pages[:0], seen: s.seen, hosts: s.hosts, leaves: s.leaves[:0], code: s.code, pdf: s.pdf[:0], traits: traits{called: s.traits.called[:0]}, series: series{code: s.series.code}}
 	scanners.Put(s)
 }
 

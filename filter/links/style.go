@@ -15,6 +15,7 @@ type styledTag struct {
 	had      uint32    // a bit for each attrKind
 	repeated bool      // the tag had the attribute that is being read before; only the first counts
 	reach    css.Reach // of a style element
+	extent   extent    // of a picture
 }
 
 // beginTag prepares for the attributes of a tag.
@@ -26,7 +27,7 @@ func (p *page) beginTag(z *tokenizer) {
 
 // beginAttribute handles the name of an attribute, from the kind styles on. It may have no value.
 func (p *page) beginAttribute(z *tokenizer) {
-	if z.depth > 0 || p.view.IsStopped() {
+	if z.depth > 0 || p.view.IsStopped() || z.want == dimension && !p.wantsExtent(z) {
 		if z.want != styles {
 			z.want = unwanted
 		}
@@ -43,10 +44,10 @@ func (p *page) beginAttribute(z *tokenizer) {
 
 // addHint handles the value of an attribute of a kind after styles.
 func (t *styledTag) addHint(z *tokenizer, v []byte) {
-	if t.repeated {
-		return
-	}
 	switch tag := z.tag.get(); {
+	case z.want == dimension:
+		t.extent.add(z.attr.get(), v)
+	case t.repeated:
 	case z.want == classes:
 		var all bool
 		if t.keys, all = css.AppendClasses(t.keys, v); !all {
@@ -75,6 +76,9 @@ func (t *styledTag) addHint(z *tokenizer, v []byte) {
 func (p *page) style(z *tokenizer, v []byte) {
 	if z.depth > 0 {
 		return
+	}
+	if p.wantsExtent(z) {
+		p.styled.extent.addStyle(v)
 	}
 	v = slices.Clip(v) // markup looks at octets after a name
 	names, follows := p.markup.WantsNames(), !p.view.IsStopped() && !p.styled.repeated

@@ -2,6 +2,7 @@ package links
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -50,6 +51,17 @@ func (p *page) pictureScript(b []byte) {
 		}
 	}
 	p.active("script")
+}
+
+// leaving matches code that replaces the page, or runs what it has decoded. Charts only read their address.
+var leaving = regexp.MustCompile(`(?:^|[^\w\s]|\n)\s*location(?:\.href)?\s*=[^=]|location\.(?:href\s*=[^=]|(?:replace|assign)\s*\()|\[["']location["']]|location\[|` +
+	`(?:eval|Function|open|write)\s*\(\s*(?:window\.)?(?:atob|unescape|decodeURI|String\.fromCharCode)`)
+
+// startScript notes a script that leads away from a picture without a click.
+func (p *page) startScript(b []byte) {
+	if p.svg && leaving.Match(b) {
+		p.s.note(leavingPicture, p.place(nil), "")
+	}
 }
 
 // active notes that the picture has active content.

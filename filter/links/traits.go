@@ -29,6 +29,7 @@ type traits struct {
 	quote     quoteFinder
 	clickable int // different links that readers can click, without those inside them
 	wording   phrases.Reader
+	plain     int // octets of plain text that the message shows
 
 	// Of the pages that are shown, not of files.
 	letters int                  // octets of text that are not blank, up to visible.Exact, of the page with most
@@ -132,7 +133,7 @@ func (s *scanner) anchor(href []byte, domain string) {
 		return
 	}
 	switch {
-	case domain == t.from || t.from != "" && mayLead(href) && s.leadsTo(t.from, string(href)):
+	case domain == t.from || t.sites.ShareBrand(t.from, domain) || t.from != "" && mayLead(href) && s.leadsTo(t.from, string(href)):
 		t.home = true
 	case !slices.Contains(t.targets[:], domain):
 		if free := slices.Index(t.targets[:], ""); free >= 0 {
@@ -205,7 +206,7 @@ func (p *page) end() {
 	if t.anchors <= fewLinks && p.hidden.isMuch() {
 		p.s.note(hiddenText, p.place(nil), "")
 	}
-	if p.picture && (p.letters < fewLetters || p.letters < littleText && !t.listed) {
+	if p.isPicture() {
 		p.s.note(pictureOnly, p.place(nil), "")
 	}
 }

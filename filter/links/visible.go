@@ -10,11 +10,21 @@ import (
 // A sight collects the text that no style hides, for visible.Text.
 type sight struct {
 	wanted bool // by another module
+	exact  bool
 	buf    []byte
 }
 
 func (s *sight) open(ch *filter.Channel, p *filter.Part) {
 	s.wanted, s.buf = p.HTML && visible.Text.Wanted(ch), emptied(s.buf)
+	s.exact = s.wanted && visible.IsExactWanted(ch)
+}
+
+// countExact returns the number of shown octets up to which every page is followed.
+func (s *sight) countExact() int {
+	if s.exact {
+		return visible.Exact
+	}
+	return visible.Usual
 }
 
 // ReadText implements visible.Reader. Doubtful text is read, but also counts as hidden: so doubt gains a sender nothing.
@@ -43,7 +53,7 @@ func (p *page) ReadText(text []byte, how visible.Sight) {
 func (p *page) countShown(text []byte) {
 	if p.count(text); p.s.traits.anchors <= fewLinks {
 		p.hidden.addShown(text)
-	} else if p.letters >= visible.Exact {
+	} else if p.letters >= p.sight.countExact() {
 		p.view.Stop()
 	}
 }

@@ -59,6 +59,9 @@ func (s *scanner) judgeWording() {
 	points := t.wording.Points
 	points[phrases.Scam] += min(points[phrases.Everyday], mostForEveryday)
 	found := t.findWording(points)
+	if s.hasFalseInvoice() {
+		found |= 1<<callback | 1<<stock
+	}
 	if found == 0 {
 		return
 	}

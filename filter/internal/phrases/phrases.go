@@ -28,12 +28,15 @@ const (
 	// nearWords is the greatest distance between a number and its currency: 4 words, as in "million
 	// United States dollars".
 	nearWords = 4
+	// nearPhone is the greatest distance between "call" and the end of a telephone number: 16 words.
+	nearPhone = 16
 )
 
 // A Reader reads the texts of one message. The zero Reader is ready for use.
 type Reader struct {
 	Points   [Kinds]int // a point for each different phrase, two for a strong one
 	Millions bool       // there is a sum of a million or more, in dollars, euros or pounds
+	Phone    bool       // a number of 10 to 13 digits follows a word such as "call"
 	Wallet   bool       // there is a word like the address of a Bitcoin wallet
 
 	splitter
@@ -51,13 +54,15 @@ type Reader struct {
 	groups   int  // of three digits, that have followed the first digits of a number
 	large    int  // the last word that stood for millions, counted from 1
 	currency int  // the last word that was a currency, likewise
+	called   int  // the last word that may come before a telephone number, likewise
+	dialled  int  // digits of the numbers in a row
 	run      run
 }
 
 // Begin begins another text. A phrase that an earlier one had does not count again.
 func (r *Reader) Begin() {
 	r.Break()
-	r.most = r.Length()
+	r.most, r.called = r.Length(), 0
 	r.words, r.last, r.nBegun, r.number, r.large, r.currency = 0, 0, 0, false, 0, 0
 }
 
@@ -268,6 +273,12 @@ func (r *Reader) addWord(w word) {
 	default:
 		r.groups = 0
 	}
+	if !r.number || w.digits == 0 {
+		r.dialled = 0
+	}
+	if r.dialled += w.digits; r.dialled >= 10 && r.dialled <= 13 && r.called > 0 && r.words-r.called <= nearPhone {
+		r.Phone = true
+	}
 	r.number = w.digits > 0
 	if r.large > 0 && r.currency > 0 && max(r.large-r.currency, r.currency-r.large) <= nearWords {
 		r.Millions = true
@@ -287,10 +298,18 @@ func (r *Reader) addPhrase(t *table, h hash) {
 		r.large = r.words
 	case e.kind == currency:
 		r.currency = r.words
+	case e.kind == call:
+		r.called = r.words
 	case r.nFound < mostFound && !slices.Contains(r.found[:r.nFound], h):
 		r.found[r.nFound] = h
 		r.nFound++
 		r.Points[e.kind] += int(e.points)
+		if e.kind == Product {
+			r.Points[Callback] += int(e.points)
+		}
+		if e.kind == Callback { // such as "helpline"
+			r.called = r.words
+		}
 	}
 }
 

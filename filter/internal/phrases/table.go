@@ -19,16 +19,19 @@ const (
 	Threat                // an account, a parcel or a payment is said to be in danger
 	Callback              // an invoice asks for a call
 	Everyday              // greetings and requests of scams, which honest letters have too
+	Charge                // words of false invoices that true ones have too
+	Product               // what false invoices charge for; counts for Callback too
 	Kinds                 // their number
 
 	// Words of sums.
 	million
 	currency
+	call // comes before a telephone number
 )
 
 var kindByName = map[string]Kind{
 	"scam": Scam, "extortion": Extortion, "sales": Sales, "opt_out": OptOut, "lure": Lure, "threat": Threat, "callback": Callback,
-	"everyday": Everyday, "million": million, "currency": currency,
+	"everyday": Everyday, "charge": Charge, "product": Product, "call": call, "million": million, "currency": currency,
 }
 
 // longestPhrase is the greatest number of words in a phrase: 10, as each character of Japanese is one.

@@ -74,8 +74,13 @@ func (s *Sum) AddTarget(domain string, shared bool) {
 	s.target = domain
 }
 
-// LeadsOnlyTo reports whether there are links, and all lead to the owner of a registered domain.
-func (s *Sum) LeadsOnlyTo(domain string) bool { return s.target == domain && !s.several }
+// OnlyTarget returns the registered domain to whose owner all links lead, or "".
+func (s *Sum) OnlyTarget() string {
+	if s.several {
+		return ""
+	}
+	return s.target
+}
 
 func (s *Sum) addIdentity(i filter.Identity) {
 	if i.Authenticates && i.Domain != "" {

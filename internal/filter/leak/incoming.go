@@ -27,6 +27,7 @@ type WordScanner struct {
 func NewWordScanner(ch *filter.Channel, lists []*WordList, found func(l *WordList, entry int, p *filter.Part)) *WordScanner {
 	s := &WordScanner{lists: lists, found: found}
 	s.incoming, s.missing[word] = s, 1
+	visible.WantExact(ch)
 	visible.Text.Subscribe(ch, s.readVisible)
 	return s
 }

@@ -164,7 +164,7 @@ func (t *tree) findLook() *look {
 			e.look = *t.findHolder(t.resolved - 1)
 		}
 		style := e.Hints
-		t.sheet.Cascade(&style, &t.path, t.resolved, &e.Style)
+		t.sheet.Cascade(&style, &t.path, t.resolved, &e.Style, e.look.hiding != 0)
 		e.look.apply(&style, e.kind)
 	}
 	return t.findHolder(len(t.open) - 1)

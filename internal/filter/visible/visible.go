@@ -7,9 +7,17 @@ import "sluice/filter"
 // Hidden stands in a Piece where text was left out.
 const Hidden = '\x1e'
 
-// Exact is the number of visible octets up to which hidden text is left out of every page: 2,000. Beyond them, a page
+// Hidden text is left out of every page up to Usual visible octets, or up to Exact after WantExact. Beyond them, a page
 // with many links may have it.
-const Exact = 2000
+const Usual, Exact = 1200, 2000
+
+var exact = filter.NewTopic[struct{}]()
+
+// WantExact asks for Exact in ch's message. Call it in Open.
+func WantExact(ch *filter.Channel) { exact.Subscribe(ch, func(struct{}) {}) }
+
+// IsExactWanted reports whether a module has called WantExact.
+func IsExactWanted(ch *filter.Channel) bool { return exact.Wanted(ch) }
 
 // Text has the text of each HTML part, in order.
 var Text = filter.NewTopic[Piece]()

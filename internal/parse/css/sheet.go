@@ -19,11 +19,20 @@ const (
 
 const buckets = 256
 
+// Lists of rules. Most rules only set sizes, and matter only for an element that something else hides.
+const (
+	usual = iota
+	showing
+)
+
+// harmless are the properties that hide nothing unless another does.
+const harmless = Overflow | Position | colors
+
 // A Sheet has the rules of a page's style sheets. The zero value is empty.
 type Sheet struct {
 	rules      []rule
-	first      [buckets + 1]uint16 // by bucketOf; 1 is rules[0], 0 is none
-	found      []uint32            // specificity and index of the rules for an element
+	first      [2][buckets + 1]uint16 // by list and bucketOf; 1 is rules[0], 0 is none
+	found      []uint32               // specificity and index of the rules for an element
 	steps      int
 	otherCase  bool
 	incomplete bool
@@ -117,6 +126,10 @@ func (s *Sheet) addRule(selectors, block []byte, reach Reach) {
 	if style.Set|style.Doubted == 0 {
 		return
 	}
+	list := usual
+	if style.Hiding|style.Set&(colors|Position)|style.Doubted&colors == 0 {
+		list = showing
+	}
 	from, unsure := len(s.rules), bytes.HasSuffix(selectors, []byte(","))
 	for len(selectors) > 0 && len(s.rules) < MostRules {
 		r := rule{style: style}
@@ -130,7 +143,7 @@ func (s *Sheet) addRule(selectors, block []byte, reach Reach) {
 				r.needs.add(k)
 			}
 		}
-		first := &s.first[bucketOf(r.last())]
+		first := &s.first[list][bucketOf(r.last())]
 		r.next, *first = *first, uint16(len(s.rules)+1)
 		s.rules, unsure = append(s.rules, r), unsure || r.unsure
 	}
@@ -140,14 +153,19 @@ func (s *Sheet) addRule(selectors, block []byte, reach Reach) {
 	}
 }
 
-// Cascade adds to style the rules for the element at a depth, and then its own declarations.
-func (s *Sheet) Cascade(style *Style, path *Path, depth int, own *Style) {
+// Cascade adds to style the rules for the element at a depth, and then its own declarations. inHidden reports
+// that an ancestor hides its text.
+func (s *Sheet) Cascade(style *Style, path *Path, depth int, own *Style, inHidden bool) {
 	var unsure Properties
 	if len(s.rules) > 0 {
 		s.found = s.found[:0]
-		unsure = s.findRules(0, path, depth)
-		for _, k := range path.get(depth) {
-			unsure |= s.findRules(k, path, depth)
+		unsure = s.searchList(usual, path, depth)
+		hiding := style.Hiding | own.Hiding
+		for _, f := range s.found {
+			hiding |= s.rules[uint16(f)].style.Hiding
+		}
+		if inHidden || hiding&^harmless != 0 {
+			unsure |= s.searchList(showing, path, depth)
 		}
 		if len(s.found) > 1 {
 			slices.Sort(s.found)
@@ -163,10 +181,21 @@ func (s *Sheet) Cascade(style *Style, path *Path, depth int, own *Style) {
 	style.Doubted |= unsure | s.anywhere
 }
 
-// findRules adds the matching rules that end in a key to s.found. It returns what others may show, if they match.
-func (s *Sheet) findRules(k Key, path *Path, depth int) (unsure Properties) {
+// searchList is findRules for all keys of an element.
+func (s *Sheet) searchList(list int, path *Path, depth int) (unsure Properties) {
+	first := &s.first[list]
+	for _, k := range path.get(depth) {
+		if at := first[bucketOf(k)]; at != 0 {
+			unsure |= s.findRules(at, path, depth)
+		}
+	}
+	return unsure | s.findRules(first[bucketOf(0)], path, depth)
+}
+
+// findRules adds the matching rules of a bucket to s.found. It returns what others may show, if they match.
+func (s *Sheet) findRules(at uint16, path *Path, depth int) (unsure Properties) {
 	has := path.levels[depth].bits
-	for at := s.first[bucketOf(k)]; at != 0 && s.steps <= mostSteps; at = s.rules[at-1].next {
+	for ; at != 0 && s.steps <= mostSteps; at = s.rules[at-1].next {
 		r := &s.rules[at-1]
 		if s.steps++; r.needs[0]&^has[0]|r.needs[1]&^has[1] != 0 {
 			continue
