@@ -36,7 +36,7 @@ var Starter = Table{
 // Learned has the rules of the module learned.
 var Learned = Table{
 	{Name: "learned.score", Reason: likeKnownSpam, Text: "The message resembles the spam that the filter has learned from.",
-		Note: "It looks more like spam than nearly all of your good mail. Scores 5, or 2 for a known sender; once the model has proven itself, 3 if it only leans that way and 7 if it is sure. Less if `learned.starter` finds its words harmless. Never up to `reject`. With `learned.model`, 3 or 5."},
+		Note: "It looks more like spam than nearly all of your good mail. Scores up to 5, or up to 7 once the model has proven itself: mostly by its words, as your examples and the starter model read them. 2 for a known sender. Never up to `reject`. With `learned.model`, 3 or 5."},
 	{Name: "learned.good", Reason: likeGoodMail, Text: "The message looks less like spam than most of your good mail.", Note: "Scores -2."},
 	ignoredFailure("learned.failed"),
 }

@@ -32,8 +32,9 @@ var rates = [...]float64{2, 1, 0.5}
 
 // A model is the result of a fit. It never changes.
 type model struct {
-	weights      *weights // may be nil if the model does not count
-	median, edge float64  // of good mail's sums; the least sum of spam
+	weights      *weights     // may be nil if the model does not count
+	words        *wordWeights // nil unless it counts
+	median, edge float64      // of good mail's sums; the least sum of spam
 	// A stranger's mail gets some points from leaning on, and enough for a tag from sure. See setProvenEdges.
 	leaning, sure float64
 
@@ -83,13 +84,13 @@ func fit(ctx context.Context, good, spam []*example) *model {
 		return m
 	}
 	all := slices.Concat(good, spam)
-	slices.SortFunc(all, func(a, b *example) int { return cmp.Compare(a.ID, b.ID) })
+	sortByID(all)
 	m.weights = new(weights)
 	var sums [2][]float64 // of good mail and of spam
 	w, heard := new(weights), hearing{reports: map[uint64]tally{}}
 	for fold := range uint64(folds) {
 		clear(w[:])
-		w.train(ctx, slices.DeleteFunc(slices.Clone(all), func(x *example) bool { return x.Sender%folds == fold }))
+		w.train(ctx, leaveOutFold(all, fold), allFeatures)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -110,8 +111,25 @@ func fit(ctx context.Context, good, spam []*example) *model {
 	}
 	m.setEdge(sums[0], sums[1])
 	m.dissenters = heard.listDissenters()
+	if m.counts() {
+		m.words = fitWords(ctx, all, w)
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
 	return m
 }
+
+// sortByID mixes the labels, in the same order on all pods.
+func sortByID(all []*example) {
+	slices.SortFunc(all, func(a, b *example) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+func leaveOutFold(all []*example, fold uint64) []*example {
+	return slices.DeleteFunc(slices.Clone(all), func(x *example) bool { return x.Sender%folds == fold })
+}
+
+func allFeatures(x *example) features { return x.features }
 
 // yieldNowAndThen lets sessions run after every 16 examples, some 100 µs. Go would interrupt a fit
 // only after 10 ms, which a reply would have to wait on a single processor.
@@ -121,8 +139,8 @@ func yieldNowAndThen(i int) {
 	}
 }
 
-// train does logistic regression, in which both labels weigh the same.
-func (w *weights) train(ctx context.Context, all []*example) {
+// train does logistic regression on the chosen features, in which both labels weigh the same.
+func (w *weights) train(ctx context.Context, all []*example, choose func(*example) features) {
 	var count [2]float64
 	for _, x := range all {
 		count[btoi(x.Spam)]++
@@ -135,9 +153,9 @@ func (w *weights) train(ctx context.Context, all []*example) {
 			if yieldNowAndThen(i); ctx.Err() != nil {
 				return
 			}
-			y := btoi(x.Spam)
-			wrong := float64(y) - 1/(1+math.Exp(-w.sum(&x.features)))
-			w.move(&x.features, rate*wrong*each/count[y])
+			f, y := choose(x), btoi(x.Spam)
+			wrong := float64(y) - 1/(1+math.Exp(-w.sum(&f)))
+			w.move(&f, rate*wrong*each/count[y])
 		}
 	}
 }

@@ -251,7 +251,7 @@ func (n *Lesson) Finish(ctx context.Context) (Summary, error) {
 		s.Counts, s.Lack = false, "The model rests on other tenants' examples, which contradict these."
 	}
 	if s.TagsAlone = s.Counts && m.tagsAlone(); s.Counts && !n.Undo {
-		s.Trial = n.try(m, tests)
+		s.Trial = n.try(ctx, m, tests)
 		n.tryEveryday(ctx, m, s.Trial)
 	}
 	n.changeKnown(ctx, m, tests, misfiled)

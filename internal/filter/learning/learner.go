@@ -31,12 +31,12 @@ type Settings struct {
 	Memory int64         // octets for examples and weights, but for those of partial models; at least LeastMemory
 }
 
-// LeastMemory is the least Settings.Memory: 4 MiB, for some 150 examples of each label.
+// LeastMemory is the least Settings.Memory: 4 MiB, for some 120 examples of each label.
 const LeastMemory = 4 << 20
 
 // workMemory is the part of Settings.Memory for the model, two candidates for the next one and a fold,
-// 512 KiB each, and for lists during a round: 2.25 MiB.
-const workMemory = 9 << 18
+// and for lists during a round: 2.6 MiB.
+const workMemory = 21 << 17
 
 // A Learner has the examples and the model of one pod. It survives a reload of the configuration.
 type Learner struct {

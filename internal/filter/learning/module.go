@@ -157,9 +157,9 @@ func (s *scanner) countPoints(m *model, sum float64) float64 {
 	case known:
 		return knownPoints
 	case s.placing.Doubted:
-		return min(m.temper(points, f, &s.circumstances), doubtedPoints)
+		return min(m.temper(points, f, sum, &s.circumstances), doubtedPoints)
 	}
-	return m.temper(points, f, &s.circumstances)
+	return m.temper(points, f, sum, &s.circumstances)
 }
 
 // ObserveOutcome makes an example of a message that was judged, with the label that follows.

@@ -11,11 +11,11 @@ import (
 // it, the tenant gets a model of its own, in which all of them count, and no other tenant's word.
 
 const (
-	// modelOctets is the size of a model's weights: 512 KiB.
-	modelOctets = 512 << 10
+	// modelOctets is the size of a model's weights: 640 KiB.
+	modelOctets = 640 << 10
 	// memoryOfOwnModel is the part of Settings.Memory that allows one such model: 8 MiB. With their successors during a
-	// fit they take an eighth of the memory.
-	memoryOfOwnModel = 16 * modelOctets
+	// fit they take a sixth of the memory.
+	memoryOfOwnModel = 8 << 20
 )
 
 // fitAll returns the shared model of a set with its panels and at most so many models of tenants, or nil if ctx ends

@@ -32,6 +32,6 @@ func FitText(texts []Text) *[TextWeights]float32 {
 		all[i].Spam = t.Spam
 	}
 	w := new(weights)
-	w.train(context.Background(), all)
+	w.train(context.Background(), all, allFeatures)
 	return &w[0]
 }
