@@ -120,6 +120,8 @@ type People struct {
 	Admins   []string `key:"admins" check:"address" doc:"Addresses of those who may change settings and see all mail in the console. At the top level: of all tenants."`
 	Helpdesk []string `key:"helpdesk" check:"address" doc:"Addresses of those who may see all mail in the console and release quarantined mail. At the top level: of all tenants."`
 	May      May      `key:"may" doc:"What people may do in the console by themselves. What a tenant does not set is as at the top level."`
+
+	SecondFactor string `key:"second_factor" oneof:"optional|required" doc:"required: without a code from an app, a link by mail gives staff only their own mailbox. At the top level: all staff and operators. It needs stores. Unset: optional. See console.md#second-factor."`
 }
 
 type May struct {

@@ -89,6 +89,9 @@ func (c *Console) sees(p *person) func(owner string) bool {
 	}
 	return func(owner string) bool {
 		r := c.over(p, owner)
+		if r == nobody && p.all && isMailbox(owner) { // staff at a foreign domain have second factors
+			return c.personAt(owner).highest() > user
+		}
 		return r > user || r == user && (owner == p.mailbox || c.site.TenureOf(owner).Lent == 0) // the past of an alias is not his
 	}
 }

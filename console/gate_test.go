@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/ui/backend"
@@ -90,6 +91,8 @@ var trials = []trial{
 	{"tenant:school", settings.Admin, "tom@school.test", "yes", "aAo", "o"},
 	{"tenant:school", settings.Helpdesk, "tom@school.test", "yes", "aAo", "o"},
 	{"tenant:school", settings.Recipients, "", "listed", "aAo", "o"},
+	{"tenant:school", factor.Setting, "", factor.Required, "aAo", "o"},
+	{"tenant:", factor.Setting, "", factor.Required, "o", "o"},
 	{"tenant:", settings.Admin, "tom@school.test", "yes", "o", "o"},
 	{"tenant:", backend.ProtectionKind, "", "shadow", "o", "o"},
 	{"tenant:", backend.ForwardingKind, "", "yes", "o", "o"},
@@ -232,6 +235,7 @@ func newGateWorld(t *testing.T) (w *world, browsers map[rune]*visitor, link stri
 	}
 	w.site.aliases["doctor@school.test"], w.site.aliases["root@school.test"] = "dr@clinic.test", "boss@school.test"
 	w.Operators = func() []string { return []string{"ops@school.test", "Root@School.test"} }
+	addFactors(w.Console, w.book.Book)
 	browsers = map[rune]*visitor{'-': w.stranger()}
 	for letter, address := range visitors {
 		if address != "" {

@@ -153,6 +153,9 @@ func (c *Console) signIn(q *call) (any, error) {
 	}
 	c.logSignIn(q, who, p.way())
 	c.setCookie(q.w, "session", c.seal(sessionPurpose, p, sessionLife), sessionLife)
+	if who.lacksCode || p.way() == byHost && p.Mailbox != "" && c.requiresFactorOf(who) {
+		return redirect(factorPath), nil
+	}
 	return redirect("/"), nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"sluice/internal/stats"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
+	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/provision"
@@ -54,6 +55,7 @@ func needsOf(c *Console) needs {
 			as[backend.Directories](c.Site, plain),
 			as[backend.OwnPolicy](c.Site, plain),
 			as[backend.SignOn](c.Site, plain),
+			as[backend.SecondFactors](c.Site, plain),
 			as[backend.Audited](c.Site, plain),
 			as[backend.Counts](c.Site, plain),
 			as[backend.Partial](c.Site, plain),
@@ -90,6 +92,7 @@ type adaptedSite struct {
 	backend.Directories
 	backend.OwnPolicy
 	backend.SignOn
+	backend.SecondFactors
 	backend.Audited
 	backend.Counts
 	backend.Partial
@@ -115,6 +118,9 @@ func (plainSite) Provided() (s provision.Store, ok bool)       { return s, false
 func (plainSite) FileRecipients(string) string                 { return "" }
 func (plainSite) LastReading(string) (directory.Outcome, bool) { return directory.Outcome{}, false }
 func (plainSite) Issuers() *oidc.Issuers                       { return nil }
+func (plainSite) Factors() *factor.Verifier                    { return nil }
+func (plainSite) FileRequiresFactor(string) bool               { return false }
+func (plainSite) RequiresFactor(string) bool                   { return false }
 func (plainSite) Trail() *audit.Trail                          { return nil }
 func (plainSite) Counter() *stats.Counter                      { return nil }
 func (plainSite) Incomplete() bool                             { return false }

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
@@ -194,19 +193,11 @@ func (c *Console) refuseSignOn(q *call, s *signOn, account string, err error) (a
 }
 
 func (c *Console) setSealed(q *call, cookie, purpose string, content any, life time.Duration) {
-	text, err := json.Marshal(content)
-	if err != nil {
-		panic(err) // not reached: strings and numbers can be encoded
-	}
-	c.setCookie(q.w, cookie, c.Keys.SealText(purpose, text), life)
+	c.setCookie(q.w, cookie, c.sealJSON(purpose, content), life)
 }
 
 // openSealed reads what setSealed has set, and reports whether it is there.
 func (c *Console) openSealed(r *http.Request, cookie, purpose string, content any) bool {
 	found, err := r.Cookie(c.cookieName(cookie))
-	if err != nil {
-		return false
-	}
-	text, ok := c.Keys.OpenText(purpose, found.Value)
-	return ok && json.Unmarshal(text, content) == nil
+	return err == nil && c.openJSON(purpose, found.Value, content)
 }

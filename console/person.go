@@ -47,7 +47,9 @@ type person struct {
 	// confinedTo is the tenant whose issuer has signed him in, or "". He has no rights outside it.
 	confinedTo string
 	// withheld has the tenants whose setting oidc.required has cost him a role; "" is the top level.
-	withheld []string
+	withheld  []string
+	lacksCode bool // the want of a second factor has cost him a role
+	session   pass // zero unless a link has signed him in
 }
 
 // in returns the role of p in a tenant, without regard to his own mailbox.

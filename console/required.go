@@ -15,22 +15,39 @@ const (
 	byMail   way = "mail"
 	byPortal way = "portal" // a link from POST /sign-in-links
 	byHost   way = "host"   // a link from "sluice console"
+
+	// Only the log has these, for the second step.
+	byCode     way = "code"
+	byRecovery way = "recovery"
 )
 
 // withhold takes those roles from p for which covers is true of the setting oidc.required. A role in a tenant follows
 // that tenant's setting, and the others the top level's.
 func (c *Console) withhold(p *person, covers func(oidc.Required) bool) {
-	needsIssuer := func(tenant string) bool {
-		is := covers(c.site.Issuers().Required(tenant))
+	p.withheld = p.dropRoles(func(tenant string) bool { return covers(c.site.Issuers().Required(tenant)) })
+}
+
+// dropRoles takes from p his roles in the tenants for which goes is true, and returns these. "" is the top level.
+func (p *person) dropRoles(goes func(tenant string) bool) (tenants []string) {
+	drops := func(tenant string) bool {
+		is := goes(tenant)
 		if is {
-			p.withheld = append(p.withheld, tenant)
+			tenants = append(tenants, tenant)
 		}
 		return is
 	}
-	if p.seesAll() && needsIssuer("") {
+	if p.seesAll() && drops("") {
 		p.all, p.everywhere = false, nobody
 	}
-	maps.DeleteFunc(p.tenants, func(tenant string, _ role) bool { return needsIssuer(tenant) })
+	maps.DeleteFunc(p.tenants, func(tenant string, _ role) bool { return drops(tenant) })
+	return tenants
+}
+
+// clone returns a copy of p from which roles can be taken.
+func (p *person) clone() *person {
+	other := *p
+	other.tenants = maps.Clone(p.tenants)
+	return &other
 }
 
 // barsMailTo reports whether no address at the domain of this one can sign in by mail. It says nothing about a person.
@@ -44,9 +61,8 @@ func (c *Console) barsMail(p *person) bool {
 	if _, ours := c.tenantOf(p.mailbox); ours {
 		return c.barsMailTo(p.mailbox)
 	}
-	left := *p
-	left.tenants = maps.Clone(p.tenants)
-	c.withhold(&left, oidc.Required.CoversUsers)
+	left := p.clone()
+	c.withhold(left, oidc.Required.CoversUsers)
 	return len(left.withheld) > 0 && left.highest() <= user
 }
 

@@ -11,6 +11,7 @@ import (
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/audit"
+	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/routing"
@@ -25,7 +26,7 @@ import (
 
 // Every change passes saveEdit, which asks permit about it, whether it comes from a form, from JSON,
 // from Undo, from a remedy or from a link in a digest. Handlers ask maySet only to know which buttons
-// to show, or to refuse before they parse.
+// to show, or to refuse before they parse. Second factors alone have their own rules, in factor_rights.go.
 
 // A right is something that the configuration can allow to users and admins. Its value is its word in
 // May.
@@ -86,6 +87,8 @@ var guards = map[string]guard{
 	routing.Domain:        {tenant: domainsRight, check: (*Console).checkRouted},
 	settings.Admin:        {tenant: peopleRight},
 	settings.Helpdesk:     {tenant: peopleRight},
+	factor.Setting:        {tenant: peopleRight, check: (*Console).checkSecondFactor},
+	factor.Kind:           {final: true}, // see saveAuthenticator
 	settings.Tenant:       {tenant: operatorsRight, check: (*Console).checkTenant, final: true},
 	settings.Domain:       {tenant: domainsRight, check: (*Console).checkDomain, final: true},
 	settings.Key:          {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkKey},
@@ -137,6 +140,11 @@ func (c *Console) saveEdit(q *call, changes []settings.Change, list *listEdit) e
 	if err != nil {
 		return err
 	}
+	return c.savePermitted(q, changes, list)
+}
+
+// savePermitted is saveEdit after the check of rights.
+func (c *Console) savePermitted(q *call, changes []settings.Change, list *listEdit) (err error) {
 	var saved []audit.Change
 	if ctx := audit.Collect(settings.WithOperator(q.Context(), q.who.all), &saved); list != nil {
 		err = c.lists.PutMailboxes(ctx, q.who.name, list.plan)
@@ -287,15 +295,17 @@ func (c *Console) may(p *person, owner string, what right) bool {
 	return r == helpdesk && isMailbox(owner) && (what == listsRight || what == releaseRight)
 }
 
-// limitTo returns p with the rights that oidc.required leaves to a way in, or nil if it leaves none. It is asked at
-// each request, so the setting also holds for those who are signed in already.
-func (c *Console) limitTo(by way, p *person) *person {
-	switch {
+// limitTo returns p with the rights that oidc.required and second factors leave to a session, or nil if they leave none.
+// It is asked at each request, so the settings also hold for those who are signed in already.
+func (c *Console) limitTo(session pass, p *person) *person {
+	p.session = session
+	switch by := session.way(); {
 	case by == byHost:
 	case by != byPortal && c.barsMail(p):
 		return nil
 	default:
 		c.withhold(p, oidc.Required.CoversStaff)
+		c.withholdForCode(p)
 	}
 	if p.highest() == nobody {
 		return nil

@@ -120,7 +120,7 @@ func TestEveryRoleAndRoute(t *testing.T) {
 			ask("a stranger", w.stranger(), q.own, http.StatusUnauthorized)
 		}
 	}
-	for _, q := range slices.Concat(vaultQuestions, tenantQuestions) {
+	for _, q := range slices.Concat(vaultQuestions, tenantQuestions, []question{factorQuestion}) {
 		asked[q.method+" "+q.path] = true
 	}
 	for _, e := range endpoints {

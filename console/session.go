@@ -43,22 +43,34 @@ type pass struct {
 	Way     way    `json:"w,omitempty"` // "": an older pod has made it
 	Mark    string `json:"n,omitempty"` // see markOf
 	Until   int64  `json:"u"`           // Unix seconds
+	// Factor is the ID of the authenticator for which the session has shown a code, at the time CodeAt.
+	Factor string `json:"f,omitempty"`
+	CodeAt int64  `json:"c,omitempty"`
 }
 
 func (c *Console) seal(purpose string, p pass, life time.Duration) string {
 	p.Until, p.Home, p.Mark = c.Now().Add(life).Unix(), c.homeOf(p.Mailbox), c.markOf(p.Mailbox, p.Tenant)
-	plain, err := json.Marshal(p)
+	return c.sealJSON(purpose, p)
+}
+
+func (c *Console) sealJSON(purpose string, content any) string {
+	plain, err := json.Marshal(content)
 	if err != nil {
-		panic(err) // not reached: strings and a number can be encoded
+		panic(err) // not reached: strings and numbers can be encoded
 	}
 	return c.Keys.SealText(purpose, plain)
+}
+
+// openJSON reads what sealJSON has sealed, and reports whether it could.
+func (c *Console) openJSON(purpose, sealed string, content any) bool {
+	plain, ok := c.Keys.OpenText(purpose, sealed)
+	return ok && json.Unmarshal(plain, content) == nil
 }
 
 // open returns the pass that seal has sealed. ok is false if it is forged, cut off or too old; the
 // caller cannot tell which.
 func (c *Console) open(purpose, sealed string) (p pass, ok bool) {
-	plain, ok := c.Keys.OpenText(purpose, sealed)
-	if !ok || json.Unmarshal(plain, &p) != nil || c.Now().Unix() >= p.Until || p.Home != c.homeOf(p.Mailbox) || p.Mark != c.markOf(p.Mailbox, p.Tenant) {
+	if !c.openJSON(purpose, sealed, &p) || c.Now().Unix() >= p.Until || p.Home != c.homeOf(p.Mailbox) || p.Mark != c.markOf(p.Mailbox, p.Tenant) {
 		return pass{}, false
 	}
 	return p, true
@@ -94,9 +106,9 @@ const linkAuthor = "proxy console"
 // holder returns the person to whom a pass belongs, or nil if its way in is closed.
 func (c *Console) holder(p pass) *person {
 	if p.Mailbox != "" {
-		return c.limitTo(p.way(), c.personAt(p.Mailbox))
+		return c.limitTo(p, c.personAt(p.Mailbox))
 	}
-	return c.limitTo(p.way(), c.appointed(linkAuthor, roleNamed(p.Role), p.Tenant))
+	return c.limitTo(p, c.appointed(linkAuthor, roleNamed(p.Role), p.Tenant))
 }
 
 func (p pass) way() way { return cmp.Or(p.Way, byMail) }

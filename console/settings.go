@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/provision"
 	"sluice/internal/tenant/routing"
 	"sluice/policy"
@@ -59,6 +60,9 @@ func (c *Console) Changed(owner string) (v Values) {
 	}
 	if servers := one(settings.Servers); servers != nil {
 		v.Servers = strings.Fields(*servers)
+	}
+	if word := one(factor.Setting); word != nil {
+		v.SecondFactor = *word
 	}
 	if mode := one(routing.TLS); mode != nil {
 		v.TLS = *mode
@@ -183,6 +187,7 @@ var settable = []setting{
 	{"admins", settings.Admin, changePeople(settings.Admin)},
 	{"domains", settings.Domain, (*Console).changeDomains},
 	{"helpdesk", settings.Helpdesk, changePeople(settings.Helpdesk)},
+	{factor.Setting, factor.Setting, changeText(factor.Setting)},
 	{"recipients", settings.Recipients, changeText(settings.Recipients)},
 	{"ldap", settings.LDAP, (*Console).changeLDAP},
 }
@@ -213,6 +218,7 @@ func (c *Console) settingsOf(p *person, owner string) *settingsPage {
 		Owner: owner, Owners: c.choicesWithGroups(p, owner), May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
 	}
 	c.addIssuer(page, p)
+	c.addSecondFactor(page, p)
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is && name != "" {
 		page.Now.Domains = c.tenant(name).Domains
 	}

@@ -86,6 +86,8 @@ type Values struct {
 	// Recipients (server or listed) and LDAP are for tenants. Only the console sets them.
 	Recipients string          `json:"recipients,omitempty"`
 	LDAP       json.RawMessage `json:"ldap,omitempty"`
+	// SecondFactor (optional or required) is for tenants. Only the console sets it.
+	SecondFactor string `json:"second_factor,omitempty"`
 	// Banned has the words and links of the owner's own level. Only admins get them.
 	Banned banlist.Entries `json:"banned,omitzero"`
 	// Allow and Block are the entries of the lists, which have a page and a path of their own.

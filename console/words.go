@@ -11,6 +11,7 @@ import (
 	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/bounce"
 	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
@@ -355,6 +356,8 @@ var kindWords = map[string]struct {
 	settings.Servers:      {"Mail servers", "", true},
 	settings.Admin:        {"%s is an admin", "%s is no longer an admin", false},
 	settings.Helpdesk:     {"%s belongs to the helpdesk", "%s no longer belongs to the helpdesk", false},
+	factor.Setting:        {"A second factor required of staff", "A second factor no longer required", false},
+	factor.Kind:           {"Second factor set up", "Second factor removed", false},
 	settings.Tenant:       {"Tenant added", "Tenant deleted", false},
 	settings.Domain:       {"Domain added", "Domain removed", false},
 	settings.Key:          {"The setting %s", "", true},

@@ -48,9 +48,9 @@ func isAccess(number byte) bool {
 }
 
 // ownerOf returns the owner under which records of a kind are stored. What is done to stored mail is told to the
-// mailbox under which it is filed, wherever its address leads by now.
+// mailbox under which it is filed, wherever its address leads by now. An authenticator follows no alias either.
 func (b *Book) ownerOf(owner string, k *kind) string {
-	if isAccess(k.number) {
+	if isAccess(k.number) || k.number == authenticatorNumber {
 		return owner
 	}
 	return b.person(owner)

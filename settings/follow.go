@@ -545,7 +545,7 @@ func (f *following) save(ctx context.Context) {
 	for owner, p := range encode(second, fileAuthor, version{v.time + int64(len(first)), v.origin}).all() {
 		records = append(records, b.addChoices(batch(nil).add(owner, p), f.chosen[owner])...)
 	}
-	_ = b.save(ctx, v, records) // Problems names the stores
+	_ = b.save(ctx, v, records, 1) // Problems names the stores
 	b.takeWhole(records)
 	b.tellPods(records)
 }

@@ -53,10 +53,11 @@ const (
 
 // A journal reads and writes one store.
 type journal struct {
-	book    *Book
-	store   store.Store
-	objects sealed.Objects // in store
-	opened  atomic.Bool    // all that the store had was read once
+	book     *Book
+	store    store.Store
+	objects  sealed.Objects // in store
+	opened   atomic.Bool    // all that the store had was read once
+	followed atomic.Int64   // when that was last so, in microseconds
 
 	// Only follow uses these.
 	read    time.Time // when the store was last read; zero: never
@@ -105,14 +106,14 @@ func (s savingStore) Put(ctx context.Context, name string, object []byte) error 
 	return err
 }
 
-// save writes a change to all stores in parallel. It returns nil once one has it, or ErrNotSaved.
-func (b *Book) save(ctx context.Context, v version, records batch) error {
+// save writes a change to all stores in parallel. It returns nil once need of them have it, or ErrNotSaved.
+func (b *Book) save(ctx context.Context, v version, records batch, need int) error {
 	if len(b.journals) == 0 {
 		return nil
 	}
 	name := journalPrefix + v.String()
 	b.saving.add(len(b.journals))
-	if b.objects.Put(ctx, name, records, 1) == nil {
+	if b.objects.Put(ctx, name, records, need) == nil {
 		b.noteSize(v, records)
 		return nil
 	}
@@ -239,6 +240,7 @@ func (j *journal) keepUp(ctx context.Context) error {
 	if len(missed.Sealed) > 0 {
 		return nil // no new checkpoint, as it would replace what cannot be read
 	}
+	j.followed.Store(began.UnixMicro())
 	// A new store has only what was written since it was added. That is all only if no other store has more.
 	if j.opened.Store(true); len(checkpoints) == 0 && storemark.IsNew(j.store) && b.Incomplete() &&
 		slices.ContainsFunc(b.journals, func(other *journal) bool { return !other.opened.Load() }) {

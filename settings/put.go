@@ -63,7 +63,12 @@ func (b *Book) write(ctx context.Context, who string, first, second []checked) e
 	v := b.newVersion(first, second)
 	later := version{v.time + int64(len(first)), v.origin}
 	records := b.addChoices(append(encode(first, cut(who), v), encode(second, cut(who), later)...), isOperator(ctx))
-	if err := b.save(ctx, v, records); err != nil {
+	return b.commit(ctx, v, records, 1)
+}
+
+// commit saves records, and gives them to all pods once need stores have them.
+func (b *Book) commit(ctx context.Context, v version, records batch, need int) error {
+	if err := b.save(ctx, v, records, need); err != nil {
 		return err
 	}
 	b.takeWhole(records)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
@@ -136,6 +137,8 @@ var kinds = []kind{
 	{81, checklistKind, tenants, checkStep, 0, false},
 	{82, forwardingKind, tenants, checkForwarding, 0, true},
 	{83, summaryKind, tenants, checkSummary, 0, false},
+	{84, factor.Setting, tenants, checkSecondFactor, 0, false},
+	{authenticatorNumber, factor.Kind, mailboxes, checkAuthenticator, 0, false},
 }
 
 // Numbers that code refers to.

@@ -6,13 +6,14 @@ import (
 	"slices"
 
 	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/factor"
 	lists "sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/tenure"
 )
 
 // carriedKinds are the lists and settings that follow a mailbox to its new address. Aliases and the marks on
 // held mail count for all its addresses anyway.
-var carriedKinds = []string{Allow, Block, Sensitivity, Threshold, SubjectMark, Digest, Language, Key, banlist.Setting}
+var carriedKinds = []string{Allow, Block, Sensitivity, Threshold, SubjectMark, Digest, Language, Key, banlist.Setting, factor.Kind}
 
 // carrySettings returns the changes that give each mailbox which a plan renames the settings of its old address.
 // They stay there too, for a pod of an older version that reads the directory and renames it back.
@@ -52,6 +53,9 @@ func (b *Book) copySettings(changes map[recordKey]checked, from, to string, with
 			c := Change{Owner: to, Kind: name, Name: r.Name}
 			if withValue {
 				c.Value, c.Until = r.Value, r.Until
+				if name == factor.Kind { // r hides it
+					c.Value, _ = people{b}.Authenticator(from)
+				}
 			}
 			changes[recordKey{to, k.number, r.Name}] = checked{Change: c, kind: k}
 		}

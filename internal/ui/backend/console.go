@@ -8,6 +8,7 @@ import (
 	"sluice/internal/stats"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
+	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/provision"
 	"sluice/internal/tenant/ruleset"
@@ -27,6 +28,7 @@ type Site[Tenant, DNSRecord any] interface {
 	Directories
 	OwnPolicy
 	SignOn
+	SecondFactors
 	Audited
 	Counts
 	Partial
@@ -114,6 +116,16 @@ type OwnPolicy interface {
 type SignOn interface {
 	// Issuers returns nil if there is none.
 	Issuers() *oidc.Issuers
+}
+
+// SecondFactors has the second factors of staff.
+type SecondFactors interface {
+	// Factors returns nil without a store.
+	Factors() *factor.Verifier
+	// RequiresFactor reports whether the roles in a tenant need one. The top level's setting holds for all.
+	RequiresFactor(tenant string) bool
+	// FileRequiresFactor reports whether the configuration file has second_factor: required at a tenant's own level.
+	FileRequiresFactor(tenant string) bool
 }
 
 // Audited logs sign-ins, changes and access.

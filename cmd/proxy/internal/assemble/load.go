@@ -36,11 +36,13 @@ type Loaded struct {
 	// BuildWarnings are about what only running modules can tell. Build sets them, even if it fails.
 	BuildWarnings config.Problems
 
-	Order       *acme.Settings         // of the section acme; nil: there is none
-	Keyring     *signing.Keyring       // of relay.dkim
-	Issuers     map[string]oidc.Source // by tenant
-	Ciphers     *Ciphers
-	Directories Directories
+	Order   *acme.Settings         // of the section acme; nil: there is none
+	Keyring *signing.Keyring       // of relay.dkim
+	Issuers map[string]oidc.Source // by tenant
+	// RequiresFactor has the tenants with second_factor: required; "" is the top level.
+	RequiresFactor map[string]bool
+	Ciphers        *Ciphers
+	Directories    Directories
 
 	LinkListSettings []linklist.Settings // of link_lists, with their presets
 
@@ -86,6 +88,7 @@ func (l *Loaded) check() {
 	l.checkShadow()
 	l.checkEncryption()
 	l.checkIssuers()
+	l.checkSecondFactors()
 	l.checkDirectories()
 }
 

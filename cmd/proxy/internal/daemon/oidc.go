@@ -72,7 +72,7 @@ func describeSecondFactor(here *site.Site) []console.Layer {
 	}
 	return []console.Layer{{
 		Name: "second_factor", Title: "Second factor for staff", On: !found,
-		How:     whose + " can sign in with a link by mail, so one stolen mailbox password opens other people's mail in the vault. Require single sign-on of them.",
-		Setting: "oidc: {required: staff}", Page: "docs/console.md#require-single-sign-on",
+		How:     whose + " can sign in with a link by mail, so one stolen mailbox password opens other people's mail in the vault. Require a second factor of them, or single sign-on.",
+		Setting: "second_factor: required", Page: "docs/console.md#second-factor",
 	}}
 }

@@ -14,6 +14,7 @@ import (
 	"sluice/config"
 	"sluice/console"
 	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
@@ -64,8 +65,8 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Recipients: (*exporter).addText, settings.Mailboxes: nil, settings.LDAP: nil,
 	settings.Tenant: (*exporter).addTenant, settings.Domain: (*exporter).addDomain,
 	backend.ProtectionKind: (*exporter).addProtection, backend.ChecklistKind: nil, backend.ForwardingKind: (*exporter).addForwarding,
-	backend.SummaryKind: nil,
-	settings.Key:        (*exporter).addKeys, settings.Spool: (*exporter).addSpool,
+	backend.SummaryKind: nil, factor.Setting: (*exporter).addText, factor.Kind: nil,
+	settings.Key: (*exporter).addKeys, settings.Spool: (*exporter).addSpool,
 	settings.Token: (*exporter).addSecrets, settings.Client: (*exporter).addSecrets, settings.DKIM: (*exporter).addSecrets,
 }
 

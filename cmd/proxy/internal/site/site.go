@@ -24,6 +24,7 @@ import (
 	"sluice/internal/stats"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
+	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/lesson"
@@ -58,6 +59,7 @@ type Site struct {
 	followed atomic.Bool  // the book has compared it with the holders of names
 	index    siteIndex
 	misfits  misfits
+	factors  factor.Verifier
 }
 
 // Parts are what a Site needs of the running proxy.
@@ -100,6 +102,7 @@ func Open(c settings.Config, lists *policy.LiveLists) *Site {
 	s := &Site{keys: c.Keys, lists: lists}
 	c.Changed, c.Reader = s.Renew, newKeyReader()
 	s.book = settings.Open(c)
+	s.factors.Ledger = s.book.People().(factor.Ledger)
 	return s
 }
 

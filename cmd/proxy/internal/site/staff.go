@@ -5,6 +5,7 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/internal/tenant/audit"
+	"sluice/internal/tenant/factor"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -12,10 +13,24 @@ import (
 // Trail implements backend.Audited.
 func (s *Site) Trail() *audit.Trail { return s.Parts.Trail }
 
-// FindStaffByMail returns the first tenant with staff who can sign in by mail. "" is the top level.
+// Factors implements backend.SecondFactors, as the next two methods do.
+func (s *Site) Factors() *factor.Verifier {
+	if !s.Durable() {
+		return nil
+	}
+	return &s.factors
+}
+
+func (s *Site) FileRequiresFactor(tenant string) bool { return s.conf().RequiresFactor[tenant] }
+
+func (s *Site) RequiresFactor(tenant string) bool {
+	return s.FileRequiresFactor(tenant) || len(s.book.Of(policy.TenantOwner+tenant, factor.Setting)) > 0 || tenant != "" && s.RequiresFactor("")
+}
+
+// FindStaffByMail returns the first tenant with staff who may sign in by mail alone. "" is the top level.
 func (s *Site) FindStaffByMail() (tenant string, found bool) {
 	for _, name := range slices.Concat([]string{""}, s.Policy().Tenants()) {
-		if s.hasStaff(name) && !s.Issuers().Required(name).CoversStaff() {
+		if s.hasStaff(name) && !s.Issuers().Required(name).CoversStaff() && !s.RequiresFactor(name) {
 			return name, true
 		}
 	}

@@ -1,0 +1,231 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"sluice/internal/tenant/factor"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+const factorPath = "/second-factor"
+
+// enrolFormPurpose is that of the hidden field with a new key, and ends with the version of its format.
+const enrolFormPurpose = "console enrolment form 1"
+
+// An enrolment is the content of a link that permits one, or of the form of one that has begun.
+type enrolment struct {
+	Binding string     `json:"b"` // see bindFactor
+	Until   int64      `json:"u"` // Unix seconds
+	Key     factor.Key `json:"k,omitzero"`
+}
+
+func (e enrolment) holds(binding string, now time.Time) bool {
+	return e.Binding == binding && now.Unix() < e.Until
+}
+
+// A factorPage has the visitor's own second factor, and those that he looks after.
+type factorPage struct {
+	Own              *factorState // nil: he can have none
+	LacksCode        bool
+	Left, WrongCodes int         // see factor.Verifier.Count
+	Key              *factor.Key // of an enrolment that has begun
+	Enrolment        string      // the same, sealed
+	Recovery         []string    // shown once
+	Staff            *staffFactors
+	Link             enrolLink
+	Saved            *note
+	Wrong            *failure
+}
+
+var (
+	errWrongCode = badInput("code", "This code is wrong. If the app’s codes keep failing, check the phone’s clock.")
+	errUsedCode  = badInput("code", "This code has been used. Wait for the app’s next one, or take another recovery code.")
+	errUnchecked = &failure{Status: http.StatusServiceUnavailable, Text: "Second factors cannot be checked right now, as a store does not answer. " +
+		"Try again in a minute. On a Sluice host, “sluice console” still prints a link."}
+	errNotPermitted = &failure{Status: http.StatusForbidden, Text: "A link by mail is not enough for this."}
+)
+
+func (c *Console) showFactor(q *call) (any, error) {
+	page := new(factorPage)
+	if err := c.fillFactorPage(q, page); err != nil {
+		return nil, err
+	}
+	return page, nil
+}
+
+// checkFactors returns nil if there are second factors, and the visitor has to do with them.
+func (c *Console) checkFactors(q *call) error {
+	switch {
+	case c.site.Factors() == nil, q.who.highest() <= user && !q.who.lacksCode:
+		return errNotFound
+	case c.site.Incomplete():
+		return errUnchecked
+	}
+	return nil
+}
+
+func (c *Console) fillFactorPage(q *call, page *factorPage) error {
+	if err := c.checkFactors(q); err != nil {
+		return err
+	}
+	page.Own, page.LacksCode, page.Staff = c.findFactorState(q), q.who.lacksCode, c.listStaffFactors(q.who)
+	if page.Own != nil && page.Own.Enrolled() && !page.LacksCode {
+		page.Left, page.WrongCodes = c.site.Factors().Count(page.Own.authenticator)
+	}
+	return nil
+}
+
+// changeFactor takes the forms about the visitor's own second factor.
+func (c *Console) changeFactor(q *call) (any, error) {
+	err := c.checkFactors(q)
+	if err != nil {
+		return nil, err
+	}
+	do, page := q.form("do"), new(factorPage)
+	if do != "code" && c.site.Factors().CatchUp(q.Context()) != nil { // another pod may have saved one, or the setting
+		return nil, errUnchecked
+	}
+	switch own := c.findFactorState(q); {
+	case own == nil:
+		return nil, errNotFound
+	case do == "code":
+		signsIn := q.who.lacksCode
+		if page.Saved, err = c.takeCode(q); err == nil && signsIn && page.Saved == nil {
+			return redirect("/"), nil
+		}
+	case do == "begin" && own.MayEnrol():
+		err = c.beginEnrolment(q, own, page)
+	case do == "enrol" && own.MayEnrol():
+		err = c.finishEnrolment(q, own, page)
+	case do == "remove" && own.MayRemove():
+		if err = c.saveAuthenticator(q, q.who.mailbox, ""); err == nil {
+			page.Saved = &note{Head: "Your second factor is removed"}
+			c.renewSession(q, "")
+		}
+	default:
+		err = errNotPermitted
+	}
+	return c.answerFactor(q, page, err)
+}
+
+// answerFactor returns the page after a form, with what went wrong.
+func (c *Console) answerFactor(q *call, page *factorPage, failed error) (any, error) {
+	if err := c.fillFactorPage(q, page); err != nil {
+		return nil, err
+	}
+	if failed == nil {
+		return page, nil
+	}
+	page.Wrong = c.failureOf(failed)
+	return page, page.Wrong
+}
+
+// takeCode gives the session its roles for a right code. For a recovery code it returns advice.
+func (c *Console) takeCode(q *call) (*note, error) {
+	id, isRecovery, err := c.site.Factors().Verify(q.Context(), q.who.mailbox, q.form("code"), c.Now())
+	if err != nil {
+		c.logNoSignIn(q.RemoteAddr, q.who.mailbox, byCode, true)
+		return nil, explainCode(err)
+	}
+	if c.renewSession(q, id); !isRecovery {
+		c.logSignIn(q, q.who, byCode)
+		return nil, nil
+	}
+	c.logSignIn(q, q.who, byRecovery)
+	return &note{Head: "You are signed in, and this recovery code is spent", Text: "If your phone is lost, set up a new app now."}, nil
+}
+
+// explainCode returns what to show for an error of factor.Verifier.Verify.
+func explainCode(err error) error {
+	switch locked, isLocked := errors.AsType[factor.Locked](err); {
+	case isLocked:
+		wait := fmt.Sprintf("%d min", (locked.Wait+time.Minute-1)/time.Minute)
+		if locked.Wait > 2*time.Hour {
+			wait = fmt.Sprintf("%d hours", (locked.Wait+time.Hour-1)/time.Hour)
+		}
+		return &failure{Status: http.StatusTooManyRequests, Text: "Too many wrong codes. Try again in " + wait + ". If they were not yours, change your mailbox’s password."}
+	case errors.Is(err, factor.ErrBusy):
+		return &failure{Status: http.StatusTooManyRequests, Text: "Another code is being checked. Try again."}
+	case errors.Is(err, factor.ErrWrong):
+		return errWrongCode
+	case errors.Is(err, factor.ErrUsed):
+		return errUsedCode
+	}
+	return errUnchecked
+}
+
+// renewSession notes in the cookie for which authenticator the visitor has just shown a code. The session gets no longer.
+func (c *Console) renewSession(q *call, id string) {
+	session := q.who.session
+	session.Factor, session.CodeAt = id, c.Now().Unix()
+	c.setSealed(q, "session", sessionPurpose, session, time.Unix(session.Until, 0).Sub(c.Now()))
+	if who := c.holder(session); who != nil {
+		q.who = who
+	}
+}
+
+// beginEnrolment puts a new key on the page. Nothing is stored until a code shows that an app has it.
+func (c *Console) beginEnrolment(q *call, own *factorState, page *factorPage) error {
+	_, host, _ := strings.Cut(c.URL, "://")
+	key, err := factor.NewKey(host, q.who.mailbox)
+	if err == nil {
+		page.Key, page.Enrolment = &key, c.sealJSON(enrolFormPurpose, enrolment{own.binding, c.Now().Add(time.Hour).Unix(), key})
+	}
+	return err
+}
+
+func (c *Console) finishEnrolment(q *call, own *factorState, page *factorPage) error {
+	var begun enrolment
+	if !c.openJSON(enrolFormPurpose, q.form("enrolment"), &begun) || !begun.holds(own.binding, c.Now()) {
+		return conflict("", "This form is too old, or has been sent before. Nothing was changed.")
+	}
+	page.Key, page.Enrolment = &begun.Key, q.form("enrolment")
+	a, recovery, err := factor.Enrol(begun.Key.Secret, q.form("code"), c.Now())
+	if err != nil {
+		return errWrongCode
+	}
+	if err := c.saveAuthenticator(q, q.who.mailbox, a.Text()); err != nil {
+		return err
+	}
+	page.Key, page.Recovery = nil, recovery
+	c.renewSession(q, a.ID)
+	c.logSignIn(q, q.who, byCode)
+	return nil
+}
+
+// saveAuthenticator stores the second factor of a mailbox; "" removes it. The caller has checked the visitor's rights:
+// permit cannot, as staff may be at foreign domains, and a session that enrols may have no role yet.
+func (c *Console) saveAuthenticator(q *call, mailbox, text string) error {
+	return c.savePermitted(q, []settings.Change{{Owner: mailbox, Kind: factor.Kind, Value: text}}, nil)
+}
+
+// addSecondFactor adds second_factor to a tenant's settings, if there is a store.
+func (c *Console) addSecondFactor(page *settingsPage, p *person) {
+	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
+	if !is || c.site.Factors() == nil {
+		return
+	}
+	page.Now.SecondFactor = factor.Optional
+	if c.site.RequiresFactor(tenant) {
+		page.Now.SecondFactor = factor.Required
+	}
+	if c.site.FileRequiresFactor(tenant) {
+		page.File.SecondFactor = factor.Required
+	}
+	if page.File.SecondFactor != "" || tenant != "" && c.site.RequiresFactor("") || tenant == "" && !p.all {
+		page.May[factor.Setting] = false
+	}
+}
+
+// HasFactors reports whether the reader can open the page of second factors.
+func (v *view) HasFactors() bool { return v.console.checkFactors(v.call) == nil }
+
+// LacksCode reports whether to tell the reader that his roles need a second factor.
+func (v *view) LacksCode() bool {
+	return v.call.who != nil && v.call.who.lacksCode && v.call.URL.Path != factorPath
+}

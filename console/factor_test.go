@@ -1,0 +1,250 @@
+package console
+
+import (
+	"cmp"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pquerna/otp/totp"
+
+	"sluice/internal/tenant/factor"
+	"sluice/internal/tenant/oidc"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+const schoolAdmin, schoolHelp, schoolOps = "it@school.test", "help@school.test", "boss@top.test"
+
+// testFactors are the second factors in a book.
+type testFactors struct {
+	book       *settings.Book
+	file       map[string]bool
+	incomplete bool
+}
+
+func (f *testFactors) Factors() *factor.Verifier {
+	return &factor.Verifier{Ledger: f.book.People().(factor.Ledger)}
+}
+func (f *testFactors) Incomplete() bool                      { return f.incomplete }
+func (f *testFactors) FileRequiresFactor(tenant string) bool { return f.file[tenant] }
+func (f *testFactors) RequiresFactor(tenant string) bool {
+	return f.file[""] || f.file[tenant] || len(f.book.Of(policy.TenantOwner+tenant, factor.Setting)) > 0
+}
+
+func addFactors(c *Console, book *settings.Book) *testFactors {
+	f, adapted := &testFactors{book: book, file: map[string]bool{}}, c.needs.site.(adaptedSite)
+	adapted.SecondFactors, adapted.Partial = f, f
+	c.needs.site = adapted
+	return f
+}
+
+func newFactorWorld(t *testing.T) (*signOnWorld, *testFactors) {
+	w := newSignOnWorld(t)
+	w.Operators = func() []string { return []string{schoolOps} }
+	return w, addFactors(w.Console, w.book.Book)
+}
+
+// An app has a person's second factor.
+type app struct {
+	w        *world
+	secret   string
+	recovery []string
+}
+
+// next waits for a new code.
+func (a app) next() string {
+	a.w.pass(30 * time.Second)
+	code, _ := totp.GenerateCode(a.secret, a.w.now())
+	return code
+}
+
+func (v *visitor) wantFactor(status int, do string, fields ...string) string {
+	v.w.t.Helper()
+	r := v.press(factorPath, append(fields, "do", do)...)
+	if r.Code != status {
+		v.w.t.Fatalf("%s %v: %d, want %d", do, fields, r.Code, status)
+	}
+	return text(r)
+}
+
+func (v *visitor) beginEnrolment() (a app, form string) {
+	v.w.t.Helper()
+	found := regexp.MustCompile(`(?s)name="enrolment" value="([^"]+)".*id="key">(\w+)`).FindStringSubmatch(v.wantFactor(200, "begin"))
+	return app{w: v.w, secret: found[2]}, found[1]
+}
+
+func (v *visitor) enrol() app {
+	v.w.t.Helper()
+	a, form := v.beginEnrolment()
+	a.recovery = regexp.MustCompile(`\b\w{4}(-\w{4}){3}\b`).FindAllString(v.wantFactor(200, "enrol", "enrolment", form, "code", a.next()), -1)
+	return a
+}
+
+func (v *visitor) wantStaff(want bool) {
+	v.w.t.Helper()
+	if is := v.get("/lists/tenant:school").Code == http.StatusOK; is != want {
+		v.w.t.Fatalf("has the rights of staff: %v", is)
+	}
+}
+
+func TestEachRouteWithoutACode(t *testing.T) {
+	for _, address := range []string{schoolHelp, schoolAdmin, schoolOps} {
+		w, factors := newFactorWorld(t)
+		w.subjects = plainMail{}
+		try := func(v *visitor) []string { // but for the page that takes the code
+			return slices.DeleteFunc(v.tryAllRoutes(), func(line string) bool { return strings.Contains(line, " "+factorPath+" ") })
+		}
+		school, operators := w.site.tenants[2], w.Operators
+		w.site.tenants[2].Admins, w.site.tenants[2].Helpdesk, w.Operators = nil, nil, func() []string { return nil }
+		asUser := try(w.byMail(address))
+		w.site.tenants[2], w.Operators = school, operators
+		mail, portal, host := w.byMail(address), w.byPortal(t, address), w.as("user", address)
+		asStaff := try(mail)
+		if slices.Equal(asStaff, asUser) {
+			t.Fatal("the routes do not tell the roles apart")
+		}
+		compare := func(when string, want []string, visitors ...*visitor) {
+			for _, v := range visitors {
+				for i, got := range try(v) {
+					if got != want[i] {
+						t.Errorf("%s, %s: %s, want %s", address, when, got, want[i])
+					}
+				}
+			}
+		}
+		factors.file[""] = true
+		compare("required", asUser, mail, portal)
+		compare("from the host", asStaff, host)
+		a := host.enrol()
+		factors.file[""] = false
+		compare("enrolled", asUser, mail, portal)
+		mail.wantFactor(303, "code", "code", a.next())
+		compare("with a code", asStaff, mail)
+	}
+}
+
+func TestMailedLinkChangesNoSecondFactor(t *testing.T) {
+	w, factors := newFactorWorld(t)
+	w.byMail(ann).wantFactor(404, "begin")
+	w.signOn(schoolAdmin, "school").wantFactor(404, "begin")
+	thief := w.byMail(schoolAdmin)
+	his, form := thief.beginEnrolment()
+	refused := func() {
+		t.Helper()
+		for _, v := range []*visitor{thief, w.byPortal(t, schoolAdmin)} {
+			for _, do := range []string{"begin", "enrol", "remove"} {
+				v.wantFactor(403, do, "enrolment", form, "code", his.next())
+			}
+		}
+	}
+	w.site.tenants[1].Helpdesk, factors.file["clinic"] = []string{schoolAdmin}, true
+	thief.wantStaff(true) // the school requires none
+	refused()
+	a := w.as("user", schoolAdmin).enrol()
+	refused()
+	owner := w.byMail(schoolAdmin)
+	owner.wantFactor(303, "code", "code", a.next())
+	owner.wantFactor(403, "remove")
+	clear(factors.file)
+	refused()
+	w.pass(recentCode)
+	owner.wantFactor(403, "remove")
+	owner.wantFactor(200, "code", "code", a.next())
+	owner.wantFactor(200, "remove")
+	thief.wantFactor(409, "enrol", "enrolment", form, "code", his.next())
+	thief.wantStaff(true)
+	factors.incomplete = true
+	thief.wantFactor(503, "begin")
+	thief.wantStatus(404, suspensionsPath)
+}
+
+func TestLostPhone(t *testing.T) {
+	w, _ := newFactorWorld(t)
+	phone, desk, trail := w.byMail(schoolAdmin), w.byMail(schoolAdmin), w.followTrail()
+	old := phone.enrol()
+	first, _ := totp.GenerateCode(old.secret, w.now())
+	desk.wantFactor(400, "code", "code", first)
+	desk.wantFactor(200, "code", "code", old.recovery[3])
+	lines := strings.Join(trail.next(), "\n")
+	if !regexp.MustCompile(`(?s)change.*authenticator.*hidden.*code\|true.*code\|false.*recovery\|true`).MatchString(lines) {
+		t.Errorf("the trail has %s", lines)
+	}
+	shown := lines + w.log.String() + text(desk.get(factorPath)) + text(desk.get("/changes")) + text(desk.send("GET", "/changes", ""))
+	if strings.Contains(shown, old.secret) || strings.Contains(shown, old.recovery[3]) || !strings.Contains(shown, "codes left: 9") || !strings.Contains(shown, "Second factor set up") {
+		t.Errorf("people see %s", shown)
+	}
+	next := desk.enrol()
+	desk.wantStaff(true)
+	phone.wantStaff(false)
+	for _, code := range append(old.recovery[:4:4], old.next()) {
+		phone.wantFactor(400, "code", "code", code)
+	}
+	v := w.byMail(schoolAdmin)
+	v.wantFactor(429, "code", "code", next.next())
+	w.pass(sessionLife - time.Hour)
+	v.wantFactor(303, "code", "code", next.next())
+	w.require("school", oidc.Staff)
+	v.wantStaff(false)
+	w.pass(time.Hour)
+	v.wantStatus(401, "/quarantine") // a code makes no session longer
+}
+
+var factorQuestion = question{method: "POST", path: factorPath + "/staff"}
+
+func TestOnlyHigherRolesHelp(t *testing.T) {
+	w, _ := newFactorWorld(t)
+	w.site.tenants[0].Helpdesk, w.site.tenants[1].Helpdesk = []string{"wide@school.test"}, []string{"both@school.test"}
+	w.site.tenants[2].Helpdesk = []string{schoolHelp, "both@school.test", "wide@school.test"}
+	check := describedBy(t)
+	askers := []*visitor{w.byMail(schoolHelp), w.byMail(schoolAdmin), w.byMail(schoolOps), w.as("operator", "")}
+	for address, least := range map[string]int{schoolHelp: 1, schoolAdmin: 2, "it@clinic.test": 2, "both@school.test": 2, "wide@school.test": 2, schoolOps: 3} {
+		for i, v := range askers {
+			for _, do := range []string{"link", "remove"} {
+				r := v.send("POST", factorQuestion.path, `{"for": "`+address+`", "do": "`+do+`"}`)
+				if (r.Code == http.StatusOK) != (i >= least) {
+					t.Errorf("%s for %s by asker %d: %d", do, address, i, r.Code)
+				}
+				check(factorQuestion, cmp.Or(map[int]string{200: "200"}[r.Code], "default"), text(r))
+			}
+		}
+	}
+	if page := text(askers[1].get(factorPath)); !strings.Contains(page, schoolHelp) || strings.Contains(page, "clinic") || strings.Contains(page, schoolOps) {
+		t.Errorf("the admin sees %s", page)
+	}
+}
+
+func TestEnrolmentLink(t *testing.T) {
+	w, _ := newFactorWorld(t)
+	boss, help := w.byMail(schoolAdmin), w.byMail(schoolHelp)
+	require := func() int {
+		return boss.press("/settings/tenant:school", "setting", factor.Setting, factor.Setting, "required").Code
+	}
+	if status := require(); status != http.StatusConflict {
+		t.Fatalf("the admin locks himself out: %d", status)
+	}
+	boss.enrol()
+	require()
+	help.wantStaff(false)
+	link := func() string {
+		return strings.TrimPrefix(decode[enrolLink](t, boss.send("POST", factorQuestion.path, `{"for": "help@school.test", "do": "link"}`)).Link, w.URL)
+	}
+	stranger := w.stranger()
+	stranger.get(link())
+	stranger.wantStatus(401, "/quarantine")
+	help.get(link())
+	w.site.tenants[1].Admins = []string{schoolHelp}
+	help.wantFactor(403, "begin") // he has more rights now than its maker
+	w.site.tenants[1].Admins = nil
+	help.enrol()
+	help.wantStaff(true)
+	boss.press(factorQuestion.path, "for", schoolHelp, "do", "remove")
+	help.wantStaff(false)
+	help.wantFactor(403, "begin") // it has worked once
+	late := link()
+	w.pass(enrolLinkLife)
+	stranger.wantStatus(404, late)
+}
