@@ -93,6 +93,8 @@ func (c *Console) changeFactor(q *call) (any, error) {
 	switch own := c.findFactorState(q); {
 	case own == nil:
 		return nil, errNotFound
+	case do == "code" && own.Enrolled() && c.isCarriedTooFar(own.authenticator, q.who.mailbox):
+		err = conflict("", "Your second factor was set up under an earlier address, and your present roles need a new one.")
 	case do == "code":
 		signsIn := q.who.lacksCode
 		if page.Saved, err = c.takeCode(q); err == nil && signsIn && page.Saved == nil {
@@ -185,7 +187,7 @@ func (c *Console) finishEnrolment(q *call, own *factorState, page *factorPage) e
 		return conflict("", "This form is too old, or has been sent before. Nothing was changed.")
 	}
 	page.Key, page.Enrolment = &begun.Key, q.form("enrolment")
-	a, recovery, err := factor.Enrol(begun.Key.Secret, q.form("code"), c.Now())
+	a, recovery, err := factor.Enrol(q.who.mailbox, begun.Key.Secret, q.form("code"), c.Now())
 	if err != nil {
 		return errWrongCode
 	}

@@ -25,10 +25,22 @@ func (c *Console) withholdForCode(p *person) {
 	}
 	mailbox, _ := c.mailbox(p.mailbox) // it may have been renamed during the session
 	a, _ := verifier.Find(mailbox)
-	if a == nil || a.ID != p.session.Factor {
+	if !c.hasProven(p.session, a) {
 		takesAll := a != nil || c.site.Incomplete()
 		p.lacksCode = len(p.dropRoles(func(tenant string) bool { return takesAll || c.site.RequiresFactor(tenant) })) > 0
 	}
+}
+
+// hasProven reports whether a session has shown a code of a, which may be nil.
+func (c *Console) hasProven(session pass, a *factor.Authenticator) bool {
+	return a != nil && a.ID == session.Factor && !c.isCarriedTooFar(a, session.Mailbox)
+}
+
+// isCarriedTooFar reports whether a renaming has brought a to a mailbox with rights beyond its tenant. The tenant's
+// admin could rename his own mailbox to an operator's.
+func (c *Console) isCarriedTooFar(a *factor.Authenticator, mailbox string) bool {
+	tenant, _ := c.tenantOf(mailbox)
+	return a.Mailbox != mailbox && c.ReservedIn(tenant)(mailbox)
 }
 
 // A factorState says how a session stands to the second factor of its own mailbox.
@@ -65,7 +77,7 @@ func (c *Console) findFactorState(q *call) *factorState {
 	}
 	s := &factorState{binding: c.bindFactor(whole), Required: c.requiresFactorOf(whole)}
 	s.authenticator, _ = c.site.Factors().Find(session.Mailbox)
-	s.Proven = s.Enrolled() && s.authenticator.ID == session.Factor
+	s.Proven = c.hasProven(session, s.authenticator)
 	s.recent = s.Proven && c.Now().Sub(time.Unix(session.CodeAt, 0)) < recentCode
 	var link enrolment
 	s.permitted = session.way() == byHost || c.openSealed(q.Request, "enrol", enrolLinkPurpose, &link) && link.holds(s.binding, c.Now())

@@ -248,3 +248,18 @@ func TestEnrolmentLink(t *testing.T) {
 	w.pass(enrolLinkLife)
 	stranger.wantStatus(404, late)
 }
+
+func TestRenamingGivesNoOperatorASecondFactor(t *testing.T) {
+	w, factors := newFactorWorld(t)
+	a := w.byMail(schoolAdmin).enrol()
+	carried, _ := factors.Factors().Authenticator(schoolAdmin)
+	if err := w.book.Put(t.Context(), schoolAdmin, settings.Change{Owner: schoolHelp, Kind: factor.Kind, Value: carried}); err != nil {
+		t.Fatal(err)
+	}
+	v := w.byMail(schoolHelp)
+	v.wantFactor(303, "code", "code", a.next())
+	w.Operators = func() []string { return []string{schoolHelp} }
+	v.wantStaff(false)
+	v.wantFactor(409, "code", "code", a.next())
+	v.wantFactor(403, "begin")
+}

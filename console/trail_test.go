@@ -72,10 +72,10 @@ func TestEveryChangeByEveryWayIsOneLine(t *testing.T) {
 		for way, try := range ways {
 			for _, letter := range "ot" {
 				w.begin()
-				w.pass(time.Minute)
 				if try(browsers[letter], c, link) == nil {
 					continue
 				}
+				w.pass(time.Minute) // not for each way, or the sessions would end
 				lines := trail.next()
 				record, _ := w.book.Get(c.owner, c.kind, c.name)
 				saved := slices.DeleteFunc(slices.Clone(lines), func(l string) bool {

@@ -33,7 +33,7 @@ func enrolAtPartedPods(t *testing.T, n int, stores ...store.Store) (pods []*fact
 		pods = append(pods, &factor.Verifier{Ledger: people{b}})
 	}
 	synctest.Wait()
-	a, recovery, _ := factor.Enrol(appSecret, appCode(), time.Now())
+	a, recovery, _ := factor.Enrol(enrolled, appSecret, appCode(), time.Now())
 	saveAll(t, b, Change{Owner: enrolled, Kind: factor.Kind, Value: a.Text()})
 	time.Sleep(30 * time.Second)
 	return pods, recovery

@@ -186,7 +186,7 @@ func at(i int, err error) error {
 func (b *Book) haveRoom(changes []checked) error {
 	more := map[string]int{}
 	for _, c := range changes {
-		if _, whose, _ := normalOwner(c.Owner); whose != mailboxes || isAccess(c.kind.number) {
+		if _, whose, _ := normalOwner(c.Owner); whose != mailboxes || isAccess(c.kind.number) || c.kind.number == authenticatorNumber {
 			continue
 		}
 		if more[c.Owner] == 0 {

@@ -40,6 +40,7 @@ type Authenticator struct {
 	Version int `json:"version"`
 	// ID is new with each enrolment. Sessions and attempts refer to it, so they end with it.
 	ID       string   `json:"id"`
+	Mailbox  string   `json:"mailbox"`  // for which it was enrolled; it follows a renaming
 	Secret   string   `json:"secret"`   // in base32
 	First    int64    `json:"first"`    // the time step of the code that confirmed the enrolment
 	Recovery []string `json:"recovery"` // hashes
@@ -47,8 +48,8 @@ type Authenticator struct {
 
 // Enrol returns an Authenticator for the secret of a Key, and its recovery codes. The error is ErrWrong, unless
 // the code shows that an app has the secret.
-func Enrol(secret, code string, now time.Time) (a *Authenticator, recovery []string, _ error) {
-	a = &Authenticator{Version: version, ID: newID(), Secret: secret}
+func Enrol(mailbox, secret, code string, now time.Time) (a *Authenticator, recovery []string, _ error) {
+	a = &Authenticator{Version: version, ID: newID(), Mailbox: mailbox, Secret: secret}
 	if a.First = a.match(code, now).Step; a.First == 0 {
 		return nil, nil, ErrWrong
 	}

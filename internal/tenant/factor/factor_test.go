@@ -14,7 +14,7 @@ const rfcSecret, rfcCode = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", "081804"
 var rfcTime = time.Unix(1111111109, 0)
 
 func TestCodesAsPeopleTypeThem(t *testing.T) {
-	a, recovery, err := Enrol(rfcSecret, rfcCode, rfcTime)
+	a, recovery, err := Enrol("it@school.test", rfcSecret, rfcCode, rfcTime)
 	if err != nil || len(recovery) != 10 || strings.Contains(a.Text(), strings.ReplaceAll(recovery[0], "-", "")) {
 		t.Fatal(a, recovery, err)
 	}
