@@ -12,6 +12,7 @@ func TestPagesAnswer(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	w.reset()
+	addFactors(w.Console, w.book.Book)
 	people := []*visitor{w.stranger(), w.as("user", "ann@school.test"), w.as("user", "it@school.test"), w.as("operator", "")}
 	shown := map[string]bool{"restore": true, "erase": true} // these need a vault: TestRestoreInSteps, TestErase
 	for _, c := range []struct {
@@ -29,6 +30,7 @@ func TestPagesAnswer(t *testing.T) {
 		{"lists", "/lists/school.test", "cheap-diplomas.test", [4]int{303, 404, 200, 200}},
 		{"settings", "/settings/tenant:school", `name="reject" inputmode="decimal" value="14"`, [4]int{303, 404, 200, 200}},
 		{"settings", "/settings/ann@school.test", "Relaxed", [4]int{303, 200, 200, 200}},
+		{"factor", factorPath, "Your staff", [4]int{303, 404, 200, 200}},
 		{"rules", "/rules/tenant:school", "Protected names", [4]int{303, 404, 200, 200}},
 		{"mailboxes", "/mailboxes/tenant:school", "No mailbox is listed", [4]int{303, 404, 200, 200}},
 		{"changes", "/changes", "lena@parents.test allowed", [4]int{303, 200, 200, 200}},

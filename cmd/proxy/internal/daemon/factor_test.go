@@ -3,6 +3,7 @@ package daemon
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	"sluice/internal/tenant/factor"
@@ -34,8 +35,9 @@ stores: [{name: a, url: "file://%s"}]
 		{`PATCH /settings/tenant:school {"second_factor": "optional"}`, "ann@school.test", true, true},
 		{`PUT /mailboxes/tenant:school {"mailboxes": [{"address": "anna@school.test", "addresses": ["ann@school.test"]}]}`, "anna@school.test", true, true},
 		{`PUT /mailboxes/tenant:school {"mailboxes": ["anna@school.test", "ann@school.test"]}`, "ann@school.test", false, true},
-		{`PUT /mailboxes/tenant:school {"mailboxes": ["ann@school.test"]}`, "anna@school.test", true, true},
-		{`POST /mailboxes/tenant:school {"add": ["anna@school.test"]}`, "anna@school.test", false, true},
+		{`PUT /mailboxes/tenant:school {"mailboxes": [{"address": "bob@school.test", "addresses": ["anna@school.test"]}]}`, "bob@school.test", true, true},
+		{`PUT /mailboxes/tenant:school {"mailboxes": ["ann@school.test"]}`, "bob@school.test", true, true},
+		{`POST /mailboxes/tenant:school {"add": ["bob@school.test"]}`, "bob@school.test", false, true},
 		{`PATCH /settings/tenant:shop {"second_factor": "required"}`, "it@shop.test", true, true},
 		{`DELETE /tenants/shop`, "it@shop.test", false, false},
 		{`PUT /tenants/other {"domains": ["shop.test"]}`, "it@shop.test", false, false},
@@ -47,6 +49,9 @@ stores: [{name: a, url: "file://%s"}]
 		if (found != nil) != step.has || step.has && found.ID != a.ID || p.site.RequiresFactor(tenant) != step.required {
 			t.Errorf("after %s, %s has %+v; required: %v", step.request, step.mailbox, found, p.site.RequiresFactor(tenant))
 		}
+	}
+	if text, err := p.site.Export("", p.console.At); !strings.Contains("\n"+text, "\nsecond_factor: required") || strings.Contains(text, factor.Kind) {
+		t.Errorf("the export: %v\n%s", err, text)
 	}
 	ops.want(http.StatusBadRequest, `PATCH /settings/tenant:other {"second_factor": "yes"}`)
 }

@@ -15,6 +15,7 @@ import (
 	"sluice/cmd/proxy/internal/site"
 	"sluice/config"
 	"sluice/internal/parse/banlist"
+	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/ui/backend"
@@ -142,7 +143,8 @@ domain_settings:
 	}
 	for _, kind := range settings.Kinds() {
 		provisions := kind == settings.Tenant || kind == settings.Domain // see TestProvisionedTenant
-		if site.IsExported(kind) && !provisions && !slices.ContainsFunc(changes, func(c settings.Change) bool { return c.Kind == kind }) {
+		needsStore := kind == factor.Setting                             // see TestSecondFactorFollowsThePerson
+		if site.IsExported(kind) && !provisions && !needsStore && !slices.ContainsFunc(changes, func(c settings.Change) bool { return c.Kind == kind }) {
 			t.Errorf("the kind %s needs a row here", kind)
 		}
 	}
