@@ -28,8 +28,9 @@ var (
 	// spamSymbol matches the symbols to which operators map signatures that are not of malware.
 	spamSymbol = regexp.MustCompile(`(^|_)(SPAM|JUNK|SCAM|PHISH(ING)?|PUA)(_|$)`)
 
-	// signatureName matches ClamAV's names, which show a scanner under any symbol.
-	signatureName = regexp.MustCompile(`^([A-Z][a-z]+\.[A-Z][a-z]+\.[\w.]+(-\d+){1,2}|Eicar(-Test)?-Signature|[^\s@]+\.UNOFFICIAL)$`)
+	// signatureName matches ClamAV's names, which show a scanner under any symbol. Other symbols quote names of files.
+	signatureName = regexp.MustCompile(`^((Andr|Archive|Asp|Clamav|Doc|Dos|Email|Emf|Gif|Html|Hwp|Img|Ios|Java|Js|Legacy|Lnk|Multios|Ole2|Osx|Pdf|Php|Ppt|Py|Rtf|` +
+		`Swf|Tif|Ttf|Txt|Unix|Vbs|Win|Xls|Xml)\.[A-Z][a-z]+\.[\w.]+(-\d+){1,2}|Eicar(-Test)?-Signature|[^\s@]+\.UNOFFICIAL)$`)
 	// otherFinding matches what scanners report in the place of malware: guesses, obstacles and spam.
 	otherFinding = regexp.MustCompile(`\b(Heuristics|PUA)\.|(?i:file (is encrypted|contains macros)|\.(spam(l|img|attach)?|junk|jurlbl|scam[4l]?|lott)[.-])`)
 

@@ -25,6 +25,7 @@ func TestRspamdNamesMalware(t *testing.T) {
 		`"symbols":{"JUST_EICAR":{"options":["Eicar-Test-Signature"]}}`:               "Eicar-Test-Signature",
 		`"symbols":{"OUR_VIRUS":{"options":["Troj/X|PUA.doc"]}}`:                      "Troj/X",
 		`"symbols":{"OURS":{"options":["Win.Trojan.Spambot-12-0"]}}`:                  "Win.Trojan.Spambot-12-0",
+		`"symbols":{"BAD_NAME":{"options":["Ann.Lee.Report-2026"]}}`:                  "",
 		`"symbols":{"CLAM_VIRUS_FAIL":{},"CLAM_VIRUS":{"options":["PUA.X","Worm"]}}`:  "Worm",
 		`"messages":{"smtp_message":"clamav: virus found: \"PUA.X; Eicar\""}`:         "Eicar",
 		`"messages":{"smtp_message":"x: threat found with icap scanner: \"Troj/X\""}`: "Troj/X",
