@@ -149,3 +149,21 @@ func BenchmarkPutMailbox(b *testing.B) {
 		})
 	}
 }
+
+func TestALongLoanEndsWithANewPerson(t *testing.T) {
+	const ann, bob = "ann@school.test", "bob@school.test"
+	for loan, isSame := range map[time.Duration]bool{29 * day: true, 31 * day: false} {
+		now := time.Now()
+		b := Open(Config{Now: func() time.Time { return now }})
+		for i, list := range [][]lists.Mailbox{{mailbox(ann), mailbox(bob)}, {mailbox(bob, ann)}, {mailbox(ann), mailbox(bob)}} {
+			now = now.Add([]time.Duration{0, 60 * day, loan}[i])
+			plan, err := schoolList(b).Edit(list, []string{ann, bob})
+			if err != nil || b.PutMailboxes(t.Context(), "it", plan) != nil {
+				t.Fatal(i, err)
+			}
+		}
+		if start := (people{b}).TenureOf("school", ann).FindStart(); (start.Number == 0) != isSame {
+			t.Errorf("after %v her mail begins at %+v", loan, start)
+		}
+	}
+}

@@ -166,7 +166,8 @@ func (s *clearing) passMailboxes(plan *lists.Plan) {
 		case !e.Before.Listed && !hasLeft(e.Address) && (is == "" || isFresh(is)): // the list only learns of it
 			continue
 		default:
-			if d = d.passMailbox(holder, !isOldName && (d.Further || !hasLeft(e.Address))); is != "" {
+			isOverdue := (was != "" || d.Further) && d.Lent != 0 && s.now-d.Lent > longestLoan.Microseconds()
+			if d = d.passMailbox(holder, !isOldName && !isOverdue && (d.Further || !hasLeft(e.Address))); is != "" {
 				d.Lent, d.To = atOnce, ""
 			}
 			again[e.Address] = is == "" && !e.Before.Listed
@@ -191,6 +192,10 @@ func (s *clearing) passMailboxes(plan *lists.Plan) {
 	})
 	s.clearMentions(again, taken)
 }
+
+// longestLoan is how long a colleague can have an address whose recipient is to get her stored mail back. A leaver's address
+// goes to a colleague in the same way, and whoever gets it much later is more likely a namesake.
+const longestLoan = 30 * day
 
 // passMailbox is passTo for an address. keepsMail says that its stored mail has the same recipient as before.
 func (d *deed) passMailbox(holder string, keepsMail bool) *deed {
