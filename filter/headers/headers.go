@@ -125,6 +125,10 @@ func (s *scanner) judgeHeader() {
 	s.judgeTraits(traitRules)
 	m := &s.message
 	s.traits.Concealed = m.isBlind() || !m.isPosted() && m.leadsAway()
+	// QUIRK: a helpdesk answers a web form with "Re:" and the ticket's number.
+	s.traits.ClaimsReply = m.claimsReply() && !m.isPosted() && !bytes.ContainsAny(m.subject, "[#")
+	s.traits.Unrelated = m.hasUnrelatedName()
+	s.traits.Brand, s.traits.ClaimsOwn = m.findBrand(), m.namesRecipientsDomain()
 	if !m.mayInvite() {
 		s.judgeRecipients()
 	}

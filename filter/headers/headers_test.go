@@ -169,6 +169,7 @@ func TestRules(t *testing.T) {
 		{"", changed("From: ann2@x24.test")},
 		{"from_random", changed("From: ann@oqvajxek-vg.test")},
 		{"", changed("From: ann@rijksmuseum-exchange.test")},
+		{"subject_brand メルカリ", changed("Subject: =?utf-8?B?44Oh44Or44Kr44Oq?=")},
 		{"mailer_bulk Message-ID", changed("Message-ID: <20021202153027.0123456789ABCDEF@x.test>")},
 		{"mailer_bulk X-Mailer", changed("X-Mailer: mail.X.test", "Message-ID: <20021202153027-0.1.a@x.test>")},
 		{"", changed("X-Mailer: mail.x.test")},

@@ -101,7 +101,7 @@ var headerRules = []rule{
 	{named("headers.subject_base64"), is(func(m *message) bool { return needlessWord(m.value[subject], m.subject) })},
 	{named("headers.subject_gap"), is(func(m *message) bool { return gapped(m.value[subject]) })},
 	{named("headers.subject_reply"),
-		unless((*message).isPosted, func(m *message) bool { return isReply(m.subject) && m.count[inReplyTo]+m.count[references] == 0 })},
+		unless((*message).isPosted, (*message).claimsReply)},
 
 	// The program that wrote the message.
 	{named("headers.message_id_malformed"), is(func(m *message) bool { return m.count[messageID] > 0 && !messageIDForm(m.value[messageID]) })},
@@ -144,6 +144,11 @@ var Rules = func() (all filter.Rules) {
 
 // isPage reports whether the message consists of HTML alone, without plain text or files.
 func (m *message) isPage() bool { return m.html && !m.plain && !m.file }
+
+// claimsReply reports whether only the subject says that the message is a reply.
+func (m *message) claimsReply() bool {
+	return isReply(m.subject) && m.count[inReplyTo]+m.count[references] == 0
+}
 
 // is returns a find function for a condition.
 func is(condition func(*message) bool) func(*message) (string, bool) {

@@ -19,7 +19,8 @@ import (
 // often than good mail, and less for rules that often match together. README.md has the rates. Of
 // several rules with the same cause only the first counts.
 var traitRules = []rule{
-	{named("headers.from_brand"), (*message).claims},
+	{named("headers.from_brand"), single(aboutBrand, (*message).claims)},
+	{named("headers.subject_brand"), single(aboutBrand, (*message).findBrandInSubject)},
 	{named("headers.from_hosting"), single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Hosting) }))},
 	{named("headers.from_cheap"), single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Cheap) }))},
 	{named("headers.from_random"), single(aboutDomain, is(func(m *message) bool { return traits.IsRandom(m.domain) }))},
@@ -122,6 +123,7 @@ const (
 	aboutDomain cause = 1 << iota
 	aboutWriting
 	aboutProgram
+	aboutBrand
 )
 
 // single limits find: it no longer matches once another rule with the same cause has matched.
@@ -162,6 +164,9 @@ func (m *message) readAuthor() {
 // claims returns the brand in the author's name, if any, unless the domain in From is a brand's.
 func (m *message) claims() (brand string, hit bool) {
 	brand = m.sites.Claimed(string(withoutEmployer(m.author)), m.domain)
+	if brand == "" {
+		brand = m.findDisguisedBrand()
+	}
 	return brand, brand != "" && !m.isBounce()
 }
 

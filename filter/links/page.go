@@ -282,6 +282,9 @@ func (p *page) endAnchor() {
 		t.inward, t.home = true, t.home || domain == t.from
 	case domain != t.from && p.isSignature():
 	default:
+		if t.anchors <= fewLinks {
+			t.ownLinks.add(a.href, domain, t.from, shown != nil)
+		}
 		if t.countAnchor(a.href, p.base); t.anchors > fewLinks {
 			p.view.Release()
 		}

@@ -48,6 +48,11 @@ const (
 	onlyInPDF
 	pitch
 	opener
+	survey
+	falseReply
+	throwawaySite
+	borrowedName
+	freePicture
 	ruleCount
 	firstTrait = hosted
 )
@@ -94,4 +99,9 @@ var Rules = catalog.Select[filter.Rules]([]string{
 	stock:          "text.stock",
 	pitch:          "text.pitch",
 	opener:         "text.opener",
+	survey:         "text.survey",
+	falseReply:     "text.false_reply",
+	throwawaySite:  "links.throwaway",
+	borrowedName:   "links.borrowed_name",
+	freePicture:    "links.free_picture",
 })

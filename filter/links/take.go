@@ -159,6 +159,9 @@ func (s *scanner) add(at place, depth int) string {
 	if strings.HasPrefix(url, "file:") && !s.isOwn(domain) {
 		s.note(fileLink, at, "")
 	}
+	if at.passive && s.kindOf(host)&sites.Pictures != 0 {
+		s.traits.freePicture = true
+	}
 	s.look(at, host, rest, fragment, depth)
 	return domain
 }

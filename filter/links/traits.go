@@ -40,6 +40,9 @@ type traits struct {
 	home    bool                 // one leads to the sender's site
 	inward  bool                 // one leads to the reader's own, and is not among the others
 
+	ownLinks    ownLinks
+	freePicture bool // one is loaded from a service where anybody can put it
+
 	inPDF    string // the registered domain to which the links in PDF files lead
 	mixedPDF bool   // they lead to several
 
@@ -91,7 +94,7 @@ func isField(f mime.Field, name string) bool {
 // read reads text that the message shows.
 func (t *traits) read(text []byte) {
 	t.wording.Write(text)
-	if t.answers {
+	if t.answers || t.sum.ClaimsReply {
 		t.quote.write(text)
 	}
 }
@@ -155,10 +158,7 @@ func (s *scanner) site(at place, h *knownHost, depth int) {
 		s.traits.sum.AddTarget(h.domain, false)
 		return
 	}
-	if !h.hasKind {
-		h.kind, h.hasKind = s.traits.sites.Of(h.name), true
-	}
-	k := h.kind
+	k := s.kindOf(h)
 	s.traits.sum.AddTarget(h.domain, k&(sites.Short|sites.Hosting) != 0)
 	if k&sites.Short != 0 {
 		s.note(shortened, at, "")
@@ -172,6 +172,14 @@ func (s *scanner) site(at place, h *knownHost, depth int) {
 	if s.traits.clickable <= fewLinks && isMadeUp(h.name, h.domain) {
 		s.note(madeUp, at, "")
 	}
+}
+
+// kindOf returns what anybody can get at a host.
+func (s *scanner) kindOf(h *knownHost) sites.Kind {
+	if !h.hasKind {
+		h.kind, h.hasKind = s.traits.sites.Of(h.name), true
+	}
+	return h.kind
 }
 
 // calls notes a mail address in the path, query or fragment of a link.
@@ -243,10 +251,11 @@ func (s *scanner) judgeTraits() {
 	}
 	plain := t.anchors > 0 && t.anchors <= fewLinks && !t.secure
 	away := t.targets[0] != "" && !t.home && s.notes[pictureOnly].state != noted
+	s.judgePairs(away)
 	if away {
 		s.judgeTargets(plain && !t.listed)
 	}
-	if plain && (!away || t.listed) {
+	if plain && (!away || t.listed) && !t.onlyQuotesLinks() {
 		t.sum.Publish(s.ch, Rules[unencrypted].Finding(nil))
 	}
 	if len(t.called) > 0 && !t.invites {

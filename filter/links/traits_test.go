@@ -43,6 +43,10 @@ func TestTraits(t *testing.T) {
 		{"", `<a href="http://example.com/">Open</a>` + anchors(1), ""},
 		{"", strings.ReplaceAll(anchors(fewLinks+1), "https", "http"), ""},
 		{"", `<a href="http://a.test/">Open</a>`, "links.lone"},
+		{"", `<a href="http://a.test/">http://a.test/</a>`, "links.plain"},
+		{"", `This is infringing: <a href="http://a.test/">http://a.test/</a>`, ""},
+		{"", `This is infringing: <a href="http://example.com/">Open</a>`, "links.plain"},
+		{"", `Ann, <a href="http://www.example.com/">www.example.com</a>`, ""},
 
 		// One thing about where links lead counts.
 		{unsubscribe, `<a href="https://x7.icu/">Open</a><a href="https://x7.web.app/">Open</a>`, "links.hosting"},

@@ -32,6 +32,9 @@ const manyFromFreemail = 4
 // mostForEveryday is the most that everyday phrases add to the points for scams: 2, too few for text.scam.
 const mostForEveryday = 2
 
+// leastLegal is the number of legal terms that make a demand: 2.
+const leastLegal = 2
+
 // shortLetter is the least text of a letter that says what it is about: 80 words.
 const shortLetter = 80
 
@@ -42,22 +45,21 @@ func (t *traits) isLetter() bool { return t.clickable <= fewLinks }
 type ruleSet uint64
 
 // wordRules are the rules about words, in groups of which only the first that applies is published.
-var wordRules = [][]int{{fortune}, {extortion, scam, sales, callback, lure, threat, pitch}, {wallet, stock, opener}, {optOut}}
+var wordRules = [][]int{{fortune}, {extortion, scam, sales, callback, lure, threat, pitch}, {wallet, stock, opener}, {optOut}, {survey}}
 
 // forStrangers are the rules that do not apply to known senders: without them, words alone hardly tag.
-const forStrangers ruleSet = 1<<stock | 1<<pitch | 1<<opener
+const forStrangers ruleSet = 1<<stock | 1<<pitch | 1<<opener | 1<<survey
 
 // judgeWording publishes the traits of the words that the message shows. People who answer each other may
 // quote anything, so the words of a reply do not count. But anybody can write In-Reply-To: a reply is a
 // message that also quotes something, or comes from a known sender.
 func (s *scanner) judgeWording() {
 	t := &s.traits
-	if t.answers && t.quote.found {
+	if t.isReply() {
 		return
 	}
 	t.wording.Break()
-	points := t.wording.Points
-	points[phrases.Scam] += min(points[phrases.Everyday], mostForEveryday)
+	points := t.countPoints()
 	found := t.findWording(points)
 	if s.hasFalseInvoice() {
 		found |= 1<<callback | 1<<stock
@@ -84,6 +86,21 @@ func (s *scanner) judgeWording() {
 			publishWording(ch, sum, found)
 		}
 	})
+}
+
+// isDemand reports whether the text has the terms of a legal demand, and its writer shows to whom it goes and where replies go.
+func (t *traits) isDemand() bool {
+	return t.wording.Points[phrases.Legal] >= leastLegal && !t.sum.Concealed
+}
+
+// countPoints returns the points for each kind of phrases. Scams imitate polite and formal letters, so such phrases count
+// for them. But the starter model reads these too: they count only beside another sign, and never in a demand.
+func (t *traits) countPoints() [phrases.Kinds]int {
+	points := t.wording.Points
+	if !t.isDemand() && (points[phrases.Scam]+points[phrases.Sales] > 0 || t.sum.Concealed || t.wording.Millions) {
+		points[phrases.Scam] += points[phrases.Formal] + min(points[phrases.Everyday], mostForEveryday)
+	}
+	return points
 }
 
 func publishWording(ch *filter.Channel, sum *sums.Sum, found ruleSet) {
@@ -114,10 +131,13 @@ func (t *traits) findWording(points [phrases.Kinds]int) (found ruleSet) {
 	if t.wording.Wallet && points[phrases.Extortion] >= 2 && t.isLetter() {
 		found |= 1 << wallet
 	}
+	if points[phrases.Survey] > 0 && points[phrases.Reward] > 0 && t.sum.Unrelated && t.clickable > 0 && t.isLetter() {
+		found |= 1 << survey
+	}
 	switch { // everyday letters have a phrase or two, and must not get both
 	case points[phrases.Scam] > 0 && t.sum.Concealed && t.clickable == 0 && t.wording.Length() < shortLetter:
 		found |= 1 << opener
-	case points[phrases.Scam]+points[phrases.Sales] >= 2 && t.isLetter():
+	case points[phrases.Scam]+points[phrases.Sales] >= 2 && t.isLetter() && !t.isDemand():
 		found |= 1 << pitch
 	}
 	return found

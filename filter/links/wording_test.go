@@ -17,11 +17,19 @@ func TestWording(t *testing.T) {
 		reply       = "\r\nIn-Reply-To: <1@y.test>"
 		calendar    = "Content-Type: text/calendar\r\nContent-Disposition: attachment; filename=a.ics"
 		event       = "BEGIN:VEVENT\r\nSUMMARY:Unclaimed\r\nDescription;LANGUAGE=en:You are\\nnext of k\r\n in\\, dear\\nfriend\r\nEND:VEVENT"
+		formal      = "Dear Sir/Madam, we hereby ask for the sum of 90 pounds. "
 		prize       = "You have won! Claim your prize. "
 	)
 	address := " 1" + strings.Repeat("aB3", 11)
 	for _, c := range []struct{ fields, text, want string }{
-		{plain, "Dear friend, get back to me about Sunday.", "text.pitch"},
+		{plain, "Dear friend, get back to me about Sunday.", ""},
+		{plain, "Dear friend, get back to me about the orphanages.", "text.scam"},
+		{plain, "Get back to me about my business proposal.", "text.pitch"},
+		// Formal words count only beside another sign, and not in a demand.
+		{plain, formal, ""},
+		{plain, formal + "It is unclaimed.", "text.scam"},
+		{plain, formal + "I represent the copyright owner. We provide proof of the infringement.", ""},
+		{plain, heir + " Kindly reply. Infringement, trade secret.", "text.scam"},
 		{plain, "Get back to me about Sunday.", ""},
 		{plain, "It is worth $4 million.", "text.fortune"},
 		{plain, "It is worth $4 million: https://a.test/ https://b.test/", ""},

@@ -18,14 +18,15 @@ import (
 type Kind uint8
 
 const (
-	Mailbox Kind = 1 << iota // an address
-	Hosting                  // a page, or a name below the domain
-	Short                    // a short address that leads elsewhere
-	Cheap                    // a cheap domain with this ending
+	Mailbox  Kind = 1 << iota // an address
+	Hosting                   // a page, or a name below the domain
+	Short                     // a short address that leads elsewhere
+	Cheap                     // a cheap domain with this ending
+	Pictures                  // a place for a picture
 )
 
 // kinds has the Kind for each word in an entry.
-var kinds = map[string]Kind{"mailbox": Mailbox, "hosting": Hosting, "short": Short, "cheap": Cheap}
+var kinds = map[string]Kind{"mailbox": Mailbox, "hosting": Hosting, "short": Short, "cheap": Cheap, "pictures": Pictures}
 
 // A List has the built-in names and an operator's own. It does not change, and may be used by any
 // number of goroutines.
@@ -61,7 +62,7 @@ func (b *Builder) List() *List { return &b.list }
 
 // Errors of Add. They do not quote the entry.
 var (
-	ErrEntry  = errors.New(`want "brand NAME = DOMAIN ...", or one of mailbox, hosting, short, cheap and domains`)
+	ErrEntry  = errors.New(`want "brand NAME = DOMAIN ...", or one of mailbox, hosting, short, cheap, pictures and domains`)
 	ErrDomain = errors.New("not a domain; write it without http:// and a path")
 	ErrEnding = errors.New(`not a top-level domain; write "top" and not ".top"`)
 	ErrBrand  = errors.New("the name has no letter or digit")

@@ -21,6 +21,10 @@ const (
 	Everyday              // greetings and requests of scams, which honest letters have too
 	Charge                // words of false invoices that true ones have too
 	Product               // what false invoices charge for; counts for Callback too
+	Formal                // phrases of scams that lawyers and offices have too
+	Legal                 // terms of true demands, which scams have no use for
+	Survey                // the reader is asked for an opinion
+	Reward                // and is promised a thing
 	Kinds                 // their number
 
 	// Words of sums.
@@ -32,6 +36,7 @@ const (
 var kindByName = map[string]Kind{
 	"scam": Scam, "extortion": Extortion, "sales": Sales, "opt_out": OptOut, "lure": Lure, "threat": Threat, "callback": Callback,
 	"everyday": Everyday, "charge": Charge, "product": Product, "call": call, "million": million, "currency": currency,
+	"formal": Formal, "legal": Legal, "survey": Survey, "reward": Reward,
 }
 
 // longestPhrase is the greatest number of words in a phrase: 10, as each character of Japanese is one.

@@ -50,12 +50,12 @@ func TestForwarderNamesTheAuthor(t *testing.T) {
 	}{
 		"all leads to the author": {forwarded + replies, []string{home, "https://paypal.com/help"}, ""},
 		"a firm that is no brand": {"From: \"Shop (shop@firm.test)\" <me@forwarder.test>\nReply-To: shop@firm.test\n", []string{"https://firm.test/"}, ""},
-		"one link leads away":     {forwarded + replies, []string{home, "https://elsewhere.test/"}, "headers.from_address headers.from_brand links.elsewhere"},
+		"one link leads away":     {forwarded + replies, []string{home, "https://elsewhere.test/"}, "headers.from_address headers.from_brand links.borrowed_name links.elsewhere"},
 		"or to the forwarder":     {forwarded + replies, []string{home, "https://forwarder.test/"}, "headers.from_address headers.from_brand"},
 		"no link":                 {forwarded + replies, nil, "headers.from_address headers.from_brand"},
 		"replies go elsewhere":    {forwarded + "Reply-To: a@elsewhere.test\n", []string{home}, "headers.from_address headers.from_brand links.lone"},
 		"the domain is no brand's": {"From: \"PayPal at a@elsewhere.test\" <me@forwarder.test>\nReply-To: a@elsewhere.test\n", []string{"https://elsewhere.test/"},
-			"headers.from_address headers.from_brand links.lone"},
+			"headers.from_address headers.from_brand links.borrowed_name links.lone"},
 	} {
 		if got := strings.TrimSpace(strings.ReplaceAll(listRules(t, c.header, c.urls...), "headers.reply_only", "")); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

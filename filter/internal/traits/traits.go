@@ -32,6 +32,11 @@ type Sum struct {
 	// Concealed reports that the message shows no recipient, or that a person asks for replies at
 	// another address. Package headers sets it when the header has ended; only scanners may use it.
 	Concealed bool
+	// Package headers sets these at the same time.
+	Unrelated   bool   // the name in From has nothing to do with its domain
+	Brand       string // by whose name the message goes, though it is not from there
+	ClaimsOwn   bool   // likewise, by that of the recipient's domain
+	ClaimsReply bool   // the subject begins with Re:, but no field names an earlier message or a list
 	// Forwarded reports that From is a forwarder's, and that all links lead to the author whom it names. Package headers
 	// sets it when the message has ended; only scanners may use it.
 	Forwarded bool

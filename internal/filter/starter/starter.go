@@ -9,6 +9,7 @@
 package starter
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -46,6 +47,8 @@ const (
 type Module struct {
 	// Skips reports whether a message is not scored. It may be nil.
 	Skips func(*filter.Session, *filter.Envelope) bool
+	// Proven is the sender's Name, for a stored message that no module authenticates again. It may be empty.
+	Proven string
 }
 
 var _ filter.ContentModule = Module{}
@@ -60,9 +63,10 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 		return nil
 	}
 	s := scanners.Get().(*scanner)
-	s.channel, s.envelope = ch, e
+	s.channel, s.envelope, s.proven = ch, e, m.Proven
 	s.excerpt.open(ch)
 	filter.Links.Subscribe(ch, s.addLink)
+	sender.Described.Subscribe(ch, s.describe)
 	sender.Placed.Subscribe(ch, s.place)
 	return s
 }
@@ -74,10 +78,12 @@ type scanner struct {
 }
 
 type judging struct {
-	channel  *filter.Channel
-	envelope *filter.Envelope
-	sites    [fewSites]string
-	spread   bool // links lead to more sites than those
+	channel   *filter.Channel
+	envelope  *filter.Envelope
+	sites     [fewSites]string
+	spread    bool // links lead to more sites than those
+	described sender.Description
+	proven    string // Module.Proven
 	opinion
 	finished bool
 	placed   bool
@@ -96,7 +102,10 @@ func (s *scanner) addLink(l filter.Link) {
 	s.spread = true
 }
 
+func (s *scanner) describe(d sender.Description) { s.described = d }
+
 func (s *scanner) place(p sender.Placing) {
+	p.Name = cmp.Or(p.Name, s.proven)
 	s.placing, s.placed = p, true
 	s.judge()
 }
@@ -139,9 +148,13 @@ func (s *scanner) findExcuse() string {
 	switch from := &s.placing; {
 	case s.answers && s.quotes:
 		return "it is a reply"
+	case s.described.Demand && from.Name != "":
+		return "it is a formal demand"
+	case s.described.Throwaway && !from.Client.IsPrivate(): // it has all that excuses a shop
+		return ""
 	case s.listed && (from.Proven() != "" || !from.Outside):
 		return "its reader can unsubscribe"
-	case s.spread:
+	case s.spread && (s.described.Home || s.described.Clickable > fewSites): // not by pictures and fonts alone
 		return "it links to many sites"
 	case from.Name != "" && slices.Contains(s.sites[:], from.Name):
 		return "it links to its authenticated sender"

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"sluice/filter"
+	"sluice/filter/headers"
 	"sluice/filter/links"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
@@ -46,7 +47,7 @@ func (p placer) Finish(context.Context) error {
 
 // pass passes the pieces of a message through a chain with these modules, and returns the findings.
 func pass(t testing.TB, modules []filter.Module, pieces ...string) []policy.Finding {
-	entries := []filter.Entry{{Module: filter.Content{}}, {Module: links.Module{}}}
+	entries := []filter.Entry{{Module: filter.Content{}}, {Module: headers.Module{}}, {Module: links.Module{}}}
 	for _, m := range modules {
 		entries = append(entries, filter.Entry{Module: m})
 	}
@@ -113,6 +114,34 @@ func TestPoints(t *testing.T) {
 	} {
 		if got := score(t, c.from, c.header+"Subject: Hello\n\n"+c.text+"\n"); got != c.want {
 			t.Errorf("%s: %v points, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestExcusesThatNeedTheBody(t *testing.T) {
+	const (
+		leave    = "List-Unsubscribe: <mailto:leave@acorn.test>\n"
+		own      = `<a href="https://acorn.test/k7q2">Go</a>`
+		pictures = `<img src="https://a.test/1"><img src="https://b.test/2"><img src="https://c.test/3">`
+		legal    = " Infringement, DMCA."
+	)
+	for _, c := range []struct {
+		name, proven, header, rest string
+		want                       float64
+	}{
+		{"Acorn Shop", "acorn.test", "", own, 2.5},
+		{"Prize Desk", "acorn.test", "", own, 5},
+		{"Prize Desk", "acorn.test", leave, own, 5},
+		{"Prize Desk", "acorn.test", "", pictures + own, 5},
+		{"Acorn Shop", "acorn.test", "", pictures + own, 2.5},
+		{"Acorn Shop", "acorn.test", "", pictures, 5},
+		{"Ann Lee", "acorn.test", "", legal, 2.5},
+		{"Ann Lee", "acorn.test", "Reply-To: ann@gmail.com\n", legal, 5},
+		{"Ann Lee", "", "", legal, 5},
+	} {
+		from := sender.Placing{Sender: sender.Sender{Outside: true, Name: c.proven}}
+		if got := score(t, from, "From: "+c.name+" <a@acorn.test>\nTo: bob@y.test\n"+c.header+"Content-Type: text/html\n\n"+scam+c.rest+"\n"); got != c.want {
+			t.Errorf("%v points for %+v", got, c)
 		}
 	}
 }

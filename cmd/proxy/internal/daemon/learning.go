@@ -132,7 +132,7 @@ func (t *teacher) passToSampler(ctx context.Context, s *learning.Sampler, messag
 		filter.Entry{Module: t.modules.contentModule(conf)}, filter.Entry{Module: attachment.Module{}},
 		filter.Entry{Module: headers.Module{Sites: conf.KnownSites, Now: func() time.Time { return at }}},
 		filter.Entry{Module: links.Module{Sites: conf.KnownSites}},
-		sender.Module{Alone: true}.Entry(), starter.Module{}.Entry(), filter.Entry{Module: s},
+		sender.Module{Alone: true}.Entry(), starter.Module{Proven: s.Proven}.Entry(), filter.Entry{Module: s},
 	)
 	if err != nil {
 		t.log.Error("a report is not learned from", "error", err)

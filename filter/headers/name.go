@@ -1,0 +1,83 @@
+package headers
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"unicode"
+
+	"sluice/filter"
+)
+
+// leastShared is the length from which a word of a name is not in a domain by chance: 4 letters.
+const leastShared = 4
+
+// roles are names that a site has for itself under any domain.
+var roles = []string{"admin", "administrator", "info", "newsletter", "noreply", "office", "sales", "shop", "support", "webmaster", "wordpress"}
+
+// hasUnrelatedName reports whether the name in From has nothing to do with its domain: neither has a word of the other, and
+// the domain does not begin with the initials. A name without ASCII letters cannot be compared.
+func (m *message) hasUnrelatedName() bool {
+	label, _, _ := strings.Cut(filter.RegisteredDomain(m.domain), ".")
+	if strings.HasPrefix(label, "xn--") {
+		return false
+	}
+	label = strings.ReplaceAll(label, "-", "")
+	var nameSpace, initialsSpace [64]byte
+	name, initials := nameSpace[:0], initialsSpace[:0]
+	for word := range bytes.FieldsFuncSeq(m.author, func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
+		start := len(name)
+		for _, c := range word {
+			name = append(name, c|0x20) // digits have that bit
+		}
+		if len(word) >= leastShared && strings.Contains(label, string(name[start:])) {
+			return false
+		}
+		initials = append(initials, name[start])
+	}
+	return len(name) > 0 && !slices.Contains(roles, string(name)) && !bytes.Contains(name, []byte(label)) && !strings.HasPrefix(label, string(name)) &&
+		(len(initials) < 2 || !strings.HasPrefix(label, string(initials)))
+}
+
+// namesRecipientsDomain reports whether the name in From has the domain in To, and the address has another.
+func (m *message) namesRecipientsDomain() bool {
+	named, _ := claimedDomain(m.author)
+	return named != "" && sameOwner([]byte(named), m.to.Domain) && !sameOwner(m.to.Domain, m.from.Domain) && !sameOwner(m.to.Domain, m.replyTo.Domain)
+}
+
+var digitsAsLetters = strings.NewReplacer("0", "o", "1", "l")
+
+// findDisguisedBrand returns the brand that the name in From spells with digits for letters, or with a blank after each letter,
+// or "". Other names are written so for their looks.
+func (m *message) findDisguisedBrand() string {
+	switch blanks := bytes.Count(m.author, []byte(" ")); {
+	case blanks > 3 && len(m.author) == 2*blanks+1: // fewer letters may be initials
+		return m.sites.Claimed(strings.ReplaceAll(string(m.author), " ", ""), m.domain)
+	case bytes.ContainsAny(m.author, "01"):
+		return m.sites.Claimed(digitsAsLetters.Replace(string(withoutEmployer(m.author))), m.domain)
+	}
+	return ""
+}
+
+// findBrand returns the brand that traitRules have found, or "".
+func (m *message) findBrand() string {
+	if m.found&aboutBrand == 0 {
+		return ""
+	}
+	brand, hit := m.claims()
+	if !hit {
+		brand, _ = m.findBrandInSubject()
+	}
+	return brand
+}
+
+// findBrandInSubject returns the brand that a Japanese subject names, unless the domain in From is a brand's. Companies
+// there sign their subjects. Names in Latin letters are those of products too, so they count only alone in 【】.
+func (m *message) findBrandInSubject() (brand string, hit bool) {
+	if !hasKana(m.subject) || m.count[inReplyTo]+m.count[references] > 0 {
+		return "", false
+	}
+	subject := strings.ToLower(string(m.subject))
+	brand = m.sites.Claimed(subject, m.domain)
+	return brand, brand != "" && !strings.HasPrefix(subject, "fw") && (!ascii([]byte(brand)) || strings.Contains(subject, "【"+brand+"】"))
+}

@@ -1,0 +1,90 @@
+package links
+
+import (
+	"bytes"
+	"slices"
+
+	"sluice/filter/internal/phrases"
+	sums "sluice/filter/internal/traits"
+	"sluice/internal/filter/sender"
+)
+
+// Some facts are common in honest mail, but seldom come together there. This file judges those of a message's links
+// together with those of its header.
+
+// ownLinks says how the first anchors of a message lead to the domain in From.
+type ownLinks struct {
+	others bool // one leads to another domain
+	front  bool // one leads to the front page, as in a signature or behind a shop's logo
+	deep   bool // one leads further, and does not show its address
+	direct bool // such a one leads neither to a document nor through a service that counts clicks
+}
+
+// add notes an anchor that leads to a registered domain. from is that in From; shown reports that its text is its address.
+func (o *ownLinks) add(href []byte, domain, from string, shown bool) {
+	if o.others = o.others || domain != from; o.others {
+		return
+	}
+	_, address, _ := bytes.Cut(href, []byte("//"))
+	host, path, _ := bytes.Cut(address, []byte("/"))
+	switch {
+	case len(bytes.TrimRight(path, "/")) <= len("en"):
+		o.front = true
+	case shown:
+	case bytes.IndexByte(path, '?') >= 0: // QUIRK: mailing services count clicks at a subdomain of their customer, without https.
+		o.deep, o.direct = true, o.direct || len(host) == len(domain) || hasPrefixFold(host, "www.")
+	default:
+		o.deep, o.direct = true, o.direct || bytes.IndexByte(path, '.') < 0
+	}
+}
+
+// hidesAddress reports whether an anchor shows words or a picture in place of its address.
+func (t *traits) hidesAddress() bool { return t.home || t.targets[0] != "" }
+
+// onlyQuotesLinks reports whether all anchors show their address, and are the writer's own or the subject of a complaint.
+func (t *traits) onlyQuotesLinks() bool {
+	return !t.hidesAddress() && (!t.ownLinks.others || t.wording.Points[phrases.Legal] > 0)
+}
+
+// isReply reports whether the message answers another one. Anybody can write In-Reply-To, so it must quote too.
+func (t *traits) isReply() bool { return t.answers && t.quote.found }
+
+// isThrowaway reports whether the domain in From seems to be made for this mailing. Like a shop's, such a domain passes
+// SPF and links to itself. But a shop writes under its domain's name, and has more to link to.
+func (t *traits) isThrowaway() bool {
+	return t.sum.Unrelated && t.ownLinks.deep && !t.ownLinks.front && !t.ownLinks.others && t.anchors <= fewLinks && !t.inward && !t.isReply()
+}
+
+// leavesBrand reports whether the message goes by a brand's name, and an anchor leads to a site that is not the brand's.
+func (t *traits) leavesBrand() bool {
+	return t.sum.Brand != "" && slices.ContainsFunc(t.targets[:], func(site string) bool { return site != "" && t.sites.Claimed(t.sum.Brand, site) != "" })
+}
+
+// judgePairs publishes the traits that need both the header and the body. away reports that no anchor leads to the sender's site.
+func (s *scanner) judgePairs(away bool) {
+	t := &s.traits
+	throwaway := t.isThrowaway()
+	sender.Described.Publish(s.ch, sender.Description{Clickable: t.clickable, Home: t.home, Throwaway: throwaway, Demand: t.isDemand()})
+	if throwaway && t.ownLinks.direct && !t.secure {
+		s.publishForStranger(throwawaySite)
+	}
+	if away && t.anchors <= fewLinks && !t.listed && !t.isReply() && (t.sum.ClaimsOwn || t.leavesBrand()) {
+		s.publishForStranger(borrowedName)
+	}
+	if t.freePicture && t.targets[0] != "" && !t.home && !t.isReply() {
+		s.publishForStranger(freePicture)
+	}
+	if t.sum.ClaimsReply && !t.quote.found && !t.hidesAddress() && !t.isDemand() {
+		s.publishForStranger(falseReply)
+	}
+}
+
+// publishForStranger publishes a rule's finding, unless the author turns out to be a known sender.
+func (s *scanner) publishForStranger(rule int) {
+	ch, sum := s.ch, s.traits.sum
+	sum.WhenChecked(func(p sums.Proof) {
+		if !p.KnowsAuthor() {
+			sum.Publish(ch, Rules[rule].Finding(nil))
+		}
+	})
+}
