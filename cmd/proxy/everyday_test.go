@@ -54,7 +54,7 @@ func (s *everydaySite) send(m everyday.Message) string {
 	s.sent++
 	_, domain, _ := strings.Cut(m.Sender, "@")
 	network := map[everyday.Proof]string{everyday.Signed: "198.18", everyday.BySPF: "198.18", everyday.Unproven: "198.19", everyday.FromLAN: "10.0"}[m.Proof]
-	ip, name := fmt.Sprintf("%s.%d.9", network, s.sent), fmt.Sprintf("out.provider%d.test", s.sent)
+	ip, name := fmt.Sprintf("%s.%d.%d", network, s.sent%256, 9+s.sent/256), fmt.Sprintf("out.provider%d.test", s.sent)
 	reverse := strings.Split(ip, ".")
 	slices.Reverse(reverse)
 	records := []string{name + ". 0 A " + ip, strings.Join(reverse, ".") + ".in-addr.arpa. 0 PTR " + name + "."}
@@ -90,7 +90,10 @@ func (s *everydaySite) send(m everyday.Message) string {
 	return header
 }
 
-const taggedMark = "X-Spam-Flag: YES"
+const (
+	taggedMark       = "X-Spam-Flag: YES"
+	everydayMessages = 272
+)
 
 var findingsField = regexp.MustCompile(`X-Sluice-Findings:.*(\n\s.*)*`)
 
@@ -106,7 +109,7 @@ func (s *everydaySite) wantLeftAlone(percent int) {
 			s.t.Logf("%s is tagged: %s", m.Name, strings.Join(strings.Fields(findingsField.FindString(header)), " "))
 		}
 	}
-	if len(all) < 200 || 100*tagged > percent*len(all) {
+	if len(all) < everydayMessages || 100*tagged > percent*len(all) {
 		s.t.Errorf("%d of %d messages are tagged", tagged, len(all))
 	}
 }
@@ -145,7 +148,7 @@ func TestEverydayMailAfterLearning(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &r); err != nil || r.Learned == nil || !r.Learned.TagsAlone {
 		t.Fatal(out, errs)
 	}
-	if trial := r.Learned.Trial; trial.SpamStopped < trial.Spam*8/10 || trial.Everyday != 200 || trial.EverydayStopped > 6 {
+	if trial := r.Learned.Trial; trial.SpamStopped < trial.Spam*8/10 || trial.Everyday != everydayMessages || trial.EverydayStopped > everydayMessages*3/100 {
 		t.Errorf("%+v", trial)
 	}
 	s.wantLeftAlone(3)

@@ -1,8 +1,9 @@
 // Package everyday has good mail as programs and people send it, flaws included: alerts, codes, invoices, a club's
 // circular. Tests send it, and "sluice learn" tries its model on it. No model may learn from it.
 //
-// A language model wrote and labelled the messages without sight of the rules. None is real mail. Their forms are
-// shortened, and most are from memory; a few were compared with public samples.
+// A language model wrote and labelled the messages: the kinds that resemble spam with the rules in view, the others
+// without. None is real mail. Their forms are shortened, and most are from memory; a few were compared with public
+// samples.
 //
 // Each kind has a file. A line "-- NAME sender=ENVELOPE-SENDER proof=PROOF --" begins a message, in which {{date}} stands
 // for the time, and {{pdf}}, {{png}}, {{jpeg}} and {{wav}} for such a file in base64.
@@ -45,6 +46,9 @@ var kinds = []struct{ file, words string }{
 	{"alert", "alerts"}, {"application", "applications and inquiries"}, {"circular", "circulars"}, {"code", "one-time codes and sign-in links"},
 	{"cron", "reports of cron jobs"}, {"form", "contact forms"}, {"invitation", "invitations"}, {"invoice", "invoices"},
 	{"scanner", "scans and voicemail"}, {"ticket", "tickets"},
+	// These resemble spam.
+	{"bank", "notices of Japanese banks"}, {"demand", "formal demands"}, {"letter", "short letters with logos"},
+	{"service", "documents to sign and shared files"}, {"smallsite", "mail of sites without HTTPS"}, {"survey", "surveys"},
 }
 
 // List returns all messages, as if they were written at the given time.
