@@ -78,12 +78,16 @@ func (c *Console) changeBanned(owner string, raw json.RawMessage) ([]settings.Ch
 				wanted[k.RecordName(entry)] = "yes"
 			}
 		}
+		others := len(wanted)
 		for j, text := range texts {
 			entry, _, err := kind.Read(text) // addBanned has the doubts
 			if err != nil {
 				return nil, badInput(fmt.Sprintf("banned.%s[%d]", kind.Key, j), tracking.Sentence(err.Error()))
 			}
 			wanted[k.RecordName(entry)] = "yes"
+			if err := admitBanned(len(wanted)-others, k); err != nil {
+				return nil, err
+			}
 		}
 		delete(in, kind.Key)
 	}
@@ -207,6 +211,9 @@ func (c *Console) readBannedBox(q *call, owner string, k banlist.Kind) (add, rem
 		}
 		if !has[entry] {
 			add, has[entry] = append(add, entry), true
+		}
+		if err := admitBanned(len(add), k); err != nil {
+			return nil, nil, nil, err
 		}
 	}
 	return add, remove, doubts, nil

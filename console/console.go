@@ -78,7 +78,7 @@ type Console struct {
 	senderPages chan struct{} // one element for each senderPage that is being made
 	reports     chan struct{} // one element for each report that is being read
 	uploads     chan struct{} // the same for uploads of stored mail
-	large       chan struct{} // see awaitTurn
+	large, long chan struct{} // see awaitTurn
 	shares      *shares
 	erasures    chan struct{} // one element for each erasure in progress
 }
@@ -95,7 +95,7 @@ func New(conf Config) *Console {
 	conf.Log = cmp.Or(conf.Log, slog.Default())
 	c := &Console{Config: conf, links: newLinks(), senderPages: make(chan struct{}, maxSenderPages), reports: make(chan struct{}, maxReports)}
 	c.uploads = make(chan struct{}, maxUploads)
-	c.large = make(chan struct{}, 1)
+	c.large, c.long = make(chan struct{}, 1), make(chan struct{}, maxLong)
 	c.probes, c.shares = new(probes), new(shares)
 	c.erasures = make(chan struct{}, maxErasures)
 	c.needs = needsOf(c)

@@ -49,7 +49,6 @@ type planner func(found *addrlist.Result, page *importPage) (save func() (any, e
 
 // runImport returns the preview of a text, or saves it if that was confirmed.
 func (c *Console) runImport(q *call, text string, page *importPage, o addrlist.Options, plan planner) (any, error) {
-	o.Most = maxImportEntries
 	o.RolesAt, _ = strconv.Atoi(q.form("columns"))
 	for i := 0; q.PostForm.Has("role" + strconv.Itoa(i)); i++ {
 		role := addrlist.Role(q.form("role" + strconv.Itoa(i)))
@@ -58,12 +57,9 @@ func (c *Console) runImport(q *call, text string, page *importPage, o addrlist.O
 		}
 		o.Roles = append(o.Roles, role)
 	}
-	if o.For >= addrlist.Mailboxes {
-		text = addrlist.HidePasswords(text) // the preview carries the text
-	}
-	found := addrlist.Read(text, o)
-	if len(found.Taken) > maxImportEntries {
-		return nil, errManyEntries
+	found, text, err := admitText(text, o)
+	if err != nil {
+		return nil, err
 	}
 	save, err := plan(found, page)
 	page.Back, page.Seen = q.URL.EscapedPath(), page.hash()

@@ -12,27 +12,16 @@ import (
 	"unicode/utf8"
 
 	"sluice/internal/parse/textfile"
-	"sluice/internal/tenant/mailboxes"
 )
 
 const (
-	// maxImport is the largest import by staff: 64 MiB, or 260 bytes for each of maxImportRows. Others have maxBody.
-	maxImport = 64 << 20
-	// maxImportRows is the number of lines with an address or a domain: as many as a list of mailboxes can have.
-	maxImportRows = mailboxes.MaxAddresses
-	// maxImportLines and maxImportEntries bound the time and memory for a text of another shape: a million each.
-	maxImportLines, maxImportEntries = 1_000_000, 1_000_000
 	// maxImportFields is the number of fields of a form: more than a table has columns.
 	maxImportFields = 600
 	// maxEditable is the longest text that a preview offers to correct: 64 KiB.
 	maxEditable = 64 << 10
 )
 
-var (
-	errManyRows    = &failure{Status: http.StatusRequestEntityTooLarge, Text: "This is too much at once. The limit is 250,000 rows for one import."}
-	errManyEntries = &failure{Status: http.StatusRequestEntityTooLarge, Text: "This is too much at once. The limit is a million lines or addresses for one import."}
-	errNotText     = badInput("", "This file is not text: save it as CSV in UTF-8.")
-)
+var errNotText = badInput("", "This file is not text: save it as CSV in UTF-8.")
 
 // isImport reports whether a request is a form of an import that may have a file.
 func isImport(r *http.Request) bool {
@@ -57,21 +46,28 @@ func (q *call) readImport(field string) (typed, file string, err error) {
 		limit = maxBody
 	}
 	q.Body = http.MaxBytesReader(q.w, q.Body, limit)
+	upload := []byte(q.PostForm.Get("file"))
 	parts, err := q.MultipartReader()
 	for n := 0; err == nil && n < maxImportFields; n++ {
 		var part *multipart.Part
 		if part, err = parts.NextPart(); err == nil {
-			var content strings.Builder
-			_, err = io.Copy(&content, part)
-			q.PostForm.Add(part.FormName(), content.String())
+			var content []byte
+			if content, err = io.ReadAll(part); part.FormName() != "file" {
+				q.PostForm.Add(part.FormName(), string(content))
+			} else if len(upload) == 0 {
+				upload = content
+			}
 		}
 	}
 	if err != io.EOF && err != http.ErrNotMultipart {
 		return "", "", bodyError(err, brokenForm)
 	}
-	file, err = textfile.Decode([]byte(q.PostForm.Get("file")))
+	file, err = textfile.Decode(upload)
 	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" { // a code page does no harm in names
 		return "", "", errNotText
+	}
+	if int64(len(file)) > limit { // UTF-16 can grow, and Confirm would fail
+		return "", "", tooLarge(limit)
 	}
 	if packed := q.form("packed"); packed != "" {
 		if file, err = q.unpackImport(packed, limit); err != nil {
@@ -79,8 +75,8 @@ func (q *call) readImport(field string) (typed, file string, err error) {
 		}
 	}
 	typed = textfile.Unify(q.PostForm.Get(field) + q.PostForm.Get("text"))
-	q.PostForm.Del("file")
-	return typed, file, checkRows(file, typed)
+	q.PostForm.Del("packed")
+	return typed, file, nil
 }
 
 // unpackImport returns the text that carry has packed. It measures the text first, as a buffer that grows leaves several
@@ -116,24 +112,6 @@ func (q *call) readJoined(field string) (string, error) {
 	return file + "\n" + typed, err
 }
 
-// checkRows refuses texts with too many rows, without parsing them.
-func checkRows(texts ...string) error {
-	rows, lines := 0, 0
-	for _, text := range texts {
-		for line := range strings.Lines(text) {
-			if strings.Contains(line, "@") || line[0] != '#' && lines >= 5 && strings.ContainsAny(line, ".:") { // a title may have a date
-				rows++
-			}
-			if lines++; rows > maxImportRows {
-				return errManyRows
-			} else if lines > maxImportLines {
-				return errManyEntries
-			}
-		}
-	}
-	return nil
-}
-
 // carry returns a text as the preview has it: as it is, to be corrected, or else compressed in a hidden field.
 func carry(text string) (editable, packed string) {
 	if len(text) <= maxEditable && utf8.ValidString(text) && !strings.Contains(text, "\x00") {
@@ -142,7 +120,7 @@ func carry(text string) (editable, packed string) {
 	var out strings.Builder // it takes everything, so there are no errors
 	encoder := base64.NewEncoder(base64.RawURLEncoding, &out)
 	packer, _ := flate.NewWriter(encoder, flate.BestSpeed)
-	_, _ = io.WriteString(packer, text)
+	_, _ = io.Copy(packer, io.LimitReader(strings.NewReader(text), int64(len(text)))) // in pieces: WriteString would copy it whole
 	_, _ = packer.Close(), encoder.Close()
 	return "", out.String()
 }

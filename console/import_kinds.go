@@ -56,7 +56,7 @@ func (c *Console) importSenders(q *call, owner string) (any, error) {
 	o := addrlist.Options{For: addrlist.Senders, List: kind}
 	// One sender, typed as the list will have it, leaves nothing to guess, and the next page has Undo.
 	if one := strings.TrimSpace(text); len(one) <= mailboxes.MaxAddress && !q.PostForm.Has("seen") {
-		if found := addrlist.Read(one, o); len(found.Counts) == 0 && len(found.Taken) == 1 && strings.EqualFold(found.Taken[0].Text, one) {
+		if found, _, err := admitText(one, o); err == nil && len(found.Counts) == 0 && len(found.Taken) == 1 && strings.EqualFold(found.Taken[0].Text, one) {
 			q.PostForm.Set("do", "confirm")
 			q.PostForm.Set("seen", (&importPage{Kind: kind, New: found.Taken}).hash())
 		}
@@ -108,8 +108,11 @@ func (c *Console) importMailboxes(q *call, list mailboxes.List, owner string) (a
 // findMailboxes returns the mailboxes that are new or get further addresses. An import only adds: an address that is
 // listed keeps its place, and a mailbox its role and its members.
 func findMailboxes(found *addrlist.Result, list mailboxes.List, page *importPage) (add []mailboxes.Mailbox) {
-	owns, places, twice := byDomain(list.Owns), make(map[string]string, len(found.Taken)), map[string]bool{}
+	owns, places, twice := byDomain(list.Owns), map[string]string{}, map[string]bool{}
 	for _, e := range found.Taken {
+		if !owns(e.Text) {
+			continue
+		}
 		if of, seen := places[e.Text]; seen && of != e.Of {
 			twice[e.Text] = true
 		}
@@ -179,9 +182,10 @@ func (c *Console) importAliases(q *call, owner string) (any, error) {
 	if file != "" {
 		text = file
 	}
-	return c.runImport(q, text, preview, addrlist.Options{For: addrlist.Aliases}, func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
-		c.siftAliases(found, owner)
-		before, after := c.Changed(owner).Aliases, make(map[string]string, len(found.Taken))
+	owns := byDomain(func(domain string) bool { return slices.Contains(c.levels("postmaster@"+domain), owner) })
+	return c.runImport(q, text, preview, addrlist.Options{For: addrlist.Aliases, Owns: owns}, func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
+		c.siftAliases(found, owns)
+		before, after := c.Changed(owner).Aliases, map[string]string{}
 		for _, e := range found.Taken {
 			if after[e.Text] != "" {
 				continue
@@ -200,7 +204,7 @@ func (c *Console) importAliases(q *call, owner string) (any, error) {
 			}
 		}
 		if len(after) > max(maxEntries, len(before)) {
-			return nil, badInput("", "These settings can have 100,000 aliases. More can be additional addresses on the page Mailboxes.")
+			return nil, errManyAliases
 		}
 		return func() (any, error) {
 			value, _ := json.Marshal(after) // texts always can be
@@ -220,10 +224,12 @@ func (c *Console) routed() func(address string) bool {
 }
 
 // siftAliases leaves out the aliases that an owner cannot have.
-func (c *Console) siftAliases(found *addrlist.Result, owner string) {
-	owns, routed := byDomain(func(domain string) bool { return slices.Contains(c.levels("postmaster@"+domain), owner) }), c.routed()
-	first, twice := make(map[string]string, len(found.Taken)), map[string]bool{}
+func (c *Console) siftAliases(found *addrlist.Result, owns func(address string) bool) {
+	routed, first, twice := c.routed(), map[string]string{}, map[string]bool{}
 	for _, e := range found.Taken {
+		if !owns(e.Text) {
+			continue
+		}
 		if of, seen := first[e.Text]; !seen {
 			first[e.Text] = e.Of
 		} else if of != e.Of {

@@ -169,11 +169,11 @@ func TestImportHasALimit(t *testing.T) {
 	_, it := newListedWorld(t)
 	var file strings.Builder
 	file.WriteString("Export of 27.12.2026\nName,E-mail\n")
-	for i := range maxImportRows {
+	for i := range 250_000 {
 		fmt.Fprintf(&file, "User %d,u%d@school.test\n", i, i)
 	}
 	it.importText(schoolBoxes, map[string]string{"file": file.String()}).want(200, "To be added: 250,000", "Not shown: 249,980")
-	it.importText(schoolBoxes, map[string]string{"file": file.String() + "One more,x@school.test"}).want(http.StatusRequestEntityTooLarge, "250,000 rows")
+	it.importText(schoolBoxes, map[string]string{"file": file.String() + "One more,x@school.test"}).want(400, "250,000 addresses")
 }
 
 func TestJSONAsProgramsSendIt(t *testing.T) {

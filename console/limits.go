@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/parse/addrlist"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -32,6 +33,8 @@ const (
 	// largeBody is the size from which a request waits for its turn: 64 KiB. With 1 MiB of short entries it takes up to
 	// 150 MB, and a whole list of mailboxes twice as much.
 	largeBody = 64 << 10
+	// maxLong is the number of other large requests, such as searches, that run at once: 4, with up to 50 MB each.
+	maxLong = 4
 	// turnWait is how long a request waits for that, and turnTime how long it then has for the rest and for its answer.
 	turnWait, turnTime = 20 * time.Second, time.Minute
 )
@@ -57,10 +60,24 @@ func checkSize(r *http.Request) error {
 	return nil
 }
 
-// awaitTurn lets one large request for settings, lists or mailboxes run at a time. The first maxBody bytes are read
-// before, so that a slow client keeps nobody waiting for them. A small request that unpacks to a large one calls
-// q.takeTurn then. The caller must call done, also after an error.
+// placesFor returns the places that large requests to an endpoint wait for, or nil.
+func (c *Console) placesFor(e *endpoint) chan struct{} {
+	switch {
+	case strings.Contains(e.path, "{owner}") && !strings.HasSuffix(e.path, "/sync"), strings.HasPrefix(e.path, tenantsPath):
+		return c.large
+	case e.least == nobody: // strangers must not keep anybody waiting, and their forms are not taken apart
+		return nil
+	case e.path == learningPath, e.path == reportsPath: // they have places of their own
+		return nil
+	}
+	return c.long
+}
+
+// awaitTurn lets one large request for settings, lists or mailboxes run at a time, and maxLong others.
+// The first maxBody bytes are read before, so that a slow client keeps nobody waiting for them. A small request that
+// unpacks to a large one calls q.takeTurn then. The caller must call done, also after an error.
 func (c *Console) awaitTurn(e *endpoint, q *call) (done func(), err error) {
+	places := c.placesFor(e)
 	var leave func()
 	done = func() {
 		if leave != nil {
@@ -69,22 +86,22 @@ func (c *Console) awaitTurn(e *endpoint, q *call) (done func(), err error) {
 	}
 	q.takeTurn = func() error {
 		if leave == nil {
-			if leave, _ = c.takePlace(q, c.large, turnWait); leave == nil {
+			if leave, _ = c.takePlace(q, places, turnWait); leave == nil {
 				return errManyLarge
 			}
 			q.allowTime(turnTime)
 		}
 		return nil
 	}
-	hasEntries := strings.Contains(e.path, "{owner}") && !strings.HasSuffix(e.path, "/sync") || strings.HasPrefix(e.path, tenantsPath)
-	if !hasEntries || q.ContentLength >= 0 && q.ContentLength <= largeBody {
+	hasLongURL := len(q.URL.RawQuery) > largeBody
+	if places == nil || !hasLongURL && q.ContentLength >= 0 && q.ContentLength <= largeBody {
 		return done, nil
 	}
 	var first bytes.Buffer
 	if _, err := first.ReadFrom(io.LimitReader(q.Body, maxBody+1)); err != nil {
 		return done, bodyError(err, "The request has not arrived whole.")
 	}
-	if first.Len() > largeBody {
+	if hasLongURL || first.Len() > largeBody {
 		err = q.takeTurn()
 	}
 	if first.Len() > maxBody {
@@ -97,8 +114,8 @@ func (c *Console) awaitTurn(e *endpoint, q *call) (done func(), err error) {
 // checkRoom refuses a request with too many entries, or after which an owner's lists would have too many.
 func (c *Console) checkRoom(owner string, in *listRequest) error {
 	add, remove := slices.Concat(in.Add.Allow, in.Add.Block), slices.Concat(in.Remove.Allow, in.Remove.Block)
-	if len(add)+len(remove) > maxEntries {
-		return badInput("", "This is too much at once. The limit is 100,000 entries for one request.")
+	if err := admitCount(len(add)+len(remove), addrlist.Senders); err != nil {
+		return err
 	}
 	had := slices.Concat(c.names(owner, settings.Allow), c.names(owner, settings.Block))
 	if len(had)+len(add) <= maxEntries {

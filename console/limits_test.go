@@ -37,6 +37,47 @@ func TestLargeRequestsTakeTurns(t *testing.T) {
 	}
 }
 
+func TestLongSearchesTakeTurns(t *testing.T) {
+	w, long := newWorld(t), strings.Repeat("x", largeBody+1)
+	gone, cancel := context.WithCancel(t.Context())
+	cancel()
+	for range maxLong {
+		w.long <- struct{}{}
+	}
+	for i, c := range []struct {
+		query, body string
+		want        error
+	}{{"x", "x", nil}, {long, "", errManyLarge}, {"", long, errManyLarge}} {
+		r := httptest.NewRequestWithContext(gone, "POST", "/?"+c.query, strings.NewReader(c.body))
+		if _, err := w.awaitTurn(&endpoint{path: "/mail", least: user}, &call{Request: r, w: httptest.NewRecorder()}); !errors.Is(err, c.want) {
+			t.Errorf("request %d: %v", i, err)
+		}
+	}
+}
+
+func TestEveryImportHasTheSameLimits(t *testing.T) {
+	w, it := newListedWorld(t)
+	ops, cells := w.as("operator", ""), strings.Repeat("x,", 200_001)
+	const lists, school, limit = "/lists/tenant:school", "/settings/tenant:school", "200,000 cells"
+	for _, path := range []string{lists, schoolBoxes, school} {
+		it.importText(path, map[string]string{"to": "block", "file": cells}).want(413, limit)
+		if r := it.press(path, "to", "block", "setting", "aliases", map[string]string{lists: "entries", schoolBoxes: "pasted", school: "aliases"}[path], cells); r.Code != 413 {
+			t.Errorf("%s without a preview: %d", path, r.Code)
+		}
+	}
+	ops.wantAnswer(413, limit, "POST", lists, `{"paste": {"block": "`+cells+`"}}`)
+	ops.wantAnswer(413, limit, "POST", lists, `{"add": {"allow": ["`+cells+`"]}}`)
+	ops.wantAnswer(413, limit, "PATCH", school, `{"admins": ["`+cells+`"]}`)
+	var words strings.Builder
+	for i := range 1001 {
+		fmt.Fprintf(&words, `"word%d",`, i)
+	}
+	ops.wantAnswer(400, "1000 words", "PATCH", school, `{"banned": {"words": [`+words.String()+`""]}}`) // the wrong one is not reached
+	if _, err := (ruleForm{IsExpression: true, When: cells}).entry(); err == nil {
+		t.Error("a huge rule would be compiled")
+	}
+}
+
 // A fullBook has one entry less on each block list than there is room for.
 type fullBook struct{ Book }
 

@@ -166,8 +166,15 @@ func (in *listRequest) read(q *call) (r intake, err error) {
 		in.Add = listing{q.PostForm["add_allow"], q.PostForm["add_block"]} // undoes a removal
 		in.Remove = listing{q.PostForm["remove_allow"], q.PostForm["remove_block"]}
 	}
-	in.Add.Allow = append(in.Add.Allow, r.readList(settings.Allow, in.Paste.Allow)...)
-	in.Add.Block = append(in.Add.Block, r.readList(settings.Block, in.Paste.Block)...)
+	allow, err := r.readList(settings.Allow, in.Paste.Allow)
+	if err != nil {
+		return r, err
+	}
+	block, err := r.readList(settings.Block, in.Paste.Block)
+	if err != nil {
+		return r, err
+	}
+	in.Add = listing{append(in.Add.Allow, allow...), append(in.Add.Block, block...)}
 	if fault := r.Fault(); fault != nil && len(r.Taken) == 0 {
 		return r, badInput(fault.Text, fault.Reason)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/mailboxes"
 )
 
@@ -58,8 +59,9 @@ func (g *givenMailboxes) read(d *json.Decoder) error {
 		if err := g.check(m); err != nil {
 			return failureOfPlan(err)
 		}
-		if addresses += 1 + len(m.Addresses); addresses > mailboxes.MaxAddresses {
-			return failureOfPlan(mailboxes.ErrTooLong)
+		addresses += 1 + len(m.Addresses)
+		if err := admitCount(addresses, addrlist.Mailboxes); err != nil {
+			return err
 		}
 		if roles += min(1, len(m.Role)); roles > maxGivenRoles {
 			return badInput("role", fmt.Sprintf("One request can have %d mailboxes with a role.", maxGivenRoles))

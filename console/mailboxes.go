@@ -245,7 +245,10 @@ func (c *Console) editMailboxes(q *call, list mailboxes.List, add []mailboxes.Ma
 // the mail for an address that was overlooked would be refused.
 func (c *Console) addPasted(q *call, list mailboxes.List) (done note, _ remarkGroups, _ error) {
 	o, counts := optionsFor(list), &importPage{}
-	found := addrlist.Read(q.PostForm.Get("pasted"), o)
+	found, _, err := admitText(q.PostForm.Get("pasted"), o)
+	if err != nil {
+		return done, remarkGroups{}, err
+	}
 	found.Sift(func(e addrlist.Entry) (string, addrlist.Cause) {
 		if e.Of == "" && !o.Owns(e.Text) {
 			return e.Text, addrlist.Foreign
@@ -260,7 +263,7 @@ func (c *Console) addPasted(q *call, list mailboxes.List) (done note, _ remarkGr
 	case len(found.Taken) == 0:
 		return done, remarkGroups{}, badInput("", "There is no address in this text.")
 	}
-	_, err := c.editMailboxes(q, list, findMailboxes(found, list, counts), nil)
+	_, err = c.editMailboxes(q, list, findMailboxes(found, list, counts), nil)
 	if done.Head = fmt.Sprintf("%d added", len(counts.New)); counts.Known > 0 {
 		done.Text = fmt.Sprintf("Already in the list: %d.", counts.Known)
 	}

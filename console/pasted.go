@@ -74,8 +74,11 @@ type intake struct {
 }
 
 // readList returns the entries in a text for the list of that kind, and adds them and the remarks to r.
-func (r *intake) readList(kind, text string) []string {
-	found := addrlist.Read(text, addrlist.Options{For: addrlist.Senders, List: kind})
+func (r *intake) readList(kind, text string) ([]string, error) {
+	found, _, err := admitText(text, addrlist.Options{For: addrlist.Senders, List: kind})
+	if err != nil {
+		return nil, err
+	}
 	entries := found.Texts()
 	r.Taken, r.More = append(r.Taken, entries...), r.More+found.More
 	for _, n := range found.LeftOut {
@@ -84,13 +87,16 @@ func (r *intake) readList(kind, text string) []string {
 	for _, n := range found.Doubts {
 		r.Doubts = append(r.Doubts, newRemark(n))
 	}
-	return entries
+	return entries, nil
 }
 
 // readItems is readList for a JSON array. A program gets all of its items or an error.
 func (r *intake) readItems(kind string, items []string) ([]string, error) {
 	before := len(r.LeftOut)
-	entries := r.readList(kind, strings.Join(items, "\n"))
+	entries, err := r.readList(kind, strings.Join(items, "\n"))
+	if err != nil {
+		return nil, err
+	}
 	for _, left := range r.LeftOut[before:] {
 		if left.Cause == addrlist.Title {
 			left.Reason = reasons[addrlist.Word]
@@ -137,7 +143,7 @@ func (r intake) FirstTaken() string {
 func spellOut(items []string) (entries []string) {
 	for _, item := range items {
 		if _, err := policy.NormalEntry(item); err != nil {
-			if found := addrlist.Read(item, addrlist.Options{}); found.Err() == nil && len(found.Taken) > 0 {
+			if found, _, err := admitText(item, addrlist.Options{}); err == nil && found.Err() == nil && len(found.Taken) > 0 {
 				entries = append(entries, found.Texts()...)
 				continue
 			}
@@ -151,7 +157,10 @@ func spellOut(items []string) (entries []string) {
 // readField returns the addresses in the text of a setting's field. These get rights or mail, so whatever is
 // left out or doubtful is an error.
 func readField(field, text string) ([]string, error) {
-	found := addrlist.Read(text, addrlist.Options{Want: addrlist.Address})
+	found, _, err := admitText(text, addrlist.Options{Want: addrlist.Address})
+	if err != nil {
+		return nil, err
+	}
 	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
 		switch n.Cause {
 		case addrlist.Heading, addrlist.Scripts:
@@ -218,7 +227,11 @@ func addAlias(all map[string]string, typed, to string) error {
 
 // readAliases reads the field of aliases for a form that saves at once, so whatever is doubtful is an error.
 func (c *Console) readAliases(text string) (map[string]string, error) {
-	found, routed := addrlist.Read(text, addrlist.Options{For: addrlist.Aliases}), c.routed()
+	found, _, err := admitText(text, addrlist.Options{For: addrlist.Aliases})
+	if err != nil {
+		return nil, err
+	}
+	routed := c.routed()
 	if found.Unsure {
 		return nil, badInput("aliases", unclearColumns)
 	}

@@ -130,8 +130,8 @@ func (c *Console) changeFileTypes(q *call, owner string) (settings.Change, error
 // changeException adds to the rules that a sender's exception has already.
 func (c *Console) changeException(q *call, change settings.Change) (_ settings.Change, err error) {
 	if change.Name, err = policy.NormalEntry(q.form("name")); err != nil {
-		found := addrlist.Read(q.form("name"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
-		if len(found.Taken) != 1 || len(found.LeftOut) > 0 {
+		found, _, err := admitText(q.form("name"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
+		if err != nil || len(found.Taken) != 1 || len(found.LeftOut) > 0 {
 			return change, badInput("", "Name one sender: an address such as ann@example.org, or a domain.")
 		}
 		change.Name = found.Texts()[0]
@@ -149,7 +149,10 @@ func changeProtectedName(q *call, change settings.Change) (settings.Change, erro
 	if len(addrlist.Find(addrlist.Fold(change.Name))) > 0 && strings.ContainsAny(change.Name, " <") || strings.Contains(change.Name, ";") {
 		return change, badInput("", "Write one name, without an address or a semicolon. Addresses belong in the second field.")
 	}
-	found := addrlist.Read(q.form("addresses"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
+	found, _, err := admitText(q.form("addresses"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
+	if err != nil {
+		return change, err
+	}
 	if len(found.LeftOut) > 0 {
 		return change, badInput("", "“"+plain(found.LeftOut[0].Text)+"”: "+found.LeftOut[0].Reason())
 	}
@@ -198,6 +201,9 @@ func (c *Console) changeRule(q *call, change settings.Change) (_ settings.Change
 // maxRuleName is the longest name of a rule in the form: 63 characters, as replies and metrics have it.
 const maxRuleName = 63
 
+// maxCondition is the longest condition that is parsed: 4 KiB, as no longer rule can be saved.
+const maxCondition = 4 << 10
+
 // hasRule reports whether one of some levels has a user rule of this name in force.
 func (c *Console) hasRule(name string, levels []string) bool {
 	return slices.ContainsFunc(levels, func(level string) bool {
@@ -215,6 +221,12 @@ func (f ruleForm) entry() (e ruleset.Entry, err error) {
 	}
 	if strings.TrimSpace(e.When) == "" {
 		return e, badInput("", "A rule needs a condition.")
+	}
+	if len(e.When) > maxCondition {
+		return e, badInput("", "This is too long. A rule can have about 4,000 characters.")
+	}
+	if err := ruleset.CheckSize(e.When); err != nil {
+		return e, badInput("", tracking.Sentence(err.Error()))
 	}
 	if f.Score != "" {
 		points, err := strconv.ParseFloat(strings.Replace(f.Score, ",", ".", 1), 64)

@@ -4,10 +4,14 @@ import (
 	"encoding/base64"
 	"regexp"
 	"strings"
+
+	"sluice/internal/parse/textfile"
 )
 
 // mailProperty matches the beginning of a line with an address in a vCard (RFC 6350 section 6.4.2) or in LDIF (RFC 2849).
 var mailProperty = regexp.MustCompile(`(?i)^(([a-z0-9-]+\.)?email(;[^:]*)?|mail|mozillaSecondEmail|proxyAddresses|mailAlternateAddress|mailAlias|zimbraMailAlias):`)
+
+var folds = strings.NewReplacer("\n ", "", "\n\t", "")
 
 // readCard reads the contact that begins with line, if one does. Only its properties for mail count.
 func (r *reader) readCard(line string) bool {
@@ -18,7 +22,7 @@ func (r *reader) readCard(line string) bool {
 	r.begun = true
 	first, name, found := r.at, line, false
 	var entry person // of a directory
-	for {
+	for r.isWithinLimits() {
 		property, ok := r.next()
 		if r.at = r.line; !ok || !isCard && property == "" || isCard && strings.EqualFold(Fold(property), "END:VCARD") {
 			break
@@ -27,21 +31,25 @@ func (r *reader) readCard(line string) bool {
 			for r.isContinued() {
 				r.next()
 			}
-			property += strings.NewReplacer("\n ", "", "\n\t", "").Replace("\n" + start[:len(start)-len(r.rest)])
+			property += folds.Replace("\n" + start[:len(start)-len(r.rest)])
 		}
 		property = Fold(property)
 		if value, ok := strings.CutPrefix(property, "FN:"); ok {
 			name = value
 		}
-		if key := mailProperty.FindString(property); key != "" && len(key) < len(property) {
+		if key := findMailKey(property); key != "" && len(property) > textfile.MaxLine {
+			r.leave(Note{Text: property, Cause: TooLong})
+		} else if key != "" && len(key) < len(property) {
 			value := strings.TrimSpace(property[len(key):])
 			if code, is := strings.CutPrefix(value, ":"); is && !isCard {
 				if plain, err := base64.StdEncoding.DecodeString(strings.TrimSpace(code)); err == nil {
 					value = Fold(strings.ReplaceAll(string(plain), "\n", " "))
+					r.budget.spend(len(value) / wordSize) // checkShape has not seen its words
 				}
 			}
 			if !isCard && r.For >= Mailboxes {
 				r.addAttribute(&entry, strings.ToLower(key), value)
+				r.budget.checkRecord(&entry)
 			} else if f := examine(value, r.List); len(f.entries) > 0 || !strings.EqualFold(key, "proxyAddresses:") {
 				r.keep(value, f)
 				found = true
@@ -53,6 +61,11 @@ func (r *reader) readCard(line string) bool {
 		r.keepPerson(name, entry)
 	}
 	return true
+}
+
+// findMailKey returns what mailProperty matches. A key is short, and a photo is not.
+func findMailKey(property string) string {
+	return mailProperty.FindString(property[:strings.IndexByte(property[:min(len(property), maxAddress)], ':')+1])
 }
 
 // addAttribute adds an address of a directory's entry. Its mailbox is the one marked "SMTP:", or else the first "mail".

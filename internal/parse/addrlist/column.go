@@ -143,9 +143,14 @@ func (r *reader) readByRoles(line string, cells []string) {
 	if t.isLogin && row.primary != nil && len(row.main) == 1 { // a name to sign in with need not get mail
 		beside.entries, row.main = append(beside.entries, row.main...), nil
 	}
+	taken := map[string]bool{}
+	if len(beside.entries) > 0 {
+		for _, w := range slices.Concat(row.main, row.further) {
+			taken[w.entry] = true
+		}
+	}
 	for _, w := range beside.entries {
-		isSame := func(t token) bool { return t.entry == w.entry }
-		if !slices.ContainsFunc(row.main, isSame) && !slices.ContainsFunc(row.further, isSame) {
+		if !taken[w.entry] {
 			row.notes = append(row.notes, Note{Text: w.text, Cause: Beside})
 		}
 	}

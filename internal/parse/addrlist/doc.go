@@ -1,6 +1,7 @@
 // Package addrlist finds addresses, domains and networks in what people type, paste and export.
 //
 //	read.go     Read: a text, line by line
+//	limit.go    Import: the same within limits
 //	note.go     what was left out or is doubtful, and why
 //	table.go    columns and their headings
 //	column.go   what each column means, as guessed or as somebody has chosen

@@ -21,14 +21,44 @@ func HidePasswords(text string) string {
 	if !strings.ContainsAny(text, ":{$") {
 		return text
 	}
-	for _, secret := range secrets {
-		text = secret.ReplaceAllString(text, "${1}…${2}")
+	var out strings.Builder
+	out.Grow(len(text))
+	for c := (cursor{rest: text}); c.rest != ""; {
+		start := c.rest
+		for c.next(); strings.HasPrefix(c.rest, " "); {
+			c.next()
+		}
+		out.WriteString(hideInRecord(start[:len(start)-len(c.rest)]))
 	}
-	return text
+	return out.String()
+}
+
+// hideInRecord is HidePasswords for a line and those that continue it. Patterns are slow, so each sees only what may match.
+func hideInRecord(record string) string {
+	key := strings.ToUpper(findKey(record))
+	for i, mayMatch := range [...]bool{
+		strings.Contains(key, "@"), strings.Contains(key, "PASSWORD") || strings.Contains(key, "PWD"), strings.ContainsAny(record, "{$"),
+	} {
+		if mayMatch {
+			record = secrets[i].ReplaceAllString(record, "${1}…${2}")
+		}
+	}
+	return record
+}
+
+// findKey returns the first word of a line if a colon ends it, or "".
+func findKey(line string) string {
+	if end := strings.IndexAny(line, ": \t\n,;|\"<"); end >= 0 && line[end] == ':' {
+		return line[:end]
+	}
+	return ""
 }
 
 // readAccount takes the mailbox in a line of a passwd-file.
 func (r *reader) readAccount(line string) bool {
+	if findKey(line) == "" {
+		return false
+	}
 	m := accountLine.FindStringSubmatch(line)
 	if m != nil {
 		r.begun = true

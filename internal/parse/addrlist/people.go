@@ -51,6 +51,7 @@ func isVagueHeading(cell string) bool {
 // guessPeople returns the roles of the columns of mailboxes and their further addresses, and "" for the others.
 func (r *reader) guessPeople(t *table, heading []string, rows [][]string) []Role {
 	roles := make([]Role, t.width)
+	hasMailbox := slices.ContainsFunc(heading, func(h string) bool { return rankMailbox(h) == 3 })
 	var open []int // columns with addresses, of which no heading says that they are further ones
 	for i := range roles {
 		name, filled, addresses, own, marked := cellAt(heading, i), false, false, false, false
@@ -64,7 +65,7 @@ func (r *reader) guessPeople(t *table, heading []string, rows [][]string) []Role
 			}
 		}
 		switch letters := lettersOf(name); {
-		case marked, (addresses || !filled) && (isFurtherHeading(name) || letters == "emailaddresses" && slices.ContainsFunc(heading, func(h string) bool { return rankMailbox(h) == 3 })):
+		case marked, (addresses || !filled) && (isFurtherHeading(name) || letters == "emailaddresses" && hasMailbox):
 			roles[i] = Further
 		case !addresses, remarkHeading.MatchString(letters) && rankMailbox(name) < 3:
 		case own:
@@ -226,8 +227,11 @@ func (r *reader) readOrder(line string) bool {
 		}
 	}
 	alias := slices.IndexFunc(cells, isFurtherHeading)
+	if alias < 0 {
+		return false
+	}
 	mailbox := slices.IndexFunc(cells, func(cell string) bool { return !isFurtherHeading(cell) && rankMailbox(cell) > 0 })
-	if alias < 0 || mailbox < 0 {
+	if mailbox < 0 {
 		return false
 	}
 	r.mailboxFirst = mailbox < alias

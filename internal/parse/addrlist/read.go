@@ -36,8 +36,6 @@ type Options struct {
 	// Roles replaces the guess about the columns that an earlier Result has shown. RolesAt is its ColumnsAt.
 	Roles   []Role
 	RolesAt int
-	// Most ends the reading once more entries than this are taken. Zero means no limit.
-	Most int
 }
 
 // A Purpose is what a text is imported for. Zero stands for a file or a field.
@@ -135,20 +133,32 @@ type reader struct {
 	hasTable      bool   // Columns are those of a table
 	chosenHeading string // of the table that Roles are for
 	mailboxFirst  bool   // a heading has said so of aliases
+
+	entryAt int // the line that hasEntryAhead has found last
+	budget  *budget
 }
 
 // Read finds the entries in a text that was typed, pasted, or decoded by textfile.Decode. Its time is in
 // proportion to the length of the text.
 func Read(text string, o Options) *Result {
+	r := newReader(text, o)
+	r.readAll()
+	return &r.Result
+}
+
+func newReader(text string, o Options) *reader {
 	if o.For >= Mailboxes {
 		o.Want, o.List = Address, "allow" // Postfix's relay_recipient_maps have "OK"
 	}
-	r := &reader{Options: o, cursor: cursor{rest: textfile.Unify(text)}}
-	for {
+	return &reader{Options: o, cursor: cursor{rest: textfile.Unify(text)}}
+}
+
+func (r *reader) readAll() {
+	for r.isWithinLimits() {
 		before := r.cursor
 		raw, ok := r.next()
-		if !ok || o.Most > 0 && len(r.Taken) > o.Most {
-			return &r.Result
+		if !ok {
+			return
 		}
 		r.at = r.line
 		if len(raw) > textfile.MaxLine {
@@ -156,18 +166,21 @@ func Read(text string, o Options) *Result {
 			continue
 		}
 		line := Fold(raw)
+		if strings.HasPrefix(line, "#,") || strings.HasPrefix(line, "#;") { // see isHeadingOfNumbers
+			r.budget.spend(len(line) / wordSize)
+		}
 		switch {
 		case isSkipped(line):
-		case o.For != Aliases && (r.table == nil || r.table.heading == "" && r.table.isUsual()) && r.readExact(line):
+		case r.For != Aliases && (r.table == nil || r.table.heading == "" && r.table.isUsual()) && r.readExact(line):
 		case r.readCard(line):
-		case o.For == Mailboxes && r.readAccount(line):
-		case o.For == Aliases && typedRow.MatchString(line):
+		case r.For == Mailboxes && r.readAccount(line):
+		case r.For == Aliases && typedRow.MatchString(line):
 			r.begun = true
 			r.readPair(line)
 		case r.readSeparator(line):
 		case r.readHeading(raw, line):
 		default:
-			if !r.begun && r.table == nil && o.For != Aliases {
+			if !r.begun && r.table == nil && r.For != Aliases {
 				r.findTable(before)
 			}
 			taken := len(r.Taken)

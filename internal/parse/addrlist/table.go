@@ -12,6 +12,10 @@ import (
 const (
 	// sampleRows is how many rows decide which column has the entries.
 	sampleRows = 100
+	// sampleSize ends a sample of long rows early, in bytes: 256 KiB.
+	sampleSize = 256 << 10
+	// maxAhead is how far the first rows are sought, in bytes: two of the longest lines.
+	maxAhead = 2 * textfile.MaxLine
 	// maxTitles is how many lines without an entry may stand above a list.
 	maxTitles = 5
 	// maxCellLines is how many lines a cell in quotes may have, such as the notes of a contact.
@@ -92,7 +96,14 @@ func (r *reader) readSeparator(line string) bool {
 
 // readHeading reads a line without an entry that stands above a list, or above the next of joined lists.
 func (r *reader) readHeading(raw, line string) bool {
-	if strings.Contains(line, "@") || line[0] == ';' && !hasKnownHeading(line) {
+	t, hasAt := r.table, strings.Contains(line, "@")
+	inTable := !hasAt && t != nil && cutComment(line) != t.heading && (r.begun || t.named)
+	if inTable {
+		if cells := splitCells(raw, t.separator); len(cells) == t.width && slices.Contains(cells, "") {
+			return false // a row without an address
+		}
+	}
+	if hasAt || line[0] == ';' && r.budget.spend(len(line)/wordSize) && !hasKnownHeading(line) {
 		return !r.begun && line[0] == ';' && r.skipComment(line)
 	}
 	if _, ok := parseExact(line); ok {
@@ -102,16 +113,13 @@ func (r *reader) readHeading(raw, line string) bool {
 	if slices.ContainsFunc(words, func(t token) bool { return !t.isWord() && t.isLikely() }) || strings.Contains(line, "://") {
 		return false
 	}
-	line = cutComment(line)
+	if line = cutComment(line); !r.budget.spend(max(len(words), len(line)/wordSize)) {
+		return true
+	}
 	known := hasKnownHeading(line) || r.table != nil && line == r.table.heading || r.For >= Mailboxes && r.readOrder(line)
 	isSection := len(words) > 0 && len(words) <= 2 && actions[strings.ToLower(words[0].text)] != "" && (len(words) == 1 || words[1].cell == 0 && rankHeading(words[1].text) >= 0)
 	isTitle := !r.begun && r.titles < maxTitles && !isLowerWord(line) && strings.ContainsFunc(line, unicode.IsLetter) && !strings.Contains(line, "*") && (len(words) > 1 || !strings.Contains(line, "."))
-	if t := r.table; t != nil && line != t.heading && (r.begun || t.named) {
-		if cells := splitCells(raw, t.separator); !known && !isSection || len(cells) == t.width && slices.Contains(cells, "") {
-			return false // a row without an address
-		}
-	}
-	if !known && !isTitle && !isSection || !r.begun && !known && !r.hasEntryAhead() {
+	if !known && !isSection && (inTable || !isTitle) || !r.begun && !known && !r.hasEntryAhead() {
 		return false
 	}
 	if r.titles++; isSection {
@@ -150,14 +158,18 @@ func (r *reader) skipComment(line string) bool {
 
 // hasEntryAhead reports whether one of the next lines has something like an entry. Without one, a word is no heading.
 func (r *reader) hasEntryAhead() bool {
+	if r.entryAt > r.line {
+		return true
+	}
 	ahead := r.cursor
-	for n := 0; n < sampleRows; {
+	for n := 0; n < sampleRows && len(r.rest)-len(ahead.rest) < maxAhead; {
 		line, ok := ahead.next()
 		if !ok {
 			break
 		}
 		if line = Fold(line[:min(len(line), textfile.MaxLine)]); !isSkipped(line) {
 			if n++; slices.ContainsFunc(splitWords(line), func(t token) bool { return !t.isWord() }) {
+				r.entryAt = ahead.line
 				return true
 			}
 		}
@@ -168,6 +180,7 @@ func (r *reader) hasEntryAhead() bool {
 // splitCells returns the folded cells of a row. It is more lenient than encoding/csv, which loses the text of a
 // cell such as `"Miller, Ann" <ann@y.test>` or reads on into the next rows.
 func splitCells(row string, separator byte) (cells []string) {
+	cells = make([]string, 0, 1+strings.Count(row, string(separator)))
 	start, quoted := 0, false
 	for i := 0; i <= len(row); i++ {
 		switch {
@@ -223,9 +236,10 @@ func (t *table) completeRow(row string, c *cursor) string {
 	return row
 }
 
-// sample returns the cells of the first rows from c on.
-func (t *table) sample(c cursor) (rows [][]string) {
-	for len(rows) < sampleRows {
+// sample returns the cells of the first rows from c on, and the number of bytes that it has read.
+func (t *table) sample(c cursor) (rows [][]string, size int) {
+	start := len(c.rest)
+	for len(rows) < 2 && start-len(c.rest) < maxAhead || len(rows) < sampleRows && start-len(c.rest) < sampleSize {
 		line, ok := c.next()
 		if !ok || len(line) > textfile.MaxLine {
 			break
@@ -237,7 +251,7 @@ func (t *table) sample(c cursor) (rows [][]string) {
 			rows = append(rows, splitCells(t.completeRow(cutRowComment(line), &c), t.separator))
 		}
 	}
-	return rows
+	return rows, start - len(c.rest)
 }
 
 // countEntries returns for each column how many rows have an address there, and how many any entry.
@@ -260,7 +274,8 @@ func countEntries(rows [][]string, width int) (addresses, entries []int) {
 // chooseColumns finds the columns with entries, by their heading or else by what the rows from c on have.
 func (r *reader) chooseColumns(heading []string, c cursor) {
 	t := r.table
-	rows := t.sample(c)
+	rows, size := t.sample(c)
+	r.budget.spend(size/wordSize + t.width*(len(headings)+len(rows)/wordSize))
 	t.switches = FindSwitches(heading)
 	roles := make([]Role, t.width)
 	if r.For >= Mailboxes {
@@ -321,7 +336,7 @@ func (r *reader) guessColumns(heading []string, rows [][]string) {
 func (r *reader) findTable(c cursor) {
 	for _, separator := range []byte(separators + " ") {
 		t := &table{separator: separator}
-		rows := t.sample(c)
+		rows, _ := t.sample(c)
 		if len(rows) < 2 {
 			return
 		}
@@ -421,6 +436,7 @@ func (r *reader) readRow(raw string) bool {
 			}
 			all.entries, all.notes = append(all.entries, f.entries...), append(all.notes, f.notes...)
 		case cell[0] == '#' && i > t.columns[len(t.columns)-1]:
+		case t.width >= wideTable && !strings.ContainsAny(cell, "@.:<") && !strings.Contains(cell, "localhost"): // it has no entry
 		default:
 			words := splitWords(cell)
 			if len(words) > 0 && t.width < wideTable && (len(words) == 1 || i == t.columns[0]+1 && words[0].text == strings.ToUpper(words[0].text)) {

@@ -101,6 +101,7 @@ const maxAddress = 512
 // splitWords returns the tokens of a folded line, up to its comment.
 func splitWords(line string) (all []token) {
 	var at token // what holds for the next one
+	all = make([]token, 0, 1+min(strings.Count(line, " ")+strings.Count(line, ","), len(line)/2))
 	hasBraces := strings.Contains(line, "}")
 	for len(line) > 0 {
 		r, size := utf8.DecodeRuneInString(line)

@@ -3,9 +3,11 @@ package provision
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
+	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -65,6 +67,19 @@ func (s Store) CheckKey(name string, value []byte) (warnings []string, err error
 // mostRules is the limit of package policy for user_rules. Here it keeps more from being compiled.
 const mostRules = 500
 
+// checkRuleSizes refuses user_rules that would take too much memory to compile. CheckKey reports wrong types.
+func checkRuleSizes(value any) error {
+	rules, _ := value.([]any)
+	for i, rule := range rules {
+		keys, _ := rule.(map[string]any)
+		when, _ := keys["when"].(string)
+		if err := ruleset.CheckSize(when); err != nil {
+			return wrong(fmt.Sprintf("user_rules[%d].when", i), "%v", err)
+		}
+	}
+	return nil
+}
+
 // SetKey sets a key to some JSON. null removes what was set.
 func (p *Plan) SetKey(k Key, text []byte) error {
 	var value any
@@ -86,6 +101,11 @@ func (p *Plan) SetKey(k Key, text []byte) error {
 	change := k.Change(p.Owner, strings.TrimSpace(sorted.String()))
 	if long, is := settings.Validate(change).(*settings.Invalid); is && long.Field == "value" {
 		return wrong(k.Name, "%s", long.Reason)
+	}
+	if k.Name == "user_rules" {
+		if err := checkRuleSizes(value); err != nil {
+			return err
+		}
 	}
 	warnings, err := p.CheckKey(k.Name, sorted.Bytes())
 	if err != nil {

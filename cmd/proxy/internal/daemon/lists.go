@@ -147,7 +147,10 @@ var (
 // ReadEntries returns the entries in what was typed for a list, and what is doubtful about them. One exact entry keeps
 // its spelling.
 func ReadEntries(list, text string) (entries, warnings []string, err error) {
-	found := addrlist.Read(text, addrlist.Options{List: list})
+	found, _, err := addrlist.Import(text, addrlist.Options{List: list}, len(text)) // addTyped limits the entries
+	if err != nil {
+		return nil, nil, err
+	}
 	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
 		reason := n.Reason()
 		if n.Err != nil {
