@@ -68,6 +68,9 @@ func TestEveryImportHasTheSameLimits(t *testing.T) {
 	ops.wantAnswer(413, limit, "POST", lists, `{"paste": {"block": "`+cells+`"}}`)
 	ops.wantAnswer(413, limit, "POST", lists, `{"add": {"allow": ["`+cells+`"]}}`)
 	ops.wantAnswer(413, limit, "PATCH", school, `{"admins": ["`+cells+`"]}`)
+	if r := it.press(reportsPath, "as", strings.Repeat("x", maxBody)); r.Code != 413 {
+		t.Errorf("a large report without a file: %d", r.Code)
+	}
 	var words strings.Builder
 	for i := range 1001 {
 		fmt.Fprintf(&words, `"word%d",`, i)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"mime"
 	"net/http"
 	"strings"
 
@@ -92,7 +93,8 @@ func bodyLimit(r *http.Request) int64 {
 	if strings.HasPrefix(path, apiPath+mailboxesPath+"/") {
 		return maxMailboxesBody
 	}
-	if strings.TrimPrefix(path, apiPath) == reportsPath {
+	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	if path == apiPath+reportsPath || path == reportsPath && kind == "multipart/form-data" { // other forms are read before their turn
 		return maxReportBody
 	}
 	return maxBody
