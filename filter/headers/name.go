@@ -12,14 +12,15 @@ import (
 // leastShared is the length from which a word of a name is not in a domain by chance: 4 letters.
 const leastShared = 4
 
-// roles are names that a site has for itself under any domain.
-var roles = []string{"admin", "administrator", "info", "newsletter", "noreply", "office", "sales", "shop", "support", "webmaster", "wordpress"}
+// roles are names that a site has for itself under any domain, besides machines.
+var roles = []string{"admin", "administrator", "newsletter", "notifications", "office", "sales", "shop", "support"}
 
 // hasUnrelatedName reports whether the name in From has nothing to do with its domain: neither has a word of the other, and
 // the domain does not begin with the initials. A name without ASCII letters cannot be compared.
+// QUIRK: services for forms, invoices and signatures write under the name of a customer, to whom replies go.
 func (m *message) hasUnrelatedName() bool {
 	label, _, _ := strings.Cut(filter.RegisteredDomain(m.domain), ".")
-	if strings.HasPrefix(label, "xn--") {
+	if strings.HasPrefix(label, "xn--") || m.repliesElsewhere() && !sameOwner(m.replyTo.Domain, m.from.Domain) {
 		return false
 	}
 	label = strings.ReplaceAll(label, "-", "")
@@ -35,7 +36,8 @@ func (m *message) hasUnrelatedName() bool {
 		}
 		initials = append(initials, name[start])
 	}
-	return len(name) > 0 && !slices.Contains(roles, string(name)) && !bytes.Contains(name, []byte(label)) && !strings.HasPrefix(label, string(name)) &&
+	return len(name) > 0 && !machines[string(name)] && !slices.Contains(roles, string(name)) &&
+		!bytes.Contains(name, []byte(label)) && !strings.HasPrefix(label, string(name)) &&
 		(len(initials) < 2 || !strings.HasPrefix(label, string(initials)))
 }
 

@@ -24,6 +24,7 @@ func TestPairsOfFacts(t *testing.T) {
 			{true, desk, "", own},
 			{true, desk, "List-Unsubscribe: <http://acorn.test/u>\n" + answer, link("http://acorn.test/go.php?u=1")},
 			{false, known, "", link("http://known.test/k7q2")},
+			{false, desk, "Reply-To: desk@customer.test\n", own},
 			{false, desk, answer, own + quote},
 			{false, desk, "", own + link("http://z.test/a")},
 			{false, desk, "", own + link("http://acorn.test/en/")},

@@ -148,7 +148,7 @@ func (s *scanner) findExcuse() string {
 	switch from := &s.placing; {
 	case s.answers && s.quotes:
 		return "it is a reply"
-	case s.described.Demand && from.Name != "":
+	case s.described.Demand && (from.Name != "" || !from.Outside):
 		return "it is a formal demand"
 	case s.described.Throwaway && !from.Client.IsPrivate(): // it has all that excuses a shop
 		return ""
