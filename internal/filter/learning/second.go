@@ -29,8 +29,8 @@ const (
 	formFactor, provenFormFactor = 0.25, 0.75
 	unprovenPoints               = 2
 	everydayFactor               = 0.75
-	// clearWords is the sum of the words from which a message can get more than countPoints gives: 1.5.
-	clearWords = 1.5
+	// clearWords is the sum of the words from which a message can get more than countPoints gives: 1.
+	clearWords = 1
 )
 
 // circumstances are what other modules say about a message.
@@ -66,19 +66,19 @@ func (m *model) temper(points float64, f *features, sum float64, c *circumstance
 			most = surePoints
 		}
 	}
-	points = leaningPoints + wordsFactor*words + c.second.Sum + m.weighForm(f, sum) - everydayFactor*c.everyday
+	points = leaningPoints + wordsFactor*words + m.weighForm(f, sum, c.second.Sum) - everydayFactor*c.everyday
 	return math.Round(10*max(0, min(points, most))) / 10
 }
 
-// weighForm returns the points for the sum of all features.
-func (m *model) weighForm(f *features, sum float64) float64 {
+// weighForm returns the points for the sum of all features, beside that of the second opinion.
+func (m *model) weighForm(f *features, sum, second float64) float64 {
 	switch {
 	case !f.isDesigned():
-		return formFactor * sum
+		return formFactor*sum + second
 	case m.designed < leastDesigned:
-		return formFactor*sum - unprovenPoints
+		return formFactor*sum + second - unprovenPoints
 	}
-	return provenFormFactor * sum
+	return provenFormFactor*sum + max(second, second/2) // designed spam is often padded with harmless words
 }
 
 // wouldStop reports whether a stranger's message would be tagged, with the default scores and thresholds.

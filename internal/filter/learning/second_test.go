@@ -24,6 +24,7 @@ func TestTemper(t *testing.T) {
 		"a program wrote it":         {everyday: 2, points: 7, want: 2.5},
 		"a page, among letters":      {page: true, points: 5, want: 2},
 		"a page, among good pages":   {page: true, knowsPages: true, points: 7, want: 6},
+		"such a page, with padding":  {page: true, knowsPages: true, second: -4, points: 7, want: 4},
 		"good mail keeps its bonus":  {second: -3, everyday: 2, points: -2, want: -2},
 	} {
 		m := &model{weights: new(weights), words: &wordWeights{spammy: 5 * wordScale, wanted: -3 * wordScale},
