@@ -19,10 +19,10 @@ const profilerSource = `package main
 
 import (
 	"net/http"
-	"net/http/pprof"
+	_ "net/http/pprof"
 )
 
-func init() { go http.ListenAndServe(%q, http.HandlerFunc(pprof.Profile)) }
+func init() { go http.ListenAndServe(%q, nil) }
 `
 
 // profileCommand is the command "profile".
@@ -31,6 +31,7 @@ func profileCommand(ctx context.Context, args []string) error {
 	fs := newFlags("profile", "Builds Sluice with a profiler, makes one kind of the connections of mx, and writes a CPU profile,\n"+
 		"for go tool pprof.")
 	file := fs.String("file", "bench/out/cpu.pprof", "file for the profile")
+	allocations := fs.String("allocations", "", "file for a profile of the allocations since the start")
 	seconds := fs.Int("seconds", 30, "length of the profile")
 	fs.StringVar(&m.mailFolder, "folder", "", "send the messages below this folder instead of generated ones")
 	fs.IntVar(&m.messages, "messages", folderMessages, "the most messages that are taken from the folder")
@@ -67,7 +68,7 @@ func profileCommand(ctx context.Context, args []string) error {
 	}
 	m.say("profiling for %d s", *seconds)
 	done := make(chan error, 1)
-	go func() { done <- fetchProfile(ctx, address, *seconds, *file) }()
+	go func() { done <- fetchProfile(ctx, address, "profile", *seconds, *file) }()
 	for len(done) == 0 {
 		if _, err := m.sample(ctx, p, m.kinds[0], m.countOf(m.kinds[0])); err != nil {
 			return err
@@ -77,7 +78,10 @@ func profileCommand(ctx context.Context, args []string) error {
 		return err
 	}
 	m.say("written: %s", *file)
-	return nil
+	if *allocations == "" {
+		return nil
+	}
+	return fetchProfile(ctx, address, "allocs", 0, *allocations)
 }
 
 // buildWithProfiler builds the binary of the run, and returns the address of its profiler.
@@ -99,8 +103,13 @@ func (e *env) buildWithProfiler(ctx context.Context) (address string, err error)
 	return free[0], err
 }
 
-func fetchProfile(ctx context.Context, address string, seconds int, file string) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://%s/?seconds=%d", address, seconds), nil)
+// fetchProfile writes a profile of the next seconds, or with 0 of the time since the start.
+func fetchProfile(ctx context.Context, address, kind string, seconds int, file string) error {
+	url := "http://" + address + "/debug/pprof/" + kind
+	if seconds > 0 {
+		url += fmt.Sprintf("?seconds=%d", seconds)
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
 	}
