@@ -58,7 +58,7 @@ var presets = []preset{
 		terms: mailspikeTerms, page: mailspikePage},
 	{name: "surbl", zone: "multi.surbl.org", ask: "from links",
 		bits:  map[string]float64{"8": 8, "16": 8, "64": 6, "128": 3}, // phishing, malware, spam, cracked sites
-		terms: "Free below 1,000 users or 250,000 messages a day, but not in products or services that you charge for.", page: "https://surbl.org/usage-policy"},
+		terms: "Free below 1,000 users and 250,000 messages a day, but not in products or services that you charge for.", page: "https://surbl.org/usage-policy"},
 	{name: "uribl", zone: "multi.uribl.com", ask: "from links", names: "registered",
 		bits:  map[string]float64{"2": 6, "4": 1}, // black, grey
 		terms: "Free for low volumes. It blocks the queries of heavy users, who need its data feed.", page: "https://www.uribl.com/about.shtml"},

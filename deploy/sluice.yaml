@@ -153,7 +153,6 @@ tenants:
 
 # Lists of phishing and malware links. Sluice fetches only those that you name here; docs/checks.md#link-lists has their terms.
 # link_lists:
-#   - {preset: phishing-database}
 #   - {url: "https://lists.firm.test/bad-links.txt", every: 10m}
 
 # DNS lists. Sluice asks only those that you name here. Each has its own terms, which

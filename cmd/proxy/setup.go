@@ -19,7 +19,8 @@ type setupFlags struct {
 	Operator  string   `help:"The administrator's mailbox. Default: postmaster at the first domain." placeholder:"ADDRESS"`
 	Store     string   `help:"What may be stored, sealed: mail, settings or nothing. Default: nothing." placeholder:"WHAT"`
 	DNSLists  string   `name:"dns-lists" help:"You meet the terms of Spamhaus and DNSWL, and want their lists." placeholder:"yes|no"`
-	LinkLists string   `help:"Fetch the phishing links of Phishing.Database." placeholder:"yes|no"`
+	MoreLists string   `name:"more-dns-lists" help:"You meet the terms of SURBL, URIBL and SpamCop, and want their lists. Default: no." placeholder:"yes|no"`
+	LinkLists string   `help:"Fetch the phishing links of Phishing.Database, which has stopped its updates. Default: no." placeholder:"yes|no"`
 	ACME      string   `name:"acme" help:"Get the certificate from Let's Encrypt, whose terms you accept." placeholder:"yes|no"`
 	Spamd     string   `help:"Ask SpamAssassin: yes, no, or its address. Default: if it answers." placeholder:"WHERE"`
 	Learn     string   `help:"Learn after the start from a folder, a quoted pattern, or with yes from the mail that setup finds." placeholder:"FOLDER"`

@@ -33,7 +33,7 @@ func describeLayers(l site.Config, learner *learning.Learner) []console.Layer {
 		{
 			Name: "link_lists", Title: "Link lists", On: len(l.LinkLists) > 0,
 			How:     "Links to known phishing and malware are not recognised. Choose lists whose terms of use you meet.",
-			Setting: "link_lists: [{preset: phishing-database}]", Page: "docs/checks.md#link-lists",
+			Setting: `link_lists: [{url: "https://lists.example.test/bad-links.txt"}]`, Page: "docs/checks.md#link-lists",
 		},
 		{
 			Name: "antivirus", Title: "Antivirus", On: scans,

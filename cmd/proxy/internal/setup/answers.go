@@ -24,6 +24,7 @@ type Answers struct {
 	Operator  string   `json:"operator,omitempty"`
 	Store     string   `json:"store,omitempty"`
 	DNSLists  string   `json:"dns_lists,omitempty"`
+	MoreLists string   `json:"more_dns_lists,omitempty"`
 	LinkLists string   `json:"link_lists,omitempty"`
 	ACME      string   `json:"acme,omitempty"`
 	Spamd     string   `json:"spamd,omitempty"`
@@ -56,6 +57,7 @@ func (a *Answers) listFields() []field {
 		{"operator", &a.Operator, parseOperator},
 		{"store", &a.Store, parseStore},
 		{"dns-lists", &a.DNSLists, parseYesNo},
+		{"more-dns-lists", &a.MoreLists, parseYesNo},
 		{"link-lists", &a.LinkLists, parseYesNo},
 		{"acme", &a.ACME, parseYesNo},
 		{"spamd", &a.Spamd, parseEngine},

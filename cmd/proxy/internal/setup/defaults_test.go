@@ -116,6 +116,44 @@ func TestListsThatRefuseTheResolver(t *testing.T) {
 	wantWords(t, h.snapshot()[ConfigFile], "preset: spamhaus-zen", `dns: {servers: ["`+h.OwnResolver)
 }
 
+func TestMoreListsNeedTheirOwnConsent(t *testing.T) {
+	const typed = "\nnothing\nyes\nyes\nyes\nyes\n"
+	for name, c := range map[string]struct {
+		answers           Answers
+		hasTerminal, want bool
+	}{
+		"a person":               {Answers{}, true, true},
+		"the flag alone":         {Answers{DNSLists: no, MoreLists: yes}, false, true},
+		"a script's input":       {Answers{}, false, false},
+		"a script at a terminal": {Answers{Operator: "it@y.test", Store: no, DNSLists: yes, LinkLists: no, Subjects: no}, true, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHost(t)
+			h.names.Set(t, "y.test. 60 IN MX 10 mx.y.test.", "mx.y.test. 60 IN A 192.0.2.1", "2.0.0.127.bl.spamcop.net. 60 IN A 127.0.0.2",
+				"2.0.0.127.multi.surbl.org. 60 IN A 127.0.0.254", "2.0.0.127.multi.uribl.com. 60 IN A 127.0.0.14")
+			h.HasTerminal, c.answers.Domains, c.answers.Server = c.hasTerminal, []string{"y.test"}, h.server
+			plan := h.mustSetup(c.answers, false, typed)
+			if c.answers.MoreLists == "" {
+				wantWords(t, plan, "--more-dns-lists", "1,000 users", "https://uribl.com/", "https://www.spamcop.net/")
+			}
+			if c.hasTerminal && strings.Contains(plan, "Phishing.Database") {
+				t.Errorf("a list that has stopped is offered: %s", plan)
+			}
+			h.HasTerminal = true
+			h.mustSetup(Answers{}, true, "yes\n") // with the saved answers
+			file, asked := h.snapshot()[ConfigFile], strings.Join(h.names.Asked(), " ")
+			for _, list := range []string{"surbl", "uribl", "spamcop"} {
+				if strings.Contains(file, "preset: "+list) != c.want || strings.Contains(asked, list) != c.want {
+					t.Errorf("%s: want %t; asked %s\n%s", list, c.want, asked, plan)
+				}
+			}
+			if c.answers.DNSLists == no && strings.Contains(asked, "spamhaus") {
+				t.Errorf("asked %s", asked)
+			}
+		})
+	}
+}
+
 func TestClamdThatDoesNotRunYet(t *testing.T) {
 	h := newHost(t)
 	wantWords(t, h.mustSetup(h.answers(), false, ""), "apt install clamav-daemon")

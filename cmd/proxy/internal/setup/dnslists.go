@@ -14,17 +14,48 @@ import (
 // resolverCommands give a host a resolver that asks the lists itself. They are those of install.md.
 var resolverCommands = []string{"apt install unbound", "systemctl enable --now unbound"}
 
+// moreListsTerms summarises the pages that it names.
+const moreListsTerms = `  SURBL     free below 1,000 users and 250,000 messages a day, but not in products or services that you charge for
+            https://surbl.org/usage-policy
+  URIBL     free for low volumes; it blocks heavy users and shared resolvers
+            https://uribl.com/datafeed_faq.shtml
+  SpamCop   without warranty; it calls itself aggressive and advises against rejecting by it, so it only adds points
+            https://www.spamcop.net/bl.shtml`
+
+const linkListStopped = "The link list of Phishing.Database stopped its updates in August 2026."
+
+// chooseLists returns the presets of the DNS lists whose terms are met, and notes what speaks for other answers.
+func (p *Plan) chooseLists(commands string) (presets []string) {
+	a := &p.answers
+	if a.DNSLists == yes {
+		presets = append(presets, "spamhaus-zen", "spamhaus-dbl", "dnswl")
+	}
+	if a.MoreLists == yes {
+		presets = append(presets, "surbl", "uribl", "spamcop")
+	}
+	if len(presets) == 0 {
+		p.notef("Without DNS lists more spam gets through. Recommended, if you meet their terms (%s/checks.md#dns-lists): --dns-lists=yes. "+
+			"They refuse public resolvers, so run your own:\n%s", manual, commands)
+	}
+	if a.MoreLists == "" && !p.isWritten {
+		p.notef("Three more DNS lists stop further spam. Recommended, if you meet their terms: --more-dns-lists=yes.\n%s", moreListsTerms)
+	}
+	if a.LinkLists == yes {
+		p.notef("%s Choose another: %s/checks.md#link-lists.", linkListStopped, manual)
+	}
+	return presets
+}
+
 // findLists keeps the DNS lists that answer here. None is asked unless its terms are met.
 func (p *Plan) findLists(ctx context.Context) {
 	commands := strings.TrimRight(formatCommands(resolverCommands...), "\n")
-	if p.answers.DNSLists != yes {
-		p.notef("Without DNS lists more spam gets through. Recommended, if you meet their terms (%s/checks.md#dns-lists): --dns-lists=yes. "+
-			"They refuse public resolvers, so run your own:\n%s", manual, commands)
+	presets := p.chooseLists(commands)
+	if len(presets) == 0 {
 		return
 	}
-	l, err := loadDraft("dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}, {preset: dnswl}]\n")
+	l, err := loadDraft("dns_lists: [{preset: " + strings.Join(presets, "}, {preset: ") + "}]\n")
 	if err != nil {
-		p.failf("The DNS lists cannot be tried (%v). Do without them: --dns-lists=no.", err)
+		p.failf("The DNS lists cannot be tried (%v). Do without them: --dns-lists=no --more-dns-lists=no.", err)
 		return
 	}
 	results := l.NewDNSLists(p.resolver, nil).Check(ctx)

@@ -114,6 +114,8 @@ func (p *Plan) askAll(d *dialog) error {
 		usualStore = storeSettings
 	}
 	always := func() bool { return true }
+	// A script that answers the questions of an earlier release, by flags or by its input, must not meet a further one.
+	isPerson := func() bool { return p.host.HasTerminal && d.hasAsked }
 	for _, q := range []struct {
 		answer      *string
 		isDue       func() bool
@@ -126,8 +128,9 @@ func (p *Plan) askAll(d *dialog) error {
 			"  nothing   quarantined mail waits at its sender, and a restart forgets the rest"},
 		{&a.DNSLists, always, no, "The DNS lists of Spamhaus and DNSWL stop much of the spam. They are free only for low volumes and, at Spamhaus,\n" +
 			"non-commercial use (" + manual + "/checks.md#dns-lists). Recommended, if you meet these terms. Do you?"},
-		{&a.LinkLists, always, no, "Shall Sluice fetch the list of phishing links of Phishing.Database? It has the MIT licence.\n" +
-			"It has at times stood still for months, so do not rely on it alone."},
+		{&a.MoreLists, isPerson, no, "The DNS lists of SURBL, URIBL and SpamCop stop further spam. Their terms:\n" + moreListsTerms + "\nRecommended, if you meet these terms. Do you?"},
+		// A script's input has a line for this one, which would otherwise answer the next.
+		{&a.LinkLists, func() bool { return !p.host.HasTerminal }, no, linkListStopped + " Shall Sluice fetch it all the same?"},
 		{&a.ACME, func() bool { return a.Store != storeNothing && a.TLSCert == "" }, no,
 			"Shall Sluice get its certificate from Let's Encrypt? It needs ports 80 and 443, and with yes you accept the\n" +
 				"terms at https://letsencrypt.org/repository/." + certbot},
@@ -135,19 +138,19 @@ func (p *Plan) askAll(d *dialog) error {
 		{&a.Learn, func() bool { return p.mailFolder != "" }, no, "Shall Sluice learn from the mail in " + p.mailFolder + ", which it only reads? Recommended: yes. Or name another folder."},
 		{&a.Subjects, always, no, "Shall the history keep subjects? That makes verdicts much easier to review, but admins and the helpdesk\n" +
 			"then see the subjects of other people's mail (" + manual + "/privacy.md)."},
-		// A script that answers all the questions above, by flags or by its input, must not meet a further one.
-		{&a.Dovecot, func() bool { return p.host.HasTerminal && d.hasAsked && p.host.mayAddDovecot() }, no,
+		{&a.Dovecot, func() bool { return isPerson() && p.host.mayAddDovecot() }, no,
 			"Shall Dovecot put tagged spam into Junk, and report to Sluice what users move there or back? Recommended: yes."},
 	} {
 		if p.isWritten || !q.isDue() {
 			continue
 		}
 		// What is recommended needs consent, so it is never the default. A person's Enter must not choose the opposite.
-		mustType := p.host.HasTerminal && slices.Contains([]*string{&a.Store, &a.DNSLists, &a.Learn, &a.Dovecot}, q.answer)
+		mustType := p.host.HasTerminal && slices.Contains([]*string{&a.Store, &a.DNSLists, &a.MoreLists, &a.Learn, &a.Dovecot}, q.answer)
 		if err := d.ask(q.answer, q.text, q.usual, mustType); err != nil {
 			return err
 		}
 	}
+	a.LinkLists = cmp.Or(a.LinkLists, no)
 	return a.Check()
 }
 
