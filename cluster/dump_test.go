@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"sluice/internal/cluster/decay"
 )
 
 func dumpOf(p *Peer, except ...byte) (all []byte) {
@@ -63,7 +65,7 @@ func TestRestoreAgesEntries(t *testing.T) {
 			t.Errorf("after %v: first seen %v ago, %v", c.age, age, ok)
 		}
 		good, _, _ := p.Reputation([]byte("x.test"))
-		if want := 8 * math.Exp2(-float64(passed)/float64(reputationHalfLife)); math.Abs(float64(good)-want) > 0.01 {
+		if want := 8 * math.Exp2(-float64(passed)/float64(decay.HalfLife)); math.Abs(float64(good)-want) > 0.01 {
 			t.Errorf("after %v: %v good messages, want %v", c.age, good, want)
 		}
 		if known, left := p.Known([]byte("retried")), p.Left(1, [16]byte{1}); known != c.known || left != c.left || p.Remembers() != c.remembers {

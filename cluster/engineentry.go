@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"sluice/internal/cluster/decay"
 )
 
 // Redis has the same five kinds of entries as the tables. An entry's age is computed from its
@@ -130,7 +131,7 @@ func (e *engine) known(subjects ...[]string) []recalled {
 }
 
 // countsLife is how long unchanged counts are kept: ten half-lives, which leave a thousandth.
-const countsLife = 10 * reputationHalfLife
+const countsLife = 10 * decay.HalfLife
 
 // countScript applies the decay since the last change to the counts, and then adds to them.
 const countScript = `
@@ -145,7 +146,7 @@ func queueCount(key string, c counts) func(redis.Pipeliner) {
 	return func(pipe redis.Pipeliner) {
 		ctx := context.Background()
 		_ = pipe.Process(ctx, unrepeatable{redis.NewCmd(ctx, "eval", countScript, 1, key, // it only queues
-			c.good, c.bad, c.unknown, countsLife.Milliseconds(), reputationHalfLife.Milliseconds())})
+			c.good, c.bad, c.unknown, countsLife.Milliseconds(), decay.HalfLife.Milliseconds())})
 	}
 }
 
@@ -165,7 +166,7 @@ func (e *engine) reputation(subjects ...[]string) [][3]float32 {
 	}
 	for i := range subjects {
 		for j, v := range values[i] {
-			part := math.Exp2(-float64(countsLife-left[i][j].Val()) / float64(reputationHalfLife))
+			part := decay.Left(countsLife - left[i][j].Val())
 			for at, count := range v.Val()[:min(len(v.Val()), len(all[i]))] {
 				text, _ := count.(string)
 				n, _ := strconv.ParseFloat(text, 32)

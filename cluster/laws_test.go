@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"sluice/internal/cluster/decay"
 )
 
 // now is the time of all merges below. Entries are up to 50 days old.
@@ -68,7 +70,7 @@ func TestCountsAdd(t *testing.T) {
 		if !near(a.good, b.good) || !near(a.bad, b.bad) || !near(a.unknown, b.unknown) {
 			t.Errorf("order counts: %v and %v", a, b)
 		}
-		half := a.decayed(now + ticks(reputationHalfLife))
+		half := a.decayed(now + ticks(decay.HalfLife))
 		if !near(half.bad, a.bad/2) {
 			t.Errorf("after a half-life %v are %v", a.bad, half.bad)
 		}

@@ -4,11 +4,11 @@ import (
 	"encoding/binary"
 	"math"
 	"time"
+
+	"sluice/internal/cluster/decay"
 )
 
 const (
-	// reputationHalfLife is the time in which counts halve: 7 days.
-	reputationHalfLife = 7 * 24 * time.Hour
 	// minCount is the sum of counts below which an entry is dropped: 0.01, to which one message decays
 	// in 46 days.
 	minCount = 0.01
@@ -81,7 +81,7 @@ type counts struct {
 
 // decayed returns what is left of c at now.
 func (c counts) decayed(now moment) counts {
-	left := float32(math.Exp2(-float64(now.since(c.at)) / float64(reputationHalfLife)))
+	left := float32(decay.Left(now.since(c.at)))
 	return counts{now, c.good * left, c.bad * left, c.unknown * left, c.forgotten}
 }
 

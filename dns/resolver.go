@@ -22,6 +22,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"sluice/internal/cluster/deadline"
 )
 
 // Settings are those of a Resolver. Set replaces them. Each comment ends with the default.
@@ -162,7 +164,7 @@ func (r *Resolver) begin(ctx context.Context, name string, kind uint16, p purpos
 	if ctx.Err() != nil {
 		return l
 	}
-	if l.flight = r.ask(ended, q, p); l.flight == nil {
+	if l.flight = r.ask(deadline.Ended, q, p); l.flight == nil { // there is no room yet
 		l.until = time.Now().Add(r.settings.Load().Timeout)
 		ctx, cancel := context.WithDeadline(ctx, l.until)
 		defer cancel()
@@ -199,13 +201,6 @@ func (l pending) await(ctx context.Context) *answer {
 		return l.known.serve(l.purpose)
 	}
 }
-
-// ended is a context that has ended. With it, ask does not wait for room.
-var ended = func() context.Context {
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	return ctx
-}()
 
 // timedOut is the error for a question that no server answered in time.
 var timedOut = &net.DNSError{Err: "no answer in time", IsTimeout: true, IsTemporary: true}

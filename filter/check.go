@@ -9,10 +9,11 @@ import (
 )
 
 // check calls ask for every module of b, to start its check, and does not wait. A module that is
-// Prompt in this session is called at once; the others each get a goroutine and a deadline.
-func (b *board) check(ctx context.Context, at stage.Stage, s *Session, ask func(context.Context, *Channel)) {
+// Prompt in this session is called at once; the others each get a goroutine and a deadline, unless
+// postpone, which may be nil, takes them.
+func (b *board) check(ctx context.Context, at stage.Stage, s *Session, postpone func(*Channel) bool, ask func(context.Context, *Channel)) {
 	b.start(ctx, func(ch *Channel) task {
-		if ch.checkPromptly(ctx, at, s, ask) {
+		if ch.checkPromptly(ctx, at, s, ask) || postpone != nil && postpone(ch) {
 			return nil
 		}
 		return ch.makeTask(ask)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"sluice/internal/filter/stage"
 )
 
 // Most connections come from clients that a DNS list rejects, whatever their host name, HELO name and
@@ -70,14 +69,12 @@ func (r *Run) Resume(ctx context.Context) {
 	r.awaitEarly(ctx)
 }
 
-// startChecks starts the checks of a stage before RCPT on b, except for what is postponed.
-func (v *Visit) startChecks(ctx context.Context, b *board, at stage.Stage, s *Session, e *Envelope, ask func(context.Context, *Channel)) {
-	b.start(ctx, func(ch *Channel) task {
-		if ch.checkPromptly(ctx, at, s, ask) || v.postponed != nil && ch.postpone(s, e) {
-			return nil
-		}
-		return ch.makeTask(ask)
-	})
+// postponing returns the function by which board.check leaves look-ups for later, or nil if they need not wait.
+func (v *Visit) postponing(s *Session, e *Envelope) func(*Channel) bool {
+	if v.postponed == nil {
+		return nil
+	}
+	return func(ch *Channel) bool { return ch.postpone(s, e) }
 }
 
 // postpone reports whether ch's module has left its look-ups for later.

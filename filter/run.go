@@ -46,7 +46,7 @@ func (v *Visit) Begin(ctx context.Context, e Envelope) *Run {
 	r.early = [...]*board{v.connect, v.helo, nil}
 	if len(v.chain.senderCheckers) > 0 {
 		b := newBoard(v.chain.senderCheckers)
-		v.startChecks(ctx, b, stage.Mail, &r.session, &r.given, func(ctx context.Context, ch *Channel) {
+		b.check(ctx, stage.Mail, &r.session, v.postponing(&r.session, &r.given), func(ctx context.Context, ch *Channel) {
 			ch.entry.Module.(SenderChecker).CheckSender(ctx, &r.session, &r.given, ch)
 		})
 		r.early[2] = b.unlessEmpty()
@@ -83,7 +83,7 @@ func (r *Run) checkRecipients(ctx context.Context, to []Recipient, found [][]pol
 	for i, one := range to {
 		b := newBoard(r.chain.recipientCheckers)
 		b.oneRecipient, b.before = true, r.early[:]
-		b.check(ctx, stage.Rcpt, &r.session, func(ctx context.Context, ch *Channel) {
+		b.check(ctx, stage.Rcpt, &r.session, nil, func(ctx context.Context, ch *Channel) {
 			ch.entry.Module.(RecipientChecker).CheckRecipient(ctx, &r.session, &r.given, one, ch)
 		})
 		boards[i] = b
@@ -108,7 +108,7 @@ func (r *Run) Greylist(ctx context.Context, to []Waiting) [][]policy.Finding {
 	}
 	b := newBoard(r.chain.greylisters)
 	b.oneRecipient, b.before = true, append(r.early[:], r.content) // which has the signatures
-	b.check(ctx, stage.Greylist, &r.session, func(ctx context.Context, ch *Channel) {
+	b.check(ctx, stage.Greylist, &r.session, nil, func(ctx context.Context, ch *Channel) {
 		ch.entry.Module.(Greylister).Greylist(ctx, &r.session, r.envelope, to, ch)
 	})
 	b.await(ctx)

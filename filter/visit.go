@@ -64,7 +64,7 @@ func (v *Visit) check(ctx context.Context, at stage.Stage) *board {
 	}
 	s, p := v.session, v.postponed
 	b := newBoard(v.chain.sessionCheckers)
-	v.startChecks(ctx, b, at, &s, nil, func(ctx context.Context, ch *Channel) {
+	b.check(ctx, at, &s, v.postponing(&s, nil), func(ctx context.Context, ch *Channel) {
 		if p != nil && at == stage.Connect && ch.entry == v.chain.lister {
 			ch.entry.Module.(lister).CheckClient(ctx, &s, ch, p.answer)
 			return

@@ -21,7 +21,7 @@ func (s *scanner) findAddress(from sender.Sender) string {
 func (s *scanner) applyReports(from sender.Sender) {
 	d, m := s.module.Desk, reported.Message{Matches: s.matches, Sender: from.Proven()}
 	if from.Name != "" {
-		m.Author = from.Author
+		m.Author = reported.Hide(from.Author)
 	}
 	if d.records == nil || !d.records.MayTag(m) {
 		return

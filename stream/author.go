@@ -124,13 +124,18 @@ func (tx *transaction) putOff(a *ask, c policy.Case) (d policy.Disposition, ok b
 	if !tx.session.isIncoming() || !AwaitsAuthor(tx.run) {
 		return d, false
 	}
-	c.Author.Proof = policy.Awaited
-	c.Personal = tx.setup.Policy.PersonalFor(mailbox(a.given), c.Origin())
+	tx.awaitAuthor(a, &c)
 	if d = tx.decideCase(&c); d.Refuses() {
 		return d, false
 	}
 	a.putOff, a.against = true, slices.Clone(c.Findings)
 	return d, true
+}
+
+// awaitAuthor changes a recipient's Case into that in which the message may yet prove its author.
+func (tx *transaction) awaitAuthor(a *ask, c *policy.Case) {
+	c.Author.Proof = policy.Awaited
+	c.Personal = tx.setup.Policy.PersonalFor(mailbox(a.given), c.Origin())
 }
 
 // settlePutOff decides again about a recipient whose rejection was put off, and replaces j if it

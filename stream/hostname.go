@@ -4,25 +4,19 @@ import (
 	"context"
 	"time"
 
+	"sluice/internal/cluster/deadline"
 	"sluice/internal/cluster/stack"
 )
 
 // nameWait bounds the look-up of a client's host name: 5 s.
 const nameWait = 5 * time.Second
 
-// cacheOnly is a context that has ended. With it the resolver answers only from its cache.
-var cacheOnly = func() context.Context {
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	return ctx
-}()
-
 // recallName takes the client's host name from the DNS cache, if it is there.
 func (s *session) recallName() {
 	if !s.nameUnknown {
 		return
 	}
-	if name, err := s.server.DNS.HostName(cacheOnly, s.info.Peer.Addr()); err == nil {
+	if name, err := s.server.DNS.HostName(deadline.Ended, s.info.Peer.Addr()); err == nil {
 		s.info.PTR, s.nameUnknown, s.naming = name, false, nil
 	}
 }

@@ -1,7 +1,6 @@
 package stream
 
 import (
-	"slices"
 	"time"
 
 	"sluice/policy"
@@ -30,14 +29,12 @@ func (tx *transaction) rejectsAnyway(asks []ask, early []policy.Finding, found [
 		if !a.open() {
 			continue
 		}
-		c := tx.caseFor(policy.AtRCPT, a.scope)
-		c.Route, c.Domain, c.Findings, c.Personal = a.route, a.To.Domain(), append(slices.Clip(early), found[0]...), a.personal
+		c := tx.caseOfAsk(a, early, found[0])
 		found = found[1:]
 		if a.report || tx.setup.Policy.Decide(&c).Action != policy.Reject {
 			return false
 		}
-		c.Author.Proof = policy.Awaited
-		c.Personal = tx.setup.Policy.PersonalFor(mailbox(a.given), c.Origin())
+		tx.awaitAuthor(a, &c)
 		if !tx.setup.Policy.IsRejectionFinal(&c) {
 			return false
 		}

@@ -282,16 +282,22 @@ func (tx *transaction) judgeRecipients(asks []ask, checked []filter.Recipient) [
 	return checked
 }
 
+// caseOfAsk returns a recipient's Case. early is about the session and the sender, and found about the recipient.
+func (tx *transaction) caseOfAsk(a *ask, early, found []policy.Finding) policy.Case {
+	c := tx.caseFor(policy.AtRCPT, a.scope)
+	c.Route, c.Domain, c.Findings, c.Personal = a.route, a.To.Domain(), early, a.personal
+	if len(found) > 0 {
+		c.Findings = slices.Concat(early, found)
+	}
+	return c
+}
+
 // decideFor returns what policy decides for one recipient before there is a message.
 func (tx *transaction) decideFor(a *ask, early []policy.Finding) policy.Disposition {
 	if a.report {
 		return policy.Disposition{}
 	}
-	c := tx.caseFor(policy.AtRCPT, a.scope)
-	c.Route, c.Domain, c.Findings, c.Personal = a.route, a.To.Domain(), early, a.personal
-	if len(a.found) > 0 {
-		c.Findings = slices.Concat(early, a.found)
-	}
+	c := tx.caseOfAsk(a, early, a.found)
 	d := tx.decideCase(&c)
 	a.added = c.Added
 	if d.Shadow {

@@ -75,11 +75,7 @@ type staged struct{ Module }
 // Postpone returns CheckSender, except for mail in the name of a shared provider. Only SPF shows that the client is
 // the provider's server, whose reputation one customer must not spoil.
 func (m staged) Postpone(s *filter.Session, e *filter.Envelope, ch *filter.Channel) func(context.Context) {
-	known := m.Sites
-	if known == nil {
-		known = sites.Default()
-	}
-	if known.Of(dkim.Domain(cmp.Or(e.From.Domain(), s.Helo)))&sites.Mailbox != 0 {
+	if m.Sites.IsShared(dkim.Domain(cmp.Or(e.From.Domain(), s.Helo))) {
 		return nil
 	}
 	return func(ctx context.Context) { m.CheckSender(ctx, s, e, ch) }

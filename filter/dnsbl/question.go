@@ -8,6 +8,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/filter"
+	"sluice/internal/cluster/deadline"
 	"sluice/internal/cluster/stack"
 	"sluice/policy"
 )
@@ -22,13 +23,6 @@ type question struct {
 	answer
 	reason string // the list's explanation, unless the score is below 0
 }
-
-// known is a context that has ended. With it the resolver answers only from its cache.
-var known = func() context.Context {
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	return ctx
-}()
 
 // ask queries lists about subjects, all at the same time, and returns the queries with answers.
 func (m *Module) ask(ctx context.Context, lists []*list, about []subject) []question {
@@ -48,7 +42,7 @@ func (m *Module) ask(ctx context.Context, lists []*list, about []subject) []ques
 	for i := range all {
 		q := &all[i]
 		// Most answers are cached: senders come again, and newsletters have the same links.
-		if q.answer = q.list.ask(known, m.settings.Resolver, q.name); q.result == isTimeout || q.result == isListed {
+		if q.answer = q.list.ask(deadline.Ended, m.settings.Resolver, q.name); q.result == isTimeout || q.result == isListed {
 			if own == nil {
 				own = q
 				continue

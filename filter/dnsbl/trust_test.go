@@ -17,6 +17,7 @@ import (
 
 	"sluice/dns"
 	"sluice/filter"
+	"sluice/internal/cluster/deadline"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -47,7 +48,7 @@ func (f *fake) set(zone, habit string) {
 }
 
 func (f *fake) LookupList(ctx context.Context, name string) ([]netip.Addr, error) {
-	if ctx == known {
+	if ctx == deadline.Ended {
 		return nil, &net.DNSError{Err: "not known", IsTimeout: true}
 	}
 	_, zone, _ := strings.Cut(name, ".in.") // 2.2.0.192.in.zen

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"sluice/filter"
-	"sluice/filter/sites"
 	"sluice/internal/filter/sender"
 )
 
@@ -71,7 +70,7 @@ func (m Module) senderSubjects(from sender.Sender, identities []filter.Identity)
 		subjects = append(subjects, from.Other)
 	}
 	for _, i := range identities {
-		if d := filter.RegisteredDomain(i.Domain); i.Authenticates && i.Method != "dmarc" && !m.isShared(i.Domain) && !slices.Contains(subjects, d) {
+		if d := filter.RegisteredDomain(i.Domain); i.Authenticates && i.Method != "dmarc" && !m.Sites.IsShared(i.Domain) && !slices.Contains(subjects, d) {
 			subjects = append(subjects, d)
 		}
 	}
@@ -82,15 +81,6 @@ func (m Module) senderSubjects(from sender.Sender, identities []filter.Identity)
 // server is not counted, or one customer would spoil it for all.
 func (m Module) comesFromProvider(identities []filter.Identity) bool {
 	return slices.ContainsFunc(identities, func(i filter.Identity) bool {
-		return i.Method == "spf" && i.Authenticates && m.isShared(i.Domain)
+		return i.Method == "spf" && i.Authenticates && m.Sites.IsShared(i.Domain)
 	})
-}
-
-// isShared reports whether anybody can get an address in a domain.
-func (m Module) isShared(domain string) bool {
-	list := m.Sites
-	if list == nil {
-		list = sites.Default()
-	}
-	return list.Of(domain)&sites.Mailbox != 0
 }

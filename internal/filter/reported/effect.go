@@ -1,12 +1,12 @@
 package reported
 
 import (
-	"math"
 	"strconv"
 	"time"
 
 	"sluice/filter"
 	"sluice/fingerprint"
+	"sluice/internal/cluster/decay"
 	"sluice/internal/filter/catalog"
 )
 
@@ -24,12 +24,12 @@ var Matched = filter.NewTopic[[]fingerprint.Match]()
 type Message struct {
 	Matches []fingerprint.Match
 	Sender  string // as sender.Sender.Proven
-	Author  string // the address in From, if that is authenticated
+	Author  string // the address in From as Hide returns it, if that is authenticated
 }
 
 // MayTag reports whether FindTag can find anything for any recipient. It is much faster.
 func (x *Index) MayTag(m Message) bool {
-	return len(m.Matches) > 0 || m.Author != "" && x.count(key{kind: ofAuthor, what: Hide(m.Author)}) > 0
+	return len(m.Matches) > 0 || m.Author != "" && x.count(key{kind: ofAuthor, what: m.Author}) > 0
 }
 
 // FindTag returns the report for which a message is tagged for a recipient, and its rule, or nil.
@@ -44,7 +44,7 @@ func (x *Index) FindTag(m Message, recipient string) (_ *Record, rule string) {
 		}
 		return nil
 	}
-	if r := findLatest(key{kind: ofAuthor, who: user, what: Hide(m.Author)}); r != nil {
+	if r := findLatest(key{kind: ofAuthor, who: user, what: m.Author}); r != nil {
 		return r, RuleSender
 	}
 	for _, match := range m.Matches {
@@ -145,7 +145,7 @@ type Counts interface {
 }
 
 // fade returns what is left of a count that is as old as a report.
-func (x *Index) fade(r *Record) float32 { return float32(math.Exp2(-x.ageOf(r).Hours() / (7 * 24))) }
+func (x *Index) fade(r *Record) float32 { return float32(decay.Left(x.ageOf(r))) }
 
 // AddHit counts a message that a report has affected. Each counts as if it were as old as the report, so that
 // CountHits can make up for the fading.

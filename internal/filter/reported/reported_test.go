@@ -104,7 +104,7 @@ func BenchmarkList(b *testing.B) {
 func TestNewHolderInheritsNoReport(t *testing.T) {
 	x, names := fillIndex(0)
 	for _, want := range []bool{true, false} {
-		r, _ := x.FindTag(Message{Author: "a@x.test"}, "ann@school.test")
+		r, _ := x.FindTag(Message{Author: Hide("a@x.test")}, "ann@school.test")
 		if listed := x.List(Scope{Mailbox: "ann@school.test"}, nil, 1); r != nil != want || len(listed) > 0 != want {
 			t.Errorf("since %d: tagged for %v, listed %v", names.Since, r, listed)
 		}

@@ -1,12 +1,10 @@
 package site
 
 import (
-	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
 
-	"sluice/filter/sites"
 	"sluice/internal/tenant/group"
 	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
@@ -147,5 +145,5 @@ func (s *Site) ListedFor(mailbox string, o policy.Origin) policy.Listing {
 
 // IsShared implements quarantine.OriginSite.
 func (s *Site) IsShared(domain string) bool {
-	return cmp.Or(s.conf().KnownSites, sites.Default()).Of(domain)&sites.Mailbox != 0
+	return s.conf().KnownSites.IsShared(domain)
 }
