@@ -95,6 +95,7 @@ func New(config Config) (*Catalogue, error) {
 		c.now = time.Now
 	}
 	forGood := min(config.Memory/goodShare, mostGood) &^ 63
+	preferHugePages(memory[:forGood])
 	c.Good = newGood(memory[:forGood], c.now)
 	memory = memory[forGood:]
 	forLate := len(memory) / deliveredShare / entrySize * entrySize

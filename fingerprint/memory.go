@@ -21,6 +21,12 @@ func allocate(octets int64) ([]byte, error) {
 	return b, nil
 }
 
+// preferHugePages is for a table that a few messages touch all over. With small pages, nearly each access would miss the
+// processor's cache of pages (TLB).
+func preferHugePages(table []byte) {
+	_ = unix.Madvise(table, unix.MADV_HUGEPAGE) // not every kernel has them
+}
+
 // as returns memory as a slice of numbers or entries. They are aligned, because mappings begin at a
 // page.
 func as[T uint32 | uint64 | entry](b []byte) []T {

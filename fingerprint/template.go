@@ -1,7 +1,7 @@
 package fingerprint
 
 import (
-	"slices"
+	"sync"
 	"sync/atomic"
 )
 
@@ -56,14 +56,16 @@ func (g *Good) usageOf(h uint32, o Owner) usage {
 	return 0
 }
 
-// usagesOf returns usageOf each hash.
-func (g *Good) usagesOf(hashes []uint32, o Owner) []usage {
+// usageLists are reused, as each message needs two of up to 32 KiB.
+var usageLists = sync.Pool{New: func() any { return new([]usage) }}
+
+// appendUsages appends usageOf each hash.
+func (g *Good) appendUsages(all []usage, hashes []uint32, o Owner) []usage {
 	for _, h := range hashes {
 		atomic.LoadUint32(&g.usageWindow(h, o)[0]) // see preload
 	}
-	all := make([]usage, len(hashes))
-	for i, h := range hashes {
-		all[i] = g.usageOf(h, o)
+	for _, h := range hashes {
+		all = append(all, g.usageOf(h, o))
 	}
 	return all
 }
@@ -98,14 +100,17 @@ func (g *Good) use(h uint32, o Owner, u, flags usage) {
 // learnTemplate counts the hashes of a good message, and flags its template, if it has one. The flags
 // tell the template from an insert that then comes many times too. Call it with writing held.
 func (g *Good) learnTemplate(m *Marks, o Owner, known bool) {
-	hashes := slices.Grow(slices.Clip(m.order), len(m.Files)+len(m.Links))
+	others := make([]uint32, 0, len(m.Files)+len(m.Links))
 	for _, f := range m.Files {
-		hashes = append(hashes, uint32(fileKey(f)))
+		others = append(others, uint32(fileKey(f)))
 	}
 	for _, l := range m.Links {
-		hashes = append(hashes, uint32(l))
+		others = append(others, uint32(l))
 	}
-	usages := g.usagesOf(hashes, o) // all before the first change, as a text may have a hash twice
+	list := usageLists.Get().(*[]usage)
+	defer usageLists.Put(list)
+	*list = g.appendUsages(g.appendUsages((*list)[:0], m.order, o), others, o)
+	usages := *list // all before the first change, as a text may have a hash twice
 	var flags usage
 	switch l := layoutOf(usages[:len(m.order)], leastUses); {
 	case l.longest < leastInsert || l.isReworded():
@@ -114,8 +119,11 @@ func (g *Good) learnTemplate(m *Marks, o Owner, known bool) {
 	case !l.isPadded():
 		flags = inTemplate
 	}
-	for i, h := range hashes {
+	for i, h := range m.order {
 		g.use(h, o, usages[i], flags)
+	}
+	for i, h := range others {
+		g.use(h, o, usages[len(m.order)+i], flags)
 	}
 }
 
@@ -181,7 +189,10 @@ func (l *layout) isPadded() bool { return l.first > 2*(l.repeated-l.last) }
 // withoutTemplate returns the excerpt of a message that leaves out its sender's template, or nil if
 // it has none.
 func (g *Good) withoutTemplate(m *Marks, o Owner) *Marks {
-	usages, template := g.usagesOf(m.order, o), usage(leastUses)
+	list := usageLists.Get().(*[]usage)
+	defer usageLists.Put(list)
+	*list = g.appendUsages((*list)[:0], m.order, o)
+	usages, template := *list, usage(leastUses)
 	l := layoutOf(usages, template)
 	if l.longest < leastInsert || l.isReworded() || l.isPadded() {
 		template = inTemplate

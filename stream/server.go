@@ -261,7 +261,10 @@ func (s *session) proxyHeader() bool {
 		return false
 	}
 	s.conn.SetReadDeadline(time.Now().Add(proxyHeaderWait))
-	r := bufio.NewReaderSize(s.conn, proxyHeaderMax)
+	r := proxyReaders.Get().(*bufio.Reader)
+	defer proxyReaders.Put(r)
+	defer r.Reset(nil)
+	r.Reset(s.conn)
 	h, err := proxyproto.Read(r)
 	if err != nil {
 		return false
@@ -286,6 +289,8 @@ func (s *session) proxyHeader() bool {
 // proxyHeaderMax bounds a PROXY header: version 2 with its TLVs may have
 // 64 KiB, of which balancers use some hundred octets.
 const proxyHeaderMax = 4 << 10
+
+var proxyReaders = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, proxyHeaderMax) }}
 
 // ended removes a session that has ended. After the last one, it wakes Shutdown.
 func (s *Server) ended(ss *session) {

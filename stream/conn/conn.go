@@ -114,6 +114,7 @@ func (c *Conn) StartTLSClient(ctx context.Context, cfg *tls.Config) error {
 }
 
 func (c *Conn) startTLS(ctx context.Context, t *tls.Conn) error {
+	c.records = recordCursor{on: true}
 	if err := t.HandshakeContext(ctx); err != nil {
 		return err
 	}

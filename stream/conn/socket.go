@@ -30,8 +30,9 @@ type socket struct {
 	tcp *net.TCPConn    // nil if Conn is not TCP
 	raw syscall.RawConn // nil likewise
 
-	ahead   Input  // octets that were read before they were wanted, by a PROXY header's reader or for the record layer
-	reading uint8  // how Read gets octets, see below
+	ahead   Input // octets that were read before they were wanted, by a PROXY header's reader or for the record layer
+	reading uint8 // how Read gets octets, see below
+	records recordCursor
 	cork    []byte // where Write gathers records; nil: they leave as they come
 	written int64  // octets written
 
@@ -130,7 +131,8 @@ func (s *socket) Read(p []byte) (int, error) {
 		}
 	}
 	if s.ahead.Len() > 0 {
-		n := copy(p, s.ahead.Bytes())
+		next := s.ahead.Bytes()
+		n := copy(p, next[:s.records.advance(next[:min(len(next), len(p))])])
 		s.ahead.Use(n)
 		s.ahead.Release()
 		return n, nil
@@ -138,6 +140,13 @@ func (s *socket) Read(p []byte) (int, error) {
 	if s.reading == fromAhead {
 		return 0, ErrWouldBlock
 	}
+	n, err := s.readFromPeer(p)
+	s.records.skip(p[:n])
+	return n, err
+}
+
+// readFromPeer waits for octets, and reads them into p.
+func (s *socket) readFromPeer(p []byte) (int, error) {
 	if s.raw == nil {
 		return s.Conn.Read(p)
 	}

@@ -455,6 +455,9 @@ func (z *zipReader) tail() {
 		return
 	}
 	n := min(k.size, endSize+1<<16)
+	if len(z.ends) > 0 && k.size-z.ends[len(z.ends)-1] >= endSize { // only a later one matters
+		n = min(n, k.size-z.ends[len(z.ends)-1])
+	}
 	b := make([]byte, n)
 	_, _ = k.ReadAt(b, k.size-n)
 	i := bytes.LastIndex(b[:len(b)-endSize+4], []byte(sigEnd))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
@@ -40,7 +41,7 @@ func (m Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 }
 
 func newExcerpt(ch *filter.Channel) *excerpt {
-	x := &excerpt{channel: ch}
+	x := &excerpt{channel: ch, text: texts.Get().(*text)}
 	filter.Shown.Subscribe(ch, x.addText)
 	return x
 }
@@ -57,7 +58,7 @@ const (
 // An excerpt is the beginning of a message's text, and the names of its files.
 type excerpt struct {
 	channel   *filter.Channel
-	text      text
+	text      *text // nil after Close
 	files     []string
 	messageID string
 
@@ -138,7 +139,15 @@ func (*excerpt) IsReady() bool                 { return true }
 func (*excerpt) Write([]byte)                  {}
 func (*excerpt) PartData(*filter.Part, []byte) {}
 func (*excerpt) ClosePart(*filter.Part)        {}
-func (*excerpt) Close()                        {}
+
+func (x *excerpt) Close() {
+	*x.text = text{octets: x.text.octets[:0]}
+	texts.Put(x.text)
+	x.text = nil
+}
+
+// texts are reused, as most mail that may be held is not.
+var texts = sync.Pool{New: func() any { return new(text) }}
 
 // A text has the first vault.MaxText octets of what is added. Runs of blanks are one space and at most one line is
 // empty, as the layout of a page would otherwise leave no room for its words.
