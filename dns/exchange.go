@@ -13,6 +13,8 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 	"github.com/miekg/dns"
+
+	"sluice/internal/cluster/deadline"
 )
 
 const (
@@ -39,10 +41,10 @@ var questions = map[string]*metrics.Counter{
 
 // resolve returns the servers' answer to q. If it ends with an alias, resolve asks for the target.
 func (r *Resolver) resolve(q question, p purpose) *answer {
-	deadline := time.Now().Add(r.settings.Load().Timeout)
+	until := time.Now().Add(r.settings.Load().Timeout)
 	a := &answer{authentic: true, life: longestLife}
 	for hops := maxAliases; hops >= 0; {
-		m, err := r.exchange(q, p, deadline)
+		m, err := r.exchange(q, p, until)
 		if err != nil {
 			return failed(err, nil)
 		}
@@ -70,10 +72,10 @@ type reply struct {
 // answer, or an error if each server reported an error or was silent.
 //
 // Nearly always the first server answers in time, so the caller's goroutine asks it.
-func (r *Resolver) exchange(q question, p purpose, deadline time.Time) (m *dns.Msg, err *net.DNSError) {
+func (r *Resolver) exchange(q question, p purpose, until time.Time) (m *dns.Msg, err *net.DNSError) {
 	servers := r.servers()
 	first := r.first(len(servers))
-	ctx, cancel := context.WithDeadline(r.ctx, deadline)
+	ctx, cancel := deadline.After(r.ctx, time.Until(until))
 	defer cancel()
 	replies := make(chan reply, maxAttempts) // room for all
 	var others sync.WaitGroup

@@ -2,6 +2,7 @@ package dns
 
 import (
 	"context"
+	"errors"
 	"net"
 	"os"
 	"sync"
@@ -39,9 +40,8 @@ func (p *sockets) send(ctx context.Context, server string, query *dns.Msg) (*dns
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(ctx, func() { _ = s.SetDeadline(time.Unix(1, 0)) })
-	m, err := s.exchange(query)
-	if !stop() || err != nil || !s.loopback || !p.keep(server, s) {
+	m, reusable, err := s.exchange(ctx, query)
+	if !reusable || !s.loopback || !p.keep(server, s) {
 		s.Close()
 	}
 	return m, err
@@ -90,15 +90,19 @@ func (p *sockets) closeKept() {
 	p.kept = nil
 }
 
+// watchAfter is how long an exchange takes no notice of a cancelled context: 50 ms. Most answers come sooner, and save the
+// work of watching it.
+const watchAfter = 50 * time.Millisecond
+
 // exchange sends a query and waits for its answer, in two system calls. As in package stream/conn, they do not
 // notify Go's scheduler. The query leaves inside Read, so that Read can wait at once and still misses no answer.
-func (s *socket) exchange(query *dns.Msg) (m *dns.Msg, err error) {
+func (s *socket) exchange(ctx context.Context, query *dns.Msg) (m *dns.Msg, reusable bool, err error) {
 	out, err := query.PackBuffer(s.buffer[:])
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	var errno syscall.Errno
-	err = s.raw.Read(func(fd uintptr) (done bool) {
+	step := func(fd uintptr) (done bool) {
 		if out != nil {
 			errno = sendNow(fd, out)
 			out = nil
@@ -113,14 +117,26 @@ func (s *socket) exchange(query *dns.Msg) (m *dns.Msg, err error) {
 				return true
 			}
 		}
-	})
+	}
+	until := time.Now().Add(watchAfter)
+	if at, ok := ctx.Deadline(); ok && at.Before(until) {
+		until = at
+	}
+	_ = s.SetReadDeadline(until) // if it fails, so does Read
+	reusable, err = true, s.raw.Read(step)
+	_ = s.SetReadDeadline(time.Time{})
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		stop := context.AfterFunc(ctx, func() { _ = s.SetDeadline(time.Unix(1, 0)) })
+		err = s.raw.Read(step)
+		reusable = stop()
+	}
 	switch {
 	case err != nil:
-		return nil, err
+		return nil, false, err
 	case errno != 0:
-		return nil, os.NewSyscallError("udp", errno)
+		return nil, false, os.NewSyscallError("udp", errno)
 	}
-	return m, nil
+	return m, reusable, nil
 }
 
 // sendNow and receiveNow move one datagram, without waiting.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"sluice/internal/cluster/deadline"
 	"sluice/internal/cluster/stack"
 	"sluice/internal/filter/stage"
 )
@@ -133,7 +134,7 @@ func (ch *Channel) perform(ctx context.Context, f task) {
 			ch.board.settle()
 		}
 	}()
-	ctx, cancel := context.WithTimeout(ctx, ch.entry.Deadline)
+	ctx, cancel := deadline.After(ctx, ch.entry.Deadline)
 	defer cancel()
 	overtime := time.AfterFunc(ch.entry.Deadline, func() {
 		ch.entry.left.Add(1)

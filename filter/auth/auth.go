@@ -24,6 +24,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
 	"sluice/filter/sites"
+	"sluice/internal/cluster/deadline"
 	"sluice/policy"
 )
 
@@ -93,5 +94,5 @@ func (m Module) IsPrompt(s *filter.Session) bool { return m.exempts(s.Address())
 
 // limited returns a context for a group of look-ups, with the module's deadline.
 func (m Module) limited(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(ctx, m.deadline())
+	return deadline.After(ctx, m.deadline())
 }

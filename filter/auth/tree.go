@@ -123,15 +123,19 @@ func isNotFound(err error) bool {
 func beside(n int, f func(i int)) {
 	var running sync.WaitGroup
 	var panicked atomic.Bool
-	for i := range n {
-		running.Go(func() {
-			defer func() {
-				if recover() != nil { // the value may name a domain: it is not kept
-					panicked.Store(true)
-				}
-			}()
-			f(i)
-		})
+	call := func(i int) {
+		defer func() {
+			if recover() != nil { // the value may name a domain: it is not kept
+				panicked.Store(true)
+			}
+		}()
+		f(i)
+	}
+	for i := 1; i < n; i++ {
+		running.Go(func() { call(i) })
+	}
+	if n > 0 {
+		call(0)
 	}
 	running.Wait()
 	if panicked.Load() {

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/cluster/deadline"
 	"sluice/internal/filter/stage"
 	"sluice/policy"
 )
@@ -139,7 +140,7 @@ func (m *Module) checkNames(ctx context.Context, s *filter.Session, ch *filter.C
 	if !m.judges(s) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, m.settings.Timeout)
+	ctx, cancel := deadline.After(ctx, m.settings.Timeout)
 	defer cancel()
 	if s.Helo == "" {
 		m.checkHostName(ctx, s.Address(), ch)

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"sluice/filter"
+	"sluice/internal/cluster/deadline"
 	"sluice/internal/filter/stage"
 )
 
@@ -73,7 +74,7 @@ func (m staged) MayList(s *filter.Session) bool {
 
 // limited returns a context for the queries of one stage. The caller must cancel it.
 func (m *Module) limited(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(ctx, m.settings.Timeout)
+	return deadline.After(ctx, m.settings.Timeout)
 }
 
 // asks reports whether any list is queried about one of the kinds.
