@@ -160,7 +160,10 @@ func (r *Resolver) begin(ctx context.Context, name string, kind uint16, p purpos
 	if known.current(now) {
 		return pending{known: known, purpose: p}
 	}
-	l := pending{known: failed(timedOut, known.old(now)), purpose: p}
+	l := pending{known: unanswered, purpose: p}
+	if old := known.old(now); old != nil {
+		l.known = failed(timedOut, old)
+	}
 	if ctx.Err() != nil {
 		return l
 	}
@@ -201,6 +204,9 @@ func (l pending) await(ctx context.Context) *answer {
 		return l.known.serve(l.purpose)
 	}
 }
+
+// unanswered is the result of a look-up that ends early, if no earlier answer is known.
+var unanswered = failed(timedOut, nil)
 
 // timedOut is the error for a question that no server answered in time.
 var timedOut = &net.DNSError{Err: "no answer in time", IsTimeout: true, IsTemporary: true}

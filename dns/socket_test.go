@@ -1,10 +1,12 @@
 package dns
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/miekg/dns"
 )
@@ -68,5 +70,32 @@ func TestOnlySocketsOnLoopbackAreKept(t *testing.T) {
 	}
 	if got := r.Servers()[0].Reason; got != "connection refused" {
 		t.Errorf("the reason is %q", got)
+	}
+}
+
+func TestExchangeThatOutlastsWatchAfter(t *testing.T) {
+	for _, isAnswered := range []bool{true, false} {
+		server, err := net.ListenPacket("udp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer server.Close()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		query := new(dns.Msg).SetQuestion("x.test.", dns.TypeA)
+		out, _ := new(dns.Msg).SetReply(query).Pack()
+		go func() {
+			_, from, _ := server.ReadFrom(make([]byte, udpSize))
+			if time.Sleep(2 * watchAfter); isAnswered {
+				server.WriteTo(out, from)
+			} else {
+				cancel()
+			}
+		}()
+		var p sockets
+		defer p.closeKept()
+		if _, err := p.send(ctx, server.LocalAddr().String(), query); (err == nil) != isAnswered || (len(p.kept) == 1) != isAnswered {
+			t.Errorf("answered %t: %v, and %d sockets are kept", isAnswered, err, len(p.kept))
+		}
 	}
 }

@@ -26,7 +26,7 @@ type question struct {
 
 // ask queries lists about subjects, all at the same time, and returns the queries with answers.
 func (m *Module) ask(ctx context.Context, lists []*list, about []subject) []question {
-	var all []question
+	all := make([]question, 0, 2*len(about)) // mostly two lists of addresses, or a host and its domain
 	for _, l := range lists {
 		for _, s := range about {
 			if !l.asks(s.kind) || !m.works(l) {

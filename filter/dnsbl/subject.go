@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"sluice/filter"
@@ -22,14 +23,13 @@ type subject struct {
 // reversed returns an IP address in the form of lists: the octets of IPv4 (RFC 5782 section 2.1) or
 // the nibbles of IPv6 (section 2.4), the last one first.
 func reversed(a netip.Addr) string {
+	if a = a.Unmap(); a.Is4() {
+		o := a.As4()
+		return netip.AddrFrom4([4]byte{o[3], o[2], o[1], o[0]}).String()
+	}
 	var b strings.Builder
-	octets := a.Unmap().AsSlice()
-	for i := len(octets) - 1; i >= 0; i-- {
-		if len(octets) == 4 {
-			fmt.Fprintf(&b, "%d.", octets[i])
-		} else {
-			fmt.Fprintf(&b, "%x.%x.", octets[i]&15, octets[i]>>4)
-		}
+	for _, octet := range slices.Backward(a.AsSlice()) {
+		fmt.Fprintf(&b, "%x.%x.", octet&15, octet>>4)
 	}
 	return strings.TrimSuffix(b.String(), ".")
 }

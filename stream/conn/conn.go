@@ -36,8 +36,17 @@ func (c *Conn) TLS() *tls.Conn { return c.tls }
 
 // TLSText returns version and cipher, as in "TLS1.3 TLS_AES_128_GCM_SHA256".
 func TLSText(st tls.ConnectionState) string {
-	return strings.ReplaceAll(tls.VersionName(st.Version), " ", "") + " " + tls.CipherSuiteName(st.CipherSuite)
+	key := [2]uint16{st.Version, st.CipherSuite}
+	text, ok := tlsTexts.Load(key)
+	if !ok {
+		text = strings.ReplaceAll(tls.VersionName(st.Version), " ", "") + " " + tls.CipherSuiteName(st.CipherSuite)
+		tlsTexts.Store(key, text)
+	}
+	return text.(string)
 }
+
+// tlsTexts has the few results of TLSText, as tls.CipherSuiteName builds the list of all ciphers at each call.
+var tlsTexts sync.Map
 
 // Unread puts back octets that were read and not used: the next reads begin with them.
 func (c *Conn) Unread(p []byte) { c.ahead.Put(p) }
