@@ -42,13 +42,18 @@ func missingSetup() string {
 	return ""
 }
 
-// runSetup runs "sluice setup --apply" once, for the server at to. It returns the folder that stands for /etc/sluice.
-func (e *env) runSetup(ctx context.Context, to string) (string, error) {
-	binary, err := e.sluice(ctx)
+// runSetup runs "sluice setup --apply" once for a peer, for the server at to. It returns the folder that stands for /etc/sluice.
+// Each binary writes its own file, since an earlier release refuses the keys of a later one.
+func (e *env) runSetup(ctx context.Context, name, binary, to string) (_ string, err error) {
+	if binary == "" {
+		binary, err = e.sluice(ctx)
+	} else {
+		binary, err = filepath.Abs(binary)
+	}
 	if err != nil {
 		return "", err
 	}
-	dir, err := e.folder("setup-host")
+	dir, err := e.folder(name + "-host")
 	if err != nil {
 		return "", err
 	}
@@ -120,7 +125,7 @@ func adaptSetup(text, etc string, c sluiceConfig) (string, error) {
 
 // startAsSetUp starts a binary, or else that of the run, with setup's configuration and a store of its own.
 func (e *env) startAsSetUp(ctx context.Context, name, binary, to string) (*running, error) {
-	etc, err := e.runSetup(ctx, to)
+	etc, err := e.runSetup(ctx, name, binary, to)
 	if err != nil {
 		return nil, err
 	}
