@@ -10,22 +10,19 @@ import (
 	"sluice/stream/unpack"
 )
 
-const (
-	// leastForInvoice is the points of a false invoice for its charge and for the way to undo it: 4.
-	leastForInvoice = 4
-	// longestInvoice is how much of a PDF is searched for text: 256 KiB.
-	longestInvoice = 256 << 10
-)
+// longestInvoice is how much of a PDF is searched for text: 256 KiB.
+const longestInvoice = 256 << 10
 
-// isFalseInvoice reports whether a text tells of a charge and gives a number to call against it. True invoices do that too,
-// but they come from the seller: not from a freemail address, nor from a stranger to the product that they name.
+// isFalseInvoice reports whether a text tells of a charge, and gives a number to call against it. Honest mail has one of
+// the further signs: a bank expects a denial, a dealer names the product, a landlady at a freemail address offers a refund.
 func (t *traits) isFalseInvoice(text *phrases.Reader) bool {
 	p := &text.Points
-	if !text.Phone || p[phrases.Callback] == 0 || t.home {
+	if !text.Phone || p[phrases.Charge] == 0 || t.home || t.sites.IsBrand(t.from) {
 		return false
 	}
+	denial, product := p[phrases.Denial] > 0, p[phrases.Product] > 0
 	isFree := t.sites.Of(t.from)&(sites.Mailbox|sites.Hosting) != 0
-	return p[phrases.Callback]+p[phrases.Charge] >= leastForInvoice && (isFree || p[phrases.Product] > 0 && !t.sites.IsBrand(t.from))
+	return denial && product || (denial || product) && p[phrases.Refund] > 0 || isFree && (denial || p[phrases.Callback] >= 3)
 }
 
 // PartData keeps the beginning of the first PDF beside a short text without links. Reading all would cost too much.

@@ -3,6 +3,8 @@ package links
 import (
 	"bytes"
 	"strings"
+
+	"sluice/internal/parse/css"
 )
 
 // A kind is a set of properties that a tag has by its name.
@@ -64,6 +66,7 @@ const (
 	media
 	language
 	dimension
+	marker // see css.IsMarker
 	attrKinds
 )
 
@@ -74,6 +77,9 @@ func wanted(name []byte) attrKind {
 			return unwanted
 		}
 		name = name[colon+1:] // xlink:href, v:src
+	}
+	if css.IsMarker(name) {
+		return marker
 	}
 	return wantedWithoutPrefix(name)
 }

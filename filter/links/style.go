@@ -34,11 +34,26 @@ func (p *page) beginAttribute(z *tokenizer) {
 		return
 	}
 	t := &p.styled
+	if z.want == marker {
+		t.addMarker(z, nil)
+		return
+	}
 	if t.repeated = t.had>>z.want&1 != 0 || slices.Contains(z.attr.get(), ':'); t.repeated {
 		return
 	}
 	if t.had |= 1 << z.want; z.want == hiddenFlag {
 		t.Hints.Apply(&css.Style{Set: css.Display, Hiding: css.Display})
+	}
+}
+
+// addMarker adds the key of an attribute that selectors may ask for.
+func (t *styledTag) addMarker(z *tokenizer, value []byte) {
+	key := css.NewMarkerKey(z.attr.get(), value)
+	switch t.repeated = slices.Contains(t.keys, key); {
+	case len(t.keys) >= css.MostKeys:
+		t.Hints.Doubted = css.All
+	case !t.repeated:
+		t.keys = append(t.keys, key)
 	}
 }
 
@@ -53,6 +68,8 @@ func (t *styledTag) addHint(z *tokenizer, v []byte) {
 		if t.keys, all = css.AppendClasses(t.keys, v); !all {
 			t.Hints.Doubted = css.All
 		}
+	case z.want == marker:
+		t.addMarker(z, v)
 	case z.want == identifier:
 		t.keys = append(t.keys, css.NewKey('#', v))
 	case z.want == fontColor && string(tag) == "font", z.want == bodyColor && string(tag) == "body":

@@ -84,6 +84,8 @@ y<div HIDDEN="false">no<br></div>es
 <p style="color:#fff;text-shadow:0 0 1px #000">yes
 <div><span hidden>no</div>yes
 <span style="background:#000"><div>yes
+«[data-x],p[aria-hidden="true"],[class~=x]{display:none}»<p data-x>no<p aria-hidden="true">no<p class=x>no<p aria-hidden=false>yes
+«[class=x],[data-x=a]{display:none}»<p class="x y" data-x=b data-x=a>yes
 <p hidden>no<div>yes
 <ul><li hidden>no<li>yes
 <h1 hidden>no</h2>yes

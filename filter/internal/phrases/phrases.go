@@ -304,7 +304,7 @@ func (r *Reader) addPhrase(t *table, h hash) {
 		r.found[r.nFound] = h
 		r.nFound++
 		r.Points[e.kind] += int(e.points)
-		if e.kind == Product {
+		if e.kind == Product || e.kind == Denial {
 			r.Points[Callback] += int(e.points)
 		}
 		if e.kind == Callback { // such as "helpline"

@@ -19,8 +19,11 @@ const (
 	Threat                // an account, a parcel or a payment is said to be in danger
 	Callback              // an invoice asks for a call
 	Everyday              // greetings and requests of scams, which honest letters have too
-	Charge                // words of false invoices that true ones have too
+	Charge                // money is taken
 	Product               // what false invoices charge for; counts for Callback too
+	Denial                // "if you did not order this"; likewise
+	Refund                // the money can be had back
+	Complaint             // a customer writes such words about himself
 	Formal                // phrases of scams that lawyers and offices have too
 	Legal                 // terms of true demands, which scams have no use for
 	Survey                // the reader is asked for an opinion
@@ -36,7 +39,7 @@ const (
 var kindByName = map[string]Kind{
 	"scam": Scam, "extortion": Extortion, "sales": Sales, "opt_out": OptOut, "lure": Lure, "threat": Threat, "callback": Callback,
 	"everyday": Everyday, "charge": Charge, "product": Product, "call": call, "million": million, "currency": currency,
-	"formal": Formal, "legal": Legal, "survey": Survey, "reward": Reward,
+	"formal": Formal, "legal": Legal, "survey": Survey, "reward": Reward, "denial": Denial, "refund": Refund, "complaint": Complaint,
 }
 
 // longestPhrase is the greatest number of words in a phrase: 10, as each character of Japanese is one.

@@ -76,7 +76,7 @@ func TestLogos(t *testing.T) {
 
 func TestFalseInvoices(t *testing.T) {
 	const (
-		text            = "Your subscription has been renewed, and $399 will be charged. For a refund call +1 (888) 555-0142."
+		text            = "Your subscription has been renewed, and $399 will be charged. If you did not allow this, call +1 (888) 555-0142."
 		stopped, spared = "text.callback text.stock", "!text.callback !text.stock"
 	)
 	pdf := func(text string) string {
@@ -87,10 +87,12 @@ func TestFalseInvoices(t *testing.T) {
 		{"a@gmail.com", "Content-Type: text/calendar\n\nDESCRIPTION:" + text, stopped},
 		{"a@gmail.com", pdf(text), stopped},
 		{"a@x.test", pdf("Norton. " + text), stopped},
+		{"a@x.test", pdf(text + " We will refund it."), stopped},
+		{"a@x.test", pdf("Invoice. 1 Norton licence. Phone 020 7946 0123"), spared},
 		{"a@norton.com", pdf("Norton. " + text), spared},
 		{"a@x.test", "\n" + text, spared},
 		{"a@gmail.com", "\n" + strings.Replace(text, "+1 (888) 555-0142", "me", 1), spared},
-		{"a@gmail.com", pdf("Piano lessons. Missed ones will be charged. If you wish to cancel, call 020 7946 0123."), spared},
+		{"a@gmail.com", pdf("Piano lessons. Missed ones will be charged. If you wish to cancel for a refund, call 020 7946 0123."), spared},
 	})
 }
 

@@ -29,13 +29,27 @@ func NewKey(sign byte, name []byte) Key {
 	return Key(h>>32<<32 | uint64(capitals))
 }
 
-// mostKeys limits the name, id and classes of one element: 64.
-const mostKeys = 64
+// longestMarker limits the name of a marker: 23 octets, as the reader of HTML cuts longer ones.
+const longestMarker = 23
+
+// IsMarker reports whether selectors for an attribute are followed: data-* and aria-*, but for those with addresses.
+func IsMarker(name []byte) bool {
+	if len(name) > longestMarker {
+		return false
+	}
+	return hasPrefix(name, "aria-") || hasPrefix(name, "data-") && !hasPrefix(name, "data-src") && string(name) != "data-href" && !bytes.HasSuffix(name, []byte("url"))
+}
+
+// NewMarkerKey returns the key of such an attribute with a value, or with nil for any value.
+func NewMarkerKey(name, value []byte) Key { return NewKey(0, name) ^ NewKey('=', value) ^ 1<<32 }
+
+// MostKeys limits the classes and markers of one element: 64.
+const MostKeys = 64
 
 // AppendClasses appends the keys for the value of a class attribute, and reports whether all had room.
 func AppendClasses(keys []Key, value []byte) (_ []Key, all bool) {
 	for class, rest := cutWord(value); len(class) > 0; class, rest = cutWord(rest) {
-		if len(keys) >= mostKeys {
+		if len(keys) >= MostKeys {
 			return keys, false
 		}
 		keys = append(keys, NewKey('.', class))
@@ -165,14 +179,43 @@ func (s *selector) readCondition(b []byte) (n int) {
 		s.add(NewKey(0, b[:n]))
 		s.specificity++
 	case c == '[', c == '(':
-		s.unsure = true
 		if n = bytes.IndexAny(b, "])") + 1; n == 0 {
 			n = len(b)
+		}
+		if c != '[' || b[n-1] != ']' || !s.readAttribute(b[1:n-1]) {
+			s.unsure = true
 		}
 	case c != '*' || n > 1:
 		s.unsure = true
 	}
 	return n
+}
+
+// readAttribute reads what stands in brackets, and reports whether it is understood.
+func (s *selector) readAttribute(b []byte) bool {
+	name, value, hasValue := bytes.Cut(b, []byte("="))
+	if n := len(value); n > 2 && value[0] == value[n-1] && (value[0] == '"' || value[0] == '\'') {
+		value = value[1 : n-1]
+	} else if hasValue && (n == 0 || isDigit(value[0])) {
+		return false
+	}
+	isSign := func(c byte) bool { return inName[c] == 0 }
+	switch {
+	case slices.ContainsFunc(value, isSign):
+		return false
+	case hasValue && string(name) == "id":
+		s.add(NewKey('#', value))
+	case hasValue && string(name) == "class~":
+		s.add(NewKey('.', value))
+	case hasValue && string(name) == "class": // in doubt, as with another case of letters: the element may have further classes
+		s.add(NewKey('.', value) ^ 1)
+	case IsMarker(name) && !slices.ContainsFunc(name, isSign):
+		s.add(NewMarkerKey(name, value))
+	default:
+		return false
+	}
+	s.specificity += 1 << 4
+	return true
 }
 
 // match reports whether keys of a selector fit the element at a depth. It sets s.otherCase if a name may not.
