@@ -89,6 +89,7 @@ func TestFalseInvoices(t *testing.T) {
 		{"a@x.test", pdf("Norton. " + text), stopped},
 		{"a@x.test", pdf(text + " We will refund it."), stopped},
 		{"a@x.test", pdf("Invoice. 1 Norton licence. Phone 020 7946 0123"), spared},
+		{"a@gmail.com", "\nYou have charged $399. I did not authorize that. Refund it, or call 020 7946 0123.", spared},
 		{"a@norton.com", pdf("Norton. " + text), spared},
 		{"a@x.test", "\n" + text, spared},
 		{"a@gmail.com", "\n" + strings.Replace(text, "+1 (888) 555-0142", "me", 1), spared},

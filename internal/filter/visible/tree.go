@@ -5,6 +5,9 @@ import "sluice/internal/parse/css"
 // mostOpen limits the elements inside each other: 256. A further one takes the place of the innermost.
 const mostOpen = 256
 
+// mostCrossed limits the elements that stay open when one around them ends: 16. Their looks must be found anew.
+const mostCrossed = 16
+
 // A tree has the open elements of a page. It follows the main rules by which browsers mend markup (HTML section 13.2.6).
 type tree struct {
 	open     []element
@@ -136,7 +139,7 @@ func (t *tree) finish(tag *Tag) {
 			}
 			crossed = crossed || e.kind >= block
 			continue
-		case crossed && tag.kind >= phrase && tag.kind <= anchor: // the block stays open
+		case crossed && tag.kind >= phrase && tag.kind <= anchor && len(t.open)-i <= mostCrossed: // the block stays open
 			t.endAroundBlock(i)
 		default:
 			t.closeFrom(i)

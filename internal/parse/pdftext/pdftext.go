@@ -1,5 +1,5 @@
 // Package pdftext finds the words in a small PDF, well enough to look for phrases. It reads streams in the order of the
-// file, and takes all fonts for one. It cannot read pictures or encrypted files. What a PDF does is for stream/unpack to find.
+// file, and takes fonts in object streams for one. It cannot read pictures or encrypted files. What a PDF does is for stream/unpack to find.
 package pdftext
 
 import (
@@ -16,29 +16,38 @@ import (
 // Limits for one file, enough for an invoice.
 const (
 	mostStreams = 16
+	mostFonts   = 16
 	mostDecoded = 128 << 10 // octets of those together
 	mostCodes   = 4096      // of characters in fonts
 )
 
 // Extract returns the text of a file, in UTF-8.
 func Extract(file []byte) []byte {
-	r := reader{letters: map[code]rune{}}
+	r := reader{file: file, merged: font{}, maps: map[string]font{}, fonts: map[string]font{}}
 	var pages [][]byte
 	for _, s := range decodeStreams(file) {
-		if bytes.Contains(s, []byte("begincmap")) {
-			r.readMap(s)
-		} else if bytes.Contains(s, []byte("BT")) {
-			pages = append(pages, s)
+		if bytes.Contains(s.data, []byte("begincmap")) {
+			r.letters = font{}
+			r.maps[s.object] = r.letters
+			r.readMap(s.data)
+		} else if bytes.Contains(s.data, []byte("BT")) {
+			pages = append(pages, s.data)
 		}
 	}
 	for _, page := range pages {
+		r.letters = r.merged
 		r.readPage(page)
 	}
 	return r.text
 }
 
+type stream struct {
+	object string // its number
+	data   []byte
+}
+
 // decodeStreams returns the streams that may be pages or maps of characters.
-func decodeStreams(file []byte) (all [][]byte) {
+func decodeStreams(file []byte) (all []stream) {
 	for left := mostDecoded; left > 0 && len(all) < mostStreams; {
 		dict, data, ok := bytes.Cut(file, []byte("stream"))
 		if !ok {
@@ -49,13 +58,15 @@ func decodeStreams(file []byte) (all [][]byte) {
 			continue
 		}
 		data, file, _ = bytes.Cut(data, []byte("endstream"))
-		dict = dict[bytes.LastIndex(dict, []byte("obj"))+1:]
+		head := dict[:max(0, bytes.LastIndex(dict, []byte(" 0 obj")))]
+		dict = dict[len(head):]
+		object := head[len(bytes.TrimRight(head, "0123456789")):]
 		has := func(name string) bool { return bytes.Contains(dict, []byte(name)) }
 		if has("/Subtype") && !has("/Form") || has("/Length1") || has("/N ") || has("/XRef") { // pictures, fonts, profiles, objects
 			continue
 		}
 		decoded := decode(bytes.TrimLeft(data, " \r\n"), has, left)
-		all, left = append(all, decoded), left-len(decoded)
+		all, left = append(all, stream{string(object), decoded}), left-len(decoded)
 	}
 	return all
 }
@@ -86,8 +97,14 @@ func newCode(b []byte) (c code) {
 	return c
 }
 
+type font map[code]rune
+
 type reader struct {
-	letters map[code]rune
+	file    []byte
+	maps    map[string]font // by the number of their object
+	fonts   map[string]font // by name
+	merged  font
+	letters font // in use
 	defined int
 	text    []byte
 }
@@ -123,10 +140,35 @@ func (r *reader) readMap(b []byte) {
 func (r *reader) define(first, last, letter code) {
 	for c := first; c.value <= last.value && r.defined < mostCodes; c.value++ {
 		r.defined++
-		if _, known := r.letters[c]; !known {
-			r.letters[c] = rune(letter.value + c.value - first.value)
+		r.letters[c] = rune(letter.value + c.value - first.value)
+		if _, known := r.merged[c]; !known {
+			r.merged[c] = r.letters[c]
 		}
 	}
+}
+
+// findFont follows a name such as /F1 to its font, and that to its map.
+func (r *reader) findFont(name string) font {
+	if _, sought := r.fonts[name]; !sought && len(r.fonts) < mostFonts {
+		_, dict, _ := bytes.Cut(r.file, []byte("\n"+findReference(r.file, name)+" 0 obj"))
+		dict, _, _ = bytes.Cut(dict, []byte("endobj"))
+		r.fonts[name] = r.maps[findReference(dict, "/ToUnicode")]
+	}
+	if r.fonts[name] == nil {
+		return r.merged
+	}
+	return r.fonts[name]
+}
+
+// findReference returns the number of the object that an entry refers to.
+func findReference(b []byte, key string) string {
+	for found := true; found; {
+		_, b, found = bytes.Cut(b, []byte(key+" "))
+		if rest := bytes.TrimLeft(b, "0123456789"); bytes.HasPrefix(rest, []byte(" 0 R")) {
+			return string(b[:len(b)-len(rest)])
+		}
+	}
+	return "none"
 }
 
 // leastGap is the least distance between two words: 180 thousandths of the font's size.
@@ -134,9 +176,12 @@ const leastGap = 180
 
 // readPage reads the strings of a page, with a blank wherever it moves to another line (section 9.4).
 func (r *reader) readPage(b []byte) {
-	var t, last token
-	for inArray := false; len(b) > 0; last = t {
+	var t, last, before token
+	for inArray := false; len(b) > 0; before, last = last, t {
 		switch t, b = cutToken(b); {
+		case last.is("/Lang"), last.is("/ActualText"): // not shown
+		case t.is("Tf") && !before.isString && bytes.HasPrefix(before.text, []byte("/")):
+			r.letters = r.findFont(string(before.text))
 		case t.isString:
 			r.addString(t.text)
 		case t.is("["), t.is("]"):

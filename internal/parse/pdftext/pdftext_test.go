@@ -23,6 +23,10 @@ func deflated(data string) string {
 
 // Each says "call (us)".
 var files = []string{
+	// Two fonts with the same code.
+	"<</A 4 0 R/B 5 0 R>>\n4 0 obj<</ToUnicode 21 0 R>>endobj\n5 0 obj<</ToUnicode 31 0 R>>endobj\n" +
+		"2" + object("", "begincmap beginbfchar <01><63>") + "3" + object("", "begincmap beginbfchar <01><61>") +
+		object("", `/P<</Lang(en)>>BDC BT /A 9 Tf <01>Tj /B 9 Tf (\1ll (us))Tj ET`),
 	object("", `BT (c\141ll)Tj 0 -14 Td (\(u)Tj 5 0 Td (s\))Tj ET`),
 	object("/Subtype/Image", "BT (no)") + deflated(`BT [(ca)-20<6c6c>-300((us))]TJ ET`),
 	object("", `BT <0003000100090008>Tj T* ((us))Tj ET`) +
