@@ -36,6 +36,7 @@ func enrolAtPartedPods(t *testing.T, n int, stores ...store.Store) (pods []*fact
 	a, recovery, _ := factor.Enrol(enrolled, appSecret, appCode(), time.Now())
 	saveAll(t, b, Change{Owner: enrolled, Kind: factor.Kind, Value: a.Text()})
 	time.Sleep(30 * time.Second)
+	t.Cleanup(func() { time.Sleep(time.Second) }) // for the stores that nobody has waited for
 	return pods, recovery
 }
 
@@ -78,10 +79,6 @@ func TestCodesAtOnce(t *testing.T) {
 			if signedIn += app; app > 1 || spare > 1 || guesses > 5 {
 				t.Errorf("seed %d: a code worked %d times, a recovery code %d times, and %d guesses were answered", seed, app, spare, guesses)
 			}
-			for _, s := range stores {
-				s.(*storetest.Faulty).Set(nil)
-			}
-			time.Sleep(time.Second)
 		})
 	}
 	if signedIn == 0 {
