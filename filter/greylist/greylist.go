@@ -40,7 +40,6 @@ type Memory interface {
 const (
 	ruleNew    = "greylist.new"
 	rulePassed = "greylist.passed"
-	ruleFailed = "greylist.failed" // published by the chain
 )
 
 // Rules of the module.

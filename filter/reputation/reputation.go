@@ -42,7 +42,6 @@ const (
 	ruleGood    = module + ".good"
 	ruleBad     = module + ".bad"
 	ruleUnknown = module + ".unknown"
-	ruleFailed  = module + ".failed" // published by the chain
 )
 
 // Rules of the module.
