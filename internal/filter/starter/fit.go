@@ -54,7 +54,7 @@ const (
 	// A written example counts as much as so many real ones: it stands for kinds that public mail lacks.
 	writtenWeight = 3
 	// fits is the number of orders in which the trainer gets the examples. Their mean depends less on the last examples.
-	fits = 6
+	fits = 18
 )
 
 // Fit returns the file of a model. It depends on the examples and their order alone, and its length only on the written ones.
