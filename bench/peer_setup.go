@@ -65,6 +65,7 @@ func (e *env) runSetup(ctx context.Context, name, binary, to string) (_ string, 
 	go func() {
 		runtime.LockOSThread() // for good, so that no other goroutine gets into its namespace
 		done <- e.runSetupOffline(ctx, dir, binary, to)
+		select {} // if the thread ended, Pdeathsig would kill the peers that were started on it earlier
 	}()
 	return written, <-done
 }
