@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/filter"
 	"sluice/filter/filtertest"
 )
 
@@ -54,6 +55,22 @@ func TestHiddenText(t *testing.T) {
 		"margin-left:-10px", "background-color:transparent", "height:-.-", ";:;",
 	} {
 		pages[hide(style)] = false
+	}
+	long := strings.Repeat("A", filter.TextSize)
+	for before, want := range map[string]bool{
+		"<details>": true, "<dialog>": true, "<datalist open>": true, "<noscript>": true,
+		"<details open>": false, `<dialog open="">`: false, "<details></details>": false,
+		"<style>p:not(.a){display:none}</style><p>":               true,
+		"<style>[salt]{display:none}</style><p salt>":             true,
+		`<style>p[title^=a]{opacity:0}</style><p title="ab">`:     true,
+		"<style>[salt],[hidden]{display:none}</style><p title>":   false,
+		"<style>img+p,p:empty,p::after,{display:none}</style><p>": false,
+		"<style>" + long + "</style>":                             true,
+		"<!--" + long + "-->":                                     true,
+		text + text + text + "<!--" + long + "-->":                false,
+		`<img src="data:image/png;base64,` + long + `">`:          false,
+	} {
+		pages[before+text] = want
 	}
 	for page, want := range pages {
 		m := message("Content-Type: text/html", page)

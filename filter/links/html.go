@@ -251,6 +251,9 @@ func (z *tokenizer) name(b []byte) int {
 		z.state = inTag
 		return n
 	}
+	if z.depth == 0 {
+		z.page.styled.Attributes.Add(into.get())
+	}
 	if z.want = wanted(into.get()); z.want >= styles {
 		z.page.beginAttribute(z)
 	}

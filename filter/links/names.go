@@ -59,6 +59,7 @@ const (
 	classes
 	identifier
 	hiddenFlag
+	openFlag
 	fontColor
 	fontSize
 	bodyColor
@@ -96,7 +97,7 @@ var attributes = [attrKinds]string{
 	markup:  "srcdoc",
 
 	classes: "class", identifier: "id", hiddenFlag: "hidden", fontColor: "color", fontSize: "size", bodyColor: "text",
-	backColor: "bgcolor", media: "media", language: "type", dimension: "width height",
+	backColor: "bgcolor", media: "media", language: "type", dimension: "width height", openFlag: "open",
 }
 
 // A knownAttribute is an entry of attributesByShape.

@@ -43,6 +43,7 @@ type page struct {
 		logo bool // it has a picture that may be one
 	}
 	file     []byte      // the whole markup, if people open the page as a file
+	size     int         // octets of markup
 	letters  int         // octets of visible text that are not blank, up to visible.Exact
 	picture  pictureSize // of the largest inside an anchor
 	hidden   hidden
@@ -84,7 +85,7 @@ func (p *page) free() {
 	p.anchor.open, p.anchor.text, p.anchor.long = false, p.anchor.text[:0], false
 	p.shown.on, p.letters, p.picture, p.hasText, p.pictureFirst = false, 0, noPicture, false, false
 	p.hidden, p.cleaned = hidden{p.hidden.letters[:0], p.hidden.shown[:0]}, emptied(p.cleaned)
-	p.markup, p.betweenWords, p.calendar = nil, false, nil
+	p.markup, p.betweenWords, p.calendar, p.size = nil, false, nil, 0
 	pages.Put(p)
 }
 
@@ -99,12 +100,13 @@ func emptied(b []byte) []byte {
 // close handles what is known only at the end of the text.
 func (p *page) close() {
 	if p.part.HTML {
+		cut := p.isCut()
 		p.html.close()
 		p.endAnchor()
 		p.unused()
 		p.view.Release()
 		if p.isMail() {
-			p.end()
+			p.end(cut)
 		}
 	}
 	p.s.traits.quote.endLine()
@@ -115,6 +117,11 @@ func (p *page) close() {
 	if p.sight.wanted {
 		p.publishSight(true)
 	}
+}
+
+// isCut reports whether the page has reached filter.TextSize, other than in a picture that was pasted into it.
+func (p *page) isCut() bool {
+	return p.size > filter.TextSize-utf8.UTFMax && (string(p.html.tag.get()) != "img" || !hasPrefixFold(p.html.value, "data:image/"))
 }
 
 // address receives an address that the finder found, and its tricks.

@@ -92,6 +92,7 @@ func (s *scanner) Text(p *filter.Part, b []byte) {
 	}
 	if p.HTML {
 		pg.html.write(b)
+		pg.size += len(b)
 		pg.betweenWords = false
 		if carries(p) {
 			pg.file = append(pg.file, b...)

@@ -41,6 +41,7 @@ func (p *page) beginAttribute(z *tokenizer) {
 	if t.repeated = t.had>>z.want&1 != 0 || slices.Contains(z.attr.get(), ':'); t.repeated {
 		return
 	}
+	t.Open = t.Open || z.want == openFlag
 	if t.had |= 1 << z.want; z.want == hiddenFlag {
 		t.Hints.Apply(&css.Style{Set: css.Display, Hiding: css.Display})
 	}

@@ -204,14 +204,14 @@ func (t *traits) calls(text string) {
 	t.called = append(t.called, strings.ToLower(text[start:at+1+end]))
 }
 
-// end notes the traits of a page at its end.
-func (p *page) end() {
+// end notes the traits of a page at its end. cut reports that the rest is not read.
+func (p *page) end(cut bool) {
 	t := &p.s.traits
 	t.letters = max(t.letters, p.letters)
 	if m := p.markup; m != nil {
 		m.Shown, m.Hidden = min(t.letters, muchText), max(m.Hidden, min(len(p.hidden.letters), muchHidden))
 	}
-	if t.anchors <= fewLinks && p.hidden.isMuch() {
+	if t.anchors <= fewLinks && (cut && p.letters < muchText || p.hidden.isMuch()) {
 		p.s.note(hiddenText, p.place(nil), "")
 	}
 	if p.isPicture() {

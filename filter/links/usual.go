@@ -140,6 +140,9 @@ func (z *tokenizer) readUsualTag(b []byte) (i int) {
 		if names != nil {
 			names.AddAttribute(z.attr.b[:n])
 		}
+		if z.depth == 0 {
+			z.page.styled.Attributes.Add(z.attr.b[:n])
+		}
 		if z.want >= styles {
 			z.page.beginAttribute(z)
 		}

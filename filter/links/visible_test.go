@@ -32,6 +32,8 @@ func readVisible(t testing.TB, page string, sizes ...int) string {
 // Each of these pages shows "yes", once. « and » enclose a style sheet.
 var pagesWithYes = strings.Split(strings.NewReplacer("«", "<style>", "»", "</style>").Replace(`<div hidden>no</div>yes
 y<div HIDDEN="false">no<br></div>es
+<title>no</title><details>yes
+<details hidden>no</details>yes
 <template><p>no</template>yes
 <p hidden style="display:block">yes
 <p x:hidden aria-hidden="true">yes

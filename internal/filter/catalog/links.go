@@ -34,7 +34,7 @@ var Links = Table{
 		Note: "Does not apply if the reader can unsubscribe."},
 	{Name: "links.recipient", Score: 1, Reason: trackingLink, Text: "A link contains the recipient's address.",
 		Note: "Does not apply if the reader can unsubscribe."},
-	{Name: "links.hidden_text", Score: 4.5, Reason: hiddenText, Text: "A page with at most 5 links hides 400 letters or more by its style.",
+	{Name: "links.hidden_text", Score: 4.5, Reason: hiddenText, Text: "A page with at most 5 links hides 400 letters or more by its style, or has little text in its first 2 MiB.",
 		Note: "A copy of its shown text does not count."},
 	{Name: "links.plain", Score: 2.2, Reason: plainLinks, Gravity: Slight, Flags: Everyday, Text: "A page has 1 to 5 links, and none uses https.",
 		Note: "Does not apply where links.lone or links.elsewhere could, unless From fails authentication. Nor if all links show their address, and are the sender's own or in a legal complaint."},

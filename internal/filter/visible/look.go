@@ -74,7 +74,7 @@ func (l *look) apply(s *css.Style, k kind) {
 
 // findHiding returns the properties that hide an element, as many do only together with another.
 func findHiding(s *css.Style, k kind) (hiding, doubted css.Properties) {
-	hiding, doubted = s.Hiding&(css.Display|css.Opacity|css.MaxHeight|css.Clip|css.ClipPath|css.Transform|css.Margins|inherited), s.Doubted
+	hiding, doubted = s.Hiding&(css.Display|css.Opacity|css.MaxHeight|css.Clip|css.ClipPath|css.Transform|css.Margins|css.Suspected|inherited), s.Doubted|css.Suspected
 	if s.Hiding&css.Overflow != 0 && k < cell {
 		hiding |= s.Hiding & css.Extents
 	}

@@ -7,10 +7,13 @@ type Tag struct {
 	Style css.Style // from the attribute style
 	Hints css.Style // from others, such as hidden and bgcolor, over which style sheets take precedence
 
+	Attributes css.Attributes
+
 	name    css.Key
 	kind    kind
 	end     bool
 	isBreak bool // it ends a word
+	Open    bool // it has that attribute
 }
 
 // A kind says how elements of some name nest.
@@ -38,6 +41,15 @@ const (
 // SetName completes the tag. name has small letters.
 func (t *Tag) SetName(name []byte, end, isBreak bool) {
 	t.name, t.kind, t.end, t.isBreak = css.NewKey(0, name), kindOf(name), end, isBreak
+	switch string(name) { // browsers hide their text, but mail programs that drop the tags show it
+	case "details", "dialog":
+		if t.Open {
+			break
+		}
+		fallthrough
+	case "datalist", "noscript", "audio", "video", "canvas", "meter", "progress", "rp":
+		t.Hints.Hiding |= css.Suspected
+	}
 }
 
 func kindOf(name []byte) kind {

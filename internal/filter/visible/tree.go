@@ -36,7 +36,7 @@ func (t *tree) reset() {
 
 func (t *tree) push(tag *Tag, keys []css.Key) {
 	t.open = append(t.open, element{Tag: *tag})
-	t.path.Push(tag.name, keys)
+	t.path.Push(tag.name, keys, tag.Attributes)
 }
 
 // closeFrom closes the element at a depth, and those inside it.

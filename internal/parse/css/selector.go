@@ -64,8 +64,9 @@ type Path struct {
 }
 
 type level struct {
-	start int     // in Path.keys
-	bits  keyBits // of the element and its ancestors
+	start      int     // in Path.keys
+	bits       keyBits // of the element and its ancestors
+	attributes Attributes
 }
 
 // keyBits has a bit for each of some keys. Most selectors need one that a path lacks.
@@ -74,8 +75,8 @@ type keyBits [2]uint64
 func (b *keyBits) add(k Key) { b[k>>54&1] |= 1 << (k >> 48 & 63) }
 
 // Push adds an element.
-func (p *Path) Push(name Key, others []Key) {
-	l := level{start: len(p.keys)}
+func (p *Path) Push(name Key, others []Key, attributes Attributes) {
+	l := level{start: len(p.keys), attributes: attributes}
 	if n := len(p.levels); n > 0 {
 		l.bits = p.levels[n-1].bits
 	}
@@ -110,7 +111,9 @@ type selector struct {
 	keys        [7]Key
 	size        uint8
 	unsure      bool // it has further conditions, which are not understood
+	unlikely    bool // one of them is other than :not() or one of the attributes
 	specificity uint16
+	attributes  Attributes // that the element needs, besides markers
 }
 
 // Combinators in selector.keys.
@@ -121,7 +124,7 @@ const (
 
 func (s *selector) add(k Key) {
 	if int(s.size) == len(s.keys) {
-		s.size, s.unsure = 0, true
+		s.size, s.unsure, s.unlikely = 0, true, true
 	}
 	s.keys[s.size] = k
 	s.size++
@@ -148,7 +151,7 @@ func cutSelector(list []byte) (s selector, rest []byte) {
 		case c == '>':
 			pending = child
 		case c == '+', c == '~':
-			s.size, s.unsure = 0, true
+			s.size, s.unsure, s.unlikely = 0, true, true
 		default:
 			if pending != 0 && s.size > 0 {
 				s.add(pending)
@@ -159,7 +162,9 @@ func cutSelector(list []byte) (s selector, rest []byte) {
 		}
 		list = list[n:]
 	}
-	s.unsure = s.unsure || pending == child || len(list) == whole
+	if pending == child || len(list) == whole {
+		s.unsure, s.unlikely = true, true
+	}
 	return s, list[min(1, len(list)):]
 }
 
@@ -184,11 +189,38 @@ func (s *selector) readCondition(b []byte) (n int) {
 		}
 		if c != '[' || b[n-1] != ']' || !s.readAttribute(b[1:n-1]) {
 			s.unsure = true
+			s.suspectAttribute(b[:n])
 		}
 	case c != '*' || n > 1:
-		s.unsure = true
+		s.unsure, s.unlikely = true, s.unlikely || string(b[:n]) != ":not"
 	}
 	return n
+}
+
+// Attributes is a Bloom filter of the names of an element's attributes.
+type Attributes uint64
+
+// Add adds a name with small letters, which must not be empty.
+func (a *Attributes) Add(name []byte) {
+	h := (uint64(name[0])<<16 | uint64(name[len(name)-1])<<8 | uint64(len(name))) * 0x9e3779b97f4a7c15
+	*a |= 1<<(h>>58) | 1<<(h>>52&63) | 1<<(h>>46&63) | 1<<(h>>40&63)
+}
+
+// suspectAttribute notes the name in a condition in brackets that is not understood.
+func (s *selector) suspectAttribute(b []byte) {
+	if b[0] != '[' {
+		return
+	}
+	if end := bytes.IndexAny(b, "]=~|^$*"); end > 0 {
+		b = b[:end]
+	}
+	var space [longestMarker + 1]byte
+	switch name := lower(space[:], trim(b[1:])); string(name) {
+	case "", "hidden", "class", "id", "style", "role", "dir": // followed anyway, or too common to go by the name alone
+		s.unlikely = true
+	default:
+		s.attributes.Add(name)
+	}
 }
 
 // readAttribute reads what stands in brackets, and reports whether it is understood.

@@ -49,6 +49,11 @@ type rule struct {
 // findShown returns the properties by which a style may show text.
 func (s *Style) findShown() Properties { return s.Set&^(s.Hiding&^Background) | s.Doubted&^s.Hiding }
 
+// mayHide reports whether a rule whose selector is not fully understood is likely to hide the elements that fit the rest.
+func (r *rule) mayHide() bool {
+	return !r.unlikely && r.style.Hiding&(Display|Visibility|Opacity) != 0
+}
+
 func bucketOf(k Key) int {
 	if k == 0 {
 		return buckets
@@ -136,7 +141,9 @@ func (s *Sheet) addRule(selectors, block []byte, reach Reach) {
 		r.selector, selectors = cutSelector(selectors)
 		if r.unsure && r.size == 0 {
 			s.anywhere, unsure = s.anywhere|style.findShown(), true
-			continue
+			if r.attributes == 0 || !r.mayHide() {
+				continue
+			}
 		}
 		for _, k := range r.keys[:r.size] {
 			if k > child {
@@ -175,6 +182,7 @@ func (s *Sheet) Cascade(style *Style, path *Path, depth int, own *Style, inHidde
 		}
 	}
 	style.Apply(own)
+	style.Hiding |= unsure & Suspected
 	if s.incomplete || s.steps > mostSteps {
 		unsure = All
 	}
@@ -192,7 +200,8 @@ func (s *Sheet) searchList(list int, path *Path, depth int) (unsure Properties) 
 	return unsure | s.findRules(first[bucketOf(0)], path, depth)
 }
 
-// findRules adds the matching rules of a bucket to s.found. It returns what others may show, if they match.
+// findRules adds the matching rules of a bucket to s.found. It returns what others may show, if they match,
+// and Suspected if they may hide.
 func (s *Sheet) findRules(at uint16, path *Path, depth int) (unsure Properties) {
 	has := path.levels[depth].bits
 	for ; at != 0 && s.steps <= mostSteps; at = s.rules[at-1].next {
@@ -203,7 +212,9 @@ func (s *Sheet) findRules(at uint16, path *Path, depth int) (unsure Properties) 
 		switch s.otherCase = false; {
 		case !s.match(r.keys[:r.size], path, depth):
 		case r.unsure:
-			unsure |= r.style.findShown()
+			if unsure |= r.style.findShown() &^ Suspected; r.mayHide() && r.attributes&^path.levels[depth].attributes == 0 {
+				unsure |= Suspected
+			}
 		default:
 			if s.found = append(s.found, uint32(r.specificity)<<16|uint32(at-1)); s.otherCase {
 				unsure |= r.style.Set

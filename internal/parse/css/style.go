@@ -31,6 +31,7 @@ const (
 	MarginLeft
 	MarginTop
 	Indent
+	Suspected  // no property, and never Set: something that is not followed may hide the element
 	Outline    // letters have no shadow, stroke or filling
 	Picture    // the background has none
 	Foreground // see Style.Color
