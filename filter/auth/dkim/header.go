@@ -3,7 +3,6 @@ package dkim
 import (
 	"bytes"
 	"crypto/sha256"
-	"slices"
 	"strings"
 )
 
@@ -20,7 +19,7 @@ type header struct {
 // A field is one header field in the text, with its folded lines.
 type field struct {
 	begin, colon, end int
-	name              int // index in header.names
+	nameEnd           int // before any blanks
 	above             int // index of the next field of this name further up, or -1
 }
 
@@ -53,10 +52,6 @@ func (h *header) split() {
 	if !bytes.HasSuffix(h.text, crlf) {
 		h.text = append(h.text, crlf...) // a message without a body may lack the last line end
 	}
-	if h.named == nil {
-		h.named = make(map[string]int)
-	}
-	var space [64]byte // avoids allocations for most names
 	for at := 0; at < len(h.text); {
 		f := field{begin: at, end: fieldEnd(h.text, at)}
 		at = f.end
@@ -65,7 +60,23 @@ func (h *header) split() {
 			continue
 		}
 		f.colon = f.begin + colon
-		key := appendLower(space[:0], bytes.TrimRight(h.text[f.begin:f.colon], blanks))
+		f.nameEnd = f.colon
+		if h.text[f.colon-1] <= ' ' {
+			f.nameEnd = f.begin + len(bytes.TrimRight(h.text[f.begin:f.colon], blanks))
+		}
+		h.fields = append(h.fields, f)
+	}
+}
+
+// indexNames fills named and names, which only signatures need.
+func (h *header) indexNames() {
+	if h.named == nil {
+		h.named = make(map[string]int)
+	}
+	var space [64]byte // avoids allocations for most names
+	for place := range h.fields {
+		f := &h.fields[place]
+		key := appendLower(space[:0], h.text[f.begin:f.nameEnd])
 		i, known := h.named[string(key)]
 		if !known {
 			i = len(h.names)
@@ -73,9 +84,7 @@ func (h *header) split() {
 			h.names = append(h.names, name{lowest: -1})
 		}
 		n := &h.names[i]
-		f.name, f.above = i, n.lowest
-		n.lowest = len(h.fields)
-		h.fields = append(h.fields, f)
+		f.above, n.lowest = n.lowest, place
 	}
 }
 
@@ -98,14 +107,12 @@ func (h *header) value(f *field) []byte { return h.text[f.colon+1 : f.end] }
 
 // of returns the indexes of the fields with a name in lower case, from the top.
 func (h *header) of(name string) (places []int) {
-	i, ok := h.named[name]
-	if !ok {
-		return nil
+	var space [64]byte // avoids allocations for most names
+	for place, f := range h.fields {
+		if f.nameEnd-f.begin == len(name) && string(appendLower(space[:0], h.text[f.begin:f.nameEnd])) == name {
+			places = append(places, place)
+		}
 	}
-	for place := h.names[i].lowest; place >= 0; place = h.fields[place].above {
-		places = append(places, place)
-	}
-	slices.Reverse(places)
 	return places
 }
 
@@ -132,7 +139,9 @@ func (h *header) pick(word string) *field {
 // sum returns the hash of the fields that a signature lists, followed by the signature itself
 // without the value of b= (RFC 6376 section 3.7).
 func (h *header) sum(signature *field, all tags, form canonical) (sum digest) {
-	h.turn++
+	if h.turn++; h.turn == 1 {
+		h.indexNames()
+	}
 	hash := sha256.New()
 	list, _ := all.get("h")
 	for word := range strings.SplitSeq(list.value, ":") {
