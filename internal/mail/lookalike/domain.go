@@ -6,6 +6,8 @@ import (
 
 	"golang.org/x/net/idna"
 	"golang.org/x/net/publicsuffix"
+
+	"sluice/internal/mail/dnsname"
 )
 
 // The shortest names that are compared, in characters before the ending. Among shorter ones honest
@@ -30,10 +32,7 @@ type Domain struct {
 
 // NewDomain returns the Domain for a name in lower case with A-labels.
 func NewDomain(domain string) Domain {
-	d := Domain{whole: domain, registered: domain}
-	if registered, err := publicsuffix.EffectiveTLDPlusOne(domain); err == nil {
-		d.registered = registered
-	}
+	d := Domain{whole: domain, registered: dnsname.Domain(domain)}
 	label, ending, _ := strings.Cut(d.registered, ".")
 	if d.ending = ending; strings.Contains(ending, ".") {
 		_, public := publicsuffix.PublicSuffix(d.registered)

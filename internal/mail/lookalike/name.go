@@ -37,7 +37,7 @@ func Words(text string) (words []string) {
 		plain = plainer.Replace(plain)
 	}
 	return strings.FieldsFunc(shapes.Replace(plain), func(r rune) bool {
-		return !unicode.In(r, unicode.L, unicode.N, unicode.Mc)
+		return !unicode.IsLetter(r) && !unicode.IsNumber(r) && !unicode.Is(unicode.Mc, r)
 	})
 }
 
