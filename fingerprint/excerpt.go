@@ -30,18 +30,24 @@ func (m *Marks) excerpt(text []uint32, skip func(key uint64) bool) *Marks {
 
 // An anchorFilter has a bit for each hash by which slots find an excerpt, in 32 KiB. Bits are never
 // cleared: one too many costs only a look into slots.
-type anchorFilter [1 << 13]atomic.Uint32
+type anchorFilter struct {
+	used atomic.Bool // without an excerpt, the bits need not be fetched from memory
+	bits [1 << 13]atomic.Uint32
+}
 
-func (f *anchorFilter) add(h uint32) { f[h/32%uint32(len(f))].Or(1 << (h % 32)) }
+func (f *anchorFilter) add(h uint32) {
+	f.used.Store(true)
+	f.bits[h/32%uint32(len(f.bits))].Or(1 << (h % 32))
+}
 
 func (f *anchorFilter) mayHave(h uint32) bool {
-	return f[h/32%uint32(len(f))].Load()&(1<<(h%32)) != 0
+	return f.used.Load() && f.bits[h/32%uint32(len(f.bits))].Load()&(1<<(h%32)) != 0
 }
 
 // sharedExcerpt returns what a message shares with an excerpt that it is a copy of, or nil. Without it,
 // the report of a copy from elsewhere, or at another pod, would bring the template into the campaign.
 func (c *Catalogue) sharedExcerpt(s *Sketch) *Marks {
-	if !slices.ContainsFunc(s.order, c.anchors.mayHave) {
+	if !c.anchors.used.Load() || !slices.ContainsFunc(s.order, c.anchors.mayHave) {
 		return nil
 	}
 	for _, m := range c.Lookup(&Sketch{Marks: s.Marks}, nil) {

@@ -43,10 +43,13 @@ func (m *Marks) limit() uint32 {
 // pick returns the hashes that a campaign keeps of the text, ascending: the first and the smallest,
 // without those that skip reports. skip may be nil.
 func (m *Marks) pick(skip func(uint32) bool) (text []uint32) {
+	var had [8]uint64 // a bit for each hash in text, which spares most searches
 	take := func(from []uint32, most int) {
 		for i := 0; i < len(from) && len(text) < most; i++ {
-			if h := from[i]; (skip == nil || !skip(h)) && !slices.Contains(text, h) {
-				text = append(text, h)
+			h := from[i]
+			word, bit := &had[h/64%8], uint64(1)<<(h%64)
+			if (skip == nil || !skip(h)) && (*word&bit == 0 && h != excerptMark || !slices.Contains(text, h)) {
+				text, *word = append(text, h), *word|bit
 			}
 		}
 	}
