@@ -136,13 +136,13 @@ func (b *board) eachNote(f func(note)) {
 // findings returns prior, followed by b's findings except those about single recipients. It does
 // not change prior, and allocates only if it adds findings.
 func (b *board) findings(prior []policy.Finding) []policy.Finding {
-	all := slices.Clip(prior)
+	added := make([]policy.Finding, 0, 16) // on the stack
 	b.eachNote(func(n note) {
 		if n.to == 0 {
-			all = append(all, n.Finding)
+			added = append(added, n.Finding)
 		}
 	})
-	return all
+	return append(slices.Clip(prior), added...)
 }
 
 // collect calls of for each channel, in chain order, and returns all the texts together.

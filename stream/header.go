@@ -115,7 +115,9 @@ func fields(block []byte) iter.Seq2[int, []byte] {
 	}
 }
 
-func isEmptyLine(field []byte) bool { return len(bytes.Trim(field, "\r\n")) == 0 }
+func isEmptyLine(field []byte) bool {
+	return len(field) == 0 || field[0] <= '\r' && len(bytes.Trim(field, "\r\n")) == 0
+}
 
 // fieldEnd returns the offset after the field that begins at p[at], folded lines included
 // (RFC 5322 section 2.2.3). The empty line that ends a header is never folded.

@@ -162,7 +162,7 @@ func (s *scanner) judgeTemplate() {
 		if f, hit := templateRules[i].judge(&s.message); hit && s.message.excused {
 			s.putOff(f)
 		} else if hit {
-			ch, sum := s.channel, s.traits
+			ch, sum, f := s.channel, s.traits, f // only this copy is allocated
 			sum.WhenChecked(func(p traits.Proof) { sum.PublishTemplate(ch, f, p) })
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"sluice/internal/parse/byteset"
 	"sluice/stream/mime"
 )
 
@@ -135,13 +136,15 @@ func isReply(text []byte) bool {
 	return len(text) >= 3 && text[0]|0x20 == 'r' && text[1]|0x20 == 'e' && text[2] == ':'
 }
 
+var lineEnds = byteset.Of("\r\n")
+
 // unfold appends value to dst without line ends and outer blanks (RFC 5322 section 2.2.3). QUIRK:
 // some programs begin continuation lines with several blanks, which count as one.
 func unfold(dst, value []byte) []byte {
 	value = bytes.TrimSpace(value)
 	for {
-		i := bytes.IndexAny(value, "\r\n")
-		if i < 0 {
+		i := lineEnds.Find(value)
+		if i == len(value) {
 			return append(dst, value...)
 		}
 		dst = append(dst, value[:i]...)

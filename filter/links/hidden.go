@@ -1,6 +1,7 @@
 package links
 
 import (
+	"hash/maphash"
 	"unicode"
 	"unicode/utf8"
 )
@@ -51,13 +52,14 @@ func (h *hidden) isMuch() bool {
 		return false
 	}
 	type run = [leastCopied]rune
-	runs := map[run]bool{}
-	for shown := appendLetters(nil, h.shown, len(h.shown)); len(shown) >= leastCopied; shown = shown[1:] {
-		runs[run(shown)] = true
+	shown := appendLetters(make([]rune, 0, len(h.shown)), h.shown, len(h.shown))
+	runs := make(map[uint64]bool, len(shown))
+	for ; len(shown) >= leastCopied; shown = shown[1:] {
+		runs[maphash.Comparable(hrefSeed, run(shown))] = true
 	}
 	own, copyEnd := 0, 0
-	for i := range h.letters {
-		if rest := h.letters[i:]; len(rest) >= leastCopied && runs[run(rest)] {
+	for i := 0; i < len(h.letters) && own < muchHidden; i++ {
+		if rest := h.letters[i:]; len(rest) >= leastCopied && runs[maphash.Comparable(hrefSeed, run(rest))] {
 			copyEnd = i + leastCopied
 		} else if i >= copyEnd {
 			own++

@@ -1,6 +1,12 @@
 package mime
 
-import "bytes"
+import (
+	"bytes"
+
+	"sluice/internal/parse/byteset"
+)
+
+var mailboxSigns = byteset.Of(`"(<,;:`)
 
 // A Mailbox is one address of a header field, as slices of the field's value.
 type Mailbox struct {
@@ -24,12 +30,11 @@ func NextMailbox(list []byte) (m Mailbox, rest []byte) {
 		angled   bool // the address stands in <>
 	)
 	for {
-		n := bytes.IndexAny(list[i:], `"(<,;:`)
-		if n < 0 {
+		at := i + mailboxSigns.Find(list[i:])
+		if at == len(list) {
 			i = len(list)
 			break
 		}
-		at := i + n
 		i = at + 1
 		switch list[at] {
 		case '"':

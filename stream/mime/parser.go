@@ -92,8 +92,8 @@ func (p *Parser) notTakenApart(part *Part) {
 	p.defect(part, Defect{RuleParts, Exhausted, "not taken apart"})
 }
 
-// slabSize is how many Parts are allocated at once: 8, more than most messages have.
-const slabSize = 8
+// slabSize is how many Parts are allocated at once: 4, more than most messages have.
+const slabSize = 4
 
 // newPart returns a copy of content, which it allocates together with others.
 func (p *Parser) newPart(content Part) *Part {

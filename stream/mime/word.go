@@ -55,10 +55,17 @@ func decodeWords(dst, value []byte) ([]byte, []Defect) {
 
 // unfold returns value without line ends. It copies only if there are any.
 func unfold(value []byte) []byte {
-	if bytes.IndexByte(value, '\n') < 0 {
+	if value = bytes.TrimSuffix(value, []byte("\r\n")); bytes.IndexByte(value, '\n') < 0 {
 		return value
 	}
-	return bytes.ReplaceAll(bytes.ReplaceAll(value, []byte("\r\n"), nil), []byte("\n"), nil)
+	joined := make([]byte, 0, len(value))
+	for line := range bytes.Lines(value) {
+		if rest, ended := bytes.CutSuffix(line, []byte("\n")); ended {
+			line = bytes.TrimSuffix(rest, []byte("\r"))
+		}
+		joined = append(joined, line...)
+	}
+	return joined
 }
 
 // findWord returns the offset and the length of the first encoded word in b, and the word itself.

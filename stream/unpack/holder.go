@@ -57,6 +57,9 @@ func (h *held) hold(out *emitter, p []byte) {
 func (h *held) add(b *Budget, p []byte) bool {
 	if need := len(h.b) + len(p); need > cap(h.b) {
 		size := max(need, cap(h.b)+max(cap(h.b)/2, heldStep))
+		if cap(h.b) == 0 { // many are small, and come in one piece
+			size = need
+		}
 		if !b.reserve(int64(size)) { // the old and the new buffer exist during the copy
 			return false
 		}

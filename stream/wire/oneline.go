@@ -14,10 +14,12 @@ const maxMarks = 4
 // characters, with single blanks as white space. It removes characters that are invisible or change
 // how the text around them is displayed, such as those that change the direction of writing.
 func OneLine(text string, size int) string {
-	var out []rune
+	out := make([]rune, 0, 128) // on the stack
 	marks := 0
 	for _, r := range text {
 		switch {
+		case r > ' ' && r <= '~':
+			marks = 0
 		case r == utf8.RuneError:
 			continue
 		case unicode.IsSpace(r), unicode.IsControl(r):

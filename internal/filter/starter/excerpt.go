@@ -259,7 +259,13 @@ func (w *words) addASCII(b []byte) (n int) {
 
 func (w *words) addRune(r rune) {
 	switch {
-	case r >= 0xff01 && r <= 0xff5e, r >= 0x1d400 && r <= 0x1d7ff: // wide and styled letters read like plain ones
+	case r >= 0x3041 && r <= 0x9fff: // kana and ideographs need none of the tables
+		w.text, w.run, w.skipped = utf8.AppendRune(w.text, r), 0, false
+		return
+	case r >= 0xff01 && r <= 0xff5e: // wide letters read like plain ones
+		w.addASCII([]byte{byte(r - 0xff01 + '!')})
+		return
+	case r >= 0x1d400 && r <= 0x1d7ff: // and so do styled ones
 		if plain := norm.NFKC.AppendString(nil, string(r)); len(plain) == 1 {
 			w.addASCII(plain)
 			return

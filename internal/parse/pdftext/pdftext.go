@@ -48,6 +48,7 @@ type stream struct {
 
 // decodeStreams returns the streams that may be pages or maps of characters.
 func decodeStreams(file []byte) (all []stream) {
+	var d decoder
 	for left := mostDecoded; left > 0 && len(all) < mostStreams; {
 		dict, data, ok := bytes.Cut(file, []byte("stream"))
 		if !ok {
@@ -65,13 +66,16 @@ func decodeStreams(file []byte) (all []stream) {
 		if has("/Subtype") && !has("/Form") || has("/Length1") || has("/N ") || has("/XRef") { // pictures, fonts, profiles, objects
 			continue
 		}
-		decoded := decode(bytes.TrimLeft(data, " \r\n"), has, left)
+		decoded := d.decode(bytes.TrimLeft(data, " \r\n"), has, left)
 		all, left = append(all, stream{string(object), decoded}), left-len(decoded)
 	}
 	return all
 }
 
-func decode(data []byte, hasFilter func(string) bool, limit int) []byte {
+// A decoder keeps the tables and the window of zlib from one stream to the next.
+type decoder struct{ inflater io.Reader }
+
+func (d *decoder) decode(data []byte, hasFilter func(string) bool, limit int) []byte {
 	var from io.Reader = bytes.NewReader(data)
 	if hasFilter("/ASCII85Decode") {
 		data, _, _ = bytes.Cut(data, []byte("~"))
@@ -79,7 +83,12 @@ func decode(data []byte, hasFilter func(string) bool, limit int) []byte {
 	}
 	if hasFilter("/FlateDecode") {
 		var err error
-		if from, err = zlib.NewReader(from); err != nil {
+		if r, ok := d.inflater.(zlib.Resetter); ok {
+			err = r.Reset(from, nil)
+		} else {
+			d.inflater, err = zlib.NewReader(from)
+		}
+		if from = d.inflater; err != nil {
 			return nil
 		}
 	}
