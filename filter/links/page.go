@@ -218,7 +218,9 @@ func (p *page) isRead() bool { return p.part.Reading == 0 && p.isMail() }
 
 // tag handles a complete tag.
 func (p *page) tag(z *tokenizer) {
-	if z.depth == 0 {
+	if z.depth == 0 && p.view.IsStopped() {
+		p.view.SkipTag(z.kind&inline == 0)
+	} else if z.depth == 0 {
 		p.styled.SetName(z.tag.get(), z.end, z.kind&inline == 0)
 		p.view.AddTag(&p.styled.Tag, p.styled.keys)
 	}

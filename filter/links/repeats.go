@@ -73,12 +73,12 @@ func (t *repeats) has(slot *repeat, b []byte, as role) bool {
 	return slot.role == as && string(t.text[slot.at:slot.at+slot.size]) == string(b)
 }
 
-// add puts b into its slot.
+// add puts b into its slot. tag is nil if its style does not matter.
 func (t *repeats) add(slot *repeat, b []byte, as role, e effect, tag *styledTag) {
 	if len(b) > len(t.text)-t.used {
 		t.reset()
 	}
-	if as == outerTag {
+	if tag != nil {
 		e.tag, e.keysFrom, e.keysTo = uint16(len(t.tags)), uint16(len(t.keys)), uint16(len(t.keys)+len(tag.keys))
 		t.tags, t.keys = append(t.tags, tag.Tag), append(t.keys, tag.keys...)
 	}
@@ -110,7 +110,11 @@ func (z *tokenizer) readNewTag(b []byte, size int, slot *repeat) (read int) {
 	}
 	if name := z.tag.get(); string(name) != "img" && string(name) != "blockquote" {
 		e := effect{names: uint16(p.markup.Count() - names), inline: z.kind == inline}
-		p.repeats.add(slot, b[:size], role(z.depth), e, &p.styled)
+		var tag *styledTag
+		if z.depth == 0 && !p.view.IsStopped() {
+			tag = &p.styled
+		}
+		p.repeats.add(slot, b[:size], role(z.depth), e, tag)
 	}
 	return read
 }
@@ -129,5 +133,9 @@ func (p *page) repeatTag(z *tokenizer, e *effect) {
 
 // repeatStyle passes a remembered tag to the view.
 func (p *page) repeatStyle(e *effect) {
+	if p.view.IsStopped() {
+		p.view.SkipTag(!e.inline)
+		return
+	}
 	p.view.AddTag(&p.repeats.tags[e.tag], p.repeats.keys[e.keysFrom:e.keysTo])
 }

@@ -152,6 +152,9 @@ var sextet = func() (t [256]uint8) {
 // fromBase64 decodes base64 of either alphabet up to its padding, and ignores other characters.
 func fromBase64(code string) []byte {
 	code, _, _ = strings.Cut(code, "=")
+	if data, err := base64.RawStdEncoding.DecodeString(code); err == nil { // as in most pictures
+		return data
+	}
 	data, _ := base64.RawStdEncoding.DecodeString(strings.Map(func(r rune) rune {
 		switch {
 		case r == '-':

@@ -116,6 +116,14 @@ func (p *Page) AddTag(tag *Tag, keys []css.Key) {
 	}
 }
 
+// SkipTag is AddTag after Stop, when it only matters whether the tag ends a word.
+func (p *Page) SkipTag(isBreak bool) {
+	p.endIndent()
+	if p.afterBreak = p.afterBreak || isBreak; isBreak && p.inLine {
+		p.passBreak()
+	}
+}
+
 // Release passes on what is held back, and holds back no more. Call it at the end of the page at the latest.
 func (p *Page) Release() {
 	if !p.holding {
