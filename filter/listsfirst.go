@@ -3,7 +3,6 @@ package filter
 import (
 	"context"
 	"time"
-
 )
 
 // Most connections come from clients that a DNS list rejects, whatever their host name, HELO name and

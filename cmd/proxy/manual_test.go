@@ -25,7 +25,7 @@ var (
 
 // foreignNames are flags and settings of other programs, and of modules, that the manual names.
 var foreignNames = strings.Fields(`
-	--force-conflicts --max-children --reuse-key
+	force_actions --force-conflicts --max-children --reuse-key
 	dns_sd_configs milter_headers reject_sender_login_mismatch relay_clientcerts remove_headers rules.name
 	smtp_rcpt_timeout soft_bounce whitelist_from_rcvd
 `)
