@@ -125,7 +125,7 @@ func TestLargestRequestsAreRefusedEarly(t *testing.T) {
 	}{
 		{put + fill(`{"mailboxes": [`, `{},`, `{}]}`, 16*mib), "not a mail address", 2, 8},
 		{post + fill(`{"remove": [`, `"",`, `""]}`, 16*mib), "not a mail address", 2, 8},
-		{put + fill(`{"mailboxes": [`, `"a@s.test",`, `""]}`, 16*mib), "250000 addresses", 4, 250},
+		{put + fill(`{"mailboxes": [`, `"a@s.test",`, `""]}`, 16*mib), "250,000 addresses", 4, 250},
 		{post + fill(`{"add": [`, `{"address": "a@s.test", "role": "admin"},`, `""]}`, 16*mib), "10000 mailboxes with a role", 2, 50},
 		{put + fill(`{"mailboxes": [{"addresses": [`, `"",`, `""]}]}`, 16*mib), "1000 additional addresses", 16, 100},
 		{put + `{"mailboxes": [], "mailboxes": []}`, "not the JSON", 1, 8},
