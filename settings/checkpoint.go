@@ -240,11 +240,4 @@ func (j *journal) deleteOld(ctx context.Context, latest, previous version) error
 	return nil
 }
 
-func (m *memory) empty() bool {
-	for i := range m {
-		if m[i].digest != 0 {
-			return false
-		}
-	}
-	return true
-}
+func (m *memory) empty() bool { return m.digests() == [shardCount]uint64{} }
