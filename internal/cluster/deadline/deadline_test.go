@@ -36,7 +36,7 @@ func TestAfterEndsAsWithTimeout(t *testing.T) {
 				if time.Sleep(time.Second - 1); inner.Err() != nil {
 					t.Errorf("%+v has ended early", c)
 				}
-				map[string]func(){"time": func() { time.Sleep(2) }, "cancel": cancel, "root": endRoot}[c.how]()
+				map[string]func(){"time": func() { time.Sleep(2 * time.Nanosecond) }, "cancel": cancel, "root": endRoot}[c.how]()
 				if err := inner.Err(); err != c.want {
 					t.Fatalf("%+v, waits %t: %v", c, waits, err)
 				}
