@@ -29,6 +29,7 @@ import (
 	"sluice/filter"
 	sums "sluice/filter/internal/traits"
 	"sluice/filter/sites"
+	"sluice/internal/filter/visible"
 )
 
 // mostLinks is the largest number of different links that are published for a message: 500,
@@ -50,6 +51,7 @@ func (m Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 	s := scanners.Get().(*scanner)
 	s.ch, s.envelope, s.traits.sites = ch, e, m.Sites
 	s.traits.sum = sums.Of(ch, m.Authenticates)
+	s.lists = visible.Links.Wanted(ch)
 	if m.Sites == nil {
 		s.traits.sites = sites.Default()
 	}

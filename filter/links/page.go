@@ -134,6 +134,7 @@ func (p *page) address(url []byte, t tricks) {
 	}
 	at := p.place(nil)
 	at.passive = p.words.strict // code, comments and the fields of lists
+	at.written = true
 	p.s.take(at, url, t)
 }
 
@@ -279,11 +280,13 @@ func (p *page) endAnchor() {
 	if !a.long {
 		shown = p.showsAddress(bytes.TrimSpace(a.text))
 	}
+	at := p.place(p.base)
+	at.anchor = true
 	var domain string
 	if shown == nil {
-		domain = p.s.take(p.place(p.base), a.href, 0)
+		domain = p.s.take(at, a.href, 0)
 	} else {
-		domain = p.s.compare(p.place(p.base), a.href, shown)
+		domain = p.s.compare(at, a.href, shown)
 	}
 	switch t := &p.s.traits; {
 	case domain == "" || !p.isMail():

@@ -31,6 +31,7 @@ type scanner struct {
 	pdfPart    *filter.Part // see PartData
 	pdf        []byte
 	full       bool // there are more than mostLinks
+	lists      bool // visible.Links is wanted
 }
 
 // A note is a finding that is published once.
@@ -52,6 +53,8 @@ type place struct {
 	base []byte // completes relative addresses
 	// passive: the address is that of a picture, a style or a script, which readers cannot click.
 	passive bool
+	anchor  bool // the address is that of page.anchor
+	written bool // it is part of the text
 }
 
 func (s *scanner) Write([]byte) {}

@@ -21,7 +21,14 @@ func (s *scanner) take(at place, raw []byte, t tricks) string {
 	if at.page != nil {
 		at.page.events++
 	}
-	if s.full || !s.resolve(at, raw) {
+	if s.full && !s.lists {
+		return ""
+	}
+	hasHost := s.resolve(at, raw)
+	if s.lists && !at.passive {
+		s.publishVisible(at, raw, hasHost)
+	}
+	if s.full || !hasHost {
 		return ""
 	}
 	s.judge(at, s.canon.tricks|t)

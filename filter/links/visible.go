@@ -73,3 +73,17 @@ func (p *page) publishSight(last bool) {
 	visible.Text.Publish(p.s.ch, visible.Piece{Part: p.part, Text: p.sight.buf, Last: last})
 	p.sight.buf = p.sight.buf[:0]
 }
+
+// publishVisible publishes the address raw on visible.Links. If it has a host, it is in s.canon.
+func (s *scanner) publishVisible(at place, raw []byte, hasHost bool) {
+	c, link := &s.canon, visible.Link{Part: at.part, Written: at.written}
+	if hasHost {
+		link.Target, link.Host = c.out, c.out[c.host:c.hostEnd]
+	} else if link.Target = c.trim(raw); at.written || scheme(link.Target) == 0 {
+		return
+	}
+	if at.anchor {
+		link.Text = at.page.anchor.text
+	}
+	visible.Links.Publish(s.ch, link)
+}

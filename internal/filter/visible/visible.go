@@ -28,3 +28,16 @@ type Piece struct {
 	Text []byte
 	Last bool
 }
+
+// Links has an event each time that a reader can follow a link, without a limit on their number. Subscribe before
+// package links opens the message.
+var Links = filter.NewTopic[Link]()
+
+// A Link is an anchor, the target of a form, or an address in a text or a document.
+type Link struct {
+	Part    *filter.Part
+	Text    []byte // of an anchor
+	Target  []byte // as in filter.Link if there is a Host, else as written
+	Host    []byte // as in filter.Link; empty for mailto:, javascript: and the like
+	Written bool   // the address is part of the text, perhaps of an anchor that leads elsewhere
+}
