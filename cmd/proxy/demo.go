@@ -21,6 +21,8 @@ import (
 	"sluice/internal/outgoing/signing"
 	"sluice/internal/store/memstore"
 	"sluice/internal/vault"
+	"sluice/quarantine"
+	"sluice/settings"
 	"sluice/store"
 )
 
@@ -43,12 +45,17 @@ admin: {address: "%s"}
 dns: {servers: ["%s"]}
 dns_lists:
   - {name: demo, zone: listed.test, ask: [ip], codes: {"127.0.0.2": 15, "127.0.0.10": 4}}
-greylist: {mode: doubt, delay: 1s}
+thresholds: {tag: 6, quarantine: 9, reject: 15}
+quarantine: vault
+rules: {auth.suspect: {action: quarantine}}
+tracking: {subjects: true}
 subject_mark: ""
 learned: {keep: false}
 outgoing: {rules: {outgoing.sender: {action: reject}}}
 mailboxes:
-  ann@example.test: {quarantine: vault, copies: true, thresholds: {tag: 3, quarantine: 4}, greylist: off}
+  ann@example.test: {copies: true, thresholds: {tag: 3, quarantine: 4}}
+  demo@example.test: {thresholds: {quarantine: 0}, greylist: {mode: doubt, delay: 1s}}
+  sales@example.test: {greylist: doubt}
 routes:
   - domains: ["example.test"]
     servers: [{address: "%s"}]
@@ -78,6 +85,9 @@ const (
 // demoReady limits how long the proxy may take to start: 10 s. An idle machine needs milliseconds.
 const demoReady = 10 * time.Second
 
+// demoLogDelay lets the log lines of the demo's own messages pass unseen: 200 ms, twice the log's longest pause.
+const demoLogDelay = 200 * time.Millisecond
+
 // Run starts Sluice in front of mail servers in memory, sends messages, prints their outcomes, and serves
 // until it is interrupted.
 func (c *demoCommand) Run(a *app) error {
@@ -105,7 +115,7 @@ func (c *demoCommand) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	names, err := demo.StartDNS(signingKey.ZoneLine())
+	names, err := demo.StartDNS(signingKey)
 	if err != nil {
 		return err
 	}
@@ -119,8 +129,8 @@ func (c *demoCommand) Run(a *app) error {
 	relay := demoAddress("127.0.0.1:0")
 	conf := fmt.Sprintf(demoConfig, listen, far, relay, admin, names.Addr, good.Addr, dying.Addr, resting.Addr, good.Addr,
 		rand.Text()+rand.Text(), vaultKey)
-	log := &lateLog{out: a.stdout}
-	p, ended, err := startDemoProxy(ctx, conf, signingKey, log, good)
+	log, clock := &lateLog{out: a.stdout}, new(demo.Clock)
+	p, ended, err := startDemoProxy(ctx, conf, signingKey, daemon.Options{Log: log, Inbox: good.ServeInbox, Now: clock.Now, Backdate: true})
 	if err != nil {
 		return err
 	}
@@ -146,6 +156,13 @@ func (c *demoCommand) Run(a *app) error {
 		}
 		return nil
 	}
+	sent, err := stage.SendDay(clock)
+	if err != nil {
+		return err
+	}
+	if err := askForRelease(ctx, p.Quarantine(), "emma@example.test"); err != nil {
+		return err
+	}
 	link, err := p.Console().SignInLink("operator", "")
 	if err != nil {
 		return err
@@ -153,19 +170,24 @@ func (c *demoCommand) Run(a *app) error {
 	if err := p.Quarantine().SendNow(ctx, demo.Ann); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.stdout, demoMore, admin, link, listen, listen, literal.GTUBE(), admin)
+	time.Sleep(demoLogDelay)
+	fmt.Fprintf(a.stdout, demoMore, sent, admin, link, admin, listen, listen, literal.GTUBE(), admin)
 	log.open.Store(true)
 	return <-ended
 }
 
 // demoMore names no command of Sluice, because who starts the demo by "go run" has none installed.
 const demoMore = `
+Sluice has also judged %d made-up messages to a small firm. Its clock began 25 hours ago and ran fast, so they fill a day.
+
 Open these in a browser:
 
   http://%s/demo/inbox
     what the mail server has for Ann: a digest lists the message that is quarantined for her, and she has it delivered
   %s
     the console: what became of each message, and why; an overview of them; Ann's copies; Bob's suspension. You are the operator
+  http://%s/mail?view=review
+    once you are signed in: the closest calls and Emma's request, for you to judge
 
 Send more, and watch its log line here:
 
@@ -176,6 +198,17 @@ Send more, and watch its log line here:
 Ctrl-C ends the demo.
 
 `
+
+// askForRelease asks staff, as a mailbox's user, for the messages that only they may release.
+func askForRelease(ctx context.Context, desk *quarantine.Desk, mailbox string) error {
+	held, _, err := desk.List(ctx, quarantine.Query{Owners: []string{mailbox}})
+	for _, h := range held {
+		if h.ByRule && err == nil {
+			_, err = desk.Decide(ctx, quarantine.Person{Name: mailbox}, mailbox, h.ID, settings.Ask, quarantine.Options{})
+		}
+	}
+	return err
+}
 
 // makeDemoKeys returns new keys for DKIM and for the vault.
 func makeDemoKeys() (*signing.Key, string, error) {
@@ -192,7 +225,7 @@ func makeDemoKeys() (*signing.Key, string, error) {
 }
 
 // startDemoProxy starts the proxy like "sluice run". The channel gets the error that ends the proxy.
-func startDemoProxy(ctx context.Context, conf string, key *signing.Key, log io.Writer, server *demo.Server) (*daemon.Proxy, <-chan error, error) {
+func startDemoProxy(ctx context.Context, conf string, key *signing.Key, o daemon.Options) (*daemon.Proxy, <-chan error, error) {
 	src := config.Source{File: "-", Stdin: strings.NewReader(conf)}
 	loaded, err := load(src)
 	if err != nil {
@@ -201,10 +234,9 @@ func startDemoProxy(ctx context.Context, conf string, key *signing.Key, log io.W
 	loaded.Stores[0].URL = demoStoreURL
 	loaded.Relay.DKIM = []config.SigningKey{{}}
 	loaded.Keyring = signing.NewKeyring([]*signing.Key{key}, loaded.Policy.HolderOf, func() signing.Resolver { return dns.New(loaded.DNSSettings()) })
-	p, err := daemon.New(ctx, loaded, daemon.Options{
-		Source: src, Log: log, Version: build().Version, Inbox: server.ServeInbox,
-		OpenStore: func(c *config.Store) (store.Store, error) { return memstore.New(c.Name, demoRoom), nil },
-	})
+	o.Source, o.Version = src, build().Version
+	o.OpenStore = func(c *config.Store) (store.Store, error) { return memstore.New(c.Name, demoRoom), nil }
+	p, err := daemon.New(ctx, loaded, o)
 	if err != nil {
 		return nil, nil, err
 	}

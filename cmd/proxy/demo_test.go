@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -112,9 +113,24 @@ func TestDemoInbox(t *testing.T) {
 		t.Error("the message has not arrived at once")
 	}
 	// The demo has released one too. Neither a release nor its delivery is a report or another message.
-	overview := read(strings.Replace(inbox, "/demo/inbox", "/-/api/v1/overview?days=2", 1))
-	if _, total, _ := strings.Cut(overview, `"total"`); !regexp.MustCompile(`"held":2,.*"released":2,"reported_spam":1,"reported_ham":0,.*"outgoing":1,`).MatchString(total) {
-		t.Errorf("the overview: %s", total)
+	api := strings.Replace(inbox, "/demo/inbox", "/-/api/v1", 1)
+	held := read(api + "/quarantine?limit=1000")
+	want := fmt.Sprintf(`"held":%d,.*"released":2,"reported_spam":1,"reported_ham":0,.*"outgoing":1,`, strings.Count(held, `"where":"vault"`))
+	if _, total, _ := strings.Cut(read(api+"/overview?days=3"), `"total"`); !regexp.MustCompile(want).MatchString(total) {
+		t.Errorf("the overview: %s, want %s", total, want)
+	}
+	// The day's mail has something for each view of the console, however the rules change.
+	if !strings.Contains(held, `"state":"asked"`) || !strings.Contains(read(api+"/mail?since=24h&verdict=held"), `"phishing":true`) {
+		t.Errorf("no request or no phishing in %s", held)
+	}
+	for query, least := range map[string]int{
+		"verdict=delivered": 100, "verdict=marked": 5, "verdict=held": 10, "verdict=waiting": 1, "verdict=refused": 10, "until=12h": 50,
+		"min_score=4&max_score=11": 15, "min_score=4&max_score=5.99": 1, "min_score=9&max_score=11": 1,
+		"q=auth.author": 50, "q=auth.dkim_fail": 1, "q=auth.spf_softfail": 1, "q=auth.forged": 1,
+	} {
+		if n := strings.Count(read(api+"/mail?since=24h&limit=1000&"+query), `"id":`); n < least {
+			t.Errorf("%s: %d messages, want at least %d", query, n, least)
+		}
 	}
 }
 

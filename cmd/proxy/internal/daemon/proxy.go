@@ -41,6 +41,7 @@ type Options struct {
 	// These are for the demo.
 	OpenStore func(*config.Store) (store.Store, error) // nil: assemble.OpenStore
 	Inbox     http.HandlerFunc                         // serves /demo/inbox
+	Backdate  bool                                     // transactions are dated by Now as well
 }
 
 // A Proxy is one running proxy. It opens, starts, reloads and stops the services; none of them knows it.

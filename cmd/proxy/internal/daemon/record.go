@@ -18,6 +18,7 @@ type recorder struct {
 	stats    *mailcount.Recorder
 	outcomes *maillog.Tracker
 	scans    *scanWatch
+	backdate func() time.Time // nil, except in the demo
 }
 
 // openRecords opens the log of transactions.
@@ -29,6 +30,9 @@ func openRecords(conf site.Config, lines *maillog.Ring, pod *pod, stats *mailcou
 
 // record implements stream.Server's Record.
 func (c *recorder) record(r *stream.Record) {
+	if c.backdate != nil {
+		r.Time = c.backdate()
+	}
 	c.counts.add(r)
 	c.log.Record(r)
 	if r.ID != "" {

@@ -59,6 +59,9 @@ func (p *Proxy) openServices(conf site.Config) error {
 	counter, messages, counts := openCounting(stores, pod, log)
 	scans, scanners := watchScanners(here)
 	recorder, records := openRecords(conf, p.lines, pod, messages, outcomes, scans)
+	if p.options.Backdate {
+		recorder.backdate = stores.clock.Earliest
+	}
 	p.site, p.dns, p.pod, p.recorder = here, resolver, pod, recorder
 	server := newServer(p)
 

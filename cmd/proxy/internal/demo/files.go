@@ -73,7 +73,12 @@ func MacroWorkbook() []byte {
 
 // Attaching returns the last header fields and the body of a message with one attached file.
 func Attaching(name string, content []byte) string {
-	return "Content-Type: multipart/mixed; boundary=part\r\n\r\n--part\r\n\r\nSee the file.\r\n--part\r\n" + filePart(name, content) + "--part--\r\n"
+	return attachTo("\r\nSee the file.\r\n", name, content)
+}
+
+// attachTo is Attaching with a first part of the caller's.
+func attachTo(part, name string, content []byte) string {
+	return "Content-Type: multipart/mixed; boundary=part\r\n\r\n--part\r\n" + part + "--part\r\n" + filePart(name, content) + "--part--\r\n"
 }
 
 // filePart returns a MIME part with a file.

@@ -154,14 +154,11 @@ func (m *demoMail) send(near, far string) string {
 	if m.by == "" {
 		far = near
 	}
-	conn, err := net.Dial("tcp", far)
+	conn, err := dialAs(m.by, far)
 	if err != nil {
 		return err.Error()
 	}
 	defer conn.Close()
-	if m.by != "" {
-		fmt.Fprintf(conn, "PROXY TCP4 %s 127.0.0.1 25 25\r\n", m.by)
-	}
 	c := smtp.NewClient(conn)
 	if !m.cut {
 		return m.sendOn(c)
@@ -177,6 +174,15 @@ func (m *demoMail) send(near, far string) string {
 		return "more than a close"
 	}
 	return "(gone)"
+}
+
+// dialAs connects to the proxy. Unless client is empty, a PROXY header gives that as the sender's IP address.
+func dialAs(client, proxy string) (net.Conn, error) {
+	conn, err := net.Dial("tcp", proxy)
+	if err == nil && client != "" {
+		fmt.Fprintf(conn, "PROXY TCP4 %s 127.0.0.1 25 25\r\n", client)
+	}
+	return conn, err
 }
 
 // begin sends the envelope and DATA. The caller writes the message to the result.

@@ -10,6 +10,8 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/emersion/go-smtp"
+
+	"sluice/internal/outgoing/signing"
 )
 
 // maxDemoMessage is the largest message for the demo's servers: 64 MiB, more than Sluice's limit.
@@ -149,11 +151,11 @@ func (d *demoSession) Logout() error {
 	return nil
 }
 
-// demoZone has all records of the demo's name server, the only one that the demo asks.
+// demoZone has the fixed records of the demo's name server, the only one that the demo asks.
 const demoZone = `
 2.0.0.127.listed.test.    60 A   127.0.0.2   ; as in each list that works
 66.2.0.192.listed.test.   60 A   127.0.0.2
-67.2.0.192.listed.test.   60 A   127.0.0.10
+$GENERATE 67-70 $.2.0.192.listed.test. 60 A   127.0.0.10
 bank.test.                60 MX  10 mail.bank.test.
 bank.test.                60 TXT "v=spf1 ip4:192.0.2.1 -all"
 _dmarc.bank.test.         60 TXT "v=DMARC1; p=reject"
@@ -175,10 +177,10 @@ type DNS struct {
 	records []dns.RR
 }
 
-// StartDNS starts one that also has a further record.
-func StartDNS(record string) (*DNS, error) {
+// StartDNS starts one that also has a key, and the senders of day.txt.
+func StartDNS(key *signing.Key) (*DNS, error) {
 	d := new(DNS)
-	zone := dns.NewZoneParser(strings.NewReader(demoZone+record+"\n"), "", "")
+	zone := dns.NewZoneParser(strings.NewReader(demoZone+writeDayZone(key)+key.ZoneLine()+"\n"), "", "")
 	for rr, ok := zone.Next(); ok; rr, ok = zone.Next() {
 		d.records = append(d.records, rr)
 	}
