@@ -165,7 +165,7 @@ func (c *Console) findPosted(q *call) (any, error) {
 	return found, nil
 }
 
-var searchFields = []string{"q", "rcpt", "from", "verdict", "would", "min_score", "max_score", "near", "since", "until", "limit", "next"}
+var searchFields = []string{"q", "rcpt", "from", "verdict", "would", "shown", "min_score", "max_score", "near", "since", "until", "limit", "next"}
 
 // numberFields are those of searchFields that may be numbers in JSON.
 var numberFields = []string{"min_score", "max_score", "near", "limit"}

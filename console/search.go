@@ -102,7 +102,7 @@ func (s *search) try(ctx context.Context, r reading, limit int) (found tracking.
 
 func (s *search) baseOfTry(limit int) tracking.Query {
 	base := s.base
-	base.Verdict, base.Shadow, base.Would, base.Next, base.Count, base.Limit = "", false, "", "", false, limit
+	base.Verdict, base.Shadow, base.Would, base.Shown, base.Next, base.Count, base.Limit = "", false, "", nil, "", false, limit
 	return base
 }
 

@@ -66,11 +66,11 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 		From: s.address(rec.From), Author: s.author(rec.Author.Address), Proof: rec.Author.Proof, To: to, Size: rec.Size,
 		Verdict: string(rec.Verdict), Rule: rec.Rule, Score: rec.Score, Threshold: rec.Threshold, Tagged: rec.Tagged, Findings: findings,
 		Code: rec.Code, Enhanced: rec.Enhanced, Server: rec.Upstream, Reply: rec.Reply,
-		Hold: rec.Hold, HeaderFrom: rec.HeaderFrom, Subject: rec.Subject,
+		Hold: rec.Hold, HeaderFrom: rec.HeaderFrom, Subject: rec.Subject, Auth: tracking.Auth(rec.Auth),
 	}
 	addForecast(&s.outcome, rec)
 	if rec.Route == policy.OutgoingRoute { // a recipient's tenant does not learn the name of another's client
-		s.outcome.Relay = tracking.Relay{Client: rec.Relay, OwnSender: rec.OwnSender, Signed: rec.Signed}
+		s.outcome.Relay = tracking.Relay{Client: rec.Relay, OwnSender: rec.OwnSender, Signed: rec.Signed, Forwarded: rec.Forwarded, Origin: rec.Origin}
 		for i := range to {
 			// Without addresses: an earlier version shows all replies to each recipient.
 			r := &rec.Recipients[i]

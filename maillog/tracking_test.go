@@ -20,9 +20,11 @@ func TestTrackedOutcome(t *testing.T) {
 	rec.Hold, rec.HeaderFrom, rec.Subject = "k", "Jo <jo@sender.test>", "Offer"
 	rec.Author = policy.Author{Address: policy.Mailbox{Local: "jo", Domain: "sender.test"}, Proof: policy.Proven}
 	rec.Findings = append(rec.Findings, policy.Finding{Module: "antivirus", Rule: "antivirus.infected", Found: "EICAR"})
+	rec.Auth = stream.RecordAuth{SPF: "fail", DKIM: "pass", DMARC: "none", DKIMDomain: "sender.test"}
 	want := tracking.Outcome{
 		ID: rec.ID, Session: rec.Session, Time: rec.Time, Tenant: "school", Route: "y.test", Peer: rec.Peer.Addr(), Helo: rec.Helo, TLS: rec.TLS,
 		From: "Canary.From@sender.test", Author: "jo@sender.test", Proof: policy.Proven,
+		Auth: tracking.Auth{SPF: "fail", DKIM: "pass", DMARC: "none", DKIMDomain: "sender.test"},
 		To: []tracking.Recipient{
 			{Address: "canary.to@y.test", Code: 250, Score: 1.5, Weight: policy.Weight{Action: policy.Tag}},
 			{Address: "canary to@y.test", Tenant: "club", Code: 550, Verdict: "refused_by_server"},
@@ -48,10 +50,11 @@ func TestTrackedOutcome(t *testing.T) {
 	}
 	// Outgoing mail has more, and its replies lose their addresses.
 	rec.Route, rec.Relay, rec.Signed = policy.OutgoingRoute, "office", true
+	rec.Forwarded, rec.Origin = true, "4F4HGT0NQ0Y68.1"
 	rec.Recipients[0].Reply, rec.Recipients[0].TLS = "250 2.1.5 <canary.to@y.test> ok", "dane"
 	rec.Forecast = policy.Forecast{Action: policy.Defer, Rule: "a.x", Delay: "greylist.new"}
 	s.fill(rec, false)
-	if to := s.outcome.To[0]; s.outcome.Relay != (tracking.Relay{Client: "office", Signed: true}) || to.TLS != "dane" ||
+	if to := s.outcome.To[0]; s.outcome.Relay != (tracking.Relay{Client: "office", Signed: true, Forwarded: true, Origin: rec.Origin}) || to.TLS != "dane" ||
 		!strings.HasPrefix(to.Reply, "250 2.1.5 ") || strings.Contains(to.Reply, "canary") {
 		t.Errorf("outgoing: %+v", s.outcome)
 	}

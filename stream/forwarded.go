@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"slices"
@@ -53,6 +54,24 @@ func readPassage(block []byte) sender.Passage {
 		return sender.Unchecked
 	}
 	return p
+}
+
+// maxOrigin is the length of the longest id: 24 octets, for the session, a dot and a number of 32 bits.
+const maxOrigin = 24
+
+// readOrigin reports whether a message with this header block has passed Sluice before, and returns the id of the last
+// time. Fields below that one may be its sender's.
+func readOrigin(block []byte) (id string, passed bool) {
+	word, passed := sender.ReadLatestID(rawValues(block, "Received"))
+	if !passed { // the server may remove Received fields
+		if ids := rawValues(block, "X-Sluice-Id"); len(ids) > 0 {
+			word, passed = bytes.TrimSpace(ids[0]), true
+		}
+	}
+	if len(word) > maxOrigin {
+		return "", passed
+	}
+	return string(word), passed
 }
 
 // forwards reports whether the tenant of c lets mail with foreign reverse-paths leave.

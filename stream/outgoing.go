@@ -25,6 +25,9 @@ type outgoing struct {
 	scope   *policy.Scope
 	author  policy.Mailbox // see Departure.Author
 
+	forwarded bool // see Record.Forwarded
+	origin    string
+
 	awaited []*policy.RelayClient // of whom one has yet to show its field (relay.go)
 	early   []byte                // the content so far
 	header  headerEnd             // in early
@@ -110,6 +113,7 @@ func (tx *transaction) judgeAuthor(block []byte) bool {
 		}
 		return true
 	}
+	o.origin, o.forwarded = readOrigin(block)
 	held, passage := p.Holds(author.Domain), readPassage(block)
 	if held && plain && passage == sender.Vouched {
 		o.author = author

@@ -26,6 +26,7 @@ type Record struct {
 	TLS        string // "TLS1.3 TLS_AES_128_GCM_SHA256", or empty
 	From       wire.Path
 	Author     policy.Author // for people, never for a log; zero unless the message was judged
+	Auth       RecordAuth
 	Recipients []RecordRecipient
 	Size       int64 // octets of content received
 
@@ -54,6 +55,8 @@ type Record struct {
 	Uncertain bool   // the server got the end of data and did not reply
 	Signed    bool   // outgoing mail got a DKIM signature
 	OwnSender bool   // From of outgoing mail is in a domain of the client's tenant
+	Forwarded bool   // outgoing mail has our trace fields, so it has come in before
+	Origin    string // the id in the latest of them; foreign text
 
 	// Hold, HeaderFrom and Subject are set if the message is held or quarantined for a recipient,
 	// or was delivered because a person had released it.
@@ -157,6 +160,7 @@ func (tx *transaction) makeRecord() *Record {
 		tx.recordRefusal(r)
 	}
 	tx.recordJudgement(r)
+	tx.recordAuth(r)
 	tx.recordMissedMark(r)
 	if r.Rule == "" && (r.Verdict == Rejected || r.Verdict == Deferred) {
 		r.Rule = reasonOf(e.reply)

@@ -56,6 +56,7 @@ func (tx *transaction) recordClient(r *Record) {
 // recordOutward adds to the record of outgoing mail what each recipient's own delivery had.
 func (tx *transaction) recordOutward(r *Record) {
 	r.OwnSender = tx.session.isClient() && tx.session.info.Provenance.Holds(tx.mail.From.Domain())
+	r.Forwarded, r.Origin = tx.out.forwarded, tx.out.origin
 	r.Signed = slices.ContainsFunc(tx.out.copies, func(c *Copy) bool { return c.Refusal.Class() < 4 && hasSignature(c.Fields) })
 	for i, o := range tx.message.outcomes {
 		one := &tx.asked[tx.to[i].asked]

@@ -13,6 +13,7 @@ import (
 //	module  authorModule, which has the version
 //	rule    what is known about the author: authorRules
 //	detail  the address, hashed like others; sameAsPath if it equals the reverse-path
+//	file    Outcome.Auth (auth.go)
 const (
 	authorModule = "author.1"
 	sameAsPath   = "="
@@ -22,7 +23,7 @@ var authorRules = [...]string{policy.Unproven: "author.unproven", policy.Proven:
 
 // hasAuthor reports whether an outcome's entry needs the finding.
 func hasAuthor(o *Outcome) bool {
-	return (o.Author != "" || o.Proof != policy.Unproven) && int(o.Proof) < len(authorRules)
+	return (o.Author != "" || o.Proof != policy.Unproven || o.Auth != Auth{}) && int(o.Proof) < len(authorRules)
 }
 
 func (p *encoder) author(o *Outcome, held bool) {
@@ -34,12 +35,12 @@ func (p *encoder) author(o *Outcome, held bool) {
 	} else {
 		p.address(o.Author, held)
 	}
-	p.text("")
+	p.auth(o)
 }
 
 // takeAuthor moves the author from the findings of a decoded entry to his fields.
 func (o *Outcome) takeAuthor() {
-	o.Author, o.Proof = "", policy.Unproven
+	o.Author, o.Proof, o.Auth = "", policy.Unproven, Auth{}
 	last := len(o.Findings) - 1
 	if last < 0 || o.Findings[last].Module != authorModule {
 		return
@@ -49,7 +50,7 @@ func (o *Outcome) takeAuthor() {
 	if o.Author == sameAsPath {
 		o.Author = o.From
 	}
-	o.Findings = o.Findings[:last]
+	o.Auth, o.Findings = readAuth(f.File, o.Author), o.Findings[:last]
 }
 
 // Origin returns what lists were compared with. Its addresses mean nothing if IsHashed.

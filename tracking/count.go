@@ -9,6 +9,7 @@ import (
 
 // The stores are counted for up to countTime, 2 s, and only if at most maxCounted objects have to be read: 100. That is
 // a month of a small site's mail, of which a restart has left nothing in memory. Small groups count for less.
+// With Query.Depth, the newest ones are counted if there are more.
 const (
 	countTime  = 2 * time.Second
 	maxCounted = 100
@@ -21,6 +22,17 @@ func weigh(objects []object) (sum float64) {
 	return sum
 }
 
+func (r *Result) beginCounts() {
+	r.Counts, r.Forecasts, r.Shown = map[Ending]int{}, map[Ending]int{}, map[Ending]int{}
+}
+
+// limitCounts notes that the counts lack mail before a time, unless that is zero.
+func (r *Result) limitCounts(since time.Time) {
+	if since.After(r.CountedSince) {
+		r.CountedSince, r.Uncounted = since, true
+	}
+}
+
 // addCounts adds the counts of an answer.
 func (r *Result) addCounts(a *answer) {
 	r.Shadowed += a.Shadowed
@@ -30,17 +42,36 @@ func (r *Result) addCounts(a *answer) {
 			r.Forecasts[e] += a.Forecasts[i]
 		}
 	}
+	if r.addShown(a); a.CountedSince != 0 {
+		r.limitCounts(time.UnixMilli(a.CountedSince))
+	}
 }
 
-// count counts the matching outcomes in the stores, without the segments that pods have searched in memory. whole is
-// false if some may be missing.
-func (a *Archive) count(ctx context.Context, asked *matcher, searched []int64, c *Config) (_ *answer, whole bool) {
+// addShown adds to Shown. That follows from the counts which pods of version 0.4.0 send too: all delivered mail has a
+// forecast, and any further forecast is of marked mail.
+func (r *Result) addShown(a *answer) {
+	for i, e := range Endings {
+		if a.Forecasts != nil {
+			r.Shown[e] += a.Forecasts[i]
+			r.Shown[Marked] -= a.Forecasts[i]
+			if e == Delivered {
+				e = Marked
+			}
+		}
+		r.Shown[e] += a.Counts[i]
+	}
+	r.Shown[Delivered] -= a.Forwarded
+}
+
+// count counts the matching outcomes in the stores from a time on, without the segments that pods have searched in
+// memory. whole is false if some may be missing.
+func (a *Archive) count(ctx context.Context, asked *matcher, since time.Time, searched []int64, c *Config) (_ *answer, whole bool) {
 	a.prepare()
 	ctx, cancel := context.WithTimeout(ctx, countTime)
 	defer cancel()
 	m := *asked
-	m.since, m.before = max(m.since, c.oldest()), &position{} // nothing is older, so nothing is kept for a page
-	s := &storeSearch{finder: finder{matcher: &m}, archive: a, series: m.series, config: c, now: c.Now(), loads: loadsAtOnce}
+	m.since, m.before = max(m.since, c.oldest(), since.UnixMilli()), &position{} // nothing is older, so nothing is kept for a page
+	s := &storeSearch{finder: newFinder(&m), archive: a, series: m.series, config: c, now: c.Now(), loads: loadsAtOnce}
 	select {
 	case a.searches[s.series] <- struct{}{}:
 		defer func() { <-a.searches[s.series] }()
@@ -48,27 +79,32 @@ func (a *Archive) count(ctx context.Context, asked *matcher, searched []int64, c
 		return &answer{}, false
 	}
 	objects, whole := s.listUncounted(ctx, searched)
-	if weigh(objects) > maxCounted {
+	if m.depth == 0 && weigh(objects) > maxCounted {
 		return &answer{}, false
 	}
-	set, _ := a.answering(s.now)
-	counted := map[position]bool{} // while objects are being merged, two have the same outcome
-	for _, got := range s.load(ctx, set, objects, func(*object) bool { return true }) {
-		if got.err != nil {
-			whole = false
-			continue
+	whole = s.countObjects(ctx, objects) && whole
+	return s.answer(), whole
+}
+
+// countObjects counts objects in their order, until it reaches Query.Depth or maxCounted. It reports whether it could
+// read them.
+func (s *storeSearch) countObjects(ctx context.Context, objects []object) (whole bool) {
+	set, _ := s.archive.answering(s.now)
+	s.seen = map[position]bool{} // while objects are being merged, two have the same outcome
+	whole, weight := true, 0.0
+	for o, got := range s.load(ctx, set, objects, func(*object) bool { return true }) {
+		if weight += o.weight(); weight > maxCounted {
+			s.countDepth = depth{since: max(s.countDepth.end(), o.last+1), reached: true}
 		}
-		d := newDecoder(&got.segment)
-		rest := got.filter(headerSize, got.serial, func(entry []byte) bool {
-			isNew := d.time(entry) && d.head() && !counted[position{d.at, d.id}]
-			counted[position{d.at, d.id}] = true
-			return isNew
-		})
-		if s.find(ctx, &rest) != nil {
-			return s.answer(), false
+		if !s.needs(o.first, o.last) {
+			break
+		}
+		whole = got.err == nil && s.find(ctx, &got.segment) == nil && whole
+		if ctx.Err() != nil {
+			return false
 		}
 	}
-	return s.answer(), whole
+	return whole
 }
 
 // listUncounted returns the objects of the search's period whose segments no pod has searched, the newest first. It

@@ -44,7 +44,7 @@ type Log struct {
 // A Result is one page of search results.
 type Result struct {
 	Mail []Outcome // the newest first
-	// Counts is the number of outcomes by Ending, regardless of Query.Verdict, Shadow and Would. Each
+	// Counts is the number of outcomes by Ending, regardless of Query.Verdict, Shadow, Would and Shown. Each
 	// pod counts the attempts of a held message once, and so do the stores. Nil unless Query.Count
 	// was set.
 	Counts map[Ending]int
@@ -52,6 +52,12 @@ type Result struct {
 	Shadowed int
 	// Forecasts is how many of them Query.Would finds, for each Ending.
 	Forecasts map[Ending]int
+	// Shown is how many of them Query.Shown finds, for each Ending, but without forwarded mail that is shown as
+	// Delivered: that was counted when it came in.
+	Shown map[Ending]int
+	// CountedSince is set, with Uncounted, if Query.Depth has ended the counts. They have the mail from then on, and
+	// may have some that is older.
+	CountedSince time.Time
 	// Uncounted means that the counts may be too low: the stores have more than can be read for one page, or a pod
 	// or a store has not counted.
 	Uncounted bool
@@ -62,7 +68,7 @@ type Result struct {
 	// Since is how far back the search got: this page and those before it have all matching outcomes
 	// from then on, unless one of Pods did not answer.
 	Since time.Time
-	// Unfinished means that the page ends at Since for lack of time, not because it is full.
+	// Unfinished means that the page ends at Since for lack of time or by Query.Depth, not because it is full.
 	Unfinished bool
 }
 
@@ -183,7 +189,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	}
 	var result Result
 	if q.Count {
-		result.Counts, result.Forecasts = map[Ending]int{}, map[Ending]int{}
+		result.beginCounts()
 	}
 	found := page{limit: m.limit, asked: m}
 	var searched []int64
@@ -206,7 +212,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	sortPods(result.Pods)
 	if l.archive != nil {
 		if m.keys = l.archive.findKeys(m); q.Count {
-			stored, whole := l.archive.count(ctx, m, searched, &l.ring.config)
+			stored, whole := l.archive.count(ctx, m, result.CountedSince, searched, &l.ring.config)
 			result.addCounts(stored)
 			result.Uncounted, m.count = result.Uncounted || !whole, false
 		}
@@ -215,6 +221,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	}
 	if result.Since = time.UnixMilli(max(m.since, remembered)); found.floor != nil {
 		result.Since = time.UnixMilli(max(found.floor.at, remembered))
+		result.Unfinished = result.Unfinished || *found.floor == position{at: found.depthEnd}
 	}
 	result.Mail, result.Next = found.mail, found.next()
 	for i := range result.Mail {

@@ -29,20 +29,26 @@ type matcher struct {
 	verdict      string
 	hold, shadow bool
 	would        Ending
+	shown        []Ending
+	depth        int
 	least, most  *float64 // scores
 	series       series   // where to search
 	count        bool
 	broad        bool // only the owners, and perhaps a verdict, are given
 	// needles make it unnecessary to decode most entries: an entry can match only if it contains
 	// at least one of each group.
-	needles [][][]byte
+	needles      [][][]byte
+	ownerNeedles [][][]byte // those of needles that stand for the owners
 }
 
 const tenantOwner = "tenant:"
 
 func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 	m := &matcher{limit: min(cmp.Or(max(q.Limit, 0), defaultLimit), maxLimit), until: 1<<63 - 1, hold: q.Hold, shadow: q.Shadow, count: q.Count}
-	m.would, m.least, m.most = q.Would, q.MinScore, q.MaxScore
+	m.would, m.shown, m.least, m.most = q.Would, q.Shown, q.MinScore, q.MaxScore
+	if len(q.IDs) == 0 {
+		m.depth = max(q.Depth, 0)
+	}
 	if q.Hold && q.Brief {
 		m.series = heldMail
 	}
@@ -83,7 +89,9 @@ func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 	}
 	m.addNeedles(m.ids, nil)
 	if !m.all && len(m.tenants) == 0 {
+		others := len(m.needles)
 		m.addNeedles(nil, m.ownerAddresses())
+		m.ownerNeedles = m.needles[others:]
 	}
 	for _, parties := range [...][]addressFilter{m.to, m.from, m.any} {
 		for i := range parties {
@@ -173,7 +181,7 @@ func (o *Outcome) trim() {
 	o.Tenant, o.Route, o.Server, o.Reply = o.To[0].Tenant, "", "", ""
 	o.Hold, o.HeaderFrom, o.Subject, o.Author, o.Proof = "", "", "", "", 0
 	o.Code, o.Enhanced, o.Size = o.To[0].Code, "", 0
-	o.Delayed, o.Stalled = false, false
+	o.Delayed, o.Stalled, o.Auth = false, false, Auth{}
 	o.Score, o.Threshold, o.Tagged, o.Findings = 0, 0, false, o.Findings[:0]
 }
 
@@ -219,8 +227,12 @@ func (m *matcher) wanted(o *Outcome) bool {
 }
 
 func (m *matcher) hasForecast(o *Outcome) bool {
-	return (!m.shadow || o.isShadowed()) && (m.would == "" || o.forecast() == m.would)
+	return (!m.shadow || o.isShadowed()) && (m.would == "" || o.forecast() == m.would) &&
+		(len(m.shown) == 0 || slices.Contains(m.shown, o.shown()))
 }
+
+// asksForecast reports whether hasForecast can be false.
+func (m *matcher) asksForecast() bool { return m.shadow || m.would != "" || len(m.shown) > 0 }
 
 func (m *matcher) hasScore(o *Outcome) bool {
 	return (m.least == nil || o.Score >= *m.least) && (m.most == nil || o.Score <= *m.most)

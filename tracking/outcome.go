@@ -22,6 +22,7 @@ type Outcome struct {
 	From          string // reverse-path, "local@domain" without quotes; "" is the null sender
 	Author        string // the address in From, likewise; "": not exactly one, or the header never came
 	Proof         policy.Proof
+	Auth          Auth
 	To            []Recipient
 	Size          int64 // of the content, in bytes
 

@@ -12,6 +12,10 @@ type Relay struct {
 	Client    string // name of the relay client; "": our own mail, or that of a stranger at a relay listener
 	OwnSender bool   // the reverse-path is in a domain of the client's tenant
 	Signed    bool   // with DKIM
+	// Forwarded means that the message has our trace fields, so it has come in before. Origin is the id that it had then,
+	// or "". The client can write these fields too, so that id may be of anybody's message, or of none.
+	Forwarded bool
+	Origin    string
 }
 
 // IsOutgoing reports whether the message came to a relay listener, or is our own and left by the relay routes. Tenant is
@@ -28,12 +32,13 @@ func (m *matcher) admitOutgoing(o *Outcome) bool {
 // ones, and their module is relayModule, which has the version:
 //
 //	rule             detail             file
-//	relay.client     Relay.Client       the words own and signed, as they apply
+//	relay.client     Relay.Client       the words own, signed, forwarded and origin=ID, as they apply
 //	relay.recipient  Recipient.Reply    Recipient.TLS; one for each recipient, in order
 const (
 	relayModule   = "relay.1"
 	clientRule    = "relay.client"
 	recipientRule = "relay.recipient"
+	originPrefix  = "origin="
 	// maxReply is the length to which a recipient's reply is cut: 200 bytes, so that 1,000 fit into a segment.
 	maxReply = 200
 )
@@ -57,12 +62,18 @@ func (p *encoder) relay(o *Outcome, to []Recipient) {
 		p.text(detail)
 		p.text(file)
 	}
-	var words []string
+	words := make([]string, 0, 4)
 	if o.Relay.OwnSender {
 		words = append(words, "own")
 	}
 	if o.Relay.Signed {
 		words = append(words, "signed")
+	}
+	if o.Relay.Forwarded {
+		words = append(words, "forwarded")
+	}
+	if parseID(o.Relay.Origin).serial != 0 {
+		words = append(words, originPrefix+o.Relay.Origin)
 	}
 	write(clientRule, o.Relay.Client, strings.Join(words, " "))
 	for i := range to {
@@ -81,8 +92,19 @@ func (o *Outcome) takeRelay() {
 		return
 	}
 	client, replies := o.Findings[first], o.Findings[first+1:]
-	words := strings.Fields(client.File)
-	o.Relay = Relay{Client: client.Detail, OwnSender: slices.Contains(words, "own"), Signed: slices.Contains(words, "signed")}
+	o.Relay.Client = client.Detail
+	for word := range strings.FieldsSeq(client.File) {
+		switch {
+		case word == "own":
+			o.Relay.OwnSender = true
+		case word == "signed":
+			o.Relay.Signed = true
+		case word == "forwarded":
+			o.Relay.Forwarded = true
+		case strings.HasPrefix(word, originPrefix):
+			o.Relay.Origin = word[len(originPrefix):]
+		}
+	}
 	// An earlier version also removes recipients whom its visitor may not see, so that the order would mislead.
 	for i := 0; len(replies) == len(o.To) && i < len(replies); i++ {
 		o.To[i].Reply, o.To[i].TLS = replies[i].Detail, replies[i].File

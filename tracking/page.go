@@ -43,14 +43,19 @@ type answer struct {
 	Found     []byte             // a sealed segment, the newest outcome first
 	// Repeated has Outcome.Repeated in milliseconds, by Outcome.ID.
 	Repeated map[string]int64 `json:",omitempty"`
+	// Forwarded is how many of the delivered ones Result.Shown leaves out.
+	Forwarded int `json:",omitempty"`
+	// CountedSince and SearchedSince are the times at which Query.Depth has ended the counts and Found, or 0.
+	CountedSince, SearchedSince int64 `json:",omitempty"`
 }
 
 // A page combines what all pods and stores have found.
 type page struct {
 	resultList
-	limit int
-	asked *matcher  // for the conditions that pods of earlier versions ignore
-	floor *position // older outcomes may be missing; nil: none are
+	limit    int
+	asked    *matcher  // for the conditions that pods of earlier versions ignore
+	floor    *position // older outcomes may be missing; nil: none are
+	depthEnd int64     // the latest answer.SearchedSince
 }
 
 // add adds an answer to the page. It returns an error if the answer is damaged.
@@ -71,6 +76,10 @@ func (p *page) add(a *answer) error {
 	}
 	if a.More && last != nil {
 		p.raise(*last)
+	}
+	if a.SearchedSince > p.depthEnd {
+		p.depthEnd = a.SearchedSince
+		p.raise(position{at: p.depthEnd})
 	}
 	if len(p.positions) > p.limit {
 		p.raise(p.positions[p.limit-1])

@@ -42,6 +42,9 @@ type Query struct {
 	Shadow bool `json:",omitempty"`
 	// Would restricts the search to mail with this Outcome.Would. Delivered finds delivered mail that has none.
 	Would Ending `json:",omitempty"`
+	// Shown restricts the search to mail that is shown with one of these endings: Outcome.Would if there is one, and
+	// else Outcome.Ending.
+	Shown []Ending `json:",omitempty"`
 	// MinScore and MaxScore bound Outcome.Score; both count. Nil: no bound.
 	MinScore, MaxScore *float64 `json:",omitempty"`
 	// Since and Until bound Outcome.Time; Until is exclusive. Zero: no bound.
@@ -53,6 +56,10 @@ type Query struct {
 	Next string
 	// Count requests Result.Counts, for which the whole memory is read, and what only the stores have.
 	Count bool
+	// Depth bounds the cost of Count, and of a page with MinScore or MaxScore: each pod looks only at about so many
+	// outcomes of the owners, the newest between Since and Until, and so do the stores. See Result.CountedSince and
+	// Result.Unfinished. Zero, or with IDs: no bound.
+	Depth int `json:",omitempty"`
 }
 
 const (
@@ -65,9 +72,9 @@ type FieldError struct{ Field, Problem string }
 
 func (e *FieldError) Error() string { return e.Field + ": " + e.Problem }
 
-// ReadQuery parses the fields of a form or URL: q (see ParseQuery), rcpt, from, verdict, would, min_score,
+// ReadQuery parses the fields of a form or URL: q (see ParseQuery), rcpt, from, verdict, would, shown, min_score,
 // max_score, since, until, limit and next. A time is a date, an age such as "24h" or "7d", or as in RFC 3339; a
-// date in until includes that day. verdict may also be "all", or "shadow" for Query.Shadow.
+// date in until includes that day. verdict may also be "all", or "shadow" for Query.Shadow. shown is a list with commas.
 // The caller sets Query.Owners. The error is a *FieldError.
 func ReadQuery(form url.Values, now time.Time) (Query, error) {
 	q := ParseQuery(form.Get("q"), now)
@@ -86,6 +93,15 @@ func ReadQuery(form url.Values, now time.Time) (Query, error) {
 	}
 	if q.Would = Ending(form.Get("would")); q.Would != "" && !slices.Contains(Endings[:], q.Would) {
 		return Query{}, &FieldError{"would", "write delivered, marked, held, waiting or refused"}
+	}
+	for word := range strings.SplitSeq(strings.Join(form["shown"], ","), ",") {
+		switch e := Ending(strings.TrimSpace(word)); {
+		case e == "" || slices.Contains(q.Shown, e):
+		case slices.Contains(Endings[:], e):
+			q.Shown = append(q.Shown, e)
+		default:
+			return Query{}, &FieldError{"shown", "write delivered, marked, held, waiting or refused, or several with commas"}
+		}
 	}
 	for name, to := range map[string]**float64{"min_score": &q.MinScore, "max_score": &q.MaxScore} {
 		if text := strings.TrimSpace(form.Get(name)); text != "" {

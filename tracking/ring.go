@@ -234,7 +234,7 @@ func (r *Ring) search(ctx context.Context, q *Query) (*answer, error) {
 	}
 	all, since := r.of(m.series).segments()
 	m.since = max(m.since, r.config.oldest())
-	f := finder{matcher: m}
+	f := newFinder(m)
 	for i := range all {
 		if err := f.find(ctx, &all[i]); err != nil {
 			return nil, err

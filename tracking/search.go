@@ -41,8 +41,12 @@ type finder struct {
 	counts     [len(Endings)]int
 	forecasts  [len(Endings)]int
 	shadowed   int
-	serials    []int64         // of the segments that were searched
-	held       map[string]bool // keys of the held messages that were counted
+	forwarded  int
+	countDepth depth
+	pageDepth  depth
+	seen       map[position]bool // nil: outcomes that two segments have are counted twice
+	serials    []int64           // of the segments that were searched
+	held       map[string]bool   // keys of the held messages that were counted
 	entries    [][]byte
 	lower      []byte // an entry in lower case
 }
@@ -53,14 +57,14 @@ func (f *finder) find(ctx context.Context, s *segment) error {
 		return err
 	}
 	f.serials = append(f.serials, s.serial)
-	if s.last < f.since || s.first >= f.until || !f.count && !f.onPage(s.first, s.last) {
+	if s.last < f.since || s.first >= f.until || !f.needs(s.first, s.last) {
 		return nil
 	}
 	f.entries = slices.AppendSeq(f.entries[:0], s.entries())
 	r := newDecoder(s)
 	words := f.inEntries(r.words)
 	for _, e := range slices.Backward(f.entries) {
-		if r.time(e) && r.at >= f.since && r.at < f.until && (f.count || f.onPage(r.at, r.at)) && f.possible(e, words) {
+		if r.time(e) && r.at >= f.since && r.at < f.until && f.needs(r.at, r.at) && f.noteDepth(r, e) && f.possible(e, words) {
 			f.inspect(r)
 		}
 	}
@@ -69,10 +73,8 @@ func (f *finder) find(ctx context.Context, s *segment) error {
 
 // possible reports whether an entry can match, without decoding it.
 func (f *finder) possible(entry []byte, words [][]byte) bool {
-	for _, some := range f.needles {
-		if !slices.ContainsFunc(some, func(needle []byte) bool { return bytes.Contains(entry, needle) }) {
-			return false
-		}
+	if !hasNeedles(entry, f.needles) {
+		return false
 	}
 	if len(words) == 0 {
 		return true
@@ -81,22 +83,46 @@ func (f *finder) possible(entry []byte, words [][]byte) bool {
 	return !slices.ContainsFunc(words, func(w []byte) bool { return !bytes.Contains(f.lower, w) })
 }
 
+// hasNeedles reports whether an entry contains a needle of each group.
+func hasNeedles(entry []byte, groups [][][]byte) bool {
+	for _, some := range groups {
+		if !slices.ContainsFunc(some, func(needle []byte) bool { return bytes.Contains(entry, needle) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// isNew reports whether the outcome at p is to be inspected, and notes it in seen.
+func (f *finder) isNew(p position) bool {
+	if f.seen == nil {
+		return true
+	}
+	known := f.seen[p]
+	f.seen[p] = true
+	return !known
+}
+
 // inspect decodes an entry as far as necessary, after r has read its time. If the entry matches,
 // inspect counts and keeps it.
 func (f *finder) inspect(r *decoder) {
 	o := &r.Outcome
-	if !r.head() || f.hold && r.flags&entryHeld == 0 {
+	if !r.head() || f.hold && r.flags&entryHeld == 0 || !f.isNew(position{r.at, r.id}) {
 		return
 	}
+	counts := r.at >= f.countDepth.end()
 	if f.broad && r.flags&entryShared == 0 {
 		o.To = o.To[:0] // they are those of the entry before
 		theirs := f.all || f.hasTenant(o.Tenant, r.at)
 		if !theirs && len(f.owners) == 0 {
 			return
 		}
-		mayBeShadowed := o.Verdict == "delivered" && (f.shadow || f.would != "" || f.count && o.Rule != "") // the recipients show it
-		if theirs && r.flags&entryHeld == 0 && !mayBeShadowed && (!f.wanted(o) || !f.onPage(r.at, r.at)) {  // most entries are only counted
-			f.add(o)
+		// Only the body shows a forecast, and that mail was forwarded.
+		needsBody := o.Verdict == "delivered" && (f.asksForecast() || f.count && o.Rule != "") || f.count && o.IsOutgoing()
+		if theirs && r.flags&entryHeld == 0 && !needsBody && (!f.wanted(o) || !f.onPage(r.at, r.at)) { // most entries are only counted
+			if counts {
+				f.add(o)
+			}
 			return
 		}
 	}
@@ -107,7 +133,7 @@ func (f *finder) inspect(r *decoder) {
 	if f.hideErased(o); !f.match(o) || f.hold && o.Hold == "" {
 		return
 	}
-	if f.first(o) {
+	if counts && f.first(o) {
 		f.add(o)
 	}
 	if p := (position{r.at, r.id}); f.wanted(o) && f.fits(p) {
@@ -129,6 +155,9 @@ func (f *finder) add(o *Outcome) {
 	if o.isShadowed() {
 		f.shadowed++
 	}
+	if o.IsOutgoing() && o.Relay.Forwarded && o.shown() == Delivered {
+		f.forwarded++
+	}
 }
 
 // first reports whether to count an outcome. Of a held message, whose sender retries for days, only
@@ -147,7 +176,8 @@ func (f *finder) first(o *Outcome) bool {
 
 // onPage reports whether an outcome between two times could be on the page.
 func (f *finder) onPage(first, last int64) bool {
-	return (f.before == nil || first <= f.before.at) && (len(f.positions) <= f.limit || last >= f.positions[f.limit].at)
+	return (f.before == nil || first <= f.before.at) && last >= f.pageDepth.end() &&
+		(len(f.positions) <= f.limit || last >= f.positions[f.limit].at)
 }
 
 // fits reports whether the outcome at p belongs on the page.
@@ -158,6 +188,7 @@ func (f *finder) fits(p position) bool {
 // answer returns the outcomes that were found, packed for the pod that asked.
 func (f *finder) answer() *answer {
 	a := &answer{Counts: f.counts, Shadowed: f.shadowed, Forecasts: &f.forecasts, Serials: f.serials, More: len(f.mail) > f.limit}
+	a.Forwarded, a.CountedSince, a.SearchedSince = f.forwarded, f.countDepth.end(), f.pageDepth.end()
 	var e encoder
 	e.begin(segmentSize, 0)
 	for i := range f.mail[:min(len(f.mail), f.limit)] {

@@ -44,3 +44,11 @@ func (o *Outcome) isShadowed() bool {
 	e, _ := o.Would()
 	return e != "" && e != Marked
 }
+
+// shown returns the ending by which Query.Shown finds an outcome.
+func (o *Outcome) shown() Ending {
+	if e, _ := o.Would(); e != "" {
+		return e
+	}
+	return o.Ending()
+}

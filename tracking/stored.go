@@ -64,7 +64,7 @@ func (a *Archive) search(ctx context.Context, m *matcher, found *page, searched 
 	ctx, cancel := context.WithTimeout(ctx, archiveTime)
 	defer cancel()
 	s := &storeSearch{
-		finder: finder{matcher: m}, archive: a, series: m.series, config: c, began: c.Now(), loads: loadsAtOnce, hasMail: len(found.mail) > 0,
+		finder: newFinder(m), archive: a, series: m.series, config: c, began: c.Now(), loads: loadsAtOnce, hasMail: len(found.mail) > 0,
 		skip: map[int64]bool{}, read: map[string]bool{}, vanished: map[string]bool{},
 	}
 	s.now = s.began
@@ -77,7 +77,7 @@ func (a *Archive) search(ctx context.Context, m *matcher, found *page, searched 
 	case <-ctx.Done():
 		return podsOf(namesOf(a.Stores)), false
 	}
-	if m.broad && m.all && m.ending == "" && m.verdict == "" && !m.hold && !m.shadow && m.would == "" || len(a.searches[s.series]) > maxSearches/2 {
+	if m.broad && m.all && m.ending == "" && m.verdict == "" && !m.hold && !m.asksForecast() || len(a.searches[s.series]) > maxSearches/2 {
 		s.loads = fewLoads
 	}
 	for _, serial := range searched {
@@ -246,9 +246,10 @@ func (s *storeSearch) load(ctx context.Context, set sealed.Objects, objects []ob
 		defer loading.Wait()
 		defer cancel()
 		var results []chan *loaded
+		loads := s.countLoads(objects)
 		for i := range objects {
 			// The first ones are read in any case, so that the next page begins further back.
-			for n := len(results); n < min(i+s.loads, len(objects)) && (len(s.read) == 0 || begins(&objects[n])); n++ {
+			for n := len(results); n < min(i+loads, len(objects)) && (len(s.read) == 0 || begins(&objects[n])); n++ {
 				result := make(chan *loaded, 1) // room for the segment if the search ends early
 				results = append(results, result)
 				loading.Go(func() { result <- s.get(ctx, set, &objects[n]) })

@@ -22,7 +22,7 @@ func Union(limit int, results ...Result) (all Result) {
 			all.Since = r.Since
 		}
 		if all.Counts == nil && r.Counts != nil {
-			all.Counts, all.Forecasts = map[Ending]int{}, map[Ending]int{}
+			all.beginCounts()
 		}
 		for e, count := range r.Counts {
 			all.Counts[e] += count
@@ -30,6 +30,10 @@ func Union(limit int, results ...Result) (all Result) {
 		for e, count := range r.Forecasts {
 			all.Forecasts[e] += count
 		}
+		for e, count := range r.Shown {
+			all.Shown[e] += count
+		}
+		all.limitCounts(r.CountedSince)
 		all.Shadowed, all.Uncounted = all.Shadowed+r.Shadowed, all.Uncounted || r.Uncounted
 		all.Pods = joinPods(all.Pods, r.Pods)
 	}

@@ -31,13 +31,12 @@ func (p Passage) Comment() string { return passageComments[p] }
 // one of them is Sluice's.
 func ReadPassage(received [][]byte) (worst Passage, passed bool) {
 	for _, value := range received {
-		_, rest, ours := bytes.Cut(value, []byte("(Sluice)"))
+		words, ours := splitOwnField(value)
 		if !ours {
 			continue
 		}
-		rest, _, _ = bytes.Cut(rest, []byte(";"))
 		p := Unchecked
-		if words := bytes.Fields(rest); len(words) > 4 { // with PROTOCOL id ID COMMENT
+		if len(words) > 4 {
 			switch string(words[4]) {
 			case Vouched.Comment():
 				p = Vouched
@@ -48,6 +47,26 @@ func ReadPassage(received [][]byte) (worst Passage, passed bool) {
 		worst, passed = max(worst, p), true
 	}
 	return worst, passed
+}
+
+// ReadLatestID returns the id in the first of these values that is Sluice's, and whether one is.
+func ReadLatestID(received [][]byte) (id []byte, passed bool) {
+	for _, value := range received {
+		if words, ours := splitOwnField(value); ours {
+			if len(words) > 3 {
+				id = words[3]
+			}
+			return id, true
+		}
+	}
+	return nil, false
+}
+
+// splitOwnField returns the words after our mark in the value of a Received field: with PROTOCOL id ID COMMENT.
+func splitOwnField(value []byte) (words [][]byte, ours bool) {
+	_, rest, ours := bytes.Cut(value, []byte("(Sluice)"))
+	rest, _, _ = bytes.Cut(rest, []byte(";"))
+	return bytes.Fields(rest), ours
 }
 
 // IsRewritten reports whether a forwarder has made a reverse-path: by SRS, or as Microsoft 365 and
