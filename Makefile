@@ -8,7 +8,8 @@ PREFIX   ?= /usr/local
 .PHONY: build install uninstall packages quick test race race-compile peers integration vet lint api bench fuzz ledger pods costs thunderbird pictures
 
 build: ## the one binary, static
-	CGO_ENABLED=0 go build -trimpath -o proxy ./cmd/proxy
+	export CGO_ENABLED=0; version=$$(GOOS= GOARCH= go run -trimpath ./internal/version/describe) && \
+	go build -trimpath -ldflags "-X main.version=v$$version" -o proxy ./cmd/proxy
 
 install: build ## the binary as PREFIX/bin/sluice, below DESTDIR if that is set
 	install -d "$(DESTDIR)$(PREFIX)/bin"

@@ -47,9 +47,12 @@ type binary struct {
 
 // A commit is what the packages are made of.
 type commit struct {
-	version string // 1.2.0, or the last one's with the commit added: 1.2.0+20261224093000.1423eba
+	version string // 1.2.0+20261224093000.1423eba, or 1.2.0 if the commit is unknown
 	time    time.Time
 }
+
+// unknownTime stands in for the time of an unknown commit. tar warns of files from 1970.
+var unknownTime = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // release builds the program for all architectures, and from it everything in the folder dist.
 func release(dist string, architectures ...string) error {
@@ -58,7 +61,7 @@ func release(dist string, architectures ...string) error {
 	}
 	head, err := checkedOut()
 	if err != nil {
-		return fmt.Errorf("packages are made of a git checkout: %w", err)
+		return err
 	}
 	var binaries []binary
 	for _, arch := range architectures {
@@ -86,37 +89,26 @@ func packAll(dist string, binaries []binary) error {
 	return writeImage(filepath.Join(dist, name), binaries)
 }
 
-// checkedOut describes the commit in the work tree. Go could do so, but not in a work
-// tree that "git worktree" made.
+// checkedOut describes the tree.
 func checkedOut() (commit, error) {
-	out, err := git("log", "-1", "--format=%ct %h", "--abbrev=7")
-	if err != nil {
-		return commit{}, err
-	}
-	var seconds int64
-	var hash string
-	if _, err := fmt.Sscan(out, &seconds, &hash); err != nil {
-		return commit{}, err
-	}
-	c := commit{time: time.Unix(seconds, 0).UTC()}
-	tag, err := git("describe", "--tags", "--match=v*", "--abbrev=0")
-	if err != nil {
-		tag = "v0.0.0"
-	}
-	c.version = strings.TrimPrefix(tag, "v")
-	changes, err := git("status", "--porcelain", "--untracked-files=no")
-	if changes != "" {
-		hash += ".changed"
-	}
-	if at, _ := git("tag", "--points-at=HEAD", "--list", tag); at == "" || changes != "" {
-		c.version += "+" + c.time.Format("20060102150405") + "." + hash
+	out, err := runGo("..", "run", "-trimpath", "./internal/version/describe")
+	c := commit{version: strings.TrimSpace(string(out)), time: unknownTime}
+	if _, added, ok := strings.Cut(c.version, "+"); ok {
+		stamp, _, _ := strings.Cut(added, ".")
+		c.time, err = time.Parse("20060102150405", stamp)
 	}
 	return c, err
 }
 
-func git(args ...string) (string, error) {
-	out, err := exec.Command("git", args...).Output()
-	return strings.TrimSpace(string(out)), err
+// runGo runs the go command in a folder, and returns its output.
+func runGo(folder string, args ...string) ([]byte, error) {
+	command := exec.Command("go", args...)
+	command.Dir, command.Stderr = folder, os.Stderr
+	out, err := command.Output()
+	if err != nil {
+		return nil, fmt.Errorf("go %s: %w", strings.Join(args, " "), err)
+	}
+	return out, nil
 }
 
 // build compiles the program. The packages that it is made of are cached

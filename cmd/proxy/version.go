@@ -1,13 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"runtime"
-	"runtime/debug"
+
+	release "sluice/internal/version"
 )
 
-// version is set by the linker in a release. Without it the module's version is used.
+// version is set by the linker in "make build" and in a release, from internal/version/describe.
 var version = ""
 
 // A buildInfo is the output of "sluice version --json".
@@ -20,23 +22,11 @@ type buildInfo struct {
 }
 
 func build() buildInfo {
-	b := buildInfo{Version: version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return b
+	commit := release.Built()
+	return buildInfo{
+		Version: cmp.Or(version, "v"+commit.Version()), Revision: commit.Hash, Modified: commit.Changed,
+		Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH,
 	}
-	if b.Version == "" {
-		b.Version = info.Main.Version
-	}
-	for _, s := range info.Settings {
-		switch s.Key {
-		case "vcs.revision":
-			b.Revision = s.Value
-		case "vcs.modified":
-			b.Modified = s.Value == "true"
-		}
-	}
-	return b
 }
 
 type versionCommand struct {

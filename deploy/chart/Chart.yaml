@@ -1,4 +1,6 @@
 apiVersion: v2
 name: sluice
 description: SMTP proxy that filters mail and stores nothing
-version: 1.2.0   # of the chart; values.yaml names the image and so the program's version
+# Both follow internal/version. The chart's first number is one higher, as it was at 1.2.0 with Sluice 0.4.0.
+version: 1.5.0
+appVersion: 0.5.0
