@@ -1,15 +1,19 @@
 package console
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"sluice/internal/parse/addrlist"
+	"sluice/internal/parse/textfile"
 	"sluice/internal/tenant/routing"
 	"sluice/policy"
+	"sluice/settings"
 )
 
 // The settings page has a form for each setting. Its fields become the JSON that a program would
@@ -81,7 +85,7 @@ func (c *Console) filled(q *call, owner, name string) (json.RawMessage, error) {
 	case name == "thresholds":
 		return c.filledThresholds(q, owner)
 	case name == "digest":
-		v, err = readDigest(q)
+		v, err = c.filledDigest(q, owner)
 	case name == "brand":
 		v = c.filledBrand(q, owner)
 	case name == "aliases":
@@ -97,6 +101,25 @@ func (c *Console) filled(q *call, owner, name string) (json.RawMessage, error) {
 		return nil, err
 	}
 	return json.Marshal(v)
+}
+
+// filledDigest returns the form of the setting digest, which has the time zone too. Its record replaces all that the
+// configuration file has at this level. What the form leaves as it was goes on following the levels above.
+func (c *Console) filledDigest(q *call, owner string) (d settings.Digests, err error) {
+	none := &settings.Digests{}
+	now, own, file := c.inForce(owner).Digest, cmp.Or(c.At(owner).Digest, none), cmp.Or(c.Site.File(owner).Digest, none)
+	d.At, d.Zone = words(q.form("digest")), own.Zone
+	if zone := strings.ReplaceAll(textfile.Clean(q.form("zone")), " ", "_"); q.PostForm.Has("zone") && zone != cmp.Or(now.Zone, "UTC") {
+		if _, err := time.LoadLocation(zone); err != nil || zone == "Local" { // which each pod would read as its own
+			return d, badInput("zone", "There is no such time zone. Write one like Europe/Berlin, with its capitals.")
+		}
+		d.Zone = cmp.Or(zone, file.Zone)
+	}
+	if strings.HasPrefix(owner, policy.TenantOwner) && slices.Equal(d.At, now.At) {
+		d.At = own.At
+	}
+	d.To, err = readOneAddress("digest", q.form("to"), "A digest goes to one address.")
+	return d, err
 }
 
 // addFilledTLS adds the mode in the form of the servers. If only the mode was changed, the servers go on following the

@@ -12,7 +12,6 @@ import (
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/parse/textfile"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
 )
 
@@ -254,10 +253,4 @@ func (c *Console) readAliases(text string) (map[string]string, error) {
 		}
 	}
 	return all, nil
-}
-
-// readDigest returns the form of the setting digest.
-func readDigest(q *call) (settings.Digests, error) {
-	to, err := readOneAddress("digest", q.form("to"), "A digest goes to one address.")
-	return settings.Digests{At: words(q.form("digest")), Zone: textfile.Clean(q.form("zone")), To: to}, err
 }

@@ -178,9 +178,6 @@ func (c *Console) tenant(name string) Tenant {
 
 // nowFor returns the time in the time zone of a visitor.
 func (c *Console) nowFor(p *person) time.Time {
-	name := ""
-	if p != nil && p.mailbox != "" {
-		name, _ = c.tenantOf(p.mailbox)
-	}
+	name, _ := c.tenantOf(c.readerOf(&call{who: p}, nil))
 	return c.Now().In(cmp.Or(c.tenant(name).Zone, time.UTC))
 }

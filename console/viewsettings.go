@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"math"
+	"path"
 	"slices"
 	"strings"
 
@@ -172,9 +173,12 @@ func (v *view) Text(text *string) string {
 func (v *view) Digest() string { return strings.Join(v.Data.(*settingsPage).Now.Digest.At, ", ") }
 
 func (v *view) DigestHint() string {
-	_, city, _ := strings.Cut(cmp.Or(v.Data.(*settingsPage).Now.Digest.Zone, "/UTC"), "/")
+	city := path.Base(cmp.Or(v.Data.(*settingsPage).Now.Digest.Zone, "UTC"))
 	return "Time in " + strings.ReplaceAll(city, "_", " ") + ". Leave it empty to get no digest."
 }
+
+// HasZone reports whether the page has a field for the time zone. Pages use that of a tenant or the top level.
+func (p *settingsPage) HasZone() bool { return strings.HasPrefix(p.Owner, policy.TenantOwner) }
 
 // FromFile returns the hint for a list of people, with those who are in the configuration file.
 func (v *view) FromFile(people []string) string {
