@@ -18,9 +18,13 @@ install: build ## the binary as PREFIX/bin/sluice, below DESTDIR if that is set
 uninstall: ## remove what install has put there
 	rm -f "$(DESTDIR)$(PREFIX)/bin/sluice"
 
-packages: ## Debian and RPM packages and a container image, for amd64 and arm64, in dist
+# Only the command line sets these two, as other tools put them into the environment.
+ARCH :=
+TAG  :=
+
+packages: ## a whole release in dist; ARCH=amd64 or arm64: only for that one; TAG=v1.2.0: stop unless the tree is that release
 	rm -rf dist
-	go run -C deploy .
+	CGO_ENABLED=0 go run -C deploy -trimpath . -tag '$(TAG)' $(ARCH)
 
 # Compiling takes half of the checks' time. They set nothing that changes compiled code, and so share the packages of
 # "go run" and "go test". The compiler is faster if it collects garbage less often.
@@ -53,11 +57,12 @@ vet: ## format and vet, also of the tests with real peers
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go' 2>/dev/null || echo .)); test -z "$$unformatted" || { echo "gofmt: $$unformatted"; exit 1; }
 	go vet -tags integration ./...
 
-lint: vet api ## formatting, vet, staticcheck, the Python example, and the exported Go API
+lint: vet api ## formatting, vet, staticcheck, the workflows, the Python example, and the exported Go API
 	go vet -C deploy ./...
 	go vet -C .ci/api .
 	go vet .ci/report.go
 	go tool staticcheck -tags integration ./...
+	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yml
 	pyflakes3 examples/bulk
 	mypy --strict --cache-dir=/dev/null examples/bulk
 

@@ -1,14 +1,11 @@
 package main
 
 import (
-	"archive/tar"
 	"bytes"
 	"encoding/pem"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
-	"time"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/empty"
@@ -20,12 +17,12 @@ import (
 )
 
 // writeImage writes an OCI image for all architectures into one file. "podman load", "ctr images import"
-// and "skopeo copy oci-archive:" can read it. It holds the program and the
+// and "skopeo copy oci-archive:" can read it. It holds the program, its licences and the
 // authorities that browsers trust, and no shell.
-func writeImage(name string, binaries []binary) error {
+func writeImage(name string, binaries []binary, licenses []byte) error {
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 	for _, b := range binaries {
-		image, err := newImage(b)
+		image, err := newImage(b, licenses)
 		if err != nil {
 			return err
 		}
@@ -45,19 +42,15 @@ func writeImage(name string, binaries []binary) error {
 	if _, err := layout.Write(folder, index); err != nil {
 		return err
 	}
-	file, err := os.Create(name)
+	members, err := readFolder(folder)
 	if err != nil {
 		return err
 	}
-	defer file.Close()
-	if err := writeTar(file, folder, binaries[0].time); err != nil {
-		return err
-	}
-	return file.Close()
+	return writeTar(name, members, binaries[0].time)
 }
 
 // newImage returns the image for one architecture.
-func newImage(b binary) (v1.Image, error) {
+func newImage(b binary, licenses []byte) (v1.Image, error) {
 	program, err := os.ReadFile(b.path)
 	if err != nil {
 		return nil, err
@@ -68,25 +61,21 @@ func newImage(b binary) (v1.Image, error) {
 			_ = pem.Encode(&authorities, &pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})
 		}
 	}
-	var files bytes.Buffer
-	archive := tar.NewWriter(&files)
-	for _, f := range []struct {
-		name    string
-		mode    int64
-		content []byte
-	}{
+	license, err := os.ReadFile("../LICENSE")
+	if err != nil {
+		return nil, err
+	}
+	files, err := makeTar([]member{
 		{"usr/bin/sluice", 0o755, program},
 		{"etc/ssl/certs/ca-certificates.crt", 0o644, authorities.Bytes()},
-	} {
-		if err := addFile(archive, f.name, f.mode, b.time, f.content); err != nil {
-			return nil, err
-		}
-	}
-	if err := archive.Close(); err != nil {
+		{documents[1:] + "LICENSE", 0o644, license},
+		{documents[1:] + licensesName, 0o644, licenses},
+	}, b.time)
+	if err != nil {
 		return nil, err
 	}
 	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) {
-		return io.NopCloser(bytes.NewReader(files.Bytes())), nil
+		return io.NopCloser(bytes.NewReader(files)), nil
 	}, tarball.WithMediaType(types.OCILayer), tarball.WithCompressedCaching)
 	if err != nil {
 		return nil, err
@@ -115,35 +104,4 @@ func newImage(b binary) (v1.Image, error) {
 		},
 	}
 	return mutate.ConfigFile(image, config)
-}
-
-// writeTar writes the files below folder to w, all of the same time.
-func writeTar(w io.Writer, folder string, when time.Time) error {
-	archive := tar.NewWriter(w)
-	err := filepath.WalkDir(folder, func(path string, entry os.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		content, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		name, err := filepath.Rel(folder, path)
-		if err != nil {
-			return err
-		}
-		return addFile(archive, name, 0o644, when, content)
-	})
-	if err != nil {
-		return err
-	}
-	return archive.Close()
-}
-
-func addFile(archive *tar.Writer, name string, mode int64, when time.Time, content []byte) error {
-	if err := archive.WriteHeader(&tar.Header{Name: name, Mode: mode, ModTime: when, Size: int64(len(content))}); err != nil {
-		return err
-	}
-	_, err := archive.Write(content)
-	return err
 }

@@ -1,5 +1,5 @@
-// Command deploy builds what operators install, for amd64 and arm64, into dist: Debian
-// and RPM packages and a container image. "make packages" runs it.
+// Command deploy builds a release into dist, for the architectures in its arguments: Debian and RPM
+// packages, plain archives, a container image, the chart, licences and checksums. "make packages" runs it.
 //
 // The same commit gives the same bytes: every time stamp is the commit's.
 //
@@ -7,6 +7,7 @@
 //
 //	sluice.yaml   every setting, with comments
 //	packages/     what the packages hold: their contents, the first configuration, scripts
+//	licenses/     collects the licences of all that the program contains
 //	systemd/      the units
 //	chart/        the Helm chart
 //	dashboards/   for Grafana
@@ -18,21 +19,32 @@
 package main
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
-
-	"github.com/goreleaser/nfpm/v2"
-	_ "github.com/goreleaser/nfpm/v2/deb"
-	"github.com/goreleaser/nfpm/v2/files"
-	_ "github.com/goreleaser/nfpm/v2/rpm"
 )
 
+const (
+	documents    = "/usr/share/doc/sluice/"
+	licensesName = "THIRD-PARTY-LICENSES.txt"
+)
+
+var allArchitectures = []string{"amd64", "arm64"}
+
 func main() {
-	if err := release("../dist", "amd64", "arm64"); err != nil {
+	tag := flag.String("tag", "", "stop unless the tree is ready to be published under this tag")
+	flag.Parse()
+	architectures := flag.Args()
+	if len(architectures) == 0 {
+		architectures = allArchitectures
+	}
+	if err := release("../dist", *tag, architectures...); err != nil {
 		fmt.Fprintln(os.Stderr, "deploy:", err)
 		os.Exit(1)
 	}
@@ -51,22 +63,40 @@ type commit struct {
 	time    time.Time
 }
 
+// number returns the version without the commit. Files are named by it, so that the manual can name them.
+func (c commit) number() string {
+	number, _, _ := strings.Cut(c.version, "+")
+	return number
+}
+
 // unknownTime stands in for the time of an unknown commit. tar warns of files from 1970.
 var unknownTime = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // release builds the program for all architectures, and from it everything in the folder dist.
-func release(dist string, architectures ...string) error {
-	if err := os.MkdirAll(dist, 0o755); err != nil {
-		return err
-	}
+func release(dist, tag string, architectures ...string) error {
 	head, err := checkedOut()
 	if err != nil {
 		return err
 	}
+	changes, err := os.ReadFile("../CHANGELOG.md")
+	if err != nil {
+		return err
+	}
+	if err := checkTag(tag, head, string(changes)); err != nil {
+		return err
+	}
+	folder, err := os.MkdirTemp("", "sluice")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(folder)
 	var binaries []binary
 	for _, arch := range architectures {
-		b := binary{filepath.Join(dist, "sluice-"+arch), arch, head}
-		defer os.Remove(b.path)
+		if !slices.Contains(allArchitectures, arch) {
+			return fmt.Errorf("the architecture is %q; choose %s", arch, strings.Join(allArchitectures, " or "))
+		}
+		fmt.Println("Compiling", head.version, "for", arch)
+		b := binary{filepath.Join(folder, arch), arch, head}
 		if err := b.build(); err != nil {
 			return err
 		}
@@ -75,18 +105,50 @@ func release(dist string, architectures ...string) error {
 	return packAll(dist, binaries)
 }
 
-// packAll writes the packages and the image, and prints their names.
+// checkTag returns why a commit with this changelog may not be published under a tag, if one is given.
+func checkTag(tag string, c commit, changes string) error {
+	switch {
+	case tag == "":
+	case tag != "v"+c.number():
+		return fmt.Errorf("the tag is %s, but this tree is v%s: change the tag, or Number in internal/version/version.go", tag, c.number())
+	case c.version == c.number() || strings.HasSuffix(c.version, ".changed"):
+		return fmt.Errorf("a release needs a commit without changes, but this tree is %s", c.version)
+	case !regexp.MustCompile(`(?m)^## ` + regexp.QuoteMeta(c.number()) + ` .*\d{4}`).MatchString(changes):
+		return fmt.Errorf("CHANGELOG.md has no date for this release: write \"## %s (%s)\"", c.number(), c.time.Format(time.DateOnly))
+	}
+	return nil
+}
+
+// packAll writes the files of a release, and prints their names.
 func packAll(dist string, binaries []binary) error {
+	licenses, err := runGo(".", "run", "-trimpath", "./licenses")
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dist, 0o755); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(dist, licensesName), licenses, 0o644); err != nil {
+		return err
+	}
 	for _, b := range binaries {
 		for _, format := range []string{"deb", "rpm"} {
 			if err := pack(dist, format, b); err != nil {
 				return fmt.Errorf("%s for %s: %w", format, b.arch, err)
 			}
 		}
+		if err := writeArchive(dist, b); err != nil {
+			return fmt.Errorf("archive for %s: %w", b.arch, err)
+		}
 	}
-	name := "sluice-" + binaries[0].version + ".oci.tar"
-	fmt.Println(name)
-	return writeImage(filepath.Join(dist, name), binaries)
+	head := binaries[0].commit
+	if err := writeImage(filepath.Join(dist, "sluice-"+head.number()+".oci.tar"), binaries, licenses); err != nil {
+		return fmt.Errorf("image: %w", err)
+	}
+	if err := writeChart(dist, head); err != nil {
+		return fmt.Errorf("chart: %w", err)
+	}
+	return writeChecksums(dist)
 }
 
 // checkedOut describes the tree.
@@ -123,54 +185,6 @@ func (b binary) build() error {
 	compile.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+b.arch)
 	if out, err := compile.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
-	}
-	return nil
-}
-
-// pack writes a package of the format deb or rpm.
-func pack(dist, format string, b binary) error {
-	values := map[string]string{"ARCH": b.arch, "VERSION": b.version, "BINARY": b.path}
-	config, err := nfpm.ParseFileWithEnvMapping("packages/nfpm.yaml", func(name string) string { return values[name] })
-	if err != nil {
-		return err
-	}
-	info, err := config.Get(format)
-	if err != nil {
-		return err
-	}
-	info.MTime = b.time
-	info = nfpm.WithDefaults(info)
-	if format == "rpm" {
-		if err := markDocuments(info); err != nil {
-			return err
-		}
-	}
-	packager, err := nfpm.Get(format)
-	if err != nil {
-		return err
-	}
-	name := packager.ConventionalFileName(info)
-	fmt.Println(name)
-	file, err := os.Create(filepath.Join(dist, name))
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	if err := packager.Package(info, file); err != nil {
-		return err
-	}
-	return file.Close()
-}
-
-// markDocuments tells rpm what is documentation, which it can leave out. Debian goes by the folder.
-func markDocuments(info *nfpm.Info) error {
-	if err := nfpm.PrepareForPackager(info, "rpm"); err != nil { // names the files that a pattern stands for
-		return err
-	}
-	for _, file := range info.Contents {
-		if file.Type == files.TypeFile && strings.HasPrefix(file.Destination, "/usr/share/doc/") {
-			file.Type = files.TypeRPMDoc
-		}
 	}
 	return nil
 }

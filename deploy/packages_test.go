@@ -129,6 +129,7 @@ func smallPackage(t *testing.T, format, version string) string {
 	dist := t.TempDir()
 	b := binary{filepath.Join(dist, "program"), runtime.GOARCH, commit{version, time.Unix(1e9, 0)}}
 	writeFile(t, b.path, "")
+	writeFile(t, filepath.Join(dist, licensesName), "")
 	if err := pack(dist, format, b); err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -50,9 +51,6 @@ var packed = sync.OnceValues(func() (string, error) {
 		return "", err
 	}
 	dist := scratch + "/dist"
-	if err := os.MkdirAll(dist, 0o755); err != nil {
-		return "", err
-	}
 	return dist, packAll(dist, []binary{b})
 })
 
@@ -76,8 +74,12 @@ func TestRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	files, err := filepath.Glob(first + "/*")
-	if err != nil || len(files) != 3 {
-		t.Fatalf("files %v, %v; want deb, rpm and image", files, err)
+	if err != nil || len(files) != 7 {
+		t.Fatalf("files %v, %v; want deb, rpm, archive, image, chart, licences and checksums", files, err)
+	}
+	// GitHub renames files with other characters, and the checksums then name none of them.
+	if out := runShell(t, first, "sha256sum --check --strict SHA256SUMS"); !regexp.MustCompile(`^([\w.-]+: OK\n?){6}$`).MatchString(out) {
+		t.Errorf("checksums:\n%s", out)
 	}
 	for _, file := range files {
 		a, err := os.ReadFile(file)
@@ -110,6 +112,7 @@ func testImage(t *testing.T, file string) {
 		t.Fatal(err)
 	}
 	unpack(t, mutate.Extract(image), root)
+	checkInstalled(t, root+"/usr/bin/sluice", root+documents)
 	const settings = `{hostname: mx.test, listeners: [{address: "127.0.0.1:0"}], admin: {address: "127.0.0.1:0"}, shutdown: {delay: 5s},
 		routes: [{domains: [a.test], servers: [{address: "127.0.0.1:9"}]}]}`
 	writeFile(t, root+"/etc/sluice/sluice.yaml", settings)

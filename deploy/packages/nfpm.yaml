@@ -1,4 +1,4 @@
-# What the Debian and RPM packages hold. ARCH, VERSION and BINARY come from main.go.
+# What the Debian and RPM packages hold, and the plain archives. The variables come from packages.go.
 name: sluice
 arch: ${ARCH}
 version: ${VERSION}
@@ -24,6 +24,7 @@ contents:
   - {src: systemd/sluice-acme.socket, dst: /usr/lib/systemd/system/sluice-acme.socket}
   - {src: systemd/sluice-console.socket, dst: /usr/lib/systemd/system/sluice-console.socket}
   - {src: ../LICENSE, dst: /usr/share/doc/sluice/copyright}
+  - {src: "${LICENSES}", dst: /usr/share/doc/sluice/THIRD-PARTY-LICENSES.txt, expand: true}
   - {src: ../README.md, dst: /usr/share/doc/sluice/README.md}
   - {src: ../CHANGELOG.md, dst: /usr/share/doc/sluice/CHANGELOG.md}
   - {src: ../SECURITY.md, dst: /usr/share/doc/sluice/SECURITY.md}
