@@ -9,7 +9,7 @@ import (
 
 // The stores are counted for up to countTime, 2 s, and only if at most maxCounted objects have to be read: 100. That is
 // a month of a small site's mail, of which a restart has left nothing in memory. Small groups count for less.
-// With Query.Depth, the newest ones are counted if there are more.
+// With Query.Depth, the newest loadsAtOnce are counted if there are more.
 const (
 	countTime  = 2 * time.Second
 	maxCounted = 100
@@ -79,23 +79,25 @@ func (a *Archive) count(ctx context.Context, asked *matcher, since time.Time, se
 		return &answer{}, false
 	}
 	objects, whole := s.listUncounted(ctx, searched)
-	if m.depth == 0 && weigh(objects) > maxCounted {
-		return &answer{}, false
+	var end int64
+	if weigh(objects) > maxCounted {
+		if m.depth == 0 {
+			return &answer{}, false
+		}
+		objects, end = objects[:loadsAtOnce], objects[loadsAtOnce].last+1
 	}
 	whole = s.countObjects(ctx, objects) && whole
-	return s.answer(), whole
+	counted := s.answer()
+	counted.CountedSince = max(counted.CountedSince, end)
+	return counted, whole
 }
 
-// countObjects counts objects in their order, until it reaches Query.Depth or maxCounted. It reports whether it could
-// read them.
+// countObjects counts objects in their order, until it reaches Query.Depth. It reports whether it could read them.
 func (s *storeSearch) countObjects(ctx context.Context, objects []object) (whole bool) {
 	set, _ := s.archive.answering(s.now)
 	s.seen = map[position]bool{} // while objects are being merged, two have the same outcome
-	whole, weight := true, 0.0
+	whole = true
 	for o, got := range s.load(ctx, set, objects, func(*object) bool { return true }) {
-		if weight += o.weight(); weight > maxCounted {
-			s.countDepth = depth{since: max(s.countDepth.end(), o.last+1), reached: true}
-		}
 		if !s.needs(o.first, o.last) {
 			break
 		}

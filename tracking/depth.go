@@ -68,7 +68,7 @@ func (f *finder) owns(r *decoder, entry []byte) bool {
 	return f.hasTenant(r.Tenant, r.at) || (len(f.owners) > 0 || r.flags&entryShared != 0) && r.body() && f.admit(&r.Outcome)
 }
 
-// countLoads returns how many of some objects to read in parallel. A few large ones are enough to reach a depth.
+// countLoads returns how many of some objects to read in parallel at first. A few large ones may reach a depth.
 func (s *storeSearch) countLoads(objects []object) int {
 	large := 0
 	for _, o := range objects[:min(len(objects), s.loads)] {

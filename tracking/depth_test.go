@@ -97,7 +97,7 @@ func TestDepthCountsTheNewestOfManyObjects(t *testing.T) {
 		d.putAs(classFull, segmentOf(ordinary(n, minutesAgo(n))))
 	}
 	r := mustSearch(t, podOn(atNoon(), d), Query{Owners: everybody, Count: true, Depth: 1000})
-	if r.Counts[Delivered] != maxCounted || !r.Uncounted || !r.CountedSince.Equal(minutesAgo(maxCounted).Add(time.Millisecond)) {
+	if r.Counts[Delivered] != loadsAtOnce || !r.Uncounted || !r.CountedSince.Equal(minutesAgo(loadsAtOnce).Add(time.Millisecond)) {
 		t.Errorf("%v since %v", r.Counts, r.CountedSince)
 	}
 }

@@ -246,8 +246,9 @@ func (s *storeSearch) load(ctx context.Context, set sealed.Objects, objects []ob
 		defer loading.Wait()
 		defer cancel()
 		var results []chan *loaded
-		loads := s.countLoads(objects)
+		first := s.countLoads(objects)
 		for i := range objects {
+			loads := min(max(first, i), s.loads) // more, if the owners have little mail in them
 			// The first ones are read in any case, so that the next page begins further back.
 			for n := len(results); n < min(i+loads, len(objects)) && (len(s.read) == 0 || begins(&objects[n])); n++ {
 				result := make(chan *loaded, 1) // room for the segment if the search ends early
