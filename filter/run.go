@@ -286,6 +286,11 @@ func (r *Run) Fields() []string {
 
 // Identities returns the identities of the sender that modules have published so far.
 func (r *Run) Identities() (found []Identity) {
+	return r.collectIdentities(make([]Identity, 0, usualIdentities)) // inlined, so it can be on the caller's stack
+}
+
+// collectIdentities returns the identities, or nil. It puts them into room, unless that is nil.
+func (r *Run) collectIdentities(room []Identity) (found []Identity) {
 	for _, b := range [...]*board{r.early[0], r.early[1], r.early[2], r.content} {
 		if b == nil {
 			continue
@@ -296,7 +301,7 @@ func (r *Run) Identities() (found []Identity) {
 				continue
 			}
 			if found == nil {
-				found = make([]Identity, 0, usualIdentities)
+				found = slices.Grow(room, usualIdentities)
 			}
 			found = append(found, e.event.(Identity))
 		}
@@ -317,7 +322,7 @@ func (r *Run) Ended(o Outcome) {
 	if !r.Observed() {
 		return
 	}
-	o.Identities, o.content = r.Identities(), r.content
+	o.Identities, o.content = r.collectIdentities(nil), r.content
 	for _, e := range r.chain.observers {
 		e.contain(func() { e.Module.(OutcomeObserver).ObserveOutcome(&r.session, r.envelope, o) })
 	}

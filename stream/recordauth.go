@@ -3,7 +3,6 @@ package stream
 import (
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
-	"sluice/internal/filter/sender"
 )
 
 // A RecordAuth has results of RFC 8601 section 2.7, such as "pass". "" means not checked.
@@ -15,8 +14,8 @@ type RecordAuth struct {
 // recordAuth fills in what the modules have found out about the sender.
 func (tx *transaction) recordAuth(r *Record) {
 	r.Auth = summarizeAuth(tx.run.Identities(), r.Author.Address.Domain)
-	if _, checked := sender.Found.LastOfRun(tx.run); r.Auth.DKIM == "" && (checked || r.Auth.DMARC != "") {
-		r.Auth.DKIM = "none" // without a signature there is no identity
+	if r.Auth.DKIM == "" && r.Auth.DMARC != "" {
+		r.Auth.DKIM = "none" // DMARC follows the signatures, and only a signature has an identity
 	}
 }
 

@@ -35,10 +35,14 @@ func TestReadPassage(t *testing.T) {
 	}
 }
 
-// wantNoProof checks that nothing which a sender adds to our field, or below it, makes it vouch.
+// wantNoProof checks that nothing which a sender adds to our field, or below it, makes it vouch or changes its id.
 func wantNoProof(t *testing.T, added []byte) {
 	if p, _ := ReadPassage([][]byte{append([]byte(silentHop), added...), added}); p == Vouched {
 		t.Errorf("%q vouches", added)
+	}
+	want, _ := ReadLatestID([][]byte{[]byte(silentHop)})
+	if id, _ := ReadLatestID([][]byte{append([]byte(silentHop), added...), added}); len(id) == 0 || string(id) != string(want) {
+		t.Errorf("%q changes the id to %q", added, id)
 	}
 }
 

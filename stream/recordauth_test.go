@@ -1,0 +1,50 @@
+package stream
+
+import (
+	"context"
+	"testing"
+
+	"sluice/filter"
+)
+
+// A claimant publishes its identities for each sender.
+type claimant []filter.Identity
+
+func (claimant) Name() string { return "claimant" }
+
+func (c claimant) CheckSender(_ context.Context, _ *filter.Session, _ *filter.Envelope, ch *filter.Channel) {
+	for _, i := range c {
+		filter.Identities.Publish(ch, i)
+	}
+}
+
+func TestRecordAuth(t *testing.T) {
+	signed := func(result, domain string) filter.Identity {
+		return filter.Identity{Method: "dkim", Result: result, Domain: domain}
+	}
+	spf, dmarc := filter.Identity{Method: "spf", Result: "softfail"}, filter.Identity{Method: "dmarc", Result: "fail"}
+	for want, c := range map[RecordAuth]claimant{
+		{}:                               nil,
+		{SPF: "softfail"}:                {spf}, // refused before its data
+		{"softfail", "none", "fail", ""}: {spf, dmarc},
+		{"softfail", "pass", "fail", "list.test"}: {spf, signed("fail", "x.test"), signed("pass", "list.test"), dmarc},
+		{"", "pass", "", "news.x.test"}:           {signed("pass", "bulk.test"), signed("pass", "news.x.test"), signed("pass", "list.test")},
+		{"", "temperror", "", "list.test"}:        {signed("fail", "x.test"), signed("temperror", "list.test")},
+	} {
+		chain, err := filter.New(filter.Entry{Module: c})
+		if err != nil {
+			t.Fatal(err)
+		}
+		tx := &transaction{run: chain.Visit().Begin(t.Context(), filter.Envelope{})}
+		tx.run.Recipients(t.Context(), []filter.Recipient{{}}) // waits for the check
+		var r Record
+		r.Author.Address.Domain = "x.test"
+		if tx.recordAuth(&r); r.Auth != want {
+			t.Errorf("got %+v, want %+v", r.Auth, want)
+		}
+		if n := testing.AllocsPerRun(100, func() { tx.recordAuth(&r) }); n > 0 {
+			t.Errorf("%+v: %v allocations", want, n)
+		}
+		tx.run.Close()
+	}
+}
