@@ -323,6 +323,7 @@ const (
 	ofUser    = 'u'
 	ofNetwork = 'n'
 	ofRecord  = 'r'
+	ofNeutral = 'j'
 )
 
 // mac returns a keyed hash of text. The same text has a different hash for each kind.
@@ -355,6 +356,10 @@ func (b *book) keyOfStep(s *step, place byte) voteKey {
 	if r == nil {
 		return b.keyOf(&s.vote, place)
 	}
-	sum := (*b.keys.Load())[0].mac(ofRecord, fmt.Appendf(nil, "%d %d %t %q %q %d", place, r.Role, r.Ham, r.Reporter(), r.Message, r.Text))
+	kind := byte(ofRecord)
+	if r.Neutral {
+		kind = ofNeutral
+	}
+	sum := (*b.keys.Load())[0].mac(kind, fmt.Appendf(nil, "%d %d %t %q %q %d", place, r.Role, r.Ham, r.Reporter(), r.Message, r.Text))
 	return voteKey(sum[:])
 }

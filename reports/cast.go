@@ -100,7 +100,10 @@ func (b *book) carryOut(ctx context.Context, makePlan func() plan) (plan, error)
 		switch {
 		case result == Full && s.adds:
 			b.archive.SaveLater(register, Write{Key: writes[i].Key})
-			if p.record = nil; s.record == nil || s.record.Gentle { // other votes count without a record
+			if s.record != nil && s.record.Neutral && s.record != p.record {
+				continue // the report itself is in force
+			}
+			if p.record = nil; s.record == nil || s.record.Gentle || s.record.Neutral { // other votes count without a record
 				p.result = Full
 			}
 		case result != Counted:

@@ -153,6 +153,11 @@ func (d *Desk) Take(r Report) (id fingerprint.ID, state fingerprint.State, resul
 // result is Failed, and nothing has changed.
 func (d *Desk) Submit(ctx context.Context, r Report) (id fingerprint.ID, state fingerprint.State, result Result, err error) {
 	s := cmp.Or(r.Submission, &reported.Submission{})
+	if s.Neutral {
+		p, err := d.carryOut(ctx, func() plan { return d.planNeutral(d.draftRecord(&r)) })
+		s.Record = p.record
+		return 0, state, p.result, err
+	}
 	if s.Gentle && r.Undo {
 		return d.undoOwn(ctx, &r)
 	}

@@ -52,7 +52,7 @@ func exampleOf(r *reported.Record) string { return cmp.Or(r.Message, "text "+r.T
 // unteach takes back what some reports have taught. Where an equal has reported the same message, that report counts again.
 func (d *Desk) unteach(ctx context.Context, dropped []*reported.Record) {
 	for _, gone := range dropped {
-		if d.teach == nil || gone.Bare {
+		if d.teach == nil || gone.Bare || gone.Neutral {
 			continue
 		}
 		r := gone

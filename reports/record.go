@@ -153,6 +153,22 @@ func (b *book) planRecords(p *plan, by ballot, undo bool, found []fingerprint.ID
 		p.result, p.steps = Unheard, nil
 	}
 	b.planRemovals(p, r)
+	for _, old := range p.dropped { // or opposite answers for two copies would bring each other back for review
+		if !undo && old.IsReview() && old.Message != r.Message {
+			p.steps = append(p.steps, b.planNeutral(old).steps...)
+		}
+	}
+}
+
+// planNeutral returns the plan that notes a review of the message of a record, by its reporter.
+func (b *book) planNeutral(of *reported.Record) plan {
+	r := of.AsNeutral()
+	if !b.records.HasRoom(r) {
+		return plan{result: Unheard}
+	}
+	s := step{record: r, sealed: b.sealRecord(r), adds: true}
+	s.key = b.keyOfStep(&s, 0)
+	return plan{result: Counted, steps: []step{s}, record: r}
 }
 
 // isCurrent reports whether a record is that of the voter, and not of an earlier holder of the mailbox.

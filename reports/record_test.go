@@ -184,6 +184,11 @@ func TestUndoneReportsLeaveNothing(t *testing.T) {
 				t.Fatalf("seed %d: %s, was %s", seed, got, before[i])
 			}
 		}
+		for _, m := range probes { // a contradicted report has left its message reviewed
+			for r := pods[0].records.FindReview(m.id()); r != nil && r.Neutral; r = pods[0].records.FindReview(m.id()) {
+				pods[0].Undo(t.Context(), r.ID)
+			}
+		}
 		if left := len(maps.Collect(memory.All(register))) + len(pods[0].listAll()) + len(pods[1].listAll()); left > 0 {
 			t.Fatalf("seed %d: %d votes or records are left", seed, left)
 		}
@@ -297,5 +302,42 @@ func TestRepeatedHamDisputesANewCampaign(t *testing.T) {
 	}
 	if state := p.stateOf(p.sketch([]string{textOf(1)})); state != fingerprint.Disputed || len(p.listAll()) != 2 {
 		t.Errorf("%s, with %d reports", state, len(p.listAll()))
+	}
+}
+
+func TestNeutralRecordOnlySaysReviewed(t *testing.T) {
+	pods := newRecordingPods(t, cluster.New(cluster.Config{}), 2)
+	m, s := probe{from: "shop.test", to: "ann@a.test"}, &reported.Submission{Neutral: true, Gentle: true, Staff: "help", Domain: "a.test"}
+	review := func(id string) Result {
+		_, _, result, _ := pods[0].Submit(t.Context(), Report{ID: id, User: "help", Tenant: "a.test", Submission: s})
+		return result
+	}
+	review(m.id())
+	pods[1].Renew()
+	r := pods[1].records.FindReview(m.id())
+	if r == nil || !r.Neutral || r.Tenant != "a.test" || pods[1].judge(m, nil).Score != 0 || len(pods[1].records.List(reported.Scope{All: true}, nil, 9)) > 0 {
+		t.Fatalf("at the other pod it is missing, listed or has an effect: %+v", r)
+	}
+	pods[1].Undo(t.Context(), r.ID)
+	if pods[0].Renew(); pods[0].records.FindReview(m.id()) != nil || len(pods[0].lessons) > 0 {
+		t.Errorf("it is not undone, or has taught %v", pods[0].lessons)
+	}
+	for i := range reported.MostNeutral + 1 {
+		if got := review(fmt.Sprint(i)); (got == Counted) != (i < reported.MostNeutral) {
+			t.Fatalf("review %d: %s", i, got)
+		}
+	}
+	if r, _ := pods[0].report(m, asHelpdesk, false); r == nil {
+		t.Error("reviews have taken the room of reports")
+	}
+}
+
+func TestContradictedReportStaysReviewed(t *testing.T) {
+	pod := newRecordingPods(t, cluster.New(cluster.Config{}), 1)[0]
+	first, second := probe{from: "shop.test", to: "ann@a.test"}, probe{from: "shop.test", to: "bob@a.test"}
+	pod.report(first, asHelpdesk, false)
+	pod.report(second, asHelpdesk, true)
+	if r := pod.records.FindReview(first.id()); r == nil || !r.Neutral || pod.judge(first, nil).Action != policy.Deliver {
+		t.Errorf("%+v", r)
 	}
 }

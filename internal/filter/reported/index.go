@@ -38,7 +38,9 @@ const (
 	ofTenant           // who
 	ofSpam             // who
 	ofHam              // likewise
+	ofNeutral          // likewise
 	ofMessage          // what
+	ofReview           // what; those of staff and operators, also the neutral ones
 	ofCampaign         // campaign
 	ofCopies           // campaign, and a user as who; without one, those of staff and operators
 	ofAuthor           // what, and a user as who; without one, those of all users
@@ -46,6 +48,9 @@ const (
 )
 
 func (r *Record) quotaKey() key {
+	if r.Neutral {
+		return key{kind: ofNeutral, who: r.Reporter()}
+	}
 	if r.Ham {
 		return key{kind: ofHam, who: r.Reporter()}
 	}
@@ -53,6 +58,9 @@ func (r *Record) quotaKey() key {
 }
 
 func (r *Record) listKeys() []key {
+	if r.Neutral {
+		return []key{{kind: ofReview, what: r.Message}, r.quotaKey()}
+	}
 	keys, user := []key{{kind: ofAll}}, ""
 	if r.Role == User {
 		user = cmp.Or(r.Reporter(), "unknown")
@@ -68,6 +76,9 @@ func (r *Record) listKeys() []key {
 	}
 	if r.Message != "" {
 		keys = append(keys, key{kind: ofMessage, what: r.Message})
+	}
+	if r.IsReview() {
+		keys = append(keys, key{kind: ofReview, what: r.Message})
 	}
 	if r.TagsAuthor() {
 		keys = append(keys, key{kind: ofAuthor, what: Hide(r.Author)}, key{kind: ofAuthor, who: user, what: Hide(r.Author)})
@@ -172,6 +183,11 @@ func (x *Index) OfCampaign(id fingerprint.ID) []*Record {
 // OfMessage returns the reports of the message with an id, the oldest first.
 func (x *Index) OfMessage(id string) []*Record { return x.copyList(key{kind: ofMessage, what: id}) }
 
+// FindReview returns the latest record in which staff have judged a message, or nil.
+func (x *Index) FindReview(message string) *Record {
+	return x.findOlder(key{kind: ofReview, what: message}, nil)
+}
+
 // OfAuthor returns the reports for which an author's mail is tagged for a mailbox.
 func (x *Index) OfAuthor(mailbox, author string) []*Record {
 	return x.copyList(key{kind: ofAuthor, who: Hide(mailbox), what: Hide(author)})
@@ -189,4 +205,9 @@ func mailboxKeys(mailbox string) [2]key {
 }
 
 // HasRoom reports whether the reporter of r may have one more such report.
-func (x *Index) HasRoom(r *Record) bool { return x.count(r.quotaKey()) < r.Role.Limit() }
+func (x *Index) HasRoom(r *Record) bool {
+	if r.Neutral {
+		return x.count(r.quotaKey()) < MostNeutral
+	}
+	return x.count(r.quotaKey()) < r.Role.Limit()
+}

@@ -28,6 +28,9 @@ func (r Role) String() string { return [...]string{"user", "staff", "operator"}[
 // reporter. Together with their votes, an operator's fill two thirds of the room that a pod has by default.
 func (r Role) Limit() int { return [...]int{200, 1000, 10_000}[r] }
 
+// MostNeutral is the limit for one reporter's neutral records: 3,000, or 100 a day.
+const MostNeutral = 3000
+
 // A Record is one report. It never changes once an Index has it. Who, Sender and Author may be hidden: see Hide.
 type Record struct {
 	ID   string // 16 hexadecimal digits, from the key of its register
@@ -53,12 +56,23 @@ type Record struct {
 	Gentle    bool    // these only let copies be recognised, and give no points
 	Weighs    bool    // it counts for or against Sender
 
+	// Neutral means that staff have only reviewed Message. Such a Record affects no mail, and only FindReview finds it.
+	Neutral bool
+
 	// Bare means that only a vote is known, as of an earlier release. Such a Record is not stored.
 	Bare bool
 }
 
 // Rejects reports whether the report alone gets mail rejected.
 func (r *Record) Rejects() bool { return r.Role == Operator && !r.Ham && !r.Gentle && r.Copies }
+
+// IsReview reports whether staff have judged a message of the history with it.
+func (r *Record) IsReview() bool { return r.Role != User && r.Message != "" }
+
+// AsNeutral returns the record that only says who has reviewed the message of r, and when.
+func (r *Record) AsNeutral() *Record {
+	return &Record{Time: r.Time, Role: r.Role, Who: r.Who, Tenant: r.Tenant, Domain: r.Domain, Everywhere: r.Everywhere, Message: r.Message, Neutral: true}
+}
 
 // TagsAuthor reports whether further mail from Author is tagged for the reporter.
 func (r *Record) TagsAuthor() bool { return r.Role == User && !r.Ham && r.Author != "" }
@@ -92,7 +106,7 @@ type recordHead struct {
 }
 
 func (r *Record) flags() []*bool {
-	return []*bool{&r.Ham, &r.Everywhere, &r.Copies, &r.Claimed, &r.Relayed, &r.Gentle, &r.Weighs}
+	return []*bool{&r.Ham, &r.Everywhere, &r.Copies, &r.Claimed, &r.Relayed, &r.Gentle, &r.Weighs, &r.Neutral}
 }
 
 func (r *Record) texts() []*string {

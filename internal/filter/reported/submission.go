@@ -16,6 +16,8 @@ type Submission struct {
 	Everywhere bool
 	// Gentle means that copies of spam are tagged, but never rejected, and that an undo overrules nobody.
 	Gentle bool
+	// Neutral means that staff have reviewed the message, and report nothing. Only its id is needed.
+	Neutral bool
 
 	// Like is the ID of an earlier report, which stands in for its message.
 	Like string

@@ -208,7 +208,7 @@ func (rp *reporting) submitReport(ctx context.Context, r reports.Report) (done c
 	switch unread := rp.keeper.checkRead(); {
 	case unread != nil && result == reports.Unknown && r.Submission.Record == nil:
 		return done, fmt.Errorf("not saved: %w, so the campaign may only be missing here", unread)
-	case err != nil:
+	case err != nil, r.Submission.Neutral:
 		return done, err
 	}
 	as := "spam"

@@ -43,7 +43,7 @@ func (rp *reporting) findReported(ctx context.Context, report *reports.Report, r
 			return console.ErrUnreadable
 		}
 		return nil
-	case r.Undo && r.Submission.Gentle: // its record has all that is needed
+	case r.Undo && r.Submission.Gentle, r.Submission.Neutral: // its record has all that is needed
 		report.ID = r.ID
 		return nil
 	}
