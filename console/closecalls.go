@@ -7,7 +7,6 @@ import (
 	"math"
 	"net/url"
 	"slices"
-	"time"
 
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/ui/language"
@@ -138,26 +137,10 @@ func isScoredCall(o *tracking.Outcome) bool {
 }
 
 // CloseCalls returns a link to the closest calls at each threshold.
-func (v *view) CloseCalls(p *mailPage) (all []navItem) {
+func (v *view) CloseCalls(in *table) (all []navItem) {
 	for _, t := range v.console.listThresholds(v.call) {
-		path := p.pathWith("near", t.name, "verdict", "", "would", "", "min_score", "", "max_score", "")
-		all = append(all, navItem{path, v.Points(t.score), p.Threshold != nil && *p.Threshold == t.score})
+		path := in.Anew("near", t.name, "verdict", "", "would", "", "shown", "", "min_score", "", "max_score", "", "view", "", judgedField, "")
+		all = append(all, navItem{Path: path, Name: v.Points(t.score)})
 	}
 	return all
-}
-
-// ByTime returns the path of the ordinary list for the same search.
-func (p *mailPage) ByTime() string { return p.pathWith("near", "") }
-
-// Sections divides a list by day, or the closest calls by their side.
-func (v *view) Sections(p *mailPage) []day[message] {
-	if p.Threshold == nil {
-		return byDay(v, p.Mail, func(m message) time.Time { return m.Time })
-	}
-	n, at := 0, v.Points(*p.Threshold)
-	for n < len(p.Mail) && p.Mail[n].Score < *p.Threshold {
-		n++
-	}
-	sides := []day[message]{{v.lang.Text("Just below {1} points", at), p.Mail[:n]}, {v.lang.Text("Just reached {1} points", at), p.Mail[n:]}}
-	return slices.DeleteFunc(sides, func(d day[message]) bool { return len(d.Rows) == 0 })
 }

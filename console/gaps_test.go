@@ -30,6 +30,7 @@ type storedMail struct{ Mail }
 func (m storedMail) Search(ctx context.Context, q tracking.Query) (tracking.Result, error) {
 	r, err := m.Mail.Search(ctx, q)
 	clear(r.Counts)
+	clear(r.Shown)
 	return r, err
 }
 

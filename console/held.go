@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/mail/outline"
 	"sluice/internal/parse/mailquery"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -27,10 +28,9 @@ type heldPage struct {
 	Sealed     int      `json:"sealed,omitempty"`     // copies that only their owner's key opens
 	Unreadable int      `json:"unreadable,omitempty"` // entries that are damaged, or whose key is missing
 
-	Shelf   *shelf            `json:"-"`
-	Mailbox string            `json:"-"` // the only one that the list is about; "": there may be several
-	Asked   []quarantine.Held `json:"-"` // messages that somebody asks for, shown at the top
-	Saved   *note             `json:"-"`
+	Shelf   *shelf `json:"-"`
+	Mailbox string `json:"-"` // the only one that the list is about; "": there may be several
+	Saved   *note  `json:"-"`
 }
 
 // queryOf returns the query of a request for a list, and the only mailbox that it is about, if any.
@@ -85,16 +85,34 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 	return query, mailbox, nil
 }
 
-// listHeld lists held mail, copies or waiting mail. For staff, messages that somebody asks for are at the top.
+// listHeld lists held mail, copies or waiting mail.
 func (c *Console) listHeld(q *call) (any, error) {
 	s, err := c.shelfOf(q)
 	if err != nil {
 		return nil, err
 	}
+	if s == heldShelf && q.wantsTable() {
+		return c.showTable(q, q.URL.Query())
+	}
 	query, mailbox, err := c.queryOf(q, s)
 	if err != nil {
 		return nil, err
 	}
+	page, err := c.findHeld(q, s, mailbox, query)
+	switch {
+	case err != nil:
+		return nil, err
+	case q.json && s == copyShelf:
+		page.Held, page.Copies = nil, page.Held
+	case q.json && s == waitingShelf:
+		page.Held, page.Waiting = nil, page.Held
+	case page.findOnly(q) != "":
+		return redirect(page.findOnly(q)), nil
+	}
+	return page, nil
+}
+
+func (c *Console) findHeld(q *call, s *shelf, mailbox string, query quarantine.Query) (*heldPage, error) {
 	page := &heldPage{Held: []quarantine.Held{}, Shelf: s, Mailbox: mailbox}
 	if s == copyShelf && mailbox == "" {
 		return page, nil // it asks for one
@@ -106,35 +124,17 @@ func (c *Console) listHeld(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	held := found.Held
-	page.Next, page.Incomplete, page.Silent = found.Next, found.Incomplete, found.Silent
+	page.Held, page.Next, page.Incomplete, page.Silent = append(page.Held, found.Held...), found.Next, found.Incomplete, found.Silent
 	page.Sealed, page.Unreadable = found.Sealed, found.Unreadable
-	switch all := append(page.Held, held...); {
-	case q.json && s == copyShelf:
-		page.Held, page.Copies = nil, all
-		return page, nil
-	case q.json && s == waitingShelf:
-		page.Held, page.Waiting = nil, all
-		return page, nil
-	case !q.json && q.Method == http.MethodGet && query.Mail != "" && len(held) == 1 && page.Next == "":
-		return redirect(s.Link(held[0])), nil
-	case q.json || q.who.highest() < helpdesk || query.Asked || s != heldShelf:
-		page.Held = all
-		return page, nil
-	}
-	for _, h := range held {
-		if h.State != quarantine.Asked {
-			page.Held = append(page.Held, h)
-		}
-	}
-	if query.After == "" {
-		query.Asked = true
-		if found, err = c.heldFor(q.who).search(q, mailbox, query); err != nil {
-			return nil, err
-		}
-		page.Asked = found.Held
-	}
 	return page, nil
+}
+
+// findOnly returns the path of the one entry that a link from a story has found, or "". p may be nil.
+func (p *heldPage) findOnly(q *call) string {
+	if p == nil || q.json || q.Method != http.MethodGet || q.URL.Query().Get("mail") == "" || q.URL.Query().Has("open") || len(p.Held) != 1 || p.Next != "" {
+		return ""
+	}
+	return p.Shelf.Link(p.Held[0])
 }
 
 // limitOf returns the value of the field "limit", at most maxRows, or 0 for the default.
@@ -162,6 +162,10 @@ type heldMessage struct {
 	Text        string   `json:"text,omitempty"`
 	Attachments []string `json:"attachments,omitempty"`
 	Shelf       *shelf   `json:"-"`
+	// Panel and Outline are on the page of staff. Unopened says why a message that they may read has no Outline.
+	Panel    *panel           `json:"-"`
+	Outline  *outline.Outline `json:"-"`
+	Unopened *failure         `json:"-"`
 	decided
 }
 
@@ -173,6 +177,17 @@ func (c *Console) showHeld(q *call) (any, error) {
 	m := &heldMessage{Held: held, Shelf: s}
 	if m.Text, m.Attachments, err = c.heldFor(q.who).read(q, held); err != nil {
 		return nil, err
+	}
+	if !q.wantsTable() {
+		return m, nil
+	}
+	if m.Outline, err = c.heldFor(q.who).readOutline(q, held); err != nil {
+		m.Unopened = c.failureOf(err)
+	}
+	if s == heldShelf {
+		row := c.rowOfHeld(held)
+		c.completeHeld(q, row)
+		m.Panel = c.makePanel(q, row)
 	}
 	return m, nil
 }

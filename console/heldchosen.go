@@ -43,7 +43,7 @@ type treated struct {
 func readSelection(q *call) (in selection, err error) {
 	ticked := q.PostForm["id"]
 	in.Do = q.form("do")
-	for _, act := range [...]string{"release", "delete"} { // the buttons beside a message that somebody asks for
+	for _, act := range [...]string{"release", "delete"} { // buttons that name their message
 		if one := q.form(act); one != "" {
 			in.Do, ticked = act, []string{one}
 		}
@@ -65,38 +65,42 @@ func readSelection(q *call) (in selection, err error) {
 
 // treatChosen carries out one decision for all messages of a selection.
 func (c *Console) treatChosen(q *call) (any, error) {
+	if q.wantsTable() {
+		return c.actInTable(q)
+	}
 	in, err := readSelection(q)
 	if err != nil {
 		return nil, err
 	}
-	results := make([]treated, len(in.Messages))
-	var down *failure
-	for i, one := range in.Messages {
-		t := &results[i]
-		if t.selected, t.failed = (selected{plain(one.ID), plain(one.Rcpt)}), down; down == nil {
-			if t.held, t.Answer, err = c.treatSelected(q, one, in.Do); err != nil {
-				t.failed = c.failureOf(err)
-			}
-		}
-		if t.failed != nil {
-			if t.Error = t.failed.Text; t.failed.Status == http.StatusServiceUnavailable {
-				down = t.failed // each of the others would wait as long, for the same answer
-			}
-		}
-	}
+	results, down := c.treatSelection(q, in)
 	if q.json {
 		return map[string]any{"results": results}, nil
 	}
 	told := describeSelection(in.Do, results)
 	page, err := c.listHeld(q)
-	if err != nil { // what was saved, and what not, is told even so
-		return nil, &failure{Status: c.failureOf(err).Status, Text: told.Head + ". " + strings.TrimSpace(told.Text+" The list cannot be shown now.")}
+	if err != nil {
+		return nil, c.explainUnlisted(err, told)
 	}
 	page.(*heldPage).Saved = told
-	if down != nil {
-		return page, down
+	return page, down
+}
+
+// treatSelection returns a result for each message, and the fault of ours that has stopped it, if any.
+func (c *Console) treatSelection(q *call, in selection) (results []treated, down error) {
+	for _, one := range in.Messages {
+		t, err := treated{selected: selected{plain(one.ID), plain(one.Rcpt)}}, down
+		if down == nil {
+			t.held, t.Answer, err = c.treatSelected(q, one, in.Do)
+		}
+		if err != nil {
+			t.failed = c.failureOf(err)
+			if t.Error = t.failed.Text; t.failed.Status == http.StatusServiceUnavailable {
+				down = t.failed // each of the others would wait as long, for the same answer
+			}
+		}
+		results = append(results, t)
 	}
-	return page, nil
+	return results, down
 }
 
 func (c *Console) treatSelected(q *call, one selected, do string) (held quarantine.Held, _ *quarantine.Answer, err error) {
@@ -127,16 +131,13 @@ func (c *Console) reportHeld(q *call, mailbox, id string) error {
 	if err != nil {
 		return c.notSaved(err)
 	}
-	by, err := c.permitReport(q.who, "")
 	switch {
-	case err != nil:
-		return err
 	case !q.who.all && !c.mayDelete(q.who, held.Rcpt):
 		return errForbidden
 	case held.Mail == "":
 		return errTooOld
 	}
-	_, err = c.submitReport(q, Report{ID: held.Mail, By: by})
+	_, err = c.reportMail(q, reporting{}, "spam", c.rowOfHeld(held).outcome)
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/mail/outline"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
@@ -18,6 +19,7 @@ import (
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/stream/wire"
+	"sluice/tracking"
 )
 
 // A heldMail is the held mail that one person may see, with the vault's copies and waiting mail.
@@ -193,6 +195,38 @@ func (m heldMail) read(q *call, h quarantine.Held) (text string, attachments []s
 		attachments = append(attachments, plain(name))
 	}
 	return text, attachments, nil
+}
+
+// readOutline returns the header, links and files of a message, or nil like read. That must have recorded the reading.
+func (m heldMail) readOutline(q *call, h quarantine.Held) (*outline.Outline, error) {
+	if !h.IsStored() || !m.reads(h.Rcpt) {
+		return nil, nil
+	}
+	if err := q.takeTurn(); err != nil {
+		return nil, errMaybeHeld
+	}
+	message, err := m.c.Desk.Message(q.Context(), h)
+	if err != nil {
+		return nil, heldError(err)
+	}
+	read, err := outline.Read(q.Context(), message)
+	if err != nil {
+		return nil, vaultError(err)
+	}
+	return &read, nil
+}
+
+// listFindings returns the findings that the vault has of a message that getFrom has returned, if it answers.
+func (m heldMail) listFindings(ctx context.Context, h quarantine.Held) (all []tracking.Finding) {
+	if !h.IsStored() {
+		return nil
+	}
+	e, _ := m.access().Shelves.Get(ctx, h.ID)
+	for _, f := range e.Card.Findings {
+		f.File = "" // it is of the content, whose reading needs a record
+		all = append(all, tracking.Finding(f))
+	}
+	return all
 }
 
 // mayDownload reports whether the person may have a message as a file, which is as good as its release.

@@ -55,10 +55,10 @@ func anchor(href string, words any) template.HTML {
 
 var linkWords = regexp.MustCompile(`\[[^]]*]`)
 
-// usersPages are the pages that mailbox users and senders can open. All others are English below the menu.
+// usersPages are the pages that mailbox users and senders can open, and the helpdesk's table. All others are English below the menu.
 var usersPages = map[string]bool{
 	"login": true, "sender": true, "release": true, "failure": true, "quarantine": true, "held": true, "restore": true,
-	"lists": true, "settings": true, "mail": true, "story": true, "changes": true, "report": true, "reportdetails": true,
+	"lists": true, "settings": true, "mail": true, "story": true, "changes": true, "report": true, "reportdetails": true, "table": true,
 }
 
 // isTranslated reports whether a page has translations.

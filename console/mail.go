@@ -101,11 +101,16 @@ type mailPage struct {
 	counted tracking.Result // has the numbers of the tabs
 	Verdict string          `json:"-"` // of the tab that is shown; "": all mail
 	Query   url.Values      `json:"-"` // the search
-	Review  *review         `json:"-"` // what was just done to ticked rows; nil: nothing
+	Saved   *note           `json:"-"`
 }
 
-func (c *Console) findMail(q *call) (any, error) {
-	found, err := c.search(q, q.URL.Query())
+func (c *Console) findMail(q *call) (any, error) { return c.listMail(q, q.URL.Query()) }
+
+func (c *Console) listMail(q *call, fields url.Values) (any, error) {
+	if q.wantsTable() {
+		return c.showTable(q, fields)
+	}
+	found, err := c.search(q, fields)
 	if err != nil {
 		return nil, err
 	}
@@ -119,22 +124,52 @@ func (c *Console) findPasted(q *call) (any, error) {
 	if q.json {
 		return c.findPosted(q)
 	}
-	if q.form("do") != "" {
-		return c.reviewTicked(q)
+	if q.form("do")+q.form("as")+q.form("undo")+q.form("release") != "" {
+		return c.actInMail(q)
 	}
 	fields := url.Values{"q": {q.form("q")}}
+	for _, name := range [...]string{"since", "min_score", "max_score", "sort"} {
+		if value := q.form(name); value != "" {
+			fields.Set(name, value)
+		}
+	}
 	found, err := c.search(q, fields)
-	if err == nil && len(found.Mail) == 1 && found.Next == "" && len(found.reading.notes) == 0 {
+	if err == nil && q.form("q") != "" && len(found.Mail) == 1 && found.Next == "" && len(found.reading.notes) == 0 {
 		return redirect("/mail/" + url.PathEscape(found.Mail[0].ID)), nil
 	}
 	if text := q.form("q"); len(text) > maxTyped {
 		if t := mailquery.Read(text, c.nowFor(q.who)); t.Form == mailquery.Bounce {
 			if fields.Set("q", t.String()); t.Cut && err == nil {
-				return found, nil // only this page can say what was left out
+				return c.showFound(q, found) // only this page can say what was left out
 			}
 		}
 	}
 	return redirect("/mail?" + fields.Encode()), err
+}
+
+// showFound returns the page for a search that was made already.
+func (c *Console) showFound(q *call, found *mailPage) (any, error) {
+	if !q.wantsTable() {
+		return found, nil
+	}
+	return c.fillTable(q, &table{Mail: found, path: q.URL.Path, fields: found.Query})
+}
+
+// actInMail carries out a form with ticked messages. Only the table has one, but users may send it too.
+func (c *Console) actInMail(q *call) (any, error) {
+	if q.wantsTable() {
+		return c.actInTable(q)
+	}
+	done, err := c.review(q, readReview(q))
+	if err != nil {
+		return nil, err
+	}
+	page, err := c.search(q, q.URL.Query())
+	if err != nil {
+		return nil, c.explainUnlisted(err, done.Note())
+	}
+	page.Saved = done.Note()
+	return page, nil
 }
 
 // maxTyped is the longest bounce that is kept as it is in the URL of its result: 200 bytes.
@@ -218,6 +253,15 @@ func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
 	}
 	query.Owners = c.ownersOf(q.who)
 	query.Count = !q.json && q.Header.Get(refreshField) == ""
+	few := fewMail
+	if q.wantsTable() {
+		query.Depth = tableDepth
+	}
+	if q.wantsWindow() && fields.Get("near") == "" {
+		few, query.Limit = windowRows, maxRows
+	} else if fields.Get("limit") == "1" {
+		few = 0
+	}
 	s := search{mail: c.Mail, base: query, text: mailquery.Read(text, now)}
 	if fields.Get("near") != "" {
 		return c.findCloseCalls(q, &s, fields)
@@ -253,7 +297,7 @@ func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
 				page.Pods = append(page.Pods, p)
 			}
 		}
-		if q.json || found.Next == "" || found.Unfinished || len(page.Mail) >= fewMail || turn == maxTurns {
+		if q.json || found.Next == "" || found.Unfinished || len(page.Mail) >= few || turn == maxTurns {
 			break
 		}
 		query.Next, query.Count = found.Next, false
@@ -330,7 +374,7 @@ type finding struct {
 // /lists/OWNER adds it.
 type remedy struct {
 	Owner string `json:"owner"`
-	List  string `json:"list"` // allow
+	List  string `json:"list"` // allow, or block in a review
 	Entry string `json:"entry"`
 }
 

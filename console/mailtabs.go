@@ -6,8 +6,9 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 
-	"sluice/internal/parse/mailquery"
 	"sluice/tracking"
 )
 
@@ -19,49 +20,34 @@ type tab struct {
 	Here   bool
 }
 
-// pathWith returns the path of the list's first page, with pairs of fields and values that replace its own. An empty
-// value removes its field.
-func (p *mailPage) pathWith(pairs ...string) string {
+// pathWith returns a path with fields, and with pairs of names and values that replace those. An empty value removes its field.
+func pathWith(path string, own url.Values, pairs ...string) string {
 	fields := url.Values{}
-	maps.Copy(fields, p.Query)
-	fields.Del("next")
+	maps.Copy(fields, own)
 	for pair := range slices.Chunk(pairs, 2) {
-		if fields.Set(pair[0], pair[1]); pair[1] == "" {
-			fields.Del(pair[0])
-		}
+		fields.Set(pair[0], pair[1])
 	}
-	return "/mail?" + fields.Encode()
+	maps.DeleteFunc(fields, func(name string, _ []string) bool { return fields.Get(name) == "" })
+	return strings.TrimSuffix(path+"?"+fields.Encode(), "?")
 }
 
-// Tabs returns a tab for all mail and one for each ending, with the number of messages.
+// listTabs returns a tab for all mail and one for each ending, with the number of messages.
+func listTabs(counts map[tracking.Ending]int, here string, pathOf func(ending string) string) []tab {
+	all := []tab{{Path: pathOf(""), Here: here == ""}}
+	for _, e := range tracking.Endings {
+		all = append(all, tab{e, pathOf(string(e)), counts[e], slices.Contains(strings.Split(here, ","), string(e))})
+		all[0].N += counts[e]
+	}
+	return all
+}
+
 func (p *mailPage) Tabs() []tab {
-	at := func(e tracking.Ending, n int) tab {
-		verdict := string(e)
+	return listTabs(p.counted.Counts, p.Verdict, func(verdict string) string {
 		if p.Query.Get("q") != "" { // without one, a bounce finds only refused mail
 			verdict = cmp.Or(verdict, "all")
 		}
-		return tab{e, p.pathWith("verdict", verdict, "would", ""), n, p.Verdict == string(e) && p.base.Would == ""}
-	}
-	all := []tab{at("", 0)}
-	for _, e := range tracking.Endings {
-		all = append(all, at(e, p.counted.Counts[e]))
-		all[0].N += p.counted.Counts[e]
-	}
-	return all
-}
-
-// Forecasts returns a tab for each ending that delivered mail would have had without shadow mode, or nil if all would have
-// been delivered.
-func (p *mailPage) Forecasts() (all []tab) {
-	differs := p.base.Would != "" || p.base.Shadow
-	for _, e := range tracking.Endings {
-		n := p.counted.Forecasts[e]
-		all, differs = append(all, tab{e, p.pathWith("verdict", "", "would", string(e)), n, p.base.Would == e}), differs || n > 0 && e != tracking.Delivered
-	}
-	if !differs {
-		return nil
-	}
-	return all
+		return pathWith("/mail", p.Query, "verdict", verdict, "would", "", "next", "")
+	})
 }
 
 // IsCounted reports whether the tabs' numbers can be shown: the list must not contradict them.
@@ -76,25 +62,10 @@ func (v *view) TabNumber(p *mailPage, t tab) string {
 }
 
 // Older returns the URL of the next page.
-func (p *mailPage) Older() string { return p.pathWith("next", p.Next) }
+func (p *mailPage) Older() string { return pathWith("/mail", p.Query, "next", p.Next) }
 
-// Here returns the URL of this page, which is not that of the request if a search was posted.
-func (p *mailPage) Here() string { return p.pathWith("next", p.Query.Get("next")) }
-
-// Kept returns the fields that the form for scores passes on.
-func (p *mailPage) Kept() map[string]string {
-	kept := map[string]string{}
-	for _, name := range []string{"rcpt", "from", "verdict", "would", "since", "until", "limit"} {
-		kept[name] = p.Query.Get(name)
-	}
-	kept["q"], _, _ = mailquery.CutScores(p.Query.Get("q"))
-	maps.DeleteFunc(kept, func(_, value string) bool { return value == "" })
-	return kept
-}
-
-// MinScore and MaxScore return the bounds of the search as they are typed, or "".
-func (p *mailPage) MinScore() string { return formatBound(p.base.MinScore) }
-func (p *mailPage) MaxScore() string { return formatBound(p.base.MaxScore) }
+// CountedSince returns how far back the tabs have counted, or zero if there was no need to stop.
+func (p *mailPage) CountedSince() time.Time { return p.counted.CountedSince }
 
 func formatBound(score *float64) string {
 	if score == nil {

@@ -164,3 +164,6 @@ func (v *view) sentCopyOf(s *story) []storedLink {
 	}
 	return []storedLink{{storedPath(copyShelf, s, s.From), "Show the sender’s copy"}}
 }
+
+// IsForwarded reports whether the message had come in through Sluice before it left.
+func (m message) IsForwarded() bool { return m.outcome.Relay.Forwarded }

@@ -28,10 +28,10 @@ var pictures = []struct {
 }{
 	{screen{"digest", "", "", "DIGEST", ""}, 390, 594},
 	{screen{"release", "", "", "LINK", ""}, 390, 680},
-	{screen{"mail", "user", "help@school.test", "/mail", ""}, 1000, 683},
+	{screen{"mail", "user", "help@school.test", "/mail", ""}, 1200, 600},
 	{screen{"story", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", ""}, 1000, 876},
 	{screen{"settings", "user", "it@school.test", "/settings/tenant:school", "[value=try]"}, 1000, 736},
-	{screen{"asked", "user", "it@school.test", "/quarantine", ""}, 1000, 632},
+	{screen{"asked", "user", "it@school.test", "/quarantine?open=" + policy.HoldKey("m.okafor@city.test", "Room plan January") + "+ann@school.test", ""}, 1280, 560},
 	{screen{"status", "operator", "", "/status", ""}, 1100, 790},
 }
 

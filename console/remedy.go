@@ -16,17 +16,20 @@ func (c *Console) remedies(p *person, o *tracking.Outcome) []remedy {
 	if !helpsToAllow(o) {
 		return []remedy{}
 	}
-	return c.listAllowances(p, o)
+	return c.listRemedies(p, o, settings.Allow, c.entryFor(o))
 }
 
-// listAllowances is remedies, also for a message that needs none.
-func (c *Console) listAllowances(p *person, o *tracking.Outcome) []remedy {
-	all, entry := []remedy{}, c.entryFor(o)
+// listRemedies is remedies for any entry on either list, also for a message that needs none.
+func (c *Console) listRemedies(p *person, o *tracking.Outcome, list, entry string) []remedy {
+	all := []remedy{}
 	if entry == "" || o.IsOutgoing() { // no list applies to outgoing mail
 		return all
 	}
 	var owners []string
-	forMailbox, forDomain := outranksBlock(o, entry)
+	forMailbox, forDomain := true, true
+	if list == settings.Allow {
+		forMailbox, forDomain = outranksBlock(o, entry)
+	}
 	for _, to := range o.To {
 		if forMailbox {
 			owners = append(owners, tracking.QuoteAddress(to.Address))
@@ -38,8 +41,8 @@ func (c *Console) listAllowances(p *person, o *tracking.Outcome) []remedy {
 		}
 	}
 	for _, owner := range owners {
-		r := remedy{owner, "allow", entry}
-		if !slices.Contains(all, r) && c.maySet(p, owner, settings.Allow) {
+		r := remedy{owner, list, entry}
+		if !slices.Contains(all, r) && c.maySet(p, owner, list) {
 			all = append(all, r)
 		}
 	}

@@ -44,7 +44,7 @@ func TestRemedyWorksOrIsNotOffered(t *testing.T) {
 			t.Errorf("%+v: %+v, %v", c, got, err)
 		}
 	}
-	if page := text(help.get("/mail?q=bill@power.test")); !strings.Contains(page, ">bill@power.test <") || strings.Contains(page, token) {
+	if page := text(help.get("/mail?q=bill@power.test")); !strings.Contains(page, ">bill@power.test<") || strings.Contains(page, token) {
 		t.Errorf("the rows: %s", page)
 	}
 	if page := text(help.get("/mail/4F4HGT0NQ0Y70.1")); !strings.Contains(page, "Allow bill@power.test") {

@@ -33,6 +33,8 @@ func (r Report) describeOpinion() string {
 	switch {
 	case r.Undo:
 		return "undone"
+	case r.Submission != nil && r.Submission.Neutral:
+		return "reviewed"
 	case r.Ham:
 		return "ham"
 	}

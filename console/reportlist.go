@@ -150,7 +150,7 @@ func (c *Console) findReport(q *call) (*reported.Record, error) {
 	if desk == nil {
 		return nil, errNoReports
 	}
-	if r := desk.Get(q.PathValue("id")); r != nil && desk.IsIn(reportScopeOf(q.who), r) {
+	if r := desk.Get(q.PathValue("id")); r != nil && !r.Neutral && desk.IsIn(reportScopeOf(q.who), r) {
 		return r, nil
 	}
 	return nil, cmp.Or[error](desk.CheckRead(q.Context()), errNoSuchReport)

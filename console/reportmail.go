@@ -143,44 +143,15 @@ func (c *Console) listCauses(p *person, o *tracking.Outcome) (all []*reported.Re
 }
 
 // An offer says which reports of a message can work.
-type offer struct {
-	Spam, Ham bool
-	Reported  bool // by somebody whose reports the reader sees
-}
+type offer struct{ Spam, Ham bool }
 
-// makeOffers returns the offers for some messages, by their ids.
-func (c *Console) makeOffers(q *call, mail ...*tracking.Outcome) map[string]offer {
-	desk, offers := c.site.ReportDesk(), map[string]offer{}
-	mail = slices.DeleteFunc(mail, func(o *tracking.Outcome) bool { return !hasContent(o) })
-	var forgotten []string
-	for _, o := range mail {
-		if offers[o.ID] = (offer{Spam: true, Ham: true}); !c.mayBeInVault(q.who, o) {
-			forgotten = append(forgotten, o.ID)
-		}
-	}
+// makeOffer returns the offer for a message that has content.
+func (c *Console) makeOffer(q *call, o *tracking.Outcome) offer {
+	desk := c.site.ReportDesk()
 	if desk == nil {
-		return offers
+		return offer{Spam: true, Ham: true}
 	}
-	forgotten = desk.ListForgotten(q.Context(), forgotten)
-	for _, o := range mail {
-		old, causes := slices.Contains(forgotten, o.ID), c.listCauses(q.who, o)
-		decided := len(causes) > 0 && catalog.Find(o.Rule).IsIn(catalog.Fuzzy, catalog.Reports)
-		offers[o.ID] = offer{
-			Spam: !old, Ham: (!old || decided) && (q.who.all || !slices.ContainsFunc(causes, (*reported.Record).Rejects)),
-			Reported: slices.ContainsFunc(desk.OfMessage(o.ID), func(r *reported.Record) bool { return desk.IsIn(reportScopeOf(q.who), r) }),
-		}
-	}
-	return offers
-}
-
-// ReportOffers is makeOffers for a list. It is nil if the reader cannot report from there.
-func (v *view) ReportOffers(rows []message) map[string]offer {
-	if !v.Staff() || !v.MayReport() {
-		return nil
-	}
-	var mail []*tracking.Outcome
-	for _, m := range rows {
-		mail = append(mail, m.outcome)
-	}
-	return v.console.makeOffers(v.call, mail...)
+	old, causes := !c.mayBeInVault(q.who, o) && len(desk.ListForgotten(q.Context(), []string{o.ID})) > 0, c.listCauses(q.who, o)
+	decided := len(causes) > 0 && catalog.Find(o.Rule).IsIn(catalog.Fuzzy, catalog.Reports)
+	return offer{Spam: !old, Ham: (!old || decided) && (q.who.all || !slices.ContainsFunc(causes, (*reported.Record).Rejects))}
 }

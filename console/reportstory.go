@@ -24,7 +24,7 @@ func (c *Console) offerReport(q *call, o *tracking.Outcome) *storyReport {
 	if q.json || !c.mayReport(q.who) || !hasContent(o) {
 		return nil
 	}
-	r := &storyReport{offer: c.makeOffers(q, o)[o.ID]}
+	r := &storyReport{offer: c.makeOffer(q, o)}
 	if desk := c.site.ReportDesk(); desk != nil {
 		for _, made := range desk.OfMessage(o.ID) {
 			if desk.IsIn(reportScopeOf(q.who), made) {

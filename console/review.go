@@ -1,17 +1,15 @@
 package console
 
 import (
-	"cmp"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
+	"sluice/policy"
 	"sluice/settings"
-	"sluice/tracking"
 )
 
-// A review reports many messages of the history, or allows their senders. Each message has the checks of its own story.
+// A review judges many messages, or puts their senders on a list. Each message has the checks of its own story.
 type review struct {
 	Results []reviewed `json:"results"` // in the order of the request
 
@@ -20,16 +18,22 @@ type review struct {
 
 type reviewRequest struct {
 	IDs []string `json:"ids"`
-	Do  string   `json:"do"` // spam, ham or allow
+	Do  string   `json:"do"` // spam, ham, right, allow or block
+	// Domain makes list entries for the recipients' domains.
+	Domain bool `json:"domain"`
 	reporting
 }
 
-// A reviewed is the result for one message: Error, or else Report or Allowed.
+// A reviewed is the result for one message: Error, or else what was done.
 type reviewed struct {
 	ID      string    `json:"id"`
 	Report  *Reported `json:"report,omitempty"`
 	Allowed []remedy  `json:"allowed,omitempty"`
+	Blocked []remedy  `json:"blocked,omitempty"`
 	Error   string    `json:"error,omitempty"`
+
+	row      *tableRow // nil: it was not found
+	isTooOld bool      // to be reported, so it was only reviewed
 }
 
 // reviewTime is how long a review of the most messages, maxRows, may take to answer: 5 minutes.
@@ -37,6 +41,7 @@ const reviewTime = 5 * time.Minute
 
 var (
 	errNoAllowEntry = &failure{Status: http.StatusConflict, Text: "No entry that you may add would allow this sender."}
+	errNoBlockEntry = &failure{Status: http.StatusConflict, Text: "No entry that you may add would block this sender alone."}
 	errAllowUseless = &failure{Status: http.StatusConflict, Text: "A rule stops this message, whoever sends it."}
 )
 
@@ -49,25 +54,18 @@ func (c *Console) reviewMail(q *call) (any, error) {
 	return c.review(q, in)
 }
 
-// reviewTicked reviews the ticked rows of a list, and shows the list again.
-func (c *Console) reviewTicked(q *call) (any, error) {
-	done, err := c.review(q, reviewRequest{IDs: q.PostForm["id"], Do: q.form("do"), reporting: reporting{Undo: q.form("undo") != ""}})
-	if err != nil {
-		return nil, err
-	}
-	page, err := c.search(q, q.URL.Query())
-	if err != nil { // what was saved, and what not, is told even so
-		told := done.Note()
-		return nil, &failure{Status: c.failureOf(err).Status, Text: told.Head + ". " + strings.TrimSpace(told.Text+" The list cannot be shown now.")}
-	}
-	page.Review = done
-	return page, nil
-}
-
 func (c *Console) review(q *call, in reviewRequest) (*review, error) {
 	act, err := c.chooseReview(q, in)
 	if err != nil {
 		return nil, err
+	}
+	return c.reviewEach(q, in, act)
+}
+
+// reviewEach calls act for each row that a request names.
+func (c *Console) reviewEach(q *call, in reviewRequest, act func(*tableRow, *reviewed) error) (*review, error) {
+	if len(in.IDs) > maxRows {
+		return nil, errManyMessages
 	}
 	q.allowTime(reviewTime)
 	r := &review{Results: []reviewed{}, reviewRequest: in}
@@ -78,9 +76,10 @@ func (c *Console) review(q *call, in reviewRequest) (*review, error) {
 		}
 		one, failed := reviewed{ID: plain(id)}, down
 		if down == nil {
-			o, err := c.findOutcome(q, id)
-			if err == nil {
-				err = act(o, &one)
+			var err error
+			if one.row, err = c.findRow(q, id); err == nil {
+				err = act(one.row, &one)
+				c.addJudgement(q.who, one.row)
 			}
 			if err != nil {
 				failed = c.failureOf(err)
@@ -97,26 +96,32 @@ func (c *Console) review(q *call, in reviewRequest) (*review, error) {
 }
 
 // chooseReview returns what a request does to each message, if the visitor may do that.
-func (c *Console) chooseReview(q *call, in reviewRequest) (func(*tracking.Outcome, *reviewed) error, error) {
+func (c *Console) chooseReview(q *call, in reviewRequest) (func(*tableRow, *reviewed) error, error) {
 	switch {
-	case len(in.IDs) > maxRows:
-		return nil, errManyMessages
 	case in.Do == settings.Allow && !in.Undo:
-		return func(o *tracking.Outcome, to *reviewed) (err error) {
-			to.Allowed, err = c.allowSender(q, o)
+		return func(row *tableRow, to *reviewed) (err error) {
+			to.Allowed, err = c.putOnList(q, in, row)
 			return err
 		}, nil
-	case in.Do != "spam" && in.Do != "ham":
-		return nil, badInput("do", "This must be spam, ham or allow. Only spam and ham can have undo.")
+	case in.Do == settings.Block && !in.Undo:
+		return func(row *tableRow, to *reviewed) (err error) {
+			to.Blocked, err = c.putOnList(q, in, row)
+			return err
+		}, nil
+	case in.Do != "spam" && in.Do != "ham" && in.Do != verdictRight:
+		return nil, badInput("do", "This must be spam, ham, right, allow or block. Only spam, ham and right can have undo.")
 	case c.Report == nil:
 		return nil, errNoReports
 	}
-	_, err := c.beginReport(q, in.reporting, in.Do, "")
-	if (in.Gentle || !q.json) && in.Mailbox == "" && c.mayReport(q.who) {
+	_, err := c.beginReport(q, in.reporting, "spam", "")
+	if (in.Gentle || !q.json || in.Do == verdictRight) && in.Mailbox == "" && c.mayReport(q.who) {
 		err = nil // staff report for the tenant of each message
 	}
-	return func(o *tracking.Outcome, to *reviewed) error {
-		done, err := c.reportMail(q, in.reporting, in.Do, o)
+	return func(row *tableRow, to *reviewed) error {
+		if in.Do == verdictRight || !q.json && row.MayJudge && c.keepsReviews() {
+			return c.judge(q, in, row, to)
+		}
+		done, err := c.reportMail(q, in.reporting, in.Do, row.outcome)
 		if err == nil {
 			to.Report = &done
 		}
@@ -124,20 +129,25 @@ func (c *Console) chooseReview(q *call, in reviewRequest) (func(*tracking.Outcom
 	}, err
 }
 
-// allowSender allows the sender of a message for its recipients. If their lists would not count, it does so for their domains.
-func (c *Console) allowSender(q *call, o *tracking.Outcome) ([]remedy, error) {
-	if !hasPassed(o) && !helpsToAllow(o) {
-		return nil, errAllowUseless
+// putOnList allows or blocks the sender of a message for its recipients. If their lists would not count, it does so for
+// their domains.
+func (c *Console) putOnList(q *call, in reviewRequest, row *tableRow) ([]remedy, error) {
+	all, none := c.proposeEntries(q.who, in.Do, row)
+	if in.Domain {
+		all = slices.DeleteFunc(all, func(r remedy) bool { return isMailbox(r.Owner) })
 	}
-	all := c.listAllowances(q.who, o)
 	if len(all) == 0 {
-		return nil, errNoAllowEntry
+		return nil, none
 	}
 	narrowest := isMailbox(all[0].Owner)
 	all = slices.DeleteFunc(all, func(r remedy) bool { return isMailbox(r.Owner) != narrowest })
 	var changes []settings.Change
 	for _, r := range all {
-		changes = append(changes, listChanges(r.Owner, listing{Allow: []string{r.Entry}}, listing{})...)
+		add := listing{Allow: []string{r.Entry}}
+		if in.Do == settings.Block {
+			add = listing{Block: add.Allow}
+		}
+		changes = append(changes, listChanges(r.Owner, add, listing{})...)
 	}
 	if err := c.save(q, changes); err != nil {
 		return nil, err
@@ -145,75 +155,33 @@ func (c *Console) allowSender(q *call, o *tracking.Outcome) ([]remedy, error) {
 	return all, nil
 }
 
-// problem returns why nothing was done with the message, or "".
-func (r reviewed) problem() string {
-	if r.Report != nil && (r.Report.isIdle() || r.Report.record != nil && r.Report.ham && r.Report.State == "refuse") {
-		return r.Report.describe(false).Text
+// proposeEntries returns the entries for a row's sender that p may add to a list, and what to say if there is none.
+func (c *Console) proposeEntries(p *person, list string, row *tableRow) (_ []remedy, none error) {
+	var allow, block string
+	o := row.outcome
+	if row.held != nil {
+		allow, block = c.heldFor(p).entries(*row.held)
+	} else if !o.IsHashed() {
+		allow, block = c.entryFor(o), o.Origin().BlockEntry(c.site.IsShared)
 	}
-	return r.Error
-}
-
-// Done returns the ids of the messages with which the review has done what was asked.
-func (r *review) Done() (ids []string) {
-	for _, one := range r.Results {
-		if one.problem() == "" {
-			ids = append(ids, one.ID)
-		}
-	}
-	return ids
-}
-
-// MayUndo reports whether there are reports to withdraw.
-func (r *review) MayUndo() bool { return r.Do != settings.Allow && !r.Undo && len(r.Done()) > 0 }
-
-// Note tells a person what the review has done.
-func (r *review) Note() *note {
-	done := len(r.Done())
-	n, messages := &note{}, countMessages(done)
 	switch {
-	case len(r.Results) == 0:
-		n.Head, n.Text = "Nothing is selected", "Tick the messages first."
-	case done == 0:
-		n.Head = "That did not work"
-	case r.Undo:
-		n.Head = "Undone"
-	case r.Do == "spam":
-		n.Head = messages + " reported as spam"
-		if slices.ContainsFunc(r.Results, func(one reviewed) bool {
-			return one.Report != nil && one.Report.record != nil && one.Report.record.Gentle
-		}) {
-			n.Text = "Copies are marked as spam from now on. Nothing is refused."
-		}
-	case r.Do == "ham":
-		n.Head = messages + " reported as not spam"
-	default:
-		n.Head, n.Text = "Saved", "Their senders are now allowed for their recipients."
+	case list == settings.Block:
+		return c.listRemedies(p, o, list, block), errNoBlockEntry
+	case row.held == nil && !hasPassed(o) && !helpsToAllow(o), row.held != nil && row.held.ByRule:
+		return nil, errAllowUseless
 	}
-	if i := slices.IndexFunc(r.Results, func(one reviewed) bool { return one.problem() != "" }); i >= 0 {
-		why := r.Results[i].problem()
-		if n.Class = "bad"; done > 0 {
-			why = "As for the others: " + why
-		}
-		n.Text = strings.TrimSpace(n.Text + " " + why)
-	}
-	return n
+	return c.listRemedies(p, o, list, allow), errNoAllowEntry
 }
 
-// Of returns what a row says about the review of its message, or "" if that had no part in it. r may be nil.
-func (r *review) Of(id string) string {
-	if r == nil {
-		return ""
-	}
-	i := slices.IndexFunc(r.Results, func(one reviewed) bool { return one.ID == id })
-	switch {
-	case i < 0:
-		return ""
-	case r.Undo:
-		return cmp.Or(r.Results[i].problem(), "Undone")
-	case r.Do == settings.Allow:
-		return cmp.Or(r.Results[i].problem(), "Its sender is allowed")
-	}
-	return cmp.Or(r.Results[i].problem(), "Reported")
+// MayList reports whether the reader can put the sender of a row on a list.
+func (v *view) MayList(list string, p *panel) bool {
+	all, _ := v.console.proposeEntries(v.call.who, list, p.tableRow)
+	return len(all) > 0
+}
+
+// MayListWidely reports whether the reader can change the lists of the domain of a row's first recipient.
+func (v *view) MayListWidely(p *panel) bool {
+	return v.console.maySet(v.call.who, policy.DomainOf(p.To[0].Address), settings.Block)
 }
 
 // MayReport reports whether the reader can report messages.

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 )
 
@@ -20,33 +19,26 @@ func TestReviewInChromium(t *testing.T) {
 	w.serve()
 	ctx := browse(t)
 	for _, width := range []int64{1280, 390} {
-		link, err := w.SignInLink("user", "it@school.test")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := chromedp.Do(ctx, order(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: width, Height: 800, DeviceScaleFactor: 1, Mobile: width < 500}),
-			chromedp.Navigate(link), chromedp.Navigate(w.URL+"/mail")); err != nil {
-			t.Fatal(err)
-		}
-		follow(t, ctx, "#close + a")
+		w.visit(t, ctx, width, 800, "/mail")
+		follow(t, ctx, `[href$="near=tag"]`)
 		for _, step := range []struct {
-			section, wrong, as string
+			verdict, wrong, as string
 			want               []string
-		}{{"Just below", "prize|diplomas|sign-in", "spam", missed}, {"Just reached", "Minutes|order|Room|Concert", "ham", wronged}} {
+		}{{"Delivered", "prize|diplomas|sign-in", "spam", missed}, {"Tagged", "Minutes|order|Room|Concert", "ham", wronged}} {
 			// Each tick is a click on whatever is uppermost at its box: the row's link must not be.
-			see[int](t, ctx, `for (const row of [...document.querySelectorAll("section")].find(s => s.innerText.startsWith("`+step.section+`")).querySelectorAll("li")) {
-				if (!/`+step.wrong+`/.test(row.querySelector(".subject").innerText)) continue;
+			see[int](t, ctx, `for (const row of document.querySelectorAll(".rows tbody tr")) {
+				if (!/`+step.verdict+`/.test(row.cells[2].innerText) || !/`+step.wrong+`/.test(row.cells[4].innerText)) continue;
 				row.scrollIntoView({block: "center"});
 				const box = row.querySelector("input").getBoundingClientRect();
 				document.elementFromPoint(box.x + 5, box.y + 5).click();
-			}; 0`)
-			follow(t, ctx, ".bar [value="+step.as+"]")
+			}; document.querySelector(".bar [value=`+step.as+`]").click(); 0`)
+			typeKeys(t, ctx, "")
 			if got, note := reported(), see[string](t, ctx, `document.querySelector(".note").innerText`); got != reportsOf(step.want, step.as) || !strings.HasPrefix(note, "5 messages reported") {
 				t.Errorf("%d pixels: %q, after %s", width, note, got)
 			}
 		}
-		for _, want := range []int{25, 0} {
-			if got := see[int](t, ctx, `document.querySelector("[data-all]").click(); document.querySelectorAll(":checked").length`); got != want {
+		for _, want := range []int{50, 0} {
+			if got := see[int](t, ctx, `document.querySelector("#all").click(); document.querySelectorAll("tbody :checked").length`); got != want {
 				t.Errorf("Select all has ticked %d rows, want %d", got, want)
 			}
 		}

@@ -121,13 +121,13 @@ func TestFiltersByScoreAndForecast(t *testing.T) {
 		if got := it.findMail("limit=1000&" + query); len(want) == 0 || fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Errorf("%s: %d messages, want %d", query, len(got), len(want))
 		}
-		if tab := regexp.MustCompile(`\?` + query + `">.*<b>(\d+)</b>`).FindStringSubmatch(page); !strings.ContainsAny(query, "&q") && (tab == nil || tab[1] != fmt.Sprint(len(want))) {
+		if tab := regexp.MustCompile(`\?` + strings.Replace(query, "would", "shown", 1) + `">.*<b>(\d+)</b>`).FindStringSubmatch(page); !strings.ContainsAny(query, "&q") && (tab == nil || tab[1] != fmt.Sprint(len(want))) {
 			t.Errorf("the tab for %s: %q, want %d", query, tab, len(want))
 		}
 	}
-	wantTexts(t, text(it.get("/mail?would=held")), []string{
+	wantTexts(t, text(it.get("/mail?would=held&open=4F4HGT0NQ0043.1")), []string{
 		"Would have been greylisted, then quarantined: it resembles known spam",
-		"it uses a company’s name, but does not come from there. This may be phishing",
+		"This may be phishing. It uses a company’s name, but does not come from there",
 	})
 	for _, query := range []string{"min_score=NaN", "max_score=five", "would=lost", "near=greylist"} {
 		if r, field := it.send("GET", "/mail?"+query, ""), strings.Split(query, "=")[0]; r.Code != 400 || !strings.Contains(text(r), `"field":"`+field) {
@@ -189,7 +189,7 @@ func TestReviewOfMany(t *testing.T) {
 		t.Errorf("allowed: %v\n%s", w.book.all(), answer)
 	}
 	wantTexts(t, text(it.press("/mail?near=tag", "do", "ham", "id", wronged[0], "id", deferred)),
-		[]string{"1 message reported as not spam", "As for the others: This attempt", "Just below 6 points", "<b>Reported</b>", `name="undo"`})
+		[]string{"1 message reported as not spam", "As for the others: This attempt", "Closest calls: 6 points", "<b>Reported</b>", `name="undo"`})
 	wantTexts(t, text(it.press("/mail", "do", "ham", "undo", "true", "id", wronged[0])), []string{"Undone"})
 	if got := reported(); got != wronged[0]+" ham, "+wronged[0]+" undone" {
 		t.Error(got)
@@ -212,7 +212,7 @@ func TestManyInTheQuarantine(t *testing.T) {
 	forged.Findings = []tracking.Finding{{Rule: "learned.score", Score: 7}, {Rule: "headers.from_brand", Score: 3.5}}
 	w.ring.Add(forged)
 	reported, it := w.takeReports(), w.as("user", "it@school.test")
-	wantTexts(t, text(it.get("/quarantine?min_score=12&q=score<14")), []string{"13 points", "does not come from there. This may be phishing.", "Select all"}, "autumn", "LAST CHANCE")
+	wantTexts(t, text(it.get("/quarantine?min_score=12&q=score<14")), []string{">13.0<", "This may be phishing. It uses a company’s name", "Select all"}, "autumn", "LAST CHANCE")
 	spam := fmt.Sprintf(`{"do": "spam", "messages": [{"id": %q, "rcpt": %q}, {"id": %q, "rcpt": "dr@clinic.test"}]}`, forged.Hold, ann, w.heldID("results", "dr@clinic.test"))
 	if answer := text(w.as("user", "help@school.test").send("POST", "/quarantine", spam)); reported() != "" || strings.Count(answer, `"error"`) != 2 {
 		t.Errorf("the helpdesk: %s", answer)
@@ -244,7 +244,7 @@ func TestRemediesInShadowMode(t *testing.T) {
 		w.ring.Add(o)
 		wantTexts(t, text(w.as("operator", "").get("/mail/"+o.ID)), wants, "tell the sender", ". .")
 	}
-	wantTexts(t, text(w.as("operator", "").get("/mail")), []string{"Outgoing. " + reason})
+	wantTexts(t, text(w.as("operator", "").get("/mail")), []string{">Rejected*<", "Outgoing. Its sender’s address is not one of this organisation"})
 	wantTexts(t, text(w.as("operator", "").press(forwardingPath, "on", "true", "id", forwarded.ID)), []string{"Saved", "That is allowed by now"}, "Allow forwarding")
 }
 

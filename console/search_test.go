@@ -92,7 +92,7 @@ func TestSearchSaysHowItWasRead(t *testing.T) {
 		wantTexts(t, text(help.get(help.press("/mail", "q", q).Header().Get("Location"))), []string{want})
 	}
 	const bounce = "/mail?q=Refused%0Aeva%40school.test"
-	wantTexts(t, text(help.get(bounce)), []string{`verdict=refused" aria-current`, "verdict=all"})
+	wantTexts(t, text(help.get(bounce)), []string{`shown=refused&amp;verdict=all" aria-current`, "verdict=all"})
 	if got := lettersIn(text(help.get(bounce + "&verdict=all"))); got != "DA" {
 		t.Errorf("the tab All has %s", got)
 	}
@@ -166,7 +166,7 @@ func TestShadowModeIsShown(t *testing.T) {
 	o.Rule, o.Score, o.Threshold, o.To[0].Weight.Action = "links.mismatch", 20, 15, policy.Reject
 	w.ring.Add(o)
 	const reason = "Would have been rejected: its links lead elsewhere than they say"
-	wantTexts(t, text(help.get("/mail")), []string{reason, "Without shadow mode", `would=refused">`})
+	wantTexts(t, text(help.get("/mail")), []string{">Rejected*<", "Its links lead elsewhere than they say", "* Forecast. Shadow mode let it through."})
 	wantTexts(t, text(help.get("/mail/"+o.ID)), []string{reason + ". Shadow mode let it through.", `class="flow through"`})
 	answer := text(help.send("GET", "/mail?verdict=shadow", ""))
 	describedBy(t)(question{method: "GET", path: "/mail"}, "200", answer)

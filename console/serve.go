@@ -253,8 +253,11 @@ func (c *Console) answer(e *endpoint, w http.ResponseWriter, r *http.Request, as
 	to, redirects := result.(redirect)
 	file, downloads := result.(download)
 	page := e.page
-	if _, previews := result.(*importPage); previews {
+	switch result.(type) {
+	case *importPage:
 		page = "import"
+	case *table:
+		page = "table"
 	}
 	switch {
 	case err != nil && result != nil && !redirects && !asJSON: // the page shows what was typed, to correct it
@@ -342,7 +345,7 @@ var pages = func() map[*language.Language]func() map[string]*template.Template {
 }()
 
 func parsePages(l *language.Language) map[string]*template.Template {
-	frame := template.Must(template.New("").Funcs(funcsFor(l)).ParseFS(pageFiles, "pages/frame.html", "pages/banned.html"))
+	frame := template.Must(template.New("").Funcs(funcsFor(l)).ParseFS(pageFiles, "pages/frame.html", "pages/banned.html", "pages/evidence.html"))
 	files, err := pageFiles.ReadDir("pages")
 	if err != nil {
 		panic(err) // they are embedded

@@ -330,7 +330,7 @@ func TestReleaseFromVault(t *testing.T) {
 		t.Errorf("what a rule holds: %+v, and %d for its file", a, file.Code)
 	}
 	help := w.as("user", visitors['h'])
-	if page := text(help.get("/quarantine")); !strings.Contains(page, ann+" asks for") {
+	if page := text(help.get("/quarantine")); !strings.Contains(page, `held">Asked for<`) {
 		t.Errorf("the helpdesk's list:\n%s", page)
 	}
 	w.book.fails = settings.ErrNotSaved

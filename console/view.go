@@ -159,7 +159,10 @@ func byDay[T any](v *view, rows []T, at func(T) time.Time) (days []day[T]) {
 	return days
 }
 
-// HeldDays and ChangeDays divide lists by day.
+// MailDays, HeldDays and ChangeDays divide lists by day.
+func (v *view) MailDays(m []message) []day[message] {
+	return byDay(v, m, func(m message) time.Time { return m.Time })
+}
 func (v *view) HeldDays(h []quarantine.Held) []day[quarantine.Held] {
 	return byDay(v, h, func(h quarantine.Held) time.Time { return h.Time })
 }

@@ -126,8 +126,3 @@ func countMessages(n int) string {
 	}
 	return strconv.Itoa(n) + " messages"
 }
-
-// Scores returns the bounds for the score that the request has, as they were typed.
-func (v *view) Scores() any {
-	return struct{ MinScore, MaxScore string }{v.Asked("min_score"), v.Asked("max_score")}
-}

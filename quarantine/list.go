@@ -87,6 +87,9 @@ func (d *Desk) ListPage(ctx context.Context, q Query) (Page, error) {
 
 // listTracked returns held mail that is not in the vault.
 func (d *Desk) listTracked(ctx context.Context, q Query) (Page, error) {
+	if q.Asked && !d.mayHaveRequests() {
+		return Page{}, nil
+	}
 	s := search{since: d.Now().Add(-listed), most: maxAttempts}
 	for _, owner := range q.Owners {
 		if strings.Contains(owner, "@") {
@@ -125,6 +128,18 @@ func (d *Desk) listTracked(ctx context.Context, q Query) (Page, error) {
 		p.Held, p.Next = all[:size], all[size-1].position().String()
 	}
 	return p, nil
+}
+
+// mayHaveRequests reports false if it is known that nobody asks for a message. Each look of staff at Mail wants to know.
+func (d *Desk) mayHaveRequests() bool {
+	all := d.records.All(settings.Ask)
+	if all == nil {
+		return true
+	}
+	for range all {
+		return true
+	}
+	return false
 }
 
 // A position is a message's place in the list: the newest first.

@@ -37,6 +37,7 @@ var togetherRows = []togetherRow{
 	{"sender of a report", (*together).traceReport},
 	{"report from a story", (*together).reportStory},
 	{"gentle report", (*together).reportGently},
+	{"review", (*together).reviewMail},
 	{"single sign-on", (*together).signOnByIssuer},
 	{"trail", (*together).logChangesOnce},
 	{"greylisting", (*together).greylistSender},
@@ -157,6 +158,20 @@ func (g *together) reportSpam() {
 	g.await("refusal", func() bool { return refused(1) })
 	reportBy(g.t, g.members[1].admin, spam, "--as", "spam", "--undo")
 	g.await("delivery", func() bool { return !refused(0) })
+}
+
+// reviewMail: one pod has seen a message, a second is told that its verdict is right, and the third undoes that.
+func (g *together) reviewMail() {
+	const from, to = "a@review.test", "review@y.test"
+	sendBy(g.t, g.members[0].smtp, from, to, mailOf(from, "review", "Hello."))
+	id := regexp.MustCompile(`X-Sluice-Id: (\S+)`).FindStringSubmatch(g.lastFor(to))[1]
+	for i, pod := range []int{1, 2, 1} {
+		g.await(fmt.Sprint("answer ", i), func() bool {
+			var done struct{ Results []struct{ Error string } }
+			g.api(pod, "POST /mail/review", fmt.Sprintf(`{"do": "right", "undo": %t, "ids": [%q]}`, pod == 2, id), &done)
+			return done.Results[0].Error == ""
+		})
+	}
 }
 
 // reportGently: a report at one pod tags a copy at the second, and the third lists it and undoes it.

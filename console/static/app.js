@@ -52,12 +52,12 @@ document.addEventListener("click", (e) => {
   for (const box of boxes) box.checked = ticks;
 });
 
-// New rows appear by themselves while somebody looks, and has ticked none.
+// New rows appear by themselves while somebody looks, and has ticked or opened none.
 const live = document.querySelector("[data-live]");
 const ids = (part) => new Set([...part.querySelectorAll("[data-id]")].map((row) => row.dataset.id));
 if (live) {
   setInterval(async () => {
-    const isInUse = () => live.contains(document.activeElement) || live.querySelector(":checked");
+    const isInUse = () => live.contains(document.activeElement) || live.querySelector(":checked, #open");
     if (document.hidden || isInUse()) return;
     const answer = await fetch(location.href, { headers: { "Sluice-Refresh": "1" } }).catch(() => null);
     if (!answer?.ok || answer.redirected) return;

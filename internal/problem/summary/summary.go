@@ -138,7 +138,7 @@ func (s *Summary) Text() []byte {
 		b = append(b, "These numbers may be too low: a part of the week is missing.\n"...)
 	}
 	if s.URL != "" {
-		b = fmt.Appendf(b, "\nReview the closest calls: %s/mail?near=first\nQuarantine: %[1]s/quarantine\nOverview: %[1]s/overview\n", s.URL)
+		b = fmt.Appendf(b, "\nReview the closest calls: %s/mail?view=review\nQuarantine: %[1]s/quarantine\nOverview: %[1]s/overview\n", s.URL)
 	}
 	b = fmt.Appendf(b, "\nOpen problems: %d\n", len(s.Problems)+s.More)
 	for _, p := range s.Problems {

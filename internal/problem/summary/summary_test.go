@@ -56,7 +56,7 @@ func TestSummaries(t *testing.T) {
 		}
 	}
 	at(7, 0)
-	at(8, 1, "to ops 1,400 incoming", "1 June to 7 June", "&lt;i&gt;inner.test", "https://filter.test/mail?near=first", "!too low")
+	at(8, 1, "to ops 1,400 incoming", "1 June to 7 June", "&lt;i&gt;inner.test", "https://filter.test/mail?view=review", "!too low")
 	at(9, 0)
 	isDown = true
 	at(13, 0)

@@ -71,12 +71,12 @@ var sources = strings.Fields(`console/pages/*.html quarantine/letter.* internal/
 	quarantine/held.go quarantine/plan.go quarantine/release.go quarantine/storedrelease.go quarantine/restore.go
 	console/language.go console/linkmail.go console/view.go console/viewshelves.go console/words.go console/serve.go console/missing.go
 	console/held.go console/restore.go console/report.go console/reportstory.go console/outgoing.go console/waited.go console/shelves.go
-	console/search*.go console/pasted.go console/oidc.go console/json_input.go console/review.go console/heldchosen.go console/closecalls.go`)
+	console/search*.go console/pasted.go console/oidc.go console/json_input.go console/review*.go console/table_rows.go console/table_actions.go console/heldchosen.go console/closecalls.go`)
 
 // forStaff are the beginnings of sentences that only operators, admins or programs get.
 var forStaff = []string{
 	"There is nothing to do", "This value has the wrong type", "This is not the JSON", "See /api", "Name either", "Name at most",
-	"This must be spam", "Only spam and ham", "This must be release", "Write a number, or a", "Nothing was dropped", "It may have the message", "Nothing was erased", "Try again when it", "If it is damaged",
+	"This must be spam", "Only spam, ham", "This must be release", "Write a number, or a", "Nothing was dropped", "It may have the message", "Nothing was erased", "Try again when it", "If it is damaged",
 	"An alias has", "For several, let", "Write one alias", "This is not UTF-8", "Send JSON in",
 }
 

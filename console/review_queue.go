@@ -1,0 +1,134 @@
+package console
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"sluice/quarantine"
+	"sluice/tracking"
+)
+
+// A reviewQueue is the tab "To review": users' requests, and the closest calls of each day. Judged calls keep their
+// places, so that no others move up and the review ends.
+type reviewQueue struct {
+	Count int // of the rows that nobody has judged
+	// Since is how far back the search for closest calls got, if that was not far enough.
+	Since time.Time
+	// Incomplete means that a pod or a store did not answer.
+	Incomplete bool
+
+	rows []*tableRow
+}
+
+const (
+	// callsADay is the largest number of a day's closest calls, 30, and callReach their largest distance from a threshold.
+	callsADay = 30
+	callReach = 2
+	// judgedField has a time in milliseconds. Rows that were judged since then stay, so that the others keep their places.
+	judgedField = "judged"
+)
+
+// IsUnsure reports whether there may be more to review.
+func (r *reviewQueue) IsUnsure() bool { return r.Incomplete || !r.Since.IsZero() }
+
+// findReviewRows lists what is to review.
+func (c *Console) findReviewRows(q *call, t *table) error {
+	var judged time.Time
+	if ms, err := strconv.ParseInt(t.Field(judgedField), 10, 64); err == nil {
+		judged = time.UnixMilli(ms)
+	} else {
+		t.fields.Set(judgedField, strconv.FormatInt(c.Now().UnixMilli(), 10))
+	}
+	var err error
+	if t.Mail, err = c.search(q, url.Values{"limit": {"1"}, "until": t.fields["until"]}); err != nil { // for the numbers of the other tabs
+		return err
+	}
+	t.ToReview = c.findUnjudged(q, t.Mail.base.Until, judged)
+	t.Rows = t.ToReview.rows
+	return nil
+}
+
+// findUnjudged returns what is to review of the mail before until, and what was judged since a time. Both may be zero.
+func (c *Console) findUnjudged(q *call, until, judged time.Time) *reviewQueue {
+	asked, err := c.heldFor(q.who).list(q.Context(), quarantine.Query{Asked: true, Limit: maxRows})
+	r := &reviewQueue{Incomplete: err != nil || asked.Incomplete || asked.Next != "" || c.site.ReportDesk().CheckRead(q.Context()) != nil}
+	isAsked := map[string]bool{}
+	for _, h := range asked.Held {
+		row := c.rowOfHeld(h)
+		r.rows, isAsked[reviewKeyOf(row.outcome)] = append(r.rows, row), true
+	}
+	for _, o := range c.findDailyCalls(q, r, until) {
+		isReleased := o.Hold != "" && o.Ending() == tracking.Delivered
+		if !isAsked[reviewKeyOf(o)] && !isReleased {
+			r.rows = append(r.rows, &tableRow{message: c.messageOf(o), Key: o.ID})
+		}
+	}
+	r.rows = slices.DeleteFunc(r.rows, func(row *tableRow) bool {
+		if c.addJudgement(q.who, row); row.MayJudge && row.Judged == nil {
+			r.Count++
+			return false
+		}
+		return !row.MayJudge || judged.IsZero() || row.Judged.Time.Before(judged)
+	})
+	return r
+}
+
+// findDailyCalls returns the closest calls of today and the closeDays before, and notes in r what it has missed. Mail near
+// the threshold for rejection is left out if there is a lower one: it is nearly all spam.
+func (c *Console) findDailyCalls(q *call, r *reviewQueue, until time.Time) []*tracking.Outcome {
+	now := c.nowFor(q.who)
+	since := time.Date(now.Year(), now.Month(), now.Day()-closeDays, 0, 0, 0, 0, now.Location())
+	var thresholds []float64
+	var near []tracking.Outcome
+	for i, t := range c.listThresholds(q) {
+		if i > 0 && t.name == "reject" {
+			continue
+		}
+		found, err := c.Mail.Search(q.Context(), tracking.Query{
+			Owners: c.ownersOf(q.who), MinScore: new(t.score - callReach), MaxScore: new(t.score + callReach),
+			Since: since, Until: until, Limit: maxRows, Depth: tableDepth,
+		})
+		if found.Next != "" && found.Since.After(r.Since) {
+			r.Since = found.Since
+		}
+		r.Incomplete = r.Incomplete || err != nil || slices.ContainsFunc(found.Pods, func(p tracking.Pod) bool { return !p.OK })
+		thresholds, near = append(thresholds, t.score), append(near, found.Mail...)
+	}
+	return chooseDailyCalls(near, thresholds, now.Location())
+}
+
+// chooseDailyCalls returns those messages of each day that are nearest to any threshold, the newest first.
+func chooseDailyCalls(mail []tracking.Outcome, thresholds []float64, zone *time.Location) []*tracking.Outcome {
+	newest := func(a, b *tracking.Outcome) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(b.ID, a.ID)) }
+	// A message that is held at its sender counts on the day of its first attempt, and is shown by its last.
+	first, last, distance := map[string]*tracking.Outcome{}, map[string]*tracking.Outcome{}, map[*tracking.Outcome]float64{}
+	for i := range mail {
+		o, key := &mail[i], reviewKeyOf(&mail[i])
+		if last[key] == nil || newest(o, last[key]) < 0 {
+			last[key] = o
+		}
+		if isScoredCall(o) && (first[key] == nil || newest(o, first[key]) > 0) {
+			first[key], distance[o] = o, math.Inf(1)
+			for _, t := range thresholds {
+				distance[o] = min(distance[o], math.Round(math.Abs(o.Score-t)*1000))
+			}
+		}
+	}
+	var chosen []*tracking.Outcome
+	taken := map[int]int{}
+	// Of equally close calls the earlier counts, so that new mail brings no more of them.
+	closest := func(a, b *tracking.Outcome) int { return cmp.Or(cmp.Compare(distance[a], distance[b]), newest(b, a)) }
+	for _, o := range slices.SortedFunc(maps.Values(first), closest) {
+		if day := o.Time.In(zone).YearDay(); taken[day] < callsADay {
+			taken[day]++
+			chosen = append(chosen, last[reviewKeyOf(o)])
+		}
+	}
+	slices.SortFunc(chosen, newest)
+	return chosen
+}

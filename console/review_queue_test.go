@@ -1,0 +1,153 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"sluice/internal/filter/reported"
+	"sluice/internal/vault"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+const toReview = "/mail?view=review"
+
+// keepReports gives each report a record, as the program does. Messages with the ids in forgotten cannot be reported.
+func (w *world) keepReports(forgotten ...string) {
+	w.addReports()
+	w.site.reports.Undo = func(_ context.Context, ids ...string) error {
+		for _, id := range ids {
+			w.site.reports.Remove(id)
+		}
+		return nil
+	}
+	w.Report = func(_ context.Context, r Report) (Reported, error) {
+		s := r.Submission
+		if w.pass(time.Millisecond); !s.Neutral && slices.Contains(forgotten, r.ID) {
+			return Reported{}, ErrTooOld
+		}
+		s.Record = &reported.Record{
+			ID: fmt.Sprint(w.now().UnixMilli()), Time: w.now(), Role: reported.Operator, Who: s.Staff, Message: r.ID, Ham: r.Ham,
+			Neutral: s.Neutral, Gentle: s.Gentle, Copies: !s.Neutral,
+		}
+		if s.Staff == "" {
+			s.Record.Role = reported.User
+		} else if r.By != "" {
+			s.Record.Role, s.Record.Tenant = reported.Staff, strings.TrimSuffix(s.Domain, ".test")
+		}
+		w.site.reports.Put(s.Record)
+		return Reported{State: "score", Result: "counted"}, nil
+	}
+}
+
+func (v *visitor) wantToReview(n int) []string {
+	v.w.t.Helper()
+	keys := keysIn(text(v.get(toReview)))
+	if tab := fmt.Sprintf(`id="unjudged">%d<`, n); len(keys) != n || !strings.Contains(text(v.get("/mail")), tab) {
+		v.w.t.Fatalf("%d rows are to review, or the tab has another number; want %d", len(keys), n)
+	}
+	return keys
+}
+
+func TestReviewEnds(t *testing.T) {
+	w := newWorld(t)
+	_, wronged := w.fillDay()
+	w.keepReports(wronged[0])
+	it, help, ops := w.as("user", "it@school.test"), w.as("user", "help@school.test"), w.as("operator", "")
+	keys := it.wantToReview(callsADay)
+	w.as("user", "it@clinic.test").wantToReview(0)
+	w.as("user", "it@clinic.test").press("/mail", "as", "right", "id", keys[0])
+	for _, user := range []string{ann, "tom@school.test"} {
+		w.as("user", user).press("/mail", "as", "right", "id", keys[0])
+		w.as("user", user).press("/mail", "as", "spam", "id", keys[0])
+	}
+	it.wantToReview(callsADay)
+
+	wantTexts(t, text(it.press(toReview, "as", "ham", "id", wronged[0])), []string{"too old to teach"}, "reported as")
+	it.wantToReview(callsADay - 1)
+	it.press(toReview, "undo", wronged[0])
+	here := fmt.Sprint(toReview, "&judged=", w.now().UnixMilli())
+	for i, key := range keys {
+		page := text([]*visitor{ops, it}[i%2].press(here, "as", []string{"right", "spam", "ham"}[i%3], "id", key))
+		if !slices.Equal(keysIn(page), keys) || strings.Count(page, `class="judged"`) != i+1 {
+			t.Fatalf("answer %d has moved the rows, or is not shown", i)
+		}
+	}
+	for _, v := range []*visitor{it, help, ops} {
+		v.wantToReview(0)
+	}
+	wantTexts(t, text(help.get(toReview)), []string{"Nothing is left to review"})
+	wantTexts(t, text(help.press(toReview, "as", "right", "id", keys[1])), []string{errJudged.Text}, `name="undo"`)
+	wantTexts(t, text(help.press("/mail?open=x", "undo", keys[0])), []string{errForbidden.Text, "an operator"}, "sluice console")
+	help.press(toReview, "undo", keys[1])
+	answer := text(help.send("POST", "/mail/review", `{"do": "right", "undo": true, "ids": ["`+keys[3]+`"]}`))
+	describedBy(t)(question{method: "POST", path: "/mail/review"}, "200", answer)
+	if got := ops.wantToReview(2); got[0] != keys[1] || got[1] != keys[3] {
+		t.Errorf("after undo: %v", got)
+	}
+}
+
+func TestReviewOfHeldMail(t *testing.T) {
+	w := newWorld(t)
+	w.keepReports()
+	attempt := func(n int) *tracking.Outcome {
+		o := hold(outcome(time.Duration(9-n)*time.Hour, fmt.Sprintf("4F4HGT0NQ000%d.1", n), "held", "a@b.test", ann), "A", "Offer", "learned.score", 10.5)
+		w.ring.Add(o)
+		return o
+	}
+	it, held := w.as("user", "it@school.test"), attempt(1).Hold
+	attempt(2)
+	wantTexts(t, text(it.press(toReview+"&judged=1", "as", "ham", "id", it.wantToReview(1)[0])), []string{"only if you press Deliver", `name="release"`})
+	last := attempt(3)
+	if it.wantToReview(0); len(w.book.all()) > 0 {
+		t.Errorf("an answer has changed %v", w.book.all())
+	}
+	w.pass(time.Second)
+	w.as("user", ann).press("/quarantine/" + held + "/ask")
+	w.pass(time.Second)
+	request := it.wantToReview(1)[0]
+	it.press(toReview, "as", "right", "id", request)
+	it.wantToReview(0)
+	it.press(toReview, "undo", request)
+	it.wantToReview(1)
+	wantTexts(t, text(it.press(toReview, "release", last.ID)), []string{"1 message released"})
+	if it.wantToReview(0); len(w.book.Of(ann, settings.Release)) != 1 {
+		t.Error(w.book.all())
+	}
+}
+
+func TestDecidedMailIsNotOfferedForReview(t *testing.T) {
+	w := newStocked(t)
+	w.keepReports()
+	key, it := w.putPhishing(), w.as("user", "it@school.test")
+	it.wantToReview(1)
+	it.press("/quarantine", "do", "delete", "id", key)
+	it.wantToReview(0)
+}
+
+func TestNoButtonOfTheQuarantineRejects(t *testing.T) {
+	w := newStocked(t)
+	w.keepReports()
+	id := w.put(vault.Held, ann, "Offer", func(c *vault.Card) { c.Tracking = phishingID })
+	w.as("operator", "").press("/quarantine", "do", "spam", "id", id+" "+ann)
+	if r := w.site.reports.FindReview(phishingID); r == nil || r.Neutral || r.Rejects() {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestEachDayHasItsClosestCalls(t *testing.T) {
+	var mail []tracking.Outcome
+	for n := range 100 {
+		o := scored(n, "a@b.test", "", tracking.Finding{Score: []float64{6, 10}[n/2%2] - float64(n)/100})
+		o.Time = o.Time.AddDate(0, 0, -n%2)
+		mail = append(mail, *o)
+	}
+	chosen := chooseDailyCalls(append(mail, mail...), []float64{6, 10}, time.UTC)
+	if len(chosen) != 2*callsADay || slices.ContainsFunc(chosen, func(o *tracking.Outcome) bool { return o.ID >= mail[2*callsADay].ID }) {
+		t.Errorf("%d calls, or not the closest", len(chosen))
+	}
+}

@@ -1,0 +1,116 @@
+//go:build integration
+
+package console
+
+import (
+	"context"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp"
+
+	"sluice/internal/testkit/smtptest"
+)
+
+// visit opens a page as the school's admin, in a window of some size.
+func (w *world) visit(t *testing.T, ctx context.Context, width, height int64, path string) {
+	t.Helper()
+	link, err := w.SignInLink("user", "it@school.test")
+	if err == nil {
+		err = chromedp.Do(ctx, order(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: width, Height: height, DeviceScaleFactor: 1, Mobile: width < 500}),
+			chromedp.Navigate(link), chromedp.Navigate(w.URL+path))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// typeKeys types without a pause, and then waits until the table has done it all.
+func typeKeys(t *testing.T, ctx context.Context, keys string) {
+	t.Helper()
+	if err := chromedp.Do(ctx, chromedp.KeyEvent(keys)); err != nil {
+		t.Fatal(err)
+	}
+	smtptest.Await(t, smtptest.Patience, "answers", func() bool { return see[bool](t, ctx, `!document.querySelector("[aria-busy=true]")`) })
+}
+
+func TestKeysInChromium(t *testing.T) {
+	w := newWorld(t)
+	w.fillDay()
+	w.keepReports()
+	w.serve()
+	ctx, it := browse(t), w.as("user", "it@school.test")
+	for _, size := range []struct{ width, height, rows int64 }{{390, 844, 5}, {1440, 900, 15}} {
+		for _, path := range []string{"/mail?sort=highest", toReview} {
+			w.visit(t, ctx, size.width, size.height, path)
+			got := see[int64](t, ctx, `[...document.querySelectorAll(".rows tbody tr")].filter(r => r.offsetParent && r.getBoundingClientRect().bottom <= innerHeight).length`)
+			if t.Logf("%s at %d: %d whole rows", path, size.width, got); got < size.rows {
+				t.Errorf("want %d", size.rows)
+			}
+		}
+	}
+	const places = `[...document.querySelectorAll(".rows tbody tr")].map(r => r.dataset.id + "@" + r.offsetTop).join()`
+	keys, before := it.wantToReview(callsADay), see[string](t, ctx, places)
+	want := func(typed, state string) {
+		t.Helper()
+		typeKeys(t, ctx, typed)
+		if got := see[string](t, ctx, `place.innerText + ", " + unjudged.innerText + " left"`); got != state || see[string](t, ctx, places) != before {
+			t.Fatalf("after %q: %s, want %s; or rows have moved", typed, got, state)
+		}
+	}
+	want("kjjk", "2 / 30, 30 left")
+	want("xjxs", "3 / 30, 28 left")
+	want("uk", "1 / 30, 30 left")
+	it.press("/mail", "as", "right", "id", keys[0]) // a colleague was faster
+	want("r", "1 / 30, 29 left")
+	want("u", "1 / 30, 30 left")
+	want(strings.Repeat("snr", 10), "30 / 30, 0 left")
+	for i, key := range keys {
+		if r := w.site.reports.FindReview(key); r == nil || r.Ham != (i%3 == 1) || r.Neutral != (i%3 == 2) {
+			t.Errorf("row %d: %+v", i, r)
+		}
+	}
+	if !see[bool](t, ctx, `document.getElementById("open").getBoundingClientRect().bottom <= innerHeight`) {
+		t.Error("the open row is out of sight")
+	}
+	see[int](t, ctx, `document.getElementById("q").focus(); 0`)
+	want("uk", "30 / 30, 0 left")
+	it.wantToReview(0)
+}
+
+func TestTableWithoutScriptsInChromium(t *testing.T) {
+	w := newWorld(t)
+	w.fillDay()
+	w.keepReports()
+	w.serve()
+	ctx, it := browse(t), w.as("user", "it@school.test")
+	if err := chromedp.Do(ctx, order(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})); err != nil {
+		t.Fatal(err)
+	}
+	keys := it.wantToReview(callsADay)
+	w.visit(t, ctx, 1440, 900, toReview)
+	for _, key := range "jjksnru" {
+		follow(t, ctx, "[accesskey="+string(key)+"]")
+	}
+	if left := it.wantToReview(callsADay - 2); left[0] != keys[0] || left[1] != keys[3] {
+		t.Errorf("left: %v", left)
+	}
+}
+
+func TestTablePagesInChromium(t *testing.T) {
+	for name, odd := range map[string]string{"": "", "-odd": oddText} {
+		w := newStocked(t)
+		w.fill()
+		w.fillDay()
+		key := w.putPhishing(odd)
+		all := []screen{
+			{"table-review" + name, "user", "help@school.test", toReview, ""},
+			{"table-open" + name, "operator", "", "/mail?open=" + phishingID, ""},
+			{"table-held" + name, "user", "it@school.test", "/quarantine?open=" + url.QueryEscape(key), ""},
+			{"table-read" + name, "user", "it@school.test", "/quarantine/" + strings.Replace(key, " ", "?rcpt=", 1), ""},
+		}
+		w.lookAt(t, all, func(scheme string, width int64) bool { return (scheme == "light") == (width == 320) == (odd == "") })
+	}
+}
