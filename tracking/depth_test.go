@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -102,7 +103,16 @@ func TestDepthCountsTheNewestOfManyObjects(t *testing.T) {
 	}
 }
 
-// BenchmarkDepth reports what a page with counts costs at 100,000 messages, as a ratio to its cost at 10,000.
+// readCPU returns the CPU time of this process in nanoseconds.
+func readCPU(b *testing.B) int64 {
+	var u syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
+		b.Fatal(err)
+	}
+	return u.Utime.Nano() + u.Stime.Nano()
+}
+
+// BenchmarkDepth reports the CPU time of a page with counts at 100,000 messages, and its ratio to that at 10,000.
 //
 //	go test ./tracking -run '^$' -bench Depth -benchtime 30x
 func BenchmarkDepth(b *testing.B) {
@@ -120,16 +130,16 @@ func BenchmarkDepth(b *testing.B) {
 		for _, owner := range []string{"tenant:", "tenant:school", "school.test"} {
 			for _, least := range []*float64{nil, new(4.0)} {
 				b.Run(fmt.Sprintf("%s/%s/by score %t", name, owner, least != nil), func(b *testing.B) {
-					best := [2]time.Duration{time.Hour, time.Hour} // other work on the machine only adds
+					var spent [2]int64
 					for b.Loop() {
 						for size, l := range logs[place] {
-							began := time.Now()
+							before := readCPU(b)
 							mustSearch(b, l, Query{Owners: []string{owner}, MinScore: least, Count: true, Depth: 15_000})
-							best[size] = min(best[size], time.Since(began))
+							spent[size] += readCPU(b) - before
 						}
 					}
-					b.ReportMetric(float64(best[1]), "ns/op")
-					b.ReportMetric(float64(best[1])/float64(best[0]), "ratio")
+					b.ReportMetric(float64(spent[1])/float64(b.N), "ns/op")
+					b.ReportMetric(float64(spent[1])/float64(spent[0]), "ratio")
 				})
 			}
 		}
