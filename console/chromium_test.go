@@ -42,6 +42,7 @@ var screens = []screen{
 	{"reportdetails", "operator", "", "/reports/anns", ""},
 	{"learning", "user", "it@school.test", "/learning", ""},
 	{"overview", "user", "it@school.test", "/overview", ""},
+	{"hours", "user", "it@school.test", "/overview/hours", ""},
 	{"usage", "operator", "", "/usage", ""},
 	{"changes", "user", "it@school.test", "/changes", ""},
 	{"suspensions", "user", "it@school.test", "/suspensions", ""},

@@ -200,7 +200,7 @@ func (c *Console) findPosted(q *call) (any, error) {
 	return found, nil
 }
 
-var searchFields = []string{"q", "rcpt", "from", "verdict", "would", "shown", "min_score", "max_score", "near", "since", "until", "limit", "next"}
+var searchFields = []string{"q", "rcpt", "from", "tenant", "verdict", "would", "shown", "min_score", "max_score", "near", "since", "until", "limit", "next"}
 
 // numberFields are those of searchFields that may be numbers in JSON.
 var numberFields = []string{"min_score", "max_score", "near", "limit"}
@@ -251,7 +251,9 @@ func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	query.Owners = c.ownersOf(q.who)
+	if query.Owners, err = c.narrowOwners(q.who, fields.Get("tenant")); err != nil {
+		return nil, err
+	}
 	query.Count = !q.json && q.Header.Get(refreshField) == ""
 	few := fewMail
 	if q.wantsTable() {
@@ -331,11 +333,7 @@ func (c *Console) ownersOf(p *person) []string {
 	}
 	var owners []string
 	for t := range c.tenantsOf(p) {
-		if named, _ := c.site.CountTenants(); t.Name == "" && named > 0 { // an empty name would stand for everybody
-			owners = append(owners, t.Domains...)
-		} else {
-			owners = append(owners, policy.TenantOwner+t.Name)
-		}
+		owners = append(owners, c.ownersIn(t)...)
 	}
 	return append(owners, p.addresses...)
 }

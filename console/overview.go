@@ -132,6 +132,26 @@ func (c *Console) subjectOf(q *call) (s subject, err error) {
 	return s, nil
 }
 
+// narrowOwners is ownersOf for the tenant that the field tenant names, if any.
+func (c *Console) narrowOwners(p *person, typed string) ([]string, error) {
+	if typed = strings.TrimSpace(typed); typed == "" {
+		return c.ownersOf(p), nil
+	}
+	name := strings.TrimPrefix(typed, policy.TenantOwner)
+	if _, known := c.resolver.Tenant(name); !p.seesAll() && (!known || p.tenants[name] < helpdesk) {
+		return nil, errNoTenant
+	}
+	return c.ownersIn(c.tenant(name)), nil
+}
+
+// ownersIn returns the owners that stand for a tenant's mail.
+func (c *Console) ownersIn(t Tenant) []string {
+	if named, _ := c.site.CountTenants(); t.Name == "" && named > 0 { // an empty name would stand for everybody
+		return t.Domains
+	}
+	return []string{policy.TenantOwner + t.Name}
+}
+
 // checkSubject returns errNoTenant for a name of which nothing is known, as zeros would hide a typing mistake.
 func (c *Console) checkSubject(s *subject, r *stats.Result) error {
 	if _, known := c.resolver.Tenant(s.row()); known || s.Tenant == nil || r.Lost || len(r.Silent) > 0 {
@@ -157,8 +177,6 @@ type overview struct {
 	SenderFirst    int64 `json:"sender_first"`
 	SenderUnproven int64 `json:"sender_unproven"`
 	coverage
-
-	narrow string // a word that leads a search in Mail to the tenant
 
 	Saved *note `json:"-"`
 }
@@ -210,9 +228,6 @@ func (c *Console) showOverview(q *call) (any, error) {
 	page.SenderFirst, page.SenderUnproven = total.Counts[stats.FromNew], total.Counts[stats.FromUnproven]
 	page.Stopped = c.rankRules(&total, func(s stats.Stops) int64 { return s.Refused + s.Held })
 	page.Shadow = c.rankRules(&total, func(s stats.Stops) int64 { return s.Would })
-	if s.Tenant != nil && (q.who.seesAll() || len(q.who.tenants) > 1) {
-		page.narrow = *s.Tenant
-	}
 	return page, nil
 }
 

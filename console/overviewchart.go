@@ -11,12 +11,20 @@ import (
 	"sluice/tracking"
 )
 
-// A chart has a column for each day. Its widths are percentages and its heights pixels, so that text and
+// A chart has a column for each day or hour. Its widths are percentages and its heights pixels, so that text and
 // patterns keep their size on every screen.
 type chart struct {
+	Columns []chartColumn
+	Lines   []gridLine
+	Dates   []dateLabel
+}
+
+// A chartColumn has the counts of a day or an hour.
+type chartColumn struct {
+	counts
+	Label  string
+	Path   string // of its messages; "": it is no link
 	Blocks []block
-	Lines  []gridLine
-	Dates  []dateLabel
 }
 
 // A block is the part of a column for one ending.
@@ -68,15 +76,24 @@ func roundUp(n int64) int64 {
 }
 
 // Chart returns the outcomes by day.
-func (o *overview) Chart() (c chart) {
-	var most int64
+func (o *overview) Chart() chart {
+	var days []chartColumn
 	for _, d := range o.Days {
+		days = append(days, chartColumn{counts: d.counts, Label: d.Date()})
+	}
+	return drawChart(days)
+}
+
+// drawChart returns the chart of one or more columns.
+func drawChart(columns []chartColumn) (c chart) {
+	var most int64
+	for _, d := range columns {
 		most = max(most, d.Messages())
 	}
-	top, slot := roundUp(most), 100/float64(len(o.Days))
+	top, slot := roundUp(most), 100/float64(len(columns))
 	percent := func(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) + "%" }
-	c.Lines = []gridLine{{chartTop, o.Number(top)}, {(chartTop + chartBottom) / 2, o.Number(top / 2)}, {chartBottom, ""}}
-	for i, d := range o.Days {
+	c.Lines = []gridLine{{chartTop, formatNumber(top)}, {(chartTop + chartBottom) / 2, formatNumber(top / 2)}, {chartBottom, ""}}
+	for i, d := range columns {
 		y := float64(chartBottom)
 		for _, s := range d.Shares() {
 			if s.N == 0 {
@@ -84,17 +101,20 @@ func (o *overview) Chart() (c chart) {
 			}
 			height := max(1, float64(s.N*(chartBottom-chartTop)/top)) // one message must show
 			y -= height
-			title := fmt.Sprintf("%s: %s %s", d.Date(), o.Number(s.N), nameEnding(s.Ending))
-			c.Blocks = append(c.Blocks, block{s.Ending, percent((float64(i) + .12) * slot), percent(.76 * slot), y, height, title})
+			title := fmt.Sprintf("%s: %s %s", d.Label, formatNumber(s.N), nameEnding(s.Ending))
+			d.Blocks = append(d.Blocks, block{s.Ending, percent((float64(i) + .12) * slot), percent(.76 * slot), y, height, title})
+		}
+		if len(d.Blocks) > 0 {
+			c.Columns = append(c.Columns, d)
 		}
 	}
-	last := len(o.Days) - 1
-	c.Dates = []dateLabel{{"100%", "end", o.Days[last].Date()}}
+	last := len(columns) - 1
+	c.Dates = []dateLabel{{"100%", "end", columns[last].Label}}
 	if last > 0 {
-		c.Dates = append(c.Dates, dateLabel{"0", "start", o.Days[0].Date()})
+		c.Dates = append(c.Dates, dateLabel{"0", "start", columns[0].Label})
 	}
 	if last > 3 {
-		c.Dates = append(c.Dates, dateLabel{percent((float64(last/2) + .5) * slot), "middle", o.Days[last/2].Date()})
+		c.Dates = append(c.Dates, dateLabel{percent((float64(last/2) + .5) * slot), "middle", columns[last/2].Label})
 	}
 	return c
 }
@@ -110,7 +130,9 @@ func (o *overview) Counted() []dayCounts {
 }
 
 // Number returns a number with commas: "51,904".
-func (coverage) Number(n int64) string {
+func (coverage) Number(n int64) string { return formatNumber(n) }
+
+func formatNumber(n int64) string {
 	text := strconv.FormatInt(n, 10)
 	for i := len(text) - 3; i > 0; i -= 3 {
 		text = text[:i] + "," + text[i:]
@@ -127,10 +149,10 @@ func (o *overview) mailPath(since, until time.Time, verdict, word string) string
 	if verdict != "" {
 		fields.Set("verdict", verdict)
 	}
-	if word != "" && o.narrow != "" {
-		word += " "
+	if o.Tenant != nil {
+		fields.Set("tenant", o.Typed())
 	}
-	if word += o.narrow; word != "" {
+	if word != "" {
 		fields.Set("q", word)
 	}
 	return "/mail?" + fields.Encode()
@@ -148,10 +170,13 @@ func (o *overview) MailBy(rule string) string {
 	return o.mailPath(o.Days[0].Time, time.Time{}, "", rule)
 }
 
-// Periods returns the links that choose the number of days.
-func (o *overview) Periods() (all []navItem) {
+func (o *overview) Periods() []navItem { return o.listPeriods(len(o.Days)) }
+
+// listPeriods returns the links that choose the number of days. here is the present one, or 0 for the hours.
+func (s *subject) listPeriods(here int) []navItem {
+	all := []navItem{{s.Path(hoursPath), "24 hours", here == 0}}
 	for _, days := range []int{7, defaultDays, maxDays} {
-		all = append(all, navItem{o.Path(overviewPath, "days", strconv.Itoa(days)), fmt.Sprint(days, " days"), days == len(o.Days)})
+		all = append(all, navItem{s.Path(overviewPath, "days", strconv.Itoa(days)), fmt.Sprint(days, " days"), days == here})
 	}
 	return all
 }

@@ -104,6 +104,7 @@ var endpoints = []endpoint{
 	{"POST", learningPath, (*Console).takeUpload, admin, "learning", true},
 	{"GET", overviewPath, (*Console).showOverview, admin, "overview", true},
 	{"POST", "/summary/{owner}", (*Console).switchSummary, admin, "overview", true},
+	{"GET", hoursPath, (*Console).showHours, admin, "overview", false},
 	{"GET", usagePath, (*Console).showUsage, admin, "overview", true},
 	{"GET", "/changes", (*Console).listChanges, user, "changes", true},
 	{"POST", "/changes", (*Console).undo, user, "changes", false},

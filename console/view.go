@@ -211,7 +211,9 @@ func (v *view) Older(next string) string {
 }
 
 // Gone returns the names of pods that did not answer.
-func (v *view) Gone(pods []tracking.Pod) (names []string) {
+func (v *view) Gone(pods []tracking.Pod) []string { return nameSilentPods(pods) }
+
+func nameSilentPods(pods []tracking.Pod) (names []string) {
 	for _, p := range pods {
 		if !p.OK {
 			names = append(names, p.Name)

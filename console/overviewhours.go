@@ -1,0 +1,193 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"sluice/tracking"
+)
+
+// The overview of the last day is made from the history, and counts what Mail lists.
+
+const (
+	hoursPath  = overviewPath + "/hours"
+	shownHours = 24
+	// hoursPages is how many pages of the history it reads, the newest first: 20, of up to maxRows attempts each.
+	hoursPages = 20
+	// hoursTime is the time after which it begins no further page: 3 s. A silent pod costs 2 s for each.
+	hoursTime = 3 * time.Second
+
+	// These are values of the field shown. Deferred attempts are left out, as their senders come back.
+	stoppedEndings = "marked,held,refused"
+	finalEndings   = "delivered," + stoppedEndings
+)
+
+// An hoursPage has the mail of the last 24 hours.
+type hoursPage struct {
+	subject
+	coverage // only Since and Late, for the history, and Silent
+
+	Hours               []chartColumn // the oldest first
+	Total               counts
+	Senders, Recipients []topAddress
+	IsCut               bool // the history has more before Since
+	HasForecast         bool
+	ByDomain            bool // most addresses are hashes
+
+	begin time.Time // of what was counted
+}
+
+// An arrival is what the page needs of an outcome.
+type arrival struct {
+	time                time.Time
+	ending              tracking.Ending
+	hold                string
+	senders, recipients []string // the author first
+}
+
+func (c *Console) showHours(q *call) (any, error) {
+	s, err := c.subjectOf(q)
+	if err != nil {
+		return nil, err
+	}
+	owners, err := c.narrowOwners(q.who, s.Typed())
+	if err != nil {
+		return nil, err
+	}
+	bounds := listHours(c.nowFor(q.who))
+	page := &hoursPage{subject: s}
+	mail, err := c.readArrivals(q.Context(), page, tracking.Query{Owners: owners, Since: bounds[0], Until: bounds[shownHours]})
+	if err != nil {
+		return nil, err
+	}
+	if _, known := c.resolver.Tenant(s.row()); !known && s.Tenant != nil && len(mail)+len(page.Silent) == 0 {
+		return nil, errNoTenant
+	}
+	page.countHours(mail, bounds)
+	page.Senders, page.Recipients = page.rankAddresses(mail, "from"), page.rankAddresses(mail, "rcpt")
+	return page, nil
+}
+
+// listHours returns when each of the last hours begins in the zone of now, and when the present one ends.
+// Truncate would use the hours of UTC, and Date cannot name an hour that occurs twice.
+func listHours(now time.Time) []time.Time {
+	bounds, t := make([]time.Time, shownHours+1), now.Truncate(time.Minute)
+	for i := shownHours - 1; i >= 0; i-- {
+		bounds[i] = t.Add(-time.Duration(t.Minute()) * time.Minute)
+		t = bounds[i].Add(-time.Minute)
+	}
+	bounds[shownHours] = bounds[shownHours-1].Add(time.Hour)
+	return bounds
+}
+
+// readArrivals returns the mail with a final ending, the oldest first. It notes in the page what is missing.
+func (c *Console) readArrivals(ctx context.Context, page *hoursPage, query tracking.Query) (mail []arrival, _ error) {
+	query.Limit, query.Shown = maxRows, []tracking.Ending{tracking.Delivered, tracking.Marked, tracking.Held, tracking.Refused}
+	end, hashed, inClear := c.Now().Add(hoursTime), 0, 0
+	for range hoursPages {
+		found, err := c.Mail.Search(ctx, query)
+		if err != nil {
+			return nil, err
+		}
+		for i := range found.Mail {
+			o := &found.Mail[i]
+			if o.IsHashed() {
+				hashed++
+			} else if o.Hold == "" {
+				inClear++
+			}
+			if a := newArrival(o); !o.Relay.Forwarded || a.ending != tracking.Delivered { // as in tracking.Result.Shown
+				mail, page.HasForecast = append(mail, a), page.HasForecast || a.ending != o.Ending()
+			}
+		}
+		page.Silent = union(page.Silent, nameSilentPods(found.Pods))
+		page.Since, page.IsCut, query.Next = found.Since, found.Next != "", found.Next
+		if !page.IsCut || c.Now().After(end) {
+			break
+		}
+	}
+	if page.IsCut { // the last page may end amid the mail of a millisecond
+		page.Since = page.Since.Add(time.Millisecond)
+		mail = slices.DeleteFunc(mail, func(a arrival) bool { return a.time.Before(page.Since) })
+	}
+	page.Since, page.Late = page.Since.In(query.Since.Location()), page.Since.After(query.Since)
+	page.ByDomain = hashed > inClear // a single sender can make his addresses look like hashes
+	slices.Reverse(mail)
+	return mail, nil
+}
+
+func newArrival(o *tracking.Outcome) arrival {
+	would, _ := o.Would()
+	a := arrival{time: o.Time, ending: cmp.Or(would, o.Ending()), hold: o.Hold}
+	if a.ending != tracking.Delivered {
+		a.senders = []string{cmp.Or(o.Author, o.From), o.From}
+		for _, to := range o.To {
+			a.recipients = append(a.recipients, to.Address)
+		}
+	}
+	return a
+}
+
+// countHours sets Hours and Total. A held message counts at its first attempt.
+func (p *hoursPage) countHours(mail []arrival, bounds []time.Time) {
+	layout := "Mon 15:04"
+	if bounds[0].Format("-0700") != bounds[shownHours].Format("-0700") {
+		layout += " MST"
+	}
+	held := map[string]bool{}
+	for i, end := range bounds[1:] {
+		begin := bounds[i]
+		hour := chartColumn{Label: begin.Format(layout)}
+		if p.IsCut && p.Since.After(begin) {
+			if begin = p.Since; !begin.Before(end) && i < shownHours-1 {
+				continue // an empty column would say that no mail came
+			}
+		}
+		hour.Path = p.Path("/mail", "since", formatInstant(begin), "until", formatInstant(end), "shown", finalEndings)
+		for ; len(mail) > 0 && mail[0].time.Before(end); mail = mail[1:] {
+			if a := mail[0]; a.hold == "" || !held[a.hold] {
+				held[a.hold] = true
+				hour.add(a.ending)
+				p.Total.add(a.ending)
+			}
+		}
+		p.Hours, p.begin = append(p.Hours, hour), cmp.Or(p.begin, begin)
+	}
+}
+
+func formatInstant(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
+
+// add counts a message with a final ending.
+func (c *counts) add(e tracking.Ending) {
+	switch e {
+	case tracking.Delivered:
+		c.Delivered++
+	case tracking.Marked:
+		c.Marked++
+	case tracking.Held:
+		c.Held++
+	case tracking.Refused:
+		c.Refused++
+	}
+	c.Incoming = c.Delivered + c.Marked + c.Held
+}
+
+// MailWith returns the path of the messages with an ending.
+func (p *hoursPage) MailWith(e tracking.Ending) string {
+	return p.Path("/mail", "since", formatInstant(p.begin), "shown", string(e))
+}
+
+func (p *hoursPage) Chart() chart       { return drawChart(p.Hours) }
+func (p *hoursPage) Periods() []navItem { return p.listPeriods(0) }
+
+// Counted returns the hours, the latest first.
+func (p *hoursPage) Counted() []chartColumn {
+	hours := slices.Clone(p.Hours)
+	slices.Reverse(hours)
+	return hours
+}
+
+// ShowsHours reports whether the overview is that of the last day.
+func (v *view) ShowsHours() bool { return v.call.URL.Path == hoursPath }
