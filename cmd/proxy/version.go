@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"runtime"
 
-	release "sluice/internal/version"
+	buildinfo "sluice/internal/version"
 )
 
 // version is set by the linker in "make build" and in a release, from internal/version/describe.
@@ -22,7 +22,7 @@ type buildInfo struct {
 }
 
 func build() buildInfo {
-	commit := release.Built()
+	commit := buildinfo.Built()
 	return buildInfo{
 		Version: cmp.Or(version, "v"+commit.Version()), Revision: commit.Hash, Modified: commit.Changed,
 		Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH,
