@@ -59,10 +59,24 @@ func findIdentifiers(text string) (found []string) {
 	return found
 }
 
-// Whatever is stored or sent has a format, so the page on privacy is complete only if it names them all: by their
-// identifiers, or by words of their row if they have none.
-func TestPrivacyPageNamesEachFormat(t *testing.T) {
-	listed := strings.Join(readColumn(t, "../../../docs/privacy.md", "formats"), ", ")
+// Whatever is stored or sent has a format, so the page on privacy is complete only if each format is assigned to one of
+// its rows: by its identifiers, or by words of its description if it has none.
+func TestPrivacyPageCoversEachFormat(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/privacy.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	privacy := linkTarget.ReplaceAllString(string(page), "")
+	rows := readColumn(t, "../../../docs/*/formats.md", "row of Privacy")
+	if len(rows) < 30 {
+		t.Errorf("only %d rows were found", len(rows))
+	}
+	for _, row := range rows {
+		if !strings.Contains(privacy, "\n| "+row+" |") && !strings.Contains(privacy, "\n| "+row+":") {
+			t.Errorf("docs/privacy.md has no row %q", row)
+		}
+	}
+	listed := strings.Join(readColumn(t, "../../../docs/*/formats.md", "formats"), ", ")
 	identifiers, names := findIdentifiers(listed), strings.Split(listed, ", ")
 	formats := readColumn(t, "../../../docs/*/formats.md", "format")
 	if len(formats) < 60 {
@@ -72,12 +86,12 @@ func TestPrivacyPageNamesEachFormat(t *testing.T) {
 		wanted := findIdentifiers(format)
 		for _, id := range wanted {
 			if !slices.Contains(identifiers, id) {
-				t.Errorf("docs/privacy.md does not name %s (%s)", id, format)
+				t.Errorf("formats.md#personal-data does not name %s (%s)", id, format)
 			}
 		}
 		isNamed := func(name string) bool { return name != "" && strings.Contains(format, name) }
 		if len(wanted) == 0 && !slices.ContainsFunc(names, isNamed) {
-			t.Errorf("docs/privacy.md does not name the format %q", format)
+			t.Errorf("formats.md#personal-data does not name the format %q", format)
 		}
 	}
 }

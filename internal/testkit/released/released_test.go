@@ -12,8 +12,9 @@ func TestEachFormatHasAReleasedSample(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	formats, _, _ := strings.Cut(string(page), "\n## Personal data\n")
 	rows := 0
-	for line := range strings.Lines(string(page)) {
+	for line := range strings.Lines(formats) {
 		cells := strings.Split(strings.Trim(line, "| \n"), " | ")
 		if !strings.HasPrefix(line, "| ") || cells[0] == "format" {
 			continue
