@@ -184,7 +184,7 @@ func TestQuarantineExamples(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for heading, base := range map[string]string{"# Quarantine, copies and spool\n": baseConfig, "### Quarantine in a mailbox\n": ""} {
+	for heading, base := range map[string]string{"### Quarantine at the sender\n": baseConfig, "### Quarantine in a mailbox\n": ""} {
 		_, section, _ := strings.Cut(string(page), heading)
 		_, example, _ := strings.Cut(section, "```yaml\n")
 		example, _, _ = strings.Cut(example, "```")

@@ -176,6 +176,6 @@ func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, lin
 		protect = "switch protection on in the file, as nothing is stored"
 	}
 	fmt.Fprintf(out, "\nThe console opens with a checklist. When the verdicts look right, %s:\n%s", protect,
-		formatCommands("sed -i 's/shadow: true/shadow: false/' "+ConfigFile, "systemctl reload sluice"))
+		formatCommands("sed -i 's/shadow: true/shadow: false/' "+ConfigFile, "sluice reload"))
 	fmt.Fprintf(out, "\nThis link signs you in to the console; \"sluice console\" prints another:\n%s", formatCommands(link))
 }
