@@ -21,7 +21,7 @@ import (
 	"sluice/stream"
 )
 
-var release = flag.String("release", "", "write the present names to testdata/released/`COMMIT`/names.txt")
+var releaseCommit = flag.String("release", "", "write the present names to testdata/released/`COMMIT`/names.txt")
 
 // names is a set of lines such as "flag run --config".
 type names map[string]bool
@@ -33,8 +33,8 @@ func TestReleasedNamesStay(t *testing.T) {
 	n.addReferences(t)
 	n.addCommands(kong.Must(&commands{}).Model.Node, "")
 	n.addOutputs(t)
-	if *release != "" {
-		writeFile(t, released.Release(*release).Path(t, "names.txt"), strings.Join(slices.Sorted(maps.Keys(n)), "\n")+"\n")
+	if *releaseCommit != "" {
+		writeFile(t, released.Release(*releaseCommit).Path(t, "names.txt"), strings.Join(slices.Sorted(maps.Keys(n)), "\n")+"\n")
 	}
 	released.Each(t, n.wantAllOf)
 }
