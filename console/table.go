@@ -34,8 +34,8 @@ type table struct {
 }
 
 const (
-	// tableRows is the number of rows on a page of a window: 50.
-	tableRows = 50
+	// tableRows is the number of rows on a page of a window or of the quarantine: 40, as the vault's ids are long.
+	tableRows = 40
 	// windowRows is how many of the history's newest messages are sorted or saved at once: 5,000. For the quarantine it is
 	// maxRows, as each may cost a request to a store.
 	windowRows = 5000
@@ -149,7 +149,7 @@ func (c *Console) findHeldRows(q *call, t *table) error {
 	if err != nil {
 		return err
 	}
-	if q.wantsWindow() {
+	if query.Limit = cmp.Or(query.Limit, tableRows); q.wantsWindow() {
 		query.Limit = maxRows
 	}
 	if t.Held, err = c.findHeld(q, heldShelf, mailbox, query); err != nil {

@@ -199,6 +199,14 @@ func (v *view) Explain(r *tableRow) string { return r.explain(v.lang) }
 // Cell cuts a text to more than a cell shows: 80 characters.
 func (v *view) Cell(text string) string { return wire.OneLine(text, 80) }
 
+// AddressCell is Cell for an address. It shortens a long local part, such as a hash, which would hide the domain.
+func (v *view) AddressCell(address string) string {
+	if local := v.Local(address); len(local) > 21 {
+		address = wire.OneLine(strings.TrimSuffix(local, "@"), 10) + "@" + v.Domain(address)
+	}
+	return v.Cell(address)
+}
+
 // Stamp returns the time of a row: with its day, unless that is today.
 func (v *view) Stamp(r *tableRow) string {
 	if v.Day(r.Time) == v.Day(v.now) {
