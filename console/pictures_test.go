@@ -19,6 +19,7 @@ import (
 	"github.com/emersion/go-message/mail"
 
 	"sluice/policy"
+	"sluice/tracking"
 )
 
 // pictures are those of docs/pictures, cut to width and height.
@@ -29,6 +30,7 @@ var pictures = []struct {
 	{screen{"digest", "", "", "DIGEST", ""}, 390, 594},
 	{screen{"release", "", "", "LINK", ""}, 390, 680},
 	{screen{"mail", "user", "help@school.test", "/mail", ""}, 1200, 600},
+	{screen{"review", "user", "it@school.test", toReview + "&open=4F4HGT0NQ0030.1", ""}, 1400, 780},
 	{screen{"story", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", ""}, 1000, 876},
 	{screen{"settings", "user", "it@school.test", "/settings/tenant:school", "[value=try]"}, 1000, 736},
 	{screen{"asked", "user", "it@school.test", "/quarantine?open=" + policy.HoldKey("m.okafor@city.test", "Room plan January") + "+ann@school.test", ""}, 1280, 560},
@@ -44,6 +46,8 @@ func TestPictures(t *testing.T) {
 	w := newWorld(t)
 	w.fillWeek()
 	w.fill()
+	w.fillCloseCalls()
+	w.ring.Add(hold(outcome(time.Hour, "4F4HGT0NQ0Y6N.1", "held", "info@partner.test", ann), "Partner Ltd", "Offer for the spring fair", "learned.score", 11)) // its sender still tries
 	url, ctx := w.serve(), browse(t)
 	for _, p := range pictures {
 		w.reset()
@@ -94,6 +98,22 @@ func (w *world) fillWeek() {
 		case i%89 == 0:
 			o.Tagged, to.Score, to.Weight.Action = true, 8.6, policy.Tag
 		}
+		w.ring.Add(o)
+	}
+}
+
+// fillCloseCalls adds mail on both sides of the threshold for a tag.
+func (w *world) fillCloseCalls() {
+	for i, m := range [][3]string{
+		{"bills@joinery.test", "Invoice 2291 for November", "links.lone"}, {"offers@basket.test", "Claim your gift basket", "text.lure"},
+		{"lily@parts.test", "CNC parts at factory prices", "text.pitch"}, {"no-reply@court.test", "Your sign-in code", "links.lone"},
+		{"desk@mail-notice.test", "Your mailbox is almost full", "text.threat"}, {"sam@leads.test", "Re: our last conversation", "text.false_reply"},
+		{"club@rowing.test", "Regatta: the start list", "links.short"}, {"poll@rewards.test", "Two minutes for your opinion", "text.survey"},
+		{"art@gallery.test", "Opening on Friday", "links.picture"}, {"joe@rank-up.test", "Your site on page one", "text.sales"},
+	} {
+		o := scored(30+27*i, m[0], m[1], tracking.Finding{Rule: m[2], Score: 3}, tracking.Finding{Rule: "headers.html_only", Score: 1.2},
+			tracking.Finding{Rule: "learned.score", Score: 2.2 - float64(i%2) + float64(i)/20})
+		o.Tagged, o.Auth = o.Threshold > 0, tracking.Auth{SPF: "pass", DKIM: "pass", DMARC: "pass"}
 		w.ring.Add(o)
 	}
 }
