@@ -139,9 +139,10 @@ func (d *Desk) letter(g *digest) *letter {
 	if n > maxRows {
 		l.More = l.Count("{n} more are held.", n-maxRows)
 	}
-	rows := slices.Clone(g.held[:min(n, maxRows)])
+	rows, _ := splitLikeliest(g.held, maxRows)
 	slices.Reverse(rows) // the oldest first
-	reach, mayList := max(g.due.Sub(rows[0].Time), 0), d.site.MayList(g.mailbox)
+	// The links also lead to the messages without a row, which no later digest lists.
+	reach, mayList := max(g.due.Sub(g.held[n-1].Time), 0), d.site.MayList(g.mailbox)
 	for i := range rows {
 		h := &rows[i]
 		t := token{due: g.due, reach: reach, key: h.key(), mailbox: g.mailbox}

@@ -14,6 +14,9 @@ const linkPurpose = "held mail"
 // anyReach is the reach of a token whose field is full: 100 years.
 const anyReach = 100 * 365 * 24 * time.Hour
 
+// maxOthers bounds Link.Others, and so the page of a link: 200. As people decide about them, the next ones move up.
+const maxOthers = 200
+
 // A token is the sealed content of a link /q/TOKEN:
 //
 //	4 bytes    when the digest was due, in minutes since 1970
@@ -33,7 +36,7 @@ const tokenHead = 4 + 2 + 8
 
 func (t *token) append(b []byte) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(t.due.Unix()/60))
-	b = binary.BigEndian.AppendUint16(b, uint16(min(t.reach/time.Minute, math.MaxUint16)))
+	b = binary.BigEndian.AppendUint16(b, uint16(min((t.reach+time.Minute-1)/time.Minute, math.MaxUint16)))
 	b = binary.BigEndian.AppendUint64(b, t.key)
 	return append(b, t.mailbox...)
 }
@@ -63,10 +66,11 @@ type Link struct {
 	// Unknown means that Held is zero although the message may still be held: a pod or a store did not
 	// answer, or it was forgotten in a restart without stores, until its sender tries again.
 	Unknown bool
-	// Others are messages of the same digest that are still held and not released.
+	// Others are messages of the same digest that are still held and not released: the likeliest good
+	// ones, 200 at most.
 	Others []Held
 
-	decided []Held // messages of the same digest that are released or no longer listed
+	decided []Held // messages of the same digest that are released, no longer listed, or beyond maxOthers
 }
 
 // Find returns the message with an id, if the link shows it.
@@ -120,7 +124,9 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 			l.Others = append(l.Others, h)
 		}
 	}
-	l.decided = append(l.decided, slices.DeleteFunc(found.hidden, func(h Held) bool { return !t.lists(&h) })...)
+	var rest []Held
+	l.Others, rest = splitLikeliest(l.Others, maxOthers)
+	l.decided = slices.Concat(l.decided, rest, slices.DeleteFunc(found.hidden, func(h Held) bool { return !t.lists(&h) }))
 	forgotten := found.since.After(t.due.Add(-t.reach)) && d.Now().Before(t.due.Add(senderKeeps))
 	l.Unknown = l.Held.ID == "" && (!found.whole() || forgotten)
 	return l, true, err
