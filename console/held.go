@@ -40,14 +40,16 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 		Text: mailquery.TrimQuestion(fields.Get("q")), Rcpt: strings.TrimSpace(fields.Get("rcpt")), From: fields.Get("from"),
 		Asked: fields.Get("asked") != "", After: fields.Get("next"), Shelf: string(s.kind), Mail: fields.Get("mail"),
 	}
-	if len(query.Text)+len(query.From)+len(query.Rcpt)+len(query.Mail) > maxSearch || len(strings.Fields(query.Text)) > maxWords {
+	if len(query.Text)+len(query.From)+len(query.Rcpt)+len(query.Mail) > maxSearch {
 		return query, "", errLongSearch
 	}
 	scores, text, err := readSearch(url.Values{"q": {query.Text}, "min_score": fields["min_score"], "max_score": fields["max_score"]}, c.Now())
 	if err != nil {
 		return query, "", err
 	}
-	query.Text, query.MinScore, query.MaxScore = mailquery.Words(text), scores.MinScore, scores.MaxScore
+	words := strings.Fields(mailquery.Words(text))
+	query.Text, query.Subject = strings.Join(words[:min(len(words), maxWords)], " "), fields.Get("q")
+	query.MinScore, query.MaxScore = scores.MinScore, scores.MaxScore
 	if query.Limit, err = limitOf(fields); err != nil {
 		return query, "", err
 	}

@@ -41,7 +41,7 @@ const (
 
 var (
 	errManyLarge  = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as other large requests are being worked on. Try again in a minute."}
-	errLongSearch = badInput("q", "This search is too long. The limit is 64 words, or 4 KiB.")
+	errLongSearch = badInput("q", "This search is too long. The limit is 4 KiB.")
 	errLongURL    = &failure{Status: http.StatusRequestURITooLong, Text: "This URL is too long. The limit is 256 KiB. Send a long search with POST."}
 	errBadURL     = badInput("", "The parameters of this URL cannot be read. Encode each “;” and “%” in them, as %3B and %25.")
 )

@@ -137,7 +137,9 @@ func (c *Console) findPasted(q *call) (any, error) {
 	if err == nil && q.form("q") != "" && len(found.Mail) == 1 && found.Next == "" && len(found.reading.notes) == 0 {
 		return redirect("/mail/" + url.PathEscape(found.Mail[0].ID)), nil
 	}
-	if text := q.form("q"); len(text) > maxTyped {
+	if text := q.form("q"); len(text) > maxTyped && err == nil && found.findsSubject() {
+		fields.Set("q", mailquery.ReadSubject(text).Text)
+	} else if len(text) > maxTyped {
 		if t := mailquery.Read(text, c.nowFor(q.who)); t.Form == mailquery.Bounce {
 			if fields.Set("q", t.String()); t.Cut && err == nil {
 				return c.showFound(q, found) // only this page can say what was left out
@@ -264,7 +266,7 @@ func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
 	} else if fields.Get("limit") == "1" {
 		few = 0
 	}
-	s := search{mail: c.Mail, base: query, text: mailquery.Read(text, now)}
+	s := search{mail: c.Mail, base: query, text: mailquery.Read(text, now), subject: mailquery.ReadSubject(fields.Get("q"))}
 	if fields.Get("near") != "" {
 		return c.findCloseCalls(q, &s, fields)
 	}

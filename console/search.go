@@ -19,6 +19,8 @@ import (
 //	its ids
 //	all that it has: addresses, words and date
 //	for a sentence or a bounce, each address by itself; see rank
+//
+// Besides, it may be a subject: see addSubject.
 
 // A reading is the way in which a text was understood.
 type reading struct {
@@ -27,6 +29,8 @@ type reading struct {
 	refused bool               // only refused mail is listed, unless the visitor names a verdict
 	notes   []string           // sentences about what the text has, and the mail has not
 	pods    []tracking.Pod     // that did not answer while it was chosen
+	guessed bool               // the queries have only some of the text
+	subject *mailquery.Subject // mail with it is listed too, from any time; nil: none
 }
 
 const (
@@ -48,19 +52,28 @@ type search struct {
 	base tracking.Query // from the other fields of the request
 	text mailquery.Text
 	pods []tracking.Pod // that have not answered a try
+
+	subject *mailquery.Subject // the whole text; nil: it is empty
 }
 
 // choose returns the reading that fits the mail best. It does not depend on the page or the verdict that is asked for.
 func (s *search) choose(ctx context.Context) reading {
 	ctx, cancel := context.WithTimeout(ctx, tryTime)
 	defer cancel()
+	r := s.addSubject(ctx, s.chooseTerms(ctx))
+	r.pods = s.pods
+	return r
+}
+
+// chooseTerms returns the best reading of the text's ids, addresses, dates and words.
+func (s *search) chooseTerms(ctx context.Context) reading {
 	t := &s.text
 	var notes []string
 	if t.Cut {
 		notes = append(notes, "Only the first 256 KiB and 8 addresses of a text are read.")
 	}
 	done := func(r reading) reading {
-		r.notes, r.pods = append(notes, r.notes...), s.pods
+		r.notes = append(notes, r.notes...)
 		return r
 	}
 	if len(t.IDs) > 0 {
@@ -91,6 +104,7 @@ func (s *search) choose(ctx context.Context) reading {
 			r, notes = anyDay, append(notes, "No such mail is from the date in the text, so it was left out.")
 		}
 	}
+	r.guessed = len(t.Words) > 0 || t.Form == mailquery.Bounce
 	return done(r)
 }
 
@@ -284,8 +298,15 @@ func (s *search) runEach(ctx context.Context, r reading, base tracking.Query) ([
 
 // join returns the queries of a reading, one for each period, with the conditions of base. Its times replace the reading's.
 func (r *reading) join(base tracking.Query) (all []tracking.Query) {
+	if r.subject != nil {
+		others, q := r.without(r.subject.Text), base // so that no message is counted twice
+		q.Subject = r.subject.Text
+		q.MinScore, q.MaxScore = r.subject.DropScores(q.MinScore, q.MaxScore)
+		return append(others.join(base), q)
+	}
 	for _, own := range r.queries {
 		q := base
+		q.Subject, q.NotSubject = own.Subject, own.NotSubject
 		q.IDs, q.Words, q.Addresses = own.IDs, own.Words, slices.Clone(own.Addresses)
 		for _, party := range [...]struct {
 			field *string

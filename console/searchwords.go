@@ -10,6 +10,33 @@ import (
 
 // describe says in sentences what is searched for, or returns "" if that is all mail.
 func (r *reading) describe(l *language.Language, base tracking.Query, zone *time.Location) string {
+	var what string
+	if len(r.queries) > 0 || r.subject == nil {
+		what = r.describeQueries(l, base, zone)
+	}
+	if r.subject != nil {
+		base.MinScore, base.MaxScore = r.subject.DropScores(base.MinScore, base.MaxScore)
+		asWords := reading{queries: []tracking.Query{{Words: []string{r.subject.Text}}}}
+		if subject := asWords.describeQueries(l, base, zone); what == "" {
+			what = subject
+		} else {
+			what = l.Text("{1} or {2}", what, subject)
+		}
+	}
+	if what == "" {
+		return ""
+	}
+	sentences := []string{l.Text("Searched for mail {1}.", what)}
+	if r.refused {
+		sentences[0] = l.Text("Searched for refused mail {1}.", what)
+	}
+	for _, note := range r.notes {
+		sentences = append(sentences, l.Text(note))
+	}
+	return l.Join(sentences...)
+}
+
+func (r *reading) describeQueries(l *language.Language, base tracking.Query, zone *time.Location) string {
 	var whose, times string
 	either := func(all *string, one string) {
 		if *all != "" && one != "" {
@@ -26,18 +53,7 @@ func (r *reading) describe(l *language.Language, base tracking.Query, zone *time
 	if times != "" {
 		times += " (" + zone.String() + ")"
 	}
-	what := strings.Join(strings.Fields(whose+" "+describeScores(l, base)+" "+times), " ")
-	if what == "" {
-		return ""
-	}
-	sentences := []string{l.Text("Searched for mail {1}.", what)}
-	if r.refused {
-		sentences[0] = l.Text("Searched for refused mail {1}.", what)
-	}
-	for _, note := range r.notes {
-		sentences = append(sentences, l.Text(note))
-	}
-	return l.Join(sentences...)
+	return strings.Join(strings.Fields(whose+" "+describeScores(l, base)+" "+times), " ")
 }
 
 func describeParties(l *language.Language, q tracking.Query) string {

@@ -57,6 +57,7 @@ type Held struct {
 	// for it.
 	ByRule bool `json:"-"`
 
+	subject  string // as it is stored, for searches
 	peer     netip.Addr
 	author   policy.Author
 	entry    *vault.Entry // nil: it is not in the vault
@@ -99,10 +100,10 @@ func heldFor(o *tracking.Outcome, to *tracking.Recipient) (h Held, ok bool) {
 	h = Held{
 		ID: o.Hold, Time: o.Time, Rcpt: tracking.QuoteAddress(to.Address), Subject: shown(o.Subject, subjectSize), Sender: tracking.QuoteAddress(o.From),
 		Rule: cmp.Or(to.Rule, o.Rule), Score: cmp.Or(to.Score, o.Score), Size: o.Size, peer: o.Peer, author: authorOf(o),
-		ByRule: to.Weight.Least.Over(policy.Tag), State: Waiting, Where: AtSender, Mail: o.ID,
+		ByRule: to.Weight.Least.Over(policy.Tag), State: Waiting, Where: AtSender, Mail: o.ID, subject: o.Subject,
 	}
 	if to.Erased {
-		h.Subject = ""
+		h.Subject, h.subject = "", ""
 	}
 	h.Name, h.From = author(o.HeaderFrom)
 	if o.Author != "" && !strings.EqualFold(h.From, o.Author) { // what lists are compared with

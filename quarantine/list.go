@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/parse/casefold"
+	"sluice/internal/parse/mailquery"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/settings"
@@ -30,6 +32,9 @@ type Query struct {
 	After  string // where the previous page ended; "": begin with the newest
 	// MinScore and MaxScore bound Held.Score; both count. Nil: no bound.
 	MinScore, MaxScore *float64
+	// Subject is the search as it was typed or pasted. A message with this subject matches in place of Text, and of the
+	// scores that are written in it.
+	Subject string
 
 	// The other fields are for the vault.
 
@@ -40,6 +45,8 @@ type Query struct {
 	Since, Until time.Time // Since counts, Until does not. Zero: no limit
 	Strays       bool      // adds the owners' strays (Held.IsStray)
 	NoOthers     bool      // with Strays and an address in Rcpt, lists only the strays that are filed under it
+
+	subject *mailquery.Subject // nil: none
 }
 
 const (
@@ -79,6 +86,7 @@ type Page struct {
 // ListPage returns held mail. If too few stores of the vault answer, that is an error. With a vault, a
 // page may be short or empty without being the last.
 func (d *Desk) ListPage(ctx context.Context, q Query) (Page, error) {
+	q.subject = mailquery.ReadSubject(q.Subject)
 	if d.Vault != nil {
 		return d.listWithVault(ctx, q)
 	}
@@ -163,23 +171,29 @@ func (q *Query) wants(h *Held) bool {
 	if h.Time.Before(q.Since) || !q.Until.IsZero() && !h.Time.Before(q.Until) {
 		return false
 	}
-	if q.MinScore != nil && h.Score < *q.MinScore || q.MaxScore != nil && h.Score > *q.MaxScore {
+	least, most, isSubject := q.MinScore, q.MaxScore, q.isSubject(h.subject)
+	if isSubject {
+		least, most = q.subject.DropScores(least, most)
+	}
+	if least != nil && h.Score < *least || most != nil && h.Score > *most {
 		return false
 	}
 	if q.From != "" && !isFrom(h.From, q.From) && !isFrom(h.Sender, q.From) {
 		return false
 	}
-	if q.Text == "" {
+	if q.Text == "" || isSubject {
 		return true
 	}
-	text := strings.ToLower(strings.Join([]string{h.Name, h.From, h.Sender, h.Rcpt, h.Subject, mailaddr.Fold(h.From), mailaddr.Fold(h.Sender)}, "\n"))
-	for word := range strings.FieldsSeq(strings.ToLower(q.Text)) {
-		if !strings.Contains(text, word) && !strings.Contains(text, mailaddr.Fold(word)) {
+	text := casefold.String(strings.Join([]string{h.Name, h.From, h.Sender, h.Rcpt, h.Subject, h.subject, mailaddr.Fold(h.From), mailaddr.Fold(h.Sender)}, "\n"))
+	for word := range strings.FieldsSeq(q.Text) {
+		if !strings.Contains(text, casefold.String(word)) && !strings.Contains(text, mailaddr.Fold(word)) {
 			return false
 		}
 	}
 	return true
 }
+
+func (q *Query) isSubject(stored string) bool { return q.subject.Matches(stored, false) }
 
 // isFrom reports whether an address is the given one, or at the given domain.
 func isFrom(address, given string) bool {

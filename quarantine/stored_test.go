@@ -178,3 +178,17 @@ func TestDigestDoesNotCallUndeliveredMailSpam(t *testing.T) {
 		}
 	}
 }
+
+func TestPastedSubjectInTheVault(t *testing.T) {
+	w := newVaulted(t)
+	w.keep(ann, "Other")
+	w.keep(ann, "İade: see https://shop.test/offer "+strings.Repeat("and more ", 12)+"Grüße")
+	d := w.start()
+	for _, owner := range []string{ann, policy.Everybody} {
+		for _, text := range []string{"GRÜSSE iade", "[SPAM] İade: see shop.test and mo…"} {
+			if held, _, err := d.List(t.Context(), Query{Owners: []string{owner}, Text: text, Subject: text}); err != nil || len(held) != 1 {
+				t.Errorf("%q for %s: %q, %v", text, owner, subjects(held), err)
+			}
+		}
+	}
+}

@@ -1,10 +1,10 @@
 package quarantine
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
 
+	"sluice/internal/parse/mailquery"
 	"sluice/stream/wire"
 )
 
@@ -18,22 +18,10 @@ const (
 	readSize = 4 << 10
 )
 
-// webAddress matches links. The group is the host.
-var webAddress = regexp.MustCompile(`(?i)\b(?:[a-z][a-z0-9+.-]*:[/\\]{2,}(?:[^\s/\\?#@]*@)?|www\.)([^\s/\\?#]+)\S*`)
-
 // shown returns foreign text as one harmless line of at most size characters (wire.OneLine). Of
 // links, only the hosts stay: the rest is not worth reading, and mail programs make it clickable.
 func shown(text string, size int) string {
-	return wire.OneLine(webAddress.ReplaceAllStringFunc(wire.OneLine(text, readSize), hostOf), size)
-}
-
-// hostOf returns the host of a match of webAddress.
-func hostOf(address string) string {
-	host := webAddress.FindStringSubmatch(address)[1]
-	if len(address) >= 4 && strings.EqualFold(address[:4], "www.") {
-		return address[:4] + host
-	}
-	return host
+	return wire.OneLine(mailquery.ShortenLinks(wire.OneLine(text, readSize)), size)
 }
 
 // author splits a stored From field into a name and an address. Either may be empty.

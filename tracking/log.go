@@ -183,6 +183,9 @@ func (l *Log) ask(ctx context.Context, kind byte, question any, own func(context
 // outcomes while new mail arrives. The error is ErrNext or that of ctx.
 func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	q.Tenures = l.findTenures(q.Owners...)
+	if q.Subject != "" && len(q.Words)+len(q.Addresses) == 0 {
+		q.Words = []string{noWord}
+	}
 	m, err := newMatcher(&q, l.ring.config.hashers())
 	if err != nil {
 		return Result{}, err

@@ -6,8 +6,9 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
+	"sluice/internal/parse/casefold"
+	"sluice/internal/parse/mailquery"
 	"sluice/internal/tenant/tenure"
 )
 
@@ -23,7 +24,9 @@ type matcher struct {
 	ids          []id
 	to, from     []addressFilter // all must match
 	any          []addressFilter
-	words        []string // in lower case
+	words        []string           // by casefold.String
+	subject      *mailquery.Subject // matches in place of any, words and peers; may be nil
+	notSubject   *mailquery.Subject
 	peers        []netip.Prefix
 	ending       Ending
 	verdict      string
@@ -37,11 +40,15 @@ type matcher struct {
 	broad        bool // only the owners, and perhaps a verdict, are given
 	// needles make it unnecessary to decode most entries: an entry can match only if it contains
 	// at least one of each group.
-	needles      [][][]byte
-	ownerNeedles [][][]byte // those of needles that stand for the owners
+	needles        [][][]byte
+	subjectNeedles [][]byte   // in lower case; an entry with subject has one
+	ownerNeedles   [][][]byte // those of needles that stand for the owners
 }
 
 const tenantOwner = "tenant:"
+
+// noWord is a word that no outcome has.
+const noWord = "\x00nosuchword"
 
 func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 	m := &matcher{limit: min(cmp.Or(max(q.Limit, 0), defaultLimit), maxLimit), until: 1<<63 - 1, hold: q.Hold, shadow: q.Shadow, count: q.Count}
@@ -84,8 +91,11 @@ func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 		if network, ok := parseNetwork(w); ok {
 			m.peers = append(m.peers, network)
 		} else if w != "" {
-			m.words = append(m.words, strings.ToLower(w))
+			m.words = append(m.words, cmp.Or(casefold.String(w), noWord))
 		}
+	}
+	if m.subject, m.notSubject = mailquery.ReadSubject(q.Subject), mailquery.ReadSubject(q.NotSubject); m.subject != nil {
+		m.subjectNeedles = m.subject.Needles()
 	}
 	m.addNeedles(m.ids, nil)
 	if !m.all && len(m.tenants) == 0 {
@@ -98,7 +108,7 @@ func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 			m.addNeedles(nil, parties[i:i+1])
 		}
 	}
-	m.broad = len(m.ids)+len(m.to)+len(m.from)+len(m.any)+len(m.words)+len(m.peers) == 0 && m.least == nil && m.most == nil
+	m.broad = len(m.ids)+len(m.to)+len(m.from)+len(m.any)+len(m.words)+len(m.peers)+len(q.NotSubject) == 0 && m.least == nil && m.most == nil
 	switch e := Ending(q.Verdict); e {
 	case Delivered, Marked, Held, Waiting, Refused:
 		m.ending = e
@@ -200,6 +210,10 @@ func (m *matcher) match(o *Outcome) bool {
 			return false
 		}
 	}
+	return (m.hasTerms(o) || m.subject.Matches(o.Subject, o.Tagged)) && !m.notSubject.Matches(o.Subject, o.Tagged)
+}
+
+func (m *matcher) hasTerms(o *Outcome) bool {
 	for i := range m.any {
 		if !m.any[i].hasSender(o) && !m.any[i].hasRecipient(o) {
 			return false
@@ -211,7 +225,7 @@ func (m *matcher) match(o *Outcome) bool {
 		}
 	}
 	for _, w := range m.words {
-		if !mentions(o, w) {
+		if w == noWord || !mentions(o, w) {
 			return false
 		}
 	}
@@ -238,7 +252,7 @@ func (m *matcher) hasScore(o *Outcome) bool {
 	return (m.least == nil || o.Score >= *m.least) && (m.most == nil || o.Score <= *m.most)
 }
 
-// mentions reports whether an outcome contains a word, which must be in lower case.
+// mentions reports whether an outcome contains a word, which must be folded.
 func mentions(o *Outcome, word string) bool {
 	for _, text := range [...]string{o.Subject, o.HeaderFrom, o.From, o.Author, o.Rule, o.Verdict, o.Reply, o.Helo, o.Tenant, o.Route, o.Server, o.Relay.Client} {
 		if containsFold(text, word) {
@@ -251,11 +265,14 @@ func mentions(o *Outcome, word string) bool {
 		})
 }
 
-// containsFold reports whether text contains word in any mixture of cases. word is in lower case.
+// containsFold reports whether text, when folded, contains word.
 func containsFold(text, word string) bool {
+	if !casefold.IsASCII(text) {
+		return strings.Contains(casefold.String(text), word)
+	}
 	first := word[0]
 	for i := 0; i+len(word) <= len(text); i++ {
-		if c := text[i]; c != first && c|0x20 != first && first < utf8.RuneSelf {
+		if c := text[i]; c != first && c|0x20 != first {
 			continue
 		}
 		if strings.EqualFold(text[i:i+len(word)], word) {
@@ -266,12 +283,12 @@ func containsFold(text, word string) bool {
 }
 
 // inEntries returns the words that are not in a segment's dictionary, so that only an entry can
-// contain them. For each it returns the longest ASCII part, since appendLower changes only ASCII.
+// contain them. For each it returns a part in ASCII, since appendLower changes only ASCII.
 func (m *matcher) inEntries(dictionary []string) (words [][]byte) {
 	for _, w := range m.words {
-		parts := strings.FieldsFunc(w, func(r rune) bool { return r >= utf8.RuneSelf })
-		if len(parts) > 0 && !slices.ContainsFunc(dictionary, func(known string) bool { return containsFold(known, w) }) {
-			words = append(words, []byte(slices.MaxFunc(parts, func(a, b string) int { return cmp.Compare(len(a), len(b)) })))
+		needle := casefold.FindNeedle(w)
+		if needle != "" && !slices.ContainsFunc(dictionary, func(known string) bool { return containsFold(known, w) }) {
+			words = append(words, []byte(needle))
 		}
 	}
 	return words

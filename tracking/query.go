@@ -29,6 +29,10 @@ type Query struct {
 	// Words must each occur somewhere in an outcome: in an address, a subject, a rule and so on.
 	// Case does not matter. An IP address or a network is compared with the client's address.
 	Words []string
+	// Subject is a pasted subject. An outcome that has it matches in place of Words, and of Addresses that it
+	// contains; without either, no other outcome does.
+	// NotSubject leaves out what Subject would find. Pods of earlier versions ignore both.
+	Subject, NotSubject string `json:",omitempty"`
 	// Verdict is an Ending, or a verdict of the log.
 	Verdict string
 	// Hold restricts the search to mail that is held for somebody, whatever happened to it for

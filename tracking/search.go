@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"sluice/internal/parse/casefold"
 )
 
 // ErrNext is returned if Query.Next is not from a Result.
@@ -80,7 +82,8 @@ func (f *finder) possible(entry []byte, words [][]byte) bool {
 		return true
 	}
 	f.lower = appendLower(f.lower[:0], entry)
-	return !slices.ContainsFunc(words, func(w []byte) bool { return !bytes.Contains(f.lower, w) })
+	return !slices.ContainsFunc(words, func(w []byte) bool { return !bytes.Contains(f.lower, w) }) ||
+		slices.ContainsFunc(f.subjectNeedles, func(w []byte) bool { return bytes.Contains(f.lower, w) }) || casefold.MayHideASCII(entry)
 }
 
 // hasNeedles reports whether an entry contains a needle of each group.

@@ -9,11 +9,10 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"golang.org/x/sync/errgroup"
-	"golang.org/x/text/unicode/norm"
+
+	"sluice/internal/parse/casefold"
 )
 
 const (
@@ -49,6 +48,8 @@ type Query struct {
 	// in the text and the names of attachments.
 	Words  string
 	InText bool
+	// IsSubject reports whether a subject matches in place of Words. Nil: none does. Calls come at the same time.
+	IsSubject func(string) bool
 	// Match leaves out entries for which it returns false. Nil: none. Calls come one after the other.
 	Match func(Entry) bool
 	// Limit is the size of a full page. Zero means 100; the most is 1,000.
@@ -74,7 +75,7 @@ func (v *Vault) List(ctx context.Context, q Query) (Page, error) {
 		return Page{}, ErrNext
 	}
 	s := &search{
-		vault: v, filter: v.newFilter(q), words: strings.Fields(fold(q.Words)),
+		vault: v, filter: v.newFilter(q), words: strings.Fields(casefold.String(q.Words)),
 		limit: min(cmp.Or(max(q.Limit, 0), defaultLimit), maxLimit), before: cmp.Or(q.Next, beyond),
 		deadline: time.Now().Add(searchTime),
 	}
@@ -325,7 +326,7 @@ func (s *search) add(ctx context.Context, x examined) error {
 }
 
 func (s *search) hasWords(c *Card) bool {
-	if len(s.words) == 0 {
+	if len(s.words) == 0 || s.IsSubject != nil && s.IsSubject(c.Subject) {
 		return true
 	}
 	fields := []string{c.Envelope.From, c.From, c.Name, c.Subject}
@@ -335,16 +336,6 @@ func (s *search) hasWords(c *Card) bool {
 	if s.InText {
 		fields = append(append(fields, c.Attachments...), c.Text)
 	}
-	text := fold(strings.Join(fields, "\n"))
+	text := casefold.String(strings.Join(fields, "\n"))
 	return !slices.ContainsFunc(s.words, func(word string) bool { return !strings.Contains(text, word) })
-}
-
-// fold returns text in a form in which neither case nor the way to write an accent matters.
-func fold(text string) string {
-	if !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf }) {
-		return strings.ToLower(text)
-	}
-	// Package cases would take longer than the JSON of the card. The way through the capital letter joins the two forms of sigma.
-	text = strings.Map(func(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }, norm.NFC.String(text))
-	return strings.ReplaceAll(text, "ß", "ss")
 }

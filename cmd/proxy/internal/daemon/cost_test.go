@@ -136,7 +136,7 @@ func TestLargestRequestsAreRefusedEarly(t *testing.T) {
 		{patchShop + `{"aliases": {` + strings.Join(chain, ",") + `}}`, "32 other aliases", 1, 8},
 		{"POST /lists/tenant:shop " + fill(`{"remove": {"block": [`, `"a.t",`, `"a.t"]}}`, mib), "100,000 entries", 1, 100},
 		{"POST /lists/tenant:shop " + fill(`{"remove": {"block": [`, `"a",`, `"a"]}}`, mib), "Not an entry", 1, 50},
-		{"GET /quarantine?q=" + strings.Repeat("a+", 65) + " ", "64 words", 1, 8},
+		{"GET /quarantine?q=" + strings.Repeat("a+", 2100) + " ", "4 KiB", 1, 8},
 	} {
 		parts := strings.SplitN(c.request, " ", 3)
 		body, out := &countedBody{Reader: strings.NewReader(parts[2])}, httptest.NewRecorder()
