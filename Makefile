@@ -5,7 +5,7 @@ SHELL    := bash
 FUZZTIME ?= 60s
 PREFIX   ?= /usr/local
 
-.PHONY: build install uninstall packages quick test race race-compile peers integration vet lint api bench fuzz ledger pods costs thunderbird pictures
+.PHONY: build install uninstall packages quick test race race-compile peers integration vet lint api bench fuzz ledger pods upgrade costs thunderbird pictures
 
 build: ## the one binary, static
 	export CGO_ENABLED=0; version=$$(GOOS= GOARCH= go run -trimpath ./internal/version/describe) && \
@@ -83,6 +83,10 @@ ledger: ## 1,000 kills under load, failing servers, restarts; then the books are
 
 pods: ## several instances that share what they know, killed, parted and flooded: takes some 20 minutes
 	go run ./bench pods
+
+upgrade: ## FROM=an earlier release's .deb is used on a throw-away Debian, and upgraded under mail; as root, after "make peers"
+	@test -f '$(FROM)' || { echo 'usage: make upgrade FROM=/path/to/earlier.deb' >&2; exit 2; }
+	SLUICE_OLD_PACKAGE='$(abspath $(FROM))' go test -C deploy -run '^TestUpgrade$$' -v -timeout 20m -count 1
 
 costs: ## what messages and idle pods cost in Redis and in a store: takes some 30 minutes
 	SLUICE_REDIS_COSTS=600 SLUICE_STORE_COSTS=10m go test -tags integration ./cmd/proxy -run '^Test(Redis|Store)Costs$$' -v -parallel 7 -timeout 60m -count 1

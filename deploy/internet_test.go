@@ -138,6 +138,14 @@ func (l letter) messageID() string {
 	return fmt.Sprintf("<%s@sender%d.test>", cmp.Or(l.id, "minutes"), l.sender)
 }
 
+// copyTo returns the letter with another recipient and Message-ID.
+func (l letter) copyTo(to, id string) letter {
+	c := l
+	c.to, c.id = to, id
+	c.content = strings.NewReplacer(l.messageID(), c.messageID(), "To: "+l.to, "To: "+to).Replace(l.content)
+	return c
+}
+
 // send makes one attempt, and returns the greeting and the reply that ends it.
 func (n *internet) send(l letter) (greeting, reply string) {
 	n.t.Helper()

@@ -109,7 +109,7 @@ func liveWithRecommendations(t *testing.T) {
 	w.open("POST", w.api+"/lists/ann@example.test", `{"add":{"block":["pest.test"]}}`)
 	w.want(w.sendNew(batch[good].letter), "250 2.0.0 Ok: queued")
 	spam := w.moveToJunk()
-	w.checkRebootLosesNothing()
+	w.checkNothingLost("the reboot", "", w.rebootInOrder)
 	w.moveBack(spam)
 	w.want(w.sendNew(virus), "550 5.7.1")
 	w.releaseByAPI(sent[quarantined])
@@ -311,9 +311,7 @@ func (w *week) moveFirstCopy(from, to string) {
 // sendCopy sends a letter under another Message-ID, and looks in which folder it arrives.
 func (w *week) sendCopy(l letter, to, id, folder string) {
 	w.t.Helper()
-	c := l
-	c.to, c.id = to, id
-	c.content = strings.NewReplacer(l.messageID(), c.messageID(), "To: "+l.to, "To: "+to).Replace(l.content)
+	c := l.copyTo(to, id)
 	w.want(w.sendPatiently(c), "250 2.0.0 Ok: queued")
 	if content, got := w.awaitMail(c), w.fetch(c).Mailbox; got != folder {
 		w.t.Errorf("the copy %q is in %s, want %s:\n%s", id, got, folder, content)
@@ -534,11 +532,8 @@ func (w *week) releaseFromDigest(l letter) {
 	// upgrade of the package, which forgets nothing. If that ends after 8, the digest comes a minute later.
 	morning := time.Now().Add(6 * time.Second).Truncate(time.Second)
 	w.write("/usr/share/zoneinfo/Test/Morning", formatZone(8*time.Hour-morning.Sub(morning.Truncate(24*time.Hour))))
-	old := strings.TrimSpace(w.run("systemctl show --property MainPID --value sluice"))
-	w.run(`echo 'digest: {at: ["08:00"], zone: Test/Morning}' >> /etc/sluice/sluice.yaml
+	w.replaceProcess(`echo 'digest: {at: ["08:00"], zone: Test/Morning}' >> /etc/sluice/sluice.yaml
 ` + strings.Replace(w.manual.install, "install", "install --reinstall -o Dpkg::Options::=--force-confold", 1))
-	await(w.t, "the end of the old process", func() bool { return w.run("[ ! -e /proc/"+old+" ] || echo runs") == "" })
-	w.run("systemctl is-active sluice")
 
 	digest := strings.ReplaceAll(awaitFile(w.t, findMailbox(l), "filter@example.test"), "=\n", "") // quoted-printable breaks lines
 	link := strings.TrimSpace(regexp.MustCompile(`https://mx\.example\.test[:\d]*/q/[\w.~-]+\s`).FindString(digest))
@@ -556,6 +551,16 @@ func (w *week) releaseFromDigest(l letter) {
 	if got := w.fetch(l); got != (shown{"INBOX", l.subject}) {
 		w.t.Errorf("released mail looks like spam: %+v", got)
 	}
+}
+
+// replaceProcess runs commands that begin a live upgrade, and returns their output when that is over.
+func (w *week) replaceProcess(script string) string {
+	w.t.Helper()
+	old := strings.TrimSpace(w.run("systemctl show --property MainPID --value sluice"))
+	out := w.run(script)
+	await(w.t, "the end of the old process", func() bool { return w.run("[ ! -e /proc/"+old+" ] || echo runs") == "" })
+	w.run("systemctl is-active sluice")
+	return out
 }
 
 // formatZone returns the file of a time zone with one offset from UTC (RFC 8536).
@@ -577,14 +582,15 @@ func (w *week) rebootInOrder() {
 	}
 }
 
-func (w *week) checkRebootLosesNothing() {
+// checkNothingLost compares what Sluice knows before and after an event. search narrows the history.
+func (w *week) checkNothingLost(what, search string, event func()) {
 	w.t.Helper()
 	type memory struct {
 		Mail, Held []struct{ ID, Verdict string }
 		Total      map[string]any
 	}
 	recall := func() (m memory, lists string) {
-		for _, page := range []string{"/mail?limit=100", "/quarantine", "/overview"} {
+		for _, page := range []string{"/mail?limit=100&" + search, "/quarantine", "/overview"} {
 			w.read(w.api+page, &m)
 		}
 		return m, w.open("GET", w.api+"/lists/ann@example.test", "")
@@ -592,7 +598,7 @@ func (w *week) checkRebootLosesNothing() {
 	w.checkQueue()
 	good, spam := w.awaitExamples()
 	before, lists := recall()
-	w.rebootInOrder()
+	event()
 	after, listsAfter := recall()
 	if goodAfter, spamAfter := w.awaitExamples(); goodAfter < good || spamAfter < spam {
 		w.t.Errorf("%d and %d examples have become %d and %d", good, spam, goodAfter, spamAfter)
@@ -605,7 +611,7 @@ func (w *week) checkRebootLosesNothing() {
 	}
 	for _, row := range slices.Concat(before.Mail, before.Held) {
 		if !slices.Contains(slices.Concat(after.Mail, after.Held), row) {
-			w.t.Errorf("the reboot has lost %+v", row)
+			w.t.Errorf("%s has lost %+v", what, row)
 		}
 	}
 	for name, count := range before.Total {

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+)
+
+// oldVariable in the environment names the Debian package of an earlier release.
+const oldVariable = "SLUICE_OLD_PACKAGE"
+
+// A host that has lived with an earlier release is upgraded as the manual says, while mail arrives. It loses nothing.
+func TestUpgrade(t *testing.T) {
+	if os.Getenv(oldVariable) == "" {
+		t.Skip("long: make upgrade")
+	}
+	runIsolated(t, liveThroughUpgrade)
+}
+
+func liveThroughUpgrade(t *testing.T) {
+	w := beginWeek(t, newDebian(t, reachFar), startInternet(t), "")
+	w.hasVault = true
+	w.write("/root/old.deb", string(must(os.ReadFile(os.Getenv(oldVariable)))))
+	w.run("apt install ./old.deb\n" + w.manual.move)
+	w.takeOver(w.run("sluice setup example.test --store=mail --apply </dev/null"), newBrowser(t, nil))
+	w.learn()
+	batch := w.makeBatch()[:notForwarded] // 0.4.0 forwards tagged spam
+	forecast := w.forecast(batch)
+	w.open("POST", w.api+"/protection", `{"on":true}`)
+	sent := w.checkForecast(batch, forecast)
+	w.open("POST", w.api+"/lists/ann@example.test", `{"add":{"block":["pest.test"]}}`)
+
+	w.checkNothingLost("the upgrade", "rcpt=ann@example.test", func() { w.sendDuring(w.upgrade) })
+	w.releaseByAPI(sent[toCleo])
+	w.awaitMail(sent[toCleo])
+
+	// The old process has handed its memory over. Only a reboot shows that the new one reads the store.
+	w.checkNothingLost("the reboot", "rcpt=ann@example.test", w.rebootInOrder)
+	w.releaseByAPI(sent[quarantined])
+	w.awaitMail(sent[quarantined])
+	w.want(w.sendNew(batch[gtube].letter), "550 5.7.1")
+	w.checkSigning()
+	if lines := w.run(`journalctl -t sluice -o cat | grep -i '"level":"error"' || :`); lines != "" {
+		t.Error("errors in the log:\n", lines)
+	}
+}
+
+// upgrade types the manual's commands, and waits for the end of the old process.
+func (w *week) upgrade() {
+	version := strings.TrimSpace(w.run("dpkg-deb -f dist/*.deb Version"))
+	w.run("cp dist/*.deb sluice_" + commit{version: version}.number() + "_amd64.deb")
+	w.t.Log(w.replaceProcess(readBlocks(w.t, "install.md", "## Upgrade")[0]))
+	w.want(w.run("sluice cluster status"), "v"+version)
+}
+
+// sendDuring sends mail from before an event until after it. Each message must be accepted at once, and arrive once.
+func (w *week) sendDuring(event func()) {
+	var isOver atomic.Bool
+	var senders sync.WaitGroup
+	stop := func() { isOver.Store(true); senders.Wait() }
+	defer stop()
+	sent := make([][]letter, 3)
+	for i := range sent {
+		first := w.address(letter{to: "someone"})
+		senders.Go(func() {
+			for isLast := false; !isLast; {
+				isLast = isOver.Load()
+				l := first.copyTo(first.to, fmt.Sprint("copy", len(sent[i])))
+				if _, reply := w.send(l); !strings.HasPrefix(reply, "250 2.0.0 Ok: queued") {
+					w.t.Errorf("%s: %s", l.messageID(), reply)
+					return
+				}
+				sent[i] = append(sent[i], l)
+			}
+		})
+		w.awaitMail(first.copyTo(first.to, "copy0"))
+	}
+	event()
+	stop()
+	w.checkQueue()
+	for _, letters := range sent {
+		arrived := strings.Join(findFiles(findMailbox(letters[0]), letters[0].from()), "")
+		for _, l := range letters {
+			if n := strings.Count(arrived, l.messageID()); n != 1 {
+				w.t.Errorf("%s has arrived %d times", l.messageID(), n)
+			}
+		}
+		w.t.Logf("%s has sent %d messages", letters[0].from(), len(letters))
+	}
+}
