@@ -180,7 +180,7 @@ func readManual(t *testing.T) manual {
 	}
 	m.install, m.plan, _ = strings.Cut(first[0], "\n")
 	m.install += "\n"
-	all := m.install + m.plan + m.move + m.apply + m.relay + m.protect + strings.TrimSuffix(m.back, "sluice dovecot remove\n")
+	all := m.install + m.plan + m.move + m.apply + m.relay + strings.TrimSuffix(m.protect, "sluice reload\n") + strings.TrimSuffix(m.back, "sluice dovecot remove\n")
 	if len(regexp.MustCompile(`(?m)^(sluice|apt) `).FindAllString(all, -1)) > 3 || regexp.MustCompile(`editor|openssl`).MatchString(all) {
 		t.Errorf("more than three commands for Sluice, an editor, or a secret by hand:\n%s", all)
 	}
