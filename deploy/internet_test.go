@@ -165,7 +165,9 @@ func (n *internet) send(l letter) (greeting, reply string) {
 		}
 		return fmt.Sprint(code, " ", text)
 	}
-	greeting = read()
+	if greeting = read(); greeting[0] >= '4' {
+		return greeting, greeting
+	}
 	for _, line := range []string{
 		fmt.Sprintf("EHLO mx.sender%d.test", l.sender), "MAIL FROM:<" + l.from() + ">", "RCPT TO:<" + l.to + "@example.test>",
 		"DATA", strings.ReplaceAll(l.content, "\n", "\r\n") + ".",

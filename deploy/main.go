@@ -1,7 +1,7 @@
 // Command deploy builds a release into dist, for the architectures in its arguments: Debian and RPM
 // packages, plain archives, a container image, the chart, licences and checksums. "make packages" runs it.
 //
-// The same commit gives the same bytes: every time stamp is the commit's.
+// Checkouts of the same commit give the same bytes: every time stamp is the commit's.
 //
 // The folder also has what is installed by hand, or copied and changed:
 //

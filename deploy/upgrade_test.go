@@ -56,7 +56,8 @@ func (w *week) upgrade() {
 	w.want(w.run("sluice cluster status"), "v"+version)
 }
 
-// sendDuring sends mail from before an event until after it. Each message must be accepted at once, and arrive once.
+// sendDuring sends mail from before an event until after it. Each message must arrive once. A sender may have to
+// connect again once, as the old process ends the sessions that have no transaction.
 func (w *week) sendDuring(event func()) {
 	var isOver atomic.Bool
 	var senders sync.WaitGroup
@@ -66,10 +67,16 @@ func (w *week) sendDuring(event func()) {
 	for i := range sent {
 		first := w.address(letter{to: "someone"})
 		senders.Go(func() {
-			for isLast := false; !isLast; {
+			for isLast, wasDeferred := false, false; !isLast; {
 				isLast = isOver.Load()
 				l := first.copyTo(first.to, fmt.Sprint("copy", len(sent[i])))
-				if _, reply := w.send(l); !strings.HasPrefix(reply, "250 2.0.0 Ok: queued") {
+				greeting, reply := w.send(l)
+				if strings.HasPrefix(reply, "421 4.3.2 ") && !wasDeferred {
+					w.t.Logf("%s is deferred: %s; the greeting was %.3s", l.from(), reply, greeting)
+					wasDeferred = true
+					_, reply = w.send(l)
+				}
+				if !strings.HasPrefix(reply, "250 2.0.0 Ok: queued") {
 					w.t.Errorf("%s: %s", l.messageID(), reply)
 					return
 				}
