@@ -16,6 +16,9 @@ const (
 	// longestLife is the longest time that an answer is cached: five minutes, so that changes are
 	// seen soon. Asking again is cheap: the servers that we ask cache answers for their full TTL.
 	longestLife = 5 * time.Minute
+	// privateLife is the longest time that a private address is cached: ten seconds. A container
+	// gets another when it is made anew, whatever TTL its engine has given.
+	privateLife = 10 * time.Second
 	// failureLife is how long a failure is remembered: five seconds (RFC 9520 section 3.2
 	// demands at least one).
 	failureLife = 5 * time.Second
@@ -149,7 +152,7 @@ func (a *answer) read(m *dns.Msg, q question, hops *int) (alias string) {
 			} else {
 				continue
 			}
-			a.life = min(a.life, time.Duration(h.Ttl)*time.Second)
+			a.life = min(a.life, findLife(rr))
 		}
 		if len(a.records) > 0 {
 			return ""
@@ -173,6 +176,17 @@ func (a *answer) read(m *dns.Msg, q question, hops *int) (alias string) {
 		a.life = min(a.life, time.Duration(min(soa.Hdr.Ttl, soa.Minttl))*time.Second)
 	}
 	return ""
+}
+
+// findLife returns how long a record may be cached.
+func findLife(rr dns.RR) time.Duration {
+	life := time.Duration(rr.Header().Ttl) * time.Second
+	v4, isV4 := rr.(*dns.A)
+	v6, isV6 := rr.(*dns.AAAA)
+	if isV4 && v4.A.IsPrivate() || isV6 && v6.AAAA.IsPrivate() {
+		return min(life, privateLife)
+	}
+	return life
 }
 
 // authority returns the SOA record of a negative answer, or nil.

@@ -49,7 +49,7 @@ func silent(ctx context.Context, _ string, _ question) (*dns.Msg, *net.DNSError)
 // An answer is cached for its TTL, but for at most five minutes.
 func TestCache(t *testing.T) {
 	r, server := resolverFor(t, "a.test. 60 IN A 192.0.2.1", "long.test. 86400 IN A 192.0.2.2", "zero.test. 0 IN A 192.0.2.3",
-		"www.test. 20 IN CNAME a.test.", "bad.test. SERVFAIL")
+		"www.test. 20 IN CNAME a.test.", "bad.test. SERVFAIL", "container.test. 86400 IN A 10.0.0.2")
 	now := time.Now()
 	r.now = func() time.Time { return now }
 	for _, tt := range []struct {
@@ -58,6 +58,7 @@ func TestCache(t *testing.T) {
 	}{
 		{"a.test", "192.0.2.1", time.Minute},
 		{"long.test", "192.0.2.2", 5 * time.Minute},
+		{"container.test", "10.0.0.2", 10 * time.Second},
 		{"zero.test", "192.0.2.3", 0},
 		{"www.test", "192.0.2.1", 20 * time.Second},
 		{"none.test", "!none", time.Minute}, // RFC 2308: as the SOA record says
