@@ -24,9 +24,9 @@ var everydayCommands = [][2]string{
 // commandGroups have all other commands.
 var commandGroups = [][2]string{
 	{"try", "demo, scan, explain, gtube"},
-	{"operate", "run, healthcheck, cluster, vault, outgoing, confirm, forget"},
+	{"operate", "run, container, healthcheck, cluster, vault, outgoing, confirm"},
 	{"configure", "config, settings, directory, dkim, tls, dovecot"},
-	{"train", "reports, train, eval, feed"},
+	{"train", "reports, train, eval, feed, forget"},
 	{"look up", "commands, rules, metrics, pseudonym, version"},
 }
 

@@ -45,6 +45,7 @@ type commands struct {
 	Setup       setupCommand       `cmd:"" help:"Put Sluice in front of your mail server: print a plan, then --apply it."`
 	Dovecot     dovecotCommands    `cmd:"" help:"Add Junk filing and Junk learning to the Dovecot of this host, or remove them."`
 	Run         runCommand         `cmd:"" help:"Run the proxy in the foreground."`
+	Container   containerCommand   `cmd:"" help:"In a container: write keys and configuration by its variables, then run the proxy."`
 	Demo        demoCommand        `cmd:"" help:"Show what Sluice does, with servers in memory and no file."`
 	Scan        scanCommand        `cmd:"" help:"Judge messages in files as they would be judged on their way."`
 	Learn       learnCommand       `cmd:"" help:"Have the running process learn from the mail that you already have."`

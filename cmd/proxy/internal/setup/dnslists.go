@@ -24,15 +24,21 @@ const moreListsTerms = `  SURBL     free below 1,000 users and 250,000 messages 
 
 const linkListStopped = "The link list of Phishing.Database stopped its updates in August 2026."
 
-// chooseLists returns the presets of the DNS lists whose terms are met, and notes what speaks for other answers.
-func (p *Plan) chooseLists(commands string) (presets []string) {
-	a := &p.answers
+// listPresets returns the DNS lists whose terms are met.
+func (a *Answers) listPresets() (presets []string) {
 	if a.DNSLists == yes {
 		presets = append(presets, "spamhaus-zen", "spamhaus-dbl", "dnswl")
 	}
 	if a.MoreLists == yes {
 		presets = append(presets, "surbl", "uribl", "spamcop")
 	}
+	return presets
+}
+
+// chooseLists returns the presets of the DNS lists whose terms are met, and notes what speaks for other answers.
+func (p *Plan) chooseLists(commands string) []string {
+	a := &p.answers
+	presets := a.listPresets()
 	if len(presets) == 0 {
 		p.notef("Without DNS lists more spam gets through. Recommended, if you meet their terms (%s/checks.md#dns-lists): --dns-lists=yes. "+
 			"They refuse public resolvers, so run your own:\n%s", manual, commands)

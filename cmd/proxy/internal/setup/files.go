@@ -45,14 +45,17 @@ type file struct {
 
 // listFiles returns the files in the order of writing. The configuration is the last, so that none names a missing file.
 func (p *Plan) listFiles() []file {
-	files := []file{{consoleSecret, true, makeSecret}, {dkimKey, true, makeDKIMKey}}
+	files := []file{{consoleSecret, true, makeSecret}}
+	if p.relay != "" {
+		files = append(files, file{dkimKey, true, makeDKIMKey})
+	}
 	if p.answers.Store == storeMail {
 		files = append(files, file{vaultKey, true, func() ([]byte, error) {
 			key, err := vault.NewKey()
 			return []byte(key), err
 		}})
 	}
-	if !p.isBehind {
+	if p.relay != "" && !p.isBehind {
 		files = append(files, file{relayPassword, true, makeSecret})
 	}
 	if p.answers.TLSCert == "" {
@@ -61,9 +64,10 @@ func (p *Plan) listFiles() []file {
 	if p.isSelfSigned() {
 		files = append(files, file{tlsCert, false, p.makeCertificate})
 	}
-	return append(files,
-		file{dropInFile, false, func() ([]byte, error) { return []byte(p.formatDropIn()), nil }},
-		file{ConfigFile, false, p.formatConfig})
+	if !p.isContainer {
+		files = append(files, file{dropInFile, false, func() ([]byte, error) { return []byte(p.formatDropIn()), nil }})
+	}
+	return append(files, file{ConfigFile, false, p.formatConfig})
 }
 
 func (p *Plan) isSelfSigned() bool { return p.answers.TLSCert == "" && p.answers.ACME != yes }
@@ -78,7 +82,7 @@ func makeDKIMKey() ([]byte, error) { return signing.MakeKey(signing.RSA) }
 
 // makeCertificate signs one with the key itself. Most senders take it, and it keeps their mail from going in clear text.
 func (p *Plan) makeCertificate() ([]byte, error) {
-	text, err := os.ReadFile(p.host.path(tlsKey))
+	text, err := os.ReadFile(p.locate(tlsKey))
 	if err != nil {
 		return nil, err
 	}
@@ -137,14 +141,14 @@ func (p *Plan) formatConfig() ([]byte, error) {
 	h, a := p.host, &p.answers
 	certificate := "{acme: true}"
 	if a.ACME != yes {
-		certificate = fmt.Sprintf("{cert: %q, key: %q}", cmp.Or(a.TLSCert, h.path(tlsCert)), cmp.Or(a.TLSKey, h.path(tlsKey)))
+		certificate = fmt.Sprintf("{cert: %q, key: %q}", cmp.Or(a.TLSCert, p.locate(tlsCert)), cmp.Or(a.TLSKey, p.locate(tlsKey)))
 	}
 	clamdSize := ""
 	text, _ := os.ReadFile(h.path("/etc/clamav/clamd.conf")) // else its default is ours
 	if m := streamMaxLength.FindSubmatch(text); m != nil {
 		clamdSize = string(m[1]) + "MiB"
 	}
-	t, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{"path": h.path}).Parse(configTemplate)
+	t, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{"path": p.locate}).Parse(configTemplate)
 	if err != nil {
 		return nil, err
 	}
@@ -154,6 +158,7 @@ func (p *Plan) formatConfig() ([]byte, error) {
 		"Size": min(p.server.Size, largestMessage), "Certificate": certificate, "Relay": p.relay, "IsBehind": p.isBehind,
 		"IsMicrosoft": p.server.isMicrosoft(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
 		"Clamd": p.clamd, "ClamdSize": clamdSize, "Spamd": p.spamd, "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(),
+		"IsContainer": p.isContainer, "ContainerMark": containerMark,
 		"State": stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,
 	})
 	return out.Bytes(), err

@@ -26,6 +26,7 @@ type Plan struct {
 	resolver *dns.Resolver // while the plan is made
 	answers  Answers
 
+	isContainer bool
 	hostname    string
 	isMX        bool     // the first domain's MX leads here
 	domains     []string // those named, and the others that Postfix takes
@@ -33,7 +34,7 @@ type Plan struct {
 	postfix     *postfix // nil: this host has none
 	isBehind    bool     // that Postfix is the server
 	dovecot     *dovecot // nil: nothing is added to it
-	relay       string   // where Sluice takes outgoing mail
+	relay       string   // where Sluice takes outgoing mail; empty: nowhere
 	clamd       string
 	spamd       string
 	dnsLists    []string
@@ -245,6 +246,8 @@ func (p *Plan) planServer(ctx context.Context, address string) {
 		p.failf("The mail server %s offers no STARTTLS, so mail would cross the network unencrypted. Turn it on there, or accept that with --clear-text=yes.", address)
 	case p.server.TLS == "":
 		p.server.TLS = "may"
+	case p.server.TLS == "pin" && p.isContainer:
+		p.notef("No known CA vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you restart this container.", address)
 	case p.server.TLS == "pin":
 		p.notef("No known CA vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you change pins. "+
 			"If your own CA has signed it, add that to this host's CAs and run setup again.", address)

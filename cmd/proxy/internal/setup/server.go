@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -47,6 +48,9 @@ func probeServer(ctx context.Context, resolver *dns.Resolver, roots *x509.CertPo
 	if err != nil {
 		addresses, err = resolver.LookupServer(ctx, host)
 	}
+	if failure, is := errors.AsType[*net.DNSError](err); is { // its own text lacks the name
+		return s, fmt.Errorf("look up %s: %s", host, failure.Err)
+	}
 	for _, ip := range addresses {
 		s = server{Address: address}
 		if err = s.greet(ctx, roots, ip, port, hostname); err == nil {
@@ -73,7 +77,7 @@ func (s *server) greet(ctx context.Context, roots *x509.CertPool, ip netip.Addr,
 	if err != nil {
 		return fmt.Errorf("no greeting: %q", err.Error())
 	}
-	if offered, _ := c.Extension("STARTTLS"); host == "localhost" || net.ParseIP(host).IsLoopback() {
+	if offered, _ := c.Extension("STARTTLS"); isLoopback(host) {
 		s.TLS = "none"
 	} else if offered {
 		// The certificate is looked at below: one that nobody has signed is pinned.
@@ -89,6 +93,8 @@ func (s *server) greet(ctx context.Context, roots *x509.CertPool, ip netip.Addr,
 	_ = c.Quit() // all is known
 	return nil
 }
+
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 // chooseTLS pins only a key that no known CA has signed: a CA's certificate is renewed, often with a new key.
 func (s *server) chooseTLS(host string, chain []*x509.Certificate, roots *x509.CertPool, now time.Time) {
