@@ -113,7 +113,11 @@ func makeTar(members []member, when time.Time) ([]byte, error) {
 	var content bytes.Buffer
 	archive := tar.NewWriter(&content)
 	for _, m := range members {
-		if err := archive.WriteHeader(&tar.Header{Name: m.name, Mode: int64(m.mode), ModTime: when, Size: int64(len(m.content))}); err != nil {
+		header := &tar.Header{Name: m.name, Mode: int64(m.mode.Perm()), ModTime: when, Size: int64(len(m.content))}
+		if m.mode.IsDir() { // only a folder that the image's user writes to needs an entry
+			header.Typeflag, header.Uid, header.Gid = tar.TypeDir, imageUser, imageUser
+		}
+		if err := archive.WriteHeader(header); err != nil {
 			return nil, err
 		}
 		if _, err := archive.Write(m.content); err != nil {

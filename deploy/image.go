@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/pem"
+	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -15,6 +16,9 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
+
+// imageUser is the user and group that the image runs as.
+const imageUser = 65532
 
 // writeImage writes an OCI image for all architectures into one file. "podman load", "ctr images import"
 // and "skopeo copy oci-archive:" can read it. It holds the program, its licences and the
@@ -70,6 +74,8 @@ func newImage(b binary, licenses []byte) (v1.Image, error) {
 		{"etc/ssl/certs/ca-certificates.crt", 0o644, authorities.Bytes()},
 		{documents[1:] + "LICENSE", 0o644, license},
 		{documents[1:] + licensesName, 0o644, licenses},
+		{"var/lib/sluice/", os.ModeDir | 0o755, nil}, // a new volume gets its owner
+		{"etc/sluice/", os.ModeDir | 0o777, nil},     // runc gives a tmpfs its mode, but not its owner
 	}, b.time)
 	if err != nil {
 		return nil, err
@@ -92,7 +98,7 @@ func newImage(b binary, licenses []byte) (v1.Image, error) {
 	config = config.DeepCopy()
 	config.OS, config.Architecture, config.Created = "linux", b.arch, v1.Time{Time: b.time}
 	config.Config = v1.Config{
-		User:         "65532:65532",
+		User:         fmt.Sprintf("%d:%[1]d", imageUser),
 		Entrypoint:   []string{"/usr/bin/sluice"},
 		Cmd:          []string{"run", "--config", "/etc/sluice/sluice.yaml"},
 		ExposedPorts: map[string]struct{}{"2525/tcp": {}, "8025/tcp": {}, "8026/tcp": {}},

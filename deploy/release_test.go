@@ -201,6 +201,9 @@ func unpack(t *testing.T, r io.Reader, folder string) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if header.Typeflag == tar.TypeDir {
+			continue
+		}
 		name := filepath.Join(folder, header.Name)
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			t.Fatal(err)
