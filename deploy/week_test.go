@@ -109,7 +109,10 @@ func liveWithRecommendations(t *testing.T) {
 	w.open("POST", w.api+"/lists/ann@example.test", `{"add":{"block":["pest.test"]}}`)
 	w.want(w.sendNew(batch[good].letter), "250 2.0.0 Ok: queued")
 	spam := w.moveToJunk()
+	review := w.finishReview()
 	w.checkNothingLost("the reboot", "", w.rebootInOrder)
+	w.want(w.open("GET", review, ""), "Nothing is left to review")
+	w.want(w.open("GET", review+"&judged=1", ""), "✓ Reviewed")
 	w.moveBack(spam)
 	w.want(w.sendNew(virus), "550 5.7.1")
 	w.releaseByAPI(sent[quarantined])
@@ -518,6 +521,20 @@ func (w *week) awaitHeld(l letter) string {
 		w.t.Fatalf("%s is quarantined %d times, and has arrived %d times", l.subject, len(list.Held), len(files))
 	}
 	return list.Held[0].ID
+}
+
+// finishReview confirms all verdicts that are to review, and returns the URL of that page.
+func (w *week) finishReview() string {
+	// A kill takes the history's last seconds, so earlier close calls may be gone.
+	w.want(w.sendPatiently(w.address(letter{to: "ann", header: "X-Test: doubtful\n"})), "250")
+	url := strings.TrimSuffix(w.api, "/api/v1") + "/mail?view=review"
+	w.checkQueue()
+	page := w.open("GET", url, "")
+	w.want(page, "Verdict is right", "SPF <b", "DMARC <b")
+	for _, row := range regexp.MustCompile(`data-id="(.*?)"`).FindAllStringSubmatch(page, -1) {
+		w.open("POST", w.api+"/mail/review", `{"do":"right","ids":["`+row[1]+`"]}`)
+	}
+	return url
 }
 
 func (w *week) releaseByAPI(l letter) {
