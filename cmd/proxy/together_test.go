@@ -163,7 +163,7 @@ func (g *together) reportSpam() {
 // reviewMail: one pod has seen a message, a second is told that its verdict is right, and the third undoes that.
 func (g *together) reviewMail() {
 	const from, to = "a@review.test", "review@y.test"
-	sendBy(g.t, g.members[0].smtp, from, to, mailOf(from, "review", "Hello."))
+	sendBy(g.t, g.members[0].smtp, from, to, mailOf(from, "review", "Hello.\r\n"))
 	id := regexp.MustCompile(`X-Sluice-Id: (\S+)`).FindStringSubmatch(g.lastFor(to))[1]
 	for i, pod := range []int{1, 2, 1} {
 		g.await(fmt.Sprint("answer ", i), func() bool {

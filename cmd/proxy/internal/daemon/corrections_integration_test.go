@@ -54,9 +54,9 @@ func TestWrongRejectionIsUndoneInChromium(t *testing.T) {
 	s.want("", farNews, annAtSchool, 1)
 	link, err := s.console.SignInLink("operator", "")
 	must(nil, err)
-	must(nil, chromedp.Do(ctx, chromedp.Navigate(strings.Replace(link, "http://localhost", web.URL, 1)), chromedp.Navigate(web.URL+"/mail"), chromedp.Click("input[data-spam]")))
-	press("ticked", "button[value=spam]")
-	press("listed", ".note a.button")
+	must(nil, chromedp.Do(ctx, chromedp.Navigate(strings.Replace(link, "http://localhost", web.URL, 1)), chromedp.Navigate(web.URL+"/mail"), chromedp.Click(".rows [name=id]")))
+	must(nil, chromedp.Do(ctx, chromedp.Click(".bar [value=spam]"), chromedp.WaitVisible(".judged")))
+	press("listed", `nav [href="/reports"]`)
 	press("warned", ".reports a.button")
 	press("rejecting", "#reject button")
 	s.restart()
@@ -64,7 +64,7 @@ func TestWrongRejectionIsUndoneInChromium(t *testing.T) {
 	bounce := "<ann@school.test>: host mx.school.test said: " + strings.Join(strings.Fields(s.want("fuzzy.campaign", farNews, annAtSchool, 1).reply), " ")
 
 	must(nil, chromedp.Do(ctx, chromedp.Navigate(web.URL+"/mail"), chromedp.SetValue("textarea#q", bounce)))
-	press("found", "form.find button")
+	press("found", "form.filters button")
 	press("undone", ".reports button")
 	s.want("", farNews, annAtSchool, 1)
 }

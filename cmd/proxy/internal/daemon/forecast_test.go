@@ -192,7 +192,7 @@ func TestSubjectsInTheHistory(t *testing.T) {
 func (h shadowHost) wantTextOnly(path, escaped string) {
 	r, out := httptest.NewRequest("GET", path, nil), httptest.NewRecorder()
 	r.Header.Set(h.ops.field, h.ops.text)
-	if h.console.ServeHTTP(out, r); !strings.Contains(out.Body.String(), escaped) || strings.Count(out.Body.String(), "<script") != 1 {
+	if h.console.ServeHTTP(out, r); !strings.Contains(out.Body.String(), escaped) || strings.Count(out.Body.String(), "<script") != strings.Count(out.Body.String(), `<script src="/static/`) {
 		h.t.Errorf("%s:\n%s", path, out.Body)
 	}
 }
