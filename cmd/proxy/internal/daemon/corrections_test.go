@@ -202,7 +202,7 @@ func TestTickTagsAndRejectingIsAChoice(t *testing.T) {
 	ops = signIn(t, s.Proxy, "operator", "")
 	ops.see("GET /mail/"+first.id, "too old", `!name="as"`)
 	ops.see("GET /mail?open="+rejected.id, "too old to teach", `value="ham" accesskey`)
-	ops.see("POST /mail as=spam&id="+tagged.id, "too old to teach", "✓ Reviewed", "!reported as spam")
+	ops.see("POST /mail as=spam&id="+tagged.id, "too old to teach", "✓ Reviewed", "!1 message reported")
 	signIn(t, s.Proxy, "helpdesk", "school").see("GET /mail/"+rejected.id, "Reported by an operator", "!"+report, `!name="as"`)
 	ops.see("GET /mail/"+rejected.id, report, "Messages affected: 1", "!This is spam")
 	ops.see("POST /mail/"+rejected.id+"/report as=ham", "is wanted")
