@@ -104,7 +104,8 @@ func (p *Servers) tryGroup(ctx context.Context, pools []*pool, r *request) (u *s
 	}
 	switch {
 	case busy != nil && (r.resumed || !r.probe && !r.client.mustNotWait(0) && !r.far.mustNotWait()):
-		if u, err = p.await(ctx, busy, r); err == nil || err == errNoSlot || ctx.Err() != nil {
+		// A closed host can seem full each time, while other clients hold slots in which they have not dialled yet.
+		if u, err = p.await(ctx, busy, r); err == nil || err == errNoSlot && r.refused < turnedAwayMost || ctx.Err() != nil {
 			return u, true, err
 		}
 		why = worse(why, err) // it was not full, but down
