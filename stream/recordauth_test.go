@@ -29,6 +29,7 @@ func TestRecordAuth(t *testing.T) {
 		{"softfail", "none", "fail", ""}: {spf, dmarc},
 		{"softfail", "pass", "fail", "list.test"}: {spf, signed("fail", "x.test"), signed("pass", "list.test"), dmarc},
 		{"", "pass", "", "news.x.test"}:           {signed("pass", "bulk.test"), signed("pass", "news.x.test"), signed("pass", "list.test")},
+		{"softfail", "pass", "fail", "x.test"}:    {spf, signed("pass", "x.test"), dmarc},
 		{"", "temperror", "", "list.test"}:        {signed("fail", "x.test"), signed("temperror", "list.test")},
 	} {
 		chain, err := filter.New(filter.Entry{Module: c})
@@ -42,7 +43,8 @@ func TestRecordAuth(t *testing.T) {
 		if tx.recordAuth(&r); r.Auth != want {
 			t.Errorf("got %+v, want %+v", r.Auth, want)
 		}
-		if n := testing.AllocsPerRun(100, func() { tx.recordAuth(&r) }); n > 0 {
+		// Other signers need dnsname.Domain, which allocates if two names happen to share a slot of its cache.
+		if n := testing.AllocsPerRun(10_000, func() { tx.recordAuth(&r) }); n > 0 && (want.DKIMDomain == "" || want.DKIMDomain == "x.test") {
 			t.Errorf("%+v: %v allocations", want, n)
 		}
 		tx.run.Close()
