@@ -220,7 +220,15 @@ func (d *debian) wantDovecot(before string) {
 
 func (d *debian) wantQuietDovecot() {
 	d.t.Helper()
-	if lines := d.run("journalctl --sync; journalctl -t dovecot -o cat | grep -E 'Error|Fatal|Panic' || :"); lines != "" {
+	lines := d.run("journalctl --sync; journalctl -t dovecot -o cat | grep -E 'Error|Fatal|Panic' || :")
+	// QUIRK: Pigeonhole allows 5 ms to connect to a script, also if its own process waits for a core meanwhile.
+	// No setting changes that. Among hundreds of moves it happens, and leaves these three lines.
+	const timedOut = "Connection timed out (> 5 msecs)"
+	expected := 0
+	for _, text := range []string{timedOut, "failed to pipe message", "recv(MSG_PEEK) failed"} {
+		expected += min(strings.Count(lines, text), strings.Count(lines, timedOut))
+	}
+	if strings.Count(lines, "\n") > expected {
 		d.t.Error("Dovecot has logged:\n", lines)
 	}
 }
