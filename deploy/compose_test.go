@@ -162,9 +162,20 @@ func (s *composeSite) addChoices() {
 	s.run("docker compose restart")
 	s.await(inContainer+"check-config --connect || true", "ClamAV")
 	s.run(inContainer+"check-config --connect || true", "store disk: writes")
+	// Sluice may have started before clamd and the resolver. It then takes a moment to try them again.
+	s.await(inContainer+"healthcheck", "")
+	s.awaitFinding("ann", "a harmless pest", "Test.Pest")
 	s.send("ann", "a harmless pest", "55")
-	l := s.send("cleo", "https://offers.test/", "")
-	s.await(inContainer+"trace "+l.from(), "spamhaus-dbl")
+	s.awaitFinding("cleo", "https://offers.test/", "spamhaus-dbl")
+}
+
+// awaitFinding sends a text until its trace has these words.
+func (s *composeSite) awaitFinding(to, text, words string) {
+	s.t.Helper()
+	await(s.t, words+" in a trace", func() bool {
+		out, err := s.try(inContainer + "trace " + s.send(to, text, "").from())
+		return err == nil && strings.Contains(out, words)
+	})
 }
 
 // changeImage goes on with the image of "make packages". Sessions and the history stay.
