@@ -1,7 +1,7 @@
 # The image of "make packages", for hosts without Go. deploy/compose runs it: see docs/containers.md.
 FROM docker.io/library/golang:1.26 AS build
 # go.mod may ask for a later Go than the image that this host has.
-ENV CGO_ENABLED=0 GOFLAGS=-trimpath GOTOOLCHAIN=auto
+ENV CGO_ENABLED=0 GOFLAGS="-trimpath -gcflags=all=-dwarf=false" GOTOOLCHAIN=auto
 WORKDIR /src
 COPY . .
 RUN version=$(go run ./internal/version/describe) && \
