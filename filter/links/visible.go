@@ -2,6 +2,7 @@ package links
 
 import (
 	"bytes"
+	"context"
 
 	"sluice/filter"
 	"sluice/internal/filter/visible"
@@ -11,12 +12,13 @@ import (
 type sight struct {
 	wanted bool // by another module
 	exact  bool
+	unsure bool // buf may have hidden text
 	buf    []byte
 }
 
 func (s *sight) open(ch *filter.Channel, p *filter.Part) {
 	s.wanted, s.buf = p.HTML && visible.Text.Wanted(ch), emptied(s.buf)
-	s.exact = s.wanted && visible.IsExactWanted(ch)
+	s.exact, s.unsure = s.wanted && visible.IsExactWanted(ch), false
 }
 
 // countExact returns the number of shown octets up to which every page is followed.
@@ -29,6 +31,10 @@ func (s *sight) countExact() int {
 
 // ReadText implements visible.Reader. Doubtful text is read, but also counts as hidden: so doubt gains a sender nothing.
 func (p *page) ReadText(text []byte, how visible.Sight) {
+	if s := &p.sight; s.wanted && !s.unsure && p.view.IsStopped() {
+		p.publishSight(false)
+		s.unsure = true
+	}
 	if how == visible.Shown {
 		p.countShown(text)
 	} else if how != visible.Faint && p.isRead() {
@@ -70,8 +76,22 @@ func (p *page) ReadBreak() {
 }
 
 func (p *page) publishSight(last bool) {
-	visible.Text.Publish(p.s.ch, visible.Piece{Part: p.part, Text: p.sight.buf, Last: last})
+	visible.Text.Publish(p.s.ch, visible.Piece{Part: p.part, Text: p.sight.buf, Last: last, Unsure: p.sight.unsure})
 	p.sight.buf = p.sight.buf[:0]
+}
+
+// Preview implements filter.Previewer: it publishes the text that open parts hold back. A style sheet after the window
+// then applies from its place on, as one does after many tags.
+func (s *scanner) Preview(context.Context) {
+	if !visible.IsWantedEarly(s.ch) {
+		return
+	}
+	for _, p := range s.pages {
+		if p.seen.close(); p.sight.wanted {
+			p.view.Release()
+			p.publishSight(false)
+		}
+	}
 }
 
 // publishVisible publishes the address raw on visible.Links. If it has a host, it is in s.canon.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"math/bits"
-	"strings"
 	"unicode"
 	"unicode/utf8"
 
@@ -30,10 +29,9 @@ const (
 type excerpt struct {
 	subject, page, plain words
 
-	alternative bool // plain is only shown by programs that show no HTML
-	answers     bool // the header says that it is a reply
-	quotes      bool
-	listed      bool // the header says that the reader can unsubscribe
+	body    visible.Body
+	answers bool // the header says that it is a reply
+	listed  bool // the header says that the reader can unsubscribe
 }
 
 var (
@@ -42,8 +40,8 @@ var (
 )
 
 func (x *excerpt) open(ch *filter.Channel) {
-	filter.Shown.Subscribe(ch, x.addShown)
-	visible.Text.Subscribe(ch, x.addVisible)
+	x.body = visible.Body{Plain: &x.plain, Page: &x.page}
+	x.body.Follow(ch)
 }
 
 func (x *excerpt) Field(p *filter.Part, f mime.Field) {
@@ -70,50 +68,15 @@ func (x *excerpt) addSubject(subject []byte) {
 		}
 		subject = subject[end+1:]
 	}
-	x.subject.write(subject)
-	x.subject.endWord()
-}
-
-// isShown reports whether a part is text of the message itself, and not of a file or an attached message.
-func isShown(p *filter.Part) bool {
-	if p.MIME == nil || !strings.HasPrefix(p.MIME.Type, "text/") || p.MIME.Type == "text/calendar" || p.Reading != 0 || p.Made {
-		return false
-	}
-	if place := p.Path[strings.LastIndexByte(p.Path, '.')+1:]; place == "0" || place == "end" { // before or after all parts
-		return false
-	}
-	for ; p.Parent != nil; p = p.Parent {
-		if p.Kind == mime.Message || p.MIME == nil || p.MIME.View != 0 || p.MIME.Attached {
-			return false
-		}
-	}
-	return true
-}
-
-func (x *excerpt) addShown(t filter.ShownText) {
-	x.quotes = x.quotes || t.Quoted
-	if t.Part.HTML || x.plain.isFull() || !isShown(t.Part) {
-		return
-	}
-	x.plain.write(t.Text)
-	parent := t.Part.Parent
-	x.alternative = x.alternative || parent != nil && parent.MIME != nil && parent.MIME.Type == "multipart/alternative"
-}
-
-func (x *excerpt) addVisible(piece visible.Piece) {
-	if x.page.isFull() || !isShown(piece.Part) {
-		return
-	}
-	if x.page.write(piece.Text); piece.Last {
-		x.page.endWord()
-	}
+	x.subject.Collect(subject)
+	x.subject.EndWord()
 }
 
 // text returns the excerpt. Call it once; the result is valid until reset.
 func (x *excerpt) text() []byte {
-	x.plain.endWord()
+	x.plain.EndWord()
 	text := x.subject.text[:min(len(x.subject.text), subjectSize)]
-	if !x.alternative || len(x.page.text) == 0 {
+	if x.body.ShowsPlain(len(x.page.text) > 0) {
 		text = append(text, x.plain.text...)
 	}
 	x.subject.text = append(text, x.page.text...)
@@ -159,8 +122,8 @@ type words struct {
 	cutLen  int // of a character that the last piece ended in
 }
 
-// isFull leaves room for a run that may yet be taken back.
-func (w *words) isFull() bool { return len(w.text) > excerptSize+longestWord }
+// IsFull leaves room for a run that may yet be taken back.
+func (w *words) IsFull() bool { return len(w.text) > excerptSize+longestWord }
 
 var (
 	notVisible = byteset.Where(func(c byte) bool { return folded[c] == 0 })
@@ -182,7 +145,7 @@ var folded = func() (table [256]byte) {
 	return table
 }()
 
-func (w *words) write(b []byte) {
+func (w *words) Collect(b []byte) {
 	for w.cutLen > 0 && len(b) > 0 && !utf8.RuneStart(b[0]) {
 		w.cut[w.cutLen], b = b[0], b[1:]
 		if w.cutLen++; utf8.FullRune(w.cut[:w.cutLen]) {
@@ -191,7 +154,7 @@ func (w *words) write(b []byte) {
 			w.addRune(r)
 		}
 	}
-	for len(b) > 0 && !w.isFull() {
+	for len(b) > 0 && !w.IsFull() {
 		w.cutLen = 0
 		switch c := b[0]; {
 		case folded[c] != 0:
@@ -199,7 +162,7 @@ func (w *words) write(b []byte) {
 		case c == visible.Hidden, c == 0x7f: // hidden text splits no word
 			b = b[1:]
 		case c <= ' ':
-			w.endWord()
+			w.EndWord()
 			b = b[w.addPlainWords(b[:min(len(b), excerptSize+2*longestWord-len(w.text))]):]
 		case !utf8.FullRune(b):
 			w.cutLen, b = copy(w.cut[:], b), nil
@@ -273,13 +236,13 @@ func (w *words) addRune(r rune) {
 	case r == utf8.RuneError, r == 0x34f, r >= 0xfe00 && r <= 0xfe0f, unicode.Is(unicode.Cf, r):
 		return
 	case unicode.IsSpace(r):
-		w.endWord()
+		w.EndWord()
 		return
 	}
 	w.text, w.run, w.skipped = utf8.AppendRune(w.text, unicode.ToLower(r)), 0, false
 }
 
-func (w *words) endWord() {
+func (w *words) EndWord() {
 	if n := len(w.text); n > 0 && w.text[n-1] != ' ' {
 		w.text = append(w.text, ' ')
 	}

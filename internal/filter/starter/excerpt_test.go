@@ -28,9 +28,9 @@ func TestExcerpt(t *testing.T) {
 // checkCuts checks that words are valid text within the limit, and the same however valid input is cut.
 func checkCuts(t *testing.T, text []byte, step int) {
 	var whole, cut words
-	whole.write(text)
+	whole.Collect(text)
 	for at := 0; at < len(text); at += step {
-		cut.write(text[at:min(at+step, len(text))])
+		cut.Collect(text[at:min(at+step, len(text))])
 	}
 	first := func(w words) []byte { return w.text[:min(len(w.text), excerptSize)] }
 	if utf8.Valid(text) && !bytes.Equal(first(whole), first(cut)) || !utf8.Valid(cut.text) || len(cut.text) > excerptSize+3*longestWord {

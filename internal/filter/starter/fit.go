@@ -39,7 +39,7 @@ func ReadWritten(folder fs.FS) (all []Example, err error) {
 			}
 			var x excerpt
 			x.addSubject([]byte(columns[2]))
-			x.plain.write([]byte(strings.ReplaceAll(columns[3], "[link]", " ")))
+			x.plain.Collect([]byte(strings.ReplaceAll(columns[3], "[link]", " ")))
 			all = append(all, Example{Text: x.text(), Spam: !strings.HasPrefix(name, "good-"), Sender: place, Language: columns[1]})
 		}
 	}

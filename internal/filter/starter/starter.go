@@ -146,7 +146,7 @@ func (s *scanner) judge() {
 // the fields of a reply or a list, so a reply must quote, and somebody must answer for a list.
 func (s *scanner) findExcuse() string {
 	switch from := &s.placing; {
-	case s.answers && s.quotes:
+	case s.answers && s.body.Quotes:
 		return "it is a reply"
 	case s.described.Demand && (from.Name != "" || !from.Outside):
 		return "it is a formal demand"

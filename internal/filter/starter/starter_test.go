@@ -181,7 +181,7 @@ func TestAnyContentTakesConstantMemory(t *testing.T) {
 		"addresses": strings.Repeat("a@x.test ", 1<<13), "no blanks": strings.Repeat("語", 1<<14)} {
 		var w words
 		for range 50 {
-			w.write([]byte(piece))
+			w.Collect([]byte(piece))
 		}
 		if cap(w.text) > 3*excerptSize {
 			t.Errorf("%s: %d octets are kept", name, cap(w.text))
@@ -209,7 +209,7 @@ func BenchmarkExcerptAndSum(b *testing.B) {
 	text := []byte(strings.Repeat(letter, 10))
 	var x excerpt
 	for b.Loop() {
-		x.plain.write(text)
+		x.plain.Collect(text)
 		shipped().Sum(x.text())
 		x.reset()
 	}

@@ -19,6 +19,14 @@ func WantExact(ch *filter.Channel) { exact.Subscribe(ch, func(struct{}) {}) }
 // IsExactWanted reports whether a module has called WantExact.
 func IsExactWanted(ch *filter.Channel) bool { return exact.Wanted(ch) }
 
+var early = filter.NewTopic[struct{}]()
+
+// WantEarly asks for all text that has been read when ch's message outgrows its window. Call it in Open.
+func WantEarly(ch *filter.Channel) { early.Subscribe(ch, func(struct{}) {}) }
+
+// IsWantedEarly reports whether a module has called WantEarly.
+func IsWantedEarly(ch *filter.Channel) bool { return early.Wanted(ch) }
+
 // Text has the text of each HTML part, in order.
 var Text = filter.NewTopic[Piece]()
 
@@ -27,6 +35,8 @@ type Piece struct {
 	Part *filter.Part
 	Text []byte
 	Last bool
+	// Unsure: the page is no longer followed, so Text may have hidden text.
+	Unsure bool
 }
 
 // Links has an event each time that a reader can follow a link, without a limit on their number. Subscribe before

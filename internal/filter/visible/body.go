@@ -1,0 +1,79 @@
+package visible
+
+import (
+	"strings"
+
+	"sluice/filter"
+	"sluice/stream/mime"
+)
+
+// A Collector keeps the beginning of a text.
+type Collector interface {
+	// Collect gets UTF-8 in pieces of any length, with Hidden in them. It must not keep b.
+	Collect(b []byte)
+	EndWord()
+	IsFull() bool
+}
+
+// A Body chooses the text that the reader of a message sees: neither files, attached messages nor hidden text.
+type Body struct {
+	Plain, Page Collector // required; they get the plain parts and those in HTML
+	// OnlySure leaves out the end of a page in which hidden text is no longer told apart.
+	OnlySure bool
+
+	Quotes bool // some text is quoted, in whatever part
+
+	alternative bool // Plain is only shown by programs that show no HTML
+}
+
+// Follow begins to collect the text of ch's message. Call it in Open.
+func (b *Body) Follow(ch *filter.Channel) {
+	filter.Shown.Subscribe(ch, b.addShown)
+	Text.Subscribe(ch, b.addVisible)
+}
+
+// ShowsPlain reports whether the reader sees the text of Plain. hasPage reports whether Page has any.
+func (b *Body) ShowsPlain(hasPage bool) bool { return !b.alternative || !hasPage }
+
+// IsShown reports whether a part is text of the message itself, and not of a file or an attached message.
+func IsShown(p *filter.Part) bool {
+	if p.MIME == nil || !strings.HasPrefix(p.MIME.Type, "text/") || p.MIME.Type == "text/calendar" || p.Reading != 0 || p.Made {
+		return false
+	}
+	if place := p.Path[strings.LastIndexByte(p.Path, '.')+1:]; place == "0" || place == "end" { // before or after all parts
+		return false
+	}
+	return IsInBody(p)
+}
+
+// IsInBody reports whether neither a part nor one around it is a file or an attached message.
+func IsInBody(p *filter.Part) bool {
+	for ; p.Parent != nil; p = p.Parent {
+		if p.Kind == mime.Message || p.MIME == nil || p.MIME.View != 0 || p.MIME.Attached {
+			return false
+		}
+	}
+	return true
+}
+
+func (b *Body) addShown(t filter.ShownText) {
+	b.Quotes = b.Quotes || t.Quoted
+	if t.Part.HTML || b.Plain.IsFull() || !IsShown(t.Part) {
+		return
+	}
+	b.Plain.Collect(t.Text)
+	parent := t.Part.Parent
+	b.alternative = b.alternative || parent != nil && parent.MIME != nil && parent.MIME.Type == "multipart/alternative"
+}
+
+func (b *Body) addVisible(piece Piece) {
+	if b.Page.IsFull() || !IsShown(piece.Part) {
+		return
+	}
+	if !piece.Unsure || !b.OnlySure {
+		b.Page.Collect(piece.Text)
+	}
+	if piece.Last {
+		b.Page.EndWord()
+	}
+}
