@@ -76,6 +76,7 @@ type Config struct {
 	Connection Connection `key:"connection" doc:"How often senders may connect, and how long they wait for a rejection: see docs/checks.md#connections."`
 	Reputation Reputation `key:"reputation" doc:"Earlier mail of a sender counts for or against it."`
 	Learned    Learned    `key:"learned" doc:"A score that is learned from your own good mail and spam. See training.md."`
+	LLM        llmSection `key:"llm" doc:"A language model that reads the mail of strangers, after all other checks. See language-model.md."`
 	Cluster    Cluster    `key:"cluster" restart:"yes" doc:"What several instances of Sluice (pods) share: greylisted and known senders, reputation, replies that got lost. A single instance needs no setting here. See cluster.md."`
 	DNS        DNS        `key:"dns" doc:"Resolvers for routes, senders' names and all modules."`
 	DNSLists   []DNSList  `key:"dns_lists" doc:"DNS lists that are asked about senders and about links in messages. Unset: none."`

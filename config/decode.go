@@ -185,6 +185,8 @@ func (d *decoder) value(n *node, v reflect.Value, tag reflect.StructTag, path st
 	switch {
 	case n.kind == broken:
 		d.broken++
+	case v.Type() == jsonTextType:
+		v.SetString(string(d.jsonOf(n, path)))
 	case n.kind == nothing:
 		d.problems.errorf(n.at, "%q has no value", lastKey(path))
 	case isScalar(v.Type()):
@@ -352,7 +354,7 @@ func (d *decoder) mapping(n *node, v reflect.Value, path string) {
 		case out.MapIndex(key).IsValid():
 			d.problems.errorf(p.at, "key %q again", p.key)
 			continue
-		case e.Kind() == reflect.String && p.value.kind == list:
+		case e.Kind() == reflect.String && e.Type() != jsonTextType && p.value.kind == list:
 			d.reject(p.value, path, "want one address; for several let your server have a list")
 			continue
 		case isSection(e.Type()):

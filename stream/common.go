@@ -10,7 +10,7 @@ import (
 // findCommonOutcome returns the value for o.Common. It repeats policy's last decision, at whichever stage that was,
 // with the top level's settings.
 func (tx *transaction) findCommonOutcome(v Verdict, o *filter.Outcome) *filter.Outcome {
-	if !tx.session.isIncoming() {
+	if !tx.session.isIncoming() || tx.message.isSwayed() {
 		return nil
 	}
 	m, top := tx.message, tx.setup.Policy.Scope(policy.Mailbox{})

@@ -88,6 +88,12 @@ func (tx *transaction) findReleased(stage policy.Stage) (changed bool) {
 	if stage == policy.AtEnd && !slices.ContainsFunc(m.judgements, matters) {
 		return false
 	}
+	return tx.lookUpReleases(stage)
+}
+
+// lookUpReleases is findReleased, whatever has been decided so far.
+func (tx *transaction) lookUpReleases(stage policy.Stage) (changed bool) {
+	m := tx.message
 	tx.readLabel()
 	hold, holdV1 := m.label.hold, m.label.holdV1
 	if stage == policy.AtEnd && hold != "" {

@@ -18,6 +18,10 @@ type judgement struct {
 	weight   policy.Weight
 	forecast policy.Forecast // after settleForecasts, only what shadow mode has prevented
 	first    int             // index of the first recipient about whom policy would be asked the same
+
+	// Only set if a language model has answered.
+	unaided unaided
+	swayed  bool // the answer has changed what becomes of the message
 }
 
 // openModules tells the modules that data begins, and who the recipients are.
@@ -78,7 +82,7 @@ func (tx *transaction) judgeHeader() bool {
 func (tx *transaction) vote() []policy.Finding {
 	start := time.Now()
 	findings := tx.run.FinishBy(tx.session.server.ctx, start.Add(tx.setup.Timeouts.Scan))
-	tx.ended.scan = time.Since(start)
+	tx.ended.scan += time.Since(start)
 	for i, found := range tx.run.AboutRecipients() {
 		tx.to[i].found = slices.Concat(tx.to[i].found, found)
 	}
@@ -103,6 +107,7 @@ func (tx *transaction) decide(stage policy.Stage, findings []policy.Finding) {
 	if tx.greylist() {
 		tx.decideEach(stage)
 	}
+	tx.consult(stage)
 	tx.settleForecasts(stage)
 }
 
@@ -124,19 +129,26 @@ func (tx *transaction) decideEach(stage policy.Stage) {
 			*j = judgement{first: i}
 			continue
 		}
-		c := tx.caseFor(stage, r.scope)
-		c.Domain, c.Personal, c.Released = r.To.Domain(), r.personal, r.released
-		c.Route, c.Size, c.Findings = tx.route, m.size, m.findings
-		if len(r.found) > 0 {
-			c.Findings = slices.Concat(m.findings, r.found)
-		}
-		if r.scope.UserRules() {
-			tx.userFacts(&c)
-		}
+		c := tx.caseOfMessage(stage, r)
 		j.d = tx.decideCase(&c)
+		tx.addAnswer(&c, j)
 		j.added, j.weight, j.forecast, j.first = c.Added, c.Weight, c.Forecast, i
 		tx.settlePutOff(r, j)
 	}
+}
+
+// caseOfMessage returns the Case in which policy judges the message for a recipient.
+func (tx *transaction) caseOfMessage(stage policy.Stage, r *recipient) policy.Case {
+	m, c := tx.message, tx.caseFor(stage, r.scope)
+	c.Domain, c.Personal, c.Released = r.To.Domain(), r.personal, r.released
+	c.Route, c.Size, c.Findings = tx.route, m.size, m.findings
+	if len(r.found) > 0 {
+		c.Findings = slices.Concat(m.findings, r.found)
+	}
+	if r.scope.UserRules() {
+		tx.userFacts(&c)
+	}
+	return c
 }
 
 // sameCase reports whether policy must decide the same for a and b. perDomain is set if there are

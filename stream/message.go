@@ -63,6 +63,8 @@ type message struct {
 	detour   detouring
 	withheld policy.Disposition // the provisional one, if state is withheld
 
+	consultation consultation
+
 	pace         pace
 	drained      int64     // octets dropped after a refusal
 	drainedSince time.Time // zero: none yet

@@ -162,6 +162,7 @@ func (tx *transaction) makeRecord() *Record {
 	tx.recordJudgement(r)
 	tx.recordAuth(r)
 	tx.recordMissedMark(r)
+	tx.recordAnswer(r)
 	if r.Rule == "" && (r.Verdict == Rejected || r.Verdict == Deferred) {
 		r.Rule = reasonOf(e.reply)
 	}

@@ -68,6 +68,9 @@ type Server struct {
 	lateCtx    context.Context // ends when nobody waits for late replies any more
 	endLate    context.CancelFunc
 
+	patience    context.Context // ends when a shutdown begins: then no message waits for a language model
+	endPatience context.CancelFunc
+
 	serving sync.WaitGroup // calls of Serve that may still begin a session
 	late    sync.WaitGroup // goroutines that wait for late replies of servers
 	naming  sync.WaitGroup // look-ups of clients' host names
@@ -104,6 +107,7 @@ func (s *Server) init() {
 		s.ctx, s.cancel = context.WithCancel(context.Background())
 		s.lateCtx, s.endLate = context.WithCancel(context.Background())
 		s.commits, s.endCommits = context.WithCancel(context.Background())
+		s.patience, s.endPatience = context.WithCancel(s.ctx)
 		if s.Log == nil {
 			s.Log = slog.New(slog.DiscardHandler)
 		}

@@ -32,6 +32,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.init()
 	s.StopAccepting()
 	s.stopping.Store(true)
+	s.endPatience()
 	times := s.Setup().Shutdown
 	grace, commit := time.After(times.Grace), time.After(times.Grace+times.Commit)
 	tick := time.NewTicker(interruptEvery)

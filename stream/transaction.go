@@ -128,6 +128,7 @@ func (tx *transaction) close() {
 		o := filter.Outcome{Verdict: string(r.Verdict)}
 		if tx.teaches(r) {
 			o = outcomeForModules(r)
+			tx.hideAnswer(r.Verdict, &o)
 			o.Common = tx.findCommonOutcome(r.Verdict, &o)
 			tx.excuse(&o)
 		}

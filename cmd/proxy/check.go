@@ -12,6 +12,7 @@ import (
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
+	"sluice/internal/filter/llm"
 	"sluice/internal/store/storewatch"
 	"sluice/store"
 	"sluice/stream/upstream"
@@ -39,7 +40,7 @@ type checkConfigCommand struct {
 	File    string `arg:"" optional:"" help:"Configuration file; - is standard input. Default: /etc/sluice/sluice.yaml."`
 	Strict  bool   `help:"Exit with 2 if there are warnings."`
 	JSON    bool   `help:"Print a JSON object a problem."`
-	Connect bool   `help:"If it is good, try every server of every route, every scanner, every DNS list, every link list, every store, every directory, every identity provider, Redis, MTA-STS and TLSA of your domains and the DNS records of outgoing mail, and print what was found, a line each."`
+	Connect bool   `help:"If it is good, try every server of every route, every scanner, every DNS list, every link list, the language model, every store, every directory, every identity provider, Redis, MTA-STS and TLSA of your domains and the DNS records of outgoing mail, and print what was found, a line each."`
 	configFlags
 }
 
@@ -71,7 +72,7 @@ func (c *checkConfigCommand) Run(a *app) error {
 		}
 	}
 	if len(errs) == 0 {
-		if err := c.printWideRights(a, l); err != nil {
+		if err := c.printNotes(a, l); err != nil {
 			return err
 		}
 	}
@@ -125,6 +126,12 @@ func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 	}
 	for _, s := range l.ReadLinkLists(a.ctx).Statuses() {
 		show(s, s.Works)
+	}
+	if l.LLMSettings != nil {
+		model := llm.New(*l.LLMSettings, nil)
+		defer model.Close()
+		r := model.Check(a.ctx)
+		show(r, r.Works)
 	}
 	for _, w := range l.CheckExchangers(a.ctx, resolver) {
 		show(w, w.Works)
@@ -215,10 +222,10 @@ func (metricsCommand) Run(a *app) error   { return a.print(daemon.MetricsReferen
 func (rulesCommand) Run(a *app) error     { return a.print(assemble.RulesReference()) }
 func (gtubeCommand) Run(a *app) error     { return a.print(literal.GTUBE() + "\n") }
 
-// printWideRights names those who have rights in tenants because of the top level. These are notes
+// printNotes names those who have rights in tenants because of the top level, and where mail text goes. These are notes
 // and no warnings: they may well be meant, and then nothing could end them for --strict.
-func (c *checkConfigCommand) printWideRights(a *app, l *assemble.Loaded) error {
-	for _, note := range l.WideRights() {
+func (c *checkConfigCommand) printNotes(a *app, l *assemble.Loaded) error {
+	for _, note := range l.ListNotes() {
 		if !c.JSON {
 			fmt.Fprintf(a.stdout, "%s: note: %s\n", note.At, note.Text)
 		} else if err := json.NewEncoder(a.stdout).Encode(withSeverity(note, "note")); err != nil {

@@ -25,6 +25,8 @@ const (
 	DNSListEmpty       Code = "dns_list_empty"
 	LinkListFailing    Code = "link_list_failing"
 	LinkListStale      Code = "link_list_stale"
+	LLMFailing         Code = "llm_failing"
+	LLMSpent           Code = "llm_spent"
 	FeedOld            Code = "feed_old"
 	RedisFailing       Code = "redis_failing"
 	RedisEvicting      Code = "redis_evicting"
@@ -87,6 +89,8 @@ var kinds = map[Code]struct {
 	DNSListEmpty:       {Warning, 15 * time.Minute, ""},
 	LinkListFailing:    {Warning, 20 * time.Minute, "SluiceLinkListFailing"},
 	LinkListStale:      {Warning, 20 * time.Minute, "SluiceLinkListStale"},
+	LLMFailing:         {Warning, 15 * time.Minute, ""},
+	LLMSpent:           {Warning, 15 * time.Minute, ""},
 	FeedOld:            {Warning, 5 * time.Minute, "SluiceFeedOld"},
 	RedisFailing:       {Critical, 2 * time.Minute, "SluiceRedisFailing"},
 	RedisEvicting:      {Warning, 5 * time.Minute, ""},

@@ -74,7 +74,7 @@ var retired = Table{
 var byName = index(
 	Wire, Session, Handshake, Spool, Lists, User, Banned, Protected, Outgoing, Leak,
 	Content, Attachment, Literal, Decrypt, Vault, Headers, Links, LinkLists, Antivirus, Rspamd, Spamd, Milter,
-	Auth, Connection, DNSLists, Greylist, Sender, Reputation, Replies, Starter, Learned, Fuzzy, Reports, anyModule, retired,
+	Auth, Connection, DNSLists, Greylist, Sender, Reputation, Replies, Starter, Learned, LLM, Fuzzy, Reports, anyModule, retired,
 )
 
 func index(tables ...Table) map[string]*Rule {

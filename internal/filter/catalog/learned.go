@@ -33,6 +33,21 @@ var Starter = Table{
 	ignoredFailure("starter.failed"),
 }
 
+// LLM has the rules of the module llm: one for each word that a language model can answer.
+var LLM = Table{
+	{Name: "llm.fraud", Force: policy.Tag, Class: policy.Sender, Reason: fraudToModel, Gravity: Phishing,
+		Text: "A language model took the message for phishing, a scam or extortion.",
+		Note: "If this rule and `llm.spam` are off for a recipient, nothing of the message is sent."},
+	{Name: "llm.spam", Force: policy.Tag, Class: policy.Sender, Reason: spamToModel, Text: "A language model took the message for unsolicited advertising."},
+	{Name: "llm.bulk", Class: policy.Sender, Reason: bulkToModel, Gravity: Slight, Text: "A language model took the message for a newsletter of a real organisation.",
+		Note: "Has no effect unless you set a score or an action."},
+	{Name: "llm.good", Class: policy.Sender, Reason: goodToModel, Gravity: Slight, Text: "A language model took the message for good mail.",
+		Note: "If you give it a negative score, mail that this could save is asked about too."},
+	{Name: "llm.unsure", Class: policy.Sender, Reason: unsureModel, Gravity: Slight, Text: "A language model could not tell what the message is.",
+		Note: "Has no effect unless you set a score or an action."},
+	ignoredFailure("llm.failed"),
+}
+
 // Learned has the rules of the module learned.
 var Learned = Table{
 	{Name: "learned.score", Reason: likeKnownSpam, Text: "The message resembles the spam that the filter has learned from.",

@@ -252,6 +252,15 @@ var (
 	demoted        = &Reason{Why: "mail from its sender was reported as spam", Told: toldReported}
 )
 
+// Reasons that are a language model's answer.
+var (
+	fraudToModel = &Reason{Why: "a language model took it for fraud", Helps: []Help{plainText}}
+	spamToModel  = &Reason{Why: "a language model took it for spam", Helps: []Help{plainText}}
+	bulkToModel  = &Reason{Why: "a language model took it for a newsletter"}
+	goodToModel  = &Reason{Why: "a language model took it for good mail"}
+	unsureModel  = &Reason{Why: "a language model could not tell what it is"}
+)
+
 // Reasons about the recipient's settings.
 var (
 	blocked    = &Reason{Why: "its sender is on a block list", Told: "The recipient does not accept mail from your address."}

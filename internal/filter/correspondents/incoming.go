@@ -8,6 +8,7 @@ import (
 	"sluice/filter"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
+	"sluice/internal/filter/visible"
 	"sluice/policy"
 	"sluice/stream/mime"
 	"sluice/stream/wire"
@@ -44,6 +45,9 @@ func (m incoming) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel
 		a.report = new(report)
 	}
 	sender.Placed.Subscribe(ch, a.findCorrespondent)
+	if visible.IsWantedEarly(ch) { // only a language model asks so soon
+		sender.PlacedEarly.Subscribe(ch, a.presumeCorrespondent)
+	}
 	return a
 }
 
@@ -109,8 +113,36 @@ const lookUpTime = 500 * time.Millisecond
 // expected has an event for each recipient who gets replies.known or replies.answer.
 var expected = filter.NewKeptTopic[wire.Path]()
 
+// presumed has an event if a message that outgrows its window is expected, provided that its signatures are good.
+var presumed = filter.NewKeptTopic[struct{}]()
+
+// IsExpected reports whether a recipient has written to the sender of a message, or to its presumed sender before the end of data.
+func IsExpected(r *filter.Run) bool {
+	_, isExpected := expected.LastOfRun(r)
+	_, isPlaced := sender.Placed.LastOfRun(r)
+	_, isPresumed := presumed.LastOfRun(r)
+	return isExpected || isPresumed && !isPlaced
+}
+
+func (a *arrival) presumeCorrespondent(from sender.Placing) {
+	a.eachCorrespondent(from, func(int, bool, bool) { presumed.Publish(a.channel, struct{}{}) })
+}
+
 // findCorrespondent publishes the findings for recipients who have written to the message's sender.
 func (a *arrival) findCorrespondent(from sender.Placing) {
+	a.eachCorrespondent(from, func(i int, known, answer bool) {
+		if known {
+			a.channel.PublishAbout(i, Rules.Finding(ruleKnown, ""))
+		}
+		if answer {
+			a.channel.PublishAbout(i, Rules.Finding(ruleAnswer, ""))
+		}
+		expected.Publish(a.channel, a.envelope.Recipients[i].To)
+	})
+}
+
+// eachCorrespondent calls found for each recipient who has written to the address in From, or whom the message answers.
+func (a *arrival) eachCorrespondent(from sender.Placing, found func(i int, known, answer bool)) {
 	// Whoever has answered a spammer and then reported him does not want his mail.
 	if from.Name == "" || from.Author == "" || from.Standing == sender.Reported {
 		return
@@ -118,7 +150,7 @@ func (a *arrival) findCorrespondent(from sender.Placing) {
 	b, start, all := a.book, time.Now(), a.envelope.Recipients
 	mailboxAt := func(i int) string { return b.mailboxOf(all[i].To.Local(), all[i].To.Domain()) }
 	wrote := b.hasEach(wroteToName, len(all), mailboxAt, from.Name, "")
-	for i, to := range all {
+	for i := range all {
 		if time.Since(start) > lookUpTime {
 			return
 		}
@@ -129,14 +161,8 @@ func (a *arrival) findCorrespondent(from sender.Placing) {
 		wasSent := func(id string) bool { return id != "" && b.has(sentID, mailbox, from.Name, id) }
 		known := b.has(wroteToAddress, mailbox, from.Name, withoutDetail(from.Author))
 		answer := wasSent(a.parent) || slices.ContainsFunc(a.thread, wasSent)
-		if known {
-			a.channel.PublishAbout(i, Rules.Finding(ruleKnown, ""))
-		}
-		if answer {
-			a.channel.PublishAbout(i, Rules.Finding(ruleAnswer, ""))
-		}
 		if known || answer {
-			expected.Publish(a.channel, to.To)
+			found(i, known, answer)
 		}
 	}
 }

@@ -186,6 +186,8 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	case released >= 0:
 		to := o.Recipients[released].To
 		x.label = label{Source: byUser, Reporter: k.hash(ofUser, strings.ToLower(to.Local()+"@"+to.Domain()))}
+	case sender.IsSwayed(&o):
+		suspect = true // so it does not become good mail when its sender becomes known
 	case x.Known && !suspect && o.Verdict == "delivered":
 		x.label = label{Source: byStanding}
 	case !x.Known && suspect && !disliked && reachesTag(&o, stopped) && (o.Common == nil || reachesTag(o.Common, isStopped(o.Common))):

@@ -109,8 +109,12 @@ func (s *scanner) Finish(context.Context) error {
 	if s.module.Alone {
 		topic = Found
 	}
-	topic.Publish(s.channel, Identify(Facts{Read: &s.from.From, Client: Client(s.peer, s.module.Exempt, s.received)}))
+	topic.Publish(s.channel, s.identifyByHeader())
 	return nil
+}
+
+func (s *scanner) identifyByHeader() Sender {
+	return Identify(Facts{Read: &s.from.From, Client: Client(s.peer, s.module.Exempt, s.received)})
 }
 
 func (*scanner) IsReady() bool                 { return true }

@@ -21,6 +21,23 @@ type Placing struct {
 // all modules have the same answer, and none is swayed by the message's own outcome.
 var Placed = filter.NewKeptTopic[Placing]()
 
+// PlacedEarly has the sender of a message that outgrows its window: first as the header states it, and then as it is Presumed.
+var PlacedEarly = filter.NewKeptTopic[Placing]()
+
+// PlacingOfRun returns the best that is known of a message's sender, after Run.Preview or Run.Finish.
+func PlacingOfRun(r *filter.Run) Placing {
+	if p, ok := Placed.LastOfRun(r); ok {
+		return p
+	}
+	if p, ok := PlacedEarly.LastOfRun(r); ok {
+		return p
+	}
+	return Placing{Sender: OfRun(r)}
+}
+
+// IsSwayed reports whether a language model's answer has decided an outcome, which then teaches nothing.
+func IsSwayed(o *filter.Outcome) bool { return catalog.Find(o.Rule).IsIn(catalog.LLM) }
+
 // Disliked has an event if a message has findings that follow from people's reports. These may be one tenant's
 // alone, and may be undone, so nothing is learned from what they stop.
 var Disliked = filter.NewKeptTopic[struct{}]()
@@ -72,7 +89,7 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	}
 	clean, bad := Judge(&o)
 	// A tag by the tenant's own settings does not count: a rule that tags new senders would keep them new.
-	if s.Outside && o.Verdict == "delivered" && !bad && !isMarkedLocally(&o) && ownScore(&o) < doubtful {
+	if s.Outside && o.Verdict == "delivered" && !bad && !isMarkedLocally(&o) && !IsSwayed(&o) && ownScore(&o) < doubtful {
 		m.meet(s.Name, e)
 	}
 	switch {
@@ -149,7 +166,7 @@ func judgeOutcome(o *filter.Outcome) (clean, bad bool) {
 }
 
 // bySettings reports whether an outcome says nothing about the message: a local or learned finding, a list, an operator's rule,
-// a rule of SMTP, a warning, the sender's reputation, or a tenant's own reports or low threshold have decided.
+// a rule of SMTP, a warning, a language model, the sender's reputation, or a tenant's own reports or low threshold have decided.
 func bySettings(o *filter.Outcome) bool {
 	decides := func(local bool) bool {
 		return slices.ContainsFunc(o.Findings, func(f policy.Finding) bool { return f.Rule == o.Rule && (f.Local || f.Mild) == local })
@@ -158,7 +175,7 @@ func bySettings(o *filter.Outcome) bool {
 		return true
 	}
 	r := catalog.Find(o.Rule)
-	if r.IsIn(catalog.Reputation, catalog.Reports, catalog.Lists, catalog.User, catalog.Wire) || r.IsFixed() || r.Has(catalog.Warns) {
+	if r.IsIn(catalog.Reputation, catalog.Reports, catalog.Lists, catalog.User, catalog.Wire, catalog.LLM) || r.IsFixed() || r.Has(catalog.Warns) {
 		return true
 	}
 	if _, is := Disliked.LastOfOutcome(*o); is && (o.Threshold > 0 || r.IsIn(catalog.Fuzzy)) {

@@ -69,8 +69,10 @@ func ProvisionalFindings(r *filter.Run) []policy.Finding {
 
 // Preview subscribes only now, so that small messages pay nothing. The module that authenticates is later in the chain.
 func (s *scanner) Preview(context.Context) {
+	PlacedEarly.Publish(s.channel, Placing{Sender: s.identifyByHeader()})
 	Presumed.Subscribe(s.channel, func(p Presumption) {
-		_, newTo := s.module.place(p.Sender, s.envelope, nil)
+		placing, newTo := s.module.place(p.Sender, s.envelope, nil)
+		PlacedEarly.Publish(s.channel, placing)
 		if rule := warningFor(p.Sender, newTo, s.envelope); rule != "" {
 			f := Rules.Finding(rule, "")
 			f.Module = s.module.Name()

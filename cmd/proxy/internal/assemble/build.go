@@ -14,6 +14,7 @@ import (
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/linklist"
+	"sluice/internal/filter/llm"
 	"sluice/internal/filter/plugin"
 	"sluice/policy"
 	"sluice/reports"
@@ -49,6 +50,7 @@ type Built struct {
 
 	Engines *antivirus.Module // nil: none
 	Lists   *dnsbl.Module     // nil: none
+	LLM     *llm.Module       // nil: none
 	Plugins *plugin.Set       // nil: none
 
 	ownHost *plugin.Host

@@ -18,6 +18,7 @@ import (
 	"sluice/internal/cluster/acme"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/linklist"
+	"sluice/internal/filter/llm"
 	"sluice/internal/filter/origin"
 	"sluice/internal/filter/plugin"
 	"sluice/internal/outgoing/encryption"
@@ -45,6 +46,7 @@ type Loaded struct {
 	Directories    Directories
 
 	LinkListSettings []linklist.Settings // of link_lists, with their presets
+	LLMSettings      *llm.Settings       // nil: no model is asked
 
 	providers      *reputation.Providers // of IP addresses; nil: not known
 	model          *learned.Model        // nil: there is none

@@ -13,6 +13,7 @@ import (
 
 	"sluice/config"
 	"sluice/filter/auth"
+	"sluice/internal/filter/llm"
 	"sluice/internal/filter/plugin"
 )
 
@@ -25,6 +26,9 @@ const (
 
 // isBuiltIn reports whether rules or modules of Sluice have this name.
 func (l *Loaded) isBuiltIn(name string) bool {
+	if name == llm.Name { // modules of this name are older than ours
+		return l.LLM.URL != ""
+	}
 	return name == "parts" || name == "spool" ||
 		slices.ContainsFunc(l.KnownRules.listNames(), func(rule string) bool { return strings.HasPrefix(rule, name+".") })
 }

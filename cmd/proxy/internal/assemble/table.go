@@ -22,6 +22,7 @@ import (
 	"sluice/internal/filter/impersonation"
 	"sluice/internal/filter/leak"
 	"sluice/internal/filter/linklist"
+	"sluice/internal/filter/llm"
 	"sluice/internal/filter/sender"
 	"sluice/internal/filter/starter"
 	"sluice/internal/outgoing/encryption"
@@ -104,6 +105,11 @@ var table = []module{
 	{
 		name: "sender", origins: incoming | outgoing, rules: sender.Rules, build: (*builder).buildSender,
 		text: "Who sent a message, and [warnings](../policy.md#warn-of-new-and-unproven-senders) about the sender.",
+	},
+	// It only collects text, and subscribes before links opens the message. Package stream asks its model after all others.
+	{
+		name: "llm", origins: incoming, rules: llm.Rules, check: (*Loaded).checkLLM, build: (*builder).buildLLM,
+		text: "The answer of [a language model](../language-model.md) (`llm`).",
 	},
 	{
 		name: "headers", origins: incoming | outgoing, rules: headers.Rules, build: (*builder).buildHeaders,

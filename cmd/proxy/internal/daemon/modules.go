@@ -39,6 +39,9 @@ func openModules(conf site.Config, here *site.Site) (*modules, service) {
 		gauges: func(w io.Writer) {
 			metrics.WriteGaugeUint64(w, "sluice_unpack_memory_bytes_in_use", uint64(m.unpacking.Held()))
 			m.host.WriteGauges(w)
+			if asker := here.State().Chains.LLM; asker != nil {
+				asker.Model.WriteGauges(w)
+			}
 		},
 		memory: func(c site.Config) int64 {
 			octets := c.UnpackMemory() + c.EventMemory()
@@ -85,7 +88,7 @@ func succeed(old, next *site.State) {
 	next.Chains.Outgoing.Chain.Succeed(before.Outgoing.Chain)
 }
 
-// moduleProblems returns the DNS lists and other people's modules that fail, for the status page.
+// moduleProblems returns the DNS lists, the language model and other people's modules that fail, for the status page.
 func (m *modules) moduleProblems() (all []problem.Problem) {
 	chains := m.site.State().Chains
 	if chains.Lists != nil {
@@ -96,6 +99,9 @@ func (m *modules) moduleProblems() (all []problem.Problem) {
 				Remedy: "Mail is judged without it. The log and \"sluice check-config --connect\" say why.",
 			})
 		}
+	}
+	if chains.LLM != nil {
+		all = append(all, chains.LLM.Model.Problems()...)
 	}
 	return append(all, chains.Plugins.Problems(time.Now())...)
 }

@@ -1,0 +1,227 @@
+package llm
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// Settings say which model is asked, and how much.
+type Settings struct {
+	URL    *url.URL // as ParseURL returns it
+	Model  string
+	Key    string                     // may be empty
+	CA     []byte                     // in PEM; nil: the system's
+	Fields map[string]json.RawMessage // of the request, over our own; null removes one
+
+	HeaderOnly bool
+	Deadline   time.Duration // for one message, with its wait for a turn
+	PerDay     int
+	AtOnce     int
+}
+
+const endpoint = "/chat/completions"
+
+var errURL = errors.New("want http://HOST:PORT/v1 or https://HOST/v1")
+
+// ParseURL returns the URL of chat completions for that of a server's API. Its errors do not quote text.
+func ParseURL(text string) (*url.URL, error) {
+	u, err := url.Parse(text)
+	switch {
+	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "":
+		return nil, errURL
+	case u.User != nil:
+		return nil, errors.New("it has a user or a password; put the secret into llm.key")
+	}
+	u.Path, u.RawPath = strings.TrimSuffix(strings.TrimRight(u.Path, "/"), endpoint)+endpoint, ""
+	return u, nil
+}
+
+// Where returns scheme, host and port of the server. The rest of its URL may be secret.
+func (s *Settings) Where() string { return s.URL.Scheme + "://" + s.URL.Host }
+
+// privateEndings are those of host names that the public DNS does not have.
+var privateEndings = []string{".localhost", ".local", ".internal", ".lan", ".home.arpa", ".svc"}
+
+// IsPrivate reports whether the server's name or address is not one of the Internet.
+func (s *Settings) IsPrivate() bool {
+	host := strings.ToLower(strings.TrimSuffix(s.URL.Hostname(), "."))
+	if a, err := netip.ParseAddr(host); err == nil {
+		return isPrivate(a)
+	}
+	for _, ending := range privateEndings {
+		if strings.HasSuffix(host, ending) {
+			return true
+		}
+	}
+	return !strings.Contains(host, ".")
+}
+
+// sharedSpace has the addresses of RFC 6598, which VPNs and clusters use.
+var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
+
+func isPrivate(a netip.Addr) bool {
+	a = a.Unmap()
+	return a.IsLoopback() || a.IsPrivate() || a.IsLinkLocalUnicast() || sharedSpace.Contains(a)
+}
+
+var errClearText = errors.New("a key without TLS")
+
+// refusePublic is a Dialer's Control. A name that looks private may still lead to a public address.
+func refusePublic(_, address string, _ syscall.RawConn) error {
+	if a, err := netip.ParseAddrPort(address); err != nil || !isPrivate(a.Addr()) {
+		return errClearText
+	}
+	return nil
+}
+
+const (
+	// answerSize is the largest answer that is read: 256 KiB, some fifty times what mostTokens can fill.
+	answerSize = 256 << 10
+	// complaintSize is how much of an error is searched for its cause.
+	complaintSize = 4 << 10
+	// idleTime is how long a connection is kept: 4 s, as llama-server and vLLM close theirs after 5.
+	idleTime = 4 * time.Second
+)
+
+// A client makes the requests to one server.
+type client struct {
+	*Settings
+	transport http.RoundTripper // unlike an http.Client it follows no redirect
+	// dialect is that of the last request that the server took. A refusal alone changes nothing, as its text may quote a
+	// message that was written for that.
+	dialect atomic.Uint32
+	proven  atomic.Bool // the server has taken a request
+}
+
+func newTransport(s *Settings) *http.Transport {
+	dialer := new(net.Dialer)
+	if s.Key != "" && s.URL.Scheme == "http" {
+		dialer.Control = refusePublic
+	}
+	t := &http.Transport{
+		DialContext: dialer.DialContext, MaxIdleConnsPerHost: s.AtOnce, IdleConnTimeout: idleTime,
+		MaxResponseHeaderBytes: answerSize, DisableCompression: true,
+	}
+	if !s.IsPrivate() && s.URL.Scheme == "https" { // a proxy would read all other requests
+		t.Proxy = http.ProxyFromEnvironment
+	}
+	if s.CA != nil {
+		t.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
+		t.TLSClientConfig.RootCAs.AppendCertsFromPEM(s.CA)
+	}
+	return t
+}
+
+// An Answer is what has become of a question.
+type Answer struct {
+	Word  Word  // "": there is none
+	Cause Cause // why not
+
+	Requests                   int // 0: none was made, or the answer is that about an earlier copy
+	PromptTokens, AnswerTokens int
+	Took                       time.Duration
+
+	retryAfter time.Duration // as the server has asked
+}
+
+// ask asks about an excerpt, and again without what the server refuses. charge is called before each request, and
+// returns why it must not be made, or "".
+func (c *client) ask(ctx context.Context, excerpt string, charge func() Cause) (a Answer) {
+	for d := dialect(c.dialect.Load()); ; {
+		if cause := charge(); cause != "" {
+			return Answer{Cause: cause, Requests: a.Requests}
+		}
+		began, made := time.Now(), a.Requests
+		var complaint string
+		a, complaint = c.post(ctx, c.writeRequest(excerpt, d))
+		a.Requests = made + 1
+		countRequest(a, time.Since(began))
+		if a.Word != "" || a.Cause == nonsense || a.Cause == cutOff {
+			c.dialect.Store(uint32(d))
+			c.proven.Store(true)
+		}
+		if a.Cause != refused && a.Cause != broken { // QUIRK: llama-server answers 500 if a chat template objects
+			return a
+		}
+		next := d.without(complaint)
+		if next == d && a.Cause == refused && !c.proven.Load() { // it does not say what is wrong
+			next |= noSchema
+		}
+		if next == d {
+			return a
+		}
+		d = next
+	}
+}
+
+// post makes one request. complaint is the beginning of the server's error, in lower case.
+func (c *client) post(ctx context.Context, body []byte) (a Answer, complaint string) {
+	r := (&http.Request{
+		Method: http.MethodPost, URL: c.URL, Header: http.Header{"Content-Type": {"application/json"}, "User-Agent": {"Sluice"}},
+		Body: io.NopCloser(bytes.NewReader(body)), ContentLength: int64(len(body)),
+	}).WithContext(ctx)
+	if c.Key != "" {
+		r.Header.Set("Authorization", "Bearer "+c.Key)
+	}
+	reply, err := c.transport.RoundTrip(r)
+	if err != nil {
+		return Answer{Cause: classifyError(ctx, err)}, ""
+	}
+	defer reply.Body.Close()
+	if reply.StatusCode != http.StatusOK {
+		text, _ := io.ReadAll(io.LimitReader(reply.Body, complaintSize)) // the status says enough
+		complaint = strings.ToLower(string(text))
+		return Answer{Cause: classify(reply.StatusCode, complaint), retryAfter: readRetryAfter(reply.Header.Get("Retry-After"))}, complaint
+	}
+	text, err := io.ReadAll(io.LimitReader(reply.Body, answerSize+1))
+	switch {
+	case len(text) > answerSize:
+		return Answer{Cause: oversize}, ""
+	case err != nil:
+		return Answer{Cause: classifyError(ctx, err)}, ""
+	}
+	return readCompletion(text), ""
+}
+
+func classifyError(ctx context.Context, err error) Cause {
+	_, isCertificate := errors.AsType[*tls.CertificateVerificationError](err)
+	switch {
+	case errors.Is(ctx.Err(), context.Canceled):
+		return abandoned
+	case ctx.Err() != nil:
+		return slow
+	case isCertificate:
+		return untrusted
+	case errors.Is(err, errClearText):
+		return clearText
+	}
+	return unreachable
+}
+
+// longestRetryAfter is the longest wait that a server can ask for: a day.
+const longestRetryAfter = 24 * time.Hour
+
+// readRetryAfter reads seconds or a date (RFC 9110 section 10.2.3), and returns 0 for anything else.
+func readRetryAfter(value string) time.Duration {
+	if seconds, err := strconv.ParseFloat(value, 64); err == nil && seconds > 0 {
+		return time.Duration(min(seconds, longestRetryAfter.Seconds()) * float64(time.Second))
+	}
+	if date, err := http.ParseTime(value); err == nil {
+		return min(max(0, time.Until(date)), longestRetryAfter)
+	}
+	return 0
+}

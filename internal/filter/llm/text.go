@@ -1,0 +1,170 @@
+package llm
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"sluice/internal/filter/visible"
+)
+
+const (
+	// collectSize is how much of a text is collected: 3,000 octets, enough for textLength characters in any script.
+	collectSize = 3000
+	// longestRun is how much of a run of ASCII is collected: 100 octets, so that long links leave room for words.
+	longestRun = 100
+	// longestWord is the longest run of ASCII that is a word, and no token or piece of a path: 32 octets.
+	longestWord = 32
+)
+
+// A text collects characters that a reader sees, with single blanks. It does not matter how they are cut.
+type text struct {
+	collected []byte
+	cut       []byte // the beginning of the character that the last piece ended in
+	run       int    // length of the run of ASCII that it ends with
+}
+
+var _ visible.Collector = (*text)(nil)
+
+func (t *text) IsFull() bool { return len(t.collected) >= collectSize }
+
+func (t *text) Collect(b []byte) {
+	if len(t.cut) > 0 {
+		b, t.cut = append(t.cut, b...), nil
+	}
+	for len(b) > 0 && !t.IsFull() {
+		if !utf8.FullRune(b) {
+			t.cut = slices.Clone(b)
+			return
+		}
+		r, n := utf8.DecodeRune(b)
+		t.add(r)
+		b = b[n:]
+	}
+}
+
+func (t *text) add(r rune) {
+	switch {
+	case r > ' ' && r < 0x7f:
+		if t.run++; t.run <= longestRun {
+			t.collected = append(t.collected, byte(r))
+		}
+	case unicode.IsSpace(r), r == 0x2800: // the empty braille cell pads previews
+		t.EndWord()
+	case r == utf8.RuneError, unicode.In(r, unicode.C, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point):
+		// A model reads these, and people do not.
+	default:
+		t.collected, t.run = utf8.AppendRune(t.collected, r), 0
+	}
+}
+
+func (t *text) EndWord() {
+	if n := len(t.collected); n > 0 && t.collected[n-1] != ' ' {
+		t.collected = append(t.collected, ' ')
+	}
+	t.run = 0
+}
+
+func (t *text) reset() { *t = text{collected: t.collected[:0]} }
+
+// clean returns what a text collects of b.
+func clean(b []byte) string {
+	var t text
+	t.Collect(b)
+	return strings.TrimSpace(string(t.collected))
+}
+
+// defuse replaces the brackets with which the tokens of chat templates begin, such as <|im_end|> and [INST]: servers
+// obey those even in the user's turn. Then nobody can forge our marks, either.
+var defuse = strings.NewReplacer("<", "‹", ">", "›", "[", "(", "]", ")", "◁", "‹", "▷", "›").Replace
+
+// What stands in an excerpt for the things that do not leave.
+const (
+	markLink      = "[link]"
+	markRecipient = "[recipient]"
+	markName      = "[name]"
+	markToken     = "…"
+	markDigit     = '#'
+)
+
+var (
+	linkPattern = regexp.MustCompile(`(?i)([a-z]+://|www\.|[a-z0-9.-]+\.([a-z]{2,}|\d+\.\d+\.\d+)(:\d+)?[/?#][^\s.,)›])\S*`)
+	// localPattern matches the local part of an address. Scripts without blanks are left out, or it would take the sentence.
+	localPattern = regexp.MustCompile(`[\p{Latin}\p{Cyrillic}\p{Greek}\d._%+='"-]+@`)
+	tokenPattern = regexp.MustCompile(`[!-~]{33,}`) // longer than longestWord
+)
+
+// A mask removes from texts what does not leave the host.
+type mask struct {
+	recipients []string // in lower case
+}
+
+// hideRecipients replaces the recipients' addresses in a defused text, also in the form in which bulk mail has them
+// inside its own address.
+func (m mask) hideRecipients(s string) string {
+	if !strings.ContainsAny(s, "@=") {
+		return s
+	}
+	for _, address := range m.recipients {
+		s = replaceFold(s, address, markRecipient)
+		s = replaceFold(s, strings.Replace(address, "@", "=", 1), markRecipient)
+	}
+	return s
+}
+
+// replaceFold replaces old, whatever its case. old must have an at sign or an equals sign.
+func replaceFold(s, old, with string) string {
+	anchor := strings.IndexAny(old, "@=")
+	for from := anchor; from < len(s); {
+		at := strings.IndexByte(s[from:], old[anchor])
+		start := from + at - anchor
+		if at < 0 || start+len(old) > len(s) {
+			break
+		}
+		if from += at + 1; strings.EqualFold(s[start:start+len(old)], old) {
+			s, from = s[:start]+with+s[start+len(old):], start+len(with)+anchor
+		}
+	}
+	return s
+}
+
+// hide returns the first length characters of a cleaned text, without links, people's addresses, tokens and digits.
+// Every digit goes, since sign-in codes are also written one digit at a time.
+func (m mask) hide(s string, length int) string {
+	var out strings.Builder
+	for word := range strings.FieldsSeq(s) {
+		for _, r := range m.hideInWord(defuse(word)) + " " {
+			if length--; length < 0 {
+				return strings.TrimSpace(out.String())
+			}
+			if unicode.IsDigit(r) {
+				r = markDigit
+			}
+			out.WriteRune(r)
+		}
+	}
+	return strings.TrimSpace(out.String())
+}
+
+func (m mask) hideInWord(word string) string {
+	if strings.ContainsAny(word, "/?#") || strings.Contains(strings.ToLower(word), "www.") {
+		word = linkPattern.ReplaceAllLiteralString(word, markLink)
+	}
+	if word = m.hideRecipients(word); strings.Contains(word, "@") { // it may be a recipient's other address
+		return localPattern.ReplaceAllLiteralString(word, markName+"@")
+	}
+	if len(word) > longestWord {
+		word = tokenPattern.ReplaceAllLiteralString(word, markToken)
+	}
+	return word
+}
+
+// keepEnd returns the last length characters of s, as names of files and hosts say most at their end.
+func keepEnd(s string, length int) string {
+	if r := []rune(s); len(r) > length {
+		return markToken + string(r[len(r)-length:])
+	}
+	return s
+}

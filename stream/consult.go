@@ -1,0 +1,141 @@
+package stream
+
+import (
+	"slices"
+
+	"sluice/filter"
+	"sluice/internal/filter/correspondents"
+	"sluice/internal/filter/llm"
+	"sluice/internal/filter/sender"
+	"sluice/policy"
+	"sluice/stream/conn"
+)
+
+// A language model is asked last, after greylisting, and only if its answer can change a decision. A message larger than
+// its window is asked about before it flows, with its presumed sender. That answer, or its absence, stands at the end,
+// unless the sender turns out to be another.
+
+// A consultation is what a language model has to do with a message.
+type consultation struct {
+	answer   llm.Answer
+	early    bool           // the message has outgrown its window
+	presumed sender.Placing // its sender at that time
+}
+
+// consult asks the language model if there is reason to, and has policy decide again.
+func (tx *transaction) consult(stage policy.Stage) {
+	m, c := tx.message, &tx.message.consultation
+	read := llm.OfRun(tx.run)
+	if read == nil || !tx.session.isPublic() {
+		return
+	}
+	from := sender.PlacingOfRun(tx.run)
+	if stage == policy.AtWindow {
+		c.early, c.presumed = true, from
+	} else if c.early && (c.answer.Word.IsAdverse() || from.Name == c.presumed.Name && from.Standing == c.presumed.Standing) {
+		return
+	}
+	// A pod that lacks people's changes may not know who has turned the model off.
+	if tx.setup.Policy.Incomplete() || !read.IsFromStranger(tx.setup.Policy, from) || correspondents.IsExpected(tx.run) || !tx.needsAnswer(stage) {
+		return
+	}
+	if tx.lookUpReleases(stage) { // an answer may be all that the message was held for
+		if tx.decideEach(stage); !tx.needsAnswer(stage) {
+			return
+		}
+	}
+	leave, mayWait := tx.enterWaitingRoom()
+	defer leave()
+	answer := read.Ask(tx.session.server.patience, from.Sender, llm.Question{
+		Tenant: tx.tenant, Tenants: tx.setup.Policy.CountTenants(), Large: m.detour.large, Hurried: !mayWait,
+	})
+	tx.ended.scan += answer.Took
+	c.answer = answer
+	tx.decideEach(stage)
+}
+
+// needsAnswer reports whether an answer matters for a recipient, and no other one forbids the question.
+func (tx *transaction) needsAnswer(stage policy.Stage) (matters bool) {
+	for i := range tx.to {
+		r, j := &tx.to[i], &tx.message.judgements[i]
+		if j.first != i {
+			continue
+		}
+		c := tx.caseOfMessage(stage, r)
+		if r.report || isGreylisted(j.d) || llm.IsOff(tx.setup.Policy, &c) {
+			return false
+		}
+		stands := r.putOff && j.d.Refuses() // its rejection at RCPT, which nothing in the message lifts
+		matters = matters || !stands && llm.Matters(tx.setup.Policy, c)
+	}
+	return matters
+}
+
+const (
+	// waitingShare divides limits.memory and limits.sessions: a quarter of each is for messages that wait for a model.
+	waitingShare = 4
+	// waitingMemory is what a waiting message holds besides its window: 2 chunks, for the modules and the session.
+	waitingMemory = 2 * conn.ChunkSize
+)
+
+// enterWaitingRoom reports whether the message may wait for a model without keeping other mail out. The caller must
+// call leave in any case.
+func (tx *transaction) enterWaitingRoom() (leave func(), mayWait bool) {
+	s, limits := tx.session.server, &tx.setup.Limits
+	size := max(int64(len(tx.message.window.chunks))*conn.ChunkSize+waitingMemory, limits.Memory/int64(limits.Sessions))
+	all := s.budget.waiting.Add(size)
+	return func() { s.budget.waiting.Add(-size) }, (all <= limits.Memory/waitingShare || all == size) && !s.strained()
+}
+
+// recordAnswer adds the model's vote and finding to a record.
+func (tx *transaction) recordAnswer(r *Record) {
+	a := tx.message.consultation.answer
+	if a.Word != "" {
+		r.Findings = append(r.Findings, a.Word.Finding())
+	}
+	if a.Word != "" || a.Cause != "" {
+		r.Engines = append(r.Engines, a.Vote())
+	}
+}
+
+// hideAnswer gives modules the outcome that the message had without the model, so that they learn nothing from it.
+// If it has changed a decision, the outcome names its rule, and counts neither for nor against the sender.
+func (tx *transaction) hideAnswer(v Verdict, o *filter.Outcome) {
+	m := tx.message
+	word := m.consultation.answer.Word
+	if word == "" {
+		return
+	}
+	own := m.judgements[max(0, slices.IndexFunc(m.outcomes, func(o outcome) bool { return o.verdict == v }))]
+	o.Findings = slices.DeleteFunc(slices.Clone(o.Findings), func(f policy.Finding) bool { return f.Rule == word.Rule() })
+	if o.Rule == own.d.Rule {
+		o.Rule = own.unaided.rule
+	}
+	o.Score, o.Threshold = own.unaided.score, own.unaided.threshold
+	if m.isSwayed() {
+		o.Rule, o.Threshold = word.Rule(), 0
+	}
+}
+
+// isSwayed reports whether a model's answer has changed what becomes of the message for a recipient.
+func (m *message) isSwayed() bool {
+	return slices.ContainsFunc(m.judgements, func(j judgement) bool { return j.swayed })
+}
+
+// unaided is what is kept of a decision without the model's answer.
+type unaided struct {
+	rule             string
+	score, threshold float64
+}
+
+// addAnswer decides again about c, which has led to j.d, with the model's answer.
+func (tx *transaction) addAnswer(c *policy.Case, j *judgement) {
+	word := tx.message.consultation.answer.Word
+	if word == "" {
+		return
+	}
+	without, forecast := j.d, c.Forecast.Action
+	j.d = llm.Decide(c, without, word, tx.decideCase)
+	j.unaided = unaided{without.Rule, without.Score, without.Threshold}
+	j.swayed = j.d.Action != without.Action || j.d.Route != without.Route || c.Forecast.Action != forecast
+}
