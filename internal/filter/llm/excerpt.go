@@ -222,9 +222,17 @@ func (m mask) describePeople(values [][]byte) string {
 		}
 		for _, box := range field.Boxes[:min(len(field.Boxes), mostFields)] {
 			name := m.hide(strings.Trim(clean(mime.AppendWords(nil, box.Name)), `"`), nameLength)
-			address := m.hideRecipients(defuse(clean(box.Local) + "@" + clean(box.Domain)))
-			people = append(people, strings.TrimSpace(name+" ‹"+keepEnd(address, nameLength)+"›"))
+			people = append(people, strings.TrimSpace(name+" ‹"+m.hideInAddress(clean(box.Local), clean(box.Domain))+"›"))
 		}
 	}
 	return strings.Join(people, ", ")
+}
+
+// hideInAddress masks a sender's address. Whoever has a long local part can often answer in the recipient's name.
+func (m mask) hideInAddress(local, domain string) string {
+	address := m.hideRecipients(defuse(local + "@" + domain))
+	if at := strings.LastIndexByte(address, '@'); at > longestWord {
+		address = strings.ToValidUTF8(address[:longestWord/2], "") + markToken + address[at:]
+	}
+	return keepEnd(address, nameLength)
 }
