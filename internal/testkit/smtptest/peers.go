@@ -36,6 +36,19 @@ func NeedPeerFile(t testing.TB, path string) []byte {
 	return text
 }
 
+// NeedCondaPeer is NeedPeer for a program that .ci/peers gets only from conda-forge. If both the
+// program and micromamba are missing, it skips the test whatever SLUICE_PEERS is.
+func NeedCondaPeer(t testing.TB, name string) string {
+	t.Helper()
+	Long(t)
+	if _, err := findPeer(name); err != nil {
+		if _, err := findPeer("micromamba"); err != nil {
+			t.Skipf("peer: no micromamba to install %s", name)
+		}
+	}
+	return NeedPeer(t, name)
+}
+
 // noPeer skips or fails the test because of the given reason.
 func noPeer(t testing.TB, reason string) {
 	t.Helper()
@@ -79,6 +92,13 @@ func run(t testing.TB, addr string, command *exec.Cmd) {
 		}
 		return err == nil
 	})
+}
+
+// RunPeer starts a program, waits until up returns true, and stops the program and its children
+// when the test ends.
+func RunPeer(t testing.TB, command *exec.Cmd, up func() bool) {
+	t.Helper()
+	runUntil(t, command, up)
 }
 
 // runUntil starts a program in its own process group and waits until up returns true.
