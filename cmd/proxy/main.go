@@ -51,6 +51,7 @@ type commands struct {
 	Learn       learnCommand       `cmd:"" help:"Have the running process learn from the mail that you already have."`
 	Train       trainCommand       `cmd:"" help:"Make a model of your own good mail and spam, for learned.model."`
 	Eval        evalCommand        `cmd:"" help:"Measure how well a model tells spam from good mail."`
+	LLM         llmCommands        `cmd:"" name:"llm" help:"Try a language model, and see what it would get."`
 	CheckConfig checkConfigCommand `cmd:"" help:"Report everything that is wrong with a configuration."`
 	Config      struct {
 		Dump      dumpCommand      `cmd:"" help:"Print the configuration, secrets redacted."`

@@ -155,6 +155,31 @@ func (m *storedMail) appendUnmarked(b []byte, mark string) []byte {
 	return append(b, m.rest...)
 }
 
+// A Restored is a stored message as it came in.
+type Restored struct {
+	Message    []byte
+	From       sender.Sender
+	Recipients []string // that its header names, in lower case
+}
+
+// mostRestored is the number of recipients that a Restored has at most: 1,000.
+const mostRestored = 1000
+
+// Restore returns a stored message without what its receiver has added. hostname and mark are this installation's.
+func Restore(message []byte, hostname, mark string, shared *sites.List) Restored {
+	m := readStored(message, hostname)
+	r := Restored{Message: m.appendUnmarked(nil, mark), From: m.identify(shared)}
+	for _, list := range slices.Concat(m.values("Delivered-To"), m.values("X-Original-To"), m.values("Envelope-To"), m.values("To"), m.values("Cc")) {
+		for len(list) > 0 && len(r.Recipients) < mostRestored {
+			var box mime.Mailbox
+			if box, list = mime.NextMailbox(list); len(box.Local) > 0 && len(box.Domain) > 0 {
+				r.Recipients = append(r.Recipients, strings.ToLower(string(box.Local)+"@"+string(box.Domain)))
+			}
+		}
+	}
+	return r
+}
+
 // filterWords are in the names of fields that filters write.
 var filterWords = strings.Fields("spam junk phish virus scan filter quarantine greylist bayes x-ham- x-klms x-kse x-tm-as x-cmae x-crm114")
 

@@ -166,9 +166,9 @@ type excerpt struct {
 }
 
 // Excerpt returns the message as a model gets it, in JSON, or "" if it has neither subject nor text.
-// authenticated reports whether From is.
-func (x *Message) Excerpt(authenticated bool) string {
-	var m mask
+// authenticated reports whether From is. recipients, in lower case, are those of a message without an envelope.
+func (x *Message) Excerpt(authenticated bool, recipients ...string) string {
+	m := mask{slices.Clone(recipients)}
 	for _, r := range x.envelope.Recipients {
 		if !r.To.IsPostmaster() {
 			m.recipients = append(m.recipients, strings.ToLower(r.To.Local()+"@"+r.To.Domain()))

@@ -117,11 +117,12 @@ func (m *Model) testUntilSound(last Answer) {
 		wait = firstTestWait
 	}
 	for ; pace.Sleep(m.ctx, max(wait, last.retryAfter)); wait = min(max(2*wait, firstTestWait), longest) {
-		ctx, cancel := context.WithTimeout(m.ctx, m.settings.Deadline)
-		last = m.client.ask(ctx, testExcerpt, func() Cause { return m.budget.charge(m.settings.PerDay, &Question{}) })
-		cancel()
+		last = m.try(m.ctx, testExcerpt, true, func() Cause { return m.budget.charge(m.settings.PerDay, &Question{}) })
 		if last.Cause == spent || last.Cause == abandoned {
 			continue
+		}
+		if last.Took > m.settings.Deadline {
+			last.Cause = slow
 		}
 		m.mu.Lock()
 		if m.health.paused = last.Cause; !last.Cause.IsOfServer() {
@@ -168,7 +169,7 @@ type Check struct {
 
 // Check makes a test request.
 func (m *Model) Check(ctx context.Context) Check {
-	a := m.Try(ctx, testExcerpt)
+	a := m.Try(ctx, testExcerpt, false)
 	return Check{m.settings.Model, m.settings.Where(), a.Word != "", a.Cause, a.Cause.Explain(), a.Took.Seconds()}
 }
 

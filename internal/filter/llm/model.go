@@ -178,12 +178,23 @@ func (m *Model) request(ctx context.Context, q *Question) (a Answer) {
 	})
 }
 
-// Try asks about an excerpt for a command. Only the deadline limits it, and nothing is remembered.
-func (m *Model) Try(ctx context.Context, excerpt string) Answer {
-	began := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, m.settings.Deadline)
+// loadFactor is how many deadlines a request gets that may have to load the model: 3. Ollama gives up loading when its
+// client leaves, so with a single one it might never finish.
+const loadFactor = 3
+
+// Try asks about an excerpt for a command. Only time limits it, and nothing is remembered.
+func (m *Model) Try(ctx context.Context, excerpt string, mayLoad bool) Answer {
+	return m.try(ctx, excerpt, mayLoad, func() Cause { return "" })
+}
+
+func (m *Model) try(ctx context.Context, excerpt string, mayLoad bool, charge func() Cause) Answer {
+	began, limit := time.Now(), m.settings.Deadline
+	if mayLoad {
+		limit *= loadFactor
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	a := m.client.ask(ctx, excerpt, func() Cause { return "" })
+	a := m.client.ask(ctx, excerpt, charge)
 	a.Took = time.Since(began)
 	return a
 }

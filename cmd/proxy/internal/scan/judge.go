@@ -108,6 +108,9 @@ func (s *Scanner) judge(c *scanClass, content []byte) scanOutcome {
 	}
 	run.Write(content)
 	findings := slices.Concat(run.Finish(ctx), own, s.Setup.HeaderFindings(content))
+	if s.Finished != nil {
+		s.Finished(run)
+	}
 	about := run.AboutRecipients()
 	for i := range to {
 		findings = append(findings, about[i]...)

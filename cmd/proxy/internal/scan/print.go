@@ -26,7 +26,7 @@ func (r *Result) Print(out io.Writer, c Format) {
 		r.json(out)
 		return
 	}
-	fmt.Fprintf(out, "%s: %s\n", onScreen(r.file), r.scanOutcome.words())
+	fmt.Fprintf(out, "%s: %s\n", OnScreen(r.file), r.scanOutcome.words())
 	if c.Quiet {
 		return
 	}
@@ -44,7 +44,7 @@ func (r *Result) Print(out io.Writer, c Format) {
 			whose = " for " + addresses(r.class.paths)
 		}
 		if tenant := r.class.tenant(); tenant != "" {
-			whose += " (tenant " + onScreen(tenant) + ")"
+			whose += " (tenant " + OnScreen(tenant) + ")"
 		}
 		fmt.Fprintf(out, "  thresholds%s: %s\n", whose, thresholdWords(r.thresholds))
 	}
@@ -93,7 +93,7 @@ func addresses(paths []wire.Path) string {
 	for _, p := range paths {
 		all = append(all, string(p.AppendTo(nil)))
 	}
-	return onScreen(strings.Join(all, ", "))
+	return OnScreen(strings.Join(all, ", "))
 }
 
 // printFindings prints a line for each finding.
@@ -106,7 +106,7 @@ func (r *Result) printFindings(out io.Writer, explain bool) {
 		if f.Place != "" {
 			place = "in " + f.Place
 		}
-		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", effectWords(&r.effects[i]), f.Rule, onScreen(place), onScreen(f.Detail))
+		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", effectWords(&r.effects[i]), f.Rule, OnScreen(place), OnScreen(f.Detail))
 	}
 	w.Flush()
 	told := map[string]bool{}
@@ -119,7 +119,7 @@ func (r *Result) printFindings(out io.Writer, explain bool) {
 			fmt.Fprintf(out, "    %s\n", text)
 		}
 		if entry, _ := banlist.FindEntry(r.banned, rule, r.Findings[i-1].Detail); explain && entry != "" {
-			fmt.Fprintf(out, "    The entry is: %s\n", onScreen(entry))
+			fmt.Fprintf(out, "    The entry is: %s\n", OnScreen(entry))
 		}
 		told[rule] = true
 	}
@@ -191,7 +191,7 @@ func (r *Result) printParts(out io.Writer) {
 		if p.Kind == mime.Leaf {
 			size = octets(p.Size)
 		}
-		fmt.Fprintf(w, "%s%s\t%s\t%s\t%s\n", strings.Repeat("  ", indent(p)), path, onScreen(what), size, onScreen(about(p)))
+		fmt.Fprintf(w, "%s%s\t%s\t%s\t%s\n", strings.Repeat("  ", indent(p)), path, OnScreen(what), size, OnScreen(about(p)))
 	}
 	w.Flush()
 	for line := range strings.Lines(lines.String()) {
@@ -263,8 +263,8 @@ func octets(n int64) string {
 	return fmt.Sprintf("%.1f MB", float64(n)/1e6)
 }
 
-// onScreen replaces characters that could move the cursor.
-func onScreen(s string) string {
+// OnScreen replaces characters that could move the cursor.
+func OnScreen(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r
@@ -287,7 +287,7 @@ func (r *Result) printIdentities(out io.Writer) {
 		if about != "" {
 			about = " (" + about + ")"
 		}
-		fmt.Fprintf(w, "  %s\t%s\t%s%s\n", i.Method, i.Result, cmp.Or(onScreen(i.Domain), "-"), about)
+		fmt.Fprintf(w, "  %s\t%s\t%s%s\n", i.Method, i.Result, cmp.Or(OnScreen(i.Domain), "-"), about)
 	}
 	w.Flush()
 	fmt.Fprintln(out)

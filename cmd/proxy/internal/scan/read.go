@@ -21,7 +21,7 @@ type Reader struct {
 // NewReader returns a reader of messages up to limit. On a terminal it shows how far it is, after the label.
 func NewReader(stdin io.Reader, stderr io.Writer, label string, limit int) *Reader {
 	r := &Reader{Reader: mailfile.Reader{Limit: limit, Stdin: stdin}}
-	if label != "" && isTerminal(stderr) {
+	if label != "" && IsTerminal(stderr) {
 		r.progress = progress{terminal: stderr, label: label}
 	}
 	r.Note = func(line string) {
@@ -73,7 +73,8 @@ func ExplainLimit(err error) error {
 	return err
 }
 
-func isTerminal(w io.Writer) bool {
+// IsTerminal reports whether w is a terminal.
+func IsTerminal(w io.Writer) bool {
 	f, is := w.(*os.File)
 	if !is {
 		return false

@@ -33,6 +33,9 @@ type Scanner struct {
 	From    wire.Path
 	To      []wire.Path
 	classes []*scanClass
+
+	// Finished gets each run after its Finish. It may be nil.
+	Finished func(*filter.Run)
 }
 
 // Use sets the settings for all messages, and the rules to explain. The chain in setup must have &s.Parts.

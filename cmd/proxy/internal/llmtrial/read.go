@@ -1,0 +1,153 @@
+package llmtrial
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/zeebo/xxh3"
+
+	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/scan"
+	"sluice/filter"
+	"sluice/internal/filter/learning"
+	"sluice/internal/filter/llm"
+	"sluice/policy"
+)
+
+// A Case is one message, as far as a trial needs it.
+type Case struct {
+	Name    string
+	Spam    bool
+	Stopped bool   // without a model
+	Excerpt string // "": it has neither subject nor text
+
+	isExample bool
+}
+
+func (c *Case) isAsked() bool { return c.Excerpt != "" && (!c.Stopped || c.isExample) }
+
+// A Reader makes cases of messages. It asks nobody: no DNS, no scanner and no model.
+type Reader struct {
+	conf    *assemble.Loaded
+	inForce *policy.Snapshot
+	scanner *scan.Scanner
+	built   assemble.Built
+}
+
+// ErrNoModel is an error of NewReader.
+var ErrNoModel = errors.New("the configuration has no llm.url; to try a model, add --set llm.url=URL --set llm.model=NAME")
+
+// NewReader returns a reader by the rules of conf. inForce says who has turned the model off. The caller must close it.
+func NewReader(ctx context.Context, conf *assemble.Loaded, inForce *policy.Snapshot) (*Reader, error) {
+	if conf.LLMSettings == nil {
+		return nil, ErrNoModel
+	}
+	offline := *conf
+	offline.File = new(*conf.File)
+	offline.Antivirus.Engines = nil
+	r := &Reader{conf: conf, inForce: inForce, scanner: &scan.Scanner{Ctx: ctx, Policy: inForce}}
+	var err error
+	if r.built, err = offline.Build(ctx, assemble.Shared{Delivered: true}); err != nil {
+		return nil, err
+	}
+	r.scanner.Use(conf.NewSetup(inForce, r.built.Incoming.Chain), nil)
+	return r, nil
+}
+
+// Close ends the reader's modules.
+func (r *Reader) Close() {
+	_ = r.scanner.Close() // it only fails if the command is interrupted
+	r.built.Stop()
+}
+
+// ErrOff is the error for a message of a recipient who has turned the model off.
+var ErrOff = errors.New("llm.spam and llm.fraud are off for its recipient, so nothing of it is sent")
+
+// Read returns the case of a stored message, without the marks of filters. The only error is ErrOff.
+func (r *Reader) Read(name string, content []byte) (Case, error) {
+	stored := learning.Restore(content, string(r.conf.Hostname), r.inForce.Scope(policy.Mailbox{}).SubjectMark(), r.conf.KnownSites)
+	var scopes []*policy.Scope
+	for _, address := range stored.Recipients {
+		if m, err := policy.ParseMailbox(address); err == nil && r.inForce.Route(m.Domain) != nil {
+			scopes = append(scopes, r.inForce.Scope(m))
+		}
+	}
+	if scopes == nil {
+		scopes = append(scopes, nil) // the top level's
+	}
+	if slices.ContainsFunc(scopes, func(sc *policy.Scope) bool { return llm.IsOff(r.inForce, &policy.Case{Scope: sc}) }) {
+		return Case{}, ErrOff
+	}
+	return r.judge(name, stored.Message, stored.From.Name != "", stored.Recipients), nil
+}
+
+// dateField matches a header up to the end of its first Date.
+var dateField = regexp.MustCompile(`\A((?:[^\r\n].*\n)*?)(?i:Date):[^\r\n]*`)
+
+func (r *Reader) judge(name string, content []byte, authenticated bool, recipients []string) Case {
+	if at := dateField.FindSubmatchIndex(content); at != nil { // or its age would count against it
+		content = slices.Concat(content[:at[3]], []byte("Date: "+time.Now().Format(time.RFC1123Z)), content[at[1]:])
+	}
+	c := Case{Name: name}
+	r.scanner.Finished = func(run *filter.Run) {
+		if m := llm.OfRun(run); m != nil {
+			c.Excerpt = m.Excerpt(authenticated, recipients...)
+		}
+	}
+	d := r.scanner.Scan(name, content).Disposition()
+	c.Stopped = d.Action != policy.Deliver || d.Would != policy.Deliver
+	return c
+}
+
+// A Sample keeps some of any number of messages. The same mail gives the same sample in any order, so that two models can be compared.
+type Sample struct {
+	Reader *Reader
+	Size   int // of each label
+
+	Found int // messages that it was given
+	Off   int // of those that it would have kept, the ones with ErrOff
+
+	kept [2][]rankedCase // good mail and spam, by rank
+}
+
+type rankedCase struct {
+	Case
+	rank uint64
+}
+
+// Add offers a message. It keeps no part of content.
+func (s *Sample) Add(name string, content []byte, isSpam bool) {
+	s.Found++
+	kept, rank := &s.kept[0], xxh3.Hash(content)
+	if isSpam {
+		kept = &s.kept[1]
+	}
+	at, isCopy := slices.BinarySearchFunc(*kept, rank, func(c rankedCase, rank uint64) int { return cmp.Compare(c.rank, rank) })
+	if isCopy || at >= s.Size {
+		return
+	}
+	c, err := s.Reader.Read(name, content)
+	if err != nil {
+		s.Off++
+		return
+	}
+	c.Spam = isSpam
+	*kept = slices.Insert(*kept, at, rankedCase{c, rank})
+	*kept = (*kept)[:min(len(*kept), s.Size)]
+}
+
+// Cases returns what was kept. Good mail and spam take turns.
+func (s *Sample) Cases() (all []Case) {
+	for i := range max(len(s.kept[0]), len(s.kept[1])) {
+		for _, kept := range s.kept {
+			if i < len(kept) {
+				all = append(all, kept[i].Case)
+			}
+		}
+	}
+	return all
+}
