@@ -27,6 +27,7 @@ const (
 	Second Release = "3b7d52a5"
 	Third  Release = "ad202946"
 	Fourth Release = "f0e5c3d8"
+	Fifth  Release = "fff119cf"
 
 	// Trial has the samples that Third wrote for an installation without tenants. It has no tokens of its own.
 	Trial = Third + "/trial"
@@ -40,7 +41,7 @@ func Keys() seal.Keys { return seal.New([]byte("console-secret-of-the-released-s
 
 // Each runs f as a subtest for each release.
 func Each(t *testing.T, f func(t *testing.T, r Release)) {
-	for _, r := range []Release{First, Second, Third, Fourth} {
+	for _, r := range []Release{First, Second, Third, Fourth, Fifth} {
 		t.Run(string(r), func(t *testing.T) { f(t, r) })
 	}
 }
@@ -93,6 +94,15 @@ type Tokens struct {
 	// The third release has these cookies.
 	Former, Present     string // of the two people who have had tom@shop.test
 	ByPortal, ByCommand string // of admins of shop, by a link of the API and by one of "sluice console"
+
+	// The fifth release has these of it@school.test, who has a second factor.
+	Secret         string   // of the app
+	Recovery       []string // two recovery codes, of which the first is spent
+	Uncoded, Coded string   // the cookies of a session before and after that code
+
+	// It has these of head@school.test, who has begun to enrol.
+	EnrolLink, Enrolling   string // the link, and the cookies of a session that has opened it
+	EnrolForm, EnrolSecret string // the form's hidden field, and the secret that it showed
 }
 
 // Bubble runs f in virtual time, from the moment when the samples were made, so that none has expired.
