@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"sluice/internal/cluster/numbering"
 	"sluice/internal/testkit/released"
 	"sluice/internal/testkit/smtptest"
 )
@@ -32,5 +33,30 @@ func TestReleasedSpareKeysAreFound(t *testing.T) {
 		if age, known := p.FirstSeen(t.Context(), triplet(n)); !known || age >= greylistLife {
 			t.Errorf("triplet %d is known: %t, for %v", n, known, age)
 		}
+	}
+}
+
+// Without the time at which its count began, a pod would take the release's Redis for an emptied one.
+func TestReleasedCountOfChangesKeepsItsBirth(t *testing.T) {
+	smtptest.Long(t)
+	t.Parallel()
+	r := smtptest.StartRedis(t)
+	operator := redis.NewClient(&redis.Options{Addr: r.Addr, Protocol: 2})
+	defer operator.Close()
+	for _, e := range released.Fifth.Entries(t, "redis.txt") {
+		if e.Type != "hash" {
+			continue
+		}
+		if err := operator.HSet(t.Context(), e.Key, e.Values).Err(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p := startRedisPod(t, r, Config{Redis: r.URL, RedisWait: time.Minute, Secrets: [][]byte{[]byte(released.ClusterSecret)}})
+	revision, err := p.ReadAvailable(t.Context(), numbering.VoteRegister, func([16]byte, []byte, time.Duration) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if born, changes, _ := revision([16]byte{}); born != 1798586834357 || changes != 2 {
+		t.Errorf("got %d changes since %d", changes, born)
 	}
 }

@@ -67,3 +67,17 @@ func TestReleasedCoveredChangesAreKnown(t *testing.T) {
 		}
 	})
 }
+
+// Without this note, a rename is known only for as long as the list of changes has it.
+func TestReleasedRenameIsNoted(t *testing.T) {
+	released.Fifth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		b := Open(Config{Stores: []store.Store{released.Fifth.Store(t)}, Keys: released.Keys(), Pods: cluster.New(cluster.Config{}), Now: time.Now})
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go b.Run(ctx)
+		time.Sleep(2 * time.Second)
+		if d := b.deeds.of("ida@firm.test"); d == nil || d.Renamed == nil || d.Renamed.To != "ida.new@firm.test" {
+			t.Errorf("got the deed %+v", d)
+		}
+	})
+}

@@ -1,11 +1,14 @@
 package tracking
 
 import (
+	"context"
+	"encoding/json"
 	"slices"
 	"testing"
 	"time"
 
 	"sluice/internal/testkit/released"
+	"sluice/policy"
 	"sluice/store"
 )
 
@@ -38,4 +41,69 @@ func TestReleasedGroupsAreSearched(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestReleasedAuthForwardingAndErasureAreBack(t *testing.T) {
+	released.Fifth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		archive := archiveOf()
+		archive.Stores, archive.Keys = []store.Store{released.Fifth.Store(t)}, released.Keys()
+		l := NewLog(New(Config{Now: time.Now}), nil, archive)
+		find := func(owner, id string) Outcome {
+			found := mustSearch(t, l, Query{Owners: []string{owner}, IDs: []string{id}}).Mail
+			if len(found) != 1 {
+				t.Fatalf("%s finds %+v for %s", owner, found, id)
+			}
+			return found[0]
+		}
+		if got, want := find("ann@school.test", "4C6HD0F83ASVW.1").Auth, (Auth{SPF: "softfail", DKIM: "pass", DMARC: "fail", DKIMDomain: "mailer.test"}); got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+		if got, want := find("tenant:school", "8CTPFRR4X2SVW.1").Relay, (Relay{Client: "mail", Forwarded: true, Origin: "DY2699DF62SVW.1"}); got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+		for owner, want := range map[string]string{"bea@school.test": "shared subject", "tom@school.test": ""} {
+			if got := find(owner, "AW026W3DKASVW.1"); got.Subject != want || got.To[0].Code != 250 {
+				t.Errorf("%s sees the subject %q and %+v, want %q and the code 250", owner, got.Subject, got.To, want)
+			}
+		}
+	})
+}
+
+// An erasure with an ID is news to a pod only once.
+func TestReleasedErasureIsNewsOnce(t *testing.T) {
+	l, call := one(atNoon()), []byte(released.Fifth.Read(t, "calls/36-call"))
+	for _, want := range []string{released.Fifth.Read(t, "calls/36-answer"), released.Fourth.Read(t, "calls/36-answer")} {
+		if got := l.answerErase(t.Context(), call); string(got) != want {
+			t.Errorf("got the answer %q, want %q", got, want)
+		}
+	}
+}
+
+// The release had ten messages, one a minute. The second newest was forwarded, and the third greylisted.
+func TestReleasedSearchEndsAtItsDepth(t *testing.T) {
+	logs, nodes := pods(atNoon(), "new", "old")
+	for n := 9; n >= 0; n-- {
+		o := ordinary(n, minutesAgo(n))
+		switch n {
+		case 1:
+			o.Route, o.Relay.Forwarded = policy.OutgoingRoute, true
+		case 2:
+			o.Verdict = "greylisted"
+		}
+		logs[1].ring.Add(o)
+	}
+	var ours, theirs answer
+	released.Fifth.ReadJSON(t, "calls/32-answer", &theirs)
+	if err := json.Unmarshal(logs[1].answerSearch(t.Context(), []byte(released.Fifth.Read(t, "calls/32-call"))), &ours); err != nil {
+		t.Fatal(err)
+	}
+	if ours.Counts != theirs.Counts || ours.Forwarded != 1 || ours.SearchedSince != theirs.SearchedSince {
+		t.Errorf("the release is told %+v, want %+v", ours, theirs)
+	}
+
+	nodes[1].Handle(searchCall, func(context.Context, []byte) []byte { return []byte(released.Fifth.Read(t, "calls/32-answer")) })
+	r := mustSearch(t, logs[0], Query{Owners: everybody, Shown: []Ending{Delivered}, MinScore: new(1.0), Count: true, Depth: 4})
+	if len(r.Mail) != 3 || r.Shown[Delivered] != 2 || r.Shown[Waiting] != 1 || !r.CountedSince.Equal(minutesAgo(3)) || !r.Unfinished {
+		t.Errorf("got %d messages and %v since %v; unfinished: %t", len(r.Mail), r.Shown, r.CountedSince, r.Unfinished)
+	}
 }

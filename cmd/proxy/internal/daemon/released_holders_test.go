@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/filter/sender"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/testkit/released"
 	"sluice/policy"
 )
@@ -77,6 +79,25 @@ func TestReleasedTimelineCallIsAnswered(t *testing.T) {
 		}
 		if want := released.Third.Read(t, "calls/64-answer"); string(got) != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+// Eva was renamed and gave up her old address. Ida was renamed and still has hers. Lea's led to Bea for a moment.
+func TestReleasedMailStaysWithItsRecipient(t *testing.T) {
+	released.Fifth.Bubble(t, func(t *testing.T, tokens released.Tokens) {
+		p := startOnBucket(t, released.Fifth, "bucket", "")
+		// Ida gives up her old address, and one that Bea has had as a further address is listed again.
+		ops := signIn(t, p, "operator", "")
+		ops.want(http.StatusOK, `POST /mailboxes/tenant:firm {"add": ["ida.new@firm.test", "ida@firm.test", "desk@firm.test"]}`)
+		earlier := tenure.Filing{Tenant: "firm", Time: tokens.Time.Add(-time.Hour)}
+		for address, want := range map[string]string{"eva": "eva.new", "ida": "ida.new", "lea": "lea", "desk": "desk"} {
+			if got := tenure.FindRecipient(p.site, address+"@firm.test", earlier); got != want+"@firm.test" {
+				t.Errorf("earlier mail to %s is that of %q, want %s", address, got, want)
+			}
+		}
+		if got := p.site.TenureOf("eva.new@firm.test").Formerly; !slices.Equal(got, []string{"eva@firm.test"}) {
+			t.Errorf("Eva's former addresses are %q", got)
 		}
 	})
 }

@@ -13,3 +13,12 @@ func TestReleasedAnswersAreRecalled(t *testing.T) {
 		t.Errorf("got %+v", a)
 	}
 }
+
+// Only the answers of a plan that is not applied yet have the one about Dovecot.
+func TestReleasedAnswersOnListsAndDovecotAreRecalled(t *testing.T) {
+	for sample, dovecot := range map[string]string{"setup.yaml": "", "setup-proposed": yes} {
+		if a := readAnswers(released.Fifth.Path(t, sample)); a == nil || a.Check() != nil || a.MoreLists != yes || a.Subjects != yes || a.Dovecot != dovecot {
+			t.Errorf("%s: got %+v", sample, a)
+		}
+	}
+}
