@@ -27,6 +27,7 @@ type detectRun struct {
 	pause            time.Duration
 	seed             uint64
 	rivals           []string
+	model            modelRelay
 
 	earlier  []*storedMail  // is learned, and not replayed
 	learned  string         // the pod's summary of that
@@ -74,12 +75,13 @@ func detectCommand(ctx context.Context, args []string) error {
 	fs.IntVar(&d.rules, "rules", 0, "also print so many of the most frequent rules, in good mail and in spam")
 	settings := fs.String("settings", "", "file with further keys for Sluice's configuration, such as thresholds")
 	others := fs.String("peers", peerSpamAssassin+","+peerRspamd, "other filters, or none")
+	d.model.addFlags(fs)
 	newRun := runFlags(fs)
 	err := parse(fs, args, &d.folder)
 	if err != nil {
 		return err
 	}
-	if err := d.checkFlags(*others, *settings); err != nil {
+	if err := cmp.Or(d.checkFlags(*others, *settings), d.model.checkFlags()); err != nil {
 		return err
 	}
 	if d.env, err = newRun(); err != nil {
@@ -107,7 +109,7 @@ func detectCommand(ctx context.Context, args []string) error {
 	}
 	d.report(r, trials, filters)
 	r.print(os.Stdout)
-	return errors.Join(append(d.failed, r.save(d.out, "detect", nil))...)
+	return errors.Join(append(d.failed, d.model.saveRecord(), r.save(d.out, "detect", nil))...)
 }
 
 // checkFlags checks the numbers, and reads the values of --peers and --settings.
@@ -262,6 +264,9 @@ func (d *detectRun) report(r *result, trials []*trial, filters []string) {
 		if d.rules > 0 {
 			r.table("The most frequent rules in "+label+" mail", ruleTable(trials, label, d.rules))
 		}
+	}
+	if d.model.isOn() {
+		d.model.report(r, trials)
 	}
 	r.Figures = figures
 	r.note("noted: has a receiver's results of authentication; damaged: stored without an author, or with a broken header")

@@ -39,6 +39,7 @@ type trial struct {
 	Score    float64             `json:"score"`            // Sluice's
 	Points   map[string]float64  `json:"points,omitempty"` // that score, by rule
 	Reported bool                `json:"reported,omitempty"`
+	Model    modelUse            `json:"llm,omitzero"`
 
 	*storedMail
 	to       string
@@ -119,6 +120,13 @@ func (d *detectRun) replay(ctx context.Context, trials []*trial) error {
 	if !setsLearned.MatchString(d.settings) {
 		c.Extra += "\n" + replayLearning
 	}
+	if d.model.isOn() {
+		line, err := d.model.start(ctx)
+		if err != nil {
+			return err
+		}
+		c.Extra += "\n" + line
+	}
 	if _, err := d.sluice(ctx); err != nil {
 		return err
 	}
@@ -166,10 +174,12 @@ func (d *detectRun) play(ctx context.Context, s *stage, t *trial) error {
 			return err
 		}
 	}
+	d.model.takeUse() // for mail that is not counted
 	delivered, err := t.send(ctx, s.nextPod().address, s.box)
 	if err != nil {
 		return err
 	}
+	t.Model = d.model.takeUse()
 	if as := t.chooseReport(); as != "" && delivered != nil {
 		by := t.to
 		if d.operator {

@@ -20,7 +20,8 @@
 // run proxy on folders of mail. detect.go replays such folders through pods (detectreplay.go) and
 // other filters (detectpeers.go): it takes a stored message apart (detectmail.go), reads where it
 // came from (detectorigin.go), and makes that true again in DNS (detectzone.go). detectusers.go has
-// those who report wrongly, and spammers who first send harmless mail. collect.go makes such folders from public
+// those who report wrongly, and spammers who first send harmless mail. detectmodel.go stands between the pods and a
+// language model, as a server of chat completions (chat.go). collect.go makes such folders from public
 // mail, and collectlists.go undoes what mailing lists did to it.
 //
 // Every measurement stays on loopback, except for network namespaces in podnet.go. Files go to the
