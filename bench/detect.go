@@ -21,6 +21,7 @@ type detectRun struct {
 	wrong            float64 // share of all mail that is reported as what it is not
 	tenant           string  // what a second tenant does
 	operator, assume bool
+	nobodyKnown      bool    // no sender becomes known during the replay
 	sly              bool    // spammers send harmless mail first
 	learn, marks     bool    // the earlier mail is learned from folders; with another filter's marks
 	misfiled         float64 // share of that mail which is in the wrong folder
@@ -67,6 +68,7 @@ func detectCommand(ctx context.Context, args []string) error {
 	fs.BoolVar(&d.learn, "learn", false, "hand the earlier half of each collection to Sluice as \"sluice learn\" does, and replay the later half")
 	fs.Float64Var(&d.misfiled, "misfiled", 0, "with --learn: share of each folder that is in the other one, from 0 to 1")
 	fs.BoolVar(&d.marks, "marks", false, "with --learn: the folders have SpamAssassin's fields, subject mark and wrapping")
+	fs.BoolVar(&d.nobodyKnown, "nobody-known", false, "no sender becomes known, as on a site's first days; with a language model, also print what it would get at the stored times")
 	only := fs.String("only", "", "take only the collections with these names, separated by commas")
 	fs.DurationVar(&d.pause, "pause", 250*time.Millisecond, "time for the pods to share a report and learn from it, before the next message")
 	fs.Uint64Var(&d.seed, "seed", 1, "chooses the recipients, and what they report")
@@ -130,11 +132,16 @@ func (d *detectRun) checkFlags(others, settings string) error {
 			return fmt.Errorf("--peers: unknown filter %q; want %s or none", name, strings.Join(sortedKeys(rivals), ", "))
 		}
 	}
+	if d.nobodyKnown && (d.learn || d.wrong > 0 || d.sly) {
+		return errors.New("--nobody-known excludes --learn, --wrong and --harmless-first, which make senders known")
+	}
 	if settings == "" {
 		return nil
 	}
 	text, err := os.ReadFile(settings)
-	d.settings = string(text)
+	if d.settings = string(text); d.nobodyKnown && setsLearned.Match(text) {
+		return errors.New("--nobody-known sets the key learned: remove it from --settings")
+	}
 	return err
 }
 
@@ -261,6 +268,11 @@ func (d *detectRun) report(r *result, trials []*trial, filters []string) {
 		caption := map[string]string{labelSpam: "Spam stopped", labelGood: "Good mail touched"}[label]
 		r.table(caption+": share (tagged + refused)", verdictTable(rows, countParts(trials, label), filters))
 		figures.Parts = append(figures.Parts, countParts(trials, label)...)
+		if d.nobodyKnown && d.model.isOn() {
+			if t := quarterTable(trials, label); t != nil {
+				r.table("Sent to the language model, computed for the stored times: "+label+" mail", t)
+			}
+		}
 		if d.rules > 0 {
 			r.table("The most frequent rules in "+label+" mail", ruleTable(trials, label, d.rules))
 		}

@@ -122,7 +122,7 @@ func FuzzStoredMail(f *testing.F) {
 func TestDetectRefusesBadInput(t *testing.T) {
 	for want, args := range map[string][]string{
 		"has no messages": nil, "--report from 0 to 1": {"--report", "50"}, `unknown filter "x"`: {"--peers", "x"},
-		"need --learn": {"--marks"},
+		"need --learn": {"--marks"}, "--nobody-known excludes": {"--nobody-known", "--learn"},
 	} {
 		if err := detectCommand(t.Context(), append(args, "--folder", t.TempDir())); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %s", args, err, want)

@@ -117,7 +117,9 @@ func (d *detectRun) replay(ctx context.Context, trials []*trial) error {
 	if d.tenant != tenantNone {
 		c.Tenant = otherTenant
 	}
-	if !setsLearned.MatchString(d.settings) {
+	if d.nobodyKnown {
+		c.Extra += "\n" + nobodyKnownLearning
+	} else if !setsLearned.MatchString(d.settings) {
 		c.Extra += "\n" + replayLearning
 	}
 	if d.model.isOn() {

@@ -21,7 +21,8 @@
 // other filters (detectpeers.go): it takes a stored message apart (detectmail.go), reads where it
 // came from (detectorigin.go), and makes that true again in DNS (detectzone.go). detectusers.go has
 // those who report wrongly, and spammers who first send harmless mail. detectmodel.go stands between the pods and a
-// language model, as a server of chat completions (chat.go). collect.go makes such folders from public
+// language model, as a server of chat completions (chat.go), and detectknown.go computes who would be known at
+// the stored times. collect.go makes such folders from public
 // mail, and collectlists.go undoes what mailing lists did to it.
 //
 // Every measurement stays on loopback, except for network namespaces in podnet.go. Files go to the
