@@ -25,7 +25,8 @@ type mxRun struct {
 	server  string          // the sink's address
 	peers   []*peer
 	running map[string]*running
-	visits  int // so far; each stranger has its own number
+	visits  int  // so far; each stranger has its own number
+	varied  bool // each message has another Reply-To, for all peers alike
 }
 
 // An mxSample is the result of one peer with one kind of connections in one round.
@@ -35,6 +36,7 @@ type mxSample struct {
 	Kind        mxKind   `json:"kind"`
 	Connections int      `json:"connections"`
 	Accepted    int      `json:"accepted"` // messages
+	Requests    int      `json:"llm_requests,omitempty"`
 	Refused     refusals `json:"refused,omitempty"`
 	Listed      refusals `json:"listed,omitempty"` // what became of listed clients, with setup's configuration
 	Seconds     float64  `json:"seconds"`
@@ -66,7 +68,7 @@ func mxCommand(ctx context.Context, args []string) error {
 	fs.DurationVar(&m.delay, "delay", m.delay, "time that the name server takes for a new question")
 	fs.StringVar(&m.key, "key", m.key, "the certificate's key: ecdsa, rsa2048 or rsa4096")
 	kinds := fs.String("kinds", "listed,unknown,tls,mail,day", "what to measure")
-	list := fs.String("peers", "sluice,setup,postscreen,smtpd", "peers to run; setup is Sluice as sluice setup configures it, postscreen has rspamd behind it, and smtpd gets no mail")
+	list := fs.String("peers", "sluice,setup,postscreen,smtpd", "peers to run; setup is Sluice as sluice setup configures it, llm has a language model that answers at once, postscreen has rspamd behind it, and smtpd gets no mail")
 	var baselines []string
 	fs.Func("baseline", "another `binary` of Sluice, which runs beside the peers sluice and setup with their configurations; may be repeated", func(binary string) error {
 		if binary != "" {
@@ -156,6 +158,11 @@ func (m *mxRun) prepare(ctx context.Context) (err error) {
 	}
 	if err != nil {
 		return err
+	}
+	if m.varied = slices.ContainsFunc(m.peers, func(p *peer) bool { return p.name == peerModel }); m.varied {
+		for i := range stored {
+			stored[i] = removeReplyTo(stored[i])
+		}
 	}
 	if m.mails, _, err = prepareMails(ctx, stored, m.mx); err != nil {
 		return err
@@ -271,7 +278,7 @@ func (m *mxRun) sample(ctx context.Context, p *peer, kind mxKind, count int) (mx
 	if err != nil {
 		return mxSample{}, err
 	}
-	asked, began := m.mx.questions.Load(), time.Now()
+	asked, requests, began := m.mx.questions.Load(), run.countRequests(), time.Now()
 	one, err := m.play(ctx, p, kind, count)
 	if err == nil {
 		_, err = m.awaitMore(ctx, one.Accepted)
@@ -279,7 +286,7 @@ func (m *mxRun) sample(ctx context.Context, p *peer, kind mxKind, count int) (mx
 	if err != nil {
 		return one, fmt.Errorf("%s, %s: %w", p.label, kindLabels[kind], err)
 	}
-	one.Peer, one.Seconds = p.name, time.Since(began).Seconds()
+	one.Peer, one.Seconds, one.Requests = p.name, time.Since(began).Seconds(), run.countRequests()-requests
 	after, err := run.cpu()
 	one.CPU, one.Questions = ms(after-before)/float64(count), float64(m.mx.questions.Load()-asked)/float64(count)
 	return one, err

@@ -47,6 +47,9 @@ func (m *mxRun) play(ctx context.Context, p *peer, kind mxKind, count int) (mxSa
 	one := mxSample{Kind: kind, Connections: count, Refused: refusals{}, Listed: refusals{}}
 	sendMail := func(n, visit int, lag time.Duration) {
 		mail := m.mails[n]
+		if m.varied {
+			mail.data = mail.addReplyTo(visit)
+		}
 		mail.domain = fmt.Sprintf("out%d.%s", visit, mail.domain) // a server and a reverse-path that no peer has seen
 		took, o := m.bringMail(ctx, dialer{address: run.address, header: proxyHeader(m.mx.addSender(mail.domain)), lag: lag}, mail)
 		mu.Lock()

@@ -24,6 +24,8 @@ type mxSummary struct {
 	Memory    spread   `json:"memory_mib"`
 	AddedP50  float64  `json:"added_p50_ms"` // of the messages of all rounds
 	AddedP99  float64  `json:"added_p99_ms"`
+	Accepted  int      `json:"accepted"` // likewise
+	Requests  int      `json:"llm_requests,omitempty"`
 	Refused   refusals `json:"refused,omitempty"`
 	Listed    refusals `json:"listed,omitempty"`
 }
@@ -51,6 +53,7 @@ func summariseMX(samples []mxSample, name string, kind mxKind) mxSummary {
 		theirs[s.Round] = s.CPU
 		rates, questions, memory = append(rates, float64(done)/s.Seconds), append(questions, s.Questions), append(memory, float64(s.Memory)/(1<<20))
 		added = append(added, s.added...)
+		sum.Accepted, sum.Requests = sum.Accepted+s.Accepted, sum.Requests+s.Requests
 		for reply, n := range s.Refused {
 			sum.Refused[reply] += n
 		}
@@ -96,6 +99,9 @@ func (m *mxRun) report(r *result, samples []mxSample) {
 				t.add(append(row, fmt.Sprintf("%.1f", s.AddedP50), fmt.Sprintf("%.1f", s.AddedP99), fmt.Sprintf("%.0f", s.Memory.Median))...)
 			} else {
 				t.add(append(row, fmt.Sprintf("%.0f", s.Rate.Median))...)
+			}
+			if p.name == peerModel && s.Accepted > 0 {
+				r.note("%s, %s: %d requests to the model for %d accepted messages", p.label, kindLabels[kind], s.Requests, s.Accepted)
 			}
 			for _, fate := range sortedKeys(s.Listed) {
 				r.note("%s, %s: %d of %d listed clients: %s", p.label, kindLabels[kind], s.Listed[fate], s.Listed.total(), fate)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"sluice/internal/cluster/pace"
@@ -31,6 +32,8 @@ type running struct {
 	beside  []*process // further processes whose CPU time counts as the peer's
 	address string     // accepts mail
 	admin   string     // Sluice's admin address
+
+	requests *atomic.Int64 // that its language model has got; nil without one
 }
 
 // cpu returns the CPU time of the peer's processes so far.
@@ -163,7 +166,7 @@ func (e *env) launch(ctx context.Context, r *result, p *peer, to string) (*runni
 // noteVersion adds a peer's version to r.
 func (e *env) noteVersion(r *result, p *peer) {
 	v := p.version()
-	if (p.name == peerSluice || p.name == peerSetup) && e.foreign {
+	if (p.name == peerSluice || p.name == peerSetup || p.name == peerModel) && e.foreign {
 		v = "binary given by --sluice"
 	}
 	if v != "" {

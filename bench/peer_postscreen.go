@@ -19,6 +19,7 @@ func mxPeers() []*peer {
 	both := func() string { return postfixVersion() + " and " + rspamdVersion() }
 	return []*peer{
 		peerNamed(peerSluice),
+		modelPeer(),
 		setupPeer(),
 		{name: peerPostscreen, label: "Postfix, postscreen, rspamd", missing: missingRspamd, version: both, start: startPostscreen},
 		{name: peerSMTPD, label: "Postfix, smtpd alone", missing: missingPostfix, version: postfixVersion, start: startSMTPD},
