@@ -76,6 +76,8 @@ const (
 	waitingShare = 4
 	// waitingMemory is what a waiting message holds besides its window: 2 chunks, for the modules and the session.
 	waitingMemory = 2 * conn.ChunkSize
+	// mostBound is how many may wait whose server has begun to take them: 8. No other message can use these connections.
+	mostBound = 8
 )
 
 // enterWaitingRoom reports whether the message may wait for a model without keeping other mail out. The caller must
@@ -83,23 +85,22 @@ const (
 func (tx *transaction) enterWaitingRoom() (leave func(), mayWait bool) {
 	s, limits := tx.session.server, &tx.setup.Limits
 	size := max(int64(len(tx.message.window.chunks))*conn.ChunkSize+waitingMemory, limits.Memory/int64(limits.Sessions))
+	if tx.message.ready || tx.message.state == flowing {
+		size = max(size, limits.Memory/waitingShare/mostBound)
+	}
 	all := s.budget.waiting.Add(size)
 	return func() { s.budget.waiting.Add(-size) }, (all <= limits.Memory/waitingShare || all == size) && !s.strained()
 }
 
-// recordAnswer adds the model's vote and finding to a record.
+// recordAnswer adds the model's vote to a record.
 func (tx *transaction) recordAnswer(r *Record) {
-	a := tx.message.consultation.answer
-	if a.Word != "" {
-		r.Findings = append(r.Findings, a.Word.Finding())
-	}
-	if a.Word != "" || a.Cause != "" {
+	if a := tx.message.consultation.answer; a.Word != "" || a.Cause != "" {
 		r.Engines = append(r.Engines, a.Vote())
 	}
 }
 
 // hideAnswer gives modules the outcome that the message had without the model, so that they learn nothing from it.
-// If it has changed a decision, the outcome names its rule, and counts neither for nor against the sender.
+// If it has changed a decision, the outcome names its rule (sender.IsSwayed).
 func (tx *transaction) hideAnswer(v Verdict, o *filter.Outcome) {
 	m := tx.message
 	word := m.consultation.answer.Word
@@ -130,12 +131,8 @@ type unaided struct {
 
 // addAnswer decides again about c, which has led to j.d, with the model's answer.
 func (tx *transaction) addAnswer(c *policy.Case, j *judgement) {
-	word := tx.message.consultation.answer.Word
-	if word == "" {
-		return
-	}
 	without, forecast := j.d, c.Forecast.Action
-	j.d = llm.Decide(c, without, word, tx.decideCase)
+	j.d = llm.Decide(c, without, tx.message.consultation.answer.Word, tx.decideCase)
 	j.unaided = unaided{without.Rule, without.Score, without.Threshold}
 	j.swayed = j.d.Action != without.Action || j.d.Route != without.Route || c.Forecast.Action != forecast
 }

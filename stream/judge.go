@@ -14,14 +14,13 @@ import (
 // A judgement is what policy decided for one recipient.
 type judgement struct {
 	d        policy.Disposition
-	added    []policy.Finding // by lists and user rules
+	added    []policy.Finding // by lists, user rules and a language model
 	weight   policy.Weight
 	forecast policy.Forecast // after settleForecasts, only what shadow mode has prevented
 	first    int             // index of the first recipient about whom policy would be asked the same
 
-	// Only set if a language model has answered.
 	unaided unaided
-	swayed  bool // the answer has changed what becomes of the message
+	swayed  bool // a language model's answer has changed what becomes of the message
 }
 
 // openModules tells the modules that data begins, and who the recipients are.

@@ -23,7 +23,7 @@ var everydayCommands = [][2]string{
 
 // commandGroups have all other commands.
 var commandGroups = [][2]string{
-	{"try", "demo, scan, explain, gtube"},
+	{"try", "demo, scan, explain, llm, gtube"},
 	{"operate", "run, container, healthcheck, cluster, vault, outgoing, confirm"},
 	{"configure", "config, settings, directory, dkim, tls, dovecot"},
 	{"train", "reports, train, eval, feed, forget"},

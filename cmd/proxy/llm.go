@@ -5,12 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/llmtrial"
 	"sluice/cmd/proxy/internal/scan"
 	"sluice/cmd/proxy/internal/site"
+	"sluice/config"
 	"sluice/internal/filter/llm"
 	"sluice/internal/parse/mailfile"
 	"sluice/internal/ui/lesson"
@@ -50,7 +52,8 @@ type llmTestCommand struct {
 // Help is printed below the flags.
 func (*llmTestCommand) Help() string {
 	return "Examples:\n\n  sluice llm test --set llm.url=http://127.0.0.1:11434/v1 --set llm.model=NAME\n  sluice llm test /var/vmail/example.test/ann\n\n" +
-		"Excerpts of the sample go to the model, also those of senders whom Sluice knows. It exits with 0 only for the verdict \"use\"."
+		"Excerpts of the sample go to the model, also those of senders whom Sluice knows. The file's key goes only to the file's server; " +
+		"SLUICE_LLM__KEY names another. It exits with 0 only for the verdict \"use\"."
 }
 
 // Validate is called by the parser.
@@ -65,6 +68,9 @@ func (c *llmTestCommand) Run(a *app) error {
 	conf, err := c.load(a)
 	if err != nil {
 		return err
+	}
+	if c.namesOtherServer(a, conf) {
+		conf.LLMSettings.Key = ""
 	}
 	cases, err := c.readCases(a, conf)
 	if err != nil {
@@ -88,6 +94,17 @@ func (c *llmTestCommand) Run(a *app) error {
 		return exitCode(exitFailed)
 	}
 	return nil
+}
+
+// namesOtherServer reports whether the key is that of the file, and the server is not.
+func (c *llmTestCommand) namesOtherServer(a *app, conf *assemble.Loaded) bool {
+	if c.Config == "" || conf.LLMSettings == nil || conf.LLMSettings.Key == "" {
+		return false
+	}
+	own, err := load(config.Source{File: c.Config, Stdin: a.stdin, Environ: slices.DeleteFunc(slices.Clone(a.environ), func(v string) bool {
+		return strings.HasPrefix(v, "SLUICE_LLM__")
+	})})
+	return err == nil && own.LLMSettings != nil && own.LLMSettings.Key == conf.LLMSettings.Key && own.LLMSettings.Where() != conf.LLMSettings.Where()
 }
 
 // readCases returns a sample of the folders, or else the built-in examples.

@@ -170,10 +170,11 @@ func (c *client) ask(ctx context.Context, excerpt string, charge func() Cause) (
 
 // post makes one request. complaint is the beginning of the server's error, in lower case.
 func (c *client) post(ctx context.Context, body []byte) (a Answer, complaint string) {
-	r := (&http.Request{
-		Method: http.MethodPost, URL: c.URL, Header: http.Header{"Content-Type": {"application/json"}, "User-Agent": {"Sluice"}},
-		Body: io.NopCloser(bytes.NewReader(body)), ContentLength: int64(len(body)),
-	}).WithContext(ctx)
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.URL.String(), bytes.NewReader(body))
+	if err != nil {
+		return Answer{Cause: wrongURL}, ""
+	}
+	r.Header = http.Header{"Content-Type": {"application/json"}, "User-Agent": {"Sluice"}}
 	if c.Key != "" {
 		r.Header.Set("Authorization", "Bearer "+c.Key)
 	}

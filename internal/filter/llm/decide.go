@@ -18,12 +18,16 @@ func IsOff(p *policy.Snapshot, c *policy.Case) bool {
 
 // Decide returns policy's decision about c with a model's word, which counts for nobody whom the score spares: allowed
 // senders, postmasters, and recipients who have released the message. Policy must have decided about c before.
+// The word's finding is then among c.Added.
 func Decide(c *policy.Case, without policy.Disposition, w Word, decide func(*policy.Case) policy.Disposition) policy.Disposition {
 	if w == "" || c.Weight.Exempt {
 		return without
 	}
-	c.Findings = append(slices.Clip(c.Findings), w.Finding())
-	return decide(c)
+	f := w.Finding()
+	c.Findings = append(slices.Clip(c.Findings), f)
+	d := decide(c)
+	c.Added = append(c.Added, f)
+	return d
 }
 
 // Matters reports whether any answer changes what becomes of a message, or would without shadow mode.

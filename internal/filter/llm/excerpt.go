@@ -16,7 +16,7 @@ import (
 	"sluice/stream/mime"
 )
 
-// The limits of an excerpt. With them a request has some 500 tokens, and no context is too small for it.
+// The limits of an excerpt. With them a request has some 500 tokens.
 const (
 	textLength    = 700 // characters
 	subjectLength = 200

@@ -1,6 +1,7 @@
 package llm
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -93,7 +94,7 @@ var (
 	linkPattern = regexp.MustCompile(`(?i)([a-z]+://|www\.|[a-z0-9.-]+\.([a-z]{2,}|\d+\.\d+\.\d+)(:\d+)?[/?#][^\s.,)›])\S*`)
 	// localPattern matches the local part of an address. Scripts without blanks are left out, or it would take the sentence.
 	localPattern = regexp.MustCompile(`[\p{Latin}\p{Cyrillic}\p{Greek}\d._%+='"-]+@`)
-	tokenPattern = regexp.MustCompile(`[!-~]{33,}`) // longer than longestWord
+	tokenPattern = regexp.MustCompile(fmt.Sprintf(`[!-~]{%d,}`, longestWord+1))
 )
 
 // A mask removes from texts what does not leave the host.

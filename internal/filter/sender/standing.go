@@ -35,7 +35,7 @@ func PlacingOfRun(r *filter.Run) Placing {
 	return Placing{Sender: OfRun(r)}
 }
 
-// IsSwayed reports whether a language model's answer has decided an outcome, which then teaches nothing.
+// IsSwayed reports whether a language model's answer has decided an outcome.
 func IsSwayed(o *filter.Outcome) bool { return catalog.Find(o.Rule).IsIn(catalog.LLM) }
 
 // Disliked has an event if a message has findings that follow from people's reports. These may be one tenant's
@@ -94,6 +94,7 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	}
 	switch {
 	case released: // that counts for its tenant only
+	case IsSwayed(&o): // a model's word neither makes a sender known, nor keeps him from it
 	case clean:
 		m.Known.Seen(s.Name)
 	case bad, o.Verdict == "held" && !bySettings(viewInCommon(&o)) && (o.Common == nil || IsSpared(&o)):
@@ -157,6 +158,8 @@ func isStopped(o *filter.Outcome) bool {
 
 func judgeOutcome(o *filter.Outcome) (clean, bad bool) {
 	switch {
+	case IsSwayed(o): // its score is that without the model
+		return o.Verdict == "delivered" && ownScore(o) < doubtful, false
 	case bySettings(o):
 		return false, false
 	case isStopped(o):
@@ -166,7 +169,7 @@ func judgeOutcome(o *filter.Outcome) (clean, bad bool) {
 }
 
 // bySettings reports whether an outcome says nothing about the message: a local or learned finding, a list, an operator's rule,
-// a rule of SMTP, a warning, a language model, the sender's reputation, or a tenant's own reports or low threshold have decided.
+// a rule of SMTP, a warning, the sender's reputation, or a tenant's own reports or low threshold have decided.
 func bySettings(o *filter.Outcome) bool {
 	decides := func(local bool) bool {
 		return slices.ContainsFunc(o.Findings, func(f policy.Finding) bool { return f.Rule == o.Rule && (f.Local || f.Mild) == local })
@@ -175,7 +178,7 @@ func bySettings(o *filter.Outcome) bool {
 		return true
 	}
 	r := catalog.Find(o.Rule)
-	if r.IsIn(catalog.Reputation, catalog.Reports, catalog.Lists, catalog.User, catalog.Wire, catalog.LLM) || r.IsFixed() || r.Has(catalog.Warns) {
+	if r.IsIn(catalog.Reputation, catalog.Reports, catalog.Lists, catalog.User, catalog.Wire) || r.IsFixed() || r.Has(catalog.Warns) {
 		return true
 	}
 	if _, is := Disliked.LastOfOutcome(*o); is && (o.Threshold > 0 || r.IsIn(catalog.Fuzzy)) {

@@ -1,0 +1,188 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"sluice/cmd/proxy/internal/llmtrial"
+	"sluice/filter/literal"
+	"sluice/internal/testkit/llmtest"
+)
+
+func modelFlags(url string) []string {
+	return []string{"--set", "llm.url=" + url, "--set", "llm.model=m"}
+}
+
+// modelFile returns the flag for a configuration with a model. more has further keys of llm.
+func modelFile(t *testing.T, url, more string) string {
+	return "--config=" + filepath.Join(files(t, map[string]string{"c": baseConfig + fmt.Sprintf("llm: {url: %q, %s}\n", url, more)}), "c")
+}
+
+// knowExamples is the script of a model that is right about the built-in examples.
+func knowExamples(w http.ResponseWriter, r llmtest.Request) {
+	word := "good"
+	for _, x := range llmtrial.Examples() {
+		if before, _, _ := strings.Cut(x.Subject, "12"); x.Spam && strings.Contains(r.Excerpt, before) { // digits are masked
+			word = "spam"
+		}
+	}
+	llmtest.Say(word)(w, r)
+}
+
+func TestLLMTestOnExamples(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		script   llmtest.Script
+		code     int
+		requests int // 0: it may end early
+		want     string
+	}{
+		{knowExamples, exitDone, 24, "Verdict: use. It recognised 12 of 12 spam messages, and would tag 0 of 12"},
+		{llmtest.Say("spam"), exitFailed, 0, "Verdict: do not use. It would tag"},
+		{llmtest.Say("unsure"), exitFailed, 0, "Verdict: do not use. It recognised only 0 of"},
+		{llmtest.Say("canary"), exitFailed, 0, "none of the five words"},
+		{llmtest.Fail(401, "canary"), exitFailed, 3, "Verdict: do not use. The model could not be asked: its server does not accept the key. Correct llm.key.\n"},
+	} {
+		model := llmtest.Start(t, c.script)
+		code, out, stderr := command(t, "", "llm", "test", modelFile(t, model.URL, "model: m, key: canary-key"))
+		if made := len(model.Excerpts()); code != c.code || !strings.Contains(out, c.want) || strings.Contains(out+stderr, "canary") || c.requests > 0 && made != c.requests ||
+			!strings.Contains(stderr, `24 requests with built-in examples to the model "m" at `+strings.TrimSuffix(model.URL, "/v1")) {
+			t.Errorf("want %q: exit %d after %d requests\n%s%s", c.want, code, made, stderr, out)
+		}
+	}
+}
+
+// storedLetter returns the n-th of many different messages, as a server has stored it.
+func storedLetter(n int, to, subject string) string {
+	return fmt.Sprintf("Delivered-To: %s\nAuthentication-Results: mx.test; dkim=pass header.d=firm.test\nFrom: Bo <bo%d@firm.test>\nTo: <%[1]s>\n"+
+		"Date: Mon, 3 Jan 2022 10:00:00 +0000\nMessage-ID: <%[2]d@firm.test>\nSubject: %s\n\nHello, the minutes of our meeting are in the usual folder.\n", to, n, subject)
+}
+
+func TestLLMTestOnFolders(t *testing.T) {
+	t.Parallel()
+	mail := map[string]string{"ann/.Junk/cur/gtube": storedLetter(0, "ann@y.test", literal.GTUBE()), "ann/cur/odd": storedLetter(1, "ann@y.test", "Pills, as you asked")}
+	for n := range 30 {
+		mail[fmt.Sprint("ann/cur/", n)] = storedLetter(n, "ann@y.test", "Minutes")
+		mail[fmt.Sprint("bea/cur/", n)] = storedLetter(n, "bea@y.test", "canary")
+		mail[fmt.Sprint("ann/.Sent/cur/", n)] = storedLetter(n, "bo@firm.test", "canary")
+		mail[fmt.Sprint("ann/.Junk/cur/", n%9)] = storedLetter(n%9, "ann@y.test", "[SPAM] Pills")
+	}
+	model := llmtest.Start(t, func(w http.ResponseWriter, r llmtest.Request) {
+		llmtest.Say(map[bool]string{true: "spam", false: "good"}[strings.Contains(r.Excerpt, `"subject":"Pills`)])(w, r)
+	})
+	folder := files(t, mail)
+	conf := files(t, map[string]string{"c": baseConfig + "mailboxes: {bea@y.test: {rules: {llm.spam: {off: true}, llm.fraud: {off: true}}}}\n"})
+	test := func(more ...string) (r llmtrial.Result, stderr string, sent []string) {
+		before := len(model.Excerpts())
+		_, out, stderr := command(t, "", append(append([]string{"llm", "test", folder, "--json", "--config", filepath.Join(conf, "c")}, modelFlags(model.URL)...), more...)...)
+		_ = json.Unmarshal([]byte(out), &r)
+		return r, stderr, model.Excerpts()[before:]
+	}
+	r, stderr, sent := test()
+	if all := strings.Join(sent, "\n"); len(sent) != 40 || !strings.Contains(stderr, "40 requests with excerpts of your mail") ||
+		strings.Contains(all, "canary") || strings.Contains(all, `"from_authenticated":false`) {
+		t.Errorf("%s%s", stderr, all)
+	}
+	if got := fmt.Sprint(r.Verdict, r.Spam, r.Good, r.PromptTokens); got != "do not use{10 1 10 9 9 0} {31 0 1 31 1 0} 400" ||
+		len(r.Mistakes) != 1 || !strings.HasSuffix(r.Mistakes[0].Name, "odd") {
+		t.Errorf("%s, %v", got, r.Mistakes)
+	}
+	r, _, sent = test("--sample", "3")
+	if _, _, again := test("--sample", "3"); r.Good.Messages != 3 || r.Spam.Messages != 3 || r.IsUsable() || fmt.Sprint(again) != fmt.Sprint(sent) {
+		t.Errorf("a sample of 3: %+v\n%s\n%s", r, sent, again)
+	}
+	if _, stderr, sent := test("--dry-run"); len(sent) > 0 || !strings.Contains(stderr, "40 requests") {
+		t.Errorf("a dry run: %s%s", stderr, sent)
+	}
+}
+
+func TestLLMShow(t *testing.T) {
+	t.Parallel()
+	model := llmtest.Start(t, llmtest.Say("good"))
+	letter := storedLetter(1, "ann@y.test", "[SPAM] Code 4711 for ann@y.test")
+	for _, c := range []struct {
+		flags    []string
+		want, no string
+	}{
+		{nil, `\"subject\":\"Code #### for [recipient]\",\"text\":\"Hello, the minutes`, "4711"},
+		{[]string{modelFile(t, model.URL, "model: m, send: header, key: canary-key")}, `"model": "m"`, "minutes"},
+	} {
+		code, out, stderr := command(t, letter, append([]string{"llm", "show", "-"}, c.flags...)...)
+		if code != exitDone || !json.Valid([]byte(out)) || !strings.Contains(out, c.want) || strings.Contains(out, c.no) || strings.Contains(out, "canary") {
+			t.Errorf("exit %d\n%s%s", code, stderr, out)
+		}
+	}
+	if code, _, stderr := command(t, "From: a@x.test\n\n", "llm", "show", "-"); code != exitFailed || !strings.Contains(stderr, "neither subject nor text") || len(model.Excerpts()) > 0 {
+		t.Errorf("exit %d, %d requests: %s", code, len(model.Excerpts()), stderr)
+	}
+}
+
+func TestLLMSettings(t *testing.T) {
+	t.Parallel()
+	script := filepath.Join(t.TempDir(), "own.sh")
+	shellModule(t, script, "spam")
+	own := fmt.Sprintf("modules: [{name: llm, command: [/bin/bash, %q]}]\nrules: {llm.spam: {score: 2}}\n", script)
+	for _, c := range []struct {
+		extra, want string
+		code        int
+	}{
+		{`llm: {url: "https://api.example.test/canary/v1?k=canary", model: m, key: canary-key}`, `the text of strangers' mail go to the model "m" at https://api.example.test` + "\n", exitDone},
+		{`llm: {url: "http://ollama:11434/v1", model: "big:cloud", key: canary-key, send: header}`, "note: sender and subject of strangers' mail", exitDone},
+		{`llm: {url: "http://127.0.0.1:11434/v1", model: "big:cloud"}`, "on to ollama.com", exitDone},
+		{`llm: {url: "http://api.example.test/v1", model: m}`, "without https", exitWarnings},
+		{`llm: {model: m}`, `without "url"`, exitWarnings},
+		{`llm: {url: "http://api.example.test/v1", model: m, key: canary-key}`, "a key needs https", exitFailed},
+		{`llm: {url: "https://me:canary-key@api.example.test/v1", model: m}`, "into llm.key", exitFailed},
+		{`llm: {url: "localhost:11434", model: m}`, "want http://HOST:PORT/v1", exitFailed},
+		{`llm: {url: "http://localhost/v1"}`, `"model" is missing`, exitFailed},
+		{`llm: {url: "http://localhost/v1", model: m, deadline: 5m}`, "more than 2m", exitFailed},
+		{`llm: {url: "http://localhost/v1", model: m, per_day: 0}`, "per_day", exitFailed},
+		{`llm: {url: "http://localhost/v1", model: m, fields: {stream: true}}`, `"stream" cannot be set`, exitFailed},
+		{`llm: {url: "http://localhost/v1", model: m, ca: /no/such}`, "/no/such", exitFailed},
+		// Somebody's module may have had the name before ours.
+		{own, "good", exitDone},
+		{own + `llm: {url: "http://localhost/v1", model: m}`, "built-in", exitFailed},
+	} {
+		if code, out, _ := command(t, baseConfig+c.extra+"\n", "check-config", "--strict", "-"); code != c.code || !strings.Contains(out, c.want) || strings.Contains(out, "canary") {
+			t.Errorf("%s: exit %d\n%s", c.extra, code, out)
+		}
+	}
+}
+
+func TestLLMFieldsKeepTheirTypes(t *testing.T) {
+	t.Parallel()
+	text := baseConfig + `llm: {url: "http://localhost/v1", model: m, fields: {temperature: null, top_p: 0.5, reasoning_effort: none, stop: [a, b], kwargs: {think: false}}}` + "\n"
+	for range 2 { // the second time from its dump
+		conf := filepath.Join(files(t, map[string]string{"c": text}), "c")
+		_, out, stderr := command(t, storedLetter(1, "ann@y.test", "Minutes"), "llm", "show", "-", "--config", conf)
+		out = strings.Join(strings.Fields(out), "")
+		for _, want := range []string{`"top_p":0.5`, `"reasoning_effort":"none"`, `"stop":["a","b"]`, `"kwargs":{"think":false}`} {
+			if !strings.Contains(out, want) || strings.Contains(out, "temperature") {
+				t.Errorf("no %s in %s%s", want, stderr, out)
+			}
+		}
+		_, text, _ = command(t, "", "config", "dump", "--config", conf)
+	}
+}
+
+func TestLLMTestSendsAKeyOnlyToItsServer(t *testing.T) {
+	tell := func(w http.ResponseWriter, r llmtest.Request) {
+		llmtest.Fail(map[bool]int{true: 402, false: 401}[r.Header.Get("Authorization") != ""], "")(w, r)
+	}
+	own, other := llmtest.Start(t, tell), llmtest.Start(t, tell)
+	want := func(url string, hasKey bool) {
+		t.Helper()
+		_, out, stderr := command(t, "", "llm", "test", modelFile(t, own.URL, "model: m, key: canary-key"), "--set", "llm.url="+url)
+		if strings.Contains(out, "quota") != hasKey {
+			t.Error(stderr, out)
+		}
+	}
+	want(own.URL, true)
+	want(other.URL, false)
+	t.Setenv("SLUICE_LLM__KEY", "canary-other")
+	want(other.URL, true)
+}
