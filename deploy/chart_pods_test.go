@@ -79,7 +79,7 @@ func mountVolumes(t *testing.T, program string, pod corev1.PodSpec) string {
 		"s": {"cluster": strings.Repeat("s", 32), "next": strings.Repeat("n", 32), "console": strings.Repeat("c", 32)},
 		"t": pair, "out": pair, "ca": {"ca.crt": certificate}, "r": {"url": "rediss://redis.test:6379"},
 		"s3": {"access_key": "name", "secret_key": "key"}, "passwords": {"office": strings.Repeat("p", 32)},
-		"v": {"new": vaultKey(), "old": vaultKey()},
+		"v": {"new": vaultKey(), "old": vaultKey()}, "ai": {"key": "sk-1\n"},
 	}
 	root := t.TempDir()
 	for _, mount := range pod.Containers[0].VolumeMounts {

@@ -28,6 +28,8 @@ const (
 		config: {hostname: mx.test, shutdown: {delay: 30s}, console: {url: "https://filter.test"}, limits: {memory: 2GiB}, routes: [{domains: [a.test], mx: true}]}}`
 	twoSecrets = `{image: i, secret: s, config: {hostname: mx.test, routes: [{domains: [a.test], mx: true}],
 		cluster: {secret: ["${file:/run/secrets/sluice/cluster}", "${file:/run/secrets/sluice/next}"]}}}`
+	withModel = `{image: i, replicas: 1, llm: {url: "http://ollama.models.svc:11434/v1", model: "small:4b", send: header, secret: ai},
+		config: {hostname: mx.test, llm: {per_day: 100}, routes: [{domains: [a.test], mx: true}]}}`
 	provider = `{image: registry.test/sluice:1, secret: s, tlsSecret: t, extraSecrets: [passwords], tenantConfigMaps: [tenants-a, tenants-b],
 		redis: {secret: r, caSecret: ca, clientCertSecret: t}, vault: {secret: v, keys: [new, old]},
 		stores: [{name: eu, url: "https://s3.test", bucket: mail, secret: s3, caSecret: ca}, {name: us, url: "https://s3.test", bucket: more, credentials: role},
@@ -60,6 +62,7 @@ func TestChart(t *testing.T) {
 		"only folders":      {`{image: i, replicas: 1, tenantConfigMaps: [a], config: {hostname: mx.test}}`, 5, "10s"},
 		"platform":          {platform, 16, "10s"},
 		"two secrets":       {twoSecrets, 5, "10s"},
+		"language model":    {withModel, 5, "10s"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			objects, err := render(c.values)
@@ -144,6 +147,12 @@ func TestChartExplainsWrongValues(t *testing.T) {
 		{provider, "secret: r, =", "redis.secret is missing"},
 		{provider, "redis_wait: 50ms=redis: x", "config.cluster.redis comes from the value redis"},
 		{provider, "held: 7d=key: x", "config.vault.key comes from the value vault"},
+		{withModel, `model: "small:4b", =`, "llm.model is missing"},
+		{withModel, "http://=", "at '/llm/url'"},
+		{withModel, "send: header=send: all", "at '/llm/send'"},
+		{withModel, "secret: ai=key: sk-1", "additional properties 'key' not allowed"},
+		{withModel, "per_day: 100=key: x", "config.llm.key comes from the value llm"},
+		{one, `config: {=llm: {send: header}, config: {llm: {url: "https://ai.test/v1", model: m}, `, "llm.url is missing"},
 		{provider, "secret: s3, =", "stores[0].secret is missing"},
 		{provider, "secret: s3, =secret_key: x, ", "additional properties 'secret_key' not allowed"},
 		{provider, "relay: [{ipBlock: {cidr: 10.0.0.0/24}}]=relay: []", "networkPolicy.relay is missing"},
@@ -232,6 +241,30 @@ func TestGracePeriodFollowsShutdown(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%s: %d s, want %d: %v", more, got, want, err)
+		}
+	}
+}
+
+func TestLanguageModelFollowsItsURL(t *testing.T) {
+	for values, want := range map[string]string{
+		withModel: "llm:\n  key: ${file:/run/secrets/llm/key}\n  model: small:4b\n  per_day: 100\n  send: header\n  url: http://ollama.models.svc:11434/v1\nroutes:",
+		strings.Replace(withModel, "http://ollama.models.svc:11434/v1", "", 1): "llm:\n  per_day: 100\nroutes:",
+	} {
+		objects, err := render(values)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, object := range objects {
+			switch object := object.(type) {
+			case *corev1.ConfigMap:
+				if got := object.Data["sluice.yaml"]; !strings.Contains(got, want) {
+					t.Errorf("%q is not in:\n%s", want, got)
+				}
+			case *appsv1.Deployment:
+				if volumes := object.Spec.Template.Spec.Volumes; (len(volumes) == 2) != (values == withModel) {
+					t.Errorf("only a model that is on needs its Secret: %v", volumes)
+				}
+			}
 		}
 	}
 }

@@ -48,6 +48,14 @@ vault:
   secret: ""    # a Secret with what "sluice vault key" prints
   keys: [key]   # the keys in that Secret: the first seals, all open
 
+# A language model that reads excerpts of strangers' mail, see docs/language-model.md. Its other keys go into config.llm.
+# The chart does not test it: run "sluice llm test" in a pod.
+llm:
+  url: ""      # such as http://ollama.models.svc:11434/v1; unset: no model is asked
+  model: ""
+  send: ""     # text, or header for no word of the body; unset: text
+  secret: ""   # a Secret whose key "key" has the API key of that server
+
 service:
   type: LoadBalancer
   annotations: {}

@@ -13,6 +13,7 @@
 {{- if .caSecret }}{{ $secrets = append $secrets (list (print "store-ca-" $i) .caSecret (list "ca.crt")) }}{{ end }}
 {{- end }}
 {{- if (.Values.vault).secret }}{{ $secrets = append $secrets (list "vault" .Values.vault.secret (.Values.vault.keys | default (list "key"))) }}{{ end }}
+{{- if and (.Values.llm).url (.Values.llm).secret }}{{ $secrets = append $secrets (list "llm" .Values.llm.secret (list "key")) }}{{ end }}
 {{- if and (.Values.relay).enabled (.Values.relay).tlsSecret }}{{ $secrets = append $secrets (list "relay-tls" .Values.relay.tlsSecret (list "tls.crt" "tls.key")) }}{{ end }}
 {{- range $secrets }}
 - path: /run/secrets/{{ index . 0 }}
@@ -55,6 +56,19 @@
 {{- $keys := list }}
 {{- range .Values.vault.keys | default (list "key") }}{{ $keys = append $keys (printf "${file:/run/secrets/vault/%s}" .) }}{{ end }}
 {{- $_ := set $config "vault" (set ($config.vault | default dict) "key" $keys) }}
+{{- end }}
+{{- if (.Values.llm).url }}
+{{- if not .Values.llm.model }}{{ fail "llm.model is missing: the name of a model that the server has" }}{{ end }}
+{{- $llm := pick .Values.llm "url" "model" "send" }}
+{{- if .Values.llm.secret }}{{ $_ := set $llm "key" "${file:/run/secrets/llm/key}" }}{{ end }}
+{{- range $key, $value := $llm }}
+{{- if $value }}
+{{- if hasKey ($config.llm | default dict) $key }}{{ fail (printf "config.llm.%s comes from the value llm: set only one of them" $key) }}{{ end }}
+{{- $_ := set $config "llm" (set ($config.llm | default dict) $key $value) }}
+{{- end }}
+{{- end }}
+{{- else if and ($config.llm).url (or (.Values.llm).model (.Values.llm).send (.Values.llm).secret) }}
+{{- fail "llm.url is missing: the other values of llm do not apply to config.llm.url" }}
 {{- end }}
 {{- if and .Values.stores (not ($config.console).secret) }}
 {{- if not .Values.secret }}{{ fail "secret is missing: its key console encrypts what the stores keep" }}{{ end }}
