@@ -32,18 +32,23 @@ type setupFlags struct {
 	Clamd     string   `help:"Ask clamd: yes, no, or its address. Default: if it answers." placeholder:"WHERE"`
 	TLSCert   string   `name:"tls-cert" help:"A certificate that you have. Without it and --acme, one is self-signed." placeholder:"FILE"`
 	TLSKey    string   `name:"tls-key" help:"Its key." placeholder:"FILE"`
+	LLMURL    string   `name:"llm-url" help:"Send excerpts of strangers' mail to a language model there, such as http://127.0.0.1:11434/v1, if it passes a test. no turns it off." placeholder:"URL|no"`
+	LLMModel  string   `name:"llm-model" help:"The model's name at that server." placeholder:"NAME"`
+	LLMKey    string   `name:"llm-key" help:"A file with that server's API key, which setup copies. A new URL drops the old key." placeholder:"FILE"`
+	LLMSend   string   `name:"llm-send" help:"What the model gets: with header, only sender and subject. Default: text." placeholder:"text|header"`
 }
 
 type setupCommand struct {
 	Answers setupFlags `embed:""`
-	Apply   bool       `help:"Write the files and start the service, as root. No file is overwritten."`
+	Apply   bool       `help:"Write the files and start the service, as root. No file is overwritten, except to change the language model."`
 	WayBack bool       `help:"Only print the commands that take Sluice out of this host's mail flow."`
 }
 
 // Help is printed below the flags.
 func (*setupCommand) Help() string {
-	return "Examples:\n\n  sluice setup example.test\n  sluice setup --apply\n\n" +
-		"The first prints a plan and changes nothing. It asks what no flag has answered; at the end of input the defaults count, which agree to no terms."
+	return "Examples:\n\n  sluice setup example.test\n  sluice setup --apply\n  sluice setup --llm-url http://127.0.0.1:11434/v1 --llm-model NAME\n\n" +
+		"The first prints a plan and changes nothing. It asks what no flag has answered; at the end of input the defaults count, which agree to no terms. " +
+		"The last is for a host that is set up already: it plans a change of the language model alone."
 }
 
 // Validate is called by the parser.
@@ -51,7 +56,7 @@ func (c *setupCommand) Validate() error {
 	if c.WayBack && (c.Apply || len(c.Answers.Domains) > 0) {
 		return errors.New("--way-back only prints commands; leave out domains and --apply")
 	}
-	if len(c.Answers.Domains) == 0 && !c.Apply && !c.WayBack {
+	if len(c.Answers.Domains) == 0 && !c.Apply && !c.WayBack && !(*setup.Answers)(&c.Answers).HasLLM() {
 		return errors.New("name the domain that you receive mail for, such as example.test")
 	}
 	return (*setup.Answers)(&c.Answers).Check()
@@ -60,6 +65,16 @@ func (c *setupCommand) Validate() error {
 func (c *setupCommand) Run(a *app) error {
 	if c.WayBack {
 		return setup.PrintWayBack(a.ctx, setup.ThisHost(), a.stdout)
+	}
+	switch change, err := setup.NewLLMChange(setup.ThisHost(), setup.Answers(c.Answers), c.Apply); {
+	case err != nil:
+		return err
+	case change != nil && c.Apply:
+		ctx, stop := catchInterrupt(a.ctx)
+		defer stop()
+		return change.Apply(ctx, a.stdout)
+	case change != nil:
+		return change.Propose(a.stdout)
 	}
 	plan, err := setup.NewPlan(a.ctx, setup.ThisHost(), setup.Answers(c.Answers), c.Apply, a.stdin, a.stdout)
 	if err != nil {
@@ -72,11 +87,11 @@ func (c *setupCommand) Run(a *app) error {
 	err = plan.Apply(ctx, a.stdout)
 	stop()
 	pattern, folders := plan.FoldersToLearn()
-	if err != nil || len(folders) == 0 {
+	if err != nil && !errors.Is(err, setup.ErrWithoutLLM) || len(folders) == 0 {
 		return err
 	}
 	fmt.Fprintf(a.stdout, "\nLearning from %s. Sluice runs even if this fails or you end it; \"sluice learn\" does it again.\n", pattern)
-	return (&learnCommand{Folders: folders, adminFlags: adminFlags{Config: setup.ConfigFile}}).Run(a)
+	return errors.Join(err, (&learnCommand{Folders: folders, adminFlags: adminFlags{Config: setup.ConfigFile}}).Run(a))
 }
 
 // catchInterrupt lets a signal end the context in place of the program, which can then take back what it has written.

@@ -15,9 +15,13 @@ func TestVersionFlag(t *testing.T) {
 
 func TestSetupUsage(t *testing.T) {
 	for args, want := range map[string]string{
-		"setup":                    "name the domain",
-		"setup localhost":          "a name with a dot",
-		"setup y.test --store=all": "--store: want mail, settings or nothing",
+		"setup":                            "name the domain",
+		"setup localhost":                  "a name with a dot",
+		"setup y.test --store=all":         "--store: want mail, settings or nothing",
+		"setup --llm-url ollama:11434":     "--llm-url: want http://",
+		"setup --llm-url no --llm-model m": "leave out --llm-model",
+		"setup --llm-key sk-walrus":        "--llm-key: no such file or directory; want a file",
+		"setup --llm-send all":             "--llm-send: want text or header",
 	} {
 		if code, _, errs := command(t, "", strings.Fields(args)...); code != exitUsage || !strings.Contains(errs, want) {
 			t.Errorf("%s: exit %d, %s", args, code, errs)

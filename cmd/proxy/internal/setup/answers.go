@@ -37,6 +37,10 @@ type Answers struct {
 	Clamd     string   `json:"clamd,omitempty"`
 	TLSCert   string   `json:"tls_cert,omitempty"`
 	TLSKey    string   `json:"tls_key,omitempty"`
+	LLMURL    string   `json:"llm_url,omitempty"`
+	LLMModel  string   `json:"llm_model,omitempty"`
+	LLMKey    string   `json:"llm_key,omitempty"`
+	LLMSend   string   `json:"llm_send,omitempty"`
 }
 
 const (
@@ -70,6 +74,10 @@ func (a *Answers) listFields() []field {
 		{"clamd", &a.Clamd, parseEngine},
 		{"tls-cert", &a.TLSCert, parseFile},
 		{"tls-key", &a.TLSKey, parseFile},
+		{"llm-url", &a.LLMURL, parseLLMURL},
+		{"llm-model", &a.LLMModel, parseLLMModel},
+		{"llm-key", &a.LLMKey, parseLLMKey},
+		{"llm-send", &a.LLMSend, parseLLMSend},
 	}
 }
 
@@ -99,6 +107,8 @@ func (a *Answers) Check() (err error) {
 		return errors.New("--acme=yes and --tls-cert both give the certificate; leave out one")
 	case a.ACME == yes && a.Store == storeNothing:
 		return errors.New("--acme=yes has to keep its certificate; choose --store=settings, which stores no mail, or --acme=no")
+	case a.LLMURL == no && a.LLMModel+a.LLMKey+a.LLMSend != "":
+		return errors.New("--llm-url=no turns the language model off; leave out --llm-model, --llm-key and --llm-send")
 	}
 	return nil
 }
@@ -237,9 +247,9 @@ func (a *Answers) formatLine() string {
 	return answersMark + string(text) + "\n"
 }
 
-// formatConfigLine leaves out the answer about Dovecot, whose files come and go apart from the configuration.
+// formatConfigLine leaves out the answers about Dovecot and the language model, which come and go apart from the rest.
 func (a *Answers) formatConfigLine() string {
-	rest := *a
+	rest := a.withoutLLM()
 	rest.Dovecot = ""
 	return rest.formatLine()
 }
@@ -249,7 +259,7 @@ func readAnswers(file string) *Answers {
 	text, _ := os.ReadFile(file) // then it has none
 	for line := range strings.Lines(string(text)) {
 		var a Answers
-		if rest, found := strings.CutPrefix(line, answersMark); found && json.Unmarshal([]byte(rest), &a) == nil && len(a.Domains) > 0 {
+		if rest, found := strings.CutPrefix(line, answersMark); found && json.Unmarshal([]byte(rest), &a) == nil && (len(a.Domains) > 0 || a.HasLLM()) {
 			return &a
 		}
 	}
@@ -260,8 +270,11 @@ func readAnswers(file string) *Answers {
 func (a *Answers) recall(h *Host, files ...string) {
 	for _, file := range files {
 		earlier := readAnswers(h.path(file))
-		if earlier == nil || len(a.Domains) > 0 && !slices.Equal(a.Domains, earlier.Domains) {
+		if earlier == nil || len(earlier.Domains) == 0 || len(a.Domains) > 0 && !slices.Equal(a.Domains, earlier.Domains) {
 			continue
+		}
+		if a.LLMURL != "" && a.LLMURL != earlier.LLMURL { // the key was for another server
+			*earlier = earlier.withoutLLM()
 		}
 		a.Domains = earlier.Domains
 		old := earlier.listFields()

@@ -36,6 +36,7 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 			"Its files are complete, and stay. Fix the cause, and run \"sluice setup --apply\" again.")
 	}
 	_ = os.Remove(p.host.path(answersFile)) // the configuration has the same
+	model := p.applyLLM(ctx, out)           // before the link, which expires
 	link, err := p.host.Run(ctx, nil, thisProgram, "console", "--config", p.host.path(ConfigFile))
 	if err != nil {
 		link = fmt.Sprintf("none, as the service does not answer (%v)", err)
@@ -46,9 +47,9 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 	}
 	p.printNextSteps(out, w.made, found, strings.TrimSpace(link))
 	if junk != nil {
-		return fmt.Errorf("the service runs, but without Junk filing. Fix this, and run \"sluice dovecot add\": %w", junk)
+		return errors.Join(fmt.Errorf("the service runs, but without Junk filing. Fix this, and run \"sluice dovecot add\": %w", junk), model)
 	}
-	return nil
+	return model
 }
 
 // explain returns the error of Apply. It has the way back if Postfix has left port 25, as nothing listens there.

@@ -31,10 +31,11 @@ type Plan struct {
 	isMX        bool     // the first domain's MX leads here
 	domains     []string // those named, and the others that Postfix takes
 	server      server
-	postfix     *postfix // nil: this host has none
-	isBehind    bool     // that Postfix is the server
-	dovecot     *dovecot // nil: nothing is added to it
-	relay       string   // where Sluice takes outgoing mail; empty: nowhere
+	postfix     *postfix   // nil: this host has none
+	isBehind    bool       // that Postfix is the server
+	dovecot     *dovecot   // nil: nothing is added to it
+	llm         *LLMChange // nil: no flag is about a language model
+	relay       string     // where Sluice takes outgoing mail; empty: nowhere
 	clamd       string
 	spamd       string
 	dnsLists    []string
@@ -89,6 +90,7 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	p.findLists(ctx)
 	p.checkLearning()
 	p.checkDovecot(ctx)
+	p.checkLLM()
 	p.checkCertbot()
 	p.checkPromises(ctx)
 	p.checkAccess()
@@ -259,10 +261,12 @@ func (p *Plan) planServer(ctx context.Context, address string) {
 	}
 }
 
+// draftConfig is the least that a configuration needs.
+const draftConfig = "hostname: setup.invalid\nlisteners: [{address: \":25\"}]\nroutes: [{domains: [setup.invalid], mx: true}]\n"
+
 // loadDraft loads some settings, so that the probes of check-config can try them.
 func loadDraft(settings string) (*assemble.Loaded, error) {
-	const rest = "hostname: setup.invalid\nlisteners: [{address: \":25\"}]\nroutes: [{domains: [setup.invalid], mx: true}]\n"
-	l, found := assemble.Load(config.Source{File: "-", Stdin: strings.NewReader(rest + settings)})
+	l, found := assemble.Load(config.Source{File: "-", Stdin: strings.NewReader(draftConfig + settings)})
 	if errs, _ := found.Split(); len(errs) > 0 {
 		return nil, errs
 	}
@@ -373,6 +377,9 @@ func (p *Plan) checkFiles() {
 	}
 	if len(inTheWay) > 0 {
 		p.failf("Setup overwrites no file, and other settings are in %s. Edit them there, or move that away to begin anew; secrets and stored mail stay.", strings.Join(inTheWay, " and "))
+		if p.answers.HasLLM() {
+			p.failf("To change only the language model, leave out the domains and all other flags.")
+		}
 	}
 	if stored, _ := os.ReadDir(h.path(stateFolder)); len(stored) > 0 && p.stores() && !h.has(consoleSecret) {
 		p.failf("%s has data, but %s, which sealed it, is missing. Put that file back, or empty the folder.", stateFolder, consoleSecret)

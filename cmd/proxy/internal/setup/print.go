@@ -24,6 +24,12 @@ func (p *Plan) Propose(out io.Writer) error {
 		if p.host.mayAddDovecot() {
 			fmt.Fprintln(out, `"sluice dovecot add" installs Junk filing and Junk learning.`)
 		}
+		if p.llm != nil {
+			return p.llm.Propose(out)
+		}
+		if p.answers.HasLLM() {
+			return errors.New(strings.Join(p.problems, "\n"))
+		}
 		return nil
 	}
 	p.printFindings(out)
@@ -46,15 +52,23 @@ func (p *Plan) Propose(out io.Writer) error {
 		p.dovecot.print(out)
 		fmt.Fprintln(out, `"sluice dovecot add --dry-run" prints their content.`)
 	}
-	next := "sluice setup --apply"
-	if !p.host.IsRoot || placeFile(p.host.path(answersFile), []byte(p.answers.formatLine()), 0o600, -1, os.Rename) != nil {
-		next = p.answers.formatCommand() + " --apply"
+	if p.llm != nil && p.llm.isOn() {
+		fmt.Fprintf(out, "\n%s\nAfter the start, --apply tests it with made-up messages, and turns it on only if it passes.\n", p.llm.describe())
 	}
+	next := p.answers.note(p.host)
 	if len(p.move) > 0 {
 		fmt.Fprintf(out, "\nPostfix has to leave port 25 first. Senders try again while it is closed. As root:\n%s", formatCommands(p.move...))
 	}
 	fmt.Fprintf(out, "\nTo go on, as root:\n%s", formatCommands(next))
 	return nil
+}
+
+// note keeps the answers for Apply if it can, and returns the command that applies them.
+func (a *Answers) note(h *Host) string {
+	if !h.IsRoot || placeFile(h.path(answersFile), []byte(a.formatLine()), 0o600, -1, os.Rename) != nil {
+		return a.formatCommand() + " --apply"
+	}
+	return "sluice setup --apply"
 }
 
 func (p *Plan) printFindings(out io.Writer) {
@@ -115,9 +129,12 @@ func (p *Plan) printFindings(out io.Writer) {
 const junkRule = `New-TransportRule -Name "Tagged by Sluice" -HeaderContainsMessageHeader "X-Spam-Flag" -HeaderContainsWords "YES" -SetSCL 6`
 
 func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, link string) {
-	if p.isWritten {
+	switch {
+	case p.isWritten && p.llm != nil:
+		fmt.Fprintf(out, "Sluice runs. %s is from an earlier setup, and stays as it is apart from llm.\n", ConfigFile)
+	case p.isWritten:
 		fmt.Fprintf(out, "Sluice runs. %s is from an earlier setup, and stays as it is.\n", ConfigFile)
-	} else {
+	default:
 		p.printFindings(out)
 		fmt.Fprintf(out, "\nSluice runs in shadow mode. These files are new:\n%s", formatCommands(made...))
 	}

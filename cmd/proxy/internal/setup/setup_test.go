@@ -293,9 +293,13 @@ func TestFailuresNameCauseAndRemedyAndLeaveNothing(t *testing.T) {
 		"no root":           {func(h *fakeHost, _ *Answers) { h.IsRoot = false }, []string{"only root", "sudo"}},
 		"no plan":           {func(_ *fakeHost, a *Answers) { a.Domains = nil }, []string{"no plan yet", "sluice setup example.test"}},
 		"own file":          {func(h *fakeHost, _ *Answers) { h.write(ConfigFile, "hostname: mine.test\n") }, []string{"overwrites no file", "move that away"}},
-		"own drop-in":       {func(h *fakeHost, _ *Answers) { h.write(dropInFile, "[Service]\n") }, []string{"overwrites no file", dropInFile}},
-		"lost secret":       {func(h *fakeHost, a *Answers) { h.write(stateFolder+"/x", ""); a.Store = storeMail }, []string{"is missing", "Put that file back"}},
-		"foreign key":       {func(h *fakeHost, _ *Answers) { h.write(tlsKey, "no key") }, []string{tlsKey, "move it away"}},
+		"own file and a model": {func(h *fakeHost, a *Answers) {
+			h.write(ConfigFile, "hostname: mine.test\n")
+			a.LLMURL = no
+		}, []string{"only the language model, leave out the domains"}},
+		"own drop-in": {func(h *fakeHost, _ *Answers) { h.write(dropInFile, "[Service]\n") }, []string{"overwrites no file", dropInFile}},
+		"lost secret": {func(h *fakeHost, a *Answers) { h.write(stateFolder+"/x", ""); a.Store = storeMail }, []string{"is missing", "Put that file back"}},
+		"foreign key": {func(h *fakeHost, _ *Answers) { h.write(tlsKey, "no key") }, []string{tlsKey, "move it away"}},
 		"check fails": {func(h *fakeHost, _ *Answers) {
 			h.outputs[thisProgram+" check-config"] = `{"severity":"error","message":"open x: permission denied"}`
 		}, []string{"as the service's user", "open x", "mode 640"}},
