@@ -3,13 +3,18 @@ package main
 import (
 	"context"
 	"errors"
+	"io"
+	"os"
+	"sync"
+	"syscall"
 	"time"
 
+	"sluice/cmd/proxy/internal/daemon"
 	"sluice/cmd/proxy/internal/setup"
 )
 
 type containerCommand struct {
-	Check bool `help:"Only write and check the files, and fail if the mail server does not answer."`
+	Check bool `help:"Only write and check the files, test a new language model, and fail if the mail server does not answer."`
 }
 
 // Help is printed below the flags.
@@ -26,7 +31,10 @@ func (c *containerCommand) Run(a *app) error {
 		retry = time.Tick(serverRetry)
 	}
 	ctx, stop := catchInterrupt(a.ctx)
-	err := setup.PrepareContainer(ctx, setup.ThisHost(), a.environ, retry, a.stderr)
+	model, err := setup.PrepareContainer(ctx, setup.ThisHost(), a.environ, retry, a.stderr)
+	if model != nil && c.Check {
+		model.Await(ctx, nil, a.stdout)
+	}
 	if err == nil {
 		err = ctx.Err()
 	}
@@ -39,5 +47,23 @@ func (c *containerCommand) Run(a *app) error {
 	case c.Check:
 		return (&checkConfigCommand{File: setup.ConfigFile}).Run(a)
 	}
-	return (&runCommand{Config: setup.ConfigFile}).Run(a)
+	signals := daemon.CatchSignals()
+	var testing sync.WaitGroup
+	defer testing.Wait()
+	ctx, stop = context.WithCancel(a.ctx)
+	defer stop()
+	if model != nil {
+		testing.Go(func() { reloadOncePassed(ctx, model, signals, a.stderr) })
+	}
+	return (&runCommand{Config: setup.ConfigFile}).serve(a, signals)
+}
+
+// reloadOncePassed runs beside the proxy, so that no mail waits for the test of a language model.
+func reloadOncePassed(ctx context.Context, model *setup.UntestedLLM, signals chan<- os.Signal, out io.Writer) {
+	if model.Await(ctx, time.After, out) {
+		select {
+		case signals <- syscall.SIGHUP:
+		case <-ctx.Done():
+		}
+	}
 }

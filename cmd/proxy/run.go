@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/daemon"
@@ -13,8 +14,9 @@ type runCommand struct {
 }
 
 // Run serves until a signal ends it.
-func (c *runCommand) Run(a *app) error {
-	signals := daemon.CatchSignals()
+func (c *runCommand) Run(a *app) error { return c.serve(a, daemon.CatchSignals()) }
+
+func (c *runCommand) serve(a *app, signals chan os.Signal) error {
 	src := c.source(a, c.Config)
 	conf, found := assemble.Load(src)
 	errs, warnings := found.Split()

@@ -28,10 +28,11 @@ const (
 
 // PrepareContainer writes ConfigFile by the variables of environ, and the keys that are missing. While the mail server
 // cannot be used, it prints why and tries again at each tick of retry; if retry is nil, it fails. Each error is one line.
-func PrepareContainer(ctx context.Context, h *Host, environ []string, retry <-chan time.Time, out io.Writer) error {
+// A language model that has not passed its test yet is left out, and returned.
+func PrepareContainer(ctx context.Context, h *Host, environ []string, retry <-chan time.Time, out io.Writer) (*UntestedLLM, error) {
 	a, err := readVariables(environ)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	a.Operator = cmp.Or(a.Operator, "postmaster@"+a.Domains[0])
 	// Engines and DNS lists are not tried: those that start beside this container would be left out until its next start.
@@ -43,22 +44,30 @@ func PrepareContainer(ctx context.Context, h *Host, environ []string, retry <-ch
 		p.relay = ":2526"
 	}
 	if err := p.checkMounts(); err != nil {
-		return err
+		return nil, err
+	}
+	model, err := p.planContainerLLM(environ)
+	if err != nil {
+		return nil, err
 	}
 	if h.has(ownConfig) {
 		p.notef("%s is the configuration. The variables %s* only decide which keys are made.", ownConfig, variablePrefix)
 	} else if err := p.awaitServer(ctx, retry, out); err != nil {
-		return err
+		return nil, err
 	}
 	for _, f := range p.listFiles() {
 		if err := p.writeInContainer(f); err != nil {
-			return fmt.Errorf("write %s: %w", p.locate(f.name), err)
+			return nil, fmt.Errorf("write %s: %w", p.locate(f.name), err)
 		}
+	}
+	if model != nil && model.hasPassed(environ) {
+		p.notef("%s", describeLLM(model.conf))
+		model, err = nil, model.turnOn()
 	}
 	for _, note := range p.notes {
 		fmt.Fprintln(out, "Note:", note)
 	}
-	return nil
+	return model, err
 }
 
 // locate returns the path of one of setup's files. A container's one volume has both the keys and the store.

@@ -21,6 +21,11 @@ func newContainer(t *testing.T) *fakeHost {
 }
 
 func (h *fakeHost) prepare(variables ...string) error {
+	_, err := h.prepareLLM(variables...)
+	return err
+}
+
+func (h *fakeHost) prepareLLM(variables ...string) (*UntestedLLM, error) {
 	return PrepareContainer(h.t.Context(), &h.Host, append([]string{"SETUP_DOMAINS=y.test", "SETUP_SERVER=" + h.server}, variables...), nil, io.Discard)
 }
 
@@ -75,6 +80,8 @@ func TestContainerErrorsAreOneLine(t *testing.T) {
 		{"SETUP_DOMAIN=y.test", "", `"SETUP_DOMAIN" is unknown`},
 		{"SETUP_MORE_DNS_LISTS=all", "", "SETUP_MORE_DNS_LISTS: want yes or no"},
 		{"SETUP_ACME=yes", "", "choose SETUP_STORE=settings"},
+		{"SETUP_LLM_URL=ollama:11434", "", "SETUP_LLM_URL: want http://HOST:PORT/v1"},
+		{"SETUP_LLM_URL=http://ollama:11434/v1", "", "SETUP_LLM_MODEL is not set"},
 		{"SETUP_CLAMD=yes", "", "SETUP_CLAMD: this container has no clamd"},
 		{"SETUP_SERVER=gone.y.test", "", "name another with SETUP_SERVER."},
 		{"SETUP_STORE=mail", stateFolder, "Mount a writable volume"},
@@ -104,7 +111,7 @@ func TestContainerSaysOnceWhyItWaits(t *testing.T) {
 		retry <- time.Time{}
 	}()
 	var out strings.Builder
-	err := PrepareContainer(ctx, &h.Host, []string{"SETUP_DOMAINS=y.test", "SETUP_SERVER=" + h.startFar(&smtptest.Server{})}, retry, &out)
+	_, err := PrepareContainer(ctx, &h.Host, []string{"SETUP_DOMAINS=y.test", "SETUP_SERVER=" + h.startFar(&smtptest.Server{})}, retry, &out)
 	files, _ := os.ReadDir(h.path(configFolder))
 	if !errors.Is(err, context.Canceled) || strings.Count(out.String(), "SETUP_CLEAR_TEXT=yes") != 1 || len(files) > 0 {
 		t.Error(err, out.String(), files)

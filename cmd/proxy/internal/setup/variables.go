@@ -28,7 +28,7 @@ func replaceFlags(message string) string {
 // readVariables returns the checked answers of a container's environment. Clamd and Spamd are addresses or empty.
 func readVariables(environ []string) (a Answers, err error) {
 	var domains string
-	known := map[string]*string{nameVariable("domains"): &domains}
+	known := map[string]*string{nameVariable("domains"): &domains, passedVariable: new(string)}
 	for _, f := range a.listFields() {
 		if f.value != &a.Learn && f.value != &a.Dovecot { // these need the host's files
 			known[nameVariable(f.flag)] = f.value
@@ -46,6 +46,9 @@ func readVariables(environ []string) (a Answers, err error) {
 	}
 	a.Domains = strings.FieldsFunc(domains, func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
 	a.Store = cmp.Or(a.Store, storeNothing)
+	if url, _ := parseLLMURL(a.LLMURL); a.LLMURL == "" || url == no { // one variable turns the model off
+		a = a.withoutLLM()
+	}
 	err = a.checkVariables()
 	return a, err
 }
