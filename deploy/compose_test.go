@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -38,6 +39,7 @@ func TestCompose(t *testing.T) {
 		s := newComposeSite(t)
 		s.startWithoutDisk()
 		s.refuseMistakes()
+		s.addModel()
 		s.waitForServer()
 		s.addChoices()
 		s.changeImage()
@@ -202,4 +204,29 @@ func (s *composeSite) restoreVolume() {
 	s.await(openMail, "cleo@example.test")
 	s.await(inContainer+"status || true", "restored")
 	s.run("chown 0 "+findVolume+"/store/mark; ! ./start", "mark: permission denied.*chown -R")
+}
+
+// ./start, with a script in the place of Docker.
+func TestStartSavesVariablesOfALanguageModel(t *testing.T) {
+	folder := t.TempDir()
+	writeFile(t, folder+"/start", string(must(os.ReadFile("compose/start"))))
+	writeFile(t, folder+"/docker", "#!/bin/sh\ncase $* in *--check) echo \"$CHECK\"; esac\n")
+	if err := os.Chmod(folder+"/docker", 0o755); err != nil {
+		t.Fatal(err)
+	}
+	const good, passed = "/etc/sluice/sluice.yaml: good", "Note: Later starts skip the test with SETUP_LLM_PASSED=5e\n"
+	for _, c := range []struct{ arguments, check, want string }{
+		{"SETUP_LLM_KEY=a SETUP_LLM_URL=A", passed + good, "KEY='a' PASSED='5e' URL='A'"},
+		{"SETUP_LLM_URL=A", good, "KEY='a' PASSED='5e' URL='A'"},
+		{"SETUP_LLM_URL=B SETUP_LLM_KEY=b", good, "KEY='b' PASSED='5e' URL='B'"},
+		{"SETUP_LLM_URL=C", "wrong", "PASSED='5e' URL='C'"},
+	} {
+		start := exec.Command("sh", append([]string{folder + "/start"}, strings.Fields(c.arguments)...)...)
+		start.Env = []string{"PATH=" + folder + ":" + os.Getenv("PATH"), "CHECK=" + c.check}
+		out, err := start.CombinedOutput()
+		saved := regexp.MustCompile(`(KEY|PASSED|URL)=.*`).FindAllString(string(must(os.ReadFile(folder+"/.env"))), -1)
+		if slices.Sort(saved); strings.Join(saved, " ") != c.want || (err == nil) != strings.HasSuffix(c.check, good) {
+			t.Errorf("%s: saved %v, want %s: %v\n%s", c.arguments, saved, c.want, err, out)
+		}
+	}
 }

@@ -35,6 +35,8 @@ func init() {
 		if r, err = new(http.Transport).RoundTrip(must(http.NewRequest("GET", os.Args[1], nil))); err == nil {
 			_, err = io.Copy(os.Stdout, r.Body)
 		}
+	case "models":
+		err = serveModels(os.Args[1])
 	case "rcpt":
 		c := textproto.NewConn(must(net.Dial("tcp", "127.0.0.1:25")))
 		for _, line := range []string{"HELO x.test", "MAIL FROM:<>", "RCPT TO:<" + os.Args[1] + ">", "QUIT"} {
