@@ -5,11 +5,11 @@ type Cause string
 
 // Causes that concern every message.
 const (
-	wrongKey    Cause = "key"
+	WrongKey    Cause = "key"
 	wrongModel  Cause = "model"
 	wrongURL    Cause = "url"
 	redirected  Cause = "redirect"
-	unreachable Cause = "unreachable"
+	Unreachable Cause = "unreachable"
 	untrusted   Cause = "certificate"
 	clearText   Cause = "clear_text"
 	oversize    Cause = "oversize"
@@ -46,7 +46,7 @@ var causes = map[Cause]struct {
 	pausesAfter  int // failures in a row; 0: never
 	what, remedy string
 }{
-	wrongKey:    {1, "its server does not accept the key", "Correct llm.key."},
+	WrongKey:    {1, "its server does not accept the key", "Correct llm.key."},
 	wrongModel:  {1, "its server does not have this model", `Correct llm.model, or install the model, as by "ollama pull".`},
 	wrongURL:    {1, "there are no chat completions at this URL", "Correct llm.url. It usually ends in /v1."},
 	redirected:  {1, "its server redirects, which Sluice does not follow", "Put the final address into llm.url."},
@@ -55,7 +55,7 @@ var causes = map[Cause]struct {
 	oversize:    {1, "its server's answer is larger than 256 KiB", "Check that llm.url is that of chat completions, and that the server limits tokens."},
 	rateLimited: {1, "its server limits the rate of requests", "Lower llm.at_once, or have the limit raised."},
 	noQuota:     {1, "the account's quota is used up", "Add credit to the account."},
-	unreachable: {failuresInRow, "its server cannot be reached", "Start the server, or correct scheme, host and port in llm.url."},
+	Unreachable: {failuresInRow, "its server cannot be reached", "Start the server, or correct scheme, host and port in llm.url."},
 	forbidden:   {failuresInRow, "its server forbids the requests", "Check what llm.key may do. Ollama takes other host names only with OLLAMA_HOST."},
 	broken:      {failuresInRow, "its server reports an error", "See the server's log. The model may be loading, or too large for the memory."},
 	slow:        {failuresInRow, "it does not answer within llm.deadline", "Use a smaller model or a GPU, or raise llm.deadline. " + noThinking},

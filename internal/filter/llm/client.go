@@ -210,7 +210,7 @@ func classifyError(ctx context.Context, err error) Cause {
 	case errors.Is(err, errClearText):
 		return clearText
 	}
-	return unreachable
+	return Unreachable
 }
 
 // longestRetryAfter is the longest wait that a server can ask for: a day.

@@ -367,7 +367,7 @@ func TestConnections(t *testing.T) {
 	}{
 		{secure.URL + "/v1/", ca, ""}, {secure.URL + "/v1/chat/completions", ca, ""}, {secure.URL + "/v1", nil, untrusted}, {secure.URL, ca, wrongURL},
 		{strings.Replace(secure.URL, "https", "http", 1) + "/v1", nil, wrongURL}, {redirecting.URL, ca, redirected},
-		{"http://" + smtptest.FreeAddr(t), nil, unreachable},
+		{"http://" + smtptest.FreeAddr(t), nil, Unreachable},
 	} {
 		s := settingsFor(t, c.url)
 		s.CA, s.Deadline = c.ca, smtptest.Patience

@@ -148,7 +148,7 @@ func classify(status int, complaint string) Cause {
 	case status < 400:
 		return redirected
 	case status == 401, status == 400 && aboutKey.MatchString(complaint):
-		return wrongKey
+		return WrongKey
 	case status == 402, status == 429 && strings.Contains(complaint, "insufficient_quota"):
 		return noQuota
 	case status == 429:

@@ -319,9 +319,9 @@ func (c *LLMChange) write(ctx context.Context, w *writer, out io.Writer) error {
 // advise translates the remedy of a verdict, which names keys of the configuration.
 func (c *LLMChange) advise(r *llmtrial.Result) string {
 	switch {
-	case r.Cause == "key" && c.key == "" && c.oldKey != "":
+	case r.Cause == llm.WrongKey && c.key == "" && c.oldKey != "":
 		return "The key of the old URL was not sent. Name a file with this server's key in --llm-key"
-	case r.Cause == "key":
+	case r.Cause == llm.WrongKey:
 		return "Name a file with the server's key in --llm-key"
 	case r.Cause != "":
 		return "Do as the verdict says; --llm-url and --llm-model set llm.url and llm.model"

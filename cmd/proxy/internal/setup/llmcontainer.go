@@ -155,7 +155,7 @@ var keysAsVariables = strings.NewReplacer("llm.url", nameVariable("llm-url"), "l
 
 func (m *UntestedLLM) explain(cause llm.Cause) string {
 	text := keysAsVariables.Replace(cause.Explain())
-	if cause == "unreachable" && isLoopback(m.conf.LLMSettings.URL.Hostname()) {
+	if cause == llm.Unreachable && isLoopback(m.conf.LLMSettings.URL.Hostname()) {
 		text += " That address is the container itself; its host is host.docker.internal."
 	}
 	return text
