@@ -97,6 +97,8 @@ var trials = []trial{
 	{"tenant:", backend.ProtectionKind, "", "shadow", "o", "o"},
 	{"tenant:", backend.ForwardingKind, "", "yes", "o", "o"},
 	{"tenant:school", backend.SummaryKind, "", "yes", "aAo", "aAo"},
+	{"tenant:school", backend.LLMKind, "", "off", "aAo", "o"},
+	{"tenant:", backend.LLMKind, "", "off", "o", "o"},
 	{"tenant:", backend.ChecklistKind, "dns", "skipped", "o", "o"},
 	{ann, settings.Release, springFair, "yes", "uhaHAo", "haHAo"},
 	{ann, settings.Ask, springFair, "yes", "uhaHAo", "uhaHAo"},

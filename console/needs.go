@@ -67,6 +67,7 @@ func needsOf(c *Console) needs {
 			as[backend.Holders](c.Site, plain),
 			as[backend.Readiness](c.Site, plain),
 			as[backend.Reports](c.Site, plain),
+			as[backend.LanguageModel](c.Site, plain),
 			quarantine.SharedBy(c.Site),
 		}),
 		recent:      as[recentFinder](c.Mail, plainMail{c.Mail}),
@@ -104,6 +105,7 @@ type adaptedSite struct {
 	backend.Holders
 	backend.Readiness
 	backend.Reports
+	backend.LanguageModel
 	isShared func(domain string) bool
 }
 
@@ -140,6 +142,9 @@ func (plainSite) DoubtLink(_, _ string) string             { return "" }
 func (plainSite) OwnLevel(string) *policy.Level       { return &policy.Level{} }
 func (plainSite) WrittenRules(string) ruleset.Written { return ruleset.Written{} }
 func (plainSite) TakesDomains(string) bool            { return false }
+
+func (plainSite) HasModel() bool                        { return false }
+func (plainSite) FindModelUse(string) *backend.ModelUse { return nil }
 
 func (plainSite) Installation() (none backend.Installation)      { return none }
 func (plainSite) TestScanners(context.Context) []backend.Check   { return nil }

@@ -116,6 +116,7 @@ var guards = map[string]guard{
 	backend.ForwardingKind: {tenant: operatorsRight},
 	backend.SummaryKind:    {tenant: everybodysRight, check: (*Console).checkSummary},
 	backend.ChecklistKind:  {tenant: operatorsRight},
+	backend.LLMKind:        {tenant: settingsRight},
 }
 
 // An attempt is one change that somebody wants to save.

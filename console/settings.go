@@ -17,6 +17,7 @@ import (
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/provision"
 	"sluice/internal/tenant/routing"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -150,6 +151,8 @@ type settingsPage struct {
 	Set  Values `json:"set"`  // changed by people, at this level
 	// Advanced has what else people have set at this level: see providedValues.
 	Advanced map[string]any `json:"advanced,omitempty"`
+	// LLM is for a tenant's admins, if there is a language model.
+	LLM *backend.ModelUse `json:"llm,omitempty"`
 	provision.Result
 
 	Owner  string            `json:"-"`
@@ -190,6 +193,7 @@ var settable = []setting{
 	{factor.Setting, factor.Setting, changeText(factor.Setting)},
 	{"recipients", settings.Recipients, changeText(settings.Recipients)},
 	{"ldap", settings.LDAP, (*Console).changeLDAP},
+	{backend.LLMKind, backend.LLMKind, changeText(backend.LLMKind)},
 }
 
 // mayChange returns which of an owner's settings p may change.
@@ -226,6 +230,7 @@ func (c *Console) settingsOf(p *person, owner string) *settingsPage {
 	page.Typed = page.Now.Thresholds
 	c.addListSettings(page, p)
 	c.addBanned(page, p)
+	c.addModelUse(page, p)
 	return page
 }
 

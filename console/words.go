@@ -385,6 +385,7 @@ var kindWords = map[string]struct {
 	backend.ForwardingKind: {"Forwarding allowed", "Forwarding as in the configuration file", false},
 	backend.SummaryKind:    {"Weekly summary on", "Weekly summary off", false},
 	backend.ChecklistKind:  {"Checklist: %s ticked off", "Checklist: %s open again", false},
+	backend.LLMKind:        {"Language model turned off", "Language model as the operator has set it", false},
 }
 
 // thresholdWords say what each threshold is for.

@@ -30,6 +30,7 @@
 //	banned.go    banned words and links; groups.go: groups as owners, and their members
 //	ruleset.go   rules, protected names and exceptions from forms
 //	checklist.go the end of shadow mode, and the steps of the console's checklist
+//	llm.go       that a tenant has turned the language model off
 //	look.go      language and brand, which the console reads itself
 //	oidc.go      a tenant's issuer for single sign-on
 //	baseline.go  finds one tenant in those settings, and makes the routes of provisioned domains

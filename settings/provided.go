@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"bytes"
 	"encoding/json"
 	"iter"
 	"regexp"
@@ -122,13 +123,16 @@ func (r record) terms(owner string) []string {
 		return []string{Spool}
 	case r.kind == keyNumber && string(r.name) == "copies":
 		return []string{"copies", "copies " + policy.DomainOf(owner)}
+	case r.kind == keyNumber && string(r.name) == "rules" && bytes.Contains(r.value, []byte(`"llm.`)):
+		return []string{llmKind}
 	}
 	return nil
 }
 
 // Find yields the owners that have, or had, a record with a term, without reading all records. Tokens and clients
 // list their terms in their values, under "terms". A Spool has the term "spool". The Key copies has "copies", and
-// "copies " followed by its owner's domain. The loop's body must not call Find or anything about claims.
+// "copies " followed by its owner's domain. The Key rules has "llm" if it names a rule of that module.
+// The loop's body must not call Find or anything about claims.
 func (b *Book) Find(term string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		b.below.mu.RLock()

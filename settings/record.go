@@ -139,6 +139,7 @@ var kinds = []kind{
 	{83, summaryKind, tenants, checkSummary, 0, false},
 	{84, factor.Setting, tenants, checkSecondFactor, 0, false},
 	{authenticatorNumber, factor.Kind, mailboxes, checkAuthenticator, 0, false},
+	{87, llmKind, tenants, checkLLM, 0, true},
 }
 
 // Numbers that code refers to.

@@ -40,6 +40,7 @@ type Site[Tenant, DNSRecord any] interface {
 	Holders
 	Readiness
 	Reports
+	LanguageModel
 	// IsShared reports whether anybody can get an address at a domain.
 	IsShared(domain string) bool
 }

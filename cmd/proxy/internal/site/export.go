@@ -65,7 +65,7 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Recipients: (*exporter).addText, settings.Mailboxes: nil, settings.LDAP: nil,
 	settings.Tenant: (*exporter).addTenant, settings.Domain: (*exporter).addDomain,
 	backend.ProtectionKind: (*exporter).addProtection, backend.ChecklistKind: nil, backend.ForwardingKind: (*exporter).addForwarding,
-	backend.SummaryKind: nil, factor.Setting: (*exporter).addText, factor.Kind: nil,
+	backend.SummaryKind: nil, factor.Setting: (*exporter).addText, factor.Kind: nil, backend.LLMKind: (*exporter).addLLM,
 	settings.Key: (*exporter).addKeys, settings.Spool: (*exporter).addSpool,
 	settings.Token: (*exporter).addSecrets, settings.Client: (*exporter).addSecrets, settings.DKIM: (*exporter).addSecrets,
 }

@@ -55,6 +55,7 @@ type tenantIndex struct {
 	matched   map[string][]string             // by name: domains of routes that are the tenant's by a pattern; "": nobody's
 	digesting []string                        // Everybody, and the owners that set a digest
 	copying   []string                        // the owners that turn copies on
+	asking    []string                        // the owners that turn the language model on or off
 	spooling  map[string]bool                 // the tenants that have a route with a spool; "": any route has one
 	patterned []*policy.Route                 // the routes that have a domain pattern
 	homes     func() map[string]*policy.Route // see routing.FindHomes
@@ -115,6 +116,9 @@ func newTenantIndex(l *assemble.Loaded) *tenantIndex {
 		}
 		if own != nil && own.Copies != nil && *own.Copies {
 			x.copying = append(x.copying, owner)
+		}
+		if setsModel(own) {
+			x.asking = append(x.asking, owner)
 		}
 	}
 	return x

@@ -1,0 +1,26 @@
+package backend
+
+// LLMKind is the kind of the record that turns the language model off for a tenant.
+const LLMKind = "llm"
+
+// LanguageModel says whose mail a language model reads.
+type LanguageModel interface {
+	// HasModel reports whether the configuration names a model.
+	HasModel() bool
+	// FindModelUse returns nil if it names none. The tenant "" is the top level.
+	FindModelUse(tenant string) *ModelUse
+}
+
+// A ModelUse says whether excerpts of a tenant's mail go to a language model.
+type ModelUse struct {
+	Model  string `json:"model"`
+	Server string `json:"server,omitempty"` // scheme and host; only operators get it
+	Send   string `json:"send"`             // text or header
+
+	On            bool `json:"on"`              // at the tenant's own level
+	TurnedOff     bool `json:"turned_off"`      // it has a record of LLMKind
+	OffByOperator bool `json:"off_by_operator"` // it is off without that record too
+	// OnFor and OffFor are the owners below the tenant that set the rules themselves. Both are empty if all agree with On.
+	OnFor  []string `json:"on_for"`
+	OffFor []string `json:"off_for"`
+}
