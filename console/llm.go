@@ -3,6 +3,7 @@ package console
 import (
 	"strings"
 
+	"sluice/internal/stats"
 	"sluice/policy"
 )
 
@@ -15,4 +16,28 @@ func (c *Console) addModelUse(page *settingsPage, p *person) {
 	if page.LLM = c.site.FindModelUse(tenant); page.LLM != nil && !p.all {
 		page.LLM.Server = ""
 	}
+}
+
+// HasModel reports whether a language model is configured.
+func (v *view) HasModel() bool { return v.console.site.HasModel() }
+
+// modelCounts say what a language model has done.
+type modelCounts struct {
+	Requests int64 `json:"requests"`
+	Tags     int64 `json:"tags"`
+	WouldTag int64 `json:"would_tag"`
+	NotSpam  int64 `json:"not_spam"`
+}
+
+// countModel returns nil if a subject has no such counts, and none of its mail can go to a model.
+func (c *Console) countModel(s *subject, n *stats.Counts) *modelCounts {
+	// An undo may be of a report before the period.
+	m := &modelCounts{n[stats.ModelRequests], n[stats.ModelTags], n[stats.ModelWouldTag], max(0, n[stats.ModelHam]-n[stats.ModelHamUndone])}
+	if *m != (modelCounts{}) || s.Tenant == nil && c.site.HasModel() {
+		return m
+	}
+	if use := c.site.FindModelUse(s.row()); use != nil && (use.On || len(use.OnFor) > 0) {
+		return m
+	}
+	return nil
 }

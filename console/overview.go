@@ -176,6 +176,8 @@ type overview struct {
 	// SenderFirst and SenderUnproven are the messages of Total.Incoming that have these findings.
 	SenderFirst    int64 `json:"sender_first"`
 	SenderUnproven int64 `json:"sender_unproven"`
+	// LLM is nil where no language model is or was in use.
+	LLM *modelCounts `json:"llm,omitempty"`
 	coverage
 
 	Saved *note `json:"-"`
@@ -226,6 +228,7 @@ func (c *Console) showOverview(q *call) (any, error) {
 	}
 	page.Total, page.coverage = countsOf(&total), c.coverageOf(&found, first)
 	page.SenderFirst, page.SenderUnproven = total.Counts[stats.FromNew], total.Counts[stats.FromUnproven]
+	page.LLM = c.countModel(&s, &total.Counts)
 	page.Stopped = c.rankRules(&total, func(s stats.Stops) int64 { return s.Refused + s.Held })
 	page.Shadow = c.rankRules(&total, func(s stats.Stops) int64 { return s.Would })
 	return page, nil

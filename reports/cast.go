@@ -92,6 +92,9 @@ func (b *book) carryOut(ctx context.Context, makePlan func() plan) (plan, error)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.records != nil {
+		defer b.records.WatchHam(append(slices.Clip(p.dropped), p.record)...)()
+	}
 	for i := 0; i < len(p.steps) && p.result != Failed; i++ {
 		s, result := &p.steps[i], Full
 		if s.record == nil || !s.adds || p.result != Full { // no record without its vote

@@ -31,9 +31,14 @@ const (
 	SentRecipients
 	SentBytes
 	SentRefused
-	FromNew      // of Delivered, Marked and Held, those with sender.first
-	FromUnproven // and with sender.unproven
-	WouldDelay   // before the end that the other Would kinds count, or before a delivery
+	FromNew        // of Delivered, Marked and Held, those with sender.first
+	FromUnproven   // and with sender.unproven
+	WouldDelay     // before the end that the other Would kinds count, or before a delivery
+	ModelRequests  // attempts that were sent to a language model
+	ModelTags      // messages that its answer has tagged or stopped
+	ModelWouldTag  // or would have without shadow mode
+	ModelHam       // messages of these two kinds that were reported as not spam
+	ModelHamUndone // and that no longer are; a count cannot fall
 	kinds
 )
 
@@ -42,7 +47,11 @@ const placed = SentRefused + 1
 
 // ruleOfKind has the names under which a stored row has the other kinds, as the Would of a rule. Pods that do not know
 // them keep them in the sums of days, and show them among the rules in shadow mode, so the names explain themselves.
-var ruleOfKind = [kinds - placed]string{"sender.first (only a warning)", "sender.unproven (only a warning)", "greylist.new (only a delay)"}
+var ruleOfKind = [kinds - placed]string{
+	"sender.first (only a warning)", "sender.unproven (only a warning)", "greylist.new (only a delay)",
+	"llm requests (only a count)", "llm tags (only a count)", "llm tags in shadow mode (only a count)",
+	"llm not spam (only a count)", "llm not spam, undone (only a count)",
+}
 
 // Counts has a number for each Kind.
 type Counts [kinds]int64

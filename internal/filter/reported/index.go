@@ -18,6 +18,9 @@ type Index struct {
 	Counts Counts           // required
 	Now    func() time.Time // required
 	Hashed bool             // new records have no local parts
+	// Rejudged is called by the pod at which a message gets its first report as not spam, or loses its last one before
+	// that expires. It may be nil, and must not wait.
+	Rejudged func(message string, isHam bool)
 
 	mu    sync.RWMutex // guards the maps
 	byID  map[string]*Record
@@ -182,6 +185,27 @@ func (x *Index) OfCampaign(id fingerprint.ID) []*Record {
 
 // OfMessage returns the reports of the message with an id, the oldest first.
 func (x *Index) OfMessage(id string) []*Record { return x.copyList(key{kind: ofMessage, what: id}) }
+
+// WatchHam notes whether the messages of some records are reported as not spam. Records may be nil. The result calls
+// Rejudged for those of which that has changed since.
+func (x *Index) WatchHam(records ...*Record) (tell func()) {
+	isHam := func(message string) bool {
+		return slices.ContainsFunc(x.OfMessage(message), func(r *Record) bool { return r.Ham })
+	}
+	before := map[string]bool{}
+	for _, r := range records {
+		if r != nil && r.Ham && r.Message != "" && x.Rejudged != nil {
+			before[r.Message] = isHam(r.Message)
+		}
+	}
+	return func() {
+		for message, was := range before {
+			if isHam(message) != was {
+				x.Rejudged(message, !was)
+			}
+		}
+	}
+}
 
 // FindReview returns the latest record in which staff have judged a message, or nil.
 func (x *Index) FindReview(message string) *Record {

@@ -10,6 +10,8 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
+	"sluice/internal/filter/catalog"
+	"sluice/internal/filter/llm"
 	"sluice/internal/filter/sender"
 	"sluice/internal/stats"
 	"sluice/policy"
@@ -40,6 +42,9 @@ func New(counter *stats.Counter, labels Labels) *Recorder {
 
 // Record counts a transaction. It does not wait.
 func (r *Recorder) Record(rec *stream.Record) {
+	if slices.ContainsFunc(rec.Engines, llm.WasSent) { // whatever became of the attempt
+		r.counter.Add(&stats.Event{Time: rec.Time, Tenant: rec.Tenant, Counts: stats.Counts{stats.ModelRequests: 1}})
+	}
 	switch {
 	case rec.ID == "", rec.Direction == policy.OwnMail:
 	case rec.Duplicate && !slices.ContainsFunc(rec.Recipients, func(to stream.RecordRecipient) bool { return to.Earlier }):
@@ -152,6 +157,9 @@ func (r *Recorder) countIncoming(rec *stream.Record, tenant string) {
 		}
 		e.Counts[kind], e.Counts[stats.Recipients] = 1, n[delivered]+n[quarantined]
 	}
+	if most != deferred {
+		addAnswer(&e, rec)
+	}
 	if most < withheld {
 		r.counter.Add(&e)
 		return
@@ -160,6 +168,21 @@ func (r *Recorder) countIncoming(rec *stream.Record, tenant string) {
 	addShadow(&e, rec)
 	addWarning(&e, rec)
 	r.enqueue(&e, rec, most == withheld)
+}
+
+// addAnswer adds that a language model has decided against the message for a recipient, or would have.
+func addAnswer(e *stats.Event, rec *stream.Record) {
+	for i := range rec.Recipients {
+		switch to := &rec.Recipients[i]; {
+		case to.Tenant != e.Tenant:
+		case to.Forecast != nil && slices.Contains(catalog.AdverseAnswers, to.Forecast.Rule):
+			e.Counts[stats.ModelWouldTag] = 1
+		case e.Counts[stats.Delivered] == 1 && rec.Verdict != stream.Diverted: // no rule has acted
+		case slices.Contains(catalog.AdverseAnswers, ruleOf(rec, to)):
+			e.Counts[stats.ModelTags], e.Counts[stats.ModelWouldTag] = 1, 0
+			return
+		}
+	}
 }
 
 // addWarning adds the warning about the sender, if there is one.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/filter"
 	"sluice/internal/stats"
 	"sluice/policy"
 	"sluice/stream"
@@ -63,6 +64,16 @@ func TestWhatCounts(t *testing.T) {
 	warned := func(rule string) func(*stream.Record) {
 		return func(r *stream.Record) { r.Findings = []policy.Finding{{Rule: rule}} }
 	}
+	answered := func(detail string, change func(*stream.Record)) func(*stream.Record) {
+		return func(r *stream.Record) {
+			r.Engines = []filter.EngineVote{{Name: "llm", Result: "spam", Detail: detail}}
+			change(r)
+		}
+	}
+	tagged := func(r *stream.Record) { r.Tagged = true }
+	forecast := func(f policy.Forecast) func(*stream.Record) {
+		return func(r *stream.Record) { r.Forecast, r.Recipients[0].Forecast = f, &f }
+	}
 	outgoing := func(r *stream.Record) { r.Direction, r.Relay = policy.Outgoing, "office" }
 	for name, c := range map[string]struct {
 		record *stream.Record
@@ -99,6 +110,16 @@ func TestWhatCounts(t *testing.T) {
 			counts{stats.Delivered: 1, stats.Recipients: 1, stats.Bytes: 100, stats.WouldHold: 1, stats.WouldDelay: 1}, rules{"r": {Would: 1}}},
 		"in shadow mode": {with(record(stream.Delivered, 250, "r"), func(r *stream.Record) { r.Forecast = policy.Forecast{Action: policy.Reject, Rule: "r"} }),
 			counts{stats.Delivered: 1, stats.Recipients: 1, stats.Bytes: 100, stats.WouldRefuse: 1}, rules{"r": {Would: 1}}},
+		"tagged by a model": {with(record(stream.Delivered, 250, "llm.spam"), answered("", tagged)),
+			counts{stats.Marked: 1, stats.Recipients: 1, stats.Bytes: 100, stats.ModelRequests: 1, stats.ModelTags: 1}, nil},
+		"rejected for a remembered answer": {with(record(stream.Rejected, 550, "llm.spam"), answered("remembered", func(*stream.Record) {})),
+			counts{stats.Refused: 1, stats.ModelTags: 1}, rules{"llm.spam": {Refused: 1}}},
+		"a model's tag, and the server is busy": {with(record(stream.DeferredByServer, 451, "llm.spam"), answered("", tagged)),
+			counts{stats.Deferred: 1, stats.ModelRequests: 1}, nil},
+		"a model in shadow mode": {with(record(stream.Delivered, 250, "llm.spam"), answered("", forecast(policy.Forecast{Action: policy.Tag, Rule: "llm.spam"}))),
+			counts{stats.Delivered: 1, stats.Recipients: 1, stats.Bytes: 100, stats.WouldMark: 1, stats.ModelRequests: 1, stats.ModelWouldTag: 1}, nil},
+		"a model, but RCPT would have been rejected": {with(record(stream.Delivered, 250, "llm.spam"), answered("", forecast(policy.Forecast{Action: policy.Reject, Rule: "r"}))),
+			counts{stats.Delivered: 1, stats.Recipients: 1, stats.Bytes: 100, stats.WouldRefuse: 1, stats.ModelRequests: 1}, rules{"r": {Would: 1}}},
 		"outgoing": {with(record(stream.Delivered, 250, "", to{Code: 250}, to{Code: 250}), outgoing),
 			counts{stats.Sent: 1, stats.SentRecipients: 2, stats.SentBytes: 100}, nil},
 		"outgoing, refused":   {with(record(stream.Rejected, 550, "r"), outgoing), counts{stats.SentRefused: 1}, nil},

@@ -1,5 +1,12 @@
 package backend
 
+import (
+	"slices"
+
+	"sluice/internal/filter/catalog"
+	"sluice/tracking"
+)
+
 // LLMKind is the kind of the record that turns the language model off for a tenant.
 const LLMKind = "llm"
 
@@ -23,4 +30,11 @@ type ModelUse struct {
 	// OnFor and OffFor are the owners below the tenant that set the rules themselves. Both are empty if all agree with On.
 	OnFor  []string `json:"on_for"`
 	OffFor []string `json:"off_for"`
+}
+
+// IsModelsCall reports whether a language model has decided against a message for any recipient, or would have without
+// shadow mode.
+func IsModelsCall(o *tracking.Outcome) bool {
+	return slices.Contains(catalog.AdverseAnswers, o.Rule) ||
+		slices.ContainsFunc(o.To, func(to tracking.Recipient) bool { return slices.Contains(catalog.AdverseAnswers, to.Rule) })
 }

@@ -78,7 +78,8 @@ func (p *Proxy) openServices(conf site.Config) error {
 	storeStatus, storing := watchStores(stores, here, shelving)
 	certificates, renewing := openCertificates(conf, here, server, &p.reloading, log)
 	keeper, keeping := openKeeper(conf, stores, pod, p.began, p.from.TakesOver(), log)
-	pod.reports = &reported.Index{Names: here, Counts: pod, Now: time.Now, Hashed: conf.Tracking.Addresses == "hashed"}
+	rejudged, modelReports := openModelReports(here, mail, counter)
+	pod.reports = &reported.Index{Names: here, Counts: pod, Now: time.Now, Hashed: conf.Tracking.Addresses == "hashed", Rejudged: rejudged}
 	origins, recalling := openOrigins(conf, stores, pod, log)
 	reporting, reports := openReports(campaigns, origins, keeper, modules, here, pod, phase, log)
 	lists, listing := openLists(conf.Settings.Live, pod, keeper, here, phase, log)
@@ -138,6 +139,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"keeper", keeping},
 		{"origins", recalling},
 		{"reports", reports},
+		{"reports of a model's tags", modelReports},
 		{"lists", listing},
 		{"suspensions", suspensions},
 		{"learning", learning},
