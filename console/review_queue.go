@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"time"
 
+	"sluice/internal/filter/catalog"
+	"sluice/internal/ui/backend"
 	"sluice/quarantine"
 	"sluice/tracking"
 )
@@ -29,6 +31,8 @@ const (
 	// callsADay is the largest number of a day's closest calls, 30, and callReach their largest distance from a threshold.
 	callsADay = 30
 	callReach = 2
+	// modelCallsADay is how many messages a day come on top for a language model's answer, which has no points: 10.
+	modelCallsADay = 10
 	// judgedField has a time in milliseconds. Rows that were judged since then stay, so that the others keep their places.
 	judgedField = "judged"
 )
@@ -85,24 +89,32 @@ func (c *Console) findDailyCalls(q *call, r *reviewQueue, until time.Time) []*tr
 	since := time.Date(now.Year(), now.Month(), now.Day()-closeDays, 0, 0, 0, 0, now.Location())
 	var thresholds []float64
 	var near []tracking.Outcome
-	for i, t := range c.listThresholds(q) {
-		if i > 0 && t.name == "reject" {
-			continue
-		}
-		found, err := c.Mail.Search(q.Context(), tracking.Query{
-			Owners: c.ownersOf(q.who), MinScore: new(t.score - callReach), MaxScore: new(t.score + callReach),
-			Since: since, Until: until, Limit: maxRows, Depth: tableDepth,
-		})
+	search := func(query tracking.Query) []tracking.Outcome {
+		query.Owners, query.Since, query.Until, query.Limit, query.Depth = c.ownersOf(q.who), since, until, maxRows, tableDepth
+		found, err := c.Mail.Search(q.Context(), query)
 		if found.Next != "" && found.Since.After(r.Since) {
 			r.Since = found.Since
 		}
 		r.Incomplete = r.Incomplete || err != nil || slices.ContainsFunc(found.Pods, func(p tracking.Pod) bool { return !p.OK })
-		thresholds, near = append(thresholds, t.score), append(near, found.Mail...)
+		return found.Mail
+	}
+	for i, t := range c.listThresholds(q) {
+		if i > 0 && t.name == "reject" {
+			continue
+		}
+		thresholds = append(thresholds, t.score)
+		near = append(near, search(tracking.Query{MinScore: new(t.score - callReach), MaxScore: new(t.score + callReach)})...)
+	}
+	for i := 0; c.site.HasModel() && i < len(catalog.AdverseAnswers); i++ {
+		// Depth only bounds a search by score. A subject may have the word too.
+		found := search(tracking.Query{Words: catalog.AdverseAnswers[i : i+1], MaxScore: new(math.MaxFloat64)})
+		near = append(near, slices.DeleteFunc(found, func(o tracking.Outcome) bool { return !backend.IsModelsCall(&o) })...)
 	}
 	return chooseDailyCalls(near, thresholds, now.Location())
 }
 
-// chooseDailyCalls returns those messages of each day that are nearest to any threshold, the newest first.
+// chooseDailyCalls returns those messages of each day that are nearest to any threshold, and the day's first that a
+// language model has decided about. The newest come first.
 func chooseDailyCalls(mail []tracking.Outcome, thresholds []float64, zone *time.Location) []*tracking.Outcome {
 	newest := func(a, b *tracking.Outcome) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(b.ID, a.ID)) }
 	// A message that is held at its sender counts on the day of its first attempt, and is shown by its last.
@@ -112,19 +124,25 @@ func chooseDailyCalls(mail []tracking.Outcome, thresholds []float64, zone *time.
 		if last[key] == nil || newest(o, last[key]) < 0 {
 			last[key] = o
 		}
-		if isScoredCall(o) && (first[key] == nil || newest(o, first[key]) > 0) {
-			first[key], distance[o] = o, math.Inf(1)
+		if isModels := backend.IsModelsCall(o); (isScoredCall(o) || isModels && hasContent(o)) && (first[key] == nil || newest(o, first[key]) > 0) {
+			if first[key], distance[o] = o, math.Inf(1); isModels {
+				distance[o] = 0
+			}
 			for _, t := range thresholds {
 				distance[o] = min(distance[o], math.Round(math.Abs(o.Score-t)*1000))
 			}
 		}
 	}
 	var chosen []*tracking.Outcome
-	taken := map[int]int{}
+	takenByScore, takenByModel := map[int]int{}, map[int]int{}
 	// Of equally close calls the earlier counts, so that new mail brings no more of them.
 	closest := func(a, b *tracking.Outcome) int { return cmp.Or(cmp.Compare(distance[a], distance[b]), newest(b, a)) }
 	for _, o := range slices.SortedFunc(maps.Values(first), closest) {
-		if day := o.Time.In(zone).YearDay(); taken[day] < callsADay {
+		taken, most := takenByScore, callsADay
+		if backend.IsModelsCall(o) {
+			taken, most = takenByModel, modelCallsADay
+		}
+		if day := o.Time.In(zone).YearDay(); taken[day] < most {
 			taken[day]++
 			chosen = append(chosen, last[reviewKeyOf(o)])
 		}

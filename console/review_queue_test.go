@@ -10,6 +10,7 @@ import (
 
 	"sluice/internal/filter/reported"
 	"sluice/internal/vault"
+	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
 )
@@ -149,5 +150,22 @@ func TestEachDayHasItsClosestCalls(t *testing.T) {
 	chosen := chooseDailyCalls(append(mail, mail...), []float64{6, 10}, time.UTC)
 	if len(chosen) != 2*callsADay || slices.ContainsFunc(chosen, func(o *tracking.Outcome) bool { return o.ID >= mail[2*callsADay].ID }) {
 		t.Errorf("%d calls, or not the closest", len(chosen))
+	}
+}
+
+// A model's tags have no points. They neither get lost, nor push the closest calls out.
+func TestModelsCallsHaveTheirOwnShare(t *testing.T) {
+	var mail []tracking.Outcome
+	for i := range 100 {
+		o := scored(i, "a@far.test", "", tracking.Finding{Rule: "links.lone", Score: 5})
+		if i%2 == 0 {
+			o.Rule, o.Tagged, o.Score, o.To[0].Weight = "llm.spam", true, float64(i)/20, policy.Weight{Action: policy.Tag, Least: policy.Tag}
+		}
+		mail = append(mail, *o)
+	}
+	chosen := chooseDailyCalls(mail, []float64{6}, time.UTC)
+	byModel := slices.DeleteFunc(slices.Clone(chosen), func(o *tracking.Outcome) bool { return o.Rule == "" })
+	if len(chosen) != callsADay+modelCallsADay || len(byModel) != modelCallsADay || byModel[0].ID != mail[80].ID {
+		t.Errorf("%d calls, %d of them the model's; want the day's first", len(chosen), len(byModel))
 	}
 }
