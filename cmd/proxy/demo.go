@@ -72,6 +72,7 @@ relay:
   routes: [{domains: ["*"], servers: [{address: "%s"}], tls: none}]
 console: {secret: "%s"}
 vault: {key: %q}
+llm: {url: %q, model: %q}
 stores: [{name: memory, url: "file:///nowhere"}]
 `
 
@@ -120,6 +121,11 @@ func (c *demoCommand) Run(a *app) error {
 		return err
 	}
 	defer names.Close()
+	model, err := demo.StartModel()
+	if err != nil {
+		return err
+	}
+	defer model.Close()
 
 	console := "127.0.0.1:8025"
 	if c.Once {
@@ -128,7 +134,7 @@ func (c *demoCommand) Run(a *app) error {
 	listen, far, admin := demoAddress(c.Listen), demoAddress("127.0.0.1:0"), demoAddress(console)
 	relay := demoAddress("127.0.0.1:0")
 	conf := fmt.Sprintf(demoConfig, listen, far, relay, admin, names.Addr, good.Addr, dying.Addr, resting.Addr, good.Addr,
-		rand.Text()+rand.Text(), vaultKey)
+		rand.Text()+rand.Text(), vaultKey, model.URL, demo.ModelName)
 	log, clock := &lateLog{out: a.stdout}, new(demo.Clock)
 	p, ended, err := startDemoProxy(ctx, conf, signingKey, daemon.Options{Log: log, Inbox: good.ServeInbox, Now: clock.Now, Backdate: true})
 	if err != nil {
@@ -171,7 +177,7 @@ func (c *demoCommand) Run(a *app) error {
 		return err
 	}
 	time.Sleep(demoLogDelay)
-	fmt.Fprintf(a.stdout, demoMore, sent, admin, link, admin, listen, listen, literal.GTUBE(), admin)
+	fmt.Fprintf(a.stdout, demoMore, sent, admin, link, admin, admin, listen, listen, literal.GTUBE(), admin)
 	log.open.Store(true)
 	return <-ended
 }
@@ -188,6 +194,8 @@ Open these in a browser:
     the console: what became of each message, and why; an overview of them; Ann's copies; Bob's suspension. You are the operator
   http://%s/mail?view=review
     once you are signed in: the closest calls and Emma's request, for you to judge
+  http://%s/mail?q=llm.fraud
+    the scam that a language model has tagged. The demo's model is a script that knows this one text
 
 Send more, and watch its log line here:
 

@@ -34,10 +34,10 @@ func TestDemo(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	first, second, _ := strings.Cut(string(out), "\nVAULT")
-	if a, b := strings.Count(first, "\n"), strings.Count(second, "\n"); a > 24 || b > 10 {
+	if a, b := strings.Count(first, "\n"), strings.Count(second, "\n"); a > 24 || b > 11 {
 		t.Errorf("%d and %d lines", a, b)
 	}
-	for _, want := range []string{"released", "1 restored", "Spooled", "dkim=pass", "[outgoing.suspended]"} {
+	for _, want := range []string{"released", "1 restored", "Spooled", "dkim=pass", "[outgoing.suspended]", "tagged [llm.fraud]", "scripted language model"} {
 		if !strings.Contains(second, want) {
 			t.Errorf("no %q in\n%s", want, second)
 		}
@@ -118,6 +118,9 @@ func TestDemoInbox(t *testing.T) {
 	want := fmt.Sprintf(`"held":%d,.*"released":2,"reported_spam":1,"reported_ham":0,.*"outgoing":1,`, strings.Count(held, `"where":"vault"`))
 	if _, total, _ := strings.Cut(read(api+"/overview?days=3"), `"total"`); !regexp.MustCompile(want).MatchString(total) {
 		t.Errorf("the overview: %s, want %s", total, want)
+	}
+	if !strings.Contains(read(api+"/overview?days=3"), `"tags":1,`) || !strings.Contains(read(api+"/settings/tenant:"), `"model":"scripted`) {
+		t.Error("the overview has no tag of a model, or the model is not named as scripted")
 	}
 	// The day's mail has something for each view of the console, however the rules change.
 	if !strings.Contains(held, `"state":"asked"`) || !strings.Contains(read(api+"/mail?since=24h&verdict=held"), `"phishing":true`) {

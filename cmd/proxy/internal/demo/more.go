@@ -16,7 +16,7 @@ import (
 	"sluice/internal/outgoing/signing"
 )
 
-// The demo's second table shows what is off by default: the vault, and outgoing mail.
+// The demo's second table shows what is off by default: the vault, outgoing mail, and a language model.
 
 // A Stage has the addresses and servers of a running demo.
 type Stage struct {
@@ -57,13 +57,14 @@ func (s *Stage) listSteps() []demoStep {
 		{"Ann writes out", s.sendSigned, "250, dkim=pass", 1, "scanned and signed"},
 		{"a thief as Bob", s.guessAddresses, fmt.Sprint(demoGuesses, " times 550 5.1.1"), 0, "it guesses addresses"},
 		{"its next message", s.sendAsThief, "451 4.7.1 [outgoing.suspended]", 0, "stopped until an admin decides"},
+		{"a polite scam", s.sendScam, "250, tagged [llm.fraud]", 1, "by a scripted language model"},
 	}
 }
 
 // Play takes the steps, prints a row for each, and returns how many had an unexpected outcome.
 func (s *Stage) Play(out io.Writer) (surprises int) {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "VAULT, OUTGOING\tRESULT\tTAKEN\tTIME\t")
+	fmt.Fprintln(w, "VAULT AND MORE\tRESULT\tTAKEN\tTIME\t")
 	servers := []*Server{s.Good, s.Resting}
 	first := demoMail{name: "before the outage", to: "demo@rests.test", body: "\r\nHello.\r\n"}
 	first.send(s.Near, s.Far) // the spool takes mail only for those whom their server has confirmed

@@ -161,13 +161,18 @@ bank.test.                60 TXT "v=spf1 ip4:192.0.2.1 -all"
 _dmarc.bank.test.         60 TXT "v=DMARC1; p=reject"
 elsewhere.test.           60 MX  10 mail.elsewhere.test.
 elsewhere.test.           60 TXT "v=spf1 ip4:127.0.0.1 ~all"
+marsh-accounts.test.      60 MX  10 mail.marsh-accounts.test.
+marsh-accounts.test.      60 TXT "v=spf1 ip4:198.51.100.99 -all"
+mail.marsh-accounts.test. 60 A   198.51.100.99
+99.100.51.198.in-addr.arpa. 60 PTR mail.marsh-accounts.test.
 `
 
 // Addresses of some senders.
 const (
-	demoListed = "192.0.2.66"
-	demoDoubt  = "192.0.2.67" // also on the list, with fewer points
-	demoSender = "198.51.100.25"
+	demoListed   = "192.0.2.66"
+	demoDoubt    = "192.0.2.67" // also on the list, with fewer points
+	demoSender   = "198.51.100.25"
+	demoStranger = "198.51.100.99"
 )
 
 // A DNS is a name server with demoZone.
