@@ -134,22 +134,31 @@ func replaceFold(s, old, with string) string {
 // hide returns the first length characters of a cleaned text, without links, people's addresses, tokens and digits.
 // Every digit goes, since sign-in codes are also written one digit at a time.
 func (m mask) hide(s string, length int) string {
-	var out strings.Builder
-	for word := range strings.FieldsSeq(s) {
-		for _, r := range m.hideInWord(defuse(word)) + " " {
+	out := make([]byte, 0, min(len(s), 2*length))
+	for word := range strings.SplitSeq(defuse(s), " ") {
+		for _, r := range m.hideInWord(word) {
 			if length--; length < 0 {
-				return strings.TrimSpace(out.String())
+				break
 			}
 			if unicode.IsDigit(r) {
 				r = markDigit
 			}
-			out.WriteRune(r)
+			out = utf8.AppendRune(out, r)
+		}
+		if length <= 0 {
+			break
+		}
+		if word != "" {
+			out, length = append(out, ' '), length-1
 		}
 	}
-	return strings.TrimSpace(out.String())
+	return strings.TrimSpace(string(out))
 }
 
 func (m mask) hideInWord(word string) string {
+	if len(word) <= longestWord && !strings.ContainsFunc(word, func(r rune) bool { return r == '.' || r == '/' || r == '@' || r == '=' }) {
+		return word // as nearly all are
+	}
 	if strings.ContainsAny(word, "/?#") || strings.Contains(strings.ToLower(word), "www.") {
 		word = linkPattern.ReplaceAllLiteralString(word, markLink)
 	}
