@@ -135,7 +135,7 @@ func TestRefusedFieldsAreLeftOut(t *testing.T) {
 func TestNoMessageSwitchesTheModelOff(t *testing.T) {
 	for name, fault := range map[string]llmtest.Script{
 		"refused": llmtest.Fail(400, "content_filter"), "nonsense": llmtest.Say("I cannot help with that"), "error": llmtest.Fail(500, ""),
-		"echo": llmtest.Fail(400, "bad input: temperature response_format, model x not found"), "moderated": llmtest.Fail(403, ""),
+		"moderated": llmtest.Fail(403, ""), "echo of a field": llmtest.Fail(400, "bad input: response_format"), "echo of an error": llmtest.Fail(400, "bad input: model not found"),
 	} {
 		inRig(t, llmtest.Say("spam"), func(r *rig) {
 			r.askNew()

@@ -35,8 +35,11 @@ func PlacingOfRun(r *filter.Run) Placing {
 	return Placing{Sender: OfRun(r)}
 }
 
-// IsSwayed reports whether a language model's answer has decided an outcome.
-func IsSwayed(o *filter.Outcome) bool { return catalog.Find(o.Rule).IsIn(catalog.LLM) }
+// IsSwayed reports whether a language model's answer has decided an outcome. Modules do not get its finding, unlike that
+// of somebody's own module with the same name.
+func IsSwayed(o *filter.Outcome) bool {
+	return catalog.Find(o.Rule).IsIn(catalog.LLM) && !slices.ContainsFunc(o.Findings, func(f policy.Finding) bool { return f.Rule == o.Rule })
+}
 
 // Disliked has an event if a message has findings that follow from people's reports. These may be one tenant's
 // alone, and may be undone, so nothing is learned from what they stop.
