@@ -35,8 +35,11 @@ func (tx *transaction) consult(stage policy.Stage) {
 	} else if c.early && (c.answer.Word.IsAdverse() || from.Name == c.presumed.Name && from.Standing == c.presumed.Standing) {
 		return
 	}
-	// A pod that lacks people's changes may not know who has turned the model off.
-	if tx.setup.Policy.Incomplete() || !read.IsFromStranger(tx.setup.Policy, from) || correspondents.IsExpected(tx.run) || !tx.needsAnswer(stage) {
+	if !read.IsFromStranger(tx.setup.Policy, from, tx.run.Identities()) || correspondents.IsExpected(tx.run) || !tx.needsAnswer(stage) {
+		return
+	}
+	// A pod that lacks people's changes may not know who has turned the model off, and one without Redis who is known.
+	if tx.setup.Policy.Incomplete() || from.Name != "" && tx.hasMissedLookUp() || m.detour.large && tx.mayPartRecipients(stage) {
 		return
 	}
 	if tx.lookUpReleases(stage) { // an answer may be all that the message was held for
@@ -69,6 +72,25 @@ func (tx *transaction) needsAnswer(stage policy.Stage) (matters bool) {
 		matters = matters || !stands && llm.Matters(tx.setup.Policy, c)
 	}
 	return matters
+}
+
+// mayPartRecipients reports whether any answer gives the recipients different copies. A message that flows would have to
+// come again for each.
+func (tx *transaction) mayPartRecipients(stage policy.Stage) bool {
+	m := tx.message
+	if len(tx.to) == 1 {
+		return false
+	}
+	defer func(word llm.Word) {
+		m.consultation.answer.Word = word
+		tx.decideEach(stage)
+	}(m.consultation.answer.Word)
+	return slices.ContainsFunc(llm.Words, func(w llm.Word) bool {
+		m.consultation.answer.Word = w
+		tx.decideEach(stage)
+		_, agreed := m.agreed(policy.Disposition.Joins)
+		return !agreed
+	})
 }
 
 const (

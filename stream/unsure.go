@@ -87,11 +87,16 @@ func (tx *transaction) restsOnUnread(c *policy.Case) bool {
 // missedFindings returns the best that the sender's past could have added, if a look-up has failed during this
 // session. Only an authenticated sender gains by its past.
 func (tx *transaction) missedFindings() []policy.Finding {
-	notes, is := tx.session.server.Notes.(interface{ MissedSince(time.Time) bool })
-	if !is || !notes.MissedSince(tx.session.began) || !tx.session.isIncoming() || sender.OfRun(tx.run).Name == "" {
+	if !tx.hasMissedLookUp() || !tx.session.isIncoming() || sender.OfRun(tx.run).Name == "" {
 		return nil
 	}
 	return append(correspondents.BestFindings(), sender.BestFinding())
+}
+
+// hasMissedLookUp reports whether shared state could not be read during this session.
+func (tx *transaction) hasMissedLookUp() bool {
+	notes, is := tx.session.server.Notes.(interface{ MissedSince(time.Time) bool })
+	return is && notes.MissedSince(tx.session.began)
 }
 
 // excuse keeps an outcome from counting against its sender, if unread state may have led to it.

@@ -137,7 +137,7 @@ func (c *llmTestCommand) readCases(a *app, conf *assemble.Loaded) ([]llmtrial.Ca
 	}
 	printParagraphs(a.stderr, "sluice: ", (&lesson.Result{Sorting: sorter.Sorting()}).DescribeProblems())
 	if sample.Off > 0 {
-		fmt.Fprintln(a.stderr, "Mail of recipients who have turned the model off is left out.")
+		fmt.Fprintln(a.stderr, "Some recipients have turned the model off. Their mail is left out, and so is mail that names no recipient of yours.")
 	}
 	cases := sample.Cases()
 	if len(cases) == 0 {

@@ -68,6 +68,7 @@ func TestLLMTestOnFolders(t *testing.T) {
 	for n := range 30 {
 		mail[fmt.Sprint("ann/cur/", n)] = storedLetter(n, "ann@y.test", "Minutes")
 		mail[fmt.Sprint("bea/cur/", n)] = storedLetter(n, "bea@y.test", "canary")
+		mail[fmt.Sprint("bea/cur/list", n)] = storedLetter(n, "list@elsewhere.test", "canary")
 		mail[fmt.Sprint("ann/.Sent/cur/", n)] = storedLetter(n, "bo@firm.test", "canary")
 		mail[fmt.Sprint("ann/.Junk/cur/", n%9)] = storedLetter(n%9, "ann@y.test", "[SPAM] Pills")
 	}

@@ -154,6 +154,7 @@ func listSurroundings(t *testing.T, dir string) map[string]string {
 		"oidc":            `"oidc": {"issuer": "https://127.0.0.1:9", "client_id": "c", "client_secret": "s"}`,
 		"antivirus":       `"antivirus": {"engines": [{"name": "e", "type": "rspamd", "address": "127.0.0.1:9", "tls": true}]}`,
 		"modules":         fmt.Sprintf(`"modules": [{"name": "own", "command": [%q]}]`, filepath.Join(dir, "absent")),
+		"llm":             `"llm": {"url": "https://127.0.0.1:9/v1", "model": "m", "key": "k"}`,
 		"dns_lists":       `"dns_lists": [{"name": "list", "zone": "list.test", "score": 1}]`,
 		"link_lists":      `"link_lists": [{"url": "https://127.0.0.1:9/list"}]`,
 		"user_rules":      `"user_rules": [{"name": "own", "when": "true", "score": 1}]`,

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
@@ -14,6 +15,18 @@ import (
 func IsOff(p *policy.Snapshot, c *policy.Case) bool {
 	spam, fraud := Spam.Finding(), Fraud.Finding()
 	return p.Effect(c, &spam).Off && p.Effect(c, &fraud).Off
+}
+
+// IsOffAnywhere reports whether any level of p turns off a rule that IsOff asks about.
+func IsOffAnywhere(p *policy.Snapshot) bool {
+	for owner := range p.Owners() {
+		if own, _ := p.Own(owner); own != nil && slices.ContainsFunc(catalog.AdverseAnswers, func(rule string) bool {
+			return own.Rules[rule].Off != nil && *own.Rules[rule].Off
+		}) {
+			return true
+		}
+	}
+	return false
 }
 
 // Decide returns policy's decision about c with a model's word, which counts for nobody whom the score spares: allowed
@@ -40,8 +53,16 @@ func Matters(p *policy.Snapshot, c policy.Case) bool {
 	})
 }
 
-// IsFromStranger reports whether the message's sender is neither known nor the site itself.
-func (x *Message) IsFromStranger(p *policy.Snapshot, from sender.Placing) bool {
+// IsFromStranger reports whether the message's sender is neither known nor the site itself. If the DNS has failed for the
+// domain in From, as identities show, the message is taken at its word.
+func (x *Message) IsFromStranger(p *policy.Snapshot, from sender.Placing, identities []filter.Identity) bool {
+	domain := from.Author[strings.LastIndexByte(from.Author, '@')+1:]
+	if from.Name == "" && domain != "" && slices.ContainsFunc(identities, func(i filter.Identity) bool {
+		return i.Result == "temperror" && filter.RegisteredDomain(i.Domain) == filter.RegisteredDomain(domain)
+	}) {
+		from.Name = sender.NameOf(from.Author, x.module.Sites)
+		from.Standing = x.module.Known.Standing(x.envelope.Recipients[0].Tenant(), from.Name)
+	}
 	switch {
 	case from.Standing == sender.Familiar, !from.Outside && filter.Within(x.module.Exempt, from.Client):
 		return false
@@ -49,7 +70,7 @@ func (x *Message) IsFromStranger(p *policy.Snapshot, from sender.Placing) bool {
 		return true
 	}
 	_, holdsName := p.HolderOf(from.Name)
-	_, holdsAuthor := p.HolderOf(from.Author[strings.LastIndexByte(from.Author, '@')+1:])
+	_, holdsAuthor := p.HolderOf(domain)
 	return !holdsName && !holdsAuthor && !slices.ContainsFunc(x.envelope.Recipients, func(r filter.Recipient) bool {
 		return strings.EqualFold(r.To.Domain(), from.Name) // its route may be "*"
 	})

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"sluice/filter"
+	"sluice/filter/sites"
 	"sluice/internal/filter/sender"
 	"sluice/internal/filter/visible"
 	"sluice/policy"
@@ -32,6 +33,8 @@ type Module struct {
 	Model *Model // required
 	// Exempt are the site's own networks. Mail that begins there is not sent.
 	Exempt []netip.Prefix
+	Known  *sender.Known // nil: nobody is known
+	Sites  *sites.List   // has the shared providers; nil: sites.Default
 	// Skips reports whether a message is never sent. It may be nil.
 	Skips func(*filter.Session, *filter.Envelope) bool
 }
@@ -77,8 +80,9 @@ func (m *Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel)
 	}
 	x := messages.Get().(*Message)
 	x.module, x.envelope = m, e
-	if !m.Model.settings.HeaderOnly {
-		x.body = visible.Body{Plain: &x.plain, Page: &x.page, OnlySure: true}
+	// A bounce quotes our own mail. Stored messages have no envelope.
+	if x.readsBody = !m.Model.settings.HeaderOnly && (!e.From.IsNull() || len(e.Recipients) == 0); x.readsBody {
+		x.body = visible.Body{Plain: &x.plain, Page: &x.page, Strict: true}
 		x.body.Follow(ch)
 		visible.Links.Subscribe(ch, x.addLink)
 	}
@@ -93,7 +97,7 @@ type Message struct {
 	envelope *filter.Envelope
 
 	from, replyTo, subjects [][]byte
-	listed                  bool
+	listed, readsBody       bool
 	hosts, files            []string
 	body                    visible.Body
 	plain, page             text
@@ -123,7 +127,7 @@ func (x *Message) Field(p *filter.Part, f mime.Field) {
 
 // OpenPart notes the names of the message's own attachments, but not those of the pictures in its page.
 func (x *Message) OpenPart(p *filter.Part) {
-	if len(p.Names) == 0 || len(x.files) == mostFiles || p.MIME == nil || p.Made || x.module.Model.settings.HeaderOnly {
+	if len(p.Names) == 0 || len(x.files) == mostFiles || p.MIME == nil || p.Made || !x.readsBody {
 		return
 	}
 	if (p.MIME.Attached || !strings.HasPrefix(p.MIME.Type, "image/")) && (p.Parent == nil || visible.IsInBody(p.Parent)) {
@@ -132,7 +136,7 @@ func (x *Message) OpenPart(p *filter.Part) {
 }
 
 func (x *Message) addLink(l visible.Link) {
-	if len(x.hosts) == mostHosts || len(l.Host) == 0 || l.Part == nil || !visible.IsShown(l.Part) {
+	if len(x.hosts) == mostHosts || len(l.Host) == 0 || l.Part == nil || !x.body.Shows(l.Part) {
 		return
 	}
 	if !slices.ContainsFunc(x.hosts, func(host string) bool { return host == string(l.Host) }) {
@@ -166,12 +170,15 @@ type excerpt struct {
 }
 
 // Excerpt returns the message as a model gets it, in JSON, or "" if it has neither subject nor text.
-// authenticated reports whether From is. recipients, in lower case, are those of a message without an envelope.
+// authenticated reports whether From is. recipients are those of a message without an envelope.
 func (x *Message) Excerpt(authenticated bool, recipients ...string) string {
-	m := mask{slices.Clone(recipients)}
+	var m mask
+	for _, address := range recipients {
+		m.add(address)
+	}
 	for _, r := range x.envelope.Recipients {
 		if !r.To.IsPostmaster() {
-			m.recipients = append(m.recipients, strings.ToLower(r.To.Local()+"@"+r.To.Domain()))
+			m.add(r.To.Local() + "@" + r.To.Domain())
 		}
 	}
 	e := excerpt{From: m.describePeople(x.from), Authenticated: authenticated, Unsubscribe: x.listed}
@@ -205,7 +212,9 @@ func (x *Message) Excerpt(authenticated bool, recipients ...string) string {
 
 // hideInName masks a file's name. Its extension stays, although the rest may look like a token.
 func (m mask) hideInName(name string) string {
-	name = strings.ReplaceAll(clean([]byte(name)), "_", " ")
+	if name = clean([]byte(name)); !strings.Contains(name, "@") {
+		name = strings.ReplaceAll(name, "_", " ")
+	}
 	at := strings.LastIndexByte(name, '.')
 	if at < 0 || strings.Contains(name[at:], " ") {
 		return m.hide(name, nameLength)

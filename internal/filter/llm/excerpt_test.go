@@ -19,6 +19,7 @@ import (
 // A reading says how a message to ann@y.test passes the module.
 type reading struct {
 	headerOnly bool
+	bounce     bool
 	early      bool  // the message outgrows its window where it ends
 	sizes      []int // of its first pieces
 }
@@ -31,9 +32,13 @@ func (r reading) read(t testing.TB, message string) (e excerpt, text string) {
 	}
 	visit := chain.Visit()
 	defer visit.Close()
-	run := visit.Begin(t.Context(), filter.Envelope{})
+	from := wire.PathOf("bo", "shop.test")
+	if r.bounce {
+		from = wire.Path{}
+	}
+	run := visit.Begin(t.Context(), filter.Envelope{From: from})
 	defer run.Close()
-	run.Open([]filter.Recipient{{To: wire.PathOf("Ann", "y.test")}})
+	run.Open([]filter.Recipient{{To: wire.PathOf("Ann+shop", "y.test")}})
 	rest := []byte(strings.ReplaceAll(message, "\n", "\r\n"))
 	for _, n := range r.sizes {
 		n = min(n, len(rest))
@@ -79,9 +84,18 @@ Content-Disposition: inline
 x
 --a
 Content-Type: text/plain
-Content-Disposition: attachment; filename="bill_2026 ann@y.test.txt"
+Content-Disposition: attachment; filename="bill 2026 ann_miller@y.test.txt"
 
 canary https://canary.test/
+--a
+Content-Type: text/plain
+Content-Disposition: inline; filename=in_line.txt
+
+canary https://canary.test/
+--a
+Content-Type: text/vcard
+
+FN:canary
 --a
 Content-Type: message/rfc822
 
@@ -96,7 +110,7 @@ func TestExcerpt(t *testing.T) {
 	want := excerpt{
 		From: "Jürgen ‹j2@shop.test›", Authenticated: true, ReplyTo: "‹bounce-[recipient]@shop.test›, ‹reply+0123456789…@tickets.test›",
 		Unsubscribe: true, Subject: "Order #### for [recipient]",
-		Hosts: []string{"shop.test"}, Files: []string{"bill #### [recipient].txt"}, Text: "Grüße, 世界! Open",
+		Hosts: []string{"shop.test"}, Files: []string{"bill #### [name]@y.test.txt", "in line.txt"}, Text: "Grüße, 世界! Open",
 	}
 	for seed := range uint64(20) {
 		sizes := filtertest.RandomSizes(rand.New(rand.NewPCG(seed, 0)), len(fullMessage))
@@ -107,6 +121,9 @@ func TestExcerpt(t *testing.T) {
 	want.Hosts, want.Files, want.Text = nil, nil, ""
 	if got, text := (reading{headerOnly: true}).read(t, fullMessage); !reflect.DeepEqual(got, want) {
 		t.Errorf("with send: header: %s", text)
+	}
+	if got, text := (reading{bounce: true}).read(t, fullMessage); !reflect.DeepEqual(got, want) {
+		t.Errorf("a bounce: %s", text)
 	}
 }
 
@@ -122,6 +139,9 @@ var maskCases = map[string]string{
 	"Your code is 482913, or 4 8 2, or ４８２.":               "Your code is ######, or # # #, or ###.",
 	"See https://x.test/a?b=c and (www.x.test/secret).":    "See [link] and ([link]",
 	"x.test/secret 192.0.2.1/secret x.test:8080/secret":    "[link] [link] [link]",
+	"https://x.test/re \nset/secret \nt=secret for you":    "[link] for you",
+	"set?t=secret пример.рф/secret x.test/.well/secret":    "[link] [link] [link]",
+	"ann%40y.test, bea%40y.test":                           "[recipient], [name]@y.test",
 	"and/or 1/2, seen x.test? Yes":                         "and/or #/#, seen x.test? Yes",
 	"Dear Ann@Y.test,ann@y.test: jörg@old.test @handle":    "Dear [recipient],[recipient]: [name]@old.test @handle",
 	"ご連絡はinfo@x.testまで":                                    "ご連絡は[name]@x.testまで",

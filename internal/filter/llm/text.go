@@ -91,7 +91,7 @@ const (
 )
 
 var (
-	linkPattern = regexp.MustCompile(`(?i)([a-z]+://|www\.|[a-z0-9.-]+\.([a-z]{2,}|\d+\.\d+\.\d+)(:\d+)?[/?#][^\s.,)›])\S*`)
+	linkPattern = regexp.MustCompile(`(?i)([a-z]+://|www\.|[\p{Latin}\p{Cyrillic}\p{Greek}\d.-]+\.(\pL{2,}|\d+\.\d+\.\d+)(:\d+)?[/?#]\.?[^\s.,)›]|[!-~]*\?[\w-]+=)\S*`)
 	// localPattern matches the local part of an address. Scripts without blanks are left out, or it would take the sentence.
 	localPattern = regexp.MustCompile(`[\p{Latin}\p{Cyrillic}\p{Greek}\d._%+='"-]+@`)
 	tokenPattern = regexp.MustCompile(fmt.Sprintf(`[!-~]{%d,}`, longestWord+1))
@@ -100,6 +100,15 @@ var (
 // A mask removes from texts what does not leave the host.
 type mask struct {
 	recipients []string // in lower case
+}
+
+// add adds a recipient, also without its +detail.
+func (m *mask) add(address string) {
+	address = strings.ToLower(address)
+	m.recipients = append(m.recipients, address)
+	if plus, at := strings.IndexByte(address, '+'), strings.LastIndexByte(address, '@'); plus > 0 && plus < at {
+		m.recipients = append(m.recipients, address[:plus]+address[at:])
+	}
 }
 
 // hideRecipients replaces the recipients' addresses in a defused text, also in the form in which bulk mail has them
@@ -135,8 +144,14 @@ func replaceFold(s, old, with string) string {
 // Every digit goes, since sign-in codes are also written one digit at a time.
 func (m mask) hide(s string, length int) string {
 	out := make([]byte, 0, min(len(s), 2*length))
+	afterLink := false
 	for word := range strings.SplitSeq(defuse(s), " ") {
-		for _, r := range m.hideInWord(word) {
+		hidden := m.hideInWord(word)
+		if afterLink && hidden == word && len(word) > 1 && strings.ContainsAny(word, "/=&%_") { // the link was wrapped
+			continue
+		}
+		afterLink = strings.HasSuffix(hidden, markLink)
+		for _, r := range hidden {
 			if length--; length < 0 {
 				break
 			}
@@ -162,7 +177,7 @@ func (m mask) hideInWord(word string) string {
 	if strings.ContainsAny(word, "/?#") || strings.Contains(strings.ToLower(word), "www.") {
 		word = linkPattern.ReplaceAllLiteralString(word, markLink)
 	}
-	if word = m.hideRecipients(word); strings.Contains(word, "@") { // it may be a recipient's other address
+	if word = m.hideRecipients(strings.ReplaceAll(word, "%40", "@")); strings.Contains(word, "@") { // it may be a recipient's other address
 		return localPattern.ReplaceAllLiteralString(word, markName+"@")
 	}
 	if len(word) > longestWord {

@@ -18,8 +18,9 @@ type Collector interface {
 // A Body chooses the text that the reader of a message sees: neither files, attached messages nor hidden text.
 type Body struct {
 	Plain, Page Collector // required; they get the plain parts and those in HTML
-	// OnlySure leaves out the end of a page in which hidden text is no longer told apart.
-	OnlySure bool
+	// Strict is for text that leaves the host. It leaves out files that mail programs show in line, and the end of a
+	// page in which hidden text is no longer told apart.
+	Strict bool
 
 	Quotes bool // some text is quoted, in whatever part
 
@@ -35,9 +36,12 @@ func (b *Body) Follow(ch *filter.Channel) {
 // ShowsPlain reports whether the reader sees the text of Plain. hasPage reports whether Page has any.
 func (b *Body) ShowsPlain(hasPage bool) bool { return !b.alternative || !hasPage }
 
-// IsShown reports whether a part is text of the message itself, and not of a file or an attached message.
-func IsShown(p *filter.Part) bool {
+// Shows reports whether a part is text of the message itself, and not of a file or an attached message.
+func (b *Body) Shows(p *filter.Part) bool {
 	if p.MIME == nil || !strings.HasPrefix(p.MIME.Type, "text/") || p.MIME.Type == "text/calendar" || p.Reading != 0 || p.Made {
+		return false
+	}
+	if b.Strict && (len(p.Names) > 0 || p.MIME.Type != "text/plain" && p.MIME.Type != "text/html") {
 		return false
 	}
 	if place := p.Path[strings.LastIndexByte(p.Path, '.')+1:]; place == "0" || place == "end" { // before or after all parts
@@ -58,7 +62,7 @@ func IsInBody(p *filter.Part) bool {
 
 func (b *Body) addShown(t filter.ShownText) {
 	b.Quotes = b.Quotes || t.Quoted
-	if t.Part.HTML || b.Plain.IsFull() || !IsShown(t.Part) {
+	if t.Part.HTML || b.Plain.IsFull() || !b.Shows(t.Part) {
 		return
 	}
 	b.Plain.Collect(t.Text)
@@ -67,10 +71,10 @@ func (b *Body) addShown(t filter.ShownText) {
 }
 
 func (b *Body) addVisible(piece Piece) {
-	if b.Page.IsFull() || !IsShown(piece.Part) {
+	if b.Page.IsFull() || !b.Shows(piece.Part) {
 		return
 	}
-	if !piece.Unsure || !b.OnlySure {
+	if !piece.Unsure || !b.Strict {
 		b.Page.Collect(piece.Text)
 	}
 	if piece.Last {

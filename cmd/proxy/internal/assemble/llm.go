@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -19,9 +20,16 @@ const (
 	mostLLMAtOnce      = 1000
 )
 
+var fieldName = regexp.MustCompile(`^[\w.-]{1,64}$`)
+
 // checkLLM sets l.LLMSettings.
 func (l *Loaded) checkLLM() {
 	c := &l.LLM
+	for name := range c.Fields {
+		if !fieldName.MatchString(name) {
+			l.Errorf("llm.fields", `"fields": a name has other than letters, digits, _, - and .`)
+		}
+	}
 	if c.URL == "" {
 		if c.Model != "" && !l.Faulty("llm.url") {
 			l.Warnf("llm.model", `no model is asked without "url"`)
@@ -93,6 +101,8 @@ func (b *builder) buildLLM() []filter.Entry {
 	if b.LLMSettings == nil {
 		return nil
 	}
-	b.built.LLM = &llm.Module{Model: llm.New(*b.LLMSettings, b.Log), Exempt: b.Auth.Exempt, Skips: b.skipLearning()}
+	b.built.LLM = &llm.Module{
+		Model: llm.New(*b.LLMSettings, b.Log), Exempt: b.Auth.Exempt, Known: b.NewKnownSenders(b.Memory), Sites: b.KnownSites, Skips: b.skipLearning(),
+	}
 	return []filter.Entry{b.built.LLM.Entry()}
 }

@@ -185,6 +185,8 @@ mailboxes:
 	h.want(firmLetter{firm: 9, subject: "Our own network", client: "127.9.0.7"}, "inbox", 0)
 	h.want(firmLetter{firm: 4, subject: "Known by now"}, "inbox", 0)
 	h.want(firmLetter{firm: 4, subject: "Known, and large", large: true}, "inbox", 0)
+	h.want(firmLetter{firm: 11, subject: "Large, for two", large: true, to: "ann@school.test eve@school.test"}, "tagged tagged", 1)
+	h.want(firmLetter{firm: 3, subject: "A tag would part them", large: true, to: "dan@school.test ann@school.test"}, "inbox inbox", 0)
 
 	_, own := firmLetter{subject: "Outgoing", from: "ann@school.test"}.write(t)
 	if reply := h.sendFrom("127.9.0.1", "out", "ann@school.test", "bo@firm10.test", own); reply[0] != '2' {
@@ -210,6 +212,15 @@ func TestAnswersToOurMailAreNotSent(t *testing.T) {
 	h.want(firmLetter{firm: 1, subject: "To a colleague", to: "eve@school.test"}, "tagged", 1)
 	h.want(firmLetter{firm: 1, subject: "An answer"}, "inbox", 0)
 	h.want(firmLetter{firm: 1, subject: "A large answer", large: true, signed: true}, "inbox", 0)
+}
+
+func TestFailingDNSSendsNoKnownSendersMailToTheModel(t *testing.T) {
+	h := startConsultHost(t, llmtest.Say("spam"), "", "thresholds: {tag: 20}\n")
+	h.site.Config().NewKnownSenders(h.pod).Vouch("", "firm1.test")
+	h.dns.Set(t, ". SERVFAIL")
+	h.want(firmLetter{firm: 1, subject: "Known"}, "inbox", 0)
+	h.want(firmLetter{firm: 0, subject: "Our own domain", from: "news@school.test"}, "inbox", 0)
+	h.want(firmLetter{firm: 2, subject: "A stranger"}, "tagged", 1)
 }
 
 func TestGreylistedMailIsAskedAboutWhenItComesAgain(t *testing.T) {

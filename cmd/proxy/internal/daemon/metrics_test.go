@@ -138,6 +138,7 @@ func TestMetricDocs(t *testing.T) {
 		"sluice_feed_age_seconds", "sluice_fingerprint_reports_total", "sluice_store_failing", "sluice_store_requests_total",
 		"sluice_spool_oldest_seconds", "sluice_spool_route_down", "sluice_spool_stranded", "sluice_spool_waiting", // see TestSpoolGauges
 		"sluice_module_failures_total", "sluice_module_memory_bytes_in_use", "sluice_module_seconds", "sluice_module_workers", // see TestPluginsInProgram
+		"sluice_llm_paused", "sluice_llm_request_seconds", "sluice_llm_requests_left", "sluice_llm_requests_total", "sluice_llm_tokens_total", "sluice_llm_unasked_total", // see TestAFailingModel…
 		"sluice_directories", "sluice_directories_failing",
 		"sluice_store_in_doubt",                                                                                                                                // see TestEmptyAndEmptiedFolder
 		"sluice_link_list_age_seconds", "sluice_link_list_entries", "sluice_link_list_failing", "sluice_link_list_stale", "sluice_link_list_unchanged_seconds", // see TestLinkListProblems

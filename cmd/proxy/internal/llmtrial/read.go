@@ -36,6 +36,8 @@ type Reader struct {
 	inForce *policy.Snapshot
 	scanner *scan.Scanner
 	built   assemble.Built
+
+	someAreOff bool
 }
 
 // ErrNoModel is an error of NewReader.
@@ -49,7 +51,7 @@ func NewReader(ctx context.Context, conf *assemble.Loaded, inForce *policy.Snaps
 	offline := *conf
 	offline.File = new(*conf.File)
 	offline.Antivirus.Engines = nil
-	r := &Reader{conf: conf, inForce: inForce, scanner: &scan.Scanner{Ctx: ctx, Policy: inForce}}
+	r := &Reader{conf: conf, inForce: inForce, scanner: &scan.Scanner{Ctx: ctx, Policy: inForce}, someAreOff: llm.IsOffAnywhere(inForce)}
 	var err error
 	if r.built, err = offline.Build(ctx, assemble.Shared{Delivered: true}); err != nil {
 		return nil, err
@@ -64,10 +66,12 @@ func (r *Reader) Close() {
 	r.built.Stop()
 }
 
-// ErrOff is the error for a message of a recipient who has turned the model off.
-var ErrOff = errors.New("llm.spam and llm.fraud are off for its recipient, so nothing of it is sent")
+var (
+	errOff         = errors.New("llm.spam and llm.fraud are off for its recipient, so nothing of it is sent")
+	errNoRecipient = errors.New("its header names none of your recipients, and some have turned the model off")
+)
 
-// Read returns the case of a stored message, without the marks of filters. The only error is ErrOff.
+// Read returns the case of a stored message, without the marks of filters. An error says why the message must not be sent.
 func (r *Reader) Read(name string, content []byte) (Case, error) {
 	stored := learning.Restore(content, string(r.conf.Hostname), r.inForce.Scope(policy.Mailbox{}).SubjectMark(), r.conf.KnownSites)
 	var scopes []*policy.Scope
@@ -76,11 +80,11 @@ func (r *Reader) Read(name string, content []byte) (Case, error) {
 			scopes = append(scopes, r.inForce.Scope(m))
 		}
 	}
-	if scopes == nil {
-		scopes = append(scopes, nil) // the top level's
+	if scopes == nil && r.someAreOff {
+		return Case{}, errNoRecipient
 	}
 	if slices.ContainsFunc(scopes, func(sc *policy.Scope) bool { return llm.IsOff(r.inForce, &policy.Case{Scope: sc}) }) {
-		return Case{}, ErrOff
+		return Case{}, errOff
 	}
 	return r.judge(name, stored.Message, stored.From.Name != "", stored.Recipients), nil
 }
@@ -109,7 +113,7 @@ type Sample struct {
 	Size   int // of each label
 
 	Found int // messages that it was given
-	Off   int // of those that it would have kept, the ones with ErrOff
+	Off   int // of those that it would have kept, the ones that must not be sent
 
 	kept [2][]rankedCase // good mail and spam, by rank
 }
