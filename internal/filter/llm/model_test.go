@@ -357,7 +357,7 @@ func TestConnections(t *testing.T) {
 	secure.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, 0)
 	secure.StartTLS()
 	defer secure.Close()
-	redirecting := httptest.NewServer(http.RedirectHandler(secure.URL+"/v1/chat/completions", 307))
+	redirecting := httptest.NewServer(http.RedirectHandler(secure.URL+"/v1/chat/completions", http.StatusTemporaryRedirect))
 	defer redirecting.Close()
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw})
 	for _, c := range []struct {
