@@ -98,7 +98,7 @@ func (s *story) Then() string {
 	}
 	switch s.Ending {
 	case tracking.Delivered, tracking.Marked:
-		return "The mail server has confirmed it. If it is not in the inbox, look in the spam folder."
+		return "The mail server has accepted it. If it is not in the inbox, look in the spam folder."
 	case tracking.Held:
 		return "It will be delivered if somebody wants it."
 	case tracking.Waiting:
