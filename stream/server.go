@@ -120,7 +120,9 @@ func (s *Server) init() {
 		s.initNotes()
 		key := s.Notes.Key("messages")
 		s.macs.New = func() any { return hmac.New(sha256.New, key[:]) }
+		s.mu.Lock() // Sessions does not wait for init
 		s.sessions, s.listeners = map[*session]struct{}{}, map[*Listener]struct{}{}
+		s.mu.Unlock()
 		s.servers = upstream.New(nil, s.DNS, s.isOurs)
 		s.servers.Log = s.Log
 		s.remote = upstream.NewRelay(s.DNS, s.isOurs, s.Notes, s.Log)

@@ -311,3 +311,18 @@ func TestShutdownGreetsTheLast(t *testing.T) {
 		}
 	})
 }
+
+// A process that is stopped as it starts counts its sessions while the server prepares. Only the race detector fails this.
+func TestSessionsAreCountedDuringTheStart(t *testing.T) {
+	setup := &stream.Setup{Policy: newPolicy(t, policy.Settings{})}
+	s := &stream.Server{Setup: func() *stream.Setup { return setup }, Notes: &smtptest.Notes{}}
+	counted := make(chan int)
+	go func() { counted <- s.Sessions() }()
+	s.Reloaded()
+	if n := <-counted; n != 0 {
+		t.Errorf("%d sessions", n)
+	}
+	if err := s.Shutdown(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
