@@ -1,0 +1,50 @@
+package reports
+
+import (
+	"slices"
+
+	"sluice/filter"
+	"sluice/fingerprint"
+	"sluice/internal/filter/reported"
+	"sluice/internal/filter/sender"
+)
+
+// applyReports tags the message for each recipient for whom a report says so.
+func (s *scanner) applyReports(from sender.Sender) {
+	d, m := s.module.Desk, s.describe(from)
+	if d.records == nil || !d.records.MayTag(m) {
+		return
+	}
+	for i, to := range s.envelope.Recipients {
+		if r, rule := d.records.FindTag(m, addressOf(to.To)); r != nil {
+			s.channel.PublishAbout(i, Rules.Finding(rule, r.ID))
+		}
+	}
+	// Mail that a report stops must not count against its sender, as no undo could take that back.
+	if slices.ContainsFunc(s.matches, func(m fingerprint.Match) bool {
+		return m.State != fingerprint.None && !d.IsLocal(m.ID) && d.records.IsReported(m.ID)
+	}) {
+		sender.Disliked.Publish(s.channel, struct{}{})
+	}
+}
+
+// countHits counts a message for the reports on which its findings rest.
+func (s *scanner) countHits(o *filter.Outcome) {
+	x, to := s.module.Desk.records, s.envelope.Recipients
+	if x == nil || o.Verdict == "held" { // it comes again and again
+		return
+	}
+	tenant := ""
+	if len(to) > 0 && to[0].Scope != nil {
+		tenant = to[0].Scope.Tenant
+	}
+	var counted []*reported.Record
+	for i := range o.Findings {
+		for _, r := range x.ListCauses(o.Findings[i].Rule, o.Findings[i].Detail, tenant) {
+			if !slices.Contains(counted, r) {
+				counted = append(counted, r)
+				x.AddHit(r)
+			}
+		}
+	}
+}
