@@ -162,6 +162,7 @@ type names struct{ c *Console }
 
 func (n names) TenantOf(domain string) (string, bool) { return n.c.Site.TenantOf(domain) }
 func (n names) Mailbox(address string) string         { return n.c.Site.Mailbox(address) }
+func (n names) Addresses(mailbox string) []string     { return n.c.Site.Addresses(mailbox) }
 func (n names) TenureOf(owner string) tenure.Tenure   { return n.c.site.TenureOf(owner) }
 
 // search is list for a query that may have words. Those are looked for in the text only if the query is about

@@ -77,6 +77,7 @@ type names struct{ *Desk }
 
 func (n names) TenantOf(domain string) (string, bool) { return n.access().TenantOf(domain) }
 func (n names) Mailbox(address string) string         { return n.Site.Mailbox(address) }
+func (n names) Addresses(mailbox string) []string     { return n.Site.Addresses(mailbox) }
 
 func (n names) TenureOf(owner string) tenure.Tenure {
 	if of := n.access().TenureOf; of != nil {
@@ -130,7 +131,7 @@ func (h Held) Text() (text string, attachments []string) {
 
 // scopeOf returns the entries of one mailbox.
 func (d *Desk) scopeOf(mailbox string) vault.Scope {
-	return vaultaccess.ScopeOf(names{d}, mailbox, d.Site.Addresses(mailbox))
+	return vaultaccess.ScopeOf(names{d}, mailbox)
 }
 
 // isStoredFor reports whether an id has the form of one of a mailbox's entries. It asks no store.

@@ -29,6 +29,7 @@ type byDomain struct{}
 
 func (byDomain) TenantOf(domain string) (string, bool) { return domain, true }
 func (byDomain) Mailbox(address string) string         { return address }
+func (byDomain) Addresses(mailbox string) []string     { return []string{mailbox} }
 func (byDomain) TenureOf(owner string) tenure.Tenure {
 	return tenure.Whole(policy.DomainOf(strings.TrimPrefix(owner, policy.TenantOwner)))
 }

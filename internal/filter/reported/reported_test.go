@@ -60,9 +60,10 @@ type oneTenure struct {
 	asked int
 }
 
-func (*oneTenure) TenantOf(string) (string, bool)  { return "school", true }
-func (*oneTenure) Mailbox(address string) string   { return address }
-func (n *oneTenure) TenureOf(string) tenure.Tenure { n.asked++; return n.Tenure }
+func (*oneTenure) TenantOf(string) (string, bool)    { return "school", true }
+func (*oneTenure) Mailbox(address string) string     { return address }
+func (*oneTenure) Addresses(mailbox string) []string { return []string{mailbox} }
+func (n *oneTenure) TenureOf(string) tenure.Tenure   { n.asked++; return n.Tenure }
 
 // fillIndex returns an index with 120 reports of ann, and then so many of another tenant.
 func fillIndex(others int) (*Index, *oneTenure) {

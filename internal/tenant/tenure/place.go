@@ -8,6 +8,8 @@ type Names interface {
 	TenantOf(domain string) (tenant string, ok bool)
 	// Mailbox returns the mailbox to which an address leads.
 	Mailbox(address string) string
+	// Addresses returns a mailbox, and then the addresses that lead to it.
+	Addresses(mailbox string) []string
 	// TenureOf is that of the Ledger, for the owner's present tenant.
 	TenureOf(owner string) Tenure
 }

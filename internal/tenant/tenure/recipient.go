@@ -76,6 +76,18 @@ func ListOwn(n Names, mailbox string, addresses []string) []string {
 	return slices.DeleteFunc(slices.Clone(addresses), func(a string) bool { return a != mailbox && n.TenureOf(a).Lent != 0 })
 }
 
+// ListFiledUnder returns a mailbox, and then the other addresses under which something of its holder may be filed. Place
+// says what of that is hers. It reads only memory.
+func ListFiledUnder(n Names, mailbox string) []string {
+	all := ListOwn(n, mailbox, n.Addresses(mailbox))
+	for old := range ListGivenUp(n, all) {
+		if !slices.Contains(all, old) {
+			all = append(all, old)
+		}
+	}
+	return all
+}
+
 // ListGivenUp yields the addresses that the recipients of these have given up, each with its Rename.
 func ListGivenUp(n Names, addresses []string) iter.Seq2[string, Rename] {
 	return func(yield func(string, Rename) bool) {

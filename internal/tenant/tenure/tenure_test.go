@@ -2,6 +2,7 @@ package tenure
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -51,6 +52,16 @@ func (school) TenantOf(domain string) (string, bool) { return "school", domain =
 
 func (s school) Mailbox(address string) string { return cmp.Or(s.aliases[address], address) }
 
+func (s school) Addresses(mailbox string) []string {
+	all := []string{mailbox}
+	for _, alias := range slices.Sorted(maps.Keys(s.aliases)) {
+		if s.aliases[alias] == mailbox {
+			all = append(all, alias)
+		}
+	}
+	return all
+}
+
 func (s school) TenureOf(owner string) Tenure {
 	t := s.tenures[owner]
 	t.Spans = Whole("school").Spans
@@ -96,6 +107,23 @@ func TestPlace(t *testing.T) {
 		if mailbox, got := Place(names, c.address, c.Filing); mailbox != c.mailbox || got != c.want {
 			t.Errorf("%s: %s, %d; want %s, %d", c.what, mailbox, got, c.mailbox, c.want)
 		}
+	}
+}
+
+func TestListFiledUnder(t *testing.T) {
+	const susan, sue, first, lent = "susan@school.test", "sue@school.test", "s@school.test", "ann@school.test"
+	names := school{
+		aliases: map[string]string{sue: susan, lent: susan},
+		tenures: map[string]Tenure{
+			sue: {Formerly: []string{first}}, lent: {Lent: 100},
+			first: {Number: 1, Since: 100, Renames: []Rename{{End: Start{1, 100}, Tenant: "school", To: sue}}},
+		},
+	}
+	if got := ListFiledUnder(names, susan); !slices.Equal(got, []string{susan, sue, first}) {
+		t.Errorf("%v", got)
+	}
+	if mailbox, s := Place(names, first, filed("school", 99)); mailbox != susan || s != Owned {
+		t.Errorf("what is filed under her first name is of %s, %d", mailbox, s)
 	}
 }
 

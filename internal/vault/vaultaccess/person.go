@@ -10,16 +10,12 @@ import (
 	"sluice/policy"
 )
 
-// ScopeOf returns the names under which a mailbox's entries may be. addresses are those that lead to it.
-func ScopeOf(n tenure.Names, mailbox string, addresses []string) vault.Scope {
+// ScopeOf returns the names under which a mailbox's entries may be.
+func ScopeOf(n tenure.Names, mailbox string) vault.Scope {
 	if _, ours := n.TenantOf(policy.DomainOf(mailbox)); !ours {
 		return vault.Scope{}
 	}
-	own := tenure.ListOwn(n, mailbox, addresses)
-	for old := range tenure.ListGivenUp(n, own) {
-		own = append(own, old)
-	}
-	return vault.OfMailboxes(n.TenureOf(mailbox).Names, own)
+	return vault.OfMailboxes(n.TenureOf(mailbox).Names, tenure.ListFiledUnder(n, mailbox))
 }
 
 // A Person is somebody whose stored mail is erased or passed on.
@@ -37,7 +33,7 @@ func (p *Person) scope() vault.Scope {
 	if p.Strays {
 		return vault.OfAddresses(append(slices.Clone(p.Addresses), p.Address)...)
 	}
-	return ScopeOf(p.Names, p.Address, append(slices.Clone(p.Addresses), p.Address))
+	return ScopeOf(p.Names, p.Address)
 }
 
 func (p *Person) has(address string, f tenure.Filing) bool {

@@ -2,6 +2,7 @@ package vaultmail
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
@@ -30,6 +31,19 @@ func (n Names) Mailbox(address string) string {
 		return mailaddr.Lower(address)
 	}
 	return string(n.Policy.Person(m).AppendAddress(nil))
+}
+
+func (n Names) Addresses(mailbox string) []string {
+	all := []string{mailbox}
+	if m, err := policy.ParseMailbox(mailbox); err == nil {
+		for _, alias := range n.Policy.AliasesThrough(m) {
+			if address := string(alias.AppendAddress(nil)); n.Mailbox(address) == mailbox {
+				all = append(all, address)
+			}
+		}
+	}
+	slices.Sort(all[1:])
+	return all
 }
 
 func (n Names) TenureOf(owner string) tenure.Tenure {

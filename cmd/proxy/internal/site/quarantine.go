@@ -41,8 +41,7 @@ func (s *Site) AliasesThrough(address string) (all []string) {
 
 // Addresses implements quarantine.Site.
 func (s *Site) Addresses(mailbox string) []string {
-	aliases := slices.DeleteFunc(s.AliasesThrough(mailbox), func(alias string) bool { return s.Mailbox(alias) != mailbox })
-	return append([]string{mailbox}, aliases...)
+	return vaultmail.Names{Policy: s.Policy()}.Addresses(mailbox)
 }
 
 // Quarantine implements quarantine.Site.
