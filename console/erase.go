@@ -34,6 +34,7 @@ const presentHolder, formerHolder = "present", "former"
 
 const sayRemains = "The record of each message, with its sender and recipients but without its subject, stays for as long as tracking.keep says. " +
 	"Other recipients of the same message keep the subject. " +
+	"What this person has reported or reviewed as a member of staff stays under her name, for up to 30 days; Reports lets you undo it. " +
 	"A bucket with versioning keeps old objects until its own rules remove them. " +
 	"Mail that was stored while the domain belonged to another tenant stays with that tenant."
 

@@ -247,14 +247,7 @@ func (c *Console) listOwnReports(p *person, mailbox string) (present, former []*
 	if desk == nil {
 		return nil, nil
 	}
-	for _, r := range desk.OfMailbox(mailbox) {
-		if desk.IsIn(reported.Scope{Mailbox: mailbox}, r) {
-			present = append(present, r)
-		} else if desk.IsIn(reportScopeOf(p), r) {
-			former = append(former, r)
-		}
-	}
-	return present, former
+	return desk.OfPerson(mailbox), slices.DeleteFunc(desk.OfLeavers(mailbox), func(r *reported.Record) bool { return !desk.IsIn(reportScopeOf(p), r) })
 }
 
 // listReportedSenders returns the latest report of each address whose mail is tagged for a mailbox, the newest first.
@@ -276,7 +269,9 @@ func (c *Console) removeReportedSender(q *call, mailbox, id string) (any, error)
 	if at < 0 {
 		return nil, errNoSuchReport
 	}
-	if err := c.undoReports(q, c.site.ReportDesk().OfAuthor(mailbox, own[at].Author)...); err != nil {
+	author := reported.Hide(own[at].Author)
+	own = slices.DeleteFunc(own, func(r *reported.Record) bool { return !r.TagsAuthor() || reported.Hide(r.Author) != author })
+	if err := c.undoReports(q, own...); err != nil {
 		return nil, err
 	}
 	page := c.listsOf(q.who, mailbox)

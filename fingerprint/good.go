@@ -32,6 +32,7 @@ const (
 	isFooter  = 1 << (16 + iota) // it came again after other text
 	isBanner                     // it came again before other text
 	isClaimed                    // its first sender had repeated it before anybody else sent it
+	isTaken                      // a report has taken it back: it counts for nothing until that ends
 
 	dayBits = 1<<16 - 1
 )
@@ -150,7 +151,7 @@ func (g *Good) note(h uint32, o Owner, repeated uint32) {
 	to, least := 0, ^uint32(0)
 	for i := 0; i < len(w); i += placeSize {
 		p := place(w[i : i+placeSize])
-		if p[placeHash] == h && p.day()+goodLife >= day {
+		if p[placeHash] == h && p.day()+goodLife >= day && !p.is(isTaken) {
 			flags := p[placeDay] &^ dayBits
 			if p.sender(0) == o && p.sender(1) == 0 {
 				flags |= repeated
@@ -190,11 +191,14 @@ func addOwner(owners []uint32, o Owner) {
 }
 
 // find returns the place of a hash, or nil if no good mail has it.
-func (g *Good) find(h uint32) place {
+func (g *Good) find(h uint32) place { return g.findPlace(h, false) }
+
+// findPlace returns the place of a hash that is taken back, or the one that is not. A hash can have both.
+func (g *Good) findPlace(h uint32, taken bool) place {
 	w, day := g.window(h), g.today.Load()
 	for i := 0; i < len(w); i += placeSize {
 		p := place(w[i : i+placeSize])
-		if atomic.LoadUint32(&p[placeHash]) == h && p.day()+goodLife >= day {
+		if atomic.LoadUint32(&p[placeHash]) == h && p.day()+goodLife >= day && p.is(isTaken) == taken {
 			return p
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 )
 
-// TakeBack forgets what a reported message and its copies have taught. Two things stay: passages
-// that messages with other text have too, and the claim of a sender who had sent the text repeatedly
+// TakeBack sets aside what a reported message and its copies have taught, until GiveBack. Two things stay:
+// passages that messages with other text have too, and the claim of a sender who had sent the text repeatedly
 // before anybody else did, unless loses reports true for him.
 func (g *Good) TakeBack(s *Sketch, loses func(Owner) bool) {
 	g.turn()
@@ -15,7 +15,7 @@ func (g *Good) TakeBack(s *Sketch, loses func(Owner) bool) {
 	own := slices.DeleteFunc(slices.Clone(s.Text), g.isPassage)
 	known := 0
 	for _, h := range own {
-		if g.has(h) {
+		if g.has(h) || g.findPlace(h, true) != nil {
 			known++
 		}
 	}
@@ -54,18 +54,62 @@ func (g *Good) forgetLink(link uint64) {
 	g.forget(uint32(link), func(Owner) bool { return false })
 }
 
-// forget removes a hash, or all its senders but the first if he has a claim and does not lose it.
-// Call it with writing held.
+// forget sets a hash aside. Its first sender keeps it if he has a claim and does not lose it. Call it with writing held.
 func (g *Good) forget(h uint32, loses func(Owner) bool) {
-	switch p := g.find(h); {
-	case p == nil:
-	case p.is(isClaimed) && !loses(p.sender(0)):
-		for i := severalOwners - 1; i > 0; i-- {
-			atomic.StoreUint32(&p[placeOwners+i], 0)
-		}
-	default:
-		atomic.StoreUint32(&p[placeDay], 0)
+	p := g.find(h)
+	if p == nil {
+		return
 	}
+	first, dayAndFlags := p.sender(0), p[placeDay]
+	keeps := p.is(isClaimed) && !loses(first)
+	if keeps && p.sender(1) == 0 {
+		return
+	}
+	if taken := g.findPlace(h, true); taken != nil {
+		taken.absorb(p)
+	} else {
+		atomic.OrUint32(&p[placeDay], isTaken)
+	}
+	if keeps {
+		g.note(h, first, 0)
+		atomic.StoreUint32(&g.find(h)[placeDay], dayAndFlags)
+	}
+}
+
+// GiveBack ends TakeBack for a message, and joins what was set aside with what has been learned since. That includes
+// hashes which other reported messages have too.
+func (g *Good) GiveBack(s *Sketch) {
+	g.turn()
+	g.writing.Lock()
+	defer g.writing.Unlock()
+	hashes := append(slices.Clone(s.Text), idHash(ID(half(s.Exact, 8))))
+	for _, f := range s.Files {
+		hashes = append(hashes, uint32(fileKey(f)))
+	}
+	for _, l := range s.Links {
+		hashes = append(hashes, uint32(l))
+	}
+	for _, h := range hashes {
+		if taken, later := g.findPlace(h, true), g.find(h); taken != nil {
+			atomic.AndUint32(&taken[placeDay], ^uint32(isTaken))
+			if later != nil {
+				taken.absorb(later)
+			}
+		}
+	}
+}
+
+// absorb adds the senders and flags of a later place of the same hash, and frees that.
+func (p place) absorb(later place) {
+	flags := later[placeDay] &^ dayBits
+	if later.sender(0) != p.sender(0) || p.sender(1) != 0 { // he was not the first
+		flags &^= isClaimed
+	}
+	for i := range severalOwners {
+		addOwner(p[placeOwners:], later.sender(i))
+	}
+	atomic.StoreUint32(&p[placeDay], p[placeDay]&^dayBits|flags|max(p.day(), later.day()))
+	atomic.StoreUint32(&later[placeDay], 0)
 }
 
 // Reported returns the part of a sketch that a report has to store: at most MostSketch octets in

@@ -28,9 +28,9 @@ const (
 	// mostEvidence is the largest number of votes that are evidence: 10,000, a third of the room.
 	// The rest stays free for people's reports, even during a flood of spam to traps.
 	mostEvidence = 10_000
-	// mostWrong is the largest number of wrong votes with which a user is still heard: 1.
+	// mostWrong is the largest number of wrong votes of one opinion with which a user is still heard with that opinion: 1.
 	mostWrong = 1
-	// mostVotes is the largest number of votes that one voter can have at a time: 200. It stops a
+	// mostVotes is the number of a voter's votes from which he gets no more without a record: 200. It stops a
 	// single voter from filling the registers.
 	mostVotes = 200
 	// renewEvery is the least time between two readings of all votes: 500 ms. Reading 10,000 votes
@@ -40,24 +40,26 @@ const (
 	expireEvery = time.Hour
 )
 
-// A book has the votes of all pods, and updates the catalogue from them.
+// A book has the votes and records of all pods, and updates the catalogue and the index from them.
 type book struct {
 	registers checkedMemory
 	catalogue *fingerprint.Catalogue
 	archive   Archive
 	keys      atomic.Pointer[[]Keys]    // its own, then those of Accept
 	seals     atomic.Pointer[seal.Keys] // of records, from keys
-	records   *reported.Index           // nil: none are kept
+	records   *reported.Index           // those in force
 	tenants   sync.Map                  // fingerprint.ID -> standing, if it differs between tenants
 
 	mu        sync.Mutex // guards the rest
 	all       map[voteKey]*entry
 	votes     map[fingerprint.ID]map[voteKey]*entry // the same, by campaign
 	standings map[fingerprint.ID]standing
-	voters    map[subject]tally
-	listed    map[string]voteKey // the registers of what records has
-	evidence  int                // votes that are evidence
-	reading   int                // counts readings of all registers
+	voters    map[subject]int             // votes, but for gentle ones
+	wrong     map[reported.Voice]int      // campaigns on which it is overruled
+	listed    map[string]voteKey          // the registers of what records has
+	dormant   map[fingerprint.ID][]*entry // records that are not in force, by their first campaign
+	evidence  int                         // votes that are evidence
+	reading   int                         // counts readings of all registers
 }
 
 // An entry is a vote or a record, with what Renew needs to notice that it has changed or is gone.
@@ -70,21 +72,16 @@ type entry struct {
 	reading int              // number of the last reading that found it
 }
 
-// A voteKey identifies a vote by voter, campaign and opinion.
+// A voteKey identifies a vote by voter, campaign, opinion and sender.
 type voteKey = [16]byte
-
-// A tally counts the votes of one voter, and those that an operator marked as wrong.
-type tally struct{ votes, wrong int }
-
-// heard reports whether the voter's votes are counted at all.
-func (t tally) heard() bool { return t.wrong <= mostWrong }
 
 // newBook returns a book without votes. Renew reads them.
 func newBook(c Config, registers checkedMemory) *book {
 	b := &book{
 		registers: registers, catalogue: c.Catalogue, archive: cmp.Or[Archive](c.Archive, noArchive{}),
 		all: map[voteKey]*entry{}, votes: map[fingerprint.ID]map[voteKey]*entry{},
-		standings: map[fingerprint.ID]standing{}, voters: map[subject]tally{}, records: c.Records, listed: map[string]voteKey{},
+		standings: map[fingerprint.ID]standing{}, voters: map[subject]int{}, wrong: map[reported.Voice]int{},
+		records: cmp.Or(c.Records, &reported.Index{Names: domainNames{}, Now: c.Now}), listed: map[string]voteKey{}, dormant: map[fingerprint.ID][]*entry{},
 	}
 	b.setKeys([]Keys{{c.Seed, c.Memory.Key(VotersPurpose)}})
 	return b
@@ -100,8 +97,11 @@ func (e *entry) campaigns() []fingerprint.ID {
 // enter adds an entry, in place of an earlier one with its key.
 func (b *book) enter(e *entry) {
 	if e.reading = b.reading; e.record != nil {
+		old := b.all[e.key]
 		b.all[e.key] = e
-		b.list(e.key, e.record)
+		if b.list(e.key, e.record); old != nil && !slices.Equal(old.campaigns(), e.campaigns()) {
+			b.settle(cmp.Or(old.campaigns()...))
+		}
 		return
 	}
 	b.remove(e.key)
@@ -129,8 +129,7 @@ func (b *book) remove(key voteKey) {
 	b.count(e, -1)
 }
 
-// count adds a vote to its voter's tally if n is 1, and removes it if n is -1. If this changes
-// whether a user is heard, the campaigns of that user's other votes are updated.
+// count adds a vote to the counts if n is 1, and removes it if n is -1.
 func (b *book) count(e *entry, n int) {
 	if e.Source == byGentle { // records have their own limit
 		return
@@ -138,63 +137,9 @@ func (b *book) count(e *entry, n int) {
 	if e.Source.isEvidence() {
 		b.evidence += n
 	}
-	t := b.voters[e.Voter]
-	before := t.heard()
-	t.votes += n
-	if e.Wrong {
-		t.wrong += n
-	}
-	if b.voters[e.Voter] = t; t.votes == 0 {
+	if b.voters[e.Voter] += n; b.voters[e.Voter] == 0 {
 		delete(b.voters, e.Voter)
 	}
-	if t.heard() == before || e.Source != byUser {
-		return
-	}
-	for id, votes := range b.votes {
-		for _, other := range votes {
-			if other.Voter == e.Voter {
-				b.settle(id)
-				break
-			}
-		}
-	}
-}
-
-// settle updates one campaign in the catalogue from its votes.
-func (b *book) settle(id fingerprint.ID) {
-	b.listBareVotes(id)
-	var votes []vote
-	for _, e := range b.votes[id] {
-		v := e.vote
-		if v.Source == byUser && !b.voters[v.Voter].heard() {
-			v.Source = byGentle
-		}
-		votes = append(votes, v)
-	}
-	before, known := b.standings[id]
-	if len(votes) == 0 {
-		if known {
-			delete(b.standings, id)
-			b.catalogue.Drop(id)
-			b.tenants.Delete(id)
-		}
-		return
-	}
-	now := judge(votes)
-	if now.audience != nil && b.catalogue.InFeed(id) {
-		now.audience = nil // or a user's report would end the feed's effect on others
-	}
-	b.standings[id] = now
-	if len(now.tenants) > 0 || now.audience != nil {
-		b.tenants.Store(id, now)
-	} else {
-		b.tenants.Delete(id)
-	}
-	b.takeBack(now, votes)
-	if known && now.state == before.state && now.facts == before.facts && now.sketch.ID() == before.sketch.ID() {
-		return
-	}
-	b.catalogue.Set(id, now.sketch, now.state, now.facts)
 }
 
 // Refuses reports whether enough users of a tenant have reported a campaign for that tenant to
@@ -230,28 +175,6 @@ func (b *book) Objects(id fingerprint.ID, tenant, sender string) bool {
 	})
 }
 
-// takeBack makes this pod forget what it has learned from a campaign that people have reported.
-// Only an operator's report takes a text from its owner; any report of him takes his links.
-func (b *book) takeBack(s standing, votes []vote) {
-	if s.state == fingerprint.Disputed || !slices.ContainsFunc(votes, vote.accuses) {
-		return
-	}
-	reported := map[fingerprint.Owner]bool{} // true: by an operator; zero: the sender is not known
-	for _, v := range votes {
-		if !v.Ham && !v.Wrong {
-			reported[v.Owner] = reported[v.Owner] || v.Source == byOperator
-		}
-	}
-	good := b.catalogue.Good
-	if slices.ContainsFunc(votes, func(v vote) bool { return !v.Ham && !v.Wrong && !v.Source.isEvidence() }) {
-		good.TakeBack(s.sketch.WithoutLinks(), func(o fingerprint.Owner) bool { return reported[o] || reported[0] })
-	}
-	good.TakeBack(&fingerprint.Sketch{Marks: fingerprint.Marks{Links: s.sketch.Links}}, func(o fingerprint.Owner) bool {
-		_, is := reported[o]
-		return is || reported[0]
-	})
-}
-
 // Kinds of hashes.
 const (
 	ofVote    = 'v'
@@ -281,6 +204,7 @@ func (b *book) keyOf(v *vote, place byte) voteKey {
 	if v.Ham {
 		of[2] = 1
 	}
+	of = binary.BigEndian.AppendUint32(of, uint32(v.link().owner))
 	sum := (*b.keys.Load())[0].mac(ofVote, append(of, v.Voter[:]...))
 	return voteKey(sum[:])
 }

@@ -172,7 +172,8 @@ func TestVotes(t *testing.T) {
 		{"three refusals", []any{from(byRefusal, "n1", ""), from(byRefusal, "n2", ""), from(byRefusal, "n3", "")}, fingerprint.Refuse, "", ""},
 		{"a network that did both", []any{from(byRefusal, "n1", ""), from(byTrap, "n1", ""), from(byRefusal, "n2", "")}, fingerprint.Score, "", ""},
 		{"all from one sender", []any{signed(user("a", "y"), "news.test"), signed(user("b", "y"), "news.test")}, fingerprint.Score, "", "news.test"},
-		{"copies of what he writes", []any{signed(user("a", "y"), "news.test"), from(byTrap, "n1", ""), from(byTrap, "n2", "")}, fingerprint.Refuse, "", "news.test"},
+		{"copies of what he writes", []any{from(byTrap, "n1", "news.test"), from(byTrap, "n2", "")}, fingerprint.Refuse, "", "news.test"},
+		{"a report gives him no text", []any{signed(user("a", "y"), "news.test"), from(byTrap, "n1", ""), from(byTrap, "n2", "")}, fingerprint.Refuse, "", ""},
 		{"two senders", []any{signed(user("a", "y"), "one.test"), signed(user("b", "y"), "two.test")}, fingerprint.Score, "", ""},
 	} {
 		d := newDesk(t, cluster.New(cluster.Config{}), noon())

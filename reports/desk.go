@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"cmp"
 	"context"
 	"iter"
 	"time"
@@ -26,7 +25,7 @@ type Config struct {
 	// It must not wait.
 	Heard func(Report)
 	// Records gets the record of each report, and Origins has recent messages. Only the program itself can set them.
-	// Without Records, what a report says of a sender is added to the Memory for good.
+	// Without Records the Desk keeps them to itself, and adds what a report says of a sender to the Memory for good.
 	Records *reported.Index
 	Origins *origin.Memory
 }
@@ -51,7 +50,7 @@ type Desk struct {
 	receipts *sealer
 	queue    chan *evidence
 	origins  *origin.Memory
-	senders  *sender.Known // nil: the Memory has no labels
+	labels   sender.Memory // nil: the Memory has none
 
 	teach func(context.Context, Lesson) // nil: nobody else learns
 }
@@ -71,11 +70,8 @@ func New(c Config) *Desk {
 		secrets = append(secrets, other[:])
 	}
 	d := &Desk{
-		book: newBook(c, n.registers), config: c, origins: c.Origins,
+		book: newBook(c, n.registers), config: c, origins: c.Origins, labels: n.labels,
 		receipts: &sealer{seal.New(secrets...), c.Now}, queue: make(chan *evidence, mostQueued),
-	}
-	if n.labels != nil {
-		d.senders = &sender.Known{Memory: n.labels}
 	}
 	if d.origins == nil {
 		d.origins = origin.New(n.pods, nil)
@@ -124,7 +120,7 @@ type Report struct {
 
 	// Implied means that nobody has reported the message: it was released.
 	Implied bool
-	// Submission is for a Desk with Config.Records. It may be nil.
+	// Submission is for the program itself. It may be nil.
 	Submission *reported.Submission
 
 	traced  bool   // Domain is certain, even if it is empty
@@ -141,107 +137,44 @@ type Report struct {
 // Take enters a report. It returns the message's campaign, that campaign's new state, and a Result.
 // The Archive gets the report later: use Submit if it is confirmed to somebody.
 func (d *Desk) Take(r Report) (id fingerprint.ID, state fingerprint.State, result Result) {
-	v := r.ballot()
-	v.draft, v.implied = d.draftRecord(&r), true
-	id, state, result = d.cast(v, r.Undo)
-	d.noteResult(r, result)
-	d.noteSender(r, result)
+	by := d.makeBallot(&r)
+	id, state, result = d.cast(by, false)
+	d.noteResult(&r, by.act, result)
 	return id, limitState(state, r.Sketch), result
 }
 
 // Submit is Take, but waits until the Archive has the report. An error is the Archive's. Then the
 // result is Failed, and nothing has changed.
 func (d *Desk) Submit(ctx context.Context, r Report) (id fingerprint.ID, state fingerprint.State, result Result, err error) {
-	s := cmp.Or(r.Submission, &reported.Submission{})
-	if s.Neutral {
-		p, err := d.carryOut(ctx, func() plan { return d.planNeutral(d.draftRecord(&r)) })
-		s.Record = p.record
-		return 0, state, p.result, err
-	}
-	if s.Gentle && r.Undo {
-		return d.undoOwn(ctx, &r)
-	}
-	v := r.ballot()
-	v.draft, v.implied = d.draftRecord(&r), r.Implied
-	if s.Gentle && !r.Ham && v.draft.Role != reported.User {
-		v.Source = byGentle
-	}
-	p, err := d.carryOut(ctx, func() plan { return d.makePlan(v, r.Undo) })
-	s.Record = p.record
-	d.noteResult(r, p.result)
-	// What a record says of its sender comes and goes with it. An operator's undo pardons him for all else too.
-	if isRecorded := p.record != nil || r.Undo && r.User != "" && len(p.dropped) > 0; !isRecorded && v.Source != byGentle {
-		d.noteSender(r, p.result)
-	}
-	d.teachReport(ctx, r, &p)
+	d.Renew() // it may answer what another pod has just been told
+	by := d.makeBallot(&r)
+	p, err := d.carryOut(ctx, func() plan { return d.makePlan(by, false) })
+	r.submission().Record = p.record
+	d.noteResult(&r, by.act, p.result)
+	d.pardonSender(&r, &by, &p)
+	d.teachReport(ctx, r, by.act, &p)
 	return p.campaign, limitState(d.catalogue.State(p.campaign), r.Sketch), p.result, err
 }
 
 // limitState returns what a campaign's state means for a copy of the reported message.
 func limitState(state fingerprint.State, s *fingerprint.Sketch) fingerprint.State {
-	if state == fingerprint.Refuse && !canConvict(s) {
+	if state == fingerprint.Refuse && s != nil && !canConvict(s) {
 		return fingerprint.Score
 	}
 	return state
 }
 
-// nobody is the sender of a message that is known not to be authenticated. No domain has this name.
-const nobody = "-"
-
-func (r *Report) ballot() ballot {
-	v := ballot{vote: vote{Campaign: r.campaign, Source: byOperator, Ham: r.Ham, Sketch: r.Sketch}, domain: r.Domain, judged: r.judged}
-	if r.User != "" {
-		key, spelled := formsOf(r.User)
-		v.Source, v.kind, v.voter, v.tenant = byUser, ofUser, key, foldTenant(r.Tenant)
-		if spelled != key || r.Tenant != v.tenant {
-			v.earlier = &ballot{kind: ofUser, voter: spelled, tenant: r.Tenant, domain: r.Domain}
-		}
-	} else if r.traced { // the sender in an operator's vote only says who loses the text
-		v.domain = cmp.Or(r.Domain, nobody)
-	} else {
-		v.domain = cmp.Or(r.Domain, r.author)
+// noteResult counts a report in the metrics, and tells of it.
+func (d *Desk) noteResult(r *Report, a act, result Result) {
+	if a == review {
+		return
 	}
-	return v
-}
-
-// noteResult counts a report in the metrics.
-func (d *Desk) noteResult(r Report, result Result) {
 	count(r.Ham, result)
-	if d.config.Heard != nil && !r.Undo && !r.Implied && (result == Counted || result == Unknown || result == Empty) {
-		d.config.Heard(r)
+	if a == opine && d.config.Heard != nil && (result == Counted || result == Unknown || result == Empty) {
+		d.config.Heard(*r)
 	}
-}
-
-// noteSender counts a report without a record against its sender: a user's for his tenant only.
-func (d *Desk) noteSender(r Report, result Result) {
-	switch {
-	case result != Counted || r.Ham || r.Undo || r.Domain == "":
-	case r.User == "":
-		d.blame(r.Domain)
-	default:
-		d.config.Memory.Count(sender.ReportsOf(r.Tenant, r.Domain), 0, 1, 0)
-	}
-	d.noteOpinion(r, result)
-}
-
-// noteOpinion records what the reporter's tenant, or an operator for all, thinks of the sender. A
-// report of ham says so even if there is no campaign that it could dispute.
-func (d *Desk) noteOpinion(r Report, result Result) {
-	tenant := r.Tenant
-	if r.User == "" {
-		tenant = ""
-	}
-	switch {
-	case r.relayed, r.User != "" && tenant == "":
-	case r.User == "" && r.Undo && !r.Ham && (result == Counted || result == Unknown):
-		d.senders.Pardon(cmp.Or(r.Domain, r.author)) // the pod that knew the sender may be gone
-	case result != Counted && (result != Unknown || !r.Ham):
-	case r.Undo:
-		d.senders.Withdraw(tenant, r.Domain)
-	case r.Ham:
-		d.senders.Vouch(tenant, r.Domain)
-	default:
-		d.senders.Doubt(tenant, r.Domain)
+	if a == opine && result == Counted && d.config.Records == nil {
+		d.countForGood(r)
 	}
 }
 

@@ -54,8 +54,10 @@ type ballot struct {
 	domain        string // that authenticated the message; empty: none
 	judged        string // as in Report
 
-	draft   *reported.Record // of the report; nil: it is evidence, or no records are kept
-	implied bool             // it ends the records that it contradicts, but gets none
+	act     act
+	draft   *reported.Record // of the report; nil: it is evidence
+	mailbox string           // of a user who reports
+	usual   subject          // the hash in her other reports, which outlasts a rename; zero: she has none
 
 	earlier *ballot // with U-labels, as earlier versions have hashed it; nil: it has none
 }
@@ -110,8 +112,11 @@ func (b *book) voteOn(id fingerprint.ID, by ballot) vote {
 		v.Sketch = b.catalogue.Reported(judged) // this pod may not know the sender's template
 	}
 	v.Voter, v.Tenant, v.Owner = all[0].Voter, all[0].Tenant, all[0].Owner
-	for _, under := range all[1:] {
-		if !b.voters[under.Voter].heard() {
+	if by.usual != (subject{}) {
+		v.Voter = by.usual
+	}
+	for _, under := range all {
+		if b.records.IsMuted(reported.Voice{Voter: under.Voter, Ham: v.Ham}) {
 			v.Voter = under.Voter
 		}
 		for _, e := range b.votes[id] {

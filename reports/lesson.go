@@ -27,8 +27,8 @@ type Lesson struct {
 func (d *Desk) Teach(f func(context.Context, Lesson)) { d.teach = f }
 
 // teachReport passes on a report. A message that has no campaign, or no new one, still teaches.
-func (d *Desk) teachReport(ctx context.Context, r Report, p *plan) {
-	if d.teach == nil || p.result == Unheard || p.result == Full || p.result == Failed {
+func (d *Desk) teachReport(ctx context.Context, r Report, a act, p *plan) {
+	if d.teach == nil || a == review || a == withdraw || p.result == Unheard || p.result == Full || p.result == Failed {
 		d.unteach(ctx, p.dropped)
 		return
 	}

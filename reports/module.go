@@ -189,7 +189,7 @@ func (m *Module) released(s *scanner, o *filter.Outcome, from sender.Sender) {
 		if !r.Released || r.Verdict != "delivered" {
 			continue
 		}
-		report := Report{ID: s.envelope.ID, Ham: true, Sketch: s.sketch, User: addressOf(r.To), Domain: from.Proven(), address: s.findAddress(from), relayed: from.Name == ""}
+		report := Report{ID: s.envelope.ID, Ham: true, Implied: true, Sketch: s.sketch, User: addressOf(r.To), Domain: from.Proven(), address: s.findAddress(from), relayed: from.Name == ""}
 		for i := range s.envelope.Recipients { // all have one tenant
 			report.Tenant = s.envelope.Recipients[i].Tenant()
 		}

@@ -374,7 +374,7 @@ func TestTrace(t *testing.T) {
 
 // TestOpinions: a report changes what the reporter's tenant knows of the sender, an operator's what all do.
 func TestOpinions(t *testing.T) {
-	s := site{newDesk(t, cluster.New(cluster.Config{}), noon()), t}
+	s := newHost(t)
 	for i, c := range []struct {
 		report      Report
 		here, there sender.Standing

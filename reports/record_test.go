@@ -19,19 +19,14 @@ import (
 	"sluice/fingerprint"
 	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
-	"sluice/internal/tenant/tenure"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 
-// byDomain makes each domain a tenant of that name.
-type byDomain struct{}
-
-func (byDomain) TenantOf(domain string) (string, bool) { return domain, true }
-func (byDomain) Mailbox(address string) string         { return address }
-func (byDomain) Addresses(mailbox string) []string     { return []string{mailbox} }
-func (byDomain) TenureOf(owner string) tenure.Tenure {
-	return tenure.Whole(policy.DomainOf(strings.TrimPrefix(owner, policy.TenantOwner)))
+// withRecords is the memory that the program gives to modules.
+type withRecords struct {
+	*cluster.Peer
+	sender.Reports
 }
 
 // A recordingPod keeps records, and judges mail as the program does.
@@ -51,14 +46,11 @@ func newRecordingPods(t *testing.T, memory *cluster.Peer, n int) (pods []recordi
 	}
 	for range n {
 		c := newDesk(t, cluster.New(cluster.Config{}), clock).config
-		c.Memory, c.Records = memory, &reported.Index{Names: byDomain{}, Counts: memory, Now: time.Now}
+		c.Memory, c.Records = memory, &reported.Index{Names: domainNames{}, Counts: memory, Now: time.Now}
 		c.Now = time.Now
 		d := New(c)
 		d.Teach(func(_ context.Context, l Lesson) { lessons[l.ID+" "+l.Tenant] = l })
-		both := struct {
-			*cluster.Peer
-			sender.Reports
-		}{memory, c.Records}
+		both := withRecords{memory, c.Records}
 		learning := &Module{Desk: d, Authenticates: true}
 		finding := &fuzzy.Module{Catalogue: d.catalogue, Authenticates: true, Sketched: learning.Sketched, Refuses: d.Refuses, Objects: d.Objects, IsLocal: d.IsLocal, Spares: d.Spares}
 		pods = append(pods, recordingPod{d, t, func(from string) (*filter.Chain, error) {
@@ -248,11 +240,14 @@ func TestOneUserFillsOnlyHerShare(t *testing.T) {
 	his, hers := probe{"one.test", "b@y.test", 1, 0}, probe{"two.test", "a@y.test", 2, 0}
 	p.report(his, asRecipient, false)
 	p.report(hers, asRecipient, false)
-	for n := range uint64(10_000) {
+	for n := range uint64(1000) {
 		p.Submit(t.Context(), Report{ID: fmt.Sprint(n), Sketch: p.message(n), User: hers.to, Tenant: "y.test"})
 	}
 	if listed, used := len(p.listAll()), len(maps.Collect(memory.All(register))); listed != 201 || used != 402 || p.judge(his, nil).Action != policy.Tag {
 		t.Errorf("%d reports in %d registers", listed, used)
+	}
+	if p.report(hers, asRecipient, false); p.judge(hers, nil).Action != policy.Tag {
+		t.Error("at her limit a further report does nothing")
 	}
 	if p.report(hers, asRecipient, true); p.judge(hers, nil).Action != policy.Deliver {
 		t.Error("at her limit she cannot take a message out of Junk")
@@ -275,17 +270,23 @@ func TestDistrustedUserIsStillProtected(t *testing.T) {
 	}
 }
 
+// putOldVote stores a vote as releases up to 0.4.0 do.
+func (d *Desk) putOldVote(v vote) {
+	v.Campaign = v.Sketch.ID()
+	d.config.Memory.Put(register, d.keyOf(&v, 0), v.append(nil), voteLife)
+}
+
 func TestVotesOfEarlierReleases(t *testing.T) {
 	memory := cluster.New(cluster.Config{})
-	old, p := newDesk(t, memory, noon()), newRecordingPods(t, memory, 1)[0]
-	old.Take(Report{Sketch: old.message(1)})
+	p := newRecordingPods(t, memory, 1)[0]
+	p.putOldVote(vote{Source: byOperator, Sketch: p.message(1)})
 	p.Renew()
 	all := p.listAll()
 	if len(all) != 1 || !all[0].Rejects() || all[0].Time.IsZero() {
 		t.Fatalf("%+v", all)
 	}
 	p.Undo(t.Context(), all[0].ID)
-	if old.Renew(); old.stateOf(old.message(1)) != fingerprint.None {
+	if p.stateOf(p.message(1)) != fingerprint.None || len(maps.Collect(memory.All(register))) > 0 {
 		t.Error("it is not undone")
 	}
 	p.report(probe{"one.test", "a@y.test", 1, 0}, asOperator, false)
@@ -324,9 +325,12 @@ func TestNeutralRecordOnlySaysReviewed(t *testing.T) {
 		t.Errorf("it is not undone, or has taught %v", pods[0].lessons)
 	}
 	for i := range reported.MostNeutral + 1 {
-		if got := review(fmt.Sprint(i)); (got == Counted) != (i < reported.MostNeutral) {
+		if got := review(fmt.Sprint(i)); got != Counted {
 			t.Fatalf("review %d: %s", i, got)
 		}
+	}
+	if pods[0].records.FindReview("0") != nil || pods[0].records.FindReview("1") == nil {
+		t.Error("at the limit, the oldest review alone should give way")
 	}
 	if r, _ := pods[0].report(m, asHelpdesk, false); r == nil {
 		t.Error("reviews have taken the room of reports")

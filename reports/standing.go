@@ -1,10 +1,10 @@
 package reports
 
 import (
-	"cmp"
 	"slices"
 
 	"sluice/fingerprint"
+	"sluice/internal/filter/reported"
 )
 
 const (
@@ -37,6 +37,8 @@ type standing struct {
 	audience []subject
 	facts    fingerprint.Facts
 	sketch   *fingerprint.Sketch
+	taken    taking
+	wrong    []reported.Voice // of users who are overruled
 }
 
 // An objection says that enough users of a tenant have reported mail from one sender.
@@ -58,7 +60,7 @@ func judge(votes []vote) (s standing) {
 	var model *vote
 	operatorHam, userHam := false, false
 	for _, v := range votes {
-		if model == nil || v.precedes(model) {
+		if v.Sketch != nil && (model == nil || v.precedes(model)) {
 			model, s.sketch = &v, v.Sketch
 		}
 		switch {
@@ -72,7 +74,7 @@ func judge(votes []vote) (s standing) {
 			s.facts.Operator = s.facts.Operator || v.Source == byOperator
 		}
 	}
-	s.audience = audienceOf(votes)
+	s.audience, s.taken = audienceOf(spam), takingOf(votes)
 	switch {
 	case operatorHam:
 		s.state, s.facts.Operator = fingerprint.Disputed, true
@@ -84,7 +86,7 @@ func judge(votes []vote) (s standing) {
 		s.weigh(spam)
 	}
 	if s.state == fingerprint.Disputed { // "not spam" must not give points that the mail did not have
-		if s.facts.Owner = ownerOf(spam); len(spam) == 0 {
+		if s.facts.Owner = findExempt(spam); len(spam) == 0 {
 			s.audience = []subject{}
 		}
 	}
@@ -111,17 +113,16 @@ func (v *vote) isFirm() bool { return v.Source != byUser && v.Source != byGentle
 func (v *vote) isForAll() bool { return v.Source == byGentle && v.Voter == subject{} }
 
 // accuses reports whether a vote says spam, and is not overruled.
-func (v vote) accuses() bool { return !v.Ham && !v.Wrong }
+func (v *vote) accuses() bool { return !v.Ham && !v.Wrong }
 
-// audienceOf returns the tenants that a campaign is confined to, or nil. It is confined while only
+// audienceOf returns the tenants that votes of spam confine a campaign to, or nil. It is confined while only
 // users of a few tenants have spoken against it: they may be wrong, or mean harm.
-func audienceOf(votes []vote) []subject {
-	byUsers, _ := splitVotes(votes)
-	against := slices.DeleteFunc(slices.Clone(byUsers), func(v vote) bool { return v.Ham || v.Wrong })
-	if len(tenantsOf(against)) >= enoughTenants || slices.ContainsFunc(votes, func(v vote) bool { return v.isFirm() }) {
-		return nil
+func audienceOf(spam []vote) []subject {
+	byUsers, firm := splitVotes(spam)
+	if tenants := tenantsOf(byUsers); len(tenants) < enoughTenants && len(firm) == 0 {
+		return tenants
 	}
-	return tenantsOf(byUsers)
+	return nil
 }
 
 // splitVotes returns the votes of users, and the rest.
@@ -148,10 +149,7 @@ func tenantsOf(votes []vote) (all []subject) {
 
 // weigh judges a campaign that has only votes against it, and none by an operator.
 func (s *standing) weigh(spam []vote) {
-	s.state, s.facts.Owner, s.tenants = fingerprint.Score, ownerOf(spam), tenantsAgainst(spam)
-	if byUsers, evidence := splitVotes(spam); len(tenantsOf(byUsers)) < enoughTenants {
-		s.facts.Owner = cmp.Or(ownerOf(evidence), s.facts.Owner) // one tenant cannot take a text from a bank whose mail is forged
-	}
+	s.state, s.facts.Owner, s.tenants = fingerprint.Score, findExempt(spam), tenantsAgainst(spam)
 	s.objections = objectionsIn(spam)
 	sum := evidenceIn(spam)
 	if s.facts.Owner == 0 && len(s.tenants) >= enoughTenants {
@@ -160,6 +158,24 @@ func (s *standing) weigh(spam []vote) {
 	if sum >= enoughEvidence {
 		s.state = fingerprint.Refuse
 	}
+}
+
+// findExempt returns the sender against whom votes of spam do not count, as the text is his, or 0. A further vote of a user
+// can only end that: if it could begin it, reporting a spammer would let his copies in.
+func findExempt(spam []vote) fingerprint.Owner {
+	byUsers, evidence := splitVotes(spam)
+	owner := ownerOf(evidence)
+	switch {
+	case len(evidence) == 0:
+		owner = ownerOf(byUsers)
+		if slices.ContainsFunc(byUsers, func(v vote) bool { return v.Owner != owner }) {
+			return 0
+		}
+	case len(tenantsOf(byUsers)) < enoughTenants: // one tenant cannot take a text from a bank whose mail is forged
+	case ownerOf(spam) != owner:
+		return 0
+	}
+	return owner
 }
 
 // ownerOf returns the authenticated sender of the messages, or 0 if there is none or more than one.

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"maps"
 	"slices"
 
 	"sluice/filter"
@@ -9,15 +10,31 @@ import (
 	"sluice/internal/filter/sender"
 )
 
+const (
+	// junkForField names a person who has reported such mail to an address that she may share. Her server expands that
+	// address, so only its Sieve script can tell her copy from her colleagues'.
+	junkForField = "X-Sluice-Junk-For"
+	// mostSharers is the largest number of such fields: 20, which leaves room for the fields of other modules.
+	mostSharers = 20
+)
+
 // applyReports tags the message for each recipient for whom a report says so.
 func (s *scanner) applyReports(from sender.Sender) {
 	d, m := s.module.Desk, s.describe(from)
-	if d.records == nil || !d.records.MayTag(m) {
+	if d.config.Records == nil || !d.records.MayTag(m) {
 		return
 	}
+	sharers := map[string]*reported.Record{}
 	for i, to := range s.envelope.Recipients {
 		if r, rule := d.records.FindTag(m, addressOf(to.To)); r != nil {
 			s.channel.PublishAbout(i, Rules.Finding(rule, r.ID))
+		} else {
+			maps.Copy(sharers, d.records.FindSharers(m, addressOf(to.To)))
+		}
+	}
+	for _, mailbox := range slices.Sorted(maps.Keys(sharers))[:min(len(sharers), mostSharers)] {
+		if s.channel.AddField(junkForField, mailbox) {
+			d.records.AddHit(sharers[mailbox])
 		}
 	}
 	// Mail that a report stops must not count against its sender, as no undo could take that back.
@@ -30,7 +47,7 @@ func (s *scanner) applyReports(from sender.Sender) {
 
 // countHits counts a message for the reports on which its findings rest.
 func (s *scanner) countHits(o *filter.Outcome) {
-	x, to := s.module.Desk.records, s.envelope.Recipients
+	x, to := s.module.Desk.config.Records, s.envelope.Recipients
 	if x == nil || o.Verdict == "held" { // it comes again and again
 		return
 	}

@@ -31,12 +31,15 @@ func (s signer) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel) 
 // A host is a pod with fingerprints and reputation, for several tenants.
 type host struct {
 	site
-	memory *cluster.Peer
+	memory  withRecords
+	senders *sender.Known
 }
 
 func newHost(t *testing.T) host {
-	memory := cluster.New(cluster.Config{})
-	h := host{site{newDesk(t, memory, noon()), t}, memory}
+	peer := cluster.New(cluster.Config{})
+	d := newRecordingPods(t, peer, 1)[0].Desk
+	memory := withRecords{peer, d.records}
+	h := host{site{d, t}, memory, &sender.Known{Memory: memory}}
 	h.learnGood()
 	return h
 }

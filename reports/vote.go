@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"sluice/fingerprint"
+	"sluice/internal/filter/reported"
 )
 
 // A source is the origin of a vote, which determines its weight.
@@ -23,13 +24,13 @@ const (
 // isEvidence reports whether the vote comes from a message, not from a person.
 func (s source) isEvidence() bool { return s == byTrap || s == byRefusal }
 
-// A vote says that a campaign is spam, or that it is ham. Each voter has at most one vote of either
-// kind on a campaign. All pods share all votes, in registers of the cluster.
+// A vote says that a campaign is spam, or that it is ham. A voter has one vote on a campaign, or one for
+// each sender whose copies he has reported. All pods share all votes, in registers of the cluster.
 type vote struct {
 	Campaign fingerprint.ID
 	Source   source
 	Ham      bool
-	Wrong    bool                // an operator has overruled it: it counts only against its voter
+	Wrong    bool                // an operator has cancelled it, or overruled it before 0.6.0: it counts only against its voter
 	Voter    subject             // a user's address or a sender's network; zero: an operator
 	Tenant   subject             // of a user
 	Owner    fingerprint.Owner   // the message's authenticated sender; zero: none
@@ -82,4 +83,15 @@ func parseVote(b []byte) (v vote, err error) {
 	v = vote{h.Campaign, h.Source, h.Flags&flagHam != 0, h.Flags&flagWrong != 0, h.Voter, h.Tenant, h.Owner, nil}
 	v.Sketch, err = fingerprint.ParseSketch(b[n:])
 	return v, err
+}
+
+func (v *vote) voice() reported.Voice { return reported.Voice{Voter: v.Voter, Ham: v.Ham} }
+
+// isLike reports whether two votes on a campaign have the same voter and opinion.
+func (v *vote) isLike(other *vote) bool {
+	return v.Source == other.Source && v.voice() == other.voice()
+}
+
+func (v *vote) isOverruledBy(other *vote) bool {
+	return other.Source == byOperator && other.Ham != v.Ham
 }

@@ -1,6 +1,7 @@
 package reported
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -35,32 +36,57 @@ func (x *Index) MayTag(m Message) bool {
 // FindTag returns the report for which a message is tagged for a recipient, and its rule, or nil.
 func (x *Index) FindTag(m Message, recipient string) (_ *Record, rule string) {
 	mailbox := x.Names.Mailbox(recipient)
-	user := Hide(mailbox)
-	findLatest := func(k key) *Record {
-		for r := range x.walk(k, nil) {
-			if !r.Bare && x.speaksFor(r, mailbox) {
-				return r
-			}
-		}
-		return nil
-	}
-	if r := findLatest(key{kind: ofAuthor, who: user, what: m.Author}); r != nil {
-		return r, RuleSender
+	if own := x.listOwn(mailbox, key{kind: ofAuthor, what: m.Author}); len(own) > 0 {
+		return own[len(own)-1], RuleSender
 	}
 	for _, match := range m.Matches {
 		if match.Kind != fingerprint.Campaign {
 			continue
 		}
-		r, rule := findLatest(key{kind: ofCopies, campaign: match.ID, who: user}), RuleCopy
-		if r == nil { // the recipient's own word comes first
-			r, rule = findLatest(key{kind: ofCopies, campaign: match.ID}), RuleStaff
+		// The recipient's own word comes first, and else the latest of staff.
+		k, rule := key{kind: ofCopies, campaign: match.ID}, RuleCopy
+		decides := func(r *Record) bool { return r.Ham || !r.Rejects() && m.isCopy(match, r) }
+		var latest *Record
+		if own := slices.DeleteFunc(x.listOwn(mailbox, k), func(r *Record) bool { return !decides(r) }); len(own) > 0 {
+			latest = own[len(own)-1]
 		}
-		// Phishing copies a bank's letter, which stays the bank's own.
-		if r != nil && !r.Ham && !r.Rejects() && (!match.WrittenBy(m.Sender) || Hide(r.Sender) == Hide(m.Sender)) {
-			return r, rule
+		for r := range x.walk(k, nil) {
+			if latest != nil {
+				break
+			}
+			if !r.Bare && decides(r) && x.speaksFor(r, mailbox) {
+				latest, rule = r, RuleStaff
+			}
+		}
+		if latest != nil && !latest.Ham {
+			return latest, rule
 		}
 	}
 	return nil, ""
+}
+
+// isCopy reports whether a match makes m a copy of a reported message. Phishing copies a bank's letter, which stays the
+// bank's own.
+func (m Message) isCopy(match fingerprint.Match, r *Record) bool {
+	return match.Kind == fingerprint.Campaign && (!match.WrittenBy(m.Sender) || Hide(r.Sender) == Hide(m.Sender))
+}
+
+// FindSharers returns the people who have reported mail like m when it came to an address that is not theirs alone: each
+// mailbox with the report. It lacks those whose name is hidden.
+func (x *Index) FindSharers(m Message, recipient string) map[string]*Record {
+	to := Hide(x.Names.Mailbox(recipient))
+	var found []*Record
+	for _, match := range m.Matches {
+		all := x.copyList(key{kind: ofShared, who: to, campaign: match.ID})
+		found = append(found, slices.DeleteFunc(all, func(r *Record) bool { return !m.isCopy(match, r) })...)
+	}
+	sharers := map[string]*Record{}
+	for _, r := range append(found, x.copyList(key{kind: ofShared, who: to, what: m.Author})...) {
+		if mailbox := x.findHolder(r.Who, r); mailbox != "" && Show(r.Who) == r.Who {
+			sharers[mailbox] = r
+		}
+	}
+	return sharers
 }
 
 // IsReported reports whether any person has reported a campaign.
@@ -111,7 +137,7 @@ func (x *Index) LastReport(tenant, sender string) (ham bool, age time.Duration, 
 		return false, 0, false
 	}
 	for r := range x.walk(senderKey(tenant, sender), nil) {
-		if !r.Relayed {
+		if !r.Relayed && !x.IsMuted(Voice{r.Voter, r.Ham}) {
 			return r.Ham, x.ageOf(r), true
 		}
 	}
@@ -121,16 +147,20 @@ func (x *Index) LastReport(tenant, sender string) (ham bool, age time.Duration, 
 // enoughReports is the count beyond which further reports hardly change a reputation: 100.
 const enoughReports = 100
 
-// CountReports returns how many reports of spam a sender has, likewise. They fade like the counts of its reputation.
+// CountReports returns how many reports of spam a sender has, likewise, and a user's copies as one. They fade like the
+// counts of its reputation.
 func (x *Index) CountReports(tenant, sender string) (n float32) {
 	if x == nil {
 		return 0
 	}
+	var counted []*Record
 	for r := range x.walk(senderKey(tenant, sender), nil) {
-		if !r.Ham {
-			if n += x.fade(r); n >= enoughReports {
-				break
-			}
+		isRepeated := r.Role == User && slices.ContainsFunc(counted, func(c *Record) bool { return c.Voter == r.Voter && slices.Equal(c.Campaigns, r.Campaigns) })
+		if r.Ham || isRepeated || x.IsMuted(Voice{r.Voter, r.Ham}) {
+			continue
+		}
+		if n, counted = n+x.fade(r), append(counted, r); n >= enoughReports {
+			break
 		}
 	}
 	return n

@@ -25,6 +25,32 @@ type Index struct {
 	mu    sync.RWMutex // guards the maps
 	byID  map[string]*Record
 	lists map[key][]*Record // each with the oldest first
+	muted map[Voice]bool
+}
+
+// A Voice is a voter with one of the two opinions.
+type Voice struct {
+	Voter [8]byte
+	Ham   bool
+}
+
+// Mute sets whether the reports of a Voice count only for their reporter, as it was overruled too often.
+func (x *Index) Mute(v Voice, muted bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.muted == nil {
+		x.muted = map[Voice]bool{}
+	}
+	if x.muted[v] = true; !muted {
+		delete(x.muted, v)
+	}
+}
+
+// IsMuted returns what Mute has set.
+func (x *Index) IsMuted(v Voice) bool {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return x.muted[v]
 }
 
 // A key names one of the lists in which a record is found.
@@ -48,6 +74,7 @@ const (
 	ofCopies           // campaign, and a user as who; without one, those of staff and operators
 	ofAuthor           // what, and a user as who; without one, those of all users
 	ofSender           // what, and a tenant as who; without one, those of operators
+	ofShared           // To as who, and either campaign or an author as what
 )
 
 func (r *Record) quotaKey() key {
@@ -85,6 +112,12 @@ func (r *Record) listKeys() []key {
 	}
 	if r.TagsAuthor() {
 		keys = append(keys, key{kind: ofAuthor, what: Hide(r.Author)}, key{kind: ofAuthor, who: user, what: Hide(r.Author)})
+	}
+	if r.To != "" && len(r.Campaigns) > 0 {
+		keys = append(keys, key{kind: ofShared, who: Hide(r.To), campaign: r.Campaigns[0]})
+	}
+	if r.To != "" && r.TagsAuthor() {
+		keys = append(keys, key{kind: ofShared, who: Hide(r.To), what: Hide(r.Author)})
 	}
 	if r.Weighs {
 		keys = append(keys, senderKey(r.TenantOrDomain(), r.Sender))
@@ -212,26 +245,21 @@ func (x *Index) FindReview(message string) *Record {
 	return x.findOlder(key{kind: ofReview, what: message}, nil)
 }
 
-// OfAuthor returns the reports for which an author's mail is tagged for a mailbox.
-func (x *Index) OfAuthor(mailbox, author string) []*Record {
-	return x.copyList(key{kind: ofAuthor, who: Hide(mailbox), what: Hide(author)})
+// OfAuthor returns the reports with one Who that tag an author's mail.
+func (x *Index) OfAuthor(who, author string) []*Record {
+	return x.copyList(key{kind: ofAuthor, who: Hide(who), what: Hide(author)})
 }
 
-// OfMailbox returns the reports of all who have had a mailbox.
-func (x *Index) OfMailbox(mailbox string) []*Record {
-	keys := mailboxKeys(mailbox)
-	return append(x.copyList(keys[0]), x.copyList(keys[1])...)
-}
-
-func mailboxKeys(mailbox string) [2]key {
-	who := Hide(cmp.Or(mailbox, "nobody@")) // "" would be the operators
-	return [2]key{{kind: ofSpam, who: who}, {kind: ofHam, who: who}}
-}
-
-// HasRoom reports whether the reporter of r may have one more such report.
-func (x *Index) HasRoom(r *Record) bool {
+// FindSurplus returns the oldest such report of r's reporter if he may not have one more, or else nil.
+func (x *Index) FindSurplus(r *Record) *Record {
+	most := r.Role.Limit()
 	if r.Neutral {
-		return x.count(r.quotaKey()) < MostNeutral
+		most = MostNeutral
 	}
-	return x.count(r.quotaKey()) < r.Role.Limit()
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	if list := x.lists[r.quotaKey()]; len(list) >= most {
+		return list[0]
+	}
+	return nil
 }

@@ -25,13 +25,13 @@ const (
 func (r Role) String() string { return [...]string{"user", "staff", "operator"}[r] }
 
 // Limit returns how many reports of spam one reporter can have in force, and as many of ham. All operators are one
-// reporter. Together with their votes, an operator's fill two thirds of the room that a pod has by default.
-func (r Role) Limit() int { return [...]int{200, 1000, 10_000}[r] }
+// reporter, who can fill a catalogue of the default size.
+func (r Role) Limit() int { return [...]int{200, 1000, 100_000}[r] }
 
 // MostNeutral is the limit for one reporter's neutral records: 3,000, or 100 a day.
 const MostNeutral = 3000
 
-// A Record is one report. It never changes once an Index has it. Who, Sender and Author may be hidden: see Hide.
+// A Record is one report. It never changes once an Index has it. Who, Sender, Author and To may be hidden: see Hide.
 type Record struct {
 	ID   string // 16 hexadecimal digits, from the key of its register
 	Time time.Time
@@ -50,11 +50,14 @@ type Record struct {
 	Claimed bool           // nothing proves Sender
 	Relayed bool           // Sender is a list or a service, not the domain in From
 	Author  string         // the authenticated address in From; empty: none, a list, or one of the reporter's colleagues
+	To      string         // the address to which a user's message came, if that is not known to be hers
 
 	Campaigns []fingerprint.ID
 	Voter     [8]byte // in its votes on them
 	Gentle    bool    // these only let copies be recognised, and give no points
 	Weighs    bool    // it counts for or against Sender
+	// Owner is that of its vote. It is nil in records of 0.5.0, which share one vote whoever sent their messages.
+	Owner *fingerprint.Owner
 
 	// Neutral means that staff have only reviewed Message. Such a Record affects no mail, and only FindReview finds it.
 	Neutral bool
@@ -95,7 +98,7 @@ func (r *Record) Reporter() string {
 }
 
 // A recordHead begins the binary form of a Record, big-endian. The campaigns follow, and then the texts, each after its
-// length as a uvarint. A later version may append more.
+// length as a uvarint. Since 0.6.0 Owner and To follow, in the same forms. A later version may append more.
 type recordHead struct {
 	Time      int64 // microseconds since 1970
 	Role      Role
@@ -124,9 +127,16 @@ func (r *Record) Encode() []byte {
 	b, _ := binary.Append(nil, binary.BigEndian, head) // the sizes are fixed
 	b, _ = binary.Append(b, binary.BigEndian, r.Campaigns)
 	for _, text := range r.texts() {
-		b = append(binary.AppendUvarint(b, uint64(len(*text))), *text...)
+		b = appendText(b, *text)
+	}
+	if r.Owner != nil {
+		b = appendText(binary.BigEndian.AppendUint32(b, uint32(*r.Owner)), r.To)
 	}
 	return b
+}
+
+func appendText(b []byte, text string) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(text))), text...)
 }
 
 var errRecord = errors.New("malformed record of a report")
@@ -146,11 +156,25 @@ func Parse(b []byte) (*Record, error) {
 		r.Campaigns, b = append(r.Campaigns, fingerprint.ID(binary.BigEndian.Uint64(b))), b[8:]
 	}
 	for _, text := range r.texts() {
-		length, n := binary.Uvarint(b)
-		if n <= 0 || length > uint64(len(b)-n) {
-			return nil, errRecord
+		if *text, b, err = cutText(b); err != nil {
+			return nil, err
 		}
-		*text, b = string(b[n:n+int(length)]), b[n+int(length):]
+	}
+	if len(b) > ownerSize {
+		r.Owner = new(fingerprint.Owner(binary.BigEndian.Uint32(b)))
+		if r.To, _, err = cutText(b[ownerSize:]); err != nil {
+			return nil, err
+		}
 	}
 	return r, nil
+}
+
+const ownerSize = 4
+
+func cutText(b []byte) (text string, rest []byte, _ error) {
+	length, n := binary.Uvarint(b)
+	if n <= 0 || length > uint64(len(b)-n) {
+		return "", nil, errRecord
+	}
+	return string(b[n : n+int(length)]), b[n+int(length):], nil
 }

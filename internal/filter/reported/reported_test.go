@@ -28,18 +28,24 @@ func TestRecordsFitARegisterAndComeBack(t *testing.T) {
 		for _, flag := range r.flags() {
 			*flag = random.IntN(2) == 0
 		}
+		if _, err := Parse(r.Encode()[:random.IntN(len(r.Encode()))]); err == nil {
+			t.Fatal("a part of a record is taken")
+		}
+		if random.IntN(2) == 0 { // else it is of 0.5.0
+			if r.Owner = new(fingerprint.Owner(random.Uint32())); r.Role == User {
+				r.To, r.Campaigns = address(), r.Campaigns[:1]
+			}
+		}
 		b := r.Encode()
 		if back, err := Parse(b); err != nil || !reflect.DeepEqual(back, r) || len(b) > 512-29 || x.Hashed && strings.Contains(r.Who, "l@") {
 			t.Fatalf("%+v in %d bytes: %+v, %v", r, len(b), back, err)
-		}
-		if _, err := Parse(b[:random.IntN(len(b))]); err == nil {
-			t.Fatal("a part of a record is taken")
 		}
 	}
 }
 
 func FuzzParse(f *testing.F) {
 	f.Add((&Record{Who: "ann@y.test", Campaigns: []fingerprint.ID{1, 1}, Weighs: true}).Encode())
+	f.Add((&Record{Who: "ann@y.test", Author: "a@x.test", To: "info@y.test", Owner: new(fingerprint.Owner(7))}).Encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := Parse(b)
 		if err != nil {

@@ -18,6 +18,8 @@ type Submission struct {
 	Gentle bool
 	// Neutral means that staff have reviewed the message, and report nothing. Only its id is needed.
 	Neutral bool
+	// To is the address to which a user's message came. It may be empty.
+	To string
 
 	// Like is the ID of an earlier report, which stands in for its message.
 	Like string

@@ -3,6 +3,7 @@ package daemon
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,6 +45,39 @@ func completeLogin(here *site.Site, login string, message []byte) string {
 		}
 	}
 	return cmp.Or(likely, login)
+}
+
+// receivedFor matches the recipient in a Received field.
+var receivedFor = regexp.MustCompile(`(?i)\sfor\s+<?(` + anAddress.String() + `)`)
+
+// findOtherRecipient returns the address of the site to which a user's message came, or "" if that is known as hers. It
+// needs no proof, as a report covers that address only for her.
+func findOtherRecipient(here *site.Site, user string, message []byte) string {
+	mailbox := here.Mailbox(user)
+	for _, field := range [...]string{"X-Original-To", "Received", "To", "Cc"} {
+		var found []string
+		for _, value := range stream.HeaderValues(message, field) {
+			if field == "Received" {
+				value = receivedFor.FindString(value)
+			}
+			for _, address := range anAddress.FindAllString(value, 100) {
+				if _, ours := here.TenantOf(policy.DomainOf(here.Mailbox(address))); ours {
+					found = append(found, here.Mailbox(address))
+				}
+			}
+		}
+		// Dovecot's own Received field names her, whatever address the message came to.
+		if field == "Received" {
+			found = slices.DeleteFunc(found, func(to string) bool { return to == mailbox })
+		}
+		if slices.Contains(found, mailbox) {
+			break
+		}
+		if len(found) > 0 {
+			return found[0]
+		}
+	}
+	return ""
 }
 
 // lastMove is the subject of a label whose age is that of the last report in a user's name at the admin address. Its

@@ -157,6 +157,9 @@ func (rp *reporting) serveReport(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusBadRequest, "by: "+err.Error())
 		return
 	}
+	if by != "" {
+		report.Submission.To = findOtherRecipient(rp.site, report.User, message)
+	}
 	switch done, err := rp.submitReport(r.Context(), report); {
 	case errors.Is(err, reported.ErrNoRoom):
 		answer(w, http.StatusInsufficientStorage, err.Error()+"; raise cluster.memory")

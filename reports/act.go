@@ -1,0 +1,64 @@
+package reports
+
+import (
+	"cmp"
+
+	"sluice/internal/filter/reported"
+)
+
+// An act is what a ballot asks for. The flags of a Report and of its Submission are read here, and nowhere else.
+type act byte
+
+const (
+	testify  act = iota // evidence, or a release: a vote without a record
+	opine               // a report of spam or of ham
+	review              // staff have seen the message, and report nothing
+	withdraw            // the reporter's own reports of this message end
+	cancel              // his reports of its campaign end, and by an operator everybody's
+)
+
+// submission returns r.Submission, or an empty one.
+func (r *Report) submission() *reported.Submission {
+	return cmp.Or(r.Submission, &reported.Submission{})
+}
+
+func (r *Report) findAct() act {
+	switch s := r.submission(); {
+	case s.Neutral:
+		return review
+	case r.Undo && s.Gentle:
+		return withdraw
+	case r.Undo:
+		return cancel
+	case r.Implied:
+		return testify
+	}
+	return opine
+}
+
+// nobody is the sender of a message that is known not to be authenticated. No domain has this name.
+const nobody = "-"
+
+func (d *Desk) makeBallot(r *Report) ballot {
+	v := ballot{
+		vote: vote{Campaign: r.campaign, Source: byOperator, Ham: r.Ham, Sketch: r.Sketch}, domain: r.Domain, judged: r.judged,
+		act: r.findAct(), draft: d.draftRecord(r),
+	}
+	if r.User != "" {
+		key, spelled := formsOf(r.User)
+		v.Source, v.kind, v.voter, v.tenant = byUser, ofUser, key, foldTenant(r.Tenant)
+		if spelled != key || r.Tenant != v.tenant {
+			v.earlier = &ballot{kind: ofUser, voter: spelled, tenant: r.Tenant, domain: r.Domain}
+		}
+	} else if r.traced { // the sender in an operator's vote only says who loses the text
+		v.domain = cmp.Or(r.Domain, nobody)
+	} else {
+		v.domain = cmp.Or(r.Domain, r.author)
+	}
+	if v.draft.Role == reported.User {
+		v.mailbox = d.records.Names.Mailbox(r.User)
+	} else if r.submission().Gentle && !r.Ham {
+		v.Source = byGentle
+	}
+	return v
+}
