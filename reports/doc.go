@@ -16,6 +16,7 @@
 // mail refused, and a campaign never affects other mail of the sender who wrote its text.
 //
 // A person's report also gets a record (package reported), by which it is listed, protects its reporter, and is undone.
+// A report changes nothing else: what follows is derived from the votes and records in force, and ends with them.
 //
 // Stores keep both when all pods stop. Reports and evidence are also passed on, for the learned score.
 package reports
