@@ -76,6 +76,7 @@ type Console struct {
 	links       *links
 	probes      *probes
 	senderPages chan struct{} // one element for each senderPage that is being made
+	strangers   *strangerSearch
 	reports     chan struct{} // one element for each report that is being read
 	uploads     chan struct{} // the same for uploads of stored mail
 	large, long chan struct{} // see awaitTurn
@@ -96,7 +97,7 @@ func New(conf Config) *Console {
 	c := &Console{Config: conf, links: newLinks(), senderPages: make(chan struct{}, maxSenderPages), reports: make(chan struct{}, maxReports)}
 	c.uploads = make(chan struct{}, maxUploads)
 	c.large, c.long = make(chan struct{}, 1), make(chan struct{}, maxLong)
-	c.probes, c.shares = new(probes), new(shares)
+	c.probes, c.shares, c.strangers = new(probes), new(shares), new(strangerSearch)
 	c.erasures = make(chan struct{}, maxErasures)
 	c.needs = needsOf(c)
 	c.handler = c.routes()

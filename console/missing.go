@@ -5,7 +5,11 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
+	"sluice/internal/mail/sessionid"
+	"sluice/policy"
 	"sluice/tracking"
 )
 
@@ -25,17 +29,67 @@ func (c *Console) checkComplete(e *endpoint) error {
 	return nil
 }
 
-// findRecent returns the outcome of a message that a pod remembers. If there is none, the error
+// findForSender returns the outcome of a message for anybody who has its id. If there is none, the error
 // says whether that is certain.
-func (c *Console) findRecent(ctx context.Context, id string) (*tracking.Outcome, error) {
+func (c *Console) findForSender(ctx context.Context, id string) (*tracking.Outcome, error) {
 	o, pods := c.recent.FindRecent(ctx, id)
-	switch {
-	case o != nil:
+	if o != nil {
 		return o, nil
-	case slices.ContainsFunc(pods, func(p tracking.Pod) bool { return !p.OK }):
+	}
+	o, err := c.findStored(ctx, id)
+	if o == nil && err == nil {
+		if err = errForgotten; hasSilent(pods) {
+			err = errNotNow
+		}
+	}
+	return o, err
+}
+
+func hasSilent(pods []tracking.Pod) bool {
+	return slices.ContainsFunc(pods, func(p tracking.Pod) bool { return !p.OK })
+}
+
+const (
+	// oldestBounce is the age up to which findStored looks for a message: 180 days. An id names one time in 182.
+	oldestBounce = 180 * 24 * time.Hour
+	// sessionReach is how long after the beginning of its session findStored looks for a message: 2 hours.
+	sessionReach = 2 * time.Hour
+	// mostMisses is how often in a minute strangers can have the stores read in vain: 20 times. Stores may cost money.
+	mostMisses = 20
+)
+
+// A strangerSearch bounds what strangers make the stores do. They search one at a time, which leaves room for staff.
+type strangerSearch struct {
+	mu     sync.Mutex // is held during a search
+	minute time.Time
+	misses int
+}
+
+// findStored looks for a message in the stores, but only at the time that its id names. Both results may be nil.
+func (c *Console) findStored(ctx context.Context, id string) (*tracking.Outcome, error) {
+	session, ok := sessionid.Parse(id)
+	if !ok || !strings.Contains(id, ".") || !c.Site.Durable() {
+		return nil, nil
+	}
+	s, now := c.strangers, c.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if minute := now.Truncate(time.Minute); !minute.Equal(s.minute) {
+		s.minute, s.misses = minute, 0
+	}
+	if s.misses == mostMisses {
 		return nil, errNotNow
 	}
-	return nil, errForgotten
+	for began := range sessionid.Times(session, now.Add(-oldestBounce), now) {
+		found, err := c.Mail.Search(ctx, tracking.Query{Owners: []string{policy.Everybody}, IDs: []string{id}, Since: began, Until: began.Add(sessionReach), Limit: 1})
+		if len(found.Mail) > 0 && found.Mail[0].ID == id {
+			return &found.Mail[0], nil
+		}
+		if s.misses++; err != nil || found.Unfinished || hasSilent(found.Pods) {
+			return nil, errNotNow
+		}
+	}
+	return nil, nil
 }
 
 // errNotNow is for strangers, who know nothing of pods and stores.

@@ -5,7 +5,9 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
+	"sluice/internal/mail/sessionid"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -58,4 +60,57 @@ func TestMissingChangesAreNoEmptyLists(t *testing.T) {
 			t.Errorf("%s answers %d, and %d to programs, want %d", path, page, json, want)
 		}
 	}
+}
+
+// A rebootedMail has mail only in its stores.
+type rebootedMail struct {
+	Mail
+	searches *int
+}
+
+func (rebootedMail) Recent(context.Context, string) *tracking.Outcome { return nil }
+
+func (m rebootedMail) Search(ctx context.Context, q tracking.Query) (tracking.Result, error) {
+	*m.searches++
+	return m.Mail.Search(ctx, q)
+}
+
+type durableSite struct{ Site }
+
+func (durableSite) Durable() bool { return true }
+
+func TestLinkInABounceOutlastsAReboot(t *testing.T) {
+	w, searches := newWorld(t), 0
+	idAt := func(began time.Time) (id string) {
+		for bits := sessionid.New(began); len(id) < 13; bits >>= 5 {
+			id = string(sessionid.Digits[bits&31]) + id
+		}
+		return id + ".1"
+	}
+	began := noon.Add(-50 * time.Hour)
+	o := outcome(49*time.Hour+40*time.Minute, idAt(began), "rejected", "info@partner.test", ann)
+	o.Rule = "fuzzy.campaign"
+	w.ring.Add(o)
+	w.setSite(durableSite{w.Site})
+	w.setMail(rebootedMail{w.Mail, &searches})
+	open := func(id string, want int) string {
+		t.Helper()
+		r := w.stranger().get("/e/" + id)
+		if r.Code != want {
+			t.Fatalf("%s: %d, want %d", id, r.Code, want)
+		}
+		return text(r)
+	}
+	if page := open(o.ID, http.StatusOK); !strings.Contains(page, "reported as spam") {
+		t.Error(page)
+	}
+	for range mostMisses {
+		open(idAt(began), http.StatusNotFound)
+	}
+	open(idAt(began), http.StatusServiceUnavailable)
+	if searches != 1+mostMisses {
+		t.Errorf("%d searches", searches)
+	}
+	w.pass(time.Minute)
+	open(o.ID, http.StatusOK)
 }

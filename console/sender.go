@@ -35,7 +35,7 @@ func (c *Console) explainRefusal(q *call) (any, error) {
 	case <-q.Context().Done():
 		return nil, q.Context().Err()
 	}
-	o, err := c.findRecent(q.Context(), q.PathValue("id"))
+	o, err := c.findForSender(q.Context(), q.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}
