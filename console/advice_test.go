@@ -2,9 +2,11 @@ package console
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"sluice/internal/filter/catalog"
 	"sluice/tracking"
 )
 
@@ -43,5 +45,17 @@ func TestMailDoesNotFlowWithoutAServer(t *testing.T) {
 	}
 	if s.Servers = append(s.Servers, Peer{OK: true}); !s.Flows() {
 		t.Error("it does not flow to the second server")
+	}
+}
+
+// No change of its words helps a message that a report has stopped.
+func TestAdviceAfterAReport(t *testing.T) {
+	w := newWorld(t)
+	for _, rule := range slices.Concat(catalog.Fuzzy, catalog.Reports) {
+		o := outcome(0, annsMail, "rejected", "info@partner.test", ann)
+		o.Rule = rule.Name
+		if answer := w.answerFor(o, false); !rule.Has(catalog.Failure) && (!strings.Contains(answer, "can correct the mistake") || strings.Contains(answer, "capitals")) {
+			t.Errorf("%s: %s", rule.Name, answer)
+		}
 	}
 }

@@ -32,6 +32,7 @@ var (
 	printPDF      = Help{"Print it into a new PDF", "Open the file, choose Print, and “Save as PDF”. Then send the new file."}
 	otherProgram  = Help{"Use another mail program", "Send the message again from your usual mail program, or from your provider’s web site."}
 	writeAgain    = Help{"Write it again", "Begin with an empty message, not with a forwarded or copied one."}
+	askRecipient  = Help{"Ask the recipient to have this checked", "If your message is wanted, the people who run the mail server there can correct the mistake. Then send your message again."}
 )
 
 // Reasons about the session and the form of a message.
@@ -245,11 +246,11 @@ var (
 		Told: "It returns a message that the recipient has not sent. Somebody else has used the address."}
 	likeKnownSpam  = &Reason{Why: "it resembles known spam", Told: "It reads like advertising sent to many people.", Helps: []Help{plainText}}
 	likeGoodMail   = &Reason{Why: "it resembles good mail"}
-	likeReported   = &Reason{Why: "it resembles mail that was reported as spam", Told: toldReported, Helps: []Help{plainText}}
-	senderReported = &Reason{Why: "the recipient has reported mail from this address as spam", Told: toldReported}
-	copyReported   = &Reason{Why: "the recipient has reported such mail as spam", Told: toldReported}
-	staffReported  = &Reason{Why: "staff have reported such mail as spam", Told: toldReported}
-	demoted        = &Reason{Why: "mail from its sender was reported as spam", Told: toldReported}
+	likeReported   = &Reason{Why: "it resembles mail that was reported as spam", Told: toldReported, Helps: []Help{askRecipient}}
+	senderReported = &Reason{Why: "the recipient has reported mail from this address as spam", Told: toldReported, Helps: []Help{askRecipient}}
+	copyReported   = &Reason{Why: "the recipient has reported such mail as spam", Told: toldReported, Helps: []Help{askRecipient}}
+	staffReported  = &Reason{Why: "staff have reported such mail as spam", Told: toldReported, Helps: []Help{askRecipient}}
+	demoted        = &Reason{Why: "mail from its sender was reported as spam", Told: toldReported, Helps: []Help{askRecipient}}
 )
 
 // Reasons that are a language model's answer.
