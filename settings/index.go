@@ -22,7 +22,7 @@ type index struct {
 
 func newIndex() index {
 	x := index{dirty: map[string]bool{}, staff: map[string][]string{}, holders: map[byte]map[string]struct{}{}}
-	for _, name := range []string{Digest, Alias, Ask, OIDC} {
+	for _, name := range []string{Digest, Alias, Ask, OIDC, appealKind} {
 		x.holders[kindOf(name).number] = map[string]struct{}{}
 	}
 	return x

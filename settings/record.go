@@ -140,6 +140,8 @@ var kinds = []kind{
 	{84, factor.Setting, tenants, checkSecondFactor, 0, false},
 	{authenticatorNumber, factor.Kind, mailboxes, checkAuthenticator, 0, false},
 	{87, llmKind, tenants, checkLLM, 0, true},
+	{96, rejectionKind, tenants, checkAccess, day, false},
+	{97, appealKind, domains, checkAccess, 0, false},
 }
 
 // Numbers that code refers to.

@@ -60,6 +60,7 @@ const (
 	DirectoryFailing   Code = "directory_failing"
 	SignOnFailing      Code = "sign_on_failing"
 	SenderSuspended    Code = "sender_suspended"
+	RejectionAppealed  Code = "rejection_appealed"
 	StoreEmpty         Code = "store_empty"
 	Other              Code = "other"
 	NoticeFailed       Code = "notice_failed"
@@ -124,6 +125,7 @@ var kinds = map[Code]struct {
 	DirectoryFailing:   {Warning, 30 * time.Minute, "SluiceDirectoryFailing"},
 	SignOnFailing:      {Warning, 2 * time.Hour, ""},
 	SenderSuspended:    {Warning, 0, ""},
+	RejectionAppealed:  {Warning, time.Minute, ""},
 	StoreEmpty:         {Warning, 0, ""},
 	Other:              {Warning, 0, ""},
 	NoticeFailed:       {Advice, 0, ""},

@@ -1,0 +1,7 @@
+package settings
+
+// Kinds about the reports that reject mail. Package backend exports the names, and says what their records have.
+const (
+	rejectionKind = "rejection"
+	appealKind    = "appeal"
+)
