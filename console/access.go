@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -85,8 +86,11 @@ func (c change) accessed() string {
 	return c.Name
 }
 
-// MessagePath returns the path of the stored message that a record of access is about, or "".
+// MessagePath returns the path of the stored message that a record of access is about, that of a rejection, or "".
 func (c change) MessagePath() string {
+	if c.Kind == backend.RejectionKind {
+		return c.rejectionPath()
+	}
 	if c.Kind != settings.Read && c.Kind != settings.Download && c.Kind != settings.Restore || !isMailbox(c.Owner) {
 		return ""
 	}

@@ -98,6 +98,7 @@ var trials = []trial{
 	{"tenant:", backend.ForwardingKind, "", "yes", "o", "o"},
 	{"tenant:school", backend.SummaryKind, "", "yes", "aAo", "aAo"},
 	{"tenant:school", backend.LLMKind, "", "off", "aAo", "o"},
+	{"school.test", backend.AppealKind, "operators", wronglyRejected, "haHAo", "haHAo"},
 	{"tenant:", backend.LLMKind, "", "off", "o", "o"},
 	{"tenant:", backend.ChecklistKind, "dns", "skipped", "o", "o"},
 	{ann, settings.Release, springFair, "yes", "uhaHAo", "haHAo"},
@@ -146,6 +147,8 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.send("POST", protectionPath, `{"on":true}`)
 		case c.kind == backend.ForwardingKind:
 			return v.send("POST", forwardingPath, `{"on":true}`)
+		case c.kind == backend.AppealKind:
+			return v.send("POST", "/mail/"+c.value+"/appeal", "")
 		case c.kind == backend.SummaryKind:
 			return v.send("POST", "/summary/"+c.owner, `{"on":true}`)
 		case c.kind == backend.ChecklistKind:
@@ -172,6 +175,8 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.press(protectionPath, "on", "true")
 		case c.kind == backend.ForwardingKind:
 			return v.press(forwardingPath, "on", "true", "id", annsMail)
+		case c.kind == backend.AppealKind:
+			return v.press("/mail/" + c.value + "/appeal")
 		case c.kind == backend.SummaryKind:
 			return v.press("/summary/"+c.owner, "on", "true")
 		case c.kind == backend.ChecklistKind:
@@ -230,6 +235,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 func newGateWorld(t *testing.T) (w *world, browsers map[rune]*visitor, link string) {
 	w = newWorld(t)
 	w.fill()
+	w.rejectWrongly()
 	w.site.shadow = []string{"shadow"}
 	w.site.tenants[0].Helpdesk, w.site.tenants[0].Admins = []string{visitors['H']}, []string{visitors['A']}
 	for i := range w.site.tenants {

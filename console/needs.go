@@ -32,6 +32,7 @@ var (
 	_ recentFinder  = (*tracking.Log)(nil)
 	_ subjectEraser = (*tracking.Log)(nil)
 	_ mailboxBook   = (*settings.Book)(nil)
+	_ kindLister    = (*settings.Book)(nil)
 )
 
 // needs has the parts of a Config with the methods that their exported types lack.
@@ -231,7 +232,14 @@ type mailboxBook interface {
 	PutMailboxes(ctx context.Context, who string, plan *mailboxes.Plan) error
 }
 
+// A kindLister is a Book that lists the records of a kind for all owners.
+type kindLister interface {
+	All(kind string) iter.Seq[settings.Record]
+}
+
 type plainBook struct{}
+
+func (plainBook) All(string) iter.Seq[settings.Record] { return func(func(settings.Record) bool) {} }
 
 func (plainBook) MailboxIndex() *mailboxes.Index { return nil }
 

@@ -166,12 +166,16 @@ func (c *Console) fillReport(q *call, page *reportPage) error {
 
 // submitReport makes a report that beginReport has allowed. Its error is a *failure.
 func (c *Console) submitReport(q *call, r Report) (Reported, error) {
+	rejections := c.listRejections(r)
 	done, err := c.Report(q.Context(), r)
 	switch {
 	case err == nil:
 		s := cmp.Or(r.Submission, &reported.Submission{})
 		if done.ham, done.record = r.Ham, s.Record; r.By == "" || s.Staff != "" { // it decides for others
 			c.logChanges(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: r.describeOpinion()}})
+		}
+		if r.By == "" {
+			c.noteRejections(q, s.Record, rejections)
 		}
 		return done, nil
 	case errors.Is(err, ErrUnreadable):

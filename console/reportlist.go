@@ -11,6 +11,7 @@ import (
 	"sluice/internal/filter/reported"
 	"sluice/internal/tenant/audit"
 	"sluice/policy"
+	"sluice/settings"
 )
 
 // A reportRow is a report that is in force. Texts that are not known are empty.
@@ -159,8 +160,9 @@ func (c *Console) findReport(q *call) (*reported.Record, error) {
 // A reportDetails is the page of one report. An operator decides there whether it rejects.
 type reportDetails struct {
 	reportRow
-	Proven, Known bool      `json:"-"` // its sender is
-	RejectsUntil  time.Time `json:"-"`
+	Proven, Known bool              `json:"-"` // its sender is
+	RejectsUntil  time.Time         `json:"-"`
+	Appeals       []settings.Record `json:"-"` // for operators
 }
 
 func (c *Console) showOneReport(q *call) (any, error) {
@@ -169,6 +171,9 @@ func (c *Console) showOneReport(q *call) (any, error) {
 		return nil, err
 	}
 	page := &reportDetails{reportRow: c.reportRowOf(q.who, r), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.Now().Add(reported.Life)}
+	if q.who.all {
+		page.Appeals = c.listAppeals(r, "")
+	}
 	if page.MayReject && !q.json {
 		domain := ""
 		if r.Message != "" {
@@ -238,6 +243,7 @@ func (c *Console) undoReports(q *call, all ...*reported.Record) error {
 		return c.explainUnsaved(err)
 	}
 	c.logChanges(q, changes)
+	c.noteRejections(q, nil, all)
 	return nil
 }
 

@@ -17,6 +17,7 @@ type storyReport struct {
 	Saved    *note
 	Wrong    *failure
 	NeedFile bool
+	Appeal   *appeal // nil: the visitor has no reason to ask operators
 }
 
 // offerReport returns what a story shows about reports, or nil if the visitor cannot report its message.
@@ -25,6 +26,9 @@ func (c *Console) offerReport(q *call, o *tracking.Outcome) *storyReport {
 		return nil
 	}
 	r := &storyReport{offer: c.makeOffer(q, o)}
+	if !q.who.all {
+		r.Appeal = c.findAppeal(q.who, o)
+	}
 	if desk := c.site.ReportDesk(); desk != nil {
 		for _, made := range desk.OfMessage(o.ID) {
 			if desk.IsIn(reportScopeOf(q.who), made) {

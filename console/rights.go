@@ -117,6 +117,8 @@ var guards = map[string]guard{
 	backend.SummaryKind:    {tenant: everybodysRight, check: (*Console).checkSummary},
 	backend.ChecklistKind:  {tenant: operatorsRight},
 	backend.LLMKind:        {tenant: settingsRight},
+	backend.RejectionKind:  {tenant: operatorsRight, final: true, access: true},
+	backend.AppealKind:     {domain: everybodysRight, check: (*Console).checkAppeal},
 }
 
 // An attempt is one change that somebody wants to save.

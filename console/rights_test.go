@@ -21,6 +21,7 @@ const (
 )
 
 func questions(w *world) []question {
+	w.rejectWrongly()
 	anns, theirs := w.heldID("spring", "ann@school.test"), w.heldID("results", "dr@clinic.test")
 	all := [4]int{200, 200, 200, 200}
 	return []question{
@@ -28,6 +29,7 @@ func questions(w *world) []question {
 		{"POST", "/mail", ` {"rcpt":"ann@school.test"}`, "", all},
 		{"GET", "/mail/{id}", annsMail, clinicsID, all},
 		{"POST", "/mail/{id}/report", annsMail + `/report {"as":"ham","mailbox":"ann@school.test"}`, clinicsID + `/report {"as":"ham"}`, [4]int{200, 403, 403, 200}},
+		{"POST", "/mail/{id}/appeal", wronglyRejected + "/appeal", clinicsID + "/appeal", [4]int{404, 200, 200, 200}},
 		{"POST", "/mail/review", ` {"do":"allow","ids":["` + annsMail + `","` + clinicsID + `"]}`, "", all},
 		{"POST", "/quarantine", ` {"do":"release","messages":[{"id":"` + anns + `","rcpt":"ann@school.test"}]}`, "", all},
 		{"GET", "/quarantine", "?rcpt=ann@school.test", "", all},

@@ -58,6 +58,7 @@ var endpoints = []endpoint{
 	{"GET", "/mail/{id}", (*Console).story, user, "story", true},
 	{"POST", "/mail/{id}", (*Console).letThrough, user, "story", false},
 	{"POST", "/mail/{id}/report", (*Console).reportStory, user, "story", true},
+	{"POST", "/mail/{id}/appeal", (*Console).appealStory, helpdesk, "story", true},
 	{"GET", "/quarantine", (*Console).listHeld, user, "quarantine", true},
 	{"POST", "/quarantine", (*Console).treatChosen, user, "quarantine", true},
 	{"GET", "/quarantine/{id}", (*Console).showHeld, user, "held", true},

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"sluice/internal/tenant/audit"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -59,7 +60,7 @@ func (c *Console) logRefusedAccess(q *call, mailbox, kind string) {
 
 // logChanges writes the lines for changes that were saved.
 func (c *Console) logChanges(q *call, saved []audit.Change) {
-	saved = slices.DeleteFunc(saved, func(s audit.Change) bool { return isVisit(s.Kind) })
+	saved = slices.DeleteFunc(saved, func(s audit.Change) bool { return isVisit(s.Kind) || s.Kind == backend.RejectionKind }) // these have other lines
 	saved = audit.Summarise(c.withTenants(saved))
 	c.site.Trail().Changed(q.actor(), saved...)
 }

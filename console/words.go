@@ -386,6 +386,8 @@ var kindWords = map[string]struct {
 	backend.SummaryKind:    {"Weekly summary on", "Weekly summary off", false},
 	backend.ChecklistKind:  {"Checklist: %s ticked off", "Checklist: %s open again", false},
 	backend.LLMKind:        {"Language model turned off", "Language model as the operator has set it", false},
+	backend.RejectionKind:  {"Copies of %s rejected", "Copies of %s no longer rejected", false},
+	backend.AppealKind:     {"Operators asked to end a rejection", "Request to end a rejection declined or withdrawn", false},
 }
 
 // thresholdWords say what each threshold is for.
@@ -395,13 +397,13 @@ var thresholdWords = map[string]string{"tag": "tagging", "quarantine": "quaranti
 func (c change) Word() string {
 	k := kindWords[c.Kind]
 	words := k.set
-	if c.After == "" {
+	if c.After == "" || c.Kind == backend.RejectionKind && c.After == backend.RejectionEnded {
 		words = cmp.Or(k.removed, k.set)
 	}
 	if c.Kind == settings.Restore && c.MessagePath() != "" {
 		return "A message restored"
 	}
-	if guards[c.Kind].access {
+	if guards[c.Kind].access && c.Kind != backend.RejectionKind {
 		return strings.ReplaceAll(words, "%s", plain(c.accessed()))
 	}
 	return strings.ReplaceAll(words, "%s", cmp.Or(thresholdWords[c.Name], plain(c.Name)))

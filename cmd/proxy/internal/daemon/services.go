@@ -140,6 +140,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"origins", recalling},
 		{"reports", reports},
 		{"reports of a model's tags", modelReports},
+		{"appeals", watchAppeals(here, pod.reports)},
 		{"lists", listing},
 		{"suspensions", suspensions},
 		{"learning", learning},

@@ -1,0 +1,26 @@
+package daemon
+
+import (
+	"fmt"
+
+	"sluice/cmd/proxy/internal/site"
+	"sluice/internal/filter/reported"
+	"sluice/internal/problem"
+	"sluice/internal/ui/backend"
+)
+
+// watchAppeals makes a problem of each rejection that staff call wrong, as problems are what operators are told of.
+func watchAppeals(here *site.Site, reports *reported.Index) service {
+	return service{problems: func() (found []problem.Problem) {
+		for a := range here.Book().All(backend.AppealKind) {
+			if backend.IsOpenAppeal(a, reports.Get(a.Name)) {
+				found = append(found, problem.Problem{
+					Code: problem.RejectionAppealed, Subject: a.Name, Since: a.Time,
+					What:   fmt.Sprintf("The staff of %s say that the message %s was rejected wrongly, as a copy of reported mail", a.Owner, a.Value),
+					Remedy: fmt.Sprintf("Open %s/reports/%s, and press Undo or Keep rejecting.", here.URL(), a.Name),
+				})
+			}
+		}
+		return found
+	}}
+}

@@ -1,0 +1,86 @@
+package console
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"time"
+
+	"sluice/internal/filter/reported"
+	"sluice/internal/ui/backend"
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+// Only operators can end a report that rejects. Other staff appeal to them: that is a record, which is a problem on the
+// status page, and so a mail to operators, until the report or the record is undone.
+
+// An appeal is the request to end the reports that have rejected a message.
+type appeal struct {
+	Asked time.Time `json:"asked"` // zero: not yet
+
+	missing []settings.Change
+}
+
+var errNoAppeal = &failure{Status: http.StatusConflict, Text: "No operator’s report that is in force has rejected this message."}
+
+// findAppeal returns the appeal that p has made or can make about a message, or nil.
+func (c *Console) findAppeal(p *person, o *tracking.Outcome) (a *appeal) {
+	domain := policy.DomainOf(c.chooseRecipient(o))
+	if would, _ := o.Would(); o.Ending() != tracking.Refused && would != tracking.Refused || c.over(p, domain) < helpdesk {
+		return nil
+	}
+	for _, r := range slices.DeleteFunc(c.listCauses(p, o), func(r *reported.Record) bool { return !r.Rejects() }) {
+		if a == nil {
+			a = &appeal{}
+		}
+		if made := c.listAppeals(r, domain); len(made) > 0 {
+			a.Asked = made[0].Time
+		} else {
+			a.missing = append(a.missing, settings.Change{Owner: domain, Kind: backend.AppealKind, Name: r.ID, Value: o.ID, Until: r.Time.Add(reported.Life)})
+		}
+	}
+	if a != nil && len(a.missing) > 0 {
+		a.Asked = time.Time{}
+	}
+	return a
+}
+
+// listAppeals returns the open appeals against a report by the staff of a domain, or with "" of all.
+func (c *Console) listAppeals(r *reported.Record, domain string) (open []settings.Record) {
+	for a := range as[kindLister](c.Book, plainBook{}).All(backend.AppealKind) {
+		if (domain == "" || a.Owner == domain) && backend.IsOpenAppeal(a, r) {
+			open = append(open, a)
+		}
+	}
+	return open
+}
+
+// appealStory asks the operators about a message, and shows its story again.
+func (c *Console) appealStory(q *call) (any, error) {
+	o, err := c.findOutcome(q, q.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	a := c.findAppeal(q.who, o)
+	if a == nil {
+		return nil, errNoAppeal
+	}
+	if err := c.save(q, a.missing); err != nil {
+		return nil, err
+	}
+	if q.json {
+		return appeal{Asked: cmp.Or(a.Asked, c.Now())}, nil
+	}
+	s, err := c.tellStory(q, o)
+	s.Saved = c.saved(q, note{Head: "The operators are asked"})
+	return s, err
+}
+
+func (c *Console) checkAppeal(a *attempt) error {
+	if c.over(a.who, a.Owner) < helpdesk {
+		return errForbidden
+	}
+	return nil
+}
