@@ -57,14 +57,21 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 			to[i].Tenant = ""
 		}
 	}
+	var about map[int][]int
 	for f := range decidingFirst(rec) {
+		if places := rec.About[*f]; places != nil {
+			if about == nil {
+				about = map[int][]int{}
+			}
+			about[len(findings)] = places
+		}
 		findings = append(findings, findingOf(f, hashed))
 	}
 	s.outcome = tracking.Outcome{
 		ID: rec.ID, Session: rec.Session, Time: rec.Time,
 		Tenant: tenant, Route: rec.Route, Peer: rec.Peer.Addr(), Helo: rec.Helo, TLS: rec.TLS,
 		From: s.address(rec.From), Author: s.author(rec.Author.Address), Proof: rec.Author.Proof, To: to, Size: rec.Size,
-		Verdict: string(rec.Verdict), Rule: rec.Rule, Score: rec.Score, Threshold: rec.Threshold, Tagged: rec.Tagged, Findings: findings,
+		Verdict: string(rec.Verdict), Rule: rec.Rule, Score: rec.Score, Threshold: rec.Threshold, Tagged: rec.Tagged, Findings: findings, About: about,
 		Code: rec.Code, Enhanced: rec.Enhanced, Server: rec.Upstream, Reply: rec.Reply,
 		Hold: rec.Hold, HeaderFrom: rec.HeaderFrom, Subject: rec.Subject, Auth: tracking.Auth(rec.Auth),
 	}

@@ -20,6 +20,7 @@ func TestTrackedOutcome(t *testing.T) {
 	rec.Hold, rec.HeaderFrom, rec.Subject = "k", "Jo <jo@sender.test>", "Offer"
 	rec.Author = policy.Author{Address: policy.Mailbox{Local: "jo", Domain: "sender.test"}, Proof: policy.Proven}
 	rec.Findings = append(rec.Findings, policy.Finding{Module: "antivirus", Rule: "antivirus.infected", Found: "EICAR"})
+	rec.About = map[policy.Finding][]int{rec.Findings[len(rec.Findings)-1]: {0}}
 	rec.Auth = stream.RecordAuth{SPF: "fail", DKIM: "pass", DMARC: "none", DKIMDomain: "sender.test"}
 	want := tracking.Outcome{
 		ID: rec.ID, Session: rec.Session, Time: rec.Time, Tenant: "school", Route: "y.test", Peer: rec.Peer.Addr(), Helo: rec.Helo, TLS: rec.TLS,
@@ -35,7 +36,8 @@ func TestTrackedOutcome(t *testing.T) {
 			{Module: "headers", Rule: "headers.no_date", Score: 1.5},
 			{Module: "antivirus", Rule: "antivirus.infected", Detail: "EICAR"},
 		},
-		Code: 250, Enhanced: "2.0.0", Server: "192.0.2.7:25", Reply: rec.Reply,
+		About: map[int][]int{2: {0}},
+		Code:  250, Enhanced: "2.0.0", Server: "192.0.2.7:25", Reply: rec.Reply,
 		Hold: "k", HeaderFrom: "Jo <jo@sender.test>", Subject: "Offer",
 	}
 	var s trackingSpace

@@ -423,6 +423,12 @@ func (tx *transaction) answer(asks []ask, i int) {
 	}
 	if a.d.Refuses() {
 		tx.against = appendNew(tx.against, a.found, a.added)
+		if tx.refusedFor == nil {
+			tx.refusedFor = map[policy.Finding][]int{}
+		}
+		for _, f := range appendNew(nil, a.found, a.added) {
+			tx.refusedFor[f] = append(tx.refusedFor[f], len(tx.asked)-1)
+		}
 	} else if !a.byServer {
 		a.d.Rule = reasonOf(a.reply)
 	}

@@ -37,11 +37,13 @@ type Record struct {
 	Threshold float64 // that Score has reached, if that decided; else 0
 	Tagged    bool    // delivered with the marks of tagged mail
 	Findings  []policy.Finding
-	Engines   []filter.EngineVote // of engines outside the process
-	Shadow    policy.Action       // what would have happened to this attempt, in shadow mode
-	Forecast  policy.Forecast     // the worst of the recipients'
-	Code      int                 // of our last reply
-	Enhanced  string
+	// About has, for each finding that is not about all Recipients, the places of those whom it is about.
+	About    map[policy.Finding][]int
+	Engines  []filter.EngineVote // of engines outside the process
+	Shadow   policy.Action       // what would have happened to this attempt, in shadow mode
+	Forecast policy.Forecast     // the worst of the recipients'
+	Code     int                 // of our last reply
+	Enhanced string
 
 	Direction policy.Direction // of the session
 
@@ -166,6 +168,7 @@ func (tx *transaction) makeRecord() *Record {
 	if r.Rule == "" && (r.Verdict == Rejected || r.Verdict == Deferred) {
 		r.Rule = reasonOf(e.reply)
 	}
+	tx.recordAbout(r)
 	s.source.describe(tx, r)
 	r.Recipients = slices.Clone(tx.asked)
 	for i := range r.Recipients {
@@ -226,6 +229,30 @@ func (tx *transaction) recordJudgement(r *Record) {
 		}
 	}
 	r.Findings = appendNew(r.Findings, tx.against)
+}
+
+// recordAbout notes the findings that only some recipients may see, such as one from a colleague's list or report.
+func (tx *transaction) recordAbout(r *Record) {
+	m := tx.message
+	if len(tx.asked) < 2 {
+		return
+	}
+	for _, f := range r.Findings {
+		var about []int
+		for i := 0; m.decided && i < len(tx.to); i++ {
+			if tx.concerns(f, i) {
+				about = append(about, tx.to[i].asked)
+			}
+		}
+		about = append(about, tx.refusedFor[f]...)
+		isCommon := f.Only == nil && f.Domain == "" && slices.Contains(m.findings, f)
+		if !isCommon && len(about) > 0 && len(about) < len(tx.asked) {
+			if r.About == nil {
+				r.About = map[policy.Finding][]int{}
+			}
+			r.About[f] = about
+		}
+	}
 }
 
 // recordHold fills in what a person needs to release the message, if it is held or quarantined for

@@ -137,3 +137,27 @@ func TestRecordOfTenants(t *testing.T) {
 		}
 	}
 }
+
+// What a recipient's own settings add is neither in a colleague's copy, nor about the colleague in the record.
+func TestRecordSaysWhomAFindingIsAbout(t *testing.T) {
+	up := startServer(t, nil)
+	s := startSluice(t, up, withModules(t, filter.Entry{Module: literal.Module{}}), withSettings(func(all *policy.Settings) {
+		var list policy.List
+		if err := list.Add("x.test"); err != nil {
+			t.Fatal(err)
+		}
+		all.Rules = map[string]policy.RuleSetting{literal.RuleGTUBE: {Action: new(policy.Deliver)}}
+		all.Mailboxes = map[string]policy.Level{"a@y.test": {Block: &list}, "c@y.test": {Allow: &list}}
+	}))
+	queue("Subject: x\r\n\r\n"+literal.GTUBE()+"\r\n", "a@y.test", "b@y.test", "c@y.test").attempt(s, false)
+	r, got := s.records(1)[0], map[string][]int{}
+	for _, f := range r.Findings {
+		got[f.Rule] = r.About[f]
+	}
+	if want := map[string][]int{policy.RuleBlock: {0}, policy.RuleAllow: {2}, literal.RuleGTUBE: nil}; fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+	if content := string(up.Messages()[0].Content); strings.Contains(content, "list.") || !strings.Contains(content, literal.RuleGTUBE) {
+		t.Errorf("the shared copy:\n%s", content)
+	}
+}

@@ -30,9 +30,11 @@ type transaction struct {
 	answered []answered        // by a server
 	refused  *refusal          // of the last refused recipient; nil: there is none
 	against  []policy.Finding  // about refused recipients only, for the log
-	crowded  bool              // some recipients have to come in another transaction
-	pending  bool              // somebody was told 452: see later in split.go
-	noted    bool              // something may be remembered for the next attempt: see settleNotes
+	// refusedFor has for each of these the places in asked of the recipients whom it is about.
+	refusedFor map[policy.Finding][]int
+	crowded    bool // some recipients have to come in another transaction
+	pending    bool // somebody was told 452: see later in split.go
+	noted      bool // something may be remembered for the next attempt: see settleNotes
 
 	// The first accepted recipient determines these for all.
 	route  *policy.Route

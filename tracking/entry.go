@@ -20,7 +20,7 @@ import (
 //	peer (length, bytes), HELO, reverse-path, size, score, threshold, code
 //	number of recipients; of each: address, tenant, code, verdict, rule, score, weight
 //	reply
-//	number of findings; of each: module, rule, score, detail, file; the last may stand for more (subject.go, outgoing.go, author.go)
+//	number of findings; of each: module, rule, score, detail, file; the last may stand for more (about.go, subject.go, outgoing.go, author.go)
 //	with entryHeld: hold, author, subject
 const (
 	entryNamed = 1 << iota // the id does not have our format
@@ -112,7 +112,7 @@ func (p *encoder) write(o *Outcome) {
 	}
 	p.text(o.Reply)
 	findings := o.Findings[:min(len(o.Findings), maxFindings)]
-	n := len(findings) + relayFindings(o, to)
+	n := len(findings) + countAbout(o, len(findings)) + relayFindings(o, to)
 	if hasAuthor(o) {
 		n++
 	}
@@ -128,6 +128,7 @@ func (p *encoder) write(o *Outcome) {
 		p.text(f.Detail)
 		p.text(f.File)
 	}
+	p.about(o, len(findings), len(to))
 	if needsSubject(o) {
 		p.subject(o)
 	}
@@ -254,6 +255,7 @@ func (r *decoder) body() bool {
 	o.takeAuthor()
 	o.takeRelay()
 	o.takeSubject()
+	o.takeAbout()
 	o.Hold, o.HeaderFrom = "", ""
 	if r.flags&entryHeld != 0 {
 		o.Hold, o.HeaderFrom, o.Subject = r.text(), r.text(), r.text()

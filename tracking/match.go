@@ -162,22 +162,15 @@ func (m *matcher) admit(o *Outcome) bool {
 	if o.IsOutgoing() {
 		return m.admitOutgoing(o)
 	}
-	all := len(o.To)
-	o.To = slices.DeleteFunc(o.To, func(r Recipient) bool {
+	isSeen := func(r Recipient) bool {
 		tenant := cmp.Or(r.Tenant, o.Tenant)
-		return !m.hasTenant(tenant, o.Time.UnixMilli()) && !m.hasOwner(r.Address, tenant, o.Time)
-	})
-	if len(o.To) == 0 {
+		return m.hasTenant(tenant, o.Time.UnixMilli()) || m.hasOwner(r.Address, tenant, o.Time)
+	}
+	if !slices.ContainsFunc(o.To, isSeen) {
 		return false
 	}
-	if own := o.To[0]; len(o.To) < all && own.Verdict != "" && !slices.ContainsFunc(o.To, func(r Recipient) bool {
-		return r.Verdict != own.Verdict || r.Rule != own.Rule
-	}) {
-		// The transaction's verdict is that of another recipient, which is private.
-		o.Verdict, o.Rule, o.Score, o.Threshold, o.Tagged = own.Verdict, own.Rule, own.Score, 0, false
-		for i := range o.To {
-			o.To[i].Verdict, o.To[i].Rule = "", ""
-		}
+	if len(o.To) > 1 && slices.ContainsFunc(o.To, func(r Recipient) bool { return !isSeen(r) }) {
+		o.hideOthers(isSeen)
 	}
 	if !slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Tenant == "" }) {
 		o.trim()
@@ -192,7 +185,7 @@ func (o *Outcome) trim() {
 	o.Hold, o.HeaderFrom, o.Subject, o.Author, o.Proof = "", "", "", "", 0
 	o.Code, o.Enhanced, o.Size = o.To[0].Code, "", 0
 	o.Delayed, o.Stalled, o.Auth = false, false, Auth{}
-	o.Score, o.Threshold, o.Tagged, o.Findings = 0, 0, false, o.Findings[:0]
+	o.Score, o.Threshold, o.Tagged, o.Findings, o.About = 0, 0, false, o.Findings[:0], nil
 }
 
 // match reports whether an outcome matches, apart from its verdict.

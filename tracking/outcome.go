@@ -34,6 +34,8 @@ type Outcome struct {
 	Threshold float64 // the one that Score has reached, if that decided; otherwise 0
 	Tagged    bool    // delivered with the marks of tagged mail
 	Findings  []Finding
+	// About has, by the place of a finding that is not about all recipients, the places in To of those whom it is about.
+	About map[int][]int `json:"-"`
 	// What shadow mode has prevented, besides Would. Delayed: a deferral that waiting ends, such as greylisting.
 	// Stalled: one that it does not end, as in soft mode, which Recipient.Weight does not show.
 	Delayed, Stalled bool
