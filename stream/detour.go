@@ -168,7 +168,7 @@ func (tx *transaction) noteDetour(d policy.Disposition, belongs func(policy.Disp
 func (tx *transaction) eachGroup(yield func(policy.Disposition, func(policy.Disposition) bool) bool) {
 	m := tx.message
 	for i, j := range m.judgements {
-		if j.first == i && m.groupTurn(i, tx.sameCopy) == turn(i) &&
+		if j.first == i && m.firstOfGroup(i, tx.sameCopy) == i &&
 			!yield(j.d, func(other policy.Disposition) bool { return tx.sameCopy(j.d, other) }) {
 			return
 		}
@@ -196,15 +196,25 @@ func (tx *transaction) forgetGroups() {
 	}
 }
 
-// groupTurn returns the turn of the i-th recipient if the message is split into groups: the index
-// of the group's first recipient. Recipients are in one group if join is true for their decisions.
-func (m *message) groupTurn(i int, join func(a, b policy.Disposition) bool) turn {
+// firstOfGroup returns the index of the first recipient in the group of the i-th. Recipients are in one group if join is
+// true for their decisions.
+func (m *message) firstOfGroup(i int, join func(a, b policy.Disposition) bool) int {
 	for k := range i {
 		if join(m.judgements[k].d, m.judgements[i].d) {
-			return turn(k)
+			return k
 		}
 	}
-	return turn(i)
+	return i
+}
+
+// groupTurn returns the turn of the i-th recipient if the message is split into groups. Those come first who get it as
+// wanted mail: they must not wait for a colleague's spam.
+func (m *message) groupTurn(i int, join func(a, b policy.Disposition) bool) turn {
+	first := m.firstOfGroup(i, join)
+	if m.judgements[first].d.Action == policy.Deliver {
+		return turn(first)
+	}
+	return turn(len(m.judgements) + first)
 }
 
 var detoursTaken = metrics.NewCounter("sluice_detours_taken_total")

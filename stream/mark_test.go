@@ -80,7 +80,7 @@ func TestLateMarks(t *testing.T) {
 			map[string]string{b: "tag"}},
 		"cleared by its end": {[]attempt{{"seven", "pardon", "451 4.7.1 sway.seven noted"}, {"seven", "pardon", "250 taken"}},
 			map[string]string{b: "plain"}},
-		"tagged for some": {[]attempt{{"", "seven", "451 4.5.3 smtp.split noted"}, {"", "seven", "250 sway.seven taken"}, {"", "seven", "250"}},
+		"tagged for some": {[]attempt{{"", "seven", "451 4.5.3 smtp.split noted"}, {"", "seven", "250"}, {"", "seven", "250 sway.seven taken"}},
 			map[string]string{b: "tag", c: "tag", lax: "plain"}},
 		"clean at the retry": {[]attempt{{"", "seven", "451 4.7.1 sway.seven noted"}, {"", "", "250 taken mark_missed"}},
 			map[string]string{b: "tag"}},
@@ -140,7 +140,7 @@ func TestLateMarkOvertakesNotes(t *testing.T) {
 // A pod that has lost its notes defers the message again, and nobody gets a second copy.
 func TestLateMarkAfterLostNotes(t *testing.T) {
 	up, q := startServer(t, nil), queue(large, "b@y.test", "lax@y.test")
-	for _, attempts := range []int{1, 2, 1} {
+	for _, attempts := range []int{1, 2, 2} {
 		s := startSluice(t, up, swayedBy(t, new(swaying), "", "seven"))
 		for range attempts {
 			q.attempt(s, false)
