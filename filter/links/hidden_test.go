@@ -72,10 +72,51 @@ func TestHiddenText(t *testing.T) {
 	} {
 		pages[before+text] = want
 	}
+	const collapse = "<style>.collapse:not(.show){display:none}</style>"
+	const frames = "@keyframes in{from{opacity:0}to{opacity:1}}"
+	animated := func(sheet, style string) string {
+		return "<style>" + sheet + `</style><p class="a" style="opacity:0;` + style + `">`
+	}
+	for before, want := range map[string]bool{
+		collapse + `<p class="collapse show">`:                                        false,
+		collapse + `<p class="collapse">`:                                             true,
+		collapse + `<p class="collapse Show">`:                                        true,
+		collapse + `<div class="show"><p class="collapse">`:                           true,
+		`<style>p:not(.a, #b):not([data-c]){opacity:0}</style><p id="b">`:             false,
+		`<style>p:not(.a, #b):not([data-c]){opacity:0}</style><p data-c>`:             false,
+		`<style>p:not(.a, #b):not([data-c]){opacity:0}</style><p>`:                    true,
+		`<style>p:not(.a.b){display:none}</style><p class="a">`:                       true,
+		`<style>p:not(:not(.a)){display:none}</style><p class="a">`:                   true,
+		`<style>:not(.a) p{display:none}</style><div><p class="a">`:                   true,
+		`<style>.tab:not(.on)>p{display:none}</style><div class="tab on"><p>`:         false,
+		`<style>.tab:not(.on)>p{display:none}</style><div class="tab"><p class="on">`: true,
+
+		animated(frames, "animation:in .5s ease-in 200ms forwards"):                                           false,
+		animated(frames, "animation:1s cubic-bezier(.2, 0, .3, 1) both in"):                                   false,
+		animated(".a{animation-name:in;animation-duration:1s}p{animation-fill-mode:forwards}"+frames, ""):     false,
+		animated("@keyframes in{100%{opacity:1;transform:none}}", "animation:in 1s;animation-fill-mode:both"): false,
+		animated(frames, "animation:in 1s"):                                                                   true,
+		animated(frames, "animation-fill-mode:both;animation:in 1s"):                                          true,
+		animated(frames, "animation:in 999s forwards"):                                                        true,
+		animated(frames, "animation:in 1s 999s forwards"):                                                     true,
+		animated(frames, "animation:in 1s forwards paused"):                                                   true,
+		animated(frames, "animation:in 1s forwards reverse"):                                                  true,
+		animated(frames, "animation:in 1s 0 forwards"):                                                        true,
+		animated(frames, "animation:In 1s forwards"):                                                          true,
+		animated(frames, "animation:in 1s forwards;opacity:0!important"):                                      true,
+		animated(frames, "animation:in 1s forwards;display:none"):                                             true,
+		animated(frames+"p{animation-play-state:paused!important}", "animation:in 1s forwards"):               true,
+		animated(frames+"p:not(.b){animation-fill-mode:none!important}", "animation:in 1s forwards"):          true,
+		animated(frames+"@keyframes in{to{opacity:0}}", "animation:in 1s forwards"):                           true,
+		animated("@keyframes in{50%{opacity:1}}", "animation:in 1s forwards"):                                 true,
+		animated("@keyframes in{to{opacity:1;font-size:0}}", "animation:in 1s forwards"):                      true,
+	} {
+		pages[before+text] = want
+	}
 	for page, want := range pages {
 		m := message("Content-Type: text/html", page)
 		if _, rules := see(t, m); slices.Contains(rules, "links.hidden_text") != want {
-			t.Errorf("%v for %.100s", rules, page)
+			t.Errorf("%v for %.200s", rules, page)
 		}
 	}
 	filtertest.Cuts(t, Module{}, filtertest.Message{Content: message("Content-Type: text/html", hide("font-size:1px"))})

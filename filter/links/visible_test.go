@@ -135,6 +135,7 @@ func FuzzVisibleText(f *testing.F) {
 	for _, page := range pagesWithYes {
 		f.Add(page)
 	}
+	f.Add(`<style>@keyframes a{to{opacity:1}}p:not(.b,[data-c]) i{opacity:0;animation:a 1s steps(2) both}</style><p><i>yes`)
 	f.Fuzz(func(t *testing.T, page string) { checkVisibleCuts(t, " "+strings.ToValidUTF8(page, "")) })
 }
 

@@ -114,6 +114,22 @@ type selector struct {
 	unlikely    bool // one of them is other than :not() or one of the attributes
 	specificity uint16
 	attributes  Attributes // that the element needs, besides markers
+
+	// without has the first keys in :not(). They only spare elements: many programs skip such a rule, so it stays unsure.
+	without  [4]negation
+	negated  uint8 // how many of them are set
+	compound uint8 // where the keys of the last element begin
+}
+
+// A negation is a key that an element must lack. compound is where the keys of that element begin.
+type negation struct {
+	key      Key
+	compound uint8
+}
+
+// forget drops what a selector has said so far.
+func (s *selector) forget() {
+	s.size, s.negated, s.compound, s.unsure, s.unlikely = 0, 0, 0, true, true
 }
 
 // Combinators in selector.keys.
@@ -124,10 +140,12 @@ const (
 
 func (s *selector) add(k Key) {
 	if int(s.size) == len(s.keys) {
-		s.size, s.unsure, s.unlikely = 0, true, true
+		s.forget()
 	}
 	s.keys[s.size] = k
-	s.size++
+	if s.size++; k <= child {
+		s.compound = s.size
+	}
 }
 
 // last returns a key that the element itself needs, or 0.
@@ -151,12 +169,12 @@ func cutSelector(list []byte) (s selector, rest []byte) {
 		case c == '>':
 			pending = child
 		case c == '+', c == '~':
-			s.size, s.unsure, s.unlikely = 0, true, true
+			s.forget()
 		default:
 			if pending != 0 && s.size > 0 {
 				s.add(pending)
 			} else if pending != 0 {
-				s.unsure = true
+				s.unsure, s.negated = true, 0
 			}
 			pending, n = 0, s.readCondition(list)
 		}
@@ -191,10 +209,57 @@ func (s *selector) readCondition(b []byte) (n int) {
 			s.unsure = true
 			s.suspectAttribute(b[:n])
 		}
+	case hasPrefix(b, ":not(") && findClosing(b) > 0:
+		end := findClosing(b)
+		s.readNegation(b[n+1 : end])
+		return end + 1
 	case c != '*' || n > 1:
 		s.unsure, s.unlikely = true, s.unlikely || string(b[:n]) != ":not"
 	}
 	return n
+}
+
+// mostNegated is the longest :not() that is read: 256 octets.
+const mostNegated = 256
+
+// findClosing returns the place of the parenthesis that closes the first one in b, or 0.
+func findClosing(b []byte) int {
+	depth := 0
+	for i, c := range b[:min(len(b), mostNegated)] {
+		if c == '(' {
+			depth++
+		} else if c == ')' {
+			if depth--; depth == 0 {
+				return i
+			}
+		}
+	}
+	return 0
+}
+
+// readNegation reads the list in :not(). It understands the items that are a single name, class, id or marker.
+func (s *selector) readNegation(list []byte) {
+	s.unsure = true
+	if bytes.ContainsAny(list, `"'(`) && bytes.Contains(list, []byte(",")) { // the comma may be in a string or an inner list
+		return
+	}
+	for item := range bytes.SplitSeq(list, []byte(",")) {
+		var one selector
+		if item = trim(item); len(item) > 0 && one.readCondition(item) == len(item) && one.size == 1 && !one.unsure && int(s.negated) < len(s.without) {
+			s.without[s.negated] = negation{one.keys[0], s.compound}
+			s.negated++
+		}
+	}
+}
+
+// spares reports whether an element has a key that it must lack. The keys that it needs begin at compound.
+func (s *selector) spares(compound int, has []Key) bool {
+	for _, n := range s.without[:s.negated] {
+		if int(n.compound) == compound && slices.Contains(has, n.key) {
+			return true
+		}
+	}
+	return false
 }
 
 // Attributes is a Bloom filter of the names of an element's attributes.
@@ -223,6 +288,8 @@ func (s *selector) suspectAttribute(b []byte) {
 	}
 }
 
+func isSign(c byte) bool { return inName[c] == 0 }
+
 // readAttribute reads what stands in brackets, and reports whether it is understood.
 func (s *selector) readAttribute(b []byte) bool {
 	name, value, hasValue := bytes.Cut(b, []byte("="))
@@ -231,7 +298,6 @@ func (s *selector) readAttribute(b []byte) bool {
 	} else if hasValue && (n == 0 || isDigit(value[0])) {
 		return false
 	}
-	isSign := func(c byte) bool { return inName[c] == 0 }
 	switch {
 	case slices.ContainsFunc(value, isSign):
 		return false
@@ -250,15 +316,18 @@ func (s *selector) readAttribute(b []byte) bool {
 	return true
 }
 
-// match reports whether keys of a selector fit the element at a depth. It sets s.otherCase if a name may not.
-func (s *Sheet) match(keys []Key, path *Path, depth int) bool {
+// match reports whether the first keys of a selector fit the element at a depth. It sets s.otherCase if a name may not.
+func (s *Sheet) match(of *selector, keys []Key, path *Path, depth int) bool {
 	has := path.get(depth)
 	s.steps += 1 + len(has)
 	for i := len(keys) - 1; i >= 0; i-- {
 		k := keys[i]
 		if k <= child {
+			if of.spares(i+1, has) {
+				return false
+			}
 			for depth--; depth >= 0 && s.steps <= mostSteps; depth-- {
-				if found := s.match(keys[:i], path, depth); found || k == child {
+				if found := s.match(of, keys[:i], path, depth); found || k == child {
 					return found
 				}
 			}
@@ -271,5 +340,5 @@ func (s *Sheet) match(keys []Key, path *Path, depth int) bool {
 			s.otherCase = true
 		}
 	}
-	return true
+	return !of.spares(0, has)
 }

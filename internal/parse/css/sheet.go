@@ -37,6 +37,7 @@ type Sheet struct {
 	otherCase  bool
 	incomplete bool
 	anywhere   Properties // that rules may show whose selectors are not understood at all
+	fades      []fade
 }
 
 type rule struct {
@@ -62,7 +63,7 @@ func bucketOf(k Key) int {
 }
 
 // Reset empties s, and keeps its memory.
-func (s *Sheet) Reset() { *s = Sheet{rules: s.rules[:0], found: s.found} }
+func (s *Sheet) Reset() { *s = Sheet{rules: s.rules[:0], found: s.found, fades: s.fades[:0]} }
 
 // Add reads a style sheet that Clean has returned.
 func (s *Sheet) Add(text []byte, reach Reach) { s.addRules(text, reach, 0) }
@@ -75,7 +76,7 @@ func (s *Sheet) addRules(text []byte, reach Reach, depth int) {
 		}
 		head := skipStatements(text[:open])
 		block, rest, nested := cutBlock(text[open+1:])
-		var space [len("@keyframes")]byte
+		var space [len("@-webkit-keyframes ")]byte
 		switch text = rest; {
 		case !hasPrefix(head, "@"):
 			s.incomplete = s.incomplete || nested
@@ -84,6 +85,9 @@ func (s *Sheet) addRules(text []byte, reach Reach, depth int) {
 			s.incomplete = true
 		case hasPrefix(lower(space[:], head), "@media "), hasPrefix(space[:], "@media("):
 			s.addRules(block, max(reach, ParseMedia(head[len("@media"):])), depth+1)
+		case hasPrefix(space[:], "@keyframes "), hasPrefix(space[:], "@-webkit-keyframes "):
+			_, name := cutWord(head)
+			s.addKeyframes(trim(name), block)
 		case nested && !bytes.Contains(head, []byte("keyframes")):
 			s.addRules(block, SomeScreens, depth+1)
 		}
@@ -128,7 +132,7 @@ func (s *Sheet) addRule(selectors, block []byte, reach Reach) {
 		style.Set &^= style.Hiding &^ Background
 		style.Hiding, style.Color, style.Behind = 0, Unknown, Unknown
 	}
-	if style.Set|style.Doubted == 0 {
+	if style.Set|style.Doubted == 0 && style.motion == (motion{}) {
 		return
 	}
 	list := usual
@@ -139,8 +143,11 @@ func (s *Sheet) addRule(selectors, block []byte, reach Reach) {
 	for len(selectors) > 0 && len(s.rules) < MostRules {
 		r := rule{style: style}
 		r.selector, selectors = cutSelector(selectors)
+		if r.unsure && style.motion != (motion{}) {
+			r.style.Doubted |= stalled
+		}
 		if r.unsure && r.size == 0 {
-			s.anywhere, unsure = s.anywhere|style.findShown(), true
+			s.anywhere, unsure = s.anywhere|r.style.findShown(), true
 			if r.attributes == 0 || !r.mayHide() {
 				continue
 			}
@@ -186,7 +193,9 @@ func (s *Sheet) Cascade(style *Style, path *Path, depth int, own *Style, inHidde
 	if s.incomplete || s.steps > mostSteps {
 		unsure = All
 	}
-	style.Doubted |= unsure | s.anywhere
+	if style.Doubted |= unsure | s.anywhere; style.motion.stays && style.Hiding != 0 {
+		s.fadeIn(style)
+	}
 }
 
 // searchList is findRules for all keys of an element.
@@ -210,7 +219,7 @@ func (s *Sheet) findRules(at uint16, path *Path, depth int) (unsure Properties) 
 			continue
 		}
 		switch s.otherCase = false; {
-		case !s.match(r.keys[:r.size], path, depth):
+		case !s.match(&r.selector, r.keys[:r.size], path, depth):
 		case r.unsure:
 			if unsure |= r.style.findShown() &^ Suspected; r.mayHide() && r.attributes&^path.levels[depth].attributes == 0 {
 				unsure |= Suspected

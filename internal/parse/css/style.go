@@ -32,6 +32,7 @@ const (
 	MarginTop
 	Indent
 	Suspected  // no property, and never Set: something that is not followed may hide the element
+	stalled    // no property, and only Doubted: something may keep an animation from its end
 	Outline    // letters have no shadow, stroke or filling
 	Picture    // the background has none
 	Foreground // see Style.Color
@@ -58,6 +59,7 @@ type Style struct {
 	Doubted       Properties // whose effect may be undone by something that is not understood
 	important     Properties
 	Color, Behind Color
+	motion        motion
 }
 
 // Apply adds declarations that take precedence, unless only the earlier ones are important.
@@ -65,6 +67,9 @@ func (s *Style) Apply(next *Style) {
 	wins := next.Set &^ (s.important &^ next.important)
 	s.Set, s.Hiding = s.Set|wins, s.Hiding&^wins|next.Hiding&wins
 	s.Doubted, s.important = s.Doubted|next.Doubted, s.important|next.important&wins
+	if next.motion != (motion{}) {
+		s.applyMotion(next.motion)
+	}
 	if wins&Foreground != 0 {
 		s.Color = next.Color
 	}
@@ -111,6 +116,10 @@ func (s *Style) declare(p Properties, value []byte) {
 	if value = trim(value); len(value) == 0 {
 		return
 	}
+	if p >= animation {
+		s.declareAnimation(p, value, important != 0)
+		return
+	}
 	hides, known := next.readValue(p, lower(space[:], value))
 	if !known {
 		next.Set, next.Doubted = 0, next.Set
@@ -120,8 +129,14 @@ func (s *Style) declare(p Properties, value []byte) {
 	s.Apply(&next)
 }
 
-// fontShorthand tells "font" from "font-size".
-const fontShorthand = All + 1
+// These tell declarations apart, and are never in a Style.
+const (
+	fontShorthand Properties = (All + 1) << iota // "font", and not "font-size"
+	animation
+	animationName
+	animationFill
+	animationOther
+)
 
 type namedProperty struct {
 	name     string
@@ -138,7 +153,11 @@ var propertiesByShape = func() (t [512][]namedProperty) {
 		Foreground: "color", Background: "background-color", Picture: "background-image", Background | Picture: "background",
 		Outline: "text-shadow -webkit-text-stroke -webkit-text-fill-color background-clip -webkit-background-clip mix-blend-mode filter",
 		// These can undo others.
-		Extents: "min-height min-width padding-bottom", All: "all animation animation-name zoom",
+		Extents: "min-height min-width padding-bottom", All: "all zoom",
+		animation: "animation -webkit-animation", animationName: "animation-name -webkit-animation-name",
+		animationFill: "animation-fill-mode -webkit-animation-fill-mode",
+		animationOther: "animation-duration animation-delay animation-iteration-count animation-direction animation-play-state animation-timeline " +
+			"-webkit-animation-duration -webkit-animation-delay -webkit-animation-iteration-count -webkit-animation-direction -webkit-animation-play-state",
 	} {
 		for name := range strings.FieldsSeq(names) {
 			at := hashShape([]byte(name))
