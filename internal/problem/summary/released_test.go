@@ -8,6 +8,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/persist"
 	"sluice/internal/problem"
 	"sluice/internal/stats"
 	"sluice/internal/testkit/released"
@@ -24,6 +25,7 @@ func TestReleasedSummaryIsNotSentAgain(t *testing.T) {
 			},
 			Count:    func(context.Context, []string, stats.Selection) stats.Result { return stats.Result{} },
 			Problems: func(context.Context) []problem.Problem { return nil },
+			Keep:     func(context.Context, persist.Write) {},
 			Send:     func(_ context.Context, to string, _ *Summary) bool { got = append(got, to); return true },
 		}
 		for key, value := range released.Fifth.Registers(t, numbering.SummaryRegister) {

@@ -12,6 +12,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/persist"
 	"sluice/internal/cluster/shard"
 	"sluice/internal/problem"
 	"sluice/internal/stats"
@@ -41,6 +42,8 @@ type Sender struct {
 	Problems func(context.Context) []problem.Problem
 	// Send reports whether the mail need not be sent again.
 	Send func(ctx context.Context, to string, s *Summary) bool
+	// Keep has the stores keep a change of a register, as tables lose their last minutes at a kill.
+	Keep func(ctx context.Context, w persist.Write)
 
 	last time.Time // the last slot that Round has seen
 }
@@ -73,11 +76,21 @@ func (s *Sender) Round(ctx context.Context, now time.Time) {
 			key := s.keyOf(r.Tenant, to, monday)
 			if _, sent, err := s.Pods.Lookup(ctx, numbering.SummaryRegister, key); err != nil || ctx.Err() != nil {
 				return
-			} else if !sent && (write() == nil || s.Send(ctx, to, write())) {
-				s.Pods.Put(numbering.SummaryRegister, key, []byte{1}, window)
+			} else if sent {
+				continue
+			}
+			// It is noted first. A kill just then costs a summary, whose counts the console has too.
+			sum := write()
+			if s.note(ctx, key, []byte{1}); sum != nil && !s.Send(ctx, to, sum) {
+				s.note(ctx, key, nil)
 			}
 		}
 	}
+}
+
+func (s *Sender) note(ctx context.Context, key [16]byte, value []byte) {
+	s.Keep(ctx, persist.Write{Key: key, Value: value, Life: window})
+	s.Pods.Put(numbering.SummaryRegister, key, value, window)
 }
 
 func (s *Sender) keyOf(tenant, to string, monday time.Time) [16]byte {

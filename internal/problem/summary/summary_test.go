@@ -3,11 +3,14 @@ package summary
 import (
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/persist"
 	"sluice/internal/problem"
 	"sluice/internal/stats"
 )
@@ -15,9 +18,13 @@ import (
 func TestSummaries(t *testing.T) {
 	monday := time.Date(2026, 6, 8, 0, 0, 0, 0, time.UTC)
 	var got []string
+	secrets := [][]byte{[]byte("a secret that is the same after a restart")}
 	isDown, since := false, time.Time{}
+	stored := map[[16]byte][]byte{}
+	var atKill map[[16]byte][]byte // what the stores had when the last mail left
 	s := &Sender{
-		Pods: cluster.New(cluster.Config{}),
+		Keep: func(_ context.Context, w persist.Write) { stored[w.Key] = w.Value },
+		Pods: cluster.New(cluster.Config{Secrets: secrets}),
 		Readers: func() []Reader {
 			return []Reader{
 				{Tenant: stats.All, To: func() []string { return []string{"ops"} }, Zone: time.UTC, URL: "https://filter.test"},
@@ -38,6 +45,7 @@ func TestSummaries(t *testing.T) {
 		},
 		Send: func(_ context.Context, to string, s *Summary) bool {
 			if !isDown {
+				atKill = maps.Clone(stored)
 				got = append(got, fmt.Sprintf("to %s %s %s", to, s.Text(), s.HTML()))
 			}
 			return !isDown
@@ -57,10 +65,19 @@ func TestSummaries(t *testing.T) {
 	}
 	at(7, 0)
 	at(8, 1, "to ops 1,400 incoming", "1 June to 7 June", "&lt;i&gt;inner.test", "https://filter.test/mail?view=review", "!too low")
+	restart := func(from map[[16]byte][]byte) {
+		s.Pods = cluster.New(cluster.Config{Secrets: secrets})
+		for key, value := range from {
+			s.Pods.Put(numbering.SummaryRegister, key, value, window)
+		}
+	}
 	at(9, 0)
+	restart(atKill)
+	at(10, 0)
 	isDown = true
 	at(13, 0)
 	isDown = false
+	restart(stored)
 	at(14, 1, "to it 7 incoming", "One of your mail servers", "!inner.test", "!directory", "!href")
 	at(15, 0)
 	since = monday.Add(day)

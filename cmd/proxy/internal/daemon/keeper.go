@@ -53,8 +53,9 @@ func openKeeper(conf site.Config, stores *storage, pod *pod, began time.Time, ta
 	kinds := []byte{numbering.ListRegister, numbering.VoteRegister, numbering.SuspensionRegister, numbering.NoticeRegister}
 	k := &keeper{pod: pod, log: log}
 	k.registers = persist.NewRegisters(persist.Config{
-		Stores: stores.Set, Keys: stores.keys, Memory: pod.Peer, View: pod.view, Log: log, Now: stores.clock.Earliest, Kinds: kinds,
-		Seed: seed, Seeds: func(stored [][]byte) { k.acceptSeeds(stored, own) },
+		Stores: stores.Set, Keys: stores.keys, Memory: pod.Peer, View: pod.view, Log: log, Now: stores.clock.Earliest,
+		Kinds: append([]byte{numbering.SummaryRegister}, kinds...), // summaries stay in the tables too, where 0.5.0 has them
+		Seed:  seed, Seeds: func(stored [][]byte) { k.acceptSeeds(stored, own) },
 	})
 	if conf.Cluster.Redis == "" {
 		k.tables = &persist.Tables{
@@ -132,6 +133,13 @@ func (k *keeper) saveEntry(key [16]byte, value []byte, life time.Duration) error
 		return nil
 	}
 	return k.registers.Save(context.Background(), numbering.ListRegister, persist.Write{Key: key, Value: value, Life: life})
+}
+
+// keepSummary stores that somebody has had a summary, now if a store works.
+func (k *keeper) keepSummary(ctx context.Context, w persist.Write) {
+	if k != nil && k.registers.Save(ctx, numbering.SummaryRegister, w) != nil {
+		k.registers.SaveLater(numbering.SummaryRegister, w)
+	}
 }
 
 // mayHaveEntry reports whether a store has an entry of a list, or has not been read yet.

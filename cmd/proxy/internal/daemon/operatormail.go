@@ -65,10 +65,10 @@ func openNotices(m *staffMailer, status *statusPage, pod *pod, keys seal.Keys, p
 	}
 }
 
-func openSummaries(m *staffMailer, status *statusPage, pod *pod, phase *phase) service {
+func openSummaries(m *staffMailer, status *statusPage, pod *pod, keeper *keeper, phase *phase) service {
 	s := &summary.Sender{
 		Pods: pod.Peer, Readers: m.site.SummaryReaders, Count: m.site.Counter().Read,
-		Problems: status.gatherProblems,
+		Problems: status.gatherProblems, Keep: keeper.keepSummary,
 		Send: func(ctx context.Context, to string, s *summary.Summary) bool {
 			return m.send(ctx, to, s.Subject(), s.Text(), s.HTML()).Class() != 4
 		},

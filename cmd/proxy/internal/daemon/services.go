@@ -146,7 +146,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"learning", learning},
 		{"evictions", watchEvictions(pod, phase)},
 		{"notices", openNotices(mailer, p.status, pod, stores.keys, phase)},
-		{"summaries", openSummaries(mailer, p.status, pod, phase)},
+		{"summaries", openSummaries(mailer, p.status, pod, keeper, phase)},
 	}
 	return nil
 }
