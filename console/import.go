@@ -23,6 +23,8 @@ type importPage struct {
 	Kind string // settings.Allow, Block, Mailboxes or Alias
 	Back string // the path of the page that has the form
 	Adds bool   // aliases that the text lacks stay
+	// Domain is the one that names without a domain have got, if there were any.
+	Domain string
 
 	Columns   []importColumn
 	ColumnsAt int

@@ -1,13 +1,17 @@
 package console
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
 
 	"sluice/internal/parse/addrlist"
+	"sluice/internal/parse/textfile"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/settings"
@@ -182,40 +186,111 @@ func (c *Console) importAliases(q *call, owner string) (any, error) {
 	if file != "" {
 		text = file
 	}
-	owns := byDomain(func(domain string) bool { return slices.Contains(c.levels("postmaster@"+domain), owner) })
-	return c.runImport(q, text, preview, addrlist.Options{For: addrlist.Aliases, Owns: owns}, func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
-		c.siftAliases(found, owns)
-		before, after := c.Changed(owner).Aliases, map[string]string{}
-		for _, e := range found.Taken {
-			if after[e.Text] != "" {
-				continue
-			}
-			if after[e.Text] = e.Of; before[e.Text] == e.Of {
-				page.Known++
-			} else {
-				page.New = append(page.New, e)
-			}
-		}
-		for _, alias := range slices.Sorted(maps.Keys(before)) {
-			if after[alias] == "" && page.Adds {
-				after[alias] = before[alias]
-			} else if after[alias] != before[alias] {
-				page.Removed = append(page.Removed, addrlist.Entry{Text: alias, Of: before[alias]})
-			}
-		}
-		if len(after) > max(maxEntries, len(before)) {
-			return nil, errManyAliases
-		}
+	o := c.optionsForAliases(owner)
+	return c.runImport(q, text, preview, o, func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
+		save, err := c.planAliases(q, owner, o, found, page)
 		return func() (any, error) {
-			value, _ := json.Marshal(after) // texts always can be
-			if err := c.patch(q, owner, map[string]json.RawMessage{"aliases": value}); err != nil {
+			if err := save(); err != nil {
 				return nil, err
 			}
 			next := c.settingsOf(q.who, owner)
 			next.Saved = c.saved(q, note{Head: "Saved"})
 			return next, nil
-		}, checkChains(after)
+		}, err
 	})
+}
+
+// optionsForAliases returns how to read an owner's aliases. Names without a domain get the first that it has.
+func (c *Console) optionsForAliases(owner string) addrlist.Options {
+	o := addrlist.Options{For: addrlist.Aliases, Domain: owner}
+	o.Owns = byDomain(func(domain string) bool { return slices.Contains(c.levels("postmaster@"+domain), owner) })
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+		o.Domain = cmp.Or(c.tenant(name).Domains...)
+	}
+	return o
+}
+
+// planAliases is the planner of aliases.
+func (c *Console) planAliases(q *call, owner string, o addrlist.Options, found *addrlist.Result, page *importPage) (save func() error, _ error) {
+	if c.siftAliases(found, o.Owns); found.Completed {
+		page.Domain = o.Domain
+	}
+	before, after := c.Changed(owner).Aliases, map[string]string{}
+	for _, e := range found.Taken {
+		if after[e.Text] != "" {
+			continue
+		}
+		if after[e.Text] = e.Of; before[e.Text] == e.Of {
+			page.Known++
+		} else {
+			page.New = append(page.New, e)
+		}
+	}
+	for _, alias := range slices.Sorted(maps.Keys(before)) {
+		if after[alias] == "" && page.Adds {
+			after[alias] = before[alias]
+		} else if after[alias] != before[alias] {
+			page.Removed = append(page.Removed, addrlist.Entry{Text: alias, Of: before[alias]})
+		}
+	}
+	if len(after) > max(maxEntries, len(before)) {
+		return nil, errManyAliases
+	}
+	return func() error {
+		value, _ := json.Marshal(after) // texts always can be
+		return c.patch(q, owner, map[string]json.RawMessage{"aliases": value})
+	}, checkChains(after)
+}
+
+// addedAliases is the result of a program's import of aliases.
+type addedAliases struct {
+	Added   map[string]string `json:"added"`
+	Known   int               `json:"known"`
+	Domain  string            `json:"domain,omitempty"` // that names without one have got
+	LeftOut []remark          `json:"left_out"`
+	Doubts  []remark          `json:"doubts,omitempty"`
+	More    int               `json:"more_left_out,omitempty"`
+}
+
+// addAliases adds the aliases in a file that a program sends as it is.
+func (c *Console) addAliases(q *call) (any, error) {
+	owner, err := c.ownerOf(q)
+	if err != nil {
+		return nil, err
+	}
+	if !c.maySet(q.who, owner, settings.Alias) {
+		return nil, errForbidden
+	}
+	body, err := io.ReadAll(q.Body)
+	if err != nil {
+		return nil, bodyError(err, "The request has not arrived whole.")
+	}
+	text, err := textfile.Decode(body)
+	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" {
+		return nil, errNotText
+	}
+	o, page := c.optionsForAliases(owner), &importPage{Adds: true}
+	found, _, err := admitText(text, o)
+	if err != nil {
+		return nil, err
+	} else if found.Unsure {
+		return nil, badInput("aliases", unclearColumns)
+	}
+	save, err := c.planAliases(q, owner, o, found, page)
+	if err != nil {
+		return nil, err
+	}
+	done := addedAliases{Added: map[string]string{}, Known: page.Known, Domain: page.Domain, LeftOut: []remark{}, More: found.More}
+	for _, e := range page.New {
+		done.Added[e.Text] = e.Of
+	}
+	for _, n := range found.LeftOut {
+		done.LeftOut = append(done.LeftOut, newRemark(n))
+	}
+	for _, n := range found.Doubts {
+		done.Doubts = append(done.Doubts, newRemark(n))
+	}
+	return done, save()
 }
 
 // routed returns a function that reports whether a route takes mail for an address.
@@ -236,12 +311,22 @@ func (c *Console) siftAliases(found *addrlist.Result, owns func(address string) 
 			twice[e.Text] = true
 		}
 	}
+	isEndless := func(at string) bool {
+		for n := 0; at != "" && !twice[at]; n++ {
+			if at = first[at]; n > 2*maxChain { // checkChains speaks of chains that are only too long
+				return true
+			}
+		}
+		return false
+	}
 	found.Sift(func(e addrlist.Entry) (string, addrlist.Cause) {
 		switch {
 		case !owns(e.Text):
 			return e.Text, addrlist.Foreign
 		case !routed(e.Of):
 			return e.Of, addrlist.Unrouted
+		case isEndless(e.Text):
+			return e.Text + " → " + e.Of, addrlist.Circle
 		case twice[e.Text]:
 			return e.Text + " → " + e.Of, addrlist.Twice
 		}

@@ -2,6 +2,7 @@ package console
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"mime/multipart"
@@ -192,5 +193,25 @@ func TestJSONAsProgramsSendIt(t *testing.T) {
 	got := withPorts([]string{"mx.test", "mx.test:26", "192.0.2.1", "2001:db8::1", "[2001:db8::1]", "[::1]:26", "[mx.test]", "mx.test:"})
 	if want := "[mx.test:25 mx.test:26 192.0.2.1:25 [2001:db8::1]:25 [2001:db8::1]:25 [::1]:26 mx.test:25 mx.test:]"; fmt.Sprint(got) != want {
 		t.Errorf("servers: %q", got)
+	}
+}
+
+func TestImportOfEtcAliases(t *testing.T) {
+	const file = "# aliases\nann.lee: ann\nlee: ann.lee\nteam: ann,\n\ttom\nrt: \"|/bin/rt\"\nfar: bob@far.test\na: b\nb: a\n"
+	want := map[string]string{"ann.lee@school.test": ann, "lee@school.test": "ann.lee@school.test"}
+	for _, owner := range []string{"school.test", "tenant:school"} {
+		w := newWorld(t)
+		it := w.as("user", "it@school.test")
+		preview := it.importText("/settings/"+owner, map[string]string{"setting": "aliases", "preview": "yes", "file": file})
+		wantInPage(t, preview.words, "To be added: 2", "taken for school.test", "team: ann, tom", "one mailbox", "a program", "bob@far.test", "never end")
+
+		var got addedAliases
+		json.Unmarshal(it.do("POST", apiPath+"/settings/"+owner+"/aliases", "text/plain", file).Body.Bytes(), &got)
+		if !maps.Equal(got.Added, want) || !maps.Equal(w.Changed(owner).Aliases, want) || len(got.LeftOut) != 5 {
+			t.Errorf("%s: %+v, saved %v", owner, got, w.Changed(owner).Aliases)
+		}
+		if it.do("POST", apiPath+"/settings/"+owner+"/aliases", "text/plain", "c: tom"); len(w.Changed(owner).Aliases) != 3 {
+			t.Errorf("after a second file: %v", w.Changed(owner).Aliases)
+		}
 	}
 }

@@ -49,6 +49,7 @@ func questions(w *world) []question {
 		{"PATCH", "/settings/{owner}", `ann@school.test {"sensitivity":"strict"}`, `dr@clinic.test {"sensitivity":"strict"}`, [4]int{200, 403, 200, 200}},
 		{"PATCH", "/settings/{owner}", `ann@school.test {"thresholds":{"reject":99}}`, `dr@clinic.test {"thresholds":{"reject":99}}`, [4]int{403, 403, 200, 200}},
 		{"PATCH", "/settings/{owner}", `tenant:school {"admins":["ann@school.test"]}`, `tenant:clinic {"admins":["ann@school.test"]}`, [4]int{404, 403, 200, 200}},
+		{"POST", "/settings/{owner}/aliases", "school.test/aliases lee: ann", "clinic.test/aliases lee: dr", [4]int{404, 404, 200, 200}},
 		{"POST", "/what-if", ` {"owner":"tenant:school","thresholds":{"quarantine":8}}`, ` {"owner":"tenant:clinic","thresholds":{"quarantine":8}}`, [4]int{404, 403, 200, 200}},
 		{"GET", "/reports", "", "", all},
 		{"GET", "/reports/{id}", "anns", "theirs", all},

@@ -92,6 +92,7 @@ var endpoints = []endpoint{
 	{"GET", "/settings/{owner}", (*Console).showSettings, user, "settings", true},
 	{"POST", "/settings/{owner}", (*Console).fillSettings, user, "settings", false},
 	{"PATCH", "/settings/{owner}", (*Console).patchSettings, user, "", true},
+	{"POST", "/settings/{owner}/aliases", (*Console).addAliases, admin, "", true},
 	{"GET", "/settings/{owner}/advanced", (*Console).showAdvanced, admin, "advanced", false},
 	{"POST", "/settings/{owner}/advanced", (*Console).changeAdvanced, admin, "advanced", false},
 	{"POST", "/what-if", (*Console).whatIf, user, "", true},

@@ -6,6 +6,7 @@
 //	table.go    columns and their headings
 //	column.go   what each column means, as guessed or as somebody has chosen
 //	people.go   mailboxes with their further addresses, and aliases
+//	aliasfile.go the entries of /etc/aliases
 //	switch.go   columns that switch a row off
 //	card.go     vCard and LDIF
 //	password.go files of accounts, and their passwords

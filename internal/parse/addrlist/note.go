@@ -40,15 +40,17 @@ const (
 	CutOff  Cause = "cut_off" // ann@partner.te…
 )
 
-// Causes that only mailboxes and aliases have. The last four are for Result.Sift.
+// Causes that only mailboxes and aliases have. The last five are for Result.Sift.
 const (
 	Unpaired     Cause = "unpaired"      // an alias without a mailbox
 	TwoMailboxes Cause = "two_mailboxes" // an alias with several
+	Program      Cause = "program"       // an alias that leads to a program, a file, or a list in a file
 	NoAlias      Cause = "no_alias"      // a mailbox without an alias; no fault
 	Itself       Cause = "itself"        // an alias that is its own mailbox; no fault
 	Foreign      Cause = "foreign"       // not in the owner's domains
 	Unrouted     Cause = "unrouted"      // a mailbox in none of the installation's
 	Twice        Cause = "twice"         // another line says otherwise
+	Circle       Cause = "circle"        // aliases that lead to each other
 	Listed       Cause = "listed"        // the list says otherwise
 )
 
@@ -99,6 +101,8 @@ var reasons = map[Cause]string{
 
 	Unpaired:     "write two addresses on each line: the alias, and the mailbox that gets its mail",
 	TwoMailboxes: "an alias has one mailbox. For several, let your mail server have a list",
+	Program:      "this leads to a program, a file or a list in a file. Leave it to your mail server",
+	Circle:       "this leads through aliases that never end at a mailbox",
 	NoAlias:      "this mailbox has no alias",
 	Itself:       "this leads to itself, so no alias is needed",
 	Foreign:      "this address is not in the domains of these settings",

@@ -33,6 +33,8 @@ type Options struct {
 	For Purpose
 	// Owns reports whether an address is in the domains of the mailboxes, which helps to find their column. It may be nil.
 	Owns func(address string) bool
+	// Domain completes the names in /etc/aliases.
+	Domain string
 	// Roles replaces the guess about the columns that an earlier Result has shown. RolesAt is its ColumnsAt.
 	Roles   []Role
 	RolesAt int
@@ -72,6 +74,8 @@ type Result struct {
 	Doubts  []Note        // about entries that were taken
 	More    int           // notes beyond MaxNotes
 	Counts  map[Cause]int // of all notes
+	// Completed means that a name has got Options.Domain.
+	Completed bool
 
 	Columns   []Column // of the first table; for aliases without one, the places in a line
 	ColumnsAt int      // the line of their heading; 0: there is none
@@ -133,6 +137,7 @@ type reader struct {
 	hasTable      bool   // Columns are those of a table
 	chosenHeading string // of the table that Roles are for
 	mailboxFirst  bool   // a heading has said so of aliases
+	isAliasFile   bool   // an entry of /etc/aliases stood above
 
 	entryAt int // the line that hasEntryAhead has found last
 	budget  *budget
@@ -174,6 +179,7 @@ func (r *reader) readAll() {
 		case r.For != Aliases && (r.table == nil || r.table.heading == "" && r.table.isUsual()) && r.readExact(line):
 		case r.readCard(line):
 		case r.For == Mailboxes && r.readAccount(line):
+		case r.For == Aliases && r.readAliasEntry(line):
 		case r.For == Aliases && typedRow.MatchString(line):
 			r.begun = true
 			r.readPair(line)
