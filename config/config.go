@@ -58,7 +58,9 @@ type Config struct {
 	DomainSettings map[string]Level  `key:"domain_settings" doc:"Settings of recipient domains. Write the domains as in routes. Only the most specific entry counts."`
 	Groups         []groupSection    `key:"groups" doc:"Settings of groups of mailboxes in domains without a tenant; at most 100. See mailboxes.md#groups."`
 	Mailboxes      map[string]Level  `key:"mailboxes" doc:"Settings of mailboxes, by address."`
-	Aliases        map[string]string `key:"aliases" doc:"Other addresses of mailboxes: recipients are rewritten before they are routed."`
+	Aliases        map[string]string `key:"aliases" doc:"Other addresses of mailboxes: recipients are rewritten before they are routed, unless aliases_at_server is set."`
+
+	AliasesAtServer bool `key:"aliases_at_server" default:"false" doc:"Your mail server has the aliases of this file too, and gets each recipient as the sender wrote it. They still share their mailbox's settings, reports and quarantine. Aliases made in the console are rewritten."`
 
 	Sites       []string       `key:"sites" file:"sites" doc:"Brands and hosting services that phishing uses, beside the built-in ones: \"brand example bank = examplebank.test\", \"hosting pages.test\"; file:PATH for a file with one entry a line. See checks.md#add-your-own-brands."`
 	Content     Content        `key:"content" doc:"Limits for taking messages apart. A message beyond a limit gets a finding: see docs/reference/rules.md."`

@@ -208,7 +208,7 @@ func (tx *transaction) adoptScope(asks []ask, a *ask) {
 
 // findRoute follows a recipient's alias and finds its route. It returns the refusal if that fails.
 func (tx *transaction) findRoute(a *ask) wire.Reply {
-	if to, is := tx.setup.Policy.Alias(mailbox(a.given)); is {
+	if to, is := tx.setup.Policy.Alias(mailbox(a.given)); is && !tx.isServersAlias(a.given, to) {
 		a.To = wire.PathOf(to.Local, to.Domain)
 		if !tx.mail.SMTPUTF8 && a.To.NeedsUTF8() {
 			return wire.ReplyNeedsUTF8 // RFC 6531 section 3.4: it must not be sent to a server
@@ -219,6 +219,15 @@ func (tx *transaction) findRoute(a *ask) wire.Reply {
 	}
 	a.tenant = cmp.Or(a.tenant, a.route.Tenant)
 	return wire.Reply{}
+}
+
+// isServersAlias reports whether the server of an alias's mailbox knows that the alias leads there.
+func (tx *transaction) isServersAlias(given wire.Path, to policy.Mailbox) bool {
+	if tx.setup.ServerAliases == nil {
+		return false
+	}
+	there, is := tx.setup.ServerAliases.Alias(mailbox(given))
+	return is && there == to && tx.routeFor(given) == tx.routeFor(wire.PathOf(to.Local, to.Domain))
 }
 
 // routeFor returns a recipient's route, or nil. The bare <Postmaster> has no domain to go by.

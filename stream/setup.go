@@ -40,6 +40,9 @@ type Setup struct {
 	BannerDelay   time.Duration // wait before the greeting, unless the installation is in shadow mode; 0: none
 	Tarpit        time.Duration // delay of refusals by policy (delay.go); 0: none
 
+	// ServerAliases has the aliases that the recipients' servers follow themselves, which are not rewritten. Nil: none.
+	ServerAliases *policy.Snapshot
+
 	Limits   Limits
 	Timeouts Timeouts
 	// Servers are the settings for recipients' servers. WithDefaults also copies into

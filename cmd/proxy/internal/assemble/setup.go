@@ -13,9 +13,13 @@ import (
 // NewSetup returns the settings of package stream.
 func (c *Loaded) NewSetup(snapshot *policy.Snapshot, modules *filter.Chain) *stream.Setup {
 	t := c.Timeouts
+	var serverAliases *policy.Snapshot
+	if c.AliasesAtServer {
+		serverAliases = c.Policy
+	}
 	return stream.Setup{
 		Hostname: string(c.Hostname), ID: c.Hash,
-		Policy: snapshot, Chain: modules,
+		Policy: snapshot, Chain: modules, ServerAliases: serverAliases,
 		Lookahead:     unlessZero(int64(c.Lookahead), -1),
 		BareNewline:   map[string]stream.BareNewline{"normalise": stream.NormaliseBareNewline}[c.BareNewline],
 		ReceivedFor:   c.ReceivedFor,
