@@ -157,7 +157,7 @@ func (p *Plan) formatConfig() ([]byte, error) {
 		"A": a, "Line": a.formatConfigLine(), "Manual": manual, "Hostname": p.hostname, "Domains": p.domains, "Server": p.server,
 		"Size": min(p.server.Size, largestMessage), "Certificate": certificate, "Relay": p.relay, "IsBehind": p.isBehind,
 		"IsMicrosoft": p.server.isMicrosoft(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
-		"Clamd": p.clamd, "ClamdSize": clamdSize, "Spamd": p.spamd, "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(),
+		"Clamd": p.clamd, "ClamdSize": clamdSize, "Spamd": p.spamd, "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(), "Aliases": p.listAliases(),
 		"IsContainer": p.isContainer, "ContainerMark": containerMark,
 		"State": stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,
 	})

@@ -6,10 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"syscall"
-
-	"sluice/policy"
 )
 
 var (
@@ -44,13 +41,7 @@ func (p *Plan) listForwarders() (all []string) {
 		return nil
 	}
 	for _, name := range p.postfix.forwarders {
-		local, own, _ := strings.Cut(strings.ToLower(name), "@")
-		for _, domain := range p.domains {
-			_, err := policy.ParseMailbox(local + "@" + domain)
-			if err == nil && plainLocal.MatchString(local) && (own == domain || own == "" && slices.Contains(p.postfix.local, domain)) {
-				all = append(all, local+"@"+domain)
-			}
-		}
+		all = append(all, p.listAddresses(name)...)
 	}
 	slices.Sort(all)
 	return slices.Compact(all)

@@ -23,6 +23,9 @@ type postfix struct {
 
 	mailboxes, aliases int
 	forwarders         []string // aliases and system users whose mail goes on to other domains
+
+	virtual, system map[string]string // virtual_alias_maps and alias_maps
+	hidesAliases    bool              // one of their tables cannot be listed, and may overrule the others
 }
 
 var domainSettings = []string{"mydestination", "virtual_mailbox_domains", "virtual_alias_domains", "relay_domains"}
@@ -71,13 +74,19 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 	}
 	rows, _ := p.listTables(ctx, h, "virtual_mailbox_maps")
 	p.mailboxes = len(rows)
-	for _, name := range []string{"virtual_alias_maps", "alias_maps"} {
-		rows, _ = p.listTables(ctx, h, name)
+	p.virtual, p.system = map[string]string{}, map[string]string{}
+	p.settings["alias_maps"] = strings.ReplaceAll(p.settings["alias_maps"], "nis:mail.aliases", "") // a default that hardly any host has
+	for name, table := range map[string]map[string]string{"virtual_alias_maps": p.virtual, "alias_maps": p.system} {
+		rows, whole := p.listTables(ctx, h, name)
+		p.hidesAliases = p.hidesAliases || !whole
 		for _, r := range rows {
 			if seen[r.key] || r.key == "@" { // a domain; the mark of a finished table
 				continue
 			}
 			p.aliases++
+			if key := strings.ToLower(r.key); table[key] == "" { // the first table counts
+				table[key] = r.value
+			}
 			if leaves(r.value) {
 				p.forwarders = append(p.forwarders, r.key)
 			}

@@ -108,6 +108,11 @@ func (p *Plan) printFindings(out io.Writer) {
 	fmt.Fprintf(w, "\nhost name\t%s\ndomains\t%s\nmail server\t%s\n", cmp.Or(p.hostname, "none found"), strings.Join(p.domains, ", "), cmp.Or(strings.Join(behind, ", "), "none found"))
 	if p.isBehind {
 		fmt.Fprintf(w, "its files\t%d virtual mailboxes, %d aliases; Postfix still says who exists\n", p.postfix.mailboxes, p.postfix.aliases)
+		taken := fmt.Sprintf("%d addresses count as one person's; those for several, root, programs or other domains do not", len(p.listAliases()))
+		if p.postfix.hidesAliases {
+			taken = "none is taken, as a table of them cannot be listed; import them under Settings"
+		}
+		fmt.Fprintf(w, "aliases\t%s\n", taken)
 		fmt.Fprintf(w, "forwarding\tto other domains: %d of the addresses; their spam is quarantined instead of tagged\n", len(p.listForwarders()))
 	}
 	fmt.Fprintf(w, "clamd\t%s\nspamd\t%s\n", cmp.Or(p.clamd, clamd), cmp.Or(p.spamd, "none"))
