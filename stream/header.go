@@ -29,7 +29,7 @@ type headerFacts struct {
 	// forgedAuthres has the place of each Authentication-Results field in our name: the offsets
 	// of its first octet and of the octet after its last CRLF.
 	forgedAuthres [][2]int
-	released      [][2]int // the same for X-Sluice-Released (releaseword.go)
+	released      [][2]int // the same for X-Sluice-Released and X-Sluice-Junk-For (releaseword.go)
 }
 
 // isDated reports whether two equal messages with this header are one message that was sent
@@ -94,7 +94,7 @@ func readHeader(p []byte, hostname string) headerFacts {
 			if bytes.EqualFold(authservID(value), []byte(hostname)) {
 				h.forgedAuthres = append(h.forgedAuthres, [2]int{at, at + len(field)})
 			}
-		case isReleasedField(field):
+		case isGuardedField(field):
 			h.released = append(h.released, [2]int{at, at + len(field)})
 		}
 	}

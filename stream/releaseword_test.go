@@ -26,6 +26,7 @@ func TestNoSenderBringsAReleaseWord(t *testing.T) {
 		for i, field := range []string{
 			"X-Sluice-Released: our-word", "x-sluice-released :\r\n\tOUR-WORD", "X-Sluice-Released: =?utf-8?b?b3VyLXdvcmQ=?=",
 			"X-Sluice-Released: 0123456789abcdef", "X-Sluice-Released: our-\xc2\xadword",
+			"X-Sluice-Junk-For: b@y.test", "x-sluice-junk-for :\r\n b@y.test",
 		} {
 			c.Envelope("a@x.test", "b@y.test")
 			if reply := c.Data(top + field + "\r\n" + forged + field + "\r\n" + rest); reply[0] != '2' {

@@ -36,7 +36,7 @@ var Session = Table{
 	{Name: "smtp.relay_tenant", Reason: otherTenant,
 		Text: "A relay client gave an envelope sender in a domain of another tenant, and the message has no valid signature of that tenant or the client does not forward."},
 	{Name: "smtp.released_forged", Reason: falseHeader,
-		Text: "The sender has written `X-Sluice-Released` into a header of more than 256 KiB, where it cannot be removed."},
+		Text: "The sender has written `X-Sluice-Released` or `X-Sluice-Junk-For` into a header of more than 256 KiB, where it cannot be removed."},
 	{Name: "smtp.separate", Reason: separately,
 		Text: "The recipient cannot share a transaction with the others, because it has another route, tenant or turn, or there are too many. The sender is told to send it the message separately."},
 	{Name: "smtp.sessions", Reason: busy, Text: "The connection was refused, as there are as many sessions as `limits.sessions` allows."},
