@@ -35,6 +35,11 @@ func moveAsSystemUser(t *testing.T) {
 	awaitFile(t, hostRoot+"/home/robot/Maildir/.Junk", "tagged")
 	awaitFile(t, hostRoot+"/root/Maildir/new", "tagged")
 	awaitFile(t, hostRoot+"/home/ann/Maildir/new", "pipe holds")
+	d.run("useradd --create-home an; useradd --create-home anna")
+	d.answer("sendmail an anna robot", "X-Sluice-Junk-For: x@example.test\nX-Sluice-Junk-For: anna@example.test\n\nshared\n")
+	awaitFile(t, hostRoot+"/home/anna/Maildir/.Junk", "shared")
+	awaitFile(t, hostRoot+"/home/an/Maildir/new", "shared")
+	awaitFile(t, hostRoot+"/home/robot/Maildir/new", "shared")
 	d.imap("ann", "CREATE Trash", "CREATE Papierkorb", "CREATE Junkers", "SELECT Junk", "COPY 1 Junkers", "COPY 1 Papierkorb", "MOVE 1 Trash")
 	admin.want("")
 	thereAndBack := []string{"SELECT INBOX", "MOVE 1 Junk", "SELECT Junk", "MOVE 1 inbox"}
@@ -165,6 +170,10 @@ namespace inbox {
 	d.imap(login, "SELECT INBOX", `MOVE 1 "INBOX.Spam Mail"`, `SELECT "INBOX.Spam Mail"`, "MOVE 1 INBOX", "CREATE INBOX.Junk", "SELECT INBOX", "COPY 1 INBOX.Junk")
 	admin.want("spam by " + login + "; ham by " + login + "; spam by " + login + "; ")
 	d.run("ls /srv/moved /srv/personal")
+	for user, folder := range map[string]string{"Eva@example.test": ".Spam Mail", "eva@other.test": "new"} {
+		d.answer("/usr/lib/dovecot/dovecot-lda -d '"+user+"'", "From: a@x.test\nX-Sluice-Junk-For: eva@example.test\n\nshared\n")
+		awaitFile(t, hostRoot+"/home/someone/"+strings.ToLower(user)+"/Maildir/"+folder, "shared")
+	}
 	d.wantQuietDovecot()
 	d.run("sluice dovecot remove")
 	d.wantDovecot(before)

@@ -84,9 +84,12 @@ func planDovecot(ctx context.Context, h *Host) (*dovecot, error) {
 	return d, nil
 }
 
-// usersMayPipe reports whether users' own scripts have the extension. Naming it as a global one would take it from them.
-func (d *dovecot) usersMayPipe() bool {
-	return d.settings.has("sieve_extensions", "+vnd.dovecot.pipe") || d.settings.has("sieve_extensions", "vnd.dovecot.pipe")
+// listGlobalExtensions returns the extensions that Sluice's scripts need, and users' own scripts lack. Naming one that
+// these have as a global one would take it from them.
+func (d *dovecot) listGlobalExtensions() []string {
+	return slices.DeleteFunc([]string{"vnd.dovecot.pipe", "vnd.dovecot.environment"}, func(name string) bool {
+		return d.settings.has("sieve_extensions", "+"+name) || d.settings.has("sieve_extensions", name)
+	})
 }
 
 // planSieve continues the site's lists and numbers. Dovecot 2.3 cannot add to these by itself, and stops at a missing number.
@@ -96,8 +99,8 @@ func (d *dovecot) planSieve() {
 	if !d.is23 {
 		return
 	}
-	if !d.usersMayPipe() {
-		d.sieve["sieve_global_extensions"] = imap.extend("sieve_global_extensions", "+vnd.dovecot.pipe")
+	if names := d.listGlobalExtensions(); len(names) > 0 {
+		d.sieve["sieve_global_extensions"] = imap.extend("sieve_global_extensions", strings.Fields("+"+strings.Join(names, " +"))...)
 	}
 	before := "sieve_before"
 	for n := 2; d.seenBy["lda"][before]+d.seenBy["lmtp"][before] != ""; n++ {
@@ -185,7 +188,7 @@ func (d *dovecot) format(name string) ([]byte, error) {
 	var out bytes.Buffer
 	err = t.Execute(&out, map[string]any{
 		"Folder": dovecotFolder, "Counters": dovecotCounters, "Programs": d.master["libexec_dir"], "Is23": d.is23,
-		"Junk": junk, "Plugins": missing, "Sieve": d.sieve, "Sockets": d.findSocketFolder(), "UsersPipe": d.usersMayPipe(),
+		"Junk": junk, "Plugins": missing, "Sieve": d.sieve, "Sockets": d.findSocketFolder(), "Extensions": d.listGlobalExtensions(),
 	})
 	return out.Bytes(), err
 }
@@ -253,6 +256,9 @@ func (d *dovecot) checkInForce(ctx context.Context) error {
 		want := doveconf{"mail_plugins": sievePlugins[protocol]}
 		if d.is23 { // 2.4 adds a protocol's plugins to the others, wherever those are set
 			want["mail_plugins"] += " " + d.seenBy[protocol]["mail_plugins"]
+		}
+		if names := d.sieve["sieve_global_extensions"]; strings.Contains(names, "+vnd.dovecot.environment") { // junk.sieve needs it
+			want["sieve_global_extensions"] = "+vnd.dovecot.environment"
 		}
 		if protocol == "imap" {
 			maps.Copy(want, d.sieve)
