@@ -62,7 +62,7 @@ func liveWithRecommendations(t *testing.T) {
 	d.write("/var/lib/clamav/test.ndb", fmt.Sprintf("Sluice.Test.Mark:0:*:%x\n", virusMark))
 	d.write("/var/lib/clamav/main.inc/empty", "")
 	d.write("/var/lib/clamav/daily.inc/empty", "")
-	w := beginWeek(t, d, nil, "")
+	w := beginWeek(t, d, nil, `printf 'ann.lee: ann\ninfo: ann, cleo\n' >> /etc/aliases; newaliases`)
 	w.run(w.manual.install)
 	w.wantRefusal(w.manual.plan, "DNS does not answer", "/etc/resolv.conf")
 	w.internet, w.hasVault = startInternet(t), true
@@ -109,6 +109,7 @@ func liveWithRecommendations(t *testing.T) {
 	w.open("POST", w.api+"/lists/ann@example.test", `{"add":{"block":["pest.test"]}}`)
 	w.want(w.sendNew(batch[good].letter), "250 2.0.0 Ok: queued")
 	spam := w.moveToJunk()
+	w.moveMailOfAliases()
 	review := w.finishReview()
 	w.checkNothingLost("the reboot", "", w.rebootInOrder)
 	w.want(w.open("GET", review, ""), "Nothing is left to review")
@@ -303,6 +304,39 @@ func (w *week) moveBack(l letter) {
 	w.sendCopy(l, "cleo", "colleague.later", "INBOX")
 	w.moveFirstCopy("Junk", "INBOX")
 	w.sendCopy(l, "ann", "wanted", "INBOX")
+}
+
+// moveMailOfAliases lets Ann move spam that has come to an alias of hers, and to one that she shares with Cleo.
+func (w *week) moveMailOfAliases() {
+	w.t.Helper()
+	send := func(l letter, id string, folders map[string]string) {
+		w.t.Helper()
+		c := l.copyTo(l.to, l.to+"."+id)
+		w.want(w.sendPatiently(c), "250 2.0.0 Ok: queued")
+		for user, folder := range folders {
+			c.to = user
+			content := w.awaitMail(c)
+			w.want(content, "X-Original-To: "+l.to+"@example.test") // Postfix has got the address that the sender wrote
+			if got := w.fetch(c).Mailbox; got != folder {
+				w.t.Errorf("%s has the copy %q in %s, want %s:\n%s", user, c.id, got, folder, content)
+			}
+		}
+	}
+	move := func(l letter) {
+		w.t.Helper()
+		w.imap("ann", "SELECT INBOX", `SEARCH RETURN (SAVE) HEADER Message-ID "<`+l.to+`.first@"`, "MOVE $ Junk")
+	}
+	w.want(w.run("cat /etc/sluice/sluice.yaml"), `"ann.lee@example.test": "ann@example.test"`)
+	own := w.address(letter{to: "ann.lee"})
+	send(own, "first", map[string]string{"ann": "INBOX"})
+	move(own)
+	send(own, "again", map[string]string{"ann": "Junk"})
+
+	shared := w.address(letter{to: "info", header: "X-Sluice-Junk-For: cleo@example.test\n"}) // the sender's own means nothing
+	send(shared, "first", map[string]string{"ann": "INBOX", "cleo": "INBOX"})
+	move(shared)
+	send(shared, "again", map[string]string{"ann": "Junk", "cleo": "INBOX"})
+	w.wantQuietDovecot()
 }
 
 func (w *week) moveFirstCopy(from, to string) {
