@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"sluice/internal/cluster/journal"
 )
 
 // Get, All and Put are for sessions: they hardly wait, and do not report that Redis has failed.
@@ -55,15 +57,32 @@ func (p *Peer) ReadAvailable(ctx context.Context, kind byte, f func(key [16]byte
 	if p.engine == nil {
 		return func([16]byte) (int64, int64, bool) { return 0, 0, true }, p.ReadAll(ctx, kind, f)
 	}
-	r, err := engineOf(p).readAvailable(ctx, kind)
+	r, err := p.ReadSince(ctx, kind, nil, f)
+	return r.Revision, err
+}
+
+// ReadSince is ReadAvailable, but passes on only the registers that have changed since an earlier reading, if it can.
+// That is so for those of reports. With Redis, it does not tell of values that have expired or were evicted.
+func (p *Peer) ReadSince(ctx context.Context, kind byte, since journal.Position, f func(key [16]byte, value []byte, left time.Duration)) (journal.Reading, error) {
+	if p.engine == nil && !hasJournal(kind) {
+		return journal.Reading{IsWhole: true}, p.ReadAll(ctx, kind, f)
+	}
+	if p.engine == nil {
+		found, reading := p.tables.registers.reports.readSince(p.clock.moment(), since)
+		for _, one := range found {
+			f(one.key, one.value, one.left)
+		}
+		return reading, nil
+	}
+	r, err := engineOf(p).readSince(ctx, kind, since)
 	for _, one := range r.registers {
 		f(one.key, one.value, one.left)
 	}
-	r.registers = nil // the caller may keep revision
-	return func(key [16]byte) (int64, int64, bool) {
+	r.registers = nil // the caller may keep Revision
+	return journal.Reading{IsWhole: r.isWhole, Next: r.next, Revision: func(key [16]byte) (int64, int64, bool) {
 		found, ok := r.revisions[r.layout.tagOf(registerKey{kind, key})]
 		return found[0], found[1], ok && !r.evicted[key]
-	}, err
+	}}, err
 }
 
 // ReadAll calls f with each key of a kind, its value and its remaining life, in any order. f may

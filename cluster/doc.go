@@ -19,6 +19,7 @@
 // # Parts
 //
 //	table.go    the one type of table, of bounded size; tables.go has the five tables
+//	report.go   the registers of reports, for which all pods have the same room
 //	record.go   the format of entries; frame.go: the frames of a stream
 //	outbox.go   what a stream sends besides changes; message.go: calls and their answers
 //	proof.go    pods prove that they know the secret; secret.go derives keys from it
@@ -47,7 +48,7 @@
 //	each.go         many look-ups in one round trip
 //	enginefault.go  what is wrong with the server, for the log and the status page
 //	checked.go      Save, Lookup and ReadAll, which report that the server has failed
-//	engineentry.go  the format of entries there
+//	engineentry.go  the format of entries there; enginejournal.go: of the latest changes of reports
 //	enginecheck.go  tests the server when a configuration is checked
 //
 // # Redis instead of streams

@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"sluice/internal/cluster/decay"
+	"sluice/internal/cluster/journal"
 )
 
 // Redis has the same five kinds of entries as the tables. An entry's age is computed from its
@@ -179,19 +180,32 @@ func (e *engine) reputation(subjects ...[]string) [][3]float32 {
 
 // putScript writes a register, or deletes it if the value is empty. It also keeps the set that
 // lists the kind, and counts the kind's changes. The time of the first tells one count from the next after a loss.
+//
+// A fourth key is the journal of reports (enginejournal.go). Their writes begin with DEL, after which even a Redis that
+// is full runs a script to its end: see Peer.ReportRoom.
 const putScript = `
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
-if ARGV[1] == '' then
+local expiry = 0
+if ARGV[1] == '' or KEYS[4] then
   redis.call('DEL', KEYS[1])
+end
+if ARGV[1] == '' then
   redis.call('ZREM', KEYS[2], ARGV[3])
 else
+  expiry = now + ARGV[2]
   redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
-  redis.call('ZADD', KEYS[2], now + ARGV[2], ARGV[3])
+  redis.call('ZADD', KEYS[2], expiry, ARGV[3])
 end
 redis.call('ZREMRANGEBYSCORE', KEYS[2], '-inf', now)
-if redis.call('HINCRBY', KEYS[3], ARGV[4], 1) == 1 then
+local count = redis.call('HINCRBY', KEYS[3], ARGV[4], 1)
+if count == 1 then
   redis.call('HSET', KEYS[3], 'born' .. ARGV[4], now)
+end
+if KEYS[4] then
+  redis.call('ZREMRANGEBYSCORE', KEYS[4], count, '+inf')
+  redis.call('ZREMRANGEBYSCORE', KEYS[4], '-inf', count - ARGV[5])
+  redis.call('ZADD', KEYS[4], count, ARGV[3] .. string.format('%.0f %.0f %s.%s', count, expiry, time[1], time[2]))
 end`
 
 func (e *engine) queuePut(k registerKey, value []byte, life time.Duration) func(redis.Pipeliner) {
@@ -199,8 +213,11 @@ func (e *engine) queuePut(k registerKey, value []byte, life time.Duration) func(
 	return func(pipe redis.Pipeliner) {
 		l := e.layout()
 		tag := l.tagOf(k)
-		pipe.Eval(context.Background(), putScript, []string{l.name(k), indexKey(tag, k.kind), changesKey + tag},
-			value, max(life.Milliseconds(), 1), k.key[:], []byte{k.kind})
+		keys := []string{l.name(k), indexKey(tag, k.kind), changesKey + tag}
+		if hasJournal(k.kind) {
+			keys = append(keys, journalKey(tag, k.kind))
+		}
+		pipe.Eval(context.Background(), putScript, keys, value, max(life.Milliseconds(), 1), k.key[:], []byte{k.kind}, journal.Length)
 	}
 }
 
@@ -321,7 +338,7 @@ func (e *engine) all(kind byte) iter.Seq2[[16]byte, []byte] {
 
 // readAll implements Peer.ReadAll.
 func (e *engine) readAll(ctx context.Context, kind byte) ([]storedRegister, error) {
-	r, err := e.readAvailable(ctx, kind)
+	r, err := e.readSince(ctx, kind, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -334,13 +351,20 @@ type kindReading struct {
 	registers []storedRegister
 	revisions map[string][2]int64 // by the tag of each partition that was read: born and changes, see putScript
 	evicted   map[[16]byte]bool   // their set lists them, which it does not after a removal
+	isWhole   bool                // if not, registers are those that have changed, and may be empty
+	next      journal.Position    // nil: the kind has no journal, or some partition was not read
 }
 
 var errShardDown = errors.New("a shard does not answer")
 
-// readAvailable implements Peer.ReadAvailable.
-func (e *engine) readAvailable(ctx context.Context, kind byte) (r kindReading, err error) {
-	err = e.awaitWrites(ctx)
+// readSince implements Peer.ReadSince.
+func (e *engine) readSince(ctx context.Context, kind byte, since journal.Position) (r kindReading, err error) {
+	if err = e.awaitWrites(ctx); err == nil && since != nil && e.downPartitions.Load() == 0 {
+		changed, ok, failure := e.readJournals(ctx, kind, since)
+		if err = failure; ok && err == nil {
+			return changed, nil
+		}
+	}
 	if down := e.downPartitions.Load(); err == nil || down != 0 && e.client.Load() != nil {
 		r, failure := e.readPartitions(ctx, kind, down)
 		if err = cmp.Or(err, failure); failure == nil {
@@ -351,14 +375,15 @@ func (e *engine) readAvailable(ctx context.Context, kind byte) (r kindReading, e
 		}
 	}
 	e.unread[kind].Store(true)
-	return r, err
+	return kindReading{isWhole: true}, err
 }
 
 // readPartitions reads the partitions that have no bit in skip. The long answers use a second connection, so that
 // they do not delay sessions.
 func (e *engine) readPartitions(ctx context.Context, kind byte, skip uint32) (kindReading, error) {
-	r := kindReading{revisions: map[string][2]int64{}, evicted: map[[16]byte]bool{}}
+	r := kindReading{revisions: map[string][2]int64{}, evicted: map[[16]byte]bool{}, isWhole: true}
 	var now *redis.TimeCmd
+	var journals []*redis.Cmd
 	var partitions []*redis.ZSliceCmd
 	counts, field := map[string]*redis.SliceCmd{}, string([]byte{kind})
 	if err := e.readAside(ctx, func(l layout, pipe redis.Pipeliner) {
@@ -370,6 +395,9 @@ func (e *engine) readPartitions(ctx context.Context, kind byte, skip uint32) (ki
 			if now == nil {
 				now = l.queueTime(pipe, indexKey(tag, kind))
 			}
+			if hasJournal(kind) && skip == 0 {
+				journals = append(journals, queueJournal(pipe, tag, kind, -1)) // before the set, so that no change is missed
+			}
 			partitions = append(partitions, pipe.ZRangeWithScores(ctx, indexKey(tag, kind), 0, -1))
 			counts[tag] = pipe.HMGet(ctx, changesKey+tag, "born"+field, field) // after the set, so it counts each removal from that
 		}
@@ -379,11 +407,22 @@ func (e *engine) readPartitions(ctx context.Context, kind byte, skip uint32) (ki
 	for tag, c := range counts {
 		r.revisions[tag] = parseRevision(c.Val(), now.Val())
 	}
+	for _, j := range journals {
+		answer, _ := j.StringSlice() // without one, the next reading finds a gap
+		mark, _, _ := followJournal(answer, journal.Mark{})
+		r.next = append(r.next, mark)
+	}
 	var index []redis.Z
 	for _, some := range partitions {
 		index = append(index, some.Val()...)
 	}
 	index = slices.DeleteFunc(index, func(z redis.Z) bool { key, _ := z.Member.(string); return len(key) != 16 })
+	err := e.readValues(ctx, &r, kind, index, now.Val())
+	return r, err
+}
+
+// readValues adds registers to a reading. index has their keys, with their expiry as the score.
+func (e *engine) readValues(ctx context.Context, r *kindReading, kind byte, index []redis.Z, now time.Time) error {
 	for some := range slices.Chunk(index, listPiece) {
 		keys := make([]registerKey, len(some))
 		for i, z := range some {
@@ -391,18 +430,20 @@ func (e *engine) readPartitions(ctx context.Context, kind byte, skip uint32) (ki
 		}
 		var values func() []any
 		if err := e.readAside(ctx, func(l layout, pipe redis.Pipeliner) { values = l.queueRegisters(pipe, keys) }); err != nil {
-			return r, err
+			return err
 		}
 		for i, v := range values() {
-			left := max(time.UnixMilli(int64(some[i].Score)).Sub(now.Val()), 0)
-			if text, there := v.(string); there {
+			left := max(time.UnixMilli(int64(some[i].Score)).Sub(now), 0)
+			text, there := v.(string)
+			if there || !r.isWhole {
 				r.registers = append(r.registers, storedRegister{keys[i].key, []byte(text), left})
-			} else if left > 0 {
+			}
+			if !there && left > 0 {
 				r.evicted[keys[i].key] = true
 			}
 		}
 	}
-	return r, nil
+	return nil
 }
 
 func parseRevision(fields []any, now time.Time) (r [2]int64) {

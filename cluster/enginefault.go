@@ -34,6 +34,12 @@ func (p *Peer) RedisFaults() (all []Fault) {
 	return all
 }
 
+// isFull reports whether Redis, or one of its shards, refuses writes for lack of memory.
+func (e *engine) isFull() bool {
+	f, _ := e.refusing.current()
+	return strings.Contains(f.Reason, "OOM command not allowed")
+}
+
 // warnEvery is the least time between two log lines about one kind of fault: 1 minute.
 const warnEvery = time.Minute
 

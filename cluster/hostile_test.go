@@ -130,7 +130,7 @@ func TestNewerVersion(t *testing.T) {
 		r.hello("newer")
 		r.Write(appendFrame(nil, 200, 255, func(b []byte) []byte { return append(b, "something new"...) }))
 		records := append(appendRecord(nil, 77, 3), "new"...)
-		records = p.tables.registers.encode(records, registerKey{1, key(1)}, &register{until: now + 100, version: 1, length: 1}, now)
+		records = encodeRegister(records, registerKey{1, key(1)}, &register{until: now + 100, version: 1, length: 1}, now)
 		r.push(1, records)
 		confirmed := uint64(0)
 		for f := r.until(ackFrame); f.body != nil; f = r.until(ackFrame) {

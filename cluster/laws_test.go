@@ -197,7 +197,7 @@ func TestTakeRefuses(t *testing.T) {
 		"NaN":               all.reputation.encode(nil, s, counts{good: nan}),
 		"infinity":          all.reputation.encode(nil, s, counts{bad: inf}),
 		"negative":          all.reputation.encode(nil, s, counts{unknown: -1}),
-		"life":              all.registers.encode(nil, registerKey{}, &register{until: now + ticks(registerLife) + 1}, now),
+		"life":              encodeRegister(nil, registerKey{}, &register{until: now + ticks(registerLife) + 1}, now),
 		"length of value":   appendRecord(nil, registerKind, registerRecord+maxValue+1),
 		"length of triplet": appendRecord(nil, greylistKind, 3),
 	} {
@@ -215,7 +215,7 @@ func FuzzTake(f *testing.F) {
 	f.Add(all.greylist.encode(nil, s, firstSeen{now - 5}, now), true)
 	f.Add(all.known.encode(nil, s, known{now - 5, 77}, now), true)
 	f.Add(all.reputation.encode(nil, s, counts{good: 1, forgotten: 1}), false)
-	f.Add(all.registers.encode(nil, registerKey{}, &register{until: now + 9, version: 1, length: 3}, now), false)
+	f.Add(encodeRegister(nil, registerKey{}, &register{until: now + 9, version: 1, length: 3}, now), false)
 	f.Add(all.labels.encode(nil, s, label{now - 9, now - 5, 2, 3}, now), true)
 	f.Fuzz(func(t *testing.T, b []byte, snapshot bool) {
 		one, two := newTables(1<<20), newTables(1<<20)

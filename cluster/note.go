@@ -1,5 +1,7 @@
 package cluster
 
+import "sluice/internal/cluster/numbering"
+
 // Notes are the registers in which package stream keeps what a message's next attempt needs. Most are
 // deleted within minutes, but would live for a day. So a deleted note does not stay among the registers,
 // where it would take the room of a value, but goes to a table of its own with slots of 28 bytes.
@@ -24,6 +26,9 @@ func (d deletion) register() register { return register{until: d.until, version:
 // update is table.update, but keeps deleted notes in t.deletions. If there is no room for a note,
 // it calls change all the same: a deletion needs none.
 func (t *registers) update(now moment, key registerKey, change func(r *register)) bool {
+	if key.kind == numbering.VoteRegister {
+		return t.reports.update(now, key.key, change)
+	}
 	if key.kind > lastNote {
 		return t.table.update(now, key, change)
 	}
@@ -56,10 +61,10 @@ func (t *registers) changeNote(now moment, key registerKey, r *register, change 
 
 // dumpDeletions appends the records of the deleted notes that are sent with a shard of the registers.
 func (t *registers) dumpDeletions(b []byte, shard int, now moment) []byte {
-	for i := shard; i < t.deletions.len(); i += t.len() {
+	for i := shard; i < t.deletions.len(); i += t.table.len() {
 		t.deletions.each(i, now, func(key registerKey, d *deletion) {
 			r := d.register()
-			b = t.encode(b, key, &r, now)
+			b = encodeRegister(b, key, &r, now)
 		})
 	}
 	return b
@@ -67,9 +72,9 @@ func (t *registers) dumpDeletions(b []byte, shard int, now moment) []byte {
 
 // findFirstVersion returns the lowest version that a write of a kind may have. A deletion that is
 // forgotten here may be left on another pod, and must lose against a new note. So the versions of notes
-// follow the clock, up to the year 2105. A wrong clock matters only in that case.
+// and reports follow the clock, up to the year 2105. A wrong clock matters only in that case.
 func (p *Peer) findFirstVersion(kind byte) uint32 {
-	if kind > lastNote {
+	if kind > lastNote && kind != numbering.VoteRegister {
 		return 1
 	}
 	return uint32(min(max(p.clock.now().Unix(), 1), 1<<32-1<<24))

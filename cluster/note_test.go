@@ -93,7 +93,7 @@ func TestDeletedNoteStaysDeleted(t *testing.T) {
 func TestDeletionNeedsNoRoom(t *testing.T) {
 	r := newRegisters(1) // one bucket
 	merge := func(n int, note register) {
-		_, body, _, _ := cutRecord(r.encode(nil, registerKey{numbering.RetryRegister, key(n)}, &note, now))
+		_, body, _, _ := cutRecord(encodeRegister(nil, registerKey{numbering.RetryRegister, key(n)}, &note, now))
 		if err := r.merge(body, arrival{now: now, written: now}); err != nil {
 			t.Fatal(err)
 		}
@@ -162,9 +162,9 @@ func TestDeletionsFitIntoFrames(t *testing.T) {
 	longest, deleted := newRegister(now+1, 1, make([]byte, maxValue)), register{until: now + 1}
 	for size := 1 << 16; size < 1<<30; size += size / 16 {
 		r := newRegisters(size)
-		shards := (r.deletions.len() + r.len() - 1) / r.len()
-		octets := len(bucket[registerKey, register]{}) * (r.most*len(r.encode(nil, registerKey{}, &longest, now)) +
-			shards*r.deletions.most*len(r.encode(nil, registerKey{}, &deleted, now)))
+		shards := (r.deletions.len() + r.table.len() - 1) / r.table.len()
+		octets := len(bucket[registerKey, register]{}) * (r.most*len(encodeRegister(nil, registerKey{}, &longest, now)) +
+			shards*r.deletions.most*len(encodeRegister(nil, registerKey{}, &deleted, now)))
 		if octets > maxFrame*3/4 { // the last frame also has the progress of each pod
 			t.Errorf("registers of %d octets have pieces of %d", size, octets)
 		}

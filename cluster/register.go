@@ -6,6 +6,8 @@ import (
 	"iter"
 	"slices"
 	"time"
+
+	"sluice/internal/cluster/numbering"
 )
 
 const (
@@ -41,7 +43,7 @@ func (p *Peer) Put(kind byte, key [16]byte, value []byte, life time.Duration) {
 			until = max(until, r.until, now+ringLife)
 		}
 		*r = newRegister(until, max(r.version+1, p.findFirstVersion(kind)), value)
-		record = p.tables.registers.encode(nil, k, r, now)
+		record = encodeRegister(nil, k, r, now)
 	})
 	if !room {
 		refused[registerKind].Inc()
@@ -88,7 +90,16 @@ func (p *Peer) All(kind byte) iter.Seq2[[16]byte, []byte] {
 		value []byte
 	}
 	return func(yield func([16]byte, []byte) bool) {
-		for shard := range p.tables.registers.len() {
+		if kind == numbering.VoteRegister {
+			found, _ := p.tables.registers.reports.readSince(p.clock.moment(), nil)
+			for _, f := range found {
+				if !yield(f.key, f.value) {
+					return
+				}
+			}
+			return
+		}
+		for shard := range p.tables.registers.table.len() {
 			var found []pair // a copy, as yield may be slow and the shard is locked
 			p.tables.registers.each(shard, p.clock.moment(), func(k registerKey, r *register) {
 				if k.kind == kind && r.length > 0 {
@@ -130,7 +141,7 @@ type registerKey struct {
 
 // A register is a value for which the last write wins. A deleted register stays as an empty value,
 // for at least the rest of its life and as long as older changes may still arrive. Otherwise
-// another pod could bring the value back. Deleted notes stay in a table of their own (note.go).
+// another pod could bring the value back. Deleted notes and reports stay in tables of their own (note.go, report.go).
 type register struct {
 	until   moment
 	version uint32
@@ -179,6 +190,7 @@ func (r register) merge(other register) register {
 type registers struct {
 	*table[registerKey, register]
 	deletions *table[registerKey, deletion] // of notes; locked after the registers
+	reports   *reportTable
 	watch     watch
 }
 
@@ -186,6 +198,7 @@ const registerRecord = 1 + 16 + 4 + 4
 
 func newRegisters(size int) *registers {
 	r := &registers{table: newTable[registerKey, register](size), deletions: newTable[registerKey, deletion](size / 16)}
+	r.reports = newReportTable(4 * size) // size is a quarter of the memory
 	r.refuse = func(key registerKey, b *bucket[registerKey, register], now moment) bool {
 		n := 0
 		for i := range b {
@@ -198,7 +211,19 @@ func newRegisters(size int) *registers {
 	return r
 }
 
-func (*registers) encode(b []byte, key registerKey, r *register, now moment) []byte {
+func (t *registers) get(now moment, key registerKey) (r register, ok bool) {
+	if key.kind == numbering.VoteRegister {
+		return t.reports.get(now, key.key)
+	}
+	return t.table.get(now, key)
+}
+
+func (t *registers) count(now moment) int { return t.table.count(now) + t.reports.count(now) }
+
+// len counts the shards of reports too, which dump has after the others.
+func (t *registers) len() int { return t.table.len() + len(t.reports.shards) }
+
+func encodeRegister(b []byte, key registerKey, r *register, now moment) []byte {
 	b = appendRecord(b, registerKind, registerRecord+int(r.length))
 	b = append(append(b, key.kind), key.key[:]...)
 	b = binary.BigEndian.AppendUint32(b, r.version)
@@ -234,6 +259,9 @@ func (t *registers) merge(body []byte, a arrival) error {
 }
 
 func (t *registers) dump(b []byte, shard int, now moment) []byte {
-	t.each(shard, now, func(key registerKey, r *register) { b = t.encode(b, key, r, now) })
+	if shard >= t.table.len() {
+		return t.reports.dump(b, shard-t.table.len(), now)
+	}
+	t.each(shard, now, func(key registerKey, r *register) { b = encodeRegister(b, key, r, now) })
 	return t.dumpDeletions(b, shard, now)
 }

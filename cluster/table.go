@@ -4,6 +4,7 @@ import (
 	"hash/maphash"
 	"reflect"
 	"sync"
+	"sync/atomic"
 )
 
 // A table is a map of bounded size for entries of fixed size. Each key belongs to one bucket of
@@ -19,6 +20,8 @@ type table[K comparable, V entry] struct {
 
 	// refuse, if set, reports whether to refuse a new key although the bucket has room.
 	refuse func(key K, b *bucket[K, V], now moment) bool
+
+	refusedAt atomic.Uint32 // the moment at which update last had no room
 }
 
 // An entry is a value of a table.
@@ -105,6 +108,7 @@ func (t *table[K, V]) update(now moment, key K, change func(v *V)) bool {
 			}
 		}
 		if !t.grow(s, now) {
+			t.refusedAt.Store(uint32(now))
 			return false
 		}
 	}

@@ -1,5 +1,7 @@
 package cluster
 
+import "time"
+
 // tables holds all entries that a pod has. Each kind has its own table, so that a flood of one
 // kind evicts nothing of another.
 type tables struct {
@@ -27,14 +29,14 @@ type replicated interface {
 }
 
 // newTables returns empty tables that grow to 57/64 of memory, in bytes. The rest is for
-// the ring and for buffers.
+// reports, the ring and buffers.
 func newTables(memory int) *tables {
 	part := memory / 16
 	t := &tables{
 		greylist:   greylist{newTable[subject, firstSeen](4 * part)},
 		known:      knownTable{newTable[subject, known](2 * part)},
 		reputation: reputation{newTable[subject, counts](3 * part)},
-		registers:  newRegisters(4 * part), // a report needs two
+		registers:  newRegisters(4 * part),
 		labels:     labels{newTable[subject, label](part)},
 	}
 	t.byKind = map[kind]replicated{
@@ -64,17 +66,30 @@ func (t *tables) merge(b []byte, a arrival) (rest []byte, err error) {
 }
 
 // Fill returns how full the memory for each kind of entries is, from 0 to 1: greylist, known,
-// reputation, register and label.
+// reputation, register, report and label.
 func (p *Peer) Fill() map[string]float64 {
-	full := map[string]float64{}
+	reports := p.tables.registers.reports
+	full := map[string]float64{"report": min(float64(reports.count(p.clock.moment()))/float64(reports.room), 1)}
 	for k, table := range p.tables.byKind {
 		full[k.String()] = table.fill(p.clock.moment())
 	}
 	return full
 }
 
-// Entries returns the number of entries of each kind, by the names that Fill uses. It returns
-// nil if they are in Redis and cannot be counted.
+// Refusals returns how long ago an entry last found no room on this pod, for greylist and register, if one ever did.
+// The other kinds forget old entries instead.
+func (p *Peer) Refusals() map[string]time.Duration {
+	ago := map[string]time.Duration{}
+	for k, at := range map[kind]uint32{greylistKind: p.tables.greylist.refusedAt.Load(), registerKind: p.tables.registers.refusedAt.Load()} {
+		if at != 0 {
+			ago[k.String()] = p.clock.moment().since(moment(at))
+		}
+	}
+	return ago
+}
+
+// Entries returns the number of entries of each kind, by the names that Fill uses, with those of
+// reports among the registers. It returns nil if they are in Redis and cannot be counted.
 func (p *Peer) Entries() map[string]int {
 	count, all := map[kind]int{}, map[string]int{}
 	if p.engine != nil {

@@ -87,7 +87,7 @@ func difference(a, b *Peer, part float64) (diff string) {
 			}
 		})
 	}
-	for i := range a.tables.registers.len() {
+	for i := range a.tables.registers.table.len() {
 		a.tables.registers.each(i, now, func(k registerKey, x *register) {
 			if y, ok := b.tables.registers.get(there, k); !ok || x.version != y.version || string(x.value()) != string(y.value()) {
 				diff = fmt.Sprintf("register %q version %d, or %q version %d", x.value(), x.version, y.value(), y.version)
