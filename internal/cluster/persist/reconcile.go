@@ -126,7 +126,7 @@ func (r *Registers) readRegisters(ctx context.Context) (all, inForce map[id]held
 
 func (r *Registers) readKind(ctx context.Context, kind byte) (found, inForce map[[16]byte]held, err error) {
 	if r.config.View != nil {
-		return r.config.View.read(ctx, kind)
+		return r.config.View.readAll(ctx, kind)
 	}
 	found, now := map[[16]byte]held{}, time.Now()
 	err = r.config.Memory.ReadAll(ctx, kind, func(key [16]byte, value []byte, left time.Duration) { found[key] = held{value, now.Add(left)} })

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sluice/internal/cluster/journal"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/problem"
@@ -91,10 +92,11 @@ type Registers struct {
 
 	mu      sync.Mutex // guards the rest
 	entries map[id]*entry
-	listed  time.Time       // when the last round began in which a store has answered
-	last    int64           // the latest stamp that was made here
-	queued  map[id]struct{} // by SaveLater
-	unsaved map[string]bool // objects that were reported as not saved, but may be in a store
+	changes journal.Keys[id] // of entries
+	listed  time.Time        // when the last round began in which a store has answered
+	last    int64            // the latest stamp that was made here
+	queued  map[id]struct{}  // by SaveLater
+	unsaved map[string]bool  // objects that were reported as not saved, but may be in a store
 }
 
 // An entry is the record in force for a register.
@@ -238,6 +240,7 @@ func (r *Registers) merge(records []record) {
 	for _, one := range records {
 		if old := r.entries[one.id]; !obsolete(one.stamp, now) && (old == nil || one.replaces(&old.record)) {
 			r.entries[one.id] = &entry{record: one, learned: now}
+			r.changes.Note(one.id)
 		}
 	}
 }

@@ -7,12 +7,22 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"sluice/internal/cluster/journal"
+)
+
+const (
+	// wholePause is how long each value delays the next reading of all that a round makes: 30 ms, so up to a thousand
+	// are read in every round.
+	wholePause = 30 * time.Millisecond
+	// sweepEvery is how often a View looks for expired values: once a minute.
+	sweepEvery = time.Minute
 )
 
 // A Remote is a Memory that can fail, or lose values, while the pods run. A *cluster.Peer with Redis is one.
 type Remote interface {
 	Save(ctx context.Context, kind byte, key [16]byte, value []byte, life time.Duration) error
-	ReadAvailable(ctx context.Context, kind byte, f func(key [16]byte, value []byte, left time.Duration)) (revisions, error)
+	ReadSince(ctx context.Context, kind byte, since journal.Position, f func(key [16]byte, value []byte, left time.Duration)) (journal.Reading, error)
 }
 
 // revisions returns the revision at which a reading has found a register.
@@ -52,12 +62,16 @@ type View struct {
 type kindView struct {
 	wasWhole atomic.Bool // some reading has had all of Redis
 
-	reading sync.Mutex // held during a reading
+	reading           sync.Mutex // held during a reading; guards the next four
+	inRedis, inStores journal.Position
+	wholeAt, sweptAt  time.Time
 
-	mu     sync.Mutex         // guards the rest
-	slots  map[[16]byte]*slot // nil: nobody reads this kind
-	last   revisions
-	lastAt time.Time
+	mu        sync.Mutex             // guards the rest
+	slots     map[[16]byte]*slot     // nil: nobody reads this kind
+	unsettled map[[16]byte]*slot     // all but those whose value in force is the one in Redis
+	changes   journal.Keys[[16]byte] // of values in force
+	last      revisions
+	lastAt    time.Time
 }
 
 // A sighting is what one reading has found of a register.
@@ -73,6 +87,10 @@ type slot struct {
 	seen    sighting  // the last one with a revision
 	stamp   int64     // records up to this one are not newer than inForce
 	changed time.Time // when inForce last followed a write to Redis
+
+	answer     held // what Redis has, as far as the readings have told
+	isAnswered bool // its shard has answered, and has not evicted it
+	isShown    bool // readers were last told that it has a value
 }
 
 // A staleError is a failure of Redis that a View has bridged.
@@ -88,15 +106,47 @@ func IsStale(err error) bool {
 
 // ReadAll calls f with each value in force, which f must not change. It does so even if Redis fails: see IsStale.
 func (v *View) ReadAll(ctx context.Context, kind byte, f func(key [16]byte, value []byte, left time.Duration)) error {
-	_, inForce, err := v.read(ctx, kind)
+	_, err := v.ReadSince(ctx, kind, nil, f)
+	return err
+}
+
+// ReadSince is ReadAll, but passes on only the values that have changed since an earlier reading, if it can.
+func (v *View) ReadSince(ctx context.Context, kind byte, since journal.Position, f func(key [16]byte, value []byte, left time.Duration)) (journal.Reading, error) {
+	k := &v.kinds[kind]
+	k.reading.Lock()
+	err := v.read(ctx, kind)
+	k.reading.Unlock()
+	if err != nil {
+		err = staleError{err}
+	}
+	values, reading := k.listSince(since)
 	now := time.Now()
-	for key, h := range inForce {
+	for key, h := range values {
 		f(key, h.value, max(h.until.Sub(now), 0))
 	}
-	if err != nil {
-		return staleError{err}
+	return reading, err
+}
+
+func (k *kindView) listSince(since journal.Position) (map[[16]byte]held, journal.Reading) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	values := map[[16]byte]held{}
+	add := func(key [16]byte) {
+		if s := k.slots[key]; s != nil && len(s.inForce.valueAt(k.lastAt)) > 0 {
+			values[key] = s.inForce
+		}
 	}
-	return nil
+	changed, next := k.changes.Since(since)
+	for key := range changed {
+		values[key] = held{}
+		add(key)
+	}
+	if changed == nil {
+		for key := range k.slots {
+			add(key)
+		}
+	}
+	return values, journal.Reading{IsWhole: changed == nil, Next: next}
 }
 
 // Save writes a register. Once Redis has it, it is in force here, even if no further reading works.
@@ -108,9 +158,10 @@ func (v *View) Save(ctx context.Context, kind byte, key [16]byte, value []byte, 
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.slots != nil {
-		s := k.slotOf(key)
+		s := k.unsettle(key)
 		s.inForce, s.stamp, s.changed = held{bytes.Clone(value), now.Add(life)}, max(s.stamp, now.UnixMicro()), now
-		s.seen.held = s.inForce
+		s.seen.held, s.isShown = s.inForce, len(value) > 0
+		k.changes.Note(key)
 	}
 	return nil
 }
@@ -125,57 +176,130 @@ func (v *View) Incomplete(kind byte) bool {
 	return v.stored.Unread() || !wasWhole && !v.stored.Complete()
 }
 
-// slotOf returns the slot of a key, which it adds if the last reading has left none. The caller holds mu.
-func (k *kindView) slotOf(key [16]byte) *slot {
-	if k.slots[key] == nil {
-		k.slots[key] = &slot{seen: sighting{revision: revisionOf(key, k.last), at: k.lastAt}}
+// unsettle returns the slot of a key, and leaves it to the next reading. It adds the slot if the last reading has left
+// none. The caller holds mu.
+func (k *kindView) unsettle(key [16]byte) *slot {
+	if s := k.unsettled[key]; s != nil {
+		return s
 	}
-	return k.slots[key]
+	s := k.slots[key]
+	if s == nil {
+		s = new(slot)
+	}
+	s.seen.revision, s.seen.at = revisionOf(key, k.last), k.lastAt // all readings since it has settled would have found the same value
+	k.slots[key], k.unsettled[key] = s, s
+	return s
 }
 
-// read returns the values of a kind that Redis has answered with, and those in force.
-func (v *View) read(ctx context.Context, kind byte) (found, inForce map[[16]byte]held, err error) {
+// readAll returns the values of a kind that Redis has, and those in force. Only reading all of Redis shows what it has
+// evicted. The more values there are, the rarer that is, so that it costs the same at any number.
+func (v *View) readAll(ctx context.Context, kind byte) (found, inForce map[[16]byte]held, err error) {
 	k := &v.kinds[kind]
 	k.reading.Lock()
 	defer k.reading.Unlock()
-	began := time.Now()
-	found, inForce = map[[16]byte]held{}, map[[16]byte]held{}
-	read, err := v.Remote.ReadAvailable(ctx, kind, func(key [16]byte, value []byte, left time.Duration) {
+	k.mu.Lock()
+	if time.Since(k.wholeAt) >= time.Duration(len(k.slots))*wholePause {
+		k.inRedis = nil
+	}
+	k.mu.Unlock()
+	err = v.read(ctx, kind)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	found, inForce = make(map[[16]byte]held, len(k.slots)), make(map[[16]byte]held, len(k.slots))
+	for key, s := range k.slots {
+		if len(s.answer.valueAt(k.lastAt)) > 0 {
+			found[key] = s.answer
+		}
+		if len(s.inForce.valueAt(k.lastAt)) > 0 {
+			inForce[key] = s.inForce
+		}
+	}
+	return found, inForce, err
+}
+
+// read brings the slots of a kind up to date. It visits only those that may have changed, if Redis and the stores can
+// tell which these are. The caller holds reading.
+func (v *View) read(ctx context.Context, kind byte) error {
+	k, began, found := &v.kinds[kind], time.Now(), map[[16]byte]held{}
+	reading, err := v.Remote.ReadSince(ctx, kind, k.inRedis, func(key [16]byte, value []byte, left time.Duration) {
 		found[key] = held{value, time.Now().Add(left)}
 	})
-	records, listed := v.stored.recordsOf(kind)
+	if k.inRedis = reading.Next; err != nil {
+		k.inRedis = nil
+	}
 
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.slots == nil {
-		k.slots = map[[16]byte]*slot{}
+		k.slots, k.unsettled = map[[16]byte]*slot{}, map[[16]byte]*slot{}
 	}
-	for key := range found {
-		k.slotOf(key)
+	if reading.IsWhole {
+		k.wholeAt, k.inStores = began, nil
 	}
+	k.noteAnswers(found, reading, began)
+	records, listed := v.stored.readSince(kind, &k.inStores, k.unsettled)
 	for key, r := range records {
-		if len(r.valueAt(began)) > 0 {
-			k.slotOf(key)
+		if k.slots[key] != nil {
+			k.unsettle(key)
+		} else if len(r.valueAt(began)) > 0 {
+			k.unsettle(key).isAnswered = revisionOf(key, reading.Revision).isRead
 		}
 	}
-	for key, s := range k.slots {
-		switch now := (sighting{found[key], revisionOf(key, read), began}); {
+	unsettled := map[[16]byte]*slot{} // a new map, as one that was large stays slow to walk
+	for key, s := range k.unsettled {
+		now, before := sighting{revision: revisionOf(key, reading.Revision), at: began}, s.inForce.value
+		if now.isRead = now.isRead && s.isAnswered; len(s.answer.valueAt(began)) > 0 {
+			now.held = s.answer
+		}
+		switch {
 		case s.changed.After(began): // Save has overtaken this reading
 		case v.stored != nil:
 			*s = s.next(now, records[key], listed)
 		case now.isRead: // nothing would restore a lost value, or tell of its removal
-			s.inForce = now.held
+			s.inForce, s.seen = now.held, now
 		}
-		if len(s.inForce.valueAt(began)) > 0 {
-			inForce[key] = s.inForce
-		} else if len(s.seen.valueAt(began)) == 0 && len(records[key].valueAt(began)) == 0 && (v.stored == nil || s.changed.Before(listed)) {
+		value := s.inForce.valueAt(began)
+		if isShown := len(value) > 0; isShown != s.isShown || isShown && !bytes.Equal(value, before) {
+			s.isShown = isShown
+			k.changes.Note(key)
+		}
+		switch {
+		case s.changed.After(began):
+			unsettled[key] = s
+		case s.isShown && now.isRead && bytes.Equal(value, now.value): // it is settled
+		case !s.isShown && len(s.seen.valueAt(began)) == 0 && len(records[key].valueAt(began)) == 0 && (v.stored == nil || s.changed.Before(listed)):
 			delete(k.slots, key)
+		default:
+			unsettled[key] = s
 		}
 	}
-	if k.last, k.lastAt = read, began; err == nil {
+	if k.unsettled, k.last, k.lastAt = unsettled, reading.Revision, began; err == nil {
 		k.wasWhole.Store(true)
 	}
-	return found, inForce, err
+	return err
+}
+
+// noteAnswers passes what a reading has found to the slots, and unsettles these and the expired ones.
+func (k *kindView) noteAnswers(found map[[16]byte]held, reading journal.Reading, now time.Time) {
+	if reading.IsWhole {
+		for key := range k.slots {
+			s := k.unsettle(key)
+			s.answer, s.isAnswered = held{}, revisionOf(key, reading.Revision).isRead
+		}
+	} else if now.Sub(k.sweptAt) >= sweepEvery {
+		k.sweptAt = now
+		for key, s := range k.slots {
+			if s.inForce.until.Before(now) {
+				k.unsettle(key)
+			}
+		}
+	}
+	for key, h := range found {
+		if k.slots[key] != nil || len(h.value) > 0 {
+			s := k.unsettle(key)
+			s.answer, s.isAnswered = h, revisionOf(key, reading.Revision).isRead
+		}
+	}
 }
 
 // next returns a slot after a reading. r is the stores' record, or nil; they have no later one from before listed.
@@ -208,18 +332,32 @@ func (s slot) next(now sighting, r *record, listed time.Time) slot {
 	return s
 }
 
-// recordsOf returns the records in force of a kind, and when the stores were last read. r may be nil.
-func (r *Registers) recordsOf(kind byte) (all map[[16]byte]*record, listed time.Time) {
+// readSince returns the records in force of a kind that are new since a position, which it advances, and those of some
+// slots. listed is when the stores were last read. r may be nil.
+func (r *Registers) readSince(kind byte, since *journal.Position, slots map[[16]byte]*slot) (found map[[16]byte]*record, listed time.Time) {
 	if r == nil {
 		return nil, listed
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	all = map[[16]byte]*record{}
-	for id, e := range r.entries {
-		if id.kind == kind {
-			all[id.key] = &e.record
+	found = map[[16]byte]*record{}
+	add := func(id id) {
+		if e := r.entries[id]; e != nil && id.kind == kind {
+			found[id.key] = &e.record
 		}
 	}
-	return all, r.listed
+	changed, next := r.changes.Since(*since)
+	if *since = next; changed == nil {
+		for id := range r.entries {
+			add(id)
+		}
+		return found, r.listed
+	}
+	for id := range changed {
+		add(id)
+	}
+	for key := range slots {
+		add(id{kind, key})
+	}
+	return found, r.listed
 }

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	"sluice/internal/cluster/journal"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -19,15 +21,43 @@ type fakeRedis struct {
 	mu     sync.Mutex
 	shards [2]fakeShard
 	down   [2]bool
+	writes int // every seventh is that of a pod of 0.5.0
+	sent   int // values
 }
 
 type fakeShard struct {
-	values        map[id]held // an evicted one has only its expiry
-	born, changes int64       // of testKind
+	values        map[id]held  // an evicted one has only its expiry
+	born, changes int64        // of testKind
+	journal       []fakeChange // of testKind; pods of 0.5.0 leave gaps
+}
+
+type fakeChange struct {
+	key  [16]byte
+	name string // unique; empty: it is not listed
+}
+
+// since returns the mark at the end of the journal, and the keys after another. They are nil after a gap.
+func (s fakeShard) since(m journal.Mark) (next journal.Mark, keys map[[16]byte]bool) {
+	markAt := func(n int64) journal.Mark {
+		if n == 0 {
+			return journal.Mark{}
+		}
+		return journal.Mark{Count: n, Born: s.born, Last: s.journal[n-1].name}
+	}
+	if next = markAt(s.changes); m.Count > s.changes || markAt(m.Count) != m {
+		return next, nil
+	}
+	keys = map[[16]byte]bool{}
+	for _, c := range s.journal[m.Count:] {
+		if keys[c.key] = true; c.name == "" {
+			return next, nil
+		}
+	}
+	return next, keys
 }
 
 func (s fakeShard) clone() fakeShard {
-	s.values = maps.Clone(s.values)
+	s.values, s.journal = maps.Clone(s.values), slices.Clone(s.journal)
 	return s
 }
 
@@ -91,6 +121,11 @@ func (r *fakeRedis) Save(_ context.Context, kind byte, key [16]byte, value []byt
 	s.values[id{kind, key}] = held{value, time.Now().Add(life)}
 	maps.DeleteFunc(s.values, func(_ id, h held) bool { return !h.until.After(time.Now()) })
 	if kind == testKind {
+		c := fakeChange{key: key}
+		if r.writes++; r.writes%7 != 0 {
+			c.name = fmt.Sprint(r.writes)
+		}
+		s.journal = append(s.journal, c)
 		if s.changes++; s.changes == 1 {
 			s.born = time.Now().UnixMilli()
 		}
@@ -98,10 +133,16 @@ func (r *fakeRedis) Save(_ context.Context, kind byte, key [16]byte, value []byt
 	return nil
 }
 
-func (r *fakeRedis) ReadAvailable(_ context.Context, kind byte, f func([16]byte, []byte, time.Duration)) (_ revisions, err error) {
+func (r *fakeRedis) ReadSince(_ context.Context, kind byte, since journal.Position, f func([16]byte, []byte, time.Duration)) (reading journal.Reading, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	shards, down, evicted := r.shards, r.down, map[[16]byte]bool{}
+	var changed [2]map[[16]byte]bool
+	for i, s := range shards {
+		next, keys := s.since(append(since, journal.Mark{}, journal.Mark{})[i])
+		changed[i], reading.Next = keys, append(reading.Next, next)
+		reading.IsWhole = reading.IsWhole || since == nil || down[i] || keys == nil
+	}
 	for i, s := range shards {
 		if down[i] {
 			shards[i], err = fakeShard{}, errDown
@@ -110,16 +151,26 @@ func (r *fakeRedis) ReadAvailable(_ context.Context, kind byte, f func([16]byte,
 		if s.changes == 0 {
 			shards[i].born = time.Now().UnixMilli()
 		}
+		for key := range changed[i] {
+			if !reading.IsWhole {
+				f(key, nil, 0) // unless it has a value
+			}
+		}
 		for at, h := range s.values {
+			if !reading.IsWhole && !changed[i][at.key] {
+				continue
+			}
 			if evicted[at.key] = h.value == nil; at.kind == kind && h.value != nil {
+				r.sent++
 				f(at.key, h.value, time.Until(h.until))
 			}
 		}
 	}
-	return func(key [16]byte) (int64, int64, bool) {
+	reading.Revision = func(key [16]byte) (int64, int64, bool) {
 		i := shardOf(key)
 		return shards[i].born, shards[i].changes, !down[i] && !evicted[key]
-	}, err
+	}
+	return reading, err
 }
 
 // A viewer is a pod with a View. Its keys are single letters.
@@ -127,6 +178,21 @@ type viewer struct {
 	*View
 	kill  func()
 	knows map[string]bool // it has had the latest value in force
+
+	position journal.Position
+	followed map[string]string
+}
+
+// follow returns what a reader has who only ever asks for changes.
+func (v *viewer) follow() map[string]string {
+	changed := map[string]string{}
+	r, _ := v.ReadSince(context.Background(), testKind, v.position, func(key [16]byte, value []byte, _ time.Duration) { changed[string(key[:1])] = string(value) })
+	if v.position = r.Next; r.IsWhole {
+		v.followed = map[string]string{}
+	}
+	maps.Copy(v.followed, changed)
+	maps.DeleteFunc(v.followed, func(_, value string) bool { return value == "" })
+	return v.followed
 }
 
 func startViewer(t *testing.T, redis *fakeRedis, s *shaky) *viewer {
@@ -200,7 +266,10 @@ func playFaults(t *testing.T, random *rand.Rand) {
 		}
 		t.Logf("%d: %s; name %s, shard %d, pod %d; down: shards %v, store %t", step, act, name, shard, n, redis.down, s.down.Load())
 		for i, p := range pods {
-			isIncomplete, got := p.Incomplete(testKind), inForce(p.View)
+			isIncomplete, got := p.Incomplete(testKind), p.follow()
+			if all := inForce(p.View); !maps.Equal(got, all) {
+				t.Fatalf("pod %d has followed the changes to %v, but %v is in force", i, got, all)
+			}
 			hasReadStore := !s.down.Load() && (act == "wait" || act == "restart" && i == n)
 			for _, name := range names {
 				if isRight := !isIncomplete && got[name] == want[name]; !isRight && (hasReadStore || p.knows[name] && !isIncomplete) {
@@ -256,4 +325,38 @@ func TestViewWithoutStores(t *testing.T) {
 	redis.down[0] = true
 	redis.Put(testKind, keyOf("a"), nil, 0)
 	want("after a write that was never read, and a removal", "map[b:2] false")
+}
+
+// Neither a change nor the rounds cost more with many values, and a value that Redis has evicted still gets back.
+func TestViewReadsOnlyChanges(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		const values = 10_000
+		redis := new(fakeRedis)
+		redis.shards[0].values, redis.shards[1].values = map[id]held{}, map[id]held{}
+		for n := range values {
+			key := [16]byte{'z', byte(n), byte(n >> 8), 8: byte(n)}
+			redis.shards[shardOf(key)].values[id{testKind, key}] = held{[]byte("1"), time.Now().Add(day)}
+		}
+		redis.Put(testKind, keyOf("a"), []byte("1"), day)
+		p := startViewer(t, redis, newShaky("one"))
+		p.follow()
+		redis.evict("a")
+		redis.Put(testKind, keyOf("b"), []byte("2"), time.Minute)
+		if got := p.follow(); got["b"] != "2" {
+			t.Errorf("after a change: %v", got)
+		}
+		time.Sleep(4 * time.Minute)
+		if got := p.follow(); got["a"] != "1" || got["b"] != "" {
+			t.Errorf("after an eviction and an expiry: %v", got)
+		}
+		redis.change(func() {
+			if redis.sent > values+10 {
+				t.Errorf("Redis has sent %d values", redis.sent)
+			}
+		})
+		time.Sleep(values * wholePause)
+		if value, _ := redis.Get(testKind, keyOf("a")); string(value) != "1" {
+			t.Errorf("Redis has %q", value)
+		}
+	})
 }

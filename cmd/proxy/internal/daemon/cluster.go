@@ -15,6 +15,7 @@ import (
 	"sluice/cluster"
 	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
+	"sluice/internal/cluster/journal"
 	"sluice/internal/cluster/persist"
 	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
@@ -44,6 +45,13 @@ func (d *pod) ReadAll(ctx context.Context, kind byte, f func(key [16]byte, value
 		return d.Peer.ReadAll(ctx, kind, f)
 	}
 	return d.view.ReadAll(ctx, kind, f)
+}
+
+func (d *pod) ReadSince(ctx context.Context, kind byte, since journal.Position, f func(key [16]byte, value []byte, left time.Duration)) (journal.Reading, error) {
+	if d.view == nil {
+		return d.Peer.ReadSince(ctx, kind, since, f)
+	}
+	return d.view.ReadSince(ctx, kind, since, f)
 }
 
 func (d *pod) Save(ctx context.Context, kind byte, key [16]byte, value []byte, life time.Duration) error {
