@@ -60,6 +60,8 @@ type book struct {
 	dormant   map[fingerprint.ID][]*entry // records that are not in force, by their first campaign
 	evidence  int                         // votes that are evidence
 	reading   int                         // counts readings of all registers
+	followed  followed
+	room      room
 }
 
 // An entry is a vote or a record, with what Renew needs to notice that it has changed or is gone.
