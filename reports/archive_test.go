@@ -47,9 +47,9 @@ func archivedDesk(t *testing.T, m Memory) (*Desk, *testArchive) {
 	return New(Config{Memory: m, Catalogue: c, Seed: fingerprint.Seed(key[:]), Now: time.Now, Archive: a}), a
 }
 
-// TestArchiveHasAllVotes has a memory so small that votes need other registers, or find none.
+// TestArchiveHasAllVotes has a memory so small that some votes find no room.
 func TestArchiveHasAllVotes(t *testing.T) {
-	m := cluster.New(cluster.Config{Memory: 256 << 10})
+	m := tightMemory{cluster.New(cluster.Config{}), 56}
 	d, a := archivedDesk(t, m)
 	results := map[Result]int{}
 	for i := range uint64(40) {

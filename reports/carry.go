@@ -12,11 +12,14 @@ import (
 )
 
 // cast enters a vote, or withdraws it, without waiting for the archive. It returns the message's
-// campaign, the campaign's new state, and Counted or why the vote has no effect.
+// campaign, the campaign's new state, and Counted or why the vote has no effect. follow makes room for it.
 func (b *book) cast(v ballot, undo bool) (id fingerprint.ID, state fingerprint.State, result Result) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	p := b.makePlan(v, undo)
+	if v.Source.isEvidence() && p.result == Counted && b.isOver(floodShare) {
+		return p.campaign, b.catalogue.State(p.campaign), Full
+	}
 	for i := range p.steps {
 		if result := b.apply(&p.steps[i]); result != Counted {
 			return p.campaign, b.catalogue.State(p.campaign), result
@@ -26,9 +29,20 @@ func (b *book) cast(v ballot, undo bool) (id fingerprint.ID, state fingerprint.S
 	return p.campaign, b.catalogue.State(p.campaign), p.result
 }
 
-// carryOut makes a plan and carries it out, for a person who waits. Nothing changes before the archive has it all. If
-// the memory fails after that, the result is Failed without an error, and the archive makes up for it.
-func (b *book) carryOut(ctx context.Context, makePlan func() plan) (plan, error) {
+// carryOut is enact, but older reports give way if there is no room.
+func (d *Desk) carryOut(ctx context.Context, makePlan func() plan) (plan, error) {
+	d.makeRoom(ctx, lateShare, nil)
+	p, err := d.enact(ctx, makePlan)
+	if slices.ContainsFunc(p.steps, func(s step) bool { return s.adds }) {
+		d.makeRoom(ctx, 0, p.record)
+	}
+	return p, err
+}
+
+// enact makes a plan and carries it out, for a person who waits. Nothing changes before the archive has it all. If
+// the memory fails after that, the result is Failed without an error, and the archive makes up for it. If the memory
+// refuses a step, the result is Full, and nothing has changed.
+func (b *book) enact(ctx context.Context, makePlan func() plan) (plan, error) {
 	b.mu.Lock()
 	p := makePlan()
 	b.mu.Unlock() // messages need it, and must not wait for a store
@@ -46,66 +60,63 @@ func (b *book) carryOut(ctx context.Context, makePlan func() plan) (plan, error)
 	if b.records != nil {
 		defer b.records.WatchHam(append(slices.Clip(p.dropped), p.record)...)()
 	}
-	for i := 0; i < len(p.steps) && p.result != Failed; i++ {
-		s, result := &p.steps[i], Full
-		if s.record == nil || !s.adds || p.result != Full { // no record without its vote
-			result = b.apply(s)
-		}
-		switch {
-		case result == Full && s.adds:
-			b.archive.SaveLater(register, Write{Key: writes[i].Key})
-			if s.record != nil && s.record.Neutral && s.record != p.record {
-				continue // the report itself is in force
-			}
-			if p.record = nil; s.record == nil || s.record.Gentle || s.record.Neutral { // other votes count without a record
-				p.result = Full
-			}
-		case result != Counted:
-			p.result, p.record = result, nil
-		case s.key != writes[i].Key:
-			b.archive.SaveLater(register, Write{Key: writes[i].Key}, s.write())
+	before := make([]*entry, len(p.steps))
+	for i := range p.steps {
+		before[i] = b.all[p.steps[i].key]
+	}
+	for i := range p.steps {
+		switch b.apply(&p.steps[i]) {
+		case Full:
+			b.revert(p.steps, before)
+			return plan{campaign: p.campaign, result: Full}, nil
+		case Failed:
+			p.result, p.record = Failed, nil
+			return p, nil
 		}
 	}
 	return p, nil
 }
 
-// mostPlaces is the number of registers that apply tries for a vote: 8. Some groups fill up early.
-const mostPlaces = 8
-
-// apply shares a step with all pods, and updates its campaign. It sets the step's key to that of the
-// register with room. The result is Counted, Failed, or Full if no register has room.
-func (b *book) apply(s *step) Result {
-	w := s.write()
-	result := b.save(s.key, w.Value, w.Life)
-	for place := byte(1); result == Full && s.adds && place < mostPlaces; place++ {
-		s.key = b.keyOfStep(s, place)
-		result = b.save(s.key, w.Value, w.Life)
+// revert gives the registers of some steps the entries that they had before, also in the archive.
+func (b *book) revert(steps []step, before []*entry) {
+	for i, s := range slices.Backward(steps) {
+		e, back := before[i], step{key: s.key, vote: s.vote, record: s.record, removes: true}
+		if e != nil {
+			if back = (step{key: s.key, vote: e.vote, record: e.record}); e.record != nil {
+				back.sealed = b.sealRecord(e.record)
+			}
+		}
+		w := back.write()
+		if e != nil {
+			w.Life = max(w.Life-time.Since(e.made), time.Second)
+		}
+		if b.all[s.key] != e {
+			b.applyAs(&back, w)
+		}
+		b.archive.SaveLater(register, w)
 	}
+}
+
+// apply shares a step with all pods, and updates its campaign. The result is Counted, Failed or Full.
+func (b *book) apply(s *step) Result { return b.applyAs(s, s.write()) }
+
+func (b *book) applyAs(s *step, w Write) Result {
 	e := &entry{key: s.key, vote: s.vote, record: s.record, made: time.Now(), sum: maphash.Bytes(sums, w.Value)}
-	switch {
-	case result != Counted:
-		return result
+	switch err := b.registers.Save(context.Background(), register, s.key, w.Value, w.Life); {
+	case errors.Is(err, cluster.ErrNoRoom):
+		return Full
+	case err != nil:
+		return Failed
 	case s.removes:
 		b.remove(s.key)
 	default:
 		if s.record != nil {
-			s.record.ID = idOf(s.key)
+			s.record.ID, e.made = idOf(s.key), s.record.Time
 		}
 		b.enter(e)
 	}
 	for _, id := range e.campaigns() {
 		b.settle(id)
-	}
-	return Counted
-}
-
-// save writes a vote's register, or deletes it if octets is empty. It returns Counted, Full or Failed.
-func (b *book) save(key voteKey, octets []byte, life time.Duration) Result {
-	switch err := b.registers.Save(context.Background(), register, key, octets, life); {
-	case errors.Is(err, cluster.ErrNoRoom):
-		return Full
-	case err != nil:
-		return Failed
 	}
 	return Counted
 }

@@ -7,17 +7,26 @@ import (
 	"time"
 
 	"sluice/fingerprint"
+	"sluice/internal/cluster/journal"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/cluster/persist"
 )
 
+// followed says how far a book has read the registers.
+type followed struct {
+	position   journal.Position
+	keys       *[]Keys          // with which records were opened
+	unreadable map[voteKey]bool // of a newer version, or under another secret; they take room too
+}
+
 // follow updates the catalogue from the votes of all pods, until ctx ends.
-func (b *book) follow(ctx context.Context) {
+func (d *Desk) follow(ctx context.Context) {
 	expire := time.NewTicker(expireEvery)
 	defer expire.Stop()
 	for {
-		changed := b.registers.Changed(register)
-		b.Renew()
+		changed := d.registers.Changed(register)
+		d.Renew()
+		d.makeRoom(ctx, lateShare, nil)
 		if !pace.Sleep(ctx, renewEvery) { // collects further changes
 			return
 		}
@@ -30,43 +39,77 @@ func (b *book) follow(ctx context.Context) {
 	}
 }
 
-// Renew reads all votes, and updates the campaigns whose votes have changed. If the votes cannot
-// be read, all stays as it is.
+// Renew reads the votes and records that have changed, and updates their campaigns. That takes little time, unless the
+// memory cannot tell which these are. If they cannot be read, all stays as it is.
 func (b *book) Renew() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	f := &b.followed
+	if keys := b.keys.Load(); keys != f.keys { // further records may open now
+		f.keys, f.position = keys, nil
+	}
 	b.reading++
 	var fresh []*entry
+	unread := map[voteKey]bool{} // true: it has a value
 	now := time.Now()
-	err := b.registers.ReadAll(context.Background(), register, func(key voteKey, value []byte, left time.Duration) {
+	reading, err := b.registers.ReadSince(context.Background(), register, f.position, func(key voteKey, value []byte, left time.Duration) {
 		sum := maphash.Bytes(sums, value)
 		if e := b.all[key]; e != nil && e.sum == sum {
 			e.reading = b.reading
 		} else if r := b.openRecord(key, value); r != nil {
 			fresh = append(fresh, &entry{key: key, record: r, made: r.Time, sum: sum})
-		} else if v, err := parseVote(value); err == nil { // else a newer version wrote it
-			fresh = append(fresh, &entry{key: key, vote: v, made: now.Add(min(0, left-voteLife)), sum: sum})
+		} else if v, err := parseVote(value); err == nil {
+			fresh = append(fresh, &entry{key: key, vote: v, made: now.Add(min(0, left-lifeOf(v.Source))), sum: sum})
+		} else {
+			unread[key] = len(value) > 0
 		}
 	})
 	if err != nil && !persist.IsStale(err) {
 		return // the memory reports it, and signals a change when it works again
 	}
-	var changed []fingerprint.ID
-	slices.SortFunc(fresh, func(x, y *entry) int { return x.made.Compare(y.made) }) // as the index has them
-	for _, e := range fresh {
-		b.enter(e)
-		changed = append(changed, e.campaigns()...)
+	if f.position = reading.Next; reading.IsWhole {
+		f.unreadable, b.room.frozen = map[voteKey]bool{}, 0 // there may be many that this pod had not seen
 	}
-	for key, e := range b.all {
-		if e.reading != b.reading {
+	var changed []fingerprint.ID
+	remove := func(key voteKey) {
+		if e := b.all[key]; e != nil {
 			b.remove(key)
 			changed = append(changed, e.campaigns()...)
+		}
+	}
+	slices.SortFunc(fresh, func(x, y *entry) int { return x.made.Compare(y.made) }) // as the index has them
+	for _, e := range fresh {
+		if old := b.all[e.key]; old != nil {
+			changed = append(changed, old.campaigns()...)
+		}
+		b.enter(e)
+		delete(f.unreadable, e.key)
+		changed = append(changed, e.campaigns()...)
+	}
+	for key, hasValue := range unread {
+		remove(key)
+		if delete(f.unreadable, key); hasValue {
+			f.unreadable[key] = true
+		}
+	}
+	if reading.IsWhole {
+		for key, e := range b.all {
+			if e.reading != b.reading {
+				remove(key)
+			}
 		}
 	}
 	slices.Sort(changed)
 	for _, id := range slices.Compact(changed) {
 		b.settle(id)
 	}
+}
+
+func lifeOf(s source) time.Duration {
+	if s.isEvidence() {
+		return evidenceLife
+	}
+	return voteLife
 }
 
 var sums = maphash.MakeSeed()

@@ -3,9 +3,11 @@ package reports
 import (
 	"context"
 	"iter"
+	"math"
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/cluster/journal"
 	"sluice/internal/filter/origin"
 	"sluice/internal/filter/sender"
 )
@@ -20,11 +22,12 @@ var (
 	_ sender.Memory = (*cluster.Peer)(nil)
 )
 
-// A checkedMemory is a Memory that reports its failures.
+// A checkedMemory is a Memory that reports its failures, its changes and its room.
 type checkedMemory interface {
 	Memory
 	Save(ctx context.Context, kind byte, key [16]byte, value []byte, life time.Duration) error
-	ReadAll(ctx context.Context, kind byte, f func(key [16]byte, value []byte, left time.Duration)) error
+	ReadSince(ctx context.Context, kind byte, since journal.Position, f func(key [16]byte, value []byte, left time.Duration)) (journal.Reading, error)
+	ReportRoom() (room int, isRedisFull bool)
 }
 
 // A keyRing is a Memory with several secrets.
@@ -73,10 +76,13 @@ func (m plainMemory) Save(_ context.Context, kind byte, key [16]byte, value []by
 	return nil
 }
 
-// ReadAll does not know how long a value has left, and passes the longest life.
-func (m plainMemory) ReadAll(_ context.Context, kind byte, f func([16]byte, []byte, time.Duration)) error {
+// ReadSince reads all. It does not know how long a value has left, and passes the longest life.
+func (m plainMemory) ReadSince(_ context.Context, kind byte, _ journal.Position, f func([16]byte, []byte, time.Duration)) (journal.Reading, error) {
 	for key, value := range m.All(kind) {
 		f(key, value, voteLife)
 	}
-	return nil
+	return journal.Reading{IsWhole: true}, nil
 }
+
+// ReportRoom knows of no limit, so nothing gives way.
+func (plainMemory) ReportRoom() (int, bool) { return math.MaxInt / 2, false }

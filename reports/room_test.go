@@ -1,0 +1,296 @@
+package reports
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"sluice/cluster"
+	"sluice/fingerprint"
+	"sluice/internal/filter/reported"
+	"sluice/internal/testkit/smtptest"
+)
+
+// A roomyDesk keeps records, and numbers the messages that people report.
+type roomyDesk struct {
+	*Desk
+	t testing.TB
+}
+
+func newRoomyDesk(t testing.TB, m Memory, a Archive, now func() time.Time) roomyDesk {
+	c, err := fingerprint.New(fingerprint.Config{Memory: 64 << 20, Seed: testSeed, Now: now})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close() })
+	x := &reported.Index{Names: byDomain{}, Counts: cluster.New(cluster.Config{}), Now: now}
+	d := roomyDesk{New(Config{Memory: m, Catalogue: c, Seed: testSeed, Now: now, Archive: a, Records: x}), t}
+	d.Renew()
+	return d
+}
+
+// say reports a message for a user, or for an operator if that is "". It must count, and have its record.
+func (d roomyDesk) say(user string, message int, ham bool) *reported.Record {
+	d.t.Helper()
+	s := &reported.Submission{Gentle: user != ""}
+	r := Report{Ham: ham, ID: fmt.Sprint(message), Sketch: d.message(uint64(message)), Domain: "x.test", address: "news@x.test", traced: true, Submission: s}
+	if user != "" {
+		r.User, r.Tenant = user+"@y.test", "y.test"
+	}
+	_, _, result, err := d.Submit(context.Background(), r)
+	if err != nil || result != Counted && !(ham && result == Unknown) || s.Record == nil {
+		d.t.Errorf("message %d by %q: %s, %v, record %v", message, user, result, err, s.Record)
+		return &reported.Record{}
+	}
+	return s.Record
+}
+
+func (d roomyDesk) has(r *reported.Record) bool { return d.records.Get(r.ID) != nil }
+
+// checkWhole fails the test if a vote lacks its record, or a report of spam its vote.
+func (d roomyDesk) checkWhole() {
+	d.t.Helper()
+	for _, r := range d.records.List(reported.Scope{All: true}, nil, math.MaxInt32) {
+		if r.Bare || !r.Ham && len(d.votes[r.Campaigns[0]]) == 0 {
+			d.t.Fatalf("half a report: %+v", r)
+		}
+	}
+}
+
+func countRegisters(m Memory) int { return len(maps.Collect(m.All(register))) }
+
+// ticking returns a clock that shows another time whenever it is read.
+func ticking() func() time.Time {
+	var mu sync.Mutex
+	now := time.Now()
+	return func() time.Time {
+		mu.Lock()
+		defer mu.Unlock()
+		now = now.Add(time.Millisecond)
+		return now
+	}
+}
+
+func TestLargestReporterGivesWay(t *testing.T) {
+	m, a := cluster.New(cluster.Config{Memory: 1 << 20}), &testArchive{values: map[voteKey][]byte{}}
+	d, untaught := newRoomyDesk(t, m, a, ticking()), map[string]bool{}
+	d.Teach(func(_ context.Context, l Lesson) { untaught[l.ID] = l.Undo })
+	var stay, hers []*reported.Record
+	for n := range 70 {
+		stay = append(stay, d.say("", n, false))
+	}
+	for n := range 10 {
+		stay = append(stay, d.say("bob", 100+n, false))
+	}
+	for n := range 150 {
+		hers = append(hers, d.say("ann", 200+n, false))
+	}
+	stay = append(stay, d.say("cy", 500, true), d.say("", 501, true))
+	if i := slices.IndexFunc(stay, func(r *reported.Record) bool { return !d.has(r) }); i >= 0 {
+		t.Errorf("%+v has given way", stay[i])
+	}
+	first := slices.IndexFunc(hers, d.has)
+	for i, r := range hers {
+		if isGone := i < first; d.has(r) == isGone || untaught[r.Message] != isGone || (len(d.votes[r.Campaigns[0]]) == 0) != isGone {
+			t.Errorf("her report %d is there: %t, though the first one is %d", i, d.has(r), first)
+		}
+	}
+	room, _ := m.ReportRoom()
+	if used := countRegisters(m); used > room || used < room*9/10 || !maps.EqualFunc(maps.Collect(m.All(register)), a.values, bytes.Equal) {
+		t.Errorf("%d registers in a room of %d, and %d in the archive", used, room, len(a.values))
+	}
+	d.checkWhole()
+
+	d.Undo(t.Context(), hers[148].ID, hers[149].ID)
+	if d.say("ann", 600, false); !d.has(hers[first]) {
+		t.Error("an undo has freed no room")
+	}
+}
+
+func TestOperatorsGiveWayLast(t *testing.T) {
+	d := newRoomyDesk(t, cluster.New(cluster.Config{Memory: 1 << 20}), nil, ticking())
+	var theirs []*reported.Record
+	for n := range 128 {
+		theirs = append(theirs, d.say("", n, false))
+	}
+	if r := d.say("ann", 200, false); !d.has(r) || d.has(theirs[0]) || !d.has(theirs[1]) {
+		t.Errorf("hers, the first and the second of operators: %t, %t, %t", d.has(r), d.has(theirs[0]), d.has(theirs[1]))
+	}
+	s := &reported.Submission{Neutral: true, Gentle: true, Staff: "help", Domain: "y.test"}
+	if _, _, result, _ := d.Submit(t.Context(), Report{ID: "seen", User: "help", Tenant: "y.test", Submission: s}); result != Counted || !d.has(s.Record) || !d.has(theirs[1]) {
+		t.Errorf("a review: %s", result)
+	}
+}
+
+func TestChooseClaims(t *testing.T) {
+	var all []claim
+	add := func(class claimClass, holder string, n int) {
+		for range n {
+			all = append(all, claim{key: voteKey{byte(len(all))}, class: class, holder: holder, made: int64(len(all)), size: 1})
+		}
+	}
+	add(ofOperators, "", 2) // 0 and 1
+	add(ofPeople, "a", 1)   // 2
+	add(ofPeople, "b", 3)   // 3 to 5
+	add(ofEvidence, "", 3)  // 6 to 8
+	add(ofReviews, "", 1)   // 9
+	var got []byte
+	for _, c := range chooseClaims(all, 9, 8) {
+		got = append(got, c.key[0])
+	}
+	if want := []byte{6, 3, 4, 2, 5, 7, 8, 9, 0}; !bytes.Equal(got, want) {
+		t.Errorf("they give way in the order %v, want %v", got, want)
+	}
+}
+
+func TestFullPodsAgree(t *testing.T) {
+	m, now := cluster.New(cluster.Config{Memory: 1 << 20}), ticking()
+	pods := []roomyDesk{newRoomyDesk(t, m, nil, now), newRoomyDesk(t, m, nil, now)}
+	var running sync.WaitGroup
+	for i := range 4 {
+		running.Go(func() {
+			for n := range 150 {
+				pods[i%2].Renew()
+				pods[i%2].say(fmt.Sprint("u", n%40), 1000*i+n, false)
+			}
+		})
+	}
+	running.Wait()
+	room, _ := m.ReportRoom()
+	for _, d := range pods {
+		d.Renew()
+		d.checkWhole()
+		if used := countRegisters(m); len(d.all) != used || used > room+room/lateShare || used < room*9/10 {
+			t.Errorf("a pod has %d of %d registers, in a room of %d", len(d.all), used, room)
+		}
+	}
+}
+
+// A flood of evidence, or a store that has more than fits, leaves no room at all.
+func TestNotSpamWorksWithoutAnyRoom(t *testing.T) {
+	large, small := cluster.New(cluster.Config{}), cluster.New(cluster.Config{Memory: 1 << 20})
+	before := newRoomyDesk(t, large, nil, ticking())
+	for n := range uint64(400) {
+		before.learn(&evidence{source: byTrap, network: fmt.Sprint(n), sketch: before.message(n)})
+	}
+	for key, value := range large.All(register) {
+		small.Put(register, key, value, time.Hour)
+	}
+	small.Put(register, voteKey{}, []byte("refused"), time.Hour)
+	d := newRoomyDesk(t, small, nil, ticking())
+	if r := d.say("", 1000, true); !d.has(r) {
+		t.Error("it is not in force")
+	}
+	for n := range uint64(400) {
+		d.learn(&evidence{source: byTrap, network: fmt.Sprint(n), sketch: d.message(2000 + n)})
+	}
+	if err := small.Save(t.Context(), register, voteKey{}, []byte("x"), time.Hour); err != nil {
+		t.Errorf("evidence has taken all room: %v", err)
+	}
+}
+
+// A fillingRedis has no limit until a test says so.
+type fillingRedis struct {
+	*cluster.Peer
+	isFull bool
+}
+
+func (m *fillingRedis) ReportRoom() (int, bool) {
+	if m.isFull {
+		return 100, true
+	}
+	return math.MaxInt / 2, false
+}
+
+func TestReportsStopGrowingInAFullRedis(t *testing.T) {
+	m := &fillingRedis{Peer: cluster.New(cluster.Config{})}
+	d := newRoomyDesk(t, m, nil, ticking())
+	for n := range 1500 {
+		m.isFull = n >= 500
+		d.say(fmt.Sprint("u", n%50), n, false)
+	}
+	if used := countRegisters(m); used < 1000 || used > 1002+mostSpare {
+		t.Errorf("there were 1000 registers, and are %d", used)
+	}
+}
+
+// A tightMemory has only the methods of Memory, and room for so many values.
+type tightMemory struct {
+	Memory
+	room int
+}
+
+func (m tightMemory) Put(kind byte, key [16]byte, value []byte, life time.Duration) {
+	if _, has := m.Get(kind, key); has || countRegisters(m) < m.room {
+		m.Memory.Put(kind, key, value, life)
+	}
+}
+
+func TestRefusedReportLeavesNothing(t *testing.T) {
+	m, a := tightMemory{cluster.New(cluster.Config{}), 3}, &testArchive{values: map[voteKey][]byte{}}
+	d := newRoomyDesk(t, m, a, ticking())
+	d.say("ann", 1, false)
+	state := d.stateOf(d.message(1))
+	for _, r := range []Report{{Sketch: d.message(2), User: "bob@y.test", Tenant: "y.test"}, {Sketch: d.message(1), ID: "2"}} {
+		if _, _, result, _ := d.Submit(t.Context(), r); result != Full {
+			t.Errorf("with room for its vote only: %s", result)
+		}
+	}
+	if countRegisters(m) != 2 || !maps.EqualFunc(maps.Collect(m.All(register)), a.values, bytes.Equal) || d.stateOf(d.message(1)) != state {
+		t.Errorf("%d registers, and %d in the archive", countRegisters(m), len(a.values))
+	}
+}
+
+func TestRecordsOpenOnceTheirSecretIsAccepted(t *testing.T) {
+	old, m := cluster.New(cluster.Config{}), cluster.New(cluster.Config{Secrets: [][]byte{bytes.Repeat([]byte("n"), 32)}})
+	before := newRoomyDesk(t, old, nil, ticking())
+	r := before.say("ann", 1, false)
+	for key, value := range old.All(register) {
+		m.Put(register, key, value, time.Hour)
+	}
+	d := newRoomyDesk(t, m, nil, ticking())
+	if used, _ := d.measure(); d.has(r) || used != 2 {
+		t.Fatalf("it opens under another secret: %t; %d registers count", d.has(r), used)
+	}
+	d.Accept(*before.keys.Load()...)
+	if d.Renew(); !d.has(r) {
+		t.Error("it does not open")
+	}
+}
+
+// moveDaily lets each user move one message a day to Junk, for 60 days. It returns the reports in force at the end.
+func moveDaily(t testing.TB, memory, users int) int {
+	clock := noon()
+	m := cluster.New(cluster.Config{Memory: memory, Now: clock.now})
+	d, latest := newRoomyDesk(t, m, nil, clock.now), make([]*reported.Record, users)
+	for n := 0; n < 60*users && !t.Failed(); n++ {
+		if r := latest[n%users]; r != nil && !d.has(r) {
+			t.Fatalf("move %d has not lasted a day", n-users)
+		}
+		clock.Time = clock.Add(24 * time.Hour / time.Duration(users))
+		d.Renew()
+		latest[n%users] = d.say(fmt.Sprint("u", n%users), n, false)
+	}
+	d.checkWhole()
+	return countRegisters(m) / 2
+}
+
+func TestDailyMoves(t *testing.T) {
+	smtptest.Unraced(t, "there is one goroutine")
+	if kept := moveDaily(t, 2<<20, 5000/64); kept < 250 {
+		t.Errorf("%d reports are left", kept)
+	}
+}
+
+// BenchmarkDailyMoves is TestDailyMoves with 5,000 users and the default memory.
+func BenchmarkDailyMoves(b *testing.B) {
+	for b.Loop() {
+		b.ReportMetric(float64(moveDaily(b, 0, 5000)), "reports")
+	}
+}
