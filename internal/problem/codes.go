@@ -30,6 +30,7 @@ const (
 	FeedOld            Code = "feed_old"
 	RedisFailing       Code = "redis_failing"
 	RedisEvicting      Code = "redis_evicting"
+	MemoryShort        Code = "memory_short"
 	PodMissing         Code = "pod_missing"
 	PodNotReady        Code = "pod_not_ready"
 	ConfigInvalid      Code = "config_invalid"
@@ -95,6 +96,7 @@ var kinds = map[Code]struct {
 	FeedOld:            {Warning, 5 * time.Minute, "SluiceFeedOld"},
 	RedisFailing:       {Critical, 2 * time.Minute, "SluiceRedisFailing"},
 	RedisEvicting:      {Warning, 5 * time.Minute, ""},
+	MemoryShort:        {Warning, 15 * time.Minute, ""},
 	PodMissing:         {Warning, 5 * time.Minute, "SluicePodMissing"},
 	PodNotReady:        {Critical, 5 * time.Minute, ""},
 	ConfigInvalid:      {Warning, 5 * time.Minute, "SluiceReloadFailed"},

@@ -145,6 +145,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"suspensions", suspensions},
 		{"learning", learning},
 		{"evictions", watchEvictions(pod, phase)},
+		{"memory", watchMemory(pod, campaigns)},
 		{"notices", openNotices(mailer, p.status, pod, stores.keys, phase)},
 		{"summaries", openSummaries(mailer, p.status, pod, keeper, phase)},
 	}
