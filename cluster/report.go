@@ -21,11 +21,14 @@ const (
 	// reportShare is the number of bytes of Config.Memory for which there is room for one register of reports: 4 KiB.
 	// It takes a tenth of that.
 	reportShare = 4 << 10
-	// reportShard is the mean number of registers in a shard of a full table: 256, far below the size of a frame.
-	reportShard = 256
+	// reportExcess is how many times its room the table takes for a while: 16. Pods write at once, and others or the stores
+	// may have had more memory. Which reports give way can only be chosen among all of them.
+	reportExcess = 16
+	// reportShard is the mean number of registers in a shard of a full table: 64. With the excess, it fits into a frame.
+	reportShard = 64
 )
 
-// ReportRoom returns how many registers of reports the pods should keep. A quarter more fit, for pods that write at once.
+// ReportRoom returns how many registers of reports the pods should keep. More fit for a while.
 // With Redis there is no limit until that is full. It takes these registers even then, and they may stay as many as they are.
 func (p *Peer) ReportRoom() (room int, isRedisFull bool) {
 	if p.engine != nil && !engineOf(p).isFull() {
@@ -111,7 +114,7 @@ func (t *reportTable) update(now moment, key [16]byte, change func(r *register))
 		return true
 	}
 	if !had {
-		if t.countLocked(now) >= t.room+t.room/4 {
+		if most := reportExcess * t.room; t.used >= most && t.countLocked(now) >= most {
 			return false
 		}
 		t.used++

@@ -51,8 +51,8 @@ func TestReportsHaveTheirWholeRoom(t *testing.T) {
 	save := func(n int, value string) error {
 		return p.Save(t.Context(), reportKind, key(n), []byte(value), time.Hour)
 	}
-	most := room + room/4
-	for n := range 10 * most {
+	most := reportExcess * room
+	for n := range 3 * most {
 		if n >= most {
 			if err := save(n, "x"); !errors.Is(err, ErrNoRoom) {
 				t.Fatalf("register %d, with room for %d: %v", n, room, err)
