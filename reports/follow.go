@@ -14,9 +14,8 @@ import (
 
 // followed says how far a book has read the registers.
 type followed struct {
-	position   journal.Position
-	keys       *[]Keys          // with which records were opened
-	unreadable map[voteKey]bool // of a newer version, or under another secret; they take room too
+	position journal.Position
+	keys     *[]Keys // with which records were opened
 }
 
 // follow updates the catalogue from the votes of all pods, until ctx ends.
@@ -50,7 +49,7 @@ func (b *book) Renew() {
 	}
 	b.reading++
 	var fresh []*entry
-	unread := map[voteKey]bool{} // true: it has a value
+	var gone []voteKey
 	now := time.Now()
 	reading, err := b.registers.ReadSince(context.Background(), register, f.position, func(key voteKey, value []byte, left time.Duration) {
 		sum := maphash.Bytes(sums, value)
@@ -60,43 +59,36 @@ func (b *book) Renew() {
 			fresh = append(fresh, &entry{key: key, record: r, made: r.Time, sum: sum})
 		} else if v, err := parseVote(value); err == nil {
 			fresh = append(fresh, &entry{key: key, vote: v, made: now.Add(min(0, left-lifeOf(v.Source))), sum: sum})
-		} else {
-			unread[key] = len(value) > 0
+		} else { // or a newer version wrote it
+			gone = append(gone, key)
 		}
 	})
 	if err != nil && !persist.IsStale(err) {
 		return // the memory reports it, and signals a change when it works again
 	}
 	if f.position = reading.Next; reading.IsWhole {
-		f.unreadable, b.room.frozen = map[voteKey]bool{}, 0 // there may be many that this pod had not seen
+		b.room.frozen = 0 // there may be many that this pod had not seen
 	}
 	var changed []fingerprint.ID
-	remove := func(key voteKey) {
-		if e := b.all[key]; e != nil {
-			b.remove(key)
-			changed = append(changed, e.campaigns()...)
-		}
-	}
 	slices.SortFunc(fresh, func(x, y *entry) int { return x.made.Compare(y.made) }) // as the index has them
 	for _, e := range fresh {
 		if old := b.all[e.key]; old != nil {
 			changed = append(changed, old.campaigns()...)
 		}
 		b.enter(e)
-		delete(f.unreadable, e.key)
 		changed = append(changed, e.campaigns()...)
-	}
-	for key, hasValue := range unread {
-		remove(key)
-		if delete(f.unreadable, key); hasValue {
-			f.unreadable[key] = true
-		}
 	}
 	if reading.IsWhole {
 		for key, e := range b.all {
 			if e.reading != b.reading {
-				remove(key)
+				gone = append(gone, key)
 			}
+		}
+	}
+	for _, key := range gone {
+		if e := b.all[key]; e != nil {
+			b.remove(key)
+			changed = append(changed, e.campaigns()...)
 		}
 	}
 	slices.Sort(changed)

@@ -11,16 +11,18 @@ import (
 	"sluice/internal/filter/reported"
 )
 
-// All pods have the same room for votes and records, and a quarter more. So a report is written first, and then others
+// All pods have the same room for votes and records, and take more for a while. So a report is written first, and then others
 // give way to it. Which ones depends only on the registers: pods that are full at once remove the same.
 
 const (
 	// mostSpare is the largest number of registers that are freed ahead of need: 512, and at most a 64th of the room.
 	// Choosing them takes a look at all, and removing them one object in a store.
 	mostSpare = 512
+	// mostChosen is the largest number of reports that give way in one plan: 4,096, as messages may wait for that.
+	mostChosen = 4096
 	// A pod waits with making room for what others have written, as they do that themselves, until there is a 16th too much.
 	lateShare = 16
-	// floodShare is the excess from which there is no room for evidence: an 8th. The rest is for people.
+	// floodShare is the excess from which there is no room for evidence: an 8th. Then follow fails to make any.
 	floodShare = 8
 )
 
@@ -32,7 +34,7 @@ type room struct {
 
 // measure returns how many registers are in use, and how many may be.
 func (b *book) measure() (used, most int) {
-	used = len(b.all) + len(b.followed.unreadable)
+	used = len(b.all)
 	most, isRedisFull := b.registers.ReportRoom()
 	if !isRedisFull {
 		b.room.frozen = 0
@@ -195,7 +197,7 @@ func chooseClaims(all []claim, excess, room int) (chosen []claim) {
 	slices.SortFunc(turns, func(a, b turn) int { return cmp.Or(a.round-b.round, b.newer-a.newer, a.at-b.at) })
 	for _, t := range turns {
 		c := all[t.at]
-		if excess <= -min(room/64, mostSpare) || excess <= 0 && c.class == ofOperators {
+		if excess <= -min(room/64, mostSpare) || excess <= 0 && c.class == ofOperators || len(chosen) == mostChosen {
 			break
 		}
 		chosen, excess = append(chosen, c), excess-c.size

@@ -172,26 +172,42 @@ func TestFullPodsAgree(t *testing.T) {
 	}
 }
 
-// A flood of evidence, or a store that has more than fits, leaves no room at all.
-func TestNotSpamWorksWithoutAnyRoom(t *testing.T) {
-	large, small := cluster.New(cluster.Config{}), cluster.New(cluster.Config{Memory: 1 << 20})
+// The pods have had more memory, or Redis.
+func TestReportsGiveWayWholeToLessMemory(t *testing.T) {
+	secrets := [][]byte{make([]byte, 32)}
+	large, small := cluster.New(cluster.Config{Secrets: secrets}), cluster.New(cluster.Config{Secrets: secrets, Memory: 1 << 20})
 	before := newRoomyDesk(t, large, nil, ticking())
-	for n := range uint64(400) {
-		before.learn(&evidence{source: byTrap, network: fmt.Sprint(n), sketch: before.message(n)})
+	operators := before.say("", 0, false)
+	for n := range 1000 {
+		before.say(fmt.Sprint("u", n%40), 1+n, false)
 	}
 	for key, value := range large.All(register) {
 		small.Put(register, key, value, time.Hour)
 	}
-	small.Put(register, voteKey{}, []byte("refused"), time.Hour)
 	d := newRoomyDesk(t, small, nil, ticking())
-	if r := d.say("", 1000, true); !d.has(r) {
-		t.Error("it is not in force")
+	room, _ := small.ReportRoom()
+	if r := d.say("", 2000, true); !d.has(r) || !d.has(operators) || countRegisters(small) > room {
+		t.Errorf("not spam: %t; the operator's: %t; %d registers", d.has(r), d.has(operators), countRegisters(small))
 	}
-	for n := range uint64(400) {
+	d.checkWhole()
+}
+
+func TestEvidenceGivesWayToPeople(t *testing.T) {
+	m := cluster.New(cluster.Config{Memory: 1 << 20})
+	d := newRoomyDesk(t, m, nil, ticking())
+	room, _ := m.ReportRoom()
+	for n := range uint64(2 * room) {
 		d.learn(&evidence{source: byTrap, network: fmt.Sprint(n), sketch: d.message(2000 + n)})
 	}
-	if err := small.Save(t.Context(), register, voteKey{}, []byte("x"), time.Hour); err != nil {
-		t.Errorf("evidence has taken all room: %v", err)
+	if used := countRegisters(m); used > room+room/floodShare+1 {
+		t.Errorf("a flood takes %d registers of %d", used, room)
+	}
+	first := d.say("ann", 0, false)
+	for n := range room / 4 {
+		d.say("ann", 1+n, false)
+	}
+	if !d.has(first) || d.evidence < room/3 {
+		t.Errorf("her first report: %t; %d votes by evidence", d.has(first), d.evidence)
 	}
 }
 
@@ -255,8 +271,8 @@ func TestRecordsOpenOnceTheirSecretIsAccepted(t *testing.T) {
 		m.Put(register, key, value, time.Hour)
 	}
 	d := newRoomyDesk(t, m, nil, ticking())
-	if used, _ := d.measure(); d.has(r) || used != 2 {
-		t.Fatalf("it opens under another secret: %t; %d registers count", d.has(r), used)
+	if d.has(r) {
+		t.Fatal("it opens under another secret")
 	}
 	d.Accept(*before.keys.Load()...)
 	if d.Renew(); !d.has(r) {
