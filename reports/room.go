@@ -83,13 +83,10 @@ func (b *book) planRoom(kept *reported.Record) plan {
 		return p
 	}
 	for _, c := range chooseClaims(b.listClaims(kept), used-most, most) {
-		switch e := b.all[c.key]; {
-		case e.record != nil:
-			p.dropped = append(p.dropped, e.record)
-		case b.listed[idOf(c.key)] == c.key && b.records != nil: // its undo also ends what it has overruled
-			p.dropped = append(p.dropped, b.records.Get(idOf(c.key)))
-		default:
-			p.steps = append(p.steps, step{key: c.key, vote: e.vote, removes: true})
+		if id, e := idOf(c.key), b.all[c.key]; b.listed[id] == c.key {
+			p.dropped = append(p.dropped, b.records.Get(id))
+		} else { // evidence, or what is not in force
+			p.steps = append(p.steps, step{key: c.key, vote: e.vote, record: e.record, removes: true})
 		}
 	}
 	if b.planRemovals(&p, nil); len(p.steps) > 0 {
@@ -120,8 +117,7 @@ const (
 func (b *book) listClaims(kept *reported.Record) []claim {
 	type need struct {
 		campaign fingerprint.ID
-		voter    subject
-		ham      bool
+		link     voteLink
 	}
 	needed, all := make(map[need]bool, len(b.all)/2), make([]claim, 0, len(b.all)/2)
 	for key, e := range b.all {
@@ -130,7 +126,7 @@ func (b *book) listClaims(kept *reported.Record) []claim {
 			continue
 		}
 		for _, id := range r.Campaigns {
-			needed[need{id, r.Voter, r.Ham}] = true
+			needed[need{id, linkOf(r)}] = true
 		}
 		c := claim{key: key, made: r.Time.UnixMicro(), size: 1 + len(r.Campaigns)}
 		switch {
@@ -146,7 +142,7 @@ func (b *book) listClaims(kept *reported.Record) []claim {
 		all = append(all, c)
 	}
 	for key, e := range b.all {
-		if e.record != nil || needed[need{e.Campaign, e.Voter, e.Ham}] {
+		if links := e.links(); e.record != nil || needed[need{e.Campaign, links[0]}] || needed[need{e.Campaign, links[1]}] {
 			continue
 		}
 		c := claim{key: key, made: e.made.UnixMicro(), size: 1}
@@ -168,7 +164,7 @@ func (b *book) listClaims(kept *reported.Record) []claim {
 //	first  evidence beyond a third of the room, and reviews beyond an eighth
 //	then   reports of users and staff, always the oldest of whoever has most
 //	then   the other evidence and reviews, which would else go before the third report of each of many users
-//	last   reports of operators, and no more of them than must
+//	last   reports of operators, and only if the others have not been enough
 func chooseClaims(all []claim, excess, room int) (chosen []claim) {
 	slices.SortFunc(all, func(a, b claim) int {
 		if a.made != b.made {
@@ -195,9 +191,10 @@ func chooseClaims(all []claim, excess, room int) (chosen []claim) {
 		turns[at] = t
 	}
 	slices.SortFunc(turns, func(a, b turn) int { return cmp.Or(a.round-b.round, b.newer-a.newer, a.at-b.at) })
-	for _, t := range turns {
+	for i, t := range turns {
 		c := all[t.at]
-		if excess <= -min(room/64, mostSpare) || excess <= 0 && c.class == ofOperators || len(chosen) == mostChosen {
+		isSpared := c.class == ofOperators && excess <= 0 && i > 0 && chosen[i-1].class != ofOperators
+		if isSpared || excess <= -min(room/64, mostSpare) || i == mostChosen {
 			break
 		}
 		chosen, excess = append(chosen, c), excess-c.size

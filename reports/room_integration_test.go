@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"regexp"
+	"runtime"
 	"strconv"
 	"sync"
 	"testing"
@@ -43,10 +44,10 @@ func startRedisDesk(t testing.TB, r *smtptest.Redis) roomyDesk {
 	return newRoomyDesk(t, viewingPod{p, &persist.View{Remote: p}}, nil, time.Now)
 }
 
-// A moveCost is what a move costs with two pods, in bytes.
-type moveCost struct{ toRedis, fromRedis, inRedis int }
+// A moveCost is what a move costs with two pods, in bytes, and what each report takes.
+type moveCost struct{ toRedis, fromRedis, inRedis, inPod int }
 
-// measureMoves returns the cost of a move at each number of reports. Both pods catch up after it.
+// measureMoves returns the cost of a move at each number of reports. Both pods catch up after it, as follow does.
 func measureMoves(t testing.TB, sizes ...int) (costs []moveCost) {
 	const moves = 200
 	r := smtptest.StartRedis(t)
@@ -59,7 +60,7 @@ func measureMoves(t testing.TB, sizes ...int) (costs []moveCost) {
 		n, _ := strconv.Atoi(regexp.MustCompile(`(?m)^` + name + `:(\d+)`).FindStringSubmatch(r.Do("INFO"))[1])
 		return n
 	}
-	empty := info("used_memory")
+	empty, heap := info("used_memory"), smtptest.Heap()
 	for _, size := range sizes {
 		for made < size {
 			move()
@@ -74,7 +75,11 @@ func measureMoves(t testing.TB, sizes ...int) (costs []moveCost) {
 				t.Fatalf("the other pod lacks report %d", made)
 			}
 		}
-		costs = append(costs, moveCost{(info("total_net_input_bytes") - in) / moves, (info("total_net_output_bytes") - out) / moves, (info("used_memory") - empty) / made})
+		costs = append(costs, moveCost{
+			(info("total_net_input_bytes") - in) / moves, (info("total_net_output_bytes") - out) / moves,
+			(info("used_memory") - empty) / made, int(smtptest.Heap()-heap) / made / 2,
+		})
+		runtime.KeepAlive([]roomyDesk{here, there})
 	}
 	return costs
 }

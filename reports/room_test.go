@@ -29,7 +29,7 @@ func newRoomyDesk(t testing.TB, m Memory, a Archive, now func() time.Time) roomy
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
-	x := &reported.Index{Names: byDomain{}, Counts: cluster.New(cluster.Config{}), Now: now}
+	x := &reported.Index{Names: domainNames{}, Counts: cluster.New(cluster.Config{}), Now: now}
 	d := roomyDesk{New(Config{Memory: m, Catalogue: c, Seed: testSeed, Now: now, Archive: a, Records: x}), t}
 	d.Renew()
 	return d
@@ -119,12 +119,29 @@ func TestOperatorsGiveWayLast(t *testing.T) {
 	for n := range 128 {
 		theirs = append(theirs, d.say("", n, false))
 	}
-	if r := d.say("ann", 200, false); !d.has(r) || d.has(theirs[0]) || !d.has(theirs[1]) {
-		t.Errorf("hers, the first and the second of operators: %t, %t, %t", d.has(r), d.has(theirs[0]), d.has(theirs[1]))
+	if r := d.say("ann", 200, false); !d.has(r) || slices.IndexFunc(theirs, d.has) != 3 { // with the spare room
+		t.Errorf("hers: %t; the first of operators is %d", d.has(r), slices.IndexFunc(theirs, d.has))
+	}
+	for n := range 20 {
+		d.say("ann", 201+n, false)
 	}
 	s := &reported.Submission{Neutral: true, Gentle: true, Staff: "help", Domain: "y.test"}
-	if _, _, result, _ := d.Submit(t.Context(), Report{ID: "seen", User: "help", Tenant: "y.test", Submission: s}); result != Counted || !d.has(s.Record) || !d.has(theirs[1]) {
+	if _, _, result, _ := d.Submit(t.Context(), Report{ID: "seen", User: "help", Tenant: "y.test", Submission: s}); result != Counted || !d.has(s.Record) || !d.has(theirs[3]) {
 		t.Errorf("a review: %s", result)
+	}
+}
+
+// 0.4.0 ends a report by its vote alone.
+func TestRecordsWithoutVotesGiveWay(t *testing.T) {
+	m := cluster.New(cluster.Config{Memory: 1 << 20})
+	d := newRoomyDesk(t, m, nil, ticking())
+	for n := range 400 {
+		for key := range d.votes[d.say(fmt.Sprint("u", n%10), n, false).Campaigns[0]] {
+			m.Put(register, key, nil, 0)
+		}
+	}
+	if room, _ := m.ReportRoom(); countRegisters(m) > room {
+		t.Errorf("%d registers in a room of %d", countRegisters(m), room)
 	}
 }
 
@@ -156,7 +173,6 @@ func TestFullPodsAgree(t *testing.T) {
 	for i := range 4 {
 		running.Go(func() {
 			for n := range 150 {
-				pods[i%2].Renew()
 				pods[i%2].say(fmt.Sprint("u", n%40), 1000*i+n, false)
 			}
 		})
@@ -290,7 +306,6 @@ func moveDaily(t testing.TB, memory, users int) int {
 			t.Fatalf("move %d has not lasted a day", n-users)
 		}
 		clock.Time = clock.Add(24 * time.Hour / time.Duration(users))
-		d.Renew()
 		latest[n%users] = d.say(fmt.Sprint("u", n%users), n, false)
 	}
 	d.checkWhole()
