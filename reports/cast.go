@@ -38,7 +38,7 @@ type step struct {
 	record  *reported.Record // nil: it is about the vote
 	sealed  []byte           // the record
 	removes bool
-	adds    bool // the register is new, so another may be taken if there is no room
+	adds    bool // the register is new, so it needs room
 }
 
 func (s *step) write() Write {
