@@ -20,14 +20,6 @@ func (l *List) Of(host string) (k Kind) {
 	}
 }
 
-// IsShared reports whether anybody can get a mailbox in a domain. A nil List is the default one.
-func (l *List) IsShared(domain string) bool {
-	if l == nil {
-		l = Default()
-	}
-	return l.Of(domain)&Mailbox != 0
-}
-
 // Claimed returns the brand that text names, or "" if there is none or if domain belongs to a
 // brand.
 func (l *List) Claimed(text, domain string) string {

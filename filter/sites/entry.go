@@ -20,6 +20,9 @@ func (b *Builder) Add(entry string) error {
 	}
 	kind, known := kinds[word]
 	domains := splitDomains(rest)
+	if how, is := sharings[word]; is && len(domains) > 0 {
+		return b.addShared(how, domains)
+	}
 	if !known || len(domains) == 0 {
 		return ErrEntry
 	}

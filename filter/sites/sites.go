@@ -32,6 +32,7 @@ var kinds = map[string]Kind{"mailbox": Mailbox, "hosting": Hosting, "short": Sho
 // number of goroutines.
 type List struct {
 	kinds  map[string]Kind
+	shared map[string]sharing    // by domain, or by the address of a service
 	brands map[string][][]string // by the first word of a name: all words of each
 	owners map[string][]string   // the brands of each domain; without a dot: under any ending
 }
@@ -41,7 +42,7 @@ var builtIn string
 
 // Default returns the built-in list.
 var Default = sync.OnceValue(func() *List {
-	b := Builder{list: List{kinds: map[string]Kind{}, brands: map[string][][]string{}, owners: map[string][]string{}}}
+	b := Builder{list: List{kinds: map[string]Kind{}, shared: map[string]sharing{}, brands: map[string][][]string{}, owners: map[string][]string{}}}
 	if err := policy.ReadEntries(strings.NewReader(builtIn), b.Add); err != nil {
 		panic(err) // cannot happen: a test reads the file
 	}
@@ -54,7 +55,7 @@ type Builder struct{ list List }
 // NewBuilder returns a Builder with the entries of Default.
 func NewBuilder() *Builder {
 	d := Default()
-	return &Builder{List{maps.Clone(d.kinds), maps.Clone(d.brands), maps.Clone(d.owners)}}
+	return &Builder{List{maps.Clone(d.kinds), maps.Clone(d.shared), maps.Clone(d.brands), maps.Clone(d.owners)}}
 }
 
 // List returns the list. The Builder must not be used afterwards.
@@ -62,7 +63,7 @@ func (b *Builder) List() *List { return &b.list }
 
 // Errors of Add. They do not quote the entry.
 var (
-	ErrEntry  = errors.New(`want "brand NAME = DOMAIN ...", or one of mailbox, hosting, short, cheap, pictures and domains`)
+	ErrEntry  = errors.New(`want "brand NAME = DOMAIN ...", or one of mailbox, hosting, short, cheap, pictures, groups, customers, service and domains`)
 	ErrDomain = errors.New("not a domain; write it without http:// and a path")
 	ErrEnding = errors.New(`not a top-level domain; write "top" and not ".top"`)
 	ErrBrand  = errors.New("the name has no letter or digit")

@@ -174,3 +174,31 @@ func TestClaimedWithoutBlanks(t *testing.T) {
 		}
 	}
 }
+
+func TestSharing(t *testing.T) {
+	b := NewBuilder()
+	for _, entry := range []string{"groups lists.test", "customers desk.test", "service sign.test, Pay@bank.test"} {
+		if err := b.Add(entry); err != nil {
+			t.Fatal(entry, err)
+		}
+	}
+	for _, entry := range []string{"groups a@lists.test", "customers test", "service https://sign.test/", "service a@b@c.test", "service"} {
+		if b.Add(entry) == nil {
+			t.Errorf("%q is accepted", entry)
+		}
+	}
+	l := b.List()
+	if !l.IsShared("lists.test") || l.Of("lists.test") != 0 || l.IsShared("desk.test") || Default().IsShared("lists.test") {
+		t.Error("groups are not shared, or others are")
+	}
+	for host, want := range map[string]string{"a.b.desk.test": "b.desk.test", "desk.test": "", "a.mydesk.test": "", "a.myshopify.com": "a.myshopify.com"} {
+		if got := l.CustomerOf(host); got != want {
+			t.Errorf("the customer of %s is %q, want %q", host, got, want)
+		}
+	}
+	for name, want := range map[string]bool{"eu.sign.test": true, "a@sign.test": false, "pay@bank.test": true, "news@bank.test": false, "bank.test": false} {
+		if l.IsService(name) != want {
+			t.Errorf("%s is a service: %t", name, !want)
+		}
+	}
+}
