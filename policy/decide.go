@@ -146,12 +146,13 @@ type verdict struct {
 	least   Action // the most severe action that findings asked for, without soft mode
 
 	score  int64 // grains
-	leeway int64 // likewise
+	firm   int64 // likewise, without Finding.Leeway
 	top    int64 // the largest single score
 	topped *Finding
 
-	overlap overlap
-	guesses guesses // their points are not in score until addMild
+	overlap     overlap
+	firmOverlap overlap
+	guesses     guesses // their points are not in score until addMild
 }
 
 // A judge decides one Case.
@@ -322,9 +323,7 @@ func (d Disposition) lowered(to Disposition) Disposition {
 func (j judge) weigh(v *verdict, f *Finding, r *rule) {
 	n := v.guesses.add(f, f.grains(r), r.scored)
 	v.score += v.overlap.add(f, n)
-	if !r.scored { // the operator may mean it to reject
-		v.leeway += grains(f.Leeway)
-	}
+	v.firm += v.firmOverlap.add(f, n-j.leewayOf(f, r))
 	if n > v.top {
 		v.top, v.topped = n, f
 	}

@@ -73,10 +73,25 @@ func (j judge) limitMild(g guess, others int64) int64 {
 	return n
 }
 
+// RuleDemoted is the rule of a finding that a message has because its sender was reported. If it has a Detail, that
+// names a rule in the message's favour that was withheld, and Leeway has its points.
+const RuleDemoted = "reports.demoted"
+
+// leewayOf returns how many grains a message would have less, had nobody's report led to f.
+func (j judge) leewayOf(f *Finding, r *rule) int64 {
+	switch {
+	case f.Rule == RuleDemoted && f.Detail != "":
+		return -j.count(&Finding{Rule: f.Detail, Score: -f.Leeway})
+	case r.scored: // the operator may mean it to reject
+		return 0
+	}
+	return grains(f.Leeway)
+}
+
 // grantLeeway keeps a verdict's score below the threshold for rejection, if it needs points of Finding.Leeway to get there.
 func (j judge) grantLeeway(v *verdict) {
-	if reject := thresholdGrains(j.thresholds.reject); reject > 0 && v.score >= reject && v.score-v.leeway < reject {
-		v.score = max(v.score-v.leeway, reject-mildMargin)
+	if reject := thresholdGrains(j.thresholds.reject); reject > 0 && v.score >= reject && v.firm < reject {
+		v.score = max(v.firm, reject-mildMargin)
 	}
 }
 

@@ -90,3 +90,32 @@ func TestOnlyOneGuessCounts(t *testing.T) {
 		}
 	}
 }
+
+// Leeway spares a message only the points that it really has because of a report.
+func TestLeeway(t *testing.T) {
+	others := func(points float64) Finding { return Finding{Module: "dnsbl", Rule: "dnsbl.a", Score: points} }
+	lost := Finding{Module: "links", Rule: "text.stock", Score: 3, Leeway: 3}
+	withheld := Finding{Module: "replies", Rule: RuleDemoted, Detail: "replies.known", Leeway: 2}
+	engine := Finding{Module: "rspamd", Rule: "rspamd.score", Score: 16, Overlaps: true}
+	for name, c := range map[string]struct {
+		rules    map[string]RuleSetting
+		findings []Finding
+		score    float64
+	}{
+		"it needs them":                    {nil, []Finding{others(14), lost}, 14.9},
+		"it does not":                      {nil, []Finding{others(15), lost}, 18},
+		"another filter outweighs them":    {nil, []Finding{engine, lost}, 16},
+		"it lacks a finding in its favour": {nil, []Finding{others(16), withheld}, 14.9},
+		"which would not have been enough": {nil, []Finding{others(17), withheld}, 17},
+		"or counts less":                   {map[string]RuleSetting{"replies.known": {Score: new(-0.5)}}, []Finding{others(16), withheld}, 16},
+		"or more":                          {map[string]RuleSetting{"replies.known": {Score: new(-5.0)}}, []Finding{others(19), withheld}, 14.9},
+	} {
+		s, err := New(Settings{Level: Level{Thresholds: Thresholds{Tag: new(6.0), Reject: new(15.0)}, Rules: c.rules}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if d := s.Decide(&Case{Findings: c.findings}); d.Score != c.score {
+			t.Errorf("%s: %v points, want %v", name, d.Score, c.score)
+		}
+	}
+}
