@@ -6,8 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/internal/filter/origin"
 	"sluice/internal/filter/sender"
+	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/mime"
 )
@@ -27,25 +30,26 @@ type forwarded struct {
 	receipt string // of ReceiptField
 
 	from   [][]byte // the first two From fields
-	isList bool
+	header sender.Header
 }
 
-// listFields show that a message came through a mailing list. Spam has List-Unsubscribe too.
-var listFields = []string{"List-Id", "List-Post", "Mailing-List"}
-
-func isListField(name []byte) bool {
-	return slices.ContainsFunc(listFields, func(f string) bool { return len(name) == len(f) && bytes.EqualFold(name, []byte(f)) })
-}
-
-func (f *forwarded) readAuthor() string { return sender.Identify(sender.Facts{From: f.from}).Author }
-
-// findAddress returns the address in From if it is that of a proven sender, and not of a list. A reporter who changes it
-// only tags other mail for himself.
-func (f *forwarded) findAddress(proven string, shared *sites.List) string {
-	if author := f.readAuthor(); proven != "" && !f.isList && sender.NameOf(author, shared) == proven {
-		return author
+// findOrigin returns who has sent the message with a receipt. One of 0.5.0 or before does not tell all, so the header is
+// believed as far as it fits: a reporter who changes that only tags other mail for himself.
+func (f *forwarded) findOrigin(r *receipt, shared *sites.List) origin.Origin {
+	o := origin.Origin{ID: f.id, Name: r.Domain, Author: r.Writer}
+	if r.Relayed {
+		o.Name, o.Other = "", r.Domain
 	}
-	return ""
+	if r.told {
+		return o
+	}
+	from, _ := sender.Assume(f.from, &f.header, shared)
+	if r.Domain == "" || r.Domain != from.Name && r.Domain != filter.RegisteredDomain(policy.DomainOf(from.Author)) {
+		return origin.Origin{ID: f.id, Other: r.Domain}
+	}
+	o.Name, o.Other = from.Answerable()
+	o.Author = from.Writer()
+	return o
 }
 
 // note stores a field of the message's header.
@@ -57,8 +61,8 @@ func (f *forwarded) note(field mime.Field) {
 		f.receipt = value
 	case len(f.from) < 2 && bytes.EqualFold(field.Name, []byte("From")):
 		f.from = append(f.from, []byte(value))
-	case isListField(field.Name):
-		f.isList = true
+	default:
+		f.header.Take(field, nil)
 	}
 }
 
@@ -133,7 +137,7 @@ func (l *letter) Defect(*mime.Part, mime.Defect) {}
 // readForwarded reads the header of a message.
 func readForwarded(message []byte) *forwarded {
 	f := new(forwarded)
-	for _, name := range append([]string{"X-Sluice-Id", ReceiptField, "From"}, listFields...) {
+	for _, name := range append([]string{"X-Sluice-Id", ReceiptField, "From"}, sender.HeaderFields...) {
 		for _, value := range stream.HeaderValues(message, name) {
 			f.note(mime.Field{Name: []byte(name), Value: []byte(value)})
 		}

@@ -10,6 +10,7 @@ import (
 
 	"sluice/filter"
 	"sluice/fingerprint"
+	"sluice/internal/filter/sender"
 	"sluice/internal/mail/dnsname"
 	"sluice/internal/mail/mailaddr"
 	"sluice/stream/wire"
@@ -193,7 +194,9 @@ func (d *Desk) admit(f *forwarded, user string) (*Report, Result) {
 	if err != nil {
 		return nil, Forged // made by another version
 	}
-	return &Report{ID: f.id, Sketch: sketch, User: user, Tenant: r.Tenant, Domain: r.Domain, address: f.findAddress(r.Domain, nil), traced: true}, Counted
+	report := &Report{Sketch: sketch, User: user, Tenant: r.Tenant}
+	report.setOrigin(f.findOrigin(r, nil))
+	return report, Counted
 }
 
 // SenderOf returns the domain that authenticated a delivered message, as its receipt says, or "".
@@ -203,5 +206,5 @@ func (d *Desk) SenderOf(message []byte) string {
 	if err != nil {
 		return ""
 	}
-	return r.Domain
+	return sender.Carrier(r.Domain)
 }

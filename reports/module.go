@@ -3,7 +3,6 @@ package reports
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync"
 
 	"sluice/filter"
@@ -42,8 +41,6 @@ var (
 	_ filter.OutcomeObserver = (*Module)(nil)
 )
 
-const ruleDemoted = "reports.demoted"
-
 // Rules of the module.
 var Rules = catalog.Export[filter.Rules](catalog.Reports)
 
@@ -54,13 +51,20 @@ func (m *Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure
 
 // Open returns the scanner of a message, which collects the identities of the sender.
 func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
-	s := &scanner{module: m, envelope: e, channel: ch, identified: !m.Authenticates}
+	s := &scanner{module: m, envelope: e, channel: ch, identified: !m.Authenticates && !sender.IsPlaced(ch)}
 	m.open.Store(e, s)
-	s.from.Follow(ch)
+	reported.Matched.Subscribe(ch, func(all []fingerprint.Match) { s.matches = all })
+	if sender.IsPlaced(ch) {
+		sender.Placed.Subscribe(ch, func(p sender.Placing) {
+			s.placed, s.identified = p.Sender, true
+			s.noteDemotion(p)
+			s.conclude()
+		})
+		return s
+	}
+	s.header = new(sender.Header)
 	filter.Identities.Subscribe(ch, func(i filter.Identity) { s.identities = append(s.identities, i) })
 	filter.SignaturesVerified.Subscribe(ch, func(struct{}) { s.identified = true; s.conclude() })
-	reported.Matched.Subscribe(ch, func(all []fingerprint.Match) { s.matches = all })
-	sender.Placed.Subscribe(ch, s.noteDemotion)
 	return s
 }
 
@@ -82,12 +86,15 @@ type scanner struct {
 	module     *Module
 	envelope   *filter.Envelope
 	channel    *filter.Channel
-	identities []filter.Identity
-	identified bool // identities is complete
-	from       sender.Reader
-	isList     bool
+	identified bool // placed, or else identities, is complete
+	placed     sender.Sender
 	sketch     *fingerprint.Sketch
 	matches    []fingerprint.Match
+
+	// Only a chain without sender.Module needs these. Otherwise header is nil.
+	header     *sender.Header
+	from       sender.Reader
+	identities []filter.Identity
 }
 
 // conclude applies reports and adds the receipt, as soon as both the sketch and the sender are known.
@@ -97,6 +104,7 @@ func (s *scanner) conclude() {
 	}
 	from := s.identify(s.identities)
 	s.applyReports(from)
+	s.tagDisguised(from)
 	if s.module.Receipts && s.sketch.ID() != 0 {
 		s.seal(from)
 	}
@@ -104,8 +112,9 @@ func (s *scanner) conclude() {
 
 // seal adds the receipt to the message.
 func (s *scanner) seal(from sender.Sender) {
-	r := receipt{Domain: from.Proven()}
-	r.Sketch, _ = s.module.Desk.catalogue.ReportedFrom(s.sketch, r.Domain).AppendBinary(nil) // never fails
+	r := receipt{Writer: from.Writer(), told: true}
+	r.Domain, r.Relayed = nameOf(from)
+	r.Sketch, _ = s.module.Desk.catalogue.ReportedFrom(s.sketch, from.Proven()).AppendBinary(nil) // never fails
 	var to []string
 	for _, one := range s.envelope.Recipients {
 		to = append(to, addressOf(one.To))
@@ -120,16 +129,18 @@ var (
 )
 
 func (s *scanner) Field(p *filter.Part, f mime.Field) {
-	s.from.Take(p, f)
-	s.isList = s.isList || p.Parent == nil && isListField(f.Name)
+	if s.header != nil && p.Parent == nil && s.from.Take(p, f) == nil {
+		s.header.Take(f, s.envelope)
+	}
 }
 
+// identify returns the sender as he was placed or, if nothing does that, as identities show him.
 func (s *scanner) identify(identities []filter.Identity) sender.Sender {
-	from := sender.Identify(sender.Facts{Read: &s.from.From, Envelope: s.envelope, Identities: identities, Sites: s.module.Sites})
-	if name := from.Proven(); s.module.Shared != nil && name != "" && !strings.Contains(name, "@") && s.module.Shared(name) {
-		from.Name, from.Other = "", mailaddr.Lower(s.envelope.From.Local())+"@"+name
+	if s.header == nil {
+		return s.placed
 	}
-	return from
+	f := sender.Facts{Read: &s.from.From, Envelope: s.envelope, Identities: identities, Sites: s.module.Sites, Shared: s.module.Shared}
+	return f.Attribute(sender.Identify(f), s.header)
 }
 
 // Another module reads the content and makes the sketch.
@@ -157,7 +168,9 @@ func (m *Module) ObserveOutcome(session *filter.Session, e *filter.Envelope, o f
 	}
 	from := s.identify(o.Identities)
 	if slices.Contains(reportable, o.Verdict) {
-		m.Desk.origins.Add(origin.Origin{ID: e.ID, Name: from.Name, Other: from.Other, Author: s.findAddress(from)}, m.Desk.catalogue.ReportedFrom(s.sketch, from.Proven()))
+		known := origin.Origin{ID: e.ID, Author: from.Writer()}
+		known.Name, known.Other = from.Answerable()
+		m.Desk.origins.Add(known, m.Desk.catalogue.ReportedFrom(s.sketch, from.Proven()))
 		s.countHits(&o)
 	}
 	// Mail that the session has given up is no evidence: its fingerprint would be stored, though nobody has reported it.
@@ -165,7 +178,8 @@ func (m *Module) ObserveOutcome(session *filter.Session, e *filter.Envelope, o f
 		return
 	}
 	m.released(s, &o, from)
-	found := &evidence{source: byTrap, network: filter.CustomerNet(session.Address()).String(), domain: from.Proven(), sketch: s.sketch}
+	found := &evidence{source: byTrap, network: filter.CustomerNet(session.Address()).String(), sketch: s.sketch}
+	found.domain, _ = nameOf(from)
 	switch {
 	case m.trapped(e, &o):
 	case convicts(&o):
@@ -189,7 +203,8 @@ func (m *Module) released(s *scanner, o *filter.Outcome, from sender.Sender) {
 		if !r.Released || r.Verdict != "delivered" {
 			continue
 		}
-		report := Report{ID: s.envelope.ID, Ham: true, Implied: true, Sketch: s.sketch, User: addressOf(r.To), Domain: from.Proven(), address: s.findAddress(from), relayed: from.Name == ""}
+		report := Report{ID: s.envelope.ID, Ham: true, Implied: true, Sketch: s.sketch, User: addressOf(r.To), address: from.Writer()}
+		report.Domain, report.relayed = nameOf(from)
 		for i := range s.envelope.Recipients { // all have one tenant
 			report.Tenant = s.envelope.Recipients[i].Tenant()
 		}

@@ -7,6 +7,7 @@ import (
 	"sluice/filter/sites"
 	"sluice/fingerprint"
 	"sluice/internal/filter/origin"
+	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
 )
 
@@ -45,11 +46,10 @@ func (d *Desk) Recall(ctx context.Context, r *Report, id string) error {
 func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sites.List) (traced bool) {
 	r.message = &message
 	f := readForwarded(message[:min(len(message), mostHeader)])
-	if author := f.readAuthor(); author != "" {
-		r.author = sender.NameOf(author, shared)
-	}
+	claimed, ifLearned := sender.Assume(f.from, &f.header, shared)
+	r.author = claimed.Name
 	if receipt, err := d.receipts.open(f.id, f.receipt); err == nil {
-		r.ID, r.Domain, r.relayed, r.traced = f.id, receipt.Domain, receipt.Domain != r.author, true
+		r.setOrigin(f.findOrigin(receipt, shared))
 		r.judged = string(receipt.Sketch)
 	} else if f.id != "" {
 		if o, err := d.origins.Find(ctx, f.id); err == nil && o.Text == r.Sketch.ID() { // an id can be copied into another text
@@ -57,10 +57,11 @@ func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sit
 			r.judged = string(o.Sketch)
 		}
 	}
-	if r.Ham { // ending the tags for an address needs no proof
-		r.address = cmp.Or(r.address, f.readAuthor())
-	} else if !r.relayed {
-		r.address = cmp.Or(r.address, f.findAddress(r.Domain, shared))
+	if r.Ham && r.address == "" { // ending the tags for a writer needs no proof
+		r.address = cmp.Or(claimed.Writer(), claimed.Author)
+		if tag, _ := d.records.FindTag(reported.Message{Author: reported.Hide(ifLearned)}, r.User); tag != nil {
+			r.address = ifLearned
+		}
 	}
 	return r.traced
 }

@@ -36,8 +36,12 @@ const (
 // It identifies the message and its recipients, and is encrypted.
 type receipt struct {
 	Tenant string // of the recipients
-	Domain string // that authenticated the message; empty: none
+	Domain string // as in a Report
 	Sketch []byte // of the message, in binary form
+
+	told    bool // the next two are set, unlike in a receipt of 0.5.0 or before
+	Relayed bool
+	Writer  string // as sender.Sender.Writer
 
 	salt       [8]byte
 	recipients []recipientHash
@@ -46,6 +50,9 @@ type receipt struct {
 // A recipientHash replaces an address. 32 bits are enough, as reporters cannot choose their
 // address.
 type recipientHash [4]byte
+
+// writerMark ends the recipients of a receipt. It is no address.
+const writerMark = "writer 1"
 
 // hash returns the hash of one of an address's forms for this receipt.
 func (r *receipt) hash(form string) recipientHash {
@@ -87,7 +94,8 @@ func purposeOf(day uint16) string { return "receipts of day " + strconv.Itoa(int
 // the message's id, which is in the field X-Sluice-Id. Lines end in LF.
 //
 //	receipt: "v1", then in base64url: day u16, sealed (package seal)
-//	sealed:  id, tenant, domain and sketch, each with its length as u16; salt 8 octets; 4 octets for each recipient
+//	sealed:  id, tenant, domain and sketch, each with its length as u16; salt 8 octets; 4 octets for each recipient;
+//	         the hash of writerMark, 1 if relayed or else 0, and the writer. Earlier releases take these for recipients
 func (s *sealer) seal(id string, r receipt, to []string) string {
 	var plain []byte
 	for _, field := range []string{id, r.Tenant, r.Domain, string(r.Sketch)} {
@@ -104,6 +112,13 @@ func (s *sealer) seal(id string, r receipt, to []string) string {
 			one = r.hash(spelled)
 			plain = append(plain, one[:]...)
 		}
+	}
+	if r.told {
+		mark, relayed := r.hash(writerMark), byte(0)
+		if r.Relayed {
+			relayed = 1
+		}
+		plain = append(append(append(plain, mark[:]...), relayed), r.Writer...)
 	}
 	day := s.today()
 	sealed := append(binary.BigEndian.AppendUint16(nil, day), s.keys.Seal(purposeOf(day), plain)...)
@@ -160,7 +175,12 @@ func parseReceipt(id string, plain []byte) (*receipt, error) {
 	if len(plain) < len(r.salt) || string(fields[0]) != id {
 		return nil, errForged
 	}
-	for plain = plain[copy(r.salt[:], plain):]; len(plain) >= len(recipientHash{}); plain = plain[len(recipientHash{}):] {
+	plain = plain[copy(r.salt[:], plain):]
+	for mark := r.hash(writerMark); len(plain) >= len(mark); plain = plain[len(mark):] {
+		if rest := plain[len(mark):]; recipientHash(plain) == mark && len(rest) > 0 {
+			r.told, r.Relayed, r.Writer = true, rest[0] == 1, string(rest[1:])
+			break
+		}
 		r.recipients = append(r.recipients, recipientHash(plain))
 	}
 	return r, nil

@@ -24,7 +24,7 @@ type signer string
 func (signer) Name() string { return "signer" }
 
 func (s signer) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel) filter.Scanner {
-	filter.SignaturesVerified.Subscribe(ch, func(struct{}) { sender.Found.Publish(ch, sender.Sender{Name: string(s)}) })
+	filter.SignaturesVerified.Subscribe(ch, func(struct{}) { sender.Found.Publish(ch, sender.Sender{Author: "news@" + string(s), Name: string(s)}) })
 	return testimony{witness{{Method: "dkim", Domain: string(s), Result: "pass", Authenticates: true}}, ch}
 }
 
@@ -80,7 +80,7 @@ func (h host) write(domain, text string, o *filter.Outcome, tenants ...string) s
 	if o == nil {
 		o = &filter.Outcome{Verdict: "delivered"}
 		if strings.Contains(each[0], "fuzzy.") {
-			o.Tagged, o.Score, o.Threshold = true, 6.5, 6
+			o.Tagged, o.Score, o.Threshold, o.Findings = true, 6.5, 6, findings
 		}
 	}
 	o.Recipients = []filter.RecipientOutcome{{To: to[0].To, Verdict: o.Verdict}}

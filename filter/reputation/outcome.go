@@ -19,7 +19,7 @@ func (m Module) ObserveOutcome(s *filter.Session, e *filter.Envelope, o filter.O
 	if !m.comesFromProvider(o.Identities) {
 		subjects = m.clientSubjects(m.clientOf(s, from))
 	}
-	subjects = append(subjects, m.senderSubjects(from.Sender, o.Identities)...)
+	subjects = append(subjects, m.countedSubjects(from.Sender, o.Identities)...)
 	if len(subjects) == 0 {
 		return
 	}

@@ -176,29 +176,40 @@ func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 	return listener{}
 }
 
-// publishRest publishes the scores of the sender and the client, less the early part. Both have
-// counted the same messages. So if they agree, only the stronger one has an effect.
+// publishRest publishes the scores of the sender and the client, less the early part. What reports have added to them,
+// or taken from a good one, is leeway.
 func (m Module) publishRest(ch *filter.Channel, e *filter.Envelope, from sender.Placing, ofClient float64, identities []filter.Identity) {
 	unreported := m.scoreOfSender(m.senderSubjects(from.Sender, identities))
 	ofSender := unreported
 	if from.Standing == sender.Reported {
-		ofSender = m.scoreOfReported(from.Name, m.countReports(e, from.Name))
+		for _, name := range namesOf(from.Sender) {
+			ofSender = max(ofSender, m.scoreOfReported(name, m.countReports(e, name)))
+		}
 	} else if from.Name == "" || !m.OnlyKnown { // no standing says whether he was reported
 		ofSender = m.addReports(ofSender, from.Proven(), m.countReports(e, from.Proven()))
 	}
-	byReports := max(0, ofSender-max(0, unreported))
-	if m.OnlyKnown && from.Standing != sender.Familiar {
+	address, domain := m.combine(ofClient, ofSender, from.Standing)
+	addressBefore, domainBefore := m.combine(ofClient, unreported, from.Unreported)
+	m.publish(ch, address, 0, "address")
+	m.publish(ch, domain, rounded(max(0, domain-max(0, domainBefore))), "domain")
+	if good := min(0, addressBefore) + min(0, domainBefore); good < 0 && from.IsDemoted() {
+		ch.Publish(sender.Withheld(policy.Finding{Rule: ruleGood, Score: good}))
+	}
+}
+
+// combine returns the points for the client, less the early part, and those for the sender. Both have counted the same
+// messages. So if they agree, only the stronger one has an effect.
+func (m Module) combine(ofClient, ofSender float64, standing sender.Standing) (address, domain float64) {
+	if m.OnlyKnown && standing != sender.Familiar {
 		ofClient, ofSender = max(ofClient, 0), max(ofSender, 0)
 	}
-	published := m.early(ofClient)
-	switch {
+	switch published := m.early(ofClient); {
 	case ofClient*ofSender <= 0:
-		m.publish(ch, ofClient-published, 0, "address")
-		m.publish(ch, ofSender, byReports, "domain")
+		return ofClient - published, ofSender
 	case math.Abs(ofSender) > math.Abs(ofClient):
-		m.publish(ch, rounded(ofSender-published), byReports, "domain")
+		return 0, rounded(ofSender - published)
 	default:
-		m.publish(ch, ofClient-published, 0, "address")
+		return ofClient - published, 0
 	}
 }
 

@@ -1,6 +1,7 @@
 package reputation
 
 import (
+	"cmp"
 	"math"
 	"net/netip"
 	"slices"
@@ -160,5 +161,5 @@ func (m Module) subjectsOf(name string) []string {
 	if strings.Contains(name, "@") {
 		return []string{sender.NameOf(name, m.Sites)}
 	}
-	return []string{filter.RegisteredDomain(name)}
+	return []string{cmp.Or(sender.NameOf(name, m.Sites), filter.RegisteredDomain(name))}
 }

@@ -17,6 +17,7 @@ import (
 //	AS64500          its provider, if Providers are given
 //	example.test     a registered domain that authenticates mail
 //	bo@example.test  an address at a shared provider, which gives one to anybody
+//	(bo.test) @example.test  a service's customer, as sender.Sender.Account has him
 
 // clientSubjects returns the subjects of a client, the largest first, or none if its address is
 // exempt or hidden.
@@ -64,17 +65,44 @@ func (m Module) placeByIdentities(e *filter.Envelope, identities []filter.Identi
 // all who authenticate the message, each once.
 func (m Module) senderSubjects(from sender.Sender, identities []filter.Identity) (subjects []string) {
 	if from.Name != "" {
-		return []string{from.Name}
+		return namesOf(from)
 	}
 	if from.Other != "" {
 		subjects = append(subjects, from.Other)
 	}
 	for _, i := range identities {
-		if d := filter.RegisteredDomain(i.Domain); i.Authenticates && i.Method != "dmarc" && !m.Sites.IsShared(i.Domain) && !slices.Contains(subjects, d) {
-			subjects = append(subjects, d)
+		if !i.Authenticates || i.Method == "dmarc" {
+			continue
+		}
+		if name := sender.NameOf(i.Domain, m.Sites); name != "" && !slices.Contains(subjects, name) {
+			subjects = append(subjects, name)
 		}
 	}
 	return subjects
+}
+
+// namesOf returns the subjects whose past counts for an authenticated sender. Nobody sheds a bad one by a new customer
+// that only he claims, by a forwarder, or by the looks of a bounce.
+func namesOf(from sender.Sender) []string {
+	switch from.Role {
+	case sender.Learned, sender.PassedOn:
+		return []string{from.Account(), from.Name}
+	case sender.Bounce:
+		return []string{from.Name}
+	}
+	return []string{from.Account()}
+}
+
+// countedSubjects returns those of senderSubjects for which a message counts. What others pass on or return says
+// nothing about the owner of From.
+func (m Module) countedSubjects(from sender.Sender, identities []filter.Identity) []string {
+	switch from.Role {
+	case sender.Bounce:
+		return nil
+	case sender.PassedOn:
+		return []string{from.Account()}
+	}
+	return m.senderSubjects(from, identities)
 }
 
 // comesFromProvider reports whether the client is a server of a shared provider, by SPF. Such a

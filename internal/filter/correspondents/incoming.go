@@ -125,26 +125,41 @@ func IsExpected(r *filter.Run) bool {
 }
 
 func (a *arrival) presumeCorrespondent(from sender.Placing) {
-	a.eachCorrespondent(from, func(int, bool, bool) { presumed.Publish(a.channel, struct{}{}) })
+	if from.Standing != sender.Reported {
+		a.eachCorrespondent(from, func(int, bool, bool) { presumed.Publish(a.channel, struct{}{}) })
+	}
 }
 
 // findCorrespondent publishes the findings for recipients who have written to the message's sender.
 func (a *arrival) findCorrespondent(from sender.Placing) {
+	// Whoever has answered a spammer and then reported him does not want his mail.
+	withheld := from.Standing == sender.Reported
+	if withheld && from.Unreported == sender.Reported {
+		return
+	}
+	publish := func(i int, rule string) {
+		f := Rules.Finding(rule, "")
+		if withheld {
+			f = sender.Withheld(f)
+		}
+		a.channel.PublishAbout(i, f)
+	}
 	a.eachCorrespondent(from, func(i int, known, answer bool) {
 		if known {
-			a.channel.PublishAbout(i, Rules.Finding(ruleKnown, ""))
+			publish(i, ruleKnown)
 		}
 		if answer {
-			a.channel.PublishAbout(i, Rules.Finding(ruleAnswer, ""))
+			publish(i, ruleAnswer)
 		}
-		expected.Publish(a.channel, a.envelope.Recipients[i].To)
+		if !withheld {
+			expected.Publish(a.channel, a.envelope.Recipients[i].To)
+		}
 	})
 }
 
 // eachCorrespondent calls found for each recipient who has written to the address in From, or whom the message answers.
 func (a *arrival) eachCorrespondent(from sender.Placing, found func(i int, known, answer bool)) {
-	// Whoever has answered a spammer and then reported him does not want his mail.
-	if from.Name == "" || from.Author == "" || from.Standing == sender.Reported {
+	if from.Name == "" || from.Author == "" {
 		return
 	}
 	b, start, all := a.book, time.Now(), a.envelope.Recipients

@@ -27,9 +27,9 @@ const (
 // An Origin is what a report needs to know of a message. Calls and stores have it as JSON.
 type Origin struct {
 	ID     string         `json:"id,omitempty"`
-	Name   string         `json:"name,omitempty"` // as in sender.Sender
+	Name   string         `json:"name,omitempty"` // this and Other as from sender.Sender.Answerable
 	Other  string         `json:"other,omitempty"`
-	Author string         `json:"author,omitempty"` // likewise, but only if Name is set, and not of a mailing list
+	Author string         `json:"author,omitempty"` // as sender.Sender.Writer
 	Text   fingerprint.ID `json:"text"`             // of its sketch
 	Sketch []byte         `json:"sketch,omitempty"` // in binary form; nil: no longer kept
 }

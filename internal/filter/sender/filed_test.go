@@ -85,7 +85,7 @@ func TestFoldersOfOneTenantPushOutNothing(t *testing.T) {
 		t.Errorf("another tenant: %d, %v", n, err)
 	}
 	for _, name := range old {
-		if _, isNew, _ := k.lookUp("school", name); isNew {
+		if k.lookUp("school", Sender{Name: name}, nil).isNew {
 			t.Fatalf("%s is new again", name)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"sluice/filter"
+	"sluice/filter/sites"
 	"sluice/internal/filter/catalog"
 	"sluice/policy"
 	"sluice/stream/mime"
@@ -58,7 +59,8 @@ type Module struct {
 	Exempt []netip.Prefix // relays that are trusted
 	// Alone reports that no other module publishes on Found, so that this one must.
 	Alone bool
-	Known *Known // nil: nobody is known
+	Known *Known      // nil: nobody is known
+	Sites *sites.List // nil: sites.Default
 }
 
 var (
@@ -74,13 +76,20 @@ func (Module) Name() string { return "sender" }
 func (m Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure: policy.Open} }
 
 func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
+	sc := &scanner{module: m, channel: ch, envelope: e, peer: s.Address(), relayed: filter.Within(m.Exempt, s.Address())}
+	present.Subscribe(ch, func(struct{}) {})
+	filter.Identities.Subscribe(ch, func(i filter.Identity) {
+		if i.Method == "spf" {
+			sc.spf[0] = i
+		}
+	})
 	Found.Subscribe(ch, func(found Sender) {
 		var room [1]string // a transaction has one tenant, unless its domains have none
-		placing, newTo := m.place(found, e, room[:0])
+		placing, newTo := sc.place(found, room[:0])
 		warn(found, newTo, e, ch)
-		Placed.Publish(ch, m.vet(placing, e, ch))
+		Placed.Publish(ch, m.vet(placing, ch))
 	})
-	return &scanner{module: m, channel: ch, envelope: e, peer: s.Address(), relayed: filter.Within(m.Exempt, s.Address())}
+	return sc
 }
 
 // A scanner collects the fields of one message that say who sent it.
@@ -91,6 +100,8 @@ type scanner struct {
 	peer     netip.Addr
 	relayed  bool
 	from     Reader
+	header   Header
+	spf      [1]filter.Identity
 	received [][]byte
 }
 
@@ -101,8 +112,23 @@ func (s *scanner) Field(p *filter.Part, f mime.Field) {
 		read.Publish(s.channel, s.from.From)
 	case s.relayed && len(s.received) < mostHops && bytes.EqualFold(f.Name, []byte("Received")):
 		s.received = append(s.received, bytes.Clone(f.Value))
+	default:
+		s.header.Take(f, s.envelope)
 	}
 }
+
+// place returns the placing of a sender, with who is behind him, as Module.place does.
+func (s *scanner) place(found Sender, newTo tenants) (Placing, tenants) {
+	f := Facts{Read: &s.from.From, Envelope: s.envelope, Identities: s.spf[:], Sites: s.module.Sites}
+	found, claimed := f.attribute(found, &s.header)
+	return s.module.place(found, claimed, s.envelope, newTo)
+}
+
+// IsPlaced reports whether the Module is earlier in ch's chain, so that Placed has an event. Call it in Open.
+func IsPlaced(ch *filter.Channel) bool { return present.Wanted(ch) }
+
+// present has no events. The Module subscribes to it.
+var present = filter.NewTopic[struct{}]()
 
 func (s *scanner) Finish(context.Context) error {
 	topic := stated

@@ -21,7 +21,7 @@ type Reports interface {
 	CountReports(tenant, name string) float32
 }
 
-// Known decides which senders are known, by their Name. Only their mail counts as good mail: most
+// Known decides which senders are known, by their Account. Only their mail counts as good mail: most
 // spam is authenticated too, and some is delivered.
 //
 // People decide first: the latest release or report of the tenant, or of an operator. Without one,
@@ -66,48 +66,103 @@ func (k *Known) Is(tenant, name string) bool { return k.Standing(tenant, name) =
 // Standing returns a sender's standing with a tenant, named as by filter.Recipient.Tenant. While
 // Redis does not answer, everybody is a Stranger.
 func (k *Known) Standing(tenant, name string) Standing {
-	standing, _, _ := k.lookUp(tenant, name)
-	return standing
+	return k.lookUp(tenant, Sender{Name: name}, nil).standing
 }
 
-// The labels that lookUp asks for, in their order.
+// The labels of a name that lookUp asks for, in their order.
 const ofTenant, ofOperator, first, stop, pardon, filed, filedForAll, firstHere, written = 0, 1, 2, 3, 4, 5, 6, 7, 8
 
-// lookUp returns a sender's standing, and whether he is new to the tenant. He is until After has passed since his
-// first clean message to it, or somebody of it has written to him, vouched for him or filed his mail. While Redis
-// does not answer, nobody is new. forfeited is as in a Placing.
-func (k *Known) lookUp(tenant, name string) (standing Standing, isNew bool, forfeited float64) {
-	if k == nil || name == "" {
-		return Stranger, false, 0
+// A status is what a tenant knows of a sender.
+type status struct {
+	standing   Standing
+	unreported Standing // what that would be without the records of reports
+	vouched    bool     // people have made him known
+	stopped    bool
+	// isNew holds until After has passed since his first clean message to the tenant, or somebody of it has written to
+	// him, vouched for him or filed his mail. While Redis does not answer, nobody is new.
+	isNew bool
+}
+
+// lookUp returns the status of a sender, in one question to the Memory. If w is not nil, it fills that in, and takes the
+// sender for the customer if w shows a service.
+func (k *Known) lookUp(tenant string, s Sender, w *witness) status {
+	if k == nil || s.Name == "" {
+		return status{}
 	}
-	subjects := [...][]byte{
-		opinionOf(tenant, name), opinionOf("", name), subjectOf("seen", name), subjectOf("stopped", name), subjectOf("pardoned", name),
-		subjectOf(filedBy(tenant), name), subjectOf(filedBy(""), name), subjectOf(metBy(tenant), name), nil,
+	account := ""
+	if w != nil {
+		account = s.asLearned(w.claim).Account()
+	} else if s.For != "" {
+		account = s.Account()
 	}
-	asked := subjects[:written]
-	if k.Relays {
-		asked = append(asked, subjectOf(writtenBy(tenant), name))
+	asked := k.appendSubjects(make([][]byte, 0, written+1), tenant, s.Name)
+	n := len(asked)
+	if account != "" {
+		asked = k.appendSubjects(asked, tenant, account)
+	}
+	if w != nil {
+		asked = append(asked, w.subjects()...)
 	}
 	values, ages := k.Memory.Labels(asked...)
-	unreported := k.standingBy(values, ages)
+	if w != nil {
+		if w.read(values[2*n:]); !w.isService {
+			account = ""
+		}
+	}
+	own := k.readStatus(tenant, s.Name, values[:n], ages[:n])
+	switch {
+	case s.Role == Bounce: // or it would have the advantages of a known sender, and nothing could end them
+		own.vouched, own.unreported = false, Stranger
+		if own.standing == Familiar {
+			own.standing = Stranger
+		}
+		return own
+	case account == "":
+		return own
+	}
+	behind := k.readStatus(tenant, account, values[n:2*n], ages[n:2*n])
+	if s.Role == PassedOn {
+		return behind.inherit(own)
+	}
+	return behind
+}
+
+// inherit returns the status of mail that was passed on, given that of its author.
+func (s status) inherit(author status) status {
+	if s.unreported == Stranger && !s.stopped {
+		s.unreported = author.unreported
+	}
+	if s.standing == Stranger && !s.stopped || author.standing == Reported && !s.vouched {
+		s.standing, s.vouched = author.standing, author.vouched
+	}
+	s.isNew = s.isNew && author.isNew
+	return s
+}
+
+func (k *Known) appendSubjects(all [][]byte, tenant, name string) [][]byte {
+	all = append(all,
+		opinionOf(tenant, name), opinionOf("", name), subjectOf("seen", name), subjectOf("stopped", name), subjectOf("pardoned", name),
+		subjectOf(filedBy(tenant), name), subjectOf(filedBy(""), name), subjectOf(metBy(tenant), name))
+	if k.Relays {
+		all = append(all, subjectOf(writtenBy(tenant), name))
+	}
+	return all
+}
+
+// readStatus returns what the labels of a name say, with the records of reports.
+func (k *Known) readStatus(tenant, name string, values []byte, ages []time.Duration) (s status) {
+	s.unreported, s.stopped = k.standingBy(values, ages), values[stop] == stopped
 	k.addReports(tenant, name, values, ages)
 	acquainted := values[firstHere] == met && ages[firstHere] >= k.After || values[ofTenant] == vouched ||
 		values[filed] == seen || k.Relays && values[written] == seen
-	if standing = k.standingBy(values, ages); standing == Reported && unreported == Familiar {
-		forfeited = knownAdvantage
-	}
-	if standing == Reported && unreported != Reported && k.Relays && values[written] == seen {
-		forfeited += replyAdvantage
-	}
-	return standing, !acquainted && ages[firstHere] >= 0, forfeited
+	s.standing, s.isNew = k.standingBy(values, ages), !acquainted && ages[firstHere] >= 0
+	s.vouched = s.standing == Familiar && (values[ofTenant] == vouched || values[ofOperator] == vouched)
+	return s
 }
 
-const (
-	// knownAdvantage is what a known sender can gain: 10 points, by a good reputation, a good learned score and excuses
-	// for the wording of his mail. A correspondent's answer gains replyAdvantage.
-	knownAdvantage = 10
-	replyAdvantage = 4
-)
+// knownAdvantage is the most that a known sender can gain: 10 points, by a good reputation, a good learned score and excuses
+// for the wording of his mail.
+const knownAdvantage = 10
 
 // addReports replaces the labels of opinions where a report is newer.
 func (k *Known) addReports(tenant, name string, values []byte, ages []time.Duration) {

@@ -17,8 +17,8 @@ type Sender struct {
 	// Author is the address in From, in lower case and with A-labels, or "" if there is not exactly
 	// one. Anybody can write it.
 	Author string
-	// Name is whom to count and remember: the registered domain in From or, at a provider that gives
-	// anybody an address, the address without its +detail. It is "" unless From is authenticated.
+	// Name is the owner of From: its registered domain, a customer's name below that of a provider or, where
+	// anybody gets an address, the address without its +detail. It is "" unless From is authenticated.
 	Name string
 	// Proof is what proves Name: "dkim", "spf" or "".
 	Proof string
@@ -32,6 +32,14 @@ type Sender struct {
 	Client netip.Addr
 	// Outside reports that the message was authenticated, with whatever result, and did not begin in an exempt network.
 	Outside bool
+	// Freemail reports that Name is a mailbox of a provider.
+	Freemail bool
+
+	// Role and For say who is behind Name, and Collective that he stands for several people: a list, or the
+	// recipient's colleagues. They are set only in a Placing, and by Attribute.
+	Role       Role
+	For        string
+	Collective bool
 }
 
 // Proven returns Name, or else Other: somebody who answers for the message, or "".
@@ -45,6 +53,15 @@ type Facts struct {
 	Identities []filter.Identity
 	Client     netip.Addr
 	Sites      *sites.List // has the shared providers; nil: sites.Default
+	// Shared reports whether anybody can get an address in a domain that Sites lacks. May be nil.
+	Shared func(domain string) bool
+}
+
+func (f *Facts) sites() *sites.List {
+	if f.Sites == nil {
+		return sites.Default()
+	}
+	return f.Sites
 }
 
 // Identify returns the sender of a message.
@@ -63,7 +80,7 @@ func (f *Facts) identify(local, domain string) Sender {
 	}
 	if proof := f.findProof(domain); proof != "" {
 		if s.Name = f.name(local, domain); s.Name != "" {
-			s.Proof = proof
+			s.Proof, s.Freemail = proof, strings.Contains(s.Name, "@") && f.sites().Of(domain)&sites.Mailbox != 0
 			return s
 		}
 	}
@@ -82,12 +99,8 @@ func NameOf(address string, shared *sites.List) string {
 
 // name returns by what name local@domain is counted. It is "" for a shared provider as a whole.
 func (f *Facts) name(local, domain string) string {
-	list := f.Sites
-	if list == nil {
-		list = sites.Default()
-	}
-	if list.Of(domain)&sites.Mailbox == 0 {
-		return filter.RegisteredDomain(domain)
+	if owner := f.ownerOf(domain); !f.sites().IsShared(domain) && (f.Shared == nil || !f.Shared(owner)) {
+		return owner
 	}
 	if plus := strings.IndexByte(local, '+'); plus > 0 {
 		local = local[:plus] // its owner can make up any number of details
@@ -96,6 +109,21 @@ func (f *Facts) name(local, domain string) string {
 		return ""
 	}
 	return local + "@" + domain
+}
+
+// ownerOf returns the registered domain of a host, or the name that a provider has given to a customer below that.
+func (f *Facts) ownerOf(host string) string {
+	registered := filter.RegisteredDomain(host)
+	if customer := f.sites().CustomerOf(host); len(customer) > len(registered) {
+		return customer
+	}
+	return registered
+}
+
+// areNeighbours reports whether two hosts belong to different customers. DMARC takes those of one provider for one organisation.
+func (f *Facts) areNeighbours(a, b string) bool {
+	a, b = f.sites().CustomerOf(a), f.sites().CustomerOf(b)
+	return a != "" && b != "" && a != b
 }
 
 // methods authenticate a domain; the stronger comes first.
@@ -119,6 +147,10 @@ func (f *Facts) findProof(domain string) string {
 	for _, method := range methods {
 		for _, i := range f.Identities {
 			if i.Method != method || !i.Authenticates {
+				continue
+			}
+			if i.Domain != domain && f.areNeighbours(i.Domain, domain) {
+				passed = false
 				continue
 			}
 			if i.Domain == domain || filter.RegisteredDomain(i.Domain) == filter.RegisteredDomain(domain) {

@@ -37,7 +37,13 @@ func TestIdentify(t *testing.T) {
 		{"bo@shop.test", nil, Sender{Author: "bo@shop.test"}},
 		{"bo@shop.test, cy@shop.test", ids{passes("dkim", "shop.test")}, Sender{Other: "shop.test"}},
 		// At a shared provider the sender is the address in From, not the reverse-path.
-		{"Pest+1@gmail.com", ids{passes("dkim", "gmail.com")}, Sender{Author: "pest+1@gmail.com", Name: "pest@gmail.com", Proof: "dkim"}},
+		{"Pest+1@gmail.com", ids{passes("dkim", "gmail.com")}, Sender{Author: "pest+1@gmail.com", Name: "pest@gmail.com", Proof: "dkim", Freemail: true}},
+		{"Choir+x@googlegroups.com", ids{passes("dkim", "googlegroups.com")}, Sender{Author: "choir+x@googlegroups.com", Name: "choir@googlegroups.com", Proof: "dkim"}},
+		// Below a provider it is the customer's name, which the provider proves too, but no neighbour.
+		{"help@eu.acme.freshdesk.com", ids{passes("dkim", "freshdesk.com")}, Sender{Author: "help@eu.acme.freshdesk.com", Name: "acme.freshdesk.com", Proof: "dkim"}},
+		{"bo@firm.onmicrosoft.com", ids{passes("dkim", "pest.onmicrosoft.com"), passes("dmarc", "firm.onmicrosoft.com")}, Sender{Author: "bo@firm.onmicrosoft.com", Other: "pest.onmicrosoft.com"}},
+		{"bo@firm.onmicrosoft.com", ids{passes("dkim", "pest.onmicrosoft.com"), passes("spf", "firm.onmicrosoft.com")}, Sender{Author: "bo@firm.onmicrosoft.com", Name: "firm.onmicrosoft.com", Proof: "spf"}},
+		{"news@zendesk.com", ids{passes("dkim", "zendesk.com")}, Sender{Author: "news@zendesk.com", Name: "zendesk.com", Proof: "dkim"}},
 		{"bo@shop.test", ids{passes("spf", "gmail.com")}, Sender{Author: "bo@shop.test", Other: "ann@gmail.com"}},
 		{"bo@shop.test", ids{passes("dkim", "gmail.com")}, Sender{Author: "bo@shop.test"}},
 		{"bo@bank.test", ids{passes("spf", "evil.test"), failed("bank.test", "reject")}, Sender{Author: "bo@bank.test", Other: "evil.test", Forged: true}},

@@ -1,6 +1,7 @@
 package sender
 
 import (
+	"cmp"
 	"slices"
 
 	"sluice/filter"
@@ -13,8 +14,24 @@ type Placing struct {
 	Sender
 	Standing Standing // with the recipients' tenant
 	Doubted  bool     // he is a Stranger only because of Vetting
-	// Forfeited is how many points the message may have because reports have ended his standing.
-	Forfeited float64
+	// Unreported is the standing that he would have without reports. If he is Demoted, a module sets
+	// policy.Finding.Leeway to the points that this costs him.
+	Unreported Standing
+
+	vouched bool     // as in status
+	witness *witness // nil: the message claims no customer, or need not
+}
+
+// IsDemoted reports whether the sender would be a known one, had he not been reported.
+func (p Placing) IsDemoted() bool { return p.Unreported == Familiar && p.Standing != Familiar }
+
+var reportRules = catalog.Export[filter.Rules](catalog.Reports)
+
+// Withheld returns the finding that stands for one in a message's favour, which it lacks only because of reports.
+func Withheld(f policy.Finding) policy.Finding {
+	w := reportRules.Finding(policy.RuleDemoted, f.Rule)
+	w.Leeway = -f.Score
+	return w
 }
 
 // Placed has an event right after each one of Found. The Module looks the standing up once, so that
@@ -42,7 +59,7 @@ func IsSwayed(o *filter.Outcome) bool {
 }
 
 // Disliked has an event if a message has findings that follow from people's reports. These may be one tenant's
-// alone, and may be undone, so nothing is learned from what they stop.
+// alone, and may be undone, so nothing is learned from what only they stop.
 var Disliked = filter.NewKeptTopic[struct{}]()
 
 // BestFinding stands for the most that a message gains if its sender is known. No module publishes it.
@@ -55,8 +72,8 @@ func IsKnown(o filter.Outcome) bool {
 }
 
 // place returns the placing of a message, and newTo with the tenants to whom its sender is new. Recipients of
-// several tenants must agree on a standing.
-func (m Module) place(s Sender, e *filter.Envelope, newTo tenants) (Placing, tenants) {
+// several tenants must agree on a standing, and the first says whether a claim holds.
+func (m Module) place(s Sender, c claim, e *filter.Envelope, newTo tenants) (Placing, tenants) {
 	p := Placing{Sender: s}
 	var asked []string
 	for i := range e.Recipients {
@@ -64,44 +81,61 @@ func (m Module) place(s Sender, e *filter.Envelope, newTo tenants) (Placing, ten
 		if slices.Contains(asked, tenant) {
 			continue
 		}
-		standing, isNew, forfeited := m.Known.lookUp(tenant, s.Name)
-		p.Forfeited = max(p.Forfeited, forfeited)
-		if isNew {
+		var w *witness
+		if asked == nil && c.customer != "" && m.Known != nil {
+			w = &witness{claim: c, tenant: tenant, address: s.Author}
+			p.witness = w
+		}
+		found := m.Known.lookUp(tenant, p.Sender, w)
+		if w != nil && w.isService {
+			p.Sender = s.asLearned(c)
+		}
+		if found.isNew {
 			newTo = append(newTo, tenant)
 		}
-		if asked != nil && standing != p.Standing {
-			standing = Stranger
+		if asked != nil {
+			found.standing, found.unreported = agree(found.standing, p.Standing), agree(found.unreported, p.Unreported)
 		}
-		p.Standing, asked = standing, append(asked, tenant)
+		p.Standing, p.Unreported, p.vouched, asked = found.standing, found.unreported, p.vouched || found.vouched, append(asked, tenant)
 	}
 	return p, newTo
 }
 
+func agree(a, b Standing) Standing {
+	if a != b {
+		return Stranger
+	}
+	return a
+}
+
 // ObserveOutcome records whether an authenticated sender's message was clean, stopped or released.
 func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.Outcome) {
-	s, _ := Found.LastOfOutcome(o)
+	s, _ := Placed.LastOfOutcome(o)
 	if s.Name == "" {
 		return
 	}
-	released := false
+	account, released := s.Account(), false
 	for _, to := range o.Recipients {
 		at := slices.IndexFunc(e.Recipients, func(r filter.Recipient) bool { return to.Released && r.To.Same(to.To) })
 		if released = released || to.Released; at >= 0 && to.Verdict == "delivered" {
-			m.Known.Vouch(e.Recipients[at].Tenant(), s.Name)
+			m.Known.Vouch(e.Recipients[at].Tenant(), account)
 		}
 	}
 	clean, bad := Judge(&o)
 	// A tag by the tenant's own settings does not count: a rule that tags new senders would keep them new.
 	if s.Outside && o.Verdict == "delivered" && !bad && !isMarkedLocally(&o) && !IsSwayed(&o) && ownScore(&o) < doubtful {
-		m.meet(s.Name, e)
+		m.meet(cmp.Or(account, s.Name), e)
 	}
 	switch {
 	case released: // that counts for its tenant only
 	case IsSwayed(&o): // a model's word neither makes a sender known, nor keeps him from it
 	case clean:
-		m.Known.Seen(s.Name)
+		m.Known.Seen(account)
+		if s.witness != nil {
+			m.Known.testify(s.witness, s.Standing == Familiar)
+		}
 	case bad, o.Verdict == "held" && !bySettings(viewInCommon(&o)) && (o.Common == nil || IsSpared(&o)):
-		m.Known.Stopped(s.Name)
+		m.Known.Stopped(account)
 	}
 }
 
@@ -177,18 +211,37 @@ func bySettings(o *filter.Outcome) bool {
 	decides := func(local bool) bool {
 		return slices.ContainsFunc(o.Findings, func(f policy.Finding) bool { return f.Rule == o.Rule && (f.Local || f.Mild) == local })
 	}
+	r := catalog.Find(o.Rule)
+	_, disliked := Disliked.LastOfOutcome(*o)
+	if r.IsIn(catalog.Reports) || disliked && r.IsIn(catalog.Fuzzy) {
+		return unreportedScore(o, disliked) < leastBad
+	}
 	if o.Threshold == 0 && decides(true) && !decides(false) {
 		return true
 	}
-	r := catalog.Find(o.Rule)
-	if r.IsIn(catalog.Reputation, catalog.Reports, catalog.Lists, catalog.User, catalog.Wire) || r.IsFixed() || r.Has(catalog.Warns) {
+	if r.IsIn(catalog.Reputation, catalog.Lists, catalog.User, catalog.Wire) || r.IsFixed() || r.Has(catalog.Warns) {
 		return true
 	}
-	if _, is := Disliked.LastOfOutcome(*o); is && (o.Threshold > 0 || r.IsIn(catalog.Fuzzy)) {
-		return true
+	if p, _ := Placed.LastOfOutcome(*o); disliked || p.Standing == Reported || p.IsDemoted() {
+		return o.Threshold > 0 && unreportedScore(o, disliked) < leastBad // reports may have lifted it to a higher threshold
 	}
-	p, _ := Placed.LastOfOutcome(*o)
-	return o.Threshold > 0 && ownScore(o)-p.Forfeited < max(o.Threshold, leastBad)
+	return o.Threshold > 0 && ownScore(o) < max(o.Threshold, leastBad)
+}
+
+// unreportedScore is ownScore without what follows from reports or an operator's rules. Mail that is bad without them
+// counts against its sender: otherwise a report would spare him a bad reputation.
+func unreportedScore(o *filter.Outcome, disliked bool) float64 {
+	score := ownScore(o)
+	for _, f := range o.Findings {
+		switch r := catalog.Find(f.Rule); {
+		case !isOwn(f):
+		case disliked && r.IsIn(catalog.Fuzzy), r.IsIn(catalog.User):
+			score -= f.Score
+		default:
+			score -= f.Leeway
+		}
+	}
+	return score
 }
 
 // leastBad is the least score of a bad message, whatever the thresholds: 6, at which mail is tagged by default.
@@ -200,9 +253,13 @@ const leastBad = 6
 func ownScore(o *filter.Outcome) float64 {
 	score := o.Score
 	for _, f := range o.Findings {
-		if f.Module == "reputation" || f.Module == "replies" || f.Mild || f.Local || IsWarning(f) {
+		if !isOwn(f) {
 			score -= f.Score
 		}
 	}
 	return score
+}
+
+func isOwn(f policy.Finding) bool {
+	return f.Module != "reputation" && f.Module != "replies" && !f.Mild && !f.Local && !IsWarning(f)
 }

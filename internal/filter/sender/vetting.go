@@ -1,6 +1,10 @@
 package sender
 
-import "sluice/filter"
+import (
+	"slices"
+
+	"sluice/filter"
+)
 
 // A Vet asks whether a message looks like spam, before it makes its sender known.
 type Vet struct {
@@ -13,18 +17,26 @@ type Vet struct {
 var Vetting = filter.NewTopic[*Vet]()
 
 // vet returns a placing after Vetting has had its say. One message that passes is enough for 36 days.
-func (m Module) vet(p Placing, e *filter.Envelope, ch *filter.Channel) Placing {
-	if p.Standing != Familiar || !Vetting.Wanted(ch) {
+func (m Module) vet(p Placing, ch *filter.Channel) Placing {
+	if p.Standing != Familiar && p.Unreported != Familiar || !Vetting.Wanted(ch) {
 		return p
 	}
 	v := &Vet{Sender: p.Sender}
 	if Vetting.Publish(ch, v); !v.Doubted {
-		m.Known.Pass(p.Name)
+		m.Known.Pass(p.Account())
 		return p
 	}
-	subjects := [][]byte{subjectOf("passed", p.Name), opinionOf("", p.Name), opinionOf(e.Recipients[0].Tenant(), p.Name)}
-	if values, _ := m.Known.Memory.Labels(subjects...); values[0] != seen && values[1] != vouched && values[2] != vouched {
-		p.Standing, p.Doubted = Stranger, true
+	if p.vouched {
+		return p
+	}
+	subjects := [][]byte{subjectOf("passed", p.Account())}
+	if p.Role == PassedOn {
+		subjects = append(subjects, subjectOf("passed", p.Name))
+	}
+	if values, _ := m.Known.Memory.Labels(subjects...); !slices.Contains(values, seen) {
+		if p.Unreported = Stranger; p.Standing == Familiar {
+			p.Standing, p.Doubted = Stranger, true
+		}
 	}
 	return p
 }

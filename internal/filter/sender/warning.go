@@ -71,7 +71,7 @@ func ProvisionalFindings(r *filter.Run) []policy.Finding {
 func (s *scanner) Preview(context.Context) {
 	PlacedEarly.Publish(s.channel, Placing{Sender: s.identifyByHeader()})
 	Presumed.Subscribe(s.channel, func(p Presumption) {
-		placing, newTo := s.module.place(p.Sender, s.envelope, nil)
+		placing, newTo := s.place(p.Sender, nil)
 		PlacedEarly.Publish(s.channel, placing)
 		if rule := warningFor(p.Sender, newTo, s.envelope); rule != "" {
 			f := Rules.Finding(rule, "")

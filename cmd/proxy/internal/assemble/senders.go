@@ -23,7 +23,7 @@ func (b *builder) buildSender() []filter.Entry {
 	if b.outgoing {
 		return []filter.Entry{sender.Module{Alone: true}.Entry()}
 	}
-	return []filter.Entry{sender.Module{Exempt: b.Auth.Exempt, Alone: !b.authenticates(), Known: b.NewKnownSenders(b.Memory)}.Entry()}
+	return []filter.Entry{sender.Module{Exempt: b.Auth.Exempt, Alone: !b.authenticates(), Known: b.NewKnownSenders(b.Memory), Sites: b.KnownSites}.Entry()}
 }
 
 // buildLearned returns the module that scores by the model.
