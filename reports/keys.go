@@ -7,6 +7,7 @@ import (
 
 	"sluice/fingerprint"
 	"sluice/internal/filter/reported"
+	"sluice/internal/filter/sender"
 	"sluice/internal/mail/dnsname"
 	"sluice/store/seal"
 )
@@ -87,7 +88,7 @@ func (k Keys) hashed(by *ballot) (v vote) {
 		v.Tenant = k.subjectOf(ofTenant, by.tenant)
 	}
 	if by.domain != "" {
-		v.Owner = k.Seed.Owner(by.domain)
+		v.Owner = k.Seed.Owner(sender.Carrier(by.domain))
 	}
 	return v
 }
@@ -103,7 +104,7 @@ func (b *book) voteOn(id fingerprint.ID, by ballot) vote {
 		}
 	}
 	v := by.vote
-	from := by.domain
+	from := sender.Carrier(by.domain)
 	if by.Source == byRefusal {
 		from = "" // it may be forged
 	}

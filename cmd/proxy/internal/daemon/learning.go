@@ -104,6 +104,7 @@ func (t *teacher) runLearner(ctx context.Context) {
 // teachLearner passes a report, or evidence, to the learner.
 func (t *teacher) teachLearner(ctx context.Context, l reports.Lesson) {
 	conf := t.site.Config()
+	l.Name = sender.Carrier(l.Name)
 	switch {
 	case !conf.LearnsOnline():
 	case l.Evidence:
