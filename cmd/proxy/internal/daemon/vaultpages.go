@@ -55,12 +55,16 @@ func (rp *reporting) learnFromRelease(ctx context.Context, v *vault.Vault, e vau
 	if rp.setReporter(&report, e.Card.Mailbox) != nil {
 		return // not reached: the mailbox was a recipient
 	}
-	rp.site.Config().NewKnownSenders(rp.pod).Vouch(report.Tenant, rp.findProvenName(e))
+	name, recalled := rp.findProvenName(e), rp.campaigns != nil && rp.desk.Recall(ctx, &report, e.Card.Tracking) == nil
+	if recalled && name != "" {
+		name = report.Domain // it may be a service's customer
+	}
+	rp.site.Config().NewKnownSenders(rp.pod).Vouch(report.Tenant, name)
 	if rp.campaigns == nil {
 		return
 	}
 	var err error
-	if rp.desk.Recall(ctx, &report, e.Card.Tracking) != nil { // the pod that judged it has forgotten it
+	if !recalled { // the pod that judged it has forgotten it
 		err = rp.readStored(ctx, &report, v, e)
 	}
 	if err == nil {
