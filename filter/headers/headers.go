@@ -139,7 +139,7 @@ func (s *scanner) putOff(f policy.Finding) {
 	ch, sum := s.channel, s.traits
 	sum.WhenChecked(func(p traits.Proof) {
 		if !p.BelievesList() {
-			sum.Publish(ch, f)
+			sum.Publish(ch, traits.Forfeit(f, p.Unreported().BelievesList()))
 		}
 	})
 }
@@ -187,7 +187,7 @@ func (s *scanner) judgeRecipients() {
 	}
 	sum.WhenChecked(func(p traits.Proof) {
 		if !p.BelievesList() {
-			sum.PublishFor(ch, envelope, to, f, fits)
+			sum.PublishFor(ch, envelope, to, traits.Forfeit(f, p.Unreported().BelievesList()), fits)
 		}
 	})
 }

@@ -84,7 +84,7 @@ func (s *scanner) publishForStranger(rule int) {
 	ch, sum := s.ch, s.traits.sum
 	sum.WhenChecked(func(p sums.Proof) {
 		if !p.KnowsAuthor() {
-			sum.Publish(ch, Rules[rule].Finding(nil))
+			sum.Publish(ch, sums.Forfeit(Rules[rule].Finding(nil), p.Unreported().KnowsAuthor()))
 		}
 	})
 }

@@ -272,13 +272,14 @@ func (s *scanner) judgeTargets(plain bool) {
 	ch, sum, targets, short := s.ch, t.sum, t.targets, t.letters < muchText
 	listed, invites := t.listed, t.invites
 	sum.WhenChecked(func(p sums.Proof) {
+		byReport := listed && p.Unreported().BelievesList()
 		switch {
 		case listed && p.BelievesList(), slices.ContainsFunc(targets[:], p.ServesAuthor):
 		case invites && slices.ContainsFunc(targets[:], p.Authenticates): // a calendar service cannot sign for its user
 		case short && targets[1] == "":
-			sum.Publish(ch, Rules[lonePage].Finding(nil))
+			sum.Publish(ch, sums.Forfeit(Rules[lonePage].Finding(nil), byReport))
 		default:
-			sum.PublishTemplate(ch, Rules[elsewhere].Finding(nil), p)
+			sum.PublishTemplate(ch, sums.Forfeit(Rules[elsewhere].Finding(nil), byReport), p)
 		}
 		if plain && !p.BelievesAuthor() {
 			sum.Publish(ch, Rules[unencrypted].Finding(nil))

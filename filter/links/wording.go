@@ -73,19 +73,20 @@ func (s *scanner) judgeWording() {
 		inBulk = t.findWording(points) &^ (1<<pitch | 1<<opener)
 	}
 	ch, sum, answers := s.ch, t.sum, t.answers
-	sum.WhenChecked(func(p sums.Proof) {
+	choose := func(p sums.Proof) ruleSet {
 		found := found
 		if p.BelievesList() {
 			found = inBulk
 		}
 		switch {
 		case p.KnowsAuthor() && answers:
+			return 0
 		case p.KnowsAuthor():
-			publishWording(ch, sum, found&^forStrangers)
-		default:
-			publishWording(ch, sum, found)
+			return found &^ forStrangers
 		}
-	})
+		return found
+	}
+	sum.WhenChecked(func(p sums.Proof) { publishWording(ch, sum, choose(p), choose(p.Unreported())) })
 }
 
 // isDemand reports whether the text has the terms of a legal demand, and its writer shows to whom it goes and where replies go.
@@ -103,11 +104,20 @@ func (t *traits) countPoints() [phrases.Kinds]int {
 	return points
 }
 
-func publishWording(ch *filter.Channel, sum *sums.Sum, found ruleSet) {
+// publishWording publishes the first rule of each group that was found. unreported has those that would have been found
+// if nobody had reported the author.
+func publishWording(ch *filter.Channel, sum *sums.Sum, found, unreported ruleSet) {
 	for _, rules := range wordRules {
-		if i := slices.IndexFunc(rules, func(r int) bool { return found&(1<<r) != 0 }); i >= 0 {
-			sum.Publish(ch, Rules[rules[i]].Finding(nil))
+		i := slices.IndexFunc(rules, func(r int) bool { return found&(1<<r) != 0 })
+		if i < 0 {
+			continue
 		}
+		f := Rules[rules[i]].Finding(nil)
+		f.Leeway = f.Score
+		if i = slices.IndexFunc(rules, func(r int) bool { return unreported&(1<<r) != 0 }); i >= 0 {
+			f.Leeway -= Rules[rules[i]].Finding(nil).Score
+		}
+		sum.Publish(ch, f)
 	}
 }
 

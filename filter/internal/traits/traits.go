@@ -10,7 +10,6 @@ package traits
 import (
 	"math"
 	"slices"
-	"strings"
 	"sync"
 
 	"sluice/filter"
@@ -45,8 +44,8 @@ type Sum struct {
 	several bool   // they lead to others too
 
 	mu       sync.Mutex // guards what follows
-	all      float64
-	template float64
+	all      budget
+	template budget
 	expected bool  // a module authenticates the message
 	proof    Proof // what it has shown
 	waiting  []func(Proof)
@@ -99,13 +98,13 @@ func (s *Sum) addIdentity(i filter.Identity) {
 func (s *Sum) addStanding(p sender.Placing) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.proof.known = p.Standing == sender.Familiar
+	s.proof.known, s.proof.demoted = p.Standing == sender.Familiar, p.IsDemoted()
 }
 
 func (s *Sum) endWaiting(from sender.Sender) {
 	s.mu.Lock()
 	s.proof.checked, s.proof.author = true, from.Name != ""
-	s.proof.shared = strings.Contains(from.Name, "@")
+	s.proof.shared = from.Freemail
 	waiting, proof := s.waiting, s.proof
 	s.waiting = nil
 	s.mu.Unlock()
@@ -120,6 +119,7 @@ type Proof struct {
 	author  bool     // From is authenticated
 	shared  bool     // and is at a provider that gives anybody an address
 	known   bool     // and the recipients' tenant knows the author
+	demoted bool     // or would, had he not been reported
 	domains []string // registered domains that authenticate the message
 }
 
@@ -128,6 +128,20 @@ func (p Proof) BelievesAuthor() bool { return p.author || !p.checked }
 
 // KnowsAuthor reports whether From is authenticated, and is a known sender's.
 func (p Proof) KnowsAuthor() bool { return p.known }
+
+// Unreported returns what p would be if nobody had reported the author.
+func (p Proof) Unreported() Proof {
+	p.known = p.known || p.demoted
+	return p
+}
+
+// Forfeit returns f with all its points as leeway, if a message has it only because its author was reported.
+func Forfeit(f policy.Finding, byReport bool) policy.Finding {
+	if byReport {
+		f.Leeway = f.Score
+	}
+	return f
+}
 
 // BelievesList reports whether the fields of a list count: somebody answers for the message, or nothing
 // is checked. A freemail provider alone does not, as it runs no list.
@@ -165,11 +179,21 @@ func (s *Sum) WhenChecked(f func(Proof)) {
 // limit returns as many points as are left, in tenths: differences of floats are inexact.
 func limit(points, left float64) float64 { return min(points, math.Round(10*left)/10) }
 
+// A budget has the points that were given, and those that would have been without leeway.
+type budget struct{ all, firm float64 }
+
+// take limits f to what is left of most, and returns the budget after it.
+func (b budget) take(f *policy.Finding, most float64) budget {
+	firm := limit(f.Score-f.Leeway, most-b.firm)
+	f.Score = limit(f.Score, most-b.all)
+	f.Leeway = f.Score - firm
+	return budget{b.all + f.Score, b.firm + firm}
+}
+
 // Publish publishes a trait, with as many of its points as are left.
 func (s *Sum) Publish(ch *filter.Channel, f policy.Finding) {
 	s.mu.Lock()
-	f.Score = limit(f.Score, Most-s.all)
-	s.all += f.Score
+	s.all = s.all.take(&f, Most)
 	s.mu.Unlock()
 	ch.Publish(f)
 }
@@ -178,8 +202,7 @@ func (s *Sum) Publish(ch *filter.Channel, f policy.Finding) {
 func (s *Sum) PublishTemplate(ch *filter.Channel, f policy.Finding, p Proof) {
 	if p.BelievesAuthor() {
 		s.mu.Lock()
-		f.Score = limit(f.Score, MostForTemplate-s.template)
-		s.template += f.Score
+		s.template = s.template.take(&f, MostForTemplate)
 		s.mu.Unlock()
 	}
 	s.Publish(ch, f)
@@ -189,8 +212,8 @@ func (s *Sum) PublishTemplate(ch *filter.Channel, f policy.Finding, p Proof) {
 func (s *Sum) PublishFor(ch *filter.Channel, e *filter.Envelope, to string, f policy.Finding, fits func(address string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f.Score = limit(f.Score, Most-s.all)
+	after := s.all.take(&f, Most)
 	if ch.PublishFor(e, to, f, fits) {
-		s.all += f.Score
+		s.all = after
 	}
 }
