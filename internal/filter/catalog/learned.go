@@ -51,7 +51,7 @@ var LLM = Table{
 // Learned has the rules of the module learned.
 var Learned = Table{
 	{Name: "learned.score", Reason: likeKnownSpam, Text: "The message resembles the spam that the filter has learned from.",
-		Note: "It looks more like spam than nearly all of your good mail. Scores up to 5, or up to 7 once the model has proven itself: mostly by its words, as your examples and the starter model read them. 2 for a known sender. Never up to `reject`. With `learned.model`, 3 or 5."},
+		Note: "It looks more like spam than nearly all of your good mail. Scores up to 5, or up to 7 once the model has proven itself: mostly by its words, as your examples and the starter model read them. Up to 2 for a known sender. Never up to `reject`. With `learned.model`, 3 or 5."},
 	{Name: "learned.good", Reason: likeGoodMail, Text: "The message looks less like spam than most of your good mail.", Note: "Scores -2."},
 	ignoredFailure("learned.failed"),
 }
@@ -78,7 +78,8 @@ var Reports = Table{
 	{Name: "reports.staff", Force: policy.Tag, Class: policy.Sender, Local: true, Reason: staffReported,
 		Text: "Staff have reported a copy of this message as spam.", Note: "The detail is the report's id."},
 	{Name: "reports.demoted", Local: true, Reason: demoted,
-		Text: "The sender would be a known one, but its mail was reported. What it loses by that does not get the message rejected."},
+		Text: "The sender would be a known one, but its mail was reported. What it loses by that does not get the message rejected.",
+		Note: "A detail names a rule in the message's favour that it has lost."},
 	{Name: "reports.failed", Reason: unchecked, Flags: Failure, Text: "The module failed, so the message has no receipt, and no report tags it.",
 		Note: "Has no other effect unless you set a score or an action."},
 }

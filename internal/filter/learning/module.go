@@ -155,7 +155,7 @@ func (s *scanner) countPoints(m *model, sum float64) float64 {
 	case (known || s.placing.Doubted) && sum < m.edge:
 		return 0
 	case known:
-		return knownPoints
+		return min(m.temper(points, f, sum, &s.circumstances), knownPoints) // being known must not cost points
 	case s.placing.Doubted:
 		return min(m.temper(points, f, sum, &s.circumstances), doubtedPoints)
 	}

@@ -156,7 +156,7 @@ func (s *scanner) findExcuse() string {
 		return "its reader can unsubscribe"
 	case s.spread && (s.described.Home || s.described.Clickable > fewSites): // not by pictures and fonts alone
 		return "it links to many sites"
-	case from.Name != "" && slices.Contains(s.sites[:], from.Name):
+	case from.Name != "" && slices.Contains(s.sites[:], filter.RegisteredDomain(from.Name)):
 		return "it links to its authenticated sender"
 	case from.Name != "" && !strings.Contains(from.Name, "@") && s.sites[1] == "" && s.isRecipients(s.sites[0]):
 		return "it links only to the recipient's site, as a form does"
