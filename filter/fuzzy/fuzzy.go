@@ -77,7 +77,7 @@ func (m *Module) sites() *sites.List {
 }
 
 // IsShared reports whether anybody can get an address in a domain.
-func (m *Module) IsShared(domain string) bool { return m.sites().Of(domain)&sites.Mailbox != 0 }
+func (m *Module) IsShared(domain string) bool { return m.Sites.IsShared(domain) }
 
 // deadline is 5 s. The module only waits for auth, which has a shorter deadline.
 const deadline = 5 * time.Second

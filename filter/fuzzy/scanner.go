@@ -1,9 +1,13 @@
 package fuzzy
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"slices"
 	"sync"
+
+	"github.com/zeebo/xxh3"
 
 	"sluice/filter"
 	"sluice/filter/sites"
@@ -23,6 +27,9 @@ type scanner struct {
 	channel  *filter.Channel
 	builder  *fingerprint.Builder
 	from     sender.Reader
+	header   sender.Header
+	stamp    uint64       // a hash of Date and Message-ID
+	bounce   *bounce      // nil: the header has no sign of one
 	part     *filter.Part // of the last text
 	shown    bool         // most programs show that part
 	reading  int          // of that part; others are ignored
@@ -58,10 +65,24 @@ func (m *Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel)
 func (s *scanner) Write([]byte)                  {}
 func (s *scanner) PartData(*filter.Part, []byte) {}
 
-func (s *scanner) Field(p *filter.Part, f mime.Field) { s.from.Take(p, f) }
+func (s *scanner) Field(p *filter.Part, f mime.Field) {
+	switch {
+	case p.Parent != nil:
+		s.bounce.field(f)
+	case s.from.Take(p, f) != nil:
+	case bytes.EqualFold(f.Name, []byte("Date")), bytes.EqualFold(f.Name, []byte("Message-ID")):
+		s.stamp ^= xxh3.Hash(bytes.TrimSpace(f.Value))
+	default:
+		s.header.Take(f, nil)
+	}
+	if s.bounce == nil && p.Parent == nil && s.header.BounceSigns(&s.from.From) > 0 {
+		s.bounce = &bounce{sum: sha256.New()}
+	}
+}
 
 // OpenPart requests the hashes of files. Most pictures follow a text, and then do not count.
 func (s *scanner) OpenPart(p *filter.Part) {
+	s.bounce.open(p)
 	if isFile(p) && (!isPicture(p) || s.builder.NeedsPictures()) {
 		p.WantHash()
 	}
@@ -81,11 +102,15 @@ func (s *scanner) text(t filter.ShownText) {
 	if s.shown && t.Part.Reading == s.reading {
 		s.builder.Text(t.Text, t.Quoted)
 	}
+	if t.Part.Reading == s.reading {
+		s.bounce.text(t, s.shown)
+	}
 }
 
 // link adds a link. It omits the domain of a site where anybody can get a page, and ignores short
 // addresses, as their target is unknown.
 func (s *scanner) link(l filter.Link) {
+	s.bounce.link()
 	if l.Host != s.host {
 		s.host, s.kind = l.Host, s.module.sites().Of(l.Host)
 	}
@@ -139,7 +164,12 @@ func (s *scanner) identity(i filter.Identity) {
 func (s *scanner) IsReady() bool {
 	m := s.module
 	sketch := s.builder.Finish()
-	if s.sketch, s.matches = sketch, m.Catalogue.Lookup(sketch, nil); len(s.matches) > 0 {
+	s.matches = m.Catalogue.Lookup(sketch, nil) // also of a bounce, or known spam could pose as one
+	if s.bounce.isReal() {
+		sketch = s.bounce.sketch(m.Catalogue, s.stamp)
+		s.matches = append(m.Catalogue.Lookup(sketch, nil), s.matches...)
+	}
+	if s.sketch = sketch; len(s.matches) > 0 {
 		reported.Matched.Publish(s.channel, s.matches)
 	}
 	if m.Sketched != nil {
@@ -203,11 +233,22 @@ func (s *scanner) publishMatches(tenant, from string, publish func(policy.Findin
 		told[rule] = true
 		f := Rules.Finding(rule, m.ID.String())
 		if s.module.IsLocal != nil && s.module.IsLocal(m.ID) { // one user may be wrong
-			f.Leeway = f.Score
+			f.Leeway = f.Score - s.findFirmPoints(rule, from)
 		}
 		publish(f)
 	}
 	return told[ruleCampaign]
+}
+
+// findFirmPoints returns the points that a finding of a rule takes the place of: those of a campaign that counts for all.
+func (s *scanner) findFirmPoints(rule, from string) (points float64) {
+	for i := range s.matches {
+		m := &s.matches[i]
+		if other := ruleFor(m, from); (other == rule || other == rulePassage && rule == ruleSimilar) && !s.module.IsLocal(m.ID) {
+			points = max(points, Rules.Finding(other, "").Score)
+		}
+	}
+	return points
 }
 
 func (s *scanner) isLocal(id fingerprint.ID) bool {
