@@ -408,6 +408,7 @@ func TestReportSoftensNothing(t *testing.T) {
 func TestReportSparesNoReputation(t *testing.T) {
 	for points, want := range map[float64]bool{7: true, 20: true, 2: false} {
 		o := newOffice(t)
+		o.learnGood()
 		spam := mailing{from: "a@first.test", body: o.newText()}
 		o.junk(spam)
 		spam.from, spam.points = "a@second.test", points
