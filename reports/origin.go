@@ -57,6 +57,10 @@ func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sit
 			r.judged = string(o.Sketch)
 		}
 	}
+	if !r.traced && r.Domain != "" && r.Domain == claimed.Name { // the caller knows that From is true, as from the vault
+		r.Domain, r.relayed = nameOf(claimed)
+		r.address = claimed.Writer()
+	}
 	if r.Ham && r.address == "" { // ending the tags for a writer needs no proof
 		r.address = cmp.Or(claimed.Writer(), claimed.Author)
 		if tag, _ := d.records.FindTag(reported.Message{Author: reported.Hide(ifLearned)}, r.User); tag != nil {
