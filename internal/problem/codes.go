@@ -59,6 +59,7 @@ const (
 	EncryptionKey      Code = "encryption_key"
 	DigestsFailing     Code = "digests_failing"
 	DirectoryFailing   Code = "directory_failing"
+	MailboxInDoubt     Code = "mailbox_in_doubt"
 	SignOnFailing      Code = "sign_on_failing"
 	SenderSuspended    Code = "sender_suspended"
 	RejectionAppealed  Code = "rejection_appealed"
@@ -125,6 +126,7 @@ var kinds = map[Code]struct {
 	EncryptionKey:      {Warning, 5 * time.Minute, ""},
 	DigestsFailing:     {Warning, 15 * time.Minute, "SluiceDigestsFailing"},
 	DirectoryFailing:   {Warning, 30 * time.Minute, "SluiceDirectoryFailing"},
+	MailboxInDoubt:     {Warning, time.Hour, ""},
 	SignOnFailing:      {Warning, 2 * time.Hour, ""},
 	SenderSuspended:    {Warning, 0, ""},
 	RejectionAppealed:  {Warning, time.Minute, ""},

@@ -76,6 +76,7 @@ const maxListed = 10
 var forAdmins = map[problem.Code]problem.Problem{
 	problem.ServerDown:       {What: "One of your mail servers cannot be reached", Remedy: "Mail goes to your other servers, or waits with its senders."},
 	problem.DirectoryFailing: {What: "Your directory is not followed", Remedy: "The page Mailboxes says why."},
+	problem.MailboxInDoubt:   {What: "A mailbox may have a new holder", Remedy: "Say on the page Mailboxes whether it is the same person."},
 }
 
 // setProblems takes those of all that the reader may see.
