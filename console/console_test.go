@@ -32,6 +32,7 @@ func TestPagesAnswer(t *testing.T) {
 		{"settings", "/settings/ann@school.test", "Relaxed", [4]int{303, 200, 200, 200}},
 		{"factor", factorPath, "Your staff", [4]int{303, 404, 200, 200}},
 		{"rules", "/rules/tenant:school", "Protected names", [4]int{303, 404, 200, 200}},
+		{"questions", "/mailboxes/tenant:school/questions", "No question", [4]int{303, 404, 200, 200}},
 		{"mailboxes", "/mailboxes/tenant:school", "No mailbox is listed", [4]int{303, 404, 200, 200}},
 		{"changes", "/changes", "lena@parents.test allowed", [4]int{303, 200, 200, 200}},
 		{"suspensions", "/suspensions", "24 of 40 recipients did not exist", [4]int{303, 404, 200, 200}},

@@ -22,6 +22,8 @@ type enrolment struct {
 	Binding string     `json:"b"` // see bindFactor
 	Until   int64      `json:"u"` // Unix seconds
 	Key     factor.Key `json:"k,omitzero"`
+	// Only has the tenants for which a link is made. None: all.
+	Only []string `json:"t,omitempty"`
 }
 
 func (e enrolment) holds(binding string, now time.Time) bool {
@@ -32,6 +34,7 @@ func (e enrolment) holds(binding string, now time.Time) bool {
 type factorPage struct {
 	Own              *factorState // nil: he can have none
 	LacksCode        bool
+	LacksLink        bool
 	Left, WrongCodes int         // see factor.Verifier.Count
 	Key              *factor.Key // of an enrolment that has begun
 	Enrolment        string      // the same, sealed
@@ -61,7 +64,7 @@ func (c *Console) showFactor(q *call) (any, error) {
 // checkFactors returns nil if there are second factors, and the visitor has to do with them.
 func (c *Console) checkFactors(q *call) error {
 	switch {
-	case c.site.Factors() == nil, q.who.highest() <= user && !q.who.lacksCode:
+	case c.site.Factors() == nil, q.who.highest() <= user && !q.who.lacksCode && !q.who.lacksLink:
 		return errNotFound
 	case c.site.Incomplete():
 		return errUnchecked
@@ -74,7 +77,7 @@ func (c *Console) fillFactorPage(q *call, page *factorPage) error {
 		return err
 	}
 	page.Own, page.LacksCode, page.Staff = c.findFactorState(q), q.who.lacksCode, c.listStaffFactors(q.who)
-	if page.Own != nil && page.Own.Enrolled() && !page.LacksCode {
+	if page.LacksLink = q.who.lacksLink; page.Own != nil && page.Own.Enrolled() && !page.LacksCode {
 		page.Left, page.WrongCodes = c.site.Factors().Count(page.Own.authenticator)
 	}
 	return nil
@@ -176,7 +179,7 @@ func (c *Console) beginEnrolment(q *call, own *factorState, page *factorPage) er
 	_, host, _ := strings.Cut(c.URL, "://")
 	key, err := factor.NewKey(host, q.who.mailbox)
 	if err == nil {
-		page.Key, page.Enrolment = &key, c.sealJSON(enrolFormPurpose, enrolment{own.binding, c.Now().Add(time.Hour).Unix(), key})
+		page.Key, page.Enrolment = &key, c.sealJSON(enrolFormPurpose, enrolment{Binding: own.binding, Until: c.Now().Add(time.Hour).Unix(), Key: key})
 	}
 	return err
 }
@@ -191,6 +194,7 @@ func (c *Console) finishEnrolment(q *call, own *factorState, page *factorPage) e
 	if err != nil {
 		return errWrongCode
 	}
+	a.Keepers, a.Lacks = own.keepers, own.lacks
 	if err := c.saveAuthenticator(q, q.who.mailbox, a.Text()); err != nil {
 		return err
 	}

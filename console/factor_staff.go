@@ -45,7 +45,7 @@ func (c *Console) listStaffFactors(p *person) *staffFactors {
 	list, seen := &staffFactors{More: len(addresses) > maxListedStaff}, map[string]bool{p.mailbox: true}
 	for _, address := range addresses[:min(len(addresses), maxListedStaff)] {
 		mailbox, _ := c.mailbox(address)
-		if other := c.personAt(mailbox); !seen[mailbox] && other.highest() > user && c.outranks(p, other) {
+		if other := c.personAt(mailbox); !seen[mailbox] && other.highest() > user && c.looksAfterFactor(p, other) {
 			a, _ := c.site.Factors().Find(mailbox)
 			list.People = append(list.People, staffFactor{mailbox, other.highest().String(), a != nil, c.requiresFactorOf(other)})
 		}
@@ -93,7 +93,7 @@ func (c *Console) serveStaffRequest(q *call, in staffRequest) (link enrolLink, e
 	}
 	other := c.personAt(link.For)
 	switch {
-	case !c.outranks(q.who, other):
+	case !c.looksAfterFactor(q.who, other):
 		return link, &failure{Status: http.StatusForbidden, Field: "for", Text: "You can do this only for staff whom you may appoint, and whose roles are all below yours."}
 	case in.Do == "remove":
 		return link, c.saveAuthenticator(q, link.For, "")
@@ -103,7 +103,7 @@ func (c *Console) serveStaffRequest(q *call, in staffRequest) (link enrolLink, e
 		return link, badInput("for", "This address has no role here.")
 	}
 	link.Expires = c.Now().Add(enrolLinkLife).Truncate(time.Second)
-	link.Link = c.URL + enrolLinkPath + c.sealJSON(enrolLinkPurpose, enrolment{Binding: c.bindFactor(other), Until: link.Expires.Unix()})
+	link.Link = c.URL + enrolLinkPath + c.sealJSON(enrolLinkPurpose, enrolment{Binding: c.bindFactor(other), Until: link.Expires.Unix(), Only: c.limitLink(q.who, other)})
 	c.logChanges(q, []audit.Change{{Owner: link.For, Kind: "enrolment_link", After: "yes"}})
 	return link, nil
 }

@@ -263,3 +263,70 @@ func TestRenamingGivesNoOperatorASecondFactor(t *testing.T) {
 	v.wantFactor(409, "code", "code", a.next())
 	v.wantFactor(403, "begin")
 }
+
+// The clinic requires a second factor, and names the school's staff as its helpdesk.
+func TestAppointmentsRestrictNobodyElsewhere(t *testing.T) {
+	w, factors := newFactorWorld(t)
+	boss, help := w.byMail(schoolAdmin), w.byMail(schoolHelp)
+	help.enrol()
+	factors.file["clinic"] = true
+	for _, address := range []string{schoolAdmin, schoolHelp} {
+		if err := w.book.Put(t.Context(), "it@clinic.test", settings.Change{Owner: "tenant:clinic", Kind: settings.Helpdesk, Name: address, Value: "yes"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantAtClinic := func(v *visitor, want bool) {
+		t.Helper()
+		if is := v.get("/lists/tenant:clinic").Code == http.StatusOK; is != want {
+			t.Errorf("has a role at the clinic: %v", is)
+		}
+	}
+	wantAtClinic(help, true)
+	boss.enrol()
+	boss.wantStaff(true)
+	wantAtClinic(boss, false) // a link by mail was enough for this app
+	boss.enrol()
+	wantAtClinic(boss, false)
+
+	ask := func(v *visitor, do string, want int) string {
+		t.Helper()
+		r := v.send("POST", factorQuestion.path, `{"for": "help@school.test", "do": "`+do+`"}`)
+		if r.Code != want {
+			t.Fatalf("%s: %d, want %d", do, r.Code, want)
+		}
+		return strings.TrimPrefix(decode[enrolLink](t, r).Link, w.URL)
+	}
+	help = w.byMail(schoolHelp) // he has lost his phone
+	help.get(ask(boss, "link", http.StatusOK))
+	help.enrol()
+	help.wantStaff(true)
+	wantAtClinic(help, false)
+	ask(boss, "remove", http.StatusOK)
+	help.get(ask(w.as("operator", ""), "link", http.StatusOK))
+	help.enrol()
+	wantAtClinic(help, true)
+}
+
+func TestAnAppointmentGivesNoSayOverAFactor(t *testing.T) {
+	const doctor = "dr@clinic.test"
+	w, _ := newFactorWorld(t)
+	appoint := func(tenant, value string) {
+		if err := w.book.Put(t.Context(), "it", settings.Change{Owner: "tenant:" + tenant, Kind: settings.Helpdesk, Name: doctor, Value: value}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantRemoval := func(admin string, want int) {
+		t.Helper()
+		if r := w.as("user", admin).send("POST", factorQuestion.path, `{"for": "`+doctor+`", "do": "remove"}`); r.Code != want {
+			t.Errorf("%s: %d, want %d", admin, r.Code, want)
+		}
+	}
+	appoint("school", "yes")
+	w.as("user", doctor).enrol()
+	appoint("clinic", "yes")
+	wantRemoval("it@clinic.test", http.StatusForbidden)
+	appoint("school", "") // as the clinic can by its list of mailboxes
+	wantRemoval("it@clinic.test", http.StatusForbidden)
+	appoint("school", "yes")
+	wantRemoval(schoolAdmin, http.StatusOK)
+}

@@ -19,8 +19,7 @@ type listEdit struct {
 // applyPlan saves a plan, and returns what it has changed.
 func (c *Console) applyPlan(q *call, plan *mailboxes.Plan, force bool) (*listChange, error) {
 	change := settings.Change{Owner: policy.TenantOwner + plan.Tenant, Kind: settings.Mailboxes}
-	known := c.withMemo()
-	plan.IsStaff = func(address string) bool { return known.holderAt(address).highest() != nobody }
+	plan.Roles = c.site.Roles()
 	if err := c.saveEdit(q, []settings.Change{change}, &listEdit{plan, force}); err != nil {
 		return nil, err
 	}

@@ -172,6 +172,9 @@ func (plainSite) SyncDirectory(context.Context, string, bool) (directory.Outcome
 	return directory.Outcome{}, directory.ErrNone
 }
 
+func (plainSite) ListQuestions(bool) []tenure.Question { return nil }
+func (plainSite) Roles() mailboxes.Roles               { return nil }
+
 func (s plainSite) TenureOf(owner string) tenure.Tenure {
 	tenant, _ := s.tenantOf(owner)
 	return tenure.Whole(tenant)

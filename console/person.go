@@ -49,6 +49,7 @@ type person struct {
 	// withheld has the tenants whose setting oidc.required has cost him a role; "" is the top level.
 	withheld  []string
 	lacksCode bool // the want of a second factor has cost him a role
+	lacksLink bool // so has a second factor that was set up without a tenant's enrolment link
 	session   pass // zero unless a link has signed him in
 }
 

@@ -133,8 +133,8 @@ type attempt struct {
 // save stores changes with the visitor as their author, if he may make all of them.
 func (c *Console) save(q *call, changes []settings.Change) error { return c.saveEdit(q, changes, nil) }
 
-// saveEdit is save. With a list, the only change is one of the kind Mailboxes, and the list's plan is
-// stored in its place.
+// saveEdit is save. With a list, the only change is one of the kind Mailboxes, or PassedOn for answers, and the
+// list's plan is stored in its place.
 func (c *Console) saveEdit(q *call, changes []settings.Change, list *listEdit) error {
 	if len(changes) == 0 {
 		return nil

@@ -62,6 +62,8 @@ func questions(w *world) []question {
 		{"GET", "/mailboxes/{owner}", "tenant:school", "tenant:clinic", [4]int{404, 200, 200, 200}},
 		{"POST", "/mailboxes/{owner}", `tenant:school {"add":["ann@school.test"]}`, `tenant:clinic {"add":["dr@clinic.test"]}`, [4]int{404, 403, 200, 200}},
 		{"PUT", "/mailboxes/{owner}", `tenant:school {"mailboxes":[]}`, `tenant:clinic {"mailboxes":[]}`, [4]int{404, 403, 200, 200}},
+		{"GET", "/mailboxes/{owner}/questions", "tenant:school/questions", "tenant:clinic/questions", [4]int{404, 200, 200, 200}},
+		{"POST", "/mailboxes/{owner}/questions", `tenant:school/questions {"answer":"same","until":"2026-01-01T00:00:00Z"}`, `tenant:clinic/questions {"answer":"same","ids":["1"]}`, [4]int{404, 403, 200, 200}},
 		{"POST", "/mailboxes/{owner}/sync", "tenant:school/sync", "tenant:clinic/sync", [4]int{404, 403, 200, 200}},
 		{"GET", "/changes", "", "", all},
 		{"GET", "/suspensions", "", "", [4]int{404, 404, 200, 200}},

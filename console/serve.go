@@ -87,6 +87,8 @@ var endpoints = []endpoint{
 	{"GET", mailboxesPath + "/{owner}", (*Console).showMailboxes, helpdesk, "mailboxes", true},
 	{"POST", mailboxesPath + "/{owner}", (*Console).changeMailboxes, helpdesk, "mailboxes", true},
 	{"PUT", mailboxesPath + "/{owner}", (*Console).replaceMailboxes, helpdesk, "", true},
+	{"GET", mailboxesPath + "/{owner}" + questionsPath, (*Console).showQuestions, helpdesk, "questions", true},
+	{"POST", mailboxesPath + "/{owner}" + questionsPath, (*Console).answerQuestions, helpdesk, "questions", true},
 	{"POST", mailboxesPath + "/{owner}/sync", (*Console).syncMailboxes, helpdesk, "", true},
 	{"GET", "/settings", (*Console).ownSettings, user, "none", false},
 	{"GET", "/settings/{owner}", (*Console).showSettings, user, "settings", true},

@@ -115,8 +115,10 @@ func (x *belowIndex) of(above string) []string {
 // clearBelow returns the further changes that follow if changes add or remove tenants, domains and aliases,
 // and those of the changes that are left. What is added begins empty, as a removal
 // misses records that another pod saves at the same moment.
-func (b *Book) clearBelow(changes []checked) (cleared, left []checked) {
+// Only an operator's change removes second factors: they may guard roles elsewhere.
+func (b *Book) clearBelow(changes []checked, byOperator bool) (cleared, left []checked) {
 	s := b.newClearing()
+	s.keepsFactors = !byOperator
 	for _, c := range changes {
 		s.index = c.index
 		switch name := strings.TrimPrefix(c.Owner, policy.TenantOwner); {
@@ -170,6 +172,8 @@ type clearing struct {
 	removed []string         // domains
 	aliases []string         // that are removed along with something else
 	deeds   map[string]*deed // by owner
+
+	keepsFactors bool
 
 	mentions map[string]map[string][]record // by owner, see findMentions
 }
@@ -264,7 +268,7 @@ func (s *clearing) mentionsRemoved(c checked) bool {
 // clearOwner removes an owner's settings.
 func (s *clearing) clearOwner(owner string) {
 	for r, rest := recordsOf(&s.book.memory, owner).next(); r.raw != nil; r, rest = rest.next() {
-		if r.isSetting(s.now) {
+		if r.isSetting(s.now) && (r.kind != authenticatorNumber || !s.keepsFactors) {
 			s.replace(owner, r, "")
 		}
 	}

@@ -140,6 +140,7 @@ func (b *Book) clearMissed(ctx context.Context, domain string) error {
 		return nil
 	}
 	s := b.newClearing()
+	s.keepsFactors = true
 	s.clearDomain(domain)
 	maps.DeleteFunc(s.changes, func(_ recordKey, c checked) bool { return c.replaces >= end })
 	if len(s.changes) == 0 {
@@ -152,6 +153,6 @@ func (b *Book) clearMissed(ctx context.Context, domain string) error {
 func (b *Book) reclaim(ctx context.Context, domain, tenant string) error {
 	r, _ := b.single(domain, domainNumber)
 	claim := checked{Change: Change{Owner: domain, Kind: Domain, Value: tenant}, kind: kindNumbered(domainNumber), replaces: r.version.time}
-	cleared, claims := b.clearBelow([]checked{claim})
+	cleared, claims := b.clearBelow([]checked{claim}, false)
 	return b.write(ctx, contestAuthor, cleared, claims)
 }

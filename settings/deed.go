@@ -29,6 +29,10 @@ type deed struct {
 	Further bool `json:"further,omitempty"`
 	// Renamed is for a further address that was a mailbox. Versions up to 0.4.0 did not note it.
 	Renamed *newName `json:"renamed,omitempty"`
+	// Away is true if the address was a mailbox, and leads or led to a colleague since.
+	Away bool `json:"away,omitempty"`
+	// Doubts are those of an address, the oldest first.
+	Doubts []doubt `json:"doubts,omitempty"`
 	// The rest are those of a tenure.Tenure.
 	Lent     int64           `json:"lent,omitempty"`
 	To       string          `json:"to,omitempty"`
@@ -85,7 +89,7 @@ func (d *deed) now() era { return d.Eras[len(d.Eras)-1] }
 // edit returns a copy of d that can be changed.
 func (d *deed) edit() *deed {
 	c := *d
-	c.Eras, c.Also = slices.Clone(d.Eras), slices.Clone(d.Also)
+	c.Eras, c.Also, c.Doubts = slices.Clone(d.Eras), slices.Clone(d.Also), slices.Clone(d.Doubts)
 	return &c
 }
 
@@ -99,6 +103,11 @@ func (d *deed) passTo(holder string) *deed {
 // findStart is tenure.Tenure.FindStart.
 func (d *deed) findStart() tenure.Start {
 	return tenure.Tenure{Number: d.now().Number, Since: d.now().Since, Kept: d.Kept}.FindStart()
+}
+
+// findEra returns the beginning of the present era.
+func (d *deed) findEra() tenure.Start {
+	return tenure.Start{Number: d.now().Number, Since: d.now().Since}
 }
 
 // leave returns d without a holder.
@@ -117,6 +126,8 @@ func (d *deed) broughtAlong() []formerName {
 type deedIndex struct {
 	mu      sync.RWMutex // guards the rest
 	byOwner map[string]*deed
+	// doubted has those of them with doubts, and open those with an open one.
+	doubted, open map[string]*deed
 	// last is the deed that was parsed from lastValue. One change can give 250,000 mailboxes the same.
 	last      *deed
 	lastValue string
@@ -134,6 +145,29 @@ func (x *deedIndex) all() map[string]*deed {
 	return maps.Clone(x.byOwner)
 }
 
+// inDoubt returns the deeds with an open doubt, or with any.
+func (x *deedIndex) inDoubt(answered bool) map[string]*deed {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	if answered {
+		return maps.Clone(x.doubted)
+	}
+	return maps.Clone(x.open)
+}
+
+// put sets the deed of an owner. The caller has the lock.
+func (x *deedIndex) put(owner string, d *deed) {
+	if x.byOwner == nil {
+		x.byOwner, x.doubted, x.open = map[string]*deed{}, map[string]*deed{}, map[string]*deed{}
+	}
+	if x.byOwner[owner] = d; len(d.Doubts) > 0 {
+		x.doubted[owner] = d
+	}
+	if slices.ContainsFunc(d.Doubts, doubt.isOpen) {
+		x.open[owner] = d
+	}
+}
+
 // indexDeed brings the index up to date with an owner's new records.
 func (b *Book) indexDeed(owner string, p packed) {
 	if len(p.ofKind(deedNumber)) == 0 {
@@ -143,8 +177,10 @@ func (b *Book) indexDeed(owner string, p packed) {
 	x.mu.Lock() // memory is read under the lock, so the later call has the later record
 	defer x.mu.Unlock()
 	r, _ := b.single(owner, deedNumber)
+	delete(x.doubted, owner)
+	delete(x.open, owner)
 	if x.last != nil && string(r.value) == x.lastValue {
-		x.byOwner[owner] = x.last
+		x.put(owner, x.last)
 		return
 	}
 	d := new(deed)
@@ -157,15 +193,15 @@ func (b *Book) indexDeed(owner string, p packed) {
 	for i := range d.Renames {
 		times = append(times, &d.Renames[i].End.Since)
 	}
+	for i := range d.Doubts {
+		times = append(times, &d.Doubts[i].End.Since)
+	}
 	for _, at := range times {
 		if *at == atOnce {
 			*at, x.last = r.version.time, nil // the time is this record's alone
 		}
 	}
-	if x.byOwner == nil {
-		x.byOwner = map[string]*deed{}
-	}
-	x.byOwner[owner] = d
+	x.put(owner, d)
 }
 
 // deedsBegan returns the time before which a name may have had holders of whom no deed knows.
@@ -305,7 +341,7 @@ func (p people) TenureOf(tenant, owner string) (t tenure.Tenure) {
 	}
 	if d := p.deeds.of(owner); d != nil && strings.Contains(owner, "@") {
 		t.Number, t.Since, t.Lent, t.To = d.now().Number, d.now().Since, d.Lent, d.To
-		t.Kept, t.Renames, t.Formerly = d.Kept, d.Renames, d.Formerly
+		t.Kept, t.Renames, t.Formerly, t.IsOldName = d.Kept, d.Renames, d.Formerly, d.Renamed != nil && d.Renamed.To != ""
 	}
 	if number > 0 || t.Number > 0 || disputed {
 		t.Mark = fmt.Sprint(number, t.Number, disputed)

@@ -35,7 +35,7 @@ func checkAuthenticator(_, name, value string) (string, string, error) {
 // Authenticator implements factor.Ledger. It does not follow aliases.
 func (p people) Authenticator(mailbox string) (text string, changed int64) {
 	r, _ := p.single(mailbox, authenticatorNumber)
-	if since := p.heldSince(mailbox); r.version.time < since {
+	if since := p.cutOf(mailbox); r.version.time < since {
 		return "", since
 	}
 	return string(r.value), r.version.time

@@ -75,7 +75,7 @@ func (b *Book) indexMailboxes(records batch) {
 	var owners []string
 	for owner, p := range records.all() {
 		for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
-			if r.kind == recipientsNumber || r.kind == ldapNumber || slices.Contains(entryNumbers[:], r.kind) || slices.Contains(groupNumbers[:], r.kind) {
+			if r.kind == recipientsNumber || r.kind == ldapNumber || r.kind == idNumber || slices.Contains(entryNumbers[:], r.kind) || slices.Contains(groupNumbers[:], r.kind) {
 				owners = append(owners, owner)
 				break
 			}
@@ -94,6 +94,9 @@ func (b *Book) indexMailboxes(records batch) {
 			}
 			for source, number := range entryNumbers {
 				entry := lists.ParseEntry(p.joined(number, now)).WithGroupValue(p.joined(groupNumbers[source], now))
+				if lists.Source(source) == lists.Directory {
+					entry = entry.WithID(parseID(p.joined(idNumber, now)))
+				}
 				u.Set(lists.Change{Address: owner, Source: lists.Source(source), Entry: entry})
 			}
 		}
@@ -110,13 +113,13 @@ func (p packed) joined(number byte, now int64) (text string) {
 	return text
 }
 
-// PutMailboxes is Put for a list of mailboxes. The error is ErrNotSaved, also while records may be
-// missing: the plan was made without them.
+// PutMailboxes is Put for a list of mailboxes. The error is a *Conflict for an answer, or ErrNotSaved, also
+// while records may be missing: the plan was made without them.
 func (b *Book) PutMailboxes(ctx context.Context, who string, plan *lists.Plan) error {
 	if len(b.journals) > 0 && b.Incomplete() {
 		return errors.Join(ErrNotSaved, errNoRecords)
 	}
-	if len(plan.Changes) == 0 {
+	if len(plan.Changes)+len(plan.Answers) == 0 {
 		return nil
 	}
 	var entryKinds [len(entryNumbers)]kind
@@ -131,19 +134,26 @@ func (b *Book) PutMailboxes(ctx context.Context, who string, plan *lists.Plan) e
 		k := kindNumbered(mailboxesNumber)
 		all = append(all, checked{Change: Change{Owner: owner, Name: what, Value: yes, Until: b.now().Add(k.life)}, kind: k})
 	}
-	all = append(all, b.carrySettings(plan)...)
 	for i := range all {
 		for _, r := range recordsFrom(&b.memory, all[i].Owner, all[i].kind.number).ofKind(all[i].kind.number) {
 			all[i].replaces = max(all[i].replaces, r.version.time)
 		}
 	}
+	first, later, err := b.passMailboxes(who, plan, false)
+	if isAlias := func(c checked) bool { return c.Kind == Alias && c.Value != "" }; slices.ContainsFunc(later, isAlias) {
+		if b.agrees(slices.SortedFunc(slices.Values(later), checked.compare)) != nil {
+			first, later, err = b.passMailboxes(who, plan, true)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	all = append(all, later...)
 	slices.SortFunc(all, checked.compare)
 	if err := b.checkNotPassed(all); err != nil {
 		return errors.Join(ErrNotSaved, errors.New(err.Error()))
 	}
-	s := b.newClearing()
-	s.passMailboxes(plan)
-	return b.write(context.WithoutCancel(ctx), who, s.sorted(), all)
+	return b.write(context.WithoutCancel(ctx), who, first, all)
 }
 
 // maxDescribed is the largest number of addresses that the list of changes names for one plan: 20. Of a
@@ -180,6 +190,13 @@ func describePlan(plan *lists.Plan) map[string]string {
 			what += ", in the group " + e.After.Group
 		}
 		all[e.Address] = e.Address + what
+	}
+	if len(plan.Answers) > maxDescribed {
+		all[policy.TenantOwner+plan.Tenant] = fmt.Sprintf("%d questions about who has a mailbox answered with %q", len(plan.Answers), plan.Answers[0].Given)
+		return all
+	}
+	for _, a := range plan.Answers {
+		all[a.Mailbox] = strings.TrimPrefix(all[a.Mailbox]+"; "+a.Say(a.Given), "; ")
 	}
 	return all
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	lists "sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
@@ -127,7 +128,7 @@ func TestRemovalsTakeMailboxes(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(Change{Owner: "annex.test", Kind: Domain})
-	if page, _ := schoolList(b).Page("", "", 10); fmt.Sprint(page) != "[{ann@school.test []  []  } {tom@school.test []  []  }]" {
+	if page, _ := schoolList(b).Page("", "", 10); fmt.Sprint(page) != "[{ann@school.test []  []   0} {tom@school.test []  []   0}]" {
 		t.Errorf("without a domain: %v", page)
 	}
 	if put(Change{Owner: "tenant:school", Kind: Tenant}); schoolList(b).Size() > 0 || b.MailboxIndex().Directory("school") != "" {
@@ -150,20 +151,34 @@ func BenchmarkPutMailbox(b *testing.B) {
 	}
 }
 
-func TestALongLoanEndsWithANewPerson(t *testing.T) {
+func TestALoanOfAnyLengthEndsWithAQuestion(t *testing.T) {
 	const ann, bob = "ann@school.test", "bob@school.test"
-	for loan, isSame := range map[time.Duration]bool{29 * day: true, 31 * day: false} {
+	for _, loan := range []time.Duration{time.Minute, 400 * day} {
 		now := time.Now()
 		b := Open(Config{Now: func() time.Time { return now }})
+		saveAll(t, b, Change{Owner: ann, Kind: Block, Name: "rival.test", Value: yes})
+		wait := func(d time.Duration) {
+			now = now.Add(d)
+			b.memory.forget(horizon(now))
+		}
 		for i, list := range [][]lists.Mailbox{{mailbox(ann), mailbox(bob)}, {mailbox(bob, ann)}, {mailbox(ann), mailbox(bob)}} {
-			now = now.Add([]time.Duration{0, 60 * day, loan}[i])
 			plan, err := schoolList(b).Edit(list, []string{ann, bob})
 			if err != nil || b.PutMailboxes(t.Context(), "it", plan) != nil {
 				t.Fatal(i, err)
 			}
+			wait(loan)
 		}
-		if start := (people{b}).TenureOf("school", ann).FindStart(); (start.Number == 0) != isSame {
-			t.Errorf("after %v her mail begins at %+v", loan, start)
+		for _, answer := range []string{"", tenure.Same, tenure.Other} {
+			if answer != "" {
+				q := tenure.Question{ID: b.deeds.of(ann).Doubts[0].id(ann), Mailbox: ann, Earlier: ann}
+				if err := b.PutMailboxes(t.Context(), "it", &lists.Plan{Tenant: "school", Answers: []lists.Answer{{Question: q, Given: answer}}}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			start, entries := (people{b}).TenureOf("school", ann).FindStart(), b.Of(ann, Block)
+			if isSame := answer == tenure.Same; (start.Number == 0) != isSame || (len(entries) == 1) != isSame {
+				t.Errorf("after %v and the answer %q her mail begins at %+v, and she has %v", loan, answer, start, entries)
+			}
 		}
 	}
 }

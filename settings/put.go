@@ -35,7 +35,7 @@ func (b *Book) Put(ctx context.Context, who string, changes ...Change) error {
 	if err != nil {
 		return err
 	}
-	cleared, wanted := b.clearBelow(all)
+	cleared, wanted := b.clearBelow(all, isOperator(ctx))
 	audit.Note(ctx, listForTrail(wanted)...)
 	if wanted, err = b.effective(wanted); err != nil || len(wanted) == 0 {
 		return err

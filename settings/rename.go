@@ -1,121 +1,180 @@
 package settings
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 
-	"sluice/internal/parse/banlist"
-	"sluice/internal/tenant/factor"
 	lists "sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/tenure"
 )
 
-// carriedKinds are the lists and settings that follow a mailbox to its new address. Aliases and the marks on
-// held mail count for all its addresses anyway.
-var carriedKinds = []string{Allow, Block, Sensitivity, Threshold, SubjectMark, Digest, Language, Key, banlist.Setting, factor.Kind}
+// A rename is a change of a list that may give a person another address.
+type rename struct {
+	to string
+	// isSure is true if an admin has made it, or the directory's id shows it. Otherwise it may bring a successor.
+	isSure bool
+	// keepsName is true if it is sure, and the old mailbox becomes a further address of the new one. Then nothing ends.
+	keepsName bool
+}
 
-// carrySettings returns the changes that give each mailbox which a plan renames the settings of its old address.
-// They stay there too, for a pod of an older version that reads the directory and renames it back.
-//
-// A mailbox is renamed if it becomes a further address of one of its own further addresses, or of a new one
-// without settings. One that joins another mailbox must not change that one's settings.
-func (b *Book) carrySettings(plan *lists.Plan) (all []checked) {
-	before := map[string]lists.State{} // of the addresses that become mailboxes
-	for _, e := range plan.Effects {
-		if e.After.Listed && e.After.Of == "" && (!e.Before.Listed || e.Before.Of != "") {
-			before[e.Address] = e.Before
+// findRenames returns those of the plan, by the old address: where an id has moved, and where a mailbox becomes a
+// further address of a new mailbox, or of one of its own.
+func (p *passing) findRenames() map[string]rename {
+	all, isTarget := map[string]rename{}, map[string]bool{}
+	for old, to := range p.findMovedIDs() {
+		e := p.effects[old]
+		all[old], isTarget[to] = rename{to, true, e.Before.IsMailbox() && e.After.Of == to}, true
+	}
+	sources := map[string][]string{}
+	for old, e := range p.effects {
+		if to := e.After.Of; e.Before.IsMailbox() && to != "" && !all[old].isSure && !isTarget[to] && !p.hasSameID(to) {
+			sources[to] = append(sources[to], old)
 		}
 	}
-	for _, e := range plan.Effects {
-		to := e.After.Of
-		was, isNew := before[to]
-		if !isNew || !e.Before.Listed || e.Before.Of != "" {
-			continue
-		}
-		changes := map[recordKey]checked{}
-		b.copySettings(changes, to, to, false)
-		if was.Of == e.Address || !was.Listed && len(changes) == 0 {
-			b.copySettings(changes, e.Address, to, true)
-			all = slices.AppendSeq(all, maps.Values(changes))
-			delete(before, to)
+	for to, olds := range sources {
+		if len(olds) == 1 && (p.isFresh(to) || p.effects[to].Before.Of == olds[0]) {
+			isSure := !p.plan.ByDirectory && !p.isSomebodys(to)
+			all[olds[0]] = rename{to, isSure, isSure}
 		}
 	}
 	return all
 }
 
-// copySettings adds a change for each setting of one address to those for another: with its value, or its removal.
-func (b *Book) copySettings(changes map[recordKey]checked, from, to string, withValue bool) {
-	records, now := recordsOf(&b.memory, from), b.now().UnixMicro()
-	for _, name := range carriedKinds {
-		k := kindOf(name)
-		for _, r := range records.standing(from, k.number, now) {
-			c := Change{Owner: to, Kind: name, Name: r.Name}
-			if withValue {
-				c.Value, c.Until = r.Value, r.Until
-				if name == factor.Kind { // r hides it
-					c.Value, _ = people{b}.Authenticator(from)
-				}
-			}
-			changes[recordKey{to, k.number, r.Name}] = checked{Change: c, kind: k}
+// isSomebodys reports whether an address that becomes a mailbox is known as that of a person.
+func (p *passing) isSomebodys(address string) bool {
+	d := p.book.mailboxDeed(address)
+	if !p.isFresh(address) || p.hasLeft(address) {
+		return d.Away || d.Left && !d.Further
+	}
+	return len(p.listPersonal(address)) > 0 || p.valueOf(address, authenticatorNumber, "") != "" ||
+		p.plan.Roles != nil && p.plan.Roles.IsStaff(address)
+}
+
+// findMovedIDs returns the new mailboxes of the directory's entries, by those that they had last.
+func (p *passing) findMovedIDs() map[string]string {
+	mailboxOf, moved := map[uint64]string{}, map[string]string{}
+	for address, id := range p.plan.IDs {
+		if !p.hasSameID(address) {
+			mailboxOf[id] = address
 		}
+	}
+	if len(mailboxOf) == 0 {
+		return nil
+	}
+	try := func(old string) {
+		if id := p.book.lastID(old); mailboxOf[id] != "" {
+			moved[old] = mailboxOf[id]
+			delete(mailboxOf, id)
+		}
+	}
+	for old, e := range p.effects {
+		if e.Before.IsMailbox() && (!e.After.IsMailbox() || p.hasOtherID(old)) {
+			try(old)
+		}
+	}
+	for old, d := range p.book.deeds.all() { // an earlier sync may have lacked her
+		if (d.Left || d.Away) && p.book.isHeldBy(p.plan.Tenant, d.now().Holder, old) && p.isOfTenant(old) {
+			try(old)
+		}
+	}
+	return moved
+}
+
+// beginRename ends the time of the old address, unless she keeps it.
+func (p *passing) beginRename(old string, r rename) {
+	if r.isSure {
+		p.arriving[r.to] = true
+		p.setID(old, 0)
+	}
+	q, d := doubt{At: p.now, Holder: p.holder, New: newName{To: r.to}, Tenant: p.plan.Tenant}, p.deed(old).edit()
+	if r.keepsName {
+		d.Doubts = slices.DeleteFunc(d.Doubts, func(q doubt) bool { return !q.hasEnd() || !p.book.isHeldBy(p.plan.Tenant, q.Holder, old) })
+		if !p.book.isAlias(old) {
+			d.Lent, d.To = 0, ""
+		}
+		for _, further := range p.book.lists.ListNaming(p.plan.Tenant, old) {
+			if e := p.effects[further]; e.After.Listed && (e.After.Of == r.to || further == r.to) && p.deed(further).Lent == 0 {
+				q.Along = append(q.Along, further)
+			}
+		}
+	} else {
+		hasLeft := d.Left
+		d = p.take(old)
+		q.End, d.Left, d.Further, d.Away = d.findEra(), hasLeft, hasLeft, false
+	}
+	if r.isSure {
+		p.setAnswer(&q, tenure.Same)
+	}
+	if r.isSure && !r.keepsName && p.taken[old] != nil {
+		p.leaveName(old, p.taken[old])
+	}
+	d.addDoubt(q)
+	p.setDeed(old, d)
+}
+
+// finishRename gives the new mailbox what it is to have. Its holder has her number by now.
+func (p *passing) finishRename(old string, r rename) {
+	d, n := p.deed(old).edit(), newName{r.to, p.deed(r.to).now().Number}
+	d.Doubts[p.findLastDoubt(old, true)].New = n
+	if r.keepsName {
+		d.Renamed = &n
+	}
+	p.save(old, d)
+	if r.keepsName {
+		p.carry(old, r.to)
+	} else if r.isSure {
+		p.gifts = append(p.gifts, gift{old, r.to})
 	}
 }
 
-// findRenamed returns the new names of mailboxes by their old ones: those that become a further address of a new mailbox,
-// or of one of their own. isFresh reports whether the plan adds an address to the list.
-func findRenamed(plan *lists.Plan) (renamed map[string]string, isFresh func(string) bool) {
-	before, sources := map[string]lists.State{}, map[string]int{}
-	for _, e := range plan.Effects {
-		if !e.After.Listed { // no further address leads to it
-			continue
-		}
-		if before[e.Address] = e.Before; e.Before.Listed && e.Before.Of == "" && e.After.Of != "" {
-			sources[e.After.Of]++
-		}
-	}
-	isFresh = func(mailbox string) bool {
-		was, changes := before[mailbox]
-		return changes && !was.Listed
-	}
-	renamed = map[string]string{}
-	for _, e := range plan.Effects {
-		if to := e.After.Of; e.Before.Listed && e.Before.Of == "" && sources[to] == 1 && (isFresh(to) || before[to].Of == e.Address) {
-			renamed[e.Address] = to
+// carry gives a renamed mailbox the settings of its old address. They stay there too, for a pod of an older version
+// that reads the directory and renames it back.
+func (p *passing) carry(old, to string) {
+	a := p.readSettings(old)
+	if p.effects[to].Before.Of == old { // what it has had no effect
+		for _, r := range p.listPersonal(to) {
+			if k := kindNumbered(r.kind); k != nil && slices.Contains(carriedKinds, k.name) {
+				p.replace(to, r, "")
+			}
 		}
 	}
-	return renamed, isFresh
+	p.give(a, old, to, nil)
+	if p.findNewName(to).To != "" && !p.passed[to] && p.valueOf(to, authenticatorNumber, "") != a.Factor { // her own copy, since replaced
+		p.set(to, authenticatorNumber, "", a.Factor, 0)
+	}
+	p.addFactor(to, a.Factor)
+}
+
+// addFactor gives a mailbox a second factor, unless it has one.
+func (p *passing) addFactor(mailbox, text string) {
+	if text != "" && p.valueOf(mailbox, authenticatorNumber, "") == "" {
+		p.set(mailbox, authenticatorNumber, "", text, 0)
+	}
+}
+
+// leaveName notes that a renamed person gives up her old address. Her second factor has moved with her, but it also
+// stays for a role that the file gives to that address.
+func (p *passing) leaveName(old string, a *aside) {
+	if a.Factor != "" && p.plan.Roles != nil && !p.plan.Roles.IsStaffByFile(old) {
+		a.Removed = true
+		p.set(old, authenticatorNumber, "", "", 0)
+	}
 }
 
 // findNewName returns where the recipient of a further address went, if that became one by a rename. If an earlier
 // version has made it one, its entry before that tells, for 90 days.
-func (b *Book) findNewName(e lists.Effect) newName {
+func (p *passing) findNewName(address string) newName {
 	wasMailbox := func(number byte) bool {
-		_, before := b.single(e.Address, number)
+		_, before := p.book.single(address, number)
 		return len(before.value) > 0 && lists.ParseEntry(string(before.value)).IsMailbox()
 	}
-	switch d := b.mailboxDeed(e.Address); {
-	case e.Before.Of == "":
+	switch d, of := p.book.mailboxDeed(address), p.effects[address].Before.Of; {
+	case of == "":
 	case d.Renamed != nil:
 		return *d.Renamed
 	case d.Lent == 0 && slices.ContainsFunc(entryNumbers[:], wasMailbox):
-		return newName{e.Before.Of, b.mailboxDeed(e.Before.Of).now().Number}
+		return newName{of, p.book.mailboxDeed(of).now().Number}
 	}
 	return newName{}
-}
-
-// noteRename lets the mail under an old name stay with its mailbox. The name has just got its next holder.
-func (s *clearing) noteRename(tenant, old string, n newName) {
-	d := s.deeds[old]
-	d.Renames = appendLatest(d.Renames, tenure.Rename{
-		Start:  tenure.Start{Number: s.book.mailboxDeed(old).findStart().Number, Since: s.book.accessedSince(old)},
-		End:    d.findStart(),
-		Tenant: tenant, To: n.To, Number: n.Number,
-	})
-	if hers := cmp.Or(s.deeds[n.To], s.book.mailboxDeed(n.To)).edit(); !slices.Contains(hers.Formerly, old) {
-		hers.Formerly = appendLatest(hers.Formerly, old)
-		s.setDeed(n.To, hers)
-	}
 }
 
 // appendLatest returns a new slice of at most tenure.MaxRenames elements, of which one is the last.

@@ -30,9 +30,9 @@ func TestRenamedMailboxKeepsItsSettings(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, reading := range [][]lists.Mailbox{c.before, {mailbox(bea, old)}} {
-			plan, err := schoolList(b).Follow(reading, true)
+			plan, err := schoolList(b).Replace(reading)
 			if err == nil {
-				err = b.PutMailboxes(t.Context(), "ldap", plan)
+				err = b.PutMailboxes(t.Context(), "it", plan)
 			}
 			if err != nil {
 				t.Fatal(err)

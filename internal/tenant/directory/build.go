@@ -93,6 +93,7 @@ func build(entries []*entry, named map[string]*entry, t Tenant) (all []mailboxes
 				m.Role = c.role
 			case own < 0:
 				own, m.Role, m.Members, m.Group = len(all), e.role, membersOf(e, named), e.memberOf
+				m.ID = e.id
 			case len(all[own].Addresses) < mailboxes.MaxFurther && !t.Reserved(address):
 				all[own].Addresses = append(all[own].Addresses, address)
 				continue

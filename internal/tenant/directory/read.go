@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
+	"github.com/zeebo/xxh3"
 
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/mailboxes"
@@ -50,6 +51,7 @@ type Reading struct {
 // An entry is what is kept of one in the directory.
 type entry struct {
 	dn        string
+	id        uint64   // see mailboxes.Mailbox
 	addresses []string // the tenant's, in canonical form
 	primary   bool     // the first of them has the prefix "SMTP:"
 	role      string
@@ -69,6 +71,20 @@ const (
 	accountDisabled = 2
 )
 
+// idAttributes stay the same for as long as an entry exists: in Active Directory, in 389 Directory Server, and in
+// OpenLDAP (RFC 4530). The first that an entry has counts.
+var idAttributes = []string{"objectGUID", "nsUniqueId", "entryUUID"}
+
+// findID returns a hash of an entry's id, or 0 if it shows none.
+func findID(found *ldap.Entry) uint64 {
+	for _, name := range idAttributes {
+		if value := found.GetEqualFoldAttributeValue(name); value != "" {
+			return max(1, xxh3.HashString(value))
+		}
+	}
+	return 0
+}
+
 // Read reads a directory. With an error it returns nothing of what it has read.
 func (s *Source) Read(ctx context.Context, dial Dialer, t Tenant) (*Reading, error) {
 	if wrong := s.Check(); len(wrong) > 0 {
@@ -83,7 +99,7 @@ func (s *Source) Read(ctx context.Context, dial Dialer, t Tenant) (*Reading, err
 	defer c.close()
 	r, filter := &Reading{}, cmp.Or(s.Filter, defaultFilter)
 	var entries []*entry
-	err = c.search("filter", filter, append(slices.Clone(s.attributes()), memberAttribute, uniqueAttribute, controlAttribute), func(found *ldap.Entry) error {
+	err = c.search("filter", filter, slices.Concat(s.attributes(), []string{memberAttribute, uniqueAttribute, controlAttribute}, idAttributes), func(found *ldap.Entry) error {
 		e := newEntry(found)
 		if err := e.addAddresses(found, s.attributes(), t); err != nil {
 			return err
@@ -152,7 +168,7 @@ func nameOf(a *ldap.EntryAttribute) (name string, ranged bool) {
 const maxNames = 1000
 
 func newEntry(found *ldap.Entry) *entry {
-	e := &entry{dn: found.DN}
+	e := &entry{dn: found.DN, id: findID(found)}
 	for _, a := range found.Attributes {
 		switch name, ranged := nameOf(a); {
 		case len(a.Values) == 0:

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-ldap/ldap/v3"
+
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/testkit/smtptest"
 )
@@ -117,5 +119,24 @@ func TestCheckSaysWhyACertificateIsUseless(t *testing.T) {
 	s.CA = "-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n"
 	if wrong := s.Check(); len(wrong) != 1 || !strings.Contains(wrong[0].Problem, "cannot be used: x509: malformed") {
 		t.Error(wrong)
+	}
+}
+
+func TestAMailboxHasTheIDOfItsEntry(t *testing.T) {
+	idOf := func(dn string, attributes map[string][]string) uint64 {
+		e := newEntry(ldap.NewEntry(dn, attributes))
+		e.addresses = []string{"ann@school.test"}
+		all, _ := build([]*entry{e}, nil, Tenant{})
+		return all[0].ID
+	}
+	for _, name := range []string{"entryuuid", "objectGUID", "nsUniqueId"} {
+		hers := idOf("cn=ann,ou=a", map[string][]string{name: {"\x00\xff1"}})
+		moved, namesake := idOf("cn=ann,ou=b", map[string][]string{name: {"\x00\xff1"}}), idOf("cn=ann,ou=a", map[string][]string{name: {"\x00\xff2"}})
+		if hers == 0 || moved != hers || namesake == hers {
+			t.Errorf("%s: %x, after a move %x, and of a namesake %x", name, hers, moved, namesake)
+		}
+	}
+	if id := idOf("cn=ann", nil); id != 0 {
+		t.Errorf("without an attribute: %x", id)
 	}
 }

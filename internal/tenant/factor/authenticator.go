@@ -44,6 +44,10 @@ type Authenticator struct {
 	Secret   string   `json:"secret"`   // in base32
 	First    int64    `json:"first"`    // the time step of the code that confirmed the enrolment
 	Recovery []string `json:"recovery"` // hashes
+	// Keepers are the tenants that look after it. None: all in which the person has a role.
+	Keepers []string `json:"keepers,omitempty"`
+	// Lacks has the tenants that required an enrolment link, and had made none. It does not open their roles.
+	Lacks []string `json:"lacks,omitempty"`
 }
 
 // Enrol returns an Authenticator for the secret of a Key, and its recovery codes. The error is ErrWrong, unless

@@ -9,10 +9,18 @@ import (
 )
 
 // The kinds of the trail's lines about lists.
-const listKind, roleKind = "mailboxes", "role"
+const listKind, roleKind, answerKind = "mailboxes", "role", "person"
 
 // ListChanges returns the trail's lines for a plan by hand: one for each address, or else as for a reading.
 func (p *Plan) ListChanges() (all []audit.Change) {
+	for _, a := range p.Answers {
+		c := p.newChange(answerKind, a.Earlier, a.Answer, a.Given)
+		c.Owner = a.Mailbox
+		all = append(all, c)
+	}
+	if all != nil {
+		return all
+	}
 	if len(p.Effects) > audit.MaxEntries || len(p.Effects) == 0 {
 		return audit.Summarise(p.CountChanges())
 	}

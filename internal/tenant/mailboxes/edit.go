@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/tenant/tenure"
 )
 
 // An Invalid is the error for input that cannot be saved. Reason is a sentence for its author.
@@ -35,9 +36,29 @@ type Plan struct {
 	Dropped int
 	// TooMany is true if so much is dropped that it may be a mistake.
 	TooMany bool
-	// IsStaff reports whether an address has a role before the Plan. Then it is somebody's already, and no mailbox's new
-	// name. It may be nil.
-	IsStaff func(address string) bool
+	// ByDirectory is true for a reading. IDs has its ids for the mailboxes that were none, or had another id.
+	ByDirectory bool
+	IDs         map[string]uint64
+	// Answers come without Changes.
+	Answers []Answer
+	// Roles may be nil. Then no second factor leaves an address.
+	Roles Roles
+}
+
+// Roles knows the roles of addresses before a Plan.
+type Roles interface {
+	// IsStaff reports whether an address has one. Then it is somebody's already, and not simply a mailbox's new name.
+	IsStaff(address string) bool
+	// IsStaffByFile reports whether it has one that no change of a list takes away.
+	IsStaffByFile(address string) bool
+}
+
+// An Answer is what an admin says to a question.
+type Answer struct {
+	tenure.Question
+	Given string // tenure.Same or tenure.Other
+	// What he may do directly for the question's mailbox, and so by an answer.
+	MayAppoint, MayRemoveFactor bool
 }
 
 // An Effect is what a Plan does to one address.
@@ -53,6 +74,9 @@ type State struct {
 	Role   string
 	Group  string
 }
+
+// IsMailbox reports whether the address is listed as a mailbox of its own.
+func (s State) IsMailbox() bool { return s.Listed && s.Of == "" }
 
 func (e Entry) state() State { return State{e.listed, e.of, e.role, e.group} }
 

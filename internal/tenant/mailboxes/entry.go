@@ -46,6 +46,8 @@ type Mailbox struct {
 	Members   []string `json:"members,omitempty"` // of a group: they get its digest
 	Group     string   `json:"group,omitempty"`   // whose settings it has, see policy.Group
 	Source    string   `json:"source,omitempty"`  // "ldap" if the directory has it; ignored in input
+	// ID stands for the directory's entry, whatever its name and addresses are; 0: unknown. Only Follow reads it.
+	ID uint64 `json:"-"`
 }
 
 // A Source is who has made an entry.
@@ -65,6 +67,7 @@ type Entry struct {
 	role    string
 	members string // with tabs between
 	group   string
+	id      uint64 // of a mailbox from the directory
 }
 
 // entryFormat is the first field of a stored Entry. The others are tenant, of, role and the members,
@@ -85,7 +88,7 @@ func ParseEntry(value string) Entry {
 	if len(f) != 5 || f[0] != entryFormat {
 		return Entry{}
 	}
-	return Entry{true, f[1], f[2], higherRole(f[3], ""), f[4], ""}
+	return Entry{true, f[1], f[2], higherRole(f[3], ""), f[4], "", 0}
 }
 
 // Retag returns e for a tenant's new name, or the zero Entry if it is not of the old one.
@@ -94,6 +97,14 @@ func (e Entry) Retag(from, to string) Entry {
 		return Entry{}
 	}
 	e.tenant = to
+	return e
+}
+
+// WithID returns e with the id of a directory's entry, if e is a mailbox.
+func (e Entry) WithID(id uint64) Entry {
+	if e.IsMailbox() {
+		e.id = id
+	}
 	return e
 }
 
@@ -115,7 +126,7 @@ type pair [2]Entry
 // in returns what both sources say together in a tenant. The entry by hand decides where the address
 // belongs. A mailbox has the higher role.
 func (p pair) in(tenant string) Entry {
-	hand, read := p[Hand], p[Directory]
+	hand, read := p[Hand], p[Directory].WithID(0)
 	switch {
 	case !read.isIn(tenant) && !hand.isIn(tenant):
 		return Entry{}

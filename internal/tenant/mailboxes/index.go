@@ -218,6 +218,14 @@ func (x *Index) furtherOf(tenant, mailbox string) []string {
 	return slices.Compact(all)
 }
 
+// ListNaming returns the addresses that are listed as further ones of a mailbox, also if that is not listed itself.
+func (x *Index) ListNaming(tenant, mailbox string) []string {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	all := slices.Compact(slices.Sorted(slices.Values(x.further[mailbox])))
+	return slices.DeleteFunc(all, func(address string) bool { return x.addresses[address].in(tenant).of != mailbox })
+}
+
 // Role returns the role of a mailbox in its tenant.
 func (x *Index) Role(tenant, mailbox string) string {
 	x.mu.RLock()

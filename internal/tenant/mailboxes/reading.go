@@ -3,6 +3,8 @@ package mailboxes
 import (
 	"slices"
 	"strings"
+
+	"sluice/internal/mail/mailaddr"
 )
 
 // Follow returns the Plan after which the directory's entries are those of a reading. Entries by hand
@@ -18,6 +20,7 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 	x, d := l.Index, l.draft()
 	x.mu.RLock()
 	defer x.mu.RUnlock()
+	replaced := l.addIDs(wanted, reading)
 	var missing []string
 	var addresses, mailboxes, dropped, droppedMailboxes, unchanged int
 	l.each("", func(address string) bool {
@@ -43,14 +46,32 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 		return true
 	})
 	tooMany := len(wanted) == 0 || isTooMany(droppedMailboxes, mailboxes) || isTooMany(dropped, addresses)
+	if isTooMany(len(replaced), mailboxes) { // more likely the directory has moved to another server
+		if dropped, tooMany = dropped+len(replaced), true; !force {
+			for _, address := range replaced {
+				wanted[address] = wanted[address].WithID(x.addresses[address][Directory].id)
+			}
+		}
+	}
 	doubted := tooMany && !force
 	if unchanged == len(wanted) && len(missing) == 0 { // as after most readings
 		return &Plan{Tenant: l.Tenant, TooMany: tooMany}, nil
 	}
 	d.pairs = make(map[string]pair, len(wanted)-unchanged+len(missing))
+	staying := map[uint64]bool{} // a doubted reading leaves these ids where they are, and the forced one moves them
+	for _, address := range missing {
+		staying[x.addresses[address][Directory].id] = doubted
+	}
 	for address, e := range wanted {
-		if doubted {
-			e = withoutGain(e, x.addresses[address][Directory])
+		if old := x.addresses[address][Directory]; doubted && old.IsMailbox() && e.of != "" {
+			staying[old.id] = true
+		}
+	}
+	for address, e := range wanted {
+		if old := x.addresses[address][Directory]; doubted {
+			if e = withoutGain(e, old); e.id == 0 || staying[e.id] {
+				e = e.WithID(old.id)
+			}
 		}
 		d.set(address, Directory, e)
 	}
@@ -61,6 +82,7 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 			if !wanted[old.of].listed { // else its mailbox is known to have lost it
 				e.of = old.of
 			}
+			e = e.WithID(old.id)
 		}
 		d.set(address, Directory, e)
 	}
@@ -68,8 +90,29 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.Dropped, p.TooMany = dropped, tooMany
+	p.Dropped, p.TooMany, p.ByDirectory, p.IDs = dropped, tooMany, true, map[string]uint64{}
+	for address, after := range d.pairs {
+		if id := after[Directory].id; id != 0 && id != x.addresses[address][Directory].id && d.entry(address).IsMailbox() {
+			p.IDs[address] = id
+		}
+	}
 	return p, nil
+}
+
+// addIDs gives the wanted mailboxes their ids, and returns those that have had another. One keeps its id if the reading
+// has none, or if an entry by hand makes it a further address. The caller has the lock.
+func (l List) addIDs(wanted map[string]Entry, reading []Mailbox) (replaced []string) {
+	for _, m := range reading {
+		address, _ := mailaddr.Normal(m.Address) // entries has checked it
+		p, id := l.Index.addresses[address], m.ID
+		if old := p[Directory].id; id == 0 || p[Hand].isIn(l.Tenant) && p[Hand].of != "" {
+			id = old
+		} else if old != 0 && old != id {
+			replaced = append(replaced, address)
+		}
+		wanted[address] = wanted[address].WithID(id)
+	}
+	return replaced
 }
 
 // withoutGain returns e without the rights that old does not give.

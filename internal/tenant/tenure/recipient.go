@@ -6,8 +6,8 @@ import (
 )
 
 // Rights end whenever an address leads elsewhere, but stored mail stays with its recipient. So she can span several
-// numbers of holders: until her mailbox is removed from the list and listed again, or until she has been renamed and
-// gives up her old address. Then her mail goes with her.
+// numbers of holders: until somebody gets the address of whom no answer to a Question says that it is she, or until she
+// has been renamed and gives up her old address. Then her mail goes with her.
 
 // A Start is the first of a recipient's numbers, with its time as in a Span.
 type Start struct {

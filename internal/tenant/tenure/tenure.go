@@ -84,6 +84,8 @@ type Tenure struct {
 	// Renames are those who have given up this address. Formerly has the addresses with a Rename to it.
 	Renames  []Rename
 	Formerly []string
+	// IsOldName is true if a renamed mailbox has kept this address as a further one.
+	IsOldName bool
 	// Lent is when the address was last made to lead to somebody else's mailbox, and To is that, for an alias. If Lent is 0, an
 	// alias or a further address may be another name of the same person, who is shown its earlier mail.
 	Lent int64

@@ -9,6 +9,7 @@ import (
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/factor"
+	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/provision"
 	"sluice/internal/tenant/ruleset"
@@ -153,6 +154,9 @@ type Learner interface {
 type Holders interface {
 	// TenureOf is that of tenure.Names.
 	TenureOf(owner string) tenure.Tenure
+	tenure.Questions
+	// Roles is for a mailboxes.Plan.
+	Roles() mailboxes.Roles
 }
 
 // Partial may lack people's changes.

@@ -7,6 +7,7 @@ import (
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
 	"sluice/dns"
+	"sluice/internal/problem"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/mailboxes"
@@ -27,6 +28,7 @@ func openDirectories(s *site.Site, pod *pod, resolver *dns.Resolver, pages *cons
 			return mailboxes.List{Index: index, Tenant: tenant, Owns: owns}, pages.ReservedIn(tenant)
 		},
 		Save: func(ctx context.Context, plan *mailboxes.Plan) error {
+			plan.Roles = s.Roles()
 			err := s.Book().PutMailboxes(ctx, directoryAuthor, plan)
 			if err == nil {
 				s.Trail().Changed(audit.Actor{Who: directoryAuthor}, plan.CountChanges()...)
@@ -36,5 +38,6 @@ func openDirectories(s *site.Site, pod *pod, resolver *dns.Resolver, pages *cons
 		Ready: func() bool { return phase.unready.Load() == nil && !s.Incomplete() },
 	})
 	index.SetRules(mailboxes.Rules{Recipients: s.FileRecipients, Reading: follower.Reading})
-	return follower, service{run: follower.Run, problems: follower.Problems, gauges: follower.WriteGauges}
+	problems := func() []problem.Problem { return append(follower.Problems(), s.QuestionProblems()...) }
+	return follower, service{run: follower.Run, problems: problems, gauges: follower.WriteGauges}
 }

@@ -22,7 +22,7 @@ stores: [{name: a, url: "file://%s"}]
 	startServices(t, p)
 	ops, a := signIn(t, p, "operator", ""), factor.Authenticator{Version: 1, ID: "hers"}
 	ops.want(http.StatusOK, `PUT /tenants/shop {"domains": ["shop.test"]}`)
-	ops.want(http.StatusOK, `PUT /mailboxes/tenant:school {"mailboxes": ["ann@school.test", "bob@school.test"]}`)
+	ops.want(http.StatusOK, `PUT /mailboxes/tenant:school {"mailboxes": ["ann@school.test"]}`)
 	for _, mailbox := range []string{"ann@school.test", "it@shop.test"} {
 		if err := p.site.Book().Put(t.Context(), mailbox, settings.Change{Owner: mailbox, Kind: factor.Kind, Value: a.Text()}); err != nil {
 			t.Fatal(err)
@@ -37,7 +37,7 @@ stores: [{name: a, url: "file://%s"}]
 		{`PUT /mailboxes/tenant:school {"mailboxes": ["anna@school.test", "ann@school.test"]}`, "ann@school.test", false, true},
 		{`PUT /mailboxes/tenant:school {"mailboxes": [{"address": "bob@school.test", "addresses": ["anna@school.test"]}]}`, "bob@school.test", true, true},
 		{`PUT /mailboxes/tenant:school {"mailboxes": ["ann@school.test"]}`, "bob@school.test", true, true},
-		{`POST /mailboxes/tenant:school {"add": ["bob@school.test"]}`, "bob@school.test", false, true},
+		{`POST /mailboxes/tenant:school {"add": ["bob@school.test"]}`, "bob@school.test", true, true},
 		{`PATCH /settings/tenant:shop {"second_factor": "required"}`, "it@shop.test", true, true},
 		{`DELETE /tenants/shop`, "it@shop.test", false, false},
 		{`PUT /tenants/other {"domains": ["shop.test"]}`, "it@shop.test", false, false},

@@ -90,6 +90,11 @@ func TestReleasedMailStaysWithItsRecipient(t *testing.T) {
 		// Ida gives up her old address, and one that Bea has had as a further address is listed again.
 		ops := signIn(t, p, "operator", "")
 		ops.want(http.StatusOK, `POST /mailboxes/tenant:firm {"add": ["ida.new@firm.test", "ida@firm.test", "desk@firm.test"]}`)
+		open := p.site.ListQuestions(false)
+		if len(open) != 1 || open[0].Mailbox != "desk@firm.test" {
+			t.Fatalf("the open questions are %v", open)
+		}
+		ops.want(http.StatusOK, `POST /mailboxes/tenant:firm/questions {"answer": "same", "ids": ["`+open[0].ID+`"]}`)
 		earlier := tenure.Filing{Tenant: "firm", Time: tokens.Time.Add(-time.Hour)}
 		for address, want := range map[string]string{"eva": "eva.new", "ida": "ida.new", "lea": "lea", "desk": "desk"} {
 			if got := tenure.FindRecipient(p.site, address+"@firm.test", earlier); got != want+"@firm.test" {

@@ -182,6 +182,17 @@ func (p *lifePod) signIn(address string) string {
 	if err != nil {
 		p.life.fail("%v", err)
 	}
+	return p.open(link)
+}
+
+// signInByMail is signIn with the link of a portal, which counts as one by mail.
+func (p *lifePod) signInByMail(address string) string {
+	var answer struct{ Link string }
+	p.life.must(operatorToken, `POST /sign-in-links {"for": "`+address+`"}`, &answer)
+	return p.open(answer.Link)
+}
+
+func (p *lifePod) open(link string) string {
 	out := httptest.NewRecorder()
 	p.console.ServeHTTP(out, httptest.NewRequest("GET", link, nil))
 	cookie := out.Result().Cookies()[0]

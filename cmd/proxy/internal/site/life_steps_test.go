@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
 	"sluice/policy"
@@ -337,6 +338,11 @@ func (l *life) changeList() bool {
 		maps.DeleteFunc(after, func(a, mailbox string) bool { return a == address || mailbox == address })
 	}
 	l.writeList(p, c, after)
+	if renamed {
+		l.confirm(address, married)
+	} else if before[address] != address && after[address] == address && (before[address] != "" || l.wasFurther[address] && l.left[address] == c) {
+		l.confirm(address, address)
+	}
 	for a, mailbox := range before {
 		if after[a] != mailbox && a != mailbox && l.personAt(a) == l.personAt(mailbox) { // she gives up her old name
 			l.generation[a]++
@@ -347,9 +353,13 @@ func (l *life) changeList() bool {
 			}
 		}
 		if after[a] == "" {
-			l.left[a], l.wasFurther[a] = c, a != mailbox
+			isLent := a != mailbox && l.lent[a]
+			if l.left[a], l.wasFurther[a] = c, a != mailbox && !isLent; isLent { // whoever signs in now may be another
+				l.generation[a]++
+			}
 		}
 	}
+	l.lent[address] = after[address] == colleague && address != colleague
 	switch {
 	case renamed:
 		l.persons[personKey{c, married, 0}], l.personAt(address).renamed = l.personAt(address), true
@@ -362,6 +372,15 @@ func (l *life) changeList() bool {
 		delete(l.left, address)
 	}
 	return true
+}
+
+// confirm says that a mailbox has the person who had an address, if the last change of the list has asked that.
+func (l *life) confirm(earlier, mailbox string) {
+	all := l.anyPod().ListQuestions(true)
+	slices.SortStableFunc(all, func(a, b tenure.Question) int { return b.Since.Compare(a.Since) })
+	if i := slices.IndexFunc(all, func(q tenure.Question) bool { return q.Earlier == earlier && q.Mailbox == mailbox }); i >= 0 && all[i].Answer == "" {
+		l.answer(all[i], tenure.Same)
+	}
 }
 
 func (l *life) readList(p *lifePod, c *customer) map[string]string {
@@ -389,10 +408,16 @@ func (l *life) writeList(p *lifePod, c *customer, list map[string]string) {
 		l.must(operatorToken, fmt.Sprintf(`PUT /mailboxes/tenant:%s {"mailboxes": %s}`, c.name, text), nil)
 		return
 	}
-	l.note("  the directory of %q has %s", c.name, text)
+	l.follow(p, c, all)
+}
+
+// follow saves a reading of a customer's directory.
+func (l *life) follow(p *lifePod, c *customer, all []mailboxes.Mailbox) {
+	l.note("  the directory of %q has %v", c.name, all)
 	owns := func(domain string) bool { tenant, ok := p.TenantOf(domain); return ok && tenant == c.name }
 	plan, err := mailboxes.List{Index: p.Book().MailboxIndex(), Tenant: c.name, Owns: owns}.Follow(all, true)
 	if err == nil {
+		plan.Roles = p.Roles()
 		err = p.Book().PutMailboxes(context.Background(), "directory", plan)
 	}
 	if err != nil {

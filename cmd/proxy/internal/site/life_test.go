@@ -124,7 +124,7 @@ type life struct {
 	persons                    map[personKey]*person
 	generation, remade         map[string]int       // by address: its holders, and those of them who came after a removal
 	left                       map[string]*customer // by address: who has removed it from his list
-	wasNamed, wasFurther       map[string]bool
+	wasNamed, wasFurther, lent map[string]bool
 	aliases                    map[string][]alias
 	entries                    map[string]*person // of block lists
 	mail                       []*message
@@ -137,7 +137,7 @@ func newLife(t *testing.T, seed int) *life {
 	l := &life{
 		t: t, seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 0)), stores: []store.Store{storetest.NewMemory("store0")},
 		taken: map[string]string{}, lastHolders: map[string]*customer{}, persons: map[personKey]*person{}, generation: map[string]int{}, remade: map[string]int{},
-		left: map[string]*customer{}, wasNamed: map[string]bool{}, wasFurther: map[string]bool{},
+		left: map[string]*customer{}, wasNamed: map[string]bool{}, wasFurther: map[string]bool{}, lent: map[string]bool{},
 		aliases: map[string][]alias{}, entries: map[string]*person{}, cards: map[string]vault.Card{},
 	}
 	l.history = tracking.New(tracking.Config{Memory: 2 << 20, Pod: "pod", Now: l.now})

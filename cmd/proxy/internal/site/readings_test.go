@@ -53,8 +53,8 @@ type clerk struct {
 	oldNames []string
 	isAlias  bool
 	readings []reading // of her mail, by others
-	// mistaken is true once the list has made her mailbox a further address of an unlisted person without a role. No
-	// program can tell that from a rename, so only operators are sure to see the records.
+	// mistaken is true once an admin has made her mailbox a further address of an unlisted person without a role. That
+	// is a rename until he corrects it, so only operators are sure to see the records.
 	mistaken bool
 }
 
@@ -160,7 +160,7 @@ func (o *office) alias(c *clerk) {
 // join makes her address a further one of a colleague. Either may be unlisted.
 func (o *office) join(c *clerk) {
 	if to := pick(o.life, o.people); to != c && o.isHome(to) {
-		c.mistaken = c.mistaken || o.list[c.address] == c.address && o.list[to.address] == "" && (to.address != o.admin || o.byDirectory)
+		c.mistaken = c.mistaken || o.list[c.address] == c.address && o.list[to.address] == "" && to.address != o.admin && !o.byDirectory
 		o.redirect(c.address, to.address)
 	}
 }
@@ -181,6 +181,7 @@ func (o *office) giveBack(c *clerk) {
 		o.list[old] = c.address
 	}
 	o.redirect(c.address, c.address)
+	o.confirm(c.address, c.address)
 }
 
 func (o *office) rename(c *clerk) {
@@ -190,6 +191,7 @@ func (o *office) rename(c *clerk) {
 			o.redirect(c.address, old) // she has it as a further address first
 		}
 		o.redirect(old, c.address)
+		o.confirm(old, c.address)
 	}
 }
 
@@ -414,6 +416,7 @@ func TestPassingOnIsToldToEachRecipient(t *testing.T) {
 		l.writeList(l.anyPod(), x, map[string]string{ida: it, it: it})
 		l.want(200, l.adminOf(x), `POST /vault/it@a.test/pass {"to": "bob@a.test"}`)
 		l.writeList(l.anyPod(), x, map[string]string{ida: ida, it: it})
+		l.confirm(ida, ida)
 		l.wantChange(l.anyPod().signIn(ida), "pass from it@a.test to bob@a.test")
 	})
 }

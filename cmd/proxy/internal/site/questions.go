@@ -1,0 +1,63 @@
+package site
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"sluice/internal/problem"
+	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/tenure"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// ListQuestions implements tenure.Questions.
+func (s *Site) ListQuestions(answered bool) []tenure.Question {
+	return s.book.People().(tenure.Questions).ListQuestions(answered)
+}
+
+// maxAsking is the largest number of tenants that QuestionProblems names: 20.
+const maxAsking = 20
+
+// QuestionProblems returns a problem for each tenant with open questions.
+func (s *Site) QuestionProblems() (all []problem.Problem) {
+	open := map[string]int{}
+	for _, q := range s.ListQuestions(false) {
+		open[q.Tenant]++
+	}
+	for _, tenant := range slices.Sorted(maps.Keys(open))[:min(len(open), maxAsking)] {
+		what := "A mailbox of " + tenure.NameOf(tenant) + " may have a new holder, and gets nothing of the earlier one"
+		if n := open[tenant]; n > 1 {
+			what = fmt.Sprintf("%d mailboxes of %s may have new holders, and get nothing of the earlier ones", n, tenure.NameOf(tenant))
+		}
+		all = append(all, problem.Problem{
+			Code: problem.MailboxInDoubt, Subject: policy.TenantOwner + tenant, Tenant: tenant, What: what,
+			Remedy: "An admin has to say whether it is the same person: open Mailboxes, and then Who is who. New mail is not affected.",
+		})
+	}
+	return all
+}
+
+// Roles implements backend.Holders.
+func (s *Site) Roles() mailboxes.Roles { return roles{s} }
+
+// roles implements mailboxes.Roles. An address also has those of the aliases that lead through it.
+type roles struct{ *Site }
+
+func (s roles) IsStaffByFile(address string) bool {
+	operators := s.Operators()
+	return slices.ContainsFunc(append(s.AliasesThrough(address), address), func(a string) bool {
+		return len(s.tenantIndex().byStaff[a]) > 0 || slices.Contains(operators, a)
+	})
+}
+
+func (s roles) IsStaff(address string) bool {
+	return s.IsStaffByFile(address) || slices.ContainsFunc(append(s.AliasesThrough(address), address), func(a string) bool {
+		return slices.ContainsFunc(s.book.TenantsNaming(a), func(tenant string) bool {
+			_, isAdmin := s.book.Get(policy.TenantOwner+tenant, settings.Admin, a)
+			_, isHelpdesk := s.book.Get(policy.TenantOwner+tenant, settings.Helpdesk, a)
+			return isAdmin || isHelpdesk
+		})
+	})
+}

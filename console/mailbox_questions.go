@@ -1,0 +1,196 @@
+package console
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/internal/parse/mailquery"
+	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/tenure"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+const (
+	questionsPath = "/questions"
+	// questionLimit is the number of questions that are shown. Others are found by an address.
+	questionLimit = 200
+)
+
+// A questionPage asks who has a mailbox, where a tenant's list cannot tell.
+type questionPage struct {
+	Questions []tenure.Question `json:"questions"`
+	Open      int               `json:"open"` // in the whole list
+	More      bool              `json:"more"`
+
+	Owner     string    `json:"-"`
+	Search    string    `json:"-"`
+	MayAnswer bool      `json:"-"`
+	Returns   int       `json:"-"` // the open ones about the same address, which can be answered at once
+	Latest    time.Time `json:"-"` // of these
+	Saved     *note     `json:"-"`
+	Wrong     *failure  `json:"-"`
+}
+
+// An answerRequest gives one answer to some questions: those with these IDs, or all open ones about the same address
+// that were asked Until a time.
+type answerRequest struct {
+	Answer string    `json:"answer"`
+	IDs    []string  `json:"ids"`
+	Until  time.Time `json:"until"`
+}
+
+// An answerResult says what an answerRequest has done.
+type answerResult struct {
+	Answered int `json:"answered"`
+	// Factors has the mailboxes of other people that still have a second factor.
+	Factors []string `json:"factors"`
+}
+
+var errLiftsFactor = &failure{Status: http.StatusForbidden, Text: "This would leave a role without its second factor, so it takes somebody with a higher role."}
+
+func (c *Console) listQuestions(tenant string) []tenure.Question {
+	return slices.DeleteFunc(c.site.ListQuestions(true), func(q tenure.Question) bool { return q.Tenant != tenant })
+}
+
+func isOpenReturn(q tenure.Question) bool { return q.Answer == "" && q.Earlier == q.Mailbox }
+
+func (c *Console) showQuestions(q *call) (any, error) {
+	list, owner, err := c.listOf(q)
+	if err != nil {
+		return nil, err
+	}
+	return c.pageOfQuestions(q, list.Tenant, owner), nil
+}
+
+func (c *Console) pageOfQuestions(q *call, tenant, owner string) *questionPage {
+	page := &questionPage{
+		Questions: []tenure.Question{}, Owner: owner, Search: mailquery.TrimQuestion(q.URL.Query().Get("q")),
+		MayAnswer: c.over(q.who, owner) >= admin,
+	}
+	search := strings.ToLower(page.Search)
+	for _, one := range c.listQuestions(tenant) {
+		if one.Answer == "" {
+			page.Open++
+		}
+		if isOpenReturn(one) {
+			if page.Returns++; one.Since.After(page.Latest) {
+				page.Latest = one.Since
+			}
+		}
+		switch {
+		case !strings.Contains(one.Mailbox, search) && !strings.Contains(one.Earlier, search):
+		case len(page.Questions) == questionLimit:
+			page.More = true
+		default:
+			page.Questions = append(page.Questions, one)
+		}
+	}
+	return page
+}
+
+// answerQuestions takes an answer, or its correction. Like passing mail on, that is for all admins: where a directory
+// keeps the list, they need not have the right to change it.
+func (c *Console) answerQuestions(q *call) (any, error) {
+	list, owner, err := c.listOf(q)
+	if err != nil {
+		return nil, err
+	} else if c.over(q.who, owner) < admin {
+		return nil, errForbidden
+	}
+	in := answerRequest{Answer: q.form("answer"), IDs: q.PostForm["id"]}
+	in.Until, _ = time.Parse(time.RFC3339Nano, q.form("until")) // without it, nothing is named
+	if err := q.input(&in); err != nil {
+		return nil, err
+	}
+	done, err := c.saveAnswers(q, list.Tenant, in)
+	if q.json {
+		return done, err
+	}
+	page := c.pageOfQuestions(q, list.Tenant, owner)
+	if err != nil {
+		page.Wrong = c.failureOf(err)
+		return page, page.Wrong
+	}
+	saved := note{Head: "The answer is saved"}
+	if len(done.Factors) > 0 {
+		saved.Text = "The second factor of " + plain(done.Factors[0]) + " stays. If it is the earlier person’s, somebody with a higher role has to remove it."
+	}
+	page.Saved = c.saved(q, saved)
+	return page, nil
+}
+
+func (c *Console) saveAnswers(q *call, tenant string, in answerRequest) (*answerResult, error) {
+	chosen, err := in.choose(c.listQuestions(tenant))
+	if err != nil {
+		return nil, err
+	}
+	known, plan, done := c.withMemo(), &mailboxes.Plan{Tenant: tenant}, &answerResult{Factors: []string{}}
+	appoints := c.may(q.who, policy.TenantOwner+tenant, peopleRight)
+	for _, one := range chosen {
+		a := mailboxes.Answer{Question: one, Given: in.Answer, MayAppoint: appoints}
+		if in.Answer == tenure.Other {
+			a.MayRemoveFactor = known.looksAfterFactor(q.who, known.personAt(one.Mailbox))
+			if !a.MayRemoveFactor && one.Earlier != one.Mailbox && known.awaitsFactor(tenant, one.Mailbox) {
+				return nil, errLiftsFactor
+			}
+		}
+		plan.Answers = append(plan.Answers, a)
+	}
+	plan.Roles = c.site.Roles()
+	if err := c.saveEdit(q, []settings.Change{{Owner: policy.TenantOwner + tenant, Kind: tenure.PassedOn}}, &listEdit{plan: plan}); err != nil {
+		return nil, err
+	}
+	for _, one := range chosen {
+		if done.Answered++; in.Answer == tenure.Other && c.findFactor(one.Mailbox) != nil {
+			done.Factors = append(done.Factors, one.Mailbox)
+		}
+	}
+	return done, nil
+}
+
+// choose returns those of a tenant's questions that r is about.
+func (r answerRequest) choose(all []tenure.Question) (chosen []tenure.Question, _ error) {
+	switch {
+	case r.Answer != tenure.Same && r.Answer != tenure.Other:
+		return nil, badInput("answer", "This must be same or other.")
+	case (len(r.IDs) == 0) == r.Until.IsZero():
+		return nil, badInput("ids", "Give either the ids of questions, or until.")
+	}
+	wanted := map[string]bool{}
+	for _, id := range r.IDs {
+		wanted[id] = true
+	}
+	for _, q := range all {
+		if wanted[q.ID] || isOpenReturn(q) && !q.Since.After(r.Until) {
+			chosen = append(chosen, q)
+		}
+	}
+	if len(chosen) < len(wanted) {
+		return nil, conflict("ids", "There is no such question, or its mailbox has changed hands again. Nothing was changed.")
+	}
+	return chosen, nil
+}
+
+// OpenQuestions returns the path of the first page with open questions that the reader can answer, or "". A tenant's
+// own staff are told, so operators are only on its page of mailboxes, and on Status.
+func (v *view) OpenQuestions() string {
+	c, p := v.console, v.call.who
+	if p.highest() < helpdesk || strings.HasSuffix(v.call.URL.Path, questionsPath) {
+		return ""
+	}
+	seen := map[string]bool{}
+	for _, q := range c.site.ListQuestions(false) {
+		if seen[q.Tenant] {
+			continue
+		}
+		seen[q.Tenant] = true
+		owner := policy.TenantOwner + q.Tenant
+		if v.call.URL.Path == mailboxesPath+"/"+owner && c.over(p, owner) != nobody || (q.Tenant == "" || p.tenants[q.Tenant] == admin) && c.over(p, owner) >= admin {
+			return ownerPath(mailboxesPath, owner) + questionsPath
+		}
+	}
+	return ""
+}
