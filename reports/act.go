@@ -42,7 +42,7 @@ const nobody = "-"
 func (d *Desk) makeBallot(r *Report) ballot {
 	v := ballot{
 		vote: vote{Campaign: r.campaign, Source: byOperator, Ham: r.Ham, Sketch: r.Sketch}, domain: r.Domain, judged: r.judged,
-		act: r.findAct(), draft: d.draftRecord(r),
+		act: r.findAct(), draft: d.draftRecord(r), customer: r.customer,
 	}
 	if r.User != "" {
 		key, spelled := formsOf(r.User)

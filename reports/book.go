@@ -200,28 +200,23 @@ func (k *Keys) subjectOf(kind byte, text string) subject {
 	return subject(sum[:])
 }
 
-// keyOf returns a vote's key in the registers. Each place below mostPlaces gives another key.
-func (b *book) keyOf(v *vote, place byte) voteKey {
-	of := binary.BigEndian.AppendUint64([]byte{place, byte(v.Source), 0}, uint64(v.Campaign))
+// keyOf returns the key of a new vote in the registers.
+func (b *book) keyOf(v *vote) voteKey {
+	of := binary.BigEndian.AppendUint64([]byte{byte(v.Source), 0}, uint64(v.Campaign))
 	if v.Ham {
-		of[2] = 1
+		of[1] = 1
 	}
 	of = binary.BigEndian.AppendUint32(of, uint32(v.link().owner))
 	sum := (*b.keys.Load())[0].mac(ofVote, append(of, v.Voter[:]...))
 	return voteKey(sum[:])
 }
 
-// keyOfStep is keyOf, also for a record. A removed register keeps its room, so a report that is made again gets the
-// same one.
-func (b *book) keyOfStep(s *step, place byte) voteKey {
-	r := s.record
-	if r == nil {
-		return b.keyOf(&s.vote, place)
-	}
+// keyOfRecord returns the key of a new record. A report that two pods get at once, or that is made again, has the same.
+func (b *book) keyOfRecord(r *reported.Record) voteKey {
 	kind := byte(ofRecord)
 	if r.Neutral {
 		kind = ofNeutral
 	}
-	sum := (*b.keys.Load())[0].mac(kind, fmt.Appendf(nil, "%d %d %t %q %q %d", place, r.Role, r.Ham, r.Reporter(), r.Message, r.Text))
+	sum := (*b.keys.Load())[0].mac(kind, fmt.Appendf(nil, "0 %d %t %q %q %d", r.Role, r.Ham, r.Reporter(), r.Message, r.Text))
 	return voteKey(sum[:])
 }

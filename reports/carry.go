@@ -11,12 +11,12 @@ import (
 	"sluice/fingerprint"
 )
 
-// cast enters a vote, or withdraws it, without waiting for the archive. It returns the message's
+// cast carries out a ballot without waiting for the archive. It returns the message's
 // campaign, the campaign's new state, and Counted or why the vote has no effect. follow makes room for it.
-func (b *book) cast(v ballot, undo bool) (id fingerprint.ID, state fingerprint.State, result Result) {
+func (b *book) cast(v ballot) (id fingerprint.ID, state fingerprint.State, result Result) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	p := b.makePlan(v, undo)
+	p := b.makePlan(v)
 	if v.Source.isEvidence() && p.result == Counted && b.isOver(floodShare) {
 		return p.campaign, b.catalogue.State(p.campaign), Full
 	}
@@ -57,9 +57,7 @@ func (b *book) enact(ctx context.Context, makePlan func() plan) (plan, error) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.records != nil {
-		defer b.records.WatchHam(append(slices.Clip(p.dropped), p.record)...)()
-	}
+	defer b.records.WatchHam(append(slices.Clip(p.dropped), p.record)...)()
 	before := make([]*entry, len(p.steps))
 	for i := range p.steps {
 		before[i] = b.all[p.steps[i].key]

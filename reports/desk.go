@@ -123,11 +123,12 @@ type Report struct {
 	// Submission is for the program itself. It may be nil.
 	Submission *reported.Submission
 
-	traced  bool   // Domain is certain, even if it is empty
-	relayed bool   // Domain is not that of From, but of a list or a service
-	author  string // the name in From, which nothing proves
-	judged  string // the binary sketch from the pod that judged the message, if Trace has found it
-	address string // in From, if Domain proves it and it is no mailing list
+	traced   bool   // Domain is certain, even if it is empty
+	relayed  bool   // Domain is not that of From, but of a list or a service
+	author   string // the name in From, which nothing proves
+	judged   string // the binary sketch from the pod that judged the message, if Trace has found it
+	address  string // as sender.Sender.Writer, if Domain proves it
+	customer string // what address may be instead, if the message is not traced
 
 	campaign fingerprint.ID // from whose votes Sketch is; 0: it is the message's own
 
@@ -138,7 +139,7 @@ type Report struct {
 // The Archive gets the report later: use Submit if it is confirmed to somebody.
 func (d *Desk) Take(r Report) (id fingerprint.ID, state fingerprint.State, result Result) {
 	by := d.makeBallot(&r)
-	id, state, result = d.cast(by, false)
+	id, state, result = d.cast(by)
 	d.noteResult(&r, by.act, result)
 	return id, limitState(state, r.Sketch), result
 }
@@ -148,7 +149,7 @@ func (d *Desk) Take(r Report) (id fingerprint.ID, state fingerprint.State, resul
 func (d *Desk) Submit(ctx context.Context, r Report) (id fingerprint.ID, state fingerprint.State, result Result, err error) {
 	d.Renew() // it may answer what another pod has just been told
 	by := d.makeBallot(&r)
-	p, err := d.carryOut(ctx, func() plan { return d.makePlan(by, false) })
+	p, err := d.carryOut(ctx, func() plan { return d.makePlan(by) })
 	r.submission().Record = p.record
 	d.noteResult(&r, by.act, p.result)
 	d.pardonSender(&r, &by, &p)

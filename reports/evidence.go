@@ -20,7 +20,7 @@ type evidence struct {
 // learn enters evidence as the vote of the network that the message came from.
 func (d *Desk) learn(e *evidence) {
 	v := ballot{vote: vote{Source: e.source, Sketch: e.sketch}, kind: ofNetwork, voter: e.network, domain: e.domain}
-	_, _, result := d.cast(v, false)
+	_, _, result := d.cast(v)
 	count(false, result)
 	if e.source == byTrap && result == Counted { // module reputation counts refusals itself
 		d.blame(e.network)

@@ -72,9 +72,6 @@ func (b *book) Renew() {
 	var changed []fingerprint.ID
 	slices.SortFunc(fresh, func(x, y *entry) int { return x.made.Compare(y.made) }) // as the index has them
 	for _, e := range fresh {
-		if old := b.all[e.key]; old != nil {
-			changed = append(changed, old.campaigns()...)
-		}
 		b.enter(e)
 		changed = append(changed, e.campaigns()...)
 	}

@@ -53,7 +53,7 @@ func TestVotesAtInternationalDomain(t *testing.T) {
 
 	s = d.message(2)
 	for _, user := range []string{"ann", "bob"} { // as earlier versions have stored them
-		d.cast(ballot{vote: vote{Source: byUser, Sketch: s}, kind: ofUser, voter: user + "@" + uLabels, tenant: uLabels}, false)
+		d.cast(ballot{vote: vote{Source: byUser, Sketch: s}, kind: ofUser, voter: user + "@" + uLabels, tenant: uLabels})
 	}
 	take(s, "ann", uLabels, Repeated)
 	if id := take(s, "eve", uLabels, Counted); !d.Refuses(id, uLabels) {

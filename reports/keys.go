@@ -50,10 +50,10 @@ func (b *book) setKeys(all []Keys) {
 // A ballot is a vote before its campaign is known, with the texts that it has hashes of.
 type ballot struct {
 	vote
-	kind          byte // of the voter's hash; 0: an operator
-	voter, tenant string
-	domain        string // that authenticated the message; empty: none
-	judged        string // as in Report
+	kind             byte // of the voter's hash; 0: an operator
+	voter, tenant    string
+	domain           string // that authenticated the message; empty: none
+	judged, customer string // as in Report
 
 	act     act
 	draft   *reported.Record // of the report; nil: it is evidence

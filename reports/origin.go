@@ -7,7 +7,6 @@ import (
 	"sluice/filter/sites"
 	"sluice/fingerprint"
 	"sluice/internal/filter/origin"
-	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
 )
 
@@ -62,10 +61,7 @@ func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sit
 		r.address = claimed.Writer()
 	}
 	if r.Ham && r.address == "" { // ending the tags for a writer needs no proof
-		r.address = cmp.Or(claimed.Writer(), claimed.Author)
-		if tag, _ := d.records.FindTag(reported.Message{Author: reported.Hide(ifLearned)}, r.User); tag != nil {
-			r.address = ifLearned
-		}
+		r.address, r.customer = cmp.Or(claimed.Writer(), claimed.Author), ifLearned
 	}
 	return r.traced
 }

@@ -11,11 +11,11 @@ import (
 
 // makePlan returns what follows from a ballot: the reports that it ends, and the votes and the record that it adds.
 // Nobody else's registers change, but for those that an operator cancels.
-func (b *book) makePlan(by ballot, _ bool) (p plan) {
+func (b *book) makePlan(by ballot) (p plan) {
 	if by.act == review {
 		b.planNeutral(&p, by.draft)
 		p.result, p.record = Counted, p.steps[0].record
-		b.planRemovals(&p, nil)
+		b.planRemovals(&p)
 		return p
 	}
 	found, known := b.findCampaigns(&by)
@@ -43,7 +43,7 @@ func (b *book) makePlan(by ballot, _ bool) (p plan) {
 	default:
 		b.planOpinion(&p, &by, found, known, same)
 	}
-	b.planRemovals(&p, nil)
+	b.planRemovals(&p)
 	return p
 }
 
@@ -78,9 +78,9 @@ func (b *book) listRelated(by *ballot, campaigns []fingerprint.ID, own []*report
 	for _, id := range campaigns {
 		all = append(all, b.records.OfCampaign(id)...)
 	}
-	author := reported.Hide(by.draft.Author)
+	authors := []string{reported.Hide(by.draft.Author), reported.Hide(by.customer)}
 	for _, r := range own {
-		if by.Ham && r.TagsAuthor() && reported.Hide(r.Author) == author {
+		if by.Ham && r.TagsAuthor() && slices.Contains(authors, reported.Hide(r.Author)) {
 			all = append(all, r)
 		}
 	}
@@ -247,7 +247,7 @@ func (b *book) makeVoteStep(v vote) step {
 			return step{key: key, vote: v}
 		}
 	}
-	return step{key: b.keyOf(&v, 0), vote: v, adds: true}
+	return step{key: b.keyOf(&v), vote: v, adds: true}
 }
 
 // planNeutral adds the step that notes a review of the message of a record, by its reporter.
@@ -256,8 +256,8 @@ func (b *book) planNeutral(p *plan, of *reported.Record) { b.planRecord(p, of.As
 // planRecord adds the step that writes a record, in place of same unless that is nil. A reporter who is at his limit
 // loses his oldest.
 func (b *book) planRecord(p *plan, r, same *reported.Record) {
-	s := step{record: r, sealed: b.sealRecord(r), adds: same == nil}
-	if s.key = b.keyOfStep(&s, 0); same != nil {
+	s := step{key: b.keyOfRecord(r), record: r, sealed: b.sealRecord(r), adds: same == nil}
+	if same != nil {
 		s.key, p.dropped = b.listed[same.ID], append(p.dropped, same)
 	} else if oldest := b.records.FindSurplus(r); oldest != nil && !slices.Contains(p.dropped, oldest) {
 		p.dropped = append(p.dropped, oldest)

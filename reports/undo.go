@@ -19,7 +19,7 @@ func (d *Desk) Undo(ctx context.Context, ids ...string) (Result, error) {
 				p.result, p.dropped = Counted, append(p.dropped, r)
 			}
 		}
-		d.planRemovals(&p, nil)
+		d.planRemovals(&p)
 		return p
 	})
 	if err == nil {
@@ -30,7 +30,7 @@ func (d *Desk) Undo(ctx context.Context, ids ...string) (Result, error) {
 
 // planRemovals adds the steps that remove the records in p.dropped, and the votes that no other record needs. What the
 // plan has for a register already, stays.
-func (b *book) planRemovals(p *plan, _ *reported.Record) {
+func (b *book) planRemovals(p *plan) {
 	planned := map[voteKey]bool{}
 	for _, s := range p.steps {
 		planned[s.key] = true

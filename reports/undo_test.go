@@ -142,7 +142,7 @@ func TestUndoneReportsWereNeverMade(t *testing.T) {
 	}
 }
 
-const seedsOfUndo = 30
+const seedsOfUndo = 40
 
 func (h *history) isInForce(r *reported.Record) bool {
 	now := h.pods[0].records.Get(r.ID)
