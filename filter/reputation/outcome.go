@@ -41,7 +41,7 @@ func (m Module) ObserveOutcome(s *filter.Session, e *filter.Envelope, o filter.O
 	case existing == 0:
 	case isBad:
 		bad = 1
-	case m.OnlyKnown && from.Standing != sender.Familiar:
+	case m.OnlyKnown && from.Unreported != sender.Familiar: // what a report changes here, no undo could change back
 		neutral = 1
 	default:
 		good = 1
