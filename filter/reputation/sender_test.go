@@ -11,6 +11,7 @@ import (
 
 	"sluice/filter"
 	"sluice/internal/filter/sender"
+	"sluice/internal/testkit/released"
 	"sluice/stream/wire"
 )
 
@@ -153,7 +154,7 @@ func TestOnlyKnownSendersAreGood(t *testing.T) {
 	s.want(letter{client: "192.0.2.1", from: "a@bank.test", path: "a@firm.test"}, "")
 
 	// Ten users of one tenant report him.
-	s.known.Doubt("y.test", "firm.test")
+	released.DoubtSender(s.known.Memory, "y.test", "firm.test")
 	s.module.Memory.Count([]byte("firm.test"), 0, 10, 0)
 	s.want(firm, "bad domain 0.6")
 	firm.to = "cy@z.test"

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/testkit/released"
 	"sluice/policy"
 )
 
@@ -50,7 +51,7 @@ func TestAnswers(t *testing.T) {
 		}
 	}
 	w.Known.Stopped("jo@gmail.com")
-	w.Known.Doubt("school", "partner.test")
+	released.DoubtSender(w.Known.Memory, "school", "partner.test")
 	w.write(ann, "", filter.Outcome{}, pat, "jo@gmail.com")
 	got, early, late := w.receive(pat, "partner.test", ann, "From: "+pat+"\r\n"+refers+"\r\n")
 	if got != "" || early || late || w.Known.Is("school", "partner.test") || w.Known.Is("school", "jo@gmail.com") {

@@ -17,6 +17,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/headers"
 	"sluice/internal/filter/sender"
+	"sluice/internal/testkit/released"
 	"sluice/internal/testkit/storetest"
 	"sluice/policy"
 )
@@ -221,7 +222,7 @@ func TestLessonYieldsToReports(t *testing.T) {
 	p := newNetwork().add(t)
 	p.learn(LessonConfig{}, folders(40))
 	p.enterOpinion(t.Context(), Opinion{Ham: true, Sample: p.sample(mail{domain: "shop1.test", text: spamText(1)}.content())})
-	p.known().Doubt("y.test", "firm1.test")
+	released.DoubtSender(p.known().Memory, "y.test", "firm1.test")
 	if s := p.learn(LessonConfig{}, folders(40)); s.LeftOut.Reported != 1 || s.Changed != 0 || p.known().Is("y.test", "firm1.test") {
 		t.Errorf("%+v", s)
 	}

@@ -25,7 +25,7 @@ var Matched = filter.NewTopic[[]fingerprint.Match]()
 type Message struct {
 	Matches []fingerprint.Match
 	Sender  string // as sender.Sender.Proven
-	Author  string // the address in From as Hide returns it, if that is authenticated
+	Author  string // as sender.Sender.Writer, and then as Hide returns it
 }
 
 // MayTag reports whether FindTag can find anything for any recipient. It is much faster.

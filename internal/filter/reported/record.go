@@ -46,10 +46,10 @@ type Record struct {
 	Message string         // its id; empty: not known
 	Text    fingerprint.ID // of its sketch
 	Copies  bool           // it has enough by which to recognise a copy
-	Sender  string         // as sender.Sender.Proven
+	Sender  string         // as sender.Sender.Answerable
 	Claimed bool           // nothing proves Sender
 	Relayed bool           // Sender is a list or a service, not the domain in From
-	Author  string         // the authenticated address in From; empty: none, a list, or one of the reporter's colleagues
+	Author  string         // as sender.Sender.Writer; empty also for one of the reporter's colleagues
 	To      string         // the address to which a user's message came, if that is not known to be hers
 
 	Campaigns []fingerprint.ID

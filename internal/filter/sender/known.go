@@ -151,6 +151,9 @@ func (k *Known) appendSubjects(all [][]byte, tenant, name string) [][]byte {
 
 // readStatus returns what the labels of a name say, with the records of reports.
 func (k *Known) readStatus(tenant, name string, values []byte, ages []time.Duration) (s status) {
+	if values[ofTenant] == doubted && values[pardon] != withdrawn && ages[pardon] <= ages[ofTenant] {
+		values[ofTenant] = withdrawn
+	}
 	s.unreported, s.stopped = k.standingBy(values, ages), values[stop] == stopped
 	k.addReports(tenant, name, values, ages)
 	acquainted := values[firstHere] == met && ages[firstHere] >= k.After || values[ofTenant] == vouched ||
@@ -180,9 +183,6 @@ func (k *Known) addReports(tenant, name string, values []byte, ages []time.Durat
 }
 
 func (k *Known) standingBy(values []byte, ages []time.Duration) Standing {
-	if values[ofTenant] == doubted && values[pardon] != withdrawn && ages[pardon] <= ages[ofTenant] {
-		values[ofTenant] = withdrawn
-	}
 	opinion := values[ofTenant]
 	switch {
 	case opinion == withdrawn || values[ofOperator] == withdrawn || ages[ofOperator] == ages[ofTenant]:
@@ -216,20 +216,13 @@ func writtenBy(tenant string) string { return "written\x00" + strings.ToLower(te
 
 func metBy(tenant string) string { return "met\x00" + strings.ToLower(tenant) }
 
-// Vouch records a release or a report of ham. The tenant "" is an operator, who speaks for all.
+// Vouch records a release. The tenant "" is an operator, who speaks for all.
 func (k *Known) Vouch(tenant, name string) { k.set(tenant, name, vouched) }
 
-// Doubt records a report of spam. The tenant "" is an operator, who speaks for all. It also takes
-// back the sender's good reputation: for this tenant, his earlier mail no longer counts for him.
-func (k *Known) Doubt(tenant, name string) { k.set(tenant, name, doubted) }
-
-// Withdraw takes back a tenant's last Vouch or Doubt, when a report is undone.
-func (k *Known) Withdraw(tenant, name string) { k.set(tenant, name, withdrawn) }
-
-// Pardon takes back every Doubt so far, of all tenants, when an operator undoes reports of spam.
+// Pardon ends the doubts that releases up to 0.5.0 have noted for reports without a record, in all tenants.
 func (k *Known) Pardon(name string) {
 	if k != nil && name != "" {
-		k.Withdraw("", name)
+		k.set("", name, withdrawn)
 		k.Memory.SetLabel(subjectOf("pardoned", name), doubted) // it must not be evicted before what it cancels
 	}
 }

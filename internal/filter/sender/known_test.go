@@ -30,6 +30,7 @@ func TestKnown(t *testing.T) {
 		{"vouch:a doubt:", Reported, Reported},
 		{"doubt: vouch:a", Familiar, Reported},
 		{"vouch:a doubt: withdraw:", Familiar, Stranger},
+		{"seen month doubt:a doubt: pardon doubt:b", Familiar, Reported},
 	} {
 		at := time.Now()
 		k := &Known{Memory: cluster.New(cluster.Config{Now: func() time.Time { return at }}), After: 72 * time.Hour}
@@ -37,9 +38,9 @@ func TestKnown(t *testing.T) {
 			verb, tenant, _ := strings.Cut(step, ":")
 			map[string]func(){
 				"seen": func() { k.Seen("x.test") }, "stopped": func() { k.Stopped("x.test") },
-				"vouch": func() { k.Vouch(tenant, "x.test") }, "doubt": func() { k.Doubt(tenant, "x.test") },
-				"withdraw": func() { k.Withdraw(tenant, "x.test") },
-				"day":      func() { at = at.Add(24 * time.Hour) }, "month": func() { at = at.Add(30 * 24 * time.Hour) },
+				"vouch": func() { k.Vouch(tenant, "x.test") }, "doubt": func() { k.set(tenant, "x.test", doubted) },
+				"withdraw": func() { k.set(tenant, "x.test", withdrawn) }, "pardon": func() { k.Pardon("x.test") },
+				"day": func() { at = at.Add(24 * time.Hour) }, "month": func() { at = at.Add(30 * 24 * time.Hour) },
 			}[verb]()
 			at = at.Add(time.Hour)
 		}
