@@ -98,6 +98,7 @@ func TestLinkListsSpareTenantsOfTheAPI(t *testing.T) {
 	writeFile(t, file, "shop.test\n")
 	h := &providedHost{smartHost: startHostWith(t, func(dns, remote string) string {
 		return fmt.Sprintf(`hostname: mx.test
+admin: {address: "127.0.0.1:0"}
 listeners: [{name: in, address: "127.0.0.1:0"}, {name: out, address: "127.0.0.2:0", relay: true}]
 dns: {servers: [%q]}
 auth: {enabled: false}
