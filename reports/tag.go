@@ -10,13 +10,9 @@ import (
 	"sluice/internal/filter/sender"
 )
 
-const (
-	// junkForField names a person who has reported such mail to an address that she may share. Her server expands that
-	// address, so only its Sieve script can tell her copy from her colleagues'.
-	junkForField = "X-Sluice-Junk-For"
-	// mostSharers is the largest number of such fields: 20, which leaves room for the fields of other modules.
-	mostSharers = 20
-)
+// mostSharers is the largest number of people whom reported.JunkForField names: 20, which leaves room for the fields of
+// other modules.
+const mostSharers = 20
 
 // applyReports tags the message for each recipient for whom a report says so.
 func (s *scanner) applyReports(from sender.Sender) {
@@ -33,7 +29,7 @@ func (s *scanner) applyReports(from sender.Sender) {
 		}
 	}
 	for _, mailbox := range slices.Sorted(maps.Keys(sharers))[:min(len(sharers), mostSharers)] {
-		if s.channel.AddField(junkForField, mailbox) {
+		if s.channel.AddField(reported.JunkForField, mailbox) {
 			d.records.AddHit(sharers[mailbox])
 		}
 	}

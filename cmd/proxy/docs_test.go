@@ -12,6 +12,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/correspondents"
+	"sluice/internal/filter/reported"
 	"sluice/reports"
 )
 
@@ -19,7 +20,7 @@ import (
 func TestHeadersPage(t *testing.T) {
 	const row = "| `%s` |"
 	text := page(t, "../../docs/reference/headers.md")
-	written := map[string]bool{reports.ReceiptField: true, correspondents.StampField: true} // of modules
+	written := map[string]bool{reports.ReceiptField: true, reported.JunkForField: true, correspondents.StampField: true} // of modules
 	for _, m := range regexp.MustCompile(`"(Received|Authentication-Results|X-[A-Za-z-]+):`).FindAllStringSubmatch(page(t, "../../stream/trace.go"), -1) {
 		written[m[1]] = true
 		if !strings.Contains(text, strings.ReplaceAll(row, "%s", m[1])) {

@@ -18,6 +18,10 @@ const (
 	RuleStaff  = "reports.staff"
 )
 
+// JunkForField names a person who has reported such mail to an address that she may share. Her server expands that
+// address, so only its Sieve script can tell her copy from her colleagues'.
+const JunkForField = "X-Sluice-Junk-For"
+
 // Matched has an event with the campaigns that a message resembles, if there are any.
 var Matched = filter.NewTopic[[]fingerprint.Match]()
 
