@@ -78,7 +78,7 @@ func isAlways(policy.Disposition) bool { return true }
 
 func (h *history) do(n int, d deed) {
 	p := h.pods[d.pod]
-	if r := h.records[d.undoes]; r != nil {
+	if r := h.records[d.undoes]; r != nil && d.undoes > 0 {
 		p.Undo(p.t.Context(), r.ID)
 	} else if d.undoes == 0 && !d.isMail {
 		began := time.Now().Truncate(time.Microsecond)
@@ -131,7 +131,13 @@ func TestUndoneReportsWereNeverMade(t *testing.T) {
 			}
 			before = now
 		}
-		for pod := range 2 {
+		for round := range 4 {
+			if round == 2 { // only this shows whether known.test still owns its letter
+				forged := deed{probe: probe{"other.test", "a@y.test", letterText, 0}, who: asRejecter}
+				site.do(0, forged)
+				twin.do(0, forged)
+			}
+			pod := round % 2
 			got, want := site.weigh(pod), twin.weigh(pod)
 			for m := range got {
 				if got[m] != want[m] {
@@ -147,6 +153,27 @@ const seedsOfUndo = 40
 func (h *history) isInForce(r *reported.Record) bool {
 	now := h.pods[0].records.Get(r.ID)
 	return now != nil && now.Time.Equal(r.Time)
+}
+
+// An operator rejects a bank's letter by mistake, before or after its forged copy, and undoes that.
+func TestUndoGivesATextBackToItsOwner(t *testing.T) {
+	real, forged := probe{"known.test", "a@y.test", letterText, 0}, probe{"other.test", "b@y.test", letterText, 0}
+	for _, isForgedFirst := range []bool{false, true} {
+		p := newHistory(t).pods[0]
+		if isForgedFirst {
+			p.report(forged, asRejecter, false)
+		}
+		mistake, _ := p.report(real, asRejecter, false)
+		if !p.judge(real, nil).Refuses() {
+			t.Fatal("the report has no effect")
+		}
+		if p.Undo(t.Context(), mistake.ID); !isForgedFirst {
+			p.report(forged, asRejecter, false)
+		}
+		if hers, his := p.judge(real, nil), p.judge(forged, nil); hers.Action != policy.Deliver || !his.Refuses() {
+			t.Errorf("forged first %t: the letter gets %v, its copy %v", isForgedFirst, hers.Action, his.Action)
+		}
+	}
 }
 
 // Two campaigns share most of a text that three senders had sent. The undo of one leaves the other its text.

@@ -214,9 +214,14 @@ func TestUndoneReportsOnTwoPods(t *testing.T) {
 				report(twin, m.letter, m.query)
 			}
 		}
-		_, got := site.probe(letters)
-		if _, want := twin.probe(letters); !slices.EqualFunc(got, want, slices.Equal) {
-			t.Fatalf("seed %d: %v are left of %v\n got %v\nwant %v", seed, lasting, all, got, want)
+		for range 2 {
+			_, got := site.probe(letters)
+			if _, want := twin.probe(letters); !slices.EqualFunc(got, want, slices.Equal) {
+				t.Fatalf("seed %d: %v are left of %v\n got %v\nwant %v", seed, lasting, all, got, want)
+			}
+			for _, p := range []*podPair{site, twin} { // only this shows whether the bank still owns its letter
+				report(p, pairLetter{0, "shop.test", annAtSchool, letter}, "as=spam")
+			}
 		}
 		for _, p := range []*podPair{site, twin} {
 			p.pods[0].reports.undoReports(t.Context(), p.listReports()...)
