@@ -65,7 +65,7 @@ func declarePackage(pkg *types.Package) ([]byte, error) {
 
 // qualify imports pkg and returns its name in the file.
 func (f *file) qualify(pkg *types.Package) string {
-	if pkg == f.pkg {
+	if pkg == f.pkg || f.isHomeOfAliases(pkg) {
 		return ""
 	}
 	name := pkg.Name()
@@ -93,7 +93,10 @@ func (f *file) declare(object types.Object) string {
 		return "var " + o.Name() + " " + f.spell(o.Type())
 	}
 	if alias, is := object.Type().(*types.Alias); is {
-		return "type " + f.spell(alias) + " = " + f.spell(alias.Rhs())
+		if t := findHidden(object); t != nil && f.isHomeOfAliases(t.Obj().Pkg()) {
+			return f.declareType(t)
+		}
+		return "type " + f.spell(alias) + " = " + f.spell(types.Unalias(alias))
 	}
 	return f.declareType(object.Type().(*types.Named))
 }

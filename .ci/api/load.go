@@ -68,12 +68,13 @@ func loadModule(folder string) (*module, error) {
 
 func isInternal(path string) bool { return slices.Contains(strings.Split(path, "/"), "internal") }
 
-// parseDeclarations returns the API that declareModule wrote. Types of other modules are those that m uses.
-func (m *module) parseDeclarations(text []byte) (*apidiff.Module, error) {
+// parseDeclarations returns the API that declareModule wrote. Types of other modules are those that m uses, and so
+// are those that have become aliases: it returns their changes apart.
+func (m *module) parseDeclarations(text []byte) (*apidiff.Module, []apidiff.Change, error) {
 	d := &declarations{files: map[string][]byte{}, checked: map[string]*types.Package{}, others: m.compiled}
 	files := txtar.Parse(text).Files
 	if len(files) == 0 {
-		return nil, errors.New("it declares no package")
+		return nil, nil, errors.New("it declares no package")
 	}
 	for _, f := range files {
 		d.files[f.Name] = f.Data
@@ -82,11 +83,11 @@ func (m *module) parseDeclarations(text []byte) (*apidiff.Module, error) {
 	for _, f := range files {
 		pkg, err := d.Import(f.Name)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		api.Packages = append(api.Packages, pkg)
 	}
-	return api, nil
+	return api, d.changes, nil
 }
 
 // moved has the present paths of the internal packages whose types the API of 3b7d52a5 mentions. No other module
@@ -102,6 +103,7 @@ type declarations struct {
 	files   map[string][]byte // by import path
 	checked map[string]*types.Package
 	others  types.Importer
+	changes []apidiff.Change // of the types that have become aliases
 }
 
 func (d *declarations) Import(path string) (*types.Package, error) {
@@ -116,7 +118,16 @@ func (d *declarations) Import(path string) (*types.Package, error) {
 	if err != nil {
 		return nil, err
 	}
-	pkg, err := (&types.Config{Importer: d, IgnoreFuncBodies: true}).Check(path, positions, []*ast.File{file}, nil)
+	now, _ := d.others.Import(path) // apidiff reports a package that is gone
+	pkg, gone := types.NewPackage(path, file.Name.Name), findMoved(file, now)
+	for name, t := range gone {
+		pkg.Scope().Insert(types.NewTypeName(token.NoPos, pkg, name, t))
+	}
 	d.checked[path] = pkg
+	if err := types.NewChecker(&types.Config{Importer: d, IgnoreFuncBodies: true}, positions, pkg, nil).Files([]*ast.File{withoutTypes(file, gone)}); err != nil {
+		return nil, err
+	}
+	changes, err := d.compareMoved(positions, file, gone)
+	d.changes = append(d.changes, changes...)
 	return pkg, err
 }

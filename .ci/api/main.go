@@ -57,11 +57,11 @@ func compare(file string, now *module) error {
 	if err != nil {
 		return err
 	}
-	released, err := now.parseDeclarations(text)
+	released, ofAliases, err := now.parseDeclarations(text)
 	if err != nil {
 		return fmt.Errorf("read %s: %w", file, err)
 	}
-	changes := apidiff.ModuleChanges(released, now.api).Changes
+	changes := append(apidiff.ModuleChanges(released, now.api).Changes, ofAliases...)
 	if broken := slices.DeleteFunc(changes, func(c apidiff.Change) bool { return c.Compatible }); len(broken) > 0 {
 		return fmt.Errorf("these changes break code written for the version in %s:%s\n"+
 			"Keep the old name and signature, and add a new function or an optional interface", file, listChanges(broken))
@@ -80,11 +80,11 @@ func record(folder, file string) error {
 	if err != nil {
 		return err
 	}
-	read, err := now.parseDeclarations(text)
+	read, ofAliases, err := now.parseDeclarations(text)
 	if err != nil {
 		return fmt.Errorf("read the new declarations: %w", err)
 	}
-	if changes := apidiff.ModuleChanges(read, now.api).Changes; len(changes) > 0 {
+	if changes := append(apidiff.ModuleChanges(read, now.api).Changes, ofAliases...); len(changes) > 0 {
 		return fmt.Errorf("the new declarations differ from the module:%s", listChanges(changes))
 	}
 	return os.WriteFile(file, text, 0o644)

@@ -143,3 +143,35 @@ func TestOnlyTheListedMovesAreIgnored(t *testing.T) {
 		}
 	}
 }
+
+func TestTypeBehindAnAliasIsCompared(t *testing.T) {
+	folder := t.TempDir()
+	write := writerOf(t, folder)
+	const moved = "type Key struct{ Name string }\nfunc (*Key) Text() string { return \"\" }\ntype Store interface{ Get(Key) string }\n"
+	const stays = "func Open(Key) Store { return nil }\n"
+	write("go.mod", "module m\ngo 1.26\n")
+	write("a/a.go", "package a\n"+moved+stays)
+	file := filepath.Join(folder, "api.txt")
+	if err := record(folder, file); err != nil {
+		t.Fatal(err)
+	}
+	write("a/a.go", "package a\nimport \"m/a/internal/b\"\ntype Key = b.Key\ntype Store = b.Store\n"+stays)
+	write("a/internal/b/b.go", "package b\n"+moved)
+	later := filepath.Join(folder, "later.txt")
+	if err := record(folder, later); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ from, to, want string }{
+		{"Name string", "Name, More string", ""},
+		{"Name string", "Title string", "Key.Name: removed"},
+		{"Text()", "Word()", "Text: removed"},
+		{"Get(Key) string", "Get(Key) string; Put(Key)", "Store.Put: added"},
+	} {
+		write("a/internal/b/b.go", "package b\n"+strings.Replace(moved, c.from, c.to, 1))
+		for _, file := range []string{file, later} {
+			if err := check(folder, file); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+				t.Errorf("%s: %s becomes %s: got %v, want %q", filepath.Base(file), c.from, c.to, err, c.want)
+			}
+		}
+	}
+}
