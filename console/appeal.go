@@ -47,16 +47,6 @@ func (c *Console) findAppeal(p *person, o *tracking.Outcome) (a *appeal) {
 	return a
 }
 
-// listAppeals returns the open appeals against a report by the staff of a domain, or with "" of all.
-func (c *Console) listAppeals(r *reported.Record, domain string) (open []settings.Record) {
-	for a := range as[kindLister](c.Book, plainBook{}).All(backend.AppealKind) {
-		if (domain == "" || a.Owner == domain) && backend.IsOpenAppeal(a, r) {
-			open = append(open, a)
-		}
-	}
-	return open
-}
-
 // appealStory asks the operators about a message, and shows its story again.
 func (c *Console) appealStory(q *call) (any, error) {
 	o, err := c.findOutcome(q, q.PathValue("id"))
@@ -76,11 +66,4 @@ func (c *Console) appealStory(q *call) (any, error) {
 	s, err := c.tellStory(q, o)
 	s.Saved = c.saved(q, note{Head: "The operators are asked"})
 	return s, err
-}
-
-func (c *Console) checkAppeal(a *attempt) error {
-	if c.over(a.who, a.Owner) < helpdesk {
-		return errForbidden
-	}
-	return nil
 }

@@ -12,13 +12,9 @@ import (
 	"sluice/internal/parse/banlist"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/tenant/ruleset"
-	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
 )
-
-// bannedRight is no word of May: admins have it with listsRight, and nobody below them. Only admins see the entries.
-const bannedRight right = "ban"
 
 // bannedOf returns the entries that people have set for an owner.
 func (c *Console) bannedOf(owner string) (all banlist.Entries) {
@@ -219,20 +215,6 @@ func (c *Console) readBannedBox(q *call, owner string, k banlist.Kind) (add, rem
 	return add, remove, doubts, nil
 }
 
-// findBanned returns the word or link that a finding is about, if p is an admin of a level that has it.
-func (c *Console) findBanned(p *person, o *tracking.Outcome, f tracking.Finding) string {
-	if f.Module != banlist.Setting {
-		return ""
-	}
-	for _, to := range o.To {
-		entry, isTopLevel := c.site.FindBanned(to.Address, f.Rule, f.Detail)
-		if entry != "" && c.over(p, to.Address) >= admin && (!isTopLevel || c.over(p, policy.Everybody) >= admin) {
-			return entry
-		}
-	}
-	return ""
-}
-
 // nameOfBanned returns the name of a change of the kind banned as p may see it.
 func (c *Console) nameOfBanned(p *person, r settings.Record) string {
 	if k, entry, ok := banlist.ParseRecordName(r.Name); ok && r.Kind == banlist.Setting && c.over(p, r.Owner) < admin {
@@ -251,4 +233,12 @@ func (c change) Entry() string {
 		return entry
 	}
 	return ""
+}
+
+// admitBanned is admitCount for banned words or links.
+func admitBanned(n int, k banlist.Kind) error {
+	if kind := &banlist.Kinds[k]; n > kind.Most {
+		return badInput(banlist.Setting, fmt.Sprintf("One level can ban at most %d %s.", kind.Most, kind.Key))
+	}
+	return nil
 }

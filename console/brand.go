@@ -2,19 +2,14 @@ package console
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"io"
-	"maps"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/zeebo/xxh3"
 
 	"sluice/internal/ui/brand"
-	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -37,67 +32,6 @@ func ChangedLook(book Book, owner string) (code string, b Brand) {
 		}
 	}
 	return code, b
-}
-
-func changeLanguage(_ *Console, owner string, raw json.RawMessage) ([]settings.Change, error) {
-	var code string
-	err := read("language", raw, &code)
-	return []settings.Change{{Owner: owner, Kind: settings.Language, Value: code}}, err
-}
-
-// changeBrand returns the changes of those fields that raw names. null and "" reset one.
-func changeBrand(_ *Console, owner string, raw json.RawMessage) (all []settings.Change, err error) {
-	var in map[string]string
-	if err := read("brand", raw, &in); err != nil {
-		return nil, err
-	}
-	for _, name := range slices.Sorted(maps.Keys(in)) {
-		all = append(all, settings.Change{Owner: owner, Kind: settings.Brand, Name: name, Value: in[name]})
-		if settings.Validate(settings.Change{Owner: owner, Kind: settings.Brand, Name: name}) != nil {
-			break // saving says what is wrong
-		}
-	}
-	return all, nil
-}
-
-// readUpload reads a form with a file into PostForm, in memory. A file becomes a data: URL.
-func (q *call) readUpload() error {
-	parts, err := q.MultipartReader()
-	if err != nil {
-		return nil // an ordinary form
-	}
-	for {
-		part, err := parts.NextPart()
-		if err == io.EOF {
-			return nil
-		}
-		var content []byte
-		if err == nil {
-			content, err = io.ReadAll(part) // withHeaders limits the body
-		}
-		if err != nil {
-			return badInput("", fmt.Sprintf("The file is too large, or has not arrived whole. A logo can have %d KiB.", brand.MaxLogo>>10))
-		}
-		if part.FileName() != "" {
-			content = []byte((&brand.Logo{Data: content}).URL())
-		}
-		q.PostForm.Add(part.FormName(), string(content))
-	}
-}
-
-// filledBrand returns the fields of the form that differ from what people have set. Without a file the logo stays.
-func (c *Console) filledBrand(q *call, owner string) map[string]string {
-	_, set := ChangedLook(c.Book, owner)
-	out := map[string]string{}
-	for name, was := range map[string]string{"name": set.Name, "colour": set.Colour} {
-		if typed := q.form("brand." + name); typed != was {
-			out[name] = typed
-		}
-	}
-	if logo := q.form("brand.logo"); logo != "" || q.form("no_logo") != "" {
-		out["logo"] = logo
-	}
-	return out
 }
 
 // brandOf returns the brand in force for an owner's tenant.
@@ -164,12 +98,4 @@ func (c *Console) serveBrand(w http.ResponseWriter, r *http.Request) {
 	}
 	h.Set("Cache-Control", "public, max-age=31536000, immutable")
 	_, _ = w.Write(content) // fails if the client has gone
-}
-
-// LanguageChoices returns the options of the setting language. Here is set in that of the owner's own level.
-func (v *view) LanguageChoices() (all []languageLink) {
-	for _, l := range language.All {
-		all = append(all, languageLink{Language: l, Here: l.Code == v.Data.(*settingsPage).Set.Language})
-	}
-	return all
 }

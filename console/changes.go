@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"time"
 
@@ -11,6 +12,8 @@ import (
 	"sluice/policy"
 	"sluice/settings"
 )
+
+var errChangedAgain = &failure{Status: http.StatusBadRequest, Text: "Somebody has changed this again since. Undo that change first."}
 
 // A change is one change that somebody has made to a setting or a list.
 type change struct {
@@ -53,7 +56,7 @@ func (c *Console) changesBefore(p *person, before time.Time) *changePage {
 	page := &changePage{Changes: []change{}}
 	for _, r := range c.findChanges(p, before) {
 		page.Next = r.Time.Format(time.RFC3339Nano)
-		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, c.nameOfBanned(p, r), r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands && !guards[r.Kind].access})
+		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, c.nameOfBanned(p, r), r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands && !isAccess(r.Kind)})
 	}
 	if len(page.Changes) < changeLimit {
 		page.Next = ""
@@ -67,7 +70,7 @@ func (c *Console) findChanges(p *person, before time.Time) []settings.Record {
 	if p.all {
 		return found
 	}
-	for old, rename := range tenure.ListGivenUp(names{c}, tenure.ListOwn(names{c}, p.mailbox, p.addresses)) {
+	for old, rename := range tenure.ListGivenUp(c.tenures(), tenure.ListOwn(c.tenures(), p.mailbox, p.addresses)) {
 		f := settings.Filter{Owner: func(owner string) bool { return owner == old }, Before: before, Limit: changeLimit, Within: []string{policy.DomainOf(old)}}
 		if end := tenure.Time(rename.End.Since); before.IsZero() || end.Before(before) {
 			f.Before = end
@@ -100,9 +103,6 @@ func (c *Console) sees(p *person) func(owner string) bool {
 func (c *Console) mayUndo(p *person, r settings.Record) bool {
 	return !isFinal(r.Kind) && c.maySet(p, r.Owner, guardedAs(r.Change))
 }
-
-// isFinal reports whether changes of a kind cannot be undone. The console never gets a secret's earlier value.
-func isFinal(kind string) bool { return guards[kind].final || settings.IsSecret(kind) }
 
 // undo restores the value before a change, unless somebody has changed it again since.
 func (c *Console) undo(q *call) (any, error) {

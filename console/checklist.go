@@ -18,11 +18,6 @@ import (
 	"sluice/tracking"
 )
 
-const (
-	checklistPath  = "/checklist"
-	protectionPath = "/protection"
-)
-
 // States of a step. Records of the kind backend.ChecklistKind have done or skipped as their values.
 const (
 	stepDone    = "done"
@@ -66,23 +61,6 @@ func (l *checklist) Left() (n int) {
 		}
 	}
 	return n
-}
-
-// A statusPage is the page Status.
-type statusPage struct {
-	Status
-	Checklist *checklist // nil: it is not shown
-}
-
-// status shows what is wrong now, on all pods.
-func (c *Console) status(q *call) (any, error) {
-	switch {
-	case q.json:
-		return c.Site.Status(q.Context()), nil
-	case !c.showsChecklist():
-		return &statusPage{Status: c.Site.Status(q.Context())}, nil
-	}
-	return c.showChecklist(q)
 }
 
 // showsChecklist reports whether Status has the checklist: in shadow mode, and afterwards until it is finished, if it
@@ -224,11 +202,11 @@ func (c *Console) countMailboxes(domains []string) (all []backend.Check) {
 	counted := map[string]bool{}
 	for _, domain := range domains {
 		tenant, _ := c.Site.TenantOf(domain)
-		if counted[tenant] || c.lists.MailboxIndex() == nil {
+		if counted[tenant] || c.mailboxIndex() == nil {
 			continue
 		}
 		counted[tenant] = true
-		n := mailboxes.List{Index: c.lists.MailboxIndex(), Tenant: tenant}.Size()
+		n := mailboxes.List{Index: c.mailboxIndex(), Tenant: tenant}.Size()
 		check := backend.Check{OK: n > 0, Text: fmt.Sprintf("Addresses in the list for %s: %d.", domain, n), Link: ownerPath(mailboxesPath, policy.TenantOwner+tenant)}
 		if n == 0 {
 			check.Text = "The list for " + domain + " is empty. Import your server’s mailboxes, so that a person with several addresses has one quarantine."

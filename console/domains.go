@@ -1,77 +1,14 @@
 package console
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 
-	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/routing"
 	"sluice/policy"
 	"sluice/settings"
 )
-
-// maxDomains is the largest number of domains that can be added to a tenant: 1,000.
-const maxDomains = 1000
-
-// parseDomain returns a domain that can be provisioned, in its canonical form.
-func parseDomain(text string) (string, error) {
-	text = strings.TrimSpace(text)
-	if strings.HasPrefix(text, ".") || strings.Contains(text, "*") {
-		return "", badInput("domains", plain(text)+" is a pattern. Name each domain by itself.")
-	}
-	domain, err := policy.NormalDomain(strings.TrimSuffix(text, "."))
-	if err != nil || domain[0] == '[' || !strings.Contains(domain, ".") {
-		return "", badInput("domains", "“"+plain(text)+"” is not a domain. Write it like example.org.")
-	}
-	return domain, nil
-}
-
-// changeDomains returns the changes after which a tenant has these domains, beside those that the
-// configuration file gives it.
-func (c *Console) changeDomains(owner string, raw json.RawMessage) (all []settings.Change, err error) {
-	var typed, had []string
-	if err := read("domains", raw, &typed); err != nil {
-		return nil, err
-	}
-	if len(typed) > maxDomains {
-		return nil, badInput("domains", fmt.Sprintf("A tenant can have %d domains.", maxDomains))
-	}
-	name := strings.TrimPrefix(owner, policy.TenantOwner)
-	t, exists := c.resolver.Tenant(name)
-	if exists {
-		had = c.site.DomainsOf(name)
-	}
-	wanted := map[string]bool{}
-	for _, text := range typed {
-		domain, err := parseDomain(text)
-		if err != nil {
-			return nil, err
-		}
-		if !wanted[domain] && !slices.Contains(had, domain) && !slices.Contains(t.Domains, domain) {
-			all = append(all, settings.Change{Owner: domain, Kind: settings.Domain, Value: name})
-		}
-		wanted[domain] = true
-	}
-	for _, domain := range had {
-		if !wanted[domain] {
-			all = append(all, settings.Change{Owner: domain, Kind: settings.Domain})
-		}
-	}
-	return all, nil
-}
-
-// A DNSRecord is a record that a domain needs, and whether the DNS has it.
-type DNSRecord struct {
-	Purpose string `json:"purpose"` // proof, MX, SPF, DKIM, DMARC, MTA-STS, TLSA or STARTTLS
-	Type    string `json:"type"`    // TXT, MX or TLSA; "" for STARTTLS, which is no record
-	Name    string `json:"name"`
-	Value   string `json:"value"` // what to publish; "" if the present record is to stay, or nothing can be suggested
-	State   string `json:"state"` // found, missing, wrong, or unknown if the name servers fail
-	Note    string `json:"note"`  // a sentence for people, or ""
-}
 
 // A domainPage has the DNS records of a domain that a tenant has, or may want to add.
 type domainPage struct {
@@ -86,8 +23,6 @@ type domainPage struct {
 	MayRemove  bool     `json:"-"`
 	Wrong      *failure `json:"-"`
 }
-
-func domainPath(domain string) string { return "/domains/" + url.PathEscape(domain) }
 
 // openDomain takes the form in which an admin types a domain to add.
 func (c *Console) openDomain(q *call) (any, error) {
@@ -215,29 +150,3 @@ var recordWords = map[string]struct{ Title, Use string }{
 
 // RecordWords returns the title of a record, and what it is for.
 func (v *view) RecordWords(r DNSRecord) struct{ Title, Use string } { return recordWords[r.Purpose] }
-
-// A domainList is the section about domains on a page of settings.
-type domainList struct {
-	Tenant    string
-	Domains   []string
-	MayAdd    bool
-	MayDelete bool // the tenant
-}
-
-// DomainList returns the domains of the owner whose settings the page shows, or nil if the reader has
-// nothing to do with them.
-func (v *view) DomainList() *domainList {
-	c, page := v.console, v.Data.(*settingsPage)
-	name, isTenant := strings.CutPrefix(page.Owner, policy.TenantOwner)
-	switch {
-	case isMailbox(page.Owner), group.IsOwner(page.Owner), c.over(v.call.who, page.Owner) < admin:
-		return nil
-	case c.site.TakesDomains("") && c.maySet(v.call.who, policy.Everybody, routing.Domain): // there are no tenants
-		return &domainList{Domains: c.tenant("").Domains, MayAdd: true}
-	case page.Owner == policy.Everybody:
-		return nil
-	case !isTenant:
-		return &domainList{Domains: []string{page.Owner}}
-	}
-	return &domainList{name, c.tenant(name).Domains, page.May["domains"] && (c.site.Provisions() || c.site.TakesDomains(name)), v.call.who.all && !c.site.InFile(name)}
-}

@@ -1,13 +1,11 @@
 package console
 
 import (
-	"bufio"
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
-
-	"sluice/settings"
 )
 
 // A download is an answer that is a stored message or a table, for a page and a program alike.
@@ -16,23 +14,6 @@ type download struct {
 	size    int64
 	time    time.Time
 	csv     string // the name of a table, without ".csv"; "": it is a message
-}
-
-// downloadMessage returns a stored message as a file.
-func (c *Console) downloadMessage(q *call) (any, error) {
-	_, held, err := c.namedMessage(q, settings.Download)
-	if err != nil {
-		return nil, err
-	}
-	message, err := c.heldFor(q.who).download(q, held)
-	if err != nil {
-		return nil, err
-	}
-	checked := bufio.NewReader(message)
-	if _, err := checked.Peek(1); err != nil && err != io.EOF { // while there can still be an error page
-		return nil, vaultError(err)
-	}
-	return download{message: checked, size: held.Size, time: held.Time}, nil
 }
 
 // downloadTime is how long a download may take: 15 minutes, enough for 50 MiB at 500 kbit/s.
@@ -54,4 +35,19 @@ func (d download) write(c *Console, q *call) {
 		c.Log.Info("download broken off", "class", classOf(err))
 		panic(http.ErrAbortHandler) // so that no client takes the part for the whole
 	}
+}
+
+// escapeCell keeps a spreadsheet from taking a text for a formula. Those that split cells at semicolons or
+// tabs see the beginning of a cell there, too.
+func escapeCell(text string) string {
+	var out strings.Builder
+	begins := true
+	for _, r := range text {
+		if begins && strings.ContainsRune("=+-@＝＋－＠", r) {
+			out.WriteByte('\'')
+		}
+		out.WriteRune(r)
+		begins = strings.ContainsRune(";\t\r\n", r) || begins && (r == ' ' || r == '"')
+	}
+	return out.String()
 }

@@ -58,7 +58,7 @@ func (c *Console) whose(q *call) (p vaultaccess.Person, err error) {
 	case holder != "" && holder != presentHolder && holder != formerHolder:
 		return p, badInput("holder", "This must be present or former.")
 	}
-	p = vaultaccess.Person{Names: names{c}, Address: address, Present: holder != formerHolder, Former: holder != presentHolder}
+	p = vaultaccess.Person{Names: c.tenures(), Address: address, Present: holder != formerHolder, Former: holder != presentHolder}
 	if p.Strays = q.who.all && !p.Present; c.recordOwner(address) == address {
 		p.Addresses = c.Site.Addresses(address)
 	} else if t := c.site.TenureOf(address); t.Lent != 0 && t.To == "" {
@@ -81,7 +81,7 @@ func (c *Console) askErasure(q *call) (any, error) {
 func (c *Console) erasureOf(q *call, p vaultaccess.Person) *erasure {
 	page := &erasure{Mailbox: p.Address, Remains: sayRemains, Former: !p.Present, Lent: p.Addresses == nil}
 	page.Shared = p.Present && p.Former && p.Addresses != nil && c.site.TenureOf(p.Address).FindStart().Number > 0
-	if m := c.heldFor(q.who); m.hasVault() && m.lacksKey() {
+	if c.hasVault() && c.heldFor(q.who).lacksKey() {
 		page.Remains = sayKeyMissing + page.Remains
 	}
 	return page

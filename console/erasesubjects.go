@@ -57,7 +57,7 @@ func (c *Console) findPeriods(p vaultaccess.Person) map[string][]period {
 			periods[address] = []period{{t.FindStart().Since, noEnd}}
 		}
 	}
-	for old, r := range tenure.ListGivenUp(names{c}, tenure.ListOwn(names{c}, p.Address, addresses)) {
+	for old, r := range tenure.ListGivenUp(c.tenures(), tenure.ListOwn(c.tenures(), p.Address, addresses)) {
 		if all, hasAgain := periods[old]; hasAgain && all == nil {
 			periods[old] = []period{{c.site.TenureOf(old).Lent, noEnd}}
 		}
@@ -75,7 +75,7 @@ func (c *Console) findFormerPeriods(address string) (all []period) {
 		}
 	}
 	for _, r := range t.Renames {
-		if r.FindRecipient(names{c}) != "" {
+		if r.FindRecipient(c.tenures()) != "" {
 			add(r.Start.Since)
 			since = r.End.Since
 		}

@@ -8,11 +8,7 @@ import (
 	"time"
 
 	"sluice/internal/tenant/factor"
-	"sluice/policy"
-	"sluice/settings"
 )
-
-const factorPath = "/second-factor"
 
 // enrolFormPurpose is that of the hidden field with a new key, and ends with the version of its format.
 const enrolFormPurpose = "console enrolment form 1"
@@ -46,10 +42,8 @@ type factorPage struct {
 }
 
 var (
-	errWrongCode = badInput("code", "This code is wrong. If the app’s codes keep failing, check the phone’s clock.")
-	errUsedCode  = badInput("code", "This code has been used. Wait for the app’s next one, or take another recovery code.")
-	errUnchecked = &failure{Status: http.StatusServiceUnavailable, Text: "Second factors cannot be checked right now, as a store does not answer. " +
-		"Try again in a minute. On a Sluice host, “sluice console” still prints a link."}
+	errWrongCode    = badInput("code", "This code is wrong. If the app’s codes keep failing, check the phone’s clock.")
+	errUsedCode     = badInput("code", "This code has been used. Wait for the app’s next one, or take another recovery code.")
 	errNotPermitted = &failure{Status: http.StatusForbidden, Text: "A link by mail is not enough for this."}
 )
 
@@ -59,17 +53,6 @@ func (c *Console) showFactor(q *call) (any, error) {
 		return nil, err
 	}
 	return page, nil
-}
-
-// checkFactors returns nil if there are second factors, and the visitor has to do with them.
-func (c *Console) checkFactors(q *call) error {
-	switch {
-	case c.site.Factors() == nil, q.who.highest() <= user && !q.who.lacksCode && !q.who.lacksLink:
-		return errNotFound
-	case c.site.Incomplete():
-		return errUnchecked
-	}
-	return nil
 }
 
 func (c *Console) fillFactorPage(q *call, page *factorPage) error {
@@ -202,36 +185,4 @@ func (c *Console) finishEnrolment(q *call, own *factorState, page *factorPage) e
 	c.renewSession(q, a.ID)
 	c.logSignIn(q, q.who, byCode)
 	return nil
-}
-
-// saveAuthenticator stores the second factor of a mailbox; "" removes it. The caller has checked the visitor's rights:
-// permit cannot, as staff may be at foreign domains, and a session that enrols may have no role yet.
-func (c *Console) saveAuthenticator(q *call, mailbox, text string) error {
-	return c.savePermitted(q, []settings.Change{{Owner: mailbox, Kind: factor.Kind, Value: text}}, nil)
-}
-
-// addSecondFactor adds second_factor to a tenant's settings, if there is a store.
-func (c *Console) addSecondFactor(page *settingsPage, p *person) {
-	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
-	if !is || c.site.Factors() == nil {
-		return
-	}
-	page.Now.SecondFactor = factor.Optional
-	if c.site.RequiresFactor(tenant) {
-		page.Now.SecondFactor = factor.Required
-	}
-	if c.site.FileRequiresFactor(tenant) {
-		page.File.SecondFactor = factor.Required
-	}
-	if page.File.SecondFactor != "" || tenant != "" && c.site.RequiresFactor("") || tenant == "" && !p.all {
-		page.May[factor.Setting] = false
-	}
-}
-
-// HasFactors reports whether the reader can open the page of second factors.
-func (v *view) HasFactors() bool { return v.console.checkFactors(v.call) == nil }
-
-// LacksCode reports whether to tell the reader that his roles need a second factor.
-func (v *view) LacksCode() bool {
-	return v.call.who != nil && v.call.who.lacksCode && v.call.URL.Path != factorPath
 }

@@ -1,18 +1,17 @@
 package console
 
 import (
-	"fmt"
 	"maps"
+	"net/http"
 	"slices"
-	"time"
 
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/tenure"
 	"sluice/policy"
 )
 
-// recentCode is how long after a code a session may replace or remove its second factor.
-const recentCode = 15 * time.Minute
+var errUnchecked = &failure{Status: http.StatusServiceUnavailable, Text: "Second factors cannot be checked right now, as a store does not answer. " +
+	"Try again in a minute. On a Sluice host, “sluice console” still prints a link."}
 
 // findFactor returns the second factor of a mailbox, or nil.
 func (c *Console) findFactor(mailbox string) (a *factor.Authenticator) {
@@ -71,7 +70,7 @@ func (c *Console) listGuarded(mailbox string, addresses []string) (tenants []str
 // awaitsFactor reports whether the list gives a role to a mailbox that may be the new name of somebody with a second
 // factor. An answer will bring that along, or say that it is not hers.
 func (c *Console) awaitsFactor(tenant, mailbox string) bool {
-	if index := c.lists.MailboxIndex(); index == nil || index.Role(tenant, mailbox) == "" || c.findFactor(mailbox) != nil {
+	if index := c.mailboxIndex(); index == nil || index.Role(tenant, mailbox) == "" || c.findFactor(mailbox) != nil {
 		return false
 	}
 	hasFactor := func(address string) bool { return c.findFactor(address) != nil }
@@ -116,70 +115,6 @@ func (c *Console) hasProven(session pass, a *factor.Authenticator) bool {
 func (c *Console) isCarriedTooFar(a *factor.Authenticator, mailbox string) bool {
 	tenant, _ := c.tenantOf(mailbox)
 	return a.Mailbox != mailbox && c.ReservedIn(tenant)(mailbox)
-}
-
-// A factorState says how a session stands to the second factor of its own mailbox.
-type factorState struct {
-	authenticator *factor.Authenticator // nil: none
-	binding       string                // see bindFactor
-
-	Required  bool
-	Proven    bool // the session has shown a code
-	recent    bool // within recentCode
-	permitted bool // by a link of the host or of a higher role
-
-	keepers, lacks []string // of one that the session sets up
-}
-
-// Enrolled reports whether the mailbox has a second factor.
-func (s *factorState) Enrolled() bool { return s.authenticator != nil }
-
-// MayEnrol reports whether the session may set up a second factor, or replace it.
-func (s *factorState) MayEnrol() bool { return s.permitted || s.recent || !s.Enrolled() && !s.Required }
-
-// MayRemove reports whether the session may remove the second factor.
-func (s *factorState) MayRemove() bool {
-	return s.Enrolled() && (s.permitted || s.recent && !s.Required)
-}
-
-// findFactorState returns nil unless the visitor is of the staff, and has signed in with a link for his mailbox.
-func (c *Console) findFactorState(q *call) *factorState {
-	session := q.who.session
-	if mailbox, err := c.mailbox(session.Mailbox); err != nil || mailbox != session.Mailbox {
-		return nil
-	}
-	whole := c.personAt(session.Mailbox)
-	if whole.highest() <= user {
-		return nil
-	}
-	s := &factorState{binding: c.bindFactor(whole), Required: c.requiresFactorOf(whole)}
-	s.authenticator, _ = c.site.Factors().Find(session.Mailbox)
-	s.Proven = c.hasProven(session, s.authenticator)
-	s.recent = s.Proven && c.Now().Sub(time.Unix(session.CodeAt, 0)) < recentCode
-	var link enrolment
-	hasLink := session.way() != byHost && c.openSealed(q.Request, "enrol", enrolLinkPurpose, &link) && link.holds(s.binding, c.Now())
-	s.permitted = session.way() == byHost || hasLink
-	s.lacks = whole.clone().dropRoles(func(tenant string) bool {
-		isPermitted := s.permitted && (!hasLink || link.Only == nil || slices.Contains(link.Only, tenant))
-		return c.site.RequiresFactor(tenant) && !isPermitted && (!s.recent || c.isAmong(tenant, s.authenticator.Lacks))
-	})
-	if home, ok := c.findHome(whole); ok {
-		s.keepers = []string{home}
-	} else {
-		s.keepers = slices.Sorted(maps.Keys(whole.tenants))
-	}
-	if s.Enrolled() && !s.permitted && s.authenticator.Keepers != nil { // a new phone changes nothing about that
-		s.keepers = s.authenticator.Keepers
-	}
-	return s
-}
-
-// bindFactor returns a text that changes with the holder of p's mailbox, his roles and his second factor. A link or a
-// form that has it works once, and not for more rights than its maker has seen.
-func (c *Console) bindFactor(p *person) string {
-	_, changed := c.site.Factors().Find(p.mailbox)
-	sum := c.Keys.Hash(enrolLinkPurpose, fmt.Sprintln(p.mailbox, c.markOf(p.mailbox, ""), changed, p.all, p.everywhere, p.tenants))
-	return fmt.Sprintf("%x", sum[:16])
 }
 
 // outranks reports whether p may appoint the staff of a tenant, and has a higher role there than other.
@@ -227,18 +162,13 @@ func (c *Console) limitLink(p, other *person) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(other.tenants)), func(tenant string) bool { return !c.outranks(p, other, tenant) })
 }
 
-// checkSecondFactor guards the setting. Nobody may lock himself out by it.
-func (c *Console) checkSecondFactor(a *attempt) error {
-	switch session := a.who.session; {
-	case a.Owner == policy.Everybody && !a.who.all:
-		return lackOfRights(factor.Setting, "This also holds for operators, so only they can change it.")
-	case a.Value != factor.Required:
-	case c.site.Factors() == nil:
-		return conflict(factor.Setting, "A second factor needs a store.")
-	case session.Mailbox != "" && session.way() != byHost && (!a.who.all || a.Owner == policy.Everybody):
-		if own, _ := c.site.Factors().Find(session.Mailbox); own == nil {
-			return conflict(factor.Setting, "Set up your own second factor first, or this would lock you out.")
-		}
+// checkFactors returns nil if there are second factors, and the visitor has to do with them.
+func (c *Console) checkFactors(q *call) error {
+	switch {
+	case c.site.Factors() == nil, q.who.highest() <= user && !q.who.lacksCode && !q.who.lacksLink:
+		return errNotFound
+	case c.site.Incomplete():
+		return errUnchecked
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (c *Console) listStaffFactors(p *person) *staffFactors {
 		return nil
 	}
 	c = c.withMemo()
-	addresses := slices.Sorted(maps.Keys(c.memo.operators))
+	addresses := c.listOperators()
 	for t := range c.tenantsOf(p) {
 		if addresses = append(addresses, slices.Sorted(maps.Keys(c.staffOf(t.Name)))...); len(addresses) > maxListedStaff {
 			break

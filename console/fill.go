@@ -4,14 +4,16 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"sluice/internal/parse/addrlist"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/tenant/routing"
+	"sluice/internal/ui/brand"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -25,10 +27,10 @@ func (c *Console) fillSettings(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.wantsPreview() {
+	if wantsPreview(q) {
 		return c.importAliases(q, owner)
 	}
-	if err := q.readUpload(); err != nil {
+	if err := readUpload(q); err != nil {
 		return nil, err
 	}
 	name := q.form("setting")
@@ -175,16 +177,42 @@ func typedThresholds(q *call, t policy.Thresholds) policy.Thresholds {
 	return t
 }
 
-func linesOf(text string) (all []string) {
-	for line := range strings.Lines(text) {
-		if line = strings.Join(strings.Fields(line), " "); line != "" {
-			all = append(all, line)
-		}
+// readUpload reads a form with a file into PostForm, in memory. A file becomes a data: URL.
+func readUpload(q *call) error {
+	parts, err := q.MultipartReader()
+	if err != nil {
+		return nil // an ordinary form
 	}
-	return all
+	for {
+		part, err := parts.NextPart()
+		if err == io.EOF {
+			return nil
+		}
+		var content []byte
+		if err == nil {
+			content, err = io.ReadAll(part) // withHeaders limits the body
+		}
+		if err != nil {
+			return badInput("", fmt.Sprintf("The file is too large, or has not arrived whole. A logo can have %d KiB.", brand.MaxLogo>>10))
+		}
+		if part.FileName() != "" {
+			content = []byte((&brand.Logo{Data: content}).URL())
+		}
+		q.PostForm.Add(part.FormName(), string(content))
+	}
 }
 
-// words returns the words of a field, separated by white space, commas or semicolons; never nil.
-func words(text string) []string {
-	return append([]string{}, strings.FieldsFunc(addrlist.Fold(text), func(r rune) bool { return strings.ContainsRune(" ,;\r\n\t", r) })...)
+// filledBrand returns the fields of the form that differ from what people have set. Without a file the logo stays.
+func (c *Console) filledBrand(q *call, owner string) map[string]string {
+	_, set := ChangedLook(c.Book, owner)
+	out := map[string]string{}
+	for name, was := range map[string]string{"name": set.Name, "colour": set.Colour} {
+		if typed := q.form("brand." + name); typed != was {
+			out[name] = typed
+		}
+	}
+	if logo := q.form("brand.logo"); logo != "" || q.form("no_logo") != "" {
+		out["logo"] = logo
+	}
+	return out
 }

@@ -420,12 +420,13 @@ func TestOnlyOneWay(t *testing.T) {
 			return true
 		})
 	}
-	for name, want := range map[string][]string{"Put": {"rights.go"}, "PutMailboxes": {"rights.go"}, "Decide": nil} {
+	for name, want := range map[string][]string{"Put": {"gate.go"}, "PutMailboxes": {"gate.go"}, "Decide": nil} {
 		if !slices.Equal(found[name], want) {
 			t.Errorf("%s is used in %v", name, found[name])
 		}
 	}
-	if in := slices.Compact(found["Desk"]); !slices.Equal(in, []string{"heldmail.go"}) {
+	// Only hasVault looks at it elsewhere.
+	if in := slices.DeleteFunc(found["Desk"], func(f string) bool { return f == "heldmail.go" }); !slices.Equal(in, []string{"setup.go", "setup.go"}) {
 		t.Errorf("Desk is used in %v", in)
 	}
 }

@@ -45,12 +45,3 @@ func (c *Console) choicesWithGroups(p *person, here string) []choice {
 	}
 	return all
 }
-
-// GroupNames returns the groups of an owner's tenant.
-func (v *view) GroupNames(owner string) []string {
-	tenant, _ := v.console.tenantOf(owner)
-	return v.console.site.GroupNames(tenant)
-}
-
-// IsGroup reports whether an owner is a group.
-func (v *view) IsGroup(owner string) bool { return group.IsOwner(owner) }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
@@ -93,7 +92,7 @@ func (c *Console) listHeld(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s == heldShelf && q.wantsTable() {
+	if s == heldShelf && wantsTable(q) {
 		return c.showTable(q, q.URL.Query())
 	}
 	query, mailbox, err := c.queryOf(q, s)
@@ -139,24 +138,6 @@ func (p *heldPage) findOnly(q *call) string {
 	return p.Shelf.Link(p.Held[0])
 }
 
-// limitOf returns the value of the field "limit", at most maxRows, or 0 for the default.
-func limitOf(fields url.Values) (int, error) {
-	text := fields.Get("limit")
-	if text == "" {
-		return 0, nil
-	}
-	n, err := strconv.Atoi(text)
-	if err != nil || n < 1 {
-		return 0, badInput("limit", "This is not a number.")
-	}
-	return min(n, maxRows), nil
-}
-
-// maxRows is the largest number of rows that a request can get with the field "limit": 1,000.
-const maxRows = 1000
-
-var errManyMessages = badInput("ids", "Name at most 1,000 messages.")
-
 // A heldMessage is one held message, copy or waiting message.
 type heldMessage struct {
 	quarantine.Held
@@ -180,7 +161,7 @@ func (c *Console) showHeld(q *call) (any, error) {
 	if m.Text, m.Attachments, err = c.heldFor(q.who).read(q, held); err != nil {
 		return nil, err
 	}
-	if !q.wantsTable() {
+	if !wantsTable(q) {
 		return m, nil
 	}
 	if m.Outline, err = c.heldFor(q.who).readOutline(q, held); err != nil {
@@ -192,21 +173,6 @@ func (c *Console) showHeld(q *call) (any, error) {
 		m.Panel = c.makePanel(q, row)
 	}
 	return m, nil
-}
-
-// namedMessage returns the message that a request's path and its parameter rcpt name. kind says what for.
-func (c *Console) namedMessage(q *call, kind string) (s *shelf, held quarantine.Held, err error) {
-	if s, err = c.shelfOf(q); err != nil {
-		return nil, held, err
-	}
-	rcpt, err := c.forWhom(q, q.URL.Query().Get("rcpt"))
-	if err == nil {
-		held, err = c.heldFor(q.who).getFrom(q.Context(), s, rcpt, q.PathValue("id"))
-	}
-	if err == errNotFound {
-		c.logRefusedAccess(q, rcpt, kind)
-	}
-	return s, held, err
 }
 
 // IsDelivered reports whether the message has been delivered from the vault's held mail.
@@ -221,29 +187,6 @@ func (m *heldMessage) Flow() tracking.Ending {
 		return tracking.Delivered
 	}
 	return m.decided.Flow()
-}
-
-// forWhom returns the mailbox that a request about held mail names, or the visitor's own if it
-// names none.
-func (c *Console) forWhom(q *call, rcpt string) (string, error) {
-	if rcpt == "" && q.who.mailbox != "" {
-		return q.who.mailbox, nil
-	}
-	mailbox, err := c.mailbox(rcpt)
-	if err != nil {
-		return "", badInput("rcpt", "Name the mailbox that the message is for.")
-	}
-	return mailbox, nil
-}
-
-func heldError(err error) error {
-	switch {
-	case errors.Is(err, quarantine.ErrGone):
-		return errNotHeld
-	case errors.Is(err, quarantine.ErrUnknown):
-		return errMaybeHeld
-	}
-	return vaultError(err)
 }
 
 // A treatment is a decision about a held message.
@@ -274,35 +217,7 @@ func (c *Console) treatHeld(q *call) (any, error) {
 	return &heldMessage{Held: held, Shelf: heldShelf, decided: decided{&answer, act, held.IsStored(), held.Stopped}}, nil
 }
 
-// treat carries out the visitor's decision about a held message, which it returns. A person who may
-// not release the message asks staff to do so instead.
-func (c *Console) treat(q *call, rcpt, id, act string, o quarantine.Options) (quarantine.Held, quarantine.Answer, error) {
-	if act != settings.Ask && act != settings.Release && act != settings.Delete {
-		return quarantine.Held{}, quarantine.Answer{}, errNotFound
-	}
-	mail := c.heldFor(q.who)
-	held, err := mail.get(q.Context(), rcpt, id)
-	if err != nil {
-		return held, quarantine.Answer{}, c.notSaved(err)
-	}
-	if act == settings.Release && !held.IsStray() && !c.may(q.who, held.Rcpt, releaseRight) {
-		act = settings.Ask
-	}
-	answer, err := mail.decide(q, held, act, o)
-	return held, answer, err
-}
-
-// notSaved returns what to tell somebody whose decision was not saved, because the message could not
-// be looked up.
-func (c *Console) notSaved(err error) error {
-	f := c.failureOf(err)
-	if f.Status != http.StatusServiceUnavailable {
-		return f
-	}
-	return &failure{Status: f.Status, Text: "Not saved. " + f.Text}
-}
-
-// asks reports whether p can only ask for a held message, not release it.
-func (c *Console) asks(p *person, h quarantine.Held) bool {
-	return !p.all && c.over(p, h.Rcpt) < helpdesk && (h.ByRule || h.Where != quarantine.AtSender && !h.IsStored() || !c.may(p, h.Rcpt, releaseRight))
+// Path returns the path to which the page sends a decision.
+func (m *heldMessage) Path(act string) string {
+	return "/quarantine/" + url.PathEscape(m.ID) + "/" + act
 }

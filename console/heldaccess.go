@@ -31,8 +31,8 @@ func (m heldMail) recordUse(q *call, h quarantine.Held, kind string) error {
 		} else if err != nil {
 			return vaultError(err)
 		}
-		filed, recipient = e.Card.Mailbox, tenure.FindRecipient(names{m.c}, e.Card.Mailbox, e.Card.Filing())
-		_, standing = tenure.Place(names{m.c}, filed, e.Card.Filing())
+		filed, recipient = e.Card.Mailbox, tenure.FindRecipient(m.c.tenures(), e.Card.Mailbox, e.Card.Filing())
+		_, standing = tenure.Place(m.c.tenures(), filed, e.Card.Filing())
 	}
 	switch {
 	case standing == tenure.Stray && m.who.all:
@@ -74,7 +74,7 @@ func (m heldMail) recordSearch(q *call, mailbox string, query quarantine.Query, 
 		told = append(told, mailbox)
 	}
 	for _, r := range t.Renames {
-		if recipient := r.FindRecipient(names{m.c}); strays && recipient != "" {
+		if recipient := r.FindRecipient(m.c.tenures()); strays && recipient != "" {
 			told = append(told, m.chooseTold(recipient, mailbox))
 		}
 	}
@@ -119,14 +119,14 @@ func (m heldMail) recordForOthers(q *call, mailbox string, query vault.Query, ki
 
 // findOthers returns the other addresses under which a mailbox may have mail, each with the recipients of that.
 func (m heldMail) findOthers(mailbox string) map[string][]string {
-	own, recipients := tenure.ListOwn(names{m.c}, mailbox, m.c.Site.Addresses(mailbox)), map[string][]string{}
+	own, recipients := tenure.ListOwn(m.c.tenures(), mailbox, m.c.Site.Addresses(mailbox)), map[string][]string{}
 	for _, address := range own {
 		if address != mailbox {
 			recipients[address] = []string{address}
 		}
 	}
-	for old, r := range tenure.ListGivenUp(names{m.c}, own) {
-		recipients[old] = append(recipients[old], r.FindRecipient(names{m.c}))
+	for old, r := range tenure.ListGivenUp(m.c.tenures(), own) {
+		recipients[old] = append(recipients[old], r.FindRecipient(m.c.tenures()))
 	}
 	return recipients
 }

@@ -65,7 +65,7 @@ func readSelection(q *call) (in selection, err error) {
 
 // treatChosen carries out one decision for all messages of a selection.
 func (c *Console) treatChosen(q *call) (any, error) {
-	if q.wantsTable() {
+	if wantsTable(q) {
 		return c.actInTable(q)
 	}
 	in, err := readSelection(q)
@@ -124,7 +124,7 @@ func (c *Console) treatSelected(q *call, one selected, do string) (held quaranti
 
 // reportHeld reports a held message as spam, if the visitor may also delete it.
 func (c *Console) reportHeld(q *call, mailbox, id string) error {
-	if c.Report == nil {
+	if !c.takesReports() {
 		return errNoReports
 	}
 	held, err := c.heldFor(q.who).get(q.Context(), mailbox, id)
@@ -168,4 +168,36 @@ func describeSelection(do string, results []treated) *note {
 		told.Class, told.Text = cmp.Or(told.Class, "soon"), told.Text+" Some senders seem to have stopped trying, so their messages may never arrive."
 	}
 	return told
+}
+
+// noteOfChosen describes what happened to held messages that somebody has selected.
+// Of those that are done, delivered came from the vault.
+func noteOfChosen(act string, done, delivered int, failed *failure) *note {
+	n, messages := &note{}, countMessages(done)
+	switch {
+	case done == 0 && failed == nil:
+		n.Head, n.Text = "Nothing is selected", "Tick the messages first."
+	case done == 0:
+		n.Class, n.Head = "bad", "That did not work"
+	case act == "block":
+		n.Head = messages + " deleted, and the senders blocked"
+	case act == "spam":
+		n.Head = messages + " reported as spam, and deleted"
+	case act == "delete":
+		n.Head = messages + " deleted"
+	case delivered == done:
+		n.Head = messages + " delivered"
+	case delivered > 0:
+		n.Head, n.Text = messages+" released", "Some are delivered. The others will arrive when their senders’ servers try again, mostly within half an hour."
+	default:
+		n.Head, n.Text = messages+" released", "They will arrive when their senders’ servers try again, mostly within half an hour."
+	}
+	switch {
+	case failed == nil:
+	case done == 0:
+		n.Text = failed.Text
+	default:
+		n.Class, n.Text = "bad", strings.TrimSpace(n.Text+" As for the others: "+failed.Text)
+	}
+	return n
 }

@@ -11,6 +11,7 @@ import (
 
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/mail/outline"
+	"sluice/internal/stats"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
@@ -104,9 +105,6 @@ func (m heldMail) carryOut(q *call, h quarantine.Held, act string, o quarantine.
 	return answer, heldError(err)
 }
 
-// hasVault reports whether messages are stored.
-func (m heldMail) hasVault() bool { return m.c.Desk != nil && m.c.Desk.Vault != nil }
-
 // reads reports whether the person may get and search the text of a mailbox's messages. The helpdesk may not.
 func (m heldMail) reads(mailbox string) bool {
 	return m.who.all || m.c.owns(m.who, mailbox) || m.c.over(m.who, mailbox) >= admin
@@ -122,7 +120,7 @@ func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (he
 	default:
 		held, err = m.c.Desk.GetStored(ctx, string(s.kind), mailbox, id)
 	}
-	if err != nil && m.hasVault() && m.who.highest() >= admin {
+	if err != nil && m.c.hasVault() && m.who.highest() >= admin {
 		if stray, failed := m.getStray(ctx, s, id); !errors.Is(failed, quarantine.ErrGone) {
 			held, err = stray, failed
 		}
@@ -151,19 +149,11 @@ func (m heldMail) place(ctx context.Context, id string) (string, tenure.Standing
 	if err != nil {
 		return "", tenure.Stray, err
 	}
-	mailbox, standing := tenure.Place(names{m.c}, e.Card.Mailbox, e.Card.Filing())
+	mailbox, standing := tenure.Place(m.c.tenures(), e.Card.Mailbox, e.Card.Filing())
 	return mailbox, standing, nil
 }
 
 func (m heldMail) access() *vaultaccess.Access { return vaultaccess.Unwrap(m.c.Desk.Vault) }
-
-// names implements tenure.Names.
-type names struct{ c *Console }
-
-func (n names) TenantOf(domain string) (string, bool) { return n.c.Site.TenantOf(domain) }
-func (n names) Mailbox(address string) string         { return n.c.Site.Mailbox(address) }
-func (n names) Addresses(mailbox string) []string     { return n.c.Site.Addresses(mailbox) }
-func (n names) TenureOf(owner string) tenure.Tenure   { return n.c.site.TenureOf(owner) }
 
 // search is list for a query that may have words. Those are looked for in the text only if the query is about
 // one mailbox, whose user then learns of it. Subjects of held mail are no secret from staff.
@@ -172,7 +162,7 @@ func (m heldMail) search(q *call, mailbox string, query quarantine.Query) (quara
 		query.Text = strings.Join(slices.DeleteFunc(strings.Fields(query.Text), func(word string) bool { return mailaddr.Fold(word) == mailaddr.Fold(mailbox) }), " ")
 	}
 	words := strings.TrimSpace(query.Text + " " + query.From)
-	if m.hasVault() && mailbox != "" && words != "" && m.c.over(m.who, mailbox) != nobody {
+	if m.c.hasVault() && mailbox != "" && words != "" && m.c.over(m.who, mailbox) != nobody {
 		if query.InText = query.Text != "" && m.reads(mailbox); query.InText || query.Shelf != string(vault.Held) {
 			if err := m.recordSearch(q, mailbox, query, words); err != nil {
 				return quarantine.Page{}, err
@@ -287,7 +277,7 @@ func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restore
 
 // erase removes a person's held mail and copies. The caller has checked that the visitor is her admin.
 func (m heldMail) erase(q *call, whose vaultaccess.Person) (erased vault.Erased, err error) {
-	if m.hasVault() {
+	if m.c.hasVault() {
 		erased, err = m.access().Erase(context.WithoutCancel(q.Context()), whose)
 	}
 	if err == nil {
@@ -375,4 +365,27 @@ func (m heldMail) drop(q *call, id string) error {
 func (m heldMail) care(ctx context.Context) (vault.CareReport, error) {
 	report, err := m.access().Shelves.Care(ctx)
 	return report, vaultError(err)
+}
+
+// countRelease counts that a person has released a message to a mailbox.
+func (c *Console) countRelease(mailbox string) {
+	if counter := c.site.Counter(); counter != nil {
+		tenant, _ := c.tenantOf(mailbox)
+		counter.AddOne(tenant, stats.Released)
+	}
+}
+
+// asks reports whether p can only ask for a held message, not release it.
+func (c *Console) asks(p *person, h quarantine.Held) bool {
+	return !p.all && c.over(p, h.Rcpt) < helpdesk && (h.ByRule || h.Where != quarantine.AtSender && !h.IsStored() || !c.may(p, h.Rcpt, releaseRight))
+}
+
+func heldError(err error) error {
+	switch {
+	case errors.Is(err, quarantine.ErrGone):
+		return errNotHeld
+	case errors.Is(err, quarantine.ErrUnknown):
+		return errMaybeHeld
+	}
+	return vaultError(err)
 }

@@ -98,6 +98,12 @@ func (p *importPage) hash() string {
 	return fmt.Sprintf("%s-%016x", p.Kind, h.Sum64())
 }
 
+// Template replaces that of the page which has the form.
+func (*importPage) Template() string { return "import" }
+
+// IsTranslated reports whether users can get the page.
+func (p *importPage) IsTranslated() bool { return p.IsList() }
+
 // IsList reports whether the import is one of senders.
 func (p *importPage) IsList() bool { return p.Kind == settings.Allow || p.Kind == settings.Block }
 

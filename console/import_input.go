@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"io"
-	"mime"
 	"mime/multipart"
 	"net/http"
 	"strings"
@@ -23,24 +22,14 @@ const (
 
 var errNotText = badInput("", "This file is not text: save it as CSV in UTF-8.")
 
-// isImport reports whether a request is a form of an import that may have a file.
-func isImport(r *http.Request) bool {
-	page, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
-	if r.Method != http.MethodPost || page != "lists" && page != "mailboxes" && page != "settings" || strings.Contains(rest, "/") {
-		return false
-	}
-	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	return kind == "multipart/form-data" && r.URL.Query().Has("import")
-}
-
 // wantsPreview reports whether a request comes from the form of an import or from its preview, in either encoding.
 // Forms of older pages save at once.
-func (q *call) wantsPreview() bool {
+func wantsPreview(q *call) bool {
 	return isImport(q.Request) || q.PostForm.Has("preview") && q.form("do") != "reset"
 }
 
 // readImport reads a form into PostForm, in memory. It returns the text of a field, and that of the file or the preview.
-func (q *call) readImport(field string) (typed, file string, err error) {
+func readImport(q *call, field string) (typed, file string, err error) {
 	limit := int64(maxImport)
 	if q.who.highest() < helpdesk {
 		limit = maxBody
@@ -70,7 +59,7 @@ func (q *call) readImport(field string) (typed, file string, err error) {
 		return "", "", tooLarge(limit)
 	}
 	if packed := q.form("packed"); packed != "" {
-		if file, err = q.unpackImport(packed, limit); err != nil {
+		if file, err = unpackImport(q, packed, limit); err != nil {
 			return "", "", err
 		}
 	}
@@ -81,7 +70,7 @@ func (q *call) readImport(field string) (typed, file string, err error) {
 
 // unpackImport returns the text that carry has packed. It measures the text first, as a buffer that grows leaves several
 // times its size to the garbage collector, which falls behind on a busy machine.
-func (q *call) unpackImport(packed string, limit int64) (string, error) {
+func unpackImport(q *call, packed string, limit int64) (string, error) {
 	open := func() io.ReadCloser {
 		return flate.NewReader(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(packed)))
 	}
@@ -104,8 +93,8 @@ func (q *call) unpackImport(packed string, limit int64) (string, error) {
 }
 
 // readJoined is readImport for a form that adds both texts.
-func (q *call) readJoined(field string) (string, error) {
-	typed, file, err := q.readImport(field)
+func readJoined(q *call, field string) (string, error) {
+	typed, file, err := readImport(q, field)
 	if typed == "" || file == "" {
 		return file + typed, err
 	}

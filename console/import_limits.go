@@ -1,16 +1,15 @@
 package console
 
 import (
-	"fmt"
 	"net/http"
 
 	"sluice/internal/parse/addrlist"
-	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/mailboxes"
 )
 
-// maxImport is the largest import by staff: 64 MiB, or 260 bytes for each address of a full list. Others have maxBody.
-const maxImport = 64 << 20
+// maxEntries is the number of entries that one request can add to lists or remove, and that people can have on an
+// owner's two lists: 100,000. Each answer has them all.
+const maxEntries = 100_000
 
 // importLimits says which limit of addrlist.Import a text has passed.
 var importLimits = map[error]string{
@@ -39,14 +38,6 @@ func admitText(text string, o addrlist.Options) (found *addrlist.Result, shown s
 func admitCount(n int, purpose addrlist.Purpose) error {
 	if most, tooMany := limitEntries(purpose); n > most {
 		return tooMany
-	}
-	return nil
-}
-
-// admitBanned is admitCount for banned words or links.
-func admitBanned(n int, k banlist.Kind) error {
-	if kind := &banlist.Kinds[k]; n > kind.Most {
-		return badInput(banlist.Setting, fmt.Sprintf("One level can ban at most %d %s.", kind.Most, kind.Key))
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"strconv"
 	"strings"
 
@@ -72,4 +73,17 @@ func jsonError(err error, field string) error {
 
 func unknownField(name string) error {
 	return badInput(plain(name), fmt.Sprintf("%s There is no field %q.", notOurJSON, plain(name)))
+}
+
+// limitOf returns the value of the field "limit", at most maxRows, or 0 for the default.
+func limitOf(fields url.Values) (int, error) {
+	text := fields.Get("limit")
+	if text == "" {
+		return 0, nil
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 1 {
+		return 0, badInput("limit", "This is not a number.")
+	}
+	return min(n, maxRows), nil
 }

@@ -63,42 +63,14 @@ var usersPages = map[string]bool{
 
 // isTranslated reports whether a page has translations.
 func isTranslated(name string, data any) bool {
-	if page, is := data.(*settingsPage); is {
-		return isMailbox(page.Owner) && !page.May["thresholds"] // else it is an admin's
-	}
-	if page, is := data.(*importPage); is {
-		return page.IsList()
+	if page, is := data.(partlyTranslated); is {
+		return page.IsTranslated()
 	}
 	return usersPages[name]
 }
 
 // languageLife is how long a browser remembers the language that was chosen in it: a year.
 const languageLife = 365 * 24 * time.Hour
-
-// chosenLanguage returns the language that was chosen at the foot of a page, now or earlier, or nil.
-func (c *Console) chosenLanguage(r *http.Request) *language.Language {
-	if l := language.Named(r.URL.Query().Get("language")); l != nil {
-		return l
-	}
-	if cookie, err := r.Cookie(c.cookieName("language")); err == nil {
-		return language.Named(cookie.Value)
-	}
-	return nil
-}
-
-// forgetLanguage drops the browser's choice after somebody has saved his own, which it would hide.
-func (c *Console) forgetLanguage(q *call, owner string) {
-	if q.form("setting") == "language" && owner == q.who.mailbox {
-		c.setCookie(q.w, "language", "", 0)
-		q.Header.Del("Cookie") // for this page
-		q.URL.RawQuery = ""
-	}
-}
-
-// languageFor returns the language for a request about an owner's mail.
-func (c *Console) languageFor(r *http.Request, owner string) *language.Language {
-	return cmp.Or(c.chosenLanguage(r), c.setLanguage(owner), browserLanguage(r), language.English)
-}
 
 func browserLanguage(r *http.Request) *language.Language {
 	return language.Accepted(r.Header.Get("Accept-Language"))
@@ -111,11 +83,8 @@ func (c *Console) setLanguage(owner string) *language.Language {
 
 // readerOf returns the owner whose language, brand and time zone a page has.
 func (c *Console) readerOf(q *call, data any) string {
-	switch page := data.(type) {
-	case *senderPage:
-		return policy.TenantOwner + page.tenant
-	case *releasePage:
-		return page.Mailbox
+	if page, is := data.(ownReader); is {
+		return page.Reader()
 	}
 	switch p := q.who; {
 	case p == nil:
@@ -133,7 +102,7 @@ func (c *Console) readerOf(q *call, data any) string {
 func (v *view) speak(page string) {
 	c, q := v.console, v.call
 	v.menu = c.languageFor(q.Request, v.reader)
-	if _, is := v.Data.(*senderPage); is { // a stranger need not speak the recipient's language
+	if page == "sender" { // a stranger need not speak the recipient's language
 		v.menu = cmp.Or(c.chosenLanguage(q.Request), browserLanguage(q.Request), v.menu)
 	}
 	if v.lang = v.menu; !isTranslated(page, v.Data) {
@@ -192,20 +161,3 @@ func (v *view) linkLanguages(parameter string, here *language.Language) (all []l
 
 // ShowsTimes reports whether the foot of the page names its time zone.
 func (v *view) ShowsTimes() bool { return v.hasTimes }
-
-// answerLanguage returns the language of the text that staff can send to a sender.
-func (v *view) answerLanguage() *language.Language {
-	return cmp.Or(language.Named(v.call.URL.Query().Get("answer")), language.Named(v.lang.Code)) // a sender gets no terms of staff
-}
-
-// An answerText is the text that staff can send to a sender.
-type answerText struct {
-	Code, Subject, Text string
-	Others              []languageLink
-}
-
-// AnswerTo returns the answer to a story's sender, in the language that the reader has chosen for it.
-func (v *view) AnswerTo(s *story) answerText {
-	l := v.answerLanguage()
-	return answerText{l.Code, l.Text("Your message"), v.console.answerIn(l, s.Outcome, len(s.Remedies) > 0), v.linkLanguages("answer", l)}
-}

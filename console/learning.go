@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"mime"
 	"net/http"
 	"slices"
 	"strings"
@@ -20,9 +19,6 @@ import (
 )
 
 const (
-	learningPath = "/learning"
-	// maxUpload is the largest request with stored mail: 4 GiB. It is read as it arrives.
-	maxUpload = 4 << 30
 	// uploadTime is how long such a request may take, as no other can teach this pod meanwhile: an hour. uploadLag is
 	// how far it may fall behind leastRate, and finishTime how long the result may then take.
 	uploadTime, uploadLag, finishTime = time.Hour, 30 * time.Second, 5 * time.Minute
@@ -33,13 +29,12 @@ const (
 )
 
 var (
-	errNoLearning  = &failure{Status: http.StatusNotFound, Text: "Learning while running is turned off here."}
-	errLearning    = &failure{Status: http.StatusServiceUnavailable, Text: "Nothing was learned, as Sluice is learning from other mail. Try again when that has ended."}
-	errSlowUpload  = &failure{Status: http.StatusRequestTimeout, Text: "Nothing was learned, as this has taken more than an hour. Send fewer folders at a time."}
-	errStalled     = &failure{Status: http.StatusRequestTimeout, Text: "Nothing was learned, as the file came too slowly. It must come at 16 KiB a second or more."}
-	errLargeUpload = &failure{Status: http.StatusRequestEntityTooLarge, Field: "file", Text: "This is too much at once. The limit is 4 GiB. Send fewer folders at a time."}
-	errCutUpload   = badInput("file", "Nothing was learned, as the file has not arrived whole. Try again.")
-	errNoMail      = badInput("file", "Nothing was learned, as no mail to learn from was found.")
+	errNoLearning = &failure{Status: http.StatusNotFound, Text: "Learning while running is turned off here."}
+	errLearning   = &failure{Status: http.StatusServiceUnavailable, Text: "Nothing was learned, as Sluice is learning from other mail. Try again when that has ended."}
+	errSlowUpload = &failure{Status: http.StatusRequestTimeout, Text: "Nothing was learned, as this has taken more than an hour. Send fewer folders at a time."}
+	errStalled    = &failure{Status: http.StatusRequestTimeout, Text: "Nothing was learned, as the file came too slowly. It must come at 16 KiB a second or more."}
+	errCutUpload  = badInput("file", "Nothing was learned, as the file has not arrived whole. Try again.")
+	errNoMail     = badInput("file", "Nothing was learned, as no mail to learn from was found.")
 )
 
 // A learningPage has the form for stored mail, and the result of the last upload.
@@ -71,12 +66,6 @@ func (p *learningPage) Rows() []lesson.Row { return p.ListFolders(maxFolderRows)
 // Limit and TooLarge let the browser refuse files before it sends them.
 func (*learningPage) Limit() int64     { return maxUpload }
 func (*learningPage) TooLarge() string { return errLargeUpload.Text }
-
-// isUpload reports whether a request may be as large as maxUpload. Any other form would be read into memory.
-func isUpload(r *http.Request) bool {
-	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	return r.URL.Path == apiPath+learningPath || r.URL.Path == learningPath && kind == "multipart/form-data"
-}
 
 func (c *Console) newLearningPage(p *person) *learningPage {
 	if p.all || p.everywhere >= admin {

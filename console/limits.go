@@ -5,31 +5,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
+	"mime"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
-
-	"sluice/internal/parse/addrlist"
-	"sluice/policy"
-	"sluice/settings"
 )
+
+// maxBody is the largest request: 1 MiB, enough for a pasted bounce with the message in it, or
+// 20,000 list entries.
+const maxBody = 1 << 20
 
 // maxURL is the longest query of a URL: 256 KiB. Load balancers often allow much less.
 const maxURL = 256 << 10
 
 const (
-	// maxServers is that of package settings. Here it keeps more from being tested.
-	maxServers = 20
-	// maxChain is the number of aliases that one may lead through: 32. Rights are checked along each alias's chain.
-	maxChain = 32
-	// maxWords and maxSearch bound a search in held mail and the vault, where each word is looked for in each message.
-	maxWords, maxSearch = 64, 4 << 10
-	// maxEntries is the number of entries that one request can add to lists or remove, and that people can have on an
-	// owner's two lists: 100,000. Each answer has them all.
-	maxEntries = 100_000
 	// largeBody is the size from which a request waits for its turn: 64 KiB. With 1 MiB of short entries it takes up to
 	// 150 MB, and a whole list of mailboxes twice as much.
 	largeBody = 64 << 10
@@ -40,10 +30,11 @@ const (
 )
 
 var (
-	errManyLarge  = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as other large requests are being worked on. Try again in a minute."}
-	errLongSearch = badInput("q", "This search is too long. The limit is 4 KiB.")
-	errLongURL    = &failure{Status: http.StatusRequestURITooLong, Text: "This URL is too long. The limit is 256 KiB. Send a long search with POST."}
-	errBadURL     = badInput("", "The parameters of this URL cannot be read. Encode each “;” and “%” in them, as %3B and %25.")
+	errManyLarge   = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as other large requests are being worked on. Try again in a minute."}
+	errLongURL     = &failure{Status: http.StatusRequestURITooLong, Text: "This URL is too long. The limit is 256 KiB. Send a long search with POST."}
+	errBadURL      = badInput("", "The parameters of this URL cannot be read. Encode each “;” and “%” in them, as %3B and %25.")
+	errLargeFile   = &failure{Status: http.StatusRequestEntityTooLarge, Field: "message", Text: fmt.Sprintf("This file is too large. The limit is %d MiB.", maxReported>>20)}
+	errLargeUpload = &failure{Status: http.StatusRequestEntityTooLarge, Field: "file", Text: "This is too much at once. The limit is 4 GiB. Send fewer folders at a time."}
 )
 
 // checkSize refuses a request whose URL cannot be read whole, or whose body is known to be too large.
@@ -111,49 +102,6 @@ func (c *Console) awaitTurn(e *endpoint, q *call) (done func(), err error) {
 	return done, err
 }
 
-// checkRoom refuses a request with too many entries, or after which an owner's lists would have too many.
-func (c *Console) checkRoom(owner string, in *listRequest) error {
-	add, remove := slices.Concat(in.Add.Allow, in.Add.Block), slices.Concat(in.Remove.Allow, in.Remove.Block)
-	if err := admitCount(len(add)+len(remove), addrlist.Senders); err != nil {
-		return err
-	}
-	had := slices.Concat(c.names(owner, settings.Allow), c.names(owner, settings.Block))
-	if len(had)+len(add) <= maxEntries {
-		return nil
-	}
-	after := map[string]bool{}
-	for _, e := range slices.Concat(had, add) {
-		after[e] = true
-	}
-	for _, e := range remove {
-		delete(after, e)
-	}
-	if len(after) > max(maxEntries, len(had)) {
-		return badInput("", "These lists can have 100,000 entries. An operator can name a longer one in the configuration file.")
-	}
-	return nil
-}
-
-// checkChains refuses aliases of which one leads through too many others. Short circles are left to package policy.
-func checkChains(aliases map[string]string) error {
-	for _, alias := range slices.Sorted(maps.Keys(aliases)) {
-		for at, n := aliases[alias], 0; at != "" && at != alias; n++ {
-			if n > maxChain {
-				return badInput("aliases."+alias, fmt.Sprintf("This leads through more than %d other aliases, or in a circle.", maxChain))
-			}
-			next, is := aliases[at]
-			if local, _, hasDetail := strings.Cut(at, "+"); !is && hasDetail && local+"@"+policy.DomainOf(at) != alias {
-				next = aliases[local+"@"+policy.DomainOf(at)]
-			}
-			if next == at {
-				break // a@ stands for a+shop@
-			}
-			at = next
-		}
-	}
-	return nil
-}
-
 func tooLarge(limit int64) error {
 	if limit == maxReportBody {
 		return errLargeFile
@@ -170,4 +118,55 @@ func bodyError(err error, text string) error {
 		return tooLarge(large.Limit)
 	}
 	return badInput("", text)
+}
+
+// maxRows is the largest number of rows that a request can get with the field "limit": 1,000.
+const maxRows = 1000
+
+const (
+	// maxReported is the largest message that can be reported: 16 MiB. It is held in memory.
+	maxReported = 16 << 20
+	// maxReportBody is the largest request with one, which is in base64 for programs.
+	maxReportBody = maxReported*4/3 + maxBody
+	// maxImport is the largest import by staff: 64 MiB, or 260 bytes for each address of a full list. Others have maxBody.
+	maxImport = 64 << 20
+	// maxMailboxesBody is the largest request for a list of mailboxes: 16 MiB.
+	maxMailboxesBody = 16 << 20
+	// maxUpload is the largest request with stored mail: 4 GiB. It is read as it arrives.
+	maxUpload = 4 << 30
+)
+
+// bodyLimit returns the size of the largest request of its kind.
+func bodyLimit(r *http.Request) int64 {
+	path := r.URL.Path
+	if isUpload(r) {
+		return maxUpload
+	}
+	if isImport(r) {
+		return maxImport
+	}
+	if strings.HasPrefix(path, apiPath+mailboxesPath+"/") {
+		return maxMailboxesBody
+	}
+	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	if path == apiPath+reportsPath || path == reportsPath && kind == "multipart/form-data" { // other forms are read before their turn
+		return maxReportBody
+	}
+	return maxBody
+}
+
+// isUpload reports whether a request may be as large as maxUpload. Any other form would be read into memory.
+func isUpload(r *http.Request) bool {
+	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	return r.URL.Path == apiPath+learningPath || r.URL.Path == learningPath && kind == "multipart/form-data"
+}
+
+// isImport reports whether a request is a form of an import that may have a file.
+func isImport(r *http.Request) bool {
+	page, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
+	if r.Method != http.MethodPost || page != "lists" && page != "mailboxes" && page != "settings" || strings.Contains(rest, "/") {
+		return false
+	}
+	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	return kind == "multipart/form-data" && r.URL.Query().Has("import")
 }

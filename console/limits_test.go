@@ -114,7 +114,7 @@ func FuzzMailboxInput(f *testing.F) {
 		}
 		var whole struct{ Add []givenMailbox }
 		add := givenMailboxes{check: func(mailboxes.Mailbox) error { return nil }}
-		err, wholeErr := post().inputMailboxes(map[string]any{"add": &add}), post().input(&whole)
+		err, wholeErr := inputMailboxes(post(), map[string]any{"add": &add}), post().input(&whole)
 		if _, worded := errors.AsType[*failure](err); err != nil && !worded || err == nil && (wholeErr != nil || len(add.all) != len(whole.Add)) {
 			t.Errorf("as a stream: %d entries, %v; as a whole: %d, %v", len(add.all), err, len(whole.Add), wholeErr)
 		}

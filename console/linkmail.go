@@ -38,7 +38,7 @@ func (c *Console) linkMail(address string, l *language.Language) ([]byte, error)
 		l.Text("It works for 15 minutes. If you did not ask for it, do nothing."),
 	}
 	var h mail.Header
-	from := cmp.Or(c.Sender, c.site.Sender())
+	from := c.sender()
 	h.SetDate(c.Now())
 	h.SetAddressList("From", []*mail.Address{{Name: words.Name, Address: from}})
 	to, err := policy.ParseMailbox(address)

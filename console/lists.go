@@ -1,12 +1,14 @@
 package console
 
 import (
-	"cmp"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
-	"sluice/internal/parse/banlist"
+	"sluice/internal/filter/reported"
+	"sluice/internal/parse/addrlist"
+	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -37,12 +39,6 @@ type listPage struct {
 	Saved     *note        `json:"-"`
 	Pasted    string       `json:"-"` // entries that were refused; Wrong says why
 	Wrong     *failure     `json:"-"`
-}
-
-// A listing has entries for both lists.
-type listing struct {
-	Allow []string `json:"allow"`
-	Block []string `json:"block"`
 }
 
 func (c *Console) ownLists(q *call) (any, error) { return c.ownPage(q, "/lists") }
@@ -96,7 +92,7 @@ func (c *Console) changeLists(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.wantsPreview() {
+	if wantsPreview(q) {
 		return c.importSenders(q, owner)
 	}
 	if q.form("banned") != "" {
@@ -181,31 +177,93 @@ func (in *listRequest) read(q *call) (r intake, err error) {
 	return r, nil
 }
 
-// listChanges returns the changes for these entries. An entry that is added to one list is removed
-// from the other, because a sender on both lists is blocked.
-func listChanges(owner string, add, remove listing) []settings.Change {
-	var all []settings.Change
-	put := func(kind, value string, entries []string) {
-		for _, e := range entries {
-			all = append(all, settings.Change{Owner: owner, Kind: kind, Name: e, Value: value})
-		}
+// checkRoom refuses a request with too many entries, or after which an owner's lists would have too many.
+func (c *Console) checkRoom(owner string, in *listRequest) error {
+	add, remove := slices.Concat(in.Add.Allow, in.Add.Block), slices.Concat(in.Remove.Allow, in.Remove.Block)
+	if err := admitCount(len(add)+len(remove), addrlist.Senders); err != nil {
+		return err
 	}
-	put(settings.Allow, "", slices.Concat(remove.Allow, add.Block))
-	put(settings.Block, "", slices.Concat(remove.Block, add.Allow))
-	put(settings.Allow, "yes", add.Allow)
-	put(settings.Block, "yes", add.Block)
-	return all
+	had := slices.Concat(c.names(owner, settings.Allow), c.names(owner, settings.Block))
+	if len(had)+len(add) <= maxEntries {
+		return nil
+	}
+	after := map[string]bool{}
+	for _, e := range slices.Concat(had, add) {
+		after[e] = true
+	}
+	for _, e := range remove {
+		delete(after, e)
+	}
+	if len(after) > max(maxEntries, len(had)) {
+		return badInput("", "These lists can have 100,000 entries. An operator can name a longer one in the configuration file.")
+	}
+	return nil
 }
 
-// fieldOf returns the name of the input field that a change came from, such as
-// "thresholds.quarantine", or the list entry itself.
-func fieldOf(change settings.Change) string {
-	i := slices.IndexFunc(settable, func(s setting) bool { return s.kind == change.Kind })
-	switch {
-	case i < 0:
-		return cmp.Or(change.Name, change.Kind)
-	case change.Name == "", change.Kind == banlist.Setting:
-		return settable[i].name
+// removeReportedSender undoes all of a mailbox's reports of the address that one of them has.
+func (c *Console) removeReportedSender(q *call, mailbox, id string) (any, error) {
+	own, _ := c.listOwnReports(q.who, mailbox)
+	at := slices.IndexFunc(own, func(r *reported.Record) bool { return r.ID == id })
+	if at < 0 {
+		return nil, errNoSuchReport
 	}
-	return settable[i].name + "." + change.Name
+	author := reported.Hide(own[at].Author)
+	own = slices.DeleteFunc(own, func(r *reported.Record) bool { return !r.TagsAuthor() || reported.Hide(r.Author) != author })
+	if err := c.undoReports(q, own...); err != nil {
+		return nil, err
+	}
+	page := c.listsOf(q.who, mailbox)
+	page.Saved = &note{Head: "Undone", Text: "This report no longer has any effect."}
+	return page, nil
+}
+
+// maxUndone is the number of imported senders for which the page offers Undo, whose form has them all: 5,000.
+const maxUndone = 5000
+
+// importSenders adds senders to one of an owner's lists.
+func (c *Console) importSenders(q *call, owner string) (any, error) {
+	if !c.maySet(q.who, owner, settings.Allow) {
+		return nil, errForbidden
+	}
+	text, err := readJoined(q, "entries")
+	kind := q.form("to")
+	if err != nil {
+		return nil, err
+	} else if kind != settings.Allow && kind != settings.Block {
+		return nil, badInput("", brokenForm)
+	}
+	plan := func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
+		listed, in := map[string]bool{}, listRequest{}
+		for _, name := range c.names(owner, kind) {
+			listed[name] = true
+		}
+		for _, entry := range found.Texts() {
+			if listed[entry] {
+				page.Known++
+			} else if page.New = append(page.New, addrlist.Entry{Text: entry}); kind == settings.Allow {
+				in.Add.Allow = append(in.Add.Allow, entry)
+			} else {
+				in.Add.Block = append(in.Add.Block, entry)
+			}
+		}
+		return func() (any, error) {
+			if err := c.save(q, listChanges(owner, in.Add, in.Remove)); err != nil {
+				return nil, err
+			}
+			next := c.listsOf(q.who, owner)
+			if next.Saved = c.saved(q, noteOfLists(owner, in.Add, in.Remove)); len(page.New) > maxUndone {
+				next.Saved.Undo = nil
+			}
+			return next, nil
+		}, c.checkRoom(owner, &in)
+	}
+	o := addrlist.Options{For: addrlist.Senders, List: kind}
+	// One sender, typed as the list will have it, leaves nothing to guess, and the next page has Undo.
+	if one := strings.TrimSpace(text); len(one) <= mailboxes.MaxAddress && !q.PostForm.Has("seen") {
+		if found, _, err := admitText(one, o); err == nil && len(found.Counts) == 0 && len(found.Taken) == 1 && strings.EqualFold(found.Taken[0].Text, one) {
+			q.PostForm.Set("do", "confirm")
+			q.PostForm.Set("seen", (&importPage{Kind: kind, New: found.Taken}).hash())
+		}
+	}
+	return c.runImport(q, text, &importPage{Kind: kind}, o, plan)
 }

@@ -1,25 +1,6 @@
 package console
 
-import (
-	"strings"
-
-	"sluice/internal/stats"
-	"sluice/policy"
-)
-
-// addModelUse says on a tenant's page whether its mail goes to a language model.
-func (c *Console) addModelUse(page *settingsPage, p *person) {
-	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
-	if !is || c.over(p, page.Owner) < admin {
-		return
-	}
-	if page.LLM = c.site.FindModelUse(tenant); page.LLM != nil && !p.all {
-		page.LLM.Server = ""
-	}
-}
-
-// HasModel reports whether a language model is configured.
-func (v *view) HasModel() bool { return v.console.site.HasModel() }
+import "sluice/internal/stats"
 
 // modelCounts say what a language model has done.
 type modelCounts struct {

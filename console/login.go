@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
 	"sync"
 	"time"
 
@@ -173,11 +172,4 @@ func (c *Console) home(q *call) (any, error) {
 		return redirect("/quarantine"), nil
 	}
 	return redirect("/mail"), nil
-}
-
-// A redirect is an answer that leads to another page.
-type redirect string
-
-func (to redirect) write(w http.ResponseWriter, r *http.Request) {
-	http.Redirect(w, r, string(to), http.StatusSeeOther)
 }

@@ -17,7 +17,6 @@ import (
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/ui/language"
-	"sluice/policy"
 	"sluice/tracking"
 )
 
@@ -107,7 +106,7 @@ type mailPage struct {
 func (c *Console) findMail(q *call) (any, error) { return c.listMail(q, q.URL.Query()) }
 
 func (c *Console) listMail(q *call, fields url.Values) (any, error) {
-	if q.wantsTable() {
+	if wantsTable(q) {
 		return c.showTable(q, fields)
 	}
 	found, err := c.search(q, fields)
@@ -151,7 +150,7 @@ func (c *Console) findPasted(q *call) (any, error) {
 
 // showFound returns the page for a search that was made already.
 func (c *Console) showFound(q *call, found *mailPage) (any, error) {
-	if !q.wantsTable() {
+	if !wantsTable(q) {
 		return found, nil
 	}
 	return c.fillTable(q, &table{Mail: found, path: q.URL.Path, fields: found.Query})
@@ -159,7 +158,7 @@ func (c *Console) showFound(q *call, found *mailPage) (any, error) {
 
 // actInMail carries out a form with ticked messages. Only the table has one, but users may send it too.
 func (c *Console) actInMail(q *call) (any, error) {
-	if q.wantsTable() {
+	if wantsTable(q) {
 		return c.actInTable(q)
 	}
 	done, err := c.review(q, readReview(q))
@@ -258,10 +257,10 @@ func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
 	}
 	query.Count = !q.json && q.Header.Get(refreshField) == ""
 	few := fewMail
-	if q.wantsTable() {
+	if wantsTable(q) {
 		query.Depth = tableDepth
 	}
-	if q.wantsWindow() && fields.Get("near") == "" {
+	if wantsWindow(q) && fields.Get("near") == "" {
 		few, query.Limit = windowRows, maxRows
 	} else if fields.Get("limit") == "1" {
 		few = 0
@@ -328,108 +327,18 @@ func readSearch(fields url.Values, now time.Time) (query tracking.Query, text st
 	return query, text, nil
 }
 
-// ownersOf returns the owners whose mail p may see.
-func (c *Console) ownersOf(p *person) []string {
-	if p.seesAll() {
-		return []string{policy.Everybody}
+// Path returns the path of a message's story.
+func (m message) Path() string { return "/mail/" + url.PathEscape(m.ID) }
+
+// Whom returns the recipient, or the number of recipients if there are several.
+func (m message) Whom() string {
+	if len(m.To) == 1 {
+		return m.To[0].Address
 	}
-	var owners []string
-	for t := range c.tenantsOf(p) {
-		owners = append(owners, c.ownersIn(t)...)
-	}
-	return append(owners, p.addresses...)
+	return strconv.Itoa(len(m.To)) + " people"
 }
 
-// A story is everything that is known of a message, with what can be done about it.
-type story struct {
-	message
-	Code     int       `json:"code"`
-	Reply    string    `json:"reply"` // of the recipient's server
-	Findings []finding `json:"findings"`
-	Remedies []remedy  `json:"remedies"`
-	Answer   string    `json:"answer"` // a text that staff can send to its sender
-	// Causes are the reports on which its findings rest.
-	Causes []reportRow `json:"reports,omitempty"`
+// maxWords and maxSearch bound a search in held mail and the vault, where each word is looked for in each message.
+const maxWords, maxSearch = 64, 4 << 10
 
-	Outcome *tracking.Outcome `json:"-"`
-	Saved   *note             `json:"-"`
-	Report  *storyReport      `json:"-"` // nil: the visitor cannot report it
-
-	attempts []tracking.Outcome // to deliver it, if it was spooled
-	retry    string             // the id of the attempt that followed a greylisted one
-}
-
-// A finding is one fact about a message that gave it points or decided its outcome.
-type finding struct {
-	Module  string  `json:"module"`
-	Rule    string  `json:"rule"`
-	Score   float64 `json:"score"`
-	Detail  string  `json:"detail"`
-	Meaning string  `json:"meaning"`
-	File    string  `json:"file,omitempty"`  // the name of the file that it is about
-	Entry   string  `json:"entry,omitempty"` // the banned word or link; only for admins
-}
-
-// A remedy is a list entry with which the message would pass at the next attempt. POST
-// /lists/OWNER adds it.
-type remedy struct {
-	Owner string `json:"owner"`
-	List  string `json:"list"` // allow, or block in a review
-	Entry string `json:"entry"`
-}
-
-// findOutcome returns the outcome of a message that the visitor may see.
-func (c *Console) findOutcome(q *call, id string) (*tracking.Outcome, error) {
-	switch o, pods := c.Mail.Get(q.Context(), id, c.ownersOf(q.who)...); {
-	case o != nil:
-		return o, nil
-	case slices.ContainsFunc(pods, func(p tracking.Pod) bool { return !p.OK }):
-		return nil, errMaybeThere
-	}
-	return nil, errNotFound
-}
-
-func (c *Console) story(q *call) (any, error) {
-	o, err := c.findOutcome(q, q.PathValue("id"))
-	if err != nil {
-		return nil, err
-	}
-	return c.tellStory(q, o)
-}
-
-func (c *Console) tellStory(q *call, o *tracking.Outcome) (s *story, err error) {
-	s = &story{
-		message: c.messageOf(o), Code: o.Code, Reply: plain(o.Reply), Outcome: o,
-		Findings: make([]finding, len(o.Findings)), Remedies: c.remedies(q.who, o),
-	}
-	for i, f := range o.Findings {
-		s.Findings[i] = finding{f.Module, f.Rule, f.Score, plain(f.Detail), c.meaning(f.Rule), plain(f.File), c.findBanned(q.who, o, f)}
-	}
-	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
-	if !o.IsOutgoing() {
-		s.Answer = c.answerFor(o, len(s.Remedies) > 0)
-	}
-	s.Causes, s.Report = c.showCauses(q.who, o), c.offerReport(q, o)
-	s.retry = c.findRetry(q, o)
-	s.attempts, err = c.findAttempts(q, o)
-	return s, err
-}
-
-// letThrough adds one of the remedies, and shows the story again.
-func (c *Console) letThrough(q *call) (any, error) {
-	page, err := c.story(q)
-	if err != nil {
-		return nil, err
-	}
-	s := page.(*story)
-	i := slices.IndexFunc(s.Remedies, func(r remedy) bool { return r.Owner == q.form("owner") })
-	if i < 0 {
-		return nil, errNotFound
-	}
-	add := listing{Allow: []string{s.Remedies[i].Entry}}
-	if err := c.save(q, listChanges(s.Remedies[i].Owner, add, listing{})); err != nil {
-		return nil, err
-	}
-	s.Saved = c.saved(q, noteOfLists(s.Remedies[i].Owner, add, listing{}))
-	return s, nil
-}
+var errLongSearch = badInput("q", "This search is too long. The limit is 4 KiB.")

@@ -76,7 +76,7 @@ func (g *givenMailboxes) read(d *json.Decoder) error {
 }
 
 // inputMailboxes is input for an object with these keys. The values are *givenMailboxes, or as for json.Unmarshal.
-func (q *call) inputMailboxes(fields map[string]any) error {
+func inputMailboxes(q *call, fields map[string]any) error {
 	d := newDecoder(q.Body)
 	begin, err := d.Token()
 	switch {

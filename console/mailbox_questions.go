@@ -13,11 +13,8 @@ import (
 	"sluice/settings"
 )
 
-const (
-	questionsPath = "/questions"
-	// questionLimit is the number of questions that are shown. Others are found by an address.
-	questionLimit = 200
-)
+// questionLimit is the number of questions that are shown. Others are found by an address.
+const questionLimit = 200
 
 // A questionPage asks who has a mailbox, where a tenant's list cannot tell.
 type questionPage struct {
@@ -172,25 +169,4 @@ func (r answerRequest) choose(all []tenure.Question) (chosen []tenure.Question, 
 		return nil, conflict("ids", "There is no such question, or its mailbox has changed hands again. Nothing was changed.")
 	}
 	return chosen, nil
-}
-
-// OpenQuestions returns the path of the first page with open questions that the reader can answer, or "". A tenant's
-// own staff are told, so operators are only on its page of mailboxes, and on Status.
-func (v *view) OpenQuestions() string {
-	c, p := v.console, v.call.who
-	if p.highest() < helpdesk || strings.HasSuffix(v.call.URL.Path, questionsPath) {
-		return ""
-	}
-	seen := map[string]bool{}
-	for _, q := range c.site.ListQuestions(false) {
-		if seen[q.Tenant] {
-			continue
-		}
-		seen[q.Tenant] = true
-		owner := policy.TenantOwner + q.Tenant
-		if v.call.URL.Path == mailboxesPath+"/"+owner && c.over(p, owner) != nobody || (q.Tenant == "" || p.tenants[q.Tenant] == admin) && c.over(p, owner) >= admin {
-			return ownerPath(mailboxesPath, owner) + questionsPath
-		}
-	}
-	return ""
 }

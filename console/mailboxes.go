@@ -16,13 +16,8 @@ import (
 	"sluice/settings"
 )
 
-const (
-	mailboxesPath = "/mailboxes"
-	// maxMailboxesBody is the largest request for a list of mailboxes: 16 MiB.
-	maxMailboxesBody = 16 << 20
-	// mailboxLimit is the number of mailboxes on a page, and maxMailboxLimit the most that a program can ask for.
-	mailboxLimit, maxMailboxLimit = 100, 10_000
-)
+// mailboxLimit is the number of mailboxes on a page, and maxMailboxLimit the most that a program can ask for.
+const mailboxLimit, maxMailboxLimit = 100, 10_000
 
 // A mailboxPage has a part of a tenant's list of mailboxes.
 type mailboxPage struct {
@@ -45,20 +40,13 @@ type mailboxPage struct {
 	Edited *mailboxes.Mailbox `json:"-"`
 }
 
-// A listChange says what a request has done to a list, in addresses.
-type listChange struct {
-	Added   int `json:"added"`
-	Changed int `json:"changed"`
-	Removed int `json:"removed"`
-}
-
 // listOf returns the list that a request is about. Whoever may see a tenant's settings may see it.
 func (c *Console) listOf(q *call) (list mailboxes.List, owner string, err error) {
 	if owner, err = c.ownerOf(q); err != nil {
 		return list, "", err
 	}
 	tenant, is := strings.CutPrefix(owner, policy.TenantOwner)
-	index := c.lists.MailboxIndex()
+	index := c.mailboxIndex()
 	if !is || index == nil {
 		return list, "", errNotFound
 	}
@@ -143,7 +131,7 @@ func (c *Console) changeMailboxes(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.wantsPreview() {
+	if wantsPreview(q) {
 		return c.importMailboxes(q, list, owner)
 	}
 	if !q.json {
@@ -151,7 +139,7 @@ func (c *Console) changeMailboxes(q *call) (any, error) {
 	}
 	add, force := givenMailboxes{check: list.Check}, false
 	remove := givenMailboxes{check: func(m mailboxes.Mailbox) error { return list.Check(mailboxes.Mailbox{Address: m.Address}) }}
-	if err := q.inputMailboxes(map[string]any{"add": &add, "remove": &remove, "force": &force}); err != nil {
+	if err := inputMailboxes(q, map[string]any{"add": &add, "remove": &remove, "force": &force}); err != nil {
 		return nil, err
 	}
 	var removed []string
@@ -173,7 +161,7 @@ func (c *Console) replaceMailboxes(q *call) (any, error) {
 	}
 	given, force := givenMailboxes{check: list.Check}, false
 	next, directory := "", json.RawMessage{} // these two are in the answer to GET
-	switch err := q.inputMailboxes(map[string]any{"mailboxes": &given, "force": &force, "next": &next, "directory": &directory}); {
+	switch err := inputMailboxes(q, map[string]any{"mailboxes": &given, "force": &force, "next": &next, "directory": &directory}); {
 	case err != nil:
 		return nil, err
 	case given.all == nil:
@@ -270,10 +258,6 @@ func (c *Console) addPasted(q *call, list mailboxes.List) (done note, _ remarkGr
 	return done, groupRemarks(found), err
 }
 
-func (l listChange) String() string {
-	return fmt.Sprintf("Addresses added: %d, changed: %d, removed: %d.", l.Added, l.Changed, l.Removed)
-}
-
 // Further returns the first further addresses of a mailbox for its row, and how many more there are.
 func (*mailboxPage) Further(m mailboxes.Mailbox) string {
 	const most = 5
@@ -287,13 +271,19 @@ func (*mailboxPage) Further(m mailboxes.Mailbox) string {
 // showsMailboxes reports whether the navigation has the page.
 func (v *view) showsMailboxes() bool {
 	c, p := v.console, v.call.who
-	if c.lists.MailboxIndex() == nil {
+	if c.mailboxIndex() == nil {
 		return false
 	}
 	for t := range c.tenantsOf(p) {
 		if owner := policy.TenantOwner + t.Name; c.over(p, owner) != nobody {
-			return c.maySet(p, owner, settings.Mailboxes) || (mailboxes.List{Index: c.lists.MailboxIndex(), Tenant: t.Name}).Size() > 0
+			return c.maySet(p, owner, settings.Mailboxes) || (mailboxes.List{Index: c.mailboxIndex(), Tenant: t.Name}).Size() > 0
 		}
 	}
 	return false
+}
+
+// GroupNames returns the groups of an owner's tenant.
+func (v *view) GroupNames(owner string) []string {
+	tenant, _ := v.console.tenantOf(owner)
+	return v.console.site.GroupNames(tenant)
 }

@@ -73,13 +73,3 @@ func formatBound(score *float64) string {
 	}
 	return strconv.FormatFloat(*score, 'f', -1, 64)
 }
-
-// File returns the name of the file that decided about the message, or "".
-func (s *story) File() string {
-	for _, f := range s.Findings {
-		if f.Rule == s.Rule && f.File != "" {
-			return f.File
-		}
-	}
-	return ""
-}

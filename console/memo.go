@@ -1,6 +1,7 @@
 package console
 
 import (
+	"maps"
 	"slices"
 
 	"sluice/internal/mail/mailaddr"
@@ -86,3 +87,6 @@ func (c *Console) aliasesOf(owner string) map[string]string {
 	}
 	return all
 }
+
+// listOperators returns the addresses of the operators, in their canonical form and sorted. It needs withMemo.
+func (c *Console) listOperators() []string { return slices.Sorted(maps.Keys(c.memo.operators)) }

@@ -13,22 +13,6 @@ import (
 	"sluice/tracking"
 )
 
-var errIncomplete = &failure{
-	Status: http.StatusServiceUnavailable,
-	Text:   "What people have changed cannot be read at present, as no store answers. Try again in a minute.",
-}
-
-// checkComplete returns errIncomplete for a page that shows people's changes, if they may be
-// missing. It would show empty lists and the file's settings, as if nobody had changed anything.
-func (c *Console) checkComplete(e *endpoint) error {
-	shows := e.method == http.MethodGet && (strings.HasSuffix(e.path, "/{owner}") || e.path == "/changes") ||
-		strings.HasPrefix(e.path, tenantsPath) || strings.HasPrefix(e.path, "/domains") || e.path == checklistPath || e.path == protectionPath
-	if shows && c.site.Incomplete() {
-		return errIncomplete
-	}
-	return nil
-}
-
 // findForSender returns the outcome of a message for anybody who has its id. If there is none, the error
 // says whether that is certain.
 func (c *Console) findForSender(ctx context.Context, id string) (*tracking.Outcome, error) {

@@ -42,6 +42,7 @@ type needs struct {
 	recent      recentFinder
 	subjects    subjectEraser
 	lists       mailboxBook
+	kinds       kindLister
 	quarantines backend.Holder
 }
 
@@ -74,6 +75,7 @@ func needsOf(c *Console) needs {
 		recent:      as[recentFinder](c.Mail, plainMail{c.Mail}),
 		subjects:    as[subjectEraser](c.Mail, plainMail{c.Mail}),
 		lists:       as[mailboxBook](c.Book, plainBook{}),
+		kinds:       as[kindLister](c.Book, plainBook{}),
 		quarantines: as[backend.Holder](c.Site, plain),
 	}
 }

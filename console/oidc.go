@@ -5,10 +5,8 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"path"
 	"slices"
 	"strings"
-	"time"
 
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/oidc"
@@ -25,8 +23,6 @@ const (
 	attemptCookie = "oidc-"
 	// maxAttempts is the number of unfinished attempts that a browser keeps: 4.
 	maxAttempts = 4
-	// maxWanted is the length of the longest path to which a sign-in returns: 1,000 bytes, so that the cookie fits.
-	maxWanted = 1000
 )
 
 // A signOn is an attempt to sign in at an issuer.
@@ -62,45 +58,6 @@ func (c *Console) loginForm(q *call, typed string, wrong *failure) loginPage {
 		c.allowIssuers(q)
 	}
 	return page
-}
-
-// allowIssuers lets the forms of a page lead to an issuer.
-//
-// QUIRK: Chromium applies form-action to each redirect after a form. The issuer is not known before the address is
-// typed, and may redirect to another.
-func (c *Console) allowIssuers(q *call) {
-	schemes := " https:"
-	if !c.secure() {
-		schemes += " http:"
-	}
-	q.w.Header().Set("Content-Security-Policy", strings.Replace(contentPolicy, "form-action 'self'", "form-action 'self'"+schemes, 1))
-}
-
-// loginFor returns where to send a stranger who has asked for a page.
-func (c *Console) loginFor(r *http.Request) redirect {
-	if r.Method != http.MethodGet || !c.site.Issuers().Any() {
-		return "/login"
-	}
-	return redirect(loginPath(wantedPage(r.URL.RequestURI())))
-}
-
-func loginPath(wanted string) string {
-	if wanted == "" {
-		return "/login"
-	}
-	return "/login?to=" + url.QueryEscape(wanted)
-}
-
-// wantedPage returns a path with its query if a sign-in may return to it, and otherwise "".
-func wantedPage(text string) string {
-	u, err := url.Parse(text)
-	if err != nil || len(text) > maxWanted || !strings.HasPrefix(text, "/") || u.Host != "" || path.Clean(u.Path) != u.Path || strings.Contains(u.Path, `\`) {
-		return ""
-	}
-	if first := strings.Split(u.Path+"/", "/")[1]; slices.Contains([]string{"", "login", "oidc", "q"}, first) {
-		return "" // their links act, and a stranger could have chosen them
-	}
-	return u.RequestURI()
 }
 
 // beginSignOn sends the browser to the issuer of an address. It returns nil, nil if there is none. Only the
@@ -190,14 +147,4 @@ func (c *Console) refuseSignOn(q *call, s *signOn, account string, err error) (a
 	page := c.loginForm(q, s.Typed, nil)
 	page.Refused, page.Account = f, plain(account)
 	return page, f
-}
-
-func (c *Console) setSealed(q *call, cookie, purpose string, content any, life time.Duration) {
-	c.setCookie(q.w, cookie, c.sealJSON(purpose, content), life)
-}
-
-// openSealed reads what setSealed has set, and reports whether it is there.
-func (c *Console) openSealed(r *http.Request, cookie, purpose string, content any) bool {
-	found, err := r.Cookie(c.cookieName(cookie))
-	return err == nil && c.openJSON(purpose, found.Value, content)
 }

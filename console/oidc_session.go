@@ -3,7 +3,10 @@ package console
 import (
 	"errors"
 	"net/http"
+	"net/url"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"sluice/internal/mail/mailaddr"
@@ -94,26 +97,63 @@ func (c *Console) whoIsVouchedFor(r *http.Request) *person {
 	return c.vouchedPerson(s.Tenant, s.Mailbox)
 }
 
-// vouchedPerson returns the person at a mailbox with the rights that a tenant's issuer can give.
-func (c *Console) vouchedPerson(tenant, mailbox string) *person {
-	p := c.personAt(mailbox)
-	if tenant == "" {
-		return p
+// allowIssuers lets the forms of a page lead to an issuer.
+//
+// QUIRK: Chromium applies form-action to each redirect after a form. The issuer is not known before the address is
+// typed, and may redirect to another.
+func (c *Console) allowIssuers(q *call) {
+	schemes := " https:"
+	if !c.secure() {
+		schemes += " http:"
 	}
-	// Whoever runs a tenant's issuer can name any of its addresses, also an operator's.
-	confined := &person{name: p.name, mailbox: p.mailbox, tenants: map[string]role{}, confinedTo: tenant}
-	if r := p.tenants[tenant]; r != nobody {
-		confined.tenants[tenant] = r
-	}
-	confined.addresses = slices.DeleteFunc(slices.Clone(p.addresses), func(a string) bool { return c.isBeyond(confined, a) })
-	return confined
+	q.w.Header().Set("Content-Security-Policy", strings.Replace(contentPolicy, "form-action 'self'", "form-action 'self'"+schemes, 1))
 }
 
-// isBeyond reports whether p is confined to another tenant than that of an address.
-func (c *Console) isBeyond(p *person, address string) bool {
-	if p.confinedTo == "" {
-		return false
+// loginFor returns where to send a stranger who has asked for a page.
+func (c *Console) loginFor(r *http.Request) redirect {
+	if r.Method != http.MethodGet || !c.site.Issuers().Any() {
+		return "/login"
 	}
-	tenant, _ := c.tenantOf(address)
-	return tenant != p.confinedTo
+	return redirect(loginPath(wantedPage(r.URL.RequestURI())))
+}
+
+func loginPath(wanted string) string {
+	if wanted == "" {
+		return "/login"
+	}
+	return "/login?to=" + url.QueryEscape(wanted)
+}
+
+// maxWanted is the length of the longest path to which a sign-in returns: 1,000 bytes, so that the cookie fits.
+const maxWanted = 1000
+
+// wantedPage returns a path with its query if a sign-in may return to it, and otherwise "".
+func wantedPage(text string) string {
+	u, err := url.Parse(text)
+	if err != nil || len(text) > maxWanted || !strings.HasPrefix(text, "/") || u.Host != "" || path.Clean(u.Path) != u.Path || strings.Contains(u.Path, `\`) {
+		return ""
+	}
+	if first := strings.Split(u.Path+"/", "/")[1]; slices.Contains([]string{"", "login", "oidc", "q"}, first) {
+		return "" // their links act, and a stranger could have chosen them
+	}
+	return u.RequestURI()
+}
+
+// An issuerOffer tells somebody that his roles need the issuer.
+type issuerOffer struct {
+	Address string
+	Action  string // where the button leads; "": no issuer would give him these roles
+}
+
+// offerIssuer returns the offer for a page, or nil.
+func (c *Console) offerIssuer(q *call) *issuerOffer {
+	if q.who == nil || len(q.who.withheld) == 0 {
+		return nil
+	}
+	offer := &issuerOffer{Address: q.who.mailbox}
+	if tenant, _, ok := c.issuerOf(offer.Address); ok && (tenant == "" || slices.Contains(q.who.withheld, tenant)) {
+		offer.Action = loginPath(wantedPage(q.URL.RequestURI()))
+		c.allowIssuers(q)
+	}
+	return offer
 }

@@ -52,3 +52,21 @@ func (c *Console) changeOIDC(owner string, raw json.RawMessage) ([]settings.Chan
 	}
 	return settings.OIDCChanges(owner, s.Stored()), c.checkLockOut(strings.TrimPrefix(owner, policy.TenantOwner), s.Required)
 }
+
+// checkLockOut refuses a value of oidc.required for a tenant, if an operator could then not sign in.
+func (c *Console) checkLockOut(tenant string, value oidc.Required) error {
+	required := func(name string) oidc.Required {
+		if name == tenant {
+			return value
+		}
+		return oidc.Nobody
+	}
+	for _, operator := range c.Operators() {
+		home, _ := c.tenantOf(c.recordOwner(operator))
+		if _, found := oidc.FindLockOut(home, required); found {
+			return conflict("oidc.required", "This would lock out the operator "+operator+", whose mailbox is in the tenant "+home+
+				". That tenant’s identity provider gives no operator’s rights. Name the operator by an address outside of all tenants.")
+		}
+	}
+	return nil
+}

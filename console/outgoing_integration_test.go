@@ -2,9 +2,7 @@
 
 package console
 
-import (
-	"testing"
-)
+import "testing"
 
 func TestOutgoingMailInChromium(t *testing.T) {
 	w := newWorld(t)

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,8 +19,6 @@ const (
 	// maxStoppers is the number of rules in each of its lists: 10.
 	maxStoppers = 10
 )
-
-var errNoTenant = &failure{Status: http.StatusNotFound, Text: "There is no such tenant, or you are not its admin.", Field: "tenant"}
 
 // counts are those of a stats.Row, as programs get them.
 type counts struct {
@@ -132,26 +129,6 @@ func (c *Console) subjectOf(q *call) (s subject, err error) {
 	return s, nil
 }
 
-// narrowOwners is ownersOf for the tenant that the field tenant names, if any.
-func (c *Console) narrowOwners(p *person, typed string) ([]string, error) {
-	if typed = strings.TrimSpace(typed); typed == "" {
-		return c.ownersOf(p), nil
-	}
-	name := strings.TrimPrefix(typed, policy.TenantOwner)
-	if _, known := c.resolver.Tenant(name); !p.seesAll() && (!known || p.tenants[name] < helpdesk) {
-		return nil, errNoTenant
-	}
-	return c.ownersIn(c.tenant(name)), nil
-}
-
-// ownersIn returns the owners that stand for a tenant's mail.
-func (c *Console) ownersIn(t Tenant) []string {
-	if named, _ := c.site.CountTenants(); t.Name == "" && named > 0 { // an empty name would stand for everybody
-		return t.Domains
-	}
-	return []string{policy.TenantOwner + t.Name}
-}
-
 // checkSubject returns errNoTenant for a name of which nothing is known, as zeros would hide a typing mistake.
 func (c *Console) checkSubject(s *subject, r *stats.Result) error {
 	if _, known := c.resolver.Tenant(s.row()); known || s.Tenant == nil || r.Lost || len(r.Silent) > 0 {
@@ -256,12 +233,4 @@ func (c *Console) rankRules(row *stats.Row, messages func(stats.Stops) int64) []
 		all[i].Meaning = cmp.Or(verdictMeanings[all[i].Rule], c.meaning(all[i].Rule))
 	}
 	return all
-}
-
-// countRelease counts that a person has released a message to a mailbox.
-func (c *Console) countRelease(mailbox string) {
-	if counter := c.site.Counter(); counter != nil {
-		tenant, _ := c.tenantOf(mailbox)
-		counter.AddOne(tenant, stats.Released)
-	}
 }

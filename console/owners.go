@@ -119,3 +119,6 @@ func titleOf(t Tenant) string {
 	}
 	return t.Name
 }
+
+// Path returns the path of an owner's lists or settings.
+func (o choice) Path(page string) string { return ownerPath(page, o.Owner) }

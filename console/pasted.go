@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -64,95 +63,6 @@ func newRemark(n addrlist.Note) remark {
 	return r
 }
 
-// An intake says what became of text that was added to a list.
-type intake struct {
-	Taken   []string `json:"taken,omitempty"`
-	LeftOut []remark `json:"left_out,omitempty"`
-	Doubts  []remark `json:"doubts,omitempty"`
-	More    int      `json:"more_left_out,omitempty"` // remarks beyond addrlist.MaxNotes
-}
-
-// readList returns the entries in a text for the list of that kind, and adds them and the remarks to r.
-func (r *intake) readList(kind, text string) ([]string, error) {
-	found, _, err := admitText(text, addrlist.Options{For: addrlist.Senders, List: kind})
-	if err != nil {
-		return nil, err
-	}
-	entries := found.Texts()
-	r.Taken, r.More = append(r.Taken, entries...), r.More+found.More
-	for _, n := range found.LeftOut {
-		r.LeftOut = append(r.LeftOut, newRemark(n))
-	}
-	for _, n := range found.Doubts {
-		r.Doubts = append(r.Doubts, newRemark(n))
-	}
-	return entries, nil
-}
-
-// readItems is readList for a JSON array. A program gets all of its items or an error.
-func (r *intake) readItems(kind string, items []string) ([]string, error) {
-	before := len(r.LeftOut)
-	entries, err := r.readList(kind, strings.Join(items, "\n"))
-	if err != nil {
-		return nil, err
-	}
-	for _, left := range r.LeftOut[before:] {
-		if left.Cause == addrlist.Title {
-			left.Reason = reasons[addrlist.Word]
-		} else if !left.Cause.IsFault() {
-			continue
-		}
-		return nil, badInput(left.Text, left.Reason)
-	}
-	return entries, nil
-}
-
-// Fault returns the first piece that has to be corrected, or nil.
-func (r intake) Fault() *remark {
-	if i := slices.IndexFunc(r.LeftOut, func(left remark) bool { return left.Cause.IsFault() }); i >= 0 {
-		return &r.LeftOut[i]
-	}
-	return nil
-}
-
-// faultyText returns the pieces that have to be corrected, one on each line.
-func (r *intake) faultyText() string {
-	var lines []string
-	for _, left := range r.LeftOut {
-		if left.Cause.IsFault() {
-			lines = append(lines, left.Text)
-		}
-	}
-	return strings.Join(lines, "\n")
-}
-
-// maxTakenShown is how many of the entries that were taken a page repeats above the lists: 20.
-const maxTakenShown = 20
-
-// FirstTaken returns the entries that the page repeats.
-func (r intake) FirstTaken() string {
-	if len(r.Taken) > maxTakenShown {
-		return strings.Join(r.Taken[:maxTakenShown], ", ") + ", …"
-	}
-	return strings.Join(r.Taken, ", ")
-}
-
-// spellOut returns entries to remove, with those that are not exact as adding them would have read them. It
-// ends with the first that is wrong, which saving refuses.
-func spellOut(items []string) (entries []string) {
-	for _, item := range items {
-		if _, err := policy.NormalEntry(item); err != nil {
-			if found, _, err := admitText(item, addrlist.Options{}); err == nil && found.Err() == nil && len(found.Taken) > 0 {
-				entries = append(entries, found.Texts()...)
-				continue
-			}
-			return append(entries, item)
-		}
-		entries = append(entries, item)
-	}
-	return entries
-}
-
 // readField returns the addresses in the text of a setting's field. These get rights or mail, so whatever is
 // left out or doubtful is an error.
 func readField(field, text string) ([]string, error) {
@@ -204,53 +114,21 @@ func readStaff(kind string, items []string) (people []string, err error) {
 	return people, nil
 }
 
-const oneMailbox = "An alias has one mailbox. For several, let your mail server have a list."
-
-// addAlias adds an alias and its mailbox, both as they were typed, to all.
-func addAlias(all map[string]string, typed, to string) error {
-	field := "aliases." + typed
-	alias, err := readOneAddress(field, typed, "Write one alias at a time.")
-	if err != nil || alias == "" {
-		return cmp.Or(err, badInput(field, reasons[addrlist.NotAddress]))
-	}
-	mailbox, err := readOneAddress(field, to, alias+": "+oneMailbox)
-	if err != nil {
-		return err
-	}
-	if before, twice := all[alias]; twice && before != mailbox {
-		return badInput(field, fmt.Sprintf("The alias %s stands here twice, for %s and for %s. An alias has one mailbox.", alias, before, mailbox))
-	}
-	all[alias] = mailbox
-	return nil
+// words returns the words of a field, separated by white space, commas or semicolons; never nil.
+func words(text string) []string {
+	return append([]string{}, strings.FieldsFunc(addrlist.Fold(text), func(r rune) bool { return strings.ContainsRune(" ,;\r\n\t", r) })...)
 }
 
-// readAliases reads the field of aliases for a form that saves at once, so whatever is doubtful is an error.
-func (c *Console) readAliases(text string) (map[string]string, error) {
-	found, _, err := admitText(text, addrlist.Options{For: addrlist.Aliases})
-	if err != nil {
-		return nil, err
-	}
-	routed := c.routed()
-	if found.Unsure {
-		return nil, badInput("aliases", unclearColumns)
-	}
-	found.Sift(func(e addrlist.Entry) (string, addrlist.Cause) {
-		if !routed(e.Of) {
-			return e.Of, addrlist.Unrouted
+// byDomain returns a function that answers for an address as f does for its domain, and asks f once for each.
+func byDomain(f func(domain string) bool) func(address string) bool {
+	answers := map[string]bool{}
+	return func(address string) bool {
+		domain := policy.DomainOf(address)
+		answer, asked := answers[domain]
+		if !asked {
+			answer = f(domain)
+			answers[domain] = answer
 		}
-		return "", ""
-	})
-	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
-		if n.Cause.IsFault() || n.Cause == addrlist.Beside && found.ColumnsAt == 0 || slices.Contains([]addrlist.Cause{addrlist.NoDot, addrlist.Prefix, addrlist.CutOff}, n.Cause) {
-			place, reason := describeLine(n)
-			return nil, badInput("aliases", place+": "+reason)
-		}
+		return answer
 	}
-	all := map[string]string{}
-	for _, e := range found.Taken {
-		if err := addAlias(all, e.Text, e.Of); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
 }

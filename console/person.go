@@ -5,11 +5,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 	"time"
-
-	"sluice/internal/tenant/group"
-	"sluice/policy"
 )
 
 // A role says what somebody may do with an owner's mail, lists and settings. Each role includes the
@@ -151,34 +147,55 @@ func (c *Console) tenantsOf(p *person) iter.Seq[Tenant] {
 	}
 }
 
-func isMailbox(owner string) bool {
-	return strings.Contains(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) && !group.IsOwner(owner)
-}
-
-// tenantOf returns the tenant of an owner. ok is false if there is no such owner here.
-func (c *Console) tenantOf(owner string) (tenant string, ok bool) {
-	if tenant, ok = c.plan.tenantOf(owner); ok {
-		return tenant, true
-	}
-	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		_, known := c.resolver.Tenant(name)
-		return name, known
-	}
-	if tenant, name, is := group.ParseOwner(owner); is {
-		return tenant, slices.Contains(c.site.GroupNames(tenant), name)
-	}
-	return c.Site.TenantOf(policy.DomainOf(owner))
-}
-
-func (c *Console) tenant(name string) Tenant {
-	if t, ok := c.resolver.Tenant(name); ok {
-		return t
-	}
-	return Tenant{Name: name}
-}
-
 // nowFor returns the time in the time zone of a visitor.
 func (c *Console) nowFor(p *person) time.Time {
 	name, _ := c.tenantOf(c.readerOf(&call{who: p}, nil))
 	return c.Now().In(cmp.Or(c.tenant(name).Zone, time.UTC))
+}
+
+// dropRoles takes from p his roles in the tenants for which goes is true, and returns these. "" is the top level.
+func (p *person) dropRoles(goes func(tenant string) bool) (tenants []string) {
+	drops := func(tenant string) bool {
+		is := goes(tenant)
+		if is {
+			tenants = append(tenants, tenant)
+		}
+		return is
+	}
+	if p.seesAll() && drops("") {
+		p.all, p.everywhere = false, nobody
+	}
+	maps.DeleteFunc(p.tenants, func(tenant string, _ role) bool { return drops(tenant) })
+	return tenants
+}
+
+// clone returns a copy of p from which roles can be taken.
+func (p *person) clone() *person {
+	other := *p
+	other.tenants = maps.Clone(p.tenants)
+	return &other
+}
+
+// isBeyond reports whether p is confined to another tenant than that of an address.
+func (c *Console) isBeyond(p *person, address string) bool {
+	if p.confinedTo == "" {
+		return false
+	}
+	tenant, _ := c.tenantOf(address)
+	return tenant != p.confinedTo
+}
+
+// vouchedPerson returns the person at a mailbox with the rights that a tenant's issuer can give.
+func (c *Console) vouchedPerson(tenant, mailbox string) *person {
+	p := c.personAt(mailbox)
+	if tenant == "" {
+		return p
+	}
+	// Whoever runs a tenant's issuer can name any of its addresses, also an operator's.
+	confined := &person{name: p.name, mailbox: p.mailbox, tenants: map[string]role{}, confinedTo: tenant}
+	if r := p.tenants[tenant]; r != nobody {
+		confined.tenants[tenant] = r
+	}
+	confined.addresses = slices.DeleteFunc(slices.Clone(p.addresses), func(a string) bool { return c.isBeyond(confined, a) })
+	return confined
 }

@@ -3,80 +3,29 @@ package console
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
+	"sluice/internal/tenant/provision"
 	"sluice/internal/tenant/routing"
+	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 	"sluice/settings"
+	"sluice/tracking"
 )
 
-// A plan has what one request adds. Its other changes are judged as if that existed.
-type plan struct {
-	tenant  string            // "": none
-	domains map[string]string // their tenants
-}
-
-// withPlan returns a Console for which the tenant and the domains that the changes add exist. It
-// is for judging these changes: whether they may add them is not checked here.
-func (c *Console) withPlan(changes []settings.Change) *Console {
-	p := &plan{domains: map[string]string{}}
-	for _, change := range changes {
-		switch {
-		case change.Value == "":
-		case change.Kind == settings.Tenant:
-			p.tenant = strings.TrimPrefix(change.Owner, policy.TenantOwner)
-		case change.Kind == settings.Domain:
-			p.domains[change.Owner] = change.Value
-		}
-	}
-	if p.tenant == "" && len(p.domains) == 0 {
-		return c
-	}
-	with := *c
-	with.plan = p
-	return &with
-}
-
-// tenantOf returns the tenant of an owner that p adds. p may be nil.
-func (p *plan) tenantOf(owner string) (tenant string, ok bool) {
-	if p == nil {
-		return "", false
-	}
-	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		return name, name != "" && name == p.tenant
-	}
-	tenant, ok = p.domains[policy.DomainOf(owner)]
-	return tenant, ok
-}
-
-// testServer is Site.Test, also for a tenant that has no domain yet.
-func (c *Console) testServer(ctx context.Context, owner, server string, inside bool) error {
-	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
-	if !isTenant || name == "" || len(c.tenant(name).Domains) > 0 || c.site.InFile(name) {
-		return c.Site.Test(ctx, owner, server, inside)
-	}
-	first := ""
-	if c.plan != nil {
-		for domain := range c.plan.domains {
-			if first == "" || domain < first {
-				first = domain
-			}
-		}
-	}
-	return c.site.TestNew(ctx, first, server, inside)
-}
+var (
+	errNotProvided = conflict("", "Only the configuration file can set this, as it lacks provision.route.")
+	errNetworks    = &failure{Status: http.StatusForbidden, Field: "clients", Text: "Only an operator can change the networks of a client."}
+)
 
 // provisions reports whether a change adds or removes a tenant or a domain.
 func provisions(c settings.Change) bool {
 	return c.Kind == settings.Tenant || c.Kind == settings.Domain
-}
-
-func conflict(field, text string) *failure {
-	return &failure{Status: http.StatusConflict, Text: text, Field: field}
 }
 
 var (
@@ -84,6 +33,10 @@ var (
 	errUnsureClaims = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved: this pod does not know all tenants yet, as no store answers. Try again in a minute."}
 	errUnsureSpool  = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved: mail may be waiting, and too few stores answer to find out. Try again in a minute."}
 	errUnsureProof  = &failure{Status: http.StatusServiceUnavailable, Field: "domains", Text: "Not saved: the proof cannot be looked up, as the resolvers fail. Try again in a minute."}
+	errTenantInFile = &failure{
+		Status: http.StatusConflict, Field: "name",
+		Text: "The configuration file has this tenant. Change it under Settings, or remove it from the file.",
+	}
 )
 
 // checkProvider returns an error if the installation cannot take changes of tenants and domains now.
@@ -240,20 +193,65 @@ func (c *Console) findProof(ctx context.Context, p proof) (bool, error) {
 	return slices.ContainsFunc(texts, func(text string) bool { return strings.Trim(text, `" `) == p.Value }), err
 }
 
-// homeOf returns the tenant of a mailbox whose domain the API has given away, and otherwise "". A session
-// ends when that changes: the address is somebody else's then.
-func (c *Console) homeOf(mailbox string) string {
-	if mailbox == "" {
-		return ""
+// parseDomain returns a domain that can be provisioned, in its canonical form.
+func parseDomain(text string) (string, error) {
+	text = strings.TrimSpace(text)
+	if strings.HasPrefix(text, ".") || strings.Contains(text, "*") {
+		return "", badInput("domains", plain(text)+" is a pattern. Name each domain by itself.")
 	}
-	if domain := policy.DomainOf(mailbox); c.site.WasClaimed(domain) {
-		tenant, _ := c.tenantOf(domain)
-		return tenant
+	domain, err := policy.NormalDomain(strings.TrimSuffix(text, "."))
+	if err != nil || domain[0] == '[' || !strings.Contains(domain, ".") {
+		return "", badInput("domains", "“"+plain(text)+"” is not a domain. Write it like example.org.")
 	}
-	return ""
+	return domain, nil
 }
 
-// markOf returns the tenure.Tenure.Mark of a mailbox, or else of a tenant. A session ends when that changes, too.
-func (c *Console) markOf(mailbox, tenant string) string {
-	return c.site.TenureOf(cmp.Or(mailbox, policy.TenantOwner+tenant)).Mark
+// maxDomains is the largest number of domains that can be added to a tenant: 1,000.
+const maxDomains = 1000
+
+func providedFailure(err error) error {
+	if wrong, is := errors.AsType[*provision.Wrong](err); is {
+		return badInput(wrong.Field, tracking.Sentence(wrong.Text))
+	}
+	return err
+}
+
+func isProvided(c settings.Change) bool {
+	return slices.Contains([]string{settings.Key, settings.Spool, settings.Token, settings.Client, settings.DKIM}, c.Kind)
+}
+
+// checkProvidedPods returns an error if changes have records that some pod would not apply, or that were planned
+// without those that this pod lacks. A removal is never held up.
+func (c *Console) checkProvidedPods(ctx context.Context, changes []settings.Change) error {
+	if slices.ContainsFunc(changes, provisions) || !slices.ContainsFunc(changes, func(c settings.Change) bool { return isProvided(c) && c.Value != "" }) {
+		return nil // permitProvision has asked, or need not
+	}
+	if !c.site.Provisions() { // only file types get here, which all versions apply
+		return nil
+	}
+	return c.checkProvider(ctx, changes)
+}
+
+// checkKey keeps the operators' keys from admins. It checks the value again, as Undo may bring back one that the file
+// no longer allows.
+func (c *Console) checkKey(a *attempt) error {
+	name := cmp.Or(a.Name, a.Kind)
+	store, ok := c.storeFor(name)
+	switch key, is := provision.FindKey(a.Owner, name); {
+	case !is || !key.Admins && !a.who.all && name != ruleset.FileTypesKey:
+		return errForbidden
+	case a.Value == "":
+		return nil
+	case !ok:
+		return errNotProvided
+	}
+	_, err := store.CheckKey(name, []byte(a.Value))
+	return providedFailure(err)
+}
+
+func (c *Console) checkClient(a *attempt) error {
+	if store, ok := c.site.Provided(); !a.who.all && (!ok || store.ChangesNetworks(a.Change)) {
+		return errNetworks
+	}
+	return nil
 }

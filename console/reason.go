@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"strings"
 
-	"sluice/internal/filter/catalog"
 	"sluice/tracking"
 )
 
@@ -75,8 +74,3 @@ func (m *message) addWarnings(o *tracking.Outcome) {
 
 // Shown returns the ending that a row shows for a message: the forecast, if there is one.
 func (m message) Shown() tracking.Ending { return cmp.Or(m.Would, m.Ending) }
-
-// meaning returns a sentence that says what a rule has found in a message. Only the site knows a module's own rules.
-func (c *Console) meaning(rule string) string {
-	return strings.ReplaceAll(cmp.Or(catalog.Find(rule).Text, c.Site.Rule(rule)), "`", "")
-}

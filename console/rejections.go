@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
 	"sluice/internal/filter/reported"
 	"sluice/internal/ui/backend"
@@ -43,15 +42,4 @@ func (c *Console) noteRejections(q *call, made *reported.Record, before []*repor
 	if c.save(q, changes) != nil { // the report is in force all the same, and the trail has it
 		c.Log.Warn("a rejection or its end is missing in the list of changes")
 	}
-}
-
-// rejectionPath returns the page of what a change about a rejection names, or "" if there is none.
-func (c change) rejectionPath() string {
-	switch {
-	case strings.Contains(c.Name, "."):
-		return "/mail/" + c.Name
-	case c.After == "yes":
-		return reportsPath + "/" + c.Name
-	}
-	return ""
 }

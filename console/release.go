@@ -1,8 +1,10 @@
 package console
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
+	"strings"
 
 	"sluice/internal/ui/backend"
 	"sluice/quarantine"
@@ -33,11 +35,19 @@ var linkActions = []backend.LinkAction{backend.Deliver, backend.AllowAndDeliver,
 
 var errUnlisted = &failure{Status: http.StatusConflict, Text: "Its sender could not be put on the list. Nothing was changed."}
 
+// Reader returns the owner whose language, brand and time zone the page has.
+func (p *releasePage) Reader() string { return p.Mailbox }
+
 // PathTo returns the path to which the button of an action posts.
 func (p *releasePage) PathTo(a backend.LinkAction) string { return a.Path(p.token) }
 
 // IsPossible reports whether the page has a button for the action of its link.
 func (p *releasePage) IsPossible() bool { return slices.Contains(p.Offered, p.Chosen) }
+
+// LinkAsks reports whether the holder of a link can only ask for a held message, not release it.
+func (v *view) LinkAsks(h quarantine.Held) bool {
+	return v.console.asks(holderOf(v.Data.(*releasePage).Link), h)
+}
 
 // Offers reports whether a link's page has a button for an action and a message.
 func (v *view) Offers(h quarantine.Held, a backend.LinkAction) bool {
@@ -225,4 +235,16 @@ func (c *Console) unlist(q *call, page *releasePage, id string) (any, error) {
 	now := c.reopen(q, page, held)
 	page.Undone, page.HeldAgain = true, blocked && now.State != quarantine.Released
 	return page, nil
+}
+
+// Author returns the sender's name, or else the address, or "".
+func (p *releasePage) Author() string { return cmp.Or(p.Held.Name, p.Held.From) }
+
+func linesOf(text string) (all []string) {
+	for line := range strings.Lines(text) {
+		if line = strings.Join(strings.Fields(line), " "); line != "" {
+			all = append(all, line)
+		}
+	}
+	return all
 }

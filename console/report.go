@@ -3,13 +3,9 @@ package console
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"errors"
-	"fmt"
 	"io"
-	"mime"
 	"net/http"
-	"strings"
 
 	"sluice/internal/filter/reported"
 	"sluice/internal/parse/mailfile"
@@ -17,19 +13,7 @@ import (
 	"sluice/policy"
 )
 
-// A Report says that a message is spam, or that it is not.
-type Report struct {
-	ID      string // of a message that the reporter may see; "": Message has it
-	Message []byte
-	Ham     bool   // not spam
-	Undo    bool   // it withdraws an earlier report
-	By      string // the mailbox in whose name it is made; "": an operator decides for everybody
-
-	// Submission is set only for the program's own Site, which keeps records of reports.
-	Submission *reported.Submission
-}
-
-func (r Report) describeOpinion() string {
+func describeOpinion(r Report) string {
 	switch {
 	case r.Undo:
 		return "undone"
@@ -41,70 +25,29 @@ func (r Report) describeOpinion() string {
 	return "spam"
 }
 
-// Reported is the result of a Report.
-type Reported struct {
-	Campaign string `json:"campaign"`     // empty: the message has too little text to be recognised
-	State    string `json:"state"`        // none, score, disputed or refuse
-	Result   string `json:"result"`       // counted, repeated, unknown, empty or unheard
-	ID       string `json:"id,omitempty"` // of the report in the list of reports
+// A reportResult is a Reported, with what pages need to put it into words.
+type reportResult struct {
+	Reported
 
 	ham    bool
 	record *reported.Record // nil: it has none
 }
 
-// A Reporter takes reports. Its error is one of those below, or means that the report is not saved.
-type Reporter func(ctx context.Context, r Report) (Reported, error)
-
-// Errors of a Reporter.
-var (
-	ErrUnreadable = errors.New("the message cannot be read")        // the file is not one message
-	ErrTooOld     = errors.New("the message is forgotten")          // no pod has what a report of this ID needs
-	ErrPodSilent  = errors.New("the message's pod does not answer") // it may have that
-)
-
-const (
-	reportsPath = "/reports"
-	// maxReported is the largest message that can be reported: 16 MiB. It is held in memory.
-	maxReported = 16 << 20
-	// maxReportBody is the largest request with one, which is in base64 for programs.
-	maxReportBody = maxReported*4/3 + maxBody
-	// maxReports is the largest number of reports that are read at once. Further ones are refused.
-	maxReports = 4
-)
+// maxReports is the largest number of reports that are read at once. Further ones are refused.
+const maxReports = 4
 
 var (
 	errNoReports  = &failure{Status: http.StatusNotFound, Text: "Reports are turned off here."}
-	errOwnReports = &failure{Status: http.StatusForbidden, Text: "You can report messages only in your own name."}
 	errManyAtOnce = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as too many reports are being read. Try again in a minute."}
 	errNoOpinion  = badInput("as", "This must be spam or ham.")
 	errTooOld     = &failure{Status: http.StatusGone, Text: "This message is too old to be reported from here, or Sluice has restarted since. Report it as a file."}
 	errPodSilent  = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as the pod that saw this message may be one that does not answer. Try again in a minute, or report it as a file."}
-	errLargeFile  = &failure{Status: http.StatusRequestEntityTooLarge, Field: "message", Text: fmt.Sprintf("This file is too large. The limit is %d MiB.", maxReported>>20)}
 	errNoMessage  = badInput("message", "This is not one message. Save it from your mail program as an .eml or .msg file.")
 )
 
-// bodyLimit returns the size of the largest request of its kind.
-func bodyLimit(r *http.Request) int64 {
-	path := r.URL.Path
-	if isUpload(r) {
-		return maxUpload
-	}
-	if isImport(r) {
-		return maxImport
-	}
-	if strings.HasPrefix(path, apiPath+mailboxesPath+"/") {
-		return maxMailboxesBody
-	}
-	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	if path == apiPath+reportsPath || path == reportsPath && kind == "multipart/form-data" { // other forms are read before their turn
-		return maxReportBody
-	}
-	return maxBody
-}
-
 // A reportPage has the list of reports, the form for another, and the result of the last one.
 type reportPage struct {
-	Reported
+	reportResult
 	List     *reportList `json:"-"` // nil: the form has to be corrected
 	Operator bool        `json:"-"`
 	Mailbox  string      `json:"-"`
@@ -121,7 +64,7 @@ type reportInput struct {
 
 // takeReport reports an uploaded message.
 func (c *Console) takeReport(q *call) (any, error) {
-	if c.Report == nil {
+	if !c.takesReports() {
 		return nil, errNoReports
 	}
 	page := &reportPage{Operator: q.who.all}
@@ -157,7 +100,7 @@ func (c *Console) fillReport(q *call, page *reportPage) error {
 	if r.Message, err = mailfile.ReadOne(bytes.NewReader(in.Message), maxReported); err != nil {
 		return explainUpload(err)
 	}
-	if page.Reported, err = c.submitReport(q, r); err != nil {
+	if page.reportResult, err = c.submitReport(q, r); err != nil {
 		return err
 	}
 	page.Saved = page.describe(in.Undo)
@@ -165,14 +108,14 @@ func (c *Console) fillReport(q *call, page *reportPage) error {
 }
 
 // submitReport makes a report that beginReport has allowed. Its error is a *failure.
-func (c *Console) submitReport(q *call, r Report) (Reported, error) {
+func (c *Console) submitReport(q *call, r Report) (done reportResult, err error) {
 	rejections := c.listRejections(r)
-	done, err := c.Report(q.Context(), r)
+	done.Reported, err = c.Report(q.Context(), r)
 	switch {
 	case err == nil:
 		s := cmp.Or(r.Submission, &reported.Submission{})
 		if done.ham, done.record = r.Ham, s.Record; r.By == "" || s.Staff != "" { // it decides for others
-			c.logChanges(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: r.describeOpinion()}})
+			c.logChanges(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: describeOpinion(r)}})
 		}
 		if r.By == "" {
 			c.noteRejections(q, s.Record, rejections)
@@ -256,12 +199,12 @@ func (in *reportInput) read(q *call) error {
 const sayStillRefused = "Such mail is still refused, because of another report."
 
 // isIdle reports whether a report does nothing about further mail.
-func (r *Reported) isIdle() bool {
+func (r *reportResult) isIdle() bool {
 	return (r.Result == "empty" || r.Result == "unheard") && (r.record == nil || !r.record.Copies && !r.record.TagsAuthor())
 }
 
 // describe tells a person what his report has done.
-func (r *Reported) describe(undone bool) *note {
+func (r *reportResult) describe(undone bool) *note {
 	switch {
 	case r.State == "refuse" && r.ham != undone:
 		return &note{Class: "soon", Head: "Noted", Text: sayStillRefused}
@@ -290,3 +233,6 @@ func (r *Reported) describe(undone bool) *note {
 		"none":     "No report counts against such mail any more.",
 	}[r.State]}
 }
+
+// MayUpload reports whether the page has the form for a file.
+func (v *view) MayUpload() bool { return v.console.mayReportFile(v.call) }

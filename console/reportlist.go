@@ -10,8 +10,11 @@ import (
 
 	"sluice/internal/filter/reported"
 	"sluice/internal/tenant/audit"
+	"sluice/internal/ui/backend"
+	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/settings"
+	"sluice/tracking"
 )
 
 // A reportRow is a report that is in force. Texts that are not known are empty.
@@ -59,7 +62,7 @@ func effectOf(r *reported.Record) (word, sentence string) {
 // reportRowOf returns a report that p may see.
 func (c *Console) reportRowOf(p *person, r *reported.Record) reportRow {
 	row := reportRow{
-		ID: r.ID, Time: r.Time, Until: r.Time.Add(reported.Life), As: Report{Ham: r.Ham}.describeOpinion(),
+		ID: r.ID, Time: r.Time, Until: r.Time.Add(reported.Life), As: describeOpinion(Report{Ham: r.Ham}),
 		Who: plain(reported.Show(r.Who)), Role: r.Role.String(), Tenant: r.Tenant, Message: r.Message, Sender: plain(reported.Show(cmp.Or(r.Author, r.Sender))),
 		MayUndo: c.mayUndoReport(p, r), MayReject: p.all && !r.Ham && r.Copies && !r.Rejects(),
 	}
@@ -76,8 +79,8 @@ func (c *Console) reportRowOf(p *person, r *reported.Record) reportRow {
 func (r reportRow) Path() string { return reportsPath + "/" + r.ID }
 
 // Reporter returns who has made a report, as far as that is known.
-func (v *view) Reporter(r reportRow) string {
-	return cmp.Or(nameAuthor(r.Who), v.lang.Text(map[string]string{"user": "a user", "staff": "the helpdesk", "operator": "an operator"}[r.Role]))
+func (r reportRow) Reporter(l *language.Language) string {
+	return cmp.Or(nameAuthor(r.Who), l.Text(map[string]string{"user": "a user", "staff": "the helpdesk", "operator": "an operator"}[r.Role]))
 }
 
 func reportScopeOf(p *person) reported.Scope {
@@ -101,7 +104,7 @@ type reportList struct {
 const reportLimit = 50
 
 func (c *Console) listReports(q *call) (any, error) {
-	if c.Report == nil {
+	if !c.takesReports() {
 		return nil, errNoReports
 	}
 	var before *reported.Record
@@ -268,30 +271,27 @@ func (c *Console) listReportedSenders(p *person, mailbox string) (rows []reportR
 	return rows
 }
 
-// removeReportedSender undoes all of a mailbox's reports of the address that one of them has.
-func (c *Console) removeReportedSender(q *call, mailbox, id string) (any, error) {
-	own, _ := c.listOwnReports(q.who, mailbox)
-	at := slices.IndexFunc(own, func(r *reported.Record) bool { return r.ID == id })
-	if at < 0 {
-		return nil, errNoSuchReport
-	}
-	author := reported.Hide(own[at].Author)
-	own = slices.DeleteFunc(own, func(r *reported.Record) bool { return !r.TagsAuthor() || reported.Hide(r.Author) != author })
-	if err := c.undoReports(q, own...); err != nil {
-		return nil, err
-	}
-	page := c.listsOf(q.who, mailbox)
-	page.Saved = &note{Head: "Undone", Text: "This report no longer has any effect."}
-	return page, nil
-}
-
 // Row returns the part that lists show.
 func (d *reportDetails) Row() reportRow { return d.reportRow }
 
-// Reports returns the data of the template that lists reports.
-func (v *view) Reports(rows []reportRow) any {
-	return struct {
-		View *view
-		Rows []reportRow
-	}{v, rows}
+// showCauses returns the reports on which a verdict rests. Of one beyond the scope of p it tells only the role and the time.
+func (c *Console) showCauses(p *person, o *tracking.Outcome) (rows []reportRow) {
+	for _, r := range c.listCauses(p, o) {
+		row := reportRow{Time: r.Time, As: "spam", Role: r.Role.String()}
+		if c.site.ReportDesk().IsIn(reportScopeOf(p), r) {
+			row = c.reportRowOf(p, r)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// listAppeals returns the open appeals against a report by the staff of a domain, or with "" of all.
+func (c *Console) listAppeals(r *reported.Record, domain string) (open []settings.Record) {
+	for a := range c.kinds.All(backend.AppealKind) {
+		if (domain == "" || a.Owner == domain) && backend.IsOpenAppeal(a, r) {
+			open = append(open, a)
+		}
+	}
+	return open
 }

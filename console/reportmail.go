@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"errors"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -12,6 +13,8 @@ import (
 	"sluice/policy"
 	"sluice/tracking"
 )
+
+var errNoContent = &failure{Status: http.StatusConflict, Text: "This attempt cannot be reported, as no incoming message was judged for good."}
 
 // A reporting is what all requests for a report have.
 type reporting struct {
@@ -45,18 +48,18 @@ func (c *Console) beginReport(q *call, in reporting, as, recipient string) (r Re
 // mayReport reports whether pages let p report any message.
 func (c *Console) mayReport(p *person) bool {
 	_, err := c.permitReport(p, "")
-	return c.Report != nil && (err == nil || p.highest() >= helpdesk && c.site.ReportDesk() != nil)
+	return c.takesReports() && (err == nil || p.highest() >= helpdesk && c.site.ReportDesk() != nil)
 }
 
 // reportMail reports a message of the history. "Not spam" also ends the reports that have tagged it, as far as the
 // visitor may undo them.
-func (c *Console) reportMail(q *call, in reporting, as string, o *tracking.Outcome) (Reported, error) {
+func (c *Console) reportMail(q *call, in reporting, as string, o *tracking.Outcome) (reportResult, error) {
 	r, err := c.beginReport(q, in, as, c.chooseRecipient(o))
 	if err != nil {
-		return Reported{}, err
+		return reportResult{}, err
 	}
 	if !hasContent(o) {
-		return Reported{}, errNoContent
+		return reportResult{}, errNoContent
 	}
 	var ended []*reported.Record
 	if r.ID = o.ID; r.Submission != nil {
@@ -69,7 +72,7 @@ func (c *Console) reportMail(q *call, in reporting, as string, o *tracking.Outco
 	}
 	done, err := c.submitReport(q, r)
 	if errors.Is(err, errTooOld) && len(ended) > 0 {
-		done, err = Reported{State: "none", Result: "counted"}, nil
+		done, err = reportResult{Reported: Reported{State: "none", Result: "counted"}}, nil
 	}
 	if err != nil {
 		return done, err
@@ -119,7 +122,7 @@ func (c *Console) prepareHam(p *person, r *Report, o *tracking.Outcome) (ended [
 func (c *Console) mayBeInVault(p *person, o *tracking.Outcome) bool {
 	switch o.Ending() {
 	case tracking.Held:
-		return o.Hold == "" && c.heldFor(p).hasVault()
+		return o.Hold == "" && c.hasVault()
 	case tracking.Delivered, tracking.Marked:
 		return slices.ContainsFunc(o.To, func(to tracking.Recipient) bool { return c.site.KeepsCopies(to.Address) })
 	}
@@ -154,4 +157,15 @@ func (c *Console) makeOffer(q *call, o *tracking.Outcome) offer {
 	old, causes := !c.mayBeInVault(q.who, o) && len(desk.ListForgotten(q.Context(), []string{o.ID})) > 0, c.listCauses(q.who, o)
 	decided := len(causes) > 0 && catalog.Find(o.Rule).IsIn(catalog.Fuzzy, catalog.Reports)
 	return offer{Spam: !old, Ham: (!old || decided) && (q.who.all || !slices.ContainsFunc(causes, (*reported.Record).Rejects))}
+}
+
+// mayReportFile reports whether the visitor can report a file, which belongs to no tenant but that of his own mailbox.
+func (c *Console) mayReportFile(q *call) bool {
+	_, err := c.beginReport(q, reporting{}, "spam", q.who.mailbox)
+	return err == nil
+}
+
+// hasContent reports whether an outcome is that of a whole incoming message which will not come again by itself.
+func hasContent(o *tracking.Outcome) bool {
+	return !o.IsOutgoing() && o.Size > 0 && o.Ending() != tracking.Waiting && o.Verdict != "refused_by_server" && o.Verdict != "taken"
 }

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"errors"
-	"net/http"
 
 	"sluice/tracking"
 )
@@ -39,28 +38,9 @@ func (c *Console) offerReport(q *call, o *tracking.Outcome) *storyReport {
 	return r
 }
 
-// showCauses returns the reports on which a verdict rests. Of one beyond the scope of p it tells only the role and the time.
-func (c *Console) showCauses(p *person, o *tracking.Outcome) (rows []reportRow) {
-	for _, r := range c.listCauses(p, o) {
-		row := reportRow{Time: r.Time, As: "spam", Role: r.Role.String()}
-		if c.site.ReportDesk().IsIn(reportScopeOf(p), r) {
-			row = c.reportRowOf(p, r)
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
-// hasContent reports whether an outcome is that of a whole incoming message which will not come again by itself.
-func hasContent(o *tracking.Outcome) bool {
-	return !o.IsOutgoing() && o.Size > 0 && o.Ending() != tracking.Waiting && o.Verdict != "refused_by_server" && o.Verdict != "taken"
-}
-
-var errNoContent = &failure{Status: http.StatusConflict, Text: "This attempt cannot be reported, as no incoming message was judged for good."}
-
 // reportStory reports a message that the visitor may see, and shows its story again.
 func (c *Console) reportStory(q *call) (any, error) {
-	if c.Report == nil {
+	if !c.takesReports() {
 		return nil, errNoReports
 	}
 	in := struct {
@@ -93,3 +73,6 @@ func (c *Console) reportStory(q *call) (any, error) {
 	}
 	return s, nil
 }
+
+// MayReportFile reports whether the reader can report a file in place of a message that is too old.
+func (v *view) MayReportFile() bool { return v.console.mayReportFile(v.call) }

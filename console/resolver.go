@@ -62,20 +62,3 @@ func (s plainSite) AliasesThrough(address string) []string {
 }
 
 func (s plainSite) FileMailbox(address string) string { return s.Site.Mailbox(address) }
-
-// reachOf returns the tenants and domains outside which p sees nothing, or nil if there is no such bound.
-func (c *Console) reachOf(p *person) (owners []string) {
-	if p.seesAll() {
-		return nil
-	}
-	for name := range p.tenants {
-		owners = append(owners, policy.TenantOwner+name)
-	}
-	if p.mailbox != "" {
-		for _, address := range append(c.resolver.AliasesThrough(p.mailbox), p.mailbox) {
-			owners = append(owners, policy.DomainOf(address))
-		}
-	}
-	slices.Sort(owners)
-	return slices.Compact(owners)
-}

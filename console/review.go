@@ -26,11 +26,11 @@ type reviewRequest struct {
 
 // A reviewed is the result for one message: Error, or else what was done.
 type reviewed struct {
-	ID      string    `json:"id"`
-	Report  *Reported `json:"report,omitempty"`
-	Allowed []remedy  `json:"allowed,omitempty"`
-	Blocked []remedy  `json:"blocked,omitempty"`
-	Error   string    `json:"error,omitempty"`
+	ID      string        `json:"id"`
+	Report  *reportResult `json:"report,omitempty"`
+	Allowed []remedy      `json:"allowed,omitempty"`
+	Blocked []remedy      `json:"blocked,omitempty"`
+	Error   string        `json:"error,omitempty"`
 
 	row      *tableRow // nil: it was not found
 	isTooOld bool      // to be reported, so it was only reviewed
@@ -110,7 +110,7 @@ func (c *Console) chooseReview(q *call, in reviewRequest) (func(*tableRow, *revi
 		}, nil
 	case in.Do != "spam" && in.Do != "ham" && in.Do != verdictRight:
 		return nil, badInput("do", "This must be spam, ham, right, allow or block. Only spam, ham and right can have undo.")
-	case c.Report == nil:
+	case !c.takesReports():
 		return nil, errNoReports
 	}
 	_, err := c.beginReport(q, in.reporting, "spam", "")
@@ -186,9 +186,3 @@ func (v *view) MayListWidely(p *panel) bool {
 
 // MayReport reports whether the reader can report messages.
 func (v *view) MayReport() bool { return v.console.mayReport(v.call.who) }
-
-// MayReportFile reports whether the reader can report a file, which belongs to no tenant but that of his own mailbox.
-func (v *view) MayReportFile() bool {
-	_, err := v.console.beginReport(v.call, reporting{}, "spam", v.call.who.mailbox)
-	return err == nil
-}

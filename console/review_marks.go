@@ -31,7 +31,7 @@ var (
 	errManyReviews = &failure{Status: http.StatusConflict, Text: "Not saved. The limit is 3,000 reviews in 30 days."}
 )
 
-func (c *Console) keepsReviews() bool { return c.Report != nil && c.site.ReportDesk() != nil }
+func (c *Console) keepsReviews() bool { return c.takesReports() && c.site.ReportDesk() != nil }
 
 // KeepsReviews reports whether there is a tab "To review".
 func (v *view) KeepsReviews() bool { return v.console.keepsReviews() }

@@ -75,7 +75,7 @@ func (w *world) takeReports() func() string {
 	w.Report = func(_ context.Context, r Report) (Reported, error) {
 		mu.Lock()
 		defer mu.Unlock()
-		all = append(all, r.ID+" "+r.describeOpinion())
+		all = append(all, r.ID+" "+describeOpinion(r))
 		return Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, nil
 	}
 	return func() string {

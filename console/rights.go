@@ -1,24 +1,12 @@
 package console
 
 import (
-	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/parse/banlist"
-	"sluice/internal/tenant/audit"
-	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/oidc"
-	"sluice/internal/tenant/routing"
-	"sluice/internal/tenant/ruleset"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/lesson"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -48,196 +36,19 @@ const (
 	operatorsRight right = "operate"
 	// everybodysRight is no word of May: whoever sees a mailbox has it.
 	everybodysRight right = "see"
+	// bannedRight is no word of May: admins have it with listsRight, and nobody below them. Only admins see the entries.
+	bannedRight right = "ban"
+	// outgoingRight is for relay clients and DKIM keys.
+	outgoingRight right = "outgoing"
 )
-
-// A guard says who may make one kind of change.
-type guard struct {
-	// mailbox, domain and tenant are the rights that it takes for each type of owner; "": nobody may.
-	mailbox, domain, tenant right
-	// check returns an error if the person may not set this name to this value. Nil: he may set all.
-	check func(*Console, *attempt) error
-	// final is true if Undo does not apply: the change decides about a message, or removes other records.
-	final bool
-	// access is true for a record that somebody has been at a mailbox's mail. No request can name such
-	// a kind: handlers save it for what they have allowed.
-	access bool
-}
-
-// accessGuard is the guard of all records of access.
-var accessGuard = guard{mailbox: everybodysRight, tenant: everybodysRight, final: true, access: true}
-
-// guards has a row for each kind of change. Other kinds are refused, even to operators.
-var guards = map[string]guard{
-	settings.Allow:        {mailbox: listsRight, domain: listsRight, tenant: listsRight},
-	settings.Block:        {mailbox: listsRight, domain: listsRight, tenant: listsRight},
-	banlist.Setting:       {mailbox: bannedRight, domain: bannedRight, tenant: bannedRight},
-	ruleset.Rule:          {mailbox: rulesRight, domain: rulesRight, tenant: rulesRight, check: (*Console).checkRule},
-	ruleset.Exception:     {mailbox: rulesRight, domain: rulesRight, tenant: rulesRight, check: (*Console).checkEntry},
-	ruleset.ProtectedName: {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkEntry},
-	settings.Threshold:    {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight},
-	settings.SubjectMark:  {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight},
-	settings.Sensitivity:  {mailbox: sensitivityRight},
-	settings.Digest:       {mailbox: digestRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkDigest},
-	settings.Language:     {mailbox: digestRight, domain: settingsRight, tenant: settingsRight},
-	settings.Brand:        {tenant: settingsRight},
-	settings.OIDC:         {tenant: operatorsRight, final: true},
-	settings.Alias:        {domain: aliasesRight, tenant: aliasesRight, check: (*Console).checkAlias},
-	settings.Servers:      {domain: serversRight, tenant: serversRight, check: (*Console).checkServers},
-	routing.TLS:           {domain: serversRight, tenant: serversRight, check: (*Console).checkTLS},
-	routing.Domain:        {tenant: domainsRight, check: (*Console).checkRouted},
-	settings.Admin:        {tenant: peopleRight},
-	settings.Helpdesk:     {tenant: peopleRight},
-	factor.Setting:        {tenant: peopleRight, check: (*Console).checkSecondFactor},
-	factor.Kind:           {final: true}, // see saveAuthenticator
-	settings.Tenant:       {tenant: operatorsRight, check: (*Console).checkTenant, final: true},
-	settings.Domain:       {tenant: domainsRight, check: (*Console).checkDomain, final: true},
-	settings.Key:          {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkKey},
-	settings.Spool:        {tenant: operatorsRight, check: (*Console).checkKey},
-	settings.Token:        {tenant: peopleRight, final: true},
-	settings.Client:       {tenant: outgoingRight, check: (*Console).checkClient, final: true},
-	settings.DKIM:         {domain: outgoingRight, tenant: outgoingRight, final: true},
-	settings.Mailboxes:    {tenant: mailboxesRight, check: (*Console).checkMailboxes, final: true, access: true},
-	settings.Recipients:   {tenant: mailboxesRight},
-	settings.LDAP:         {tenant: operatorsRight, final: true},
-	settings.Ask:          {mailbox: everybodysRight, final: true},
-	settings.Release:      {mailbox: everybodysRight, final: true, check: (*Console).checkRelease},
-	settings.Delete:       {mailbox: everybodysRight, final: true, check: (*Console).checkDelete},
-	settings.Read:         accessGuard,
-	settings.Search:       accessGuard,
-	settings.Download:     accessGuard,
-	settings.Restore:      accessGuard,
-	settings.Erase:        accessGuard,
-	settings.SignIn:       accessGuard,
-	tenure.PassedOn:       accessGuard,
-	lesson.Change:         {tenant: listsRight, final: true, access: true},
-	settings.Resume:       {tenant: everybodysRight, check: (*Console).checkResume, final: true, access: true},
-
-	backend.ProtectionKind: {tenant: operatorsRight},
-	backend.ForwardingKind: {tenant: operatorsRight},
-	backend.SummaryKind:    {tenant: everybodysRight, check: (*Console).checkSummary},
-	backend.ChecklistKind:  {tenant: operatorsRight},
-	backend.LLMKind:        {tenant: settingsRight},
-	backend.RejectionKind:  {tenant: operatorsRight, final: true, access: true},
-	backend.AppealKind:     {domain: everybodysRight, check: (*Console).checkAppeal},
-}
-
-// An attempt is one change that somebody wants to save.
-type attempt struct {
-	settings.Change
-	ctx  context.Context
-	who  *person
-	with []settings.Change // all that are saved together
-	list *listEdit         // what a change of the kind Mailboxes stands for
-}
-
-// save stores changes with the visitor as their author, if he may make all of them.
-func (c *Console) save(q *call, changes []settings.Change) error { return c.saveEdit(q, changes, nil) }
-
-// saveEdit is save. With a list, the only change is one of the kind Mailboxes, or PassedOn for answers, and the
-// list's plan is stored in its place.
-func (c *Console) saveEdit(q *call, changes []settings.Change, list *listEdit) error {
-	if len(changes) == 0 {
-		return nil
-	}
-	changes, err := c.permitAll(q, changes, list)
-	if err != nil {
-		return err
-	}
-	return c.savePermitted(q, changes, list)
-}
-
-// savePermitted is saveEdit after the check of rights.
-func (c *Console) savePermitted(q *call, changes []settings.Change, list *listEdit) (err error) {
-	var saved []audit.Change
-	if ctx := audit.Collect(settings.WithOperator(q.Context(), q.who.all), &saved); list != nil {
-		err = c.lists.PutMailboxes(ctx, q.who.name, list.plan)
-	} else {
-		err = c.Book.Put(ctx, q.who.name, changes...)
-	}
-	if wrong, ok := errors.AsType[*settings.Invalid](err); ok {
-		return badInput(fieldOf(changes[wrong.Change]), tracking.Sentence(wrong.Reason))
-	}
-	if taken, ok := errors.AsType[*settings.Conflict](err); ok {
-		return conflict(fieldOf(changes[taken.Change]), taken.Reason+".")
-	}
-	switch {
-	case errors.Is(err, settings.ErrNotSaved):
-		return errNotSaved
-	case err != nil:
-		c.Log.Error("console request failed", "class", classOf(err))
-		return errOursNotSaved
-	}
-	c.resolver.Refresh()
-	if list != nil {
-		saved = list.plan.ListChanges()
-	}
-	c.logChanges(q, saved)
-	return nil
-}
-
-// permitAll returns changes as they are saved, if the visitor may make all of them.
-func (c *Console) permitAll(q *call, changes []settings.Change, list *listEdit) ([]settings.Change, error) {
-	c, changes = c.withMemo(), slices.Clone(changes)
-	for i := range changes {
-		changes[i].Owner = c.ownerFor(changes[i].Kind, changes[i].Owner)
-	}
-	if err := c.permitProvision(q, changes); err != nil {
-		c.logRefusal(q, changes[slices.IndexFunc(changes, provisions)], err)
-		return nil, err
-	}
-	planned := c.withPlan(changes)
-	for _, change := range changes {
-		if provisions(change) {
-			continue
-		}
-		if err := planned.permit(&attempt{change, q.Context(), q.who, changes, list}); err != nil {
-			c.logRefusal(q, change, err)
-			return nil, err
-		}
-	}
-	return changes, c.checkProvidedPods(q.Context(), changes)
-}
-
-// maxDetours is how often an alias may lead to another by an address with a "+": 8. Such ways can
-// be circles.
-const maxDetours = 8
-
-// recordOwner returns the owner whose records the Book reads and writes for an owner: for an alias,
-// its mailbox. Rights for the alias say nothing about those. It returns "" if there is none.
-func (c *Console) recordOwner(owner string) string {
-	for range maxDetours {
-		if !isMailbox(owner) {
-			return owner
-		}
-		mailbox := c.Site.Mailbox(owner)
-		if mailbox == owner {
-			return owner
-		}
-		owner = mailbox // info+shop@ becomes info@, which may be an alias
-	}
-	return ""
-}
 
 // ownerFor is recordOwner for a kind of change. Access to stored mail is recorded for the mailbox under which it is
 // filed, also if that address leads to another by now.
 func (c *Console) ownerFor(kind, owner string) string {
-	if guards[kind].access {
+	if isAccess(kind) {
 		return owner
 	}
 	return c.recordOwner(owner)
-}
-
-// permit returns nil if somebody may make a change, and otherwise what to tell him.
-func (c *Console) permit(a *attempt) error {
-	switch {
-	case c.over(a.who, a.Owner) == nobody:
-		return errNotFound
-	case !c.maySet(a.who, a.Owner, guardedAs(a.Change)):
-		return errForbidden
-	case guards[a.Kind].check == nil:
-		return nil
-	}
-	return guards[a.Kind].check(c, a)
 }
 
 // permitReport returns the mailbox in whose name p may report a message, or "" for an operator's own
@@ -347,101 +158,69 @@ func (c *Console) owns(p *person, owner string) bool {
 	return len(c.withoutForeign([]string{owner}, p.mailbox)) > 0
 }
 
-// checkDigest keeps a digest in its tenant, because the links in it act for the mailbox.
-func (c *Console) checkDigest(a *attempt) error {
-	var d settings.Digests
-	if a.Value == "" {
-		return nil
-	}
-	if json.Unmarshal([]byte(a.Value), &d) != nil {
-		return badInput("digest", wrongType)
-	}
-	if d.To == "" {
-		return nil
-	}
-	theirs, _ := c.tenantOf(a.Owner)
-	to, err := c.mailbox(d.To)
-	if tenant, ours := c.tenantOf(to); err != nil || !ours || tenant != theirs {
-		return badInput("digest.to", "Digests are sent only to mailboxes here, as their links release mail.")
-	}
-	return nil
-}
-
-// checkAlias allows aliases only in the owner's own domains. And since whoever gets the mail of an
-// address has its roles, only somebody who could give these roles away may change where it leads.
-func (c *Console) checkAlias(a *attempt) error {
-	field := "aliases." + a.Name
-	alias, err := mailaddr.Normal(a.Name)
-	if err != nil || a.Value != "" && !slices.Contains(c.levels(alias), a.Owner) {
-		return badInput(field, "This address is not in the domains of these settings.")
-	}
-	to, _ := mailaddr.Normal(a.Value)
-	if a.Value != "" && to != "" && c.aliasesOf(a.Owner)[alias] == to {
-		return nil // the form sends all aliases again
-	}
-	moved := c.holderOfAll(c.withoutForeign(append([]string{alias}, c.resolver.AliasesThrough(alias)...), alias))
-	switch {
-	case !a.who.covers(moved):
-		return lackOfRights(field, "This address has more rights than you. Only an operator can change where its mail goes.")
-	case moved.highest() != nobody && !c.may(a.who, a.Owner, peopleRight):
-		return lackOfRights(field, "This address belongs to an admin or the helpdesk. Only those who may appoint them can change where its mail goes.")
-	}
-	return nil
-}
-
-// checkServers tests the servers that are not yet in use.
-func (c *Console) checkServers(a *attempt) error {
-	return c.tryServers(c.withPlannedTLS(a), a.who, a.Owner, strings.Fields(a.Value), c.inForce(a.Owner).Servers)
-}
-
-// tryServers tests all servers except the known ones. Private addresses are for operators.
-func (c *Console) tryServers(ctx context.Context, p *person, owner string, servers, known []string) error {
-	if len(servers) > maxServers {
-		return badInput("servers", fmt.Sprintf("At most %d servers.", maxServers))
-	}
-	for _, s := range servers {
-		if slices.Contains(known, s) {
-			continue
-		}
-		if err := c.testServer(ctx, owner, s, p.all); err != nil {
-			return badInput("servers", s+": "+plain(err.Error()))
-		}
-	}
-	return nil
-}
-
-// checkRelease lets those take a release back who may delete the message.
-func (c *Console) checkRelease(a *attempt) error {
-	switch {
-	case a.Value == "":
-		return c.checkDelete(a)
-	case !c.may(a.who, a.Owner, releaseRight):
-		return errForbidden
-	}
-	return nil
-}
-
-// checkDelete lets the helpdesk delete a message only by blocking its sender.
-func (c *Console) checkDelete(a *attempt) error {
-	blocks := func(b settings.Change) bool { return b.Owner == a.Owner && b.Kind == settings.Block && b.Value != "" }
-	if !c.mayDelete(a.who, a.Owner) && !slices.ContainsFunc(a.with, blocks) {
-		return errForbidden
-	}
-	return nil
-}
-
 // mayDelete reports whether p may delete a mailbox's held mail.
 func (c *Console) mayDelete(p *person, rcpt string) bool {
 	return c.owns(p, rcpt) || c.over(p, rcpt) > helpdesk
 }
 
-// checkResume lets only admins end a suspension: the suspended user may be the thief.
-func (c *Console) checkResume(a *attempt) error {
-	if !c.mayResume(a.who, a.Owner) {
-		return errNotFound
-	}
-	return nil
-}
-
 // mayResume reports whether p may see and end the suspensions of a tenant, given as an owner.
 func (c *Console) mayResume(p *person, tenant string) bool { return c.over(p, tenant) >= admin }
+
+// isOwn reports whether the mail that is filed under an address is that of p. Under an alias of his it is another's.
+func (c *Console) isOwn(p *person, address string) bool {
+	return c.owns(p, address) && c.Site.Mailbox(address) == address
+}
+
+// ownersOf returns the owners whose mail p may see.
+func (c *Console) ownersOf(p *person) []string {
+	if p.seesAll() {
+		return []string{policy.Everybody}
+	}
+	var owners []string
+	for t := range c.tenantsOf(p) {
+		owners = append(owners, c.ownersIn(t)...)
+	}
+	return append(owners, p.addresses...)
+}
+
+// narrowOwners is ownersOf for the tenant that the field tenant names, if any.
+func (c *Console) narrowOwners(p *person, typed string) ([]string, error) {
+	if typed = strings.TrimSpace(typed); typed == "" {
+		return c.ownersOf(p), nil
+	}
+	name := strings.TrimPrefix(typed, policy.TenantOwner)
+	if _, known := c.resolver.Tenant(name); !p.seesAll() && (!known || p.tenants[name] < helpdesk) {
+		return nil, errNoTenant
+	}
+	return c.ownersIn(c.tenant(name)), nil
+}
+
+var errNoTenant = &failure{Status: http.StatusNotFound, Text: "There is no such tenant, or you are not its admin.", Field: "tenant"}
+
+// reachOf returns the tenants and domains outside which p sees nothing, or nil if there is no such bound.
+func (c *Console) reachOf(p *person) (owners []string) {
+	if p.seesAll() {
+		return nil
+	}
+	for name := range p.tenants {
+		owners = append(owners, policy.TenantOwner+name)
+	}
+	if p.mailbox != "" {
+		for _, address := range append(c.resolver.AliasesThrough(p.mailbox), p.mailbox) {
+			owners = append(owners, policy.DomainOf(address))
+		}
+	}
+	slices.Sort(owners)
+	return slices.Compact(owners)
+}
+
+// findOutcome returns the outcome of a message that the visitor may see.
+func (c *Console) findOutcome(q *call, id string) (*tracking.Outcome, error) {
+	switch o, pods := c.Mail.Get(q.Context(), id, c.ownersOf(q.who)...); {
+	case o != nil:
+		return o, nil
+	case slices.ContainsFunc(pods, func(p tracking.Pod) bool { return !p.OK }):
+		return nil, errMaybeThere
+	}
+	return nil, errNotFound
+}

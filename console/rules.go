@@ -15,8 +15,6 @@ import (
 	"sluice/settings"
 )
 
-const rulesPath = "/rules"
-
 // A rulesPage has an owner's rejected file types, exceptions, protected names and own rules.
 type rulesPage struct {
 	Owner  string
@@ -58,14 +56,6 @@ type ruleForm struct {
 	When                string // if IsExpression
 	ruleset.Conditions
 	Action, Score, Route, Text string
-}
-
-// RulesPath returns the path of an owner's page of rules, or "" if the reader may not see it.
-func (v *view) RulesPath(owner string) string {
-	if v.console.over(v.call.who, owner) < admin {
-		return ""
-	}
-	return ownerPath(rulesPath, owner)
 }
 
 func (c *Console) ownRules(q *call) (any, error) { return c.ownPage(q, rulesPath) }
@@ -163,29 +153,10 @@ func formOf(r ruleRow) ruleForm {
 	return f
 }
 
-// fileTypeRule is the rule that rejects a file for its type.
-const fileTypeRule = "attachment.banned"
-
-// liftable are the rules that an exception can lift in the console. Viruses and content that cannot be scanned are not
-// among them.
-var liftable = []menuItem{
-	{Value: fileTypeRule, Words: "Rejected file types"}, {Value: "office.autorun", Words: "Macros that run by themselves"},
-	{Value: "encrypted.archive", Words: "Encrypted archives"}, {Value: "encrypted.document", Words: "Encrypted documents"},
-	{Value: "banned.word", Words: "Banned words"}, {Value: "banned.link", Words: "Banned links"}, {Value: "protected.name", Words: "Protected names"},
-}
-
 // actionMenu has what a rule can do without a route.
 var actionMenu = []menuItem{
 	{Value: "tag", Words: "Tag"}, {Value: "quarantine", Words: "Quarantine"}, {Value: "defer", Words: "Defer"}, {Value: "reject", Words: "Reject"},
 	{Words: "Only add points"},
-}
-
-// wordsFor returns what a menu calls a value, or else the value.
-func wordsFor(menu []menuItem, value string) string {
-	if i := slices.IndexFunc(menu, func(m menuItem) bool { return m.Value == value }); i >= 0 {
-		return menu[i].Words
-	}
-	return value
 }
 
 var testMenu = func() []menuItem {

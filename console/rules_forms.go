@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -56,16 +55,6 @@ func (c *Console) changeRules(q *call) (any, error) {
 		page.Files.FileTypes = readFileTypes(q)
 	}
 	return page, err
-}
-
-// findValue returns the value that a change would replace.
-func (c *Console) findValue(change settings.Change) string {
-	for _, r := range c.Book.Of(change.Owner, change.Kind) {
-		if r.Name == change.Name {
-			return r.Value
-		}
-	}
-	return ""
 }
 
 // readRulesForm returns the change that a form asks for.
@@ -204,13 +193,6 @@ const maxRuleName = 63
 // maxCondition is the longest condition that is parsed: 4 KiB, as no longer rule can be saved.
 const maxCondition = 4 << 10
 
-// hasRule reports whether one of some levels has a user rule of this name in force.
-func (c *Console) hasRule(name string, levels []string) bool {
-	return slices.ContainsFunc(levels, func(level string) bool {
-		return slices.ContainsFunc(c.site.OwnLevel(level).UserRules, func(r policy.UserRule) bool { return r.Name == name })
-	})
-}
-
 func (f ruleForm) entry() (e ruleset.Entry, err error) {
 	e = ruleset.Entry{When: f.When, Route: f.Route, Text: f.Text}
 	if !f.IsExpression {
@@ -243,4 +225,18 @@ func (f ruleForm) entry() (e ruleset.Entry, err error) {
 		return e, badInput("", "Choose an action, or enter points.")
 	}
 	return e, nil
+}
+
+// doubtRule returns the warnings that the configuration file would give for a rule, such as a misspelt finding.
+func (c *Console) doubtRule(name string, e ruleset.Entry) []string {
+	store, _ := c.site.Provided()
+	if store.Book == nil {
+		return nil
+	}
+	value, _ := json.Marshal([]map[string]any{{"name": name, "when": e.When, "score": 1}}) // texts always can be
+	warnings, _ := store.CheckKey("user_rules", value)                                     // the Book reports errors
+	for i := range warnings {
+		warnings[i] = tracking.Sentence(strings.TrimPrefix(warnings[i], "user_rules[0].when: "))
+	}
+	return warnings
 }

@@ -1,22 +1,21 @@
 package console
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"sluice/internal/tenant/ruleset"
-	"sluice/settings"
-	"sluice/tracking"
 )
 
-// guardedAs returns the kind whose rights a change takes. File types are a key, but go with rules.
-func guardedAs(change settings.Change) string {
-	if change.Kind == settings.Key && change.Name == ruleset.FileTypesKey {
-		return ruleset.Rule
-	}
-	return change.Kind
+// fileTypeRule is the rule that rejects a file for its type.
+const fileTypeRule = "attachment.banned"
+
+// liftable are the rules that an exception can lift in the console. Viruses and content that cannot be scanned are not
+// among them.
+var liftable = []menuItem{
+	{Value: fileTypeRule, Words: "Rejected file types"}, {Value: "office.autorun", Words: "Macros that run by themselves"},
+	{Value: "encrypted.archive", Words: "Encrypted archives"}, {Value: "encrypted.document", Words: "Encrypted documents"},
+	{Value: "banned.word", Words: "Banned words"}, {Value: "banned.link", Words: "Banned links"}, {Value: "protected.name", Words: "Protected names"},
 }
 
 // maxRuleEntries is the number of exceptions, and of protected names, that forms can give one level: 500, as for rules.
@@ -60,17 +59,3 @@ func (c *Console) checkRule(a *attempt) error {
 
 // maxRule is the longest record of a rule, in bytes: 4,096, the limit of package settings.
 const maxRule = 4096
-
-// doubtRule returns the warnings that the configuration file would give for a rule, such as a misspelt finding.
-func (c *Console) doubtRule(name string, e ruleset.Entry) []string {
-	store, _ := c.site.Provided()
-	if store.Book == nil {
-		return nil
-	}
-	value, _ := json.Marshal([]map[string]any{{"name": name, "when": e.When, "score": 1}}) // texts always can be
-	warnings, _ := store.CheckKey("user_rules", value)                                     // the Book reports errors
-	for i := range warnings {
-		warnings[i] = tracking.Sentence(strings.TrimPrefix(warnings[i], "user_rules[0].when: "))
-	}
-	return warnings
-}

@@ -1,10 +1,14 @@
 package console
 
 import (
+	"net/http"
 	"time"
 
+	"sluice/policy"
 	"sluice/tracking"
 )
+
+var errForgotten = &failure{Status: http.StatusNotFound, Text: "We know nothing about this message.", About: "message"}
 
 // A senderPage explains to a sender why his message was not accepted. Anybody who has the id in the
 // bounce can read it. So it contains no other recipients, and nothing that helps to get spam
@@ -22,6 +26,9 @@ type senderPage struct {
 
 	tenant string
 }
+
+// Reader returns the owner whose brand and time zone the page has.
+func (p *senderPage) Reader() string { return policy.TenantOwner + p.tenant }
 
 // maxSenderPages is the largest number of these pages that are made at once; further requests wait.
 // Each page asks all pods, and anybody can request one.

@@ -2,26 +2,13 @@ package console
 
 import (
 	"bytes"
-	"embed"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"html/template"
 	"net/http"
-	"net/url"
 	"strings"
-	"sync"
+	"time"
 
 	"sluice/internal/tenant/provision"
-	"sluice/internal/ui/language"
 )
-
-// apiPath is the prefix of the paths at which programs get the data of pages as JSON.
-const apiPath = "/api/v1"
-
-// maxBody is the largest request: 1 MiB, enough for a pasted bounce with the message in it, or
-// 20,000 list entries.
-const maxBody = 1 << 20
 
 // An endpoint is one kind of request.
 type endpoint struct {
@@ -151,61 +138,6 @@ func (q *call) form(name string) string { return strings.TrimSpace(q.PostForm.Ge
 
 const brokenForm = "This form cannot be read. Open the page again."
 
-// A failure is an error to be shown to people and programs.
-type failure struct {
-	Status int    `json:"-"`
-	Text   string `json:"error"`
-	Field  string `json:"field,omitempty"` // the wrong field of the input
-	About  string `json:"-"`               // "link" or "message": the page adds advice about it
-	Proof  *proof `json:"proof,omitempty"` // the record that would prove a domain
-
-	forRights bool // the input is wrong only for this visitor
-}
-
-func (f *failure) Error() string { return f.Text }
-
-func badInput(field, text string) error {
-	return &failure{Status: http.StatusBadRequest, Text: text, Field: field}
-}
-
-// lackOfRights is badInput for what somebody with more rights could save.
-func lackOfRights(field, text string) error {
-	return &failure{Status: http.StatusBadRequest, Text: text, Field: field, forRights: true}
-}
-
-var (
-	errSignIn       = &failure{Status: http.StatusUnauthorized, Text: "Sign in first."}
-	errForbidden    = &failure{Status: http.StatusForbidden, Text: "You can see this, but not change it."}
-	errNotFound     = &failure{Status: http.StatusNotFound, Text: "There is nothing here."}
-	errOldLink      = &failure{Status: http.StatusNotFound, Text: "This link no longer works.", About: "link"}
-	errNotHeld      = &failure{Status: http.StatusNotFound, Text: "This message is no longer held.", About: "link"}
-	errForgotten    = &failure{Status: http.StatusNotFound, Text: "We know nothing about this message.", About: "message"}
-	errMaybeThere   = &failure{Status: http.StatusServiceUnavailable, Text: "Not all pods and stores answer, and this message may be known to another. Try again in a minute."}
-	errMaybeHeld    = &failure{Status: http.StatusServiceUnavailable, Text: "This message cannot be looked up right now, and nothing was changed. Try again later."}
-	errChangedAgain = &failure{Status: http.StatusBadRequest, Text: "Somebody has changed this again since. Undo that change first."}
-	errNotSaved     = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as no store has confirmed it. Nothing was changed. Try again in a minute."}
-	errOursNotSaved = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as something went wrong here. Nothing was changed. Try again in a minute."}
-	errOurs         = &failure{Status: http.StatusServiceUnavailable, Text: "Something went wrong here, and nothing was changed. Try again in a minute."}
-	errNext         = &failure{Status: http.StatusBadRequest, Text: "This page is too old. Begin again with the first one.", Field: "next"}
-)
-
-// failureOf returns what to show for an error. Anything but a *failure is our fault, and logged.
-func (c *Console) failureOf(err error) *failure {
-	if f, ok := errors.AsType[*failure](err); ok {
-		return f
-	}
-	c.Log.Error("console request failed", "class", classOf(err))
-	return errOurs
-}
-
-// classOf returns the type of an error, for the log, as its text may quote an address or a subject.
-func classOf(err error) string {
-	for next := err; next != nil; next = errors.Unwrap(err) {
-		err = next
-	}
-	return fmt.Sprintf("%T", err)
-}
-
 // routes returns the handler of all requests.
 func (c *Console) routes() http.Handler {
 	mux := http.NewServeMux()
@@ -258,11 +190,8 @@ func (c *Console) answer(e *endpoint, w http.ResponseWriter, r *http.Request, as
 	to, redirects := result.(redirect)
 	file, downloads := result.(download)
 	page := e.page
-	switch result.(type) {
-	case *importPage:
-		page = "import"
-	case *table:
-		page = "table"
+	if own, is := result.(ownTemplate); is {
+		page = own.Template()
 	}
 	switch {
 	case err != nil && result != nil && !redirects && !asJSON: // the page shows what was typed, to correct it
@@ -330,38 +259,6 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 	_, _ = w.Write(text) // fails if the client has gone
 }
 
-// description describes the API. It is written by hand; tests compare each answer with it.
-//
-//go:embed openapi.json
-var description []byte
-
-func (c *Console) openAPI(*call) (any, error) { return json.RawMessage(description), nil }
-
-//go:embed pages
-var pageFiles embed.FS
-
-// pages are the templates by language and name, each within the frame.
-var pages = func() map[*language.Language]func() map[string]*template.Template {
-	all := map[*language.Language]func() map[string]*template.Template{}
-	for _, l := range append([]*language.Language{language.Staff}, language.All...) {
-		all[l] = sync.OnceValue(func() map[string]*template.Template { return parsePages(l) })
-	}
-	return all
-}()
-
-func parsePages(l *language.Language) map[string]*template.Template {
-	frame := template.Must(template.New("").Funcs(funcsFor(l)).ParseFS(pageFiles, "pages/frame.html", "pages/banned.html", "pages/evidence.html"))
-	files, err := pageFiles.ReadDir("pages")
-	if err != nil {
-		panic(err) // they are embedded
-	}
-	all := map[string]*template.Template{}
-	for _, f := range files {
-		all[strings.TrimSuffix(f.Name(), ".html")] = template.Must(template.Must(frame.Clone()).ParseFS(pageFiles, "pages/"+f.Name()))
-	}
-	return all
-}
-
 func (c *Console) writePage(q *call, name string, status int, data any) {
 	var out bytes.Buffer
 	v := c.newView(q, name, data)
@@ -375,5 +272,30 @@ func (c *Console) writePage(q *call, name string, status int, data any) {
 	_, _ = out.WriteTo(q.w) // fails if the client has gone
 }
 
-// ownerPath returns the path of an owner's lists or settings.
-func ownerPath(page, owner string) string { return page + "/" + url.PathEscape(owner) }
+// checkComplete returns errIncomplete for a page that shows people's changes, if they may be
+// missing. It would show empty lists and the file's settings, as if nobody had changed anything.
+func (c *Console) checkComplete(e *endpoint) error {
+	shows := e.method == http.MethodGet && (strings.HasSuffix(e.path, "/{owner}") || e.path == "/changes") ||
+		strings.HasPrefix(e.path, tenantsPath) || strings.HasPrefix(e.path, "/domains") || e.path == checklistPath || e.path == protectionPath
+	if shows && c.site.Incomplete() {
+		return errIncomplete
+	}
+	return nil
+}
+
+var errIncomplete = &failure{
+	Status: http.StatusServiceUnavailable,
+	Text:   "What people have changed cannot be read at present, as no store answers. Try again in a minute.",
+}
+
+// A redirect is an answer that leads to another page.
+type redirect string
+
+func (to redirect) write(w http.ResponseWriter, r *http.Request) {
+	http.Redirect(w, r, string(to), http.StatusSeeOther)
+}
+
+// allowTime lets an answer take longer than the server's limit for all answers.
+func (q *call) allowTime(d time.Duration) {
+	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(d)) // fails if there is no limit
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/ui/language"
 	"sluice/policy"
 )
 
@@ -183,4 +184,52 @@ func (c *Console) rememberDevice(w http.ResponseWriter, r *http.Request, mailbox
 	known = append([]string{mailbox}, known...)
 	known = known[:min(len(known), maxDevice)]
 	c.setCookie(w, "device", c.Keys.SealText(devicePurpose, []byte(strings.Join(known, "\n"))), deviceLife)
+}
+
+// tokenHolder returns the program that has a tenant's own token, or nil.
+func (c *Console) tokenHolder(token string) *person {
+	store, ok := c.site.Provided()
+	if !ok {
+		return nil
+	}
+	tenant, t, ok := store.FindToken(token)
+	if _, exists := c.resolver.Tenant(tenant); !ok || !exists || tenant == "" {
+		return nil
+	}
+	return c.appointed("token "+t.Name, min(roleNamed(t.Role), admin), tenant)
+}
+
+func (c *Console) setSealed(q *call, cookie, purpose string, content any, life time.Duration) {
+	c.setCookie(q.w, cookie, c.sealJSON(purpose, content), life)
+}
+
+// openSealed reads what setSealed has set, and reports whether it is there.
+func (c *Console) openSealed(r *http.Request, cookie, purpose string, content any) bool {
+	found, err := r.Cookie(c.cookieName(cookie))
+	return err == nil && c.openJSON(purpose, found.Value, content)
+}
+
+// chosenLanguage returns the language that was chosen at the foot of a page, now or earlier, or nil.
+func (c *Console) chosenLanguage(r *http.Request) *language.Language {
+	if l := language.Named(r.URL.Query().Get("language")); l != nil {
+		return l
+	}
+	if cookie, err := r.Cookie(c.cookieName("language")); err == nil {
+		return language.Named(cookie.Value)
+	}
+	return nil
+}
+
+// languageFor returns the language for a request about an owner's mail.
+func (c *Console) languageFor(r *http.Request, owner string) *language.Language {
+	return cmp.Or(c.chosenLanguage(r), c.setLanguage(owner), browserLanguage(r), language.English)
+}
+
+// forgetLanguage drops the browser's choice after somebody has saved his own, which it would hide.
+func (c *Console) forgetLanguage(q *call, owner string) {
+	if q.form("setting") == "language" && owner == q.who.mailbox {
+		c.setCookie(q.w, "language", "", 0)
+		q.Header.Del("Cookie") // for this page
+		q.URL.RawQuery = ""
+	}
 }

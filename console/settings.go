@@ -25,125 +25,6 @@ import (
 // Settings exist at levels: for the whole installation, a tenant, a domain, a group and a mailbox
 // (policy.Levels). At each level, people's changes replace what the configuration file says.
 
-func (c *Console) levels(owner string) []string {
-	tenant, _ := c.tenantOf(owner)
-	levels := policy.Levels(owner, tenant)
-	if withGroup := c.site.LevelsOf(owner); len(withGroup) > len(levels) {
-		return withGroup
-	}
-	return levels
-}
-
-// Changed returns what people have set at an owner's own level, without allow and block lists.
-func (c *Console) Changed(owner string) (v Values) {
-	one := func(kind string) *string {
-		for _, r := range c.Book.Of(owner, kind) {
-			return &r.Value
-		}
-		return nil
-	}
-	for _, r := range c.Book.Of(owner, settings.Threshold) {
-		if points, err := strconv.ParseFloat(r.Value, 64); err == nil {
-			if t := v.Thresholds.Named(r.Name); t != nil {
-				*t = &points
-			}
-		}
-	}
-	if mark := one(settings.SubjectMark); mark != nil {
-		trimmed := strings.TrimSpace(*mark) // " " means no mark
-		v.SubjectMark = &trimmed
-	}
-	if word := one(settings.Sensitivity); word != nil {
-		v.Sensitivity = *word
-	}
-	if digest := one(settings.Digest); digest != nil {
-		_ = json.Unmarshal([]byte(*digest), &v.Digest) // checked when it was saved
-	}
-	if servers := one(settings.Servers); servers != nil {
-		v.Servers = strings.Fields(*servers)
-	}
-	if word := one(factor.Setting); word != nil {
-		v.SecondFactor = *word
-	}
-	if mode := one(routing.TLS); mode != nil {
-		v.TLS = *mode
-	}
-	for _, r := range c.Book.Of(owner, settings.Alias) {
-		if v.Aliases == nil {
-			v.Aliases = map[string]string{}
-		}
-		v.Aliases[r.Name] = r.Value
-	}
-	v.Language, v.Brand = ChangedLook(c.Book, owner)
-	v.Admins, v.Helpdesk = c.names(owner, settings.Admin), c.names(owner, settings.Helpdesk)
-	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		v.Domains = c.site.DomainsOf(name)
-	}
-	return v
-}
-
-func (c *Console) names(owner, kind string) []string {
-	var all []string
-	for _, r := range c.Book.Of(owner, kind) {
-		all = append(all, r.Name)
-	}
-	return all
-}
-
-// under returns v with those settings replaced that w, a more specific level, sets. It ignores the
-// people and aliases of w.
-func (v Values) under(w Values) Values {
-	v.Thresholds = overlay(v.Thresholds, w.Thresholds)
-	v.SubjectMark = cmp.Or(w.SubjectMark, v.SubjectMark)
-	v.Sensitivity = cmp.Or(w.Sensitivity, v.Sensitivity)
-	v.Digest = cmp.Or(w.Digest, v.Digest)
-	v.Language, v.Brand = cmp.Or(w.Language, v.Language), w.Brand.Over(v.Brand)
-	if len(w.Servers) > 0 {
-		v.Servers = w.Servers
-	}
-	return v
-}
-
-// overlay returns t, with each threshold that is set in u replaced by that of u.
-func overlay(t, u policy.Thresholds) policy.Thresholds {
-	return policy.Thresholds{
-		Tag: cmp.Or(u.Tag, t.Tag), Quarantine: cmp.Or(u.Quarantine, t.Quarantine),
-		Reject: cmp.Or(u.Reject, t.Reject), Greylist: cmp.Or(u.Greylist, t.Greylist),
-	}
-}
-
-// inForce returns the settings in force for an owner. Admins, helpdesk and aliases are those of
-// its own level.
-func (c *Console) inForce(owner string) (v Values) {
-	v = c.resolver.InForce(owner)
-	own := c.At(owner)
-	v.Admins, v.Helpdesk, v.Aliases = own.Admins, own.Helpdesk, own.Aliases
-	if strings.HasPrefix(owner, policy.TenantOwner) {
-		v.Servers = own.Servers // each of its domains may have others
-	}
-	return v
-}
-
-// At returns the settings made at an owner's own level, in the file or by people, without those of
-// the levels above. Allow and block lists are not included.
-func (c *Console) At(owner string) Values {
-	file, changed := c.Site.File(owner), c.Changed(owner)
-	v := Values{}.under(file).under(changed)
-	v.Admins, v.Helpdesk = union(file.Admins, changed.Admins), union(file.Helpdesk, changed.Helpdesk)
-	if len(file.Aliases)+len(changed.Aliases) > 0 {
-		v.Aliases = map[string]string{}
-		maps.Copy(v.Aliases, file.Aliases)
-		maps.Copy(v.Aliases, changed.Aliases)
-	}
-	return v
-}
-
-func union(a, b []string) []string {
-	all := slices.Concat(a, b)
-	slices.Sort(all)
-	return slices.Compact(all)
-}
-
 // A settingsPage has an owner's settings.
 type settingsPage struct {
 	Now  Values `json:"now"`  // in force, with those of the levels above
@@ -163,6 +44,9 @@ type settingsPage struct {
 	Typed  policy.Thresholds `json:"-"` // what the fields show
 	WhatIf *comparison       `json:"-"`
 }
+
+// IsTranslated reports whether the page is a user's. Else it is an admin's.
+func (p *settingsPage) IsTranslated() bool { return isMailbox(p.Owner) && !p.May["thresholds"] }
 
 // may has, by the name of each setting, whether somebody may change it.
 type may map[string]bool
@@ -433,4 +317,67 @@ func withPorts(servers []string) []string {
 		}
 	}
 	return servers
+}
+
+// fieldOf returns the name of the input field that a change came from, such as
+// "thresholds.quarantine", or the list entry itself.
+func fieldOf(change settings.Change) string {
+	i := slices.IndexFunc(settable, func(s setting) bool { return s.kind == change.Kind })
+	switch {
+	case i < 0:
+		return cmp.Or(change.Name, change.Kind)
+	case change.Name == "", change.Kind == banlist.Setting:
+		return settable[i].name
+	}
+	return settable[i].name + "." + change.Name
+}
+
+// addSecondFactor adds second_factor to a tenant's settings, if there is a store.
+func (c *Console) addSecondFactor(page *settingsPage, p *person) {
+	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
+	if !is || c.site.Factors() == nil {
+		return
+	}
+	page.Now.SecondFactor = factor.Optional
+	if c.site.RequiresFactor(tenant) {
+		page.Now.SecondFactor = factor.Required
+	}
+	if c.site.FileRequiresFactor(tenant) {
+		page.File.SecondFactor = factor.Required
+	}
+	if page.File.SecondFactor != "" || tenant != "" && c.site.RequiresFactor("") || tenant == "" && !p.all {
+		page.May[factor.Setting] = false
+	}
+}
+
+// addModelUse says on a tenant's page whether its mail goes to a language model.
+func (c *Console) addModelUse(page *settingsPage, p *person) {
+	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
+	if !is || c.over(p, page.Owner) < admin {
+		return
+	}
+	if page.LLM = c.site.FindModelUse(tenant); page.LLM != nil && !p.all {
+		page.LLM.Server = ""
+	}
+}
+
+func changeLanguage(_ *Console, owner string, raw json.RawMessage) ([]settings.Change, error) {
+	var code string
+	err := read("language", raw, &code)
+	return []settings.Change{{Owner: owner, Kind: settings.Language, Value: code}}, err
+}
+
+// changeBrand returns the changes of those fields that raw names. null and "" reset one.
+func changeBrand(_ *Console, owner string, raw json.RawMessage) (all []settings.Change, err error) {
+	var in map[string]string
+	if err := read("brand", raw, &in); err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(in)) {
+		all = append(all, settings.Change{Owner: owner, Kind: settings.Brand, Name: name, Value: in[name]})
+		if settings.Validate(settings.Change{Owner: owner, Kind: settings.Brand, Name: name}) != nil {
+			break // saving says what is wrong
+		}
+	}
+	return all, nil
 }

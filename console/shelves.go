@@ -42,7 +42,7 @@ func (c *Console) shelfOf(q *call) (*shelf, error) {
 
 // needVault returns an error if there is no vault.
 func (c *Console) needVault() error {
-	if !c.heldFor(nil).hasVault() {
+	if !c.hasVault() {
 		return errNoVault
 	}
 	return nil
@@ -93,11 +93,6 @@ func (c *Console) periodOf(p *person, since, until string) (from, to time.Time, 
 	return read.Since, read.Until, err
 }
 
-// allowTime lets an answer take longer than the server's limit for all answers.
-func (q *call) allowTime(d time.Duration) {
-	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(d)) // fails if there is no limit
-}
-
 // deliveryTime is how long a request that delivers mail may take: 15 minutes, as long as the vault's claims.
 const deliveryTime = 15 * time.Minute
 
@@ -130,3 +125,6 @@ func vaultError(err error) error {
 	}
 	return err
 }
+
+// Link returns the path of a message's page.
+func (s *shelf) Link(h quarantine.Held) string { return s.messagePath(h, "") }

@@ -153,3 +153,26 @@ type Peer struct {
 	State  string `json:"state"`  // "Answers"
 	OK     bool   `json:"ok"`
 }
+
+// A DNSRecord is a record that a domain needs, and whether the DNS has it.
+type DNSRecord struct {
+	Purpose string `json:"purpose"` // proof, MX, SPF, DKIM, DMARC, MTA-STS, TLSA or STARTTLS
+	Type    string `json:"type"`    // TXT, MX or TLSA; "" for STARTTLS, which is no record
+	Name    string `json:"name"`
+	Value   string `json:"value"` // what to publish; "" if the present record is to stay, or nothing can be suggested
+	State   string `json:"state"` // found, missing, wrong, or unknown if the name servers fail
+	Note    string `json:"note"`  // a sentence for people, or ""
+}
+
+// Flows reports whether any pod accepts mail, not all servers are down, and no problem holds mail up.
+func (s Status) Flows() bool {
+	return problem.WaitingSince(listProblems(s)).IsZero() && slices.ContainsFunc(s.Pods, func(p Pod) bool { return p.OK }) &&
+		(len(s.Servers) == 0 || slices.ContainsFunc(s.Servers, func(p Peer) bool { return p.OK }))
+}
+
+func listProblems(s Status) (all []problem.Problem) {
+	for _, p := range s.Problems {
+		all = append(all, problem.Problem(p))
+	}
+	return all
+}

@@ -40,13 +40,6 @@ func (c *Console) switchSummary(q *call) (any, error) {
 	return page, err
 }
 
-func (c *Console) checkSummary(a *attempt) error {
-	if c.over(a.who, a.Owner) < admin {
-		return errForbidden
-	}
-	return nil
-}
-
 // A summarySwitch is the form that turns a tenant's summary on or off.
 type summarySwitch struct {
 	Path string

@@ -50,16 +50,16 @@ var tableOrders = map[string]func(a, b *tableRow) int{
 	"lowest":  func(a, b *tableRow) int { return cmp.Compare(a.Score, b.Score) },
 }
 
-func (q *call) wantsTable() bool { return !q.json && q.who.highest() >= helpdesk }
+func wantsTable(q *call) bool { return !q.json && q.who.highest() >= helpdesk }
 
 // wantsWindow reports whether a request needs more mail than one page has.
-func (q *call) wantsWindow() bool {
+func wantsWindow(q *call) bool {
 	fields := q.URL.Query()
-	return q.wantsTable() && fields.Get("view") == "" && fields.Get("sort")+fields.Get("format") != ""
+	return wantsTable(q) && fields.Get("view") == "" && fields.Get("sort")+fields.Get("format") != ""
 }
 
 // wantsPanel reports whether table.js asks. It keeps its list, and needs only the panel and the rows that have changed.
-func (q *call) wantsPanel() bool { return q.Header.Get(refreshField) == "panel" }
+func wantsPanel(q *call) bool { return q.Header.Get(refreshField) == "panel" }
 
 // newTable returns the table that some fields ask for, without rows.
 func newTable(q *call, fields url.Values) (t *table, err error) {
@@ -91,7 +91,7 @@ func (c *Console) fillTable(q *call, t *table) (any, error) {
 	if t.IsReview() && !c.keepsReviews() { // nothing could end it
 		t.fields = url.Values{"near": {"first"}}
 	}
-	if q.wantsPanel() {
+	if wantsPanel(q) {
 		t.Rows = t.Review.listRows()
 	} else if err := c.findRows(q, t); err != nil {
 		return nil, err
@@ -106,7 +106,7 @@ func (c *Console) fillTable(q *call, t *table) (any, error) {
 	if t.fields.Get("format") != "" {
 		return c.saveTable(q, t), nil
 	}
-	if (t.Window > 0 || t.IsReview()) && !q.wantsPanel() {
+	if (t.Window > 0 || t.IsReview()) && !wantsPanel(q) {
 		rest := t.Rows[min(t.skipped, len(t.Rows)):]
 		t.Rows, t.left = rest[:min(len(rest), tableRows)], max(0, len(rest)-tableRows)
 	}
@@ -118,7 +118,7 @@ func (c *Console) fillTable(q *call, t *table) (any, error) {
 }
 
 func (c *Console) findRows(q *call, t *table) (err error) {
-	if q.wantsWindow() {
+	if wantsWindow(q) {
 		if err := q.takeTurn(); err != nil {
 			return err
 		}
@@ -149,14 +149,14 @@ func (c *Console) findHeldRows(q *call, t *table) error {
 	if err != nil {
 		return err
 	}
-	if query.Limit = cmp.Or(query.Limit, tableRows); q.wantsWindow() {
+	if query.Limit = cmp.Or(query.Limit, tableRows); wantsWindow(q) {
 		query.Limit = maxRows
 	}
 	if t.Held, err = c.findHeld(q, heldShelf, mailbox, query); err != nil {
 		return err
 	}
 	held := t.Held.Held
-	if t.next = t.Held.Next; !query.Asked && !q.wantsWindow() {
+	if t.next = t.Held.Next; !query.Asked && !wantsWindow(q) {
 		held = slices.DeleteFunc(slices.Clone(held), func(h quarantine.Held) bool { return h.State == quarantine.Asked })
 		if query.Asked = true; query.After == "" {
 			asked, err := c.findHeld(q, heldShelf, mailbox, query)
@@ -171,6 +171,9 @@ func (c *Console) findHeldRows(q *call, t *table) error {
 	}
 	return nil
 }
+
+// Template replaces that of the list which users get.
+func (*table) Template() string { return "table" }
 
 func (t *table) IsQuarantine() bool { return t.path == heldShelf.Path }
 func (t *table) IsReview() bool     { return !t.IsQuarantine() && t.fields.Get("view") == "review" }

@@ -16,8 +16,6 @@ import (
 	"sluice/tracking"
 )
 
-const tenantsPath = "/tenants"
-
 // A tenantRow is a tenant, as lists show it.
 type tenantRow struct {
 	Name        string   `json:"name"`
@@ -48,11 +46,6 @@ const (
 	tenantLimit    = 100
 	maxTenantLimit = 1000
 )
-
-var errTenantInFile = &failure{
-	Status: http.StatusConflict, Field: "name",
-	Text: "The configuration file has this tenant. Change it under Settings, or remove it from the file.",
-}
 
 func (c *Console) rowOf(t Tenant) tenantRow {
 	admins := union(t.Admins, c.names(policy.TenantOwner+t.Name, settings.Admin))

@@ -2,9 +2,7 @@
 
 package console
 
-import (
-	"testing"
-)
+import "testing"
 
 // A lastingShop has a provisioned tenant that outlasts world.reset.
 type lastingShop struct{ *fakeProvider }

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -104,4 +105,21 @@ func (c *Console) logRefusedRequest(e *endpoint, q *call, err error) {
 		owner = policy.TenantOwner + name
 	}
 	c.logRefusal(q, settings.Change{Owner: plain(owner), Kind: kind}, err)
+}
+
+// failureOf returns what to show for an error. Anything but a *failure is our fault, and logged.
+func (c *Console) failureOf(err error) *failure {
+	if f, ok := errors.AsType[*failure](err); ok {
+		return f
+	}
+	c.Log.Error("console request failed", "class", classOf(err))
+	return errOurs
+}
+
+// classOf returns the type of an error, for the log, as its text may quote an address or a subject.
+func classOf(err error) string {
+	for next := err; next != nil; next = errors.Unwrap(err) {
+		err = next
+	}
+	return fmt.Sprintf("%T", err)
 }

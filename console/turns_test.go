@@ -63,7 +63,7 @@ func TestPackedImportWaitsForItsTurn(t *testing.T) {
 		q := &call{Request: httptest.NewRequestWithContext(gone, "POST", "/", nil), w: httptest.NewRecorder(), who: &person{all: true}}
 		done, _ := w.awaitTurn(&endpoint{path: "/lists/{owner}"}, q)
 		q.PostForm = url.Values{"packed": {packed}}
-		if _, _, err := q.readImport("add"); !errors.Is(err, want) {
+		if _, _, err := readImport(q, "add"); !errors.Is(err, want) {
 			t.Errorf("%d bytes: %v", size, err)
 		}
 		done()
@@ -77,7 +77,7 @@ func TestPackedImportIsAllocatedOnce(t *testing.T) {
 	q.PostForm, q.takeTurn = url.Values{"packed": {packed}}, func() error { return nil }
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	_, file, err := q.readImport("add")
+	_, file, err := readImport(q, "add")
 	runtime.ReadMemStats(&after)
 	if used := after.TotalAlloc - before.TotalAlloc; err != nil || file != text || used > 2*uint64(len(text)) {
 		t.Errorf("%d of %d bytes have taken %d: %v", len(file), len(text), used, err)

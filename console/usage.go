@@ -152,21 +152,6 @@ func (c *Console) exportUsage(q *call, s subject, begin time.Time) (any, error) 
 	return download{message: &file, size: int64(file.Len()), csv: name}, nil
 }
 
-// escapeCell keeps a spreadsheet from taking a text for a formula. Those that split cells at semicolons or
-// tabs see the beginning of a cell there, too.
-func escapeCell(text string) string {
-	var out strings.Builder
-	begins := true
-	for _, r := range text {
-		if begins && strings.ContainsRune("=+-@＝＋－＠", r) {
-			out.WriteByte('\'')
-		}
-		out.WriteRune(r)
-		begins = strings.ContainsRune(";\t\r\n", r) || begins && (r == ' ' || r == '"')
-	}
-	return out.String()
-}
-
 // Months returns the links to the month before, this one, and the next if it has begun.
 func (p *usagePage) Months() (all []navItem) {
 	for _, step := range []int{-1, 0, 1} {

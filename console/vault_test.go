@@ -125,7 +125,7 @@ func decode[T any](t *testing.T, r *httptest.ResponseRecorder) (v T) {
 // accesses returns who has done what at Ann's mail.
 func (w *stocked) accesses() (all []string) {
 	for _, r := range w.book.all() {
-		if guards[r.Kind].access && r.Owner == ann {
+		if isAccess(r.Kind) && r.Owner == ann {
 			all = append(all, r.Who+" "+r.Kind+" "+r.Name)
 		}
 	}

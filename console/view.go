@@ -3,10 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
-	"html/template"
 	"math"
-	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,8 +11,6 @@ import (
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/ui/language"
 	"sluice/policy"
-	"sluice/quarantine"
-	"sluice/settings"
 	"sluice/stream/wire"
 	"sluice/tracking"
 )
@@ -88,7 +83,7 @@ func (v *view) Places() (all []navItem) {
 	}{
 		{"/mail", "Mail", user, true}, {heldShelf.Path, held, user, true},
 		{waitingShelf.Path, waitingShelf.Name, user, v.uses(waitingShelf)}, {copyShelf.Path, copyShelf.Name, user, v.uses(copyShelf)},
-		{"/lists", "Lists", user, true}, {reportsPath, "Reports", user, v.console.Report != nil}, {"/settings", "Settings", user, true},
+		{"/lists", "Lists", user, true}, {reportsPath, "Reports", user, v.console.takesReports()}, {"/settings", "Settings", user, true},
 		{mailboxesPath, "Mailboxes", helpdesk, v.Staff() && v.showsMailboxes()},
 		{"/changes", "Changes", user, v.Staff() || v.HasVault()}, // users see there who has read their mail
 		{overviewPath, "Overview", admin, v.console.site.Counter() != nil},
@@ -131,9 +126,6 @@ func (v *view) Day(t time.Time) string {
 // When returns the day and the time.
 func (v *view) When(t time.Time) string { return v.lang.Text("{1}, {2}", v.Day(t), v.Clock(t)) }
 
-// WhenWithZone is When for a reader who may be anywhere. It has a date, as his today may be another day.
-func (v *view) WhenWithZone(t time.Time) string { return dateWithZone(v.lang, t.In(v.now.Location())) }
-
 func dateWithZone(l *language.Language, t time.Time) string {
 	return l.Text("{1}, {2}", l.Date(t), language.ClockWithZone(t))
 }
@@ -157,17 +149,6 @@ func byDay[T any](v *view, rows []T, at func(T) time.Time) (days []day[T]) {
 		last.Rows = append(last.Rows, row)
 	}
 	return days
-}
-
-// MailDays, HeldDays and ChangeDays divide lists by day.
-func (v *view) MailDays(m []message) []day[message] {
-	return byDay(v, m, func(m message) time.Time { return m.Time })
-}
-func (v *view) HeldDays(h []quarantine.Held) []day[quarantine.Held] {
-	return byDay(v, h, func(h quarantine.Held) time.Time { return h.Time })
-}
-func (v *view) ChangeDays(c []change) []day[change] {
-	return byDay(v, c, func(c change) time.Time { return c.Time })
 }
 
 // Points returns a score for people: "11.2".
@@ -210,9 +191,6 @@ func (v *view) Older(next string) string {
 	return v.call.URL.Path + "?" + fields.Encode()
 }
 
-// Gone returns the names of pods that did not answer.
-func (v *view) Gone(pods []tracking.Pod) []string { return nameSilentPods(pods) }
-
 func nameSilentPods(pods []tracking.Pod) (names []string) {
 	for _, p := range pods {
 		if !p.OK {
@@ -222,126 +200,14 @@ func nameSilentPods(pods []tracking.Pod) (names []string) {
 	return names
 }
 
-// Asks reports whether the reader can only ask for a held message, not release it.
-func (v *view) Asks(h quarantine.Held) bool {
-	if page, is := v.Data.(*releasePage); is {
-		return v.console.asks(holderOf(page.Link), h)
-	}
-	return v.console.asks(v.call.who, h)
-}
-
-// CanAllow and CanBlock report whether a list entry would work for a message's sender.
-func (v *view) CanAllow(h quarantine.Held) bool {
-	entry, _ := v.console.heldFor(v.call.who).entries(h)
-	return entry != ""
-}
-func (v *view) CanBlock(h quarantine.Held) bool {
-	_, entry := v.console.heldFor(v.call.who).entries(h)
-	return entry != ""
-}
-
-// MayDelete reports whether the reader may delete a mailbox's held mail.
-func (v *view) MayDelete(rcpt string) bool {
-	return v.call.who.all || v.console.mayDelete(v.call.who, rcpt)
-}
-
-// MayDeleteAny reports whether the reader may delete at least one message of a list.
-func (v *view) MayDeleteAny(held []quarantine.Held) bool {
-	return slices.ContainsFunc(held, func(h quarantine.Held) bool { return v.MayDelete(h.Rcpt) })
-}
-
-// HeldOf returns the path of the held message that a story is about. If it is held for several
-// people, the path is that of a list.
-func (v *view) HeldOf(s *story) string {
-	if s.Verdict == "held" && s.Outcome.Hold != "" && len(s.To) == 1 {
-		return heldShelf.Link(quarantine.Held{ID: s.Outcome.Hold, Rcpt: s.To[0].Address})
-	}
-	if v.HasVault() && s.Outcome.Hold == "" {
-		return storedPath(heldShelf, s, "")
-	}
-	return "/quarantine?from=" + url.QueryEscape(s.Sender())
-}
-
 // Page returns the first part of the request's path: "/lists".
 func (v *view) Page() string {
 	page, _, _ := strings.Cut(v.call.URL.Path[1:], "/")
 	return "/" + page
 }
 
-// Path returns the path of an owner's lists or settings.
-func (o choice) Path(page string) string { return ownerPath(page, o.Owner) }
-
-// Path returns the path of the lists to restore.
-func (u *undoing) Path() string { return ownerPath("/lists", u.Owner) }
-
-// Path returns the path of a message's story.
-func (m message) Path() string { return "/mail/" + url.PathEscape(m.ID) }
-
-// Whom returns the recipient, or the number of recipients if there are several.
-func (m message) Whom() string {
-	if len(m.To) == 1 {
-		return m.To[0].Address
-	}
-	return strconv.Itoa(len(m.To)) + " people"
-}
-
-// Whom is message.Whom in the page's language.
-func (v *view) Whom(m message) string {
-	if len(m.To) == 1 {
-		return m.Whom()
-	}
-	return v.lang.Text(m.Whom())
-}
-
-// Message returns the part of a story that lists show.
-func (s *story) Message() message { return s.message }
-
-// Recipients lists addresses, each with its own outcome if it has one. Staff get the verdict of the log.
-func (v *view) Recipients(all []recipient) string {
-	var named []string
-	for _, to := range all {
-		switch {
-		case to.Verdict == "":
-			named = append(named, to.Address)
-		case v.Staff() || v.lang == language.English:
-			named = append(named, to.Address+" ("+to.Verdict+")")
-		default:
-			ending := (&tracking.Outcome{Verdict: to.Verdict}).Ending()
-			named = append(named, to.Address+" ("+v.lang.Text(language.Capitalise(string(ending)))+")")
-		}
-	}
-	return strings.Join(named, ", ")
-}
-
-// Client returns the name that a mail server has given itself, in bold, or words for one without a name.
-func (v *view) Client(helo string) any {
-	if helo == "" {
-		return v.lang.Text("A mail server")
-	}
-	return template.HTML("<b>" + template.HTMLEscapeString(plain(helo)) + "</b>")
-}
-
-// ValueOf returns the value of a change for people.
-func (v *view) ValueOf(kind, value string) string {
-	if l := language.Named(value); kind == settings.Language && l != nil {
-		return l.Name
-	}
-	if kind == settings.Sensitivity && v.lang.Code != language.English.Code {
-		return v.lang.Text(language.Capitalise(value))
-	}
-	return value
-}
-
-// AnyAtSender reports whether any of these messages waits on its sender's server, which will send a bounce.
-func (v *view) AnyAtSender(held []quarantine.Held) bool {
-	return slices.ContainsFunc(held, func(h quarantine.Held) bool { return h.Where == quarantine.AtSender })
-}
-
 // Date returns a day without its year.
 func (v *view) Date(t time.Time) string { return v.lang.Date(t.In(v.now.Location())) }
-
-// Seconds returns the time of day with seconds.
-func (v *view) Seconds(t time.Time) string { return t.In(v.now.Location()).Format("15:04:05") }
 
 // IsAddress reports whether an owner or a contact is a mail address.
 func (v *view) IsAddress(text string) bool {
@@ -349,29 +215,84 @@ func (v *view) IsAddress(text string) bool {
 	return err == nil
 }
 
-// IsDomain reports whether an owner is a domain.
-func (v *view) IsDomain(owner string) bool { return !strings.ContainsAny(owner, "@:") }
-
 // maxText is how much of a text from outside is shown: 200 characters. Some texts have a megabyte.
 const maxText = 200
 
 // plain makes one short line of a text from outside. html/template escapes markup.
 func plain(text string) string { return wire.OneLine(text, maxText) }
 
-func (v *view) Plain(text string) string { return plain(text) }
-
-// Paragraphs splits a text into paragraphs, and these into lines.
-func (v *view) Paragraphs(text string) (all [][]string) {
-	for _, p := range strings.Split(text, "\n\n") {
-		all = append(all, strings.Split(p, "\n"))
-	}
-	return all
+// LacksCode reports whether to tell the reader that his roles need a second factor.
+func (v *view) LacksCode() bool {
+	return v.call.who != nil && v.call.who.lacksCode && v.call.URL.Path != factorPath
 }
 
-// Author returns the sender's name, or else the address, or "".
-func (p *releasePage) Author() string { return cmp.Or(p.Held.Name, p.Held.From) }
+// OpenQuestions returns the path of the first page with open questions that the reader can answer, or "". A tenant's
+// own staff are told, so operators are only on its page of mailboxes, and on Status.
+func (v *view) OpenQuestions() string {
+	c, p := v.console, v.call.who
+	if p.highest() < helpdesk || strings.HasSuffix(v.call.URL.Path, questionsPath) {
+		return ""
+	}
+	seen := map[string]bool{}
+	for _, q := range c.site.ListQuestions(false) {
+		if seen[q.Tenant] {
+			continue
+		}
+		seen[q.Tenant] = true
+		owner := policy.TenantOwner + q.Tenant
+		if v.call.URL.Path == mailboxesPath+"/"+owner && c.over(p, owner) != nobody || (q.Tenant == "" || p.tenants[q.Tenant] == admin) && c.over(p, owner) >= admin {
+			return ownerPath(mailboxesPath, owner) + questionsPath
+		}
+	}
+	return ""
+}
 
-// Path returns the path to which the page sends a decision.
-func (m *heldMessage) Path(act string) string {
-	return "/quarantine/" + url.PathEscape(m.ID) + "/" + act
+// HasVault reports whether messages are stored here.
+func (v *view) HasVault() bool { return v.console.hasVault() }
+
+// Asked returns a parameter of the request.
+func (v *view) Asked(name string) string { return plain(v.call.URL.Query().Get(name)) }
+
+// Zone returns the name of the time zone in which the reader's times are read.
+func (v *view) Zone() string { return v.now.Location().String() }
+
+// ErasePath returns the path of the page that erases a mailbox's stored mail.
+func (v *view) ErasePath(mailbox string) string { return ownerPath("/vault", mailbox) }
+
+// OwnerName returns an owner's name for people.
+func (v *view) OwnerName(owner string) string {
+	if owner == policy.Everybody {
+		return "everybody"
+	}
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+		return titleOf(v.console.tenant(name))
+	}
+	return owner
+}
+
+// Reports returns the data of the template that lists reports.
+func (v *view) Reports(rows any) any {
+	return struct {
+		View *view
+		Rows any
+	}{v, rows}
+}
+
+// Lines returns texts for a field that has one on each line.
+func (v *view) Lines(texts []string) string { return strings.Join(texts, "\n") }
+
+// countMessages returns "1 message" or "2 messages".
+func countMessages(n int) string {
+	if n == 1 {
+		return "1 message"
+	}
+	return strconv.Itoa(n) + " messages"
+}
+
+// RulesPath returns the path of an owner's page of rules, or "" if the reader may not see it.
+func (v *view) RulesPath(owner string) string {
+	if v.console.over(v.call.who, owner) < admin {
+		return ""
+	}
+	return ownerPath(rulesPath, owner)
 }

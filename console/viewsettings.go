@@ -6,9 +6,11 @@ import (
 	"math"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
-	"sluice/internal/problem"
+	"sluice/internal/tenant/group"
+	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -150,9 +152,6 @@ func (w *comparison) Counts() (all []count) {
 func (d difference) Was() string     { return nameEnding(tracking.EndingOf(d.Before)) }
 func (d difference) Becomes() string { return nameEnding(tracking.EndingOf(d.After)) }
 
-// A field is the form field of a setting that is one text.
-type field struct{ Name, Word, Hint, Value, Wrong string }
-
 func (v *view) Field(name, word, hint, value string) field {
 	f := field{name, word, hint, value, ""}
 	if v.WrongAt(name) {
@@ -187,9 +186,6 @@ func (v *view) FromFile(people []string) string {
 	}
 	return "One on each line. From the configuration file: " + strings.Join(people, ", ")
 }
-
-// Lines returns texts for a field that has one on each line.
-func (v *view) Lines(texts []string) string { return strings.Join(texts, "\n") }
 
 // Sensitivities returns the choices for a mailbox. Here is set in the current one.
 func (v *view) Sensitivities() (all []sensitivity) {
@@ -235,44 +231,37 @@ func (v *view) MayAnything() bool {
 	return false
 }
 
-// OwnerName returns an owner's name for people.
-func (v *view) OwnerName(owner string) string {
-	if owner == policy.Everybody {
-		return "everybody"
-	}
-	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		return titleOf(v.console.tenant(name))
-	}
-	return owner
-}
-
-// A peerTable is one table of servers.
-type peerTable struct {
-	Name, Measure string
-	All           []Peer
-}
-
-func (v *view) Peers(name, measure string, all []Peer) peerTable {
-	return peerTable{name, measure, all}
-}
-
-// Flows reports whether any pod accepts mail, not all servers are down, and no problem holds mail up.
-func (s Status) Flows() bool {
-	return problem.WaitingSince(s.listProblems()).IsZero() && slices.ContainsFunc(s.Pods, func(p Pod) bool { return p.OK }) &&
-		(len(s.Servers) == 0 || slices.ContainsFunc(s.Servers, func(p Peer) bool { return p.OK }))
-}
-
-// Headline says what happens to mail.
-func (v *view) Headline(s Status) string {
-	if !s.Flows() && problem.WaitingSince(s.listProblems()).IsZero() {
-		return "Mail is not flowing."
-	}
-	return problem.Headline(s.listProblems(), v.now)
-}
-
-func (s Status) listProblems() (all []problem.Problem) {
-	for _, p := range s.Problems {
-		all = append(all, problem.Problem(p))
+// LanguageChoices returns the options of the setting language. Here is set in that of the owner's own level.
+func (v *view) LanguageChoices() (all []languageLink) {
+	for _, l := range language.All {
+		all = append(all, languageLink{Language: l, Here: l.Code == v.Data.(*settingsPage).Set.Language})
 	}
 	return all
 }
+
+// sensitivities are the choices for a mailbox.
+var sensitivities = []sensitivity{
+	{Value: "relaxed", Word: "Relaxed", Hint: "More mail is delivered, spam as well."},
+	{Value: "normal", Word: "Normal", Hint: "The same as for everybody."},
+	{Value: "strict", Word: "Strict", Hint: "More mail is held, wanted mail as well."},
+}
+
+// Headline names the ending with the largest increase under the other thresholds.
+func (w *comparison) Headline() string {
+	if len(w.Changed) == 0 {
+		return "Nothing would have been different"
+	}
+	word, n := "", 0
+	for _, e := range tracking.Endings {
+		if more := w.sum(w.After, e) - w.sum(w.Before, e); more > n {
+			word, n = nameEnding(e), more
+		}
+	}
+	return strconv.Itoa(n) + " more would have been " + word
+}
+
+// IsGroup reports whether an owner is a group.
+func (v *view) IsGroup(owner string) bool { return group.IsOwner(owner) }
+
+// HasFactors reports whether the reader can open the page of second factors.
+func (v *view) HasFactors() bool { return v.console.checkFactors(v.call) == nil }

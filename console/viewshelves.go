@@ -2,7 +2,7 @@ package console
 
 import (
 	"net/url"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -12,16 +12,10 @@ import (
 	"sluice/tracking"
 )
 
-// HasVault reports whether messages are stored here.
-func (v *view) HasVault() bool { return v.console.needVault() == nil }
-
 // uses reports whether the navigation has a shelf.
 func (v *view) uses(s *shelf) bool {
 	return v.call.who != nil && v.HasVault() && v.console.isOnFor(s, v.call.who)
 }
-
-// Asked returns a parameter of the request.
-func (v *view) Asked(name string) string { return plain(v.call.URL.Query().Get(name)) }
 
 // Narrowed reports whether the list is the result of a search.
 func (v *view) Narrowed() bool {
@@ -44,15 +38,6 @@ func (v *view) MayDownload(h quarantine.Held) bool {
 
 // KeepsCopies reports whether a mailbox's mail gets copies.
 func (v *view) KeepsCopies(mailbox string) bool { return v.console.isOn(copyShelf, mailbox) }
-
-// Zone returns the name of the time zone in which the reader's times are read.
-func (v *view) Zone() string { return v.now.Location().String() }
-
-// ErasePath returns the path of the page that erases a mailbox's stored mail.
-func (v *view) ErasePath(mailbox string) string { return ownerPath("/vault", mailbox) }
-
-// Link returns the path of a message's page.
-func (s *shelf) Link(h quarantine.Held) string { return s.messagePath(h, "") }
 
 // File returns the path of the message as a file.
 func (m *heldMessage) File() string { return m.Shelf.messagePath(m.Held, "/message") }
@@ -119,10 +104,49 @@ func (v *view) StoredOf(s *story) (links []storedLink) {
 // spooled is the verdict of a message that the vault has taken for a server that is down.
 const spooled = "spooled"
 
-// countMessages returns "1 message" or "2 messages".
-func countMessages(n int) string {
-	if n == 1 {
-		return "1 message"
+func (v *view) HeldDays(h []quarantine.Held) []day[quarantine.Held] {
+	return byDay(v, h, func(h quarantine.Held) time.Time { return h.Time })
+}
+
+// Asks reports whether the reader can only ask for a held message, not release it.
+func (v *view) Asks(h quarantine.Held) bool {
+	return v.console.asks(v.call.who, h)
+}
+
+// CanAllow and CanBlock report whether a list entry would work for a message's sender.
+func (v *view) CanAllow(h quarantine.Held) bool {
+	entry, _ := v.console.heldFor(v.call.who).entries(h)
+	return entry != ""
+}
+
+func (v *view) CanBlock(h quarantine.Held) bool {
+	_, entry := v.console.heldFor(v.call.who).entries(h)
+	return entry != ""
+}
+
+// MayDelete reports whether the reader may delete a mailbox's held mail.
+func (v *view) MayDelete(rcpt string) bool {
+	return v.call.who.all || v.console.mayDelete(v.call.who, rcpt)
+}
+
+// MayDeleteAny reports whether the reader may delete at least one message of a list.
+func (v *view) MayDeleteAny(held []quarantine.Held) bool {
+	return slices.ContainsFunc(held, func(h quarantine.Held) bool { return v.MayDelete(h.Rcpt) })
+}
+
+// HeldOf returns the path of the held message that a story is about. If it is held for several
+// people, the path is that of a list.
+func (v *view) HeldOf(s *story) string {
+	if s.Verdict == "held" && s.Outcome.Hold != "" && len(s.To) == 1 {
+		return heldShelf.Link(quarantine.Held{ID: s.Outcome.Hold, Rcpt: s.To[0].Address})
 	}
-	return strconv.Itoa(n) + " messages"
+	if v.HasVault() && s.Outcome.Hold == "" {
+		return storedPath(heldShelf, s, "")
+	}
+	return "/quarantine?from=" + url.QueryEscape(s.Sender())
+}
+
+// AnyAtSender reports whether any of these messages waits on its sender's server, which will send a bounce.
+func (v *view) AnyAtSender(held []quarantine.Held) bool {
+	return slices.ContainsFunc(held, func(h quarantine.Held) bool { return h.Where == quarantine.AtSender })
 }

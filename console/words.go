@@ -4,23 +4,13 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/bounce"
-	"sluice/internal/parse/banlist"
-	"sluice/internal/tenant/factor"
-	"sluice/internal/tenant/routing"
-	"sluice/internal/tenant/ruleset"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
-	"sluice/internal/ui/lesson"
 	"sluice/policy"
-	"sluice/quarantine"
-	"sluice/settings"
 	"sluice/stream/wire"
 	"sluice/tracking"
 )
@@ -203,245 +193,19 @@ func explainFor(o *tracking.Outcome) tracking.Explanation {
 	return e
 }
 
-// A note is shown at the top of a page and says what has just happened.
-type note struct {
-	Class      string // "bad", "soon", "waiting" or "refused"; "": success
-	Head, Text string
-	Undo       *undoing // the change of lists that undoes it; nil: it cannot be undone
+// answerLanguage returns the language of the text that staff can send to a sender.
+func (v *view) answerLanguage() *language.Language {
+	return cmp.Or(language.Named(v.call.URL.Query().Get("answer")), language.Named(v.lang.Code)) // a sender gets no terms of staff
 }
 
-// An undoing reverses a change of lists.
-type undoing struct {
-	Owner       string
-	Add, Remove listing
+// An answerText is the text that staff can send to a sender.
+type answerText struct {
+	Code, Subject, Text string
+	Others              []languageLink
 }
 
-// saved returns the note for a change. It adds a warning if there is no store to keep the change.
-func (c *Console) saved(q *call, n note) *note {
-	switch {
-	case c.Site.Durable():
-	case q.who.all:
-		n.Text = strings.TrimSpace(n.Text + " This lasts until all pods have stopped. To keep it longer, name a folder or a bucket under stores.")
-	default:
-		n.Text = strings.TrimSpace(n.Text + " This lasts until the mail filter is restarted.")
-	}
-	return &n
-}
-
-// noteOfLists describes a change of an owner's lists.
-func noteOfLists(owner string, add, remove listing) note {
-	mailFrom := func(entries []string) string {
-		if len(entries) == 1 {
-			return "Mail from " + plain(entries[0])
-		}
-		return "Mail from " + strconv.Itoa(len(entries)) + " senders"
-	}
-	n := note{Head: "Saved", Undo: &undoing{owner, remove, add}}
-	switch {
-	case len(add.Allow) > 0:
-		n.Text = mailFrom(add.Allow) + " is now accepted."
-	case len(add.Block) > 0:
-		n.Text = mailFrom(add.Block) + " is now refused."
-	case len(remove.Allow)+len(remove.Block) > 0:
-		n.Text = mailFrom(append(remove.Allow, remove.Block...)) + " is now checked like all other mail."
-	default:
-		return note{Head: "Nothing to change", Text: "Write an address or a domain first."}
-	}
-	return n
-}
-
-// noteOfChosen describes what happened to held messages that somebody has selected.
-// Of those that are done, delivered came from the vault.
-func noteOfChosen(act string, done, delivered int, failed *failure) *note {
-	n, messages := &note{}, countMessages(done)
-	switch {
-	case done == 0 && failed == nil:
-		n.Head, n.Text = "Nothing is selected", "Tick the messages first."
-	case done == 0:
-		n.Class, n.Head = "bad", "That did not work"
-	case act == "block":
-		n.Head = messages + " deleted, and the senders blocked"
-	case act == "spam":
-		n.Head = messages + " reported as spam, and deleted"
-	case act == "delete":
-		n.Head = messages + " deleted"
-	case delivered == done:
-		n.Head = messages + " delivered"
-	case delivered > 0:
-		n.Head, n.Text = messages+" released", "Some are delivered. The others will arrive when their senders’ servers try again, mostly within half an hour."
-	default:
-		n.Head, n.Text = messages+" released", "They will arrive when their senders’ servers try again, mostly within half an hour."
-	}
-	switch {
-	case failed == nil:
-	case done == 0:
-		n.Text = failed.Text
-	default:
-		n.Class, n.Text = "bad", strings.TrimSpace(n.Text+" As for the others: "+failed.Text)
-	}
-	return n
-}
-
-// A decided is a decision about a held message, and its result.
-type decided struct {
-	Answer  *quarantine.Answer `json:"-"` // nil: nothing yet
-	Act     string             `json:"-"`
-	stored  bool               // the message is in the vault
-	stopped bool               // its sender seems to have given up
-}
-
-// IsRefused reports whether a message from the vault was to be delivered, and is still held.
-func (d decided) IsRefused() bool {
-	return d.Answer != nil && d.Answer.Failed
-}
-
-// Done returns the decision as a headline.
-func (d decided) Done() string {
-	switch a := d.Answer; {
-	case d.Act == "delete" && a.Entry != "", d.Act == settings.Block:
-		return "Its sender is blocked"
-	case d.Act == settings.Allow:
-		return "Its sender is allowed"
-	case d.Act == "delete":
-		return "The message is deleted"
-	case a.Failed:
-		return "The message was not delivered"
-	case a.State == quarantine.Asked:
-		return "You have asked for this message"
-	case a.State == quarantine.Released && d.stored:
-		return "The message is delivered"
-	case a.State == quarantine.Released && d.stopped:
-		return "Released, but it may never arrive"
-	case a.State == quarantine.Released:
-		return "The message is on its way"
-	}
-	return "Somebody has to forward it"
-}
-
-// Flow returns the ending that the picture on the page shows for the message.
-func (d decided) Flow() tracking.Ending {
-	switch a := d.Answer; {
-	case a == nil || a.Failed || a.State == quarantine.Asked, d.Act == settings.Allow && a.State == quarantine.Waiting:
-		return tracking.Held
-	case d.Act == "delete":
-		return tracking.Refused
-	case a.State == quarantine.Released && !d.stopped:
-		return tracking.Delivered
-	}
-	return tracking.Waiting
-}
-
-// kindWords describe changes by kind. %s is the name of what was changed.
-var kindWords = map[string]struct {
-	set     string
-	removed string // "": as set
-	values  bool   // the values before and after are shown as well
-}{
-	settings.Allow:        {"%s allowed", "%s no longer allowed", false},
-	settings.Block:        {"%s blocked", "%s no longer blocked", false},
-	banlist.Setting:       {"Banned", "No longer banned", false},
-	ruleset.Rule:          {"Rule saved", "Rule removed", false},
-	ruleset.Exception:     {"Exception saved", "Exception removed", false},
-	ruleset.ProtectedName: {"Name protected", "Name no longer protected", false},
-	routing.TLS:           {"TLS to the mail servers", "", true},
-	routing.Domain:        {"Domain %s added", "Domain %s removed", false},
-	settings.Threshold:    {"Points for %s", "", true},
-	settings.Sensitivity:  {"How strict", "", true},
-	settings.SubjectMark:  {"Mark in front of subjects", "", true},
-	settings.Digest:       {"Digest", "", true},
-	settings.Language:     {"Language", "", true},
-	settings.Brand:        {"The brand’s %s set", "The brand’s %s reset", false},
-	settings.OIDC:         {"Single sign-on changed", "", false},
-	settings.Alias:        {"Alias %s", "Alias %s removed", true},
-	settings.Servers:      {"Mail servers", "", true},
-	settings.Admin:        {"%s is an admin", "%s is no longer an admin", false},
-	settings.Helpdesk:     {"%s belongs to the helpdesk", "%s no longer belongs to the helpdesk", false},
-	factor.Setting:        {"A second factor required of staff", "A second factor no longer required", false},
-	factor.Kind:           {"Second factor set up", "Second factor removed", false},
-	settings.Tenant:       {"Tenant added", "Tenant deleted", false},
-	settings.Domain:       {"Domain added", "Domain removed", false},
-	settings.Key:          {"The setting %s", "", true},
-	settings.Spool:        {"Spool", "", true},
-	settings.Token:        {"The token %s set", "The token %s revoked", false},
-	settings.Client:       {"The client %s set", "The client %s removed", false},
-	settings.DKIM:         {"The DKIM key %s set", "The DKIM key %s deleted", false},
-	settings.Release:      {"A held message released", "", false},
-	settings.Ask:          {"A held message asked for", "", false},
-	settings.Delete:       {"A held message deleted", "A held message no longer deleted", false},
-	settings.Read:         {"A message read", "", false},
-	settings.Search:       {"Mail searched for “%s”", "", false},
-	settings.Download:     {"A message downloaded", "", false},
-	settings.Restore:      {"Restored: %s", "", false},
-	settings.Erase:        {"All stored mail of %s erased", "", false},
-	tenure.PassedOn:       {"Stored mail passed on: %s", "", false},
-	settings.SignIn:       {"A sign-in link made for %s", "", false},
-	settings.Resume:       {"The suspension of %s ended", "", false},
-	lesson.Change:         {"Learning from stored mail: %s", "", false},
-	settings.Mailboxes:    {"Mailboxes: %s", "", false},
-	settings.Recipients:   {"Who says which recipients exist", "", true},
-	settings.LDAP:         {"The settings of the directory changed", "", false},
-
-	backend.ProtectionKind: {"Protection switched on", "Shadow mode as in the configuration file", false},
-	backend.ForwardingKind: {"Forwarding allowed", "Forwarding as in the configuration file", false},
-	backend.SummaryKind:    {"Weekly summary on", "Weekly summary off", false},
-	backend.ChecklistKind:  {"Checklist: %s ticked off", "Checklist: %s open again", false},
-	backend.LLMKind:        {"Language model turned off", "Language model as the operator has set it", false},
-	backend.RejectionKind:  {"Copies of %s rejected", "Copies of %s no longer rejected", false},
-	backend.AppealKind:     {"Operators asked to end a rejection", "Request to end a rejection declined or withdrawn", false},
-}
-
-// thresholdWords say what each threshold is for.
-var thresholdWords = map[string]string{"tag": "tagging", "quarantine": "quarantining", "reject": "rejecting", "greylist": "greylisting"}
-
-// Word describes the change.
-func (c change) Word() string {
-	k := kindWords[c.Kind]
-	words := k.set
-	if c.After == "" || c.Kind == backend.RejectionKind && c.After == backend.RejectionEnded {
-		words = cmp.Or(k.removed, k.set)
-	}
-	if c.Kind == settings.Restore && c.MessagePath() != "" {
-		return "A message restored"
-	}
-	if guards[c.Kind].access && c.Kind != backend.RejectionKind {
-		return strings.ReplaceAll(words, "%s", plain(c.accessed()))
-	}
-	return strings.ReplaceAll(words, "%s", cmp.Or(thresholdWords[c.Name], plain(c.Name)))
-}
-
-// Values reports whether to show the values before and after.
-func (c change) Values() bool {
-	return kindWords[c.Kind].values && (c.Kind != settings.Alias || c.After != "")
-}
-
-// sensitivities are the choices for a mailbox.
-var sensitivities = []sensitivity{
-	{Value: "relaxed", Word: "Relaxed", Hint: "More mail is delivered, spam as well."},
-	{Value: "normal", Word: "Normal", Hint: "The same as for everybody."},
-	{Value: "strict", Word: "Strict", Hint: "More mail is held, wanted mail as well."},
-}
-
-// Headline names the ending with the largest increase under the other thresholds.
-func (w *comparison) Headline() string {
-	if len(w.Changed) == 0 {
-		return "Nothing would have been different"
-	}
-	word, n := "", 0
-	for _, e := range tracking.Endings {
-		if more := w.sum(w.After, e) - w.sum(w.Before, e); more > n {
-			word, n = nameEnding(e), more
-		}
-	}
-	return strconv.Itoa(n) + " more would have been " + word
-}
-
-// ToDo says how many problems there are.
-func (v *view) ToDo(p []Problem) string {
-	switch len(p) {
-	case 0:
-		return "There is nothing to do."
-	case 1:
-		return "1 problem needs attention."
-	}
-	return strconv.Itoa(len(p)) + " problems need attention."
+// AnswerTo returns the answer to a story's sender, in the language that the reader has chosen for it.
+func (v *view) AnswerTo(s *story) answerText {
+	l := v.answerLanguage()
+	return answerText{l.Code, l.Text("Your message"), v.console.answerIn(l, s.Outcome, len(s.Remedies) > 0), v.linkLanguages("answer", l)}
 }

@@ -1,0 +1,252 @@
+package console
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"sluice/internal/parse/addrlist"
+	"sluice/internal/parse/textfile"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// importAliases replaces the aliases that people have made for an owner by those of the field, or adds those of a file.
+func (c *Console) importAliases(q *call, owner string) (any, error) {
+	if !c.maySet(q.who, owner, settings.Alias) {
+		return nil, errForbidden
+	}
+	text, file, err := readImport(q, "aliases")
+	if err != nil {
+		return nil, err
+	}
+	preview := &importPage{Kind: settings.Alias, Adds: q.form("adds") != "" || file != "" && !q.PostForm.Has("seen")}
+	if file != "" {
+		text = file
+	}
+	o := c.optionsForAliases(owner)
+	return c.runImport(q, text, preview, o, func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
+		save, err := c.planAliases(q, owner, o, found, page)
+		return func() (any, error) {
+			if err := save(); err != nil {
+				return nil, err
+			}
+			next := c.settingsOf(q.who, owner)
+			next.Saved = c.saved(q, note{Head: "Saved"})
+			return next, nil
+		}, err
+	})
+}
+
+// optionsForAliases returns how to read an owner's aliases. Names without a domain get the first that it has.
+func (c *Console) optionsForAliases(owner string) addrlist.Options {
+	o := addrlist.Options{For: addrlist.Aliases, Domain: owner}
+	o.Owns = byDomain(func(domain string) bool { return slices.Contains(c.levels("postmaster@"+domain), owner) })
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+		o.Domain = cmp.Or(c.tenant(name).Domains...)
+	}
+	return o
+}
+
+// planAliases is the planner of aliases.
+func (c *Console) planAliases(q *call, owner string, o addrlist.Options, found *addrlist.Result, page *importPage) (save func() error, _ error) {
+	if c.siftAliases(found, o.Owns); found.Completed {
+		page.Domain = o.Domain
+	}
+	before, after := c.Changed(owner).Aliases, map[string]string{}
+	for _, e := range found.Taken {
+		if after[e.Text] != "" {
+			continue
+		}
+		if after[e.Text] = e.Of; before[e.Text] == e.Of {
+			page.Known++
+		} else {
+			page.New = append(page.New, e)
+		}
+	}
+	for _, alias := range slices.Sorted(maps.Keys(before)) {
+		if after[alias] == "" && page.Adds {
+			after[alias] = before[alias]
+		} else if after[alias] != before[alias] {
+			page.Removed = append(page.Removed, addrlist.Entry{Text: alias, Of: before[alias]})
+		}
+	}
+	if len(after) > max(maxEntries, len(before)) {
+		return nil, errManyAliases
+	}
+	return func() error {
+		value, _ := json.Marshal(after) // texts always can be
+		return c.patch(q, owner, map[string]json.RawMessage{"aliases": value})
+	}, checkChains(after)
+}
+
+// addedAliases is the result of a program's import of aliases.
+type addedAliases struct {
+	Added   map[string]string `json:"added"`
+	Known   int               `json:"known"`
+	Domain  string            `json:"domain,omitempty"` // that names without one have got
+	LeftOut []remark          `json:"left_out"`
+	Doubts  []remark          `json:"doubts,omitempty"`
+	More    int               `json:"more_left_out,omitempty"`
+}
+
+// addAliases adds the aliases in a file that a program sends as it is.
+func (c *Console) addAliases(q *call) (any, error) {
+	owner, err := c.ownerOf(q)
+	if err != nil {
+		return nil, err
+	}
+	if !c.maySet(q.who, owner, settings.Alias) {
+		return nil, errForbidden
+	}
+	body, err := io.ReadAll(q.Body)
+	if err != nil {
+		return nil, bodyError(err, "The request has not arrived whole.")
+	}
+	text, err := textfile.Decode(body)
+	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" {
+		return nil, errNotText
+	}
+	o, page := c.optionsForAliases(owner), &importPage{Adds: true}
+	found, _, err := admitText(text, o)
+	if err != nil {
+		return nil, err
+	} else if found.Unsure {
+		return nil, badInput("aliases", unclearColumns)
+	}
+	save, err := c.planAliases(q, owner, o, found, page)
+	if err != nil {
+		return nil, err
+	}
+	done := addedAliases{Added: map[string]string{}, Known: page.Known, Domain: page.Domain, LeftOut: []remark{}, More: found.More}
+	for _, e := range page.New {
+		done.Added[e.Text] = e.Of
+	}
+	for _, n := range found.LeftOut {
+		done.LeftOut = append(done.LeftOut, newRemark(n))
+	}
+	for _, n := range found.Doubts {
+		done.Doubts = append(done.Doubts, newRemark(n))
+	}
+	return done, save()
+}
+
+// routed returns a function that reports whether a route takes mail for an address.
+func (c *Console) routed() func(address string) bool {
+	return byDomain(func(domain string) bool { _, is := c.Site.TenantOf(domain); return is })
+}
+
+// siftAliases leaves out the aliases that an owner cannot have.
+func (c *Console) siftAliases(found *addrlist.Result, owns func(address string) bool) {
+	routed, first, twice := c.routed(), map[string]string{}, map[string]bool{}
+	for _, e := range found.Taken {
+		if !owns(e.Text) {
+			continue
+		}
+		if of, seen := first[e.Text]; !seen {
+			first[e.Text] = e.Of
+		} else if of != e.Of {
+			twice[e.Text] = true
+		}
+	}
+	isEndless := func(at string) bool {
+		for n := 0; at != "" && !twice[at]; n++ {
+			if at = first[at]; n > 2*maxChain { // checkChains speaks of chains that are only too long
+				return true
+			}
+		}
+		return false
+	}
+	found.Sift(func(e addrlist.Entry) (string, addrlist.Cause) {
+		switch {
+		case !owns(e.Text):
+			return e.Text, addrlist.Foreign
+		case !routed(e.Of):
+			return e.Of, addrlist.Unrouted
+		case isEndless(e.Text):
+			return e.Text + " → " + e.Of, addrlist.Circle
+		case twice[e.Text]:
+			return e.Text + " → " + e.Of, addrlist.Twice
+		}
+		return "", ""
+	})
+}
+
+// readAliases reads the field of aliases for a form that saves at once, so whatever is doubtful is an error.
+func (c *Console) readAliases(text string) (map[string]string, error) {
+	found, _, err := admitText(text, addrlist.Options{For: addrlist.Aliases})
+	if err != nil {
+		return nil, err
+	}
+	routed := c.routed()
+	if found.Unsure {
+		return nil, badInput("aliases", unclearColumns)
+	}
+	found.Sift(func(e addrlist.Entry) (string, addrlist.Cause) {
+		if !routed(e.Of) {
+			return e.Of, addrlist.Unrouted
+		}
+		return "", ""
+	})
+	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
+		if n.Cause.IsFault() || n.Cause == addrlist.Beside && found.ColumnsAt == 0 || slices.Contains([]addrlist.Cause{addrlist.NoDot, addrlist.Prefix, addrlist.CutOff}, n.Cause) {
+			place, reason := describeLine(n)
+			return nil, badInput("aliases", place+": "+reason)
+		}
+	}
+	all := map[string]string{}
+	for _, e := range found.Taken {
+		if err := addAlias(all, e.Text, e.Of); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// addAlias adds an alias and its mailbox, both as they were typed, to all.
+func addAlias(all map[string]string, typed, to string) error {
+	field := "aliases." + typed
+	alias, err := readOneAddress(field, typed, "Write one alias at a time.")
+	if err != nil || alias == "" {
+		return cmp.Or(err, badInput(field, reasons[addrlist.NotAddress]))
+	}
+	mailbox, err := readOneAddress(field, to, alias+": "+oneMailbox)
+	if err != nil {
+		return err
+	}
+	if before, twice := all[alias]; twice && before != mailbox {
+		return badInput(field, fmt.Sprintf("The alias %s stands here twice, for %s and for %s. An alias has one mailbox.", alias, before, mailbox))
+	}
+	all[alias] = mailbox
+	return nil
+}
+
+const oneMailbox = "An alias has one mailbox. For several, let your mail server have a list."
+
+// maxChain is the number of aliases that one may lead through: 32. Rights are checked along each alias's chain.
+const maxChain = 32
+
+// checkChains refuses aliases of which one leads through too many others. Short circles are left to package policy.
+func checkChains(aliases map[string]string) error {
+	for _, alias := range slices.Sorted(maps.Keys(aliases)) {
+		for at, n := aliases[alias], 0; at != "" && at != alias; n++ {
+			if n > maxChain {
+				return badInput("aliases."+alias, fmt.Sprintf("This leads through more than %d other aliases, or in a circle.", maxChain))
+			}
+			next, is := aliases[at]
+			if local, _, hasDetail := strings.Cut(at, "+"); !is && hasDetail && local+"@"+policy.DomainOf(at) != alias {
+				next = aliases[local+"@"+policy.DomainOf(at)]
+			}
+			if next == at {
+				break // a@ stands for a+shop@
+			}
+			at = next
+		}
+	}
+	return nil
+}

@@ -1,0 +1,73 @@
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"sluice/internal/tenant/group"
+	"sluice/internal/tenant/routing"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// changeDomains returns the changes after which a tenant has these domains, beside those that the
+// configuration file gives it.
+func (c *Console) changeDomains(owner string, raw json.RawMessage) (all []settings.Change, err error) {
+	var typed, had []string
+	if err := read("domains", raw, &typed); err != nil {
+		return nil, err
+	}
+	if len(typed) > maxDomains {
+		return nil, badInput("domains", fmt.Sprintf("A tenant can have %d domains.", maxDomains))
+	}
+	name := strings.TrimPrefix(owner, policy.TenantOwner)
+	t, exists := c.resolver.Tenant(name)
+	if exists {
+		had = c.site.DomainsOf(name)
+	}
+	wanted := map[string]bool{}
+	for _, text := range typed {
+		domain, err := parseDomain(text)
+		if err != nil {
+			return nil, err
+		}
+		if !wanted[domain] && !slices.Contains(had, domain) && !slices.Contains(t.Domains, domain) {
+			all = append(all, settings.Change{Owner: domain, Kind: settings.Domain, Value: name})
+		}
+		wanted[domain] = true
+	}
+	for _, domain := range had {
+		if !wanted[domain] {
+			all = append(all, settings.Change{Owner: domain, Kind: settings.Domain})
+		}
+	}
+	return all, nil
+}
+
+// A domainList is the section about domains on a page of settings.
+type domainList struct {
+	Tenant    string
+	Domains   []string
+	MayAdd    bool
+	MayDelete bool // the tenant
+}
+
+// DomainList returns the domains of the owner whose settings the page shows, or nil if the reader has
+// nothing to do with them.
+func (v *view) DomainList() *domainList {
+	c, page := v.console, v.Data.(*settingsPage)
+	name, isTenant := strings.CutPrefix(page.Owner, policy.TenantOwner)
+	switch {
+	case isMailbox(page.Owner), group.IsOwner(page.Owner), c.over(v.call.who, page.Owner) < admin:
+		return nil
+	case c.site.TakesDomains("") && c.maySet(v.call.who, policy.Everybody, routing.Domain): // there are no tenants
+		return &domainList{Domains: c.tenant("").Domains, MayAdd: true}
+	case page.Owner == policy.Everybody:
+		return nil
+	case !isTenant:
+		return &domainList{Domains: []string{page.Owner}}
+	}
+	return &domainList{name, c.tenant(name).Domains, page.May["domains"] && (c.site.Provisions() || c.site.TakesDomains(name)), v.call.who.all && !c.site.InFile(name)}
+}

@@ -1,0 +1,53 @@
+package console
+
+import (
+	"strconv"
+
+	"sluice/internal/problem"
+)
+
+// A statusPage is the page Status.
+type statusPage struct {
+	Status
+	Checklist *checklist // nil: it is not shown
+}
+
+// status shows what is wrong now, on all pods.
+func (c *Console) status(q *call) (any, error) {
+	switch {
+	case q.json:
+		return c.Site.Status(q.Context()), nil
+	case !c.showsChecklist():
+		return &statusPage{Status: c.Site.Status(q.Context())}, nil
+	}
+	return c.showChecklist(q)
+}
+
+// A peerTable is one table of servers.
+type peerTable struct {
+	Name, Measure string
+	All           []Peer
+}
+
+func (v *view) Peers(name, measure string, all []Peer) peerTable {
+	return peerTable{name, measure, all}
+}
+
+// Headline says what happens to mail.
+func (v *view) Headline(s Status) string {
+	if !s.Flows() && problem.WaitingSince(listProblems(s)).IsZero() {
+		return "Mail is not flowing."
+	}
+	return problem.Headline(listProblems(s), v.now)
+}
+
+// ToDo says how many problems there are.
+func (v *view) ToDo(p []Problem) string {
+	switch len(p) {
+	case 0:
+		return "There is nothing to do."
+	case 1:
+		return "1 problem needs attention."
+	}
+	return strconv.Itoa(len(p)) + " problems need attention."
+}
