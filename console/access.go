@@ -14,20 +14,20 @@ const maxAccessed = 100
 
 // recordAccess tells a mailbox's user that the visitor has been at his mail. The caller goes on only
 // if that is saved. The same visitor at the same thing leaves one record a day.
-func (c *Console) recordAccess(q *call, mailbox, kind, name string) error {
+func (c *changeGate) recordAccess(q *call, mailbox, kind, name string) error {
 	name = cmp.Or(wire.OneLine(name, maxAccessed), "?") // the words may all be invisible
 	recorded := func(r settings.Record) bool { return r.Who == q.who.name && (r.Name == name || r.Value == name) }
-	if slices.ContainsFunc(c.Book.Of(mailbox, kind), recorded) {
-		c.logAccess(q, mailbox, kind, name)
+	if slices.ContainsFunc(c.conf.Book.Of(mailbox, kind), recorded) {
+		c.log.logAccess(q, mailbox, kind, name)
 		return nil
 	}
 	if err := c.save(q, []settings.Change{{Owner: mailbox, Kind: kind, Name: name, Value: "yes"}}); err != nil {
-		if c.failureOf(err).Status == http.StatusServiceUnavailable {
+		if c.log.failureOf(err).Status == http.StatusServiceUnavailable {
 			return errNotRecorded
 		}
 		return err
 	}
-	c.logAccess(q, mailbox, kind, name)
+	c.log.logAccess(q, mailbox, kind, name)
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"sluice/settings"
 )
@@ -17,7 +18,10 @@ func TestSignInLinkIsRecorded(t *testing.T) {
 	ops.token = "r00t"
 	signIn := func(address string) *visitor {
 		t.Helper()
-		var made signInLink
+		var made struct {
+			Link    string
+			Expires time.Time
+		}
 		r := ops.send("POST", "/sign-in-links", `{"for":"`+address+`"}`)
 		if err := json.Unmarshal(r.Body.Bytes(), &made); err != nil || r.Code != http.StatusOK || !made.Expires.After(w.now()) {
 			t.Fatalf("%s: %d %s", address, r.Code, r.Body)

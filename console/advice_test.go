@@ -1,30 +1,12 @@
 package console
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"sluice/internal/filter/catalog"
-	"sluice/tracking"
 )
-
-func TestAdviceFitsTheFile(t *testing.T) {
-	for _, c := range []struct {
-		rule, file string
-		asPDF      bool
-	}{
-		{"attachment.banned", "setup.exe", false}, {"attachment.banned", "", false}, {"attachment.banned", "Plan.DOCM", true},
-		{"type.mismatch", "photo.jpg", false}, {"shortcut.target", "a.lnk", false}, {"office.autorun", "", true},
-	} {
-		o := outcome(0, annsMail, "rejected", "info@partner.test", ann)
-		o.Rule, o.Findings = c.rule, []tracking.Finding{{Rule: c.rule, File: c.file}}
-		if _, helps := tellSender(o); len(helps) == 0 || strings.Contains(fmt.Sprint(helps), "PDF") != c.asPDF {
-			t.Errorf("%s for %q: %v", c.rule, c.file, helps)
-		}
-	}
-}
 
 type siteWithoutQuarantine struct{ *fakeSite }
 
@@ -54,7 +36,7 @@ func TestAdviceAfterAReport(t *testing.T) {
 	for _, rule := range slices.Concat(catalog.Fuzzy, catalog.Reports) {
 		o := outcome(0, annsMail, "rejected", "info@partner.test", ann)
 		o.Rule = rule.Name
-		if answer := w.answerFor(o, false); !rule.Has(catalog.Failure) && (!strings.Contains(answer, "can correct the mistake") || strings.Contains(answer, "capitals")) {
+		if answer := w.mail.answerFor(o, false); !rule.Has(catalog.Failure) && (!strings.Contains(answer, "can correct the mistake") || strings.Contains(answer, "capitals")) {
 			t.Errorf("%s: %s", rule.Name, answer)
 		}
 	}

@@ -17,8 +17,8 @@ import (
 )
 
 // importAliases replaces the aliases that people have made for an owner by those of the field, or adds those of a file.
-func (c *Console) importAliases(q *call, owner string) (any, error) {
-	if !c.maySet(q.who, owner, settings.Alias) {
+func (c *settingsPages) importAliases(q *call, owner string) (any, error) {
+	if !c.rights.maySet(q.who, owner, settings.Alias) {
 		return nil, errForbidden
 	}
 	text, file, err := readImport(q, "aliases")
@@ -30,35 +30,35 @@ func (c *Console) importAliases(q *call, owner string) (any, error) {
 		text = file
 	}
 	o := c.optionsForAliases(owner)
-	return c.runImport(q, text, preview, o, func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
+	return runImport(q, text, preview, o, func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
 		save, err := c.planAliases(q, owner, o, found, page)
 		return func() (any, error) {
 			if err := save(); err != nil {
 				return nil, err
 			}
 			next := c.settingsOf(q.who, owner)
-			next.Saved = c.saved(q, note{Head: "Saved"})
+			next.Saved = c.gate.saved(q, note{Head: "Saved"})
 			return next, nil
 		}, err
 	})
 }
 
 // optionsForAliases returns how to read an owner's aliases. Names without a domain get the first that it has.
-func (c *Console) optionsForAliases(owner string) addrlist.Options {
+func (c *settingsPages) optionsForAliases(owner string) addrlist.Options {
 	o := addrlist.Options{For: addrlist.Aliases, Domain: owner}
-	o.Owns = byDomain(func(domain string) bool { return slices.Contains(c.levels("postmaster@"+domain), owner) })
+	o.Owns = byDomain(func(domain string) bool { return slices.Contains(c.setup.levels("postmaster@"+domain), owner) })
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		o.Domain = cmp.Or(c.tenant(name).Domains...)
+		o.Domain = cmp.Or(c.setup.tenant(name).Domains...)
 	}
 	return o
 }
 
 // planAliases is the planner of aliases.
-func (c *Console) planAliases(q *call, owner string, o addrlist.Options, found *addrlist.Result, page *importPage) (save func() error, _ error) {
+func (c *settingsPages) planAliases(q *call, owner string, o addrlist.Options, found *addrlist.Result, page *importPage) (save func() error, _ error) {
 	if c.siftAliases(found, o.Owns); found.Completed {
 		page.Domain = o.Domain
 	}
-	before, after := c.Changed(owner).Aliases, map[string]string{}
+	before, after := c.setup.Changed(owner).Aliases, map[string]string{}
 	for _, e := range found.Taken {
 		if after[e.Text] != "" {
 			continue
@@ -96,12 +96,12 @@ type addedAliases struct {
 }
 
 // addAliases adds the aliases in a file that a program sends as it is.
-func (c *Console) addAliases(q *call) (any, error) {
-	owner, err := c.ownerOf(q)
+func (c *settingsPages) addAliases(q *call) (any, error) {
+	owner, err := c.rights.ownerOf(q)
 	if err != nil {
 		return nil, err
 	}
-	if !c.maySet(q.who, owner, settings.Alias) {
+	if !c.rights.maySet(q.who, owner, settings.Alias) {
 		return nil, errForbidden
 	}
 	body, err := io.ReadAll(q.Body)
@@ -137,12 +137,12 @@ func (c *Console) addAliases(q *call) (any, error) {
 }
 
 // routed returns a function that reports whether a route takes mail for an address.
-func (c *Console) routed() func(address string) bool {
+func (c *settingsPages) routed() func(address string) bool {
 	return byDomain(func(domain string) bool { _, is := c.Site.TenantOf(domain); return is })
 }
 
 // siftAliases leaves out the aliases that an owner cannot have.
-func (c *Console) siftAliases(found *addrlist.Result, owns func(address string) bool) {
+func (c *settingsPages) siftAliases(found *addrlist.Result, owns func(address string) bool) {
 	routed, first, twice := c.routed(), map[string]string{}, map[string]bool{}
 	for _, e := range found.Taken {
 		if !owns(e.Text) {
@@ -178,7 +178,7 @@ func (c *Console) siftAliases(found *addrlist.Result, owns func(address string) 
 }
 
 // readAliases reads the field of aliases for a form that saves at once, so whatever is doubtful is an error.
-func (c *Console) readAliases(text string) (map[string]string, error) {
+func (c *settingsPages) readAliases(text string) (map[string]string, error) {
 	found, _, err := admitText(text, addrlist.Options{For: addrlist.Aliases})
 	if err != nil {
 		return nil, err

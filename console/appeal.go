@@ -26,16 +26,16 @@ type appeal struct {
 var errNoAppeal = &failure{Status: http.StatusConflict, Text: "No operator’s report that is in force has rejected this message."}
 
 // findAppeal returns the appeal that p has made or can make about a message, or nil.
-func (c *Console) findAppeal(p *person, o *tracking.Outcome) (a *appeal) {
-	domain := policy.DomainOf(c.chooseRecipient(o))
-	if would, _ := o.Would(); o.Ending() != tracking.Refused && would != tracking.Refused || c.over(p, domain) < helpdesk {
+func (c *mailPages) findAppeal(p *person, o *tracking.Outcome) (a *appeal) {
+	domain := policy.DomainOf(c.reports.chooseRecipient(o))
+	if would, _ := o.Would(); o.Ending() != tracking.Refused && would != tracking.Refused || c.rights.over(p, domain) < helpdesk {
 		return nil
 	}
-	for _, r := range slices.DeleteFunc(c.listCauses(p, o), func(r *reported.Record) bool { return !r.Rejects() }) {
+	for _, r := range slices.DeleteFunc(c.reports.listCauses(p, o), func(r *reported.Record) bool { return !r.Rejects() }) {
 		if a == nil {
 			a = &appeal{}
 		}
-		if made := c.listAppeals(r, domain); len(made) > 0 {
+		if made := c.reports.listAppeals(r, domain); len(made) > 0 {
 			a.Asked = made[0].Time
 		} else {
 			a.missing = append(a.missing, settings.Change{Owner: domain, Kind: backend.AppealKind, Name: r.ID, Value: o.ID, Until: r.Time.Add(reported.Life)})
@@ -48,8 +48,8 @@ func (c *Console) findAppeal(p *person, o *tracking.Outcome) (a *appeal) {
 }
 
 // appealStory asks the operators about a message, and shows its story again.
-func (c *Console) appealStory(q *call) (any, error) {
-	o, err := c.findOutcome(q, q.PathValue("id"))
+func (c *mailPages) appealStory(q *call) (any, error) {
+	o, err := c.rights.findOutcome(q, q.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}
@@ -57,13 +57,13 @@ func (c *Console) appealStory(q *call) (any, error) {
 	if a == nil {
 		return nil, errNoAppeal
 	}
-	if err := c.save(q, a.missing); err != nil {
+	if err := c.gate.save(q, a.missing); err != nil {
 		return nil, err
 	}
 	if q.json {
-		return appeal{Asked: cmp.Or(a.Asked, c.Now())}, nil
+		return appeal{Asked: cmp.Or(a.Asked, c.setup.Now())}, nil
 	}
 	s, err := c.tellStory(q, o)
-	s.Saved = c.saved(q, note{Head: "The operators are asked"})
+	s.Saved = c.gate.saved(q, note{Head: "The operators are asked"})
 	return s, err
 }

@@ -17,8 +17,8 @@ import (
 )
 
 // bannedOf returns the entries that people have set for an owner.
-func (c *Console) bannedOf(owner string) (all banlist.Entries) {
-	for _, name := range c.names(owner, banlist.Setting) {
+func (c *settingsPages) bannedOf(owner string) (all banlist.Entries) {
+	for _, name := range c.setup.names(owner, banlist.Setting) {
 		if k, entry, ok := banlist.ParseRecordName(name); ok {
 			*all.Of(k) = append(*all.Of(k), entry)
 		}
@@ -27,9 +27,9 @@ func (c *Console) bannedOf(owner string) (all banlist.Entries) {
 }
 
 // addBanned completes the banned entries of a page of settings, or removes them if p may not see them.
-func (c *Console) addBanned(page *settingsPage, p *person) {
+func (c *settingsPages) addBanned(page *settingsPage, p *person) {
 	file := page.File.Banned
-	if page.File.Banned = (banlist.Entries{}); c.over(p, page.Owner) < admin {
+	if page.File.Banned = (banlist.Entries{}); c.rights.over(p, page.Owner) < admin {
 		return
 	}
 	set := c.bannedOf(page.Owner)
@@ -49,8 +49,8 @@ func (c *Console) addBanned(page *settingsPage, p *person) {
 const maxDoubts = 20
 
 // doubtLinks returns a warning for each host that good mail has links to: the host, ": " and a sentence.
-func (c *Console) doubtLinks(owner string, hosts []string) (all []string) {
-	tenant, _ := c.tenantOf(owner)
+func (c *settingsPages) doubtLinks(owner string, hosts []string) (all []string) {
+	tenant, _ := c.setup.tenantOf(owner)
 	for _, host := range hosts {
 		if doubt := c.site.DoubtLink(tenant, host); doubt != "" && len(all) < maxDoubts {
 			all = append(all, host+": "+doubt)
@@ -60,7 +60,7 @@ func (c *Console) doubtLinks(owner string, hosts []string) (all []string) {
 }
 
 // changeBanned is setting.changes. A list that the JSON names replaces people's entries of that kind.
-func (c *Console) changeBanned(owner string, raw json.RawMessage) ([]settings.Change, error) {
+func (c *settingsPages) changeBanned(owner string, raw json.RawMessage) ([]settings.Change, error) {
 	var in map[string][]string
 	if err := read(banlist.Setting, raw, &in); err != nil {
 		return nil, err
@@ -118,11 +118,11 @@ const openEntries = 20
 func (b bannedBox) IsLong() bool { return len(b.All) > openEntries }
 
 // bannedBoxesOf returns the boxes of an owner, or nil if p may not see them.
-func (c *Console) bannedBoxesOf(p *person, owner string, file banlist.Entries) *bannedBoxes {
-	if c.over(p, owner) < admin {
+func (c *settingsPages) bannedBoxesOf(p *person, owner string, file banlist.Entries) *bannedBoxes {
+	if c.rights.over(p, owner) < admin {
 		return nil
 	}
-	b, seen := &bannedBoxes{MayChange: c.maySet(p, owner, banlist.Setting)}, map[string]bool{}
+	b, seen := &bannedBoxes{MayChange: c.rights.maySet(p, owner, banlist.Setting)}, map[string]bool{}
 	for _, e := range c.entries(owner, banlist.Setting, nil) {
 		if k, text, ok := banlist.ParseRecordName(e.Entry); ok {
 			seen[e.Entry], e.Entry = true, text
@@ -142,12 +142,12 @@ func (c *Console) bannedBoxesOf(p *person, owner string, file banlist.Entries) *
 }
 
 // changeBannedBox takes a form of a box. Its fields add and remove have an entry on each line.
-func (c *Console) changeBannedBox(q *call, owner string) (any, error) {
+func (c *settingsPages) changeBannedBox(q *call, owner string) (any, error) {
 	k := banlist.Word
 	if q.form("banned") == banlist.Kinds[banlist.Link].Key {
 		k = banlist.Link
 	}
-	if !c.maySet(q.who, owner, banlist.Setting) {
+	if !c.rights.maySet(q.who, owner, banlist.Setting) {
 		return nil, errForbidden
 	}
 	add, remove, doubts, err := c.readBannedBox(q, owner, k)
@@ -158,7 +158,7 @@ func (c *Console) changeBannedBox(q *call, owner string) (any, error) {
 				changes = append(changes, settings.Change{Owner: owner, Kind: banlist.Setting, Name: k.RecordName(entry), Value: value})
 			}
 		}
-		err = c.save(q, changes)
+		err = c.gate.save(q, changes)
 	}
 	wrong, mendable := errors.AsType[*failure](err)
 	page := c.listsOf(q.who, owner)
@@ -170,7 +170,7 @@ func (c *Console) changeBannedBox(q *call, owner string) (any, error) {
 		box.Wrong, box.Typed = wrong, q.PostForm.Get("add")
 		return page, err
 	}
-	box.Saved, box.Added, box.Removed = c.saved(q, note{Head: "Saved"}), strings.Join(add, "\n"), strings.Join(remove, "\n")
+	box.Saved, box.Added, box.Removed = c.gate.saved(q, note{Head: "Saved"}), strings.Join(add, "\n"), strings.Join(remove, "\n")
 	if box.Doubts = doubts; k == banlist.Link {
 		for _, doubt := range c.doubtLinks(owner, add) {
 			box.Doubts = append(box.Doubts, strings.SplitN(doubt, ": ", 2))
@@ -181,7 +181,7 @@ func (c *Console) changeBannedBox(q *call, owner string) (any, error) {
 
 // readBannedBox returns the entries of a form that make a difference, so that Undo takes back no others. A doubt is
 // a line and a sentence.
-func (c *Console) readBannedBox(q *call, owner string, k banlist.Kind) (add, remove []string, doubts [][]string, err error) {
+func (c *settingsPages) readBannedBox(q *call, owner string, k banlist.Kind) (add, remove []string, doubts [][]string, err error) {
 	before, has := c.bannedOf(owner), map[string]bool{}
 	for _, entry := range *before.Of(k) {
 		has[entry] = true
@@ -216,8 +216,8 @@ func (c *Console) readBannedBox(q *call, owner string, k banlist.Kind) (add, rem
 }
 
 // nameOfBanned returns the name of a change of the kind banned as p may see it.
-func (c *Console) nameOfBanned(p *person, r settings.Record) string {
-	if k, entry, ok := banlist.ParseRecordName(r.Name); ok && r.Kind == banlist.Setting && c.over(p, r.Owner) < admin {
+func (c *settingsPages) nameOfBanned(p *person, r settings.Record) string {
+	if k, entry, ok := banlist.ParseRecordName(r.Name); ok && r.Kind == banlist.Setting && c.rights.over(p, r.Owner) < admin {
 		return k.RecordName(banlist.Tag(entry))
 	}
 	return r.Name

@@ -17,8 +17,8 @@ import (
 // A Brand is the name, logo and colour of pages and mails. An empty field is not set.
 type Brand = brand.Brand
 
-// ChangedLook returns the language and the brand that people have set at an owner's own level.
-func ChangedLook(book Book, owner string) (code string, b Brand) {
+// changedLook returns the language and the brand that people have set at an owner's own level.
+func changedLook(book records, owner string) (code string, b Brand) {
 	for _, r := range book.Of(owner, settings.Language) {
 		code = r.Value
 	}
@@ -35,7 +35,7 @@ func ChangedLook(book Book, owner string) (code string, b Brand) {
 }
 
 // brandOf returns the brand in force for an owner's tenant.
-func (c *Console) brandOf(owner string) Brand {
+func (c *setup) brandOf(owner string) Brand {
 	tenant, _ := c.tenantOf(owner)
 	return c.resolver.InForce(policy.TenantOwner + tenant).Brand
 }
@@ -49,7 +49,7 @@ type look struct {
 // Look returns the brand of the page.
 func (v *view) Look() look {
 	if v.look == nil {
-		b := v.console.brandOf(v.reader)
+		b := v.server.setup.brandOf(v.reader)
 		v.look = &look{Name: b.Name}
 		if b.Colour != "" {
 			v.look.Sheet = brandPath + "colour/" + strings.TrimPrefix(b.Colour, "#")
@@ -70,7 +70,7 @@ const brandPath = "/brand/"
 func versionOf(logo string) string { return fmt.Sprintf("%016x", xxh3.HashString(logo)) }
 
 // serveBrand serves a logo or a style sheet to anybody: refused senders see them too.
-func (c *Console) serveBrand(w http.ResponseWriter, r *http.Request) {
+func (c *server) serveBrand(w http.ResponseWriter, r *http.Request) {
 	var content []byte
 	h, version := w.Header(), r.PathValue("version")
 	switch r.PathValue("kind") {
@@ -80,8 +80,8 @@ func (c *Console) serveBrand(w http.ResponseWriter, r *http.Request) {
 			content = []byte(Brand{Colour: colour}.Palette().CSS())
 		}
 	case "logo":
-		c.resolver.Refresh()
-		b := c.brandOf(policy.TenantOwner + r.URL.Query().Get("tenant"))
+		c.setup.resolver.Refresh()
+		b := c.setup.brandOf(policy.TenantOwner + r.URL.Query().Get("tenant"))
 		if versionOf(b.Logo) != version {
 			break
 		}

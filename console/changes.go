@@ -40,7 +40,7 @@ type changePage struct {
 // changeLimit is the largest number of changes on a page.
 const changeLimit = 100
 
-func (c *Console) listChanges(q *call) (any, error) {
+func (c *settingsPages) listChanges(q *call) (any, error) {
 	before := time.Time{}
 	if next := q.URL.Query().Get("next"); next != "" {
 		var err error
@@ -51,8 +51,8 @@ func (c *Console) listChanges(q *call) (any, error) {
 	return c.changesBefore(q.who, before), nil
 }
 
-func (c *Console) changesBefore(p *person, before time.Time) *changePage {
-	c = c.withMemo()
+func (c *settingsPages) changesBefore(p *person, before time.Time) *changePage {
+	c = c.judgedBy(c.rights.withMemo())
 	page := &changePage{Changes: []change{}}
 	for _, r := range c.findChanges(p, before) {
 		page.Next = r.Time.Format(time.RFC3339Nano)
@@ -65,12 +65,12 @@ func (c *Console) changesBefore(p *person, before time.Time) *changePage {
 }
 
 // findChanges returns the records for a page. They include the time in which p had an address that she has given up.
-func (c *Console) findChanges(p *person, before time.Time) []settings.Record {
-	found := c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.all, Within: c.reachOf(p)})
+func (c *settingsPages) findChanges(p *person, before time.Time) []settings.Record {
+	found := c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.all, Within: c.rights.reachOf(p)})
 	if p.all {
 		return found
 	}
-	for old, rename := range tenure.ListGivenUp(c.tenures(), tenure.ListOwn(c.tenures(), p.mailbox, p.addresses)) {
+	for old, rename := range tenure.ListGivenUp(c.setup.tenures(), tenure.ListOwn(c.setup.tenures(), p.mailbox, p.addresses)) {
 		f := settings.Filter{Owner: func(owner string) bool { return owner == old }, Before: before, Limit: changeLimit, Within: []string{policy.DomainOf(old)}}
 		if end := tenure.Time(rename.End.Since); before.IsZero() || end.Before(before) {
 			f.Before = end
@@ -86,31 +86,31 @@ func (c *Console) findChanges(p *person, before time.Time) []settings.Record {
 }
 
 // sees returns a function that reports whether p may see the changes of an owner. Nil means all.
-func (c *Console) sees(p *person) func(owner string) bool {
+func (c *settingsPages) sees(p *person) func(owner string) bool {
 	if p.all && c.site.Provisions() {
 		return nil // also those of tenants and domains that were removed
 	}
 	return func(owner string) bool {
-		r := c.over(p, owner)
+		r := c.rights.over(p, owner)
 		if r == nobody && p.all && isMailbox(owner) { // staff at a foreign domain have second factors
-			return c.personAt(owner).highest() > user
+			return c.rights.personAt(owner).highest() > user
 		}
 		return r > user || r == user && (owner == p.mailbox || c.site.TenureOf(owner).Lent == 0) // the past of an alias is not his
 	}
 }
 
 // mayUndo reports whether to show p a button that undoes a change. save may still refuse its value.
-func (c *Console) mayUndo(p *person, r settings.Record) bool {
-	return !isFinal(r.Kind) && c.maySet(p, r.Owner, guardedAs(r.Change))
+func (c *settingsPages) mayUndo(p *person, r settings.Record) bool {
+	return !isFinal(r.Kind) && c.rights.maySet(p, r.Owner, guardedAs(r.Change))
 }
 
 // undo restores the value before a change, unless somebody has changed it again since.
-func (c *Console) undo(q *call) (any, error) {
+func (c *settingsPages) undo(q *call) (any, error) {
 	at, err := time.Parse(time.RFC3339Nano, q.form("time"))
 	if err != nil {
 		return nil, errNotFound
 	}
-	found := c.Book.Changes(settings.Filter{Owner: c.sees(q.who), Before: at.Add(1), Limit: 1, Present: !q.who.all, Within: c.reachOf(q.who)})
+	found := c.Book.Changes(settings.Filter{Owner: c.sees(q.who), Before: at.Add(1), Limit: 1, Present: !q.who.all, Within: c.rights.reachOf(q.who)})
 	if len(found) == 0 || !found[0].Time.Equal(at) || !found[0].Stands {
 		return nil, errChangedAgain
 	}
@@ -118,13 +118,13 @@ func (c *Console) undo(q *call) (any, error) {
 	if isFinal(r.Kind) {
 		return nil, errForbidden
 	}
-	if err := c.save(q, []settings.Change{{Owner: r.Owner, Kind: r.Kind, Name: r.Name, Value: r.Before}}); err != nil {
+	if err := c.gate.save(q, []settings.Change{{Owner: r.Owner, Kind: r.Kind, Name: r.Name, Value: r.Before}}); err != nil {
 		return nil, err
 	}
 	page := c.changesBefore(q.who, time.Time{})
 	if r.Kind == banlist.Setting || ruleset.IsKind(r.Kind) { // the text of a note is translated, and a phrase must not be
 		r.Name, r.Kind = "", ""
 	}
-	page.Saved = c.saved(q, note{Head: "Undone", Text: cmp.Or(r.Name, r.Kind)})
+	page.Saved = c.gate.saved(q, note{Head: "Undone", Text: cmp.Or(r.Name, r.Kind)})
 	return page, nil
 }

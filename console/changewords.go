@@ -135,17 +135,17 @@ func (c change) rejectionPath() string {
 	return ""
 }
 
-func (v *view) ChangeDays(c []change) []day[change] {
-	return byDay(v, c, func(c change) time.Time { return c.Time })
+func (v *settingsView) ChangeDays(c []change) []day[change] {
+	return byDay(v.view, c, func(c change) time.Time { return c.Time })
 }
 
 // ValueOf returns the value of a change for people.
-func (v *view) ValueOf(kind, value string) string {
+func (v *settingsView) ValueOf(kind, value string) string {
 	if l := language.Named(value); kind == settings.Language && l != nil {
 		return l.Name
 	}
-	if kind == settings.Sensitivity && v.lang.Code != language.English.Code {
-		return v.lang.Text(language.Capitalise(value))
+	if kind == settings.Sensitivity && v.Language().Code != language.English.Code {
+		return v.Language().Text(language.Capitalise(value))
 	}
 	return value
 }

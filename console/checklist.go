@@ -65,7 +65,7 @@ func (l *checklist) Left() (n int) {
 
 // showsChecklist reports whether Status has the checklist: in shadow mode, and afterwards until it is finished, if it
 // was begun. So a site that has long been live never gets it.
-func (c *Console) showsChecklist() bool {
+func (c *statusPages) showsChecklist() bool {
 	marks := c.readMarks()
 	switch {
 	case c.site.Incomplete(), marks[allSteps] == stepSkipped:
@@ -77,7 +77,7 @@ func (c *Console) showsChecklist() bool {
 }
 
 // readMarks returns what is recorded of the steps, by name.
-func (c *Console) readMarks() map[string]string {
+func (c *statusPages) readMarks() map[string]string {
 	marks := map[string]string{}
 	for _, r := range c.Book.Of(policy.Everybody, backend.ChecklistKind) {
 		marks[r.Name] = r.Value
@@ -85,14 +85,14 @@ func (c *Console) readMarks() map[string]string {
 	return marks
 }
 
-func (c *Console) mark(q *call, name, state string) error {
-	return c.save(q, []settings.Change{{Owner: policy.Everybody, Kind: backend.ChecklistKind, Name: name, Value: state}})
+func (c *statusPages) mark(q *call, name, state string) error {
+	return c.gate.save(q, []settings.Change{{Owner: policy.Everybody, Kind: backend.ChecklistKind, Name: name, Value: state}})
 }
 
-func (c *Console) showChecklist(q *call) (any, error) { return c.answerChecklist(q, nil, nil) }
+func (c *statusPages) showChecklist(q *call) (any, error) { return c.answerChecklist(q, nil, nil) }
 
 // answerChecklist returns the checklist for a program, or the status page with it. saved or err is what a form has led to.
-func (c *Console) answerChecklist(q *call, saved *note, err error) (any, error) {
+func (c *statusPages) answerChecklist(q *call, saved *note, err error) (any, error) {
 	if err != nil && q.json {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (c *Console) answerChecklist(q *call, saved *note, err error) (any, error) 
 		return l, nil
 	}
 	if l.Saved = saved; err != nil {
-		l.Wrong = c.failureOf(err)
+		l.Wrong = c.log.failureOf(err)
 	}
 	if l.Tested.IsZero() && q.Method == http.MethodGet {
 		q.w.Header().Set("Refresh", "2; url="+q.URL.Path)
@@ -113,7 +113,7 @@ func (c *Console) answerChecklist(q *call, saved *note, err error) (any, error) 
 	return &statusPage{status, l}, err
 }
 
-func (c *Console) makeChecklist(q *call, layers []Layer) *checklist {
+func (c *statusPages) makeChecklist(q *call, layers []Layer) *checklist {
 	now, marks := c.site.Installation(), c.readMarks()
 	domains, more := c.listTestedDomains()
 	found := c.probes.read(c, domains, q.Method != http.MethodGet)
@@ -156,7 +156,7 @@ func (c *Console) makeChecklist(q *call, layers []Layer) *checklist {
 // maxTestedDomains is the number of domains that the checklist tests: 5. Each costs sessions with its server.
 const maxTestedDomains = 5
 
-func (c *Console) listTestedDomains() (domains []string, more bool) {
+func (c *statusPages) listTestedDomains() (domains []string, more bool) {
 	for t := range c.site.EachTenant {
 		if domains = append(domains, t.Domains...); len(domains) > maxTestedDomains {
 			return domains[:maxTestedDomains], true
@@ -177,8 +177,8 @@ func describeScope(tested int, more bool) []backend.Check {
 }
 
 // chooseMailbox returns the mailbox that tests are for unless another is named.
-func (c *Console) chooseMailbox(p *person, domains []string) string {
-	for _, address := range append([]string{p.mailbox}, c.Operators()...) {
+func (c *statusPages) chooseMailbox(p *person, domains []string) string {
+	for _, address := range append([]string{p.mailbox}, c.setup.Operators()...) {
 		if _, ours := c.Site.TenantOf(policy.DomainOf(address)); ours && address != "" {
 			return address
 		}
@@ -198,15 +198,15 @@ func findMissingScanners(layers []Layer) (all []backend.Check) {
 	return all
 }
 
-func (c *Console) countMailboxes(domains []string) (all []backend.Check) {
+func (c *statusPages) countMailboxes(domains []string) (all []backend.Check) {
 	counted := map[string]bool{}
 	for _, domain := range domains {
 		tenant, _ := c.Site.TenantOf(domain)
-		if counted[tenant] || c.mailboxIndex() == nil {
+		if counted[tenant] || c.setup.mailboxIndex() == nil {
 			continue
 		}
 		counted[tenant] = true
-		n := mailboxes.List{Index: c.mailboxIndex(), Tenant: tenant}.Size()
+		n := mailboxes.List{Index: c.setup.mailboxIndex(), Tenant: tenant}.Size()
 		check := backend.Check{OK: n > 0, Text: fmt.Sprintf("Addresses in the list for %s: %d.", domain, n), Link: ownerPath(mailboxesPath, policy.TenantOwner+tenant)}
 		if n == 0 {
 			check.Text = "The list for " + domain + " is empty. Import your server’s mailboxes, so that a person with several addresses has one quarantine."
@@ -261,7 +261,7 @@ func describeProtection(now backend.Installation, isDurable bool) backend.Check 
 var skippable = []string{"server", "mail", "dns", "scanners", "mailboxes", "digest", "backup"}
 
 // workChecklist carries out what a button of the checklist asks for.
-func (c *Console) workChecklist(q *call) (any, error) {
+func (c *statusPages) workChecklist(q *call) (any, error) {
 	in := struct {
 		Do   string `json:"do"`
 		Step string `json:"step"`
@@ -302,9 +302,9 @@ func (c *Console) workChecklist(q *call) (any, error) {
 }
 
 // tryMailbox runs a test for one of our mailboxes, and marks a step as done if it passes. to may be empty.
-func (c *Console) tryMailbox(q *call, step, to string, test func(context.Context, string) error) error {
+func (c *statusPages) tryMailbox(q *call, step, to string, test func(context.Context, string) error) error {
 	domains, _ := c.listTestedDomains()
-	mailbox, err := c.mailbox(cmp.Or(to, c.chooseMailbox(q.who, domains)))
+	mailbox, err := c.rights.mailbox(cmp.Or(to, c.chooseMailbox(q.who, domains)))
 	if _, ours := c.Site.TenantOf(policy.DomainOf(mailbox)); err != nil || !ours {
 		return badInput("to", "Name a mailbox in one of your domains.")
 	}
@@ -317,7 +317,7 @@ func (c *Console) tryMailbox(q *call, step, to string, test func(context.Context
 }
 
 // switchProtection ends the shadow mode of the file's top level, or brings it back.
-func (c *Console) switchProtection(q *call) (any, error) {
+func (c *statusPages) switchProtection(q *call) (any, error) {
 	var in struct {
 		On *bool `json:"on"`
 	}
@@ -337,7 +337,7 @@ func (c *Console) switchProtection(q *call) (any, error) {
 	case len(inFile) == 0:
 		return nil, conflict("on", "The configuration file has no shadow mode to go back to. Set “shadow: true” there.")
 	}
-	if err := c.save(q, []settings.Change{change}); err != nil {
+	if err := c.gate.save(q, []settings.Change{change}); err != nil {
 		return c.answerChecklist(q, nil, err)
 	}
 	return c.answerChecklist(q, saved, nil)

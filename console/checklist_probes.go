@@ -60,10 +60,10 @@ type shadowSeen struct {
 }
 
 // read returns the last results without waiting. If there are none, or only old ones and those will not do, it starts a round.
-func (p *probes) read(c *Console, domains []string, takesOld bool) probeResults {
+func (p *probes) read(c *statusPages, domains []string, takesOld bool) probeResults {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !takesOld && c.Now().Sub(p.last.ended).Abs() >= probeLife {
+	if !takesOld && c.setup.Now().Sub(p.last.ended).Abs() >= probeLife {
 		p.last = probeResults{}
 	}
 	if p.last.ended.IsZero() && p.abort == nil {
@@ -95,7 +95,7 @@ func (p *probes) close() {
 	p.running.Wait()
 }
 
-func (c *Console) runProbes(ctx context.Context, domains []string) (r probeResults) {
+func (c *statusPages) runProbes(ctx context.Context, domains []string) (r probeResults) {
 	var all sync.WaitGroup
 	records := make([][]backend.Check, len(domains))
 	r.servers = make([]backend.Check, len(domains))
@@ -107,11 +107,11 @@ func (c *Console) runProbes(ctx context.Context, domains []string) (r probeResul
 	all.Go(func() { r.arrival = []backend.Check{c.findArrival(ctx)} })
 	all.Go(func() { r.seen = c.readShadow(ctx) })
 	all.Wait()
-	r.records, r.ended = slices.Concat(records...), c.Now()
+	r.records, r.ended = slices.Concat(records...), c.setup.Now()
 	return r
 }
 
-func (c *Console) testRecords(ctx context.Context, domain string) (all []backend.Check) {
+func (c *statusPages) testRecords(ctx context.Context, domain string) (all []backend.Check) {
 	tenant, _ := c.Site.TenantOf(domain)
 	var found []string
 	tested := map[string]bool{}
@@ -140,7 +140,7 @@ func (c *Console) testRecords(ctx context.Context, domain string) (all []backend
 }
 
 // findArrival looks for a message that a client has sent to us, and a server has accepted.
-func (c *Console) findArrival(ctx context.Context) backend.Check {
+func (c *statusPages) findArrival(ctx context.Context) backend.Check {
 	found, _ := c.Mail.Search(ctx, tracking.Query{Owners: []string{policy.Everybody}, Verdict: "delivered", Limit: maxSearched}) // the query is valid
 	for i := range found.Mail {
 		if o := &found.Mail[i]; !o.IsOutgoing() && o.Peer.IsValid() {
@@ -150,12 +150,12 @@ func (c *Console) findArrival(ctx context.Context) backend.Check {
 	return backend.Check{Text: "No message has arrived yet. Send yourself one from an account elsewhere, and press “Test again”."}
 }
 
-func (c *Console) readShadow(ctx context.Context) *shadowSeen {
+func (c *statusPages) readShadow(ctx context.Context) *shadowSeen {
 	s := &shadowSeen{Sends: c.site.Installation().Sends}
 	if counter := c.site.Counter(); counter != nil {
 		var days []string
 		for i := range defaultDays {
-			days = append(days, stats.DayOf(c.Now().UTC().AddDate(0, 0, i+1-defaultDays)))
+			days = append(days, stats.DayOf(c.setup.Now().UTC().AddDate(0, 0, i+1-defaultDays)))
 		}
 		found := counter.Read(ctx, days, stats.Selection{Tenant: stats.All})
 		var total stats.Row
@@ -179,15 +179,15 @@ func (c *Console) readShadow(ctx context.Context) *shadowSeen {
 }
 
 // findShadowed returns the newest wanted messages that only shadow mode has let through. word narrows the search.
-func (c *Console) findShadowed(ctx context.Context, s *shadowSeen, word string, wants func(*tracking.Outcome) bool) []message {
+func (c *statusPages) findShadowed(ctx context.Context, s *shadowSeen, word string, wants func(*tracking.Outcome) bool) []message {
 	found, err := c.Mail.Search(ctx, tracking.Query{
-		Owners: []string{policy.Everybody}, Shadow: true, Words: []string{word}, Since: c.Now().AddDate(0, 0, -defaultDays), Limit: maxSearched,
+		Owners: []string{policy.Everybody}, Shadow: true, Words: []string{word}, Since: c.setup.Now().AddDate(0, 0, -defaultDays), Limit: maxSearched,
 	})
 	s.Incomplete = s.Incomplete || err != nil || found.Unfinished || slices.ContainsFunc(found.Pods, func(p tracking.Pod) bool { return !p.OK })
 	all := []message{}
 	for i := range found.Mail {
 		if o := &found.Mail[i]; wants(o) {
-			all = append(all, c.messageOf(o))
+			all = append(all, messageOf(o))
 		}
 	}
 	s.HasMore = s.HasMore || len(all) > maxListed

@@ -49,7 +49,7 @@ func TestLiveSiteGetsNoChecklistAndNoTests(t *testing.T) {
 		w := newWorld(t)
 		w.site.shadow, w.site.probe = shadow, func(context.Context) { t.Error("a test has run") }
 		w.as("operator", "").wantStatusPage(false, checklistHeading)
-		w.probes.running.Wait()
+		w.status.Wait()
 		if all := w.book.all(); len(all) > 0 {
 			t.Error(all)
 		}
@@ -73,7 +73,7 @@ func TestChecklistNeverWaitsForItsTests(t *testing.T) {
 		for range times {
 			ops.get("/status")
 		}
-		if w.probes.running.Wait(); rounds.Load() != wantRounds {
+		if w.status.Wait(); rounds.Load() != wantRounds {
 			t.Errorf("%d rounds, want %d", rounds.Load(), wantRounds)
 		}
 	}
@@ -129,7 +129,7 @@ func TestProtectionWithoutStoreIsNotDone(t *testing.T) {
 	if err := json.Unmarshal([]byte(text(w.as("operator", "").send("POST", protectionPath, `{"on":true}`))), &l); err != nil {
 		t.Fatal(err)
 	}
-	if last := l.Steps[7]; len(l.Shadow) > 0 || last.State != stepOpen || !strings.HasPrefix(last.Checks[0].Copy, "sed -i ") {
+	if last := l.Steps[7]; len(l.Shadow) > 0 || last.State != "open" || !strings.HasPrefix(last.Checks[0].Copy, "sed -i ") {
 		t.Errorf("%+v", l)
 	}
 }

@@ -34,14 +34,14 @@ type threshold struct {
 }
 
 // listThresholds returns the thresholds for the mail of whoever asks, the lowest first.
-func (c *Console) listThresholds(q *call) (all []threshold) {
-	owner := c.readerOf(q, nil)
+func (c *mailPages) listThresholds(q *call) (all []threshold) {
+	owner := readerOf(q, nil)
 	if q.who.all {
 		owner = policy.Everybody
-	} else if tenant, ours := c.tenantOf(owner); ours && q.who.highest() >= helpdesk {
+	} else if tenant, ours := c.setup.tenantOf(owner); ours && q.who.highest() >= helpdesk {
 		owner = policy.TenantOwner + tenant // and not those of the own mailbox
 	}
-	t := c.inForce(owner).Thresholds
+	t := c.setup.inForce(owner).Thresholds
 	for name, score := range map[string]*float64{"tag": t.Tag, "quarantine": t.Quarantine, "reject": t.Reject} {
 		if score != nil && *score > 0 {
 			all = append(all, threshold{name, *score})
@@ -52,7 +52,7 @@ func (c *Console) listThresholds(q *call) (all []threshold) {
 }
 
 // readThreshold returns the score that a value of the field near means.
-func (c *Console) readThreshold(q *call, near string) (float64, error) {
+func (c *mailPages) readThreshold(q *call, near string) (float64, error) {
 	for _, t := range c.listThresholds(q) {
 		if near == t.name || near == "first" {
 			return t.score, nil
@@ -65,12 +65,12 @@ func (c *Console) readThreshold(q *call, near string) (float64, error) {
 }
 
 // findCloseCalls returns the page with the closest calls among the mail that s finds.
-func (c *Console) findCloseCalls(q *call, s *search, fields url.Values) (*mailPage, error) {
+func (c *mailPages) findCloseCalls(q *call, s *search, fields url.Values) (*mailPage, error) {
 	at, err := c.readThreshold(q, fields.Get("near"))
 	if err != nil {
 		return nil, err
 	}
-	now, each := c.nowFor(q.who), cmp.Or(s.base.Limit, closeCalls)
+	now, each := c.rights.nowFor(q.who), cmp.Or(s.base.Limit, closeCalls)
 	s.base.Next, s.base.Count, s.base.Limit, s.base.MinScore, s.base.MaxScore = "", false, maxRows, nil, nil
 	read := s.choose(q.Context())
 	if s.base.Since.IsZero() && len(read.periods) == 0 {
@@ -89,7 +89,7 @@ func (c *Console) findCloseCalls(q *call, s *search, fields url.Values) (*mailPa
 			slices.Reverse(found)
 		}
 		for _, o := range found {
-			page.Mail = append(page.Mail, c.messageOf(o))
+			page.Mail = append(page.Mail, messageOf(o))
 		}
 	}
 	return page, nil
@@ -137,8 +137,8 @@ func isScoredCall(o *tracking.Outcome) bool {
 }
 
 // CloseCalls returns a link to the closest calls at each threshold.
-func (v *view) CloseCalls(in *table) (all []navItem) {
-	for _, t := range v.console.listThresholds(v.call) {
+func (v *mailView) CloseCalls(in *table) (all []navItem) {
+	for _, t := range v.pages.listThresholds(v.call) {
 		path := in.Anew("near", t.name, "verdict", "", "would", "", "shown", "", "min_score", "", "max_score", "", "view", "", judgedField, "")
 		all = append(all, navItem{Path: path, Name: v.Points(t.score)})
 	}

@@ -10,19 +10,16 @@ import (
 // A Console serves the web pages for people and the API for programs.
 type Console struct {
 	Config
-	needs
-	plan        *plan // nil, but in the result of withPlan
-	memo        *memo // nil, but in the result of withMemo
-	handler     http.Handler
-	links       *links
-	probes      *probes
-	senderPages chan struct{} // one element for each senderPage that is being made
-	strangers   *strangerSearch
-	reports     chan struct{} // one element for each report that is being read
-	uploads     chan struct{} // the same for uploads of stored mail
-	large, long chan struct{} // see awaitTurn
-	shares      *shares
-	erasures    chan struct{} // one element for each erasure in progress
+
+	core     *core
+	subjects []webSubject
+	handler  http.Handler
+
+	signin   *signinPages
+	settings *settingsPages
+	held     *heldmailPages
+	mail     *mailPages
+	status   *statusPages
 }
 
 // New returns a Console. Its Site, Mail and Book must not be replaced afterwards. Call Close when it is
@@ -35,20 +32,53 @@ func New(conf Config) *Console {
 		conf.Tokens = func() []Token { return nil }
 	}
 	conf.Log = cmp.Or(conf.Log, slog.Default())
-	c := &Console{Config: conf, links: newLinks(), senderPages: make(chan struct{}, maxSenderPages), reports: make(chan struct{}, maxReports)}
-	c.uploads = make(chan struct{}, maxUploads)
-	c.large, c.long = make(chan struct{}, 1), make(chan struct{}, maxLong)
-	c.probes, c.shares, c.strangers = new(probes), new(shares), new(strangerSearch)
-	c.erasures = make(chan struct{}, maxErasures)
-	c.needs = needsOf(c)
-	c.handler = c.routes()
+	c := &Console{Config: conf}
+	c.connect()
 	return c
+}
+
+// connect makes the subjects. Each gets those others whose services it needs.
+func (c *Console) connect() {
+	c.core = newCore(&c.Config, fieldOf)
+	reported := newReportsPages(c.core)
+	c.held = newHeldmailPages(c.core, reported)
+	c.signin, c.status = newSigninPages(c.core), newStatusPages(c.core)
+	c.settings, c.mail = newSettingsPages(c.core, reported), newMailPages(c.core, reported, c.held)
+	c.subjects = []webSubject{
+		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), importsSubject,
+		newTenantsPages(c.core, c.settings).Subject(), newOverviewPages(c.core).Subject(), c.status.Subject(), openAPISubject,
+	}
+	c.handler = newHandler(c.core, c.subjects...)
 }
 
 func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) { c.handler.ServeHTTP(w, r) }
 
 // Close ends the tests of the checklist, and waits for sign-in links that are being sent, for a minute at most.
 func (c *Console) Close() {
-	c.probes.close()
-	c.links.running.Wait()
+	c.status.Close()
+	c.signin.Close()
 }
+
+// SignInLink returns a link that signs somebody in, for use when mail does not work. It is valid
+// for 15 minutes. "sluice console" prints it, and so does a program that starts without a secret. of
+// is a mailbox for the role user, and a tenant for helpdesk and admin ("": domains without one).
+func (c *Console) SignInLink(as, of string) (string, error) {
+	return c.core.sessions.SignInLink(as, of)
+}
+
+// ReservedIn returns a function that reports whether an address has rights beyond a tenant, itself or by an
+// alias that leads to it. Such an address must not become a further address of a mailbox. The function is for one
+// goroutine and one plan.
+func (c *Console) ReservedIn(tenant string) func(address string) bool {
+	return c.core.rights.ReservedIn(tenant)
+}
+
+// Changed returns what people have set at an owner's own level, without allow and block lists.
+func (c *Console) Changed(owner string) (v Values) { return c.core.setup.Changed(owner) }
+
+// At returns the settings made at an owner's own level, in the file or by people, without those of
+// the levels above. Allow and block lists are not included.
+func (c *Console) At(owner string) Values { return c.core.setup.At(owner) }
+
+// ChangedLook returns the language and the brand that people have set at an owner's own level.
+func ChangedLook(book Book, owner string) (code string, b Brand) { return changedLook(book, owner) }

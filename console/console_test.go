@@ -37,7 +37,7 @@ func TestPagesAnswer(t *testing.T) {
 		{"changes", "/changes", "lena@parents.test allowed", [4]int{303, 200, 200, 200}},
 		{"suspensions", "/suspensions", "24 of 40 recipients did not exist", [4]int{303, 404, 200, 200}},
 		{"overview", "/overview", "What stopped the most", [4]int{303, 404, 200, 200}},
-		{"overview", hoursPath, "Top senders", [4]int{303, 404, 200, 200}},
+		{"overview", "/overview/hours", "Top senders", [4]int{303, 404, 200, 200}},
 		{"overview", "/usage", "Download as CSV", [4]int{303, 404, 200, 200}},
 		{"learning", "/learning", "up to 4 GiB", [4]int{303, 404, 200, 200}},
 		{"reportdetails", "/reports/anns", "offers@prize-centre.test", [4]int{303, 200, 200, 200}},

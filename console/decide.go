@@ -10,7 +10,7 @@ import (
 
 // treat carries out the visitor's decision about a held message, which it returns. A person who may
 // not release the message asks staff to do so instead.
-func (c *Console) treat(q *call, rcpt, id, act string, o quarantine.Options) (quarantine.Held, quarantine.Answer, error) {
+func (c *heldmailPages) treat(q *call, rcpt, id, act string, o quarantine.Options) (quarantine.Held, quarantine.Answer, error) {
 	if act != settings.Ask && act != settings.Release && act != settings.Delete {
 		return quarantine.Held{}, quarantine.Answer{}, errNotFound
 	}
@@ -19,7 +19,7 @@ func (c *Console) treat(q *call, rcpt, id, act string, o quarantine.Options) (qu
 	if err != nil {
 		return held, quarantine.Answer{}, c.notSaved(err)
 	}
-	if act == settings.Release && !held.IsStray() && !c.may(q.who, held.Rcpt, releaseRight) {
+	if act == settings.Release && !held.IsStray() && !c.rights.may(q.who, held.Rcpt, releaseRight) {
 		act = settings.Ask
 	}
 	answer, err := mail.decide(q, held, act, o)
@@ -28,8 +28,8 @@ func (c *Console) treat(q *call, rcpt, id, act string, o quarantine.Options) (qu
 
 // notSaved returns what to tell somebody whose decision was not saved, because the message could not
 // be looked up.
-func (c *Console) notSaved(err error) error {
-	f := c.failureOf(err)
+func (c *heldmailPages) notSaved(err error) error {
+	f := c.log.failureOf(err)
 	if f.Status != http.StatusServiceUnavailable {
 		return f
 	}

@@ -25,14 +25,14 @@ type domainPage struct {
 }
 
 // openDomain takes the form in which an admin types a domain to add.
-func (c *Console) openDomain(q *call) (any, error) {
+func (c *tenantsPages) openDomain(q *call) (any, error) {
 	domain, err := parseDomain(q.URL.Query().Get("domain"))
 	return redirect(domainPath(domain) + "?tenant=" + url.QueryEscape(q.URL.Query().Get("tenant"))), err
 }
 
 // domainOf returns the page that a request is about, without its records. With the parameter tenant it
 // says nothing about who has the domain, unless that tenant does.
-func (c *Console) domainOf(q *call) (*domainPage, error) {
+func (c *tenantsPages) domainOf(q *call) (*domainPage, error) {
 	domain, err := parseDomain(q.PathValue("domain"))
 	if err != nil {
 		return nil, err
@@ -43,10 +43,10 @@ func (c *Console) domainOf(q *call) (*domainPage, error) {
 		page.Tenant = holder
 	}
 	owner := policy.TenantOwner + page.Tenant
-	switch mayChange := c.maySet(q.who, owner, page.change().Kind); {
-	case page.Active && c.over(q.who, domain) >= admin:
+	switch mayChange := c.rights.maySet(q.who, owner, page.change().Kind); {
+	case page.Active && c.rights.over(q.who, domain) >= admin:
 		page.MayRemove = mayChange && slices.Contains(c.listAdded(page.Tenant), domain)
-	case page.Active, page.Tenant == "" && !c.site.TakesDomains(""), c.over(q.who, owner) == nobody:
+	case page.Active, page.Tenant == "" && !c.site.TakesDomains(""), c.rights.over(q.who, owner) == nobody:
 		return nil, errNotFound
 	case !mayChange:
 		return nil, errForbidden
@@ -63,14 +63,14 @@ func (p *domainPage) change() settings.Change {
 }
 
 // listAdded returns the domains that were added to a tenant, or without one.
-func (c *Console) listAdded(tenant string) []string {
+func (c *tenantsPages) listAdded(tenant string) []string {
 	if tenant == "" {
-		return slices.DeleteFunc(c.names(policy.Everybody, routing.Domain), c.site.FileNames)
+		return slices.DeleteFunc(c.setup.names(policy.Everybody, routing.Domain), c.site.FileNames)
 	}
 	return c.site.DomainsOf(tenant)
 }
 
-func (c *Console) showDomain(q *call) (any, error) {
+func (c *tenantsPages) showDomain(q *call) (any, error) {
 	page, err := c.domainOf(q)
 	if err != nil {
 		return nil, err
@@ -80,12 +80,12 @@ func (c *Console) showDomain(q *call) (any, error) {
 }
 
 // addRecords looks up the records of a page. The proof is needed only until the domain is added.
-func (c *Console) addRecords(q *call, page *domainPage) {
+func (c *tenantsPages) addRecords(q *call, page *domainPage) {
 	page.Records, page.TLS = []DNSRecord{}, []DNSRecord{}
 	if page.NeedsProof = page.Tenant != "" || !q.who.all; !page.Active && page.NeedsProof {
-		wanted := c.proofOf(page.Tenant, page.Domain)
+		wanted := c.gate.proofOf(page.Tenant, page.Domain)
 		r := DNSRecord{Purpose: "proof", Type: "TXT", Name: wanted.Name, Value: wanted.Value, State: "missing"}
-		switch found, err := c.findProof(q.Context(), wanted); {
+		switch found, err := c.gate.findProof(q.Context(), wanted); {
 		case err != nil:
 			r.State = "unknown"
 		case found:
@@ -106,7 +106,7 @@ func (c *Console) addRecords(q *call, page *domainPage) {
 func (p *domainPage) Rows() []DNSRecord { return slices.Concat(p.Records, p.TLS) }
 
 // changeDomain takes the forms that add and remove a domain.
-func (c *Console) changeDomain(q *call) (any, error) {
+func (c *tenantsPages) changeDomain(q *call) (any, error) {
 	page, err := c.domainOf(q)
 	if err != nil {
 		return nil, err
@@ -118,17 +118,17 @@ func (c *Console) changeDomain(q *call) (any, error) {
 	case !removes && len(c.listAdded(page.Tenant)) >= maxDomains:
 		err = conflict("", fmt.Sprintf("A tenant can have %d domains.", maxDomains))
 	case !removes:
-		err = c.save(q, []settings.Change{change})
+		err = c.gate.save(q, []settings.Change{change})
 	case !page.MayRemove:
 		return nil, errForbidden
 	case confirmed != page.Domain:
 		err = badInput("domain", "This is not the domain. Nothing was removed.")
 	default:
 		change.Value, next = "", ownerPath("/settings", policy.TenantOwner+page.Tenant)
-		err = c.save(q, []settings.Change{change})
+		err = c.gate.save(q, []settings.Change{change})
 	}
 	if err != nil {
-		page.Wrong = c.failureOf(err)
+		page.Wrong = c.log.failureOf(err)
 		c.addRecords(q, page)
 		return page, err
 	}
@@ -149,4 +149,6 @@ var recordWords = map[string]struct{ Title, Use string }{
 }
 
 // RecordWords returns the title of a record, and what it is for.
-func (v *view) RecordWords(r DNSRecord) struct{ Title, Use string } { return recordWords[r.Purpose] }
+func (v *tenantsView) RecordWords(r DNSRecord) struct{ Title, Use string } {
+	return recordWords[r.Purpose]
+}

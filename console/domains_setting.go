@@ -14,7 +14,7 @@ import (
 
 // changeDomains returns the changes after which a tenant has these domains, beside those that the
 // configuration file gives it.
-func (c *Console) changeDomains(owner string, raw json.RawMessage) (all []settings.Change, err error) {
+func (c *settingsPages) changeDomains(owner string, raw json.RawMessage) (all []settings.Change, err error) {
 	var typed, had []string
 	if err := read("domains", raw, &typed); err != nil {
 		return nil, err
@@ -23,7 +23,7 @@ func (c *Console) changeDomains(owner string, raw json.RawMessage) (all []settin
 		return nil, badInput("domains", fmt.Sprintf("A tenant can have %d domains.", maxDomains))
 	}
 	name := strings.TrimPrefix(owner, policy.TenantOwner)
-	t, exists := c.resolver.Tenant(name)
+	t, exists := c.setup.resolver.Tenant(name)
 	if exists {
 		had = c.site.DomainsOf(name)
 	}
@@ -56,18 +56,18 @@ type domainList struct {
 
 // DomainList returns the domains of the owner whose settings the page shows, or nil if the reader has
 // nothing to do with them.
-func (v *view) DomainList() *domainList {
-	c, page := v.console, v.Data.(*settingsPage)
+func (v *settingsView) DomainList() *domainList {
+	c, page := v.pages, v.Data.(*settingsPage)
 	name, isTenant := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	switch {
-	case isMailbox(page.Owner), group.IsOwner(page.Owner), c.over(v.call.who, page.Owner) < admin:
+	case isMailbox(page.Owner), group.IsOwner(page.Owner), c.rights.over(v.call.who, page.Owner) < admin:
 		return nil
-	case c.site.TakesDomains("") && c.maySet(v.call.who, policy.Everybody, routing.Domain): // there are no tenants
-		return &domainList{Domains: c.tenant("").Domains, MayAdd: true}
+	case c.site.TakesDomains("") && c.rights.maySet(v.call.who, policy.Everybody, routing.Domain): // there are no tenants
+		return &domainList{Domains: c.setup.tenant("").Domains, MayAdd: true}
 	case page.Owner == policy.Everybody:
 		return nil
 	case !isTenant:
 		return &domainList{Domains: []string{page.Owner}}
 	}
-	return &domainList{name, c.tenant(name).Domains, page.May["domains"] && (c.site.Provisions() || c.site.TakesDomains(name)), v.call.who.all && !c.site.InFile(name)}
+	return &domainList{name, c.setup.tenant(name).Domains, page.May["domains"] && (c.site.Provisions() || c.site.TakesDomains(name)), v.call.who.all && !c.site.InFile(name)}
 }

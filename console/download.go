@@ -20,7 +20,7 @@ type download struct {
 const downloadTime = 15 * time.Minute
 
 // write sends the file. Its name has nothing that the message's author chose.
-func (d download) write(c *Console, q *call) {
+func (d download) write(c *server, q *call) {
 	q.allowTime(downloadTime)
 	h := q.w.Header()
 	h.Set("Content-Type", "message/rfc822")
@@ -32,7 +32,7 @@ func (d download) write(c *Console, q *call) {
 	h.Set("Content-Security-Policy", "default-src 'none'; sandbox")
 	h.Set("Content-Length", strconv.FormatInt(d.size, 10))
 	if _, err := io.Copy(q.w, d.message); err != nil {
-		c.Log.Info("download broken off", "class", classOf(err))
+		c.conf.Log.Info("download broken off", "class", classOf(err))
 		panic(http.ErrAbortHandler) // so that no client takes the part for the whole
 	}
 }

@@ -43,23 +43,23 @@ const sayKeyMissing = "A key is missing from vault.key, and mail that it has sea
 
 // whose returns the person whose stored mail a request names, if the visitor is her admin. An alias or a further address
 // stands for the mail that is filed under it, and never for that of the mailbox to which it leads.
-func (c *Console) whose(q *call) (p vaultaccess.Person, err error) {
+func (c *heldmailPages) whose(q *call) (p vaultaccess.Person, err error) {
 	address, err := mailaddr.Normal(q.PathValue("mailbox"))
-	if mailbox := c.recordOwner(address); !slices.Contains(c.Site.Addresses(mailbox), address) {
+	if mailbox := c.setup.recordOwner(address); !slices.Contains(c.Site.Addresses(mailbox), address) {
 		address = mailbox // a + form
 	}
-	_, ours := c.tenantOf(address)
+	_, ours := c.setup.tenantOf(address)
 	holder := cmp.Or(q.form("holder"), q.URL.Query().Get("holder"))
 	switch {
-	case err != nil || !isMailbox(address) || c.over(q.who, address) == nobody && (!q.who.all || holder != formerHolder):
+	case err != nil || !isMailbox(address) || c.rights.over(q.who, address) == nobody && (!q.who.all || holder != formerHolder):
 		return p, errNotFound
-	case ours && c.over(q.who, address) < admin:
+	case ours && c.rights.over(q.who, address) < admin:
 		return p, errForbidden
 	case holder != "" && holder != presentHolder && holder != formerHolder:
 		return p, badInput("holder", "This must be present or former.")
 	}
-	p = vaultaccess.Person{Names: c.tenures(), Address: address, Present: holder != formerHolder, Former: holder != presentHolder}
-	if p.Strays = q.who.all && !p.Present; c.recordOwner(address) == address {
+	p = vaultaccess.Person{Names: c.setup.tenures(), Address: address, Present: holder != formerHolder, Former: holder != presentHolder}
+	if p.Strays = q.who.all && !p.Present; c.setup.recordOwner(address) == address {
 		p.Addresses = c.Site.Addresses(address)
 	} else if t := c.site.TenureOf(address); t.Lent != 0 && t.To == "" {
 		p.Present = true // a colleague holds the address, so its last recipient is a former holder too
@@ -70,7 +70,7 @@ func (c *Console) whose(q *call) (p vaultaccess.Person, err error) {
 var errWhichHolder = conflict("holder", "Another person has had this address before. Say whose mail you mean: holder is present or former.")
 
 // askErasure shows what erasing does. Only admins and operators may erase.
-func (c *Console) askErasure(q *call) (any, error) {
+func (c *heldmailPages) askErasure(q *call) (any, error) {
 	p, err := c.whose(q)
 	if err != nil {
 		return nil, err
@@ -78,17 +78,17 @@ func (c *Console) askErasure(q *call) (any, error) {
 	return c.erasureOf(q, p), nil
 }
 
-func (c *Console) erasureOf(q *call, p vaultaccess.Person) *erasure {
+func (c *heldmailPages) erasureOf(q *call, p vaultaccess.Person) *erasure {
 	page := &erasure{Mailbox: p.Address, Remains: sayRemains, Former: !p.Present, Lent: p.Addresses == nil}
 	page.Shared = p.Present && p.Former && p.Addresses != nil && c.site.TenureOf(p.Address).FindStart().Number > 0
-	if c.hasVault() && c.heldFor(q.who).lacksKey() {
+	if c.setup.hasVault() && c.heldFor(q.who).lacksKey() {
 		page.Remains = sayKeyMissing + page.Remains
 	}
 	return page
 }
 
 // erase removes all held mail and all copies of a person, her reports, and her subjects in the history. On the page her address has to be typed again.
-func (c *Console) erase(q *call) (any, error) {
+func (c *heldmailPages) erase(q *call) (any, error) {
 	p, err := c.whose(q)
 	if err != nil {
 		return nil, err
@@ -98,13 +98,13 @@ func (c *Console) erase(q *call) (any, error) {
 	case page.Shared:
 		page.Wrong = errWhichHolder
 	case !q.json && mailaddr.Fold(q.form("address")) != page.Mailbox:
-		page.Wrong = c.failureOf(badInput("address", "This is not the address above. Nothing was erased."))
+		page.Wrong = c.log.failureOf(badInput("address", "This is not the address above. Nothing was erased."))
 	}
 	if page.Wrong != nil {
 		return page, page.Wrong
 	}
 	q.allowTime(upkeepTime)
-	done, ok := c.takePlace(q, c.erasures, turnWait)
+	done, ok := c.turns.takePlace(q, c.erasures, turnWait)
 	if !ok {
 		return nil, errManyErasures
 	}
@@ -115,8 +115,8 @@ func (c *Console) erase(q *call) (any, error) {
 	if page.Silent = c.eraseSubjects(q, p); page.Silent != nil {
 		page.Remains = strings.Join(page.Silent, ", ") + " did not answer, and may still have subjects of this mail. Erase once more later. " + page.Remains
 	}
-	present, former := c.listOwnReports(q.who, p.Address)
-	if p.Present && c.undoReports(q, present...) != nil || p.Former && c.undoReports(q, former...) != nil {
+	present, former := c.reports.listOwnReports(q.who, p.Address)
+	if p.Present && c.reports.undoReports(q, present...) != nil || p.Former && c.reports.undoReports(q, former...) != nil {
 		page.Silent = append(page.Silent, "The reports")
 		page.Remains = "The reports of this mailbox could not be removed. Erase once more later. " + page.Remains
 	}
@@ -131,7 +131,7 @@ const maxErasures = 2
 var errManyErasures = &failure{Status: http.StatusServiceUnavailable, Text: "Nothing was erased, as other mail is being erased at present. Try again in a minute."}
 
 // passOn gives the stored mail of somebody who has left to another mailbox.
-func (c *Console) passOn(q *call) (any, error) {
+func (c *heldmailPages) passOn(q *call) (any, error) {
 	in := struct {
 		To string `json:"to"`
 	}{q.form("to")}
@@ -146,13 +146,13 @@ func (c *Console) passOn(q *call) (any, error) {
 		return nil, err
 	}
 	page := c.erasureOf(q, p)
-	page.To, err = c.mailbox(in.To)
-	theirs, _ := c.tenantOf(p.Address)
-	switch tenant, ours := c.tenantOf(page.To); {
+	page.To, err = c.rights.mailbox(in.To)
+	theirs, _ := c.setup.tenantOf(p.Address)
+	switch tenant, ours := c.setup.tenantOf(page.To); {
 	case page.Shared:
 		page.Wrong = errWhichHolder
 	case err != nil || !ours || !q.who.all && tenant != theirs:
-		page.Wrong = c.failureOf(badInput("to", "Name a mailbox of the same organisation. Nothing was passed on."))
+		page.Wrong = c.log.failureOf(badInput("to", "Name a mailbox of the same organisation. Nothing was passed on."))
 	}
 	if page.Wrong != nil {
 		return page, page.Wrong
@@ -172,7 +172,7 @@ func (c *Console) passOn(q *call) (any, error) {
 const upkeepTime = 6 * time.Hour
 
 // careForVault runs the upkeep of the stores, and waits for its counts.
-func (c *Console) careForVault(q *call) (any, error) {
+func (c *heldmailPages) careForVault(q *call) (any, error) {
 	if err := c.needVault(); err != nil {
 		return nil, err
 	}
@@ -183,7 +183,7 @@ func (c *Console) careForVault(q *call) (any, error) {
 }
 
 // dropEntry removes an entry that is damaged in all stores, or whose key is lost.
-func (c *Console) dropEntry(q *call) (any, error) {
+func (c *heldmailPages) dropEntry(q *call) (any, error) {
 	if err := c.needVault(); err != nil {
 		return nil, err
 	}

@@ -18,13 +18,13 @@ func TestErasureTakesATurn(t *testing.T) {
 		return out.Code
 	}
 	for range maxErasures {
-		w.erasures <- struct{}{}
+		w.held.erasures <- struct{}{}
 	}
 	if code := erase(); code != http.StatusServiceUnavailable {
 		t.Errorf("without a free place: %d", code)
 	}
-	<-w.erasures
-	if code := erase(); code != http.StatusOK || len(w.erasures) != maxErasures-1 {
-		t.Errorf("with one: %d, and %d are taken afterwards", code, len(w.erasures))
+	<-w.held.erasures
+	if code := erase(); code != http.StatusOK || len(w.held.erasures) != maxErasures-1 {
+		t.Errorf("with one: %d, and %d are taken afterwards", code, len(w.held.erasures))
 	}
 }

@@ -16,7 +16,7 @@ type period struct{ since, until int64 }
 const noEnd = math.MaxInt64
 
 // eraseSubjects erases a person's subjects in the history, and returns the pods and stores that may still have some.
-func (c *Console) eraseSubjects(q *call, p vaultaccess.Person) (silent []string) {
+func (c *heldmailPages) eraseSubjects(q *call, p vaultaccess.Person) (silent []string) {
 	ctx, periods, tenures := context.WithoutCancel(q.Context()), map[string][]period{}, map[string]*tracking.Tenure{}
 	if p.Present {
 		periods = c.findPeriods(p)
@@ -32,7 +32,7 @@ func (c *Console) eraseSubjects(q *call, p vaultaccess.Person) (silent []string)
 	}
 	if p.Strays { // all that is not the present tenant's
 		present := c.limitHistory(p.Address, []period{{0, noEnd}})
-		if _, ours := c.tenantOf(p.Address); !ours {
+		if _, ours := c.setup.tenantOf(p.Address); !ours {
 			present.Tenant = tenure.Join("", nil)
 		}
 		silent = append(silent, c.subjects.EraseTenures(ctx, map[string]*tracking.Tenure{p.Address: present}, true)...)
@@ -42,7 +42,7 @@ func (c *Console) eraseSubjects(q *call, p vaultaccess.Person) (silent []string)
 }
 
 // findPeriods returns when the present recipient has had each of her addresses. Nil means as long as her history shows.
-func (c *Console) findPeriods(p vaultaccess.Person) map[string][]period {
+func (c *heldmailPages) findPeriods(p vaultaccess.Person) map[string][]period {
 	periods, addresses := map[string][]period{}, p.Addresses
 	if addresses == nil {
 		addresses = []string{p.Address}
@@ -57,7 +57,7 @@ func (c *Console) findPeriods(p vaultaccess.Person) map[string][]period {
 			periods[address] = []period{{t.FindStart().Since, noEnd}}
 		}
 	}
-	for old, r := range tenure.ListGivenUp(c.tenures(), tenure.ListOwn(c.tenures(), p.Address, addresses)) {
+	for old, r := range tenure.ListGivenUp(c.setup.tenures(), tenure.ListOwn(c.setup.tenures(), p.Address, addresses)) {
 		if all, hasAgain := periods[old]; hasAgain && all == nil {
 			periods[old] = []period{{c.site.TenureOf(old).Lent, noEnd}}
 		}
@@ -67,7 +67,7 @@ func (c *Console) findPeriods(p vaultaccess.Person) map[string][]period {
 }
 
 // findFormerPeriods returns the times of those who had an address and have left.
-func (c *Console) findFormerPeriods(address string) (all []period) {
+func (c *heldmailPages) findFormerPeriods(address string) (all []period) {
 	t, since := c.site.TenureOf(address), int64(0)
 	add := func(until int64) {
 		if since < until {
@@ -75,7 +75,7 @@ func (c *Console) findFormerPeriods(address string) (all []period) {
 		}
 	}
 	for _, r := range t.Renames {
-		if r.FindRecipient(c.tenures()) != "" {
+		if r.FindRecipient(c.setup.tenures()) != "" {
 			add(r.Start.Since)
 			since = r.End.Since
 		}
@@ -85,7 +85,7 @@ func (c *Console) findFormerPeriods(address string) (all []period) {
 }
 
 // limitHistory returns the mail that came in some periods for the present tenant of an address, or nil without periods.
-func (c *Console) limitHistory(address string, periods []period) *tracking.Tenure {
+func (c *heldmailPages) limitHistory(address string, periods []period) *tracking.Tenure {
 	if periods == nil {
 		return nil
 	}

@@ -47,7 +47,7 @@ var (
 	errNotPermitted = &failure{Status: http.StatusForbidden, Text: "A link by mail is not enough for this."}
 )
 
-func (c *Console) showFactor(q *call) (any, error) {
+func (c *signinPages) showFactor(q *call) (any, error) {
 	page := new(factorPage)
 	if err := c.fillFactorPage(q, page); err != nil {
 		return nil, err
@@ -55,8 +55,8 @@ func (c *Console) showFactor(q *call) (any, error) {
 	return page, nil
 }
 
-func (c *Console) fillFactorPage(q *call, page *factorPage) error {
-	if err := c.checkFactors(q); err != nil {
+func (c *signinPages) fillFactorPage(q *call, page *factorPage) error {
+	if err := c.rights.checkFactors(q); err != nil {
 		return err
 	}
 	page.Own, page.LacksCode, page.Staff = c.findFactorState(q), q.who.lacksCode, c.listStaffFactors(q.who)
@@ -67,8 +67,8 @@ func (c *Console) fillFactorPage(q *call, page *factorPage) error {
 }
 
 // changeFactor takes the forms about the visitor's own second factor.
-func (c *Console) changeFactor(q *call) (any, error) {
-	err := c.checkFactors(q)
+func (c *signinPages) changeFactor(q *call) (any, error) {
+	err := c.rights.checkFactors(q)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (c *Console) changeFactor(q *call) (any, error) {
 	switch own := c.findFactorState(q); {
 	case own == nil:
 		return nil, errNotFound
-	case do == "code" && own.Enrolled() && c.isCarriedTooFar(own.authenticator, q.who.mailbox):
+	case do == "code" && own.Enrolled() && c.rights.isCarriedTooFar(own.authenticator, q.who.mailbox):
 		err = conflict("", "Your second factor was set up under an earlier address, and your present roles need a new one.")
 	case do == "code":
 		signsIn := q.who.lacksCode
@@ -91,7 +91,7 @@ func (c *Console) changeFactor(q *call) (any, error) {
 	case do == "enrol" && own.MayEnrol():
 		err = c.finishEnrolment(q, own, page)
 	case do == "remove" && own.MayRemove():
-		if err = c.saveAuthenticator(q, q.who.mailbox, ""); err == nil {
+		if err = c.gate.saveAuthenticator(q, q.who.mailbox, ""); err == nil {
 			page.Saved = &note{Head: "Your second factor is removed"}
 			c.renewSession(q, "")
 		}
@@ -102,29 +102,29 @@ func (c *Console) changeFactor(q *call) (any, error) {
 }
 
 // answerFactor returns the page after a form, with what went wrong.
-func (c *Console) answerFactor(q *call, page *factorPage, failed error) (any, error) {
+func (c *signinPages) answerFactor(q *call, page *factorPage, failed error) (any, error) {
 	if err := c.fillFactorPage(q, page); err != nil {
 		return nil, err
 	}
 	if failed == nil {
 		return page, nil
 	}
-	page.Wrong = c.failureOf(failed)
+	page.Wrong = c.log.failureOf(failed)
 	return page, page.Wrong
 }
 
 // takeCode gives the session its roles for a right code. For a recovery code it returns advice.
-func (c *Console) takeCode(q *call) (*note, error) {
-	id, isRecovery, err := c.site.Factors().Verify(q.Context(), q.who.mailbox, q.form("code"), c.Now())
+func (c *signinPages) takeCode(q *call) (*note, error) {
+	id, isRecovery, err := c.site.Factors().Verify(q.Context(), q.who.mailbox, q.form("code"), c.setup.Now())
 	if err != nil {
-		c.logNoSignIn(q.RemoteAddr, q.who.mailbox, byCode, true)
+		c.log.logNoSignIn(q.RemoteAddr, q.who.mailbox, byCode, true)
 		return nil, explainCode(err)
 	}
 	if c.renewSession(q, id); !isRecovery {
-		c.logSignIn(q, q.who, byCode)
+		c.log.logSignIn(q, q.who, byCode)
 		return nil, nil
 	}
-	c.logSignIn(q, q.who, byRecovery)
+	c.log.logSignIn(q, q.who, byRecovery)
 	return &note{Head: "You are signed in, and this recovery code is spent", Text: "If your phone is lost, set up a new app now."}, nil
 }
 
@@ -148,41 +148,41 @@ func explainCode(err error) error {
 }
 
 // renewSession notes in the cookie for which authenticator the visitor has just shown a code. The session gets no longer.
-func (c *Console) renewSession(q *call, id string) {
+func (c *signinPages) renewSession(q *call, id string) {
 	session := q.who.session
-	session.Factor, session.CodeAt = id, c.Now().Unix()
-	c.setSealed(q, "session", sessionPurpose, session, time.Unix(session.Until, 0).Sub(c.Now()))
-	if who := c.holder(session); who != nil {
+	session.Factor, session.CodeAt = id, c.setup.Now().Unix()
+	c.sessions.setSealed(q, "session", sessionPurpose, session, time.Unix(session.Until, 0).Sub(c.setup.Now()))
+	if who := c.sessions.holder(session); who != nil {
 		q.who = who
 	}
 }
 
 // beginEnrolment puts a new key on the page. Nothing is stored until a code shows that an app has it.
-func (c *Console) beginEnrolment(q *call, own *factorState, page *factorPage) error {
-	_, host, _ := strings.Cut(c.URL, "://")
+func (c *signinPages) beginEnrolment(q *call, own *factorState, page *factorPage) error {
+	_, host, _ := strings.Cut(c.sessions.URL(), "://")
 	key, err := factor.NewKey(host, q.who.mailbox)
 	if err == nil {
-		page.Key, page.Enrolment = &key, c.sealJSON(enrolFormPurpose, enrolment{Binding: own.binding, Until: c.Now().Add(time.Hour).Unix(), Key: key})
+		page.Key, page.Enrolment = &key, c.sessions.sealJSON(enrolFormPurpose, enrolment{Binding: own.binding, Until: c.setup.Now().Add(time.Hour).Unix(), Key: key})
 	}
 	return err
 }
 
-func (c *Console) finishEnrolment(q *call, own *factorState, page *factorPage) error {
+func (c *signinPages) finishEnrolment(q *call, own *factorState, page *factorPage) error {
 	var begun enrolment
-	if !c.openJSON(enrolFormPurpose, q.form("enrolment"), &begun) || !begun.holds(own.binding, c.Now()) {
+	if !c.sessions.openJSON(enrolFormPurpose, q.form("enrolment"), &begun) || !begun.holds(own.binding, c.setup.Now()) {
 		return conflict("", "This form is too old, or has been sent before. Nothing was changed.")
 	}
 	page.Key, page.Enrolment = &begun.Key, q.form("enrolment")
-	a, recovery, err := factor.Enrol(q.who.mailbox, begun.Key.Secret, q.form("code"), c.Now())
+	a, recovery, err := factor.Enrol(q.who.mailbox, begun.Key.Secret, q.form("code"), c.setup.Now())
 	if err != nil {
 		return errWrongCode
 	}
 	a.Keepers, a.Lacks = own.keepers, own.lacks
-	if err := c.saveAuthenticator(q, q.who.mailbox, a.Text()); err != nil {
+	if err := c.gate.saveAuthenticator(q, q.who.mailbox, a.Text()); err != nil {
 		return err
 	}
 	page.Key, page.Recovery = nil, recovery
 	c.renewSession(q, a.ID)
-	c.logSignIn(q, q.who, byCode)
+	c.log.logSignIn(q, q.who, byCode)
 	return nil
 }

@@ -14,7 +14,7 @@ var errUnchecked = &failure{Status: http.StatusServiceUnavailable, Text: "Second
 	"Try again in a minute. On a Sluice host, “sluice console” still prints a link."}
 
 // findFactor returns the second factor of a mailbox, or nil.
-func (c *Console) findFactor(mailbox string) (a *factor.Authenticator) {
+func (c *rights) findFactor(mailbox string) (a *factor.Authenticator) {
 	if verifier := c.site.Factors(); verifier != nil {
 		a, _ = verifier.Find(mailbox)
 	}
@@ -22,14 +22,14 @@ func (c *Console) findFactor(mailbox string) (a *factor.Authenticator) {
 }
 
 // findHome returns the tenant of p's mailbox. ok is false unless he is of its staff.
-func (c *Console) findHome(p *person) (tenant string, ok bool) {
-	tenant, ok = c.tenantOf(p.mailbox)
+func (c *rights) findHome(p *person) (tenant string, ok bool) {
+	tenant, ok = c.setup.tenantOf(p.mailbox)
 	return tenant, ok && p.tenants[tenant] != nobody
 }
 
 // requiresFactorOf reports whether p must have a second factor, and so needs a link to enrol. Any tenant can appoint
 // him, so besides the file his own tenant decides, or else all must require it. The others only withhold their roles.
-func (c *Console) requiresFactorOf(p *person) bool {
+func (c *rights) requiresFactorOf(p *person) bool {
 	isGuarded := c.findFactor(p.mailbox) == nil && len(c.listGuarded(p.mailbox, p.addresses)) > 0
 	if isGuarded || slices.ContainsFunc(c.listFileRoles(p.addresses), c.site.RequiresFactor) {
 		return true
@@ -42,10 +42,10 @@ func (c *Console) requiresFactorOf(p *person) bool {
 }
 
 // listFileRoles returns the tenants in which the file gives a role to one of some addresses. "" is the top level.
-func (c *Console) listFileRoles(addresses []string) (tenants []string) {
+func (c *rights) listFileRoles(addresses []string) (tenants []string) {
 	for _, address := range addresses {
-		for _, name := range c.resolver.TenantsNaming(address) {
-			if t, _ := c.resolver.Tenant(name); slices.Contains(t.Admins, address) || slices.Contains(t.Helpdesk, address) {
+		for _, name := range c.setup.resolver.TenantsNaming(address) {
+			if t, _ := c.setup.resolver.Tenant(name); slices.Contains(t.Admins, address) || slices.Contains(t.Helpdesk, address) {
 				tenants = append(tenants, name)
 			}
 		}
@@ -55,13 +55,13 @@ func (c *Console) listFileRoles(addresses []string) (tenants []string) {
 
 // listGuarded returns the tenants in which a mailbox has a role that the second factor of another address has guarded.
 // Leading that address to a mailbox without one must not be a way around it.
-func (c *Console) listGuarded(mailbox string, addresses []string) (tenants []string) {
-	if tenant, _ := c.tenantOf(mailbox); c.awaitsFactor(tenant, mailbox) {
+func (c *rights) listGuarded(mailbox string, addresses []string) (tenants []string) {
+	if tenant, _ := c.setup.tenantOf(mailbox); c.awaitsFactor(tenant, mailbox) {
 		tenants = append(tenants, tenant)
 	}
 	for _, address := range addresses {
-		if address != mailbox && c.findFactor(address) != nil && c.resolver.FileMailbox(address) == address && !c.site.TenureOf(address).IsOldName {
-			tenants = append(tenants, c.listFileRoles(append(c.resolver.AliasesThrough(address), address))...)
+		if address != mailbox && c.findFactor(address) != nil && c.setup.resolver.FileMailbox(address) == address && !c.site.TenureOf(address).IsOldName {
+			tenants = append(tenants, c.listFileRoles(append(c.setup.resolver.AliasesThrough(address), address))...)
 		}
 	}
 	return tenants
@@ -69,19 +69,19 @@ func (c *Console) listGuarded(mailbox string, addresses []string) (tenants []str
 
 // awaitsFactor reports whether the list gives a role to a mailbox that may be the new name of somebody with a second
 // factor. An answer will bring that along, or say that it is not hers.
-func (c *Console) awaitsFactor(tenant, mailbox string) bool {
-	if index := c.mailboxIndex(); index == nil || index.Role(tenant, mailbox) == "" || c.findFactor(mailbox) != nil {
+func (c *rights) awaitsFactor(tenant, mailbox string) bool {
+	if index := c.setup.mailboxIndex(); index == nil || index.Role(tenant, mailbox) == "" || c.findFactor(mailbox) != nil {
 		return false
 	}
 	hasFactor := func(address string) bool { return c.findFactor(address) != nil }
 	return slices.ContainsFunc(c.site.ListQuestions(false), func(q tenure.Question) bool {
-		return q.Mailbox == mailbox && q.Earlier != mailbox && (hasFactor(q.Earlier) || slices.ContainsFunc(c.Site.Addresses(mailbox), hasFactor))
+		return q.Mailbox == mailbox && q.Earlier != mailbox && (hasFactor(q.Earlier) || slices.ContainsFunc(c.conf.Site.Addresses(mailbox), hasFactor))
 	})
 }
 
 // withholdForCode takes those roles from p for which his session lacks a code: all if he has a second factor, and
 // otherwise those that require one. A pod without the records cannot tell, and takes all.
-func (c *Console) withholdForCode(p *person) {
+func (c *rights) withholdForCode(p *person) {
 	if c.site.Factors() == nil || p.highest() <= user {
 		return
 	}
@@ -98,7 +98,7 @@ func (c *Console) withholdForCode(p *person) {
 }
 
 // isAmong reports whether a tenant has, or has had, one of some names.
-func (c *Console) isAmong(tenant string, names []string) bool {
+func (c *rights) isAmong(tenant string, names []string) bool {
 	if tenant == "" || len(names) == 0 {
 		return slices.Contains(names, tenant)
 	}
@@ -106,26 +106,26 @@ func (c *Console) isAmong(tenant string, names []string) bool {
 }
 
 // hasProven reports whether a session has shown a code of a, which may be nil.
-func (c *Console) hasProven(session pass, a *factor.Authenticator) bool {
+func (c *rights) hasProven(session pass, a *factor.Authenticator) bool {
 	return a != nil && a.ID == session.Factor && !c.isCarriedTooFar(a, session.Mailbox)
 }
 
 // isCarriedTooFar reports whether a renaming has brought a to a mailbox with rights beyond its tenant. The tenant's
 // admin could rename his own mailbox to an operator's.
-func (c *Console) isCarriedTooFar(a *factor.Authenticator, mailbox string) bool {
-	tenant, _ := c.tenantOf(mailbox)
+func (c *rights) isCarriedTooFar(a *factor.Authenticator, mailbox string) bool {
+	tenant, _ := c.setup.tenantOf(mailbox)
 	return a.Mailbox != mailbox && c.ReservedIn(tenant)(mailbox)
 }
 
 // outranks reports whether p may appoint the staff of a tenant, and has a higher role there than other.
-func (c *Console) outranks(p, other *person, tenant string) bool {
+func (c *rights) outranks(p, other *person, tenant string) bool {
 	return p.in(tenant) > other.in(tenant) && c.may(p, policy.TenantOwner+tenant, peopleRight)
 }
 
 // looksAfterFactor reports whether p may remove the second factor of other, and make an enrolment link for him. For
 // that he must outrank him wherever the file gives him a role, and in the tenants for which he has set it up. A later
 // appointment gives no tenant a say, and takes none away. Only the host is above an operator.
-func (c *Console) looksAfterFactor(p, other *person) bool {
+func (c *rights) looksAfterFactor(p, other *person) bool {
 	if p.all || other.seesAll() {
 		return p.all && (!other.all || p.session.Way == byHost)
 	}
@@ -140,22 +140,22 @@ func (c *Console) looksAfterFactor(p, other *person) bool {
 }
 
 // listKeepers returns the tenants that look after the second factor of p; at least one.
-func (c *Console) listKeepers(a *factor.Authenticator, p *person) []string {
+func (c *rights) listKeepers(a *factor.Authenticator, p *person) []string {
 	roles := slices.Collect(maps.Keys(p.tenants))
 	if present := slices.DeleteFunc(slices.Clone(roles), func(tenant string) bool { return !c.isAmong(tenant, a.Keepers) }); len(present) > 0 {
 		return present
 	}
 	// A tenant can take a role elsewhere from one of its mailboxes, by removing that from its list.
-	all := append(roles, slices.DeleteFunc(slices.Clone(a.Keepers), func(tenant string) bool { _, known := c.resolver.Tenant(tenant); return !known })...)
+	all := append(roles, slices.DeleteFunc(slices.Clone(a.Keepers), func(tenant string) bool { _, known := c.setup.resolver.Tenant(tenant); return !known })...)
 	if len(all) == 0 {
-		home, _ := c.tenantOf(p.mailbox) // at a foreign domain, the top level
+		home, _ := c.setup.tenantOf(p.mailbox) // at a foreign domain, the top level
 		all = []string{home}
 	}
 	return all
 }
 
 // limitLink returns the tenants for which p can make an enrolment link for other, or nil if these are all.
-func (c *Console) limitLink(p, other *person) []string {
+func (c *rights) limitLink(p, other *person) []string {
 	if p.all {
 		return nil
 	}
@@ -163,7 +163,7 @@ func (c *Console) limitLink(p, other *person) []string {
 }
 
 // checkFactors returns nil if there are second factors, and the visitor has to do with them.
-func (c *Console) checkFactors(q *call) error {
+func (c *rights) checkFactors(q *call) error {
 	switch {
 	case c.site.Factors() == nil, q.who.highest() <= user && !q.who.lacksCode && !q.who.lacksLink:
 		return errNotFound

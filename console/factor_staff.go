@@ -31,23 +31,23 @@ type staffFactor struct {
 }
 
 // listStaffFactors returns nil for somebody who is above nobody.
-func (c *Console) listStaffFactors(p *person) *staffFactors {
+func (c *signinPages) listStaffFactors(p *person) *staffFactors {
 	if p.highest() < admin {
 		return nil
 	}
-	c = c.withMemo()
-	addresses := c.listOperators()
-	for t := range c.tenantsOf(p) {
-		if addresses = append(addresses, slices.Sorted(maps.Keys(c.staffOf(t.Name)))...); len(addresses) > maxListedStaff {
+	known := c.rights.withMemo()
+	addresses := known.listOperators()
+	for t := range known.tenantsOf(p) {
+		if addresses = append(addresses, slices.Sorted(maps.Keys(known.staffOf(t.Name)))...); len(addresses) > maxListedStaff {
 			break
 		}
 	}
 	list, seen := &staffFactors{More: len(addresses) > maxListedStaff}, map[string]bool{p.mailbox: true}
 	for _, address := range addresses[:min(len(addresses), maxListedStaff)] {
-		mailbox, _ := c.mailbox(address)
-		if other := c.personAt(mailbox); !seen[mailbox] && other.highest() > user && c.looksAfterFactor(p, other) {
+		mailbox, _ := known.mailbox(address)
+		if other := known.personAt(mailbox); !seen[mailbox] && other.highest() > user && known.looksAfterFactor(p, other) {
 			a, _ := c.site.Factors().Find(mailbox)
-			list.People = append(list.People, staffFactor{mailbox, other.highest().String(), a != nil, c.requiresFactorOf(other)})
+			list.People = append(list.People, staffFactor{mailbox, other.highest().String(), a != nil, known.requiresFactorOf(other)})
 		}
 		seen[mailbox] = true
 	}
@@ -68,8 +68,8 @@ type enrolLink struct {
 }
 
 // changeStaffFactor makes an enrolment link for somebody of a lower role, or removes his second factor.
-func (c *Console) changeStaffFactor(q *call) (any, error) {
-	if err := c.checkFactors(q); err != nil {
+func (c *signinPages) changeStaffFactor(q *call) (any, error) {
+	if err := c.rights.checkFactors(q); err != nil {
 		return nil, err
 	}
 	in := staffRequest{q.form("for"), q.form("do")}
@@ -87,33 +87,33 @@ func (c *Console) changeStaffFactor(q *call) (any, error) {
 	return c.answerFactor(q, page, err)
 }
 
-func (c *Console) serveStaffRequest(q *call, in staffRequest) (link enrolLink, err error) {
-	if link.For, err = c.mailbox(in.For); err != nil {
+func (c *signinPages) serveStaffRequest(q *call, in staffRequest) (link enrolLink, err error) {
+	if link.For, err = c.rights.mailbox(in.For); err != nil {
 		return link, badInput("for", "This is not a mail address.")
 	}
-	other := c.personAt(link.For)
+	other := c.rights.personAt(link.For)
 	switch {
-	case !c.looksAfterFactor(q.who, other):
+	case !c.rights.looksAfterFactor(q.who, other):
 		return link, &failure{Status: http.StatusForbidden, Field: "for", Text: "You can do this only for staff whom you may appoint, and whose roles are all below yours."}
 	case in.Do == "remove":
-		return link, c.saveAuthenticator(q, link.For, "")
+		return link, c.gate.saveAuthenticator(q, link.For, "")
 	case in.Do != "link":
 		return link, badInput("do", "This must be link or remove.")
 	case other.highest() <= user:
 		return link, badInput("for", "This address has no role here.")
 	}
-	link.Expires = c.Now().Add(enrolLinkLife).Truncate(time.Second)
-	link.Link = c.URL + enrolLinkPath + c.sealJSON(enrolLinkPurpose, enrolment{Binding: c.bindFactor(other), Until: link.Expires.Unix(), Only: c.limitLink(q.who, other)})
-	c.logChanges(q, []audit.Change{{Owner: link.For, Kind: "enrolment_link", After: "yes"}})
+	link.Expires = c.setup.Now().Add(enrolLinkLife).Truncate(time.Second)
+	link.Link = c.sessions.URL() + enrolLinkPath + c.sessions.sealJSON(enrolLinkPurpose, enrolment{Binding: c.bindFactor(other), Until: link.Expires.Unix(), Only: c.rights.limitLink(q.who, other)})
+	c.log.logChanges(q, []audit.Change{{Owner: link.For, Kind: "enrolment_link", After: "yes"}})
 	return link, nil
 }
 
 // openEnrolLink keeps the link in a cookie. It signs nobody in, or its maker could read the person's mail unrecorded.
-func (c *Console) openEnrolLink(q *call) (any, error) {
+func (c *signinPages) openEnrolLink(q *call) (any, error) {
 	var link enrolment
-	if !c.openJSON(enrolLinkPurpose, q.PathValue("link"), &link) || c.Now().Unix() >= link.Until {
+	if !c.sessions.openJSON(enrolLinkPurpose, q.PathValue("link"), &link) || c.setup.Now().Unix() >= link.Until {
 		return nil, errOldLink
 	}
-	c.setSealed(q, "enrol", enrolLinkPurpose, link, enrolLinkLife)
+	c.sessions.setSealed(q, "enrol", enrolLinkPurpose, link, enrolLinkLife)
 	return redirect(factorPath), nil
 }

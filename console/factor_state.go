@@ -37,27 +37,27 @@ func (s *factorState) MayRemove() bool {
 }
 
 // findFactorState returns nil unless the visitor is of the staff, and has signed in with a link for his mailbox.
-func (c *Console) findFactorState(q *call) *factorState {
+func (c *signinPages) findFactorState(q *call) *factorState {
 	session := q.who.session
-	if mailbox, err := c.mailbox(session.Mailbox); err != nil || mailbox != session.Mailbox {
+	if mailbox, err := c.rights.mailbox(session.Mailbox); err != nil || mailbox != session.Mailbox {
 		return nil
 	}
-	whole := c.personAt(session.Mailbox)
+	whole := c.rights.personAt(session.Mailbox)
 	if whole.highest() <= user {
 		return nil
 	}
-	s := &factorState{binding: c.bindFactor(whole), Required: c.requiresFactorOf(whole)}
+	s := &factorState{binding: c.bindFactor(whole), Required: c.rights.requiresFactorOf(whole)}
 	s.authenticator, _ = c.site.Factors().Find(session.Mailbox)
-	s.Proven = c.hasProven(session, s.authenticator)
-	s.recent = s.Proven && c.Now().Sub(time.Unix(session.CodeAt, 0)) < recentCode
+	s.Proven = c.rights.hasProven(session, s.authenticator)
+	s.recent = s.Proven && c.setup.Now().Sub(time.Unix(session.CodeAt, 0)) < recentCode
 	var link enrolment
-	hasLink := session.way() != byHost && c.openSealed(q.Request, "enrol", enrolLinkPurpose, &link) && link.holds(s.binding, c.Now())
+	hasLink := session.way() != byHost && c.sessions.openSealed(q.Request, "enrol", enrolLinkPurpose, &link) && link.holds(s.binding, c.setup.Now())
 	s.permitted = session.way() == byHost || hasLink
 	s.lacks = whole.clone().dropRoles(func(tenant string) bool {
 		isPermitted := s.permitted && (!hasLink || link.Only == nil || slices.Contains(link.Only, tenant))
-		return c.site.RequiresFactor(tenant) && !isPermitted && (!s.recent || c.isAmong(tenant, s.authenticator.Lacks))
+		return c.site.RequiresFactor(tenant) && !isPermitted && (!s.recent || c.rights.isAmong(tenant, s.authenticator.Lacks))
 	})
-	if home, ok := c.findHome(whole); ok {
+	if home, ok := c.rights.findHome(whole); ok {
 		s.keepers = []string{home}
 	} else {
 		s.keepers = slices.Sorted(maps.Keys(whole.tenants))
@@ -70,8 +70,8 @@ func (c *Console) findFactorState(q *call) *factorState {
 
 // bindFactor returns a text that changes with the holder of p's mailbox, his roles and his second factor. A link or a
 // form that has it works once, and not for more rights than its maker has seen.
-func (c *Console) bindFactor(p *person) string {
+func (c *signinPages) bindFactor(p *person) string {
 	_, changed := c.site.Factors().Find(p.mailbox)
-	sum := c.Keys.Hash(enrolLinkPurpose, fmt.Sprintln(p.mailbox, c.markOf(p.mailbox, ""), changed, p.all, p.everywhere, p.tenants))
+	sum := c.sessions.Keys().Hash(enrolLinkPurpose, fmt.Sprintln(p.mailbox, c.setup.markOf(p.mailbox, ""), changed, p.all, p.everywhere, p.tenants))
 	return fmt.Sprintf("%x", sum[:16])
 }

@@ -13,6 +13,7 @@ import (
 
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/oidc"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -36,9 +37,13 @@ func (f *testFactors) RequiresFactor(tenant string) bool {
 }
 
 func addFactors(c *Console, book *settings.Book) *testFactors {
-	f, adapted := &testFactors{book: book, file: map[string]bool{}}, c.needs.site.(adaptedSite)
-	adapted.SecondFactors, adapted.Partial = f, f
-	c.needs.site = adapted
+	f := &testFactors{book: book, file: map[string]bool{}}
+	c.Site = struct {
+		wholeSite
+		backend.SecondFactors
+		backend.Partial
+	}{wholeSiteOf(c), f, f}
+	c.reconnect()
 	return f
 }
 
@@ -94,7 +99,7 @@ func (v *visitor) wantStaff(want bool) {
 func TestEachRouteWithoutACode(t *testing.T) {
 	for _, address := range []string{schoolHelp, schoolAdmin, schoolOps} {
 		w, factors := newFactorWorld(t)
-		w.subjects = plainMail{}
+		w.keepSubjects()
 		try := func(v *visitor) []string { // but for the page that takes the code
 			return slices.DeleteFunc(v.tryAllRoutes(), func(line string) bool { return strings.Contains(line, " "+factorPath+" ") })
 		}
@@ -159,7 +164,7 @@ func TestMailedLinkChangesNoSecondFactor(t *testing.T) {
 	thief.wantStaff(true)
 	factors.incomplete = true
 	thief.wantFactor(503, "begin")
-	thief.wantStatus(404, suspensionsPath)
+	thief.wantStatus(404, "/suspensions")
 }
 
 func TestLostPhone(t *testing.T) {
@@ -230,7 +235,7 @@ func TestEnrolmentLink(t *testing.T) {
 	require()
 	help.wantStaff(false)
 	link := func() string {
-		return strings.TrimPrefix(decode[enrolLink](t, boss.send("POST", factorQuestion.path, `{"for": "help@school.test", "do": "link"}`)).Link, w.URL)
+		return strings.TrimPrefix(decode[struct{ Link string }](t, boss.send("POST", factorQuestion.path, `{"for": "help@school.test", "do": "link"}`)).Link, w.URL)
 	}
 	stranger := w.stranger()
 	stranger.get(link())
@@ -294,7 +299,7 @@ func TestAppointmentsRestrictNobodyElsewhere(t *testing.T) {
 		if r.Code != want {
 			t.Fatalf("%s: %d, want %d", do, r.Code, want)
 		}
-		return strings.TrimPrefix(decode[enrolLink](t, r).Link, w.URL)
+		return strings.TrimPrefix(decode[struct{ Link string }](t, r).Link, w.URL)
 	}
 	help = w.byMail(schoolHelp) // he has lost his phone
 	help.get(ask(boss, "link", http.StatusOK))

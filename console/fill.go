@@ -22,8 +22,8 @@ import (
 // send, so that both are handled by the same code.
 
 // fillSettings saves one form of the page, or only tries its thresholds or servers.
-func (c *Console) fillSettings(q *call) (any, error) {
-	owner, err := c.ownerOf(q)
+func (c *settingsPages) fillSettings(q *call) (any, error) {
+	owner, err := c.rights.ownerOf(q)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func (c *Console) fillSettings(q *call) (any, error) {
 	case try && name == "servers":
 		var servers []string
 		if err = read(name, value, &servers); err == nil {
-			err = c.tryServers(routing.WithTLS(q.Context(), q.form("tls")), q.who, owner, servers, nil)
+			err = c.gate.tryServers(routing.WithTLS(q.Context(), q.form("tls")), q.who, owner, servers, nil)
 		}
 		done = &note{Head: "All of them answer, and accept mail for postmaster"}
 	default:
@@ -59,7 +59,7 @@ func (c *Console) fillSettings(q *call) (any, error) {
 			c.addFilledTLS(q, owner, in)
 		}
 		err = c.patch(q, owner, in)
-		done = c.saved(q, note{Head: "Saved"})
+		done = c.gate.saved(q, note{Head: "Saved"})
 	}
 	wrong, mendable := errors.AsType[*failure](err)
 	if err != nil && !mendable {
@@ -72,13 +72,13 @@ func (c *Console) fillSettings(q *call) (any, error) {
 	}
 	if err == nil {
 		page.Saved = done
-		c.forgetLanguage(q, owner)
+		c.sessions.forgetLanguage(q, owner)
 	}
 	return page, err
 }
 
 // filled returns a setting's form as JSON, or null to reset it to the configuration file's value.
-func (c *Console) filled(q *call, owner, name string) (json.RawMessage, error) {
+func (c *settingsPages) filled(q *call, owner, name string) (json.RawMessage, error) {
 	var v any
 	var err error
 	switch text := q.form(name); {
@@ -107,9 +107,9 @@ func (c *Console) filled(q *call, owner, name string) (json.RawMessage, error) {
 
 // filledDigest returns the form of the setting digest, which has the time zone too. Its record replaces all that the
 // configuration file has at this level. What the form leaves as it was goes on following the levels above.
-func (c *Console) filledDigest(q *call, owner string) (d settings.Digests, err error) {
+func (c *settingsPages) filledDigest(q *call, owner string) (d settings.Digests, err error) {
 	none := &settings.Digests{}
-	now, own, file := c.inForce(owner).Digest, cmp.Or(c.At(owner).Digest, none), cmp.Or(c.Site.File(owner).Digest, none)
+	now, own, file := c.setup.inForce(owner).Digest, cmp.Or(c.setup.At(owner).Digest, none), cmp.Or(c.Site.File(owner).Digest, none)
 	d.At, d.Zone = words(q.form("digest")), own.Zone
 	if zone := strings.ReplaceAll(textfile.Clean(q.form("zone")), " ", "_"); q.PostForm.Has("zone") && zone != cmp.Or(now.Zone, "UTC") {
 		if _, err := time.LoadLocation(zone); err != nil || zone == "Local" { // which each pod would read as its own
@@ -126,7 +126,7 @@ func (c *Console) filledDigest(q *call, owner string) (d settings.Digests, err e
 
 // addFilledTLS adds the mode in the form of the servers. If only the mode was changed, the servers go on following the
 // configuration file.
-func (c *Console) addFilledTLS(q *call, owner string, in map[string]json.RawMessage) {
+func (c *settingsPages) addFilledTLS(q *call, owner string, in map[string]json.RawMessage) {
 	in["tls"] = json.RawMessage("null")
 	if q.form("do") == "reset" {
 		return
@@ -134,7 +134,7 @@ func (c *Console) addFilledTLS(q *call, owner string, in map[string]json.RawMess
 	if mode := q.form("tls"); mode != "" {
 		in["tls"], _ = json.Marshal(mode) // texts always can be
 	}
-	if q.form("tls") != c.Changed(owner).TLS && slices.Equal(withPorts(words(q.form("servers"))), c.inForce(owner).Servers) {
+	if q.form("tls") != c.setup.Changed(owner).TLS && slices.Equal(withPorts(words(q.form("servers"))), c.setup.inForce(owner).Servers) {
 		delete(in, "servers")
 	}
 }
@@ -149,8 +149,8 @@ func typedPoints(q *call, name string) (float64, error) {
 
 // filledThresholds returns only those thresholds of the form that differ from the ones in force, so
 // that the others still follow the levels above. An empty field resets its threshold.
-func (c *Console) filledThresholds(q *call, owner string) (json.RawMessage, error) {
-	now, out := c.inForce(owner).Thresholds, map[string]*float64{}
+func (c *settingsPages) filledThresholds(q *call, owner string) (json.RawMessage, error) {
+	now, out := c.setup.inForce(owner).Thresholds, map[string]*float64{}
 	for _, name := range thresholdNames {
 		if q.form(name) == "" {
 			out[name] = nil
@@ -203,8 +203,8 @@ func readUpload(q *call) error {
 }
 
 // filledBrand returns the fields of the form that differ from what people have set. Without a file the logo stays.
-func (c *Console) filledBrand(q *call, owner string) map[string]string {
-	_, set := ChangedLook(c.Book, owner)
+func (c *settingsPages) filledBrand(q *call, owner string) map[string]string {
+	_, set := changedLook(c.Book, owner)
 	out := map[string]string{}
 	for name, was := range map[string]string{"name": set.Name, "colour": set.Colour} {
 		if typed := q.form("brand." + name); typed != was {

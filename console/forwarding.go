@@ -10,7 +10,7 @@ const forwardingPath = "/forwarding"
 
 // allowForwarding turns the top level's rule against foreign senders off, or leaves it to the file again. A person then
 // sees the story again on which the button was.
-func (c *Console) allowForwarding(q *call) (any, error) {
+func (c *mailPages) allowForwarding(q *call) (any, error) {
 	var in struct {
 		On *bool `json:"on"`
 	}
@@ -27,7 +27,7 @@ func (c *Console) allowForwarding(q *call) (any, error) {
 	if *in.On {
 		change.Value = "yes"
 	}
-	if err := c.save(q, []settings.Change{change}); err != nil {
+	if err := c.gate.save(q, []settings.Change{change}); err != nil {
 		return nil, err
 	}
 	if q.json {
@@ -38,7 +38,7 @@ func (c *Console) allowForwarding(q *call) (any, error) {
 	if err != nil {
 		return redirect("/changes"), nil // which shows that it is saved
 	}
-	page.(*story).Saved = c.saved(q, note{Head: "Saved"})
+	page.(*story).Saved = c.gate.saved(q, note{Head: "Saved"})
 	return page, nil
 }
 
@@ -46,11 +46,11 @@ func (c *Console) allowForwarding(q *call) (any, error) {
 func (s *story) MayBeForwarded() bool { return s.Rule == policy.RuleOutgoingSender }
 
 // AllowsForwarding reports whether an operator has allowed forwarding in the console.
-func (v *view) AllowsForwarding() bool {
-	return len(v.console.Book.Of(policy.Everybody, backend.ForwardingKind)) > 0
+func (v *mailView) AllowsForwarding() bool {
+	return len(v.pages.Book.Of(policy.Everybody, backend.ForwardingKind)) > 0
 }
 
 // MayAllowForwarding reports whether the reader may do that.
-func (v *view) MayAllowForwarding() bool {
-	return v.console.maySet(v.call.who, policy.Everybody, backend.ForwardingKind)
+func (v *mailView) MayAllowForwarding() bool {
+	return v.pages.rights.maySet(v.call.who, policy.Everybody, backend.ForwardingKind)
 }

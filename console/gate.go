@@ -20,12 +20,32 @@ import (
 	"sluice/tracking"
 )
 
+// Every change passes saveEdit, which asks permit about it, whether it comes from a form, from JSON,
+// from Undo, from a remedy or from a link in a digest. Handlers ask maySet only to know which buttons
+// to show, or to refuse before they parse. Second factors alone have their own rules: see saveAuthenticator.
+
+// A changeGate is the only way to change the Book.
+type changeGate struct {
+	*needs
+	setup   *setup
+	rights  *rights
+	log     *logs
+	fieldOf func(settings.Change) string // see newCore
+}
+
+// judgedBy returns a gate that asks r.
+func (c *changeGate) judgedBy(r *rights) *changeGate {
+	with := *c
+	with.setup, with.rights = r.setup, r
+	return &with
+}
+
 // A guard says who may make one kind of change.
 type guard struct {
 	// mailbox, domain and tenant are the rights that it takes for each type of owner; "": nobody may.
 	mailbox, domain, tenant right
 	// check returns an error if the person may not set this name to this value. Nil: he may set all.
-	check func(*Console, *attempt) error
+	check func(*changeGate, *attempt) error
 	// final is true if Undo does not apply: the change decides about a message, or removes other records.
 	final bool
 	// access is true for a record that somebody has been at a mailbox's mail. No request can name such
@@ -41,37 +61,37 @@ var guards = map[string]guard{
 	settings.Allow:        {mailbox: listsRight, domain: listsRight, tenant: listsRight},
 	settings.Block:        {mailbox: listsRight, domain: listsRight, tenant: listsRight},
 	banlist.Setting:       {mailbox: bannedRight, domain: bannedRight, tenant: bannedRight},
-	ruleset.Rule:          {mailbox: rulesRight, domain: rulesRight, tenant: rulesRight, check: (*Console).checkRule},
-	ruleset.Exception:     {mailbox: rulesRight, domain: rulesRight, tenant: rulesRight, check: (*Console).checkEntry},
-	ruleset.ProtectedName: {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkEntry},
+	ruleset.Rule:          {mailbox: rulesRight, domain: rulesRight, tenant: rulesRight, check: (*changeGate).checkRule},
+	ruleset.Exception:     {mailbox: rulesRight, domain: rulesRight, tenant: rulesRight, check: (*changeGate).checkEntry},
+	ruleset.ProtectedName: {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight, check: (*changeGate).checkEntry},
 	settings.Threshold:    {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight},
 	settings.SubjectMark:  {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight},
 	settings.Sensitivity:  {mailbox: sensitivityRight},
-	settings.Digest:       {mailbox: digestRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkDigest},
+	settings.Digest:       {mailbox: digestRight, domain: settingsRight, tenant: settingsRight, check: (*changeGate).checkDigest},
 	settings.Language:     {mailbox: digestRight, domain: settingsRight, tenant: settingsRight},
 	settings.Brand:        {tenant: settingsRight},
 	settings.OIDC:         {tenant: operatorsRight, final: true},
-	settings.Alias:        {domain: aliasesRight, tenant: aliasesRight, check: (*Console).checkAlias},
-	settings.Servers:      {domain: serversRight, tenant: serversRight, check: (*Console).checkServers},
-	routing.TLS:           {domain: serversRight, tenant: serversRight, check: (*Console).checkTLS},
-	routing.Domain:        {tenant: domainsRight, check: (*Console).checkRouted},
+	settings.Alias:        {domain: aliasesRight, tenant: aliasesRight, check: (*changeGate).checkAlias},
+	settings.Servers:      {domain: serversRight, tenant: serversRight, check: (*changeGate).checkServers},
+	routing.TLS:           {domain: serversRight, tenant: serversRight, check: (*changeGate).checkTLS},
+	routing.Domain:        {tenant: domainsRight, check: (*changeGate).checkRouted},
 	settings.Admin:        {tenant: peopleRight},
 	settings.Helpdesk:     {tenant: peopleRight},
-	factor.Setting:        {tenant: peopleRight, check: (*Console).checkSecondFactor},
+	factor.Setting:        {tenant: peopleRight, check: (*changeGate).checkSecondFactor},
 	factor.Kind:           {final: true}, // see saveAuthenticator
-	settings.Tenant:       {tenant: operatorsRight, check: (*Console).checkTenant, final: true},
-	settings.Domain:       {tenant: domainsRight, check: (*Console).checkDomain, final: true},
-	settings.Key:          {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight, check: (*Console).checkKey},
-	settings.Spool:        {tenant: operatorsRight, check: (*Console).checkKey},
+	settings.Tenant:       {tenant: operatorsRight, check: (*changeGate).checkTenant, final: true},
+	settings.Domain:       {tenant: domainsRight, check: (*changeGate).checkDomain, final: true},
+	settings.Key:          {mailbox: settingsRight, domain: settingsRight, tenant: settingsRight, check: (*changeGate).checkKey},
+	settings.Spool:        {tenant: operatorsRight, check: (*changeGate).checkKey},
 	settings.Token:        {tenant: peopleRight, final: true},
-	settings.Client:       {tenant: outgoingRight, check: (*Console).checkClient, final: true},
+	settings.Client:       {tenant: outgoingRight, check: (*changeGate).checkClient, final: true},
 	settings.DKIM:         {domain: outgoingRight, tenant: outgoingRight, final: true},
-	settings.Mailboxes:    {tenant: mailboxesRight, check: (*Console).checkMailboxes, final: true, access: true},
+	settings.Mailboxes:    {tenant: mailboxesRight, check: (*changeGate).checkMailboxes, final: true, access: true},
 	settings.Recipients:   {tenant: mailboxesRight},
 	settings.LDAP:         {tenant: operatorsRight, final: true},
 	settings.Ask:          {mailbox: everybodysRight, final: true},
-	settings.Release:      {mailbox: everybodysRight, final: true, check: (*Console).checkRelease},
-	settings.Delete:       {mailbox: everybodysRight, final: true, check: (*Console).checkDelete},
+	settings.Release:      {mailbox: everybodysRight, final: true, check: (*changeGate).checkRelease},
+	settings.Delete:       {mailbox: everybodysRight, final: true, check: (*changeGate).checkDelete},
 	settings.Read:         accessGuard,
 	settings.Search:       accessGuard,
 	settings.Download:     accessGuard,
@@ -80,15 +100,15 @@ var guards = map[string]guard{
 	settings.SignIn:       accessGuard,
 	tenure.PassedOn:       accessGuard,
 	lesson.Change:         {tenant: listsRight, final: true, access: true},
-	settings.Resume:       {tenant: everybodysRight, check: (*Console).checkResume, final: true, access: true},
+	settings.Resume:       {tenant: everybodysRight, check: (*changeGate).checkResume, final: true, access: true},
 
 	backend.ProtectionKind: {tenant: operatorsRight},
 	backend.ForwardingKind: {tenant: operatorsRight},
-	backend.SummaryKind:    {tenant: everybodysRight, check: (*Console).checkSummary},
+	backend.SummaryKind:    {tenant: everybodysRight, check: (*changeGate).checkSummary},
 	backend.ChecklistKind:  {tenant: operatorsRight},
 	backend.LLMKind:        {tenant: settingsRight},
 	backend.RejectionKind:  {tenant: operatorsRight, final: true, access: true},
-	backend.AppealKind:     {domain: everybodysRight, check: (*Console).checkAppeal},
+	backend.AppealKind:     {domain: everybodysRight, check: (*changeGate).checkAppeal},
 }
 
 // An attempt is one change that somebody wants to save.
@@ -110,11 +130,13 @@ func (a *attempt) findWith(kind string) (value string, ok bool) {
 }
 
 // save stores changes with the visitor as their author, if he may make all of them.
-func (c *Console) save(q *call, changes []settings.Change) error { return c.saveEdit(q, changes, nil) }
+func (c *changeGate) save(q *call, changes []settings.Change) error {
+	return c.saveEdit(q, changes, nil)
+}
 
 // saveEdit is save. With a list, the only change is one of the kind Mailboxes, or PassedOn for answers, and the
 // list's plan is stored in its place.
-func (c *Console) saveEdit(q *call, changes []settings.Change, list *listEdit) error {
+func (c *changeGate) saveEdit(q *call, changes []settings.Change, list *listEdit) error {
 	if len(changes) == 0 {
 		return nil
 	}
@@ -126,51 +148,51 @@ func (c *Console) saveEdit(q *call, changes []settings.Change, list *listEdit) e
 }
 
 // savePermitted is saveEdit after the check of rights.
-func (c *Console) savePermitted(q *call, changes []settings.Change, list *listEdit) (err error) {
+func (c *changeGate) savePermitted(q *call, changes []settings.Change, list *listEdit) (err error) {
 	var saved []audit.Change
 	if ctx := audit.Collect(settings.WithOperator(q.Context(), q.who.all), &saved); list != nil {
 		err = c.lists.PutMailboxes(ctx, q.who.name, list.plan)
 	} else {
-		err = c.Book.Put(ctx, q.who.name, changes...)
+		err = c.conf.Book.Put(ctx, q.who.name, changes...)
 	}
 	if wrong, ok := errors.AsType[*settings.Invalid](err); ok {
-		return badInput(fieldOf(changes[wrong.Change]), tracking.Sentence(wrong.Reason))
+		return badInput(c.fieldOf(changes[wrong.Change]), tracking.Sentence(wrong.Reason))
 	}
 	if taken, ok := errors.AsType[*settings.Conflict](err); ok {
-		return conflict(fieldOf(changes[taken.Change]), taken.Reason+".")
+		return conflict(c.fieldOf(changes[taken.Change]), taken.Reason+".")
 	}
 	switch {
 	case errors.Is(err, settings.ErrNotSaved):
 		return errNotSaved
 	case err != nil:
-		c.Log.Error("console request failed", "class", classOf(err))
+		c.conf.Log.Error("console request failed", "class", classOf(err))
 		return errOursNotSaved
 	}
-	c.resolver.Refresh()
+	c.setup.resolver.Refresh()
 	if list != nil {
 		saved = list.plan.ListChanges()
 	}
-	c.logChanges(q, saved)
+	c.log.logChanges(q, saved)
 	return nil
 }
 
 // permitAll returns changes as they are saved, if the visitor may make all of them.
-func (c *Console) permitAll(q *call, changes []settings.Change, list *listEdit) ([]settings.Change, error) {
-	c, changes = c.withMemo(), slices.Clone(changes)
+func (c *changeGate) permitAll(q *call, changes []settings.Change, list *listEdit) ([]settings.Change, error) {
+	c, changes = c.judgedBy(c.rights.withMemo()), slices.Clone(changes)
 	for i := range changes {
-		changes[i].Owner = c.ownerFor(changes[i].Kind, changes[i].Owner)
+		changes[i].Owner = c.rights.ownerFor(changes[i].Kind, changes[i].Owner)
 	}
 	if err := c.permitProvision(q, changes); err != nil {
-		c.logRefusal(q, changes[slices.IndexFunc(changes, provisions)], err)
+		c.log.logRefusal(q, changes[slices.IndexFunc(changes, provisions)], err)
 		return nil, err
 	}
-	planned := c.withPlan(changes)
+	planned := c.judgedBy(c.rights.withPlan(changes))
 	for _, change := range changes {
 		if provisions(change) {
 			continue
 		}
 		if err := planned.permit(&attempt{change, q.Context(), q.who, changes, list}); err != nil {
-			c.logRefusal(q, change, err)
+			c.log.logRefusal(q, change, err)
 			return nil, err
 		}
 	}
@@ -178,11 +200,11 @@ func (c *Console) permitAll(q *call, changes []settings.Change, list *listEdit) 
 }
 
 // permit returns nil if somebody may make a change, and otherwise what to tell him.
-func (c *Console) permit(a *attempt) error {
+func (c *changeGate) permit(a *attempt) error {
 	switch {
-	case c.over(a.who, a.Owner) == nobody:
+	case c.rights.over(a.who, a.Owner) == nobody:
 		return errNotFound
-	case !c.maySet(a.who, a.Owner, guardedAs(a.Change)):
+	case !c.rights.maySet(a.who, a.Owner, guardedAs(a.Change)):
 		return errForbidden
 	case guards[a.Kind].check == nil:
 		return nil
@@ -198,6 +220,12 @@ func guardedAs(change settings.Change) string {
 	return change.Kind
 }
 
+// isGuarded reports whether there are rights for a kind of change. All others are refused.
+func isGuarded(kind string) bool {
+	_, is := guards[kind]
+	return is
+}
+
 // isFinal reports whether changes of a kind cannot be undone. The console never gets a secret's earlier value.
 func isFinal(kind string) bool { return guards[kind].final || settings.IsSecret(kind) }
 
@@ -206,7 +234,7 @@ func isAccess(kind string) bool { return guards[kind].access }
 
 // saveAuthenticator stores the second factor of a mailbox; "" removes it. The caller has checked the visitor's rights:
 // permit cannot, as staff may be at foreign domains, and a session that enrols may have no role yet.
-func (c *Console) saveAuthenticator(q *call, mailbox, text string) error {
+func (c *changeGate) saveAuthenticator(q *call, mailbox, text string) error {
 	return c.savePermitted(q, []settings.Change{{Owner: mailbox, Kind: factor.Kind, Value: text}}, nil)
 }
 
@@ -228,7 +256,7 @@ func (l listChange) String() string {
 }
 
 // applyPlan saves a plan, and returns what it has changed.
-func (c *Console) applyPlan(q *call, plan *mailboxes.Plan, force bool) (*listChange, error) {
+func (c *changeGate) applyPlan(q *call, plan *mailboxes.Plan, force bool) (*listChange, error) {
 	change := settings.Change{Owner: policy.TenantOwner + plan.Tenant, Kind: settings.Mailboxes}
 	plan.Roles = c.site.Roles()
 	if err := c.saveEdit(q, []settings.Change{change}, &listEdit{plan, force}); err != nil {

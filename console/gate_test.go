@@ -114,7 +114,7 @@ func (c trial) isEntry() bool { return c.kind == settings.Allow || c.kind == set
 
 // setting returns the key of a trial's setting in JSON, its value there, and the fields of its form.
 func (c trial) setting() (key string, value any, fields []string) {
-	key = settable[slices.IndexFunc(settable, func(s setting) bool { return s.kind == c.kind })].name
+	key = fieldOf(settings.Change{Kind: c.kind})
 	switch c.kind {
 	case settings.Threshold:
 		return key, map[string]json.Number{c.name: json.Number(c.value)}, []string{c.name, c.value}
@@ -146,14 +146,14 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		case c.kind == backend.ProtectionKind:
 			return v.send("POST", protectionPath, `{"on":true}`)
 		case c.kind == backend.ForwardingKind:
-			return v.send("POST", forwardingPath, `{"on":true}`)
+			return v.send("POST", "/forwarding", `{"on":true}`)
 		case c.kind == backend.AppealKind:
 			return v.send("POST", "/mail/"+c.value+"/appeal", "")
 		case c.kind == backend.SummaryKind:
 			return v.send("POST", "/summary/"+c.owner, `{"on":true}`)
 		case c.kind == backend.ChecklistKind:
 			return v.send("POST", checklistPath, `{"do":"skip","step":"`+c.name+`"}`)
-		case guards[c.kind].final:
+		case isFinal(c.kind):
 			return v.send("POST", "/quarantine/"+c.name+"/"+c.kind, `{"rcpt":"`+c.owner+`"}`)
 		}
 		if ruleset.IsKind(c.kind) || c.kind == routing.Domain {
@@ -174,7 +174,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		case c.kind == backend.ProtectionKind:
 			return v.press(protectionPath, "on", "true")
 		case c.kind == backend.ForwardingKind:
-			return v.press(forwardingPath, "on", "true", "id", annsMail)
+			return v.press("/forwarding", "on", "true", "id", annsMail)
 		case c.kind == backend.AppealKind:
 			return v.press("/mail/" + c.value + "/appeal")
 		case c.kind == backend.SummaryKind:
@@ -183,7 +183,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.press(checklistPath, "do", "skip", "step", c.name)
 		case c.kind == banlist.Setting:
 			return v.press("/lists/"+c.owner, "banned", "words", "add", "gift cards")
-		case guards[c.kind].final:
+		case isFinal(c.kind):
 			return v.press("/quarantine/"+c.name+"/"+c.kind, "rcpt", c.owner)
 		}
 		key, _, fields := c.setting()
@@ -193,7 +193,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		switch {
 		case c.kind == settings.Block && c.owner == ann:
 			return v.press("/quarantine", "id", springFair+" "+ann, "do", "block")
-		case guards[c.kind].final:
+		case isFinal(c.kind):
 			return v.press("/quarantine", "id", c.name+" "+c.owner, "do", c.kind)
 		}
 		return nil
@@ -262,8 +262,9 @@ func (w *world) begin() {
 }
 
 func TestEveryChangeByEveryRoleAndWay(t *testing.T) {
+	provisioned := []string{settings.Tenant, settings.Domain, settings.Key, settings.Spool, settings.Token, settings.Client, settings.DKIM} // they have tests of their own
 	for _, kind := range settings.Kinds() {
-		if g, ok := guards[kind]; !ok || !g.access && !settings.IsSecret(kind) && !provisions(settings.Change{Kind: kind}) && !isProvided(settings.Change{Kind: kind}) && !slices.ContainsFunc(trials, func(c trial) bool { return c.kind == kind }) {
+		if !isGuarded(kind) || !isAccess(kind) && !settings.IsSecret(kind) && !slices.Contains(provisioned, kind) && !slices.ContainsFunc(trials, func(c trial) bool { return c.kind == kind }) {
 			t.Errorf("the kind %s needs a row in guards, and one in trials", kind)
 		}
 	}
@@ -282,7 +283,7 @@ func TestEveryChangeByEveryRoleAndWay(t *testing.T) {
 					switch {
 					case way == "digest link": // whoever has it is Ann, and no more
 						want = strings.ContainsRune(may, 'u')
-					case way == "Undo" && guards[c.kind].final:
+					case way == "Undo" && isFinal(c.kind):
 						want = false
 					}
 					w.begin()
@@ -307,7 +308,7 @@ func TestEveryWaySaysNotSaved(t *testing.T) {
 		w.book.fails = fault
 		for _, c := range trials {
 			for way, try := range ways {
-				if !strings.Contains(c.may, "o") || way == "Undo" && guards[c.kind].final {
+				if !strings.Contains(c.may, "o") || way == "Undo" && isFinal(c.kind) {
 					continue
 				}
 				w.begin()
@@ -326,7 +327,7 @@ func TestEveryWaySaysNotSaved(t *testing.T) {
 func TestGateRefuses(t *testing.T) {
 	w, _, _ := newGateWorld(t)
 	save := func(address string, changes ...settings.Change) error {
-		return w.save(&call{Request: httptest.NewRequest("POST", "/", nil), who: w.personAt(address)}, changes)
+		return w.core.gate.save(&call{Request: httptest.NewRequest("POST", "/", nil), who: w.core.rights.personAt(address)}, changes)
 	}
 	entry := func(owner string) settings.Change {
 		return settings.Change{Owner: owner, Kind: settings.Allow, Name: "a.test", Value: "yes"}
@@ -405,8 +406,9 @@ func TestHeldMailBehindAnAlias(t *testing.T) {
 // A new handler cannot forget the rights: there is no other way to the book, or to held mail.
 func TestOnlyOneWay(t *testing.T) {
 	files, _ := filepath.Glob("*.go")
+	below, _ := filepath.Glob("internal/*/*.go")
 	found := map[string][]string{}
-	for _, name := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {
+	for _, name := range slices.DeleteFunc(append(files, below...), func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -425,8 +427,11 @@ func TestOnlyOneWay(t *testing.T) {
 			t.Errorf("%s is used in %v", name, found[name])
 		}
 	}
-	// Only hasVault looks at it elsewhere.
-	if in := slices.DeleteFunc(found["Desk"], func(f string) bool { return f == "heldmail.go" }); !slices.Equal(in, []string{"setup.go", "setup.go"}) {
+	// The Desk is handed to held mail, and hasVault looks whether it has a vault.
+	if in := found["Desk"]; !slices.Equal(in, []string{"heldmail_pages.go", "setup.go", "setup.go"}) {
 		t.Errorf("Desk is used in %v", in)
+	}
+	if in := slices.Compact(found["desk"]); !slices.Equal(in, []string{"heldmail.go"}) {
+		t.Errorf("desk is used in %v", in)
 	}
 }

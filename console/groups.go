@@ -10,7 +10,7 @@ import (
 )
 
 // ownerOrGroup is Console.owner for lists and settings, which a group can have too.
-func (c *Console) ownerOrGroup(p *person, text string) (string, error) {
+func (c *rights) ownerOrGroup(p *person, text string) (string, error) {
 	if !group.IsOwner(text) {
 		return c.owner(p, text)
 	}
@@ -34,9 +34,9 @@ func withGroupPaths(next http.Handler) http.Handler {
 }
 
 // choicesWithGroups is choices with the first groups of the tenant whose lists or settings a page shows.
-func (c *Console) choicesWithGroups(p *person, here string) []choice {
+func (c *rights) choicesWithGroups(p *person, here string) []choice {
 	all := c.choices(p, here)
-	tenant, _ := c.tenantOf(here)
+	tenant, _ := c.setup.tenantOf(here)
 	all = slices.DeleteFunc(all, func(o choice) bool { return group.IsOwner(o.Owner) })
 	for i, name := range c.site.GroupNames(tenant) {
 		if owner := group.Owner(tenant, name); (i < maxChoices || owner == here) && c.over(p, owner) != nobody {

@@ -19,7 +19,7 @@ import (
 const maxServers = 20
 
 // checkDigest keeps a digest in its tenant, because the links in it act for the mailbox.
-func (c *Console) checkDigest(a *attempt) error {
+func (c *changeGate) checkDigest(a *attempt) error {
 	var d settings.Digests
 	if a.Value == "" {
 		return nil
@@ -30,9 +30,9 @@ func (c *Console) checkDigest(a *attempt) error {
 	if d.To == "" {
 		return nil
 	}
-	theirs, _ := c.tenantOf(a.Owner)
-	to, err := c.mailbox(d.To)
-	if tenant, ours := c.tenantOf(to); err != nil || !ours || tenant != theirs {
+	theirs, _ := c.setup.tenantOf(a.Owner)
+	to, err := c.rights.mailbox(d.To)
+	if tenant, ours := c.setup.tenantOf(to); err != nil || !ours || tenant != theirs {
 		return badInput("digest.to", "Digests are sent only to mailboxes here, as their links release mail.")
 	}
 	return nil
@@ -40,33 +40,33 @@ func (c *Console) checkDigest(a *attempt) error {
 
 // checkAlias allows aliases only in the owner's own domains. And since whoever gets the mail of an
 // address has its roles, only somebody who could give these roles away may change where it leads.
-func (c *Console) checkAlias(a *attempt) error {
+func (c *changeGate) checkAlias(a *attempt) error {
 	field := "aliases." + a.Name
 	alias, err := mailaddr.Normal(a.Name)
-	if err != nil || a.Value != "" && !slices.Contains(c.levels(alias), a.Owner) {
+	if err != nil || a.Value != "" && !slices.Contains(c.setup.levels(alias), a.Owner) {
 		return badInput(field, "This address is not in the domains of these settings.")
 	}
 	to, _ := mailaddr.Normal(a.Value)
-	if a.Value != "" && to != "" && c.aliasesOf(a.Owner)[alias] == to {
+	if a.Value != "" && to != "" && c.rights.aliasesOf(a.Owner)[alias] == to {
 		return nil // the form sends all aliases again
 	}
-	moved := c.holderOfAll(c.withoutForeign(append([]string{alias}, c.resolver.AliasesThrough(alias)...), alias))
+	moved := c.rights.holderOfAll(c.rights.withoutForeign(append([]string{alias}, c.setup.resolver.AliasesThrough(alias)...), alias))
 	switch {
 	case !a.who.covers(moved):
 		return lackOfRights(field, "This address has more rights than you. Only an operator can change where its mail goes.")
-	case moved.highest() != nobody && !c.may(a.who, a.Owner, peopleRight):
+	case moved.highest() != nobody && !c.rights.may(a.who, a.Owner, peopleRight):
 		return lackOfRights(field, "This address belongs to an admin or the helpdesk. Only those who may appoint them can change where its mail goes.")
 	}
 	return nil
 }
 
 // checkServers tests the servers that are not yet in use.
-func (c *Console) checkServers(a *attempt) error {
-	return c.tryServers(c.withPlannedTLS(a), a.who, a.Owner, strings.Fields(a.Value), c.inForce(a.Owner).Servers)
+func (c *changeGate) checkServers(a *attempt) error {
+	return c.tryServers(c.withPlannedTLS(a), a.who, a.Owner, strings.Fields(a.Value), c.setup.inForce(a.Owner).Servers)
 }
 
 // tryServers tests all servers except the known ones. Private addresses are for operators.
-func (c *Console) tryServers(ctx context.Context, p *person, owner string, servers, known []string) error {
+func (c *changeGate) tryServers(ctx context.Context, p *person, owner string, servers, known []string) error {
 	if len(servers) > maxServers {
 		return badInput("servers", fmt.Sprintf("At most %d servers.", maxServers))
 	}
@@ -74,7 +74,7 @@ func (c *Console) tryServers(ctx context.Context, p *person, owner string, serve
 		if slices.Contains(known, s) {
 			continue
 		}
-		if err := c.testServer(ctx, owner, s, p.all); err != nil {
+		if err := c.setup.testServer(ctx, owner, s, p.all); err != nil {
 			return badInput("servers", s+": "+plain(err.Error()))
 		}
 	}
@@ -82,73 +82,73 @@ func (c *Console) tryServers(ctx context.Context, p *person, owner string, serve
 }
 
 // withPlannedTLS returns the context in which an attempt's servers are tested.
-func (c *Console) withPlannedTLS(a *attempt) context.Context {
+func (c *changeGate) withPlannedTLS(a *attempt) context.Context {
 	mode, ok := a.findWith(routing.TLS)
 	if !ok {
-		mode = c.findTLS(a.Owner)
+		mode = c.setup.findTLS(a.Owner)
 	}
 	return routing.WithTLS(a.ctx, mode)
 }
 
 // checkTLS tests the servers that stay in use with a new mode, as a wrong one would stop all their mail. checkServers
 // tests the others.
-func (c *Console) checkTLS(a *attempt) error {
-	if _, known := routing.Modes[a.Value]; !known || a.Value == c.findTLS(a.Owner) {
+func (c *changeGate) checkTLS(a *attempt) error {
+	if _, known := routing.Modes[a.Value]; !known || a.Value == c.setup.findTLS(a.Owner) {
 		return nil // the Book refuses an unknown word
 	}
-	servers := c.inForce(a.Owner).Servers
+	servers := c.setup.inForce(a.Owner).Servers
 	if next, ok := a.findWith(settings.Servers); ok && next != "" {
 		servers = slices.DeleteFunc(strings.Fields(next), func(s string) bool { return !slices.Contains(servers, s) })
-	} else if name, is := strings.CutPrefix(a.Owner, policy.TenantOwner); is && len(servers) == 0 && len(c.tenant(name).Domains) > 0 {
-		servers = c.inForce(c.tenant(name).Domains[0]).Servers
+	} else if name, is := strings.CutPrefix(a.Owner, policy.TenantOwner); is && len(servers) == 0 && len(c.setup.tenant(name).Domains) > 0 {
+		servers = c.setup.inForce(c.setup.tenant(name).Domains[0]).Servers
 	}
 	return c.tryServers(c.withPlannedTLS(a), a.who, a.Owner, servers, nil)
 }
 
 // checkRelease lets those take a release back who may delete the message.
-func (c *Console) checkRelease(a *attempt) error {
+func (c *changeGate) checkRelease(a *attempt) error {
 	switch {
 	case a.Value == "":
 		return c.checkDelete(a)
-	case !c.may(a.who, a.Owner, releaseRight):
+	case !c.rights.may(a.who, a.Owner, releaseRight):
 		return errForbidden
 	}
 	return nil
 }
 
 // checkDelete lets the helpdesk delete a message only by blocking its sender.
-func (c *Console) checkDelete(a *attempt) error {
+func (c *changeGate) checkDelete(a *attempt) error {
 	blocks := func(b settings.Change) bool { return b.Owner == a.Owner && b.Kind == settings.Block && b.Value != "" }
-	if !c.mayDelete(a.who, a.Owner) && !slices.ContainsFunc(a.with, blocks) {
+	if !c.rights.mayDelete(a.who, a.Owner) && !slices.ContainsFunc(a.with, blocks) {
 		return errForbidden
 	}
 	return nil
 }
 
 // checkResume lets only admins end a suspension: the suspended user may be the thief.
-func (c *Console) checkResume(a *attempt) error {
-	if !c.mayResume(a.who, a.Owner) {
+func (c *changeGate) checkResume(a *attempt) error {
+	if !c.rights.mayResume(a.who, a.Owner) {
 		return errNotFound
 	}
 	return nil
 }
 
-func (c *Console) checkSummary(a *attempt) error {
-	if c.over(a.who, a.Owner) < admin {
+func (c *changeGate) checkSummary(a *attempt) error {
+	if c.rights.over(a.who, a.Owner) < admin {
 		return errForbidden
 	}
 	return nil
 }
 
-func (c *Console) checkAppeal(a *attempt) error {
-	if c.over(a.who, a.Owner) < helpdesk {
+func (c *changeGate) checkAppeal(a *attempt) error {
+	if c.rights.over(a.who, a.Owner) < helpdesk {
 		return errForbidden
 	}
 	return nil
 }
 
 // checkSecondFactor guards the setting. Nobody may lock himself out by it.
-func (c *Console) checkSecondFactor(a *attempt) error {
+func (c *changeGate) checkSecondFactor(a *attempt) error {
 	switch session := a.who.session; {
 	case a.Owner == policy.Everybody && !a.who.all:
 		return lackOfRights(factor.Setting, "This also holds for operators, so only they can change it.")
@@ -165,12 +165,12 @@ func (c *Console) checkSecondFactor(a *attempt) error {
 
 // checkMailboxes returns nil if somebody may carry out a plan. Whoever gets the mail of a mailbox has the roles
 // of all its addresses, so moving an address that has a role is like giving that role.
-func (c *Console) checkMailboxes(a *attempt) error {
+func (c *changeGate) checkMailboxes(a *attempt) error {
 	if a.list == nil {
 		return errForbidden
 	}
 	p, owner, plan := a.who, a.Owner, a.list.plan
-	appoints, reserved := c.may(p, owner, peopleRight), c.ReservedIn(plan.Tenant)
+	appoints, reserved := c.rights.may(p, owner, peopleRight), c.rights.ReservedIn(plan.Tenant)
 	refuse := func(address string) error {
 		return &failure{Status: http.StatusForbidden, Field: address, Text: "This would change who is admin or helpdesk, which you may not do."}
 	}
@@ -183,7 +183,7 @@ func (c *Console) checkMailboxes(a *attempt) error {
 		case moves && e.After.Of != "" && reserved(e.Address):
 			return lackOfRights(e.Address, "This address has rights beyond these domains, so it can only be a mailbox of its own.")
 		case appoints:
-		case e.Before.Role != e.After.Role, moves && c.holderAt(e.Address).tenants[plan.Tenant] != nobody:
+		case e.Before.Role != e.After.Role, moves && c.rights.holderAt(e.Address).tenants[plan.Tenant] != nobody:
 			return refuse(e.Address)
 		}
 	}

@@ -33,7 +33,7 @@ type heldPage struct {
 }
 
 // queryOf returns the query of a request for a list, and the only mailbox that it is about, if any.
-func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox string, err error) {
+func (c *mailPages) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox string, err error) {
 	fields := q.URL.Query()
 	query = quarantine.Query{
 		Text: mailquery.TrimQuestion(fields.Get("q")), Rcpt: strings.TrimSpace(fields.Get("rcpt")), From: fields.Get("from"),
@@ -42,7 +42,7 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 	if len(query.Text)+len(query.From)+len(query.Rcpt)+len(query.Mail) > maxSearch {
 		return query, "", errLongSearch
 	}
-	scores, text, err := readSearch(url.Values{"q": {query.Text}, "min_score": fields["min_score"], "max_score": fields["max_score"]}, c.Now())
+	scores, text, err := readSearch(url.Values{"q": {query.Text}, "min_score": fields["min_score"], "max_score": fields["max_score"]}, c.setup.Now())
 	if err != nil {
 		return query, "", err
 	}
@@ -52,7 +52,7 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 	if query.Limit, err = limitOf(fields); err != nil {
 		return query, "", err
 	}
-	if query.Since, query.Until, err = c.periodOf(q.who, fields.Get("since"), fields.Get("until")); err != nil {
+	if query.Since, query.Until, err = c.held.periodOf(q.who, fields.Get("since"), fields.Get("until")); err != nil {
 		return query, "", err
 	}
 	holder := fields.Get("holder")
@@ -61,12 +61,12 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 		if query.Rcpt, err = mailaddr.Normal(query.Rcpt); err != nil {
 			return query, "", badInput("rcpt", "Name one mailbox.")
 		}
-		if !c.heldFor(q.who).administers(query.Rcpt) {
+		if !c.held.heldFor(q.who).administers(query.Rcpt) {
 			return query, "", errNotFound
 		}
 		return query, query.Rcpt, nil
 	}
-	switch owner, unseen := c.owner(q.who, query.Rcpt); {
+	switch owner, unseen := c.rights.owner(q.who, query.Rcpt); {
 	case query.Rcpt == "" && (s == copyShelf || q.who.highest() == user):
 		mailbox = q.who.mailbox
 	case query.Rcpt == "":
@@ -87,8 +87,8 @@ func (c *Console) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox st
 }
 
 // listHeld lists held mail, copies or waiting mail.
-func (c *Console) listHeld(q *call) (any, error) {
-	s, err := c.shelfOf(q)
+func (c *mailPages) listHeld(q *call) (any, error) {
+	s, err := c.held.shelfOf(q)
 	if err != nil {
 		return nil, err
 	}
@@ -113,12 +113,12 @@ func (c *Console) listHeld(q *call) (any, error) {
 	return page, nil
 }
 
-func (c *Console) findHeld(q *call, s *shelf, mailbox string, query quarantine.Query) (*heldPage, error) {
+func (c *mailPages) findHeld(q *call, s *shelf, mailbox string, query quarantine.Query) (*heldPage, error) {
 	page := &heldPage{Held: []quarantine.Held{}, Shelf: s, Mailbox: mailbox}
 	if s == copyShelf && mailbox == "" {
 		return page, nil // it asks for one
 	}
-	found, err := c.heldFor(q.who).search(q, mailbox, query)
+	found, err := c.held.heldFor(q.who).search(q, mailbox, query)
 	if errors.Is(err, quarantine.ErrAfter) {
 		return nil, errNext
 	}
@@ -152,20 +152,20 @@ type heldMessage struct {
 	decided
 }
 
-func (c *Console) showHeld(q *call) (any, error) {
-	s, held, err := c.namedMessage(q, settings.Read)
+func (c *mailPages) showHeld(q *call) (any, error) {
+	s, held, err := c.held.namedMessage(q, settings.Read)
 	if err != nil {
 		return nil, err
 	}
 	m := &heldMessage{Held: held, Shelf: s}
-	if m.Text, m.Attachments, err = c.heldFor(q.who).read(q, held); err != nil {
+	if m.Text, m.Attachments, err = c.held.heldFor(q.who).read(q, held); err != nil {
 		return nil, err
 	}
 	if !wantsTable(q) {
 		return m, nil
 	}
-	if m.Outline, err = c.heldFor(q.who).readOutline(q, held); err != nil {
-		m.Unopened = c.failureOf(err)
+	if m.Outline, err = c.held.heldFor(q.who).readOutline(q, held); err != nil {
+		m.Unopened = c.log.failureOf(err)
 	}
 	if s == heldShelf {
 		row := c.rowOfHeld(held)
@@ -197,17 +197,17 @@ type treatment struct {
 }
 
 // treatHeld releases a held message, asks staff to release it, or deletes it.
-func (c *Console) treatHeld(q *call) (any, error) {
+func (c *mailPages) treatHeld(q *call) (any, error) {
 	in := treatment{q.form("rcpt"), q.form("allow") != "", q.form("block") != ""}
 	if err := q.input(&in); err != nil {
 		return nil, err
 	}
-	rcpt, err := c.forWhom(q, in.Rcpt)
+	rcpt, err := c.held.forWhom(q, in.Rcpt)
 	if err != nil {
 		return nil, err
 	}
 	act := q.PathValue("act")
-	held, answer, err := c.treat(q, rcpt, q.PathValue("id"), act, quarantine.Options{Allow: in.Allow, Block: in.Block})
+	held, answer, err := c.held.treat(q, rcpt, q.PathValue("id"), act, quarantine.Options{Allow: in.Allow, Block: in.Block})
 	if err != nil {
 		return nil, err
 	}

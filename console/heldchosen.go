@@ -64,7 +64,7 @@ func readSelection(q *call) (in selection, err error) {
 }
 
 // treatChosen carries out one decision for all messages of a selection.
-func (c *Console) treatChosen(q *call) (any, error) {
+func (c *mailPages) treatChosen(q *call) (any, error) {
 	if wantsTable(q) {
 		return c.actInTable(q)
 	}
@@ -86,14 +86,14 @@ func (c *Console) treatChosen(q *call) (any, error) {
 }
 
 // treatSelection returns a result for each message, and the fault of ours that has stopped it, if any.
-func (c *Console) treatSelection(q *call, in selection) (results []treated, down error) {
+func (c *mailPages) treatSelection(q *call, in selection) (results []treated, down error) {
 	for _, one := range in.Messages {
 		t, err := treated{selected: selected{plain(one.ID), plain(one.Rcpt)}}, down
 		if down == nil {
 			t.held, t.Answer, err = c.treatSelected(q, one, in.Do)
 		}
 		if err != nil {
-			t.failed = c.failureOf(err)
+			t.failed = c.log.failureOf(err)
 			if t.Error = t.failed.Text; t.failed.Status == http.StatusServiceUnavailable {
 				down = t.failed // each of the others would wait as long, for the same answer
 			}
@@ -103,8 +103,8 @@ func (c *Console) treatSelection(q *call, in selection) (results []treated, down
 	return results, down
 }
 
-func (c *Console) treatSelected(q *call, one selected, do string) (held quarantine.Held, _ *quarantine.Answer, err error) {
-	mailbox, err := c.forWhom(q, one.Rcpt)
+func (c *mailPages) treatSelected(q *call, one selected, do string) (held quarantine.Held, _ *quarantine.Answer, err error) {
+	mailbox, err := c.held.forWhom(q, one.Rcpt)
 	if err == nil && do == "spam" {
 		err = c.reportHeld(q, mailbox, one.ID)
 	}
@@ -112,7 +112,7 @@ func (c *Console) treatSelected(q *call, one selected, do string) (held quaranti
 		return held, nil, err
 	}
 	how := heldActs[do]
-	held, answer, err := c.treat(q, mailbox, one.ID, how.act, how.Options)
+	held, answer, err := c.held.treat(q, mailbox, one.ID, how.act, how.Options)
 	switch {
 	case err != nil:
 		return held, nil, err
@@ -123,21 +123,21 @@ func (c *Console) treatSelected(q *call, one selected, do string) (held quaranti
 }
 
 // reportHeld reports a held message as spam, if the visitor may also delete it.
-func (c *Console) reportHeld(q *call, mailbox, id string) error {
-	if !c.takesReports() {
+func (c *mailPages) reportHeld(q *call, mailbox, id string) error {
+	if !c.setup.takesReports() {
 		return errNoReports
 	}
-	held, err := c.heldFor(q.who).get(q.Context(), mailbox, id)
+	held, err := c.held.heldFor(q.who).get(q.Context(), mailbox, id)
 	if err != nil {
-		return c.notSaved(err)
+		return c.held.notSaved(err)
 	}
 	switch {
-	case !q.who.all && !c.mayDelete(q.who, held.Rcpt):
+	case !q.who.all && !c.rights.mayDelete(q.who, held.Rcpt):
 		return errForbidden
 	case held.Mail == "":
 		return errTooOld
 	}
-	_, err = c.reportMail(q, reporting{}, "spam", c.rowOfHeld(held).outcome)
+	_, err = c.reports.reportMail(q, reporting{}, "spam", c.rowOfHeld(held).outcome)
 	return err
 }
 

@@ -24,30 +24,30 @@ import (
 )
 
 // A heldMail is the held mail that one person may see, with the vault's copies and waiting mail.
-// No other file uses Console.Desk.
+// No other file uses the Desk.
 type heldMail struct {
-	c   *Console
+	c   *heldmailPages
 	who *person // nil: he can only open a link
 }
 
 // heldFor returns the held mail that p may see.
-func (c *Console) heldFor(p *person) heldMail { return heldMail{c, p} }
+func (c *heldmailPages) heldFor(p *person) heldMail { return heldMail{c, p} }
 
 // sees reports whether the person may see what is held for a mailbox.
 func (m heldMail) sees(mailbox string) bool {
-	return m.who.seesAll() || m.c.over(m.who, mailbox) != nobody
+	return m.who.seesAll() || m.c.rights.over(m.who, mailbox) != nobody
 }
 
 // administers reports whether the person is an admin for an address, wherever it leads, or an operator.
 func (m heldMail) administers(address string) bool {
-	return m.who.all || m.c.over(m.who, address) >= admin
+	return m.who.all || m.c.rights.over(m.who, address) >= admin
 }
 
 // list returns what a query finds. Mail to an address that has since become an alias is held for
 // the alias's mailbox, which may be in another tenant; so a page can be short without being the last.
 func (m heldMail) list(ctx context.Context, q quarantine.Query) (quarantine.Page, error) {
-	q.Owners, q.Strays = m.c.ownersOf(m.who), q.Strays && m.who.highest() >= admin
-	page, err := m.c.Desk.ListPage(ctx, q)
+	q.Owners, q.Strays = m.c.rights.ownersOf(m.who), q.Strays && m.who.highest() >= admin
+	page, err := m.c.desk().ListPage(ctx, q)
 	page.Held = slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return !m.sees(h.Rcpt) || h.IsStray() && !m.administers(h.Rcpt) })
 	return page, vaultError(err)
 }
@@ -59,7 +59,7 @@ func (m heldMail) get(ctx context.Context, address, id string) (quarantine.Held,
 
 // open returns the messages of a digest. Its link is sealed, and so is all the right that it takes.
 func (m heldMail) open(ctx context.Context, sealed string) (quarantine.Link, error) {
-	link, ok, err := m.c.Desk.Open(ctx, sealed)
+	link, ok, err := m.c.desk().Open(ctx, sealed)
 	if err == nil && !ok {
 		err = errOldLink
 	}
@@ -68,7 +68,7 @@ func (m heldMail) open(ctx context.Context, sealed string) (quarantine.Link, err
 
 // entries returns the entries for a message's sender on the allow and the block list. "": none would work.
 func (m heldMail) entries(h quarantine.Held) (allow, block string) {
-	return m.c.Desk.AllowEntry(h), m.c.Desk.BlockEntry(h)
+	return m.c.desk().AllowEntry(h), m.c.desk().BlockEntry(h)
 }
 
 // decide carries out a decision about a message that get or open has returned.
@@ -81,18 +81,18 @@ func (m heldMail) decide(q *call, h quarantine.Held, act string, o quarantine.Op
 }
 
 func (m heldMail) carryOut(q *call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
-	who := quarantine.Person{Name: m.who.name, Staff: m.who.all || m.c.over(m.who, h.Rcpt) >= helpdesk}
-	answer, changes := m.c.Desk.Propose(who, h, act, o)
-	save := func(changes []settings.Change) error { return m.c.save(q, changes) }
+	who := quarantine.Person{Name: m.who.name, Staff: m.who.all || m.c.rights.over(m.who, h.Rcpt) >= helpdesk}
+	answer, changes := m.c.desk().Propose(who, h, act, o)
+	save := func(changes []settings.Change) error { return m.c.gate.save(q, changes) }
 	if !h.IsStored() || m.who.byLink && o.Block && answer.Entry != "" { // the entry stays until it expires, for Undo
 		return answer, save(changes)
 	}
 	if h.IsStray() { // no mailbox has its records
 		save = func([]settings.Change) error {
-			m.c.logChanges(q, []audit.Change{{Owner: h.Rcpt, Kind: act, Name: h.ID, After: "yes"}})
+			m.c.log.logChanges(q, []audit.Change{{Owner: h.Rcpt, Kind: act, Name: h.ID, After: "yes"}})
 			return nil
 		}
-	} else if _, err := m.c.permitAll(q, changes, nil); err != nil {
+	} else if _, err := m.c.gate.permitAll(q, changes, nil); err != nil {
 		return quarantine.Answer{}, err
 	}
 	if act == settings.Release && answer.State == quarantine.Released && !m.isFiledUnderRcpt(h) { // else the release is its record
@@ -101,26 +101,26 @@ func (m heldMail) carryOut(q *call, h quarantine.Held, act string, o quarantine.
 		}
 	}
 	q.allowTime(deliveryTime)
-	answer, err := m.c.Desk.CarryOut(q.Context(), h, answer, changes, save)
+	answer, err := m.c.desk().CarryOut(q.Context(), h, answer, changes, save)
 	return answer, heldError(err)
 }
 
 // reads reports whether the person may get and search the text of a mailbox's messages. The helpdesk may not.
 func (m heldMail) reads(mailbox string) bool {
-	return m.who.all || m.c.owns(m.who, mailbox) || m.c.over(m.who, mailbox) >= admin
+	return m.who.all || m.c.rights.owns(m.who, mailbox) || m.c.rights.over(m.who, mailbox) >= admin
 }
 
 // getFrom is get for any shelf. Admins also get their tenant's strays, and operators all.
 func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (held quarantine.Held, err error) {
-	switch mailbox := m.c.recordOwner(address); {
-	case m.c.over(m.who, mailbox) == nobody:
+	switch mailbox := m.c.setup.recordOwner(address); {
+	case m.c.rights.over(m.who, mailbox) == nobody:
 		err = errNotFound
 	case s == heldShelf:
-		held, err = m.c.Desk.Get(ctx, mailbox, id)
+		held, err = m.c.desk().Get(ctx, mailbox, id)
 	default:
-		held, err = m.c.Desk.GetStored(ctx, string(s.kind), mailbox, id)
+		held, err = m.c.desk().GetStored(ctx, string(s.kind), mailbox, id)
 	}
-	if err != nil && m.c.hasVault() && m.who.highest() >= admin {
+	if err != nil && m.c.setup.hasVault() && m.who.highest() >= admin {
 		if stray, failed := m.getStray(ctx, s, id); !errors.Is(failed, quarantine.ErrGone) {
 			held, err = stray, failed
 		}
@@ -140,7 +140,7 @@ func (m heldMail) getStray(ctx context.Context, s *shelf, id string) (quarantine
 	if err != nil || !m.administers(address) || standing == tenure.Stray && !m.who.seesAll() {
 		return quarantine.Held{}, quarantine.ErrGone
 	}
-	return m.c.Desk.GetStray(ctx, string(s.kind), address, id)
+	return m.c.desk().GetStray(ctx, string(s.kind), address, id)
 }
 
 // place is tenure.Place for the entry with an id.
@@ -149,11 +149,11 @@ func (m heldMail) place(ctx context.Context, id string) (string, tenure.Standing
 	if err != nil {
 		return "", tenure.Stray, err
 	}
-	mailbox, standing := tenure.Place(m.c.tenures(), e.Card.Mailbox, e.Card.Filing())
+	mailbox, standing := tenure.Place(m.c.setup.tenures(), e.Card.Mailbox, e.Card.Filing())
 	return mailbox, standing, nil
 }
 
-func (m heldMail) access() *vaultaccess.Access { return vaultaccess.Unwrap(m.c.Desk.Vault) }
+func (m heldMail) access() *vaultaccess.Access { return vaultaccess.Unwrap(m.c.desk().Vault) }
 
 // search is list for a query that may have words. Those are looked for in the text only if the query is about
 // one mailbox, whose user then learns of it. Subjects of held mail are no secret from staff.
@@ -162,7 +162,7 @@ func (m heldMail) search(q *call, mailbox string, query quarantine.Query) (quara
 		query.Text = strings.Join(slices.DeleteFunc(strings.Fields(query.Text), func(word string) bool { return mailaddr.Fold(word) == mailaddr.Fold(mailbox) }), " ")
 	}
 	words := strings.TrimSpace(query.Text + " " + query.From)
-	if m.c.hasVault() && mailbox != "" && words != "" && m.c.over(m.who, mailbox) != nobody {
+	if m.c.setup.hasVault() && mailbox != "" && words != "" && m.c.rights.over(m.who, mailbox) != nobody {
 		if query.InText = query.Text != "" && m.reads(mailbox); query.InText || query.Shelf != string(vault.Held) {
 			if err := m.recordSearch(q, mailbox, query, words); err != nil {
 				return quarantine.Page{}, err
@@ -196,7 +196,7 @@ func (m heldMail) readOutline(q *call, h quarantine.Held) (*outline.Outline, err
 	if err := q.takeTurn(); err != nil {
 		return nil, errMaybeHeld
 	}
-	message, err := m.c.Desk.Message(q.Context(), h)
+	message, err := m.c.desk().Message(q.Context(), h)
 	if err != nil {
 		return nil, heldError(err)
 	}
@@ -231,13 +231,13 @@ func (m heldMail) download(q *call, h quarantine.Held) (io.Reader, error) {
 	case !h.IsStored():
 		return nil, errNotFound
 	case !m.mayDownload(h):
-		m.c.logRefusedAccess(q, h.Rcpt, settings.Download)
+		m.c.log.logRefusedAccess(q, h.Rcpt, settings.Download)
 		return nil, errNoReading
 	}
 	if err := m.recordUse(q, h, settings.Download); err != nil {
 		return nil, err
 	}
-	message, err := m.c.Desk.Message(q.Context(), h)
+	message, err := m.c.desk().Message(q.Context(), h)
 	return message, heldError(err)
 }
 
@@ -245,7 +245,7 @@ func (m heldMail) download(q *call, h quarantine.Held) (io.Reader, error) {
 func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restored, error) {
 	what := countMessages(len(r.IDs))
 	switch {
-	case m.c.over(m.who, r.Mailbox) == nobody:
+	case m.c.rights.over(m.who, r.Mailbox) == nobody:
 		return quarantine.Restored{}, errNotFound
 	case len(r.IDs) == 0 && !m.reads(r.Mailbox):
 		return quarantine.Restored{}, errForbidden
@@ -260,7 +260,7 @@ func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restore
 	if err := m.recordForOthers(q, r.Mailbox, chosen, settings.Restore, what); err != nil {
 		return quarantine.Restored{}, err
 	}
-	done, err := m.c.Desk.Restore(q.Context(), r)
+	done, err := m.c.desk().Restore(q.Context(), r)
 	if deferred, is := errors.AsType[*quarantine.DeferredError](err); is {
 		return done, &failure{Status: http.StatusServiceUnavailable, Text: "The mail server does not take the next copy at present. " + deferred.Reply}
 	}
@@ -277,7 +277,7 @@ func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restore
 
 // erase removes a person's held mail and copies. The caller has checked that the visitor is her admin.
 func (m heldMail) erase(q *call, whose vaultaccess.Person) (erased vault.Erased, err error) {
-	if m.c.hasVault() {
+	if m.c.setup.hasVault() {
 		erased, err = m.access().Erase(context.WithoutCancel(q.Context()), whose)
 	}
 	if err == nil {
@@ -291,7 +291,7 @@ func (m heldMail) erase(q *call, whose vaultaccess.Person) (erased vault.Erased,
 func (m heldMail) pass(q *call, whose vaultaccess.Person, to string) (vaultaccess.Passed, error) {
 	owner, name := m.describe(whose)
 	name = wire.OneLine("from "+name+" to "+to, maxAccessed)
-	if err := m.c.save(q, []settings.Change{{Owner: owner, Kind: tenure.PassedOn, Name: name, Value: "yes"},
+	if err := m.c.gate.save(q, []settings.Change{{Owner: owner, Kind: tenure.PassedOn, Name: name, Value: "yes"},
 		{Owner: to, Kind: tenure.PassedOn, Name: name, Value: "yes"}}); err != nil {
 		return vaultaccess.Passed{}, err
 	}
@@ -308,7 +308,7 @@ func (m heldMail) pass(q *call, whose vaultaccess.Person, to string) (vaultacces
 
 // describe returns who is told of what is done to all of a person's mail, and the words for her.
 func (m heldMail) describe(whose vaultaccess.Person) (owner, name string) {
-	switch _, ours := m.c.tenantOf(whose.Address); {
+	switch _, ours := m.c.setup.tenantOf(whose.Address); {
 	case !ours:
 		return policy.Everybody, whose.Address
 	case !whose.Present:
@@ -324,9 +324,9 @@ func (m heldMail) lacksKey() bool {
 
 // recordDeed records what has been done and cannot be taken back. So a failure is only logged.
 func (m heldMail) recordDeed(q *call, mailbox, kind, name string) {
-	if !m.c.isOwn(m.who, mailbox) && m.c.recordAccess(q, mailbox, kind, name) != nil {
-		m.c.logAccess(q, mailbox, kind, name)
-		m.c.Log.Warn("done, but missing from the list of changes", "kind", kind)
+	if !m.c.rights.isOwn(m.who, mailbox) && m.c.gate.recordAccess(q, mailbox, kind, name) != nil {
+		m.c.log.logAccess(q, mailbox, kind, name)
+		m.c.log.Logger().Warn("done, but missing from the list of changes", "kind", kind)
 	}
 }
 
@@ -349,15 +349,15 @@ func (m heldMail) drop(q *call, id string) error {
 	case !errors.Is(err, vault.ErrDamaged) && !errors.Is(err, vault.ErrKeyMissing):
 		return vaultError(err)
 	}
-	if _, err := m.c.Desk.Stores.List(ctx, "vault/none/", ""); err != nil { // only to see that all answer
+	if _, err := m.c.desk().Stores.List(ctx, "vault/none/", ""); err != nil { // only to see that all answer
 		return errMaybeSound
 	}
 	e.ID = id
 	if err := shelves.Remove(ctx, e); err != nil {
 		return vaultError(err)
 	}
-	m.c.logAccess(q, "", settings.Erase, id)
-	m.c.Log.Warn("an entry of the vault that cannot be opened was dropped", "entry", id)
+	m.c.log.logAccess(q, "", settings.Erase, id)
+	m.c.log.Logger().Warn("an entry of the vault that cannot be opened was dropped", "entry", id)
 	return nil
 }
 
@@ -368,16 +368,16 @@ func (m heldMail) care(ctx context.Context) (vault.CareReport, error) {
 }
 
 // countRelease counts that a person has released a message to a mailbox.
-func (c *Console) countRelease(mailbox string) {
+func (c *heldmailPages) countRelease(mailbox string) {
 	if counter := c.site.Counter(); counter != nil {
-		tenant, _ := c.tenantOf(mailbox)
+		tenant, _ := c.setup.tenantOf(mailbox)
 		counter.AddOne(tenant, stats.Released)
 	}
 }
 
 // asks reports whether p can only ask for a held message, not release it.
-func (c *Console) asks(p *person, h quarantine.Held) bool {
-	return !p.all && c.over(p, h.Rcpt) < helpdesk && (h.ByRule || h.Where != quarantine.AtSender && !h.IsStored() || !c.may(p, h.Rcpt, releaseRight))
+func (c *heldmailPages) asks(p *person, h quarantine.Held) bool {
+	return !p.all && c.rights.over(p, h.Rcpt) < helpdesk && (h.ByRule || h.Where != quarantine.AtSender && !h.IsStored() || !c.rights.may(p, h.Rcpt, releaseRight))
 }
 
 func heldError(err error) error {

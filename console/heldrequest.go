@@ -16,7 +16,7 @@ var (
 )
 
 // namedMessage returns the message that a request's path and its parameter rcpt name. kind says what for.
-func (c *Console) namedMessage(q *call, kind string) (s *shelf, held quarantine.Held, err error) {
+func (c *heldmailPages) namedMessage(q *call, kind string) (s *shelf, held quarantine.Held, err error) {
 	if s, err = c.shelfOf(q); err != nil {
 		return nil, held, err
 	}
@@ -25,18 +25,18 @@ func (c *Console) namedMessage(q *call, kind string) (s *shelf, held quarantine.
 		held, err = c.heldFor(q.who).getFrom(q.Context(), s, rcpt, q.PathValue("id"))
 	}
 	if err == errNotFound {
-		c.logRefusedAccess(q, rcpt, kind)
+		c.log.logRefusedAccess(q, rcpt, kind)
 	}
 	return s, held, err
 }
 
 // forWhom returns the mailbox that a request about held mail names, or the visitor's own if it
 // names none.
-func (c *Console) forWhom(q *call, rcpt string) (string, error) {
+func (c *heldmailPages) forWhom(q *call, rcpt string) (string, error) {
 	if rcpt == "" && q.who.mailbox != "" {
 		return q.who.mailbox, nil
 	}
-	mailbox, err := c.mailbox(rcpt)
+	mailbox, err := c.rights.mailbox(rcpt)
 	if err != nil {
 		return "", badInput("rcpt", "Name the mailbox that the message is for.")
 	}
@@ -44,7 +44,7 @@ func (c *Console) forWhom(q *call, rcpt string) (string, error) {
 }
 
 // downloadMessage returns a stored message as a file.
-func (c *Console) downloadMessage(q *call) (any, error) {
+func (c *heldmailPages) downloadMessage(q *call) (any, error) {
 	_, held, err := c.namedMessage(q, settings.Download)
 	if err != nil {
 		return nil, err

@@ -50,7 +50,7 @@ type importColumn struct {
 type planner func(found *addrlist.Result, page *importPage) (save func() (any, error), err error)
 
 // runImport returns the preview of a text, or saves it if that was confirmed.
-func (c *Console) runImport(q *call, text string, page *importPage, o addrlist.Options, plan planner) (any, error) {
+func runImport(q *call, text string, page *importPage, o addrlist.Options, plan planner) (any, error) {
 	o.RolesAt, _ = strconv.Atoi(q.form("columns"))
 	for i := 0; q.PostForm.Has("role" + strconv.Itoa(i)); i++ {
 		role := addrlist.Role(q.form("role" + strconv.Itoa(i)))

@@ -14,15 +14,15 @@ func optionsFor(list mailboxes.List) addrlist.Options {
 }
 
 // importMailboxes adds mailboxes and further addresses to a list.
-func (c *Console) importMailboxes(q *call, list mailboxes.List, owner string) (any, error) {
+func (c *tenantsPages) importMailboxes(q *call, list mailboxes.List, owner string) (any, error) {
 	text, err := readJoined(q, "pasted")
 	if err != nil {
 		return nil, err
 	}
-	return c.runImport(q, text, &importPage{Kind: settings.Mailboxes}, optionsFor(list), func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
+	return runImport(q, text, &importPage{Kind: settings.Mailboxes}, optionsFor(list), func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
 		plan, err := list.Edit(findMailboxes(found, list, page), nil)
 		return func() (any, error) {
-			done, err := c.applyPlan(q, plan, false)
+			done, err := c.gate.applyPlan(q, plan, false)
 			if err != nil {
 				return nil, err
 			}
@@ -30,7 +30,7 @@ func (c *Console) importMailboxes(q *call, list mailboxes.List, owner string) (a
 			if err != nil {
 				return nil, err
 			}
-			next.Saved, next.Remarks = c.saved(q, note{Head: fmt.Sprintf("%d added", done.Added)}), groupRemarks(found)
+			next.Saved, next.Remarks = c.gate.saved(q, note{Head: fmt.Sprintf("%d added", done.Added)}), groupRemarks(found)
 			return next, nil
 		}, failureOfPlan(err)
 	})

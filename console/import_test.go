@@ -190,10 +190,6 @@ func TestJSONAsProgramsSendIt(t *testing.T) {
 	ops.wantAnswer(400, `"field":"digest.att"`, "PATCH", school, `{"digest": {"att": ["08:00"]}}`)
 	ops.wantAnswer(400, `"field":"add.adress"`, "POST", schoolBoxes, `{"add": [{"adress": "a@school.test"}]}`)
 	ops.wantAnswer(400, "at byte 2", "PATCH", school, `{'brand': null}`)
-	got := withPorts([]string{"mx.test", "mx.test:26", "192.0.2.1", "2001:db8::1", "[2001:db8::1]", "[::1]:26", "[mx.test]", "mx.test:"})
-	if want := "[mx.test:25 mx.test:26 192.0.2.1:25 [2001:db8::1]:25 [2001:db8::1]:25 [::1]:26 mx.test:25 mx.test:]"; fmt.Sprint(got) != want {
-		t.Errorf("servers: %q", got)
-	}
 }
 
 func TestImportOfEtcAliases(t *testing.T) {
@@ -207,11 +203,11 @@ func TestImportOfEtcAliases(t *testing.T) {
 
 		var got addedAliases
 		json.Unmarshal(it.do("POST", apiPath+"/settings/"+owner+"/aliases", "text/plain", file).Body.Bytes(), &got)
-		if !maps.Equal(got.Added, want) || !maps.Equal(w.Changed(owner).Aliases, want) || len(got.LeftOut) != 5 {
-			t.Errorf("%s: %+v, saved %v", owner, got, w.Changed(owner).Aliases)
+		if !maps.Equal(got.Added, want) || !maps.Equal(w.core.setup.Changed(owner).Aliases, want) || len(got.LeftOut) != 5 {
+			t.Errorf("%s: %+v, saved %v", owner, got, w.core.setup.Changed(owner).Aliases)
 		}
-		if it.do("POST", apiPath+"/settings/"+owner+"/aliases", "text/plain", "c: tom"); len(w.Changed(owner).Aliases) != 3 {
-			t.Errorf("after a second file: %v", w.Changed(owner).Aliases)
+		if it.do("POST", apiPath+"/settings/"+owner+"/aliases", "text/plain", "c: tom"); len(w.core.setup.Changed(owner).Aliases) != 3 {
+			t.Errorf("after a second file: %v", w.core.setup.Changed(owner).Aliases)
 		}
 	}
 }

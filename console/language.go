@@ -6,6 +6,7 @@ import (
 	"html/template"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -55,18 +56,12 @@ func anchor(href string, words any) template.HTML {
 
 var linkWords = regexp.MustCompile(`\[[^]]*]`)
 
-// usersPages are the pages that mailbox users and senders can open, and the helpdesk's table. All others are English below the menu.
-var usersPages = map[string]bool{
-	"login": true, "sender": true, "release": true, "failure": true, "quarantine": true, "held": true, "restore": true,
-	"lists": true, "settings": true, "mail": true, "story": true, "changes": true, "report": true, "reportdetails": true, "table": true,
-}
-
 // isTranslated reports whether a page has translations.
-func isTranslated(name string, data any) bool {
+func (s *webSubject) isTranslated(name string, data any) bool {
 	if page, is := data.(partlyTranslated); is {
 		return page.IsTranslated()
 	}
-	return usersPages[name]
+	return slices.Contains(s.Translated, name)
 }
 
 // languageLife is how long a browser remembers the language that was chosen in it: a year.
@@ -77,12 +72,12 @@ func browserLanguage(r *http.Request) *language.Language {
 }
 
 // setLanguage returns the setting in force for an owner, or nil if no level has one.
-func (c *Console) setLanguage(owner string) *language.Language {
+func (c *setup) setLanguage(owner string) *language.Language {
 	return language.Named(c.resolver.InForce(owner).Language)
 }
 
 // readerOf returns the owner whose language, brand and time zone a page has.
-func (c *Console) readerOf(q *call, data any) string {
+func readerOf(q *call, data any) string {
 	if page, is := data.(ownReader); is {
 		return page.Reader()
 	}
@@ -100,19 +95,19 @@ func (c *Console) readerOf(q *call, data any) string {
 
 // speak chooses the languages of a page, and says so in the answer's header.
 func (v *view) speak(page string) {
-	c, q := v.console, v.call
-	v.menu = c.languageFor(q.Request, v.reader)
+	c, q := v.server, v.call
+	v.menu = c.sessions.languageFor(q.Request, v.reader)
 	if page == "sender" { // a stranger need not speak the recipient's language
-		v.menu = cmp.Or(c.chosenLanguage(q.Request), browserLanguage(q.Request), v.menu)
+		v.menu = cmp.Or(c.sessions.chosenLanguage(q.Request), browserLanguage(q.Request), v.menu)
 	}
-	if v.lang = v.menu; !isTranslated(page, v.Data) {
+	if v.lang = v.menu; !c.subjectOf[page].isTranslated(page, v.Data) {
 		v.lang = language.English
 	}
 	if v.Staff() && page != "release" && page != "sender" { // links are for users and senders, whoever is signed in
 		v.lang, v.menu = forStaff(v.lang), forStaff(v.menu)
 	}
 	if language.Named(q.URL.Query().Get("language")) != nil {
-		c.setCookie(q.w, "language", v.menu.Code, languageLife)
+		c.sessions.setCookie(q.w, "language", v.menu.Code, languageLife)
 	}
 	q.w.Header().Set("Content-Language", v.lang.Code)
 	q.w.Header().Set("Vary", "Accept-Language, Cookie")

@@ -192,7 +192,7 @@ func TestBrandOnPages(t *testing.T) {
 	if got := strings.Join(served, " "); got != "image/svg+xml text/css; charset=utf-8 image/svg+xml" {
 		t.Errorf("served: %s", got)
 	}
-	if page := text(w.as("user", "dr@clinic.test").get("/quarantine")); strings.Contains(page, "北原") || strings.Contains(page, brandPath) {
+	if page := text(w.as("user", "dr@clinic.test").get("/quarantine")); strings.Contains(page, "北原") || strings.Contains(page, "/brand/") {
 		t.Error("another tenant has the brand")
 	}
 }
@@ -262,7 +262,7 @@ func TestBrandNameStaysInItsField(t *testing.T) {
 		if err := w.book.Put(t.Context(), ann, settings.Change{Owner: "tenant:school", Kind: settings.Brand, Name: "name", Value: typed}); err != nil {
 			t.Fatal(err)
 		}
-		raw, err := w.linkMail(ann, language.Named("ja"))
+		raw, err := w.signin.linkMail(ann, language.Named("ja"))
 		m, unread := mail.CreateReader(strings.NewReader(string(raw)))
 		if err != nil || unread != nil {
 			t.Fatal(err, unread)

@@ -14,13 +14,13 @@ import (
 )
 
 // recipientsOf returns the setting recipients in force for a tenant, given as an owner.
-func (c *Console) recipientsOf(owner string) string {
+func (c *settingsPages) recipientsOf(owner string) string {
 	set, file := c.recipientsAt(owner)
 	return cmp.Or(set, file, mailboxes.Server)
 }
 
 // recipientsAt returns the setting recipients as people have set it, and as the file has.
-func (c *Console) recipientsAt(owner string) (set, file string) {
+func (c *settingsPages) recipientsAt(owner string) (set, file string) {
 	for _, r := range c.Book.Of(owner, settings.Recipients) {
 		set = r.Value
 	}
@@ -31,8 +31,8 @@ func (c *Console) recipientsAt(owner string) (set, file string) {
 }
 
 // savedDirectory returns the setting ldap that an operator has saved for a tenant, given as an owner, or nil.
-func (c *Console) savedDirectory(owner string) *directory.Source {
-	index := c.mailboxIndex()
+func (c *settingsPages) savedDirectory(owner string) *directory.Source {
+	index := c.setup.mailboxIndex()
 	if index == nil {
 		return nil
 	}
@@ -41,7 +41,7 @@ func (c *Console) savedDirectory(owner string) *directory.Source {
 }
 
 // addListSettings adds recipients and ldap to a tenant's settings. Only operators see ldap, and nobody its password.
-func (c *Console) addListSettings(page *settingsPage, p *person) {
+func (c *settingsPages) addListSettings(page *settingsPage, p *person) {
 	if !strings.HasPrefix(page.Owner, policy.TenantOwner) {
 		return
 	}
@@ -56,7 +56,7 @@ func (c *Console) addListSettings(page *settingsPage, p *person) {
 
 // changeLDAP returns the changes that set a tenant's directory. The saved password stays if none is given,
 // but is never sent to another server or for another account.
-func (c *Console) changeLDAP(owner string, raw json.RawMessage) ([]settings.Change, error) {
+func (c *settingsPages) changeLDAP(owner string, raw json.RawMessage) ([]settings.Change, error) {
 	refuse := func(e *directory.SettingError) error {
 		return badInput(strings.TrimSuffix("ldap."+e.Key, "."), tracking.Sentence(e.Problem))
 	}

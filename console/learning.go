@@ -67,7 +67,7 @@ func (p *learningPage) Rows() []lesson.Row { return p.ListFolders(maxFolderRows)
 func (*learningPage) Limit() int64     { return maxUpload }
 func (*learningPage) TooLarge() string { return errLargeUpload.Text }
 
-func (c *Console) newLearningPage(p *person) *learningPage {
+func (c *reportsPages) newLearningPage(p *person) *learningPage {
 	if p.all || p.everywhere >= admin {
 		named, _ := c.site.CountTenants()
 		return &learningPage{Any: named > 0}
@@ -75,7 +75,7 @@ func (c *Console) newLearningPage(p *person) *learningPage {
 	return &learningPage{Own: slices.DeleteFunc(slices.Sorted(maps.Keys(p.tenants)), func(name string) bool { return p.tenants[name] < admin })}
 }
 
-func (c *Console) showLearning(q *call) (any, error) {
+func (c *reportsPages) showLearning(q *call) (any, error) {
 	if !c.site.Learns() {
 		return nil, errNoLearning
 	}
@@ -83,17 +83,17 @@ func (c *Console) showLearning(q *call) (any, error) {
 }
 
 // takeUpload learns from stored mail.
-func (c *Console) takeUpload(q *call) (any, error) {
+func (c *reportsPages) takeUpload(q *call) (any, error) {
 	if !c.site.Learns() {
 		return nil, errNoLearning
 	}
 	ctx, cancel := context.WithTimeout(q.Context(), uploadTime)
 	defer cancel()
-	u := &upload{console: c, call: q, page: c.newLearningPage(q.who)}
+	u := &upload{pages: c, call: q, page: c.newLearningPage(q.who)}
 	u.body = &patientBody{ReadCloser: q.Body, control: http.NewResponseController(q.w), patience: uploadLag}
 	q.Body = u.body
 	if err := u.run(ctx); err != nil {
-		u.page.Wrong = c.failureOf(err)
+		u.page.Wrong = c.log.failureOf(err)
 		return u.page, u.page.Wrong
 	}
 	return u.page, nil
@@ -101,10 +101,10 @@ func (c *Console) takeUpload(q *call) (any, error) {
 
 // An upload is one request with stored mail.
 type upload struct {
-	console *Console
-	call    *call
-	page    *learningPage
-	body    *patientBody
+	pages *reportsPages
+	call  *call
+	page  *learningPage
+	body  *patientBody
 
 	options lesson.Options
 	sorter  *mailfile.Sorter // nil before the first file
@@ -112,7 +112,7 @@ type upload struct {
 }
 
 func (u *upload) run(ctx context.Context) error {
-	done, ok := u.console.takePlace(u.call, u.console.uploads, 0)
+	done, ok := u.pages.turns.takePlace(u.call, u.pages.uploads, 0)
 	if !ok {
 		return errLearning
 	}
@@ -208,22 +208,22 @@ func (u *upload) readFile(ctx context.Context, name string, in io.Reader) error 
 
 // begin checks the fields and the visitor's rights, before any mail is read.
 func (u *upload) begin(ctx context.Context) (err error) {
-	c, form := u.console, u.page.Form
+	c, form := u.pages, u.page.Form
 	u.options = lesson.Options{Tenant: strings.TrimPrefix(form.Tenant, policy.TenantOwner), Undo: form.Do == "undo"}
 	if form.Tenant == "" && len(u.page.Own) == 1 {
 		u.options.Tenant = u.page.Own[0]
 	}
 	_, known := uploadKinds[form.As]
 	switch owner := policy.TenantOwner + u.options.Tenant; {
-	case c.over(u.call.who, owner) == nobody:
+	case c.rights.over(u.call.who, owner) == nobody:
 		return &failure{Status: http.StatusNotFound, Field: "tenant", Text: "Name a tenant whose admin you are."}
-	case !c.maySet(u.call.who, owner, lesson.Change):
+	case !c.rights.maySet(u.call.who, owner, lesson.Change):
 		return errForbidden
 	case !known:
 		return badInput("as", "This must be ham, spam, sent or nothing.")
 	case !slices.Contains([]string{"", "learn", "dry_run", "undo"}, form.Do):
 		return badInput("do", "This must be learn, dry_run or undo.")
-	case u.options.SetSince(form.Since, c.Now()) != nil:
+	case u.options.SetSince(form.Since, c.setup.Now()) != nil:
 		return badInput("since", "This must be days or years such as 90d or 2y, a past date such as 2026-01-31, or all.")
 	}
 	u.sorter = &mailfile.Sorter{Since: u.options.Since, Take: func(kind mailfile.Kind, name string, content []byte) error {
@@ -240,7 +240,7 @@ func (u *upload) begin(ctx context.Context) (err error) {
 }
 
 // explainLesson returns nil or a *failure.
-func (c *Console) explainLesson(err error) error {
+func (c *reportsPages) explainLesson(err error) error {
 	switch {
 	case err == nil:
 		return nil
@@ -249,7 +249,7 @@ func (c *Console) explainLesson(err error) error {
 	case errors.Is(err, learning.ErrOff):
 		return errNoLearning
 	}
-	return c.failureOf(err)
+	return c.log.failureOf(err)
 }
 
 // finish puts the lesson into force, once that is recorded.
@@ -264,12 +264,12 @@ func (u *upload) finish() error {
 		return errNoMail
 	}
 	record := settings.Change{Owner: policy.TenantOwner + u.options.Tenant, Kind: lesson.Change, Name: r.DescribeChange(), Value: "yes"}
-	if err := u.console.save(q, []settings.Change{record}); err != nil {
+	if err := u.pages.gate.save(q, []settings.Change{record}); err != nil {
 		return err
 	}
 	summary, err := u.lesson.Finish(q.Context())
 	if err != nil {
-		return u.console.explainLesson(err)
+		return u.pages.explainLesson(err)
 	}
 	if r.Learned = &summary; !q.who.all { // these sentences may name stores and Redis
 		if summary.Unkept != "" {

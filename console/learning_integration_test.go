@@ -24,7 +24,7 @@ func TestUploadInChromium(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	link, err := w.SignInLink("user", "it@school.test")
+	link, err := w.core.sessions.SignInLink("user", "it@school.test")
 	if err == nil {
 		err = os.Truncate(large, maxUpload+1) // it takes no room
 	}

@@ -52,7 +52,7 @@ func checkSize(r *http.Request) error {
 }
 
 // placesFor returns the places that large requests to an endpoint wait for, or nil.
-func (c *Console) placesFor(e *endpoint) chan struct{} {
+func (c *server) placesFor(e *endpoint) chan struct{} {
 	switch {
 	case strings.Contains(e.path, "{owner}") && !strings.HasSuffix(e.path, "/sync"), strings.HasPrefix(e.path, tenantsPath):
 		return c.large
@@ -67,7 +67,7 @@ func (c *Console) placesFor(e *endpoint) chan struct{} {
 // awaitTurn lets one large request for settings, lists or mailboxes run at a time, and maxLong others.
 // The first maxBody bytes are read before, so that a slow client keeps nobody waiting for them. A small request that
 // unpacks to a large one calls q.takeTurn then. The caller must call done, also after an error.
-func (c *Console) awaitTurn(e *endpoint, q *call) (done func(), err error) {
+func (c *server) awaitTurn(e *endpoint, q *call) (done func(), err error) {
 	places := c.placesFor(e)
 	var leave func()
 	done = func() {
@@ -77,7 +77,7 @@ func (c *Console) awaitTurn(e *endpoint, q *call) (done func(), err error) {
 	}
 	q.takeTurn = func() error {
 		if leave == nil {
-			if leave, _ = c.takePlace(q, places, turnWait); leave == nil {
+			if leave, _ = c.turns.takePlace(q, places, turnWait); leave == nil {
 				return errManyLarge
 			}
 			q.allowTime(turnTime)

@@ -24,8 +24,8 @@ var linkHTML = template.Must(template.New("").Parse(`<!doctype html>
 `))
 
 // linkMail returns the message with a sign-in link.
-func (c *Console) linkMail(address string, l *language.Language) ([]byte, error) {
-	b := c.brandOf(address)
+func (c *signinPages) linkMail(address string, l *language.Language) ([]byte, error) {
+	b := c.setup.brandOf(address)
 	logo := b.Picture()
 	words := struct {
 		brand.Palette
@@ -34,12 +34,12 @@ func (c *Console) linkMail(address string, l *language.Language) ([]byte, error)
 	}{
 		b.Palette(), logo.Image(), l.Code, cmp.Or(b.Name, "Sluice"), l.Text("Your sign-in link"),
 		l.Text("Open this link to see your held messages, and what happened to your mail:"),
-		c.URL + "/login/" + c.seal(signInPurpose, pass{Mailbox: address, Way: byMail}, signInLife), l.Text("Sign in"),
+		c.sessions.URL() + "/login/" + c.sessions.seal(signInPurpose, pass{Mailbox: address, Way: byMail}, signInLife), l.Text("Sign in"),
 		l.Text("It works for 15 minutes. If you did not ask for it, do nothing."),
 	}
 	var h mail.Header
-	from := c.sender()
-	h.SetDate(c.Now())
+	from := c.setup.sender()
+	h.SetDate(c.setup.Now())
 	h.SetAddressList("From", []*mail.Address{{Name: words.Name, Address: from}})
 	to, err := policy.ParseMailbox(address)
 	if err != nil {

@@ -41,23 +41,23 @@ type listPage struct {
 	Wrong     *failure     `json:"-"`
 }
 
-func (c *Console) ownLists(q *call) (any, error) { return c.ownPage(q, "/lists") }
+func (c *settingsPages) ownLists(q *call) (any, error) { return c.rights.ownPage(q, "/lists") }
 
-func (c *Console) showLists(q *call) (any, error) {
-	owner, err := c.ownerOf(q)
+func (c *settingsPages) showLists(q *call) (any, error) {
+	owner, err := c.rights.ownerOf(q)
 	if err != nil {
 		return nil, err
 	}
 	return c.listsOf(q.who, owner), nil
 }
 
-func (c *Console) listsOf(p *person, owner string) *listPage {
-	page := &listPage{Owner: owner, Owners: c.choicesWithGroups(p, owner), MayChange: c.maySet(p, owner, settings.Allow)}
+func (c *settingsPages) listsOf(p *person, owner string) *listPage {
+	page := &listPage{Owner: owner, Owners: c.rights.choicesWithGroups(p, owner), MayChange: c.rights.maySet(p, owner, settings.Allow)}
 	file := c.Site.File(owner)
 	page.Banned = c.bannedBoxesOf(p, owner, file.Banned)
 	page.Allow = c.entries(owner, settings.Allow, file.Allow)
 	page.Block = c.entries(owner, settings.Block, file.Block)
-	page.Reported = c.listReportedSenders(p, owner)
+	page.Reported = c.reports.listReportedSenders(p, owner)
 	if owner == policy.Everybody {
 		for _, e := range c.Site.Commanded() {
 			list := &page.Allow
@@ -71,7 +71,7 @@ func (c *Console) listsOf(p *person, owner string) *listPage {
 }
 
 // entries returns one list, the newest entry first and the configuration file's last.
-func (c *Console) entries(owner, kind string, file []string) []entry {
+func (c *settingsPages) entries(owner, kind string, file []string) []entry {
 	all, listed := []entry{}, map[string]bool{}
 	for _, r := range c.Book.Of(owner, kind) {
 		all = append(all, entry{Entry: r.Name, By: r.Who, Time: r.Time})
@@ -87,8 +87,8 @@ func (c *Console) entries(owner, kind string, file []string) []entry {
 	return all
 }
 
-func (c *Console) changeLists(q *call) (any, error) {
-	owner, err := c.ownerOf(q)
+func (c *settingsPages) changeLists(q *call) (any, error) {
+	owner, err := c.rights.ownerOf(q)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (c *Console) changeLists(q *call) (any, error) {
 	if err := q.input(&in); err != nil {
 		return nil, err
 	}
-	if !c.maySet(q.who, owner, settings.Allow) {
+	if !c.rights.maySet(q.who, owner, settings.Allow) {
 		return nil, errForbidden
 	}
 	read, err := in.read(q)
@@ -113,7 +113,7 @@ func (c *Console) changeLists(q *call) (any, error) {
 		err = c.checkRoom(owner, &in)
 	}
 	if err == nil {
-		err = c.save(q, listChanges(owner, in.Add, in.Remove))
+		err = c.gate.save(q, listChanges(owner, in.Add, in.Remove))
 	}
 	wrong, mendable := errors.AsType[*failure](err)
 	if err != nil && !mendable {
@@ -128,7 +128,7 @@ func (c *Console) changeLists(q *call) (any, error) {
 		return page, err
 	}
 	page.intake, page.Pasted = read, read.faultyText()
-	page.Saved = c.saved(q, noteOfLists(owner, in.Add, in.Remove))
+	page.Saved = c.gate.saved(q, noteOfLists(owner, in.Add, in.Remove))
 	return page, nil
 }
 
@@ -178,12 +178,12 @@ func (in *listRequest) read(q *call) (r intake, err error) {
 }
 
 // checkRoom refuses a request with too many entries, or after which an owner's lists would have too many.
-func (c *Console) checkRoom(owner string, in *listRequest) error {
+func (c *settingsPages) checkRoom(owner string, in *listRequest) error {
 	add, remove := slices.Concat(in.Add.Allow, in.Add.Block), slices.Concat(in.Remove.Allow, in.Remove.Block)
 	if err := admitCount(len(add)+len(remove), addrlist.Senders); err != nil {
 		return err
 	}
-	had := slices.Concat(c.names(owner, settings.Allow), c.names(owner, settings.Block))
+	had := slices.Concat(c.setup.names(owner, settings.Allow), c.setup.names(owner, settings.Block))
 	if len(had)+len(add) <= maxEntries {
 		return nil
 	}
@@ -201,15 +201,15 @@ func (c *Console) checkRoom(owner string, in *listRequest) error {
 }
 
 // removeReportedSender undoes all of a mailbox's reports of the address that one of them has.
-func (c *Console) removeReportedSender(q *call, mailbox, id string) (any, error) {
-	own, _ := c.listOwnReports(q.who, mailbox)
+func (c *settingsPages) removeReportedSender(q *call, mailbox, id string) (any, error) {
+	own, _ := c.reports.listOwnReports(q.who, mailbox)
 	at := slices.IndexFunc(own, func(r *reported.Record) bool { return r.ID == id })
 	if at < 0 {
 		return nil, errNoSuchReport
 	}
 	author := reported.Hide(own[at].Author)
 	own = slices.DeleteFunc(own, func(r *reported.Record) bool { return !r.TagsAuthor() || reported.Hide(r.Author) != author })
-	if err := c.undoReports(q, own...); err != nil {
+	if err := c.reports.undoReports(q, own...); err != nil {
 		return nil, err
 	}
 	page := c.listsOf(q.who, mailbox)
@@ -221,8 +221,8 @@ func (c *Console) removeReportedSender(q *call, mailbox, id string) (any, error)
 const maxUndone = 5000
 
 // importSenders adds senders to one of an owner's lists.
-func (c *Console) importSenders(q *call, owner string) (any, error) {
-	if !c.maySet(q.who, owner, settings.Allow) {
+func (c *settingsPages) importSenders(q *call, owner string) (any, error) {
+	if !c.rights.maySet(q.who, owner, settings.Allow) {
 		return nil, errForbidden
 	}
 	text, err := readJoined(q, "entries")
@@ -234,7 +234,7 @@ func (c *Console) importSenders(q *call, owner string) (any, error) {
 	}
 	plan := func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
 		listed, in := map[string]bool{}, listRequest{}
-		for _, name := range c.names(owner, kind) {
+		for _, name := range c.setup.names(owner, kind) {
 			listed[name] = true
 		}
 		for _, entry := range found.Texts() {
@@ -247,11 +247,11 @@ func (c *Console) importSenders(q *call, owner string) (any, error) {
 			}
 		}
 		return func() (any, error) {
-			if err := c.save(q, listChanges(owner, in.Add, in.Remove)); err != nil {
+			if err := c.gate.save(q, listChanges(owner, in.Add, in.Remove)); err != nil {
 				return nil, err
 			}
 			next := c.listsOf(q.who, owner)
-			if next.Saved = c.saved(q, noteOfLists(owner, in.Add, in.Remove)); len(page.New) > maxUndone {
+			if next.Saved = c.gate.saved(q, noteOfLists(owner, in.Add, in.Remove)); len(page.New) > maxUndone {
 				next.Saved.Undo = nil
 			}
 			return next, nil
@@ -265,5 +265,5 @@ func (c *Console) importSenders(q *call, owner string) (any, error) {
 			q.PostForm.Set("seen", (&importPage{Kind: kind, New: found.Taken}).hash())
 		}
 	}
-	return c.runImport(q, text, &importPage{Kind: kind}, o, plan)
+	return runImport(q, text, &importPage{Kind: kind}, o, plan)
 }

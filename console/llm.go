@@ -11,7 +11,7 @@ type modelCounts struct {
 }
 
 // countModel returns nil if a subject has no such counts, and none of its mail can go to a model.
-func (c *Console) countModel(s *subject, n *stats.Counts) *modelCounts {
+func (c *overviewPages) countModel(s *subject, n *stats.Counts) *modelCounts {
 	// An undo may be of a report before the period.
 	m := &modelCounts{n[stats.ModelRequests], n[stats.ModelTags], n[stats.ModelWouldTag], max(0, n[stats.ModelHam]-n[stats.ModelHamUndone])}
 	if *m != (modelCounts{}) || s.Tenant == nil && c.site.HasModel() {

@@ -66,7 +66,7 @@ func (l *links) may(address [32]byte, now time.Time) bool {
 	return true
 }
 
-func (c *Console) login(q *call) (any, error) {
+func (c *signinPages) login(q *call) (any, error) {
 	if q.who != nil {
 		return redirect(cmp.Or(wantedPage(q.URL.Query().Get("to")), "/")), nil
 	}
@@ -87,9 +87,9 @@ type loginPage struct {
 
 // sendLink sends a sign-in link if the mailbox exists, unless its domain's issuer takes over. The answer
 // comes at once and is the same either way, so that nobody learns which addresses exist.
-func (c *Console) sendLink(q *call) (any, error) {
+func (c *signinPages) sendLink(q *call) (any, error) {
 	typed := q.form("address")
-	address, err := c.mailbox(typed)
+	address, err := c.rights.mailbox(typed)
 	if wrong, ok := errors.AsType[*failure](err); ok {
 		return c.loginForm(q, typed, wrong), err
 	}
@@ -99,16 +99,16 @@ func (c *Console) sendLink(q *call) (any, error) {
 		}
 	}
 	if page := c.loginForm(q, typed, nil); page.NoMail {
-		c.logNoSignIn(q.RemoteAddr, address, byMail, false)
+		c.log.logNoSignIn(q.RemoteAddr, address, byMail, false)
 		return page, nil
 	}
-	l, peer := c.languageFor(q.Request, address), q.RemoteAddr
+	l, peer := c.sessions.languageFor(q.Request, address), q.RemoteAddr
 	select {
 	case c.links.sending <- struct{}{}:
 		c.links.running.Go(func() {
 			defer func() { <-c.links.sending }()
-			if c.barsMail(c.personAt(address)) {
-				c.logNoSignIn(peer, address, byMail, false)
+			if c.rights.barsMail(c.rights.personAt(address)) {
+				c.log.logNoSignIn(peer, address, byMail, false)
 				return
 			}
 			c.mailLink(address, l)
@@ -118,53 +118,53 @@ func (c *Console) sendLink(q *call) (any, error) {
 	return loginPage{Address: plain(typed), Asked: true}, nil
 }
 
-func (c *Console) mailLink(address string, l *language.Language) {
+func (c *signinPages) mailLink(address string, l *language.Language) {
 	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
-	_, ours := c.tenantOf(address)
+	_, ours := c.setup.tenantOf(address)
 	// At a foreign domain only staff get a link, or anybody could make us write to anybody.
-	if !ours && c.personAt(address).highest() <= user || !c.links.may(c.Keys.Hash(signInPurpose, address), c.Now()) {
+	if !ours && c.rights.personAt(address).highest() <= user || !c.links.may(c.sessions.Keys().Hash(signInPurpose, address), c.setup.Now()) {
 		return
 	}
 	if !ours && !c.site.RelaysTo(policy.DomainOf(address)) {
-		c.Log.Warn(`no sign-in link for an operator, admin or helpdesk, as no route takes his mail; "sluice console" prints one`, "domain", policy.DomainOf(address))
+		c.log.Logger().Warn(`no sign-in link for an operator, admin or helpdesk, as no route takes his mail; "sluice console" prints one`, "domain", policy.DomainOf(address))
 		return
 	}
 	if ours && !c.Site.Takes(ctx, address) {
 		return
 	}
-	if message, err := c.linkMail(address, l); err != nil || !c.Deliver(ctx, address, message) {
-		c.Log.Warn("sign-in link not delivered") // the log line of its transaction says why
+	if message, err := c.linkMail(address, l); err != nil || !c.deliver(ctx, address, message) {
+		c.log.Logger().Warn("sign-in link not delivered") // the log line of its transaction says why
 	}
 }
 
 // signIn opens a link. It only sets a cookie in this browser, so a scanner that follows links
 // changes nothing.
-func (c *Console) signIn(q *call) (any, error) {
-	p, ok := c.open(signInPurpose, q.PathValue("link"))
+func (c *signinPages) signIn(q *call) (any, error) {
+	p, ok := c.sessions.open(signInPurpose, q.PathValue("link"))
 	if !ok {
 		return nil, errOldLink
 	}
-	who := c.holder(p)
+	who := c.sessions.holder(p)
 	if who == nil {
-		c.logNoSignIn(q.RemoteAddr, cmp.Or(p.Mailbox, linkAuthor), p.way(), true)
+		c.log.logNoSignIn(q.RemoteAddr, cmp.Or(p.Mailbox, linkAuthor), p.way(), true)
 		return nil, errOldLink
 	}
-	c.logSignIn(q, who, p.way())
-	c.setCookie(q.w, "session", c.seal(sessionPurpose, p, sessionLife), sessionLife)
-	if who.lacksCode || p.way() == byHost && p.Mailbox != "" && c.requiresFactorOf(who) {
+	c.log.logSignIn(q, who, p.way())
+	c.sessions.setCookie(q.w, "session", c.sessions.seal(sessionPurpose, p, sessionLife), sessionLife)
+	if who.lacksCode || p.way() == byHost && p.Mailbox != "" && c.rights.requiresFactorOf(who) {
 		return redirect(factorPath), nil
 	}
 	return redirect("/"), nil
 }
 
-func (c *Console) signOut(q *call) (any, error) {
-	c.setCookie(q.w, "session", "", 0)
+func (c *signinPages) signOut(q *call) (any, error) {
+	c.sessions.setCookie(q.w, "session", "", 0)
 	return redirect("/login"), nil
 }
 
 // home redirects each person to the page that their role needs most.
-func (c *Console) home(q *call) (any, error) {
+func (c *signinPages) home(q *call) (any, error) {
 	switch q.who.highest() {
 	case operator:
 		return redirect("/status"), nil

@@ -121,12 +121,12 @@ func TestSecretChanged(t *testing.T) {
 // What was sealed for one purpose is no use for another.
 func TestSealsAreNotMixed(t *testing.T) {
 	w := newWorld(t)
-	link, err := w.SignInLink("operator", "")
+	link, err := w.core.sessions.SignInLink("operator", "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	v := w.stranger()
-	v.cookies[w.cookieName("session")] = link[strings.LastIndexByte(link, '/')+1:]
+	v.cookies[w.core.sessions.cookieName("session")] = link[strings.LastIndexByte(link, '/')+1:]
 	if r := v.get("/status"); r.Code != http.StatusSeeOther {
 		t.Errorf("a sign-in link as a session's cookie: %d", r.Code)
 	}
@@ -142,7 +142,7 @@ func TestPrintedLinks(t *testing.T) {
 		}
 	}
 	for _, r := range [][2]string{{"king", ""}, {"admin", "nobody"}, {"user", "ann"}, {"", ""}} {
-		if link, err := w.SignInLink(r[0], r[1]); err == nil {
+		if link, err := w.core.sessions.SignInLink(r[0], r[1]); err == nil {
 			t.Errorf("%s of %q has a link: %s", r[0], r[1], link)
 		}
 	}

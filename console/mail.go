@@ -65,7 +65,7 @@ type recipient struct {
 	TLS     string `json:"tls,omitempty"`
 }
 
-func (c *Console) messageOf(o *tracking.Outcome) message {
+func messageOf(o *tracking.Outcome) message {
 	m := message{
 		ID: o.ID, Time: o.Time, Tenant: o.Tenant, From: plain(tracking.QuoteAddress(o.From)), Author: plain(tracking.QuoteAddress(o.Author)),
 		Verdict: o.Verdict, Rule: o.Rule, Subject: plain(o.Subject),
@@ -103,9 +103,9 @@ type mailPage struct {
 	Saved   *note           `json:"-"`
 }
 
-func (c *Console) findMail(q *call) (any, error) { return c.listMail(q, q.URL.Query()) }
+func (c *mailPages) findMail(q *call) (any, error) { return c.listMail(q, q.URL.Query()) }
 
-func (c *Console) listMail(q *call, fields url.Values) (any, error) {
+func (c *mailPages) listMail(q *call, fields url.Values) (any, error) {
 	if wantsTable(q) {
 		return c.showTable(q, fields)
 	}
@@ -119,7 +119,7 @@ func (c *Console) listMail(q *call, fields url.Values) (any, error) {
 // findPasted searches for the text in the search field. The form uses POST, because a pasted bounce
 // is too long for a URL and contains other people's addresses. If the search finds only one
 // message, and all of the text fits, findPasted redirects to its story.
-func (c *Console) findPasted(q *call) (any, error) {
+func (c *mailPages) findPasted(q *call) (any, error) {
 	if q.json {
 		return c.findPosted(q)
 	}
@@ -139,7 +139,7 @@ func (c *Console) findPasted(q *call) (any, error) {
 	if text := q.form("q"); len(text) > maxTyped && err == nil && found.findsSubject() {
 		fields.Set("q", mailquery.ReadSubject(text).Text)
 	} else if len(text) > maxTyped {
-		if t := mailquery.Read(text, c.nowFor(q.who)); t.Form == mailquery.Bounce {
+		if t := mailquery.Read(text, c.rights.nowFor(q.who)); t.Form == mailquery.Bounce {
 			if fields.Set("q", t.String()); t.Cut && err == nil {
 				return c.showFound(q, found) // only this page can say what was left out
 			}
@@ -149,7 +149,7 @@ func (c *Console) findPasted(q *call) (any, error) {
 }
 
 // showFound returns the page for a search that was made already.
-func (c *Console) showFound(q *call, found *mailPage) (any, error) {
+func (c *mailPages) showFound(q *call, found *mailPage) (any, error) {
 	if !wantsTable(q) {
 		return found, nil
 	}
@@ -157,7 +157,7 @@ func (c *Console) showFound(q *call, found *mailPage) (any, error) {
 }
 
 // actInMail carries out a form with ticked messages. Only the table has one, but users may send it too.
-func (c *Console) actInMail(q *call) (any, error) {
+func (c *mailPages) actInMail(q *call) (any, error) {
 	if wantsTable(q) {
 		return c.actInTable(q)
 	}
@@ -178,7 +178,7 @@ const maxTyped = 200
 
 // findPosted is findMail for programs whose search is too long for a URL. Parameters come as a JSON object or as a
 // form, and replace those of the URL. A body of the type text/plain is the parameter q.
-func (c *Console) findPosted(q *call) (any, error) {
+func (c *mailPages) findPosted(q *call) (any, error) {
 	body, err := io.ReadAll(q.Body)
 	if err != nil {
 		return nil, bodyError(err, "The request has not arrived whole.")
@@ -246,13 +246,13 @@ const (
 	maxTurns = 8
 )
 
-func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
-	now := c.nowFor(q.who)
+func (c *mailPages) search(q *call, fields url.Values) (*mailPage, error) {
+	now := c.rights.nowFor(q.who)
 	query, text, err := readSearch(fields, now)
 	if err != nil {
 		return nil, err
 	}
-	if query.Owners, err = c.narrowOwners(q.who, fields.Get("tenant")); err != nil {
+	if query.Owners, err = c.rights.narrowOwners(q.who, fields.Get("tenant")); err != nil {
 		return nil, err
 	}
 	query.Count = !q.json && q.Header.Get(refreshField) == ""
@@ -292,7 +292,7 @@ func (c *Console) search(q *call, fields url.Values) (*mailPage, error) {
 				}
 				tried[o.Hold] = true
 			}
-			page.Mail = append(page.Mail, c.messageOf(o))
+			page.Mail = append(page.Mail, messageOf(o))
 		}
 		page.Next, page.Since, page.Unfinished = found.Next, found.Since, found.Unfinished
 		for _, p := range found.Pods {

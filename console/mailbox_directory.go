@@ -32,7 +32,7 @@ func stateOfDirectory(o directory.Outcome) *directoryState {
 }
 
 // lastReading returns nil for a tenant without a directory.
-func (c *Console) lastReading(tenant string) *directoryState {
+func (c *tenantsPages) lastReading(tenant string) *directoryState {
 	if o, has := c.site.LastReading(tenant); has {
 		return stateOfDirectory(o)
 	}
@@ -45,7 +45,7 @@ var errNoDirectory = &failure{Status: http.StatusConflict, Text: "There is no di
 const syncWait = 5 * time.Minute
 
 // syncMailboxes reads a directory now.
-func (c *Console) syncMailboxes(q *call) (any, error) {
+func (c *tenantsPages) syncMailboxes(q *call) (any, error) {
 	list, _, err := c.listToChange(q)
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (c *Console) syncMailboxes(q *call) (any, error) {
 	return c.readDirectory(q, list.Tenant, in.Force)
 }
 
-func (c *Console) readDirectory(q *call, tenant string, force bool) (*directoryState, error) {
+func (c *tenantsPages) readDirectory(q *call, tenant string, force bool) (*directoryState, error) {
 	_, _ = io.Copy(io.Discard, q.Body) // or the time limit for reading it would end the request
 	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(syncWait))
 	switch o, err := c.site.SyncDirectory(q.Context(), tenant, force); {

@@ -48,13 +48,13 @@ type answerResult struct {
 
 var errLiftsFactor = &failure{Status: http.StatusForbidden, Text: "This would leave a role without its second factor, so it takes somebody with a higher role."}
 
-func (c *Console) listQuestions(tenant string) []tenure.Question {
+func (c *tenantsPages) listQuestions(tenant string) []tenure.Question {
 	return slices.DeleteFunc(c.site.ListQuestions(true), func(q tenure.Question) bool { return q.Tenant != tenant })
 }
 
 func isOpenReturn(q tenure.Question) bool { return q.Answer == "" && q.Earlier == q.Mailbox }
 
-func (c *Console) showQuestions(q *call) (any, error) {
+func (c *tenantsPages) showQuestions(q *call) (any, error) {
 	list, owner, err := c.listOf(q)
 	if err != nil {
 		return nil, err
@@ -62,10 +62,10 @@ func (c *Console) showQuestions(q *call) (any, error) {
 	return c.pageOfQuestions(q, list.Tenant, owner), nil
 }
 
-func (c *Console) pageOfQuestions(q *call, tenant, owner string) *questionPage {
+func (c *tenantsPages) pageOfQuestions(q *call, tenant, owner string) *questionPage {
 	page := &questionPage{
 		Questions: []tenure.Question{}, Owner: owner, Search: mailquery.TrimQuestion(q.URL.Query().Get("q")),
-		MayAnswer: c.over(q.who, owner) >= admin,
+		MayAnswer: c.rights.over(q.who, owner) >= admin,
 	}
 	search := strings.ToLower(page.Search)
 	for _, one := range c.listQuestions(tenant) {
@@ -90,11 +90,11 @@ func (c *Console) pageOfQuestions(q *call, tenant, owner string) *questionPage {
 
 // answerQuestions takes an answer, or its correction. Like passing mail on, that is for all admins: where a directory
 // keeps the list, they need not have the right to change it.
-func (c *Console) answerQuestions(q *call) (any, error) {
+func (c *tenantsPages) answerQuestions(q *call) (any, error) {
 	list, owner, err := c.listOf(q)
 	if err != nil {
 		return nil, err
-	} else if c.over(q.who, owner) < admin {
+	} else if c.rights.over(q.who, owner) < admin {
 		return nil, errForbidden
 	}
 	in := answerRequest{Answer: q.form("answer"), IDs: q.PostForm["id"]}
@@ -108,24 +108,24 @@ func (c *Console) answerQuestions(q *call) (any, error) {
 	}
 	page := c.pageOfQuestions(q, list.Tenant, owner)
 	if err != nil {
-		page.Wrong = c.failureOf(err)
+		page.Wrong = c.log.failureOf(err)
 		return page, page.Wrong
 	}
 	saved := note{Head: "The answer is saved"}
 	if len(done.Factors) > 0 {
 		saved.Text = "The second factor of " + plain(done.Factors[0]) + " stays. If it is the earlier person’s, somebody with a higher role has to remove it."
 	}
-	page.Saved = c.saved(q, saved)
+	page.Saved = c.gate.saved(q, saved)
 	return page, nil
 }
 
-func (c *Console) saveAnswers(q *call, tenant string, in answerRequest) (*answerResult, error) {
+func (c *tenantsPages) saveAnswers(q *call, tenant string, in answerRequest) (*answerResult, error) {
 	chosen, err := in.choose(c.listQuestions(tenant))
 	if err != nil {
 		return nil, err
 	}
-	known, plan, done := c.withMemo(), &mailboxes.Plan{Tenant: tenant}, &answerResult{Factors: []string{}}
-	appoints := c.may(q.who, policy.TenantOwner+tenant, peopleRight)
+	known, plan, done := c.rights.withMemo(), &mailboxes.Plan{Tenant: tenant}, &answerResult{Factors: []string{}}
+	appoints := c.rights.may(q.who, policy.TenantOwner+tenant, peopleRight)
 	for _, one := range chosen {
 		a := mailboxes.Answer{Question: one, Given: in.Answer, MayAppoint: appoints}
 		if in.Answer == tenure.Other {
@@ -137,11 +137,11 @@ func (c *Console) saveAnswers(q *call, tenant string, in answerRequest) (*answer
 		plan.Answers = append(plan.Answers, a)
 	}
 	plan.Roles = c.site.Roles()
-	if err := c.saveEdit(q, []settings.Change{{Owner: policy.TenantOwner + tenant, Kind: tenure.PassedOn}}, &listEdit{plan: plan}); err != nil {
+	if err := c.gate.saveEdit(q, []settings.Change{{Owner: policy.TenantOwner + tenant, Kind: tenure.PassedOn}}, &listEdit{plan: plan}); err != nil {
 		return nil, err
 	}
 	for _, one := range chosen {
-		if done.Answered++; in.Answer == tenure.Other && c.findFactor(one.Mailbox) != nil {
+		if done.Answered++; in.Answer == tenure.Other && c.rights.findFactor(one.Mailbox) != nil {
 			done.Factors = append(done.Factors, one.Mailbox)
 		}
 	}

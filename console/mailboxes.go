@@ -41,12 +41,12 @@ type mailboxPage struct {
 }
 
 // listOf returns the list that a request is about. Whoever may see a tenant's settings may see it.
-func (c *Console) listOf(q *call) (list mailboxes.List, owner string, err error) {
-	if owner, err = c.ownerOf(q); err != nil {
+func (c *tenantsPages) listOf(q *call) (list mailboxes.List, owner string, err error) {
+	if owner, err = c.rights.ownerOf(q); err != nil {
 		return list, "", err
 	}
 	tenant, is := strings.CutPrefix(owner, policy.TenantOwner)
-	index := c.mailboxIndex()
+	index := c.setup.mailboxIndex()
 	if !is || index == nil {
 		return list, "", errNotFound
 	}
@@ -58,28 +58,28 @@ func (c *Console) listOf(q *call) (list mailboxes.List, owner string, err error)
 }
 
 // listChoices returns the lists that a page offers to p. here is the owner that it shows; "": none yet.
-func (c *Console) listChoices(p *person, here string) []choice {
-	return slices.DeleteFunc(c.choices(p, here), func(o choice) bool { return !strings.HasPrefix(o.Owner, policy.TenantOwner) })
+func (c *tenantsPages) listChoices(p *person, here string) []choice {
+	return slices.DeleteFunc(c.rights.choices(p, here), func(o choice) bool { return !strings.HasPrefix(o.Owner, policy.TenantOwner) })
 }
 
 // ownMailboxes redirects to the list of the tenant that the request names, also by a domain or an address,
 // or else to the first list of the visitor.
-func (c *Console) ownMailboxes(q *call) (any, error) {
+func (c *tenantsPages) ownMailboxes(q *call) (any, error) {
 	named := strings.TrimSpace(q.URL.Query().Get("owner"))
 	if named == "" {
-		for t := range c.tenantsOf(q.who) {
-			if owner := policy.TenantOwner + t.Name; (t.Name != "" || len(t.Domains) > 0) && c.over(q.who, owner) != nobody {
+		for t := range c.rights.tenantsOf(q.who) {
+			if owner := policy.TenantOwner + t.Name; (t.Name != "" || len(t.Domains) > 0) && c.rights.over(q.who, owner) != nobody {
 				return redirect(ownerPath(mailboxesPath, owner)), nil
 			}
 		}
 		named = policy.Everybody
 	}
-	owner, err := c.owner(q.who, named)
-	tenant, _ := c.tenantOf(owner)
+	owner, err := c.rights.owner(q.who, named)
+	tenant, _ := c.setup.tenantOf(owner)
 	return redirect(ownerPath(mailboxesPath, policy.TenantOwner+tenant)), err
 }
 
-func (c *Console) showMailboxes(q *call) (any, error) {
+func (c *tenantsPages) showMailboxes(q *call) (any, error) {
 	list, owner, err := c.listOf(q)
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (c *Console) showMailboxes(q *call) (any, error) {
 	return c.pageOfMailboxes(q, list, owner)
 }
 
-func (c *Console) pageOfMailboxes(q *call, list mailboxes.List, owner string) (*mailboxPage, error) {
+func (c *tenantsPages) pageOfMailboxes(q *call, list mailboxes.List, owner string) (*mailboxPage, error) {
 	query, limit := q.URL.Query(), mailboxLimit
 	if text := query.Get("limit"); text != "" {
 		n, err := strconv.Atoi(text)
@@ -101,13 +101,13 @@ func (c *Console) pageOfMailboxes(q *call, list mailboxes.List, owner string) (*
 	}
 	page := &mailboxPage{
 		Owner: owner, Size: list.Size(), Search: mailquery.TrimQuestion(query.Get("q")), Directory: c.lastReading(list.Tenant),
-		MayChange: c.maySet(q.who, owner, settings.Mailboxes), MayAppoint: c.may(q.who, owner, peopleRight),
+		MayChange: c.rights.maySet(q.who, owner, settings.Mailboxes), MayAppoint: c.rights.may(q.who, owner, peopleRight),
 	}
 	page.Mailboxes, page.Next = list.Page(query.Get("next"), page.Search, limit)
 	if q.json {
 		return page, nil
 	}
-	page.Owners, page.Listed = c.listChoices(q.who, owner), c.recipientsOf(owner) == mailboxes.Listed
+	page.Owners, page.Listed = c.listChoices(q.who, owner), c.settings.recipientsOf(owner) == mailboxes.Listed
 	if address := query.Get("edit"); address != "" {
 		if one, _ := list.Page(address, "", 1); len(one) == 1 && one[0].Address == address {
 			page.Edited = &one[0]
@@ -117,16 +117,16 @@ func (c *Console) pageOfMailboxes(q *call, list mailboxes.List, owner string) (*
 }
 
 // listToChange is listOf for a visitor who may change the list.
-func (c *Console) listToChange(q *call) (mailboxes.List, string, error) {
+func (c *tenantsPages) listToChange(q *call) (mailboxes.List, string, error) {
 	list, owner, err := c.listOf(q)
-	if err == nil && !c.maySet(q.who, owner, settings.Mailboxes) {
+	if err == nil && !c.rights.maySet(q.who, owner, settings.Mailboxes) {
 		err = errForbidden
 	}
 	return list, owner, err
 }
 
 // changeMailboxes adds and removes mailboxes.
-func (c *Console) changeMailboxes(q *call) (any, error) {
+func (c *tenantsPages) changeMailboxes(q *call) (any, error) {
 	list, owner, err := c.listToChange(q)
 	if err != nil {
 		return nil, err
@@ -150,11 +150,11 @@ func (c *Console) changeMailboxes(q *call) (any, error) {
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.applyPlan(q, plan, force)
+	return c.gate.applyPlan(q, plan, force)
 }
 
 // replaceMailboxes replaces a whole list.
-func (c *Console) replaceMailboxes(q *call) (any, error) {
+func (c *tenantsPages) replaceMailboxes(q *call) (any, error) {
 	list, _, err := c.listToChange(q)
 	if err != nil {
 		return nil, err
@@ -173,7 +173,7 @@ func (c *Console) replaceMailboxes(q *call) (any, error) {
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.applyPlan(q, plan, force)
+	return c.gate.applyPlan(q, plan, force)
 }
 
 func failureOfPlan(err error) error {
@@ -184,7 +184,7 @@ func failureOfPlan(err error) error {
 }
 
 // fillMailboxes carries out a form of the page.
-func (c *Console) fillMailboxes(q *call, list mailboxes.List, owner string) (any, error) {
+func (c *tenantsPages) fillMailboxes(q *call, list mailboxes.List, owner string) (any, error) {
 	var done note
 	var remarks remarkGroups
 	var edited *mailboxes.Mailbox
@@ -217,21 +217,21 @@ func (c *Console) fillMailboxes(q *call, list mailboxes.List, owner string) (any
 		page.Wrong, page.Pasted, page.Edited = wrong, q.PostForm.Get("pasted"), edited
 		return page, err
 	}
-	page.Saved, page.Remarks = c.saved(q, done), remarks
+	page.Saved, page.Remarks = c.gate.saved(q, done), remarks
 	return page, nil
 }
 
-func (c *Console) editMailboxes(q *call, list mailboxes.List, add []mailboxes.Mailbox, remove []string) (*listChange, error) {
+func (c *tenantsPages) editMailboxes(q *call, list mailboxes.List, add []mailboxes.Mailbox, remove []string) (*listChange, error) {
 	plan, err := list.Edit(add, remove)
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.applyPlan(q, plan, true) // a form removes only what somebody has pointed at
+	return c.gate.applyPlan(q, plan, true) // a form removes only what somebody has pointed at
 }
 
 // addPasted is importMailboxes for a form that saves at once. One fault refuses all: with "recipients: listed",
 // the mail for an address that was overlooked would be refused.
-func (c *Console) addPasted(q *call, list mailboxes.List) (done note, _ remarkGroups, _ error) {
+func (c *tenantsPages) addPasted(q *call, list mailboxes.List) (done note, _ remarkGroups, _ error) {
 	o, counts := optionsFor(list), &importPage{}
 	found, _, err := admitText(q.PostForm.Get("pasted"), o)
 	if err != nil {
@@ -269,21 +269,21 @@ func (*mailboxPage) Further(m mailboxes.Mailbox) string {
 }
 
 // showsMailboxes reports whether the navigation has the page.
-func (v *view) showsMailboxes() bool {
-	c, p := v.console, v.call.who
-	if c.mailboxIndex() == nil {
+func (v *tenantsView) showsMailboxes() bool {
+	c, p := v.pages, v.call.who
+	if c.setup.mailboxIndex() == nil {
 		return false
 	}
-	for t := range c.tenantsOf(p) {
-		if owner := policy.TenantOwner + t.Name; c.over(p, owner) != nobody {
-			return c.maySet(p, owner, settings.Mailboxes) || (mailboxes.List{Index: c.mailboxIndex(), Tenant: t.Name}).Size() > 0
+	for t := range c.rights.tenantsOf(p) {
+		if owner := policy.TenantOwner + t.Name; c.rights.over(p, owner) != nobody {
+			return c.rights.maySet(p, owner, settings.Mailboxes) || (mailboxes.List{Index: c.setup.mailboxIndex(), Tenant: t.Name}).Size() > 0
 		}
 	}
 	return false
 }
 
 // GroupNames returns the groups of an owner's tenant.
-func (v *view) GroupNames(owner string) []string {
-	tenant, _ := v.console.tenantOf(owner)
-	return v.console.site.GroupNames(tenant)
+func (v *tenantsView) GroupNames(owner string) []string {
+	tenant, _ := v.pages.setup.tenantOf(owner)
+	return v.pages.site.GroupNames(tenant)
 }

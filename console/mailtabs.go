@@ -54,7 +54,7 @@ func (p *mailPage) Tabs() []tab {
 func (p *mailPage) IsCounted() bool { return p.Tabs()[0].N >= len(p.Mail) }
 
 // TabNumber returns the number of a tab. It ends with "+" if there may be more such mail.
-func (v *view) TabNumber(p *mailPage, t tab) string {
+func (v *mailView) TabNumber(p *mailPage, t tab) string {
 	if p.counted.Uncounted {
 		return v.Count(t.N) + "+"
 	}

@@ -20,21 +20,22 @@ type memo struct {
 	staff     map[string]map[string]role // by tenant and address
 }
 
-// withMemo returns a Console that looks each thing up once. It is for one goroutine, and does not see later changes.
-func (c *Console) withMemo() *Console {
+// withMemo returns rights that look each thing up once, as their setup does. They are for one goroutine, and do not see later changes.
+func (c *rights) withMemo() *rights {
 	if c.memo != nil {
 		return c
 	}
-	m := &memo{Resolver: c.resolver, tenants: map[string]*Tenant{}, aliases: map[string]map[string]string{}, staff: map[string]map[string]role{}}
+	m := &memo{Resolver: c.setup.resolver, tenants: map[string]*Tenant{}, aliases: map[string]map[string]string{}, staff: map[string]map[string]role{}}
 	with := *c
-	with.resolver, with.memo = m, m
+	with.setup = new(*c.setup)
+	with.setup.resolver, with.memo = m, m
 	m.operators = map[string]bool{}
-	for _, text := range c.Operators() {
+	for _, text := range c.conf.Operators() {
 		if address, err := mailaddr.Normal(text); err == nil {
 			m.operators[address] = true
 		}
 	}
-	top := with.tenant("")
+	top := with.setup.tenant("")
 	m.wide = indexRoles(top.Helpdesk, top.Admins)
 	return &with
 }
@@ -65,22 +66,22 @@ func (m *memo) Tenant(name string) (Tenant, bool) {
 }
 
 // staffOf returns the roles that the file and people have given in a tenant, by address. It needs withMemo.
-func (c *Console) staffOf(name string) map[string]role {
+func (c *rights) staffOf(name string) map[string]role {
 	all, asked := c.memo.staff[name]
-	if t, known := c.resolver.Tenant(name); !asked && known {
+	if t, known := c.setup.resolver.Tenant(name); !asked && known {
 		owner := policy.TenantOwner + name
-		all = indexRoles(slices.Concat(t.Helpdesk, c.names(owner, settings.Helpdesk)), slices.Concat(t.Admins, c.names(owner, settings.Admin)))
+		all = indexRoles(slices.Concat(t.Helpdesk, c.setup.names(owner, settings.Helpdesk)), slices.Concat(t.Admins, c.setup.names(owner, settings.Admin)))
 		c.memo.staff[name] = all
 	}
 	return all
 }
 
 // aliasesOf returns the aliases that people have made for an owner. It needs withMemo.
-func (c *Console) aliasesOf(owner string) map[string]string {
+func (c *rights) aliasesOf(owner string) map[string]string {
 	all, asked := c.memo.aliases[owner]
 	if !asked {
 		all = map[string]string{}
-		for _, r := range c.Book.Of(owner, settings.Alias) {
+		for _, r := range c.conf.Book.Of(owner, settings.Alias) {
 			all[r.Name] = r.Value
 		}
 		c.memo.aliases[owner] = all
@@ -89,4 +90,4 @@ func (c *Console) aliasesOf(owner string) map[string]string {
 }
 
 // listOperators returns the addresses of the operators, in their canonical form and sorted. It needs withMemo.
-func (c *Console) listOperators() []string { return slices.Sorted(maps.Keys(c.memo.operators)) }
+func (c *rights) listOperators() []string { return slices.Sorted(maps.Keys(c.memo.operators)) }

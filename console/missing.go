@@ -15,7 +15,7 @@ import (
 
 // findForSender returns the outcome of a message for anybody who has its id. If there is none, the error
 // says whether that is certain.
-func (c *Console) findForSender(ctx context.Context, id string) (*tracking.Outcome, error) {
+func (c *mailPages) findForSender(ctx context.Context, id string) (*tracking.Outcome, error) {
 	o, pods := c.recent.FindRecent(ctx, id)
 	if o != nil {
 		return o, nil
@@ -50,12 +50,12 @@ type strangerSearch struct {
 }
 
 // findStored looks for a message in the stores, but only at the time that its id names. Both results may be nil.
-func (c *Console) findStored(ctx context.Context, id string) (*tracking.Outcome, error) {
+func (c *mailPages) findStored(ctx context.Context, id string) (*tracking.Outcome, error) {
 	session, ok := sessionid.Parse(id)
 	if !ok || !strings.Contains(id, ".") || !c.Site.Durable() {
 		return nil, nil
 	}
-	s, now := c.strangers, c.Now()
+	s, now := c.strangers, c.setup.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if minute := now.Truncate(time.Minute); !minute.Equal(s.minute) {

@@ -35,49 +35,37 @@ var (
 	_ kindLister    = (*settings.Book)(nil)
 )
 
-// needs has the parts of a Config with the methods that their exported types lack.
+// needs has a Config, and its parts with the methods that their exported types lack.
 type needs struct {
-	resolver    Resolver
-	site        backend.Site[Tenant, DNSRecord]
-	recent      recentFinder
-	subjects    subjectEraser
-	lists       mailboxBook
-	kinds       kindLister
-	quarantines backend.Holder
+	conf  *Config
+	site  backend.Site[Tenant, DNSRecord]
+	lists mailboxBook
 }
 
-func needsOf(c *Console) needs {
-	plain := plainSite{c}
-	return needs{
-		resolver: as[Resolver](c.Site, plain),
-		site: as[backend.Site[Tenant, DNSRecord]](c.Site, adaptedSite{
-			as[backend.Provider[Tenant, DNSRecord]](c.Site, plain),
-			as[backend.TenantCounter[Tenant]](c.Site, plain),
-			as[backend.Provisioned](c.Site, plain),
-			as[backend.Directories](c.Site, plain),
-			as[backend.OwnPolicy](c.Site, plain),
-			as[backend.SignOn](c.Site, plain),
-			as[backend.SecondFactors](c.Site, plain),
-			as[backend.Audited](c.Site, plain),
-			as[backend.Counts](c.Site, plain),
-			as[backend.Partial](c.Site, plain),
-			as[backend.Relay](c.Site, plain),
-			as[backend.Author](c.Site, plain),
-			as[backend.Copies](c.Site, plain),
-			as[backend.Spool](c.Site, plain),
-			as[backend.Learner](c.Site, plain),
-			as[backend.Holders](c.Site, plain),
-			as[backend.Readiness](c.Site, plain),
-			as[backend.Reports](c.Site, plain),
-			as[backend.LanguageModel](c.Site, plain),
-			quarantine.SharedBy(c.Site),
-		}),
-		recent:      as[recentFinder](c.Mail, plainMail{c.Mail}),
-		subjects:    as[subjectEraser](c.Mail, plainMail{c.Mail}),
-		lists:       as[mailboxBook](c.Book, plainBook{}),
-		kinds:       as[kindLister](c.Book, plainBook{}),
-		quarantines: as[backend.Holder](c.Site, plain),
-	}
+// adaptSite returns a Site with all that package backend declares.
+func adaptSite(site Site, plain plainSite) backend.Site[Tenant, DNSRecord] {
+	return as[backend.Site[Tenant, DNSRecord]](site, adaptedSite{
+		as[backend.Provider[Tenant, DNSRecord]](site, plain),
+		as[backend.TenantCounter[Tenant]](site, plain),
+		as[backend.Provisioned](site, plain),
+		as[backend.Directories](site, plain),
+		as[backend.OwnPolicy](site, plain),
+		as[backend.SignOn](site, plain),
+		as[backend.SecondFactors](site, plain),
+		as[backend.Audited](site, plain),
+		as[backend.Counts](site, plain),
+		as[backend.Partial](site, plain),
+		as[backend.Relay](site, plain),
+		as[backend.Author](site, plain),
+		as[backend.Copies](site, plain),
+		as[backend.Spool](site, plain),
+		as[backend.Learner](site, plain),
+		as[backend.Holders](site, plain),
+		as[backend.Readiness](site, plain),
+		as[backend.Reports](site, plain),
+		as[backend.LanguageModel](site, plain),
+		quarantine.SharedBy(site),
+	})
 }
 
 // as returns v if it implements I, or else the fallback.
@@ -188,20 +176,20 @@ func (s plainSite) InFile(name string) bool {
 }
 
 func (s plainSite) FileNames(domain string) bool {
-	_, is := s.Site.TenantOf(domain)
+	_, is := s.conf.Site.TenantOf(domain)
 	return is
 }
 
 func (s plainSite) TenantsAfter(name string) iter.Seq[Tenant] {
-	all := slices.DeleteFunc(slices.Clone(s.Site.Tenants()), func(t Tenant) bool { return t.Name <= name })
+	all := slices.DeleteFunc(slices.Clone(s.conf.Site.Tenants()), func(t Tenant) bool { return t.Name <= name })
 	slices.SortFunc(all, func(a, b Tenant) int { return strings.Compare(a.Name, b.Name) })
 	return slices.Values(all)
 }
 
-func (s plainSite) EachTenant(yield func(Tenant) bool) { slices.Values(s.Site.Tenants())(yield) }
+func (s plainSite) EachTenant(yield func(Tenant) bool) { slices.Values(s.conf.Site.Tenants())(yield) }
 
 func (s plainSite) CountTenants() (all, implied int) {
-	tenants := s.Site.Tenants()
+	tenants := s.conf.Site.Tenants()
 	for _, t := range tenants[min(1, len(tenants)):] {
 		if all++; t.Implied {
 			implied++
@@ -235,6 +223,12 @@ type mailboxBook interface {
 	// MailboxIndex returns the lists, or nil if the Book has none.
 	MailboxIndex() *mailboxes.Index
 	PutMailboxes(ctx context.Context, who string, plan *mailboxes.Plan) error
+}
+
+// records are a Book that cannot be changed.
+type records interface {
+	Of(owner, kind string) []settings.Record
+	Changes(f settings.Filter) []settings.Record
 }
 
 // A kindLister is a Book that lists the records of a kind for all owners.

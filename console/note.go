@@ -19,9 +19,9 @@ type undoing struct {
 func (u *undoing) Path() string { return ownerPath("/lists", u.Owner) }
 
 // saved returns the note for a change. It adds a warning if there is no store to keep the change.
-func (c *Console) saved(q *call, n note) *note {
+func (c *changeGate) saved(q *call, n note) *note {
 	switch {
-	case c.Site.Durable():
+	case c.conf.Site.Durable():
 	case q.who.all:
 		n.Text = strings.TrimSpace(n.Text + " This lasts until all pods have stopped. To keep it longer, name a folder or a bucket under stores.")
 	default:

@@ -48,60 +48,60 @@ var issuerFailures = map[oidc.Reason]*failure{
 }
 
 // loginForm returns the page that asks for an address.
-func (c *Console) loginForm(q *call, typed string, wrong *failure) loginPage {
+func (c *signinPages) loginForm(q *call, typed string, wrong *failure) loginPage {
 	page := loginPage{Address: typed, Wrong: wrong, Action: "/login", SignOn: c.site.Issuers().Any()}
 	if page.SignOn {
 		page.Action = loginPath(wantedPage(q.URL.Query().Get("to")))
 		address, err := mailaddr.Normal(typed)
 		tenants, _ := c.site.CountTenants()
-		page.NoMail = err == nil && c.barsMailTo(address) || typed == "" && tenants == 0 && c.site.Issuers().Required("").CoversUsers()
-		c.allowIssuers(q)
+		page.NoMail = err == nil && c.rights.barsMailTo(address) || typed == "" && tenants == 0 && c.site.Issuers().Required("").CoversUsers()
+		c.sessions.allowIssuers(q)
 	}
 	return page
 }
 
 // beginSignOn sends the browser to the issuer of an address. It returns nil, nil if there is none. Only the
 // domain decides, so that nobody learns which addresses exist.
-func (c *Console) beginSignOn(q *call, typed string) (any, error) {
+func (c *signinPages) beginSignOn(q *call, typed string) (any, error) {
 	address, err := mailaddr.Normal(typed)
 	if err != nil {
 		return nil, nil
 	}
-	tenant, source, ok := c.issuerOf(address)
+	tenant, source, ok := c.sessions.issuerOf(address)
 	if !ok {
 		return nil, nil
 	}
-	s := signOn{vouching: c.vouchedBy(tenant, source, signInLife), Typed: address, Wanted: wantedPage(q.URL.Query().Get("to"))}
+	s := signOn{vouching: c.sessions.vouchedBy(tenant, source, signInLife), Typed: address, Wanted: wantedPage(q.URL.Query().Get("to"))}
 	back, err := c.site.Issuers().ChoosePath(q.Context(), tenant, source)
 	if err != nil {
 		return c.refuseSignOn(q, &s, "", err)
 	}
-	attempt, onward, err := c.site.Issuers().Issuer(tenant, source).Begin(q.Context(), c.URL+back, address)
+	attempt, onward, err := c.site.Issuers().Issuer(tenant, source).Begin(q.Context(), c.sessions.URL()+back, address)
 	if err != nil {
 		return c.refuseSignOn(q, &s, "", err)
 	}
 	s.Attempt, s.Back = attempt, back
-	open := slices.DeleteFunc(q.Cookies(), func(k *http.Cookie) bool { return !strings.HasPrefix(k.Name, c.cookieName(attemptCookie)) })
+	open := slices.DeleteFunc(q.Cookies(), func(k *http.Cookie) bool { return !strings.HasPrefix(k.Name, c.sessions.cookieName(attemptCookie)) })
 	for _, old := range open[:max(0, len(open)-maxAttempts+1)] { // browsers send the oldest first
-		c.setCookie(q.w, strings.TrimPrefix(old.Name, c.cookieName("")), "", 0)
+		c.sessions.setCookie(q.w, strings.TrimPrefix(old.Name, c.sessions.cookieName("")), "", 0)
 	}
-	c.setSealed(q, attemptCookie+s.State, attemptPurpose, s, signInLife)
+	c.sessions.setSealed(q, attemptCookie+s.State, attemptPurpose, s, signInLife)
 	return redirect(onward), nil
 }
 
 // finishSignOn is the way back from an issuer.
-func (c *Console) finishSignOn(q *call) (any, error) {
+func (c *signinPages) finishSignOn(q *call) (any, error) {
 	var s signOn
 	query := q.URL.Query()
 	if !query.Has("state") { // a link to another language, or a bookmark
 		return redirect((&url.URL{Path: "/login", RawQuery: url.Values{"to": query["to"], "language": query["language"]}.Encode()}).String()), nil
 	}
 	name := attemptCookie + query.Get("state")
-	found := c.openSealed(q.Request, name, attemptPurpose, &s)
+	found := c.sessions.openSealed(q.Request, name, attemptPurpose, &s)
 	if found {
-		c.setCookie(q.w, name, "", 0)
+		c.sessions.setCookie(q.w, name, "", 0)
 	}
-	source, stands := c.stands(s.vouching)
+	source, stands := c.sessions.stands(s.vouching)
 	switch {
 	case !found && q.who != nil: // the browser's Back button
 		return redirect("/"), nil
@@ -111,31 +111,31 @@ func (c *Console) finishSignOn(q *call) (any, error) {
 	if err := c.site.Issuers().CheckPath(s.Tenant, source, s.Back, oidc.PathOf(q.PathValue("tenant")), query); err != nil {
 		return c.refuseAnswer(q, &s, "", err)
 	}
-	account, err := c.site.Issuers().Issuer(s.Tenant, source).Finish(q.Context(), c.URL+s.Back, s.Attempt, query)
+	account, err := c.site.Issuers().Issuer(s.Tenant, source).Finish(q.Context(), c.sessions.URL()+s.Back, s.Attempt, query)
 	if err != nil {
 		return c.refuseAnswer(q, &s, "", err)
 	}
-	mailbox, err := c.admit(s.Tenant, account)
+	mailbox, err := c.sessions.admit(s.Tenant, account)
 	if err != nil {
 		return c.refuseAnswer(q, &s, account.Address, err)
 	}
-	c.setSealed(q, "session", vouchedPurpose, vouchedSession{c.vouchedBy(s.Tenant, source, sessionLife), mailbox, c.markOf(mailbox, "")}, sessionLife)
-	c.logSignIn(q, c.vouchedPerson(s.Tenant, mailbox), byIssuer)
+	c.sessions.setSealed(q, "session", vouchedPurpose, vouchedSession{c.sessions.vouchedBy(s.Tenant, source, sessionLife), mailbox, c.setup.markOf(mailbox, "")}, sessionLife)
+	c.log.logSignIn(q, c.rights.vouchedPerson(s.Tenant, mailbox), byIssuer)
 	return redirect(cmp.Or(s.Wanted, "/")), nil
 }
 
 // refuseAnswer is refuseSignOn for the answer of an issuer, which also gets a line in the trail.
-func (c *Console) refuseAnswer(q *call, s *signOn, account string, err error) (any, error) {
+func (c *signinPages) refuseAnswer(q *call, s *signOn, account string, err error) (any, error) {
 	named, _ := mailaddr.Normal(account) // any other claim may be a name, or a secret
-	c.logNoSignIn(q.RemoteAddr, cmp.Or(named, s.Typed), byIssuer, named != "")
+	c.log.logNoSignIn(q.RemoteAddr, cmp.Or(named, s.Typed), byIssuer, named != "")
 	return c.refuseSignOn(q, s, account, err)
 }
 
 // refuseSignOn logs why nobody was signed in, and returns the page that says so and offers a link by mail.
 // account is the address that the issuer has named, if that is what was refused.
-func (c *Console) refuseSignOn(q *call, s *signOn, account string, err error) (any, error) {
+func (c *signinPages) refuseSignOn(q *call, s *signOn, account string, err error) (any, error) {
 	if c.site.Issuers().MayLog(s.Tenant, s.Issuer) {
-		c.Log.Warn("single sign-on failed", "tenant", s.Tenant, "issuer", s.Issuer, "reason", err.Error())
+		c.log.Logger().Warn("single sign-on failed", "tenant", s.Tenant, "issuer", s.Issuer, "reason", err.Error())
 	}
 	f := errOldAttempt
 	if e, ok := errors.AsType[*oidc.Error](err); ok {

@@ -31,7 +31,7 @@ func TestSignOnInChromium(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) { w.ServeHTTP(out, r) }))
 	server.TLS = smtptest.TheCA().ServerConfig("filter.test")
 	w.URL = "https://" + strings.Replace(server.Listener.Addr().String(), "127.0.0.1", "filter.test", 1)
-	w.file["school"] = sourceAt(smtptest.StartOIDCProvider(t, oidctest.ClientSecret, w.URL+oidcPath))
+	w.file["school"] = sourceAt(smtptest.StartOIDCProvider(t, oidctest.ClientSecret, w.URL+"/oidc"))
 	w.mocks["clinic"].Replace(oidctest.Discovery, http.NotFound)
 	w.clock = time.Now()
 	w.changePod()
@@ -78,7 +78,7 @@ func TestSignOnInChromium(t *testing.T) {
 		chromedp.Navigate(wanted))
 	look("form", "Use your organisation’s account")
 	press(".go", "dr@clinic.test")
-	look("down", errIssuerDown.Text)
+	look("down", "Your organisation’s sign-in does not work right now.")
 	press(".go", ann)
 	press("button", "dr@clinic.test") // at the issuer
 	look("refused", "Its address is dr@clinic.test")

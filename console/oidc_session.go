@@ -32,23 +32,23 @@ type vouchedSession struct {
 	Mark    string `json:"n,omitempty"` // see markOf
 }
 
-func (c *Console) vouchedBy(tenant string, s oidc.Source, life time.Duration) vouching {
-	return vouching{tenant, s.Issuer, c.Now().Add(life).Unix()}
+func (c *sessions) vouchedBy(tenant string, s oidc.Source, life time.Duration) vouching {
+	return vouching{tenant, s.Issuer, c.conf.Now().Add(life).Unix()}
 }
 
 // stands reports whether v is not too old, and its tenant still has its issuer.
-func (c *Console) stands(v vouching) (oidc.Source, bool) {
+func (c *sessions) stands(v vouching) (oidc.Source, bool) {
 	s, ok := c.site.Issuers().Source(v.Tenant)
-	return s, ok && s.Issuer == v.Issuer && c.Now().Unix() < v.Until
+	return s, ok && s.Issuer == v.Issuer && c.conf.Now().Unix() < v.Until
 }
 
 // issuerOf returns the issuer for the domain of an address, and whose it is. The top level's is for domains
 // without a tenant, and for foreign domains at which the file names an operator, admin or helpdesk for all.
-func (c *Console) issuerOf(address string) (tenant string, s oidc.Source, ok bool) {
-	tenant, ours := c.tenantOf(address)
+func (c *sessions) issuerOf(address string) (tenant string, s oidc.Source, ok bool) {
+	tenant, ours := c.setup.tenantOf(address)
 	if s, ok = c.site.Issuers().Source(tenant); ok && !ours {
-		top := c.tenant("")
-		ok = slices.ContainsFunc(slices.Concat(c.Operators(), top.Admins, top.Helpdesk), func(text string) bool {
+		top := c.setup.tenant("")
+		ok = slices.ContainsFunc(slices.Concat(c.conf.Operators(), top.Admins, top.Helpdesk), func(text string) bool {
 			staff, _ := mailaddr.Normal(text)
 			return policy.DomainOf(staff) == policy.DomainOf(address)
 		})
@@ -57,14 +57,14 @@ func (c *Console) issuerOf(address string) (tenant string, s oidc.Source, ok boo
 }
 
 // admit returns the mailbox of an account at a tenant's issuer. The error says why it has none, for the log.
-func (c *Console) admit(tenant string, a oidc.Account) (mailbox string, err error) {
+func (c *sessions) admit(tenant string, a oidc.Account) (mailbox string, err error) {
 	covers := func(text string) bool {
 		address, err := mailaddr.Account(text)
 		owner, _, ok := c.issuerOf(address)
 		return err == nil && ok && owner == tenant
 	}
 	mailbox, err = mailaddr.Account(a.Address)
-	_, ours := c.tenantOf(mailbox)
+	_, ours := c.setup.tenantOf(mailbox)
 	switch {
 	case err != nil || !isMailbox(mailbox):
 		return "", errors.New("the claim is no mail address")
@@ -72,10 +72,10 @@ func (c *Console) admit(tenant string, a oidc.Account) (mailbox string, err erro
 		return "", errors.New("the address is not in this identity provider's domains")
 	case a.Domain != "" && !covers("x@"+a.Domain):
 		return "", errors.New("the account's organisation (hd) is not in this identity provider's domains")
-	case c.recordOwner(mailbox) != mailbox:
+	case c.setup.recordOwner(mailbox) != mailbox:
 		// Mail for somebody who has left often goes to his manager, while his account may live on.
 		return "", errors.New("the address is an alias, an additional address or a + form, and not the mailbox itself")
-	case !ours && c.personAt(mailbox).highest() <= user:
+	case !ours && c.rights.personAt(mailbox).highest() <= user:
 		return "", errors.New("the address is at a foreign domain, and has no role")
 	}
 	return mailbox, nil
@@ -83,25 +83,25 @@ func (c *Console) admit(tenant string, a oidc.Account) (mailbox string, err erro
 
 // whoIsVouchedFor returns the person whom an issuer has signed in, or nil. The session ends as soon as the
 // issuer could not begin it again.
-func (c *Console) whoIsVouchedFor(r *http.Request) *person {
+func (c *sessions) whoIsVouchedFor(r *http.Request) *person {
 	var s vouchedSession
 	if !c.openSealed(r, "session", vouchedPurpose, &s) {
 		return nil
 	}
-	if _, ok := c.stands(s.vouching); !ok || s.Mark != c.markOf(s.Mailbox, "") {
+	if _, ok := c.stands(s.vouching); !ok || s.Mark != c.setup.markOf(s.Mailbox, "") {
 		return nil
 	}
 	if _, err := c.admit(s.Tenant, oidc.Account{Address: s.Mailbox}); err != nil {
 		return nil
 	}
-	return c.vouchedPerson(s.Tenant, s.Mailbox)
+	return c.rights.vouchedPerson(s.Tenant, s.Mailbox)
 }
 
 // allowIssuers lets the forms of a page lead to an issuer.
 //
 // QUIRK: Chromium applies form-action to each redirect after a form. The issuer is not known before the address is
 // typed, and may redirect to another.
-func (c *Console) allowIssuers(q *call) {
+func (c *sessions) allowIssuers(q *call) {
 	schemes := " https:"
 	if !c.secure() {
 		schemes += " http:"
@@ -110,7 +110,7 @@ func (c *Console) allowIssuers(q *call) {
 }
 
 // loginFor returns where to send a stranger who has asked for a page.
-func (c *Console) loginFor(r *http.Request) redirect {
+func (c *sessions) loginFor(r *http.Request) redirect {
 	if r.Method != http.MethodGet || !c.site.Issuers().Any() {
 		return "/login"
 	}
@@ -146,7 +146,7 @@ type issuerOffer struct {
 }
 
 // offerIssuer returns the offer for a page, or nil.
-func (c *Console) offerIssuer(q *call) *issuerOffer {
+func (c *sessions) offerIssuer(q *call) *issuerOffer {
 	if q.who == nil || len(q.who.withheld) == 0 {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // addIssuer adds oidc to a tenant's settings. Only operators see it, and nobody its secret.
-func (c *Console) addIssuer(page *settingsPage, p *person) {
+func (c *settingsPages) addIssuer(page *settingsPage, p *person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	if !is || !p.all || c.site.Issuers() == nil {
 		return
@@ -32,7 +32,7 @@ func (c *Console) addIssuer(page *settingsPage, p *person) {
 
 // changeOIDC returns the changes that set a tenant's issuer. The saved secret stays if none is given, but is
 // never sent to another issuer or for another client.
-func (c *Console) changeOIDC(owner string, raw json.RawMessage) ([]settings.Change, error) {
+func (c *settingsPages) changeOIDC(owner string, raw json.RawMessage) ([]settings.Change, error) {
 	refuse := func(e oidc.SettingError) error {
 		return badInput(strings.TrimSuffix("oidc."+e.Key, "."), tracking.Sentence(e.Problem))
 	}
@@ -54,15 +54,15 @@ func (c *Console) changeOIDC(owner string, raw json.RawMessage) ([]settings.Chan
 }
 
 // checkLockOut refuses a value of oidc.required for a tenant, if an operator could then not sign in.
-func (c *Console) checkLockOut(tenant string, value oidc.Required) error {
+func (c *settingsPages) checkLockOut(tenant string, value oidc.Required) error {
 	required := func(name string) oidc.Required {
 		if name == tenant {
 			return value
 		}
 		return oidc.Nobody
 	}
-	for _, operator := range c.Operators() {
-		home, _ := c.tenantOf(c.recordOwner(operator))
+	for _, operator := range c.setup.Operators() {
+		home, _ := c.setup.tenantOf(c.setup.recordOwner(operator))
 		if _, found := oidc.FindLockOut(home, required); found {
 			return conflict("oidc.required", "This would lock out the operator "+operator+", whose mailbox is in the tenant "+home+
 				". That tenant’s identity provider gives no operator’s rights. Name the operator by an address outside of all tenants.")

@@ -109,7 +109,7 @@ func TestSignOnInTwoTabsAndOnTwoPods(t *testing.T) {
 	if r := v.get(ways[0]); r.Header().Get("Location") != "/" || len(v.cookies) != 1 {
 		t.Errorf("the Back button: %d, with %d cookies", r.Code, len(v.cookies))
 	}
-	if _, ok := w.Keys.OpenText(sessionPurpose, v.cookies[w.cookieName("session")]); ok {
+	if _, ok := w.Keys.OpenText(sessionPurpose, v.cookies[w.core.sessions.cookieName("session")]); ok {
 		t.Error("an older pod takes the session for one without limits")
 	}
 	w.Console.Close()
@@ -162,7 +162,7 @@ func TestSignOnRefuses(t *testing.T) {
 			t.Errorf("%v: %d\n%s\n%s", c.token, r.Code, log, page)
 		}
 	}
-	if _, err := w.admit("school", oidc.Account{Address: ann, Domain: "clinic.test"}); err == nil {
+	if _, err := w.core.sessions.admit("school", oidc.Account{Address: ann, Domain: "clinic.test"}); err == nil {
 		t.Error("an account of another organisation is admitted")
 	}
 }
@@ -211,7 +211,7 @@ func TestIssuersWithoutIssHaveTheirOwnWayBack(t *testing.T) {
 func TestStrangersCannotFloodTheLog(t *testing.T) {
 	w := newSignOnWorld(t)
 	for range 40 {
-		w.stranger().get(oidcPath + "?state=none")
+		w.stranger().get("/oidc?state=none")
 	}
 	v := w.stranger()
 	v.get(w.approve(v, "/login", ann, "school", oidctest.Claims{"email": ann, "aud": "wiki"}))
@@ -307,7 +307,7 @@ func TestIssuerByAPI(t *testing.T) {
 	patch(admin, "tenant:school", "null", http.StatusForbidden)
 	v := w.signOn(ann, "school")
 	var page struct{ Set struct{ OIDC oidc.Source } }
-	if err := json.Unmarshal(ops.send("GET", "/settings/tenant:school", "").Body.Bytes(), &page); err != nil || page.Set.OIDC != source || !w.Console.site.Issuers().Any() {
+	if err := json.Unmarshal(ops.send("GET", "/settings/tenant:school", "").Body.Bytes(), &page); err != nil || page.Set.OIDC != source || !w.core.Backend.Issuers().Any() {
 		t.Errorf("the operator sees %v, %v", page, err)
 	}
 	if strings.Contains(text(admin.send("GET", "/settings/tenant:school", "")), "oidc") {
@@ -317,7 +317,7 @@ func TestIssuerByAPI(t *testing.T) {
 	patch(ops, "tenant:school", source.Text(), http.StatusBadRequest) // the secret is not for that one
 	patch(ops, "tenant:school", "null", http.StatusOK)
 	v.wantStatus(http.StatusUnauthorized, "/mail")
-	if r := ops.press("/changes", "time", w.book.all()[0].Time.Format(time.RFC3339Nano)); r.Code < 400 || w.Console.site.Issuers().Any() {
+	if r := ops.press("/changes", "time", w.book.all()[0].Time.Format(time.RFC3339Nano)); r.Code < 400 || w.core.Backend.Issuers().Any() {
 		t.Errorf("Undo: %d", r.Code)
 	}
 	fmt.Fprint(&shown, ops.get("/changes").Body, ops.send("GET", "/changes", "").Body, w.log)

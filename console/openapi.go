@@ -10,4 +10,6 @@ import (
 //go:embed openapi.json
 var description []byte
 
-func (c *Console) openAPI(*call) (any, error) { return json.RawMessage(description), nil }
+var openAPISubject = webSubject{Endpoints: []endpoint{{method: "GET", path: "/openapi.json", serve: openAPI, least: nobody, api: true}}}
+
+func openAPI(*call) (any, error) { return json.RawMessage(description), nil }

@@ -158,7 +158,7 @@ func tellOwnSender(o *tracking.Outcome) (why string, helps []tracking.Help) {
 }
 
 // sentCopyOf returns the link to the sender's copy of outgoing mail, if this attempt may have made one.
-func (v *view) sentCopyOf(s *story) []storedLink {
+func (v *mailView) sentCopyOf(s *story) []storedLink {
 	if !s.Outcome.Relay.OwnSender || s.countFates(tracking.Delivered) == 0 || !v.IsAddress(s.From) || !v.KeepsCopies(s.From) {
 		return nil
 	}

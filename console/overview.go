@@ -76,7 +76,7 @@ type coverage struct {
 
 // coverageOf returns that of a result for a period that begins at a time. Without stores nobody knows what
 // stopped pods have counted.
-func (c *Console) coverageOf(r *stats.Result, begin time.Time) coverage {
+func (c *overviewPages) coverageOf(r *stats.Result, begin time.Time) coverage {
 	v := coverage{Zone: "UTC", Since: r.Since.UTC(), Durable: c.site.Counter().Durable(), Silent: append([]string{}, r.Silent...), Lost: r.Lost, Late: r.Since.After(begin)}
 	v.Incomplete = v.Late || v.Lost || len(v.Silent) > 0 || !v.Durable
 	return v
@@ -100,7 +100,7 @@ func (s *subject) row() string {
 
 // subjectOf returns the tenant that a request names, or else all that the visitor may see, or his first.
 // Whoever is admin of all tenants may also name one that was deleted.
-func (c *Console) subjectOf(q *call) (s subject, err error) {
+func (c *overviewPages) subjectOf(q *call) (s subject, err error) {
 	if c.site.Counter() == nil {
 		return s, errNotFound
 	}
@@ -130,8 +130,8 @@ func (c *Console) subjectOf(q *call) (s subject, err error) {
 }
 
 // checkSubject returns errNoTenant for a name of which nothing is known, as zeros would hide a typing mistake.
-func (c *Console) checkSubject(s *subject, r *stats.Result) error {
-	if _, known := c.resolver.Tenant(s.row()); known || s.Tenant == nil || r.Lost || len(r.Silent) > 0 {
+func (c *overviewPages) checkSubject(s *subject, r *stats.Result) error {
+	if _, known := c.setup.resolver.Tenant(s.row()); known || s.Tenant == nil || r.Lost || len(r.Silent) > 0 {
 		return nil
 	}
 	for _, t := range r.Tables {
@@ -176,7 +176,7 @@ type stopper struct {
 	Messages int64  `json:"messages"`
 }
 
-func (c *Console) showOverview(q *call) (any, error) {
+func (c *overviewPages) showOverview(q *call) (any, error) {
 	s, err := c.subjectOf(q)
 	if err != nil {
 		return nil, err
@@ -185,7 +185,7 @@ func (c *Console) showOverview(q *call) (any, error) {
 	if err != nil || days < 1 || days > maxDays {
 		return nil, badInput("days", "Write a number of days from 1 to "+strconv.Itoa(maxDays)+".")
 	}
-	first := c.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 1-days)
+	first := c.setup.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 1-days)
 	page := &overview{subject: s}
 	var periods []string
 	for i := range days {
@@ -218,7 +218,7 @@ var verdictMeanings = map[string]string{
 }
 
 // rankRules returns the rules with the most messages.
-func (c *Console) rankRules(row *stats.Row, messages func(stats.Stops) int64) []stopper {
+func (c *overviewPages) rankRules(row *stats.Row, messages func(stats.Stops) int64) []stopper {
 	all := []stopper{}
 	for rule, s := range row.Rules {
 		if n := messages(s); n > 0 {
@@ -230,7 +230,7 @@ func (c *Console) rankRules(row *stats.Row, messages func(stats.Stops) int64) []
 	})
 	all = all[:min(len(all), maxStoppers)]
 	for i := range all {
-		all[i].Meaning = cmp.Or(verdictMeanings[all[i].Rule], c.meaning(all[i].Rule))
+		all[i].Meaning = cmp.Or(verdictMeanings[all[i].Rule], c.setup.meaning(all[i].Rule))
 	}
 	return all
 }

@@ -47,22 +47,22 @@ type arrival struct {
 	senders, recipients []string // the author first
 }
 
-func (c *Console) showHours(q *call) (any, error) {
+func (c *overviewPages) showHours(q *call) (any, error) {
 	s, err := c.subjectOf(q)
 	if err != nil {
 		return nil, err
 	}
-	owners, err := c.narrowOwners(q.who, s.Typed())
+	owners, err := c.rights.narrowOwners(q.who, s.Typed())
 	if err != nil {
 		return nil, err
 	}
-	bounds := listHours(c.nowFor(q.who))
+	bounds := listHours(c.rights.nowFor(q.who))
 	page := &hoursPage{subject: s}
 	mail, err := c.readArrivals(q.Context(), page, tracking.Query{Owners: owners, Since: bounds[0], Until: bounds[shownHours]})
 	if err != nil {
 		return nil, err
 	}
-	if _, known := c.resolver.Tenant(s.row()); !known && s.Tenant != nil && len(mail)+len(page.Silent) == 0 {
+	if _, known := c.setup.resolver.Tenant(s.row()); !known && s.Tenant != nil && len(mail)+len(page.Silent) == 0 {
 		return nil, errNoTenant
 	}
 	page.countHours(mail, bounds)
@@ -83,9 +83,9 @@ func listHours(now time.Time) []time.Time {
 }
 
 // readArrivals returns the mail with a final ending, the oldest first. It notes in the page what is missing.
-func (c *Console) readArrivals(ctx context.Context, page *hoursPage, query tracking.Query) (mail []arrival, _ error) {
+func (c *overviewPages) readArrivals(ctx context.Context, page *hoursPage, query tracking.Query) (mail []arrival, _ error) {
 	query.Limit, query.Shown = maxRows, []tracking.Ending{tracking.Delivered, tracking.Marked, tracking.Held, tracking.Refused}
-	end, hashed, inClear := c.Now().Add(hoursTime), 0, 0
+	end, hashed, inClear := c.setup.Now().Add(hoursTime), 0, 0
 	for range hoursPages {
 		found, err := c.Mail.Search(ctx, query)
 		if err != nil {
@@ -104,7 +104,7 @@ func (c *Console) readArrivals(ctx context.Context, page *hoursPage, query track
 		}
 		page.Silent = union(page.Silent, nameSilentPods(found.Pods))
 		page.Since, page.IsCut, query.Next = found.Since, found.Next != "", found.Next
-		if !page.IsCut || c.Now().After(end) {
+		if !page.IsCut || c.setup.Now().After(end) {
 			break
 		}
 	}
@@ -190,4 +190,4 @@ func (p *hoursPage) Counted() []chartColumn {
 }
 
 // ShowsHours reports whether the overview is that of the last day.
-func (v *view) ShowsHours() bool { return v.call.URL.Path == hoursPath }
+func (v *overviewView) ShowsHours() bool { return v.call.URL.Path == hoursPath }

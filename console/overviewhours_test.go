@@ -79,7 +79,7 @@ func TestOverviewByHours(t *testing.T) {
 	w := newWorld(t)
 	w.fillHours()
 	it, ops := w.as("user", "it@school.test"), w.as("operator", "")
-	for v, path := range map[*visitor]string{it: hoursPath, ops: hoursPath + "?tenant=school"} {
+	for v, path := range map[*visitor]string{it: "/overview/hours", ops: "/overview/hours?tenant=school"} {
 		page := v.get(path).Body.String()
 		wantOnPage(t, page, "5 messages in 24 hours", "as it would have ended")
 		if got := readTop(t, v, page); got != "from win@spam.test 3; from No sender, as in bounces 1; rcpt ann@school.test 3; rcpt tom@school.test 2" {
@@ -93,11 +93,11 @@ func TestOverviewByHours(t *testing.T) {
 			t.Errorf("%s: the columns lead to %v messages", path, linked)
 		}
 	}
-	wantOnPage(t, text(w.as("admin", "school").get(hoursPath)), "Europe/Berlin", "Thu 10:00: 1 quarantined", "Thu 14:00: 1 rejected", "Thu 15:00: 1 delivered")
-	wantOnPage(t, readTop(t, ops, ops.get(hoursPath).Body.String()), "win@spam.test 4", "doc@clinic.test 1")
+	wantOnPage(t, text(w.as("admin", "school").get("/overview/hours")), "Europe/Berlin", "Thu 10:00: 1 quarantined", "Thu 14:00: 1 rejected", "Thu 15:00: 1 delivered")
+	wantOnPage(t, readTop(t, ops, ops.get("/overview/hours").Body.String()), "win@spam.test 4", "doc@clinic.test 1")
 	for v, paths := range map[*visitor][]string{
-		it:  {hoursPath + "?tenant=clinic", "/mail?tenant=clinic", "/mail?tenant=tenant:"},
-		ops: {hoursPath + "?tenant=shcool"}, w.as("user", "ann@school.test"): {"/mail?tenant=school"},
+		it:  {"/overview/hours?tenant=clinic", "/mail?tenant=clinic", "/mail?tenant=tenant:"},
+		ops: {"/overview/hours?tenant=shcool"}, w.as("user", "ann@school.test"): {"/mail?tenant=school"},
 	} {
 		for _, path := range paths {
 			if r := v.get(path); r.Code != http.StatusNotFound {
@@ -108,30 +108,8 @@ func TestOverviewByHours(t *testing.T) {
 
 	w.useHistory(tracking.Config{Hashed: true})
 	w.fillHours()
-	if got := readTop(t, it, it.get(hoursPath).Body.String()); got != "from spam.test 3; from No sender, as in bounces 1; rcpt school.test 4" {
+	if got := readTop(t, it, it.get("/overview/hours").Body.String()); got != "from spam.test 3; from No sender, as in bounces 1; rcpt school.test 4" {
 		t.Errorf("with hashes: %s", got)
-	}
-}
-
-func TestListHours(t *testing.T) {
-	for _, c := range []struct{ zone, now, want string }{
-		{"Asia/Kathmandu", "2026-12-17T00:10:00Z", "02:00 03:00 04:00 05:00 06:00"},
-		{"Europe/Berlin", "2026-03-29T02:00:00Z", "00:00 01:00 03:00 04:00 05:00"},
-		{"Europe/Berlin", "2026-10-25T01:59:59Z", "00:00 01:00 02:00 02:00 03:00"},
-		{"Australia/Lord_Howe", "2026-10-03T16:10:00Z", "00:00 01:00 01:30 03:00 04:00"}, // 02:00 becomes 02:30
-	} {
-		zone, err := time.LoadLocation(c.zone)
-		if err != nil {
-			t.Fatal(err)
-		}
-		now, _ := time.Parse(time.RFC3339, c.now)
-		var got []string
-		for _, b := range listHours(now.In(zone))[shownHours-4:] {
-			got = append(got, b.Format("15:04"))
-		}
-		if strings.Join(got, " ") != c.want {
-			t.Errorf("%v: %v", c, got)
-		}
 	}
 }
 
@@ -169,9 +147,9 @@ func TestHoursSayWhatIsLeftOut(t *testing.T) {
 	w := newWorld(t)
 	w.spreadMail(23_000)
 	it := w.as("user", "it@school.test")
-	wantOnPage(t, text(it.get(hoursPath)), "19,999 messages since", "Mail before Wednesday, 19:06 is left out")
+	wantOnPage(t, text(it.get("/overview/hours")), "19,999 messages since", "Mail before Wednesday, 19:06 is left out")
 	w.setMail(waitingMail{w.Mail, w})
-	page := it.get(hoursPath).Body.String()
+	page := it.get("/overview/hours").Body.String()
 	wantOnPage(t, page, "1,999 messages since", "pod-2 did not answer")
 	if readTop(t, it, page) == "" || strings.Contains(page, "Thu 12:00") {
 		t.Error("the page has no lists, or an hour that was not read")
@@ -192,7 +170,7 @@ func TestTopAddressesStayText(t *testing.T) {
 	w.spreadMail(500)
 	w.fillOddAddresses()
 	it := w.as("user", "it@school.test")
-	page := it.get(hoursPath).Body.String()
+	page := it.get("/overview/hours").Body.String()
 	wantOnPage(t, readTop(t, it, page), `"<img src=x>\"&q="@odd.test 9`, `"a b@c"@school.test 9`)
 	if strings.Contains(page, "<img src=x") || strings.Contains(page, "\u202e") || len(page) > 45_000 {
 		t.Errorf("markup, a change of direction, or too much in %d octets", len(page))
@@ -206,7 +184,7 @@ func BenchmarkOverviewByHours(b *testing.B) {
 			w.spreadMail(n)
 			it := w.as("user", "it@school.test")
 			for b.Loop() {
-				if r := it.get(hoursPath); r.Code != http.StatusOK {
+				if r := it.get("/overview/hours"); r.Code != http.StatusOK {
 					b.Fatal(r.Code)
 				}
 			}

@@ -9,10 +9,10 @@ import (
 )
 
 // mailbox returns the mailbox of an address, in its canonical form.
-func (c *Console) mailbox(text string) (string, error) {
+func (c *rights) mailbox(text string) (string, error) {
 	address, err := mailaddr.Normal(text)
 	if err == nil && !c.isDetached(address) {
-		address = c.recordOwner(address)
+		address = c.setup.recordOwner(address)
 	}
 	if address == "" {
 		return "", badInput("address", "This is not a mail address.")
@@ -21,12 +21,12 @@ func (c *Console) mailbox(text string) (string, error) {
 }
 
 // ownerOf returns the owner that a request is about.
-func (c *Console) ownerOf(q *call) (string, error) {
+func (c *rights) ownerOf(q *call) (string, error) {
 	return c.ownerOrGroup(q.who, q.PathValue("owner"))
 }
 
 // owner parses an owner. If p may not see it, the error is the same as if it did not exist.
-func (c *Console) owner(p *person, text string) (owner string, err error) {
+func (c *rights) owner(p *person, text string) (owner string, err error) {
 	switch owner = text; {
 	case strings.HasPrefix(text, policy.TenantOwner):
 	case isMailbox(text):
@@ -57,7 +57,7 @@ const maxChoices = 8
 
 // choices returns the owners that a page offers to p, his own mailbox first. here is the owner that
 // the page shows; "": none yet.
-func (c *Console) choices(p *person, here string) (all []choice) {
+func (c *rights) choices(p *person, here string) (all []choice) {
 	add := func(owner, name string) {
 		if len(all) < maxChoices || owner == here {
 			all = append(all, choice{owner, name, owner == here})
@@ -83,7 +83,7 @@ func (c *Console) choices(p *person, here string) (all []choice) {
 	if here != "" && !slices.ContainsFunc(all, func(o choice) bool { return o.Here }) {
 		name := here
 		if tenant, is := strings.CutPrefix(here, policy.TenantOwner); is {
-			name = titleOf(c.tenant(tenant))
+			name = titleOf(c.setup.tenant(tenant))
 		}
 		add(here, name)
 	}
@@ -92,7 +92,7 @@ func (c *Console) choices(p *person, here string) (all []choice) {
 
 // ownPage redirects to the lists or settings of the owner that the request names. If it names none,
 // staff get the first owner other than their own mailbox.
-func (c *Console) ownPage(q *call, page string) (any, error) {
+func (c *rights) ownPage(q *call, page string) (any, error) {
 	if named := strings.TrimSpace(q.URL.Query().Get("owner")); named != "" {
 		owner, err := c.ownerOrGroup(q.who, named)
 		return redirect(ownerPath(page, owner)), err

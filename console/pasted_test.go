@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"sluice/internal/parse/addrlist"
-	"sluice/internal/ui/language"
 	"sluice/settings"
 )
 
@@ -97,18 +96,6 @@ func TestPastedSettings(t *testing.T) {
 }
 
 func TestCausesHaveSentences(t *testing.T) {
-	for _, cause := range addrlist.Causes {
-		if reasons[cause] == "" {
-			t.Errorf("%s has no sentence", cause)
-		}
-	}
-	for _, l := range language.All {
-		for _, sentence := range append(slices.Collect(maps.Values(reasons)), notANetwork) {
-			if lacking := l.Lacks(sentence); len(lacking) > 0 {
-				t.Errorf("%s lacks %q", l.Code, lacking)
-			}
-		}
-	}
 	ann := newWorld(t).as("user", "ann@school.test")
 	page := text(ann.press("/lists/ann@school.test?language=de", "to", "block", "entries", "a@x.test\nb@x.test OK"))
 	if !strings.Contains(page, "Ausgelassen") || !strings.Contains(page, "Zeile 2") || !strings.Contains(page, "Das Wort „OK“") {

@@ -89,9 +89,9 @@ func (p *person) covers(other *person) bool {
 }
 
 // personAt returns the person who gets the mail of a mailbox, with the rights that he has now.
-func (c *Console) personAt(mailbox string) *person {
+func (c *rights) personAt(mailbox string) *person {
 	c = c.withMemo()
-	p := c.holderOfAll(c.withoutDetached(c.withoutForeign(c.Site.Addresses(mailbox), mailbox), mailbox))
+	p := c.holderOfAll(c.withoutDetached(c.withoutForeign(c.conf.Site.Addresses(mailbox), mailbox), mailbox))
 	p.name, p.mailbox = mailbox, mailbox
 	return p
 }
@@ -99,17 +99,17 @@ func (c *Console) personAt(mailbox string) *person {
 // withoutForeign returns those of the addresses leading to a mailbox that are its own. An alias that
 // was made in the console and leads into another tenant only forwards mail: it passes on no role,
 // and shows nothing of its tenant's mail. Nor do aliases that lead through it.
-func (c *Console) withoutForeign(addresses []string, mailbox string) []string {
-	home, _ := c.tenantOf(mailbox)
+func (c *rights) withoutForeign(addresses []string, mailbox string) []string {
+	home, _ := c.setup.tenantOf(mailbox)
 	atHome := func(address string) bool {
-		tenant, _ := c.tenantOf(address)
+		tenant, _ := c.setup.tenantOf(address)
 		return tenant == home
 	}
 	foreign := map[string]bool{}
 	for _, a := range addresses {
-		if !atHome(a) && !atHome(c.resolver.FileMailbox(a)) {
+		if !atHome(a) && !atHome(c.setup.resolver.FileMailbox(a)) {
 			foreign[a] = true
-			for _, before := range c.resolver.AliasesThrough(a) {
+			for _, before := range c.setup.resolver.AliasesThrough(a) {
 				foreign[before] = true
 			}
 		}
@@ -118,12 +118,12 @@ func (c *Console) withoutForeign(addresses []string, mailbox string) []string {
 }
 
 // holderOfAll returns a person with the roles of all these addresses.
-func (c *Console) holderOfAll(addresses []string) *person {
+func (c *rights) holderOfAll(addresses []string) *person {
 	c = c.withMemo()
 	p := &person{addresses: addresses, tenants: map[string]role{}}
 	for _, address := range addresses {
 		p.all, p.everywhere = p.all || c.memo.operators[address], max(p.everywhere, c.memo.wide[address])
-		for _, name := range c.resolver.TenantsNaming(address) {
+		for _, name := range c.setup.resolver.TenantsNaming(address) {
 			if r := c.staffOf(name)[address]; r > p.tenants[name] {
 				p.tenants[name] = r
 			}
@@ -134,13 +134,13 @@ func (c *Console) holderOfAll(addresses []string) *person {
 }
 
 // tenantsOf yields the tenants in which p has a role, the one without a name first.
-func (c *Console) tenantsOf(p *person) iter.Seq[Tenant] {
+func (c *rights) tenantsOf(p *person) iter.Seq[Tenant] {
 	if p.seesAll() {
 		return c.site.EachTenant
 	}
 	return func(yield func(Tenant) bool) {
 		for _, name := range slices.Sorted(maps.Keys(p.tenants)) {
-			if t, ok := c.resolver.Tenant(name); ok && !yield(t) {
+			if t, ok := c.setup.resolver.Tenant(name); ok && !yield(t) {
 				return
 			}
 		}
@@ -148,9 +148,9 @@ func (c *Console) tenantsOf(p *person) iter.Seq[Tenant] {
 }
 
 // nowFor returns the time in the time zone of a visitor.
-func (c *Console) nowFor(p *person) time.Time {
-	name, _ := c.tenantOf(c.readerOf(&call{who: p}, nil))
-	return c.Now().In(cmp.Or(c.tenant(name).Zone, time.UTC))
+func (c *rights) nowFor(p *person) time.Time {
+	name, _ := c.setup.tenantOf(readerOf(&call{who: p}, nil))
+	return c.conf.Now().In(cmp.Or(c.setup.tenant(name).Zone, time.UTC))
 }
 
 // dropRoles takes from p his roles in the tenants for which goes is true, and returns these. "" is the top level.
@@ -177,16 +177,16 @@ func (p *person) clone() *person {
 }
 
 // isBeyond reports whether p is confined to another tenant than that of an address.
-func (c *Console) isBeyond(p *person, address string) bool {
+func (c *rights) isBeyond(p *person, address string) bool {
 	if p.confinedTo == "" {
 		return false
 	}
-	tenant, _ := c.tenantOf(address)
+	tenant, _ := c.setup.tenantOf(address)
 	return tenant != p.confinedTo
 }
 
 // vouchedPerson returns the person at a mailbox with the rights that a tenant's issuer can give.
-func (c *Console) vouchedPerson(tenant, mailbox string) *person {
+func (c *rights) vouchedPerson(tenant, mailbox string) *person {
 	p := c.personAt(mailbox)
 	if tenant == "" {
 		return p

@@ -14,9 +14,9 @@ type plan struct {
 	domains map[string]string // their tenants
 }
 
-// withPlan returns a Console for which the tenant and the domains that the changes add exist. It
+// withPlan returns a setup for which the tenant and the domains that the changes add exist. It
 // is for judging these changes: whether they may add them is not checked here.
-func (c *Console) withPlan(changes []settings.Change) *Console {
+func (c *setup) withPlan(changes []settings.Change) *setup {
 	p := &plan{domains: map[string]string{}}
 	for _, change := range changes {
 		switch {
@@ -35,6 +35,13 @@ func (c *Console) withPlan(changes []settings.Change) *Console {
 	return &with
 }
 
+// withPlan returns the rights that people have once changes are made: see setup.withPlan.
+func (c *rights) withPlan(changes []settings.Change) *rights {
+	with := *c
+	with.setup = c.setup.withPlan(changes)
+	return &with
+}
+
 // tenantOf returns the tenant of an owner that p adds. p may be nil.
 func (p *plan) tenantOf(owner string) (tenant string, ok bool) {
 	if p == nil {
@@ -48,10 +55,10 @@ func (p *plan) tenantOf(owner string) (tenant string, ok bool) {
 }
 
 // testServer is Site.Test, also for a tenant that has no domain yet.
-func (c *Console) testServer(ctx context.Context, owner, server string, inside bool) error {
+func (c *setup) testServer(ctx context.Context, owner, server string, inside bool) error {
 	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
 	if !isTenant || name == "" || len(c.tenant(name).Domains) > 0 || c.site.InFile(name) {
-		return c.Site.Test(ctx, owner, server, inside)
+		return c.conf.Site.Test(ctx, owner, server, inside)
 	}
 	first := ""
 	if c.plan != nil {

@@ -14,27 +14,27 @@ type signInLink struct {
 }
 
 // makeSignInLink returns a link for somebody whom mail cannot reach, or for a provider's portal.
-func (c *Console) makeSignInLink(q *call) (any, error) {
+func (c *signinPages) makeSignInLink(q *call) (any, error) {
 	var in struct {
 		For string `json:"for"`
 	}
 	if err := q.input(&in); err != nil {
 		return nil, err
 	}
-	address, err := c.mailbox(in.For)
+	address, err := c.rights.mailbox(in.For)
 	if err != nil {
 		return nil, badInput("for", "This is not a mail address.")
 	}
 	record := settings.Change{Owner: address, Kind: settings.SignIn, Name: address, Value: "yes"}
-	if _, ours := c.tenantOf(address); !ours {
-		if c.personAt(address).highest() <= user {
+	if _, ours := c.setup.tenantOf(address); !ours {
+		if c.rights.personAt(address).highest() <= user {
 			return nil, badInput("for", "No route takes mail for this address, and it has no role here.")
 		}
 		record.Owner = policy.Everybody
 	}
-	if err := c.save(q, []settings.Change{record}); err != nil {
+	if err := c.gate.save(q, []settings.Change{record}); err != nil {
 		return nil, err
 	}
-	link := c.URL + "/login/" + c.seal(signInPurpose, pass{Mailbox: address, Way: byPortal}, signInLife)
-	return signInLink{link, c.Now().Add(signInLife).Truncate(time.Second)}, nil
+	link := c.sessions.URL() + "/login/" + c.sessions.seal(signInPurpose, pass{Mailbox: address, Way: byPortal}, signInLife)
+	return signInLink{link, c.setup.Now().Add(signInLife).Truncate(time.Second)}, nil
 }

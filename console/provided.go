@@ -23,16 +23,16 @@ var providedLists = map[string]struct {
 }
 
 // mayProvide reports whether p may change one of providedLists or provision.Keys for an owner.
-func (c *Console) mayProvide(p *person, owner, name string) bool {
+func (c *settingsPages) mayProvide(p *person, owner, name string) bool {
 	if list, is := providedLists[name]; is {
-		return strings.HasPrefix(owner, policy.TenantOwner) && c.maySet(p, owner, list.kind)
+		return strings.HasPrefix(owner, policy.TenantOwner) && c.rights.maySet(p, owner, list.kind)
 	}
 	key, is := provision.FindKey(owner, name)
-	return is && (key.Admins || p.all || name == ruleset.FileTypesKey) && c.maySet(p, owner, guardedAs(key.Change(owner, "")))
+	return is && (key.Admins || p.all || name == ruleset.FileTypesKey) && c.rights.maySet(p, owner, guardedAs(key.Change(owner, "")))
 }
 
 // changesAsked is changesFor with the settings of package provision. It notes in q what the answer shows once.
-func (c *Console) changesAsked(q *call, owner string, in map[string]json.RawMessage) ([]settings.Change, error) {
+func (c *settingsPages) changesAsked(q *call, owner string, in map[string]json.RawMessage) ([]settings.Change, error) {
 	usual, names := maps.Clone(in), []string(nil)
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		_, isKey := provision.FindKey(owner, name)
@@ -63,9 +63,14 @@ func (c *Console) changesAsked(q *call, owner string, in map[string]json.RawMess
 	return append(all, plan.Changes...), nil
 }
 
+// changesAfter is changesAsked for an owner whom some other changes may yet have to add.
+func (c *settingsPages) changesAfter(q *call, others []settings.Change, owner string, in map[string]json.RawMessage) ([]settings.Change, error) {
+	return c.judgedBy(c.rights.withPlan(others)).changesAsked(q, owner, in)
+}
+
 // beginPlan returns a plan for some settings, if p may change them. with are the other changes of the request.
-func (c *Console) beginPlan(p *person, owner string, names []string, with []settings.Change) (*provision.Plan, error) {
-	store, ok := c.storeFor(names...)
+func (c *settingsPages) beginPlan(p *person, owner string, names []string, with []settings.Change) (*provision.Plan, error) {
+	store, ok := c.setup.storeFor(names...)
 	switch {
 	case slices.ContainsFunc(names, func(name string) bool { return !c.mayProvide(p, owner, name) }):
 		return nil, errForbidden
@@ -76,7 +81,7 @@ func (c *Console) beginPlan(p *person, owner string, names []string, with []sett
 	}
 	plan := &provision.Plan{Store: store, Owner: owner}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		t, exists := c.resolver.Tenant(name)
+		t, exists := c.setup.resolver.Tenant(name)
 		plan.IsNew, plan.Had, plan.Gets = !exists, t.Domains, slices.Clone(t.Domains)
 	}
 	for _, change := range with {
@@ -90,9 +95,9 @@ func (c *Console) beginPlan(p *person, owner string, names []string, with []sett
 }
 
 // providedValues returns what was set for an owner, by name, as far as p may see it.
-func (c *Console) providedValues(p *person, owner string) map[string]any {
+func (c *settingsPages) providedValues(p *person, owner string) map[string]any {
 	store, ok := c.site.Provided()
-	if !ok || owner == policy.Everybody || c.over(p, owner) < admin {
+	if !ok || owner == policy.Everybody || c.rights.over(p, owner) < admin {
 		return nil
 	}
 	all := map[string]any{}
@@ -104,7 +109,7 @@ func (c *Console) providedValues(p *person, owner string) map[string]any {
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		all["tokens"] = append([]provision.Token{}, store.Tokens(name)...)
 		all["clients"] = append([]provision.Client{}, store.Clients(name)...)
-		all["dkim"] = append([]provision.SigningKey{}, store.SigningKeys(name, c.tenant(name).Domains)...)
+		all["dkim"] = append([]provision.SigningKey{}, store.SigningKeys(name, c.setup.tenant(name).Domains)...)
 	}
 	return all
 }

@@ -91,8 +91,8 @@ func (p *settingsPage) AdvancedPath() string {
 	return ownerPath("/settings", p.Owner) + "/advanced"
 }
 
-func (c *Console) showAdvanced(q *call) (any, error) {
-	owner, err := c.ownerOf(q)
+func (c *settingsPages) showAdvanced(q *call) (any, error) {
+	owner, err := c.rights.ownerOf(q)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func (c *Console) showAdvanced(q *call) (any, error) {
 	page := &advancedPage{Owner: owner, May: may{}, Operator: q.who.all}
 	if page.Tokens, page.IsTenant = values["tokens"].([]provision.Token); page.IsTenant {
 		page.Clients, page.DKIM = values["clients"].([]provision.Client), values["dkim"].([]provision.SigningKey)
-		page.Domains = c.tenant(page.Name()).Domains
+		page.Domains = c.setup.tenant(page.Name()).Domains
 	}
 	for name := range providedLists {
 		page.May[name] = c.mayProvide(q.who, owner, name)
@@ -127,7 +127,7 @@ func (c *Console) showAdvanced(q *call) (any, error) {
 }
 
 // changeAdvanced takes one of the page's forms.
-func (c *Console) changeAdvanced(q *call) (any, error) {
+func (c *settingsPages) changeAdvanced(q *call) (any, error) {
 	shown, err := c.showAdvanced(q)
 	if err != nil {
 		return nil, err
@@ -138,10 +138,10 @@ func (c *Console) changeAdvanced(q *call) (any, error) {
 		err = providedFailure(planForm(q, plan, name))
 	}
 	if err == nil {
-		err = c.save(q, plan.Changes)
+		err = c.gate.save(q, plan.Changes)
 	}
 	if err != nil {
-		page.Wrong = c.failureOf(err)
+		page.Wrong = c.log.failureOf(err)
 		if i := slices.IndexFunc(page.Keys, func(f keyForm) bool { return f.Name == name }); i >= 0 && page.Keys[i].Choices == nil {
 			page.Keys[i].Value = q.form("value")
 		}
@@ -151,7 +151,7 @@ func (c *Console) changeAdvanced(q *call) (any, error) {
 		return nil, err
 	}
 	page = shown.(*advancedPage)
-	page.Result, page.Saved = plan.Result, c.saved(q, note{Head: "Saved"})
+	page.Result, page.Saved = plan.Result, c.gate.saved(q, note{Head: "Saved"})
 	return page, nil
 }
 

@@ -150,9 +150,4 @@ func TestProvidedAnswers(t *testing.T) {
 	ops.want(200, `PATCH /settings/tenant:shop {"tokens": []}`)
 	p.unaware, p.off = nil, true
 	ops.want(409, `PATCH /settings/tenant:school {"copies": false}`, "provision.route")
-	for _, key := range provision.Keys {
-		if keyForms[key.Name].Title == "" {
-			t.Errorf("%s has no form", key.Name)
-		}
-	}
 }

@@ -40,7 +40,7 @@ var (
 )
 
 // checkProvider returns an error if the installation cannot take changes of tenants and domains now.
-func (c *Console) checkProvider(ctx context.Context, changes []settings.Change) error {
+func (c *changeGate) checkProvider(ctx context.Context, changes []settings.Change) error {
 	if c.site.Incomplete() {
 		return errUnsureClaims
 	}
@@ -58,12 +58,12 @@ func (c *Console) checkProvider(ctx context.Context, changes []settings.Change) 
 
 // permitProvision is permit for the changes that add or remove tenants and domains. The rights for a
 // domain's record are those for its tenant.
-func (c *Console) permitProvision(q *call, all []settings.Change) error {
+func (c *changeGate) permitProvision(q *call, all []settings.Change) error {
 	changes := slices.DeleteFunc(slices.Clone(all), func(c settings.Change) bool { return !provisions(c) })
 	if len(changes) == 0 {
 		return nil
 	}
-	planned := c.withPlan(slices.DeleteFunc(slices.Clone(changes), func(c settings.Change) bool { return c.Kind != settings.Tenant }))
+	planned := c.rights.withPlan(slices.DeleteFunc(slices.Clone(changes), func(c settings.Change) bool { return c.Kind != settings.Tenant }))
 	for _, change := range changes {
 		owner := change.Owner
 		if change.Kind == settings.Domain {
@@ -88,8 +88,8 @@ func (c *Console) permitProvision(q *call, all []settings.Change) error {
 }
 
 // claimant returns the tenant that gets or loses a domain by a change, or "".
-func (c *Console) claimant(change settings.Change) string {
-	if had := c.Book.Of(change.Owner, settings.Domain); change.Value == "" && len(had) > 0 {
+func (c *changeGate) claimant(change settings.Change) string {
+	if had := c.conf.Book.Of(change.Owner, settings.Domain); change.Value == "" && len(had) > 0 {
 		return had[0].Value
 	}
 	return change.Value
@@ -97,7 +97,7 @@ func (c *Console) claimant(change settings.Change) string {
 
 // checkTenant keeps the names of the file and of deleted tenants from being taken, and waiting mail
 // from being left behind.
-func (c *Console) checkTenant(a *attempt) error {
+func (c *changeGate) checkTenant(a *attempt) error {
 	name := strings.TrimPrefix(a.Owner, policy.TenantOwner)
 	if c.site.InFile(name) {
 		return errTenantInFile
@@ -112,26 +112,26 @@ func (c *Console) checkTenant(a *attempt) error {
 }
 
 // checkDomain lets a tenant have a domain that nobody else has. All but operators must prove it.
-func (c *Console) checkDomain(a *attempt) error {
+func (c *changeGate) checkDomain(a *attempt) error {
 	if a.Value == "" {
 		return c.checkNothingWaits(a.ctx, c.claimant(a.Change), a.Owner)
 	}
 	if c.site.FileNames(a.Owner) {
 		return conflict("domains", a.Owner+" is in the configuration file.")
 	}
-	for _, r := range c.Book.Of(a.Owner, settings.Domain) {
+	for _, r := range c.conf.Book.Of(a.Owner, settings.Domain) {
 		if r.Value != a.Value && slices.Contains(c.site.DomainsOf(r.Value), a.Owner) {
 			return conflict("domains", a.Owner+" belongs to another tenant.")
 		}
 	}
-	if slices.Contains(c.names(policy.Everybody, routing.Domain), a.Owner) {
+	if slices.Contains(c.setup.names(policy.Everybody, routing.Domain), a.Owner) {
 		return conflict("domains", a.Owner+" was added without a tenant. Remove it there first.")
 	}
 	return c.checkProof(a, a.Value, a.Owner)
 }
 
 // checkRouted is checkDomain for a domain without a tenant.
-func (c *Console) checkRouted(a *attempt) error {
+func (c *changeGate) checkRouted(a *attempt) error {
 	switch {
 	case a.Value == "":
 		return c.checkNothingWaits(a.ctx, "", a.Name)
@@ -146,7 +146,7 @@ func (c *Console) checkRouted(a *attempt) error {
 	return c.checkProof(a, "", a.Name)
 }
 
-func (c *Console) checkProof(a *attempt, tenant, domain string) error {
+func (c *changeGate) checkProof(a *attempt, tenant, domain string) error {
 	if a.who.all {
 		return nil
 	}
@@ -162,7 +162,7 @@ func (c *Console) checkProof(a *attempt, tenant, domain string) error {
 	return nil
 }
 
-func (c *Console) checkNothingWaits(ctx context.Context, tenant, domain string) error {
+func (c *changeGate) checkNothingWaits(ctx context.Context, tenant, domain string) error {
 	switch waits, err := c.site.HasWaitingMail(ctx, tenant, domain); {
 	case err != nil:
 		return errUnsureSpool
@@ -179,15 +179,15 @@ type proof struct {
 	Value string `json:"value"`
 }
 
-func (c *Console) proofOf(tenant, domain string) proof {
+func (c *changeGate) proofOf(tenant, domain string) proof {
 	host := ""
-	if u, err := url.Parse(c.URL); err == nil {
+	if u, err := url.Parse(c.conf.URL); err == nil {
 		host = strings.ToLower(u.Hostname())
 	}
 	return proof{"_sluice." + domain, "tenant=" + url.QueryEscape(tenant) + " host=" + host}
 }
 
-func (c *Console) findProof(ctx context.Context, p proof) (bool, error) {
+func (c *changeGate) findProof(ctx context.Context, p proof) (bool, error) {
 	texts, err := c.site.LookUpTXT(ctx, p.Name)
 	// QUIRK: some DNS panels keep the quotes that people paste with a value.
 	return slices.ContainsFunc(texts, func(text string) bool { return strings.Trim(text, `" `) == p.Value }), err
@@ -222,7 +222,7 @@ func isProvided(c settings.Change) bool {
 
 // checkProvidedPods returns an error if changes have records that some pod would not apply, or that were planned
 // without those that this pod lacks. A removal is never held up.
-func (c *Console) checkProvidedPods(ctx context.Context, changes []settings.Change) error {
+func (c *changeGate) checkProvidedPods(ctx context.Context, changes []settings.Change) error {
 	if slices.ContainsFunc(changes, provisions) || !slices.ContainsFunc(changes, func(c settings.Change) bool { return isProvided(c) && c.Value != "" }) {
 		return nil // permitProvision has asked, or need not
 	}
@@ -234,9 +234,9 @@ func (c *Console) checkProvidedPods(ctx context.Context, changes []settings.Chan
 
 // checkKey keeps the operators' keys from admins. It checks the value again, as Undo may bring back one that the file
 // no longer allows.
-func (c *Console) checkKey(a *attempt) error {
+func (c *changeGate) checkKey(a *attempt) error {
 	name := cmp.Or(a.Name, a.Kind)
-	store, ok := c.storeFor(name)
+	store, ok := c.setup.storeFor(name)
 	switch key, is := provision.FindKey(a.Owner, name); {
 	case !is || !key.Admins && !a.who.all && name != ruleset.FileTypesKey:
 		return errForbidden
@@ -249,7 +249,7 @@ func (c *Console) checkKey(a *attempt) error {
 	return providedFailure(err)
 }
 
-func (c *Console) checkClient(a *attempt) error {
+func (c *changeGate) checkClient(a *attempt) error {
 	if store, ok := c.site.Provided(); !a.who.all && (!ok || store.ChangesNetworks(a.Change)) {
 		return errNetworks
 	}

@@ -14,7 +14,7 @@ import (
 // A report leaves nothing behind once it is undone. So those that reject are also noted in the list of changes.
 
 // listRejections returns the rejections in force, if r may end some. Which ones shows only afterwards.
-func (c *Console) listRejections(r Report) []*reported.Record {
+func (c *reportsPages) listRejections(r Report) []*reported.Record {
 	desk := c.site.ReportDesk()
 	if desk == nil || r.By != "" || !r.Ham && !r.Undo {
 		return nil
@@ -23,7 +23,7 @@ func (c *Console) listRejections(r Report) []*reported.Record {
 }
 
 // noteRejections notes that made rejects, if it does, and which rejections of before have ended. made may be nil.
-func (c *Console) noteRejections(q *call, made *reported.Record, before []*reported.Record) {
+func (c *reportsPages) noteRejections(q *call, made *reported.Record, before []*reported.Record) {
 	var changes []settings.Change
 	add := func(r *reported.Record, value string) {
 		change := settings.Change{Owner: policy.Everybody, Kind: backend.RejectionKind, Name: cmp.Or(r.Message, r.ID), Value: value}
@@ -39,7 +39,7 @@ func (c *Console) noteRejections(q *call, made *reported.Record, before []*repor
 			add(r, backend.RejectionEnded)
 		}
 	}
-	if c.save(q, changes) != nil { // the report is in force all the same, and the trail has it
-		c.Log.Warn("a rejection or its end is missing in the list of changes")
+	if c.gate.save(q, changes) != nil { // the report is in force all the same, and the trail has it
+		c.log.Logger().Warn("a rejection or its end is missing in the list of changes")
 	}
 }

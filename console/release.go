@@ -45,27 +45,27 @@ func (p *releasePage) PathTo(a backend.LinkAction) string { return a.Path(p.toke
 func (p *releasePage) IsPossible() bool { return slices.Contains(p.Offered, p.Chosen) }
 
 // LinkAsks reports whether the holder of a link can only ask for a held message, not release it.
-func (v *view) LinkAsks(h quarantine.Held) bool {
-	return v.console.asks(holderOf(v.Data.(*releasePage).Link), h)
+func (v *heldmailView) LinkAsks(h quarantine.Held) bool {
+	return v.pages.asks(holderOf(v.Data.(*releasePage).Link), h)
 }
 
 // Offers reports whether a link's page has a button for an action and a message.
-func (v *view) Offers(h quarantine.Held, a backend.LinkAction) bool {
-	return v.console.offers(v.Data.(*releasePage).Link, h, a)
+func (v *heldmailView) Offers(h quarantine.Held, a backend.LinkAction) bool {
+	return v.pages.offers(v.Data.(*releasePage).Link, h, a)
 }
 
-func (c *Console) offers(link quarantine.Link, h quarantine.Held, a backend.LinkAction) bool {
+func (c *heldmailPages) offers(link quarantine.Link, h quarantine.Held, a backend.LinkAction) bool {
 	switch {
 	case h.ID == "", h.State != quarantine.Waiting && (a == backend.Deliver || a == backend.AllowAndDeliver):
 		return false
 	case a == backend.Deliver:
 		return true
 	}
-	return c.senderEntry(h, a) != "" && c.may(holderOf(link), link.Mailbox, listsRight)
+	return c.senderEntry(h, a) != "" && c.rights.may(holderOf(link), link.Mailbox, listsRight)
 }
 
 // senderEntry returns the list entry with which an action allows or blocks a message's sender. "": none would work.
-func (c *Console) senderEntry(h quarantine.Held, a backend.LinkAction) string {
+func (c *heldmailPages) senderEntry(h quarantine.Held, a backend.LinkAction) string {
 	allow, block := c.heldFor(nil).entries(h)
 	if a == backend.Block {
 		return block
@@ -75,7 +75,7 @@ func (c *Console) senderEntry(h quarantine.Held, a backend.LinkAction) string {
 
 // askRelease shows a held message and its buttons. It changes nothing, as programs that scan mail
 // open every link.
-func (c *Console) askRelease(q *call) (any, error) {
+func (c *heldmailPages) askRelease(q *call) (any, error) {
 	page, err := c.openLink(q)
 	if err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func (c *Console) askRelease(q *call) (any, error) {
 	// Whoever can only ask for the message must read that first.
 	asks := (page.Chosen == backend.Deliver || page.Chosen == backend.AllowAndDeliver) && c.asks(holderOf(page.Link), page.Held)
 	page.Press = q.Method == "GET" && q.Header.Get("Sec-Purpose") == "" && !q.URL.Query().Has("language") &&
-		page.IsPossible() && !asks && slices.Contains(c.knownDevice(q.Request), page.Mailbox)
+		page.IsPossible() && !asks && slices.Contains(c.sessions.knownDevice(q.Request), page.Mailbox)
 	return page, nil
 }
 
@@ -105,7 +105,7 @@ func holderOf(l quarantine.Link) *person {
 	return &person{name: l.Mailbox, mailbox: l.Mailbox, byLink: true}
 }
 
-func (c *Console) openLink(q *call) (page *releasePage, err error) {
+func (c *heldmailPages) openLink(q *call) (page *releasePage, err error) {
 	page = &releasePage{token: q.PathValue("link"), Chosen: backend.LinkAction(q.PathValue("act"))}
 	if !slices.Contains(linkActions, page.Chosen) {
 		return nil, errOldLink
@@ -116,7 +116,7 @@ func (c *Console) openLink(q *call) (page *releasePage, err error) {
 
 // reopen reads a page's link again after a change, as that may concern other messages too. The change is saved
 // even if this fails. It returns the message as it is now, or as it was if it is no longer found.
-func (c *Console) reopen(q *call, page *releasePage, held quarantine.Held) (now quarantine.Held) {
+func (c *heldmailPages) reopen(q *call, page *releasePage, held quarantine.Held) (now quarantine.Held) {
 	if again, err := c.openLink(q); err == nil {
 		page.Link = again.Link
 	} else {
@@ -130,7 +130,7 @@ func (c *Console) reopen(q *call, page *releasePage, held quarantine.Held) (now 
 	return now
 }
 
-func (c *Console) doRelease(q *call) (any, error) {
+func (c *heldmailPages) doRelease(q *call) (any, error) {
 	page, err := c.openLink(q)
 	if err != nil {
 		return nil, c.notSaved(err)
@@ -163,13 +163,13 @@ func (c *Console) doRelease(q *call) (any, error) {
 		return nil, err
 	}
 	if q.form("block") == "" { // that page has the address of Deliver, so going back after Undo would release the message
-		c.rememberDevice(q.w, q.Request, page.Mailbox)
+		c.sessions.rememberDevice(q.w, q.Request, page.Mailbox)
 	}
 	return page, nil
 }
 
 // treatByLink releases a message, or deletes it if the link blocks its sender.
-func (c *Console) treatByLink(q *call, page *releasePage, held quarantine.Held) error {
+func (c *heldmailPages) treatByLink(q *call, page *releasePage, held quarantine.Held) error {
 	act, o := settings.Release, quarantine.Options{Allow: page.Chosen == backend.AllowAndDeliver, Block: page.Chosen == backend.Block}
 	if o.Block {
 		act = settings.Delete
@@ -184,7 +184,7 @@ func (c *Console) treatByLink(q *call, page *releasePage, held quarantine.Held) 
 }
 
 // listSender allows or blocks a message's sender, and decides nothing about the message.
-func (c *Console) listSender(q *call, page *releasePage, held quarantine.Held) error {
+func (c *heldmailPages) listSender(q *call, page *releasePage, held quarantine.Held) error {
 	answer := quarantine.Answer{Entry: c.senderEntry(held, page.Chosen)}
 	if answer.Entry == "" {
 		return errUnlisted
@@ -193,7 +193,7 @@ func (c *Console) listSender(q *call, page *releasePage, held quarantine.Held) e
 	if page.Chosen == backend.Block {
 		act, add = settings.Block, listing{Block: add.Allow}
 	}
-	if err := c.save(q, listChanges(page.Mailbox, add, listing{})); err != nil {
+	if err := c.gate.save(q, listChanges(page.Mailbox, add, listing{})); err != nil {
 		return err
 	}
 	if now := c.reopen(q, page, held); act == settings.Allow {
@@ -214,7 +214,7 @@ func (c *Console) listSender(q *call, page *releasePage, held quarantine.Held) e
 
 // unlist removes a message's sender from the mailbox's lists. A message that was deleted by blocking
 // its sender is held again.
-func (c *Console) unlist(q *call, page *releasePage, id string) (any, error) {
+func (c *heldmailPages) unlist(q *call, page *releasePage, id string) (any, error) {
 	link := page.Link
 	held, ok := link.FindDecided(id)
 	if !ok && link.Unknown {
@@ -229,7 +229,7 @@ func (c *Console) unlist(q *call, page *releasePage, id string) (any, error) {
 	if blocked {
 		changes = append(changes, settings.Change{Owner: link.Mailbox, Kind: settings.Delete, Name: held.ID})
 	}
-	if err := c.save(q, changes); err != nil {
+	if err := c.gate.save(q, changes); err != nil {
 		return nil, err
 	}
 	now := c.reopen(q, page, held)

@@ -12,7 +12,7 @@ import (
 
 // remedies returns the entries that would let this sender's next message pass and that p may add:
 // first those for its recipients, then those for their domains.
-func (c *Console) remedies(p *person, o *tracking.Outcome) []remedy {
+func (c *mailPages) remedies(p *person, o *tracking.Outcome) []remedy {
 	if !helpsToAllow(o) {
 		return []remedy{}
 	}
@@ -20,7 +20,7 @@ func (c *Console) remedies(p *person, o *tracking.Outcome) []remedy {
 }
 
 // listRemedies is remedies for any entry on either list, also for a message that needs none.
-func (c *Console) listRemedies(p *person, o *tracking.Outcome, list, entry string) []remedy {
+func (c *mailPages) listRemedies(p *person, o *tracking.Outcome, list, entry string) []remedy {
 	all := []remedy{}
 	if entry == "" || o.IsOutgoing() { // no list applies to outgoing mail
 		return all
@@ -42,7 +42,7 @@ func (c *Console) listRemedies(p *person, o *tracking.Outcome, list, entry strin
 	}
 	for _, owner := range owners {
 		r := remedy{owner, list, entry}
-		if !slices.Contains(all, r) && c.maySet(p, owner, list) {
+		if !slices.Contains(all, r) && c.rights.maySet(p, owner, list) {
 			all = append(all, r)
 		}
 	}
@@ -51,7 +51,7 @@ func (c *Console) listRemedies(p *person, o *tracking.Outcome, list, entry strin
 
 // FileRemedies returns the exceptions that would let the file pass that has stopped a message, and that the reader may
 // add: first those for its recipients, then those for their domains.
-func (v *view) FileRemedies(s *story) (all []remedy) {
+func (v *mailView) FileRemedies(s *story) (all []remedy) {
 	o := s.Outcome
 	if o.IsOutgoing() || o.Rule != fileTypeRule || s.Shown() != tracking.Refused {
 		return nil
@@ -60,10 +60,10 @@ func (v *view) FileRemedies(s *story) (all []remedy) {
 	for _, to := range o.To {
 		mailboxes, domains = append(mailboxes, tracking.QuoteAddress(to.Address)), append(domains, policy.DomainOf(to.Address))
 	}
-	entry := v.console.entryFor(o)
+	entry := v.pages.entryFor(o)
 	for _, owner := range append(mailboxes, domains...) {
 		r := remedy{Owner: owner, Entry: entry}
-		if entry != "" && !slices.Contains(all, r) && v.console.maySet(v.call.who, owner, ruleset.Exception) {
+		if entry != "" && !slices.Contains(all, r) && v.pages.rights.maySet(v.call.who, owner, ruleset.Exception) {
 			all = append(all, r)
 		}
 	}
@@ -71,7 +71,7 @@ func (v *view) FileRemedies(s *story) (all []remedy) {
 }
 
 // entryFor returns the allow entry for the sender of a message, or "" if none would work.
-func (c *Console) entryFor(o *tracking.Outcome) string {
+func (c *mailPages) entryFor(o *tracking.Outcome) string {
 	if o.IsHashed() {
 		return ""
 	}

@@ -63,13 +63,13 @@ type reportInput struct {
 }
 
 // takeReport reports an uploaded message.
-func (c *Console) takeReport(q *call) (any, error) {
-	if !c.takesReports() {
+func (c *reportsPages) takeReport(q *call) (any, error) {
+	if !c.setup.takesReports() {
 		return nil, errNoReports
 	}
 	page := &reportPage{Operator: q.who.all}
 	if err := c.fillReport(q, page); err != nil {
-		page.Wrong = c.failureOf(err)
+		page.Wrong = c.log.failureOf(err)
 		return page, page.Wrong
 	}
 	if !q.json {
@@ -79,8 +79,8 @@ func (c *Console) takeReport(q *call) (any, error) {
 }
 
 // fillReport reads and makes the report, and puts its result into page.
-func (c *Console) fillReport(q *call, page *reportPage) error {
-	done, ok := c.takePlace(q, c.reports, 0)
+func (c *reportsPages) fillReport(q *call, page *reportPage) error {
+	done, ok := c.turns.takePlace(q, c.reports, 0)
 	if !ok {
 		return errManyAtOnce
 	}
@@ -108,14 +108,14 @@ func (c *Console) fillReport(q *call, page *reportPage) error {
 }
 
 // submitReport makes a report that beginReport has allowed. Its error is a *failure.
-func (c *Console) submitReport(q *call, r Report) (done reportResult, err error) {
+func (c *reportsPages) submitReport(q *call, r Report) (done reportResult, err error) {
 	rejections := c.listRejections(r)
-	done.Reported, err = c.Report(q.Context(), r)
+	done.Reported, err = c.report(q.Context(), r)
 	switch {
 	case err == nil:
 		s := cmp.Or(r.Submission, &reported.Submission{})
 		if done.ham, done.record = r.Ham, s.Record; r.By == "" || s.Staff != "" { // it decides for others
-			c.logChanges(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: describeOpinion(r)}})
+			c.log.logChanges(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: describeOpinion(r)}})
 		}
 		if r.By == "" {
 			c.noteRejections(q, s.Record, rejections)
@@ -132,14 +132,14 @@ func (c *Console) submitReport(q *call, r Report) (done reportResult, err error)
 }
 
 // explainUnsaved returns the *failure for a report or an undo that is not in force.
-func (c *Console) explainUnsaved(err error) error {
+func (c *reportsPages) explainUnsaved(err error) error {
 	switch {
 	case errors.Is(err, reported.ErrNoRoom):
 		return &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as there is no room for more reports. The operator can raise cluster.memory."}
 	case errors.Is(err, reported.ErrDelayed):
 		return &failure{Status: http.StatusServiceUnavailable, Text: "This is saved, but takes effect only when a fault here has ended."}
 	}
-	c.Log.Error("console request failed", "class", classOf(err))
+	c.log.Logger().Error("console request failed", "class", classOf(err))
 	return errOursNotSaved
 }
 
@@ -235,4 +235,4 @@ func (r *reportResult) describe(undone bool) *note {
 }
 
 // MayUpload reports whether the page has the form for a file.
-func (v *view) MayUpload() bool { return v.console.mayReportFile(v.call) }
+func (v *reportsView) MayUpload() bool { return v.pages.mayReportFile(v.call) }

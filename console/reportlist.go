@@ -60,7 +60,7 @@ func effectOf(r *reported.Record) (word, sentence string) {
 }
 
 // reportRowOf returns a report that p may see.
-func (c *Console) reportRowOf(p *person, r *reported.Record) reportRow {
+func (c *reportsPages) reportRowOf(p *person, r *reported.Record) reportRow {
 	row := reportRow{
 		ID: r.ID, Time: r.Time, Until: r.Time.Add(reported.Life), As: describeOpinion(Report{Ham: r.Ham}),
 		Who: plain(reported.Show(r.Who)), Role: r.Role.String(), Tenant: r.Tenant, Message: r.Message, Sender: plain(reported.Show(cmp.Or(r.Author, r.Sender))),
@@ -88,7 +88,7 @@ func reportScopeOf(p *person) reported.Scope {
 }
 
 // mayUndoReport reports whether p sees a report, and all the mail for which it counts.
-func (c *Console) mayUndoReport(p *person, r *reported.Record) bool {
+func (c *reportsPages) mayUndoReport(p *person, r *reported.Record) bool {
 	return p.all || r.Role != reported.Operator && (p.seesAll() || !r.Everywhere) && c.site.ReportDesk().IsIn(reportScopeOf(p), r)
 }
 
@@ -103,8 +103,8 @@ type reportList struct {
 // reportLimit is the number of reports on a page.
 const reportLimit = 50
 
-func (c *Console) listReports(q *call) (any, error) {
-	if !c.takesReports() {
+func (c *reportsPages) listReports(q *call) (any, error) {
+	if !c.setup.takesReports() {
 		return nil, errNoReports
 	}
 	var before *reported.Record
@@ -123,7 +123,7 @@ func (c *Console) listReports(q *call) (any, error) {
 	return &reportPage{List: list, Operator: q.who.all}, nil
 }
 
-func (c *Console) reportsBefore(q *call, before *reported.Record) *reportList {
+func (c *reportsPages) reportsBefore(q *call, before *reported.Record) *reportList {
 	list, desk := &reportList{Reports: []reportRow{}}, c.site.ReportDesk()
 	if desk == nil {
 		return list
@@ -149,7 +149,7 @@ var (
 )
 
 // findReport returns the report that a request names, if the visitor may see it.
-func (c *Console) findReport(q *call) (*reported.Record, error) {
+func (c *reportsPages) findReport(q *call) (*reported.Record, error) {
 	desk := c.site.ReportDesk()
 	if desk == nil {
 		return nil, errNoReports
@@ -168,19 +168,19 @@ type reportDetails struct {
 	Appeals       []settings.Record `json:"-"` // for operators
 }
 
-func (c *Console) showOneReport(q *call) (any, error) {
+func (c *reportsPages) showOneReport(q *call) (any, error) {
 	r, err := c.findReport(q)
 	if err != nil {
 		return nil, err
 	}
-	page := &reportDetails{reportRow: c.reportRowOf(q.who, r), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.Now().Add(reported.Life)}
+	page := &reportDetails{reportRow: c.reportRowOf(q.who, r), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.setup.Now().Add(reported.Life)}
 	if q.who.all {
 		page.Appeals = c.listAppeals(r, "")
 	}
 	if page.MayReject && !q.json {
 		domain := ""
 		if r.Message != "" {
-			if o, err := c.findOutcome(q, r.Message); err == nil {
+			if o, err := c.rights.findOutcome(q, r.Message); err == nil {
 				domain = policy.DomainOf(c.chooseRecipient(o))
 			}
 		}
@@ -190,7 +190,7 @@ func (c *Console) showOneReport(q *call) (any, error) {
 }
 
 // rejectCopies makes an operator's rejecting report of the message of another report.
-func (c *Console) rejectCopies(q *call) (any, error) {
+func (c *reportsPages) rejectCopies(q *call) (any, error) {
 	r, err := c.findReport(q)
 	if err != nil {
 		return nil, err
@@ -208,7 +208,7 @@ func (c *Console) rejectCopies(q *call) (any, error) {
 	return &reportPage{List: c.reportsBefore(q, nil), Operator: true, Saved: done.describe(false)}, nil
 }
 
-func (c *Console) undoReport(q *call) (any, error) {
+func (c *reportsPages) undoReport(q *call) (any, error) {
 	r, err := c.findReport(q)
 	if err != nil {
 		return nil, err
@@ -231,7 +231,7 @@ func (c *Console) undoReport(q *call) (any, error) {
 }
 
 // undoReports undoes reports for which the visitor has the rights.
-func (c *Console) undoReports(q *call, all ...*reported.Record) error {
+func (c *reportsPages) undoReports(q *call, all ...*reported.Record) error {
 	if len(all) == 0 {
 		return nil
 	}
@@ -245,13 +245,13 @@ func (c *Console) undoReports(q *call, all ...*reported.Record) error {
 	if err := c.site.ReportDesk().Undo(q.Context(), ids...); err != nil {
 		return c.explainUnsaved(err)
 	}
-	c.logChanges(q, changes)
+	c.log.logChanges(q, changes)
 	c.noteRejections(q, nil, all)
 	return nil
 }
 
 // listOwnReports returns the reports of a mailbox's present holder, and those of the earlier ones that p may see.
-func (c *Console) listOwnReports(p *person, mailbox string) (present, former []*reported.Record) {
+func (c *reportsPages) listOwnReports(p *person, mailbox string) (present, former []*reported.Record) {
 	desk := c.site.ReportDesk()
 	if desk == nil {
 		return nil, nil
@@ -260,7 +260,7 @@ func (c *Console) listOwnReports(p *person, mailbox string) (present, former []*
 }
 
 // listReportedSenders returns the latest report of each address whose mail is tagged for a mailbox, the newest first.
-func (c *Console) listReportedSenders(p *person, mailbox string) (rows []reportRow) {
+func (c *reportsPages) listReportedSenders(p *person, mailbox string) (rows []reportRow) {
 	own, _ := c.listOwnReports(p, mailbox)
 	listed := map[string]bool{}
 	for _, r := range slices.Backward(own) {
@@ -275,7 +275,7 @@ func (c *Console) listReportedSenders(p *person, mailbox string) (rows []reportR
 func (d *reportDetails) Row() reportRow { return d.reportRow }
 
 // showCauses returns the reports on which a verdict rests. Of one beyond the scope of p it tells only the role and the time.
-func (c *Console) showCauses(p *person, o *tracking.Outcome) (rows []reportRow) {
+func (c *reportsPages) showCauses(p *person, o *tracking.Outcome) (rows []reportRow) {
 	for _, r := range c.listCauses(p, o) {
 		row := reportRow{Time: r.Time, As: "spam", Role: r.Role.String()}
 		if c.site.ReportDesk().IsIn(reportScopeOf(p), r) {
@@ -287,7 +287,7 @@ func (c *Console) showCauses(p *person, o *tracking.Outcome) (rows []reportRow) 
 }
 
 // listAppeals returns the open appeals against a report by the staff of a domain, or with "" of all.
-func (c *Console) listAppeals(r *reported.Record, domain string) (open []settings.Record) {
+func (c *reportsPages) listAppeals(r *reported.Record, domain string) (open []settings.Record) {
 	for a := range c.kinds.All(backend.AppealKind) {
 		if (domain == "" || a.Owner == domain) && backend.IsOpenAppeal(a, r) {
 			open = append(open, a)

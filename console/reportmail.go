@@ -25,7 +25,7 @@ type reporting struct {
 
 // beginReport returns the report that a request asks for, without its message, if the visitor may make it. recipient is
 // one of the message's.
-func (c *Console) beginReport(q *call, in reporting, as, recipient string) (r Report, err error) {
+func (c *reportsPages) beginReport(q *call, in reporting, as, recipient string) (r Report, err error) {
 	p, mailbox, domain := q.who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)), policy.DomainOf(mailaddr.Fold(recipient))
 	r = Report{Ham: as == "ham", Undo: in.Undo}
 	if c.site.ReportDesk() != nil {
@@ -34,10 +34,10 @@ func (c *Console) beginReport(q *call, in reporting, as, recipient string) (r Re
 	switch s := r.Submission; {
 	case s != nil && mailbox == "" && p.all:
 		s.Staff = p.name
-	case s != nil && mailbox == "" && s.Gentle && c.over(p, domain) >= helpdesk:
+	case s != nil && mailbox == "" && s.Gentle && c.rights.over(p, domain) >= helpdesk:
 		r.By, s.Staff, s.Domain, s.Everywhere = p.name, p.name, domain, p.seesAll()
 	default:
-		r.By, err = c.permitReport(p, mailbox)
+		r.By, err = c.rights.permitReport(p, mailbox)
 	}
 	if err == nil && as != "spam" && as != "ham" {
 		err = errNoOpinion
@@ -46,14 +46,14 @@ func (c *Console) beginReport(q *call, in reporting, as, recipient string) (r Re
 }
 
 // mayReport reports whether pages let p report any message.
-func (c *Console) mayReport(p *person) bool {
-	_, err := c.permitReport(p, "")
-	return c.takesReports() && (err == nil || p.highest() >= helpdesk && c.site.ReportDesk() != nil)
+func (c *reportsPages) mayReport(p *person) bool {
+	_, err := c.rights.permitReport(p, "")
+	return c.setup.takesReports() && (err == nil || p.highest() >= helpdesk && c.site.ReportDesk() != nil)
 }
 
 // reportMail reports a message of the history. "Not spam" also ends the reports that have tagged it, as far as the
 // visitor may undo them.
-func (c *Console) reportMail(q *call, in reporting, as string, o *tracking.Outcome) (reportResult, error) {
+func (c *reportsPages) reportMail(q *call, in reporting, as string, o *tracking.Outcome) (reportResult, error) {
 	r, err := c.beginReport(q, in, as, c.chooseRecipient(o))
 	if err != nil {
 		return reportResult{}, err
@@ -81,10 +81,10 @@ func (c *Console) reportMail(q *call, in reporting, as string, o *tracking.Outco
 }
 
 // chooseRecipient returns the mailbox of a recipient who is in the message's tenant, or "".
-func (c *Console) chooseRecipient(o *tracking.Outcome) string {
+func (c *reportsPages) chooseRecipient(o *tracking.Outcome) string {
 	for _, to := range o.To {
 		mailbox := c.Site.Mailbox(to.Address)
-		if _, ours := c.tenantOf(mailbox); ours && to.Tenant == "" {
+		if _, ours := c.setup.tenantOf(mailbox); ours && to.Tenant == "" {
 			return mailbox
 		}
 	}
@@ -92,7 +92,7 @@ func (c *Console) chooseRecipient(o *tracking.Outcome) string {
 }
 
 // prepareHam gives a report the campaign that has stopped its message, and returns the reports that it ends.
-func (c *Console) prepareHam(p *person, r *Report, o *tracking.Outcome) (ended []*reported.Record) {
+func (c *reportsPages) prepareHam(p *person, r *Report, o *tracking.Outcome) (ended []*reported.Record) {
 	desk, s := c.site.ReportDesk(), r.Submission
 	if s.Staff == "" {
 		p = &person{mailbox: r.By}
@@ -119,10 +119,10 @@ func (c *Console) prepareHam(p *person, r *Report, o *tracking.Outcome) (ended [
 	return slices.DeleteFunc(ended, func(r *reported.Record) bool { return !c.mayUndoReport(p, r) })
 }
 
-func (c *Console) mayBeInVault(p *person, o *tracking.Outcome) bool {
+func (c *reportsPages) mayBeInVault(p *person, o *tracking.Outcome) bool {
 	switch o.Ending() {
 	case tracking.Held:
-		return o.Hold == "" && c.hasVault()
+		return o.Hold == "" && c.setup.hasVault()
 	case tracking.Delivered, tracking.Marked:
 		return slices.ContainsFunc(o.To, func(to tracking.Recipient) bool { return c.site.KeepsCopies(to.Address) })
 	}
@@ -131,7 +131,7 @@ func (c *Console) mayBeInVault(p *person, o *tracking.Outcome) bool {
 
 // listCauses returns the reports on which a message's findings rest, if they are still in force. It leaves out those
 // that other recipients have made only for themselves.
-func (c *Console) listCauses(p *person, o *tracking.Outcome) (all []*reported.Record) {
+func (c *reportsPages) listCauses(p *person, o *tracking.Outcome) (all []*reported.Record) {
 	desk := c.site.ReportDesk()
 	for i := 0; desk != nil && i < len(o.Findings); i++ {
 		f := &o.Findings[i]
@@ -149,7 +149,7 @@ func (c *Console) listCauses(p *person, o *tracking.Outcome) (all []*reported.Re
 type offer struct{ Spam, Ham bool }
 
 // makeOffer returns the offer for a message that has content.
-func (c *Console) makeOffer(q *call, o *tracking.Outcome) offer {
+func (c *reportsPages) makeOffer(q *call, o *tracking.Outcome) offer {
 	desk := c.site.ReportDesk()
 	if desk == nil {
 		return offer{Spam: true, Ham: true}
@@ -160,7 +160,7 @@ func (c *Console) makeOffer(q *call, o *tracking.Outcome) offer {
 }
 
 // mayReportFile reports whether the visitor can report a file, which belongs to no tenant but that of his own mailbox.
-func (c *Console) mayReportFile(q *call) bool {
+func (c *reportsPages) mayReportFile(q *call) bool {
 	_, err := c.beginReport(q, reporting{}, "spam", q.who.mailbox)
 	return err == nil
 }

@@ -20,18 +20,18 @@ type storyReport struct {
 }
 
 // offerReport returns what a story shows about reports, or nil if the visitor cannot report its message.
-func (c *Console) offerReport(q *call, o *tracking.Outcome) *storyReport {
-	if q.json || !c.mayReport(q.who) || !hasContent(o) {
+func (c *mailPages) offerReport(q *call, o *tracking.Outcome) *storyReport {
+	if q.json || !c.reports.mayReport(q.who) || !hasContent(o) {
 		return nil
 	}
-	r := &storyReport{offer: c.makeOffer(q, o)}
+	r := &storyReport{offer: c.reports.makeOffer(q, o)}
 	if !q.who.all {
 		r.Appeal = c.findAppeal(q.who, o)
 	}
 	if desk := c.site.ReportDesk(); desk != nil {
 		for _, made := range desk.OfMessage(o.ID) {
 			if desk.IsIn(reportScopeOf(q.who), made) {
-				r.Made = append(r.Made, c.reportRowOf(q.who, made))
+				r.Made = append(r.Made, c.reports.reportRowOf(q.who, made))
 			}
 		}
 	}
@@ -39,8 +39,8 @@ func (c *Console) offerReport(q *call, o *tracking.Outcome) *storyReport {
 }
 
 // reportStory reports a message that the visitor may see, and shows its story again.
-func (c *Console) reportStory(q *call) (any, error) {
-	if !c.takesReports() {
+func (c *mailPages) reportStory(q *call) (any, error) {
+	if !c.setup.takesReports() {
 		return nil, errNoReports
 	}
 	in := struct {
@@ -50,11 +50,11 @@ func (c *Console) reportStory(q *call) (any, error) {
 	if err := q.input(&in); err != nil {
 		return nil, err
 	}
-	o, err := c.findOutcome(q, q.PathValue("id"))
+	o, err := c.rights.findOutcome(q, q.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}
-	done, err := c.reportMail(q, in.reporting, in.As, o)
+	done, err := c.reports.reportMail(q, in.reporting, in.As, o)
 	if q.json {
 		return done, err
 	}
@@ -64,7 +64,7 @@ func (c *Console) reportStory(q *call) (any, error) {
 	}
 	s.Report.Mailbox = in.Mailbox
 	if err != nil {
-		s.Report.Wrong, s.Report.NeedFile = c.failureOf(err), errors.Is(err, errTooOld) || errors.Is(err, errPodSilent)
+		s.Report.Wrong, s.Report.NeedFile = c.log.failureOf(err), errors.Is(err, errTooOld) || errors.Is(err, errPodSilent)
 		return s, s.Report.Wrong
 	}
 	s.Report.Saved = done.describe(in.Undo)
@@ -75,4 +75,4 @@ func (c *Console) reportStory(q *call) (any, error) {
 }
 
 // MayReportFile reports whether the reader can report a file in place of a message that is too old.
-func (v *view) MayReportFile() bool { return v.console.mayReportFile(v.call) }
+func (v *mailView) MayReportFile() bool { return v.pages.reports.mayReportFile(v.call) }

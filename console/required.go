@@ -18,19 +18,19 @@ const (
 
 // withhold takes those roles from p for which covers is true of the setting oidc.required. A role in a tenant follows
 // that tenant's setting, and the others the top level's.
-func (c *Console) withhold(p *person, covers func(oidc.Required) bool) {
+func (c *rights) withhold(p *person, covers func(oidc.Required) bool) {
 	p.withheld = p.dropRoles(func(tenant string) bool { return covers(c.site.Issuers().Required(tenant)) })
 }
 
 // barsMailTo reports whether no address at the domain of this one can sign in by mail. It says nothing about a person.
-func (c *Console) barsMailTo(address string) bool {
-	tenant, ours := c.tenantOf(address)
+func (c *rights) barsMailTo(address string) bool {
+	tenant, ours := c.setup.tenantOf(address)
 	return ours && c.site.Issuers().Required(tenant).CoversUsers()
 }
 
 // barsMail reports whether p cannot sign in by mail. At a foreign domain he has only his roles, so these decide.
-func (c *Console) barsMail(p *person) bool {
-	if _, ours := c.tenantOf(p.mailbox); ours {
+func (c *rights) barsMail(p *person) bool {
+	if _, ours := c.setup.tenantOf(p.mailbox); ours {
 		return c.barsMailTo(p.mailbox)
 	}
 	left := p.clone()

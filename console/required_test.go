@@ -27,7 +27,7 @@ func (w *world) byMail(address string) *visitor {
 func (w *world) byPortal(t *testing.T, address string) *visitor {
 	v, root := w.stranger(), w.stranger()
 	root.token = "r00t"
-	v.get(strings.TrimPrefix(decode[signInLink](t, root.send("POST", "/sign-in-links", `{"for": "`+address+`"}`)).Link, w.URL))
+	v.get(strings.TrimPrefix(decode[struct{ Link string }](t, root.send("POST", "/sign-in-links", `{"for": "`+address+`"}`)).Link, w.URL))
 	return v
 }
 
@@ -56,7 +56,7 @@ func (v *visitor) tryAllRoutes() (all []string) {
 func TestEachRouteByEachWayIn(t *testing.T) {
 	for tenant, address := range map[string]string{"": "boss@top.test", "school": "it@school.test"} {
 		w := newSignOnWorld(t)
-		w.subjects = plainMail{} // it erases none: the digest below is found by one
+		w.keepSubjects() // it erases none: the digest below is found by one
 		w.Operators = func() []string { return nil }
 		admins := w.site.tenants[2].Admins
 		w.site.tenants[2].Admins = nil
@@ -69,7 +69,7 @@ func TestEachRouteByEachWayIn(t *testing.T) {
 		token, older := w.stranger(), w.stranger()
 		token.token = "t0ken"
 		asToken := token.tryAllRoutes()
-		older.cookies[w.cookieName("session")] = w.seal(sessionPurpose, pass{Mailbox: address}, sessionLife)
+		older.cookies[w.core.sessions.cookieName("session")] = w.core.sessions.seal(sessionPurpose, pass{Mailbox: address}, sessionLife)
 		in := map[string]*visitor{ // all before the setting is made
 			"issuer": w.signOn(address, tenant), "mail": w.byMail(address), "portal": w.byPortal(t, address), "host": w.as("user", address), "older": older, "token": token,
 		}
@@ -132,7 +132,7 @@ func TestNoLinksWhereEverybodyNeedsTheIssuer(t *testing.T) {
 	if page := ask("root@abroad.test"); page != ask("nobody@abroad.test") || page != ask("doc@abroad.test") {
 		t.Errorf("an operator gets %s", page)
 	}
-	if w.Close(); w.sent[ann]+w.sent["it@school.test"]+w.sent["root@abroad.test"] != "" || w.barsMail(w.personAt("doc@abroad.test")) {
+	if w.Close(); w.sent[ann]+w.sent["it@school.test"]+w.sent["root@abroad.test"] != "" || w.core.rights.barsMail(w.core.rights.personAt("doc@abroad.test")) {
 		t.Errorf("links went to %v, or the clinic's admin gets none", w.sent)
 	}
 	if r := w.stranger().get(old); r.Code != http.StatusNotFound || len(r.Result().Cookies()) > 0 {

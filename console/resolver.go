@@ -28,21 +28,21 @@ type Resolver interface {
 
 // A plainSite has the defaults for a Site that is no Resolver, or lacks a part of backend.Site. It works
 // with the methods of Site alone, so it is slow with many tenants, and takes every alias for one of the file.
-type plainSite struct{ *Console }
+type plainSite struct{ *setup }
 
 func (plainSite) Refresh() {}
 
 func (s plainSite) InForce(owner string) (v Values) {
-	tenant, _ := s.Site.TenantOf(policy.DomainOf(owner))
+	tenant, _ := s.conf.Site.TenantOf(policy.DomainOf(owner))
 	for _, level := range policy.Levels(owner, tenant) {
 		v = v.under(s.At(level))
 	}
-	v.Digest = new(s.Site.Digest(owner))
+	v.Digest = new(s.conf.Site.Digest(owner))
 	return v
 }
 
 func (s plainSite) Tenant(name string) (Tenant, bool) {
-	all := s.Site.Tenants()
+	all := s.conf.Site.Tenants()
 	if i := slices.IndexFunc(all, func(t Tenant) bool { return t.Name == name }); i >= 0 {
 		return all[i], true
 	}
@@ -50,15 +50,15 @@ func (s plainSite) Tenant(name string) (Tenant, bool) {
 }
 
 func (s plainSite) TenantsNaming(string) (names []string) {
-	for _, t := range s.Site.Tenants() {
+	for _, t := range s.conf.Site.Tenants() {
 		names = append(names, t.Name)
 	}
 	return names
 }
 
 func (s plainSite) AliasesThrough(address string) []string {
-	mailbox := s.Site.Mailbox(address)
-	return slices.DeleteFunc(slices.Clone(s.Site.Addresses(mailbox)), func(a string) bool { return a == mailbox || a == address })
+	mailbox := s.conf.Site.Mailbox(address)
+	return slices.DeleteFunc(slices.Clone(s.conf.Site.Addresses(mailbox)), func(a string) bool { return a == mailbox || a == address })
 }
 
-func (s plainSite) FileMailbox(address string) string { return s.Site.Mailbox(address) }
+func (s plainSite) FileMailbox(address string) string { return s.conf.Site.Mailbox(address) }

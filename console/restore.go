@@ -27,7 +27,7 @@ type restorePage struct {
 }
 
 // restoreCopies sends copies to their mailbox, up to quarantine.MaxRestore a call.
-func (c *Console) restoreCopies(q *call) (any, error) {
+func (c *heldmailPages) restoreCopies(q *call) (any, error) {
 	in := restoreOrder{q.form("rcpt"), q.PostForm["id"], q.form("since"), q.form("until"), q.form("attached") != "", q.form("next")}
 	if err := errors.Join(c.needVault(), q.input(&in)); err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func (c *Console) restoreCopies(q *call) (any, error) {
 	page := &restorePage{Restored: done, Order: in}
 	page.Order.Rcpt = r.Mailbox
 	if err != nil {
-		if page.Stopped = c.failureOf(err); page.Stopped.Status != http.StatusServiceUnavailable {
+		if page.Stopped = c.log.failureOf(err); page.Stopped.Status != http.StatusServiceUnavailable {
 			return nil, page.Stopped
 		}
 		page.Next, page.Left, err = in.Next, carried("left"), page.Stopped
@@ -56,12 +56,12 @@ func (c *Console) restoreCopies(q *call) (any, error) {
 }
 
 // restorationOf checks an order.
-func (c *Console) restorationOf(q *call, in restoreOrder) (r quarantine.Restoration, err error) {
+func (c *heldmailPages) restorationOf(q *call, in restoreOrder) (r quarantine.Restoration, err error) {
 	r = quarantine.Restoration{IDs: in.IDs, Attached: in.Attached, Next: in.Next}
 	if r.Mailbox, err = c.forWhom(q, in.Rcpt); err != nil {
 		return r, err
 	}
-	if c.over(q.who, r.Mailbox) == nobody {
+	if c.rights.over(q.who, r.Mailbox) == nobody {
 		return r, errNotFound
 	}
 	switch period := in.Since != "" || in.Until != ""; {

@@ -46,7 +46,7 @@ var (
 )
 
 // reviewMail is the review for programs.
-func (c *Console) reviewMail(q *call) (any, error) {
+func (c *mailPages) reviewMail(q *call) (any, error) {
 	var in reviewRequest
 	if err := q.input(&in); err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (c *Console) reviewMail(q *call) (any, error) {
 	return c.review(q, in)
 }
 
-func (c *Console) review(q *call, in reviewRequest) (*review, error) {
+func (c *mailPages) review(q *call, in reviewRequest) (*review, error) {
 	act, err := c.chooseReview(q, in)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (c *Console) review(q *call, in reviewRequest) (*review, error) {
 }
 
 // reviewEach calls act for each row that a request names.
-func (c *Console) reviewEach(q *call, in reviewRequest, act func(*tableRow, *reviewed) error) (*review, error) {
+func (c *mailPages) reviewEach(q *call, in reviewRequest, act func(*tableRow, *reviewed) error) (*review, error) {
 	if len(in.IDs) > maxRows {
 		return nil, errManyMessages
 	}
@@ -82,7 +82,7 @@ func (c *Console) reviewEach(q *call, in reviewRequest, act func(*tableRow, *rev
 				c.addJudgement(q.who, one.row)
 			}
 			if err != nil {
-				failed = c.failureOf(err)
+				failed = c.log.failureOf(err)
 			}
 		}
 		if failed != nil {
@@ -96,7 +96,7 @@ func (c *Console) reviewEach(q *call, in reviewRequest, act func(*tableRow, *rev
 }
 
 // chooseReview returns what a request does to each message, if the visitor may do that.
-func (c *Console) chooseReview(q *call, in reviewRequest) (func(*tableRow, *reviewed) error, error) {
+func (c *mailPages) chooseReview(q *call, in reviewRequest) (func(*tableRow, *reviewed) error, error) {
 	switch {
 	case in.Do == settings.Allow && !in.Undo:
 		return func(row *tableRow, to *reviewed) (err error) {
@@ -110,18 +110,18 @@ func (c *Console) chooseReview(q *call, in reviewRequest) (func(*tableRow, *revi
 		}, nil
 	case in.Do != "spam" && in.Do != "ham" && in.Do != verdictRight:
 		return nil, badInput("do", "This must be spam, ham, right, allow or block. Only spam, ham and right can have undo.")
-	case !c.takesReports():
+	case !c.setup.takesReports():
 		return nil, errNoReports
 	}
-	_, err := c.beginReport(q, in.reporting, "spam", "")
-	if (in.Gentle || !q.json || in.Do == verdictRight) && in.Mailbox == "" && c.mayReport(q.who) {
+	_, err := c.reports.beginReport(q, in.reporting, "spam", "")
+	if (in.Gentle || !q.json || in.Do == verdictRight) && in.Mailbox == "" && c.reports.mayReport(q.who) {
 		err = nil // staff report for the tenant of each message
 	}
 	return func(row *tableRow, to *reviewed) error {
 		if in.Do == verdictRight || !q.json && row.MayJudge && c.keepsReviews() {
 			return c.judge(q, in, row, to)
 		}
-		done, err := c.reportMail(q, in.reporting, in.Do, row.outcome)
+		done, err := c.reports.reportMail(q, in.reporting, in.Do, row.outcome)
 		if err == nil {
 			to.Report = &done
 		}
@@ -131,7 +131,7 @@ func (c *Console) chooseReview(q *call, in reviewRequest) (func(*tableRow, *revi
 
 // putOnList allows or blocks the sender of a message for its recipients. If their lists would not count, it does so for
 // their domains.
-func (c *Console) putOnList(q *call, in reviewRequest, row *tableRow) ([]remedy, error) {
+func (c *mailPages) putOnList(q *call, in reviewRequest, row *tableRow) ([]remedy, error) {
 	all, none := c.proposeEntries(q.who, in.Do, row)
 	if in.Domain {
 		all = slices.DeleteFunc(all, func(r remedy) bool { return isMailbox(r.Owner) })
@@ -149,18 +149,18 @@ func (c *Console) putOnList(q *call, in reviewRequest, row *tableRow) ([]remedy,
 		}
 		changes = append(changes, listChanges(r.Owner, add, listing{})...)
 	}
-	if err := c.save(q, changes); err != nil {
+	if err := c.gate.save(q, changes); err != nil {
 		return nil, err
 	}
 	return all, nil
 }
 
 // proposeEntries returns the entries for a row's sender that p may add to a list, and what to say if there is none.
-func (c *Console) proposeEntries(p *person, list string, row *tableRow) (_ []remedy, none error) {
+func (c *mailPages) proposeEntries(p *person, list string, row *tableRow) (_ []remedy, none error) {
 	var allow, block string
 	o := row.outcome
 	if row.held != nil {
-		allow, block = c.heldFor(p).entries(*row.held)
+		allow, block = c.held.heldFor(p).entries(*row.held)
 	} else if !o.IsHashed() {
 		allow, block = c.entryFor(o), o.Origin().BlockEntry(c.site.IsShared)
 	}
@@ -174,15 +174,15 @@ func (c *Console) proposeEntries(p *person, list string, row *tableRow) (_ []rem
 }
 
 // MayList reports whether the reader can put the sender of a row on a list.
-func (v *view) MayList(list string, p *panel) bool {
-	all, _ := v.console.proposeEntries(v.call.who, list, p.tableRow)
+func (v *mailView) MayList(list string, p *panel) bool {
+	all, _ := v.pages.proposeEntries(v.call.who, list, p.tableRow)
 	return len(all) > 0
 }
 
 // MayListWidely reports whether the reader can change the lists of the domain of a row's first recipient.
-func (v *view) MayListWidely(p *panel) bool {
-	return v.console.maySet(v.call.who, policy.DomainOf(p.To[0].Address), settings.Block)
+func (v *mailView) MayListWidely(p *panel) bool {
+	return v.pages.rights.maySet(v.call.who, policy.DomainOf(p.To[0].Address), settings.Block)
 }
 
 // MayReport reports whether the reader can report messages.
-func (v *view) MayReport() bool { return v.console.mayReport(v.call.who) }
+func (v *mailView) MayReport() bool { return v.pages.reports.mayReport(v.call.who) }

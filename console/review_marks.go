@@ -31,10 +31,10 @@ var (
 	errManyReviews = &failure{Status: http.StatusConflict, Text: "Not saved. The limit is 3,000 reviews in 30 days."}
 )
 
-func (c *Console) keepsReviews() bool { return c.takesReports() && c.site.ReportDesk() != nil }
+func (c *mailPages) keepsReviews() bool { return c.setup.takesReports() && c.site.ReportDesk() != nil }
 
 // KeepsReviews reports whether there is a tab "To review".
-func (v *view) KeepsReviews() bool { return v.console.keepsReviews() }
+func (v *mailView) KeepsReviews() bool { return v.pages.keepsReviews() }
 
 // reviewKeyOf returns the name of a message in a neutral record. It is the same at each attempt of a held one.
 func reviewKeyOf(o *tracking.Outcome) string {
@@ -45,9 +45,9 @@ func reviewKeyOf(o *tracking.Outcome) string {
 }
 
 // addJudgement sets MayJudge and Judged. A user's request reopens what was judged before it.
-func (c *Console) addJudgement(p *person, row *tableRow) {
+func (c *mailPages) addJudgement(p *person, row *tableRow) {
 	o := row.outcome
-	row.MayJudge = o.ID != "" && hasContent(o) && c.mayReport(p) && (p.all || c.over(p, policy.DomainOf(c.chooseRecipient(o))) >= helpdesk)
+	row.MayJudge = o.ID != "" && hasContent(o) && c.reports.mayReport(p) && (p.all || c.rights.over(p, policy.DomainOf(c.reports.chooseRecipient(o))) >= helpdesk)
 	if row.Judged = nil; !row.MayJudge || !c.keepsReviews() {
 		return
 	}
@@ -58,7 +58,7 @@ func (c *Console) addJudgement(p *person, row *tableRow) {
 		return
 	}
 	r := records[0]
-	j := &judgement{reportRow{Time: r.Time, Role: r.Role.String(), MayUndo: c.mayUndoReport(p, r)}, "Spam", records}
+	j := &judgement{reportRow{Time: r.Time, Role: r.Role.String(), MayUndo: c.reports.mayUndoReport(p, r)}, "Spam", records}
 	if desk.IsIn(reportScopeOf(p), r) {
 		j.ID, j.Who, j.MayReject = r.ID, plain(reported.Show(r.Who)), p.all && !r.Ham && r.Copies && !r.Rejects()
 	}
@@ -74,7 +74,7 @@ func (c *Console) addJudgement(p *person, row *tableRow) {
 func (j *judgement) Row() reportRow { return j.reportRow }
 
 // findRequestTime returns when its recipient has asked for a message, or zero.
-func (c *Console) findRequestTime(row *tableRow) time.Time {
+func (c *mailPages) findRequestTime(row *tableRow) time.Time {
 	if row.IsRequest() {
 		for _, r := range c.Book.Of(row.held.Rcpt, settings.Ask) {
 			if r.Name == row.held.ID {
@@ -86,20 +86,20 @@ func (c *Console) findRequestTime(row *tableRow) time.Time {
 }
 
 // judge gives one of the three answers about a row, or takes back the latest.
-func (c *Console) judge(q *call, in reviewRequest, row *tableRow, to *reviewed) error {
+func (c *mailPages) judge(q *call, in reviewRequest, row *tableRow, to *reviewed) error {
 	switch {
 	case in.Undo && row.Judged == nil:
 		return errNotJudged
-	case in.Undo && slices.ContainsFunc(row.Judged.records, func(r *reported.Record) bool { return !c.mayUndoReport(q.who, r) }):
+	case in.Undo && slices.ContainsFunc(row.Judged.records, func(r *reported.Record) bool { return !c.reports.mayUndoReport(q.who, r) }):
 		return errForbidden
 	case in.Undo:
-		return c.undoReports(q, row.Judged.records...)
+		return c.reports.undoReports(q, row.Judged.records...)
 	case in.Do == verdictRight && row.Judged != nil:
 		return errJudged
 	case in.Do == verdictRight:
 		return c.markReviewed(q, row)
 	}
-	switch done, err := c.reportMail(q, in.reporting, in.Do, row.outcome); {
+	switch done, err := c.reports.reportMail(q, in.reporting, in.Do, row.outcome); {
 	case errors.Is(err, errTooOld):
 		to.isTooOld = true
 	case err != nil:
@@ -117,7 +117,7 @@ func (c *Console) judge(q *call, in reviewRequest, row *tableRow, to *reviewed) 
 }
 
 // markReviewed makes the neutral record of a row.
-func (c *Console) markReviewed(q *call, row *tableRow) error {
+func (c *mailPages) markReviewed(q *call, row *tableRow) error {
 	switch {
 	case !c.keepsReviews():
 		return errNoReports
@@ -126,12 +126,12 @@ func (c *Console) markReviewed(q *call, row *tableRow) error {
 	case !row.MayJudge:
 		return errForbidden
 	}
-	r, err := c.beginReport(q, reporting{Gentle: true}, "spam", c.chooseRecipient(row.outcome))
+	r, err := c.reports.beginReport(q, reporting{Gentle: true}, "spam", c.reports.chooseRecipient(row.outcome))
 	if err != nil {
 		return err
 	}
 	r.ID, r.Submission.Neutral = reviewKeyOf(row.outcome), true
-	if _, err = c.submitReport(q, r); err == nil && r.Submission.Record == nil {
+	if _, err = c.reports.submitReport(q, r); err == nil && r.Submission.Record == nil {
 		return errManyReviews
 	}
 	return err

@@ -41,12 +41,12 @@ const (
 func (r *reviewQueue) IsUnsure() bool { return r.Incomplete || !r.Since.IsZero() }
 
 // findReviewRows lists what is to review.
-func (c *Console) findReviewRows(q *call, t *table) error {
+func (c *mailPages) findReviewRows(q *call, t *table) error {
 	var judged time.Time
 	if ms, err := strconv.ParseInt(t.Field(judgedField), 10, 64); err == nil {
 		judged = time.UnixMilli(ms)
 	} else {
-		t.fields.Set(judgedField, strconv.FormatInt(c.Now().UnixMilli(), 10))
+		t.fields.Set(judgedField, strconv.FormatInt(c.setup.Now().UnixMilli(), 10))
 	}
 	var err error
 	if t.Mail, err = c.search(q, url.Values{"limit": {"1"}, "until": t.fields["until"]}); err != nil { // for the numbers of the other tabs
@@ -58,8 +58,8 @@ func (c *Console) findReviewRows(q *call, t *table) error {
 }
 
 // findUnjudged returns what is to review of the mail before until, and what was judged since a time. Both may be zero.
-func (c *Console) findUnjudged(q *call, until, judged time.Time) *reviewQueue {
-	asked, err := c.heldFor(q.who).list(q.Context(), quarantine.Query{Asked: true, Limit: maxRows})
+func (c *mailPages) findUnjudged(q *call, until, judged time.Time) *reviewQueue {
+	asked, err := c.held.heldFor(q.who).list(q.Context(), quarantine.Query{Asked: true, Limit: maxRows})
 	r := &reviewQueue{Incomplete: err != nil || asked.Incomplete || asked.Next != "" || c.site.ReportDesk().CheckRead(q.Context()) != nil}
 	isAsked := map[string]bool{}
 	for _, h := range asked.Held {
@@ -69,7 +69,7 @@ func (c *Console) findUnjudged(q *call, until, judged time.Time) *reviewQueue {
 	for _, o := range c.findDailyCalls(q, r, until) {
 		isReleased := o.Hold != "" && o.Ending() == tracking.Delivered
 		if !isAsked[reviewKeyOf(o)] && !isReleased {
-			r.rows = append(r.rows, &tableRow{message: c.messageOf(o), Key: o.ID})
+			r.rows = append(r.rows, &tableRow{message: messageOf(o), Key: o.ID})
 		}
 	}
 	r.rows = slices.DeleteFunc(r.rows, func(row *tableRow) bool {
@@ -84,13 +84,13 @@ func (c *Console) findUnjudged(q *call, until, judged time.Time) *reviewQueue {
 
 // findDailyCalls returns the closest calls of today and the closeDays before, and notes in r what it has missed. Mail near
 // the threshold for rejection is left out if there is a lower one: it is nearly all spam.
-func (c *Console) findDailyCalls(q *call, r *reviewQueue, until time.Time) []*tracking.Outcome {
-	now := c.nowFor(q.who)
+func (c *mailPages) findDailyCalls(q *call, r *reviewQueue, until time.Time) []*tracking.Outcome {
+	now := c.rights.nowFor(q.who)
 	since := time.Date(now.Year(), now.Month(), now.Day()-closeDays, 0, 0, 0, 0, now.Location())
 	var thresholds []float64
 	var near []tracking.Outcome
 	search := func(query tracking.Query) []tracking.Outcome {
-		query.Owners, query.Since, query.Until, query.Limit, query.Depth = c.ownersOf(q.who), since, until, maxRows, tableDepth
+		query.Owners, query.Since, query.Until, query.Limit, query.Depth = c.rights.ownersOf(q.who), since, until, maxRows, tableDepth
 		found, err := c.Mail.Search(q.Context(), query)
 		if found.Next != "" && found.Since.After(r.Since) {
 			r.Since = found.Since

@@ -10,7 +10,6 @@ import (
 
 	"sluice/internal/filter/reported"
 	"sluice/internal/vault"
-	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
 )
@@ -82,7 +81,7 @@ func TestReviewEnds(t *testing.T) {
 		v.wantToReview(0)
 	}
 	wantTexts(t, text(help.get(toReview)), []string{"Nothing is left to review"})
-	wantTexts(t, text(help.press(toReview, "as", "right", "id", keys[1])), []string{errJudged.Text}, `name="undo"`)
+	wantTexts(t, text(help.press(toReview, "as", "right", "id", keys[1])), []string{"Somebody has judged this message already."}, `name="undo"`)
 	wantTexts(t, text(help.press("/mail?open=x", "undo", keys[0])), []string{errForbidden.Text, "an operator"}, "sluice console")
 	help.press(toReview, "undo", keys[1])
 	answer := text(help.send("POST", "/mail/review", `{"do": "right", "undo": true, "ids": ["`+keys[3]+`"]}`))
@@ -137,35 +136,5 @@ func TestNoButtonOfTheQuarantineRejects(t *testing.T) {
 	w.as("operator", "").press("/quarantine", "do", "spam", "id", id+" "+ann)
 	if r := w.site.reports.FindReview(phishingID); r == nil || r.Neutral || r.Rejects() {
 		t.Errorf("%+v", r)
-	}
-}
-
-func TestEachDayHasItsClosestCalls(t *testing.T) {
-	var mail []tracking.Outcome
-	for n := range 100 {
-		o := scored(n, "a@b.test", "", tracking.Finding{Score: []float64{6, 10}[n/2%2] - float64(n)/100})
-		o.Time = o.Time.AddDate(0, 0, -n%2)
-		mail = append(mail, *o)
-	}
-	chosen := chooseDailyCalls(append(mail, mail...), []float64{6, 10}, time.UTC)
-	if len(chosen) != 2*callsADay || slices.ContainsFunc(chosen, func(o *tracking.Outcome) bool { return o.ID >= mail[2*callsADay].ID }) {
-		t.Errorf("%d calls, or not the closest", len(chosen))
-	}
-}
-
-// A model's tags have no points. They neither get lost, nor push the closest calls out.
-func TestModelsCallsHaveTheirOwnShare(t *testing.T) {
-	var mail []tracking.Outcome
-	for i := range 100 {
-		o := scored(i, "a@far.test", "", tracking.Finding{Rule: "links.lone", Score: 5})
-		if i%2 == 0 {
-			o.Rule, o.Tagged, o.Score, o.To[0].Weight = "llm.spam", true, float64(i)/20, policy.Weight{Action: policy.Tag, Least: policy.Tag}
-		}
-		mail = append(mail, *o)
-	}
-	chosen := chooseDailyCalls(mail, []float64{6}, time.UTC)
-	byModel := slices.DeleteFunc(slices.Clone(chosen), func(o *tracking.Outcome) bool { return o.Rule == "" })
-	if len(chosen) != callsADay+modelCallsADay || len(byModel) != modelCallsADay || byModel[0].ID != mail[80].ID {
-		t.Errorf("%d calls, %d of them the model's; want the day's first", len(chosen), len(byModel))
 	}
 }

@@ -185,7 +185,7 @@ func TestReviewOfMany(t *testing.T) {
 		t.Errorf("reported: %s\n%s", got, answer)
 	}
 	answer = ask("allow", append([]string{clinicsID, macro}, wronged...)...)
-	if got := w.book.Of("tom@school.test", settings.Allow); len(got) != 5 || len(w.book.all()) != 5 || !strings.Contains(answer, errAllowUseless.Text) {
+	if got := w.book.Of("tom@school.test", settings.Allow); len(got) != 5 || len(w.book.all()) != 5 || !strings.Contains(answer, "A rule stops this message, whoever sends it.") {
 		t.Errorf("allowed: %v\n%s", w.book.all(), answer)
 	}
 	wantTexts(t, text(it.press("/mail?near=tag", "do", "ham", "id", wronged[0], "id", deferred)),
@@ -200,7 +200,7 @@ func TestReviewOfMany(t *testing.T) {
 		}
 	}
 	w.book.fails = settings.ErrNotSaved
-	if answer := ask("allow", missed...); strings.Count(answer, errNotSaved.Text) != len(missed) {
+	if answer := ask("allow", missed...); strings.Count(answer, "Not saved, as no store has confirmed it. Nothing was changed. Try again in a minute.") != len(missed) {
 		t.Error(answer)
 	}
 }
@@ -245,7 +245,7 @@ func TestRemediesInShadowMode(t *testing.T) {
 		wantTexts(t, text(w.as("operator", "").get("/mail/"+o.ID)), wants, "tell the sender", ". .")
 	}
 	wantTexts(t, text(w.as("operator", "").get("/mail")), []string{">Rejected*<", "Outgoing. Its sender’s address is not one of this organisation"})
-	wantTexts(t, text(w.as("operator", "").press(forwardingPath, "on", "true", "id", forwarded.ID)), []string{"Saved", "That is allowed by now"}, "Allow forwarding")
+	wantTexts(t, text(w.as("operator", "").press("/forwarding", "on", "true", "id", forwarded.ID)), []string{"Saved", "That is allowed by now"}, "Allow forwarding")
 }
 
 // What the details say of a finding names no other rule, no key and no case in which the rule does not apply.
@@ -263,7 +263,7 @@ func TestMeaningsAreAboutTheMessage(t *testing.T) {
 	}
 	general := regexp.MustCompile(`\b(text|headers|links|auth|learned)\.[a-z]|not apply|The detail|Scores |no effect unless|p=`)
 	for rule := range site.rules {
-		if meaning := w.meaning(rule); general.MatchString(meaning) || !strings.HasSuffix(meaning, ".") {
+		if meaning := w.core.setup.meaning(rule); general.MatchString(meaning) || !strings.HasSuffix(meaning, ".") {
 			t.Errorf("%s: %s", rule, meaning)
 		}
 	}

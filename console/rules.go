@@ -58,18 +58,18 @@ type ruleForm struct {
 	Action, Score, Route, Text string
 }
 
-func (c *Console) ownRules(q *call) (any, error) { return c.ownPage(q, rulesPath) }
+func (c *settingsPages) ownRules(q *call) (any, error) { return c.rights.ownPage(q, rulesPath) }
 
 // ruleOwner is Console.ownerOrGroup for admins. Staff of one tenant may have a mailbox in another.
-func (c *Console) ruleOwner(p *person, text string) (string, error) {
-	owner, err := c.ownerOrGroup(p, text)
-	if err != nil || c.over(p, owner) < admin {
+func (c *settingsPages) ruleOwner(p *person, text string) (string, error) {
+	owner, err := c.rights.ownerOrGroup(p, text)
+	if err != nil || c.rights.over(p, owner) < admin {
 		return "", errNotFound
 	}
 	return owner, nil
 }
 
-func (c *Console) showRules(q *call) (any, error) {
+func (c *settingsPages) showRules(q *call) (any, error) {
 	owner, err := c.ruleOwner(q.who, q.PathValue("owner"))
 	if err != nil {
 		return nil, err
@@ -82,12 +82,12 @@ func (c *Console) showRules(q *call) (any, error) {
 	return page, nil
 }
 
-func (c *Console) rulesOf(p *person, owner string) *rulesPage {
-	c = c.withMemo()
-	page := &rulesPage{Owner: owner, Owners: c.choicesWithGroups(p, owner), May: may{}, Files: c.findFileTypes(owner), Rule: ruleForm{IsNew: true, Action: "tag"}}
-	page.Owners = slices.DeleteFunc(page.Owners, func(o choice) bool { return c.over(p, o.Owner) < admin })
+func (c *settingsPages) rulesOf(p *person, owner string) *rulesPage {
+	c = c.judgedBy(c.rights.withMemo())
+	page := &rulesPage{Owner: owner, Owners: c.rights.choicesWithGroups(p, owner), May: may{}, Files: c.findFileTypes(owner), Rule: ruleForm{IsNew: true, Action: "tag"}}
+	page.Owners = slices.DeleteFunc(page.Owners, func(o choice) bool { return c.rights.over(p, o.Owner) < admin })
 	for _, kind := range []string{ruleset.Rule, ruleset.Exception, ruleset.ProtectedName} {
-		page.May[kind] = c.maySet(p, owner, kind)
+		page.May[kind] = c.rights.maySet(p, owner, kind)
 	}
 	page.May[ruleset.FileTypesKey] = c.mayProvide(p, owner, ruleset.FileTypesKey)
 
@@ -108,8 +108,8 @@ func (c *Console) rulesOf(p *person, owner string) *rulesPage {
 }
 
 // listRows returns an owner's records of a kind, and those of the other entries that no record names, sorted by name.
-func (c *Console) listRows(p *person, owner, kind string, others map[string]ruleset.Entry) []ruleRow {
-	rows, may := map[string]ruleRow{}, c.maySet(p, owner, kind)
+func (c *settingsPages) listRows(p *person, owner, kind string, others map[string]ruleset.Entry) []ruleRow {
+	rows, may := map[string]ruleRow{}, c.rights.maySet(p, owner, kind)
 	for name, e := range others {
 		rows[name] = ruleRow{Entry: e, Kind: kind, Name: name, MayEdit: p.all && kind == ruleset.Rule}
 	}
@@ -121,9 +121,9 @@ func (c *Console) listRows(p *person, owner, kind string, others map[string]rule
 }
 
 // findFileTypes returns those of the most specific level that has any, as levels do not add up.
-func (c *Console) findFileTypes(owner string) fileForm {
+func (c *settingsPages) findFileTypes(owner string) fileForm {
 	f := fileForm{FileTypes: ruleset.FileTypes{Default: true}}
-	for _, level := range c.levels(owner) {
+	for _, level := range c.setup.levels(owner) {
 		if written := c.site.WrittenRules(level).FileTypes; written != nil {
 			f = fileForm{FileTypes: *written, Source: "From the configuration file."}
 		}
@@ -229,10 +229,10 @@ func (p *rulesPage) WrongAt(field string) string {
 }
 
 // ActionMenu keeps the action of the rule that is being edited, also if new rules cannot have it.
-func (v *view) ActionMenu() []menuItem {
+func (v *settingsView) ActionMenu() []menuItem {
 	page := v.Data.(*rulesPage)
 	menu, action := slices.Clone(actionMenu), page.Rule.Action
-	if !v.console.quarantines.Holds(page.Owner) {
+	if !v.pages.quarantines.Holds(page.Owner) {
 		menu = slices.DeleteFunc(menu, func(m menuItem) bool { return m.Value == "quarantine" })
 	}
 	if !slices.ContainsFunc(menu, func(m menuItem) bool { return m.Value == action }) {
@@ -242,11 +242,11 @@ func (v *view) ActionMenu() []menuItem {
 }
 
 // GroupMenu returns whom a new rule can be for, or nil if the owner has no groups.
-func (v *view) GroupMenu() []menuItem {
+func (v *settingsView) GroupMenu() []menuItem {
 	page := v.Data.(*rulesPage)
-	tenant, _ := v.console.tenantOf(page.Owner)
+	tenant, _ := v.pages.setup.tenantOf(page.Owner)
 	menu := []menuItem{{Words: "Any of " + v.OwnerName(page.Owner)}}
-	for _, name := range v.console.site.GroupNames(tenant) {
+	for _, name := range v.pages.site.GroupNames(tenant) {
 		menu = append(menu, menuItem{Value: group.Owner(tenant, name), Words: "A member of the group " + name})
 	}
 	if page.Owner == policy.Everybody {
@@ -259,7 +259,7 @@ func (v *view) GroupMenu() []menuItem {
 }
 
 // LiftableMenu returns the rules of a new exception.
-func (v *view) LiftableMenu() []menuItem {
+func (v *settingsView) LiftableMenu() []menuItem {
 	if page := v.Data.(*rulesPage); page.Sent == ruleset.Exception && page.Wrong != nil {
 		return choose(liftable, v.call.PostForm["rules"]...)
 	}
@@ -267,7 +267,7 @@ func (v *view) LiftableMenu() []menuItem {
 }
 
 // Retyped returns a field of a form that was not saved, or "".
-func (v *view) Retyped(setting, name string) string {
+func (v *settingsView) Retyped(setting, name string) string {
 	if page := v.Data.(*rulesPage); page.Sent != setting || page.Wrong == nil {
 		return ""
 	}
@@ -275,9 +275,9 @@ func (v *view) Retyped(setting, name string) string {
 }
 
 // RuleRows returns the data of the template for a list of entries.
-func (v *view) RuleRows(all []ruleRow) any {
+func (v *settingsView) RuleRows(all []ruleRow) any {
 	return struct {
-		View *view
+		View *settingsView
 		All  []ruleRow
 	}{v, all}
 }

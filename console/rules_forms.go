@@ -21,7 +21,7 @@ import (
 )
 
 // changeRules takes one of the forms of the page Rules. Each makes one change.
-func (c *Console) changeRules(q *call) (any, error) {
+func (c *settingsPages) changeRules(q *call) (any, error) {
 	owner, err := c.ruleOwner(q.who, q.PathValue("owner"))
 	if err != nil {
 		return nil, err
@@ -29,8 +29,8 @@ func (c *Console) changeRules(q *call) (any, error) {
 	change, err := c.readRulesForm(q, owner)
 	before := ""
 	if err == nil {
-		before = c.findValue(change)
-		err = c.save(q, []settings.Change{change})
+		before = c.setup.findValue(change)
+		err = c.gate.save(q, []settings.Change{change})
 	}
 	wrong, mendable := errors.AsType[*failure](err)
 	if err != nil && (!mendable || wrong == errForbidden || wrong == errNotFound) {
@@ -43,7 +43,7 @@ func (c *Console) changeRules(q *call) (any, error) {
 	page.Sent, page.Wrong = q.form("setting"), wrong
 	switch {
 	case err == nil:
-		page.Saved, page.Warnings = c.saved(q, note{Head: map[bool]string{false: "Saved", true: "Removed"}[change.Value == ""]}), q.once.Warnings
+		page.Saved, page.Warnings = c.gate.saved(q, note{Head: map[bool]string{false: "Saved", true: "Removed"}[change.Value == ""]}), q.once.Warnings
 		latest := c.Book.Changes(settings.Filter{Owner: func(o string) bool { return o == owner }, Limit: 1})
 		if before != change.Value && len(latest) > 0 && latest[0].Kind == change.Kind && latest[0].Name == change.Name {
 			page.UndoTime = latest[0].Time
@@ -58,14 +58,14 @@ func (c *Console) changeRules(q *call) (any, error) {
 }
 
 // readRulesForm returns the change that a form asks for.
-func (c *Console) readRulesForm(q *call, owner string) (settings.Change, error) {
+func (c *settingsPages) readRulesForm(q *call, owner string) (settings.Change, error) {
 	change := settings.Change{Owner: owner, Kind: q.form("setting"), Name: q.PostForm.Get("remove")}
 	switch {
 	case change.Kind == ruleset.FileTypesKey:
 		return c.changeFileTypes(q, owner)
 	case !ruleset.IsKind(change.Kind):
 		return change, errNotFound
-	case !c.maySet(q.who, owner, change.Kind):
+	case !c.rights.maySet(q.who, owner, change.Kind):
 		return change, errForbidden
 	case change.Name != "":
 		return change, nil
@@ -100,7 +100,7 @@ func checkFileTypes(q *call, f ruleset.FileTypes) error {
 	return nil
 }
 
-func (c *Console) changeFileTypes(q *call, owner string) (settings.Change, error) {
+func (c *settingsPages) changeFileTypes(q *call, owner string) (settings.Change, error) {
 	types, value := ruleset.FileTypes{}, json.RawMessage("null")
 	if q.form("remove") == "" {
 		types = readFileTypes(q)
@@ -117,7 +117,7 @@ func (c *Console) changeFileTypes(q *call, owner string) (settings.Change, error
 }
 
 // changeException adds to the rules that a sender's exception has already.
-func (c *Console) changeException(q *call, change settings.Change) (_ settings.Change, err error) {
+func (c *settingsPages) changeException(q *call, change settings.Change) (_ settings.Change, err error) {
 	if change.Name, err = policy.NormalEntry(q.form("name")); err != nil {
 		found, _, err := admitText(q.form("name"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
 		if err != nil || len(found.Taken) != 1 || len(found.LeftOut) > 0 {
@@ -128,7 +128,7 @@ func (c *Console) changeException(q *call, change settings.Change) (_ settings.C
 	if len(q.PostForm["rules"]) == 0 {
 		return change, badInput("", "Choose what is accepted from this sender.")
 	}
-	before, _ := ruleset.Parse(c.findValue(change))
+	before, _ := ruleset.Parse(c.setup.findValue(change))
 	change.Value = ruleset.Entry{Rules: union(before.Rules, q.PostForm["rules"])}.Encode()
 	return change, nil
 }
@@ -166,7 +166,7 @@ func readRuleForm(q *call) ruleForm {
 	return f
 }
 
-func (c *Console) changeRule(q *call, change settings.Change) (_ settings.Change, err error) {
+func (c *settingsPages) changeRule(q *call, change settings.Change) (_ settings.Change, err error) {
 	f := readRuleForm(q)
 	if f.For != "" {
 		if change.Owner, err = c.ruleOwner(q.who, f.For); err != nil {
@@ -177,7 +177,7 @@ func (c *Console) changeRule(q *call, change settings.Change) (_ settings.Change
 	if change.Name == "" || strings.Trim(change.Name, "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" || len(change.Name) > maxRuleName {
 		return change, badInput("", "A rule’s name has up to 63 letters from a to z, digits and hyphens.")
 	}
-	if f.IsNew && (c.findValue(change) != "" || c.hasRule(change.Name, c.levels(change.Owner))) {
+	if f.IsNew && (c.setup.findValue(change) != "" || c.setup.hasRule(change.Name, c.setup.levels(change.Owner))) {
 		return change, errRuleName
 	}
 	e, err := f.entry()
@@ -228,7 +228,7 @@ func (f ruleForm) entry() (e ruleset.Entry, err error) {
 }
 
 // doubtRule returns the warnings that the configuration file would give for a rule, such as a misspelt finding.
-func (c *Console) doubtRule(name string, e ruleset.Entry) []string {
+func (c *settingsPages) doubtRule(name string, e ruleset.Entry) []string {
 	store, _ := c.site.Provided()
 	if store.Book == nil {
 		return nil

@@ -23,13 +23,13 @@ var liftable = []menuItem{
 const maxRuleEntries = 500
 
 // checkEntry limits the entries of a level, and the rules that an exception lifts.
-func (c *Console) checkEntry(a *attempt) error {
+func (c *changeGate) checkEntry(a *attempt) error {
 	e, _ := ruleset.Parse(a.Value) // the Book refuses what cannot be read
 	isOther := func(rule string) bool { return wordsFor(liftable, rule) == rule }
 	switch {
 	case slices.ContainsFunc(e.Rules, isOther):
 		return badInput("", "Only the configuration file can make an exception from this rule.")
-	case a.Value != "" && c.findValue(a.Change) == "" && len(c.Book.Of(a.Owner, a.Kind)) >= maxRuleEntries:
+	case a.Value != "" && c.setup.findValue(a.Change) == "" && len(c.conf.Book.Of(a.Owner, a.Kind)) >= maxRuleEntries:
 		return badInput("", fmt.Sprintf("There can be %d of these at one level. Remove one first.", maxRuleEntries))
 	}
 	return nil
@@ -38,10 +38,10 @@ func (c *Console) checkEntry(a *attempt) error {
 var errRuleName = conflict("", "Another rule has this name, here or at a level above. Choose another.")
 
 // checkRule keeps admins from naming a route, and from replacing a rule of the operator by taking its name.
-func (c *Console) checkRule(a *attempt) error {
+func (c *changeGate) checkRule(a *attempt) error {
 	e, ok := ruleset.Parse(a.Value)
-	levels := c.levels(a.Owner)
-	if c.findValue(a.Change) != "" {
+	levels := c.setup.levels(a.Owner)
+	if c.setup.findValue(a.Change) != "" {
 		levels = levels[:len(levels)-1]
 	}
 	switch {
@@ -51,7 +51,7 @@ func (c *Console) checkRule(a *attempt) error {
 		return badInput("", "A rule can have about 4,000 characters here. Put a longer one into the configuration file.")
 	case !a.who.all && e.Route != "":
 		return lackOfRights("", "Only an operator can send mail to another route.")
-	case !a.who.all && c.hasRule(a.Name, levels):
+	case !a.who.all && c.setup.hasRule(a.Name, levels):
 		return errRuleName
 	}
 	return nil

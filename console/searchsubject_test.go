@@ -9,7 +9,6 @@ import (
 
 	"sluice/internal/parse/mailquery"
 	"sluice/stream/wire"
-	"sluice/tracking"
 )
 
 func addWithSubject(w *world, letter, subject string) {
@@ -62,16 +61,6 @@ func TestSubjectAndOtherReading(t *testing.T) {
 	wantTexts(t, text(help.send("GET", "/mail?q=yesterday", "")), []string{"dated 16 December 2026 (Europe/Berlin) or with “yesterday”."})
 	wantTexts(t, text(help.send("GET", "/mail?q=yesterday&min_score=12", "")), nil, "Y6E.1")
 	wantTexts(t, text(w.as("user", "eva@school.test").get("/mail?q=yesterday")), nil, "Y6E.1", "or with")
-}
-
-func TestMailOfBothReadingsCountsOnce(t *testing.T) {
-	w, _ := newSearchWorld(t)
-	const address = "Tom@school.test"
-	addWithSubject(w, "E", address)
-	s := search{mail: w.Mail, base: tracking.Query{Owners: []string{address}, Count: true}, text: mailquery.Read(address, noon), subject: mailquery.ReadSubject(address)}
-	if found, err := s.run(t.Context(), s.choose(t.Context()), s.base); err != nil || len(found.Mail) != 3 || found.Counts[tracking.Held] != 1 {
-		t.Error(len(found.Mail), found.Counts, err)
-	}
 }
 
 func TestOldSubjectIsFound(t *testing.T) {

@@ -106,6 +106,6 @@ func describePeriod(l *language.Language, since, until time.Time) string {
 }
 
 // Reading says in the page's language how its search was understood.
-func (v *view) Reading(p *mailPage) string {
-	return p.reading.describe(v.lang, p.base, v.now.Location())
+func (v *mailView) Reading(p *mailPage) string {
+	return p.reading.describe(v.Language(), p.base, v.now.Location())
 }

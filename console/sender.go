@@ -35,7 +35,7 @@ func (p *senderPage) Reader() string { return policy.TenantOwner + p.tenant }
 const maxSenderPages = 4
 
 // explainRefusal serves the page that our refusals link to.
-func (c *Console) explainRefusal(q *call) (any, error) {
+func (c *mailPages) explainRefusal(q *call) (any, error) {
 	select {
 	case c.senderPages <- struct{}{}:
 		defer func() { <-c.senderPages }()
@@ -50,7 +50,7 @@ func (c *Console) explainRefusal(q *call) (any, error) {
 	if end != tracking.Refused && end != tracking.Waiting && end != tracking.Held {
 		return nil, errForgotten
 	}
-	t := c.tenant(o.Tenant)
+	t := c.setup.tenant(o.Tenant)
 	page := &senderPage{ID: o.ID, Time: o.Time, Title: titleOf(t), Contact: t.Contact, Waiting: end != tracking.Refused}
 	page.Outgoing, page.tenant = o.IsOutgoing(), o.Tenant
 	page.Why, page.Helps = tellSender(o)

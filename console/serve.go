@@ -10,114 +10,47 @@ import (
 	"sluice/internal/tenant/provision"
 )
 
-// An endpoint is one kind of request.
-type endpoint struct {
-	method, path string
-	// serve returns the data for the page, which is also the JSON. It checks the visitor's rights
-	// for the owner.
-	serve func(*Console, *call) (any, error)
-	least role   // the lowest role for which it exists
-	page  string // the template; empty: for programs only
-	api   bool   // programs may use it
+// A server finds the endpoint of a request and who has sent it, checks the role and the size, and writes the handler's
+// result as a page or as JSON.
+type server struct {
+	*needs
+	setup    *setup
+	rights   *rights
+	sessions *sessions
+	turns    *turns
+	log      *logs
+
+	subjects    []webSubject
+	subjectOf   map[string]*webSubject // by the names of its templates
+	large, long chan struct{}          // see awaitTurn
 }
 
-var endpoints = []endpoint{
-	{"GET", "/{$}", (*Console).home, user, "none", false},
-	{"GET", "/login", (*Console).login, nobody, "login", false},
-	{"POST", "/login", (*Console).sendLink, nobody, "login", false},
-	{"GET", "/login/{link}", (*Console).signIn, nobody, "none", false},
-	{"GET", oidcPath, (*Console).finishSignOn, nobody, "login", false},
-	{"GET", oidcPath + "/{tenant}", (*Console).finishSignOn, nobody, "login", false},
-	{"POST", "/logout", (*Console).signOut, nobody, "none", false},
-	{"GET", enrolLinkPath + "{link}", (*Console).openEnrolLink, nobody, "none", false},
-	{"GET", factorPath, (*Console).showFactor, user, "factor", false},
-	{"POST", factorPath, (*Console).changeFactor, user, "factor", false},
-	{"POST", factorPath + "/staff", (*Console).changeStaffFactor, admin, "factor", true},
-	{"GET", "/e/{id}", (*Console).explainRefusal, nobody, "sender", false},
-	{"GET", "/q/{link}", (*Console).askRelease, nobody, "release", false},
-	{"POST", "/q/{link}", (*Console).doRelease, nobody, "release", false},
-	{"GET", "/q/{act}/{link}", (*Console).askRelease, nobody, "release", false},
-	{"POST", "/q/{act}/{link}", (*Console).doRelease, nobody, "release", false},
+// newHandler returns the handler of all requests to some subjects. A page of one may answer with a template of another.
+func newHandler(from *core, subjects ...webSubject) http.Handler {
+	c := newServer(from, append([]webSubject{failures}, subjects...))
+	var endpoints []endpoint
+	for _, s := range subjects {
+		endpoints = append(endpoints, s.Endpoints...)
+	}
+	return c.routes(endpoints)
+}
 
-	{"GET", "/mail", (*Console).findMail, user, "mail", true},
-	{"POST", "/mail", (*Console).findPasted, user, "mail", true},
-	{"POST", "/mail/review", (*Console).reviewMail, user, "", true},
-	{"GET", "/mail/{id}", (*Console).story, user, "story", true},
-	{"POST", "/mail/{id}", (*Console).letThrough, user, "story", false},
-	{"POST", "/mail/{id}/report", (*Console).reportStory, user, "story", true},
-	{"POST", "/mail/{id}/appeal", (*Console).appealStory, helpdesk, "story", true},
-	{"GET", "/quarantine", (*Console).listHeld, user, "quarantine", true},
-	{"POST", "/quarantine", (*Console).treatChosen, user, "quarantine", true},
-	{"GET", "/quarantine/{id}", (*Console).showHeld, user, "held", true},
-	{"POST", "/quarantine/{id}/{act}", (*Console).treatHeld, user, "held", true},
-	{"GET", "/quarantine/{id}/message", (*Console).downloadMessage, user, "none", true},
-	{"GET", "/copies", (*Console).listHeld, user, "quarantine", true},
-	{"GET", "/copies/{id}", (*Console).showHeld, user, "held", true},
-	{"GET", "/copies/{id}/message", (*Console).downloadMessage, user, "none", true},
-	{"POST", "/copies/restore", (*Console).restoreCopies, user, "restore", true},
-	{"GET", "/waiting", (*Console).listHeld, user, "quarantine", true},
-	{"GET", "/waiting/{id}", (*Console).showHeld, user, "held", true},
-	{"GET", "/waiting/{id}/message", (*Console).downloadMessage, user, "none", true},
-	{"GET", "/vault/{mailbox}", (*Console).askErasure, admin, "erase", false},
-	{"POST", "/vault/{mailbox}", (*Console).erase, admin, "erase", false},
-	{"DELETE", "/vault/{mailbox}", (*Console).erase, admin, "", true},
-	{"POST", "/vault/{mailbox}/pass", (*Console).passOn, admin, "erase", true},
-	{"DELETE", "/vault/entries/{id}", (*Console).dropEntry, operator, "", true},
-	{"POST", "/vault/care", (*Console).careForVault, operator, "", true},
-	{"GET", "/lists", (*Console).ownLists, user, "none", false},
-	{"GET", "/lists/{owner}", (*Console).showLists, user, "lists", true},
-	{"POST", "/lists/{owner}", (*Console).changeLists, user, "lists", true},
-	{"GET", rulesPath, (*Console).ownRules, admin, "none", false},
-	{"GET", rulesPath + "/{owner}", (*Console).showRules, admin, "rules", false},
-	{"POST", rulesPath + "/{owner}", (*Console).changeRules, admin, "rules", false},
-	{"GET", mailboxesPath, (*Console).ownMailboxes, helpdesk, "none", false},
-	{"GET", mailboxesPath + "/{owner}", (*Console).showMailboxes, helpdesk, "mailboxes", true},
-	{"POST", mailboxesPath + "/{owner}", (*Console).changeMailboxes, helpdesk, "mailboxes", true},
-	{"PUT", mailboxesPath + "/{owner}", (*Console).replaceMailboxes, helpdesk, "", true},
-	{"GET", mailboxesPath + "/{owner}" + questionsPath, (*Console).showQuestions, helpdesk, "questions", true},
-	{"POST", mailboxesPath + "/{owner}" + questionsPath, (*Console).answerQuestions, helpdesk, "questions", true},
-	{"POST", mailboxesPath + "/{owner}/sync", (*Console).syncMailboxes, helpdesk, "", true},
-	{"GET", "/settings", (*Console).ownSettings, user, "none", false},
-	{"GET", "/settings/{owner}", (*Console).showSettings, user, "settings", true},
-	{"POST", "/settings/{owner}", (*Console).fillSettings, user, "settings", false},
-	{"PATCH", "/settings/{owner}", (*Console).patchSettings, user, "", true},
-	{"POST", "/settings/{owner}/aliases", (*Console).addAliases, admin, "", true},
-	{"GET", "/settings/{owner}/advanced", (*Console).showAdvanced, admin, "advanced", false},
-	{"POST", "/settings/{owner}/advanced", (*Console).changeAdvanced, admin, "advanced", false},
-	{"POST", "/what-if", (*Console).whatIf, user, "", true},
-	{"GET", reportsPath, (*Console).listReports, user, "report", true},
-	{"GET", reportsPath + "/{id}", (*Console).showOneReport, user, "reportdetails", true},
-	{"POST", reportsPath + "/{id}", (*Console).undoReport, user, "report", false},
-	{"DELETE", reportsPath + "/{id}", (*Console).undoReport, user, "", true},
-	{"POST", reportsPath + "/{id}/reject", (*Console).rejectCopies, operator, "report", true},
-	{"POST", reportsPath, (*Console).takeReport, user, "report", true},
-	{"GET", learningPath, (*Console).showLearning, admin, "learning", false},
-	{"POST", learningPath, (*Console).takeUpload, admin, "learning", true},
-	{"GET", overviewPath, (*Console).showOverview, admin, "overview", true},
-	{"POST", "/summary/{owner}", (*Console).switchSummary, admin, "overview", true},
-	{"GET", hoursPath, (*Console).showHours, admin, "overview", false},
-	{"GET", usagePath, (*Console).showUsage, admin, "overview", true},
-	{"GET", "/changes", (*Console).listChanges, user, "changes", true},
-	{"POST", "/changes", (*Console).undo, user, "changes", false},
-	{"GET", suspensionsPath, (*Console).listSuspensions, admin, "suspensions", true},
-	{"POST", suspensionsPath, (*Console).resumeSender, admin, "suspensions", false},
-	{"DELETE", suspensionsPath + "/{address}", (*Console).resumeSender, admin, "", true},
-	{"GET", tenantsPath, (*Console).listTenants, operator, "tenants", true},
-	{"POST", tenantsPath, (*Console).addTenant, operator, "tenants", false},
-	{"GET", tenantsPath + "/{name}", (*Console).showTenant, operator, "tenant", true},
-	{"PUT", tenantsPath + "/{name}", (*Console).putTenant, operator, "", true},
-	{"POST", tenantsPath + "/{name}", (*Console).deleteTenant, operator, "tenant", false},
-	{"DELETE", tenantsPath + "/{name}", (*Console).deleteTenant, operator, "", true},
-	{"GET", "/domains", (*Console).openDomain, admin, "none", false},
-	{"GET", "/domains/{domain}", (*Console).showDomain, admin, "domain", true},
-	{"POST", "/domains/{domain}", (*Console).changeDomain, admin, "domain", false},
-	{"POST", "/sign-in-links", (*Console).makeSignInLink, operator, "", true},
-	{"GET", "/status", (*Console).status, operator, "status", true},
-	{"GET", checklistPath, (*Console).showChecklist, operator, "status", true},
-	{"POST", checklistPath, (*Console).workChecklist, operator, "status", true},
-	{"POST", protectionPath, (*Console).switchProtection, operator, "status", true},
-	{"POST", forwardingPath, (*Console).allowForwarding, operator, "story", true},
-	{"GET", "/openapi.json", (*Console).openAPI, nobody, "", true},
+func newServer(from *core, subjects []webSubject) *server {
+	c := &server{needs: from.setup.needs, setup: from.setup, rights: from.rights, sessions: from.sessions, turns: from.turns, log: from.log}
+	c.large, c.long = make(chan struct{}, 1), make(chan struct{}, maxLong)
+	c.subjects, c.subjectOf = subjects, map[string]*webSubject{}
+	for i, s := range subjects {
+		if s.Templates == nil {
+			continue
+		}
+		for _, name := range s.Templates.names {
+			if c.subjectOf[name] != nil {
+				panic("two subjects have the template " + name)
+			}
+			c.subjectOf[name] = &subjects[i]
+		}
+	}
+	return c
 }
 
 // A call is one request to a handler.
@@ -139,7 +72,7 @@ func (q *call) form(name string) string { return strings.TrimSpace(q.PostForm.Ge
 const brokenForm = "This form cannot be read. Open the page again."
 
 // routes returns the handler of all requests.
-func (c *Console) routes() http.Handler {
+func (c *server) routes(endpoints []endpoint) http.Handler {
 	mux := http.NewServeMux()
 	for i := range endpoints {
 		e := &endpoints[i]
@@ -153,10 +86,10 @@ func (c *Console) routes() http.Handler {
 	mux.HandleFunc("GET /static/{version}/{file}", serveStatic)
 	mux.HandleFunc("GET "+brandPath+"{kind}/{version}", c.serveBrand)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		c.fail(w, &call{Request: r, w: w, who: c.whoAsks(r), json: strings.HasPrefix(r.URL.Path, apiPath)}, errNotFound)
+		c.fail(w, &call{Request: r, w: w, who: c.sessions.whoAsks(r), json: strings.HasPrefix(r.URL.Path, apiPath)}, errNotFound)
 	})
 	crossing := http.NewCrossOriginProtection()
-	if err := crossing.AddTrustedOrigin(c.URL); err != nil {
+	if err := crossing.AddTrustedOrigin(c.conf.URL); err != nil {
 		panic(err) // the URL was checked with the configuration
 	}
 	return withHeaders(crossing.Handler(withGroupPaths(mux)))
@@ -182,11 +115,11 @@ func withHeaders(next http.Handler) http.Handler {
 }
 
 // answer answers a request to an endpoint, as a page or as JSON.
-func (c *Console) answer(e *endpoint, w http.ResponseWriter, r *http.Request, asJSON bool) {
-	c.resolver.Refresh()
-	q := &call{Request: r, w: w, who: c.whoAsks(r), json: asJSON}
+func (c *server) answer(e *endpoint, w http.ResponseWriter, r *http.Request, asJSON bool) {
+	c.setup.resolver.Refresh()
+	q := &call{Request: r, w: w, who: c.sessions.whoAsks(r), json: asJSON}
 	result, err := c.result(e, q)
-	c.logRefusedRequest(e, q, err)
+	c.log.logRefusedRequest(e, q, err)
 	to, redirects := result.(redirect)
 	file, downloads := result.(download)
 	page := e.page
@@ -195,9 +128,9 @@ func (c *Console) answer(e *endpoint, w http.ResponseWriter, r *http.Request, as
 	}
 	switch {
 	case err != nil && result != nil && !redirects && !asJSON: // the page shows what was typed, to correct it
-		c.writePage(q, page, c.failureOf(err).Status, result)
+		c.writePage(q, page, c.log.failureOf(err).Status, result)
 	case err != nil:
-		c.fail(w, q, c.failureOf(err))
+		c.fail(w, q, c.log.failureOf(err))
 	case redirects:
 		to.write(w, r)
 	case downloads:
@@ -209,7 +142,7 @@ func (c *Console) answer(e *endpoint, w http.ResponseWriter, r *http.Request, as
 	}
 }
 
-func (c *Console) result(e *endpoint, q *call) (any, error) {
+func (c *server) result(e *endpoint, q *call) (any, error) {
 	switch have := q.who.highest(); {
 	case have == nobody && e.least > nobody:
 		return nil, errSignIn
@@ -232,15 +165,15 @@ func (c *Console) result(e *endpoint, q *call) (any, error) {
 			return nil, bodyError(err, brokenForm)
 		}
 	}
-	return e.serve(c, q)
+	return e.serve(q)
 }
 
-func (c *Console) fail(w http.ResponseWriter, q *call, f *failure) {
+func (c *server) fail(w http.ResponseWriter, q *call, f *failure) {
 	switch {
 	case q.json:
 		writeJSON(w, f.Status, f)
 	case f == errSignIn:
-		c.loginFor(q.Request).write(w, q.Request)
+		c.sessions.loginFor(q.Request).write(w, q.Request)
 	default:
 		c.writePage(q, "failure", f.Status, f)
 	}
@@ -259,11 +192,15 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 	_, _ = w.Write(text) // fails if the client has gone
 }
 
-func (c *Console) writePage(q *call, name string, status int, data any) {
+func (c *server) writePage(q *call, name string, status int, data any) {
 	var out bytes.Buffer
 	v := c.newView(q, name, data)
-	if err := pages[v.lang]()[name].ExecuteTemplate(&out, "frame", v); err != nil {
-		c.Log.Error("page not written", "page", name, "class", classOf(err))
+	s, whole := c.subjectOf[name], any(v)
+	if s.View != nil {
+		whole = s.View(v)
+	}
+	if err := s.Templates.parsed[v.lang]()[name].ExecuteTemplate(&out, "frame", whole); err != nil {
+		c.conf.Log.Error("page not written", "page", name, "class", classOf(err))
 		http.Error(q.w, errOurs.Text, http.StatusServiceUnavailable)
 		return
 	}
@@ -274,7 +211,7 @@ func (c *Console) writePage(q *call, name string, status int, data any) {
 
 // checkComplete returns errIncomplete for a page that shows people's changes, if they may be
 // missing. It would show empty lists and the file's settings, as if nobody had changed anything.
-func (c *Console) checkComplete(e *endpoint) error {
+func (c *server) checkComplete(e *endpoint) error {
 	shows := e.method == http.MethodGet && (strings.HasSuffix(e.path, "/{owner}") || e.path == "/changes") ||
 		strings.HasPrefix(e.path, tenantsPath) || strings.HasPrefix(e.path, "/domains") || e.path == checklistPath || e.path == protectionPath
 	if shows && c.site.Incomplete() {

@@ -11,6 +11,7 @@ import (
 
 	"sluice/internal/ui/language"
 	"sluice/policy"
+	"sluice/store/seal"
 )
 
 // Cookies and links are sealed with store/seal, each kind for its own purpose. No pod remembers who
@@ -35,6 +36,19 @@ const (
 	maxDevice = 8
 )
 
+// sessions seals and opens cookies and links, and finds out who has sent a request.
+type sessions struct {
+	*needs
+	setup  *setup
+	rights *rights
+}
+
+// URL returns the console's address, with which links begin.
+func (c *sessions) URL() string { return c.conf.URL }
+
+// Keys returns the keys that seal cookies and links.
+func (c *sessions) Keys() seal.Keys { return c.conf.Keys }
+
 // A pass is the content of a session's cookie and of a sign-in link.
 type pass struct {
 	Mailbox string `json:"m,omitempty"` // of the person; empty: the link was printed for a role
@@ -49,29 +63,29 @@ type pass struct {
 	CodeAt int64  `json:"c,omitempty"`
 }
 
-func (c *Console) seal(purpose string, p pass, life time.Duration) string {
-	p.Until, p.Home, p.Mark = c.Now().Add(life).Unix(), c.homeOf(p.Mailbox), c.markOf(p.Mailbox, p.Tenant)
+func (c *sessions) seal(purpose string, p pass, life time.Duration) string {
+	p.Until, p.Home, p.Mark = c.conf.Now().Add(life).Unix(), c.setup.homeOf(p.Mailbox), c.setup.markOf(p.Mailbox, p.Tenant)
 	return c.sealJSON(purpose, p)
 }
 
-func (c *Console) sealJSON(purpose string, content any) string {
+func (c *sessions) sealJSON(purpose string, content any) string {
 	plain, err := json.Marshal(content)
 	if err != nil {
 		panic(err) // not reached: strings and numbers can be encoded
 	}
-	return c.Keys.SealText(purpose, plain)
+	return c.conf.Keys.SealText(purpose, plain)
 }
 
 // openJSON reads what sealJSON has sealed, and reports whether it could.
-func (c *Console) openJSON(purpose, sealed string, content any) bool {
-	plain, ok := c.Keys.OpenText(purpose, sealed)
+func (c *sessions) openJSON(purpose, sealed string, content any) bool {
+	plain, ok := c.conf.Keys.OpenText(purpose, sealed)
 	return ok && json.Unmarshal(plain, content) == nil
 }
 
 // open returns the pass that seal has sealed. ok is false if it is forged, cut off or too old; the
 // caller cannot tell which.
-func (c *Console) open(purpose, sealed string) (p pass, ok bool) {
-	if !c.openJSON(purpose, sealed, &p) || c.Now().Unix() >= p.Until || p.Home != c.homeOf(p.Mailbox) || p.Mark != c.markOf(p.Mailbox, p.Tenant) {
+func (c *sessions) open(purpose, sealed string) (p pass, ok bool) {
+	if !c.openJSON(purpose, sealed, &p) || c.conf.Now().Unix() >= p.Until || p.Home != c.setup.homeOf(p.Mailbox) || p.Mark != c.setup.markOf(p.Mailbox, p.Tenant) {
 		return pass{}, false
 	}
 	return p, true
@@ -80,24 +94,24 @@ func (c *Console) open(purpose, sealed string) (p pass, ok bool) {
 // SignInLink returns a link that signs somebody in, for use when mail does not work. It is valid
 // for 15 minutes. "sluice console" prints it, and so does a program that starts without a secret. of
 // is a mailbox for the role user, and a tenant for helpdesk and admin ("": domains without one).
-func (c *Console) SignInLink(as, of string) (string, error) {
+func (c *sessions) SignInLink(as, of string) (string, error) {
 	p := pass{Role: as, Way: byHost}
 	switch roleNamed(as) {
 	case nobody:
 		return "", badInput("role", "The roles are user, helpdesk, admin and operator.")
 	case user:
-		address, err := c.mailbox(of)
+		address, err := c.rights.mailbox(of)
 		if err != nil {
 			return "", err
 		}
 		p = pass{Mailbox: address, Way: byHost}
 	case helpdesk, admin:
 		p.Tenant = strings.TrimPrefix(of, policy.TenantOwner)
-		if _, ok := c.tenantOf(policy.TenantOwner + p.Tenant); !ok {
+		if _, ok := c.setup.tenantOf(policy.TenantOwner + p.Tenant); !ok {
 			return "", badInput("tenant", "There is no such tenant.")
 		}
 	}
-	return c.URL + "/login/" + c.seal(signInPurpose, p, signInLife), nil
+	return c.conf.URL + "/login/" + c.seal(signInPurpose, p, signInLife), nil
 }
 
 // linkAuthor is the name of somebody who has signed in with a link of "sluice console". Stored changes
@@ -105,17 +119,17 @@ func (c *Console) SignInLink(as, of string) (string, error) {
 const linkAuthor = "proxy console"
 
 // holder returns the person to whom a pass belongs, or nil if its way in is closed.
-func (c *Console) holder(p pass) *person {
+func (c *sessions) holder(p pass) *person {
 	if p.Mailbox != "" {
-		return c.limitTo(p, c.personAt(p.Mailbox))
+		return c.rights.limitTo(p, c.rights.personAt(p.Mailbox))
 	}
-	return c.limitTo(p, c.appointed(linkAuthor, roleNamed(p.Role), p.Tenant))
+	return c.rights.limitTo(p, c.appointed(linkAuthor, roleNamed(p.Role), p.Tenant))
 }
 
 func (p pass) way() way { return cmp.Or(p.Way, byMail) }
 
 // appointed returns a person with a role but without a mailbox.
-func (c *Console) appointed(name string, r role, tenant string) *person {
+func (c *sessions) appointed(name string, r role, tenant string) *person {
 	p := &person{name: name, all: r == operator, tenants: map[string]role{}}
 	if r == helpdesk || r == admin {
 		p.tenants[tenant] = r
@@ -124,9 +138,9 @@ func (c *Console) appointed(name string, r role, tenant string) *person {
 }
 
 // whoAsks returns the person who sent a request, or nil without a valid session or token.
-func (c *Console) whoAsks(r *http.Request) *person {
+func (c *sessions) whoAsks(r *http.Request) *person {
 	if given, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); ok {
-		for _, t := range c.Tokens() {
+		for _, t := range c.conf.Tokens() {
 			if t.Token != "" && subtle.ConstantTimeCompare([]byte(t.Token), []byte(given)) == 1 {
 				p := c.appointed(t.Name, roleNamed(t.Role), t.Tenant)
 				p.everywhere = p.tenants[""] // a token without a tenant is for all
@@ -147,17 +161,17 @@ func (c *Console) whoAsks(r *http.Request) *person {
 
 // cookieName returns the full name of a cookie. The prefix "__Host-" makes browsers refuse it from
 // other hosts and without TLS (RFC 6265bis). So it is left out over plain HTTP, on loopback.
-func (c *Console) cookieName(name string) string {
+func (c *sessions) cookieName(name string) string {
 	if c.secure() {
 		return "__Host-sluice-" + name
 	}
 	return "sluice-" + name
 }
 
-func (c *Console) secure() bool { return strings.HasPrefix(c.URL, "https:") }
+func (c *sessions) secure() bool { return strings.HasPrefix(c.conf.URL, "https:") }
 
 // setCookie sets a cookie that expires after life, or removes it if life is 0.
-func (c *Console) setCookie(w http.ResponseWriter, name, value string, life time.Duration) {
+func (c *sessions) setCookie(w http.ResponseWriter, name, value string, life time.Duration) {
 	http.SetCookie(w, &http.Cookie{
 		Name: c.cookieName(name), Value: value, Path: "/", MaxAge: cmp.Or(int(life.Seconds()), -1),
 		Secure: c.secure(), HttpOnly: true, SameSite: http.SameSiteLaxMode,
@@ -166,12 +180,12 @@ func (c *Console) setCookie(w http.ResponseWriter, name, value string, life time
 
 // knownDevice returns the mailboxes for which this device has used a link of a digest. That does not
 // sign its user in, but saves a second tap.
-func (c *Console) knownDevice(r *http.Request) []string {
+func (c *sessions) knownDevice(r *http.Request) []string {
 	cookie, err := r.Cookie(c.cookieName("device"))
 	if err != nil {
 		return nil
 	}
-	plain, ok := c.Keys.OpenText(devicePurpose, cookie.Value)
+	plain, ok := c.conf.Keys.OpenText(devicePurpose, cookie.Value)
 	if !ok {
 		return nil
 	}
@@ -179,38 +193,38 @@ func (c *Console) knownDevice(r *http.Request) []string {
 }
 
 // rememberDevice notes that this device has used a link of a digest for a mailbox.
-func (c *Console) rememberDevice(w http.ResponseWriter, r *http.Request, mailbox string) {
+func (c *sessions) rememberDevice(w http.ResponseWriter, r *http.Request, mailbox string) {
 	known := slices.DeleteFunc(c.knownDevice(r), func(m string) bool { return m == mailbox })
 	known = append([]string{mailbox}, known...)
 	known = known[:min(len(known), maxDevice)]
-	c.setCookie(w, "device", c.Keys.SealText(devicePurpose, []byte(strings.Join(known, "\n"))), deviceLife)
+	c.setCookie(w, "device", c.conf.Keys.SealText(devicePurpose, []byte(strings.Join(known, "\n"))), deviceLife)
 }
 
 // tokenHolder returns the program that has a tenant's own token, or nil.
-func (c *Console) tokenHolder(token string) *person {
+func (c *sessions) tokenHolder(token string) *person {
 	store, ok := c.site.Provided()
 	if !ok {
 		return nil
 	}
 	tenant, t, ok := store.FindToken(token)
-	if _, exists := c.resolver.Tenant(tenant); !ok || !exists || tenant == "" {
+	if _, exists := c.setup.resolver.Tenant(tenant); !ok || !exists || tenant == "" {
 		return nil
 	}
 	return c.appointed("token "+t.Name, min(roleNamed(t.Role), admin), tenant)
 }
 
-func (c *Console) setSealed(q *call, cookie, purpose string, content any, life time.Duration) {
+func (c *sessions) setSealed(q *call, cookie, purpose string, content any, life time.Duration) {
 	c.setCookie(q.w, cookie, c.sealJSON(purpose, content), life)
 }
 
 // openSealed reads what setSealed has set, and reports whether it is there.
-func (c *Console) openSealed(r *http.Request, cookie, purpose string, content any) bool {
+func (c *sessions) openSealed(r *http.Request, cookie, purpose string, content any) bool {
 	found, err := r.Cookie(c.cookieName(cookie))
 	return err == nil && c.openJSON(purpose, found.Value, content)
 }
 
 // chosenLanguage returns the language that was chosen at the foot of a page, now or earlier, or nil.
-func (c *Console) chosenLanguage(r *http.Request) *language.Language {
+func (c *sessions) chosenLanguage(r *http.Request) *language.Language {
 	if l := language.Named(r.URL.Query().Get("language")); l != nil {
 		return l
 	}
@@ -221,12 +235,12 @@ func (c *Console) chosenLanguage(r *http.Request) *language.Language {
 }
 
 // languageFor returns the language for a request about an owner's mail.
-func (c *Console) languageFor(r *http.Request, owner string) *language.Language {
-	return cmp.Or(c.chosenLanguage(r), c.setLanguage(owner), browserLanguage(r), language.English)
+func (c *sessions) languageFor(r *http.Request, owner string) *language.Language {
+	return cmp.Or(c.chosenLanguage(r), c.setup.setLanguage(owner), browserLanguage(r), language.English)
 }
 
 // forgetLanguage drops the browser's choice after somebody has saved his own, which it would hide.
-func (c *Console) forgetLanguage(q *call, owner string) {
+func (c *sessions) forgetLanguage(q *call, owner string) {
 	if q.form("setting") == "language" && owner == q.who.mailbox {
 		c.setCookie(q.w, "language", "", 0)
 		q.Header.Del("Cookie") // for this page

@@ -56,61 +56,61 @@ type setting struct {
 	name string // its key in JSON
 	kind string // of its records
 	// changes returns the changes that set it to raw, which is not null.
-	changes func(c *Console, owner string, raw json.RawMessage) ([]settings.Change, error)
+	changes func(c *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error)
 }
 
 var settable = []setting{
-	{"thresholds", settings.Threshold, (*Console).changeThresholds},
+	{"thresholds", settings.Threshold, (*settingsPages).changeThresholds},
 	{"subject_mark", settings.SubjectMark, changeText(settings.SubjectMark)},
 	{"sensitivity", settings.Sensitivity, changeText(settings.Sensitivity)},
 	{"digest", settings.Digest, changeDigest},
 	{"language", settings.Language, changeLanguage},
 	{"brand", settings.Brand, changeBrand},
-	{"oidc", settings.OIDC, (*Console).changeOIDC},
-	{"banned", banlist.Setting, (*Console).changeBanned},
-	{"aliases", settings.Alias, (*Console).changeAliases},
+	{"oidc", settings.OIDC, (*settingsPages).changeOIDC},
+	{"banned", banlist.Setting, (*settingsPages).changeBanned},
+	{"aliases", settings.Alias, (*settingsPages).changeAliases},
 	{"servers", settings.Servers, changeServers},
 	{"tls", routing.TLS, changeText(routing.TLS)},
 	{"admins", settings.Admin, changePeople(settings.Admin)},
-	{"domains", settings.Domain, (*Console).changeDomains},
+	{"domains", settings.Domain, (*settingsPages).changeDomains},
 	{"helpdesk", settings.Helpdesk, changePeople(settings.Helpdesk)},
 	{factor.Setting, factor.Setting, changeText(factor.Setting)},
 	{"recipients", settings.Recipients, changeText(settings.Recipients)},
-	{"ldap", settings.LDAP, (*Console).changeLDAP},
+	{"ldap", settings.LDAP, (*settingsPages).changeLDAP},
 	{backend.LLMKind, backend.LLMKind, changeText(backend.LLMKind)},
 }
 
 // mayChange returns which of an owner's settings p may change.
-func (c *Console) mayChange(p *person, owner string) may {
+func (c *settingsPages) mayChange(p *person, owner string) may {
 	m := may{}
 	for _, s := range settable {
-		m[s.name] = c.maySet(p, owner, s.kind)
+		m[s.name] = c.rights.maySet(p, owner, s.kind)
 	}
 	return m
 }
 
-func (c *Console) ownSettings(q *call) (any, error) { return c.ownPage(q, "/settings") }
+func (c *settingsPages) ownSettings(q *call) (any, error) { return c.rights.ownPage(q, "/settings") }
 
-func (c *Console) showSettings(q *call) (any, error) {
-	owner, err := c.ownerOf(q)
+func (c *settingsPages) showSettings(q *call) (any, error) {
+	owner, err := c.rights.ownerOf(q)
 	if err != nil {
 		return nil, err
 	}
 	return c.settingsOf(q.who, owner), nil
 }
 
-func (c *Console) settingsOf(p *person, owner string) *settingsPage {
-	c = c.withMemo()
+func (c *settingsPages) settingsOf(p *person, owner string) *settingsPage {
+	c = c.judgedBy(c.rights.withMemo())
 	page := &settingsPage{
-		Now: c.inForce(owner), File: c.Site.File(owner), Set: c.Changed(owner),
-		Owner: owner, Owners: c.choicesWithGroups(p, owner), May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
+		Now: c.setup.inForce(owner), File: c.Site.File(owner), Set: c.setup.Changed(owner),
+		Owner: owner, Owners: c.rights.choicesWithGroups(p, owner), May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
 	}
 	c.addIssuer(page, p)
 	c.addSecondFactor(page, p)
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is && name != "" {
-		page.Now.Domains = c.tenant(name).Domains
+		page.Now.Domains = c.setup.tenant(name).Domains
 	}
-	page.Now.TLS = c.findTLS(owner)
+	page.Now.TLS = c.setup.findTLS(owner)
 	page.Typed = page.Now.Thresholds
 	c.addListSettings(page, p)
 	c.addBanned(page, p)
@@ -120,8 +120,8 @@ func (c *Console) settingsOf(p *person, owner string) *settingsPage {
 
 // patchSettings changes the settings that the JSON names. null resets one to the configuration
 // file's value.
-func (c *Console) patchSettings(q *call) (any, error) {
-	owner, err := c.ownerOf(q)
+func (c *settingsPages) patchSettings(q *call) (any, error) {
+	owner, err := c.rights.ownerOf(q)
 	if err != nil {
 		return nil, err
 	}
@@ -138,16 +138,16 @@ func (c *Console) patchSettings(q *call) (any, error) {
 	return page, nil
 }
 
-func (c *Console) patch(q *call, owner string, in map[string]json.RawMessage) error {
+func (c *settingsPages) patch(q *call, owner string, in map[string]json.RawMessage) error {
 	all, err := c.changesAsked(q, owner, in)
 	if err != nil {
 		return err
 	}
-	return c.save(q, all)
+	return c.gate.save(q, all)
 }
 
 // changesFor returns the changes that a request asks for with the JSON of some settings.
-func (c *Console) changesFor(q *call, owner string, in map[string]json.RawMessage) (all []settings.Change, _ error) {
+func (c *settingsPages) changesFor(q *call, owner string, in map[string]json.RawMessage) (all []settings.Change, _ error) {
 	allowed := c.mayChange(q.who, owner)
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		i := slices.IndexFunc(settable, func(s setting) bool { return s.name == name })
@@ -155,7 +155,7 @@ func (c *Console) changesFor(q *call, owner string, in map[string]json.RawMessag
 			return nil, badInput(name, noSetting)
 		}
 		if !allowed[name] {
-			c.logRefusal(q, settings.Change{Owner: owner, Kind: settable[i].kind}, errForbidden)
+			c.log.logRefusal(q, settings.Change{Owner: owner, Kind: settable[i].kind}, errForbidden)
 			return nil, errForbidden
 		}
 		s, raw := &settable[i], in[name]
@@ -189,12 +189,12 @@ func read(name string, raw json.RawMessage, v any) error {
 	return nil
 }
 
-func (c *Console) changeThresholds(owner string, raw json.RawMessage) (all []settings.Change, err error) {
+func (c *settingsPages) changeThresholds(owner string, raw json.RawMessage) (all []settings.Change, err error) {
 	in := map[string]*float64{}
 	if err := read("thresholds", raw, &in); err != nil {
 		return nil, err
 	}
-	next := c.Changed(owner).Thresholds
+	next := c.setup.Changed(owner).Thresholds
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		t := next.Named(name)
 		if t == nil {
@@ -211,9 +211,9 @@ func (c *Console) changeThresholds(owner string, raw json.RawMessage) (all []set
 }
 
 // withThresholds returns the thresholds that would be in force for an owner if people had set t.
-func (c *Console) withThresholds(owner string, t policy.Thresholds) (all policy.Thresholds) {
-	if levels := c.levels(owner); len(levels) > 1 {
-		all = c.resolver.InForce(levels[len(levels)-2]).Thresholds
+func (c *settingsPages) withThresholds(owner string, t policy.Thresholds) (all policy.Thresholds) {
+	if levels := c.setup.levels(owner); len(levels) > 1 {
+		all = c.setup.resolver.InForce(levels[len(levels)-2]).Thresholds
 	}
 	return overlay(overlay(all, c.Site.File(owner).Thresholds), t)
 }
@@ -237,15 +237,15 @@ func inOrder(t policy.Thresholds) error {
 }
 
 // changeText returns setting.changes for a setting that is one text.
-func changeText(kind string) func(*Console, string, json.RawMessage) ([]settings.Change, error) {
-	return func(_ *Console, owner string, raw json.RawMessage) ([]settings.Change, error) {
+func changeText(kind string) func(*settingsPages, string, json.RawMessage) ([]settings.Change, error) {
+	return func(_ *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error) {
 		var text string
 		err := read(kind, raw, &text)
 		return []settings.Change{{Owner: owner, Kind: kind, Value: cmp.Or(text, " ")}}, err
 	}
 }
 
-func changeDigest(_ *Console, owner string, raw json.RawMessage) ([]settings.Change, error) {
+func changeDigest(_ *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error) {
 	var d settings.Digests
 	if err := read("digest", raw, &d); err != nil {
 		return nil, err
@@ -255,7 +255,7 @@ func changeDigest(_ *Console, owner string, raw json.RawMessage) ([]settings.Cha
 }
 
 // changeAliases returns the changes that replace all aliases set by people.
-func (c *Console) changeAliases(owner string, raw json.RawMessage) ([]settings.Change, error) {
+func (c *settingsPages) changeAliases(owner string, raw json.RawMessage) ([]settings.Change, error) {
 	var aliases map[string]string
 	if err := read("aliases", raw, &aliases); err != nil {
 		return nil, err
@@ -270,8 +270,8 @@ func (c *Console) changeAliases(owner string, raw json.RawMessage) ([]settings.C
 }
 
 // changePeople returns setting.changes for a list of people. The new list replaces the old one.
-func changePeople(kind string) func(*Console, string, json.RawMessage) ([]settings.Change, error) {
-	return func(c *Console, owner string, raw json.RawMessage) ([]settings.Change, error) {
+func changePeople(kind string) func(*settingsPages, string, json.RawMessage) ([]settings.Change, error) {
+	return func(c *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error) {
 		var people []string
 		if err := read(kind, raw, &people); err != nil {
 			return nil, err
@@ -289,8 +289,8 @@ func changePeople(kind string) func(*Console, string, json.RawMessage) ([]settin
 }
 
 // exactly returns the changes after which an owner has the wanted records of a kind, and no others.
-func (c *Console) exactly(owner, kind string, wanted map[string]string) (all []settings.Change) {
-	for _, name := range c.names(owner, kind) {
+func (c *settingsPages) exactly(owner, kind string, wanted map[string]string) (all []settings.Change) {
+	for _, name := range c.setup.names(owner, kind) {
 		if _, stays := wanted[name]; !stays {
 			all = append(all, settings.Change{Owner: owner, Kind: kind, Name: name})
 		}
@@ -302,7 +302,7 @@ func (c *Console) exactly(owner, kind string, wanted map[string]string) (all []s
 }
 
 // changeServers returns the change of an owner's mail servers.
-func changeServers(_ *Console, owner string, raw json.RawMessage) ([]settings.Change, error) {
+func changeServers(_ *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error) {
 	var servers []string
 	err := read("servers", raw, &servers)
 	return []settings.Change{{Owner: owner, Kind: settings.Servers, Value: strings.Join(withPorts(servers), " ")}}, err
@@ -333,7 +333,7 @@ func fieldOf(change settings.Change) string {
 }
 
 // addSecondFactor adds second_factor to a tenant's settings, if there is a store.
-func (c *Console) addSecondFactor(page *settingsPage, p *person) {
+func (c *settingsPages) addSecondFactor(page *settingsPage, p *person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	if !is || c.site.Factors() == nil {
 		return
@@ -351,9 +351,9 @@ func (c *Console) addSecondFactor(page *settingsPage, p *person) {
 }
 
 // addModelUse says on a tenant's page whether its mail goes to a language model.
-func (c *Console) addModelUse(page *settingsPage, p *person) {
+func (c *settingsPages) addModelUse(page *settingsPage, p *person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
-	if !is || c.over(p, page.Owner) < admin {
+	if !is || c.rights.over(p, page.Owner) < admin {
 		return
 	}
 	if page.LLM = c.site.FindModelUse(tenant); page.LLM != nil && !p.all {
@@ -361,14 +361,14 @@ func (c *Console) addModelUse(page *settingsPage, p *person) {
 	}
 }
 
-func changeLanguage(_ *Console, owner string, raw json.RawMessage) ([]settings.Change, error) {
+func changeLanguage(_ *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error) {
 	var code string
 	err := read("language", raw, &code)
 	return []settings.Change{{Owner: owner, Kind: settings.Language, Value: code}}, err
 }
 
 // changeBrand returns the changes of those fields that raw names. null and "" reset one.
-func changeBrand(_ *Console, owner string, raw json.RawMessage) (all []settings.Change, err error) {
+func changeBrand(_ *settingsPages, owner string, raw json.RawMessage) (all []settings.Change, err error) {
 	var in map[string]string
 	if err := read("brand", raw, &in); err != nil {
 		return nil, err

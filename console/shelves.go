@@ -30,7 +30,7 @@ func (s *shelf) IsHeld() bool   { return s == heldShelf }
 func (s *shelf) IsCopies() bool { return s == copyShelf }
 
 // shelfOf returns the shelf that a request's path names.
-func (c *Console) shelfOf(q *call) (*shelf, error) {
+func (c *heldmailPages) shelfOf(q *call) (*shelf, error) {
 	first, _, _ := strings.Cut(strings.TrimPrefix(q.URL.Path, apiPath)[1:], "/")
 	for _, s := range []*shelf{copyShelf, waitingShelf} {
 		if s.Path == "/"+first {
@@ -41,8 +41,8 @@ func (c *Console) shelfOf(q *call) (*shelf, error) {
 }
 
 // needVault returns an error if there is no vault.
-func (c *Console) needVault() error {
-	if !c.hasVault() {
+func (c *heldmailPages) needVault() error {
+	if !c.setup.hasVault() {
 		return errNoVault
 	}
 	return nil
@@ -54,7 +54,7 @@ func (s *shelf) messagePath(h quarantine.Held, below string) string {
 }
 
 // isOn reports whether mail comes onto a shelf for an owner.
-func (c *Console) isOn(s *shelf, owner string) bool {
+func (c *heldmailPages) isOn(s *shelf, owner string) bool {
 	if c.needVault() != nil {
 		return false
 	}
@@ -62,8 +62,8 @@ func (c *Console) isOn(s *shelf, owner string) bool {
 }
 
 // isOnFor reports whether mail that p may see comes onto a shelf.
-func (c *Console) isOnFor(s *shelf, p *person) bool {
-	for _, owner := range c.ownersOf(p) {
+func (c *heldmailPages) isOnFor(s *shelf, p *person) bool {
+	for _, owner := range c.rights.ownersOf(p) {
 		if c.isOn(s, owner) {
 			return true
 		}
@@ -75,8 +75,8 @@ func (c *Console) isOnFor(s *shelf, p *person) bool {
 const wallClock = "2006-01-02T15:04"
 
 // periodOf parses since and until, either of which may be empty. Times without a zone are the visitor's.
-func (c *Console) periodOf(p *person, since, until string) (from, to time.Time, err error) {
-	now, fields := c.nowFor(p), url.Values{}
+func (c *heldmailPages) periodOf(p *person, since, until string) (from, to time.Time, err error) {
+	now, fields := c.rights.nowFor(p), url.Values{}
 	for name, text := range map[string]string{"since": since, "until": until} {
 		if t, err := time.ParseInLocation(wallClock, text, now.Location()); err == nil {
 			text = t.Format(time.RFC3339)

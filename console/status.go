@@ -13,7 +13,7 @@ type statusPage struct {
 }
 
 // status shows what is wrong now, on all pods.
-func (c *Console) status(q *call) (any, error) {
+func (c *statusPages) status(q *call) (any, error) {
 	switch {
 	case q.json:
 		return c.Site.Status(q.Context()), nil
@@ -29,12 +29,12 @@ type peerTable struct {
 	All           []Peer
 }
 
-func (v *view) Peers(name, measure string, all []Peer) peerTable {
+func (v *statusView) Peers(name, measure string, all []Peer) peerTable {
 	return peerTable{name, measure, all}
 }
 
 // Headline says what happens to mail.
-func (v *view) Headline(s Status) string {
+func (v *statusView) Headline(s Status) string {
 	if !s.Flows() && problem.WaitingSince(listProblems(s)).IsZero() {
 		return "Mail is not flowing."
 	}
@@ -42,7 +42,7 @@ func (v *view) Headline(s Status) string {
 }
 
 // ToDo says how many problems there are.
-func (v *view) ToDo(p []Problem) string {
+func (v *statusView) ToDo(p []Problem) string {
 	switch len(p) {
 	case 0:
 		return "There is nothing to do."

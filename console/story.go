@@ -47,34 +47,34 @@ type remedy struct {
 	Entry string `json:"entry"`
 }
 
-func (c *Console) story(q *call) (any, error) {
-	o, err := c.findOutcome(q, q.PathValue("id"))
+func (c *mailPages) story(q *call) (any, error) {
+	o, err := c.rights.findOutcome(q, q.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}
 	return c.tellStory(q, o)
 }
 
-func (c *Console) tellStory(q *call, o *tracking.Outcome) (s *story, err error) {
+func (c *mailPages) tellStory(q *call, o *tracking.Outcome) (s *story, err error) {
 	s = &story{
-		message: c.messageOf(o), Code: o.Code, Reply: plain(o.Reply), Outcome: o,
+		message: messageOf(o), Code: o.Code, Reply: plain(o.Reply), Outcome: o,
 		Findings: make([]finding, len(o.Findings)), Remedies: c.remedies(q.who, o),
 	}
 	for i, f := range o.Findings {
-		s.Findings[i] = finding{f.Module, f.Rule, f.Score, plain(f.Detail), c.meaning(f.Rule), plain(f.File), c.findBanned(q.who, o, f)}
+		s.Findings[i] = finding{f.Module, f.Rule, f.Score, plain(f.Detail), c.setup.meaning(f.Rule), plain(f.File), c.findBanned(q.who, o, f)}
 	}
 	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
 	if !o.IsOutgoing() {
 		s.Answer = c.answerFor(o, len(s.Remedies) > 0)
 	}
-	s.Causes, s.Report = c.showCauses(q.who, o), c.offerReport(q, o)
+	s.Causes, s.Report = c.reports.showCauses(q.who, o), c.offerReport(q, o)
 	s.retry = c.findRetry(q, o)
 	s.attempts, err = c.findAttempts(q, o)
 	return s, err
 }
 
 // letThrough adds one of the remedies, and shows the story again.
-func (c *Console) letThrough(q *call) (any, error) {
+func (c *mailPages) letThrough(q *call) (any, error) {
 	page, err := c.story(q)
 	if err != nil {
 		return nil, err
@@ -85,21 +85,21 @@ func (c *Console) letThrough(q *call) (any, error) {
 		return nil, errNotFound
 	}
 	add := listing{Allow: []string{s.Remedies[i].Entry}}
-	if err := c.save(q, listChanges(s.Remedies[i].Owner, add, listing{})); err != nil {
+	if err := c.gate.save(q, listChanges(s.Remedies[i].Owner, add, listing{})); err != nil {
 		return nil, err
 	}
-	s.Saved = c.saved(q, noteOfLists(s.Remedies[i].Owner, add, listing{}))
+	s.Saved = c.gate.saved(q, noteOfLists(s.Remedies[i].Owner, add, listing{}))
 	return s, nil
 }
 
 // findBanned returns the word or link that a finding is about, if p is an admin of a level that has it.
-func (c *Console) findBanned(p *person, o *tracking.Outcome, f tracking.Finding) string {
+func (c *mailPages) findBanned(p *person, o *tracking.Outcome, f tracking.Finding) string {
 	if f.Module != banlist.Setting {
 		return ""
 	}
 	for _, to := range o.To {
 		entry, isTopLevel := c.site.FindBanned(to.Address, f.Rule, f.Detail)
-		if entry != "" && c.over(p, to.Address) >= admin && (!isTopLevel || c.over(p, policy.Everybody) >= admin) {
+		if entry != "" && c.rights.over(p, to.Address) >= admin && (!isTopLevel || c.rights.over(p, policy.Everybody) >= admin) {
 			return entry
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // switchSummary turns the weekly summary for a tenant's admins on or off.
-func (c *Console) switchSummary(q *call) (any, error) {
+func (c *overviewPages) switchSummary(q *call) (any, error) {
 	var in struct {
 		On *bool `json:"on"`
 	}
@@ -26,7 +26,7 @@ func (c *Console) switchSummary(q *call) (any, error) {
 	if *in.On {
 		change.Value = "yes"
 	}
-	if err := c.save(q, []settings.Change{change}); err != nil {
+	if err := c.gate.save(q, []settings.Change{change}); err != nil {
 		return nil, err
 	}
 	if q.json {
@@ -35,7 +35,7 @@ func (c *Console) switchSummary(q *call) (any, error) {
 	q.URL.RawQuery = "tenant=" + url.QueryEscape(change.Owner)
 	page, err := c.showOverview(q)
 	if err == nil {
-		page.(*overview).Saved = c.saved(q, note{Head: "Saved"})
+		page.(*overview).Saved = c.gate.saved(q, note{Head: "Saved"})
 	}
 	return page, err
 }
@@ -47,10 +47,10 @@ type summarySwitch struct {
 }
 
 // SummarySwitch returns nil if the reader may not use it.
-func (v *view) SummarySwitch(tenant string) *summarySwitch {
+func (v *overviewView) SummarySwitch(tenant string) *summarySwitch {
 	owner := policy.TenantOwner + tenant
-	if v.console.over(v.call.who, owner) < admin {
+	if v.pages.rights.over(v.call.who, owner) < admin {
 		return nil
 	}
-	return &summarySwitch{"/summary/" + url.PathEscape(owner), len(v.console.Book.Of(owner, backend.SummaryKind)) > 0}
+	return &summarySwitch{"/summary/" + url.PathEscape(owner), len(v.pages.Book.Of(owner, backend.SummaryKind)) > 0}
 }

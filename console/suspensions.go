@@ -31,40 +31,40 @@ var (
 )
 
 // suspensionsOf returns the suspensions of the tenants whose admin p is.
-func (c *Console) suspensionsOf(p *person) []Suspension {
+func (c *statusPages) suspensionsOf(p *person) []Suspension {
 	all := []Suspension{}
-	if c.Suspensions != nil && p.highest() >= admin {
-		all = append(all, c.Suspensions.List()...)
+	if c.suspensions() != nil && p.highest() >= admin {
+		all = append(all, c.suspensions().List()...)
 	}
-	return slices.DeleteFunc(all, func(s Suspension) bool { return !c.mayResume(p, c.ownerOfSuspension(s)) })
+	return slices.DeleteFunc(all, func(s Suspension) bool { return !c.rights.mayResume(p, c.ownerOfSuspension(s)) })
 }
 
 // ownerOfSuspension returns the tenant as an owner. That of a tenant who is gone is for operators.
-func (c *Console) ownerOfSuspension(s Suspension) string {
-	if _, known := c.resolver.Tenant(s.Tenant); !known {
+func (c *statusPages) ownerOfSuspension(s Suspension) string {
+	if _, known := c.setup.resolver.Tenant(s.Tenant); !known {
 		return policy.Everybody
 	}
 	return policy.TenantOwner + s.Tenant
 }
 
 // showsSuspensions reports whether the navigation has their page.
-func (v *view) showsSuspensions() bool {
-	return v.call.URL.Path == suspensionsPath || len(v.console.suspensionsOf(v.call.who)) > 0
+func (v *statusView) showsSuspensions() bool {
+	return v.call.URL.Path == suspensionsPath || len(v.pages.suspensionsOf(v.call.who)) > 0
 }
 
-func (c *Console) listSuspensions(q *call) (any, error) {
-	if c.Suspensions != nil && c.Suspensions.Renew(q.Context()) != nil {
+func (c *statusPages) listSuspensions(q *call) (any, error) {
+	if c.suspensions() != nil && c.suspensions().Renew(q.Context()) != nil {
 		return nil, errSuspensionsUnread
 	}
 	return c.newSuspensionPage(q.who), nil
 }
 
-func (c *Console) newSuspensionPage(p *person) *suspensionPage {
+func (c *statusPages) newSuspensionPage(p *person) *suspensionPage {
 	return &suspensionPage{Suspensions: c.suspensionsOf(p), Tenants: p.seesAll() || len(p.tenants) > 1}
 }
 
 // resumeSender ends a suspension, once that is recorded. Another tenant's is answered like none.
-func (c *Console) resumeSender(q *call) (any, error) {
+func (c *statusPages) resumeSender(q *call) (any, error) {
 	address := q.PathValue("address")
 	if !q.json {
 		address = q.form("address")
@@ -73,22 +73,22 @@ func (c *Console) resumeSender(q *call) (any, error) {
 	switch {
 	case err != nil:
 		return nil, badInput("address", "This is not a mail address.")
-	case c.Suspensions == nil:
+	case c.suspensions() == nil:
 		return nil, errNotSuspended
-	case c.Suspensions.Renew(q.Context()) != nil:
+	case c.suspensions().Renew(q.Context()) != nil:
 		return nil, errSuspensionsUnread
 	}
-	sender, all := c.Suspensions.SenderOf(m), c.suspensionsOf(q.who)
+	sender, all := c.suspensions().SenderOf(m), c.suspensionsOf(q.who)
 	i := slices.IndexFunc(all, func(s Suspension) bool { return s.Address == sender })
 	if i < 0 {
 		return nil, errNotSuspended
 	}
 	s := all[i]
 	record := settings.Change{Owner: c.ownerOfSuspension(s), Kind: settings.Resume, Name: s.Address, Value: "yes"}
-	if err := c.save(q, []settings.Change{record}); err != nil {
+	if err := c.gate.save(q, []settings.Change{record}); err != nil {
 		return nil, err
 	}
-	if c.Suspensions.Resume(q.Context(), s) != nil {
+	if c.suspensions().Resume(q.Context(), s) != nil {
 		return nil, errNotResumed
 	}
 	if q.json {

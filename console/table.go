@@ -78,7 +78,7 @@ func newTable(q *call, fields url.Values) (t *table, err error) {
 	return t, nil
 }
 
-func (c *Console) showTable(q *call, fields url.Values) (any, error) {
+func (c *mailPages) showTable(q *call, fields url.Values) (any, error) {
 	t, err := newTable(q, fields)
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (c *Console) showTable(q *call, fields url.Values) (any, error) {
 }
 
 // fillTable returns a table with its rows and its panel, or its file.
-func (c *Console) fillTable(q *call, t *table) (any, error) {
+func (c *mailPages) fillTable(q *call, t *table) (any, error) {
 	if t.IsReview() && !c.keepsReviews() { // nothing could end it
 		t.fields = url.Values{"near": {"first"}}
 	}
@@ -117,7 +117,7 @@ func (c *Console) fillTable(q *call, t *table) (any, error) {
 	return t, nil
 }
 
-func (c *Console) findRows(q *call, t *table) (err error) {
+func (c *mailPages) findRows(q *call, t *table) (err error) {
 	if wantsWindow(q) {
 		if err := q.takeTurn(); err != nil {
 			return err
@@ -144,7 +144,7 @@ func (c *Console) findRows(q *call, t *table) (err error) {
 }
 
 // findHeldRows lists the quarantine. Messages that somebody asks for are at the top.
-func (c *Console) findHeldRows(q *call, t *table) error {
+func (c *mailPages) findHeldRows(q *call, t *table) error {
 	query, mailbox, err := c.queryOf(q, heldShelf)
 	if err != nil {
 		return err

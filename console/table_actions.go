@@ -12,7 +12,7 @@ import (
 
 // actInTable carries out what a button of the table says, and shows the table again. The field as has an answer for the
 // review, and do anything else. Buttons in a row have its key as their value.
-func (c *Console) actInTable(q *call) (any, error) {
+func (c *mailPages) actInTable(q *call) (any, error) {
 	t, err := newTable(q, q.URL.Query())
 	if err != nil {
 		return nil, err
@@ -61,12 +61,12 @@ func readReview(q *call) reviewRequest {
 }
 
 // explainUnlisted tells what was saved, and what not, although the list cannot be shown.
-func (c *Console) explainUnlisted(err error, told *note) error {
-	return &failure{Status: c.failureOf(err).Status, Text: told.Head + ". " + strings.TrimSpace(told.Text+" The list cannot be shown now.")}
+func (c *mailPages) explainUnlisted(err error, told *note) error {
+	return &failure{Status: c.log.failureOf(err).Status, Text: told.Head + ". " + strings.TrimSpace(told.Text+" The list cannot be shown now.")}
 }
 
 // treatRows releases or deletes all that is held of some rows.
-func (c *Console) treatRows(q *call, in reviewRequest) (*note, error) {
+func (c *mailPages) treatRows(q *call, in reviewRequest) (*note, error) {
 	var results []treated
 	done, err := c.reviewEach(q, in, func(row *tableRow, _ *reviewed) error {
 		entries, err := c.findEntries(q, row)
@@ -94,7 +94,7 @@ func (c *Console) treatRows(q *call, in reviewRequest) (*note, error) {
 }
 
 // markTreated keeps close calls that staff have released or deleted out of the review.
-func (c *Console) markTreated(q *call, results []treated) {
+func (c *mailPages) markTreated(q *call, results []treated) {
 	thresholds := c.listThresholds(q)
 	for _, t := range results {
 		isClose := slices.ContainsFunc(thresholds, func(at threshold) bool { return math.Abs(t.held.Score-at.score) <= callReach })

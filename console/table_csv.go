@@ -13,9 +13,9 @@ import (
 )
 
 // saveTable returns the rows of a table as a file. Its name says if some are missing.
-func (c *Console) saveTable(q *call, t *table) download {
+func (c *mailPages) saveTable(q *call, t *table) download {
 	file := bytes.NewBufferString("\uFEFF") // without it, Excel does not read UTF-8
-	w, now := csv.NewWriter(file), c.nowFor(q.who)
+	w, now := csv.NewWriter(file), c.rights.nowFor(q.who)
 	w.UseCRLF = true // RFC 4180
 	// A bytes.Buffer does not fail.
 	_ = w.Write([]string{"time", "score", "verdict", "forecast", "subject", "from", "envelope_sender", "to", "reason", "rule", "review", "tenant", "id"})

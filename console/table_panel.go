@@ -35,7 +35,7 @@ const (
 )
 
 // openPanel adds the message that a table's URL names. A review begins with its first open row.
-func (c *Console) openPanel(q *call, t *table) {
+func (c *mailPages) openPanel(q *call, t *table) {
 	key := t.Field("open")
 	if i := slices.IndexFunc(t.Rows, func(r *tableRow) bool { return r.Judged == nil }); key == "" && t.IsReview() && i >= 0 {
 		key = t.Rows[i].Key
@@ -45,14 +45,14 @@ func (c *Console) openPanel(q *call, t *table) {
 	}
 	row, err := c.findRow(q, key)
 	if err != nil {
-		if f := c.failureOf(err); t.Note == nil || f.Status != http.StatusNotFound { // else it was just deleted
+		if f := c.log.failureOf(err); t.Note == nil || f.Status != http.StatusNotFound { // else it was just deleted
 			t.Panel = &panel{Wrong: f}
 		}
 		return
 	}
 	p := c.makePanel(q, row)
 	if p.Entries, err = c.findEntries(q, row); err != nil {
-		p.Wrong = c.failureOf(err)
+		p.Wrong = c.log.failureOf(err)
 	}
 	if p.Place = 1 + slices.IndexFunc(t.Rows, func(r *tableRow) bool { return r.Key == row.Key }); p.Place > 1 {
 		p.Previous = t.Rows[p.Place-2].Key
@@ -63,7 +63,7 @@ func (c *Console) openPanel(q *call, t *table) {
 	t.Panel = p
 }
 
-func (c *Console) makePanel(q *call, row *tableRow) *panel {
+func (c *mailPages) makePanel(q *call, row *tableRow) *panel {
 	p, sender := &panel{tableRow: row}, row.Sender()
 	p.Story, _ = c.tellStory(q, row.outcome) // only later attempts can be missing, which a panel does not list
 	if sender == "" {
@@ -75,11 +75,11 @@ func (c *Console) makePanel(q *call, row *tableRow) *panel {
 	p.OthersPath = "/mail?from=" + url.QueryEscape(sender)
 	ctx, cancel := context.WithTimeout(q.Context(), othersTime)
 	defer cancel()
-	found, err := c.Mail.Search(ctx, tracking.Query{Owners: c.ownersOf(q.who), From: sender, Since: c.Now().AddDate(0, 0, -closeDays), Limit: 20})
+	found, err := c.Mail.Search(ctx, tracking.Query{Owners: c.rights.ownersOf(q.who), From: sender, Since: c.setup.Now().AddDate(0, 0, -closeDays), Limit: 20})
 	seen := map[string]bool{row.ID: true, row.outcome.Hold: row.outcome.Hold != ""}
 	for i := range found.Mail {
 		if o := &found.Mail[i]; len(p.Others) < mostOthers && !seen[o.ID] && !seen[o.Hold] && o.Ending() != tracking.Waiting && !o.Relay.Forwarded {
-			seen[cmp.Or(o.Hold, o.ID)], p.Others = true, append(p.Others, &tableRow{message: c.messageOf(o), Key: o.ID})
+			seen[cmp.Or(o.Hold, o.ID)], p.Others = true, append(p.Others, &tableRow{message: messageOf(o), Key: o.ID})
 		}
 	}
 	p.IsAlone = err == nil && len(p.Others) == 0 && found.Next == "" && !slices.ContainsFunc(found.Pods, func(p tracking.Pod) bool { return !p.OK })
@@ -131,13 +131,13 @@ func (s *story) Authentication() (all []authResult) {
 }
 
 // With returns the view for a template that several pages share.
-func (v *view) With(data any) *view {
-	part := *v
+func (v *mailView) With(data any) *mailView {
+	part := *v.view
 	part.Data = data
-	return &part
+	return &mailView{&part, v.pages}
 }
 
 // MayDeleteRows reports whether the reader may delete the held mail of at least one row.
-func (v *view) MayDeleteRows(rows []*tableRow) bool {
+func (v *mailView) MayDeleteRows(rows []*tableRow) bool {
 	return slices.ContainsFunc(rows, func(r *tableRow) bool { return r.held != nil && v.MayDelete(r.held.Rcpt) })
 }

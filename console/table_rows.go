@@ -23,52 +23,52 @@ type tableRow struct {
 }
 
 // rowOfHeld returns the row of a held message. Its outcome has only what the quarantine knows, which outlasts the history.
-func (c *Console) rowOfHeld(h quarantine.Held) *tableRow {
+func (c *mailPages) rowOfHeld(h quarantine.Held) *tableRow {
 	o := &tracking.Outcome{
 		ID: h.Mail, Time: h.Time, Verdict: "quarantined", Rule: h.Rule, Score: h.Score, Size: h.Size, Subject: h.Subject,
 		To: []tracking.Recipient{{Address: h.Rcpt, Code: 250}},
 	}
-	if o.Tenant, _ = c.tenantOf(h.Rcpt); h.Where == quarantine.AtSender {
+	if o.Tenant, _ = c.setup.tenantOf(h.Rcpt); h.Where == quarantine.AtSender {
 		o.Verdict, o.Hold = "held", h.ID
 	}
-	row := &tableRow{message: c.messageOf(o), Key: h.ID + " " + h.Rcpt, held: &h}
+	row := &tableRow{message: messageOf(o), Key: h.ID + " " + h.Rcpt, held: &h}
 	row.From, row.Author, row.To[0].Address = plain(h.Sender), plain(h.From), h.Rcpt
 	row.Reason, row.Phishing = strings.TrimSuffix(h.Reason, "."), h.Phishing
 	return row
 }
 
 // findRow returns the row with a key, if the visitor may see it.
-func (c *Console) findRow(q *call, key string) (row *tableRow, _ error) {
+func (c *mailPages) findRow(q *call, key string) (row *tableRow, _ error) {
 	if id, rcpt, isHeld := strings.Cut(key, " "); isHeld {
-		mailbox, err := c.forWhom(q, rcpt)
+		mailbox, err := c.held.forWhom(q, rcpt)
 		if err != nil {
 			return nil, err
 		}
-		h, err := c.heldFor(q.who).get(q.Context(), mailbox, id)
+		h, err := c.held.heldFor(q.who).get(q.Context(), mailbox, id)
 		if err != nil {
 			return nil, err
 		}
 		row = c.rowOfHeld(h)
 		c.completeHeld(q, row)
 	} else {
-		o, err := c.findOutcome(q, key)
+		o, err := c.rights.findOutcome(q, key)
 		if err != nil {
 			return nil, err
 		}
-		row = &tableRow{message: c.messageOf(o), Key: o.ID}
+		row = &tableRow{message: messageOf(o), Key: o.ID}
 	}
 	c.addJudgement(q.who, row)
 	return row, nil
 }
 
 // completeHeld adds to the row of a held message what the history knows, or else the vault's findings.
-func (c *Console) completeHeld(q *call, row *tableRow) {
+func (c *mailPages) completeHeld(q *call, row *tableRow) {
 	o := row.outcome
 	found, _ := c.Mail.Search(q.Context(), tracking.Query{ // the row is true without it
-		Owners: c.ownersOf(q.who), IDs: []string{o.ID}, Since: o.Time.Add(-storyReach), Until: o.Time.Add(storyReach), Limit: 1,
+		Owners: c.rights.ownersOf(q.who), IDs: []string{o.ID}, Since: o.Time.Add(-storyReach), Until: o.Time.Add(storyReach), Limit: 1,
 	})
 	if len(found.Mail) == 0 || found.Mail[0].ID != o.ID {
-		o.Findings = c.heldFor(q.who).listFindings(q.Context(), *row.held)
+		o.Findings = c.held.heldFor(q.who).listFindings(q.Context(), *row.held)
 		return
 	}
 	known := &found.Mail[0]
@@ -79,7 +79,7 @@ func (c *Console) completeHeld(q *call, row *tableRow) {
 }
 
 // findEntries returns what is still held of a row's message.
-func (c *Console) findEntries(q *call, row *tableRow) ([]quarantine.Held, error) {
+func (c *mailPages) findEntries(q *call, row *tableRow) ([]quarantine.Held, error) {
 	o := row.outcome
 	switch {
 	case row.held != nil:
@@ -96,7 +96,7 @@ func (c *Console) findEntries(q *call, row *tableRow) ([]quarantine.Held, error)
 	if len(o.To) == 1 && !o.IsHashed() {
 		query.Rcpt = row.To[0].Address
 	}
-	page, err := c.heldFor(q.who).list(q.Context(), query)
+	page, err := c.held.heldFor(q.who).list(q.Context(), query)
 	entries := slices.DeleteFunc(page.Held, func(h quarantine.Held) bool {
 		isFor := func(to recipient) bool { return c.Site.Mailbox(to.Address) == h.Rcpt }
 		return h.Mail != o.ID && (h.ID != o.Hold || !slices.ContainsFunc(row.To, isFor))
@@ -194,13 +194,13 @@ func (r *tableRow) explain(l *language.Language) string {
 	return l.Join(all...)
 }
 
-func (v *view) Explain(r *tableRow) string { return r.explain(v.lang) }
+func (v *mailView) Explain(r *tableRow) string { return r.explain(v.Language()) }
 
 // Cell cuts a text to more than a cell shows: 80 characters.
-func (v *view) Cell(text string) string { return wire.OneLine(text, 80) }
+func (v *mailView) Cell(text string) string { return wire.OneLine(text, 80) }
 
 // AddressCell is Cell for an address. It shortens a long local part, such as a hash, which would hide the domain.
-func (v *view) AddressCell(address string) string {
+func (v *mailView) AddressCell(address string) string {
 	if local := v.Local(address); len(local) > 21 {
 		address = wire.OneLine(strings.TrimSuffix(local, "@"), 10) + "@" + v.Domain(address)
 	}
@@ -208,7 +208,7 @@ func (v *view) AddressCell(address string) string {
 }
 
 // Stamp returns the time of a row: with its day, unless that is today.
-func (v *view) Stamp(r *tableRow) string {
+func (v *mailView) Stamp(r *tableRow) string {
 	if v.Day(r.Time) == v.Day(v.now) {
 		return v.Clock(r.Time)
 	}

@@ -47,12 +47,12 @@ const (
 	maxTenantLimit = 1000
 )
 
-func (c *Console) rowOf(t Tenant) tenantRow {
-	admins := union(t.Admins, c.names(policy.TenantOwner+t.Name, settings.Admin))
+func (c *tenantsPages) rowOf(t Tenant) tenantRow {
+	admins := union(t.Admins, c.setup.names(policy.TenantOwner+t.Name, settings.Admin))
 	return tenantRow{t.Name, append([]string{}, t.Domains...), append([]string{}, admins...), !c.site.InFile(t.Name)}
 }
 
-func (c *Console) listTenants(q *call) (any, error) {
+func (c *tenantsPages) listTenants(q *call) (any, error) {
 	fields, limit := q.URL.Query(), tenantLimit
 	if text := fields.Get("limit"); text != "" {
 		var err error
@@ -65,17 +65,17 @@ func (c *Console) listTenants(q *call) (any, error) {
 
 // findTenants returns the tenants after a name whose names begin with a text. The first page also has
 // the tenant of the domain or address that the text may be.
-func (c *Console) findTenants(text, after string, limit int) *tenantList {
+func (c *tenantsPages) findTenants(text, after string, limit int) *tenantList {
 	page := &tenantList{Tenants: []tenantRow{}, Query: text, MayAdd: c.site.Provisions()}
 	if domain, err := policy.NormalDomain(policy.DomainOf(text)); err == nil && after == "" {
 		if name, _ := c.Site.TenantOf(domain); name != "" && !strings.HasPrefix(name, text) {
-			page.Tenants = append(page.Tenants, c.rowOf(c.tenant(name)))
+			page.Tenants = append(page.Tenants, c.rowOf(c.setup.tenant(name)))
 		}
 	}
 	named := 0
 	if after < text {
 		after = text
-		if t, is := c.resolver.Tenant(text); is {
+		if t, is := c.setup.resolver.Tenant(text); is {
 			page.Tenants, named = append(page.Tenants, c.rowOf(t)), 1
 		}
 	}
@@ -92,8 +92,8 @@ func (c *Console) findTenants(text, after string, limit int) *tenantList {
 	return page
 }
 
-func (c *Console) showTenant(q *call) (any, error) {
-	t, is := c.resolver.Tenant(q.PathValue("name"))
+func (c *tenantsPages) showTenant(q *call) (any, error) {
+	t, is := c.setup.resolver.Tenant(q.PathValue("name"))
 	if !is {
 		return nil, errNotFound
 	}
@@ -101,7 +101,7 @@ func (c *Console) showTenant(q *call) (any, error) {
 }
 
 // putTenant makes a tenant unless it exists, and changes its settings as patchSettings does.
-func (c *Console) putTenant(q *call) (any, error) {
+func (c *tenantsPages) putTenant(q *call) (any, error) {
 	in := map[string]json.RawMessage{}
 	if err := q.input(&in); err != nil {
 		return nil, err
@@ -120,11 +120,11 @@ func (c *Console) putTenant(q *call) (any, error) {
 	return struct {
 		tenantRow
 		provision.Result
-	}{c.rowOf(c.tenant(q.PathValue("name"))), q.once}, nil
+	}{c.rowOf(c.setup.tenant(q.PathValue("name"))), q.once}, nil
 }
 
 // provision saves a tenant with its settings, all or nothing.
-func (c *Console) provision(q *call, name string, in map[string]json.RawMessage) error {
+func (c *tenantsPages) provision(q *call, name string, in map[string]json.RawMessage) error {
 	made := settings.Change{Owner: policy.TenantOwner + name, Kind: settings.Tenant, Value: "yes"}
 	if c.site.InFile(name) && name != "" {
 		return errTenantInFile
@@ -133,18 +133,18 @@ func (c *Console) provision(q *call, name string, in map[string]json.RawMessage)
 		return badInput("name", tracking.Sentence(wrong.Reason))
 	}
 	var all []settings.Change
-	if _, exists := c.resolver.Tenant(name); !exists {
+	if _, exists := c.setup.resolver.Tenant(name); !exists {
 		all = append(all, made)
 	}
-	more, err := c.withPlan(all).changesAsked(q, made.Owner, in)
+	more, err := c.settings.changesAfter(q, all, made.Owner, in)
 	if err != nil {
 		return err
 	}
-	return c.save(q, append(all, more...))
+	return c.gate.save(q, append(all, more...))
 }
 
 // addTenant takes the form for a new tenant. Unlike putTenant it changes none that exists.
-func (c *Console) addTenant(q *call) (any, error) {
+func (c *tenantsPages) addTenant(q *call) (any, error) {
 	name, in := mailaddr.Lower(q.form("name")), map[string]json.RawMessage{}
 	for _, key := range []string{"domains", "servers", "admins"} {
 		if list := words(q.form(key)); len(list) > 0 {
@@ -155,22 +155,22 @@ func (c *Console) addTenant(q *call) (any, error) {
 		in["tls"], _ = json.Marshal(mode)
 	}
 	var err error = &failure{Status: http.StatusConflict, Field: "name", Text: "There is a tenant of this name already."}
-	if _, exists := c.resolver.Tenant(name); !exists || name == "" {
+	if _, exists := c.setup.resolver.Tenant(name); !exists || name == "" {
 		err = c.provision(q, name, in)
 	}
 	if err != nil {
 		page := c.findTenants("", "", tenantLimit)
-		page.Wrong = c.failureOf(err)
+		page.Wrong = c.log.failureOf(err)
 		return page, err
 	}
-	if domains := c.tenant(name).Domains; len(domains) == 1 {
+	if domains := c.setup.tenant(name).Domains; len(domains) == 1 {
 		return redirect(domainPath(domains[0])), nil
 	}
 	return redirect(ownerPath("/settings", policy.TenantOwner+name)), nil
 }
 
 // deleteTenant removes a tenant with its domains and all their records.
-func (c *Console) deleteTenant(q *call) (any, error) {
+func (c *tenantsPages) deleteTenant(q *call) (any, error) {
 	shown, err := c.showTenant(q)
 	if err != nil {
 		return nil, err
@@ -182,11 +182,11 @@ func (c *Console) deleteTenant(q *call) (any, error) {
 	case !q.json && q.form("name") != page.Name:
 		err = badInput("name", "This is not the tenant’s name. Nothing was deleted.")
 	default:
-		err = c.save(q, []settings.Change{{Owner: policy.TenantOwner + page.Name, Kind: settings.Tenant}})
+		err = c.gate.save(q, []settings.Change{{Owner: policy.TenantOwner + page.Name, Kind: settings.Tenant}})
 	}
 	switch {
 	case err != nil:
-		page.Wrong = c.failureOf(err)
+		page.Wrong = c.log.failureOf(err)
 		return page, err
 	case q.json:
 		return page, nil
@@ -195,24 +195,24 @@ func (c *Console) deleteTenant(q *call) (any, error) {
 }
 
 // Deleted returns the note about the tenant that was just deleted, or nil.
-func (v *view) Deleted() *note {
+func (v *tenantsView) Deleted() *note {
 	name := v.call.URL.Query().Get("deleted")
-	if _, barred := v.console.site.Barred(name); !barred {
+	if _, barred := v.pages.site.Barred(name); !barred {
 		return nil
 	}
 	return &note{Head: name + " is deleted", Text: "Its mail is rejected from now on. The name is barred for 90 days."}
 }
 
 // showsTenants reports whether the navigation has their page.
-func (v *view) showsTenants() bool {
-	for range v.console.site.TenantsAfter("") {
+func (v *tenantsView) showsTenants() bool {
+	for range v.pages.site.TenantsAfter("") {
 		return true
 	}
-	return v.console.site.Provisions()
+	return v.pages.site.Provisions()
 }
 
 // TenantField returns a field of the form for a new tenant, with what was typed.
-func (v *view) TenantField(name, word, hint string) field {
+func (v *tenantsView) TenantField(name, word, hint string) field {
 	f := field{name, word, hint, v.call.PostForm.Get(name), ""}
 	if wrong := v.Data.(*tenantList).Wrong; wrong != nil && strings.HasPrefix(wrong.Field, name) {
 		f.Wrong = wrong.Text

@@ -323,4 +323,4 @@ func TestTenantsInPages(t *testing.T) {
 }
 
 // plainOf returns the defaults for a Site.
-func plainOf(s Site) plainSite { return plainSite{&Console{Config: Config{Site: s}}} }
+func plainOf(s Site) wholeBackend { return newCore(&Config{Site: struct{ Site }{s}}, nil).Backend }

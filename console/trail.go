@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,14 +15,24 @@ import (
 	"sluice/settings"
 )
 
+// A logs writes the lines of the audit trail, and those about our own faults.
+type logs struct {
+	*needs
+	setup  *setup
+	rights *rights
+}
+
+// Logger returns Config.Log.
+func (c *logs) Logger() *slog.Logger { return c.conf.Log }
+
 func (q *call) actor() audit.Actor {
 	return audit.Actor{Who: nameAuthor(q.who.name), Peer: q.RemoteAddr}
 }
 
 // logSignIn writes the line for a session that begins.
-func (c *Console) logSignIn(q *call, p *person, by way) {
+func (c *logs) logSignIn(q *call, p *person, by way) {
 	s := audit.SignIn{Role: p.highest().String(), Way: string(by), OK: true}
-	s.Tenant, _ = c.tenantOf(p.mailbox)
+	s.Tenant, _ = c.setup.tenantOf(p.mailbox)
 	if p.mailbox == "" {
 		for tenant := range p.tenants { // he has one at most
 			s.Tenant = tenant
@@ -31,8 +42,8 @@ func (c *Console) logSignIn(q *call, p *person, by way) {
 }
 
 // logNoSignIn writes the line for a sign-in that is refused. proven says whether a link or an issuer names the address.
-func (c *Console) logNoSignIn(peer, address string, by way, proven bool) {
-	tenant, _ := c.tenantOf(address)
+func (c *logs) logNoSignIn(peer, address string, by way, proven bool) {
+	tenant, _ := c.setup.tenantOf(address)
 	c.site.Trail().SignIn(audit.Actor{Who: nameAuthor(address), Peer: peer}, audit.SignIn{Tenant: tenant, Way: string(by), Claimed: !proven})
 }
 
@@ -42,38 +53,38 @@ func isVisit(kind string) bool {
 }
 
 // logAccess writes the line for a visit to a mailbox's mail. name is that of its record.
-func (c *Console) logAccess(q *call, mailbox, kind, name string) {
+func (c *logs) logAccess(q *call, mailbox, kind, name string) {
 	if kind == settings.Search || strings.Contains(name, "@") {
 		name = ""
 	}
-	tenant, _ := c.tenantOf(mailbox)
+	tenant, _ := c.setup.tenantOf(mailbox)
 	c.site.Trail().Access(q.actor(), audit.Access{Tenant: tenant, Owner: mailbox, Kind: kind, ID: name})
 }
 
 // logRefusedAccess writes the line for a message that the visitor may not have. Its id is left out: it has not been
 // checked, and may be anything.
-func (c *Console) logRefusedAccess(q *call, mailbox, kind string) {
-	if !c.isOwn(q.who, mailbox) {
-		tenant, _ := c.tenantOf(mailbox)
+func (c *logs) logRefusedAccess(q *call, mailbox, kind string) {
+	if !c.rights.isOwn(q.who, mailbox) {
+		tenant, _ := c.setup.tenantOf(mailbox)
 		c.site.Trail().RefusedAccess(q.actor(), audit.Access{Tenant: tenant, Owner: mailbox, Kind: kind})
 	}
 }
 
 // logChanges writes the lines for changes that were saved.
-func (c *Console) logChanges(q *call, saved []audit.Change) {
+func (c *logs) logChanges(q *call, saved []audit.Change) {
 	saved = slices.DeleteFunc(saved, func(s audit.Change) bool { return isVisit(s.Kind) || s.Kind == backend.RejectionKind }) // these have other lines
 	saved = audit.Summarise(c.withTenants(saved))
 	c.site.Trail().Changed(q.actor(), saved...)
 }
 
-func (c *Console) withTenants(changes []audit.Change) []audit.Change {
+func (c *logs) withTenants(changes []audit.Change) []audit.Change {
 	for i, change := range changes {
 		if change.Kind == settings.Domain {
 			changes[i].Tenant = cmp.Or(change.After, change.Before)
 		} else if i > 0 && change.Owner == changes[i-1].Owner {
 			changes[i].Tenant = changes[i-1].Tenant
 		} else {
-			changes[i].Tenant, _ = c.tenantOf(change.Owner)
+			changes[i].Tenant, _ = c.setup.tenantOf(change.Owner)
 		}
 	}
 	return changes
@@ -81,7 +92,7 @@ func (c *Console) withTenants(changes []audit.Change) []audit.Change {
 
 // logRefusal writes the line for a change, if err says that the visitor lacks the rights. A request gets one at most.
 // The value is left out: it has not been checked, and may be anything.
-func (c *Console) logRefusal(q *call, change settings.Change, err error) {
+func (c *logs) logRefusal(q *call, change settings.Change, err error) {
 	f, _ := errors.AsType[*failure](err)
 	if q.who == nil || q.refused || f == nil || f != errNotFound && !f.forRights && f.Status != http.StatusForbidden {
 		return
@@ -95,7 +106,7 @@ func (c *Console) logRefusal(q *call, change settings.Change, err error) {
 
 // logRefusedRequest is logRefusal for a request that was refused before its changes were known. Their kind is then the
 // first part of its path.
-func (c *Console) logRefusedRequest(e *endpoint, q *call, err error) {
+func (c *logs) logRefusedRequest(e *endpoint, q *call, err error) {
 	if err == nil || e.method == http.MethodGet || e.path == "/mail" || e.path == "/what-if" || e.path == "/login" {
 		return
 	}
@@ -108,11 +119,11 @@ func (c *Console) logRefusedRequest(e *endpoint, q *call, err error) {
 }
 
 // failureOf returns what to show for an error. Anything but a *failure is our fault, and logged.
-func (c *Console) failureOf(err error) *failure {
+func (c *logs) failureOf(err error) *failure {
 	if f, ok := errors.AsType[*failure](err); ok {
 		return f
 	}
-	c.Log.Error("console request failed", "class", classOf(err))
+	c.conf.Log.Error("console request failed", "class", classOf(err))
 	return errOurs
 }
 

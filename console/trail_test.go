@@ -13,6 +13,7 @@ import (
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/oidc/oidctest"
 	"sluice/internal/testkit/proxytest"
+	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
 	"sluice/settings"
 	"sluice/stream/wire"
@@ -28,9 +29,10 @@ type trailReader struct {
 func (w *world) followTrail() *trailReader {
 	r := &trailReader{t: w.t}
 	privacy := audit.Privacy{Level: "pseudonym", ClientIP: "full", AppendAddress: func(b []byte, p wire.Path) []byte { return append(b, "#"+p.Local()...) }}
-	adapted := w.needs.site.(adaptedSite)
-	adapted.Audited = fixedTrail{audit.New(audit.Config{Out: &r.out, Format: "json", Now: w.now, Privacy: func() audit.Privacy { return privacy }})}
-	w.needs.site = adapted
+	w.setSite(struct {
+		wholeSite
+		backend.Audited
+	}{wholeSiteOf(w.Console), fixedTrail{audit.New(audit.Config{Out: &r.out, Format: "json", Now: w.now, Privacy: func() audit.Privacy { return privacy }})}})
 	return r
 }
 
@@ -146,7 +148,7 @@ func TestTrailOfSignIns(t *testing.T) {
 	w.require("school", oidc.Everybody)
 	for i := range 50 {
 		v.press("/login", "address", fmt.Sprint("guess", i, "@school.test"), "by", "mail")
-		v.get(oidcPath + "?state=none")
+		v.get("/oidc?state=none")
 		v.get("/login/forged")
 		v.send("PATCH", "/settings/tenant:school", "{}")
 	}

@@ -10,6 +10,12 @@ import (
 	"time"
 )
 
+// turns gives out the places for requests of which only a few may run at once.
+type turns struct {
+	setup  *setup
+	shares *shares
+}
+
 // shares keep the people of one tenant from taking all places for a kind of request. The zero value is ready.
 type shares struct {
 	mu    sync.Mutex // guards inUse, and the users of all
@@ -28,7 +34,7 @@ type placeShare struct {
 
 // takePlace takes one of the places, of which a tenant can have half, but at least one. So a tenant's further requests
 // wait behind its own, and not before those of others. If it reports true, the caller must call done.
-func (c *Console) takePlace(q *call, places chan struct{}, wait time.Duration) (done func(), ok bool) {
+func (c *turns) takePlace(q *call, places chan struct{}, wait time.Duration) (done func(), ok bool) {
 	ctx, cancel := context.WithTimeout(q.Context(), wait)
 	defer cancel()
 	leave := func() {}
@@ -45,7 +51,7 @@ func (c *Console) takePlace(q *call, places chan struct{}, wait time.Duration) (
 }
 
 // chargedTenant returns the tenant on whose share a person's requests count. "": he has no share to keep to.
-func (c *Console) chargedTenant(p *person) (first string) {
+func (c *turns) chargedTenant(p *person) (first string) {
 	if p == nil || p.seesAll() {
 		return ""
 	}
@@ -55,7 +61,7 @@ func (c *Console) chargedTenant(p *person) (first string) {
 		}
 	}
 	if first == "" {
-		first, _ = c.tenantOf(p.mailbox)
+		first, _ = c.setup.tenantOf(p.mailbox)
 	}
 	return first
 }

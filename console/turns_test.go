@@ -6,24 +6,22 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/url"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
-
-	"sluice/settings"
 )
 
+func newBareServer() *server { return newServer(newCore(&Config{}, nil), nil) }
+
 func TestTenantTakesHalfOfThePlaces(t *testing.T) {
-	w, places := newWorld(t), make(chan struct{}, 4)
+	w, places := newBareServer(), make(chan struct{}, 4)
 	var leave []func()
 	for i, c := range []struct {
 		tenant string
 		want   bool
 	}{{"a", true}, {"a", true}, {"a", false}, {"b", true}, {"c", true}, {"d", false}} {
 		q := &call{Request: httptest.NewRequest("POST", "/", nil), who: &person{tenants: map[string]role{c.tenant: admin}}}
-		done, ok := w.takePlace(q, places, 0)
+		done, ok := w.turns.takePlace(q, places, 0)
 		if ok != c.want {
 			t.Errorf("request %d gets a place: %t", i, ok)
 		}
@@ -34,53 +32,19 @@ func TestTenantTakesHalfOfThePlaces(t *testing.T) {
 	for _, done := range leave {
 		done()
 	}
-	if len(places)+len(w.shares.inUse) > 0 {
-		t.Errorf("%d places and %d shares are left", len(places), len(w.shares.inUse))
+	if len(places)+len(w.turns.shares.inUse) > 0 {
+		t.Errorf("%d places and %d shares are left", len(places), len(w.turns.shares.inUse))
 	}
 }
 
-func TestCopiesOfAConsoleCountOnTheSameShare(t *testing.T) {
-	w, places := newWorld(t), make(chan struct{}, 2)
-	copies := []*Console{w.withMemo(), w.withPlan([]settings.Change{{Owner: "new.test", Kind: settings.Domain, Value: "a"}})}
+func TestServerAndSubjectsCountOnTheSameShare(t *testing.T) {
+	from, places := newCore(&Config{}, nil), make(chan struct{}, 2)
 	q := &call{Request: httptest.NewRequest("POST", "/", nil), who: &person{tenants: map[string]role{"a": admin}}}
-	done, _ := w.takePlace(q, places, 0)
+	done, _ := from.turns.takePlace(q, places, 0)
 	defer done()
-	for i, c := range copies {
-		if leave, ok := c.takePlace(q, places, 0); ok {
-			leave()
-			t.Errorf("copy %d gives the tenant a second place", i)
-		}
-	}
-}
-
-func TestPackedImportWaitsForItsTurn(t *testing.T) {
-	w := newWorld(t)
-	gone, cancel := context.WithCancel(t.Context())
-	cancel()
-	w.large <- struct{}{}
-	for size, want := range map[int]error{largeBody: nil, largeBody + 1: errManyLarge} {
-		_, packed := carry(strings.Repeat("\x00", size))
-		q := &call{Request: httptest.NewRequestWithContext(gone, "POST", "/", nil), w: httptest.NewRecorder(), who: &person{all: true}}
-		done, _ := w.awaitTurn(&endpoint{path: "/lists/{owner}"}, q)
-		q.PostForm = url.Values{"packed": {packed}}
-		if _, _, err := readImport(q, "add"); !errors.Is(err, want) {
-			t.Errorf("%d bytes: %v", size, err)
-		}
-		done()
-	}
-}
-
-func TestPackedImportIsAllocatedOnce(t *testing.T) {
-	text := strings.Repeat("a", 16<<20)
-	_, packed := carry(text)
-	q := &call{Request: httptest.NewRequest("POST", "/", nil), w: httptest.NewRecorder(), who: &person{all: true}}
-	q.PostForm, q.takeTurn = url.Values{"packed": {packed}}, func() error { return nil }
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	_, file, err := readImport(q, "add")
-	runtime.ReadMemStats(&after)
-	if used := after.TotalAlloc - before.TotalAlloc; err != nil || file != text || used > 2*uint64(len(text)) {
-		t.Errorf("%d of %d bytes have taken %d: %v", len(file), len(text), used, err)
+	if leave, ok := newServer(from, nil).turns.takePlace(q, places, 0); ok {
+		leave()
+		t.Error("the server gives the tenant a second place")
 	}
 }
 
@@ -105,5 +69,48 @@ func TestTricklingBodyIsCutOff(t *testing.T) {
 	}()
 	if answer, err := server.Client().Post(server.URL, "", in); err == nil {
 		answer.Body.Close()
+	}
+}
+
+func TestLargeRequestsTakeTurns(t *testing.T) {
+	w := newBareServer()
+	gone, cancel := context.WithCancel(t.Context())
+	cancel()
+	try := func(size int) (func(), error) {
+		r := httptest.NewRequestWithContext(gone, "POST", "/", strings.NewReader(strings.Repeat(" ", size)))
+		r.ContentLength = -1
+		return w.awaitTurn(&endpoint{path: "/lists/{owner}"}, &call{Request: r, w: httptest.NewRecorder()})
+	}
+	w.large <- struct{}{}
+	if _, err := try(largeBody); err != nil {
+		t.Errorf("a small request waits: %v", err)
+	}
+	if _, err := try(largeBody + 1); !errors.Is(err, errManyLarge) {
+		t.Errorf("a second large request: %v", err)
+	}
+	<-w.large
+	for range 2 {
+		done, err := try(largeBody + 1)
+		if done(); err != nil {
+			t.Errorf("a large request by itself: %v", err)
+		}
+	}
+}
+
+func TestLongSearchesTakeTurns(t *testing.T) {
+	w, long := newBareServer(), strings.Repeat("x", largeBody+1)
+	gone, cancel := context.WithCancel(t.Context())
+	cancel()
+	for range maxLong {
+		w.long <- struct{}{}
+	}
+	for i, c := range []struct {
+		query, body string
+		want        error
+	}{{"x", "x", nil}, {long, "", errManyLarge}, {"", long, errManyLarge}} {
+		r := httptest.NewRequestWithContext(gone, "POST", "/?"+c.query, strings.NewReader(c.body))
+		if _, err := w.awaitTurn(&endpoint{path: "/mail", least: user}, &call{Request: r, w: httptest.NewRecorder()}); !errors.Is(err, c.want) {
+			t.Errorf("request %d: %v", i, err)
+		}
 	}
 }

@@ -44,12 +44,12 @@ type tenantUsage struct {
 	counts
 }
 
-func (c *Console) showUsage(q *call) (any, error) {
+func (c *overviewPages) showUsage(q *call) (any, error) {
 	s, err := c.subjectOf(q)
 	if err != nil {
 		return nil, err
 	}
-	fields, now := q.URL.Query(), c.Now().UTC()
+	fields, now := q.URL.Query(), c.setup.Now().UTC()
 	begin, err := time.Parse(stats.MonthLayout, cmp.Or(strings.TrimSpace(fields.Get("month")), now.Format(stats.MonthLayout)))
 	if err != nil || begin.After(now) {
 		return nil, badInput("month", "Write a month that has begun, such as "+now.Format(stats.MonthLayout)+".")
@@ -68,9 +68,9 @@ func (c *Console) showUsage(q *call) (any, error) {
 }
 
 // readUsage returns a *usagePage that begins with the tenant from.
-func (c *Console) readUsage(q *call, s subject, begin time.Time, from string, limit int) (any, error) {
+func (c *overviewPages) readUsage(q *call, s subject, begin time.Time, from string, limit int) (any, error) {
 	page := &usagePage{subject: s, Month: begin.Format(stats.MonthLayout), Begin: begin, Tenants: []tenantUsage{}}
-	page.Running = c.Now().Before(begin.AddDate(0, 1, 0))
+	page.Running = c.setup.Now().Before(begin.AddDate(0, 1, 0))
 	rows := stats.Selection{From: from, Limit: limit + 1}
 	if s.Tenant != nil {
 		rows = stats.Selection{Tenant: *s.Tenant}
@@ -87,7 +87,7 @@ func (c *Console) readUsage(q *call, s subject, begin time.Time, from string, li
 			page.Next = name
 			break
 		}
-		t, known := c.resolver.Tenant(name)
+		t, known := c.setup.resolver.Tenant(name)
 		page.Tenants = append(page.Tenants, tenantUsage{name, !known, len(t.Domains), countsOf(table[name])})
 	}
 	return page, nil
@@ -111,7 +111,7 @@ var usageColumns = []struct {
 }
 
 // exportUsage returns all pages of a month as one CSV file.
-func (c *Console) exportUsage(q *call, s subject, begin time.Time) (any, error) {
+func (c *overviewPages) exportUsage(q *call, s subject, begin time.Time) (any, error) {
 	var pages []*usagePage
 	incomplete, failed, rows := false, false, 0
 	for from := ""; len(pages) == 0 || from != ""; {

@@ -16,7 +16,7 @@ import (
 	"sluice/settings"
 )
 
-func (c *Console) levels(owner string) []string {
+func (c *setup) levels(owner string) []string {
 	tenant, _ := c.tenantOf(owner)
 	levels := policy.Levels(owner, tenant)
 	if withGroup := c.site.LevelsOf(owner); len(withGroup) > len(levels) {
@@ -26,14 +26,14 @@ func (c *Console) levels(owner string) []string {
 }
 
 // Changed returns what people have set at an owner's own level, without allow and block lists.
-func (c *Console) Changed(owner string) (v Values) {
+func (c *setup) Changed(owner string) (v Values) {
 	one := func(kind string) *string {
-		for _, r := range c.Book.Of(owner, kind) {
+		for _, r := range c.conf.Book.Of(owner, kind) {
 			return &r.Value
 		}
 		return nil
 	}
-	for _, r := range c.Book.Of(owner, settings.Threshold) {
+	for _, r := range c.conf.Book.Of(owner, settings.Threshold) {
 		if points, err := strconv.ParseFloat(r.Value, 64); err == nil {
 			if t := v.Thresholds.Named(r.Name); t != nil {
 				*t = &points
@@ -59,13 +59,13 @@ func (c *Console) Changed(owner string) (v Values) {
 	if mode := one(routing.TLS); mode != nil {
 		v.TLS = *mode
 	}
-	for _, r := range c.Book.Of(owner, settings.Alias) {
+	for _, r := range c.conf.Book.Of(owner, settings.Alias) {
 		if v.Aliases == nil {
 			v.Aliases = map[string]string{}
 		}
 		v.Aliases[r.Name] = r.Value
 	}
-	v.Language, v.Brand = ChangedLook(c.Book, owner)
+	v.Language, v.Brand = changedLook(c.conf.Book, owner)
 	v.Admins, v.Helpdesk = c.names(owner, settings.Admin), c.names(owner, settings.Helpdesk)
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		v.Domains = c.site.DomainsOf(name)
@@ -73,9 +73,9 @@ func (c *Console) Changed(owner string) (v Values) {
 	return v
 }
 
-func (c *Console) names(owner, kind string) []string {
+func (c *setup) names(owner, kind string) []string {
 	var all []string
-	for _, r := range c.Book.Of(owner, kind) {
+	for _, r := range c.conf.Book.Of(owner, kind) {
 		all = append(all, r.Name)
 	}
 	return all
@@ -105,7 +105,7 @@ func overlay(t, u policy.Thresholds) policy.Thresholds {
 
 // inForce returns the settings in force for an owner. Admins, helpdesk and aliases are those of
 // its own level.
-func (c *Console) inForce(owner string) (v Values) {
+func (c *setup) inForce(owner string) (v Values) {
 	v = c.resolver.InForce(owner)
 	own := c.At(owner)
 	v.Admins, v.Helpdesk, v.Aliases = own.Admins, own.Helpdesk, own.Aliases
@@ -117,8 +117,8 @@ func (c *Console) inForce(owner string) (v Values) {
 
 // At returns the settings made at an owner's own level, in the file or by people, without those of
 // the levels above. Allow and block lists are not included.
-func (c *Console) At(owner string) Values {
-	file, changed := c.Site.File(owner), c.Changed(owner)
+func (c *setup) At(owner string) Values {
+	file, changed := c.conf.Site.File(owner), c.Changed(owner)
 	v := Values{}.under(file).under(changed)
 	v.Admins, v.Helpdesk = union(file.Admins, changed.Admins), union(file.Helpdesk, changed.Helpdesk)
 	if len(file.Aliases)+len(changed.Aliases) > 0 {
@@ -136,8 +136,8 @@ func union(a, b []string) []string {
 }
 
 // findValue returns the value that a change would replace.
-func (c *Console) findValue(change settings.Change) string {
-	for _, r := range c.Book.Of(change.Owner, change.Kind) {
+func (c *setup) findValue(change settings.Change) string {
+	for _, r := range c.conf.Book.Of(change.Owner, change.Kind) {
 		if r.Name == change.Name {
 			return r.Value
 		}
@@ -146,13 +146,13 @@ func (c *Console) findValue(change settings.Change) string {
 }
 
 // findTLS returns the TLS mode that people have set for an owner's servers, at its level or above, or "".
-func (c *Console) findTLS(owner string) (mode string) {
+func (c *setup) findTLS(owner string) (mode string) {
 	tenant, _ := c.tenantOf(owner)
 	for _, level := range policy.Levels(owner, tenant) {
 		if level == policy.Everybody && tenant != "" { // it stands for the routes without a tenant
 			continue
 		}
-		for _, r := range c.Book.Of(level, routing.TLS) {
+		for _, r := range c.conf.Book.Of(level, routing.TLS) {
 			mode = r.Value
 		}
 	}
@@ -160,14 +160,14 @@ func (c *Console) findTLS(owner string) (mode string) {
 }
 
 // hasRule reports whether one of some levels has a user rule of this name in force.
-func (c *Console) hasRule(name string, levels []string) bool {
+func (c *setup) hasRule(name string, levels []string) bool {
 	return slices.ContainsFunc(levels, func(level string) bool {
 		return slices.ContainsFunc(c.site.OwnLevel(level).UserRules, func(r policy.UserRule) bool { return r.Name == name })
 	})
 }
 
 // storeFor is backend.Provisioned.Provided for some settings. File types need no provision.route.
-func (c *Console) storeFor(names ...string) (_ provision.Store, ok bool) {
+func (c *setup) storeFor(names ...string) (_ provision.Store, ok bool) {
 	store, ok := c.site.Provided()
 	return store, ok || store.Book != nil && areFileTypes(names)
 }

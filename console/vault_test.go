@@ -96,7 +96,7 @@ func (w *stocked) put(shelf vault.Shelf, rcpt, subject string, change ...func(*v
 	w.t.Helper()
 	w.pass(-time.Hour)
 	defer w.pass(time.Hour)
-	tenant, _ := w.tenantOf(rcpt)
+	tenant, _ := w.core.setup.tenantOf(rcpt)
 	card := vault.Card{
 		Tenant: tenant, Mailbox: rcpt, Envelope: vault.Envelope{From: "info@partner.test", To: rcpt}, From: "info@partner.test", Author: "info@partner.test",
 		Proof: "proven", Name: "Partner Ltd", Subject: subject, Text: lighthouse, Rule: "learned.score", Score: 11, Attachments: []string{"map.pdf"},
@@ -548,7 +548,7 @@ func TestStoredTextStaysText(t *testing.T) {
 
 func TestStoryLeadsToItsEntry(t *testing.T) {
 	w := newStocked(t)
-	for verdict, s := range map[string]*shelf{"quarantined": heldShelf, "delivered": copyShelf, spooled: waitingShelf} {
+	for verdict, s := range map[string]*shelf{"quarantined": heldShelf, "delivered": copyShelf, "spooled": waitingShelf} {
 		number := "4F4HGT0NQ0Y9" + strings.ToUpper(verdict[:1]) + ".1"
 		w.ring.Add(outcome(time.Hour, number, verdict, "info@partner.test", ann))
 		w.put(s.kind, ann, "Another")

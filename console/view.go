@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,9 +21,9 @@ type view struct {
 	Data  any          // from the handler
 	Offer *issuerOffer // nil: the reader has all his rights
 
-	call    *call
-	console *Console
-	now     time.Time // in the reader's time zone
+	call   *call
+	server *server
+	now    time.Time // in the reader's time zone
 
 	reader     string             // the owner whose language, brand and time zone the page has
 	lang, menu *language.Language // of the content, and of header and footer
@@ -30,17 +31,17 @@ type view struct {
 	hasTimes   bool               // a time of day was written
 }
 
-func (c *Console) newView(q *call, page string, data any) *view {
-	v := &view{Data: data, Offer: c.offerIssuer(q), call: q, console: c, reader: c.readerOf(q, data)}
+func (c *server) newView(q *call, page string, data any) *view {
+	v := &view{Data: data, Offer: c.sessions.offerIssuer(q), call: q, server: c, reader: readerOf(q, data)}
 	v.speak(page)
-	v.now = c.Now().In(cmp.Or(v.tenant().Zone, time.UTC))
+	v.now = c.conf.Now().In(cmp.Or(v.tenant().Zone, time.UTC))
 	return v
 }
 
 // tenant returns the tenant whose name and time zone the page uses.
 func (v *view) tenant() Tenant {
-	name, _ := v.console.tenantOf(v.reader)
-	return v.console.tenant(name)
+	name, _ := v.server.setup.tenantOf(v.reader)
+	return v.server.setup.tenant(name)
 }
 
 // Who returns the name of the person who is signed in, or "".
@@ -72,27 +73,16 @@ type navItem struct {
 
 // Places returns the pages that the reader can open.
 func (v *view) Places() (all []navItem) {
-	held := heldShelf.Name
-	if v.menu == language.Staff {
-		held = "Quarantine" // "Held" is also an outcome, which is "Quarantined"
+	var places []place
+	for _, s := range v.server.subjects {
+		if s.Places != nil {
+			places = append(places, s.Places(v)...)
+		}
 	}
-	for _, p := range []struct {
-		path, name string
-		least      role
-		on         bool
-	}{
-		{"/mail", "Mail", user, true}, {heldShelf.Path, held, user, true},
-		{waitingShelf.Path, waitingShelf.Name, user, v.uses(waitingShelf)}, {copyShelf.Path, copyShelf.Name, user, v.uses(copyShelf)},
-		{"/lists", "Lists", user, true}, {reportsPath, "Reports", user, v.console.takesReports()}, {"/settings", "Settings", user, true},
-		{mailboxesPath, "Mailboxes", helpdesk, v.Staff() && v.showsMailboxes()},
-		{"/changes", "Changes", user, v.Staff() || v.HasVault()}, // users see there who has read their mail
-		{overviewPath, "Overview", admin, v.console.site.Counter() != nil},
-		{learningPath, "Learning", admin, v.console.site.Learns()},
-		{suspensionsPath, "Suspended", admin, v.showsSuspensions()}, {tenantsPath, "Tenants", operator, v.showsTenants()},
-		{"/status", "Status", operator, true},
-	} {
-		if v.call.who.highest() >= p.least && p.on {
-			all = append(all, navItem{p.path, p.name, v.call.URL.Path == p.path || strings.HasPrefix(v.call.URL.Path, p.path+"/")})
+	slices.SortStableFunc(places, func(a, b place) int { return cmp.Compare(a.Rank, b.Rank) })
+	for _, p := range places {
+		if v.call.who.highest() >= p.Least && p.On {
+			all = append(all, navItem{p.Path, p.Name, v.call.URL.Path == p.Path || strings.HasPrefix(v.call.URL.Path, p.Path+"/")})
 		}
 	}
 	return all
@@ -229,7 +219,7 @@ func (v *view) LacksCode() bool {
 // OpenQuestions returns the path of the first page with open questions that the reader can answer, or "". A tenant's
 // own staff are told, so operators are only on its page of mailboxes, and on Status.
 func (v *view) OpenQuestions() string {
-	c, p := v.console, v.call.who
+	c, p := v.server, v.call.who
 	if p.highest() < helpdesk || strings.HasSuffix(v.call.URL.Path, questionsPath) {
 		return ""
 	}
@@ -240,7 +230,7 @@ func (v *view) OpenQuestions() string {
 		}
 		seen[q.Tenant] = true
 		owner := policy.TenantOwner + q.Tenant
-		if v.call.URL.Path == mailboxesPath+"/"+owner && c.over(p, owner) != nobody || (q.Tenant == "" || p.tenants[q.Tenant] == admin) && c.over(p, owner) >= admin {
+		if v.call.URL.Path == mailboxesPath+"/"+owner && c.rights.over(p, owner) != nobody || (q.Tenant == "" || p.tenants[q.Tenant] == admin) && c.rights.over(p, owner) >= admin {
 			return ownerPath(mailboxesPath, owner) + questionsPath
 		}
 	}
@@ -248,7 +238,7 @@ func (v *view) OpenQuestions() string {
 }
 
 // HasVault reports whether messages are stored here.
-func (v *view) HasVault() bool { return v.console.hasVault() }
+func (v *view) HasVault() bool { return v.server.setup.hasVault() }
 
 // Asked returns a parameter of the request.
 func (v *view) Asked(name string) string { return plain(v.call.URL.Query().Get(name)) }
@@ -265,7 +255,7 @@ func (v *view) OwnerName(owner string) string {
 		return "everybody"
 	}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		return titleOf(v.console.tenant(name))
+		return titleOf(v.server.setup.tenant(name))
 	}
 	return owner
 }
@@ -291,7 +281,7 @@ func countMessages(n int) string {
 
 // RulesPath returns the path of an owner's page of rules, or "" if the reader may not see it.
 func (v *view) RulesPath(owner string) string {
-	if v.console.over(v.call.who, owner) < admin {
+	if v.server.rights.over(v.call.who, owner) < admin {
 		return ""
 	}
 	return ownerPath(rulesPath, owner)

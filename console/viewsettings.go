@@ -22,10 +22,10 @@ type entryTable struct {
 	Name, Field string
 	All         []entry
 	MayChange   bool
-	View        *view
+	View        *settingsView
 }
 
-func (v *view) Entries(name, field string, all []entry) entryTable {
+func (v *settingsView) Entries(name, field string, all []entry) entryTable {
 	return entryTable{name, field, all, v.Data.(*listPage).MayChange, v}
 }
 
@@ -35,11 +35,11 @@ type gate struct {
 	Wrong                   bool
 }
 
-func (v *view) Gates() []gate {
+func (v *settingsView) Gates() []gate {
 	page := v.Data.(*settingsPage)
 	var all []gate
 	for _, g := range []gate{{Name: "tag", Word: "Tag"}, {Name: "quarantine", Word: "Quarantine"}, {Name: "reject", Word: "Reject"}} {
-		if g.Name == "quarantine" && page.Set.Thresholds.Quarantine == nil && !v.console.quarantines.Holds(page.Owner) {
+		if g.Name == "quarantine" && page.Set.Thresholds.Quarantine == nil && !v.pages.quarantines.Holds(page.Owner) {
 			continue // any number would be refused
 		}
 		file, set := *page.File.Thresholds.Named(g.Name), *page.Set.Thresholds.Named(g.Name)
@@ -61,10 +61,10 @@ func (v *view) Gates() []gate {
 }
 
 // Changed reports whether any threshold is set.
-func (v *view) Changed(t policy.Thresholds) bool { return t != policy.Thresholds{} }
+func (v *settingsView) Changed(t policy.Thresholds) bool { return t != policy.Thresholds{} }
 
 // WrongAt reports whether there is an error in the fields of a setting.
-func (v *view) WrongAt(setting string) bool {
+func (v *settingsView) WrongAt(setting string) bool {
 	wrong := v.Data.(*settingsPage).Wrong
 	return wrong != nil && strings.HasPrefix(wrong.Field, setting)
 }
@@ -87,7 +87,7 @@ type post struct {
 }
 
 // Scale returns the picture of the thresholds in the fields, or nil if there are none.
-func (v *view) Scale() *scale {
+func (v *settingsView) Scale() *scale {
 	t := v.Data.(*settingsPage).Typed
 	most := 0.0
 	for _, points := range []*float64{t.Tag, t.Quarantine, t.Reject} {
@@ -152,7 +152,7 @@ func (w *comparison) Counts() (all []count) {
 func (d difference) Was() string     { return nameEnding(tracking.EndingOf(d.Before)) }
 func (d difference) Becomes() string { return nameEnding(tracking.EndingOf(d.After)) }
 
-func (v *view) Field(name, word, hint, value string) field {
+func (v *settingsView) Field(name, word, hint, value string) field {
 	f := field{name, word, hint, value, ""}
 	if v.WrongAt(name) {
 		f.Wrong, f.Value = v.Data.(*settingsPage).Wrong.Text, v.call.PostForm.Get(name)
@@ -161,7 +161,7 @@ func (v *view) Field(name, word, hint, value string) field {
 }
 
 // Text returns a text, or "" if it is not set.
-func (v *view) Text(text *string) string {
+func (v *settingsView) Text(text *string) string {
 	if text == nil {
 		return ""
 	}
@@ -169,9 +169,11 @@ func (v *view) Text(text *string) string {
 }
 
 // Digest returns the times at which digests are sent, as text for their field.
-func (v *view) Digest() string { return strings.Join(v.Data.(*settingsPage).Now.Digest.At, ", ") }
+func (v *settingsView) Digest() string {
+	return strings.Join(v.Data.(*settingsPage).Now.Digest.At, ", ")
+}
 
-func (v *view) DigestHint() string {
+func (v *settingsView) DigestHint() string {
 	city := path.Base(cmp.Or(v.Data.(*settingsPage).Now.Digest.Zone, "UTC"))
 	return "Time in " + strings.ReplaceAll(city, "_", " ") + ". Leave it empty to get no digest."
 }
@@ -180,7 +182,7 @@ func (v *view) DigestHint() string {
 func (p *settingsPage) HasZone() bool { return strings.HasPrefix(p.Owner, policy.TenantOwner) }
 
 // FromFile returns the hint for a list of people, with those who are in the configuration file.
-func (v *view) FromFile(people []string) string {
+func (v *settingsView) FromFile(people []string) string {
 	if len(people) == 0 {
 		return "One on each line."
 	}
@@ -188,7 +190,7 @@ func (v *view) FromFile(people []string) string {
 }
 
 // Sensitivities returns the choices for a mailbox. Here is set in the current one.
-func (v *view) Sensitivities() (all []sensitivity) {
+func (v *settingsView) Sensitivities() (all []sensitivity) {
 	now := cmp.Or(v.Data.(*settingsPage).Now.Sensitivity, "normal")
 	for _, s := range sensitivities {
 		all = append(all, sensitivity{s.Value, s.Word, s.Hint, s.Value == now})
@@ -202,7 +204,7 @@ type sensitivity struct {
 }
 
 // Pairs returns aliases as text for their field, one on each line.
-func (v *view) Pairs(m map[string]string) string {
+func (v *settingsView) Pairs(m map[string]string) string {
 	lines := make([]string, 0, len(m))
 	for _, alias := range slices.Sorted(maps.Keys(m)) {
 		lines = append(lines, alias+" "+m[alias])
@@ -212,17 +214,17 @@ func (v *view) Pairs(m map[string]string) string {
 
 // ReleaseWord returns the word that marks a tenant's released mail, or "" if the reader may not
 // see it.
-func (v *view) ReleaseWord() string {
+func (v *settingsView) ReleaseWord() string {
 	page := v.Data.(*settingsPage)
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
-	if !is || v.console.over(v.call.who, page.Owner) < admin {
+	if !is || v.pages.rights.over(v.call.who, page.Owner) < admin {
 		return ""
 	}
-	return v.console.Site.ReleaseWord(tenant)
+	return v.pages.Site.ReleaseWord(tenant)
 }
 
 // MayAnything reports whether the reader may change any setting of the page.
-func (v *view) MayAnything() bool {
+func (v *settingsView) MayAnything() bool {
 	for _, may := range v.Data.(*settingsPage).May {
 		if may {
 			return true
@@ -232,7 +234,7 @@ func (v *view) MayAnything() bool {
 }
 
 // LanguageChoices returns the options of the setting language. Here is set in that of the owner's own level.
-func (v *view) LanguageChoices() (all []languageLink) {
+func (v *settingsView) LanguageChoices() (all []languageLink) {
 	for _, l := range language.All {
 		all = append(all, languageLink{Language: l, Here: l.Code == v.Data.(*settingsPage).Set.Language})
 	}
@@ -261,7 +263,7 @@ func (w *comparison) Headline() string {
 }
 
 // IsGroup reports whether an owner is a group.
-func (v *view) IsGroup(owner string) bool { return group.IsOwner(owner) }
+func (v *settingsView) IsGroup(owner string) bool { return group.IsOwner(owner) }
 
 // HasFactors reports whether the reader can open the page of second factors.
-func (v *view) HasFactors() bool { return v.console.checkFactors(v.call) == nil }
+func (v *settingsView) HasFactors() bool { return v.pages.rights.checkFactors(v.call) == nil }

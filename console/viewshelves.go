@@ -13,31 +13,33 @@ import (
 )
 
 // uses reports whether the navigation has a shelf.
-func (v *view) uses(s *shelf) bool {
-	return v.call.who != nil && v.HasVault() && v.console.isOnFor(s, v.call.who)
+func (v *mailView) uses(s *shelf) bool {
+	return v.call.who != nil && v.HasVault() && v.pages.held.isOnFor(s, v.call.who)
 }
 
 // Narrowed reports whether the list is the result of a search.
-func (v *view) Narrowed() bool {
+func (v *mailView) Narrowed() bool {
 	return v.Asked("q")+v.Asked("from")+v.Asked("mail")+v.Asked("since")+v.Asked("until")+v.Asked("next")+v.Asked("min_score")+v.Asked("max_score") != ""
 }
 
 // Reads reports whether the reader gets the text of a mailbox's messages.
-func (v *view) Reads(mailbox string) bool { return v.console.heldFor(v.call.who).reads(mailbox) }
+func (v *mailView) Reads(mailbox string) bool { return v.pages.held.heldFor(v.call.who).reads(mailbox) }
 
 // Owns reports whether a mailbox is the reader's.
-func (v *view) Owns(mailbox string) bool { return v.console.owns(v.call.who, mailbox) }
+func (v *mailView) Owns(mailbox string) bool { return v.pages.rights.owns(v.call.who, mailbox) }
 
 // Administers reports whether the reader is an admin of a mailbox, or an operator.
-func (v *view) Administers(mailbox string) bool { return v.console.over(v.call.who, mailbox) >= admin }
+func (v *mailView) Administers(mailbox string) bool {
+	return v.pages.rights.over(v.call.who, mailbox) >= admin
+}
 
 // MayDownload reports whether the reader may download a message.
-func (v *view) MayDownload(h quarantine.Held) bool {
-	return v.console.heldFor(v.call.who).mayDownload(h)
+func (v *mailView) MayDownload(h quarantine.Held) bool {
+	return v.pages.held.heldFor(v.call.who).mayDownload(h)
 }
 
 // KeepsCopies reports whether a mailbox's mail gets copies.
-func (v *view) KeepsCopies(mailbox string) bool { return v.console.isOn(copyShelf, mailbox) }
+func (v *mailView) KeepsCopies(mailbox string) bool { return v.pages.held.isOn(copyShelf, mailbox) }
 
 // File returns the path of the message as a file.
 func (m *heldMessage) File() string { return m.Shelf.messagePath(m.Held, "/message") }
@@ -80,7 +82,7 @@ func storedPath(on *shelf, s *story, rcpt string) string {
 }
 
 // StoredOf returns the links to a story's waiting message, or to its copies.
-func (v *view) StoredOf(s *story) (links []storedLink) {
+func (v *mailView) StoredOf(s *story) (links []storedLink) {
 	if s.Outgoing != nil {
 		return v.sentCopyOf(s)
 	}
@@ -104,39 +106,39 @@ func (v *view) StoredOf(s *story) (links []storedLink) {
 // spooled is the verdict of a message that the vault has taken for a server that is down.
 const spooled = "spooled"
 
-func (v *view) HeldDays(h []quarantine.Held) []day[quarantine.Held] {
-	return byDay(v, h, func(h quarantine.Held) time.Time { return h.Time })
+func (v *mailView) HeldDays(h []quarantine.Held) []day[quarantine.Held] {
+	return byDay(v.view, h, func(h quarantine.Held) time.Time { return h.Time })
 }
 
 // Asks reports whether the reader can only ask for a held message, not release it.
-func (v *view) Asks(h quarantine.Held) bool {
-	return v.console.asks(v.call.who, h)
+func (v *mailView) Asks(h quarantine.Held) bool {
+	return v.pages.held.asks(v.call.who, h)
 }
 
 // CanAllow and CanBlock report whether a list entry would work for a message's sender.
-func (v *view) CanAllow(h quarantine.Held) bool {
-	entry, _ := v.console.heldFor(v.call.who).entries(h)
+func (v *mailView) CanAllow(h quarantine.Held) bool {
+	entry, _ := v.pages.held.heldFor(v.call.who).entries(h)
 	return entry != ""
 }
 
-func (v *view) CanBlock(h quarantine.Held) bool {
-	_, entry := v.console.heldFor(v.call.who).entries(h)
+func (v *mailView) CanBlock(h quarantine.Held) bool {
+	_, entry := v.pages.held.heldFor(v.call.who).entries(h)
 	return entry != ""
 }
 
 // MayDelete reports whether the reader may delete a mailbox's held mail.
-func (v *view) MayDelete(rcpt string) bool {
-	return v.call.who.all || v.console.mayDelete(v.call.who, rcpt)
+func (v *mailView) MayDelete(rcpt string) bool {
+	return v.call.who.all || v.pages.rights.mayDelete(v.call.who, rcpt)
 }
 
 // MayDeleteAny reports whether the reader may delete at least one message of a list.
-func (v *view) MayDeleteAny(held []quarantine.Held) bool {
+func (v *mailView) MayDeleteAny(held []quarantine.Held) bool {
 	return slices.ContainsFunc(held, func(h quarantine.Held) bool { return v.MayDelete(h.Rcpt) })
 }
 
 // HeldOf returns the path of the held message that a story is about. If it is held for several
 // people, the path is that of a list.
-func (v *view) HeldOf(s *story) string {
+func (v *mailView) HeldOf(s *story) string {
 	if s.Verdict == "held" && s.Outcome.Hold != "" && len(s.To) == 1 {
 		return heldShelf.Link(quarantine.Held{ID: s.Outcome.Hold, Rcpt: s.To[0].Address})
 	}
@@ -147,6 +149,6 @@ func (v *view) HeldOf(s *story) string {
 }
 
 // AnyAtSender reports whether any of these messages waits on its sender's server, which will send a bounce.
-func (v *view) AnyAtSender(held []quarantine.Held) bool {
+func (v *mailView) AnyAtSender(held []quarantine.Held) bool {
 	return slices.ContainsFunc(held, func(h quarantine.Held) bool { return h.Where == quarantine.AtSender })
 }

@@ -18,11 +18,11 @@ func waitedAs(o *tracking.Outcome) string {
 }
 
 // findAttempts returns the latest attempt to deliver a spooled message to each recipient, as far as pods answer.
-func (c *Console) findAttempts(q *call, o *tracking.Outcome) (latest []tracking.Outcome, err error) {
+func (c *mailPages) findAttempts(q *call, o *tracking.Outcome) (latest []tracking.Outcome, err error) {
 	if o.Verdict != spooled || q.json {
 		return nil, nil
 	}
-	found, err := c.Mail.Search(q.Context(), tracking.Query{Owners: c.ownersOf(q.who), Words: []string{o.ID}, Since: o.Time, Limit: 200})
+	found, err := c.Mail.Search(q.Context(), tracking.Query{Owners: c.rights.ownersOf(q.who), Words: []string{o.ID}, Since: o.Time, Limit: 200})
 	if err != nil {
 		return nil, err
 	}
@@ -37,11 +37,11 @@ func (c *Console) findAttempts(q *call, o *tracking.Outcome) (latest []tracking.
 
 // findRetry returns the id of the attempt that followed a greylisted one, or "". Greylisting knows a message by its
 // sender and recipient, so that is the next attempt with these which was not greylisted.
-func (c *Console) findRetry(q *call, o *tracking.Outcome) (id string) {
+func (c *mailPages) findRetry(q *call, o *tracking.Outcome) (id string) {
 	if o.Verdict != "greylisted" || q.json || o.From == "" || len(o.To) == 0 {
 		return ""
 	}
-	found, err := c.Mail.Search(q.Context(), tracking.Query{Owners: c.ownersOf(q.who), From: o.From, Rcpt: o.To[0].Address, Since: o.Time, Limit: 200})
+	found, err := c.Mail.Search(q.Context(), tracking.Query{Owners: c.rights.ownersOf(q.who), From: o.From, Rcpt: o.To[0].Address, Since: o.Time, Limit: 200})
 	if err != nil {
 		return "" // the story is true without it
 	}

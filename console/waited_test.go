@@ -13,7 +13,7 @@ func TestStoryOfSpooledMailLeadsToItsDelivery(t *testing.T) {
 	const came, deferred, delivered, other = "4F4HGT0NQ0Y9A.1", "4F4HGT0NQ0Y9B.1", "4F4HGT0NQ0Y9C.1", "4F4HGT0NQ0Y9D.1"
 	attempt := func(ago time.Duration, id, verdict, of string) {
 		o := outcome(ago, id, verdict, "info@partner.test", ann)
-		o.Findings = []tracking.Finding{{Module: "spool", Rule: waitedRule, Detail: of}}
+		o.Findings = []tracking.Finding{{Module: "spool", Rule: "spool.waited", Detail: of}}
 		w.ring.Add(o)
 	}
 	want := func(id string, words ...string) {
@@ -25,7 +25,7 @@ func TestStoryOfSpooledMailLeadsToItsDelivery(t *testing.T) {
 			}
 		}
 	}
-	w.ring.Add(outcome(time.Hour, came, spooled, "info@partner.test", ann))
+	w.ring.Add(outcome(time.Hour, came, "spooled", "info@partner.test", ann))
 	attempt(30*time.Minute, deferred, "deferred_by_server", came)
 	attempt(20*time.Minute, other, "delivered", came+"0")
 	want(came, "Kept for later", "/mail/"+deferred, "Show the waiting message")

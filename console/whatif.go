@@ -21,7 +21,7 @@ type comparison struct {
 // A difference is one message that would have got another action.
 type difference tracking.Change
 
-func (c *Console) whatIf(q *call) (any, error) {
+func (c *settingsPages) whatIf(q *call) (any, error) {
 	var in struct {
 		Owner      string            `json:"owner"`
 		Thresholds policy.Thresholds `json:"thresholds"`
@@ -29,21 +29,21 @@ func (c *Console) whatIf(q *call) (any, error) {
 	if err := q.input(&in); err != nil {
 		return nil, err
 	}
-	owner, err := c.owner(q.who, in.Owner)
+	owner, err := c.rights.owner(q.who, in.Owner)
 	if err != nil {
 		return nil, err
 	}
-	if c.over(q.who, owner) < admin {
+	if c.rights.over(q.who, owner) < admin {
 		return nil, errForbidden
 	}
 	return c.compare(q, owner, in.Thresholds)
 }
 
-func (c *Console) compare(q *call, owner string, t policy.Thresholds) (*comparison, error) {
+func (c *settingsPages) compare(q *call, owner string, t policy.Thresholds) (*comparison, error) {
 	if group.IsOwner(owner) {
 		return nil, badInput("thresholds", "Past mail is not recorded by group, so this cannot be tried out.")
 	}
-	t = overlay(c.inForce(owner).Thresholds, t)
+	t = overlay(c.setup.inForce(owner).Thresholds, t)
 	if err := inOrder(t); err != nil {
 		return nil, err
 	}

@@ -101,12 +101,12 @@ func (s *story) Then() string {
 }
 
 // answerFor returns a text that staff can send to the sender. remedied: staff can allow the sender.
-func (c *Console) answerFor(o *tracking.Outcome, remedied bool) string {
+func (c *mailPages) answerFor(o *tracking.Outcome, remedied bool) string {
 	return c.answerIn(language.English, o, remedied)
 }
 
-func (c *Console) answerIn(l *language.Language, o *tracking.Outcome, remedied bool) string {
-	t := c.tenant(o.Tenant)
+func (c *mailPages) answerIn(l *language.Language, o *tracking.Outcome, remedied bool) string {
+	t := c.setup.tenant(o.Tenant)
 	when := dateWithZone(l, o.Time.In(cmp.Or(t.Zone, time.UTC)))
 	var text string
 	switch end := o.Ending(); {
@@ -127,7 +127,7 @@ func (c *Console) answerIn(l *language.Language, o *tracking.Outcome, remedied b
 			text += "\n\n" + l.Text(h.Do+". "+h.How)
 		}
 	}
-	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.brandOf(policy.TenantOwner+o.Tenant).Name, titleOf(t))
+	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.setup.brandOf(policy.TenantOwner+o.Tenant).Name, titleOf(t))
 }
 
 // isNoMailbox reports whether the server that has refused a message says that there is no such mailbox.
@@ -194,8 +194,8 @@ func explainFor(o *tracking.Outcome) tracking.Explanation {
 }
 
 // answerLanguage returns the language of the text that staff can send to a sender.
-func (v *view) answerLanguage() *language.Language {
-	return cmp.Or(language.Named(v.call.URL.Query().Get("answer")), language.Named(v.lang.Code)) // a sender gets no terms of staff
+func (v *mailView) answerLanguage() *language.Language {
+	return cmp.Or(language.Named(v.call.URL.Query().Get("answer")), language.Named(v.Language().Code)) // a sender gets no terms of staff
 }
 
 // An answerText is the text that staff can send to a sender.
@@ -205,7 +205,7 @@ type answerText struct {
 }
 
 // AnswerTo returns the answer to a story's sender, in the language that the reader has chosen for it.
-func (v *view) AnswerTo(s *story) answerText {
+func (v *mailView) AnswerTo(s *story) answerText {
 	l := v.answerLanguage()
-	return answerText{l.Code, l.Text("Your message"), v.console.answerIn(l, s.Outcome, len(s.Remedies) > 0), v.linkLanguages("answer", l)}
+	return answerText{l.Code, l.Text("Your message"), v.pages.answerIn(l, s.Outcome, len(s.Remedies) > 0), v.linkLanguages("answer", l)}
 }

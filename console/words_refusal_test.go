@@ -1,6 +1,8 @@
 package console
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"sluice/tracking"
@@ -20,6 +22,22 @@ func TestSenderIsToldOfAnUnknownMailbox(t *testing.T) {
 		c.o.Verdict, c.o.Code = "refused_by_server", 550
 		if why, _ := tellSender(&c.o); (why == "There is no such mailbox.") != c.unknown {
 			t.Errorf("%q: %s", c.o.Reply, why)
+		}
+	}
+}
+
+func TestAdviceFitsTheFile(t *testing.T) {
+	for _, c := range []struct {
+		rule, file string
+		asPDF      bool
+	}{
+		{"attachment.banned", "setup.exe", false}, {"attachment.banned", "", false}, {"attachment.banned", "Plan.DOCM", true},
+		{"type.mismatch", "photo.jpg", false}, {"shortcut.target", "a.lnk", false}, {"office.autorun", "", true},
+	} {
+		o := &tracking.Outcome{Verdict: "rejected"}
+		o.Rule, o.Findings = c.rule, []tracking.Finding{{Rule: c.rule, File: c.file}}
+		if _, helps := tellSender(o); len(helps) == 0 || strings.Contains(fmt.Sprint(helps), "PDF") != c.asPDF {
+			t.Errorf("%s for %q: %v", c.rule, c.file, helps)
 		}
 	}
 }

@@ -83,20 +83,56 @@ func newWorld(t testing.TB) *world {
 		},
 		Suspensions: &fakeSuspensions{}, Now: w.now, Log: log,
 	})
-	w.site.changed = w.Changed
+	w.site.changed = w.core.setup.Changed
 	w.site.isProtected = func() bool { return len(w.book.Of(policy.Everybody, backend.ProtectionKind)) > 0 }
 	t.Cleanup(w.Close)
 	return w
 }
 
+// endpoints has those of all subjects.
+var endpoints = func() (all []endpoint) {
+	for _, s := range New(Config{URL: "https://filter.example.test"}).subjects {
+		all = append(all, s.Endpoints...)
+	}
+	return all
+}()
+
+// reconnect puts another Site or Mail into force.
+func (c *Console) reconnect() {
+	c.Close()
+	c.connect()
+}
+
+// A wholeSite is the Site of a console with its defaults, so that a test can embed it and replace a part.
+type wholeSite struct {
+	Site
+	Resolver
+	wholeBackend
+	backend.Holder
+}
+
+type wholeBackend = backend.Site[Tenant, DNSRecord]
+
+func wholeSiteOf(c *Console) wholeSite {
+	return wholeSite{c.Site, c.core.setup.resolver, c.core.Backend, c.core.Quarantines}
+}
+
+// keepSubjects leaves the world with a Mail that erases no subjects.
+func (w *world) keepSubjects() {
+	w.setMail(struct {
+		Mail
+		recentFinder
+	}{w.Mail, w.core.Recent})
+}
+
 func (w *world) setSite(s Site) {
 	w.Site = s
-	w.needs = needsOf(w.Console)
+	w.reconnect()
 }
 
 func (w *world) setMail(m Mail) {
 	w.Mail = m
-	w.needs = needsOf(w.Console)
+	w.reconnect()
 }
 
 func (w *world) deliver(to string, message []byte) {
@@ -204,7 +240,7 @@ type visitor struct {
 // as returns the browser of somebody who has opened a sign-in link.
 func (w *world) as(role, of string) *visitor {
 	w.t.Helper()
-	link, err := w.SignInLink(role, of)
+	link, err := w.core.sessions.SignInLink(role, of)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -236,7 +272,7 @@ func (v *visitor) do(method, path, contentType, body string) *httptest.ResponseR
 	out := httptest.NewRecorder()
 	v.w.ServeHTTP(out, r)
 	if v.w.site.probe == nil { // the checklist's tests read what the caller may change next
-		v.w.probes.running.Wait()
+		v.w.status.Wait()
 	}
 	for _, c := range out.Result().Cookies() {
 		v.cookies[c.Name] = c.Value

@@ -1,0 +1,79 @@
+package console
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"sluice/internal/parse/addrlist"
+	"sluice/internal/ui/language"
+)
+
+func TestPackedImportWaitsForItsTurn(t *testing.T) {
+	gone, cancel := context.WithCancel(t.Context())
+	cancel()
+	var handler http.Handler
+	post := func(path string) int {
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, httptest.NewRequestWithContext(gone, "POST", apiPath+path, nil))
+		return w.Code
+	}
+	unpack := func(q *call) (any, error) {
+		q.PostForm = q.URL.Query()
+		_, _, err := readImport(q, "add")
+		return nil, err
+	}
+	holdTurn := func(q *call) (any, error) {
+		err := q.takeTurn()
+		for size, want := range map[int]int{largeBody: http.StatusOK, largeBody + 1: http.StatusServiceUnavailable} {
+			_, packed := carry(strings.Repeat("\x00", size))
+			if got := post("/lists/a.test?packed=" + packed); got != want {
+				t.Errorf("%d bytes: %d", size, got)
+			}
+		}
+		return nil, err
+	}
+	handler = newHandler(newCore(&Config{URL: "https://filter.example.test", Log: slog.Default()}, nil), webSubject{Endpoints: []endpoint{
+		{method: "POST", path: "/lists/{owner}", serve: unpack, api: true},
+		{method: "POST", path: "/settings/{owner}", serve: holdTurn, api: true},
+	}})
+	if got := post("/settings/a.test"); got != http.StatusOK {
+		t.Errorf("the first request: %d", got)
+	}
+}
+
+func TestPackedImportIsAllocatedOnce(t *testing.T) {
+	text := strings.Repeat("a", 16<<20)
+	_, packed := carry(text)
+	q := &call{Request: httptest.NewRequest("POST", "/", nil), w: httptest.NewRecorder(), who: &person{all: true}}
+	q.PostForm, q.takeTurn = url.Values{"packed": {packed}}, func() error { return nil }
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, file, err := readImport(q, "add")
+	runtime.ReadMemStats(&after)
+	if used := after.TotalAlloc - before.TotalAlloc; err != nil || file != text || used > 2*uint64(len(text)) {
+		t.Errorf("%d of %d bytes have taken %d: %v", len(file), len(text), used, err)
+	}
+}
+
+func TestEveryCauseHasASentenceInEveryLanguage(t *testing.T) {
+	for _, cause := range addrlist.Causes {
+		if reasons[cause] == "" {
+			t.Errorf("%s has no sentence", cause)
+		}
+	}
+	for _, l := range language.All {
+		for _, sentence := range append(slices.Collect(maps.Values(reasons)), notANetwork) {
+			if lacking := l.Lacks(sentence); len(lacking) > 0 {
+				t.Errorf("%s lacks %q", l.Code, lacking)
+			}
+		}
+	}
+}

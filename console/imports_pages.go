@@ -1,0 +1,9 @@
+package console
+
+import "embed"
+
+//go:embed pages/import.html
+var importsFiles embed.FS
+
+// importsSubject has the template of the preview. Its routes are those of the pages that have the forms.
+var importsSubject = webSubject{Templates: newPageSet(importsFiles)}
