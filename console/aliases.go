@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/parse/textfile"
 	"sluice/policy"
@@ -17,15 +18,15 @@ import (
 )
 
 // importAliases replaces the aliases that people have made for an owner by those of the field, or adds those of a file.
-func (c *settingsPages) importAliases(q *call, owner string) (any, error) {
-	if !c.rights.maySet(q.who, owner, settings.Alias) {
-		return nil, errForbidden
+func (c *settingsPages) importAliases(q *web.Call, owner string) (any, error) {
+	if !c.rights.MaySet(q.Who, owner, settings.Alias) {
+		return nil, web.ErrForbidden
 	}
 	text, file, err := readImport(q, "aliases")
 	if err != nil {
 		return nil, err
 	}
-	preview := &importPage{Kind: settings.Alias, Adds: q.form("adds") != "" || file != "" && !q.PostForm.Has("seen")}
+	preview := &importPage{Kind: settings.Alias, Adds: q.Form("adds") != "" || file != "" && !q.PostForm.Has("seen")}
 	if file != "" {
 		text = file
 	}
@@ -36,8 +37,8 @@ func (c *settingsPages) importAliases(q *call, owner string) (any, error) {
 			if err := save(); err != nil {
 				return nil, err
 			}
-			next := c.settingsOf(q.who, owner)
-			next.Saved = c.gate.saved(q, note{Head: "Saved"})
+			next := c.settingsOf(q.Who, owner)
+			next.Saved = c.gate.Saved(q, web.Note{Head: "Saved"})
 			return next, nil
 		}, err
 	})
@@ -46,15 +47,15 @@ func (c *settingsPages) importAliases(q *call, owner string) (any, error) {
 // optionsForAliases returns how to read an owner's aliases. Names without a domain get the first that it has.
 func (c *settingsPages) optionsForAliases(owner string) addrlist.Options {
 	o := addrlist.Options{For: addrlist.Aliases, Domain: owner}
-	o.Owns = byDomain(func(domain string) bool { return slices.Contains(c.setup.levels("postmaster@"+domain), owner) })
+	o.Owns = byDomain(func(domain string) bool { return slices.Contains(c.setup.Levels("postmaster@"+domain), owner) })
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		o.Domain = cmp.Or(c.setup.tenant(name).Domains...)
+		o.Domain = cmp.Or(c.setup.Tenant(name).Domains...)
 	}
 	return o
 }
 
 // planAliases is the planner of aliases.
-func (c *settingsPages) planAliases(q *call, owner string, o addrlist.Options, found *addrlist.Result, page *importPage) (save func() error, _ error) {
+func (c *settingsPages) planAliases(q *web.Call, owner string, o addrlist.Options, found *addrlist.Result, page *importPage) (save func() error, _ error) {
 	if c.siftAliases(found, o.Owns); found.Completed {
 		page.Domain = o.Domain
 	}
@@ -96,17 +97,17 @@ type addedAliases struct {
 }
 
 // addAliases adds the aliases in a file that a program sends as it is.
-func (c *settingsPages) addAliases(q *call) (any, error) {
-	owner, err := c.rights.ownerOf(q)
+func (c *settingsPages) addAliases(q *web.Call) (any, error) {
+	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
 	}
-	if !c.rights.maySet(q.who, owner, settings.Alias) {
-		return nil, errForbidden
+	if !c.rights.MaySet(q.Who, owner, settings.Alias) {
+		return nil, web.ErrForbidden
 	}
 	body, err := io.ReadAll(q.Body)
 	if err != nil {
-		return nil, bodyError(err, "The request has not arrived whole.")
+		return nil, web.BodyError(err, "The request has not arrived whole.")
 	}
 	text, err := textfile.Decode(body)
 	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" {
@@ -117,7 +118,7 @@ func (c *settingsPages) addAliases(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	} else if found.Unsure {
-		return nil, badInput("aliases", unclearColumns)
+		return nil, web.BadInput("aliases", unclearColumns)
 	}
 	save, err := c.planAliases(q, owner, o, found, page)
 	if err != nil {
@@ -185,7 +186,7 @@ func (c *settingsPages) readAliases(text string) (map[string]string, error) {
 	}
 	routed := c.routed()
 	if found.Unsure {
-		return nil, badInput("aliases", unclearColumns)
+		return nil, web.BadInput("aliases", unclearColumns)
 	}
 	found.Sift(func(e addrlist.Entry) (string, addrlist.Cause) {
 		if !routed(e.Of) {
@@ -196,7 +197,7 @@ func (c *settingsPages) readAliases(text string) (map[string]string, error) {
 	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
 		if n.Cause.IsFault() || n.Cause == addrlist.Beside && found.ColumnsAt == 0 || slices.Contains([]addrlist.Cause{addrlist.NoDot, addrlist.Prefix, addrlist.CutOff}, n.Cause) {
 			place, reason := describeLine(n)
-			return nil, badInput("aliases", place+": "+reason)
+			return nil, web.BadInput("aliases", place+": "+reason)
 		}
 	}
 	all := map[string]string{}
@@ -213,14 +214,14 @@ func addAlias(all map[string]string, typed, to string) error {
 	field := "aliases." + typed
 	alias, err := readOneAddress(field, typed, "Write one alias at a time.")
 	if err != nil || alias == "" {
-		return cmp.Or(err, badInput(field, reasons[addrlist.NotAddress]))
+		return cmp.Or(err, web.BadInput(field, reasons[addrlist.NotAddress]))
 	}
 	mailbox, err := readOneAddress(field, to, alias+": "+oneMailbox)
 	if err != nil {
 		return err
 	}
 	if before, twice := all[alias]; twice && before != mailbox {
-		return badInput(field, fmt.Sprintf("The alias %s stands here twice, for %s and for %s. An alias has one mailbox.", alias, before, mailbox))
+		return web.BadInput(field, fmt.Sprintf("The alias %s stands here twice, for %s and for %s. An alias has one mailbox.", alias, before, mailbox))
 	}
 	all[alias] = mailbox
 	return nil
@@ -236,7 +237,7 @@ func checkChains(aliases map[string]string) error {
 	for _, alias := range slices.Sorted(maps.Keys(aliases)) {
 		for at, n := aliases[alias], 0; at != "" && at != alias; n++ {
 			if n > maxChain {
-				return badInput("aliases."+alias, fmt.Sprintf("This leads through more than %d other aliases, or in a circle.", maxChain))
+				return web.BadInput("aliases."+alias, fmt.Sprintf("This leads through more than %d other aliases, or in a circle.", maxChain))
 			}
 			next, is := aliases[at]
 			if local, _, hasDetail := strings.Cut(at, "+"); !is && hasDetail && local+"@"+policy.DomainOf(at) != alias {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"sluice/console/internal/web"
 	"sluice/settings"
 )
 
@@ -73,11 +74,11 @@ func TestAnswersAreAsDescribed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range endpoints {
-		if e.api && !strings.Contains(string(page), "| `"+e.method+" "+e.path+"` |") {
-			t.Errorf("docs/reference/api.md lacks %s %s", e.method, e.path)
+		if e.API && !strings.Contains(string(page), "| `"+e.Method+" "+e.Path+"` |") {
+			t.Errorf("docs/reference/api.md lacks %s %s", e.Method, e.Path)
 		}
-		if described.Paths[e.path][strings.ToLower(e.method)] == nil && e.api {
-			t.Errorf("%s %s is not described", e.method, e.path)
+		if described.Paths[e.Path][strings.ToLower(e.Method)] == nil && e.API {
+			t.Errorf("%s %s is not described", e.Method, e.Path)
 		}
 	}
 }
@@ -113,7 +114,7 @@ func TestWrongInput(t *testing.T) {
 		{"GET", "/nothing", "", 404, ""},
 	} {
 		got := v.send(r.method, r.path, r.body)
-		var f failure
+		var f web.Failure
 		if err := json.Unmarshal(got.Body.Bytes(), &f); err != nil || got.Code != r.status || f.Field != r.field || f.Text == "" {
 			t.Errorf("%s %s %s: %d %s", r.method, r.path, r.body, got.Code, got.Body)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
@@ -23,12 +24,12 @@ type appeal struct {
 	missing []settings.Change
 }
 
-var errNoAppeal = &failure{Status: http.StatusConflict, Text: "No operator’s report that is in force has rejected this message."}
+var errNoAppeal = &web.Failure{Status: http.StatusConflict, Text: "No operator’s report that is in force has rejected this message."}
 
 // findAppeal returns the appeal that p has made or can make about a message, or nil.
-func (c *mailPages) findAppeal(p *person, o *tracking.Outcome) (a *appeal) {
+func (c *mailPages) findAppeal(p *web.Person, o *tracking.Outcome) (a *appeal) {
 	domain := policy.DomainOf(c.reports.chooseRecipient(o))
-	if would, _ := o.Would(); o.Ending() != tracking.Refused && would != tracking.Refused || c.rights.over(p, domain) < helpdesk {
+	if would, _ := o.Would(); o.Ending() != tracking.Refused && would != tracking.Refused || c.rights.Over(p, domain) < web.Helpdesk {
 		return nil
 	}
 	for _, r := range slices.DeleteFunc(c.reports.listCauses(p, o), func(r *reported.Record) bool { return !r.Rejects() }) {
@@ -48,22 +49,22 @@ func (c *mailPages) findAppeal(p *person, o *tracking.Outcome) (a *appeal) {
 }
 
 // appealStory asks the operators about a message, and shows its story again.
-func (c *mailPages) appealStory(q *call) (any, error) {
-	o, err := c.rights.findOutcome(q, q.PathValue("id"))
+func (c *mailPages) appealStory(q *web.Call) (any, error) {
+	o, err := c.rights.FindOutcome(q, q.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}
-	a := c.findAppeal(q.who, o)
+	a := c.findAppeal(q.Who, o)
 	if a == nil {
 		return nil, errNoAppeal
 	}
-	if err := c.gate.save(q, a.missing); err != nil {
+	if err := c.gate.Save(q, a.missing); err != nil {
 		return nil, err
 	}
-	if q.json {
+	if q.JSON {
 		return appeal{Asked: cmp.Or(a.Asked, c.setup.Now())}, nil
 	}
 	s, err := c.tellStory(q, o)
-	s.Saved = c.gate.saved(q, note{Head: "The operators are asked"})
+	s.Saved = c.gate.Saved(q, web.Note{Head: "The operators are asked"})
 	return s, err
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/tenant/ruleset"
@@ -18,7 +19,7 @@ import (
 
 // bannedOf returns the entries that people have set for an owner.
 func (c *settingsPages) bannedOf(owner string) (all banlist.Entries) {
-	for _, name := range c.setup.names(owner, banlist.Setting) {
+	for _, name := range c.setup.Names(owner, banlist.Setting) {
 		if k, entry, ok := banlist.ParseRecordName(name); ok {
 			*all.Of(k) = append(*all.Of(k), entry)
 		}
@@ -27,9 +28,9 @@ func (c *settingsPages) bannedOf(owner string) (all banlist.Entries) {
 }
 
 // addBanned completes the banned entries of a page of settings, or removes them if p may not see them.
-func (c *settingsPages) addBanned(page *settingsPage, p *person) {
+func (c *settingsPages) addBanned(page *settingsPage, p *web.Person) {
 	file := page.File.Banned
-	if page.File.Banned = (banlist.Entries{}); c.rights.over(p, page.Owner) < admin {
+	if page.File.Banned = (banlist.Entries{}); c.rights.Over(p, page.Owner) < web.Admin {
 		return
 	}
 	set := c.bannedOf(page.Owner)
@@ -50,7 +51,7 @@ const maxDoubts = 20
 
 // doubtLinks returns a warning for each host that good mail has links to: the host, ": " and a sentence.
 func (c *settingsPages) doubtLinks(owner string, hosts []string) (all []string) {
-	tenant, _ := c.setup.tenantOf(owner)
+	tenant, _ := c.setup.TenantOf(owner)
 	for _, host := range hosts {
 		if doubt := c.site.DoubtLink(tenant, host); doubt != "" && len(all) < maxDoubts {
 			all = append(all, host+": "+doubt)
@@ -78,7 +79,7 @@ func (c *settingsPages) changeBanned(owner string, raw json.RawMessage) ([]setti
 		for j, text := range texts {
 			entry, _, err := kind.Read(text) // addBanned has the doubts
 			if err != nil {
-				return nil, badInput(fmt.Sprintf("banned.%s[%d]", kind.Key, j), tracking.Sentence(err.Error()))
+				return nil, web.BadInput(fmt.Sprintf("banned.%s[%d]", kind.Key, j), tracking.Sentence(err.Error()))
 			}
 			wanted[k.RecordName(entry)] = "yes"
 			if err := admitBanned(len(wanted)-others, k); err != nil {
@@ -88,7 +89,7 @@ func (c *settingsPages) changeBanned(owner string, raw json.RawMessage) ([]setti
 		delete(in, kind.Key)
 	}
 	if len(in) > 0 {
-		return nil, badInput("banned."+slices.Min(slices.Collect(maps.Keys(in))), noSetting)
+		return nil, web.BadInput("banned."+slices.Min(slices.Collect(maps.Keys(in))), noSetting)
 	}
 	return c.exactly(owner, banlist.Setting, wanted), nil
 }
@@ -104,9 +105,9 @@ type bannedBox struct {
 	Key   string // "words" or "links"
 	All   []entry
 	Typed string // refused
-	Wrong *failure
+	Wrong *web.Failure
 
-	Saved          *note
+	Saved          *web.Note
 	Added, Removed string // one on each line, for Undo
 	Doubts         [][]string
 }
@@ -118,11 +119,11 @@ const openEntries = 20
 func (b bannedBox) IsLong() bool { return len(b.All) > openEntries }
 
 // bannedBoxesOf returns the boxes of an owner, or nil if p may not see them.
-func (c *settingsPages) bannedBoxesOf(p *person, owner string, file banlist.Entries) *bannedBoxes {
-	if c.rights.over(p, owner) < admin {
+func (c *settingsPages) bannedBoxesOf(p *web.Person, owner string, file banlist.Entries) *bannedBoxes {
+	if c.rights.Over(p, owner) < web.Admin {
 		return nil
 	}
-	b, seen := &bannedBoxes{MayChange: c.rights.maySet(p, owner, banlist.Setting)}, map[string]bool{}
+	b, seen := &bannedBoxes{MayChange: c.rights.MaySet(p, owner, banlist.Setting)}, map[string]bool{}
 	for _, e := range c.entries(owner, banlist.Setting, nil) {
 		if k, text, ok := banlist.ParseRecordName(e.Entry); ok {
 			seen[e.Entry], e.Entry = true, text
@@ -142,13 +143,13 @@ func (c *settingsPages) bannedBoxesOf(p *person, owner string, file banlist.Entr
 }
 
 // changeBannedBox takes a form of a box. Its fields add and remove have an entry on each line.
-func (c *settingsPages) changeBannedBox(q *call, owner string) (any, error) {
+func (c *settingsPages) changeBannedBox(q *web.Call, owner string) (any, error) {
 	k := banlist.Word
-	if q.form("banned") == banlist.Kinds[banlist.Link].Key {
+	if q.Form("banned") == banlist.Kinds[banlist.Link].Key {
 		k = banlist.Link
 	}
-	if !c.rights.maySet(q.who, owner, banlist.Setting) {
-		return nil, errForbidden
+	if !c.rights.MaySet(q.Who, owner, banlist.Setting) {
+		return nil, web.ErrForbidden
 	}
 	add, remove, doubts, err := c.readBannedBox(q, owner, k)
 	if err == nil {
@@ -158,19 +159,19 @@ func (c *settingsPages) changeBannedBox(q *call, owner string) (any, error) {
 				changes = append(changes, settings.Change{Owner: owner, Kind: banlist.Setting, Name: k.RecordName(entry), Value: value})
 			}
 		}
-		err = c.gate.save(q, changes)
+		err = c.gate.Save(q, changes)
 	}
-	wrong, mendable := errors.AsType[*failure](err)
-	page := c.listsOf(q.who, owner)
+	wrong, mendable := errors.AsType[*web.Failure](err)
+	page := c.listsOf(q.Who, owner)
 	if err != nil && !mendable || page.Banned == nil {
-		return nil, cmp.Or(err, error(errForbidden))
+		return nil, cmp.Or(err, error(web.ErrForbidden))
 	}
 	box := &page.Banned.Boxes[k]
 	if mendable {
 		box.Wrong, box.Typed = wrong, q.PostForm.Get("add")
 		return page, err
 	}
-	box.Saved, box.Added, box.Removed = c.gate.saved(q, note{Head: "Saved"}), strings.Join(add, "\n"), strings.Join(remove, "\n")
+	box.Saved, box.Added, box.Removed = c.gate.Saved(q, web.Note{Head: "Saved"}), strings.Join(add, "\n"), strings.Join(remove, "\n")
 	if box.Doubts = doubts; k == banlist.Link {
 		for _, doubt := range c.doubtLinks(owner, add) {
 			box.Doubts = append(box.Doubts, strings.SplitN(doubt, ": ", 2))
@@ -181,7 +182,7 @@ func (c *settingsPages) changeBannedBox(q *call, owner string) (any, error) {
 
 // readBannedBox returns the entries of a form that make a difference, so that Undo takes back no others. A doubt is
 // a line and a sentence.
-func (c *settingsPages) readBannedBox(q *call, owner string, k banlist.Kind) (add, remove []string, doubts [][]string, err error) {
+func (c *settingsPages) readBannedBox(q *web.Call, owner string, k banlist.Kind) (add, remove []string, doubts [][]string, err error) {
 	before, has := c.bannedOf(owner), map[string]bool{}
 	for _, entry := range *before.Of(k) {
 		has[entry] = true
@@ -200,10 +201,10 @@ func (c *settingsPages) readBannedBox(q *call, owner string, k banlist.Kind) (ad
 			entry, err = banlist.Kinds[k].Normal(line)
 		}
 		if err != nil {
-			return nil, nil, nil, badInput(plain(line), tracking.Sentence(err.Error()))
+			return nil, nil, nil, web.BadInput(web.Plain(line), tracking.Sentence(err.Error()))
 		}
 		if doubt != "" && len(doubts) < maxDoubts {
-			doubts = append(doubts, []string{plain(line), doubt})
+			doubts = append(doubts, []string{web.Plain(line), doubt})
 		}
 		if !has[entry] {
 			add, has[entry] = append(add, entry), true
@@ -216,8 +217,8 @@ func (c *settingsPages) readBannedBox(q *call, owner string, k banlist.Kind) (ad
 }
 
 // nameOfBanned returns the name of a change of the kind banned as p may see it.
-func (c *settingsPages) nameOfBanned(p *person, r settings.Record) string {
-	if k, entry, ok := banlist.ParseRecordName(r.Name); ok && r.Kind == banlist.Setting && c.rights.over(p, r.Owner) < admin {
+func (c *settingsPages) nameOfBanned(p *web.Person, r settings.Record) string {
+	if k, entry, ok := banlist.ParseRecordName(r.Name); ok && r.Kind == banlist.Setting && c.rights.Over(p, r.Owner) < web.Admin {
 		return k.RecordName(banlist.Tag(entry))
 	}
 	return r.Name
@@ -238,7 +239,7 @@ func (c change) Entry() string {
 // admitBanned is admitCount for banned words or links.
 func admitBanned(n int, k banlist.Kind) error {
 	if kind := &banlist.Kinds[k]; n > kind.Most {
-		return badInput(banlist.Setting, fmt.Sprintf("One level can ban at most %d %s.", kind.Most, kind.Key))
+		return web.BadInput(banlist.Setting, fmt.Sprintf("One level can ban at most %d %s.", kind.Most, kind.Key))
 	}
 	return nil
 }

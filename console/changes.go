@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
@@ -13,7 +14,7 @@ import (
 	"sluice/settings"
 )
 
-var errChangedAgain = &failure{Status: http.StatusBadRequest, Text: "Somebody has changed this again since. Undo that change first."}
+var errChangedAgain = &web.Failure{Status: http.StatusBadRequest, Text: "Somebody has changed this again since. Undo that change first."}
 
 // A change is one change that somebody has made to a setting or a list.
 type change struct {
@@ -34,29 +35,29 @@ type changePage struct {
 	Changes []change `json:"changes"`
 	Next    string   `json:"next"`
 
-	Saved *note `json:"-"`
+	Saved *web.Note `json:"-"`
 }
 
 // changeLimit is the largest number of changes on a page.
 const changeLimit = 100
 
-func (c *settingsPages) listChanges(q *call) (any, error) {
+func (c *settingsPages) listChanges(q *web.Call) (any, error) {
 	before := time.Time{}
 	if next := q.URL.Query().Get("next"); next != "" {
 		var err error
 		if before, err = time.Parse(time.RFC3339Nano, next); err != nil {
-			return nil, errNext
+			return nil, web.ErrNext
 		}
 	}
-	return c.changesBefore(q.who, before), nil
+	return c.changesBefore(q.Who, before), nil
 }
 
-func (c *settingsPages) changesBefore(p *person, before time.Time) *changePage {
-	c = c.judgedBy(c.rights.withMemo())
+func (c *settingsPages) changesBefore(p *web.Person, before time.Time) *changePage {
+	c = c.judgedBy(c.rights.WithMemo())
 	page := &changePage{Changes: []change{}}
 	for _, r := range c.findChanges(p, before) {
 		page.Next = r.Time.Format(time.RFC3339Nano)
-		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, c.nameOfBanned(p, r), r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands && !isAccess(r.Kind)})
+		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, c.nameOfBanned(p, r), r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands && !web.IsAccess(r.Kind)})
 	}
 	if len(page.Changes) < changeLimit {
 		page.Next = ""
@@ -65,12 +66,12 @@ func (c *settingsPages) changesBefore(p *person, before time.Time) *changePage {
 }
 
 // findChanges returns the records for a page. They include the time in which p had an address that she has given up.
-func (c *settingsPages) findChanges(p *person, before time.Time) []settings.Record {
-	found := c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.all, Within: c.rights.reachOf(p)})
-	if p.all {
+func (c *settingsPages) findChanges(p *web.Person, before time.Time) []settings.Record {
+	found := c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.All, Within: c.rights.ReachOf(p)})
+	if p.All {
 		return found
 	}
-	for old, rename := range tenure.ListGivenUp(c.setup.tenures(), tenure.ListOwn(c.setup.tenures(), p.mailbox, p.addresses)) {
+	for old, rename := range tenure.ListGivenUp(c.setup.Tenures(), tenure.ListOwn(c.setup.Tenures(), p.Mailbox, p.Addresses)) {
 		f := settings.Filter{Owner: func(owner string) bool { return owner == old }, Before: before, Limit: changeLimit, Within: []string{policy.DomainOf(old)}}
 		if end := tenure.Time(rename.End.Since); before.IsZero() || end.Before(before) {
 			f.Before = end
@@ -86,45 +87,45 @@ func (c *settingsPages) findChanges(p *person, before time.Time) []settings.Reco
 }
 
 // sees returns a function that reports whether p may see the changes of an owner. Nil means all.
-func (c *settingsPages) sees(p *person) func(owner string) bool {
-	if p.all && c.site.Provisions() {
+func (c *settingsPages) sees(p *web.Person) func(owner string) bool {
+	if p.All && c.site.Provisions() {
 		return nil // also those of tenants and domains that were removed
 	}
 	return func(owner string) bool {
-		r := c.rights.over(p, owner)
-		if r == nobody && p.all && isMailbox(owner) { // staff at a foreign domain have second factors
-			return c.rights.personAt(owner).highest() > user
+		r := c.rights.Over(p, owner)
+		if r == web.Nobody && p.All && web.IsMailbox(owner) { // staff at a foreign domain have second factors
+			return c.rights.PersonAt(owner).Highest() > web.User
 		}
-		return r > user || r == user && (owner == p.mailbox || c.site.TenureOf(owner).Lent == 0) // the past of an alias is not his
+		return r > web.User || r == web.User && (owner == p.Mailbox || c.site.TenureOf(owner).Lent == 0) // the past of an alias is not his
 	}
 }
 
 // mayUndo reports whether to show p a button that undoes a change. save may still refuse its value.
-func (c *settingsPages) mayUndo(p *person, r settings.Record) bool {
-	return !isFinal(r.Kind) && c.rights.maySet(p, r.Owner, guardedAs(r.Change))
+func (c *settingsPages) mayUndo(p *web.Person, r settings.Record) bool {
+	return !web.IsFinal(r.Kind) && c.rights.MaySet(p, r.Owner, web.GuardedAs(r.Change))
 }
 
 // undo restores the value before a change, unless somebody has changed it again since.
-func (c *settingsPages) undo(q *call) (any, error) {
-	at, err := time.Parse(time.RFC3339Nano, q.form("time"))
+func (c *settingsPages) undo(q *web.Call) (any, error) {
+	at, err := time.Parse(time.RFC3339Nano, q.Form("time"))
 	if err != nil {
-		return nil, errNotFound
+		return nil, web.ErrNotFound
 	}
-	found := c.Book.Changes(settings.Filter{Owner: c.sees(q.who), Before: at.Add(1), Limit: 1, Present: !q.who.all, Within: c.rights.reachOf(q.who)})
+	found := c.Book.Changes(settings.Filter{Owner: c.sees(q.Who), Before: at.Add(1), Limit: 1, Present: !q.Who.All, Within: c.rights.ReachOf(q.Who)})
 	if len(found) == 0 || !found[0].Time.Equal(at) || !found[0].Stands {
 		return nil, errChangedAgain
 	}
 	r := found[0]
-	if isFinal(r.Kind) {
-		return nil, errForbidden
+	if web.IsFinal(r.Kind) {
+		return nil, web.ErrForbidden
 	}
-	if err := c.gate.save(q, []settings.Change{{Owner: r.Owner, Kind: r.Kind, Name: r.Name, Value: r.Before}}); err != nil {
+	if err := c.gate.Save(q, []settings.Change{{Owner: r.Owner, Kind: r.Kind, Name: r.Name, Value: r.Before}}); err != nil {
 		return nil, err
 	}
-	page := c.changesBefore(q.who, time.Time{})
+	page := c.changesBefore(q.Who, time.Time{})
 	if r.Kind == banlist.Setting || ruleset.IsKind(r.Kind) { // the text of a note is translated, and a phrase must not be
 		r.Name, r.Kind = "", ""
 	}
-	page.Saved = c.gate.saved(q, note{Head: "Undone", Text: cmp.Or(r.Name, r.Kind)})
+	page.Saved = c.gate.Saved(q, web.Note{Head: "Undone", Text: cmp.Or(r.Name, r.Kind)})
 	return page, nil
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/routing"
@@ -89,10 +90,10 @@ func (c change) Word() string {
 	if c.Kind == settings.Restore && c.MessagePath() != "" {
 		return "A message restored"
 	}
-	if isAccess(c.Kind) && c.Kind != backend.RejectionKind {
-		return strings.ReplaceAll(words, "%s", plain(c.accessed()))
+	if web.IsAccess(c.Kind) && c.Kind != backend.RejectionKind {
+		return strings.ReplaceAll(words, "%s", web.Plain(c.accessed()))
 	}
-	return strings.ReplaceAll(words, "%s", cmp.Or(thresholdWords[c.Name], plain(c.Name)))
+	return strings.ReplaceAll(words, "%s", cmp.Or(thresholdWords[c.Name], web.Plain(c.Name)))
 }
 
 // Values reports whether to show the values before and after.
@@ -113,7 +114,7 @@ func (c change) MessagePath() string {
 	if c.Kind == backend.RejectionKind {
 		return c.rejectionPath()
 	}
-	if c.Kind != settings.Read && c.Kind != settings.Download && c.Kind != settings.Restore || !isMailbox(c.Owner) {
+	if c.Kind != settings.Read && c.Kind != settings.Download && c.Kind != settings.Restore || !web.IsMailbox(c.Owner) {
 		return ""
 	}
 	for _, s := range []*shelf{heldShelf, copyShelf, waitingShelf} {
@@ -130,13 +131,13 @@ func (c change) rejectionPath() string {
 	case strings.Contains(c.Name, "."):
 		return "/mail/" + c.Name
 	case c.After == "yes":
-		return reportsPath + "/" + c.Name
+		return web.ReportsPath + "/" + c.Name
 	}
 	return ""
 }
 
-func (v *settingsView) ChangeDays(c []change) []day[change] {
-	return byDay(v.view, c, func(c change) time.Time { return c.Time })
+func (v *settingsView) ChangeDays(c []change) []web.Day[change] {
+	return web.ByDay(v.View, c, func(c change) time.Time { return c.Time })
 }
 
 // ValueOf returns the value of a change for people.

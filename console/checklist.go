@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
@@ -47,10 +48,10 @@ type checklist struct {
 	Shadow []string    `json:"shadow"`
 	Seen   *shadowSeen `json:"seen,omitempty"`
 
-	MayUndo bool     `json:"-"` // the console has ended shadow mode
-	Mailbox string   `json:"-"` // for the test virus and the digest
-	Saved   *note    `json:"-"`
-	Wrong   *failure `json:"-"`
+	MayUndo bool         `json:"-"` // the console has ended shadow mode
+	Mailbox string       `json:"-"` // for the test virus and the digest
+	Saved   *web.Note    `json:"-"`
+	Wrong   *web.Failure `json:"-"`
 }
 
 // Left returns the number of steps that are neither done nor skipped.
@@ -85,15 +86,15 @@ func (c *statusPages) readMarks() map[string]string {
 	return marks
 }
 
-func (c *statusPages) mark(q *call, name, state string) error {
-	return c.gate.save(q, []settings.Change{{Owner: policy.Everybody, Kind: backend.ChecklistKind, Name: name, Value: state}})
+func (c *statusPages) mark(q *web.Call, name, state string) error {
+	return c.gate.Save(q, []settings.Change{{Owner: policy.Everybody, Kind: backend.ChecklistKind, Name: name, Value: state}})
 }
 
-func (c *statusPages) showChecklist(q *call) (any, error) { return c.answerChecklist(q, nil, nil) }
+func (c *statusPages) showChecklist(q *web.Call) (any, error) { return c.answerChecklist(q, nil, nil) }
 
 // answerChecklist returns the checklist for a program, or the status page with it. saved or err is what a form has led to.
-func (c *statusPages) answerChecklist(q *call, saved *note, err error) (any, error) {
-	if err != nil && q.json {
+func (c *statusPages) answerChecklist(q *web.Call, saved *web.Note, err error) (any, error) {
+	if err != nil && q.JSON {
 		return nil, err
 	}
 	status := c.Site.Status(q.Context())
@@ -101,23 +102,23 @@ func (c *statusPages) answerChecklist(q *call, saved *note, err error) (any, err
 	if l.Left() == 0 && c.showsChecklist() {
 		_ = c.mark(q, allSteps, stepDone) // else the next view tries again
 	}
-	if q.json {
+	if q.JSON {
 		return l, nil
 	}
 	if l.Saved = saved; err != nil {
-		l.Wrong = c.log.failureOf(err)
+		l.Wrong = c.log.FailureOf(err)
 	}
 	if l.Tested.IsZero() && q.Method == http.MethodGet {
-		q.w.Header().Set("Refresh", "2; url="+q.URL.Path)
+		q.Writer.Header().Set("Refresh", "2; url="+q.URL.Path)
 	}
 	return &statusPage{status, l}, err
 }
 
-func (c *statusPages) makeChecklist(q *call, layers []Layer) *checklist {
+func (c *statusPages) makeChecklist(q *web.Call, layers []Layer) *checklist {
 	now, marks := c.site.Installation(), c.readMarks()
 	domains, more := c.listTestedDomains()
 	found := c.probes.read(c, domains, q.Method != http.MethodGet)
-	l := &checklist{Tested: found.ended, Shadow: append([]string{}, now.ShadowInForce...), Mailbox: cmp.Or(q.form("to"), c.chooseMailbox(q.who, domains))}
+	l := &checklist{Tested: found.ended, Shadow: append([]string{}, now.ShadowInForce...), Mailbox: cmp.Or(q.Form("to"), c.chooseMailbox(q.Who, domains))}
 	if l.MayUndo = len(now.ShadowInForce) < len(now.ShadowInFile); len(l.Shadow) > 0 {
 		l.Seen = found.seen
 	}
@@ -177,8 +178,8 @@ func describeScope(tested int, more bool) []backend.Check {
 }
 
 // chooseMailbox returns the mailbox that tests are for unless another is named.
-func (c *statusPages) chooseMailbox(p *person, domains []string) string {
-	for _, address := range append([]string{p.mailbox}, c.setup.Operators()...) {
+func (c *statusPages) chooseMailbox(p *web.Person, domains []string) string {
+	for _, address := range append([]string{p.Mailbox}, c.setup.Operators()...) {
 		if _, ours := c.Site.TenantOf(policy.DomainOf(address)); ours && address != "" {
 			return address
 		}
@@ -202,12 +203,12 @@ func (c *statusPages) countMailboxes(domains []string) (all []backend.Check) {
 	counted := map[string]bool{}
 	for _, domain := range domains {
 		tenant, _ := c.Site.TenantOf(domain)
-		if counted[tenant] || c.setup.mailboxIndex() == nil {
+		if counted[tenant] || c.setup.MailboxIndex() == nil {
 			continue
 		}
 		counted[tenant] = true
-		n := mailboxes.List{Index: c.setup.mailboxIndex(), Tenant: tenant}.Size()
-		check := backend.Check{OK: n > 0, Text: fmt.Sprintf("Addresses in the list for %s: %d.", domain, n), Link: ownerPath(mailboxesPath, policy.TenantOwner+tenant)}
+		n := mailboxes.List{Index: c.setup.MailboxIndex(), Tenant: tenant}.Size()
+		check := backend.Check{OK: n > 0, Text: fmt.Sprintf("Addresses in the list for %s: %d.", domain, n), Link: web.OwnerPath(web.MailboxesPath, policy.TenantOwner+tenant)}
 		if n == 0 {
 			check.Text = "The list for " + domain + " is empty. Import your server’s mailboxes, so that a person with several addresses has one quarantine."
 		}
@@ -261,39 +262,39 @@ func describeProtection(now backend.Installation, isDurable bool) backend.Check 
 var skippable = []string{"server", "mail", "dns", "scanners", "mailboxes", "digest", "backup"}
 
 // workChecklist carries out what a button of the checklist asks for.
-func (c *statusPages) workChecklist(q *call) (any, error) {
+func (c *statusPages) workChecklist(q *web.Call) (any, error) {
 	in := struct {
 		Do   string `json:"do"`
 		Step string `json:"step"`
 		To   string `json:"to"`
-	}{q.form("do"), q.form("step"), q.form("to")}
-	if err := q.input(&in); err != nil {
+	}{q.Form("do"), q.Form("step"), q.Form("to")}
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
-	var saved *note
+	var saved *web.Note
 	var err error
 	switch in.Do {
 	case "test":
-		if c.probes.forget(); !q.json {
-			return redirect(checklistPath), nil
+		if c.probes.forget(); !q.JSON {
+			return web.Redirect(web.ChecklistPath), nil
 		}
 	case "virus":
-		saved, err = &note{Head: "The test virus would be rejected"}, c.tryMailbox(q, "mail", in.To, c.site.ScanTestVirus)
+		saved, err = &web.Note{Head: "The test virus would be rejected"}, c.tryMailbox(q, "mail", in.To, c.site.ScanTestVirus)
 	case "digest":
-		saved, err = &note{Head: "The digest is sent"}, c.tryMailbox(q, "digest", in.To, c.site.SendSampleDigest)
+		saved, err = &web.Note{Head: "The digest is sent"}, c.tryMailbox(q, "digest", in.To, c.site.SendSampleDigest)
 	case "backup":
 		err = c.mark(q, "backup", stepDone)
 	case "skip", "reopen":
 		if !slices.Contains(skippable, in.Step) {
-			return nil, badInput("step", "This must be one of "+strings.Join(skippable, ", ")+".")
+			return nil, web.BadInput("step", "This must be one of "+strings.Join(skippable, ", ")+".")
 		}
 		err = c.mark(q, in.Step, map[string]string{"skip": stepSkipped}[in.Do])
 	case "hide":
-		if err = c.mark(q, allSteps, stepSkipped); err == nil && !q.json {
-			return redirect("/status"), nil
+		if err = c.mark(q, allSteps, stepSkipped); err == nil && !q.JSON {
+			return web.Redirect("/status"), nil
 		}
 	default:
-		return nil, badInput("do", "This must be test, virus, digest, backup, skip, reopen or hide.")
+		return nil, web.BadInput("do", "This must be test, virus, digest, backup, skip, reopen or hide.")
 	}
 	if err != nil {
 		saved = nil
@@ -302,42 +303,42 @@ func (c *statusPages) workChecklist(q *call) (any, error) {
 }
 
 // tryMailbox runs a test for one of our mailboxes, and marks a step as done if it passes. to may be empty.
-func (c *statusPages) tryMailbox(q *call, step, to string, test func(context.Context, string) error) error {
+func (c *statusPages) tryMailbox(q *web.Call, step, to string, test func(context.Context, string) error) error {
 	domains, _ := c.listTestedDomains()
-	mailbox, err := c.rights.mailbox(cmp.Or(to, c.chooseMailbox(q.who, domains)))
+	mailbox, err := c.rights.Mailbox(cmp.Or(to, c.chooseMailbox(q.Who, domains)))
 	if _, ours := c.Site.TenantOf(policy.DomainOf(mailbox)); err != nil || !ours {
-		return badInput("to", "Name a mailbox in one of your domains.")
+		return web.BadInput("to", "Name a mailbox in one of your domains.")
 	}
 	ctx, cancel := context.WithTimeout(q.Context(), probeWait)
 	defer cancel()
 	if err := test(ctx, mailbox); err != nil {
-		return conflict("", tracking.Sentence(plain(err.Error())))
+		return web.Conflict("", tracking.Sentence(web.Plain(err.Error())))
 	}
 	return c.mark(q, step, stepDone)
 }
 
 // switchProtection ends the shadow mode of the file's top level, or brings it back.
-func (c *statusPages) switchProtection(q *call) (any, error) {
+func (c *statusPages) switchProtection(q *web.Call) (any, error) {
 	var in struct {
 		On *bool `json:"on"`
 	}
-	if on := q.form("on"); on == "true" || on == "false" {
+	if on := q.Form("on"); on == "true" || on == "false" {
 		in.On = new(on == "true")
 	}
-	if err := q.input(&in); err != nil {
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
 	change := settings.Change{Owner: policy.Everybody, Kind: backend.ProtectionKind}
-	saved, inFile := &note{Head: "Shadow mode is back"}, c.site.Installation().ShadowInFile
+	saved, inFile := &web.Note{Head: "Shadow mode is back"}, c.site.Installation().ShadowInFile
 	switch {
 	case in.On == nil:
-		return nil, badInput("on", "This must be true or false.")
+		return nil, web.BadInput("on", "This must be true or false.")
 	case *in.On:
 		saved.Head, change.Value = "Protection is on", strings.Join(inFile, " ")
 	case len(inFile) == 0:
-		return nil, conflict("on", "The configuration file has no shadow mode to go back to. Set “shadow: true” there.")
+		return nil, web.Conflict("on", "The configuration file has no shadow mode to go back to. Set “shadow: true” there.")
 	}
-	if err := c.gate.save(q, []settings.Change{change}); err != nil {
+	if err := c.gate.Save(q, []settings.Change{change}); err != nil {
 		return c.answerChecklist(q, nil, err)
 	}
 	return c.answerChecklist(q, saved, nil)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/stats"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
@@ -122,14 +123,14 @@ func (c *statusPages) testRecords(ctx context.Context, domain string) (all []bac
 			continue
 		}
 		state := cmp.Or(map[string]string{"missing": " is missing. ", "unknown": " is not checked, as the resolver fails. "}[r.State], " needs a change. ")
-		check := backend.Check{Text: strings.TrimSpace(r.Purpose + " at " + r.Name + state + r.Note), Link: domainPath(domain)}
+		check := backend.Check{Text: strings.TrimSpace(r.Purpose + " at " + r.Name + state + r.Note), Link: web.DomainPath(domain)}
 		if r.Value != "" && r.State != "unknown" {
 			check.Text, check.Copy = check.Text+" Publish this "+r.Type+" record:", r.Value
 		}
 		all = append(all, check)
 	}
 	if len(found) > 0 {
-		all = append(all, backend.Check{OK: true, Text: "Published for " + domain + ": " + strings.Join(slices.Compact(found), ", ") + ".", Link: domainPath(domain)})
+		all = append(all, backend.Check{OK: true, Text: "Published for " + domain + ": " + strings.Join(slices.Compact(found), ", ") + ".", Link: web.DomainPath(domain)})
 	}
 	if !tested["DMARC"] {
 		all = append(all, backend.Check{OK: true, Text: "SPF, DKIM and DMARC of " + domain + " are not tested, as its outgoing mail does not pass Sluice."})

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
 )
@@ -92,7 +93,7 @@ func TestChecklistNeverWaitsForItsTests(t *testing.T) {
 	w.clock = w.clock.Add(probeLife + time.Second)
 	w.mu.Unlock()
 	look(2, 2)
-	ops.press(checklistPath, "do", "test")
+	ops.press(web.ChecklistPath, "do", "test")
 	look(1, 3)
 }
 
@@ -102,22 +103,22 @@ func TestChecklistStaysUntilAllIsDone(t *testing.T) {
 	w.site.shadow = []string{"shadow", "outgoing.shadow"}
 	ops := w.as("operator", "")
 	ops.wantStatusPage(true, "tar -chzf sluice-keys.tar.gz &#39;/etc/it&#39;\\&#39;&#39;s&#39;")
-	ops.press(protectionPath, "on", "true")
+	ops.press(web.ProtectionPath, "on", "true")
 	if r, _ := w.book.Get(policy.Everybody, backend.ProtectionKind, ""); r.Value != "shadow outgoing.shadow" {
 		t.Errorf("%+v", r)
 	}
 	for _, name := range skippable {
 		ops.wantStatusPage(true, checklistHeading)
-		ops.press(checklistPath, "do", "skip", "step", name)
+		ops.press(web.ChecklistPath, "do", "skip", "step", name)
 	}
 	ops.wantStatusPage(false, checklistHeading)
-	ops.press(checklistPath, "do", "reopen", "step", "backup")
+	ops.press(web.ChecklistPath, "do", "reopen", "step", "backup")
 	ops.wantStatusPage(false, checklistHeading)
-	ops.press(protectionPath, "on", "false")
+	ops.press(web.ProtectionPath, "on", "false")
 	ops.wantStatusPage(true, checklistHeading+"2 of 8 steps left")
-	ops.press(checklistPath, "do", "hide")
+	ops.press(web.ChecklistPath, "do", "hide")
 	ops.wantStatusPage(false, checklistHeading)
-	if page := text(ops.get(checklistPath)); !strings.Contains(page, "Switch protection on</button>") {
+	if page := text(ops.get(web.ChecklistPath)); !strings.Contains(page, "Switch protection on</button>") {
 		t.Error(page)
 	}
 }
@@ -126,7 +127,7 @@ func TestProtectionWithoutStoreIsNotDone(t *testing.T) {
 	w := newWorld(t)
 	w.site.shadow, w.site.durable = []string{"shadow"}, false
 	var l checklist
-	if err := json.Unmarshal([]byte(text(w.as("operator", "").send("POST", protectionPath, `{"on":true}`))), &l); err != nil {
+	if err := json.Unmarshal([]byte(text(w.as("operator", "").send("POST", web.ProtectionPath, `{"on":true}`))), &l); err != nil {
 		t.Fatal(err)
 	}
 	if last := l.Steps[7]; len(l.Shadow) > 0 || last.State != "open" || !strings.HasPrefix(last.Checks[0].Copy, "sed -i ") {
@@ -142,18 +143,18 @@ func TestChecklistSaysWhatIsWrong(t *testing.T) {
 		status     int
 		words      string
 	}{
-		{protectionPath, `{}`, 400, `"field":"on"`},
-		{protectionPath, `{"on":false}`, 409, "no shadow mode to go back to"},
-		{checklistPath, `{"do":"dance"}`, 400, `"field":"do"`},
-		{checklistPath, `{"do":"skip","step":"protection"}`, 400, `"field":"step"`},
-		{checklistPath, `{"do":"digest","to":"pat@far.test"}`, 400, `"field":"to"`},
-		{checklistPath, `{"do":"digest"}`, 409, "way"},
+		{web.ProtectionPath, `{}`, 400, `"field":"on"`},
+		{web.ProtectionPath, `{"on":false}`, 409, "no shadow mode to go back to"},
+		{web.ChecklistPath, `{"do":"dance"}`, 400, `"field":"do"`},
+		{web.ChecklistPath, `{"do":"skip","step":"protection"}`, 400, `"field":"step"`},
+		{web.ChecklistPath, `{"do":"digest","to":"pat@far.test"}`, 400, `"field":"to"`},
+		{web.ChecklistPath, `{"do":"digest"}`, 409, "way"},
 	} {
 		if r := ops.send("POST", c.path, c.body); r.Code != c.status || !strings.Contains(text(r), c.words) {
 			t.Errorf("%s %s: %d, want %d with %s", c.path, c.body, r.Code, c.status, c.words)
 		}
 	}
-	if r := ops.press(checklistPath, "do", "digest"); r.Code != 409 || !strings.Contains(text(r), "No &lt;b&gt;way.") {
+	if r := ops.press(web.ChecklistPath, "do", "digest"); r.Code != 409 || !strings.Contains(text(r), "No &lt;b&gt;way.") {
 		t.Errorf("the page has the status %d, or lacks the cause", r.Code)
 	}
 	if all := w.book.all(); len(all) > 0 {

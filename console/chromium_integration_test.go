@@ -97,7 +97,7 @@ func (w *world) lookAt(t *testing.T, screens []screen, wants func(scheme string,
 		if now := s.role + s.of; now != who || s.role == "" {
 			run(order(network.ClearBrowserCookies, cdp.Empty{}))
 			if who = now; s.role != "" {
-				link, err := w.core.sessions.SignInLink(s.role, s.of)
+				link, err := w.core.Sessions.SignInLink(s.role, s.of)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -251,7 +251,7 @@ func TestMenuInChromium(t *testing.T) {
 		return see[string](t, ctx, `[...document.querySelectorAll(".top nav a")].map(a => a.getBoundingClientRect().x).join()`)
 	}
 	for _, who := range [][2]string{{"user", ann}, {"operator", ""}} {
-		link, err := w.core.sessions.SignInLink(who[0], who[1])
+		link, err := w.core.Sessions.SignInLink(who[0], who[1])
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/ui/language"
 	"sluice/policy"
@@ -34,14 +35,14 @@ type threshold struct {
 }
 
 // listThresholds returns the thresholds for the mail of whoever asks, the lowest first.
-func (c *mailPages) listThresholds(q *call) (all []threshold) {
-	owner := readerOf(q, nil)
-	if q.who.all {
+func (c *mailPages) listThresholds(q *web.Call) (all []threshold) {
+	owner := web.ReaderOf(q, nil)
+	if q.Who.All {
 		owner = policy.Everybody
-	} else if tenant, ours := c.setup.tenantOf(owner); ours && q.who.highest() >= helpdesk {
+	} else if tenant, ours := c.setup.TenantOf(owner); ours && q.Who.Highest() >= web.Helpdesk {
 		owner = policy.TenantOwner + tenant // and not those of the own mailbox
 	}
-	t := c.setup.inForce(owner).Thresholds
+	t := c.setup.InForce(owner).Thresholds
 	for name, score := range map[string]*float64{"tag": t.Tag, "quarantine": t.Quarantine, "reject": t.Reject} {
 		if score != nil && *score > 0 {
 			all = append(all, threshold{name, *score})
@@ -52,7 +53,7 @@ func (c *mailPages) listThresholds(q *call) (all []threshold) {
 }
 
 // readThreshold returns the score that a value of the field near means.
-func (c *mailPages) readThreshold(q *call, near string) (float64, error) {
+func (c *mailPages) readThreshold(q *web.Call, near string) (float64, error) {
 	for _, t := range c.listThresholds(q) {
 		if near == t.name || near == "first" {
 			return t.score, nil
@@ -61,17 +62,17 @@ func (c *mailPages) readThreshold(q *call, near string) (float64, error) {
 	if score, ok := mailquery.ReadScore(near); ok {
 		return score, nil
 	}
-	return 0, badInput("near", "Write a number, or a threshold that is set: tag, quarantine, reject, or first for the lowest.")
+	return 0, web.BadInput("near", "Write a number, or a threshold that is set: tag, quarantine, reject, or first for the lowest.")
 }
 
 // findCloseCalls returns the page with the closest calls among the mail that s finds.
-func (c *mailPages) findCloseCalls(q *call, s *search, fields url.Values) (*mailPage, error) {
+func (c *mailPages) findCloseCalls(q *web.Call, s *search, fields url.Values) (*mailPage, error) {
 	at, err := c.readThreshold(q, fields.Get("near"))
 	if err != nil {
 		return nil, err
 	}
-	now, each := c.rights.nowFor(q.who), cmp.Or(s.base.Limit, closeCalls)
-	s.base.Next, s.base.Count, s.base.Limit, s.base.MinScore, s.base.MaxScore = "", false, maxRows, nil, nil
+	now, each := c.rights.NowFor(q.Who), cmp.Or(s.base.Limit, closeCalls)
+	s.base.Next, s.base.Count, s.base.Limit, s.base.MinScore, s.base.MaxScore = "", false, web.MaxRows, nil, nil
 	read := s.choose(q.Context())
 	if s.base.Since.IsZero() && len(read.periods) == 0 {
 		s.base.Since = cmp.Or(s.base.Until, now).AddDate(0, 0, -closeDays)
@@ -137,10 +138,10 @@ func isScoredCall(o *tracking.Outcome) bool {
 }
 
 // CloseCalls returns a link to the closest calls at each threshold.
-func (v *mailView) CloseCalls(in *table) (all []navItem) {
-	for _, t := range v.pages.listThresholds(v.call) {
+func (v *mailView) CloseCalls(in *table) (all []web.NavItem) {
+	for _, t := range v.pages.listThresholds(v.Call) {
 		path := in.Anew("near", t.name, "verdict", "", "would", "", "shown", "", "min_score", "", "max_score", "", "view", "", judgedField, "")
-		all = append(all, navItem{Path: path, Name: v.Points(t.score)})
+		all = append(all, web.NavItem{Path: path, Name: v.Points(t.score)})
 	}
 	return all
 }

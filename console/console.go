@@ -5,14 +5,16 @@ import (
 	"log/slog"
 	"net/http"
 	"time"
+
+	"sluice/console/internal/web"
 )
 
 // A Console serves the web pages for people and the API for programs.
 type Console struct {
 	Config
 
-	core     *core
-	subjects []webSubject
+	core     *web.Core
+	subjects []web.Subject
 	handler  http.Handler
 
 	signin   *signinPages
@@ -39,16 +41,16 @@ func New(conf Config) *Console {
 
 // connect makes the subjects. Each gets those others whose services it needs.
 func (c *Console) connect() {
-	c.core = newCore(&c.Config, fieldOf)
+	c.core = web.NewCore(&c.Config, fieldOf)
 	reported := newReportsPages(c.core)
 	c.held = newHeldmailPages(c.core, reported)
 	c.signin, c.status = newSigninPages(c.core), newStatusPages(c.core)
 	c.settings, c.mail = newSettingsPages(c.core, reported), newMailPages(c.core, reported, c.held)
-	c.subjects = []webSubject{
+	c.subjects = []web.Subject{
 		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), importsSubject,
 		newTenantsPages(c.core, c.settings).Subject(), newOverviewPages(c.core).Subject(), c.status.Subject(), openAPISubject,
 	}
-	c.handler = newHandler(c.core, c.subjects...)
+	c.handler = web.NewHandler(c.core, c.subjects...)
 }
 
 func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) { c.handler.ServeHTTP(w, r) }
@@ -63,22 +65,19 @@ func (c *Console) Close() {
 // for 15 minutes. "sluice console" prints it, and so does a program that starts without a secret. of
 // is a mailbox for the role user, and a tenant for helpdesk and admin ("": domains without one).
 func (c *Console) SignInLink(as, of string) (string, error) {
-	return c.core.sessions.SignInLink(as, of)
+	return c.core.Sessions.SignInLink(as, of)
 }
 
 // ReservedIn returns a function that reports whether an address has rights beyond a tenant, itself or by an
 // alias that leads to it. Such an address must not become a further address of a mailbox. The function is for one
 // goroutine and one plan.
 func (c *Console) ReservedIn(tenant string) func(address string) bool {
-	return c.core.rights.ReservedIn(tenant)
+	return c.core.Rights.ReservedIn(tenant)
 }
 
 // Changed returns what people have set at an owner's own level, without allow and block lists.
-func (c *Console) Changed(owner string) (v Values) { return c.core.setup.Changed(owner) }
+func (c *Console) Changed(owner string) (v Values) { return c.core.Setup.Changed(owner) }
 
 // At returns the settings made at an owner's own level, in the file or by people, without those of
 // the levels above. Allow and block lists are not included.
-func (c *Console) At(owner string) Values { return c.core.setup.At(owner) }
-
-// ChangedLook returns the language and the brand that people have set at an owner's own level.
-func ChangedLook(book Book, owner string) (code string, b Brand) { return changedLook(book, owner) }
+func (c *Console) At(owner string) Values { return c.core.Setup.At(owner) }

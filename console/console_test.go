@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"sluice/console/internal/web"
 )
 
 // Each page answers those who may see it with its content, and others with 404 or the sign-in.
@@ -30,7 +32,7 @@ func TestPagesAnswer(t *testing.T) {
 		{"lists", "/lists/school.test", "cheap-diplomas.test", [4]int{303, 404, 200, 200}},
 		{"settings", "/settings/tenant:school", `name="reject" inputmode="decimal" value="14"`, [4]int{303, 404, 200, 200}},
 		{"settings", "/settings/ann@school.test", "Relaxed", [4]int{303, 200, 200, 200}},
-		{"factor", factorPath, "Your staff", [4]int{303, 404, 200, 200}},
+		{"factor", web.FactorPath, "Your staff", [4]int{303, 404, 200, 200}},
 		{"rules", "/rules/tenant:school", "Protected names", [4]int{303, 404, 200, 200}},
 		{"questions", "/mailboxes/tenant:school/questions", "No question", [4]int{303, 404, 200, 200}},
 		{"mailboxes", "/mailboxes/tenant:school", "No mailbox is listed", [4]int{303, 404, 200, 200}},
@@ -58,8 +60,8 @@ func TestPagesAnswer(t *testing.T) {
 		}
 	}
 	for _, e := range endpoints {
-		if e.page != "" && e.page != "none" && !shown[e.page] {
-			t.Errorf("nobody has opened the page %s", e.page)
+		if e.Page != "" && e.Page != "none" && !shown[e.Page] {
+			t.Errorf("nobody has opened the page %s", e.Page)
 		}
 	}
 	if strings.Contains(w.log.String(), "level=ERROR") {

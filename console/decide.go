@@ -3,6 +3,7 @@ package console
 import (
 	"net/http"
 
+	"sluice/console/internal/web"
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/tracking"
@@ -10,16 +11,16 @@ import (
 
 // treat carries out the visitor's decision about a held message, which it returns. A person who may
 // not release the message asks staff to do so instead.
-func (c *heldmailPages) treat(q *call, rcpt, id, act string, o quarantine.Options) (quarantine.Held, quarantine.Answer, error) {
+func (c *heldmailPages) treat(q *web.Call, rcpt, id, act string, o quarantine.Options) (quarantine.Held, quarantine.Answer, error) {
 	if act != settings.Ask && act != settings.Release && act != settings.Delete {
-		return quarantine.Held{}, quarantine.Answer{}, errNotFound
+		return quarantine.Held{}, quarantine.Answer{}, web.ErrNotFound
 	}
-	mail := c.heldFor(q.who)
+	mail := c.heldFor(q.Who)
 	held, err := mail.get(q.Context(), rcpt, id)
 	if err != nil {
 		return held, quarantine.Answer{}, c.notSaved(err)
 	}
-	if act == settings.Release && !held.IsStray() && !c.rights.may(q.who, held.Rcpt, releaseRight) {
+	if act == settings.Release && !held.IsStray() && !c.rights.May(q.Who, held.Rcpt, web.ReleaseRight) {
 		act = settings.Ask
 	}
 	answer, err := mail.decide(q, held, act, o)
@@ -29,11 +30,11 @@ func (c *heldmailPages) treat(q *call, rcpt, id, act string, o quarantine.Option
 // notSaved returns what to tell somebody whose decision was not saved, because the message could not
 // be looked up.
 func (c *heldmailPages) notSaved(err error) error {
-	f := c.log.failureOf(err)
+	f := c.log.FailureOf(err)
 	if f.Status != http.StatusServiceUnavailable {
 		return f
 	}
-	return &failure{Status: f.Status, Text: "Not saved. " + f.Text}
+	return &web.Failure{Status: f.Status, Text: "Not saved. " + f.Text}
 }
 
 // A decided is a decision about a held message, and its result.

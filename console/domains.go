@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/routing"
 	"sluice/policy"
 	"sluice/settings"
@@ -19,21 +20,21 @@ type domainPage struct {
 	// TLS is apart from Records, as programs publish those, and wait until all are found.
 	TLS []DNSRecord `json:"tls"`
 
-	NeedsProof bool     `json:"-"`
-	MayRemove  bool     `json:"-"`
-	Wrong      *failure `json:"-"`
+	NeedsProof bool         `json:"-"`
+	MayRemove  bool         `json:"-"`
+	Wrong      *web.Failure `json:"-"`
 }
 
 // openDomain takes the form in which an admin types a domain to add.
-func (c *tenantsPages) openDomain(q *call) (any, error) {
-	domain, err := parseDomain(q.URL.Query().Get("domain"))
-	return redirect(domainPath(domain) + "?tenant=" + url.QueryEscape(q.URL.Query().Get("tenant"))), err
+func (c *tenantsPages) openDomain(q *web.Call) (any, error) {
+	domain, err := web.ParseDomain(q.URL.Query().Get("domain"))
+	return web.Redirect(web.DomainPath(domain) + "?tenant=" + url.QueryEscape(q.URL.Query().Get("tenant"))), err
 }
 
 // domainOf returns the page that a request is about, without its records. With the parameter tenant it
 // says nothing about who has the domain, unless that tenant does.
-func (c *tenantsPages) domainOf(q *call) (*domainPage, error) {
-	domain, err := parseDomain(q.PathValue("domain"))
+func (c *tenantsPages) domainOf(q *web.Call) (*domainPage, error) {
+	domain, err := web.ParseDomain(q.PathValue("domain"))
 	if err != nil {
 		return nil, err
 	}
@@ -43,13 +44,13 @@ func (c *tenantsPages) domainOf(q *call) (*domainPage, error) {
 		page.Tenant = holder
 	}
 	owner := policy.TenantOwner + page.Tenant
-	switch mayChange := c.rights.maySet(q.who, owner, page.change().Kind); {
-	case page.Active && c.rights.over(q.who, domain) >= admin:
+	switch mayChange := c.rights.MaySet(q.Who, owner, page.change().Kind); {
+	case page.Active && c.rights.Over(q.Who, domain) >= web.Admin:
 		page.MayRemove = mayChange && slices.Contains(c.listAdded(page.Tenant), domain)
-	case page.Active, page.Tenant == "" && !c.site.TakesDomains(""), c.rights.over(q.who, owner) == nobody:
-		return nil, errNotFound
+	case page.Active, page.Tenant == "" && !c.site.TakesDomains(""), c.rights.Over(q.Who, owner) == web.Nobody:
+		return nil, web.ErrNotFound
 	case !mayChange:
-		return nil, errForbidden
+		return nil, web.ErrForbidden
 	}
 	return page, nil
 }
@@ -65,12 +66,12 @@ func (p *domainPage) change() settings.Change {
 // listAdded returns the domains that were added to a tenant, or without one.
 func (c *tenantsPages) listAdded(tenant string) []string {
 	if tenant == "" {
-		return slices.DeleteFunc(c.setup.names(policy.Everybody, routing.Domain), c.site.FileNames)
+		return slices.DeleteFunc(c.setup.Names(policy.Everybody, routing.Domain), c.site.FileNames)
 	}
 	return c.site.DomainsOf(tenant)
 }
 
-func (c *tenantsPages) showDomain(q *call) (any, error) {
+func (c *tenantsPages) showDomain(q *web.Call) (any, error) {
 	page, err := c.domainOf(q)
 	if err != nil {
 		return nil, err
@@ -80,12 +81,12 @@ func (c *tenantsPages) showDomain(q *call) (any, error) {
 }
 
 // addRecords looks up the records of a page. The proof is needed only until the domain is added.
-func (c *tenantsPages) addRecords(q *call, page *domainPage) {
+func (c *tenantsPages) addRecords(q *web.Call, page *domainPage) {
 	page.Records, page.TLS = []DNSRecord{}, []DNSRecord{}
-	if page.NeedsProof = page.Tenant != "" || !q.who.all; !page.Active && page.NeedsProof {
-		wanted := c.gate.proofOf(page.Tenant, page.Domain)
+	if page.NeedsProof = page.Tenant != "" || !q.Who.All; !page.Active && page.NeedsProof {
+		wanted := c.gate.ProofOf(page.Tenant, page.Domain)
 		r := DNSRecord{Purpose: "proof", Type: "TXT", Name: wanted.Name, Value: wanted.Value, State: "missing"}
-		switch found, err := c.gate.findProof(q.Context(), wanted); {
+		switch found, err := c.gate.FindProof(q.Context(), wanted); {
 		case err != nil:
 			r.State = "unknown"
 		case found:
@@ -106,33 +107,33 @@ func (c *tenantsPages) addRecords(q *call, page *domainPage) {
 func (p *domainPage) Rows() []DNSRecord { return slices.Concat(p.Records, p.TLS) }
 
 // changeDomain takes the forms that add and remove a domain.
-func (c *tenantsPages) changeDomain(q *call) (any, error) {
+func (c *tenantsPages) changeDomain(q *web.Call) (any, error) {
 	page, err := c.domainOf(q)
 	if err != nil {
 		return nil, err
 	}
-	change, next := page.change(), domainPath(page.Domain)
-	confirmed, _ := parseDomain(q.form("domain"))
-	switch removes := q.form("do") == "remove"; {
+	change, next := page.change(), web.DomainPath(page.Domain)
+	confirmed, _ := web.ParseDomain(q.Form("domain"))
+	switch removes := q.Form("do") == "remove"; {
 	case !removes && page.Active:
-	case !removes && len(c.listAdded(page.Tenant)) >= maxDomains:
-		err = conflict("", fmt.Sprintf("A tenant can have %d domains.", maxDomains))
+	case !removes && len(c.listAdded(page.Tenant)) >= web.MaxDomains:
+		err = web.Conflict("", fmt.Sprintf("A tenant can have %d domains.", web.MaxDomains))
 	case !removes:
-		err = c.gate.save(q, []settings.Change{change})
+		err = c.gate.Save(q, []settings.Change{change})
 	case !page.MayRemove:
-		return nil, errForbidden
+		return nil, web.ErrForbidden
 	case confirmed != page.Domain:
-		err = badInput("domain", "This is not the domain. Nothing was removed.")
+		err = web.BadInput("domain", "This is not the domain. Nothing was removed.")
 	default:
-		change.Value, next = "", ownerPath("/settings", policy.TenantOwner+page.Tenant)
-		err = c.gate.save(q, []settings.Change{change})
+		change.Value, next = "", web.OwnerPath("/settings", policy.TenantOwner+page.Tenant)
+		err = c.gate.Save(q, []settings.Change{change})
 	}
 	if err != nil {
-		page.Wrong = c.log.failureOf(err)
+		page.Wrong = c.log.FailureOf(err)
 		c.addRecords(q, page)
 		return page, err
 	}
-	return redirect(next), nil
+	return web.Redirect(next), nil
 }
 
 // recordWords say what each record is for.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/routing"
 	"sluice/policy"
@@ -19,17 +20,17 @@ func (c *settingsPages) changeDomains(owner string, raw json.RawMessage) (all []
 	if err := read("domains", raw, &typed); err != nil {
 		return nil, err
 	}
-	if len(typed) > maxDomains {
-		return nil, badInput("domains", fmt.Sprintf("A tenant can have %d domains.", maxDomains))
+	if len(typed) > web.MaxDomains {
+		return nil, web.BadInput("domains", fmt.Sprintf("A tenant can have %d domains.", web.MaxDomains))
 	}
 	name := strings.TrimPrefix(owner, policy.TenantOwner)
-	t, exists := c.setup.resolver.Tenant(name)
+	t, exists := c.setup.Resolver.Tenant(name)
 	if exists {
 		had = c.site.DomainsOf(name)
 	}
 	wanted := map[string]bool{}
 	for _, text := range typed {
-		domain, err := parseDomain(text)
+		domain, err := web.ParseDomain(text)
 		if err != nil {
 			return nil, err
 		}
@@ -60,14 +61,14 @@ func (v *settingsView) DomainList() *domainList {
 	c, page := v.pages, v.Data.(*settingsPage)
 	name, isTenant := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	switch {
-	case isMailbox(page.Owner), group.IsOwner(page.Owner), c.rights.over(v.call.who, page.Owner) < admin:
+	case web.IsMailbox(page.Owner), group.IsOwner(page.Owner), c.rights.Over(v.Call.Who, page.Owner) < web.Admin:
 		return nil
-	case c.site.TakesDomains("") && c.rights.maySet(v.call.who, policy.Everybody, routing.Domain): // there are no tenants
-		return &domainList{Domains: c.setup.tenant("").Domains, MayAdd: true}
+	case c.site.TakesDomains("") && c.rights.MaySet(v.Call.Who, policy.Everybody, routing.Domain): // there are no tenants
+		return &domainList{Domains: c.setup.Tenant("").Domains, MayAdd: true}
 	case page.Owner == policy.Everybody:
 		return nil
 	case !isTenant:
 		return &domainList{Domains: []string{page.Owner}}
 	}
-	return &domainList{name, c.setup.tenant(name).Domains, page.May["domains"] && (c.site.Provisions() || c.site.TakesDomains(name)), v.call.who.all && !c.site.InFile(name)}
+	return &domainList{name, c.setup.Tenant(name).Domains, page.May["domains"] && (c.site.Provisions() || c.site.TakesDomains(name)), v.Call.Who.All && !c.site.InFile(name)}
 }

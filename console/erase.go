@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
@@ -26,7 +27,7 @@ type erasure struct {
 	Done    bool                `json:"-"`
 	Passed  *vaultaccess.Passed `json:"-"`
 	To      string              `json:"-"`
-	Wrong   *failure            `json:"-"`
+	Wrong   *web.Failure        `json:"-"`
 }
 
 // Values of the parameter holder.
@@ -43,23 +44,23 @@ const sayKeyMissing = "A key is missing from vault.key, and mail that it has sea
 
 // whose returns the person whose stored mail a request names, if the visitor is her admin. An alias or a further address
 // stands for the mail that is filed under it, and never for that of the mailbox to which it leads.
-func (c *heldmailPages) whose(q *call) (p vaultaccess.Person, err error) {
+func (c *heldmailPages) whose(q *web.Call) (p vaultaccess.Person, err error) {
 	address, err := mailaddr.Normal(q.PathValue("mailbox"))
-	if mailbox := c.setup.recordOwner(address); !slices.Contains(c.Site.Addresses(mailbox), address) {
+	if mailbox := c.setup.RecordOwner(address); !slices.Contains(c.Site.Addresses(mailbox), address) {
 		address = mailbox // a + form
 	}
-	_, ours := c.setup.tenantOf(address)
-	holder := cmp.Or(q.form("holder"), q.URL.Query().Get("holder"))
+	_, ours := c.setup.TenantOf(address)
+	holder := cmp.Or(q.Form("holder"), q.URL.Query().Get("holder"))
 	switch {
-	case err != nil || !isMailbox(address) || c.rights.over(q.who, address) == nobody && (!q.who.all || holder != formerHolder):
-		return p, errNotFound
-	case ours && c.rights.over(q.who, address) < admin:
-		return p, errForbidden
+	case err != nil || !web.IsMailbox(address) || c.rights.Over(q.Who, address) == web.Nobody && (!q.Who.All || holder != formerHolder):
+		return p, web.ErrNotFound
+	case ours && c.rights.Over(q.Who, address) < web.Admin:
+		return p, web.ErrForbidden
 	case holder != "" && holder != presentHolder && holder != formerHolder:
-		return p, badInput("holder", "This must be present or former.")
+		return p, web.BadInput("holder", "This must be present or former.")
 	}
-	p = vaultaccess.Person{Names: c.setup.tenures(), Address: address, Present: holder != formerHolder, Former: holder != presentHolder}
-	if p.Strays = q.who.all && !p.Present; c.setup.recordOwner(address) == address {
+	p = vaultaccess.Person{Names: c.setup.Tenures(), Address: address, Present: holder != formerHolder, Former: holder != presentHolder}
+	if p.Strays = q.Who.All && !p.Present; c.setup.RecordOwner(address) == address {
 		p.Addresses = c.Site.Addresses(address)
 	} else if t := c.site.TenureOf(address); t.Lent != 0 && t.To == "" {
 		p.Present = true // a colleague holds the address, so its last recipient is a former holder too
@@ -67,10 +68,10 @@ func (c *heldmailPages) whose(q *call) (p vaultaccess.Person, err error) {
 	return p, nil
 }
 
-var errWhichHolder = conflict("holder", "Another person has had this address before. Say whose mail you mean: holder is present or former.")
+var errWhichHolder = web.Conflict("holder", "Another person has had this address before. Say whose mail you mean: holder is present or former.")
 
 // askErasure shows what erasing does. Only admins and operators may erase.
-func (c *heldmailPages) askErasure(q *call) (any, error) {
+func (c *heldmailPages) askErasure(q *web.Call) (any, error) {
 	p, err := c.whose(q)
 	if err != nil {
 		return nil, err
@@ -78,17 +79,17 @@ func (c *heldmailPages) askErasure(q *call) (any, error) {
 	return c.erasureOf(q, p), nil
 }
 
-func (c *heldmailPages) erasureOf(q *call, p vaultaccess.Person) *erasure {
+func (c *heldmailPages) erasureOf(q *web.Call, p vaultaccess.Person) *erasure {
 	page := &erasure{Mailbox: p.Address, Remains: sayRemains, Former: !p.Present, Lent: p.Addresses == nil}
 	page.Shared = p.Present && p.Former && p.Addresses != nil && c.site.TenureOf(p.Address).FindStart().Number > 0
-	if c.setup.hasVault() && c.heldFor(q.who).lacksKey() {
+	if c.setup.HasVault() && c.heldFor(q.Who).lacksKey() {
 		page.Remains = sayKeyMissing + page.Remains
 	}
 	return page
 }
 
 // erase removes all held mail and all copies of a person, her reports, and her subjects in the history. On the page her address has to be typed again.
-func (c *heldmailPages) erase(q *call) (any, error) {
+func (c *heldmailPages) erase(q *web.Call) (any, error) {
 	p, err := c.whose(q)
 	if err != nil {
 		return nil, err
@@ -97,25 +98,25 @@ func (c *heldmailPages) erase(q *call) (any, error) {
 	switch {
 	case page.Shared:
 		page.Wrong = errWhichHolder
-	case !q.json && mailaddr.Fold(q.form("address")) != page.Mailbox:
-		page.Wrong = c.log.failureOf(badInput("address", "This is not the address above. Nothing was erased."))
+	case !q.JSON && mailaddr.Fold(q.Form("address")) != page.Mailbox:
+		page.Wrong = c.log.FailureOf(web.BadInput("address", "This is not the address above. Nothing was erased."))
 	}
 	if page.Wrong != nil {
 		return page, page.Wrong
 	}
-	q.allowTime(upkeepTime)
-	done, ok := c.turns.takePlace(q, c.erasures, turnWait)
+	q.AllowTime(upkeepTime)
+	done, ok := c.turns.TakePlace(q, c.erasures, web.TurnWait)
 	if !ok {
 		return nil, errManyErasures
 	}
 	defer done()
-	if page.Erased, err = c.heldFor(q.who).erase(q, p); err != nil {
+	if page.Erased, err = c.heldFor(q.Who).erase(q, p); err != nil {
 		return nil, err
 	}
 	if page.Silent = c.eraseSubjects(q, p); page.Silent != nil {
 		page.Remains = strings.Join(page.Silent, ", ") + " did not answer, and may still have subjects of this mail. Erase once more later. " + page.Remains
 	}
-	present, former := c.reports.listOwnReports(q.who, p.Address)
+	present, former := c.reports.listOwnReports(q.Who, p.Address)
 	if p.Present && c.reports.undoReports(q, present...) != nil || p.Former && c.reports.undoReports(q, former...) != nil {
 		page.Silent = append(page.Silent, "The reports")
 		page.Remains = "The reports of this mailbox could not be removed. Erase once more later. " + page.Remains
@@ -128,41 +129,41 @@ func (c *heldmailPages) erase(q *call) (any, error) {
 // take minutes, for which no import should wait.
 const maxErasures = 2
 
-var errManyErasures = &failure{Status: http.StatusServiceUnavailable, Text: "Nothing was erased, as other mail is being erased at present. Try again in a minute."}
+var errManyErasures = &web.Failure{Status: http.StatusServiceUnavailable, Text: "Nothing was erased, as other mail is being erased at present. Try again in a minute."}
 
 // passOn gives the stored mail of somebody who has left to another mailbox.
-func (c *heldmailPages) passOn(q *call) (any, error) {
+func (c *heldmailPages) passOn(q *web.Call) (any, error) {
 	in := struct {
 		To string `json:"to"`
-	}{q.form("to")}
+	}{q.Form("to")}
 	if err := c.needVault(); err != nil {
 		return nil, err
 	}
 	p, err := c.whose(q)
 	if err == nil {
-		err = q.input(&in)
+		err = q.Input(&in)
 	}
 	if err != nil {
 		return nil, err
 	}
 	page := c.erasureOf(q, p)
-	page.To, err = c.rights.mailbox(in.To)
-	theirs, _ := c.setup.tenantOf(p.Address)
-	switch tenant, ours := c.setup.tenantOf(page.To); {
+	page.To, err = c.rights.Mailbox(in.To)
+	theirs, _ := c.setup.TenantOf(p.Address)
+	switch tenant, ours := c.setup.TenantOf(page.To); {
 	case page.Shared:
 		page.Wrong = errWhichHolder
-	case err != nil || !ours || !q.who.all && tenant != theirs:
-		page.Wrong = c.log.failureOf(badInput("to", "Name a mailbox of the same organisation. Nothing was passed on."))
+	case err != nil || !ours || !q.Who.All && tenant != theirs:
+		page.Wrong = c.log.FailureOf(web.BadInput("to", "Name a mailbox of the same organisation. Nothing was passed on."))
 	}
 	if page.Wrong != nil {
 		return page, page.Wrong
 	}
-	q.allowTime(upkeepTime)
-	passed, err := c.heldFor(q.who).pass(q, p, page.To)
+	q.AllowTime(upkeepTime)
+	passed, err := c.heldFor(q.Who).pass(q, p, page.To)
 	if err != nil {
 		return nil, err
 	}
-	if page.Passed = &passed; q.json {
+	if page.Passed = &passed; q.JSON {
 		return passed, nil
 	}
 	return page, nil
@@ -172,21 +173,21 @@ func (c *heldmailPages) passOn(q *call) (any, error) {
 const upkeepTime = 6 * time.Hour
 
 // careForVault runs the upkeep of the stores, and waits for its counts.
-func (c *heldmailPages) careForVault(q *call) (any, error) {
+func (c *heldmailPages) careForVault(q *web.Call) (any, error) {
 	if err := c.needVault(); err != nil {
 		return nil, err
 	}
-	q.allowTime(upkeepTime)
-	report, err := c.heldFor(q.who).care(q.Context())
+	q.AllowTime(upkeepTime)
+	report, err := c.heldFor(q.Who).care(q.Context())
 	report.Failed = append([]string{}, report.Failed...)
 	return report, err
 }
 
 // dropEntry removes an entry that is damaged in all stores, or whose key is lost.
-func (c *heldmailPages) dropEntry(q *call) (any, error) {
+func (c *heldmailPages) dropEntry(q *web.Call) (any, error) {
 	if err := c.needVault(); err != nil {
 		return nil, err
 	}
-	q.allowTime(deliveryTime)
-	return struct{}{}, c.heldFor(q.who).drop(q, q.PathValue("id"))
+	q.AllowTime(deliveryTime)
+	return struct{}{}, c.heldFor(q.Who).drop(q, q.PathValue("id"))
 }

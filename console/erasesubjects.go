@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault/vaultaccess"
 	"sluice/tracking"
@@ -16,7 +17,7 @@ type period struct{ since, until int64 }
 const noEnd = math.MaxInt64
 
 // eraseSubjects erases a person's subjects in the history, and returns the pods and stores that may still have some.
-func (c *heldmailPages) eraseSubjects(q *call, p vaultaccess.Person) (silent []string) {
+func (c *heldmailPages) eraseSubjects(q *web.Call, p vaultaccess.Person) (silent []string) {
 	ctx, periods, tenures := context.WithoutCancel(q.Context()), map[string][]period{}, map[string]*tracking.Tenure{}
 	if p.Present {
 		periods = c.findPeriods(p)
@@ -32,7 +33,7 @@ func (c *heldmailPages) eraseSubjects(q *call, p vaultaccess.Person) (silent []s
 	}
 	if p.Strays { // all that is not the present tenant's
 		present := c.limitHistory(p.Address, []period{{0, noEnd}})
-		if _, ours := c.setup.tenantOf(p.Address); !ours {
+		if _, ours := c.setup.TenantOf(p.Address); !ours {
 			present.Tenant = tenure.Join("", nil)
 		}
 		silent = append(silent, c.subjects.EraseTenures(ctx, map[string]*tracking.Tenure{p.Address: present}, true)...)
@@ -57,7 +58,7 @@ func (c *heldmailPages) findPeriods(p vaultaccess.Person) map[string][]period {
 			periods[address] = []period{{t.FindStart().Since, noEnd}}
 		}
 	}
-	for old, r := range tenure.ListGivenUp(c.setup.tenures(), tenure.ListOwn(c.setup.tenures(), p.Address, addresses)) {
+	for old, r := range tenure.ListGivenUp(c.setup.Tenures(), tenure.ListOwn(c.setup.Tenures(), p.Address, addresses)) {
 		if all, hasAgain := periods[old]; hasAgain && all == nil {
 			periods[old] = []period{{c.site.TenureOf(old).Lent, noEnd}}
 		}
@@ -75,7 +76,7 @@ func (c *heldmailPages) findFormerPeriods(address string) (all []period) {
 		}
 	}
 	for _, r := range t.Renames {
-		if r.FindRecipient(c.setup.tenures()) != "" {
+		if r.FindRecipient(c.setup.Tenures()) != "" {
 			add(r.Start.Since)
 			since = r.End.Since
 		}

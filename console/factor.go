@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/factor"
 )
 
@@ -37,17 +38,17 @@ type factorPage struct {
 	Recovery         []string    // shown once
 	Staff            *staffFactors
 	Link             enrolLink
-	Saved            *note
-	Wrong            *failure
+	Saved            *web.Note
+	Wrong            *web.Failure
 }
 
 var (
-	errWrongCode    = badInput("code", "This code is wrong. If the app’s codes keep failing, check the phone’s clock.")
-	errUsedCode     = badInput("code", "This code has been used. Wait for the app’s next one, or take another recovery code.")
-	errNotPermitted = &failure{Status: http.StatusForbidden, Text: "A link by mail is not enough for this."}
+	errWrongCode    = web.BadInput("code", "This code is wrong. If the app’s codes keep failing, check the phone’s clock.")
+	errUsedCode     = web.BadInput("code", "This code has been used. Wait for the app’s next one, or take another recovery code.")
+	errNotPermitted = &web.Failure{Status: http.StatusForbidden, Text: "A link by mail is not enough for this."}
 )
 
-func (c *signinPages) showFactor(q *call) (any, error) {
+func (c *signinPages) showFactor(q *web.Call) (any, error) {
 	page := new(factorPage)
 	if err := c.fillFactorPage(q, page); err != nil {
 		return nil, err
@@ -55,44 +56,44 @@ func (c *signinPages) showFactor(q *call) (any, error) {
 	return page, nil
 }
 
-func (c *signinPages) fillFactorPage(q *call, page *factorPage) error {
-	if err := c.rights.checkFactors(q); err != nil {
+func (c *signinPages) fillFactorPage(q *web.Call, page *factorPage) error {
+	if err := c.rights.CheckFactors(q); err != nil {
 		return err
 	}
-	page.Own, page.LacksCode, page.Staff = c.findFactorState(q), q.who.lacksCode, c.listStaffFactors(q.who)
-	if page.LacksLink = q.who.lacksLink; page.Own != nil && page.Own.Enrolled() && !page.LacksCode {
+	page.Own, page.LacksCode, page.Staff = c.findFactorState(q), q.Who.LacksCode, c.listStaffFactors(q.Who)
+	if page.LacksLink = q.Who.LacksLink; page.Own != nil && page.Own.Enrolled() && !page.LacksCode {
 		page.Left, page.WrongCodes = c.site.Factors().Count(page.Own.authenticator)
 	}
 	return nil
 }
 
 // changeFactor takes the forms about the visitor's own second factor.
-func (c *signinPages) changeFactor(q *call) (any, error) {
-	err := c.rights.checkFactors(q)
+func (c *signinPages) changeFactor(q *web.Call) (any, error) {
+	err := c.rights.CheckFactors(q)
 	if err != nil {
 		return nil, err
 	}
-	do, page := q.form("do"), new(factorPage)
+	do, page := q.Form("do"), new(factorPage)
 	if do != "code" && c.site.Factors().CatchUp(q.Context()) != nil { // another pod may have saved one, or the setting
-		return nil, errUnchecked
+		return nil, web.ErrUnchecked
 	}
 	switch own := c.findFactorState(q); {
 	case own == nil:
-		return nil, errNotFound
-	case do == "code" && own.Enrolled() && c.rights.isCarriedTooFar(own.authenticator, q.who.mailbox):
-		err = conflict("", "Your second factor was set up under an earlier address, and your present roles need a new one.")
+		return nil, web.ErrNotFound
+	case do == "code" && own.Enrolled() && c.rights.IsCarriedTooFar(own.authenticator, q.Who.Mailbox):
+		err = web.Conflict("", "Your second factor was set up under an earlier address, and your present roles need a new one.")
 	case do == "code":
-		signsIn := q.who.lacksCode
+		signsIn := q.Who.LacksCode
 		if page.Saved, err = c.takeCode(q); err == nil && signsIn && page.Saved == nil {
-			return redirect("/"), nil
+			return web.Redirect("/"), nil
 		}
 	case do == "begin" && own.MayEnrol():
 		err = c.beginEnrolment(q, own, page)
 	case do == "enrol" && own.MayEnrol():
 		err = c.finishEnrolment(q, own, page)
 	case do == "remove" && own.MayRemove():
-		if err = c.gate.saveAuthenticator(q, q.who.mailbox, ""); err == nil {
-			page.Saved = &note{Head: "Your second factor is removed"}
+		if err = c.gate.SaveAuthenticator(q, q.Who.Mailbox, ""); err == nil {
+			page.Saved = &web.Note{Head: "Your second factor is removed"}
 			c.renewSession(q, "")
 		}
 	default:
@@ -102,30 +103,30 @@ func (c *signinPages) changeFactor(q *call) (any, error) {
 }
 
 // answerFactor returns the page after a form, with what went wrong.
-func (c *signinPages) answerFactor(q *call, page *factorPage, failed error) (any, error) {
+func (c *signinPages) answerFactor(q *web.Call, page *factorPage, failed error) (any, error) {
 	if err := c.fillFactorPage(q, page); err != nil {
 		return nil, err
 	}
 	if failed == nil {
 		return page, nil
 	}
-	page.Wrong = c.log.failureOf(failed)
+	page.Wrong = c.log.FailureOf(failed)
 	return page, page.Wrong
 }
 
 // takeCode gives the session its roles for a right code. For a recovery code it returns advice.
-func (c *signinPages) takeCode(q *call) (*note, error) {
-	id, isRecovery, err := c.site.Factors().Verify(q.Context(), q.who.mailbox, q.form("code"), c.setup.Now())
+func (c *signinPages) takeCode(q *web.Call) (*web.Note, error) {
+	id, isRecovery, err := c.site.Factors().Verify(q.Context(), q.Who.Mailbox, q.Form("code"), c.setup.Now())
 	if err != nil {
-		c.log.logNoSignIn(q.RemoteAddr, q.who.mailbox, byCode, true)
+		c.log.NoSignIn(q.RemoteAddr, q.Who.Mailbox, web.ByCode, true)
 		return nil, explainCode(err)
 	}
 	if c.renewSession(q, id); !isRecovery {
-		c.log.logSignIn(q, q.who, byCode)
+		c.log.SignIn(q, q.Who, web.ByCode)
 		return nil, nil
 	}
-	c.log.logSignIn(q, q.who, byRecovery)
-	return &note{Head: "You are signed in, and this recovery code is spent", Text: "If your phone is lost, set up a new app now."}, nil
+	c.log.SignIn(q, q.Who, web.ByRecovery)
+	return &web.Note{Head: "You are signed in, and this recovery code is spent", Text: "If your phone is lost, set up a new app now."}, nil
 }
 
 // explainCode returns what to show for an error of factor.Verifier.Verify.
@@ -136,53 +137,53 @@ func explainCode(err error) error {
 		if locked.Wait > 2*time.Hour {
 			wait = fmt.Sprintf("%d hours", (locked.Wait+time.Hour-1)/time.Hour)
 		}
-		return &failure{Status: http.StatusTooManyRequests, Text: "Too many wrong codes. Try again in " + wait + ". If they were not yours, change your mailbox’s password."}
+		return &web.Failure{Status: http.StatusTooManyRequests, Text: "Too many wrong codes. Try again in " + wait + ". If they were not yours, change your mailbox’s password."}
 	case errors.Is(err, factor.ErrBusy):
-		return &failure{Status: http.StatusTooManyRequests, Text: "Another code is being checked. Try again."}
+		return &web.Failure{Status: http.StatusTooManyRequests, Text: "Another code is being checked. Try again."}
 	case errors.Is(err, factor.ErrWrong):
 		return errWrongCode
 	case errors.Is(err, factor.ErrUsed):
 		return errUsedCode
 	}
-	return errUnchecked
+	return web.ErrUnchecked
 }
 
 // renewSession notes in the cookie for which authenticator the visitor has just shown a code. The session gets no longer.
-func (c *signinPages) renewSession(q *call, id string) {
-	session := q.who.session
+func (c *signinPages) renewSession(q *web.Call, id string) {
+	session := q.Who.Session
 	session.Factor, session.CodeAt = id, c.setup.Now().Unix()
-	c.sessions.setSealed(q, "session", sessionPurpose, session, time.Unix(session.Until, 0).Sub(c.setup.Now()))
-	if who := c.sessions.holder(session); who != nil {
-		q.who = who
+	c.sessions.SetSealed(q, "session", web.SessionPurpose, session, time.Unix(session.Until, 0).Sub(c.setup.Now()))
+	if who := c.sessions.Holder(session); who != nil {
+		q.Who = who
 	}
 }
 
 // beginEnrolment puts a new key on the page. Nothing is stored until a code shows that an app has it.
-func (c *signinPages) beginEnrolment(q *call, own *factorState, page *factorPage) error {
+func (c *signinPages) beginEnrolment(q *web.Call, own *factorState, page *factorPage) error {
 	_, host, _ := strings.Cut(c.sessions.URL(), "://")
-	key, err := factor.NewKey(host, q.who.mailbox)
+	key, err := factor.NewKey(host, q.Who.Mailbox)
 	if err == nil {
-		page.Key, page.Enrolment = &key, c.sessions.sealJSON(enrolFormPurpose, enrolment{Binding: own.binding, Until: c.setup.Now().Add(time.Hour).Unix(), Key: key})
+		page.Key, page.Enrolment = &key, c.sessions.SealJSON(enrolFormPurpose, enrolment{Binding: own.binding, Until: c.setup.Now().Add(time.Hour).Unix(), Key: key})
 	}
 	return err
 }
 
-func (c *signinPages) finishEnrolment(q *call, own *factorState, page *factorPage) error {
+func (c *signinPages) finishEnrolment(q *web.Call, own *factorState, page *factorPage) error {
 	var begun enrolment
-	if !c.sessions.openJSON(enrolFormPurpose, q.form("enrolment"), &begun) || !begun.holds(own.binding, c.setup.Now()) {
-		return conflict("", "This form is too old, or has been sent before. Nothing was changed.")
+	if !c.sessions.OpenJSON(enrolFormPurpose, q.Form("enrolment"), &begun) || !begun.holds(own.binding, c.setup.Now()) {
+		return web.Conflict("", "This form is too old, or has been sent before. Nothing was changed.")
 	}
-	page.Key, page.Enrolment = &begun.Key, q.form("enrolment")
-	a, recovery, err := factor.Enrol(q.who.mailbox, begun.Key.Secret, q.form("code"), c.setup.Now())
+	page.Key, page.Enrolment = &begun.Key, q.Form("enrolment")
+	a, recovery, err := factor.Enrol(q.Who.Mailbox, begun.Key.Secret, q.Form("code"), c.setup.Now())
 	if err != nil {
 		return errWrongCode
 	}
 	a.Keepers, a.Lacks = own.keepers, own.lacks
-	if err := c.gate.saveAuthenticator(q, q.who.mailbox, a.Text()); err != nil {
+	if err := c.gate.SaveAuthenticator(q, q.Who.Mailbox, a.Text()); err != nil {
 		return err
 	}
 	page.Key, page.Recovery = nil, recovery
 	c.renewSession(q, a.ID)
-	c.log.logSignIn(q, q.who, byCode)
+	c.log.SignIn(q, q.Who, web.ByCode)
 	return nil
 }

@@ -105,7 +105,7 @@ func TestSecondFactorInChromium(t *testing.T) {
 	first := w.startFactorPod(bucket)
 	open(first, mailed)
 	look("missing")
-	link, err := first.core.sessions.SignInLink("user", schoolAdmin)
+	link, err := first.core.Sessions.SignInLink("user", schoolAdmin)
 	must(nil, err)
 	open(first, link)
 	secret, recovery := enrol()

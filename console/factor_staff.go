@@ -6,13 +6,14 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/audit"
 )
 
 const (
 	// enrolLinkPurpose is that of an enrolment link and of its cookie, and ends with the version of their format.
 	enrolLinkPurpose = "console enrolment link 1"
-	enrolLinkPath    = "/login" + factorPath + "/"
+	enrolLinkPath    = "/login" + web.FactorPath + "/"
 	// enrolLinkLife can be long, as the link is of no use without the mailbox.
 	enrolLinkLife = 24 * time.Hour
 	// maxListedStaff is how many people the page looks at. Others are reached by their address.
@@ -31,23 +32,23 @@ type staffFactor struct {
 }
 
 // listStaffFactors returns nil for somebody who is above nobody.
-func (c *signinPages) listStaffFactors(p *person) *staffFactors {
-	if p.highest() < admin {
+func (c *signinPages) listStaffFactors(p *web.Person) *staffFactors {
+	if p.Highest() < web.Admin {
 		return nil
 	}
-	known := c.rights.withMemo()
-	addresses := known.listOperators()
-	for t := range known.tenantsOf(p) {
-		if addresses = append(addresses, slices.Sorted(maps.Keys(known.staffOf(t.Name)))...); len(addresses) > maxListedStaff {
+	known := c.rights.WithMemo()
+	addresses := known.ListOperators()
+	for t := range known.TenantsOf(p) {
+		if addresses = append(addresses, slices.Sorted(maps.Keys(known.StaffOf(t.Name)))...); len(addresses) > maxListedStaff {
 			break
 		}
 	}
-	list, seen := &staffFactors{More: len(addresses) > maxListedStaff}, map[string]bool{p.mailbox: true}
+	list, seen := &staffFactors{More: len(addresses) > maxListedStaff}, map[string]bool{p.Mailbox: true}
 	for _, address := range addresses[:min(len(addresses), maxListedStaff)] {
-		mailbox, _ := known.mailbox(address)
-		if other := known.personAt(mailbox); !seen[mailbox] && other.highest() > user && known.looksAfterFactor(p, other) {
+		mailbox, _ := known.Mailbox(address)
+		if other := known.PersonAt(mailbox); !seen[mailbox] && other.Highest() > web.User && known.LooksAfterFactor(p, other) {
 			a, _ := c.site.Factors().Find(mailbox)
-			list.People = append(list.People, staffFactor{mailbox, other.highest().String(), a != nil, known.requiresFactorOf(other)})
+			list.People = append(list.People, staffFactor{mailbox, other.Highest().String(), a != nil, known.RequiresFactorOf(other)})
 		}
 		seen[mailbox] = true
 	}
@@ -68,52 +69,52 @@ type enrolLink struct {
 }
 
 // changeStaffFactor makes an enrolment link for somebody of a lower role, or removes his second factor.
-func (c *signinPages) changeStaffFactor(q *call) (any, error) {
-	if err := c.rights.checkFactors(q); err != nil {
+func (c *signinPages) changeStaffFactor(q *web.Call) (any, error) {
+	if err := c.rights.CheckFactors(q); err != nil {
 		return nil, err
 	}
-	in := staffRequest{q.form("for"), q.form("do")}
-	if err := q.input(&in); err != nil {
+	in := staffRequest{q.Form("for"), q.Form("do")}
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
 	link, err := c.serveStaffRequest(q, in)
-	if q.json {
+	if q.JSON {
 		return link, err
 	}
 	page := &factorPage{Link: link}
 	if err == nil && link.Link == "" {
-		page.Saved = &note{Head: "The second factor is removed"}
+		page.Saved = &web.Note{Head: "The second factor is removed"}
 	}
 	return c.answerFactor(q, page, err)
 }
 
-func (c *signinPages) serveStaffRequest(q *call, in staffRequest) (link enrolLink, err error) {
-	if link.For, err = c.rights.mailbox(in.For); err != nil {
-		return link, badInput("for", "This is not a mail address.")
+func (c *signinPages) serveStaffRequest(q *web.Call, in staffRequest) (link enrolLink, err error) {
+	if link.For, err = c.rights.Mailbox(in.For); err != nil {
+		return link, web.BadInput("for", "This is not a mail address.")
 	}
-	other := c.rights.personAt(link.For)
+	other := c.rights.PersonAt(link.For)
 	switch {
-	case !c.rights.looksAfterFactor(q.who, other):
-		return link, &failure{Status: http.StatusForbidden, Field: "for", Text: "You can do this only for staff whom you may appoint, and whose roles are all below yours."}
+	case !c.rights.LooksAfterFactor(q.Who, other):
+		return link, &web.Failure{Status: http.StatusForbidden, Field: "for", Text: "You can do this only for staff whom you may appoint, and whose roles are all below yours."}
 	case in.Do == "remove":
-		return link, c.gate.saveAuthenticator(q, link.For, "")
+		return link, c.gate.SaveAuthenticator(q, link.For, "")
 	case in.Do != "link":
-		return link, badInput("do", "This must be link or remove.")
-	case other.highest() <= user:
-		return link, badInput("for", "This address has no role here.")
+		return link, web.BadInput("do", "This must be link or remove.")
+	case other.Highest() <= web.User:
+		return link, web.BadInput("for", "This address has no role here.")
 	}
 	link.Expires = c.setup.Now().Add(enrolLinkLife).Truncate(time.Second)
-	link.Link = c.sessions.URL() + enrolLinkPath + c.sessions.sealJSON(enrolLinkPurpose, enrolment{Binding: c.bindFactor(other), Until: link.Expires.Unix(), Only: c.rights.limitLink(q.who, other)})
-	c.log.logChanges(q, []audit.Change{{Owner: link.For, Kind: "enrolment_link", After: "yes"}})
+	link.Link = c.sessions.URL() + enrolLinkPath + c.sessions.SealJSON(enrolLinkPurpose, enrolment{Binding: c.bindFactor(other), Until: link.Expires.Unix(), Only: c.rights.LimitLink(q.Who, other)})
+	c.log.Changes(q, []audit.Change{{Owner: link.For, Kind: "enrolment_link", After: "yes"}})
 	return link, nil
 }
 
 // openEnrolLink keeps the link in a cookie. It signs nobody in, or its maker could read the person's mail unrecorded.
-func (c *signinPages) openEnrolLink(q *call) (any, error) {
+func (c *signinPages) openEnrolLink(q *web.Call) (any, error) {
 	var link enrolment
-	if !c.sessions.openJSON(enrolLinkPurpose, q.PathValue("link"), &link) || c.setup.Now().Unix() >= link.Until {
-		return nil, errOldLink
+	if !c.sessions.OpenJSON(enrolLinkPurpose, q.PathValue("link"), &link) || c.setup.Now().Unix() >= link.Until {
+		return nil, web.ErrOldLink
 	}
-	c.sessions.setSealed(q, "enrol", enrolLinkPurpose, link, enrolLinkLife)
-	return redirect(factorPath), nil
+	c.sessions.SetSealed(q, "enrol", enrolLinkPurpose, link, enrolLinkLife)
+	return web.Redirect(web.FactorPath), nil
 }

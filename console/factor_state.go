@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/factor"
 )
 
@@ -37,30 +38,30 @@ func (s *factorState) MayRemove() bool {
 }
 
 // findFactorState returns nil unless the visitor is of the staff, and has signed in with a link for his mailbox.
-func (c *signinPages) findFactorState(q *call) *factorState {
-	session := q.who.session
-	if mailbox, err := c.rights.mailbox(session.Mailbox); err != nil || mailbox != session.Mailbox {
+func (c *signinPages) findFactorState(q *web.Call) *factorState {
+	session := q.Who.Session
+	if mailbox, err := c.rights.Mailbox(session.Mailbox); err != nil || mailbox != session.Mailbox {
 		return nil
 	}
-	whole := c.rights.personAt(session.Mailbox)
-	if whole.highest() <= user {
+	whole := c.rights.PersonAt(session.Mailbox)
+	if whole.Highest() <= web.User {
 		return nil
 	}
-	s := &factorState{binding: c.bindFactor(whole), Required: c.rights.requiresFactorOf(whole)}
+	s := &factorState{binding: c.bindFactor(whole), Required: c.rights.RequiresFactorOf(whole)}
 	s.authenticator, _ = c.site.Factors().Find(session.Mailbox)
-	s.Proven = c.rights.hasProven(session, s.authenticator)
+	s.Proven = c.rights.HasProven(session, s.authenticator)
 	s.recent = s.Proven && c.setup.Now().Sub(time.Unix(session.CodeAt, 0)) < recentCode
 	var link enrolment
-	hasLink := session.way() != byHost && c.sessions.openSealed(q.Request, "enrol", enrolLinkPurpose, &link) && link.holds(s.binding, c.setup.Now())
-	s.permitted = session.way() == byHost || hasLink
-	s.lacks = whole.clone().dropRoles(func(tenant string) bool {
+	hasLink := session.WayIn() != web.ByHost && c.sessions.OpenSealed(q.Request, "enrol", enrolLinkPurpose, &link) && link.holds(s.binding, c.setup.Now())
+	s.permitted = session.WayIn() == web.ByHost || hasLink
+	s.lacks = whole.Clone().DropRoles(func(tenant string) bool {
 		isPermitted := s.permitted && (!hasLink || link.Only == nil || slices.Contains(link.Only, tenant))
-		return c.site.RequiresFactor(tenant) && !isPermitted && (!s.recent || c.rights.isAmong(tenant, s.authenticator.Lacks))
+		return c.site.RequiresFactor(tenant) && !isPermitted && (!s.recent || c.rights.IsAmong(tenant, s.authenticator.Lacks))
 	})
-	if home, ok := c.rights.findHome(whole); ok {
+	if home, ok := c.rights.FindHome(whole); ok {
 		s.keepers = []string{home}
 	} else {
-		s.keepers = slices.Sorted(maps.Keys(whole.tenants))
+		s.keepers = slices.Sorted(maps.Keys(whole.Tenants))
 	}
 	if s.Enrolled() && !s.permitted && s.authenticator.Keepers != nil { // a new phone changes nothing about that
 		s.keepers = s.authenticator.Keepers
@@ -70,8 +71,8 @@ func (c *signinPages) findFactorState(q *call) *factorState {
 
 // bindFactor returns a text that changes with the holder of p's mailbox, his roles and his second factor. A link or a
 // form that has it works once, and not for more rights than its maker has seen.
-func (c *signinPages) bindFactor(p *person) string {
-	_, changed := c.site.Factors().Find(p.mailbox)
-	sum := c.sessions.Keys().Hash(enrolLinkPurpose, fmt.Sprintln(p.mailbox, c.setup.markOf(p.mailbox, ""), changed, p.all, p.everywhere, p.tenants))
+func (c *signinPages) bindFactor(p *web.Person) string {
+	_, changed := c.site.Factors().Find(p.Mailbox)
+	sum := c.sessions.Keys().Hash(enrolLinkPurpose, fmt.Sprintln(p.Mailbox, c.setup.MarkOf(p.Mailbox, ""), changed, p.All, p.Everywhere, p.Tenants))
 	return fmt.Sprintf("%x", sum[:16])
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/pquerna/otp/totp"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/ui/backend"
@@ -69,7 +70,7 @@ func (a app) next() string {
 
 func (v *visitor) wantFactor(status int, do string, fields ...string) string {
 	v.w.t.Helper()
-	r := v.press(factorPath, append(fields, "do", do)...)
+	r := v.press(web.FactorPath, append(fields, "do", do)...)
 	if r.Code != status {
 		v.w.t.Fatalf("%s %v: %d, want %d", do, fields, r.Code, status)
 	}
@@ -101,7 +102,7 @@ func TestEachRouteWithoutACode(t *testing.T) {
 		w, factors := newFactorWorld(t)
 		w.keepSubjects()
 		try := func(v *visitor) []string { // but for the page that takes the code
-			return slices.DeleteFunc(v.tryAllRoutes(), func(line string) bool { return strings.Contains(line, " "+factorPath+" ") })
+			return slices.DeleteFunc(v.tryAllRoutes(), func(line string) bool { return strings.Contains(line, " "+web.FactorPath+" ") })
 		}
 		school, operators := w.site.tenants[2], w.Operators
 		w.site.tenants[2].Admins, w.site.tenants[2].Helpdesk, w.Operators = nil, nil, func() []string { return nil }
@@ -178,7 +179,7 @@ func TestLostPhone(t *testing.T) {
 	if !regexp.MustCompile(`(?s)change.*authenticator.*hidden.*code\|true.*code\|false.*recovery\|true`).MatchString(lines) {
 		t.Errorf("the trail has %s", lines)
 	}
-	shown := lines + w.log.String() + text(desk.get(factorPath)) + text(desk.get("/changes")) + text(desk.send("GET", "/changes", ""))
+	shown := lines + w.log.String() + text(desk.get(web.FactorPath)) + text(desk.get("/changes")) + text(desk.send("GET", "/changes", ""))
 	if strings.Contains(shown, old.secret) || strings.Contains(shown, old.recovery[3]) || !strings.Contains(shown, "codes left: 9") || !strings.Contains(shown, "Second factor set up") {
 		t.Errorf("people see %s", shown)
 	}
@@ -190,7 +191,7 @@ func TestLostPhone(t *testing.T) {
 	}
 	v := w.byMail(schoolAdmin)
 	v.wantFactor(429, "code", "code", next.next())
-	w.pass(sessionLife - time.Hour)
+	w.pass(web.SessionLife - time.Hour)
 	v.wantFactor(303, "code", "code", next.next())
 	w.require("school", oidc.Staff)
 	v.wantStaff(false)
@@ -198,7 +199,7 @@ func TestLostPhone(t *testing.T) {
 	v.wantStatus(401, "/quarantine") // a code makes no session longer
 }
 
-var factorQuestion = question{method: "POST", path: factorPath + "/staff"}
+var factorQuestion = question{method: "POST", path: web.FactorPath + "/staff"}
 
 func TestOnlyHigherRolesHelp(t *testing.T) {
 	w, _ := newFactorWorld(t)
@@ -217,7 +218,7 @@ func TestOnlyHigherRolesHelp(t *testing.T) {
 			}
 		}
 	}
-	if page := text(askers[1].get(factorPath)); !strings.Contains(page, schoolHelp) || strings.Contains(page, "clinic") || strings.Contains(page, schoolOps) {
+	if page := text(askers[1].get(web.FactorPath)); !strings.Contains(page, schoolHelp) || strings.Contains(page, "clinic") || strings.Contains(page, schoolOps) {
 		t.Errorf("the admin sees %s", page)
 	}
 }

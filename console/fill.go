@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/ui/brand"
@@ -22,8 +23,8 @@ import (
 // send, so that both are handled by the same code.
 
 // fillSettings saves one form of the page, or only tries its thresholds or servers.
-func (c *settingsPages) fillSettings(q *call) (any, error) {
-	owner, err := c.rights.ownerOf(q)
+func (c *settingsPages) fillSettings(q *web.Call) (any, error) {
+	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
 	}
@@ -33,14 +34,14 @@ func (c *settingsPages) fillSettings(q *call) (any, error) {
 	if err := readUpload(q); err != nil {
 		return nil, err
 	}
-	name := q.form("setting")
-	if !c.mayChange(q.who, owner)[name] || name == "domains" { // a domain has its own page, which asks before it removes
-		return nil, errForbidden
+	name := q.Form("setting")
+	if !c.mayChange(q.Who, owner)[name] || name == "domains" { // a domain has its own page, which asks before it removes
+		return nil, web.ErrForbidden
 	}
 	value, err := c.filled(q, owner, name)
 	var compared *comparison
-	var done *note
-	switch try := q.form("do") == "try"; {
+	var done *web.Note
+	switch try := q.Form("do") == "try"; {
 	case err != nil:
 	case try && name == "thresholds":
 		var t policy.Thresholds
@@ -50,39 +51,39 @@ func (c *settingsPages) fillSettings(q *call) (any, error) {
 	case try && name == "servers":
 		var servers []string
 		if err = read(name, value, &servers); err == nil {
-			err = c.gate.tryServers(routing.WithTLS(q.Context(), q.form("tls")), q.who, owner, servers, nil)
+			err = c.gate.TryServers(routing.WithTLS(q.Context(), q.Form("tls")), q.Who, owner, servers, nil)
 		}
-		done = &note{Head: "All of them answer, and accept mail for postmaster"}
+		done = &web.Note{Head: "All of them answer, and accept mail for postmaster"}
 	default:
 		in := map[string]json.RawMessage{name: value}
 		if name == "servers" && q.PostForm.Has("tls") {
 			c.addFilledTLS(q, owner, in)
 		}
 		err = c.patch(q, owner, in)
-		done = c.gate.saved(q, note{Head: "Saved"})
+		done = c.gate.Saved(q, web.Note{Head: "Saved"})
 	}
-	wrong, mendable := errors.AsType[*failure](err)
+	wrong, mendable := errors.AsType[*web.Failure](err)
 	if err != nil && !mendable {
 		return nil, err
 	}
-	page := c.settingsOf(q.who, owner)
+	page := c.settingsOf(q.Who, owner)
 	page.WhatIf, page.Wrong = compared, wrong
 	if name == "thresholds" && (err != nil || compared != nil) {
 		page.Typed = typedThresholds(q, page.Now.Thresholds)
 	}
 	if err == nil {
 		page.Saved = done
-		c.sessions.forgetLanguage(q, owner)
+		c.sessions.ForgetLanguage(q, owner)
 	}
 	return page, err
 }
 
 // filled returns a setting's form as JSON, or null to reset it to the configuration file's value.
-func (c *settingsPages) filled(q *call, owner, name string) (json.RawMessage, error) {
+func (c *settingsPages) filled(q *web.Call, owner, name string) (json.RawMessage, error) {
 	var v any
 	var err error
-	switch text := q.form(name); {
-	case q.form("do") == "reset":
+	switch text := q.Form(name); {
+	case q.Form("do") == "reset":
 		return json.RawMessage("null"), nil
 	case name == "thresholds":
 		return c.filledThresholds(q, owner)
@@ -107,34 +108,34 @@ func (c *settingsPages) filled(q *call, owner, name string) (json.RawMessage, er
 
 // filledDigest returns the form of the setting digest, which has the time zone too. Its record replaces all that the
 // configuration file has at this level. What the form leaves as it was goes on following the levels above.
-func (c *settingsPages) filledDigest(q *call, owner string) (d settings.Digests, err error) {
+func (c *settingsPages) filledDigest(q *web.Call, owner string) (d settings.Digests, err error) {
 	none := &settings.Digests{}
-	now, own, file := c.setup.inForce(owner).Digest, cmp.Or(c.setup.At(owner).Digest, none), cmp.Or(c.Site.File(owner).Digest, none)
-	d.At, d.Zone = words(q.form("digest")), own.Zone
-	if zone := strings.ReplaceAll(textfile.Clean(q.form("zone")), " ", "_"); q.PostForm.Has("zone") && zone != cmp.Or(now.Zone, "UTC") {
+	now, own, file := c.setup.InForce(owner).Digest, cmp.Or(c.setup.At(owner).Digest, none), cmp.Or(c.Site.File(owner).Digest, none)
+	d.At, d.Zone = words(q.Form("digest")), own.Zone
+	if zone := strings.ReplaceAll(textfile.Clean(q.Form("zone")), " ", "_"); q.PostForm.Has("zone") && zone != cmp.Or(now.Zone, "UTC") {
 		if _, err := time.LoadLocation(zone); err != nil || zone == "Local" { // which each pod would read as its own
-			return d, badInput("zone", "There is no such time zone. Write one like Europe/Berlin, with its capitals.")
+			return d, web.BadInput("zone", "There is no such time zone. Write one like Europe/Berlin, with its capitals.")
 		}
 		d.Zone = cmp.Or(zone, file.Zone)
 	}
 	if strings.HasPrefix(owner, policy.TenantOwner) && slices.Equal(d.At, now.At) {
 		d.At = own.At
 	}
-	d.To, err = readOneAddress("digest", q.form("to"), "A digest goes to one address.")
+	d.To, err = readOneAddress("digest", q.Form("to"), "A digest goes to one address.")
 	return d, err
 }
 
 // addFilledTLS adds the mode in the form of the servers. If only the mode was changed, the servers go on following the
 // configuration file.
-func (c *settingsPages) addFilledTLS(q *call, owner string, in map[string]json.RawMessage) {
+func (c *settingsPages) addFilledTLS(q *web.Call, owner string, in map[string]json.RawMessage) {
 	in["tls"] = json.RawMessage("null")
-	if q.form("do") == "reset" {
+	if q.Form("do") == "reset" {
 		return
 	}
-	if mode := q.form("tls"); mode != "" {
+	if mode := q.Form("tls"); mode != "" {
 		in["tls"], _ = json.Marshal(mode) // texts always can be
 	}
-	if q.form("tls") != c.setup.Changed(owner).TLS && slices.Equal(withPorts(words(q.form("servers"))), c.setup.inForce(owner).Servers) {
+	if q.Form("tls") != c.setup.Changed(owner).TLS && slices.Equal(withPorts(words(q.Form("servers"))), c.setup.InForce(owner).Servers) {
 		delete(in, "servers")
 	}
 }
@@ -143,22 +144,22 @@ func (c *settingsPages) addFilledTLS(q *call, owner string, in map[string]json.R
 var thresholdNames = []string{"tag", "quarantine", "reject"}
 
 // typedPoints returns the number in a threshold's field. Some people write a decimal comma.
-func typedPoints(q *call, name string) (float64, error) {
-	return strconv.ParseFloat(strings.Replace(q.form(name), ",", ".", 1), 64)
+func typedPoints(q *web.Call, name string) (float64, error) {
+	return strconv.ParseFloat(strings.Replace(q.Form(name), ",", ".", 1), 64)
 }
 
 // filledThresholds returns only those thresholds of the form that differ from the ones in force, so
 // that the others still follow the levels above. An empty field resets its threshold.
-func (c *settingsPages) filledThresholds(q *call, owner string) (json.RawMessage, error) {
-	now, out := c.setup.inForce(owner).Thresholds, map[string]*float64{}
+func (c *settingsPages) filledThresholds(q *web.Call, owner string) (json.RawMessage, error) {
+	now, out := c.setup.InForce(owner).Thresholds, map[string]*float64{}
 	for _, name := range thresholdNames {
-		if q.form(name) == "" {
+		if q.Form(name) == "" {
 			out[name] = nil
 			continue
 		}
 		points, err := typedPoints(q, name)
 		if err != nil {
-			return nil, badInput("thresholds."+name, "This is not a number.")
+			return nil, web.BadInput("thresholds."+name, "This is not a number.")
 		}
 		if set := *now.Named(name); set == nil && points != 0 || set != nil && *set != points {
 			out[name] = &points
@@ -168,7 +169,7 @@ func (c *settingsPages) filledThresholds(q *call, owner string) (json.RawMessage
 }
 
 // typedThresholds returns t with the numbers typed into the form, to show them again.
-func typedThresholds(q *call, t policy.Thresholds) policy.Thresholds {
+func typedThresholds(q *web.Call, t policy.Thresholds) policy.Thresholds {
 	for _, name := range thresholdNames {
 		if points, err := typedPoints(q, name); err == nil {
 			*t.Named(name) = &points
@@ -178,7 +179,7 @@ func typedThresholds(q *call, t policy.Thresholds) policy.Thresholds {
 }
 
 // readUpload reads a form with a file into PostForm, in memory. A file becomes a data: URL.
-func readUpload(q *call) error {
+func readUpload(q *web.Call) error {
 	parts, err := q.MultipartReader()
 	if err != nil {
 		return nil // an ordinary form
@@ -193,7 +194,7 @@ func readUpload(q *call) error {
 			content, err = io.ReadAll(part) // withHeaders limits the body
 		}
 		if err != nil {
-			return badInput("", fmt.Sprintf("The file is too large, or has not arrived whole. A logo can have %d KiB.", brand.MaxLogo>>10))
+			return web.BadInput("", fmt.Sprintf("The file is too large, or has not arrived whole. A logo can have %d KiB.", brand.MaxLogo>>10))
 		}
 		if part.FileName() != "" {
 			content = []byte((&brand.Logo{Data: content}).URL())
@@ -203,15 +204,15 @@ func readUpload(q *call) error {
 }
 
 // filledBrand returns the fields of the form that differ from what people have set. Without a file the logo stays.
-func (c *settingsPages) filledBrand(q *call, owner string) map[string]string {
-	_, set := changedLook(c.Book, owner)
+func (c *settingsPages) filledBrand(q *web.Call, owner string) map[string]string {
+	_, set := web.ChangedLook(c.Book, owner)
 	out := map[string]string{}
 	for name, was := range map[string]string{"name": set.Name, "colour": set.Colour} {
-		if typed := q.form("brand." + name); typed != was {
+		if typed := q.Form("brand." + name); typed != was {
 			out[name] = typed
 		}
 	}
-	if logo := q.form("brand.logo"); logo != "" || q.form("no_logo") != "" {
+	if logo := q.Form("brand.logo"); logo != "" || q.Form("no_logo") != "" {
 		out["logo"] = logo
 	}
 	return out

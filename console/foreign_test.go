@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"sluice/console/internal/web"
 	"sluice/tracking"
 )
 
@@ -57,7 +58,7 @@ func TestHeaders(t *testing.T) {
 	v := w.as("user", "it@school.test")
 	for _, path := range []string{"/", "/login", "/mail", "/e/none", "/nothing", "/api/v1/mail"} {
 		h := v.get(path).Header()
-		if h.Get("Content-Security-Policy") != contentPolicy || h.Get("Referrer-Policy") != "no-referrer" || h.Get("Cache-Control") != "no-store" {
+		if h.Get("Content-Security-Policy") != web.ContentPolicy || h.Get("Referrer-Policy") != "no-referrer" || h.Get("Cache-Control") != "no-store" {
 			t.Errorf("%s: %v", path, h)
 		}
 	}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
@@ -10,35 +11,35 @@ const forwardingPath = "/forwarding"
 
 // allowForwarding turns the top level's rule against foreign senders off, or leaves it to the file again. A person then
 // sees the story again on which the button was.
-func (c *mailPages) allowForwarding(q *call) (any, error) {
+func (c *mailPages) allowForwarding(q *web.Call) (any, error) {
 	var in struct {
 		On *bool `json:"on"`
 	}
-	if q.form("on") == "true" {
+	if q.Form("on") == "true" {
 		in.On = new(true)
 	}
-	if err := q.input(&in); err != nil {
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
 	if in.On == nil {
-		return nil, badInput("on", "This must be true or false.")
+		return nil, web.BadInput("on", "This must be true or false.")
 	}
 	change := settings.Change{Owner: policy.Everybody, Kind: backend.ForwardingKind}
 	if *in.On {
 		change.Value = "yes"
 	}
-	if err := c.gate.save(q, []settings.Change{change}); err != nil {
+	if err := c.gate.Save(q, []settings.Change{change}); err != nil {
 		return nil, err
 	}
-	if q.json {
+	if q.JSON {
 		return in, nil
 	}
-	q.SetPathValue("id", q.form("id"))
+	q.SetPathValue("id", q.Form("id"))
 	page, err := c.story(q)
 	if err != nil {
-		return redirect("/changes"), nil // which shows that it is saved
+		return web.Redirect("/changes"), nil // which shows that it is saved
 	}
-	page.(*story).Saved = c.gate.saved(q, note{Head: "Saved"})
+	page.(*story).Saved = c.gate.Saved(q, web.Note{Head: "Saved"})
 	return page, nil
 }
 
@@ -52,5 +53,5 @@ func (v *mailView) AllowsForwarding() bool {
 
 // MayAllowForwarding reports whether the reader may do that.
 func (v *mailView) MayAllowForwarding() bool {
-	return v.pages.rights.maySet(v.call.who, policy.Everybody, backend.ForwardingKind)
+	return v.pages.rights.MaySet(v.Call.Who, policy.Everybody, backend.ForwardingKind)
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/routing"
@@ -58,7 +59,7 @@ var trials = []trial{
 	{"tenant:", banlist.Setting, "word:gift cards", "yes", "o", "o"},
 	{ann, ruleset.Rule, "clear", ruleset.Entry{When: "not tls", Score: new(2.0)}.Encode(), "aAo", "o"},
 	{"tenant:", ruleset.Rule, "clear", ruleset.Entry{When: "not tls", Score: new(2.0)}.Encode(), "o", "o"},
-	{"school.test", ruleset.Exception, "partner.test", ruleset.Entry{Rules: []string{fileTypeRule}}.Encode(), "aAo", "o"},
+	{"school.test", ruleset.Exception, "partner.test", ruleset.Entry{Rules: []string{web.FileTypeRule}}.Encode(), "aAo", "o"},
 	{"tenant:school", ruleset.ProtectedName, "Ann Lee", ruleset.Entry{}.Encode(), "aAo", "o"},
 	{"school.test", routing.TLS, "", "may", "aAo", "o"},
 	{"tenant:", routing.Domain, "new.test", "yes", "", ""}, // there are tenants
@@ -144,7 +145,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		case c.isEntry():
 			return v.send("POST", "/lists/"+c.owner, `{"add":{"`+c.kind+`":["`+c.name+`"]}}`)
 		case c.kind == backend.ProtectionKind:
-			return v.send("POST", protectionPath, `{"on":true}`)
+			return v.send("POST", web.ProtectionPath, `{"on":true}`)
 		case c.kind == backend.ForwardingKind:
 			return v.send("POST", "/forwarding", `{"on":true}`)
 		case c.kind == backend.AppealKind:
@@ -152,8 +153,8 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		case c.kind == backend.SummaryKind:
 			return v.send("POST", "/summary/"+c.owner, `{"on":true}`)
 		case c.kind == backend.ChecklistKind:
-			return v.send("POST", checklistPath, `{"do":"skip","step":"`+c.name+`"}`)
-		case isFinal(c.kind):
+			return v.send("POST", web.ChecklistPath, `{"do":"skip","step":"`+c.name+`"}`)
+		case web.IsFinal(c.kind):
 			return v.send("POST", "/quarantine/"+c.name+"/"+c.kind, `{"rcpt":"`+c.owner+`"}`)
 		}
 		if ruleset.IsKind(c.kind) || c.kind == routing.Domain {
@@ -168,11 +169,11 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		case c.isEntry():
 			return v.press("/lists/"+c.owner, "entries", c.name, "to", c.kind)
 		case ruleset.IsKind(c.kind):
-			return v.press("/rules/"+c.owner, "setting", c.kind, "name", c.name, "test", "no_tls", "value", "", "score", "2", "rules", fileTypeRule)
+			return v.press("/rules/"+c.owner, "setting", c.kind, "name", c.name, "test", "no_tls", "value", "", "score", "2", "rules", web.FileTypeRule)
 		case c.kind == routing.Domain:
 			return v.press("/domains/" + c.name)
 		case c.kind == backend.ProtectionKind:
-			return v.press(protectionPath, "on", "true")
+			return v.press(web.ProtectionPath, "on", "true")
 		case c.kind == backend.ForwardingKind:
 			return v.press("/forwarding", "on", "true", "id", annsMail)
 		case c.kind == backend.AppealKind:
@@ -180,10 +181,10 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		case c.kind == backend.SummaryKind:
 			return v.press("/summary/"+c.owner, "on", "true")
 		case c.kind == backend.ChecklistKind:
-			return v.press(checklistPath, "do", "skip", "step", c.name)
+			return v.press(web.ChecklistPath, "do", "skip", "step", c.name)
 		case c.kind == banlist.Setting:
 			return v.press("/lists/"+c.owner, "banned", "words", "add", "gift cards")
-		case isFinal(c.kind):
+		case web.IsFinal(c.kind):
 			return v.press("/quarantine/"+c.name+"/"+c.kind, "rcpt", c.owner)
 		}
 		key, _, fields := c.setting()
@@ -193,7 +194,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		switch {
 		case c.kind == settings.Block && c.owner == ann:
 			return v.press("/quarantine", "id", springFair+" "+ann, "do", "block")
-		case isFinal(c.kind):
+		case web.IsFinal(c.kind):
 			return v.press("/quarantine", "id", c.name+" "+c.owner, "do", c.kind)
 		}
 		return nil
@@ -264,7 +265,7 @@ func (w *world) begin() {
 func TestEveryChangeByEveryRoleAndWay(t *testing.T) {
 	provisioned := []string{settings.Tenant, settings.Domain, settings.Key, settings.Spool, settings.Token, settings.Client, settings.DKIM} // they have tests of their own
 	for _, kind := range settings.Kinds() {
-		if !isGuarded(kind) || !isAccess(kind) && !settings.IsSecret(kind) && !slices.Contains(provisioned, kind) && !slices.ContainsFunc(trials, func(c trial) bool { return c.kind == kind }) {
+		if !web.IsGuarded(kind) || !web.IsAccess(kind) && !settings.IsSecret(kind) && !slices.Contains(provisioned, kind) && !slices.ContainsFunc(trials, func(c trial) bool { return c.kind == kind }) {
 			t.Errorf("the kind %s needs a row in guards, and one in trials", kind)
 		}
 	}
@@ -283,7 +284,7 @@ func TestEveryChangeByEveryRoleAndWay(t *testing.T) {
 					switch {
 					case way == "digest link": // whoever has it is Ann, and no more
 						want = strings.ContainsRune(may, 'u')
-					case way == "Undo" && isFinal(c.kind):
+					case way == "Undo" && web.IsFinal(c.kind):
 						want = false
 					}
 					w.begin()
@@ -308,7 +309,7 @@ func TestEveryWaySaysNotSaved(t *testing.T) {
 		w.book.fails = fault
 		for _, c := range trials {
 			for way, try := range ways {
-				if !strings.Contains(c.may, "o") || way == "Undo" && isFinal(c.kind) {
+				if !strings.Contains(c.may, "o") || way == "Undo" && web.IsFinal(c.kind) {
 					continue
 				}
 				w.begin()
@@ -327,7 +328,7 @@ func TestEveryWaySaysNotSaved(t *testing.T) {
 func TestGateRefuses(t *testing.T) {
 	w, _, _ := newGateWorld(t)
 	save := func(address string, changes ...settings.Change) error {
-		return w.core.gate.save(&call{Request: httptest.NewRequest("POST", "/", nil), who: w.core.rights.personAt(address)}, changes)
+		return w.core.Gate.Save(&web.Call{Request: httptest.NewRequest("POST", "/", nil), Who: w.core.Rights.PersonAt(address)}, changes)
 	}
 	entry := func(owner string) settings.Change {
 		return settings.Change{Owner: owner, Kind: settings.Allow, Name: "a.test", Value: "yes"}
@@ -342,7 +343,7 @@ func TestGateRefuses(t *testing.T) {
 		"removing an operator's alias":  save(visitors['a'], unalias),
 		"the helpdesk undoes a release": save(visitors['h'], settings.Change{Owner: ann, Kind: settings.Release, Name: springFair}),
 	} {
-		if f, ok := errors.AsType[*failure](err); !ok || f.Status >= 500 || name == "an unknown kind" && f != errForbidden {
+		if f, ok := errors.AsType[*web.Failure](err); !ok || f.Status >= 500 || name == "an unknown kind" && f != web.ErrForbidden {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -361,10 +362,10 @@ func TestPagesCallTheLinksAuthorSluice(t *testing.T) {
 	ops := w.as("operator", "")
 	ops.press("/lists/school.test", "entries", "a.test", "to", settings.Allow)
 	for _, path := range []string{"/changes", "/lists/school.test"} {
-		if page := text(ops.get(path)); strings.Count(page, "sluice console") != 2 || strings.Contains(page, linkAuthor) {
+		if page := text(ops.get(path)); strings.Count(page, "sluice console") != 2 || strings.Contains(page, web.LinkAuthor) {
 			t.Errorf("%s: %s", path, page)
 		}
-		if data := text(ops.send("GET", path, "")); !strings.Contains(data, linkAuthor) {
+		if data := text(ops.send("GET", path, "")); !strings.Contains(data, web.LinkAuthor) {
 			t.Errorf("%s as JSON: %s", path, data)
 		}
 	}
@@ -422,13 +423,13 @@ func TestOnlyOneWay(t *testing.T) {
 			return true
 		})
 	}
-	for name, want := range map[string][]string{"Put": {"gate.go"}, "PutMailboxes": {"gate.go"}, "Decide": nil} {
+	for name, want := range map[string][]string{"Put": {"internal/web/gate.go"}, "PutMailboxes": {"internal/web/gate.go"}, "Decide": nil} {
 		if !slices.Equal(found[name], want) {
 			t.Errorf("%s is used in %v", name, found[name])
 		}
 	}
-	// The Desk is handed to held mail, and hasVault looks whether it has a vault.
-	if in := found["Desk"]; !slices.Equal(in, []string{"heldmail_pages.go", "setup.go", "setup.go"}) {
+	// The Desk is handed to held mail, and HasVault looks whether it has a vault.
+	if in := found["Desk"]; !slices.Equal(in, []string{"heldmail_pages.go", "internal/web/setup.go", "internal/web/setup.go"}) {
 		t.Errorf("Desk is used in %v", in)
 	}
 	if in := slices.Compact(found["desk"]); !slices.Equal(in, []string{"heldmail.go"}) {

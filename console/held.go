@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/mail/outline"
 	"sluice/internal/parse/mailquery"
@@ -27,13 +28,13 @@ type heldPage struct {
 	Sealed     int      `json:"sealed,omitempty"`     // copies that only their owner's key opens
 	Unreadable int      `json:"unreadable,omitempty"` // entries that are damaged, or whose key is missing
 
-	Shelf   *shelf `json:"-"`
-	Mailbox string `json:"-"` // the only one that the list is about; "": there may be several
-	Saved   *note  `json:"-"`
+	Shelf   *shelf    `json:"-"`
+	Mailbox string    `json:"-"` // the only one that the list is about; "": there may be several
+	Saved   *web.Note `json:"-"`
 }
 
 // queryOf returns the query of a request for a list, and the only mailbox that it is about, if any.
-func (c *mailPages) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox string, err error) {
+func (c *mailPages) queryOf(q *web.Call, s *shelf) (query quarantine.Query, mailbox string, err error) {
 	fields := q.URL.Query()
 	query = quarantine.Query{
 		Text: mailquery.TrimQuestion(fields.Get("q")), Rcpt: strings.TrimSpace(fields.Get("rcpt")), From: fields.Get("from"),
@@ -49,45 +50,45 @@ func (c *mailPages) queryOf(q *call, s *shelf) (query quarantine.Query, mailbox 
 	words := strings.Fields(mailquery.Words(text))
 	query.Text, query.Subject = strings.Join(words[:min(len(words), maxWords)], " "), fields.Get("q")
 	query.MinScore, query.MaxScore = scores.MinScore, scores.MaxScore
-	if query.Limit, err = limitOf(fields); err != nil {
+	if query.Limit, err = web.LimitOf(fields); err != nil {
 		return query, "", err
 	}
-	if query.Since, query.Until, err = c.held.periodOf(q.who, fields.Get("since"), fields.Get("until")); err != nil {
+	if query.Since, query.Until, err = c.held.periodOf(q.Who, fields.Get("since"), fields.Get("until")); err != nil {
 		return query, "", err
 	}
 	holder := fields.Get("holder")
 	if holder == formerHolder {
 		query.Strays, query.NoOthers = true, true
 		if query.Rcpt, err = mailaddr.Normal(query.Rcpt); err != nil {
-			return query, "", badInput("rcpt", "Name one mailbox.")
+			return query, "", web.BadInput("rcpt", "Name one mailbox.")
 		}
-		if !c.held.heldFor(q.who).administers(query.Rcpt) {
-			return query, "", errNotFound
+		if !c.held.heldFor(q.Who).administers(query.Rcpt) {
+			return query, "", web.ErrNotFound
 		}
 		return query, query.Rcpt, nil
 	}
-	switch owner, unseen := c.rights.owner(q.who, query.Rcpt); {
-	case query.Rcpt == "" && (s == copyShelf || q.who.highest() == user):
-		mailbox = q.who.mailbox
+	switch owner, unseen := c.rights.Owner(q.Who, query.Rcpt); {
+	case query.Rcpt == "" && (s == copyShelf || q.Who.Highest() == web.User):
+		mailbox = q.Who.Mailbox
 	case query.Rcpt == "":
-	case unseen == nil && isMailbox(owner):
+	case unseen == nil && web.IsMailbox(owner):
 		mailbox = owner
 	case unseen != nil && s != heldShelf:
 		return query, "", unseen
 	}
-	if s == copyShelf && mailbox == "" && (q.json || query.Rcpt != "") {
-		return query, "", badInput("rcpt", "Name one mailbox.")
+	if s == copyShelf && mailbox == "" && (q.JSON || query.Rcpt != "") {
+		return query, "", web.BadInput("rcpt", "Name one mailbox.")
 	}
 	if mailbox != "" && (s == copyShelf || query.Rcpt != "") {
 		query.Rcpt = mailbox
 	}
 	// A list by address is the present person's, as a tenant's portal may show it to her. Operators search all that is stored.
-	query.Strays = holder != presentHolder && (q.who.all || !strings.Contains(query.Rcpt, "@"))
+	query.Strays = holder != presentHolder && (q.Who.All || !strings.Contains(query.Rcpt, "@"))
 	return query, mailbox, nil
 }
 
 // listHeld lists held mail, copies or waiting mail.
-func (c *mailPages) listHeld(q *call) (any, error) {
+func (c *mailPages) listHeld(q *web.Call) (any, error) {
 	s, err := c.held.shelfOf(q)
 	if err != nil {
 		return nil, err
@@ -103,24 +104,24 @@ func (c *mailPages) listHeld(q *call) (any, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case q.json && s == copyShelf:
+	case q.JSON && s == copyShelf:
 		page.Held, page.Copies = nil, page.Held
-	case q.json && s == waitingShelf:
+	case q.JSON && s == waitingShelf:
 		page.Held, page.Waiting = nil, page.Held
 	case page.findOnly(q) != "":
-		return redirect(page.findOnly(q)), nil
+		return web.Redirect(page.findOnly(q)), nil
 	}
 	return page, nil
 }
 
-func (c *mailPages) findHeld(q *call, s *shelf, mailbox string, query quarantine.Query) (*heldPage, error) {
+func (c *mailPages) findHeld(q *web.Call, s *shelf, mailbox string, query quarantine.Query) (*heldPage, error) {
 	page := &heldPage{Held: []quarantine.Held{}, Shelf: s, Mailbox: mailbox}
 	if s == copyShelf && mailbox == "" {
 		return page, nil // it asks for one
 	}
-	found, err := c.held.heldFor(q.who).search(q, mailbox, query)
+	found, err := c.held.heldFor(q.Who).search(q, mailbox, query)
 	if errors.Is(err, quarantine.ErrAfter) {
-		return nil, errNext
+		return nil, web.ErrNext
 	}
 	if err != nil {
 		return nil, err
@@ -131,8 +132,8 @@ func (c *mailPages) findHeld(q *call, s *shelf, mailbox string, query quarantine
 }
 
 // findOnly returns the path of the one entry that a link from a story has found, or "". p may be nil.
-func (p *heldPage) findOnly(q *call) string {
-	if p == nil || q.json || q.Method != http.MethodGet || q.URL.Query().Get("mail") == "" || q.URL.Query().Has("open") || len(p.Held) != 1 || p.Next != "" {
+func (p *heldPage) findOnly(q *web.Call) string {
+	if p == nil || q.JSON || q.Method != http.MethodGet || q.URL.Query().Get("mail") == "" || q.URL.Query().Has("open") || len(p.Held) != 1 || p.Next != "" {
 		return ""
 	}
 	return p.Shelf.Link(p.Held[0])
@@ -148,24 +149,24 @@ type heldMessage struct {
 	// Panel and Outline are on the page of staff. Unopened says why a message that they may read has no Outline.
 	Panel    *panel           `json:"-"`
 	Outline  *outline.Outline `json:"-"`
-	Unopened *failure         `json:"-"`
+	Unopened *web.Failure     `json:"-"`
 	decided
 }
 
-func (c *mailPages) showHeld(q *call) (any, error) {
+func (c *mailPages) showHeld(q *web.Call) (any, error) {
 	s, held, err := c.held.namedMessage(q, settings.Read)
 	if err != nil {
 		return nil, err
 	}
 	m := &heldMessage{Held: held, Shelf: s}
-	if m.Text, m.Attachments, err = c.held.heldFor(q.who).read(q, held); err != nil {
+	if m.Text, m.Attachments, err = c.held.heldFor(q.Who).read(q, held); err != nil {
 		return nil, err
 	}
 	if !wantsTable(q) {
 		return m, nil
 	}
-	if m.Outline, err = c.held.heldFor(q.who).readOutline(q, held); err != nil {
-		m.Unopened = c.log.failureOf(err)
+	if m.Outline, err = c.held.heldFor(q.Who).readOutline(q, held); err != nil {
+		m.Unopened = c.log.FailureOf(err)
 	}
 	if s == heldShelf {
 		row := c.rowOfHeld(held)
@@ -197,9 +198,9 @@ type treatment struct {
 }
 
 // treatHeld releases a held message, asks staff to release it, or deletes it.
-func (c *mailPages) treatHeld(q *call) (any, error) {
-	in := treatment{q.form("rcpt"), q.form("allow") != "", q.form("block") != ""}
-	if err := q.input(&in); err != nil {
+func (c *mailPages) treatHeld(q *web.Call) (any, error) {
+	in := treatment{q.Form("rcpt"), q.Form("allow") != "", q.Form("block") != ""}
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
 	rcpt, err := c.held.forWhom(q, in.Rcpt)
@@ -211,7 +212,7 @@ func (c *mailPages) treatHeld(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.json {
+	if q.JSON {
 		return answer, nil
 	}
 	return &heldMessage{Held: held, Shelf: heldShelf, decided: decided{&answer, act, held.IsStored(), held.Stopped}}, nil

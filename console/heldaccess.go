@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/policy"
@@ -22,7 +23,7 @@ func (m heldMail) isFiledUnderRcpt(h quarantine.Held) bool {
 }
 
 // recordUse records access to a message. That is told to its recipient, or, if she has left, to the tenant or the operators.
-func (m heldMail) recordUse(q *call, h quarantine.Held, kind string) error {
+func (m heldMail) recordUse(q *web.Call, h quarantine.Held, kind string) error {
 	filed, recipient, standing := h.Rcpt, h.Rcpt, tenure.Owned
 	if !m.isFiledUnderRcpt(h) {
 		e, err := m.access().Shelves.Get(q.Context(), h.ID)
@@ -31,40 +32,40 @@ func (m heldMail) recordUse(q *call, h quarantine.Held, kind string) error {
 		} else if err != nil {
 			return vaultError(err)
 		}
-		filed, recipient = e.Card.Mailbox, tenure.FindRecipient(m.c.setup.tenures(), e.Card.Mailbox, e.Card.Filing())
-		_, standing = tenure.Place(m.c.setup.tenures(), filed, e.Card.Filing())
+		filed, recipient = e.Card.Mailbox, tenure.FindRecipient(m.c.setup.Tenures(), e.Card.Mailbox, e.Card.Filing())
+		_, standing = tenure.Place(m.c.setup.Tenures(), filed, e.Card.Filing())
 	}
 	switch {
-	case standing == tenure.Stray && m.who.all:
+	case standing == tenure.Stray && m.who.All:
 		recipient = policy.Everybody
 	case standing == tenure.Stray, recipient == "":
 		recipient = m.c.tenantFor(m.who, h.Rcpt)
-	case recipient == filed && m.c.rights.isOwn(m.who, filed):
+	case recipient == filed && m.c.rights.IsOwn(m.who, filed):
 		return nil
 	}
-	return m.c.gate.recordAccess(q, m.chooseTold(recipient, h.Rcpt), kind, h.ID)
+	return m.c.gate.RecordAccess(q, m.chooseTold(recipient, h.Rcpt), kind, h.ID)
 }
 
 // chooseTold returns a recipient, or her mailbox if her address is beyond the visitor's domains, as an alias can be.
 func (m heldMail) chooseTold(recipient, mailbox string) string {
-	if m.c.rights.over(m.who, recipient) == nobody {
+	if m.c.rights.Over(m.who, recipient) == web.Nobody {
 		return mailbox
 	}
 	return recipient
 }
 
 // tenantFor returns the owner who is told what p does with the mail of a mailbox's former holder.
-func (c *heldmailPages) tenantFor(p *person, mailbox string) string {
-	tenant, _ := c.setup.tenantOf(mailbox)
-	if owner := policy.TenantOwner + tenant; c.rights.over(p, owner) != nobody {
+func (c *heldmailPages) tenantFor(p *web.Person, mailbox string) string {
+	tenant, _ := c.setup.TenantOf(mailbox)
+	if owner := policy.TenantOwner + tenant; c.rights.Over(p, owner) != web.Nobody {
 		return owner
 	}
 	return mailbox // without a tenant, as admins do not see the top level
 }
 
 // recordSearch records a search for all whose mail it reads, as even a search without a result tells something.
-func (m heldMail) recordSearch(q *call, mailbox string, query quarantine.Query, words string) error {
-	t, isOwn := m.c.site.TenureOf(mailbox), m.c.rights.isOwn(m.who, mailbox)
+func (m heldMail) recordSearch(q *web.Call, mailbox string, query quarantine.Query, words string) error {
+	t, isOwn := m.c.site.TenureOf(mailbox), m.c.rights.IsOwn(m.who, mailbox)
 	if isOwn && !query.NoOthers {
 		words = "…" // what he looks for in his own mail is private
 	}
@@ -74,12 +75,12 @@ func (m heldMail) recordSearch(q *call, mailbox string, query quarantine.Query, 
 		told = append(told, mailbox)
 	}
 	for _, r := range t.Renames {
-		if recipient := r.FindRecipient(m.c.setup.tenures()); strays && recipient != "" {
+		if recipient := r.FindRecipient(m.c.setup.Tenures()); strays && recipient != "" {
 			told = append(told, m.chooseTold(recipient, mailbox))
 		}
 	}
 	for _, address := range told {
-		if err := m.c.gate.recordAccess(q, address, settings.Search, words); err != nil {
+		if err := m.c.gate.RecordAccess(q, address, settings.Search, words); err != nil {
 			return err
 		}
 	}
@@ -90,7 +91,7 @@ func (m heldMail) recordSearch(q *call, mailbox string, query quarantine.Query, 
 }
 
 // recordForOthers records access to the entries that a query selects among those which a mailbox has under other addresses.
-func (m heldMail) recordForOthers(q *call, mailbox string, query vault.Query, kind, name string) error {
+func (m heldMail) recordForOthers(q *web.Call, mailbox string, query vault.Query, kind, name string) error {
 	recipients, shelves := m.findOthers(mailbox), m.access().Shelves
 	if len(recipients) == 0 {
 		return nil
@@ -109,7 +110,7 @@ func (m heldMail) recordForOthers(q *call, mailbox string, query vault.Query, ki
 			continue
 		}
 		for _, recipient := range all {
-			if err := m.c.gate.recordAccess(q, m.chooseTold(recipient, mailbox), kind, name); err != nil {
+			if err := m.c.gate.RecordAccess(q, m.chooseTold(recipient, mailbox), kind, name); err != nil {
 				return err
 			}
 		}
@@ -119,14 +120,14 @@ func (m heldMail) recordForOthers(q *call, mailbox string, query vault.Query, ki
 
 // findOthers returns the other addresses under which a mailbox may have mail, each with the recipients of that.
 func (m heldMail) findOthers(mailbox string) map[string][]string {
-	own, recipients := tenure.ListOwn(m.c.setup.tenures(), mailbox, m.c.Site.Addresses(mailbox)), map[string][]string{}
+	own, recipients := tenure.ListOwn(m.c.setup.Tenures(), mailbox, m.c.Site.Addresses(mailbox)), map[string][]string{}
 	for _, address := range own {
 		if address != mailbox {
 			recipients[address] = []string{address}
 		}
 	}
-	for old, r := range tenure.ListGivenUp(m.c.setup.tenures(), own) {
-		recipients[old] = append(recipients[old], r.FindRecipient(m.c.setup.tenures()))
+	for old, r := range tenure.ListGivenUp(m.c.setup.Tenures(), own) {
+		recipients[old] = append(recipients[old], r.FindRecipient(m.c.setup.Tenures()))
 	}
 	return recipients
 }

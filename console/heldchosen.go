@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/quarantine"
 	"sluice/settings"
 )
@@ -36,15 +37,15 @@ type treated struct {
 	Error  string             `json:"error,omitempty"`
 
 	held   quarantine.Held
-	failed *failure
+	failed *web.Failure
 }
 
 // readSelection returns the selection of a form or a program.
-func readSelection(q *call) (in selection, err error) {
+func readSelection(q *web.Call) (in selection, err error) {
 	ticked := q.PostForm["id"]
-	in.Do = q.form("do")
+	in.Do = q.Form("do")
 	for _, act := range [...]string{"release", "delete"} { // buttons that name their message
-		if one := q.form(act); one != "" {
+		if one := q.Form(act); one != "" {
 			in.Do, ticked = act, []string{one}
 		}
 	}
@@ -52,19 +53,19 @@ func readSelection(q *call) (in selection, err error) {
 		id, rcpt, _ := strings.Cut(one, " ")
 		in.Messages = append(in.Messages, selected{id, rcpt})
 	}
-	switch err := q.input(&in); {
+	switch err := q.Input(&in); {
 	case err != nil:
 		return in, err
-	case len(in.Messages) > maxRows:
+	case len(in.Messages) > web.MaxRows:
 		return in, errManyMessages
-	case q.json && heldActs[in.Do].act == "":
-		return in, badInput("do", "This must be release, allow, ask, delete, block or spam.")
+	case q.JSON && heldActs[in.Do].act == "":
+		return in, web.BadInput("do", "This must be release, allow, ask, delete, block or spam.")
 	}
 	return in, nil
 }
 
 // treatChosen carries out one decision for all messages of a selection.
-func (c *mailPages) treatChosen(q *call) (any, error) {
+func (c *mailPages) treatChosen(q *web.Call) (any, error) {
 	if wantsTable(q) {
 		return c.actInTable(q)
 	}
@@ -73,7 +74,7 @@ func (c *mailPages) treatChosen(q *call) (any, error) {
 		return nil, err
 	}
 	results, down := c.treatSelection(q, in)
-	if q.json {
+	if q.JSON {
 		return map[string]any{"results": results}, nil
 	}
 	told := describeSelection(in.Do, results)
@@ -86,14 +87,14 @@ func (c *mailPages) treatChosen(q *call) (any, error) {
 }
 
 // treatSelection returns a result for each message, and the fault of ours that has stopped it, if any.
-func (c *mailPages) treatSelection(q *call, in selection) (results []treated, down error) {
+func (c *mailPages) treatSelection(q *web.Call, in selection) (results []treated, down error) {
 	for _, one := range in.Messages {
-		t, err := treated{selected: selected{plain(one.ID), plain(one.Rcpt)}}, down
+		t, err := treated{selected: selected{web.Plain(one.ID), web.Plain(one.Rcpt)}}, down
 		if down == nil {
 			t.held, t.Answer, err = c.treatSelected(q, one, in.Do)
 		}
 		if err != nil {
-			t.failed = c.log.failureOf(err)
+			t.failed = c.log.FailureOf(err)
 			if t.Error = t.failed.Text; t.failed.Status == http.StatusServiceUnavailable {
 				down = t.failed // each of the others would wait as long, for the same answer
 			}
@@ -103,7 +104,7 @@ func (c *mailPages) treatSelection(q *call, in selection) (results []treated, do
 	return results, down
 }
 
-func (c *mailPages) treatSelected(q *call, one selected, do string) (held quarantine.Held, _ *quarantine.Answer, err error) {
+func (c *mailPages) treatSelected(q *web.Call, one selected, do string) (held quarantine.Held, _ *quarantine.Answer, err error) {
 	mailbox, err := c.held.forWhom(q, one.Rcpt)
 	if err == nil && do == "spam" {
 		err = c.reportHeld(q, mailbox, one.ID)
@@ -117,23 +118,23 @@ func (c *mailPages) treatSelected(q *call, one selected, do string) (held quaran
 	case err != nil:
 		return held, nil, err
 	case held.IsStored() && how.act == settings.Release && answer.State != quarantine.Released:
-		return held, nil, &failure{Status: http.StatusConflict, Text: answer.Reply}
+		return held, nil, &web.Failure{Status: http.StatusConflict, Text: answer.Reply}
 	}
 	return held, &answer, nil
 }
 
 // reportHeld reports a held message as spam, if the visitor may also delete it.
-func (c *mailPages) reportHeld(q *call, mailbox, id string) error {
-	if !c.setup.takesReports() {
+func (c *mailPages) reportHeld(q *web.Call, mailbox, id string) error {
+	if !c.setup.TakesReports() {
 		return errNoReports
 	}
-	held, err := c.held.heldFor(q.who).get(q.Context(), mailbox, id)
+	held, err := c.held.heldFor(q.Who).get(q.Context(), mailbox, id)
 	if err != nil {
 		return c.held.notSaved(err)
 	}
 	switch {
-	case !q.who.all && !c.rights.mayDelete(q.who, held.Rcpt):
-		return errForbidden
+	case !q.Who.All && !c.rights.MayDelete(q.Who, held.Rcpt):
+		return web.ErrForbidden
 	case held.Mail == "":
 		return errTooOld
 	}
@@ -142,9 +143,9 @@ func (c *mailPages) reportHeld(q *call, mailbox, id string) error {
 }
 
 // describeSelection tells a person what has happened to the messages of a selection.
-func describeSelection(do string, results []treated) *note {
+func describeSelection(do string, results []treated) *web.Note {
 	done, delivered, stopped, unlisted := 0, 0, false, false
-	var failed *failure
+	var failed *web.Failure
 	for _, t := range results {
 		if t.failed != nil {
 			failed = t.failed
@@ -172,8 +173,8 @@ func describeSelection(do string, results []treated) *note {
 
 // noteOfChosen describes what happened to held messages that somebody has selected.
 // Of those that are done, delivered came from the vault.
-func noteOfChosen(act string, done, delivered int, failed *failure) *note {
-	n, messages := &note{}, countMessages(done)
+func noteOfChosen(act string, done, delivered int, failed *web.Failure) *web.Note {
+	n, messages := &web.Note{}, web.CountMessages(done)
 	switch {
 	case done == 0 && failed == nil:
 		n.Head, n.Text = "Nothing is selected", "Tick the messages first."

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/mail/outline"
 	"sluice/internal/stats"
@@ -27,26 +28,26 @@ import (
 // No other file uses the Desk.
 type heldMail struct {
 	c   *heldmailPages
-	who *person // nil: he can only open a link
+	who *web.Person // nil: he can only open a link
 }
 
 // heldFor returns the held mail that p may see.
-func (c *heldmailPages) heldFor(p *person) heldMail { return heldMail{c, p} }
+func (c *heldmailPages) heldFor(p *web.Person) heldMail { return heldMail{c, p} }
 
 // sees reports whether the person may see what is held for a mailbox.
 func (m heldMail) sees(mailbox string) bool {
-	return m.who.seesAll() || m.c.rights.over(m.who, mailbox) != nobody
+	return m.who.SeesAll() || m.c.rights.Over(m.who, mailbox) != web.Nobody
 }
 
 // administers reports whether the person is an admin for an address, wherever it leads, or an operator.
 func (m heldMail) administers(address string) bool {
-	return m.who.all || m.c.rights.over(m.who, address) >= admin
+	return m.who.All || m.c.rights.Over(m.who, address) >= web.Admin
 }
 
 // list returns what a query finds. Mail to an address that has since become an alias is held for
 // the alias's mailbox, which may be in another tenant; so a page can be short without being the last.
 func (m heldMail) list(ctx context.Context, q quarantine.Query) (quarantine.Page, error) {
-	q.Owners, q.Strays = m.c.rights.ownersOf(m.who), q.Strays && m.who.highest() >= admin
+	q.Owners, q.Strays = m.c.rights.OwnersOf(m.who), q.Strays && m.who.Highest() >= web.Admin
 	page, err := m.c.desk().ListPage(ctx, q)
 	page.Held = slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return !m.sees(h.Rcpt) || h.IsStray() && !m.administers(h.Rcpt) })
 	return page, vaultError(err)
@@ -61,7 +62,7 @@ func (m heldMail) get(ctx context.Context, address, id string) (quarantine.Held,
 func (m heldMail) open(ctx context.Context, sealed string) (quarantine.Link, error) {
 	link, ok, err := m.c.desk().Open(ctx, sealed)
 	if err == nil && !ok {
-		err = errOldLink
+		err = web.ErrOldLink
 	}
 	return link, err
 }
@@ -72,7 +73,7 @@ func (m heldMail) entries(h quarantine.Held) (allow, block string) {
 }
 
 // decide carries out a decision about a message that get or open has returned.
-func (m heldMail) decide(q *call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
+func (m heldMail) decide(q *web.Call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
 	answer, err := m.carryOut(q, h, act, o)
 	if err == nil && act == settings.Release && h.State != quarantine.Released && answer.State == quarantine.Released {
 		m.c.countRelease(h.Rcpt)
@@ -80,19 +81,19 @@ func (m heldMail) decide(q *call, h quarantine.Held, act string, o quarantine.Op
 	return answer, err
 }
 
-func (m heldMail) carryOut(q *call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
-	who := quarantine.Person{Name: m.who.name, Staff: m.who.all || m.c.rights.over(m.who, h.Rcpt) >= helpdesk}
+func (m heldMail) carryOut(q *web.Call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
+	who := quarantine.Person{Name: m.who.Name, Staff: m.who.All || m.c.rights.Over(m.who, h.Rcpt) >= web.Helpdesk}
 	answer, changes := m.c.desk().Propose(who, h, act, o)
-	save := func(changes []settings.Change) error { return m.c.gate.save(q, changes) }
-	if !h.IsStored() || m.who.byLink && o.Block && answer.Entry != "" { // the entry stays until it expires, for Undo
+	save := func(changes []settings.Change) error { return m.c.gate.Save(q, changes) }
+	if !h.IsStored() || m.who.ByLink && o.Block && answer.Entry != "" { // the entry stays until it expires, for Undo
 		return answer, save(changes)
 	}
 	if h.IsStray() { // no mailbox has its records
 		save = func([]settings.Change) error {
-			m.c.log.logChanges(q, []audit.Change{{Owner: h.Rcpt, Kind: act, Name: h.ID, After: "yes"}})
+			m.c.log.Changes(q, []audit.Change{{Owner: h.Rcpt, Kind: act, Name: h.ID, After: "yes"}})
 			return nil
 		}
-	} else if _, err := m.c.gate.permitAll(q, changes, nil); err != nil {
+	} else if _, err := m.c.gate.PermitAll(q, changes, nil); err != nil {
 		return quarantine.Answer{}, err
 	}
 	if act == settings.Release && answer.State == quarantine.Released && !m.isFiledUnderRcpt(h) { // else the release is its record
@@ -100,27 +101,27 @@ func (m heldMail) carryOut(q *call, h quarantine.Held, act string, o quarantine.
 			return quarantine.Answer{}, err
 		}
 	}
-	q.allowTime(deliveryTime)
+	q.AllowTime(deliveryTime)
 	answer, err := m.c.desk().CarryOut(q.Context(), h, answer, changes, save)
 	return answer, heldError(err)
 }
 
 // reads reports whether the person may get and search the text of a mailbox's messages. The helpdesk may not.
 func (m heldMail) reads(mailbox string) bool {
-	return m.who.all || m.c.rights.owns(m.who, mailbox) || m.c.rights.over(m.who, mailbox) >= admin
+	return m.who.All || m.c.rights.Owns(m.who, mailbox) || m.c.rights.Over(m.who, mailbox) >= web.Admin
 }
 
 // getFrom is get for any shelf. Admins also get their tenant's strays, and operators all.
 func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (held quarantine.Held, err error) {
-	switch mailbox := m.c.setup.recordOwner(address); {
-	case m.c.rights.over(m.who, mailbox) == nobody:
-		err = errNotFound
+	switch mailbox := m.c.setup.RecordOwner(address); {
+	case m.c.rights.Over(m.who, mailbox) == web.Nobody:
+		err = web.ErrNotFound
 	case s == heldShelf:
 		held, err = m.c.desk().Get(ctx, mailbox, id)
 	default:
 		held, err = m.c.desk().GetStored(ctx, string(s.kind), mailbox, id)
 	}
-	if err != nil && m.c.setup.hasVault() && m.who.highest() >= admin {
+	if err != nil && m.c.setup.HasVault() && m.who.Highest() >= web.Admin {
 		if stray, failed := m.getStray(ctx, s, id); !errors.Is(failed, quarantine.ErrGone) {
 			held, err = stray, failed
 		}
@@ -134,10 +135,10 @@ func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (he
 // getStray returns a stray that the person may have. The error may be quarantine.ErrGone.
 func (m heldMail) getStray(ctx context.Context, s *shelf, id string) (quarantine.Held, error) {
 	address, standing, err := m.place(ctx, id)
-	if err != nil && m.who.all && !errors.Is(err, vault.ErrNone) {
+	if err != nil && m.who.All && !errors.Is(err, vault.ErrNone) {
 		return quarantine.Held{}, err
 	}
-	if err != nil || !m.administers(address) || standing == tenure.Stray && !m.who.seesAll() {
+	if err != nil || !m.administers(address) || standing == tenure.Stray && !m.who.SeesAll() {
 		return quarantine.Held{}, quarantine.ErrGone
 	}
 	return m.c.desk().GetStray(ctx, string(s.kind), address, id)
@@ -149,7 +150,7 @@ func (m heldMail) place(ctx context.Context, id string) (string, tenure.Standing
 	if err != nil {
 		return "", tenure.Stray, err
 	}
-	mailbox, standing := tenure.Place(m.c.setup.tenures(), e.Card.Mailbox, e.Card.Filing())
+	mailbox, standing := tenure.Place(m.c.setup.Tenures(), e.Card.Mailbox, e.Card.Filing())
 	return mailbox, standing, nil
 }
 
@@ -157,12 +158,12 @@ func (m heldMail) access() *vaultaccess.Access { return vaultaccess.Unwrap(m.c.d
 
 // search is list for a query that may have words. Those are looked for in the text only if the query is about
 // one mailbox, whose user then learns of it. Subjects of held mail are no secret from staff.
-func (m heldMail) search(q *call, mailbox string, query quarantine.Query) (quarantine.Page, error) {
+func (m heldMail) search(q *web.Call, mailbox string, query quarantine.Query) (quarantine.Page, error) {
 	if mailbox != "" && query.Shelf == string(vault.Held) { // each row has this recipient, but the vault looks for words elsewhere
 		query.Text = strings.Join(slices.DeleteFunc(strings.Fields(query.Text), func(word string) bool { return mailaddr.Fold(word) == mailaddr.Fold(mailbox) }), " ")
 	}
 	words := strings.TrimSpace(query.Text + " " + query.From)
-	if m.c.setup.hasVault() && mailbox != "" && words != "" && m.c.rights.over(m.who, mailbox) != nobody {
+	if m.c.setup.HasVault() && mailbox != "" && words != "" && m.c.rights.Over(m.who, mailbox) != web.Nobody {
 		if query.InText = query.Text != "" && m.reads(mailbox); query.InText || query.Shelf != string(vault.Held) {
 			if err := m.recordSearch(q, mailbox, query, words); err != nil {
 				return quarantine.Page{}, err
@@ -174,7 +175,7 @@ func (m heldMail) search(q *call, mailbox string, query quarantine.Query) (quara
 
 // read returns the text of a message that getFrom has returned, and the names of its attachments. It returns
 // nothing to those who may not read it.
-func (m heldMail) read(q *call, h quarantine.Held) (text string, attachments []string, err error) {
+func (m heldMail) read(q *web.Call, h quarantine.Held) (text string, attachments []string, err error) {
 	if !h.IsStored() || !m.reads(h.Rcpt) {
 		return "", nil, nil
 	}
@@ -183,17 +184,17 @@ func (m heldMail) read(q *call, h quarantine.Held) (text string, attachments []s
 	}
 	text, names := h.Text()
 	for _, name := range names {
-		attachments = append(attachments, plain(name))
+		attachments = append(attachments, web.Plain(name))
 	}
 	return text, attachments, nil
 }
 
 // readOutline returns the header, links and files of a message, or nil like read. That must have recorded the reading.
-func (m heldMail) readOutline(q *call, h quarantine.Held) (*outline.Outline, error) {
+func (m heldMail) readOutline(q *web.Call, h quarantine.Held) (*outline.Outline, error) {
 	if !h.IsStored() || !m.reads(h.Rcpt) {
 		return nil, nil
 	}
-	if err := q.takeTurn(); err != nil {
+	if err := q.TakeTurn(); err != nil {
 		return nil, errMaybeHeld
 	}
 	message, err := m.c.desk().Message(q.Context(), h)
@@ -226,12 +227,12 @@ func (m heldMail) mayDownload(h quarantine.Held) bool {
 }
 
 // download returns a message that getFrom has returned.
-func (m heldMail) download(q *call, h quarantine.Held) (io.Reader, error) {
+func (m heldMail) download(q *web.Call, h quarantine.Held) (io.Reader, error) {
 	switch {
 	case !h.IsStored():
-		return nil, errNotFound
+		return nil, web.ErrNotFound
 	case !m.mayDownload(h):
-		m.c.log.logRefusedAccess(q, h.Rcpt, settings.Download)
+		m.c.log.RefusedAccess(q, h.Rcpt, settings.Download)
 		return nil, errNoReading
 	}
 	if err := m.recordUse(q, h, settings.Download); err != nil {
@@ -242,13 +243,13 @@ func (m heldMail) download(q *call, h quarantine.Held) (io.Reader, error) {
 }
 
 // restore sends copies to their mailbox. The helpdesk may restore chosen messages, but no period.
-func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restored, error) {
-	what := countMessages(len(r.IDs))
+func (m heldMail) restore(q *web.Call, r quarantine.Restoration) (quarantine.Restored, error) {
+	what := web.CountMessages(len(r.IDs))
 	switch {
-	case m.c.rights.over(m.who, r.Mailbox) == nobody:
-		return quarantine.Restored{}, errNotFound
+	case m.c.rights.Over(m.who, r.Mailbox) == web.Nobody:
+		return quarantine.Restored{}, web.ErrNotFound
 	case len(r.IDs) == 0 && !m.reads(r.Mailbox):
-		return quarantine.Restored{}, errForbidden
+		return quarantine.Restored{}, web.ErrForbidden
 	case len(r.IDs) == 0 && r.Since.IsZero():
 		what = "all until " + r.Until.UTC().Format(time.RFC3339)
 	case len(r.IDs) == 0:
@@ -262,11 +263,11 @@ func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restore
 	}
 	done, err := m.c.desk().Restore(q.Context(), r)
 	if deferred, is := errors.AsType[*quarantine.DeferredError](err); is {
-		return done, &failure{Status: http.StatusServiceUnavailable, Text: "The mail server does not take the next copy at present. " + deferred.Reply}
+		return done, &web.Failure{Status: http.StatusServiceUnavailable, Text: "The mail server does not take the next copy at present. " + deferred.Reply}
 	}
 	switch {
 	case errors.Is(err, quarantine.ErrAfter):
-		return done, errNext
+		return done, web.ErrNext
 	case errors.Is(err, quarantine.ErrGone):
 		return done, errNotStored
 	case done.Restored > 0:
@@ -276,8 +277,8 @@ func (m heldMail) restore(q *call, r quarantine.Restoration) (quarantine.Restore
 }
 
 // erase removes a person's held mail and copies. The caller has checked that the visitor is her admin.
-func (m heldMail) erase(q *call, whose vaultaccess.Person) (erased vault.Erased, err error) {
-	if m.c.setup.hasVault() {
+func (m heldMail) erase(q *web.Call, whose vaultaccess.Person) (erased vault.Erased, err error) {
+	if m.c.setup.HasVault() {
 		erased, err = m.access().Erase(context.WithoutCancel(q.Context()), whose)
 	}
 	if err == nil {
@@ -288,10 +289,10 @@ func (m heldMail) erase(q *call, whose vaultaccess.Person) (erased vault.Erased,
 }
 
 // pass gives a person's stored mail to a mailbox, once both are told. The caller has checked that the visitor is an admin of both.
-func (m heldMail) pass(q *call, whose vaultaccess.Person, to string) (vaultaccess.Passed, error) {
+func (m heldMail) pass(q *web.Call, whose vaultaccess.Person, to string) (vaultaccess.Passed, error) {
 	owner, name := m.describe(whose)
-	name = wire.OneLine("from "+name+" to "+to, maxAccessed)
-	if err := m.c.gate.save(q, []settings.Change{{Owner: owner, Kind: tenure.PassedOn, Name: name, Value: "yes"},
+	name = wire.OneLine("from "+name+" to "+to, web.MaxAccessed)
+	if err := m.c.gate.Save(q, []settings.Change{{Owner: owner, Kind: tenure.PassedOn, Name: name, Value: "yes"},
 		{Owner: to, Kind: tenure.PassedOn, Name: name, Value: "yes"}}); err != nil {
 		return vaultaccess.Passed{}, err
 	}
@@ -308,7 +309,7 @@ func (m heldMail) pass(q *call, whose vaultaccess.Person, to string) (vaultacces
 
 // describe returns who is told of what is done to all of a person's mail, and the words for her.
 func (m heldMail) describe(whose vaultaccess.Person) (owner, name string) {
-	switch _, ours := m.c.setup.tenantOf(whose.Address); {
+	switch _, ours := m.c.setup.TenantOf(whose.Address); {
 	case !ours:
 		return policy.Everybody, whose.Address
 	case !whose.Present:
@@ -323,15 +324,15 @@ func (m heldMail) lacksKey() bool {
 }
 
 // recordDeed records what has been done and cannot be taken back. So a failure is only logged.
-func (m heldMail) recordDeed(q *call, mailbox, kind, name string) {
-	if !m.c.rights.isOwn(m.who, mailbox) && m.c.gate.recordAccess(q, mailbox, kind, name) != nil {
-		m.c.log.logAccess(q, mailbox, kind, name)
+func (m heldMail) recordDeed(q *web.Call, mailbox, kind, name string) {
+	if !m.c.rights.IsOwn(m.who, mailbox) && m.c.gate.RecordAccess(q, mailbox, kind, name) != nil {
+		m.c.log.Access(q, mailbox, kind, name)
 		m.c.log.Logger().Warn("done, but missing from the list of changes", "kind", kind)
 	}
 }
 
 // drop removes an entry that no store has in a form that opens. Nothing else reaches it: it has no row.
-func (m heldMail) drop(q *call, id string) error {
+func (m heldMail) drop(q *web.Call, id string) error {
 	ctx := q.Context()
 	shelves := m.access().Shelves
 	e, err := shelves.Get(ctx, id)
@@ -356,7 +357,7 @@ func (m heldMail) drop(q *call, id string) error {
 	if err := shelves.Remove(ctx, e); err != nil {
 		return vaultError(err)
 	}
-	m.c.log.logAccess(q, "", settings.Erase, id)
+	m.c.log.Access(q, "", settings.Erase, id)
 	m.c.log.Logger().Warn("an entry of the vault that cannot be opened was dropped", "entry", id)
 	return nil
 }
@@ -370,14 +371,14 @@ func (m heldMail) care(ctx context.Context) (vault.CareReport, error) {
 // countRelease counts that a person has released a message to a mailbox.
 func (c *heldmailPages) countRelease(mailbox string) {
 	if counter := c.site.Counter(); counter != nil {
-		tenant, _ := c.setup.tenantOf(mailbox)
+		tenant, _ := c.setup.TenantOf(mailbox)
 		counter.AddOne(tenant, stats.Released)
 	}
 }
 
 // asks reports whether p can only ask for a held message, not release it.
-func (c *heldmailPages) asks(p *person, h quarantine.Held) bool {
-	return !p.all && c.rights.over(p, h.Rcpt) < helpdesk && (h.ByRule || h.Where != quarantine.AtSender && !h.IsStored() || !c.rights.may(p, h.Rcpt, releaseRight))
+func (c *heldmailPages) asks(p *web.Person, h quarantine.Held) bool {
+	return !p.All && c.rights.Over(p, h.Rcpt) < web.Helpdesk && (h.ByRule || h.Where != quarantine.AtSender && !h.IsStored() || !c.rights.May(p, h.Rcpt, web.ReleaseRight))
 }
 
 func heldError(err error) error {

@@ -3,22 +3,23 @@ package console
 import (
 	"embed"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 	"sluice/quarantine"
 )
 
 // heldmailPages serves links in digests, downloads, restoring and erasure.
 type heldmailPages struct {
-	setup    *setup
-	rights   *rights
-	gate     *changeGate
-	sessions *sessions
-	turns    *turns
-	log      *logs
+	setup    *web.Setup
+	rights   *web.Rights
+	gate     *web.Gate
+	sessions *web.Sessions
+	turns    *web.Turns
+	log      *web.Log
 	Site     Site
 	site     backend.Site[Tenant, DNSRecord]
-	Book     records
-	subjects subjectEraser
+	Book     web.Records
+	subjects web.SubjectEraser
 	desk     func() *quarantine.Desk
 	reports  *reportsPages
 
@@ -26,9 +27,9 @@ type heldmailPages struct {
 }
 
 // newHeldmailPages returns the pages.
-func newHeldmailPages(from *core, reportPages *reportsPages) *heldmailPages {
+func newHeldmailPages(from *web.Core, reportPages *reportsPages) *heldmailPages {
 	return &heldmailPages{
-		setup: from.setup, rights: from.rights, gate: from.gate, sessions: from.sessions, turns: from.turns, log: from.log,
+		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, turns: from.Turns, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, subjects: from.Subjects, reports: reportPages,
 		desk:     func() *quarantine.Desk { return from.Config.Desk },
 		erasures: make(chan struct{}, maxErasures),
@@ -38,35 +39,35 @@ func newHeldmailPages(from *core, reportPages *reportsPages) *heldmailPages {
 //go:embed pages/release.html pages/restore.html pages/erase.html
 var heldmailFiles embed.FS
 
-var heldmailTemplates = newPageSet(heldmailFiles)
+var heldmailTemplates = web.NewTemplates(heldmailFiles)
 
 // Subject returns the routes and the templates.
-func (c *heldmailPages) Subject() webSubject {
-	return webSubject{
-		Endpoints: []endpoint{
-			{method: "GET", path: "/q/{link}", serve: c.askRelease, least: nobody, page: "release"},
-			{method: "POST", path: "/q/{link}", serve: c.doRelease, least: nobody, page: "release"},
-			{method: "GET", path: "/q/{act}/{link}", serve: c.askRelease, least: nobody, page: "release"},
-			{method: "POST", path: "/q/{act}/{link}", serve: c.doRelease, least: nobody, page: "release"},
-			{method: "GET", path: "/quarantine/{id}/message", serve: c.downloadMessage, least: user, page: "none", api: true},
-			{method: "GET", path: "/copies/{id}/message", serve: c.downloadMessage, least: user, page: "none", api: true},
-			{method: "POST", path: "/copies/restore", serve: c.restoreCopies, least: user, page: "restore", api: true},
-			{method: "GET", path: "/waiting/{id}/message", serve: c.downloadMessage, least: user, page: "none", api: true},
-			{method: "GET", path: "/vault/{mailbox}", serve: c.askErasure, least: admin, page: "erase"},
-			{method: "POST", path: "/vault/{mailbox}", serve: c.erase, least: admin, page: "erase"},
-			{method: "DELETE", path: "/vault/{mailbox}", serve: c.erase, least: admin, api: true},
-			{method: "POST", path: "/vault/{mailbox}/pass", serve: c.passOn, least: admin, page: "erase", api: true},
-			{method: "DELETE", path: "/vault/entries/{id}", serve: c.dropEntry, least: operator, api: true},
-			{method: "POST", path: "/vault/care", serve: c.careForVault, least: operator, api: true},
+func (c *heldmailPages) Subject() web.Subject {
+	return web.Subject{
+		Endpoints: []web.Endpoint{
+			{Method: "GET", Path: "/q/{link}", Serve: c.askRelease, Least: web.Nobody, Page: "release"},
+			{Method: "POST", Path: "/q/{link}", Serve: c.doRelease, Least: web.Nobody, Page: "release"},
+			{Method: "GET", Path: "/q/{act}/{link}", Serve: c.askRelease, Least: web.Nobody, Page: "release"},
+			{Method: "POST", Path: "/q/{act}/{link}", Serve: c.doRelease, Least: web.Nobody, Page: "release"},
+			{Method: "GET", Path: "/quarantine/{id}/message", Serve: c.downloadMessage, Least: web.User, Page: "none", API: true},
+			{Method: "GET", Path: "/copies/{id}/message", Serve: c.downloadMessage, Least: web.User, Page: "none", API: true},
+			{Method: "POST", Path: "/copies/restore", Serve: c.restoreCopies, Least: web.User, Page: "restore", API: true},
+			{Method: "GET", Path: "/waiting/{id}/message", Serve: c.downloadMessage, Least: web.User, Page: "none", API: true},
+			{Method: "GET", Path: "/vault/{mailbox}", Serve: c.askErasure, Least: web.Admin, Page: "erase"},
+			{Method: "POST", Path: "/vault/{mailbox}", Serve: c.erase, Least: web.Admin, Page: "erase"},
+			{Method: "DELETE", Path: "/vault/{mailbox}", Serve: c.erase, Least: web.Admin, API: true},
+			{Method: "POST", Path: "/vault/{mailbox}/pass", Serve: c.passOn, Least: web.Admin, Page: "erase", API: true},
+			{Method: "DELETE", Path: "/vault/entries/{id}", Serve: c.dropEntry, Least: web.Operator, API: true},
+			{Method: "POST", Path: "/vault/care", Serve: c.careForVault, Least: web.Operator, API: true},
 		},
 		Templates:  heldmailTemplates,
 		Translated: []string{"release", "restore"},
-		View:       func(v *view) any { return &heldmailView{v, c} },
+		View:       func(v *web.View) any { return &heldmailView{v, c} },
 	}
 }
 
 // A heldmailView has the methods that only these templates call.
 type heldmailView struct {
-	*view
+	*web.View
 	pages *heldmailPages
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
 	"sluice/settings"
 )
@@ -38,7 +39,7 @@ type importPage struct {
 	Text, Packed string // one of them has the text: see carry
 	Seen         string // a hash of New and Removed
 	Changed      bool   // Confirm was pressed for another result
-	Wrong        *failure
+	Wrong        *web.Failure
 }
 
 type importColumn struct {
@@ -50,10 +51,10 @@ type importColumn struct {
 type planner func(found *addrlist.Result, page *importPage) (save func() (any, error), err error)
 
 // runImport returns the preview of a text, or saves it if that was confirmed.
-func runImport(q *call, text string, page *importPage, o addrlist.Options, plan planner) (any, error) {
-	o.RolesAt, _ = strconv.Atoi(q.form("columns"))
+func runImport(q *web.Call, text string, page *importPage, o addrlist.Options, plan planner) (any, error) {
+	o.RolesAt, _ = strconv.Atoi(q.Form("columns"))
 	for i := 0; q.PostForm.Has("role" + strconv.Itoa(i)); i++ {
-		role := addrlist.Role(q.form("role" + strconv.Itoa(i)))
+		role := addrlist.Role(q.Form("role" + strconv.Itoa(i)))
 		if !slices.ContainsFunc(page.Roles(), func(r roleChoice) bool { return r.Role == role }) {
 			role = addrlist.Unused
 		}
@@ -65,8 +66,8 @@ func runImport(q *call, text string, page *importPage, o addrlist.Options, plan 
 	}
 	save, err := plan(found, page)
 	page.Back, page.Seen = q.URL.EscapedPath(), page.hash()
-	if err == nil && q.form("do") == "confirm" {
-		if page.Changed = q.form("seen") != page.Seen; len(page.New)+len(page.Removed) == 0 {
+	if err == nil && q.Form("do") == "confirm" {
+		if page.Changed = q.Form("seen") != page.Seen; len(page.New)+len(page.Removed) == 0 {
 			page.Changed = false // the page says that there is nothing to save
 		} else if !page.Changed {
 			var next any
@@ -75,7 +76,7 @@ func runImport(q *call, text string, page *importPage, o addrlist.Options, plan 
 			}
 		}
 	}
-	wrong, mendable := errors.AsType[*failure](err)
+	wrong, mendable := errors.AsType[*web.Failure](err)
 	if err != nil && !mendable {
 		return nil, err
 	}
@@ -186,5 +187,5 @@ const unclearColumns = "The headings do not say which column is which. Name them
 
 // describeLine returns the place and the reason of a note, for a form that saves at once.
 func describeLine(n addrlist.Note) (place, reason string) {
-	return fmt.Sprintf("Line %d, %s", n.Line, plain(n.Text)), newRemark(n).Reason
+	return fmt.Sprintf("Line %d, %s", n.Line, web.Plain(n.Text)), newRemark(n).Reason
 }

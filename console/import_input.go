@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/textfile"
 )
 
@@ -20,21 +21,21 @@ const (
 	maxEditable = 64 << 10
 )
 
-var errNotText = badInput("", "This file is not text: save it as CSV in UTF-8.")
+var errNotText = web.BadInput("", "This file is not text: save it as CSV in UTF-8.")
 
 // wantsPreview reports whether a request comes from the form of an import or from its preview, in either encoding.
 // Forms of older pages save at once.
-func wantsPreview(q *call) bool {
-	return isImport(q.Request) || q.PostForm.Has("preview") && q.form("do") != "reset"
+func wantsPreview(q *web.Call) bool {
+	return web.IsImport(q.Request) || q.PostForm.Has("preview") && q.Form("do") != "reset"
 }
 
 // readImport reads a form into PostForm, in memory. It returns the text of a field, and that of the file or the preview.
-func readImport(q *call, field string) (typed, file string, err error) {
-	limit := int64(maxImport)
-	if q.who.highest() < helpdesk {
-		limit = maxBody
+func readImport(q *web.Call, field string) (typed, file string, err error) {
+	limit := int64(web.MaxImport)
+	if q.Who.Highest() < web.Helpdesk {
+		limit = web.MaxBody
 	}
-	q.Body = http.MaxBytesReader(q.w, q.Body, limit)
+	q.Body = http.MaxBytesReader(q.Writer, q.Body, limit)
 	upload := []byte(q.PostForm.Get("file"))
 	parts, err := q.MultipartReader()
 	for n := 0; err == nil && n < maxImportFields; n++ {
@@ -49,16 +50,16 @@ func readImport(q *call, field string) (typed, file string, err error) {
 		}
 	}
 	if err != io.EOF && err != http.ErrNotMultipart {
-		return "", "", bodyError(err, brokenForm)
+		return "", "", web.BodyError(err, web.BrokenForm)
 	}
 	file, err = textfile.Decode(upload)
 	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" { // a code page does no harm in names
 		return "", "", errNotText
 	}
 	if int64(len(file)) > limit { // UTF-16 can grow, and Confirm would fail
-		return "", "", tooLarge(limit)
+		return "", "", web.TooLarge(limit)
 	}
-	if packed := q.form("packed"); packed != "" {
+	if packed := q.Form("packed"); packed != "" {
 		if file, err = unpackImport(q, packed, limit); err != nil {
 			return "", "", err
 		}
@@ -70,21 +71,21 @@ func readImport(q *call, field string) (typed, file string, err error) {
 
 // unpackImport returns the text that carry has packed. It measures the text first, as a buffer that grows leaves several
 // times its size to the garbage collector, which falls behind on a busy machine.
-func unpackImport(q *call, packed string, limit int64) (string, error) {
+func unpackImport(q *web.Call, packed string, limit int64) (string, error) {
 	open := func() io.ReadCloser {
 		return flate.NewReader(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(packed)))
 	}
-	limited := http.MaxBytesReader(q.w, open(), limit)
-	size, err := io.CopyN(io.Discard, limited, largeBody+1)
+	limited := http.MaxBytesReader(q.Writer, open(), limit)
+	size, err := io.CopyN(io.Discard, limited, web.LargeBody+1)
 	if err == nil {
-		if err := q.takeTurn(); err != nil {
+		if err := q.TakeTurn(); err != nil {
 			return "", err
 		}
 		size, err = io.Copy(io.Discard, limited)
-		size += largeBody + 1
+		size += web.LargeBody + 1
 	}
 	if err != nil && err != io.EOF {
-		return "", bodyError(err, brokenForm)
+		return "", web.BodyError(err, web.BrokenForm)
 	}
 	var text strings.Builder
 	text.Grow(int(size))
@@ -93,7 +94,7 @@ func unpackImport(q *call, packed string, limit int64) (string, error) {
 }
 
 // readJoined is readImport for a form that adds both texts.
-func readJoined(q *call, field string) (string, error) {
+func readJoined(q *web.Call, field string) (string, error) {
 	typed, file, err := readImport(q, field)
 	if typed == "" || file == "" {
 		return file + typed, err

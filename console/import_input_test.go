@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/ui/language"
 )
@@ -22,17 +23,17 @@ func TestPackedImportWaitsForItsTurn(t *testing.T) {
 	var handler http.Handler
 	post := func(path string) int {
 		w := httptest.NewRecorder()
-		handler.ServeHTTP(w, httptest.NewRequestWithContext(gone, "POST", apiPath+path, nil))
+		handler.ServeHTTP(w, httptest.NewRequestWithContext(gone, "POST", web.APIPath+path, nil))
 		return w.Code
 	}
-	unpack := func(q *call) (any, error) {
+	unpack := func(q *web.Call) (any, error) {
 		q.PostForm = q.URL.Query()
 		_, _, err := readImport(q, "add")
 		return nil, err
 	}
-	holdTurn := func(q *call) (any, error) {
-		err := q.takeTurn()
-		for size, want := range map[int]int{largeBody: http.StatusOK, largeBody + 1: http.StatusServiceUnavailable} {
+	holdTurn := func(q *web.Call) (any, error) {
+		err := q.TakeTurn()
+		for size, want := range map[int]int{web.LargeBody: http.StatusOK, web.LargeBody + 1: http.StatusServiceUnavailable} {
 			_, packed := carry(strings.Repeat("\x00", size))
 			if got := post("/lists/a.test?packed=" + packed); got != want {
 				t.Errorf("%d bytes: %d", size, got)
@@ -40,9 +41,9 @@ func TestPackedImportWaitsForItsTurn(t *testing.T) {
 		}
 		return nil, err
 	}
-	handler = newHandler(newCore(&Config{URL: "https://filter.example.test", Log: slog.Default()}, nil), webSubject{Endpoints: []endpoint{
-		{method: "POST", path: "/lists/{owner}", serve: unpack, api: true},
-		{method: "POST", path: "/settings/{owner}", serve: holdTurn, api: true},
+	handler = web.NewHandler(web.NewCore(&Config{URL: "https://filter.example.test", Log: slog.Default()}, nil), web.Subject{Endpoints: []web.Endpoint{
+		{Method: "POST", Path: "/lists/{owner}", Serve: unpack, API: true},
+		{Method: "POST", Path: "/settings/{owner}", Serve: holdTurn, API: true},
 	}})
 	if got := post("/settings/a.test"); got != http.StatusOK {
 		t.Errorf("the first request: %d", got)
@@ -52,8 +53,8 @@ func TestPackedImportWaitsForItsTurn(t *testing.T) {
 func TestPackedImportIsAllocatedOnce(t *testing.T) {
 	text := strings.Repeat("a", 16<<20)
 	_, packed := carry(text)
-	q := &call{Request: httptest.NewRequest("POST", "/", nil), w: httptest.NewRecorder(), who: &person{all: true}}
-	q.PostForm, q.takeTurn = url.Values{"packed": {packed}}, func() error { return nil }
+	q := &web.Call{Request: httptest.NewRequest("POST", "/", nil), Writer: httptest.NewRecorder(), Who: &web.Person{All: true}}
+	q.PostForm, q.TakeTurn = url.Values{"packed": {packed}}, func() error { return nil }
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	_, file, err := readImport(q, "add")

@@ -3,6 +3,7 @@ package console
 import (
 	"fmt"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
@@ -14,7 +15,7 @@ func optionsFor(list mailboxes.List) addrlist.Options {
 }
 
 // importMailboxes adds mailboxes and further addresses to a list.
-func (c *tenantsPages) importMailboxes(q *call, list mailboxes.List, owner string) (any, error) {
+func (c *tenantsPages) importMailboxes(q *web.Call, list mailboxes.List, owner string) (any, error) {
 	text, err := readJoined(q, "pasted")
 	if err != nil {
 		return nil, err
@@ -22,7 +23,7 @@ func (c *tenantsPages) importMailboxes(q *call, list mailboxes.List, owner strin
 	return runImport(q, text, &importPage{Kind: settings.Mailboxes}, optionsFor(list), func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
 		plan, err := list.Edit(findMailboxes(found, list, page), nil)
 		return func() (any, error) {
-			done, err := c.gate.applyPlan(q, plan, false)
+			done, err := c.gate.ApplyPlan(q, plan, false)
 			if err != nil {
 				return nil, err
 			}
@@ -30,7 +31,7 @@ func (c *tenantsPages) importMailboxes(q *call, list mailboxes.List, owner strin
 			if err != nil {
 				return nil, err
 			}
-			next.Saved, next.Remarks = c.gate.saved(q, note{Head: fmt.Sprintf("%d added", done.Added)}), groupRemarks(found)
+			next.Saved, next.Remarks = c.gate.Saved(q, web.Note{Head: fmt.Sprintf("%d added", done.Added)}), groupRemarks(found)
 			return next, nil
 		}, failureOfPlan(err)
 	})

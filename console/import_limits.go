@@ -3,6 +3,7 @@ package console
 import (
 	"net/http"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/mailboxes"
 )
@@ -29,7 +30,7 @@ func admitText(text string, o addrlist.Options) (found *addrlist.Result, shown s
 	case err == addrlist.ErrEntries:
 		return nil, "", tooMany
 	case err != nil:
-		return nil, "", &failure{Status: http.StatusRequestEntityTooLarge, Text: "This is too much at once. " + importLimits[err]}
+		return nil, "", &web.Failure{Status: http.StatusRequestEntityTooLarge, Text: "This is too much at once. " + importLimits[err]}
 	}
 	return found, shown, nil
 }
@@ -43,9 +44,9 @@ func admitCount(n int, purpose addrlist.Purpose) error {
 }
 
 var (
-	errManyMailboxes = badInput("", "This is too much at once. The limit is 250,000 addresses for one request.")
-	errManyAliases   = badInput("", "These settings can have 100,000 aliases. More can be additional addresses on the page Mailboxes.")
-	errManyEntries   = badInput("", "This is too much at once. The limit is 100,000 entries for one request.")
+	errManyMailboxes = web.BadInput("", "This is too much at once. The limit is 250,000 addresses for one request.")
+	errManyAliases   = web.BadInput("", "These settings can have 100,000 aliases. More can be additional addresses on the page Mailboxes.")
+	errManyEntries   = web.BadInput("", "This is too much at once. The limit is 100,000 entries for one request.")
 )
 
 // limitEntries returns the number of entries that a request can have, and the failure for more.

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/net/html"
 
+	"sluice/console/internal/web"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -155,7 +156,7 @@ func TestImportOfSenders(t *testing.T) {
 	if got := w.blocked(ann); !slices.Equal(got, []string{"one.test", "x@spam.test"}) {
 		t.Errorf("saved %q", got)
 	}
-	_, bomb := carry(strings.Repeat(" ", maxBody+1))
+	_, bomb := carry(strings.Repeat(" ", web.MaxBody+1))
 	user.importText("/lists/"+ann, map[string]string{"to": "block", "packed": bomb}).want(http.StatusRequestEntityTooLarge, "1 MiB")
 	user.headers["Accept-Language"] = "ja"
 	page := user.importText("/lists/"+ann, map[string]string{"to": "allow", "entries": "1;a@x.test\n2;b*@x.test"}).page
@@ -202,12 +203,12 @@ func TestImportOfEtcAliases(t *testing.T) {
 		wantInPage(t, preview.words, "To be added: 2", "taken for school.test", "team: ann, tom", "one mailbox", "a program", "bob@far.test", "never end")
 
 		var got addedAliases
-		json.Unmarshal(it.do("POST", apiPath+"/settings/"+owner+"/aliases", "text/plain", file).Body.Bytes(), &got)
-		if !maps.Equal(got.Added, want) || !maps.Equal(w.core.setup.Changed(owner).Aliases, want) || len(got.LeftOut) != 5 {
-			t.Errorf("%s: %+v, saved %v", owner, got, w.core.setup.Changed(owner).Aliases)
+		json.Unmarshal(it.do("POST", web.APIPath+"/settings/"+owner+"/aliases", "text/plain", file).Body.Bytes(), &got)
+		if !maps.Equal(got.Added, want) || !maps.Equal(w.core.Setup.Changed(owner).Aliases, want) || len(got.LeftOut) != 5 {
+			t.Errorf("%s: %+v, saved %v", owner, got, w.core.Setup.Changed(owner).Aliases)
 		}
-		if it.do("POST", apiPath+"/settings/"+owner+"/aliases", "text/plain", "c: tom"); len(w.core.setup.Changed(owner).Aliases) != 3 {
-			t.Errorf("after a second file: %v", w.core.setup.Changed(owner).Aliases)
+		if it.do("POST", web.APIPath+"/settings/"+owner+"/aliases", "text/plain", "c: tom"); len(w.core.Setup.Changed(owner).Aliases) != 3 {
+			t.Errorf("after a second file: %v", w.core.Setup.Changed(owner).Aliases)
 		}
 	}
 }

@@ -1,9 +1,13 @@
 package console
 
-import "embed"
+import (
+	"embed"
+
+	"sluice/console/internal/web"
+)
 
 //go:embed pages/import.html
 var importsFiles embed.FS
 
 // importsSubject has the template of the preview. Its routes are those of the pages that have the forms.
-var importsSubject = webSubject{Templates: newPageSet(importsFiles)}
+var importsSubject = web.Subject{Templates: web.NewTemplates(importsFiles)}

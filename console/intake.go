@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
 	"sluice/policy"
 )
@@ -46,7 +47,7 @@ func (r *intake) readItems(kind string, items []string) ([]string, error) {
 		} else if !left.Cause.IsFault() {
 			continue
 		}
-		return nil, badInput(left.Text, left.Reason)
+		return nil, web.BadInput(left.Text, left.Reason)
 	}
 	return entries, nil
 }

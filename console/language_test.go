@@ -13,6 +13,7 @@ import (
 	"github.com/emersion/go-message/mail"
 	"golang.org/x/net/html"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/language"
 	"sluice/internal/vault"
 	"sluice/quarantine"
@@ -140,7 +141,7 @@ func TestOrderOfLanguages(t *testing.T) {
 	if r := admin.send("PATCH", "/settings/"+ann, `{"language": "tlh"}`); r.Code != 400 || !strings.Contains(text(r), "one of en, de") {
 		t.Errorf("an unknown language: %d", r.Code)
 	}
-	if got := text(user.send("GET", "/mail/4F4HGT0NQ0ZZZ.1", "")); !strings.Contains(got, errNotFound.Text) {
+	if got := text(user.send("GET", "/mail/4F4HGT0NQ0ZZZ.1", "")); !strings.Contains(got, web.ErrNotFound.Text) {
 		t.Errorf("JSON is not English: %s", got)
 	}
 }

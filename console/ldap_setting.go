@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
@@ -32,7 +33,7 @@ func (c *settingsPages) recipientsAt(owner string) (set, file string) {
 
 // savedDirectory returns the setting ldap that an operator has saved for a tenant, given as an owner, or nil.
 func (c *settingsPages) savedDirectory(owner string) *directory.Source {
-	index := c.setup.mailboxIndex()
+	index := c.setup.MailboxIndex()
 	if index == nil {
 		return nil
 	}
@@ -41,13 +42,13 @@ func (c *settingsPages) savedDirectory(owner string) *directory.Source {
 }
 
 // addListSettings adds recipients and ldap to a tenant's settings. Only operators see ldap, and nobody its password.
-func (c *settingsPages) addListSettings(page *settingsPage, p *person) {
+func (c *settingsPages) addListSettings(page *settingsPage, p *web.Person) {
 	if !strings.HasPrefix(page.Owner, policy.TenantOwner) {
 		return
 	}
 	page.Set.Recipients, page.File.Recipients = c.recipientsAt(page.Owner)
 	page.Now.Recipients = c.recipientsOf(page.Owner)
-	if source := c.savedDirectory(page.Owner); source != nil && p.all {
+	if source := c.savedDirectory(page.Owner); source != nil && p.All {
 		source.Password = ""
 		page.Set.LDAP = json.RawMessage(source.Text())
 		page.Now.LDAP = page.Set.LDAP
@@ -58,7 +59,7 @@ func (c *settingsPages) addListSettings(page *settingsPage, p *person) {
 // but is never sent to another server or for another account.
 func (c *settingsPages) changeLDAP(owner string, raw json.RawMessage) ([]settings.Change, error) {
 	refuse := func(e *directory.SettingError) error {
-		return badInput(strings.TrimSuffix("ldap."+e.Key, "."), tracking.Sentence(e.Problem))
+		return web.BadInput(strings.TrimSuffix("ldap."+e.Key, "."), tracking.Sentence(e.Problem))
 	}
 	source, err := directory.Parse(string(raw))
 	if wrong, ok := errors.AsType[*directory.SettingError](err); ok {

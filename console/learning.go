@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/learning"
 	"sluice/internal/parse/mailfile"
 	"sluice/internal/ui/lesson"
@@ -29,12 +30,12 @@ const (
 )
 
 var (
-	errNoLearning = &failure{Status: http.StatusNotFound, Text: "Learning while running is turned off here."}
-	errLearning   = &failure{Status: http.StatusServiceUnavailable, Text: "Nothing was learned, as Sluice is learning from other mail. Try again when that has ended."}
-	errSlowUpload = &failure{Status: http.StatusRequestTimeout, Text: "Nothing was learned, as this has taken more than an hour. Send fewer folders at a time."}
-	errStalled    = &failure{Status: http.StatusRequestTimeout, Text: "Nothing was learned, as the file came too slowly. It must come at 16 KiB a second or more."}
-	errCutUpload  = badInput("file", "Nothing was learned, as the file has not arrived whole. Try again.")
-	errNoMail     = badInput("file", "Nothing was learned, as no mail to learn from was found.")
+	errNoLearning = &web.Failure{Status: http.StatusNotFound, Text: "Learning while running is turned off here."}
+	errLearning   = &web.Failure{Status: http.StatusServiceUnavailable, Text: "Nothing was learned, as Sluice is learning from other mail. Try again when that has ended."}
+	errSlowUpload = &web.Failure{Status: http.StatusRequestTimeout, Text: "Nothing was learned, as this has taken more than an hour. Send fewer folders at a time."}
+	errStalled    = &web.Failure{Status: http.StatusRequestTimeout, Text: "Nothing was learned, as the file came too slowly. It must come at 16 KiB a second or more."}
+	errCutUpload  = web.BadInput("file", "Nothing was learned, as the file has not arrived whole. Try again.")
+	errNoMail     = web.BadInput("file", "Nothing was learned, as no mail to learn from was found.")
 )
 
 // A learningPage has the form for stored mail, and the result of the last upload.
@@ -43,7 +44,7 @@ type learningPage struct {
 	Form  learningForm `json:"-"`
 	Own   []string     `json:"-"` // the tenants of an admin
 	Any   bool         `json:"-"` // the visitor may name any of several tenants
-	Wrong *failure     `json:"-"`
+	Wrong *web.Failure `json:"-"`
 }
 
 // A learningForm has the fields before the files. Programs send them in the URL.
@@ -54,7 +55,7 @@ type learningForm struct {
 func (f *learningForm) set(name, value string) error {
 	field := map[string]*string{"tenant": &f.Tenant, "as": &f.As, "since": &f.Since, "do": &f.Do}[name]
 	if field == nil {
-		return badInput("", "The fields are tenant, as, since and do.")
+		return web.BadInput("", "The fields are tenant, as, since and do.")
 	}
 	*field = strings.TrimSpace(value)
 	return nil
@@ -64,36 +65,36 @@ func (f *learningForm) set(name, value string) error {
 func (p *learningPage) Rows() []lesson.Row { return p.ListFolders(maxFolderRows) }
 
 // Limit and TooLarge let the browser refuse files before it sends them.
-func (*learningPage) Limit() int64     { return maxUpload }
-func (*learningPage) TooLarge() string { return errLargeUpload.Text }
+func (*learningPage) Limit() int64     { return web.MaxUpload }
+func (*learningPage) TooLarge() string { return web.ErrLargeUpload.Text }
 
-func (c *reportsPages) newLearningPage(p *person) *learningPage {
-	if p.all || p.everywhere >= admin {
+func (c *reportsPages) newLearningPage(p *web.Person) *learningPage {
+	if p.All || p.Everywhere >= web.Admin {
 		named, _ := c.site.CountTenants()
 		return &learningPage{Any: named > 0}
 	}
-	return &learningPage{Own: slices.DeleteFunc(slices.Sorted(maps.Keys(p.tenants)), func(name string) bool { return p.tenants[name] < admin })}
+	return &learningPage{Own: slices.DeleteFunc(slices.Sorted(maps.Keys(p.Tenants)), func(name string) bool { return p.Tenants[name] < web.Admin })}
 }
 
-func (c *reportsPages) showLearning(q *call) (any, error) {
+func (c *reportsPages) showLearning(q *web.Call) (any, error) {
 	if !c.site.Learns() {
 		return nil, errNoLearning
 	}
-	return c.newLearningPage(q.who), nil
+	return c.newLearningPage(q.Who), nil
 }
 
 // takeUpload learns from stored mail.
-func (c *reportsPages) takeUpload(q *call) (any, error) {
+func (c *reportsPages) takeUpload(q *web.Call) (any, error) {
 	if !c.site.Learns() {
 		return nil, errNoLearning
 	}
 	ctx, cancel := context.WithTimeout(q.Context(), uploadTime)
 	defer cancel()
-	u := &upload{pages: c, call: q, page: c.newLearningPage(q.who)}
-	u.body = &patientBody{ReadCloser: q.Body, control: http.NewResponseController(q.w), patience: uploadLag}
+	u := &upload{pages: c, call: q, page: c.newLearningPage(q.Who)}
+	u.body = &web.PatientBody{ReadCloser: q.Body, Control: http.NewResponseController(q.Writer), Patience: uploadLag}
 	q.Body = u.body
 	if err := u.run(ctx); err != nil {
-		u.page.Wrong = c.log.failureOf(err)
+		u.page.Wrong = c.log.FailureOf(err)
 		return u.page, u.page.Wrong
 	}
 	return u.page, nil
@@ -102,9 +103,9 @@ func (c *reportsPages) takeUpload(q *call) (any, error) {
 // An upload is one request with stored mail.
 type upload struct {
 	pages *reportsPages
-	call  *call
+	call  *web.Call
 	page  *learningPage
-	body  *patientBody
+	body  *web.PatientBody
 
 	options lesson.Options
 	sorter  *mailfile.Sorter // nil before the first file
@@ -112,7 +113,7 @@ type upload struct {
 }
 
 func (u *upload) run(ctx context.Context) error {
-	done, ok := u.pages.turns.takePlace(u.call, u.pages.uploads, 0)
+	done, ok := u.pages.turns.TakePlace(u.call, u.pages.uploads, 0)
 	if !ok {
 		return errLearning
 	}
@@ -122,25 +123,25 @@ func (u *upload) run(ctx context.Context) error {
 			u.lesson.Close()
 		}
 	}()
-	_ = u.body.control.SetWriteDeadline(time.Now().Add(uploadTime + finishTime))
+	_ = u.body.Control.SetWriteDeadline(time.Now().Add(uploadTime + finishTime))
 	read := u.readForm
-	if u.call.json {
+	if u.call.JSON {
 		read = u.readBody
 	}
 	err := read(ctx)
 	if err == nil {
 		_, err = io.Copy(io.Discard, u.body) // the end of an archive, which must have arrived too
 	}
-	_, large := errors.AsType[*http.MaxBytesError](u.body.err)
-	_, worded := errors.AsType[*failure](err)
+	_, large := errors.AsType[*http.MaxBytesError](u.body.Err)
+	_, worded := errors.AsType[*web.Failure](err)
 	switch {
 	case large:
-		return errLargeUpload
+		return web.ErrLargeUpload
 	case worded:
 		return err
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return errSlowUpload
-	case u.body.isTooSlow():
+	case u.body.IsTooSlow():
 		return errStalled
 	case err != nil:
 		return errCutUpload
@@ -162,7 +163,7 @@ func (u *upload) readBody(ctx context.Context) error {
 		}
 	}
 	if strings.HasPrefix(u.call.Header.Get("Content-Type"), "multipart/form-data") {
-		return badInput("file", "Send the file itself as the body, not a form.")
+		return web.BadInput("file", "Send the file itself as the body, not a form.")
 	}
 	return u.readFile(ctx, fields.Get("name"), u.body)
 }
@@ -181,9 +182,9 @@ func (u *upload) readForm(ctx context.Context) error {
 		case part.FormName() == "file":
 			err = u.readFile(ctx, part.FileName(), part)
 		case u.sorter != nil:
-			return badInput("", "Nothing was learned, as the fields must come before the files.")
+			return web.BadInput("", "Nothing was learned, as the fields must come before the files.")
 		case n == mostFields:
-			return badInput("", "The fields are tenant, as, since and do.")
+			return web.BadInput("", "The fields are tenant, as, since and do.")
 		default:
 			value, _ := io.ReadAll(io.LimitReader(part, longestField)) // the next part has the same error
 			err = u.page.Form.set(part.FormName(), string(value))
@@ -215,16 +216,16 @@ func (u *upload) begin(ctx context.Context) (err error) {
 	}
 	_, known := uploadKinds[form.As]
 	switch owner := policy.TenantOwner + u.options.Tenant; {
-	case c.rights.over(u.call.who, owner) == nobody:
-		return &failure{Status: http.StatusNotFound, Field: "tenant", Text: "Name a tenant whose admin you are."}
-	case !c.rights.maySet(u.call.who, owner, lesson.Change):
-		return errForbidden
+	case c.rights.Over(u.call.Who, owner) == web.Nobody:
+		return &web.Failure{Status: http.StatusNotFound, Field: "tenant", Text: "Name a tenant whose admin you are."}
+	case !c.rights.MaySet(u.call.Who, owner, lesson.Change):
+		return web.ErrForbidden
 	case !known:
-		return badInput("as", "This must be ham, spam, sent or nothing.")
+		return web.BadInput("as", "This must be ham, spam, sent or nothing.")
 	case !slices.Contains([]string{"", "learn", "dry_run", "undo"}, form.Do):
-		return badInput("do", "This must be learn, dry_run or undo.")
+		return web.BadInput("do", "This must be learn, dry_run or undo.")
 	case u.options.SetSince(form.Since, c.setup.Now()) != nil:
-		return badInput("since", "This must be days or years such as 90d or 2y, a past date such as 2026-01-31, or all.")
+		return web.BadInput("since", "This must be days or years such as 90d or 2y, a past date such as 2026-01-31, or all.")
 	}
 	u.sorter = &mailfile.Sorter{Since: u.options.Since, Take: func(kind mailfile.Kind, name string, content []byte) error {
 		if u.lesson == nil {
@@ -249,7 +250,7 @@ func (c *reportsPages) explainLesson(err error) error {
 	case errors.Is(err, learning.ErrOff):
 		return errNoLearning
 	}
-	return c.log.failureOf(err)
+	return c.log.FailureOf(err)
 }
 
 // finish puts the lesson into force, once that is recorded.
@@ -258,20 +259,20 @@ func (u *upload) finish() error {
 	switch u.page.Result = r; {
 	case u.lesson == nil:
 		return nil
-	case r.IsEmpty() && len(r.Problems) > 0 && q.json: // a program gets only the error
-		return badInput("file", fmt.Sprintf("Nothing was learned: %s: %s.", r.Problems[0].Files[0], r.Problems[0].What))
+	case r.IsEmpty() && len(r.Problems) > 0 && q.JSON: // a program gets only the error
+		return web.BadInput("file", fmt.Sprintf("Nothing was learned: %s: %s.", r.Problems[0].Files[0], r.Problems[0].What))
 	case r.IsEmpty():
 		return errNoMail
 	}
 	record := settings.Change{Owner: policy.TenantOwner + u.options.Tenant, Kind: lesson.Change, Name: r.DescribeChange(), Value: "yes"}
-	if err := u.pages.gate.save(q, []settings.Change{record}); err != nil {
+	if err := u.pages.gate.Save(q, []settings.Change{record}); err != nil {
 		return err
 	}
 	summary, err := u.lesson.Finish(q.Context())
 	if err != nil {
 		return u.pages.explainLesson(err)
 	}
-	if r.Learned = &summary; !q.who.all { // these sentences may name stores and Redis
+	if r.Learned = &summary; !q.Who.All { // these sentences may name stores and Redis
 		if summary.Unkept != "" {
 			summary.Unkept = "The examples are in no store, so they may not outlive a restart. An operator can see why."
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"sluice/console/internal/web"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -24,17 +25,17 @@ func TestUploadInChromium(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	link, err := w.core.sessions.SignInLink("user", "it@school.test")
+	link, err := w.core.Sessions.SignInLink("user", "it@school.test")
 	if err == nil {
-		err = os.Truncate(large, maxUpload+1) // it takes no room
+		err = os.Truncate(large, web.MaxUpload+1) // it takes no room
 	}
 	if err == nil {
-		err = chromedp.Do(ctx, chromedp.Navigate(link), chromedp.Navigate(url+learningPath), chromedp.SetUploadFiles("#fi", []string{large}))
+		err = chromedp.Do(ctx, chromedp.Navigate(link), chromedp.Navigate(url+web.LearningPath), chromedp.SetUploadFiles("#fi", []string{large}))
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := see[string](t, ctx, `document.querySelector("#fi").validationMessage`); got != errLargeUpload.Text {
+	if got := see[string](t, ctx, `document.querySelector("#fi").validationMessage`); got != web.ErrLargeUpload.Text {
 		t.Errorf("a file that is too large: %q", got)
 	}
 	if err := chromedp.Do(ctx, chromedp.SetUploadFiles("#fi", []string{inbox, junk})); err != nil {

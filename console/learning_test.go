@@ -13,6 +13,7 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/learning"
 	"sluice/internal/ui/lesson"
 	"sluice/settings"
@@ -63,7 +64,7 @@ func makeUpload(fields ...string) *http.Request {
 		}
 	}
 	form.Close()
-	r := httptest.NewRequest(http.MethodPost, learningPath, &body)
+	r := httptest.NewRequest(http.MethodPost, web.LearningPath, &body)
 	r.Header.Set("Content-Type", form.FormDataContentType())
 	return r
 }
@@ -102,11 +103,11 @@ func TestUploadTeachesOwnTenant(t *testing.T) {
 
 func TestUploadsThatTeachNothing(t *testing.T) {
 	large, cut, plainForm := makeUpload("Inbox", anMbox), makeUpload("Inbox", strings.Repeat(anMbox, 2000)), makeUpload()
-	large.ContentLength, large.Body = maxUpload+1, io.NopCloser(iotest.ErrReader(errors.New("it was read")))
+	large.ContentLength, large.Body = web.MaxUpload+1, io.NopCloser(iotest.ErrReader(errors.New("it was read")))
 	cut.Body = io.NopCloser(io.LimitReader(cut.Body, cut.ContentLength-100))
-	plainForm.ContentLength = maxBody + 1
+	plainForm.ContentLength = web.MaxBody + 1
 	plainForm.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	broken := httptest.NewRequest(http.MethodPost, apiPath+learningPath, io.MultiReader(strings.NewReader(strings.Repeat(anMbox, 2000)), iotest.ErrReader(io.ErrUnexpectedEOF)))
+	broken := httptest.NewRequest(http.MethodPost, web.APIPath+web.LearningPath, io.MultiReader(strings.NewReader(strings.Repeat(anMbox, 2000)), iotest.ErrReader(io.ErrUnexpectedEOF)))
 	for _, c := range []struct {
 		request *http.Request
 		status  int

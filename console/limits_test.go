@@ -5,12 +5,14 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"sluice/console/internal/web"
 )
 
 func TestLargeRequestGivesUpItsTurn(t *testing.T) {
 	w := newWorld(t)
 	for range 2 {
-		if r := w.as("operator", "").send("POST", "/lists/school.test", "{}"+strings.Repeat(" ", largeBody)); r.Code != http.StatusOK {
+		if r := w.as("operator", "").send("POST", "/lists/school.test", "{}"+strings.Repeat(" ", web.LargeBody)); r.Code != http.StatusOK {
 			t.Errorf("a large request by itself: %d", r.Code)
 		}
 	}
@@ -29,7 +31,7 @@ func TestEveryImportHasTheSameLimits(t *testing.T) {
 	ops.wantAnswer(413, limit, "POST", lists, `{"paste": {"block": "`+cells+`"}}`)
 	ops.wantAnswer(413, limit, "POST", lists, `{"add": {"allow": ["`+cells+`"]}}`)
 	ops.wantAnswer(413, limit, "PATCH", school, `{"admins": ["`+cells+`"]}`)
-	if r := it.press(reportsPath, "as", strings.Repeat("x", maxBody)); r.Code != 413 {
+	if r := it.press(web.ReportsPath, "as", strings.Repeat("x", web.MaxBody)); r.Code != 413 {
 		t.Errorf("a large report without a file: %d", r.Code)
 	}
 	var words strings.Builder

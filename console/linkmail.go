@@ -7,6 +7,7 @@ import (
 
 	"github.com/emersion/go-message/mail"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/brand"
 	"sluice/internal/ui/language"
 	"sluice/policy"
@@ -25,7 +26,7 @@ var linkHTML = template.Must(template.New("").Parse(`<!doctype html>
 
 // linkMail returns the message with a sign-in link.
 func (c *signinPages) linkMail(address string, l *language.Language) ([]byte, error) {
-	b := c.setup.brandOf(address)
+	b := c.setup.BrandOf(address)
 	logo := b.Picture()
 	words := struct {
 		brand.Palette
@@ -34,11 +35,11 @@ func (c *signinPages) linkMail(address string, l *language.Language) ([]byte, er
 	}{
 		b.Palette(), logo.Image(), l.Code, cmp.Or(b.Name, "Sluice"), l.Text("Your sign-in link"),
 		l.Text("Open this link to see your held messages, and what happened to your mail:"),
-		c.sessions.URL() + "/login/" + c.sessions.seal(signInPurpose, pass{Mailbox: address, Way: byMail}, signInLife), l.Text("Sign in"),
+		c.sessions.URL() + "/login/" + c.sessions.Seal(web.SignInPurpose, web.Pass{Mailbox: address, Way: web.ByMail}, web.SignInLife), l.Text("Sign in"),
 		l.Text("It works for 15 minutes. If you did not ask for it, do nothing."),
 	}
 	var h mail.Header
-	from := c.setup.sender()
+	from := c.setup.Sender()
 	h.SetDate(c.setup.Now())
 	h.SetAddressList("From", []*mail.Address{{Name: words.Name, Address: from}})
 	to, err := policy.ParseMailbox(address)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/mailboxes"
@@ -34,25 +35,25 @@ type listPage struct {
 	Banned    *bannedBoxes `json:"-"` // nil: not for this visitor
 	Reported  []reportRow  `json:"-"` // senders whose mail is tagged for a mailbox
 	Owner     string       `json:"-"`
-	Owners    []choice     `json:"-"`
+	Owners    []web.Choice `json:"-"`
 	MayChange bool         `json:"-"`
-	Saved     *note        `json:"-"`
+	Saved     *web.Note    `json:"-"`
 	Pasted    string       `json:"-"` // entries that were refused; Wrong says why
-	Wrong     *failure     `json:"-"`
+	Wrong     *web.Failure `json:"-"`
 }
 
-func (c *settingsPages) ownLists(q *call) (any, error) { return c.rights.ownPage(q, "/lists") }
+func (c *settingsPages) ownLists(q *web.Call) (any, error) { return c.rights.OwnPage(q, "/lists") }
 
-func (c *settingsPages) showLists(q *call) (any, error) {
-	owner, err := c.rights.ownerOf(q)
+func (c *settingsPages) showLists(q *web.Call) (any, error) {
+	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
 	}
-	return c.listsOf(q.who, owner), nil
+	return c.listsOf(q.Who, owner), nil
 }
 
-func (c *settingsPages) listsOf(p *person, owner string) *listPage {
-	page := &listPage{Owner: owner, Owners: c.rights.choicesWithGroups(p, owner), MayChange: c.rights.maySet(p, owner, settings.Allow)}
+func (c *settingsPages) listsOf(p *web.Person, owner string) *listPage {
+	page := &listPage{Owner: owner, Owners: c.rights.ChoicesWithGroups(p, owner), MayChange: c.rights.MaySet(p, owner, settings.Allow)}
 	file := c.Site.File(owner)
 	page.Banned = c.bannedBoxesOf(p, owner, file.Banned)
 	page.Allow = c.entries(owner, settings.Allow, file.Allow)
@@ -87,39 +88,39 @@ func (c *settingsPages) entries(owner, kind string, file []string) []entry {
 	return all
 }
 
-func (c *settingsPages) changeLists(q *call) (any, error) {
-	owner, err := c.rights.ownerOf(q)
+func (c *settingsPages) changeLists(q *web.Call) (any, error) {
+	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
 	}
 	if wantsPreview(q) {
 		return c.importSenders(q, owner)
 	}
-	if q.form("banned") != "" {
+	if q.Form("banned") != "" {
 		return c.changeBannedBox(q, owner)
 	}
-	if id := q.form("remove_reported"); id != "" {
+	if id := q.Form("remove_reported"); id != "" {
 		return c.removeReportedSender(q, owner, id)
 	}
 	var in listRequest
-	if err := q.input(&in); err != nil {
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
-	if !c.rights.maySet(q.who, owner, settings.Allow) {
-		return nil, errForbidden
+	if !c.rights.MaySet(q.Who, owner, settings.Allow) {
+		return nil, web.ErrForbidden
 	}
 	read, err := in.read(q)
 	if err == nil {
 		err = c.checkRoom(owner, &in)
 	}
 	if err == nil {
-		err = c.gate.save(q, listChanges(owner, in.Add, in.Remove))
+		err = c.gate.Save(q, web.ListChanges(owner, in.Add, in.Remove))
 	}
-	wrong, mendable := errors.AsType[*failure](err)
+	wrong, mendable := errors.AsType[*web.Failure](err)
 	if err != nil && !mendable {
 		return nil, err
 	}
-	page := c.listsOf(q.who, owner)
+	page := c.listsOf(q.Who, owner)
 	if mendable {
 		page.Wrong, page.Pasted = wrong, q.PostForm.Get("entries")
 		if len(read.Taken) == 0 {
@@ -128,14 +129,14 @@ func (c *settingsPages) changeLists(q *call) (any, error) {
 		return page, err
 	}
 	page.intake, page.Pasted = read, read.faultyText()
-	page.Saved = c.gate.saved(q, noteOfLists(owner, in.Add, in.Remove))
+	page.Saved = c.gate.Saved(q, web.NoteOfLists(owner, in.Add, in.Remove))
 	return page, nil
 }
 
 // A listRequest is a request to change an owner's lists.
 type listRequest struct {
-	Add    listing `json:"add"`
-	Remove listing `json:"remove"`
+	Add    web.Listing `json:"add"`
+	Remove web.Listing `json:"remove"`
 	// Paste has text, of which the entries are added even if other lines are wrong.
 	Paste struct {
 		Allow string `json:"allow"`
@@ -144,23 +145,23 @@ type listRequest struct {
 }
 
 // read puts the exact entries of the JSON or the form into Add and Remove.
-func (in *listRequest) read(q *call) (r intake, err error) {
+func (in *listRequest) read(q *web.Call) (r intake, err error) {
 	if in.Add.Allow, err = r.readItems(settings.Allow, in.Add.Allow); err != nil {
 		return r, err
 	}
 	if in.Add.Block, err = r.readItems(settings.Block, in.Add.Block); err != nil {
 		return r, err
 	}
-	in.Remove = listing{spellOut(in.Remove.Allow), spellOut(in.Remove.Block)}
-	if !q.json {
-		switch q.form("to") {
+	in.Remove = web.Listing{Allow: spellOut(in.Remove.Allow), Block: spellOut(in.Remove.Block)}
+	if !q.JSON {
+		switch q.Form("to") {
 		case settings.Allow:
 			in.Paste.Allow = q.PostForm.Get("entries")
 		case settings.Block:
 			in.Paste.Block = q.PostForm.Get("entries")
 		}
-		in.Add = listing{q.PostForm["add_allow"], q.PostForm["add_block"]} // undoes a removal
-		in.Remove = listing{q.PostForm["remove_allow"], q.PostForm["remove_block"]}
+		in.Add = web.Listing{Allow: q.PostForm["add_allow"], Block: q.PostForm["add_block"]} // undoes a removal
+		in.Remove = web.Listing{Allow: q.PostForm["remove_allow"], Block: q.PostForm["remove_block"]}
 	}
 	allow, err := r.readList(settings.Allow, in.Paste.Allow)
 	if err != nil {
@@ -170,9 +171,9 @@ func (in *listRequest) read(q *call) (r intake, err error) {
 	if err != nil {
 		return r, err
 	}
-	in.Add = listing{append(in.Add.Allow, allow...), append(in.Add.Block, block...)}
+	in.Add = web.Listing{Allow: append(in.Add.Allow, allow...), Block: append(in.Add.Block, block...)}
 	if fault := r.Fault(); fault != nil && len(r.Taken) == 0 {
-		return r, badInput(fault.Text, fault.Reason)
+		return r, web.BadInput(fault.Text, fault.Reason)
 	}
 	return r, nil
 }
@@ -183,7 +184,7 @@ func (c *settingsPages) checkRoom(owner string, in *listRequest) error {
 	if err := admitCount(len(add)+len(remove), addrlist.Senders); err != nil {
 		return err
 	}
-	had := slices.Concat(c.setup.names(owner, settings.Allow), c.setup.names(owner, settings.Block))
+	had := slices.Concat(c.setup.Names(owner, settings.Allow), c.setup.Names(owner, settings.Block))
 	if len(had)+len(add) <= maxEntries {
 		return nil
 	}
@@ -195,14 +196,14 @@ func (c *settingsPages) checkRoom(owner string, in *listRequest) error {
 		delete(after, e)
 	}
 	if len(after) > max(maxEntries, len(had)) {
-		return badInput("", "These lists can have 100,000 entries. An operator can name a longer one in the configuration file.")
+		return web.BadInput("", "These lists can have 100,000 entries. An operator can name a longer one in the configuration file.")
 	}
 	return nil
 }
 
 // removeReportedSender undoes all of a mailbox's reports of the address that one of them has.
-func (c *settingsPages) removeReportedSender(q *call, mailbox, id string) (any, error) {
-	own, _ := c.reports.listOwnReports(q.who, mailbox)
+func (c *settingsPages) removeReportedSender(q *web.Call, mailbox, id string) (any, error) {
+	own, _ := c.reports.listOwnReports(q.Who, mailbox)
 	at := slices.IndexFunc(own, func(r *reported.Record) bool { return r.ID == id })
 	if at < 0 {
 		return nil, errNoSuchReport
@@ -212,8 +213,8 @@ func (c *settingsPages) removeReportedSender(q *call, mailbox, id string) (any, 
 	if err := c.reports.undoReports(q, own...); err != nil {
 		return nil, err
 	}
-	page := c.listsOf(q.who, mailbox)
-	page.Saved = &note{Head: "Undone", Text: "This report no longer has any effect."}
+	page := c.listsOf(q.Who, mailbox)
+	page.Saved = &web.Note{Head: "Undone", Text: "This report no longer has any effect."}
 	return page, nil
 }
 
@@ -221,20 +222,20 @@ func (c *settingsPages) removeReportedSender(q *call, mailbox, id string) (any, 
 const maxUndone = 5000
 
 // importSenders adds senders to one of an owner's lists.
-func (c *settingsPages) importSenders(q *call, owner string) (any, error) {
-	if !c.rights.maySet(q.who, owner, settings.Allow) {
-		return nil, errForbidden
+func (c *settingsPages) importSenders(q *web.Call, owner string) (any, error) {
+	if !c.rights.MaySet(q.Who, owner, settings.Allow) {
+		return nil, web.ErrForbidden
 	}
 	text, err := readJoined(q, "entries")
-	kind := q.form("to")
+	kind := q.Form("to")
 	if err != nil {
 		return nil, err
 	} else if kind != settings.Allow && kind != settings.Block {
-		return nil, badInput("", brokenForm)
+		return nil, web.BadInput("", web.BrokenForm)
 	}
 	plan := func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
 		listed, in := map[string]bool{}, listRequest{}
-		for _, name := range c.setup.names(owner, kind) {
+		for _, name := range c.setup.Names(owner, kind) {
 			listed[name] = true
 		}
 		for _, entry := range found.Texts() {
@@ -247,11 +248,11 @@ func (c *settingsPages) importSenders(q *call, owner string) (any, error) {
 			}
 		}
 		return func() (any, error) {
-			if err := c.gate.save(q, listChanges(owner, in.Add, in.Remove)); err != nil {
+			if err := c.gate.Save(q, web.ListChanges(owner, in.Add, in.Remove)); err != nil {
 				return nil, err
 			}
-			next := c.listsOf(q.who, owner)
-			if next.Saved = c.gate.saved(q, noteOfLists(owner, in.Add, in.Remove)); len(page.New) > maxUndone {
+			next := c.listsOf(q.Who, owner)
+			if next.Saved = c.gate.Saved(q, web.NoteOfLists(owner, in.Add, in.Remove)); len(page.New) > maxUndone {
 				next.Saved.Undo = nil
 			}
 			return next, nil

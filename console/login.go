@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/language"
 	"sluice/policy"
 )
@@ -66,9 +67,9 @@ func (l *links) may(address [32]byte, now time.Time) bool {
 	return true
 }
 
-func (c *signinPages) login(q *call) (any, error) {
-	if q.who != nil {
-		return redirect(cmp.Or(wantedPage(q.URL.Query().Get("to")), "/")), nil
+func (c *signinPages) login(q *web.Call) (any, error) {
+	if q.Who != nil {
+		return web.Redirect(cmp.Or(web.WantedPage(q.URL.Query().Get("to")), "/")), nil
 	}
 	return c.loginForm(q, "", nil), nil
 }
@@ -76,54 +77,54 @@ func (c *signinPages) login(q *call) (any, error) {
 type loginPage struct {
 	Address string // as typed
 	Asked   bool   // a link was requested
-	Wrong   *failure
+	Wrong   *web.Failure
 	Action  string // where the form goes
 
-	SignOn  bool     // some domains have an issuer
-	NoMail  bool     // the domain, or each domain, gets no links
-	Refused *failure // why it has signed nobody in
-	Account string   // the address that it has named
+	SignOn  bool         // some domains have an issuer
+	NoMail  bool         // the domain, or each domain, gets no links
+	Refused *web.Failure // why it has signed nobody in
+	Account string       // the address that it has named
 }
 
 // sendLink sends a sign-in link if the mailbox exists, unless its domain's issuer takes over. The answer
 // comes at once and is the same either way, so that nobody learns which addresses exist.
-func (c *signinPages) sendLink(q *call) (any, error) {
-	typed := q.form("address")
-	address, err := c.rights.mailbox(typed)
-	if wrong, ok := errors.AsType[*failure](err); ok {
+func (c *signinPages) sendLink(q *web.Call) (any, error) {
+	typed := q.Form("address")
+	address, err := c.rights.Mailbox(typed)
+	if wrong, ok := errors.AsType[*web.Failure](err); ok {
 		return c.loginForm(q, typed, wrong), err
 	}
-	if q.form("by") != "mail" {
+	if q.Form("by") != "mail" {
 		if result, err := c.beginSignOn(q, typed); result != nil {
 			return result, err
 		}
 	}
 	if page := c.loginForm(q, typed, nil); page.NoMail {
-		c.log.logNoSignIn(q.RemoteAddr, address, byMail, false)
+		c.log.NoSignIn(q.RemoteAddr, address, web.ByMail, false)
 		return page, nil
 	}
-	l, peer := c.sessions.languageFor(q.Request, address), q.RemoteAddr
+	l, peer := c.sessions.LanguageFor(q.Request, address), q.RemoteAddr
 	select {
 	case c.links.sending <- struct{}{}:
 		c.links.running.Go(func() {
 			defer func() { <-c.links.sending }()
-			if c.rights.barsMail(c.rights.personAt(address)) {
-				c.log.logNoSignIn(peer, address, byMail, false)
+			if c.rights.BarsMail(c.rights.PersonAt(address)) {
+				c.log.NoSignIn(peer, address, web.ByMail, false)
 				return
 			}
 			c.mailLink(address, l)
 		})
 	default:
 	}
-	return loginPage{Address: plain(typed), Asked: true}, nil
+	return loginPage{Address: web.Plain(typed), Asked: true}, nil
 }
 
 func (c *signinPages) mailLink(address string, l *language.Language) {
 	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
-	_, ours := c.setup.tenantOf(address)
+	_, ours := c.setup.TenantOf(address)
 	// At a foreign domain only staff get a link, or anybody could make us write to anybody.
-	if !ours && c.rights.personAt(address).highest() <= user || !c.links.may(c.sessions.Keys().Hash(signInPurpose, address), c.setup.Now()) {
+	if !ours && c.rights.PersonAt(address).Highest() <= web.User || !c.links.may(c.sessions.Keys().Hash(web.SignInPurpose, address), c.setup.Now()) {
 		return
 	}
 	if !ours && !c.site.RelaysTo(policy.DomainOf(address)) {
@@ -140,36 +141,36 @@ func (c *signinPages) mailLink(address string, l *language.Language) {
 
 // signIn opens a link. It only sets a cookie in this browser, so a scanner that follows links
 // changes nothing.
-func (c *signinPages) signIn(q *call) (any, error) {
-	p, ok := c.sessions.open(signInPurpose, q.PathValue("link"))
+func (c *signinPages) signIn(q *web.Call) (any, error) {
+	p, ok := c.sessions.Open(web.SignInPurpose, q.PathValue("link"))
 	if !ok {
-		return nil, errOldLink
+		return nil, web.ErrOldLink
 	}
-	who := c.sessions.holder(p)
+	who := c.sessions.Holder(p)
 	if who == nil {
-		c.log.logNoSignIn(q.RemoteAddr, cmp.Or(p.Mailbox, linkAuthor), p.way(), true)
-		return nil, errOldLink
+		c.log.NoSignIn(q.RemoteAddr, cmp.Or(p.Mailbox, web.LinkAuthor), p.WayIn(), true)
+		return nil, web.ErrOldLink
 	}
-	c.log.logSignIn(q, who, p.way())
-	c.sessions.setCookie(q.w, "session", c.sessions.seal(sessionPurpose, p, sessionLife), sessionLife)
-	if who.lacksCode || p.way() == byHost && p.Mailbox != "" && c.rights.requiresFactorOf(who) {
-		return redirect(factorPath), nil
+	c.log.SignIn(q, who, p.WayIn())
+	c.sessions.SetCookie(q.Writer, "session", c.sessions.Seal(web.SessionPurpose, p, web.SessionLife), web.SessionLife)
+	if who.LacksCode || p.WayIn() == web.ByHost && p.Mailbox != "" && c.rights.RequiresFactorOf(who) {
+		return web.Redirect(web.FactorPath), nil
 	}
-	return redirect("/"), nil
+	return web.Redirect("/"), nil
 }
 
-func (c *signinPages) signOut(q *call) (any, error) {
-	c.sessions.setCookie(q.w, "session", "", 0)
-	return redirect("/login"), nil
+func (c *signinPages) signOut(q *web.Call) (any, error) {
+	c.sessions.SetCookie(q.Writer, "session", "", 0)
+	return web.Redirect("/login"), nil
 }
 
 // home redirects each person to the page that their role needs most.
-func (c *signinPages) home(q *call) (any, error) {
-	switch q.who.highest() {
-	case operator:
-		return redirect("/status"), nil
-	case user:
-		return redirect("/quarantine"), nil
+func (c *signinPages) home(q *web.Call) (any, error) {
+	switch q.Who.Highest() {
+	case web.Operator:
+		return web.Redirect("/status"), nil
+	case web.User:
+		return web.Redirect("/quarantine"), nil
 	}
-	return redirect("/mail"), nil
+	return web.Redirect("/mail"), nil
 }

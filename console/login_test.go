@@ -10,6 +10,7 @@ import (
 
 	"github.com/emersion/go-message/mail"
 
+	"sluice/console/internal/web"
 	"sluice/store/seal"
 )
 
@@ -71,7 +72,7 @@ func TestSignInByMail(t *testing.T) {
 	if r := v.get("/quarantine"); r.Code != http.StatusSeeOther {
 		t.Errorf("signed out: %d", r.Code)
 	}
-	w.pass(signInLife)
+	w.pass(web.SignInLife)
 	if r := v.get(link); r.Code != http.StatusNotFound {
 		t.Errorf("the link works for longer than 15 minutes: %d", r.Code)
 	}
@@ -95,7 +96,7 @@ func TestThreeLinksAnHour(t *testing.T) {
 func TestSessionEnds(t *testing.T) {
 	w := newWorld(t)
 	v := w.as("user", "ann@school.test")
-	w.pass(sessionLife - time.Second)
+	w.pass(web.SessionLife - time.Second)
 	if r := v.get("/quarantine"); r.Code != http.StatusOK {
 		t.Errorf("before its end: %d", r.Code)
 	}
@@ -121,12 +122,12 @@ func TestSecretChanged(t *testing.T) {
 // What was sealed for one purpose is no use for another.
 func TestSealsAreNotMixed(t *testing.T) {
 	w := newWorld(t)
-	link, err := w.core.sessions.SignInLink("operator", "")
+	link, err := w.core.Sessions.SignInLink("operator", "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	v := w.stranger()
-	v.cookies[w.core.sessions.cookieName("session")] = link[strings.LastIndexByte(link, '/')+1:]
+	v.cookies[w.core.Sessions.CookieName("session")] = link[strings.LastIndexByte(link, '/')+1:]
 	if r := v.get("/status"); r.Code != http.StatusSeeOther {
 		t.Errorf("a sign-in link as a session's cookie: %d", r.Code)
 	}
@@ -142,7 +143,7 @@ func TestPrintedLinks(t *testing.T) {
 		}
 	}
 	for _, r := range [][2]string{{"king", ""}, {"admin", "nobody"}, {"user", "ann"}, {"", ""}} {
-		if link, err := w.core.sessions.SignInLink(r[0], r[1]); err == nil {
+		if link, err := w.core.Sessions.SignInLink(r[0], r[1]); err == nil {
 			t.Errorf("%s of %q has a link: %s", r[0], r[1], link)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/ui/language"
@@ -67,13 +68,13 @@ type recipient struct {
 
 func messageOf(o *tracking.Outcome) message {
 	m := message{
-		ID: o.ID, Time: o.Time, Tenant: o.Tenant, From: plain(tracking.QuoteAddress(o.From)), Author: plain(tracking.QuoteAddress(o.Author)),
-		Verdict: o.Verdict, Rule: o.Rule, Subject: plain(o.Subject),
+		ID: o.ID, Time: o.Time, Tenant: o.Tenant, From: web.Plain(tracking.QuoteAddress(o.From)), Author: web.Plain(tracking.QuoteAddress(o.Author)),
+		Verdict: o.Verdict, Rule: o.Rule, Subject: web.Plain(o.Subject),
 		Reason: strings.TrimSuffix(tracking.Sentence(because(o)), "."), Score: o.Score, Size: o.Size, Peer: o.Peer, Held: o.Ending() == tracking.Held, Ending: o.Ending(),
 		To: make([]recipient, len(o.To)), outcome: o,
 	}
 	for i, to := range o.To {
-		m.To[i] = recipient{Address: plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule}
+		m.To[i] = recipient{Address: web.Plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule}
 	}
 	m.addDeparture(o)
 	m.addForecast(o)
@@ -100,12 +101,12 @@ type mailPage struct {
 	counted tracking.Result // has the numbers of the tabs
 	Verdict string          `json:"-"` // of the tab that is shown; "": all mail
 	Query   url.Values      `json:"-"` // the search
-	Saved   *note           `json:"-"`
+	Saved   *web.Note       `json:"-"`
 }
 
-func (c *mailPages) findMail(q *call) (any, error) { return c.listMail(q, q.URL.Query()) }
+func (c *mailPages) findMail(q *web.Call) (any, error) { return c.listMail(q, q.URL.Query()) }
 
-func (c *mailPages) listMail(q *call, fields url.Values) (any, error) {
+func (c *mailPages) listMail(q *web.Call, fields url.Values) (any, error) {
 	if wantsTable(q) {
 		return c.showTable(q, fields)
 	}
@@ -119,37 +120,37 @@ func (c *mailPages) listMail(q *call, fields url.Values) (any, error) {
 // findPasted searches for the text in the search field. The form uses POST, because a pasted bounce
 // is too long for a URL and contains other people's addresses. If the search finds only one
 // message, and all of the text fits, findPasted redirects to its story.
-func (c *mailPages) findPasted(q *call) (any, error) {
-	if q.json {
+func (c *mailPages) findPasted(q *web.Call) (any, error) {
+	if q.JSON {
 		return c.findPosted(q)
 	}
-	if q.form("do")+q.form("as")+q.form("undo")+q.form("release") != "" {
+	if q.Form("do")+q.Form("as")+q.Form("undo")+q.Form("release") != "" {
 		return c.actInMail(q)
 	}
-	fields := url.Values{"q": {q.form("q")}}
+	fields := url.Values{"q": {q.Form("q")}}
 	for _, name := range [...]string{"since", "min_score", "max_score", "sort"} {
-		if value := q.form(name); value != "" {
+		if value := q.Form(name); value != "" {
 			fields.Set(name, value)
 		}
 	}
 	found, err := c.search(q, fields)
-	if err == nil && q.form("q") != "" && len(found.Mail) == 1 && found.Next == "" && len(found.reading.notes) == 0 {
-		return redirect("/mail/" + url.PathEscape(found.Mail[0].ID)), nil
+	if err == nil && q.Form("q") != "" && len(found.Mail) == 1 && found.Next == "" && len(found.reading.notes) == 0 {
+		return web.Redirect("/mail/" + url.PathEscape(found.Mail[0].ID)), nil
 	}
-	if text := q.form("q"); len(text) > maxTyped && err == nil && found.findsSubject() {
+	if text := q.Form("q"); len(text) > maxTyped && err == nil && found.findsSubject() {
 		fields.Set("q", mailquery.ReadSubject(text).Text)
 	} else if len(text) > maxTyped {
-		if t := mailquery.Read(text, c.rights.nowFor(q.who)); t.Form == mailquery.Bounce {
+		if t := mailquery.Read(text, c.rights.NowFor(q.Who)); t.Form == mailquery.Bounce {
 			if fields.Set("q", t.String()); t.Cut && err == nil {
 				return c.showFound(q, found) // only this page can say what was left out
 			}
 		}
 	}
-	return redirect("/mail?" + fields.Encode()), err
+	return web.Redirect("/mail?" + fields.Encode()), err
 }
 
 // showFound returns the page for a search that was made already.
-func (c *mailPages) showFound(q *call, found *mailPage) (any, error) {
+func (c *mailPages) showFound(q *web.Call, found *mailPage) (any, error) {
 	if !wantsTable(q) {
 		return found, nil
 	}
@@ -157,7 +158,7 @@ func (c *mailPages) showFound(q *call, found *mailPage) (any, error) {
 }
 
 // actInMail carries out a form with ticked messages. Only the table has one, but users may send it too.
-func (c *mailPages) actInMail(q *call) (any, error) {
+func (c *mailPages) actInMail(q *web.Call) (any, error) {
 	if wantsTable(q) {
 		return c.actInTable(q)
 	}
@@ -178,10 +179,10 @@ const maxTyped = 200
 
 // findPosted is findMail for programs whose search is too long for a URL. Parameters come as a JSON object or as a
 // form, and replace those of the URL. A body of the type text/plain is the parameter q.
-func (c *mailPages) findPosted(q *call) (any, error) {
+func (c *mailPages) findPosted(q *web.Call) (any, error) {
 	body, err := io.ReadAll(q.Body)
 	if err != nil {
-		return nil, bodyError(err, "The request has not arrived whole.")
+		return nil, web.BodyError(err, "The request has not arrived whole.")
 	}
 	posted, err := postedFields(q.Header.Get("Content-Type"), body)
 	if err != nil {
@@ -190,7 +191,7 @@ func (c *mailPages) findPosted(q *call) (any, error) {
 	fields := q.URL.Query()
 	for name := range posted {
 		if !slices.Contains(searchFields, name) {
-			return nil, badInput(plain(name), "There is no such parameter. The text to search for belongs in q.")
+			return nil, web.BadInput(web.Plain(name), "There is no such parameter. The text to search for belongs in q.")
 		}
 		fields[name] = posted[name]
 	}
@@ -214,22 +215,22 @@ func postedFields(contentType string, body []byte) (url.Values, error) {
 	case !strings.HasPrefix(textfile.Trim(textfile.Transcode(body)), "{"):
 		fields, err := url.ParseQuery(string(body))
 		if err != nil {
-			return nil, badInput("", "This is neither a JSON object nor a form. Send a bounce as it is with Content-Type: text/plain.")
+			return nil, web.BadInput("", "This is neither a JSON object nor a form. Send a bounce as it is with Content-Type: text/plain.")
 		}
 		return fields, nil
 	}
-	d := newDecoder(bytes.NewReader(body))
+	d := web.NewDecoder(bytes.NewReader(body))
 	if err := d.Decode(&object); err != nil {
-		return nil, jsonError(err, "")
+		return nil, web.JsonError(err, "")
 	}
-	if err := checkEnd(d); err != nil {
+	if err := web.CheckEnd(d); err != nil {
 		return nil, err
 	}
 	fields := url.Values{}
 	for name, value := range object {
 		text := string(value)
 		if _, err := strconv.ParseFloat(text, 64); (err != nil || !slices.Contains(numberFields, name)) && json.Unmarshal(value, &text) != nil {
-			return nil, badInput(plain(name), wrongType)
+			return nil, web.BadInput(web.Plain(name), web.WrongType)
 		}
 		if string(value) != "null" {
 			fields.Set(name, text)
@@ -246,22 +247,22 @@ const (
 	maxTurns = 8
 )
 
-func (c *mailPages) search(q *call, fields url.Values) (*mailPage, error) {
-	now := c.rights.nowFor(q.who)
+func (c *mailPages) search(q *web.Call, fields url.Values) (*mailPage, error) {
+	now := c.rights.NowFor(q.Who)
 	query, text, err := readSearch(fields, now)
 	if err != nil {
 		return nil, err
 	}
-	if query.Owners, err = c.rights.narrowOwners(q.who, fields.Get("tenant")); err != nil {
+	if query.Owners, err = c.rights.NarrowOwners(q.Who, fields.Get("tenant")); err != nil {
 		return nil, err
 	}
-	query.Count = !q.json && q.Header.Get(refreshField) == ""
+	query.Count = !q.JSON && q.Header.Get(refreshField) == ""
 	few := fewMail
 	if wantsTable(q) {
 		query.Depth = tableDepth
 	}
 	if wantsWindow(q) && fields.Get("near") == "" {
-		few, query.Limit = windowRows, maxRows
+		few, query.Limit = windowRows, web.MaxRows
 	} else if fields.Get("limit") == "1" {
 		few = 0
 	}
@@ -286,7 +287,7 @@ func (c *mailPages) search(q *call, fields url.Values) (*mailPage, error) {
 	for turn := 1; ; turn++ {
 		for i := range found.Mail {
 			o := &found.Mail[i]
-			if !q.json && o.Ending() == tracking.Held && o.Hold != "" {
+			if !q.JSON && o.Ending() == tracking.Held && o.Hold != "" {
 				if tried[o.Hold] {
 					continue
 				}
@@ -300,7 +301,7 @@ func (c *mailPages) search(q *call, fields url.Values) (*mailPage, error) {
 				page.Pods = append(page.Pods, p)
 			}
 		}
-		if q.json || found.Next == "" || found.Unfinished || len(page.Mail) >= few || turn == maxTurns {
+		if q.JSON || found.Next == "" || found.Unfinished || len(page.Mail) >= few || turn == maxTurns {
 			break
 		}
 		query.Next, query.Count = found.Next, false
@@ -320,7 +321,7 @@ func readSearch(fields url.Values, now time.Time) (query tracking.Query, text st
 	others.Del("q")
 	query, err = tracking.ReadQuery(others, now)
 	if wrong, ok := errors.AsType[*tracking.FieldError](err); ok {
-		return query, "", badInput(wrong.Field, tracking.Sentence(wrong.Problem))
+		return query, "", web.BadInput(wrong.Field, tracking.Sentence(wrong.Problem))
 	}
 	text, least, most := mailquery.CutScores(fields.Get("q"))
 	query.MinScore, query.MaxScore = cmp.Or(query.MinScore, least), cmp.Or(query.MaxScore, most)
@@ -341,4 +342,4 @@ func (m message) Whom() string {
 // maxWords and maxSearch bound a search in held mail and the vault, where each word is looked for in each message.
 const maxWords, maxSearch = 64, 4 << 10
 
-var errLongSearch = badInput("q", "This search is too long. The limit is 4 KiB.")
+var errLongSearch = web.BadInput("q", "This search is too long. The limit is 4 KiB.")

@@ -3,21 +3,22 @@ package console
 import (
 	"embed"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 )
 
 // mailPages serves the lists of mail, and the pages of one message.
 type mailPages struct {
-	setup   *setup
-	rights  *rights
-	gate    *changeGate
-	log     *logs
+	setup   *web.Setup
+	rights  *web.Rights
+	gate    *web.Gate
+	log     *web.Log
 	Site    Site
 	site    backend.Site[Tenant, DNSRecord]
-	Book    records
+	Book    web.Records
 	Mail    Mail
-	recent  recentFinder
+	recent  web.RecentFinder
 	reports *reportsPages
 	held    *heldmailPages
 
@@ -26,9 +27,9 @@ type mailPages struct {
 }
 
 // newMailPages returns the pages.
-func newMailPages(from *core, reportPages *reportsPages, held *heldmailPages) *mailPages {
+func newMailPages(from *web.Core, reportPages *reportsPages, held *heldmailPages) *mailPages {
 	return &mailPages{
-		setup: from.setup, rights: from.rights, gate: from.gate, log: from.log,
+		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail, recent: from.Recent, reports: reportPages, held: held,
 		senderPages: make(chan struct{}, maxSenderPages), strangers: new(strangerSearch),
 	}
@@ -37,52 +38,52 @@ func newMailPages(from *core, reportPages *reportsPages, held *heldmailPages) *m
 //go:embed pages/sender.html pages/mail.html pages/story.html pages/quarantine.html pages/held.html pages/table.html pages/evidence.html
 var mailFiles embed.FS
 
-var mailTemplates = newPageSet(mailFiles, "evidence")
+var mailTemplates = web.NewTemplates(mailFiles, "evidence")
 
 // Subject returns the routes and the templates.
-func (c *mailPages) Subject() webSubject {
-	return webSubject{
-		Endpoints: []endpoint{
-			{method: "GET", path: "/e/{id}", serve: c.explainRefusal, least: nobody, page: "sender"},
-			{method: "GET", path: "/mail", serve: c.findMail, least: user, page: "mail", api: true},
-			{method: "POST", path: "/mail", serve: c.findPasted, least: user, page: "mail", api: true},
-			{method: "POST", path: "/mail/review", serve: c.reviewMail, least: user, api: true},
-			{method: "GET", path: "/mail/{id}", serve: c.story, least: user, page: "story", api: true},
-			{method: "POST", path: "/mail/{id}", serve: c.letThrough, least: user, page: "story"},
-			{method: "POST", path: "/mail/{id}/report", serve: c.reportStory, least: user, page: "story", api: true},
-			{method: "POST", path: "/mail/{id}/appeal", serve: c.appealStory, least: helpdesk, page: "story", api: true},
-			{method: "GET", path: "/quarantine", serve: c.listHeld, least: user, page: "quarantine", api: true},
-			{method: "POST", path: "/quarantine", serve: c.treatChosen, least: user, page: "quarantine", api: true},
-			{method: "GET", path: "/quarantine/{id}", serve: c.showHeld, least: user, page: "held", api: true},
-			{method: "POST", path: "/quarantine/{id}/{act}", serve: c.treatHeld, least: user, page: "held", api: true},
-			{method: "GET", path: "/copies", serve: c.listHeld, least: user, page: "quarantine", api: true},
-			{method: "GET", path: "/copies/{id}", serve: c.showHeld, least: user, page: "held", api: true},
-			{method: "GET", path: "/waiting", serve: c.listHeld, least: user, page: "quarantine", api: true},
-			{method: "GET", path: "/waiting/{id}", serve: c.showHeld, least: user, page: "held", api: true},
-			{method: "POST", path: forwardingPath, serve: c.allowForwarding, least: operator, page: "story", api: true},
+func (c *mailPages) Subject() web.Subject {
+	return web.Subject{
+		Endpoints: []web.Endpoint{
+			{Method: "GET", Path: "/e/{id}", Serve: c.explainRefusal, Least: web.Nobody, Page: "sender"},
+			{Method: "GET", Path: "/mail", Serve: c.findMail, Least: web.User, Page: "mail", API: true},
+			{Method: "POST", Path: "/mail", Serve: c.findPasted, Least: web.User, Page: "mail", API: true},
+			{Method: "POST", Path: "/mail/review", Serve: c.reviewMail, Least: web.User, API: true},
+			{Method: "GET", Path: "/mail/{id}", Serve: c.story, Least: web.User, Page: "story", API: true},
+			{Method: "POST", Path: "/mail/{id}", Serve: c.letThrough, Least: web.User, Page: "story"},
+			{Method: "POST", Path: "/mail/{id}/report", Serve: c.reportStory, Least: web.User, Page: "story", API: true},
+			{Method: "POST", Path: "/mail/{id}/appeal", Serve: c.appealStory, Least: web.Helpdesk, Page: "story", API: true},
+			{Method: "GET", Path: "/quarantine", Serve: c.listHeld, Least: web.User, Page: "quarantine", API: true},
+			{Method: "POST", Path: "/quarantine", Serve: c.treatChosen, Least: web.User, Page: "quarantine", API: true},
+			{Method: "GET", Path: "/quarantine/{id}", Serve: c.showHeld, Least: web.User, Page: "held", API: true},
+			{Method: "POST", Path: "/quarantine/{id}/{act}", Serve: c.treatHeld, Least: web.User, Page: "held", API: true},
+			{Method: "GET", Path: "/copies", Serve: c.listHeld, Least: web.User, Page: "quarantine", API: true},
+			{Method: "GET", Path: "/copies/{id}", Serve: c.showHeld, Least: web.User, Page: "held", API: true},
+			{Method: "GET", Path: "/waiting", Serve: c.listHeld, Least: web.User, Page: "quarantine", API: true},
+			{Method: "GET", Path: "/waiting/{id}", Serve: c.showHeld, Least: web.User, Page: "held", API: true},
+			{Method: "POST", Path: forwardingPath, Serve: c.allowForwarding, Least: web.Operator, Page: "story", API: true},
 		},
 		Templates:  mailTemplates,
 		Translated: []string{"sender", "mail", "story", "quarantine", "held", "table"},
-		View:       func(v *view) any { return &mailView{v, c} },
-		Places:     func(v *view) []place { return (&mailView{v, c}).listPlaces() },
+		View:       func(v *web.View) any { return &mailView{v, c} },
+		Places:     func(v *web.View) []web.Place { return (&mailView{v, c}).listPlaces() },
 	}
 }
 
 // A mailView has the methods that only these templates call.
 type mailView struct {
-	*view
+	*web.View
 	pages *mailPages
 }
 
-func (v *mailView) listPlaces() []place {
+func (v *mailView) listPlaces() []web.Place {
 	held := heldShelf.Name
 	if v.Menu() == language.Staff {
 		held = "Quarantine" // "Held" is also an outcome, which is "Quarantined"
 	}
-	return []place{
-		{Rank: 10, Path: "/mail", Name: "Mail", Least: user, On: true},
-		{Rank: 20, Path: heldShelf.Path, Name: held, Least: user, On: true},
-		{Rank: 30, Path: waitingShelf.Path, Name: waitingShelf.Name, Least: user, On: v.uses(waitingShelf)},
-		{Rank: 40, Path: copyShelf.Path, Name: copyShelf.Name, Least: user, On: v.uses(copyShelf)},
+	return []web.Place{
+		{Rank: 10, Path: "/mail", Name: "Mail", Least: web.User, On: true},
+		{Rank: 20, Path: heldShelf.Path, Name: held, Least: web.User, On: true},
+		{Rank: 30, Path: waitingShelf.Path, Name: waitingShelf.Name, Least: web.User, On: v.uses(waitingShelf)},
+		{Rank: 40, Path: copyShelf.Path, Name: copyShelf.Name, Least: web.User, On: v.uses(copyShelf)},
 	}
 }

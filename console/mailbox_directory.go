@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/directory"
 )
 
@@ -15,11 +16,11 @@ type directoryState struct {
 	Time      time.Time `json:"time,omitzero"`
 	Error     string    `json:"error,omitempty"`
 	Mailboxes int       `json:"found"`
-	listChange
+	web.ListChange
 }
 
 func stateOfDirectory(o directory.Outcome) *directoryState {
-	r := &directoryState{"ok", o.Time.UTC(), o.Error, o.Mailboxes, listChange{o.Added, o.Changed, o.Removed}}
+	r := &directoryState{"ok", o.Time.UTC(), o.Error, o.Mailboxes, web.ListChange{Added: o.Added, Changed: o.Changed, Removed: o.Removed}}
 	switch {
 	case o.Time.IsZero():
 		r.State = "unknown"
@@ -39,13 +40,13 @@ func (c *tenantsPages) lastReading(tenant string) *directoryState {
 	return nil
 }
 
-var errNoDirectory = &failure{Status: http.StatusConflict, Text: "There is no directory to read: ldap is not set."}
+var errNoDirectory = &web.Failure{Status: http.StatusConflict, Text: "There is no directory to read: ldap is not set."}
 
 // syncWait is how long the answer to a sync may take: a reading in progress, its own, and the stores.
 const syncWait = 5 * time.Minute
 
 // syncMailboxes reads a directory now.
-func (c *tenantsPages) syncMailboxes(q *call) (any, error) {
+func (c *tenantsPages) syncMailboxes(q *web.Call) (any, error) {
 	list, _, err := c.listToChange(q)
 	if err != nil {
 		return nil, err
@@ -53,24 +54,24 @@ func (c *tenantsPages) syncMailboxes(q *call) (any, error) {
 	var in struct {
 		Force bool `json:"force"`
 	}
-	if err := q.input(&in); err != nil {
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
 	return c.readDirectory(q, list.Tenant, in.Force)
 }
 
-func (c *tenantsPages) readDirectory(q *call, tenant string, force bool) (*directoryState, error) {
+func (c *tenantsPages) readDirectory(q *web.Call, tenant string, force bool) (*directoryState, error) {
 	_, _ = io.Copy(io.Discard, q.Body) // or the time limit for reading it would end the request
-	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(syncWait))
+	_ = http.NewResponseController(q.Writer).SetWriteDeadline(time.Now().Add(syncWait))
 	switch o, err := c.site.SyncDirectory(q.Context(), tenant, force); {
 	case errors.Is(err, directory.ErrNone):
 		return nil, errNoDirectory
 	case err != nil:
-		return nil, errIncomplete
+		return nil, web.ErrIncomplete
 	case o.Doubted:
-		return nil, &failure{Status: http.StatusConflict, Text: "No mailbox was removed, as the sync may be wrong: " + o.Error + `. If it is right, repeat it with "force".`}
+		return nil, &web.Failure{Status: http.StatusConflict, Text: "No mailbox was removed, as the sync may be wrong: " + o.Error + `. If it is right, repeat it with "force".`}
 	case o.Error != "":
-		return nil, &failure{Status: http.StatusServiceUnavailable, Text: "The directory cannot be read, and nothing was changed: " + o.Error + "."}
+		return nil, &web.Failure{Status: http.StatusServiceUnavailable, Text: "The directory cannot be read, and nothing was changed: " + o.Error + "."}
 	default:
 		return stateOfDirectory(o), nil
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/mailboxes"
 )
@@ -28,7 +29,7 @@ type givenMailbox mailboxes.Mailbox
 
 func (m *givenMailbox) UnmarshalJSON(text []byte) error {
 	if len(text) > maxGivenMailbox {
-		return badInput("", fmt.Sprintf("An entry is too large. A mailbox can have %d additional addresses and %d members.", mailboxes.MaxFurther, mailboxes.MaxMembers))
+		return web.BadInput("", fmt.Sprintf("An entry is too large. A mailbox can have %d additional addresses and %d members.", mailboxes.MaxFurther, mailboxes.MaxMembers))
 	}
 	if text[0] == '"' {
 		return json.Unmarshal(text, &m.Address)
@@ -64,7 +65,7 @@ func (g *givenMailboxes) read(d *json.Decoder) error {
 			return err
 		}
 		if roles += min(1, len(m.Role)); roles > maxGivenRoles {
-			return badInput("role", fmt.Sprintf("One request can have %d mailboxes with a role.", maxGivenRoles))
+			return web.BadInput("role", fmt.Sprintf("One request can have %d mailboxes with a role.", maxGivenRoles))
 		}
 		if len(g.all) == cap(g.all) { // append adds only a quarter, and would copy a long list five times
 			g.all = slices.Grow(g.all, len(g.all))
@@ -76,20 +77,20 @@ func (g *givenMailboxes) read(d *json.Decoder) error {
 }
 
 // inputMailboxes is input for an object with these keys. The values are *givenMailboxes, or as for json.Unmarshal.
-func inputMailboxes(q *call, fields map[string]any) error {
-	d := newDecoder(q.Body)
+func inputMailboxes(q *web.Call, fields map[string]any) error {
+	d := web.NewDecoder(q.Body)
 	begin, err := d.Token()
 	switch {
 	case err == io.EOF, err == nil && begin == nil: // an empty body means {}
-		return checkEnd(d)
+		return web.CheckEnd(d)
 	case err == nil && begin != json.Delim('{'):
-		return badInput("", wrongType)
+		return web.BadInput("", web.WrongType)
 	}
 	var name string
 	for err == nil {
 		var key json.Token
 		if key, err = d.Token(); key == json.Delim('}') {
-			return checkEnd(d)
+			return web.CheckEnd(d)
 		}
 		name, _ = key.(string)
 		name = strings.ToLower(name) // as package json has it
@@ -100,11 +101,11 @@ func inputMailboxes(q *call, fields map[string]any) error {
 		} else if known {
 			err = d.Decode(value)
 		} else if err == nil {
-			return unknownField(name)
+			return web.UnknownField(name)
 		}
 	}
-	if _, worded := errors.AsType[*failure](err); worded {
+	if _, worded := errors.AsType[*web.Failure](err); worded {
 		return err
 	}
-	return jsonError(err, name)
+	return web.JsonError(err, name)
 }

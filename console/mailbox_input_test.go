@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/mailboxes"
 )
 
@@ -14,13 +15,13 @@ func FuzzMailboxInput(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		post := func() *call {
-			return &call{Request: httptest.NewRequest("POST", "/", strings.NewReader(text)), json: true}
+		post := func() *web.Call {
+			return &web.Call{Request: httptest.NewRequest("POST", "/", strings.NewReader(text)), JSON: true}
 		}
 		var whole struct{ Add []givenMailbox }
 		add := givenMailboxes{check: func(mailboxes.Mailbox) error { return nil }}
-		err, wholeErr := inputMailboxes(post(), map[string]any{"add": &add}), post().input(&whole)
-		if _, worded := errors.AsType[*failure](err); err != nil && !worded || err == nil && (wholeErr != nil || len(add.all) != len(whole.Add)) {
+		err, wholeErr := inputMailboxes(post(), map[string]any{"add": &add}), post().Input(&whole)
+		if _, worded := errors.AsType[*web.Failure](err); err != nil && !worded || err == nil && (wholeErr != nil || len(add.all) != len(whole.Add)) {
 			t.Errorf("as a stream: %d entries, %v; as a whole: %d, %v", len(add.all), err, len(whole.Add), wholeErr)
 		}
 	})

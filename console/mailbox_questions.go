@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/tenure"
@@ -22,13 +23,13 @@ type questionPage struct {
 	Open      int               `json:"open"` // in the whole list
 	More      bool              `json:"more"`
 
-	Owner     string    `json:"-"`
-	Search    string    `json:"-"`
-	MayAnswer bool      `json:"-"`
-	Returns   int       `json:"-"` // the open ones about the same address, which can be answered at once
-	Latest    time.Time `json:"-"` // of these
-	Saved     *note     `json:"-"`
-	Wrong     *failure  `json:"-"`
+	Owner     string       `json:"-"`
+	Search    string       `json:"-"`
+	MayAnswer bool         `json:"-"`
+	Returns   int          `json:"-"` // the open ones about the same address, which can be answered at once
+	Latest    time.Time    `json:"-"` // of these
+	Saved     *web.Note    `json:"-"`
+	Wrong     *web.Failure `json:"-"`
 }
 
 // An answerRequest gives one answer to some questions: those with these IDs, or all open ones about the same address
@@ -46,7 +47,7 @@ type answerResult struct {
 	Factors []string `json:"factors"`
 }
 
-var errLiftsFactor = &failure{Status: http.StatusForbidden, Text: "This would leave a role without its second factor, so it takes somebody with a higher role."}
+var errLiftsFactor = &web.Failure{Status: http.StatusForbidden, Text: "This would leave a role without its second factor, so it takes somebody with a higher role."}
 
 func (c *tenantsPages) listQuestions(tenant string) []tenure.Question {
 	return slices.DeleteFunc(c.site.ListQuestions(true), func(q tenure.Question) bool { return q.Tenant != tenant })
@@ -54,7 +55,7 @@ func (c *tenantsPages) listQuestions(tenant string) []tenure.Question {
 
 func isOpenReturn(q tenure.Question) bool { return q.Answer == "" && q.Earlier == q.Mailbox }
 
-func (c *tenantsPages) showQuestions(q *call) (any, error) {
+func (c *tenantsPages) showQuestions(q *web.Call) (any, error) {
 	list, owner, err := c.listOf(q)
 	if err != nil {
 		return nil, err
@@ -62,10 +63,10 @@ func (c *tenantsPages) showQuestions(q *call) (any, error) {
 	return c.pageOfQuestions(q, list.Tenant, owner), nil
 }
 
-func (c *tenantsPages) pageOfQuestions(q *call, tenant, owner string) *questionPage {
+func (c *tenantsPages) pageOfQuestions(q *web.Call, tenant, owner string) *questionPage {
 	page := &questionPage{
 		Questions: []tenure.Question{}, Owner: owner, Search: mailquery.TrimQuestion(q.URL.Query().Get("q")),
-		MayAnswer: c.rights.over(q.who, owner) >= admin,
+		MayAnswer: c.rights.Over(q.Who, owner) >= web.Admin,
 	}
 	search := strings.ToLower(page.Search)
 	for _, one := range c.listQuestions(tenant) {
@@ -90,58 +91,58 @@ func (c *tenantsPages) pageOfQuestions(q *call, tenant, owner string) *questionP
 
 // answerQuestions takes an answer, or its correction. Like passing mail on, that is for all admins: where a directory
 // keeps the list, they need not have the right to change it.
-func (c *tenantsPages) answerQuestions(q *call) (any, error) {
+func (c *tenantsPages) answerQuestions(q *web.Call) (any, error) {
 	list, owner, err := c.listOf(q)
 	if err != nil {
 		return nil, err
-	} else if c.rights.over(q.who, owner) < admin {
-		return nil, errForbidden
+	} else if c.rights.Over(q.Who, owner) < web.Admin {
+		return nil, web.ErrForbidden
 	}
-	in := answerRequest{Answer: q.form("answer"), IDs: q.PostForm["id"]}
-	in.Until, _ = time.Parse(time.RFC3339Nano, q.form("until")) // without it, nothing is named
-	if err := q.input(&in); err != nil {
+	in := answerRequest{Answer: q.Form("answer"), IDs: q.PostForm["id"]}
+	in.Until, _ = time.Parse(time.RFC3339Nano, q.Form("until")) // without it, nothing is named
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
 	done, err := c.saveAnswers(q, list.Tenant, in)
-	if q.json {
+	if q.JSON {
 		return done, err
 	}
 	page := c.pageOfQuestions(q, list.Tenant, owner)
 	if err != nil {
-		page.Wrong = c.log.failureOf(err)
+		page.Wrong = c.log.FailureOf(err)
 		return page, page.Wrong
 	}
-	saved := note{Head: "The answer is saved"}
+	saved := web.Note{Head: "The answer is saved"}
 	if len(done.Factors) > 0 {
-		saved.Text = "The second factor of " + plain(done.Factors[0]) + " stays. If it is the earlier person’s, somebody with a higher role has to remove it."
+		saved.Text = "The second factor of " + web.Plain(done.Factors[0]) + " stays. If it is the earlier person’s, somebody with a higher role has to remove it."
 	}
-	page.Saved = c.gate.saved(q, saved)
+	page.Saved = c.gate.Saved(q, saved)
 	return page, nil
 }
 
-func (c *tenantsPages) saveAnswers(q *call, tenant string, in answerRequest) (*answerResult, error) {
+func (c *tenantsPages) saveAnswers(q *web.Call, tenant string, in answerRequest) (*answerResult, error) {
 	chosen, err := in.choose(c.listQuestions(tenant))
 	if err != nil {
 		return nil, err
 	}
-	known, plan, done := c.rights.withMemo(), &mailboxes.Plan{Tenant: tenant}, &answerResult{Factors: []string{}}
-	appoints := c.rights.may(q.who, policy.TenantOwner+tenant, peopleRight)
+	known, plan, done := c.rights.WithMemo(), &mailboxes.Plan{Tenant: tenant}, &answerResult{Factors: []string{}}
+	appoints := c.rights.May(q.Who, policy.TenantOwner+tenant, web.PeopleRight)
 	for _, one := range chosen {
 		a := mailboxes.Answer{Question: one, Given: in.Answer, MayAppoint: appoints}
 		if in.Answer == tenure.Other {
-			a.MayRemoveFactor = known.looksAfterFactor(q.who, known.personAt(one.Mailbox))
-			if !a.MayRemoveFactor && one.Earlier != one.Mailbox && known.awaitsFactor(tenant, one.Mailbox) {
+			a.MayRemoveFactor = known.LooksAfterFactor(q.Who, known.PersonAt(one.Mailbox))
+			if !a.MayRemoveFactor && one.Earlier != one.Mailbox && known.AwaitsFactor(tenant, one.Mailbox) {
 				return nil, errLiftsFactor
 			}
 		}
 		plan.Answers = append(plan.Answers, a)
 	}
 	plan.Roles = c.site.Roles()
-	if err := c.gate.saveEdit(q, []settings.Change{{Owner: policy.TenantOwner + tenant, Kind: tenure.PassedOn}}, &listEdit{plan: plan}); err != nil {
+	if err := c.gate.SaveEdit(q, []settings.Change{{Owner: policy.TenantOwner + tenant, Kind: tenure.PassedOn}}, &web.ListEdit{Plan: plan}); err != nil {
 		return nil, err
 	}
 	for _, one := range chosen {
-		if done.Answered++; in.Answer == tenure.Other && c.rights.findFactor(one.Mailbox) != nil {
+		if done.Answered++; in.Answer == tenure.Other && c.rights.FindFactor(one.Mailbox) != nil {
 			done.Factors = append(done.Factors, one.Mailbox)
 		}
 	}
@@ -152,9 +153,9 @@ func (c *tenantsPages) saveAnswers(q *call, tenant string, in answerRequest) (*a
 func (r answerRequest) choose(all []tenure.Question) (chosen []tenure.Question, _ error) {
 	switch {
 	case r.Answer != tenure.Same && r.Answer != tenure.Other:
-		return nil, badInput("answer", "This must be same or other.")
+		return nil, web.BadInput("answer", "This must be same or other.")
 	case (len(r.IDs) == 0) == r.Until.IsZero():
-		return nil, badInput("ids", "Give either the ids of questions, or until.")
+		return nil, web.BadInput("ids", "Give either the ids of questions, or until.")
 	}
 	wanted := map[string]bool{}
 	for _, id := range r.IDs {
@@ -166,7 +167,7 @@ func (r answerRequest) choose(all []tenure.Question) (chosen []tenure.Question, 
 		}
 	}
 	if len(chosen) < len(wanted) {
-		return nil, conflict("ids", "There is no such question, or its mailbox has changed hands again. Nothing was changed.")
+		return nil, web.Conflict("ids", "There is no such question, or its mailbox has changed hands again. Nothing was changed.")
 	}
 	return chosen, nil
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/parse/mailquery"
@@ -26,14 +27,14 @@ type mailboxPage struct {
 	Directory *directoryState     `json:"directory,omitempty"`
 
 	Owner      string       `json:"-"`
-	Owners     []choice     `json:"-"`
+	Owners     []web.Choice `json:"-"`
 	Size       int          `json:"-"` // addresses in the whole list
 	Search     string       `json:"-"`
 	Listed     bool         `json:"-"` // "recipients: listed"
 	MayChange  bool         `json:"-"`
 	MayAppoint bool         `json:"-"`
-	Saved      *note        `json:"-"`
-	Wrong      *failure     `json:"-"`
+	Saved      *web.Note    `json:"-"`
+	Wrong      *web.Failure `json:"-"`
 	Remarks    remarkGroups `json:"-"` // about what was imported
 	// What the forms show.
 	Pasted string             `json:"-"`
@@ -41,45 +42,45 @@ type mailboxPage struct {
 }
 
 // listOf returns the list that a request is about. Whoever may see a tenant's settings may see it.
-func (c *tenantsPages) listOf(q *call) (list mailboxes.List, owner string, err error) {
-	if owner, err = c.rights.ownerOf(q); err != nil {
+func (c *tenantsPages) listOf(q *web.Call) (list mailboxes.List, owner string, err error) {
+	if owner, err = c.rights.OwnerOf(q); err != nil {
 		return list, "", err
 	}
 	tenant, is := strings.CutPrefix(owner, policy.TenantOwner)
-	index := c.setup.mailboxIndex()
+	index := c.setup.MailboxIndex()
 	if !is || index == nil {
-		return list, "", errNotFound
+		return list, "", web.ErrNotFound
 	}
 	if c.site.Incomplete() {
-		return list, "", errIncomplete
+		return list, "", web.ErrIncomplete
 	}
 	owns := func(domain string) bool { name, ok := c.Site.TenantOf(domain); return ok && name == tenant }
 	return mailboxes.List{Index: index, Tenant: tenant, Owns: owns, Groups: c.site.GroupNames(tenant)}, owner, nil
 }
 
 // listChoices returns the lists that a page offers to p. here is the owner that it shows; "": none yet.
-func (c *tenantsPages) listChoices(p *person, here string) []choice {
-	return slices.DeleteFunc(c.rights.choices(p, here), func(o choice) bool { return !strings.HasPrefix(o.Owner, policy.TenantOwner) })
+func (c *tenantsPages) listChoices(p *web.Person, here string) []web.Choice {
+	return slices.DeleteFunc(c.rights.Choices(p, here), func(o web.Choice) bool { return !strings.HasPrefix(o.Owner, policy.TenantOwner) })
 }
 
 // ownMailboxes redirects to the list of the tenant that the request names, also by a domain or an address,
 // or else to the first list of the visitor.
-func (c *tenantsPages) ownMailboxes(q *call) (any, error) {
+func (c *tenantsPages) ownMailboxes(q *web.Call) (any, error) {
 	named := strings.TrimSpace(q.URL.Query().Get("owner"))
 	if named == "" {
-		for t := range c.rights.tenantsOf(q.who) {
-			if owner := policy.TenantOwner + t.Name; (t.Name != "" || len(t.Domains) > 0) && c.rights.over(q.who, owner) != nobody {
-				return redirect(ownerPath(mailboxesPath, owner)), nil
+		for t := range c.rights.TenantsOf(q.Who) {
+			if owner := policy.TenantOwner + t.Name; (t.Name != "" || len(t.Domains) > 0) && c.rights.Over(q.Who, owner) != web.Nobody {
+				return web.Redirect(web.OwnerPath(web.MailboxesPath, owner)), nil
 			}
 		}
 		named = policy.Everybody
 	}
-	owner, err := c.rights.owner(q.who, named)
-	tenant, _ := c.setup.tenantOf(owner)
-	return redirect(ownerPath(mailboxesPath, policy.TenantOwner+tenant)), err
+	owner, err := c.rights.Owner(q.Who, named)
+	tenant, _ := c.setup.TenantOf(owner)
+	return web.Redirect(web.OwnerPath(web.MailboxesPath, policy.TenantOwner+tenant)), err
 }
 
-func (c *tenantsPages) showMailboxes(q *call) (any, error) {
+func (c *tenantsPages) showMailboxes(q *web.Call) (any, error) {
 	list, owner, err := c.listOf(q)
 	if err != nil {
 		return nil, err
@@ -87,27 +88,27 @@ func (c *tenantsPages) showMailboxes(q *call) (any, error) {
 	return c.pageOfMailboxes(q, list, owner)
 }
 
-func (c *tenantsPages) pageOfMailboxes(q *call, list mailboxes.List, owner string) (*mailboxPage, error) {
+func (c *tenantsPages) pageOfMailboxes(q *web.Call, list mailboxes.List, owner string) (*mailboxPage, error) {
 	query, limit := q.URL.Query(), mailboxLimit
 	if text := query.Get("limit"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
-			return nil, badInput("limit", "This must be a number of at least 1.")
+			return nil, web.BadInput("limit", "This must be a number of at least 1.")
 		}
 		limit = min(n, maxMailboxLimit)
 	}
 	if _, err := mailaddr.Normal(query.Get("next")); err != nil && query.Get("next") != "" {
-		return nil, errNext
+		return nil, web.ErrNext
 	}
 	page := &mailboxPage{
 		Owner: owner, Size: list.Size(), Search: mailquery.TrimQuestion(query.Get("q")), Directory: c.lastReading(list.Tenant),
-		MayChange: c.rights.maySet(q.who, owner, settings.Mailboxes), MayAppoint: c.rights.may(q.who, owner, peopleRight),
+		MayChange: c.rights.MaySet(q.Who, owner, settings.Mailboxes), MayAppoint: c.rights.May(q.Who, owner, web.PeopleRight),
 	}
 	page.Mailboxes, page.Next = list.Page(query.Get("next"), page.Search, limit)
-	if q.json {
+	if q.JSON {
 		return page, nil
 	}
-	page.Owners, page.Listed = c.listChoices(q.who, owner), c.settings.recipientsOf(owner) == mailboxes.Listed
+	page.Owners, page.Listed = c.listChoices(q.Who, owner), c.settings.recipientsOf(owner) == mailboxes.Listed
 	if address := query.Get("edit"); address != "" {
 		if one, _ := list.Page(address, "", 1); len(one) == 1 && one[0].Address == address {
 			page.Edited = &one[0]
@@ -117,16 +118,16 @@ func (c *tenantsPages) pageOfMailboxes(q *call, list mailboxes.List, owner strin
 }
 
 // listToChange is listOf for a visitor who may change the list.
-func (c *tenantsPages) listToChange(q *call) (mailboxes.List, string, error) {
+func (c *tenantsPages) listToChange(q *web.Call) (mailboxes.List, string, error) {
 	list, owner, err := c.listOf(q)
-	if err == nil && !c.rights.maySet(q.who, owner, settings.Mailboxes) {
-		err = errForbidden
+	if err == nil && !c.rights.MaySet(q.Who, owner, settings.Mailboxes) {
+		err = web.ErrForbidden
 	}
 	return list, owner, err
 }
 
 // changeMailboxes adds and removes mailboxes.
-func (c *tenantsPages) changeMailboxes(q *call) (any, error) {
+func (c *tenantsPages) changeMailboxes(q *web.Call) (any, error) {
 	list, owner, err := c.listToChange(q)
 	if err != nil {
 		return nil, err
@@ -134,7 +135,7 @@ func (c *tenantsPages) changeMailboxes(q *call) (any, error) {
 	if wantsPreview(q) {
 		return c.importMailboxes(q, list, owner)
 	}
-	if !q.json {
+	if !q.JSON {
 		return c.fillMailboxes(q, list, owner)
 	}
 	add, force := givenMailboxes{check: list.Check}, false
@@ -150,11 +151,11 @@ func (c *tenantsPages) changeMailboxes(q *call) (any, error) {
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.gate.applyPlan(q, plan, force)
+	return c.gate.ApplyPlan(q, plan, force)
 }
 
 // replaceMailboxes replaces a whole list.
-func (c *tenantsPages) replaceMailboxes(q *call) (any, error) {
+func (c *tenantsPages) replaceMailboxes(q *web.Call) (any, error) {
 	list, _, err := c.listToChange(q)
 	if err != nil {
 		return nil, err
@@ -165,47 +166,47 @@ func (c *tenantsPages) replaceMailboxes(q *call) (any, error) {
 	case err != nil:
 		return nil, err
 	case given.all == nil:
-		return nil, badInput("mailboxes", "This is missing. To remove all mailboxes, give an empty list.")
+		return nil, web.BadInput("mailboxes", "This is missing. To remove all mailboxes, give an empty list.")
 	case next != "":
-		return nil, badInput("next", "This is only one page of the list. The other mailboxes would be removed.")
+		return nil, web.BadInput("next", "This is only one page of the list. The other mailboxes would be removed.")
 	}
 	plan, err := list.Replace(given.all)
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.gate.applyPlan(q, plan, force)
+	return c.gate.ApplyPlan(q, plan, force)
 }
 
 func failureOfPlan(err error) error {
 	if wrong, ok := errors.AsType[*mailboxes.Invalid](err); ok {
-		return badInput(wrong.Field, wrong.Reason)
+		return web.BadInput(wrong.Field, wrong.Reason)
 	}
 	return err
 }
 
 // fillMailboxes carries out a form of the page.
-func (c *tenantsPages) fillMailboxes(q *call, list mailboxes.List, owner string) (any, error) {
-	var done note
+func (c *tenantsPages) fillMailboxes(q *web.Call, list mailboxes.List, owner string) (any, error) {
+	var done web.Note
 	var remarks remarkGroups
 	var edited *mailboxes.Mailbox
 	var err error
-	switch do := q.form("do"); {
+	switch do := q.Form("do"); {
 	case do == "sync", do == "force":
 		var r *directoryState
 		if r, err = c.readDirectory(q, list.Tenant, do == "force"); err == nil {
-			done = note{Head: "The directory was read", Text: r.listChange.String()}
+			done = web.Note{Head: "The directory was read", Text: r.ListChange.String()}
 		}
 	case q.PostForm.Has("remove"):
 		_, err = c.editMailboxes(q, list, nil, q.PostForm["remove"])
-		done = note{Head: "Removed", Text: plain(q.form("remove"))}
+		done = web.Note{Head: "Removed", Text: web.Plain(q.Form("remove"))}
 	case q.PostForm.Has("address"):
-		edited = &mailboxes.Mailbox{Address: q.form("address"), Addresses: words(q.form("addresses")), Role: q.form("role"), Group: q.form("group"), Members: words(q.form("members"))}
+		edited = &mailboxes.Mailbox{Address: q.Form("address"), Addresses: words(q.Form("addresses")), Role: q.Form("role"), Group: q.Form("group"), Members: words(q.Form("members"))}
 		_, err = c.editMailboxes(q, list, []mailboxes.Mailbox{*edited}, nil)
-		done = note{Head: "Saved", Text: plain(edited.Address)}
+		done = web.Note{Head: "Saved", Text: web.Plain(edited.Address)}
 	default:
 		done, remarks, err = c.addPasted(q, list)
 	}
-	wrong, mendable := errors.AsType[*failure](err)
+	wrong, mendable := errors.AsType[*web.Failure](err)
 	if err != nil && !mendable {
 		return nil, err
 	}
@@ -217,21 +218,21 @@ func (c *tenantsPages) fillMailboxes(q *call, list mailboxes.List, owner string)
 		page.Wrong, page.Pasted, page.Edited = wrong, q.PostForm.Get("pasted"), edited
 		return page, err
 	}
-	page.Saved, page.Remarks = c.gate.saved(q, done), remarks
+	page.Saved, page.Remarks = c.gate.Saved(q, done), remarks
 	return page, nil
 }
 
-func (c *tenantsPages) editMailboxes(q *call, list mailboxes.List, add []mailboxes.Mailbox, remove []string) (*listChange, error) {
+func (c *tenantsPages) editMailboxes(q *web.Call, list mailboxes.List, add []mailboxes.Mailbox, remove []string) (*web.ListChange, error) {
 	plan, err := list.Edit(add, remove)
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.gate.applyPlan(q, plan, true) // a form removes only what somebody has pointed at
+	return c.gate.ApplyPlan(q, plan, true) // a form removes only what somebody has pointed at
 }
 
 // addPasted is importMailboxes for a form that saves at once. One fault refuses all: with "recipients: listed",
 // the mail for an address that was overlooked would be refused.
-func (c *tenantsPages) addPasted(q *call, list mailboxes.List) (done note, _ remarkGroups, _ error) {
+func (c *tenantsPages) addPasted(q *web.Call, list mailboxes.List) (done web.Note, _ remarkGroups, _ error) {
 	o, counts := optionsFor(list), &importPage{}
 	found, _, err := admitText(q.PostForm.Get("pasted"), o)
 	if err != nil {
@@ -245,11 +246,11 @@ func (c *tenantsPages) addPasted(q *call, list mailboxes.List) (done note, _ rem
 	})
 	switch fault, has := errors.AsType[addrlist.Note](found.Err()); {
 	case has:
-		return done, remarkGroups{}, badInput(describeLine(fault))
+		return done, remarkGroups{}, web.BadInput(describeLine(fault))
 	case found.Unsure:
-		return done, remarkGroups{}, badInput("", unclearColumns)
+		return done, remarkGroups{}, web.BadInput("", unclearColumns)
 	case len(found.Taken) == 0:
-		return done, remarkGroups{}, badInput("", "There is no address in this text.")
+		return done, remarkGroups{}, web.BadInput("", "There is no address in this text.")
 	}
 	_, err = c.editMailboxes(q, list, findMailboxes(found, list, counts), nil)
 	if done.Head = fmt.Sprintf("%d added", len(counts.New)); counts.Known > 0 {
@@ -270,13 +271,13 @@ func (*mailboxPage) Further(m mailboxes.Mailbox) string {
 
 // showsMailboxes reports whether the navigation has the page.
 func (v *tenantsView) showsMailboxes() bool {
-	c, p := v.pages, v.call.who
-	if c.setup.mailboxIndex() == nil {
+	c, p := v.pages, v.Call.Who
+	if c.setup.MailboxIndex() == nil {
 		return false
 	}
-	for t := range c.rights.tenantsOf(p) {
-		if owner := policy.TenantOwner + t.Name; c.rights.over(p, owner) != nobody {
-			return c.rights.maySet(p, owner, settings.Mailboxes) || (mailboxes.List{Index: c.setup.mailboxIndex(), Tenant: t.Name}).Size() > 0
+	for t := range c.rights.TenantsOf(p) {
+		if owner := policy.TenantOwner + t.Name; c.rights.Over(p, owner) != web.Nobody {
+			return c.rights.MaySet(p, owner, settings.Mailboxes) || (mailboxes.List{Index: c.setup.MailboxIndex(), Tenant: t.Name}).Size() > 0
 		}
 	}
 	return false
@@ -284,6 +285,6 @@ func (v *tenantsView) showsMailboxes() bool {
 
 // GroupNames returns the groups of an owner's tenant.
 func (v *tenantsView) GroupNames(owner string) []string {
-	tenant, _ := v.pages.setup.tenantOf(owner)
+	tenant, _ := v.pages.setup.TenantOf(owner)
 	return v.pages.site.GroupNames(tenant)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
@@ -77,8 +78,8 @@ func TestMailboxesByAPI(t *testing.T) {
 		all = append(all, fmt.Sprintf(`{"address":"u%02d@school.test"}`, i))
 	}
 	list := func(n int) string { return `{"mailboxes":[` + strings.Join(all[:n], ",") + `]` }
-	it.wantAnswer(200, `"added":52`, "PUT", schoolBoxes, list(52)+strings.Repeat(" ", 2*maxBody)+"}")
-	it.wantAnswer(413, "16 MiB", "PUT", schoolBoxes, list(52)+strings.Repeat(" ", maxMailboxesBody)+"}")
+	it.wantAnswer(200, `"added":52`, "PUT", schoolBoxes, list(52)+strings.Repeat(" ", 2*web.MaxBody)+"}")
+	it.wantAnswer(413, "16 MiB", "PUT", schoolBoxes, list(52)+strings.Repeat(" ", web.MaxMailboxesBody)+"}")
 	before := len(w.book.all())
 	it.wantAnswer(200, `{"added":0,"changed":0,"removed":0}`, "PUT", schoolBoxes, text(it.send("GET", schoolBoxes, "")))
 	it.wantAnswer(400, "only one page", "PUT", schoolBoxes, text(it.send("GET", schoolBoxes+"?limit=50", "")))

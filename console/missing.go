@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/mail/sessionid"
 	"sluice/policy"
 	"sluice/tracking"
@@ -77,4 +78,4 @@ func (c *mailPages) findStored(ctx context.Context, id string) (*tracking.Outcom
 }
 
 // errNotNow is for strangers, who know nothing of pods and stores.
-var errNotNow = &failure{Status: http.StatusServiceUnavailable, Text: "This message cannot be looked up right now. Try again in a minute."}
+var errNotNow = &web.Failure{Status: http.StatusServiceUnavailable, Text: "This message cannot be looked up right now. Try again in a minute."}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/mail/sessionid"
 	"sluice/policy"
 	"sluice/tracking"
@@ -56,7 +57,7 @@ func TestMissingChangesAreNoEmptyLists(t *testing.T) {
 	w.setSite(siteWithoutRecords{w.Site})
 	v := w.as("operator", "")
 	for path, want := range map[string]int{"/lists/school.test": 503, "/settings/school.test": 503, "/changes": 503, "/status": 200, "/mail": 200} {
-		if page, json := v.get(path).Code, v.get(apiPath+path).Code; page != want || json != want {
+		if page, json := v.get(path).Code, v.get(web.APIPath+path).Code; page != want || json != want {
 			t.Errorf("%s answers %d, and %d to programs, want %d", path, page, json, want)
 		}
 	}

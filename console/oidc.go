@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/oidc"
 )
@@ -28,50 +29,50 @@ const (
 // A signOn is an attempt to sign in at an issuer.
 type signOn struct {
 	oidc.Attempt
-	vouching
+	web.Vouching
 	Typed  string `json:"a"`           // the address
 	Wanted string `json:"w,omitempty"` // the page
 	Back   string `json:"b"`           // the path of the redirect URI
 }
 
 var (
-	errIssuerDown     = &failure{Status: http.StatusServiceUnavailable, Text: "Your organisation’s sign-in does not work right now."}
-	errIssuerDenies   = &failure{Status: http.StatusForbidden, Text: "Your organisation has not signed you in."}
-	errIssuerInvalid  = &failure{Status: http.StatusForbidden, Text: "The answer of your organisation’s sign-in is not valid."}
-	errUnverified     = &failure{Status: http.StatusForbidden, Text: "Your account has no verified mail address."}
-	errForeignAccount = &failure{Status: http.StatusForbidden, Text: "This account cannot sign in here."}
-	errOldAttempt     = &failure{Status: http.StatusBadRequest, Text: "This sign-in is too old, or was begun in another browser."}
+	errIssuerDown     = &web.Failure{Status: http.StatusServiceUnavailable, Text: "Your organisation’s sign-in does not work right now."}
+	errIssuerDenies   = &web.Failure{Status: http.StatusForbidden, Text: "Your organisation has not signed you in."}
+	errIssuerInvalid  = &web.Failure{Status: http.StatusForbidden, Text: "The answer of your organisation’s sign-in is not valid."}
+	errUnverified     = &web.Failure{Status: http.StatusForbidden, Text: "Your account has no verified mail address."}
+	errForeignAccount = &web.Failure{Status: http.StatusForbidden, Text: "This account cannot sign in here."}
+	errOldAttempt     = &web.Failure{Status: http.StatusBadRequest, Text: "This sign-in is too old, or was begun in another browser."}
 )
 
-var issuerFailures = map[oidc.Reason]*failure{
+var issuerFailures = map[oidc.Reason]*web.Failure{
 	oidc.Unavailable: errIssuerDown, oidc.Denied: errIssuerDenies, oidc.Invalid: errIssuerInvalid, oidc.Unverified: errUnverified,
 }
 
 // loginForm returns the page that asks for an address.
-func (c *signinPages) loginForm(q *call, typed string, wrong *failure) loginPage {
+func (c *signinPages) loginForm(q *web.Call, typed string, wrong *web.Failure) loginPage {
 	page := loginPage{Address: typed, Wrong: wrong, Action: "/login", SignOn: c.site.Issuers().Any()}
 	if page.SignOn {
-		page.Action = loginPath(wantedPage(q.URL.Query().Get("to")))
+		page.Action = web.LoginPath(web.WantedPage(q.URL.Query().Get("to")))
 		address, err := mailaddr.Normal(typed)
 		tenants, _ := c.site.CountTenants()
-		page.NoMail = err == nil && c.rights.barsMailTo(address) || typed == "" && tenants == 0 && c.site.Issuers().Required("").CoversUsers()
-		c.sessions.allowIssuers(q)
+		page.NoMail = err == nil && c.rights.BarsMailTo(address) || typed == "" && tenants == 0 && c.site.Issuers().Required("").CoversUsers()
+		c.sessions.AllowIssuers(q)
 	}
 	return page
 }
 
 // beginSignOn sends the browser to the issuer of an address. It returns nil, nil if there is none. Only the
 // domain decides, so that nobody learns which addresses exist.
-func (c *signinPages) beginSignOn(q *call, typed string) (any, error) {
+func (c *signinPages) beginSignOn(q *web.Call, typed string) (any, error) {
 	address, err := mailaddr.Normal(typed)
 	if err != nil {
 		return nil, nil
 	}
-	tenant, source, ok := c.sessions.issuerOf(address)
+	tenant, source, ok := c.sessions.IssuerOf(address)
 	if !ok {
 		return nil, nil
 	}
-	s := signOn{vouching: c.sessions.vouchedBy(tenant, source, signInLife), Typed: address, Wanted: wantedPage(q.URL.Query().Get("to"))}
+	s := signOn{Vouching: c.sessions.VouchedBy(tenant, source, web.SignInLife), Typed: address, Wanted: web.WantedPage(q.URL.Query().Get("to"))}
 	back, err := c.site.Issuers().ChoosePath(q.Context(), tenant, source)
 	if err != nil {
 		return c.refuseSignOn(q, &s, "", err)
@@ -81,30 +82,30 @@ func (c *signinPages) beginSignOn(q *call, typed string) (any, error) {
 		return c.refuseSignOn(q, &s, "", err)
 	}
 	s.Attempt, s.Back = attempt, back
-	open := slices.DeleteFunc(q.Cookies(), func(k *http.Cookie) bool { return !strings.HasPrefix(k.Name, c.sessions.cookieName(attemptCookie)) })
+	open := slices.DeleteFunc(q.Cookies(), func(k *http.Cookie) bool { return !strings.HasPrefix(k.Name, c.sessions.CookieName(attemptCookie)) })
 	for _, old := range open[:max(0, len(open)-maxAttempts+1)] { // browsers send the oldest first
-		c.sessions.setCookie(q.w, strings.TrimPrefix(old.Name, c.sessions.cookieName("")), "", 0)
+		c.sessions.SetCookie(q.Writer, strings.TrimPrefix(old.Name, c.sessions.CookieName("")), "", 0)
 	}
-	c.sessions.setSealed(q, attemptCookie+s.State, attemptPurpose, s, signInLife)
-	return redirect(onward), nil
+	c.sessions.SetSealed(q, attemptCookie+s.State, attemptPurpose, s, web.SignInLife)
+	return web.Redirect(onward), nil
 }
 
 // finishSignOn is the way back from an issuer.
-func (c *signinPages) finishSignOn(q *call) (any, error) {
+func (c *signinPages) finishSignOn(q *web.Call) (any, error) {
 	var s signOn
 	query := q.URL.Query()
 	if !query.Has("state") { // a link to another language, or a bookmark
-		return redirect((&url.URL{Path: "/login", RawQuery: url.Values{"to": query["to"], "language": query["language"]}.Encode()}).String()), nil
+		return web.Redirect((&url.URL{Path: "/login", RawQuery: url.Values{"to": query["to"], "language": query["language"]}.Encode()}).String()), nil
 	}
 	name := attemptCookie + query.Get("state")
-	found := c.sessions.openSealed(q.Request, name, attemptPurpose, &s)
+	found := c.sessions.OpenSealed(q.Request, name, attemptPurpose, &s)
 	if found {
-		c.sessions.setCookie(q.w, name, "", 0)
+		c.sessions.SetCookie(q.Writer, name, "", 0)
 	}
-	source, stands := c.sessions.stands(s.vouching)
+	source, stands := c.sessions.Stands(s.Vouching)
 	switch {
-	case !found && q.who != nil: // the browser's Back button
-		return redirect("/"), nil
+	case !found && q.Who != nil: // the browser's Back button
+		return web.Redirect("/"), nil
 	case !found || !stands:
 		return c.refuseSignOn(q, &s, "", errors.New("the attempt is too old, its identity provider was changed, or the browser has not sent its cookie"))
 	}
@@ -115,25 +116,25 @@ func (c *signinPages) finishSignOn(q *call) (any, error) {
 	if err != nil {
 		return c.refuseAnswer(q, &s, "", err)
 	}
-	mailbox, err := c.sessions.admit(s.Tenant, account)
+	mailbox, err := c.sessions.Admit(s.Tenant, account)
 	if err != nil {
 		return c.refuseAnswer(q, &s, account.Address, err)
 	}
-	c.sessions.setSealed(q, "session", vouchedPurpose, vouchedSession{c.sessions.vouchedBy(s.Tenant, source, sessionLife), mailbox, c.setup.markOf(mailbox, "")}, sessionLife)
-	c.log.logSignIn(q, c.rights.vouchedPerson(s.Tenant, mailbox), byIssuer)
-	return redirect(cmp.Or(s.Wanted, "/")), nil
+	c.sessions.SetSealed(q, "session", web.VouchedPurpose, web.VouchedSession{Vouching: c.sessions.VouchedBy(s.Tenant, source, web.SessionLife), Mailbox: mailbox, Mark: c.setup.MarkOf(mailbox, "")}, web.SessionLife)
+	c.log.SignIn(q, c.rights.VouchedPerson(s.Tenant, mailbox), web.ByIssuer)
+	return web.Redirect(cmp.Or(s.Wanted, "/")), nil
 }
 
 // refuseAnswer is refuseSignOn for the answer of an issuer, which also gets a line in the trail.
-func (c *signinPages) refuseAnswer(q *call, s *signOn, account string, err error) (any, error) {
+func (c *signinPages) refuseAnswer(q *web.Call, s *signOn, account string, err error) (any, error) {
 	named, _ := mailaddr.Normal(account) // any other claim may be a name, or a secret
-	c.log.logNoSignIn(q.RemoteAddr, cmp.Or(named, s.Typed), byIssuer, named != "")
+	c.log.NoSignIn(q.RemoteAddr, cmp.Or(named, s.Typed), web.ByIssuer, named != "")
 	return c.refuseSignOn(q, s, account, err)
 }
 
 // refuseSignOn logs why nobody was signed in, and returns the page that says so and offers a link by mail.
 // account is the address that the issuer has named, if that is what was refused.
-func (c *signinPages) refuseSignOn(q *call, s *signOn, account string, err error) (any, error) {
+func (c *signinPages) refuseSignOn(q *web.Call, s *signOn, account string, err error) (any, error) {
 	if c.site.Issuers().MayLog(s.Tenant, s.Issuer) {
 		c.log.Logger().Warn("single sign-on failed", "tenant", s.Tenant, "issuer", s.Issuer, "reason", err.Error())
 	}
@@ -145,6 +146,6 @@ func (c *signinPages) refuseSignOn(q *call, s *signOn, account string, err error
 	}
 	q.URL.RawQuery = url.Values{"to": {s.Wanted}}.Encode() // the page's links must not have the code
 	page := c.loginForm(q, s.Typed, nil)
-	page.Refused, page.Account = f, plain(account)
+	page.Refused, page.Account = f, web.Plain(account)
 	return page, f
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/oidc"
 	"sluice/policy"
 	"sluice/settings"
@@ -11,9 +12,9 @@ import (
 )
 
 // addIssuer adds oidc to a tenant's settings. Only operators see it, and nobody its secret.
-func (c *settingsPages) addIssuer(page *settingsPage, p *person) {
+func (c *settingsPages) addIssuer(page *settingsPage, p *web.Person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
-	if !is || !p.all || c.site.Issuers() == nil {
+	if !is || !p.All || c.site.Issuers() == nil {
 		return
 	}
 	show := func(s oidc.Source) json.RawMessage {
@@ -34,10 +35,10 @@ func (c *settingsPages) addIssuer(page *settingsPage, p *person) {
 // never sent to another issuer or for another client.
 func (c *settingsPages) changeOIDC(owner string, raw json.RawMessage) ([]settings.Change, error) {
 	refuse := func(e oidc.SettingError) error {
-		return badInput(strings.TrimSuffix("oidc."+e.Key, "."), tracking.Sentence(e.Problem))
+		return web.BadInput(strings.TrimSuffix("oidc."+e.Key, "."), tracking.Sentence(e.Problem))
 	}
 	if c.site.Issuers() == nil {
-		return nil, badInput("oidc", noSetting)
+		return nil, web.BadInput("oidc", noSetting)
 	}
 	s, wrong := oidc.Parse(string(raw))
 	if wrong != nil {
@@ -62,9 +63,9 @@ func (c *settingsPages) checkLockOut(tenant string, value oidc.Required) error {
 		return oidc.Nobody
 	}
 	for _, operator := range c.setup.Operators() {
-		home, _ := c.setup.tenantOf(c.setup.recordOwner(operator))
+		home, _ := c.setup.TenantOf(c.setup.RecordOwner(operator))
 		if _, found := oidc.FindLockOut(home, required); found {
-			return conflict("oidc.required", "This would lock out the operator "+operator+", whose mailbox is in the tenant "+home+
+			return web.Conflict("oidc.required", "This would lock out the operator "+operator+", whose mailbox is in the tenant "+home+
 				". That tenant’s identity provider gives no operator’s rights. Name the operator by an address outside of all tenants.")
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/oidc/oidctest"
 	"sluice/internal/testkit/smtptest"
@@ -109,25 +110,25 @@ func TestSignOnInTwoTabsAndOnTwoPods(t *testing.T) {
 	if r := v.get(ways[0]); r.Header().Get("Location") != "/" || len(v.cookies) != 1 {
 		t.Errorf("the Back button: %d, with %d cookies", r.Code, len(v.cookies))
 	}
-	if _, ok := w.Keys.OpenText(sessionPurpose, v.cookies[w.core.sessions.cookieName("session")]); ok {
+	if _, ok := w.Keys.OpenText(web.SessionPurpose, v.cookies[w.core.Sessions.CookieName("session")]); ok {
 		t.Error("an older pod takes the session for one without limits")
 	}
 	w.Console.Close()
 	if len(w.sent) > 0 {
 		t.Error("a link was sent")
 	}
-	w.pass(sessionLife)
+	w.pass(web.SessionLife)
 	v.wantStatus(http.StatusUnauthorized, "/mail")
 	back := w.approve(v, "/login", ann, "school", oidctest.Claims{"email": ann})
-	if w.pass(signInLife); v.get(back).Code != http.StatusBadRequest {
+	if w.pass(web.SignInLife); v.get(back).Code != http.StatusBadRequest {
 		t.Error("an old attempt works")
 	}
 }
 
 func TestWantedPageStaysHere(t *testing.T) {
 	for _, to := range []string{"", "/", "mail", "//a.test", "///a.test", `/\a.test`, "/\t/a.test", "/%2Fa.test", "/a/..//a.test", "https://a.test/mail",
-		"/login/LINK", "/mail/../login/LINK", "/%6Cogin/LINK", "/q/LINK", "/oidc?state=a", "/" + strings.Repeat("a", maxWanted)} {
-		if got := wantedPage(to); got != "" {
+		"/login/LINK", "/mail/../login/LINK", "/%6Cogin/LINK", "/q/LINK", "/oidc?state=a", "/" + strings.Repeat("a", web.MaxWanted)} {
+		if got := web.WantedPage(to); got != "" {
 			t.Errorf("%q leads to %q", to, got)
 		}
 	}
@@ -138,7 +139,7 @@ func TestSignOnRefuses(t *testing.T) {
 	for _, c := range []struct {
 		typed, tenant string
 		token         oidctest.Claims
-		want          *failure
+		want          *web.Failure
 		logged        string
 	}{
 		{ann, "school", oidctest.Claims{"email": "dr@clinic.test"}, errForeignAccount, "not in this identity provider's domains"},
@@ -162,7 +163,7 @@ func TestSignOnRefuses(t *testing.T) {
 			t.Errorf("%v: %d\n%s\n%s", c.token, r.Code, log, page)
 		}
 	}
-	if _, err := w.core.sessions.admit("school", oidc.Account{Address: ann, Domain: "clinic.test"}); err == nil {
+	if _, err := w.core.Sessions.Admit("school", oidc.Account{Address: ann, Domain: "clinic.test"}); err == nil {
 		t.Error("an account of another organisation is admitted")
 	}
 }
@@ -280,7 +281,7 @@ func TestLinksBesideSignOn(t *testing.T) {
 	v.get(w.mailed(ann))
 	v.wantStatus(http.StatusOK, "/mail")
 	clear(w.file)
-	if r := w.stranger().get("/login"); r.Header().Get("Content-Security-Policy") != contentPolicy || strings.Contains(text(r), "Continue") {
+	if r := w.stranger().get("/login"); r.Header().Get("Content-Security-Policy") != web.ContentPolicy || strings.Contains(text(r), "Continue") {
 		t.Error("the page knows single sign-on without an issuer")
 	}
 }

@@ -3,6 +3,8 @@ package console
 import (
 	_ "embed"
 	"encoding/json"
+
+	"sluice/console/internal/web"
 )
 
 // description describes the API. It is written by hand; tests compare each answer with it.
@@ -10,6 +12,6 @@ import (
 //go:embed openapi.json
 var description []byte
 
-var openAPISubject = webSubject{Endpoints: []endpoint{{method: "GET", path: "/openapi.json", serve: openAPI, least: nobody, api: true}}}
+var openAPISubject = web.Subject{Endpoints: []web.Endpoint{{Method: "GET", Path: "/openapi.json", Serve: openAPI, Least: web.Nobody, API: true}}}
 
-func openAPI(*call) (any, error) { return json.RawMessage(description), nil }
+func openAPI(*web.Call) (any, error) { return json.RawMessage(description), nil }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/catalog"
 	"sluice/tracking"
 )
@@ -23,7 +24,7 @@ func (m *message) addDeparture(o *tracking.Outcome) {
 	}
 	m.Outgoing = &departure{o.Relay.Client, o.Relay.Signed}
 	for i, to := range o.To {
-		m.To[i].Reply, m.To[i].TLS = plain(to.Reply), to.TLS
+		m.To[i].Reply, m.To[i].TLS = web.Plain(to.Reply), to.TLS
 	}
 	if m.Reason = strings.TrimSuffix(tracking.Sentence(becauseOutgoing(o)), "."); m.isPartlySent() {
 		m.Reason = m.sentToSome()

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -63,10 +64,10 @@ func TestStoryOfOutgoingMail(t *testing.T) {
 			"<h1>Sent to 2 of 4 people", "Sent to lena@parents.test", "(DANE)", "queued as 9A1", "Not sent to nobody@partner.test", "&lt;b&gt;No such user",
 			"Not yet sent to office@slow.test", "as school-mail", "Signed with DKIM",
 		},
-		"/mail/" + notSent:              {"<h1>Not sent: it looked too much like spam", "Write out the links", "links.mismatch"},
-		"/e/" + notSent:                 {"too much like spam"},
-		apiPath + "/mail/" + partlySent: {`"outgoing":{"client":"school-mail","signed":true}`, `"tls":"dane"`, `"findings":[]`},
-		apiPath + "/mail/" + notSent:    {`"remedies":[]`},
+		"/mail/" + notSent:                  {"<h1>Not sent: it looked too much like spam", "Write out the links", "links.mismatch"},
+		"/e/" + notSent:                     {"too much like spam"},
+		web.APIPath + "/mail/" + partlySent: {`"outgoing":{"client":"school-mail","signed":true}`, `"tls":"dane"`, `"findings":[]`},
+		web.APIPath + "/mail/" + notSent:    {`"remedies":[]`},
 	} {
 		page := text(v.get(path))
 		for _, want := range wants {

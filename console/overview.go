@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/stats"
 	"sluice/policy"
 )
@@ -100,28 +101,28 @@ func (s *subject) row() string {
 
 // subjectOf returns the tenant that a request names, or else all that the visitor may see, or his first.
 // Whoever is admin of all tenants may also name one that was deleted.
-func (c *overviewPages) subjectOf(q *call) (s subject, err error) {
+func (c *overviewPages) subjectOf(q *web.Call) (s subject, err error) {
 	if c.site.Counter() == nil {
-		return s, errNotFound
+		return s, web.ErrNotFound
 	}
 	asked := strings.TrimSpace(q.URL.Query().Get("tenant"))
 	name := strings.TrimPrefix(asked, policy.TenantOwner) // "tenant:" is the mail without a tenant
-	if q.who.all || q.who.everywhere >= admin {
+	if q.Who.All || q.Who.Everywhere >= web.Admin {
 		named, _ := c.site.CountTenants()
 		if s.Any = named > 0; asked != "" {
 			s.Tenant = &name
 		}
 		if name == stats.All {
-			return s, errNoTenant
+			return s, web.ErrNoTenant
 		}
 		return s, nil
 	}
-	own := slices.DeleteFunc(slices.Sorted(maps.Keys(q.who.tenants)), func(name string) bool { return q.who.tenants[name] < admin })
+	own := slices.DeleteFunc(slices.Sorted(maps.Keys(q.Who.Tenants)), func(name string) bool { return q.Who.Tenants[name] < web.Admin })
 	if asked == "" && len(own) > 0 {
 		name = own[0]
 	}
 	if !slices.Contains(own, name) {
-		return s, errNoTenant
+		return s, web.ErrNoTenant
 	}
 	if s.Tenant = &name; len(own) > 1 {
 		s.Own = own
@@ -129,9 +130,9 @@ func (c *overviewPages) subjectOf(q *call) (s subject, err error) {
 	return s, nil
 }
 
-// checkSubject returns errNoTenant for a name of which nothing is known, as zeros would hide a typing mistake.
+// checkSubject returns web.ErrNoTenant for a name of which nothing is known, as zeros would hide a typing mistake.
 func (c *overviewPages) checkSubject(s *subject, r *stats.Result) error {
-	if _, known := c.setup.resolver.Tenant(s.row()); known || s.Tenant == nil || r.Lost || len(r.Silent) > 0 {
+	if _, known := c.setup.Resolver.Tenant(s.row()); known || s.Tenant == nil || r.Lost || len(r.Silent) > 0 {
 		return nil
 	}
 	for _, t := range r.Tables {
@@ -139,7 +140,7 @@ func (c *overviewPages) checkSubject(s *subject, r *stats.Result) error {
 			return nil
 		}
 	}
-	return errNoTenant
+	return web.ErrNoTenant
 }
 
 // An overview has the counts of the last days.
@@ -157,7 +158,7 @@ type overview struct {
 	LLM *modelCounts `json:"llm,omitempty"`
 	coverage
 
-	Saved *note `json:"-"`
+	Saved *web.Note `json:"-"`
 }
 
 // Percent returns n as a share of the incoming messages, of which there must be some.
@@ -176,14 +177,14 @@ type stopper struct {
 	Messages int64  `json:"messages"`
 }
 
-func (c *overviewPages) showOverview(q *call) (any, error) {
+func (c *overviewPages) showOverview(q *web.Call) (any, error) {
 	s, err := c.subjectOf(q)
 	if err != nil {
 		return nil, err
 	}
 	days, err := strconv.Atoi(cmp.Or(q.URL.Query().Get("days"), strconv.Itoa(defaultDays)))
 	if err != nil || days < 1 || days > maxDays {
-		return nil, badInput("days", "Write a number of days from 1 to "+strconv.Itoa(maxDays)+".")
+		return nil, web.BadInput("days", "Write a number of days from 1 to "+strconv.Itoa(maxDays)+".")
 	}
 	first := c.setup.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 1-days)
 	page := &overview{subject: s}
@@ -230,7 +231,7 @@ func (c *overviewPages) rankRules(row *stats.Row, messages func(stats.Stops) int
 	})
 	all = all[:min(len(all), maxStoppers)]
 	for i := range all {
-		all[i].Meaning = cmp.Or(verdictMeanings[all[i].Rule], c.setup.meaning(all[i].Rule))
+		all[i].Meaning = cmp.Or(verdictMeanings[all[i].Rule], c.setup.Meaning(all[i].Rule))
 	}
 	return all
 }

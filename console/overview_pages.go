@@ -3,23 +3,24 @@ package console
 import (
 	"embed"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 )
 
 // overviewPages serves counts.
 type overviewPages struct {
-	setup  *setup
-	rights *rights
-	gate   *changeGate
+	setup  *web.Setup
+	rights *web.Rights
+	gate   *web.Gate
 	site   backend.Site[Tenant, DNSRecord]
-	Book   records
+	Book   web.Records
 	Mail   Mail
 }
 
 // newOverviewPages returns the pages.
-func newOverviewPages(from *core) *overviewPages {
+func newOverviewPages(from *web.Core) *overviewPages {
 	return &overviewPages{
-		setup: from.setup, rights: from.rights, gate: from.gate,
+		setup: from.Setup, rights: from.Rights, gate: from.Gate,
 		site: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail,
 	}
 }
@@ -27,31 +28,31 @@ func newOverviewPages(from *core) *overviewPages {
 //go:embed pages/overview.html
 var overviewFiles embed.FS
 
-var overviewTemplates = newPageSet(overviewFiles)
+var overviewTemplates = web.NewTemplates(overviewFiles)
 
 // Subject returns the routes and the templates.
-func (c *overviewPages) Subject() webSubject {
-	return webSubject{
-		Endpoints: []endpoint{
-			{method: "GET", path: overviewPath, serve: c.showOverview, least: admin, page: "overview", api: true},
-			{method: "POST", path: "/summary/{owner}", serve: c.switchSummary, least: admin, page: "overview", api: true},
-			{method: "GET", path: hoursPath, serve: c.showHours, least: admin, page: "overview"},
-			{method: "GET", path: usagePath, serve: c.showUsage, least: admin, page: "overview", api: true},
+func (c *overviewPages) Subject() web.Subject {
+	return web.Subject{
+		Endpoints: []web.Endpoint{
+			{Method: "GET", Path: overviewPath, Serve: c.showOverview, Least: web.Admin, Page: "overview", API: true},
+			{Method: "POST", Path: "/summary/{owner}", Serve: c.switchSummary, Least: web.Admin, Page: "overview", API: true},
+			{Method: "GET", Path: hoursPath, Serve: c.showHours, Least: web.Admin, Page: "overview"},
+			{Method: "GET", Path: usagePath, Serve: c.showUsage, Least: web.Admin, Page: "overview", API: true},
 		},
 		Templates: overviewTemplates,
-		View:      func(v *view) any { return &overviewView{v, c} },
-		Places:    func(v *view) []place { return (&overviewView{v, c}).listPlaces() },
+		View:      func(v *web.View) any { return &overviewView{v, c} },
+		Places:    func(v *web.View) []web.Place { return (&overviewView{v, c}).listPlaces() },
 	}
 }
 
 // A overviewView has the methods that only these templates call.
 type overviewView struct {
-	*view
+	*web.View
 	pages *overviewPages
 }
 
-func (v *overviewView) listPlaces() []place {
-	return []place{
-		{Rank: 100, Path: overviewPath, Name: "Overview", Least: admin, On: v.pages.site.Counter() != nil},
+func (v *overviewView) listPlaces() []web.Place {
+	return []web.Place{
+		{Rank: 100, Path: overviewPath, Name: "Overview", Least: web.Admin, On: v.pages.site.Counter() != nil},
 	}
 }

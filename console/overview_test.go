@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/stats"
 	"sluice/internal/testkit/storetest"
 	"sluice/store"
@@ -141,7 +142,7 @@ func TestEscapeCell(t *testing.T) {
 	for text, want := range map[string]string{
 		"a-b": "a-b", "": "", "=1": "'=1", "+1": "'+1", "-1": "'-1", "@a": "'@a", " =1": " '=1", "\t=1": "\t'=1", `a;"=1`: `a;"'=1`, "＝1": "'＝1",
 	} {
-		if got := escapeCell(text); got != want {
+		if got := web.EscapeCell(text); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -101,7 +102,7 @@ func drawChart(columns []chartColumn) (c chart) {
 			}
 			height := max(1, float64(s.N*(chartBottom-chartTop)/top)) // one message must show
 			y -= height
-			title := fmt.Sprintf("%s: %s %s", d.Label, formatNumber(s.N), nameEnding(s.Ending))
+			title := fmt.Sprintf("%s: %s %s", d.Label, formatNumber(s.N), web.NameEnding(s.Ending))
 			d.Blocks = append(d.Blocks, block{s.Ending, percent((float64(i) + .12) * slot), percent(.76 * slot), y, height, title})
 		}
 		if len(d.Blocks) > 0 {
@@ -170,13 +171,13 @@ func (o *overview) MailBy(rule string) string {
 	return o.mailPath(o.Days[0].Time, time.Time{}, "", rule)
 }
 
-func (o *overview) Periods() []navItem { return o.listPeriods(len(o.Days)) }
+func (o *overview) Periods() []web.NavItem { return o.listPeriods(len(o.Days)) }
 
 // listPeriods returns the links that choose the number of days. here is the present one, or 0 for the hours.
-func (s *subject) listPeriods(here int) []navItem {
-	all := []navItem{{s.Path(hoursPath), "24 hours", here == 0}}
+func (s *subject) listPeriods(here int) []web.NavItem {
+	all := []web.NavItem{{Path: s.Path(hoursPath), Name: "24 hours", Here: here == 0}}
 	for _, days := range []int{7, defaultDays, maxDays} {
-		all = append(all, navItem{s.Path(overviewPath, "days", strconv.Itoa(days)), fmt.Sprint(days, " days"), days == here})
+		all = append(all, web.NavItem{Path: s.Path(overviewPath, "days", strconv.Itoa(days)), Name: fmt.Sprint(days, " days"), Here: days == here})
 	}
 	return all
 }

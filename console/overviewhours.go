@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/tracking"
 )
 
@@ -14,7 +15,7 @@ import (
 const (
 	hoursPath  = overviewPath + "/hours"
 	shownHours = 24
-	// hoursPages is how many pages of the history it reads, the newest first: 20, of up to maxRows attempts each.
+	// hoursPages is how many pages of the history it reads, the newest first: 20, of up to web.MaxRows attempts each.
 	hoursPages = 20
 	// hoursTime is the time after which it begins no further page: 3 s. A silent pod costs 2 s for each.
 	hoursTime = 3 * time.Second
@@ -47,23 +48,23 @@ type arrival struct {
 	senders, recipients []string // the author first
 }
 
-func (c *overviewPages) showHours(q *call) (any, error) {
+func (c *overviewPages) showHours(q *web.Call) (any, error) {
 	s, err := c.subjectOf(q)
 	if err != nil {
 		return nil, err
 	}
-	owners, err := c.rights.narrowOwners(q.who, s.Typed())
+	owners, err := c.rights.NarrowOwners(q.Who, s.Typed())
 	if err != nil {
 		return nil, err
 	}
-	bounds := listHours(c.rights.nowFor(q.who))
+	bounds := listHours(c.rights.NowFor(q.Who))
 	page := &hoursPage{subject: s}
 	mail, err := c.readArrivals(q.Context(), page, tracking.Query{Owners: owners, Since: bounds[0], Until: bounds[shownHours]})
 	if err != nil {
 		return nil, err
 	}
-	if _, known := c.setup.resolver.Tenant(s.row()); !known && s.Tenant != nil && len(mail)+len(page.Silent) == 0 {
-		return nil, errNoTenant
+	if _, known := c.setup.Resolver.Tenant(s.row()); !known && s.Tenant != nil && len(mail)+len(page.Silent) == 0 {
+		return nil, web.ErrNoTenant
 	}
 	page.countHours(mail, bounds)
 	page.Senders, page.Recipients = page.rankAddresses(mail, "from"), page.rankAddresses(mail, "rcpt")
@@ -84,7 +85,7 @@ func listHours(now time.Time) []time.Time {
 
 // readArrivals returns the mail with a final ending, the oldest first. It notes in the page what is missing.
 func (c *overviewPages) readArrivals(ctx context.Context, page *hoursPage, query tracking.Query) (mail []arrival, _ error) {
-	query.Limit, query.Shown = maxRows, []tracking.Ending{tracking.Delivered, tracking.Marked, tracking.Held, tracking.Refused}
+	query.Limit, query.Shown = web.MaxRows, []tracking.Ending{tracking.Delivered, tracking.Marked, tracking.Held, tracking.Refused}
 	end, hashed, inClear := c.setup.Now().Add(hoursTime), 0, 0
 	for range hoursPages {
 		found, err := c.Mail.Search(ctx, query)
@@ -102,7 +103,7 @@ func (c *overviewPages) readArrivals(ctx context.Context, page *hoursPage, query
 				mail, page.HasForecast = append(mail, a), page.HasForecast || a.ending != o.Ending()
 			}
 		}
-		page.Silent = union(page.Silent, nameSilentPods(found.Pods))
+		page.Silent = web.Union(page.Silent, web.NameSilentPods(found.Pods))
 		page.Since, page.IsCut, query.Next = found.Since, found.Next != "", found.Next
 		if !page.IsCut || c.setup.Now().After(end) {
 			break
@@ -179,8 +180,8 @@ func (p *hoursPage) MailWith(e tracking.Ending) string {
 	return p.Path("/mail", "since", formatInstant(p.begin), "shown", string(e))
 }
 
-func (p *hoursPage) Chart() chart       { return drawChart(p.Hours) }
-func (p *hoursPage) Periods() []navItem { return p.listPeriods(0) }
+func (p *hoursPage) Chart() chart           { return drawChart(p.Hours) }
+func (p *hoursPage) Periods() []web.NavItem { return p.listPeriods(0) }
 
 // Counted returns the hours, the latest first.
 func (p *hoursPage) Counted() []chartColumn {
@@ -190,4 +191,4 @@ func (p *hoursPage) Counted() []chartColumn {
 }
 
 // ShowsHours reports whether the overview is that of the last day.
-func (v *overviewView) ShowsHours() bool { return v.call.URL.Path == hoursPath }
+func (v *overviewView) ShowsHours() bool { return v.Call.URL.Path == hoursPath }

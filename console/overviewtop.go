@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/tracking"
 )
 
@@ -86,7 +87,7 @@ func (p *hoursPage) rankAddresses(mail []arrival, field string) (top []topAddres
 	})
 	for _, who := range ranked[:min(len(ranked), maxStoppers)] {
 		path := p.Path("/mail", "since", formatInstant(p.begin), "shown", stoppedEndings, field, who.String())
-		top = append(top, topAddress{plain(who.String()), path, formatNumber(messages[who])})
+		top = append(top, topAddress{web.Plain(who.String()), path, formatNumber(messages[who])})
 	}
 	return top
 }

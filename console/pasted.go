@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/parse/textfile"
@@ -77,13 +78,13 @@ func readField(field, text string) ([]string, error) {
 		case addrlist.Word, addrlist.Title, addrlist.NoAddress, addrlist.Star, addrlist.Link:
 			n.Cause, n.Err = addrlist.NotAddress, nil
 		case addrlist.Several:
-			return nil, badInput(field, strconv.Quote(n.Text)+": These addresses may be two columns. Write one on each line.")
+			return nil, web.BadInput(field, strconv.Quote(n.Text)+": These addresses may be two columns. Write one on each line.")
 		case addrlist.NoDot, addrlist.Prefix:
 			if _, err := mailaddr.Normal(text); err == nil && !strings.Contains(text, "\n") {
 				continue // as an item of JSON, or alone, it is meant so
 			}
 		}
-		return nil, badInput(field, strconv.Quote(n.Text)+": "+newRemark(n).Reason)
+		return nil, web.BadInput(field, strconv.Quote(n.Text)+": "+newRemark(n).Reason)
 	}
 	return found.Texts(), nil
 }
@@ -95,9 +96,9 @@ func readOneAddress(field, text, tooMany string) (string, error) {
 	case err != nil:
 		return "", err
 	case len(all) > 1:
-		return "", badInput(field, tooMany)
+		return "", web.BadInput(field, tooMany)
 	case len(all) == 0 && textfile.Trim(text) != "":
-		return "", badInput(field, reasons[addrlist.NotAddress])
+		return "", web.BadInput(field, reasons[addrlist.NotAddress])
 	}
 	return strings.Join(all, ""), nil
 }

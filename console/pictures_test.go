@@ -56,7 +56,7 @@ func TestPictures(t *testing.T) {
 			order(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: p.width, Height: p.height, DeviceScaleFactor: 1, Mobile: p.width < 500}),
 		}
 		if p.role != "" {
-			link, err := w.core.sessions.SignInLink(p.role, p.of)
+			link, err := w.core.Sessions.SignInLink(p.role, p.of)
 			if err != nil {
 				t.Fatal(err)
 			}

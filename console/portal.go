@@ -3,6 +3,7 @@ package console
 import (
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -14,27 +15,27 @@ type signInLink struct {
 }
 
 // makeSignInLink returns a link for somebody whom mail cannot reach, or for a provider's portal.
-func (c *signinPages) makeSignInLink(q *call) (any, error) {
+func (c *signinPages) makeSignInLink(q *web.Call) (any, error) {
 	var in struct {
 		For string `json:"for"`
 	}
-	if err := q.input(&in); err != nil {
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
-	address, err := c.rights.mailbox(in.For)
+	address, err := c.rights.Mailbox(in.For)
 	if err != nil {
-		return nil, badInput("for", "This is not a mail address.")
+		return nil, web.BadInput("for", "This is not a mail address.")
 	}
 	record := settings.Change{Owner: address, Kind: settings.SignIn, Name: address, Value: "yes"}
-	if _, ours := c.setup.tenantOf(address); !ours {
-		if c.rights.personAt(address).highest() <= user {
-			return nil, badInput("for", "No route takes mail for this address, and it has no role here.")
+	if _, ours := c.setup.TenantOf(address); !ours {
+		if c.rights.PersonAt(address).Highest() <= web.User {
+			return nil, web.BadInput("for", "No route takes mail for this address, and it has no role here.")
 		}
 		record.Owner = policy.Everybody
 	}
-	if err := c.gate.save(q, []settings.Change{record}); err != nil {
+	if err := c.gate.Save(q, []settings.Change{record}); err != nil {
 		return nil, err
 	}
-	link := c.sessions.URL() + "/login/" + c.sessions.seal(signInPurpose, pass{Mailbox: address, Way: byPortal}, signInLife)
-	return signInLink{link, c.setup.Now().Add(signInLife).Truncate(time.Second)}, nil
+	link := c.sessions.URL() + "/login/" + c.sessions.Seal(web.SignInPurpose, web.Pass{Mailbox: address, Way: web.ByPortal}, web.SignInLife)
+	return signInLink{link, c.setup.Now().Add(web.SignInLife).Truncate(time.Second)}, nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/provision"
 	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
@@ -23,16 +24,16 @@ var providedLists = map[string]struct {
 }
 
 // mayProvide reports whether p may change one of providedLists or provision.Keys for an owner.
-func (c *settingsPages) mayProvide(p *person, owner, name string) bool {
+func (c *settingsPages) mayProvide(p *web.Person, owner, name string) bool {
 	if list, is := providedLists[name]; is {
-		return strings.HasPrefix(owner, policy.TenantOwner) && c.rights.maySet(p, owner, list.kind)
+		return strings.HasPrefix(owner, policy.TenantOwner) && c.rights.MaySet(p, owner, list.kind)
 	}
 	key, is := provision.FindKey(owner, name)
-	return is && (key.Admins || p.all || name == ruleset.FileTypesKey) && c.rights.maySet(p, owner, guardedAs(key.Change(owner, "")))
+	return is && (key.Admins || p.All || name == ruleset.FileTypesKey) && c.rights.MaySet(p, owner, web.GuardedAs(key.Change(owner, "")))
 }
 
 // changesAsked is changesFor with the settings of package provision. It notes in q what the answer shows once.
-func (c *settingsPages) changesAsked(q *call, owner string, in map[string]json.RawMessage) ([]settings.Change, error) {
+func (c *settingsPages) changesAsked(q *web.Call, owner string, in map[string]json.RawMessage) ([]settings.Change, error) {
 	usual, names := maps.Clone(in), []string(nil)
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		_, isKey := provision.FindKey(owner, name)
@@ -45,7 +46,7 @@ func (c *settingsPages) changesAsked(q *call, owner string, in map[string]json.R
 	if err != nil || len(names) == 0 {
 		return all, err
 	}
-	plan, err := c.beginPlan(q.who, owner, names, all)
+	plan, err := c.beginPlan(q.Who, owner, names, all)
 	if err != nil {
 		return nil, err
 	}
@@ -56,32 +57,32 @@ func (c *settingsPages) changesAsked(q *call, owner string, in map[string]json.R
 			err = providedLists[name].set(plan, in[name])
 		}
 		if err != nil {
-			return nil, providedFailure(err)
+			return nil, web.ProvidedFailure(err)
 		}
 	}
-	q.once = plan.Result
+	q.Once = plan.Result
 	return append(all, plan.Changes...), nil
 }
 
 // changesAfter is changesAsked for an owner whom some other changes may yet have to add.
-func (c *settingsPages) changesAfter(q *call, others []settings.Change, owner string, in map[string]json.RawMessage) ([]settings.Change, error) {
-	return c.judgedBy(c.rights.withPlan(others)).changesAsked(q, owner, in)
+func (c *settingsPages) changesAfter(q *web.Call, others []settings.Change, owner string, in map[string]json.RawMessage) ([]settings.Change, error) {
+	return c.judgedBy(c.rights.WithPlan(others)).changesAsked(q, owner, in)
 }
 
 // beginPlan returns a plan for some settings, if p may change them. with are the other changes of the request.
-func (c *settingsPages) beginPlan(p *person, owner string, names []string, with []settings.Change) (*provision.Plan, error) {
-	store, ok := c.setup.storeFor(names...)
+func (c *settingsPages) beginPlan(p *web.Person, owner string, names []string, with []settings.Change) (*provision.Plan, error) {
+	store, ok := c.setup.StoreFor(names...)
 	switch {
 	case slices.ContainsFunc(names, func(name string) bool { return !c.mayProvide(p, owner, name) }):
-		return nil, errForbidden
-	case owner == policy.Everybody && !areFileTypes(names):
-		return nil, badInput(names[0], "Only the configuration file sets this for the whole installation.")
+		return nil, web.ErrForbidden
+	case owner == policy.Everybody && !web.AreFileTypes(names):
+		return nil, web.BadInput(names[0], "Only the configuration file sets this for the whole installation.")
 	case !ok:
-		return nil, errNotProvided
+		return nil, web.ErrNotProvided
 	}
 	plan := &provision.Plan{Store: store, Owner: owner}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		t, exists := c.setup.resolver.Tenant(name)
+		t, exists := c.setup.Resolver.Tenant(name)
 		plan.IsNew, plan.Had, plan.Gets = !exists, t.Domains, slices.Clone(t.Domains)
 	}
 	for _, change := range with {
@@ -95,9 +96,9 @@ func (c *settingsPages) beginPlan(p *person, owner string, names []string, with 
 }
 
 // providedValues returns what was set for an owner, by name, as far as p may see it.
-func (c *settingsPages) providedValues(p *person, owner string) map[string]any {
+func (c *settingsPages) providedValues(p *web.Person, owner string) map[string]any {
 	store, ok := c.site.Provided()
-	if !ok || owner == policy.Everybody || c.rights.over(p, owner) < admin {
+	if !ok || owner == policy.Everybody || c.rights.Over(p, owner) < web.Admin {
 		return nil
 	}
 	all := map[string]any{}
@@ -109,7 +110,7 @@ func (c *settingsPages) providedValues(p *person, owner string) map[string]any {
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		all["tokens"] = append([]provision.Token{}, store.Tokens(name)...)
 		all["clients"] = append([]provision.Client{}, store.Clients(name)...)
-		all["dkim"] = append([]provision.SigningKey{}, store.SigningKeys(name, c.setup.tenant(name).Domains)...)
+		all["dkim"] = append([]provision.SigningKey{}, store.SigningKeys(name, c.setup.Tenant(name).Domains)...)
 	}
 	return all
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/provision"
 	"sluice/policy"
@@ -25,8 +26,8 @@ type advancedPage struct {
 	Operator bool
 
 	provision.Result
-	Saved *note
-	Wrong *failure
+	Saved *web.Note
+	Wrong *web.Failure
 }
 
 // A keyForm is the form of one key. Choices are its possible values in JSON; without any it takes JSON as text.
@@ -81,37 +82,37 @@ func (p *advancedPage) IsWrong(name string) bool {
 
 // Name returns the owner as people read it, Back the path of its other settings.
 func (p *advancedPage) Name() string { return strings.TrimPrefix(p.Owner, policy.TenantOwner) }
-func (p *advancedPage) Back() string { return ownerPath("/settings", p.Owner) }
+func (p *advancedPage) Back() string { return web.OwnerPath("/settings", p.Owner) }
 
 // AdvancedPath returns the path of the page with an owner's further settings, or "" if he has none.
 func (p *settingsPage) AdvancedPath() string {
 	if p.Advanced == nil {
 		return ""
 	}
-	return ownerPath("/settings", p.Owner) + "/advanced"
+	return web.OwnerPath("/settings", p.Owner) + "/advanced"
 }
 
-func (c *settingsPages) showAdvanced(q *call) (any, error) {
-	owner, err := c.rights.ownerOf(q)
+func (c *settingsPages) showAdvanced(q *web.Call) (any, error) {
+	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
 	}
-	values := c.providedValues(q.who, owner)
+	values := c.providedValues(q.Who, owner)
 	if values == nil {
-		return nil, errNotFound
+		return nil, web.ErrNotFound
 	}
-	page := &advancedPage{Owner: owner, May: may{}, Operator: q.who.all}
+	page := &advancedPage{Owner: owner, May: may{}, Operator: q.Who.All}
 	if page.Tokens, page.IsTenant = values["tokens"].([]provision.Token); page.IsTenant {
 		page.Clients, page.DKIM = values["clients"].([]provision.Client), values["dkim"].([]provision.SigningKey)
-		page.Domains = c.setup.tenant(page.Name()).Domains
+		page.Domains = c.setup.Tenant(page.Name()).Domains
 	}
 	for name := range providedLists {
-		page.May[name] = c.mayProvide(q.who, owner, name)
+		page.May[name] = c.mayProvide(q.Who, owner, name)
 	}
 	for _, key := range provision.Keys {
 		f := keyForms[key.Name]
 		value, _ := values[key.Name].(json.RawMessage)
-		f.Name, f.Value, f.IsSet, f.May = key.Name, string(value), value != nil, c.mayProvide(q.who, owner, key.Name)
+		f.Name, f.Value, f.IsSet, f.May = key.Name, string(value), value != nil, c.mayProvide(q.Who, owner, key.Name)
 		if f.IsSet && f.IsText {
 			_ = json.Unmarshal(value, &f.Value) // it was checked
 		} else if f.IsSet && !slices.Contains(f.Choices, f.Value) { // such as a route for quarantine
@@ -127,23 +128,23 @@ func (c *settingsPages) showAdvanced(q *call) (any, error) {
 }
 
 // changeAdvanced takes one of the page's forms.
-func (c *settingsPages) changeAdvanced(q *call) (any, error) {
+func (c *settingsPages) changeAdvanced(q *web.Call) (any, error) {
 	shown, err := c.showAdvanced(q)
 	if err != nil {
 		return nil, err
 	}
-	page, name := shown.(*advancedPage), q.form("setting")
-	plan, err := c.beginPlan(q.who, page.Owner, []string{name}, nil)
+	page, name := shown.(*advancedPage), q.Form("setting")
+	plan, err := c.beginPlan(q.Who, page.Owner, []string{name}, nil)
 	if err == nil {
-		err = providedFailure(planForm(q, plan, name))
+		err = web.ProvidedFailure(planForm(q, plan, name))
 	}
 	if err == nil {
-		err = c.gate.save(q, plan.Changes)
+		err = c.gate.Save(q, plan.Changes)
 	}
 	if err != nil {
-		page.Wrong = c.log.failureOf(err)
+		page.Wrong = c.log.FailureOf(err)
 		if i := slices.IndexFunc(page.Keys, func(f keyForm) bool { return f.Name == name }); i >= 0 && page.Keys[i].Choices == nil {
-			page.Keys[i].Value = q.form("value")
+			page.Keys[i].Value = q.Form("value")
 		}
 		return page, err
 	}
@@ -151,41 +152,41 @@ func (c *settingsPages) changeAdvanced(q *call) (any, error) {
 		return nil, err
 	}
 	page = shown.(*advancedPage)
-	page.Result, page.Saved = plan.Result, c.gate.saved(q, note{Head: "Saved"})
+	page.Result, page.Saved = plan.Result, c.gate.Saved(q, web.Note{Head: "Saved"})
 	return page, nil
 }
 
 // planForm adds to a plan what a form says about a setting.
-func planForm(q *call, plan *provision.Plan, setting string) error {
-	name, remove := mailaddr.Lower(q.form("name")), q.form("do") == "remove"
+func planForm(q *web.Call, plan *provision.Plan, setting string) error {
+	name, remove := mailaddr.Lower(q.Form("name")), q.Form("do") == "remove"
 	switch key, isKey := provision.FindKey(plan.Owner, setting); {
-	case isKey && (remove || q.form("value") == ""):
+	case isKey && (remove || q.Form("value") == ""):
 		return plan.SetKey(key, []byte("null"))
-	case isKey && keyForms[setting].IsText && q.form("value")[0] != '"':
-		text, _ := json.Marshal(q.form("value")) // texts always can be
+	case isKey && keyForms[setting].IsText && q.Form("value")[0] != '"':
+		text, _ := json.Marshal(q.Form("value")) // texts always can be
 		return plan.SetKey(key, text)
 	case isKey:
-		return plan.SetKey(key, []byte(q.form("value")))
+		return plan.SetKey(key, []byte(q.Form("value")))
 	case setting == "dkim":
-		domain := q.form("domain")
+		domain := q.Form("domain")
 		if !slices.Contains(plan.Had, domain) {
-			return badInput("dkim", "This is not a domain of the tenant.")
+			return web.BadInput("dkim", "This is not a domain of the tenant.")
 		}
 		keys := plan.SigningKeys(strings.TrimPrefix(plan.Owner, policy.TenantOwner), []string{domain})
 		if remove {
 			keys = slices.DeleteFunc(keys, func(k provision.SigningKey) bool { return k.Selector == name })
 		} else {
-			keys = append(keys, provision.SigningKey{Domain: domain, Selector: name, Key: q.form("key")})
+			keys = append(keys, provision.SigningKey{Domain: domain, Selector: name, Key: q.Form("key")})
 		}
 		return plan.ReplaceSigningKeys([]string{domain}, keys)
 	case remove:
 		plan.Remove(providedLists[setting].kind, name)
 		return nil
 	case providedLists[setting].kind == settings.Token:
-		return plan.SetToken(provision.Token{Name: name, Role: q.form("role"), Renew: true})
+		return plan.SetToken(provision.Token{Name: name, Role: q.Form("role"), Renew: true})
 	}
-	client := provision.Client{Name: name, Renew: q.form("proof") != "networks"}
-	if networks := words(q.form("networks")); len(networks) > 0 {
+	client := provision.Client{Name: name, Renew: q.Form("proof") != "networks"}
+	if networks := words(q.Form("networks")); len(networks) > 0 {
 		client.Networks = networks
 	}
 	return plan.SetClient(client)

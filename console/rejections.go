@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
@@ -23,7 +24,7 @@ func (c *reportsPages) listRejections(r Report) []*reported.Record {
 }
 
 // noteRejections notes that made rejects, if it does, and which rejections of before have ended. made may be nil.
-func (c *reportsPages) noteRejections(q *call, made *reported.Record, before []*reported.Record) {
+func (c *reportsPages) noteRejections(q *web.Call, made *reported.Record, before []*reported.Record) {
 	var changes []settings.Change
 	add := func(r *reported.Record, value string) {
 		change := settings.Change{Owner: policy.Everybody, Kind: backend.RejectionKind, Name: cmp.Or(r.Message, r.ID), Value: value}
@@ -39,7 +40,7 @@ func (c *reportsPages) noteRejections(q *call, made *reported.Record, before []*
 			add(r, backend.RejectionEnded)
 		}
 	}
-	if c.gate.save(q, changes) != nil { // the report is in force all the same, and the trail has it
+	if c.gate.Save(q, changes) != nil { // the report is in force all the same, and the trail has it
 		c.log.Logger().Warn("a rejection or its end is missing in the list of changes")
 	}
 }

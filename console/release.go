@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -33,7 +34,7 @@ type releasePage struct {
 // linkActions are in the order of their buttons.
 var linkActions = []backend.LinkAction{backend.Deliver, backend.AllowAndDeliver, backend.Allow, backend.Block}
 
-var errUnlisted = &failure{Status: http.StatusConflict, Text: "Its sender could not be put on the list. Nothing was changed."}
+var errUnlisted = &web.Failure{Status: http.StatusConflict, Text: "Its sender could not be put on the list. Nothing was changed."}
 
 // Reader returns the owner whose language, brand and time zone the page has.
 func (p *releasePage) Reader() string { return p.Mailbox }
@@ -61,7 +62,7 @@ func (c *heldmailPages) offers(link quarantine.Link, h quarantine.Held, a backen
 	case a == backend.Deliver:
 		return true
 	}
-	return c.senderEntry(h, a) != "" && c.rights.may(holderOf(link), link.Mailbox, listsRight)
+	return c.senderEntry(h, a) != "" && c.rights.May(holderOf(link), link.Mailbox, web.ListsRight)
 }
 
 // senderEntry returns the list entry with which an action allows or blocks a message's sender. "": none would work.
@@ -75,7 +76,7 @@ func (c *heldmailPages) senderEntry(h quarantine.Held, a backend.LinkAction) str
 
 // askRelease shows a held message and its buttons. It changes nothing, as programs that scan mail
 // open every link.
-func (c *heldmailPages) askRelease(q *call) (any, error) {
+func (c *heldmailPages) askRelease(q *web.Call) (any, error) {
 	page, err := c.openLink(q)
 	if err != nil {
 		return nil, err
@@ -95,20 +96,20 @@ func (c *heldmailPages) askRelease(q *call) (any, error) {
 	// Whoever can only ask for the message must read that first.
 	asks := (page.Chosen == backend.Deliver || page.Chosen == backend.AllowAndDeliver) && c.asks(holderOf(page.Link), page.Held)
 	page.Press = q.Method == "GET" && q.Header.Get("Sec-Purpose") == "" && !q.URL.Query().Has("language") &&
-		page.IsPossible() && !asks && slices.Contains(c.sessions.knownDevice(q.Request), page.Mailbox)
+		page.IsPossible() && !asks && slices.Contains(c.sessions.KnownDevice(q.Request), page.Mailbox)
 	return page, nil
 }
 
 // holderOf returns the person for whom a link was made: the mailbox's user. He has no other rights
 // here, because a link can be passed on.
-func holderOf(l quarantine.Link) *person {
-	return &person{name: l.Mailbox, mailbox: l.Mailbox, byLink: true}
+func holderOf(l quarantine.Link) *web.Person {
+	return &web.Person{Name: l.Mailbox, Mailbox: l.Mailbox, ByLink: true}
 }
 
-func (c *heldmailPages) openLink(q *call) (page *releasePage, err error) {
+func (c *heldmailPages) openLink(q *web.Call) (page *releasePage, err error) {
 	page = &releasePage{token: q.PathValue("link"), Chosen: backend.LinkAction(q.PathValue("act"))}
 	if !slices.Contains(linkActions, page.Chosen) {
-		return nil, errOldLink
+		return nil, web.ErrOldLink
 	}
 	page.Link, err = c.heldFor(nil).open(q.Context(), page.token)
 	return page, err
@@ -116,7 +117,7 @@ func (c *heldmailPages) openLink(q *call) (page *releasePage, err error) {
 
 // reopen reads a page's link again after a change, as that may concern other messages too. The change is saved
 // even if this fails. It returns the message as it is now, or as it was if it is no longer found.
-func (c *heldmailPages) reopen(q *call, page *releasePage, held quarantine.Held) (now quarantine.Held) {
+func (c *heldmailPages) reopen(q *web.Call, page *releasePage, held quarantine.Held) (now quarantine.Held) {
 	if again, err := c.openLink(q); err == nil {
 		page.Link = again.Link
 	} else {
@@ -130,23 +131,23 @@ func (c *heldmailPages) reopen(q *call, page *releasePage, held quarantine.Held)
 	return now
 }
 
-func (c *heldmailPages) doRelease(q *call) (any, error) {
+func (c *heldmailPages) doRelease(q *web.Call) (any, error) {
 	page, err := c.openLink(q)
 	if err != nil {
 		return nil, c.notSaved(err)
 	}
-	q.who = holderOf(page.Link)
-	if of := q.form("undo"); of != "" {
+	q.Who = holderOf(page.Link)
+	if of := q.Form("undo"); of != "" {
 		return c.unlist(q, page, of)
 	}
 	switch { // pages of earlier versions have the action in a field
-	case q.form("block") != "":
+	case q.Form("block") != "":
 		page.Chosen = backend.Block
-	case q.form("allow") != "" && page.Chosen == backend.Deliver:
+	case q.Form("allow") != "" && page.Chosen == backend.Deliver:
 		page.Chosen = backend.AllowAndDeliver
 	}
 	held := page.Held
-	if other := q.form("id"); other != "" { // another message of the same digest
+	if other := q.Form("id"); other != "" { // another message of the same digest
 		held, _ = page.Find(other)
 	}
 	switch {
@@ -162,14 +163,14 @@ func (c *heldmailPages) doRelease(q *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.form("block") == "" { // that page has the address of Deliver, so going back after Undo would release the message
-		c.sessions.rememberDevice(q.w, q.Request, page.Mailbox)
+	if q.Form("block") == "" { // that page has the address of Deliver, so going back after Undo would release the message
+		c.sessions.RememberDevice(q.Writer, q.Request, page.Mailbox)
 	}
 	return page, nil
 }
 
 // treatByLink releases a message, or deletes it if the link blocks its sender.
-func (c *heldmailPages) treatByLink(q *call, page *releasePage, held quarantine.Held) error {
+func (c *heldmailPages) treatByLink(q *web.Call, page *releasePage, held quarantine.Held) error {
 	act, o := settings.Release, quarantine.Options{Allow: page.Chosen == backend.AllowAndDeliver, Block: page.Chosen == backend.Block}
 	if o.Block {
 		act = settings.Delete
@@ -184,16 +185,16 @@ func (c *heldmailPages) treatByLink(q *call, page *releasePage, held quarantine.
 }
 
 // listSender allows or blocks a message's sender, and decides nothing about the message.
-func (c *heldmailPages) listSender(q *call, page *releasePage, held quarantine.Held) error {
+func (c *heldmailPages) listSender(q *web.Call, page *releasePage, held quarantine.Held) error {
 	answer := quarantine.Answer{Entry: c.senderEntry(held, page.Chosen)}
 	if answer.Entry == "" {
 		return errUnlisted
 	}
-	act, add := settings.Allow, listing{Allow: []string{answer.Entry}}
+	act, add := settings.Allow, web.Listing{Allow: []string{answer.Entry}}
 	if page.Chosen == backend.Block {
-		act, add = settings.Block, listing{Block: add.Allow}
+		act, add = settings.Block, web.Listing{Block: add.Allow}
 	}
-	if err := c.gate.save(q, listChanges(page.Mailbox, add, listing{})); err != nil {
+	if err := c.gate.Save(q, web.ListChanges(page.Mailbox, add, web.Listing{})); err != nil {
 		return err
 	}
 	if now := c.reopen(q, page, held); act == settings.Allow {
@@ -214,7 +215,7 @@ func (c *heldmailPages) listSender(q *call, page *releasePage, held quarantine.H
 
 // unlist removes a message's sender from the mailbox's lists. A message that was deleted by blocking
 // its sender is held again.
-func (c *heldmailPages) unlist(q *call, page *releasePage, id string) (any, error) {
+func (c *heldmailPages) unlist(q *web.Call, page *releasePage, id string) (any, error) {
 	link := page.Link
 	held, ok := link.FindDecided(id)
 	if !ok && link.Unknown {
@@ -223,13 +224,13 @@ func (c *heldmailPages) unlist(q *call, page *releasePage, id string) (any, erro
 	if !ok {
 		return nil, errNotHeld
 	}
-	allow, block := c.heldFor(q.who).entries(held)
-	changes := listChanges(link.Mailbox, listing{}, listing{linesOf(allow), linesOf(block)})
+	allow, block := c.heldFor(q.Who).entries(held)
+	changes := web.ListChanges(link.Mailbox, web.Listing{}, web.Listing{Allow: linesOf(allow), Block: linesOf(block)})
 	blocked := slices.ContainsFunc(c.Book.Of(link.Mailbox, settings.Block), func(r settings.Record) bool { return r.Name == block })
 	if blocked {
 		changes = append(changes, settings.Change{Owner: link.Mailbox, Kind: settings.Delete, Name: held.ID})
 	}
-	if err := c.gate.save(q, changes); err != nil {
+	if err := c.gate.Save(q, changes); err != nil {
 		return nil, err
 	}
 	now := c.reopen(q, page, held)

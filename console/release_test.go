@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
 	"sluice/settings"
@@ -61,7 +62,7 @@ func TestOneTapAfterTheFirst(t *testing.T) {
 	if r := phone.get("/quarantine"); r.Code != http.StatusSeeOther {
 		t.Errorf("the device has signed somebody in: %d", r.Code)
 	}
-	w.pass(deviceLife)
+	w.pass(web.DeviceLife)
 	if page := phone.get(second); strings.Contains(text(page), "data-press") {
 		t.Error("an old link works for a known device")
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 	"sluice/settings"
@@ -12,7 +13,7 @@ import (
 
 // remedies returns the entries that would let this sender's next message pass and that p may add:
 // first those for its recipients, then those for their domains.
-func (c *mailPages) remedies(p *person, o *tracking.Outcome) []remedy {
+func (c *mailPages) remedies(p *web.Person, o *tracking.Outcome) []remedy {
 	if !helpsToAllow(o) {
 		return []remedy{}
 	}
@@ -20,7 +21,7 @@ func (c *mailPages) remedies(p *person, o *tracking.Outcome) []remedy {
 }
 
 // listRemedies is remedies for any entry on either list, also for a message that needs none.
-func (c *mailPages) listRemedies(p *person, o *tracking.Outcome, list, entry string) []remedy {
+func (c *mailPages) listRemedies(p *web.Person, o *tracking.Outcome, list, entry string) []remedy {
 	all := []remedy{}
 	if entry == "" || o.IsOutgoing() { // no list applies to outgoing mail
 		return all
@@ -42,7 +43,7 @@ func (c *mailPages) listRemedies(p *person, o *tracking.Outcome, list, entry str
 	}
 	for _, owner := range owners {
 		r := remedy{owner, list, entry}
-		if !slices.Contains(all, r) && c.rights.maySet(p, owner, list) {
+		if !slices.Contains(all, r) && c.rights.MaySet(p, owner, list) {
 			all = append(all, r)
 		}
 	}
@@ -53,7 +54,7 @@ func (c *mailPages) listRemedies(p *person, o *tracking.Outcome, list, entry str
 // add: first those for its recipients, then those for their domains.
 func (v *mailView) FileRemedies(s *story) (all []remedy) {
 	o := s.Outcome
-	if o.IsOutgoing() || o.Rule != fileTypeRule || s.Shown() != tracking.Refused {
+	if o.IsOutgoing() || o.Rule != web.FileTypeRule || s.Shown() != tracking.Refused {
 		return nil
 	}
 	var mailboxes, domains []string
@@ -63,7 +64,7 @@ func (v *mailView) FileRemedies(s *story) (all []remedy) {
 	entry := v.pages.entryFor(o)
 	for _, owner := range append(mailboxes, domains...) {
 		r := remedy{Owner: owner, Entry: entry}
-		if entry != "" && !slices.Contains(all, r) && v.pages.rights.maySet(v.call.who, owner, ruleset.Exception) {
+		if entry != "" && !slices.Contains(all, r) && v.pages.rights.MaySet(v.Call.Who, owner, ruleset.Exception) {
 			all = append(all, r)
 		}
 	}
@@ -123,7 +124,7 @@ func (m message) Sender() string { return cmp.Or(m.Author, m.From) }
 // Remedied returns whom the remedies allow.
 func (s *story) Remedied() string {
 	if entry := s.Remedies[0].Entry; entry[0] != '<' {
-		return plain(entry)
+		return web.Plain(entry)
 	}
 	return "notices from this server"
 }

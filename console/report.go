@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/internal/parse/mailfile"
 	"sluice/internal/tenant/audit"
@@ -37,22 +38,22 @@ type reportResult struct {
 const maxReports = 4
 
 var (
-	errNoReports  = &failure{Status: http.StatusNotFound, Text: "Reports are turned off here."}
-	errManyAtOnce = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as too many reports are being read. Try again in a minute."}
-	errNoOpinion  = badInput("as", "This must be spam or ham.")
-	errTooOld     = &failure{Status: http.StatusGone, Text: "This message is too old to be reported from here, or Sluice has restarted since. Report it as a file."}
-	errPodSilent  = &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as the pod that saw this message may be one that does not answer. Try again in a minute, or report it as a file."}
-	errNoMessage  = badInput("message", "This is not one message. Save it from your mail program as an .eml or .msg file.")
+	errNoReports  = &web.Failure{Status: http.StatusNotFound, Text: "Reports are turned off here."}
+	errManyAtOnce = &web.Failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as too many reports are being read. Try again in a minute."}
+	errNoOpinion  = web.BadInput("as", "This must be spam or ham.")
+	errTooOld     = &web.Failure{Status: http.StatusGone, Text: "This message is too old to be reported from here, or Sluice has restarted since. Report it as a file."}
+	errPodSilent  = &web.Failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as the pod that saw this message may be one that does not answer. Try again in a minute, or report it as a file."}
+	errNoMessage  = web.BadInput("message", "This is not one message. Save it from your mail program as an .eml or .msg file.")
 )
 
 // A reportPage has the list of reports, the form for another, and the result of the last one.
 type reportPage struct {
 	reportResult
-	List     *reportList `json:"-"` // nil: the form has to be corrected
-	Operator bool        `json:"-"`
-	Mailbox  string      `json:"-"`
-	Saved    *note       `json:"-"`
-	Wrong    *failure    `json:"-"`
+	List     *reportList  `json:"-"` // nil: the form has to be corrected
+	Operator bool         `json:"-"`
+	Mailbox  string       `json:"-"`
+	Saved    *web.Note    `json:"-"`
+	Wrong    *web.Failure `json:"-"`
 }
 
 // A reportInput is the form, and the JSON of a program.
@@ -63,24 +64,24 @@ type reportInput struct {
 }
 
 // takeReport reports an uploaded message.
-func (c *reportsPages) takeReport(q *call) (any, error) {
-	if !c.setup.takesReports() {
+func (c *reportsPages) takeReport(q *web.Call) (any, error) {
+	if !c.setup.TakesReports() {
 		return nil, errNoReports
 	}
-	page := &reportPage{Operator: q.who.all}
+	page := &reportPage{Operator: q.Who.All}
 	if err := c.fillReport(q, page); err != nil {
-		page.Wrong = c.log.failureOf(err)
+		page.Wrong = c.log.FailureOf(err)
 		return page, page.Wrong
 	}
-	if !q.json {
+	if !q.JSON {
 		page.List = c.reportsBefore(q, nil)
 	}
 	return page, nil
 }
 
 // fillReport reads and makes the report, and puts its result into page.
-func (c *reportsPages) fillReport(q *call, page *reportPage) error {
-	done, ok := c.turns.takePlace(q, c.reports, 0)
+func (c *reportsPages) fillReport(q *web.Call, page *reportPage) error {
+	done, ok := c.turns.TakePlace(q, c.reports, 0)
 	if !ok {
 		return errManyAtOnce
 	}
@@ -90,14 +91,14 @@ func (c *reportsPages) fillReport(q *call, page *reportPage) error {
 		return err
 	}
 	page.Mailbox = in.Mailbox
-	r, err := c.beginReport(q, in.reporting, in.As, q.who.mailbox)
+	r, err := c.beginReport(q, in.reporting, in.As, q.Who.Mailbox)
 	switch {
 	case err != nil:
 		return err
-	case len(in.Message) > maxReported:
-		return errLargeFile
+	case len(in.Message) > web.MaxReported:
+		return web.ErrLargeFile
 	}
-	if r.Message, err = mailfile.ReadOne(bytes.NewReader(in.Message), maxReported); err != nil {
+	if r.Message, err = mailfile.ReadOne(bytes.NewReader(in.Message), web.MaxReported); err != nil {
 		return explainUpload(err)
 	}
 	if page.reportResult, err = c.submitReport(q, r); err != nil {
@@ -108,14 +109,14 @@ func (c *reportsPages) fillReport(q *call, page *reportPage) error {
 }
 
 // submitReport makes a report that beginReport has allowed. Its error is a *failure.
-func (c *reportsPages) submitReport(q *call, r Report) (done reportResult, err error) {
+func (c *reportsPages) submitReport(q *web.Call, r Report) (done reportResult, err error) {
 	rejections := c.listRejections(r)
 	done.Reported, err = c.report(q.Context(), r)
 	switch {
 	case err == nil:
 		s := cmp.Or(r.Submission, &reported.Submission{})
 		if done.ham, done.record = r.Ham, s.Record; r.By == "" || s.Staff != "" { // it decides for others
-			c.log.logChanges(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: describeOpinion(r)}})
+			c.log.Changes(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: describeOpinion(r)}})
 		}
 		if r.By == "" {
 			c.noteRejections(q, s.Record, rejections)
@@ -135,12 +136,12 @@ func (c *reportsPages) submitReport(q *call, r Report) (done reportResult, err e
 func (c *reportsPages) explainUnsaved(err error) error {
 	switch {
 	case errors.Is(err, reported.ErrNoRoom):
-		return &failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as there is no room for more reports. The operator can raise cluster.memory."}
+		return &web.Failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as there is no room for more reports. The operator can raise cluster.memory."}
 	case errors.Is(err, reported.ErrDelayed):
-		return &failure{Status: http.StatusServiceUnavailable, Text: "This is saved, but takes effect only when a fault here has ended."}
+		return &web.Failure{Status: http.StatusServiceUnavailable, Text: "This is saved, but takes effect only when a fault here has ended."}
 	}
-	c.log.Logger().Error("console request failed", "class", classOf(err))
-	return errOursNotSaved
+	c.log.Logger().Error("console request failed", "class", web.ClassOf(err))
+	return web.ErrOursNotSaved
 }
 
 // explainUpload tells a person why his file cannot be reported.
@@ -151,20 +152,20 @@ func explainUpload(err error) error {
 	}
 	switch {
 	case errors.Is(err, mailfile.ErrTooLarge):
-		return errLargeFile
+		return web.ErrLargeFile
 	case errors.Is(err, mailfile.ErrSeveral):
 		why = "it has several"
 	}
-	return badInput("message", "This is not one message: "+why+". Save it from your mail program as an .eml or .msg file.")
+	return web.BadInput("message", "This is not one message: "+why+". Save it from your mail program as an .eml or .msg file.")
 }
 
 // read reads the request part by part, as ParseMultipartForm would write a large file to disk.
-func (in *reportInput) read(q *call) error {
-	if q.ContentLength > maxReportBody {
-		return errLargeFile
+func (in *reportInput) read(q *web.Call) error {
+	if q.ContentLength > web.MaxReportBody {
+		return web.ErrLargeFile
 	}
-	if q.json {
-		return q.input(in)
+	if q.JSON {
+		return q.Input(in)
 	}
 	parts, err := q.MultipartReader()
 	for err == nil {
@@ -188,10 +189,10 @@ func (in *reportInput) read(q *call) error {
 		}
 	}
 	if _, is := errors.AsType[*http.MaxBytesError](err); is {
-		return errLargeFile
+		return web.ErrLargeFile
 	}
 	if err != io.EOF { // a broken upload has an error that only wraps it
-		return badInput("message", "The file has not arrived whole. Try again.")
+		return web.BadInput("message", "The file has not arrived whole. Try again.")
 	}
 	return nil
 }
@@ -204,29 +205,29 @@ func (r *reportResult) isIdle() bool {
 }
 
 // describe tells a person what his report has done.
-func (r *reportResult) describe(undone bool) *note {
+func (r *reportResult) describe(undone bool) *web.Note {
 	switch {
 	case r.State == "refuse" && r.ham != undone:
-		return &note{Class: "soon", Head: "Noted", Text: sayStillRefused}
+		return &web.Note{Class: "soon", Head: "Noted", Text: sayStillRefused}
 	case r.record != nil && !r.isIdle():
 		_, does := effectOf(r.record)
-		return &note{Head: "Reported", Text: does}
+		return &web.Note{Head: "Reported", Text: does}
 	}
 	switch r.Result {
 	case "empty":
-		return &note{Class: "soon", Head: "Not counted", Text: "This message has too little in it to be recognised again. You can block its sender."}
+		return &web.Note{Class: "soon", Head: "Not counted", Text: "This message has too little in it to be recognised again. You can block its sender."}
 	case "unheard":
-		return &note{Class: "soon", Head: "Not counted", Text: "This mailbox has made too many reports within a month, or two that were undone."}
+		return &web.Note{Class: "soon", Head: "Not counted", Text: "This mailbox has made too many reports within a month, or two that were undone."}
 	case "unknown":
-		return &note{Head: "Noted", Text: "Nobody has reported such mail as spam."}
+		return &web.Note{Head: "Noted", Text: "Nobody has reported such mail as spam."}
 	case "repeated":
-		return &note{Head: "Already counted", Text: "This mailbox has reported such mail before."}
+		return &web.Note{Head: "Already counted", Text: "This mailbox has reported such mail before."}
 	}
 	head := "Reported"
 	if undone {
 		head = "Undone"
 	}
-	return &note{Head: head, Text: map[string]string{
+	return &web.Note{Head: head, Text: map[string]string{
 		"refuse":   "Such mail is refused from now on.",
 		"score":    "Such mail now counts as more doubtful. It is marked or refused once three people here have reported it.",
 		"disputed": "Somebody wants such mail, so reports do not get it refused.",
@@ -235,4 +236,4 @@ func (r *reportResult) describe(undone bool) *note {
 }
 
 // MayUpload reports whether the page has the form for a file.
-func (v *reportsView) MayUpload() bool { return v.pages.mayReportFile(v.call) }
+func (v *reportsView) MayUpload() bool { return v.pages.mayReportFile(v.Call) }

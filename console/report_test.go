@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"sluice/console/internal/web"
 )
 
 // upload sends the form of the page for reports.
@@ -33,7 +35,7 @@ func TestReportFile(t *testing.T) {
 		return Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, fault
 	}
 	const small = "Subject: x\r\n\r\nBuy now"
-	large := small + strings.Repeat("x", 2*maxBody)
+	large := small + strings.Repeat("x", 2*web.MaxBody)
 	ann, it, ops := w.as("user", "ann@school.test"), w.as("user", "it@school.test"), w.as("operator", "")
 	for _, c := range []struct {
 		name    string
@@ -56,7 +58,7 @@ func TestReportFile(t *testing.T) {
 		{"no file", ann, "", []string{"as", "spam"}, nil, 400, "not one message", nil},
 		{"a picture", ann, "\x89PNG\r\n", []string{"as", "spam"}, nil, 400, "not one message: it is a picture", nil},
 		{"an mbox", ann, strings.Repeat("From -\r\n"+small+"\r\n", 2), []string{"as", "spam"}, nil, 400, "it has several", nil},
-		{"too large", ann, small + strings.Repeat("x", maxReported), []string{"as", "spam"}, nil, 413, "limit is 16 MiB", nil},
+		{"too large", ann, small + strings.Repeat("x", web.MaxReported), []string{"as", "spam"}, nil, 413, "limit is 16 MiB", nil},
 		{"several messages", ops, small, []string{"as", "spam"}, ErrUnreadable, 400, "not one message", &Report{}},
 		{"no store", ops, small, []string{"as", "spam"}, errors.New("down"), 503, "Not saved", &Report{}},
 	} {

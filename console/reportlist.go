@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/ui/backend"
@@ -39,7 +40,7 @@ type reportRow struct {
 
 // effectOf returns the gravest thing that a report does, as a word and for people.
 func effectOf(r *reported.Record) (word, sentence string) {
-	switch who := plain(reported.Show(r.Who)); {
+	switch who := web.Plain(reported.Show(r.Who)); {
 	case r.Ham:
 		return "learn", "The filter learns that such mail is wanted."
 	case r.Rejects():
@@ -60,11 +61,11 @@ func effectOf(r *reported.Record) (word, sentence string) {
 }
 
 // reportRowOf returns a report that p may see.
-func (c *reportsPages) reportRowOf(p *person, r *reported.Record) reportRow {
+func (c *reportsPages) reportRowOf(p *web.Person, r *reported.Record) reportRow {
 	row := reportRow{
 		ID: r.ID, Time: r.Time, Until: r.Time.Add(reported.Life), As: describeOpinion(Report{Ham: r.Ham}),
-		Who: plain(reported.Show(r.Who)), Role: r.Role.String(), Tenant: r.Tenant, Message: r.Message, Sender: plain(reported.Show(cmp.Or(r.Author, r.Sender))),
-		MayUndo: c.mayUndoReport(p, r), MayReject: p.all && !r.Ham && r.Copies && !r.Rejects(),
+		Who: web.Plain(reported.Show(r.Who)), Role: r.Role.String(), Tenant: r.Tenant, Message: r.Message, Sender: web.Plain(reported.Show(cmp.Or(r.Author, r.Sender))),
+		MayUndo: c.mayUndoReport(p, r), MayReject: p.All && !r.Ham && r.Copies && !r.Rejects(),
 	}
 	if row.Effect, row.Does = effectOf(r); len(r.Campaigns) > 0 {
 		row.Campaign = r.Campaigns[0].String()
@@ -76,20 +77,20 @@ func (c *reportsPages) reportRowOf(p *person, r *reported.Record) reportRow {
 }
 
 // Path returns the path of a report's page.
-func (r reportRow) Path() string { return reportsPath + "/" + r.ID }
+func (r reportRow) Path() string { return web.ReportsPath + "/" + r.ID }
 
 // Reporter returns who has made a report, as far as that is known.
 func (r reportRow) Reporter(l *language.Language) string {
-	return cmp.Or(nameAuthor(r.Who), l.Text(map[string]string{"user": "a user", "staff": "the helpdesk", "operator": "an operator"}[r.Role]))
+	return cmp.Or(web.NameAuthor(r.Who), l.Text(map[string]string{"user": "a user", "staff": "the helpdesk", "operator": "an operator"}[r.Role]))
 }
 
-func reportScopeOf(p *person) reported.Scope {
-	return reported.Scope{All: p.seesAll(), Tenants: slices.Collect(maps.Keys(p.tenants)), Mailbox: p.mailbox}
+func reportScopeOf(p *web.Person) reported.Scope {
+	return reported.Scope{All: p.SeesAll(), Tenants: slices.Collect(maps.Keys(p.Tenants)), Mailbox: p.Mailbox}
 }
 
 // mayUndoReport reports whether p sees a report, and all the mail for which it counts.
-func (c *reportsPages) mayUndoReport(p *person, r *reported.Record) bool {
-	return p.all || r.Role != reported.Operator && (p.seesAll() || !r.Everywhere) && c.site.ReportDesk().IsIn(reportScopeOf(p), r)
+func (c *reportsPages) mayUndoReport(p *web.Person, r *reported.Record) bool {
+	return p.All || r.Role != reported.Operator && (p.SeesAll() || !r.Everywhere) && c.site.ReportDesk().IsIn(reportScopeOf(p), r)
 }
 
 // A reportList is one page of reports.
@@ -103,8 +104,8 @@ type reportList struct {
 // reportLimit is the number of reports on a page.
 const reportLimit = 50
 
-func (c *reportsPages) listReports(q *call) (any, error) {
-	if !c.setup.takesReports() {
+func (c *reportsPages) listReports(q *web.Call) (any, error) {
+	if !c.setup.TakesReports() {
 		return nil, errNoReports
 	}
 	var before *reported.Record
@@ -112,49 +113,49 @@ func (c *reportsPages) listReports(q *call) (any, error) {
 		var micro int64
 		before = new(reported.Record)
 		if _, err := fmt.Sscanf(next, "%d-%s", &micro, &before.ID); err != nil {
-			return nil, errNext
+			return nil, web.ErrNext
 		}
 		before.Time = time.UnixMicro(micro)
 	}
 	list := c.reportsBefore(q, before)
-	if q.json {
+	if q.JSON {
 		return list, nil
 	}
-	return &reportPage{List: list, Operator: q.who.all}, nil
+	return &reportPage{List: list, Operator: q.Who.All}, nil
 }
 
-func (c *reportsPages) reportsBefore(q *call, before *reported.Record) *reportList {
+func (c *reportsPages) reportsBefore(q *web.Call, before *reported.Record) *reportList {
 	list, desk := &reportList{Reports: []reportRow{}}, c.site.ReportDesk()
 	if desk == nil {
 		return list
 	}
 	list.Incomplete = desk.CheckRead(q.Context()) != nil
-	found := desk.List(reportScopeOf(q.who), before, reportLimit+1)
+	found := desk.List(reportScopeOf(q.Who), before, reportLimit+1)
 	if len(found) > reportLimit {
 		last := found[reportLimit-1]
 		found, list.Next = found[:reportLimit], fmt.Sprintf("%d-%s", last.Time.UnixMicro(), last.ID)
 	}
 	for _, r := range found {
-		list.Reports = append(list.Reports, c.reportRowOf(q.who, r))
+		list.Reports = append(list.Reports, c.reportRowOf(q.Who, r))
 	}
 	return list
 }
 
 // OlderReports is Older, also on the page that answers an undo.
-func (l *reportList) OlderReports() string { return reportsPath + "?next=" + l.Next }
+func (l *reportList) OlderReports() string { return web.ReportsPath + "?next=" + l.Next }
 
 var (
-	errNoSuchReport  = &failure{Status: http.StatusNotFound, Text: "There is no such report. It may have been undone, or be older than 30 days."}
-	errNotRejectable = &failure{Status: http.StatusConflict, Text: "Only a report of spam can reject copies, and only if its message has enough text or a file."}
+	errNoSuchReport  = &web.Failure{Status: http.StatusNotFound, Text: "There is no such report. It may have been undone, or be older than 30 days."}
+	errNotRejectable = &web.Failure{Status: http.StatusConflict, Text: "Only a report of spam can reject copies, and only if its message has enough text or a file."}
 )
 
 // findReport returns the report that a request names, if the visitor may see it.
-func (c *reportsPages) findReport(q *call) (*reported.Record, error) {
+func (c *reportsPages) findReport(q *web.Call) (*reported.Record, error) {
 	desk := c.site.ReportDesk()
 	if desk == nil {
 		return nil, errNoReports
 	}
-	if r := desk.Get(q.PathValue("id")); r != nil && !r.Neutral && desk.IsIn(reportScopeOf(q.who), r) {
+	if r := desk.Get(q.PathValue("id")); r != nil && !r.Neutral && desk.IsIn(reportScopeOf(q.Who), r) {
 		return r, nil
 	}
 	return nil, cmp.Or[error](desk.CheckRead(q.Context()), errNoSuchReport)
@@ -168,19 +169,19 @@ type reportDetails struct {
 	Appeals       []settings.Record `json:"-"` // for operators
 }
 
-func (c *reportsPages) showOneReport(q *call) (any, error) {
+func (c *reportsPages) showOneReport(q *web.Call) (any, error) {
 	r, err := c.findReport(q)
 	if err != nil {
 		return nil, err
 	}
-	page := &reportDetails{reportRow: c.reportRowOf(q.who, r), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.setup.Now().Add(reported.Life)}
-	if q.who.all {
+	page := &reportDetails{reportRow: c.reportRowOf(q.Who, r), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.setup.Now().Add(reported.Life)}
+	if q.Who.All {
 		page.Appeals = c.listAppeals(r, "")
 	}
-	if page.MayReject && !q.json {
+	if page.MayReject && !q.JSON {
 		domain := ""
 		if r.Message != "" {
-			if o, err := c.rights.findOutcome(q, r.Message); err == nil {
+			if o, err := c.rights.FindOutcome(q, r.Message); err == nil {
 				domain = policy.DomainOf(c.chooseRecipient(o))
 			}
 		}
@@ -190,7 +191,7 @@ func (c *reportsPages) showOneReport(q *call) (any, error) {
 }
 
 // rejectCopies makes an operator's rejecting report of the message of another report.
-func (c *reportsPages) rejectCopies(q *call) (any, error) {
+func (c *reportsPages) rejectCopies(q *web.Call) (any, error) {
 	r, err := c.findReport(q)
 	if err != nil {
 		return nil, err
@@ -198,60 +199,60 @@ func (c *reportsPages) rejectCopies(q *call) (any, error) {
 	if r.Ham || !r.Copies {
 		return nil, errNotRejectable
 	}
-	done, err := c.submitReport(q, Report{ID: r.Message, Submission: &reported.Submission{Staff: q.who.name, Like: r.ID}})
+	done, err := c.submitReport(q, Report{ID: r.Message, Submission: &reported.Submission{Staff: q.Who.Name, Like: r.ID}})
 	switch {
 	case err != nil:
 		return nil, err
-	case q.json:
+	case q.JSON:
 		return done, nil
 	}
 	return &reportPage{List: c.reportsBefore(q, nil), Operator: true, Saved: done.describe(false)}, nil
 }
 
-func (c *reportsPages) undoReport(q *call) (any, error) {
+func (c *reportsPages) undoReport(q *web.Call) (any, error) {
 	r, err := c.findReport(q)
 	if err != nil {
 		return nil, err
 	}
-	if !c.mayUndoReport(q.who, r) {
-		return nil, errForbidden
+	if !c.mayUndoReport(q.Who, r) {
+		return nil, web.ErrForbidden
 	}
-	row := c.reportRowOf(q.who, r)
+	row := c.reportRowOf(q.Who, r)
 	if err := c.undoReports(q, r); err != nil {
 		return nil, err
 	}
-	if q.json {
+	if q.JSON {
 		return row, nil
 	}
-	told := &note{Head: "Undone", Text: "This report no longer has any effect."}
+	told := &web.Note{Head: "Undone", Text: "This report no longer has any effect."}
 	if others := c.site.ReportDesk().OfCampaign(cmp.Or(r.Campaigns...)); slices.ContainsFunc(others, (*reported.Record).Rejects) {
 		told.Class, told.Text = "soon", sayStillRefused
 	}
-	return &reportPage{List: c.reportsBefore(q, nil), Operator: q.who.all, Saved: told}, nil
+	return &reportPage{List: c.reportsBefore(q, nil), Operator: q.Who.All, Saved: told}, nil
 }
 
 // undoReports undoes reports for which the visitor has the rights.
-func (c *reportsPages) undoReports(q *call, all ...*reported.Record) error {
+func (c *reportsPages) undoReports(q *web.Call, all ...*reported.Record) error {
 	if len(all) == 0 {
 		return nil
 	}
 	var ids []string
 	var changes []audit.Change
 	for _, r := range all {
-		if ids = append(ids, r.ID); q.who.highest() > user {
+		if ids = append(ids, r.ID); q.Who.Highest() > web.User {
 			changes = append(changes, audit.Change{Owner: policy.TenantOwner + r.Tenant, Kind: "report", Name: cmp.Or(r.Campaigns...).String(), After: "undone"})
 		}
 	}
 	if err := c.site.ReportDesk().Undo(q.Context(), ids...); err != nil {
 		return c.explainUnsaved(err)
 	}
-	c.log.logChanges(q, changes)
+	c.log.Changes(q, changes)
 	c.noteRejections(q, nil, all)
 	return nil
 }
 
 // listOwnReports returns the reports of a mailbox's present holder, and those of the earlier ones that p may see.
-func (c *reportsPages) listOwnReports(p *person, mailbox string) (present, former []*reported.Record) {
+func (c *reportsPages) listOwnReports(p *web.Person, mailbox string) (present, former []*reported.Record) {
 	desk := c.site.ReportDesk()
 	if desk == nil {
 		return nil, nil
@@ -260,12 +261,12 @@ func (c *reportsPages) listOwnReports(p *person, mailbox string) (present, forme
 }
 
 // listReportedSenders returns the latest report of each address whose mail is tagged for a mailbox, the newest first.
-func (c *reportsPages) listReportedSenders(p *person, mailbox string) (rows []reportRow) {
+func (c *reportsPages) listReportedSenders(p *web.Person, mailbox string) (rows []reportRow) {
 	own, _ := c.listOwnReports(p, mailbox)
 	listed := map[string]bool{}
 	for _, r := range slices.Backward(own) {
 		if author := reported.Hide(r.Author); r.TagsAuthor() && !listed[author] {
-			listed[author], rows = true, append(rows, reportRow{ID: r.ID, Sender: plain(reported.Show(r.Author)), Until: r.Time.Add(reported.Life)})
+			listed[author], rows = true, append(rows, reportRow{ID: r.ID, Sender: web.Plain(reported.Show(r.Author)), Until: r.Time.Add(reported.Life)})
 		}
 	}
 	return rows
@@ -275,7 +276,7 @@ func (c *reportsPages) listReportedSenders(p *person, mailbox string) (rows []re
 func (d *reportDetails) Row() reportRow { return d.reportRow }
 
 // showCauses returns the reports on which a verdict rests. Of one beyond the scope of p it tells only the role and the time.
-func (c *reportsPages) showCauses(p *person, o *tracking.Outcome) (rows []reportRow) {
+func (c *reportsPages) showCauses(p *web.Person, o *tracking.Outcome) (rows []reportRow) {
 	for _, r := range c.listCauses(p, o) {
 		row := reportRow{Time: r.Time, As: "spam", Role: r.Role.String()}
 		if c.site.ReportDesk().IsIn(reportScopeOf(p), r) {

@@ -19,7 +19,7 @@ func (s *fakeSite) ReportDesk() *backend.ReportDesk { return s.reports }
 
 // addReports gives the site a report of each kind. Their ids name them.
 func (w *world) addReports() {
-	x := &reported.Index{Names: w.core.setup.tenures(), Counts: cluster.New(cluster.Config{}), Now: w.now}
+	x := &reported.Index{Names: w.core.Setup.Tenures(), Counts: cluster.New(cluster.Config{}), Now: w.now}
 	for i, r := range []reported.Record{
 		{ID: "anns", Who: "ann@school.test", Tenant: "school", Author: "offers@prize-centre.test", Sender: "prize-centre.test", Message: annsMail},
 		{ID: "wanted", Who: "ann@school.test", Tenant: "school", Author: "news@museum.test", Ham: true},

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/reported"
 	"sluice/internal/mail/mailaddr"
@@ -14,7 +15,7 @@ import (
 	"sluice/tracking"
 )
 
-var errNoContent = &failure{Status: http.StatusConflict, Text: "This attempt cannot be reported, as no incoming message was judged for good."}
+var errNoContent = &web.Failure{Status: http.StatusConflict, Text: "This attempt cannot be reported, as no incoming message was judged for good."}
 
 // A reporting is what all requests for a report have.
 type reporting struct {
@@ -25,19 +26,19 @@ type reporting struct {
 
 // beginReport returns the report that a request asks for, without its message, if the visitor may make it. recipient is
 // one of the message's.
-func (c *reportsPages) beginReport(q *call, in reporting, as, recipient string) (r Report, err error) {
-	p, mailbox, domain := q.who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)), policy.DomainOf(mailaddr.Fold(recipient))
+func (c *reportsPages) beginReport(q *web.Call, in reporting, as, recipient string) (r Report, err error) {
+	p, mailbox, domain := q.Who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)), policy.DomainOf(mailaddr.Fold(recipient))
 	r = Report{Ham: as == "ham", Undo: in.Undo}
 	if c.site.ReportDesk() != nil {
-		r.Submission = &reported.Submission{Gentle: in.Gentle || !q.json}
+		r.Submission = &reported.Submission{Gentle: in.Gentle || !q.JSON}
 	}
 	switch s := r.Submission; {
-	case s != nil && mailbox == "" && p.all:
-		s.Staff = p.name
-	case s != nil && mailbox == "" && s.Gentle && c.rights.over(p, domain) >= helpdesk:
-		r.By, s.Staff, s.Domain, s.Everywhere = p.name, p.name, domain, p.seesAll()
+	case s != nil && mailbox == "" && p.All:
+		s.Staff = p.Name
+	case s != nil && mailbox == "" && s.Gentle && c.rights.Over(p, domain) >= web.Helpdesk:
+		r.By, s.Staff, s.Domain, s.Everywhere = p.Name, p.Name, domain, p.SeesAll()
 	default:
-		r.By, err = c.rights.permitReport(p, mailbox)
+		r.By, err = c.rights.PermitReport(p, mailbox)
 	}
 	if err == nil && as != "spam" && as != "ham" {
 		err = errNoOpinion
@@ -46,14 +47,14 @@ func (c *reportsPages) beginReport(q *call, in reporting, as, recipient string) 
 }
 
 // mayReport reports whether pages let p report any message.
-func (c *reportsPages) mayReport(p *person) bool {
-	_, err := c.rights.permitReport(p, "")
-	return c.setup.takesReports() && (err == nil || p.highest() >= helpdesk && c.site.ReportDesk() != nil)
+func (c *reportsPages) mayReport(p *web.Person) bool {
+	_, err := c.rights.PermitReport(p, "")
+	return c.setup.TakesReports() && (err == nil || p.Highest() >= web.Helpdesk && c.site.ReportDesk() != nil)
 }
 
 // reportMail reports a message of the history. "Not spam" also ends the reports that have tagged it, as far as the
 // visitor may undo them.
-func (c *reportsPages) reportMail(q *call, in reporting, as string, o *tracking.Outcome) (reportResult, error) {
+func (c *reportsPages) reportMail(q *web.Call, in reporting, as string, o *tracking.Outcome) (reportResult, error) {
 	r, err := c.beginReport(q, in, as, c.chooseRecipient(o))
 	if err != nil {
 		return reportResult{}, err
@@ -63,11 +64,11 @@ func (c *reportsPages) reportMail(q *call, in reporting, as string, o *tracking.
 	}
 	var ended []*reported.Record
 	if r.ID = o.ID; r.Submission != nil {
-		if c.mayBeInVault(q.who, o) {
+		if c.mayBeInVault(q.Who, o) {
 			r.Submission.Tenant, r.Submission.Arrived = o.Tenant, o.Time
 		}
 		if r.Ham && !r.Undo {
-			ended = c.prepareHam(q.who, &r, o)
+			ended = c.prepareHam(q.Who, &r, o)
 		}
 	}
 	done, err := c.submitReport(q, r)
@@ -84,7 +85,7 @@ func (c *reportsPages) reportMail(q *call, in reporting, as string, o *tracking.
 func (c *reportsPages) chooseRecipient(o *tracking.Outcome) string {
 	for _, to := range o.To {
 		mailbox := c.Site.Mailbox(to.Address)
-		if _, ours := c.setup.tenantOf(mailbox); ours && to.Tenant == "" {
+		if _, ours := c.setup.TenantOf(mailbox); ours && to.Tenant == "" {
 			return mailbox
 		}
 	}
@@ -92,10 +93,10 @@ func (c *reportsPages) chooseRecipient(o *tracking.Outcome) string {
 }
 
 // prepareHam gives a report the campaign that has stopped its message, and returns the reports that it ends.
-func (c *reportsPages) prepareHam(p *person, r *Report, o *tracking.Outcome) (ended []*reported.Record) {
+func (c *reportsPages) prepareHam(p *web.Person, r *Report, o *tracking.Outcome) (ended []*reported.Record) {
 	desk, s := c.site.ReportDesk(), r.Submission
 	if s.Staff == "" {
-		p = &person{mailbox: r.By}
+		p = &web.Person{Mailbox: r.By}
 	}
 	for _, f := range o.Findings {
 		if campaign := reported.CampaignOf(f.Rule, f.Detail); campaign != 0 {
@@ -119,10 +120,10 @@ func (c *reportsPages) prepareHam(p *person, r *Report, o *tracking.Outcome) (en
 	return slices.DeleteFunc(ended, func(r *reported.Record) bool { return !c.mayUndoReport(p, r) })
 }
 
-func (c *reportsPages) mayBeInVault(p *person, o *tracking.Outcome) bool {
+func (c *reportsPages) mayBeInVault(p *web.Person, o *tracking.Outcome) bool {
 	switch o.Ending() {
 	case tracking.Held:
-		return o.Hold == "" && c.setup.hasVault()
+		return o.Hold == "" && c.setup.HasVault()
 	case tracking.Delivered, tracking.Marked:
 		return slices.ContainsFunc(o.To, func(to tracking.Recipient) bool { return c.site.KeepsCopies(to.Address) })
 	}
@@ -131,7 +132,7 @@ func (c *reportsPages) mayBeInVault(p *person, o *tracking.Outcome) bool {
 
 // listCauses returns the reports on which a message's findings rest, if they are still in force. It leaves out those
 // that other recipients have made only for themselves.
-func (c *reportsPages) listCauses(p *person, o *tracking.Outcome) (all []*reported.Record) {
+func (c *reportsPages) listCauses(p *web.Person, o *tracking.Outcome) (all []*reported.Record) {
 	desk := c.site.ReportDesk()
 	for i := 0; desk != nil && i < len(o.Findings); i++ {
 		f := &o.Findings[i]
@@ -149,19 +150,19 @@ func (c *reportsPages) listCauses(p *person, o *tracking.Outcome) (all []*report
 type offer struct{ Spam, Ham bool }
 
 // makeOffer returns the offer for a message that has content.
-func (c *reportsPages) makeOffer(q *call, o *tracking.Outcome) offer {
+func (c *reportsPages) makeOffer(q *web.Call, o *tracking.Outcome) offer {
 	desk := c.site.ReportDesk()
 	if desk == nil {
 		return offer{Spam: true, Ham: true}
 	}
-	old, causes := !c.mayBeInVault(q.who, o) && len(desk.ListForgotten(q.Context(), []string{o.ID})) > 0, c.listCauses(q.who, o)
+	old, causes := !c.mayBeInVault(q.Who, o) && len(desk.ListForgotten(q.Context(), []string{o.ID})) > 0, c.listCauses(q.Who, o)
 	decided := len(causes) > 0 && catalog.Find(o.Rule).IsIn(catalog.Fuzzy, catalog.Reports)
-	return offer{Spam: !old, Ham: (!old || decided) && (q.who.all || !slices.ContainsFunc(causes, (*reported.Record).Rejects))}
+	return offer{Spam: !old, Ham: (!old || decided) && (q.Who.All || !slices.ContainsFunc(causes, (*reported.Record).Rejects))}
 }
 
 // mayReportFile reports whether the visitor can report a file, which belongs to no tenant but that of his own mailbox.
-func (c *reportsPages) mayReportFile(q *call) bool {
-	_, err := c.beginReport(q, reporting{}, "spam", q.who.mailbox)
+func (c *reportsPages) mayReportFile(q *web.Call) bool {
+	_, err := c.beginReport(q, reporting{}, "spam", q.Who.Mailbox)
 	return err == nil
 }
 

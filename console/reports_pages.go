@@ -4,19 +4,20 @@ import (
 	"context"
 	"embed"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 )
 
 // reportsPages serves reports and learning.
 type reportsPages struct {
-	setup  *setup
-	rights *rights
-	gate   *changeGate
-	turns  *turns
-	log    *logs
+	setup  *web.Setup
+	rights *web.Rights
+	gate   *web.Gate
+	turns  *web.Turns
+	log    *web.Log
 	Site   Site
 	site   backend.Site[Tenant, DNSRecord]
-	kinds  kindLister
+	kinds  web.KindLister
 	report Reporter
 
 	reports chan struct{} // one element for each report that is being read
@@ -24,9 +25,9 @@ type reportsPages struct {
 }
 
 // newReportsPages returns the pages.
-func newReportsPages(from *core) *reportsPages {
+func newReportsPages(from *web.Core) *reportsPages {
 	return &reportsPages{
-		setup: from.setup, rights: from.rights, gate: from.gate, turns: from.turns, log: from.log,
+		setup: from.Setup, rights: from.Rights, gate: from.Gate, turns: from.Turns, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, kinds: from.Kinds,
 		report:  func(ctx context.Context, r Report) (Reported, error) { return from.Config.Report(ctx, r) },
 		reports: make(chan struct{}, maxReports), uploads: make(chan struct{}, maxUploads),
@@ -36,37 +37,37 @@ func newReportsPages(from *core) *reportsPages {
 //go:embed pages/report.html pages/reportdetails.html pages/learning.html
 var reportsFiles embed.FS
 
-var reportsTemplates = newPageSet(reportsFiles)
+var reportsTemplates = web.NewTemplates(reportsFiles)
 
 // Subject returns the routes and the templates.
-func (c *reportsPages) Subject() webSubject {
-	return webSubject{
-		Endpoints: []endpoint{
-			{method: "GET", path: reportsPath, serve: c.listReports, least: user, page: "report", api: true},
-			{method: "GET", path: reportsPath + "/{id}", serve: c.showOneReport, least: user, page: "reportdetails", api: true},
-			{method: "POST", path: reportsPath + "/{id}", serve: c.undoReport, least: user, page: "report"},
-			{method: "DELETE", path: reportsPath + "/{id}", serve: c.undoReport, least: user, api: true},
-			{method: "POST", path: reportsPath + "/{id}/reject", serve: c.rejectCopies, least: operator, page: "report", api: true},
-			{method: "POST", path: reportsPath, serve: c.takeReport, least: user, page: "report", api: true},
-			{method: "GET", path: learningPath, serve: c.showLearning, least: admin, page: "learning"},
-			{method: "POST", path: learningPath, serve: c.takeUpload, least: admin, page: "learning", api: true},
+func (c *reportsPages) Subject() web.Subject {
+	return web.Subject{
+		Endpoints: []web.Endpoint{
+			{Method: "GET", Path: web.ReportsPath, Serve: c.listReports, Least: web.User, Page: "report", API: true},
+			{Method: "GET", Path: web.ReportsPath + "/{id}", Serve: c.showOneReport, Least: web.User, Page: "reportdetails", API: true},
+			{Method: "POST", Path: web.ReportsPath + "/{id}", Serve: c.undoReport, Least: web.User, Page: "report"},
+			{Method: "DELETE", Path: web.ReportsPath + "/{id}", Serve: c.undoReport, Least: web.User, API: true},
+			{Method: "POST", Path: web.ReportsPath + "/{id}/reject", Serve: c.rejectCopies, Least: web.Operator, Page: "report", API: true},
+			{Method: "POST", Path: web.ReportsPath, Serve: c.takeReport, Least: web.User, Page: "report", API: true},
+			{Method: "GET", Path: web.LearningPath, Serve: c.showLearning, Least: web.Admin, Page: "learning"},
+			{Method: "POST", Path: web.LearningPath, Serve: c.takeUpload, Least: web.Admin, Page: "learning", API: true},
 		},
 		Templates:  reportsTemplates,
 		Translated: []string{"report", "reportdetails"},
-		View:       func(v *view) any { return &reportsView{v, c} },
-		Places:     func(v *view) []place { return (&reportsView{v, c}).listPlaces() },
+		View:       func(v *web.View) any { return &reportsView{v, c} },
+		Places:     func(v *web.View) []web.Place { return (&reportsView{v, c}).listPlaces() },
 	}
 }
 
 // A reportsView has the methods that only these templates call.
 type reportsView struct {
-	*view
+	*web.View
 	pages *reportsPages
 }
 
-func (v *reportsView) listPlaces() []place {
-	return []place{
-		{Rank: 60, Path: reportsPath, Name: "Reports", Least: user, On: v.pages.setup.takesReports()},
-		{Rank: 110, Path: learningPath, Name: "Learning", Least: admin, On: v.pages.site.Learns()},
+func (v *reportsView) listPlaces() []web.Place {
+	return []web.Place{
+		{Rank: 60, Path: web.ReportsPath, Name: "Reports", Least: web.User, On: v.pages.setup.TakesReports()},
+		{Rank: 110, Path: web.LearningPath, Name: "Learning", Least: web.Admin, On: v.pages.site.Learns()},
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/oidc"
 )
 
@@ -32,22 +33,22 @@ func (w *world) byPortal(t *testing.T, address string) *visitor {
 }
 
 // fillPath returns the path of an endpoint for a tenant's things.
-func fillPath(e endpoint) string {
+func fillPath(e web.Endpoint) string {
 	return strings.NewReplacer("{$}", "", "{owner}", "tenant:school", "{mailbox}", ann, "{name}", "school", "{domain}", "school.test",
-		"{address}", ann, "{act}", "ask", "{id}", annsMail, "{link}", "none", "{tenant}", "school").Replace(e.path)
+		"{address}", ann, "{act}", "ask", "{id}", annsMail, "{link}", "none", "{tenant}", "school").Replace(e.Path)
 }
 
 // tryAllRoutes returns the status of each route of the console and the API. No request changes anything.
 func (v *visitor) tryAllRoutes() (all []string) {
 	for _, e := range endpoints {
-		if e.path == "/logout" {
+		if e.Path == "/logout" {
 			continue
 		}
-		if e.page != "" {
-			all = append(all, fmt.Sprint(e.method, " ", e.path, " ", v.do(e.method, fillPath(e), "", "").Code))
+		if e.Page != "" {
+			all = append(all, fmt.Sprint(e.Method, " ", e.Path, " ", v.do(e.Method, fillPath(e), "", "").Code))
 		}
-		if e.api {
-			all = append(all, fmt.Sprint(e.method, " ", apiPath+e.path, " ", v.send(e.method, fillPath(e), "").Code))
+		if e.API {
+			all = append(all, fmt.Sprint(e.Method, " ", web.APIPath+e.Path, " ", v.send(e.Method, fillPath(e), "").Code))
 		}
 	}
 	return all
@@ -69,7 +70,7 @@ func TestEachRouteByEachWayIn(t *testing.T) {
 		token, older := w.stranger(), w.stranger()
 		token.token = "t0ken"
 		asToken := token.tryAllRoutes()
-		older.cookies[w.core.sessions.cookieName("session")] = w.core.sessions.seal(sessionPurpose, pass{Mailbox: address}, sessionLife)
+		older.cookies[w.core.Sessions.CookieName("session")] = w.core.Sessions.Seal(web.SessionPurpose, web.Pass{Mailbox: address}, web.SessionLife)
 		in := map[string]*visitor{ // all before the setting is made
 			"issuer": w.signOn(address, tenant), "mail": w.byMail(address), "portal": w.byPortal(t, address), "host": w.as("user", address), "older": older, "token": token,
 		}
@@ -101,11 +102,11 @@ func TestEachRoleFollowsItsOwnSetting(t *testing.T) {
 	v := w.byMail(both)
 	for _, c := range []struct {
 		tenant         string
-		school, clinic role
-	}{{"", admin, admin}, {"clinic", admin, helpdesk}, {"school", helpdesk, admin}} {
+		school, clinic web.Role
+	}{{"", web.Admin, web.Admin}, {"clinic", web.Admin, web.Helpdesk}, {"school", web.Helpdesk, web.Admin}} {
 		w.require(c.tenant, oidc.Staff)
-		for domain, want := range map[string]role{"school.test": c.school, "clinic.test": c.clinic} {
-			if got := v.send("POST", "/lists/"+domain, "{}").Code; (got == http.StatusOK) != (want == admin) {
+		for domain, want := range map[string]web.Role{"school.test": c.school, "clinic.test": c.clinic} {
+			if got := v.send("POST", "/lists/"+domain, "{}").Code; (got == http.StatusOK) != (want == web.Admin) {
 				t.Errorf("required by %q: %d at %s, where he is %s", c.tenant, got, domain, want)
 			}
 		}
@@ -132,7 +133,7 @@ func TestNoLinksWhereEverybodyNeedsTheIssuer(t *testing.T) {
 	if page := ask("root@abroad.test"); page != ask("nobody@abroad.test") || page != ask("doc@abroad.test") {
 		t.Errorf("an operator gets %s", page)
 	}
-	if w.Close(); w.sent[ann]+w.sent["it@school.test"]+w.sent["root@abroad.test"] != "" || w.core.rights.barsMail(w.core.rights.personAt("doc@abroad.test")) {
+	if w.Close(); w.sent[ann]+w.sent["it@school.test"]+w.sent["root@abroad.test"] != "" || w.core.Rights.BarsMail(w.core.Rights.PersonAt("doc@abroad.test")) {
 		t.Errorf("links went to %v, or the clinic's admin gets none", w.sent)
 	}
 	if r := w.stranger().get(old); r.Code != http.StatusNotFound || len(r.Result().Cookies()) > 0 {

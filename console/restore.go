@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"sluice/console/internal/web"
 	"sluice/quarantine"
 )
 
@@ -23,29 +24,29 @@ type restoreOrder struct {
 type restorePage struct {
 	quarantine.Restored // the counts include earlier steps
 	Order               restoreOrder
-	Stopped             *failure // why this step has sent nothing; nil: it has
+	Stopped             *web.Failure // why this step has sent nothing; nil: it has
 }
 
 // restoreCopies sends copies to their mailbox, up to quarantine.MaxRestore a call.
-func (c *heldmailPages) restoreCopies(q *call) (any, error) {
-	in := restoreOrder{q.form("rcpt"), q.PostForm["id"], q.form("since"), q.form("until"), q.form("attached") != "", q.form("next")}
-	if err := errors.Join(c.needVault(), q.input(&in)); err != nil {
+func (c *heldmailPages) restoreCopies(q *web.Call) (any, error) {
+	in := restoreOrder{q.Form("rcpt"), q.PostForm["id"], q.Form("since"), q.Form("until"), q.Form("attached") != "", q.Form("next")}
+	if err := errors.Join(c.needVault(), q.Input(&in)); err != nil {
 		return nil, err
 	}
 	r, err := c.restorationOf(q, in)
 	if err != nil {
 		return nil, err
 	}
-	q.allowTime(deliveryTime)
-	done, err := c.heldFor(q.who).restore(q, r)
-	if q.json {
+	q.AllowTime(deliveryTime)
+	done, err := c.heldFor(q.Who).restore(q, r)
+	if q.JSON {
 		return done, err
 	}
-	carried := func(name string) int { n, _ := strconv.Atoi(q.form(name)); return max(n, 0) }
+	carried := func(name string) int { n, _ := strconv.Atoi(q.Form(name)); return max(n, 0) }
 	page := &restorePage{Restored: done, Order: in}
 	page.Order.Rcpt = r.Mailbox
 	if err != nil {
-		if page.Stopped = c.log.failureOf(err); page.Stopped.Status != http.StatusServiceUnavailable {
+		if page.Stopped = c.log.FailureOf(err); page.Stopped.Status != http.StatusServiceUnavailable {
 			return nil, page.Stopped
 		}
 		page.Next, page.Left, err = in.Next, carried("left"), page.Stopped
@@ -56,23 +57,23 @@ func (c *heldmailPages) restoreCopies(q *call) (any, error) {
 }
 
 // restorationOf checks an order.
-func (c *heldmailPages) restorationOf(q *call, in restoreOrder) (r quarantine.Restoration, err error) {
+func (c *heldmailPages) restorationOf(q *web.Call, in restoreOrder) (r quarantine.Restoration, err error) {
 	r = quarantine.Restoration{IDs: in.IDs, Attached: in.Attached, Next: in.Next}
 	if r.Mailbox, err = c.forWhom(q, in.Rcpt); err != nil {
 		return r, err
 	}
-	if c.rights.over(q.who, r.Mailbox) == nobody {
-		return r, errNotFound
+	if c.rights.Over(q.Who, r.Mailbox) == web.Nobody {
+		return r, web.ErrNotFound
 	}
 	switch period := in.Since != "" || in.Until != ""; {
 	case period && len(in.IDs) > 0:
-		return r, badInput("ids", "Name either messages or a period, not both.")
+		return r, web.BadInput("ids", "Name either messages or a period, not both.")
 	case !period && len(in.IDs) == 0:
-		return r, badInput("ids", "Choose the messages to restore, or a period.")
-	case len(in.IDs) > maxRows:
+		return r, web.BadInput("ids", "Choose the messages to restore, or a period.")
+	case len(in.IDs) > web.MaxRows:
 		return r, errManyMessages
 	}
-	r.Since, r.Until, err = c.periodOf(q.who, in.Since, in.Until)
+	r.Since, r.Until, err = c.periodOf(q.Who, in.Since, in.Until)
 	return r, err
 }
 
@@ -92,5 +93,5 @@ func (p *restorePage) Headline() string {
 	case p.Restored.Restored == 0:
 		return "Nothing was restored"
 	}
-	return countMessages(p.Restored.Restored) + " restored"
+	return web.CountMessages(p.Restored.Restored) + " restored"
 }

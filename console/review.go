@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -36,25 +37,25 @@ type reviewed struct {
 	isTooOld bool      // to be reported, so it was only reviewed
 }
 
-// reviewTime is how long a review of the most messages, maxRows, may take to answer: 5 minutes.
+// reviewTime is how long a review of the most messages, web.MaxRows, may take to answer: 5 minutes.
 const reviewTime = 5 * time.Minute
 
 var (
-	errNoAllowEntry = &failure{Status: http.StatusConflict, Text: "No entry that you may add would allow this sender."}
-	errNoBlockEntry = &failure{Status: http.StatusConflict, Text: "No entry that you may add would block this sender alone."}
-	errAllowUseless = &failure{Status: http.StatusConflict, Text: "A rule stops this message, whoever sends it."}
+	errNoAllowEntry = &web.Failure{Status: http.StatusConflict, Text: "No entry that you may add would allow this sender."}
+	errNoBlockEntry = &web.Failure{Status: http.StatusConflict, Text: "No entry that you may add would block this sender alone."}
+	errAllowUseless = &web.Failure{Status: http.StatusConflict, Text: "A rule stops this message, whoever sends it."}
 )
 
 // reviewMail is the review for programs.
-func (c *mailPages) reviewMail(q *call) (any, error) {
+func (c *mailPages) reviewMail(q *web.Call) (any, error) {
 	var in reviewRequest
-	if err := q.input(&in); err != nil {
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
 	return c.review(q, in)
 }
 
-func (c *mailPages) review(q *call, in reviewRequest) (*review, error) {
+func (c *mailPages) review(q *web.Call, in reviewRequest) (*review, error) {
 	act, err := c.chooseReview(q, in)
 	if err != nil {
 		return nil, err
@@ -63,26 +64,26 @@ func (c *mailPages) review(q *call, in reviewRequest) (*review, error) {
 }
 
 // reviewEach calls act for each row that a request names.
-func (c *mailPages) reviewEach(q *call, in reviewRequest, act func(*tableRow, *reviewed) error) (*review, error) {
-	if len(in.IDs) > maxRows {
+func (c *mailPages) reviewEach(q *web.Call, in reviewRequest, act func(*tableRow, *reviewed) error) (*review, error) {
+	if len(in.IDs) > web.MaxRows {
 		return nil, errManyMessages
 	}
-	q.allowTime(reviewTime)
+	q.AllowTime(reviewTime)
 	r := &review{Results: []reviewed{}, reviewRequest: in}
-	var down *failure
+	var down *web.Failure
 	for i, id := range in.IDs {
 		if slices.Contains(in.IDs[:i], id) {
 			continue
 		}
-		one, failed := reviewed{ID: plain(id)}, down
+		one, failed := reviewed{ID: web.Plain(id)}, down
 		if down == nil {
 			var err error
 			if one.row, err = c.findRow(q, id); err == nil {
 				err = act(one.row, &one)
-				c.addJudgement(q.who, one.row)
+				c.addJudgement(q.Who, one.row)
 			}
 			if err != nil {
-				failed = c.log.failureOf(err)
+				failed = c.log.FailureOf(err)
 			}
 		}
 		if failed != nil {
@@ -96,7 +97,7 @@ func (c *mailPages) reviewEach(q *call, in reviewRequest, act func(*tableRow, *r
 }
 
 // chooseReview returns what a request does to each message, if the visitor may do that.
-func (c *mailPages) chooseReview(q *call, in reviewRequest) (func(*tableRow, *reviewed) error, error) {
+func (c *mailPages) chooseReview(q *web.Call, in reviewRequest) (func(*tableRow, *reviewed) error, error) {
 	switch {
 	case in.Do == settings.Allow && !in.Undo:
 		return func(row *tableRow, to *reviewed) (err error) {
@@ -109,16 +110,16 @@ func (c *mailPages) chooseReview(q *call, in reviewRequest) (func(*tableRow, *re
 			return err
 		}, nil
 	case in.Do != "spam" && in.Do != "ham" && in.Do != verdictRight:
-		return nil, badInput("do", "This must be spam, ham, right, allow or block. Only spam, ham and right can have undo.")
-	case !c.setup.takesReports():
+		return nil, web.BadInput("do", "This must be spam, ham, right, allow or block. Only spam, ham and right can have undo.")
+	case !c.setup.TakesReports():
 		return nil, errNoReports
 	}
 	_, err := c.reports.beginReport(q, in.reporting, "spam", "")
-	if (in.Gentle || !q.json || in.Do == verdictRight) && in.Mailbox == "" && c.reports.mayReport(q.who) {
+	if (in.Gentle || !q.JSON || in.Do == verdictRight) && in.Mailbox == "" && c.reports.mayReport(q.Who) {
 		err = nil // staff report for the tenant of each message
 	}
 	return func(row *tableRow, to *reviewed) error {
-		if in.Do == verdictRight || !q.json && row.MayJudge && c.keepsReviews() {
+		if in.Do == verdictRight || !q.JSON && row.MayJudge && c.keepsReviews() {
 			return c.judge(q, in, row, to)
 		}
 		done, err := c.reports.reportMail(q, in.reporting, in.Do, row.outcome)
@@ -131,32 +132,32 @@ func (c *mailPages) chooseReview(q *call, in reviewRequest) (func(*tableRow, *re
 
 // putOnList allows or blocks the sender of a message for its recipients. If their lists would not count, it does so for
 // their domains.
-func (c *mailPages) putOnList(q *call, in reviewRequest, row *tableRow) ([]remedy, error) {
-	all, none := c.proposeEntries(q.who, in.Do, row)
+func (c *mailPages) putOnList(q *web.Call, in reviewRequest, row *tableRow) ([]remedy, error) {
+	all, none := c.proposeEntries(q.Who, in.Do, row)
 	if in.Domain {
-		all = slices.DeleteFunc(all, func(r remedy) bool { return isMailbox(r.Owner) })
+		all = slices.DeleteFunc(all, func(r remedy) bool { return web.IsMailbox(r.Owner) })
 	}
 	if len(all) == 0 {
 		return nil, none
 	}
-	narrowest := isMailbox(all[0].Owner)
-	all = slices.DeleteFunc(all, func(r remedy) bool { return isMailbox(r.Owner) != narrowest })
+	narrowest := web.IsMailbox(all[0].Owner)
+	all = slices.DeleteFunc(all, func(r remedy) bool { return web.IsMailbox(r.Owner) != narrowest })
 	var changes []settings.Change
 	for _, r := range all {
-		add := listing{Allow: []string{r.Entry}}
+		add := web.Listing{Allow: []string{r.Entry}}
 		if in.Do == settings.Block {
-			add = listing{Block: add.Allow}
+			add = web.Listing{Block: add.Allow}
 		}
-		changes = append(changes, listChanges(r.Owner, add, listing{})...)
+		changes = append(changes, web.ListChanges(r.Owner, add, web.Listing{})...)
 	}
-	if err := c.gate.save(q, changes); err != nil {
+	if err := c.gate.Save(q, changes); err != nil {
 		return nil, err
 	}
 	return all, nil
 }
 
 // proposeEntries returns the entries for a row's sender that p may add to a list, and what to say if there is none.
-func (c *mailPages) proposeEntries(p *person, list string, row *tableRow) (_ []remedy, none error) {
+func (c *mailPages) proposeEntries(p *web.Person, list string, row *tableRow) (_ []remedy, none error) {
 	var allow, block string
 	o := row.outcome
 	if row.held != nil {
@@ -175,14 +176,14 @@ func (c *mailPages) proposeEntries(p *person, list string, row *tableRow) (_ []r
 
 // MayList reports whether the reader can put the sender of a row on a list.
 func (v *mailView) MayList(list string, p *panel) bool {
-	all, _ := v.pages.proposeEntries(v.call.who, list, p.tableRow)
+	all, _ := v.pages.proposeEntries(v.Call.Who, list, p.tableRow)
 	return len(all) > 0
 }
 
 // MayListWidely reports whether the reader can change the lists of the domain of a row's first recipient.
 func (v *mailView) MayListWidely(p *panel) bool {
-	return v.pages.rights.maySet(v.call.who, policy.DomainOf(p.To[0].Address), settings.Block)
+	return v.pages.rights.MaySet(v.Call.Who, policy.DomainOf(p.To[0].Address), settings.Block)
 }
 
 // MayReport reports whether the reader can report messages.
-func (v *mailView) MayReport() bool { return v.pages.reports.mayReport(v.call.who) }
+func (v *mailView) MayReport() bool { return v.pages.reports.mayReport(v.Call.Who) }

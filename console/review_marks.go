@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/policy"
 	"sluice/settings"
@@ -26,12 +27,12 @@ type judgement struct {
 }
 
 var (
-	errJudged      = &failure{Status: http.StatusConflict, Text: "Somebody has judged this message already."}
-	errNotJudged   = &failure{Status: http.StatusConflict, Text: "There is nothing to undo."}
-	errManyReviews = &failure{Status: http.StatusConflict, Text: "Not saved. The limit is 3,000 reviews in 30 days."}
+	errJudged      = &web.Failure{Status: http.StatusConflict, Text: "Somebody has judged this message already."}
+	errNotJudged   = &web.Failure{Status: http.StatusConflict, Text: "There is nothing to undo."}
+	errManyReviews = &web.Failure{Status: http.StatusConflict, Text: "Not saved. The limit is 3,000 reviews in 30 days."}
 )
 
-func (c *mailPages) keepsReviews() bool { return c.setup.takesReports() && c.site.ReportDesk() != nil }
+func (c *mailPages) keepsReviews() bool { return c.setup.TakesReports() && c.site.ReportDesk() != nil }
 
 // KeepsReviews reports whether there is a tab "To review".
 func (v *mailView) KeepsReviews() bool { return v.pages.keepsReviews() }
@@ -45,9 +46,9 @@ func reviewKeyOf(o *tracking.Outcome) string {
 }
 
 // addJudgement sets MayJudge and Judged. A user's request reopens what was judged before it.
-func (c *mailPages) addJudgement(p *person, row *tableRow) {
+func (c *mailPages) addJudgement(p *web.Person, row *tableRow) {
 	o := row.outcome
-	row.MayJudge = o.ID != "" && hasContent(o) && c.reports.mayReport(p) && (p.all || c.rights.over(p, policy.DomainOf(c.reports.chooseRecipient(o))) >= helpdesk)
+	row.MayJudge = o.ID != "" && hasContent(o) && c.reports.mayReport(p) && (p.All || c.rights.Over(p, policy.DomainOf(c.reports.chooseRecipient(o))) >= web.Helpdesk)
 	if row.Judged = nil; !row.MayJudge || !c.keepsReviews() {
 		return
 	}
@@ -60,7 +61,7 @@ func (c *mailPages) addJudgement(p *person, row *tableRow) {
 	r := records[0]
 	j := &judgement{reportRow{Time: r.Time, Role: r.Role.String(), MayUndo: c.reports.mayUndoReport(p, r)}, "Spam", records}
 	if desk.IsIn(reportScopeOf(p), r) {
-		j.ID, j.Who, j.MayReject = r.ID, plain(reported.Show(r.Who)), p.all && !r.Ham && r.Copies && !r.Rejects()
+		j.ID, j.Who, j.MayReject = r.ID, web.Plain(reported.Show(r.Who)), p.All && !r.Ham && r.Copies && !r.Rejects()
 	}
 	if r.Ham {
 		j.Word = "Not spam"
@@ -86,12 +87,12 @@ func (c *mailPages) findRequestTime(row *tableRow) time.Time {
 }
 
 // judge gives one of the three answers about a row, or takes back the latest.
-func (c *mailPages) judge(q *call, in reviewRequest, row *tableRow, to *reviewed) error {
+func (c *mailPages) judge(q *web.Call, in reviewRequest, row *tableRow, to *reviewed) error {
 	switch {
 	case in.Undo && row.Judged == nil:
 		return errNotJudged
-	case in.Undo && slices.ContainsFunc(row.Judged.records, func(r *reported.Record) bool { return !c.reports.mayUndoReport(q.who, r) }):
-		return errForbidden
+	case in.Undo && slices.ContainsFunc(row.Judged.records, func(r *reported.Record) bool { return !c.reports.mayUndoReport(q.Who, r) }):
+		return web.ErrForbidden
 	case in.Undo:
 		return c.reports.undoReports(q, row.Judged.records...)
 	case in.Do == verdictRight && row.Judged != nil:
@@ -117,14 +118,14 @@ func (c *mailPages) judge(q *call, in reviewRequest, row *tableRow, to *reviewed
 }
 
 // markReviewed makes the neutral record of a row.
-func (c *mailPages) markReviewed(q *call, row *tableRow) error {
+func (c *mailPages) markReviewed(q *web.Call, row *tableRow) error {
 	switch {
 	case !c.keepsReviews():
 		return errNoReports
 	case !hasContent(row.outcome):
 		return errNoContent
 	case !row.MayJudge:
-		return errForbidden
+		return web.ErrForbidden
 	}
 	r, err := c.reports.beginReport(q, reporting{Gentle: true}, "spam", c.reports.chooseRecipient(row.outcome))
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/settings"
 )
 
@@ -35,9 +36,9 @@ func (r *review) ChangesLists() bool { return r.Do == settings.Allow || r.Do == 
 func (r *review) MayUndo() bool { return !r.ChangesLists() && !r.Undo && len(r.Done()) > 0 }
 
 // Note tells a person what the review has done.
-func (r *review) Note() *note {
+func (r *review) Note() *web.Note {
 	sound := slices.DeleteFunc(slices.Clone(r.Results), func(one reviewed) bool { return one.problem() != "" })
-	n := &note{}
+	n := &web.Note{}
 	switch {
 	case len(r.Results) == 0:
 		n.Head, n.Text = "Nothing is selected", "Tick the messages first."
@@ -70,12 +71,12 @@ func (r *review) describe(sound []reviewed) (head, text string) {
 		if slices.ContainsFunc(sound, func(one reviewed) bool { return one.Report.record != nil && one.Report.record.Gentle }) {
 			text = "Copies are marked as spam from now on. Nothing is refused."
 		}
-		return countMessages(len(sound)) + " reported as spam", text
+		return web.CountMessages(len(sound)) + " reported as spam", text
 	case r.Do == "ham":
 		if slices.ContainsFunc(sound, func(one reviewed) bool { return one.row.IsHeld() }) {
 			text = "It is delivered only if you press Deliver."
 		}
-		return countMessages(len(sound)) + " reported as not spam", text
+		return web.CountMessages(len(sound)) + " reported as not spam", text
 	}
 	var entries, owners []string
 	for _, one := range sound {
@@ -83,12 +84,12 @@ func (r *review) describe(sound []reviewed) (head, text string) {
 			entries, owners = append(entries, added.Entry), append(owners, added.Owner)
 		}
 	}
-	add := listing{Allow: slices.Compact(slices.Sorted(slices.Values(entries)))}
+	add := web.Listing{Allow: slices.Compact(slices.Sorted(slices.Values(entries)))}
 	if r.Do == settings.Block {
-		add = listing{Block: add.Allow}
+		add = web.Listing{Block: add.Allow}
 	}
 	owners = slices.Compact(slices.Sorted(slices.Values(owners)))
-	return "Saved", noteOfLists("", add, listing{}).Text + " That holds for " + plain(strings.Join(owners, ", ")) + "."
+	return "Saved", web.NoteOfLists("", add, web.Listing{}).Text + " That holds for " + web.Plain(strings.Join(owners, ", ")) + "."
 }
 
 // listRows returns the rows that were found. r may be nil, also for the methods below.

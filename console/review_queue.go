@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/ui/backend"
 	"sluice/quarantine"
@@ -41,7 +42,7 @@ const (
 func (r *reviewQueue) IsUnsure() bool { return r.Incomplete || !r.Since.IsZero() }
 
 // findReviewRows lists what is to review.
-func (c *mailPages) findReviewRows(q *call, t *table) error {
+func (c *mailPages) findReviewRows(q *web.Call, t *table) error {
 	var judged time.Time
 	if ms, err := strconv.ParseInt(t.Field(judgedField), 10, 64); err == nil {
 		judged = time.UnixMilli(ms)
@@ -58,8 +59,8 @@ func (c *mailPages) findReviewRows(q *call, t *table) error {
 }
 
 // findUnjudged returns what is to review of the mail before until, and what was judged since a time. Both may be zero.
-func (c *mailPages) findUnjudged(q *call, until, judged time.Time) *reviewQueue {
-	asked, err := c.held.heldFor(q.who).list(q.Context(), quarantine.Query{Asked: true, Limit: maxRows})
+func (c *mailPages) findUnjudged(q *web.Call, until, judged time.Time) *reviewQueue {
+	asked, err := c.held.heldFor(q.Who).list(q.Context(), quarantine.Query{Asked: true, Limit: web.MaxRows})
 	r := &reviewQueue{Incomplete: err != nil || asked.Incomplete || asked.Next != "" || c.site.ReportDesk().CheckRead(q.Context()) != nil}
 	isAsked := map[string]bool{}
 	for _, h := range asked.Held {
@@ -73,7 +74,7 @@ func (c *mailPages) findUnjudged(q *call, until, judged time.Time) *reviewQueue 
 		}
 	}
 	r.rows = slices.DeleteFunc(r.rows, func(row *tableRow) bool {
-		if c.addJudgement(q.who, row); row.MayJudge && row.Judged == nil {
+		if c.addJudgement(q.Who, row); row.MayJudge && row.Judged == nil {
 			r.Count++
 			return false
 		}
@@ -84,13 +85,13 @@ func (c *mailPages) findUnjudged(q *call, until, judged time.Time) *reviewQueue 
 
 // findDailyCalls returns the closest calls of today and the closeDays before, and notes in r what it has missed. Mail near
 // the threshold for rejection is left out if there is a lower one: it is nearly all spam.
-func (c *mailPages) findDailyCalls(q *call, r *reviewQueue, until time.Time) []*tracking.Outcome {
-	now := c.rights.nowFor(q.who)
+func (c *mailPages) findDailyCalls(q *web.Call, r *reviewQueue, until time.Time) []*tracking.Outcome {
+	now := c.rights.NowFor(q.Who)
 	since := time.Date(now.Year(), now.Month(), now.Day()-closeDays, 0, 0, 0, 0, now.Location())
 	var thresholds []float64
 	var near []tracking.Outcome
 	search := func(query tracking.Query) []tracking.Outcome {
-		query.Owners, query.Since, query.Until, query.Limit, query.Depth = c.rights.ownersOf(q.who), since, until, maxRows, tableDepth
+		query.Owners, query.Since, query.Until, query.Limit, query.Depth = c.rights.OwnersOf(q.Who), since, until, web.MaxRows, tableDepth
 		found, err := c.Mail.Search(q.Context(), query)
 		if found.Next != "" && found.Since.After(r.Since) {
 			r.Since = found.Since

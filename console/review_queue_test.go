@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/internal/vault"
 	"sluice/settings"
@@ -82,7 +83,7 @@ func TestReviewEnds(t *testing.T) {
 	}
 	wantTexts(t, text(help.get(toReview)), []string{"Nothing is left to review"})
 	wantTexts(t, text(help.press(toReview, "as", "right", "id", keys[1])), []string{"Somebody has judged this message already."}, `name="undo"`)
-	wantTexts(t, text(help.press("/mail?open=x", "undo", keys[0])), []string{errForbidden.Text, "an operator"}, "sluice console")
+	wantTexts(t, text(help.press("/mail?open=x", "undo", keys[0])), []string{web.ErrForbidden.Text, "an operator"}, "sluice console")
 	help.press(toReview, "undo", keys[1])
 	answer := text(help.send("POST", "/mail/review", `{"do": "right", "undo": true, "ids": ["`+keys[3]+`"]}`))
 	describedBy(t)(question{method: "POST", path: "/mail/review"}, "200", answer)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -194,7 +195,7 @@ func TestReviewOfMany(t *testing.T) {
 	if got := reported(); got != wronged[0]+" ham, "+wronged[0]+" undone" {
 		t.Error(got)
 	}
-	for _, body := range []string{`{"do": "burn"}`, `{"do": "allow", "undo": true}`, `{"do": "spam", "ids": [` + strings.Repeat(`"x",`, maxRows) + `"x"]}`} {
+	for _, body := range []string{`{"do": "burn"}`, `{"do": "allow", "undo": true}`, `{"do": "spam", "ids": [` + strings.Repeat(`"x",`, web.MaxRows) + `"x"]}`} {
 		if r := it.send("POST", "/mail/review", body); r.Code != 400 {
 			t.Errorf("%.30s: %d", body, r.Code)
 		}
@@ -233,7 +234,7 @@ func TestManyInTheQuarantine(t *testing.T) {
 func TestRemediesInShadowMode(t *testing.T) {
 	w := newWorld(t)
 	file, forwarded := scored(1, "chef@partner.test", ""), scored(3, "pat@far.test", "")
-	file.Rule, file.To[0].Weight = fileTypeRule, policy.Weight{Action: policy.Reject, Least: policy.Reject}
+	file.Rule, file.To[0].Weight = web.FileTypeRule, policy.Weight{Action: policy.Reject, Least: policy.Reject}
 	forwarded.Route, forwarded.Rule, forwarded.To[0].Weight = policy.OutgoingRoute, "outgoing.sender", file.To[0].Weight
 	const reason = "Would have been rejected: its sender’s address is not one of this organisation"
 	for o, wants := range map[*tracking.Outcome][]string{
@@ -263,7 +264,7 @@ func TestMeaningsAreAboutTheMessage(t *testing.T) {
 	}
 	general := regexp.MustCompile(`\b(text|headers|links|auth|learned)\.[a-z]|not apply|The detail|Scores |no effect unless|p=`)
 	for rule := range site.rules {
-		if meaning := w.core.setup.meaning(rule); general.MatchString(meaning) || !strings.HasSuffix(meaning, ".") {
+		if meaning := w.core.Setup.Meaning(rule); general.MatchString(meaning) || !strings.HasSuffix(meaning, ".") {
 			t.Errorf("%s: %s", rule, meaning)
 		}
 	}

@@ -129,8 +129,8 @@ func TestEveryRoleAndRoute(t *testing.T) {
 		asked[q.method+" "+q.path] = true
 	}
 	for _, e := range endpoints {
-		if e.api && !asked[e.method+" "+e.path] {
-			t.Errorf("nobody has asked %s %s", e.method, e.path)
+		if e.API && !asked[e.Method+" "+e.Path] {
+			t.Errorf("nobody has asked %s %s", e.Method, e.Path)
 		}
 	}
 }

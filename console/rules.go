@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
@@ -18,7 +19,7 @@ import (
 // A rulesPage has an owner's rejected file types, exceptions, protected names and own rules.
 type rulesPage struct {
 	Owner  string
-	Owners []choice
+	Owners []web.Choice
 	May    may // by the field setting of each form
 
 	Files                    fileForm
@@ -27,10 +28,10 @@ type rulesPage struct {
 
 	// The rest is about the form that was sent.
 	Sent     string // its field setting
-	Saved    *note
+	Saved    *web.Note
 	Warnings []string
 	UndoTime time.Time // of its record; zero: it has changed nothing
-	Wrong    *failure
+	Wrong    *web.Failure
 }
 
 // A ruleRow is an exception, a protected name or a rule.
@@ -58,23 +59,23 @@ type ruleForm struct {
 	Action, Score, Route, Text string
 }
 
-func (c *settingsPages) ownRules(q *call) (any, error) { return c.rights.ownPage(q, rulesPath) }
+func (c *settingsPages) ownRules(q *web.Call) (any, error) { return c.rights.OwnPage(q, web.RulesPath) }
 
 // ruleOwner is Console.ownerOrGroup for admins. Staff of one tenant may have a mailbox in another.
-func (c *settingsPages) ruleOwner(p *person, text string) (string, error) {
-	owner, err := c.rights.ownerOrGroup(p, text)
-	if err != nil || c.rights.over(p, owner) < admin {
-		return "", errNotFound
+func (c *settingsPages) ruleOwner(p *web.Person, text string) (string, error) {
+	owner, err := c.rights.OwnerOrGroup(p, text)
+	if err != nil || c.rights.Over(p, owner) < web.Admin {
+		return "", web.ErrNotFound
 	}
 	return owner, nil
 }
 
-func (c *settingsPages) showRules(q *call) (any, error) {
-	owner, err := c.ruleOwner(q.who, q.PathValue("owner"))
+func (c *settingsPages) showRules(q *web.Call) (any, error) {
+	owner, err := c.ruleOwner(q.Who, q.PathValue("owner"))
 	if err != nil {
 		return nil, err
 	}
-	page, fields := c.rulesOf(q.who, owner), q.URL.Query()
+	page, fields := c.rulesOf(q.Who, owner), q.URL.Query()
 	if i := slices.IndexFunc(page.Rules, func(r ruleRow) bool { return r.MayEdit && r.Name == fields.Get("edit") }); i >= 0 {
 		page.Rule = formOf(page.Rules[i])
 	}
@@ -82,12 +83,12 @@ func (c *settingsPages) showRules(q *call) (any, error) {
 	return page, nil
 }
 
-func (c *settingsPages) rulesOf(p *person, owner string) *rulesPage {
-	c = c.judgedBy(c.rights.withMemo())
-	page := &rulesPage{Owner: owner, Owners: c.rights.choicesWithGroups(p, owner), May: may{}, Files: c.findFileTypes(owner), Rule: ruleForm{IsNew: true, Action: "tag"}}
-	page.Owners = slices.DeleteFunc(page.Owners, func(o choice) bool { return c.rights.over(p, o.Owner) < admin })
+func (c *settingsPages) rulesOf(p *web.Person, owner string) *rulesPage {
+	c = c.judgedBy(c.rights.WithMemo())
+	page := &rulesPage{Owner: owner, Owners: c.rights.ChoicesWithGroups(p, owner), May: may{}, Files: c.findFileTypes(owner), Rule: ruleForm{IsNew: true, Action: "tag"}}
+	page.Owners = slices.DeleteFunc(page.Owners, func(o web.Choice) bool { return c.rights.Over(p, o.Owner) < web.Admin })
 	for _, kind := range []string{ruleset.Rule, ruleset.Exception, ruleset.ProtectedName} {
-		page.May[kind] = c.rights.maySet(p, owner, kind)
+		page.May[kind] = c.rights.MaySet(p, owner, kind)
 	}
 	page.May[ruleset.FileTypesKey] = c.mayProvide(p, owner, ruleset.FileTypesKey)
 
@@ -108,14 +109,14 @@ func (c *settingsPages) rulesOf(p *person, owner string) *rulesPage {
 }
 
 // listRows returns an owner's records of a kind, and those of the other entries that no record names, sorted by name.
-func (c *settingsPages) listRows(p *person, owner, kind string, others map[string]ruleset.Entry) []ruleRow {
-	rows, may := map[string]ruleRow{}, c.rights.maySet(p, owner, kind)
+func (c *settingsPages) listRows(p *web.Person, owner, kind string, others map[string]ruleset.Entry) []ruleRow {
+	rows, may := map[string]ruleRow{}, c.rights.MaySet(p, owner, kind)
 	for name, e := range others {
-		rows[name] = ruleRow{Entry: e, Kind: kind, Name: name, MayEdit: p.all && kind == ruleset.Rule}
+		rows[name] = ruleRow{Entry: e, Kind: kind, Name: name, MayEdit: p.All && kind == ruleset.Rule}
 	}
 	for _, r := range c.Book.Of(owner, kind) {
 		e, _ := ruleset.Parse(r.Value) // one of another version can still be removed
-		rows[r.Name] = ruleRow{e, kind, r.Name, r.Who, r.Time, may && kind == ruleset.Rule && (p.all || e.Route == ""), may}
+		rows[r.Name] = ruleRow{e, kind, r.Name, r.Who, r.Time, may && kind == ruleset.Rule && (p.All || e.Route == ""), may}
 	}
 	return slices.SortedFunc(maps.Values(rows), func(a, b ruleRow) int { return strings.Compare(a.Name, b.Name) })
 }
@@ -123,7 +124,7 @@ func (c *settingsPages) listRows(p *person, owner, kind string, others map[strin
 // findFileTypes returns those of the most specific level that has any, as levels do not add up.
 func (c *settingsPages) findFileTypes(owner string) fileForm {
 	f := fileForm{FileTypes: ruleset.FileTypes{Default: true}}
-	for _, level := range c.setup.levels(owner) {
+	for _, level := range c.setup.Levels(owner) {
 		if written := c.site.WrittenRules(level).FileTypes; written != nil {
 			f = fileForm{FileTypes: *written, Source: "From the configuration file."}
 		}
@@ -154,15 +155,15 @@ func formOf(r ruleRow) ruleForm {
 }
 
 // actionMenu has what a rule can do without a route.
-var actionMenu = []menuItem{
+var actionMenu = []web.MenuItem{
 	{Value: "tag", Words: "Tag"}, {Value: "quarantine", Words: "Quarantine"}, {Value: "defer", Words: "Defer"}, {Value: "reject", Words: "Reject"},
 	{Words: "Only add points"},
 }
 
-var testMenu = func() []menuItem {
-	menu := []menuItem{{Words: "No condition"}}
+var testMenu = func() []web.MenuItem {
+	menu := []web.MenuItem{{Words: "No condition"}}
 	for _, t := range ruleset.Tests {
-		menu = append(menu, menuItem{Value: t.Key, Words: t.Words})
+		menu = append(menu, web.MenuItem{Value: t.Key, Words: t.Words})
 	}
 	return menu
 }()
@@ -175,17 +176,17 @@ func (r ruleRow) Summary() string {
 		return cmp.Or(strings.Join(r.Addresses, ", "), "Nobody may use it")
 	case ruleset.Exception:
 		for _, rule := range r.Rules {
-			parts = append(parts, wordsFor(liftable, rule))
+			parts = append(parts, web.WordsFor(web.Liftable, rule))
 		}
 		return strings.Join(parts, ", ")
 	}
 	f := formOf(r)
 	for _, row := range f.Rows {
-		if parts = append(parts, wordsFor(testMenu, row.Test)); row.Value != "" {
+		if parts = append(parts, web.WordsFor(testMenu, row.Test)); row.Value != "" {
 			parts[len(parts)-1] += " “" + row.Value + "”"
 		}
 	}
-	then := strings.TrimSpace(wordsFor(actionMenu, f.Action) + " " + f.Route)
+	then := strings.TrimSpace(web.WordsFor(actionMenu, f.Action) + " " + f.Route)
 	if f.Score != "" {
 		then += " (" + f.Score + ")"
 	}
@@ -203,7 +204,7 @@ func (r ruleRow) Expression() string {
 // A conditionRow is a condition in the form.
 type conditionRow struct {
 	Number       int
-	Menu         []menuItem
+	Menu         []web.MenuItem
 	Value, Wrong string
 }
 
@@ -213,7 +214,7 @@ const leastConditions = 3
 func (p *rulesPage) ConditionRows() (all []conditionRow) {
 	rows := slices.Concat(p.Rule.Rows, make([]ruleset.Condition, max(1, leastConditions-len(p.Rule.Rows))))
 	for i, row := range rows {
-		all = append(all, conditionRow{i + 1, choose(testMenu, row.Test), row.Value, p.WrongAt(conditionField(i))})
+		all = append(all, conditionRow{i + 1, web.Choose(testMenu, row.Test), row.Value, p.WrongAt(conditionField(i))})
 	}
 	return all
 }
@@ -229,41 +230,41 @@ func (p *rulesPage) WrongAt(field string) string {
 }
 
 // ActionMenu keeps the action of the rule that is being edited, also if new rules cannot have it.
-func (v *settingsView) ActionMenu() []menuItem {
+func (v *settingsView) ActionMenu() []web.MenuItem {
 	page := v.Data.(*rulesPage)
 	menu, action := slices.Clone(actionMenu), page.Rule.Action
 	if !v.pages.quarantines.Holds(page.Owner) {
-		menu = slices.DeleteFunc(menu, func(m menuItem) bool { return m.Value == "quarantine" })
+		menu = slices.DeleteFunc(menu, func(m web.MenuItem) bool { return m.Value == "quarantine" })
 	}
-	if !slices.ContainsFunc(menu, func(m menuItem) bool { return m.Value == action }) {
-		menu = append(menu, menuItem{Value: action, Words: action})
+	if !slices.ContainsFunc(menu, func(m web.MenuItem) bool { return m.Value == action }) {
+		menu = append(menu, web.MenuItem{Value: action, Words: action})
 	}
-	return choose(menu, action)
+	return web.Choose(menu, action)
 }
 
 // GroupMenu returns whom a new rule can be for, or nil if the owner has no groups.
-func (v *settingsView) GroupMenu() []menuItem {
+func (v *settingsView) GroupMenu() []web.MenuItem {
 	page := v.Data.(*rulesPage)
-	tenant, _ := v.pages.setup.tenantOf(page.Owner)
-	menu := []menuItem{{Words: "Any of " + v.OwnerName(page.Owner)}}
+	tenant, _ := v.pages.setup.TenantOf(page.Owner)
+	menu := []web.MenuItem{{Words: "Any of " + v.OwnerName(page.Owner)}}
 	for _, name := range v.pages.site.GroupNames(tenant) {
-		menu = append(menu, menuItem{Value: group.Owner(tenant, name), Words: "A member of the group " + name})
+		menu = append(menu, web.MenuItem{Value: group.Owner(tenant, name), Words: "A member of the group " + name})
 	}
 	if page.Owner == policy.Everybody {
 		menu[0].Words = "Anybody"
 	}
-	if len(menu) == 1 || !page.Rule.IsNew || isMailbox(page.Owner) || group.IsOwner(page.Owner) {
+	if len(menu) == 1 || !page.Rule.IsNew || web.IsMailbox(page.Owner) || group.IsOwner(page.Owner) {
 		return nil
 	}
-	return choose(menu, page.Rule.For)
+	return web.Choose(menu, page.Rule.For)
 }
 
 // LiftableMenu returns the rules of a new exception.
-func (v *settingsView) LiftableMenu() []menuItem {
+func (v *settingsView) LiftableMenu() []web.MenuItem {
 	if page := v.Data.(*rulesPage); page.Sent == ruleset.Exception && page.Wrong != nil {
-		return choose(liftable, v.call.PostForm["rules"]...)
+		return web.Choose(web.Liftable, v.Call.PostForm["rules"]...)
 	}
-	return choose(liftable, fileTypeRule)
+	return web.Choose(web.Liftable, web.FileTypeRule)
 }
 
 // Retyped returns a field of a form that was not saved, or "".
@@ -271,7 +272,7 @@ func (v *settingsView) Retyped(setting, name string) string {
 	if page := v.Data.(*rulesPage); page.Sent != setting || page.Wrong == nil {
 		return ""
 	}
-	return v.call.PostForm.Get(name)
+	return v.Call.PostForm.Get(name)
 }
 
 // RuleRows returns the data of the template for a list of entries.

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/filter/attachment"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/addrlist"
@@ -21,34 +22,34 @@ import (
 )
 
 // changeRules takes one of the forms of the page Rules. Each makes one change.
-func (c *settingsPages) changeRules(q *call) (any, error) {
-	owner, err := c.ruleOwner(q.who, q.PathValue("owner"))
+func (c *settingsPages) changeRules(q *web.Call) (any, error) {
+	owner, err := c.ruleOwner(q.Who, q.PathValue("owner"))
 	if err != nil {
 		return nil, err
 	}
 	change, err := c.readRulesForm(q, owner)
 	before := ""
 	if err == nil {
-		before = c.setup.findValue(change)
-		err = c.gate.save(q, []settings.Change{change})
+		before = c.setup.FindValue(change)
+		err = c.gate.Save(q, []settings.Change{change})
 	}
-	wrong, mendable := errors.AsType[*failure](err)
-	if err != nil && (!mendable || wrong == errForbidden || wrong == errNotFound) {
+	wrong, mendable := errors.AsType[*web.Failure](err)
+	if err != nil && (!mendable || wrong == web.ErrForbidden || wrong == web.ErrNotFound) {
 		return nil, err
 	}
 	if err == nil {
 		owner = change.Owner // a rule may be for a group
 	}
-	page := c.rulesOf(q.who, owner)
-	page.Sent, page.Wrong = q.form("setting"), wrong
+	page := c.rulesOf(q.Who, owner)
+	page.Sent, page.Wrong = q.Form("setting"), wrong
 	switch {
 	case err == nil:
-		page.Saved, page.Warnings = c.gate.saved(q, note{Head: map[bool]string{false: "Saved", true: "Removed"}[change.Value == ""]}), q.once.Warnings
+		page.Saved, page.Warnings = c.gate.Saved(q, web.Note{Head: map[bool]string{false: "Saved", true: "Removed"}[change.Value == ""]}), q.Once.Warnings
 		latest := c.Book.Changes(settings.Filter{Owner: func(o string) bool { return o == owner }, Limit: 1})
 		if before != change.Value && len(latest) > 0 && latest[0].Kind == change.Kind && latest[0].Name == change.Name {
 			page.UndoTime = latest[0].Time
 		}
-	case q.form("remove") != "":
+	case q.Form("remove") != "":
 	case page.Sent == ruleset.Rule:
 		page.Rule = readRuleForm(q)
 	case page.Sent == ruleset.FileTypesKey:
@@ -58,15 +59,15 @@ func (c *settingsPages) changeRules(q *call) (any, error) {
 }
 
 // readRulesForm returns the change that a form asks for.
-func (c *settingsPages) readRulesForm(q *call, owner string) (settings.Change, error) {
-	change := settings.Change{Owner: owner, Kind: q.form("setting"), Name: q.PostForm.Get("remove")}
+func (c *settingsPages) readRulesForm(q *web.Call, owner string) (settings.Change, error) {
+	change := settings.Change{Owner: owner, Kind: q.Form("setting"), Name: q.PostForm.Get("remove")}
 	switch {
 	case change.Kind == ruleset.FileTypesKey:
 		return c.changeFileTypes(q, owner)
 	case !ruleset.IsKind(change.Kind):
-		return change, errNotFound
-	case !c.rights.maySet(q.who, owner, change.Kind):
-		return change, errForbidden
+		return change, web.ErrNotFound
+	case !c.rights.MaySet(q.Who, owner, change.Kind):
+		return change, web.ErrForbidden
 	case change.Name != "":
 		return change, nil
 	case change.Kind == ruleset.Rule:
@@ -77,37 +78,37 @@ func (c *settingsPages) readRulesForm(q *call, owner string) (settings.Change, e
 	return changeProtectedName(q, change)
 }
 
-func readFileTypes(q *call) ruleset.FileTypes {
-	list := func(name string) []string { return append([]string(nil), words(q.form(name))...) }
+func readFileTypes(q *web.Call) ruleset.FileTypes {
+	list := func(name string) []string { return append([]string(nil), words(q.Form(name))...) }
 	return ruleset.FileTypes{
-		Default: q.form("default") != "",
+		Default: q.Form("default") != "",
 		Ban:     ruleset.FileChoice{Extensions: list("ban.extensions"), Types: list("ban.types")},
 		Allow:   ruleset.FileChoice{Extensions: list("allow.extensions"), Types: list("allow.types")},
 	}
 }
 
 // checkFileTypes names the first wrong entry by its word, where the API would name it by its place.
-func checkFileTypes(q *call, f ruleset.FileTypes) error {
+func checkFileTypes(q *web.Call, f ruleset.FileTypes) error {
 	_, err := attachment.ParseList(attachment.Settings{Ban: attachment.Choice(f.Ban), Allow: attachment.Choice(f.Allow)})
 	wrong, _ := errors.AsType[policy.Errors](err)
 	for _, list := range []string{"ban.extensions", "ban.types", "allow.extensions", "allow.types"} {
-		for i, word := range words(q.form(list)) {
+		for i, word := range words(q.Form(list)) {
 			if len(wrong) > 0 && wrong[0].Path == fmt.Sprintf("%s[%d]", list, i) {
-				return badInput("", "“"+plain(word)+"”: "+wrong[0].Problem+".")
+				return web.BadInput("", "“"+web.Plain(word)+"”: "+wrong[0].Problem+".")
 			}
 		}
 	}
 	return nil
 }
 
-func (c *settingsPages) changeFileTypes(q *call, owner string) (settings.Change, error) {
+func (c *settingsPages) changeFileTypes(q *web.Call, owner string) (settings.Change, error) {
 	types, value := ruleset.FileTypes{}, json.RawMessage("null")
-	if q.form("remove") == "" {
+	if q.Form("remove") == "" {
 		types = readFileTypes(q)
 		value, _ = json.Marshal(types) // texts always can be
 	}
 	all, err := c.changesAsked(q, owner, map[string]json.RawMessage{ruleset.FileTypesKey: value})
-	if wrong, is := errors.AsType[*failure](err); is && wrong.Status == http.StatusBadRequest {
+	if wrong, is := errors.AsType[*web.Failure](err); is && wrong.Status == http.StatusBadRequest {
 		err = cmp.Or(checkFileTypes(q, types), err)
 	}
 	if err != nil {
@@ -117,46 +118,46 @@ func (c *settingsPages) changeFileTypes(q *call, owner string) (settings.Change,
 }
 
 // changeException adds to the rules that a sender's exception has already.
-func (c *settingsPages) changeException(q *call, change settings.Change) (_ settings.Change, err error) {
-	if change.Name, err = policy.NormalEntry(q.form("name")); err != nil {
-		found, _, err := admitText(q.form("name"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
+func (c *settingsPages) changeException(q *web.Call, change settings.Change) (_ settings.Change, err error) {
+	if change.Name, err = policy.NormalEntry(q.Form("name")); err != nil {
+		found, _, err := admitText(q.Form("name"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
 		if err != nil || len(found.Taken) != 1 || len(found.LeftOut) > 0 {
-			return change, badInput("", "Name one sender: an address such as ann@example.org, or a domain.")
+			return change, web.BadInput("", "Name one sender: an address such as ann@example.org, or a domain.")
 		}
 		change.Name = found.Texts()[0]
 	}
 	if len(q.PostForm["rules"]) == 0 {
-		return change, badInput("", "Choose what is accepted from this sender.")
+		return change, web.BadInput("", "Choose what is accepted from this sender.")
 	}
-	before, _ := ruleset.Parse(c.setup.findValue(change))
-	change.Value = ruleset.Entry{Rules: union(before.Rules, q.PostForm["rules"])}.Encode()
+	before, _ := ruleset.Parse(c.setup.FindValue(change))
+	change.Value = ruleset.Entry{Rules: web.Union(before.Rules, q.PostForm["rules"])}.Encode()
 	return change, nil
 }
 
-func changeProtectedName(q *call, change settings.Change) (settings.Change, error) {
-	change.Name = strings.Join(strings.Fields(textfile.Clean(strings.Join(strings.Fields(q.form("name")), " "))), " ")
+func changeProtectedName(q *web.Call, change settings.Change) (settings.Change, error) {
+	change.Name = strings.Join(strings.Fields(textfile.Clean(strings.Join(strings.Fields(q.Form("name")), " "))), " ")
 	if len(addrlist.Find(addrlist.Fold(change.Name))) > 0 && strings.ContainsAny(change.Name, " <") || strings.Contains(change.Name, ";") {
-		return change, badInput("", "Write one name, without an address or a semicolon. Addresses belong in the second field.")
+		return change, web.BadInput("", "Write one name, without an address or a semicolon. Addresses belong in the second field.")
 	}
-	found, _, err := admitText(q.form("addresses"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
+	found, _, err := admitText(q.Form("addresses"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
 	if err != nil {
 		return change, err
 	}
 	if len(found.LeftOut) > 0 {
-		return change, badInput("", "“"+plain(found.LeftOut[0].Text)+"”: "+found.LeftOut[0].Reason())
+		return change, web.BadInput("", "“"+web.Plain(found.LeftOut[0].Text)+"”: "+found.LeftOut[0].Reason())
 	}
 	change.Value = ruleset.Entry{Addresses: found.Texts()}.Encode()
 	return change, nil
 }
 
 // readRuleForm returns the form of a rule as it was typed, without its empty conditions.
-func readRuleForm(q *call) ruleForm {
+func readRuleForm(q *web.Call) ruleForm {
 	f := ruleForm{
-		Name: q.form("name"), For: q.form("for"), IsNew: q.form("edit") == "", IsExpression: q.PostForm.Has("when"),
+		Name: q.Form("name"), For: q.Form("for"), IsNew: q.Form("edit") == "", IsExpression: q.PostForm.Has("when"),
 		When:   strings.ReplaceAll(q.PostForm.Get("when"), "\r\n", "\n"), // browsers send all line ends so
-		Action: q.form("action"), Score: q.form("score"), Route: q.form("route"), Text: q.form("text"),
+		Action: q.Form("action"), Score: q.Form("score"), Route: q.Form("route"), Text: q.Form("text"),
 	}
-	f.Any = q.form("join") == "any"
+	f.Any = q.Form("join") == "any"
 	values := q.PostForm["value"]
 	for i, test := range q.PostForm["test"] {
 		if i < len(values) && test+strings.TrimSpace(values[i]) != "" {
@@ -166,23 +167,23 @@ func readRuleForm(q *call) ruleForm {
 	return f
 }
 
-func (c *settingsPages) changeRule(q *call, change settings.Change) (_ settings.Change, err error) {
+func (c *settingsPages) changeRule(q *web.Call, change settings.Change) (_ settings.Change, err error) {
 	f := readRuleForm(q)
 	if f.For != "" {
-		if change.Owner, err = c.ruleOwner(q.who, f.For); err != nil {
+		if change.Owner, err = c.ruleOwner(q.Who, f.For); err != nil {
 			return change, err
 		}
 	}
 	change.Name = strings.Join(strings.Fields(mailaddr.Lower(f.Name)), "-")
 	if change.Name == "" || strings.Trim(change.Name, "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" || len(change.Name) > maxRuleName {
-		return change, badInput("", "A rule’s name has up to 63 letters from a to z, digits and hyphens.")
+		return change, web.BadInput("", "A rule’s name has up to 63 letters from a to z, digits and hyphens.")
 	}
-	if f.IsNew && (c.setup.findValue(change) != "" || c.setup.hasRule(change.Name, c.setup.levels(change.Owner))) {
-		return change, errRuleName
+	if f.IsNew && (c.setup.FindValue(change) != "" || c.setup.HasRule(change.Name, c.setup.Levels(change.Owner))) {
+		return change, web.ErrRuleName
 	}
 	e, err := f.entry()
 	if err == nil {
-		change.Value, q.once.Warnings = e.Encode(), c.doubtRule(change.Name, e)
+		change.Value, q.Once.Warnings = e.Encode(), c.doubtRule(change.Name, e)
 	}
 	return change, err
 }
@@ -199,21 +200,21 @@ func (f ruleForm) entry() (e ruleset.Entry, err error) {
 		e.When, err = f.Format()
 	}
 	if wrong, is := errors.AsType[*ruleset.RowError](err); is {
-		return e, badInput(conditionField(wrong.Row), tracking.Sentence(wrong.Error()))
+		return e, web.BadInput(conditionField(wrong.Row), tracking.Sentence(wrong.Error()))
 	}
 	if strings.TrimSpace(e.When) == "" {
-		return e, badInput("", "A rule needs a condition.")
+		return e, web.BadInput("", "A rule needs a condition.")
 	}
 	if len(e.When) > maxCondition {
-		return e, badInput("", "This is too long. A rule can have about 4,000 characters.")
+		return e, web.BadInput("", "This is too long. A rule can have about 4,000 characters.")
 	}
 	if err := ruleset.CheckSize(e.When); err != nil {
-		return e, badInput("", tracking.Sentence(err.Error()))
+		return e, web.BadInput("", tracking.Sentence(err.Error()))
 	}
 	if f.Score != "" {
 		points, err := strconv.ParseFloat(strings.Replace(f.Score, ",", ".", 1), 64)
 		if err != nil || math.IsNaN(points) || math.IsInf(points, 0) {
-			return e, badInput("", "The points are not a number.")
+			return e, web.BadInput("", "The points are not a number.")
 		}
 		e.Score = &points
 	}
@@ -222,7 +223,7 @@ func (f ruleForm) entry() (e ruleset.Entry, err error) {
 		err = e.Action.UnmarshalText([]byte(f.Action))
 	}
 	if err != nil || f.IsNew && e.Action == nil && e.Score == nil {
-		return e, badInput("", "Choose an action, or enter points.")
+		return e, web.BadInput("", "Choose an action, or enter points.")
 	}
 	return e, nil
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/mailquery"
 	"sluice/policy"
 	"sluice/tracking"
@@ -165,7 +166,7 @@ func (s *search) byAddresses(ctx context.Context, times []mailquery.Time) (r rea
 		r.periods = near
 	}
 	if s.text.Failed > 0 && best&(betweenTwo|toFailed) == 0 && len(s.text.Addresses) > 1 {
-		r.notes = []string{"There is no such mail to " + plain(s.text.Addresses[0]) + "."}
+		r.notes = []string{"There is no such mail to " + web.Plain(s.text.Addresses[0]) + "."}
 	}
 	return r, true
 }
@@ -286,7 +287,7 @@ func (s *search) runEach(ctx context.Context, r reading, base tracking.Query) ([
 		running.Go(func() {
 			defer func() {
 				if <-turns; recover() != nil { // net/http catches only those of the handler's own goroutine
-					errs[i] = errOurs
+					errs[i] = web.ErrOurs
 				}
 			}()
 			results[i], errs[i] = s.mail.Search(ctx, queries[i])

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -69,7 +70,7 @@ func TestSearchFindsWhatIsMeant(t *testing.T) {
 		object, _ := json.Marshal(map[string]any{"q": q, "limit": 9})
 		for how, r := range map[string]*httptest.ResponseRecorder{
 			"GET": help.send("GET", "/mail?q="+url.QueryEscape(q), ""), "JSON": help.send("POST", "/mail", string(object)),
-			"form": help.send("POST", "/mail", "q="+url.QueryEscape(q)), "text": help.do("POST", apiPath+"/mail", "text/plain", q),
+			"form": help.send("POST", "/mail", "q="+url.QueryEscape(q)), "text": help.do("POST", web.APIPath+"/mail", "text/plain", q),
 			"page": help.get(help.press("/mail", "q", q).Header().Get("Location")),
 		} {
 			if got := lettersIn(text(r)); got != want || r.Code != http.StatusOK {
@@ -103,7 +104,7 @@ func TestSearchGetsPastBusyAddresses(t *testing.T) {
 	for i := range tryLimit {
 		w.ring.Add(outcome(time.Minute, fmt.Sprintf("4F4HGT0NQ0ZZZ.%d", i+1), "rejected", "win@prize.test", "eva@school.test"))
 	}
-	if got := text(help.do("POST", apiPath+"/mail", "text/plain", "To: ann@partner.test\n\neva@school.test failed")); lettersIn(got) != "A" || strings.Contains(got, "prize") {
+	if got := text(help.do("POST", web.APIPath+"/mail", "text/plain", "To: ann@partner.test\n\neva@school.test failed")); lettersIn(got) != "A" || strings.Contains(got, "prize") {
 		t.Errorf("%.500s", got)
 	}
 }
@@ -128,31 +129,31 @@ func TestTooMuchNamesTheLimit(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	ops := w.as("operator", "")
-	large := `{"q":"` + strings.Repeat("x", maxBody) + `"}`
+	large := `{"q":"` + strings.Repeat("x", web.MaxBody) + `"}`
 	for _, e := range endpoints {
-		if e.method == "GET" || e.path == reportsPath || strings.HasPrefix(e.path, mailboxesPath) { // see TestMailboxesByAPI
+		if e.Method == "GET" || e.Path == web.ReportsPath || strings.HasPrefix(e.Path, web.MailboxesPath) { // see TestMailboxesByAPI
 			continue
 		}
-		path := regexp.MustCompile(`\{\w+\}`).ReplaceAllString(e.path, "school.test")
-		if e.api && e.path != learningPath { // its limit is in TestUploadsThatTeachNothing
-			if r := ops.send(e.method, path, large); r.Code != http.StatusRequestEntityTooLarge || !strings.HasPrefix(text(r), `{"error":"This is too much at once. The limit is 1 MiB`) {
-				t.Errorf("%s %s: %d", e.method, path, r.Code)
+		path := regexp.MustCompile(`\{\w+\}`).ReplaceAllString(e.Path, "school.test")
+		if e.API && e.Path != web.LearningPath { // its limit is in TestUploadsThatTeachNothing
+			if r := ops.send(e.Method, path, large); r.Code != http.StatusRequestEntityTooLarge || !strings.HasPrefix(text(r), `{"error":"This is too much at once. The limit is 1 MiB`) {
+				t.Errorf("%s %s: %d", e.Method, path, r.Code)
 			}
 		}
-		if e.page != "" {
+		if e.Page != "" {
 			if r := ops.press(path, "q", large); r.Code != http.StatusRequestEntityTooLarge {
 				t.Errorf("the page %s: %d", path, r.Code)
 			}
 		}
 	}
 	for _, path := range []string{"/mail", "/lists/school.test"} { // without Content-Length
-		r, out := httptest.NewRequest("POST", w.URL+apiPath+path, io.MultiReader(strings.NewReader(large))), httptest.NewRecorder()
+		r, out := httptest.NewRequest("POST", w.URL+web.APIPath+path, io.MultiReader(strings.NewReader(large))), httptest.NewRecorder()
 		r.Header.Set("Authorization", "Bearer r00t")
 		if w.ServeHTTP(out, r); out.Code != http.StatusRequestEntityTooLarge {
 			t.Errorf("%s in chunks: %d", path, out.Code)
 		}
 	}
-	for query, want := range map[string]int{"q=" + strings.Repeat("x", maxURL): http.StatusRequestURITooLong, "q=a;b": http.StatusBadRequest} {
+	for query, want := range map[string]int{"q=" + strings.Repeat("x", web.MaxURL): http.StatusRequestURITooLong, "q=a;b": http.StatusBadRequest} {
 		if r := ops.send("GET", "/mail?"+query, ""); r.Code != want || !strings.HasPrefix(text(r), `{"error":`) {
 			t.Errorf("%.9s: %d", query, r.Code)
 		}

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/language"
 	"sluice/tracking"
 )
@@ -59,19 +60,19 @@ func (r *reading) describeQueries(l *language.Language, base tracking.Query, zon
 func describeParties(l *language.Language, q tracking.Query) string {
 	var parts []string
 	if len(q.IDs) > 0 {
-		parts = append(parts, l.Text("with the number {1}", plain(strings.Join(q.IDs, ", "))))
+		parts = append(parts, l.Text("with the number {1}", web.Plain(strings.Join(q.IDs, ", "))))
 	}
 	if q.From != "" {
-		parts = append(parts, l.Text("sent by {1}", plain(q.From)))
+		parts = append(parts, l.Text("sent by {1}", web.Plain(q.From)))
 	}
 	if q.Rcpt != "" {
-		parts = append(parts, l.Text("addressed to {1}", plain(q.Rcpt)))
+		parts = append(parts, l.Text("addressed to {1}", web.Plain(q.Rcpt)))
 	}
 	for _, a := range q.Addresses {
-		parts = append(parts, l.Text("from or to {1}", plain(a)))
+		parts = append(parts, l.Text("from or to {1}", web.Plain(a)))
 	}
 	if len(q.Words) > 0 {
-		parts = append(parts, l.Text("with “{1}”", plain(strings.Join(q.Words, " "))))
+		parts = append(parts, l.Text("with “{1}”", web.Plain(strings.Join(q.Words, " "))))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -107,5 +108,5 @@ func describePeriod(l *language.Language, since, until time.Time) string {
 
 // Reading says in the page's language how its search was understood.
 func (v *mailView) Reading(p *mailPage) string {
-	return p.reading.describe(v.Language(), p.base, v.now.Location())
+	return p.reading.describe(v.Language(), p.base, v.Now.Location())
 }

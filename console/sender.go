@@ -4,11 +4,12 @@ import (
 	"net/http"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/tracking"
 )
 
-var errForgotten = &failure{Status: http.StatusNotFound, Text: "We know nothing about this message.", About: "message"}
+var errForgotten = &web.Failure{Status: http.StatusNotFound, Text: "We know nothing about this message.", About: "message"}
 
 // A senderPage explains to a sender why his message was not accepted. Anybody who has the id in the
 // bounce can read it. So it contains no other recipients, and nothing that helps to get spam
@@ -35,7 +36,7 @@ func (p *senderPage) Reader() string { return policy.TenantOwner + p.tenant }
 const maxSenderPages = 4
 
 // explainRefusal serves the page that our refusals link to.
-func (c *mailPages) explainRefusal(q *call) (any, error) {
+func (c *mailPages) explainRefusal(q *web.Call) (any, error) {
 	select {
 	case c.senderPages <- struct{}{}:
 		defer func() { <-c.senderPages }()
@@ -50,8 +51,8 @@ func (c *mailPages) explainRefusal(q *call) (any, error) {
 	if end != tracking.Refused && end != tracking.Waiting && end != tracking.Held {
 		return nil, errForgotten
 	}
-	t := c.setup.tenant(o.Tenant)
-	page := &senderPage{ID: o.ID, Time: o.Time, Title: titleOf(t), Contact: t.Contact, Waiting: end != tracking.Refused}
+	t := c.setup.Tenant(o.Tenant)
+	page := &senderPage{ID: o.ID, Time: o.Time, Title: web.TitleOf(t), Contact: t.Contact, Waiting: end != tracking.Refused}
 	page.Outgoing, page.tenant = o.IsOutgoing(), o.Tenant
 	page.Why, page.Helps = tellSender(o)
 	return page, nil

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/provision"
@@ -37,16 +38,16 @@ type settingsPage struct {
 	provision.Result
 
 	Owner  string            `json:"-"`
-	Owners []choice          `json:"-"`
+	Owners []web.Choice      `json:"-"`
 	May    may               `json:"-"`
-	Saved  *note             `json:"-"`
-	Wrong  *failure          `json:"-"` // the error in what was typed
+	Saved  *web.Note         `json:"-"`
+	Wrong  *web.Failure      `json:"-"` // the error in what was typed
 	Typed  policy.Thresholds `json:"-"` // what the fields show
 	WhatIf *comparison       `json:"-"`
 }
 
 // IsTranslated reports whether the page is a user's. Else it is an admin's.
-func (p *settingsPage) IsTranslated() bool { return isMailbox(p.Owner) && !p.May["thresholds"] }
+func (p *settingsPage) IsTranslated() bool { return web.IsMailbox(p.Owner) && !p.May["thresholds"] }
 
 // may has, by the name of each setting, whether somebody may change it.
 type may map[string]bool
@@ -81,36 +82,38 @@ var settable = []setting{
 }
 
 // mayChange returns which of an owner's settings p may change.
-func (c *settingsPages) mayChange(p *person, owner string) may {
+func (c *settingsPages) mayChange(p *web.Person, owner string) may {
 	m := may{}
 	for _, s := range settable {
-		m[s.name] = c.rights.maySet(p, owner, s.kind)
+		m[s.name] = c.rights.MaySet(p, owner, s.kind)
 	}
 	return m
 }
 
-func (c *settingsPages) ownSettings(q *call) (any, error) { return c.rights.ownPage(q, "/settings") }
+func (c *settingsPages) ownSettings(q *web.Call) (any, error) {
+	return c.rights.OwnPage(q, "/settings")
+}
 
-func (c *settingsPages) showSettings(q *call) (any, error) {
-	owner, err := c.rights.ownerOf(q)
+func (c *settingsPages) showSettings(q *web.Call) (any, error) {
+	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
 	}
-	return c.settingsOf(q.who, owner), nil
+	return c.settingsOf(q.Who, owner), nil
 }
 
-func (c *settingsPages) settingsOf(p *person, owner string) *settingsPage {
-	c = c.judgedBy(c.rights.withMemo())
+func (c *settingsPages) settingsOf(p *web.Person, owner string) *settingsPage {
+	c = c.judgedBy(c.rights.WithMemo())
 	page := &settingsPage{
-		Now: c.setup.inForce(owner), File: c.Site.File(owner), Set: c.setup.Changed(owner),
-		Owner: owner, Owners: c.rights.choicesWithGroups(p, owner), May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
+		Now: c.setup.InForce(owner), File: c.Site.File(owner), Set: c.setup.Changed(owner),
+		Owner: owner, Owners: c.rights.ChoicesWithGroups(p, owner), May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
 	}
 	c.addIssuer(page, p)
 	c.addSecondFactor(page, p)
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is && name != "" {
-		page.Now.Domains = c.setup.tenant(name).Domains
+		page.Now.Domains = c.setup.Tenant(name).Domains
 	}
-	page.Now.TLS = c.setup.findTLS(owner)
+	page.Now.TLS = c.setup.FindTLS(owner)
 	page.Typed = page.Now.Thresholds
 	c.addListSettings(page, p)
 	c.addBanned(page, p)
@@ -120,43 +123,43 @@ func (c *settingsPages) settingsOf(p *person, owner string) *settingsPage {
 
 // patchSettings changes the settings that the JSON names. null resets one to the configuration
 // file's value.
-func (c *settingsPages) patchSettings(q *call) (any, error) {
-	owner, err := c.rights.ownerOf(q)
+func (c *settingsPages) patchSettings(q *web.Call) (any, error) {
+	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
 	}
 	in := map[string]json.RawMessage{}
-	if err := q.input(&in); err != nil {
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
 	if err := c.patch(q, owner, in); err != nil {
 		return nil, err
 	}
-	page := c.settingsOf(q.who, owner)
-	q.once.Warnings = append(q.once.Warnings, page.Warnings...)
-	page.Result = q.once
+	page := c.settingsOf(q.Who, owner)
+	q.Once.Warnings = append(q.Once.Warnings, page.Warnings...)
+	page.Result = q.Once
 	return page, nil
 }
 
-func (c *settingsPages) patch(q *call, owner string, in map[string]json.RawMessage) error {
+func (c *settingsPages) patch(q *web.Call, owner string, in map[string]json.RawMessage) error {
 	all, err := c.changesAsked(q, owner, in)
 	if err != nil {
 		return err
 	}
-	return c.gate.save(q, all)
+	return c.gate.Save(q, all)
 }
 
 // changesFor returns the changes that a request asks for with the JSON of some settings.
-func (c *settingsPages) changesFor(q *call, owner string, in map[string]json.RawMessage) (all []settings.Change, _ error) {
-	allowed := c.mayChange(q.who, owner)
+func (c *settingsPages) changesFor(q *web.Call, owner string, in map[string]json.RawMessage) (all []settings.Change, _ error) {
+	allowed := c.mayChange(q.Who, owner)
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		i := slices.IndexFunc(settable, func(s setting) bool { return s.name == name })
 		if i < 0 {
-			return nil, badInput(name, noSetting)
+			return nil, web.BadInput(name, noSetting)
 		}
 		if !allowed[name] {
-			c.log.logRefusal(q, settings.Change{Owner: owner, Kind: settable[i].kind}, errForbidden)
-			return nil, errForbidden
+			c.log.Refusal(q, settings.Change{Owner: owner, Kind: settable[i].kind}, web.ErrForbidden)
+			return nil, web.ErrForbidden
 		}
 		s, raw := &settable[i], in[name]
 		if string(raw) == "null" && s.kind != settings.Domain { // whose records have other owners
@@ -182,9 +185,9 @@ func read(name string, raw json.RawMessage, v any) error {
 	d.DisallowUnknownFields()
 	err := d.Decode(v)
 	if _, is := errors.AsType[*json.UnmarshalTypeError](err); is {
-		return badInput(name, wrongType)
+		return web.BadInput(name, web.WrongType)
 	} else if err != nil {
-		return jsonError(err, name)
+		return web.JsonError(err, name)
 	}
 	return nil
 }
@@ -198,7 +201,7 @@ func (c *settingsPages) changeThresholds(owner string, raw json.RawMessage) (all
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		t := next.Named(name)
 		if t == nil {
-			return nil, badInput("thresholds."+name, noSetting)
+			return nil, web.BadInput("thresholds."+name, noSetting)
 		}
 		*t = in[name]
 		value := ""
@@ -212,10 +215,10 @@ func (c *settingsPages) changeThresholds(owner string, raw json.RawMessage) (all
 
 // withThresholds returns the thresholds that would be in force for an owner if people had set t.
 func (c *settingsPages) withThresholds(owner string, t policy.Thresholds) (all policy.Thresholds) {
-	if levels := c.setup.levels(owner); len(levels) > 1 {
-		all = c.setup.resolver.InForce(levels[len(levels)-2]).Thresholds
+	if levels := c.setup.Levels(owner); len(levels) > 1 {
+		all = c.setup.Resolver.InForce(levels[len(levels)-2]).Thresholds
 	}
-	return overlay(overlay(all, c.Site.File(owner).Thresholds), t)
+	return web.Overlay(web.Overlay(all, c.Site.File(owner).Thresholds), t)
 }
 
 // inOrder checks that no threshold is below that of a milder action. 0 means never.
@@ -226,9 +229,9 @@ func inOrder(t policy.Thresholds) error {
 		switch {
 		case points == nil || *points == 0:
 		case *points < 0:
-			return badInput("thresholds."+name, "Points begin at 0, which means never.")
+			return web.BadInput("thresholds."+name, "Points begin at 0, which means never.")
 		case *points < least:
-			return badInput("thresholds."+name, fmt.Sprintf("Must be %v or more, where %s begins.", least, thresholdWords[before]))
+			return web.BadInput("thresholds."+name, fmt.Sprintf("Must be %v or more, where %s begins.", least, thresholdWords[before]))
 		default:
 			least, before = *points, name
 		}
@@ -290,7 +293,7 @@ func changePeople(kind string) func(*settingsPages, string, json.RawMessage) ([]
 
 // exactly returns the changes after which an owner has the wanted records of a kind, and no others.
 func (c *settingsPages) exactly(owner, kind string, wanted map[string]string) (all []settings.Change) {
-	for _, name := range c.setup.names(owner, kind) {
+	for _, name := range c.setup.Names(owner, kind) {
 		if _, stays := wanted[name]; !stays {
 			all = append(all, settings.Change{Owner: owner, Kind: kind, Name: name})
 		}
@@ -333,7 +336,7 @@ func fieldOf(change settings.Change) string {
 }
 
 // addSecondFactor adds second_factor to a tenant's settings, if there is a store.
-func (c *settingsPages) addSecondFactor(page *settingsPage, p *person) {
+func (c *settingsPages) addSecondFactor(page *settingsPage, p *web.Person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	if !is || c.site.Factors() == nil {
 		return
@@ -345,18 +348,18 @@ func (c *settingsPages) addSecondFactor(page *settingsPage, p *person) {
 	if c.site.FileRequiresFactor(tenant) {
 		page.File.SecondFactor = factor.Required
 	}
-	if page.File.SecondFactor != "" || tenant != "" && c.site.RequiresFactor("") || tenant == "" && !p.all {
+	if page.File.SecondFactor != "" || tenant != "" && c.site.RequiresFactor("") || tenant == "" && !p.All {
 		page.May[factor.Setting] = false
 	}
 }
 
 // addModelUse says on a tenant's page whether its mail goes to a language model.
-func (c *settingsPages) addModelUse(page *settingsPage, p *person) {
+func (c *settingsPages) addModelUse(page *settingsPage, p *web.Person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
-	if !is || c.rights.over(p, page.Owner) < admin {
+	if !is || c.rights.Over(p, page.Owner) < web.Admin {
 		return
 	}
-	if page.LLM = c.site.FindModelUse(tenant); page.LLM != nil && !p.all {
+	if page.LLM = c.site.FindModelUse(tenant); page.LLM != nil && !p.All {
 		page.LLM.Server = ""
 	}
 }

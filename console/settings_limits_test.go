@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/console/internal/web"
 	"sluice/settings"
 )
 
@@ -19,12 +20,12 @@ func (fullBook) Of(_, kind string) (all []settings.Record) {
 }
 
 func TestListsHaveALimit(t *testing.T) {
-	c := newSettingsPages(newCore(&Config{Book: fullBook{}}, nil), nil)
-	two := listing{Allow: []string{"a.test", "b.test"}}
+	c := newSettingsPages(web.NewCore(&Config{Book: fullBook{}}, nil), nil)
+	two := web.Listing{Allow: []string{"a.test", "b.test"}}
 	if c.checkRoom("school.test", &listRequest{Add: two}) == nil {
 		t.Error("the lists grow beyond their limit")
 	}
-	for _, in := range []listRequest{{Add: listing{Allow: []string{"a.test", "1.test"}}}, {Add: two, Remove: listing{Block: []string{"1.test"}}}} {
+	for _, in := range []listRequest{{Add: web.Listing{Allow: []string{"a.test", "1.test"}}}, {Add: two, Remove: web.Listing{Block: []string{"1.test"}}}} {
 		if err := c.checkRoom("school.test", &in); err != nil {
 			t.Errorf("%v: %v", in, err)
 		}

@@ -3,82 +3,83 @@ package console
 import (
 	"embed"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 )
 
 // settingsPages serves lists, settings, rules and changes.
 type settingsPages struct {
-	setup       *setup
-	rights      *rights
-	gate        *changeGate
-	sessions    *sessions
-	log         *logs
+	setup       *web.Setup
+	rights      *web.Rights
+	gate        *web.Gate
+	sessions    *web.Sessions
+	log         *web.Log
 	Site        Site
 	site        backend.Site[Tenant, DNSRecord]
 	quarantines backend.Holder
-	Book        records
+	Book        web.Records
 	Mail        Mail
 	reports     *reportsPages
 }
 
 // newSettingsPages returns the pages.
-func newSettingsPages(from *core, reportPages *reportsPages) *settingsPages {
+func newSettingsPages(from *web.Core, reportPages *reportsPages) *settingsPages {
 	return &settingsPages{
-		setup: from.setup, rights: from.rights, gate: from.gate, sessions: from.sessions, log: from.log,
+		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, quarantines: from.Quarantines, Book: from.Config.Book, Mail: from.Config.Mail, reports: reportPages,
 	}
 }
 
 // judgedBy returns pages that ask r, which may have a memo or a plan.
-func (c *settingsPages) judgedBy(r *rights) *settingsPages {
+func (c *settingsPages) judgedBy(r *web.Rights) *settingsPages {
 	with := *c
-	with.setup, with.rights = r.setup, r
+	with.setup, with.rights = r.Setup, r
 	return &with
 }
 
 //go:embed pages/lists.html pages/rules.html pages/settings.html pages/advanced.html pages/changes.html pages/banned.html
 var settingsFiles embed.FS
 
-var settingsTemplates = newPageSet(settingsFiles, "banned")
+var settingsTemplates = web.NewTemplates(settingsFiles, "banned")
 
 // Subject returns the routes and the templates.
-func (c *settingsPages) Subject() webSubject {
-	return webSubject{
-		Endpoints: []endpoint{
-			{method: "GET", path: "/lists", serve: c.ownLists, least: user, page: "none"},
-			{method: "GET", path: "/lists/{owner}", serve: c.showLists, least: user, page: "lists", api: true},
-			{method: "POST", path: "/lists/{owner}", serve: c.changeLists, least: user, page: "lists", api: true},
-			{method: "GET", path: rulesPath, serve: c.ownRules, least: admin, page: "none"},
-			{method: "GET", path: rulesPath + "/{owner}", serve: c.showRules, least: admin, page: "rules"},
-			{method: "POST", path: rulesPath + "/{owner}", serve: c.changeRules, least: admin, page: "rules"},
-			{method: "GET", path: "/settings", serve: c.ownSettings, least: user, page: "none"},
-			{method: "GET", path: "/settings/{owner}", serve: c.showSettings, least: user, page: "settings", api: true},
-			{method: "POST", path: "/settings/{owner}", serve: c.fillSettings, least: user, page: "settings"},
-			{method: "PATCH", path: "/settings/{owner}", serve: c.patchSettings, least: user, api: true},
-			{method: "POST", path: "/settings/{owner}/aliases", serve: c.addAliases, least: admin, api: true},
-			{method: "GET", path: "/settings/{owner}/advanced", serve: c.showAdvanced, least: admin, page: "advanced"},
-			{method: "POST", path: "/settings/{owner}/advanced", serve: c.changeAdvanced, least: admin, page: "advanced"},
-			{method: "POST", path: "/what-if", serve: c.whatIf, least: user, api: true},
-			{method: "GET", path: "/changes", serve: c.listChanges, least: user, page: "changes", api: true},
-			{method: "POST", path: "/changes", serve: c.undo, least: user, page: "changes"},
+func (c *settingsPages) Subject() web.Subject {
+	return web.Subject{
+		Endpoints: []web.Endpoint{
+			{Method: "GET", Path: "/lists", Serve: c.ownLists, Least: web.User, Page: "none"},
+			{Method: "GET", Path: "/lists/{owner}", Serve: c.showLists, Least: web.User, Page: "lists", API: true},
+			{Method: "POST", Path: "/lists/{owner}", Serve: c.changeLists, Least: web.User, Page: "lists", API: true},
+			{Method: "GET", Path: web.RulesPath, Serve: c.ownRules, Least: web.Admin, Page: "none"},
+			{Method: "GET", Path: web.RulesPath + "/{owner}", Serve: c.showRules, Least: web.Admin, Page: "rules"},
+			{Method: "POST", Path: web.RulesPath + "/{owner}", Serve: c.changeRules, Least: web.Admin, Page: "rules"},
+			{Method: "GET", Path: "/settings", Serve: c.ownSettings, Least: web.User, Page: "none"},
+			{Method: "GET", Path: "/settings/{owner}", Serve: c.showSettings, Least: web.User, Page: "settings", API: true},
+			{Method: "POST", Path: "/settings/{owner}", Serve: c.fillSettings, Least: web.User, Page: "settings"},
+			{Method: "PATCH", Path: "/settings/{owner}", Serve: c.patchSettings, Least: web.User, API: true},
+			{Method: "POST", Path: "/settings/{owner}/aliases", Serve: c.addAliases, Least: web.Admin, API: true},
+			{Method: "GET", Path: "/settings/{owner}/advanced", Serve: c.showAdvanced, Least: web.Admin, Page: "advanced"},
+			{Method: "POST", Path: "/settings/{owner}/advanced", Serve: c.changeAdvanced, Least: web.Admin, Page: "advanced"},
+			{Method: "POST", Path: "/what-if", Serve: c.whatIf, Least: web.User, API: true},
+			{Method: "GET", Path: "/changes", Serve: c.listChanges, Least: web.User, Page: "changes", API: true},
+			{Method: "POST", Path: "/changes", Serve: c.undo, Least: web.User, Page: "changes"},
 		},
 		Templates:  settingsTemplates,
 		Translated: []string{"lists", "settings", "changes"},
-		View:       func(v *view) any { return &settingsView{v, c} },
-		Places:     func(v *view) []place { return (&settingsView{v, c}).listPlaces() },
+		View:       func(v *web.View) any { return &settingsView{v, c} },
+		Places:     func(v *web.View) []web.Place { return (&settingsView{v, c}).listPlaces() },
 	}
 }
 
 // A settingsView has the methods that only these templates call.
 type settingsView struct {
-	*view
+	*web.View
 	pages *settingsPages
 }
 
-func (v *settingsView) listPlaces() []place {
-	return []place{
-		{Rank: 50, Path: "/lists", Name: "Lists", Least: user, On: true},
-		{Rank: 70, Path: "/settings", Name: "Settings", Least: user, On: true},
-		{Rank: 90, Path: "/changes", Name: "Changes", Least: user, On: v.Staff() || v.HasVault()}, // users see there who has read their mail
+func (v *settingsView) listPlaces() []web.Place {
+	return []web.Place{
+		{Rank: 50, Path: "/lists", Name: "Lists", Least: web.User, On: true},
+		{Rank: 70, Path: "/settings", Name: "Settings", Least: web.User, On: true},
+		{Rank: 90, Path: "/changes", Name: "Changes", Least: web.User, On: v.Staff() || v.HasVault()}, // users see there who has read their mail
 	}
 }

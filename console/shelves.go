@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/vault"
 	"sluice/quarantine"
 	"sluice/tracking"
@@ -30,8 +31,8 @@ func (s *shelf) IsHeld() bool   { return s == heldShelf }
 func (s *shelf) IsCopies() bool { return s == copyShelf }
 
 // shelfOf returns the shelf that a request's path names.
-func (c *heldmailPages) shelfOf(q *call) (*shelf, error) {
-	first, _, _ := strings.Cut(strings.TrimPrefix(q.URL.Path, apiPath)[1:], "/")
+func (c *heldmailPages) shelfOf(q *web.Call) (*shelf, error) {
+	first, _, _ := strings.Cut(strings.TrimPrefix(q.URL.Path, web.APIPath)[1:], "/")
 	for _, s := range []*shelf{copyShelf, waitingShelf} {
 		if s.Path == "/"+first {
 			return s, c.needVault()
@@ -42,7 +43,7 @@ func (c *heldmailPages) shelfOf(q *call) (*shelf, error) {
 
 // needVault returns an error if there is no vault.
 func (c *heldmailPages) needVault() error {
-	if !c.setup.hasVault() {
+	if !c.setup.HasVault() {
 		return errNoVault
 	}
 	return nil
@@ -62,8 +63,8 @@ func (c *heldmailPages) isOn(s *shelf, owner string) bool {
 }
 
 // isOnFor reports whether mail that p may see comes onto a shelf.
-func (c *heldmailPages) isOnFor(s *shelf, p *person) bool {
-	for _, owner := range c.rights.ownersOf(p) {
+func (c *heldmailPages) isOnFor(s *shelf, p *web.Person) bool {
+	for _, owner := range c.rights.OwnersOf(p) {
 		if c.isOn(s, owner) {
 			return true
 		}
@@ -75,8 +76,8 @@ func (c *heldmailPages) isOnFor(s *shelf, p *person) bool {
 const wallClock = "2006-01-02T15:04"
 
 // periodOf parses since and until, either of which may be empty. Times without a zone are the visitor's.
-func (c *heldmailPages) periodOf(p *person, since, until string) (from, to time.Time, err error) {
-	now, fields := c.rights.nowFor(p), url.Values{}
+func (c *heldmailPages) periodOf(p *web.Person, since, until string) (from, to time.Time, err error) {
+	now, fields := c.rights.NowFor(p), url.Values{}
 	for name, text := range map[string]string{"since": since, "until": until} {
 		if t, err := time.ParseInLocation(wallClock, text, now.Location()); err == nil {
 			text = t.Format(time.RFC3339)
@@ -85,10 +86,10 @@ func (c *heldmailPages) periodOf(p *person, since, until string) (from, to time.
 	}
 	read, err := tracking.ReadQuery(fields, now)
 	if wrong, ok := errors.AsType[*tracking.FieldError](err); ok {
-		return from, to, badInput(wrong.Field, tracking.Sentence(wrong.Problem))
+		return from, to, web.BadInput(wrong.Field, tracking.Sentence(wrong.Problem))
 	}
 	if !read.Until.IsZero() && !read.Until.After(read.Since) {
-		return from, to, badInput("until", "The end must be later than the beginning.")
+		return from, to, web.BadInput("until", "The end must be later than the beginning.")
 	}
 	return read.Since, read.Until, err
 }
@@ -97,30 +98,30 @@ func (c *heldmailPages) periodOf(p *person, since, until string) (from, to time.
 const deliveryTime = 15 * time.Minute
 
 var (
-	errNoVault    = &failure{Status: http.StatusNotFound, Text: "No mail is stored here, as there is no vault."}
-	errNotStored  = &failure{Status: http.StatusNotFound, Text: "This message is not here any more."}
-	errSound      = &failure{Status: http.StatusConflict, Text: "Nothing was dropped, as this message can be opened."}
-	errMaybeSound = &failure{Status: http.StatusServiceUnavailable, Text: "Nothing was dropped, as a store does not answer. It may have the message undamaged."}
-	errNoReading  = &failure{Status: http.StatusForbidden, Text: "To download a message, you must be allowed both to read it and to release it."}
+	errNoVault    = &web.Failure{Status: http.StatusNotFound, Text: "No mail is stored here, as there is no vault."}
+	errNotStored  = &web.Failure{Status: http.StatusNotFound, Text: "This message is not here any more."}
+	errSound      = &web.Failure{Status: http.StatusConflict, Text: "Nothing was dropped, as this message can be opened."}
+	errMaybeSound = &web.Failure{Status: http.StatusServiceUnavailable, Text: "Nothing was dropped, as a store does not answer. It may have the message undamaged."}
+	errNoReading  = &web.Failure{Status: http.StatusForbidden, Text: "To download a message, you must be allowed both to read it and to release it."}
 )
 
 // vaultFailures say what the vault's errors mean for people.
 var vaultFailures = []struct {
 	err error
-	*failure
+	*web.Failure
 }{
-	{vault.ErrTooFew, &failure{Status: http.StatusServiceUnavailable, Text: "Stored mail cannot be reached at present, as too few stores answer. Try again in a minute."}},
-	{vault.ErrKeyMissing, &failure{Status: http.StatusServiceUnavailable, Text: "This message cannot be opened until the operator adds its key to vault.key again."}},
-	{vault.ErrDamaged, &failure{Status: http.StatusServiceUnavailable, Text: "This message is damaged in all stores that answer. Tell the operator."}},
-	{vault.ErrOtherKey, &failure{Status: http.StatusConflict, Text: "Only your organisation’s own key opens this copy. Whoever has it can export the copy with “sluice vault export”."}},
-	{vault.ErrMailWaits, &failure{Status: http.StatusConflict, Text: "Nothing was erased, as mail is waiting for this mailbox. Try again when it has been delivered. If it is damaged, an operator has to drop it first."}},
+	{vault.ErrTooFew, &web.Failure{Status: http.StatusServiceUnavailable, Text: "Stored mail cannot be reached at present, as too few stores answer. Try again in a minute."}},
+	{vault.ErrKeyMissing, &web.Failure{Status: http.StatusServiceUnavailable, Text: "This message cannot be opened until the operator adds its key to vault.key again."}},
+	{vault.ErrDamaged, &web.Failure{Status: http.StatusServiceUnavailable, Text: "This message is damaged in all stores that answer. Tell the operator."}},
+	{vault.ErrOtherKey, &web.Failure{Status: http.StatusConflict, Text: "Only your organisation’s own key opens this copy. Whoever has it can export the copy with “sluice vault export”."}},
+	{vault.ErrMailWaits, &web.Failure{Status: http.StatusConflict, Text: "Nothing was erased, as mail is waiting for this mailbox. Try again when it has been delivered. If it is damaged, an operator has to drop it first."}},
 }
 
 // vaultError returns what to tell people about an error of the vault. Other errors stay as they are.
 func vaultError(err error) error {
 	for _, f := range vaultFailures {
 		if errors.Is(err, f.err) {
-			return f.failure
+			return f.Failure
 		}
 	}
 	return err

@@ -4,16 +4,17 @@ import (
 	"context"
 	"embed"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 )
 
 // signinPages serves signing in and out.
 type signinPages struct {
-	setup    *setup
-	rights   *rights
-	gate     *changeGate
-	sessions *sessions
-	log      *logs
+	setup    *web.Setup
+	rights   *web.Rights
+	gate     *web.Gate
+	sessions *web.Sessions
+	log      *web.Log
 	Site     Site
 	site     backend.Site[Tenant, DNSRecord]
 	deliver  func(ctx context.Context, to string, message []byte) bool
@@ -22,9 +23,9 @@ type signinPages struct {
 }
 
 // newSigninPages returns the pages. Call Close when they are no longer needed.
-func newSigninPages(from *core) *signinPages {
+func newSigninPages(from *web.Core) *signinPages {
 	return &signinPages{
-		setup: from.setup, rights: from.rights, gate: from.gate, sessions: from.sessions, log: from.log,
+		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, log: from.Log,
 		Site: from.Config.Site, site: from.Backend,
 		deliver: func(ctx context.Context, to string, message []byte) bool {
 			return from.Config.Deliver(ctx, to, message)
@@ -39,24 +40,24 @@ func (c *signinPages) Close() { c.links.running.Wait() }
 //go:embed pages/login.html pages/factor.html
 var signinFiles embed.FS
 
-var signinTemplates = newPageSet(signinFiles)
+var signinTemplates = web.NewTemplates(signinFiles)
 
 // Subject returns the routes and the templates.
-func (c *signinPages) Subject() webSubject {
-	return webSubject{
-		Endpoints: []endpoint{
-			{method: "GET", path: "/{$}", serve: c.home, least: user, page: "none"},
-			{method: "GET", path: "/login", serve: c.login, least: nobody, page: "login"},
-			{method: "POST", path: "/login", serve: c.sendLink, least: nobody, page: "login"},
-			{method: "GET", path: "/login/{link}", serve: c.signIn, least: nobody, page: "none"},
-			{method: "GET", path: oidcPath, serve: c.finishSignOn, least: nobody, page: "login"},
-			{method: "GET", path: oidcPath + "/{tenant}", serve: c.finishSignOn, least: nobody, page: "login"},
-			{method: "POST", path: "/logout", serve: c.signOut, least: nobody, page: "none"},
-			{method: "GET", path: enrolLinkPath + "{link}", serve: c.openEnrolLink, least: nobody, page: "none"},
-			{method: "GET", path: factorPath, serve: c.showFactor, least: user, page: "factor"},
-			{method: "POST", path: factorPath, serve: c.changeFactor, least: user, page: "factor"},
-			{method: "POST", path: factorPath + "/staff", serve: c.changeStaffFactor, least: admin, page: "factor", api: true},
-			{method: "POST", path: "/sign-in-links", serve: c.makeSignInLink, least: operator, api: true},
+func (c *signinPages) Subject() web.Subject {
+	return web.Subject{
+		Endpoints: []web.Endpoint{
+			{Method: "GET", Path: "/{$}", Serve: c.home, Least: web.User, Page: "none"},
+			{Method: "GET", Path: "/login", Serve: c.login, Least: web.Nobody, Page: "login"},
+			{Method: "POST", Path: "/login", Serve: c.sendLink, Least: web.Nobody, Page: "login"},
+			{Method: "GET", Path: "/login/{link}", Serve: c.signIn, Least: web.Nobody, Page: "none"},
+			{Method: "GET", Path: oidcPath, Serve: c.finishSignOn, Least: web.Nobody, Page: "login"},
+			{Method: "GET", Path: oidcPath + "/{tenant}", Serve: c.finishSignOn, Least: web.Nobody, Page: "login"},
+			{Method: "POST", Path: "/logout", Serve: c.signOut, Least: web.Nobody, Page: "none"},
+			{Method: "GET", Path: enrolLinkPath + "{link}", Serve: c.openEnrolLink, Least: web.Nobody, Page: "none"},
+			{Method: "GET", Path: web.FactorPath, Serve: c.showFactor, Least: web.User, Page: "factor"},
+			{Method: "POST", Path: web.FactorPath, Serve: c.changeFactor, Least: web.User, Page: "factor"},
+			{Method: "POST", Path: web.FactorPath + "/staff", Serve: c.changeStaffFactor, Least: web.Admin, Page: "factor", API: true},
+			{Method: "POST", Path: "/sign-in-links", Serve: c.makeSignInLink, Least: web.Operator, API: true},
 		},
 		Templates:  signinTemplates,
 		Translated: []string{"login"},

@@ -68,17 +68,17 @@ func newSite() *fakeSite {
 				{What: "The certificate of listener mx ends on 2026-12-27", Remedy: "Renew it. The new files are loaded automatically.", Pod: "pod-1", Soon: true},
 			},
 			Pods: []Pod{
-				{"pod-1", "10.0.3.11", true, noon.AddDate(0, 0, -12), 43},
-				{"pod-2", "10.0.3.12", false, time.Time{}, 0},
-				{"pod-3", "10.0.3.13", true, noon.Add(-4 * time.Hour), 37},
+				{Name: "pod-1", Address: "10.0.3.11", OK: true, Since: noon.AddDate(0, 0, -12), PerMinute: 43},
+				{Name: "pod-2", Address: "10.0.3.12", OK: false, Since: time.Time{}, PerMinute: 0},
+				{Name: "pod-3", Address: "10.0.3.13", OK: true, Since: noon.Add(-4 * time.Hour), PerMinute: 37},
 			},
-			Servers: []Peer{{"mx1.school.test:25", "route school", "14", "Answers", true}, {"mx2.school.test:25", "route school", "", "No answer", false}},
-			Engines: []Peer{{"clamav-1", "av1.example.test:3310", "", "Answers", true}},
-			Stores:  []Peer{{"eu", "https://s3.example.test, mail", "", "In use", true}},
+			Servers: []Peer{{Name: "mx1.school.test:25", Detail: "route school", Value: "14", State: "Answers", OK: true}, {Name: "mx2.school.test:25", Detail: "route school", Value: "", State: "No answer", OK: false}},
+			Engines: []Peer{{Name: "clamav-1", Detail: "av1.example.test:3310", Value: "", State: "Answers", OK: true}},
+			Stores:  []Peer{{Name: "eu", Detail: "https://s3.example.test, mail", Value: "", State: "In use", OK: true}},
 			Layers: []Layer{
-				{"lists", "DNS lists", false, "Known sources of spam are not recognised. Choose lists whose terms of use you meet.",
-					"dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}]", "docs/checks.md#dns-lists", ""},
-				{"greylisting", "Greylisting", true, "Doubtful mail of new senders is accepted at once.", "greylist: doubt", "docs/checks.md#greylisting", ""},
+				{Name: "lists", Title: "DNS lists", On: false, How: "Known sources of spam are not recognised. Choose lists whose terms of use you meet.",
+					Setting: "dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}]", Page: "docs/checks.md#dns-lists", State: ""},
+				{Name: "greylisting", Title: "Greylisting", On: true, How: "Doubtful mail of new senders is accepted at once.", Setting: "greylist: doubt", Page: "docs/checks.md#greylisting", State: ""},
 			},
 		},
 	}
@@ -127,7 +127,7 @@ func (s *fakeSite) Addresses(mailbox string) []string {
 }
 
 func (s *fakeSite) Commanded() []Commanded {
-	return []Commanded{{"block", "198.51.100.0/24", noon.Add(time.Hour)}}
+	return []Commanded{{List: "block", Entry: "198.51.100.0/24", Until: noon.Add(time.Hour)}}
 }
 
 func (s *fakeSite) Rule(name string) string {

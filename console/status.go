@@ -3,6 +3,7 @@ package console
 import (
 	"strconv"
 
+	"sluice/console/internal/web"
 	"sluice/internal/problem"
 )
 
@@ -13,9 +14,9 @@ type statusPage struct {
 }
 
 // status shows what is wrong now, on all pods.
-func (c *statusPages) status(q *call) (any, error) {
+func (c *statusPages) status(q *web.Call) (any, error) {
 	switch {
-	case q.json:
+	case q.JSON:
 		return c.Site.Status(q.Context()), nil
 	case !c.showsChecklist():
 		return &statusPage{Status: c.Site.Status(q.Context())}, nil
@@ -35,10 +36,10 @@ func (v *statusView) Peers(name, measure string, all []Peer) peerTable {
 
 // Headline says what happens to mail.
 func (v *statusView) Headline(s Status) string {
-	if !s.Flows() && problem.WaitingSince(listProblems(s)).IsZero() {
+	if !s.Flows() && problem.WaitingSince(web.ListProblems(s)).IsZero() {
 		return "Mail is not flowing."
 	}
-	return problem.Headline(listProblems(s), v.now)
+	return problem.Headline(web.ListProblems(s), v.Now)
 }
 
 // ToDo says how many problems there are.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/policy"
 	"sluice/tracking"
@@ -21,7 +22,7 @@ type story struct {
 	Causes []reportRow `json:"reports,omitempty"`
 
 	Outcome *tracking.Outcome `json:"-"`
-	Saved   *note             `json:"-"`
+	Saved   *web.Note         `json:"-"`
 	Report  *storyReport      `json:"-"` // nil: the visitor cannot report it
 
 	attempts []tracking.Outcome // to deliver it, if it was spooled
@@ -47,59 +48,59 @@ type remedy struct {
 	Entry string `json:"entry"`
 }
 
-func (c *mailPages) story(q *call) (any, error) {
-	o, err := c.rights.findOutcome(q, q.PathValue("id"))
+func (c *mailPages) story(q *web.Call) (any, error) {
+	o, err := c.rights.FindOutcome(q, q.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}
 	return c.tellStory(q, o)
 }
 
-func (c *mailPages) tellStory(q *call, o *tracking.Outcome) (s *story, err error) {
+func (c *mailPages) tellStory(q *web.Call, o *tracking.Outcome) (s *story, err error) {
 	s = &story{
-		message: messageOf(o), Code: o.Code, Reply: plain(o.Reply), Outcome: o,
-		Findings: make([]finding, len(o.Findings)), Remedies: c.remedies(q.who, o),
+		message: messageOf(o), Code: o.Code, Reply: web.Plain(o.Reply), Outcome: o,
+		Findings: make([]finding, len(o.Findings)), Remedies: c.remedies(q.Who, o),
 	}
 	for i, f := range o.Findings {
-		s.Findings[i] = finding{f.Module, f.Rule, f.Score, plain(f.Detail), c.setup.meaning(f.Rule), plain(f.File), c.findBanned(q.who, o, f)}
+		s.Findings[i] = finding{f.Module, f.Rule, f.Score, web.Plain(f.Detail), c.setup.Meaning(f.Rule), web.Plain(f.File), c.findBanned(q.Who, o, f)}
 	}
 	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
 	if !o.IsOutgoing() {
 		s.Answer = c.answerFor(o, len(s.Remedies) > 0)
 	}
-	s.Causes, s.Report = c.reports.showCauses(q.who, o), c.offerReport(q, o)
+	s.Causes, s.Report = c.reports.showCauses(q.Who, o), c.offerReport(q, o)
 	s.retry = c.findRetry(q, o)
 	s.attempts, err = c.findAttempts(q, o)
 	return s, err
 }
 
 // letThrough adds one of the remedies, and shows the story again.
-func (c *mailPages) letThrough(q *call) (any, error) {
+func (c *mailPages) letThrough(q *web.Call) (any, error) {
 	page, err := c.story(q)
 	if err != nil {
 		return nil, err
 	}
 	s := page.(*story)
-	i := slices.IndexFunc(s.Remedies, func(r remedy) bool { return r.Owner == q.form("owner") })
+	i := slices.IndexFunc(s.Remedies, func(r remedy) bool { return r.Owner == q.Form("owner") })
 	if i < 0 {
-		return nil, errNotFound
+		return nil, web.ErrNotFound
 	}
-	add := listing{Allow: []string{s.Remedies[i].Entry}}
-	if err := c.gate.save(q, listChanges(s.Remedies[i].Owner, add, listing{})); err != nil {
+	add := web.Listing{Allow: []string{s.Remedies[i].Entry}}
+	if err := c.gate.Save(q, web.ListChanges(s.Remedies[i].Owner, add, web.Listing{})); err != nil {
 		return nil, err
 	}
-	s.Saved = c.gate.saved(q, noteOfLists(s.Remedies[i].Owner, add, listing{}))
+	s.Saved = c.gate.Saved(q, web.NoteOfLists(s.Remedies[i].Owner, add, web.Listing{}))
 	return s, nil
 }
 
 // findBanned returns the word or link that a finding is about, if p is an admin of a level that has it.
-func (c *mailPages) findBanned(p *person, o *tracking.Outcome, f tracking.Finding) string {
+func (c *mailPages) findBanned(p *web.Person, o *tracking.Outcome, f tracking.Finding) string {
 	if f.Module != banlist.Setting {
 		return ""
 	}
 	for _, to := range o.To {
 		entry, isTopLevel := c.site.FindBanned(to.Address, f.Rule, f.Detail)
-		if entry != "" && c.rights.over(p, to.Address) >= admin && (!isTopLevel || c.rights.over(p, policy.Everybody) >= admin) {
+		if entry != "" && c.rights.Over(p, to.Address) >= web.Admin && (!isTopLevel || c.rights.Over(p, policy.Everybody) >= web.Admin) {
 			return entry
 		}
 	}

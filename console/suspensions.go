@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 
+	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -12,36 +13,36 @@ import (
 type suspensionPage struct {
 	Suspensions []Suspension `json:"suspensions"`
 
-	Saved   *note `json:"-"`
-	Tenants bool  `json:"-"` // the visitor has several
+	Saved   *web.Note `json:"-"`
+	Tenants bool      `json:"-"` // the visitor has several
 }
 
 const suspensionsPath = "/suspensions"
 
 var (
-	errNotSuspended      = &failure{Status: http.StatusNotFound, Text: "This sender is not suspended."}
-	errSuspensionsUnread = &failure{
+	errNotSuspended      = &web.Failure{Status: http.StatusNotFound, Text: "This sender is not suspended."}
+	errSuspensionsUnread = &web.Failure{
 		Status: http.StatusServiceUnavailable,
 		Text:   "Suspensions cannot be read right now, as Redis or the stores do not answer. Those that are known stay in force. Try again in a minute.",
 	}
-	errNotResumed = &failure{
+	errNotResumed = &web.Failure{
 		Status: http.StatusServiceUnavailable,
 		Text:   "The suspension may still hold, as Redis or the stores do not answer. Try again in a minute.",
 	}
 )
 
 // suspensionsOf returns the suspensions of the tenants whose admin p is.
-func (c *statusPages) suspensionsOf(p *person) []Suspension {
+func (c *statusPages) suspensionsOf(p *web.Person) []Suspension {
 	all := []Suspension{}
-	if c.suspensions() != nil && p.highest() >= admin {
+	if c.suspensions() != nil && p.Highest() >= web.Admin {
 		all = append(all, c.suspensions().List()...)
 	}
-	return slices.DeleteFunc(all, func(s Suspension) bool { return !c.rights.mayResume(p, c.ownerOfSuspension(s)) })
+	return slices.DeleteFunc(all, func(s Suspension) bool { return !c.rights.MayResume(p, c.ownerOfSuspension(s)) })
 }
 
 // ownerOfSuspension returns the tenant as an owner. That of a tenant who is gone is for operators.
 func (c *statusPages) ownerOfSuspension(s Suspension) string {
-	if _, known := c.setup.resolver.Tenant(s.Tenant); !known {
+	if _, known := c.setup.Resolver.Tenant(s.Tenant); !known {
 		return policy.Everybody
 	}
 	return policy.TenantOwner + s.Tenant
@@ -49,52 +50,52 @@ func (c *statusPages) ownerOfSuspension(s Suspension) string {
 
 // showsSuspensions reports whether the navigation has their page.
 func (v *statusView) showsSuspensions() bool {
-	return v.call.URL.Path == suspensionsPath || len(v.pages.suspensionsOf(v.call.who)) > 0
+	return v.Call.URL.Path == suspensionsPath || len(v.pages.suspensionsOf(v.Call.Who)) > 0
 }
 
-func (c *statusPages) listSuspensions(q *call) (any, error) {
+func (c *statusPages) listSuspensions(q *web.Call) (any, error) {
 	if c.suspensions() != nil && c.suspensions().Renew(q.Context()) != nil {
 		return nil, errSuspensionsUnread
 	}
-	return c.newSuspensionPage(q.who), nil
+	return c.newSuspensionPage(q.Who), nil
 }
 
-func (c *statusPages) newSuspensionPage(p *person) *suspensionPage {
-	return &suspensionPage{Suspensions: c.suspensionsOf(p), Tenants: p.seesAll() || len(p.tenants) > 1}
+func (c *statusPages) newSuspensionPage(p *web.Person) *suspensionPage {
+	return &suspensionPage{Suspensions: c.suspensionsOf(p), Tenants: p.SeesAll() || len(p.Tenants) > 1}
 }
 
 // resumeSender ends a suspension, once that is recorded. Another tenant's is answered like none.
-func (c *statusPages) resumeSender(q *call) (any, error) {
+func (c *statusPages) resumeSender(q *web.Call) (any, error) {
 	address := q.PathValue("address")
-	if !q.json {
-		address = q.form("address")
+	if !q.JSON {
+		address = q.Form("address")
 	}
 	m, err := policy.ParseMailbox(address)
 	switch {
 	case err != nil:
-		return nil, badInput("address", "This is not a mail address.")
+		return nil, web.BadInput("address", "This is not a mail address.")
 	case c.suspensions() == nil:
 		return nil, errNotSuspended
 	case c.suspensions().Renew(q.Context()) != nil:
 		return nil, errSuspensionsUnread
 	}
-	sender, all := c.suspensions().SenderOf(m), c.suspensionsOf(q.who)
+	sender, all := c.suspensions().SenderOf(m), c.suspensionsOf(q.Who)
 	i := slices.IndexFunc(all, func(s Suspension) bool { return s.Address == sender })
 	if i < 0 {
 		return nil, errNotSuspended
 	}
 	s := all[i]
 	record := settings.Change{Owner: c.ownerOfSuspension(s), Kind: settings.Resume, Name: s.Address, Value: "yes"}
-	if err := c.gate.save(q, []settings.Change{record}); err != nil {
+	if err := c.gate.Save(q, []settings.Change{record}); err != nil {
 		return nil, err
 	}
 	if c.suspensions().Resume(q.Context(), s) != nil {
 		return nil, errNotResumed
 	}
-	if q.json {
+	if q.JSON {
 		return s, nil
 	}
-	page := c.newSuspensionPage(q.who)
-	page.Saved = &note{Head: s.Address + " may send again", Text: "Mail that waits in your mail server’s queue leaves at its next attempt."}
+	page := c.newSuspensionPage(q.Who)
+	page.Saved = &web.Note{Head: s.Address + " may send again", Text: "Mail that waits in your mail server’s queue leaves at its next attempt."}
 	return page, nil
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/quarantine"
 )
 
@@ -23,8 +24,8 @@ type table struct {
 	Window int
 	Oldest time.Time
 
-	Note   *note   // what was just done
-	Review *review // the same, if that was a review
+	Note   *web.Note // what was just done
+	Review *review   // the same, if that was a review
 
 	path    string
 	fields  url.Values
@@ -37,7 +38,7 @@ const (
 	// tableRows is the number of rows on a page of a window or of the quarantine: 40, as the vault's ids are long.
 	tableRows = 40
 	// windowRows is how many of the history's newest messages are sorted or saved at once: 5,000. For the quarantine it is
-	// maxRows, as each may cost a request to a store.
+	// web.MaxRows, as each may cost a request to a store.
 	windowRows = 5000
 	// tableDepth is tracking.Query.Depth for the pages of staff: 15,000.
 	tableDepth = 15_000
@@ -50,35 +51,35 @@ var tableOrders = map[string]func(a, b *tableRow) int{
 	"lowest":  func(a, b *tableRow) int { return cmp.Compare(a.Score, b.Score) },
 }
 
-func wantsTable(q *call) bool { return !q.json && q.who.highest() >= helpdesk }
+func wantsTable(q *web.Call) bool { return !q.JSON && q.Who.Highest() >= web.Helpdesk }
 
 // wantsWindow reports whether a request needs more mail than one page has.
-func wantsWindow(q *call) bool {
+func wantsWindow(q *web.Call) bool {
 	fields := q.URL.Query()
 	return wantsTable(q) && fields.Get("view") == "" && fields.Get("sort")+fields.Get("format") != ""
 }
 
 // wantsPanel reports whether table.js asks. It keeps its list, and needs only the panel and the rows that have changed.
-func wantsPanel(q *call) bool { return q.Header.Get(refreshField) == "panel" }
+func wantsPanel(q *web.Call) bool { return q.Header.Get(refreshField) == "panel" }
 
 // newTable returns the table that some fields ask for, without rows.
-func newTable(q *call, fields url.Values) (t *table, err error) {
+func newTable(q *web.Call, fields url.Values) (t *table, err error) {
 	t = &table{path: q.URL.Path, fields: fields}
 	t.skipped, err = strconv.Atoi(cmp.Or(fields.Get("skip"), "0"))
 	switch sort, format := fields.Get("sort"), fields.Get("format"); {
 	case err != nil || t.skipped < 0:
-		return nil, badInput("skip", "This is not a number.")
+		return nil, web.BadInput("skip", "This is not a number.")
 	case sort != "" && tableOrders[sort] == nil:
-		return nil, badInput("sort", "This must be oldest, highest or lowest.")
+		return nil, web.BadInput("sort", "This must be oldest, highest or lowest.")
 	case format != "" && format != "csv":
-		return nil, badInput("format", "The only other format is csv.")
+		return nil, web.BadInput("format", "The only other format is csv.")
 	case fields.Get("view") != "" && !t.IsReview():
-		return nil, badInput("view", "The only other view is review, under Mail.")
+		return nil, web.BadInput("view", "The only other view is review, under Mail.")
 	}
 	return t, nil
 }
 
-func (c *mailPages) showTable(q *call, fields url.Values) (any, error) {
+func (c *mailPages) showTable(q *web.Call, fields url.Values) (any, error) {
 	t, err := newTable(q, fields)
 	if err != nil {
 		return nil, err
@@ -87,7 +88,7 @@ func (c *mailPages) showTable(q *call, fields url.Values) (any, error) {
 }
 
 // fillTable returns a table with its rows and its panel, or its file.
-func (c *mailPages) fillTable(q *call, t *table) (any, error) {
+func (c *mailPages) fillTable(q *web.Call, t *table) (any, error) {
 	if t.IsReview() && !c.keepsReviews() { // nothing could end it
 		t.fields = url.Values{"near": {"first"}}
 	}
@@ -97,7 +98,7 @@ func (c *mailPages) fillTable(q *call, t *table) (any, error) {
 		return nil, err
 	}
 	if path := t.Held.findOnly(q); path != "" {
-		return redirect(path), nil
+		return web.Redirect(path), nil
 	}
 	if order := tableOrders[t.fields.Get("sort")]; order != nil && len(t.Rows) > 0 {
 		slices.SortStableFunc(t.Rows, order)
@@ -111,15 +112,15 @@ func (c *mailPages) fillTable(q *call, t *table) (any, error) {
 		t.Rows, t.left = rest[:min(len(rest), tableRows)], max(0, len(rest)-tableRows)
 	}
 	for _, row := range t.Rows {
-		c.addJudgement(q.who, row)
+		c.addJudgement(q.Who, row)
 	}
 	c.openPanel(q, t)
 	return t, nil
 }
 
-func (c *mailPages) findRows(q *call, t *table) (err error) {
+func (c *mailPages) findRows(q *web.Call, t *table) (err error) {
 	if wantsWindow(q) {
-		if err := q.takeTurn(); err != nil {
+		if err := q.TakeTurn(); err != nil {
 			return err
 		}
 	}
@@ -144,13 +145,13 @@ func (c *mailPages) findRows(q *call, t *table) (err error) {
 }
 
 // findHeldRows lists the quarantine. Messages that somebody asks for are at the top.
-func (c *mailPages) findHeldRows(q *call, t *table) error {
+func (c *mailPages) findHeldRows(q *web.Call, t *table) error {
 	query, mailbox, err := c.queryOf(q, heldShelf)
 	if err != nil {
 		return err
 	}
 	if query.Limit = cmp.Or(query.Limit, tableRows); wantsWindow(q) {
-		query.Limit = maxRows
+		query.Limit = web.MaxRows
 	}
 	if t.Held, err = c.findHeld(q, heldShelf, mailbox, query); err != nil {
 		return err
@@ -217,7 +218,7 @@ func (t *table) Left() int { return t.left }
 // MostSaved returns the largest number of messages in one file.
 func (t *table) MostSaved() int {
 	if t.IsQuarantine() {
-		return maxRows
+		return web.MaxRows
 	}
 	return windowRows
 }
@@ -246,9 +247,9 @@ func (t *table) IsCounted() bool {
 }
 
 // Periods returns the choices for the field since.
-func (t *table) Periods() (all []navItem) {
+func (t *table) Periods() (all []web.NavItem) {
 	for _, p := range [][2]string{{"", "Any time"}, {"24h", "Last 24 hours"}, {"7d", "Last 7 days"}} {
-		all = append(all, navItem{p[0], p[1], p[0] == t.Field("since")})
+		all = append(all, web.NavItem{Path: p[0], Name: p[1], Here: p[0] == t.Field("since")})
 	}
 	return all
 }

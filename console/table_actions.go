@@ -6,24 +6,25 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/quarantine"
 	"sluice/settings"
 )
 
 // actInTable carries out what a button of the table says, and shows the table again. The field as has an answer for the
 // review, and do anything else. Buttons in a row have its key as their value.
-func (c *mailPages) actInTable(q *call) (any, error) {
+func (c *mailPages) actInTable(q *web.Call) (any, error) {
 	t, err := newTable(q, q.URL.Query())
 	if err != nil {
 		return nil, err
 	}
 	in := readReview(q)
-	if key := q.form("release"); key != "" {
+	if key := q.Form("release"); key != "" {
 		in = reviewRequest{IDs: []string{key}, Do: settings.Release}
 	}
 	var down error
 	switch {
-	case t.IsQuarantine() && q.form("as") == "" && !in.Undo:
+	case t.IsQuarantine() && q.Form("as") == "" && !in.Undo:
 		var chosen selection
 		if chosen, err = readSelection(q); err == nil {
 			var results []treated
@@ -52,21 +53,21 @@ func (c *mailPages) actInTable(q *call) (any, error) {
 }
 
 // readReview returns the review that a form asks for.
-func readReview(q *call) reviewRequest {
-	in := reviewRequest{IDs: q.PostForm["id"], Do: cmp.Or(q.form("as"), q.form("do")), Domain: q.form("domain") != ""}
-	if in.Undo = q.form("undo") != ""; in.Undo && in.Do == "" {
-		in.IDs, in.Do = []string{q.form("undo")}, verdictRight
+func readReview(q *web.Call) reviewRequest {
+	in := reviewRequest{IDs: q.PostForm["id"], Do: cmp.Or(q.Form("as"), q.Form("do")), Domain: q.Form("domain") != ""}
+	if in.Undo = q.Form("undo") != ""; in.Undo && in.Do == "" {
+		in.IDs, in.Do = []string{q.Form("undo")}, verdictRight
 	}
 	return in
 }
 
 // explainUnlisted tells what was saved, and what not, although the list cannot be shown.
-func (c *mailPages) explainUnlisted(err error, told *note) error {
-	return &failure{Status: c.log.failureOf(err).Status, Text: told.Head + ". " + strings.TrimSpace(told.Text+" The list cannot be shown now.")}
+func (c *mailPages) explainUnlisted(err error, told *web.Note) error {
+	return &web.Failure{Status: c.log.FailureOf(err).Status, Text: told.Head + ". " + strings.TrimSpace(told.Text+" The list cannot be shown now.")}
 }
 
 // treatRows releases or deletes all that is held of some rows.
-func (c *mailPages) treatRows(q *call, in reviewRequest) (*note, error) {
+func (c *mailPages) treatRows(q *web.Call, in reviewRequest) (*web.Note, error) {
 	var results []treated
 	done, err := c.reviewEach(q, in, func(row *tableRow, _ *reviewed) error {
 		entries, err := c.findEntries(q, row)
@@ -87,14 +88,14 @@ func (c *mailPages) treatRows(q *call, in reviewRequest) (*note, error) {
 	}
 	for _, one := range done.Results {
 		if one.Error != "" {
-			results = append(results, treated{failed: &failure{Text: one.Error}})
+			results = append(results, treated{failed: &web.Failure{Text: one.Error}})
 		}
 	}
 	return describeSelection(in.Do, results), nil
 }
 
 // markTreated keeps close calls that staff have released or deleted out of the review.
-func (c *mailPages) markTreated(q *call, results []treated) {
+func (c *mailPages) markTreated(q *web.Call, results []treated) {
 	thresholds := c.listThresholds(q)
 	for _, t := range results {
 		isClose := slices.ContainsFunc(thresholds, func(at threshold) bool { return math.Abs(t.held.Score-at.score) <= callReach })
@@ -102,7 +103,7 @@ func (c *mailPages) markTreated(q *call, results []treated) {
 			continue
 		}
 		row := c.rowOfHeld(t.held)
-		if c.addJudgement(q.who, row); row.Judged == nil && c.markReviewed(q, row) != nil {
+		if c.addJudgement(q.Who, row); row.Judged == nil && c.markReviewed(q, row) != nil {
 			return // at worst they are offered for review
 		}
 	}

@@ -8,14 +8,15 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/language"
 	"sluice/tracking"
 )
 
 // saveTable returns the rows of a table as a file. Its name says if some are missing.
-func (c *mailPages) saveTable(q *call, t *table) download {
+func (c *mailPages) saveTable(q *web.Call, t *table) web.Download {
 	file := bytes.NewBufferString("\uFEFF") // without it, Excel does not read UTF-8
-	w, now := csv.NewWriter(file), c.rights.nowFor(q.who)
+	w, now := csv.NewWriter(file), c.rights.NowFor(q.Who)
 	w.UseCRLF = true // RFC 4180
 	// A bytes.Buffer does not fail.
 	_ = w.Write([]string{"time", "score", "verdict", "forecast", "subject", "from", "envelope_sender", "to", "reason", "rule", "review", "tenant", "id"})
@@ -25,7 +26,7 @@ func (c *mailPages) saveTable(q *call, t *table) download {
 			to = append(to, one.Address)
 		}
 		review := ""
-		if c.addJudgement(q.who, r); r.Judged != nil {
+		if c.addJudgement(q.Who, r); r.Judged != nil {
 			review = r.Judged.Word
 		}
 		line := []string{r.Time.In(now.Location()).Format(time.RFC3339), strconv.FormatFloat(r.Score, 'f', -1, 64)}
@@ -33,7 +34,7 @@ func (c *mailPages) saveTable(q *call, t *table) download {
 			language.Staff.Text(r.Word()), strconv.FormatBool(r.Would != ""), r.Subject, r.Sender(), r.From, strings.Join(to, " "),
 			r.explain(language.Staff), r.Rule, review, r.Tenant, r.ID,
 		} {
-			line = append(line, escapeCell(text))
+			line = append(line, web.EscapeCell(text))
 		}
 		_ = w.Write(line)
 	}
@@ -42,7 +43,7 @@ func (c *mailPages) saveTable(q *call, t *table) download {
 	if t.IsUnsure() {
 		name += "-incomplete"
 	}
-	return download{message: file, size: int64(file.Len()), csv: name}
+	return web.Download{Message: file, Size: int64(file.Len()), CSV: name}
 }
 
 // IsUnsure reports whether the view may have more mail than was found.

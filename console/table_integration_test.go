@@ -17,7 +17,7 @@ import (
 // visit opens a page as the school's admin, in a window of some size.
 func (w *world) visit(t *testing.T, ctx context.Context, width, height int64, path string) {
 	t.Helper()
-	link, err := w.core.sessions.SignInLink("user", "it@school.test")
+	link, err := w.core.Sessions.SignInLink("user", "it@school.test")
 	if err == nil {
 		err = chromedp.Do(ctx, order(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: width, Height: height, DeviceScaleFactor: 1, Mobile: width < 500}),
 			chromedp.Navigate(link), chromedp.Navigate(w.URL+path))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/tracking"
@@ -16,7 +17,7 @@ import (
 // A panel is what staff need to judge one message. It has nothing of the text, so that opening it needs no record.
 type panel struct {
 	*tableRow // nil: Wrong says why
-	Wrong     *failure
+	Wrong     *web.Failure
 	Story     *story
 	Entries   []quarantine.Held // what is held of it
 
@@ -35,7 +36,7 @@ const (
 )
 
 // openPanel adds the message that a table's URL names. A review begins with its first open row.
-func (c *mailPages) openPanel(q *call, t *table) {
+func (c *mailPages) openPanel(q *web.Call, t *table) {
 	key := t.Field("open")
 	if i := slices.IndexFunc(t.Rows, func(r *tableRow) bool { return r.Judged == nil }); key == "" && t.IsReview() && i >= 0 {
 		key = t.Rows[i].Key
@@ -45,14 +46,14 @@ func (c *mailPages) openPanel(q *call, t *table) {
 	}
 	row, err := c.findRow(q, key)
 	if err != nil {
-		if f := c.log.failureOf(err); t.Note == nil || f.Status != http.StatusNotFound { // else it was just deleted
+		if f := c.log.FailureOf(err); t.Note == nil || f.Status != http.StatusNotFound { // else it was just deleted
 			t.Panel = &panel{Wrong: f}
 		}
 		return
 	}
 	p := c.makePanel(q, row)
 	if p.Entries, err = c.findEntries(q, row); err != nil {
-		p.Wrong = c.log.failureOf(err)
+		p.Wrong = c.log.FailureOf(err)
 	}
 	if p.Place = 1 + slices.IndexFunc(t.Rows, func(r *tableRow) bool { return r.Key == row.Key }); p.Place > 1 {
 		p.Previous = t.Rows[p.Place-2].Key
@@ -63,7 +64,7 @@ func (c *mailPages) openPanel(q *call, t *table) {
 	t.Panel = p
 }
 
-func (c *mailPages) makePanel(q *call, row *tableRow) *panel {
+func (c *mailPages) makePanel(q *web.Call, row *tableRow) *panel {
 	p, sender := &panel{tableRow: row}, row.Sender()
 	p.Story, _ = c.tellStory(q, row.outcome) // only later attempts can be missing, which a panel does not list
 	if sender == "" {
@@ -75,7 +76,7 @@ func (c *mailPages) makePanel(q *call, row *tableRow) *panel {
 	p.OthersPath = "/mail?from=" + url.QueryEscape(sender)
 	ctx, cancel := context.WithTimeout(q.Context(), othersTime)
 	defer cancel()
-	found, err := c.Mail.Search(ctx, tracking.Query{Owners: c.rights.ownersOf(q.who), From: sender, Since: c.setup.Now().AddDate(0, 0, -closeDays), Limit: 20})
+	found, err := c.Mail.Search(ctx, tracking.Query{Owners: c.rights.OwnersOf(q.Who), From: sender, Since: c.setup.Now().AddDate(0, 0, -closeDays), Limit: 20})
 	seen := map[string]bool{row.ID: true, row.outcome.Hold: row.outcome.Hold != ""}
 	for i := range found.Mail {
 		if o := &found.Mail[i]; len(p.Others) < mostOthers && !seen[o.ID] && !seen[o.Hold] && o.Ending() != tracking.Waiting && !o.Relay.Forwarded {
@@ -122,7 +123,7 @@ type authResult struct{ Method, Result, Domain, Class string }
 // Authentication returns the results of SPF, DKIM and DMARC that are known.
 func (s *story) Authentication() (all []authResult) {
 	o := s.Outcome
-	for _, r := range []authResult{{Method: "SPF", Result: o.Auth.SPF}, {Method: "DKIM", Result: o.Auth.DKIM, Domain: plain(o.Auth.DKIMDomain)}, {Method: "DMARC", Result: o.Auth.DMARC}} {
+	for _, r := range []authResult{{Method: "SPF", Result: o.Auth.SPF}, {Method: "DKIM", Result: o.Auth.DKIM, Domain: web.Plain(o.Auth.DKIMDomain)}, {Method: "DMARC", Result: o.Auth.DMARC}} {
 		if r.Class = map[string]string{"pass": "pass", "fail": "bad", "softfail": "soon", "permerror": "soon"}[r.Result]; r.Result != "" {
 			all = append(all, r)
 		}
@@ -132,7 +133,7 @@ func (s *story) Authentication() (all []authResult) {
 
 // With returns the view for a template that several pages share.
 func (v *mailView) With(data any) *mailView {
-	part := *v.view
+	part := *v.View
 	part.Data = data
 	return &mailView{&part, v.pages}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/language"
 	"sluice/quarantine"
 	"sluice/stream/wire"
@@ -28,47 +29,47 @@ func (c *mailPages) rowOfHeld(h quarantine.Held) *tableRow {
 		ID: h.Mail, Time: h.Time, Verdict: "quarantined", Rule: h.Rule, Score: h.Score, Size: h.Size, Subject: h.Subject,
 		To: []tracking.Recipient{{Address: h.Rcpt, Code: 250}},
 	}
-	if o.Tenant, _ = c.setup.tenantOf(h.Rcpt); h.Where == quarantine.AtSender {
+	if o.Tenant, _ = c.setup.TenantOf(h.Rcpt); h.Where == quarantine.AtSender {
 		o.Verdict, o.Hold = "held", h.ID
 	}
 	row := &tableRow{message: messageOf(o), Key: h.ID + " " + h.Rcpt, held: &h}
-	row.From, row.Author, row.To[0].Address = plain(h.Sender), plain(h.From), h.Rcpt
+	row.From, row.Author, row.To[0].Address = web.Plain(h.Sender), web.Plain(h.From), h.Rcpt
 	row.Reason, row.Phishing = strings.TrimSuffix(h.Reason, "."), h.Phishing
 	return row
 }
 
 // findRow returns the row with a key, if the visitor may see it.
-func (c *mailPages) findRow(q *call, key string) (row *tableRow, _ error) {
+func (c *mailPages) findRow(q *web.Call, key string) (row *tableRow, _ error) {
 	if id, rcpt, isHeld := strings.Cut(key, " "); isHeld {
 		mailbox, err := c.held.forWhom(q, rcpt)
 		if err != nil {
 			return nil, err
 		}
-		h, err := c.held.heldFor(q.who).get(q.Context(), mailbox, id)
+		h, err := c.held.heldFor(q.Who).get(q.Context(), mailbox, id)
 		if err != nil {
 			return nil, err
 		}
 		row = c.rowOfHeld(h)
 		c.completeHeld(q, row)
 	} else {
-		o, err := c.rights.findOutcome(q, key)
+		o, err := c.rights.FindOutcome(q, key)
 		if err != nil {
 			return nil, err
 		}
 		row = &tableRow{message: messageOf(o), Key: o.ID}
 	}
-	c.addJudgement(q.who, row)
+	c.addJudgement(q.Who, row)
 	return row, nil
 }
 
 // completeHeld adds to the row of a held message what the history knows, or else the vault's findings.
-func (c *mailPages) completeHeld(q *call, row *tableRow) {
+func (c *mailPages) completeHeld(q *web.Call, row *tableRow) {
 	o := row.outcome
 	found, _ := c.Mail.Search(q.Context(), tracking.Query{ // the row is true without it
-		Owners: c.rights.ownersOf(q.who), IDs: []string{o.ID}, Since: o.Time.Add(-storyReach), Until: o.Time.Add(storyReach), Limit: 1,
+		Owners: c.rights.OwnersOf(q.Who), IDs: []string{o.ID}, Since: o.Time.Add(-storyReach), Until: o.Time.Add(storyReach), Limit: 1,
 	})
 	if len(found.Mail) == 0 || found.Mail[0].ID != o.ID {
-		o.Findings = c.held.heldFor(q.who).listFindings(q.Context(), *row.held)
+		o.Findings = c.held.heldFor(q.Who).listFindings(q.Context(), *row.held)
 		return
 	}
 	known := &found.Mail[0]
@@ -79,7 +80,7 @@ func (c *mailPages) completeHeld(q *call, row *tableRow) {
 }
 
 // findEntries returns what is still held of a row's message.
-func (c *mailPages) findEntries(q *call, row *tableRow) ([]quarantine.Held, error) {
+func (c *mailPages) findEntries(q *web.Call, row *tableRow) ([]quarantine.Held, error) {
 	o := row.outcome
 	switch {
 	case row.held != nil:
@@ -87,16 +88,16 @@ func (c *mailPages) findEntries(q *call, row *tableRow) ([]quarantine.Held, erro
 	case !row.IsHeld():
 		return nil, nil
 	}
-	query := quarantine.Query{Limit: maxRows, Since: o.Time.Add(-storyReach), Until: o.Time.Add(storyReach)}
+	query := quarantine.Query{Limit: web.MaxRows, Since: o.Time.Add(-storyReach), Until: o.Time.Add(storyReach)}
 	if o.Hold == "" {
 		query.Mail = o.ID
 	} else { // it is listed under its first attempt
-		query = quarantine.Query{Limit: maxRows, From: row.From}
+		query = quarantine.Query{Limit: web.MaxRows, From: row.From}
 	}
 	if len(o.To) == 1 && !o.IsHashed() {
 		query.Rcpt = row.To[0].Address
 	}
-	page, err := c.held.heldFor(q.who).list(q.Context(), query)
+	page, err := c.held.heldFor(q.Who).list(q.Context(), query)
 	entries := slices.DeleteFunc(page.Held, func(h quarantine.Held) bool {
 		isFor := func(to recipient) bool { return c.Site.Mailbox(to.Address) == h.Rcpt }
 		return h.Mail != o.ID && (h.ID != o.Hold || !slices.ContainsFunc(row.To, isFor))
@@ -189,7 +190,7 @@ func (r *tableRow) explain(l *language.Language) string {
 		}
 	}
 	if len(r.SentOnTo) > 0 {
-		all = slices.Insert(all, 0, l.Text("Forwarded to {1}.", plain(strings.Join(r.SentOnTo, ", "))))
+		all = slices.Insert(all, 0, l.Text("Forwarded to {1}.", web.Plain(strings.Join(r.SentOnTo, ", "))))
 	}
 	return l.Join(all...)
 }
@@ -209,10 +210,10 @@ func (v *mailView) AddressCell(address string) string {
 
 // Stamp returns the time of a row: with its day, unless that is today.
 func (v *mailView) Stamp(r *tableRow) string {
-	if v.Day(r.Time) == v.Day(v.now) {
+	if v.Day(r.Time) == v.Day(v.Now) {
 		return v.Clock(r.Time)
 	}
-	return r.Time.In(v.now.Location()).Format("01-02 ") + v.Clock(r.Time)
+	return r.Time.In(v.Now.Location()).Format("01-02 ") + v.Clock(r.Time)
 }
 
 // Message and Row return the parts that the methods of a view take.

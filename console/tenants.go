@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/tenant/provision"
@@ -29,16 +30,16 @@ type tenantList struct {
 	Tenants []tenantRow `json:"tenants"`
 	Next    string      `json:"next"`
 
-	Query  string   `json:"-"`
-	MayAdd bool     `json:"-"`
-	Saved  *note    `json:"-"`
-	Wrong  *failure `json:"-"` // the error in the form for a new tenant
+	Query  string       `json:"-"`
+	MayAdd bool         `json:"-"`
+	Saved  *web.Note    `json:"-"`
+	Wrong  *web.Failure `json:"-"` // the error in the form for a new tenant
 }
 
 // A tenantPage is one tenant. Its page asks whether to delete it.
 type tenantPage struct {
 	tenantRow
-	Wrong *failure `json:"-"`
+	Wrong *web.Failure `json:"-"`
 }
 
 // The number of tenants on a page: 100, or at most 1,000 if the request says so.
@@ -48,16 +49,16 @@ const (
 )
 
 func (c *tenantsPages) rowOf(t Tenant) tenantRow {
-	admins := union(t.Admins, c.setup.names(policy.TenantOwner+t.Name, settings.Admin))
+	admins := web.Union(t.Admins, c.setup.Names(policy.TenantOwner+t.Name, settings.Admin))
 	return tenantRow{t.Name, append([]string{}, t.Domains...), append([]string{}, admins...), !c.site.InFile(t.Name)}
 }
 
-func (c *tenantsPages) listTenants(q *call) (any, error) {
+func (c *tenantsPages) listTenants(q *web.Call) (any, error) {
 	fields, limit := q.URL.Query(), tenantLimit
 	if text := fields.Get("limit"); text != "" {
 		var err error
 		if limit, err = strconv.Atoi(text); err != nil || limit < 1 || limit > maxTenantLimit {
-			return nil, badInput("limit", "Write a number from 1 to 1000.")
+			return nil, web.BadInput("limit", "Write a number from 1 to 1000.")
 		}
 	}
 	return c.findTenants(mailquery.TrimQuestion(fields.Get("q")), fields.Get("next"), limit), nil
@@ -69,13 +70,13 @@ func (c *tenantsPages) findTenants(text, after string, limit int) *tenantList {
 	page := &tenantList{Tenants: []tenantRow{}, Query: text, MayAdd: c.site.Provisions()}
 	if domain, err := policy.NormalDomain(policy.DomainOf(text)); err == nil && after == "" {
 		if name, _ := c.Site.TenantOf(domain); name != "" && !strings.HasPrefix(name, text) {
-			page.Tenants = append(page.Tenants, c.rowOf(c.setup.tenant(name)))
+			page.Tenants = append(page.Tenants, c.rowOf(c.setup.Tenant(name)))
 		}
 	}
 	named := 0
 	if after < text {
 		after = text
-		if t, is := c.setup.resolver.Tenant(text); is {
+		if t, is := c.setup.Resolver.Tenant(text); is {
 			page.Tenants, named = append(page.Tenants, c.rowOf(t)), 1
 		}
 	}
@@ -92,24 +93,24 @@ func (c *tenantsPages) findTenants(text, after string, limit int) *tenantList {
 	return page
 }
 
-func (c *tenantsPages) showTenant(q *call) (any, error) {
-	t, is := c.setup.resolver.Tenant(q.PathValue("name"))
+func (c *tenantsPages) showTenant(q *web.Call) (any, error) {
+	t, is := c.setup.Resolver.Tenant(q.PathValue("name"))
 	if !is {
-		return nil, errNotFound
+		return nil, web.ErrNotFound
 	}
 	return &tenantPage{tenantRow: c.rowOf(t)}, nil
 }
 
 // putTenant makes a tenant unless it exists, and changes its settings as patchSettings does.
-func (c *tenantsPages) putTenant(q *call) (any, error) {
+func (c *tenantsPages) putTenant(q *web.Call) (any, error) {
 	in := map[string]json.RawMessage{}
-	if err := q.input(&in); err != nil {
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
 	if raw, has := in["name"]; has { // this and "provisioned" are in the answer to GET
 		var name string
 		if json.Unmarshal(raw, &name) != nil || name != q.PathValue("name") {
-			return nil, badInput("name", "This is not the name in the path. Leave it out, or write the same.")
+			return nil, web.BadInput("name", "This is not the name in the path. Leave it out, or write the same.")
 		}
 	}
 	delete(in, "name")
@@ -120,57 +121,57 @@ func (c *tenantsPages) putTenant(q *call) (any, error) {
 	return struct {
 		tenantRow
 		provision.Result
-	}{c.rowOf(c.setup.tenant(q.PathValue("name"))), q.once}, nil
+	}{c.rowOf(c.setup.Tenant(q.PathValue("name"))), q.Once}, nil
 }
 
 // provision saves a tenant with its settings, all or nothing.
-func (c *tenantsPages) provision(q *call, name string, in map[string]json.RawMessage) error {
+func (c *tenantsPages) provision(q *web.Call, name string, in map[string]json.RawMessage) error {
 	made := settings.Change{Owner: policy.TenantOwner + name, Kind: settings.Tenant, Value: "yes"}
 	if c.site.InFile(name) && name != "" {
-		return errTenantInFile
+		return web.ErrTenantInFile
 	}
 	if wrong, is := errors.AsType[*settings.Invalid](settings.Validate(made)); is {
-		return badInput("name", tracking.Sentence(wrong.Reason))
+		return web.BadInput("name", tracking.Sentence(wrong.Reason))
 	}
 	var all []settings.Change
-	if _, exists := c.setup.resolver.Tenant(name); !exists {
+	if _, exists := c.setup.Resolver.Tenant(name); !exists {
 		all = append(all, made)
 	}
 	more, err := c.settings.changesAfter(q, all, made.Owner, in)
 	if err != nil {
 		return err
 	}
-	return c.gate.save(q, append(all, more...))
+	return c.gate.Save(q, append(all, more...))
 }
 
 // addTenant takes the form for a new tenant. Unlike putTenant it changes none that exists.
-func (c *tenantsPages) addTenant(q *call) (any, error) {
-	name, in := mailaddr.Lower(q.form("name")), map[string]json.RawMessage{}
+func (c *tenantsPages) addTenant(q *web.Call) (any, error) {
+	name, in := mailaddr.Lower(q.Form("name")), map[string]json.RawMessage{}
 	for _, key := range []string{"domains", "servers", "admins"} {
-		if list := words(q.form(key)); len(list) > 0 {
+		if list := words(q.Form(key)); len(list) > 0 {
 			in[key], _ = json.Marshal(list) // texts always can be
 		}
 	}
-	if mode := q.form("tls"); mode != "" {
+	if mode := q.Form("tls"); mode != "" {
 		in["tls"], _ = json.Marshal(mode)
 	}
-	var err error = &failure{Status: http.StatusConflict, Field: "name", Text: "There is a tenant of this name already."}
-	if _, exists := c.setup.resolver.Tenant(name); !exists || name == "" {
+	var err error = &web.Failure{Status: http.StatusConflict, Field: "name", Text: "There is a tenant of this name already."}
+	if _, exists := c.setup.Resolver.Tenant(name); !exists || name == "" {
 		err = c.provision(q, name, in)
 	}
 	if err != nil {
 		page := c.findTenants("", "", tenantLimit)
-		page.Wrong = c.log.failureOf(err)
+		page.Wrong = c.log.FailureOf(err)
 		return page, err
 	}
-	if domains := c.setup.tenant(name).Domains; len(domains) == 1 {
-		return redirect(domainPath(domains[0])), nil
+	if domains := c.setup.Tenant(name).Domains; len(domains) == 1 {
+		return web.Redirect(web.DomainPath(domains[0])), nil
 	}
-	return redirect(ownerPath("/settings", policy.TenantOwner+name)), nil
+	return web.Redirect(web.OwnerPath("/settings", policy.TenantOwner+name)), nil
 }
 
 // deleteTenant removes a tenant with its domains and all their records.
-func (c *tenantsPages) deleteTenant(q *call) (any, error) {
+func (c *tenantsPages) deleteTenant(q *web.Call) (any, error) {
 	shown, err := c.showTenant(q)
 	if err != nil {
 		return nil, err
@@ -178,29 +179,29 @@ func (c *tenantsPages) deleteTenant(q *call) (any, error) {
 	page := shown.(*tenantPage)
 	switch {
 	case !page.Provisioned:
-		err = errTenantInFile
-	case !q.json && q.form("name") != page.Name:
-		err = badInput("name", "This is not the tenant’s name. Nothing was deleted.")
+		err = web.ErrTenantInFile
+	case !q.JSON && q.Form("name") != page.Name:
+		err = web.BadInput("name", "This is not the tenant’s name. Nothing was deleted.")
 	default:
-		err = c.gate.save(q, []settings.Change{{Owner: policy.TenantOwner + page.Name, Kind: settings.Tenant}})
+		err = c.gate.Save(q, []settings.Change{{Owner: policy.TenantOwner + page.Name, Kind: settings.Tenant}})
 	}
 	switch {
 	case err != nil:
-		page.Wrong = c.log.failureOf(err)
+		page.Wrong = c.log.FailureOf(err)
 		return page, err
-	case q.json:
+	case q.JSON:
 		return page, nil
 	}
-	return redirect(tenantsPath + "?deleted=" + url.QueryEscape(page.Name)), nil
+	return web.Redirect(web.TenantsPath + "?deleted=" + url.QueryEscape(page.Name)), nil
 }
 
 // Deleted returns the note about the tenant that was just deleted, or nil.
-func (v *tenantsView) Deleted() *note {
-	name := v.call.URL.Query().Get("deleted")
+func (v *tenantsView) Deleted() *web.Note {
+	name := v.Call.URL.Query().Get("deleted")
 	if _, barred := v.pages.site.Barred(name); !barred {
 		return nil
 	}
-	return &note{Head: name + " is deleted", Text: "Its mail is rejected from now on. The name is barred for 90 days."}
+	return &web.Note{Head: name + " is deleted", Text: "Its mail is rejected from now on. The name is barred for 90 days."}
 }
 
 // showsTenants reports whether the navigation has their page.
@@ -212,8 +213,8 @@ func (v *tenantsView) showsTenants() bool {
 }
 
 // TenantField returns a field of the form for a new tenant, with what was typed.
-func (v *tenantsView) TenantField(name, word, hint string) field {
-	f := field{name, word, hint, v.call.PostForm.Get(name), ""}
+func (v *tenantsView) TenantField(name, word, hint string) web.Field {
+	f := web.Field{Name: name, Word: word, Hint: hint, Value: v.Call.PostForm.Get(name), Wrong: ""}
 	if wrong := v.Data.(*tenantList).Wrong; wrong != nil && strings.HasPrefix(wrong.Field, name) {
 		f.Wrong = wrong.Text
 	}
@@ -235,5 +236,7 @@ func (t tenantRow) Summary() string {
 }
 
 // Path returns the path of the tenant's page, SettingsPath that of its settings.
-func (t tenantRow) Path() string         { return ownerPath(tenantsPath, t.Name) }
-func (t tenantRow) SettingsPath() string { return ownerPath("/settings", policy.TenantOwner+t.Name) }
+func (t tenantRow) Path() string { return web.OwnerPath(web.TenantsPath, t.Name) }
+func (t tenantRow) SettingsPath() string {
+	return web.OwnerPath("/settings", policy.TenantOwner+t.Name)
+}

@@ -3,24 +3,25 @@ package console
 import (
 	"embed"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 )
 
 // tenantsPages serves tenants, domains and mailboxes.
 type tenantsPages struct {
-	setup    *setup
-	rights   *rights
-	gate     *changeGate
-	log      *logs
+	setup    *web.Setup
+	rights   *web.Rights
+	gate     *web.Gate
+	log      *web.Log
 	Site     Site
 	site     backend.Site[Tenant, DNSRecord]
 	settings *settingsPages
 }
 
 // newTenantsPages returns the pages.
-func newTenantsPages(from *core, settingPages *settingsPages) *tenantsPages {
+func newTenantsPages(from *web.Core, settingPages *settingsPages) *tenantsPages {
 	return &tenantsPages{
-		setup: from.setup, rights: from.rights, gate: from.gate, log: from.log,
+		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, settings: settingPages,
 	}
 }
@@ -28,44 +29,44 @@ func newTenantsPages(from *core, settingPages *settingsPages) *tenantsPages {
 //go:embed pages/mailboxes.html pages/questions.html pages/tenants.html pages/tenant.html pages/domain.html
 var tenantsFiles embed.FS
 
-var tenantsTemplates = newPageSet(tenantsFiles)
+var tenantsTemplates = web.NewTemplates(tenantsFiles)
 
 // Subject returns the routes and the templates.
-func (c *tenantsPages) Subject() webSubject {
-	return webSubject{
-		Endpoints: []endpoint{
-			{method: "GET", path: mailboxesPath, serve: c.ownMailboxes, least: helpdesk, page: "none"},
-			{method: "GET", path: mailboxesPath + "/{owner}", serve: c.showMailboxes, least: helpdesk, page: "mailboxes", api: true},
-			{method: "POST", path: mailboxesPath + "/{owner}", serve: c.changeMailboxes, least: helpdesk, page: "mailboxes", api: true},
-			{method: "PUT", path: mailboxesPath + "/{owner}", serve: c.replaceMailboxes, least: helpdesk, api: true},
-			{method: "GET", path: mailboxesPath + "/{owner}" + questionsPath, serve: c.showQuestions, least: helpdesk, page: "questions", api: true},
-			{method: "POST", path: mailboxesPath + "/{owner}" + questionsPath, serve: c.answerQuestions, least: helpdesk, page: "questions", api: true},
-			{method: "POST", path: mailboxesPath + "/{owner}/sync", serve: c.syncMailboxes, least: helpdesk, api: true},
-			{method: "GET", path: tenantsPath, serve: c.listTenants, least: operator, page: "tenants", api: true},
-			{method: "POST", path: tenantsPath, serve: c.addTenant, least: operator, page: "tenants"},
-			{method: "GET", path: tenantsPath + "/{name}", serve: c.showTenant, least: operator, page: "tenant", api: true},
-			{method: "PUT", path: tenantsPath + "/{name}", serve: c.putTenant, least: operator, api: true},
-			{method: "POST", path: tenantsPath + "/{name}", serve: c.deleteTenant, least: operator, page: "tenant"},
-			{method: "DELETE", path: tenantsPath + "/{name}", serve: c.deleteTenant, least: operator, api: true},
-			{method: "GET", path: "/domains", serve: c.openDomain, least: admin, page: "none"},
-			{method: "GET", path: "/domains/{domain}", serve: c.showDomain, least: admin, page: "domain", api: true},
-			{method: "POST", path: "/domains/{domain}", serve: c.changeDomain, least: admin, page: "domain"},
+func (c *tenantsPages) Subject() web.Subject {
+	return web.Subject{
+		Endpoints: []web.Endpoint{
+			{Method: "GET", Path: web.MailboxesPath, Serve: c.ownMailboxes, Least: web.Helpdesk, Page: "none"},
+			{Method: "GET", Path: web.MailboxesPath + "/{owner}", Serve: c.showMailboxes, Least: web.Helpdesk, Page: "mailboxes", API: true},
+			{Method: "POST", Path: web.MailboxesPath + "/{owner}", Serve: c.changeMailboxes, Least: web.Helpdesk, Page: "mailboxes", API: true},
+			{Method: "PUT", Path: web.MailboxesPath + "/{owner}", Serve: c.replaceMailboxes, Least: web.Helpdesk, API: true},
+			{Method: "GET", Path: web.MailboxesPath + "/{owner}" + web.QuestionsPath, Serve: c.showQuestions, Least: web.Helpdesk, Page: "questions", API: true},
+			{Method: "POST", Path: web.MailboxesPath + "/{owner}" + web.QuestionsPath, Serve: c.answerQuestions, Least: web.Helpdesk, Page: "questions", API: true},
+			{Method: "POST", Path: web.MailboxesPath + "/{owner}/sync", Serve: c.syncMailboxes, Least: web.Helpdesk, API: true},
+			{Method: "GET", Path: web.TenantsPath, Serve: c.listTenants, Least: web.Operator, Page: "tenants", API: true},
+			{Method: "POST", Path: web.TenantsPath, Serve: c.addTenant, Least: web.Operator, Page: "tenants"},
+			{Method: "GET", Path: web.TenantsPath + "/{name}", Serve: c.showTenant, Least: web.Operator, Page: "tenant", API: true},
+			{Method: "PUT", Path: web.TenantsPath + "/{name}", Serve: c.putTenant, Least: web.Operator, API: true},
+			{Method: "POST", Path: web.TenantsPath + "/{name}", Serve: c.deleteTenant, Least: web.Operator, Page: "tenant"},
+			{Method: "DELETE", Path: web.TenantsPath + "/{name}", Serve: c.deleteTenant, Least: web.Operator, API: true},
+			{Method: "GET", Path: "/domains", Serve: c.openDomain, Least: web.Admin, Page: "none"},
+			{Method: "GET", Path: "/domains/{domain}", Serve: c.showDomain, Least: web.Admin, Page: "domain", API: true},
+			{Method: "POST", Path: "/domains/{domain}", Serve: c.changeDomain, Least: web.Admin, Page: "domain"},
 		},
 		Templates: tenantsTemplates,
-		View:      func(v *view) any { return &tenantsView{v, c} },
-		Places:    func(v *view) []place { return (&tenantsView{v, c}).listPlaces() },
+		View:      func(v *web.View) any { return &tenantsView{v, c} },
+		Places:    func(v *web.View) []web.Place { return (&tenantsView{v, c}).listPlaces() },
 	}
 }
 
 // A tenantsView has the methods that only these templates call.
 type tenantsView struct {
-	*view
+	*web.View
 	pages *tenantsPages
 }
 
-func (v *tenantsView) listPlaces() []place {
-	return []place{
-		{Rank: 80, Path: mailboxesPath, Name: "Mailboxes", Least: helpdesk, On: v.Staff() && v.showsMailboxes()},
-		{Rank: 130, Path: tenantsPath, Name: "Tenants", Least: operator, On: v.showsTenants()},
+func (v *tenantsView) listPlaces() []web.Place {
+	return []web.Place{
+		{Rank: 80, Path: web.MailboxesPath, Name: "Mailboxes", Least: web.Helpdesk, On: v.Staff() && v.showsMailboxes()},
+		{Rank: 130, Path: web.TenantsPath, Name: "Tenants", Least: web.Operator, On: v.showsTenants()},
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -84,7 +85,7 @@ func (p *fakeProvider) TestNew(ctx context.Context, _, server string, inside boo
 }
 
 func (p *fakeProvider) CheckRecords(_ context.Context, _, domain string) []DNSRecord {
-	return []DNSRecord{{"MX", "MX", domain, "10 mx.example.test.", "missing", ""}}
+	return []DNSRecord{{Purpose: "MX", Type: "MX", Name: domain, Value: "10 mx.example.test.", State: "missing", Note: ""}}
 }
 
 // want sends "METHOD PATH BODY" as a program does, and checks the status and that the answer has some texts.
@@ -246,7 +247,7 @@ func TestDomainNeedsProof(t *testing.T) {
 	w.as("operator", "").want(200, newShop)
 	it := w.as("user", "it@shop.test")
 	const more = `PATCH /settings/tenant:shop {"domains": ["shop.test", "bücher.test"], "aliases": {"info@bücher.test": "sue@shop.test"}}`
-	var f failure
+	var f web.Failure
 	if err := json.Unmarshal([]byte(it.want(409, more)), &f); err != nil || f.Proof == nil || f.Proof.Name != "_sluice.xn--bcher-kva.test" {
 		t.Fatalf("%+v: %v", f, err)
 	}
@@ -323,4 +324,4 @@ func TestTenantsInPages(t *testing.T) {
 }
 
 // plainOf returns the defaults for a Site.
-func plainOf(s Site) wholeBackend { return newCore(&Config{Site: struct{ Site }{s}}, nil).Backend }
+func plainOf(s Site) wholeBackend { return web.NewCore(&Config{Site: struct{ Site }{s}}, nil).Backend }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/stats"
 )
 
@@ -22,7 +23,7 @@ const (
 	fileRows = 25_000
 )
 
-var errNoUsage = &failure{Status: http.StatusServiceUnavailable, Text: "The counts cannot be read at present, as pods or stores do not answer. Try again in a minute."}
+var errNoUsage = &web.Failure{Status: http.StatusServiceUnavailable, Text: "The counts cannot be read at present, as pods or stores do not answer. Try again in a minute."}
 
 // A usagePage has the counts of one month, for the tenants that had mail in it.
 type usagePage struct {
@@ -44,7 +45,7 @@ type tenantUsage struct {
 	counts
 }
 
-func (c *overviewPages) showUsage(q *call) (any, error) {
+func (c *overviewPages) showUsage(q *web.Call) (any, error) {
 	s, err := c.subjectOf(q)
 	if err != nil {
 		return nil, err
@@ -52,9 +53,9 @@ func (c *overviewPages) showUsage(q *call) (any, error) {
 	fields, now := q.URL.Query(), c.setup.Now().UTC()
 	begin, err := time.Parse(stats.MonthLayout, cmp.Or(strings.TrimSpace(fields.Get("month")), now.Format(stats.MonthLayout)))
 	if err != nil || begin.After(now) {
-		return nil, badInput("month", "Write a month that has begun, such as "+now.Format(stats.MonthLayout)+".")
+		return nil, web.BadInput("month", "Write a month that has begun, such as "+now.Format(stats.MonthLayout)+".")
 	}
-	limit, err := limitOf(fields)
+	limit, err := web.LimitOf(fields)
 	if err != nil {
 		return nil, err
 	}
@@ -64,11 +65,11 @@ func (c *overviewPages) showUsage(q *call) (any, error) {
 	case "csv":
 		return c.exportUsage(q, s, begin)
 	}
-	return nil, badInput("format", "The only other format is csv.")
+	return nil, web.BadInput("format", "The only other format is csv.")
 }
 
 // readUsage returns a *usagePage that begins with the tenant from.
-func (c *overviewPages) readUsage(q *call, s subject, begin time.Time, from string, limit int) (any, error) {
+func (c *overviewPages) readUsage(q *web.Call, s subject, begin time.Time, from string, limit int) (any, error) {
 	page := &usagePage{subject: s, Month: begin.Format(stats.MonthLayout), Begin: begin, Tenants: []tenantUsage{}}
 	page.Running = c.setup.Now().Before(begin.AddDate(0, 1, 0))
 	rows := stats.Selection{From: from, Limit: limit + 1}
@@ -87,7 +88,7 @@ func (c *overviewPages) readUsage(q *call, s subject, begin time.Time, from stri
 			page.Next = name
 			break
 		}
-		t, known := c.setup.resolver.Tenant(name)
+		t, known := c.setup.Resolver.Tenant(name)
 		page.Tenants = append(page.Tenants, tenantUsage{name, !known, len(t.Domains), countsOf(table[name])})
 	}
 	return page, nil
@@ -111,7 +112,7 @@ var usageColumns = []struct {
 }
 
 // exportUsage returns all pages of a month as one CSV file.
-func (c *overviewPages) exportUsage(q *call, s subject, begin time.Time) (any, error) {
+func (c *overviewPages) exportUsage(q *web.Call, s subject, begin time.Time) (any, error) {
 	var pages []*usagePage
 	incomplete, failed, rows := false, false, 0
 	for from := ""; len(pages) == 0 || from != ""; {
@@ -137,7 +138,7 @@ func (c *overviewPages) exportUsage(q *call, s subject, begin time.Time) (any, e
 	for _, page := range pages {
 		for i := range page.Tenants {
 			u := &page.Tenants[i]
-			line = append(line[:0], page.Month, escapeCell(u.Tenant), strconv.FormatBool(u.Deleted))
+			line = append(line[:0], page.Month, web.EscapeCell(u.Tenant), strconv.FormatBool(u.Deleted))
 			for _, column := range usageColumns {
 				line = append(line, strconv.FormatInt(column.value(u), 10))
 			}
@@ -149,14 +150,14 @@ func (c *overviewPages) exportUsage(q *call, s subject, begin time.Time) (any, e
 	if incomplete {
 		name += "-incomplete"
 	}
-	return download{message: &file, size: int64(file.Len()), csv: name}, nil
+	return web.Download{Message: &file, Size: int64(file.Len()), CSV: name}, nil
 }
 
 // Months returns the links to the month before, this one, and the next if it has begun.
-func (p *usagePage) Months() (all []navItem) {
+func (p *usagePage) Months() (all []web.NavItem) {
 	for _, step := range []int{-1, 0, 1} {
 		if month := p.Begin.AddDate(0, step, 0); step < 1 || !p.Running {
-			all = append(all, navItem{p.Path(usagePath, "month", month.Format(stats.MonthLayout)), month.Format("Jan 2006"), step == 0})
+			all = append(all, web.NavItem{Path: p.Path(usagePath, "month", month.Format(stats.MonthLayout)), Name: month.Format("Jan 2006"), Here: step == 0})
 		}
 	}
 	return all

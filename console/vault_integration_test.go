@@ -39,7 +39,7 @@ func TestRestoreGoesOnInChromium(t *testing.T) {
 		w.put(vault.Copy, ann, "Minutes")
 	}
 	url := w.serve()
-	link, err := w.core.sessions.SignInLink("user", ann)
+	link, err := w.core.Sessions.SignInLink("user", ann)
 	if err == nil {
 		err = chromedp.Do(ctx, chromedp.Navigate(link), chromedp.Navigate(url+"/copies"))
 	}

@@ -16,6 +16,7 @@ import (
 
 	"filippo.io/age"
 
+	"sluice/console/internal/web"
 	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
@@ -96,7 +97,7 @@ func (w *stocked) put(shelf vault.Shelf, rcpt, subject string, change ...func(*v
 	w.t.Helper()
 	w.pass(-time.Hour)
 	defer w.pass(time.Hour)
-	tenant, _ := w.core.setup.tenantOf(rcpt)
+	tenant, _ := w.core.Setup.TenantOf(rcpt)
 	card := vault.Card{
 		Tenant: tenant, Mailbox: rcpt, Envelope: vault.Envelope{From: "info@partner.test", To: rcpt}, From: "info@partner.test", Author: "info@partner.test",
 		Proof: "proven", Name: "Partner Ltd", Subject: subject, Text: lighthouse, Rule: "learned.score", Score: 11, Attachments: []string{"map.pdf"},
@@ -125,7 +126,7 @@ func decode[T any](t *testing.T, r *httptest.ResponseRecorder) (v T) {
 // accesses returns who has done what at Ann's mail.
 func (w *stocked) accesses() (all []string) {
 	for _, r := range w.book.all() {
-		if isAccess(r.Kind) && r.Owner == ann {
+		if web.IsAccess(r.Kind) && r.Owner == ann {
 			all = append(all, r.Who+" "+r.Kind+" "+r.Name)
 		}
 	}

@@ -5,13 +5,14 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/ui/language"
 	"sluice/tracking"
 )
 
 // MailDays, HeldDays and ChangeDays divide lists by day.
-func (v *mailView) MailDays(m []message) []day[message] {
-	return byDay(v.view, m, func(m message) time.Time { return m.Time })
+func (v *mailView) MailDays(m []message) []web.Day[message] {
+	return web.ByDay(v.View, m, func(m message) time.Time { return m.Time })
 }
 
 // Whom is message.Whom in the page's language.
@@ -44,14 +45,14 @@ func (v *mailView) Client(helo string) any {
 	if helo == "" {
 		return v.Language().Text("A mail server")
 	}
-	return template.HTML("<b>" + template.HTMLEscapeString(plain(helo)) + "</b>")
+	return template.HTML("<b>" + template.HTMLEscapeString(web.Plain(helo)) + "</b>")
 }
 
 // HasModel reports whether a language model is configured.
 func (v *mailView) HasModel() bool { return v.pages.site.HasModel() }
 
 // Seconds returns the time of day with seconds.
-func (v *mailView) Seconds(t time.Time) string { return t.In(v.now.Location()).Format("15:04:05") }
+func (v *mailView) Seconds(t time.Time) string { return t.In(v.Now.Location()).Format("15:04:05") }
 
 // IsDomain reports whether an owner is a domain.
 func (v *mailView) IsDomain(owner string) bool { return !strings.ContainsAny(owner, "@:") }
@@ -65,11 +66,11 @@ func (v *mailView) Paragraphs(text string) (all [][]string) {
 }
 
 // Gone returns the names of pods that did not answer.
-func (v *mailView) Gone(pods []tracking.Pod) []string { return nameSilentPods(pods) }
+func (v *mailView) Gone(pods []tracking.Pod) []string { return web.NameSilentPods(pods) }
 
-func (v *mailView) Plain(text string) string { return plain(text) }
+func (v *mailView) Plain(text string) string { return web.Plain(text) }
 
 // WhenWithZone is When for a reader who may be anywhere. It has a date, as his today may be another day.
 func (v *mailView) WhenWithZone(t time.Time) string {
-	return dateWithZone(v.Language(), t.In(v.now.Location()))
+	return web.DateWithZone(v.Language(), t.In(v.Now.Location()))
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/group"
 	"sluice/internal/ui/language"
 	"sluice/policy"
@@ -111,7 +112,7 @@ func (v *settingsView) Scale() *scale {
 		x := math.Round(*gate.points/most*75*10) / 10 // the highest is at three quarters
 		s.Water = append(s.Water, water{at, x - at, bed.Y, bed.Height})
 		s.Posts = append(s.Posts, post{gate.ending, x, v.Points(*gate.points)})
-		label = append(label, nameEnding(gate.ending)+" from "+v.Points(*gate.points))
+		label = append(label, web.NameEnding(gate.ending)+" from "+v.Points(*gate.points))
 		at, bed = x, gate.bed
 	}
 	if bed.Height > 0 {
@@ -149,13 +150,13 @@ func (w *comparison) Counts() (all []count) {
 }
 
 // Was and Becomes return a message's ending under the old thresholds and the new ones.
-func (d difference) Was() string     { return nameEnding(tracking.EndingOf(d.Before)) }
-func (d difference) Becomes() string { return nameEnding(tracking.EndingOf(d.After)) }
+func (d difference) Was() string     { return web.NameEnding(tracking.EndingOf(d.Before)) }
+func (d difference) Becomes() string { return web.NameEnding(tracking.EndingOf(d.After)) }
 
-func (v *settingsView) Field(name, word, hint, value string) field {
-	f := field{name, word, hint, value, ""}
+func (v *settingsView) Field(name, word, hint, value string) web.Field {
+	f := web.Field{Name: name, Word: word, Hint: hint, Value: value, Wrong: ""}
 	if v.WrongAt(name) {
-		f.Wrong, f.Value = v.Data.(*settingsPage).Wrong.Text, v.call.PostForm.Get(name)
+		f.Wrong, f.Value = v.Data.(*settingsPage).Wrong.Text, v.Call.PostForm.Get(name)
 	}
 	return f
 }
@@ -217,7 +218,7 @@ func (v *settingsView) Pairs(m map[string]string) string {
 func (v *settingsView) ReleaseWord() string {
 	page := v.Data.(*settingsPage)
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
-	if !is || v.pages.rights.over(v.call.who, page.Owner) < admin {
+	if !is || v.pages.rights.Over(v.Call.Who, page.Owner) < web.Admin {
 		return ""
 	}
 	return v.pages.Site.ReleaseWord(tenant)
@@ -234,9 +235,9 @@ func (v *settingsView) MayAnything() bool {
 }
 
 // LanguageChoices returns the options of the setting language. Here is set in that of the owner's own level.
-func (v *settingsView) LanguageChoices() (all []languageLink) {
+func (v *settingsView) LanguageChoices() (all []web.LanguageLink) {
 	for _, l := range language.All {
-		all = append(all, languageLink{Language: l, Here: l.Code == v.Data.(*settingsPage).Set.Language})
+		all = append(all, web.LanguageLink{Language: l, Here: l.Code == v.Data.(*settingsPage).Set.Language})
 	}
 	return all
 }
@@ -256,7 +257,7 @@ func (w *comparison) Headline() string {
 	word, n := "", 0
 	for _, e := range tracking.Endings {
 		if more := w.sum(w.After, e) - w.sum(w.Before, e); more > n {
-			word, n = nameEnding(e), more
+			word, n = web.NameEnding(e), more
 		}
 	}
 	return strconv.Itoa(n) + " more would have been " + word
@@ -266,4 +267,4 @@ func (w *comparison) Headline() string {
 func (v *settingsView) IsGroup(owner string) bool { return group.IsOwner(owner) }
 
 // HasFactors reports whether the reader can open the page of second factors.
-func (v *settingsView) HasFactors() bool { return v.pages.rights.checkFactors(v.call) == nil }
+func (v *settingsView) HasFactors() bool { return v.pages.rights.CheckFactors(v.Call) == nil }

@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode"
 
+	"sluice/console/internal/web"
 	"sluice/internal/vault"
 	"sluice/quarantine"
 	"sluice/tracking"
@@ -14,7 +15,7 @@ import (
 
 // uses reports whether the navigation has a shelf.
 func (v *mailView) uses(s *shelf) bool {
-	return v.call.who != nil && v.HasVault() && v.pages.held.isOnFor(s, v.call.who)
+	return v.Call.Who != nil && v.HasVault() && v.pages.held.isOnFor(s, v.Call.Who)
 }
 
 // Narrowed reports whether the list is the result of a search.
@@ -23,19 +24,19 @@ func (v *mailView) Narrowed() bool {
 }
 
 // Reads reports whether the reader gets the text of a mailbox's messages.
-func (v *mailView) Reads(mailbox string) bool { return v.pages.held.heldFor(v.call.who).reads(mailbox) }
+func (v *mailView) Reads(mailbox string) bool { return v.pages.held.heldFor(v.Call.Who).reads(mailbox) }
 
 // Owns reports whether a mailbox is the reader's.
-func (v *mailView) Owns(mailbox string) bool { return v.pages.rights.owns(v.call.who, mailbox) }
+func (v *mailView) Owns(mailbox string) bool { return v.pages.rights.Owns(v.Call.Who, mailbox) }
 
 // Administers reports whether the reader is an admin of a mailbox, or an operator.
 func (v *mailView) Administers(mailbox string) bool {
-	return v.pages.rights.over(v.call.who, mailbox) >= admin
+	return v.pages.rights.Over(v.Call.Who, mailbox) >= web.Admin
 }
 
 // MayDownload reports whether the reader may download a message.
 func (v *mailView) MayDownload(h quarantine.Held) bool {
-	return v.pages.held.heldFor(v.call.who).mayDownload(h)
+	return v.pages.held.heldFor(v.Call.Who).mayDownload(h)
 }
 
 // KeepsCopies reports whether a mailbox's mail gets copies.
@@ -93,7 +94,7 @@ func (v *mailView) StoredOf(s *story) (links []storedLink) {
 	}
 	for _, to := range s.To {
 		delivered := s.Ending == tracking.Delivered || s.Ending == tracking.Marked
-		if len(links) < maxChoices && delivered && to.Code/100 == 2 && to.Verdict == "" && v.IsAddress(to.Address) && v.KeepsCopies(to.Address) {
+		if len(links) < web.MaxChoices && delivered && to.Code/100 == 2 && to.Verdict == "" && v.IsAddress(to.Address) && v.KeepsCopies(to.Address) {
 			links = append(links, storedLink{storedPath(copyShelf, s, to.Address), "Show the copy for " + to.Address})
 		}
 	}
@@ -106,29 +107,29 @@ func (v *mailView) StoredOf(s *story) (links []storedLink) {
 // spooled is the verdict of a message that the vault has taken for a server that is down.
 const spooled = "spooled"
 
-func (v *mailView) HeldDays(h []quarantine.Held) []day[quarantine.Held] {
-	return byDay(v.view, h, func(h quarantine.Held) time.Time { return h.Time })
+func (v *mailView) HeldDays(h []quarantine.Held) []web.Day[quarantine.Held] {
+	return web.ByDay(v.View, h, func(h quarantine.Held) time.Time { return h.Time })
 }
 
 // Asks reports whether the reader can only ask for a held message, not release it.
 func (v *mailView) Asks(h quarantine.Held) bool {
-	return v.pages.held.asks(v.call.who, h)
+	return v.pages.held.asks(v.Call.Who, h)
 }
 
 // CanAllow and CanBlock report whether a list entry would work for a message's sender.
 func (v *mailView) CanAllow(h quarantine.Held) bool {
-	entry, _ := v.pages.held.heldFor(v.call.who).entries(h)
+	entry, _ := v.pages.held.heldFor(v.Call.Who).entries(h)
 	return entry != ""
 }
 
 func (v *mailView) CanBlock(h quarantine.Held) bool {
-	_, entry := v.pages.held.heldFor(v.call.who).entries(h)
+	_, entry := v.pages.held.heldFor(v.Call.Who).entries(h)
 	return entry != ""
 }
 
 // MayDelete reports whether the reader may delete a mailbox's held mail.
 func (v *mailView) MayDelete(rcpt string) bool {
-	return v.call.who.all || v.pages.rights.mayDelete(v.call.who, rcpt)
+	return v.Call.Who.All || v.pages.rights.MayDelete(v.Call.Who, rcpt)
 }
 
 // MayDeleteAny reports whether the reader may delete at least one message of a list.

@@ -3,6 +3,7 @@ package console
 import (
 	"slices"
 
+	"sluice/console/internal/web"
 	"sluice/tracking"
 )
 
@@ -18,11 +19,11 @@ func waitedAs(o *tracking.Outcome) string {
 }
 
 // findAttempts returns the latest attempt to deliver a spooled message to each recipient, as far as pods answer.
-func (c *mailPages) findAttempts(q *call, o *tracking.Outcome) (latest []tracking.Outcome, err error) {
-	if o.Verdict != spooled || q.json {
+func (c *mailPages) findAttempts(q *web.Call, o *tracking.Outcome) (latest []tracking.Outcome, err error) {
+	if o.Verdict != spooled || q.JSON {
 		return nil, nil
 	}
-	found, err := c.Mail.Search(q.Context(), tracking.Query{Owners: c.rights.ownersOf(q.who), Words: []string{o.ID}, Since: o.Time, Limit: 200})
+	found, err := c.Mail.Search(q.Context(), tracking.Query{Owners: c.rights.OwnersOf(q.Who), Words: []string{o.ID}, Since: o.Time, Limit: 200})
 	if err != nil {
 		return nil, err
 	}
@@ -37,11 +38,11 @@ func (c *mailPages) findAttempts(q *call, o *tracking.Outcome) (latest []trackin
 
 // findRetry returns the id of the attempt that followed a greylisted one, or "". Greylisting knows a message by its
 // sender and recipient, so that is the next attempt with these which was not greylisted.
-func (c *mailPages) findRetry(q *call, o *tracking.Outcome) (id string) {
-	if o.Verdict != "greylisted" || q.json || o.From == "" || len(o.To) == 0 {
+func (c *mailPages) findRetry(q *web.Call, o *tracking.Outcome) (id string) {
+	if o.Verdict != "greylisted" || q.JSON || o.From == "" || len(o.To) == 0 {
 		return ""
 	}
-	found, err := c.Mail.Search(q.Context(), tracking.Query{Owners: c.rights.ownersOf(q.who), From: o.From, Rcpt: o.To[0].Address, Since: o.Time, Limit: 200})
+	found, err := c.Mail.Search(q.Context(), tracking.Query{Owners: c.rights.OwnersOf(q.Who), From: o.From, Rcpt: o.To[0].Address, Since: o.Time, Limit: 200})
 	if err != nil {
 		return "" // the story is true without it
 	}
@@ -82,12 +83,12 @@ func (s *story) linkAttempts() (links []storedLink) {
 	if id := waitedAs(s.Outcome); id != "" {
 		return []storedLink{{"/mail/" + id, "Show how it arrived here"}}
 	}
-	for _, a := range s.attempts[:min(len(s.attempts), maxChoices)] {
+	for _, a := range s.attempts[:min(len(s.attempts), web.MaxChoices)] {
 		what := "Show the last attempt for "
 		if a.Ending() == tracking.Delivered {
 			what = "Show the delivery to "
 		}
-		links = append(links, storedLink{"/mail/" + a.ID, what + plain(a.To[0].Address)})
+		links = append(links, storedLink{"/mail/" + a.ID, what + web.Plain(a.To[0].Address)})
 	}
 	return links
 }

@@ -3,6 +3,7 @@ package console
 import (
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/tenant/group"
 	"sluice/policy"
 	"sluice/tracking"
@@ -21,29 +22,29 @@ type comparison struct {
 // A difference is one message that would have got another action.
 type difference tracking.Change
 
-func (c *settingsPages) whatIf(q *call) (any, error) {
+func (c *settingsPages) whatIf(q *web.Call) (any, error) {
 	var in struct {
 		Owner      string            `json:"owner"`
 		Thresholds policy.Thresholds `json:"thresholds"`
 	}
-	if err := q.input(&in); err != nil {
+	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
-	owner, err := c.rights.owner(q.who, in.Owner)
+	owner, err := c.rights.Owner(q.Who, in.Owner)
 	if err != nil {
 		return nil, err
 	}
-	if c.rights.over(q.who, owner) < admin {
-		return nil, errForbidden
+	if c.rights.Over(q.Who, owner) < web.Admin {
+		return nil, web.ErrForbidden
 	}
 	return c.compare(q, owner, in.Thresholds)
 }
 
-func (c *settingsPages) compare(q *call, owner string, t policy.Thresholds) (*comparison, error) {
+func (c *settingsPages) compare(q *web.Call, owner string, t policy.Thresholds) (*comparison, error) {
 	if group.IsOwner(owner) {
-		return nil, badInput("thresholds", "Past mail is not recorded by group, so this cannot be tried out.")
+		return nil, web.BadInput("thresholds", "Past mail is not recorded by group, so this cannot be tried out.")
 	}
-	t = overlay(c.setup.inForce(owner).Thresholds, t)
+	t = web.Overlay(c.setup.InForce(owner).Thresholds, t)
 	if err := inOrder(t); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/bounce"
 	"sluice/internal/ui/language"
@@ -106,8 +107,8 @@ func (c *mailPages) answerFor(o *tracking.Outcome, remedied bool) string {
 }
 
 func (c *mailPages) answerIn(l *language.Language, o *tracking.Outcome, remedied bool) string {
-	t := c.setup.tenant(o.Tenant)
-	when := dateWithZone(l, o.Time.In(cmp.Or(t.Zone, time.UTC)))
+	t := c.setup.Tenant(o.Tenant)
+	when := web.DateWithZone(l, o.Time.In(cmp.Or(t.Zone, time.UTC)))
 	var text string
 	switch end := o.Ending(); {
 	case end == tracking.Delivered || end == tracking.Marked:
@@ -127,7 +128,7 @@ func (c *mailPages) answerIn(l *language.Language, o *tracking.Outcome, remedied
 			text += "\n\n" + l.Text(h.Do+". "+h.How)
 		}
 	}
-	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.setup.brandOf(policy.TenantOwner+o.Tenant).Name, titleOf(t))
+	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.setup.BrandOf(policy.TenantOwner+o.Tenant).Name, web.TitleOf(t))
 }
 
 // isNoMailbox reports whether the server that has refused a message says that there is no such mailbox.
@@ -182,7 +183,7 @@ func explainFor(o *tracking.Outcome) tracking.Explanation {
 	if i := slices.IndexFunc(o.Findings, func(f tracking.Finding) bool { return f.Rule == o.Rule && f.File != "" }); i >= 0 {
 		file = o.Findings[i].File
 	}
-	if documentName.MatchString(file) || catalog.Find(o.Rule).Has(catalog.AboutDocument) || file == "" && o.Rule != fileTypeRule {
+	if documentName.MatchString(file) || catalog.Find(o.Rule).Has(catalog.AboutDocument) || file == "" && o.Rule != web.FileTypeRule {
 		return e
 	}
 	helps := slices.DeleteFunc(slices.Clone(e.Helps), func(h tracking.Help) bool { return h == tracking.Help(catalog.AsPDF) })
@@ -195,17 +196,17 @@ func explainFor(o *tracking.Outcome) tracking.Explanation {
 
 // answerLanguage returns the language of the text that staff can send to a sender.
 func (v *mailView) answerLanguage() *language.Language {
-	return cmp.Or(language.Named(v.call.URL.Query().Get("answer")), language.Named(v.Language().Code)) // a sender gets no terms of staff
+	return cmp.Or(language.Named(v.Call.URL.Query().Get("answer")), language.Named(v.Language().Code)) // a sender gets no terms of staff
 }
 
 // An answerText is the text that staff can send to a sender.
 type answerText struct {
 	Code, Subject, Text string
-	Others              []languageLink
+	Others              []web.LanguageLink
 }
 
 // AnswerTo returns the answer to a story's sender, in the language that the reader has chosen for it.
 func (v *mailView) AnswerTo(s *story) answerText {
 	l := v.answerLanguage()
-	return answerText{l.Code, l.Text("Your message"), v.pages.answerIn(l, s.Outcome, len(s.Remedies) > 0), v.linkLanguages("answer", l)}
+	return answerText{l.Code, l.Text("Your message"), v.pages.answerIn(l, s.Outcome, len(s.Remedies) > 0), v.LinkLanguages("answer", l)}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/emersion/go-message/mail"
 
 	"sluice/cluster"
+	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/quarantine"
@@ -75,7 +76,7 @@ func newWorld(t testing.TB) *world {
 		Site: countedSite{w.site, newCounter(w)}, Mail: mail, Book: w.book, Desk: w.desk, Keys: keys, URL: "https://filter.example.test", Sender: "filter@example.test",
 		Operators: func() []string { return []string{"ops@school.test"} },
 		Tokens: func() []Token {
-			return []Token{{"monitoring", "t0ken", "helpdesk", "school"}, {"root", "r00t", "operator", ""}}
+			return []Token{{Name: "monitoring", Token: "t0ken", Role: "helpdesk", Tenant: "school"}, {Name: "root", Token: "r00t", Role: "operator", Tenant: ""}}
 		},
 		Deliver: func(_ context.Context, to string, message []byte) bool { w.deliver(to, message); return true },
 		Report: func(context.Context, Report) (Reported, error) {
@@ -83,14 +84,14 @@ func newWorld(t testing.TB) *world {
 		},
 		Suspensions: &fakeSuspensions{}, Now: w.now, Log: log,
 	})
-	w.site.changed = w.core.setup.Changed
+	w.site.changed = w.core.Setup.Changed
 	w.site.isProtected = func() bool { return len(w.book.Of(policy.Everybody, backend.ProtectionKind)) > 0 }
 	t.Cleanup(w.Close)
 	return w
 }
 
 // endpoints has those of all subjects.
-var endpoints = func() (all []endpoint) {
+var endpoints = func() (all []web.Endpoint) {
 	for _, s := range New(Config{URL: "https://filter.example.test"}).subjects {
 		all = append(all, s.Endpoints...)
 	}
@@ -114,14 +115,14 @@ type wholeSite struct {
 type wholeBackend = backend.Site[Tenant, DNSRecord]
 
 func wholeSiteOf(c *Console) wholeSite {
-	return wholeSite{c.Site, c.core.setup.resolver, c.core.Backend, c.core.Quarantines}
+	return wholeSite{c.Site, c.core.Setup.Resolver, c.core.Backend, c.core.Quarantines}
 }
 
 // keepSubjects leaves the world with a Mail that erases no subjects.
 func (w *world) keepSubjects() {
 	w.setMail(struct {
 		Mail
-		recentFinder
+		web.RecentFinder
 	}{w.Mail, w.core.Recent})
 }
 
@@ -240,7 +241,7 @@ type visitor struct {
 // as returns the browser of somebody who has opened a sign-in link.
 func (w *world) as(role, of string) *visitor {
 	w.t.Helper()
-	link, err := w.core.sessions.SignInLink(role, of)
+	link, err := w.core.Sessions.SignInLink(role, of)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -287,7 +288,7 @@ func (v *visitor) get(path string) *httptest.ResponseRecorder { return v.do("GET
 
 // send sends a request as a program does.
 func (v *visitor) send(method, path, json string) *httptest.ResponseRecorder {
-	return v.do(method, apiPath+path, "application/json", json)
+	return v.do(method, web.APIPath+path, "application/json", json)
 }
 
 // press fills in a form of a page.

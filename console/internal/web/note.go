@@ -1,0 +1,81 @@
+package web
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"sluice/settings"
+)
+
+// A Note is shown at the top of a page and says what has just happened.
+type Note struct {
+	Class      string // "bad", "soon", "waiting" or "refused"; "": success
+	Head, Text string
+	Undo       *undoing // the change of lists that undoes it; nil: it cannot be undone
+}
+
+// An undoing reverses a change of lists.
+type undoing struct {
+	Owner       string
+	Add, Remove Listing
+}
+
+// Path returns the path of the lists to restore.
+func (u *undoing) Path() string { return OwnerPath("/lists", u.Owner) }
+
+// Saved returns the note for a change. It adds a warning if there is no store to keep the change.
+func (c *Gate) Saved(q *Call, n Note) *Note {
+	switch {
+	case c.conf.Site.Durable():
+	case q.Who.All:
+		n.Text = strings.TrimSpace(n.Text + " This lasts until all pods have stopped. To keep it longer, name a folder or a bucket under stores.")
+	default:
+		n.Text = strings.TrimSpace(n.Text + " This lasts until the mail filter is restarted.")
+	}
+	return &n
+}
+
+// A Listing has entries for both lists.
+type Listing struct {
+	Allow []string `json:"allow"`
+	Block []string `json:"block"`
+}
+
+// ListChanges returns the changes for these entries. An entry that is added to one list is removed
+// from the other, because a sender on both lists is blocked.
+func ListChanges(owner string, add, remove Listing) []settings.Change {
+	var all []settings.Change
+	put := func(kind, value string, entries []string) {
+		for _, e := range entries {
+			all = append(all, settings.Change{Owner: owner, Kind: kind, Name: e, Value: value})
+		}
+	}
+	put(settings.Allow, "", slices.Concat(remove.Allow, add.Block))
+	put(settings.Block, "", slices.Concat(remove.Block, add.Allow))
+	put(settings.Allow, "yes", add.Allow)
+	put(settings.Block, "yes", add.Block)
+	return all
+}
+
+// NoteOfLists describes a change of an owner's lists.
+func NoteOfLists(owner string, add, remove Listing) Note {
+	mailFrom := func(entries []string) string {
+		if len(entries) == 1 {
+			return "Mail from " + Plain(entries[0])
+		}
+		return "Mail from " + strconv.Itoa(len(entries)) + " senders"
+	}
+	n := Note{Head: "Saved", Undo: &undoing{owner, remove, add}}
+	switch {
+	case len(add.Allow) > 0:
+		n.Text = mailFrom(add.Allow) + " is now accepted."
+	case len(add.Block) > 0:
+		n.Text = mailFrom(add.Block) + " is now refused."
+	case len(remove.Allow)+len(remove.Block) > 0:
+		n.Text = mailFrom(append(remove.Allow, remove.Block...)) + " is now checked like all other mail."
+	default:
+		return Note{Head: "Nothing to change", Text: "Write an address or a domain first."}
+	}
+	return n
+}

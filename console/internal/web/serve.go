@@ -1,0 +1,238 @@
+package web
+
+import (
+	"bytes"
+	"encoding/json"
+	"net/http"
+	"strings"
+	"time"
+
+	"sluice/internal/tenant/provision"
+)
+
+// A server finds the endpoint of a request and who has sent it, checks the role and the size, and writes the handler's
+// result as a page or as JSON.
+type server struct {
+	*needs
+	setup    *Setup
+	rights   *Rights
+	sessions *Sessions
+	turns    *Turns
+	log      *Log
+
+	subjects    []Subject
+	subjectOf   map[string]*Subject // by the names of its templates
+	large, long chan struct{}       // see awaitTurn
+}
+
+// NewHandler returns the handler of all requests to some subjects. A page of one may answer with a template of another.
+func NewHandler(from *Core, subjects ...Subject) http.Handler {
+	c := newServer(from, append([]Subject{failures}, subjects...))
+	var endpoints []Endpoint
+	for _, s := range subjects {
+		endpoints = append(endpoints, s.Endpoints...)
+	}
+	return c.routes(endpoints)
+}
+
+func newServer(from *Core, subjects []Subject) *server {
+	c := &server{needs: from.Setup.needs, setup: from.Setup, rights: from.Rights, sessions: from.Sessions, turns: from.Turns, log: from.Log}
+	c.large, c.long = make(chan struct{}, 1), make(chan struct{}, maxLong)
+	c.subjects, c.subjectOf = subjects, map[string]*Subject{}
+	for i, s := range subjects {
+		if s.Templates == nil {
+			continue
+		}
+		for _, name := range s.Templates.names {
+			if c.subjectOf[name] != nil {
+				panic("two subjects have the template " + name)
+			}
+			c.subjectOf[name] = &subjects[i]
+		}
+	}
+	return c
+}
+
+// A Call is one request to a handler.
+type Call struct {
+	*http.Request
+	Writer http.ResponseWriter
+	Who    *Person          // nil: not signed in
+	JSON   bool             // from a program
+	Once   provision.Result // what only this answer shows
+	// refused is true once the trail has a line about a change that the visitor may not make.
+	refused bool
+	// TakeTurn waits until the request may be a large one, unless it has done so before. See awaitTurn.
+	TakeTurn func() error
+}
+
+// Form returns a field of a form. Programs send JSON: see Input.
+func (q *Call) Form(name string) string { return strings.TrimSpace(q.PostForm.Get(name)) }
+
+const BrokenForm = "This form cannot be read. Open the page again."
+
+// routes returns the handler of all requests.
+func (c *server) routes(endpoints []Endpoint) http.Handler {
+	mux := http.NewServeMux()
+	for i := range endpoints {
+		e := &endpoints[i]
+		if e.Page != "" {
+			mux.HandleFunc(e.Method+" "+e.Path, func(w http.ResponseWriter, r *http.Request) { c.answer(e, w, r, false) })
+		}
+		if e.API {
+			mux.HandleFunc(e.Method+" "+APIPath+e.Path, func(w http.ResponseWriter, r *http.Request) { c.answer(e, w, r, true) })
+		}
+	}
+	mux.HandleFunc("GET /static/{version}/{file}", serveStatic)
+	mux.HandleFunc("GET "+brandPath+"{kind}/{version}", c.serveBrand)
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		c.fail(w, &Call{Request: r, Writer: w, Who: c.sessions.whoAsks(r), JSON: strings.HasPrefix(r.URL.Path, APIPath)}, ErrNotFound)
+	})
+	crossing := http.NewCrossOriginProtection()
+	if err := crossing.AddTrustedOrigin(c.conf.URL); err != nil {
+		panic(err) // the URL was checked with the configuration
+	}
+	return withHeaders(crossing.Handler(withGroupPaths(mux)))
+}
+
+// ContentPolicy lets pages load files only from the console itself, and forbids inline scripts.
+const ContentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+
+func withHeaders(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		h := w.Header()
+		h.Set("Content-Security-Policy", ContentPolicy)
+		// Links contain secrets. Pages set "same-origin" instead (frame.html): with "no-referrer",
+		// browsers do not even tell us where a form comes from, and over plain HTTP nothing else
+		// proves that it is ours.
+		h.Set("Referrer-Policy", "no-referrer")
+		h.Set("Cache-Control", "no-store")
+		h.Set("X-Content-Type-Options", "nosniff")
+		r.Body = http.MaxBytesReader(w, r.Body, bodyLimit(r))
+		next.ServeHTTP(w, r)
+	})
+}
+
+// answer answers a request to an endpoint, as a page or as JSON.
+func (c *server) answer(e *Endpoint, w http.ResponseWriter, r *http.Request, asJSON bool) {
+	c.setup.Resolver.Refresh()
+	q := &Call{Request: r, Writer: w, Who: c.sessions.whoAsks(r), JSON: asJSON}
+	result, err := c.result(e, q)
+	c.log.logRefusedRequest(e, q, err)
+	to, redirects := result.(Redirect)
+	file, downloads := result.(Download)
+	page := e.Page
+	if own, is := result.(ownTemplate); is {
+		page = own.Template()
+	}
+	switch {
+	case err != nil && result != nil && !redirects && !asJSON: // the page shows what was typed, to correct it
+		c.writePage(q, page, c.log.FailureOf(err).Status, result)
+	case err != nil:
+		c.fail(w, q, c.log.FailureOf(err))
+	case redirects:
+		to.write(w, r)
+	case downloads:
+		file.write(c, q)
+	case asJSON:
+		writeJSON(w, http.StatusOK, result)
+	default:
+		c.writePage(q, page, http.StatusOK, result)
+	}
+}
+
+func (c *server) result(e *Endpoint, q *Call) (any, error) {
+	switch have := q.Who.Highest(); {
+	case have == Nobody && e.Least > Nobody:
+		return nil, errSignIn
+	case have < e.Least:
+		return nil, ErrNotFound
+	}
+	if err := c.checkComplete(e); err != nil {
+		return nil, err
+	}
+	if err := checkSize(q.Request); err != nil {
+		return nil, err
+	}
+	done, err := c.awaitTurn(e, q)
+	defer done()
+	if err != nil {
+		return nil, err
+	}
+	if !q.JSON {
+		if err := q.ParseForm(); err != nil { // not ParseMultipartForm, which writes large files to disk
+			return nil, BodyError(err, BrokenForm)
+		}
+	}
+	return e.Serve(q)
+}
+
+func (c *server) fail(w http.ResponseWriter, q *Call, f *Failure) {
+	switch {
+	case q.JSON:
+		writeJSON(w, f.Status, f)
+	case f == errSignIn:
+		c.sessions.loginFor(q.Request).write(w, q.Request)
+	default:
+		c.writePage(q, "failure", f.Status, f)
+	}
+}
+
+func writeJSON(w http.ResponseWriter, status int, v any) {
+	text, ready := v.(json.RawMessage)
+	if !ready {
+		var err error
+		if text, err = json.Marshal(v); err != nil {
+			panic(err) // only for types that JSON cannot represent
+		}
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_, _ = w.Write(text) // fails if the client has gone
+}
+
+func (c *server) writePage(q *Call, name string, status int, data any) {
+	var out bytes.Buffer
+	v := c.newView(q, name, data)
+	s, whole := c.subjectOf[name], any(v)
+	if s.View != nil {
+		whole = s.View(v)
+	}
+	if err := s.Templates.parsed[v.lang]()[name].ExecuteTemplate(&out, "frame", whole); err != nil {
+		c.conf.Log.Error("page not written", "page", name, "class", ClassOf(err))
+		http.Error(q.Writer, ErrOurs.Text, http.StatusServiceUnavailable)
+		return
+	}
+	q.Writer.Header().Set("Content-Type", "text/html; charset=utf-8")
+	q.Writer.WriteHeader(status)
+	_, _ = out.WriteTo(q.Writer) // fails if the client has gone
+}
+
+// checkComplete returns ErrIncomplete for a page that shows people's changes, if they may be
+// missing. It would show empty lists and the file's settings, as if nobody had changed anything.
+func (c *server) checkComplete(e *Endpoint) error {
+	shows := e.Method == http.MethodGet && (strings.HasSuffix(e.Path, "/{owner}") || e.Path == "/changes") ||
+		strings.HasPrefix(e.Path, TenantsPath) || strings.HasPrefix(e.Path, "/domains") || e.Path == ChecklistPath || e.Path == ProtectionPath
+	if shows && c.site.Incomplete() {
+		return ErrIncomplete
+	}
+	return nil
+}
+
+var ErrIncomplete = &Failure{
+	Status: http.StatusServiceUnavailable,
+	Text:   "What people have changed cannot be read at present, as no store answers. Try again in a minute.",
+}
+
+// A Redirect is an answer that leads to another page.
+type Redirect string
+
+func (to Redirect) write(w http.ResponseWriter, r *http.Request) {
+	http.Redirect(w, r, string(to), http.StatusSeeOther)
+}
+
+// AllowTime lets an answer take longer than the server's limit for all answers.
+func (q *Call) AllowTime(d time.Duration) {
+	_ = http.NewResponseController(q.Writer).SetWriteDeadline(time.Now().Add(d)) // fails if there is no limit
+}

@@ -1,0 +1,249 @@
+package web
+
+import (
+	"cmp"
+	"crypto/subtle"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/internal/ui/language"
+	"sluice/policy"
+	"sluice/store/seal"
+)
+
+// Cookies and links are sealed with store/seal, each kind for its own purpose. No pod remembers who
+// has signed in, so any pod can answer, and nothing is lost when one stops. Cookies and links
+// contain no rights: those are looked up at each request.
+
+const (
+	SessionPurpose = "console session"
+	SignInPurpose  = "console sign-in"
+	devicePurpose  = "console device"
+)
+
+const (
+	// SessionLife is a working day, so that nobody stays signed in overnight on a shared
+	// computer.
+	SessionLife = 12 * time.Hour
+	// SignInLife is how long a sign-in link works: long enough for slow mail and slow readers.
+	SignInLife = 15 * time.Minute
+	// DeviceLife is how long a device that has used a link of a digest is remembered (see KnownDevice).
+	DeviceLife = 180 * 24 * time.Hour
+	// maxDevice is the largest number of mailboxes that are remembered for one device: 8.
+	maxDevice = 8
+)
+
+// Sessions seals and opens cookies and links, and finds out who has sent a request.
+type Sessions struct {
+	*needs
+	setup  *Setup
+	rights *Rights
+}
+
+// URL returns the console's address, with which links begin.
+func (c *Sessions) URL() string { return c.conf.URL }
+
+// Keys returns the keys that seal cookies and links.
+func (c *Sessions) Keys() seal.Keys { return c.conf.Keys }
+
+// A Pass is the content of a session's cookie and of a sign-in link.
+type Pass struct {
+	Mailbox string `json:"m,omitempty"` // of the person; empty: the link was printed for a role
+	Role    string `json:"r,omitempty"` // without a mailbox
+	Tenant  string `json:"t,omitempty"`
+	Home    string `json:"h,omitempty"` // see homeOf
+	Way     way    `json:"w,omitempty"` // "": an older pod has made it
+	Mark    string `json:"n,omitempty"` // see MarkOf
+	Until   int64  `json:"u"`           // Unix seconds
+	// Factor is the ID of the authenticator for which the session has shown a code, at the time CodeAt.
+	Factor string `json:"f,omitempty"`
+	CodeAt int64  `json:"c,omitempty"`
+}
+
+func (c *Sessions) Seal(purpose string, p Pass, life time.Duration) string {
+	p.Until, p.Home, p.Mark = c.conf.Now().Add(life).Unix(), c.setup.homeOf(p.Mailbox), c.setup.MarkOf(p.Mailbox, p.Tenant)
+	return c.SealJSON(purpose, p)
+}
+
+func (c *Sessions) SealJSON(purpose string, content any) string {
+	plain, err := json.Marshal(content)
+	if err != nil {
+		panic(err) // not reached: strings and numbers can be encoded
+	}
+	return c.conf.Keys.SealText(purpose, plain)
+}
+
+// OpenJSON reads what SealJSON has sealed, and reports whether it could.
+func (c *Sessions) OpenJSON(purpose, sealed string, content any) bool {
+	plain, ok := c.conf.Keys.OpenText(purpose, sealed)
+	return ok && json.Unmarshal(plain, content) == nil
+}
+
+// Open returns the pass that Seal has sealed. ok is false if it is forged, cut off or too old; the
+// caller cannot tell which.
+func (c *Sessions) Open(purpose, sealed string) (p Pass, ok bool) {
+	if !c.OpenJSON(purpose, sealed, &p) || c.conf.Now().Unix() >= p.Until || p.Home != c.setup.homeOf(p.Mailbox) || p.Mark != c.setup.MarkOf(p.Mailbox, p.Tenant) {
+		return Pass{}, false
+	}
+	return p, true
+}
+
+// SignInLink returns a link that signs somebody in, for use when mail does not work. It is valid
+// for 15 minutes. "sluice console" prints it, and so does a program that starts without a secret. of
+// is a mailbox for the role user, and a tenant for helpdesk and admin ("": domains without one).
+func (c *Sessions) SignInLink(as, of string) (string, error) {
+	p := Pass{Role: as, Way: ByHost}
+	switch roleNamed(as) {
+	case Nobody:
+		return "", BadInput("role", "The roles are user, helpdesk, admin and operator.")
+	case User:
+		address, err := c.rights.Mailbox(of)
+		if err != nil {
+			return "", err
+		}
+		p = Pass{Mailbox: address, Way: ByHost}
+	case Helpdesk, Admin:
+		p.Tenant = strings.TrimPrefix(of, policy.TenantOwner)
+		if _, ok := c.setup.TenantOf(policy.TenantOwner + p.Tenant); !ok {
+			return "", BadInput("tenant", "There is no such tenant.")
+		}
+	}
+	return c.conf.URL + "/login/" + c.Seal(SignInPurpose, p, SignInLife), nil
+}
+
+// LinkAuthor is the name of somebody who has signed in with a link of "sluice console". Stored changes
+// have it and older pods compare it, so it keeps the former name of the program. Pages show View.Author.
+const LinkAuthor = "proxy console"
+
+// Holder returns the person to whom a pass belongs, or nil if its way in is closed.
+func (c *Sessions) Holder(p Pass) *Person {
+	if p.Mailbox != "" {
+		return c.rights.limitTo(p, c.rights.PersonAt(p.Mailbox))
+	}
+	return c.rights.limitTo(p, c.appointed(LinkAuthor, roleNamed(p.Role), p.Tenant))
+}
+
+func (p Pass) WayIn() way { return cmp.Or(p.Way, ByMail) }
+
+// appointed returns a person with a role but without a mailbox.
+func (c *Sessions) appointed(name string, r Role, tenant string) *Person {
+	p := &Person{Name: name, All: r == Operator, Tenants: map[string]Role{}}
+	if r == Helpdesk || r == Admin {
+		p.Tenants[tenant] = r
+	}
+	return p
+}
+
+// whoAsks returns the person who sent a request, or nil without a valid session or token.
+func (c *Sessions) whoAsks(r *http.Request) *Person {
+	if given, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); ok {
+		for _, t := range c.conf.Tokens() {
+			if t.Token != "" && subtle.ConstantTimeCompare([]byte(t.Token), []byte(given)) == 1 {
+				p := c.appointed(t.Name, roleNamed(t.Role), t.Tenant)
+				p.Everywhere = p.Tenants[""] // a token without a tenant is for all
+				return p
+			}
+		}
+		return c.tokenHolder(given)
+	}
+	cookie, err := r.Cookie(c.CookieName("session"))
+	if err != nil {
+		return nil
+	}
+	if p, ok := c.Open(SessionPurpose, cookie.Value); ok {
+		return c.Holder(p)
+	}
+	return c.whoIsVouchedFor(r)
+}
+
+// CookieName returns the full name of a cookie. The prefix "__Host-" makes browsers refuse it from
+// other hosts and without TLS (RFC 6265bis). So it is left out over plain HTTP, on loopback.
+func (c *Sessions) CookieName(name string) string {
+	if c.secure() {
+		return "__Host-sluice-" + name
+	}
+	return "sluice-" + name
+}
+
+func (c *Sessions) secure() bool { return strings.HasPrefix(c.conf.URL, "https:") }
+
+// SetCookie sets a cookie that expires after life, or removes it if life is 0.
+func (c *Sessions) SetCookie(w http.ResponseWriter, name, value string, life time.Duration) {
+	http.SetCookie(w, &http.Cookie{
+		Name: c.CookieName(name), Value: value, Path: "/", MaxAge: cmp.Or(int(life.Seconds()), -1),
+		Secure: c.secure(), HttpOnly: true, SameSite: http.SameSiteLaxMode,
+	})
+}
+
+// KnownDevice returns the mailboxes for which this device has used a link of a digest. That does not
+// sign its user in, but saves a second tap.
+func (c *Sessions) KnownDevice(r *http.Request) []string {
+	cookie, err := r.Cookie(c.CookieName("device"))
+	if err != nil {
+		return nil
+	}
+	plain, ok := c.conf.Keys.OpenText(devicePurpose, cookie.Value)
+	if !ok {
+		return nil
+	}
+	return strings.Split(string(plain), "\n")
+}
+
+// RememberDevice notes that this device has used a link of a digest for a mailbox.
+func (c *Sessions) RememberDevice(w http.ResponseWriter, r *http.Request, mailbox string) {
+	known := slices.DeleteFunc(c.KnownDevice(r), func(m string) bool { return m == mailbox })
+	known = append([]string{mailbox}, known...)
+	known = known[:min(len(known), maxDevice)]
+	c.SetCookie(w, "device", c.conf.Keys.SealText(devicePurpose, []byte(strings.Join(known, "\n"))), DeviceLife)
+}
+
+// tokenHolder returns the program that has a tenant's own token, or nil.
+func (c *Sessions) tokenHolder(token string) *Person {
+	store, ok := c.site.Provided()
+	if !ok {
+		return nil
+	}
+	tenant, t, ok := store.FindToken(token)
+	if _, exists := c.setup.Resolver.Tenant(tenant); !ok || !exists || tenant == "" {
+		return nil
+	}
+	return c.appointed("token "+t.Name, min(roleNamed(t.Role), Admin), tenant)
+}
+
+func (c *Sessions) SetSealed(q *Call, cookie, purpose string, content any, life time.Duration) {
+	c.SetCookie(q.Writer, cookie, c.SealJSON(purpose, content), life)
+}
+
+// OpenSealed reads what SetSealed has set, and reports whether it is there.
+func (c *Sessions) OpenSealed(r *http.Request, cookie, purpose string, content any) bool {
+	found, err := r.Cookie(c.CookieName(cookie))
+	return err == nil && c.OpenJSON(purpose, found.Value, content)
+}
+
+// chosenLanguage returns the language that was chosen at the foot of a page, now or earlier, or nil.
+func (c *Sessions) chosenLanguage(r *http.Request) *language.Language {
+	if l := language.Named(r.URL.Query().Get("language")); l != nil {
+		return l
+	}
+	if cookie, err := r.Cookie(c.CookieName("language")); err == nil {
+		return language.Named(cookie.Value)
+	}
+	return nil
+}
+
+// LanguageFor returns the language for a request about an owner's mail.
+func (c *Sessions) LanguageFor(r *http.Request, owner string) *language.Language {
+	return cmp.Or(c.chosenLanguage(r), c.setup.setLanguage(owner), browserLanguage(r), language.English)
+}
+
+// ForgetLanguage drops the browser's choice after somebody has saved his own, which it would hide.
+func (c *Sessions) ForgetLanguage(q *Call, owner string) {
+	if q.Form("setting") == "language" && owner == q.Who.Mailbox {
+		c.SetCookie(q.Writer, "language", "", 0)
+		q.Header.Del("Cookie") // for this page
+		q.URL.RawQuery = ""
+	}
+}

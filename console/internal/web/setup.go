@@ -1,0 +1,361 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"sluice/internal/filter/catalog"
+	"sluice/internal/tenant/factor"
+	"sluice/internal/tenant/group"
+	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/provision"
+	"sluice/internal/tenant/routing"
+	"sluice/internal/tenant/ruleset"
+	"sluice/internal/tenant/tenure"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// A Setup answers what the configuration file and people's changes say together: which tenant an owner has, and which
+// settings. It knows no rights.
+type Setup struct {
+	*needs
+	Resolver Resolver
+	plan     *plan // nil, but in the result of withPlan
+}
+
+// Now returns the time.
+func (c *Setup) Now() time.Time { return c.conf.Now() }
+
+// Operators returns the addresses of the operators, as they are configured.
+func (c *Setup) Operators() []string { return c.conf.Operators() }
+
+// HasVault reports whether messages are stored.
+func (c *Setup) HasVault() bool { return c.conf.Desk != nil && c.conf.Desk.Vault != nil }
+
+// TakesReports reports whether there is a Config.Report.
+func (c *Setup) TakesReports() bool { return c.conf.Report != nil }
+
+// Sender returns the From address of sign-in mail.
+func (c *Setup) Sender() string { return cmp.Or(c.conf.Sender, c.site.Sender()) }
+
+// MailboxIndex returns the lists of mailboxes, or nil if the Book has none.
+func (c *Setup) MailboxIndex() *mailboxes.Index { return c.lists.MailboxIndex() }
+
+// Tenures returns what package tenure asks about addresses.
+func (c *Setup) Tenures() tenure.Names { return names{c} }
+
+// TenantOf returns the tenant of an owner. ok is false if there is no such owner here.
+func (c *Setup) TenantOf(owner string) (tenant string, ok bool) {
+	if tenant, ok = c.plan.tenantOf(owner); ok {
+		return tenant, true
+	}
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+		_, known := c.Resolver.Tenant(name)
+		return name, known
+	}
+	if tenant, name, is := group.ParseOwner(owner); is {
+		return tenant, slices.Contains(c.site.GroupNames(tenant), name)
+	}
+	return c.conf.Site.TenantOf(policy.DomainOf(owner))
+}
+
+func (c *Setup) Tenant(name string) Tenant {
+	if t, ok := c.Resolver.Tenant(name); ok {
+		return t
+	}
+	return Tenant{Name: name}
+}
+
+func IsMailbox(owner string) bool {
+	return strings.Contains(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) && !group.IsOwner(owner)
+}
+
+// maxDetours is how often an alias may lead to another by an address with a "+": 8. Such ways can
+// be circles.
+const maxDetours = 8
+
+// RecordOwner returns the owner whose records the Book reads and writes for an owner: for an alias,
+// its mailbox. Rights for the alias say nothing about those. It returns "" if there is none.
+func (c *Setup) RecordOwner(owner string) string {
+	for range maxDetours {
+		if !IsMailbox(owner) {
+			return owner
+		}
+		mailbox := c.conf.Site.Mailbox(owner)
+		if mailbox == owner {
+			return owner
+		}
+		owner = mailbox // info+shop@ becomes info@, which may be an alias
+	}
+	return ""
+}
+
+// homeOf returns the tenant of a mailbox whose domain the API has given away, and otherwise "". A session
+// ends when that changes: the address is somebody else's then.
+func (c *Setup) homeOf(mailbox string) string {
+	if mailbox == "" {
+		return ""
+	}
+	if domain := policy.DomainOf(mailbox); c.site.WasClaimed(domain) {
+		tenant, _ := c.TenantOf(domain)
+		return tenant
+	}
+	return ""
+}
+
+// MarkOf returns the tenure.Tenure.Mark of a mailbox, or else of a tenant. A session ends when that changes, too.
+func (c *Setup) MarkOf(mailbox, tenant string) string {
+	return c.site.TenureOf(cmp.Or(mailbox, policy.TenantOwner+tenant)).Mark
+}
+
+// ownersIn returns the owners that stand for a tenant's mail.
+func (c *Setup) ownersIn(t Tenant) []string {
+	if named, _ := c.site.CountTenants(); t.Name == "" && named > 0 { // an empty name would stand for everybody
+		return t.Domains
+	}
+	return []string{policy.TenantOwner + t.Name}
+}
+
+// names implements tenure.Names.
+type names struct{ c *Setup }
+
+func (n names) TenantOf(domain string) (string, bool) { return n.c.conf.Site.TenantOf(domain) }
+
+func (n names) Mailbox(address string) string { return n.c.conf.Site.Mailbox(address) }
+
+func (n names) Addresses(mailbox string) []string { return n.c.conf.Site.Addresses(mailbox) }
+
+func (n names) TenureOf(owner string) tenure.Tenure { return n.c.site.TenureOf(owner) }
+
+// Meaning returns a sentence that says what a rule has found in a message. Only the site knows a module's own rules.
+func (c *Setup) Meaning(rule string) string {
+	return strings.ReplaceAll(cmp.Or(catalog.Find(rule).Text, c.conf.Site.Rule(rule)), "`", "")
+}
+
+func (c *Setup) Levels(owner string) []string {
+	tenant, _ := c.TenantOf(owner)
+	levels := policy.Levels(owner, tenant)
+	if withGroup := c.site.LevelsOf(owner); len(withGroup) > len(levels) {
+		return withGroup
+	}
+	return levels
+}
+
+// Changed returns what people have set at an owner's own level, without allow and block lists.
+func (c *Setup) Changed(owner string) (v Values) {
+	one := func(kind string) *string {
+		for _, r := range c.conf.Book.Of(owner, kind) {
+			return &r.Value
+		}
+		return nil
+	}
+	for _, r := range c.conf.Book.Of(owner, settings.Threshold) {
+		if points, err := strconv.ParseFloat(r.Value, 64); err == nil {
+			if t := v.Thresholds.Named(r.Name); t != nil {
+				*t = &points
+			}
+		}
+	}
+	if mark := one(settings.SubjectMark); mark != nil {
+		trimmed := strings.TrimSpace(*mark) // " " means no mark
+		v.SubjectMark = &trimmed
+	}
+	if word := one(settings.Sensitivity); word != nil {
+		v.Sensitivity = *word
+	}
+	if digest := one(settings.Digest); digest != nil {
+		_ = json.Unmarshal([]byte(*digest), &v.Digest) // checked when it was saved
+	}
+	if servers := one(settings.Servers); servers != nil {
+		v.Servers = strings.Fields(*servers)
+	}
+	if word := one(factor.Setting); word != nil {
+		v.SecondFactor = *word
+	}
+	if mode := one(routing.TLS); mode != nil {
+		v.TLS = *mode
+	}
+	for _, r := range c.conf.Book.Of(owner, settings.Alias) {
+		if v.Aliases == nil {
+			v.Aliases = map[string]string{}
+		}
+		v.Aliases[r.Name] = r.Value
+	}
+	v.Language, v.Brand = ChangedLook(c.conf.Book, owner)
+	v.Admins, v.Helpdesk = c.Names(owner, settings.Admin), c.Names(owner, settings.Helpdesk)
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+		v.Domains = c.site.DomainsOf(name)
+	}
+	return v
+}
+
+func (c *Setup) Names(owner, kind string) []string {
+	var all []string
+	for _, r := range c.conf.Book.Of(owner, kind) {
+		all = append(all, r.Name)
+	}
+	return all
+}
+
+// under returns v with those settings replaced that w, a more specific level, sets. It ignores the
+// people and aliases of w.
+func (v Values) under(w Values) Values {
+	v.Thresholds = Overlay(v.Thresholds, w.Thresholds)
+	v.SubjectMark = cmp.Or(w.SubjectMark, v.SubjectMark)
+	v.Sensitivity = cmp.Or(w.Sensitivity, v.Sensitivity)
+	v.Digest = cmp.Or(w.Digest, v.Digest)
+	v.Language, v.Brand = cmp.Or(w.Language, v.Language), w.Brand.Over(v.Brand)
+	if len(w.Servers) > 0 {
+		v.Servers = w.Servers
+	}
+	return v
+}
+
+// Overlay returns t, with each threshold that is set in u replaced by that of u.
+func Overlay(t, u policy.Thresholds) policy.Thresholds {
+	return policy.Thresholds{
+		Tag: cmp.Or(u.Tag, t.Tag), Quarantine: cmp.Or(u.Quarantine, t.Quarantine),
+		Reject: cmp.Or(u.Reject, t.Reject), Greylist: cmp.Or(u.Greylist, t.Greylist),
+	}
+}
+
+// InForce returns the settings in force for an owner. Admins, helpdesk and aliases are those of
+// its own level.
+func (c *Setup) InForce(owner string) (v Values) {
+	v = c.Resolver.InForce(owner)
+	own := c.At(owner)
+	v.Admins, v.Helpdesk, v.Aliases = own.Admins, own.Helpdesk, own.Aliases
+	if strings.HasPrefix(owner, policy.TenantOwner) {
+		v.Servers = own.Servers // each of its domains may have others
+	}
+	return v
+}
+
+// At returns the settings made at an owner's own level, in the file or by people, without those of
+// the levels above. Allow and block lists are not included.
+func (c *Setup) At(owner string) Values {
+	file, changed := c.conf.Site.File(owner), c.Changed(owner)
+	v := Values{}.under(file).under(changed)
+	v.Admins, v.Helpdesk = Union(file.Admins, changed.Admins), Union(file.Helpdesk, changed.Helpdesk)
+	if len(file.Aliases)+len(changed.Aliases) > 0 {
+		v.Aliases = map[string]string{}
+		maps.Copy(v.Aliases, file.Aliases)
+		maps.Copy(v.Aliases, changed.Aliases)
+	}
+	return v
+}
+
+func Union(a, b []string) []string {
+	all := slices.Concat(a, b)
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// FindValue returns the value that a change would replace.
+func (c *Setup) FindValue(change settings.Change) string {
+	for _, r := range c.conf.Book.Of(change.Owner, change.Kind) {
+		if r.Name == change.Name {
+			return r.Value
+		}
+	}
+	return ""
+}
+
+// FindTLS returns the TLS mode that people have set for an owner's servers, at its level or above, or "".
+func (c *Setup) FindTLS(owner string) (mode string) {
+	tenant, _ := c.TenantOf(owner)
+	for _, level := range policy.Levels(owner, tenant) {
+		if level == policy.Everybody && tenant != "" { // it stands for the routes without a tenant
+			continue
+		}
+		for _, r := range c.conf.Book.Of(level, routing.TLS) {
+			mode = r.Value
+		}
+	}
+	return mode
+}
+
+// HasRule reports whether one of some levels has a user rule of this name in force.
+func (c *Setup) HasRule(name string, levels []string) bool {
+	return slices.ContainsFunc(levels, func(level string) bool {
+		return slices.ContainsFunc(c.site.OwnLevel(level).UserRules, func(r policy.UserRule) bool { return r.Name == name })
+	})
+}
+
+// StoreFor is backend.Provisioned.Provided for some settings. File types need no provision.route.
+func (c *Setup) StoreFor(names ...string) (_ provision.Store, ok bool) {
+	store, ok := c.site.Provided()
+	return store, ok || store.Book != nil && AreFileTypes(names)
+}
+
+func AreFileTypes(names []string) bool { return slices.Equal(names, []string{ruleset.FileTypesKey}) }
+
+// A plan has what one request adds. Its other changes are judged as if that existed.
+type plan struct {
+	tenant  string            // "": none
+	domains map[string]string // their tenants
+}
+
+// withPlan returns a Setup for which the tenant and the domains that the changes add exist. It
+// is for judging these changes: whether they may add them is not checked here.
+func (c *Setup) withPlan(changes []settings.Change) *Setup {
+	p := &plan{domains: map[string]string{}}
+	for _, change := range changes {
+		switch {
+		case change.Value == "":
+		case change.Kind == settings.Tenant:
+			p.tenant = strings.TrimPrefix(change.Owner, policy.TenantOwner)
+		case change.Kind == settings.Domain:
+			p.domains[change.Owner] = change.Value
+		}
+	}
+	if p.tenant == "" && len(p.domains) == 0 {
+		return c
+	}
+	with := *c
+	with.plan = p
+	return &with
+}
+
+// WithPlan returns the rights that people have once changes are made: see Setup.withPlan.
+func (c *Rights) WithPlan(changes []settings.Change) *Rights {
+	with := *c
+	with.Setup = c.Setup.withPlan(changes)
+	return &with
+}
+
+// tenantOf returns the tenant of an owner that p adds. p may be nil.
+func (p *plan) tenantOf(owner string) (tenant string, ok bool) {
+	if p == nil {
+		return "", false
+	}
+	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
+		return name, name != "" && name == p.tenant
+	}
+	tenant, ok = p.domains[policy.DomainOf(owner)]
+	return tenant, ok
+}
+
+// testServer is Site.Test, also for a tenant that has no domain yet.
+func (c *Setup) testServer(ctx context.Context, owner, server string, inside bool) error {
+	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
+	if !isTenant || name == "" || len(c.Tenant(name).Domains) > 0 || c.site.InFile(name) {
+		return c.conf.Site.Test(ctx, owner, server, inside)
+	}
+	first := ""
+	if c.plan != nil {
+		for domain := range c.plan.domains {
+			if first == "" || domain < first {
+				first = domain
+			}
+		}
+	}
+	return c.site.TestNew(ctx, first, server, inside)
+}
