@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/parse/textfile"
@@ -22,16 +23,16 @@ func (c *settingsPages) importAliases(q *web.Call, owner string) (any, error) {
 	if !c.rights.MaySet(q.Who, owner, settings.Alias) {
 		return nil, web.ErrForbidden
 	}
-	text, file, err := readImport(q, "aliases")
+	text, file, err := imports.ReadForm(q, "aliases")
 	if err != nil {
 		return nil, err
 	}
-	preview := &importPage{Kind: settings.Alias, Adds: q.Form("adds") != "" || file != "" && !q.PostForm.Has("seen")}
+	preview := &imports.Preview{Kind: settings.Alias, Adds: q.Form("adds") != "" || file != "" && !q.PostForm.Has("seen")}
 	if file != "" {
 		text = file
 	}
 	o := c.optionsForAliases(owner)
-	return runImport(q, text, preview, o, func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
+	return imports.Run(q, text, preview, o, func(found *addrlist.Result, page *imports.Preview) (func() (any, error), error) {
 		save, err := c.planAliases(q, owner, o, found, page)
 		return func() (any, error) {
 			if err := save(); err != nil {
@@ -47,7 +48,7 @@ func (c *settingsPages) importAliases(q *web.Call, owner string) (any, error) {
 // optionsForAliases returns how to read an owner's aliases. Names without a domain get the first that it has.
 func (c *settingsPages) optionsForAliases(owner string) addrlist.Options {
 	o := addrlist.Options{For: addrlist.Aliases, Domain: owner}
-	o.Owns = byDomain(func(domain string) bool { return slices.Contains(c.setup.Levels("postmaster@"+domain), owner) })
+	o.Owns = imports.ByDomain(func(domain string) bool { return slices.Contains(c.setup.Levels("postmaster@"+domain), owner) })
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		o.Domain = cmp.Or(c.setup.Tenant(name).Domains...)
 	}
@@ -55,7 +56,7 @@ func (c *settingsPages) optionsForAliases(owner string) addrlist.Options {
 }
 
 // planAliases is the planner of aliases.
-func (c *settingsPages) planAliases(q *web.Call, owner string, o addrlist.Options, found *addrlist.Result, page *importPage) (save func() error, _ error) {
+func (c *settingsPages) planAliases(q *web.Call, owner string, o addrlist.Options, found *addrlist.Result, page *imports.Preview) (save func() error, _ error) {
 	if c.siftAliases(found, o.Owns); found.Completed {
 		page.Domain = o.Domain
 	}
@@ -77,8 +78,8 @@ func (c *settingsPages) planAliases(q *web.Call, owner string, o addrlist.Option
 			page.Removed = append(page.Removed, addrlist.Entry{Text: alias, Of: before[alias]})
 		}
 	}
-	if len(after) > max(maxEntries, len(before)) {
-		return nil, errManyAliases
+	if len(after) > max(imports.MaxEntries, len(before)) {
+		return nil, imports.ErrManyAliases
 	}
 	return func() error {
 		value, _ := json.Marshal(after) // texts always can be
@@ -91,8 +92,8 @@ type addedAliases struct {
 	Added   map[string]string `json:"added"`
 	Known   int               `json:"known"`
 	Domain  string            `json:"domain,omitempty"` // that names without one have got
-	LeftOut []remark          `json:"left_out"`
-	Doubts  []remark          `json:"doubts,omitempty"`
+	LeftOut []imports.Remark  `json:"left_out"`
+	Doubts  []imports.Remark  `json:"doubts,omitempty"`
 	More    int               `json:"more_left_out,omitempty"`
 }
 
@@ -111,35 +112,35 @@ func (c *settingsPages) addAliases(q *web.Call) (any, error) {
 	}
 	text, err := textfile.Decode(body)
 	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" {
-		return nil, errNotText
+		return nil, imports.ErrNotText
 	}
-	o, page := c.optionsForAliases(owner), &importPage{Adds: true}
-	found, _, err := admitText(text, o)
+	o, page := c.optionsForAliases(owner), &imports.Preview{Adds: true}
+	found, _, err := imports.AdmitText(text, o)
 	if err != nil {
 		return nil, err
 	} else if found.Unsure {
-		return nil, web.BadInput("aliases", unclearColumns)
+		return nil, web.BadInput("aliases", imports.UnclearColumns)
 	}
 	save, err := c.planAliases(q, owner, o, found, page)
 	if err != nil {
 		return nil, err
 	}
-	done := addedAliases{Added: map[string]string{}, Known: page.Known, Domain: page.Domain, LeftOut: []remark{}, More: found.More}
+	done := addedAliases{Added: map[string]string{}, Known: page.Known, Domain: page.Domain, LeftOut: []imports.Remark{}, More: found.More}
 	for _, e := range page.New {
 		done.Added[e.Text] = e.Of
 	}
 	for _, n := range found.LeftOut {
-		done.LeftOut = append(done.LeftOut, newRemark(n))
+		done.LeftOut = append(done.LeftOut, imports.NewRemark(n))
 	}
 	for _, n := range found.Doubts {
-		done.Doubts = append(done.Doubts, newRemark(n))
+		done.Doubts = append(done.Doubts, imports.NewRemark(n))
 	}
 	return done, save()
 }
 
 // routed returns a function that reports whether a route takes mail for an address.
 func (c *settingsPages) routed() func(address string) bool {
-	return byDomain(func(domain string) bool { _, is := c.Site.TenantOf(domain); return is })
+	return imports.ByDomain(func(domain string) bool { _, is := c.Site.TenantOf(domain); return is })
 }
 
 // siftAliases leaves out the aliases that an owner cannot have.
@@ -180,13 +181,13 @@ func (c *settingsPages) siftAliases(found *addrlist.Result, owns func(address st
 
 // readAliases reads the field of aliases for a form that saves at once, so whatever is doubtful is an error.
 func (c *settingsPages) readAliases(text string) (map[string]string, error) {
-	found, _, err := admitText(text, addrlist.Options{For: addrlist.Aliases})
+	found, _, err := imports.AdmitText(text, addrlist.Options{For: addrlist.Aliases})
 	if err != nil {
 		return nil, err
 	}
 	routed := c.routed()
 	if found.Unsure {
-		return nil, web.BadInput("aliases", unclearColumns)
+		return nil, web.BadInput("aliases", imports.UnclearColumns)
 	}
 	found.Sift(func(e addrlist.Entry) (string, addrlist.Cause) {
 		if !routed(e.Of) {
@@ -196,7 +197,7 @@ func (c *settingsPages) readAliases(text string) (map[string]string, error) {
 	})
 	for _, n := range slices.Concat(found.LeftOut, found.Doubts) {
 		if n.Cause.IsFault() || n.Cause == addrlist.Beside && found.ColumnsAt == 0 || slices.Contains([]addrlist.Cause{addrlist.NoDot, addrlist.Prefix, addrlist.CutOff}, n.Cause) {
-			place, reason := describeLine(n)
+			place, reason := imports.DescribeLine(n)
 			return nil, web.BadInput("aliases", place+": "+reason)
 		}
 	}
@@ -212,11 +213,11 @@ func (c *settingsPages) readAliases(text string) (map[string]string, error) {
 // addAlias adds an alias and its mailbox, both as they were typed, to all.
 func addAlias(all map[string]string, typed, to string) error {
 	field := "aliases." + typed
-	alias, err := readOneAddress(field, typed, "Write one alias at a time.")
+	alias, err := imports.ReadOneAddress(field, typed, "Write one alias at a time.")
 	if err != nil || alias == "" {
-		return cmp.Or(err, web.BadInput(field, reasons[addrlist.NotAddress]))
+		return cmp.Or(err, web.BadInput(field, imports.Reasons[addrlist.NotAddress]))
 	}
-	mailbox, err := readOneAddress(field, to, alias+": "+oneMailbox)
+	mailbox, err := imports.ReadOneAddress(field, to, alias+": "+oneMailbox)
 	if err != nil {
 		return err
 	}

@@ -236,7 +236,7 @@ func (c change) Entry() string {
 	return ""
 }
 
-// admitBanned is admitCount for banned words or links.
+// admitBanned is imports.AdmitCount for banned words or links.
 func admitBanned(n int, k banlist.Kind) error {
 	if kind := &banlist.Kinds[k]; n > kind.Most {
 		return web.BadInput(banlist.Setting, fmt.Sprintf("One level can ban at most %d %s.", kind.Most, kind.Key))

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 )
 
@@ -47,7 +48,7 @@ func (c *Console) connect() {
 	c.signin, c.status = newSigninPages(c.core), newStatusPages(c.core)
 	c.settings, c.mail = newSettingsPages(c.core, reported), newMailPages(c.core, reported, c.held)
 	c.subjects = []web.Subject{
-		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), importsSubject,
+		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,
 		newTenantsPages(c.core, c.settings).Subject(), newOverviewPages(c.core).Subject(), c.status.Subject(), openAPISubject,
 	}
 	c.handler = web.NewHandler(c.core, c.subjects...)

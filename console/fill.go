@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/tenant/routing"
@@ -28,7 +29,7 @@ func (c *settingsPages) fillSettings(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if wantsPreview(q) {
+	if imports.WantsPreview(q) {
 		return c.importAliases(q, owner)
 	}
 	if err := readUpload(q); err != nil {
@@ -94,9 +95,9 @@ func (c *settingsPages) filled(q *web.Call, owner, name string) (json.RawMessage
 	case name == "aliases":
 		v, err = c.readAliases(q.PostForm.Get(name))
 	case name == "admins", name == "helpdesk":
-		v, err = readField(name, text)
+		v, err = imports.ReadField(name, text)
 	case name == "servers":
-		v = withPorts(words(text))
+		v = withPorts(imports.Words(text))
 	default:
 		v = text
 	}
@@ -111,7 +112,7 @@ func (c *settingsPages) filled(q *web.Call, owner, name string) (json.RawMessage
 func (c *settingsPages) filledDigest(q *web.Call, owner string) (d settings.Digests, err error) {
 	none := &settings.Digests{}
 	now, own, file := c.setup.InForce(owner).Digest, cmp.Or(c.setup.At(owner).Digest, none), cmp.Or(c.Site.File(owner).Digest, none)
-	d.At, d.Zone = words(q.Form("digest")), own.Zone
+	d.At, d.Zone = imports.Words(q.Form("digest")), own.Zone
 	if zone := strings.ReplaceAll(textfile.Clean(q.Form("zone")), " ", "_"); q.PostForm.Has("zone") && zone != cmp.Or(now.Zone, "UTC") {
 		if _, err := time.LoadLocation(zone); err != nil || zone == "Local" { // which each pod would read as its own
 			return d, web.BadInput("zone", "There is no such time zone. Write one like Europe/Berlin, with its capitals.")
@@ -121,7 +122,7 @@ func (c *settingsPages) filledDigest(q *web.Call, owner string) (d settings.Dige
 	if strings.HasPrefix(owner, policy.TenantOwner) && slices.Equal(d.At, now.At) {
 		d.At = own.At
 	}
-	d.To, err = readOneAddress("digest", q.Form("to"), "A digest goes to one address.")
+	d.To, err = imports.ReadOneAddress("digest", q.Form("to"), "A digest goes to one address.")
 	return d, err
 }
 
@@ -135,7 +136,7 @@ func (c *settingsPages) addFilledTLS(q *web.Call, owner string, in map[string]js
 	if mode := q.Form("tls"); mode != "" {
 		in["tls"], _ = json.Marshal(mode) // texts always can be
 	}
-	if q.Form("tls") != c.setup.Changed(owner).TLS && slices.Equal(withPorts(words(q.Form("servers"))), c.setup.InForce(owner).Servers) {
+	if q.Form("tls") != c.setup.Changed(owner).TLS && slices.Equal(withPorts(imports.Words(q.Form("servers"))), c.setup.InForce(owner).Servers) {
 		delete(in, "servers")
 	}
 }

@@ -3,6 +3,7 @@ package console
 import (
 	"fmt"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/mailboxes"
@@ -11,16 +12,16 @@ import (
 )
 
 func optionsFor(list mailboxes.List) addrlist.Options {
-	return addrlist.Options{For: addrlist.Mailboxes, Owns: byDomain(list.Owns)}
+	return addrlist.Options{For: addrlist.Mailboxes, Owns: imports.ByDomain(list.Owns)}
 }
 
 // importMailboxes adds mailboxes and further addresses to a list.
 func (c *tenantsPages) importMailboxes(q *web.Call, list mailboxes.List, owner string) (any, error) {
-	text, err := readJoined(q, "pasted")
+	text, err := imports.ReadJoined(q, "pasted")
 	if err != nil {
 		return nil, err
 	}
-	return runImport(q, text, &importPage{Kind: settings.Mailboxes}, optionsFor(list), func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
+	return imports.Run(q, text, &imports.Preview{Kind: settings.Mailboxes}, optionsFor(list), func(found *addrlist.Result, page *imports.Preview) (func() (any, error), error) {
 		plan, err := list.Edit(findMailboxes(found, list, page), nil)
 		return func() (any, error) {
 			done, err := c.gate.ApplyPlan(q, plan, false)
@@ -31,7 +32,7 @@ func (c *tenantsPages) importMailboxes(q *web.Call, list mailboxes.List, owner s
 			if err != nil {
 				return nil, err
 			}
-			next.Saved, next.Remarks = c.gate.Saved(q, web.Note{Head: fmt.Sprintf("%d added", done.Added)}), groupRemarks(found)
+			next.Saved, next.Remarks = c.gate.Saved(q, web.Note{Head: fmt.Sprintf("%d added", done.Added)}), imports.GroupRemarks(found)
 			return next, nil
 		}, failureOfPlan(err)
 	})
@@ -39,8 +40,8 @@ func (c *tenantsPages) importMailboxes(q *web.Call, list mailboxes.List, owner s
 
 // findMailboxes returns the mailboxes that are new or get further addresses. An import only adds: an address that is
 // listed keeps its place, and a mailbox its role and its members.
-func findMailboxes(found *addrlist.Result, list mailboxes.List, page *importPage) (add []mailboxes.Mailbox) {
-	owns, places, twice := byDomain(list.Owns), map[string]string{}, map[string]bool{}
+func findMailboxes(found *addrlist.Result, list mailboxes.List, page *imports.Preview) (add []mailboxes.Mailbox) {
+	owns, places, twice := imports.ByDomain(list.Owns), map[string]string{}, map[string]bool{}
 	for _, e := range found.Taken {
 		if !owns(e.Text) {
 			continue

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/net/html"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/testkit/smtptest"
 )
@@ -156,7 +157,7 @@ func TestImportOfSenders(t *testing.T) {
 	if got := w.blocked(ann); !slices.Equal(got, []string{"one.test", "x@spam.test"}) {
 		t.Errorf("saved %q", got)
 	}
-	_, bomb := carry(strings.Repeat(" ", web.MaxBody+1))
+	_, bomb := imports.Carry(strings.Repeat(" ", web.MaxBody+1))
 	user.importText("/lists/"+ann, map[string]string{"to": "block", "packed": bomb}).want(http.StatusRequestEntityTooLarge, "1 MiB")
 	user.headers["Accept-Language"] = "ja"
 	page := user.importText("/lists/"+ann, map[string]string{"to": "allow", "entries": "1;a@x.test\n2;b*@x.test"}).page

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
 	"sluice/policy"
@@ -11,25 +12,25 @@ import (
 
 // An intake says what became of text that was added to a list.
 type intake struct {
-	Taken   []string `json:"taken,omitempty"`
-	LeftOut []remark `json:"left_out,omitempty"`
-	Doubts  []remark `json:"doubts,omitempty"`
-	More    int      `json:"more_left_out,omitempty"` // remarks beyond addrlist.MaxNotes
+	Taken   []string         `json:"taken,omitempty"`
+	LeftOut []imports.Remark `json:"left_out,omitempty"`
+	Doubts  []imports.Remark `json:"doubts,omitempty"`
+	More    int              `json:"more_left_out,omitempty"` // remarks beyond addrlist.MaxNotes
 }
 
 // readList returns the entries in a text for the list of that kind, and adds them and the remarks to r.
 func (r *intake) readList(kind, text string) ([]string, error) {
-	found, _, err := admitText(text, addrlist.Options{For: addrlist.Senders, List: kind})
+	found, _, err := imports.AdmitText(text, addrlist.Options{For: addrlist.Senders, List: kind})
 	if err != nil {
 		return nil, err
 	}
 	entries := found.Texts()
 	r.Taken, r.More = append(r.Taken, entries...), r.More+found.More
 	for _, n := range found.LeftOut {
-		r.LeftOut = append(r.LeftOut, newRemark(n))
+		r.LeftOut = append(r.LeftOut, imports.NewRemark(n))
 	}
 	for _, n := range found.Doubts {
-		r.Doubts = append(r.Doubts, newRemark(n))
+		r.Doubts = append(r.Doubts, imports.NewRemark(n))
 	}
 	return entries, nil
 }
@@ -43,7 +44,7 @@ func (r *intake) readItems(kind string, items []string) ([]string, error) {
 	}
 	for _, left := range r.LeftOut[before:] {
 		if left.Cause == addrlist.Title {
-			left.Reason = reasons[addrlist.Word]
+			left.Reason = imports.Reasons[addrlist.Word]
 		} else if !left.Cause.IsFault() {
 			continue
 		}
@@ -53,8 +54,8 @@ func (r *intake) readItems(kind string, items []string) ([]string, error) {
 }
 
 // Fault returns the first piece that has to be corrected, or nil.
-func (r intake) Fault() *remark {
-	if i := slices.IndexFunc(r.LeftOut, func(left remark) bool { return left.Cause.IsFault() }); i >= 0 {
+func (r intake) Fault() *imports.Remark {
+	if i := slices.IndexFunc(r.LeftOut, func(left imports.Remark) bool { return left.Cause.IsFault() }); i >= 0 {
 		return &r.LeftOut[i]
 	}
 	return nil
@@ -87,7 +88,7 @@ const maxTakenShown = 20
 func spellOut(items []string) (entries []string) {
 	for _, item := range items {
 		if _, err := policy.NormalEntry(item); err != nil {
-			if found, _, err := admitText(item, addrlist.Options{}); err == nil && found.Err() == nil && len(found.Taken) > 0 {
+			if found, _, err := imports.AdmitText(item, addrlist.Options{}); err == nil && found.Err() == nil && len(found.Taken) > 0 {
 				entries = append(entries, found.Texts()...)
 				continue
 			}

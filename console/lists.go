@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/internal/parse/addrlist"
@@ -93,7 +94,7 @@ func (c *settingsPages) changeLists(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if wantsPreview(q) {
+	if imports.WantsPreview(q) {
 		return c.importSenders(q, owner)
 	}
 	if q.Form("banned") != "" {
@@ -181,11 +182,11 @@ func (in *listRequest) read(q *web.Call) (r intake, err error) {
 // checkRoom refuses a request with too many entries, or after which an owner's lists would have too many.
 func (c *settingsPages) checkRoom(owner string, in *listRequest) error {
 	add, remove := slices.Concat(in.Add.Allow, in.Add.Block), slices.Concat(in.Remove.Allow, in.Remove.Block)
-	if err := admitCount(len(add)+len(remove), addrlist.Senders); err != nil {
+	if err := imports.AdmitCount(len(add)+len(remove), addrlist.Senders); err != nil {
 		return err
 	}
 	had := slices.Concat(c.setup.Names(owner, settings.Allow), c.setup.Names(owner, settings.Block))
-	if len(had)+len(add) <= maxEntries {
+	if len(had)+len(add) <= imports.MaxEntries {
 		return nil
 	}
 	after := map[string]bool{}
@@ -195,7 +196,7 @@ func (c *settingsPages) checkRoom(owner string, in *listRequest) error {
 	for _, e := range remove {
 		delete(after, e)
 	}
-	if len(after) > max(maxEntries, len(had)) {
+	if len(after) > max(imports.MaxEntries, len(had)) {
 		return web.BadInput("", "These lists can have 100,000 entries. An operator can name a longer one in the configuration file.")
 	}
 	return nil
@@ -226,14 +227,14 @@ func (c *settingsPages) importSenders(q *web.Call, owner string) (any, error) {
 	if !c.rights.MaySet(q.Who, owner, settings.Allow) {
 		return nil, web.ErrForbidden
 	}
-	text, err := readJoined(q, "entries")
+	text, err := imports.ReadJoined(q, "entries")
 	kind := q.Form("to")
 	if err != nil {
 		return nil, err
 	} else if kind != settings.Allow && kind != settings.Block {
 		return nil, web.BadInput("", web.BrokenForm)
 	}
-	plan := func(found *addrlist.Result, page *importPage) (func() (any, error), error) {
+	plan := func(found *addrlist.Result, page *imports.Preview) (func() (any, error), error) {
 		listed, in := map[string]bool{}, listRequest{}
 		for _, name := range c.setup.Names(owner, kind) {
 			listed[name] = true
@@ -261,10 +262,10 @@ func (c *settingsPages) importSenders(q *web.Call, owner string) (any, error) {
 	o := addrlist.Options{For: addrlist.Senders, List: kind}
 	// One sender, typed as the list will have it, leaves nothing to guess, and the next page has Undo.
 	if one := strings.TrimSpace(text); len(one) <= mailboxes.MaxAddress && !q.PostForm.Has("seen") {
-		if found, _, err := admitText(one, o); err == nil && len(found.Counts) == 0 && len(found.Taken) == 1 && strings.EqualFold(found.Taken[0].Text, one) {
+		if found, _, err := imports.AdmitText(one, o); err == nil && len(found.Counts) == 0 && len(found.Taken) == 1 && strings.EqualFold(found.Taken[0].Text, one) {
 			q.PostForm.Set("do", "confirm")
-			q.PostForm.Set("seen", (&importPage{Kind: kind, New: found.Taken}).hash())
+			q.PostForm.Set("seen", (&imports.Preview{Kind: kind, New: found.Taken}).Hash())
 		}
 	}
-	return runImport(q, text, &importPage{Kind: kind}, o, plan)
+	return imports.Run(q, text, &imports.Preview{Kind: kind}, o, plan)
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/mailboxes"
@@ -61,7 +62,7 @@ func (g *givenMailboxes) read(d *json.Decoder) error {
 			return failureOfPlan(err)
 		}
 		addresses += 1 + len(m.Addresses)
-		if err := admitCount(addresses, addrlist.Mailboxes); err != nil {
+		if err := imports.AdmitCount(addresses, addrlist.Mailboxes); err != nil {
 			return err
 		}
 		if roles += min(1, len(m.Role)); roles > maxGivenRoles {

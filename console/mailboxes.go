@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/addrlist"
@@ -26,16 +27,16 @@ type mailboxPage struct {
 	Next      string              `json:"next"`
 	Directory *directoryState     `json:"directory,omitempty"`
 
-	Owner      string       `json:"-"`
-	Owners     []web.Choice `json:"-"`
-	Size       int          `json:"-"` // addresses in the whole list
-	Search     string       `json:"-"`
-	Listed     bool         `json:"-"` // "recipients: listed"
-	MayChange  bool         `json:"-"`
-	MayAppoint bool         `json:"-"`
-	Saved      *web.Note    `json:"-"`
-	Wrong      *web.Failure `json:"-"`
-	Remarks    remarkGroups `json:"-"` // about what was imported
+	Owner      string               `json:"-"`
+	Owners     []web.Choice         `json:"-"`
+	Size       int                  `json:"-"` // addresses in the whole list
+	Search     string               `json:"-"`
+	Listed     bool                 `json:"-"` // "recipients: listed"
+	MayChange  bool                 `json:"-"`
+	MayAppoint bool                 `json:"-"`
+	Saved      *web.Note            `json:"-"`
+	Wrong      *web.Failure         `json:"-"`
+	Remarks    imports.RemarkGroups `json:"-"` // about what was imported
 	// What the forms show.
 	Pasted string             `json:"-"`
 	Edited *mailboxes.Mailbox `json:"-"`
@@ -132,7 +133,7 @@ func (c *tenantsPages) changeMailboxes(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if wantsPreview(q) {
+	if imports.WantsPreview(q) {
 		return c.importMailboxes(q, list, owner)
 	}
 	if !q.JSON {
@@ -187,7 +188,7 @@ func failureOfPlan(err error) error {
 // fillMailboxes carries out a form of the page.
 func (c *tenantsPages) fillMailboxes(q *web.Call, list mailboxes.List, owner string) (any, error) {
 	var done web.Note
-	var remarks remarkGroups
+	var remarks imports.RemarkGroups
 	var edited *mailboxes.Mailbox
 	var err error
 	switch do := q.Form("do"); {
@@ -200,7 +201,7 @@ func (c *tenantsPages) fillMailboxes(q *web.Call, list mailboxes.List, owner str
 		_, err = c.editMailboxes(q, list, nil, q.PostForm["remove"])
 		done = web.Note{Head: "Removed", Text: web.Plain(q.Form("remove"))}
 	case q.PostForm.Has("address"):
-		edited = &mailboxes.Mailbox{Address: q.Form("address"), Addresses: words(q.Form("addresses")), Role: q.Form("role"), Group: q.Form("group"), Members: words(q.Form("members"))}
+		edited = &mailboxes.Mailbox{Address: q.Form("address"), Addresses: imports.Words(q.Form("addresses")), Role: q.Form("role"), Group: q.Form("group"), Members: imports.Words(q.Form("members"))}
 		_, err = c.editMailboxes(q, list, []mailboxes.Mailbox{*edited}, nil)
 		done = web.Note{Head: "Saved", Text: web.Plain(edited.Address)}
 	default:
@@ -232,11 +233,11 @@ func (c *tenantsPages) editMailboxes(q *web.Call, list mailboxes.List, add []mai
 
 // addPasted is importMailboxes for a form that saves at once. One fault refuses all: with "recipients: listed",
 // the mail for an address that was overlooked would be refused.
-func (c *tenantsPages) addPasted(q *web.Call, list mailboxes.List) (done web.Note, _ remarkGroups, _ error) {
-	o, counts := optionsFor(list), &importPage{}
-	found, _, err := admitText(q.PostForm.Get("pasted"), o)
+func (c *tenantsPages) addPasted(q *web.Call, list mailboxes.List) (done web.Note, _ imports.RemarkGroups, _ error) {
+	o, counts := optionsFor(list), &imports.Preview{}
+	found, _, err := imports.AdmitText(q.PostForm.Get("pasted"), o)
 	if err != nil {
-		return done, remarkGroups{}, err
+		return done, imports.RemarkGroups{}, err
 	}
 	found.Sift(func(e addrlist.Entry) (string, addrlist.Cause) {
 		if e.Of == "" && !o.Owns(e.Text) {
@@ -246,17 +247,17 @@ func (c *tenantsPages) addPasted(q *web.Call, list mailboxes.List) (done web.Not
 	})
 	switch fault, has := errors.AsType[addrlist.Note](found.Err()); {
 	case has:
-		return done, remarkGroups{}, web.BadInput(describeLine(fault))
+		return done, imports.RemarkGroups{}, web.BadInput(imports.DescribeLine(fault))
 	case found.Unsure:
-		return done, remarkGroups{}, web.BadInput("", unclearColumns)
+		return done, imports.RemarkGroups{}, web.BadInput("", imports.UnclearColumns)
 	case len(found.Taken) == 0:
-		return done, remarkGroups{}, web.BadInput("", "There is no address in this text.")
+		return done, imports.RemarkGroups{}, web.BadInput("", "There is no address in this text.")
 	}
 	_, err = c.editMailboxes(q, list, findMailboxes(found, list, counts), nil)
 	if done.Head = fmt.Sprintf("%d added", len(counts.New)); counts.Known > 0 {
 		done.Text = fmt.Sprintf("Already in the list: %d.", counts.Known)
 	}
-	return done, groupRemarks(found), err
+	return done, imports.GroupRemarks(found), err
 }
 
 // Further returns the first further addresses of a mailbox for its row, and how many more there are.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/provision"
@@ -186,7 +187,7 @@ func planForm(q *web.Call, plan *provision.Plan, setting string) error {
 		return plan.SetToken(provision.Token{Name: name, Role: q.Form("role"), Renew: true})
 	}
 	client := provision.Client{Name: name, Renew: q.Form("proof") != "networks"}
-	if networks := words(q.Form("networks")); len(networks) > 0 {
+	if networks := imports.Words(q.Form("networks")); len(networks) > 0 {
 		client.Networks = networks
 	}
 	return plan.SetClient(client)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/filter/attachment"
 	"sluice/internal/mail/mailaddr"
@@ -79,7 +80,7 @@ func (c *settingsPages) readRulesForm(q *web.Call, owner string) (settings.Chang
 }
 
 func readFileTypes(q *web.Call) ruleset.FileTypes {
-	list := func(name string) []string { return append([]string(nil), words(q.Form(name))...) }
+	list := func(name string) []string { return append([]string(nil), imports.Words(q.Form(name))...) }
 	return ruleset.FileTypes{
 		Default: q.Form("default") != "",
 		Ban:     ruleset.FileChoice{Extensions: list("ban.extensions"), Types: list("ban.types")},
@@ -92,7 +93,7 @@ func checkFileTypes(q *web.Call, f ruleset.FileTypes) error {
 	_, err := attachment.ParseList(attachment.Settings{Ban: attachment.Choice(f.Ban), Allow: attachment.Choice(f.Allow)})
 	wrong, _ := errors.AsType[policy.Errors](err)
 	for _, list := range []string{"ban.extensions", "ban.types", "allow.extensions", "allow.types"} {
-		for i, word := range words(q.Form(list)) {
+		for i, word := range imports.Words(q.Form(list)) {
 			if len(wrong) > 0 && wrong[0].Path == fmt.Sprintf("%s[%d]", list, i) {
 				return web.BadInput("", "“"+web.Plain(word)+"”: "+wrong[0].Problem+".")
 			}
@@ -120,7 +121,7 @@ func (c *settingsPages) changeFileTypes(q *web.Call, owner string) (settings.Cha
 // changeException adds to the rules that a sender's exception has already.
 func (c *settingsPages) changeException(q *web.Call, change settings.Change) (_ settings.Change, err error) {
 	if change.Name, err = policy.NormalEntry(q.Form("name")); err != nil {
-		found, _, err := admitText(q.Form("name"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
+		found, _, err := imports.AdmitText(q.Form("name"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
 		if err != nil || len(found.Taken) != 1 || len(found.LeftOut) > 0 {
 			return change, web.BadInput("", "Name one sender: an address such as ann@example.org, or a domain.")
 		}
@@ -139,7 +140,7 @@ func changeProtectedName(q *web.Call, change settings.Change) (settings.Change, 
 	if len(addrlist.Find(addrlist.Fold(change.Name))) > 0 && strings.ContainsAny(change.Name, " <") || strings.Contains(change.Name, ";") {
 		return change, web.BadInput("", "Write one name, without an address or a semicolon. Addresses belong in the second field.")
 	}
-	found, _, err := admitText(q.Form("addresses"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
+	found, _, err := imports.AdmitText(q.Form("addresses"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
 	if err != nil {
 		return change, err
 	}

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/factor"
@@ -279,7 +280,7 @@ func changePeople(kind string) func(*settingsPages, string, json.RawMessage) ([]
 		if err := read(kind, raw, &people); err != nil {
 			return nil, err
 		}
-		people, err := readStaff(kind, people)
+		people, err := imports.ReadStaff(kind, people)
 		if err != nil {
 			return nil, err
 		}

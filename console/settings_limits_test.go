@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/settings"
 )
@@ -13,7 +14,7 @@ import (
 type fullBook struct{ Book }
 
 func (fullBook) Of(_, kind string) (all []settings.Record) {
-	for i := 1; i < maxEntries && kind == settings.Block; i++ {
+	for i := 1; i < imports.MaxEntries && kind == settings.Block; i++ {
 		all = append(all, settings.Record{Change: settings.Change{Name: fmt.Sprint(i, ".test")}})
 	}
 	return all

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/mailquery"
@@ -148,7 +149,7 @@ func (c *tenantsPages) provision(q *web.Call, name string, in map[string]json.Ra
 func (c *tenantsPages) addTenant(q *web.Call) (any, error) {
 	name, in := mailaddr.Lower(q.Form("name")), map[string]json.RawMessage{}
 	for _, key := range []string{"domains", "servers", "admins"} {
-		if list := words(q.Form(key)); len(list) > 0 {
+		if list := imports.Words(q.Form(key)); len(list) > 0 {
 			in[key], _ = json.Marshal(list) // texts always can be
 		}
 	}

@@ -1,4 +1,4 @@
-package console
+package imports
 
 import (
 	"cmp"
@@ -15,8 +15,8 @@ import (
 	"sluice/tracking"
 )
 
-// reasons are the sentences for the causes of package addrlist. They are keys of package language.
-var reasons = map[addrlist.Cause]string{
+// Reasons are the sentences for the causes of package addrlist. They are keys of package language.
+var Reasons = map[addrlist.Cause]string{
 	addrlist.Word:        "This is not an entry: neither an address nor a domain.",
 	addrlist.Invalid:     "This is not a valid address or domain.",
 	addrlist.Encoding:    "This has a damaged character.",
@@ -44,30 +44,30 @@ var reasons = map[addrlist.Cause]string{
 
 const notANetwork = "This is not a valid network, such as 192.0.2.0/24."
 
-// A remark is about a piece of pasted text that was left out, or is doubtful.
-type remark struct {
+// A Remark is about a piece of pasted text that was left out, or is doubtful.
+type Remark struct {
 	addrlist.Note
 	Reason string `json:"reason"` // in English
 }
 
 // Sentence returns the reason with {1} in place of Word.
-func (r remark) Sentence() string {
+func (r Remark) Sentence() string {
 	if errors.Is(r.Err, policy.ErrEntryNet) || errors.Is(r.Err, policy.ErrEntryBits) || errors.Is(r.Err, policy.ErrEntryMany) {
 		return notANetwork
 	}
-	return cmp.Or(reasons[r.Cause], tracking.Sentence(r.Note.Reason())) // only staff get other causes
+	return cmp.Or(Reasons[r.Cause], tracking.Sentence(r.Note.Reason())) // only staff get other causes
 }
 
-func newRemark(n addrlist.Note) remark {
-	r := remark{Note: n}
+func NewRemark(n addrlist.Note) Remark {
+	r := Remark{Note: n}
 	r.Reason = strings.Replace(r.Sentence(), "{1}", n.Word, 1)
 	return r
 }
 
-// readField returns the addresses in the text of a setting's field. These get rights or mail, so whatever is
+// ReadField returns the addresses in the text of a setting's field. These get rights or mail, so whatever is
 // left out or doubtful is an error.
-func readField(field, text string) ([]string, error) {
-	found, _, err := admitText(text, addrlist.Options{Want: addrlist.Address})
+func ReadField(field, text string) ([]string, error) {
+	found, _, err := AdmitText(text, addrlist.Options{Want: addrlist.Address})
 	if err != nil {
 		return nil, err
 	}
@@ -84,29 +84,29 @@ func readField(field, text string) ([]string, error) {
 				continue // as an item of JSON, or alone, it is meant so
 			}
 		}
-		return nil, web.BadInput(field, strconv.Quote(n.Text)+": "+newRemark(n).Reason)
+		return nil, web.BadInput(field, strconv.Quote(n.Text)+": "+NewRemark(n).Reason)
 	}
 	return found.Texts(), nil
 }
 
-// readOneAddress is readField for a field with one address, or none.
-func readOneAddress(field, text, tooMany string) (string, error) {
-	all, err := readField(field, text)
+// ReadOneAddress is ReadField for a field with one address, or none.
+func ReadOneAddress(field, text, tooMany string) (string, error) {
+	all, err := ReadField(field, text)
 	switch {
 	case err != nil:
 		return "", err
 	case len(all) > 1:
 		return "", web.BadInput(field, tooMany)
 	case len(all) == 0 && textfile.Trim(text) != "":
-		return "", web.BadInput(field, reasons[addrlist.NotAddress])
+		return "", web.BadInput(field, Reasons[addrlist.NotAddress])
 	}
 	return strings.Join(all, ""), nil
 }
 
-// readStaff returns the addresses of admins or of the helpdesk, of which one item may have several.
-func readStaff(kind string, items []string) (people []string, err error) {
+// ReadStaff returns the addresses of admins or of the helpdesk, of which one item may have several.
+func ReadStaff(kind string, items []string) (people []string, err error) {
 	for _, item := range items {
-		some, err := readField(kind, item)
+		some, err := ReadField(kind, item)
 		if err != nil {
 			return nil, err
 		}
@@ -115,13 +115,13 @@ func readStaff(kind string, items []string) (people []string, err error) {
 	return people, nil
 }
 
-// words returns the words of a field, separated by white space, commas or semicolons; never nil.
-func words(text string) []string {
+// Words returns the words of a field, separated by white space, commas or semicolons; never nil.
+func Words(text string) []string {
 	return append([]string{}, strings.FieldsFunc(addrlist.Fold(text), func(r rune) bool { return strings.ContainsRune(" ,;\r\n\t", r) })...)
 }
 
-// byDomain returns a function that answers for an address as f does for its domain, and asks f once for each.
-func byDomain(f func(domain string) bool) func(address string) bool {
+// ByDomain returns a function that answers for an address as f does for its domain, and asks f once for each.
+func ByDomain(f func(domain string) bool) func(address string) bool {
 	answers := map[string]bool{}
 	return func(address string) bool {
 		domain := policy.DomainOf(address)

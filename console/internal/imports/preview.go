@@ -1,6 +1,7 @@
-package console
+package imports
 
 import (
+	"embed"
 	"errors"
 	"fmt"
 	"slices"
@@ -19,8 +20,8 @@ import (
 // previewRows is the number of entries that a preview shows: 20.
 const previewRows = 20
 
-// An importPage is the preview of an import.
-type importPage struct {
+// An Preview is the preview of an import.
+type Preview struct {
 	Kind string // settings.Allow, Block, Mailboxes or Alias
 	Back string // the path of the page that has the form
 	Adds bool   // aliases that the text lacks stay
@@ -34,9 +35,9 @@ type importPage struct {
 	New     []addrlist.Entry // what will be saved
 	Known   int              // entries that are there already
 	Removed []addrlist.Entry
-	Remarks remarkGroups
+	Remarks RemarkGroups
 
-	Text, Packed string // one of them has the text: see carry
+	Text, Packed string // one of them has the text: see Carry
 	Seen         string // a hash of New and Removed
 	Changed      bool   // Confirm was pressed for another result
 	Wrong        *web.Failure
@@ -48,10 +49,10 @@ type importColumn struct {
 }
 
 // A planner leaves out what cannot be saved, and sets New, Known and Removed. save saves these, and returns the next page.
-type planner func(found *addrlist.Result, page *importPage) (save func() (any, error), err error)
+type planner func(found *addrlist.Result, page *Preview) (save func() (any, error), err error)
 
-// runImport returns the preview of a text, or saves it if that was confirmed.
-func runImport(q *web.Call, text string, page *importPage, o addrlist.Options, plan planner) (any, error) {
+// Run returns the preview of a text, or saves it if that was confirmed.
+func Run(q *web.Call, text string, page *Preview, o addrlist.Options, plan planner) (any, error) {
 	o.RolesAt, _ = strconv.Atoi(q.Form("columns"))
 	for i := 0; q.PostForm.Has("role" + strconv.Itoa(i)); i++ {
 		role := addrlist.Role(q.Form("role" + strconv.Itoa(i)))
@@ -60,12 +61,12 @@ func runImport(q *web.Call, text string, page *importPage, o addrlist.Options, p
 		}
 		o.Roles = append(o.Roles, role)
 	}
-	found, text, err := admitText(text, o)
+	found, text, err := AdmitText(text, o)
 	if err != nil {
 		return nil, err
 	}
 	save, err := plan(found, page)
-	page.Back, page.Seen = q.URL.EscapedPath(), page.hash()
+	page.Back, page.Seen = q.URL.EscapedPath(), page.Hash()
 	if err == nil && q.Form("do") == "confirm" {
 		if page.Changed = q.Form("seen") != page.Seen; len(page.New)+len(page.Removed) == 0 {
 			page.Changed = false // the page says that there is nothing to save
@@ -83,12 +84,12 @@ func runImport(q *web.Call, text string, page *importPage, o addrlist.Options, p
 	for i, column := range found.Columns {
 		page.Columns = append(page.Columns, importColumn{column, i})
 	}
-	page.Wrong, page.ColumnsAt, page.Unsure, page.Remarks = wrong, found.ColumnsAt, found.Unsure, groupRemarks(found)
-	page.Text, page.Packed = carry(text)
+	page.Wrong, page.ColumnsAt, page.Unsure, page.Remarks = wrong, found.ColumnsAt, found.Unsure, GroupRemarks(found)
+	page.Text, page.Packed = Carry(text)
 	return page, err
 }
 
-func (p *importPage) hash() string {
+func (p *Preview) Hash() string {
 	h := xxh3.New()
 	for _, entries := range [][]addrlist.Entry{p.New, p.Removed} {
 		for _, e := range entries {
@@ -100,13 +101,13 @@ func (p *importPage) hash() string {
 }
 
 // Template replaces that of the page which has the form.
-func (*importPage) Template() string { return "import" }
+func (*Preview) Template() string { return "import" }
 
 // IsTranslated reports whether users can get the page.
-func (p *importPage) IsTranslated() bool { return p.IsList() }
+func (p *Preview) IsTranslated() bool { return p.IsList() }
 
 // IsList reports whether the import is one of senders.
-func (p *importPage) IsList() bool { return p.Kind == settings.Allow || p.Kind == settings.Block }
+func (p *Preview) IsList() bool { return p.Kind == settings.Allow || p.Kind == settings.Block }
 
 // A roleChoice is a meaning that a column can be given.
 type roleChoice struct {
@@ -115,7 +116,7 @@ type roleChoice struct {
 }
 
 // Roles returns the meanings that the columns can have.
-func (p *importPage) Roles() []roleChoice {
+func (p *Preview) Roles() []roleChoice {
 	unused := roleChoice{addrlist.Unused, "Not used"}
 	switch p.Kind {
 	case settings.Mailboxes:
@@ -133,7 +134,7 @@ type columnSet struct {
 }
 
 // ColumnsWith returns the columns that have a meaning or entries, or else the others, which the page folds away.
-func (p *importPage) ColumnsWith(entries bool) columnSet {
+func (p *Preview) ColumnsWith(entries bool) columnSet {
 	return columnSet{slices.DeleteFunc(slices.Clone(p.Columns), func(c importColumn) bool { return (c.HasEntries || c.Role != addrlist.Unused) != entries }), p.Roles()}
 }
 
@@ -141,16 +142,16 @@ func (p *importPage) ColumnsWith(entries bool) columnSet {
 func (c importColumn) Number() int { return c.Index + 1 }
 
 // First returns the entries that the page shows, and Rest the number of the others.
-func (*importPage) First(all []addrlist.Entry) []addrlist.Entry {
+func (*Preview) First(all []addrlist.Entry) []addrlist.Entry {
 	return all[:min(len(all), previewRows)]
 }
-func (*importPage) Rest(all []addrlist.Entry) int { return max(0, len(all)-previewRows) }
+func (*Preview) Rest(all []addrlist.Entry) int { return max(0, len(all)-previewRows) }
 
-// remarkGroups has what was left out of a text, and what is doubtful, by reason.
-type remarkGroups struct{ LeftOut, Doubts []remarkGroup }
+// RemarkGroups has what was left out of a text, and what is doubtful, by reason.
+type RemarkGroups struct{ LeftOut, Doubts []remarkGroup }
 
 type remarkGroup struct {
-	Remarks []remark // not empty
+	Remarks []Remark // not empty
 	More    int      // those beyond addrlist.MaxNotes
 }
 
@@ -160,11 +161,11 @@ func (g remarkGroup) Size() int { return len(g.Remarks) + g.More }
 // IsOpen reports whether the page shows the remarks without being asked.
 func (g remarkGroup) IsOpen() bool { return len(g.Remarks) <= 5 }
 
-func groupRemarks(found *addrlist.Result) remarkGroups {
+func GroupRemarks(found *addrlist.Result) RemarkGroups {
 	group := func(notes []addrlist.Note) (all []remarkGroup) {
 		places, shown, first := map[string]int{}, map[addrlist.Cause]int{}, map[addrlist.Cause]int{}
 		for _, n := range notes {
-			r := newRemark(n)
+			r := NewRemark(n)
 			key := string(n.Cause) + r.Reason
 			if _, is := places[key]; !is {
 				places[key], all = len(all), append(all, remarkGroup{})
@@ -179,13 +180,19 @@ func groupRemarks(found *addrlist.Result) remarkGroups {
 		}
 		return all
 	}
-	return remarkGroups{group(found.LeftOut), group(found.Doubts)}
+	return RemarkGroups{group(found.LeftOut), group(found.Doubts)}
 }
 
-// unclearColumns is for forms that save at once.
-const unclearColumns = "The headings do not say which column is which. Name them “Mailbox” and “Alias”."
+// UnclearColumns is for forms that save at once.
+const UnclearColumns = "The headings do not say which column is which. Name them “Mailbox” and “Alias”."
 
-// describeLine returns the place and the reason of a note, for a form that saves at once.
-func describeLine(n addrlist.Note) (place, reason string) {
-	return fmt.Sprintf("Line %d, %s", n.Line, web.Plain(n.Text)), newRemark(n).Reason
+// DescribeLine returns the place and the reason of a note, for a form that saves at once.
+func DescribeLine(n addrlist.Note) (place, reason string) {
+	return fmt.Sprintf("Line %d, %s", n.Line, web.Plain(n.Text)), NewRemark(n).Reason
 }
+
+//go:embed pages
+var pageFiles embed.FS
+
+// Subject has the template of the preview. Its routes are those of the pages that have the forms.
+var Subject = web.Subject{Templates: web.NewTemplates(pageFiles)}

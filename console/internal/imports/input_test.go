@@ -1,4 +1,4 @@
-package console
+package imports
 
 import (
 	"context"
@@ -28,20 +28,20 @@ func TestPackedImportWaitsForItsTurn(t *testing.T) {
 	}
 	unpack := func(q *web.Call) (any, error) {
 		q.PostForm = q.URL.Query()
-		_, _, err := readImport(q, "add")
+		_, _, err := ReadForm(q, "add")
 		return nil, err
 	}
 	holdTurn := func(q *web.Call) (any, error) {
 		err := q.TakeTurn()
 		for size, want := range map[int]int{web.LargeBody: http.StatusOK, web.LargeBody + 1: http.StatusServiceUnavailable} {
-			_, packed := carry(strings.Repeat("\x00", size))
+			_, packed := Carry(strings.Repeat("\x00", size))
 			if got := post("/lists/a.test?packed=" + packed); got != want {
 				t.Errorf("%d bytes: %d", size, got)
 			}
 		}
 		return nil, err
 	}
-	handler = web.NewHandler(web.NewCore(&Config{URL: "https://filter.example.test", Log: slog.Default()}, nil), web.Subject{Endpoints: []web.Endpoint{
+	handler = web.NewHandler(web.NewCore(&web.Config{URL: "https://filter.example.test", Log: slog.Default()}, nil), web.Subject{Endpoints: []web.Endpoint{
 		{Method: "POST", Path: "/lists/{owner}", Serve: unpack, API: true},
 		{Method: "POST", Path: "/settings/{owner}", Serve: holdTurn, API: true},
 	}})
@@ -52,12 +52,12 @@ func TestPackedImportWaitsForItsTurn(t *testing.T) {
 
 func TestPackedImportIsAllocatedOnce(t *testing.T) {
 	text := strings.Repeat("a", 16<<20)
-	_, packed := carry(text)
+	_, packed := Carry(text)
 	q := &web.Call{Request: httptest.NewRequest("POST", "/", nil), Writer: httptest.NewRecorder(), Who: &web.Person{All: true}}
 	q.PostForm, q.TakeTurn = url.Values{"packed": {packed}}, func() error { return nil }
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	_, file, err := readImport(q, "add")
+	_, file, err := ReadForm(q, "add")
 	runtime.ReadMemStats(&after)
 	if used := after.TotalAlloc - before.TotalAlloc; err != nil || file != text || used > 2*uint64(len(text)) {
 		t.Errorf("%d of %d bytes have taken %d: %v", len(file), len(text), used, err)
@@ -66,12 +66,12 @@ func TestPackedImportIsAllocatedOnce(t *testing.T) {
 
 func TestEveryCauseHasASentenceInEveryLanguage(t *testing.T) {
 	for _, cause := range addrlist.Causes {
-		if reasons[cause] == "" {
+		if Reasons[cause] == "" {
 			t.Errorf("%s has no sentence", cause)
 		}
 	}
 	for _, l := range language.All {
-		for _, sentence := range append(slices.Collect(maps.Values(reasons)), notANetwork) {
+		for _, sentence := range append(slices.Collect(maps.Values(Reasons)), notANetwork) {
 			if lacking := l.Lacks(sentence); len(lacking) > 0 {
 				t.Errorf("%s lacks %q", l.Code, lacking)
 			}
