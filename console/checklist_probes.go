@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/console/internal/overview"
 	"sluice/console/internal/web"
 	"sluice/internal/stats"
 	"sluice/internal/ui/backend"
@@ -155,8 +156,8 @@ func (c *statusPages) readShadow(ctx context.Context) *shadowSeen {
 	s := &shadowSeen{Sends: c.site.Installation().Sends}
 	if counter := c.site.Counter(); counter != nil {
 		var days []string
-		for i := range defaultDays {
-			days = append(days, stats.DayOf(c.setup.Now().UTC().AddDate(0, 0, i+1-defaultDays)))
+		for i := range overview.DefaultDays {
+			days = append(days, stats.DayOf(c.setup.Now().UTC().AddDate(0, 0, i+1-overview.DefaultDays)))
 		}
 		found := counter.Read(ctx, days, stats.Selection{Tenant: stats.All})
 		var total stats.Row
@@ -165,7 +166,7 @@ func (c *statusPages) readShadow(ctx context.Context) *shadowSeen {
 				total.Add(row)
 			}
 		}
-		n := countsOf(&total)
+		n := overview.CountsOf(&total)
 		s.Rejected, s.Quarantined, s.Tagged, s.Deferred, s.Delayed = n.WouldRefuse, n.WouldHold, n.WouldMark, n.WouldDefer, n.WouldDelay
 		s.IsCounted, s.Incomplete = true, found.Lost || len(found.Silent) > 0
 	}
@@ -182,7 +183,7 @@ func (c *statusPages) readShadow(ctx context.Context) *shadowSeen {
 // findShadowed returns the newest wanted messages that only shadow mode has let through. word narrows the search.
 func (c *statusPages) findShadowed(ctx context.Context, s *shadowSeen, word string, wants func(*tracking.Outcome) bool) []message {
 	found, err := c.Mail.Search(ctx, tracking.Query{
-		Owners: []string{policy.Everybody}, Shadow: true, Words: []string{word}, Since: c.setup.Now().AddDate(0, 0, -defaultDays), Limit: maxSearched,
+		Owners: []string{policy.Everybody}, Shadow: true, Words: []string{word}, Since: c.setup.Now().AddDate(0, 0, -overview.DefaultDays), Limit: maxSearched,
 	})
 	s.Incomplete = s.Incomplete || err != nil || found.Unfinished || slices.ContainsFunc(found.Pods, func(p tracking.Pod) bool { return !p.OK })
 	all := []message{}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sluice/console/internal/imports"
+	"sluice/console/internal/overview"
 	"sluice/console/internal/web"
 )
 
@@ -49,7 +50,7 @@ func (c *Console) connect() {
 	c.settings, c.mail = newSettingsPages(c.core, reported), newMailPages(c.core, reported, c.held)
 	c.subjects = []web.Subject{
 		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,
-		newTenantsPages(c.core, c.settings).Subject(), newOverviewPages(c.core).Subject(), c.status.Subject(), openAPISubject,
+		newTenantsPages(c.core, c.settings).Subject(), overview.New(c.core).Subject(), c.status.Subject(), openAPISubject,
 	}
 	c.handler = web.NewHandler(c.core, c.subjects...)
 }

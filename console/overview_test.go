@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/overview"
 	"sluice/console/internal/web"
 	"sluice/internal/stats"
 	"sluice/internal/testkit/storetest"
@@ -56,13 +57,13 @@ func TestOverview(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	it, ops := w.as("user", "it@school.test"), w.as("operator", "")
-	o := answerOf[overview](t, it, "/overview?days=2")
+	o := answerOf[overview.Overview](t, it, "/overview?days=2")
 	if *o.Tenant != "school" || len(o.Days) != 2 || o.Days[1].Day != stats.DayOf(noon) || o.Days[1].Delivered != 400 || o.Total.Incoming != 880+55+80 ||
 		len(o.Stopped) != 2 || o.Stopped[0].Rule != "list.block" || o.Stopped[0].Messages != 220 || o.Shadow[0].Messages != 4 ||
 		o.SenderFirst != 220 || o.SenderUnproven != 18 || !o.Incomplete || o.Durable {
 		t.Errorf("%+v", o)
 	}
-	if all := answerOf[overview](t, ops, "/overview?days=1"); all.Tenant != nil || all.Total.Delivered != 401 || all.Total.Outgoing != 1 {
+	if all := answerOf[overview.Overview](t, ops, "/overview?days=1"); all.Tenant != nil || all.Total.Delivered != 401 || all.Total.Outgoing != 1 {
 		t.Errorf("%+v", all)
 	}
 	page := text(it.get("/overview"))
@@ -74,7 +75,7 @@ func TestOverview(t *testing.T) {
 	for range 2 { // the second time it is released already
 		it.send("POST", "/quarantine/"+w.heldID("spring", "ann@school.test")+"/release", `{"rcpt":"ann@school.test"}`)
 	}
-	if n := answerOf[overview](t, it, "/overview").Total.Released; n != 1 {
+	if n := answerOf[overview.Overview](t, it, "/overview").Total.Released; n != 1 {
 		t.Errorf("%d released", n)
 	}
 	for path, want := range map[string]int{
@@ -96,8 +97,8 @@ func TestOverview(t *testing.T) {
 func TestUsage(t *testing.T) {
 	w := newWorld(t)
 	ops := w.as("operator", "")
-	first := answerOf[usagePage](t, ops, "/usage?limit=2")
-	second := answerOf[usagePage](t, ops, "/usage?limit=2&next="+first.Next)
+	first := answerOf[overview.UsagePage](t, ops, "/usage?limit=2")
+	second := answerOf[overview.UsagePage](t, ops, "/usage?limit=2&next="+first.Next)
 	if len(first.Tenants) != 2 || !first.Tenants[0].Deleted || first.Tenants[1].Incoming != 1 || first.Tenants[1].Domains != 1 || !first.Running ||
 		len(second.Tenants) != 1 || second.Tenants[0].Tenant != "school" || second.Next != "" || second.Total.Incoming != second.Tenants[0].Incoming+1 {
 		t.Errorf("%+v\n%+v", first, second)
@@ -118,14 +119,14 @@ func TestCountsSayWhatIsMissing(t *testing.T) {
 	counter := stats.New(stats.Config{Stores: store.NewSet(bucket), Keys: seal.New([]byte("secret")), Now: func() time.Time { return now }})
 	w.setSite(countedSite{w.site, counter})
 	ops := w.as("operator", "")
-	if u := answerOf[usagePage](t, ops, "/usage"); u.Incomplete {
+	if u := answerOf[overview.UsagePage](t, ops, "/usage"); u.Incomplete {
 		t.Errorf("%+v", u)
 	}
-	if u := answerOf[usagePage](t, ops, "/usage?month="+now.Format(stats.MonthLayout)); !u.Incomplete || u.Running {
+	if u := answerOf[overview.UsagePage](t, ops, "/usage?month="+now.Format(stats.MonthLayout)); !u.Incomplete || u.Running {
 		t.Errorf("the first month: %+v", u)
 	}
 	bucket.Set(storetest.Down)
-	if u := answerOf[usagePage](t, ops, "/usage"); !u.Incomplete || !slices.Equal(u.Silent, []string{"bucket"}) {
+	if u := answerOf[overview.UsagePage](t, ops, "/usage"); !u.Incomplete || !slices.Equal(u.Silent, []string{"bucket"}) {
 		t.Errorf("%+v", u)
 	}
 	for _, path := range []string{"/overview", "/usage"} {

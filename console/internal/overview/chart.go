@@ -1,4 +1,4 @@
-package console
+package overview
 
 import (
 	"fmt"
@@ -77,7 +77,7 @@ func roundUp(n int64) int64 {
 }
 
 // Chart returns the outcomes by day.
-func (o *overview) Chart() chart {
+func (o *Overview) Chart() chart {
 	var days []chartColumn
 	for _, d := range o.Days {
 		days = append(days, chartColumn{counts: d.counts, Label: d.Date()})
@@ -124,7 +124,7 @@ func drawChart(columns []chartColumn) (c chart) {
 func (d dayCounts) Date() string { return d.Time.Format("2 Jan") }
 
 // Counted returns the days since counting began, the latest first.
-func (o *overview) Counted() []dayCounts {
+func (o *Overview) Counted() []dayCounts {
 	days := slices.DeleteFunc(slices.Clone(o.Days), func(d dayCounts) bool { return d.Messages() == 0 && d.Day < o.Since.Format(time.DateOnly) })
 	slices.Reverse(days)
 	return days
@@ -142,7 +142,7 @@ func formatNumber(n int64) string {
 }
 
 // mailPath returns the path of a search in Mail. It ends with the day of until, unless that is zero.
-func (o *overview) mailPath(since, until time.Time, verdict, word string) string {
+func (o *Overview) mailPath(since, until time.Time, verdict, word string) string {
 	fields := url.Values{"since": {since.Format(time.RFC3339)}}
 	if !until.IsZero() {
 		fields.Set("until", until.AddDate(0, 0, 1).Format(time.RFC3339))
@@ -160,23 +160,23 @@ func (o *overview) mailPath(since, until time.Time, verdict, word string) string
 }
 
 // These return the paths of the messages with an ending, with a forecast, of a day, and of a rule.
-func (o *overview) MailWith(e tracking.Ending) string {
+func (o *Overview) MailWith(e tracking.Ending) string {
 	return o.mailPath(o.Days[0].Time, time.Time{}, string(e), "")
 }
-func (o *overview) MailThatWould(e tracking.Ending) string {
+func (o *Overview) MailThatWould(e tracking.Ending) string {
 	return o.MailWith("") + "&would=" + string(e)
 }
-func (o *overview) MailOn(d dayCounts) string { return o.mailPath(d.Time, d.Time, "", "") }
-func (o *overview) MailBy(rule string) string {
+func (o *Overview) MailOn(d dayCounts) string { return o.mailPath(d.Time, d.Time, "", "") }
+func (o *Overview) MailBy(rule string) string {
 	return o.mailPath(o.Days[0].Time, time.Time{}, "", rule)
 }
 
-func (o *overview) Periods() []web.NavItem { return o.listPeriods(len(o.Days)) }
+func (o *Overview) Periods() []web.NavItem { return o.listPeriods(len(o.Days)) }
 
 // listPeriods returns the links that choose the number of days. here is the present one, or 0 for the hours.
 func (s *subject) listPeriods(here int) []web.NavItem {
 	all := []web.NavItem{{Path: s.Path(hoursPath), Name: "24 hours", Here: here == 0}}
-	for _, days := range []int{7, defaultDays, maxDays} {
+	for _, days := range []int{7, DefaultDays, maxDays} {
 		all = append(all, web.NavItem{Path: s.Path(overviewPath, "days", strconv.Itoa(days)), Name: fmt.Sprint(days, " days"), Here: days == here})
 	}
 	return all

@@ -1,4 +1,4 @@
-package console
+package overview
 
 import (
 	"embed"
@@ -7,31 +7,31 @@ import (
 	"sluice/internal/ui/backend"
 )
 
-// overviewPages serves counts.
-type overviewPages struct {
+// Pages serves counts.
+type Pages struct {
 	setup  *web.Setup
 	rights *web.Rights
 	gate   *web.Gate
-	site   backend.Site[Tenant, DNSRecord]
+	site   backend.Site[web.Tenant, web.DNSRecord]
 	Book   web.Records
-	Mail   Mail
+	Mail   web.Mail
 }
 
-// newOverviewPages returns the pages.
-func newOverviewPages(from *web.Core) *overviewPages {
-	return &overviewPages{
+// New returns the pages.
+func New(from *web.Core) *Pages {
+	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate,
 		site: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail,
 	}
 }
 
-//go:embed pages/overview.html
-var overviewFiles embed.FS
+//go:embed pages
+var pageFiles embed.FS
 
-var overviewTemplates = web.NewTemplates(overviewFiles)
+var templates = web.NewTemplates(pageFiles)
 
 // Subject returns the routes and the templates.
-func (c *overviewPages) Subject() web.Subject {
+func (c *Pages) Subject() web.Subject {
 	return web.Subject{
 		Endpoints: []web.Endpoint{
 			{Method: "GET", Path: overviewPath, Serve: c.showOverview, Least: web.Admin, Page: "overview", API: true},
@@ -39,19 +39,19 @@ func (c *overviewPages) Subject() web.Subject {
 			{Method: "GET", Path: hoursPath, Serve: c.showHours, Least: web.Admin, Page: "overview"},
 			{Method: "GET", Path: usagePath, Serve: c.showUsage, Least: web.Admin, Page: "overview", API: true},
 		},
-		Templates: overviewTemplates,
-		View:      func(v *web.View) any { return &overviewView{v, c} },
-		Places:    func(v *web.View) []web.Place { return (&overviewView{v, c}).listPlaces() },
+		Templates: templates,
+		View:      func(v *web.View) any { return &view{v, c} },
+		Places:    func(v *web.View) []web.Place { return (&view{v, c}).listPlaces() },
 	}
 }
 
-// A overviewView has the methods that only these templates call.
-type overviewView struct {
+// A view has the methods that only these templates call.
+type view struct {
 	*web.View
-	pages *overviewPages
+	pages *Pages
 }
 
-func (v *overviewView) listPlaces() []web.Place {
+func (v *view) listPlaces() []web.Place {
 	return []web.Place{
 		{Rank: 100, Path: overviewPath, Name: "Overview", Least: web.Admin, On: v.pages.site.Counter() != nil},
 	}

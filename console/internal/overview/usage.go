@@ -1,4 +1,4 @@
-package console
+package overview
 
 import (
 	"bytes"
@@ -25,8 +25,8 @@ const (
 
 var errNoUsage = &web.Failure{Status: http.StatusServiceUnavailable, Text: "The counts cannot be read at present, as pods or stores do not answer. Try again in a minute."}
 
-// A usagePage has the counts of one month, for the tenants that had mail in it.
-type usagePage struct {
+// A UsagePage has the counts of one month, for the tenants that had mail in it.
+type UsagePage struct {
 	subject
 	Month   string        `json:"month"`
 	Running bool          `json:"running"` // the month has not ended
@@ -45,7 +45,7 @@ type tenantUsage struct {
 	counts
 }
 
-func (c *overviewPages) showUsage(q *web.Call) (any, error) {
+func (c *Pages) showUsage(q *web.Call) (any, error) {
 	s, err := c.subjectOf(q)
 	if err != nil {
 		return nil, err
@@ -68,9 +68,9 @@ func (c *overviewPages) showUsage(q *web.Call) (any, error) {
 	return nil, web.BadInput("format", "The only other format is csv.")
 }
 
-// readUsage returns a *usagePage that begins with the tenant from.
-func (c *overviewPages) readUsage(q *web.Call, s subject, begin time.Time, from string, limit int) (any, error) {
-	page := &usagePage{subject: s, Month: begin.Format(stats.MonthLayout), Begin: begin, Tenants: []tenantUsage{}}
+// readUsage returns a *UsagePage that begins with the tenant from.
+func (c *Pages) readUsage(q *web.Call, s subject, begin time.Time, from string, limit int) (any, error) {
+	page := &UsagePage{subject: s, Month: begin.Format(stats.MonthLayout), Begin: begin, Tenants: []tenantUsage{}}
 	page.Running = c.setup.Now().Before(begin.AddDate(0, 1, 0))
 	rows := stats.Selection{From: from, Limit: limit + 1}
 	if s.Tenant != nil {
@@ -81,7 +81,7 @@ func (c *overviewPages) readUsage(q *web.Call, s subject, begin time.Time, from 
 		return nil, err
 	}
 	table := found.Tables[page.Month]
-	page.Total, page.coverage = countsOf(table[s.row()]), c.coverageOf(&found, begin)
+	page.Total, page.coverage = CountsOf(table[s.row()]), c.coverageOf(&found, begin)
 	delete(table, stats.All)
 	for i, name := range slices.Sorted(maps.Keys(table)) {
 		if i == limit {
@@ -89,7 +89,7 @@ func (c *overviewPages) readUsage(q *web.Call, s subject, begin time.Time, from 
 			break
 		}
 		t, known := c.setup.Resolver.Tenant(name)
-		page.Tenants = append(page.Tenants, tenantUsage{name, !known, len(t.Domains), countsOf(table[name])})
+		page.Tenants = append(page.Tenants, tenantUsage{name, !known, len(t.Domains), CountsOf(table[name])})
 	}
 	return page, nil
 }
@@ -112,15 +112,15 @@ var usageColumns = []struct {
 }
 
 // exportUsage returns all pages of a month as one CSV file.
-func (c *overviewPages) exportUsage(q *web.Call, s subject, begin time.Time) (any, error) {
-	var pages []*usagePage
+func (c *Pages) exportUsage(q *web.Call, s subject, begin time.Time) (any, error) {
+	var pages []*UsagePage
 	incomplete, failed, rows := false, false, 0
 	for from := ""; len(pages) == 0 || from != ""; {
 		read, err := c.readUsage(q, s, begin, from, fileRows)
 		if err != nil {
 			return nil, err
 		}
-		page := read.(*usagePage)
+		page := read.(*UsagePage)
 		pages, from, rows = append(pages, page), page.Next, rows+len(page.Tenants)
 		incomplete, failed = incomplete || page.Incomplete, failed || page.Lost || len(page.Silent) > 0
 	}
@@ -154,7 +154,7 @@ func (c *overviewPages) exportUsage(q *web.Call, s subject, begin time.Time) (an
 }
 
 // Months returns the links to the month before, this one, and the next if it has begun.
-func (p *usagePage) Months() (all []web.NavItem) {
+func (p *UsagePage) Months() (all []web.NavItem) {
 	for _, step := range []int{-1, 0, 1} {
 		if month := p.Begin.AddDate(0, step, 0); step < 1 || !p.Running {
 			all = append(all, web.NavItem{Path: p.Path(usagePath, "month", month.Format(stats.MonthLayout)), Name: month.Format("Jan 2006"), Here: step == 0})

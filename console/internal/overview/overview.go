@@ -1,8 +1,9 @@
-package console
+package overview
 
 import (
 	"cmp"
 	"maps"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,13 +11,15 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/stats"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
+	"sluice/settings"
 )
 
 const (
 	overviewPath = "/overview"
-	// defaultDays and maxDays are the days that an overview has: 30, and at most 90.
-	defaultDays, maxDays = 30, 90
+	// DefaultDays and maxDays are the days that an overview has: 30, and at most 90.
+	DefaultDays, maxDays = 30, 90
 	// maxStoppers is the number of rules in each of its lists: 10.
 	maxStoppers = 10
 )
@@ -46,8 +49,8 @@ type counts struct {
 	OutgoingRefused    int64 `json:"outgoing_refused"`
 }
 
-// countsOf returns the counts of a row, which may be nil.
-func countsOf(row *stats.Row) counts {
+// CountsOf returns the counts of a row, which may be nil.
+func CountsOf(row *stats.Row) counts {
 	if row == nil {
 		return counts{}
 	}
@@ -77,7 +80,7 @@ type coverage struct {
 
 // coverageOf returns that of a result for a period that begins at a time. Without stores nobody knows what
 // stopped pods have counted.
-func (c *overviewPages) coverageOf(r *stats.Result, begin time.Time) coverage {
+func (c *Pages) coverageOf(r *stats.Result, begin time.Time) coverage {
 	v := coverage{Zone: "UTC", Since: r.Since.UTC(), Durable: c.site.Counter().Durable(), Silent: append([]string{}, r.Silent...), Lost: r.Lost, Late: r.Since.After(begin)}
 	v.Incomplete = v.Late || v.Lost || len(v.Silent) > 0 || !v.Durable
 	return v
@@ -101,7 +104,7 @@ func (s *subject) row() string {
 
 // subjectOf returns the tenant that a request names, or else all that the visitor may see, or his first.
 // Whoever is admin of all tenants may also name one that was deleted.
-func (c *overviewPages) subjectOf(q *web.Call) (s subject, err error) {
+func (c *Pages) subjectOf(q *web.Call) (s subject, err error) {
 	if c.site.Counter() == nil {
 		return s, web.ErrNotFound
 	}
@@ -131,7 +134,7 @@ func (c *overviewPages) subjectOf(q *web.Call) (s subject, err error) {
 }
 
 // checkSubject returns web.ErrNoTenant for a name of which nothing is known, as zeros would hide a typing mistake.
-func (c *overviewPages) checkSubject(s *subject, r *stats.Result) error {
+func (c *Pages) checkSubject(s *subject, r *stats.Result) error {
 	if _, known := c.setup.Resolver.Tenant(s.row()); known || s.Tenant == nil || r.Lost || len(r.Silent) > 0 {
 		return nil
 	}
@@ -143,8 +146,8 @@ func (c *overviewPages) checkSubject(s *subject, r *stats.Result) error {
 	return web.ErrNoTenant
 }
 
-// An overview has the counts of the last days.
-type overview struct {
+// An Overview has the counts of the last days.
+type Overview struct {
 	subject
 	Days  []dayCounts `json:"days"` // the oldest first
 	Total counts      `json:"total"`
@@ -162,7 +165,7 @@ type overview struct {
 }
 
 // Percent returns n as a share of the incoming messages, of which there must be some.
-func (o *overview) Percent(n int64) int64 { return (100*n + o.Total.Incoming/2) / o.Total.Incoming }
+func (o *Overview) Percent(n int64) int64 { return (100*n + o.Total.Incoming/2) / o.Total.Incoming }
 
 type dayCounts struct {
 	Day string `json:"day"`
@@ -177,17 +180,17 @@ type stopper struct {
 	Messages int64  `json:"messages"`
 }
 
-func (c *overviewPages) showOverview(q *web.Call) (any, error) {
+func (c *Pages) showOverview(q *web.Call) (any, error) {
 	s, err := c.subjectOf(q)
 	if err != nil {
 		return nil, err
 	}
-	days, err := strconv.Atoi(cmp.Or(q.URL.Query().Get("days"), strconv.Itoa(defaultDays)))
+	days, err := strconv.Atoi(cmp.Or(q.URL.Query().Get("days"), strconv.Itoa(DefaultDays)))
 	if err != nil || days < 1 || days > maxDays {
 		return nil, web.BadInput("days", "Write a number of days from 1 to "+strconv.Itoa(maxDays)+".")
 	}
 	first := c.setup.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 1-days)
-	page := &overview{subject: s}
+	page := &Overview{subject: s}
 	var periods []string
 	for i := range days {
 		day := first.AddDate(0, 0, i)
@@ -200,11 +203,11 @@ func (c *overviewPages) showOverview(q *web.Call) (any, error) {
 	var total stats.Row
 	for i, day := range periods {
 		if row := found.Tables[day][s.row()]; row != nil {
-			page.Days[i].counts = countsOf(row)
+			page.Days[i].counts = CountsOf(row)
 			total.Add(row)
 		}
 	}
-	page.Total, page.coverage = countsOf(&total), c.coverageOf(&found, first)
+	page.Total, page.coverage = CountsOf(&total), c.coverageOf(&found, first)
 	page.SenderFirst, page.SenderUnproven = total.Counts[stats.FromNew], total.Counts[stats.FromUnproven]
 	page.LLM = c.countModel(&s, &total.Counts)
 	page.Stopped = c.rankRules(&total, func(s stats.Stops) int64 { return s.Refused + s.Held })
@@ -219,7 +222,7 @@ var verdictMeanings = map[string]string{
 }
 
 // rankRules returns the rules with the most messages.
-func (c *overviewPages) rankRules(row *stats.Row, messages func(stats.Stops) int64) []stopper {
+func (c *Pages) rankRules(row *stats.Row, messages func(stats.Stops) int64) []stopper {
 	all := []stopper{}
 	for rule, s := range row.Rules {
 		if n := messages(s); n > 0 {
@@ -234,4 +237,72 @@ func (c *overviewPages) rankRules(row *stats.Row, messages func(stats.Stops) int
 		all[i].Meaning = cmp.Or(verdictMeanings[all[i].Rule], c.setup.Meaning(all[i].Rule))
 	}
 	return all
+}
+
+// modelCounts say what a language model has done.
+type modelCounts struct {
+	Requests int64 `json:"requests"`
+	Tags     int64 `json:"tags"`
+	WouldTag int64 `json:"would_tag"`
+	NotSpam  int64 `json:"not_spam"`
+}
+
+// countModel returns nil if a subject has no such counts, and none of its mail can go to a model.
+func (c *Pages) countModel(s *subject, n *stats.Counts) *modelCounts {
+	// An undo may be of a report before the period.
+	m := &modelCounts{n[stats.ModelRequests], n[stats.ModelTags], n[stats.ModelWouldTag], max(0, n[stats.ModelHam]-n[stats.ModelHamUndone])}
+	if *m != (modelCounts{}) || s.Tenant == nil && c.site.HasModel() {
+		return m
+	}
+	if use := c.site.FindModelUse(s.row()); use != nil && (use.On || len(use.OnFor) > 0) {
+		return m
+	}
+	return nil
+}
+
+// switchSummary turns the weekly summary for a tenant's admins on or off.
+func (c *Pages) switchSummary(q *web.Call) (any, error) {
+	var in struct {
+		On *bool `json:"on"`
+	}
+	if on := q.Form("on"); on == "true" || on == "false" {
+		in.On = new(on == "true")
+	}
+	if err := q.Input(&in); err != nil {
+		return nil, err
+	}
+	if in.On == nil {
+		return nil, web.BadInput("on", "This must be true or false.")
+	}
+	change := settings.Change{Owner: q.PathValue("owner"), Kind: backend.SummaryKind}
+	if *in.On {
+		change.Value = "yes"
+	}
+	if err := c.gate.Save(q, []settings.Change{change}); err != nil {
+		return nil, err
+	}
+	if q.JSON {
+		return in, nil
+	}
+	q.URL.RawQuery = "tenant=" + url.QueryEscape(change.Owner)
+	page, err := c.showOverview(q)
+	if err == nil {
+		page.(*Overview).Saved = c.gate.Saved(q, web.Note{Head: "Saved"})
+	}
+	return page, err
+}
+
+// A summarySwitch is the form that turns a tenant's summary on or off.
+type summarySwitch struct {
+	Path string
+	IsOn bool
+}
+
+// SummarySwitch returns nil if the reader may not use it.
+func (v *view) SummarySwitch(tenant string) *summarySwitch {
+	owner := policy.TenantOwner + tenant
+	if v.pages.rights.Over(v.Call.Who, owner) < web.Admin {
+		return nil
+	}
+	return &summarySwitch{"/summary/" + url.PathEscape(owner), len(v.pages.Book.Of(owner, backend.SummaryKind)) > 0}
 }
