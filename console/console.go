@@ -8,6 +8,7 @@ import (
 
 	"sluice/console/internal/imports"
 	"sluice/console/internal/overview"
+	"sluice/console/internal/signin"
 	"sluice/console/internal/web"
 )
 
@@ -19,7 +20,7 @@ type Console struct {
 	subjects []web.Subject
 	handler  http.Handler
 
-	signin   *signinPages
+	signin   *signin.Pages
 	settings *settingsPages
 	held     *heldmailPages
 	mail     *mailPages
@@ -46,7 +47,7 @@ func (c *Console) connect() {
 	c.core = web.NewCore(&c.Config, fieldOf)
 	reported := newReportsPages(c.core)
 	c.held = newHeldmailPages(c.core, reported)
-	c.signin, c.status = newSigninPages(c.core), newStatusPages(c.core)
+	c.signin, c.status = signin.New(c.core), newStatusPages(c.core)
 	c.settings, c.mail = newSettingsPages(c.core, reported), newMailPages(c.core, reported, c.held)
 	c.subjects = []web.Subject{
 		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,

@@ -11,6 +11,7 @@ import (
 
 	"github.com/pquerna/otp/totp"
 
+	"sluice/console/internal/signin"
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/oidc"
@@ -157,7 +158,7 @@ func TestMailedLinkChangesNoSecondFactor(t *testing.T) {
 	owner.wantFactor(403, "remove")
 	clear(factors.file)
 	refused()
-	w.pass(recentCode)
+	w.pass(signin.RecentCode)
 	owner.wantFactor(403, "remove")
 	owner.wantFactor(200, "code", "code", a.next())
 	owner.wantFactor(200, "remove")
@@ -251,7 +252,7 @@ func TestEnrolmentLink(t *testing.T) {
 	help.wantStaff(false)
 	help.wantFactor(403, "begin") // it has worked once
 	late := link()
-	w.pass(enrolLinkLife)
+	w.pass(signin.EnrolLinkLife)
 	stranger.wantStatus(404, late)
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/emersion/go-message/mail"
 
+	"sluice/console/internal/signin"
 	"sluice/console/internal/web"
 	"sluice/store/seal"
 )
@@ -86,7 +87,7 @@ func TestThreeLinksAnHour(t *testing.T) {
 			t.Errorf("link %d: sent %t", i+1, got)
 		}
 	}
-	w.pass(linkWindow)
+	w.pass(signin.LinkWindow)
 	w.stranger().press("/login", "address", "ann@school.test")
 	if w.mailed("ann@school.test") == "" {
 		t.Error("no link after an hour")

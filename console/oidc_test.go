@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/signin"
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/oidc/oidctest"
@@ -90,7 +91,7 @@ func TestSignOnInTwoTabsAndOnTwoPods(t *testing.T) {
 	for range 10 { // attempts that were given up
 		v.press("/login", "address", ann)
 	}
-	if len(v.cookies) != maxAttempts {
+	if len(v.cookies) != signin.MaxAttempts {
 		t.Errorf("the browser has %d cookies", len(v.cookies))
 	}
 	clear(v.cookies)
@@ -142,17 +143,17 @@ func TestSignOnRefuses(t *testing.T) {
 		want          *web.Failure
 		logged        string
 	}{
-		{ann, "school", oidctest.Claims{"email": "dr@clinic.test"}, errForeignAccount, "not in this identity provider's domains"},
-		{ann, "school", oidctest.Claims{"email": "root@abroad.test"}, errForeignAccount, "not in this identity provider's domains"},
-		{ann, "school", oidctest.Claims{"email": "info@school.test"}, errForeignAccount, "alias"},
-		{ann, "school", oidctest.Claims{"email": "ann+x@school.test"}, errForeignAccount, "alias"},
-		{ann, "school", oidctest.Claims{"email": "ann@\u017fchool.test"}, errForeignAccount, "no mail address"},
-		{ann, "school", oidctest.Claims{"email": "<b>ann"}, errForeignAccount, "no mail address"},
-		{ann, "school", oidctest.Claims{"email": ann, "email_verified": false}, errUnverified, "email_verified"},
-		{ann, "school", oidctest.Claims{"email": ann, "iss": w.mocks["clinic"].URL}, errIssuerInvalid, "different provider"},
-		{ann, "school", oidctest.Claims{"email": ann, "aud": "wiki"}, errIssuerInvalid, "audience"},
-		{"a@top.test", "", oidctest.Claims{"email": ann}, errForeignAccount, "not in this identity provider's domains"},
-		{"a@abroad.test", "", oidctest.Claims{"email": "a@abroad.test"}, errForeignAccount, "no role"},
+		{ann, "school", oidctest.Claims{"email": "dr@clinic.test"}, signin.ErrForeignAccount, "not in this identity provider's domains"},
+		{ann, "school", oidctest.Claims{"email": "root@abroad.test"}, signin.ErrForeignAccount, "not in this identity provider's domains"},
+		{ann, "school", oidctest.Claims{"email": "info@school.test"}, signin.ErrForeignAccount, "alias"},
+		{ann, "school", oidctest.Claims{"email": "ann+x@school.test"}, signin.ErrForeignAccount, "alias"},
+		{ann, "school", oidctest.Claims{"email": "ann@\u017fchool.test"}, signin.ErrForeignAccount, "no mail address"},
+		{ann, "school", oidctest.Claims{"email": "<b>ann"}, signin.ErrForeignAccount, "no mail address"},
+		{ann, "school", oidctest.Claims{"email": ann, "email_verified": false}, signin.ErrUnverified, "email_verified"},
+		{ann, "school", oidctest.Claims{"email": ann, "iss": w.mocks["clinic"].URL}, signin.ErrIssuerInvalid, "different provider"},
+		{ann, "school", oidctest.Claims{"email": ann, "aud": "wiki"}, signin.ErrIssuerInvalid, "audience"},
+		{"a@top.test", "", oidctest.Claims{"email": ann}, signin.ErrForeignAccount, "not in this identity provider's domains"},
+		{"a@abroad.test", "", oidctest.Claims{"email": "a@abroad.test"}, signin.ErrForeignAccount, "no role"},
 	} {
 		w.log.Reset()
 		v := w.stranger()
@@ -188,7 +189,7 @@ func TestIssuersWithoutIssHaveTheirOwnWayBack(t *testing.T) {
 	for _, c := range [][2]string{{"school", "/oidc"}, {"school", "/oidc/clinic"}, {"clinic", "/oidc"}, {"clinic", "/oidc/school"}, {"", "/oidc/school"}} {
 		v, _, query := begin(c[0])
 		r := v.get(c[1] + "?" + strings.Replace(query, "&iss=", "&other=", 1))
-		if !strings.Contains(text(r), errIssuerInvalid.Text) || w.mocks[c[0]].Asked(oidctest.Token) > 0 {
+		if !strings.Contains(text(r), signin.ErrIssuerInvalid.Text) || w.mocks[c[0]].Asked(oidctest.Token) > 0 {
 			t.Errorf("%q at %s: %d, and the issuer got %d codes", c[0], c[1], r.Code, w.mocks[c[0]].Asked(oidctest.Token))
 		}
 	}

@@ -1,4 +1,4 @@
-package console
+package signin
 
 import (
 	"cmp"
@@ -22,8 +22,8 @@ const (
 	attemptPurpose = "console oidc attempt 1"
 	// attemptCookie begins the names of the cookies. Each attempt has its own, so that tabs do not disturb each other.
 	attemptCookie = "oidc-"
-	// maxAttempts is the number of unfinished attempts that a browser keeps: 4.
-	maxAttempts = 4
+	// MaxAttempts is the number of unfinished attempts that a browser keeps: 4.
+	MaxAttempts = 4
 )
 
 // A signOn is an attempt to sign in at an issuer.
@@ -38,18 +38,18 @@ type signOn struct {
 var (
 	errIssuerDown     = &web.Failure{Status: http.StatusServiceUnavailable, Text: "Your organisation’s sign-in does not work right now."}
 	errIssuerDenies   = &web.Failure{Status: http.StatusForbidden, Text: "Your organisation has not signed you in."}
-	errIssuerInvalid  = &web.Failure{Status: http.StatusForbidden, Text: "The answer of your organisation’s sign-in is not valid."}
-	errUnverified     = &web.Failure{Status: http.StatusForbidden, Text: "Your account has no verified mail address."}
-	errForeignAccount = &web.Failure{Status: http.StatusForbidden, Text: "This account cannot sign in here."}
+	ErrIssuerInvalid  = &web.Failure{Status: http.StatusForbidden, Text: "The answer of your organisation’s sign-in is not valid."}
+	ErrUnverified     = &web.Failure{Status: http.StatusForbidden, Text: "Your account has no verified mail address."}
+	ErrForeignAccount = &web.Failure{Status: http.StatusForbidden, Text: "This account cannot sign in here."}
 	errOldAttempt     = &web.Failure{Status: http.StatusBadRequest, Text: "This sign-in is too old, or was begun in another browser."}
 )
 
 var issuerFailures = map[oidc.Reason]*web.Failure{
-	oidc.Unavailable: errIssuerDown, oidc.Denied: errIssuerDenies, oidc.Invalid: errIssuerInvalid, oidc.Unverified: errUnverified,
+	oidc.Unavailable: errIssuerDown, oidc.Denied: errIssuerDenies, oidc.Invalid: ErrIssuerInvalid, oidc.Unverified: ErrUnverified,
 }
 
 // loginForm returns the page that asks for an address.
-func (c *signinPages) loginForm(q *web.Call, typed string, wrong *web.Failure) loginPage {
+func (c *Pages) loginForm(q *web.Call, typed string, wrong *web.Failure) loginPage {
 	page := loginPage{Address: typed, Wrong: wrong, Action: "/login", SignOn: c.site.Issuers().Any()}
 	if page.SignOn {
 		page.Action = web.LoginPath(web.WantedPage(q.URL.Query().Get("to")))
@@ -63,7 +63,7 @@ func (c *signinPages) loginForm(q *web.Call, typed string, wrong *web.Failure) l
 
 // beginSignOn sends the browser to the issuer of an address. It returns nil, nil if there is none. Only the
 // domain decides, so that nobody learns which addresses exist.
-func (c *signinPages) beginSignOn(q *web.Call, typed string) (any, error) {
+func (c *Pages) beginSignOn(q *web.Call, typed string) (any, error) {
 	address, err := mailaddr.Normal(typed)
 	if err != nil {
 		return nil, nil
@@ -83,7 +83,7 @@ func (c *signinPages) beginSignOn(q *web.Call, typed string) (any, error) {
 	}
 	s.Attempt, s.Back = attempt, back
 	open := slices.DeleteFunc(q.Cookies(), func(k *http.Cookie) bool { return !strings.HasPrefix(k.Name, c.sessions.CookieName(attemptCookie)) })
-	for _, old := range open[:max(0, len(open)-maxAttempts+1)] { // browsers send the oldest first
+	for _, old := range open[:max(0, len(open)-MaxAttempts+1)] { // browsers send the oldest first
 		c.sessions.SetCookie(q.Writer, strings.TrimPrefix(old.Name, c.sessions.CookieName("")), "", 0)
 	}
 	c.sessions.SetSealed(q, attemptCookie+s.State, attemptPurpose, s, web.SignInLife)
@@ -91,7 +91,7 @@ func (c *signinPages) beginSignOn(q *web.Call, typed string) (any, error) {
 }
 
 // finishSignOn is the way back from an issuer.
-func (c *signinPages) finishSignOn(q *web.Call) (any, error) {
+func (c *Pages) finishSignOn(q *web.Call) (any, error) {
 	var s signOn
 	query := q.URL.Query()
 	if !query.Has("state") { // a link to another language, or a bookmark
@@ -126,7 +126,7 @@ func (c *signinPages) finishSignOn(q *web.Call) (any, error) {
 }
 
 // refuseAnswer is refuseSignOn for the answer of an issuer, which also gets a line in the trail.
-func (c *signinPages) refuseAnswer(q *web.Call, s *signOn, account string, err error) (any, error) {
+func (c *Pages) refuseAnswer(q *web.Call, s *signOn, account string, err error) (any, error) {
 	named, _ := mailaddr.Normal(account) // any other claim may be a name, or a secret
 	c.log.NoSignIn(q.RemoteAddr, cmp.Or(named, s.Typed), web.ByIssuer, named != "")
 	return c.refuseSignOn(q, s, account, err)
@@ -134,7 +134,7 @@ func (c *signinPages) refuseAnswer(q *web.Call, s *signOn, account string, err e
 
 // refuseSignOn logs why nobody was signed in, and returns the page that says so and offers a link by mail.
 // account is the address that the issuer has named, if that is what was refused.
-func (c *signinPages) refuseSignOn(q *web.Call, s *signOn, account string, err error) (any, error) {
+func (c *Pages) refuseSignOn(q *web.Call, s *signOn, account string, err error) (any, error) {
 	if c.site.Issuers().MayLog(s.Tenant, s.Issuer) {
 		c.log.Logger().Warn("single sign-on failed", "tenant", s.Tenant, "issuer", s.Issuer, "reason", err.Error())
 	}
@@ -142,7 +142,7 @@ func (c *signinPages) refuseSignOn(q *web.Call, s *signOn, account string, err e
 	if e, ok := errors.AsType[*oidc.Error](err); ok {
 		f = issuerFailures[e.Reason]
 	} else if account != "" {
-		f = errForeignAccount
+		f = ErrForeignAccount
 	}
 	q.URL.RawQuery = url.Values{"to": {s.Wanted}}.Encode() // the page's links must not have the code
 	page := c.loginForm(q, s.Typed, nil)

@@ -1,4 +1,4 @@
-package console
+package signin
 
 import (
 	"bytes"
@@ -24,8 +24,8 @@ var linkHTML = template.Must(template.New("").Parse(`<!doctype html>
 <p>{{.After}}</p></td></tr></table></div></body></html>
 `))
 
-// linkMail returns the message with a sign-in link.
-func (c *signinPages) linkMail(address string, l *language.Language) ([]byte, error) {
+// LinkMail returns the message with a sign-in link.
+func (c *Pages) LinkMail(address string, l *language.Language) ([]byte, error) {
 	b := c.setup.BrandOf(address)
 	logo := b.Picture()
 	words := struct {

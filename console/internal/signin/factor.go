@@ -1,9 +1,11 @@
-package console
+package signin
 
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,7 +50,7 @@ var (
 	errNotPermitted = &web.Failure{Status: http.StatusForbidden, Text: "A link by mail is not enough for this."}
 )
 
-func (c *signinPages) showFactor(q *web.Call) (any, error) {
+func (c *Pages) showFactor(q *web.Call) (any, error) {
 	page := new(factorPage)
 	if err := c.fillFactorPage(q, page); err != nil {
 		return nil, err
@@ -56,7 +58,7 @@ func (c *signinPages) showFactor(q *web.Call) (any, error) {
 	return page, nil
 }
 
-func (c *signinPages) fillFactorPage(q *web.Call, page *factorPage) error {
+func (c *Pages) fillFactorPage(q *web.Call, page *factorPage) error {
 	if err := c.rights.CheckFactors(q); err != nil {
 		return err
 	}
@@ -68,7 +70,7 @@ func (c *signinPages) fillFactorPage(q *web.Call, page *factorPage) error {
 }
 
 // changeFactor takes the forms about the visitor's own second factor.
-func (c *signinPages) changeFactor(q *web.Call) (any, error) {
+func (c *Pages) changeFactor(q *web.Call) (any, error) {
 	err := c.rights.CheckFactors(q)
 	if err != nil {
 		return nil, err
@@ -103,7 +105,7 @@ func (c *signinPages) changeFactor(q *web.Call) (any, error) {
 }
 
 // answerFactor returns the page after a form, with what went wrong.
-func (c *signinPages) answerFactor(q *web.Call, page *factorPage, failed error) (any, error) {
+func (c *Pages) answerFactor(q *web.Call, page *factorPage, failed error) (any, error) {
 	if err := c.fillFactorPage(q, page); err != nil {
 		return nil, err
 	}
@@ -115,7 +117,7 @@ func (c *signinPages) answerFactor(q *web.Call, page *factorPage, failed error) 
 }
 
 // takeCode gives the session its roles for a right code. For a recovery code it returns advice.
-func (c *signinPages) takeCode(q *web.Call) (*web.Note, error) {
+func (c *Pages) takeCode(q *web.Call) (*web.Note, error) {
 	id, isRecovery, err := c.site.Factors().Verify(q.Context(), q.Who.Mailbox, q.Form("code"), c.setup.Now())
 	if err != nil {
 		c.log.NoSignIn(q.RemoteAddr, q.Who.Mailbox, web.ByCode, true)
@@ -149,7 +151,7 @@ func explainCode(err error) error {
 }
 
 // renewSession notes in the cookie for which authenticator the visitor has just shown a code. The session gets no longer.
-func (c *signinPages) renewSession(q *web.Call, id string) {
+func (c *Pages) renewSession(q *web.Call, id string) {
 	session := q.Who.Session
 	session.Factor, session.CodeAt = id, c.setup.Now().Unix()
 	c.sessions.SetSealed(q, "session", web.SessionPurpose, session, time.Unix(session.Until, 0).Sub(c.setup.Now()))
@@ -159,7 +161,7 @@ func (c *signinPages) renewSession(q *web.Call, id string) {
 }
 
 // beginEnrolment puts a new key on the page. Nothing is stored until a code shows that an app has it.
-func (c *signinPages) beginEnrolment(q *web.Call, own *factorState, page *factorPage) error {
+func (c *Pages) beginEnrolment(q *web.Call, own *factorState, page *factorPage) error {
 	_, host, _ := strings.Cut(c.sessions.URL(), "://")
 	key, err := factor.NewKey(host, q.Who.Mailbox)
 	if err == nil {
@@ -168,7 +170,7 @@ func (c *signinPages) beginEnrolment(q *web.Call, own *factorState, page *factor
 	return err
 }
 
-func (c *signinPages) finishEnrolment(q *web.Call, own *factorState, page *factorPage) error {
+func (c *Pages) finishEnrolment(q *web.Call, own *factorState, page *factorPage) error {
 	var begun enrolment
 	if !c.sessions.OpenJSON(enrolFormPurpose, q.Form("enrolment"), &begun) || !begun.holds(own.binding, c.setup.Now()) {
 		return web.Conflict("", "This form is too old, or has been sent before. Nothing was changed.")
@@ -186,4 +188,71 @@ func (c *signinPages) finishEnrolment(q *web.Call, own *factorState, page *facto
 	c.renewSession(q, a.ID)
 	c.log.SignIn(q, q.Who, web.ByCode)
 	return nil
+}
+
+// RecentCode is how long after a code a session may replace or remove its second factor.
+const RecentCode = 15 * time.Minute
+
+// A factorState says how a session stands to the second factor of its own mailbox.
+type factorState struct {
+	authenticator *factor.Authenticator // nil: none
+	binding       string                // see bindFactor
+
+	Required  bool
+	Proven    bool // the session has shown a code
+	recent    bool // within RecentCode
+	permitted bool // by a link of the host or of a higher role
+
+	keepers, lacks []string // of one that the session sets up
+}
+
+// Enrolled reports whether the mailbox has a second factor.
+func (s *factorState) Enrolled() bool { return s.authenticator != nil }
+
+// MayEnrol reports whether the session may set up a second factor, or replace it.
+func (s *factorState) MayEnrol() bool { return s.permitted || s.recent || !s.Enrolled() && !s.Required }
+
+// MayRemove reports whether the session may remove the second factor.
+func (s *factorState) MayRemove() bool {
+	return s.Enrolled() && (s.permitted || s.recent && !s.Required)
+}
+
+// findFactorState returns nil unless the visitor is of the staff, and has signed in with a link for his mailbox.
+func (c *Pages) findFactorState(q *web.Call) *factorState {
+	session := q.Who.Session
+	if mailbox, err := c.rights.Mailbox(session.Mailbox); err != nil || mailbox != session.Mailbox {
+		return nil
+	}
+	whole := c.rights.PersonAt(session.Mailbox)
+	if whole.Highest() <= web.User {
+		return nil
+	}
+	s := &factorState{binding: c.bindFactor(whole), Required: c.rights.RequiresFactorOf(whole)}
+	s.authenticator, _ = c.site.Factors().Find(session.Mailbox)
+	s.Proven = c.rights.HasProven(session, s.authenticator)
+	s.recent = s.Proven && c.setup.Now().Sub(time.Unix(session.CodeAt, 0)) < RecentCode
+	var link enrolment
+	hasLink := session.WayIn() != web.ByHost && c.sessions.OpenSealed(q.Request, "enrol", enrolLinkPurpose, &link) && link.holds(s.binding, c.setup.Now())
+	s.permitted = session.WayIn() == web.ByHost || hasLink
+	s.lacks = whole.Clone().DropRoles(func(tenant string) bool {
+		isPermitted := s.permitted && (!hasLink || link.Only == nil || slices.Contains(link.Only, tenant))
+		return c.site.RequiresFactor(tenant) && !isPermitted && (!s.recent || c.rights.IsAmong(tenant, s.authenticator.Lacks))
+	})
+	if home, ok := c.rights.FindHome(whole); ok {
+		s.keepers = []string{home}
+	} else {
+		s.keepers = slices.Sorted(maps.Keys(whole.Tenants))
+	}
+	if s.Enrolled() && !s.permitted && s.authenticator.Keepers != nil { // a new phone changes nothing about that
+		s.keepers = s.authenticator.Keepers
+	}
+	return s
+}
+
+// bindFactor returns a text that changes with the holder of p's mailbox, his roles and his second factor. A link or a
+// form that has it works once, and not for more rights than its maker has seen.
+func (c *Pages) bindFactor(p *web.Person) string {
+	_, changed := c.site.Factors().Find(p.Mailbox)
+	sum := c.sessions.Keys().Hash(enrolLinkPurpose, fmt.Sprintln(p.Mailbox, c.setup.MarkOf(p.Mailbox, ""), changed, p.All, p.Everywhere, p.Tenants))
+	return fmt.Sprintf("%x", sum[:16])
 }

@@ -1,4 +1,4 @@
-package console
+package signin
 
 import (
 	"context"
@@ -8,23 +8,23 @@ import (
 	"sluice/internal/ui/backend"
 )
 
-// signinPages serves signing in and out.
-type signinPages struct {
+// Pages serves signing in and out.
+type Pages struct {
 	setup    *web.Setup
 	rights   *web.Rights
 	gate     *web.Gate
 	sessions *web.Sessions
 	log      *web.Log
-	Site     Site
-	site     backend.Site[Tenant, DNSRecord]
+	Site     web.Site
+	site     backend.Site[web.Tenant, web.DNSRecord]
 	deliver  func(ctx context.Context, to string, message []byte) bool
 
 	links *links
 }
 
-// newSigninPages returns the pages. Call Close when they are no longer needed.
-func newSigninPages(from *web.Core) *signinPages {
-	return &signinPages{
+// New returns the pages. Call Close when they are no longer needed.
+func New(from *web.Core) *Pages {
+	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, log: from.Log,
 		Site: from.Config.Site, site: from.Backend,
 		deliver: func(ctx context.Context, to string, message []byte) bool {
@@ -35,15 +35,15 @@ func newSigninPages(from *web.Core) *signinPages {
 }
 
 // Close waits for sign-in links that are being sent, for a minute at most.
-func (c *signinPages) Close() { c.links.running.Wait() }
+func (c *Pages) Close() { c.links.running.Wait() }
 
-//go:embed pages/login.html pages/factor.html
-var signinFiles embed.FS
+//go:embed pages
+var pageFiles embed.FS
 
-var signinTemplates = web.NewTemplates(signinFiles)
+var templates = web.NewTemplates(pageFiles)
 
 // Subject returns the routes and the templates.
-func (c *signinPages) Subject() web.Subject {
+func (c *Pages) Subject() web.Subject {
 	return web.Subject{
 		Endpoints: []web.Endpoint{
 			{Method: "GET", Path: "/{$}", Serve: c.home, Least: web.User, Page: "none"},
@@ -59,7 +59,7 @@ func (c *signinPages) Subject() web.Subject {
 			{Method: "POST", Path: web.FactorPath + "/staff", Serve: c.changeStaffFactor, Least: web.Admin, Page: "factor", API: true},
 			{Method: "POST", Path: "/sign-in-links", Serve: c.makeSignInLink, Least: web.Operator, API: true},
 		},
-		Templates:  signinTemplates,
+		Templates:  templates,
 		Translated: []string{"login"},
 	}
 }

@@ -1,4 +1,4 @@
-package console
+package signin
 
 import (
 	"maps"
@@ -14,8 +14,8 @@ const (
 	// enrolLinkPurpose is that of an enrolment link and of its cookie, and ends with the version of their format.
 	enrolLinkPurpose = "console enrolment link 1"
 	enrolLinkPath    = "/login" + web.FactorPath + "/"
-	// enrolLinkLife can be long, as the link is of no use without the mailbox.
-	enrolLinkLife = 24 * time.Hour
+	// EnrolLinkLife can be long, as the link is of no use without the mailbox.
+	EnrolLinkLife = 24 * time.Hour
 	// maxListedStaff is how many people the page looks at. Others are reached by their address.
 	maxListedStaff = 100
 )
@@ -32,7 +32,7 @@ type staffFactor struct {
 }
 
 // listStaffFactors returns nil for somebody who is above nobody.
-func (c *signinPages) listStaffFactors(p *web.Person) *staffFactors {
+func (c *Pages) listStaffFactors(p *web.Person) *staffFactors {
 	if p.Highest() < web.Admin {
 		return nil
 	}
@@ -69,7 +69,7 @@ type enrolLink struct {
 }
 
 // changeStaffFactor makes an enrolment link for somebody of a lower role, or removes his second factor.
-func (c *signinPages) changeStaffFactor(q *web.Call) (any, error) {
+func (c *Pages) changeStaffFactor(q *web.Call) (any, error) {
 	if err := c.rights.CheckFactors(q); err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (c *signinPages) changeStaffFactor(q *web.Call) (any, error) {
 	return c.answerFactor(q, page, err)
 }
 
-func (c *signinPages) serveStaffRequest(q *web.Call, in staffRequest) (link enrolLink, err error) {
+func (c *Pages) serveStaffRequest(q *web.Call, in staffRequest) (link enrolLink, err error) {
 	if link.For, err = c.rights.Mailbox(in.For); err != nil {
 		return link, web.BadInput("for", "This is not a mail address.")
 	}
@@ -103,18 +103,18 @@ func (c *signinPages) serveStaffRequest(q *web.Call, in staffRequest) (link enro
 	case other.Highest() <= web.User:
 		return link, web.BadInput("for", "This address has no role here.")
 	}
-	link.Expires = c.setup.Now().Add(enrolLinkLife).Truncate(time.Second)
+	link.Expires = c.setup.Now().Add(EnrolLinkLife).Truncate(time.Second)
 	link.Link = c.sessions.URL() + enrolLinkPath + c.sessions.SealJSON(enrolLinkPurpose, enrolment{Binding: c.bindFactor(other), Until: link.Expires.Unix(), Only: c.rights.LimitLink(q.Who, other)})
 	c.log.Changes(q, []audit.Change{{Owner: link.For, Kind: "enrolment_link", After: "yes"}})
 	return link, nil
 }
 
 // openEnrolLink keeps the link in a cookie. It signs nobody in, or its maker could read the person's mail unrecorded.
-func (c *signinPages) openEnrolLink(q *web.Call) (any, error) {
+func (c *Pages) openEnrolLink(q *web.Call) (any, error) {
 	var link enrolment
 	if !c.sessions.OpenJSON(enrolLinkPurpose, q.PathValue("link"), &link) || c.setup.Now().Unix() >= link.Until {
 		return nil, web.ErrOldLink
 	}
-	c.sessions.SetSealed(q, "enrol", enrolLinkPurpose, link, enrolLinkLife)
+	c.sessions.SetSealed(q, "enrol", enrolLinkPurpose, link, EnrolLinkLife)
 	return web.Redirect(web.FactorPath), nil
 }

@@ -1,4 +1,4 @@
-package console
+package signin
 
 import (
 	"cmp"
@@ -12,12 +12,13 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/ui/language"
 	"sluice/policy"
+	"sluice/settings"
 )
 
 const (
-	// maxLinks is the largest number of sign-in links for one address in linkWindow, whoever asks.
+	// maxLinks is the largest number of sign-in links for one address in LinkWindow, whoever asks.
 	maxLinks   = 3
-	linkWindow = time.Hour
+	LinkWindow = time.Hour
 	// maxRemembered is the number of addresses for which links are counted: 100,000, in about 20
 	// MB. If more addresses request links within an hour, some may get a fourth one.
 	maxRemembered = 100_000
@@ -53,7 +54,7 @@ func (l *links) may(address [32]byte, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	times, _ := l.sent.Get(address)
-	for len(times) > 0 && now.Sub(times[0]) >= linkWindow {
+	for len(times) > 0 && now.Sub(times[0]) >= LinkWindow {
 		times = times[1:]
 	}
 	if now.Sub(l.minute) >= time.Minute {
@@ -67,7 +68,7 @@ func (l *links) may(address [32]byte, now time.Time) bool {
 	return true
 }
 
-func (c *signinPages) login(q *web.Call) (any, error) {
+func (c *Pages) login(q *web.Call) (any, error) {
 	if q.Who != nil {
 		return web.Redirect(cmp.Or(web.WantedPage(q.URL.Query().Get("to")), "/")), nil
 	}
@@ -88,7 +89,7 @@ type loginPage struct {
 
 // sendLink sends a sign-in link if the mailbox exists, unless its domain's issuer takes over. The answer
 // comes at once and is the same either way, so that nobody learns which addresses exist.
-func (c *signinPages) sendLink(q *web.Call) (any, error) {
+func (c *Pages) sendLink(q *web.Call) (any, error) {
 	typed := q.Form("address")
 	address, err := c.rights.Mailbox(typed)
 	if wrong, ok := errors.AsType[*web.Failure](err); ok {
@@ -119,7 +120,7 @@ func (c *signinPages) sendLink(q *web.Call) (any, error) {
 	return loginPage{Address: web.Plain(typed), Asked: true}, nil
 }
 
-func (c *signinPages) mailLink(address string, l *language.Language) {
+func (c *Pages) mailLink(address string, l *language.Language) {
 	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
 	_, ours := c.setup.TenantOf(address)
@@ -134,14 +135,14 @@ func (c *signinPages) mailLink(address string, l *language.Language) {
 	if ours && !c.Site.Takes(ctx, address) {
 		return
 	}
-	if message, err := c.linkMail(address, l); err != nil || !c.deliver(ctx, address, message) {
+	if message, err := c.LinkMail(address, l); err != nil || !c.deliver(ctx, address, message) {
 		c.log.Logger().Warn("sign-in link not delivered") // the log line of its transaction says why
 	}
 }
 
 // signIn opens a link. It only sets a cookie in this browser, so a scanner that follows links
 // changes nothing.
-func (c *signinPages) signIn(q *web.Call) (any, error) {
+func (c *Pages) signIn(q *web.Call) (any, error) {
 	p, ok := c.sessions.Open(web.SignInPurpose, q.PathValue("link"))
 	if !ok {
 		return nil, web.ErrOldLink
@@ -159,13 +160,13 @@ func (c *signinPages) signIn(q *web.Call) (any, error) {
 	return web.Redirect("/"), nil
 }
 
-func (c *signinPages) signOut(q *web.Call) (any, error) {
+func (c *Pages) signOut(q *web.Call) (any, error) {
 	c.sessions.SetCookie(q.Writer, "session", "", 0)
 	return web.Redirect("/login"), nil
 }
 
 // home redirects each person to the page that their role needs most.
-func (c *signinPages) home(q *web.Call) (any, error) {
+func (c *Pages) home(q *web.Call) (any, error) {
 	switch q.Who.Highest() {
 	case web.Operator:
 		return web.Redirect("/status"), nil
@@ -173,4 +174,36 @@ func (c *signinPages) home(q *web.Call) (any, error) {
 		return web.Redirect("/quarantine"), nil
 	}
 	return web.Redirect("/mail"), nil
+}
+
+// A signInLink signs its holder in as the user of a mailbox.
+type signInLink struct {
+	Link    string    `json:"link"`
+	Expires time.Time `json:"expires"`
+}
+
+// makeSignInLink returns a link for somebody whom mail cannot reach, or for a provider's portal.
+func (c *Pages) makeSignInLink(q *web.Call) (any, error) {
+	var in struct {
+		For string `json:"for"`
+	}
+	if err := q.Input(&in); err != nil {
+		return nil, err
+	}
+	address, err := c.rights.Mailbox(in.For)
+	if err != nil {
+		return nil, web.BadInput("for", "This is not a mail address.")
+	}
+	record := settings.Change{Owner: address, Kind: settings.SignIn, Name: address, Value: "yes"}
+	if _, ours := c.setup.TenantOf(address); !ours {
+		if c.rights.PersonAt(address).Highest() <= web.User {
+			return nil, web.BadInput("for", "No route takes mail for this address, and it has no role here.")
+		}
+		record.Owner = policy.Everybody
+	}
+	if err := c.gate.Save(q, []settings.Change{record}); err != nil {
+		return nil, err
+	}
+	link := c.sessions.URL() + "/login/" + c.sessions.Seal(web.SignInPurpose, web.Pass{Mailbox: address, Way: web.ByPortal}, web.SignInLife)
+	return signInLink{link, c.setup.Now().Add(web.SignInLife).Truncate(time.Second)}, nil
 }
