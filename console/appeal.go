@@ -28,15 +28,15 @@ var errNoAppeal = &web.Failure{Status: http.StatusConflict, Text: "No operatorâ€
 
 // findAppeal returns the appeal that p has made or can make about a message, or nil.
 func (c *mailPages) findAppeal(p *web.Person, o *tracking.Outcome) (a *appeal) {
-	domain := policy.DomainOf(c.reports.chooseRecipient(o))
+	domain := policy.DomainOf(c.reports.ChooseRecipient(o))
 	if would, _ := o.Would(); o.Ending() != tracking.Refused && would != tracking.Refused || c.rights.Over(p, domain) < web.Helpdesk {
 		return nil
 	}
-	for _, r := range slices.DeleteFunc(c.reports.listCauses(p, o), func(r *reported.Record) bool { return !r.Rejects() }) {
+	for _, r := range slices.DeleteFunc(c.reports.ListCauses(p, o), func(r *reported.Record) bool { return !r.Rejects() }) {
 		if a == nil {
 			a = &appeal{}
 		}
-		if made := c.reports.listAppeals(r, domain); len(made) > 0 {
+		if made := c.reports.ListAppeals(r, domain); len(made) > 0 {
 			a.Asked = made[0].Time
 		} else {
 			a.missing = append(a.missing, settings.Change{Owner: domain, Kind: backend.AppealKind, Name: r.ID, Value: o.ID, Until: r.Time.Add(reported.Life)})

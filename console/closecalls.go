@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/ui/language"
@@ -132,7 +133,7 @@ func (s *search) findSide(ctx context.Context, page *mailPage, side float64) ([]
 
 // isScoredCall reports whether an incoming message was judged for good, and by its score for some recipient.
 func isScoredCall(o *tracking.Outcome) bool {
-	return hasContent(o) && slices.ContainsFunc(o.To, func(to tracking.Recipient) bool {
+	return reports.HasContent(o) && slices.ContainsFunc(o.To, func(to tracking.Recipient) bool {
 		return to.Code/100 == 2 && !to.Weight.Exempt && (to.Weight.Least == policy.Deliver || to.Weight.Action.Over(to.Weight.Least))
 	})
 }

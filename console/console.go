@@ -8,6 +8,7 @@ import (
 
 	"sluice/console/internal/imports"
 	"sluice/console/internal/overview"
+	"sluice/console/internal/reports"
 	"sluice/console/internal/signin"
 	"sluice/console/internal/web"
 )
@@ -45,7 +46,7 @@ func New(conf Config) *Console {
 // connect makes the subjects. Each gets those others whose services it needs.
 func (c *Console) connect() {
 	c.core = web.NewCore(&c.Config, fieldOf)
-	reported := newReportsPages(c.core)
+	reported := reports.New(c.core)
 	c.held = newHeldmailPages(c.core, reported)
 	c.signin, c.status = signin.New(c.core), newStatusPages(c.core)
 	c.settings, c.mail = newSettingsPages(c.core, reported), newMailPages(c.core, reported, c.held)

@@ -116,8 +116,8 @@ func (c *heldmailPages) erase(q *web.Call) (any, error) {
 	if page.Silent = c.eraseSubjects(q, p); page.Silent != nil {
 		page.Remains = strings.Join(page.Silent, ", ") + " did not answer, and may still have subjects of this mail. Erase once more later. " + page.Remains
 	}
-	present, former := c.reports.listOwnReports(q.Who, p.Address)
-	if p.Present && c.reports.undoReports(q, present...) != nil || p.Former && c.reports.undoReports(q, former...) != nil {
+	present, former := c.reports.ListOwnReports(q.Who, p.Address)
+	if p.Present && c.reports.UndoReports(q, present...) != nil || p.Former && c.reports.UndoReports(q, former...) != nil {
 		page.Silent = append(page.Silent, "The reports")
 		page.Remains = "The reports of this mailbox could not be removed. Erase once more later. " + page.Remains
 	}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -126,7 +127,7 @@ func (c *mailPages) treatSelected(q *web.Call, one selected, do string) (held qu
 // reportHeld reports a held message as spam, if the visitor may also delete it.
 func (c *mailPages) reportHeld(q *web.Call, mailbox, id string) error {
 	if !c.setup.TakesReports() {
-		return errNoReports
+		return reports.ErrNoReports
 	}
 	held, err := c.held.heldFor(q.Who).get(q.Context(), mailbox, id)
 	if err != nil {
@@ -136,9 +137,9 @@ func (c *mailPages) reportHeld(q *web.Call, mailbox, id string) error {
 	case !q.Who.All && !c.rights.MayDelete(q.Who, held.Rcpt):
 		return web.ErrForbidden
 	case held.Mail == "":
-		return errTooOld
+		return reports.ErrTooOld
 	}
-	_, err = c.reports.reportMail(q, reporting{}, "spam", c.rowOfHeld(held).outcome)
+	_, err = c.reports.ReportMail(q, reports.Reporting{}, "spam", c.rowOfHeld(held).outcome)
 	return err
 }
 

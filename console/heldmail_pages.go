@@ -3,6 +3,7 @@ package console
 import (
 	"embed"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 	"sluice/quarantine"
@@ -21,13 +22,13 @@ type heldmailPages struct {
 	Book     web.Records
 	subjects web.SubjectEraser
 	desk     func() *quarantine.Desk
-	reports  *reportsPages
+	reports  *reports.Pages
 
 	erasures chan struct{} // one element for each erasure in progress
 }
 
 // newHeldmailPages returns the pages.
-func newHeldmailPages(from *web.Core, reportPages *reportsPages) *heldmailPages {
+func newHeldmailPages(from *web.Core, reportPages *reports.Pages) *heldmailPages {
 	return &heldmailPages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, turns: from.Turns, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, subjects: from.Subjects, reports: reportPages,

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sluice/console/internal/imports"
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/internal/parse/addrlist"
@@ -33,14 +34,14 @@ type listPage struct {
 	Block []entry `json:"block"`
 	intake
 
-	Banned    *bannedBoxes `json:"-"` // nil: not for this visitor
-	Reported  []reportRow  `json:"-"` // senders whose mail is tagged for a mailbox
-	Owner     string       `json:"-"`
-	Owners    []web.Choice `json:"-"`
-	MayChange bool         `json:"-"`
-	Saved     *web.Note    `json:"-"`
-	Pasted    string       `json:"-"` // entries that were refused; Wrong says why
-	Wrong     *web.Failure `json:"-"`
+	Banned    *bannedBoxes  `json:"-"` // nil: not for this visitor
+	Reported  []reports.Row `json:"-"` // senders whose mail is tagged for a mailbox
+	Owner     string        `json:"-"`
+	Owners    []web.Choice  `json:"-"`
+	MayChange bool          `json:"-"`
+	Saved     *web.Note     `json:"-"`
+	Pasted    string        `json:"-"` // entries that were refused; Wrong says why
+	Wrong     *web.Failure  `json:"-"`
 }
 
 func (c *settingsPages) ownLists(q *web.Call) (any, error) { return c.rights.OwnPage(q, "/lists") }
@@ -59,7 +60,7 @@ func (c *settingsPages) listsOf(p *web.Person, owner string) *listPage {
 	page.Banned = c.bannedBoxesOf(p, owner, file.Banned)
 	page.Allow = c.entries(owner, settings.Allow, file.Allow)
 	page.Block = c.entries(owner, settings.Block, file.Block)
-	page.Reported = c.reports.listReportedSenders(p, owner)
+	page.Reported = c.reports.ListReportedSenders(p, owner)
 	if owner == policy.Everybody {
 		for _, e := range c.Site.Commanded() {
 			list := &page.Allow
@@ -204,14 +205,14 @@ func (c *settingsPages) checkRoom(owner string, in *listRequest) error {
 
 // removeReportedSender undoes all of a mailbox's reports of the address that one of them has.
 func (c *settingsPages) removeReportedSender(q *web.Call, mailbox, id string) (any, error) {
-	own, _ := c.reports.listOwnReports(q.Who, mailbox)
+	own, _ := c.reports.ListOwnReports(q.Who, mailbox)
 	at := slices.IndexFunc(own, func(r *reported.Record) bool { return r.ID == id })
 	if at < 0 {
-		return nil, errNoSuchReport
+		return nil, reports.ErrNoSuchReport
 	}
 	author := reported.Hide(own[at].Author)
 	own = slices.DeleteFunc(own, func(r *reported.Record) bool { return !r.TagsAuthor() || reported.Hide(r.Author) != author })
-	if err := c.reports.undoReports(q, own...); err != nil {
+	if err := c.reports.UndoReports(q, own...); err != nil {
 		return nil, err
 	}
 	page := c.listsOf(q.Who, mailbox)

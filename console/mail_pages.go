@@ -3,6 +3,7 @@ package console
 import (
 	"embed"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
@@ -19,7 +20,7 @@ type mailPages struct {
 	Book    web.Records
 	Mail    Mail
 	recent  web.RecentFinder
-	reports *reportsPages
+	reports *reports.Pages
 	held    *heldmailPages
 
 	senderPages chan struct{} // one element for each senderPage that is being made
@@ -27,7 +28,7 @@ type mailPages struct {
 }
 
 // newMailPages returns the pages.
-func newMailPages(from *web.Core, reportPages *reportsPages, held *heldmailPages) *mailPages {
+func newMailPages(from *web.Core, reportPages *reports.Pages, held *heldmailPages) *mailPages {
 	return &mailPages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail, recent: from.Recent, reports: reportPages, held: held,

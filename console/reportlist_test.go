@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/console/internal/reports"
 	"sluice/fingerprint"
 	"sluice/internal/filter/reported"
 	"sluice/internal/ui/backend"
@@ -50,7 +51,7 @@ func TestWhoSeesAndUndoesWhichReport(t *testing.T) {
 		if strings.Contains(v.get("/reports").Body.String(), "<i>") {
 			t.Error("an address has become markup")
 		}
-		var list reportList
+		var list reports.List
 		json.Unmarshal(v.send("GET", "/reports", "").Body.Bytes(), &list)
 		for _, r := range list.Reports {
 			got += fmt.Sprintf("%s:%d ", r.ID, v.send("DELETE", r.Path(), "").Code)
@@ -64,18 +65,18 @@ func TestWhoSeesAndUndoesWhichReport(t *testing.T) {
 func TestPagesOfReports(t *testing.T) {
 	w := newWorld(t)
 	w.addReports()
-	for i := range 2*reportLimit - 7 {
+	for i := range 2*reports.ListLimit - 7 {
 		w.site.reports.Put(&reported.Record{ID: fmt.Sprint(i), Time: w.now(), Bare: true})
 	}
 	ops, seen := w.as("operator", ""), map[string]bool{}
-	var list reportList
+	var list reports.List
 	for range 2 {
 		json.Unmarshal(ops.send("GET", "/reports?next="+list.Next, "").Body.Bytes(), &list)
 		for _, r := range list.Reports {
 			seen[r.ID] = true
 		}
 	}
-	if len(seen) != 2*reportLimit || list.Next != "" || ops.send("GET", "/reports?next=x", "").Code != http.StatusBadRequest {
+	if len(seen) != 2*reports.ListLimit || list.Next != "" || ops.send("GET", "/reports?next=x", "").Code != http.StatusBadRequest {
 		t.Errorf("%d reports, then %q", len(seen), list.Next)
 	}
 }

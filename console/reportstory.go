@@ -4,16 +4,17 @@ import (
 	"cmp"
 	"errors"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/tracking"
 )
 
 // A storyReport is the part of a story with which its message is reported.
 type storyReport struct {
-	offer
-	Made     []reportRow // the reports of this message that the visitor sees
-	Mailbox  string      // in whose name an operator has reported
-	Undoable string      // "spam" or "ham" after a report that Undo takes back
+	reports.Offer
+	Made     []reports.Row // the reports of this message that the visitor sees
+	Mailbox  string        // in whose name an operator has reported
+	Undoable string        // "spam" or "ham" after a report that Undo takes back
 	Saved    *web.Note
 	Wrong    *web.Failure
 	NeedFile bool
@@ -22,17 +23,17 @@ type storyReport struct {
 
 // offerReport returns what a story shows about reports, or nil if the visitor cannot report its message.
 func (c *mailPages) offerReport(q *web.Call, o *tracking.Outcome) *storyReport {
-	if q.JSON || !c.reports.mayReport(q.Who) || !hasContent(o) {
+	if q.JSON || !c.reports.MayReport(q.Who) || !reports.HasContent(o) {
 		return nil
 	}
-	r := &storyReport{offer: c.reports.makeOffer(q, o)}
+	r := &storyReport{Offer: c.reports.MakeOffer(q, o)}
 	if !q.Who.All {
 		r.Appeal = c.findAppeal(q.Who, o)
 	}
 	if desk := c.site.ReportDesk(); desk != nil {
 		for _, made := range desk.OfMessage(o.ID) {
-			if desk.IsIn(reportScopeOf(q.Who), made) {
-				r.Made = append(r.Made, c.reports.reportRowOf(q.Who, made))
+			if desk.IsIn(reports.ScopeOf(q.Who), made) {
+				r.Made = append(r.Made, c.reports.RowOf(q.Who, made))
 			}
 		}
 	}
@@ -42,12 +43,12 @@ func (c *mailPages) offerReport(q *web.Call, o *tracking.Outcome) *storyReport {
 // reportStory reports a message that the visitor may see, and shows its story again.
 func (c *mailPages) reportStory(q *web.Call) (any, error) {
 	if !c.setup.TakesReports() {
-		return nil, errNoReports
+		return nil, reports.ErrNoReports
 	}
 	in := struct {
 		As string `json:"as"`
-		reporting
-	}{q.Form("as"), reporting{Mailbox: q.Form("mailbox"), Undo: q.Form("undo") != ""}}
+		reports.Reporting
+	}{q.Form("as"), reports.Reporting{Mailbox: q.Form("mailbox"), Undo: q.Form("undo") != ""}}
 	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
@@ -55,7 +56,7 @@ func (c *mailPages) reportStory(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	done, err := c.reports.reportMail(q, in.reporting, in.As, o)
+	done, err := c.reports.ReportMail(q, in.Reporting, in.As, o)
 	if q.JSON {
 		return done, err
 	}
@@ -65,10 +66,10 @@ func (c *mailPages) reportStory(q *web.Call) (any, error) {
 	}
 	s.Report.Mailbox = in.Mailbox
 	if err != nil {
-		s.Report.Wrong, s.Report.NeedFile = c.log.FailureOf(err), errors.Is(err, errTooOld) || errors.Is(err, errPodSilent)
+		s.Report.Wrong, s.Report.NeedFile = c.log.FailureOf(err), errors.Is(err, reports.ErrTooOld) || errors.Is(err, reports.ErrPodSilent)
 		return s, s.Report.Wrong
 	}
-	s.Report.Saved = done.describe(in.Undo)
+	s.Report.Saved = done.Describe(in.Undo)
 	if !in.Undo && (done.ID != "" || done.Result == "counted" || done.Result == "repeated") {
 		s.Report.Undoable = in.As
 	}
@@ -76,4 +77,4 @@ func (c *mailPages) reportStory(q *web.Call) (any, error) {
 }
 
 // MayReportFile reports whether the reader can report a file in place of a message that is too old.
-func (v *mailView) MayReportFile() bool { return v.pages.reports.mayReportFile(v.Call) }
+func (v *mailView) MayReportFile() bool { return v.pages.reports.MayReportFile(v.Call) }

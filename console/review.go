@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/settings"
@@ -22,16 +23,16 @@ type reviewRequest struct {
 	Do  string   `json:"do"` // spam, ham, right, allow or block
 	// Domain makes list entries for the recipients' domains.
 	Domain bool `json:"domain"`
-	reporting
+	reports.Reporting
 }
 
 // A reviewed is the result for one message: Error, or else what was done.
 type reviewed struct {
-	ID      string        `json:"id"`
-	Report  *reportResult `json:"report,omitempty"`
-	Allowed []remedy      `json:"allowed,omitempty"`
-	Blocked []remedy      `json:"blocked,omitempty"`
-	Error   string        `json:"error,omitempty"`
+	ID      string                `json:"id"`
+	Report  *reports.ReportResult `json:"report,omitempty"`
+	Allowed []remedy              `json:"allowed,omitempty"`
+	Blocked []remedy              `json:"blocked,omitempty"`
+	Error   string                `json:"error,omitempty"`
 
 	row      *tableRow // nil: it was not found
 	isTooOld bool      // to be reported, so it was only reviewed
@@ -112,17 +113,17 @@ func (c *mailPages) chooseReview(q *web.Call, in reviewRequest) (func(*tableRow,
 	case in.Do != "spam" && in.Do != "ham" && in.Do != verdictRight:
 		return nil, web.BadInput("do", "This must be spam, ham, right, allow or block. Only spam, ham and right can have undo.")
 	case !c.setup.TakesReports():
-		return nil, errNoReports
+		return nil, reports.ErrNoReports
 	}
-	_, err := c.reports.beginReport(q, in.reporting, "spam", "")
-	if (in.Gentle || !q.JSON || in.Do == verdictRight) && in.Mailbox == "" && c.reports.mayReport(q.Who) {
+	_, err := c.reports.BeginReport(q, in.Reporting, "spam", "")
+	if (in.Gentle || !q.JSON || in.Do == verdictRight) && in.Mailbox == "" && c.reports.MayReport(q.Who) {
 		err = nil // staff report for the tenant of each message
 	}
 	return func(row *tableRow, to *reviewed) error {
 		if in.Do == verdictRight || !q.JSON && row.MayJudge && c.keepsReviews() {
 			return c.judge(q, in, row, to)
 		}
-		done, err := c.reports.reportMail(q, in.reporting, in.Do, row.outcome)
+		done, err := c.reports.ReportMail(q, in.Reporting, in.Do, row.outcome)
 		if err == nil {
 			to.Report = &done
 		}
@@ -186,4 +187,4 @@ func (v *mailView) MayListWidely(p *panel) bool {
 }
 
 // MayReport reports whether the reader can report messages.
-func (v *mailView) MayReport() bool { return v.pages.reports.mayReport(v.Call.Who) }
+func (v *mailView) MayReport() bool { return v.pages.reports.MayReport(v.Call.Who) }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/policy"
@@ -20,7 +21,7 @@ const verdictRight = "right"
 
 // A judgement is the latest answer of staff about a message.
 type judgement struct {
-	reportRow
+	reports.Row
 	Word string
 
 	records []*reported.Record
@@ -48,7 +49,7 @@ func reviewKeyOf(o *tracking.Outcome) string {
 // addJudgement sets MayJudge and Judged. A user's request reopens what was judged before it.
 func (c *mailPages) addJudgement(p *web.Person, row *tableRow) {
 	o := row.outcome
-	row.MayJudge = o.ID != "" && hasContent(o) && c.reports.mayReport(p) && (p.All || c.rights.Over(p, policy.DomainOf(c.reports.chooseRecipient(o))) >= web.Helpdesk)
+	row.MayJudge = o.ID != "" && reports.HasContent(o) && c.reports.MayReport(p) && (p.All || c.rights.Over(p, policy.DomainOf(c.reports.ChooseRecipient(o))) >= web.Helpdesk)
 	if row.Judged = nil; !row.MayJudge || !c.keepsReviews() {
 		return
 	}
@@ -59,8 +60,8 @@ func (c *mailPages) addJudgement(p *web.Person, row *tableRow) {
 		return
 	}
 	r := records[0]
-	j := &judgement{reportRow{Time: r.Time, Role: r.Role.String(), MayUndo: c.reports.mayUndoReport(p, r)}, "Spam", records}
-	if desk.IsIn(reportScopeOf(p), r) {
+	j := &judgement{reports.Row{Time: r.Time, Role: r.Role.String(), MayUndo: c.reports.MayUndoReport(p, r)}, "Spam", records}
+	if desk.IsIn(reports.ScopeOf(p), r) {
 		j.ID, j.Who, j.MayReject = r.ID, web.Plain(reported.Show(r.Who)), p.All && !r.Ham && r.Copies && !r.Rejects()
 	}
 	if r.Ham {
@@ -70,9 +71,6 @@ func (c *mailPages) addJudgement(p *web.Person, row *tableRow) {
 	}
 	row.Judged = j
 }
-
-// Row returns the part that names the reporter.
-func (j *judgement) Row() reportRow { return j.reportRow }
 
 // findRequestTime returns when its recipient has asked for a message, or zero.
 func (c *mailPages) findRequestTime(row *tableRow) time.Time {
@@ -91,17 +89,17 @@ func (c *mailPages) judge(q *web.Call, in reviewRequest, row *tableRow, to *revi
 	switch {
 	case in.Undo && row.Judged == nil:
 		return errNotJudged
-	case in.Undo && slices.ContainsFunc(row.Judged.records, func(r *reported.Record) bool { return !c.reports.mayUndoReport(q.Who, r) }):
+	case in.Undo && slices.ContainsFunc(row.Judged.records, func(r *reported.Record) bool { return !c.reports.MayUndoReport(q.Who, r) }):
 		return web.ErrForbidden
 	case in.Undo:
-		return c.reports.undoReports(q, row.Judged.records...)
+		return c.reports.UndoReports(q, row.Judged.records...)
 	case in.Do == verdictRight && row.Judged != nil:
 		return errJudged
 	case in.Do == verdictRight:
 		return c.markReviewed(q, row)
 	}
-	switch done, err := c.reports.reportMail(q, in.reporting, in.Do, row.outcome); {
-	case errors.Is(err, errTooOld):
+	switch done, err := c.reports.ReportMail(q, in.Reporting, in.Do, row.outcome); {
+	case errors.Is(err, reports.ErrTooOld):
 		to.isTooOld = true
 	case err != nil:
 		return err
@@ -121,18 +119,18 @@ func (c *mailPages) judge(q *web.Call, in reviewRequest, row *tableRow, to *revi
 func (c *mailPages) markReviewed(q *web.Call, row *tableRow) error {
 	switch {
 	case !c.keepsReviews():
-		return errNoReports
-	case !hasContent(row.outcome):
-		return errNoContent
+		return reports.ErrNoReports
+	case !reports.HasContent(row.outcome):
+		return reports.ErrNoContent
 	case !row.MayJudge:
 		return web.ErrForbidden
 	}
-	r, err := c.reports.beginReport(q, reporting{Gentle: true}, "spam", c.reports.chooseRecipient(row.outcome))
+	r, err := c.reports.BeginReport(q, reports.Reporting{Gentle: true}, "spam", c.reports.ChooseRecipient(row.outcome))
 	if err != nil {
 		return err
 	}
 	r.ID, r.Submission.Neutral = reviewKeyOf(row.outcome), true
-	if _, err = c.reports.submitReport(q, r); err == nil && r.Submission.Record == nil {
+	if _, err = c.reports.SubmitReport(q, r); err == nil && r.Submission.Record == nil {
 		return errManyReviews
 	}
 	return err

@@ -13,8 +13,8 @@ func (r reviewed) problem() string {
 	switch {
 	case r.Error == "" && r.isTooOld:
 		return "It is too old to teach the filter."
-	case r.Report != nil && (r.Report.isIdle() || r.Report.record != nil && r.Report.ham && r.Report.State == "refuse"):
-		return r.Report.describe(false).Text
+	case r.Report != nil && (r.Report.IsIdle() || r.Report.Record != nil && r.Report.Ham && r.Report.State == "refuse"):
+		return r.Report.Describe(false).Text
 	}
 	return r.Error
 }
@@ -68,7 +68,7 @@ func (r *review) describe(sound []reviewed) (head, text string) {
 	case r.Do == verdictRight:
 		return "Reviewed", ""
 	case r.Do == "spam":
-		if slices.ContainsFunc(sound, func(one reviewed) bool { return one.Report.record != nil && one.Report.record.Gentle }) {
+		if slices.ContainsFunc(sound, func(one reviewed) bool { return one.Report.Record != nil && one.Report.Record.Gentle }) {
 			text = "Copies are marked as spam from now on. Nothing is refused."
 		}
 		return web.CountMessages(len(sound)) + " reported as spam", text

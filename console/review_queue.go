@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/ui/backend"
@@ -125,7 +126,7 @@ func chooseDailyCalls(mail []tracking.Outcome, thresholds []float64, zone *time.
 		if last[key] == nil || newest(o, last[key]) < 0 {
 			last[key] = o
 		}
-		if isModels := backend.IsModelsCall(o); (isScoredCall(o) || isModels && hasContent(o)) && (first[key] == nil || newest(o, first[key]) > 0) {
+		if isModels := backend.IsModelsCall(o); (isScoredCall(o) || isModels && reports.HasContent(o)) && (first[key] == nil || newest(o, first[key]) > 0) {
 			if first[key], distance[o] = o, math.Inf(1); isModels {
 				distance[o] = 0
 			}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/settings"
@@ -76,7 +77,7 @@ func (w *world) takeReports() func() string {
 	w.Report = func(_ context.Context, r Report) (Reported, error) {
 		mu.Lock()
 		defer mu.Unlock()
-		all = append(all, r.ID+" "+describeOpinion(r))
+		all = append(all, r.ID+" "+reports.DescribeOpinion(r))
 		return Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, nil
 	}
 	return func() string {

@@ -3,6 +3,7 @@ package console
 import (
 	"embed"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 )
@@ -19,11 +20,11 @@ type settingsPages struct {
 	quarantines backend.Holder
 	Book        web.Records
 	Mail        Mail
-	reports     *reportsPages
+	reports     *reports.Pages
 }
 
 // newSettingsPages returns the pages.
-func newSettingsPages(from *web.Core, reportPages *reportsPages) *settingsPages {
+func newSettingsPages(from *web.Core, reportPages *reports.Pages) *settingsPages {
 	return &settingsPages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, quarantines: from.Quarantines, Book: from.Config.Book, Mail: from.Config.Mail, reports: reportPages,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/policy"
@@ -19,7 +20,7 @@ type story struct {
 	Remedies []remedy  `json:"remedies"`
 	Answer   string    `json:"answer"` // a text that staff can send to its sender
 	// Causes are the reports on which its findings rest.
-	Causes []reportRow `json:"reports,omitempty"`
+	Causes []reports.Row `json:"reports,omitempty"`
 
 	Outcome *tracking.Outcome `json:"-"`
 	Saved   *web.Note         `json:"-"`
@@ -68,7 +69,7 @@ func (c *mailPages) tellStory(q *web.Call, o *tracking.Outcome) (s *story, err e
 	if !o.IsOutgoing() {
 		s.Answer = c.answerFor(o, len(s.Remedies) > 0)
 	}
-	s.Causes, s.Report = c.reports.showCauses(q.Who, o), c.offerReport(q, o)
+	s.Causes, s.Report = c.reports.ShowCauses(q.Who, o), c.offerReport(q, o)
 	s.retry = c.findRetry(q, o)
 	s.attempts, err = c.findAttempts(q, o)
 	return s, err

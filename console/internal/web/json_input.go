@@ -56,7 +56,7 @@ func CheckEnd(d *json.Decoder) error {
 func JsonError(err error, field string) error {
 	within := func(name string) string { return strings.Trim(field+"."+name, ".") }
 	if wrong, is := errors.AsType[*json.UnmarshalTypeError](err); is {
-		return BadInput(within(strings.TrimPrefix(wrong.Field, "reporting.")), WrongType) // the path has embedded types too
+		return BadInput(within(strings.TrimPrefix(wrong.Field, "Reporting.")), WrongType) // the path has embedded types too
 	}
 	if wrong, is := errors.AsType[*json.SyntaxError](err); is && field == "" {
 		return BadInput("", fmt.Sprintf("%s Its syntax is wrong at byte %d.", notOurJSON, wrong.Offset))

@@ -1,20 +1,24 @@
-package console
+package reports
 
 import (
 	"bytes"
 	"cmp"
 	"errors"
 	"io"
+	"math"
 	"net/http"
+	"slices"
 
 	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/internal/parse/mailfile"
 	"sluice/internal/tenant/audit"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
+	"sluice/settings"
 )
 
-func describeOpinion(r Report) string {
+func DescribeOpinion(r web.Report) string {
 	switch {
 	case r.Undo:
 		return "undone"
@@ -26,30 +30,30 @@ func describeOpinion(r Report) string {
 	return "spam"
 }
 
-// A reportResult is a Reported, with what pages need to put it into words.
-type reportResult struct {
-	Reported
+// A ReportResult is a Reported, with what pages need to put it into words.
+type ReportResult struct {
+	web.Reported
 
-	ham    bool
-	record *reported.Record // nil: it has none
+	Ham    bool             `json:"-"`
+	Record *reported.Record `json:"-"` // nil: it has none
 }
 
 // maxReports is the largest number of reports that are read at once. Further ones are refused.
 const maxReports = 4
 
 var (
-	errNoReports  = &web.Failure{Status: http.StatusNotFound, Text: "Reports are turned off here."}
+	ErrNoReports  = &web.Failure{Status: http.StatusNotFound, Text: "Reports are turned off here."}
 	errManyAtOnce = &web.Failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as too many reports are being read. Try again in a minute."}
 	errNoOpinion  = web.BadInput("as", "This must be spam or ham.")
-	errTooOld     = &web.Failure{Status: http.StatusGone, Text: "This message is too old to be reported from here, or Sluice has restarted since. Report it as a file."}
-	errPodSilent  = &web.Failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as the pod that saw this message may be one that does not answer. Try again in a minute, or report it as a file."}
+	ErrTooOld     = &web.Failure{Status: http.StatusGone, Text: "This message is too old to be reported from here, or Sluice has restarted since. Report it as a file."}
+	ErrPodSilent  = &web.Failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as the pod that saw this message may be one that does not answer. Try again in a minute, or report it as a file."}
 	errNoMessage  = web.BadInput("message", "This is not one message. Save it from your mail program as an .eml or .msg file.")
 )
 
 // A reportPage has the list of reports, the form for another, and the result of the last one.
 type reportPage struct {
-	reportResult
-	List     *reportList  `json:"-"` // nil: the form has to be corrected
+	ReportResult
+	List     *List        `json:"-"` // nil: the form has to be corrected
 	Operator bool         `json:"-"`
 	Mailbox  string       `json:"-"`
 	Saved    *web.Note    `json:"-"`
@@ -60,13 +64,13 @@ type reportPage struct {
 type reportInput struct {
 	As      string `json:"as"`
 	Message []byte `json:"message"`
-	reporting
+	Reporting
 }
 
 // takeReport reports an uploaded message.
-func (c *reportsPages) takeReport(q *web.Call) (any, error) {
+func (c *Pages) takeReport(q *web.Call) (any, error) {
 	if !c.setup.TakesReports() {
-		return nil, errNoReports
+		return nil, ErrNoReports
 	}
 	page := &reportPage{Operator: q.Who.All}
 	if err := c.fillReport(q, page); err != nil {
@@ -80,7 +84,7 @@ func (c *reportsPages) takeReport(q *web.Call) (any, error) {
 }
 
 // fillReport reads and makes the report, and puts its result into page.
-func (c *reportsPages) fillReport(q *web.Call, page *reportPage) error {
+func (c *Pages) fillReport(q *web.Call, page *reportPage) error {
 	done, ok := c.turns.TakePlace(q, c.reports, 0)
 	if !ok {
 		return errManyAtOnce
@@ -91,7 +95,7 @@ func (c *reportsPages) fillReport(q *web.Call, page *reportPage) error {
 		return err
 	}
 	page.Mailbox = in.Mailbox
-	r, err := c.beginReport(q, in.reporting, in.As, q.Who.Mailbox)
+	r, err := c.BeginReport(q, in.Reporting, in.As, q.Who.Mailbox)
 	switch {
 	case err != nil:
 		return err
@@ -101,39 +105,39 @@ func (c *reportsPages) fillReport(q *web.Call, page *reportPage) error {
 	if r.Message, err = mailfile.ReadOne(bytes.NewReader(in.Message), web.MaxReported); err != nil {
 		return explainUpload(err)
 	}
-	if page.reportResult, err = c.submitReport(q, r); err != nil {
+	if page.ReportResult, err = c.SubmitReport(q, r); err != nil {
 		return err
 	}
-	page.Saved = page.describe(in.Undo)
+	page.Saved = page.Describe(in.Undo)
 	return nil
 }
 
-// submitReport makes a report that beginReport has allowed. Its error is a *failure.
-func (c *reportsPages) submitReport(q *web.Call, r Report) (done reportResult, err error) {
+// SubmitReport makes a report that BeginReport has allowed. Its error is a *failure.
+func (c *Pages) SubmitReport(q *web.Call, r web.Report) (done ReportResult, err error) {
 	rejections := c.listRejections(r)
 	done.Reported, err = c.report(q.Context(), r)
 	switch {
 	case err == nil:
 		s := cmp.Or(r.Submission, &reported.Submission{})
-		if done.ham, done.record = r.Ham, s.Record; r.By == "" || s.Staff != "" { // it decides for others
-			c.log.Changes(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: describeOpinion(r)}})
+		if done.Ham, done.Record = r.Ham, s.Record; r.By == "" || s.Staff != "" { // it decides for others
+			c.log.Changes(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: DescribeOpinion(r)}})
 		}
 		if r.By == "" {
 			c.noteRejections(q, s.Record, rejections)
 		}
 		return done, nil
-	case errors.Is(err, ErrUnreadable):
+	case errors.Is(err, web.ErrUnreadable):
 		return done, errNoMessage
-	case errors.Is(err, ErrTooOld):
-		return done, errTooOld
-	case errors.Is(err, ErrPodSilent):
-		return done, errPodSilent
+	case errors.Is(err, web.ErrTooOld):
+		return done, ErrTooOld
+	case errors.Is(err, web.ErrPodSilent):
+		return done, ErrPodSilent
 	}
 	return done, c.explainUnsaved(err)
 }
 
 // explainUnsaved returns the *failure for a report or an undo that is not in force.
-func (c *reportsPages) explainUnsaved(err error) error {
+func (c *Pages) explainUnsaved(err error) error {
 	switch {
 	case errors.Is(err, reported.ErrNoRoom):
 		return &web.Failure{Status: http.StatusServiceUnavailable, Text: "Not saved, as there is no room for more reports. The operator can raise cluster.memory."}
@@ -199,18 +203,18 @@ func (in *reportInput) read(q *web.Call) error {
 
 const sayStillRefused = "Such mail is still refused, because of another report."
 
-// isIdle reports whether a report does nothing about further mail.
-func (r *reportResult) isIdle() bool {
-	return (r.Result == "empty" || r.Result == "unheard") && (r.record == nil || !r.record.Copies && !r.record.TagsAuthor())
+// IsIdle reports whether a report does nothing about further mail.
+func (r *ReportResult) IsIdle() bool {
+	return (r.Result == "empty" || r.Result == "unheard") && (r.Record == nil || !r.Record.Copies && !r.Record.TagsAuthor())
 }
 
-// describe tells a person what his report has done.
-func (r *reportResult) describe(undone bool) *web.Note {
+// Describe tells a person what his report has done.
+func (r *ReportResult) Describe(undone bool) *web.Note {
 	switch {
-	case r.State == "refuse" && r.ham != undone:
+	case r.State == "refuse" && r.Ham != undone:
 		return &web.Note{Class: "soon", Head: "Noted", Text: sayStillRefused}
-	case r.record != nil && !r.isIdle():
-		_, does := effectOf(r.record)
+	case r.Record != nil && !r.IsIdle():
+		_, does := effectOf(r.Record)
 		return &web.Note{Head: "Reported", Text: does}
 	}
 	switch r.Result {
@@ -236,4 +240,37 @@ func (r *reportResult) describe(undone bool) *web.Note {
 }
 
 // MayUpload reports whether the page has the form for a file.
-func (v *reportsView) MayUpload() bool { return v.pages.mayReportFile(v.Call) }
+func (v *view) MayUpload() bool { return v.pages.MayReportFile(v.Call) }
+
+// A report leaves nothing behind once it is undone. So those that reject are also noted in the list of changes.
+
+// listRejections returns the rejections in force, if r may end some. Which ones shows only afterwards.
+func (c *Pages) listRejections(r web.Report) []*reported.Record {
+	desk := c.site.ReportDesk()
+	if desk == nil || r.By != "" || !r.Ham && !r.Undo {
+		return nil
+	}
+	return slices.DeleteFunc(desk.List(reported.Scope{All: true}, nil, math.MaxInt32), func(r *reported.Record) bool { return !r.Rejects() })
+}
+
+// noteRejections notes that made rejects, if it does, and which rejections of before have ended. made may be nil.
+func (c *Pages) noteRejections(q *web.Call, made *reported.Record, before []*reported.Record) {
+	var changes []settings.Change
+	add := func(r *reported.Record, value string) {
+		change := settings.Change{Owner: policy.Everybody, Kind: backend.RejectionKind, Name: cmp.Or(r.Message, r.ID), Value: value}
+		if !slices.Contains(changes, change) {
+			changes = append(changes, change)
+		}
+	}
+	if made != nil && made.Rejects() {
+		add(made, "yes")
+	}
+	for _, r := range before {
+		if now := c.site.ReportDesk().Get(r.ID); r.Rejects() && (now == nil || !now.Rejects()) {
+			add(r, backend.RejectionEnded)
+		}
+	}
+	if c.gate.Save(q, changes) != nil { // the report is in force all the same, and the trail has it
+		c.log.Logger().Warn("a rejection or its end is missing in the list of changes")
+	}
+}

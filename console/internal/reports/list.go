@@ -1,4 +1,4 @@
-package console
+package reports
 
 import (
 	"cmp"
@@ -18,8 +18,8 @@ import (
 	"sluice/tracking"
 )
 
-// A reportRow is a report that is in force. Texts that are not known are empty.
-type reportRow struct {
+// A Row is a report that is in force. Texts that are not known are empty.
+type Row struct {
 	ID       string    `json:"id"`
 	Time     time.Time `json:"time"`
 	Until    time.Time `json:"until,omitzero"`
@@ -60,12 +60,12 @@ func effectOf(r *reported.Record) (word, sentence string) {
 	}
 }
 
-// reportRowOf returns a report that p may see.
-func (c *reportsPages) reportRowOf(p *web.Person, r *reported.Record) reportRow {
-	row := reportRow{
-		ID: r.ID, Time: r.Time, Until: r.Time.Add(reported.Life), As: describeOpinion(Report{Ham: r.Ham}),
+// RowOf returns a report that p may see.
+func (c *Pages) RowOf(p *web.Person, r *reported.Record) Row {
+	row := Row{
+		ID: r.ID, Time: r.Time, Until: r.Time.Add(reported.Life), As: DescribeOpinion(web.Report{Ham: r.Ham}),
 		Who: web.Plain(reported.Show(r.Who)), Role: r.Role.String(), Tenant: r.Tenant, Message: r.Message, Sender: web.Plain(reported.Show(cmp.Or(r.Author, r.Sender))),
-		MayUndo: c.mayUndoReport(p, r), MayReject: p.All && !r.Ham && r.Copies && !r.Rejects(),
+		MayUndo: c.MayUndoReport(p, r), MayReject: p.All && !r.Ham && r.Copies && !r.Rejects(),
 	}
 	if row.Effect, row.Does = effectOf(r); len(r.Campaigns) > 0 {
 		row.Campaign = r.Campaigns[0].String()
@@ -77,36 +77,36 @@ func (c *reportsPages) reportRowOf(p *web.Person, r *reported.Record) reportRow 
 }
 
 // Path returns the path of a report's page.
-func (r reportRow) Path() string { return web.ReportsPath + "/" + r.ID }
+func (r Row) Path() string { return web.ReportsPath + "/" + r.ID }
 
 // Reporter returns who has made a report, as far as that is known.
-func (r reportRow) Reporter(l *language.Language) string {
+func (r Row) Reporter(l *language.Language) string {
 	return cmp.Or(web.NameAuthor(r.Who), l.Text(map[string]string{"user": "a user", "staff": "the helpdesk", "operator": "an operator"}[r.Role]))
 }
 
-func reportScopeOf(p *web.Person) reported.Scope {
+func ScopeOf(p *web.Person) reported.Scope {
 	return reported.Scope{All: p.SeesAll(), Tenants: slices.Collect(maps.Keys(p.Tenants)), Mailbox: p.Mailbox}
 }
 
-// mayUndoReport reports whether p sees a report, and all the mail for which it counts.
-func (c *reportsPages) mayUndoReport(p *web.Person, r *reported.Record) bool {
-	return p.All || r.Role != reported.Operator && (p.SeesAll() || !r.Everywhere) && c.site.ReportDesk().IsIn(reportScopeOf(p), r)
+// MayUndoReport reports whether p sees a report, and all the mail for which it counts.
+func (c *Pages) MayUndoReport(p *web.Person, r *reported.Record) bool {
+	return p.All || r.Role != reported.Operator && (p.SeesAll() || !r.Everywhere) && c.site.ReportDesk().IsIn(ScopeOf(p), r)
 }
 
-// A reportList is one page of reports.
-type reportList struct {
-	Reports []reportRow `json:"reports"`
-	Next    string      `json:"next"`
+// A List is one page of reports.
+type List struct {
+	Reports []Row  `json:"reports"`
+	Next    string `json:"next"`
 	// Incomplete means that some may be missing, as Redis or the stores do not answer.
 	Incomplete bool `json:"incomplete"`
 }
 
-// reportLimit is the number of reports on a page.
-const reportLimit = 50
+// ListLimit is the number of reports on a page.
+const ListLimit = 50
 
-func (c *reportsPages) listReports(q *web.Call) (any, error) {
+func (c *Pages) listReports(q *web.Call) (any, error) {
 	if !c.setup.TakesReports() {
-		return nil, errNoReports
+		return nil, ErrNoReports
 	}
 	var before *reported.Record
 	if next := q.URL.Query().Get("next"); next != "" {
@@ -124,65 +124,65 @@ func (c *reportsPages) listReports(q *web.Call) (any, error) {
 	return &reportPage{List: list, Operator: q.Who.All}, nil
 }
 
-func (c *reportsPages) reportsBefore(q *web.Call, before *reported.Record) *reportList {
-	list, desk := &reportList{Reports: []reportRow{}}, c.site.ReportDesk()
+func (c *Pages) reportsBefore(q *web.Call, before *reported.Record) *List {
+	list, desk := &List{Reports: []Row{}}, c.site.ReportDesk()
 	if desk == nil {
 		return list
 	}
 	list.Incomplete = desk.CheckRead(q.Context()) != nil
-	found := desk.List(reportScopeOf(q.Who), before, reportLimit+1)
-	if len(found) > reportLimit {
-		last := found[reportLimit-1]
-		found, list.Next = found[:reportLimit], fmt.Sprintf("%d-%s", last.Time.UnixMicro(), last.ID)
+	found := desk.List(ScopeOf(q.Who), before, ListLimit+1)
+	if len(found) > ListLimit {
+		last := found[ListLimit-1]
+		found, list.Next = found[:ListLimit], fmt.Sprintf("%d-%s", last.Time.UnixMicro(), last.ID)
 	}
 	for _, r := range found {
-		list.Reports = append(list.Reports, c.reportRowOf(q.Who, r))
+		list.Reports = append(list.Reports, c.RowOf(q.Who, r))
 	}
 	return list
 }
 
 // OlderReports is Older, also on the page that answers an undo.
-func (l *reportList) OlderReports() string { return web.ReportsPath + "?next=" + l.Next }
+func (l *List) OlderReports() string { return web.ReportsPath + "?next=" + l.Next }
 
 var (
-	errNoSuchReport  = &web.Failure{Status: http.StatusNotFound, Text: "There is no such report. It may have been undone, or be older than 30 days."}
+	ErrNoSuchReport  = &web.Failure{Status: http.StatusNotFound, Text: "There is no such report. It may have been undone, or be older than 30 days."}
 	errNotRejectable = &web.Failure{Status: http.StatusConflict, Text: "Only a report of spam can reject copies, and only if its message has enough text or a file."}
 )
 
 // findReport returns the report that a request names, if the visitor may see it.
-func (c *reportsPages) findReport(q *web.Call) (*reported.Record, error) {
+func (c *Pages) findReport(q *web.Call) (*reported.Record, error) {
 	desk := c.site.ReportDesk()
 	if desk == nil {
-		return nil, errNoReports
+		return nil, ErrNoReports
 	}
-	if r := desk.Get(q.PathValue("id")); r != nil && !r.Neutral && desk.IsIn(reportScopeOf(q.Who), r) {
+	if r := desk.Get(q.PathValue("id")); r != nil && !r.Neutral && desk.IsIn(ScopeOf(q.Who), r) {
 		return r, nil
 	}
-	return nil, cmp.Or[error](desk.CheckRead(q.Context()), errNoSuchReport)
+	return nil, cmp.Or[error](desk.CheckRead(q.Context()), ErrNoSuchReport)
 }
 
 // A reportDetails is the page of one report. An operator decides there whether it rejects.
 type reportDetails struct {
-	reportRow
+	Row
 	Proven, Known bool              `json:"-"` // its sender is
 	RejectsUntil  time.Time         `json:"-"`
 	Appeals       []settings.Record `json:"-"` // for operators
 }
 
-func (c *reportsPages) showOneReport(q *web.Call) (any, error) {
+func (c *Pages) showOneReport(q *web.Call) (any, error) {
 	r, err := c.findReport(q)
 	if err != nil {
 		return nil, err
 	}
-	page := &reportDetails{reportRow: c.reportRowOf(q.Who, r), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.setup.Now().Add(reported.Life)}
+	page := &reportDetails{Row: c.RowOf(q.Who, r), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.setup.Now().Add(reported.Life)}
 	if q.Who.All {
-		page.Appeals = c.listAppeals(r, "")
+		page.Appeals = c.ListAppeals(r, "")
 	}
 	if page.MayReject && !q.JSON {
 		domain := ""
 		if r.Message != "" {
 			if o, err := c.rights.FindOutcome(q, r.Message); err == nil {
-				domain = policy.DomainOf(c.chooseRecipient(o))
+				domain = policy.DomainOf(c.ChooseRecipient(o))
 			}
 		}
 		page.Known = c.site.ReportDesk().IsKnown(domain, r.Sender)
@@ -191,7 +191,7 @@ func (c *reportsPages) showOneReport(q *web.Call) (any, error) {
 }
 
 // rejectCopies makes an operator's rejecting report of the message of another report.
-func (c *reportsPages) rejectCopies(q *web.Call) (any, error) {
+func (c *Pages) rejectCopies(q *web.Call) (any, error) {
 	r, err := c.findReport(q)
 	if err != nil {
 		return nil, err
@@ -199,26 +199,26 @@ func (c *reportsPages) rejectCopies(q *web.Call) (any, error) {
 	if r.Ham || !r.Copies {
 		return nil, errNotRejectable
 	}
-	done, err := c.submitReport(q, Report{ID: r.Message, Submission: &reported.Submission{Staff: q.Who.Name, Like: r.ID}})
+	done, err := c.SubmitReport(q, web.Report{ID: r.Message, Submission: &reported.Submission{Staff: q.Who.Name, Like: r.ID}})
 	switch {
 	case err != nil:
 		return nil, err
 	case q.JSON:
 		return done, nil
 	}
-	return &reportPage{List: c.reportsBefore(q, nil), Operator: true, Saved: done.describe(false)}, nil
+	return &reportPage{List: c.reportsBefore(q, nil), Operator: true, Saved: done.Describe(false)}, nil
 }
 
-func (c *reportsPages) undoReport(q *web.Call) (any, error) {
+func (c *Pages) undoReport(q *web.Call) (any, error) {
 	r, err := c.findReport(q)
 	if err != nil {
 		return nil, err
 	}
-	if !c.mayUndoReport(q.Who, r) {
+	if !c.MayUndoReport(q.Who, r) {
 		return nil, web.ErrForbidden
 	}
-	row := c.reportRowOf(q.Who, r)
-	if err := c.undoReports(q, r); err != nil {
+	row := c.RowOf(q.Who, r)
+	if err := c.UndoReports(q, r); err != nil {
 		return nil, err
 	}
 	if q.JSON {
@@ -231,8 +231,8 @@ func (c *reportsPages) undoReport(q *web.Call) (any, error) {
 	return &reportPage{List: c.reportsBefore(q, nil), Operator: q.Who.All, Saved: told}, nil
 }
 
-// undoReports undoes reports for which the visitor has the rights.
-func (c *reportsPages) undoReports(q *web.Call, all ...*reported.Record) error {
+// UndoReports undoes reports for which the visitor has the rights.
+func (c *Pages) UndoReports(q *web.Call, all ...*reported.Record) error {
 	if len(all) == 0 {
 		return nil
 	}
@@ -251,44 +251,41 @@ func (c *reportsPages) undoReports(q *web.Call, all ...*reported.Record) error {
 	return nil
 }
 
-// listOwnReports returns the reports of a mailbox's present holder, and those of the earlier ones that p may see.
-func (c *reportsPages) listOwnReports(p *web.Person, mailbox string) (present, former []*reported.Record) {
+// ListOwnReports returns the reports of a mailbox's present holder, and those of the earlier ones that p may see.
+func (c *Pages) ListOwnReports(p *web.Person, mailbox string) (present, former []*reported.Record) {
 	desk := c.site.ReportDesk()
 	if desk == nil {
 		return nil, nil
 	}
-	return desk.OfPerson(mailbox), slices.DeleteFunc(desk.OfLeavers(mailbox), func(r *reported.Record) bool { return !desk.IsIn(reportScopeOf(p), r) })
+	return desk.OfPerson(mailbox), slices.DeleteFunc(desk.OfLeavers(mailbox), func(r *reported.Record) bool { return !desk.IsIn(ScopeOf(p), r) })
 }
 
-// listReportedSenders returns the latest report of each address whose mail is tagged for a mailbox, the newest first.
-func (c *reportsPages) listReportedSenders(p *web.Person, mailbox string) (rows []reportRow) {
-	own, _ := c.listOwnReports(p, mailbox)
+// ListReportedSenders returns the latest report of each address whose mail is tagged for a mailbox, the newest first.
+func (c *Pages) ListReportedSenders(p *web.Person, mailbox string) (rows []Row) {
+	own, _ := c.ListOwnReports(p, mailbox)
 	listed := map[string]bool{}
 	for _, r := range slices.Backward(own) {
 		if author := reported.Hide(r.Author); r.TagsAuthor() && !listed[author] {
-			listed[author], rows = true, append(rows, reportRow{ID: r.ID, Sender: web.Plain(reported.Show(r.Author)), Until: r.Time.Add(reported.Life)})
+			listed[author], rows = true, append(rows, Row{ID: r.ID, Sender: web.Plain(reported.Show(r.Author)), Until: r.Time.Add(reported.Life)})
 		}
 	}
 	return rows
 }
 
-// Row returns the part that lists show.
-func (d *reportDetails) Row() reportRow { return d.reportRow }
-
-// showCauses returns the reports on which a verdict rests. Of one beyond the scope of p it tells only the role and the time.
-func (c *reportsPages) showCauses(p *web.Person, o *tracking.Outcome) (rows []reportRow) {
-	for _, r := range c.listCauses(p, o) {
-		row := reportRow{Time: r.Time, As: "spam", Role: r.Role.String()}
-		if c.site.ReportDesk().IsIn(reportScopeOf(p), r) {
-			row = c.reportRowOf(p, r)
+// ShowCauses returns the reports on which a verdict rests. Of one beyond the scope of p it tells only the role and the time.
+func (c *Pages) ShowCauses(p *web.Person, o *tracking.Outcome) (rows []Row) {
+	for _, r := range c.ListCauses(p, o) {
+		row := Row{Time: r.Time, As: "spam", Role: r.Role.String()}
+		if c.site.ReportDesk().IsIn(ScopeOf(p), r) {
+			row = c.RowOf(p, r)
 		}
 		rows = append(rows, row)
 	}
 	return rows
 }
 
-// listAppeals returns the open appeals against a report by the staff of a domain, or with "" of all.
-func (c *reportsPages) listAppeals(r *reported.Record, domain string) (open []settings.Record) {
+// ListAppeals returns the open appeals against a report by the staff of a domain, or with "" of all.
+func (c *Pages) ListAppeals(r *reported.Record, domain string) (open []settings.Record) {
 	for a := range c.kinds.All(backend.AppealKind) {
 		if (domain == "" || a.Owner == domain) && backend.IsOpenAppeal(a, r) {
 			open = append(open, a)

@@ -1,4 +1,4 @@
-package console
+package reports
 
 import (
 	"context"
@@ -68,7 +68,7 @@ func (p *learningPage) Rows() []lesson.Row { return p.ListFolders(maxFolderRows)
 func (*learningPage) Limit() int64     { return web.MaxUpload }
 func (*learningPage) TooLarge() string { return web.ErrLargeUpload.Text }
 
-func (c *reportsPages) newLearningPage(p *web.Person) *learningPage {
+func (c *Pages) newLearningPage(p *web.Person) *learningPage {
 	if p.All || p.Everywhere >= web.Admin {
 		named, _ := c.site.CountTenants()
 		return &learningPage{Any: named > 0}
@@ -76,7 +76,7 @@ func (c *reportsPages) newLearningPage(p *web.Person) *learningPage {
 	return &learningPage{Own: slices.DeleteFunc(slices.Sorted(maps.Keys(p.Tenants)), func(name string) bool { return p.Tenants[name] < web.Admin })}
 }
 
-func (c *reportsPages) showLearning(q *web.Call) (any, error) {
+func (c *Pages) showLearning(q *web.Call) (any, error) {
 	if !c.site.Learns() {
 		return nil, errNoLearning
 	}
@@ -84,7 +84,7 @@ func (c *reportsPages) showLearning(q *web.Call) (any, error) {
 }
 
 // takeUpload learns from stored mail.
-func (c *reportsPages) takeUpload(q *web.Call) (any, error) {
+func (c *Pages) takeUpload(q *web.Call) (any, error) {
 	if !c.site.Learns() {
 		return nil, errNoLearning
 	}
@@ -102,7 +102,7 @@ func (c *reportsPages) takeUpload(q *web.Call) (any, error) {
 
 // An upload is one request with stored mail.
 type upload struct {
-	pages *reportsPages
+	pages *Pages
 	call  *web.Call
 	page  *learningPage
 	body  *web.PatientBody
@@ -241,7 +241,7 @@ func (u *upload) begin(ctx context.Context) (err error) {
 }
 
 // explainLesson returns nil or a *failure.
-func (c *reportsPages) explainLesson(err error) error {
+func (c *Pages) explainLesson(err error) error {
 	switch {
 	case err == nil:
 		return nil

@@ -1,4 +1,4 @@
-package console
+package reports
 
 import (
 	"context"
@@ -8,39 +8,39 @@ import (
 	"sluice/internal/ui/backend"
 )
 
-// reportsPages serves reports and learning.
-type reportsPages struct {
+// Pages serves reports and learning.
+type Pages struct {
 	setup  *web.Setup
 	rights *web.Rights
 	gate   *web.Gate
 	turns  *web.Turns
 	log    *web.Log
-	Site   Site
-	site   backend.Site[Tenant, DNSRecord]
+	Site   web.Site
+	site   backend.Site[web.Tenant, web.DNSRecord]
 	kinds  web.KindLister
-	report Reporter
+	report web.Reporter
 
 	reports chan struct{} // one element for each report that is being read
 	uploads chan struct{} // the same for uploads of stored mail
 }
 
-// newReportsPages returns the pages.
-func newReportsPages(from *web.Core) *reportsPages {
-	return &reportsPages{
+// New returns the pages.
+func New(from *web.Core) *Pages {
+	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, turns: from.Turns, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, kinds: from.Kinds,
-		report:  func(ctx context.Context, r Report) (Reported, error) { return from.Config.Report(ctx, r) },
+		report:  func(ctx context.Context, r web.Report) (web.Reported, error) { return from.Config.Report(ctx, r) },
 		reports: make(chan struct{}, maxReports), uploads: make(chan struct{}, maxUploads),
 	}
 }
 
-//go:embed pages/report.html pages/reportdetails.html pages/learning.html
-var reportsFiles embed.FS
+//go:embed pages
+var pageFiles embed.FS
 
-var reportsTemplates = web.NewTemplates(reportsFiles)
+var templates = web.NewTemplates(pageFiles)
 
 // Subject returns the routes and the templates.
-func (c *reportsPages) Subject() web.Subject {
+func (c *Pages) Subject() web.Subject {
 	return web.Subject{
 		Endpoints: []web.Endpoint{
 			{Method: "GET", Path: web.ReportsPath, Serve: c.listReports, Least: web.User, Page: "report", API: true},
@@ -52,20 +52,20 @@ func (c *reportsPages) Subject() web.Subject {
 			{Method: "GET", Path: web.LearningPath, Serve: c.showLearning, Least: web.Admin, Page: "learning"},
 			{Method: "POST", Path: web.LearningPath, Serve: c.takeUpload, Least: web.Admin, Page: "learning", API: true},
 		},
-		Templates:  reportsTemplates,
+		Templates:  templates,
 		Translated: []string{"report", "reportdetails"},
-		View:       func(v *web.View) any { return &reportsView{v, c} },
-		Places:     func(v *web.View) []web.Place { return (&reportsView{v, c}).listPlaces() },
+		View:       func(v *web.View) any { return &view{v, c} },
+		Places:     func(v *web.View) []web.Place { return (&view{v, c}).listPlaces() },
 	}
 }
 
-// A reportsView has the methods that only these templates call.
-type reportsView struct {
+// A view has the methods that only these templates call.
+type view struct {
 	*web.View
-	pages *reportsPages
+	pages *Pages
 }
 
-func (v *reportsView) listPlaces() []web.Place {
+func (v *view) listPlaces() []web.Place {
 	return []web.Place{
 		{Rank: 60, Path: web.ReportsPath, Name: "Reports", Least: web.User, On: v.pages.setup.TakesReports()},
 		{Rank: 110, Path: web.LearningPath, Name: "Learning", Least: web.Admin, On: v.pages.site.Learns()},

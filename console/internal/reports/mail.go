@@ -1,4 +1,4 @@
-package console
+package reports
 
 import (
 	"cmp"
@@ -15,20 +15,20 @@ import (
 	"sluice/tracking"
 )
 
-var errNoContent = &web.Failure{Status: http.StatusConflict, Text: "This attempt cannot be reported, as no incoming message was judged for good."}
+var ErrNoContent = &web.Failure{Status: http.StatusConflict, Text: "This attempt cannot be reported, as no incoming message was judged for good."}
 
-// A reporting is what all requests for a report have.
-type reporting struct {
+// A Reporting is what all requests for a report have.
+type Reporting struct {
 	Mailbox string `json:"mailbox"` // in whose name an operator reports
 	Undo    bool   `json:"undo"`    // it withdraws a report
 	Gentle  bool   `json:"gentle"`  // as with the buttons of pages
 }
 
-// beginReport returns the report that a request asks for, without its message, if the visitor may make it. recipient is
+// BeginReport returns the report that a request asks for, without its message, if the visitor may make it. recipient is
 // one of the message's.
-func (c *reportsPages) beginReport(q *web.Call, in reporting, as, recipient string) (r Report, err error) {
+func (c *Pages) BeginReport(q *web.Call, in Reporting, as, recipient string) (r web.Report, err error) {
 	p, mailbox, domain := q.Who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)), policy.DomainOf(mailaddr.Fold(recipient))
-	r = Report{Ham: as == "ham", Undo: in.Undo}
+	r = web.Report{Ham: as == "ham", Undo: in.Undo}
 	if c.site.ReportDesk() != nil {
 		r.Submission = &reported.Submission{Gentle: in.Gentle || !q.JSON}
 	}
@@ -46,21 +46,21 @@ func (c *reportsPages) beginReport(q *web.Call, in reporting, as, recipient stri
 	return r, err
 }
 
-// mayReport reports whether pages let p report any message.
-func (c *reportsPages) mayReport(p *web.Person) bool {
+// MayReport reports whether pages let p report any message.
+func (c *Pages) MayReport(p *web.Person) bool {
 	_, err := c.rights.PermitReport(p, "")
 	return c.setup.TakesReports() && (err == nil || p.Highest() >= web.Helpdesk && c.site.ReportDesk() != nil)
 }
 
-// reportMail reports a message of the history. "Not spam" also ends the reports that have tagged it, as far as the
+// ReportMail reports a message of the history. "Not spam" also ends the reports that have tagged it, as far as the
 // visitor may undo them.
-func (c *reportsPages) reportMail(q *web.Call, in reporting, as string, o *tracking.Outcome) (reportResult, error) {
-	r, err := c.beginReport(q, in, as, c.chooseRecipient(o))
+func (c *Pages) ReportMail(q *web.Call, in Reporting, as string, o *tracking.Outcome) (ReportResult, error) {
+	r, err := c.BeginReport(q, in, as, c.ChooseRecipient(o))
 	if err != nil {
-		return reportResult{}, err
+		return ReportResult{}, err
 	}
-	if !hasContent(o) {
-		return reportResult{}, errNoContent
+	if !HasContent(o) {
+		return ReportResult{}, ErrNoContent
 	}
 	var ended []*reported.Record
 	if r.ID = o.ID; r.Submission != nil {
@@ -71,18 +71,18 @@ func (c *reportsPages) reportMail(q *web.Call, in reporting, as string, o *track
 			ended = c.prepareHam(q.Who, &r, o)
 		}
 	}
-	done, err := c.submitReport(q, r)
-	if errors.Is(err, errTooOld) && len(ended) > 0 {
-		done, err = reportResult{Reported: Reported{State: "none", Result: "counted"}}, nil
+	done, err := c.SubmitReport(q, r)
+	if errors.Is(err, ErrTooOld) && len(ended) > 0 {
+		done, err = ReportResult{Reported: web.Reported{State: "none", Result: "counted"}}, nil
 	}
 	if err != nil {
 		return done, err
 	}
-	return done, c.undoReports(q, ended...)
+	return done, c.UndoReports(q, ended...)
 }
 
-// chooseRecipient returns the mailbox of a recipient who is in the message's tenant, or "".
-func (c *reportsPages) chooseRecipient(o *tracking.Outcome) string {
+// ChooseRecipient returns the mailbox of a recipient who is in the message's tenant, or "".
+func (c *Pages) ChooseRecipient(o *tracking.Outcome) string {
 	for _, to := range o.To {
 		mailbox := c.Site.Mailbox(to.Address)
 		if _, ours := c.setup.TenantOf(mailbox); ours && to.Tenant == "" {
@@ -93,7 +93,7 @@ func (c *reportsPages) chooseRecipient(o *tracking.Outcome) string {
 }
 
 // prepareHam gives a report the campaign that has stopped its message, and returns the reports that it ends.
-func (c *reportsPages) prepareHam(p *web.Person, r *Report, o *tracking.Outcome) (ended []*reported.Record) {
+func (c *Pages) prepareHam(p *web.Person, r *web.Report, o *tracking.Outcome) (ended []*reported.Record) {
 	desk, s := c.site.ReportDesk(), r.Submission
 	if s.Staff == "" {
 		p = &web.Person{Mailbox: r.By}
@@ -117,10 +117,10 @@ func (c *reportsPages) prepareHam(p *web.Person, r *Report, o *tracking.Outcome)
 			}
 		}
 	}
-	return slices.DeleteFunc(ended, func(r *reported.Record) bool { return !c.mayUndoReport(p, r) })
+	return slices.DeleteFunc(ended, func(r *reported.Record) bool { return !c.MayUndoReport(p, r) })
 }
 
-func (c *reportsPages) mayBeInVault(p *web.Person, o *tracking.Outcome) bool {
+func (c *Pages) mayBeInVault(p *web.Person, o *tracking.Outcome) bool {
 	switch o.Ending() {
 	case tracking.Held:
 		return o.Hold == "" && c.setup.HasVault()
@@ -130,15 +130,15 @@ func (c *reportsPages) mayBeInVault(p *web.Person, o *tracking.Outcome) bool {
 	return false
 }
 
-// listCauses returns the reports on which a message's findings rest, if they are still in force. It leaves out those
+// ListCauses returns the reports on which a message's findings rest, if they are still in force. It leaves out those
 // that other recipients have made only for themselves.
-func (c *reportsPages) listCauses(p *web.Person, o *tracking.Outcome) (all []*reported.Record) {
+func (c *Pages) ListCauses(p *web.Person, o *tracking.Outcome) (all []*reported.Record) {
 	desk := c.site.ReportDesk()
 	for i := 0; desk != nil && i < len(o.Findings); i++ {
 		f := &o.Findings[i]
 		for _, r := range desk.ListCauses(f.Rule, f.Detail, o.Tenant) {
 			isPersonal := f.Rule == reported.RuleCopy || f.Rule == reported.RuleSender
-			if !slices.Contains(all, r) && (!isPersonal || desk.IsIn(reportScopeOf(p), r)) {
+			if !slices.Contains(all, r) && (!isPersonal || desk.IsIn(ScopeOf(p), r)) {
 				all = append(all, r)
 			}
 		}
@@ -146,27 +146,27 @@ func (c *reportsPages) listCauses(p *web.Person, o *tracking.Outcome) (all []*re
 	return all
 }
 
-// An offer says which reports of a message can work.
-type offer struct{ Spam, Ham bool }
+// An Offer says which reports of a message can work.
+type Offer struct{ Spam, Ham bool }
 
-// makeOffer returns the offer for a message that has content.
-func (c *reportsPages) makeOffer(q *web.Call, o *tracking.Outcome) offer {
+// MakeOffer returns the offer for a message that has content.
+func (c *Pages) MakeOffer(q *web.Call, o *tracking.Outcome) Offer {
 	desk := c.site.ReportDesk()
 	if desk == nil {
-		return offer{Spam: true, Ham: true}
+		return Offer{Spam: true, Ham: true}
 	}
-	old, causes := !c.mayBeInVault(q.Who, o) && len(desk.ListForgotten(q.Context(), []string{o.ID})) > 0, c.listCauses(q.Who, o)
+	old, causes := !c.mayBeInVault(q.Who, o) && len(desk.ListForgotten(q.Context(), []string{o.ID})) > 0, c.ListCauses(q.Who, o)
 	decided := len(causes) > 0 && catalog.Find(o.Rule).IsIn(catalog.Fuzzy, catalog.Reports)
-	return offer{Spam: !old, Ham: (!old || decided) && (q.Who.All || !slices.ContainsFunc(causes, (*reported.Record).Rejects))}
+	return Offer{Spam: !old, Ham: (!old || decided) && (q.Who.All || !slices.ContainsFunc(causes, (*reported.Record).Rejects))}
 }
 
-// mayReportFile reports whether the visitor can report a file, which belongs to no tenant but that of his own mailbox.
-func (c *reportsPages) mayReportFile(q *web.Call) bool {
-	_, err := c.beginReport(q, reporting{}, "spam", q.Who.Mailbox)
+// MayReportFile reports whether the visitor can report a file, which belongs to no tenant but that of his own mailbox.
+func (c *Pages) MayReportFile(q *web.Call) bool {
+	_, err := c.BeginReport(q, Reporting{}, "spam", q.Who.Mailbox)
 	return err == nil
 }
 
-// hasContent reports whether an outcome is that of a whole incoming message which will not come again by itself.
-func hasContent(o *tracking.Outcome) bool {
+// HasContent reports whether an outcome is that of a whole incoming message which will not come again by itself.
+func HasContent(o *tracking.Outcome) bool {
 	return !o.IsOutgoing() && o.Size > 0 && o.Ending() != tracking.Waiting && o.Verdict != "refused_by_server" && o.Verdict != "taken"
 }
