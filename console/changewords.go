@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/factor"
@@ -117,8 +118,8 @@ func (c change) MessagePath() string {
 	if c.Kind != settings.Read && c.Kind != settings.Download && c.Kind != settings.Restore || !web.IsMailbox(c.Owner) {
 		return ""
 	}
-	for _, s := range []*shelf{heldShelf, copyShelf, waitingShelf} {
-		if strings.HasPrefix(c.accessed(), string(s.kind)+"_") { // as the vault's ids begin
+	for _, s := range []*heldmail.Shelf{heldmail.HeldShelf, heldmail.CopyShelf, heldmail.WaitingShelf} {
+		if strings.HasPrefix(c.accessed(), string(s.Kind)+"_") { // as the vault's ids begin
 			return s.Link(quarantine.Held{ID: c.accessed(), Rcpt: c.Owner})
 		}
 	}

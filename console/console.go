@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/imports"
 	"sluice/console/internal/overview"
 	"sluice/console/internal/reports"
@@ -23,7 +24,7 @@ type Console struct {
 
 	signin   *signin.Pages
 	settings *settingsPages
-	held     *heldmailPages
+	held     *heldmail.Pages
 	mail     *mailPages
 	status   *statusPages
 }
@@ -47,7 +48,7 @@ func New(conf Config) *Console {
 func (c *Console) connect() {
 	c.core = web.NewCore(&c.Config, fieldOf)
 	reported := reports.New(c.core)
-	c.held = newHeldmailPages(c.core, reported)
+	c.held = heldmail.New(c.core, reported)
 	c.signin, c.status = signin.New(c.core), newStatusPages(c.core)
 	c.settings, c.mail = newSettingsPages(c.core, reported), newMailPages(c.core, reported, c.held)
 	c.subjects = []web.Subject{

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+
+	"sluice/console/internal/heldmail"
 )
 
 func TestErasureTakesATurn(t *testing.T) {
@@ -17,14 +19,14 @@ func TestErasureTakesATurn(t *testing.T) {
 		w.ServeHTTP(out, r)
 		return out.Code
 	}
-	for range maxErasures {
-		w.held.erasures <- struct{}{}
+	for range heldmail.MaxErasures {
+		w.held.Erasures <- struct{}{}
 	}
 	if code := erase(); code != http.StatusServiceUnavailable {
 		t.Errorf("without a free place: %d", code)
 	}
-	<-w.held.erasures
-	if code := erase(); code != http.StatusOK || len(w.held.erasures) != maxErasures-1 {
-		t.Errorf("with one: %d, and %d are taken afterwards", code, len(w.held.erasures))
+	<-w.held.Erasures
+	if code := erase(); code != http.StatusOK || len(w.held.Erasures) != heldmail.MaxErasures-1 {
+		t.Errorf("with one: %d, and %d are taken afterwards", code, len(w.held.Erasures))
 	}
 }

@@ -429,10 +429,10 @@ func TestOnlyOneWay(t *testing.T) {
 		}
 	}
 	// The Desk is handed to held mail, and HasVault looks whether it has a vault.
-	if in := found["Desk"]; !slices.Equal(in, []string{"heldmail_pages.go", "internal/web/setup.go", "internal/web/setup.go"}) {
+	if in := found["Desk"]; !slices.Equal(in, []string{"internal/heldmail/pages.go", "internal/web/setup.go", "internal/web/setup.go"}) {
 		t.Errorf("Desk is used in %v", in)
 	}
-	if in := slices.Compact(found["desk"]); !slices.Equal(in, []string{"heldmail.go"}) {
+	if in := slices.Compact(found["desk"]); !slices.Equal(in, []string{"internal/heldmail/heldmail.go"}) {
 		t.Errorf("desk is used in %v", in)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strings"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/mail/outline"
@@ -28,17 +29,17 @@ type heldPage struct {
 	Sealed     int      `json:"sealed,omitempty"`     // copies that only their owner's key opens
 	Unreadable int      `json:"unreadable,omitempty"` // entries that are damaged, or whose key is missing
 
-	Shelf   *shelf    `json:"-"`
-	Mailbox string    `json:"-"` // the only one that the list is about; "": there may be several
-	Saved   *web.Note `json:"-"`
+	Shelf   *heldmail.Shelf `json:"-"`
+	Mailbox string          `json:"-"` // the only one that the list is about; "": there may be several
+	Saved   *web.Note       `json:"-"`
 }
 
 // queryOf returns the query of a request for a list, and the only mailbox that it is about, if any.
-func (c *mailPages) queryOf(q *web.Call, s *shelf) (query quarantine.Query, mailbox string, err error) {
+func (c *mailPages) queryOf(q *web.Call, s *heldmail.Shelf) (query quarantine.Query, mailbox string, err error) {
 	fields := q.URL.Query()
 	query = quarantine.Query{
 		Text: mailquery.TrimQuestion(fields.Get("q")), Rcpt: strings.TrimSpace(fields.Get("rcpt")), From: fields.Get("from"),
-		Asked: fields.Get("asked") != "", After: fields.Get("next"), Shelf: string(s.kind), Mail: fields.Get("mail"),
+		Asked: fields.Get("asked") != "", After: fields.Get("next"), Shelf: string(s.Kind), Mail: fields.Get("mail"),
 	}
 	if len(query.Text)+len(query.From)+len(query.Rcpt)+len(query.Mail) > maxSearch {
 		return query, "", errLongSearch
@@ -53,47 +54,47 @@ func (c *mailPages) queryOf(q *web.Call, s *shelf) (query quarantine.Query, mail
 	if query.Limit, err = web.LimitOf(fields); err != nil {
 		return query, "", err
 	}
-	if query.Since, query.Until, err = c.held.periodOf(q.Who, fields.Get("since"), fields.Get("until")); err != nil {
+	if query.Since, query.Until, err = c.held.PeriodOf(q.Who, fields.Get("since"), fields.Get("until")); err != nil {
 		return query, "", err
 	}
 	holder := fields.Get("holder")
-	if holder == formerHolder {
+	if holder == heldmail.FormerHolder {
 		query.Strays, query.NoOthers = true, true
 		if query.Rcpt, err = mailaddr.Normal(query.Rcpt); err != nil {
 			return query, "", web.BadInput("rcpt", "Name one mailbox.")
 		}
-		if !c.held.heldFor(q.Who).administers(query.Rcpt) {
+		if !c.held.MailFor(q.Who).Administers(query.Rcpt) {
 			return query, "", web.ErrNotFound
 		}
 		return query, query.Rcpt, nil
 	}
 	switch owner, unseen := c.rights.Owner(q.Who, query.Rcpt); {
-	case query.Rcpt == "" && (s == copyShelf || q.Who.Highest() == web.User):
+	case query.Rcpt == "" && (s == heldmail.CopyShelf || q.Who.Highest() == web.User):
 		mailbox = q.Who.Mailbox
 	case query.Rcpt == "":
 	case unseen == nil && web.IsMailbox(owner):
 		mailbox = owner
-	case unseen != nil && s != heldShelf:
+	case unseen != nil && s != heldmail.HeldShelf:
 		return query, "", unseen
 	}
-	if s == copyShelf && mailbox == "" && (q.JSON || query.Rcpt != "") {
+	if s == heldmail.CopyShelf && mailbox == "" && (q.JSON || query.Rcpt != "") {
 		return query, "", web.BadInput("rcpt", "Name one mailbox.")
 	}
-	if mailbox != "" && (s == copyShelf || query.Rcpt != "") {
+	if mailbox != "" && (s == heldmail.CopyShelf || query.Rcpt != "") {
 		query.Rcpt = mailbox
 	}
 	// A list by address is the present person's, as a tenant's portal may show it to her. Operators search all that is stored.
-	query.Strays = holder != presentHolder && (q.Who.All || !strings.Contains(query.Rcpt, "@"))
+	query.Strays = holder != heldmail.PresentHolder && (q.Who.All || !strings.Contains(query.Rcpt, "@"))
 	return query, mailbox, nil
 }
 
 // listHeld lists held mail, copies or waiting mail.
 func (c *mailPages) listHeld(q *web.Call) (any, error) {
-	s, err := c.held.shelfOf(q)
+	s, err := c.held.ShelfOf(q)
 	if err != nil {
 		return nil, err
 	}
-	if s == heldShelf && wantsTable(q) {
+	if s == heldmail.HeldShelf && wantsTable(q) {
 		return c.showTable(q, q.URL.Query())
 	}
 	query, mailbox, err := c.queryOf(q, s)
@@ -104,9 +105,9 @@ func (c *mailPages) listHeld(q *web.Call) (any, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case q.JSON && s == copyShelf:
+	case q.JSON && s == heldmail.CopyShelf:
 		page.Held, page.Copies = nil, page.Held
-	case q.JSON && s == waitingShelf:
+	case q.JSON && s == heldmail.WaitingShelf:
 		page.Held, page.Waiting = nil, page.Held
 	case page.findOnly(q) != "":
 		return web.Redirect(page.findOnly(q)), nil
@@ -114,12 +115,12 @@ func (c *mailPages) listHeld(q *web.Call) (any, error) {
 	return page, nil
 }
 
-func (c *mailPages) findHeld(q *web.Call, s *shelf, mailbox string, query quarantine.Query) (*heldPage, error) {
+func (c *mailPages) findHeld(q *web.Call, s *heldmail.Shelf, mailbox string, query quarantine.Query) (*heldPage, error) {
 	page := &heldPage{Held: []quarantine.Held{}, Shelf: s, Mailbox: mailbox}
-	if s == copyShelf && mailbox == "" {
+	if s == heldmail.CopyShelf && mailbox == "" {
 		return page, nil // it asks for one
 	}
-	found, err := c.held.heldFor(q.Who).search(q, mailbox, query)
+	found, err := c.held.MailFor(q.Who).Search(q, mailbox, query)
 	if errors.Is(err, quarantine.ErrAfter) {
 		return nil, web.ErrNext
 	}
@@ -143,32 +144,32 @@ func (p *heldPage) findOnly(q *web.Call) string {
 type heldMessage struct {
 	quarantine.Held
 	// Text and Attachments are there for those who may read a stored message.
-	Text        string   `json:"text,omitempty"`
-	Attachments []string `json:"attachments,omitempty"`
-	Shelf       *shelf   `json:"-"`
+	Text        string          `json:"text,omitempty"`
+	Attachments []string        `json:"attachments,omitempty"`
+	Shelf       *heldmail.Shelf `json:"-"`
 	// Panel and Outline are on the page of staff. Unopened says why a message that they may read has no Outline.
 	Panel    *panel           `json:"-"`
 	Outline  *outline.Outline `json:"-"`
 	Unopened *web.Failure     `json:"-"`
-	decided
+	heldmail.Decided
 }
 
 func (c *mailPages) showHeld(q *web.Call) (any, error) {
-	s, held, err := c.held.namedMessage(q, settings.Read)
+	s, held, err := c.held.NamedMessage(q, settings.Read)
 	if err != nil {
 		return nil, err
 	}
 	m := &heldMessage{Held: held, Shelf: s}
-	if m.Text, m.Attachments, err = c.held.heldFor(q.Who).read(q, held); err != nil {
+	if m.Text, m.Attachments, err = c.held.MailFor(q.Who).Read(q, held); err != nil {
 		return nil, err
 	}
 	if !wantsTable(q) {
 		return m, nil
 	}
-	if m.Outline, err = c.held.heldFor(q.Who).readOutline(q, held); err != nil {
+	if m.Outline, err = c.held.MailFor(q.Who).ReadOutline(q, held); err != nil {
 		m.Unopened = c.log.FailureOf(err)
 	}
-	if s == heldShelf {
+	if s == heldmail.HeldShelf {
 		row := c.rowOfHeld(held)
 		c.completeHeld(q, row)
 		m.Panel = c.makePanel(q, row)
@@ -182,12 +183,12 @@ func (m *heldMessage) IsDelivered() bool { return m.IsStored() && m.State == qua
 // Flow returns the ending that the picture on the page shows for the message.
 func (m *heldMessage) Flow() tracking.Ending {
 	switch {
-	case m.Shelf == waitingShelf:
+	case m.Shelf == heldmail.WaitingShelf:
 		return tracking.Waiting
-	case m.Shelf == copyShelf, m.Answer == nil && m.IsDelivered():
+	case m.Shelf == heldmail.CopyShelf, m.Answer == nil && m.IsDelivered():
 		return tracking.Delivered
 	}
-	return m.decided.Flow()
+	return m.Decided.Flow()
 }
 
 // A treatment is a decision about a held message.
@@ -203,19 +204,19 @@ func (c *mailPages) treatHeld(q *web.Call) (any, error) {
 	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
-	rcpt, err := c.held.forWhom(q, in.Rcpt)
+	rcpt, err := c.held.ForWhom(q, in.Rcpt)
 	if err != nil {
 		return nil, err
 	}
 	act := q.PathValue("act")
-	held, answer, err := c.held.treat(q, rcpt, q.PathValue("id"), act, quarantine.Options{Allow: in.Allow, Block: in.Block})
+	held, answer, err := c.held.Treat(q, rcpt, q.PathValue("id"), act, quarantine.Options{Allow: in.Allow, Block: in.Block})
 	if err != nil {
 		return nil, err
 	}
 	if q.JSON {
 		return answer, nil
 	}
-	return &heldMessage{Held: held, Shelf: heldShelf, decided: decided{&answer, act, held.IsStored(), held.Stopped}}, nil
+	return &heldMessage{Held: held, Shelf: heldmail.HeldShelf, Decided: heldmail.Decided{Answer: &answer, Act: act, WasStored: held.IsStored(), HasStopped: held.Stopped}}, nil
 }
 
 // Path returns the path to which the page sends a decision.

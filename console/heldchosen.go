@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/quarantine"
@@ -58,7 +59,7 @@ func readSelection(q *web.Call) (in selection, err error) {
 	case err != nil:
 		return in, err
 	case len(in.Messages) > web.MaxRows:
-		return in, errManyMessages
+		return in, heldmail.ErrManyMessages
 	case q.JSON && heldActs[in.Do].act == "":
 		return in, web.BadInput("do", "This must be release, allow, ask, delete, block or spam.")
 	}
@@ -106,7 +107,7 @@ func (c *mailPages) treatSelection(q *web.Call, in selection) (results []treated
 }
 
 func (c *mailPages) treatSelected(q *web.Call, one selected, do string) (held quarantine.Held, _ *quarantine.Answer, err error) {
-	mailbox, err := c.held.forWhom(q, one.Rcpt)
+	mailbox, err := c.held.ForWhom(q, one.Rcpt)
 	if err == nil && do == "spam" {
 		err = c.reportHeld(q, mailbox, one.ID)
 	}
@@ -114,7 +115,7 @@ func (c *mailPages) treatSelected(q *web.Call, one selected, do string) (held qu
 		return held, nil, err
 	}
 	how := heldActs[do]
-	held, answer, err := c.held.treat(q, mailbox, one.ID, how.act, how.Options)
+	held, answer, err := c.held.Treat(q, mailbox, one.ID, how.act, how.Options)
 	switch {
 	case err != nil:
 		return held, nil, err
@@ -129,9 +130,9 @@ func (c *mailPages) reportHeld(q *web.Call, mailbox, id string) error {
 	if !c.setup.TakesReports() {
 		return reports.ErrNoReports
 	}
-	held, err := c.held.heldFor(q.Who).get(q.Context(), mailbox, id)
+	held, err := c.held.MailFor(q.Who).Get(q.Context(), mailbox, id)
 	if err != nil {
-		return c.held.notSaved(err)
+		return c.held.NotSaved(err)
 	}
 	switch {
 	case !q.Who.All && !c.rights.MayDelete(q.Who, held.Rcpt):

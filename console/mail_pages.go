@@ -3,6 +3,7 @@ package console
 import (
 	"embed"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
@@ -21,14 +22,14 @@ type mailPages struct {
 	Mail    Mail
 	recent  web.RecentFinder
 	reports *reports.Pages
-	held    *heldmailPages
+	held    *heldmail.Pages
 
 	senderPages chan struct{} // one element for each senderPage that is being made
 	strangers   *strangerSearch
 }
 
 // newMailPages returns the pages.
-func newMailPages(from *web.Core, reportPages *reports.Pages, held *heldmailPages) *mailPages {
+func newMailPages(from *web.Core, reportPages *reports.Pages, held *heldmail.Pages) *mailPages {
 	return &mailPages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail, recent: from.Recent, reports: reportPages, held: held,
@@ -77,14 +78,14 @@ type mailView struct {
 }
 
 func (v *mailView) listPlaces() []web.Place {
-	held := heldShelf.Name
+	held := heldmail.HeldShelf.Name
 	if v.Menu() == language.Staff {
 		held = "Quarantine" // "Held" is also an outcome, which is "Quarantined"
 	}
 	return []web.Place{
 		{Rank: 10, Path: "/mail", Name: "Mail", Least: web.User, On: true},
-		{Rank: 20, Path: heldShelf.Path, Name: held, Least: web.User, On: true},
-		{Rank: 30, Path: waitingShelf.Path, Name: waitingShelf.Name, Least: web.User, On: v.uses(waitingShelf)},
-		{Rank: 40, Path: copyShelf.Path, Name: copyShelf.Name, Least: web.User, On: v.uses(copyShelf)},
+		{Rank: 20, Path: heldmail.HeldShelf.Path, Name: held, Least: web.User, On: true},
+		{Rank: 30, Path: heldmail.WaitingShelf.Path, Name: heldmail.WaitingShelf.Name, Least: web.User, On: v.uses(heldmail.WaitingShelf)},
+		{Rank: 40, Path: heldmail.CopyShelf.Path, Name: heldmail.CopyShelf.Name, Least: web.User, On: v.uses(heldmail.CopyShelf)},
 	}
 }

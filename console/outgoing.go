@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/internal/filter/catalog"
 	"sluice/tracking"
@@ -163,7 +164,7 @@ func (v *mailView) sentCopyOf(s *story) []storedLink {
 	if !s.Outcome.Relay.OwnSender || s.countFates(tracking.Delivered) == 0 || !v.IsAddress(s.From) || !v.KeepsCopies(s.From) {
 		return nil
 	}
-	return []storedLink{{storedPath(copyShelf, s, s.From), "Show the sender’s copy"}}
+	return []storedLink{{storedPath(heldmail.CopyShelf, s, s.From), "Show the sender’s copy"}}
 }
 
 // IsForwarded reports whether the message had come in through Sluice before it left.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
@@ -21,7 +22,7 @@ func TestLinksChangeNothing(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	link := w.link("Offer for the spring fair")
-	for _, action := range slices.Concat(linkActions, linkActions) {
+	for _, action := range slices.Concat(heldmail.LinkActions, heldmail.LinkActions) {
 		for _, method := range []string{"GET", "HEAD"} {
 			for _, purpose := range []string{"", "prefetch", "prefetch;prerender"} {
 				v := w.stranger()
@@ -194,7 +195,7 @@ func TestEachActionTakesOneTap(t *testing.T) {
 		backend.Allow:           {"Its sender is allowed", 0, 1, 0},
 		backend.Block:           {"Its sender is blocked", 0, 0, 1},
 	} {
-		for _, first := range linkActions { // each makes the device known
+		for _, first := range heldmail.LinkActions { // each makes the device known
 			w := newStocked(t)
 			w.fill()
 			w.put(vault.Held, ann, "Trip")
@@ -239,7 +240,7 @@ func TestImpossibleActionChangesNothing(t *testing.T) {
 	want(linkTo(backend.Allow, byRule), http.StatusConflict)
 	want(linkTo("delete", link), http.StatusNotFound)
 	w.site.tenants[slices.IndexFunc(w.site.tenants, func(t Tenant) bool { return t.Name == "school" })].May = May{Users: []string{"release"}}
-	for _, action := range linkActions[1:] {
+	for _, action := range heldmail.LinkActions[1:] {
 		want(linkTo(action, link), http.StatusForbidden)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/policy"
@@ -67,7 +68,7 @@ func (c *mailPages) review(q *web.Call, in reviewRequest) (*review, error) {
 // reviewEach calls act for each row that a request names.
 func (c *mailPages) reviewEach(q *web.Call, in reviewRequest, act func(*tableRow, *reviewed) error) (*review, error) {
 	if len(in.IDs) > web.MaxRows {
-		return nil, errManyMessages
+		return nil, heldmail.ErrManyMessages
 	}
 	q.AllowTime(reviewTime)
 	r := &review{Results: []reviewed{}, reviewRequest: in}
@@ -162,7 +163,7 @@ func (c *mailPages) proposeEntries(p *web.Person, list string, row *tableRow) (_
 	var allow, block string
 	o := row.outcome
 	if row.held != nil {
-		allow, block = c.held.heldFor(p).entries(*row.held)
+		allow, block = c.held.MailFor(p).Entries(*row.held)
 	} else if !o.IsHashed() {
 		allow, block = c.entryFor(o), o.Origin().BlockEntry(c.site.IsShared)
 	}

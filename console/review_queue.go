@@ -61,7 +61,7 @@ func (c *mailPages) findReviewRows(q *web.Call, t *table) error {
 
 // findUnjudged returns what is to review of the mail before until, and what was judged since a time. Both may be zero.
 func (c *mailPages) findUnjudged(q *web.Call, until, judged time.Time) *reviewQueue {
-	asked, err := c.held.heldFor(q.Who).list(q.Context(), quarantine.Query{Asked: true, Limit: web.MaxRows})
+	asked, err := c.held.MailFor(q.Who).List(q.Context(), quarantine.Query{Asked: true, Limit: web.MaxRows})
 	r := &reviewQueue{Incomplete: err != nil || asked.Incomplete || asked.Next != "" || c.site.ReportDesk().CheckRead(q.Context()) != nil}
 	isAsked := map[string]bool{}
 	for _, h := range asked.Held {

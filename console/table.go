@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/quarantine"
 )
@@ -146,21 +147,21 @@ func (c *mailPages) findRows(q *web.Call, t *table) (err error) {
 
 // findHeldRows lists the quarantine. Messages that somebody asks for are at the top.
 func (c *mailPages) findHeldRows(q *web.Call, t *table) error {
-	query, mailbox, err := c.queryOf(q, heldShelf)
+	query, mailbox, err := c.queryOf(q, heldmail.HeldShelf)
 	if err != nil {
 		return err
 	}
 	if query.Limit = cmp.Or(query.Limit, tableRows); wantsWindow(q) {
 		query.Limit = web.MaxRows
 	}
-	if t.Held, err = c.findHeld(q, heldShelf, mailbox, query); err != nil {
+	if t.Held, err = c.findHeld(q, heldmail.HeldShelf, mailbox, query); err != nil {
 		return err
 	}
 	held := t.Held.Held
 	if t.next = t.Held.Next; !query.Asked && !wantsWindow(q) {
 		held = slices.DeleteFunc(slices.Clone(held), func(h quarantine.Held) bool { return h.State == quarantine.Asked })
 		if query.Asked = true; query.After == "" {
-			asked, err := c.findHeld(q, heldShelf, mailbox, query)
+			asked, err := c.findHeld(q, heldmail.HeldShelf, mailbox, query)
 			if err != nil {
 				return err
 			}
@@ -176,7 +177,7 @@ func (c *mailPages) findHeldRows(q *web.Call, t *table) error {
 // Template replaces that of the list which users get.
 func (*table) Template() string { return "table" }
 
-func (t *table) IsQuarantine() bool { return t.path == heldShelf.Path }
+func (t *table) IsQuarantine() bool { return t.path == heldmail.HeldShelf.Path }
 func (t *table) IsReview() bool     { return !t.IsQuarantine() && t.fields.Get("view") == "review" }
 
 // IsLive reports whether new mail appears by itself.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -72,7 +73,7 @@ func (c *mailPages) treatRows(q *web.Call, in reviewRequest) (*web.Note, error) 
 	done, err := c.reviewEach(q, in, func(row *tableRow, _ *reviewed) error {
 		entries, err := c.findEntries(q, row)
 		if err != nil || len(entries) == 0 {
-			return cmp.Or[error](err, errNotHeld)
+			return cmp.Or[error](err, heldmail.ErrNotHeld)
 		}
 		chosen := selection{Do: in.Do}
 		for _, h := range entries {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/quarantine"
@@ -112,7 +113,7 @@ func (p *panel) Title() string {
 }
 
 // EntryPath returns the path of the page of Entry, which shows its text to those who may read it.
-func (p *panel) EntryPath() string { return heldShelf.Link(*p.Entry()) }
+func (p *panel) EntryPath() string { return heldmail.HeldShelf.Link(*p.Entry()) }
 
 // IsInHistory reports whether the message has a story.
 func (p *panel) IsInHistory() bool { return p.held == nil || p.outcome.Pod != "" }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/language"
 	"sluice/quarantine"
@@ -41,11 +42,11 @@ func (c *mailPages) rowOfHeld(h quarantine.Held) *tableRow {
 // findRow returns the row with a key, if the visitor may see it.
 func (c *mailPages) findRow(q *web.Call, key string) (row *tableRow, _ error) {
 	if id, rcpt, isHeld := strings.Cut(key, " "); isHeld {
-		mailbox, err := c.held.forWhom(q, rcpt)
+		mailbox, err := c.held.ForWhom(q, rcpt)
 		if err != nil {
 			return nil, err
 		}
-		h, err := c.held.heldFor(q.Who).get(q.Context(), mailbox, id)
+		h, err := c.held.MailFor(q.Who).Get(q.Context(), mailbox, id)
 		if err != nil {
 			return nil, err
 		}
@@ -69,7 +70,7 @@ func (c *mailPages) completeHeld(q *web.Call, row *tableRow) {
 		Owners: c.rights.OwnersOf(q.Who), IDs: []string{o.ID}, Since: o.Time.Add(-storyReach), Until: o.Time.Add(storyReach), Limit: 1,
 	})
 	if len(found.Mail) == 0 || found.Mail[0].ID != o.ID {
-		o.Findings = c.held.heldFor(q.Who).listFindings(q.Context(), *row.held)
+		o.Findings = c.held.MailFor(q.Who).ListFindings(q.Context(), *row.held)
 		return
 	}
 	known := &found.Mail[0]
@@ -97,13 +98,13 @@ func (c *mailPages) findEntries(q *web.Call, row *tableRow) ([]quarantine.Held, 
 	if len(o.To) == 1 && !o.IsHashed() {
 		query.Rcpt = row.To[0].Address
 	}
-	page, err := c.held.heldFor(q.Who).list(q.Context(), query)
+	page, err := c.held.MailFor(q.Who).List(q.Context(), query)
 	entries := slices.DeleteFunc(page.Held, func(h quarantine.Held) bool {
 		isFor := func(to recipient) bool { return c.Site.Mailbox(to.Address) == h.Rcpt }
 		return h.Mail != o.ID && (h.ID != o.Hold || !slices.ContainsFunc(row.To, isFor))
 	})
 	if err == nil && len(entries) == 0 && (page.Incomplete || page.Next != "") {
-		err = errMaybeHeld
+		err = heldmail.ErrMaybeHeld
 	}
 	return entries, err
 }

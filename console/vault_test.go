@@ -16,6 +16,7 @@ import (
 
 	"filippo.io/age"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
@@ -522,8 +523,8 @@ func TestStoredTextStaysText(t *testing.T) {
 	w.reply = func(string) wire.Reply { return wire.Reply{Code: 550, Text: hostile} }
 	admin := w.as("user", visitors['a'])
 	var pages []*httptest.ResponseRecorder
-	for _, s := range []*shelf{heldShelf, copyShelf, waitingShelf} {
-		id := w.put(s.kind, ann, hostile, beHostile)
+	for _, s := range []*heldmail.Shelf{heldmail.HeldShelf, heldmail.CopyShelf, heldmail.WaitingShelf} {
+		id := w.put(s.Kind, ann, hostile, beHostile)
 		one := s.Path + "/" + id
 		pages = append(pages, admin.get(s.Path+"?rcpt="+ann), admin.get(one+"?rcpt="+ann), admin.get(s.Path+"?rcpt="+ann+"&q="+url.QueryEscape(hostile)))
 		file := admin.get(one + "/message?rcpt=" + ann)
@@ -532,9 +533,9 @@ func TestStoredTextStaysText(t *testing.T) {
 			t.Errorf("the file: %v", h)
 		}
 		switch s {
-		case heldShelf:
+		case heldmail.HeldShelf:
 			pages = append(pages, admin.press(one+"/release", "rcpt", ann))
-		case copyShelf:
+		case heldmail.CopyShelf:
 			pages = append(pages, admin.press("/copies/restore", "rcpt", ann, "id", id))
 		}
 	}
@@ -549,11 +550,11 @@ func TestStoredTextStaysText(t *testing.T) {
 
 func TestStoryLeadsToItsEntry(t *testing.T) {
 	w := newStocked(t)
-	for verdict, s := range map[string]*shelf{"quarantined": heldShelf, "delivered": copyShelf, "spooled": waitingShelf} {
+	for verdict, s := range map[string]*heldmail.Shelf{"quarantined": heldmail.HeldShelf, "delivered": heldmail.CopyShelf, "spooled": heldmail.WaitingShelf} {
 		number := "4F4HGT0NQ0Y9" + strings.ToUpper(verdict[:1]) + ".1"
 		w.ring.Add(outcome(time.Hour, number, verdict, "info@partner.test", ann))
-		w.put(s.kind, ann, "Another")
-		id := w.put(s.kind, ann, "This one", func(c *vault.Card) { c.Tracking = number })
+		w.put(s.Kind, ann, "Another")
+		id := w.put(s.Kind, ann, "This one", func(c *vault.Card) { c.Tracking = number })
 		for _, who := range []string{ann, visitors['h']} {
 			v := w.as("user", who)
 			_, link, _ := strings.Cut(text(v.get("/mail/"+number)), `href="`+s.Path+"?")
@@ -606,7 +607,7 @@ func TestErasureSaysThatAKeyIsMissing(t *testing.T) {
 		for end := time.Now().Add(time.Minute); w.vault.Status().KeyMissing != 2-len(keys) && time.Now().Before(end); {
 			time.Sleep(5 * time.Millisecond)
 		}
-		got := decode[erasure](t, w.as("user", visitors['a']).send("DELETE", "/vault/"+ann, ""))
+		got := decode[heldmail.Erasure](t, w.as("user", visitors['a']).send("DELETE", "/vault/"+ann, ""))
 		if got.Copies != len(keys)-1 || strings.Contains(got.Remains, "key is missing") != (len(keys) == 1) {
 			t.Errorf("with %d keys: %+v", len(keys), got)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/internal/vault"
 	"sluice/quarantine"
@@ -14,8 +15,8 @@ import (
 )
 
 // uses reports whether the navigation has a shelf.
-func (v *mailView) uses(s *shelf) bool {
-	return v.Call.Who != nil && v.HasVault() && v.pages.held.isOnFor(s, v.Call.Who)
+func (v *mailView) uses(s *heldmail.Shelf) bool {
+	return v.Call.Who != nil && v.HasVault() && v.pages.held.IsOnFor(s, v.Call.Who)
 }
 
 // Narrowed reports whether the list is the result of a search.
@@ -24,7 +25,7 @@ func (v *mailView) Narrowed() bool {
 }
 
 // Reads reports whether the reader gets the text of a mailbox's messages.
-func (v *mailView) Reads(mailbox string) bool { return v.pages.held.heldFor(v.Call.Who).reads(mailbox) }
+func (v *mailView) Reads(mailbox string) bool { return v.pages.held.MailFor(v.Call.Who).Reads(mailbox) }
 
 // Owns reports whether a mailbox is the reader's.
 func (v *mailView) Owns(mailbox string) bool { return v.pages.rights.Owns(v.Call.Who, mailbox) }
@@ -36,14 +37,16 @@ func (v *mailView) Administers(mailbox string) bool {
 
 // MayDownload reports whether the reader may download a message.
 func (v *mailView) MayDownload(h quarantine.Held) bool {
-	return v.pages.held.heldFor(v.Call.Who).mayDownload(h)
+	return v.pages.held.MailFor(v.Call.Who).MayDownload(h)
 }
 
 // KeepsCopies reports whether a mailbox's mail gets copies.
-func (v *mailView) KeepsCopies(mailbox string) bool { return v.pages.held.isOn(copyShelf, mailbox) }
+func (v *mailView) KeepsCopies(mailbox string) bool {
+	return v.pages.held.IsOn(heldmail.CopyShelf, mailbox)
+}
 
 // File returns the path of the message as a file.
-func (m *heldMessage) File() string { return m.Shelf.messagePath(m.Held, "/message") }
+func (m *heldMessage) File() string { return m.Shelf.MessagePath(m.Held, "/message") }
 
 // IsCut reports whether the message may have more text than the vault has of it.
 func (m *heldMessage) IsCut() bool { return len(m.Text) > vault.MaxText-4 } // it ends with a whole character
@@ -74,7 +77,7 @@ const storyReach = 2 * time.Hour
 
 // storedPath returns the path of a list with only the entries of a story's message. If there is one, the list
 // leads to it.
-func storedPath(on *shelf, s *story, rcpt string) string {
+func storedPath(on *heldmail.Shelf, s *story, rcpt string) string {
 	fields := url.Values{"mail": {s.ID}, "since": {s.Time.Add(-storyReach).UTC().Format(time.RFC3339)}, "until": {s.Time.Add(storyReach).UTC().Format(time.RFC3339)}}
 	if rcpt != "" {
 		fields.Set("rcpt", rcpt)
@@ -88,14 +91,14 @@ func (v *mailView) StoredOf(s *story) (links []storedLink) {
 		return v.sentCopyOf(s)
 	}
 	if links = s.linkAttempts(); s.Verdict == spooled && v.HasVault() && !s.isDrained() {
-		return append(links, storedLink{storedPath(waitingShelf, s, ""), "Show the waiting message"})
+		return append(links, storedLink{storedPath(heldmail.WaitingShelf, s, ""), "Show the waiting message"})
 	} else if links != nil {
 		return links
 	}
 	for _, to := range s.To {
 		delivered := s.Ending == tracking.Delivered || s.Ending == tracking.Marked
 		if len(links) < web.MaxChoices && delivered && to.Code/100 == 2 && to.Verdict == "" && v.IsAddress(to.Address) && v.KeepsCopies(to.Address) {
-			links = append(links, storedLink{storedPath(copyShelf, s, to.Address), "Show the copy for " + to.Address})
+			links = append(links, storedLink{storedPath(heldmail.CopyShelf, s, to.Address), "Show the copy for " + to.Address})
 		}
 	}
 	if len(links) == 1 {
@@ -113,17 +116,17 @@ func (v *mailView) HeldDays(h []quarantine.Held) []web.Day[quarantine.Held] {
 
 // Asks reports whether the reader can only ask for a held message, not release it.
 func (v *mailView) Asks(h quarantine.Held) bool {
-	return v.pages.held.asks(v.Call.Who, h)
+	return v.pages.held.Asks(v.Call.Who, h)
 }
 
 // CanAllow and CanBlock report whether a list entry would work for a message's sender.
 func (v *mailView) CanAllow(h quarantine.Held) bool {
-	entry, _ := v.pages.held.heldFor(v.Call.Who).entries(h)
+	entry, _ := v.pages.held.MailFor(v.Call.Who).Entries(h)
 	return entry != ""
 }
 
 func (v *mailView) CanBlock(h quarantine.Held) bool {
-	_, entry := v.pages.held.heldFor(v.Call.Who).entries(h)
+	_, entry := v.pages.held.MailFor(v.Call.Who).Entries(h)
 	return entry != ""
 }
 
@@ -141,10 +144,10 @@ func (v *mailView) MayDeleteAny(held []quarantine.Held) bool {
 // people, the path is that of a list.
 func (v *mailView) HeldOf(s *story) string {
 	if s.Verdict == "held" && s.Outcome.Hold != "" && len(s.To) == 1 {
-		return heldShelf.Link(quarantine.Held{ID: s.Outcome.Hold, Rcpt: s.To[0].Address})
+		return heldmail.HeldShelf.Link(quarantine.Held{ID: s.Outcome.Hold, Rcpt: s.To[0].Address})
 	}
 	if v.HasVault() && s.Outcome.Hold == "" {
-		return storedPath(heldShelf, s, "")
+		return storedPath(heldmail.HeldShelf, s, "")
 	}
 	return "/quarantine?from=" + url.QueryEscape(s.Sender())
 }

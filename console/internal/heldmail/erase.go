@@ -1,7 +1,9 @@
-package console
+package heldmail
 
 import (
 	"cmp"
+	"context"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -9,12 +11,14 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
+	"sluice/tracking"
 )
 
-// An erasure is the page that erases a person's stored mail or passes it on, and its result.
-type erasure struct {
+// An Erasure is the page that erases a person's stored mail or passes it on, and its result.
+type Erasure struct {
 	vault.Erased
 	Remains string `json:"remains"` // what erasing does not reach
 	// Silent has the pods and stores whose history may still have her subjects.
@@ -31,7 +35,7 @@ type erasure struct {
 }
 
 // Values of the parameter holder.
-const presentHolder, formerHolder = "present", "former"
+const PresentHolder, FormerHolder = "present", "former"
 
 const sayRemains = "The record of each message, with its sender and recipients but without its subject, stays for as long as tracking.keep says. " +
 	"Other recipients of the same message keep the subject. " +
@@ -44,7 +48,7 @@ const sayKeyMissing = "A key is missing from vault.key, and mail that it has sea
 
 // whose returns the person whose stored mail a request names, if the visitor is her admin. An alias or a further address
 // stands for the mail that is filed under it, and never for that of the mailbox to which it leads.
-func (c *heldmailPages) whose(q *web.Call) (p vaultaccess.Person, err error) {
+func (c *Pages) whose(q *web.Call) (p vaultaccess.Person, err error) {
 	address, err := mailaddr.Normal(q.PathValue("mailbox"))
 	if mailbox := c.setup.RecordOwner(address); !slices.Contains(c.Site.Addresses(mailbox), address) {
 		address = mailbox // a + form
@@ -52,14 +56,14 @@ func (c *heldmailPages) whose(q *web.Call) (p vaultaccess.Person, err error) {
 	_, ours := c.setup.TenantOf(address)
 	holder := cmp.Or(q.Form("holder"), q.URL.Query().Get("holder"))
 	switch {
-	case err != nil || !web.IsMailbox(address) || c.rights.Over(q.Who, address) == web.Nobody && (!q.Who.All || holder != formerHolder):
+	case err != nil || !web.IsMailbox(address) || c.rights.Over(q.Who, address) == web.Nobody && (!q.Who.All || holder != FormerHolder):
 		return p, web.ErrNotFound
 	case ours && c.rights.Over(q.Who, address) < web.Admin:
 		return p, web.ErrForbidden
-	case holder != "" && holder != presentHolder && holder != formerHolder:
+	case holder != "" && holder != PresentHolder && holder != FormerHolder:
 		return p, web.BadInput("holder", "This must be present or former.")
 	}
-	p = vaultaccess.Person{Names: c.setup.Tenures(), Address: address, Present: holder != formerHolder, Former: holder != presentHolder}
+	p = vaultaccess.Person{Names: c.setup.Tenures(), Address: address, Present: holder != FormerHolder, Former: holder != PresentHolder}
 	if p.Strays = q.Who.All && !p.Present; c.setup.RecordOwner(address) == address {
 		p.Addresses = c.Site.Addresses(address)
 	} else if t := c.site.TenureOf(address); t.Lent != 0 && t.To == "" {
@@ -71,7 +75,7 @@ func (c *heldmailPages) whose(q *web.Call) (p vaultaccess.Person, err error) {
 var errWhichHolder = web.Conflict("holder", "Another person has had this address before. Say whose mail you mean: holder is present or former.")
 
 // askErasure shows what erasing does. Only admins and operators may erase.
-func (c *heldmailPages) askErasure(q *web.Call) (any, error) {
+func (c *Pages) askErasure(q *web.Call) (any, error) {
 	p, err := c.whose(q)
 	if err != nil {
 		return nil, err
@@ -79,17 +83,17 @@ func (c *heldmailPages) askErasure(q *web.Call) (any, error) {
 	return c.erasureOf(q, p), nil
 }
 
-func (c *heldmailPages) erasureOf(q *web.Call, p vaultaccess.Person) *erasure {
-	page := &erasure{Mailbox: p.Address, Remains: sayRemains, Former: !p.Present, Lent: p.Addresses == nil}
+func (c *Pages) erasureOf(q *web.Call, p vaultaccess.Person) *Erasure {
+	page := &Erasure{Mailbox: p.Address, Remains: sayRemains, Former: !p.Present, Lent: p.Addresses == nil}
 	page.Shared = p.Present && p.Former && p.Addresses != nil && c.site.TenureOf(p.Address).FindStart().Number > 0
-	if c.setup.HasVault() && c.heldFor(q.Who).lacksKey() {
+	if c.setup.HasVault() && c.MailFor(q.Who).lacksKey() {
 		page.Remains = sayKeyMissing + page.Remains
 	}
 	return page
 }
 
 // erase removes all held mail and all copies of a person, her reports, and her subjects in the history. On the page her address has to be typed again.
-func (c *heldmailPages) erase(q *web.Call) (any, error) {
+func (c *Pages) erase(q *web.Call) (any, error) {
 	p, err := c.whose(q)
 	if err != nil {
 		return nil, err
@@ -105,12 +109,12 @@ func (c *heldmailPages) erase(q *web.Call) (any, error) {
 		return page, page.Wrong
 	}
 	q.AllowTime(upkeepTime)
-	done, ok := c.turns.TakePlace(q, c.erasures, web.TurnWait)
+	done, ok := c.turns.TakePlace(q, c.Erasures, web.TurnWait)
 	if !ok {
 		return nil, errManyErasures
 	}
 	defer done()
-	if page.Erased, err = c.heldFor(q.Who).erase(q, p); err != nil {
+	if page.Erased, err = c.MailFor(q.Who).erase(q, p); err != nil {
 		return nil, err
 	}
 	if page.Silent = c.eraseSubjects(q, p); page.Silent != nil {
@@ -125,14 +129,14 @@ func (c *heldmailPages) erase(q *web.Call) (any, error) {
 	return page, nil
 }
 
-// maxErasures is how many erasures a pod runs at once: 2, and one for a tenant. They have places of their own, as one can
+// MaxErasures is how many erasures a pod runs at once: 2, and one for a tenant. They have places of their own, as one can
 // take minutes, for which no import should wait.
-const maxErasures = 2
+const MaxErasures = 2
 
 var errManyErasures = &web.Failure{Status: http.StatusServiceUnavailable, Text: "Nothing was erased, as other mail is being erased at present. Try again in a minute."}
 
 // passOn gives the stored mail of somebody who has left to another mailbox.
-func (c *heldmailPages) passOn(q *web.Call) (any, error) {
+func (c *Pages) passOn(q *web.Call) (any, error) {
 	in := struct {
 		To string `json:"to"`
 	}{q.Form("to")}
@@ -159,7 +163,7 @@ func (c *heldmailPages) passOn(q *web.Call) (any, error) {
 		return page, page.Wrong
 	}
 	q.AllowTime(upkeepTime)
-	passed, err := c.heldFor(q.Who).pass(q, p, page.To)
+	passed, err := c.MailFor(q.Who).pass(q, p, page.To)
 	if err != nil {
 		return nil, err
 	}
@@ -173,21 +177,113 @@ func (c *heldmailPages) passOn(q *web.Call) (any, error) {
 const upkeepTime = 6 * time.Hour
 
 // careForVault runs the upkeep of the stores, and waits for its counts.
-func (c *heldmailPages) careForVault(q *web.Call) (any, error) {
+func (c *Pages) careForVault(q *web.Call) (any, error) {
 	if err := c.needVault(); err != nil {
 		return nil, err
 	}
 	q.AllowTime(upkeepTime)
-	report, err := c.heldFor(q.Who).care(q.Context())
+	report, err := c.MailFor(q.Who).care(q.Context())
 	report.Failed = append([]string{}, report.Failed...)
 	return report, err
 }
 
 // dropEntry removes an entry that is damaged in all stores, or whose key is lost.
-func (c *heldmailPages) dropEntry(q *web.Call) (any, error) {
+func (c *Pages) dropEntry(q *web.Call) (any, error) {
 	if err := c.needVault(); err != nil {
 		return nil, err
 	}
 	q.AllowTime(deliveryTime)
-	return struct{}{}, c.heldFor(q.Who).drop(q, q.PathValue("id"))
+	return struct{}{}, c.MailFor(q.Who).drop(q, q.PathValue("id"))
+}
+
+// A period is a time in which an address was somebody's, in microseconds. The history knows people only by these.
+type period struct{ since, until int64 }
+
+const noEnd = math.MaxInt64
+
+// eraseSubjects erases a person's subjects in the history, and returns the pods and stores that may still have some.
+func (c *Pages) eraseSubjects(q *web.Call, p vaultaccess.Person) (silent []string) {
+	ctx, periods, tenures := context.WithoutCancel(q.Context()), map[string][]period{}, map[string]*tracking.Tenure{}
+	if p.Present {
+		periods = c.findPeriods(p)
+	}
+	if former := c.findFormerPeriods(p.Address); p.Former && former != nil {
+		periods[p.Address] = append(periods[p.Address], former...)
+	}
+	for address, all := range periods {
+		tenures[address] = c.limitHistory(address, all)
+	}
+	if len(tenures) > 0 {
+		silent = c.subjects.EraseTenures(ctx, tenures, false)
+	}
+	if p.Strays { // all that is not the present tenant's
+		present := c.limitHistory(p.Address, []period{{0, noEnd}})
+		if _, ours := c.setup.TenantOf(p.Address); !ours {
+			present.Tenant = tenure.Join("", nil)
+		}
+		silent = append(silent, c.subjects.EraseTenures(ctx, map[string]*tracking.Tenure{p.Address: present}, true)...)
+	}
+	slices.Sort(silent)
+	return slices.Compact(silent)
+}
+
+// findPeriods returns when the present recipient has had each of her addresses. Nil means as long as her history shows.
+func (c *Pages) findPeriods(p vaultaccess.Person) map[string][]period {
+	periods, addresses := map[string][]period{}, p.Addresses
+	if addresses == nil {
+		addresses = []string{p.Address}
+	}
+	for _, address := range addresses {
+		switch t := c.site.TenureOf(address); {
+		case p.Addresses == nil && t.Lent != 0:
+			periods[address] = []period{{t.FindStart().Since, t.Lent}}
+		case address == p.Address && t.IsWhole(), address != p.Address && (t.To != "" || t.Lent != 0):
+			periods[address] = nil
+		default:
+			periods[address] = []period{{t.FindStart().Since, noEnd}}
+		}
+	}
+	for old, r := range tenure.ListGivenUp(c.setup.Tenures(), tenure.ListOwn(c.setup.Tenures(), p.Address, addresses)) {
+		if all, hasAgain := periods[old]; hasAgain && all == nil {
+			periods[old] = []period{{c.site.TenureOf(old).Lent, noEnd}}
+		}
+		periods[old] = append(periods[old], period{r.Start.Since, r.End.Since})
+	}
+	return periods
+}
+
+// findFormerPeriods returns the times of those who had an address and have left.
+func (c *Pages) findFormerPeriods(address string) (all []period) {
+	t, since := c.site.TenureOf(address), int64(0)
+	add := func(until int64) {
+		if since < until {
+			all = append(all, period{since, until})
+		}
+	}
+	for _, r := range t.Renames {
+		if r.FindRecipient(c.setup.Tenures()) != "" {
+			add(r.Start.Since)
+			since = r.End.Since
+		}
+	}
+	add(t.FindStart().Since)
+	return all
+}
+
+// limitHistory returns the mail that came in some periods for the present tenant of an address, or nil without periods.
+func (c *Pages) limitHistory(address string, periods []period) *tracking.Tenure {
+	if periods == nil {
+		return nil
+	}
+	var spans []tenure.Span
+	for _, whole := range c.site.TenureOf(address).Spans {
+		for _, p := range periods {
+			s := tenure.Span{Name: whole.Name, Since: max(whole.Since, p.since), Until: p.until}
+			if whole.Until != 0 {
+				s.Until = min(whole.Until, p.until)
+			}
+			spans = append(spans, s)
+		}
+	}
+	return &tracking.Tenure{Tenant: tenure.Join("", spans)}
 }

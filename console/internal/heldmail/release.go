@@ -1,4 +1,4 @@
-package console
+package heldmail
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ import (
 // A releasePage is the page of /q/….
 type releasePage struct {
 	quarantine.Link
-	decided
+	Decided
 	token string
 	// Chosen is the action of the link. Offered are those that are possible for Held, with Chosen first if it is one.
 	Chosen  backend.LinkAction
@@ -31,8 +31,8 @@ type releasePage struct {
 	HeldAgain bool
 }
 
-// linkActions are in the order of their buttons.
-var linkActions = []backend.LinkAction{backend.Deliver, backend.AllowAndDeliver, backend.Allow, backend.Block}
+// LinkActions are in the order of their buttons.
+var LinkActions = []backend.LinkAction{backend.Deliver, backend.AllowAndDeliver, backend.Allow, backend.Block}
 
 var errUnlisted = &web.Failure{Status: http.StatusConflict, Text: "Its sender could not be put on the list. Nothing was changed."}
 
@@ -46,16 +46,16 @@ func (p *releasePage) PathTo(a backend.LinkAction) string { return a.Path(p.toke
 func (p *releasePage) IsPossible() bool { return slices.Contains(p.Offered, p.Chosen) }
 
 // LinkAsks reports whether the holder of a link can only ask for a held message, not release it.
-func (v *heldmailView) LinkAsks(h quarantine.Held) bool {
-	return v.pages.asks(holderOf(v.Data.(*releasePage).Link), h)
+func (v *view) LinkAsks(h quarantine.Held) bool {
+	return v.pages.Asks(holderOf(v.Data.(*releasePage).Link), h)
 }
 
 // Offers reports whether a link's page has a button for an action and a message.
-func (v *heldmailView) Offers(h quarantine.Held, a backend.LinkAction) bool {
+func (v *view) Offers(h quarantine.Held, a backend.LinkAction) bool {
 	return v.pages.offers(v.Data.(*releasePage).Link, h, a)
 }
 
-func (c *heldmailPages) offers(link quarantine.Link, h quarantine.Held, a backend.LinkAction) bool {
+func (c *Pages) offers(link quarantine.Link, h quarantine.Held, a backend.LinkAction) bool {
 	switch {
 	case h.ID == "", h.State != quarantine.Waiting && (a == backend.Deliver || a == backend.AllowAndDeliver):
 		return false
@@ -66,8 +66,8 @@ func (c *heldmailPages) offers(link quarantine.Link, h quarantine.Held, a backen
 }
 
 // senderEntry returns the list entry with which an action allows or blocks a message's sender. "": none would work.
-func (c *heldmailPages) senderEntry(h quarantine.Held, a backend.LinkAction) string {
-	allow, block := c.heldFor(nil).entries(h)
+func (c *Pages) senderEntry(h quarantine.Held, a backend.LinkAction) string {
+	allow, block := c.MailFor(nil).Entries(h)
 	if a == backend.Block {
 		return block
 	}
@@ -76,7 +76,7 @@ func (c *heldmailPages) senderEntry(h quarantine.Held, a backend.LinkAction) str
 
 // askRelease shows a held message and its buttons. It changes nothing, as programs that scan mail
 // open every link.
-func (c *heldmailPages) askRelease(q *web.Call) (any, error) {
+func (c *Pages) askRelease(q *web.Call) (any, error) {
 	page, err := c.openLink(q)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (c *heldmailPages) askRelease(q *web.Call) (any, error) {
 	if page.Chosen == backend.AllowAndDeliver && page.Held.State == quarantine.Released {
 		page.Chosen = backend.Allow
 	}
-	for _, a := range linkActions {
+	for _, a := range LinkActions {
 		switch {
 		case !c.offers(page.Link, page.Held, a):
 		case a == page.Chosen:
@@ -94,7 +94,7 @@ func (c *heldmailPages) askRelease(q *web.Call) (any, error) {
 		}
 	}
 	// Whoever can only ask for the message must read that first.
-	asks := (page.Chosen == backend.Deliver || page.Chosen == backend.AllowAndDeliver) && c.asks(holderOf(page.Link), page.Held)
+	asks := (page.Chosen == backend.Deliver || page.Chosen == backend.AllowAndDeliver) && c.Asks(holderOf(page.Link), page.Held)
 	page.Press = q.Method == "GET" && q.Header.Get("Sec-Purpose") == "" && !q.URL.Query().Has("language") &&
 		page.IsPossible() && !asks && slices.Contains(c.sessions.KnownDevice(q.Request), page.Mailbox)
 	return page, nil
@@ -106,18 +106,18 @@ func holderOf(l quarantine.Link) *web.Person {
 	return &web.Person{Name: l.Mailbox, Mailbox: l.Mailbox, ByLink: true}
 }
 
-func (c *heldmailPages) openLink(q *web.Call) (page *releasePage, err error) {
+func (c *Pages) openLink(q *web.Call) (page *releasePage, err error) {
 	page = &releasePage{token: q.PathValue("link"), Chosen: backend.LinkAction(q.PathValue("act"))}
-	if !slices.Contains(linkActions, page.Chosen) {
+	if !slices.Contains(LinkActions, page.Chosen) {
 		return nil, web.ErrOldLink
 	}
-	page.Link, err = c.heldFor(nil).open(q.Context(), page.token)
+	page.Link, err = c.MailFor(nil).open(q.Context(), page.token)
 	return page, err
 }
 
 // reopen reads a page's link again after a change, as that may concern other messages too. The change is saved
 // even if this fails. It returns the message as it is now, or as it was if it is no longer found.
-func (c *heldmailPages) reopen(q *web.Call, page *releasePage, held quarantine.Held) (now quarantine.Held) {
+func (c *Pages) reopen(q *web.Call, page *releasePage, held quarantine.Held) (now quarantine.Held) {
 	if again, err := c.openLink(q); err == nil {
 		page.Link = again.Link
 	} else {
@@ -131,10 +131,10 @@ func (c *heldmailPages) reopen(q *web.Call, page *releasePage, held quarantine.H
 	return now
 }
 
-func (c *heldmailPages) doRelease(q *web.Call) (any, error) {
+func (c *Pages) doRelease(q *web.Call) (any, error) {
 	page, err := c.openLink(q)
 	if err != nil {
-		return nil, c.notSaved(err)
+		return nil, c.NotSaved(err)
 	}
 	q.Who = holderOf(page.Link)
 	if of := q.Form("undo"); of != "" {
@@ -152,9 +152,9 @@ func (c *heldmailPages) doRelease(q *web.Call) (any, error) {
 	}
 	switch {
 	case held.ID == "" && page.Unknown:
-		return nil, c.notSaved(errMaybeHeld)
+		return nil, c.NotSaved(ErrMaybeHeld)
 	case held.ID == "":
-		return nil, errNotHeld
+		return nil, ErrNotHeld
 	case page.Chosen == backend.Allow, page.Chosen == backend.Block && (!held.Delivered.IsZero() || c.senderEntry(held, backend.Block) == ""):
 		err = c.listSender(q, page, held)
 	default:
@@ -170,22 +170,22 @@ func (c *heldmailPages) doRelease(q *web.Call) (any, error) {
 }
 
 // treatByLink releases a message, or deletes it if the link blocks its sender.
-func (c *heldmailPages) treatByLink(q *web.Call, page *releasePage, held quarantine.Held) error {
+func (c *Pages) treatByLink(q *web.Call, page *releasePage, held quarantine.Held) error {
 	act, o := settings.Release, quarantine.Options{Allow: page.Chosen == backend.AllowAndDeliver, Block: page.Chosen == backend.Block}
 	if o.Block {
 		act = settings.Delete
 	}
-	_, answer, err := c.treat(q, page.Mailbox, held.ID, act, o)
+	_, answer, err := c.Treat(q, page.Mailbox, held.ID, act, o)
 	if err != nil {
 		return err
 	}
 	c.reopen(q, page, held)
-	page.decided = decided{&answer, act, held.IsStored(), held.Stopped}
+	page.Decided = Decided{&answer, act, held.IsStored(), held.Stopped}
 	return nil
 }
 
 // listSender allows or blocks a message's sender, and decides nothing about the message.
-func (c *heldmailPages) listSender(q *web.Call, page *releasePage, held quarantine.Held) error {
+func (c *Pages) listSender(q *web.Call, page *releasePage, held quarantine.Held) error {
 	answer := quarantine.Answer{Entry: c.senderEntry(held, page.Chosen)}
 	if answer.Entry == "" {
 		return errUnlisted
@@ -209,22 +209,22 @@ func (c *heldmailPages) listSender(q *web.Call, page *releasePage, held quaranti
 	default:
 		answer.Reply = "It will arrive when the sender’s server tries again, mostly within half an hour."
 	}
-	page.decided = decided{&answer, act, held.IsStored(), held.Stopped && held.Delivered.IsZero()}
+	page.Decided = Decided{&answer, act, held.IsStored(), held.Stopped && held.Delivered.IsZero()}
 	return nil
 }
 
 // unlist removes a message's sender from the mailbox's lists. A message that was deleted by blocking
 // its sender is held again.
-func (c *heldmailPages) unlist(q *web.Call, page *releasePage, id string) (any, error) {
+func (c *Pages) unlist(q *web.Call, page *releasePage, id string) (any, error) {
 	link := page.Link
 	held, ok := link.FindDecided(id)
 	if !ok && link.Unknown {
-		return nil, c.notSaved(errMaybeHeld)
+		return nil, c.NotSaved(ErrMaybeHeld)
 	}
 	if !ok {
-		return nil, errNotHeld
+		return nil, ErrNotHeld
 	}
-	allow, block := c.heldFor(q.Who).entries(held)
+	allow, block := c.MailFor(q.Who).Entries(held)
 	changes := web.ListChanges(link.Mailbox, web.Listing{}, web.Listing{Allow: linesOf(allow), Block: linesOf(block)})
 	blocked := slices.ContainsFunc(c.Book.Of(link.Mailbox, settings.Block), func(r settings.Record) bool { return r.Name == block })
 	if blocked {

@@ -1,4 +1,4 @@
-package console
+package heldmail
 
 import (
 	"errors"
@@ -28,7 +28,7 @@ type restorePage struct {
 }
 
 // restoreCopies sends copies to their mailbox, up to quarantine.MaxRestore a call.
-func (c *heldmailPages) restoreCopies(q *web.Call) (any, error) {
+func (c *Pages) restoreCopies(q *web.Call) (any, error) {
 	in := restoreOrder{q.Form("rcpt"), q.PostForm["id"], q.Form("since"), q.Form("until"), q.Form("attached") != "", q.Form("next")}
 	if err := errors.Join(c.needVault(), q.Input(&in)); err != nil {
 		return nil, err
@@ -38,7 +38,7 @@ func (c *heldmailPages) restoreCopies(q *web.Call) (any, error) {
 		return nil, err
 	}
 	q.AllowTime(deliveryTime)
-	done, err := c.heldFor(q.Who).restore(q, r)
+	done, err := c.MailFor(q.Who).restore(q, r)
 	if q.JSON {
 		return done, err
 	}
@@ -57,9 +57,9 @@ func (c *heldmailPages) restoreCopies(q *web.Call) (any, error) {
 }
 
 // restorationOf checks an order.
-func (c *heldmailPages) restorationOf(q *web.Call, in restoreOrder) (r quarantine.Restoration, err error) {
+func (c *Pages) restorationOf(q *web.Call, in restoreOrder) (r quarantine.Restoration, err error) {
 	r = quarantine.Restoration{IDs: in.IDs, Attached: in.Attached, Next: in.Next}
-	if r.Mailbox, err = c.forWhom(q, in.Rcpt); err != nil {
+	if r.Mailbox, err = c.ForWhom(q, in.Rcpt); err != nil {
 		return r, err
 	}
 	if c.rights.Over(q.Who, r.Mailbox) == web.Nobody {
@@ -71,9 +71,9 @@ func (c *heldmailPages) restorationOf(q *web.Call, in restoreOrder) (r quarantin
 	case !period && len(in.IDs) == 0:
 		return r, web.BadInput("ids", "Choose the messages to restore, or a period.")
 	case len(in.IDs) > web.MaxRows:
-		return r, errManyMessages
+		return r, ErrManyMessages
 	}
-	r.Since, r.Until, err = c.periodOf(q.Who, in.Since, in.Until)
+	r.Since, r.Until, err = c.PeriodOf(q.Who, in.Since, in.Until)
 	return r, err
 }
 

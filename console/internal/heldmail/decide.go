@@ -1,4 +1,4 @@
-package console
+package heldmail
 
 import (
 	"net/http"
@@ -9,16 +9,16 @@ import (
 	"sluice/tracking"
 )
 
-// treat carries out the visitor's decision about a held message, which it returns. A person who may
+// Treat carries out the visitor's decision about a held message, which it returns. A person who may
 // not release the message asks staff to do so instead.
-func (c *heldmailPages) treat(q *web.Call, rcpt, id, act string, o quarantine.Options) (quarantine.Held, quarantine.Answer, error) {
+func (c *Pages) Treat(q *web.Call, rcpt, id, act string, o quarantine.Options) (quarantine.Held, quarantine.Answer, error) {
 	if act != settings.Ask && act != settings.Release && act != settings.Delete {
 		return quarantine.Held{}, quarantine.Answer{}, web.ErrNotFound
 	}
-	mail := c.heldFor(q.Who)
-	held, err := mail.get(q.Context(), rcpt, id)
+	mail := c.MailFor(q.Who)
+	held, err := mail.Get(q.Context(), rcpt, id)
 	if err != nil {
-		return held, quarantine.Answer{}, c.notSaved(err)
+		return held, quarantine.Answer{}, c.NotSaved(err)
 	}
 	if act == settings.Release && !held.IsStray() && !c.rights.May(q.Who, held.Rcpt, web.ReleaseRight) {
 		act = settings.Ask
@@ -27,9 +27,9 @@ func (c *heldmailPages) treat(q *web.Call, rcpt, id, act string, o quarantine.Op
 	return held, answer, err
 }
 
-// notSaved returns what to tell somebody whose decision was not saved, because the message could not
+// NotSaved returns what to tell somebody whose decision was not saved, because the message could not
 // be looked up.
-func (c *heldmailPages) notSaved(err error) error {
+func (c *Pages) NotSaved(err error) error {
 	f := c.log.FailureOf(err)
 	if f.Status != http.StatusServiceUnavailable {
 		return f
@@ -37,21 +37,21 @@ func (c *heldmailPages) notSaved(err error) error {
 	return &web.Failure{Status: f.Status, Text: "Not saved. " + f.Text}
 }
 
-// A decided is a decision about a held message, and its result.
-type decided struct {
-	Answer  *quarantine.Answer `json:"-"` // nil: nothing yet
-	Act     string             `json:"-"`
-	stored  bool               // the message is in the vault
-	stopped bool               // its sender seems to have given up
+// A Decided is a decision about a held message, and its result.
+type Decided struct {
+	Answer     *quarantine.Answer `json:"-"` // nil: nothing yet
+	Act        string             `json:"-"`
+	WasStored  bool               `json:"-"` // the message is in the vault
+	HasStopped bool               `json:"-"` // its sender seems to have given up
 }
 
 // IsRefused reports whether a message from the vault was to be delivered, and is still held.
-func (d decided) IsRefused() bool {
+func (d Decided) IsRefused() bool {
 	return d.Answer != nil && d.Answer.Failed
 }
 
 // Done returns the decision as a headline.
-func (d decided) Done() string {
+func (d Decided) Done() string {
 	switch a := d.Answer; {
 	case d.Act == "delete" && a.Entry != "", d.Act == settings.Block:
 		return "Its sender is blocked"
@@ -63,9 +63,9 @@ func (d decided) Done() string {
 		return "The message was not delivered"
 	case a.State == quarantine.Asked:
 		return "You have asked for this message"
-	case a.State == quarantine.Released && d.stored:
+	case a.State == quarantine.Released && d.WasStored:
 		return "The message is delivered"
-	case a.State == quarantine.Released && d.stopped:
+	case a.State == quarantine.Released && d.HasStopped:
 		return "Released, but it may never arrive"
 	case a.State == quarantine.Released:
 		return "The message is on its way"
@@ -74,13 +74,13 @@ func (d decided) Done() string {
 }
 
 // Flow returns the ending that the picture on the page shows for the message.
-func (d decided) Flow() tracking.Ending {
+func (d Decided) Flow() tracking.Ending {
 	switch a := d.Answer; {
 	case a == nil || a.Failed || a.State == quarantine.Asked, d.Act == settings.Allow && a.State == quarantine.Waiting:
 		return tracking.Held
 	case d.Act == "delete":
 		return tracking.Refused
-	case a.State == quarantine.Released && !d.stopped:
+	case a.State == quarantine.Released && !d.HasStopped:
 		return tracking.Delivered
 	}
 	return tracking.Waiting

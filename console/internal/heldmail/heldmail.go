@@ -1,4 +1,4 @@
-package console
+package heldmail
 
 import (
 	"context"
@@ -24,42 +24,42 @@ import (
 	"sluice/tracking"
 )
 
-// A heldMail is the held mail that one person may see, with the vault's copies and waiting mail.
+// A Mail is the held mail that one person may see, with the vault's copies and waiting mail.
 // No other file uses the Desk.
-type heldMail struct {
-	c   *heldmailPages
+type Mail struct {
+	c   *Pages
 	who *web.Person // nil: he can only open a link
 }
 
-// heldFor returns the held mail that p may see.
-func (c *heldmailPages) heldFor(p *web.Person) heldMail { return heldMail{c, p} }
+// MailFor returns the held mail that p may see.
+func (c *Pages) MailFor(p *web.Person) Mail { return Mail{c, p} }
 
 // sees reports whether the person may see what is held for a mailbox.
-func (m heldMail) sees(mailbox string) bool {
+func (m Mail) sees(mailbox string) bool {
 	return m.who.SeesAll() || m.c.rights.Over(m.who, mailbox) != web.Nobody
 }
 
-// administers reports whether the person is an admin for an address, wherever it leads, or an operator.
-func (m heldMail) administers(address string) bool {
+// Administers reports whether the person is an admin for an address, wherever it leads, or an operator.
+func (m Mail) Administers(address string) bool {
 	return m.who.All || m.c.rights.Over(m.who, address) >= web.Admin
 }
 
-// list returns what a query finds. Mail to an address that has since become an alias is held for
+// List returns what a query finds. Mail to an address that has since become an alias is held for
 // the alias's mailbox, which may be in another tenant; so a page can be short without being the last.
-func (m heldMail) list(ctx context.Context, q quarantine.Query) (quarantine.Page, error) {
+func (m Mail) List(ctx context.Context, q quarantine.Query) (quarantine.Page, error) {
 	q.Owners, q.Strays = m.c.rights.OwnersOf(m.who), q.Strays && m.who.Highest() >= web.Admin
 	page, err := m.c.desk().ListPage(ctx, q)
-	page.Held = slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return !m.sees(h.Rcpt) || h.IsStray() && !m.administers(h.Rcpt) })
+	page.Held = slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return !m.sees(h.Rcpt) || h.IsStray() && !m.Administers(h.Rcpt) })
 	return page, vaultError(err)
 }
 
-// get returns one message that is held for an address.
-func (m heldMail) get(ctx context.Context, address, id string) (quarantine.Held, error) {
-	return m.getFrom(ctx, heldShelf, address, id)
+// Get returns one message that is held for an address.
+func (m Mail) Get(ctx context.Context, address, id string) (quarantine.Held, error) {
+	return m.getFrom(ctx, HeldShelf, address, id)
 }
 
 // open returns the messages of a digest. Its link is sealed, and so is all the right that it takes.
-func (m heldMail) open(ctx context.Context, sealed string) (quarantine.Link, error) {
+func (m Mail) open(ctx context.Context, sealed string) (quarantine.Link, error) {
 	link, ok, err := m.c.desk().Open(ctx, sealed)
 	if err == nil && !ok {
 		err = web.ErrOldLink
@@ -67,13 +67,13 @@ func (m heldMail) open(ctx context.Context, sealed string) (quarantine.Link, err
 	return link, err
 }
 
-// entries returns the entries for a message's sender on the allow and the block list. "": none would work.
-func (m heldMail) entries(h quarantine.Held) (allow, block string) {
+// Entries returns the entries for a message's sender on the allow and the block list. "": none would work.
+func (m Mail) Entries(h quarantine.Held) (allow, block string) {
 	return m.c.desk().AllowEntry(h), m.c.desk().BlockEntry(h)
 }
 
-// decide carries out a decision about a message that get or open has returned.
-func (m heldMail) decide(q *web.Call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
+// decide carries out a decision about a message that Get or open has returned.
+func (m Mail) decide(q *web.Call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
 	answer, err := m.carryOut(q, h, act, o)
 	if err == nil && act == settings.Release && h.State != quarantine.Released && answer.State == quarantine.Released {
 		m.c.countRelease(h.Rcpt)
@@ -81,7 +81,7 @@ func (m heldMail) decide(q *web.Call, h quarantine.Held, act string, o quarantin
 	return answer, err
 }
 
-func (m heldMail) carryOut(q *web.Call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
+func (m Mail) carryOut(q *web.Call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
 	who := quarantine.Person{Name: m.who.Name, Staff: m.who.All || m.c.rights.Over(m.who, h.Rcpt) >= web.Helpdesk}
 	answer, changes := m.c.desk().Propose(who, h, act, o)
 	save := func(changes []settings.Change) error { return m.c.gate.Save(q, changes) }
@@ -106,46 +106,46 @@ func (m heldMail) carryOut(q *web.Call, h quarantine.Held, act string, o quarant
 	return answer, heldError(err)
 }
 
-// reads reports whether the person may get and search the text of a mailbox's messages. The helpdesk may not.
-func (m heldMail) reads(mailbox string) bool {
+// Reads reports whether the person may get and search the text of a mailbox's messages. The helpdesk may not.
+func (m Mail) Reads(mailbox string) bool {
 	return m.who.All || m.c.rights.Owns(m.who, mailbox) || m.c.rights.Over(m.who, mailbox) >= web.Admin
 }
 
-// getFrom is get for any shelf. Admins also get their tenant's strays, and operators all.
-func (m heldMail) getFrom(ctx context.Context, s *shelf, address, id string) (held quarantine.Held, err error) {
+// getFrom is Get for any shelf. Admins also get their tenant's strays, and operators all.
+func (m Mail) getFrom(ctx context.Context, s *Shelf, address, id string) (held quarantine.Held, err error) {
 	switch mailbox := m.c.setup.RecordOwner(address); {
 	case m.c.rights.Over(m.who, mailbox) == web.Nobody:
 		err = web.ErrNotFound
-	case s == heldShelf:
+	case s == HeldShelf:
 		held, err = m.c.desk().Get(ctx, mailbox, id)
 	default:
-		held, err = m.c.desk().GetStored(ctx, string(s.kind), mailbox, id)
+		held, err = m.c.desk().GetStored(ctx, string(s.Kind), mailbox, id)
 	}
 	if err != nil && m.c.setup.HasVault() && m.who.Highest() >= web.Admin {
 		if stray, failed := m.getStray(ctx, s, id); !errors.Is(failed, quarantine.ErrGone) {
 			held, err = stray, failed
 		}
 	}
-	if s != heldShelf && errors.Is(err, quarantine.ErrGone) {
+	if s != HeldShelf && errors.Is(err, quarantine.ErrGone) {
 		err = errNotStored
 	}
 	return held, heldError(err)
 }
 
 // getStray returns a stray that the person may have. The error may be quarantine.ErrGone.
-func (m heldMail) getStray(ctx context.Context, s *shelf, id string) (quarantine.Held, error) {
+func (m Mail) getStray(ctx context.Context, s *Shelf, id string) (quarantine.Held, error) {
 	address, standing, err := m.place(ctx, id)
 	if err != nil && m.who.All && !errors.Is(err, vault.ErrNone) {
 		return quarantine.Held{}, err
 	}
-	if err != nil || !m.administers(address) || standing == tenure.Stray && !m.who.SeesAll() {
+	if err != nil || !m.Administers(address) || standing == tenure.Stray && !m.who.SeesAll() {
 		return quarantine.Held{}, quarantine.ErrGone
 	}
-	return m.c.desk().GetStray(ctx, string(s.kind), address, id)
+	return m.c.desk().GetStray(ctx, string(s.Kind), address, id)
 }
 
 // place is tenure.Place for the entry with an id.
-func (m heldMail) place(ctx context.Context, id string) (string, tenure.Standing, error) {
+func (m Mail) place(ctx context.Context, id string) (string, tenure.Standing, error) {
 	e, err := m.access().Shelves.Get(ctx, id)
 	if err != nil {
 		return "", tenure.Stray, err
@@ -154,29 +154,29 @@ func (m heldMail) place(ctx context.Context, id string) (string, tenure.Standing
 	return mailbox, standing, nil
 }
 
-func (m heldMail) access() *vaultaccess.Access { return vaultaccess.Unwrap(m.c.desk().Vault) }
+func (m Mail) access() *vaultaccess.Access { return vaultaccess.Unwrap(m.c.desk().Vault) }
 
-// search is list for a query that may have words. Those are looked for in the text only if the query is about
+// Search is List for a query that may have words. Those are looked for in the text only if the query is about
 // one mailbox, whose user then learns of it. Subjects of held mail are no secret from staff.
-func (m heldMail) search(q *web.Call, mailbox string, query quarantine.Query) (quarantine.Page, error) {
+func (m Mail) Search(q *web.Call, mailbox string, query quarantine.Query) (quarantine.Page, error) {
 	if mailbox != "" && query.Shelf == string(vault.Held) { // each row has this recipient, but the vault looks for words elsewhere
 		query.Text = strings.Join(slices.DeleteFunc(strings.Fields(query.Text), func(word string) bool { return mailaddr.Fold(word) == mailaddr.Fold(mailbox) }), " ")
 	}
 	words := strings.TrimSpace(query.Text + " " + query.From)
 	if m.c.setup.HasVault() && mailbox != "" && words != "" && m.c.rights.Over(m.who, mailbox) != web.Nobody {
-		if query.InText = query.Text != "" && m.reads(mailbox); query.InText || query.Shelf != string(vault.Held) {
+		if query.InText = query.Text != "" && m.Reads(mailbox); query.InText || query.Shelf != string(vault.Held) {
 			if err := m.recordSearch(q, mailbox, query, words); err != nil {
 				return quarantine.Page{}, err
 			}
 		}
 	}
-	return m.list(q.Context(), query)
+	return m.List(q.Context(), query)
 }
 
-// read returns the text of a message that getFrom has returned, and the names of its attachments. It returns
+// Read returns the text of a message that getFrom has returned, and the names of its attachments. It returns
 // nothing to those who may not read it.
-func (m heldMail) read(q *web.Call, h quarantine.Held) (text string, attachments []string, err error) {
-	if !h.IsStored() || !m.reads(h.Rcpt) {
+func (m Mail) Read(q *web.Call, h quarantine.Held) (text string, attachments []string, err error) {
+	if !h.IsStored() || !m.Reads(h.Rcpt) {
 		return "", nil, nil
 	}
 	if err := m.recordUse(q, h, settings.Read); err != nil {
@@ -189,13 +189,13 @@ func (m heldMail) read(q *web.Call, h quarantine.Held) (text string, attachments
 	return text, attachments, nil
 }
 
-// readOutline returns the header, links and files of a message, or nil like read. That must have recorded the reading.
-func (m heldMail) readOutline(q *web.Call, h quarantine.Held) (*outline.Outline, error) {
-	if !h.IsStored() || !m.reads(h.Rcpt) {
+// ReadOutline returns the header, links and files of a message, or nil like Read. That must have recorded the reading.
+func (m Mail) ReadOutline(q *web.Call, h quarantine.Held) (*outline.Outline, error) {
+	if !h.IsStored() || !m.Reads(h.Rcpt) {
 		return nil, nil
 	}
 	if err := q.TakeTurn(); err != nil {
-		return nil, errMaybeHeld
+		return nil, ErrMaybeHeld
 	}
 	message, err := m.c.desk().Message(q.Context(), h)
 	if err != nil {
@@ -208,8 +208,8 @@ func (m heldMail) readOutline(q *web.Call, h quarantine.Held) (*outline.Outline,
 	return &read, nil
 }
 
-// listFindings returns the findings that the vault has of a message that getFrom has returned, if it answers.
-func (m heldMail) listFindings(ctx context.Context, h quarantine.Held) (all []tracking.Finding) {
+// ListFindings returns the findings that the vault has of a message that getFrom has returned, if it answers.
+func (m Mail) ListFindings(ctx context.Context, h quarantine.Held) (all []tracking.Finding) {
 	if !h.IsStored() {
 		return nil
 	}
@@ -221,17 +221,17 @@ func (m heldMail) listFindings(ctx context.Context, h quarantine.Held) (all []tr
 	return all
 }
 
-// mayDownload reports whether the person may have a message as a file, which is as good as its release.
-func (m heldMail) mayDownload(h quarantine.Held) bool {
-	return h.IsStored() && m.reads(h.Rcpt) && !m.c.asks(m.who, h)
+// MayDownload reports whether the person may have a message as a file, which is as good as its release.
+func (m Mail) MayDownload(h quarantine.Held) bool {
+	return h.IsStored() && m.Reads(h.Rcpt) && !m.c.Asks(m.who, h)
 }
 
 // download returns a message that getFrom has returned.
-func (m heldMail) download(q *web.Call, h quarantine.Held) (io.Reader, error) {
+func (m Mail) download(q *web.Call, h quarantine.Held) (io.Reader, error) {
 	switch {
 	case !h.IsStored():
 		return nil, web.ErrNotFound
-	case !m.mayDownload(h):
+	case !m.MayDownload(h):
 		m.c.log.RefusedAccess(q, h.Rcpt, settings.Download)
 		return nil, errNoReading
 	}
@@ -243,12 +243,12 @@ func (m heldMail) download(q *web.Call, h quarantine.Held) (io.Reader, error) {
 }
 
 // restore sends copies to their mailbox. The helpdesk may restore chosen messages, but no period.
-func (m heldMail) restore(q *web.Call, r quarantine.Restoration) (quarantine.Restored, error) {
+func (m Mail) restore(q *web.Call, r quarantine.Restoration) (quarantine.Restored, error) {
 	what := web.CountMessages(len(r.IDs))
 	switch {
 	case m.c.rights.Over(m.who, r.Mailbox) == web.Nobody:
 		return quarantine.Restored{}, web.ErrNotFound
-	case len(r.IDs) == 0 && !m.reads(r.Mailbox):
+	case len(r.IDs) == 0 && !m.Reads(r.Mailbox):
 		return quarantine.Restored{}, web.ErrForbidden
 	case len(r.IDs) == 0 && r.Since.IsZero():
 		what = "all until " + r.Until.UTC().Format(time.RFC3339)
@@ -277,7 +277,7 @@ func (m heldMail) restore(q *web.Call, r quarantine.Restoration) (quarantine.Res
 }
 
 // erase removes a person's held mail and copies. The caller has checked that the visitor is her admin.
-func (m heldMail) erase(q *web.Call, whose vaultaccess.Person) (erased vault.Erased, err error) {
+func (m Mail) erase(q *web.Call, whose vaultaccess.Person) (erased vault.Erased, err error) {
 	if m.c.setup.HasVault() {
 		erased, err = m.access().Erase(context.WithoutCancel(q.Context()), whose)
 	}
@@ -289,7 +289,7 @@ func (m heldMail) erase(q *web.Call, whose vaultaccess.Person) (erased vault.Era
 }
 
 // pass gives a person's stored mail to a mailbox, once both are told. The caller has checked that the visitor is an admin of both.
-func (m heldMail) pass(q *web.Call, whose vaultaccess.Person, to string) (vaultaccess.Passed, error) {
+func (m Mail) pass(q *web.Call, whose vaultaccess.Person, to string) (vaultaccess.Passed, error) {
 	owner, name := m.describe(whose)
 	name = wire.OneLine("from "+name+" to "+to, web.MaxAccessed)
 	if err := m.c.gate.Save(q, []settings.Change{{Owner: owner, Kind: tenure.PassedOn, Name: name, Value: "yes"},
@@ -308,7 +308,7 @@ func (m heldMail) pass(q *web.Call, whose vaultaccess.Person, to string) (vaulta
 }
 
 // describe returns who is told of what is done to all of a person's mail, and the words for her.
-func (m heldMail) describe(whose vaultaccess.Person) (owner, name string) {
+func (m Mail) describe(whose vaultaccess.Person) (owner, name string) {
 	switch _, ours := m.c.setup.TenantOf(whose.Address); {
 	case !ours:
 		return policy.Everybody, whose.Address
@@ -319,12 +319,12 @@ func (m heldMail) describe(whose vaultaccess.Person) (owner, name string) {
 }
 
 // lacksKey reports whether the vault has entries whose key is missing.
-func (m heldMail) lacksKey() bool {
+func (m Mail) lacksKey() bool {
 	return m.access().Shelves.Status().KeyMissing > 0
 }
 
 // recordDeed records what has been done and cannot be taken back. So a failure is only logged.
-func (m heldMail) recordDeed(q *web.Call, mailbox, kind, name string) {
+func (m Mail) recordDeed(q *web.Call, mailbox, kind, name string) {
 	if !m.c.rights.IsOwn(m.who, mailbox) && m.c.gate.RecordAccess(q, mailbox, kind, name) != nil {
 		m.c.log.Access(q, mailbox, kind, name)
 		m.c.log.Logger().Warn("done, but missing from the list of changes", "kind", kind)
@@ -332,7 +332,7 @@ func (m heldMail) recordDeed(q *web.Call, mailbox, kind, name string) {
 }
 
 // drop removes an entry that no store has in a form that opens. Nothing else reaches it: it has no row.
-func (m heldMail) drop(q *web.Call, id string) error {
+func (m Mail) drop(q *web.Call, id string) error {
 	ctx := q.Context()
 	shelves := m.access().Shelves
 	e, err := shelves.Get(ctx, id)
@@ -363,30 +363,30 @@ func (m heldMail) drop(q *web.Call, id string) error {
 }
 
 // care runs the vault's upkeep.
-func (m heldMail) care(ctx context.Context) (vault.CareReport, error) {
+func (m Mail) care(ctx context.Context) (vault.CareReport, error) {
 	report, err := m.access().Shelves.Care(ctx)
 	return report, vaultError(err)
 }
 
 // countRelease counts that a person has released a message to a mailbox.
-func (c *heldmailPages) countRelease(mailbox string) {
+func (c *Pages) countRelease(mailbox string) {
 	if counter := c.site.Counter(); counter != nil {
 		tenant, _ := c.setup.TenantOf(mailbox)
 		counter.AddOne(tenant, stats.Released)
 	}
 }
 
-// asks reports whether p can only ask for a held message, not release it.
-func (c *heldmailPages) asks(p *web.Person, h quarantine.Held) bool {
+// Asks reports whether p can only ask for a held message, not release it.
+func (c *Pages) Asks(p *web.Person, h quarantine.Held) bool {
 	return !p.All && c.rights.Over(p, h.Rcpt) < web.Helpdesk && (h.ByRule || h.Where != quarantine.AtSender && !h.IsStored() || !c.rights.May(p, h.Rcpt, web.ReleaseRight))
 }
 
 func heldError(err error) error {
 	switch {
 	case errors.Is(err, quarantine.ErrGone):
-		return errNotHeld
+		return ErrNotHeld
 	case errors.Is(err, quarantine.ErrUnknown):
-		return errMaybeHeld
+		return ErrMaybeHeld
 	}
 	return vaultError(err)
 }

@@ -1,4 +1,4 @@
-package console
+package heldmail
 
 import (
 	"errors"
@@ -18,12 +18,12 @@ import (
 // addresses are one person's is never asked: admins decide that, and it is they of whom the records tell.
 
 // isFiledUnderRcpt reports whether a stored message came for the very mailbox that has it. It asks no store.
-func (m heldMail) isFiledUnderRcpt(h quarantine.Held) bool {
+func (m Mail) isFiledUnderRcpt(h quarantine.Held) bool {
 	return !h.IsStray() && m.access().Shelves.Covers(vault.OfAddresses(h.Rcpt), h.ID) && len(m.c.site.TenureOf(h.Rcpt).Renames) == 0
 }
 
 // recordUse records access to a message. That is told to its recipient, or, if she has left, to the tenant or the operators.
-func (m heldMail) recordUse(q *web.Call, h quarantine.Held, kind string) error {
+func (m Mail) recordUse(q *web.Call, h quarantine.Held, kind string) error {
 	filed, recipient, standing := h.Rcpt, h.Rcpt, tenure.Owned
 	if !m.isFiledUnderRcpt(h) {
 		e, err := m.access().Shelves.Get(q.Context(), h.ID)
@@ -47,7 +47,7 @@ func (m heldMail) recordUse(q *web.Call, h quarantine.Held, kind string) error {
 }
 
 // chooseTold returns a recipient, or her mailbox if her address is beyond the visitor's domains, as an alias can be.
-func (m heldMail) chooseTold(recipient, mailbox string) string {
+func (m Mail) chooseTold(recipient, mailbox string) string {
 	if m.c.rights.Over(m.who, recipient) == web.Nobody {
 		return mailbox
 	}
@@ -55,7 +55,7 @@ func (m heldMail) chooseTold(recipient, mailbox string) string {
 }
 
 // tenantFor returns the owner who is told what p does with the mail of a mailbox's former holder.
-func (c *heldmailPages) tenantFor(p *web.Person, mailbox string) string {
+func (c *Pages) tenantFor(p *web.Person, mailbox string) string {
 	tenant, _ := c.setup.TenantOf(mailbox)
 	if owner := policy.TenantOwner + tenant; c.rights.Over(p, owner) != web.Nobody {
 		return owner
@@ -64,12 +64,12 @@ func (c *heldmailPages) tenantFor(p *web.Person, mailbox string) string {
 }
 
 // recordSearch records a search for all whose mail it reads, as even a search without a result tells something.
-func (m heldMail) recordSearch(q *web.Call, mailbox string, query quarantine.Query, words string) error {
+func (m Mail) recordSearch(q *web.Call, mailbox string, query quarantine.Query, words string) error {
 	t, isOwn := m.c.site.TenureOf(mailbox), m.c.rights.IsOwn(m.who, mailbox)
 	if isOwn && !query.NoOthers {
 		words = "…" // what he looks for in his own mail is private
 	}
-	strays := query.Strays && m.administers(mailbox) && !t.IsWhole()
+	strays := query.Strays && m.Administers(mailbox) && !t.IsWhole()
 	var told []string
 	if !isOwn || strays {
 		told = append(told, mailbox)
@@ -91,7 +91,7 @@ func (m heldMail) recordSearch(q *web.Call, mailbox string, query quarantine.Que
 }
 
 // recordForOthers records access to the entries that a query selects among those which a mailbox has under other addresses.
-func (m heldMail) recordForOthers(q *web.Call, mailbox string, query vault.Query, kind, name string) error {
+func (m Mail) recordForOthers(q *web.Call, mailbox string, query vault.Query, kind, name string) error {
 	recipients, shelves := m.findOthers(mailbox), m.access().Shelves
 	if len(recipients) == 0 {
 		return nil
@@ -119,7 +119,7 @@ func (m heldMail) recordForOthers(q *web.Call, mailbox string, query vault.Query
 }
 
 // findOthers returns the other addresses under which a mailbox may have mail, each with the recipients of that.
-func (m heldMail) findOthers(mailbox string) map[string][]string {
+func (m Mail) findOthers(mailbox string) map[string][]string {
 	own, recipients := tenure.ListOwn(m.c.setup.Tenures(), mailbox, m.c.Site.Addresses(mailbox)), map[string][]string{}
 	for _, address := range own {
 		if address != mailbox {

@@ -1,4 +1,4 @@
-package console
+package heldmail
 
 import (
 	"embed"
@@ -9,41 +9,41 @@ import (
 	"sluice/quarantine"
 )
 
-// heldmailPages serves links in digests, downloads, restoring and erasure.
-type heldmailPages struct {
+// Pages serves links in digests, downloads, restoring and erasure.
+type Pages struct {
 	setup    *web.Setup
 	rights   *web.Rights
 	gate     *web.Gate
 	sessions *web.Sessions
 	turns    *web.Turns
 	log      *web.Log
-	Site     Site
-	site     backend.Site[Tenant, DNSRecord]
+	Site     web.Site
+	site     backend.Site[web.Tenant, web.DNSRecord]
 	Book     web.Records
 	subjects web.SubjectEraser
 	desk     func() *quarantine.Desk
 	reports  *reports.Pages
 
-	erasures chan struct{} // one element for each erasure in progress
+	Erasures chan struct{} // one element for each erasure in progress
 }
 
-// newHeldmailPages returns the pages.
-func newHeldmailPages(from *web.Core, reportPages *reports.Pages) *heldmailPages {
-	return &heldmailPages{
+// New returns the pages.
+func New(from *web.Core, reportPages *reports.Pages) *Pages {
+	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, turns: from.Turns, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, subjects: from.Subjects, reports: reportPages,
 		desk:     func() *quarantine.Desk { return from.Config.Desk },
-		erasures: make(chan struct{}, maxErasures),
+		Erasures: make(chan struct{}, MaxErasures),
 	}
 }
 
-//go:embed pages/release.html pages/restore.html pages/erase.html
-var heldmailFiles embed.FS
+//go:embed pages
+var pageFiles embed.FS
 
-var heldmailTemplates = web.NewTemplates(heldmailFiles)
+var templates = web.NewTemplates(pageFiles)
 
 // Subject returns the routes and the templates.
-func (c *heldmailPages) Subject() web.Subject {
+func (c *Pages) Subject() web.Subject {
 	return web.Subject{
 		Endpoints: []web.Endpoint{
 			{Method: "GET", Path: "/q/{link}", Serve: c.askRelease, Least: web.Nobody, Page: "release"},
@@ -61,14 +61,14 @@ func (c *heldmailPages) Subject() web.Subject {
 			{Method: "DELETE", Path: "/vault/entries/{id}", Serve: c.dropEntry, Least: web.Operator, API: true},
 			{Method: "POST", Path: "/vault/care", Serve: c.careForVault, Least: web.Operator, API: true},
 		},
-		Templates:  heldmailTemplates,
+		Templates:  templates,
 		Translated: []string{"release", "restore"},
-		View:       func(v *web.View) any { return &heldmailView{v, c} },
+		View:       func(v *web.View) any { return &view{v, c} },
 	}
 }
 
-// A heldmailView has the methods that only these templates call.
-type heldmailView struct {
+// A view has the methods that only these templates call.
+type view struct {
 	*web.View
-	pages *heldmailPages
+	pages *Pages
 }

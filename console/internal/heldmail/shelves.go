@@ -1,7 +1,9 @@
-package console
+package heldmail
 
 import (
+	"bufio"
 	"errors"
+	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -10,62 +12,63 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/vault"
 	"sluice/quarantine"
+	"sluice/settings"
 	"sluice/tracking"
 )
 
-// A shelf is one of the three lists of messages. They share their handlers and templates.
-type shelf struct {
+// A Shelf is one of the three lists of messages. They share their handlers and templates.
+type Shelf struct {
 	Path string
 	Name string // in the navigation
 	All  string // the link from a message back to the list
-	kind vault.Shelf
+	Kind vault.Shelf
 }
 
 var (
-	heldShelf    = &shelf{"/quarantine", "Held", "All held mail", vault.Held}
-	copyShelf    = &shelf{"/copies", "Copies", "All copies", vault.Copy}
-	waitingShelf = &shelf{"/waiting", "Queue", "All waiting mail", vault.Waiting}
+	HeldShelf    = &Shelf{"/quarantine", "Held", "All held mail", vault.Held}
+	CopyShelf    = &Shelf{"/copies", "Copies", "All copies", vault.Copy}
+	WaitingShelf = &Shelf{"/waiting", "Queue", "All waiting mail", vault.Waiting}
 )
 
-func (s *shelf) IsHeld() bool   { return s == heldShelf }
-func (s *shelf) IsCopies() bool { return s == copyShelf }
+func (s *Shelf) IsHeld() bool   { return s == HeldShelf }
+func (s *Shelf) IsCopies() bool { return s == CopyShelf }
 
-// shelfOf returns the shelf that a request's path names.
-func (c *heldmailPages) shelfOf(q *web.Call) (*shelf, error) {
+// ShelfOf returns the shelf that a request's path names.
+func (c *Pages) ShelfOf(q *web.Call) (*Shelf, error) {
 	first, _, _ := strings.Cut(strings.TrimPrefix(q.URL.Path, web.APIPath)[1:], "/")
-	for _, s := range []*shelf{copyShelf, waitingShelf} {
+	for _, s := range []*Shelf{CopyShelf, WaitingShelf} {
 		if s.Path == "/"+first {
 			return s, c.needVault()
 		}
 	}
-	return heldShelf, nil
+	return HeldShelf, nil
 }
 
 // needVault returns an error if there is no vault.
-func (c *heldmailPages) needVault() error {
+func (c *Pages) needVault() error {
 	if !c.setup.HasVault() {
 		return errNoVault
 	}
 	return nil
 }
 
-// messagePath returns the path of a message's page, or of something below it.
-func (s *shelf) messagePath(h quarantine.Held, below string) string {
+// MessagePath returns the path of a message's page, or of something below it.
+func (s *Shelf) MessagePath(h quarantine.Held, below string) string {
 	return s.Path + "/" + url.PathEscape(h.ID) + below + "?rcpt=" + url.QueryEscape(h.Rcpt)
 }
 
-// isOn reports whether mail comes onto a shelf for an owner.
-func (c *heldmailPages) isOn(s *shelf, owner string) bool {
+// IsOn reports whether mail comes onto a shelf for an owner.
+func (c *Pages) IsOn(s *Shelf, owner string) bool {
 	if c.needVault() != nil {
 		return false
 	}
-	return s == copyShelf && c.site.KeepsCopies(owner) || s == waitingShelf && c.site.Spools(owner)
+	return s == CopyShelf && c.site.KeepsCopies(owner) || s == WaitingShelf && c.site.Spools(owner)
 }
 
-// isOnFor reports whether mail that p may see comes onto a shelf.
-func (c *heldmailPages) isOnFor(s *shelf, p *web.Person) bool {
+// IsOnFor reports whether mail that p may see comes onto a shelf.
+func (c *Pages) IsOnFor(s *Shelf, p *web.Person) bool {
 	for _, owner := range c.rights.OwnersOf(p) {
-		if c.isOn(s, owner) {
+		if c.IsOn(s, owner) {
 			return true
 		}
 	}
@@ -75,8 +78,8 @@ func (c *heldmailPages) isOnFor(s *shelf, p *web.Person) bool {
 // wallClock is how a browser sends a time that somebody has chosen.
 const wallClock = "2006-01-02T15:04"
 
-// periodOf parses since and until, either of which may be empty. Times without a zone are the visitor's.
-func (c *heldmailPages) periodOf(p *web.Person, since, until string) (from, to time.Time, err error) {
+// PeriodOf parses since and until, either of which may be empty. Times without a zone are the visitor's.
+func (c *Pages) PeriodOf(p *web.Person, since, until string) (from, to time.Time, err error) {
 	now, fields := c.rights.NowFor(p), url.Values{}
 	for name, text := range map[string]string{"since": since, "until": until} {
 		if t, err := time.ParseInLocation(wallClock, text, now.Location()); err == nil {
@@ -128,4 +131,55 @@ func vaultError(err error) error {
 }
 
 // Link returns the path of a message's page.
-func (s *shelf) Link(h quarantine.Held) string { return s.messagePath(h, "") }
+func (s *Shelf) Link(h quarantine.Held) string { return s.MessagePath(h, "") }
+
+var (
+	ErrNotHeld      = &web.Failure{Status: http.StatusNotFound, Text: "This message is no longer held.", About: "link"}
+	ErrMaybeHeld    = &web.Failure{Status: http.StatusServiceUnavailable, Text: "This message cannot be looked up right now, and nothing was changed. Try again later."}
+	ErrManyMessages = web.BadInput("ids", "Name at most 1,000 messages.")
+)
+
+// NamedMessage returns the message that a request's path and its parameter rcpt name. kind says what for.
+func (c *Pages) NamedMessage(q *web.Call, kind string) (s *Shelf, held quarantine.Held, err error) {
+	if s, err = c.ShelfOf(q); err != nil {
+		return nil, held, err
+	}
+	rcpt, err := c.ForWhom(q, q.URL.Query().Get("rcpt"))
+	if err == nil {
+		held, err = c.MailFor(q.Who).getFrom(q.Context(), s, rcpt, q.PathValue("id"))
+	}
+	if err == web.ErrNotFound {
+		c.log.RefusedAccess(q, rcpt, kind)
+	}
+	return s, held, err
+}
+
+// ForWhom returns the mailbox that a request about held mail names, or the visitor's own if it
+// names none.
+func (c *Pages) ForWhom(q *web.Call, rcpt string) (string, error) {
+	if rcpt == "" && q.Who.Mailbox != "" {
+		return q.Who.Mailbox, nil
+	}
+	mailbox, err := c.rights.Mailbox(rcpt)
+	if err != nil {
+		return "", web.BadInput("rcpt", "Name the mailbox that the message is for.")
+	}
+	return mailbox, nil
+}
+
+// downloadMessage returns a stored message as a file.
+func (c *Pages) downloadMessage(q *web.Call) (any, error) {
+	_, held, err := c.NamedMessage(q, settings.Download)
+	if err != nil {
+		return nil, err
+	}
+	message, err := c.MailFor(q.Who).download(q, held)
+	if err != nil {
+		return nil, err
+	}
+	checked := bufio.NewReader(message)
+	if _, err := checked.Peek(1); err != nil && err != io.EOF { // while there can still be an error page
+		return nil, vaultError(err)
+	}
+	return web.Download{Message: checked, Size: held.Size, Time: held.Time}, nil
+}
