@@ -19,7 +19,7 @@ func TestBannedBoxes(t *testing.T) {
 	it.headers["Accept-Language"] = "de"
 	want := func(words, links string) {
 		t.Helper()
-		if got := w.settings.bannedOf("tenant:school"); strings.Join(got.Words, ",") != words || strings.Join(got.Links, ",") != links {
+		if got := w.settings.BannedOf("tenant:school"); strings.Join(got.Words, ",") != words || strings.Join(got.Links, ",") != links {
 			t.Fatalf("banned are %q", got)
 		}
 	}
@@ -57,7 +57,7 @@ func TestDoubtfulWordsAreNamed(t *testing.T) {
 	w.reset()
 	it := w.as("user", "it@school.test")
 	page := text(it.press("/lists/tenant:school", "banned", "words", "add", "\"gift cards\",\nviagr*\ncasino\t5"))
-	if got := strings.Join(w.settings.bannedOf("tenant:school").Words, "|"); got != "casino 5|gift cards|viagr*" || strings.Count(page, banlist.Pattern) != 1 || strings.Count(page, banlist.Several) != 1 {
+	if got := strings.Join(w.settings.BannedOf("tenant:school").Words, "|"); got != "casino 5|gift cards|viagr*" || strings.Count(page, banlist.Pattern) != 1 || strings.Count(page, banlist.Several) != 1 {
 		t.Errorf("%s are banned: %s", got, page)
 	}
 	if r := it.send("PATCH", "/settings/tenant:school", `{"banned": {"words": ["casino, lottery"]}}`); r.Code != 200 || !strings.Contains(r.Body.String(), "casino, lottery: "+banlist.Several) {

@@ -10,6 +10,7 @@ import (
 	"sluice/console/internal/imports"
 	"sluice/console/internal/overview"
 	"sluice/console/internal/reports"
+	"sluice/console/internal/settings"
 	"sluice/console/internal/signin"
 	"sluice/console/internal/web"
 )
@@ -23,7 +24,7 @@ type Console struct {
 	handler  http.Handler
 
 	signin   *signin.Pages
-	settings *settingsPages
+	settings *settings.Pages
 	held     *heldmail.Pages
 	mail     *mailPages
 	status   *statusPages
@@ -46,11 +47,11 @@ func New(conf Config) *Console {
 
 // connect makes the subjects. Each gets those others whose services it needs.
 func (c *Console) connect() {
-	c.core = web.NewCore(&c.Config, fieldOf)
+	c.core = web.NewCore(&c.Config, settings.FieldOf)
 	reported := reports.New(c.core)
 	c.held = heldmail.New(c.core, reported)
 	c.signin, c.status = signin.New(c.core), newStatusPages(c.core)
-	c.settings, c.mail = newSettingsPages(c.core, reported), newMailPages(c.core, reported, c.held)
+	c.settings, c.mail = settings.New(c.core, reported), newMailPages(c.core, reported, c.held)
 	c.subjects = []web.Subject{
 		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,
 		newTenantsPages(c.core, c.settings).Subject(), overview.New(c.core).Subject(), c.status.Subject(), openAPISubject,

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	settingspages "sluice/console/internal/settings"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/factor"
@@ -115,7 +116,7 @@ func (c trial) isEntry() bool { return c.kind == settings.Allow || c.kind == set
 
 // setting returns the key of a trial's setting in JSON, its value there, and the fields of its form.
 func (c trial) setting() (key string, value any, fields []string) {
-	key = fieldOf(settings.Change{Kind: c.kind})
+	key = settingspages.FieldOf(settings.Change{Kind: c.kind})
 	switch c.kind {
 	case settings.Threshold:
 		return key, map[string]json.Number{c.name: json.Number(c.value)}, []string{c.name, c.value}

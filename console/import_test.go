@@ -14,6 +14,7 @@ import (
 	"golang.org/x/net/html"
 
 	"sluice/console/internal/imports"
+	"sluice/console/internal/settings"
 	"sluice/console/internal/web"
 	"sluice/internal/testkit/smtptest"
 )
@@ -203,7 +204,7 @@ func TestImportOfEtcAliases(t *testing.T) {
 		preview := it.importText("/settings/"+owner, map[string]string{"setting": "aliases", "preview": "yes", "file": file})
 		wantInPage(t, preview.words, "To be added: 2", "taken for school.test", "team: ann, tom", "one mailbox", "a program", "bob@far.test", "never end")
 
-		var got addedAliases
+		var got settings.AddedAliases
 		json.Unmarshal(it.do("POST", web.APIPath+"/settings/"+owner+"/aliases", "text/plain", file).Body.Bytes(), &got)
 		if !maps.Equal(got.Added, want) || !maps.Equal(w.core.Setup.Changed(owner).Aliases, want) || len(got.LeftOut) != 5 {
 			t.Errorf("%s: %+v, saved %v", owner, got, w.core.Setup.Changed(owner).Aliases)

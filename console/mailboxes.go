@@ -109,7 +109,7 @@ func (c *tenantsPages) pageOfMailboxes(q *web.Call, list mailboxes.List, owner s
 	if q.JSON {
 		return page, nil
 	}
-	page.Owners, page.Listed = c.listChoices(q.Who, owner), c.settings.recipientsOf(owner) == mailboxes.Listed
+	page.Owners, page.Listed = c.listChoices(q.Who, owner), c.settings.RecipientsOf(owner) == mailboxes.Listed
 	if address := query.Get("edit"); address != "" {
 		if one, _ := list.Page(address, "", 1); len(one) == 1 && one[0].Address == address {
 			page.Edited = &one[0]

@@ -190,14 +190,14 @@ func TestDirectoryByAPI(t *testing.T) {
 	answers := text(ops.send("PATCH", path, ldap(`,"password":"`+password+`"`)))
 	ops.wantAnswer(200, `"every":"1h"`, "PATCH", path, ldap(`,"every":"1h"`))
 	ops.wantAnswer(400, "needs a password", "PATCH", path, ldap(`,"url":"ldaps://other.test"`))
-	if s := w.settings.savedDirectory("tenant:school"); s == nil || s.Password != password || s.CA != ca {
+	if s := w.settings.SavedDirectory("tenant:school"); s == nil || s.Password != password || s.CA != ca {
 		t.Fatalf("saved: %+v", s)
 	}
 	answers += text(ops.send("GET", path, "")) + text(ops.send("GET", "/changes", "")) + text(ops.get(path)) + text(ops.get("/changes"))
 	if strings.Contains(answers, password) || strings.Contains(text(it.send("GET", path, ""))+text(it.send("GET", "/changes", "")), "dc.test") {
 		t.Error("the password is shown, or an admin sees the directory's settings")
 	}
-	if ops.wantAnswer(200, "", "PATCH", path, `{"ldap":null}`); w.settings.savedDirectory("tenant:school") != nil {
+	if ops.wantAnswer(200, "", "PATCH", path, `{"ldap":null}`); w.settings.SavedDirectory("tenant:school") != nil {
 		t.Error("null does not remove it")
 	}
 	it.wantAnswer(400, "server or listed", "PATCH", path, `{"recipients":"all"}`)

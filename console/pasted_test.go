@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	settingspages "sluice/console/internal/settings"
 	"sluice/internal/parse/addrlist"
 	"sluice/settings"
 )
@@ -50,7 +51,7 @@ func TestPastedJSON(t *testing.T) {
 			t.Errorf("%s: %d, saved %q", items, r.Code, w.blocked(owner))
 		}
 	}
-	var got intake
+	var got settingspages.Intake
 	r := ann.send("POST", "/lists/"+owner, `{"add":{"block":["A <a@x.test>"]},"paste":{"block":"*@y.test\nword"}}`)
 	if err := json.Unmarshal(r.Body.Bytes(), &got); err != nil || !slices.Equal(got.Taken, []string{"a@x.test", "y.test"}) ||
 		len(got.LeftOut) != 1 || got.LeftOut[0].Line != 2 || got.LeftOut[0].Cause != addrlist.Word {

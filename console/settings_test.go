@@ -8,13 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	settingspages "sluice/console/internal/settings"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
 )
 
 // settings returns an owner's settings as a program reads them.
-func (v *visitor) settings(owner string) (page settingsPage) {
+func (v *visitor) settings(owner string) (page settingspages.SettingsPage) {
 	v.w.t.Helper()
 	r := v.send("GET", "/settings/"+owner, "")
 	if err := json.Unmarshal(r.Body.Bytes(), &page); err != nil {

@@ -138,7 +138,7 @@ func (c *tenantsPages) provision(q *web.Call, name string, in map[string]json.Ra
 	if _, exists := c.setup.Resolver.Tenant(name); !exists {
 		all = append(all, made)
 	}
-	more, err := c.settings.changesAfter(q, all, made.Owner, in)
+	more, err := c.settings.ChangesAfter(q, all, made.Owner, in)
 	if err != nil {
 		return err
 	}

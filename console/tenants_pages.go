@@ -3,6 +3,7 @@ package console
 import (
 	"embed"
 
+	"sluice/console/internal/settings"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 )
@@ -15,11 +16,11 @@ type tenantsPages struct {
 	log      *web.Log
 	Site     Site
 	site     backend.Site[Tenant, DNSRecord]
-	settings *settingsPages
+	settings *settings.Pages
 }
 
 // newTenantsPages returns the pages.
-func newTenantsPages(from *web.Core, settingPages *settingsPages) *tenantsPages {
+func newTenantsPages(from *web.Core, settingPages *settings.Pages) *tenantsPages {
 	return &tenantsPages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, settings: settingPages,

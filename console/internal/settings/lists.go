@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"errors"
@@ -32,7 +32,7 @@ func (e entry) Fixed() bool { return e.By == "" || !e.Until.IsZero() }
 type listPage struct {
 	Allow []entry `json:"allow"`
 	Block []entry `json:"block"`
-	intake
+	Intake
 
 	Banned    *bannedBoxes  `json:"-"` // nil: not for this visitor
 	Reported  []reports.Row `json:"-"` // senders whose mail is tagged for a mailbox
@@ -44,9 +44,9 @@ type listPage struct {
 	Wrong     *web.Failure  `json:"-"`
 }
 
-func (c *settingsPages) ownLists(q *web.Call) (any, error) { return c.rights.OwnPage(q, "/lists") }
+func (c *Pages) ownLists(q *web.Call) (any, error) { return c.rights.OwnPage(q, "/lists") }
 
-func (c *settingsPages) showLists(q *web.Call) (any, error) {
+func (c *Pages) showLists(q *web.Call) (any, error) {
 	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (c *settingsPages) showLists(q *web.Call) (any, error) {
 	return c.listsOf(q.Who, owner), nil
 }
 
-func (c *settingsPages) listsOf(p *web.Person, owner string) *listPage {
+func (c *Pages) listsOf(p *web.Person, owner string) *listPage {
 	page := &listPage{Owner: owner, Owners: c.rights.ChoicesWithGroups(p, owner), MayChange: c.rights.MaySet(p, owner, settings.Allow)}
 	file := c.Site.File(owner)
 	page.Banned = c.bannedBoxesOf(p, owner, file.Banned)
@@ -74,7 +74,7 @@ func (c *settingsPages) listsOf(p *web.Person, owner string) *listPage {
 }
 
 // entries returns one list, the newest entry first and the configuration file's last.
-func (c *settingsPages) entries(owner, kind string, file []string) []entry {
+func (c *Pages) entries(owner, kind string, file []string) []entry {
 	all, listed := []entry{}, map[string]bool{}
 	for _, r := range c.Book.Of(owner, kind) {
 		all = append(all, entry{Entry: r.Name, By: r.Who, Time: r.Time})
@@ -90,7 +90,7 @@ func (c *settingsPages) entries(owner, kind string, file []string) []entry {
 	return all
 }
 
-func (c *settingsPages) changeLists(q *web.Call) (any, error) {
+func (c *Pages) changeLists(q *web.Call) (any, error) {
 	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
@@ -126,11 +126,11 @@ func (c *settingsPages) changeLists(q *web.Call) (any, error) {
 	if mendable {
 		page.Wrong, page.Pasted = wrong, q.PostForm.Get("entries")
 		if len(read.Taken) == 0 {
-			page.intake = read
+			page.Intake = read
 		}
 		return page, err
 	}
-	page.intake, page.Pasted = read, read.faultyText()
+	page.Intake, page.Pasted = read, read.faultyText()
 	page.Saved = c.gate.Saved(q, web.NoteOfLists(owner, in.Add, in.Remove))
 	return page, nil
 }
@@ -147,7 +147,7 @@ type listRequest struct {
 }
 
 // read puts the exact entries of the JSON or the form into Add and Remove.
-func (in *listRequest) read(q *web.Call) (r intake, err error) {
+func (in *listRequest) read(q *web.Call) (r Intake, err error) {
 	if in.Add.Allow, err = r.readItems(settings.Allow, in.Add.Allow); err != nil {
 		return r, err
 	}
@@ -181,7 +181,7 @@ func (in *listRequest) read(q *web.Call) (r intake, err error) {
 }
 
 // checkRoom refuses a request with too many entries, or after which an owner's lists would have too many.
-func (c *settingsPages) checkRoom(owner string, in *listRequest) error {
+func (c *Pages) checkRoom(owner string, in *listRequest) error {
 	add, remove := slices.Concat(in.Add.Allow, in.Add.Block), slices.Concat(in.Remove.Allow, in.Remove.Block)
 	if err := imports.AdmitCount(len(add)+len(remove), addrlist.Senders); err != nil {
 		return err
@@ -204,7 +204,7 @@ func (c *settingsPages) checkRoom(owner string, in *listRequest) error {
 }
 
 // removeReportedSender undoes all of a mailbox's reports of the address that one of them has.
-func (c *settingsPages) removeReportedSender(q *web.Call, mailbox, id string) (any, error) {
+func (c *Pages) removeReportedSender(q *web.Call, mailbox, id string) (any, error) {
 	own, _ := c.reports.ListOwnReports(q.Who, mailbox)
 	at := slices.IndexFunc(own, func(r *reported.Record) bool { return r.ID == id })
 	if at < 0 {
@@ -224,7 +224,7 @@ func (c *settingsPages) removeReportedSender(q *web.Call, mailbox, id string) (a
 const maxUndone = 5000
 
 // importSenders adds senders to one of an owner's lists.
-func (c *settingsPages) importSenders(q *web.Call, owner string) (any, error) {
+func (c *Pages) importSenders(q *web.Call, owner string) (any, error) {
 	if !c.rights.MaySet(q.Who, owner, settings.Allow) {
 		return nil, web.ErrForbidden
 	}
@@ -269,4 +269,93 @@ func (c *settingsPages) importSenders(q *web.Call, owner string) (any, error) {
 		}
 	}
 	return imports.Run(q, text, &imports.Preview{Kind: kind}, o, plan)
+}
+
+// An Intake says what became of text that was added to a list.
+type Intake struct {
+	Taken   []string         `json:"taken,omitempty"`
+	LeftOut []imports.Remark `json:"left_out,omitempty"`
+	Doubts  []imports.Remark `json:"doubts,omitempty"`
+	More    int              `json:"more_left_out,omitempty"` // remarks beyond addrlist.MaxNotes
+}
+
+// readList returns the entries in a text for the list of that kind, and adds them and the remarks to r.
+func (r *Intake) readList(kind, text string) ([]string, error) {
+	found, _, err := imports.AdmitText(text, addrlist.Options{For: addrlist.Senders, List: kind})
+	if err != nil {
+		return nil, err
+	}
+	entries := found.Texts()
+	r.Taken, r.More = append(r.Taken, entries...), r.More+found.More
+	for _, n := range found.LeftOut {
+		r.LeftOut = append(r.LeftOut, imports.NewRemark(n))
+	}
+	for _, n := range found.Doubts {
+		r.Doubts = append(r.Doubts, imports.NewRemark(n))
+	}
+	return entries, nil
+}
+
+// readItems is readList for a JSON array. A program gets all of its items or an error.
+func (r *Intake) readItems(kind string, items []string) ([]string, error) {
+	before := len(r.LeftOut)
+	entries, err := r.readList(kind, strings.Join(items, "\n"))
+	if err != nil {
+		return nil, err
+	}
+	for _, left := range r.LeftOut[before:] {
+		if left.Cause == addrlist.Title {
+			left.Reason = imports.Reasons[addrlist.Word]
+		} else if !left.Cause.IsFault() {
+			continue
+		}
+		return nil, web.BadInput(left.Text, left.Reason)
+	}
+	return entries, nil
+}
+
+// Fault returns the first piece that has to be corrected, or nil.
+func (r Intake) Fault() *imports.Remark {
+	if i := slices.IndexFunc(r.LeftOut, func(left imports.Remark) bool { return left.Cause.IsFault() }); i >= 0 {
+		return &r.LeftOut[i]
+	}
+	return nil
+}
+
+// faultyText returns the pieces that have to be corrected, one on each line.
+func (r *Intake) faultyText() string {
+	var lines []string
+	for _, left := range r.LeftOut {
+		if left.Cause.IsFault() {
+			lines = append(lines, left.Text)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// FirstTaken returns the entries that the page repeats.
+func (r Intake) FirstTaken() string {
+	if len(r.Taken) > maxTakenShown {
+		return strings.Join(r.Taken[:maxTakenShown], ", ") + ", …"
+	}
+	return strings.Join(r.Taken, ", ")
+}
+
+// maxTakenShown is how many of the entries that were taken a page repeats above the lists: 20.
+const maxTakenShown = 20
+
+// spellOut returns entries to remove, with those that are not exact as adding them would have read them. It
+// ends with the first that is wrong, which saving refuses.
+func spellOut(items []string) (entries []string) {
+	for _, item := range items {
+		if _, err := policy.NormalEntry(item); err != nil {
+			if found, _, err := imports.AdmitText(item, addrlist.Options{}); err == nil && found.Err() == nil && len(found.Taken) > 0 {
+				entries = append(entries, found.Texts()...)
+				continue
+			}
+			return append(entries, item)
+		}
+		entries = append(entries, item)
+	}
+	return entries
 }

@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"encoding/json"
@@ -12,7 +12,7 @@ import (
 )
 
 // addIssuer adds oidc to a tenant's settings. Only operators see it, and nobody its secret.
-func (c *settingsPages) addIssuer(page *settingsPage, p *web.Person) {
+func (c *Pages) addIssuer(page *SettingsPage, p *web.Person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	if !is || !p.All || c.site.Issuers() == nil {
 		return
@@ -33,7 +33,7 @@ func (c *settingsPages) addIssuer(page *settingsPage, p *web.Person) {
 
 // changeOIDC returns the changes that set a tenant's issuer. The saved secret stays if none is given, but is
 // never sent to another issuer or for another client.
-func (c *settingsPages) changeOIDC(owner string, raw json.RawMessage) ([]settings.Change, error) {
+func (c *Pages) changeOIDC(owner string, raw json.RawMessage) ([]settings.Change, error) {
 	refuse := func(e oidc.SettingError) error {
 		return web.BadInput(strings.TrimSuffix("oidc."+e.Key, "."), tracking.Sentence(e.Problem))
 	}
@@ -55,7 +55,7 @@ func (c *settingsPages) changeOIDC(owner string, raw json.RawMessage) ([]setting
 }
 
 // checkLockOut refuses a value of oidc.required for a tenant, if an operator could then not sign in.
-func (c *settingsPages) checkLockOut(tenant string, value oidc.Required) error {
+func (c *Pages) checkLockOut(tenant string, value oidc.Required) error {
 	required := func(name string) oidc.Required {
 		if name == tenant {
 			return value

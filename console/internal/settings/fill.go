@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"cmp"
@@ -24,7 +24,7 @@ import (
 // send, so that both are handled by the same code.
 
 // fillSettings saves one form of the page, or only tries its thresholds or servers.
-func (c *settingsPages) fillSettings(q *web.Call) (any, error) {
+func (c *Pages) fillSettings(q *web.Call) (any, error) {
 	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func (c *settingsPages) fillSettings(q *web.Call) (any, error) {
 }
 
 // filled returns a setting's form as JSON, or null to reset it to the configuration file's value.
-func (c *settingsPages) filled(q *web.Call, owner, name string) (json.RawMessage, error) {
+func (c *Pages) filled(q *web.Call, owner, name string) (json.RawMessage, error) {
 	var v any
 	var err error
 	switch text := q.Form(name); {
@@ -109,7 +109,7 @@ func (c *settingsPages) filled(q *web.Call, owner, name string) (json.RawMessage
 
 // filledDigest returns the form of the setting digest, which has the time zone too. Its record replaces all that the
 // configuration file has at this level. What the form leaves as it was goes on following the levels above.
-func (c *settingsPages) filledDigest(q *web.Call, owner string) (d settings.Digests, err error) {
+func (c *Pages) filledDigest(q *web.Call, owner string) (d settings.Digests, err error) {
 	none := &settings.Digests{}
 	now, own, file := c.setup.InForce(owner).Digest, cmp.Or(c.setup.At(owner).Digest, none), cmp.Or(c.Site.File(owner).Digest, none)
 	d.At, d.Zone = imports.Words(q.Form("digest")), own.Zone
@@ -128,7 +128,7 @@ func (c *settingsPages) filledDigest(q *web.Call, owner string) (d settings.Dige
 
 // addFilledTLS adds the mode in the form of the servers. If only the mode was changed, the servers go on following the
 // configuration file.
-func (c *settingsPages) addFilledTLS(q *web.Call, owner string, in map[string]json.RawMessage) {
+func (c *Pages) addFilledTLS(q *web.Call, owner string, in map[string]json.RawMessage) {
 	in["tls"] = json.RawMessage("null")
 	if q.Form("do") == "reset" {
 		return
@@ -151,7 +151,7 @@ func typedPoints(q *web.Call, name string) (float64, error) {
 
 // filledThresholds returns only those thresholds of the form that differ from the ones in force, so
 // that the others still follow the levels above. An empty field resets its threshold.
-func (c *settingsPages) filledThresholds(q *web.Call, owner string) (json.RawMessage, error) {
+func (c *Pages) filledThresholds(q *web.Call, owner string) (json.RawMessage, error) {
 	now, out := c.setup.InForce(owner).Thresholds, map[string]*float64{}
 	for _, name := range thresholdNames {
 		if q.Form(name) == "" {
@@ -205,7 +205,7 @@ func readUpload(q *web.Call) error {
 }
 
 // filledBrand returns the fields of the form that differ from what people have set. Without a file the logo stays.
-func (c *settingsPages) filledBrand(q *web.Call, owner string) map[string]string {
+func (c *Pages) filledBrand(q *web.Call, owner string) map[string]string {
 	_, set := web.ChangedLook(c.Book, owner)
 	out := map[string]string{}
 	for name, was := range map[string]string{"name": set.Name, "colour": set.Colour} {

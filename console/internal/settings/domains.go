@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"encoding/json"
@@ -15,7 +15,7 @@ import (
 
 // changeDomains returns the changes after which a tenant has these domains, beside those that the
 // configuration file gives it.
-func (c *settingsPages) changeDomains(owner string, raw json.RawMessage) (all []settings.Change, err error) {
+func (c *Pages) changeDomains(owner string, raw json.RawMessage) (all []settings.Change, err error) {
 	var typed, had []string
 	if err := read("domains", raw, &typed); err != nil {
 		return nil, err
@@ -57,8 +57,8 @@ type domainList struct {
 
 // DomainList returns the domains of the owner whose settings the page shows, or nil if the reader has
 // nothing to do with them.
-func (v *settingsView) DomainList() *domainList {
-	c, page := v.pages, v.Data.(*settingsPage)
+func (v *view) DomainList() *domainList {
+	c, page := v.pages, v.Data.(*SettingsPage)
 	name, isTenant := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	switch {
 	case web.IsMailbox(page.Owner), group.IsOwner(page.Owner), c.rights.Over(v.Call.Who, page.Owner) < web.Admin:

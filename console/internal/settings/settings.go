@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"bytes"
@@ -27,11 +27,11 @@ import (
 // Settings exist at levels: for the whole installation, a tenant, a domain, a group and a mailbox
 // (policy.Levels). At each level, people's changes replace what the configuration file says.
 
-// A settingsPage has an owner's settings.
-type settingsPage struct {
-	Now  Values `json:"now"`  // in force, with those of the levels above
-	File Values `json:"file"` // from the configuration file, at this level
-	Set  Values `json:"set"`  // changed by people, at this level
+// A SettingsPage has an owner's settings.
+type SettingsPage struct {
+	Now  web.Values `json:"now"`  // in force, with those of the levels above
+	File web.Values `json:"file"` // from the configuration file, at this level
+	Set  web.Values `json:"set"`  // changed by people, at this level
 	// Advanced has what else people have set at this level: see providedValues.
 	Advanced map[string]any `json:"advanced,omitempty"`
 	// LLM is for a tenant's admins, if there is a language model.
@@ -48,7 +48,7 @@ type settingsPage struct {
 }
 
 // IsTranslated reports whether the page is a user's. Else it is an admin's.
-func (p *settingsPage) IsTranslated() bool { return web.IsMailbox(p.Owner) && !p.May["thresholds"] }
+func (p *SettingsPage) IsTranslated() bool { return web.IsMailbox(p.Owner) && !p.May["thresholds"] }
 
 // may has, by the name of each setting, whether somebody may change it.
 type may map[string]bool
@@ -58,32 +58,32 @@ type setting struct {
 	name string // its key in JSON
 	kind string // of its records
 	// changes returns the changes that set it to raw, which is not null.
-	changes func(c *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error)
+	changes func(c *Pages, owner string, raw json.RawMessage) ([]settings.Change, error)
 }
 
 var settable = []setting{
-	{"thresholds", settings.Threshold, (*settingsPages).changeThresholds},
+	{"thresholds", settings.Threshold, (*Pages).changeThresholds},
 	{"subject_mark", settings.SubjectMark, changeText(settings.SubjectMark)},
 	{"sensitivity", settings.Sensitivity, changeText(settings.Sensitivity)},
 	{"digest", settings.Digest, changeDigest},
 	{"language", settings.Language, changeLanguage},
 	{"brand", settings.Brand, changeBrand},
-	{"oidc", settings.OIDC, (*settingsPages).changeOIDC},
-	{"banned", banlist.Setting, (*settingsPages).changeBanned},
-	{"aliases", settings.Alias, (*settingsPages).changeAliases},
+	{"oidc", settings.OIDC, (*Pages).changeOIDC},
+	{"banned", banlist.Setting, (*Pages).changeBanned},
+	{"aliases", settings.Alias, (*Pages).changeAliases},
 	{"servers", settings.Servers, changeServers},
 	{"tls", routing.TLS, changeText(routing.TLS)},
 	{"admins", settings.Admin, changePeople(settings.Admin)},
-	{"domains", settings.Domain, (*settingsPages).changeDomains},
+	{"domains", settings.Domain, (*Pages).changeDomains},
 	{"helpdesk", settings.Helpdesk, changePeople(settings.Helpdesk)},
 	{factor.Setting, factor.Setting, changeText(factor.Setting)},
 	{"recipients", settings.Recipients, changeText(settings.Recipients)},
-	{"ldap", settings.LDAP, (*settingsPages).changeLDAP},
+	{"ldap", settings.LDAP, (*Pages).changeLDAP},
 	{backend.LLMKind, backend.LLMKind, changeText(backend.LLMKind)},
 }
 
 // mayChange returns which of an owner's settings p may change.
-func (c *settingsPages) mayChange(p *web.Person, owner string) may {
+func (c *Pages) mayChange(p *web.Person, owner string) may {
 	m := may{}
 	for _, s := range settable {
 		m[s.name] = c.rights.MaySet(p, owner, s.kind)
@@ -91,11 +91,9 @@ func (c *settingsPages) mayChange(p *web.Person, owner string) may {
 	return m
 }
 
-func (c *settingsPages) ownSettings(q *web.Call) (any, error) {
-	return c.rights.OwnPage(q, "/settings")
-}
+func (c *Pages) ownSettings(q *web.Call) (any, error) { return c.rights.OwnPage(q, "/settings") }
 
-func (c *settingsPages) showSettings(q *web.Call) (any, error) {
+func (c *Pages) showSettings(q *web.Call) (any, error) {
 	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
@@ -103,9 +101,9 @@ func (c *settingsPages) showSettings(q *web.Call) (any, error) {
 	return c.settingsOf(q.Who, owner), nil
 }
 
-func (c *settingsPages) settingsOf(p *web.Person, owner string) *settingsPage {
+func (c *Pages) settingsOf(p *web.Person, owner string) *SettingsPage {
 	c = c.judgedBy(c.rights.WithMemo())
-	page := &settingsPage{
+	page := &SettingsPage{
 		Now: c.setup.InForce(owner), File: c.Site.File(owner), Set: c.setup.Changed(owner),
 		Owner: owner, Owners: c.rights.ChoicesWithGroups(p, owner), May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
 	}
@@ -124,7 +122,7 @@ func (c *settingsPages) settingsOf(p *web.Person, owner string) *settingsPage {
 
 // patchSettings changes the settings that the JSON names. null resets one to the configuration
 // file's value.
-func (c *settingsPages) patchSettings(q *web.Call) (any, error) {
+func (c *Pages) patchSettings(q *web.Call) (any, error) {
 	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
@@ -142,7 +140,7 @@ func (c *settingsPages) patchSettings(q *web.Call) (any, error) {
 	return page, nil
 }
 
-func (c *settingsPages) patch(q *web.Call, owner string, in map[string]json.RawMessage) error {
+func (c *Pages) patch(q *web.Call, owner string, in map[string]json.RawMessage) error {
 	all, err := c.changesAsked(q, owner, in)
 	if err != nil {
 		return err
@@ -151,7 +149,7 @@ func (c *settingsPages) patch(q *web.Call, owner string, in map[string]json.RawM
 }
 
 // changesFor returns the changes that a request asks for with the JSON of some settings.
-func (c *settingsPages) changesFor(q *web.Call, owner string, in map[string]json.RawMessage) (all []settings.Change, _ error) {
+func (c *Pages) changesFor(q *web.Call, owner string, in map[string]json.RawMessage) (all []settings.Change, _ error) {
 	allowed := c.mayChange(q.Who, owner)
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		i := slices.IndexFunc(settable, func(s setting) bool { return s.name == name })
@@ -193,7 +191,7 @@ func read(name string, raw json.RawMessage, v any) error {
 	return nil
 }
 
-func (c *settingsPages) changeThresholds(owner string, raw json.RawMessage) (all []settings.Change, err error) {
+func (c *Pages) changeThresholds(owner string, raw json.RawMessage) (all []settings.Change, err error) {
 	in := map[string]*float64{}
 	if err := read("thresholds", raw, &in); err != nil {
 		return nil, err
@@ -215,7 +213,7 @@ func (c *settingsPages) changeThresholds(owner string, raw json.RawMessage) (all
 }
 
 // withThresholds returns the thresholds that would be in force for an owner if people had set t.
-func (c *settingsPages) withThresholds(owner string, t policy.Thresholds) (all policy.Thresholds) {
+func (c *Pages) withThresholds(owner string, t policy.Thresholds) (all policy.Thresholds) {
 	if levels := c.setup.Levels(owner); len(levels) > 1 {
 		all = c.setup.Resolver.InForce(levels[len(levels)-2]).Thresholds
 	}
@@ -241,15 +239,15 @@ func inOrder(t policy.Thresholds) error {
 }
 
 // changeText returns setting.changes for a setting that is one text.
-func changeText(kind string) func(*settingsPages, string, json.RawMessage) ([]settings.Change, error) {
-	return func(_ *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error) {
+func changeText(kind string) func(*Pages, string, json.RawMessage) ([]settings.Change, error) {
+	return func(_ *Pages, owner string, raw json.RawMessage) ([]settings.Change, error) {
 		var text string
 		err := read(kind, raw, &text)
 		return []settings.Change{{Owner: owner, Kind: kind, Value: cmp.Or(text, " ")}}, err
 	}
 }
 
-func changeDigest(_ *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error) {
+func changeDigest(_ *Pages, owner string, raw json.RawMessage) ([]settings.Change, error) {
 	var d settings.Digests
 	if err := read("digest", raw, &d); err != nil {
 		return nil, err
@@ -259,7 +257,7 @@ func changeDigest(_ *settingsPages, owner string, raw json.RawMessage) ([]settin
 }
 
 // changeAliases returns the changes that replace all aliases set by people.
-func (c *settingsPages) changeAliases(owner string, raw json.RawMessage) ([]settings.Change, error) {
+func (c *Pages) changeAliases(owner string, raw json.RawMessage) ([]settings.Change, error) {
 	var aliases map[string]string
 	if err := read("aliases", raw, &aliases); err != nil {
 		return nil, err
@@ -274,8 +272,8 @@ func (c *settingsPages) changeAliases(owner string, raw json.RawMessage) ([]sett
 }
 
 // changePeople returns setting.changes for a list of people. The new list replaces the old one.
-func changePeople(kind string) func(*settingsPages, string, json.RawMessage) ([]settings.Change, error) {
-	return func(c *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error) {
+func changePeople(kind string) func(*Pages, string, json.RawMessage) ([]settings.Change, error) {
+	return func(c *Pages, owner string, raw json.RawMessage) ([]settings.Change, error) {
 		var people []string
 		if err := read(kind, raw, &people); err != nil {
 			return nil, err
@@ -293,7 +291,7 @@ func changePeople(kind string) func(*settingsPages, string, json.RawMessage) ([]
 }
 
 // exactly returns the changes after which an owner has the wanted records of a kind, and no others.
-func (c *settingsPages) exactly(owner, kind string, wanted map[string]string) (all []settings.Change) {
+func (c *Pages) exactly(owner, kind string, wanted map[string]string) (all []settings.Change) {
 	for _, name := range c.setup.Names(owner, kind) {
 		if _, stays := wanted[name]; !stays {
 			all = append(all, settings.Change{Owner: owner, Kind: kind, Name: name})
@@ -306,7 +304,7 @@ func (c *settingsPages) exactly(owner, kind string, wanted map[string]string) (a
 }
 
 // changeServers returns the change of an owner's mail servers.
-func changeServers(_ *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error) {
+func changeServers(_ *Pages, owner string, raw json.RawMessage) ([]settings.Change, error) {
 	var servers []string
 	err := read("servers", raw, &servers)
 	return []settings.Change{{Owner: owner, Kind: settings.Servers, Value: strings.Join(withPorts(servers), " ")}}, err
@@ -323,9 +321,9 @@ func withPorts(servers []string) []string {
 	return servers
 }
 
-// fieldOf returns the name of the input field that a change came from, such as
+// FieldOf returns the name of the input field that a change came from, such as
 // "thresholds.quarantine", or the list entry itself.
-func fieldOf(change settings.Change) string {
+func FieldOf(change settings.Change) string {
 	i := slices.IndexFunc(settable, func(s setting) bool { return s.kind == change.Kind })
 	switch {
 	case i < 0:
@@ -337,7 +335,7 @@ func fieldOf(change settings.Change) string {
 }
 
 // addSecondFactor adds second_factor to a tenant's settings, if there is a store.
-func (c *settingsPages) addSecondFactor(page *settingsPage, p *web.Person) {
+func (c *Pages) addSecondFactor(page *SettingsPage, p *web.Person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	if !is || c.site.Factors() == nil {
 		return
@@ -355,7 +353,7 @@ func (c *settingsPages) addSecondFactor(page *settingsPage, p *web.Person) {
 }
 
 // addModelUse says on a tenant's page whether its mail goes to a language model.
-func (c *settingsPages) addModelUse(page *settingsPage, p *web.Person) {
+func (c *Pages) addModelUse(page *SettingsPage, p *web.Person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	if !is || c.rights.Over(p, page.Owner) < web.Admin {
 		return
@@ -365,14 +363,14 @@ func (c *settingsPages) addModelUse(page *settingsPage, p *web.Person) {
 	}
 }
 
-func changeLanguage(_ *settingsPages, owner string, raw json.RawMessage) ([]settings.Change, error) {
+func changeLanguage(_ *Pages, owner string, raw json.RawMessage) ([]settings.Change, error) {
 	var code string
 	err := read("language", raw, &code)
 	return []settings.Change{{Owner: owner, Kind: settings.Language, Value: code}}, err
 }
 
 // changeBrand returns the changes of those fields that raw names. null and "" reset one.
-func changeBrand(_ *settingsPages, owner string, raw json.RawMessage) (all []settings.Change, err error) {
+func changeBrand(_ *Pages, owner string, raw json.RawMessage) (all []settings.Change, err error) {
 	var in map[string]string
 	if err := read("brand", raw, &in); err != nil {
 		return nil, err

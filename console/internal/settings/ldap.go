@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"cmp"
@@ -14,14 +14,14 @@ import (
 	"sluice/tracking"
 )
 
-// recipientsOf returns the setting recipients in force for a tenant, given as an owner.
-func (c *settingsPages) recipientsOf(owner string) string {
+// RecipientsOf returns the setting recipients in force for a tenant, given as an owner.
+func (c *Pages) RecipientsOf(owner string) string {
 	set, file := c.recipientsAt(owner)
 	return cmp.Or(set, file, mailboxes.Server)
 }
 
 // recipientsAt returns the setting recipients as people have set it, and as the file has.
-func (c *settingsPages) recipientsAt(owner string) (set, file string) {
+func (c *Pages) recipientsAt(owner string) (set, file string) {
 	for _, r := range c.Book.Of(owner, settings.Recipients) {
 		set = r.Value
 	}
@@ -31,8 +31,8 @@ func (c *settingsPages) recipientsAt(owner string) (set, file string) {
 	return set, file
 }
 
-// savedDirectory returns the setting ldap that an operator has saved for a tenant, given as an owner, or nil.
-func (c *settingsPages) savedDirectory(owner string) *directory.Source {
+// SavedDirectory returns the setting ldap that an operator has saved for a tenant, given as an owner, or nil.
+func (c *Pages) SavedDirectory(owner string) *directory.Source {
 	index := c.setup.MailboxIndex()
 	if index == nil {
 		return nil
@@ -42,13 +42,13 @@ func (c *settingsPages) savedDirectory(owner string) *directory.Source {
 }
 
 // addListSettings adds recipients and ldap to a tenant's settings. Only operators see ldap, and nobody its password.
-func (c *settingsPages) addListSettings(page *settingsPage, p *web.Person) {
+func (c *Pages) addListSettings(page *SettingsPage, p *web.Person) {
 	if !strings.HasPrefix(page.Owner, policy.TenantOwner) {
 		return
 	}
 	page.Set.Recipients, page.File.Recipients = c.recipientsAt(page.Owner)
-	page.Now.Recipients = c.recipientsOf(page.Owner)
-	if source := c.savedDirectory(page.Owner); source != nil && p.All {
+	page.Now.Recipients = c.RecipientsOf(page.Owner)
+	if source := c.SavedDirectory(page.Owner); source != nil && p.All {
 		source.Password = ""
 		page.Set.LDAP = json.RawMessage(source.Text())
 		page.Now.LDAP = page.Set.LDAP
@@ -57,7 +57,7 @@ func (c *settingsPages) addListSettings(page *settingsPage, p *web.Person) {
 
 // changeLDAP returns the changes that set a tenant's directory. The saved password stays if none is given,
 // but is never sent to another server or for another account.
-func (c *settingsPages) changeLDAP(owner string, raw json.RawMessage) ([]settings.Change, error) {
+func (c *Pages) changeLDAP(owner string, raw json.RawMessage) ([]settings.Change, error) {
 	refuse := func(e *directory.SettingError) error {
 		return web.BadInput(strings.TrimSuffix("ldap."+e.Key, "."), tracking.Sentence(e.Problem))
 	}
@@ -65,7 +65,7 @@ func (c *settingsPages) changeLDAP(owner string, raw json.RawMessage) ([]setting
 	if wrong, ok := errors.AsType[*directory.SettingError](err); ok {
 		return nil, refuse(wrong)
 	}
-	if old := c.savedDirectory(owner); old != nil && source.Password == "" && source.URL == old.URL && source.Bind == old.Bind {
+	if old := c.SavedDirectory(owner); old != nil && source.Password == "" && source.URL == old.URL && source.Bind == old.Bind {
 		source.Password = old.Password
 	}
 	if wrong := source.Check(); len(wrong) > 0 {

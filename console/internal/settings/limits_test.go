@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"fmt"
@@ -11,7 +11,7 @@ import (
 )
 
 // A fullBook has one entry less on each block list than there is room for.
-type fullBook struct{ Book }
+type fullBook struct{ web.Book }
 
 func (fullBook) Of(_, kind string) (all []settings.Record) {
 	for i := 1; i < imports.MaxEntries && kind == settings.Block; i++ {
@@ -21,7 +21,7 @@ func (fullBook) Of(_, kind string) (all []settings.Record) {
 }
 
 func TestListsHaveALimit(t *testing.T) {
-	c := newSettingsPages(web.NewCore(&Config{Book: fullBook{}}, nil), nil)
+	c := New(web.NewCore(&web.Config{Book: fullBook{}}, nil), nil)
 	two := web.Listing{Allow: []string{"a.test", "b.test"}}
 	if c.checkRoom("school.test", &listRequest{Add: two}) == nil {
 		t.Error("the lists grow beyond their limit")

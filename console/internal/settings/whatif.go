@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"time"
@@ -22,7 +22,7 @@ type comparison struct {
 // A difference is one message that would have got another action.
 type difference tracking.Change
 
-func (c *settingsPages) whatIf(q *web.Call) (any, error) {
+func (c *Pages) whatIf(q *web.Call) (any, error) {
 	var in struct {
 		Owner      string            `json:"owner"`
 		Thresholds policy.Thresholds `json:"thresholds"`
@@ -40,7 +40,7 @@ func (c *settingsPages) whatIf(q *web.Call) (any, error) {
 	return c.compare(q, owner, in.Thresholds)
 }
 
-func (c *settingsPages) compare(q *web.Call, owner string, t policy.Thresholds) (*comparison, error) {
+func (c *Pages) compare(q *web.Call, owner string, t policy.Thresholds) (*comparison, error) {
 	if group.IsOwner(owner) {
 		return nil, web.BadInput("thresholds", "Past mail is not recorded by group, so this cannot be tried out.")
 	}

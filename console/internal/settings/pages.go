@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"embed"
@@ -8,43 +8,43 @@ import (
 	"sluice/internal/ui/backend"
 )
 
-// settingsPages serves lists, settings, rules and changes.
-type settingsPages struct {
+// Pages serves lists, settings, rules and changes.
+type Pages struct {
 	setup       *web.Setup
 	rights      *web.Rights
 	gate        *web.Gate
 	sessions    *web.Sessions
 	log         *web.Log
-	Site        Site
-	site        backend.Site[Tenant, DNSRecord]
+	Site        web.Site
+	site        backend.Site[web.Tenant, web.DNSRecord]
 	quarantines backend.Holder
 	Book        web.Records
-	Mail        Mail
+	Mail        web.Mail
 	reports     *reports.Pages
 }
 
-// newSettingsPages returns the pages.
-func newSettingsPages(from *web.Core, reportPages *reports.Pages) *settingsPages {
-	return &settingsPages{
+// New returns the pages.
+func New(from *web.Core, reportPages *reports.Pages) *Pages {
+	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, quarantines: from.Quarantines, Book: from.Config.Book, Mail: from.Config.Mail, reports: reportPages,
 	}
 }
 
 // judgedBy returns pages that ask r, which may have a memo or a plan.
-func (c *settingsPages) judgedBy(r *web.Rights) *settingsPages {
+func (c *Pages) judgedBy(r *web.Rights) *Pages {
 	with := *c
 	with.setup, with.rights = r.Setup, r
 	return &with
 }
 
-//go:embed pages/lists.html pages/rules.html pages/settings.html pages/advanced.html pages/changes.html pages/banned.html
-var settingsFiles embed.FS
+//go:embed pages
+var pageFiles embed.FS
 
-var settingsTemplates = web.NewTemplates(settingsFiles, "banned")
+var templates = web.NewTemplates(pageFiles, "banned")
 
 // Subject returns the routes and the templates.
-func (c *settingsPages) Subject() web.Subject {
+func (c *Pages) Subject() web.Subject {
 	return web.Subject{
 		Endpoints: []web.Endpoint{
 			{Method: "GET", Path: "/lists", Serve: c.ownLists, Least: web.User, Page: "none"},
@@ -64,20 +64,20 @@ func (c *settingsPages) Subject() web.Subject {
 			{Method: "GET", Path: "/changes", Serve: c.listChanges, Least: web.User, Page: "changes", API: true},
 			{Method: "POST", Path: "/changes", Serve: c.undo, Least: web.User, Page: "changes"},
 		},
-		Templates:  settingsTemplates,
+		Templates:  templates,
 		Translated: []string{"lists", "settings", "changes"},
-		View:       func(v *web.View) any { return &settingsView{v, c} },
-		Places:     func(v *web.View) []web.Place { return (&settingsView{v, c}).listPlaces() },
+		View:       func(v *web.View) any { return &view{v, c} },
+		Places:     func(v *web.View) []web.Place { return (&view{v, c}).listPlaces() },
 	}
 }
 
-// A settingsView has the methods that only these templates call.
-type settingsView struct {
+// A view has the methods that only these templates call.
+type view struct {
 	*web.View
-	pages *settingsPages
+	pages *Pages
 }
 
-func (v *settingsView) listPlaces() []web.Place {
+func (v *view) listPlaces() []web.Place {
 	return []web.Place{
 		{Rank: 50, Path: "/lists", Name: "Lists", Least: web.User, On: true},
 		{Rank: 70, Path: "/settings", Name: "Settings", Least: web.User, On: true},

@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"cmp"
@@ -17,8 +17,8 @@ import (
 	"sluice/tracking"
 )
 
-// bannedOf returns the entries that people have set for an owner.
-func (c *settingsPages) bannedOf(owner string) (all banlist.Entries) {
+// BannedOf returns the entries that people have set for an owner.
+func (c *Pages) BannedOf(owner string) (all banlist.Entries) {
 	for _, name := range c.setup.Names(owner, banlist.Setting) {
 		if k, entry, ok := banlist.ParseRecordName(name); ok {
 			*all.Of(k) = append(*all.Of(k), entry)
@@ -28,12 +28,12 @@ func (c *settingsPages) bannedOf(owner string) (all banlist.Entries) {
 }
 
 // addBanned completes the banned entries of a page of settings, or removes them if p may not see them.
-func (c *settingsPages) addBanned(page *settingsPage, p *web.Person) {
+func (c *Pages) addBanned(page *SettingsPage, p *web.Person) {
 	file := page.File.Banned
 	if page.File.Banned = (banlist.Entries{}); c.rights.Over(p, page.Owner) < web.Admin {
 		return
 	}
-	set := c.bannedOf(page.Owner)
+	set := c.BannedOf(page.Owner)
 	if len(file.Words)+len(file.Links)+len(set.Words)+len(set.Links) > 0 {
 		none := banlist.Entries{} // With returns lists that are not nil
 		page.File.Banned, page.Set.Banned, page.Now.Banned = file.With(none), set.With(none), file.With(set)
@@ -50,7 +50,7 @@ func (c *settingsPages) addBanned(page *settingsPage, p *web.Person) {
 const maxDoubts = 20
 
 // doubtLinks returns a warning for each host that good mail has links to: the host, ": " and a sentence.
-func (c *settingsPages) doubtLinks(owner string, hosts []string) (all []string) {
+func (c *Pages) doubtLinks(owner string, hosts []string) (all []string) {
 	tenant, _ := c.setup.TenantOf(owner)
 	for _, host := range hosts {
 		if doubt := c.site.DoubtLink(tenant, host); doubt != "" && len(all) < maxDoubts {
@@ -61,12 +61,12 @@ func (c *settingsPages) doubtLinks(owner string, hosts []string) (all []string) 
 }
 
 // changeBanned is setting.changes. A list that the JSON names replaces people's entries of that kind.
-func (c *settingsPages) changeBanned(owner string, raw json.RawMessage) ([]settings.Change, error) {
+func (c *Pages) changeBanned(owner string, raw json.RawMessage) ([]settings.Change, error) {
 	var in map[string][]string
 	if err := read(banlist.Setting, raw, &in); err != nil {
 		return nil, err
 	}
-	wanted, before := map[string]string{}, c.bannedOf(owner)
+	wanted, before := map[string]string{}, c.BannedOf(owner)
 	for i, kind := range banlist.Kinds {
 		k := banlist.Kind(i)
 		texts, named := in[kind.Key]
@@ -119,7 +119,7 @@ const openEntries = 20
 func (b bannedBox) IsLong() bool { return len(b.All) > openEntries }
 
 // bannedBoxesOf returns the boxes of an owner, or nil if p may not see them.
-func (c *settingsPages) bannedBoxesOf(p *web.Person, owner string, file banlist.Entries) *bannedBoxes {
+func (c *Pages) bannedBoxesOf(p *web.Person, owner string, file banlist.Entries) *bannedBoxes {
 	if c.rights.Over(p, owner) < web.Admin {
 		return nil
 	}
@@ -143,7 +143,7 @@ func (c *settingsPages) bannedBoxesOf(p *web.Person, owner string, file banlist.
 }
 
 // changeBannedBox takes a form of a box. Its fields add and remove have an entry on each line.
-func (c *settingsPages) changeBannedBox(q *web.Call, owner string) (any, error) {
+func (c *Pages) changeBannedBox(q *web.Call, owner string) (any, error) {
 	k := banlist.Word
 	if q.Form("banned") == banlist.Kinds[banlist.Link].Key {
 		k = banlist.Link
@@ -182,8 +182,8 @@ func (c *settingsPages) changeBannedBox(q *web.Call, owner string) (any, error) 
 
 // readBannedBox returns the entries of a form that make a difference, so that Undo takes back no others. A doubt is
 // a line and a sentence.
-func (c *settingsPages) readBannedBox(q *web.Call, owner string, k banlist.Kind) (add, remove []string, doubts [][]string, err error) {
-	before, has := c.bannedOf(owner), map[string]bool{}
+func (c *Pages) readBannedBox(q *web.Call, owner string, k banlist.Kind) (add, remove []string, doubts [][]string, err error) {
+	before, has := c.BannedOf(owner), map[string]bool{}
 	for _, entry := range *before.Of(k) {
 		has[entry] = true
 	}
@@ -217,7 +217,7 @@ func (c *settingsPages) readBannedBox(q *web.Call, owner string, k banlist.Kind)
 }
 
 // nameOfBanned returns the name of a change of the kind banned as p may see it.
-func (c *settingsPages) nameOfBanned(p *web.Person, r settings.Record) string {
+func (c *Pages) nameOfBanned(p *web.Person, r settings.Record) string {
 	if k, entry, ok := banlist.ParseRecordName(r.Name); ok && r.Kind == banlist.Setting && c.rights.Over(p, r.Owner) < web.Admin {
 		return k.RecordName(banlist.Tag(entry))
 	}

@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"cmp"
@@ -59,10 +59,10 @@ type ruleForm struct {
 	Action, Score, Route, Text string
 }
 
-func (c *settingsPages) ownRules(q *web.Call) (any, error) { return c.rights.OwnPage(q, web.RulesPath) }
+func (c *Pages) ownRules(q *web.Call) (any, error) { return c.rights.OwnPage(q, web.RulesPath) }
 
-// ruleOwner is Console.ownerOrGroup for admins. Staff of one tenant may have a mailbox in another.
-func (c *settingsPages) ruleOwner(p *web.Person, text string) (string, error) {
+// ruleOwner is web.Rights.OwnerOrGroup for admins. Staff of one tenant may have a mailbox in another.
+func (c *Pages) ruleOwner(p *web.Person, text string) (string, error) {
 	owner, err := c.rights.OwnerOrGroup(p, text)
 	if err != nil || c.rights.Over(p, owner) < web.Admin {
 		return "", web.ErrNotFound
@@ -70,7 +70,7 @@ func (c *settingsPages) ruleOwner(p *web.Person, text string) (string, error) {
 	return owner, nil
 }
 
-func (c *settingsPages) showRules(q *web.Call) (any, error) {
+func (c *Pages) showRules(q *web.Call) (any, error) {
 	owner, err := c.ruleOwner(q.Who, q.PathValue("owner"))
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func (c *settingsPages) showRules(q *web.Call) (any, error) {
 	return page, nil
 }
 
-func (c *settingsPages) rulesOf(p *web.Person, owner string) *rulesPage {
+func (c *Pages) rulesOf(p *web.Person, owner string) *rulesPage {
 	c = c.judgedBy(c.rights.WithMemo())
 	page := &rulesPage{Owner: owner, Owners: c.rights.ChoicesWithGroups(p, owner), May: may{}, Files: c.findFileTypes(owner), Rule: ruleForm{IsNew: true, Action: "tag"}}
 	page.Owners = slices.DeleteFunc(page.Owners, func(o web.Choice) bool { return c.rights.Over(p, o.Owner) < web.Admin })
@@ -109,7 +109,7 @@ func (c *settingsPages) rulesOf(p *web.Person, owner string) *rulesPage {
 }
 
 // listRows returns an owner's records of a kind, and those of the other entries that no record names, sorted by name.
-func (c *settingsPages) listRows(p *web.Person, owner, kind string, others map[string]ruleset.Entry) []ruleRow {
+func (c *Pages) listRows(p *web.Person, owner, kind string, others map[string]ruleset.Entry) []ruleRow {
 	rows, may := map[string]ruleRow{}, c.rights.MaySet(p, owner, kind)
 	for name, e := range others {
 		rows[name] = ruleRow{Entry: e, Kind: kind, Name: name, MayEdit: p.All && kind == ruleset.Rule}
@@ -122,7 +122,7 @@ func (c *settingsPages) listRows(p *web.Person, owner, kind string, others map[s
 }
 
 // findFileTypes returns those of the most specific level that has any, as levels do not add up.
-func (c *settingsPages) findFileTypes(owner string) fileForm {
+func (c *Pages) findFileTypes(owner string) fileForm {
 	f := fileForm{FileTypes: ruleset.FileTypes{Default: true}}
 	for _, level := range c.setup.Levels(owner) {
 		if written := c.site.WrittenRules(level).FileTypes; written != nil {
@@ -230,7 +230,7 @@ func (p *rulesPage) WrongAt(field string) string {
 }
 
 // ActionMenu keeps the action of the rule that is being edited, also if new rules cannot have it.
-func (v *settingsView) ActionMenu() []web.MenuItem {
+func (v *view) ActionMenu() []web.MenuItem {
 	page := v.Data.(*rulesPage)
 	menu, action := slices.Clone(actionMenu), page.Rule.Action
 	if !v.pages.quarantines.Holds(page.Owner) {
@@ -243,7 +243,7 @@ func (v *settingsView) ActionMenu() []web.MenuItem {
 }
 
 // GroupMenu returns whom a new rule can be for, or nil if the owner has no groups.
-func (v *settingsView) GroupMenu() []web.MenuItem {
+func (v *view) GroupMenu() []web.MenuItem {
 	page := v.Data.(*rulesPage)
 	tenant, _ := v.pages.setup.TenantOf(page.Owner)
 	menu := []web.MenuItem{{Words: "Any of " + v.OwnerName(page.Owner)}}
@@ -260,7 +260,7 @@ func (v *settingsView) GroupMenu() []web.MenuItem {
 }
 
 // LiftableMenu returns the rules of a new exception.
-func (v *settingsView) LiftableMenu() []web.MenuItem {
+func (v *view) LiftableMenu() []web.MenuItem {
 	if page := v.Data.(*rulesPage); page.Sent == ruleset.Exception && page.Wrong != nil {
 		return web.Choose(web.Liftable, v.Call.PostForm["rules"]...)
 	}
@@ -268,7 +268,7 @@ func (v *settingsView) LiftableMenu() []web.MenuItem {
 }
 
 // Retyped returns a field of a form that was not saved, or "".
-func (v *settingsView) Retyped(setting, name string) string {
+func (v *view) Retyped(setting, name string) string {
 	if page := v.Data.(*rulesPage); page.Sent != setting || page.Wrong == nil {
 		return ""
 	}
@@ -276,9 +276,9 @@ func (v *settingsView) Retyped(setting, name string) string {
 }
 
 // RuleRows returns the data of the template for a list of entries.
-func (v *settingsView) RuleRows(all []ruleRow) any {
+func (v *view) RuleRows(all []ruleRow) any {
 	return struct {
-		View *settingsView
+		View *view
 		All  []ruleRow
 	}{v, all}
 }

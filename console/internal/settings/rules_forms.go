@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"cmp"
@@ -23,7 +23,7 @@ import (
 )
 
 // changeRules takes one of the forms of the page Rules. Each makes one change.
-func (c *settingsPages) changeRules(q *web.Call) (any, error) {
+func (c *Pages) changeRules(q *web.Call) (any, error) {
 	owner, err := c.ruleOwner(q.Who, q.PathValue("owner"))
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (c *settingsPages) changeRules(q *web.Call) (any, error) {
 }
 
 // readRulesForm returns the change that a form asks for.
-func (c *settingsPages) readRulesForm(q *web.Call, owner string) (settings.Change, error) {
+func (c *Pages) readRulesForm(q *web.Call, owner string) (settings.Change, error) {
 	change := settings.Change{Owner: owner, Kind: q.Form("setting"), Name: q.PostForm.Get("remove")}
 	switch {
 	case change.Kind == ruleset.FileTypesKey:
@@ -102,7 +102,7 @@ func checkFileTypes(q *web.Call, f ruleset.FileTypes) error {
 	return nil
 }
 
-func (c *settingsPages) changeFileTypes(q *web.Call, owner string) (settings.Change, error) {
+func (c *Pages) changeFileTypes(q *web.Call, owner string) (settings.Change, error) {
 	types, value := ruleset.FileTypes{}, json.RawMessage("null")
 	if q.Form("remove") == "" {
 		types = readFileTypes(q)
@@ -119,7 +119,7 @@ func (c *settingsPages) changeFileTypes(q *web.Call, owner string) (settings.Cha
 }
 
 // changeException adds to the rules that a sender's exception has already.
-func (c *settingsPages) changeException(q *web.Call, change settings.Change) (_ settings.Change, err error) {
+func (c *Pages) changeException(q *web.Call, change settings.Change) (_ settings.Change, err error) {
 	if change.Name, err = policy.NormalEntry(q.Form("name")); err != nil {
 		found, _, err := imports.AdmitText(q.Form("name"), addrlist.Options{Want: addrlist.Address | addrlist.Domain})
 		if err != nil || len(found.Taken) != 1 || len(found.LeftOut) > 0 {
@@ -168,7 +168,7 @@ func readRuleForm(q *web.Call) ruleForm {
 	return f
 }
 
-func (c *settingsPages) changeRule(q *web.Call, change settings.Change) (_ settings.Change, err error) {
+func (c *Pages) changeRule(q *web.Call, change settings.Change) (_ settings.Change, err error) {
 	f := readRuleForm(q)
 	if f.For != "" {
 		if change.Owner, err = c.ruleOwner(q.Who, f.For); err != nil {
@@ -230,7 +230,7 @@ func (f ruleForm) entry() (e ruleset.Entry, err error) {
 }
 
 // doubtRule returns the warnings that the configuration file would give for a rule, such as a misspelt finding.
-func (c *settingsPages) doubtRule(name string, e ruleset.Entry) []string {
+func (c *Pages) doubtRule(name string, e ruleset.Entry) []string {
 	store, _ := c.site.Provided()
 	if store.Book == nil {
 		return nil

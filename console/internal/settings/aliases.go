@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ import (
 )
 
 // importAliases replaces the aliases that people have made for an owner by those of the field, or adds those of a file.
-func (c *settingsPages) importAliases(q *web.Call, owner string) (any, error) {
+func (c *Pages) importAliases(q *web.Call, owner string) (any, error) {
 	if !c.rights.MaySet(q.Who, owner, settings.Alias) {
 		return nil, web.ErrForbidden
 	}
@@ -46,7 +46,7 @@ func (c *settingsPages) importAliases(q *web.Call, owner string) (any, error) {
 }
 
 // optionsForAliases returns how to read an owner's aliases. Names without a domain get the first that it has.
-func (c *settingsPages) optionsForAliases(owner string) addrlist.Options {
+func (c *Pages) optionsForAliases(owner string) addrlist.Options {
 	o := addrlist.Options{For: addrlist.Aliases, Domain: owner}
 	o.Owns = imports.ByDomain(func(domain string) bool { return slices.Contains(c.setup.Levels("postmaster@"+domain), owner) })
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
@@ -56,7 +56,7 @@ func (c *settingsPages) optionsForAliases(owner string) addrlist.Options {
 }
 
 // planAliases is the planner of aliases.
-func (c *settingsPages) planAliases(q *web.Call, owner string, o addrlist.Options, found *addrlist.Result, page *imports.Preview) (save func() error, _ error) {
+func (c *Pages) planAliases(q *web.Call, owner string, o addrlist.Options, found *addrlist.Result, page *imports.Preview) (save func() error, _ error) {
 	if c.siftAliases(found, o.Owns); found.Completed {
 		page.Domain = o.Domain
 	}
@@ -87,8 +87,8 @@ func (c *settingsPages) planAliases(q *web.Call, owner string, o addrlist.Option
 	}, checkChains(after)
 }
 
-// addedAliases is the result of a program's import of aliases.
-type addedAliases struct {
+// AddedAliases is the result of a program's import of aliases.
+type AddedAliases struct {
 	Added   map[string]string `json:"added"`
 	Known   int               `json:"known"`
 	Domain  string            `json:"domain,omitempty"` // that names without one have got
@@ -98,7 +98,7 @@ type addedAliases struct {
 }
 
 // addAliases adds the aliases in a file that a program sends as it is.
-func (c *settingsPages) addAliases(q *web.Call) (any, error) {
+func (c *Pages) addAliases(q *web.Call) (any, error) {
 	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func (c *settingsPages) addAliases(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	done := addedAliases{Added: map[string]string{}, Known: page.Known, Domain: page.Domain, LeftOut: []imports.Remark{}, More: found.More}
+	done := AddedAliases{Added: map[string]string{}, Known: page.Known, Domain: page.Domain, LeftOut: []imports.Remark{}, More: found.More}
 	for _, e := range page.New {
 		done.Added[e.Text] = e.Of
 	}
@@ -139,12 +139,12 @@ func (c *settingsPages) addAliases(q *web.Call) (any, error) {
 }
 
 // routed returns a function that reports whether a route takes mail for an address.
-func (c *settingsPages) routed() func(address string) bool {
+func (c *Pages) routed() func(address string) bool {
 	return imports.ByDomain(func(domain string) bool { _, is := c.Site.TenantOf(domain); return is })
 }
 
 // siftAliases leaves out the aliases that an owner cannot have.
-func (c *settingsPages) siftAliases(found *addrlist.Result, owns func(address string) bool) {
+func (c *Pages) siftAliases(found *addrlist.Result, owns func(address string) bool) {
 	routed, first, twice := c.routed(), map[string]string{}, map[string]bool{}
 	for _, e := range found.Taken {
 		if !owns(e.Text) {
@@ -180,7 +180,7 @@ func (c *settingsPages) siftAliases(found *addrlist.Result, owns func(address st
 }
 
 // readAliases reads the field of aliases for a form that saves at once, so whatever is doubtful is an error.
-func (c *settingsPages) readAliases(text string) (map[string]string, error) {
+func (c *Pages) readAliases(text string) (map[string]string, error) {
 	found, _, err := imports.AdmitText(text, addrlist.Options{For: addrlist.Aliases})
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package console
+package settings
 
 import (
 	"cmp"
@@ -16,17 +16,17 @@ import (
 	"sluice/tracking"
 )
 
-// The methods of view for the pages of lists, settings and status.
+// The methods of view for the pages of lists and settings.
 
 // An entryTable is one of the two lists.
 type entryTable struct {
 	Name, Field string
 	All         []entry
 	MayChange   bool
-	View        *settingsView
+	View        *view
 }
 
-func (v *settingsView) Entries(name, field string, all []entry) entryTable {
+func (v *view) Entries(name, field string, all []entry) entryTable {
 	return entryTable{name, field, all, v.Data.(*listPage).MayChange, v}
 }
 
@@ -36,8 +36,8 @@ type gate struct {
 	Wrong                   bool
 }
 
-func (v *settingsView) Gates() []gate {
-	page := v.Data.(*settingsPage)
+func (v *view) Gates() []gate {
+	page := v.Data.(*SettingsPage)
 	var all []gate
 	for _, g := range []gate{{Name: "tag", Word: "Tag"}, {Name: "quarantine", Word: "Quarantine"}, {Name: "reject", Word: "Reject"}} {
 		if g.Name == "quarantine" && page.Set.Thresholds.Quarantine == nil && !v.pages.quarantines.Holds(page.Owner) {
@@ -62,11 +62,11 @@ func (v *settingsView) Gates() []gate {
 }
 
 // Changed reports whether any threshold is set.
-func (v *settingsView) Changed(t policy.Thresholds) bool { return t != policy.Thresholds{} }
+func (v *view) Changed(t policy.Thresholds) bool { return t != policy.Thresholds{} }
 
 // WrongAt reports whether there is an error in the fields of a setting.
-func (v *settingsView) WrongAt(setting string) bool {
-	wrong := v.Data.(*settingsPage).Wrong
+func (v *view) WrongAt(setting string) bool {
+	wrong := v.Data.(*SettingsPage).Wrong
 	return wrong != nil && strings.HasPrefix(wrong.Field, setting)
 }
 
@@ -88,8 +88,8 @@ type post struct {
 }
 
 // Scale returns the picture of the thresholds in the fields, or nil if there are none.
-func (v *settingsView) Scale() *scale {
-	t := v.Data.(*settingsPage).Typed
+func (v *view) Scale() *scale {
+	t := v.Data.(*SettingsPage).Typed
 	most := 0.0
 	for _, points := range []*float64{t.Tag, t.Quarantine, t.Reject} {
 		if points != nil {
@@ -153,16 +153,16 @@ func (w *comparison) Counts() (all []count) {
 func (d difference) Was() string     { return web.NameEnding(tracking.EndingOf(d.Before)) }
 func (d difference) Becomes() string { return web.NameEnding(tracking.EndingOf(d.After)) }
 
-func (v *settingsView) Field(name, word, hint, value string) web.Field {
+func (v *view) Field(name, word, hint, value string) web.Field {
 	f := web.Field{Name: name, Word: word, Hint: hint, Value: value, Wrong: ""}
 	if v.WrongAt(name) {
-		f.Wrong, f.Value = v.Data.(*settingsPage).Wrong.Text, v.Call.PostForm.Get(name)
+		f.Wrong, f.Value = v.Data.(*SettingsPage).Wrong.Text, v.Call.PostForm.Get(name)
 	}
 	return f
 }
 
 // Text returns a text, or "" if it is not set.
-func (v *settingsView) Text(text *string) string {
+func (v *view) Text(text *string) string {
 	if text == nil {
 		return ""
 	}
@@ -170,20 +170,20 @@ func (v *settingsView) Text(text *string) string {
 }
 
 // Digest returns the times at which digests are sent, as text for their field.
-func (v *settingsView) Digest() string {
-	return strings.Join(v.Data.(*settingsPage).Now.Digest.At, ", ")
+func (v *view) Digest() string {
+	return strings.Join(v.Data.(*SettingsPage).Now.Digest.At, ", ")
 }
 
-func (v *settingsView) DigestHint() string {
-	city := path.Base(cmp.Or(v.Data.(*settingsPage).Now.Digest.Zone, "UTC"))
+func (v *view) DigestHint() string {
+	city := path.Base(cmp.Or(v.Data.(*SettingsPage).Now.Digest.Zone, "UTC"))
 	return "Time in " + strings.ReplaceAll(city, "_", " ") + ". Leave it empty to get no digest."
 }
 
 // HasZone reports whether the page has a field for the time zone. Pages use that of a tenant or the top level.
-func (p *settingsPage) HasZone() bool { return strings.HasPrefix(p.Owner, policy.TenantOwner) }
+func (p *SettingsPage) HasZone() bool { return strings.HasPrefix(p.Owner, policy.TenantOwner) }
 
 // FromFile returns the hint for a list of people, with those who are in the configuration file.
-func (v *settingsView) FromFile(people []string) string {
+func (v *view) FromFile(people []string) string {
 	if len(people) == 0 {
 		return "One on each line."
 	}
@@ -191,8 +191,8 @@ func (v *settingsView) FromFile(people []string) string {
 }
 
 // Sensitivities returns the choices for a mailbox. Here is set in the current one.
-func (v *settingsView) Sensitivities() (all []sensitivity) {
-	now := cmp.Or(v.Data.(*settingsPage).Now.Sensitivity, "normal")
+func (v *view) Sensitivities() (all []sensitivity) {
+	now := cmp.Or(v.Data.(*SettingsPage).Now.Sensitivity, "normal")
 	for _, s := range sensitivities {
 		all = append(all, sensitivity{s.Value, s.Word, s.Hint, s.Value == now})
 	}
@@ -205,7 +205,7 @@ type sensitivity struct {
 }
 
 // Pairs returns aliases as text for their field, one on each line.
-func (v *settingsView) Pairs(m map[string]string) string {
+func (v *view) Pairs(m map[string]string) string {
 	lines := make([]string, 0, len(m))
 	for _, alias := range slices.Sorted(maps.Keys(m)) {
 		lines = append(lines, alias+" "+m[alias])
@@ -215,8 +215,8 @@ func (v *settingsView) Pairs(m map[string]string) string {
 
 // ReleaseWord returns the word that marks a tenant's released mail, or "" if the reader may not
 // see it.
-func (v *settingsView) ReleaseWord() string {
-	page := v.Data.(*settingsPage)
+func (v *view) ReleaseWord() string {
+	page := v.Data.(*SettingsPage)
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	if !is || v.pages.rights.Over(v.Call.Who, page.Owner) < web.Admin {
 		return ""
@@ -225,8 +225,8 @@ func (v *settingsView) ReleaseWord() string {
 }
 
 // MayAnything reports whether the reader may change any setting of the page.
-func (v *settingsView) MayAnything() bool {
-	for _, may := range v.Data.(*settingsPage).May {
+func (v *view) MayAnything() bool {
+	for _, may := range v.Data.(*SettingsPage).May {
 		if may {
 			return true
 		}
@@ -235,9 +235,9 @@ func (v *settingsView) MayAnything() bool {
 }
 
 // LanguageChoices returns the options of the setting language. Here is set in that of the owner's own level.
-func (v *settingsView) LanguageChoices() (all []web.LanguageLink) {
+func (v *view) LanguageChoices() (all []web.LanguageLink) {
 	for _, l := range language.All {
-		all = append(all, web.LanguageLink{Language: l, Here: l.Code == v.Data.(*settingsPage).Set.Language})
+		all = append(all, web.LanguageLink{Language: l, Here: l.Code == v.Data.(*SettingsPage).Set.Language})
 	}
 	return all
 }
@@ -264,7 +264,7 @@ func (w *comparison) Headline() string {
 }
 
 // IsGroup reports whether an owner is a group.
-func (v *settingsView) IsGroup(owner string) bool { return group.IsOwner(owner) }
+func (v *view) IsGroup(owner string) bool { return group.IsOwner(owner) }
 
 // HasFactors reports whether the reader can open the page of second factors.
-func (v *settingsView) HasFactors() bool { return v.pages.rights.CheckFactors(v.Call) == nil }
+func (v *view) HasFactors() bool { return v.pages.rights.CheckFactors(v.Call) == nil }
