@@ -12,6 +12,7 @@ import (
 	"sluice/console/internal/reports"
 	"sluice/console/internal/settings"
 	"sluice/console/internal/signin"
+	"sluice/console/internal/tenants"
 	"sluice/console/internal/web"
 )
 
@@ -54,7 +55,7 @@ func (c *Console) connect() {
 	c.settings, c.mail = settings.New(c.core, reported), newMailPages(c.core, reported, c.held)
 	c.subjects = []web.Subject{
 		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,
-		newTenantsPages(c.core, c.settings).Subject(), overview.New(c.core).Subject(), c.status.Subject(), openAPISubject,
+		tenants.New(c.core, c.settings).Subject(), overview.New(c.core).Subject(), c.status.Subject(), openAPISubject,
 	}
 	c.handler = web.NewHandler(c.core, c.subjects...)
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/tenants"
 	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/settings"
@@ -297,7 +298,7 @@ func TestTenantsInPages(t *testing.T) {
 	} {
 		for _, limit := range []int{1, 2, 100} {
 			var names []string
-			for page := (tenantList{}); ; {
+			for page := (tenants.TenantList{}); ; {
 				if err := json.Unmarshal([]byte(ops.want(200, fmt.Sprintf("GET /tenants?q=%s&limit=%d&next=%s", query, limit, page.Next))), &page); err != nil {
 					t.Fatal(err)
 				}

@@ -1,4 +1,4 @@
-package console
+package tenants
 
 import (
 	"embed"
@@ -8,32 +8,32 @@ import (
 	"sluice/internal/ui/backend"
 )
 
-// tenantsPages serves tenants, domains and mailboxes.
-type tenantsPages struct {
+// Pages serves tenants, domains and mailboxes.
+type Pages struct {
 	setup    *web.Setup
 	rights   *web.Rights
 	gate     *web.Gate
 	log      *web.Log
-	Site     Site
-	site     backend.Site[Tenant, DNSRecord]
+	Site     web.Site
+	site     backend.Site[web.Tenant, web.DNSRecord]
 	settings *settings.Pages
 }
 
-// newTenantsPages returns the pages.
-func newTenantsPages(from *web.Core, settingPages *settings.Pages) *tenantsPages {
-	return &tenantsPages{
+// New returns the pages.
+func New(from *web.Core, settingPages *settings.Pages) *Pages {
+	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, settings: settingPages,
 	}
 }
 
-//go:embed pages/mailboxes.html pages/questions.html pages/tenants.html pages/tenant.html pages/domain.html
-var tenantsFiles embed.FS
+//go:embed pages
+var pageFiles embed.FS
 
-var tenantsTemplates = web.NewTemplates(tenantsFiles)
+var templates = web.NewTemplates(pageFiles)
 
 // Subject returns the routes and the templates.
-func (c *tenantsPages) Subject() web.Subject {
+func (c *Pages) Subject() web.Subject {
 	return web.Subject{
 		Endpoints: []web.Endpoint{
 			{Method: "GET", Path: web.MailboxesPath, Serve: c.ownMailboxes, Least: web.Helpdesk, Page: "none"},
@@ -53,19 +53,19 @@ func (c *tenantsPages) Subject() web.Subject {
 			{Method: "GET", Path: "/domains/{domain}", Serve: c.showDomain, Least: web.Admin, Page: "domain", API: true},
 			{Method: "POST", Path: "/domains/{domain}", Serve: c.changeDomain, Least: web.Admin, Page: "domain"},
 		},
-		Templates: tenantsTemplates,
-		View:      func(v *web.View) any { return &tenantsView{v, c} },
-		Places:    func(v *web.View) []web.Place { return (&tenantsView{v, c}).listPlaces() },
+		Templates: templates,
+		View:      func(v *web.View) any { return &view{v, c} },
+		Places:    func(v *web.View) []web.Place { return (&view{v, c}).listPlaces() },
 	}
 }
 
-// A tenantsView has the methods that only these templates call.
-type tenantsView struct {
+// A view has the methods that only these templates call.
+type view struct {
 	*web.View
-	pages *tenantsPages
+	pages *Pages
 }
 
-func (v *tenantsView) listPlaces() []web.Place {
+func (v *view) listPlaces() []web.Place {
 	return []web.Place{
 		{Rank: 80, Path: web.MailboxesPath, Name: "Mailboxes", Least: web.Helpdesk, On: v.Staff() && v.showsMailboxes()},
 		{Rank: 130, Path: web.TenantsPath, Name: "Tenants", Least: web.Operator, On: v.showsTenants()},

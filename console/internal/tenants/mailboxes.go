@@ -1,4 +1,4 @@
-package console
+package tenants
 
 import (
 	"encoding/json"
@@ -43,7 +43,7 @@ type mailboxPage struct {
 }
 
 // listOf returns the list that a request is about. Whoever may see a tenant's settings may see it.
-func (c *tenantsPages) listOf(q *web.Call) (list mailboxes.List, owner string, err error) {
+func (c *Pages) listOf(q *web.Call) (list mailboxes.List, owner string, err error) {
 	if owner, err = c.rights.OwnerOf(q); err != nil {
 		return list, "", err
 	}
@@ -60,13 +60,13 @@ func (c *tenantsPages) listOf(q *web.Call) (list mailboxes.List, owner string, e
 }
 
 // listChoices returns the lists that a page offers to p. here is the owner that it shows; "": none yet.
-func (c *tenantsPages) listChoices(p *web.Person, here string) []web.Choice {
+func (c *Pages) listChoices(p *web.Person, here string) []web.Choice {
 	return slices.DeleteFunc(c.rights.Choices(p, here), func(o web.Choice) bool { return !strings.HasPrefix(o.Owner, policy.TenantOwner) })
 }
 
 // ownMailboxes redirects to the list of the tenant that the request names, also by a domain or an address,
 // or else to the first list of the visitor.
-func (c *tenantsPages) ownMailboxes(q *web.Call) (any, error) {
+func (c *Pages) ownMailboxes(q *web.Call) (any, error) {
 	named := strings.TrimSpace(q.URL.Query().Get("owner"))
 	if named == "" {
 		for t := range c.rights.TenantsOf(q.Who) {
@@ -81,7 +81,7 @@ func (c *tenantsPages) ownMailboxes(q *web.Call) (any, error) {
 	return web.Redirect(web.OwnerPath(web.MailboxesPath, policy.TenantOwner+tenant)), err
 }
 
-func (c *tenantsPages) showMailboxes(q *web.Call) (any, error) {
+func (c *Pages) showMailboxes(q *web.Call) (any, error) {
 	list, owner, err := c.listOf(q)
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func (c *tenantsPages) showMailboxes(q *web.Call) (any, error) {
 	return c.pageOfMailboxes(q, list, owner)
 }
 
-func (c *tenantsPages) pageOfMailboxes(q *web.Call, list mailboxes.List, owner string) (*mailboxPage, error) {
+func (c *Pages) pageOfMailboxes(q *web.Call, list mailboxes.List, owner string) (*mailboxPage, error) {
 	query, limit := q.URL.Query(), mailboxLimit
 	if text := query.Get("limit"); text != "" {
 		n, err := strconv.Atoi(text)
@@ -119,7 +119,7 @@ func (c *tenantsPages) pageOfMailboxes(q *web.Call, list mailboxes.List, owner s
 }
 
 // listToChange is listOf for a visitor who may change the list.
-func (c *tenantsPages) listToChange(q *web.Call) (mailboxes.List, string, error) {
+func (c *Pages) listToChange(q *web.Call) (mailboxes.List, string, error) {
 	list, owner, err := c.listOf(q)
 	if err == nil && !c.rights.MaySet(q.Who, owner, settings.Mailboxes) {
 		err = web.ErrForbidden
@@ -128,7 +128,7 @@ func (c *tenantsPages) listToChange(q *web.Call) (mailboxes.List, string, error)
 }
 
 // changeMailboxes adds and removes mailboxes.
-func (c *tenantsPages) changeMailboxes(q *web.Call) (any, error) {
+func (c *Pages) changeMailboxes(q *web.Call) (any, error) {
 	list, owner, err := c.listToChange(q)
 	if err != nil {
 		return nil, err
@@ -156,7 +156,7 @@ func (c *tenantsPages) changeMailboxes(q *web.Call) (any, error) {
 }
 
 // replaceMailboxes replaces a whole list.
-func (c *tenantsPages) replaceMailboxes(q *web.Call) (any, error) {
+func (c *Pages) replaceMailboxes(q *web.Call) (any, error) {
 	list, _, err := c.listToChange(q)
 	if err != nil {
 		return nil, err
@@ -186,7 +186,7 @@ func failureOfPlan(err error) error {
 }
 
 // fillMailboxes carries out a form of the page.
-func (c *tenantsPages) fillMailboxes(q *web.Call, list mailboxes.List, owner string) (any, error) {
+func (c *Pages) fillMailboxes(q *web.Call, list mailboxes.List, owner string) (any, error) {
 	var done web.Note
 	var remarks imports.RemarkGroups
 	var edited *mailboxes.Mailbox
@@ -223,7 +223,7 @@ func (c *tenantsPages) fillMailboxes(q *web.Call, list mailboxes.List, owner str
 	return page, nil
 }
 
-func (c *tenantsPages) editMailboxes(q *web.Call, list mailboxes.List, add []mailboxes.Mailbox, remove []string) (*web.ListChange, error) {
+func (c *Pages) editMailboxes(q *web.Call, list mailboxes.List, add []mailboxes.Mailbox, remove []string) (*web.ListChange, error) {
 	plan, err := list.Edit(add, remove)
 	if err != nil {
 		return nil, failureOfPlan(err)
@@ -233,7 +233,7 @@ func (c *tenantsPages) editMailboxes(q *web.Call, list mailboxes.List, add []mai
 
 // addPasted is importMailboxes for a form that saves at once. One fault refuses all: with "recipients: listed",
 // the mail for an address that was overlooked would be refused.
-func (c *tenantsPages) addPasted(q *web.Call, list mailboxes.List) (done web.Note, _ imports.RemarkGroups, _ error) {
+func (c *Pages) addPasted(q *web.Call, list mailboxes.List) (done web.Note, _ imports.RemarkGroups, _ error) {
 	o, counts := optionsFor(list), &imports.Preview{}
 	found, _, err := imports.AdmitText(q.PostForm.Get("pasted"), o)
 	if err != nil {
@@ -271,7 +271,7 @@ func (*mailboxPage) Further(m mailboxes.Mailbox) string {
 }
 
 // showsMailboxes reports whether the navigation has the page.
-func (v *tenantsView) showsMailboxes() bool {
+func (v *view) showsMailboxes() bool {
 	c, p := v.pages, v.Call.Who
 	if c.setup.MailboxIndex() == nil {
 		return false
@@ -285,7 +285,7 @@ func (v *tenantsView) showsMailboxes() bool {
 }
 
 // GroupNames returns the groups of an owner's tenant.
-func (v *tenantsView) GroupNames(owner string) []string {
+func (v *view) GroupNames(owner string) []string {
 	tenant, _ := v.pages.setup.TenantOf(owner)
 	return v.pages.site.GroupNames(tenant)
 }

@@ -1,4 +1,4 @@
-package console
+package tenants
 
 import (
 	"errors"
@@ -33,7 +33,7 @@ func stateOfDirectory(o directory.Outcome) *directoryState {
 }
 
 // lastReading returns nil for a tenant without a directory.
-func (c *tenantsPages) lastReading(tenant string) *directoryState {
+func (c *Pages) lastReading(tenant string) *directoryState {
 	if o, has := c.site.LastReading(tenant); has {
 		return stateOfDirectory(o)
 	}
@@ -46,7 +46,7 @@ var errNoDirectory = &web.Failure{Status: http.StatusConflict, Text: "There is n
 const syncWait = 5 * time.Minute
 
 // syncMailboxes reads a directory now.
-func (c *tenantsPages) syncMailboxes(q *web.Call) (any, error) {
+func (c *Pages) syncMailboxes(q *web.Call) (any, error) {
 	list, _, err := c.listToChange(q)
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (c *tenantsPages) syncMailboxes(q *web.Call) (any, error) {
 	return c.readDirectory(q, list.Tenant, in.Force)
 }
 
-func (c *tenantsPages) readDirectory(q *web.Call, tenant string, force bool) (*directoryState, error) {
+func (c *Pages) readDirectory(q *web.Call, tenant string, force bool) (*directoryState, error) {
 	_, _ = io.Copy(io.Discard, q.Body) // or the time limit for reading it would end the request
 	_ = http.NewResponseController(q.Writer).SetWriteDeadline(time.Now().Add(syncWait))
 	switch o, err := c.site.SyncDirectory(q.Context(), tenant, force); {

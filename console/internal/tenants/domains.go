@@ -1,4 +1,4 @@
-package console
+package tenants
 
 import (
 	"fmt"
@@ -13,12 +13,12 @@ import (
 
 // A domainPage has the DNS records of a domain that a tenant has, or may want to add.
 type domainPage struct {
-	Domain  string      `json:"domain"`
-	Tenant  string      `json:"tenant"`
-	Active  bool        `json:"active"` // the tenant has it
-	Records []DNSRecord `json:"records"`
+	Domain  string          `json:"domain"`
+	Tenant  string          `json:"tenant"`
+	Active  bool            `json:"active"` // the tenant has it
+	Records []web.DNSRecord `json:"records"`
 	// TLS is apart from Records, as programs publish those, and wait until all are found.
-	TLS []DNSRecord `json:"tls"`
+	TLS []web.DNSRecord `json:"tls"`
 
 	NeedsProof bool         `json:"-"`
 	MayRemove  bool         `json:"-"`
@@ -26,14 +26,14 @@ type domainPage struct {
 }
 
 // openDomain takes the form in which an admin types a domain to add.
-func (c *tenantsPages) openDomain(q *web.Call) (any, error) {
+func (c *Pages) openDomain(q *web.Call) (any, error) {
 	domain, err := web.ParseDomain(q.URL.Query().Get("domain"))
 	return web.Redirect(web.DomainPath(domain) + "?tenant=" + url.QueryEscape(q.URL.Query().Get("tenant"))), err
 }
 
 // domainOf returns the page that a request is about, without its records. With the parameter tenant it
 // says nothing about who has the domain, unless that tenant does.
-func (c *tenantsPages) domainOf(q *web.Call) (*domainPage, error) {
+func (c *Pages) domainOf(q *web.Call) (*domainPage, error) {
 	domain, err := web.ParseDomain(q.PathValue("domain"))
 	if err != nil {
 		return nil, err
@@ -64,14 +64,14 @@ func (p *domainPage) change() settings.Change {
 }
 
 // listAdded returns the domains that were added to a tenant, or without one.
-func (c *tenantsPages) listAdded(tenant string) []string {
+func (c *Pages) listAdded(tenant string) []string {
 	if tenant == "" {
 		return slices.DeleteFunc(c.setup.Names(policy.Everybody, routing.Domain), c.site.FileNames)
 	}
 	return c.site.DomainsOf(tenant)
 }
 
-func (c *tenantsPages) showDomain(q *web.Call) (any, error) {
+func (c *Pages) showDomain(q *web.Call) (any, error) {
 	page, err := c.domainOf(q)
 	if err != nil {
 		return nil, err
@@ -81,11 +81,11 @@ func (c *tenantsPages) showDomain(q *web.Call) (any, error) {
 }
 
 // addRecords looks up the records of a page. The proof is needed only until the domain is added.
-func (c *tenantsPages) addRecords(q *web.Call, page *domainPage) {
-	page.Records, page.TLS = []DNSRecord{}, []DNSRecord{}
+func (c *Pages) addRecords(q *web.Call, page *domainPage) {
+	page.Records, page.TLS = []web.DNSRecord{}, []web.DNSRecord{}
 	if page.NeedsProof = page.Tenant != "" || !q.Who.All; !page.Active && page.NeedsProof {
 		wanted := c.gate.ProofOf(page.Tenant, page.Domain)
-		r := DNSRecord{Purpose: "proof", Type: "TXT", Name: wanted.Name, Value: wanted.Value, State: "missing"}
+		r := web.DNSRecord{Purpose: "proof", Type: "TXT", Name: wanted.Name, Value: wanted.Value, State: "missing"}
 		switch found, err := c.gate.FindProof(q.Context(), wanted); {
 		case err != nil:
 			r.State = "unknown"
@@ -104,10 +104,10 @@ func (c *tenantsPages) addRecords(q *web.Call, page *domainPage) {
 }
 
 // Rows returns all that the page shows.
-func (p *domainPage) Rows() []DNSRecord { return slices.Concat(p.Records, p.TLS) }
+func (p *domainPage) Rows() []web.DNSRecord { return slices.Concat(p.Records, p.TLS) }
 
 // changeDomain takes the forms that add and remove a domain.
-func (c *tenantsPages) changeDomain(q *web.Call) (any, error) {
+func (c *Pages) changeDomain(q *web.Call) (any, error) {
 	page, err := c.domainOf(q)
 	if err != nil {
 		return nil, err
@@ -150,6 +150,6 @@ var recordWords = map[string]struct{ Title, Use string }{
 }
 
 // RecordWords returns the title of a record, and what it is for.
-func (v *tenantsView) RecordWords(r DNSRecord) struct{ Title, Use string } {
+func (v *view) RecordWords(r web.DNSRecord) struct{ Title, Use string } {
 	return recordWords[r.Purpose]
 }

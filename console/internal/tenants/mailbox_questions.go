@@ -1,4 +1,4 @@
-package console
+package tenants
 
 import (
 	"net/http"
@@ -49,13 +49,13 @@ type answerResult struct {
 
 var errLiftsFactor = &web.Failure{Status: http.StatusForbidden, Text: "This would leave a role without its second factor, so it takes somebody with a higher role."}
 
-func (c *tenantsPages) listQuestions(tenant string) []tenure.Question {
+func (c *Pages) listQuestions(tenant string) []tenure.Question {
 	return slices.DeleteFunc(c.site.ListQuestions(true), func(q tenure.Question) bool { return q.Tenant != tenant })
 }
 
 func isOpenReturn(q tenure.Question) bool { return q.Answer == "" && q.Earlier == q.Mailbox }
 
-func (c *tenantsPages) showQuestions(q *web.Call) (any, error) {
+func (c *Pages) showQuestions(q *web.Call) (any, error) {
 	list, owner, err := c.listOf(q)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (c *tenantsPages) showQuestions(q *web.Call) (any, error) {
 	return c.pageOfQuestions(q, list.Tenant, owner), nil
 }
 
-func (c *tenantsPages) pageOfQuestions(q *web.Call, tenant, owner string) *questionPage {
+func (c *Pages) pageOfQuestions(q *web.Call, tenant, owner string) *questionPage {
 	page := &questionPage{
 		Questions: []tenure.Question{}, Owner: owner, Search: mailquery.TrimQuestion(q.URL.Query().Get("q")),
 		MayAnswer: c.rights.Over(q.Who, owner) >= web.Admin,
@@ -91,7 +91,7 @@ func (c *tenantsPages) pageOfQuestions(q *web.Call, tenant, owner string) *quest
 
 // answerQuestions takes an answer, or its correction. Like passing mail on, that is for all admins: where a directory
 // keeps the list, they need not have the right to change it.
-func (c *tenantsPages) answerQuestions(q *web.Call) (any, error) {
+func (c *Pages) answerQuestions(q *web.Call) (any, error) {
 	list, owner, err := c.listOf(q)
 	if err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (c *tenantsPages) answerQuestions(q *web.Call) (any, error) {
 	return page, nil
 }
 
-func (c *tenantsPages) saveAnswers(q *web.Call, tenant string, in answerRequest) (*answerResult, error) {
+func (c *Pages) saveAnswers(q *web.Call, tenant string, in answerRequest) (*answerResult, error) {
 	chosen, err := in.choose(c.listQuestions(tenant))
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package console
+package tenants
 
 import (
 	"encoding/json"
@@ -26,8 +26,8 @@ type tenantRow struct {
 	Provisioned bool     `json:"provisioned"` // false: it is in the configuration file
 }
 
-// A tenantList is one page of tenants, sorted by name.
-type tenantList struct {
+// A TenantList is one page of tenants, sorted by name.
+type TenantList struct {
 	Tenants []tenantRow `json:"tenants"`
 	Next    string      `json:"next"`
 
@@ -49,12 +49,12 @@ const (
 	maxTenantLimit = 1000
 )
 
-func (c *tenantsPages) rowOf(t Tenant) tenantRow {
+func (c *Pages) rowOf(t web.Tenant) tenantRow {
 	admins := web.Union(t.Admins, c.setup.Names(policy.TenantOwner+t.Name, settings.Admin))
 	return tenantRow{t.Name, append([]string{}, t.Domains...), append([]string{}, admins...), !c.site.InFile(t.Name)}
 }
 
-func (c *tenantsPages) listTenants(q *web.Call) (any, error) {
+func (c *Pages) listTenants(q *web.Call) (any, error) {
 	fields, limit := q.URL.Query(), tenantLimit
 	if text := fields.Get("limit"); text != "" {
 		var err error
@@ -67,8 +67,8 @@ func (c *tenantsPages) listTenants(q *web.Call) (any, error) {
 
 // findTenants returns the tenants after a name whose names begin with a text. The first page also has
 // the tenant of the domain or address that the text may be.
-func (c *tenantsPages) findTenants(text, after string, limit int) *tenantList {
-	page := &tenantList{Tenants: []tenantRow{}, Query: text, MayAdd: c.site.Provisions()}
+func (c *Pages) findTenants(text, after string, limit int) *TenantList {
+	page := &TenantList{Tenants: []tenantRow{}, Query: text, MayAdd: c.site.Provisions()}
 	if domain, err := policy.NormalDomain(policy.DomainOf(text)); err == nil && after == "" {
 		if name, _ := c.Site.TenantOf(domain); name != "" && !strings.HasPrefix(name, text) {
 			page.Tenants = append(page.Tenants, c.rowOf(c.setup.Tenant(name)))
@@ -94,7 +94,7 @@ func (c *tenantsPages) findTenants(text, after string, limit int) *tenantList {
 	return page
 }
 
-func (c *tenantsPages) showTenant(q *web.Call) (any, error) {
+func (c *Pages) showTenant(q *web.Call) (any, error) {
 	t, is := c.setup.Resolver.Tenant(q.PathValue("name"))
 	if !is {
 		return nil, web.ErrNotFound
@@ -103,7 +103,7 @@ func (c *tenantsPages) showTenant(q *web.Call) (any, error) {
 }
 
 // putTenant makes a tenant unless it exists, and changes its settings as patchSettings does.
-func (c *tenantsPages) putTenant(q *web.Call) (any, error) {
+func (c *Pages) putTenant(q *web.Call) (any, error) {
 	in := map[string]json.RawMessage{}
 	if err := q.Input(&in); err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func (c *tenantsPages) putTenant(q *web.Call) (any, error) {
 }
 
 // provision saves a tenant with its settings, all or nothing.
-func (c *tenantsPages) provision(q *web.Call, name string, in map[string]json.RawMessage) error {
+func (c *Pages) provision(q *web.Call, name string, in map[string]json.RawMessage) error {
 	made := settings.Change{Owner: policy.TenantOwner + name, Kind: settings.Tenant, Value: "yes"}
 	if c.site.InFile(name) && name != "" {
 		return web.ErrTenantInFile
@@ -146,7 +146,7 @@ func (c *tenantsPages) provision(q *web.Call, name string, in map[string]json.Ra
 }
 
 // addTenant takes the form for a new tenant. Unlike putTenant it changes none that exists.
-func (c *tenantsPages) addTenant(q *web.Call) (any, error) {
+func (c *Pages) addTenant(q *web.Call) (any, error) {
 	name, in := mailaddr.Lower(q.Form("name")), map[string]json.RawMessage{}
 	for _, key := range []string{"domains", "servers", "admins"} {
 		if list := imports.Words(q.Form(key)); len(list) > 0 {
@@ -172,7 +172,7 @@ func (c *tenantsPages) addTenant(q *web.Call) (any, error) {
 }
 
 // deleteTenant removes a tenant with its domains and all their records.
-func (c *tenantsPages) deleteTenant(q *web.Call) (any, error) {
+func (c *Pages) deleteTenant(q *web.Call) (any, error) {
 	shown, err := c.showTenant(q)
 	if err != nil {
 		return nil, err
@@ -197,7 +197,7 @@ func (c *tenantsPages) deleteTenant(q *web.Call) (any, error) {
 }
 
 // Deleted returns the note about the tenant that was just deleted, or nil.
-func (v *tenantsView) Deleted() *web.Note {
+func (v *view) Deleted() *web.Note {
 	name := v.Call.URL.Query().Get("deleted")
 	if _, barred := v.pages.site.Barred(name); !barred {
 		return nil
@@ -206,7 +206,7 @@ func (v *tenantsView) Deleted() *web.Note {
 }
 
 // showsTenants reports whether the navigation has their page.
-func (v *tenantsView) showsTenants() bool {
+func (v *view) showsTenants() bool {
 	for range v.pages.site.TenantsAfter("") {
 		return true
 	}
@@ -214,9 +214,9 @@ func (v *tenantsView) showsTenants() bool {
 }
 
 // TenantField returns a field of the form for a new tenant, with what was typed.
-func (v *tenantsView) TenantField(name, word, hint string) web.Field {
+func (v *view) TenantField(name, word, hint string) web.Field {
 	f := web.Field{Name: name, Word: word, Hint: hint, Value: v.Call.PostForm.Get(name), Wrong: ""}
-	if wrong := v.Data.(*tenantList).Wrong; wrong != nil && strings.HasPrefix(wrong.Field, name) {
+	if wrong := v.Data.(*TenantList).Wrong; wrong != nil && strings.HasPrefix(wrong.Field, name) {
 		f.Wrong = wrong.Text
 	}
 	return f
