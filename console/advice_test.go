@@ -36,7 +36,7 @@ func TestAdviceAfterAReport(t *testing.T) {
 	for _, rule := range slices.Concat(catalog.Fuzzy, catalog.Reports) {
 		o := outcome(0, annsMail, "rejected", "info@partner.test", ann)
 		o.Rule = rule.Name
-		if answer := w.mail.answerFor(o, false); !rule.Has(catalog.Failure) && (!strings.Contains(answer, "can correct the mistake") || strings.Contains(answer, "capitals")) {
+		if answer := w.mail.AnswerFor(o, false); !rule.Has(catalog.Failure) && (!strings.Contains(answer, "can correct the mistake") || strings.Contains(answer, "capitals")) {
 			t.Errorf("%s: %s", rule.Name, answer)
 		}
 	}

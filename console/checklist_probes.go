@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/console/internal/mail"
 	"sluice/console/internal/overview"
 	"sluice/console/internal/web"
 	"sluice/internal/stats"
@@ -50,9 +51,9 @@ type shadowSeen struct {
 	// Delayed is how many would first have been greylisted or rate-limited. The others count how they would have ended.
 	Delayed int64 `json:"delayed"`
 	// Correspondents has the newest of those rejected or quarantined that came from people whom the recipient writes to.
-	Correspondents []message `json:"correspondents"`
+	Correspondents []mail.Message `json:"correspondents"`
 	// Outgoing has the newest outgoing mail that would have been stopped, such as that of forwarders.
-	Outgoing []message `json:"outgoing"`
+	Outgoing []mail.Message `json:"outgoing"`
 	// Incomplete means that a pod or a store has not answered.
 	Incomplete bool `json:"incomplete"`
 
@@ -146,7 +147,7 @@ func (c *statusPages) findArrival(ctx context.Context) backend.Check {
 	found, _ := c.Mail.Search(ctx, tracking.Query{Owners: []string{policy.Everybody}, Verdict: "delivered", Limit: maxSearched}) // the query is valid
 	for i := range found.Mail {
 		if o := &found.Mail[i]; !o.IsOutgoing() && o.Peer.IsValid() {
-			return backend.Check{OK: true, Text: "A message from " + o.Peer.String() + " was delivered.", Link: message{ID: o.ID}.Path()}
+			return backend.Check{OK: true, Text: "A message from " + o.Peer.String() + " was delivered.", Link: mail.Message{ID: o.ID}.Path()}
 		}
 	}
 	return backend.Check{Text: "No message has arrived yet. Send yourself one from an account elsewhere, and press “Test again”."}
@@ -181,15 +182,15 @@ func (c *statusPages) readShadow(ctx context.Context) *shadowSeen {
 }
 
 // findShadowed returns the newest wanted messages that only shadow mode has let through. word narrows the search.
-func (c *statusPages) findShadowed(ctx context.Context, s *shadowSeen, word string, wants func(*tracking.Outcome) bool) []message {
+func (c *statusPages) findShadowed(ctx context.Context, s *shadowSeen, word string, wants func(*tracking.Outcome) bool) []mail.Message {
 	found, err := c.Mail.Search(ctx, tracking.Query{
 		Owners: []string{policy.Everybody}, Shadow: true, Words: []string{word}, Since: c.setup.Now().AddDate(0, 0, -overview.DefaultDays), Limit: maxSearched,
 	})
 	s.Incomplete = s.Incomplete || err != nil || found.Unfinished || slices.ContainsFunc(found.Pods, func(p tracking.Pod) bool { return !p.OK })
-	all := []message{}
+	all := []mail.Message{}
 	for i := range found.Mail {
 		if o := &found.Mail[i]; wants(o) {
-			all = append(all, messageOf(o))
+			all = append(all, mail.MessageOf(o))
 		}
 	}
 	s.HasMore = s.HasMore || len(all) > maxListed

@@ -8,6 +8,7 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/imports"
+	"sluice/console/internal/mail"
 	"sluice/console/internal/overview"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/settings"
@@ -27,7 +28,7 @@ type Console struct {
 	signin   *signin.Pages
 	settings *settings.Pages
 	held     *heldmail.Pages
-	mail     *mailPages
+	mail     *mail.Pages
 	status   *statusPages
 }
 
@@ -52,7 +53,7 @@ func (c *Console) connect() {
 	reported := reports.New(c.core)
 	c.held = heldmail.New(c.core, reported)
 	c.signin, c.status = signin.New(c.core), newStatusPages(c.core)
-	c.settings, c.mail = settings.New(c.core, reported), newMailPages(c.core, reported, c.held)
+	c.settings, c.mail = settings.New(c.core, reported), mail.New(c.core, reported, c.held)
 	c.subjects = []web.Subject{
 		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,
 		tenants.New(c.core, c.settings).Subject(), overview.New(c.core).Subject(), c.status.Subject(), openAPISubject,

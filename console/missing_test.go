@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
 	"sluice/internal/mail/sessionid"
 	"sluice/policy"
@@ -105,11 +106,11 @@ func TestLinkInABounceOutlastsAReboot(t *testing.T) {
 	if page := open(o.ID, http.StatusOK); !strings.Contains(page, "reported as spam") {
 		t.Error(page)
 	}
-	for range mostMisses {
+	for range mail.MostMisses {
 		open(idAt(began), http.StatusNotFound)
 	}
 	open(idAt(began), http.StatusServiceUnavailable)
-	if searches != 1+mostMisses {
+	if searches != 1+mail.MostMisses {
 		t.Errorf("%d searches", searches)
 	}
 	w.pass(time.Minute)

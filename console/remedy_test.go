@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/mail"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -38,7 +39,7 @@ func TestRemedyWorksOrIsNotOffered(t *testing.T) {
 		w.ring.Add(o)
 		var got struct {
 			Author   string
-			Remedies []remedy
+			Remedies []mail.Remedy
 		}
 		if err := json.Unmarshal(help.send("GET", "/mail/"+o.ID, "").Body.Bytes(), &got); err != nil || got.Author != c.author || fmt.Sprint(got.Remedies) != c.want {
 			t.Errorf("%+v: %+v, %v", c, got, err)

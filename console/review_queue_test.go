@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/internal/vault"
@@ -59,17 +60,17 @@ func TestReviewEnds(t *testing.T) {
 	_, wronged := w.fillDay()
 	w.keepReports(wronged[0])
 	it, help, ops := w.as("user", "it@school.test"), w.as("user", "help@school.test"), w.as("operator", "")
-	keys := it.wantToReview(callsADay)
+	keys := it.wantToReview(mail.CallsADay)
 	w.as("user", "it@clinic.test").wantToReview(0)
 	w.as("user", "it@clinic.test").press("/mail", "as", "right", "id", keys[0])
 	for _, user := range []string{ann, "tom@school.test"} {
 		w.as("user", user).press("/mail", "as", "right", "id", keys[0])
 		w.as("user", user).press("/mail", "as", "spam", "id", keys[0])
 	}
-	it.wantToReview(callsADay)
+	it.wantToReview(mail.CallsADay)
 
 	wantTexts(t, text(it.press(toReview, "as", "ham", "id", wronged[0])), []string{"too old to teach"}, "reported as")
-	it.wantToReview(callsADay - 1)
+	it.wantToReview(mail.CallsADay - 1)
 	it.press(toReview, "undo", wronged[0])
 	here := fmt.Sprint(toReview, "&judged=", w.now().UnixMilli())
 	for i, key := range keys {

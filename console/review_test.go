@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/mail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/policy"
@@ -92,12 +93,12 @@ func (w *world) takeReports() func() string {
 // reportsOf returns what takeReports tells if some messages were reported.
 func reportsOf(ids []string, as string) string { return strings.Join(ids, " "+as+", ") + " " + as }
 
-func (v *visitor) findMail(query string) []message {
+func (v *visitor) findMail(query string) []mail.Message {
 	t := v.w.t.(*testing.T)
 	t.Helper()
 	answer := text(v.send("GET", "/mail?"+query, ""))
 	describedBy(t)(question{method: "GET", path: "/mail"}, "200", answer)
-	var page mailPage
+	var page mail.MailPage
 	if err := json.Unmarshal([]byte(answer), &page); err != nil {
 		t.Fatal(err)
 	}
@@ -109,17 +110,17 @@ func TestFiltersByScoreAndForecast(t *testing.T) {
 	w.fillDay()
 	it := w.as("user", "it@school.test")
 	all, page := it.findMail("limit=1000"), text(it.get("/mail"))
-	for query, wants := range map[string]func(m message) bool{
-		"min_score=5&max_score=7,5":  func(m message) bool { return m.Score >= 5 && m.Score <= 7.5 },
-		"q=score>18":                 func(m message) bool { return m.Score > 18 },
-		"q=diplomas+score<7":         func(m message) bool { return m.Score < 7 && strings.Contains(m.Subject, "diplomas") },
-		"would=delivered":            func(m message) bool { return m.Score < 6 },
-		"would=marked":               func(m message) bool { return m.Score >= 6 && m.Score < 10 },
-		"would=held":                 func(m message) bool { return m.Score >= 10 && m.Score < 15 },
-		"would=refused":              func(m message) bool { return m.Score >= 15 },
-		"would=refused&max_score=16": func(m message) bool { return m.Score >= 15 && m.Score <= 16 },
+	for query, wants := range map[string]func(m mail.Message) bool{
+		"min_score=5&max_score=7,5":  func(m mail.Message) bool { return m.Score >= 5 && m.Score <= 7.5 },
+		"q=score>18":                 func(m mail.Message) bool { return m.Score > 18 },
+		"q=diplomas+score<7":         func(m mail.Message) bool { return m.Score < 7 && strings.Contains(m.Subject, "diplomas") },
+		"would=delivered":            func(m mail.Message) bool { return m.Score < 6 },
+		"would=marked":               func(m mail.Message) bool { return m.Score >= 6 && m.Score < 10 },
+		"would=held":                 func(m mail.Message) bool { return m.Score >= 10 && m.Score < 15 },
+		"would=refused":              func(m mail.Message) bool { return m.Score >= 15 },
+		"would=refused&max_score=16": func(m mail.Message) bool { return m.Score >= 15 && m.Score <= 16 },
 	} {
-		want := slices.DeleteFunc(slices.Clone(all), func(m message) bool { return !wants(m) })
+		want := slices.DeleteFunc(slices.Clone(all), func(m mail.Message) bool { return !wants(m) })
 		if got := it.findMail("limit=1000&" + query); len(want) == 0 || fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Errorf("%s: %d messages, want %d", query, len(got), len(want))
 		}

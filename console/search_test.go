@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/tracking"
@@ -101,7 +102,7 @@ func TestSearchSaysHowItWasRead(t *testing.T) {
 
 func TestSearchGetsPastBusyAddresses(t *testing.T) {
 	w, help := newSearchWorld(t)
-	for i := range tryLimit {
+	for i := range mail.TryLimit {
 		w.ring.Add(outcome(time.Minute, fmt.Sprintf("4F4HGT0NQ0ZZZ.%d", i+1), "rejected", "win@prize.test", "eva@school.test"))
 	}
 	if got := text(help.do("POST", web.APIPath+"/mail", "text/plain", "To: ann@partner.test\n\neva@school.test failed")); lettersIn(got) != "A" || strings.Contains(got, "prize") {
@@ -114,7 +115,7 @@ func TestPagesOfSeveralReadings(t *testing.T) {
 	got := ""
 	for next, turn := "", 0; turn == 0 || next != "" && turn < 9; turn++ {
 		answer := text(help.send("GET", "/mail?limit=1&q=17.12.2026+2026-12-16+14.12.&next="+next, ""))
-		var page mailPage
+		var page mail.MailPage
 		if err := json.Unmarshal([]byte(answer), &page); err != nil {
 			t.Fatal(err)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/mail"
 	"sluice/internal/parse/mailquery"
 	"sluice/stream/wire"
 )
@@ -67,7 +68,7 @@ func TestOldSubjectIsFound(t *testing.T) {
 	w, help := newSearchWorld(t)
 	addWithSubject(w, "E", "Yesterday")
 	addWithSubject(w, "F", "Invoice 2026-03-01")
-	for i := range subjectDepth + 10 {
+	for i := range mail.SubjectDepth + 10 {
 		w.ring.Add(outcome(time.Minute-time.Duration(i)*time.Millisecond, fmt.Sprintf("4F4HGT0NQ0ZZZ.%d", i+1), "rejected", "a@b.test", "eva@school.test"))
 	}
 	for q, want := range map[string]string{"Invoice+2026-03-01": "F", "Subject:+Yesterday": "CBAE", "Yesterday": "CBA"} {

@@ -11,6 +11,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
+	"sluice/console/internal/mail"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -52,7 +53,7 @@ func TestKeysInChromium(t *testing.T) {
 		}
 	}
 	const places = `[...document.querySelectorAll(".rows tbody tr")].map(r => r.dataset.id + "@" + r.offsetTop).join()`
-	keys, before := it.wantToReview(callsADay), see[string](t, ctx, places)
+	keys, before := it.wantToReview(mail.CallsADay), see[string](t, ctx, places)
 	want := func(typed, state string) {
 		t.Helper()
 		typeKeys(t, ctx, typed)
@@ -89,12 +90,12 @@ func TestTableWithoutScriptsInChromium(t *testing.T) {
 	if err := chromedp.Do(ctx, order(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})); err != nil {
 		t.Fatal(err)
 	}
-	keys := it.wantToReview(callsADay)
+	keys := it.wantToReview(mail.CallsADay)
 	w.visit(t, ctx, 1440, 900, toReview)
 	for _, key := range "jjksnru" {
 		follow(t, ctx, "[accesskey="+string(key)+"]")
 	}
-	if left := it.wantToReview(callsADay - 2); left[0] != keys[0] || left[1] != keys[3] {
+	if left := it.wantToReview(mail.CallsADay - 2); left[0] != keys[0] || left[1] != keys[3] {
 		t.Errorf("left: %v", left)
 	}
 }

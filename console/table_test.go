@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/mail"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/settings"
@@ -116,11 +117,11 @@ func (w *world) fillMany(n int) {
 func TestTableSaysWhatItLeavesOut(t *testing.T) {
 	w := newWorld(t)
 	w.keepReports()
-	w.fillMany(2 * tableDepth)
+	w.fillMany(2 * mail.TableDepth)
 	it := w.as("user", "it@school.test")
 	wantTexts(t, text(it.get("/mail?sort=highest")), []string{"Only the newest messages are sorted: 5,000, back to today", "The numbers go back to", "one file: 5,000"})
 	wantTexts(t, text(it.get(toReview)), []string{"This list goes back to today", "Search further back", "30</span>+"})
-	if lines, name := it.save("/mail"); len(lines) != windowRows || !strings.Contains(name, "-incomplete.csv") {
+	if lines, name := it.save("/mail"); len(lines) != mail.WindowRows || !strings.Contains(name, "-incomplete.csv") {
 		t.Errorf("%d lines in %s", len(lines), name)
 	}
 }

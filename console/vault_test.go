@@ -17,6 +17,7 @@ import (
 	"filippo.io/age"
 
 	"sluice/console/internal/heldmail"
+	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
 	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
@@ -250,7 +251,7 @@ func TestAccessIsRecorded(t *testing.T) {
 	id := w.put(vault.Copy, ann, "Trip")
 	w.put(vault.Held, ann, "Offer")
 	found := func(who, path string) int {
-		page := decode[heldPage](t, w.as("user", who).send("GET", path, ""))
+		page := decode[mail.HeldPage](t, w.as("user", who).send("GET", path, ""))
 		return len(page.Copies) + len(page.Held)
 	}
 	for _, c := range []struct {
@@ -271,7 +272,7 @@ func TestAccessIsRecorded(t *testing.T) {
 	for range 2 {
 		for _, letter := range "uha" {
 			v := w.as("user", visitors[letter])
-			if m := decode[heldMessage](t, v.send("GET", "/copies/"+id+"?rcpt="+ann, "")); (m.Text == lighthouse && len(m.Attachments) == 1) != (letter != 'h') {
+			if m := decode[mail.HeldMessage](t, v.send("GET", "/copies/"+id+"?rcpt="+ann, "")); (m.Text == lighthouse && len(m.Attachments) == 1) != (letter != 'h') {
 				t.Errorf("%c gets %+v", letter, m)
 			}
 			v.send("GET", "/copies/"+id+"/message?rcpt="+ann, "")
@@ -323,7 +324,7 @@ func TestReleaseFromVault(t *testing.T) {
 	if a := release(hers, id); a.State != "released" || a.Entry != "info@partner.test" || len(w.got) != 1 || w.learned != 1 || len(w.book.Of(ann, settings.Release)) != 1 {
 		t.Errorf("%+v; delivered %v, learned %d times", a, w.got, w.learned)
 	}
-	if rows := decode[heldPage](t, hers.send("GET", "/quarantine", "")).Held; len(rows) != 1 || rows[0].Delivered.IsZero() || rows[0].Where != "vault" {
+	if rows := decode[mail.HeldPage](t, hers.send("GET", "/quarantine", "")).Held; len(rows) != 1 || rows[0].Delivered.IsZero() || rows[0].Where != "vault" {
 		t.Errorf("listed: %+v", rows)
 	}
 
@@ -458,7 +459,7 @@ func TestErase(t *testing.T) {
 	if page := text(admin.press("/vault/"+ann, "address", ann)); !strings.Contains(page, "Quarantined: 1. Copies: 1.") || !strings.Contains(page, "tracking.keep") || len(w.accesses()) != 1 {
 		t.Errorf("erased:\n%s", page)
 	}
-	if len(decode[heldPage](t, admin.send("GET", "/copies?rcpt=tom@school.test", "")).Copies) != 1 {
+	if len(decode[mail.HeldPage](t, admin.send("GET", "/copies?rcpt=tom@school.test", "")).Copies) != 1 {
 		t.Error("Tom's copy is gone")
 	}
 }
@@ -499,7 +500,7 @@ func TestSealedAndSentCopies(t *testing.T) {
 	w.put(vault.Copy, ann, "Answer", func(c *vault.Card) { c.Outgoing, c.Envelope.To = true, "lena@parents.test" })
 	w.sealSchool()
 	id, hers := w.put(vault.Copy, ann, "Secret"), w.as("user", ann)
-	if page := decode[heldPage](t, hers.send("GET", "/copies", "")); page.Sealed != 1 || len(page.Copies) != 1 || page.Copies[0].State != "sent" {
+	if page := decode[mail.HeldPage](t, hers.send("GET", "/copies", "")); page.Sealed != 1 || len(page.Copies) != 1 || page.Copies[0].State != "sent" {
 		t.Errorf("%+v", page)
 	}
 	if page := text(hers.get("/copies")); !strings.Contains(page, "sluice vault export") || !strings.Contains(page, "To lena@parents.test") {

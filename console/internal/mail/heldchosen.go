@@ -1,0 +1,206 @@
+package mail
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+
+	"sluice/console/internal/heldmail"
+	"sluice/console/internal/reports"
+	"sluice/console/internal/web"
+	"sluice/quarantine"
+	"sluice/settings"
+)
+
+// A selection is a decision about many held messages.
+type selection struct {
+	Messages []selected `json:"messages"`
+	Do       string     `json:"do"` // a key of heldActs
+}
+
+type selected struct {
+	ID   string `json:"id"`
+	Rcpt string `json:"rcpt"`
+}
+
+// heldActs has what each value of selection.Do does to a message. With spam it is reported first.
+var heldActs = map[string]struct {
+	act string
+	quarantine.Options
+}{
+	"release": {act: settings.Release}, "allow": {settings.Release, quarantine.Options{Allow: true}}, "ask": {act: settings.Ask},
+	"delete": {act: settings.Delete}, "block": {settings.Delete, quarantine.Options{Block: true}}, "spam": {act: settings.Delete},
+}
+
+// A treated is the result for one message of a selection: Error, or else Answer.
+type treated struct {
+	selected
+	Answer *quarantine.Answer `json:"answer,omitempty"`
+	Error  string             `json:"error,omitempty"`
+
+	held   quarantine.Held
+	failed *web.Failure
+}
+
+// readSelection returns the selection of a form or a program.
+func readSelection(q *web.Call) (in selection, err error) {
+	ticked := q.PostForm["id"]
+	in.Do = q.Form("do")
+	for _, act := range [...]string{"release", "delete"} { // buttons that name their message
+		if one := q.Form(act); one != "" {
+			in.Do, ticked = act, []string{one}
+		}
+	}
+	for _, one := range ticked {
+		id, rcpt, _ := strings.Cut(one, " ")
+		in.Messages = append(in.Messages, selected{id, rcpt})
+	}
+	switch err := q.Input(&in); {
+	case err != nil:
+		return in, err
+	case len(in.Messages) > web.MaxRows:
+		return in, heldmail.ErrManyMessages
+	case q.JSON && heldActs[in.Do].act == "":
+		return in, web.BadInput("do", "This must be release, allow, ask, delete, block or spam.")
+	}
+	return in, nil
+}
+
+// treatChosen carries out one decision for all messages of a selection.
+func (c *Pages) treatChosen(q *web.Call) (any, error) {
+	if wantsTable(q) {
+		return c.actInTable(q)
+	}
+	in, err := readSelection(q)
+	if err != nil {
+		return nil, err
+	}
+	results, down := c.treatSelection(q, in)
+	if q.JSON {
+		return map[string]any{"results": results}, nil
+	}
+	told := describeSelection(in.Do, results)
+	page, err := c.listHeld(q)
+	if err != nil {
+		return nil, c.explainUnlisted(err, told)
+	}
+	page.(*HeldPage).Saved = told
+	return page, down
+}
+
+// treatSelection returns a result for each message, and the fault of ours that has stopped it, if any.
+func (c *Pages) treatSelection(q *web.Call, in selection) (results []treated, down error) {
+	for _, one := range in.Messages {
+		t, err := treated{selected: selected{web.Plain(one.ID), web.Plain(one.Rcpt)}}, down
+		if down == nil {
+			t.held, t.Answer, err = c.treatSelected(q, one, in.Do)
+		}
+		if err != nil {
+			t.failed = c.log.FailureOf(err)
+			if t.Error = t.failed.Text; t.failed.Status == http.StatusServiceUnavailable {
+				down = t.failed // each of the others would wait as long, for the same answer
+			}
+		}
+		results = append(results, t)
+	}
+	return results, down
+}
+
+func (c *Pages) treatSelected(q *web.Call, one selected, do string) (held quarantine.Held, _ *quarantine.Answer, err error) {
+	mailbox, err := c.held.ForWhom(q, one.Rcpt)
+	if err == nil && do == "spam" {
+		err = c.reportHeld(q, mailbox, one.ID)
+	}
+	if err != nil {
+		return held, nil, err
+	}
+	how := heldActs[do]
+	held, answer, err := c.held.Treat(q, mailbox, one.ID, how.act, how.Options)
+	switch {
+	case err != nil:
+		return held, nil, err
+	case held.IsStored() && how.act == settings.Release && answer.State != quarantine.Released:
+		return held, nil, &web.Failure{Status: http.StatusConflict, Text: answer.Reply}
+	}
+	return held, &answer, nil
+}
+
+// reportHeld reports a held message as spam, if the visitor may also delete it.
+func (c *Pages) reportHeld(q *web.Call, mailbox, id string) error {
+	if !c.setup.TakesReports() {
+		return reports.ErrNoReports
+	}
+	held, err := c.held.MailFor(q.Who).Get(q.Context(), mailbox, id)
+	if err != nil {
+		return c.held.NotSaved(err)
+	}
+	switch {
+	case !q.Who.All && !c.rights.MayDelete(q.Who, held.Rcpt):
+		return web.ErrForbidden
+	case held.Mail == "":
+		return reports.ErrTooOld
+	}
+	_, err = c.reports.ReportMail(q, reports.Reporting{}, "spam", c.rowOfHeld(held).outcome)
+	return err
+}
+
+// describeSelection tells a person what has happened to the messages of a selection.
+func describeSelection(do string, results []treated) *web.Note {
+	done, delivered, stopped, unlisted := 0, 0, false, false
+	var failed *web.Failure
+	for _, t := range results {
+		if t.failed != nil {
+			failed = t.failed
+			continue
+		}
+		if done++; t.held.IsStored() && heldActs[do].act == settings.Release {
+			delivered++
+		}
+		stopped = stopped || t.held.Stopped && t.Answer.State == quarantine.Released
+		unlisted = unlisted || t.Answer.Entry == ""
+	}
+	told := noteOfChosen(do, done, delivered, failed)
+	switch {
+	case do != "allow" || done == 0:
+	case unlisted:
+		told.Class, told.Text = cmp.Or(told.Class, "soon"), strings.TrimSpace(told.Text+" Not all senders could be allowed.")
+	default:
+		told.Text = strings.TrimSpace("Their senders are now allowed for their recipients. " + told.Text)
+	}
+	if stopped {
+		told.Class, told.Text = cmp.Or(told.Class, "soon"), told.Text+" Some senders seem to have stopped trying, so their messages may never arrive."
+	}
+	return told
+}
+
+// noteOfChosen describes what happened to held messages that somebody has selected.
+// Of those that are done, delivered came from the vault.
+func noteOfChosen(act string, done, delivered int, failed *web.Failure) *web.Note {
+	n, messages := &web.Note{}, web.CountMessages(done)
+	switch {
+	case done == 0 && failed == nil:
+		n.Head, n.Text = "Nothing is selected", "Tick the messages first."
+	case done == 0:
+		n.Class, n.Head = "bad", "That did not work"
+	case act == "block":
+		n.Head = messages + " deleted, and the senders blocked"
+	case act == "spam":
+		n.Head = messages + " reported as spam, and deleted"
+	case act == "delete":
+		n.Head = messages + " deleted"
+	case delivered == done:
+		n.Head = messages + " delivered"
+	case delivered > 0:
+		n.Head, n.Text = messages+" released", "Some are delivered. The others will arrive when their senders’ servers try again, mostly within half an hour."
+	default:
+		n.Head, n.Text = messages+" released", "They will arrive when their senders’ servers try again, mostly within half an hour."
+	}
+	switch {
+	case failed == nil:
+	case done == 0:
+		n.Text = failed.Text
+	default:
+		n.Class, n.Text = "bad", strings.TrimSpace(n.Text+" As for the others: "+failed.Text)
+	}
+	return n
+}

@@ -1,0 +1,191 @@
+package mail
+
+import (
+	"net/http"
+	"slices"
+	"time"
+
+	"sluice/console/internal/heldmail"
+	"sluice/console/internal/reports"
+	"sluice/console/internal/web"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// A review judges many messages, or puts their senders on a list. Each message has the checks of its own story.
+type review struct {
+	Results []reviewed `json:"results"` // in the order of the request
+
+	reviewRequest `json:"-"`
+}
+
+type reviewRequest struct {
+	IDs []string `json:"ids"`
+	Do  string   `json:"do"` // spam, ham, right, allow or block
+	// Domain makes list entries for the recipients' domains.
+	Domain bool `json:"domain"`
+	reports.Reporting
+}
+
+// A reviewed is the result for one message: Error, or else what was done.
+type reviewed struct {
+	ID      string                `json:"id"`
+	Report  *reports.ReportResult `json:"report,omitempty"`
+	Allowed []Remedy              `json:"allowed,omitempty"`
+	Blocked []Remedy              `json:"blocked,omitempty"`
+	Error   string                `json:"error,omitempty"`
+
+	row      *tableRow // nil: it was not found
+	isTooOld bool      // to be reported, so it was only reviewed
+}
+
+// reviewTime is how long a review of the most messages, web.MaxRows, may take to answer: 5 minutes.
+const reviewTime = 5 * time.Minute
+
+var (
+	errNoAllowEntry = &web.Failure{Status: http.StatusConflict, Text: "No entry that you may add would allow this sender."}
+	errNoBlockEntry = &web.Failure{Status: http.StatusConflict, Text: "No entry that you may add would block this sender alone."}
+	errAllowUseless = &web.Failure{Status: http.StatusConflict, Text: "A rule stops this message, whoever sends it."}
+)
+
+// reviewMail is the review for programs.
+func (c *Pages) reviewMail(q *web.Call) (any, error) {
+	var in reviewRequest
+	if err := q.Input(&in); err != nil {
+		return nil, err
+	}
+	return c.review(q, in)
+}
+
+func (c *Pages) review(q *web.Call, in reviewRequest) (*review, error) {
+	act, err := c.chooseReview(q, in)
+	if err != nil {
+		return nil, err
+	}
+	return c.reviewEach(q, in, act)
+}
+
+// reviewEach calls act for each row that a request names.
+func (c *Pages) reviewEach(q *web.Call, in reviewRequest, act func(*tableRow, *reviewed) error) (*review, error) {
+	if len(in.IDs) > web.MaxRows {
+		return nil, heldmail.ErrManyMessages
+	}
+	q.AllowTime(reviewTime)
+	r := &review{Results: []reviewed{}, reviewRequest: in}
+	var down *web.Failure
+	for i, id := range in.IDs {
+		if slices.Contains(in.IDs[:i], id) {
+			continue
+		}
+		one, failed := reviewed{ID: web.Plain(id)}, down
+		if down == nil {
+			var err error
+			if one.row, err = c.findRow(q, id); err == nil {
+				err = act(one.row, &one)
+				c.addJudgement(q.Who, one.row)
+			}
+			if err != nil {
+				failed = c.log.FailureOf(err)
+			}
+		}
+		if failed != nil {
+			if one.Error = failed.Text; failed.Status == http.StatusServiceUnavailable {
+				down = failed // each of the others would wait as long, for the same answer
+			}
+		}
+		r.Results = append(r.Results, one)
+	}
+	return r, nil
+}
+
+// chooseReview returns what a request does to each message, if the visitor may do that.
+func (c *Pages) chooseReview(q *web.Call, in reviewRequest) (func(*tableRow, *reviewed) error, error) {
+	switch {
+	case in.Do == settings.Allow && !in.Undo:
+		return func(row *tableRow, to *reviewed) (err error) {
+			to.Allowed, err = c.putOnList(q, in, row)
+			return err
+		}, nil
+	case in.Do == settings.Block && !in.Undo:
+		return func(row *tableRow, to *reviewed) (err error) {
+			to.Blocked, err = c.putOnList(q, in, row)
+			return err
+		}, nil
+	case in.Do != "spam" && in.Do != "ham" && in.Do != verdictRight:
+		return nil, web.BadInput("do", "This must be spam, ham, right, allow or block. Only spam, ham and right can have undo.")
+	case !c.setup.TakesReports():
+		return nil, reports.ErrNoReports
+	}
+	_, err := c.reports.BeginReport(q, in.Reporting, "spam", "")
+	if (in.Gentle || !q.JSON || in.Do == verdictRight) && in.Mailbox == "" && c.reports.MayReport(q.Who) {
+		err = nil // staff report for the tenant of each message
+	}
+	return func(row *tableRow, to *reviewed) error {
+		if in.Do == verdictRight || !q.JSON && row.MayJudge && c.keepsReviews() {
+			return c.judge(q, in, row, to)
+		}
+		done, err := c.reports.ReportMail(q, in.Reporting, in.Do, row.outcome)
+		if err == nil {
+			to.Report = &done
+		}
+		return err
+	}, err
+}
+
+// putOnList allows or blocks the sender of a message for its recipients. If their lists would not count, it does so for
+// their domains.
+func (c *Pages) putOnList(q *web.Call, in reviewRequest, row *tableRow) ([]Remedy, error) {
+	all, none := c.proposeEntries(q.Who, in.Do, row)
+	if in.Domain {
+		all = slices.DeleteFunc(all, func(r Remedy) bool { return web.IsMailbox(r.Owner) })
+	}
+	if len(all) == 0 {
+		return nil, none
+	}
+	narrowest := web.IsMailbox(all[0].Owner)
+	all = slices.DeleteFunc(all, func(r Remedy) bool { return web.IsMailbox(r.Owner) != narrowest })
+	var changes []settings.Change
+	for _, r := range all {
+		add := web.Listing{Allow: []string{r.Entry}}
+		if in.Do == settings.Block {
+			add = web.Listing{Block: add.Allow}
+		}
+		changes = append(changes, web.ListChanges(r.Owner, add, web.Listing{})...)
+	}
+	if err := c.gate.Save(q, changes); err != nil {
+		return nil, err
+	}
+	return all, nil
+}
+
+// proposeEntries returns the entries for a row's sender that p may add to a list, and what to say if there is none.
+func (c *Pages) proposeEntries(p *web.Person, list string, row *tableRow) (_ []Remedy, none error) {
+	var allow, block string
+	o := row.outcome
+	if row.held != nil {
+		allow, block = c.held.MailFor(p).Entries(*row.held)
+	} else if !o.IsHashed() {
+		allow, block = c.entryFor(o), o.Origin().BlockEntry(c.site.IsShared)
+	}
+	switch {
+	case list == settings.Block:
+		return c.listRemedies(p, o, list, block), errNoBlockEntry
+	case row.held == nil && !hasPassed(o) && !helpsToAllow(o), row.held != nil && row.held.ByRule:
+		return nil, errAllowUseless
+	}
+	return c.listRemedies(p, o, list, allow), errNoAllowEntry
+}
+
+// MayList reports whether the reader can put the sender of a row on a list.
+func (v *view) MayList(list string, p *panel) bool {
+	all, _ := v.pages.proposeEntries(v.Call.Who, list, p.tableRow)
+	return len(all) > 0
+}
+
+// MayListWidely reports whether the reader can change the lists of the domain of a row's first recipient.
+func (v *view) MayListWidely(p *panel) bool {
+	return v.pages.rights.MaySet(v.Call.Who, policy.DomainOf(p.To[0].Address), settings.Block)
+}
+
+// MayReport reports whether the reader can report messages.
+func (v *view) MayReport() bool { return v.pages.reports.MayReport(v.Call.Who) }

@@ -1,0 +1,137 @@
+package mail
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"sluice/console/internal/reports"
+	"sluice/console/internal/web"
+	"sluice/internal/filter/reported"
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+// A message is judged once staff have reported it. Where they have nothing to report, a neutral record says so.
+
+// verdictRight is the answer that makes such a record.
+const verdictRight = "right"
+
+// A judgement is the latest answer of staff about a message.
+type judgement struct {
+	reports.Row
+	Word string
+
+	records []*reported.Record
+}
+
+var (
+	errJudged      = &web.Failure{Status: http.StatusConflict, Text: "Somebody has judged this message already."}
+	errNotJudged   = &web.Failure{Status: http.StatusConflict, Text: "There is nothing to undo."}
+	errManyReviews = &web.Failure{Status: http.StatusConflict, Text: "Not saved. The limit is 3,000 reviews in 30 days."}
+)
+
+func (c *Pages) keepsReviews() bool { return c.setup.TakesReports() && c.site.ReportDesk() != nil }
+
+// KeepsReviews reports whether there is a tab "To review".
+func (v *view) KeepsReviews() bool { return v.pages.keepsReviews() }
+
+// reviewKeyOf returns the name of a message in a neutral record. It is the same at each attempt of a held one.
+func reviewKeyOf(o *tracking.Outcome) string {
+	if o.Hold == "" || o.Verdict == "quarantined" || len(o.To) == 0 {
+		return o.ID
+	}
+	return o.Hold + " " + reported.Hide(o.Tenant)
+}
+
+// addJudgement sets MayJudge and Judged. A user's request reopens what was judged before it.
+func (c *Pages) addJudgement(p *web.Person, row *tableRow) {
+	o := row.outcome
+	row.MayJudge = o.ID != "" && reports.HasContent(o) && c.reports.MayReport(p) && (p.All || c.rights.Over(p, policy.DomainOf(c.reports.ChooseRecipient(o))) >= web.Helpdesk)
+	if row.Judged = nil; !row.MayJudge || !c.keepsReviews() {
+		return
+	}
+	desk, asked := c.site.ReportDesk(), c.findRequestTime(row)
+	records := slices.DeleteFunc(slices.Compact([]*reported.Record{desk.FindReview(o.ID), desk.FindReview(reviewKeyOf(o))}),
+		func(r *reported.Record) bool { return r == nil || r.Time.Before(asked) })
+	if len(records) == 0 {
+		return
+	}
+	r := records[0]
+	j := &judgement{reports.Row{Time: r.Time, Role: r.Role.String(), MayUndo: c.reports.MayUndoReport(p, r)}, "Spam", records}
+	if desk.IsIn(reports.ScopeOf(p), r) {
+		j.ID, j.Who, j.MayReject = r.ID, web.Plain(reported.Show(r.Who)), p.All && !r.Ham && r.Copies && !r.Rejects()
+	}
+	if r.Ham {
+		j.Word = "Not spam"
+	} else if r.Neutral {
+		j.Word = "Reviewed"
+	}
+	row.Judged = j
+}
+
+// findRequestTime returns when its recipient has asked for a message, or zero.
+func (c *Pages) findRequestTime(row *tableRow) time.Time {
+	if row.IsRequest() {
+		for _, r := range c.Book.Of(row.held.Rcpt, settings.Ask) {
+			if r.Name == row.held.ID {
+				return r.Time
+			}
+		}
+	}
+	return time.Time{}
+}
+
+// judge gives one of the three answers about a row, or takes back the latest.
+func (c *Pages) judge(q *web.Call, in reviewRequest, row *tableRow, to *reviewed) error {
+	switch {
+	case in.Undo && row.Judged == nil:
+		return errNotJudged
+	case in.Undo && slices.ContainsFunc(row.Judged.records, func(r *reported.Record) bool { return !c.reports.MayUndoReport(q.Who, r) }):
+		return web.ErrForbidden
+	case in.Undo:
+		return c.reports.UndoReports(q, row.Judged.records...)
+	case in.Do == verdictRight && row.Judged != nil:
+		return errJudged
+	case in.Do == verdictRight:
+		return c.markReviewed(q, row)
+	}
+	switch done, err := c.reports.ReportMail(q, in.Reporting, in.Do, row.outcome); {
+	case errors.Is(err, reports.ErrTooOld):
+		to.isTooOld = true
+	case err != nil:
+		return err
+	default:
+		to.Report = &done
+	}
+	// A report may get no record, and names only one attempt.
+	if r := c.site.ReportDesk().FindReview(reviewKeyOf(row.outcome)); r == nil || r.Time.Before(c.findRequestTime(row)) {
+		if err := c.markReviewed(q, row); err != nil && to.Report == nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// markReviewed makes the neutral record of a row.
+func (c *Pages) markReviewed(q *web.Call, row *tableRow) error {
+	switch {
+	case !c.keepsReviews():
+		return reports.ErrNoReports
+	case !reports.HasContent(row.outcome):
+		return reports.ErrNoContent
+	case !row.MayJudge:
+		return web.ErrForbidden
+	}
+	r, err := c.reports.BeginReport(q, reports.Reporting{Gentle: true}, "spam", c.reports.ChooseRecipient(row.outcome))
+	if err != nil {
+		return err
+	}
+	r.ID, r.Submission.Neutral = reviewKeyOf(row.outcome), true
+	if _, err = c.reports.SubmitReport(q, r); err == nil && r.Submission.Record == nil {
+		return errManyReviews
+	}
+	return err
+}

@@ -1,0 +1,127 @@
+package mail
+
+import (
+	"slices"
+	"strings"
+
+	"sluice/console/internal/web"
+	"sluice/settings"
+)
+
+// problem returns why the message did not get all that was asked, or "".
+func (r reviewed) problem() string {
+	switch {
+	case r.Error == "" && r.isTooOld:
+		return "It is too old to teach the filter."
+	case r.Report != nil && (r.Report.IsIdle() || r.Report.Record != nil && r.Report.Ham && r.Report.State == "refuse"):
+		return r.Report.Describe(false).Text
+	}
+	return r.Error
+}
+
+// Done returns the keys of the messages that the review has changed.
+func (r *review) Done() (keys []string) {
+	for _, one := range r.Results {
+		if one.problem() == "" || one.Error == "" && one.row.Judged != nil {
+			keys = append(keys, one.row.Key)
+		}
+	}
+	return keys
+}
+
+// ChangesLists reports whether the review allows or blocks.
+func (r *review) ChangesLists() bool { return r.Do == settings.Allow || r.Do == settings.Block }
+
+// MayUndo reports whether there are answers to withdraw.
+func (r *review) MayUndo() bool { return !r.ChangesLists() && !r.Undo && len(r.Done()) > 0 }
+
+// Note tells a person what the review has done.
+func (r *review) Note() *web.Note {
+	sound := slices.DeleteFunc(slices.Clone(r.Results), func(one reviewed) bool { return one.problem() != "" })
+	n := &web.Note{}
+	switch {
+	case len(r.Results) == 0:
+		n.Head, n.Text = "Nothing is selected", "Tick the messages first."
+	case len(r.Done()) == 0:
+		n.Head = "That did not work"
+	case len(sound) == 0:
+		n.Head = "Reviewed"
+	default:
+		n.Head, n.Text = r.describe(sound)
+	}
+	if i := slices.IndexFunc(r.Results, func(one reviewed) bool { return one.problem() != "" }); i >= 0 {
+		why := r.Results[i].problem()
+		if len(sound) > 0 {
+			why = "As for the others: " + why
+		}
+		if n.Class, n.Text = "soon", strings.TrimSpace(n.Text+" "+why); len(r.Done()) < len(r.Results) {
+			n.Class = "bad"
+		}
+	}
+	return n
+}
+
+func (r *review) describe(sound []reviewed) (head, text string) {
+	switch {
+	case r.Undo:
+		return "Undone", ""
+	case r.Do == verdictRight:
+		return "Reviewed", ""
+	case r.Do == "spam":
+		if slices.ContainsFunc(sound, func(one reviewed) bool { return one.Report.Record != nil && one.Report.Record.Gentle }) {
+			text = "Copies are marked as spam from now on. Nothing is refused."
+		}
+		return web.CountMessages(len(sound)) + " reported as spam", text
+	case r.Do == "ham":
+		if slices.ContainsFunc(sound, func(one reviewed) bool { return one.row.IsHeld() }) {
+			text = "It is delivered only if you press Deliver."
+		}
+		return web.CountMessages(len(sound)) + " reported as not spam", text
+	}
+	var entries, owners []string
+	for _, one := range sound {
+		for _, added := range slices.Concat(one.Allowed, one.Blocked) {
+			entries, owners = append(entries, added.Entry), append(owners, added.Owner)
+		}
+	}
+	add := web.Listing{Allow: slices.Compact(slices.Sorted(slices.Values(entries)))}
+	if r.Do == settings.Block {
+		add = web.Listing{Block: add.Allow}
+	}
+	owners = slices.Compact(slices.Sorted(slices.Values(owners)))
+	return "Saved", web.NoteOfLists("", add, web.Listing{}).Text + " That holds for " + web.Plain(strings.Join(owners, ", ")) + "."
+}
+
+// listRows returns the rows that were found. r may be nil, also for the methods below.
+func (r *review) listRows() (rows []*tableRow) {
+	for i := 0; r != nil && i < len(r.Results); i++ {
+		if row := r.Results[i].row; row != nil {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// Of returns what a row says about the review of its message, or "".
+func (r *review) Of(row *tableRow) string {
+	if r == nil {
+		return ""
+	}
+	switch i := slices.IndexFunc(r.Results, func(one reviewed) bool { return one.row != nil && one.row.Key == row.Key }); {
+	case i < 0:
+	case r.Results[i].Error != "":
+		return r.Results[i].Error
+	case r.Do == settings.Allow:
+		return "Its sender is allowed"
+	case r.Do == settings.Block:
+		return "Its sender is blocked"
+	case row.Judged == nil && !r.Undo && r.Results[i].problem() == "":
+		return "Reported"
+	}
+	return ""
+}
+
+// OffersDelivery reports whether a row has just been judged as wanted, and may still be held.
+func (r *review) OffersDelivery(row *tableRow) bool {
+	return r != nil && r.Do == "ham" && !r.Undo && row.IsHeld() && slices.Contains(r.Done(), row.Key)
+}

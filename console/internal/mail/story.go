@@ -1,0 +1,119 @@
+package mail
+
+import (
+	"cmp"
+	"slices"
+
+	"sluice/console/internal/reports"
+	"sluice/console/internal/web"
+	"sluice/internal/parse/banlist"
+	"sluice/policy"
+	"sluice/tracking"
+)
+
+// A story is everything that is known of a message, with what can be done about it.
+type story struct {
+	Message
+	Code     int       `json:"code"`
+	Reply    string    `json:"reply"` // of the recipient's server
+	Findings []finding `json:"findings"`
+	Remedies []Remedy  `json:"remedies"`
+	Answer   string    `json:"answer"` // a text that staff can send to its sender
+	// Causes are the reports on which its findings rest.
+	Causes []reports.Row `json:"reports,omitempty"`
+
+	Outcome *tracking.Outcome `json:"-"`
+	Saved   *web.Note         `json:"-"`
+	Report  *storyReport      `json:"-"` // nil: the visitor cannot report it
+
+	attempts []tracking.Outcome // to deliver it, if it was spooled
+	retry    string             // the id of the attempt that followed a greylisted one
+}
+
+// A finding is one fact about a message that gave it points or decided its outcome.
+type finding struct {
+	Module  string  `json:"module"`
+	Rule    string  `json:"rule"`
+	Score   float64 `json:"score"`
+	Detail  string  `json:"detail"`
+	Meaning string  `json:"meaning"`
+	File    string  `json:"file,omitempty"`  // the name of the file that it is about
+	Entry   string  `json:"entry,omitempty"` // the banned word or link; only for admins
+}
+
+// A Remedy is a list entry with which the message would pass at the next attempt. POST
+// /lists/OWNER adds it.
+type Remedy struct {
+	Owner string `json:"owner"`
+	List  string `json:"list"` // allow, or block in a review
+	Entry string `json:"entry"`
+}
+
+func (c *Pages) story(q *web.Call) (any, error) {
+	o, err := c.rights.FindOutcome(q, q.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	return c.tellStory(q, o)
+}
+
+func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) (s *story, err error) {
+	s = &story{
+		Message: MessageOf(o), Code: o.Code, Reply: web.Plain(o.Reply), Outcome: o,
+		Findings: make([]finding, len(o.Findings)), Remedies: c.remedies(q.Who, o),
+	}
+	for i, f := range o.Findings {
+		s.Findings[i] = finding{f.Module, f.Rule, f.Score, web.Plain(f.Detail), c.setup.Meaning(f.Rule), web.Plain(f.File), c.findBanned(q.Who, o, f)}
+	}
+	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
+	if !o.IsOutgoing() {
+		s.Answer = c.AnswerFor(o, len(s.Remedies) > 0)
+	}
+	s.Causes, s.Report = c.reports.ShowCauses(q.Who, o), c.offerReport(q, o)
+	s.retry = c.findRetry(q, o)
+	s.attempts, err = c.findAttempts(q, o)
+	return s, err
+}
+
+// letThrough adds one of the remedies, and shows the story again.
+func (c *Pages) letThrough(q *web.Call) (any, error) {
+	page, err := c.story(q)
+	if err != nil {
+		return nil, err
+	}
+	s := page.(*story)
+	i := slices.IndexFunc(s.Remedies, func(r Remedy) bool { return r.Owner == q.Form("owner") })
+	if i < 0 {
+		return nil, web.ErrNotFound
+	}
+	add := web.Listing{Allow: []string{s.Remedies[i].Entry}}
+	if err := c.gate.Save(q, web.ListChanges(s.Remedies[i].Owner, add, web.Listing{})); err != nil {
+		return nil, err
+	}
+	s.Saved = c.gate.Saved(q, web.NoteOfLists(s.Remedies[i].Owner, add, web.Listing{}))
+	return s, nil
+}
+
+// findBanned returns the word or link that a finding is about, if p is an admin of a level that has it.
+func (c *Pages) findBanned(p *web.Person, o *tracking.Outcome, f tracking.Finding) string {
+	if f.Module != banlist.Setting {
+		return ""
+	}
+	for _, to := range o.To {
+		entry, isTopLevel := c.site.FindBanned(to.Address, f.Rule, f.Detail)
+		if entry != "" && c.rights.Over(p, to.Address) >= web.Admin && (!isTopLevel || c.rights.Over(p, policy.Everybody) >= web.Admin) {
+			return entry
+		}
+	}
+	return ""
+}
+
+// File returns the name of the file that decided about the message, or "".
+func (s *story) File() string {
+	for _, f := range s.Findings {
+		if f.Rule == s.Rule && f.File != "" {
+			return f.File
+		}
+	}
+	return ""
+}

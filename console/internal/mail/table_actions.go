@@ -1,0 +1,111 @@
+package mail
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"sluice/console/internal/heldmail"
+	"sluice/console/internal/web"
+	"sluice/quarantine"
+	"sluice/settings"
+)
+
+// actInTable carries out what a button of the table says, and shows the table again. The field as has an answer for the
+// review, and do anything else. Buttons in a row have its key as their value.
+func (c *Pages) actInTable(q *web.Call) (any, error) {
+	t, err := newTable(q, q.URL.Query())
+	if err != nil {
+		return nil, err
+	}
+	in := readReview(q)
+	if key := q.Form("release"); key != "" {
+		in = reviewRequest{IDs: []string{key}, Do: settings.Release}
+	}
+	var down error
+	switch {
+	case t.IsQuarantine() && q.Form("as") == "" && !in.Undo:
+		var chosen selection
+		if chosen, err = readSelection(q); err == nil {
+			var results []treated
+			results, down = c.treatSelection(q, chosen)
+			t.Note = describeSelection(chosen.Do, results)
+			c.markTreated(q, results)
+		}
+	case in.Do == settings.Release || in.Do == settings.Delete:
+		t.Note, err = c.treatRows(q, in)
+	default:
+		if t.Review, err = c.review(q, in); err == nil {
+			t.Note = t.Review.Note()
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(in.IDs) == 1 && t.Note.Class == "bad" && t.Field("open") != "" { // the form has named the next row
+		t.fields.Set("open", in.IDs[0])
+	}
+	page, err := c.fillTable(q, t)
+	if err != nil {
+		return nil, c.explainUnlisted(err, t.Note)
+	}
+	return page, down
+}
+
+// readReview returns the review that a form asks for.
+func readReview(q *web.Call) reviewRequest {
+	in := reviewRequest{IDs: q.PostForm["id"], Do: cmp.Or(q.Form("as"), q.Form("do")), Domain: q.Form("domain") != ""}
+	if in.Undo = q.Form("undo") != ""; in.Undo && in.Do == "" {
+		in.IDs, in.Do = []string{q.Form("undo")}, verdictRight
+	}
+	return in
+}
+
+// explainUnlisted tells what was saved, and what not, although the list cannot be shown.
+func (c *Pages) explainUnlisted(err error, told *web.Note) error {
+	return &web.Failure{Status: c.log.FailureOf(err).Status, Text: told.Head + ". " + strings.TrimSpace(told.Text+" The list cannot be shown now.")}
+}
+
+// treatRows releases or deletes all that is held of some rows.
+func (c *Pages) treatRows(q *web.Call, in reviewRequest) (*web.Note, error) {
+	var results []treated
+	done, err := c.reviewEach(q, in, func(row *tableRow, _ *reviewed) error {
+		entries, err := c.findEntries(q, row)
+		if err != nil || len(entries) == 0 {
+			return cmp.Or[error](err, heldmail.ErrNotHeld)
+		}
+		chosen := selection{Do: in.Do}
+		for _, h := range entries {
+			chosen.Messages = append(chosen.Messages, selected{h.ID, h.Rcpt})
+		}
+		own, down := c.treatSelection(q, chosen)
+		results = append(results, own...)
+		c.markTreated(q, own)
+		return down
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, one := range done.Results {
+		if one.Error != "" {
+			results = append(results, treated{failed: &web.Failure{Text: one.Error}})
+		}
+	}
+	return describeSelection(in.Do, results), nil
+}
+
+// markTreated keeps close calls that staff have released or deleted out of the review.
+func (c *Pages) markTreated(q *web.Call, results []treated) {
+	thresholds := c.listThresholds(q)
+	for _, t := range results {
+		isClose := slices.ContainsFunc(thresholds, func(at threshold) bool { return math.Abs(t.held.Score-at.score) <= callReach })
+		if t.failed != nil || !isClose || t.Answer.State != quarantine.Released && t.Answer.State != quarantine.Deleted {
+			continue
+		}
+		row := c.rowOfHeld(t.held)
+		if c.addJudgement(q.Who, row); row.Judged == nil && c.markReviewed(q, row) != nil {
+			return // at worst they are offered for review
+		}
+	}
+}

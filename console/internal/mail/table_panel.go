@@ -1,0 +1,145 @@
+package mail
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"sluice/console/internal/heldmail"
+	"sluice/console/internal/web"
+	"sluice/policy"
+	"sluice/quarantine"
+	"sluice/tracking"
+)
+
+// A panel is what staff need to judge one message. It has nothing of the text, so that opening it needs no record.
+type panel struct {
+	*tableRow // nil: Wrong says why
+	Wrong     *web.Failure
+	Story     *story
+	Entries   []quarantine.Held // what is held of it
+
+	Others     []*tableRow // the sender's latest other mail
+	IsAlone    bool        // there is none in the last closeDays
+	OthersPath string
+
+	Place          int    // among the page's rows, from 1; 0: it is not there
+	Previous, Next string // keys of its neighbours
+}
+
+const (
+	// mostOthers is how many other messages of the sender a panel lists, and othersTime how long it looks for them.
+	mostOthers = 3
+	othersTime = time.Second
+)
+
+// openPanel adds the message that a table's URL names. A review begins with its first open row.
+func (c *Pages) openPanel(q *web.Call, t *table) {
+	key := t.Field("open")
+	if i := slices.IndexFunc(t.Rows, func(r *tableRow) bool { return r.Judged == nil }); key == "" && t.IsReview() && i >= 0 {
+		key = t.Rows[i].Key
+	}
+	if key == "" {
+		return
+	}
+	row, err := c.findRow(q, key)
+	if err != nil {
+		if f := c.log.FailureOf(err); t.Note == nil || f.Status != http.StatusNotFound { // else it was just deleted
+			t.Panel = &panel{Wrong: f}
+		}
+		return
+	}
+	p := c.makePanel(q, row)
+	if p.Entries, err = c.findEntries(q, row); err != nil {
+		p.Wrong = c.log.FailureOf(err)
+	}
+	if p.Place = 1 + slices.IndexFunc(t.Rows, func(r *tableRow) bool { return r.Key == row.Key }); p.Place > 1 {
+		p.Previous = t.Rows[p.Place-2].Key
+	}
+	if p.Place < len(t.Rows) {
+		p.Next = t.Rows[p.Place].Key
+	}
+	t.Panel = p
+}
+
+func (c *Pages) makePanel(q *web.Call, row *tableRow) *panel {
+	p, sender := &panel{tableRow: row}, row.Sender()
+	p.Story, _ = c.tellStory(q, row.outcome) // only later attempts can be missing, which a panel does not list
+	if sender == "" {
+		return p
+	}
+	if row.held == nil && row.outcome.IsHashed() {
+		sender = policy.DomainOf(sender)
+	}
+	p.OthersPath = "/mail?from=" + url.QueryEscape(sender)
+	ctx, cancel := context.WithTimeout(q.Context(), othersTime)
+	defer cancel()
+	found, err := c.Mail.Search(ctx, tracking.Query{Owners: c.rights.OwnersOf(q.Who), From: sender, Since: c.setup.Now().AddDate(0, 0, -closeDays), Limit: 20})
+	seen := map[string]bool{row.ID: true, row.outcome.Hold: row.outcome.Hold != ""}
+	for i := range found.Mail {
+		if o := &found.Mail[i]; len(p.Others) < mostOthers && !seen[o.ID] && !seen[o.Hold] && o.Ending() != tracking.Waiting && !o.Relay.Forwarded {
+			seen[cmp.Or(o.Hold, o.ID)], p.Others = true, append(p.Others, &tableRow{Message: MessageOf(o), Key: o.ID})
+		}
+	}
+	p.IsAlone = err == nil && len(p.Others) == 0 && found.Next == "" && !slices.ContainsFunc(found.Pods, func(p tracking.Pod) bool { return !p.OK })
+	return p
+}
+
+// OpenKey returns the key of the message in the panel, or "".
+func (t *table) OpenKey() string {
+	if t.Panel == nil || t.Panel.tableRow == nil {
+		return ""
+	}
+	return t.Panel.Key
+}
+
+// Entry returns one held entry of the message, if possible one that waits for a decision, or nil.
+func (p *panel) Entry() *quarantine.Held {
+	if len(p.Entries) == 0 {
+		return nil
+	}
+	return &p.Entries[max(0, slices.IndexFunc(p.Entries, func(h quarantine.Held) bool { return h.State != quarantine.Released }))]
+}
+
+// Title returns the subject. The quarantine has it even if the history has none.
+func (p *panel) Title() string {
+	if e := p.Entry(); e != nil {
+		return cmp.Or(p.Subject, e.Subject)
+	}
+	return p.Subject
+}
+
+// EntryPath returns the path of the page of Entry, which shows its text to those who may read it.
+func (p *panel) EntryPath() string { return heldmail.HeldShelf.Link(*p.Entry()) }
+
+// IsInHistory reports whether the message has a story.
+func (p *panel) IsInHistory() bool { return p.held == nil || p.outcome.Pod != "" }
+
+// An authResult is one line about the authentication of a message.
+type authResult struct{ Method, Result, Domain, Class string }
+
+// Authentication returns the results of SPF, DKIM and DMARC that are known.
+func (s *story) Authentication() (all []authResult) {
+	o := s.Outcome
+	for _, r := range []authResult{{Method: "SPF", Result: o.Auth.SPF}, {Method: "DKIM", Result: o.Auth.DKIM, Domain: web.Plain(o.Auth.DKIMDomain)}, {Method: "DMARC", Result: o.Auth.DMARC}} {
+		if r.Class = map[string]string{"pass": "pass", "fail": "bad", "softfail": "soon", "permerror": "soon"}[r.Result]; r.Result != "" {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// With returns the view for a template that several pages share.
+func (v *view) With(data any) *view {
+	part := *v.View
+	part.Data = data
+	return &view{&part, v.pages}
+}
+
+// MayDeleteRows reports whether the reader may delete the held mail of at least one row.
+func (v *view) MayDeleteRows(rows []*tableRow) bool {
+	return slices.ContainsFunc(rows, func(r *tableRow) bool { return r.held != nil && v.MayDelete(r.held.Rcpt) })
+}

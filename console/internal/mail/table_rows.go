@@ -1,0 +1,221 @@
+package mail
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"sluice/console/internal/heldmail"
+	"sluice/console/internal/web"
+	"sluice/internal/ui/language"
+	"sluice/quarantine"
+	"sluice/stream/wire"
+	"sluice/tracking"
+)
+
+// A tableRow is a message of the history, or one that is held for one mailbox.
+type tableRow struct {
+	Message
+	Key      string     // in URLs and forms: its id in the history, or that of a held message, a space and its mailbox
+	SentOnTo []string   // where its recipient's server has forwarded it
+	MayJudge bool       // the visitor is staff for it, and it was judged for good
+	Judged   *judgement // nil: by nobody
+
+	held *quarantine.Held // nil: it is from the history
+}
+
+// rowOfHeld returns the row of a held message. Its outcome has only what the quarantine knows, which outlasts the history.
+func (c *Pages) rowOfHeld(h quarantine.Held) *tableRow {
+	o := &tracking.Outcome{
+		ID: h.Mail, Time: h.Time, Verdict: "quarantined", Rule: h.Rule, Score: h.Score, Size: h.Size, Subject: h.Subject,
+		To: []tracking.Recipient{{Address: h.Rcpt, Code: 250}},
+	}
+	if o.Tenant, _ = c.setup.TenantOf(h.Rcpt); h.Where == quarantine.AtSender {
+		o.Verdict, o.Hold = "held", h.ID
+	}
+	row := &tableRow{Message: MessageOf(o), Key: h.ID + " " + h.Rcpt, held: &h}
+	row.From, row.Author, row.To[0].Address = web.Plain(h.Sender), web.Plain(h.From), h.Rcpt
+	row.Reason, row.Phishing = strings.TrimSuffix(h.Reason, "."), h.Phishing
+	return row
+}
+
+// findRow returns the row with a key, if the visitor may see it.
+func (c *Pages) findRow(q *web.Call, key string) (row *tableRow, _ error) {
+	if id, rcpt, isHeld := strings.Cut(key, " "); isHeld {
+		mailbox, err := c.held.ForWhom(q, rcpt)
+		if err != nil {
+			return nil, err
+		}
+		h, err := c.held.MailFor(q.Who).Get(q.Context(), mailbox, id)
+		if err != nil {
+			return nil, err
+		}
+		row = c.rowOfHeld(h)
+		c.completeHeld(q, row)
+	} else {
+		o, err := c.rights.FindOutcome(q, key)
+		if err != nil {
+			return nil, err
+		}
+		row = &tableRow{Message: MessageOf(o), Key: o.ID}
+	}
+	c.addJudgement(q.Who, row)
+	return row, nil
+}
+
+// completeHeld adds to the row of a held message what the history knows, or else the vault's findings.
+func (c *Pages) completeHeld(q *web.Call, row *tableRow) {
+	o := row.outcome
+	found, _ := c.Mail.Search(q.Context(), tracking.Query{ // the row is true without it
+		Owners: c.rights.OwnersOf(q.Who), IDs: []string{o.ID}, Since: o.Time.Add(-storyReach), Until: o.Time.Add(storyReach), Limit: 1,
+	})
+	if len(found.Mail) == 0 || found.Mail[0].ID != o.ID {
+		o.Findings = c.held.MailFor(q.Who).ListFindings(q.Context(), *row.held)
+		return
+	}
+	known := &found.Mail[0]
+	o.Findings, o.Auth, o.Peer, o.Pod = known.Findings, known.Auth, known.Peer, known.Pod
+	if known.Ending() == tracking.Held { // else it is another recipient's
+		o.Threshold = known.Threshold
+	}
+}
+
+// findEntries returns what is still held of a row's message.
+func (c *Pages) findEntries(q *web.Call, row *tableRow) ([]quarantine.Held, error) {
+	o := row.outcome
+	switch {
+	case row.held != nil:
+		return []quarantine.Held{*row.held}, nil
+	case !row.IsHeld():
+		return nil, nil
+	}
+	query := quarantine.Query{Limit: web.MaxRows, Since: o.Time.Add(-storyReach), Until: o.Time.Add(storyReach)}
+	if o.Hold == "" {
+		query.Mail = o.ID
+	} else { // it is listed under its first attempt
+		query = quarantine.Query{Limit: web.MaxRows, From: row.From}
+	}
+	if len(o.To) == 1 && !o.IsHashed() {
+		query.Rcpt = row.To[0].Address
+	}
+	page, err := c.held.MailFor(q.Who).List(q.Context(), query)
+	entries := slices.DeleteFunc(page.Held, func(h quarantine.Held) bool {
+		isFor := func(to recipient) bool { return c.Site.Mailbox(to.Address) == h.Rcpt }
+		return h.Mail != o.ID && (h.ID != o.Hold || !slices.ContainsFunc(row.To, isFor))
+	})
+	if err == nil && len(entries) == 0 && (page.Incomplete || page.Next != "") {
+		err = heldmail.ErrMaybeHeld
+	}
+	return entries, err
+}
+
+// foldForwarded returns rows without the mail that was sent on, if the row of its arrival is there to say so.
+func foldForwarded(rows []*tableRow) []*tableRow {
+	byID := map[string]*tableRow{}
+	for _, row := range rows {
+		byID[row.ID] = row
+	}
+	return slices.DeleteFunc(rows, func(row *tableRow) bool {
+		first := byID[row.outcome.Relay.Origin]
+		if !row.isSentOn() || first == nil || first.Outgoing != nil || first.Tenant != row.Tenant || first.Author != row.Author {
+			return false
+		}
+		for _, to := range row.To {
+			first.SentOnTo = append(first.SentOnTo, to.Address)
+		}
+		return true
+	})
+}
+
+// isSentOn reports whether the row is a forwarding that needs no attention.
+func (r *tableRow) isSentOn() bool {
+	return r.IsForwarded() && r.Shown() == tracking.Delivered && !r.isPartlySent()
+}
+
+// IsRequest reports whether its recipient has asked for the message.
+func (r *tableRow) IsRequest() bool { return r.held != nil && r.held.State == quarantine.Asked }
+
+// IsHeld reports whether the message may be in the quarantine for any recipient.
+func (r *tableRow) IsHeld() bool {
+	if r.held != nil {
+		return r.held.State != quarantine.Released
+	}
+	return r.Held || slices.ContainsFunc(r.To, func(to recipient) bool { return to.Verdict == "held" || to.Verdict == "quarantined" })
+}
+
+// Word returns the row's verdict in English.
+func (r *tableRow) Word() string {
+	switch {
+	case r.IsRequest():
+		return "Asked for"
+	case r.held != nil && !r.held.Delivered.IsZero():
+		return "Delivered"
+	case r.held != nil && !r.IsHeld():
+		return "Released"
+	case r.isSentOn():
+		return "Forwarded"
+	case r.Outgoing != nil && r.Shown() == tracking.Delivered:
+		return "Sent"
+	}
+	return language.Capitalise(string(r.Shown()))
+}
+
+// Class returns the ending whose colour the row's verdict has.
+func (r *tableRow) Class() tracking.Ending {
+	if r.held != nil && !r.IsHeld() {
+		return tracking.Delivered
+	}
+	return r.Shown()
+}
+
+// explain returns the reason for the row's verdict, with what must not be missed first.
+func (r *tableRow) explain(l *language.Language) string {
+	why := strings.TrimSuffix(cmp.Or(r.Doubt, r.Reason)+".", " "+tracking.PhishingWarning)
+	if _, rule := r.outcome.Would(); r.Would != "" { // the verdict is the forecast already
+		why = tracking.Sentence(explainVerdict(r.outcome, rule))
+	}
+	var all []string
+	for _, s := range []struct {
+		applies bool
+		text    string
+	}{
+		{r.Phishing, tracking.PhishingWarning},
+		{r.Outgoing != nil && !r.IsForwarded(), "Outgoing."},
+		{r.IsForwarded() && !r.isSentOn(), "Forwarded."},
+		{r.held != nil && r.held.IsStray(), "It came for an earlier holder of this address. No user sees it."},
+		{r.held != nil && r.held.Stopped, "Its sender seems to have stopped trying."},
+		{why != ".", why},
+	} {
+		if s.applies {
+			all = append(all, l.Text(s.text))
+		}
+	}
+	if len(r.SentOnTo) > 0 {
+		all = slices.Insert(all, 0, l.Text("Forwarded to {1}.", web.Plain(strings.Join(r.SentOnTo, ", "))))
+	}
+	return l.Join(all...)
+}
+
+func (v *view) Explain(r *tableRow) string { return r.explain(v.Language()) }
+
+// Cell cuts a text to more than a cell shows: 80 characters.
+func (v *view) Cell(text string) string { return wire.OneLine(text, 80) }
+
+// AddressCell is Cell for an address. It shortens a long local part, such as a hash, which would hide the domain.
+func (v *view) AddressCell(address string) string {
+	if local := v.Local(address); len(local) > 21 {
+		address = wire.OneLine(strings.TrimSuffix(local, "@"), 10) + "@" + v.Domain(address)
+	}
+	return v.Cell(address)
+}
+
+// Stamp returns the time of a row: with its day, unless that is today.
+func (v *view) Stamp(r *tableRow) string {
+	if v.Day(r.Time) == v.Day(v.Now) {
+		return v.Clock(r.Time)
+	}
+	return r.Time.In(v.Now.Location()).Format("01-02 ") + v.Clock(r.Time)
+}
+
+// Row returns the part that the methods of a view take.
+func (r *tableRow) Row() *tableRow { return r }

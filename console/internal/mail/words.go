@@ -1,0 +1,212 @@
+package mail
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/console/internal/web"
+	"sluice/internal/filter/catalog"
+	"sluice/internal/mail/bounce"
+	"sluice/internal/ui/language"
+	"sluice/policy"
+	"sluice/stream/wire"
+	"sluice/tracking"
+)
+
+// because returns the reason for an outcome, worded to follow "because", or "" if there is none.
+func because(o *tracking.Outcome) string {
+	switch o.Verdict {
+	case "delivered":
+		if !o.Tagged {
+			return ""
+		}
+	case "refused_by_server":
+		return "the mail server did not accept it"
+	case "deferred_by_server":
+		return "the mail server could not accept it just then"
+	case spooled:
+		return "the mail server was down"
+	case "aborted":
+		return "its sender’s server stopped halfway"
+	case "taken", "diverted":
+		return ""
+	}
+	return explainVerdict(o, o.Rule)
+}
+
+// Headline says what happened to the message.
+func (s *story) Headline() string {
+	o := s.Outcome
+	word := map[tracking.Ending]string{
+		tracking.Delivered: "Delivered", tracking.Marked: "Delivered with a mark", tracking.Held: "Held",
+		tracking.Waiting: "Not yet delivered", tracking.Refused: "Refused",
+	}[s.Ending]
+	switch why := because(o); {
+	case o.Verdict == "diverted":
+		return "Delivered to another server"
+	case s.retry != "":
+		return "Deferred at first"
+	case s.isDrained():
+		return "Delivered later: " + why
+	case o.Verdict == spooled:
+		return "Kept for later: " + why
+	case o.Verdict == "discarded":
+		return "Deleted: " + why
+	case o.Threshold > 0 && s.Ending == tracking.Refused && !s.Phishing:
+		return "Refused: it looked too much like spam"
+	case why != "":
+		return word + ": " + why
+	}
+	return word
+}
+
+// Flow returns the class of the page's picture, which has a gate only if one has stopped the message.
+func (s *story) Flow() string {
+	if s.Ending == tracking.Delivered || s.Ending == tracking.Marked {
+		return "through"
+	}
+	return string(s.Ending)
+}
+
+// ServerReply returns the reply of a mail server, or "" if Sluice's vault or its mailbox for reports stood in for one.
+func (s *story) ServerReply() string {
+	if server := s.Outcome.Server; server == "vault" || server == "reports" {
+		return ""
+	}
+	return s.Reply
+}
+
+// Then says what the outcome means for the recipients.
+func (s *story) Then() string {
+	if then := s.thenAfterWaiting(); then != "" {
+		return then
+	}
+	if s.Verdict == spooled {
+		return "It was stored here, to be delivered as soon as the mail server takes it."
+	}
+	switch s.Ending {
+	case tracking.Delivered, tracking.Marked:
+		return "The mail server has accepted it. If it is not in the inbox, look in the spam folder."
+	case tracking.Held:
+		return "It will be delivered if somebody wants it."
+	case tracking.Waiting:
+		return "Its sender’s server will try again by itself, mostly within half an hour."
+	}
+	if s.Outcome.Verdict == "discarded" {
+		return "Its sender was not told."
+	}
+	return "Its sender was told."
+}
+
+// AnswerFor returns a text that staff can send to the sender. remedied: staff can allow the sender.
+func (c *Pages) AnswerFor(o *tracking.Outcome, remedied bool) string {
+	return c.answerIn(language.English, o, remedied)
+}
+
+func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, remedied bool) string {
+	t := c.setup.Tenant(o.Tenant)
+	when := web.DateWithZone(l, o.Time.In(cmp.Or(t.Zone, time.UTC)))
+	var text string
+	switch end := o.Ending(); {
+	case end == tracking.Delivered || end == tracking.Marked:
+		text = l.Text("your message of {1}, has arrived at our mail server.", when)
+	case o.Verdict == spooled:
+		text = l.Text("your message of {1}, has arrived here while our mail server was down, and is delivered when that is back. You need not do anything.", when)
+	case end == tracking.Held:
+		text = l.Text("your message of {1}, is held by our mail filter until its recipient has looked at it. You need not do anything.", when)
+	case end == tracking.Waiting:
+		text = l.Text("your message of {1}, is still on its way. Your mail server will try again by itself. You need not do anything.", when)
+	case remedied:
+		text = l.Text("our mail filter refused your message of {1}, by mistake. We have allowed your address. Please send the message again.", when)
+	default:
+		why, helps := tellSender(o)
+		text = l.Join(l.Text("your message of {1}, was not accepted.", when), l.Text(why))
+		for _, h := range helps {
+			text += "\n\n" + l.Text(h.Do+". "+h.How)
+		}
+	}
+	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.setup.BrandOf(policy.TenantOwner+o.Tenant).Name, web.TitleOf(t))
+}
+
+// isNoMailbox reports whether the server that has refused a message says that there is no such mailbox.
+func isNoMailbox(o *tracking.Outcome) bool {
+	at := bounce.AtRCPT
+	if o.Size > 0 {
+		at = bounce.AtEnd
+	}
+	visible := o.Enhanced != "" || o.Reply != "" // not if the transaction is another tenant's
+	return visible && bounce.IsNoMailbox(wire.Reply{Code: o.Code, Enhanced: o.Enhanced, Text: o.Reply}, at)
+}
+
+// serverRefusals explain other refusals by a recipient's server, by status code (RFC 3463).
+var serverRefusals = []struct {
+	code, told string
+	help       tracking.Help
+}{
+	{"5.2.2", "The mailbox is full.", tracking.Help{Do: "Send it again in some days", How: "Or tell the recipient in another way that the mailbox is full."}},
+	{"5.2.3", "It is too large for this mailbox.", tracking.SendLink},
+	{"5.3.4", "It is too large for the recipient’s mail server.", tracking.SendLink},
+}
+
+// tellSender explains to a message's sender why it was not delivered, and what he can do.
+func tellSender(o *tracking.Outcome) (why string, helps []tracking.Help) {
+	if o.Verdict == "refused_by_server" || o.Verdict == "deferred_by_server" {
+		if isNoMailbox(o) {
+			return "There is no such mailbox.", []tracking.Help{tracking.CheckAddress}
+		}
+		for _, r := range serverRefusals {
+			if strings.HasPrefix(o.Enhanced, r.code) {
+				return r.told, []tracking.Help{r.help}
+			}
+		}
+		return "The recipient’s mail server did not accept it. The error message that you got contains its reason.", nil
+	}
+	if o.IsOutgoing() {
+		return tellOwnSender(o)
+	}
+	e := explainFor(o)
+	if o.Threshold > 0 {
+		return strings.TrimSpace("It looked too much like spam. " + e.Told), e.Helps
+	}
+	return cmp.Or(e.Told, "A rule of the recipient’s organisation does not accept it."), e.Helps
+}
+
+// documentName matches the names of files that Word or Excel can save as a PDF.
+var documentName = regexp.MustCompile(`(?i)\.(do[ct]|xl[st]|p[po][ts])[xmb]?$|\.(rtf|od[tsp]|csv|html?)$`)
+
+// explainFor is tracking.Explain without the advice to send a PDF, unless the file is known to be a document.
+func explainFor(o *tracking.Outcome) tracking.Explanation {
+	e, file := tracking.Explain(o.Rule), ""
+	if i := slices.IndexFunc(o.Findings, func(f tracking.Finding) bool { return f.Rule == o.Rule && f.File != "" }); i >= 0 {
+		file = o.Findings[i].File
+	}
+	if documentName.MatchString(file) || catalog.Find(o.Rule).Has(catalog.AboutDocument) || file == "" && o.Rule != web.FileTypeRule {
+		return e
+	}
+	helps := slices.DeleteFunc(slices.Clone(e.Helps), func(h tracking.Help) bool { return h == tracking.Help(catalog.AsPDF) })
+	if len(helps) == 0 && len(e.Helps) > 0 {
+		helps = []tracking.Help{tracking.SendLink}
+	}
+	e.Helps = helps
+	return e
+}
+
+// answerLanguage returns the language of the text that staff can send to a sender.
+func (v *view) answerLanguage() *language.Language {
+	return cmp.Or(language.Named(v.Call.URL.Query().Get("answer")), language.Named(v.Language().Code)) // a sender gets no terms of staff
+}
+
+// An answerText is the text that staff can send to a sender.
+type answerText struct {
+	Code, Subject, Text string
+	Others              []web.LanguageLink
+}
+
+// AnswerTo returns the answer to a story's sender, in the language that the reader has chosen for it.
+func (v *view) AnswerTo(s *story) answerText {
+	l := v.answerLanguage()
+	return answerText{l.Code, l.Text("Your message"), v.pages.answerIn(l, s.Outcome, len(s.Remedies) > 0), v.LinkLanguages("answer", l)}
+}
