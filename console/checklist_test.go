@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/status"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
@@ -90,7 +91,7 @@ func TestChecklistNeverWaitsForItsTests(t *testing.T) {
 		t.Error("the page lacks the results as text, or still reloads")
 	}
 	w.mu.Lock()
-	w.clock = w.clock.Add(probeLife + time.Second)
+	w.clock = w.clock.Add(status.ProbeLife + time.Second)
 	w.mu.Unlock()
 	look(2, 2)
 	ops.press(web.ChecklistPath, "do", "test")
@@ -107,7 +108,7 @@ func TestChecklistStaysUntilAllIsDone(t *testing.T) {
 	if r, _ := w.book.Get(policy.Everybody, backend.ProtectionKind, ""); r.Value != "shadow outgoing.shadow" {
 		t.Errorf("%+v", r)
 	}
-	for _, name := range skippable {
+	for _, name := range status.Skippable {
 		ops.wantStatusPage(true, checklistHeading)
 		ops.press(web.ChecklistPath, "do", "skip", "step", name)
 	}
@@ -126,7 +127,7 @@ func TestChecklistStaysUntilAllIsDone(t *testing.T) {
 func TestProtectionWithoutStoreIsNotDone(t *testing.T) {
 	w := newWorld(t)
 	w.site.shadow, w.site.durable = []string{"shadow"}, false
-	var l checklist
+	var l status.Checklist
 	if err := json.Unmarshal([]byte(text(w.as("operator", "").send("POST", web.ProtectionPath, `{"on":true}`))), &l); err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"sluice/console/internal/reports"
 	"sluice/console/internal/settings"
 	"sluice/console/internal/signin"
+	"sluice/console/internal/status"
 	"sluice/console/internal/tenants"
 	"sluice/console/internal/web"
 )
@@ -29,7 +30,7 @@ type Console struct {
 	settings *settings.Pages
 	held     *heldmail.Pages
 	mail     *mail.Pages
-	status   *statusPages
+	status   *status.Pages
 }
 
 // New returns a Console. Its Site, Mail and Book must not be replaced afterwards. Call Close when it is
@@ -52,7 +53,7 @@ func (c *Console) connect() {
 	c.core = web.NewCore(&c.Config, settings.FieldOf)
 	reported := reports.New(c.core)
 	c.held = heldmail.New(c.core, reported)
-	c.signin, c.status = signin.New(c.core), newStatusPages(c.core)
+	c.signin, c.status = signin.New(c.core), status.New(c.core)
 	c.settings, c.mail = settings.New(c.core, reported), mail.New(c.core, reported, c.held)
 	c.subjects = []web.Subject{
 		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,

@@ -1,4 +1,4 @@
-package console
+package status
 
 import (
 	"cmp"
@@ -20,8 +20,8 @@ import (
 const (
 	// probeWait is how long all tests of the checklist may take together: 20 s.
 	probeWait = 20 * time.Second
-	// probeLife is how long their results are shown before a visit starts them again: 5 minutes.
-	probeLife = 5 * time.Minute
+	// ProbeLife is how long their results are shown before a visit starts them again: 5 minutes.
+	ProbeLife = 5 * time.Minute
 	// maxSearched is how many messages a search of the checklist returns: 200. maxListed of them are shown: 10.
 	maxSearched, maxListed = 200, 10
 )
@@ -63,10 +63,10 @@ type shadowSeen struct {
 }
 
 // read returns the last results without waiting. If there are none, or only old ones and those will not do, it starts a round.
-func (p *probes) read(c *statusPages, domains []string, takesOld bool) probeResults {
+func (p *probes) read(c *Pages, domains []string, takesOld bool) probeResults {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !takesOld && c.setup.Now().Sub(p.last.ended).Abs() >= probeLife {
+	if !takesOld && c.setup.Now().Sub(p.last.ended).Abs() >= ProbeLife {
 		p.last = probeResults{}
 	}
 	if p.last.ended.IsZero() && p.abort == nil {
@@ -98,7 +98,7 @@ func (p *probes) close() {
 	p.running.Wait()
 }
 
-func (c *statusPages) runProbes(ctx context.Context, domains []string) (r probeResults) {
+func (c *Pages) runProbes(ctx context.Context, domains []string) (r probeResults) {
 	var all sync.WaitGroup
 	records := make([][]backend.Check, len(domains))
 	r.servers = make([]backend.Check, len(domains))
@@ -114,7 +114,7 @@ func (c *statusPages) runProbes(ctx context.Context, domains []string) (r probeR
 	return r
 }
 
-func (c *statusPages) testRecords(ctx context.Context, domain string) (all []backend.Check) {
+func (c *Pages) testRecords(ctx context.Context, domain string) (all []backend.Check) {
 	tenant, _ := c.Site.TenantOf(domain)
 	var found []string
 	tested := map[string]bool{}
@@ -143,7 +143,7 @@ func (c *statusPages) testRecords(ctx context.Context, domain string) (all []bac
 }
 
 // findArrival looks for a message that a client has sent to us, and a server has accepted.
-func (c *statusPages) findArrival(ctx context.Context) backend.Check {
+func (c *Pages) findArrival(ctx context.Context) backend.Check {
 	found, _ := c.Mail.Search(ctx, tracking.Query{Owners: []string{policy.Everybody}, Verdict: "delivered", Limit: maxSearched}) // the query is valid
 	for i := range found.Mail {
 		if o := &found.Mail[i]; !o.IsOutgoing() && o.Peer.IsValid() {
@@ -153,7 +153,7 @@ func (c *statusPages) findArrival(ctx context.Context) backend.Check {
 	return backend.Check{Text: "No message has arrived yet. Send yourself one from an account elsewhere, and press “Test again”."}
 }
 
-func (c *statusPages) readShadow(ctx context.Context) *shadowSeen {
+func (c *Pages) readShadow(ctx context.Context) *shadowSeen {
 	s := &shadowSeen{Sends: c.site.Installation().Sends}
 	if counter := c.site.Counter(); counter != nil {
 		var days []string
@@ -182,7 +182,7 @@ func (c *statusPages) readShadow(ctx context.Context) *shadowSeen {
 }
 
 // findShadowed returns the newest wanted messages that only shadow mode has let through. word narrows the search.
-func (c *statusPages) findShadowed(ctx context.Context, s *shadowSeen, word string, wants func(*tracking.Outcome) bool) []mail.Message {
+func (c *Pages) findShadowed(ctx context.Context, s *shadowSeen, word string, wants func(*tracking.Outcome) bool) []mail.Message {
 	found, err := c.Mail.Search(ctx, tracking.Query{
 		Owners: []string{policy.Everybody}, Shadow: true, Words: []string{word}, Since: c.setup.Now().AddDate(0, 0, -overview.DefaultDays), Limit: maxSearched,
 	})

@@ -1,4 +1,4 @@
-package console
+package status
 
 import (
 	"net/http"
@@ -11,7 +11,7 @@ import (
 
 // A suspensionPage has the suspensions that a visitor may end.
 type suspensionPage struct {
-	Suspensions []Suspension `json:"suspensions"`
+	Suspensions []web.Suspension `json:"suspensions"`
 
 	Saved   *web.Note `json:"-"`
 	Tenants bool      `json:"-"` // the visitor has several
@@ -32,16 +32,16 @@ var (
 )
 
 // suspensionsOf returns the suspensions of the tenants whose admin p is.
-func (c *statusPages) suspensionsOf(p *web.Person) []Suspension {
-	all := []Suspension{}
+func (c *Pages) suspensionsOf(p *web.Person) []web.Suspension {
+	all := []web.Suspension{}
 	if c.suspensions() != nil && p.Highest() >= web.Admin {
 		all = append(all, c.suspensions().List()...)
 	}
-	return slices.DeleteFunc(all, func(s Suspension) bool { return !c.rights.MayResume(p, c.ownerOfSuspension(s)) })
+	return slices.DeleteFunc(all, func(s web.Suspension) bool { return !c.rights.MayResume(p, c.ownerOfSuspension(s)) })
 }
 
 // ownerOfSuspension returns the tenant as an owner. That of a tenant who is gone is for operators.
-func (c *statusPages) ownerOfSuspension(s Suspension) string {
+func (c *Pages) ownerOfSuspension(s web.Suspension) string {
 	if _, known := c.setup.Resolver.Tenant(s.Tenant); !known {
 		return policy.Everybody
 	}
@@ -49,23 +49,23 @@ func (c *statusPages) ownerOfSuspension(s Suspension) string {
 }
 
 // showsSuspensions reports whether the navigation has their page.
-func (v *statusView) showsSuspensions() bool {
+func (v *view) showsSuspensions() bool {
 	return v.Call.URL.Path == suspensionsPath || len(v.pages.suspensionsOf(v.Call.Who)) > 0
 }
 
-func (c *statusPages) listSuspensions(q *web.Call) (any, error) {
+func (c *Pages) listSuspensions(q *web.Call) (any, error) {
 	if c.suspensions() != nil && c.suspensions().Renew(q.Context()) != nil {
 		return nil, errSuspensionsUnread
 	}
 	return c.newSuspensionPage(q.Who), nil
 }
 
-func (c *statusPages) newSuspensionPage(p *web.Person) *suspensionPage {
+func (c *Pages) newSuspensionPage(p *web.Person) *suspensionPage {
 	return &suspensionPage{Suspensions: c.suspensionsOf(p), Tenants: p.SeesAll() || len(p.Tenants) > 1}
 }
 
 // resumeSender ends a suspension, once that is recorded. Another tenant's is answered like none.
-func (c *statusPages) resumeSender(q *web.Call) (any, error) {
+func (c *Pages) resumeSender(q *web.Call) (any, error) {
 	address := q.PathValue("address")
 	if !q.JSON {
 		address = q.Form("address")
@@ -80,7 +80,7 @@ func (c *statusPages) resumeSender(q *web.Call) (any, error) {
 		return nil, errSuspensionsUnread
 	}
 	sender, all := c.suspensions().SenderOf(m), c.suspensionsOf(q.Who)
-	i := slices.IndexFunc(all, func(s Suspension) bool { return s.Address == sender })
+	i := slices.IndexFunc(all, func(s web.Suspension) bool { return s.Address == sender })
 	if i < 0 {
 		return nil, errNotSuspended
 	}

@@ -1,4 +1,4 @@
-package console
+package status
 
 import (
 	"embed"
@@ -7,44 +7,44 @@ import (
 	"sluice/internal/ui/backend"
 )
 
-// statusPages serves the state of the installation.
-type statusPages struct {
+// Pages serves the state of the installation.
+type Pages struct {
 	setup       *web.Setup
 	rights      *web.Rights
 	gate        *web.Gate
 	log         *web.Log
-	Site        Site
-	site        backend.Site[Tenant, DNSRecord]
+	Site        web.Site
+	site        backend.Site[web.Tenant, web.DNSRecord]
 	Book        web.Records
-	Mail        Mail
-	suspensions func() Suspensions
+	Mail        web.Mail
+	suspensions func() web.Suspensions
 
 	probes *probes
 }
 
-// newStatusPages returns the pages. Call Close when they are no longer needed.
-func newStatusPages(from *web.Core) *statusPages {
-	return &statusPages{
+// New returns the pages. Call Close when they are no longer needed.
+func New(from *web.Core) *Pages {
+	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail,
-		suspensions: func() Suspensions { return from.Config.Suspensions },
+		suspensions: func() web.Suspensions { return from.Config.Suspensions },
 		probes:      new(probes),
 	}
 }
 
 // Close ends the tests of the checklist.
-func (c *statusPages) Close() { c.probes.close() }
+func (c *Pages) Close() { c.probes.close() }
 
 // Wait returns once no tests of the checklist are running.
-func (c *statusPages) Wait() { c.probes.running.Wait() }
+func (c *Pages) Wait() { c.probes.running.Wait() }
 
-//go:embed pages/suspensions.html pages/status.html
-var statusFiles embed.FS
+//go:embed pages
+var pageFiles embed.FS
 
-var statusTemplates = web.NewTemplates(statusFiles)
+var templates = web.NewTemplates(pageFiles)
 
 // Subject returns the routes and the templates.
-func (c *statusPages) Subject() web.Subject {
+func (c *Pages) Subject() web.Subject {
 	return web.Subject{
 		Endpoints: []web.Endpoint{
 			{Method: "GET", Path: suspensionsPath, Serve: c.listSuspensions, Least: web.Admin, Page: "suspensions", API: true},
@@ -55,19 +55,19 @@ func (c *statusPages) Subject() web.Subject {
 			{Method: "POST", Path: web.ChecklistPath, Serve: c.workChecklist, Least: web.Operator, Page: "status", API: true},
 			{Method: "POST", Path: web.ProtectionPath, Serve: c.switchProtection, Least: web.Operator, Page: "status", API: true},
 		},
-		Templates: statusTemplates,
-		View:      func(v *web.View) any { return &statusView{v, c} },
-		Places:    func(v *web.View) []web.Place { return (&statusView{v, c}).listPlaces() },
+		Templates: templates,
+		View:      func(v *web.View) any { return &view{v, c} },
+		Places:    func(v *web.View) []web.Place { return (&view{v, c}).listPlaces() },
 	}
 }
 
-// A statusView has the methods that only these templates call.
-type statusView struct {
+// A view has the methods that only these templates call.
+type view struct {
 	*web.View
-	pages *statusPages
+	pages *Pages
 }
 
-func (v *statusView) listPlaces() []web.Place {
+func (v *view) listPlaces() []web.Place {
 	return []web.Place{
 		{Rank: 120, Path: suspensionsPath, Name: "Suspended", Least: web.Admin, On: v.showsSuspensions()},
 		{Rank: 140, Path: "/status", Name: "Status", Least: web.Operator, On: true},

@@ -1,4 +1,4 @@
-package console
+package status
 
 import (
 	"cmp"
@@ -8,10 +8,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"sluice/console/internal/web"
+	"sluice/internal/problem"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
@@ -39,8 +41,8 @@ type step struct {
 	Checks []backend.Check `json:"checks"`
 }
 
-// A checklist says what is left to do between the installation and a protected domain.
-type checklist struct {
+// A Checklist says what is left to do between the installation and a protected domain.
+type Checklist struct {
 	Steps []step `json:"steps"`
 	// Tested is when this pod's tests ended; zero: they are running.
 	Tested time.Time `json:"tested,omitzero"`
@@ -55,7 +57,7 @@ type checklist struct {
 }
 
 // Left returns the number of steps that are neither done nor skipped.
-func (l *checklist) Left() (n int) {
+func (l *Checklist) Left() (n int) {
 	for _, s := range l.Steps {
 		if s.State == stepOpen || s.State == stepTesting {
 			n++
@@ -66,7 +68,7 @@ func (l *checklist) Left() (n int) {
 
 // showsChecklist reports whether Status has the checklist: in shadow mode, and afterwards until it is finished, if it
 // was begun. So a site that has long been live never gets it.
-func (c *statusPages) showsChecklist() bool {
+func (c *Pages) showsChecklist() bool {
 	marks := c.readMarks()
 	switch {
 	case c.site.Incomplete(), marks[allSteps] == stepSkipped:
@@ -78,7 +80,7 @@ func (c *statusPages) showsChecklist() bool {
 }
 
 // readMarks returns what is recorded of the steps, by name.
-func (c *statusPages) readMarks() map[string]string {
+func (c *Pages) readMarks() map[string]string {
 	marks := map[string]string{}
 	for _, r := range c.Book.Of(policy.Everybody, backend.ChecklistKind) {
 		marks[r.Name] = r.Value
@@ -86,14 +88,14 @@ func (c *statusPages) readMarks() map[string]string {
 	return marks
 }
 
-func (c *statusPages) mark(q *web.Call, name, state string) error {
+func (c *Pages) mark(q *web.Call, name, state string) error {
 	return c.gate.Save(q, []settings.Change{{Owner: policy.Everybody, Kind: backend.ChecklistKind, Name: name, Value: state}})
 }
 
-func (c *statusPages) showChecklist(q *web.Call) (any, error) { return c.answerChecklist(q, nil, nil) }
+func (c *Pages) showChecklist(q *web.Call) (any, error) { return c.answerChecklist(q, nil, nil) }
 
 // answerChecklist returns the checklist for a program, or the status page with it. saved or err is what a form has led to.
-func (c *statusPages) answerChecklist(q *web.Call, saved *web.Note, err error) (any, error) {
+func (c *Pages) answerChecklist(q *web.Call, saved *web.Note, err error) (any, error) {
 	if err != nil && q.JSON {
 		return nil, err
 	}
@@ -114,11 +116,11 @@ func (c *statusPages) answerChecklist(q *web.Call, saved *web.Note, err error) (
 	return &statusPage{status, l}, err
 }
 
-func (c *statusPages) makeChecklist(q *web.Call, layers []Layer) *checklist {
+func (c *Pages) makeChecklist(q *web.Call, layers []web.Layer) *Checklist {
 	now, marks := c.site.Installation(), c.readMarks()
 	domains, more := c.listTestedDomains()
 	found := c.probes.read(c, domains, q.Method != http.MethodGet)
-	l := &checklist{Tested: found.ended, Shadow: append([]string{}, now.ShadowInForce...), Mailbox: cmp.Or(q.Form("to"), c.chooseMailbox(q.Who, domains))}
+	l := &Checklist{Tested: found.ended, Shadow: append([]string{}, now.ShadowInForce...), Mailbox: cmp.Or(q.Form("to"), c.chooseMailbox(q.Who, domains))}
 	if l.MayUndo = len(now.ShadowInForce) < len(now.ShadowInFile); len(l.Shadow) > 0 {
 		l.Seen = found.seen
 	}
@@ -157,7 +159,7 @@ func (c *statusPages) makeChecklist(q *web.Call, layers []Layer) *checklist {
 // maxTestedDomains is the number of domains that the checklist tests: 5. Each costs sessions with its server.
 const maxTestedDomains = 5
 
-func (c *statusPages) listTestedDomains() (domains []string, more bool) {
+func (c *Pages) listTestedDomains() (domains []string, more bool) {
 	for t := range c.site.EachTenant {
 		if domains = append(domains, t.Domains...); len(domains) > maxTestedDomains {
 			return domains[:maxTestedDomains], true
@@ -178,7 +180,7 @@ func describeScope(tested int, more bool) []backend.Check {
 }
 
 // chooseMailbox returns the mailbox that tests are for unless another is named.
-func (c *statusPages) chooseMailbox(p *web.Person, domains []string) string {
+func (c *Pages) chooseMailbox(p *web.Person, domains []string) string {
 	for _, address := range append([]string{p.Mailbox}, c.setup.Operators()...) {
 		if _, ours := c.Site.TenantOf(policy.DomainOf(address)); ours && address != "" {
 			return address
@@ -190,7 +192,7 @@ func (c *statusPages) chooseMailbox(p *web.Person, domains []string) string {
 	return "postmaster@" + domains[0]
 }
 
-func findMissingScanners(layers []Layer) (all []backend.Check) {
+func findMissingScanners(layers []web.Layer) (all []backend.Check) {
 	for _, l := range layers {
 		if !l.On && (l.Name == "lists" || l.Name == "antivirus") {
 			all = append(all, backend.Check{Text: l.How, Copy: l.Setting})
@@ -199,7 +201,7 @@ func findMissingScanners(layers []Layer) (all []backend.Check) {
 	return all
 }
 
-func (c *statusPages) countMailboxes(domains []string) (all []backend.Check) {
+func (c *Pages) countMailboxes(domains []string) (all []backend.Check) {
 	counted := map[string]bool{}
 	for _, domain := range domains {
 		tenant, _ := c.Site.TenantOf(domain)
@@ -258,11 +260,11 @@ func describeProtection(now backend.Installation, isDurable bool) backend.Check 
 	return check
 }
 
-// skippable are the steps that a site may do without.
-var skippable = []string{"server", "mail", "dns", "scanners", "mailboxes", "digest", "backup"}
+// Skippable are the steps that a site may do without.
+var Skippable = []string{"server", "mail", "dns", "scanners", "mailboxes", "digest", "backup"}
 
 // workChecklist carries out what a button of the checklist asks for.
-func (c *statusPages) workChecklist(q *web.Call) (any, error) {
+func (c *Pages) workChecklist(q *web.Call) (any, error) {
 	in := struct {
 		Do   string `json:"do"`
 		Step string `json:"step"`
@@ -285,8 +287,8 @@ func (c *statusPages) workChecklist(q *web.Call) (any, error) {
 	case "backup":
 		err = c.mark(q, "backup", stepDone)
 	case "skip", "reopen":
-		if !slices.Contains(skippable, in.Step) {
-			return nil, web.BadInput("step", "This must be one of "+strings.Join(skippable, ", ")+".")
+		if !slices.Contains(Skippable, in.Step) {
+			return nil, web.BadInput("step", "This must be one of "+strings.Join(Skippable, ", ")+".")
 		}
 		err = c.mark(q, in.Step, map[string]string{"skip": stepSkipped}[in.Do])
 	case "hide":
@@ -303,7 +305,7 @@ func (c *statusPages) workChecklist(q *web.Call) (any, error) {
 }
 
 // tryMailbox runs a test for one of our mailboxes, and marks a step as done if it passes. to may be empty.
-func (c *statusPages) tryMailbox(q *web.Call, step, to string, test func(context.Context, string) error) error {
+func (c *Pages) tryMailbox(q *web.Call, step, to string, test func(context.Context, string) error) error {
 	domains, _ := c.listTestedDomains()
 	mailbox, err := c.rights.Mailbox(cmp.Or(to, c.chooseMailbox(q.Who, domains)))
 	if _, ours := c.Site.TenantOf(policy.DomainOf(mailbox)); err != nil || !ours {
@@ -318,7 +320,7 @@ func (c *statusPages) tryMailbox(q *web.Call, step, to string, test func(context
 }
 
 // switchProtection ends the shadow mode of the file's top level, or brings it back.
-func (c *statusPages) switchProtection(q *web.Call) (any, error) {
+func (c *Pages) switchProtection(q *web.Call) (any, error) {
 	var in struct {
 		On *bool `json:"on"`
 	}
@@ -342,4 +344,50 @@ func (c *statusPages) switchProtection(q *web.Call) (any, error) {
 		return c.answerChecklist(q, nil, err)
 	}
 	return c.answerChecklist(q, saved, nil)
+}
+
+// A statusPage is the page Status.
+type statusPage struct {
+	web.Status
+	Checklist *Checklist // nil: it is not shown
+}
+
+// status shows what is wrong now, on all pods.
+func (c *Pages) status(q *web.Call) (any, error) {
+	switch {
+	case q.JSON:
+		return c.Site.Status(q.Context()), nil
+	case !c.showsChecklist():
+		return &statusPage{Status: c.Site.Status(q.Context())}, nil
+	}
+	return c.showChecklist(q)
+}
+
+// A peerTable is one table of servers.
+type peerTable struct {
+	Name, Measure string
+	All           []web.Peer
+}
+
+func (v *view) Peers(name, measure string, all []web.Peer) peerTable {
+	return peerTable{name, measure, all}
+}
+
+// Headline says what happens to mail.
+func (v *view) Headline(s web.Status) string {
+	if !s.Flows() && problem.WaitingSince(web.ListProblems(s)).IsZero() {
+		return "Mail is not flowing."
+	}
+	return problem.Headline(web.ListProblems(s), v.Now)
+}
+
+// ToDo says how many problems there are.
+func (v *view) ToDo(p []web.Problem) string {
+	switch len(p) {
+	case 0:
+		return "There is nothing to do."
+	case 1:
+		return "1 problem needs attention."
+	}
+	return strconv.Itoa(len(p)) + " problems need attention."
 }
