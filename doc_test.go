@@ -58,7 +58,7 @@ var layers = []struct{ packages, never, reason string }{
 	{"stream", "internal/vault/... cluster store/... settings console config", "a session reaches all of these through interfaces"},
 	{"filter/...", "stream cluster settings console config", "a module publishes findings, and declares what it needs"},
 	{"internal/vault", "stream/... policy filter/...", "the vault knows no sessions and no rights"},
-	{"console", "stream config", "its Site gives it the settings in force"},
+	{"console/...", "stream config", "its Site gives it the settings in force"},
 	{"cmd/proxy/internal/assemble", "cmd/proxy/internal/site console", "commands check a file without a running proxy"},
 	{"cmd/proxy/internal/site", "cmd/proxy/internal/daemon", "the site is handed what it needs"},
 	{"cmd/proxy/internal/daemon", "cmd/proxy/internal/setup", "the running proxy writes no file"},
@@ -79,6 +79,33 @@ func TestLayers(t *testing.T) {
 			}
 			if way := findImport(p, layer.never, map[*packages.Package]bool{}); way != "" {
 				t.Errorf("%s; %s", way, layer.reason)
+			}
+		}
+	}
+}
+
+// consoleParts has, for each package below console/internal, the others that it may import besides web.
+var consoleParts = [][2]string{
+	{"web", ""}, {"imports", ""}, {"signin", ""}, {"overview", ""}, {"reports", ""}, {"heldmail", "reports"},
+	{"settings", "imports reports heldmail"}, {"tenants", "imports settings"}, {"mail", "reports heldmail"}, {"status", "overview mail"},
+}
+
+func TestLayersOfTheConsole(t *testing.T) {
+	const top, reason = "console/internal/", "what subjects share belongs in web, or in a package with a noun's name"
+	all := load(t, packages.NeedImports|packages.NeedDeps)
+	parts := slices.DeleteFunc(all, func(p *packages.Package) bool { return !strings.HasPrefix(folder(p), top) })
+	if len(parts) != len(consoleParts) {
+		t.Errorf("%s has %d packages, and consoleParts %d rows", top, len(parts), len(consoleParts))
+	}
+	for _, p := range parts {
+		i := slices.IndexFunc(consoleParts, func(row [2]string) bool { return top+row[0] == folder(p) })
+		if i < 0 {
+			t.Errorf("%s has no row in consoleParts", folder(p))
+			continue
+		}
+		for _, imported := range p.Imports {
+			if name, is := strings.CutPrefix(folder(imported), top); is && name != "web" && !slices.Contains(strings.Fields(consoleParts[i][1]), name) {
+				t.Errorf("%s imports %s; %s", folder(p), name, reason)
 			}
 		}
 	}

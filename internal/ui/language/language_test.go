@@ -67,15 +67,24 @@ func TestStaffWords(t *testing.T) {
 }
 
 // sources are the files that word what users read. All their sentences need a translation, but for forStaff.
-var sources = strings.Fields(`console/pages/*.html quarantine/letter.* internal/filter/catalog/reasons.go
-	quarantine/held.go quarantine/plan.go quarantine/release.go quarantine/storedrelease.go quarantine/restore.go
-	console/language.go console/linkmail.go console/view.go console/viewshelves.go console/words.go console/serve.go console/missing.go
-	console/held.go console/restore.go console/report.go console/reportstory.go console/outgoing.go console/waited.go console/shelves.go
-	console/search*.go console/pasted.go console/oidc.go console/json_input.go console/review*.go console/table_rows.go console/table_actions.go console/heldchosen.go console/closecalls.go`)
+var sources = append(strings.Fields(`quarantine/letter.* internal/filter/catalog/reasons.go
+	quarantine/held.go quarantine/plan.go quarantine/release.go quarantine/storedrelease.go quarantine/restore.go`),
+	inConsole(`*/pages/*.html web/failure.go web/json_input.go web/language.go web/note.go web/serve.go web/view.go
+	signin/linkmail.go signin/oidc.go imports/pasted.go reports/mail.go reports/report.go
+	heldmail/decide.go heldmail/restore.go heldmail/shelves.go settings/aliases.go settings/changes.go settings/view.go
+	mail/closecalls.go mail/held*.go mail/outgoing.go mail/reportstory.go mail/review*.go mail/search*.go mail/sender.go
+	mail/table_actions.go mail/table_rows.go mail/view.go mail/waited.go mail/words.go`)...)
+
+func inConsole(patterns string) (all []string) {
+	for pattern := range strings.FieldsSeq(patterns) {
+		all = append(all, "console/internal/"+pattern)
+	}
+	return all
+}
 
 // forStaff are the beginnings of sentences that only operators, admins or programs get.
 var forStaff = []string{
-	"There is nothing to do", "This value has the wrong type", "This is not the JSON", "See /api", "Name either", "Name at most",
+	"One on each line", "The request has not arrived whole", "This value has the wrong type", "This is not the JSON", "See /api", "Name either", "Name at most",
 	"This must be spam", "Only spam, ham", "This must be release", "Write a number, or a", "Nothing was dropped", "It may have the message", "Nothing was erased", "Try again when it", "If it is damaged",
 	"An alias has", "For several, let", "Write one alias", "This is not UTF-8", "Send JSON in",
 }
@@ -126,7 +135,7 @@ func TestNoTextIsMissing(t *testing.T) {
 // A text is in use if the code has all its words. Code puts some texts together, so they are looked for in parts.
 func TestNoTextIsUnused(t *testing.T) {
 	var code strings.Builder
-	for _, source := range readAll(t, "console/*.go", "console/pages/*", "quarantine/*", "tracking/*.go", "internal/filter/catalog/reasons.go", "settings/check.go", "internal/parse/banlist/*.go") {
+	for _, source := range readAll(t, "console/internal/*/*.go", "console/internal/*/pages/*", "quarantine/*", "tracking/*.go", "internal/filter/catalog/reasons.go", "settings/check.go", "internal/parse/banlist/*.go") {
 		code.WriteString(strings.ToLower(source))
 	}
 	joints := regexp.MustCompile(`\{\w+\}( messages| senders| people)?|^would have been |: |[“”]`)
