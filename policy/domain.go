@@ -17,7 +17,7 @@ const maxDomain = 255
 
 // findPattern returns the value for the domains that match a pattern, or nil. Values of more exact
 // patterns are ignored.
-func (t table[T]) findPattern(pattern string) *T {
+func (t table[P]) findPattern(pattern string) P {
 	if pattern[0] == '.' {
 		pattern = "*" + pattern // any label will do
 	}
@@ -26,16 +26,16 @@ func (t table[T]) findPattern(pattern string) *T {
 
 // find returns the value for a domain, or nil: that of the exact pattern, else of the longest
 // subdomain pattern, else of "*". It allocates only for a domain with characters beyond ASCII.
-func (t table[T]) find(domain string) *T { return t.findOr(domain, anyDomain) }
+func (t table[P]) find(domain string) P { return t.findOr(domain, anyDomain) }
 
 // findNamed is find without "*".
-func (t table[T]) findNamed(domain string) *T { return t.findOr(domain, "") }
+func (t table[P]) findNamed(domain string) P { return t.findOr(domain, "") }
 
 // findOr is find with another key in the place of "*".
-func (t table[T]) findOr(domain, last string) *T {
+func (t table[P]) findOr(domain, last string) (none P) {
 	domain = strings.TrimSuffix(domain, ".") // without the final dot, which stands for the root
 	if domain == "" || len(domain) > maxDomain || len(t.shards) == 0 || last == "" && domain == anyDomain {
-		return nil
+		return none
 	}
 	var space [maxDomain]byte
 	if isASCII(domain) {
@@ -49,10 +49,10 @@ func (t table[T]) findOr(domain, last string) *T {
 }
 
 // findKey is findOr for a canonical domain.
-func (t table[T]) findKey(domain []byte, last string) *T {
+func (t table[P]) findKey(domain []byte, last string) P {
 	for i, c := range domain {
 		if (c == '.') == (i > 0) { // the domain, and then those above it, with their dots
-			if v := t.getBytes(domain[i:]); v != nil {
+			if v, ok := t.getBytes(domain[i:]); ok {
 				return v
 			}
 		}

@@ -30,7 +30,7 @@ type groupSet struct {
 	tenant  string
 	base    *Scope // the tenant's, before it was interned
 	byName  map[string]*knownGroup
-	members table[knownGroup] // by Mailbox.AppendTo
+	members table[*knownGroup] // by Mailbox.AppendTo
 
 	// A directory moves mailboxes while a Snapshot is in force, so Scopes are made when they are first needed.
 	mu     sync.RWMutex // guards scopes

@@ -54,7 +54,7 @@ type relaying struct {
 	senders  map[string]bool // the tenants of clients
 	added    AddedClients
 	routes   []*Route
-	byTenant map[string]table[Route] // "": for tenants without routes of their own
+	byTenant map[string]table[*Route] // "": for tenants without routes of their own
 }
 
 // RelayClients returns the clients in configuration order. The slice must not be changed.
@@ -97,7 +97,7 @@ func (b *builder) addRelay(settings *RelaySettings) {
 		b.checkClient(index("relay.clients", i), &c, r.names[c.Name])
 		r.clients, r.names[c.Name], r.senders[c.Tenant] = append(r.clients, &c), true, true
 	}
-	r.byTenant = map[string]table[Route]{"": {}}
+	r.byTenant = map[string]table[*Route]{"": {}}
 	for i, rt := range settings.Routes {
 		b.addRelayRoute(index("relay.routes", i), &rt)
 	}

@@ -172,10 +172,11 @@ func (s *Snapshot) NextHop(m Mailbox) (Mailbox, bool) {
 }
 
 // find returns m's entry in a table with the keys of Mailbox.AppendTo, or nil.
-func find[T any](all table[T], m Mailbox) *T {
+func find[T any](all table[*T], m Mailbox) *T {
 	if len(all.shards) == 0 {
 		return nil
 	}
 	var space [keySpace]byte
-	return all.getBytes(m.AppendTo(space[:0]))
+	found, _ := all.getBytes(m.AppendTo(space[:0]))
+	return found
 }

@@ -4,9 +4,9 @@ package policy
 // and no rules.
 type Snapshot struct {
 	routes  *routeList
-	byName  table[Route]
-	domains table[Route]
-	targets table[Route] // by name: the routes that Scopes point to
+	byName  table[*Route]
+	domains table[*Route]
+	targets table[*Route] // by name: the routes that Scopes point to
 	contact string
 
 	incomplete bool
@@ -17,20 +17,20 @@ type Snapshot struct {
 	global      *Scope // nil in the zero Snapshot
 	top         *Scope // the same before it was interned, for laying tenants over it
 	topPlace    *place
-	tenants     table[owner] // by name
+	tenants     table[*owner] // by name
 	tenantNames *nameList
-	owners      table[owner] // by domain pattern
-	levels      table[domainLevel]
-	zones       table[zone]        // with the keys of owners and of levels
+	owners      table[*owner] // by domain pattern
+	levels      table[*domainLevel]
+	zones       table[*zone]       // with the keys of owners and of levels
 	opaques     map[string]*Opaque // by name
 
 	hasGroups bool      // some tenant has groups, or had them
 	topGroups *groupSet // for domains without a tenant; nil: none
 
-	mailboxes     table[Scope]    // by Mailbox.AppendTo
-	mailboxPlaces table[place]    // the same
-	aliases       table[alias]    // the same
-	residents     table[resident] // by domain
+	mailboxes     table[*Scope]    // by Mailbox.AppendTo
+	mailboxPlaces table[*place]    // the same
+	aliases       table[*alias]    // the same
+	residents     table[*resident] // by domain
 
 	people      People                     // nil: nobody has decided anything
 	releaseWord func(tenant string) string // nil: there is none
