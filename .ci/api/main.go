@@ -3,10 +3,6 @@
 //
 // The released API is kept as Go declarations with empty bodies. Unlike a commit they are in every copy of
 // the source, and unlike the compiler's export data every later Go reads them.
-//
-//	main.go     the command, and the comparison by apidiff
-//	load.go     the types of a module, and those of the kept declarations
-//	declare.go  writes the declarations
 package main
 
 import (
