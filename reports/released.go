@@ -38,7 +38,7 @@ func (d *Desk) countForGood(r *Report) {
 // planUnmarking returns the steps that restore the votes which an operator's vote has marked as wrong, as it did up to 0.5.0.
 func (b *book) planUnmarking(ruling *vote) (steps []step) {
 	for key, e := range b.votes[ruling.Campaign] {
-		if v := e.vote; v.Wrong && v.isOverruledBy(ruling) {
+		if v := e.vote; v.Wrong && v.Ham != ruling.Ham {
 			v.Wrong = false
 			steps = append(steps, step{key: key, vote: v})
 		}

@@ -59,9 +59,13 @@ func (b *book) sortRecords(id fingerprint.ID) {
 		recorded[linkOf(e.record)] = true
 	}
 	held, bare := map[voteLink]bool{}, map[reported.Voice]bool{}
+	ruled := map[bool]bool{} // by Ham
+	for _, e := range b.votes[id] {
+		ruled[e.Ham] = ruled[e.Ham] || e.Source == byOperator
+	}
 	for key, e := range b.votes[id] {
 		links := e.links()
-		if !e.Wrong || b.hasVote(id, e.isOverruledBy) {
+		if !e.Wrong || ruled[!e.Ham] { // else it is cancelled
 			held[links[0]], held[links[1]] = true, true
 		}
 		if e.Source != byUser && e.Source != byOperator || e.Wrong || recorded[links[0]] || recorded[links[1]] {

@@ -91,7 +91,3 @@ func (v *vote) voice() reported.Voice { return reported.Voice{Voter: v.Voter, Ha
 func (v *vote) isLike(other *vote) bool {
 	return v.Source == other.Source && v.voice() == other.voice()
 }
-
-func (v *vote) isOverruledBy(other *vote) bool {
-	return other.Source == byOperator && other.Ham != v.Ham
-}
