@@ -26,7 +26,7 @@ func TestProgramHasOneName(t *testing.T) {
 	call := regexp.MustCompile(`(?m)(?:^|[^/\w-])(?:(?:[Tt]he|a) )?proxy (?:` + strings.Join(words, "|") + `)(?:$|[^\w-])|"proxy: `)
 	noun := regexp.MustCompile(`\b([Tt]he|a) proxy `)
 	// The author of stored changes is data that older pods compare.
-	stored := regexp.MustCompile(`link(Name|Author) = "proxy console"`)
+	stored := regexp.MustCompile(`[Ll]ink(Name|Author) = "proxy console"`)
 	texts := []string{".go", ".md", ".html", ".yaml", ".yml", ".json", ".toml", ".txt", ".service", ".tpl", ".sh"}
 
 	err := filepath.WalkDir("../..", func(path string, entry fs.DirEntry, err error) error {
