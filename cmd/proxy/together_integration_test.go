@@ -61,11 +61,10 @@ func TestPodsWhileRedisFails(t *testing.T) {
 	}
 	g.redis.Do("CONFIG SET maxmemory 1")
 	fails("OOM", "list", "add", "block", "full.test")
-	fails("OOM", "report", "--as", "spam", "-")
+	reportBy(t, g.members[0].admin, spam, "--as", "spam") // a full Redis still takes reports
 	g.awaitProblem(1, "maxmemory")
 	g.redis.Do("CONFIG SET maxmemory 0")
 
-	reportBy(t, g.members[0].admin, spam, "--as", "spam")
 	checkKnown := g.knowWhileRedisFails()
 	g.mustCommand(0, "list", "add", "block", "long.test")
 	g.mustCommand(0, "list", "add", "block", "brief.test", "--for", "3s")
