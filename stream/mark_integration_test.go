@@ -41,8 +41,13 @@ func TestQueuesRetryForMarks(t *testing.T) {
 				{literal.GTUBE(), map[string]string{"b@y.test": "tag", "lax@y.test": "plain", "z@y.test": "tag"}, []int{451, 250, 250}},
 			} {
 				submit(t, addr, body+c.end+"\r\n", slices.Sorted(maps.Keys(c.marks))...)
+				// Exim retries each address by itself after a 452, so the tagged ones may need further attempts.
+				if name == "Exim" && len(c.marks) > 1 {
+					c.codes = c.codes[:2]
+					smtptest.Await(t, smtptest.Patience, "all copies", func() bool { return len(marksOf(s.up)) == len(want)+len(c.marks) })
+				}
 				var codes []int
-				for _, r := range s.records(seen + len(c.codes))[seen:] {
+				for _, r := range s.records(seen + len(c.codes))[seen:][:len(c.codes)] {
 					codes = append(codes, r.Code)
 				}
 				seen += len(codes)
