@@ -11,6 +11,8 @@ type Code string
 
 const (
 	MailDeferred       Code = "mail_deferred"
+	MailRefused        Code = "mail_refused"
+	MailSilent         Code = "mail_silent"
 	EngineDown         Code = "engine_down"
 	ModuleDown         Code = "module_down"
 	ModuleFailing      Code = "module_failing"
@@ -39,6 +41,7 @@ const (
 	StateUnread        Code = "state_unread"
 	StateUnsaved       Code = "state_unsaved"
 	StoreFailing       Code = "store_failing"
+	StoreFilling       Code = "store_filling"
 	StoreDamaged       Code = "store_damaged"
 	StoreLost          Code = "store_lost"
 	StoreRestored      Code = "store_restored"
@@ -78,6 +81,8 @@ var kinds = map[Code]struct {
 	alert    string        // in deploy/alerts; if it has a "for", wait is the same
 }{
 	MailDeferred:       {Waiting, time.Minute, ""},
+	MailRefused:        {Waiting, time.Minute, ""},
+	MailSilent:         {Warning, 5 * time.Minute, ""},
 	EngineDown:         {Warning, 5 * time.Minute, "SluiceEngineFailing"},
 	ModuleDown:         {Critical, 2 * time.Minute, "SluiceModuleDown"},
 	ModuleFailing:      {Warning, 15 * time.Minute, "SluiceModuleFailing"},
@@ -106,6 +111,7 @@ var kinds = map[Code]struct {
 	StateUnread:        {Critical, 5 * time.Minute, ""},
 	StateUnsaved:       {Critical, 5 * time.Minute, ""},
 	StoreFailing:       {Critical, 5 * time.Minute, "SluiceStoreFailing"},
+	StoreFilling:       {Warning, 15 * time.Minute, ""},
 	StoreDamaged:       {Critical, 5 * time.Minute, ""},
 	StoreLost:          {Critical, 5 * time.Minute, "SluiceStoreLost"},
 	StoreRestored:      {Critical, 5 * time.Minute, "SluiceStoreRestored"},

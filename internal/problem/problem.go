@@ -47,6 +47,8 @@ type Problem struct {
 	Severity Severity  `json:"severity,omitempty"` // unset: that of the code
 	Since    time.Time `json:"since,omitzero"`     // unset: when it is first collected
 	Tenant   string    `json:"tenant,omitempty"`   // whose server or directory it is
+	Reach    *Reach    `json:"reach,omitempty"`    // whose mail it holds up; nil: that of all, if Severity is Waiting
+	Cause    string    `json:"cause,omitempty"`    // the Key of the problem from which it follows
 }
 
 // Key is equal for the same problem on all pods, for as long as it lasts.
@@ -95,8 +97,12 @@ func Merge(found []Problem) []Problem {
 			all[i].Pod = ""
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Problem) int { return b.Severity.Rank() - a.Severity.Rank() })
+	sortWorstFirst(all)
 	return all
+}
+
+func sortWorstFirst(all []Problem) {
+	slices.SortStableFunc(all, func(a, b Problem) int { return b.Severity.Rank() - a.Severity.Rank() })
 }
 
 // Date sets Since in found. A problem that is in before with the same severity keeps its time.
